@@ -17,8 +17,8 @@ import (
 )
 
 const (
-	maxJobs    = 200 // that are remembered
-	maxRunning = 64  // at one time
+	maxEnded   = 200    // jobs that are remembered after their end
+	maxRunning = 10_000 // at one time. A selection makes a job for each process
 )
 
 // The states of a Job.
@@ -146,10 +146,6 @@ func (j *jobs) begin(by context.Context, request JobRequest, work func(context.C
 	j.running++
 	job := &Job{ID: j.last, JobRequest: request, User: user, Began: now(), State: jobRunning, Text: asked}
 	j.all = append(j.all, job)
-	if len(j.all) > maxJobs {
-		oldest := slices.IndexFunc(j.all, func(old *Job) bool { return old.State != jobRunning })
-		j.all = slices.Delete(j.all, oldest, oldest+1)
-	}
 	first := *job
 	ctx, end := context.WithCancel(context.WithoutCancel(by))
 	stop := context.AfterFunc(j.ctx, end)
@@ -183,6 +179,10 @@ func (j *jobs) do(ctx context.Context, job *Job, work func(context.Context) (str
 		job.State = jobFailed
 	}
 	j.running--
+	if len(j.all)-j.running > maxEnded {
+		oldest := slices.IndexFunc(j.all, func(old *Job) bool { return old.State != jobRunning && old != job })
+		j.all = slices.Delete(j.all, oldest, oldest+1)
+	}
 	j.publishJob(*job)
 	j.mu.Unlock()
 	level := "good"

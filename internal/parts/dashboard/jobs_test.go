@@ -324,12 +324,12 @@ func TestJobBounds(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if _, err := l.jobs.begin(by(t, "u"), JobRequest{Action: "stop"}, blocked); err == nil || !strings.Contains(err.Error(), "64 jobs") {
+	if _, err := l.jobs.begin(by(t, "u"), JobRequest{Action: "stop"}, blocked); err == nil || !strings.Contains(err.Error(), "10000 jobs") {
 		t.Error(err)
 	}
 	release <- struct{}{}
 	supervisortest.Until(t, "one is done", func() bool { return slices.ContainsFunc(l.jobs.list(), func(j Job) bool { return j.State == "done" }) })
-	for i := range 2 * maxJobs {
+	for i := range 2 * maxEnded {
 		job, err := l.jobs.begin(by(t, "u"), JobRequest{Action: "stop"}, func(context.Context) (string, error) { return "", errors.New("it is so") })
 		if err != nil {
 			t.Fatal(i, err)
@@ -347,7 +347,7 @@ func TestJobBounds(t *testing.T) {
 			running++
 		}
 	}
-	if len(list) != maxJobs || running != maxRunning-1 || !slices.IsSortedFunc(list, func(a, b Job) int { return int(a.ID) - int(b.ID) }) {
+	if len(list)-running != maxEnded || running != maxRunning-1 || !slices.IsSortedFunc(list, func(a, b Job) int { return int(a.ID) - int(b.ID) }) {
 		t.Errorf("%d are remembered, %d of them run", len(list), running)
 	}
 	stop()
