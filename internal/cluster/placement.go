@@ -229,7 +229,9 @@ func (c *Core) placeTogether(j *job) {
 		c.log(Warn, "application %s: no instance can bear all of it (%s)", j.app.name, j.refused)
 	}
 	for cmd := range j.commands() {
-		cmd.node, _ = c.choose(j.among, j.strategy, cmd.proc.rules.ExpectedLoad, c.runningFilter, knowsFilter(cmd.proc))
+		if cmd.node = nil; !cmd.proc.state.IsRunning() { // one that runs has no room here: if it ends before its turn, it gets what is left
+			cmd.node, _ = c.choose(j.among, j.strategy, cmd.proc.rules.ExpectedLoad, c.runningFilter, knowsFilter(cmd.proc))
+		}
 	}
 }
 

@@ -66,9 +66,11 @@ func (c *Core) startProcess(p *proc, strategy rules.StartingStrategy, args strin
 // urgent causes are those of starts that bring back what ran.
 func (w Why) urgent() bool { return w == ByFailure || w == ByConflict || w == ByDrain }
 
-// startGroup starts the processes of one sequence number. Each start counts in the load when the next one is placed.
+// startGroup starts the processes of one sequence number. Each start counts in the load when the next one is placed, so those with
+// a reserved node come first.
 func (c *Core) startGroup(j *job, group []*command) {
-	for _, cmd := range group {
+	reserved := matching(group, func(cmd *command) bool { return cmd.node != nil })
+	for _, cmd := range append(reserved, matching(group, func(cmd *command) bool { return cmd.node == nil })...) {
 		p := cmd.proc
 		if p.state.IsRunning() { // somebody else has started it: what comes next waits for it all the same
 			cmd.node = p.up()[0]
