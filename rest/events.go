@@ -110,8 +110,8 @@ func (s *Stream) Listening(header string) bool {
 	return d != nil && d.listeners.Load() > 0
 }
 
-// Demand returns the channel that receives a value after the answer of Listening has changed for some kind. Changes that nobody has
-// received yet are one. There is one channel, so it is for one receiver.
+// Demand returns the channel that receives a value after the answer of Listening has changed for some kind. Changes that are still pending merge into one
+// value. There is one channel, so it is for one receiver.
 func (s *Stream) Demand() <-chan struct{} { return s.changed }
 
 // enter counts a client in that listens to these kinds.

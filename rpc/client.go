@@ -44,7 +44,7 @@ type ClientConfig struct {
 	Password string
 	TLS      *tls.Config // for https; nil is Go's default
 	MaxReply int64       // bytes; 0 is DefaultMaxReply
-	// Reserve, if set, is asked for the memory of a long reply before that is read, in bytes: who calls on behalf of others has Table.Reserve.
+	// Reserve, if set, is asked for the memory of a long reply before that is read, in bytes: a caller that acts for other clients can use Table.Reserve.
 	Reserve func(ctx context.Context, n int64) error
 	// Prepare, if set, may add headers to a request before it is sent, such as a signature of its body.
 	Prepare func(r *http.Request, body []byte) error

@@ -9,7 +9,7 @@
 //   - A method is found by its exact name in a map. Its function gets checked arguments; its panic becomes a fault.
 //   - Table, Handler and Client may be used by many goroutines at once.
 //
-// The package never decides who may call what: Table.Guard and a wrapper around Handler do.
+// The package never decides which client may call which method: Table.Guard and a wrapper around Handler do.
 //
 // # Values
 //

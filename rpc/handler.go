@@ -24,9 +24,9 @@ const (
 // maxDrain is how much of a body that is too large is read, in bytes: most clients hear the answer only when they have sent all.
 const maxDrain = 256 << 20
 
-// Handler serves the methods of a table. The answers to what is no call are those of Supervisor: 400 for anything but a POST
-// with a readable document, 411 without a length. A caller that goes away ends the context of its call. A call that passes a limit is
-// answered with a fault that names it. The handler asks nobody for a password and looks at no path.
+// Handler serves the methods of a table. The answers to what is no call are those of Supervisor: 400 for anything but a POST with a readable document, 411
+// without a length. A caller that goes away ends the context of its call. A call that passes a limit is answered with a fault that names it. The handler
+// checks neither passwords nor paths.
 type Handler struct {
 	Table       *Table
 	MaxBody     int64         // bytes of a request; 0 is DefaultMaxBody

@@ -62,7 +62,7 @@ func (a Access) String() string {
 	return accessNames[a]
 }
 
-// Role returns the word for who may use a method of this level: read, operate or admin.
+// Role returns the role that may use a method of this level: read, operate or admin.
 func (a Access) Role() string {
 	if a == Act {
 		return "operate"
@@ -80,7 +80,7 @@ func ParseAccess(word string) (Access, error) {
 	return 0, fmt.Errorf("unknown access level %q", word)
 }
 
-// AccessOf is the inverse of Access.Role. Who has a role that there is not may only look.
+// AccessOf is the inverse of Access.Role. An unknown role may only read.
 func AccessOf(role string) Access {
 	for a := Admin; a > Read; a-- {
 		if a.Role() == role {
@@ -112,7 +112,7 @@ type Param struct {
 	Word     string // the type in signatures and help texts, where it is not Kind's: an Any that is called "string"
 	Optional bool   // the caller may leave it out, with all optional ones after it
 	Default  any    // used when it is left out; nil is the zero value of the kind
-	Secret   bool   // what callers give may be nobody else's business: it is kept nowhere
+	Secret   bool   // the value may be confidential, so it is never recorded
 	// Values are the words that are accepted, nil for any. The row refuses others; the doors tell them.
 	Values []string
 	// Members are those that a Struct may have, all of them optional; nil is any. The row gets them all: what was left out has its default. A text

@@ -100,8 +100,8 @@ func (t *Table) Lookup(name string) (*Method, bool) {
 // Names returns the names of all methods, sorted.
 func (t *Table) Names() []string { return slices.Clone(t.names) }
 
-// Turn waits until a call of the method may be worked on, which is at once but for Bulk ones. Its end, with the encoding of the answer, is to be
-// told. The error is that of ctx: who asked has gone.
+// Turn waits until a call of the method may be worked on, which is at once except for Bulk methods. The caller must call end after it has encoded the
+// answer. If the client leaves first, Turn returns the error of ctx.
 func (t *Table) Turn(ctx context.Context, name string) (end func(), err error) {
 	if m := t.rows[name]; m == nil || !m.Bulk {
 		return func() {}, nil

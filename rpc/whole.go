@@ -82,8 +82,8 @@ func closeTexts(value any) {
 	}
 }
 
-// Reserve waits until a request may hold n bytes more, which it has until its handler returns. The error is a BUSY fault that names the limit, or
-// that of ctx. Only what an HTTP server does for a client is counted.
+// Reserve waits until a request may hold n bytes more, which it has until its handler returns. The error is a BUSY fault that names the limit, or the error
+// of ctx. Only what an HTTP server does for a client is counted.
 func (t *Table) Reserve(ctx context.Context, n int64) error {
 	if n <= uncounted || ctx.Done() == nil || ctx.Value(http.ServerContextKey) == nil {
 		return nil

@@ -14,13 +14,13 @@ import (
 // application, the first is used; of patterns, models and aliases the last.
 func Load(paths []string) (*Set, []Problem) { return LoadWith(paths, nil) }
 
-// LoadWith is Load with another way to read files, if one is given, such as one that refuses what nobody trusted has signed.
+// LoadWith is Load with another way to read files, if one is given, such as one that refuses files without a trusted signature.
 func LoadWith(paths []string, read func(path string) ([]byte, error)) (*Set, []Problem) {
 	return load(newLoader(false), paths, read)
 }
 
-// LoadPartly is LoadWith for who can use a part of the rules: a mistake within an application costs that application only, which is not managed. The Set
-// is nil when a file cannot be read as rules at all.
+// LoadPartly is LoadWith for callers that can use a part of the rules: a mistake within an application costs that application only, which is not managed.
+// The Set is nil when a file cannot be read as rules at all.
 func LoadPartly(paths []string, read func(path string) ([]byte, error)) (*Set, []Problem) {
 	return load(newLoader(true), paths, read)
 }

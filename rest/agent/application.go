@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// Application is an application of this node; its architecture is that of the daemon.
+// Application is an application of this node; it has the architecture of the daemon.
 type Application struct {
 	Name         string // of its group
 	URL          string // its alias (service_urls); "" without one

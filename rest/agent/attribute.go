@@ -24,7 +24,7 @@ func (s Settings) Clone() Settings {
 	return s
 }
 
-// Attribute is a setting of the node, or of some of its applications. Its JSON is that of /attribute, with nothing masked.
+// Attribute is a setting of the node, or of some of its applications. It has the same JSON as /attribute, with nothing masked.
 type Attribute struct {
 	ID           string        `json:"id"` // a UUID
 	Type         AttributeType `json:"type"`

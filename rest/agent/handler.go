@@ -14,7 +14,7 @@ import (
 // Config is what a Handler serves, and to whom. Only Agent is needed.
 type Config struct {
 	Agent Agent
-	// Organization is that of the node and of all its applications; "" is supvisors.
+	// Organization is the organization of the node and of all its applications; "" is supvisors.
 	Organization string
 	// InputNames are variables that users may set although they are refused to them (input_names).
 	InputNames []string

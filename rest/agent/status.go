@@ -12,7 +12,7 @@ type Status struct {
 	Exchange        string          // URL of the RPC interface of the Master; "" without one
 	ExchangeVersion string          // its version
 	OldestVersion   string          // of the node protocol that this node understands
-	Version         string          // of that of this node, and of its software
+	Version         string          // of the node protocol that this node speaks, and of its software
 	Connectivity    map[string]bool // by the nick name of the peer: could be reached at the last probe
 	Identifier      string
 	Nick            string

@@ -51,7 +51,7 @@ type Device interface {
 
 	// Scope returns what a key opens, false when it opens nothing. It takes as long for any key.
 	Scope(key string) (Scope, bool)
-	// RegenerateKey makes the key of this scope, the global one or that of an application, invalid and returns the new one.
+	// RegenerateKey invalidates the key of this scope (the global key or the key of an application) and returns the new one.
 	RegenerateKey(ctx context.Context, scope Scope) (key string, err error)
 
 	// Resolve returns the nodes that a request to the fleet is for, at least one, and exactly one when the target names one. The error is
@@ -85,7 +85,7 @@ type Scope struct {
 	Global bool
 	Read   bool
 	App    string // name of the group whose key it is; "" with the others
-	// Keyless marks a caller who is trusted for where it calls from (trust_loopback, a Unix socket): nothing secret is told to it.
+	// Keyless marks a caller that is trusted because of where it calls from (trust_loopback, a Unix socket). It gets no secrets.
 	Keyless bool
 }
 

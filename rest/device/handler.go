@@ -63,8 +63,8 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	h.serve(w, r, h.caller, false)
 }
 
-// ServeForwarded answers a request that another node of the cluster has forwarded for a caller with this scope. Whoever calls it has made
-// sure that it was that node. Such a request goes no further: the paths of the fleet do not exist for it.
+// ServeForwarded answers a request that another node of the cluster has forwarded for a caller with this scope. The calling code must have verified that
+// the request came from that node. Such a request goes no further: the paths of the fleet do not exist for it.
 func (h *Handler) ServeForwarded(w http.ResponseWriter, r *http.Request, scope Scope) {
 	h.serve(w, r, func(*http.Request) (Scope, error) { return scope, nil }, true)
 }

@@ -1,4 +1,4 @@
-// Package door is what the APIs have in common that are opened by keys: who calls, and for which route.
+// Package door has the common code of the APIs that use keys: it authenticates the client and finds the route.
 package door
 
 import (
@@ -17,16 +17,15 @@ import (
 	"github.com/supvisors/supvisors/rest/internal/respond"
 )
 
-// Door says who may come in. The zero value lets in those with a key, and root and the user of this process who come through a
-// Unix socket.
+// Door says which clients are admitted. The zero value admits clients with a key. Through a Unix socket, it also admits root and the user of this process.
 type Door struct {
-	// Login reports whether a user and a password fit; who has them may do everything. nil lets nobody in that way.
+	// Login reports whether a user and a password are right. A client with such a login may do everything. If Login is nil, no password is accepted.
 	Login func(user, password string) bool
-	// Known reports whether who sends a request was let in before, for this very request, and whether he may only look. nil knows nobody.
+	// Known reports whether the client was already authenticated for this request, and whether it may only read. If Known is nil, no client is known.
 	Known func(r *http.Request) (known, looks bool)
-	// TrustLoopback lets root and the user of this process in without a key when they call within this machine (trust_loopback). They must
-	// call it by an address, as localhost or by one of Hosts: another name may be one that the page of a stranger has made point here. Nobody
-	// else on this machine is trusted, a proxy under its own user neither, nor one of root that tells for whom it asks.
+	// TrustLoopback lets root and the user of this process in without a key when they call within this machine (trust_loopback). They must call it by an
+	// address, as localhost or by one of Hosts: another name may be one that the page of a stranger has made point here. No other local user is trusted.
+	// That includes a proxy under its own user, and a proxy of root that names its client in a header.
 	TrustLoopback bool
 	// Asks reports whether TrustLoopback does not hold for now. nil is never.
 	Asks  func() bool
@@ -37,7 +36,7 @@ type Door struct {
 	BodyTimeout time.Duration
 }
 
-// Authenticator settles who calls an API with keys.
+// Authenticator identifies the clients of an API with keys.
 type Authenticator struct {
 	*respond.Reader
 	door Door
@@ -67,7 +66,7 @@ func keyOf(r *http.Request) (key string, others bool) {
 	return "", header != ""
 }
 
-// Caller returns the permissions of the client: those of its key, all for a right password, reader for a known user who may only read, local for a trusted
+// Caller returns the permissions of the client: those of its key, all for a right password, reader for a known user that may only read, local for a trusted
 // address. The error names the cause and the cure. Wrong credentials are refused even where none are needed.
 func Caller[S any](a *Authenticator, r *http.Request, open func(key string) (S, bool), all, reader, local S) (who S, err error) {
 	if a.door.Known != nil {

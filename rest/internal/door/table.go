@@ -32,7 +32,7 @@ func (t *Table[R]) Add(path, verb string, route *R) {
 // Match is what a Table has for a request.
 type Match[R any] struct {
 	Path   string            // as it was added; "" when there is none such
-	Route  *R                // nil when the path has another verb; that of GET is for HEAD too
+	Route  *R                // nil when the path has another verb; the route of GET also serves HEAD
 	Params map[string]string // of the path, escaped
 	Allow  string            // the header of that name, when there is no Route
 }
