@@ -1,5 +1,5 @@
-// Package auth settles who sends a request and what he may do: by a login, a token or the owner of the other end of a Unix socket. A port without a login
-// asks browsers to call it by a name that no page of another site can have.
+// Package auth identifies the client of a request and its permissions: by a login, a token or the owner of the other end of a Unix socket. A port without a
+// login asks browsers to call it by a name that no page of another site can have.
 package auth
 
 import (
@@ -26,7 +26,7 @@ import (
 type Authenticator struct {
 	*Gate
 	config.Login
-	Unix     bool        // a socket, whose mode says who may open it
+	Unix     bool        // a Unix socket: its mode decides which users may open it
 	Guarded  bool        // it asks for a login even without users
 	Optional bool        // its own login is right, but not asked for
 	Hosts    *KnownHosts // by which browsers may call it while it asks for no login; nil for any
@@ -38,7 +38,7 @@ type Route struct {
 	JSON     bool        // its clients are programs, which are refused in JSON
 	SameSite bool        // pages of other sites may only look; without it, the handler sees to them
 	Judges   bool        // the handler looks at the role and the programs of its caller; without it, only admins may act, and users of some programs are refused
-	Keys     bool        // the handler has keys of its own: whoever gives no login of a user is left to it
+	Keys     bool        // the handler has keys of its own: it decides about requests without the login of a user
 	// Wait, if set, has the request wait before the handler gets it.
 	Wait func(context.Context)
 }

@@ -44,7 +44,7 @@ func NewGate(record func(ctx context.Context, what, result string, refused bool)
 	return g
 }
 
-// Use makes these the users of a node. Who is gone, or has another role, loses what he has open.
+// Use replaces the users of a node. If a user was removed or has another role, the open streams of this user end.
 func (g *Gate) Use(all []config.User, node string) {
 	before, now := *g.users.Load(), map[string]*member{}
 	for _, u := range all {
@@ -65,7 +65,7 @@ func (g *Gate) Use(all []config.User, node string) {
 	}
 }
 
-// Asks reports whether somebody has a name, so that each port asks for a login.
+// Asks reports whether the node has users. Then each port asks for a login.
 func (g *Gate) Asks() bool { return len(*g.users.Load()) > 0 }
 
 // logIn returns the user with this name and password, nil for none, or for how long the name is locked. It counts wrong passwords; tokens are too long to be

@@ -67,7 +67,7 @@ func (a Absence) Clause() string {
 	return "it " + a.String()
 }
 
-// Why is the Clause for a reader who sees that the node is lost.
+// Why is the Clause without the statement that the node is lost, for output that shows this already.
 func (a Absence) Why() string {
 	if a.Missed() {
 		return a.Reason

@@ -91,7 +91,7 @@ type Core struct {
 	effects []Effect
 }
 
-// New returns the Core of a node that knows nobody yet. The first event must be a LocalTick.
+// New returns the Core of a node that knows no peers yet. The first event must be a LocalTick.
 func New(now time.Time, cfg Config) *Core {
 	c := &Core{cfg: cfg, now: now, start: now, byID: map[string]*node{}, byApp: map[string]*application{}}
 	for _, id := range cfg.Instances {

@@ -1,5 +1,5 @@
-// Package cluster decides everything that the nodes of a Supvisors cluster do together: who is the Master, which node runs which
-// process, in which order applications start and stop, what happens when a node or a process is lost.
+// Package cluster decides everything that the nodes of a Supvisors cluster do together: which node is the Master, which node runs which process, in which
+// order applications start and stop, what happens when a node or a process is lost.
 //
 // It guarantees:
 //

@@ -170,7 +170,7 @@ type Reply struct {
 	Err    error
 }
 
-// Forget tells that a node has gone for good: nobody is to look for it any more.
+// Forget tells that a node has gone for good: the other nodes stop looking for it.
 type Forget struct{ Identifier string }
 
 // SaveTerm keeps the term on disk before anything that follows is done.
@@ -254,7 +254,7 @@ type Order struct {
 	ExtraArgs string           `json:"extra_args,omitempty"`
 	// Until is when the sender gives it up, by its monotonic clock as its ticks tell it; 0 for never. It is not to be carried out after that.
 	Until float64 `json:"until,omitempty"`
-	// Again tells that what is stopped is to be started again. If the sender is lost, nobody else may know.
+	// Again means that the stopped processes must start again. If the sender is lost, no other node may know that.
 	Again bool `json:"again,omitempty"`
 	// Cause and Strategy tell why, and how the node was chosen for a start. They are for the records of the node that carries it out.
 	Cause    Cause                  `json:"cause"`

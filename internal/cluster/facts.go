@@ -10,7 +10,7 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// Identity is who a node is: what supvisors_list says of it, and what it says of itself once it was met.
+// Identity describes a node: what supvisors_list says of it, and what it says of itself once it was met.
 type Identity struct {
 	Identifier  string   `json:"identifier"` // host:port
 	Nick        string   `json:"nick"`
@@ -90,7 +90,7 @@ type Tick struct {
 	Counter int     `json:"counter"`
 	Wall    float64 `json:"wall"` // seconds since the Epoch
 	Mono    float64 `json:"mono"` // seconds of the node's monotonic clock
-	// Sum is that of all its processes, 0 when it does not come with this tick; see compareSum.
+	// Sum is the checksum of all its processes, 0 when it does not come with this tick; see compareSum.
 	Sum uint64 `json:"sum,omitempty"`
 }
 
@@ -118,13 +118,13 @@ type ProcessInfo struct {
 	Expected   bool   `json:"expected,omitempty"`
 	SpawnErr   string `json:"spawnerr,omitempty"`
 	How        string `json:"how,omitempty"` // how its last child ended: "exit status 3"
-	By         string `json:"by,omitempty"`  // who had it enter its state, with the address
+	By         string `json:"by,omitempty"`  // the user that caused its state, with the address
 	ExtraArgs  string `json:"extra_args,omitempty"`
 	ByCluster  bool   `json:"by_cluster,omitempty"` // the cluster has started it, without a request
 	HasCrashed bool   `json:"has_crashed,omitempty"`
 	Disabled   bool   `json:"disabled,omitempty"`
 
-	Restarts      int     `json:"restarts,omitempty"`       // by itself, since somebody last started it
+	Restarts      int     `json:"restarts,omitempty"`       // automatic restarts since the last requested start
 	FlappingUntil float64 `json:"flapping_until,omitempty"` // since the Epoch; see process.Info.Flapping
 
 	NextRun float64 `json:"next_run,omitempty"` // by its schedule, since the Epoch

@@ -21,7 +21,7 @@ type Fact struct {
 	Cluster  State            // of a StateChanged
 	Before   State            // of a StateChanged: the one before
 	Term     uint64           // of a MasterChanged
-	Process  process.Namespec // of a conflict, a ProcessChanged or a ProcessForced; that of an application has a Group alone
+	Process  process.Namespec // of a conflict, a ProcessChanged or a ProcessForced; news about an application has only the Group
 	On       []Identity       // the nodes where the process of a ConflictBegan is up
 	Was, Is  *ProcessInfo     // of a ProcessChanged, on the Node in its State: nil before the node knew the process, and when it does not any more
 	Forced   *Forced          // of a ProcessForced

@@ -82,9 +82,9 @@ type Standing int
 const (
 	Serving   Standing = iota // it takes what is placed on it
 	Reserved                  // a member that is not chosen for any start
-	Draining                  // likewise, and what it runs of managed applications is moved elsewhere
+	Draining                  // as Reserved, and its processes of managed applications move to other nodes
 	Withdrawn                 // no member: it does its own work, in state OFF
-	Gone                      // likewise, for good: the others may forget it
+	Gone                      // withdrawn for good: the other nodes may forget it
 )
 
 var standingNames = []string{"SERVING", "RESERVED", "DRAINING", "WITHDRAWN", "GONE"}

@@ -39,7 +39,7 @@ type InstanceView struct {
 	Rival     string // the node whose nick it has, which is why it takes no part; "" for none
 	Differs   string // what is configured otherwise there, where that is tolerated
 	Load      int    // expected load of what is up there, in percent
-	Failure   bool   // a process has ended there in a way that nobody wanted
+	Failure   bool   // a process has ended there unexpectedly
 }
 
 // ApplicationView is one application with its processes, sorted by name.

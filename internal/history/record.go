@@ -10,13 +10,13 @@ type Record struct {
 	Kind    Kind   `json:"kind" xmlrpc:"kind"`
 	Name    string `json:"name,omitempty" xmlrpc:"name"`       // the process, or what a call named
 	State   string `json:"state,omitempty" xmlrpc:"state"`     // that the process entered
-	User    string `json:"user,omitempty" xmlrpc:"user"`       // who caused it
+	User    string `json:"user,omitempty" xmlrpc:"user"`       // the user that caused it
 	Address string `json:"address,omitempty" xmlrpc:"address"` // from where: an IP address, or "unix"
 	Door    string `json:"door,omitempty" xmlrpc:"door"`       // by which interface
 	Method  string `json:"method,omitempty" xmlrpc:"method"`   // that was called
 	Result  string `json:"result,omitempty" xmlrpc:"result"`   // "ok" or the fault
 	Text    string `json:"text" xmlrpc:"text"`                 // all of it in one sentence
-	Alarm   string `json:"alarm,omitempty" xmlrpc:"-"`         // what of it may concern somebody who is not looking, a word of [notify:x]; "" for nothing
+	Alarm   string `json:"alarm,omitempty" xmlrpc:"-"`         // the event of [notify:x] that this record triggers; "" for none
 	First   bool   `json:"first,omitempty" xmlrpc:"-"`         // nothing that has happened before to the process is a cause of it
 }
 
@@ -33,10 +33,10 @@ const (
 	Daemon  Kind = "daemon"  // its start and end
 )
 
-// StartedAgain is in the Text of a start that nobody has asked for.
+// StartedAgain is in the Text of an automatic start.
 const StartedAgain = "started again by itself"
 
-// TimeFormat is that of times, which are in UTC: they sort as text.
+// TimeFormat is the layout of times. They are in UTC, so they sort as text.
 const TimeFormat = "2006-01-02T15:04:05.000000Z"
 
 // At returns a moment as records have it.

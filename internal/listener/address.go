@@ -17,8 +17,8 @@ type Address struct {
 	IPv6 bool   // an empty Host stands for all interfaces
 }
 
-// ParseAddress reads "host:port", "*:port", ":port", "port" or "[address]:port", as Supervisor's inet_address does but for the last one; the port is what
-// follows the last colon, also in "::1:9001". A port is 1 to 65535. The texts of errors are Supervisor's.
+// ParseAddress reads "host:port", "*:port", ":port", "port" or "[address]:port", as Supervisor's inet_address does, which lacks the last form. The port is
+// what follows the last colon, also in "::1:9001". A port is 1 to 65535. The texts of errors are Supervisor's.
 func ParseAddress(s string) (Address, error) {
 	host, port := "", s
 	i := strings.LastIndexByte(s, ':')

@@ -100,8 +100,8 @@ func hasHost(head []byte) bool {
 	return false
 }
 
-// Arrivals are the connections of a server whose first request no handler has yet. http.Server.Shutdown drops such requests: who wants to answer all
-// closes the listener, waits for the arrivals, and shuts the server down then.
+// Arrivals are the connections of a server whose first request no handler has yet. http.Server.Shutdown drops such requests: to answer all of them, the
+// caller closes the listener, waits for the arrivals, and shuts the server down then.
 type Arrivals struct {
 	mu   sync.Mutex
 	list map[net.Conn]struct{}
@@ -144,7 +144,7 @@ func (a *Arrivals) gone(c net.Conn) {
 	}
 }
 
-// Wait returns when there are none, or patience is over: who is silent for longer has nothing to lose. It is called once.
+// Wait returns when there are none, or patience is over: a client that is silent for longer has no request to lose. It is called once.
 func (a *Arrivals) Wait(patience time.Duration) {
 	a.mu.Lock()
 	if len(a.list) == 0 {

@@ -12,7 +12,7 @@ const tlsByte = 0x16
 // Secure is how a port speaks TLS beside plain HTTP.
 type Secure struct {
 	TLS *tls.Config
-	// Streams and Packets are the protocols (ALPN) of gossip, which is for who passes Peer.
+	// Streams and Packets are the protocols (ALPN) of gossip. Only connections that Peer accepts may use them.
 	Streams, Packets string
 	Peer             func(tls.ConnectionState) error
 }

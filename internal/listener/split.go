@@ -22,9 +22,9 @@ const Silence = 10 * time.Second
 // maxAcceptDelay bounds the pause after a failed Accept; such failures are a lack of descriptors or memory.
 const maxAcceptDelay = time.Second
 
-// Split shares one listener between HTTP (or TLS, to be wrapped by the caller) and gossip. Each outlet is a net.Listener of its
-// own; closing an outlet refuses the connections of its kind and leaves the others alone, and it can be opened again. The byte of
-// a gossip connection is taken off, that of an HTTP connection is read again.
+// Split shares one listener between HTTP (or TLS, to be wrapped by the caller) and gossip. Each outlet is a net.Listener of its own; closing an outlet
+// refuses the connections of its kind and leaves the others alone, and it can be opened again. The Split removes the first byte of a gossip connection. An
+// HTTP connection keeps its first byte.
 type Split struct {
 	HTTP, Streams, Packets *Outlet
 
@@ -45,7 +45,7 @@ func NewSplit(ln net.Listener, silence time.Duration, logger *slog.Logger) *Spli
 	return NewSecureSplit(ln, nil, silence, logger)
 }
 
-// NewSecureSplit returns a Split of a port that speaks TLS with those who begin with it; gossip has to. nil is for a port that does not.
+// NewSecureSplit returns a Split of a port that speaks TLS with clients that begin a handshake. Gossip must use TLS. nil is for a port that does not.
 func NewSecureSplit(ln net.Listener, secure *Secure, silence time.Duration, logger *slog.Logger) *Split {
 	s := &Split{ln: ln, secure: secure, silence: silence, log: logger, HTTP: newOutlet(ln.Addr()), Streams: newOutlet(ln.Addr()), Packets: newOutlet(ln.Addr())}
 	s.ctx, s.stop = context.WithCancel(context.Background())
@@ -56,7 +56,7 @@ func NewSecureSplit(ln net.Listener, secure *Secure, silence time.Duration, logg
 // Addr is the address of the port.
 func (s *Split) Addr() net.Addr { return s.ln.Addr() }
 
-// Drain accepts nothing more, and returns when the connections that have been accepted are given away, but for those that have been silent for too long.
+// Drain accepts nothing more, and returns when the connections that have been accepted are given away, except for those that have been silent for too long.
 // Others wait at the port.
 func (s *Split) Drain(patience time.Duration) {
 	s.draining.Store(true)
@@ -199,7 +199,7 @@ func (o *Outlet) Accept() (net.Conn, error) {
 	}
 }
 
-// Close refuses connections until the next Open. Whoever waits in Accept is told.
+// Close refuses connections until the next Open. A waiting Accept returns an error.
 func (o *Outlet) Close() error {
 	o.mu.Lock()
 	defer o.mu.Unlock()

@@ -33,9 +33,9 @@ type Unix struct {
 	UID, GID int         // owner (chown); -1 leaves it as it is
 }
 
-// Listen opens the socket. It is made under a temporary name in the same directory and linked to Path when it is complete. When
-// Path exists and a connection to it works, the error is EADDRINUSE; when nothing answers, the file is a stale socket and replaced.
-// A failure is an [*OpenError], but for a chown that is not permitted, which has Supervisor's own text.
+// Listen opens the socket. It is made under a temporary name in the same directory and linked to Path when it is complete. When Path exists and a
+// connection to it works, the error is EADDRINUSE; when nothing answers, the file is a stale socket and replaced. A failure is an [*OpenError], except for
+// a chown that is not permitted, which has Supervisor's own text.
 //
 // Closing the listener removes Path, unless another program has replaced it meanwhile.
 func (u Unix) Listen(ctx context.Context, logger *slog.Logger) (net.Listener, error) {
@@ -124,7 +124,7 @@ func (u Unix) create(ctx context.Context, temp string) (*net.UnixListener, error
 	return ln, nil
 }
 
-// RemoveStale removes what is at the path when it is a socket that nobody serves. When somebody does, the error is EADDRINUSE.
+// RemoveStale removes the file at the path if it is a socket without a listener. If a process listens there, the error is EADDRINUSE.
 func (u Unix) RemoveStale(ctx context.Context, logger *slog.Logger) error {
 	info, err := os.Lstat(u.Path)
 	switch {

@@ -10,15 +10,15 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// ErrNoMaster tells that nobody can move anything away from this node.
+// ErrNoMaster tells that no Master can move programs away from this node.
 var ErrNoMaster = errors.New("there is no Master")
 
 // onTheirWay is how long an order may take to its node: others may have sent one here before they knew that this node is Draining.
 const onTheirWay = tickPeriod
 
-// Drained waits until the Master has moved what is managed on a node that is Draining, as the Views of that node tell: nothing of it is up there,
-// and nothing of it is about to be started elsewhere. It does not wait for what else the others do, nor for the end of conflicts. The error is
-// ErrNoMaster, or that of ctx.
+// Drained waits until the Master has moved what is managed on a node that is Draining, as the Views of that node tell: nothing of it is up there, and
+// nothing of it is about to be started elsewhere. It does not wait for what else the others do, nor for the end of conflicts. The error is ErrNoMaster, or
+// the error of ctx.
 func Drained(ctx context.Context, views <-chan *cluster.View) error {
 	ran := map[process.Namespec]bool{}
 	var alone <-chan time.Time // set while only others have something to do

@@ -14,7 +14,7 @@ import (
 type Local interface {
 	// All returns every process with its configuration.
 	All() []LocalProcess
-	// Start starts a process with extra arguments and returns when the spawn was tried. ctx has the caller, as that of Stop.
+	// Start starts a process with extra arguments and returns when the spawn was tried. ctx has the caller, as for Stop.
 	Start(ctx context.Context, ns process.Namespec, extraArgs string) error
 	// Stop begins to stop a process.
 	Stop(ctx context.Context, ns process.Namespec) error

@@ -88,10 +88,10 @@ func (n *Node) ShutOut(revoked []cluster.Identity) {
 // Refuse has the node say why its cluster does not take it. It withdraws first.
 func (n *Node) Refuse(reason string) { n.inbox.put(cluster.LocalRefused{Reason: reason}) }
 
-// Join makes a node that is no member one. It returns when a peer was met, or at once when no member of the cluster answers: then this node
-// is its first one, if the secret is proven. After an error, the node is no member: ErrSecret and ErrStranger when the others refuse it,
-// ErrUnproven when there are none, ErrMember when it had joined before, that of ctx when nobody was met in time. While the node joins or
-// withdraws, others who want that wait.
+// Join makes a node that is no member one. It returns when a peer was met, or at once when no member of the cluster answers: then this node is its first
+// one, if the secret is proven. After an error, the node is no member: ErrSecret and ErrStranger when the others refuse it, ErrUnproven when there are
+// none, ErrMember when it had joined before, the error of ctx when no peer was met in time. While the node joins or withdraws, other calls to join or
+// withdraw wait.
 func (n *Node) Join(ctx context.Context, j Joining) error {
 	if j.Standing < cluster.Serving || j.Standing >= cluster.Withdrawn {
 		return fmt.Errorf("join as %s: not the standing of a member", j.Standing)
@@ -171,7 +171,7 @@ func (n *Node) checkJoin(ctx context.Context, j Joining) error {
 }
 
 // Reach asks a node that is configured whether it would take this one, whatever is known of it. nil is the answer of a node of this cluster; else the error
-// is that of [gossip.CheckJoin], or of the network.
+// comes from [gossip.CheckJoin], or from the network.
 func (n *Node) Reach(ctx context.Context, identifier string) error {
 	g := n.cfg.Gossip
 	g.Name = n.cfg.Core.Self

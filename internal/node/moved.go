@@ -13,8 +13,8 @@ import (
 // ErrAway tells that a node has gone while it was being drained.
 var ErrAway = errors.New("the node does not answer any more")
 
-// Moved waits until the Master has moved away what it can from a node that a user drains, as the Views of any node tell. Programs that no other node
-// can take, or whose application holds an update lock, are not waited for. The error is ErrAway, ErrNoMaster, or that of ctx.
+// Moved waits until the Master has moved away what it can from a node that a user drains, as the Views of any node tell. Programs that no other node can
+// take, or whose application holds an update lock, are not waited for. The error is ErrAway, ErrNoMaster, or the error of ctx.
 func Moved(ctx context.Context, views <-chan *cluster.View, identifier string) error {
 	ran := map[process.Namespec]bool{}
 	var rest <-chan time.Time // set while nothing moves, which may be as the Master has yet to hear of the node

@@ -42,15 +42,15 @@ type Config struct {
 	Token string
 	// SaveTerm keeps the term on disk.
 	SaveTerm func(term uint64) error
-	// Moved is told of each new "ip:port" of this node; nil for nobody. It must not wait.
+	// Moved is called with each new "ip:port" of this node. It may be nil. It must not wait.
 	Moved func(address string)
 	// End restarts or shuts down this node. It must not wait for the Node.
 	End func(restart bool)
-	// Ordered is told of each order to start or stop a process, just before it is carried out on this node; nil for nobody. It is called
-	// from several goroutines, and the order waits for it.
+	// Ordered is called with each order to start or stop a process, just before it is carried out on this node. It may be nil. It is called from several
+	// goroutines, and the order waits for it.
 	Ordered func(cluster.Order)
-	// Sent is told of each order that this node gives, and Forced of each process that it could not have started or stopped; nil for nobody. The driver
-	// calls them: they must not wait.
+	// Sent is called with each order that this node gives, and Forced with each process that it could not have started or stopped. Both may be nil. The
+	// driver calls them: they must not wait.
 	Sent   func(cluster.Order)
 	Forced func(cluster.Forced)
 	// ReadRules reads the rules files of this node again and applies them; nil when it has none. The error says why the old rules stay in force.
@@ -132,13 +132,13 @@ func (n *Node) Clock() Clock { return n.clock }
 // View returns the cluster as it is after the last event. It is never nil.
 func (n *Node) View() *cluster.View { return n.view.Load() }
 
-// Health is how well the node stands with its peers, for those who watch over it.
+// Health describes the connections of the node to its peers, for monitoring.
 type Health struct {
 	gossip.Health
 	Orders int // that wait for delivery to their nodes, or are being delivered
 }
 
-// Health returns how well the node stands with its peers. It waits for nobody.
+// Health returns how well the node stands with its peers. It never blocks.
 func (n *Node) Health() Health {
 	h := Health{Orders: int(n.orders.Load())}
 	if s := n.membership.Load(); s != nil {
@@ -147,8 +147,7 @@ func (n *Node) Health() Health {
 	return h
 }
 
-// Ticked returns when the driver has taken its tick into account last, for those who watch over it; zero before the first time. It waits
-// for nobody.
+// Ticked returns when the driver last handled its tick, or zero before the first one. It is for health checks and never blocks.
 func (n *Node) Ticked() time.Time {
 	if at := n.ticked.Load(); at != nil {
 		return *at

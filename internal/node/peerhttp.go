@@ -20,8 +20,8 @@ const (
 	callerParam = "for"
 )
 
-// Request sends a signed request to the port of a peer and returns its answer, which is known to come from that peer. The path begins with
-// /cluster/; it may have a query. The peer learns who the caller of ctx is. The caller of Request closes the body.
+// Request sends a signed request to the port of a peer and returns its answer, which is known to come from that peer. The path begins with /cluster/; it
+// may have a query. The peer learns the caller that ctx carries. The caller of Request closes the body.
 func (n *Node) Request(ctx context.Context, method, identifier, path string, body []byte) (*http.Response, error) {
 	if by := caller.From(ctx); by != (caller.Caller{}) {
 		text, err := json.Marshal(by)

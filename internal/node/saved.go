@@ -31,15 +31,15 @@ type Saved struct {
 	Standing *cluster.Standing `json:"standing,omitempty"`
 }
 
-// EndStreams ends the streams to the peers, who begin others at once. To be called when these wait for the next image.
+// EndStreams ends the streams to the peers, which open new ones at once. Call it when new connections wait for the next image.
 func (n *Node) EndStreams() {
 	if s := n.membership.Load(); s != nil {
 		s.log.Close()
 	}
 }
 
-// Freeze ends Run without a word to the peers, for whom the node goes on when another image takes it up soon. The port must not take in
-// anybody any more.
+// Freeze ends Run without a word to the peers, for whom the node goes on when another image takes it up soon. The port must not accept connections any
+// more.
 func (n *Node) Freeze(ctx context.Context) (saved Saved, err error) {
 	err = n.call(ctx, func(work context.Context) {
 		if s := n.membership.Load(); s != nil {

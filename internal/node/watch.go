@@ -12,8 +12,8 @@ type watchers struct {
 	list []*Watch
 }
 
-// Watch brings the Views of a Node in their order, from the one at its beginning on. A reader that falls behind loses the oldest ones:
-// the difference to the next one is then that of several events.
+// Watch brings the Views of a Node in their order, from the one at its beginning on. A reader that falls behind loses the oldest ones: the difference to
+// the next one then covers several events.
 type Watch struct {
 	// C brings the Views. It is never closed.
 	C <-chan *cluster.View

@@ -13,8 +13,8 @@ const LevelCritical = slog.Level(12)
 type Effect interface{ effect() }
 
 type (
-	// Spawn asks for a child. The answer, ChildSpawned or ChildNotSpawned, is the next event of the machine. Asked tells whether somebody has
-	// asked for the start; else the process is restarted by itself.
+	// Spawn asks for a child. The answer, ChildSpawned or ChildNotSpawned, is the next event of the machine. Asked tells whether the start was requested.
+	// Otherwise it is an automatic restart.
 	Spawn struct{ Asked bool }
 	// CheckNeeds asks whether all is there that the process needs. The answer is NeedsChecked, and another one whenever it changes, until nothing
 	// is missing or the process does not wait any more.
@@ -42,7 +42,7 @@ type (
 	Changed struct{ Change Change }
 	// HealthChanged announces that a RUNNING process is unhealthy, for another reason than before, or healthy again.
 	HealthChanged struct{ Info Info }
-	// Crashed tells that the child has ended, and nobody wanted that. It follows the change.
+	// Crashed tells that the child has ended unexpectedly. It follows the change.
 	Crashed struct {
 		Info   Info // after it
 		PID    int

@@ -7,7 +7,7 @@ import (
 	"github.com/supvisors/supvisors/internal/process/caller"
 )
 
-// Event is something that happens to a process: a wish of somebody, news of its child, the timer, or a changed setting.
+// Event is something that happens to a process: a request, news of its child, the timer, or a changed setting.
 type Event interface{ kind() kind }
 
 type (
@@ -19,8 +19,8 @@ type (
 	}
 	// DoAutoStart is the start of the daemon: it starts a process that was never started and is not held back.
 	DoAutoStart struct{}
-	// DoSchedule has the process run by its schedule from now on, if it has one. Due is when a daemon before this one would have run it next, zero when
-	// nobody knows.
+	// DoSchedule has the process run by its schedule from now on, if it has one. Due is when a daemon before this one would have run it next, or zero if
+	// that is unknown.
 	DoSchedule struct{ Due time.Time }
 	// PlanSchedule shows the next run before the daemon has started: nothing runs by the schedule until DoSchedule, or a start.
 	PlanSchedule struct{ Due time.Time }
@@ -28,7 +28,7 @@ type (
 	DoRun struct{}
 	// ClockSet tells that the wall clock was set, by how much; back if that is negative.
 	ClockSet struct{ By time.Duration }
-	// DoStop is the wish to stop the process. With Hold, it is not signalled before UsersStopped: others who need it are stopped first.
+	// DoStop is the wish to stop the process. With Hold, it is not signalled before UsersStopped: its dependents are stopped first.
 	DoStop struct {
 		Hold bool
 		For  Cause
@@ -36,7 +36,7 @@ type (
 	// DoRestart has the process stop and be started again, for this reason. One that has no child is left alone.
 	DoRestart struct {
 		Why  string
-		Hold bool // as that of DoStop
+		Hold bool // see DoStop.Hold
 		By   caller.Caller
 	}
 	// DoGiveUp ends the attempts to start a process in BACKOFF, when the daemon shuts down.
@@ -54,7 +54,7 @@ type (
 	// ChildExited tells that the child was reaped.
 	ChildExited struct {
 		Status syscall.WaitStatus
-		Why    string // it never became its program; "" when it did, or nobody knows
+		Why    string // it never became its program; "" when it did, or if that is unknown
 	}
 	// SignalRefused tells that the kernel refused the signal of the effect Kill, for another reason than that the child has
 	// just gone.
@@ -63,7 +63,7 @@ type (
 	// NeedsChecked answers the effect CheckNeeds: what is missing, "db (BACKOFF)", or "" when nothing is. Culprit is what will not get there by
 	// itself, "" for nothing.
 	NeedsChecked struct{ Missing, Culprit string }
-	// UsersStopped tells that those have stopped who need the process.
+	// UsersStopped reports that the dependents of the process have stopped.
 	UsersStopped struct{}
 	// HookEnded tells that the command of the effect RunHook has ended; Err is "" when it has done its work.
 	HookEnded struct {

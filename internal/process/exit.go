@@ -8,7 +8,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Unwatched is the status of a process that was no child of this daemon: nobody tells how it has ended.
+// Unwatched is the status of a process that was no child of this daemon: the daemon cannot learn how it ended.
 const Unwatched = ^syscall.WaitStatus(0)
 
 // ExitText returns the exit status that clients see, -1 for a death by signal, and how Supervisor's log words it:

@@ -8,7 +8,7 @@ const (
 	flappingPeriod   = 10 * time.Minute
 )
 
-// Restarts are the starts that nobody asked for, by autorestart or after a start that went wrong, since somebody last started the process.
+// Restarts are the automatic starts, by autorestart or after a start that went wrong, since the last requested start.
 type Restarts struct {
 	Count  int                         `json:"count"`
 	Latest [flappingRestarts]time.Time `json:"latest"` // oldest first, zero for none
@@ -48,7 +48,7 @@ func (s *step) calmDown() {
 // Flapping reports whether the process comes up again and again: three automatic restarts within ten minutes.
 func (i *Info) Flapping(now time.Time) bool { return now.Before(i.FlappingUntil) }
 
-// ComesBack reports whether a process that is down will be started again without anybody's help.
+// ComesBack reports whether a process that is down will be started again automatically.
 func (i *Info) ComesBack(s *Spec) bool {
 	return i.Again || i.State == Exited && !i.Disabled && s.Restarts(i.ExitStatus)
 }

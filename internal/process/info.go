@@ -30,13 +30,13 @@ type Info struct {
 	Unhealthy  Unhealthy // RUNNING: it does not do its work
 
 	Waiting string // STARTING: what the process waits for, "" when only time has to pass
-	Needy   bool   // STARTING: that is other processes; STOPPING: those who need it are stopped first
-	Culprit string // STARTING: of that, what will not get there without somebody's help
+	Needy   bool   // STARTING: it waits for other processes; STOPPING: its dependents stop first
+	Culprit string // STARTING: the dependency that will not become ready unless a user acts
 
 	NextRun time.Time // by its schedule; zero while that does not hold
 	LastRun Run       // of a process with a schedule
 
-	Restarts      int       // by itself, since somebody last started it
+	Restarts      int       // automatic restarts since the last requested start
 	FlappingUntil time.Time // see Flapping; zero when it does not flap
 
 	StdoutLog, StderrLog string // paths of the log files, "" when there are none
@@ -47,7 +47,7 @@ type Info struct {
 // Cause is why a process has entered a state, and for whom. The zero value is that it did so by itself.
 type Cause struct {
 	By  caller.Caller `json:"by,omitzero"`
-	Why string        `json:"why,omitempty"` // "" when somebody has just asked for it
+	Why string        `json:"why,omitempty"` // "" for a plain request
 }
 
 // Autostarted is why processes are started with the daemon, or with their group.

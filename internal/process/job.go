@@ -9,7 +9,7 @@ import (
 // Job is what a program section says about when its processes run, and for how long. Without any of it nothing starts them but Supervisor's rules.
 type Job struct {
 	Schedule  string // as written, "" for none
-	Timezone  string // of the tz database, "" for that of the daemon
+	Timezone  string // of the tz database, "" for the time zone of the daemon
 	Overlap   Overlap
 	TimeLimit time.Duration // from the spawn; 0 for none
 	CatchUp   bool          // one run after the start of the daemon, when a time was missed

@@ -31,8 +31,8 @@ func (r StopRules) With(spec *Spec) *Spec {
 	return &s
 }
 
-// LeftMemory is that of a process whose child was left by a daemon that was killed. It is RUNNING, or STOPPING if it is not kept; then it is told so by
-// UsersStopped, and started again after that if that is wanted.
+// LeftMemory returns the Memory of a process whose child was left by a daemon that was killed. It is RUNNING, or STOPPING if it is not kept; then it is
+// told so by UsersStopped, and started again after that if that is wanted.
 func LeftMemory(pid int, start time.Time, rules StopRules, keep, again bool) Memory {
 	m := Memory{State: Running, PID: pid, Start: start, Left: &rules}
 	if !keep {

@@ -29,7 +29,7 @@ type LogSpec struct {
 	Format   LogFormat `json:",omitempty"` // of lines in files
 	Compress bool      `json:",omitempty"` // old files
 	RotateAt string    `json:",omitempty"` // a schedule; "" for none
-	Owner    *Owner    `json:",omitempty"` // of new files; nil for that of the file before, and at first the user of the daemon
+	Owner    *Owner    `json:",omitempty"` // of new files; nil means the owner of the previous file, and at first the user of the daemon
 	Mode     int       `json:",omitempty"` // permissions of new files; 0 for those of the file before, and at first what the umask leaves
 }
 

@@ -48,7 +48,7 @@ type Memory struct {
 	Killing    bool      `json:"killing,omitempty"`
 
 	Phase    Phase           `json:"phase,omitempty"`
-	Asked    bool            `json:"asked,omitempty"`   // somebody has asked for the present start
+	Asked    bool            `json:"asked,omitempty"`   // the present start was requested
 	Again    bool            `json:"again,omitempty"`   // STOPPING: it is to be started again
 	Wish     *DoStart        `json:"wish,omitempty"`    // STOPPING: a user has asked for that
 	Hung     bool            `json:"hung,omitempty"`    // STOPPING: it was not alive

@@ -20,7 +20,7 @@ const (
 	RestartAlways                        // autorestart=true
 )
 
-// EndDaemon says when the end of a process is that of the daemon (end_daemon), for containers.
+// EndDaemon says when the end of a process also ends the daemon (end_daemon), for containers.
 type EndDaemon int
 
 // The values of EndDaemon.
@@ -114,7 +114,7 @@ func (s *Spec) StartTime() time.Duration {
 	return d
 }
 
-// StopTime is how long a stop may take before SIGKILL. Those who need the process, which are stopped first, do not count.
+// StopTime is how long a stop may take before SIGKILL. It does not include the time for the dependents, which stop first.
 func (s *Spec) StopTime() time.Duration { return Seconds(s.StopWaitSecs) + s.hookTime(PreStop) }
 
 func (s *Spec) hookTime(h Hook) time.Duration {

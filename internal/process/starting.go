@@ -18,7 +18,7 @@ const (
 	AwaitNeeds           // STARTING: what the process needs
 	AwaitPreStart        // STARTING
 	notReadyBefore       // in the memory of a former release: see Memory.Overtime
-	AwaitUsers           // STOPPING: those who need the process are stopped first
+	AwaitUsers           // STOPPING: its dependents are stopped first
 	AwaitPreStop         // STOPPING
 )
 

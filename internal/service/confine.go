@@ -191,7 +191,7 @@ func ownOf(value, kind any, who caller.Caller) any {
 	return own.Interface()
 }
 
-// MessagesOf returns what chooses the messages of the event interface that somebody may get; nil for all.
+// MessagesOf returns a filter for the messages of the event interface that a caller may get, or nil if it may get all.
 func MessagesOf(who caller.Caller) func(body []byte) bool {
 	if who.Programs == "" {
 		return nil

@@ -32,14 +32,14 @@ const (
 	deletedApplication = 4
 )
 
-// Audience is whoever listens to the event interface. Publish must not wait; the body is only good during the call.
+// Audience receives the messages of the event interface. Publish must not wait; the body is only good during the call.
 type Audience interface {
 	Wants(header string) bool
 	Publish(header string, body []byte)
 }
 
-// Feed tells an Audience what changes in the cluster, in the messages of Supvisors' event interface. The facts of a View tell what has happened. What is not
-// shown as it was in the last View is sent as it is now. A message that nobody wants is not made.
+// Feed tells an Audience what changes in the cluster, in the messages of Supvisors' event interface. The facts of a View tell what has happened. What is
+// not shown as it was in the last View is sent as it is now. A message that the Audience does not want is not made.
 type Feed struct {
 	s     *supvisors
 	to    Audience

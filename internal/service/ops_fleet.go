@@ -9,7 +9,7 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// Fleet changes who belongs to the cluster. An error says why that is not for this node to do.
+// Fleet changes the members of the cluster. An error says why that is not for this node to do.
 type Fleet interface {
 	// JoinToken returns what lets so many hosts join, until its time is over.
 	JoinToken(expires time.Duration, uses int) (string, error)

@@ -16,7 +16,7 @@ type ProcessStatus struct {
 	Node     string  `xmlrpc:"node"`
 	CPU      float64 `xmlrpc:"cpu"`      // percent of one processor
 	Memory   float64 `xmlrpc:"memory"`   // bytes; an int ends at 2 GB in XML-RPC
-	Restarts int     `xmlrpc:"restarts"` // by itself, since somebody last started it
+	Restarts int     `xmlrpc:"restarts"` // automatic restarts since the last requested start
 	Flapping bool    `xmlrpc:"flapping"`
 	Problem  string  `xmlrpc:"problem"` // what is wrong with it, "" for nothing
 }

@@ -27,7 +27,7 @@ type Deps struct {
 	PID               int    // of the daemon
 	Log               *supervisor.ActivityLog
 
-	Marks   *logfile.Marks                         // when lines of raw logs were written; nil when nobody knows
+	Marks   *logfile.Marks                         // when lines of raw logs were written; nil if that is unknown
 	History *history.Log                           // what has happened; without it nothing tells
 	Crashes *crash.Store                           // needed with it
 	Examine func(context.Context) []doctor.Problem // looks for what is wrong here and with other nodes; nil finds nothing
@@ -40,12 +40,12 @@ type Deps struct {
 	Image   func() Image
 	Upgrade func(ctx context.Context, path string) error
 
-	// CheckRestart returns why the daemon could not start again with its files as they are now, and CheckRestarts likewise for all nodes of the
+	// CheckRestart returns why the daemon could not start again with its files as they are now, and CheckRestarts does the same for all nodes of the
 	// Cluster; nil is always fine.
 	CheckRestart  func() error
 	CheckRestarts func(context.Context) error
 
-	Fleet   Fleet          // who belongs to the cluster; needed with Upgrade
+	Fleet   Fleet          // changes the members of the cluster; needed with Upgrade
 	Place   Place          // of this node in its cluster; nil for none: some ops.* rows are missing then
 	Cluster Cluster        // nil without [rpcinterface:supvisors]: there are no supvisors.* rows then
 	Options cluster.Config // of the Cluster

@@ -28,7 +28,7 @@ func (e *NoFileError) Error() string {
 	return "no log file " + e.Path
 }
 
-// WaitsError says that a start waits for what will not get there without somebody's help. The wish stands.
+// WaitsError says that a start waits for a dependency that will not become ready unless a user acts. The request stays pending.
 type WaitsError struct {
 	Missing string
 	Culprit string // of that, or further down

@@ -19,8 +19,8 @@ import (
 // maxPID is the length of the longest pid, with some room.
 const maxPID = 12
 
-// WritePIDFile writes the pid of this process and a line feed to path, as supervisord does. Whoever reads the file meanwhile finds a pid: it is left
-// alone if it is right, and written over in one go otherwise. Another file in its place would need a folder where the daemon may write.
+// WritePIDFile writes the pid of this process and a line feed to path, as supervisord does. A concurrent reader always finds a pid: the file is left alone
+// if it is right, and written over in one go otherwise. Another file in its place would need a folder where the daemon may write.
 func WritePIDFile(path string) error {
 	text := fmt.Appendln(nil, os.Getpid())
 	longer := false // than text, is what is there
@@ -46,8 +46,9 @@ func WritePIDFile(path string) error {
 	return nil
 }
 
-// ClearChildLogs removes the log files that AUTO gave to children of a daemon of that identifier, with their backups.
-// Those of other users stay, but for the owners that log_owner names: with default options, all daemons of a host share the folder for temporary files. It returns what could not be removed, if anything.
+// ClearChildLogs removes the log files that AUTO gave to children of a daemon of that identifier, with their backups. Those of other users stay, except for
+// the owners that log_owner names: with default options, all daemons of a host share the folder for temporary files. It returns what could not be removed,
+// if anything.
 func ClearChildLogs(dir, identifier string, owners ...int) []error {
 	auto := regexp.MustCompile(`^.+?---` + regexp.QuoteMeta(identifier) + `-\S+\.log\.?\d{0,4}`)
 	owners = append(owners, os.Geteuid())

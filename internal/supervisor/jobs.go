@@ -16,7 +16,7 @@ type Jobs struct {
 
 // Job is one of them.
 type Job struct {
-	Stopped  bool      `json:"stopped,omitempty"`  // by somebody: it has no next run until it is started
+	Stopped  bool      `json:"stopped,omitempty"`  // on request: it has no next run until it is started
 	Due      time.Time `json:"due,omitzero"`       // its next run, with catch_up
 	Schedule string    `json:"schedule,omitempty"` // that Due is of
 }

@@ -90,8 +90,8 @@ func (s *Supervisor) startThose(list []*managed, wanted func(*managed) bool) {
 	}
 }
 
-// End makes the daemon leave the state RUNNING, for Shutdown or Restarting. A shutdown overrides a restart and is never taken
-// back; End reports whether the wish counts. Whoever waits for Ending then calls Shutdown, which stops the processes on behalf of the first caller.
+// End makes the daemon leave the state RUNNING, for Shutdown or Restarting. A shutdown overrides a restart and is never taken back; End reports whether the
+// wish counts. The goroutine that waits for Ending then calls Shutdown, which stops the processes on behalf of the first caller.
 func (s *Supervisor) End(ctx context.Context, to State) bool {
 	for {
 		now := s.State()
@@ -113,13 +113,12 @@ func (s *Supervisor) End(ctx context.Context, to State) bool {
 // Ending returns a channel that is closed when the daemon leaves the state RUNNING.
 func (s *Supervisor) Ending() <-chan struct{} { return s.ending }
 
-// EndedBy returns who has made it leave that state. It is called when Ending is closed.
+// EndedBy returns the caller that made it leave that state. It is called when Ending is closed.
 func (s *Supervisor) EndedBy() caller.Caller { return s.endedBy }
 
-// Shutdown stops all processes in the reverse order of their start: the groups with the highest priority number first, those
-// of one priority together, and the next ones when they have stopped. Event listeners come last, once they have heard of that. Nothing is
-// started meanwhile. It ends the state RUNNING if that was not done. The error is that of ctx, and then Shutdown may be called again;
-// otherwise the Supervisor has ended.
+// Shutdown stops all processes in the reverse order of their start: the groups with the highest priority number first, those of one priority together, and
+// the next ones when they have stopped. Event listeners come last, once they have heard of that. Nothing is started meanwhile. It ends the state RUNNING if
+// that was not done. If ctx ends first, it returns the error of ctx, and Shutdown may be called again; otherwise the Supervisor has ended.
 func (s *Supervisor) Shutdown(ctx context.Context) error {
 	if s.State() == Running {
 		s.End(ctx, Shutdown)

@@ -29,7 +29,7 @@ type output struct {
 	behind io.Closer // nil for one that stays open
 }
 
-// Failed returns why the last line could not be written to the logfile, nil when it was. It waits for nobody.
+// Failed returns why the last line could not be written to the logfile, nil when it was. It never blocks.
 func (a *ActivityLog) Failed() error {
 	if err := a.failed.Load(); err != nil {
 		return *err

@@ -28,8 +28,8 @@ func (op operation) begin(ctx context.Context, m *managed) (rest, error) {
 	return finish, err
 }
 
-// StartProcess starts a process, with wait until it is RUNNING. Errors, beside ErrBadName, are those of child.Actor.Start; while
-// waiting also a *child.SpawnError, or ErrAbnormalTermination when somebody stopped it.
+// StartProcess starts a process, with wait until it is RUNNING. Errors, beside ErrBadName, are those of child.Actor.Start; while waiting also a
+// *child.SpawnError, or ErrAbnormalTermination when another caller stopped it.
 func (s *Supervisor) StartProcess(ctx context.Context, ns process.Namespec, wait bool) error {
 	return s.one(ctx, "start", ns, s.wishing(true, s.start), wait)
 }

@@ -26,7 +26,7 @@ const (
 	RemoveAction  Action = "remove"
 )
 
-// Plan returns what an update to a configuration would do, in its order, and does nothing. The error is that of a group with mistakes.
+// Plan returns what an update to a configuration would do, in its order, and does nothing. It fails if a group has mistakes.
 func (s *Supervisor) Plan(cfg *config.Config) ([]Planned, error) {
 	if err := cfg.Mistakes(); err != nil {
 		return nil, err

@@ -53,12 +53,12 @@ type SavedProcess struct {
 
 // SavedSocket is the listening socket of FastCGI programs.
 type SavedSocket struct {
-	FD    int `json:"fd"` // 0 when nobody has it open
+	FD    int `json:"fd"` // 0 when it is not open
 	Users int `json:"users,omitempty"`
 }
 
-// Freeze stops the Supervisor for good, and keeps all children as they are. Its children must not be watched any more: see child.Actor.Freeze.
-// Nobody may ask it for anything meanwhile.
+// Freeze stops the Supervisor for good, and keeps all children as they are. Its children must not be watched any more: see child.Actor.Freeze. No other
+// method may be called meanwhile.
 func (s *Supervisor) Freeze(ctx context.Context) (Saved, error) {
 	s.stopWork()
 	s.background.Wait()

@@ -34,7 +34,7 @@ type Deps struct {
 	// Notify is told every event that is published here, after the bus, and event.HealthChanged. The events of one process come in order, and those about
 	// groups as a whole. It may be called from several goroutines at once and must not wait, nor call the Supervisor.
 	Notify func(event.Event)
-	// Crashed is told of processes that have ended when nobody wanted it; nil wants no last lines of output. It is called as Notify is.
+	// Crashed is called when a process ends unexpectedly. If it is nil, the last lines of output are not kept. It is called as Notify is.
 	Crashed func(child.Crash)
 	// Waits is told when what a process waits for has changed, be it for its next run. It is called as Notify is.
 	Waits func(process.Info, *process.Spec)
@@ -52,19 +52,19 @@ type Deps struct {
 	// Inject returns what is added to the environment of a process when it is started, "NAME=value"; nil adds nothing. It must not wait, nor
 	// call the Supervisor.
 	Inject func(process.Namespec) []string
-	Syslog io.Writer // for programs that log to syslog; nil for that of the system
+	Syslog io.Writer // for programs that log to syslog; nil means the syslog of the system
 	// SyslogName returns what begins the lines of a process there; nil is its name. It is as Inject.
 	SyslogName func(process.Namespec) string
-	Stdout     io.Writer // for result handlers that print; nil for that of this process
+	Stdout     io.Writer // for result handlers that print; nil means os.Stdout
 	Disabled   []string  // programs that are disabled from the beginning
 
 	Left   []leftover.Child // what a daemon that was killed has left
 	Wishes Memory           // what users have asked for before; nil is forgotten
-	Jobs   JobMemory        // likewise of schedules
+	Jobs   JobMemory        // the same for schedules
 
 	Files *filewatch.Watcher // for restart_on_change; nil for one of its own
 
-	Marks *logfile.Marks // when output was written; nil for nobody
+	Marks *logfile.Marks // when output was written; may be nil
 
 	Sockets *Sockets // those that are held since a Supervisor before, which was restarted; nil for none
 
@@ -207,7 +207,7 @@ func (s *Supervisor) add(ctx context.Context, configs ...config.Group) error {
 	return nil
 }
 
-// ExitStatus is what the daemon ends with: that of a program that has ended it, else 0.
+// ExitStatus is what the daemon ends with: the status of a program that has ended it, else 0.
 func (s *Supervisor) ExitStatus() int { return int(s.status.Load()) }
 
 // hooks returns what is to be done with the output of a process besides its logs.

@@ -30,8 +30,9 @@ func (s *Supervisor) UpdateGroup(ctx context.Context, name string, stopped func(
 	return err
 }
 
-// RollGroup is UpdateGroup for one process after the other: each has to be RUNNING before the next one is touched. The first that fails ends it, and the rest
-// stays as it was. So does the end of ctx, once the process at hand is done with; that of whole does not wait for it. It returns what became of those that it has started.
+// RollGroup is UpdateGroup for one process after the other: each has to be RUNNING before the next one is touched. The first that fails ends it, and the
+// rest stays as it was. So does the end of ctx, once the process at hand is done with; the end of whole does not wait for that process. It returns what
+// became of those that it has started.
 func (s *Supervisor) RollGroup(ctx, whole context.Context, name string) ([]Result, error) {
 	results := []Result{}
 	u, err := s.newUpdate(s.loaded.Load(), name)
@@ -296,7 +297,7 @@ func (u *update) exchange(ctx context.Context, old []*managed, names []string) (
 	return fresh, nil
 }
 
-// Begins returns the processes that would run after a restart of the daemon, before anybody asks for others.
+// Begins returns the processes that would run after a restart of the daemon, before a client asks for others.
 func (s *Supervisor) Begins() (all []process.Namespec) {
 	for _, m := range s.current.Load().all() {
 		if s.wanted(m.spec) {

@@ -83,8 +83,8 @@ const endDemo = `make() {
 }
 `
 
-// OpenClone plays the README of this repository for a reader who has nothing yet: no section is left out, and what its commands clone
-// from GitHub is the working copy that the test runs in.
+// OpenClone plays the README of this repository as a new user does: no section is left out, and what its commands clone from GitHub is the working copy
+// that the test runs in.
 func OpenClone(t *testing.T) *Story {
 	t.Helper()
 	text, err := os.ReadFile("../README.md")
@@ -127,7 +127,7 @@ func prepare(t *testing.T, home string, texts map[string]string, readme string) 
 	return s
 }
 
-// NotRoot has a reader who is no superuser, for programs that refuse to be run by one.
+// NotRoot runs the story as a user other than root, for programs that refuse to run as root.
 func (s *Story) NotRoot(t *testing.T) {
 	t.Helper()
 	if os.Getuid() != 0 {

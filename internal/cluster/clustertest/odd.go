@@ -11,9 +11,9 @@ import (
 	"github.com/supvisors/supvisors/rules"
 )
 
-// Odd is a story of a cluster that is configured or wired in a way that nobody planned: nodes that know of each other by discovery alone, one that
-// others cannot hear, lists and core_identifiers that differ, a name or a nick used twice. Nodes come late, one takes leave and comes back, the Master is lost. Nothing else
-// happens, so more can be demanded: no program is ever started while it runs, and the others go on within seconds.
+// Odd is a story of a cluster that is configured or wired in an unintended way: nodes that know of each other by discovery alone, one that others cannot
+// hear, lists and core_identifiers that differ, a name or a nick used twice. Nodes come late, one takes leave and comes back, the Master is lost. Nothing
+// else happens, so more can be demanded: no program is ever started while it runs, and the others go on within seconds.
 type Odd struct {
 	Seed  uint64
 	Rules *rules.Set

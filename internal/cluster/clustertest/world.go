@@ -455,7 +455,7 @@ func (n *Node) Kill() {
 	n.w.gossip()
 }
 
-// Take has a node take another part in the cluster. Who leaves it hears nobody any more.
+// Take changes the standing of a node in the cluster. A node that leaves receives no more messages.
 func (n *Node) Take(s cluster.Standing) {
 	if n.core == nil || n.frozen || n.standing == s {
 		return

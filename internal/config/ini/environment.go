@@ -16,7 +16,7 @@ func Pairs(s string) ([]Pair, error) {
 	return pairs, err
 }
 
-// ReadPairs is Pairs for who wants to know what was lost: each token that stood where a comma is expected.
+// ReadPairs is like Pairs, and also returns what was lost: each token that stood where a comma is expected.
 //
 // Supervisor up to 4.3 takes a backslash for any other character, and all quotes from the ends of a value; those to come let it escape quotes. Such a
 // value is an error in 4.3, nearly always, so it is read in the new way when the old one finds no sense in the text.

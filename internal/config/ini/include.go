@@ -16,8 +16,8 @@ import (
 // that is no configuration text.
 func Load(path string, vars Vars) (*Document, error) { return LoadWith(path, vars, nil) }
 
-// LoadWith is Load with another way to read files, if one is given. Its *fs.PathError is treated as that of the system; any other error
-// refuses a file, an included one too, and with it the whole configuration.
+// LoadWith is Load with another way to read files, if one is given. Its *fs.PathError is treated like an error of the file system; any other error refuses
+// a file, an included one too, and with it the whole configuration.
 func LoadWith(path string, vars Vars, read func(path string) ([]byte, error)) (*Document, error) {
 	if read == nil {
 		read = os.ReadFile

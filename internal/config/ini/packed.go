@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// Packed is a Document that nobody reads at the moment, in a small part of its memory.
+// Packed is a Document that is not in use, stored in a fraction of its memory.
 type Packed struct {
 	included []string
 	skipped  []Skipped

@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// SyntaxError says which lines of a file are no configuration text. Its text is that of Python's configparser.
+// SyntaxError says which lines of a file are no configuration text. It has the same text as the error of Python's configparser.
 type SyntaxError struct {
 	File     string
 	NoHeader bool // the one line stands before any section, and reading stopped there

@@ -47,9 +47,9 @@ type Base struct {
 	Keys    *key.Keys       // nil without the device and the agent API
 	Records *leftover.File  // of the children, for the next daemon; nil for none
 	Left    leftovers       // by the daemon before
-	History *history.Log    // what has happened, and who did it
+	History *history.Log    // what has happened, and which user did it
 	Marks   *logfile.Marks  // when output was written; nil without a place for it
-	Crashes *crash.Store    // reports of processes that have ended when nobody wanted it
+	Crashes *crash.Store    // reports of processes that have ended unexpectedly
 	Gate    *auth.Gate      // checks logins, roles and tokens
 	Joining Joining
 	Cluster *Cluster        // nil for a Supervisor alone. Its Node comes after the Supervisor
@@ -102,7 +102,7 @@ func (b *Base) Begin(sockets map[string]int) {
 	b.LetIn = sync.OnceFunc(func() { close(b.Begun) })
 }
 
-// AwaitStart has a client wait while the programs are being started. As with Supervisor, nobody sees some of them tried, and others not yet.
+// AwaitStart makes a client wait while the programs are being started. As with Supervisor, no client sees a state in which only some of them were tried.
 func (b *Base) AwaitStart(ctx context.Context) {
 	select {
 	case <-b.Begun:
@@ -127,7 +127,7 @@ type Look struct {
 
 // Note is something that a part has done, or could not do.
 type Note struct {
-	Code string // that of the event log
+	Code string // the code in the event log
 	App  string // the group that it is about; "" is the node
 	Err  error  // what went wrong; nil when nothing did
 	Text string // one line
@@ -155,7 +155,7 @@ func (b *Base) AddMetrics(c prometheus.Collector) { b.metrics = append(b.metrics
 // Metrics returns what the parts before have added.
 func (b *Base) Metrics() []prometheus.Collector { return b.metrics }
 
-// AddAudience adds somebody to be told of what happens in the cluster.
+// AddAudience adds a receiver for the events of the cluster.
 func (b *Base) AddAudience(a Audience) { b.Audiences = append(b.Audiences, a) }
 
 // OnChange has f told of every change of a process or group on this node. It must not wait.
@@ -248,9 +248,9 @@ type leftovers struct {
 
 // Audience hears what happens in the cluster, in the messages of Supvisors' event interface. None of its methods waits.
 type Audience interface {
-	// Wants reports whether messages of this kind are of use. One that nobody wants is not made.
+	// Wants reports whether messages of this kind are of use. The daemon does not build a message that no audience wants.
 	Wants(header string) bool
-	// Listens reports whether somebody waits for them at this moment: statistics of other nodes are sent for him alone.
+	// Listens reports whether a client waits for them at this moment: other nodes send their statistics only then.
 	Listens(header string) bool
 	// Publish takes a message. The body is only good during the call.
 	Publish(header string, body []byte)

@@ -11,7 +11,7 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// CausedBy returns a record that names who is behind it.
+// CausedBy returns the record with the caller that caused it.
 func CausedBy(by caller.Caller, r history.Record) history.Record {
 	r.User, r.Address, r.Door = by.User, by.Address, string(by.Door)
 	return r

@@ -68,7 +68,7 @@ func possible(dir string) bool {
 	}
 }
 
-// MakeStateFolder makes the directory for the user that the daemon is about to become, who may not do it below /var/lib.
+// MakeStateFolder makes the directory for the user that the daemon is about to become. That user may not create it below /var/lib.
 func MakeStateFolder(cfg *config.Config) error {
 	uid, dir := cfg.Supervisord.UID, StateFolder(cfg).Dir
 	if _, err := os.Lstat(dir); err == nil || !keepsState(cfg) {
@@ -87,7 +87,7 @@ func MakeStateFolder(cfg *config.Config) error {
 	return err
 }
 
-// HasPlace reports whether there is a place for it. The pid file /dev/null, as in containers, is not that of one daemon.
+// HasPlace reports whether there is a place for it. The pid file /dev/null, as in containers, does not identify one daemon.
 func HasPlace(cfg *config.Config) bool {
 	info, err := os.Stat(cfg.Supervisord.Pidfile)
 	return cfg.StateDir() != "" || err != nil || info.Mode().IsRegular()

@@ -24,7 +24,7 @@ type Cluster struct {
 	Statistics *stats.Collector
 	Collector  *worker.Worker // does the Statistics
 	Rules      *RulesFiles
-	Secret     string   // that of the configuration
+	Secret     string   // the secret in the configuration
 	Peers      []string // host:port of those that the configuration names
 	Secure     bool
 }
@@ -38,7 +38,7 @@ func (c *Cluster) URL(id cluster.Identity) string {
 	return scheme + "://" + net.JoinHostPort(id.Host, strconv.Itoa(id.Port)) + "/RPC2"
 }
 
-// MasterURL is that of the Master, "" without one.
+// MasterURL returns the URL of the Master, "" without one.
 func (c *Cluster) MasterURL() string {
 	if m := c.View().Master(); m != nil {
 		return c.URL(m.Identity)
@@ -116,5 +116,5 @@ func (c *Cluster) MeetNodes(ctx context.Context, met func(i *cluster.InstanceVie
 	}
 }
 
-// ViewQueue is how many Views may wait for who follows the cluster.
+// ViewQueue is how many Views may wait for a reader that follows the cluster.
 const ViewQueue = 1024

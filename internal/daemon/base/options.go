@@ -75,7 +75,7 @@ func alone(nick string, port int) (cluster.Identity, error) {
 	return cluster.Identity{Identifier: id, Nick: nick, Host: host, Port: port}, nil
 }
 
-// NodeOf returns who a node is that nobody has named: by its own configuration alone.
+// NodeOf returns the identity of a node that no list names. It uses only the configuration of the node.
 func NodeOf(cfg *config.Config) (cluster.Identity, error) {
 	return alone(cfg.Supervisord.Identifier, cfg.Inet[0].Port)
 }

@@ -55,9 +55,9 @@ type Member interface {
 // Joining is how the node joins its cluster. The zero value is as the configuration has it.
 type Joining struct {
 	Standing    cluster.Standing // Serving, Reserved or Withdrawn
-	Secret      string           // "" is that of the configuration
+	Secret      string           // "" means the secret in the configuration
 	Peers       []string         // host:port of those to be met first, beside those of the configuration
-	Stereotypes []string         // of the node, likewise
+	Stereotypes []string         // of the node, in addition to those in the configuration
 }
 
 // FrozenSupervisor is what the process manager is called among the state that one image leaves to the next.

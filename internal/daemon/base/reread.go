@@ -44,7 +44,7 @@ func (b *Base) Reread() (*config.Config, error) { return b.Read(b.Path, config.L
 // RereadPartly reads it as an update does: what is wrong with a program costs that program alone.
 func (b *Base) RereadPartly() (*config.Config, error) { return b.Read(b.Path, config.LoadPartly) }
 
-// Read reads a configuration file. If that of this session wants signatures, so does the next one.
+// Read reads a configuration file. If the configuration of this session requires signatures, so does the next one.
 func (b *Base) Read(path string, load loader) (*config.Config, error) {
 	if b.Config.Agent == nil || !b.Config.Agent.SignedConfig {
 		return LoadConfig(load, path, b.Flags)

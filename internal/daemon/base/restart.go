@@ -19,7 +19,7 @@ const RestartPath = "/cluster/restart"
 // RestartTimeout bounds the answer: a host name in the files may need a slow DNS server.
 const RestartTimeout = 10 * time.Second
 
-// CheckRestart returns why the daemon could not start again with its files as they are now. Whoever requests a restart learns it while all
+// CheckRestart returns why the daemon could not start again with its files as they are now. The client that requests a restart gets the reason while all
 // programs still run. The error is a *config.Error. Trouble with a program is not among it: it costs that program alone.
 func (b *Base) CheckRestart() error {
 	ctx, cancel := context.WithTimeout(context.Background(), RestartTimeout) // not that of the session, which would keep the sockets

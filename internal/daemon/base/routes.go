@@ -9,11 +9,11 @@ import (
 	"github.com/supvisors/supvisors/rest/device"
 )
 
-// Access says who may use a route.
+// Access says which clients may use a route.
 type Access int
 
 const (
-	// Login is for who may log in at the listener; pages of other sites may only look.
+	// Login admits clients that may log in at the listener; pages of other sites may only look.
 	Login Access = iota
 	// Site is the same, but that the handler itself looks after pages of other sites.
 	Site
@@ -21,13 +21,13 @@ const (
 	XMLRPC
 	// REST is the same for programs: they are told in JSON, and pages of cors_origins may use it.
 	REST
-	// Key is for who has a key. The handler asks for it.
+	// Key admits clients with a key. The handler asks for it.
 	Key
-	// Peer is for requests of other nodes of the cluster, which are signed. Without a cluster nobody is one.
+	// Peer is for requests of other nodes of the cluster, which are signed. Without a cluster it admits no request.
 	Peer
 
-	// Judges is for a handler that looks itself at the role of its caller, and at the processes that he has: Login|Judges. At all others, users may only
-	// look, admins do the rest, and who has some processes may not come in.
+	// Judges marks a handler that checks the role and the processes of its caller itself: Login|Judges. On all other routes, users may only read, admins
+	// may do the rest, and users that are limited to some processes are refused.
 	Judges Access = 1 << 8
 )
 

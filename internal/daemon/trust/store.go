@@ -35,8 +35,8 @@ type Store struct {
 	mu  sync.Mutex // one Write or Remove at a time
 }
 
-// Open returns the store, whose directory is made when there is something to write. It refuses one that others may write, or whose parent they
-// may: they could add a key. The store that is returned with such an error trusts nobody, and answers everything with it.
+// Open returns the store, whose directory is made when there is something to write. It refuses one that others may write, or whose parent they may: they
+// could add a key. The store that is returned with such an error trusts no key, and returns this error from every call.
 func Open(dir string) (*Store, error) {
 	s := &Store{dir: dir}
 	return s, s.usable()
@@ -143,7 +143,7 @@ func (s *Store) Write(name string, data []byte) error {
 	return disk.Replace(path, data, 0o644)
 }
 
-// Remove removes a file, for good once it has returned nil. The error is as that of Read.
+// Remove removes a file, for good once it has returned nil. It returns the same errors as Read.
 func (s *Store) Remove(name string) error {
 	path, err := s.path("remove", name, fs.ErrNotExist)
 	if err != nil {

@@ -13,7 +13,7 @@ import (
 // maxSignature bounds the text of a signature, in bytes.
 const maxSignature = 8 << 10
 
-// ErrUntrusted is in the error about a file without a signature that anybody trusted has made.
+// ErrUntrusted is in the error about a file without a signature by a trusted key.
 var ErrUntrusted = errors.New("not signed by anyone trusted")
 
 // Verify returns the name of the first file with a key that has made the signature. The signature is base64 text, in which white space

@@ -19,8 +19,8 @@ import (
 // keptMark is in the names of what was there before a restore.
 const keptMark = "before-restore-"
 
-// Restore makes the state of an archive that of a folder, for a daemon of that user. outside has by name the paths of files that lie elsewhere. What was
-// there is kept beside, and kept says where; "" is for nothing. After an error all is as it was.
+// Restore replaces a state folder by the state in an archive, for a daemon of that user. outside has by name the paths of files that lie elsewhere. What
+// was there is kept beside, and kept says where; "" is for nothing. After an error all is as it was.
 func Restore(from io.Reader, dir string, uid int, outside map[string]string) (m Manifest, kept string, err error) {
 	if err := os.MkdirAll(filepath.Dir(dir), 0o755); err != nil {
 		return m, "", err

@@ -11,7 +11,7 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/child"
 )
 
-// Report is the end of a process that nobody wanted.
+// Report describes the unexpected end of a process.
 type Report struct {
 	Number int              `json:"-" xmlrpc:"number"` // 1 is the newest of the process
 	Time   string           `json:"time" xmlrpc:"time"`

@@ -11,5 +11,5 @@
 //
 // A [File] is what the log, the agreements and the usage of the programs stand on. It takes over what earlier releases have kept in databases.
 //
-// All methods may be called from any goroutine. The package knows nothing of clusters, of REST, or of who reads.
+// All methods may be called from any goroutine. The package knows nothing of clusters, of REST, or of its readers.
 package journal

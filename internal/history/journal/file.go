@@ -34,8 +34,8 @@ type Damage struct {
 
 // OpenFile opens the file, made if there is none. One without a line that can be read is moved aside, and a new one begun.
 //
-// A file that the disk or another process withholds does not keep anybody from working: so many new lines stay in memory. Close brings them to disk, if the
-// disk takes them by then.
+// If the disk or another process withholds the file, the caller can continue: up to hold new lines stay in memory. Close brings them to disk, if the disk
+// takes them by then.
 //
 // Earlier releases had a database in the place of the file. convert makes lines of its entries, nil of those that the file has.
 func OpenFile(path string, hold int, convert func(bucket string, key, value []byte) []byte, logger *slog.Logger) *File {

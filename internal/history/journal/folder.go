@@ -81,8 +81,8 @@ func NewFolder(c FolderConfig) *Folder {
 	return f
 }
 
-// OpenFolder returns the directory, which it makes for its owner alone if there is none. It refuses a directory that others may write or
-// that belongs to another user: whoever can write there can take over the node.
+// OpenFolder returns the directory, which it makes for its owner alone if there is none. It refuses a directory that others may write or that belongs to
+// another user: a user that can write there can take over the node.
 func OpenFolder(dir string) (*Folder, error) {
 	abs, err := filepath.Abs(dir)
 	if err != nil {
@@ -137,7 +137,7 @@ func (f *Folder) claim(make bool) error {
 	return nil
 }
 
-// Claim makes the directory ready for a file that somebody else writes there, and that need not survive the host. The error tells why there can be none.
+// Claim makes the directory ready for a file that other code writes there, and that need not survive the host. The error tells why there can be none.
 func (f *Folder) Claim() error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -318,7 +318,7 @@ func checkName(name string) error {
 	return nil
 }
 
-// Failed returns the error of the last Save or Write, nil when it was done. It waits for nobody.
+// Failed returns the error of the last Save or Write, nil when it was done. It never blocks.
 func (f *Folder) Failed() error {
 	if err := f.failed.Load(); err != nil {
 		return *err

@@ -48,12 +48,12 @@ func (s *Selection) newest(also func(*Record) bool) func(*Record) (take, more bo
 	}
 }
 
-// DeleteSelected removes the records that the selection selects, but for the audit trail, and returns how many went.
+// DeleteSelected removes the records that the selection selects, except for the audit trail, and returns how many went.
 func (l *Log) DeleteSelected(ctx context.Context, sel *Selection) (int, error) {
 	return l.remove(ctx, sel, func(*Record) bool { return true })
 }
 
-// Prune removes the records that are not later than before, but for the audit trail, and returns how many went.
+// Prune removes the records that are not later than before, except for the audit trail, and returns how many went.
 func (l *Log) Prune(ctx context.Context, before time.Time) (int, error) {
 	return l.remove(ctx, nil, func(r *Record) bool { return !r.Time.After(before) })
 }

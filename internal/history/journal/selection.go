@@ -9,8 +9,8 @@ import (
 	"time"
 )
 
-// Selection is a parsed selection string of the agent API: conditions on attributes that a record has to satisfy, all of them.
-// A nil Selection selects everything. It is immutable but for Limit.
+// Selection is a parsed selection string of the agent API: conditions on attributes that a record has to satisfy, all of them. A nil Selection selects
+// everything. It is immutable except for Limit.
 type Selection struct {
 	// Limit is how many of the selected records are wanted, the newest ones; 0 for all.
 	Limit int

@@ -52,7 +52,7 @@ func (b *Background) run() {
 	close(c.done)
 }
 
-// Now has the function called, and returns its error, or that of ctx if it ends before.
+// Now triggers a call of the function, and returns its error, or the error of ctx if ctx ends first.
 func (b *Background) Now(ctx context.Context) error {
 	c := b.ask(0)
 	select {

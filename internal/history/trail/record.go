@@ -1,5 +1,5 @@
-// Package trail keeps who did what in a file that shows whether somebody has changed it since. Each line has the hash of the one before it, and a seal,
-// which is a line of its own, signs all up to it. Anybody can check that with sha256sum and openssl.
+// Package trail records the actions of users in a file that reveals later changes. Each line has the hash of the one before it, and a seal, which is a line
+// of its own, signs all up to it. sha256sum and openssl are enough to check that.
 package trail
 
 import (

@@ -40,7 +40,7 @@ const (
 	maxGap = 10_000
 )
 
-// Verify reads a trail and tells found of each line that is not as it was written. The error is that of reading.
+// Verify reads a trail and calls found for each line that is not as it was written. It returns only read errors.
 func Verify(r io.Reader, known Known, found func(Problem)) error {
 	v := verifier{known: known, found: found}
 	lines := bufio.NewScanner(r)

@@ -6,7 +6,7 @@
 //
 // Nothing here has a timer. The ticks of the process manager, for which the daemon wakes up anyway, have the programs measured once a minute.
 //
-// Availability is the share of the time in which a program was RUNNING, of the time in which somebody wanted it to: the rest is from the moment when
-// it failed to the moment when it was RUNNING again or was stopped. A start that was ordered is not missed time, one after a failure is, and so is the time
-// in which it is unhealthy. The time between two runs of a schedule does not count.
+// Availability is the share of the time in which a program was RUNNING, of the time in which it was meant to run: the rest is from the moment when it
+// failed to the moment when it was RUNNING again or was stopped. A start that was ordered is not missed time, one after a failure is, and so is the time in
+// which it is unhealthy. The time between two runs of a schedule does not count.
 package usage

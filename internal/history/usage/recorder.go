@@ -105,7 +105,7 @@ func (r *Recorder) State(info process.Info) {
 	}
 }
 
-// Elsewhere tells that a process is up on another node, so that nobody misses it here.
+// Elsewhere tells that a process is up on another node, so that this time does not count as downtime here.
 func (r *Recorder) Elsewhere(ns process.Namespec) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -47,7 +47,7 @@ type address struct {
 
 var errUnknown = errors.New("the server does not know who is at the other end")
 
-// User returns the user who has opened the connection of a request. Without a Listener that is known for TCP alone.
+// User returns the user that opened the connection of a request. Without a Listener, the user is known only for TCP.
 func User(r *http.Request) (int, error) {
 	switch local := r.Context().Value(http.LocalAddrContextKey).(type) {
 	case *address:

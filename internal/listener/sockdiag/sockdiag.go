@@ -34,7 +34,7 @@ type Conn struct {
 type Socket struct {
 	Peer  uint16 // the port that it is connected to, 0 for a listener
 	User  uint32
-	Inode uint32 // 0 when nobody has it open any more
+	Inode uint32 // 0 when no process has it open
 
 	listens     bool
 	queue, room uint32 // of a listener: connections that wait to be accepted, and how many may

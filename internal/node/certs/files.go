@@ -21,8 +21,8 @@ type Installation struct {
 	replaced []string // paths of those that are in place
 }
 
-// Install puts files into a folder for the owner alone: all of them, or none. The folder is made if there is none. uid and gid are those of the daemon, -1
-// for who runs this.
+// Install puts files into a folder for the owner alone: all of them, or none. The folder is made if there is none. uid and gid are those of the daemon, or
+// -1 for the current user.
 func Install(dir string, files map[string][]byte, uid, gid int) (*Installation, error) {
 	i := &Installation{dir: dir}
 	err := i.makeDir(uid, gid)

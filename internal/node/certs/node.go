@@ -32,7 +32,7 @@ var (
 	ErrNone    = errors.New("the caller has shown no certificate of the cluster")
 	ErrEnded   = errors.New("the certificate of the caller has ended")
 	ErrRevoked = errors.New("the node was revoked: supvisors join brings it back")
-	ErrOther   = errors.New("the other node was revoked") // what a caller says of who is called
+	ErrOther   = errors.New("the other node was revoked") // the caller reports this about the node that it called
 )
 
 // Node is the certificate of a node, and how it checks those of others. It may be used by any number of goroutines.
@@ -65,8 +65,8 @@ func NewNode(ca, cert, key []byte) (*Node, error) {
 	return n, nil
 }
 
-// Use takes a certificate for the key of the node: connections that begin from now on show it. One that has ended is taken as well, for who reads it
-// at the start: others refuse it.
+// Use takes a certificate for the key of the node: connections that begin from now on show it. It also accepts an expired certificate, so that the daemon
+// can load it at the start. Other nodes refuse it.
 func (n *Node) Use(cert []byte) error {
 	leaf, err := parseCert(cert)
 	if err != nil {
@@ -96,7 +96,7 @@ func (n *Node) Names(m Member) bool {
 	return err == nil && leaf.Subject.CommonName == m.Nick && slices.Contains(hostsOf(leaf), host)
 }
 
-// Fingerprint is that of the authority.
+// Fingerprint returns the fingerprint of the authority.
 func (n *Node) Fingerprint() string { return fingerprint(n.ca.Raw) }
 
 // Authority is the certificate of the authority, in PEM.
@@ -128,8 +128,8 @@ func hostsOf(cert *x509.Certificate) []string {
 	return hosts
 }
 
-// Server returns how a port speaks TLS. It takes any certificate of a client, or none: [Node.Peer] tells who is a node, also when it has to renew its
-// certificate first.
+// Server returns how a port speaks TLS. It takes any certificate of a client, or none: [Node.Peer] decides whether the client is a node, also when it has
+// to renew its certificate first.
 func (n *Node) Server() *tls.Config {
 	return &tls.Config{
 		GetCertificate: func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return n.cert.Load(), nil },

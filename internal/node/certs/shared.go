@@ -11,12 +11,12 @@ import (
 // Format is the "version" of what is in SharedFile.
 const Format = 1
 
-// Shared is what all nodes of a cluster know alike. Each change makes it greater in a way that lets two of them be merged in any order. It is a value: who
-// changes it gets another one.
+// Shared is what all nodes of a cluster know alike. Each change makes it greater in a way that lets two of them be merged in any order. It is a value: each
+// change returns a new one.
 type Shared struct {
 	Secrets Secrets           `json:"secrets"`
 	Nodes   map[string]Member `json:"nodes"`   // by key
-	Revoked map[string]Member `json:"revoked"` // likewise; they stay for ever
+	Revoked map[string]Member `json:"revoked"` // by key; never removed
 }
 
 // Secrets are those by which nodes know each other in gossip. The first is used, the others are understood. The greater Change counts.
@@ -93,7 +93,7 @@ func (s Shared) Merge(other Shared) (merged Shared, more bool) {
 	return merged, more
 }
 
-// With returns the same with a node, which has the Change after that of before.
+// With returns a copy that has the node. The caller gives it a Change that follows its previous one.
 func (s Shared) With(key string, m Member) Shared {
 	s.Nodes = maps.Clone(s.Nodes)
 	if s.Nodes == nil {

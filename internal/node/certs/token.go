@@ -74,7 +74,7 @@ func (t Tokens) Add(g Grant, now time.Time) (string, error) {
 	return secret, nil
 }
 
-// Knows returns why a secret is not that of a token, nil when it is.
+// Knows returns nil if the secret belongs to a valid token, and otherwise the reason.
 func (t Tokens) Knows(secret string, now time.Time) error {
 	g, known := t[fingerprint([]byte(secret))]
 	switch {

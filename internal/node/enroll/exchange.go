@@ -126,7 +126,7 @@ func (k *Keeper) revoked() {
 	_ = k.update(func(s certs.Shared) (certs.Shared, error) { return s.Revoke(k.Node.Key(), k.self()), nil })
 }
 
-// ServeHTTP answers Meet: 410 to a node that was revoked, and 401 to who is none.
+// ServeHTTP answers Meet: 410 to a node that was revoked, and 401 to a client that is not a node.
 func (k *Keeper) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	cert, refused := k.Node.Peer(r.TLS)
 	switch {
@@ -218,7 +218,7 @@ func (k *Keeper) MeetNode(ctx context.Context, identifier string) {
 	k.meetAll(ctx, k.runners(map[string]bool{identifier: true}))
 }
 
-// Certified returns why a connection is not that of the node with an identifier.
+// Certified returns why a connection does not belong to the node with an identifier.
 func (k *Keeper) Certified(c *tls.ConnectionState, identifier string) error {
 	cert, err := k.Node.Peer(c)
 	if err != nil {

@@ -93,8 +93,8 @@ func Open(folder Folder, logger *slog.Logger) (*Keeper, error) {
 // Shared returns what this node knows of its cluster.
 func (k *Keeper) Shared() certs.Shared { return *k.shared.Load() }
 
-// Begin tells who this node is, and has changed told of each change from now on, and of what is known now: it may ask the Keeper whether the node is refused,
-// and must not wait. running tells whether this node sees the one with an identifier.
+// Begin sets the identity of this node. The Keeper calls changed with the present state, and after each change. changed may ask the Keeper whether the node
+// is refused, and must not wait. running tells whether this node sees the one with an identifier.
 func (k *Keeper) Begin(self certs.Member, running func(identifier string) bool, changed func(certs.Shared)) {
 	k.mu.Lock()
 	defer k.mu.Unlock()

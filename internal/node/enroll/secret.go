@@ -76,7 +76,7 @@ func (k *Keeper) dismiss(ctx context.Context, address string, after certs.Shared
 }
 
 // Rotate changes the secret of gossip: all nodes that run understand the next one before any of them uses it, and use it before the former one is given up.
-// Who is away gets it when he is back. running has their identifiers.
+// A node that is down gets it when it returns. running has the identifiers of the running nodes.
 func (k *Keeper) Rotate(ctx context.Context, running map[string]bool) error {
 	select {
 	case k.turning <- struct{}{}:

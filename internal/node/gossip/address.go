@@ -44,7 +44,7 @@ func lookup(ctx context.Context, host string) ([]netip.Addr, error) {
 //   - else, and when the name stands for loopback here (127.0.1.1 in many /etc/hosts) or for nothing, the first address of an
 //     interface of this host.
 //
-// The port is that of name. The lookup takes as long as ctx allows.
+// The port comes from name. The lookup takes as long as ctx allows.
 func ResolveAdvertise(ctx context.Context, name string, bound net.Addr) (netip.AddrPort, error) {
 	ifs, err := net.InterfaceAddrs()
 	if err != nil {

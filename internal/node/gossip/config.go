@@ -25,7 +25,7 @@ type Config struct {
 	Advertise netip.AddrPort // where the others reach it; see ResolveAdvertise
 	Home      netip.AddrPort // where gossip has this node since before an upgrade in place; zero for Advertise
 	Host      *Host          // tells when Advertise changes; nil for never
-	Meta      Meta           // what it tells about itself at first; Meta.Epoch is that of Log
+	Meta      Meta           // what it tells about itself at first; Meta.Epoch must equal Log.Epoch
 	Peers     []Peer         // the configured nodes and the addresses to join; this node may be among them
 	Discovery bool           // whether nodes that are not among Peers may join
 	Multicast *Multicast     // where nodes that do not know each other meet; nil for nowhere. Needs Discovery.
@@ -72,10 +72,10 @@ type Timings struct {
 	Rejoin              time.Duration // between attempts to join peers that are not there, after the quick first ones
 }
 
-// Calm finds a silent node in 2 to 4 s: somebody probes it within two probes, suspects it a third later, and it has the time of a fourth
-// to object. Then each node asks it once more. memberlist probes in a random order, so in a cluster of three it is 5 s once in a while. That a
-// killed node is seen at once is the business of the streams, so a cluster that is well has to pay for little more than one probe a second. Ticks
-// of gossip are as rare because they only repeat what Membership.tellAround has sent already.
+// Calm finds a silent node in 2 to 4 s: a peer probes it within two probes, suspects it a third later, and it has the time of a fourth to object. Then each
+// node asks it once more. memberlist probes in a random order, so in a cluster of three it is 5 s once in a while. That a killed node is seen at once is
+// the business of the streams, so a cluster that is well has to pay for little more than one probe a second. Ticks of gossip are as rare because they only
+// repeat what Membership.tellAround has sent already.
 func Calm() Timings {
 	return Timings{
 		Probe: 800 * time.Millisecond, ProbeTimeout: 300 * time.Millisecond,

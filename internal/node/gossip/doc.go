@@ -12,10 +12,10 @@
 //
 // # When a peer is there
 //
-// memberlist decides who is a member: silence makes a suspect, then a loss, in two to four seconds. The stream of a member knows
-// more, and sooner, because it shares its port with everything else:
-//   - Nobody listens on the port of the member any more (its stream is broken or cannot be opened, and two attempts to
-//     connect are refused): Left, at once. A killed node is seen by all in a fraction of a second.
+// memberlist decides which nodes are members: silence makes a suspect, then a loss, in two to four seconds. The stream of a member knows more, and sooner,
+// because it shares its port with everything else:
+//   - The port of the member is closed (its stream is broken or cannot be opened, and two attempts to connect are refused): Left, at once. A killed node is
+//     seen by all in a fraction of a second.
 //   - The member says that it is about to end (last line of its stream): Left, at once.
 //   - The stream answers with another epoch than the one known: the node was restarted: Left, then Joined.
 //   - After such a Left, the peer is Joined again when, and only when, its stream answers or memberlist reports a join after a

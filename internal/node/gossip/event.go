@@ -85,7 +85,7 @@ type Reason int
 // The reasons of Left.
 const (
 	Lost      Reason = iota // no answer
-	Refused                 // nobody listens on its port: the process is dead
+	Refused                 // its port is closed: the process is dead
 	Leaving                 // it said so
 	Restarted               // another run of the node has taken its place
 )

@@ -20,9 +20,9 @@ var (
 	ErrStranger = errors.New("the node is not configured there")
 )
 
-// CheckJoin asks all configured peers at once, before there is a Membership, whether this node may come in. It returns nil as soon as one says
-// yes. Else the error tells why nobody did: [ErrSignature] when a node has another secret, ErrStranger when one does not want to know this
-// node, ErrAlone when no member of a cluster answers, or that of ctx.
+// CheckJoin asks all configured peers at once, before there is a Membership, whether this node may come in. It returns nil as soon as one says yes. Else
+// the error tells why none did: [ErrSignature] when a node has another secret, ErrStranger when one does not want to know this node, ErrAlone when no
+// member of a cluster answers, or the error of ctx.
 func CheckJoin(ctx context.Context, cfg Config) error {
 	cfg.fillNetwork()
 	ctx, cancel := context.WithCancel(ctx)

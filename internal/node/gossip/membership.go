@@ -198,13 +198,13 @@ func (m *Membership) update() {
 // Resync has the log of a peer sent again from a snapshot on.
 func (m *Membership) Resync(name string) { m.loop.inbox.put(resync{name}) }
 
-// Forget takes a peer that nobody configured out of those that are to be joined again, until it is heard of anew.
+// Forget stops the attempts to rejoin a peer that is not configured, until this node hears of it again.
 func (m *Membership) Forget(name string) { m.rejoiner.forget(name) }
 
 // Members returns the peers that memberlist has, sorted by name. The slice is shared and must not be changed.
 func (m *Membership) Members() []Member { return *m.loop.view.Load() }
 
-// Health is how well the membership does, for those who watch over it.
+// Health describes the condition of the membership, for monitoring.
 type Health struct {
 	// Score is memberlist's: 0 is well, each point tells that this node was late and makes it more patient with the others.
 	Score   int

@@ -17,7 +17,7 @@ const movePause = 200 * time.Millisecond
 type Host struct {
 	// Changes signals changes until ctx ends. After an error there are no signals, and Look is called at the ticks of the node.
 	Changes func(ctx context.Context) (<-chan struct{}, error)
-	// Look finds the addresses of the host. The name is that of the node, or "" if those of its interfaces are enough.
+	// Look finds the addresses of the host. name is the name of the node, or "" if the addresses of its interfaces are enough.
 	Look func(ctx context.Context, name string, peers []Member) (Whereabouts, error)
 	// Bound tells that the port is open at one address alone.
 	Bound bool
@@ -38,7 +38,7 @@ func (m *Membership) Place() netip.AddrPort { return *m.place.at.Load() }
 // Home returns where memberlist has this node.
 func (m *Membership) Home() netip.AddrPort { return m.cfg.Home }
 
-// Tick is for the driver of the node alone, which calls it at each of its ticks. If nobody follows the log of this node though it hears others, its
+// Tick is for the driver of the node alone, which calls it at each of its ticks. If no peer follows the log of this node though it hears others, its
 // address may be wrong.
 func (m *Membership) Tick() {
 	m.place.unheard++

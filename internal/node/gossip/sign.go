@@ -55,7 +55,7 @@ var (
 type Trust struct {
 	// RequireCert demands that signed requests come over TLS with a certificate that was verified. To be set before first use.
 	RequireCert bool
-	// Certified returns why a request does not come from the node of that name, by its certificate; nil asks for none. Likewise.
+	// Certified returns why a request does not come from the node of that name, by its certificate; nil asks for none. Set it before first use.
 	Certified func(r *http.Request, from string) error
 
 	self string

@@ -1,4 +1,4 @@
-// Package access settles who may use the node, on all nodes of a cluster.
+// Package access decides which clients may use the node, on all nodes of a cluster.
 package access
 
 import (

@@ -35,7 +35,7 @@ type Config struct {
 
 	Cluster    Cluster // nil without
 	Membership Membership
-	Secret     string   // that of the configuration
+	Secret     string   // the secret in the configuration
 	Peers      []string // host:port of those of the configuration
 	// RuleSet returns the rules that are in force, nil for none. Rules returns those of an application and of its processes, as a value of the
 	// RPC interface. Both may be nil.

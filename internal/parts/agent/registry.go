@@ -45,7 +45,7 @@ type member struct {
 // Start is how a node begins.
 type Start struct {
 	Standing    cluster.Standing // Serving, Reserved or Withdrawn; a Withdrawn node is not to join
-	Secret      string           // "" is that of the configuration
+	Secret      string           // "" means the secret in the configuration
 	Join        []string         // host:port beside those of the configuration
 	Stereotypes []string         // beside those of the configuration
 

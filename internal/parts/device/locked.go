@@ -8,8 +8,8 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/event"
 )
 
-// FollowLocks tells which applications hold their update lock themselves, and tells it again after each change, until ctx ends. tell must
-// not wait. Locks of the daemon itself do not count: whoever takes one knows what is done to the application.
+// FollowLocks tells which applications hold their update lock themselves, and tells it again after each change, until ctx ends. tell must not wait. Locks
+// of the daemon itself do not count: the code that takes one knows what happens to the application.
 func (d *Device) FollowLocks(ctx context.Context, tell func(applications []string)) {
 	groups := d.cfg.Bus.Subscribe(1, event.TypeProcessGroup)
 	defer groups.Close()

@@ -1,15 +1,15 @@
 // Package events is the event interface of Supvisors for clients: what happens in the cluster is told over WebSockets
 // (event_link = WS) or over a ZeroMQ PUB socket (event_link = ZMQ) on a port of its own (event_port).
 //
-// A Hub takes each message once, a header and a JSON object, and hands it to those who asked for this header. A WebSocket or a ZMQ
-// is a door: it lets clients in through a listener and tells the Hub what they ask for. Several doors may share a Hub.
+// A Hub takes each message once, a header and a JSON object, and hands it to the clients that asked for this header. A WebSocket or a ZMQ is a door: it
+// lets clients in through a listener and tells the Hub what they ask for. Several doors may share a Hub.
 //
 // Guarantees:
 //
-//   - Publish never waits for a client, and may be called from any goroutine. Calls that follow each other reach each client in that
-//     order, and nobody is told anything that he did not ask for.
-//   - A message is encoded at most once for all the clients of a kind, and not at all while nobody asks for it. Hub.Wants costs one
-//     atomic read and Hub.Demand tells of each change, so that nobody needs to do work for nothing.
+//   - Publish never waits for a client, and may be called from any goroutine. Calls that follow each other reach each client in that order, and a client
+//     gets only the messages that it asked for.
+//   - A message is encoded at most once for all the clients of a kind, and not at all while no client asks for it. Hub.Wants costs one atomic read and
+//     Hub.Demand tells of each change, so that publishers can skip needless work.
 //   - A client has a queue of 1,000 messages, the high water mark of ZeroMQ's sockets. One that lets it fill up hurts itself alone:
 //     a ZeroMQ client misses messages, as with any PUB socket, and the log says how many; a WebSocket client gets all that is queued
 //     and is then closed with 1013 (try again later). It would else show wrong states without knowing it, and Supvisors' own buffers
@@ -23,5 +23,5 @@
 //   - When the context of Serve ends, clients get what is queued for them and are closed (WebSocket: 1001, going away). Serve returns
 //     when the last one is gone, after a little more than a second at the latest.
 //
-// It never asks who a client is, never interprets a body, never stores a message for clients to come, and never retries.
+// It never identifies a client, never interprets a body, never stores a message for clients to come, and never retries.
 package events

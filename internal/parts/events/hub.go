@@ -23,11 +23,11 @@ func NewHub() *Hub {
 	return &Hub{changed: make(chan struct{}, 1), subscribers: make(map[*subscriber]struct{})}
 }
 
-// Wants tells whether a client asks for this header. A message that nobody wants need not be made.
+// Wants tells whether a client asks for this header. A message that no client wants need not be made.
 func (h *Hub) Wants(header Header) bool { return set(h.wanted.Load()).has(header) }
 
-// Demand returns the channel that receives a value after the answer of Wants has changed for some header. Changes that nobody has
-// received yet are one. There is one channel, so it is for one receiver.
+// Demand returns the channel that receives a value after the answer of Wants has changed for some header. Changes that are still pending merge into one
+// value. There is one channel, so it is for one receiver.
 func (h *Hub) Demand() <-chan struct{} { return h.changed }
 
 // Publish queues a message for each client that asks for its header. The body is a JSON object in UTF-8; the caller may use it again

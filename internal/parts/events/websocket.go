@@ -26,9 +26,9 @@ const (
 	closeTimeout      = 5 * time.Second
 )
 
-// WebSocket is the door for event_link = WS. Any path is accepted: its segments are the headers that the client asks for, "all" means
-// all of them, and who asks for nothing that exists is told nothing. What clients say is read and forgotten. A page of another host,
-// which a browser tells in Origin, is refused: it could use what its visitor can reach and it cannot.
+// WebSocket is the door for event_link = WS. Any path is accepted: its segments are the headers that the client asks for, "all" means all of them, and a
+// client that names no existing header gets no messages. What clients say is read and forgotten. A page of another host, which a browser tells in Origin,
+// is refused: it could use what its visitor can reach and it cannot.
 type WebSocket struct {
 	hub     *Hub
 	logger  *slog.Logger

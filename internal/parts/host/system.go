@@ -34,7 +34,7 @@ type machine struct {
 	log     *slog.Logger
 }
 
-// New returns this host. The spawner runs its commands: that of the daemon, because only its reaper may wait for children. nil runs none.
+// New returns this host. The spawner runs its commands. It must be the spawner of the daemon, because only its reaper may wait for children. nil runs none.
 // What they write goes to log.
 func New(spawner child.Spawner, log *slog.Logger) System { return machine{spawner, log} }
 

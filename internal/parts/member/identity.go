@@ -61,7 +61,7 @@ func (p *identity) Open(b *base.Base) error {
 	return nil
 }
 
-// Run renews the certificate, and exchanges who belongs to the cluster with each node that comes into it.
+// Run renews the certificate, and exchanges the list of members with each node that joins the cluster.
 func (p *identity) Run(ctx context.Context) {
 	k := p.base.Identity
 	if k == nil {

@@ -33,7 +33,7 @@ type Config struct {
 	Node       *node.Node            // nil for a plain Supervisor
 	Statistics *stats.Collector      // nil when nothing can be measured
 	Period     time.Duration         // the integration period of Statistics that is shown, the shortest one as a rule
-	Health     func() []health.Check // nil when nobody looks
+	Health     func() []health.Check // nil if there are no health checks
 	Version    string                // of the daemon
 	Log        *slog.Logger
 }

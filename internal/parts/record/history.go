@@ -27,7 +27,7 @@ const historyFolder = "history"
 // crashesFile has the crash reports, beside the history.
 const crashesFile = "crashes.jsonl"
 
-// Part keeps what has happened, for those who ask later. Without a place for it, or with history=false, that is in memory.
+// Part keeps the history. Without a place for it, or with history=false, the history is in memory.
 type Part struct{ base *base.Base }
 
 // Open implements Part.

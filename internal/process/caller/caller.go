@@ -10,7 +10,7 @@ import (
 	"github.com/supvisors/supvisors/internal/process/pattern"
 )
 
-// Caller is who has asked for something. The zero value is the daemon itself.
+// Caller identifies the source of a request. The zero value is the daemon itself.
 type Caller struct {
 	User    string `json:"user,omitempty"`    // the login; "" without one
 	Address string `json:"address,omitempty"` // the IP address, or Unix
@@ -43,7 +43,7 @@ func (c Caller) MaySome(group string) bool { return c.Programs == "" || c.progra
 
 func (c Caller) programs() pattern.List { return strings.Split(c.Programs, ",") }
 
-// Unix is the address of who calls by a Unix socket.
+// Unix is the address of a client that calls by a Unix socket.
 const Unix = "unix"
 
 // Door is the interface that was used.

@@ -66,7 +66,7 @@ func namesOf(specs []*process.Spec) map[string][]int {
 // Needs returns what a process needs.
 func (g *Graph) Needs(i int) []Edge { return g.needs[i] }
 
-// Users returns who needs a process.
+// Users returns the direct dependents of a process.
 func (g *Graph) Users(i int) []Edge { return g.users[i] }
 
 // Cycle returns processes that wait for each other, each for the next and the last for the first; nil when there are none.
@@ -123,7 +123,7 @@ func (s Status) met(exited bool) bool {
 // Missing is what a process waits for. The zero value is nothing.
 type Missing struct {
 	list []string
-	// Culprit is the first, here or further down, that will not get there without somebody's help.
+	// Culprit is the first, here or further down, that will not get there unless a user acts.
 	Culprit string
 }
 
@@ -155,7 +155,7 @@ func (m *Missing) Add(name string, exited bool, s Status) {
 	m.add(name+" ("+s.State.String()+")", culprit)
 }
 
-// AddUnknown adds something that nobody has.
+// AddUnknown adds a dependency that matches no known process.
 func (m *Missing) AddUnknown(need process.Need) { m.add(need.String()+" (unknown)", need.Name) }
 
 func (m *Missing) add(text, culprit string) {
@@ -194,7 +194,7 @@ func (g *Graph) ToStart(i int, look Look) []int {
 	return list
 }
 
-// WithUsers returns the processes and all who need them, here or further up.
+// WithUsers returns the processes and all their direct and indirect dependents.
 func (g *Graph) WithUsers(list []int) []int {
 	all := slices.Clone(list)
 	seen := map[int]bool{}

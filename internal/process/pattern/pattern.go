@@ -16,7 +16,8 @@ func Is(text string) bool { return strings.HasPrefix(text, "!") || strings.Conta
 // Quote returns the pattern that fits a name alone.
 func Quote(name string) string { return quoter.Replace(name) }
 
-// Exact returns a pattern that fits a name alone, and that Is one: nobody misses what it does not find. A name with an unusual beginning stays as it is.
+// Exact returns a pattern that matches only this name, and that [Is] reports as a pattern: so it is no error if it matches nothing. A name with an unusual
+// beginning stays as it is.
 func Exact(name string) string {
 	quoted := Quote(name)
 	if first := strings.IndexFunc(name, func(r rune) bool { return 'a' <= r && r <= 'z' || 'A' <= r && r <= 'Z' || '0' <= r && r <= '9' }); first != 0 || Is(quoted) {

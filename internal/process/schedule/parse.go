@@ -47,7 +47,7 @@ func Parse(text string, zone *time.Location) (*Schedule, error) {
 	return s, nil
 }
 
-// Zone returns a time zone by its name in the tz database; that of the daemon is "".
+// Zone returns a time zone by its name in the tz database. "" means the time zone of the daemon.
 func Zone(name string) (*time.Location, error) {
 	if name == "" {
 		return time.Local, nil

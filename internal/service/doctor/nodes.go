@@ -17,9 +17,9 @@ import (
 // clocksApart is how far clocks may be apart: that much comes of the way of a tick.
 const clocksApart = 2 * time.Second
 
-// Peers is what was asked of the other nodes, by their identifiers. Who has not answered is missing.
+// Peers is what was asked of the other nodes, by their identifiers. A node that has not answered is missing.
 type Peers struct {
-	Versions map[string]string // also that of this node, as the next one
+	Versions map[string]string // includes this node, as Rules does
 	Rules    map[string]string // what stands for the rules files
 	Reached  map[string]error  // of those that take no part: nil is an answer of a node of this cluster
 }

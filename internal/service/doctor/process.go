@@ -102,7 +102,7 @@ func Member(v *cluster.View, app *cluster.ApplicationView, p *cluster.ProcessVie
 	return found
 }
 
-// Last is where a process is up, else where it was last, or was to be; nil when nobody has tried to start it.
+// Last is where a process is up, else where it was last, or was to be; nil when no start was ever tried.
 func Last(p *cluster.ProcessView) *cluster.ProcessAt {
 	var last *cluster.ProcessAt
 	for i := range p.Infos {

@@ -1,5 +1,5 @@
-// Package health tells whether a daemon does its work. It only reads what others have published and waits for nobody; ages are those of the
-// monotonic clock, which stands still while the host is suspended.
+// Package health tells whether a daemon does its work. It only reads what others have published and never blocks; ages are those of the monotonic clock,
+// which stands still while the host is suspended.
 package health
 
 import (

@@ -28,7 +28,7 @@ type Config struct {
 	Notify func(process.Change)
 	// Health is told what process.HealthChanged tells, in order with Notify. It may be nil.
 	Health func(process.Info)
-	// Crashed is told of the end of a child that nobody wanted, after Notify. It must not wait. nil lets output that nobody else wants go past the daemon.
+	// Crashed is called after Notify when a child ends unexpectedly. It must not wait. If it is nil, output that has no other reader bypasses the daemon.
 	Crashed func(Crash)
 	Hooks   Hooks
 	// Needs tells what is missing of what the process needs. Shown is told when Info shows another state of it. Neither may wait.
@@ -43,7 +43,7 @@ type Config struct {
 	// Prober asks the checks of a process that has some.
 	Prober *probe.Prober
 
-	Env []string // environment before that of the program: the daemon's and [supervisord] environment, "NAME=value"
+	Env []string // the base for the environment of the program: the daemon's and [supervisord] environment, "NAME=value"
 	// Inject returns what is added to the environment of a child when it is started, after all else; nil adds nothing.
 	Inject    func() []string
 	Section   func() string // a fingerprint of the configuration of the process, for the next daemon; nil is none
@@ -56,7 +56,7 @@ type Config struct {
 	Node       string              // what this node is called, in lines of JSON
 	Compressor *logfile.Compressor // of old log files
 	Disks      *logfile.Disks      // where the logs are; nil for no bound of the threads that wait for them
-	Marks      *logfile.Marks      // when it was written; nil for nobody
+	Marks      *logfile.Marks      // when it was written; may be nil
 	Forwarder  *logfile.Forwarder  // to syslog servers
 
 	// Saved makes the actor go on where another one was frozen.
@@ -107,7 +107,7 @@ type Actor struct {
 	latest  atomic.Pointer[snapshot]
 }
 
-// New returns the actor of one process, for Begin. The error is that of taking up a saved child.
+// New returns the actor of one process, for Begin. It fails only if it cannot take over a saved child.
 func New(cfg Config) (*Actor, error) {
 	a := &Actor{cfg: cfg, machine: process.NewMachine(cfg.Spec), clock: schedule.NewClock(time.Now())}
 	a.mailbox = mailbox{owner: a, quit: make(chan struct{}), done: make(chan struct{}), busy: true}
@@ -228,7 +228,7 @@ func (a *Actor) Restart(ctx context.Context, why string, hold bool) error {
 	return a.ask(ctx, func() error { return a.signalling(process.DoRestart{Why: why, Hold: hold, By: caller.From(ctx)}) })
 }
 
-// RestartSoon is Restart for those who must not wait.
+// RestartSoon is Restart for callers that must not wait.
 func (a *Actor) RestartSoon(why string) { a.post(process.DoRestart{Why: why}) }
 
 // KillSoon sends SIGKILL to the child and to the commands around it, whatever time they have left. It never waits.
@@ -256,7 +256,7 @@ func (a *Actor) SignalSoon(sig syscall.Signal, why string) {
 	})
 }
 
-// UsersStopped tells that those have stopped who need the process. It never waits.
+// UsersStopped reports that the dependents of the process have stopped. It never waits.
 func (a *Actor) UsersStopped() { a.post(process.UsersStopped{}) }
 
 // CheckNeeds has a process that waits for others look again. It never waits.
@@ -303,7 +303,7 @@ func (a *Actor) Fail(ctx context.Context, reason string) error {
 // Hold forbids all starts, or allows them again, while the daemon shuts down.
 func (a *Actor) Hold(ctx context.Context, on bool) error { return a.tell(ctx, process.SetHeld{On: on}) }
 
-// HoldSoon is Hold for those who must not wait.
+// HoldSoon is Hold for callers that must not wait.
 func (a *Actor) HoldSoon(on bool) { a.post(process.SetHeld{On: on}) }
 
 // SetDisabled forbids starts, or allows them again. A running child goes on.
@@ -338,8 +338,8 @@ func (a *Actor) WriteStdin(ctx context.Context, data []byte) error {
 	return a.ask(ctx, func() error { return a.writeStdin(data) })
 }
 
-// Send is WriteStdin for those who must not wait, such as Hooks. The data is meant for the child of that pid, and for no later one. An error is
-// told to failed, by the actor.
+// Send is WriteStdin for callers that must not wait, such as Hooks. The data is meant for the child of that pid, and for no later one. An error is told to
+// failed, by the actor.
 func (a *Actor) Send(pid int, data []byte, failed func(error)) {
 	a.mailbox.post(func() error {
 		err := process.ErrNotRunning

@@ -9,7 +9,7 @@ import (
 // Counts is what an Actor has counted since it was made. Nothing of it outlives the actor.
 type Counts struct {
 	Starts   uint64     // attempts to spawn a child
-	Restarts uint64     // those that nobody asked for: after an exit, by autorestart, and after a start that went wrong
+	Restarts uint64     // automatic starts: after an exit, by autorestart, and after a start that went wrong
 	Hung     uint64     // restarts because the process was not alive
 	Silent   bool       // the last alive check was not answered as it should be
 	Logs     [3]Traffic // by Stream; nothing for Stdin, nor for Stderr when it goes where Stdout goes

@@ -8,13 +8,13 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// Crash is the end of a child that nobody wanted.
+// Crash describes the unexpected end of a child.
 type Crash struct {
 	Info   process.Info // after it
 	PID    int
 	Status syscall.WaitStatus
 	CPU    time.Duration // that it took, with the children that it has waited for
-	Memory int64         // the most that it had, in bytes; Linux counts at least that of this process when it was forked
+	Memory int64         // the most that it had, in bytes; Linux counts at least the memory that this process had at the fork
 	Dir    string        // where it was started; "" is the directory of the daemon
 	Output []string      // its last lines
 }

@@ -17,7 +17,7 @@ import (
 // was exec'ed in place and so has the same children and descriptors.
 type Saved struct {
 	Memory      process.Memory      `json:"memory"`
-	Autorestart process.Autorestart `json:"autorestart"` // in force, which may be another one than that of the configuration
+	Autorestart process.Autorestart `json:"autorestart"` // in force, which may differ from the configuration
 	Counts      Counts              `json:"counts"`
 	Child       *SavedChild         `json:"child,omitempty"`
 	Stdin       []byte              `json:"stdin,omitempty"` // not yet taken by the child
@@ -53,11 +53,10 @@ type SavedCapture struct {
 	Text []byte `json:"text,omitempty"`
 }
 
-// Freeze stops the actor for good, as Close does, but keeps the child and the pipes as they are and returns all there is to
-// know about them. What happens to the child from now on waits for the actor that takes it up. The System must have ended
-// before (Close, and Run has returned), or it would reap children for nobody. The way to another image of the daemon is:
-// end the System, freeze all actors, KeepOpen, exec; there, or here when the exec fails, make a new System, make the actors
-// with New, and only then call System.Run.
+// Freeze stops the actor for good, as Close does, but keeps the child and the pipes as they are and returns all there is to know about them. What happens
+// to the child from now on waits for the actor that takes it up. The System must have ended before (Close, and Run has returned), or it would reap children
+// whose ends no actor receives. The way to another image of the daemon is: end the System, freeze all actors, KeepOpen, exec; there, or here when the exec
+// fails, make a new System, make the actors with New, and only then call System.Run.
 func (a *Actor) Freeze(ctx context.Context) (Saved, error) {
 	var saved Saved
 	err := a.ask(ctx, func() error {

@@ -28,7 +28,7 @@ func (a *Actor) record(hook string) *leftover.Child {
 // killed is how a command ends that was left: its result is of use only to the daemon that has started it.
 var killed = process.StopRules{Signal: syscall.SIGKILL, AsGroup: true}
 
-// CommandRecord is the record of a command that an option of another section than that of a program has.
+// CommandRecord returns the record of a command from an option outside the sections of programs.
 func CommandRecord(section, option string) *leftover.Child {
 	return &leftover.Child{Name: section, Hook: option, UID: -1, Stop: killed}
 }

@@ -40,8 +40,7 @@ func (c *command) Ready(Stream) {
 // Exited implements Sink.
 func (c *command) Exited(status syscall.WaitStatus) { c.exited <- status } // has room for the one
 
-// Output runs a command to its end, which is that of ctx at the latest, and returns the first 16 KiB that it has written. The Spawner alone may wait for
-// children of the daemon.
+// Output runs a command until it ends or ctx ends, and returns the first 16 KiB that it has written. The Spawner alone may wait for children of the daemon.
 func Output(ctx context.Context, spawner Spawner, cmd Command) ([]byte, error) {
 	c := &command{ready: make(chan struct{}, 1), exited: make(chan syscall.WaitStatus, 1)}
 	cmd.MergeStderr = true

@@ -41,7 +41,7 @@ type Command struct {
 	Stdin       *os.File // given to the child as descriptor 0 in place of a pipe; it stays open
 	Sockets     []Listen // given to it from descriptor 3 on; they stay open
 	MergeStderr bool     // stderr goes where stdout goes
-	Discard     [3]bool  // by Stream: output that nobody wants goes to /dev/null, past the daemon
+	Discard     [3]bool  // by Stream: output without a reader goes to /dev/null, past the daemon
 
 	Record *leftover.Child // for the next daemon, if this one is killed; nil is not written down
 }
@@ -62,7 +62,7 @@ type Spawner interface {
 	Lookup(program string, path []string) (file string, err error)
 	// Spawn starts a child and returns when it has begun its program. If ctx ends before, the child is killed. Spawn tells the Sink what happens to the
 	// child, possibly before it returns. Trouble that is the child's own (user, directory, exec) is no error: it says so on its stderr and exits with 127,
-	// as Supervisor's children do. Errors are that of ctx and *os.SyscallError of "pipe" or "fork".
+	// as Supervisor's children do. It returns the error of ctx, or an *os.SyscallError of "pipe" or "fork".
 	Spawn(ctx context.Context, cmd Command, sink Sink) (Child, error)
 	// Adopt takes over a child of a former image of this daemon process.
 	Adopt(saved SavedChild, sink Sink) (Child, error)
@@ -84,8 +84,8 @@ type Child interface {
 	PID() int
 	// Kill sends a signal to the child or its process group; ErrGone when it is dead and reaped.
 	Kill(sig syscall.Signal, group bool) error
-	// Read hands what is there to read on a stream to f, in pieces that are valid during the call, until there is no more or
-	// about budget bytes were read: then more is true. The error is io.EOF or that of the system; there will be no more data.
+	// Read hands what is there to read on a stream to f, in pieces that are valid during the call, until there is no more or about budget bytes were read:
+	// then more is true. The error is io.EOF or a system error; there will be no more data.
 	Read(s Stream, budget int, f func([]byte)) (more bool, err error)
 	// Write writes to stdin what it takes at the moment; n < len(p) without an error announces a Ready(Stdin).
 	Write(p []byte) (n int, err error)

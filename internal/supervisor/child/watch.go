@@ -34,7 +34,7 @@ func (a *Actor) publish(info process.Info) {
 // Info returns the process as it is now. It never waits.
 func (a *Actor) Info() process.Info { return a.latest.Load().info }
 
-// PID returns that of Info.
+// PID returns the pid in the latest Info.
 func (a *Actor) PID() int { return a.latest.Load().info.PID }
 
 // Watch returns a view of the process that sees everything that becomes of it from now on. It never waits.

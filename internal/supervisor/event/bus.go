@@ -4,7 +4,7 @@ import "sync"
 
 // Notice is an event on its way to a subscriber.
 type Notice struct {
-	// Serial numbers the events of the bus that anybody subscribed to, from 0, as Supervisor does.
+	// Serial numbers the events of the bus that have a subscriber, from 0, as Supervisor does.
 	Serial uint64
 	// Lost is how many events this subscriber has lost up to this notice, since it subscribed. As the newest notice is
 	// always kept, the last one in the queue carries the full count.

@@ -77,7 +77,7 @@ type Listener struct {
 // NewListener returns the state of a process that was just spawned: ACKNOWLEDGED.
 func NewListener() *Listener { return &Listener{state: ListenerAcknowledged} }
 
-// NewRelay returns the state of a process whose results are texts for somebody else: none is a refusal.
+// NewRelay returns the state of a process whose results are texts to pass on: no result counts as a refusal.
 func NewRelay() *Listener { return &Listener{state: ListenerAcknowledged, relay: true} }
 
 // State returns the current state.

@@ -37,8 +37,8 @@ const maxLooks = 1000
 // errSilent tells that a file system does not answer.
 var errSilent = errors.New("its disk does not answer")
 
-// Watcher watches the folders of files. The system allows a process only so many: all tasks share one. Each task looks at its files on a goroutine of its own, so
-// that a server that is gone holds up nobody else.
+// Watcher watches the folders of files. The system allows a process only so many: all tasks share one. Each task looks at its files on a goroutine of its
+// own, so that a server that is gone holds up no other task.
 type Watcher struct {
 	log    *slog.Logger
 	deaf   bool // the system is not asked: Changed tells of changes
@@ -336,7 +336,8 @@ func (t *Task) Known() Files {
 	return nil
 }
 
-// End is Stop for who goes on with another task. It returns a file whose change has not been told, "" for none. If the disk does not answer, the other one tells.
+// End is Stop for a caller that continues with another task. It returns a file whose change has not been told, "" for none. If the disk does not answer,
+// the other one tells.
 func (t *Task) End() string {
 	t.Stop()
 	var files Files

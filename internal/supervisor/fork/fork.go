@@ -1,7 +1,7 @@
 // Package fork starts programs, and knows their pid before their exec has ended.
 //
-// That of the standard library returns after the exec, and until then neither the garbage collector nor another fork can go on: a program on a disk that
-// does not answer would stop the whole process.
+// The fork of the standard library returns after the exec, and until then neither the garbage collector nor another fork can go on: a program on a disk
+// that does not answer would stop the whole process.
 package fork
 
 import (

@@ -48,7 +48,7 @@ type Child struct {
 	Held     map[string]uint64 `json:"held,omitempty"` // those of the sockets that its daemon holds for it, by URL
 	PID      int               `json:"pid,omitempty"`
 	Started  uint64            `json:"started,omitempty"` // ticks since the boot
-	Ended    uint64            `json:"ended,omitempty"`   // likewise, when only the rest of its process group lives
+	Ended    uint64            `json:"ended,omitempty"`   // ticks since the boot; set when only the rest of its process group lives
 }
 
 // line is one of the file: the first tells whose it is, the others are about children.
@@ -83,8 +83,8 @@ type File struct {
 	file *os.File // of the one goroutine that writes
 }
 
-// Open makes the file that of this process, and returns the children that another one has left. They stay in it until they have Ended. The error is ErrInUse
-// when there is a daemon that needs the file.
+// Open takes over the file for this process, and returns the children that another one has left. They stay in it until they have Ended. The error is
+// ErrInUse when there is a daemon that needs the file.
 func Open(path string, log *slog.Logger) (*File, []Child, error) {
 	f := &File{path: path, log: log, starting: map[int]*Child{}, running: map[int]*Child{}}
 	where, err := place()
@@ -220,8 +220,8 @@ func (f *File) Failed(id int) {
 	delete(f.starting, id)
 }
 
-// Ended tells that a child has gone. That need not be written, as who reads the file looks whether it lives. But if the rest of its process group is to be
-// stopped too, and outlived finds some, they are known by having been there at that time. Then Gone follows.
+// Ended tells that a child has gone. That need not be written, because the reader of the file checks whether the child lives. But if the rest of its
+// process group is to be stopped too, and outlived finds some, they are known by having been there at that time. Then Gone follows.
 func (f *File) Ended(pid int, outlived func() bool) {
 	if f == nil {
 		return
@@ -248,7 +248,7 @@ func (f *File) Gone(pid int) {
 	}
 }
 
-// Close ends the work on the file. It is removed unless it tells of somebody.
+// Close ends the work on the file. It is removed unless it still lists a child.
 func (f *File) Close() {
 	if f == nil {
 		return

@@ -19,7 +19,8 @@ type Orphan struct {
 // maxCommand bounds what is told of a command line, in bytes.
 const maxCommand = 80
 
-// Orphans returns the children of this process that come from a program, but for those that known returns. An orphan that hides its environment is not found.
+// Orphans returns the children of this process that come from a program, except for those that known returns. An orphan that hides its environment is not
+// found.
 func Orphans(known func() map[int]bool) (all []Orphan) {
 	_, children := family()
 	own := known() // after the look: whoever was seen is known by now

@@ -119,13 +119,14 @@ func processes(f func(pid int, s stat)) {
 	}
 }
 
-// A Process is one that nobody else has the pid and the start time of.
+// A Process is identified by its pid and its start time: no other process has both.
 type Process struct {
 	PID     int
 	Started uint64
 }
 
-// Group returns who lives of a process group whose leader has gone. If there is a process with the pid of the leader, it is a stranger, and so is its group.
+// Group returns the live members of a process group whose leader has gone. If there is a process with the pid of the leader, it is a stranger, and so is
+// its group.
 func Group(leader int) []Process { return groups()[leader] }
 
 // groups returns the Group of each leader that has gone.

@@ -8,15 +8,15 @@ import (
 	"time"
 )
 
-// Kin is by what the descendants of a child are known that has ended. Those that have lost their parent too are children of the one who takes in orphans.
+// Kin identifies the descendants of a child that has ended. Those that have lost their own parent too are children of the process that adopts orphans.
 type Kin struct {
 	Group, Name string    // in their environment
 	Leader      int       // of their process group: the child itself
-	Parent      int       // who takes them in
-	Seen        []Process // who was Below the child when it was told to end
+	Parent      int       // the process that adopts them
+	Seen        []Process // the processes Below the child when it was told to end
 }
 
-// Below returns who descends from a process, by their parents.
+// Below returns the descendants of a process, found by their parents.
 func Below(pid int) []Process {
 	known, children := family()
 	return walk(slices.Clone(children[pid]), known, children)

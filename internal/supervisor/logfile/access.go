@@ -8,8 +8,8 @@ import (
 	"syscall"
 )
 
-// Access is the owner and the permissions of new files of a log. What it leaves open is taken from the file before, so that whoever may read one of them
-// may read all.
+// Access is the owner and the permissions of new files of a log. What it leaves open is taken from the file before, so that a user that may read one of
+// them may read all.
 type Access struct {
 	UID, GID int         // -1 leaves it open
 	Mode     fs.FileMode // 0 leaves it open

@@ -17,9 +17,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Compressor compresses the old files of logs: path.1 becomes path.1.gz. It does one at a time, while others who want the CPU come first, and has no
-// goroutine when there is nothing to do. An old file goes when its compressed form is whole and on the disk, so that a daemon that is killed loses
-// nothing; what it has left undone is done when the log is opened again.
+// Compressor compresses the old files of logs: path.1 becomes path.1.gz. It does one at a time, with a low CPU priority, and has no goroutine when there is
+// nothing to do. An old file goes when its compressed form is whole and on the disk, so that a daemon that is killed loses nothing; what it has left undone
+// is done when the log is opened again.
 type Compressor struct {
 	log     *slog.Logger
 	renames sync.Mutex // held while old files get other names

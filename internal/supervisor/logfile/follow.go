@@ -51,7 +51,7 @@ func Open(path string, back int64) (*Follower, error) {
 	return f, err
 }
 
-// OpenAt is Open for a reader who comes back: it goes on at a place, be it in a file that was rotated meanwhile. since is when the reader left: if the
+// OpenAt is Open for a reader that reconnects: it goes on at a place, be it in a file that was rotated meanwhile. since is when the reader left: if the
 // file has gone, all is new that was written later. Without a File, the Offset is one in the log itself.
 func OpenAt(path string, at Place, since time.Time) (*Follower, error) {
 	f, err := open(path)

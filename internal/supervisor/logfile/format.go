@@ -29,7 +29,7 @@ type Format struct {
 // NewTimeFormat has each line begin with its time and a blank.
 func NewTimeFormat() *Format { return &Format{} }
 
-// NewJSONFormat has each line be an object, in which of is the same but for Time and Text.
+// NewJSONFormat writes each line as an object. All members except Time and Text come from of.
 func NewJSONFormat(of Entry) *Format {
 	known := append([]byte(`","node":`), quote(of.Node)...)
 	known = append(append(known, `,"name":`...), quote(of.Name)...)

@@ -23,7 +23,7 @@ type Line struct {
 	Open  bool   // it has no end so far: it is the last one of the log
 }
 
-// Lines yields the lines of a span, the first one first. An error names a file that cannot be read, or not to its end; the next line is that of the next
+// Lines yields the lines of a span, the first one first. An error names a file that cannot be read, or not to its end; the next line comes from the next
 // file. It holds one file open and at most a few MaxLine of memory, for a packed file some MiB more.
 func (h *History) Lines(s Span) iter.Seq2[Line, error] {
 	return func(yield func(Line, error) bool) {

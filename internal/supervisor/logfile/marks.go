@@ -122,7 +122,7 @@ func (m *Marks) Now() time.Time {
 	return m.cut.Truncate(time.Microsecond) // as marks are on disk
 }
 
-// Time returns the time of a piece that was just written, which is that of its mark if it has one.
+// Time returns the time of a piece that was just written: the time of its mark, if it has one.
 func (l *MarkedLog) Time() time.Time {
 	now := time.Now()
 	if l == nil {

@@ -19,7 +19,7 @@ var (
 	ErrFailed       = errors.New("the log cannot be read")
 )
 
-// Part is a part of a log that is read when it is wanted. Closing it is up to who gets it. A log that is cut meanwhile ends sooner.
+// Part is a part of a log that is read when it is wanted. The caller must close it. A log that is cut meanwhile ends sooner.
 type Part struct {
 	*io.SectionReader
 	file *os.File

@@ -19,9 +19,9 @@ const infoUser = 1<<3 | 6
 // syslogPatience is how long a line waits for a syslog that takes no more, as one that is being restarted.
 const syslogPatience = 5 * time.Second
 
-// Syslog sends lines to the local syslog, /dev/log. Like that of the C library, it waits while the syslog takes no more, but not for ever: a line
-// that has waited for syslogPatience is lost, and so are those after it until one is taken again. It notices by itself when the syslog is
-// restarted. It is safe for concurrent use.
+// Syslog sends lines to the local syslog, /dev/log. Like syslog(3), it waits while the syslog takes no more, but not for ever: a line that has waited for
+// syslogPatience is lost, and so are those after it until one is taken again. It notices by itself when the syslog is restarted. It is safe for concurrent
+// use.
 type Syslog struct {
 	tag, prefix, path string
 	patience          time.Duration
@@ -38,7 +38,7 @@ func NewSyslog(tag, prefix string) (*Syslog, error) {
 	return &Syslog{tag: tag, prefix: prefix, path: "/dev/log", patience: syslogPatience}, nil
 }
 
-// Write sends each line of p. The error is that of the first line that was lost; all lines are tried.
+// Write sends each line of p. It returns the error of the first line that was lost; all lines are tried.
 func (s *Syslog) Write(p []byte) (int, error) {
 	var failed error
 	header := fmt.Appendf(nil, "<%d>%s %s: %s", infoUser, time.Now().Format(time.Stamp), s.tag, s.prefix)

@@ -51,7 +51,7 @@ func (w *Writer) OnRotate(f func()) { w.rotated = f }
 // Through has something else write to regular files, such as a simulated disk. It is set before the first Write.
 func (w *Writer) Through(write func(*os.File, []byte) (int, error)) { w.write = write }
 
-// Compress has old files compressed. It is set before the first Write. Close ends it, but for what there is then.
+// Compress has old files compressed. It is set before the first Write. Close ends it, except for the old files that exist by then.
 func (w *Writer) Compress(c *Compressor) {
 	if !w.stream {
 		w.compressor = c

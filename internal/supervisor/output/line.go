@@ -9,15 +9,15 @@ import (
 
 // Line is a line that a process has written.
 type Line struct {
-	Time   string `json:"time" xmlrpc:"time"` // in TimeFormat; "" when nobody knows
+	Time   string `json:"time" xmlrpc:"time"` // in TimeFormat; "" if unknown
 	Node   string `json:"node" xmlrpc:"node"`
 	Name   string `json:"name" xmlrpc:"name"`
 	Stream string `json:"stream" xmlrpc:"stream"` // stdout or stderr
-	PID    int    `json:"pid" xmlrpc:"pid"`       // 0 when nobody knows
+	PID    int    `json:"pid" xmlrpc:"pid"`       // 0 if unknown
 	Text   string `json:"text" xmlrpc:"text"`
 }
 
-// TimeFormat is that of the times of lines, which are in UTC: they sort as text.
+// TimeFormat is the layout of the times of lines. They are in UTC, so they sort as text.
 const TimeFormat = "2006-01-02T15:04:05.000000Z"
 
 func at(t time.Time) string {

@@ -8,8 +8,7 @@
 //     the same time do others wait for them, and then have their full time to answer.
 //   - A task is asked one question at a time, and a command that was killed has ended before it is run again.
 //
-// A program does not notice a tcp:// check: the connection is reset before accept could return it. So no log fills up, no server counts an
-// aborted client, and no local port stays in use. To a loopback address it is opened at first, after each failure and about once a minute;
-// otherwise the kernel is asked whether somebody listens. That also means that the check cannot tell a program that hangs from one that listens:
-// http:// and commands can.
+// A program does not notice a tcp:// check: the connection is reset before accept could return it. So no log fills up, no server counts an aborted client,
+// and no local port stays in use. To a loopback address it is opened at first, after each failure and about once a minute; otherwise the Prober asks the
+// kernel whether a process listens. That also means that the check cannot tell a program that hangs from one that listens: http:// and commands can.
 package probe

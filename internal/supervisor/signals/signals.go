@@ -1,7 +1,7 @@
 // Package signals has the signals that mean something to the daemon, and catches those that an image of it gets which goes on where another one was.
 //
-// The runtime of Go lets them end a process until somebody asks for them, also those that its mask keeps back. So this package asks when it is initialized, and
-// imports next to nothing: that makes it one of the first.
+// The runtime of Go lets them end a process until the program asks for them, also those that its mask keeps back. So this package asks when it is
+// initialized, and imports next to nothing: that makes it one of the first.
 package signals
 
 import (

@@ -27,7 +27,7 @@ type Config struct {
 	Depth      int             // samples that a history keeps (stats_histo)
 	Processes  func() []Target // the programs that are up now; called on the goroutine of Run, once per collecting period
 	Publish    func(Sample)    // gets each integrated sample on the goroutine of Run and must not block; may be nil
-	Mono       func() float64  // CLOCK_MONOTONIC in seconds; nil takes that of the system
+	Mono       func() float64  // CLOCK_MONOTONIC in seconds; nil means the system clock
 	Proc       string          // where proc is mounted; empty is /proc
 	Cgroups    string          // where cgroups are mounted; empty is /sys/fs/cgroup beside /proc, and none beside another Proc
 	Self       int             // pid of the daemon in that proc; 0 is this process

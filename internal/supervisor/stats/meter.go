@@ -19,7 +19,7 @@ const (
 	mostApart  = 2 * time.Minute
 )
 
-// Meter measures programs when somebody asks. The zero value is ready.
+// Meter measures programs on demand. The zero value is ready.
 type Meter struct {
 	mu     sync.Mutex
 	at     time.Time

@@ -109,7 +109,7 @@ func readFamilies(pids []int) (tree, error) {
 	return t, nil
 }
 
-// Resident returns how many bytes of memory each of these processes has, with all its descendants. Who has ended is missing.
+// Resident returns how many bytes of memory each of these processes has, with all its descendants. A process that has ended is missing.
 func Resident(pids []int) (map[int]int64, error) {
 	all, err := readTree("/proc", &failures{logger: slog.New(slog.DiscardHandler), seen: map[failure]bool{}})
 	if err != nil {

@@ -29,8 +29,8 @@ type Supervisor struct {
 	tb testing.TB
 }
 
-// New makes a Supervisor of the programs of a configuration (see Configure), which nobody has started yet. It is shut down at the end of the
-// test. change, which may be nil, adds to what it works with.
+// New makes a Supervisor of the programs of a configuration (see Configure), and does not start it. It is shut down at the end of the test. change, which
+// may be nil, adds to what it works with.
 func New(tb testing.TB, programs string, change func(*Supervisor, *supervisor.Deps)) *Supervisor {
 	tb.Helper()
 	dir, err := filepath.EvalSymlinks(tb.TempDir())
@@ -85,7 +85,7 @@ func (s *Supervisor) Load() (*config.Config, error) {
 	return config.Load(s.Path("supervisord.conf"), config.Flags{})
 }
 
-// Path returns that of a file of the test.
+// Path returns the path of a file of the test.
 func (s *Supervisor) Path(name string) string { return filepath.Join(s.Dir, name) }
 
 // Write writes a file of the test.

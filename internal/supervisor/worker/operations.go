@@ -50,7 +50,8 @@ func (o *Operations) Close() {
 	o.all.Wait()
 }
 
-// Do does an operation and waits for it. When its client leaves before, the error is that of ctx, and what the operation has found must not be looked at.
+// Do does an operation and waits for it. When its client leaves before, Do returns the error of ctx, and what the operation has found must not be looked
+// at.
 func (o *Operations) Do(ctx context.Context, op func(context.Context) error) error {
 	done := make(chan error, 1)
 	if !o.Go(func(work context.Context) {

@@ -41,7 +41,7 @@ type Change struct {
 	Status Status
 }
 
-// New returns a Registry without workers. The logger is told each change, for those who debug, and each panic; nil is silence.
+// New returns a Registry without workers. It logs each panic, and each change for debugging. A nil logger logs nothing.
 func New(logger *slog.Logger) *Registry {
 	if logger == nil {
 		logger = slog.New(slog.DiscardHandler)

@@ -11,8 +11,8 @@ import (
 // begins with the first again.
 const firstPause, lastPause = time.Second, 30 * time.Second
 
-// Run does the work of workers that begin and end together, and have nothing to prepare: they are started and initialized before it,
-// terminating when ctx ends, and terminated after it. A panic is that of the caller.
+// Run does the work of workers that begin and end together, and have nothing to prepare: they are started and initialized before it, terminating when ctx
+// ends, and terminated after it. A panic propagates to the caller.
 func Run(ctx context.Context, what func(context.Context), workers ...*Worker) {
 	end := begin(ctx, workers...)
 	setAll(workers, Initialized)
@@ -20,9 +20,9 @@ func Run(ctx context.Context, what func(context.Context), workers ...*Worker) {
 	end()
 }
 
-// Supervise does the work of a worker: it is started before it, terminating when ctx ends, and terminated after it. When it is initialized
-// is for the work to say. After a panic, which is logged, it is done again, unless ctx has ended: only for work whose state is whole
-// whenever it begins. A nil Worker does it once, and the panic is that of the caller.
+// Supervise does the work of a worker: it is started before it, terminating when ctx ends, and terminated after it. When it is initialized is for the work
+// to say. After a panic, which is logged, it is done again, unless ctx has ended: only for work whose state is whole whenever it begins. A nil Worker does
+// it once, and a panic propagates to the caller.
 func (w *Worker) Supervise(ctx context.Context, what func(context.Context)) {
 	if w == nil {
 		what(ctx)

@@ -61,8 +61,7 @@ func (w *Worker) Beat() {
 	}
 }
 
-// Turned returns when the loop of the worker has turned last, for those who watch over it; zero before the first time. It is a time of the
-// monotonic clock.
+// Turned returns when the loop of the worker has turned last, for health checks; zero before the first time. It is a time of the monotonic clock.
 func (w *Worker) Turned() time.Time {
 	if w == nil {
 		return time.Time{}

@@ -1,4 +1,4 @@
-// Package holdtest has a disk stand still for a test, as that of a server that is gone does.
+// Package holdtest makes a disk hang for a test, like a network disk whose server is gone.
 package holdtest
 
 import (
@@ -8,7 +8,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Folder lets nobody open a folder or a file in it until release is called: the kernel asks us whether they may. The error tells what that needs.
+// Folder blocks each open of a folder or of a file in it until release is called: the kernel asks us for permission. The error tells what that needs.
 func Folder(path string) (release func(), err error) {
 	gate, err := unix.FanotifyInit(unix.FAN_CLASS_CONTENT|unix.FAN_CLOEXEC, unix.O_RDONLY)
 	if err != nil {

@@ -1,6 +1,5 @@
-// Package porttest gives the tests ports for the daemons that they start. A port that the kernel chose and a test closed again may belong
-// to anybody's connection when the daemon comes to open it; these lie below the ones that connections take for themselves, and no test that
-// runs at the same time gets the same.
+// Package porttest gives the tests ports for the daemons that they start. A port that the kernel chose and a test closed again may belong to any connection
+// when the daemon comes to open it; these lie below the ones that connections take for themselves, and no test that runs at the same time gets the same.
 package porttest
 
 import (
@@ -19,7 +18,7 @@ const (
 	highest = 32767
 )
 
-// Free returns n different ports that nobody has, sorted. They are the test process's until it ends.
+// Free returns n different unused ports, sorted. They are the test process's until it ends.
 func Free(t testing.TB, n int) []string {
 	t.Helper()
 	var ports []string

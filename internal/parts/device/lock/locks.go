@@ -35,8 +35,8 @@ const (
 	Flock              // while a process holds a flock(2) on it, as the command flock does, which leaves the file behind
 )
 
-// App is an application and its processes. Each process may have a directory of its own, of its name, in that of the application: a
-// lock in there locks the application as well.
+// App is an application and its processes. Each process may have a directory of its own, with its name, inside the directory of the application: a lock in
+// there locks the application as well.
 type App struct {
 	Name      string
 	Processes []string
@@ -76,8 +76,8 @@ func DefaultDir() string {
 	return "/run/supvisors/locks"
 }
 
-// Open makes the directory of the locks. The error tells why it cannot be used: its owner, and that of its parent, must be root or the
-// user of the daemon.
+// Open makes the directory of the locks. The error tells why it cannot be used: its owner, and the owner of its parent, must be root or the user of the
+// daemon.
 func Open(cfg Config) (*Locks, error) {
 	if cfg.Dir == "" {
 		cfg.Dir = DefaultDir()

@@ -26,8 +26,8 @@ type Watch struct {
 	ended chan struct{}
 }
 
-// Watch begins to watch the locks of the applications. In the mode Flock a lock that goes is noticed when its file is closed. The error
-// is that of the system, whose watches are limited.
+// Watch begins to watch the locks of the applications. In the mode Flock a lock that goes is noticed when its file is closed. An error comes from the
+// system, which limits the number of watches.
 func (l *Locks) Watch(apps ...App) (*Watch, error) {
 	fd, err := unix.InotifyInit1(unix.IN_CLOEXEC | unix.IN_NONBLOCK)
 	if err != nil {
