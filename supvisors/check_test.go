@@ -32,7 +32,7 @@ func (p *place) checked(args ...string) (int, []string) {
 		return got.code, nil
 	}
 	lines := slices.DeleteFunc(strings.Split(text, "\n"), func(line string) bool {
-		return strings.Contains(line, "whoever reaches this port may do everything") // each configuration here has such a port
+		return strings.Contains(line, "every client that reaches this port may do everything") // each configuration here has such a port
 	})
 	if len(lines) == 0 {
 		return got.code, nil

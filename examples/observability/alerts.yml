@@ -7,7 +7,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: '{{ $labels.group }}:{{ $labels.name }} is FATAL on {{ $labels.instance }}'
-          description: The starts have failed and nobody tries again. Its log and supervisorctl status tell why.
+          description: The starts have failed, and the daemon does not retry. Its log and supervisorctl status tell why.
 
       # the number stays when the next start is tried, the state does not
       - alert: SupvisorsProcessDoesNotStart
@@ -77,7 +77,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: '{{ $value }} programs run on more than one node'
-          description: With conciliation_strategy=USER, somebody has to decide which of them is to go on.
+          description: With conciliation_strategy=USER, a user must decide which copy continues.
 
       - alert: SupvisorsStreamDown
         expr: supvisors_stream_up == 0 and on (job, instance, identifier) supvisors_gossip_member_up == 1

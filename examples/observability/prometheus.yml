@@ -1,4 +1,4 @@
-# Every 5 s is for those who want to see something happen; 15 s to 1 min is usual.
+# Every 5 s is for a demonstration; 15 s to 1 min is usual.
 global:
   scrape_interval: 5s
   evaluation_interval: 5s

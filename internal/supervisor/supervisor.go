@@ -255,14 +255,14 @@ func recovered(log *slog.Logger, what string) {
 
 // publish tells the world.
 func (s *Supervisor) publish(ev event.Event) {
-	defer recovered(s.deps.Log.Logger, "those who are told of events")
+	defer recovered(s.deps.Log.Logger, "the receivers of events")
 	s.deps.Bus.Publish(ev)
 	s.notify(ev)
 }
 
 // notify tells the daemon alone.
 func (s *Supervisor) notify(ev event.Event) {
-	defer recovered(s.deps.Log.Logger, "those who are told of events")
+	defer recovered(s.deps.Log.Logger, "the receivers of events")
 	if s.deps.Notify != nil {
 		s.deps.Notify(ev)
 	}

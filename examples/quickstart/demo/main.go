@@ -179,7 +179,7 @@ Try in another terminal:
   %[1]s/supervisorctl -s %[2]s restart_application LESS_LOADED shop
   python3 -c 'from xmlrpc.client import ServerProxy; print(ServerProxy("%[2]s").supvisors.get_supvisors_state())'
   curl http://127.0.0.1:61011/        the shop itself
-  kill -9 %[3]d                        the Master is lost: see who takes over
+  kill -9 %[3]d                        the Master is lost: see which node takes over
 Ctrl-C ends the demo.
 `, bin, nodes[(indexOf(nodes, master)+1)%len(nodes)].url, master.cmd.Process.Pid)
 	return nil

@@ -28,7 +28,7 @@ func (n *Node) Ask(r cluster.Request) {
 func (n *Node) checkReply(r cluster.Reply) {
 	a := n.w.asked[r.ID]
 	if a == nil {
-		n.w.violate("%s answers request %d that nobody made", n.id.Nick, r.ID)
+		n.w.violate("%s answers request %d, which was never made", n.id.Nick, r.ID)
 		return
 	}
 	a.replies++

@@ -56,7 +56,7 @@ func (w *World) LoseEvents(n *Node, namespec string, core bool) error {
 		return fmt.Errorf("after the lost events of %s on %s: %w", namespec, n.id.Nick, err)
 	}
 	if w.heals == kept {
-		return fmt.Errorf("nobody has noticed the lost events of %s on %s", namespec, n.id.Nick)
+		return fmt.Errorf("no node has noticed the lost events of %s on %s", namespec, n.id.Nick)
 	}
 	return nil
 }

@@ -95,7 +95,7 @@ func (o *odd) sever() {
 			n.Sever(o.apart)
 		}
 	}
-	o.w.tell(o.apart, "is heard by nobody any more")
+	o.w.tell(o.apart, "is no longer heard by any node")
 	o.w.Run(time.Duration(o.rnd.IntN(30)) * time.Second)
 }
 
@@ -169,7 +169,7 @@ func (o *odd) check(when string) error {
 		master = m.Master
 	}
 	if master == "" {
-		return fmt.Errorf("%s: nobody is left", when)
+		return fmt.Errorf("%s: no node is left", when)
 	}
 	if up := o.w.running("shop:db"); len(up) != 1 {
 		return fmt.Errorf("%s: shop:db runs on %v", when, up)

@@ -34,7 +34,7 @@ alias and no stereotype of this node, are warned of when the node is alone; when
 is a pattern that matches nothing.
 
 Exit status:
-0 -- all is well, but for notes
+0 -- nothing is wrong; there may be notes
 1 -- there are warnings only
 2 -- the daemon would not start, or would not apply the rules files
 `

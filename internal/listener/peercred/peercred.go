@@ -45,7 +45,7 @@ type address struct {
 	user func() (int, error)
 }
 
-var errUnknown = errors.New("the server does not know who is at the other end")
+var errUnknown = errors.New("the server cannot identify the user at the other end")
 
 // User returns the user that opened the connection of a request. Without a Listener, the user is known only for TCP.
 func User(r *http.Request) (int, error) {

@@ -102,7 +102,7 @@ func (c *Config) prepare() error {
 	case c.Trust == nil || c.Log == nil || c.Streams == nil || c.Packets == nil || c.Notify == nil || c.Logger == nil:
 		return errors.New("the configuration is incomplete")
 	case c.Meta.Epoch != c.Log.Epoch:
-		return fmt.Errorf("epoch %q is not that of the log, %q", c.Meta.Epoch, c.Log.Epoch)
+		return fmt.Errorf("epoch %q differs from the epoch of the log, %q", c.Meta.Epoch, c.Log.Epoch)
 	}
 	if err := c.Meta.check(); err != nil {
 		return err

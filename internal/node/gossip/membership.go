@@ -142,7 +142,7 @@ func (m *Membership) settings() *memberlist.Config {
 func (m *Membership) Update(meta Meta) error {
 	err := meta.check()
 	if err == nil && meta.Epoch != m.cfg.Log.Epoch {
-		err = fmt.Errorf("epoch %q is not that of the log, %q", meta.Epoch, m.cfg.Log.Epoch)
+		err = fmt.Errorf("epoch %q differs from the epoch of the log, %q", meta.Epoch, m.cfg.Log.Epoch)
 	}
 	if err == nil {
 		err = m.setFacts(&meta)

@@ -40,7 +40,7 @@ func (p *Part) Open(b *base.Base) error {
 		address: listener.Address{Host: b.Config.Inet[0].Host, Port: eventPort(b.Config, b.Cluster.Options.Self)}}
 	p.gate, p.login = b.Gate, b.Config.Inet[0].Login
 	if p.link == config.ZMQ && p.gate.Asks() {
-		p.log.Warn("event_link=ZMQ asks for no login: whoever reaches its port hears what happens; WS asks the users", "port", p.address.Port)
+		p.log.Warn("event_link=ZMQ asks for no login: every client that reaches its port gets all events; event_link=WS asks for a login", "port", p.address.Port)
 	}
 	b.AddAudience(audience{p.hub})
 	return nil

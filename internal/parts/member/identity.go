@@ -166,7 +166,7 @@ func (f fleet) keeper() (*enroll.Keeper, error) {
 	case cfg.Supvisors == nil:
 		return nil, errors.New("this node is in no cluster: supvisors cluster init makes one, and supvisors join takes it into another one")
 	case !cfg.Supvisors.Identity && key != "":
-		return nil, fmt.Errorf("this cluster is configured by hand: %s in [%s] says who belongs to it", key, section)
+		return nil, fmt.Errorf("this cluster is configured by hand: %s in [%s] decides which nodes belong to it", key, section)
 	case !cfg.Supvisors.Identity:
 		return nil, errors.New("this cluster has no identity of its own: supvisors cluster init gives it one")
 	case f.Identity == nil:

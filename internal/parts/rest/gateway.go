@@ -32,7 +32,7 @@ Usage: supvisors rest -u URL [options]
 
 -u/--supervisor_url URL -- http://host:port, https://host:port or unix:///path of the daemon; SUPERVISOR_SERVER_URL is the default.
     SUPERVISOR_USERNAME and SUPERVISOR_PASSWORD are given to it, unless the URL has its own
--h/--host HOST -- the address to listen to (default 127.0.0.1); whoever reaches it may do everything
+-h/--host HOST -- the address to listen to (default 127.0.0.1); every client that reaches it may do everything
 -p/--port PORT -- the port to listen to (default 5000)
 -d/--debug -- say more
 --help -- print this text and exit
@@ -130,7 +130,7 @@ func (o gatewayOptions) serve(ctx context.Context, logger *slog.Logger) error {
 	}
 	logger.Info("rest gateway is open", "address", ln.Addr())
 	if !ln.Addr().(*net.TCPAddr).IP.IsLoopback() {
-		logger.Warn("whoever reaches this address may do everything that the daemon does")
+		logger.Warn("every client that reaches this address may do everything that the daemon does")
 	}
 	nowhere := func(context.Context, string, string, bool) {} // there is no history
 	callers := auth.Authenticator{Gate: auth.NewGate(nowhere), Hosts: &auth.KnownHosts{Names: auth.HostNames(), Allowed: []string{o.address.Host}, Log: logger}}

@@ -129,7 +129,7 @@ func Used(memory float64) []Problem {
 		return nil
 	}
 	return []Problem{{Severity: severity, Check: Memory, Problem: fmt.Sprintf("%.0f %% of the memory is used", memory),
-		Cure: "supervisorctl top shows who has it; memory_max and memory_restart bound a program"}}
+		Cure: "supervisorctl top shows which programs use it; memory_max and memory_restart bound a program"}}
 }
 
 func use(percent float64) Severity {

@@ -42,7 +42,7 @@ func TestPlanted(t *testing.T) {
 		{
 			Fault: "a suspended program never sees its stop signal",
 			File:  "internal/supervisor/child/step.go", Cure: "if k.Wake {", Without: "if false {",
-			Violation: "nobody has let it go on after SIGSTOP",
+			Violation: "it got no SIGCONT after SIGSTOP",
 		},
 		{
 			Fault: "after an upgrade, programs act before their observers are there",

@@ -198,7 +198,7 @@ func (p *proc) signal(sig syscall.Signal) {
 	suspended := p.paused && !p.late && sig == syscall.SIGKILL && !p.deaf && p.role == ""
 	h.mu.Unlock()
 	if suspended {
-		h.violate("%s is killed, as nobody has let it go on after SIGSTOP", p)
+		h.violate("%s is killed, as it got no SIGCONT after SIGSTOP", p)
 	}
 	for _, sig := range held {
 		switch {

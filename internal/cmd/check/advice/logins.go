@@ -30,7 +30,7 @@ func checkLogins(_ context.Context, s *source) {
 		if ip := net.ParseIP(e.host); ip == nil || ip.IsPrivate() || ip.IsLinkLocalUnicast() { // a firewall may stand in front
 			level = slog.LevelInfo
 		}
-		e.report(level, "port", "whoever reaches this port may do everything: add username and password, or a section [user:NAME]")
+		e.report(level, "port", "every client that reaches this port may do everything: add username and password, or a section [user:NAME]")
 	}
 	s.readable()
 }

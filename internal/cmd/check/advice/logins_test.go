@@ -6,7 +6,7 @@ import (
 )
 
 func TestLogins(t *testing.T) {
-	const open, user = "whoever reaches this port may do everything", "[user:a]\npassword=$2b$10$x\n"
+	const open, user = "every client that reaches this port may do everything", "[user:a]\npassword=$2b$10$x\n"
 	for _, tt := range []struct {
 		name, conf string
 		want       []string

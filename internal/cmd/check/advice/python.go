@@ -140,6 +140,6 @@ func checkHome(p *program) {
 	user, _, given := config.Lookup(p.doc, p.name, "user")
 	home, set := p.getenv("HOME")
 	if given && !set && p.user != nil && home != "" && p.user.home != "" && p.user.home != home {
-		p.note("user", `the program keeps HOME=%s of the daemon: set environment=HOME="%s",USER="%s" if it needs that of its user`, home, p.user.home, user.Text)
+		p.note("user", `the program keeps HOME=%s of the daemon: set environment=HOME="%s",USER="%s" if it needs the home directory of its user`, home, p.user.home, user.Text)
 	}
 }
