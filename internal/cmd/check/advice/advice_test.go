@@ -66,7 +66,7 @@ const file = "/etc/sup.conf"
 // found returns what is found in a configuration, as "line: text", but for ports without a login, which are in many of them.
 func found(t *testing.T, m Machine, text string) []string {
 	t.Helper()
-	return slices.DeleteFunc(foundAll(t, m, text), func(line string) bool { return strings.Contains(line, "whoever reaches this port") })
+	return slices.DeleteFunc(foundAll(t, m, text), func(line string) bool { return strings.Contains(line, "every client that reaches this port") })
 }
 
 func foundAll(t *testing.T, m Machine, text string) (lines []string) {
