@@ -483,8 +483,8 @@ func (c *Core) orderReceived(ev OrderReceived) {
 	}
 	switch o.Action {
 	case StopProcess:
-		if o.Again && o.From != c.cfg.Self && !c.isMaster() {
-			c.owe(o.Namespec)
+		if o.Again && o.From != c.cfg.Self {
+			c.expectRestart(o)
 		}
 	case ForgetLost:
 		c.forgetLost(o.ExtraArgs)
@@ -495,6 +495,18 @@ func (c *Core) orderReceived(ev OrderReceived) {
 		}
 	}
 	c.emit(Execute{ID: ev.ID, Order: o})
+}
+
+// expectRestart keeps the start that is to follow the stop of an order, in case the sender is lost. The Master would make that start at once. It notes
+// it for the sender instead, whose stream may be slower than the order.
+func (c *Core) expectRestart(o Order) {
+	n, p := c.byID[o.From], c.find(o.Namespec)
+	switch {
+	case !c.isMaster():
+		c.owe(o.Namespec)
+	case n != nil && n.state == InstanceRunning && p != nil && p.runsOn(c.self):
+		n.modes.Owed = appendNew(slices.Clip(n.modes.Owed), o.Namespec)
+	}
 }
 
 // isLate reports whether the sender has given an order up. Without a tick of the sender, this node cannot tell the age of what has waited for it while it
