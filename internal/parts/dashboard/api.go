@@ -18,7 +18,6 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/node"
 	"github.com/supvisors/supvisors/internal/process"
-	"github.com/supvisors/supvisors/rpc"
 	"github.com/supvisors/supvisors/rules"
 )
 
@@ -223,49 +222,6 @@ func decisions(list []rules.Decision) []decision {
 		all[i] = decision{d.Rule, d.Value, by}
 	}
 	return all
-}
-
-// serveConfig answers with the configuration of a process on a node, and the rules that hold for it there.
-func (d *Dashboard) serveConfig(w http.ResponseWriter, r *http.Request) {
-	q := r.URL.Query()
-	node, ok := d.nodeOf(w, q)
-	if !ok {
-		return
-	}
-	if node != d.current().Self.Identifier {
-		d.forward(w, r, node, "config", url.Values{"process": {q.Get("process")}})
-		return
-	}
-	ns := process.ParseNamespec(q.Get("process"))
-	value, err := d.call(r.Context(), node, "supervisor.getAllConfigInfo")
-	if err != nil {
-		refuse(w, http.StatusBadGateway, faultText(err))
-		return
-	}
-	program := [][2]string{}
-	entries, _ := value.([]any)
-	for _, entry := range entries {
-		config, _ := entry.(rpc.Map)
-		name, _ := config.Get("name")
-		group, _ := config.Get("group")
-		if name != ns.Process || group != ns.Group {
-			continue
-		}
-		for _, m := range config {
-			program = append(program, [2]string{m.Name, fmt.Sprint(m.Value)})
-		}
-	}
-	if len(program) == 0 {
-		refuse(w, http.StatusNotFound, ns.String()+" is not configured there")
-		return
-	}
-	e := d.explainRules(ns)
-	answer(w, http.StatusOK, struct {
-		Program [][2]string `json:"program"`
-		File    string      `json:"file"`
-		Rules   []decision  `json:"rules"`
-		Notes   []string    `json:"notes"`
-	}{program, d.cfg.Supervisor.Section(ns), append(decisions(e.ApplicationRules), decisions(e.ProgramRules)...), append(list(e.Notes), d.limits(r.Context(), ns)...)})
 }
 
 // explainRules tells which rules hold for a process; nothing without rules.

@@ -4,10 +4,8 @@ import (
 	"context"
 	"crypto/rand"
 	"log/slog"
-	"maps"
 	"net/http"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -64,7 +62,6 @@ type Dashboard struct {
 	fixed    Cluster // what does not change
 	routes   *http.ServeMux
 	files    map[string]*asset
-	modules  []string      // the scripts among them
 	heard    heard         // of a Supervisor alone
 	searches chan struct{} // one for each search in a log that works
 
@@ -106,11 +103,6 @@ func newDashboard(cfg Config, first *cluster.View) (*Dashboard, error) {
 	if d.files, err = findAssets(); err != nil {
 		return nil, err
 	}
-	for _, name := range slices.Sorted(maps.Keys(d.files)) {
-		if strings.HasSuffix(name, ".js") {
-			d.modules = append(d.modules, name)
-		}
-	}
 	d.routes = d.newRoutes()
 	return d, nil
 }
@@ -139,7 +131,7 @@ func (d *Dashboard) Run(ctx context.Context) {
 		case <-d.heard.wake:
 			if d.stream.wanted() {
 				d.followAlone()
-			} else if due == nil { // thousands may be starting, and nobody looks
+			} else if due == nil && d.cfg.Supervisor.State() == supervisor.Running { // thousands may be starting, and no page is open; at the end, none will be
 				due = time.After(gather)
 			}
 		case <-due:

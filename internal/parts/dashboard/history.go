@@ -408,14 +408,18 @@ func moving(p *cluster.ProcessView) bool {
 
 // record brings the steps of a sequence up to date.
 func (t *taking) record(s *Sequence, app *cluster.ApplicationView) {
+	steps := make(map[string]int, len(s.Steps))
+	for i := range s.Steps {
+		steps[s.Steps[i].Process] = i
+	}
 	for _, p := range app.Processes {
 		name := p.Namespec.String()
-		i := slices.IndexFunc(s.Steps, func(step Step) bool { return step.Process == name })
+		i, known := steps[name]
 		last := doctor.Last(p)
-		if last != nil && last.Info.Restarts > 0 && (i < 0 || s.Steps[i].Ended > 0) {
+		if last != nil && last.Info.Restarts > 0 && (!known || s.Steps[i].Ended > 0) {
 			continue // it comes up again by itself
 		}
-		if i < 0 {
+		if !known {
 			if !p.State.IsRunning() || p.State == process.Running {
 				continue
 			}

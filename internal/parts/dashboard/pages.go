@@ -7,6 +7,7 @@ import (
 	"embed"
 	"encoding/hex"
 	"io/fs"
+	"maps"
 	"mime"
 	"net/http"
 	"path"
@@ -88,6 +89,11 @@ func mediaType(name string) string {
 	return mime.TypeByExtension(path.Ext(name))
 }
 
+// filesOf returns the names of the files with an extension, sorted.
+func (d *Dashboard) filesOf(extension string) []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(d.files)), func(name string) bool { return path.Ext(name) != extension })
+}
+
 // serveFile serves one of the files. Browsers ask each time whether it is still the same: its name does not change with a new version.
 func (d *Dashboard) serveFile(w http.ResponseWriter, r *http.Request) {
 	asset := d.files[r.PathValue("name")]
@@ -127,6 +133,7 @@ type page struct {
 	Path    string // below ui/
 	All     *Snapshot
 	Modules []string // all scripts: a browser fetches them at once instead of one wave after the other
+	Styles  []string
 	// Node, App and Process narrow the tables.
 	Node, App, Process string
 	Failed             int
@@ -160,7 +167,8 @@ func (d *Dashboard) servePage(w http.ResponseWriter, r *http.Request) {
 	}
 	where := strings.TrimPrefix(r.URL.Path, "/ui/")
 	parts := strings.Split(where, "/")
-	p := page{Base: "./" + strings.Repeat("../", len(parts)), Title: "Cluster", Look: d.cfg.Look, Path: parts[0], All: ownOf(r).snapshot(d.Snapshot()), Modules: d.modules,
+	p := page{Base: "./" + strings.Repeat("../", len(parts)), Title: "Cluster", Look: d.cfg.Look, Path: parts[0], All: ownOf(r).snapshot(d.Snapshot()), Modules: d.filesOf(".js"),
+		Styles:   d.filesOf(".css"),
 		ReadOnly: rpc.Permit(r.Context(), rpc.Act) != nil}
 	p.User, p.May = whoIs(r)
 	status := http.StatusOK
@@ -206,13 +214,13 @@ func (d *Dashboard) servePage(w http.ResponseWriter, r *http.Request) {
 }
 
 // titles are the pages without an object.
-var titles = map[string]string{"processes": "Processes", "conflicts": "Conflicts", "events": "Events", "rules": "Rules", "whatif": "What if", "help": "Help", "compare": "Compare", "history": "History", "tokens": "Tokens",
+var titles = map[string]string{"processes": "Processes", "conflicts": "Conflicts", "events": "Events", "rules": "Rules", "whatif": "What if", "help": "Help", "compare": "Compare", "logs": "Logs", "history": "History", "tokens": "Tokens",
 	"nodes": "Nodes", "apps": "Applications"}
 
 // newRoutes is all that is below ui/.
 func (d *Dashboard) newRoutes() *http.ServeMux {
 	mux := http.NewServeMux()
-	for pattern, h := range map[string]http.HandlerFunc{
+	routes := map[string]http.HandlerFunc{
 		"GET /ui/api/snapshot":       d.serveSnapshot,
 		"GET /ui/api/stream":         d.serveStream,
 		"POST /ui/api/stream/{conn}": d.serveWatching,
@@ -225,7 +233,6 @@ func (d *Dashboard) newRoutes() *http.ServeMux {
 		"GET /ui/api/log/search":     d.serveSearch,
 		"GET /ui/api/stats":          d.serveStats,
 		"GET /ui/api/usage":          d.serveUsage,
-		"GET /ui/api/config":         d.serveConfig,
 		"GET /ui/api/ops/{question}": d.serveQuestion,
 		"POST /ui/api/ops/{deed}":    d.serveDeed,
 		"GET /ui/api/rules":          d.serveRules,
@@ -235,7 +242,9 @@ func (d *Dashboard) newRoutes() *http.ServeMux {
 		"GET /ui/api/signout":        d.serveSignOut,
 		"GET /ui/static/{name...}":   d.serveFile,
 		"/ui/":                       d.servePage,
-	} {
+	}
+	maps.Copy(routes, d.configRoutes())
+	for pattern, h := range routes {
 		mux.HandleFunc(pattern, permitted(pattern, h))
 	}
 	mux.HandleFunc("GET /ui", func(w http.ResponseWriter, _ *http.Request) {

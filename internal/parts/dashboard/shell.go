@@ -24,8 +24,10 @@ func (p page) write(w *markup.Page) {
 <meta name="viewport" content="width=device-width, initial-scale=1">
 <meta name="color-scheme" content="light dark">
 <link rel="icon" href="ui/static/icon.svg" type="image/svg+xml">
-<link rel="stylesheet" href="ui/static/app.css">
 `, p.Base, title)
+	for _, style := range p.Styles {
+		w.Add("<link rel=\"stylesheet\" href=\"ui/static/{}\">\n", style)
+	}
 	for _, style := range p.Look.Styles {
 		w.Add("<link rel=\"stylesheet\" href=\"{}\">\n", style)
 	}

@@ -9,7 +9,9 @@ import { Toasts } from './jobs.js';
 import { Reasons } from './ops.js';
 import { MapPage, NodePage } from './pages/nodes.js';
 import { ProcessesPage } from './pages/processes.js';
-import { ApplicationPage, ProcessPage } from './pages/application.js';
+import { ApplicationPage } from './pages/application.js';
+import { ProcessPage } from './pages/process.js';
+import { LogsPage } from './pages/logs.js';
 import { ComparePage } from './pages/compare.js';
 import { EventsPage } from './pages/events.js';
 import { HistoryPage } from './pages/history.js';
@@ -19,7 +21,7 @@ import { HelpPage, Palette, apply, beep, isDark, palette, set, settings } from '
 
 const pages = {
   '': [MapPage, 'Map'], processes: [ProcessesPage, 'Processes'], nodes: [NodePage, 'Node'], apps: [ApplicationPage, 'Application'], conflicts: [ConflictsPage, 'Conflicts'],
-  compare: [ComparePage, 'Compare'], events: [EventsPage, 'Events'], history: [HistoryPage, 'History'], rules: [RulesPage, 'Rules'], whatif: [RulesPage, 'What if'], tokens: [TokensPage, 'Tokens'], help: [HelpPage, 'Help'],
+  logs: [LogsPage, 'Logs'], compare: [ComparePage, 'Compare'], events: [EventsPage, 'Events'], history: [HistoryPage, 'History'], rules: [RulesPage, 'Rules'], whatif: [RulesPage, 'What if'], tokens: [TokensPage, 'Tokens'], help: [HelpPage, 'Help'],
 };
 
 function Page() {
@@ -92,7 +94,7 @@ function Side() {
   /** @type {(href: string, name: string, on: boolean, more?: unknown) => unknown} */
   const item = (href, name, on, more) => html`<li key=${href}><a href=${href} aria-current=${on ? 'page' : null} onClick=${() => menu(false)}><span class="cut grow" title=${name}>${name}</span>${more}</a></li>`;
   /** @type {[string, string, number?][]} */
-  const places = [['', 'Map'], ['processes', 'Processes', c.all], ['compare', 'Compare'], ['events', 'Events'], ['history', 'History'], ['conflicts', 'Conflicts', c.conflicts], ['rules', 'Rules'], ['whatif', 'What if'], ['tokens', 'Tokens'], ['help', 'Help and settings']];
+  const places = [['', 'Map'], ['processes', 'Processes', c.all], ['logs', 'Logs'], ['compare', 'Compare'], ['events', 'Events'], ['history', 'History'], ['conflicts', 'Conflicts', c.conflicts], ['rules', 'Rules'], ['whatif', 'What if'], ['tokens', 'Tokens'], ['help', 'Help and settings']];
   const shown = places.filter(([p]) => (p === 'tokens' ? admin : state.cluster.clustered || !['conflicts', 'rules', 'whatif'].includes(p)));
   return html`<ul>${shown.map(([p, name, n]) => item(p ? `ui/${p}` : 'ui/', name, page === p && !args.length, n > 0 && html`<span class="n muted">${n}</span>`))}</ul>
     <h2>Nodes</h2><ul>${state.nodes.map((n) => item(path(['nodes', n.nick]), n.nick, page === 'nodes' && (args[0] === n.nick || args[0] === n.id),

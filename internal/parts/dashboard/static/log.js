@@ -1,8 +1,9 @@
 // The log viewer: follows, pauses while you read, goes back through all files of the log, and searches in them.
 import { useEffect, useLayoutEffect, useMemo, useReducer, useRef, useState } from './vendor/standalone.module.js';
-import { html, Act, Search, Still, Toggle, time, useFetch } from './ui.js';
+import { html, Act, Choice, Empty, Search, Still, Toggle, Where, time, useFetch } from './ui.js';
 import { address, get, view } from './router.js';
-import { useWatch, watching } from './store.js';
+import { nick, node as nodeOf, useWatch, watching } from './store.js';
+import { failed, flapping, serves } from './facts.js';
 import { marked, plain, pretty, spans } from './ansi.js';
 import { Found } from './search.js';
 import { Text, byTime, same } from './text.js';
@@ -197,6 +198,20 @@ export function LogView({ node, process, channels, query, children }) {
       ${shown.map((l) => html`<${Still} key=${l.key} draw=${Line} line=${l} test=${test} json=${json} now=${at && same(at, l)} />`)}
       ${!list && text.current.any('newer') && html`<button type="button" class="b" onClick=${() => more('newer')}>Load newer lines</button>`}</div>
     ${fresh > 0 && html`<button type="button" class="b primary fresh" onClick=${() => follow(true)}>${fresh} new lines</button>`}</section>`;
+}
+
+// ProcessLog shows stdout first; both channels from a failure on, the reason of which is on stderr. What a reader has chosen stays.
+export function ProcessLog({ p, c, query }) {
+  const trouble = useRef(false);
+  trouble.current ||= failed(p) || flapping(p) || p.state === 'BACKOFF';
+  const has = ['stdout', 'stderr'].filter((k) => c[k]);
+  const where = html`<${Where} p=${p} id=${c.node} />`;
+  if (!has.length) return html`<div class="acts">${where}</div><${Empty}>It has no log: stdout_logfile and stderr_logfile are NONE.<//>`;
+  if (!serves(nodeOf(c.node))) return html`<div class="acts">${where}</div><${Empty}>${nick(c.node)} is not there, nor is its log.<//>`;
+  const wanted = query.channel || (trouble.current ? 'both' : '');
+  const channels = has.includes(wanted) ? [wanted] : wanted === 'both' ? has : has.slice(0, 1);
+  return html`<${LogView} key=${[p.name, c.node, ...channels].join()} node=${c.node} process=${p.name} channels=${channels} query=${query}>${where}
+    <${Choice} label="Channel" value=${channels.length > 1 ? 'both' : channels[0]} options=${[...has.map((k) => [k]), ...(has.length > 1 ? [['both', 'both']] : [])]} onChange=${(v) => view({ channel: v })} /><//>`;
 }
 
 // summary tells how many lines match, and how far the search has come.

@@ -1,7 +1,7 @@
 // Small parts that all pages are made of.
 import { html, useLayoutEffect, useReducer, useRef, useState, Component } from './vendor/standalone.module.js';
 import { listen, now, nick, node } from './store.js';
-import { path } from './router.js';
+import { path, view } from './router.js';
 import { readOnly, strategies, tone } from './facts.js';
 
 export { html };
@@ -89,6 +89,9 @@ export const Toggle = ({ on, onClick, children, name, title }) => html`<button t
 export const Choice = ({ label, value, options, onChange }) => html`<label class="choice"><span>${label}</span>
   <select value=${value} onChange=${(e) => onChange(e.target.value)}>${options.map(([v, text = v]) =>
   html`<option value=${v} selected=${v === value}>${text}</option>`)}</select></label>`;
+
+// Where chooses among the nodes that have a process.
+export const Where = ({ p, id }) => p.at.length > 1 && html`<${Choice} label="Node" value=${id} options=${p.at.map((x) => [x.node, `${nick(x.node)}: ${x.state}`])} onChange=${(v) => view({ node: nick(v) })} />`;
 
 export const Strategy = ({ value, own, onChange }) => html`<${Choice} label="Strategy" value=${value} options=${Object.keys(strategies).map((k) => [k, k === own ? `${k} (of the rules)` : k])}
   onChange=${onChange} /><span class="muted">${strategies[value]}</span>`;

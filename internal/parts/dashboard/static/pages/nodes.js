@@ -110,7 +110,7 @@ export function NodePage({ args: [id, tab = ''], query }) {
   const here = [...state.processes.values()].filter((p) => copyAt(p, n.id));
   const deed = (action, label, danger, why) => html`<${Act} does label=${label} danger=${danger} why=${away || why} onClick=${() => act({ action, node: n.id })} />`;
   const tabs = [['Processes', ''], ['Host', 'host'], ['Log', 'log'], ['History', 'history']];
-  return html`<${Head} title=${n.nick} acts=${html`${deed('update', 'Update')}${deed('start_all', 'Start all', false, whyNotHere('start', here, n.id))}${deed('stop_all', 'Stop all', true, whyNotHere('stop', here, n.id))}${deed('restart_node', 'Restart', true)}${deed('shutdown_node', 'Shut down', true)}`}>
+  return html`<${Head} title=${n.nick} acts=${html`${deed('update', 'Update')}${deed('start_all', 'Start all', false, whyNotHere('start', here, n.id))}${deed('stop_all', 'Stop all', true, whyNotHere('stop', here, n.id))}${deed('restart_node', 'Restart', true)}${deed('shutdown_node', 'Shut down', true)}<a class="b" href=${path(['logs'], { node: n.nick })}>Logs of its programs</a>`}>
       <${State} word=${nodeWord(n)} /><${Why} name=${n.nick} word=${nodeWord(n)} full /><span>for <${Since} t=${n.since} /></span>${n.id === state.cluster.master && html`<span>Master</span>`}${n.standing !== 'SERVING' && html`<span class="badge">${n.standing}</span>`}
       ${!lost(n) && n.missed && html`<span>${n.missed}</span>`}<span>${n.host}:${n.port}</span>${n.id !== n.nick && n.id !== `${n.host}:${n.port}` && html`<span>${n.id}</span>`}${state.cluster.clustered && html`<span>expected load ${n.load}%</span>`}
       ${n.core && html`<span>core</span>`}${n.stereotypes.length > 0 && html`<span>stereotypes: ${n.stereotypes.join(', ')}</span>`}

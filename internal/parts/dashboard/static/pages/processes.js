@@ -181,5 +181,5 @@ function Bulk({ list, clear }) {
     return html`<${Act} does icon=${icon} label=${`${label} ${able.length}`} why=${able.length ? '' : whyNot(action, list[0]) || 'None of them can'} onClick=${run} />`;
   };
   return html`<section class="bulk" aria-label="What is selected"><b>${list.length} selected</b>${deed('start', 'Start', 'start')}${deed('stop', 'Stop', 'stop')}${deed('restart', 'Restart', 'redo')}
-    <a class="b" href=${path(['compare'], { p: listed(list.map((p) => p.name)) })}>Compare</a>${deed('clear', 'Clear logs', 'square')}${deed('signal', 'Signal', 'right')}<button type="button" class="b" onClick=${clear}>Select none</button></section>`;
+    <a class="b" href=${path(['logs'], { p: listed(list.map((p) => p.name)) })}>Logs</a><a class="b" href=${path(['compare'], { p: listed(list.map((p) => p.name)) })}>Compare</a>${deed('clear', 'Clear logs', 'square')}${deed('signal', 'Signal', 'right')}<button type="button" class="b" onClick=${clear}>Select none</button></section>`;
 }

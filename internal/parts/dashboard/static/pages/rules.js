@@ -6,7 +6,7 @@ import { get, go, path, view } from '../router.js';
 import { conciliations, copyAt, serves } from '../facts.js';
 import { act } from '../jobs.js';
 import { LastLines } from '../log.js';
-import { Rules } from './application.js';
+import { Rules } from '../config.js';
 
 // Those of its application come first, as far as they are told apart.
 const rulesOf = (p) => p.rules || [...p.application.map((r) => ({ ...r, rule: `application: ${r.rule}` })), ...p.program];
