@@ -26,6 +26,7 @@ func TestDashboard(t *testing.T) {
 		{"bulk", testBulk},
 		{"log", testLog},
 		{"log of another node", testLogElsewhere},
+		{"log fits the window", testLogFits},
 		{"six logs", testSixLogs},
 		{"conflict", testConflict},
 		{"cross-site", testCrossSite},

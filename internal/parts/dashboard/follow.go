@@ -16,6 +16,12 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/logfile"
 )
 
+// After a piece of less than smallPiece bytes, a log is read again after gatherLines at the earliest.
+const (
+	smallPiece  = 16 << 10
+	gatherLines = 100 * time.Millisecond
+)
+
 // followLog hands what is added to a log to a client until ctx ends.
 func (d *Dashboard) followLog(ctx context.Context, l LogWatch, to chan<- message) {
 	tell := func(c LogChunk) error {
@@ -127,7 +133,14 @@ func (t *tail) follow(ctx context.Context) error {
 		}
 		chunk := LogChunk{File: strconv.FormatUint(p.File, 10), Rotated: anew, Time: now()}
 		chunk.put(from, text)
-		return t.tell(chunk)
+		if err := t.tell(chunk); err != nil || anew || len(p.Data) >= smallPiece {
+			return err
+		}
+		select { // a program that writes line by line must not wake the page for each
+		case <-time.After(gatherLines):
+		case <-ctx.Done():
+		}
+		return nil
 	})
 }
 
