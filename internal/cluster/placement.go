@@ -153,12 +153,12 @@ func (c *Core) machineLoad(n *node, requested map[*node]int) int {
 	return sum
 }
 
-// requestedLoads is the load of the starts that are placed but do not show in the state of their process yet.
+// requestedLoads is the load of the starts that are placed but do not show in the load of their node yet.
 func (c *Core) requestedLoads() map[*node]int {
 	sums := map[*node]int{}
 	for _, j := range c.starter.current {
 		for cmd := range j.commands() {
-			if cmd.node != nil && cmd.proc.state.IsStopped() {
+			if cmd.node != nil && !(cmd.proc.state.IsRunning() && cmd.proc.runsOn(cmd.node)) {
 				sums[cmd.node] += cmd.proc.rules.ExpectedLoad
 			}
 		}

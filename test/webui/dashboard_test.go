@@ -252,6 +252,7 @@ func pages(w *world) map[string]string {
 		"ui/processes/shop/web?tab=stats":          ".chart canvas, .empty",
 		"ui/processes/shop/web?tab=events":         ".moments",
 		"ui/processes/shop/web?tab=config":         "main table",
+		"ui/logs":                                  ".l",
 		"ui/compare?p=shop:web,loose":              "main table",
 		"ui/conflicts":                             "main .empty, .conflict",
 		"ui/events":                                ".moments",

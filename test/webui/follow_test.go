@@ -132,9 +132,9 @@ func TestLogsOfSeveral(t *testing.T) {
 	tb := b.open(t, w.nodes[0].site+"ui/logs")
 	say := func(node int, name, text string) {
 		w.nodes[node].must("supervisor.sendProcessStdin", name, text+"\n")
-		lines := strings.Split(text, "\n")
+		last := text[strings.LastIndexAny(text, "\n>")+1:]
 		w.until(name+" has written", func() string {
-			if log, _ := w.nodes[node].call("supervisor.readProcessStdoutLog", name, "-100", "0"); !strings.Contains(log, lines[len(lines)-1]) {
+			if log, _ := w.nodes[node].call("supervisor.readProcessStdoutLog", name, 0, 0); !strings.Contains(log, last) {
 				return log + "."
 			}
 			return ""
@@ -146,7 +146,7 @@ func TestLogsOfSeveral(t *testing.T) {
 	}
 	say(1, "talk:ann", "one")
 	say(0, "eve", "two")
-	say(0, "talk:bob", "<i>three</i>")
+	say(0, "talk:bob", "&lt;i>three")
 
 	// Four clicks: the list, two programs, Logs.
 	tb.click("#nav a", "Processes")
@@ -162,7 +162,7 @@ func TestLogsOfSeveral(t *testing.T) {
 
 	tb.visit(w.nodes[0].site + "ui/apps/talk")
 	tb.click("main a", "Logs")
-	shows("an application", "node_b talk:ann one", "node_a talk:bob <i>three</i>", "node_a talk:bob four", "node_a talk:ann Five (5)")
+	shows("an application", "node_b talk:ann one", "node_a talk:bob <i>three", "node_a talk:bob four", "node_a talk:ann Five (5)")
 	tb.visit(w.nodes[0].site + "ui/nodes/node_b")
 	tb.click("main a", "Logs of its programs")
 	shows("a node", "node_b talk:ann one")

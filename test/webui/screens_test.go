@@ -58,6 +58,7 @@ func TestScreens(t *testing.T) {
 		{"application", "ui/apps/shop", "details.lanes", "", false, false},
 		{"failure", "ui/processes/batch/flaky", "main .tail", "", false, true},
 		{"log", "ui/processes/shop/web", ".l", "request", true, true},
+		{"logs", "ui/logs", ".l", "request", true, true},
 		{"conflicts", "ui/conflicts", ".copy", "%", true, true},
 		{"events", "ui/events", ".moments", "", false, false},
 		{"rules", "ui/rules?app=shop", "main details", "", false, false},

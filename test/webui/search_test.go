@@ -56,7 +56,7 @@ func (tb *tab) rests(line string) float64 {
 }
 
 // middle is the id of the line in the middle of the pane.
-const middle = `(() => { const p = document.querySelector('.pane').getBoundingClientRect(); return document.elementFromPoint(p.left + 60, p.top + p.height / 2).closest('.l').id; })()`
+const middle = `(() => { const p = document.querySelector('.pane').getBoundingClientRect(); return document.elementFromPoint(p.left + 60, p.top + p.height / 2).closest('.l')?.id; })()`
 
 const status = `T.text('.log [role=status]')`
 
@@ -84,7 +84,7 @@ func TestLogSearch(t *testing.T) {
 		for range 2 {
 			tb.until("there can be more", fmt.Sprintf(`T.point(T.find('.pane button', 'Load %s lines'))`, end))
 			n := get[int](tb, `document.querySelectorAll('.l').length`)
-			id := get[string](tb, middle)
+			id := wait[string](tb, "a line is in the middle", middle)
 			line := `document.getElementById(` + quote(id) + `)`
 			before := tb.rests(line)
 			tb.click(".pane button", "Load "+end+" lines")
@@ -125,7 +125,7 @@ func TestLogSearch(t *testing.T) {
 	// However much is written meanwhile, what a reader has on the screen stays there.
 	tb.wheel(".pane", -600)
 	tb.until("it is paused", `T.find('[data-do=follow]').getAttribute('aria-pressed') === 'false'`)
-	line := `document.getElementById(` + quote(get[string](tb, middle)) + `)`
+	line := `document.getElementById(` + quote(wait[string](tb, "a line is in the middle", middle)) + `)`
 	before := tb.rests(line)
 	file, err := os.OpenFile(filepath.Join(w.nodes[1].dir, "orders.log"), os.O_APPEND|os.O_WRONLY, 0)
 	w.must(err)

@@ -325,6 +325,8 @@ func (h *host) call(method string, args ...any) (string, error) {
 		switch a := a.(type) {
 		case string:
 			fmt.Fprintf(&body, "<param><value><string>%s</string></value></param>", a)
+		case int:
+			fmt.Fprintf(&body, "<param><value><int>%d</int></value></param>", a)
 		case bool:
 			n := 0
 			if a {

@@ -74,6 +74,7 @@ func TestSimulationAgain(t *testing.T) {
 		{211223, 3, "a node that does not hear the Master is halted, and gets an old order when it goes on"},
 		{214365, 0, "a client has a program started where the place is reserved for an application that stays together"},
 		{219041, 0, "a program ends elsewhere while its application, which stays together, starts"},
+		{2002677, 0, "a program still stops when a node is reserved for its application"},
 		{2000062, 3, "a node is lost when its order to stop for a restart has reached the Master, and its stream has not"},
 	} {
 		if _, err := newSim(t, story.size, story.seed).Run(); err != nil {
