@@ -22,6 +22,8 @@ var commands = commandTable{
 			flags: []flag{nodesFlag}, check: upcheck, run: foreground},
 		{name: "pid", family: supervisor, arguments: argProcess, does: "print the process ID of the daemon or of programs",
 			flags: []flag{outputFlag, nodesFlag}, patterns: 1, check: upcheck, run: pid},
+		{name: "services", does: "show the addresses at which programs offer their services",
+			flags: []flag{outputFlag}, check: statusCheck, run: showServices},
 		{name: "top", does: "watch processor and memory of all programs on all nodes",
 			flags: []flag{nodesFlag}, most: none, wants: "takes no names", check: statusCheck, run: top},
 	}},

@@ -17,6 +17,7 @@ import (
 	"github.com/supvisors/supvisors/internal/parts/port"
 	"github.com/supvisors/supvisors/internal/parts/record"
 	"github.com/supvisors/supvisors/internal/parts/rest"
+	"github.com/supvisors/supvisors/internal/parts/services"
 	"github.com/supvisors/supvisors/internal/parts/state"
 )
 
@@ -41,6 +42,7 @@ func parts() []base.Part {
 		&dashboard.Part{},
 		&device.Part{},
 		&agent.Part{},
+		&services.Part{}, // writes its files before programs start
 		&notify.Part{},
 		&metrics.Part{},
 		server,

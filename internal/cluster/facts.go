@@ -21,6 +21,8 @@ type Identity struct {
 	Machine string `json:"machine,omitempty"`
 	// Network is what get_network_info answers about the node; the core only carries it. nil until the node was met.
 	Network *Network `json:"network,omitempty"`
+	// ServiceAddress is its service_address, which the core only carries.
+	ServiceAddress string `json:"service_address,omitempty"`
 }
 
 // Network describes the host of a node, as the node itself sees it.
@@ -129,6 +131,8 @@ type ProcessInfo struct {
 
 	NextRun float64 `json:"next_run,omitempty"` // by its schedule, since the Epoch
 	Job     bool    `json:"job,omitempty"`      // it has a schedule; a node of an older release does not tell
+
+	Services string `json:"services,omitempty"` // that it offers, as process.JoinServices writes them
 
 	Unhealthy string `json:"unhealthy,omitempty"` // RUNNING: why it does not do its work
 

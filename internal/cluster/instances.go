@@ -265,6 +265,7 @@ func (c *Core) peerReport(r *Report) {
 	}
 	n.epoch, n.seq, n.muted = r.Epoch, r.Seq, ""
 	n.id.Stereotypes, n.id.Machine, n.id.Network = r.Identity.Stereotypes, r.Identity.Machine, r.Identity.Network
+	n.id.ServiceAddress = r.Identity.ServiceAddress
 	n.localTick = c.self.tick
 	n.setTick(r.Tick, c.now, n.state == InstanceChecking)
 	c.setModes(n, r.Modes)

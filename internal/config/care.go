@@ -90,6 +90,7 @@ func (p *programSpec) added(s *section) []option {
 		row("memory_restart", "1GB", "e.g. memory above which the program is restarted", &p.MemoryRestart, parseMemory),
 		row("kill_tree", "false", "kill all descendants that are left when the program ends", &p.KillTree, ini.Bool),
 		apart("sockets", "unix:///tmp/web.sock", "e.g. the daemon keeps these sockets open for the program while it restarts; also tcp://host:port, with commas", &p.Sockets),
+		apart("service", "web:8000", "e.g. NAME:PORT by which clients find the program while it is RUNNING; several with commas", &p.Services),
 	}
 }
 
@@ -109,6 +110,7 @@ func (s section) beyond(p *programReader) *process.Spec {
 		s.needy[&spec] = &s
 	}
 	s.sockets(&spec)
+	s.services(&spec)
 	return &spec
 }
 

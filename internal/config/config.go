@@ -26,6 +26,8 @@ type Config struct {
 	Supvisors   *Supvisors   // [rpcinterface:supvisors]; nil makes a plain Supervisor
 	Users       []User       // [user:x]
 	Notify      []Notify
+	DNS         *DNS // [dns_server]; nil for none
+	Templates   []Template
 	Rest        []Rest  // [rest] and [rest:x], in order of the file
 	Device      *Device // [device]; nil when no listener of Rest serves the device API
 	Agent       *Agent  // [agent]; nil when no listener of Rest serves the agent API

@@ -35,6 +35,8 @@ var kinds = []kind{
 		"serverurl", true, []table{of((*Ctl).options)}},
 	{supervisorSection, "Supervisor itself does not answer supervisorctl without this section. Here it may be left out.", factoryKey, true, []table{factory}},
 	{"notify:ops", "A recipient of notifications.", "", false, []table{of((*Notify).options)}},
+	{dnsSection, "Answers DNS questions about services.", "", false, []table{of((*DNS).options)}},
+	{"template:upstreams", "A file that follows the endpoints of services.", "", true, []table{of((*Template).options)}},
 	{"user:ann", "A user that can log in at all ports.", "", true, []table{of((*User).options)}},
 	{"program:web", `A program, which has its own name in place of "web".`, "", true, []table{of((*programSpec).options)}},
 	{ProgramDefault, "Defaults for all [program:x]. Supervisor ignores this section.", "", true, nil},

@@ -82,6 +82,7 @@ func (l *loader) load() (*Config, error) {
 		s.read(c.Agent.options(s))
 	}
 	c.Notify = l.notify()
+	c.DNS, c.Templates = l.dns(), l.templates()
 	c.Users = l.users(c)
 	l.unknown()
 	if l.problems != nil {

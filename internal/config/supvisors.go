@@ -39,6 +39,7 @@ type Supvisors struct {
 	WaitExitLimit     time.Duration // longest wait for a wait_exit program, 0 without limit
 
 	Identity         bool   // the nodes know each other by certificates of the cluster's own, which are with their state
+	ServiceAddress   string // an IP address; "" for the one of the node
 	ClusterSecret    string // as written or read from ClusterSecretFile; "" derives it from the server's user and password
 	DisabilitiesFile string // absolute; "" keeps nothing; its directory may be missing
 

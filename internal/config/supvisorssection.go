@@ -90,6 +90,8 @@ func (v *Supvisors) added(s *section) []option {
 		row("strict_consistency", "true", "isolate a node with other strategies", &v.StrictConsistency, ini.Bool),
 		row("strict_rules", "true", "refuse all rules files if one has a mistake", &v.StrictRules, ini.Bool),
 		row("wait_exit_limit", "0", "seconds that a start sequence waits for a program with wait_exit; 0 for no limit", &v.WaitExitLimit, parseSeconds),
+		row("service_address", "192.0.2.7", "e.g. the IP address of the services of this node; without it, the one by which other nodes reach it",
+			&v.ServiceAddress, parseServiceAddress),
 		row("cluster_identity", "false", "nodes identify each other by certificates; supvisors cluster init and supvisors join set this up", &v.Identity, ini.Bool),
 		row("cluster_secret", "secret", "e.g. encrypts the messages between nodes; without it, the login of [inet_http_server] does", &v.ClusterSecret, parseSecret),
 		row("cluster_secret_file", "cluster.secret", "e.g. a file with the cluster_secret", &v.ClusterSecret, s.readSecret),

@@ -78,7 +78,7 @@ func (a Address) Listen(ctx context.Context) (net.Listener, error) {
 	sockets := socketsOf(ctx)
 	ln, err := sockets.take(a.String())
 	if err == nil && ln == nil {
-		ln, err = a.open(ctx)
+		ln, err = open(ctx, a, "tcp", new(net.ListenConfig).Listen)
 	}
 	if err != nil {
 		return nil, &OpenError{Address: a.String(), Err: err}
@@ -87,16 +87,29 @@ func (a Address) Listen(ctx context.Context) (net.Listener, error) {
 	return ln, nil
 }
 
-func (a Address) open(ctx context.Context) (net.Listener, error) {
-	var lc net.ListenConfig
+// ListenPacket is Listen for UDP.
+func (a Address) ListenPacket(ctx context.Context) (net.PacketConn, error) {
+	sockets, name := socketsOf(ctx), "udp "+a.String()
+	conn, err := takeAs(sockets, name, net.FilePacketConn)
+	if err == nil && conn == nil {
+		conn, err = open(ctx, a, "udp", new(net.ListenConfig).ListenPacket)
+	}
+	if err != nil {
+		return nil, &OpenError{Address: a.String(), Err: err}
+	}
+	sockets.add(name, conn)
+	return conn, nil
+}
+
+func open[T any](ctx context.Context, a Address, protocol string, listen func(ctx context.Context, network, address string) (T, error)) (T, error) {
 	address := net.JoinHostPort(a.Host, strconv.Itoa(a.Port))
-	network := "tcp4" // as Supervisor: somebody else may have the port for IPv6
+	network := protocol + "4" // as Supervisor: another program may have the port for IPv6
 	if a.IPv6 || strings.Contains(a.Host, ":") {
-		network = "tcp"
+		network = protocol
 	}
-	ln, err := lc.Listen(ctx, network, address)
+	socket, err := listen(ctx, network, address)
 	if unsuitable := (*net.AddrError)(nil); errors.As(err, &unsuitable) { // a name that has no IPv4 address
-		return lc.Listen(ctx, "tcp", address)
+		return listen(ctx, protocol, address)
 	}
-	return ln, err
+	return socket, err
 }

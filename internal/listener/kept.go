@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"maps"
 	"net"
 	"os"
@@ -78,30 +79,34 @@ func (s *Sockets) Release() {
 
 // take returns the socket of the image before for an address, nil when there is none.
 func (s *Sockets) take(address string) (net.Listener, error) {
+	return takeAs(s, address, net.FileListener)
+}
+
+func takeAs[T any](s *Sockets, address string, from func(*os.File) (T, error)) (none T, err error) {
 	if s == nil {
-		return nil, nil
+		return none, nil
 	}
 	s.mu.Lock()
 	kept, there := s.saved[address]
 	s.mu.Unlock()
 	if !there {
-		return nil, nil
+		return none, nil
 	}
 	fd, err := unix.FcntlInt(uintptr(kept), unix.F_DUPFD_CLOEXEC, 0)
 	if err != nil {
-		return nil, fmt.Errorf("take up the socket: %w", err)
+		return none, fmt.Errorf("take up the socket: %w", err)
 	}
 	file := os.NewFile(uintptr(fd), address)
-	ln, err := net.FileListener(file)
+	socket, err := from(file)
 	if err = errors.Join(err, file.Close()); err != nil {
-		return nil, fmt.Errorf("take up the socket: %w", err)
+		return none, fmt.Errorf("take up the socket: %w", err)
 	}
-	return ln, nil
+	return socket, nil
 }
 
 // add has a socket be part of the set. It is known by its address as the configuration has it.
-func (s *Sockets) add(address string, ln net.Listener) {
-	if conn, ok := ln.(syscall.Conn); ok && s != nil {
+func (s *Sockets) add(address string, socket io.Closer) {
+	if conn, ok := socket.(syscall.Conn); ok && s != nil {
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		s.open[address] = conn

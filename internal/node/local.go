@@ -42,7 +42,7 @@ func (c Clock) Fact(p LocalProcess, now time.Time) cluster.ProcessInfo {
 		Expected: p.Info.Expected || !ended(p.Info.State), SpawnErr: p.Info.SpawnErr, How: p.Info.How, By: p.Info.Cause.By.String(), ExtraArgs: p.Info.ExtraArgs, Disabled: p.Info.Disabled,
 		ByCluster: ofCluster(p.Info.Cause.Why),
 		Unhealthy: p.Info.Unhealthy.Reason, Restarts: p.Info.Restarts, FlappingUntil: Wall(p.Info.FlappingUntil), NextRun: Wall(p.Info.NextRun), Job: p.Spec.Schedule != "",
-		StartSecs: p.Spec.StartSecs, StopWaitSecs: p.Spec.StopWaitSecs,
+		StartSecs: p.Spec.StartSecs, StopWaitSecs: p.Spec.StopWaitSecs, Services: process.JoinServices(p.Spec.Services),
 		HasStdout: p.Spec.Stdout.File != "" || p.Spec.Stdout.Syslog,
 		HasStderr: p.Spec.Stderr.File != "" || p.Spec.Stderr.Syslog,
 		Waiting:   p.Info.Waiting, Needy: p.Info.Needy, Culprit: p.Info.Culprit, Returns: p.Info.ComesBack(p.Spec), Ends: p.Info.Cause.Why == process.DaemonEnds && !p.Info.State.IsRunning(),

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/netip"
 	"slices"
 	"sync"
 	"time"
@@ -186,6 +187,22 @@ func (n *Node) Versions() map[string]string {
 			if m.Joined {
 				all[m.Name] = m.Meta.Version
 			}
+		}
+	}
+	return all
+}
+
+// Addresses returns the IP addresses at which the nodes are reached, this one included, by their identifiers.
+func (n *Node) Addresses() map[string]netip.Addr {
+	all := map[string]netip.Addr{}
+	if s := n.membership.Load(); s != nil {
+		for _, m := range s.members.Members() {
+			if at, err := netip.ParseAddrPort(m.Addr); err == nil {
+				all[m.Name] = at.Addr().Unmap()
+			}
+		}
+		if own := s.members.Place(); own.IsValid() {
+			all[n.cfg.Core.Self] = own.Addr().Unmap()
 		}
 	}
 	return all

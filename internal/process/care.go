@@ -38,6 +38,10 @@ type Care struct {
 	ChangeSig   syscall.Signal // restart_on_change_signal; 0 restarts
 
 	Sockets []Socket // held for the process, and handed over in this order
+
+	// Later options are left out of the JSON if they are not given, because hashes of it stand for a configuration.
+
+	Services []Service `json:",omitempty"`
 }
 
 // ParseSeconds reads a number of seconds, which may have a fraction.

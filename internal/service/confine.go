@@ -22,7 +22,7 @@ import (
 var impartial = strings.Fields("supervisor.getAPIVersion supervisor.getVersion supervisor.getSupervisorVersion supervisor.getIdentification supervisor.getState " +
 	"supervisor.getPID supervisor.startAllProcesses supervisor.stopAllProcesses supervisor.signalAllProcesses supervisor.clearAllProcessLogs " +
 	"supvisors.start_any_process supvisors.get_api_version supvisors.get_supvisors_state supvisors.get_master_identifier supvisors.get_all_instances_info " +
-	"supvisors.get_instance_info supvisors.get_strategies ops.info ops.on")
+	"supvisors.get_instance_info supvisors.get_strategies ops.info ops.on ops.services")
 
 // ofProcess is what a result tells of one process, or of a group.
 type ofProcess interface{ namespec() process.Namespec }
@@ -100,6 +100,9 @@ func (o *operations) confined(m rpc.Method) function {
 func (o *operations) permit(who caller.Caller, m *rpc.Method, a rpc.Args) (named bool, err error) {
 	for i := range m.Params {
 		p := &m.Params[i]
+		if m.Name == servicesMethod { // its names are those of services
+			continue
+		}
 		if p.Members != nil {
 			names, _ := a.Struct(i).Get(namesMember.Name)
 			list, _ := names.([]any)

@@ -11,6 +11,7 @@ import (
 	"github.com/supvisors/supvisors/internal/history"
 	"github.com/supvisors/supvisors/internal/history/crash"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/service/directory"
 	"github.com/supvisors/supvisors/internal/service/doctor"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/internal/supervisor/logfile"
@@ -86,16 +87,17 @@ func opsMethods(deps Deps) []rpc.Method {
 
 // operations serves the rows that tell what has happened, and why.
 type operations struct {
-	sup     *supervisor.Supervisor
-	cluster Cluster // nil without one
-	history *history.Log
-	marks   *logfile.Marks
-	crashes *crash.Store
-	examine func(context.Context) []doctor.Problem
-	read    func(file string) (*config.Config, error)
-	running *config.Config
-	tokens  *auth.Tokens
-	place   Place
+	sup       *supervisor.Supervisor
+	cluster   Cluster // nil without one
+	history   *history.Log
+	marks     *logfile.Marks
+	crashes   *crash.Store
+	directory *directory.Directory
+	examine   func(context.Context) []doctor.Problem
+	read      func(file string) (*config.Config, error)
+	running   *config.Config
+	tokens    *auth.Tokens
+	place     Place
 	// configured are the nodes of supvisors_list.
 	configured []cluster.Identity
 	table      *rpc.Table // that the rows are in
@@ -106,12 +108,12 @@ func newOperations(deps Deps) *operations {
 	if deps.Examine == nil {
 		deps.Examine = func(context.Context) []doctor.Problem { return nil }
 	}
-	return &operations{sup: deps.Supervisor, cluster: deps.Cluster, history: deps.History, crashes: deps.Crashes, examine: deps.Examine, read: deps.ReadConfig, running: deps.Running, marks: deps.Marks, tokens: deps.Tokens, place: deps.Place, configured: deps.Options.Instances}
+	return &operations{sup: deps.Supervisor, cluster: deps.Cluster, history: deps.History, crashes: deps.Crashes, directory: deps.Directory, examine: deps.Examine, read: deps.ReadConfig, running: deps.Running, marks: deps.Marks, tokens: deps.Tokens, place: deps.Place, configured: deps.Options.Instances}
 }
 
 // methods returns the rows.
 func (o *operations) methods() []rpc.Method {
-	return append(slices.Concat(o.historyMethods(), o.crashMethods(), o.tokenMethods()), o.statusMethod(), o.logsMethod(), o.doctorMethod(), o.planMethod(), rpc.Method{Name: "ops.on", Doc: "Call a method on other nodes of the cluster.", Access: rpc.Read,
+	return append(slices.Concat(o.historyMethods(), o.crashMethods(), o.tokenMethods()), o.statusMethod(), o.servicesMethod(), o.logsMethod(), o.doctorMethod(), o.planMethod(), rpc.Method{Name: "ops.on", Doc: "Call a method on other nodes of the cluster.", Access: rpc.Read,
 		Params: []rpc.Param{{Name: "nodes", Kind: rpc.String, Doc: "nicks of nodes with commas between them, or all"}, {Name: "method", Kind: rpc.String, Doc: "full name of the method"},
 			{Name: "params", Kind: rpc.Array, Secret: true, Optional: true, Doc: "its parameters"}},
 		Result: rpc.Result{Kind: rpc.Array, Doc: "for each node its value, or the code and the text of what went wrong", Type: []NodeAnswer(nil)},

@@ -12,6 +12,7 @@ import (
 	"github.com/supvisors/supvisors/internal/history"
 	"github.com/supvisors/supvisors/internal/history/crash"
 	"github.com/supvisors/supvisors/internal/process/caller"
+	"github.com/supvisors/supvisors/internal/service/directory"
 	"github.com/supvisors/supvisors/internal/service/doctor"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/internal/supervisor/logfile"
@@ -27,10 +28,11 @@ type Deps struct {
 	PID               int    // of the daemon
 	Log               *supervisor.ActivityLog
 
-	Marks   *logfile.Marks                         // when lines of raw logs were written; nil if that is unknown
-	History *history.Log                           // what has happened; without it nothing tells
-	Crashes *crash.Store                           // needed with it
-	Examine func(context.Context) []doctor.Problem // looks for what is wrong here and with other nodes; nil finds nothing
+	Marks     *logfile.Marks                         // when lines of raw logs were written; nil if that is unknown
+	History   *history.Log                           // what has happened; without it nothing tells
+	Directory *directory.Directory                   // of services
+	Crashes   *crash.Store                           // needed with it
+	Examine   func(context.Context) []doctor.Problem // looks for what is wrong here and with other nodes; nil finds nothing
 	// ReadConfig reads a configuration file as the daemon would, "" for its own.
 	ReadConfig func(file string) (*config.Config, error)
 	Running    *config.Config // what the daemon began with; nil when that is not known

@@ -182,3 +182,6 @@ func (s *Supervisor) changed(p *pool, m *managed, c process.Change) {
 		s.End(context.Background(), Shutdown)
 	}
 }
+
+// HoldFiles puts off restart_on_change for the files of a folder until release is called. It waits for the disk of the folder.
+func (s *Supervisor) HoldFiles(folder string) (release func()) { return s.files.Hold(folder) }

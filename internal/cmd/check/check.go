@@ -16,6 +16,7 @@ import (
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/service/directory/render"
 )
 
 const checkUsage = `supvisors check -- say what is wrong with a configuration and its rules files; nothing is started.
@@ -62,6 +63,9 @@ func Main(args []string, stdout, stderr io.Writer) int {
 	cfg := p.load(path, flags)
 	if cfg == nil {
 		return p.status
+	}
+	if _, err := render.Load(cfg); err != nil {
+		p.fail(err.(*config.Error).Problems)
 	}
 	var options cluster.Config
 	if cfg.Supvisors != nil {

@@ -19,6 +19,7 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/process/schedule"
 	"github.com/supvisors/supvisors/internal/service"
+	"github.com/supvisors/supvisors/internal/service/doctor"
 	"github.com/supvisors/supvisors/internal/service/health"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/internal/supervisor/child"
@@ -81,6 +82,8 @@ type Base struct {
 	Members     []Member
 	environment []func(process.Namespec) []string
 	health      []func() []health.Check
+	problems    []func() []doctor.Problem
+	rereads     []func(*config.Config)
 	metrics     []prometheus.Collector
 	Audiences   []Audience
 	changes     []func(event.Event)
@@ -147,6 +150,28 @@ func (b *Base) Health() (all []health.Check) {
 		all = append(all, checks()...)
 	}
 	return all
+}
+
+// AddProblems adds to what doctor finds. It must not wait.
+func (b *Base) AddProblems(f func() []doctor.Problem) { b.problems = append(b.problems, f) }
+
+// Problems returns what the parts find wrong.
+func (b *Base) Problems() (all []doctor.Problem) {
+	for _, f := range b.problems {
+		all = append(all, f()...)
+	}
+	return all
+}
+
+// OnReread has f told of each configuration that reread or update has accepted. It must not wait.
+func (b *Base) OnReread(f func(*config.Config)) { b.rereads = append(b.rereads, f) }
+
+// Reloaded takes in what does not wait for an update: users, and what the parts want.
+func (b *Base) Reloaded(cfg *config.Config) {
+	b.UseUsers(cfg)
+	for _, f := range b.rereads {
+		f(cfg)
+	}
 }
 
 // AddMetrics adds series to those of /metrics.

@@ -54,6 +54,7 @@ func ClusterOptions(ctx context.Context, cfg *config.Config, set *rules.Set, log
 	for i := range o.Instances {
 		if id := &o.Instances[i]; id.Identifier == o.Self {
 			id.Stereotypes, id.Network, id.Machine = s.Stereotypes, network, network.MachineID
+			id.ServiceAddress = s.ServiceAddress
 		}
 	}
 	return o, nil

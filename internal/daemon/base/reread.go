@@ -8,6 +8,7 @@ import (
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/daemon/trust"
 	"github.com/supvisors/supvisors/internal/history/journal"
+	"github.com/supvisors/supvisors/internal/service/directory/render"
 )
 
 // Reader reads a file of the configuration, or of the rules; nil is as it is.
@@ -44,8 +45,19 @@ func (b *Base) Reread() (*config.Config, error) { return b.Read(b.Path, config.L
 // RereadPartly reads it as an update does: what is wrong with a program costs that program alone.
 func (b *Base) RereadPartly() (*config.Config, error) { return b.Read(b.Path, config.LoadPartly) }
 
-// Read reads a configuration file. If the configuration of this session requires signatures, so does the next one.
+// Read reads a configuration file, and the sources of its templates. If the configuration of this session requires signatures, so does the next one.
 func (b *Base) Read(path string, load loader) (*config.Config, error) {
+	cfg, err := b.read(path, load)
+	if err == nil {
+		_, err = render.Load(cfg)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return cfg, nil
+}
+
+func (b *Base) read(path string, load loader) (*config.Config, error) {
 	if b.Config.Agent == nil || !b.Config.Agent.SignedConfig {
 		return LoadConfig(load, path, b.Flags)
 	}

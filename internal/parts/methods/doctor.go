@@ -31,7 +31,7 @@ func (m *Part) examine(ctx context.Context) []doctor.Problem {
 	slices.Sort(paths)
 	paths = slices.DeleteFunc(slices.Compact(paths), func(path string) bool { return path == "" || path[0] != '/' })
 	disks, missing := doctor.Disks(paths)
-	found := slices.Concat(doctor.Survivors(b.Supervisor.Survivors()), doctor.Silent(b.Supervisor.Silent(ctx)), doctor.Outputs(processes, missing), disks, doctor.Files(), m.unwritten(), m.changedFiles())
+	found := slices.Concat(doctor.Survivors(b.Supervisor.Survivors()), doctor.Silent(b.Supervisor.Silent(ctx)), doctor.Outputs(processes, missing), disks, doctor.Files(), m.unwritten(), m.changedFiles(), b.Problems())
 	if used, err := stats.MemoryUsed(); err == nil {
 		found = append(found, doctor.Used(used)...)
 	}

@@ -2,21 +2,17 @@ package notify
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"net/http"
 	"os"
-	"path/filepath"
-	"syscall"
 	"time"
 
 	"golang.org/x/sys/unix"
 
 	"github.com/supvisors/supvisors/internal/config"
-	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor/child"
 )
 
@@ -76,50 +72,14 @@ func post(ctx context.Context, url string, m message) error {
 
 // run gives a message to the command of a receiver, on its standard input.
 func run(ctx context.Context, children *child.System, n config.Notify, m message) error {
-	words, err := process.SplitCommand(n.Command)
-	if err != nil || len(words) == 0 {
-		return errors.New("it is no command")
-	}
-	env := append(os.Environ(), "SUPVISORS_NODE="+m.Node)
-	path, err := children.Lookup(words[0], filepath.SplitList(cmp.Or(os.Getenv("PATH"), process.DefaultPath)))
-	if err != nil {
-		return err
-	}
 	stdin, err := memory(m.Text + "\n")
 	if err != nil {
 		return err
 	}
 	defer stdin.Close()
-	ended := make(ending, 1)
-	c, err := children.Spawn(ctx, child.Command{Path: path, Args: words, Env: env, UID: -1, Umask: -1, Stdin: stdin, Discard: [3]bool{false, true, true},
-		Record: child.CommandRecord("notify:"+n.Name, "command")}, ended)
-	if err != nil {
-		return err
-	}
-	defer c.Close(child.Stdin)
-	timeout := time.NewTimer(patience)
-	defer timeout.Stop()
-	select {
-	case status := <-ended:
-		if code, text := process.ExitText(status); code != 0 {
-			return errors.New(text)
-		}
-		return nil
-	case <-timeout.C:
-		err = fmt.Errorf("no end within %v", patience)
-	case <-ctx.Done():
-		err = ctx.Err()
-	}
-	_ = c.Kill(syscall.SIGKILL, true) // an error means that it has just ended
-	return err
+	return children.RunOnce(ctx, child.Once{Section: "notify:" + n.Name, Option: "command", Line: n.Command, Env: []string{"SUPVISORS_NODE=" + m.Node}, Stdin: stdin,
+		Limit: patience})
 }
-
-// ending gets how a command has ended.
-type ending chan syscall.WaitStatus
-
-func (e ending) Ready(child.Stream) {}
-
-func (e ending) Exited(status syscall.WaitStatus) { e <- status }
 
 // memory returns a file that holds a text and no disk knows of.
 func memory(text string) (*os.File, error) {

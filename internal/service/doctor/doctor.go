@@ -54,6 +54,7 @@ const (
 	Log         Check = "log"
 	Changed     Check = "changed"
 	Outlived    Check = "outlived"
+	Services    Check = "services"
 )
 
 // OfNodes reports whether a check is about the cluster, so that several nodes may tell the same.

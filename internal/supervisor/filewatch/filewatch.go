@@ -50,12 +50,14 @@ type Watcher struct {
 	notify  *fsnotify.Watcher             // nil until the first task, after Close, and if deaf
 	tasks   map[string]map[*Task]struct{} // by place
 	watched map[string]int                // folders, and for how many places of tasks they are watched
+	held    map[string]int                // folders, and how often; see Hold
+	holds   uint64
 	work    sync.WaitGroup
 }
 
 // New returns a Watcher, for Close.
 func New(log *slog.Logger) *Watcher {
-	return &Watcher{log: log, looks: make(chan struct{}, maxLooks), tasks: map[string]map[*Task]struct{}{}, watched: map[string]int{}}
+	return &Watcher{log: log, looks: make(chan struct{}, maxLooks), tasks: map[string]map[*Task]struct{}{}, watched: map[string]int{}, held: map[string]int{}}
 }
 
 // NewDeaf returns a Watcher that knows of changes only by Changed, for tests with a time of their own.
@@ -396,11 +398,17 @@ func (t *Task) compare() {
 	t.mu.Unlock()
 	t.watcher.looks <- struct{}{}
 	_ = t.settle() // what is missing may come back
+	held, before := t.holding()
 	files := t.scan()
+	_, after := t.holding()
 	<-t.watcher.looks
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.stopped || t.watcher.closed.Load() {
+		return
+	}
+	if held || after != before { // what it has seen may be taken back
+		t.looked(true)
 		return
 	}
 	if path := t.news(files); path != "" {

@@ -1,0 +1,101 @@
+package services
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/disk"
+	"github.com/supvisors/supvisors/internal/service/directory/render"
+	"github.com/supvisors/supvisors/internal/supervisor/child"
+)
+
+// checkLimit is how long the check of a template may take.
+const checkLimit = 10 * time.Second
+
+// write gives the target of a template its text, if it has another one and the check agrees.
+func (t *templates) write(ctx context.Context, of *render.Template) error {
+	text, err := of.Text(t.base.NodeName(), t.written)
+	if err != nil {
+		return err
+	}
+	file, err := findTarget(of.Target)
+	if err != nil || file.info != nil && bytes.Equal(file.text, text) {
+		return err
+	}
+	defer t.base.Supervisor.HoldFiles(filepath.Dir(file.path))()
+	if of.Check == "" {
+		return file.replace(text)
+	}
+	return file.try(text, func() error {
+		err := t.base.Children.RunOnce(ctx, child.Once{Section: "template:" + of.Name, Option: "check", Line: of.Check, Limit: checkLimit})
+		if err != nil {
+			return fmt.Errorf("check: %w", err)
+		}
+		return nil
+	})
+}
+
+// target is a file as it was found.
+type target struct {
+	path string      // without links
+	info fs.FileInfo // nil if there is no file
+	text []byte
+}
+
+// former names the file that is kept during a check. The patterns by which programs include files leave out names with a dot in front.
+func (f *target) former() string {
+	return filepath.Join(filepath.Dir(f.path), "."+filepath.Base(f.path)+".former")
+}
+
+// findTarget reads a target. If a daemon was killed during a check, the former file comes back first.
+func findTarget(path string) (f *target, err error) {
+	if real, err := filepath.EvalSymlinks(path); err == nil {
+		path = real
+	}
+	f = &target{path: path}
+	if os.Rename(f.former(), path) == nil {
+		_ = disk.Remove(f.former()) // it stays if both are one file; try reports an error
+	}
+	switch f.info, err = os.Stat(path); {
+	case errors.Is(err, fs.ErrNotExist):
+		return f, nil
+	case err != nil:
+		return nil, err
+	case !f.info.Mode().IsRegular():
+		return nil, fmt.Errorf("%s is no regular file", path)
+	}
+	f.text, err = os.ReadFile(path)
+	return f, err
+}
+
+func (f *target) replace(text []byte) error {
+	if f.info == nil {
+		return disk.Replace(f.path, text, 0o644)
+	}
+	return disk.Rewrite(f.path, text, f.info)
+}
+
+// try replaces the file, and brings the former one back if the check fails. That is the very same file, so that no watcher takes it for a change.
+func (f *target) try(text []byte, check func() error) error {
+	linked := f.info != nil && os.Link(f.path, f.former()) == nil // some file systems have no links
+	err := f.replace(text)
+	if err == nil {
+		err = check()
+	}
+	switch {
+	case err == nil:
+	case linked:
+		err = errors.Join(err, os.Rename(f.former(), f.path))
+	case f.info == nil:
+		err = errors.Join(err, disk.Remove(f.path))
+	default:
+		err = errors.Join(err, f.replace(f.text))
+	}
+	return errors.Join(err, disk.Remove(f.former()))
+}

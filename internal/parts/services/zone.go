@@ -1,0 +1,140 @@
+package services
+
+import (
+	"fmt"
+	"hash/fnv"
+	"math/rand/v2"
+	"net"
+	"strings"
+
+	"github.com/miekg/dns"
+
+	"github.com/supvisors/supvisors/internal/service/directory"
+)
+
+// zone answers the questions about a domain. For a service web it has these names:
+//
+//	web.DOMAIN          A, AAAA, SRV
+//	_web._tcp.DOMAIN    SRV
+//	LABEL.web.DOMAIN    A or AAAA of one endpoint; the target of its SRV
+type zone struct {
+	domain   string // in lower case, with a dot at the end
+	services func() directory.Services
+}
+
+// ServeDNS implements dns.Handler. The server passes on only messages with one question.
+func (z *zone) ServeDNS(w dns.ResponseWriter, query *dns.Msg) {
+	reply, room := new(dns.Msg).SetReply(query), dns.MinMsgSize
+	edns := query.IsEdns0()
+	switch {
+	case query.Opcode != dns.OpcodeQuery:
+		reply.Rcode = dns.RcodeNotImplemented
+	case len(query.Question) != 1: // its header said otherwise
+		reply.Rcode = dns.RcodeFormatError
+	case edns != nil && edns.Version() != 0:
+		reply.Rcode = dns.RcodeBadVers
+	default:
+		z.answer(reply, query.Question[0])
+	}
+	if edns != nil {
+		room = min(int(edns.UDPSize()), maxDatagram)
+		reply.SetEdns0(dns.DefaultMsgSize, false)
+	}
+	if w.LocalAddr().Network() == "tcp" {
+		room = dns.MaxMsgSize
+	}
+	reply.Truncate(room)
+	_ = w.WriteMsg(reply) // an error means that the client has gone
+}
+
+// maxDatagram is the most that UDP carries.
+const maxDatagram = 65507
+
+func (z *zone) answer(reply *dns.Msg, q dns.Question) {
+	name := strings.ToLower(q.Name)
+	if !dns.IsSubDomain(z.domain, name) || q.Qclass != dns.ClassINET || q.Qtype == dns.TypeAXFR || q.Qtype == dns.TypeIXFR {
+		reply.Rcode = dns.RcodeRefused
+		return
+	}
+	reply.Authoritative = true
+	if !z.lookUp(reply, q, dns.SplitDomainName(strings.TrimSuffix(name, z.domain))) {
+		reply.Rcode = dns.RcodeNameError
+	}
+	rand.Shuffle(len(reply.Answer), func(i, j int) { reply.Answer[i], reply.Answer[j] = reply.Answer[j], reply.Answer[i] })
+	if len(reply.Answer) == 0 {
+		reply.Ns = []dns.RR{z.authority()}
+	}
+}
+
+// lookUp adds the records of the labels below the domain, and reports whether there is such a name.
+func (z *zone) lookUp(reply *dns.Msg, q dns.Question, labels []string) (exists bool) {
+	var endpoints []directory.Endpoint
+	switch {
+	case len(labels) == 0:
+		if q.Qtype == dns.TypeSOA {
+			reply.Answer = []dns.RR{z.authority()}
+		}
+		return true
+	case len(labels) == 1 && labels[0] == "_tcp": // a resolver that asks label by label would give up here
+		return true
+	case len(labels) == 1:
+		endpoints, exists = z.services()[labels[0]]
+		reply.Answer = addresses(q, endpoints)
+	case len(labels) == 2 && labels[1] == "_tcp" && labels[0][0] == '_':
+		endpoints, exists = z.services()[labels[0][1:]]
+	case len(labels) == 2:
+		for _, e := range z.services()[labels[1]] {
+			if label(e) == labels[0] {
+				reply.Answer = addresses(q, []directory.Endpoint{e})
+				return true
+			}
+		}
+	}
+	if q.Qtype == dns.TypeSRV {
+		for _, e := range endpoints {
+			target := label(e) + "." + e.Service + "." + z.domain
+			reply.Answer = append(reply.Answer, &dns.SRV{Hdr: header(q.Name, dns.TypeSRV), Priority: 1, Weight: 1, Port: uint16(e.Port), Target: target})
+			reply.Extra = append(reply.Extra, address(target, e))
+		}
+	}
+	return exists
+}
+
+// addresses returns each address of the endpoints once that is of the type in a question.
+func addresses(q dns.Question, endpoints []directory.Endpoint) (records []dns.RR) {
+	seen := map[string]bool{}
+	for _, e := range endpoints {
+		if seen[e.Address] {
+			continue
+		}
+		seen[e.Address] = true
+		if r := address(q.Name, e); r.Header().Rrtype == q.Qtype {
+			records = append(records, r)
+		}
+	}
+	return records
+}
+
+func address(name string, e directory.Endpoint) dns.RR {
+	ip := net.ParseIP(e.Address)
+	if ip.To4() != nil {
+		return &dns.A{Hdr: header(name, dns.TypeA), A: ip}
+	}
+	return &dns.AAAA{Hdr: header(name, dns.TypeAAAA), AAAA: ip}
+}
+
+// label names an endpoint the same on all nodes. The names of nodes and processes may have characters that DNS does not take.
+func label(e directory.Endpoint) string {
+	hash := fnv.New64a()
+	fmt.Fprintf(hash, "%s\x00%s\x00%d", e.Node, e.Name, e.Port)
+	return fmt.Sprintf("%016x", hash.Sum64())
+}
+
+// header has the TTL 0: no resolver may keep an answer.
+func header(name string, kind uint16) dns.RR_Header {
+	return dns.RR_Header{Name: name, Rrtype: kind, Class: dns.ClassINET}
+}
+
+func (z *zone) authority() dns.RR {
+	return &dns.SOA{Hdr: header(z.domain, dns.TypeSOA), Ns: z.domain, Mbox: "hostmaster." + z.domain, Serial: 1, Refresh: 3600, Retry: 600, Expire: 86400}
+}

@@ -1,0 +1,57 @@
+package process
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// Service is what a RUNNING process offers to clients: a name by which they ask for it, and its port.
+type Service struct {
+	Name string
+	Port int
+}
+
+// maxServiceName is the length of the longest label in DNS.
+const maxServiceName = 63
+
+// ParseServices reads NAME:PORT, several with commas between them. A name without a port gets the given one, unless that is 0.
+func ParseServices(text string, port int) (all []Service, err error) {
+	for item := range strings.FieldsFuncSeq(text, func(r rune) bool { return r == ',' || r == '\n' }) {
+		if item = strings.TrimSpace(item); item == "" {
+			continue
+		}
+		name, digits, given := strings.Cut(item, ":")
+		s := Service{name, port}
+		if !isServiceName(name) {
+			return nil, fmt.Errorf("%q is no name of a service: use 1 to %d lower-case letters, digits and hyphens, and begin with a letter", name, maxServiceName)
+		}
+		if given {
+			n, err := strconv.ParseUint(digits, 10, 16)
+			if s.Port = int(n); err != nil || n == 0 {
+				return nil, fmt.Errorf("%q is no port: use a number from 1 to 65535, and commas between services", digits)
+			}
+		} else if port == 0 {
+			return nil, fmt.Errorf("%s has no port: write %[1]s:PORT, or give the program a tcp:// address in sockets", name)
+		}
+		if !slices.Contains(all, s) {
+			all = append(all, s)
+		}
+	}
+	return all, nil
+}
+
+func isServiceName(name string) bool {
+	const letters = "abcdefghijklmnopqrstuvwxyz"
+	return name != "" && len(name) <= maxServiceName && strings.Contains(letters, name[:1]) && strings.Trim(name, letters+"0123456789-") == ""
+}
+
+// JoinServices writes services as ParseServices reads them.
+func JoinServices(all []Service) string {
+	items := make([]string, len(all))
+	for i, s := range all {
+		items[i] = s.Name + ":" + strconv.Itoa(s.Port)
+	}
+	return strings.Join(items, ",")
+}

@@ -1,0 +1,144 @@
+// Package directory knows where the services of programs can be reached, on this node and in its cluster. It does no work until it is asked.
+package directory
+
+import (
+	"cmp"
+	"net/netip"
+	"slices"
+	"sync"
+	"sync/atomic"
+
+	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/supervisor"
+)
+
+// Endpoint is a RUNNING process that offers a service.
+type Endpoint struct {
+	Service string `xmlrpc:"service"`
+	Address string `xmlrpc:"address"` // an IP address
+	Port    int    `xmlrpc:"port"`
+	Name    string `xmlrpc:"name"` // of the process
+	Node    string `xmlrpc:"node"` // its nick
+}
+
+// Services has the endpoints of each service that a node has in its configuration, sorted by node and process. It is read-only.
+type Services map[string][]Endpoint
+
+// Cluster is what a Directory needs of a node in a cluster.
+type Cluster interface {
+	View() *cluster.View
+	// Addresses returns the IP addresses at which nodes are reached, by their identifiers.
+	Addresses() map[string]netip.Addr
+}
+
+// Directory answers from memory. It takes the processes of this node from their manager, which knows of a stop before the process gets its signal.
+type Directory struct {
+	Node    string // the nick of this node
+	Own     func() []supervisor.Process
+	Cluster Cluster // nil for a node alone
+
+	changes atomic.Uint64 // of the processes of this node
+	making  sync.Mutex
+	last    atomic.Pointer[answer]
+}
+
+// answer holds as long as nothing that it was made from has changed.
+type answer struct {
+	changes  uint64
+	view     *cluster.View
+	services Services
+}
+
+// Changed notes that a process of this node has changed. It never waits.
+func (d *Directory) Changed() { d.changes.Add(1) }
+
+// Services returns all services as they are now.
+func (d *Directory) Services() Services {
+	if known, current := d.known(); current {
+		return known.services
+	}
+	d.making.Lock()
+	defer d.making.Unlock()
+	a, current := d.known()
+	if !current {
+		a.services = d.gather(a.view)
+		d.last.Store(&a)
+	}
+	return a.services
+}
+
+// known returns the last answer if it still holds, and else what the next one is made from.
+func (d *Directory) known() (a answer, current bool) {
+	if a.changes = d.changes.Load(); d.Cluster != nil {
+		a.view = d.Cluster.View()
+	}
+	if last := d.last.Load(); last != nil && last.changes == a.changes && last.view == a.view {
+		return *last, true
+	}
+	return a, false
+}
+
+// loopback is the address of a node without a cluster.
+const loopback = "127.0.0.1"
+
+func (d *Directory) gather(v *cluster.View) Services {
+	all, own := Services{}, loopback
+	if v != nil {
+		addresses := d.addresses(v)
+		own = cmp.Or(addresses[v.Self.Identifier], loopback)
+		all.addPeers(v, addresses)
+	}
+	for _, p := range d.Own() {
+		if p.Spec.Services != nil {
+			all.add(p.Spec.Services, Endpoint{Address: own, Name: p.Info.Namespec().String(), Node: d.Node}, p.Info.State == process.Running)
+		}
+	}
+	for _, list := range all {
+		slices.SortFunc(list, func(a, b Endpoint) int {
+			return cmp.Or(cmp.Compare(a.Node, b.Node), cmp.Compare(a.Name, b.Name), cmp.Compare(a.Port, b.Port))
+		})
+	}
+	return all
+}
+
+// addresses returns the address of the services of each node, by its identifier.
+func (d *Directory) addresses(v *cluster.View) map[string]string {
+	all := map[string]string{}
+	for identifier, addr := range d.Cluster.Addresses() {
+		all[identifier] = addr.String()
+	}
+	for _, n := range v.Instances {
+		if _, err := netip.ParseAddr(n.ServiceAddress); err == nil {
+			all[n.Identifier] = n.ServiceAddress
+		}
+	}
+	return all
+}
+
+func (s Services) addPeers(v *cluster.View, addresses map[string]string) {
+	for _, app := range v.Applications {
+		for _, p := range app.Processes {
+			for _, at := range p.Infos {
+				if at.Info.Services == "" || at.Identifier == v.Self.Identifier {
+					continue
+				}
+				offered, _ := process.ParseServices(at.Info.Services, 0) // what a peer says wrongly is no service
+				n, address := v.Instance(at.Identifier), addresses[at.Identifier]
+				there := n.State == cluster.InstanceRunning || n.State == cluster.InstanceChecked
+				s.add(offered, Endpoint{Address: address, Name: p.Namespec.String(), Node: n.Nick}, there && address != "" && at.Info.State == process.Running)
+			}
+		}
+	}
+}
+
+// add makes services known, and gives each of them an endpoint if the process is up.
+func (s Services) add(offered []process.Service, e Endpoint, up bool) {
+	for _, one := range offered {
+		list := s[one.Name]
+		if e.Service, e.Port = one.Name, one.Port; up {
+			list = append(list, e)
+		}
+		s[one.Name] = list
+	}
+}
