@@ -16,7 +16,7 @@ import (
 	"github.com/supvisors/supvisors/internal/listener/accept"
 )
 
-// swaggerPage shows the documents. That of swgui would have the linker keep all that html/template may call.
+// swaggerPage shows the documents. The page of swgui would bring html/template into the binary.
 //
 //go:embed swagger.html
 var swaggerPage []byte

@@ -56,6 +56,11 @@ func (s *Supervisor) Start() {
 	if again {
 		s.startDue(all)
 	} else {
+		for _, m := range all {
+			if m.files != nil && m.Info().PID == 0 { // the daemon has written its templates since the watch began
+				m.files.Accept()
+			}
+		}
 		s.restoreArgs(s.work, all)
 		s.stopLeft(all)
 		s.startThose(all, func(m *managed) bool { return s.wanted(m.spec) })

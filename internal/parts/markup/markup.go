@@ -1,5 +1,4 @@
-// Package markup writes the HTML of the daemon's own pages. html/template would do it as well, but it finds methods by their names while the program runs,
-// so that the linker must keep every exported method of every package: two megabytes of unused code.
+// Package markup writes the HTML of the daemon's own pages. html/template would do it as well, but it makes the binary larger and each page slower.
 package markup
 
 import (

@@ -17,7 +17,6 @@ import (
 	"github.com/supvisors/supvisors/internal/service"
 	"github.com/supvisors/supvisors/internal/service/directory"
 	"github.com/supvisors/supvisors/internal/service/health"
-	"github.com/supvisors/supvisors/internal/supervisor/event"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -35,20 +34,21 @@ func (m *Part) Open(b *base.Base) (err error) {
 	d.Supervisor, d.History, d.Crashes, d.Marks, d.Tokens, d.Running, d.Log = b.Supervisor, b.History, b.Crashes, b.Marks, b.Gate.Tokens, b.Config, b.Log
 	d.SupervisorVersion, d.PID = base.SupervisorVersion, os.Getpid()
 	d.Examine, d.CheckRestart = m.examine, b.CheckRestart
-	d.Directory = &directory.Directory{Node: b.NodeName(), Own: b.Supervisor.Processes}
-	b.OnChange(func(event.Event) { d.Directory.Changed() })
 	d.ReadConfig = func(file string) (*config.Config, error) {
 		if file == "" {
 			file = b.Path
 		}
 		return b.Read(file, config.LoadPartly)
 	}
+	var others directory.Cluster
 	if c := b.Cluster; c != nil {
 		watched.Cluster, watched.Collector, watched.Statistics = driver{c.Node}, c.Collector, c.Statistics
 		d.Cluster, d.Options, d.Level, d.Statistics, d.Disabilities = c.Node, c.Options, &c.Log.Level, c.Statistics, b.Disabled
-		d.Directory.Cluster = c.Node
+		others = c.Node
 		d.TailfLimit, d.ReloadRules, d.RulesProblems = b.Config.Supvisors.TailfLimit, c.Rules.Reload, c.Rules.Problems
 	}
+	d.Directory = directory.New(b.NodeName(), b.Supervisor.Processes, others)
+	b.OnChange(d.Directory.Heard)
 	b.Loops = watched.Loops
 	b.AddHealth(watched.Checks)
 	if b.Table, err = service.Table(*d); err != nil {

@@ -11,6 +11,7 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor"
+	"github.com/supvisors/supvisors/internal/supervisor/event"
 )
 
 // Endpoint is a RUNNING process that offers a service.
@@ -34,10 +35,11 @@ type Cluster interface {
 
 // Directory answers from memory. It takes the processes of this node from their manager, which knows of a stop before the process gets its signal.
 type Directory struct {
-	Node    string // the nick of this node
-	Own     func() []supervisor.Process
-	Cluster Cluster // nil for a node alone
+	node    string // the nick of this node
+	own     func() []supervisor.Process
+	cluster Cluster // nil for a node alone
 
+	running sync.Map      // has the Namespec of each process of this node that is an endpoint
 	changes atomic.Uint64 // of the processes of this node
 	making  sync.Mutex
 	last    atomic.Pointer[answer]
@@ -50,8 +52,37 @@ type answer struct {
 	services Services
 }
 
-// Changed notes that a process of this node has changed. It never waits.
-func (d *Directory) Changed() { d.changes.Add(1) }
+// New returns the Directory of a node, before its processes act. Some of them run already after an upgrade in place.
+func New(node string, own func() []supervisor.Process, c Cluster) *Directory {
+	d := &Directory{node: node, own: own, cluster: c}
+	for _, p := range own() {
+		d.note(&p.Info, p.Spec)
+	}
+	return d
+}
+
+// Heard takes an event of this node. It comes before the process shows the new state to others. Heard never waits.
+func (d *Directory) Heard(ev event.Event) {
+	switch ev := ev.(type) {
+	case event.StateChanged:
+		d.note(&ev.Info, ev.Spec)
+	case event.ProcessLog, event.ProcessCommunication, event.RemoteCommunication, event.Tick:
+	default: // programs may have come or gone
+		d.changes.Add(1)
+	}
+}
+
+func (d *Directory) note(info *process.Info, spec *process.Spec) {
+	if spec.Services == nil {
+		return
+	}
+	if info.State == process.Running {
+		d.running.Store(info.Namespec(), true)
+	} else {
+		d.running.Delete(info.Namespec())
+	}
+	d.changes.Add(1)
+}
 
 // Services returns all services as they are now.
 func (d *Directory) Services() Services {
@@ -70,8 +101,8 @@ func (d *Directory) Services() Services {
 
 // known returns the last answer if it still holds, and else what the next one is made from.
 func (d *Directory) known() (a answer, current bool) {
-	if a.changes = d.changes.Load(); d.Cluster != nil {
-		a.view = d.Cluster.View()
+	if a.changes = d.changes.Load(); d.cluster != nil {
+		a.view = d.cluster.View()
 	}
 	if last := d.last.Load(); last != nil && last.changes == a.changes && last.view == a.view {
 		return *last, true
@@ -89,9 +120,10 @@ func (d *Directory) gather(v *cluster.View) Services {
 		own = cmp.Or(addresses[v.Self.Identifier], loopback)
 		all.addPeers(v, addresses)
 	}
-	for _, p := range d.Own() {
+	for _, p := range d.own() {
 		if p.Spec.Services != nil {
-			all.add(p.Spec.Services, Endpoint{Address: own, Name: p.Info.Namespec().String(), Node: d.Node}, p.Info.State == process.Running)
+			_, up := d.running.Load(p.Info.Namespec())
+			all.add(p.Spec.Services, Endpoint{Address: own, Name: p.Info.Namespec().String(), Node: d.node}, up)
 		}
 	}
 	for _, list := range all {
@@ -105,7 +137,7 @@ func (d *Directory) gather(v *cluster.View) Services {
 // addresses returns the address of the services of each node, by its identifier.
 func (d *Directory) addresses(v *cluster.View) map[string]string {
 	all := map[string]string{}
-	for identifier, addr := range d.Cluster.Addresses() {
+	for identifier, addr := range d.cluster.Addresses() {
 		all[identifier] = addr.String()
 	}
 	for _, n := range v.Instances {

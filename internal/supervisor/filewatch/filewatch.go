@@ -338,6 +338,14 @@ func (t *Task) Known() Files {
 	return nil
 }
 
+// Accept takes the files as they are now for known, so that what has changed so far is not told.
+func (t *Task) Accept() {
+	var files Files
+	if t.watcher.inTime(func() { files = t.scan() }) {
+		t.known.Store(&files)
+	}
+}
+
 // End is Stop for a caller that continues with another task. It returns a file whose change has not been told, "" for none. If the disk does not answer,
 // the other one tells.
 func (t *Task) End() string {

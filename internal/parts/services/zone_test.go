@@ -1,0 +1,133 @@
+package services
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"net"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"testing"
+
+	"github.com/miekg/dns"
+
+	"github.com/supvisors/supvisors/internal/service/directory"
+	"github.com/supvisors/supvisors/internal/testing/porttest"
+)
+
+// serveZone serves some services until the test ends, and returns the address.
+func serveZone(t testing.TB) string {
+	all := directory.Services{"idle": nil, "web": {
+		{Service: "web", Address: "10.0.0.1", Port: 80, Name: "a", Node: "n1"},
+		{Service: "web", Address: "10.0.0.1", Port: 81, Name: "b", Node: "n1"},
+		{Service: "web", Address: "fd00::2", Port: 80, Name: "größe.x", Node: "n 2"}}}
+	for i := range 200 {
+		all["many"] = append(all["many"], directory.Endpoint{Service: "many", Address: fmt.Sprint("10.0.1.", i), Port: 80, Name: strconv.Itoa(i), Node: "n1"})
+	}
+	address := "127.0.0.1:" + porttest.Free(t, 1)[0]
+	s := &nameServer{zone: &zone{domain: "in.test.", services: func() directory.Services { return all }}, log: slog.Default()}
+	var err error
+	if s.udp, err = net.ListenPacket("udp", address); err != nil {
+		t.Fatal(err)
+	}
+	if s.tcp, err = net.Listen("tcp", address); err != nil {
+		t.Fatal(err)
+	}
+	ctx, stop := context.WithCancel(t.Context())
+	var work sync.WaitGroup
+	work.Go(func() { s.serve(ctx) })
+	t.Cleanup(func() { stop(); work.Wait() })
+	return address
+}
+
+func exchange(t testing.TB, network, address string, query *dns.Msg) *dns.Msg {
+	t.Helper()
+	reply, _, err := (&dns.Client{Net: network, Timeout: 20e9}).Exchange(query, address)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return reply
+}
+
+// values returns the last word of each record, sorted.
+func values(records []dns.RR) string {
+	var all []string
+	for _, r := range records {
+		words := strings.Fields(r.String())
+		all = append(all, words[len(words)-1])
+	}
+	slices.Sort(all)
+	return strings.Join(all, " ")
+}
+
+func TestZone(t *testing.T) {
+	address := serveZone(t)
+	for _, c := range []struct {
+		name string
+		kind uint16
+		code int
+		want string
+	}{
+		{"WEB.In.test.", dns.TypeA, dns.RcodeSuccess, "10.0.0.1"},
+		{"web.in.test.", dns.TypeAAAA, dns.RcodeSuccess, "fd00::2"},
+		{"web.in.test.", dns.TypeMX, dns.RcodeSuccess, ""},
+		{"_web._tcp.in.test.", dns.TypeA, dns.RcodeSuccess, ""},
+		{"idle.in.test.", dns.TypeSRV, dns.RcodeSuccess, ""},
+		{"in.test.", dns.TypeA, dns.RcodeSuccess, ""},
+		{"_tcp.in.test.", dns.TypeA, dns.RcodeSuccess, ""},
+		{"x.web.in.test.", dns.TypeA, dns.RcodeNameError, ""},
+		{"a.b.web.in.test.", dns.TypeA, dns.RcodeNameError, ""},
+		{"_web._udp.in.test.", dns.TypeSRV, dns.RcodeNameError, ""},
+		{"webin.test.", dns.TypeA, dns.RcodeRefused, ""},
+		{`web\.in.test.`, dns.TypeA, dns.RcodeRefused, ""},
+		{".", dns.TypeNS, dns.RcodeRefused, ""},
+		{"in.test.", dns.TypeAXFR, dns.RcodeRefused, ""},
+	} {
+		reply := exchange(t, "udp", address, new(dns.Msg).SetQuestion(c.name, c.kind))
+		hasSOA, wantsSOA := len(reply.Ns) == 1, c.want == "" && c.code != dns.RcodeRefused
+		if reply.Rcode != c.code || values(reply.Answer) != c.want || hasSOA != wantsSOA {
+			t.Errorf("%s %s:\n%s", c.name, dns.TypeToString[c.kind], reply)
+		}
+	}
+	reply := exchange(t, "udp", address, new(dns.Msg).SetQuestion("_web._tcp.in.test.", dns.TypeSRV))
+	if len(reply.Answer) != 3 || values(reply.Extra) != "10.0.0.1 10.0.0.1 fd00::2" {
+		t.Fatal(reply)
+	}
+	for _, r := range reply.Extra {
+		if again := exchange(t, "udp", address, new(dns.Msg).SetQuestion(r.Header().Name, r.Header().Rrtype)); values(again.Answer) != values([]dns.RR{r}) {
+			t.Errorf("the target %s:\n%s", r, again)
+		}
+	}
+}
+
+// An answer has what fits, in another order each time, and says if that is not all.
+func TestLargeAnswers(t *testing.T) {
+	address := serveZone(t)
+	query := func() *dns.Msg { return new(dns.Msg).SetQuestion("many.in.test.", dns.TypeA) }
+	small, again := exchange(t, "udp", address, query()), exchange(t, "udp", address, query())
+	if !small.Truncated || len(small.Answer) < 25 || values(small.Answer) == values(again.Answer) {
+		t.Errorf("512 bytes:\n%s\n%s", small, again)
+	}
+	for network, q := range map[string]*dns.Msg{"udp": query().SetEdns0(4096, false), "tcp": query()} {
+		if reply := exchange(t, network, address, q); reply.Truncated || len(reply.Answer) != 200 {
+			t.Errorf("%s: %d records, truncated %v", network, len(reply.Answer), reply.Truncated)
+		}
+	}
+}
+
+// A header that announces a question which does not come is answered too.
+func TestQueryWithoutQuestion(t *testing.T) {
+	conn, err := dns.Dial("udp", serveZone(t))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer conn.Close()
+	if _, err := conn.Write([]byte{0, 1, 0, 0, 0, 1, 0, 0, 0, 0, 0, 0}); err != nil {
+		t.Fatal(err)
+	}
+	if reply, err := conn.ReadMsg(); err != nil || reply.Rcode != dns.RcodeFormatError {
+		t.Errorf("%v, %v", reply, err)
+	}
+}
