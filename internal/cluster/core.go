@@ -210,10 +210,10 @@ func (c *Core) apply(ev Event) {
 	case LocalEnding:
 		c.localEnding(ev.Ending)
 	case LocalSpares:
-		if ev.On != c.self.spares {
-			c.self.spares = ev.On
+		if ev.On != c.self.spares || ev.Drain != c.self.drain {
+			c.self.spares, c.self.drain = ev.On, ev.Drain
 			c.touchNode(c.self)
-			c.share(Delta{Spares: &ev.On})
+			c.share(Delta{Spares: &ev.On, Drain: ev.Drain})
 		}
 	case LocalStereotypes:
 		c.localStereotypes(ev.Beside)
@@ -277,6 +277,7 @@ func (c *Core) Report() Report {
 	}
 	r.Forced = append(r.Forced, c.self.forced...)
 	r.Locks, r.Standing, r.Ending, r.Spares = slices.Clone(c.self.locks), c.self.standing, c.self.ending, c.self.spares
+	r.Drain = c.self.drain
 	return r
 }
 

@@ -69,7 +69,10 @@ type LocalStanding struct{ Standing Standing }
 type LocalEnding struct{ Ending Ending }
 
 // LocalSpares tells whether what no other node can take stays up here while this node is Draining. Else it ends, as the node is about to go.
-type LocalSpares struct{ On bool }
+type LocalSpares struct {
+	On    bool
+	Drain *Drain // nil if it is off
+}
 
 // LocalStereotypes tells what this node is to the rules beside its configuration. Peers hear of it when the node joins them, so it comes before.
 type LocalStereotypes struct{ Beside []string }

@@ -220,6 +220,13 @@ type Report struct {
 	Standing   Standing      `json:"standing,omitempty"`
 	Ending     *Ending       `json:"ending,omitempty"` // nil for a node that goes on
 	Spares     bool          `json:"spares,omitempty"` // see LocalSpares
+	Drain      *Drain        `json:"drain,omitempty"`
+}
+
+// Drain describes how a user has drained a node. It is immutable.
+type Drain struct {
+	By   string   `json:"by,omitempty"`   // the user, with the address
+	Held []string `json:"held,omitempty"` // the managed processes that were up there
 }
 
 // Delta is one change of a Report: exactly one of its fields is set.
@@ -239,6 +246,7 @@ type Delta struct {
 	Ending *Ending      `json:"ending,omitempty"`
 	Ended  *ProcessInfo `json:"ended,omitempty"` // a process that is on its way down while its node ends
 	Spares *bool        `json:"spares,omitempty"`
+	Drain  *Drain       `json:"drain,omitempty"` // comes only with Spares
 }
 
 // SeenInstance is the state of one instance as a node sees it.

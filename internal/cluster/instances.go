@@ -37,6 +37,7 @@ type node struct {
 	standing  Standing
 	ending    *Ending // nil while it goes on
 	spares    bool    // see LocalSpares
+	drain     *Drain
 
 	found   bool               // nobody configured it: what it is called, only its Report tells
 	joined  bool               // it has been RUNNING
@@ -271,7 +272,7 @@ func (c *Core) peerReport(r *Report) {
 	c.setModes(n, r.Modes)
 	c.tellDoubts(n, r.Processes)
 	c.replaceProcesses(n, r.Processes)
-	n.forced, n.locks, n.spares = slices.Clone(r.Forced), slices.Clone(r.Locks), r.Spares
+	n.forced, n.locks, n.spares, n.drain = slices.Clone(r.Forced), slices.Clone(r.Locks), r.Spares, r.Drain
 	c.setStanding(n, r.Standing)
 	c.setEnding(n, r.Ending)
 	c.refreshForced(n)
@@ -360,7 +361,7 @@ func (c *Core) peerDelta(ev PeerDelta) {
 		n.locks = slices.Clone(*d.Locks)
 		c.touchNode(n)
 	case d.Spares != nil:
-		n.spares = *d.Spares
+		n.spares, n.drain = *d.Spares, d.Drain
 		c.touchNode(n)
 	case d.Standing != nil:
 		c.setStanding(n, *d.Standing)

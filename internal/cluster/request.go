@@ -97,6 +97,9 @@ func (c *Core) serve(r Request, by caller.Caller) (*pendingRequest, any, error) 
 	case WhatIfEnds:
 		result, err := c.whatIfEnds(r)
 		return nil, result, err
+	case WhatIfDrained:
+		result, err := c.whatIfDrained(r)
+		return nil, result, err
 	case Conciliate:
 		if r.Strategy == rules.ConciliationUser {
 			return nil, false, nil
@@ -124,7 +127,7 @@ func (c *Core) serve(r Request, by caller.Caller) (*pendingRequest, any, error) 
 func checkRequest(state State, r Request) error {
 	wanted := []State{Operation}
 	switch r.(type) {
-	case WhatIf, WhatIfEnds, ForgetInstance, ForgetOld:
+	case WhatIf, WhatIfEnds, WhatIfDrained, ForgetInstance, ForgetOld:
 		return nil
 	case StopApplication, StopProcesses:
 		wanted = []State{Operation, Conciliation}

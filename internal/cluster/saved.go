@@ -55,6 +55,7 @@ type savedNode struct {
 	Standing  Standing      `json:"standing"`
 	Ending    *Ending       `json:"ending,omitempty"`
 	Spares    bool          `json:"spares,omitempty"`
+	Drain     *Drain        `json:"drain,omitempty"`
 	Found     bool          `json:"found,omitempty"`
 	Joined    bool          `json:"joined,omitempty"`
 	Alive     bool          `json:"alive,omitempty"`
@@ -230,7 +231,7 @@ func (c *Core) Save(now time.Time) Saved {
 	}
 	for _, n := range c.nodes {
 		s.Nodes = append(s.Nodes, savedNode{Identity: n.id, State: n.state, Epoch: n.epoch, Seq: n.seq, Modes: n.modes, Tick: n.tick, TickAt: since(n.tickAt),
-			Clock: n.clock, ClockAt: since(n.clockAt), LocalTick: n.localTick, Forced: n.forced, Locks: n.locks, Core: n.core, Standing: n.standing, Ending: n.ending, Spares: n.spares,
+			Clock: n.clock, ClockAt: since(n.clockAt), LocalTick: n.localTick, Forced: n.forced, Locks: n.locks, Core: n.core, Standing: n.standing, Ending: n.ending, Spares: n.spares, Drain: n.drain,
 			Found: n.found, Joined: n.joined, Alive: n.alive, Unheard: n.unheard, Silence: n.silence, Refuses: n.refuses, Listens: n.listens, Muted: n.muted,
 			Absence: new(n.absence), Trouble: n.trouble, Differs: n.differs, Rival: nameOf(n.rival), Refused: n.refused, Fences: n.fences, Revoked: n.revoked, CheckBy: since(n.checkBy)})
 	}
@@ -270,6 +271,7 @@ func Restore(now time.Time, cfg Config, s Saved) (c *Core, err error) {
 		own.state, own.epoch, own.seq, own.tick, own.tickAt, own.clock, own.clockAt = n.State, n.Epoch, n.Seq, n.Tick, at(n.TickAt), n.Clock, at(n.ClockAt)
 		own.setModes(n.Modes)
 		own.localTick, own.forced, own.locks, own.core, own.standing, own.spares = n.LocalTick, n.Forced, n.Locks, n.Core, n.Standing, n.Spares
+		own.drain = n.Drain
 		own.found, own.joined, own.alive, own.unheard, own.silence, own.refuses = n.Found, n.Joined, n.Alive, n.Unheard, n.Silence, n.Refuses
 		own.listens, own.muted, own.trouble, own.differs, own.refused, own.fences = n.Listens, n.Muted, n.Trouble, n.Differs, n.Refused, n.Fences
 		own.revoked, own.checkBy, own.absence, own.ending = n.Revoked, at(n.CheckBy), n.absence(), n.Ending

@@ -167,3 +167,39 @@ func TestLeftIsNotFenced(t *testing.T) {
 		t.Errorf("n3 is %s", got)
 	}
 }
+
+// TestWhatIfDrained: the forecast has the moves that the Master makes afterwards, and the starts after the drain.
+func TestWhatIfDrained(t *testing.T) {
+	const text = `<application name="shop"><programs>
+		<program name="disk"><identifiers>n2</identifiers><start_sequence>1</start_sequence></program>
+		<program name="web"><identifiers>*</identifiers><start_sequence>1</start_sequence><expected_loading>60</expected_loading></program></programs></application>`
+	l := newLab(t, text, nil, "shop:web")
+	l.join("n2", "shop:disk", "shop:web")
+	l.join("n3")
+	l.wantState(Operation)
+	l.process("n2", "shop:disk", process.Starting, process.Running)
+	l.process("n2", "shop:web", process.Starting, process.Running)
+	forecast := func(on bool, want ...Move) {
+		t.Helper()
+		if got, err := l.c.whatIfDrained(WhatIfDrained{Node: "n2", On: on}); err != nil || !slices.Equal(got, want) {
+			t.Errorf("drained %v: %+v, %v", on, got, err)
+		}
+		l.wantOrders()
+	}
+	forecast(true, Move{Namespec: process.ParseNamespec("shop:web"), From: "n2", To: "n1"})
+	l.delta("n2", Delta{Spares: new(true), Drain: &Drain{By: "alice", Held: []string{"shop:disk", "shop:web"}}})
+	l.stand("n2", Draining)
+	l.wantOrders("stop_process shop:web on n2")
+	l.process("n2", "shop:web", process.Stopping, process.Stopped)
+	l.wantOrders("start_process shop:web on n1")
+	l.process("n1", "shop:web", process.Starting, process.Running)
+	if drain := l.c.View().Instance("n2").Drain; drain == nil || drain.By != "alice" {
+		t.Errorf("the View has %+v", drain)
+	}
+	forecast(false)
+	l.process("n2", "shop:disk", process.Stopping, process.Stopped)
+	info := *l.c.find(process.ParseNamespec("shop:disk")).infos[l.c.byID["n2"]]
+	info.Start = 0 // as after a restart of its daemon
+	l.delta("n2", Delta{Process: &info})
+	forecast(false, Move{Namespec: process.ParseNamespec("shop:disk"), To: "n2"})
+}

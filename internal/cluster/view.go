@@ -35,6 +35,7 @@ type InstanceView struct {
 	Ending    *Ending // how it ends or has ended, as it said itself; nil for a node that goes on, and after a loss
 	Absence   Absence
 	Spares    bool   // a user drains it, see LocalSpares
+	Drain     *Drain // nil without Spares, and from a node of an older release
 	Trouble   string // why it has no vote in elections: it is not heard, or does not hear the others
 	Rival     string // the node whose nick it has, which is why it takes no part; "" for none
 	Differs   string // what is configured otherwise there, where that is tolerated
@@ -110,7 +111,7 @@ func (n *node) show() *InstanceView {
 		rival = n.rival.id.Identifier
 	}
 	return &InstanceView{Identity: n.id, State: n.state, Rival: rival, Modes: n.modes, Tick: n.tick, TickAt: n.tickAt,
-		LocalTick: n.localTick, Locks: n.locks, Standing: n.standing, Ending: n.ending, Spares: n.spares, Absence: n.absence, Trouble: n.trouble, Differs: n.differs, Load: n.load, Failure: n.state == InstanceRunning && n.crashes > 0}
+		LocalTick: n.localTick, Locks: n.locks, Standing: n.standing, Ending: n.ending, Spares: n.spares, Drain: n.drain, Absence: n.absence, Trouble: n.trouble, Differs: n.differs, Load: n.load, Failure: n.state == InstanceRunning && n.crashes > 0}
 }
 
 func (c *Core) showApplication(a *application) *ApplicationView {

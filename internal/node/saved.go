@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"net/netip"
 	"time"
@@ -79,7 +80,7 @@ func (n *Node) goOn(now time.Time, saved *Saved) (err error) {
 	n.held = saved.Orders
 	known, report := map[process.Namespec]cluster.ProcessInfo{}, n.core.Report()
 	if n.standing.wanted = report.Standing; saved.Standing != nil {
-		n.standing.wanted, n.standing.drained = *saved.Standing, true
+		n.standing.wanted, n.standing.drain = *saved.Standing, cmp.Or(report.Drain, &cluster.Drain{}) // an older image has none
 	}
 	for _, p := range report.Processes {
 		known[p.Namespec()] = p

@@ -8,13 +8,13 @@ import (
 
 // standing is the part that this node takes in its cluster: the one that the daemon wants, or Draining while a user drains the node.
 type standing struct {
-	mu      sync.Mutex // held while the cluster is told, so that it hears of changes in their order
-	wanted  cluster.Standing
-	drained bool
+	mu     sync.Mutex // held while the cluster is told, so that it hears of changes in their order
+	wanted cluster.Standing
+	drain  *cluster.Drain // nil unless a user drains the node
 }
 
 func (s *standing) now() cluster.Standing {
-	if s.drained && s.wanted < cluster.Draining {
+	if s.drain != nil && s.wanted < cluster.Draining {
 		return cluster.Draining
 	}
 	return s.wanted
@@ -29,8 +29,8 @@ func (n *Node) SetStanding(s cluster.Standing) {
 }
 
 // SetDrained has the cluster move away what it manages here, and start nothing here, whatever SetStanding says meanwhile. What no other node can
-// take stays up.
-func (n *Node) SetDrained(on bool) { n.changeStanding(func(own *standing) { own.drained = on }) }
+// take stays up. nil ends the drain.
+func (n *Node) SetDrained(d *cluster.Drain) { n.changeStanding(func(own *standing) { own.drain = d }) }
 
 // Standing returns the part that SetStanding wants.
 func (n *Node) Standing() cluster.Standing {
@@ -47,8 +47,9 @@ func (n *Node) changeStanding(change func(*standing)) {
 	if s.now() >= cluster.Withdrawn {
 		return
 	}
-	spares := cluster.LocalSpares{On: s.drained && s.wanted < cluster.Draining}
+	spares := cluster.LocalSpares{On: s.drain != nil && s.wanted < cluster.Draining}
 	if spares.On { // the Master must not see the node Draining without it
+		spares.Drain = s.drain
 		n.inbox.put(spares)
 	}
 	n.inbox.put(cluster.LocalStanding{Standing: s.now()})

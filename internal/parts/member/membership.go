@@ -102,7 +102,7 @@ func (c *clusterNode) newNode() error {
 		n.SetStanding(cluster.Reserved)
 	}
 	if place.Drained {
-		n.SetDrained(true)
+		n.SetDrained(place.drain())
 	}
 	if b.Identity != nil {
 		c.introduce(trust, advertise.String())

@@ -12,6 +12,7 @@ import (
 	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/node"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/process/caller"
 )
 
 // placeFile keeps that users have drained the node, or taken it out of its cluster. There is none as long as nobody has.
@@ -26,7 +27,10 @@ type placeRecord struct {
 	Removed   bool      `json:"removed"`
 	Since     time.Time `json:"since"`
 	Processes []string  `json:"processes"` // that were up when the drain began
+	By        string    `json:"by,omitempty"`
 }
+
+func (r placeRecord) drain() *cluster.Drain { return &cluster.Drain{By: r.By, Held: r.Processes} }
 
 // read reads which place the node has. One that users have removed stays out of its cluster.
 func (p place) read() (r placeRecord) {
@@ -40,14 +44,14 @@ func (p place) read() (r placeRecord) {
 }
 
 // Drain implements service.Place.
-func (p place) Drain(context.Context) ([]string, error) {
+func (p place) Drain(ctx context.Context) ([]string, error) {
 	v := p.Cluster.View()
 	if v.Self.Standing >= cluster.Withdrawn {
 		return nil, node.ErrNoMember
 	}
 	r := p.read()
 	if !r.Drained {
-		r = placeRecord{Drained: true, Since: time.Now()}
+		r = placeRecord{Drained: true, Since: time.Now(), By: caller.From(ctx).String()}
 	}
 	for _, app := range v.Applications {
 		for _, one := range app.Processes {
@@ -58,7 +62,7 @@ func (p place) Drain(context.Context) ([]string, error) {
 		}
 	}
 	p.State.Keep(placeFile, r)
-	p.Cluster.SetDrained(true)
+	p.Cluster.SetDrained(r.drain())
 	return r.Processes, nil
 }
 
@@ -74,7 +78,7 @@ func (p place) Undrain(ctx context.Context) error {
 		return node.ErrNoMember
 	}
 	p.State.Keep(placeFile, placeRecord{})
-	p.Cluster.SetDrained(false)
+	p.Cluster.SetDrained(nil)
 	return p.startAgain(ctx, r.Processes)
 }
 
@@ -107,7 +111,7 @@ func (p place) Leave(ctx context.Context) error {
 		return err
 	}
 	p.State.Keep(placeFile, placeRecord{Removed: p.Unregister == nil, Since: time.Now()})
-	p.Cluster.SetDrained(false)
+	p.Cluster.SetDrained(nil)
 	return nil
 }
 
