@@ -89,6 +89,15 @@ func (s *Supervisor) LastLines(ctx context.Context, ns process.Namespec) ([]stri
 	return m.LastLines(ctx)
 }
 
+// CheckResults returns the latest results of the alive_check of a process, oldest first.
+func (s *Supervisor) CheckResults(ns process.Namespec) ([]child.CheckResult, error) {
+	m, err := s.current.Load().find(ns)
+	if err != nil {
+		return nil, err
+	}
+	return m.CheckResults(), nil
+}
+
 // Lost returns why output of a process cannot be written to its log, "" when it can.
 func (s *Supervisor) Lost(ns process.Namespec) string {
 	m, err := s.current.Load().find(ns)

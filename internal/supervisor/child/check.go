@@ -63,6 +63,9 @@ func (a *Actor) tend() {
 }
 
 func (a *Actor) answered(q *asking, err error) {
+	if q.alive && !errors.Is(err, probe.ErrUnasked) {
+		a.recordCheck(err)
+	}
 	switch {
 	case !q.alive && err == nil:
 		_ = a.step(process.ReadyChecked{})

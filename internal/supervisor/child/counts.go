@@ -28,6 +28,7 @@ type counters struct {
 	starts, restarts, hung atomic.Uint64
 	silent                 atomic.Bool
 	logs                   [3]traffic
+	checks                 atomic.Pointer[[]CheckResult] // nil without an alive_check; a list is replaced, never changed
 }
 
 type traffic struct {

@@ -217,6 +217,9 @@ func (c *Collector) change(set func(*Status)) {
 // Cores returns the number of logical processors of the host, or of the container, for Solaris.
 func (c *Collector) Cores() int { return int(c.host.cores.Load()) }
 
+// Memory returns the bytes of which the memory of a program is a share, 0 before the first measure.
+func (c *Collector) Memory() float64 { return float64(c.processes.memory.Load()) }
+
 // HostHistory returns the samples of an integration period, oldest first, at most as many as the depth; nil if there is no such
 // period. The slice is shared and may not be changed.
 func (c *Collector) HostHistory(period time.Duration) []HostSample { return c.host.history(period) }

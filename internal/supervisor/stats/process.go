@@ -20,6 +20,7 @@ type processSampler struct {
 	failures   *failures
 	publish    func(Sample)
 	programs   atomic.Pointer[map[string]*program] // by namespec; a map is never changed once it is shown
+	memory     atomic.Int64                        // bytes, at the last measure
 }
 
 func newProcessSampler(cfg Config, failures *failures) *processSampler {
@@ -40,6 +41,7 @@ func (s *processSampler) sample(at instant) error {
 		return fmt.Errorf("read physical memory: %w", err)
 	}
 	_, memory, _ = s.container.memory(memory)
+	s.memory.Store(int64(memory))
 	all, err := readTree(s.proc, s.failures)
 	if err != nil {
 		return fmt.Errorf("read processes: %w", err)
