@@ -100,7 +100,6 @@ func testFailedStart(t *testing.T, b *browser, w *world) {
 	text := tb.toast("failed", "batch:flaky")
 	contains(t, "the toast", text, "exit status 3", "cannot open /etc/missing")
 	tb.until("the page is that of a failure", `T.text('main .big') === 'FATAL' && T.find('main .note.bad', 'exit status 3')`)
-	tb.until("the last lines of stderr are on the page", `T.find('main .tail', 'cannot open /etc/missing')`)
 	tb.until("the log has stderr too", `T.find('.log .l.stderr', 'cannot open /etc/missing')`)
 	tb.until("the title and the icon tell of it, and a beep", `document.title.startsWith('(1!) batch:flaky') && document.querySelector('link[rel=icon]').href.includes('c62828') && window.beeps === 2`)
 	tb.click("#top button[aria-label='Mute the alarm']", "")
@@ -110,7 +109,7 @@ func testFailedStart(t *testing.T, b *browser, w *world) {
 	tb.until("and remains so", `T.find('.log .empty', 'Nothing has been written')`)
 	// Also who comes later, to another node.
 	other := b.open(t, w.nodes[2].site+"ui/processes/batch/flaky")
-	other.until("another node tells why", `T.find('main .note.bad', 'exit status 3') && T.find('main .tail', 'cannot open /etc/missing')`)
+	other.until("another node tells why", `T.find('main .note.bad', 'exit status 3') && T.find('.log .l', 'cannot open /etc/missing')`)
 	other.click("#top .counts a", "failed")
 	other.until("the count leads to it", `T.rows().includes('batch:flaky') && T.state('batch:flaky') === 'FATAL'`)
 	tb.calm()
@@ -214,7 +213,7 @@ func testBulk(t *testing.T, b *browser, w *world) {
 	if state := get[string](tb, `T.state('batch:worker_3')`); state != "RUNNING" {
 		t.Errorf("the one that was not selected is %s", state)
 	}
-	tb.until("all that run have their load, the others have none", `T.rows().every((n) => ['.c-cpu', '.c-mem'].every((c) => (T.state(n) === 'RUNNING' ? /\d%/ : /^–$/).test(T.row(n).querySelector(c).innerText.trim())))`)
+	tb.until("all that run have their load, the others have none", `T.rows().every((n) => ['.c-cpu', '.c-mem'].every((c) => (T.state(n) === 'RUNNING' ? (c === '.c-cpu' ? /\d%/ : /\d MB/) : /^–$/).test(T.row(n).querySelector(c).innerText.trim())))`)
 	tb.until("the address has the filter", `new URLSearchParams(location.search).get('q') === 'worker'`)
 	if got := get[string](tb, `T.find('main .search').value + ' ' + T.rows().length`); got != "worker 4" {
 		t.Errorf("the filter has become %q", got)
@@ -251,6 +250,7 @@ func pages(w *world) map[string]string {
 		"ui/processes/batch/flaky":                 "main .tabs",
 		"ui/processes/shop/web?tab=stats":          ".chart canvas, .empty",
 		"ui/processes/shop/web?tab=events":         ".moments",
+		"ui/processes/batch/flaky?tab=crashes":     ".crash, main .empty",
 		"ui/processes/shop/web?tab=config":         "main table",
 		"ui/logs":                                  ".l",
 		"ui/compare?p=shop:web,loose":              "main table",

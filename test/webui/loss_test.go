@@ -31,7 +31,7 @@ func TestLoss(t *testing.T) {
 	tb.until("it is said why", `T.text('dialog[open] .sentence').includes('nothing was heard of it since')`)
 	tb.leave()
 	tb.click(".tabs a", "History")
-	tb.until("the others know of it", `T.find('.note', 'is not there') && T.find('.moment', 'node_c is')`)
+	tb.until("the others know of it", `T.find('.note', 'is down') && T.find('.moment', 'node_c is')`)
 	tb.visit(serving.site + "ui/events")
 	tb.until("the events tell of it", fmt.Sprintf(`T.find('.moment', '%s')`, lost.name))
 

@@ -51,6 +51,7 @@ autostart=false
 	tb.accessible("history")
 
 	tb.visit(h.site + "ui/processes/mail/mail")
+	tb.click(".tabs a", "Crashes (1)")
 	tb.click("summary", "mail crashed")
 	tb.until("a crash has its last lines as they are", `document.querySelector('.crash .tail').textContent === '<b>no</b> disk'`)
 	tb.accessible("crash")

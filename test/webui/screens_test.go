@@ -56,7 +56,7 @@ func TestScreens(t *testing.T) {
 		{"node", "ui/nodes/node_b", "tr[data-row]", "", false, false},
 		{"host", "ui/nodes/node_a/host", ".chart canvas", "", true, true},
 		{"application", "ui/apps/shop", "details.lanes", "", false, false},
-		{"failure", "ui/processes/batch/flaky", "main .tail", "", false, true},
+		{"failure", "ui/processes/batch/flaky", ".l", "", false, true},
 		{"log", "ui/processes/shop/web", ".l", "request", true, true},
 		{"logs", "ui/logs", ".l", "request", true, true},
 		{"conflicts", "ui/conflicts", ".copy", "%", true, true},

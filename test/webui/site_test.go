@@ -178,12 +178,12 @@ func TestLogin(t *testing.T) {
 			ann.deed(loose, "start")
 			bob.until("it runs", `T.state('loose') === 'RUNNING'`)
 			bob.until("he is told that he may only look", `T.find('#top', 'read only')`)
-			bob.until("its buttons do not act", `[...document.querySelectorAll('main :is([data-do=start], [data-do=stop], [data-do=restart])')].every((e) => e.getAttribute('aria-disabled') === 'true' && e.title.includes('may only'))`)
+			bob.until("he has no buttons that act", `!document.querySelector('main :is([data-do=start], [data-do=stop], [data-do=restart])')`)
 			answer := get[int](bob, `fetch('ui/api/jobs', { method: 'POST', headers: { 'Content-Type': 'application/json' }, body: '{"action":"stop","target":"loose"}' }).then((r) => r.status)`)
 			if answer != http.StatusForbidden {
 				t.Errorf("what he asks for all the same is answered with %d", answer)
 			}
-			ann.click("#nav a", "Events")
+			ann.click("#nav a", "History")
 			ann.until("it is known who has started it", `T.find('.moment', 'ann')`)
 			ann.click(".moment .links a", "ann")
 			ann.until("her name leads to all that she has done", `location.search === '?by=ann' && T.find('.moment', 'loose by ann') && [...document.querySelectorAll('.moment')].every((e) => e.innerText.includes('ann'))`)

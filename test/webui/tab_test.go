@@ -59,6 +59,7 @@ type tab struct {
 	ctx    context.Context
 	mu     sync.Mutex
 	errors []string // what the page has complained of
+	clicks int
 }
 
 func (b *browser) tab(t *testing.T) *tab {
@@ -179,6 +180,7 @@ func (tb *tab) click(css, text string) {
 func (tb *tab) clickOn(expression string) {
 	tb.t.Helper()
 	at := wait[struct{ X, Y float64 }](tb, "there is something to click on", "T.point("+expression+")")
+	tb.clicks++
 	tb.do(chromedp.MouseClickXY(at.X, at.Y))
 }
 

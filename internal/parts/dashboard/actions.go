@@ -59,6 +59,8 @@ var actions = map[string]action{
 	"stop_all":            {do: (*Dashboard).stopNode, foretell: scene.stopNode},
 	"restart_node":        {admin: true, do: plain("supervisor.restart"), foretell: scene.stopNode, begins: true},
 	"shutdown_node":       {admin: true, do: plain("supervisor.shutdown"), foretell: scene.stopNode, begins: true},
+	"drain":               {admin: true, node: true, clustered: true, do: (*Dashboard).drain},
+	"undrain":             {admin: true, node: true, clustered: true, do: (*Dashboard).undrain},
 	"update":              {admin: true, do: (*Dashboard).update},
 	"enable":              {target: true, clustered: true, do: program("supvisors.enable")},
 	"disable":             {target: true, clustered: true, do: program("supvisors.disable"), foretell: scene.disable},

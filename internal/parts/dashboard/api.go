@@ -2,21 +2,17 @@ package dashboard
 
 import (
 	"cmp"
-	"encoding/csv"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io"
 	"mime"
 	"net/http"
 	"net/url"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
 	"github.com/supvisors/supvisors/internal/cluster"
-	"github.com/supvisors/supvisors/internal/node"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/rules"
 )
@@ -75,78 +71,6 @@ func (d *Dashboard) serveSnapshot(w http.ResponseWriter, r *http.Request) {
 	answer(w, http.StatusOK, ownOf(r).snapshot(d.Snapshot()))
 }
 
-// maxMomentsAnswer bounds one answer with moments.
-const maxMomentsAnswer = 1000
-
-// serveMoments answers with a part of the timeline, newest last.
-func (d *Dashboard) serveMoments(w http.ResponseWriter, r *http.Request) {
-	q := r.URL.Query()
-	before, limit := uint64(1)<<63, maxMomentsAnswer
-	if text := q.Get("before"); text != "" {
-		n, err := strconv.ParseUint(text, 10, 64)
-		if err != nil {
-			refuse(w, http.StatusBadRequest, fmt.Sprintf("before: %q is not the id of a moment", text))
-			return
-		}
-		before = n
-	}
-	if text := q.Get("limit"); text != "" {
-		n, err := strconv.Atoi(text)
-		if err != nil || n < 1 {
-			refuse(w, http.StatusBadRequest, fmt.Sprintf("limit: %q is not a number of moments", text))
-			return
-		}
-		limit = min(n, maxMomentsAnswer)
-	}
-	node, ok := d.identifier(q.Get("node"))
-	if !ok {
-		node = q.Get("node") // that of one that has left for good
-	}
-	search, own := strings.ToLower(q.Get("q")), ownOf(r)
-	found := []Moment{}
-	d.mu.Lock()
-	for _, m := range slices.Backward(d.past.moments) {
-		if len(found) == limit {
-			break
-		}
-		if m.ID < before && (q.Get("kind") == "" || m.Kind == q.Get("kind")) && (q.Get("node") == "" || m.Node == node) &&
-			(q.Get("app") == "" || m.App == q.Get("app")) && (q.Get("process") == "" || m.Process == q.Get("process")) &&
-			strings.Contains(strings.ToLower(m.Text), search) && (own.all() || own.moment(&m)) {
-			found = append(found, m)
-		}
-	}
-	d.mu.Unlock()
-	slices.Reverse(found)
-	if q.Get("format") == "csv" {
-		sendCSV(w, found)
-		return
-	}
-	answer(w, http.StatusOK, struct {
-		Moments []Moment `json:"moments"`
-	}{found})
-}
-
-func sendCSV(w http.ResponseWriter, moments []Moment) {
-	h := w.Header()
-	h.Set("Content-Type", "text/csv; charset=utf-8")
-	h.Set("Content-Disposition", `attachment; filename="events.csv"`)
-	out := csv.NewWriter(w)
-	out.Write([]string{"id", "time", "kind", "level", "text", "node", "application", "process", "user"})
-	for _, m := range moments {
-		out.Write([]string{strconv.FormatUint(m.ID, 10), time.UnixMicro(int64(m.Time * 1e6)).UTC().Format("2006-01-02T15:04:05.000Z"), m.Kind, m.Level,
-			cell(m.Text), cell(m.Node), cell(m.App), cell(m.Process), cell(m.User)})
-	}
-	out.Flush() // an error means that the browser has gone
-}
-
-// cell has a spreadsheet take a text for one, also where it begins as a formula does.
-func cell(text string) string {
-	if strings.IndexAny(text, "=+-@\t\r") == 0 {
-		return "'" + text
-	}
-	return text
-}
-
 func (d *Dashboard) serveSequences(w http.ResponseWriter, r *http.Request) {
 	app := r.URL.Query().Get("app")
 	found := []Sequence{}
@@ -160,49 +84,6 @@ func (d *Dashboard) serveSequences(w http.ResponseWriter, r *http.Request) {
 	answer(w, http.StatusOK, struct {
 		Sequences []Sequence `json:"sequences"`
 	}{filter(ownOf(r), found, ownOf(r).sequence)})
-}
-
-// serveStats answers with the history of the statistics of a node, with those of one process if it is named.
-func (d *Dashboard) serveStats(w http.ResponseWriter, r *http.Request) {
-	q := r.URL.Query()
-	of, ok := d.nodeOf(w, q)
-	if !ok {
-		return
-	}
-	self := d.current().Self.Identifier
-	if of != self {
-		d.forward(w, r, of, "stats", url.Values{"process": {q.Get("process")}})
-		return
-	}
-	c, period := d.cfg.Statistics, d.cfg.Period
-	if c == nil {
-		refuse(w, http.StatusNotFound, "there are no statistics")
-		return
-	}
-	wall := now()
-	mono := node.NewClock().Mono(time.Now())
-	samples := []Stats{}
-	if name := q.Get("process"); name != "" {
-		history, _ := c.ProcessHistory(name, period)
-		for _, p := range history.Points {
-			s := newStats(self, wall-(mono-float64(p.NowMonotonic)))
-			s.Processes[name] = [2]Cell{float64(p.CPU), float64(p.Mem)}
-			if !d.cfg.Irix {
-				s.share(c.Cores())
-			}
-			samples = append(samples, *s)
-		}
-	} else {
-		for _, h := range c.HostHistory(period) {
-			s := newStats(self, wall-(mono-float64(h.NowMonotonic)))
-			s.fill(h)
-			samples = append(samples, *s)
-		}
-	}
-	answer(w, http.StatusOK, struct {
-		Period  float64 `json:"period"` // seconds
-		Samples []Stats `json:"samples"`
-	}{period.Seconds(), samples})
 }
 
 // decision is one rule and what has decided it.

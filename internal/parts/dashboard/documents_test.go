@@ -66,7 +66,7 @@ func documents() string {
 		fmt.Fprintf(&text, "interface %s { %s }\n", t.Name(), strings.Join(lines, " "))
 	}
 	for _, document := range []any{Snapshot{}, Change{}, Sequence{}, Stats{}, LogChunk{},
-		Found{}, Usage{}, Watching{}, Plan{}, Preview{}, Forecast{}} {
+		Found{}, Usage{}, Watching{}, Plan{}, Preview{}, Forecast{}, Entry{}, Run{}, Check{}, Samples{}} {
 		declare(reflect.TypeOf(document))
 	}
 	text.WriteString("}\n")

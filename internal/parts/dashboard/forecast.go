@@ -18,6 +18,7 @@ type Forecast struct {
 	Stops  []Place `json:"stops"`
 	Starts []Place `json:"starts"`
 	Leaves []Place `json:"leaves"` // what it leaves down, and why
+	Stays  []Place `json:"stays"`  // what remains up on a node that is drained, and why
 	// whole is set when an application is started by its start_sequence, not one process after the other.
 	whole bool
 }
@@ -238,7 +239,7 @@ func (d *Dashboard) serveForecast(w http.ResponseWriter, r *http.Request) {
 	if !readJSON(w, r, &requests) {
 		return
 	}
-	all := Forecast{Stops: []Place{}, Starts: []Place{}, Leaves: []Place{}}
+	all := Forecast{Stops: []Place{}, Starts: []Place{}, Leaves: []Place{}, Stays: []Place{}}
 	v := d.newest()
 	type rule struct{ strategy, application string } // the latter for one that starts as a whole
 	open := map[rule][]string{}
@@ -252,17 +253,20 @@ func (d *Dashboard) serveForecast(w http.ResponseWriter, r *http.Request) {
 			return
 		}
 		f := d.forecast(v, request)
-		if request.Action == "update" {
-			var err error
-			if f, err = d.updated(r.Context(), v, request); err != nil {
-				refuse(w, http.StatusConflict, faultText(err))
-				return
-			}
-		}
-		if request.Action == "restart_node" || request.Action == "shutdown_node" {
+		var err error
+		switch request.Action {
+		case "update":
+			f, err = d.updated(r.Context(), v, request)
+		case "restart_node", "shutdown_node":
 			f = d.ended(r.Context(), f, request)
+		case "drain", "undrain":
+			f, err = d.forecastDrain(r.Context(), v, request)
 		}
-		all.Stops, all.Leaves = append(all.Stops, f.Stops...), append(all.Leaves, f.Leaves...)
+		if err != nil {
+			refuse(w, http.StatusConflict, faultText(err))
+			return
+		}
+		all.Stops, all.Leaves, all.Stays = append(all.Stops, f.Stops...), append(all.Leaves, f.Leaves...), append(all.Stays, f.Stays...)
 		for _, p := range f.Starts {
 			if p.Node != "" {
 				all.Starts = append(all.Starts, p)
@@ -286,6 +290,7 @@ func (d *Dashboard) serveForecast(w http.ResponseWriter, r *http.Request) {
 		}
 	}
 	all.Stops, all.Starts, all.Leaves = filter(own, all.Stops, own.place), filter(own, all.Starts, own.place), filter(own, all.Leaves, own.place)
+	all.Stays = filter(own, all.Stays, own.place)
 	for _, list := range [][]Place{all.Stops, all.Starts, all.Leaves} {
 		slices.SortFunc(list, func(a, b Place) int { return cmp.Or(cmp.Compare(a.Process, b.Process), cmp.Compare(a.Node, b.Node)) })
 	}
@@ -314,8 +319,11 @@ func (d *Dashboard) ended(ctx context.Context, f Forecast, r JobRequest) Forecas
 	if err != nil {
 		return f
 	}
-	f = Forecast{}
-	for _, m := range value.([]cluster.Move) {
+	return forecastOf(value.([]cluster.Move))
+}
+
+func forecastOf(moves []cluster.Move) (f Forecast) {
+	for _, m := range moves {
 		name, why := m.Namespec.String(), m.Reason
 		if m.To != "" {
 			f.Starts, why = append(f.Starts, Place{Process: name, Node: m.To, Why: why}), ""

@@ -19,8 +19,9 @@ func FuzzRequests(f *testing.F) {
 	f.Fuzz(func(t *testing.T, body, query string) {
 		l := newLab(t, "", "loose")
 		l.cfg.MainLog = func() (string, error) { return t.TempDir() + "/none", nil }
+		l.cfg.Table = rows(func(string, []any) (any, error) { return []any{}, nil })
 		c := l.stream.enter(t.Context())
-		for _, request := range []string{"POST jobs", "POST stream/" + c.id, "GET moments", "GET log", "GET log/file", "GET sequences", "GET rules", "GET plan"} {
+		for _, request := range []string{"POST jobs", "POST stream/" + c.id, "GET moments", "GET runs", "GET log", "GET log/file", "GET sequences", "GET rules", "GET plan"} {
 			verb, path, _ := strings.Cut(request, " ")
 			target := &url.URL{Path: "/ui/api/" + path, RawQuery: query}
 			if strings.HasPrefix(path, "log") { // what needs a Supervisor is for its own tests

@@ -137,7 +137,12 @@ func (t *taking) fact(f cluster.Fact) {
 	case cluster.PartChanged:
 		m = t.part(m, f)
 	case cluster.StandingChanged:
-		m.Level = "warn"
+		if f.Standing != cluster.Serving {
+			m.Level = "warn"
+		}
+		if n := t.view.Instance(m.Node); n != nil && f.Standing == cluster.Draining {
+			m.User = drainedBy(n)
+		}
 	case cluster.NodeForgotten:
 		delete(t.nodes, f.Node.Identifier)
 	case cluster.MasterChanged:
@@ -255,6 +260,7 @@ func (t *taking) health(m Moment, f cluster.Fact) {
 	if (f.Was.Unhealthy != "") == (f.Is.Unhealthy != "") {
 		return
 	}
+	m.recorded = true
 	m.Level, m.Text = "good", fmt.Sprintf("%s is healthy again on %s", m.Process, f.Node.Nick)
 	if f.Is.Unhealthy != "" {
 		m.Level, m.Text = "bad", fmt.Sprintf("%s is unhealthy on %s: %s", m.Process, f.Node.Nick, f.Is.Unhealthy)
@@ -269,7 +275,7 @@ func restarts(info *cluster.ProcessInfo) bool {
 
 // became completes the moment at which a process came into a state.
 func became(m Moment, info *cluster.ProcessInfo) Moment {
-	m.User = info.By
+	m.User, m.recorded = info.By, true
 	switch info.State {
 	case process.Running:
 		m.Level = "good"

@@ -118,12 +118,15 @@ func (d *Dashboard) resolve(r *JobRequest) error {
 	return nil
 }
 
-// nameOf is how somebody is called in jobs, as far as he is known.
+// anonymous stands for a user without a login.
+const anonymous = "a user"
+
+// nameOf is the name of a caller in jobs.
 func nameOf(who caller.Caller) string {
 	if who.Address == caller.Unix {
 		who.Address = "this machine"
 	}
-	name := cmp.Or(who.User, "somebody")
+	name := cmp.Or(who.User, anonymous)
 	if who.Address == "" {
 		return name
 	}
@@ -226,7 +229,7 @@ func appOf(r JobRequest) string {
 }
 
 // errRefused is the answer false: the reason is what is known of the process.
-var errRefused = errors.New("it did not come to it")
+var errRefused = errors.New("the node has refused it")
 
 // done calls a row whose answer true means that all went well.
 func (d *Dashboard) done(ctx context.Context, node, method string, args ...any) error {

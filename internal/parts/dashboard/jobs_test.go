@@ -78,6 +78,8 @@ func TestActions(t *testing.T) {
 		`"stop_all"`:                                                      "n1 supervisor.stopAllProcesses [true]",
 		`"restart_node","node":"n2"`:                                      "n2 supervisor.restart []",
 		`"shutdown_node","node":"n2"`:                                     "n2 supervisor.shutdown []",
+		`"drain","node":"n2"`:                                             "n1 ops.drain [" + n2 + " true]",
+		`"undrain","node":"n2"`:                                           "n1 ops.undrain [" + n2 + "]",
 		`"update","node":"n2"`:                                            "n2 supervisor.reloadConfig []; n2 ops.updateGroup [removed]; n2 ops.updateGroup [changed]; n2 ops.updateGroup [added]",
 		`"enable","target":"one"`:                                         "n1 supvisors.enable [one true]; n2 supvisors.enable [one true]",
 		`"disable","target":"one","node":"n2"`:                            "n2 supvisors.disable [one true]",
@@ -405,7 +407,7 @@ func by(t *testing.T, user string) context.Context {
 
 func TestNameOf(t *testing.T) {
 	for who, want := range map[caller.Caller]string{
-		{Address: "10.0.0.7"}: "somebody from 10.0.0.7", {User: "eve", Address: "::1"}: "eve from ::1", {User: "eve", Address: caller.Unix}: "eve from this machine",
+		{Address: "10.0.0.7"}: "a user from 10.0.0.7", {User: "eve", Address: "::1"}: "eve from ::1", {User: "eve", Address: caller.Unix}: "eve from this machine",
 	} {
 		if got := nameOf(who); got != want {
 			t.Errorf("%q, wanted %q", got, want)

@@ -64,7 +64,11 @@ type Node struct {
 	Held []string `json:"held"`
 	Lost bool     `json:"lost"` // it is gone although no user wanted that
 	// Missed is why it is gone, has no say in elections or is configured otherwise; "" for none.
-	Missed string `json:"missed"`
+	Missed  string `json:"missed"`
+	Drained bool   `json:"drained"` // the cluster starts nothing there until a user lets it in again
+	// Planned tells how a user has drained or ended it: "drained by alice"; "" for neither.
+	Planned string `json:"planned"`
+	Machine string `json:"machine"` // the same for nodes that share a host, whose loads add up
 }
 
 // Application is a group of processes with what the rules say of it.
@@ -85,6 +89,7 @@ type Application struct {
 	OnFailure string    `json:"starting_failure_strategy"`
 	OnCrash   string    `json:"running_failure_strategy"`
 	Processes []Process `json:"processes"` // sorted by name
+	Partial   bool      `json:"partial"`   // the user may not act on it as a whole
 }
 
 // Process is one process of the cluster.
@@ -138,6 +143,7 @@ type Copy struct {
 	Restarts  int     `json:"restarts"`       // by itself, since somebody last started it
 	Flapping  float64 `json:"flapping_until"` // it comes up again and again, and does so until then; 0 when it does not
 	NextRun   float64 `json:"next_run"`       // by its schedule, 0 without one
+	Job       bool    `json:"job"`            // it has a schedule
 	Stdout    bool    `json:"stdout"`         // it has a log
 	Stderr    bool    `json:"stderr"`
 }
@@ -164,12 +170,14 @@ type Moment struct {
 	App     string `json:"app"`     // name of an application
 	Process string `json:"process"` // namespec
 	User    string `json:"user"`    // who wanted it, with the address
+
+	recorded bool // the history of its node has the same
 }
 
 // JobRequest asks for something to be done.
 type JobRequest struct {
 	// Action is start, stop, restart or signal of a process; start_application, stop_application or restart_application; start_group,
-	// stop_group or restart_group of a node; start_all, stop_all, restart_node, shutdown_node of a node; clear of the logs of a process;
+	// stop_group or restart_group of a node; start_all, stop_all, restart_node, shutdown_node, drain, undrain of a node; clear of the logs of a process;
 	// enable or disable of a program; conciliate, keep or stop_copy of a conflict; update (reread, then add, remove and restart groups)
 	// of a node; restart_sequence, restart_cluster, shutdown_cluster or end_sync of the cluster.
 	Action string `json:"action"`

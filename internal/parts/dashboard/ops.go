@@ -14,7 +14,6 @@ import (
 // questions are the rows of ops.* that the pages ask, with what makes their arguments of a query.
 var questions = map[string]func(url.Values) []any{
 	"why":        func(q url.Values) []any { return []any{q.Get("name")} },
-	"history":    flags,
 	"crashes":    flags,
 	"token_list": func(url.Values) []any { return nil },
 }
@@ -48,7 +47,7 @@ func (d *Dashboard) serveQuestion(w http.ResponseWriter, r *http.Request) {
 	name := r.PathValue("question")
 	arguments := questions[name]
 	if arguments == nil {
-		refuse(w, http.StatusNotFound, "nobody answers "+name)
+		refuse(w, http.StatusNotFound, "there is no question "+name)
 		return
 	}
 	d.serveRow(w, r, name, arguments(r.URL.Query()))
@@ -57,7 +56,7 @@ func (d *Dashboard) serveQuestion(w http.ResponseWriter, r *http.Request) {
 func (d *Dashboard) serveDeed(w http.ResponseWriter, r *http.Request) {
 	name := r.PathValue("deed")
 	if !slices.Contains(deeds, name) {
-		refuse(w, http.StatusNotFound, "nobody does "+name)
+		refuse(w, http.StatusNotFound, "there is no action "+name)
 		return
 	}
 	var body json.RawMessage

@@ -34,12 +34,12 @@ func TestQuestions(t *testing.T) {
 		want   string
 	}{
 		{"why?name=shop:web", 200, "ops.why[shop:web]"},
-		{"history?names=a,b:*", 200, "ops.history[[{names [a b:*]}]]"},
-		{"history?n=3", 200, "ops.history[[{n 3}]]"},
+		{"crashes?names=a,b:*", 200, "ops.crashes[[{names [a b:*]}]]"},
+		{"crashes?n=3", 200, "ops.crashes[[{n 3}]]"},
 		{"crashes?nodes=all", 200, "ops.crashes[[{nodes [all]}]]"},
 		{"why?name=nope", 404, "BAD_NAME"},
-		{"history?since=soon", 400, "since: soon is no time"},
-		{"upgrade?path=x", 404, "nobody answers upgrade"},
+		{"crashes?since=soon", 400, "since: soon is no time"},
+		{"upgrade?path=x", 404, "there is no question upgrade"},
 	} {
 		w := httptest.NewRecorder()
 		l.ServeHTTP(w, httptest.NewRequest("GET", "/ui/api/ops/"+c.query, nil))

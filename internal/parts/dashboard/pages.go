@@ -131,6 +131,7 @@ type page struct {
 	Title   string
 	Look    Look
 	Path    string // below ui/
+	Self    string // the address of the page, from the root of the site
 	All     *Snapshot
 	Modules []string // all scripts: a browser fetches them at once instead of one wave after the other
 	Styles  []string
@@ -167,7 +168,7 @@ func (d *Dashboard) servePage(w http.ResponseWriter, r *http.Request) {
 	}
 	where := strings.TrimPrefix(r.URL.Path, "/ui/")
 	parts := strings.Split(where, "/")
-	p := page{Base: "./" + strings.Repeat("../", len(parts)), Title: "Cluster", Look: d.cfg.Look, Path: parts[0], All: ownOf(r).snapshot(d.Snapshot()), Modules: d.filesOf(".js"),
+	p := page{Base: "./" + strings.Repeat("../", len(parts)), Title: "Cluster", Look: d.cfg.Look, Path: parts[0], Self: strings.TrimPrefix(r.URL.RequestURI(), "/"), All: ownOf(r).snapshot(d.Snapshot()), Modules: d.filesOf(".js"),
 		Styles:   d.filesOf(".css"),
 		ReadOnly: rpc.Permit(r.Context(), rpc.Act) != nil}
 	p.User, p.May = whoIs(r)
@@ -214,7 +215,7 @@ func (d *Dashboard) servePage(w http.ResponseWriter, r *http.Request) {
 }
 
 // titles are the pages without an object.
-var titles = map[string]string{"processes": "Processes", "conflicts": "Conflicts", "events": "Events", "rules": "Rules", "whatif": "What if", "help": "Help", "compare": "Compare", "logs": "Logs", "history": "History", "tokens": "Tokens",
+var titles = map[string]string{"processes": "Processes", "conflicts": "Conflicts", "events": "History", "rules": "Rules", "whatif": "What if", "help": "Help", "compare": "Compare", "logs": "Logs", "history": "History", "tokens": "Tokens",
 	"nodes": "Nodes", "apps": "Applications"}
 
 // newRoutes is all that is below ui/.
@@ -232,6 +233,8 @@ func (d *Dashboard) newRoutes() *http.ServeMux {
 		"GET /ui/api/log/file":       d.serveLogFile,
 		"GET /ui/api/log/search":     d.serveSearch,
 		"GET /ui/api/stats":          d.serveStats,
+		"GET /ui/api/runs":           d.serveRuns,
+		"GET /ui/api/checks":         d.serveChecks,
 		"GET /ui/api/usage":          d.serveUsage,
 		"GET /ui/api/ops/{question}": d.serveQuestion,
 		"POST /ui/api/ops/{deed}":    d.serveDeed,

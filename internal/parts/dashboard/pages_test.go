@@ -36,7 +36,7 @@ func TestPages(t *testing.T) {
 		{"apps/shop", 200, "shop", "./../../"},
 		{"processes/shop/db?node=n2&tab=log", 200, "shop:db", "./../../../"},
 		{"conflicts", 200, "Conflicts", "./../"},
-		{"events?kind=node", 200, "Events", "./../"},
+		{"events?kind=node", 200, "History", "./../"},
 		{"rules?app=shop", 200, "Rules", "./../"},
 		{"whatif?app=shop&strategy=CONFIG&down=n2", 200, "What if", "./../"},
 		{"tokens", 200, "Tokens", "./../"},
@@ -238,12 +238,16 @@ func TestMoments(t *testing.T) {
 	l := newLab(t, "", "loose", "shop:db")
 	l.process("n2", "loose", process.Starting, process.Running)
 	l.process("n3", "shop:db", process.Starting)
+	l.cfg.Table = rows(func(string, []any) (any, error) { return []any{}, nil })
+	for i := range l.past.moments { // these nodes have no history
+		l.past.moments[i].recorded = false
+	}
 	l.note(Moment{Kind: "job", Level: "info", Text: "somebody asked, \"please\"", User: "=some+body"})
 	d := &desk{Dashboard: l.Dashboard, t: t, site: doortest.Serve(t, l)}
 	total := len(l.past.moments)
 	last := l.past.moments[total-1].ID
 	for query, want := range map[string]int{"": total, "limit=2": 2, "kind=job": 1, "node=n3&kind=process": 1, "node=the-n3&kind=process": 1, "app=shop": 1,
-		"process=loose": 2, "q=RUNNING+on+the-N2": 1, "q=zz": 0, "before=3": 2, "node=zz": 0, "limit=99999": total} {
+		"process=loose": 2, "q=RUNNING+on+the-N2": 1, "q=zz": 0, "q=the-n2+running+loose": 1, "q=some%2Bbody": 1, "until=1d": 0, "node=zz": 0, "limit=99999": total} {
 		var got struct{ Moments []Moment }
 		if d.get("/ui/api/moments?"+query, &got); len(got.Moments) != want || got.Moments == nil {
 			t.Errorf("%s: %d moments, wanted %d", query, len(got.Moments), want)
@@ -252,7 +256,7 @@ func TestMoments(t *testing.T) {
 			t.Errorf("%+v", got.Moments)
 		}
 	}
-	for _, query := range []string{"before=x", "before=-1", "limit=0", "limit=x"} {
+	for _, query := range []string{"until=x", "level=x", "limit=0", "limit=x"} {
 		d.refused("/ui/api/moments?"+query, 400, "")
 	}
 	a := d.do("GET", "/ui/api/moments?kind=job&format=csv", "")

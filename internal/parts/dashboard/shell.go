@@ -1,6 +1,7 @@
 package dashboard
 
 import (
+	"cmp"
 	"fmt"
 	"net/url"
 	"strconv"
@@ -42,8 +43,10 @@ func (p page) write(w *markup.Page) {
 <nav id="nav" aria-label="Nodes and applications"></nav>
 <main id="main" tabindex="-1">
 <h1>{}</h1>
+<p class="note unloaded" role="status">The live page has not loaded. <a href="{}" target="_self">Try again</a></p>
+<div class="plainpage">
 <noscript><p>This page shows what was true when it was loaded; reload it to see what is now. Without scripts, actions are on the <a href="index.html?action=refresh">page of each Supervisor</a>.</p></noscript>
-<p>State {}`, p.Title, p.All.Cluster.State)
+<p>State {}`, p.Title, p.Self, p.All.Cluster.State)
 	if master := p.All.Cluster.Master; master != "" {
 		w.Add(", Master {}", p.Nick(master))
 	}
@@ -52,13 +55,13 @@ func (p page) write(w *markup.Page) {
 		p.nodes(w)
 	}
 	p.processes(w)
-	w.Add("</main>\n<div id=\"toasts\" role=\"status\"></div>\n</body>\n</html>\n")
+	w.Add("</div>\n</main>\n<div id=\"toasts\" role=\"status\"></div>\n</body>\n</html>\n")
 }
 
 func (p page) nodes(w *markup.Page) {
 	w.Add(`<table>
 <caption>Nodes</caption>
-<thead><tr><th scope="col">Node</th><th scope="col">State</th><th scope="col">Load</th><th scope="col">Lost</th></tr></thead>
+<thead><tr><th scope="col">Node</th><th scope="col">State</th><th scope="col">Load</th><th scope="col">Remark</th></tr></thead>
 <tbody>
 `)
 	for _, n := range p.All.Nodes {
@@ -66,7 +69,7 @@ func (p page) nodes(w *markup.Page) {
 			continue
 		}
 		w.Add(`<tr><th scope="row"><a href="ui/nodes/{}">{}</a></th><td>{}</td><td>{} %</td><td>{}`,
-			url.PathEscape(n.Nick), n.Nick, n.State, strconv.Itoa(n.Load), n.Missed)
+			url.PathEscape(n.Nick), n.Nick, n.State, strconv.Itoa(n.Load), cmp.Or(n.Planned, n.Missed))
 		for _, held := range n.Held {
 			w.Add(" {}", held)
 		}

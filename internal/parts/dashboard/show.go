@@ -33,7 +33,21 @@ func (s shower) node(n *cluster.InstanceView) Node {
 	return Node{ID: n.Identifier, Nick: n.Nick, Host: n.Host, Port: n.Port, State: n.State.String(), Standing: n.Standing.String(),
 		Since: held.since, Tick: n.Tick.Wall, Load: n.Load, Starting: n.Modes.Starting, Stopping: n.Modes.Stopping, Failure: n.Failure,
 		Locks: list(n.Locks), Core: slices.Contains(s.past.core, n.Identifier) || slices.Contains(s.past.core, n.Nick),
-		Stereos: list(n.Stereotypes), Held: process.Names(n.Absence.Held), Missed: cmp.Or(n.Absence.Why(), n.EndsFor(), n.Trouble, n.Differs), Lost: n.Absence.Missed()}
+		Stereos: list(n.Stereotypes), Held: process.Names(n.Absence.Held), Missed: cmp.Or(n.Absence.Why(), n.EndsFor(), n.Trouble, n.Differs), Lost: n.Absence.Missed(),
+		Drained: drained(n), Planned: planned(n), Machine: n.Machine}
+}
+
+// planned tells how a user has ended or drained a node.
+func planned(n *cluster.InstanceView) string {
+	switch {
+	case n.Absence.Planned():
+		return strings.TrimPrefix(n.Absence.String(), "was ")
+	case !drained(n):
+		return ""
+	case drainedBy(n) == "":
+		return "drained"
+	}
+	return "drained by " + drainedBy(n)
 }
 
 func (s shower) application(a *cluster.ApplicationView) Application {
@@ -66,7 +80,7 @@ func (s shower) process(a *cluster.ApplicationView, p *cluster.ProcessView) Proc
 		show.Program = info.Program
 		show.At[i] = Copy{Node: at.Identifier, State: info.State.String(), PID: info.PID, Started: info.Start, Stopped: info.Stop,
 			Expected: info.Expected, Error: spawnErr(info), How: info.How, Disabled: info.Disabled, Stdout: info.HasStdout, Stderr: info.HasStderr,
-			Restarts: info.Restarts, NextRun: info.NextRun, Unhealthy: info.Unhealthy}
+			Restarts: info.Restarts, NextRun: info.NextRun, Job: info.Job || info.NextRun > 0, Unhealthy: info.Unhealthy}
 		if info.State != process.Fatal { // it may have gone with its node
 			show.At[i].Flapping = info.FlappingUntil
 		}
@@ -135,6 +149,9 @@ func spawnErr(info *cluster.ProcessInfo) string {
 	}
 	if strings.HasPrefix(info.SpawnErr, "Bad exit code ") && info.How != "" {
 		return "" // How tells it
+	}
+	if strings.HasPrefix(info.SpawnErr, "time_limit: ") {
+		return "it reached its time_limit" // the duration of the run follows
 	}
 	return strings.TrimPrefix(strings.TrimSuffix(info.SpawnErr, " (process log may have details)"), "NO_FILE: ")
 }

@@ -36,7 +36,7 @@ func TestTokens(t *testing.T) {
 		{"admin", create, `["x",{"colour":"red"}]`, 400, "there is no colour"},
 		{"admin", create, `{"name":"x"}`, 400, "no list"},
 		{"admin", create, `["x"`, 400, "cannot be read"},
-		{"admin", "POST upgrade", `[]`, 404, "nobody does upgrade"},
+		{"admin", "POST upgrade", `[]`, 404, "there is no action upgrade"},
 		{"operate", create, `["x",{}]`, 403, "it takes the role admin"},
 		{"operate", list, "", 403, "it takes the role admin"},
 		{"operate", revoke, `["deploy"]`, 403, "it takes the role admin"},

@@ -43,7 +43,7 @@ func (d *Dashboard) serveUsage(w http.ResponseWriter, r *http.Request) {
 		d.forward(w, r, of, "usage", url.Values{"process": {q.Get("process")}, "seconds": {q.Get("seconds")}})
 		return
 	case d.cfg.Usage == nil:
-		refuse(w, http.StatusNotFound, "nothing is kept of what was: history=false is set in [supervisord]")
+		refuse(w, http.StatusNotFound, "no usage is recorded, because history=false is set in [supervisord]")
 		return
 	}
 	for i, name := range names {

@@ -286,7 +286,7 @@ func (d *desk) ask(request string) (job Job) {
 	if err := json.Unmarshal([]byte(a.Text), &job); err != nil {
 		d.t.Fatal(err)
 	}
-	if job.State != "running" || job.Ended != 0 || !strings.HasPrefix(job.Text, "asked: ") || job.User != "somebody" {
+	if job.State != "running" || job.Ended != 0 || !strings.HasPrefix(job.Text, "asked: ") || job.User != "a user" {
 		d.t.Errorf("%+v", job)
 	}
 	return job

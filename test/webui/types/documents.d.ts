@@ -1,11 +1,11 @@
 // Made by go test ./internal/parts/dashboard -run Documents -update.
 declare namespace Doc {
 interface Cluster { name: string; icon: string; version: string; clustered: boolean; self: string; state: string; master: string; term: number; starting_strategy: string; conciliation_strategy: string; supvisors_failure_strategy: string; }
-interface Node { id: string; nick: string; host: string; port: number; state: string; standing: string; since: number; tick: number; load: number; starting: boolean; stopping: boolean; failure: boolean; locks: string[]; core: boolean; stereotypes: string[]; held: string[]; lost: boolean; missed: string; }
-interface Copy { node: string; state: string; pid: number; started: number; stopped: number; expected: boolean; error: string; how: string; disabled: boolean; unhealthy: string; restarts: number; flapping_until: number; next_run: number; stdout: boolean; stderr: boolean; }
+interface Node { id: string; nick: string; host: string; port: number; state: string; standing: string; since: number; tick: number; load: number; starting: boolean; stopping: boolean; failure: boolean; locks: string[]; core: boolean; stereotypes: string[]; held: string[]; lost: boolean; missed: string; drained: boolean; planned: string; machine: string; }
+interface Copy { node: string; state: string; pid: number; started: number; stopped: number; expected: boolean; error: string; how: string; disabled: boolean; unhealthy: string; restarts: number; flapping_until: number; next_run: number; job: boolean; stdout: boolean; stderr: boolean; }
 interface Trouble { check: string; node: string; text: string; until: number; }
 interface Process { name: string; process: string; program: string; state: string; real: string; why: string; where: string; on: string[]; conflict: boolean; crashed: boolean; starts: number; extra_args: string; load: number; start: number; stop: number; required: boolean; wait_exit: boolean; allowed: string[]; starting_failure_strategy: string; running_failure_strategy: string; at: Copy[]; wrong: Trouble[]; }
-interface Application { name: string; managed: boolean; state: string; since: number; major: boolean; minor: boolean; formula: string; verdict: string; strategy: string; spread: string; start: number; stop: number; starting_failure_strategy: string; running_failure_strategy: string; processes: Process[]; }
+interface Application { name: string; managed: boolean; state: string; since: number; major: boolean; minor: boolean; formula: string; verdict: string; strategy: string; spread: string; start: number; stop: number; starting_failure_strategy: string; running_failure_strategy: string; processes: Process[]; partial: boolean; }
 interface Job { id: number; action: string; target: string; node: string; strategy: string; args: string; signal: string; user: string; began: number; ended: number; state: string; text: string; tail: string; }
 interface Moment { id: number; time: number; kind: string; level: string; text: string; node: string; app: string; process: string; user: string; }
 interface Snapshot { now: number; cluster: Cluster; nodes: Node[]; applications: Application[]; jobs: Job[]; moments: Moment[]; }
@@ -25,5 +25,9 @@ interface PlanStep { process: string; number: number; state: string; node: strin
 interface Plan { steps: PlanStep[]; }
 interface Preview { process: string; strategy: string; stops: string[]; keeps: string[]; then: string; }
 interface Place { process: string; node: string; why: string; }
-interface Forecast { stops: Place[]; starts: Place[]; leaves: Place[]; }
+interface Forecast { stops: Place[]; starts: Place[]; leaves: Place[]; stays: Place[]; }
+interface Entry { id: number; time: number; kind: string; level: string; text: string; node: string; app: string; process: string; user: string; key: string; state: string; login: string; }
+interface Run { node: string; began: number; ended: number; result: string; how: string; by: string; line: string; }
+interface Check { time: number; failure: string; }
+interface Samples { period: number; mb: number; cores: number; samples: Stats[]; }
 }

@@ -1,7 +1,7 @@
 // Boot, frame and the choice of the page.
 import { html, render, useLayoutEffect } from './vendor/standalone.module.js';
 import { Act, Icon, State, Since, Search, plural } from './ui.js';
-import { start, state, useStore, nick } from './store.js';
+import { listen, start, state, useStore, nick } from './store.js';
 import { useRoute, here, go, path, root } from './router.js';
 import { admin, counts, lost, me, nodeWord, readOnly, serves, trouble } from './facts.js';
 import { Dialogs } from './dialog.js';
@@ -13,7 +13,6 @@ import { ApplicationPage } from './pages/application.js';
 import { ProcessPage } from './pages/process.js';
 import { LogsPage } from './pages/logs.js';
 import { ComparePage } from './pages/compare.js';
-import { EventsPage } from './pages/events.js';
 import { HistoryPage } from './pages/history.js';
 import { ConflictsPage, RulesPage } from './pages/rules.js';
 import { TokensPage } from './pages/tokens.js';
@@ -21,7 +20,7 @@ import { HelpPage, Palette, apply, beep, isDark, palette, set, settings } from '
 
 const pages = {
   '': [MapPage, 'Map'], processes: [ProcessesPage, 'Processes'], nodes: [NodePage, 'Node'], apps: [ApplicationPage, 'Application'], conflicts: [ConflictsPage, 'Conflicts'],
-  logs: [LogsPage, 'Logs'], compare: [ComparePage, 'Compare'], events: [EventsPage, 'Events'], history: [HistoryPage, 'History'], rules: [RulesPage, 'Rules'], whatif: [RulesPage, 'What if'], tokens: [TokensPage, 'Tokens'], help: [HelpPage, 'Help'],
+  logs: [LogsPage, 'Logs'], compare: [ComparePage, 'Compare'], events: [HistoryPage, 'History'], history: [HistoryPage, 'History'], rules: [RulesPage, 'Rules'], whatif: [RulesPage, 'What if'], tokens: [TokensPage, 'Tokens'], help: [HelpPage, 'Help'],
 };
 
 function Page() {
@@ -57,8 +56,8 @@ function Elsewhere() {
   useStore('lamp');
   if (state.lamp !== 'lost') return null;
   const others = state.nodes.filter((n) => n.id !== state.cluster.self && serves(n) && n.port);
-  return html`<div class="note bad" role="alert"><p><b>${nick(state.cluster.self) || 'The node'} does not answer.</b> What you see is as it was <${Since} t=${state.heard / 1000 + state.skew} /> ago.</p>
-    ${others.length > 0 && html`<p>Go on with another node: ${others.map((n) => html`<a class="b" href=${`${location.protocol}//${n.host}:${n.port}/${location.href.slice(root.length)}`}>${n.nick}</a> `)}</p>`}</div>`;
+  return html`<div class="note bad" role="alert"><p><b>${nick(state.cluster.self) || 'The node'} does not answer.</b> The page shows the state of <${Since} t=${state.heard / 1000 + state.skew} /> ago.</p>
+    ${others.length > 0 && html`<p>Continue on another node: ${others.map((n) => html`<a class="b" href=${`${location.protocol}//${n.host}:${n.port}/${location.href.slice(root.length)}`}>${n.nick}</a> `)}</p>`}</div>`;
 }
 
 const lamps = { live: ['dot', 'good', 'live'], connecting: ['half', 'busy', 'connecting'], polling: ['half', 'warn', 'every 5 s'], lost: ['cross', 'bad', 'stale for'] };
@@ -94,13 +93,13 @@ function Side() {
   /** @type {(href: string, name: string, on: boolean, more?: unknown) => unknown} */
   const item = (href, name, on, more) => html`<li key=${href}><a href=${href} aria-current=${on ? 'page' : null} onClick=${() => menu(false)}><span class="cut grow" title=${name}>${name}</span>${more}</a></li>`;
   /** @type {[string, string, number?][]} */
-  const places = [['', 'Map'], ['processes', 'Processes', c.all], ['logs', 'Logs'], ['compare', 'Compare'], ['events', 'Events'], ['history', 'History'], ['conflicts', 'Conflicts', c.conflicts], ['rules', 'Rules'], ['whatif', 'What if'], ['tokens', 'Tokens'], ['help', 'Help and settings']];
+  const places = [['', 'Map'], ['processes', 'Processes', c.all], ['logs', 'Logs'], ['compare', 'Compare'], ['history', 'History'], ['conflicts', 'Conflicts', c.conflicts], ['rules', 'Rules'], ['whatif', 'What if'], ['tokens', 'Tokens'], ['help', 'Help and settings']];
   const shown = places.filter(([p]) => (p === 'tokens' ? admin : state.cluster.clustered || !['conflicts', 'rules', 'whatif'].includes(p)));
-  return html`<ul>${shown.map(([p, name, n]) => item(p ? `ui/${p}` : 'ui/', name, page === p && !args.length, n > 0 && html`<span class="n muted">${n}</span>`))}</ul>
+  return html`<ul>${shown.map(([p, name, n]) => item(p ? `ui/${p}` : 'ui/', name, (page === 'events' ? 'history' : page) === p && !args.length, n > 0 && html`<span class="n muted">${n}</span>`))}</ul>
     <h2>Nodes</h2><ul>${state.nodes.map((n) => item(path(['nodes', n.nick]), n.nick, page === 'nodes' && (args[0] === n.nick || args[0] === n.id),
-      html`${n.id === state.cluster.master && html`<${Icon} name="star" />`}<${State} word=${nodeWord(n)} kind=${lost(n) ? ['cross', 'bad'] : null} />`))}</ul>
+      html`${n.id === state.cluster.master && html`<${Icon} name="star" />`}<${State} word=${nodeWord(n)} kind=${lost(n) ? ['cross', 'bad'] : null} />${n.planned && html`<small class="by">${n.planned}</small>`}`))}</ul>
     <h2>Applications</h2><ul>${state.apps.map((a) => item(path(['apps', a.name]), a.name, page === 'apps' && args[0] === a.name, html`<${State} word=${a.state} kind=${trouble(a)} as=${trouble(a)?.[2]} />`))}</ul>
-    ${me.user && html`<h2>You</h2><ul><li><span class="cut grow" title=${`${me.user}: ${me.may}`}>${me.user}: ${me.may}</span></li><li><a href="ui/api/signout">Sign out</a></li></ul>`}`;
+    ${me.user && html`<h2>You</h2><ul><li class="me"><span class="cut grow" title=${`${me.user}: ${me.may}`}>${me.user}: ${me.may}</span></li><li><a href="ui/api/signout">Sign out</a></li></ul>`}`;
 }
 
 function Root() {
@@ -122,13 +121,12 @@ function place(tag, id) {
 
 apply();
 start();
-const first = setInterval(() => {
-  if (!state.ready) return; // what the daemon has drawn stays until there is something better
-  clearInterval(first);
+const started = listen(['cluster'], () => {
+  started();
   document.querySelector('body > .skip')?.remove(); // the frame has its own
   render(html`<${Top} />`, place('header', 'top'));
   render(html`<${Side} />`, place('nav', 'nav'));
   render(html`<${Root} />`, place('main', 'main'));
   render(html`<${Toasts} />`, place('div', 'toasts'));
   render(html`<${Dialogs} /><${Palette} /><${Reasons} />`, place('div', 'dialogs'));
-}, 20);
+});

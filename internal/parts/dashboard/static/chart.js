@@ -8,8 +8,8 @@ const dashes = [[], [8, 3], [2, 3], [9, 3, 2, 3], [15, 4]];
 
 // look is how a line is drawn: bold if it is the first one or, among equals, one of the first. Without colours, equals differ by their dashes.
 const look = (i, equal) => ({ colour: palette[i % palette.length], width: i < (equal ? dashes.length : 1) ? 2 : 1, dash: equal ? dashes[i % dashes.length] : [] });
-const digits = (v) => (v == null ? '–' : v && v < 10 ? v.toFixed(1) : String(Math.round(v)));
-const left = 60, bottom = 22, top = 6;
+const digits = (v) => (v == null ? '–' : v && v < 10 ? v.toFixed(v < 1 ? 2 : 1) : String(Math.round(v)));
+const left = 48, bottom = 22, top = 8;
 const steps = [1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1800, 3600, 7200, 21600, 43200, 86400];
 let cursor = null; // a time
 
@@ -29,6 +29,13 @@ const nearest = (times, t) => {
 
 const bounds = (times) => [times[0], Math.max(times.at(-1), times[0] + 10)];
 
+// ticks are the round values of an axis from 0 to at least most: multiples of 1, 2 or 5 times a power of ten.
+export function ticks(most) {
+  const power = 10 ** Math.floor(Math.log10(most / 5));
+  const step = [1, 2, 5, 10].map((k) => k * power).find((s) => s * 5 >= most);
+  return Array.from({ length: Math.ceil(most / step) + 1 }, (_, i) => Number((i * step).toPrecision(3)));
+}
+
 function paint(box, [times, ...series], max, equal) {
   const canvas = box.firstChild;
   const width = box.clientWidth, height = box.clientHeight, ratio = devicePixelRatio;
@@ -38,24 +45,23 @@ function paint(box, [times, ...series], max, equal) {
   g.scale(ratio, ratio);
   g.font = '13px system-ui, sans-serif';
   const [from, to] = bounds(times);
-  const high = max || Math.max(1, ...series.flat()) * 1.1;
+  const marks = ticks(max || Math.max(1, ...series.flat())), high = marks.at(-1);
   const x = (t) => left + ((t - from) / (to - from)) * (width - left);
   const y = (v) => height - bottom - (v / high) * (height - bottom - top);
   g.fillStyle = colour(box, 'muted');
   g.strokeStyle = colour(box, 'line');
   g.textAlign = 'right';
   g.textBaseline = 'middle';
-  for (let i = 0; i <= 4; i++) {
-    const v = (high * i) / 4;
+  for (const v of marks) {
     g.strokeRect(left, y(v), width - left, 0);
-    g.fillText(digits(v), left - 6, y(v));
+    g.fillText(String(v), left - 6, y(v));
   }
   g.textAlign = 'center';
   const step = steps.find((s) => ((to - from) / s) * 80 < width - left) || 86400;
   const zone = new Date(from * 1000).getTimezoneOffset() * 60; // days begin at midnight
   for (let t = Math.ceil((from - zone) / step) * step + zone; t < to; t += step) {
     g.strokeRect(x(t), top, 0, height - top - bottom);
-    if (x(t) > left + 30 && x(t) < width - 30) g.fillText(step < 86400 ? time(t).slice(-8) : new Date(t * 1000).toLocaleDateString([], { weekday: 'short', day: 'numeric' }), x(t), height - 9);
+    if (x(t) > left + 30 && x(t) < width - 30) g.fillText(step < 86400 ? time(t).slice(-8, step < 60 ? undefined : -3) : new Date(t * 1000).toLocaleDateString([], { weekday: 'short', day: 'numeric' }), x(t), height - 9);
   }
   series.forEach((values, i) => {
     const line = look(i, equal);
@@ -66,6 +72,7 @@ function paint(box, [times, ...series], max, equal) {
     let on = false;
     values.forEach((v, k) => {
       if (v != null) g[on ? 'lineTo' : 'moveTo'](x(times[k]), y(v));
+      if (v != null && !on && values[k + 1] == null) g.arc(x(times[k]), y(v), 1.5, 0, 7); // a single value makes no line
       on = v != null;
     });
     g.stroke();
@@ -79,6 +86,8 @@ function paint(box, [times, ...series], max, equal) {
 }
 
 const Key = ({ colour, width, dash }) => html`<svg class="key ${colour}" viewBox="0 0 26 4" aria-hidden="true"><path d="M0 2h26" stroke-width=${width} stroke-dasharray=${dash.join(' ')} /></svg>`;
+
+export const cpuUnit = (cores) => (cores > 1 ? `% of ${cores} cores` : '% of a core');
 
 // Chart draws data: the times, then the values of each name. The first one stands out, unless they are equal.
 export function Chart({ title, names, data, unit, max, equal = false }) {

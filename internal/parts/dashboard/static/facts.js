@@ -6,6 +6,7 @@ const tones = {
   RUNNING: ['dot', 'good'], STARTING: ['half', 'busy'], BACKOFF: ['redo', 'warn'], STOPPING: ['half', 'busy'], STOPPED: ['square', 'idle'],
   EXITED: ['check', 'idle'], FATAL: ['cross', 'bad'], UNKNOWN: ['what', 'bad'], FLAPPING: ['redo', 'warn'], UNHEALTHY: ['alert', 'warn'],
   CHECKING: ['half', 'busy'], CHECKED: ['half', 'busy'], FAILED: ['cross', 'bad'], ISOLATED: ['cross', 'bad'], LOST: ['cross', 'bad'],
+  DRAINING: ['half', 'warn'], DRAINED: ['square', 'warn'], succeeded: ['check', 'good'], stopped: ['square', 'idle'], unknown: ['what', 'idle'],
   OPERATION: ['dot', 'good'], CONCILIATION: ['alert', 'warn'], RESTARTING: ['redo', 'warn'], RESTART: ['redo', 'warn'],
   SHUTTING_DOWN: ['square', 'warn'], SHUTDOWN: ['square', 'warn'], OFF: ['square', 'idle'],
   done: ['check', 'good'], failed: ['cross', 'bad'], running: ['half', 'busy'], asked: ['half', 'busy'],
@@ -16,8 +17,8 @@ export const tone = (word) => tones[word] || ['half', 'busy'];
 export const meanings = {
   RUNNING: 'It is up', STARTING: 'It has been started and has not been up for startsecs yet',
   BACKOFF: 'It ended too early and will be started again', STOPPING: 'It has been told to stop', STOPPED: 'It was stopped, or never started',
-  EXITED: 'It has ended by itself', FATAL: 'It could not be started', UNKNOWN: 'Nobody knows',
-  FLAPPING: 'It comes up again and again: it was restarted by itself three times within ten minutes',
+  EXITED: 'It has ended by itself', FATAL: 'It could not be started', UNKNOWN: 'The daemon has lost track of it',
+  FLAPPING: 'The daemon has restarted it three times within ten minutes',
   UNHEALTHY: 'It is up and does not answer its alive_check',
 };
 
@@ -39,6 +40,7 @@ export const isUp = (s) => s === 'RUNNING' || s === 'STARTING' || s === 'BACKOFF
 export const copyAt = (p, id) => p.at.find((c) => c.node === id);
 /** @type {(p: Doc.Process) => Doc.Copy | undefined} */
 export const mainCopy = (p) => copyAt(p, p.where) || p.at.find((c) => isUp(c.state)) || p.at[0];
+export const isJob = (/** @type {Doc.Process} */ p) => p.at.some((c) => c.job);
 export const appOf = (p) => app(p.name.split(':')[0]);
 
 // The daemon decides what is wrong. wrong is what of it holds now: a process that flaps counts as well again when it has been up for long enough.
@@ -80,7 +82,18 @@ export function planned(p) {
 export const serves = (n) => n?.state === 'RUNNING';
 /** @type {(n: Doc.Node) => boolean} */
 export const lost = (n) => n.lost;
-export const nodeWord = (n) => (lost(n) && n.state === 'STOPPED' ? 'LOST' : n.state);
+/** @param {Doc.Node} n */
+export function nodeWord(n) {
+  if (n.drained) return state.apps.some((a) => a.managed && a.processes.some((p) => p.on.includes(n.id))) ? 'DRAINING' : 'DRAINED';
+  return lost(n) && n.state === 'STOPPED' ? 'LOST' : n.state;
+}
+
+// hostLoad is the expected load of all nodes on the host of a node, null if the node has the host to itself. The limit of 100 % applies to this sum.
+/** @param {Doc.Node} n */
+export function hostLoad(n) {
+  const all = state.nodes.filter((o) => n.machine && o.machine === n.machine);
+  return all.length > 1 ? all.reduce((sum, o) => sum + o.load, 0) : null;
+}
 
 // trouble is what is wrong with an application as [icon, tone, sentence], null when nothing is.
 /** @param {Doc.Application} a */
@@ -110,14 +123,14 @@ export function counts() {
   return c;
 }
 
-// me is who looks at the page, and what he may do; user is "" for nobody in particular.
+// me is the user of the page and the role; user is "" without a login.
 export const me = { user: document.documentElement.dataset.user || '', may: document.documentElement.dataset.may || '' };
 
-// admin: what takes that role is shown. Nobody in particular may do everything.
-export const admin = ['', 'admin'].includes(me.may);
+export const readOnly = 'readOnly' in document.documentElement.dataset;
+export const admin = !readOnly && ['', 'admin'].includes(me.may);
 
-// readOnly is why this user cannot act, "" for one who can.
-export const readOnly = 'readOnly' in document.documentElement.dataset ? 'This user may only read' : '';
+// confined: the user has only some programs.
+export const confined = me.may.includes(' of ');
 
 // blocked is why nothing can be started by the rules at the moment, "" when it can.
 export function blocked() {
@@ -135,7 +148,7 @@ export function whyNot(action, p, id = '') {
   const copy = id ? copyAt(p, id) : mainCopy(p);
   const s = id ? copy?.state : p.state;
   if (id && !copy) return `Not configured on ${nick(id)}`;
-  if (id && !serves(node(id))) return `${nick(id)} is not there`;
+  if (id && !serves(node(id))) return `${nick(id)} is down`;
   switch (action) {
     case 'start':
       if (isUp(s)) return `It is ${s} already`;

@@ -2,7 +2,7 @@
 import { html, useEffect } from './vendor/standalone.module.js';
 import { state, enlist, nick, node, process, touch, useStore } from './store.js';
 import { post } from './router.js';
-import { blocked, conciliations, strategies, whyNot, whyNotApp } from './facts.js';
+import { blocked, conciliations, readOnly, strategies, whyNot, whyNotApp } from './facts.js';
 import { erased, fates, loss, on, sum } from './forecast.js';
 import { ask } from './dialog.js';
 import { Act, Icon, State, plural, processPath } from './ui.js';
@@ -12,6 +12,7 @@ const verbs = {
   start_application: 'Start application', stop_application: 'Stop application', restart_application: 'Restart application',
   start_group: 'Start group', stop_group: 'Stop group', restart_group: 'Restart group',
   start_all: 'Start all on', stop_all: 'Stop all on', restart_node: 'Restart node', shutdown_node: 'Shut down node', update: 'Update',
+  drain: 'Drain', undrain: 'Let in again',
   conciliate: 'Conciliate', keep: 'Keep', stop_copy: 'Stop',
   restart_sequence: 'Restart the start sequence', restart_cluster: 'Restart the cluster', shutdown_cluster: 'Shut down the cluster',
   end_sync: 'End the synchronization',
@@ -21,11 +22,17 @@ const verbs = {
 function title(r) {
   const verb = r.action === 'signal' ? `Send ${r.signal} to` : verbs[r.action] || r.action;
   const node = r.node ? nick(r.node) : '';
+  if (r.action === 'undrain') return `Let ${node} in again`;
   const strategy = r.action === 'conciliate' ? ` by ${r.strategy}` : '';
   return [verb, r.target || node, r.target && node ? `on ${node}` : ''].filter(Boolean).join(' ') + strategy;
 }
 
-const typed = new Set(['restart_node', 'shutdown_node', 'restart_cluster', 'shutdown_cluster']);
+const typed = new Set(['drain', 'restart_node', 'shutdown_node', 'restart_cluster', 'shutdown_cluster']);
+const effects = {
+  disable: 'The program stays down until a user enables it.',
+  drain: 'The cluster moves the managed processes to other nodes. It starts nothing on this node until a user lets it in again.',
+  undrain: 'The cluster starts processes on this node again. Processes that have moved stay where they are.',
+};
 const silent = new Set(['enable', 'signal', 'end_sync']); // ends nothing that could be missed
 
 // act asks when more than one process is concerned, when something ends or is lost, or stays down all the same. Then it does it.
@@ -40,15 +47,15 @@ export async function act(...requests) {
   const list = fates(f);
   const word = typed.has(first.action) && ((first.node && nick(first.node)) || state.cluster.name || 'cluster');
   const wipes = first.action === 'clear';
-  if (word || wipes || first.action === 'disable' || !one || f.stops.length || list.length > 1 || f.leaves.length || f.starts.some((p) => p.why)) {
+  if (word || wipes || effects[first.action] || !one || f.stops.length || list.length > 1 || f.leaves.length || f.starts.some((p) => p.why)) {
     const name = one ? title(first) : `${verbs[first.action]} ${plural(requests.length, 'process', 'processes')}`;
     const say = loss(f.stops);
     if (first.action === 'conciliate') say.unshift(`${first.strategy}: ${conciliations[first.strategy]}.`);
-    if (typed.has(first.action) && first.node === state.cluster.self) say.push('This node serves this page.');
-    if (first.action === 'disable') say.push('It is not started again until somebody enables it.');
-    if (wipes) say.push('What was written so far is erased for good:');
+    if (first.action.endsWith('_node') && first.node === state.cluster.self) say.push('This node serves this page.');
+    if (effects[first.action]) say.unshift(effects[first.action]);
+    if (wipes) say.push('This erases the logs permanently:');
     if (list.length) say.push(`${sum(list)}:`);
-    if (!await ask({ title: `${name}?`, say, list: wipes ? requests.map(erased) : list.map(([, s]) => s), typed: word, danger: wipes || f.stops.length > 0, verb: one && word ? verbs[first.action] : verbs[first.action].split(' ')[0] })) return;
+    if (!await ask({ title: `${name}?`, say, list: wipes ? requests.map(erased) : list.map(([, s]) => s), typed: word, danger: wipes || f.stops.length > 0, verb: one && (word || first.action === 'undrain') ? verbs[first.action] : verbs[first.action].split(' ')[0] })) return;
   }
   send(requests, f.starts);
 }
@@ -151,7 +158,7 @@ export async function startWith(p, preset) {
 // The buttons of a process and of an application.
 
 // What conflicts keep from being started leads to them.
-const toConflicts = (label, icon, bare, name) => html`<a class=${bare ? 'b bare' : 'b'} data-do=${name} href="ui/conflicts" title=${`${label}: there are conflicts to solve first`}
+const toConflicts = (label, icon, bare, name) => !readOnly && html`<a class=${bare ? 'b bare' : 'b'} data-do=${name} href="ui/conflicts" title=${`${label}: there are conflicts to solve first`}
   aria-label=${`${label}: there are conflicts to solve first`}><${Icon} name=${icon} />${bare ? '' : html`<span>${label}</span>`}</a>`;
 
 const stuck = (why) => why && why === blocked() && why.startsWith('There are conflicts');
@@ -181,7 +188,7 @@ export const Deeds = ({ p, id, actions = ['start', 'stop', 'restart'], ...rest }
   html`<${Deed} key=${action} action=${action} p=${p} id=${id} ...${rest} />`);
 
 export function AppDeeds({ a, strategy = '', bare }) {
-  return ['start', 'stop', 'restart'].map((k) => {
+  return !a.partial && ['start', 'stop', 'restart'].map((k) => {
     const action = `${k}_application`;
     const [word, icon] = kinds[k];
     const label = bare ? `${word} application ${a.name}` : word;

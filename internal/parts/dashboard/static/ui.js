@@ -23,6 +23,7 @@ export function span(s) {
 }
 
 export const percent = (v) => (v == null ? '–' : `${v < 10 ? v.toFixed(1) : Math.round(v)}%`);
+export const megabytes = (v) => (v == null ? '–' : `${v < 10 ? v.toFixed(1) : Math.round(v)} MB`);
 export const plural = (n, one, many = one + 's') => `${n} ${n === 1 ? one : many}`;
 export const names = (ids) => ids.map(nick).join(', ');
 
@@ -44,9 +45,9 @@ export const State = ({ word, as = word, kind }) => {
   return html`<span class="st ${colour}"><${Icon} name=${icon} />${as}</span>`;
 };
 
-// Act is a button that does something, to the cluster when it says so. One that makes no sense now stays in the order of the keyboard and says why.
+// Act is a button. With does it changes the cluster, and users that may only read do not get it. A button that makes no sense now keeps the focus order and says why.
 export function Act({ icon, label, why, onClick, bare, danger, name, primary, does, hint }) {
-  if (does) why = readOnly || why;
+  if (does && readOnly) return null;
   const kind = `b${bare ? ' bare' : ''}${danger ? ' danger' : ''}${primary ? ' primary' : ''}`;
   const title = why ? `${label}: ${why}` : bare ? label : null;
   return html`<button type="button" class=${kind} data-do=${name} aria-disabled=${why ? 'true' : null} title=${title}
@@ -71,11 +72,14 @@ export const ProcessLink = ({ name, as = name, query }) => html`<a href=${proces
 
 export const Empty = ({ children }) => html`<p class="empty">${children}</p>`;
 
+// Failure reports a request of useFetch that has failed.
+export const Failure = ({ error, again }) => error && html`<p class="note bad" role="alert">${error} <${Act} label="Try again" onClick=${again} /></p>`;
+
 // Nothing stands in for the page of something that is not there.
-export const Nothing = ({ what, name, href = 'ui/' }) => html`<${Head} title=${name} /><${Empty}>There is no ${what} of this name. <a href=${href}>See what there is</a><//>`;
+export const Nothing = ({ what, name, href = 'ui/' }) => html`<${Head} title=${name} /><${Empty}>There is no ${what} of this name. <a href=${href}>Show all</a><//>`;
 
 // Head is the top of a page: its title, what matters at once, and what can be done.
-export const Head = ({ title, children, acts }) => html`<header class="head" data-subject>
+export const Head = ({ title, children, acts, kind = '' }) => html`<header class="head ${kind}" data-subject>
   <h1 tabindex="-1">${title}</h1><div class="facts">${children}</div>${acts && html`<div class="acts">${acts}</div>`}
 </header>`;
 
@@ -127,12 +131,13 @@ export class Still extends Component {
  */
 export function useFetch(ask, args) {
   const [got, set] = useState(/** @type {{ value?: any, error?: string }} */ ({}));
+  const [tries, again] = useReducer((n) => n + 1, 0);
   useLayoutEffect(() => {
     let mine = true;
     ask().then((value) => mine && set({ value }), (error) => mine && set({ error: error.message }));
     return () => { mine = false; };
-  }, args);
-  return got;
+  }, [...args, tries]);
+  return { ...got, again };
 }
 
 // useMedia follows a media query.

@@ -1,10 +1,11 @@
 // What programs have used, and when they were up, as their nodes have kept it.
 import { useEffect, useState } from './vendor/standalone.module.js';
-import { html, Act, Choice, Empty, ProcessLink, Table, percent, span, time } from './ui.js';
+import { html, Act, Choice, Empty, ProcessLink, Table, megabytes, percent, span, time } from './ui.js';
 import { get, listed, view } from './router.js';
 import { node, process } from './store.js';
-import { serves } from './facts.js';
-import { Chart } from './chart.js';
+import { isJob, serves } from './facts.js';
+import { Chart, cpuUnit } from './chart.js';
+import { RunStrip } from './runs.js';
 
 const times = [['3600', '1 hour'], ['21600', '6 hours'], ['86400', '1 day'], ['604800', '7 days']];
 
@@ -103,7 +104,7 @@ export function Available({ name }) {
   if (!past) return null;
   const { steps } = past.programs[0];
   const { share, missed } = availability(steps);
-  return html`<div class="row"><span class="n muted">Last day</span><${Uptime} name=${name} steps=${steps} times=${past.times} /><span class="n">${share}${missed && `, missed for ${missed}`}</span></div>`;
+  return html`<div class="row minor"><span class="n muted">Last day</span><${Uptime} name=${name} steps=${steps} times=${past.times} /><span class="n">${share}${missed && `, missed for ${missed}`}</span></div>`;
 }
 
 // Values are those of the curves and bars as a table, in no more than 24 times.
@@ -114,7 +115,7 @@ function Values({ past }) {
   const rows = () => past.times.filter((_, i) => i % n === 0).flatMap((t, i) => past.programs.map(({ name, steps }) => {
     const part = steps.slice(i * n, (i + 1) * n);
     const memory = mean(part.map((s) => s.memory)), { share, missed } = availability(part);
-    return html`<tr><th scope="row">${time(t)}</th><td>${name}</td><td class="n">${percent(mean(part.map((s) => s.cpu)))}</td><td class="n">${memory == null ? '–' : `${Math.round(memory)} MB`}</td>
+    return html`<tr><th scope="row">${time(t)}</th><td>${name}</td><td class="n">${percent(mean(part.map((s) => s.cpu)))}</td><td class="n">${megabytes(memory)}</td>
       <td class="n">${share}</td><td class="n">${missed}</td></tr>`;
   }));
   return html`<details class="lanes" onToggle=${(e) => set(e.target.open)}><summary>Values as a table</summary>
@@ -131,10 +132,11 @@ export function History({ names, query, drop = undefined, children }) {
     ${past && html`<${Table} label="Availability" heads=${['Process', 'Up', 'Available', 'Missed']}>${past.programs.map(({ name, steps }) => {
       const { share, missed } = availability(steps);
       return html`<tr key=${name} data-row><th scope="row"><${ProcessLink} name=${name} />${drop && html` <${Act} bare icon="cross" label=${`Leave out ${name}`} onClick=${() => drop(name)} />`}</th>
-        <td class="grow"><${Uptime} name=${name} steps=${steps} times=${past.times} /></td><td class="n">${share}</td><td class="n">${missed}</td></tr>`;
+        ${process(name) && isJob(process(name)) ? html`<td colspan="3"><${RunStrip} p=${process(name)} /></td>`
+        : html`<td class="grow"><${Uptime} name=${name} steps=${steps} times=${past.times} /></td><td class="n">${share}</td><td class="n">${missed}</td>`}</tr>`;
     })}<//>
-    <p class="legend">A full bar is up, half of it is missed, a line is not wanted. Of what is hatched, nothing is known.</p>
-    ${past.programs.some((p) => p.steps.some((s) => s.cpu != null)) ? html`<div class="charts"><${Chart} equal title="Processor" unit=${past.cores > 1 ? `% of ${past.cores} cores` : '% of a core'} names=${names} data=${data('cpu')} />
+    <p class="legend">A full bar means up, half a bar downtime, and a line a stopped process. Hatched periods have no data.</p>
+    ${past.programs.some((p) => p.steps.some((s) => s.cpu != null)) ? html`<div class="charts"><${Chart} equal title="Processor" unit=${cpuUnit(past.cores)} names=${names} data=${data('cpu')} />
       <${Chart} equal title="Memory" unit="MB" names=${names} data=${data('memory')} /></div><${Values} past=${past} />`
-    : html`<${Empty}>Nothing was measured in this time. What is up is measured once a minute.<//>`}`}`;
+    : html`<${Empty}>There are no measurements in this period. The daemon measures running processes once a minute.<//>`}`}`;
 }

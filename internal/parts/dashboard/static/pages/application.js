@@ -36,6 +36,9 @@ export function ApplicationPage({ args: [name], query }) {
         <td class="tools">${isUp(c.state) ? html`<${Deed} action="stop" p=${p} id=${c.node} bare />` : html`<${Deed} action="start" p=${p} id=${c.node} bare />`}</td></tr>`)])}<//>`;
 }
 
+// A step that has ended with a reason is a failure.
+const stepTone = (s) => tone(s.state === 'EXITED' && s.text ? 'FATAL' : s.state);
+
 // Lanes draw a sequence: one lane for each number, a bar from the request to the state that it came to.
 function Lanes({ q }) {
   useStore(q.ended ? 'never' : 'clock');
@@ -43,10 +46,10 @@ function Lanes({ q }) {
   const width = Math.max(0.1, end - q.began);
   const x = (t) => `${Math.max(0, Math.min(100, ((t - q.began) / width) * 100))}%`;
   const lanes = [...new Set(q.steps.map((s) => s.number))].sort((a, b) => (q.kind === 'stop' ? b - a : a - b));
-  const bad = q.steps.filter((s) => tone(s.state)[1] === 'bad').length;
+  const bad = q.steps.filter((s) => stepTone(s)[1] === 'bad').length;
   return html`<details class="lanes" open=${now() - end < 600}><summary>${q.kind === 'stop' ? 'Stop' : 'Start'} at ${time(q.began)}, ${q.ended ? `took ${width.toFixed(1)} s` : `going on for ${span(width)}`}${bad > 0 && html` <${State} word="FATAL" as=${`${bad} failed`} />`}</summary>
     ${lanes.map((l) => html`<div class="lane"><b>${l}</b><ol aria-label=${`Sequence number ${l}`}>${q.steps.filter((s) => s.number === l).sort((s, t) => (s.began || end) - (t.began || end)).map((s) => html`<li key=${s.process}>
       <span class="what"><${ProcessLink} name=${s.process} as=${s.process.split(':').pop()} /> ${s.node && html`<span class="muted">${nick(s.node)}</span>`}</span>
-      <span class="track">${s.began ? html`<span class="step ${tone(s.state)[1]}" style=${{ left: x(s.began), right: `calc(100% - ${x(s.ended || end)})` }} />` : ''}</span>
-      <span class="came"><${State} word=${s.began ? s.state : q.ended ? 'STOPPED' : 'asked'} as=${s.began ? s.state : q.ended ? 'was not started' : 'waits'} /> ${s.began > 0 && html`<span class="n">${((s.ended || end) - s.began).toFixed(1)} s</span>`}${s.retries > 0 && html` <span class="n">${s.retries + 1} tries</span>`}${s.text && html` <span>${s.text}</span>`}</span></li>`)}</ol></div>`)}</details>`;
+      <span class="track">${s.began ? html`<span class="step ${stepTone(s)[1]}" style=${{ left: x(s.began), right: `calc(100% - ${x(s.ended || end)})` }} />` : ''}</span>
+      <span class="came"><${State} word=${s.began ? s.state : q.ended ? 'STOPPED' : 'asked'} kind=${s.began ? stepTone(s) : null} as=${s.began ? s.state : q.ended ? 'was not started' : 'waits'} /> ${s.began > 0 && html`<span class="n">${((s.ended || end) - s.began).toFixed(1)} s</span>`}${s.retries > 0 && html` <span class="n">${s.retries + 1} tries</span>`}${s.text && html` <span>${s.text}</span>`}</span></li>`)}</ol></div>`)}</details>`;
 }

@@ -3,7 +3,7 @@ import { html, useLayoutEffect, useRef, useState } from '../vendor/standalone.mo
 import { Act, Choice, Head, State, Table, processPath } from '../ui.js';
 import { nick, state, touch, useStore } from '../store.js';
 import { go, path } from '../router.js';
-import { admin, meanings, whyNot, whyNotApp } from '../facts.js';
+import { admin, confined, meanings, readOnly, whyNot, whyNotApp } from '../facts.js';
 import { act } from '../jobs.js';
 
 // What a reader prefers is kept in the browser.
@@ -40,7 +40,7 @@ dark.addEventListener('change', () => touch('settings'));
 export const isDark = () => (settings.theme === 'system' ? dark.matches : settings.theme === 'dark');
 
 // Keys act on what is in the page already: the row that has the focus, or the object of the page.
-const places = { m: 'ui/', n: 'ui/?view=nodes', a: 'ui/?view=apps', p: 'ui/processes', e: 'ui/events', c: 'ui/conflicts' };
+const places = { m: 'ui/', n: 'ui/?view=nodes', a: 'ui/?view=apps', p: 'ui/processes', e: 'ui/history', c: 'ui/conflicts' };
 const deeds = { s: 'start', t: 'stop', r: 'restart', l: 'log', x: 'select', f: 'follow', w: 'wrap' };
 let going = 0;
 
@@ -84,16 +84,17 @@ const shut = () => { open = false; touch('palette'); };
 /** @returns {[string, string | (() => void)][]} */
 function commands() {
   /** @type {[string, string | (() => void)][]} */
-  const list = [['Cluster map', 'ui/'], ['Processes', 'ui/processes'], ['Events', 'ui/events'], ['History', 'ui/history'], ['Conflicts', 'ui/conflicts'], ['Rules', 'ui/rules'], ['What if', 'ui/whatif'], ...(admin ? [/** @type {[string, string]} */ (['Tokens', 'ui/tokens'])] : []), ['Help and settings', 'ui/help'],
+  const list = [['Cluster map', 'ui/'], ['Processes', 'ui/processes'], ['History', 'ui/history'], ['Conflicts', 'ui/conflicts'], ['Rules', 'ui/rules'], ['What if', 'ui/whatif'], ...(admin ? [/** @type {[string, string]} */ (['Tokens', 'ui/tokens'])] : []), ['Help and settings', 'ui/help'],
     ['Switch the theme', () => set('theme', isDark() ? 'light' : 'dark')]];
-  for (const n of state.nodes) list.push([`Node ${n.nick}`, path(['nodes', n.nick])], [`Host of ${n.nick}`, path(['nodes', n.nick, 'host'])], [`Log of ${n.nick}`, path(['nodes', n.nick, 'log'])]);
+  for (const n of state.nodes) list.push([`Node ${n.nick}`, path(['nodes', n.nick])], [`Host of ${n.nick}`, path(['nodes', n.nick, 'host'])]);
+  if (!confined) for (const n of state.nodes) list.push([`Log of ${n.nick}`, path(['nodes', n.nick, 'log'])]);
   for (const a of state.apps) {
     list.push([`Application ${a.name}`, path(['apps', a.name])]);
-    for (const k of ['start', 'stop', 'restart']) if (!whyNotApp(`${k}_application`, a)) list.push([`${k[0].toUpperCase()}${k.slice(1)} application ${a.name}`, () => act({ action: `${k}_application`, target: a.name })]);
+    for (const k of ['start', 'stop', 'restart']) if (!readOnly && !a.partial && !whyNotApp(`${k}_application`, a)) list.push([`${k[0].toUpperCase()}${k.slice(1)} application ${a.name}`, () => act({ action: `${k}_application`, target: a.name })]);
   }
   for (const p of state.processes.values()) {
     list.push([`Process ${p.name}`, processPath(p.name)], [`Log of ${p.name}`, processPath(p.name, { tab: 'log' })]);
-    for (const k of ['start', 'stop', 'restart']) if (!whyNot(k, p)) list.push([`${k[0].toUpperCase()}${k.slice(1)} ${p.name}`, () => act({ action: k, target: p.name })]);
+    for (const k of ['start', 'stop', 'restart']) if (!readOnly && !whyNot(k, p)) list.push([`${k[0].toUpperCase()}${k.slice(1)} ${p.name}`, () => act({ action: k, target: p.name })]);
   }
   return list;
 }
@@ -137,7 +138,7 @@ function Box() {
 }
 
 const shortcuts = [['/', 'filter or search'], ['j, k', 'next, previous row'], ['x', 'select the row'], ['s, t, r', 'start, stop, restart: the row, or the object of the page'], ['l', 'log'],
-  ['f, w', 'follow, wrap a log'], ['g m, g n, g a', 'go to the map, the nodes, the applications'], ['g p, g e, g c', 'go to the processes, events, conflicts'], [': or Ctrl-K', 'all commands'], ['?', 'this page'], ['Escape', 'leave']];
+  ['f, w', 'follow, wrap a log'], ['g m, g n, g a', 'go to the map, the nodes, the applications'], ['g p, g e, g c', 'go to the processes, history, conflicts'], [': or Ctrl-K', 'all commands'], ['?', 'this page'], ['Escape', 'leave']];
 
 export function HelpPage() {
   useStore('settings', 'cluster');
@@ -149,7 +150,7 @@ export function HelpPage() {
     <div class="columns"><section><h2>Keyboard</h2><${Table} label="Shortcuts" heads=${['Key', 'Does']}>${shortcuts.map(([k, v]) => html`<tr><th scope="row"><kbd>${k}</kbd></th><td>${v}</td></tr>`)}<//></section>
     <section><h2>States</h2><${Table} label="States of processes" heads=${['State', 'Means']}>${Object.entries(meanings).map(([k, v]) => html`<tr><th scope="row"><${State} word=${k} /></th><td>${v}</td></tr>`)}<//></section></div>
     <h2>For programs</h2><ul><li><a href="metrics" target="_blank">Metrics</a> for Prometheus</li><li><a href="swagger/" target="_blank">REST interface</a> with its description</li>
-      <li><a href="ui/api/snapshot" target="_blank">ui/api/snapshot</a>: what this page knows, as JSON; ui/api/stream: the same as it changes</li></ul>
-    ${clustered && html`<h2>The whole cluster</h2><div class="acts">${whole('restart_sequence', 'Restart the start sequence')}${whole('restart_cluster', 'Restart the cluster')}${whole('shutdown_cluster', 'Shut down the cluster')}
-      ${state.cluster.state === 'SYNCHRONIZATION' && whole('end_sync', 'End the synchronization')}</div>`}`;
+      <li><a href="ui/api/snapshot" target="_blank">ui/api/snapshot</a>: the state of this page as JSON; ui/api/stream sends its changes</li></ul>
+    ${clustered && !readOnly && !confined && html`<h2>The whole cluster</h2><div class="acts">${whole('restart_sequence', 'Restart the start sequence')}${admin && [whole('restart_cluster', 'Restart the cluster'), whole('shutdown_cluster', 'Shut down the cluster')]}
+      ${admin && state.cluster.state === 'SYNCHRONIZATION' && whole('end_sync', 'End the synchronization')}</div>`}`;
 }

@@ -1,16 +1,22 @@
-// The history of the nodes: what became of processes, who did what, what was refused. It outlives the daemons.
-import { html, Choice, Head, Search } from '../ui.js';
+// The history of the cluster with its filter and exports. ui/events is the same page.
+import { html, Choice, Head, Search, Toggle } from '../ui.js';
 import { state, useStore } from '../store.js';
-import { view } from '../router.js';
-import { Past } from '../ops.js';
+import { address, view } from '../router.js';
+import { Past } from '../past.js';
 
-const kinds = [['process', 'changes of processes'], ['command', 'what users did'], ['refused', 'what was refused'], ['master', 'decisions of the Master'], ['config', 'configuration'], ['daemon', 'starts and ends of the daemons']];
+const kinds = [['process', 'processes'], ['command', 'calls of users'], ['job', 'dashboard actions'], ['refused', 'refused calls'], ['master', 'decisions of the Master'],
+  ['cluster', 'cluster'], ['node', 'nodes'], ['conflict', 'conflicts'], ['config', 'configuration'], ['daemon', 'daemons']];
+const levels = [['warn', 'warnings and failures'], ['bad', 'failures']];
 const times = [['1h', 'last hour'], ['1d', 'last day'], ['7d', 'last 7 days']];
 
 export function HistoryPage({ query }) {
   useStore('cluster');
+  const { paused, ...filter } = query;
+  const search = (label, k) => html`<${Search} label=${label} value=${query[k] || ''} main=${k === 'q' || null} onInput=${(v) => view({ [k]: v })} />`;
   const pick = (label, k, options) => html`<${Choice} label=${label} value=${query[k] || ''} options=${[['', 'all'], ...options]} onChange=${(v) => view({ [k]: v })} />`;
-  return html`<${Head} title="History" acts=${html`<${Search} label="Process" value=${query.name || ''} main onInput=${(v) => view({ name: v })} /><${Search} label="User" value=${query.by || ''} onInput=${(v) => view({ by: v })} />
-      ${pick('Application', 'app', state.apps.map((a) => [a.name]))}${pick('Node', 'node', state.nodes.map((n) => [n.nick]))}${pick('Kind', 'kind', kinds)}${pick('Time', 'since', times)}`} />
-    <${Past} filter=${query} />`;
+  return html`<${Head} title="History" acts=${html`${search('Words', 'q')}${search('Process', 'name')}${search('User', 'by')}
+      ${pick('Application', 'app', state.apps.map((a) => [a.name]))}${pick('Node', 'node', state.nodes.map((n) => [n.nick]))}${pick('Kind', 'kind', kinds)}${pick('Level', 'level', levels)}${pick('Time', 'since', times)}`}>
+      <div class="row"><${Toggle} on=${!paused} name="follow" onClick=${() => view({ paused: paused ? '' : '1' })}>Follow<//>
+        <a class="b" download="history.json" href=${address('moments', filter)}>JSON</a><a class="b" download="history.csv" href=${address('moments', { ...filter, format: 'csv' })}>CSV</a></div><//>
+    <${Past} filter=${filter} density paused=${paused} />`;
 }

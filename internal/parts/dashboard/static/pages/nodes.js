@@ -2,13 +2,15 @@
 // the rules, its machine, its log.
 import { useLayoutEffect, useState } from '../vendor/standalone.module.js';
 import { html, Act, Head, Nothing, State, Icon, Bar, Spark, Since, Table, Tabs, Toggle, NodeLink, AppLink, ProcessLink, Choice, Empty, processPath, names, time, span, plural, percent, useMedia } from '../ui.js';
-import { useStore, useWatch, node, now, process, sample, state } from '../store.js';
+import { useStore, useWatch, node, now, process, state } from '../store.js';
 import { get, path, view } from '../router.js';
-import { copyAt, copyLook, copyWord, counts, failed, health, isUp, lost, missing, nodeWord, planned, serves, tone, trouble } from '../facts.js';
+import { admin, confined, copyAt, copyLook, copyWord, counts, failed, health, hostLoad, isUp, look, lost, missing, nodeWord, planned, readOnly, serves, tone, trouble } from '../facts.js';
 import { AppDeeds, Deeds, act } from '../jobs.js';
 import { Chart } from '../chart.js';
 import { LogView } from '../log.js';
-import { AppWhy, Past, Why } from '../ops.js';
+import { hostSamples, useGauges } from '../gauges.js';
+import { AppWhy, Why } from '../ops.js';
+import { Past } from '../past.js';
 import { Wrong } from './wrong.js';
 
 const most = 30; // chips of an application in one place
@@ -26,7 +28,7 @@ function chips(a, n) {
 function Chips({ a, n }) {
   const list = chips(a, n);
   return html`<ul class="chips">${list.slice(0, most).map(([p, s, kind]) => {
-    const [icon, colour] = kind === 'conflict' ? ['alert', 'warn'] : tone(s);
+    const [icon, colour] = kind === 'conflict' ? ['alert', 'warn'] : look(p) || tone(s);
     return html`<li key=${p.name}><a class="chip ${colour} ${kind}" href=${processPath(p.name, { node: n.nick })}
       title=${`${p.name}: ${kind === 'conflict' ? 'conflict, ' : ''}${s}${p.why ? `. ${p.why}` : ''}`}><${Icon} name=${icon} /><span>${p.process}</span><span class="sr"> ${s}${kind ? ` ${kind === 'hollow' ? 'should run here' : kind}` : ''}</span></a></li>`;
   })}${list.length > most && html`<li><a href=${path(['processes'], { app: a.name, node: n.nick })}>and ${list.length - most} more</a></li>`}</ul>`;
@@ -38,20 +40,24 @@ const Went = ({ n }) => html`<div class="went">
   ${n.held.length === 0 ? html`<p>It held nothing.</p>` : html`<p>It held ${plural(n.held.length, 'process', 'processes')}:</p><ul>${n.held.map((name) => {
     const p = process(name);
     return html`<li key=${name}><${ProcessLink} name=${name} /> ${!p ? 'is not configured any more' : p.on.length ? html`is up on ${names(p.on)}`
-      : html`<${State} word=${p.state} />, its running_failure_strategy is ${p.running_failure_strategy}`}</li>`;
+      : html`<${State} word=${p.state} kind=${look(p)} />, its running_failure_strategy is ${p.running_failure_strategy}`}</li>`;
   })}</ul>`}</div>`;
 
 // Meter is a share with its name; one that can be full is red before it is.
 const Meter = ({ name, value, full, title, children }) => html`<div class="row small meter" title=${title}><span>${name}</span><${Bar} value=${value} label=${name} kind=${full && value > 90 ? 'bad' : ''} />${children}<span class="n">${Math.round(value)}%</span></div>`;
 
+// remark names the user that has drained or ended a node, or else an unusual standing.
+const remark = (n) => n.planned || (n.standing === 'SERVING' ? '' : n.standing);
+
 function NodeHead({ n }) {
-  const s = sample(n.id);
-  const cpu = (state.samples.get(n.id) || []).map((x) => x.cpu[0] || 0);
+  const s = hostSamples(n.id).at(-1);
+  const cpu = hostSamples(n.id).map((x) => x.cpu[0]);
   return html`<div class="nodehead"><div class="row">${n.id === state.cluster.master && html`<span title="Master"><${Icon} name="star" /><span class="sr">Master</span></span>`}
     <b class="grow cut" title=${n.nick}><${NodeLink} id=${n.id} /></b><${State} word=${nodeWord(n)} /><${Why} name=${n.nick} word=${nodeWord(n)} /></div>
-    ${n.standing !== 'SERVING' && n.standing && html`<span class="badge">${n.standing}</span>`}
-    ${serves(n) && html`${s?.cpu.length > 0 && html`<${Meter} name="CPU" value=${s.cpu[0]} full><${Spark} values=${cpu} max=${100} label="Processor load of the last minutes" /><//>
-      <${Meter} name="Memory" value=${s.memory} full />`}${state.cluster.clustered && html`<${Meter} name="Expected load" value=${n.load} title="The sum of expected_loading in the rules of what is up there, not what it uses" />`}`}</div>`;
+    ${remark(n) && html`<span class="badge">${remark(n)}</span>`}
+    ${serves(n) && html`${s && html`<${Meter} name="CPU" value=${s.cpu[0]} full><${Spark} values=${cpu} max=${100} label="Processor load of the last minutes" /><//>
+      <${Meter} name="Memory" value=${s.memory} full />`}${state.cluster.clustered && html`<${Meter} name="Expected load" value=${n.load} title="The sum of expected_loading of its running processes, as the rules give it" />`}
+      ${hostLoad(n) != null && html`<${Meter} name="On its host" value=${hostLoad(n)} full title="The expected load of all nodes on this host. A start that would take it over 100% is refused" />`}`}</div>`;
 }
 
 const AppHead = ({ a }) => html`<b class="cut"><${AppLink} name=${a.name} /></b><br /><${State} word=${a.state} /><${AppWhy} a=${a} />
@@ -70,10 +76,10 @@ const Cards = ({ nodes, apps }) => html`<div class="cards">${nodes.map((n) => ht
 
 function NodeTable({ nodes }) {
   const up = (n, test) => [...state.processes.values()].filter((p) => test(p, copyAt(p, n.id))).length;
-  return html`<${Table} label="Nodes" heads=${['Node', 'State', 'Since', 'Address', 'Expected load', 'CPU', 'MEM', 'Up', 'Failed', 'Notes']}>${nodes.map((n) => html`<tr key=${n.id} data-row><th scope="row"><${NodeLink} id=${n.id} />${n.id === state.cluster.master ? ' (Master)' : ''}</th><td><${State} word=${nodeWord(n)} /><${Why} name=${n.nick} word=${nodeWord(n)} /></td>
-      <td><${Since} t=${n.since} /></td><td>${n.host}:${n.port}</td><td class="n">${n.load}%</td><td class="n">${percent(sample(n.id)?.cpu[0])}</td><td class="n">${percent(sample(n.id)?.memory)}</td>
+  return html`<${Table} label="Nodes" heads=${['Node', 'State', 'Since', 'Address', 'Expected load', 'CPU', 'Memory', 'Up', 'Failed', 'Notes']}>${nodes.map((n) => html`<tr key=${n.id} data-row><th scope="row"><${NodeLink} id=${n.id} />${n.id === state.cluster.master ? ' (Master)' : ''}</th><td><${State} word=${nodeWord(n)} /><${Why} name=${n.nick} word=${nodeWord(n)} /></td>
+      <td><${Since} t=${n.since} /></td><td>${n.host}:${n.port}</td><td class="n">${n.load}%${hostLoad(n) != null && `, host ${hostLoad(n)}%`}</td><td class="n">${percent(hostSamples(n.id).at(-1)?.cpu[0])}</td><td class="n">${percent(hostSamples(n.id).at(-1)?.memory)}</td>
       <td class="n">${up(n, (p) => p.on.includes(n.id))}</td><td class="n">${up(n, (p) => failed(p) && p.where === n.id)}</td>
-      <td>${[n.standing !== 'SERVING' && n.standing, n.missed, n.starting && 'starts in progress', n.stopping && 'stops in progress',
+      <td>${[remark(n), (n.drained || !n.planned) && n.missed, n.starting && 'starts in progress', n.stopping && 'stops in progress',
         n.locks.length > 0 && `update locks: ${n.locks.join(', ')}`].filter(Boolean).join('; ')}</td></tr>`)}<//>`;
 }
 
@@ -85,7 +91,7 @@ const views = [['', 'Automatic'], ['map', 'Map'], ['cards', 'Nodes as cards'], [
 
 export function MapPage({ query }) {
   useStore('cluster', 'stats');
-  useWatch(() => ({ stats: ['*'] }));
+  useGauges();
   const { nodes, apps, cluster } = state;
   const roomy = useMedia(`(min-width: ${420 + nodes.length * column}px)`);
   const v = query.view || (roomy ? 'map' : 'cards');
@@ -96,7 +102,7 @@ export function MapPage({ query }) {
     ${apps.length === 0 ? html`<${Empty}>No program is configured. Add a [program:x] section to the configuration of a node, then choose Update on the page of the node.<//>`
     : html`<${Wrong} />${v === 'nodes' ? html`<${NodeTable} nodes=${nodes} />` : v === 'apps' ? html`<${AppTable} apps=${apps} />`
     : v === 'cards' ? html`<${Cards} nodes=${nodes} apps=${apps} />` : html`<${Matrix} nodes=${nodes} apps=${apps} />`}`}
-    ${(v === 'map' || v === 'cards') && html`<p class="legend">A dashed chip should run and does not; it stands where it was last, or where it would be first.</p>`}`;
+    ${(v === 'map' || v === 'cards') && html`<p class="legend">A dashed process should run but is down. The map shows it on its last node, or on the first node of its rules.</p>`}`;
 }
 
 // whyNotHere is the reason for which a node has nothing to start, stop or restart, "" when it has.
@@ -106,13 +112,14 @@ export function NodePage({ args: [id, tab = ''], query }) {
   useStore('cluster');
   const n = node(id);
   if (!n) return html`<${Nothing} what="node" name=${id} />`;
-  const away = serves(n) ? '' : `${n.nick} is not there`;
+  const away = serves(n) ? '' : `${n.nick} is down`;
   const here = [...state.processes.values()].filter((p) => copyAt(p, n.id));
   const deed = (action, label, danger, why) => html`<${Act} does label=${label} danger=${danger} why=${away || why} onClick=${() => act({ action, node: n.id })} />`;
-  const tabs = [['Processes', ''], ['Host', 'host'], ['Log', 'log'], ['History', 'history']];
-  return html`<${Head} title=${n.nick} acts=${html`${deed('update', 'Update')}${deed('start_all', 'Start all', false, whyNotHere('start', here, n.id))}${deed('stop_all', 'Stop all', true, whyNotHere('stop', here, n.id))}${deed('restart_node', 'Restart', true)}${deed('shutdown_node', 'Shut down', true)}<a class="b" href=${path(['logs'], { node: n.nick })}>Logs of its programs</a>`}>
-      <${State} word=${nodeWord(n)} /><${Why} name=${n.nick} word=${nodeWord(n)} full /><span>for <${Since} t=${n.since} /></span>${n.id === state.cluster.master && html`<span>Master</span>`}${n.standing !== 'SERVING' && html`<span class="badge">${n.standing}</span>`}
-      ${!lost(n) && n.missed && html`<span>${n.missed}</span>`}<span>${n.host}:${n.port}</span>${n.id !== n.nick && n.id !== `${n.host}:${n.port}` && html`<span>${n.id}</span>`}${state.cluster.clustered && html`<span>expected load ${n.load}%</span>`}
+  const tabs = [['Processes', ''], ['Host', 'host'], ...(confined ? [] : [['Log', 'log']]), ['History', 'history']];
+  const drain = state.cluster.clustered && (n.drained ? deed('undrain', 'Let in again') : deed('drain', 'Drain', true));
+  return html`<${Head} title=${n.nick} acts=${html`${admin && deed('update', 'Update')}${deed('start_all', 'Start all', false, whyNotHere('start', here, n.id))}${deed('stop_all', 'Stop all', true, whyNotHere('stop', here, n.id))}${admin && [drain, deed('restart_node', 'Restart', true), deed('shutdown_node', 'Shut down', true)]}<a class="b" href=${path(['logs'], { node: n.nick })}>Logs of its programs</a>`}>
+      <${State} word=${nodeWord(n)} /><${Why} name=${n.nick} word=${nodeWord(n)} full />${!n.drained && html`<span>for <${Since} t=${n.since} /></span>`}${n.id === state.cluster.master && html`<span>Master</span>`}${remark(n) && html`<span class="badge">${remark(n)}</span>`}
+      ${!lost(n) && (n.drained || !n.planned) && n.missed && html`<span>${n.missed}</span>`}<span>${n.host}:${n.port}</span>${n.id !== n.nick && n.id !== `${n.host}:${n.port}` && html`<span>${n.id}</span>`}${state.cluster.clustered && html`<span>expected load ${n.load}%${hostLoad(n) != null && `, with the other nodes of its host ${hostLoad(n)}%`}</span>`}
       ${n.core && html`<span>core</span>`}${n.stereotypes.length > 0 && html`<span>stereotypes: ${n.stereotypes.join(', ')}</span>`}
       ${serves(n) && n.tick > 0 && html`<span>clock ${time(n.tick)}</span>`}
       ${n.locks.length > 0 && html`<span class="st warn"><${Icon} name="alert" />update locks: ${n.locks.join(', ')}</span>`}${n.failure && html`<span class="st warn"><${Icon} name="alert" />a process has crashed here</span>`}<//>
@@ -126,7 +133,7 @@ function Here({ n, away }) {
   const apps = state.apps.map((a) => /** @type {const} */ ([a, a.processes.filter((p) => copyAt(p, n.id))])).filter(([, list]) => list.length);
   if (!apps.length) return html`<${Empty}>No program is configured here. Add one to its configuration, then choose Update.<//>`;
   const group = (a, list, k, label, icon) => html`<${Act} does bare icon=${icon} label=${`${label} group ${a.name} on ${n.nick}`} why=${away || whyNotHere(k, list, n.id)} onClick=${() => act({ action: `${k}_group`, target: a.name, node: n.id })} />`;
-  return html`${state.cluster.clustered && html`<p class="note">The Supvisors rules do not apply here: what you start or stop on this page is done on ${n.nick}, whatever the rules say.</p>`}
+  return html`${state.cluster.clustered && !readOnly && html`<p class="note">The Supvisors rules do not apply here: the buttons of this page start and stop processes on ${n.nick}.</p>`}
     <${Table} label=${`Processes of ${n.nick}`} heads=${['Process', 'State', 'PID', 'Uptime', 'Remark', 'Actions']}>${apps.flatMap(([a, list]) => [
       html`<tr class="group" key=${a.name}><th scope="rowgroup" colspan="5"><${AppLink} name=${a.name} /> <span class="muted">${list.filter((p) => isUp(copyAt(p, n.id).state)).length} of ${list.length} up</span></th>
         <td class="tools">${group(a, list, 'start', 'Start', 'start')}${group(a, list, 'stop', 'Stop', 'stop')}${group(a, list, 'restart', 'Restart', 'redo')}</td></tr>`,
@@ -140,7 +147,7 @@ function Here({ n, away }) {
 
 // useHistory is what the node has kept, and what comes after it.
 export function useHistory(id, process = '') {
-  const [got, set] = useState(/** @type {{ samples: Doc.Stats[], period?: number, error?: string }} */ ({ samples: [] }));
+  const [got, set] = useState(/** @type {{ samples: Doc.Stats[], period?: number, mb?: number, cores?: number, error?: string }} */ ({ samples: [] }));
   useLayoutEffect(() => {
     let mine = true;
     get('stats', { node: id, process }).then((h) => mine && set(h), (e) => mine && set({ samples: [], error: e.message }));
@@ -160,16 +167,16 @@ function Host({ id, query }) {
   if (!samples.length) return html`<${Empty}>Waiting for the first sample…<//>`;
   const times = samples.map((s) => s.time);
   const latest = samples.at(-1);
-  const pair = (field, k) => [times, ...[0, 1].map((i) => samples.map((s) => s[field]?.[k]?.[i] ?? null))];
+  const pair = (field, k) => [times, ...[0, 1].map((i) => samples.map((s) => (s[field]?.[k] ? s[field][k][i] / 8192 : null)))]; // from Kibit/s
   const minor = (k) => /^(loop|ram|lo$|zram)/.test(k);
   const some = (list) => list.filter((k) => query.all || !minor(k));
   const nets = keys(samples, 'network'), disks = keys(samples, 'disk');
   const hidden = [...nets, ...disks].filter(minor).length;
   return html`<div class="acts">${hidden > 0 && html`<${Toggle} on=${query.all} onClick=${() => view({ all: query.all ? '' : '1' })}>Show ${hidden} loop devices<//>`}
       <span class="muted">${samples.length} samples${period ? `, one each ${span(period)}` : ''}, the latest ${span(now() - latest.time)} ago</span></div>
-    <div class="charts"><${Chart} title="Processor" unit="%" max=${100} names=${['average', ...latest.cpu.slice(1).map((_, i) => `core ${i}`)]} data=${[times, ...latest.cpu.map((_, i) => samples.map((s) => s.cpu[i] ?? null))]} />
-      <${Chart} title="Memory" unit="%" max=${100} names=${['used']} data=${[times, samples.map((s) => s.memory)]} />
-      ${some(nets).map((k) => html`<${Chart} key=${`n${k}`} title=${`Network ${k}`} unit="Kibit/s" names=${['received', 'sent']} data=${pair('network', k)} />`)}
-      ${some(disks).map((k) => html`<${Chart} key=${`d${k}`} title=${`Disk ${k}`} unit="Kibit/s" names=${['read', 'written']} data=${pair('disk', k)} />`)}</div>
+    <div class="charts"><${Chart} title="Processor" unit="% of the host" max=${100} names=${['average', ...latest.cpu.slice(1).map((_, i) => `core ${i}`)]} data=${[times, ...latest.cpu.map((_, i) => samples.map((s) => s.cpu[i] ?? null))]} />
+      <${Chart} title="Memory" unit="% of the host" max=${100} names=${['used']} data=${[times, samples.map((s) => s.memory)]} />
+      ${some(nets).map((k) => html`<${Chart} key=${`n${k}`} title=${`Network ${k}`} unit="MB/s" names=${['received', 'sent']} data=${pair('network', k)} />`)}
+      ${some(disks).map((k) => html`<${Chart} key=${`d${k}`} title=${`Disk ${k}`} unit="MB/s" names=${['read', 'written']} data=${pair('disk', k)} />`)}</div>
     ${keys(samples, 'usage').length > 0 && html`<h2>File systems</h2><ul class="usage">${Object.entries(latest.usage).sort().map(([k, v]) => html`<li><span class="cut">${k}</span><${Bar} value=${v} label=${k} kind=${v > 90 ? 'bad' : ''} /><span class="n">${Math.round(v)}%</span></li>`)}</ul>`}`;
 }

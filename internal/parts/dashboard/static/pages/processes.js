@@ -1,10 +1,11 @@
 // The list of processes: filtered as you type, sorted, grouped, with many at once.
 import { useLayoutEffect, useRef, useState, useReducer } from '../vendor/standalone.module.js';
 import { html, any, Act, Head, State, Since, NodeLink, AppLink, ProcessLink, Choice, Search, Toggle, Spark, Still, Empty, Icon, processPath, names, percent, plural, span, time, useMedia, wide } from '../ui.js';
-import { useStore, useWatch, node, nick, state } from '../store.js';
+import { useStore, node, nick, state } from '../store.js';
 import { listed, parts, path, view } from '../router.js';
 import { failed, isUp, look, mainCopy, copyAt, processStates, whyNot, word, wrong } from '../facts.js';
 import { Deeds, act, signal } from '../jobs.js';
+import { megabytesOf, memory, useGauges } from '../gauges.js';
 import { Why } from '../ops.js';
 
 const virtual = 60; // of more rows only those are drawn that are on the screen
@@ -17,19 +18,19 @@ const cell = (p, i) => state.samples.get(p.on[0])?.at(-1)?.processes[p.name]?.[i
 export function description(p) {
   const c = mainCopy(p);
   if (isUp(p.state) || !c?.next_run) return remark(p, c);
-  return [remark(p, c), c.stopped > c.started && `took ${span(c.stopped - c.started)}`, `next run ${time(c.next_run)}`].filter(Boolean).join(', ');
+  return [remark(p, c), c.stopped > c.started && !p.why && `took ${span(c.stopped - c.started)}`, `next run ${time(c.next_run)}`].filter(Boolean).join(', ');
 }
 
 function remark(p, c) {
   if (p.why) return p.why;
-  if (p.state === 'FATAL' || p.state === 'UNKNOWN') return 'Nobody knows why';
+  if (p.state === 'FATAL' || p.state === 'UNKNOWN') return 'The node reports no reason';
   if (isUp(p.state) || !c) return '';
   return c.stopped ? `${p.state === 'EXITED' ? 'Ended' : 'Stopped'} at ${time(c.stopped)}` : 'Not started yet';
 }
 
 const sorts = {
   name: (p) => p.name, state: (p) => processStates.indexOf(word(p)), node: (p) => nick(p.where), uptime: (p) => -began(p) || 0,
-  starts: (p) => -p.starts, cpu: (p) => -(cell(p, 0) || 0), mem: (p) => -(cell(p, 1) || 0),
+  starts: (p) => -p.starts, cpu: (p) => -(cell(p, 0) || 0), mem: (p) => -(megabytesOf(p.on[0], cell(p, 1)) || 0),
 };
 
 const text = (p) => `${p.name} ${p.on.map(nick).join(' ') || nick(p.where)} ${word(p)} ${p.state} ${p.why}`.toLowerCase();
@@ -72,7 +73,7 @@ const Row = ({ p, on, cpu, mem, history, toggle, now }) => html`<tr data-row dat
   <td class="c-up"><${Since} t=${began(p)} /></td>
   <td class="c-starts n">${p.starts}${p.crashed && p.state === 'RUNNING' && html` <span class="st warn" title=${crashed}><${Icon} name="alert" /><span class="sr">${crashed}</span></span>`}</td>
   <td class="c-cpu n">${percent(cpu)}${history && html`<${Spark} values=${history} label=${`Processor load of ${p.name}`} />`}</td>
-  <td class="c-mem n">${percent(mem)}</td>
+  <td class="c-mem n">${mem}</td>
   <td class="c-acts tools"><${Deeds} p=${p} bare /><a class="b bare" data-do="log" href=${processPath(p.name, { tab: 'log' })} title=${`Log of ${p.name}`} aria-label=${`Log of ${p.name}`}><${Icon} name="log" /></a></td>
 </tr>`;
 
@@ -104,7 +105,10 @@ function useWindow(keys, guess, ref) {
 }
 
 const columns = [['state', 'State'], ['name', 'Name'], ['node', 'Node'], ['', 'Description', 'c-text'], ['', 'PID', 'c-pid'], ['uptime', 'Uptime', 'c-up'], ['starts', 'Starts', 'c-starts'],
-  ['cpu', 'CPU', 'c-cpu'], ['mem', 'MEM', 'c-mem']];
+  ['cpu', 'CPU', 'c-cpu'], ['mem', 'Memory', 'c-mem']];
+
+// width fits a column to its longest name.
+const width = (list) => `${Math.max(5, ...list.map((name) => name.length)) * 9 + 22}px`;
 
 function Column({ by, name, kind, sort }) {
   const now = sort.replace('-', '') === by;
@@ -115,7 +119,7 @@ function Column({ by, name, kind, sort }) {
 
 export function ProcessesPage({ query }) {
   useStore('cluster', 'stats');
-  useWatch(() => ({ stats: ['*'] }));
+  useGauges();
   const [q, setQ] = useState(query.q || '');
   useLayoutEffect(() => { if ((query.q || '') !== q) setQ(query.q || ''); }, [query.q]);
   const body = useRef();
@@ -123,7 +127,7 @@ export function ProcessesPage({ query }) {
   const all = [...state.processes.values()];
   const list = select(all, query);
   const rows = grouped(list, query.group);
-  const [from, to, before, after] = useWindow(rows.map((x) => (x.p ? x.p.name : `group ${x.group}`)), roomy ? 37 : 109, body);
+  const [from, to, before, after] = useWindow(rows.map((x) => (x.p ? x.p.name : `group ${x.group}`)), roomy ? 37 : 61, body);
   const chosen = new Set(parts(query.sel).filter((s) => state.processes.has(s)));
   const pick = (set) => view({ sel: listed(set) });
   const toggle = (name) => {
@@ -140,7 +144,7 @@ export function ProcessesPage({ query }) {
   for (const p of all) tally.set(word(p), (tally.get(word(p)) || 0) + 1);
   const states = (query.state || '').split(',').filter(Boolean);
   const flip = (s) => view({ state: (states.includes(s) ? states.filter((x) => x !== s) : [...states, s]).join(',') });
-  const draw = (x) => (x.p ? html`<${Still} key=${x.p.name} draw=${Row} p=${x.p} on=${chosen.has(x.p.name)} cpu=${cell(x.p, 0)} mem=${cell(x.p, 1)} toggle=${stable.current} now=${word(x.p)}
+  const draw = (x) => (x.p ? html`<${Still} key=${x.p.name} draw=${Row} p=${x.p} on=${chosen.has(x.p.name)} cpu=${cell(x.p, 0)} mem=${memory(x.p.on[0], cell(x.p, 1))} toggle=${stable.current} now=${word(x.p)}
       phase=${state.cluster.state} history=${x.p.on.length && cell(x.p, 0) != null ? history(x.p) : null} />`
     : html`<tr class="group" key=${`group ${x.group}`} data-key=${`group ${x.group}`}><th colspan="5" scope="rowgroup">${query.group === 'app' ? html`<${AppLink} name=${x.group} />` : x.group ? html`<${NodeLink} id=${x.group} />` : 'nowhere yet'}
       <span class="muted"> ${x.ps.filter((p) => p.state === 'RUNNING').length} of ${x.ps.length} running</span></th>${columns.slice(4).map(([, , kind]) => html`<td class=${kind} />`)}<td /></tr>`);
@@ -153,9 +157,9 @@ export function ProcessesPage({ query }) {
       <${Choice} label="Group by" value=${query.group || ''} options=${[['', 'nothing'], ['app', 'application'], ['node', 'node']]} onChange=${(v) => view({ group: v })} />`}>
       <span class="n" role="status">${list.length === all.length ? plural(all.length, 'process', 'processes') : `${list.length} of ${all.length}`}</span>
       <div class="states" role="group" aria-label="States">${['failed', 'starting', 'conflict'].filter((s) => states.includes(s)).concat(processStates.filter((s) => tally.has(s) || states.includes(s))).map((s) =>
-        html`<${Toggle} key=${s} on=${states.includes(s)} onClick=${() => flip(s)}><${State} word=${s === 'conflict' ? 'warn' : s === 'starting' ? 'STARTING' : s} as=${s} /> ${tally.get(s) ?? ''}<//>`)}</div><//>
+        html`<${Toggle} key=${s} on=${states.includes(s)} onClick=${() => flip(s)}><${State} word=${s === 'conflict' ? 'warn' : s === 'starting' ? 'STARTING' : s} as=${s} kind=${all.filter((p) => word(p) === s).map(look).find(Boolean)} /> ${tally.get(s) ?? ''}<//>`)}</div><//>
     ${list.length === 0 ? html`<${Empty}>${all.length ? html`Nothing matches. ${filters && html`<button type="button" class="b" onClick=${() => view({ q: '', state: '', node: '', app: '' })}>Show all</button>`}` : 'No program is configured.'}<//>` : html`
-    <table class="list procs"><thead><tr><th scope="col" class="c-sel"><label class="tick"><input type="checkbox" aria-label="Select all that are shown" checked=${list.every((p) => chosen.has(p.name))}
+    <table class="list procs ${state.cluster.clustered ? '' : 'alone'}" style=${{ '--name': width(all.map((p) => p.name)), '--node': width(state.nodes.map((n) => n.nick)) }}><thead><tr><th scope="col" class="c-sel"><label class="tick"><input type="checkbox" aria-label="Select all that are shown" checked=${list.every((p) => chosen.has(p.name))}
       onChange=${(e) => pick(e.target.checked ? new Set(list.map((p) => p.name)) : new Set())} /></label></th>
       ${columns.map(([by, name, kind]) => html`<${Column} by=${by} name=${name} kind=${kind || `c-${by}`} sort=${query.sort || 'name'} />`)}<th scope="col">Actions</th></tr></thead>
     <tbody ref=${body}>${gap('above', before)}

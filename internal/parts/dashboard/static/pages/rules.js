@@ -1,9 +1,10 @@
 // The rules as they were understood, and where they would have an application start: nothing is changed by looking. Then conflicts, where more
 // is up than the rules want: copies side by side, and what each strategy would do to them.
-import { html, Act, Choice, Empty, Head, State, Strategy, Since, Table, Toggle, AppLink, NodeLink, ProcessLink, names, percent, plural, time, useFetch } from '../ui.js';
-import { useStore, useWatch, app, nick, node, sample, state } from '../store.js';
+import { html, Act, Choice, Empty, Failure, Head, State, Strategy, Since, Table, Toggle, AppLink, NodeLink, ProcessLink, names, percent, plural, time, useFetch } from '../ui.js';
+import { useStore, app, nick, node, sample, state } from '../store.js';
+import { memory, useGauges } from '../gauges.js';
 import { get, go, path, view } from '../router.js';
-import { conciliations, copyAt, serves } from '../facts.js';
+import { conciliations, confined, copyAt, readOnly, serves } from '../facts.js';
 import { act } from '../jobs.js';
 import { LastLines } from '../log.js';
 import { Rules } from '../config.js';
@@ -13,12 +14,12 @@ const rulesOf = (p) => p.rules || [...p.application.map((r) => ({ ...r, rule: `a
 
 export function RulesPage({ page, query }) {
   useStore('cluster');
-  const { value, error } = useFetch(() => get('rules'), []);
+  const { value, error, again } = useFetch(() => get('rules'), []);
   const name = query.app || (page === 'whatif' ? state.apps.find((a) => a.managed)?.name : '') || '';
   const programs = (value?.programs || []).filter((p) => !query.app || p.app === query.app);
   return html`<${Head} title=${page === 'whatif' ? 'What if' : 'Rules'} acts=${html`<${Choice} label="Application" value=${name} options=${[['', 'all'], ...state.apps.filter((a) => a.managed).map((a) => [a.name])]} onChange=${(v) => view({ app: v })} />
       ${page === 'whatif' ? html`<a class="b" href=${path(['rules'], { app: name })}>Rules</a>` : html`<a class="b primary" href=${path(['whatif'], { app: name })}>What if…</a>`}`}><span>Nothing is changed by looking.</span><//>
-    ${page === 'whatif' ? html`<${WhatIf} name=${name} query=${query} />` : error ? html`<${Empty}>${error}<//>` : value && html`
+    ${page === 'whatif' ? html`<${WhatIf} name=${name} query=${query} />` : error ? html`<${Failure} error=${error} again=${again} />` : value && html`
     ${value.files.length > 0 && html`<p>Read from ${value.files.map((f, i) => html`${i > 0 && ', '}<code>${f}</code>`)}</p>`}
     ${value.problems.map((p) => html`<p class="note warn">${p}</p>`)}
     ${programs.map((p) => html`<details key=${p.process} open=${programs.length < 6}><summary>${p.process} <span class="muted">${(p.program || p.rules).filter((r) => r.by && !/^default/.test(r.by)).map((r) => `${r.rule}=${r.value}`).join(', ')}</span></summary>${(p.notes || []).map((n) => html`<p class="note">${n}</p>`)}<${Rules} of=${p.process} rules=${rulesOf(p)} /></details>`)}
@@ -40,7 +41,7 @@ function WhatIf({ name, query }) {
       <td><ul class="plain">${s.scores.map((x) => html`<li>${x.node === s.node ? html`<b>${nick(x.node)}</b>` : nick(x.node)}: load ${x.load}%${x.reason ? `, ${x.reason}` : x.node === s.node ? ', chosen' : ', could be'}</li>`)}</ul></td></tr>`)}<//>` : html`<${Empty}>Nothing would be started: all of <${AppLink} name=${name} /> is up, or no process has a start_sequence.<//>`)}`;
 }
 
-// Asked is who had a copy started, if that was asked for on a page of the node that answers: no node tells how else a start came.
+// Asked names the user that started a copy, if that was asked for on a page of the node that answers: no node tells how else a start came.
 /** @param {{ name: string, c: Doc.Copy }} copy */
 function Asked({ name, c }) {
   useStore('moments');
@@ -50,13 +51,13 @@ function Asked({ name, c }) {
 
 export function ConflictsPage() {
   useStore('cluster', 'stats');
-  useWatch(() => ({ stats: ['*'] }));
+  useGauges();
   const list = [...state.processes.values()].filter((p) => p.conflict);
   const { value } = useFetch(() => get('previews'), [list.map((p) => `${p.name} ${p.on}`).join()]);
   const preview = (p, s) => value?.previews.find((v) => v.process === p.name && v.strategy === s);
   const others = Object.keys(conciliations).filter((s) => s !== 'USER');
   const { conciliation_strategy: own, state: phase } = state.cluster;
-  return html`<${Head} title="Conflicts" acts=${list.length > 0 && html`<span>Solve all by</span>${others.map((s) => html`<${Act} does label=${s} danger onClick=${() => act({ action: 'conciliate', strategy: s })} />`)}`}>
+  return html`<${Head} title="Conflicts" acts=${list.length > 0 && !readOnly && !confined && html`<span>Solve all by</span>${others.map((s) => html`<${Act} does label=${s} danger onClick=${() => act({ action: 'conciliate', strategy: s })} />`)}`}>
       <span>${list.length ? plural(list.length, 'conflict') : 'none'}</span>${own && html`<span>conciliation_strategy is ${own}: ${conciliations[own]}</span>`}<//>
     ${phase === 'CONCILIATION' && html`<p class="note warn">While there are conflicts, Supvisors starts nothing by itself and refuses to start what you ask for.</p>`}
     ${list.length === 0 ? html`<${Empty}>No process of a managed application runs more than once. Were there a conflict, its copies would stand here side by side, with what each strategy would do.<//>`
@@ -64,7 +65,7 @@ export function ConflictsPage() {
       <div class="copies">${p.on.map((id) => {
         const c = copyAt(p, id);
         const use = sample(id)?.processes[p.name];
-        return html`<div class="copy" key=${id}><b><${NodeLink} id=${id} /></b> <${State} word=${c.state} /><p>pid ${c.pid}, up for <${Since} t=${c.started} />, since ${time(c.started)}</p><p class="n">CPU ${percent(use?.[0])}, MEM ${percent(use?.[1])}</p>
+        return html`<div class="copy" key=${id}><b><${NodeLink} id=${id} /></b> <${State} word=${c.state} /><p>pid ${c.pid}, up for <${Since} t=${c.started} />, since ${time(c.started)}</p><p class="n">CPU ${percent(use?.[0])}, memory ${memory(id, use?.[1])}</p>
           <${Asked} name=${p.name} c=${c} />
           <p><${ProcessLink} name=${p.name} as="Log of this copy" query=${{ node: id, tab: 'log' }} /></p>
           <div class="acts"><${Act} does label="Keep" primary onClick=${() => act({ action: 'keep', target: p.name, node: id })} /><${Act} does label="Stop" danger onClick=${() => act({ action: 'stop_copy', target: p.name, node: id })} /></div>
@@ -73,6 +74,6 @@ export function ConflictsPage() {
       <ul class="ways">${others.map((s) => {
         const v = preview(p, s);
         const will = v && [v.stops.length && `stops ${names(v.stops)}`, v.keeps.length && `keeps ${names(v.keeps)}`, v.then].filter(Boolean).join(', ');
-        return html`<li key=${s}><${Act} does label=${s} onClick=${() => act({ action: 'conciliate', target: p.name, strategy: s })} /><span>${conciliations[s]}.${will && html` <b>Here: ${will}.</b>`}</span></li>`;
+        return html`<li key=${s}>${readOnly || confined ? html`<b>${s}</b>` : html`<${Act} label=${s} onClick=${() => act({ action: 'conciliate', target: p.name, strategy: s })} />`}<span>${conciliations[s]}.${will && html` <b>Here: ${will}.</b>`}</span></li>`;
       })}</ul></section>`)}`;
 }

@@ -1,4 +1,4 @@
-// Tokens for scripts: which there are, a new one, and the end of one. Who is no admin is told so by the node.
+// Tokens for scripts: which there are, a new one, and the end of one. The node refuses users that are no admins.
 import { useLayoutEffect, useReducer, useRef, useState } from '../vendor/standalone.module.js';
 import { html, Act, Empty, Head, Table, span, time, useFetch } from '../ui.js';
 import { now, useStore } from '../store.js';
@@ -58,7 +58,7 @@ export function TokensPage() {
     show({ name: String(name), secret });
   };
   const revoke = async (name) => {
-    if (!await ask({ title: `Revoke the token ${name}?`, say: ['Who uses it is refused from then on, and loses open streams.'], danger: true, verb: 'Revoke' }) || !await call('revoke', name)) return;
+    if (!await ask({ title: `Revoke the token ${name}?`, say: ['The node refuses all clients that use it, and closes their streams.'], danger: true, verb: 'Revoke' }) || !await call('revoke', name)) return;
     say({ text: `The token ${name} is revoked`, kind: '' });
     if (made?.name === name) show(null);
   };

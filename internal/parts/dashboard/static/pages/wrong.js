@@ -1,8 +1,9 @@
 // What is wrong, and why, as the daemon has found it: it stands first on the first page.
 import { html, Icon, State, Since, NodeLink, ProcessLink, plural, processPath } from '../ui.js';
 import { node, state } from '../store.js';
-import { copyAt, copyLook, copyWord, failed, lost, mainCopy, nodeWord, serves, wrong } from '../facts.js';
+import { copyAt, copyLook, copyWord, failed, isJob, lost, mainCopy, nodeWord, serves, wrong } from '../facts.js';
 import { Deeds } from '../jobs.js';
+import { Checks } from '../checks.js';
 import { LastLines } from '../log.js';
 import { Why } from '../ops.js';
 
@@ -16,8 +17,9 @@ function Process({ p, found: [w, ...more] }) {
   const channels = c && serves(node(c.node)) ? ['stderr', 'stdout'].filter((k) => c[k]) : []; // none of a lost node
   return html`<li data-row><${State} word=${now} kind=${copyLook(c)} /><div class="grow"><b><${ProcessLink} name=${p.name} /></b>${p.required && html` <span class="badge">required</span>`}
       ${(w.node || p.where) && html` <span class="muted">on <${NodeLink} id=${w.node || p.where} /></span>`}<p>${[w, ...more].map((x) => x.text).join('; ')}</p>
+      ${c?.unhealthy && html`<${Checks} p=${p} c=${c} />`}
       ${channels.length > 0 && html`<${LastLines} key=${`${c.stopped} ${c.restarts}`} node=${c.node} process=${p.name} channels=${channels} count=${1} />`}</div>
-    <div class="tools"><${Deeds} p=${p} id=${elsewhere ? w.node : ''} actions=${cures[w.check] || ['restart', 'stop']} />${channels.length > 0 && html`<a class="b" data-do="log" href=${processPath(p.name, { tab: 'log', node: c.node })}><${Icon} name="log" />Log</a>`}<${Why} name=${p.name} word=${now} full /></div></li>`;
+    <div class="tools"><${Deeds} p=${p} id=${elsewhere ? w.node : ''} actions=${cures[w.check] || ['restart', 'stop']} />${channels.length > 0 && html`<a class="b" data-do="log" href=${processPath(p.name, { tab: 'log', node: c.node })}><${Icon} name="log" />Log</a>`}${isJob(p) && html`<a class="b" href=${processPath(p.name, { tab: 'runs' })}>Runs</a>`}<${Why} name=${p.name} word=${now} full /></div></li>`;
 }
 
 const More = ({ n, what, href }) => n > most && html`<p><a href=${href}>All ${n} ${what}</a></p>`;

@@ -1,0 +1,38 @@
+package dashboard
+
+import (
+	"net/http"
+	"net/url"
+
+	"github.com/supvisors/supvisors/internal/node"
+	"github.com/supvisors/supvisors/internal/process"
+)
+
+// Check is the result of one alive_check.
+type Check struct {
+	Time    float64 `json:"time"`
+	Failure string  `json:"failure"` // "" if it has passed
+}
+
+// serveChecks answers with the latest checks of a process on a node, oldest first.
+func (d *Dashboard) serveChecks(w http.ResponseWriter, r *http.Request) {
+	q := r.URL.Query()
+	of, ok := d.nodeOf(w, q)
+	if !ok {
+		return
+	}
+	if of != d.current().Self.Identifier {
+		d.forward(w, r, of, "checks", url.Values{"process": {q.Get("process")}})
+		return
+	}
+	results, err := d.cfg.Supervisor.CheckResults(process.ParseNamespec(q.Get("process")))
+	if err != nil {
+		refuse(w, http.StatusNotFound, "there is no process "+q.Get("process"))
+		return
+	}
+	checks := make([]Check, len(results))
+	for i, a := range results {
+		checks[i] = Check{node.Wall(a.Time), a.Failure}
+	}
+	answer(w, http.StatusOK, checks)
+}

@@ -1,0 +1,115 @@
+package dashboard
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/process/pattern"
+	"github.com/supvisors/supvisors/internal/service"
+	"github.com/supvisors/supvisors/rpc"
+)
+
+func drained(n *cluster.InstanceView) bool { return n.Spares && n.State == cluster.InstanceRunning }
+
+// drainedBy returns the user that has drained a node, "" if the node does not tell.
+func drainedBy(n *cluster.InstanceView) string {
+	if n.Drain == nil {
+		return ""
+	}
+	return n.Drain.By
+}
+
+// forecastDrain tells what moves or starts when a node is drained or let in again, and what stays on the drained node.
+func (d *Dashboard) forecastDrain(ctx context.Context, v *cluster.View, r JobRequest) (Forecast, error) {
+	n := v.Instance(r.Node)
+	if d.cfg.Node == nil || n == nil {
+		return Forecast{}, errors.New(r.Action + " needs a node of a cluster")
+	}
+	value, err := d.cfg.Node.Ask(ctx, cluster.WhatIfDrained{Node: r.Node, On: r.Action == "drain"})
+	if err != nil {
+		return Forecast{}, err
+	}
+	f := forecastOf(value.([]cluster.Move))
+	if r.Action != "drain" {
+		return f, nil
+	}
+	for _, app := range v.Applications {
+		why := "no other node can take it"
+		switch {
+		case !app.Rules.Managed:
+			why = "the rules do not manage it"
+		case slices.Contains(n.Locks, app.Name):
+			why = "its application holds an update lock"
+		case v.Master() == nil:
+			why = "there is no Master"
+		}
+		for _, p := range ups(app.Processes, r.Node) {
+			if !slices.Contains(f.Stops, p) {
+				p.Why = why
+				f.Stays = append(f.Stays, p)
+			}
+		}
+	}
+	return f, nil
+}
+
+// drain waits until the processes have moved. It fails if one of them is down afterwards.
+func (d *Dashboard) drain(ctx context.Context, r order) error {
+	change, err := d.changeNode(ctx, "ops.drain", pattern.Quote(r.Node), true)
+	if err != nil {
+		return err
+	}
+	var places []Place
+	for _, p := range change.Processes {
+		places = append(places, Place{Process: p.Name, Node: p.Node, Why: p.Reason})
+	}
+	text := change.Node + " is drained"
+	if len(places) > 0 {
+		text += ": " + shower{}.places(places, func(p Place) string {
+			switch p.Node {
+			case "":
+				return p.Process + " is down, " + p.Why
+			case change.Node:
+				return p.Process + " stays, " + p.Why
+			}
+			return p.Process + " runs on " + p.Node
+		})
+	}
+	if slices.ContainsFunc(places, func(p Place) bool { return p.Node == "" }) {
+		return errors.New(text)
+	}
+	r.said[""] = text
+	return nil
+}
+
+func (d *Dashboard) undrain(ctx context.Context, r order) error {
+	change, err := d.changeNode(ctx, "ops.undrain", pattern.Quote(r.Node))
+	r.said[""] = change.Node + " takes processes again"
+	return err
+}
+
+// changeNode calls a row that answers with one NodeChange.
+func (d *Dashboard) changeNode(ctx context.Context, method string, args ...any) (service.NodeChange, error) {
+	var changes []service.NodeChange
+	err := d.callInto(ctx, &changes, "", method, args...)
+	switch {
+	case err != nil:
+		return service.NodeChange{}, err
+	case len(changes) != 1:
+		return service.NodeChange{}, errors.New("the node has left the cluster")
+	case changes[0].Error != "":
+		return changes[0], errors.New(changes[0].Error)
+	}
+	return changes[0], nil
+}
+
+// callInto calls a row on a node and stores its value.
+func (d *Dashboard) callInto(ctx context.Context, into any, node, method string, args ...any) error {
+	value, err := d.call(ctx, node, method, args...)
+	if err != nil {
+		return err
+	}
+	return rpc.Assign(into, value)
+}

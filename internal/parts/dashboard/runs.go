@@ -1,0 +1,124 @@
+package dashboard
+
+import (
+	"cmp"
+	"context"
+	"net/http"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	records "github.com/supvisors/supvisors/internal/history"
+	"github.com/supvisors/supvisors/internal/node"
+	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/process/pattern"
+	"github.com/supvisors/supvisors/internal/supervisor/output"
+	"github.com/supvisors/supvisors/rpc"
+)
+
+const (
+	maxRuns = 20
+	// linesTimeout bounds the search for the last lines of all runs, which may lie far back in a large log.
+	linesTimeout = 5 * time.Second
+)
+
+// Run is one run of a process with a schedule.
+type Run struct {
+	Node   string  `json:"node"`
+	Began  float64 `json:"began"`
+	Ended  float64 `json:"ended"`  // 0 while it runs, and if its end was not recorded
+	Result string  `json:"result"` // running, succeeded, failed, stopped or unknown
+	How    string  `json:"how"`    // "exit status 3"
+	By     string  `json:"by"`     // "its schedule", a user, or "" if the daemon has started it for another reason
+	Line   string  `json:"line"`   // its last line of output
+
+	since, until time.Time // its lines lie between them
+}
+
+// serveRuns answers with the latest runs of a process on all nodes, newest first.
+func (d *Dashboard) serveRuns(w http.ResponseWriter, r *http.Request) {
+	p := d.current().Process(process.ParseNamespec(r.FormValue("process")))
+	if p == nil {
+		refuse(w, http.StatusNotFound, "there is no process "+r.FormValue("process"))
+		return
+	}
+	name := p.Namespec.String()
+	list, err := d.readRecords(r.Context(), rpc.Map{{Name: "names", Value: []any{pattern.Exact(name)}}, {Name: "n", Value: 10 * maxRuns}})
+	if err != nil {
+		refuse(w, http.StatusBadGateway, faultText(err))
+		return
+	}
+	runs := runsOf(list)
+	ctx, cancel := context.WithTimeout(r.Context(), linesTimeout)
+	defer cancel()
+	var reading sync.WaitGroup
+	for i := range runs {
+		run := &runs[i]
+		run.Node, _ = d.identifier(run.Node)
+		if run.Result == "running" && !slices.Contains(p.Running, run.Node) {
+			run.Result = "unknown"
+		}
+		if r.FormValue("lines") != "" {
+			reading.Go(func() { run.Line = d.lastLine(ctx, name, run) })
+		}
+	}
+	reading.Wait()
+	answer(w, http.StatusOK, runs)
+}
+
+// runsOf finds the latest runs in the records of one process, which come oldest first. The retries of a start belong to its run.
+func runsOf(list []records.Record) []Run {
+	runs := []Run{}
+	latest, state := map[string]int{}, map[string]string{} // by node
+	for _, r := range list {
+		if r.Kind != records.Process {
+			continue
+		}
+		before := &Run{}
+		if i, known := latest[r.Node]; known {
+			before = &runs[i]
+		}
+		at := r.When()
+		switch {
+		case r.State == "STARTING" && state[r.Node] != "BACKOFF":
+			run := Run{Node: r.Node, Began: node.Wall(at), Result: "running", By: userOf(&r), since: at}
+			if strings.Contains(r.Text, "by its schedule") {
+				run.By = "its schedule"
+			}
+			if before.Result == "running" {
+				before.Result = "unknown"
+			}
+			if second := at.Truncate(time.Second); before.Ended < node.Wall(second) { // the times in lines may lack fractions
+				run.since = second
+			}
+			if before.until.IsZero() || before.until.After(run.since) {
+				before.until = run.since.Add(-time.Microsecond)
+			}
+			latest[r.Node], runs = len(runs), append(runs, run)
+		case before.Result == "running" && runResults[r.State] != "":
+			_, how, _ := strings.Cut(r.Text, r.State+": ")
+			before.Ended, before.Result, before.How = node.Wall(at), runResults[r.State], strings.Replace(how, ", "+unexpected, "", 1)
+			if before.How, _, _ = strings.Cut(before.How, ", started by"); recordLevel(&r) == "bad" {
+				before.Result = "failed"
+			}
+		}
+		state[r.Node] = r.State
+	}
+	slices.Reverse(runs)
+	return runs[:min(len(runs), maxRuns)]
+}
+
+// runResults are the states that end a run.
+var runResults = map[string]string{"EXITED": "succeeded", "FATAL": "failed", "UNKNOWN": "failed", "STOPPED": "stopped"}
+
+// lastLine returns the last line that a run has written, "" if its log has none or cannot be read.
+func (d *Dashboard) lastLine(ctx context.Context, name string, run *Run) string {
+	options := rpc.Map{{Name: "names", Value: []any{name}}, {Name: "n", Value: 1}, {Name: "grep", Value: `\S`}, {Name: "since", Value: records.At(run.since)},
+		{Name: "until", Value: records.At(cmp.Or(run.until, time.Now().Add(time.Hour)))}}
+	var lines []output.Line
+	if d.callInto(ctx, &lines, run.Node, "ops.logs", options) != nil || len(lines) == 0 {
+		return ""
+	}
+	return lines[len(lines)-1].Text
+}

@@ -1,0 +1,92 @@
+package dashboard
+
+import (
+	"encoding/json"
+	"io"
+	"maps"
+	"net/http"
+	"net/url"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/node"
+)
+
+// Samples are the statistics that a node has kept. A node of an older release leaves MB and Cores 0.
+type Samples struct {
+	Period  float64 `json:"period"` // seconds
+	MB      float64 `json:"mb"`     // the memory of which its processes have a share
+	Cores   int     `json:"cores"`  // the load of a process is in percent of so many
+	Samples []Stats `json:"samples"`
+}
+
+// serveStats answers with the samples of a host, or of the process that is named. With latest it sends one sample of the host and all processes.
+func (d *Dashboard) serveStats(w http.ResponseWriter, r *http.Request) {
+	q := r.URL.Query()
+	of, ok := d.nodeOf(w, q)
+	if !ok {
+		return
+	}
+	var all Samples
+	switch {
+	case of != d.current().Self.Identifier:
+		resp, err := d.remote(r.Context(), of, "stats", url.Values{"process": {q.Get("process")}, "latest": {q.Get("latest")}})
+		if err == nil {
+			defer resp.Body.Close()
+			err = json.NewDecoder(io.LimitReader(resp.Body, maxAnswer)).Decode(&all)
+		}
+		if err != nil {
+			refuse(w, http.StatusBadGateway, err.Error())
+			return
+		}
+	case d.cfg.Statistics == nil:
+		refuse(w, http.StatusNotFound, "there are no statistics")
+		return
+	default:
+		all = d.ownSamples(q.Get("process"), q.Get("latest") != "")
+	}
+	reader := ownOf(r)
+	for _, s := range all.Samples {
+		maps.DeleteFunc(s.Processes, func(name string, _ [2]Cell) bool { return !reader.May(name) })
+	}
+	answer(w, http.StatusOK, all)
+}
+
+func (d *Dashboard) ownSamples(name string, latest bool) Samples {
+	c, period, v := d.cfg.Statistics, d.cfg.Period, d.current()
+	all := Samples{Period: period.Seconds(), MB: c.Memory() / (1 << 20), Cores: 1, Samples: []Stats{}}
+	boot := now() - node.NewClock().Mono(time.Now())
+	switch {
+	case latest:
+		s := newStats(v.Self.Identifier, now())
+		if hosts := c.HostHistory(period); len(hosts) > 0 {
+			s.fill(hosts[len(hosts)-1])
+		}
+		for _, p := range (scene{shower: shower{view: v}}).everything(v.Self.Identifier) {
+			if history, _ := c.ProcessHistory(p.Process, period); len(history.Points) > 0 {
+				last := history.Points[len(history.Points)-1]
+				s.Processes[p.Process] = [2]Cell{float64(last.CPU), float64(last.Mem)}
+			}
+		}
+		all.Samples = append(all.Samples, *s)
+	case name != "":
+		history, _ := c.ProcessHistory(name, period)
+		for _, p := range history.Points {
+			s := newStats(v.Self.Identifier, boot+float64(p.NowMonotonic))
+			s.Processes[name] = [2]Cell{float64(p.CPU), float64(p.Mem)}
+			all.Samples = append(all.Samples, *s)
+		}
+	default:
+		for _, h := range c.HostHistory(period) {
+			s := newStats(v.Self.Identifier, boot+float64(h.NowMonotonic))
+			s.fill(h)
+			all.Samples = append(all.Samples, *s)
+		}
+	}
+	if !d.cfg.Irix {
+		all.Cores = c.Cores()
+		for i := range all.Samples {
+			all.Samples[i].share(all.Cores)
+		}
+	}
+	return all
+}

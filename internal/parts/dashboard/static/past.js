@@ -1,0 +1,95 @@
+// The history as a list, newest first. The daemon applies the filter.
+import { useEffect, useMemo, useRef, useState } from './vendor/standalone.module.js';
+import { html, Act, Empty, Failure, State, Still, plural, time } from './ui.js';
+import { listen, nick, node, process, state, useStore } from './store.js';
+import { get } from './router.js';
+import { isJob, serves } from './facts.js';
+import { fold, starts } from './fold.js';
+import { Line, shown } from './ops.js';
+
+const portion = 300;
+const overlap = 60; // seconds that are read again with each update: the clocks of nodes differ
+const fewRows = 25, manyEntries = 3000; // older entries are loaded by themselves until one of these is reached
+const levels = ['info', 'good', 'warn', 'bad'];
+const iso = (t) => new Date(t * 1000).toISOString();
+
+// useEntries loads the entries that pass a filter, and the new ones unless it is paused. Its requests run one after the other.
+function useEntries(filter, paused) {
+  const [got, set] = useState(/** @type {{ list?: Doc.Entry[], end?: boolean, error?: string }} */ ({}));
+  const key = JSON.stringify([filter, state.nodes.map(serves)]);
+  const current = useRef(null);
+  const load = useMemo(() => {
+    let list = [], end = false, queue = Promise.resolve();
+    const step = async (older) => {
+      const since = !older && list.length ? Math.floor(list[0].time - overlap) : 0;
+      const range = older ? { until: iso(list.at(-1).time + 0.001) } : since ? { since: iso(Math.max(since, list.at(-1).time - 0.001)) } : {};
+      const fresh = (await get('moments', { ...filter, ...range, limit: portion })).moments.reverse();
+      const known = new Set(list.map((e) => e.key)), whole = fresh.length < portion;
+      if (older) [list, end] = [[...list, ...fresh.filter((e) => !known.has(e.key))], whole];
+      else if (since && whole) list = [...fresh, ...list.filter((e) => e.time < since)];
+      else [list, end] = [fresh, whole];
+    };
+    const next = (older = false) => {
+      queue = queue.then(() => current.current === next && step(older)).then(() => '', (e) => e.message).then((error) => { if (current.current === next) set({ list, end, error }); });
+      return queue;
+    };
+    return next;
+  }, [key]);
+  current.current = load;
+  useEffect(() => {
+    let timer, busy = false, more = false;
+    const soon = (wait = 300) => {
+      more = busy;
+      if (busy) return;
+      busy = true;
+      timer = setTimeout(() => load().then(() => { busy = false; if (more) soon(1000); }), wait);
+    };
+    soon(got.list ? 300 : 0); // the user may still be typing
+    const stop = listen(paused ? [] : ['moments'], () => soon());
+    return () => { stop(); clearTimeout(timer); more = false; };
+  }, [load, paused]);
+  return { ...got, load };
+}
+
+/** @param {{ list: Doc.Entry[] }} props */
+function Repeats({ list }) {
+  const [open, set] = useState(false);
+  const [e] = list, n = starts(list), failures = list.filter((x) => x.level === 'bad' || x.state === 'BACKOFF').length;
+  const job = process(e.process) && isJob(process(e.process));
+  const what = !n ? (e.kind === 'refused' ? `${shown(e.text)}: ${list.length} more times` : `${e.process} changed ${list.length} times`)
+    : job ? `${e.process} ran ${n} times${failures ? ` with ${plural(failures, 'failure')}` : ''}` : `${e.process} restarted ${n} times`;
+  return html`<li class="fold"><details onToggle=${(x) => set(x.target.open)}><summary><${State} word="" kind=${['redo', failures || !job ? 'warn' : 'idle']}
+    as=${`${what}${state.cluster.clustered && e.node ? ` on ${nick(e.node)}` : ''}, ${time(list.at(-1).time)} to ${time(e.time)}`} /></summary>
+    ${open && html`<ol>${list.map((x) => html`<${Line} key=${x.key} e=${x} />`)}</ol>`}</details></li>`;
+}
+
+// Density shows how much has happened when, with the worst on top.
+function Density({ list }) {
+  const from = list.at(-1).time, width = Math.max(1, list[0].time - from);
+  const bins = Array.from({ length: 80 }, () => [0, 0, 0, 0]);
+  for (const e of list) bins[Math.min(79, Math.floor(((e.time - from) / width) * 80))][levels.indexOf(e.level)]++;
+  const top = Math.max(...bins.map((b) => b[0] + b[1] + b[2] + b[3]));
+  const bar = (b, i) => {
+    let y = 30;
+    return b.map((n, r) => {
+      const h = (n / top) * 30;
+      y -= h;
+      return n > 0 && html`<rect class=${`r${r}`} x=${i * 10} y=${y} width="8" height=${h} />`;
+    });
+  };
+  return html`<div class="density"><svg viewBox="0 0 800 30" preserveAspectRatio="none" role="img" aria-label=${`${plural(list.length, 'event')} from ${time(from)} to ${time(list[0].time)}`}>${bins.map(bar)}</svg>
+    <div class="row small muted"><span class="grow n">${time(from)}</span><span class="n">${time(list[0].time)}</span></div></div>`;
+}
+
+export function Past({ filter, density = false, paused = false }) {
+  useStore('cluster');
+  const { list, end, error, load } = useEntries(filter, paused);
+  const rows = useMemo(() => fold(list || []), [list]);
+  const more = !end && !error && rows.length > 0;
+  useEffect(() => { if (more && rows.length < fewRows && list.length < manyEntries) load(true); }, [list]);
+  return html`${node(filter.node) && !serves(node(filter.node)) && html`<p class="note">${nick(filter.node)} is down. This is what the other nodes know of it.</p>`}
+    <${Failure} error=${error} again=${() => load()} />${density && rows.length > 1 && html`<${Density} list=${list} />`}
+    ${rows.length ? html`<ol class="moments">${rows.map((row) => (row.length > 1 ? html`<${Repeats} key=${`fold ${row.at(-1).key}`} list=${row} />` : html`<${Still} key=${row[0].key} draw=${Line} e=${row[0]} />`))}</ol>`
+    : list && !error && html`<${Empty}>No entry matches the filter.<//>`}
+    ${more ? html`<${Act} label="Load older entries" onClick=${() => load(true)} />` : end && html`<p class="muted">There are no older entries.</p>`}`;
+}

@@ -1,0 +1,140 @@
+package dashboard
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+
+	"github.com/supvisors/supvisors/internal/cluster"
+	records "github.com/supvisors/supvisors/internal/history"
+	"github.com/supvisors/supvisors/internal/node"
+	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/process/caller"
+	"github.com/supvisors/supvisors/rpc"
+)
+
+// Entry is a line of the history page: a record that a node has kept, or a Moment that only this node has seen.
+type Entry struct {
+	Moment
+	Key   string `json:"key"`   // tells it from all other entries
+	State string `json:"state"` // that its process has entered
+	Login string `json:"login"` // the name in User
+}
+
+// The nodes are asked for firstRecords at first, and for moreRecords each time that too few of them pass the filter.
+const firstRecords, moreRecords = 600, 5000
+
+// timeline returns the newest entries that pass a filter, oldest first. A limit of 0 returns all.
+func (d *Dashboard) timeline(ctx context.Context, f *entryFilter, limit int) ([]Entry, error) {
+	found, err := d.recordedEntries(ctx, f, limit)
+	if err != nil {
+		return nil, err
+	}
+	decisions := slices.DeleteFunc(slices.Clone(found), func(e Entry) bool { return e.Kind != string(records.Master) })
+	reader := own{caller.From(ctx)}
+	d.mu.Lock()
+	v, moments := d.view, d.past.latest(maxMoments)
+	d.mu.Unlock()
+	for _, m := range moments {
+		if n := v.Instance(m.Node); m.recorded && n != nil && n.State == cluster.InstanceRunning {
+			continue
+		}
+		e := d.momentEntry(m)
+		if f.passes(&e) && (reader.all() || reader.moment(&m)) && !slices.ContainsFunc(decisions, e.repeats) {
+			found = append(found, e)
+		}
+	}
+	slices.SortFunc(found, func(a, b Entry) int { return cmp.Or(cmp.Compare(a.Time, b.Time), cmp.Compare(a.ID, b.ID)) })
+	if limit > 0 {
+		found = found[max(0, len(found)-limit):]
+	}
+	return found, nil
+}
+
+// repeats reports whether a moment says what the Master has recorded at about the same time.
+func (e Entry) repeats(decision Entry) bool {
+	text, _, _ := strings.Cut(decision.Text, ", after ")
+	return math.Abs(e.Time-decision.Time) < 10 && strings.HasPrefix(e.Text, text)
+}
+
+// recordedEntries goes back through the records of all nodes until enough of them have passed the filter.
+func (d *Dashboard) recordedEntries(ctx context.Context, f *entryFilter, limit int) ([]Entry, error) {
+	found, seen, v := []Entry{}, map[string]bool{}, d.current()
+	for n, until := firstRecords, f.until; ; n = moreRecords {
+		list, err := d.readRecords(ctx, f.narrowed(until, n))
+		if err != nil {
+			return nil, err
+		}
+		before := len(seen)
+		for i := range list {
+			if e := recordEntry(v, &list[i]); !seen[e.Key] {
+				if seen[e.Key] = true; f.passes(&e) {
+					found = append(found, e)
+				}
+			}
+		}
+		if len(list) < n || len(seen) == before || limit > 0 && len(found) >= limit {
+			return found, nil
+		}
+		until = list[0].When()
+	}
+}
+
+// readRecords calls ops.history for all nodes. The row leaves out what the caller may not see.
+func (d *Dashboard) readRecords(ctx context.Context, options rpc.Map) (list []records.Record, err error) {
+	err = d.callInto(ctx, &list, "", "ops.history", append(options, rpc.Member{Name: "nodes", Value: []any{"all"}}))
+	return list, err
+}
+
+func (d *Dashboard) momentEntry(m Moment) Entry {
+	e := Entry{Moment: m, Key: fmt.Sprintf("%s-%d", d.stream.epoch, m.ID)}
+	if login, _, ok := strings.Cut(m.User, " from "); ok && login != anonymous {
+		e.Login = login
+	}
+	if e.Kind == "configuration" {
+		e.Kind = string(records.Config)
+	}
+	return e
+}
+
+func recordEntry(v *cluster.View, r *records.Record) Entry {
+	e := Entry{Key: fmt.Sprint(r.Node, " ", r.ID, " ", r.Time), Login: r.User, Moment: Moment{ID: uint64(r.ID), Time: node.Wall(r.When()), Kind: string(r.Kind),
+		Level: recordLevel(r), Text: r.Text, Node: r.Node, App: process.ParseNamespec(r.Name).Group, Process: r.Name, User: userOf(r)}}
+	if r.Kind == records.Process {
+		e.State = r.State
+	}
+	for _, n := range v.Instances {
+		if n.Nick == r.Name && r.Kind != records.Process && v.Application(r.Name) == nil { // it is about that node
+			e.Node, e.App, e.Process = n.Identifier, "", ""
+			break
+		}
+		if n.Nick == r.Node {
+			e.Node = n.Identifier
+		}
+	}
+	return e
+}
+
+func userOf(r *records.Record) string {
+	return caller.Caller{User: r.User, Address: r.Address}.String()
+}
+
+// unexpected is in the text of a record about an exit that is a failure.
+const unexpected = "not expected"
+
+// recordLevel grades a record by its text, because the nodes do not send its alarm.
+func recordLevel(r *records.Record) string {
+	says := func(text string) bool { return strings.Contains(r.Text, text) }
+	switch {
+	case r.State == "FATAL", r.State == "UNKNOWN", r.State == "EXITED" && says(unexpected), r.Kind == records.Master && says(" is lost"):
+		return "bad"
+	case r.State == "BACKOFF", r.Kind == records.Refused, r.Result != "" && r.Result != "ok", r.State == "RUNNING" && says(" is unhealthy: "):
+		return "warn"
+	case r.State == "RUNNING":
+		return "good"
+	}
+	return "info"
+}
