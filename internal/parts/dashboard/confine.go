@@ -26,6 +26,7 @@ var partial = map[string]func(who caller.Caller, q url.Values) bool{
 	"GET /ui/api/snapshot": anything, "GET /ui/api/stream": anything, "POST /ui/api/stream/{conn}": anything, "GET /ui/api/jobs": anything, "POST /ui/api/jobs": anything,
 	"GET /ui/api/moments": anything, "GET /ui/api/sequences": anything, "GET /ui/api/previews": anything, "GET /ui/api/rules": anything, "GET /ui/api/ops/{question}": anything, "POST /ui/api/ops/{deed}": anything, "GET /ui/api/signout": anything, "POST /ui/api/forecast": anything,
 	"GET /ui/api/log": namesOwn, "GET /ui/api/log/file": namesOwn, "GET /ui/api/log/search": namesOwn, "GET /ui/api/config": namesOwn,
+	"GET /ui/api/runs": namesOwn, "GET /ui/api/checks": namesOwn,
 	"GET /ui/api/stats": func(who caller.Caller, q url.Values) bool { return q.Get("process") == "" || namesOwn(who, q) },
 	"GET /ui/api/usage": func(who caller.Caller, q url.Values) bool {
 		return !slices.ContainsFunc(rpc.SplitList(q.Get("process")), func(name string) bool { return !ownLog(who, name, "") })
@@ -110,7 +111,7 @@ func (o own) node(n *Node) bool {
 // application leaves out the other processes, and what is said of all together unless it is about his alone.
 func (o own) application(a *Application) bool {
 	if !o.MayAll(a.Name) {
-		a.Verdict, a.Formula = "", ""
+		a.Verdict, a.Formula, a.Partial = "", "", true
 	}
 	a.Processes = filter(o, a.Processes, func(p *Process) bool { return o.May(p.Name) })
 	return len(a.Processes) > 0

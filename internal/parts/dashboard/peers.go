@@ -29,6 +29,7 @@ func (d *Dashboard) Peers() http.Handler {
 	mux.HandleFunc("GET "+PeerPath+"file", d.takeFile)
 	mux.HandleFunc("GET "+PeerPath+"search", d.serveSearch)
 	mux.HandleFunc("GET "+PeerPath+"stats", d.serveStats)
+	mux.HandleFunc("GET "+PeerPath+"checks", d.serveChecks)
 	mux.HandleFunc("GET "+PeerPath+"usage", d.serveUsage)
 	mux.HandleFunc("GET "+PeerPath+"config", d.serveConfig)
 	return mux
