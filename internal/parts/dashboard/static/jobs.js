@@ -29,7 +29,7 @@ function title(r) {
 
 const typed = new Set(['drain', 'restart_node', 'shutdown_node', 'restart_cluster', 'shutdown_cluster']);
 const effects = {
-  disable: 'The program stays down until a user enables it.',
+  disable: 'The program is not started again until a user enables it.',
   drain: 'The cluster moves the managed processes to other nodes. It starts nothing on this node until a user lets it in again.',
   undrain: 'The cluster starts processes on this node again. Processes that have moved stay where they are.',
 };
@@ -53,7 +53,7 @@ export async function act(...requests) {
     if (first.action === 'conciliate') say.unshift(`${first.strategy}: ${conciliations[first.strategy]}.`);
     if (first.action.endsWith('_node') && first.node === state.cluster.self) say.push('This node serves this page.');
     if (effects[first.action]) say.unshift(effects[first.action]);
-    if (wipes) say.push('This erases the logs permanently:');
+    if (wipes) say.push('These logs are erased for good:');
     if (list.length) say.push(`${sum(list)}:`);
     if (!await ask({ title: `${name}?`, say, list: wipes ? requests.map(erased) : list.map(([, s]) => s), typed: word, danger: wipes || f.stops.length > 0, verb: one && (word || first.action === 'undrain') ? verbs[first.action] : verbs[first.action].split(' ')[0] })) return;
   }

@@ -25,12 +25,12 @@ function useEntries(filter, paused) {
       const range = older ? { until: iso(list.at(-1).time + 0.001) } : since ? { since: iso(Math.max(since, list.at(-1).time - 0.001)) } : {};
       const fresh = (await get('moments', { ...filter, ...range, limit: portion })).moments.reverse();
       const known = new Set(list.map((e) => e.key)), whole = fresh.length < portion;
-      if (older) [list, end] = [[...list, ...fresh.filter((e) => !known.has(e.key))], whole];
+      if (older) [list, end] = [[...list, ...fresh.filter((e) => !known.has(e.key))], whole || fresh.every((e) => known.has(e.key))];
       else if (since && whole) list = [...fresh, ...list.filter((e) => e.time < since)];
       else [list, end] = [fresh, whole];
     };
     const next = (older = false) => {
-      queue = queue.then(() => current.current === next && step(older)).then(() => '', (e) => e.message).then((error) => { if (current.current === next) set({ list, end, error }); });
+      queue = queue.then(() => current.current === next && step(older && list.length > 0)).then(() => '', (e) => e.message).then((error) => { if (current.current === next) set({ list, end, error }); });
       return queue;
     };
     return next;
