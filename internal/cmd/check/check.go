@@ -12,10 +12,10 @@ import (
 	"strings"
 
 	"github.com/supvisors/supvisors/internal/cluster"
-	"github.com/supvisors/supvisors/internal/cmd/check/advice"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/service/advice"
 	"github.com/supvisors/supvisors/internal/service/directory/render"
 )
 
