@@ -18,20 +18,32 @@ func Load(path string, flags Flags) (*Config, error) { return LoadWith(path, fla
 // LoadWith is Load with another function that reads files, if one is given, such as one that refuses files without a signature. If it returns an
 // *fs.PathError, an included file is left out with a warning. Any other error is a problem.
 func LoadWith(path string, flags Flags, read func(path string) ([]byte, error)) (*Config, error) {
-	return load(path, flags, read, false)
+	return load(path, flags, parserWith(read), false)
 }
 
 // LoadPartly is LoadWith for callers that can use a part of the configuration. A mistake in a program or group moves that group from Groups to Broken. Any
 // other mistake is an error.
 func LoadPartly(path string, flags Flags, read func(path string) ([]byte, error)) (*Config, error) {
-	return load(path, flags, read, true)
+	return load(path, flags, parserWith(read), true)
 }
 
-func load(path string, flags Flags, read func(path string) ([]byte, error), partly bool) (*Config, error) {
+// LoadDraft is LoadPartly for the configuration as it will be once the draft is on the disk.
+func LoadDraft(path string, flags Flags, draft ini.Draft) (*Config, error) {
+	return load(path, flags, draft.Load, true)
+}
+
+// parser reads the main file and the files that it includes.
+type parser func(path string, vars ini.Vars) (*ini.Document, error)
+
+func parserWith(read func(path string) ([]byte, error)) parser {
+	return func(path string, vars ini.Vars) (*ini.Document, error) { return ini.LoadWith(path, vars, read) }
+}
+
+func load(path string, flags Flags, parse parser, partly bool) (*Config, error) {
 	l, err := newLoader(path, flags)
 	if err == nil {
 		l.partly = partly
-		l.doc, err = ini.LoadWith(path, l.global(), read)
+		l.doc, err = parse(path, l.global())
 	}
 	if err != nil {
 		return nil, &Error{Problems: fileProblems(path, err)}
@@ -162,6 +174,21 @@ func (c *Config) ProgramSection(program string) ini.Position {
 		}
 	}
 	return ini.Position{}
+}
+
+// IncludePatterns returns the absolute patterns of [include].
+func (c *Config) IncludePatterns() []string {
+	l := c.source.again()
+	patterns, _, _ := l.doc.Patterns(l.here, l.global()) // an error means that there is no [include]: the load has refused all others
+	return patterns
+}
+
+// ProgramOf returns the program that a section defines, "" for a section of another kind.
+func ProgramOf(section string) string {
+	if kind, name, _ := strings.Cut(section, ":"); slices.Contains(kindNames[:], kind) {
+		return name
+	}
+	return ""
 }
 
 // WithNumprocs returns the configuration as it is when the program's section says numprocs=n.

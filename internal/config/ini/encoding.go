@@ -28,11 +28,7 @@ const byteOrderMark = "\ufeff"
 // decode returns the text of a file in UTF-8. UTF-16 is known by its byte-order mark, or by the zeros beside the first letter. A file in a code page
 // is good as long as only its comments have letters of it.
 func decode(file, text string) (string, error) {
-	order, wide := utf.BigEndian, strings.HasPrefix(text, "\xfe\xff") || len(text) > 3 && text[0] == 0 && text[1] != 0
-	if strings.HasPrefix(text, "\xff\xfe") || len(text) > 3 && text[0] != 0 && text[1] == 0 {
-		order, wide = utf.LittleEndian, true
-	}
-	if wide {
+	if order, wide := utf16Order(text); wide {
 		decoded, err := utf.UTF16(order, utf.UseBOM).NewDecoder().String(text)
 		if err != nil || strings.ContainsRune(decoded, utf8.RuneError) {
 			return "", &EncodingError{Position{File: file}, fmt.Sprintf("%s begins as UTF-16, but is damaged: save it as UTF-8", Repr(file))}
@@ -59,6 +55,13 @@ func decode(file, text string) (string, error) {
 		at += len(line)
 	}
 	return text, nil
+}
+
+func utf16Order(text string) (order utf.Endianness, wide bool) {
+	if strings.HasPrefix(text, "\xff\xfe") || len(text) > 3 && text[0] != 0 && text[1] == 0 {
+		return utf.LittleEndian, true
+	}
+	return utf.BigEndian, strings.HasPrefix(text, "\xfe\xff") || len(text) > 3 && text[0] == 0 && text[1] != 0
 }
 
 // invalid returns where the text is not UTF-8, -1 when it is.

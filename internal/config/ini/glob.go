@@ -53,12 +53,17 @@ func namesIn(dir, base string) []string {
 	}
 	var names []string
 	for _, e := range entries {
-		hidden := strings.HasPrefix(e.Name(), ".") && !strings.HasPrefix(base, ".")
-		if !hidden && match([]rune(base), []rune(e.Name())) {
+		if matches(base, e.Name()) {
 			names = append(names, e.Name())
 		}
 	}
 	return names
+}
+
+// matches reports whether the last element of a pattern finds a name.
+func matches(base, name string) bool {
+	hidden := strings.HasPrefix(name, ".") && !strings.HasPrefix(base, ".")
+	return !hidden && match([]rune(base), []rune(name))
 }
 
 func splitPath(p string) (dir, base string) {

@@ -22,6 +22,10 @@ func LoadWith(path string, vars Vars, read func(path string) ([]byte, error)) (*
 	if read == nil {
 		read = os.ReadFile
 	}
+	return load(path, vars, read, Glob)
+}
+
+func load(path string, vars Vars, read func(path string) ([]byte, error), glob func(pattern string) []string) (*Document, error) {
 	d, err := loadOne(path, read, nil)
 	if err != nil || !d.Has("include") {
 		return d, err
@@ -31,22 +35,34 @@ func LoadWith(path string, vars Vars, read func(path string) ([]byte, error)) (*
 		return nil, fmt.Errorf("could not read config file %s: %w", path, err)
 	}
 	d.expandHere(base)
-	files, ok := d.Lookup("include", "files")
-	if !ok {
-		return nil, &IncludeError{d.Header("include"), errors.New(".ini file has [include] section, but no files setting")}
-	}
-	patterns, err := Expand(files.Text, "include.files", vars)
+	patterns, pos, err := d.Patterns(base, vars)
 	if err != nil {
-		return nil, &IncludeError{files.Pos, err}
+		return nil, err
 	}
 	var errs []error
-	for _, pattern := range strings.FieldsFunc(patterns, isSpace) {
-		errs = append(errs, d.include(join(base, pattern), files.Pos, read))
+	for _, pattern := range patterns {
+		errs = append(errs, d.include(pattern, glob(pattern), pos, read))
 	}
 	if err := errors.Join(errs...); err != nil {
 		return nil, err
 	}
 	return d, nil
+}
+
+// Patterns returns the absolute patterns of [include], and the position of their option. base is the directory of the main file.
+func (d *Document) Patterns(base string, vars Vars) (patterns []string, pos Position, err error) {
+	files, ok := d.Lookup("include", "files")
+	if !ok {
+		return nil, pos, &IncludeError{d.Header("include"), errors.New(".ini file has [include] section, but no files setting")}
+	}
+	text, err := Expand(files.Text, "include.files", vars)
+	if err != nil {
+		return nil, pos, &IncludeError{files.Pos, err}
+	}
+	for _, pattern := range strings.FieldsFunc(text, isSpace) {
+		patterns = append(patterns, join(base, pattern))
+	}
+	return patterns, files.Pos, nil
 }
 
 // IncludeError is a fault of the [include] section itself, or that a file it names was refused.
@@ -104,8 +120,7 @@ func isSystem(err error) bool {
 	return errors.As(err, &system)
 }
 
-func (d *Document) include(pattern string, pos Position, read func(path string) ([]byte, error)) error {
-	files := Glob(pattern)
+func (d *Document) include(pattern string, files []string, pos Position, read func(path string) ([]byte, error)) error {
 	if len(files) == 0 {
 		d.Skipped = append(d.Skipped, Skipped{Path: pattern, Pos: pos})
 	}
