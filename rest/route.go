@@ -76,7 +76,7 @@ var variants = map[string][]variant{
 }
 
 // queryFields are the parameters that are never in the path.
-var queryFields = []string{"wait", "extra_args", "path", "n"}
+var queryFields = []string{"wait", "extra_args", "path", "n", "version", "text"}
 
 // routesOf derives the routes of all rows, in the order of their names. Old names of rows have none.
 func routesOf(table *rpc.Table) []*route {

@@ -66,6 +66,7 @@ type Supervisord struct {
 	Audit        bool             // also record calls that change something in the audit trail
 	AuditBytes   int64            // the size at which the audit trail is rotated
 	AuditBackups int              // old files that are kept
+	EditPrograms bool             // admins may change the sections of programs
 	Leftovers    Leftovers        // what to do with the children of a daemon that was killed
 	Environment  []process.EnvVar // also in the Environment of each Spec
 }

@@ -40,6 +40,7 @@ func (d *Supervisord) options(s *section) []option {
 		row("audit", "false", "also record each call that changes something in a file that reveals later edits", &d.Audit, ini.Bool),
 		row("audit_maxbytes", "50MB", "the size at which the audit trail is rotated", &d.AuditBytes, ini.ByteSize),
 		row("audit_backups", "10", "how many rotated audit files are kept", &d.AuditBackups, parseCount),
+		row("edit_programs", "false", "let admins edit programs in the dashboard, and so run any command as the user of the daemon", &d.EditPrograms, ini.Bool),
 	}
 }
 

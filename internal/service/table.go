@@ -14,6 +14,7 @@ import (
 	"github.com/supvisors/supvisors/internal/process/caller"
 	"github.com/supvisors/supvisors/internal/service/directory"
 	"github.com/supvisors/supvisors/internal/service/doctor"
+	"github.com/supvisors/supvisors/internal/service/edit"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/internal/supervisor/logfile"
 	"github.com/supvisors/supvisors/internal/supervisor/stats"
@@ -37,6 +38,7 @@ type Deps struct {
 	ReadConfig func(file string) (*config.Config, error)
 	Running    *config.Config // what the daemon began with; nil when that is not known
 	Tokens     *auth.Tokens   // of scripts; nil for none
+	Editor     *edit.Editor   // shows and changes the sections of programs; without it these rows are missing
 	// Image tells which binary runs, and Upgrade has the daemon become another one ("" for the one by which it was started): it returns when that is sure to
 	// be tried, or why it is not. Without Upgrade these rows are missing.
 	Image   func() Image
@@ -64,7 +66,7 @@ type Deps struct {
 
 // Remote returns the table of another daemon, which makes each call with call.
 func Remote(call func(ctx context.Context, method string, args rpc.Args) (any, error)) (*rpc.Table, error) {
-	table, err := rpc.NewTable(slices.Concat((&programs{}).methods(), clusterMethods(Deps{}), opsMethods(Deps{}), updateMethods(Deps{}), (&operations{}).methods(), (&operations{}).drainMethods())...)
+	table, err := rpc.NewTable(slices.Concat((&programs{}).methods(), clusterMethods(Deps{}), opsMethods(Deps{}), updateMethods(Deps{}), (&operations{}).methods(), (&operations{}).drainMethods(), configMethods(nil))...)
 	if err != nil {
 		return nil, err
 	}
@@ -88,6 +90,9 @@ func Table(deps Deps) (*rpc.Table, error) {
 	ops := newOperations(deps)
 	if deps.History != nil {
 		rows = append(rows, ops.methods()...)
+	}
+	if deps.Editor != nil {
+		rows = append(rows, configMethods(deps.Editor)...)
 	}
 	if deps.Place != nil {
 		rows = append(rows, ops.drainMethods()...)

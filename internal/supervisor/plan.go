@@ -31,9 +31,17 @@ func (s *Supervisor) Plan(cfg *config.Config) ([]Planned, error) {
 	if err := cfg.Mistakes(); err != nil {
 		return nil, err
 	}
+	return s.PlanGroups(cfg, func(string) bool { return true })
+}
+
+// PlanGroups is Plan for an update of some groups. Mistakes in the others do not count.
+func (s *Supervisor) PlanGroups(cfg *config.Config, wanted func(group string) bool) ([]Planned, error) {
 	to, all := load(cfg), []Planned{}
 	changes := s.changes(cfg)
 	for _, name := range slices.Concat(changes.Removed, changes.Changed, changes.Added) {
+		if !wanted(name) {
+			continue
+		}
 		u, err := s.newUpdate(to, name)
 		if err != nil {
 			return nil, err

@@ -16,6 +16,7 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/service"
 	"github.com/supvisors/supvisors/internal/service/directory"
+	"github.com/supvisors/supvisors/internal/service/edit"
 	"github.com/supvisors/supvisors/internal/service/health"
 	"github.com/supvisors/supvisors/rpc"
 )
@@ -40,6 +41,7 @@ func (m *Part) Open(b *base.Base) (err error) {
 		}
 		return b.Read(file, config.LoadPartly)
 	}
+	d.Editor = edit.New(edit.Config{Supervisor: b.Supervisor, Flags: b.Flags, Locked: m.editingLocked})
 	var others directory.Cluster
 	if c := b.Cluster; c != nil {
 		watched.Cluster, watched.Collector, watched.Statistics = driver{c.Node}, c.Collector, c.Statistics

@@ -11,6 +11,7 @@ import (
 	"log/slog"
 	"net"
 	"os"
+	"strings"
 
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/config/ini"
@@ -47,14 +48,30 @@ var fileChecks = []func(context.Context, *source){checkSockets, checkControl, ch
 // Check returns all findings for a configuration; here is the directory of its main file, absolute.
 func Check(ctx context.Context, doc *ini.Document, here string, m Machine) []Finding {
 	s := newSource(doc, here, m)
-	s.addPrograms()
-	for _, p := range s.programs {
-		for _, check := range programChecks {
-			check(p)
-		}
-	}
+	s.checkPrograms(func(string) bool { return true })
 	for _, check := range fileChecks {
 		check(ctx, s)
 	}
 	return s.found
+}
+
+// CheckSection returns the findings for the program of one section. The document has the draft in place of the files on the disk.
+func CheckSection(doc *ini.Document, here string, m Machine, draft ini.Draft, section string) []Finding {
+	s := newSource(doc, here, m)
+	for file, data := range draft {
+		s.files[file] = strings.Split(string(data), "\n")
+	}
+	s.checkPrograms(func(name string) bool { return name == section })
+	return s.found
+}
+
+func (s *source) checkPrograms(wanted func(section string) bool) {
+	s.addPrograms()
+	for _, p := range s.programs {
+		if wanted(p.section.name) {
+			for _, check := range programChecks {
+				check(p)
+			}
+		}
+	}
 }

@@ -6,6 +6,8 @@ import (
 	"net"
 	"path/filepath"
 	"strings"
+
+	"github.com/supvisors/supvisors/internal/config/ini"
 )
 
 // checkLogins finds ports without a login, and passwords that other users can read.
@@ -23,7 +25,14 @@ func checkLogins(_ context.Context, s *source) {
 		}
 	}
 	for _, e := range s.servers() {
-		if _, protected := e.option("username"); e.path != "" || protected || users || isLoopback(e.host) {
+		if _, protected := e.option("username"); e.path != "" || protected || users {
+			continue
+		}
+		v, _ := s.section("supervisord").option("edit_programs")
+		if on, _ := ini.Bool(v.Text); on {
+			s.section("supervisord").report(slog.LevelWarn, "edit_programs", "editing stays off, because [%s] has no login: add username and password, or a section [user:NAME]", e.name)
+		}
+		if isLoopback(e.host) {
 			continue
 		}
 		level := slog.LevelWarn

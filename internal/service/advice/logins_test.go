@@ -17,6 +17,7 @@ func TestLogins(t *testing.T) {
 		{"public", "[inet_http_server]\nport=198.51.100.7:1", []string{"WARN 2: [inet_http_server] port: " + open}},
 		{"with a login", "[inet_http_server]\nport=198.51.100.7:1\nusername=a\npassword={SHA}b", nil},
 		{"with a user", user + "[inet_http_server]\nport=198.51.100.7:1", nil},
+		{"editing", "[supervisord]\nedit_programs=true\n[inet_http_server]\nport=127.0.0.1:1", []string{"WARN 2: [supervisord] edit_programs: editing stays off"}},
 		{"a socket", "[unix_http_server]\nfile=/run/sup.sock", nil},
 		{"a password as it is", "[user:a]\npassword=geheim", []string{"INFO 2: [user:a] password: the password of a can be read here: write the line that supervisorctl passwd makes"}},
 	} {

@@ -1,0 +1,179 @@
+package edit
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"time"
+	"unicode"
+	"unicode/utf8"
+
+	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/config/ini"
+	"github.com/supvisors/supvisors/internal/process/caller"
+	"github.com/supvisors/supvisors/rpc"
+)
+
+// edit is a change of one file.
+type edit struct {
+	program       string
+	old, new      file
+	before, after string // the section; "" for none
+	user          string
+	time          time.Time
+}
+
+func refusal(format string, args ...any) error {
+	return rpc.NewFault(rpc.IncorrectParameters, fmt.Sprintf(format, args...))
+}
+
+// prepare returns the file as a change would leave it.
+func (e *Editor) prepare(ctx context.Context, c Change) (ed *edit, err error) {
+	if why := e.lockedFor(ctx); why != "" {
+		return nil, rpc.NewFault(rpc.Forbidden, why)
+	}
+	switch c.Action {
+	case Write:
+		if err = checkText(c); err == nil {
+			ed, err = e.replace(c, strings.TrimSpace(c.Text)+"\n")
+		}
+	case Remove:
+		ed, err = e.replace(c, "")
+	case Undo:
+		ed, err = e.undo(c)
+	default:
+		err = refusal("the action is none of %s, %s and %s", Write, Remove, Undo)
+	}
+	if err != nil {
+		return nil, err
+	}
+	ed.program, ed.user, ed.time = c.Program, caller.From(ctx).User, time.Now()
+	return ed, nil
+}
+
+// checkText accepts one section of the program, and nothing else.
+func checkText(c Change) error {
+	control := func(r rune) bool { return unicode.IsControl(r) && !strings.ContainsRune("\t\r\n", r) || r == '\ufeff' }
+	if len(c.Text) > maxText || !utf8.ValidString(c.Text) || strings.ContainsFunc(c.Text, control) {
+		return refusal("the text must be UTF-8 without control characters, and %d kB at most", maxText>>10)
+	}
+	w, err := ini.ReadWritten([]byte(strings.TrimSpace(c.Text)))
+	if err != nil || len(w.Sections) != 1 || w.Sections[0].From != 0 || c.Program == "" || config.ProgramOf(w.Sections[0].Name) != c.Program {
+		return refusal("the text must begin with the header of the program, such as [program:%s], and have no other section", c.Program)
+	}
+	return nil
+}
+
+// replace puts a text in place of the section of the program. "" removes the section.
+func (e *Editor) replace(c Change, text string) (*edit, error) {
+	places := e.find(c.Program)
+	switch {
+	case len(places) == 0 && (text == "" || c.Version != ""):
+		return nil, rpc.NewFault(rpc.BadName, "no configuration file has the program "+c.Program)
+	case len(places) == 0:
+		return e.add(c.Program, text)
+	case c.Version == "":
+		return nil, rpc.NewFault(rpc.AlreadyAdded, places[0].path+" has the program "+c.Program+" already")
+	case c.Version != places[0].version():
+		return nil, changedFault(places[0].path)
+	}
+	if why := locked(places); why != "" {
+		return nil, rpc.NewFault(rpc.Failed, why)
+	}
+	p := places[0]
+	data, err := p.written.Replace(p.span, text)
+	if err != nil {
+		return nil, err
+	}
+	now, err := ini.ReadWritten(data)
+	if err != nil {
+		return nil, err
+	}
+	if !slices.Equal(others(p.written, c.Program), others(now, c.Program)) || len(data) > maxFile {
+		return nil, refusal("the change would join the next section to this one, or make the file too large. Edit %s on the host", p.path)
+	}
+	ed := &edit{old: p.file, new: p.file, before: p.written.Text(p.span), after: text}
+	blank := !slices.ContainsFunc(now.Lines, func(l ini.Line) bool { return strings.TrimSpace(l.Code+l.Comment) != "" })
+	if ed.new.data = append([]byte{}, data...); blank && e.mayVanish(p.path) {
+		ed.new.data = nil
+	}
+	return ed, nil
+}
+
+// others returns the headers of all other sections. An indented header can become a part of the value above it.
+func others(w *ini.Written, program string) (names []string) {
+	for _, s := range w.Sections {
+		if config.ProgramOf(s.Name) != program {
+			names = append(names, s.Name)
+		}
+	}
+	return names
+}
+
+// mayVanish reports whether the path is a plain file that [include] does not name literally.
+func (e *Editor) mayVanish(path string) bool {
+	info, err := os.Lstat(path)
+	return err == nil && info.Mode().IsRegular() && !slices.Contains(e.Supervisor.Loaded().IncludePatterns(), path)
+}
+
+func (e *Editor) add(program, text string) (*edit, error) {
+	const letters = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-."
+	if len(program) > 64 || strings.Trim(program, letters) != "" || program[0] == '.' {
+		return nil, refusal("the name of a new program has up to 64 letters, digits, _, - and dots, and does not begin with a dot")
+	}
+	f, why := e.newFile(program)
+	if why != "" {
+		return nil, rpc.NewFault(rpc.Failed, why)
+	}
+	if _, err := os.Lstat(f.path); err == nil {
+		return nil, rpc.NewFault(rpc.AlreadyAdded, f.path+" exists already. Choose another name")
+	}
+	ed := &edit{old: f, new: f, after: text}
+	var err error
+	ed.new.data, err = new(ini.Written).Replace(ini.Span{}, text)
+	return ed, err
+}
+
+// newFile returns the file for a new program, by the first pattern that allows one, or why there is none. It gets the mode of the main file.
+func (e *Editor) newFile(program string) (f file, why string) {
+	f = file{mode: 0o600, uid: -1, gid: -1}
+	if info, err := os.Stat(e.mainFile()); err == nil {
+		f.mode |= info.Mode().Perm() & 0o044
+	}
+	why = "A new program needs a pattern with one star in [include], such as files=conf.d/*.conf."
+	for _, pattern := range e.Supervisor.Loaded().IncludePatterns() {
+		if f.path = ini.NewFile(pattern, program); f.path != "" {
+			if why = f.locked(); why == "" {
+				break
+			}
+		}
+	}
+	return f, why
+}
+
+func (e *Editor) undo(c Change) (*edit, error) {
+	past := e.changes()
+	i := slices.IndexFunc(past, func(ed *edit) bool { return ed.program == c.Program })
+	if i < 0 {
+		return nil, rpc.NewFault(rpc.BadName, "the daemon has kept no change of "+c.Program)
+	}
+	last := past[i]
+	now, err := readFile(last.new.path)
+	switch {
+	case err != nil:
+		return nil, err
+	case now.version() != last.new.version() || now.version() != c.Version:
+		return nil, changedFault(now.path)
+	case now.locked() != "":
+		return nil, rpc.NewFault(rpc.Failed, now.locked())
+	case last.after == "" && len(e.find(c.Program)) > 0:
+		return nil, rpc.NewFault(rpc.AlreadyAdded, "another file has the program "+c.Program+" by now")
+	}
+	ed := &edit{old: now, new: last.old, before: last.after, after: last.before}
+	if now.data != nil {
+		ed.new.mode, ed.new.uid, ed.new.gid = now.mode, now.uid, now.gid
+	}
+	return ed, nil
+}

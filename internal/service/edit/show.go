@@ -1,0 +1,207 @@
+package edit
+
+import (
+	"cmp"
+	"context"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/config/ini"
+	"github.com/supvisors/supvisors/internal/history"
+	"github.com/supvisors/supvisors/rpc"
+)
+
+// Files is the answer of ops.config_files.
+type Files struct {
+	Files  []File `xmlrpc:"files"`
+	Locked string `xmlrpc:"locked"` // why the caller cannot add a program; "" if the caller can
+	Undo   []Past `xmlrpc:"undo"`   // newest first
+}
+
+// File is a configuration file with its programs.
+type File struct {
+	File     string    `xmlrpc:"file"`
+	Problem  string    `xmlrpc:"problem"` // why it cannot be read
+	Programs []Program `xmlrpc:"programs"`
+}
+
+// Program is the place of a program in its file.
+type Program struct {
+	Name string `xmlrpc:"name"`
+	Line int    `xmlrpc:"line"`
+}
+
+// Past is the last change of a program.
+type Past struct {
+	Program string `xmlrpc:"program"`
+	Action  string `xmlrpc:"action"` // added, changed or removed
+	User    string `xmlrpc:"user"`
+	Time    string `xmlrpc:"time"`
+	Version string `xmlrpc:"version"` // for ops.config_undo
+}
+
+// Section is the answer of ops.config_section.
+type Section struct {
+	Parts   []Part `xmlrpc:"parts"`   // several if the header is repeated
+	Locked  string `xmlrpc:"locked"`  // why the caller cannot change it; "" if the caller can
+	Version string `xmlrpc:"version"` // of its file; "" if it is locked
+	Undo    []Past `xmlrpc:"undo"`    // one at most
+}
+
+// Part is the text of a section in one place.
+type Part struct {
+	File string `xmlrpc:"file"`
+	Line int    `xmlrpc:"line"`
+	Text string `xmlrpc:"text"`
+}
+
+// Files lists the files of the configuration as they are on the disk.
+func (e *Editor) Files(ctx context.Context) (*Files, error) {
+	return inTurn(ctx, e.readers, func() (*Files, error) {
+		all := &Files{Files: []File{}, Locked: e.lockedFor(ctx), Undo: []Past{}}
+		for _, path := range e.paths() {
+			shown := File{File: path, Programs: []Program{}}
+			if _, w, err := readWritten(path); err != nil {
+				shown.Problem = err.Error()
+			} else {
+				for _, s := range w.Sections {
+					if name := config.ProgramOf(s.Name); name != "" {
+						shown.Programs = append(shown.Programs, Program{name, s.From + 1})
+					}
+				}
+			}
+			all.Files = append(all.Files, shown)
+		}
+		if all.Locked == "" {
+			_, all.Locked = e.newFile("NAME")
+			all.Undo = e.undoable(func(string) bool { return true })
+		}
+		return all, nil
+	})
+}
+
+// Section returns the section of a program as it is on the disk. Only a caller that may edit on this node sees its secrets.
+func (e *Editor) Section(ctx context.Context, program string) (*Section, error) {
+	return inTurn(ctx, e.readers, func() (*Section, error) {
+		s, places := &Section{Locked: e.lockedFor(ctx), Undo: []Past{}}, e.find(program)
+		if len(places) == 0 {
+			return nil, rpc.NewFault(rpc.BadName, "no configuration file of up to 1 MB has the program "+program)
+		}
+		for _, p := range places {
+			text := p.written.Text(p.span)
+			if s.Locked != "" {
+				text = p.masked()
+			}
+			s.Parts = append(s.Parts, Part{p.path, p.span.From + 1, text})
+		}
+		if s.Locked = cmp.Or(s.Locked, locked(places)); s.Locked == "" {
+			s.Version, s.Undo = places[0].version(), e.undoable(func(name string) bool { return name == program })
+		}
+		return s, nil
+	})
+}
+
+// undoable returns the changes after which their files have not changed again.
+func (e *Editor) undoable(wanted func(program string) bool) []Past {
+	all := []Past{}
+	for _, ed := range slices.Backward(e.changes()) {
+		if !wanted(ed.program) {
+			continue
+		}
+		if now, err := readFile(ed.new.path); err == nil && now.version() == ed.new.version() {
+			action := "changed"
+			if ed.before == "" {
+				action = "added"
+			} else if ed.after == "" {
+				action = "removed"
+			}
+			all = append(all, Past{ed.program, action, ed.user, history.At(ed.time), now.version()})
+		}
+	}
+	return all
+}
+
+func (e *Editor) mainFile() string {
+	cfg := e.Supervisor.Loaded()
+	return filepath.Join(cfg.Here, filepath.Base(cfg.Path))
+}
+
+// paths returns the main file, then the files that its patterns match now.
+func (e *Editor) paths() []string {
+	paths := []string{e.mainFile()}
+	for _, pattern := range e.Supervisor.Loaded().IncludePatterns() {
+		paths = append(paths, ini.Glob(pattern)...)
+	}
+	seen := map[string]bool{}
+	return slices.DeleteFunc(paths, func(path string) (again bool) {
+		again, seen[path] = seen[path], true
+		return again
+	})
+}
+
+// place is a section in its file.
+type place struct {
+	file
+	written *ini.Written
+	span    ini.Span
+}
+
+func readWritten(path string) (file, *ini.Written, error) {
+	f, err := readFile(path)
+	if err != nil {
+		return f, nil, err
+	}
+	w, err := ini.ReadWritten(f.data)
+	return f, w, err
+}
+
+// find returns the sections of a program. It skips files that it cannot read; Files reports them.
+func (e *Editor) find(program string) (places []place) {
+	for _, path := range e.paths() {
+		if f, w, err := readWritten(path); err == nil {
+			for _, s := range w.Sections {
+				if program != "" && config.ProgramOf(s.Name) == program {
+					places = append(places, place{f, w, s})
+				}
+			}
+		}
+	}
+	return places
+}
+
+// locked returns why the section in these places cannot be changed, "" if it can.
+func locked(places []place) string {
+	if len(places) > 1 {
+		return "The program has several sections. Join them on the host to edit it here."
+	}
+	return places[0].locked()
+}
+
+const hidden = "***"
+
+var urlLogin = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`://[^/\s]*@`) })
+
+// masked returns the text without what may be a secret: the environment, logins in addresses, and options that are unknown or commented out.
+func (p place) masked() string {
+	var b strings.Builder
+	for _, line := range p.written.Lines[p.span.From:p.span.To] {
+		code, comment := line.Code, line.Comment
+		secret := line.Key == "environment" || !config.IsOption(p.span.Name, line.Key)
+		switch {
+		case line.Header || strings.TrimSpace(code) == "":
+		case secret && (line.Continues || line.Key == ""):
+			code, comment = "    "+hidden, ""
+		case secret: // a comment sign may have cut a password in two
+			code, comment = code[:strings.IndexAny(code, "=:")+1]+hidden, ""
+		}
+		if at := strings.IndexByte(comment, '='); at >= 0 {
+			comment = comment[:at+1] + hidden
+		}
+		b.WriteString(urlLogin().ReplaceAllString(code+comment, "://"+hidden+"@") + "\n")
+	}
+	return b.String()
+}
