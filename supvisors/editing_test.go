@@ -87,7 +87,7 @@ func TestEditAndUndo(t *testing.T) {
 	text := strings.Replace(s.Parts[0].Text, "/bin/cat ; grün", "/bin/cat -u ; grün", 1)
 	var p edit.Preview
 	e.must(e.as("ada", &p, "check", "cat", "write", s.Version, text))
-	if s.Parts[0].Line != 2 || !p.Valid || len(p.Steps) != 1 || p.Steps[0].Action != "restart" || !slices.Equal(p.Steps[0].Options, []string{"command"}) || e.read("real") != catFile {
+	if s.Parts[0].Line != 2 || !p.Valid || len(p.Steps) != 1 || p.Steps[0].Action != "restart" || !p.Steps[0].Starts || !slices.Equal(p.Steps[0].Options, []string{"command"}) || e.read("real") != catFile {
 		t.Fatalf("%+v\n%+v", s, p)
 	}
 	e.must(e.as("ada", nil, "write", "cat", s.Version, text))
@@ -104,13 +104,18 @@ func TestEditAndUndo(t *testing.T) {
 	if got := e.read("real"); got != catFile {
 		t.Errorf("%q", got)
 	}
+	e.until("it runs again", func() bool { cat = e.pid("cat"); return cat != 0 })
+	e.must(e.as("ada", nil, "write", "cat", s.Version, s.Parts[0].Text+"; more\n"))
+	if e.pid("cat") != cat {
+		t.Error("a comment has restarted it")
+	}
 	var did []string
 	for _, r := range e.history() {
 		if strings.HasPrefix(r.Method, "ops.config") {
 			did = append(did, r.Method+" "+r.Name+" "+r.User)
 		}
 	}
-	if !slices.Equal(did, []string{"ops.config_write cat ada", "ops.config_undo cat ada"}) {
+	if !slices.Equal(did, []string{"ops.config_write cat ada", "ops.config_undo cat ada", "ops.config_write cat ada"}) {
 		t.Errorf("the history has %q", did)
 	}
 	e.until("the audit trail has it", func() bool { return strings.Contains(e.read("pid.state/audit.jsonl"), "ops.config_undo") })

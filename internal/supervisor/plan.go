@@ -12,6 +12,7 @@ type Planned struct {
 	Namespec process.Namespec
 	Action   Action
 	Running  bool     // it would be stopped
+	Starts   bool     // it would be started afterwards
 	Options  []string // names of those that differ, for ChangeAction and RestartAction
 }
 
@@ -56,13 +57,19 @@ func (s *Supervisor) PlanGroups(cfg *config.Config, wanted func(group string) bo
 // plan tells what becomes of one of the processes that are stale.
 func (u *update) plan(name string) Planned {
 	p := Planned{Namespec: process.Namespec{Group: u.name, Process: name}, Action: AddAction, Options: []string{}}
-	m, err := u.current.Load().find(p.Namespec)
-	if err != nil {
-		return p
+	var spec *process.Spec // nil when it is not configured any more
+	if u.now != nil {
+		if i := slices.IndexFunc(u.now.Specs, func(spec *process.Spec) bool { return spec.Name == name }); i >= 0 {
+			spec = u.now.Specs[i]
+		}
 	}
-	p.Running = m.Info().State.IsRunning()
+	m, err := u.current.Load().find(p.Namespec)
+	p.Running = err == nil && m.Info().State.IsRunning()
+	p.Starts = spec != nil && (spec.Autostart || p.Running && u.deps.Elsewhere != nil && u.deps.Elsewhere.Managed(u.name))
 	switch {
-	case u.now == nil || !slices.ContainsFunc(u.now.Specs, func(spec *process.Spec) bool { return spec.Name == name }):
+	case err != nil:
+		return p
+	case spec == nil:
 		p.Action = RemoveAction
 		return p
 	case p.Running:

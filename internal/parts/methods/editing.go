@@ -13,7 +13,7 @@ func (m *Part) editingLocked() string {
 	cfg := b.Config
 	servers := slices.Clone(cfg.Inet)
 	for _, r := range cfg.Rest {
-		if r.Socket == "" && slices.ContainsFunc(r.APIs, func(api string) bool { return api != "device" && api != "agent" }) {
+		if r.Socket == "" && slices.Contains(r.APIs, "supvisors") {
 			servers = append(servers, r.Server)
 		}
 	}

@@ -21,6 +21,7 @@ type edit struct {
 	program       string
 	old, new      file
 	before, after string // the section; "" for none
+	line          int
 	user          string
 	time          time.Time
 }
@@ -94,7 +95,7 @@ func (e *Editor) replace(c Change, text string) (*edit, error) {
 	if !slices.Equal(others(p.written, c.Program), others(now, c.Program)) || len(data) > maxFile {
 		return nil, refusal("the change would join the next section to this one, or make the file too large. Edit %s on the host", p.path)
 	}
-	ed := &edit{old: p.file, new: p.file, before: p.written.Text(p.span), after: text}
+	ed := &edit{old: p.file, new: p.file, before: p.written.Text(p.span), after: text, line: p.span.From + 1}
 	blank := !slices.ContainsFunc(now.Lines, func(l ini.Line) bool { return strings.TrimSpace(l.Code+l.Comment) != "" })
 	if ed.new.data = append([]byte{}, data...); blank && e.mayVanish(p.path) {
 		ed.new.data = nil
@@ -130,10 +131,9 @@ func (e *Editor) add(program, text string) (*edit, error) {
 	if _, err := os.Lstat(f.path); err == nil {
 		return nil, rpc.NewFault(rpc.AlreadyAdded, f.path+" exists already. Choose another name")
 	}
-	ed := &edit{old: f, new: f, after: text}
-	var err error
-	ed.new.data, err = new(ini.Written).Replace(ini.Span{}, text)
-	return ed, err
+	ed := &edit{old: f, new: f, after: text, line: 1}
+	ed.new.data = []byte(text)
+	return ed, nil
 }
 
 // newFile returns the file for a new program, by the first pattern that allows one, or why there is none. It gets the mode of the main file.
@@ -171,7 +171,7 @@ func (e *Editor) undo(c Change) (*edit, error) {
 	case last.after == "" && len(e.find(c.Program)) > 0:
 		return nil, rpc.NewFault(rpc.AlreadyAdded, "another file has the program "+c.Program+" by now")
 	}
-	ed := &edit{old: now, new: last.old, before: last.after, after: last.before}
+	ed := &edit{old: now, new: last.old, before: last.after, after: last.before, line: last.line}
 	if now.data != nil {
 		ed.new.mode, ed.new.uid, ed.new.gid = now.mode, now.uid, now.gid
 	}

@@ -16,6 +16,7 @@ import (
 // Preview is the answer of ops.config_check.
 type Preview struct {
 	File     string    `xmlrpc:"file"`
+	Line     int       `xmlrpc:"line"`   // of the header
 	Before   string    `xmlrpc:"before"` // the section; "" for none
 	After    string    `xmlrpc:"after"`
 	Valid    bool      `xmlrpc:"valid"` // no finding is an error
@@ -36,7 +37,7 @@ type Step struct {
 	Name    string   `xmlrpc:"name"`
 	Action  string   `xmlrpc:"action"`
 	Running bool     `xmlrpc:"running"` // it is stopped
-	Starts  bool     `xmlrpc:"starts"`  // it has autostart afterwards
+	Starts  bool     `xmlrpc:"starts"`  // it is started afterwards
 	Options []string `xmlrpc:"options"`
 }
 
@@ -52,7 +53,7 @@ func (p *Preview) report(level slog.Level, problem config.Problem) {
 
 // preview checks and plans the configuration with the new file.
 func (e *Editor) preview(ed *edit) (*Preview, error) {
-	p := &Preview{File: ed.new.path, Before: ed.before, After: ed.after, Valid: true, Findings: []Finding{}, Steps: []Step{}}
+	p := &Preview{File: ed.new.path, Line: ed.line, Before: ed.before, After: ed.after, Valid: true, Findings: []Finding{}, Steps: []Step{}}
 	main, draft := e.mainFile(), ini.Draft{ed.new.path: ed.new.data}
 	cfg, err := config.LoadDraft(main, e.Flags, draft)
 	if bad, ok := errors.AsType[*config.Error](err); ok {
@@ -132,9 +133,7 @@ func (e *Editor) groupsOf(program string, cfg *config.Config) (names []string) {
 func (e *Editor) plan(p *Preview, cfg *config.Config) error {
 	planned, err := e.Supervisor.PlanGroups(cfg, func(group string) bool { return slices.Contains(p.groups, group) })
 	for _, one := range planned {
-		g, _ := cfg.Group(one.Namespec.Group)
-		starts := slices.ContainsFunc(g.Specs, func(s *process.Spec) bool { return s.Name == one.Namespec.Process && s.Autostart })
-		p.Steps = append(p.Steps, Step{one.Namespec.String(), string(one.Action), one.Running, starts, one.Options})
+		p.Steps = append(p.Steps, Step{one.Namespec.String(), string(one.Action), one.Running, one.Starts, one.Options})
 	}
 	return err
 }
