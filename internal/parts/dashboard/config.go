@@ -1,6 +1,8 @@
 package dashboard
 
 import (
+	"cmp"
+	"encoding/json"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -11,7 +13,36 @@ import (
 
 // configRoutes are the routes that show and change the configuration.
 func (d *Dashboard) configRoutes() map[string]http.HandlerFunc {
-	return map[string]http.HandlerFunc{"GET /ui/api/config": d.serveConfig}
+	return map[string]http.HandlerFunc{"GET /ui/api/config": d.serveConfig, "POST /ui/api/config/{method}": d.serveEditor}
+}
+
+// serveEditor calls one of the rows ops.config_* on a node.
+func (d *Dashboard) serveEditor(w http.ResponseWriter, r *http.Request) {
+	var call struct {
+		Node string
+		Args []string
+	}
+	if !readJSON(w, r, &call) {
+		return
+	}
+	node, ok := d.nodeOf(w, url.Values{"node": {call.Node}})
+	if !ok {
+		return
+	}
+	var args []any
+	for _, arg := range call.Args {
+		args = append(args, arg)
+	}
+	value, err := d.call(r.Context(), node, "ops.config_"+r.PathValue("method"), args...)
+	var data []byte
+	if err == nil {
+		data, err = rpc.AppendJSON(nil, value)
+	}
+	if err != nil {
+		refuse(w, cmp.Or(statuses[rpc.AsFault(err).Code], http.StatusBadRequest), faultText(err))
+		return
+	}
+	answer(w, http.StatusOK, json.RawMessage(data))
 }
 
 // serveConfig answers with the configuration of a process on a node, and the rules that hold for it there.

@@ -13,10 +13,11 @@ import (
 
 // needs is the access that routes take which are no GET. One that is not here is for those who may do everything.
 var needs = map[string]rpc.Access{
-	"POST /ui/api/stream/{conn}": rpc.Read,
-	"POST /ui/api/forecast":      rpc.Read,
-	"POST /ui/api/ops/{deed}":    rpc.Read, // the row judges, and the history has whom it refused
-	"POST /ui/api/jobs":          rpc.Act,  // the least of them; takeJob looks at what it is
+	"POST /ui/api/stream/{conn}":   rpc.Read,
+	"POST /ui/api/forecast":        rpc.Read,
+	"POST /ui/api/ops/{deed}":      rpc.Read, // the row judges, and the history has whom it refused
+	"POST /ui/api/config/{method}": rpc.Read, // the row judges
+	"POST /ui/api/jobs":            rpc.Act,  // the least of them; takeJob looks at what it is
 }
 
 // partial are the routes for those who have only some programs, with what a request must name. A route that is not here is closed to them.
@@ -27,7 +28,8 @@ var partial = map[string]func(who caller.Caller, q url.Values) bool{
 	"GET /ui/api/moments": anything, "GET /ui/api/sequences": anything, "GET /ui/api/previews": anything, "GET /ui/api/rules": anything, "GET /ui/api/ops/{question}": anything, "POST /ui/api/ops/{deed}": anything, "GET /ui/api/signout": anything, "POST /ui/api/forecast": anything,
 	"GET /ui/api/log": namesOwn, "GET /ui/api/log/file": namesOwn, "GET /ui/api/log/search": namesOwn, "GET /ui/api/config": namesOwn,
 	"GET /ui/api/runs": namesOwn, "GET /ui/api/checks": namesOwn,
-	"GET /ui/api/stats": func(who caller.Caller, q url.Values) bool { return q.Get("process") == "" || namesOwn(who, q) },
+	"POST /ui/api/config/{method}": anything, // the rows refuse other programs
+	"GET /ui/api/stats":            func(who caller.Caller, q url.Values) bool { return q.Get("process") == "" || namesOwn(who, q) },
 	"GET /ui/api/usage": func(who caller.Caller, q url.Values) bool {
 		return !slices.ContainsFunc(rpc.SplitList(q.Get("process")), func(name string) bool { return !ownLog(who, name, "") })
 	},
