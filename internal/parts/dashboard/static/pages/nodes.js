@@ -7,6 +7,7 @@ import { get, path, view } from '../router.js';
 import { admin, confined, copyAt, copyLook, copyWord, counts, failed, health, hostLoad, isUp, look, lost, missing, nodeWord, planned, readOnly, serves, tone, trouble } from '../facts.js';
 import { AppDeeds, Deeds, act } from '../jobs.js';
 import { Chart } from '../chart.js';
+import { NodeConfig } from '../config.js';
 import { LogView } from '../log.js';
 import { hostSamples, useGauges } from '../gauges.js';
 import { AppWhy, Why } from '../ops.js';
@@ -115,7 +116,7 @@ export function NodePage({ args: [id, tab = ''], query }) {
   const away = serves(n) ? '' : `${n.nick} is down`;
   const here = [...state.processes.values()].filter((p) => copyAt(p, n.id));
   const deed = (action, label, danger, why) => html`<${Act} does label=${label} danger=${danger} why=${away || why} onClick=${() => act({ action, node: n.id })} />`;
-  const tabs = [['Processes', ''], ['Host', 'host'], ...(confined ? [] : [['Log', 'log']]), ['History', 'history']];
+  const tabs = [['Processes', ''], ['Host', 'host'], ...(confined ? [] : [['Log', 'log']]), ['History', 'history'], ['Configuration', 'config']];
   const drain = state.cluster.clustered && (n.drained ? deed('undrain', 'Let in again') : deed('drain', 'Drain', true));
   return html`<${Head} title=${n.nick} acts=${html`${admin && deed('update', 'Update')}${deed('start_all', 'Start all', false, whyNotHere('start', here, n.id))}${deed('stop_all', 'Stop all', true, whyNotHere('stop', here, n.id))}${admin && [drain, deed('restart_node', 'Restart', true), deed('shutdown_node', 'Shut down', true)]}<a class="b" href=${path(['logs'], { node: n.nick })}>Logs of its programs</a>`}>
       <${State} word=${nodeWord(n)} /><${Why} name=${n.nick} word=${nodeWord(n)} full />${!n.drained && html`<span>for <${Since} t=${n.since} /></span>`}${n.id === state.cluster.master && html`<span>Master</span>`}${remark(n) && html`<span class="badge">${remark(n)}</span>`}
@@ -126,6 +127,7 @@ export function NodePage({ args: [id, tab = ''], query }) {
     <${Tabs} label="Views of the node" tabs=${tabs.map(([name, t]) => [name, path(['nodes', n.nick, ...(t ? [t] : [])]), t === tab])} />
     ${lost(n) && html`<div class="hatch note"><${Went} n=${n} /></div>`}
     ${tab === 'host' ? html`<${Host} key=${n.id} id=${n.id} query=${query} />`
+    : tab === 'config' ? html`<${NodeConfig} key=${n.id} n=${n} />`
     : tab === 'log' ? html`<${LogView} key=${n.id} node=${n.id} process="" channels=${['main']} query=${query} />` : tab === 'history' ? html`<${Past} filter=${{ node: n.nick }} />` : html`<${Here} n=${n} away=${away} />`}`;
 }
 
