@@ -11,6 +11,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/daemon/base"
+	"github.com/supvisors/supvisors/internal/disk"
 	"github.com/supvisors/supvisors/internal/history"
 	"github.com/supvisors/supvisors/internal/node"
 	"github.com/supvisors/supvisors/internal/process"
@@ -41,7 +42,7 @@ func (m *Part) Open(b *base.Base) (err error) {
 		}
 		return b.Read(file, config.LoadPartly)
 	}
-	d.Editor = edit.New(edit.Config{Supervisor: b.Supervisor, Flags: b.Flags, Locked: m.editingLocked})
+	d.Editor = edit.New(edit.Config{Supervisor: b.Supervisor, Flags: b.Flags, Locked: m.editingLocked, WriteFile: disk.Write, SyncDir: disk.SyncDir})
 	var others directory.Cluster
 	if c := b.Cluster; c != nil {
 		watched.Cluster, watched.Collector, watched.Statistics = driver{c.Node}, c.Collector, c.Statistics

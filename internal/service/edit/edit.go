@@ -8,6 +8,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"slices"
 	"sync"
 	"time"
@@ -33,6 +34,9 @@ type Config struct {
 	Flags      config.Flags
 	// Locked returns why this node allows no editing, with the cure; "" if it does.
 	Locked func() string
+	// WriteFile and SyncDir are Write and SyncDir of the package disk.
+	WriteFile func(path string, data []byte, mode fs.FileMode, uid, gid int) error
+	SyncDir   func(dir string) error
 }
 
 // Editor serves the programs of one node. Any goroutine may call its methods.
@@ -94,7 +98,7 @@ func (e *Editor) Apply(ctx context.Context, c Change) ([]Step, error) {
 		case e.Supervisor.State() != supervisor.Running:
 			return nil, supervisor.ErrEnding
 		}
-		if err := ed.store(); err != nil {
+		if err := e.store(ed); err != nil {
 			return nil, err
 		}
 		e.remember(ed)

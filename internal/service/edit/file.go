@@ -12,7 +12,6 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/supvisors/supvisors/internal/disk"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -82,13 +81,13 @@ func changedFault(path string) error {
 }
 
 // store puts the new file in place of the old one, unless that has changed.
-func (ed *edit) store() error {
+func (e *Editor) store(ed *edit) error {
 	path := ed.old.target()
 	dir := filepath.Dir(path)
 	temp := filepath.Join(dir, "."+filepath.Base(path)+".new") // hidden, so that a pattern such as conf.d/* does not include it
 	if f := ed.new; f.data != nil {
-		defer disk.Remove(temp) // after a rename there is none
-		if err := disk.Write(temp, f.data, f.mode, f.uid, f.gid); err != nil {
+		defer os.Remove(temp) // after a rename there is none
+		if err := e.WriteFile(temp, f.data, f.mode, f.uid, f.gid); err != nil {
 			return fmt.Errorf("write %s: %w", path, err)
 		}
 	}
@@ -99,12 +98,12 @@ func (ed *edit) store() error {
 	case now.version() != ed.old.version():
 		return changedFault(ed.old.path)
 	case ed.new.data == nil:
-		err = disk.Remove(path)
+		err = os.Remove(path)
 	default:
 		err = os.Rename(temp, path)
 	}
 	if err != nil {
 		return err
 	}
-	return disk.SyncDir(dir)
+	return e.SyncDir(dir)
 }
