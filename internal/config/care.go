@@ -91,6 +91,8 @@ func (p *programSpec) added(s *section) []option {
 		row("kill_tree", "false", "kill all descendants that are left when the program ends", &p.KillTree, ini.Bool),
 		apart("sockets", "unix:///tmp/web.sock", "e.g. the daemon keeps these sockets open for the program while it restarts; also tcp://host:port, with commas", &p.Sockets),
 		apart("service", "web:8000", "e.g. NAME:PORT by which clients find the program while it is RUNNING; several with commas", &p.Services),
+		row("address", "10.0.0.50/24", "e.g. an IP address that the node has while it runs the program; 10.0.0.50/24@eth0 names the interface; several with commas",
+			&p.Addresses, process.ParseAddresses),
 	}
 }
 

@@ -49,6 +49,8 @@ func TestCare(t *testing.T) {
 			{Name: "p", URL: "tcp://h:80", Network: "tcp4", Address: "h:80", UID: -1, GID: -1, Backlog: 5},
 			{Name: "admin", URL: "unix:///run/p0.sock", Network: "unix", Address: "/run/p0.sock", Mode: 0o600, UID: -1, GID: -1, Backlog: 5},
 			{Name: "p", URL: "tcp://[::1]:81", Network: "tcp", Address: "[::1]:81", UID: -1, GID: -1, Backlog: 5}}}},
+		{"addresses", "address=10.0.0.5%(process_num)d/24, FD00:0::50/64@eth0\n  10.0.0.0/31\n", process.Care{Addresses: []process.Address{
+			{IP: "10.0.0.50", Bits: 24}, {IP: "fd00::50", Bits: 64, Interface: "eth0"}, {IP: "10.0.0.0", Bits: 31}}}},
 		{"binary that may change", "restart_when_binary_changed=false\n", process.Care{}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -105,6 +107,11 @@ func TestCareProblems(t *testing.T) {
 		"pre_start='x":                             `No closing quotation`,
 		"hook_timeout=long":                        `"long" is not 0.1 or more seconds, such as 90 or 0.5`,
 		"env_files=-":                              `there is no path after the minus sign`,
+		"address=10.0.0.50":                        `"10.0.0.50" is no IP address with a prefix length: write 10.0.0.50/24 or fd00::50/64@eth0, and commas between addresses`,
+		"address=127.0.0.2/8":                      `127.0.0.2 cannot move between hosts: use a unicast address that is neither loopback nor link-local`,
+		"address=10.0.0.255/24":                    `10.0.0.255 is the network or broadcast address of 10.0.0.0/24: use the address of a host`,
+		"address=10.0.0.50/24@":                    `"" is no name of an interface: write one such as eth0 after the @, and commas between addresses`,
+		"address=10.0.0.5/24,10.0.0.5/8":           `10.0.0.5 is listed twice: remove one of them`,
 		"secret_env=KEY":                           `"KEY" is not NAME:PATH`,
 		"restart_on_change=/x/[a":                  `"/x/[a" is no pattern: a [ is not closed`,
 		"restart_directory_monitor=/x/[a":          `"/x/[a/*" is no pattern: a [ is not closed`,

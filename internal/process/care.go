@@ -41,7 +41,8 @@ type Care struct {
 
 	// Later options are left out of the JSON if they are not given, because hashes of it stand for a configuration.
 
-	Services []Service `json:",omitempty"`
+	Services  []Service `json:",omitempty"`
+	Addresses []Address `json:",omitempty"`
 }
 
 // ParseSeconds reads a number of seconds, which may have a fraction.

@@ -21,6 +21,10 @@ type (
 	CheckNeeds struct{}
 	// StartNeeds has what the process needs started, as far as it does not run.
 	StartNeeds struct{}
+	// ClaimAddresses asks for IP addresses on this node. The answer is AddressesClaimed, unless ReleaseAddresses comes first.
+	ClaimAddresses struct{ Addresses []Address }
+	// ReleaseAddresses gives up the claim. The addresses must be gone before the next effect.
+	ReleaseAddresses struct{}
 	// RunHook has a command run; its end is HookEnded. Status and Expected are about the end of the child, for PostStop: the exit code, or 128 and
 	// the number of the signal.
 	RunHook struct {
@@ -55,14 +59,16 @@ type (
 	}
 )
 
-func (Spawn) effect()         {}
-func (CheckNeeds) effect()    {}
-func (StartNeeds) effect()    {}
-func (RunHook) effect()       {}
-func (KillHook) effect()      {}
-func (Kill) effect()          {}
-func (SetTimer) effect()      {}
-func (Changed) effect()       {}
-func (HealthChanged) effect() {}
-func (Crashed) effect()       {}
-func (Log) effect()           {}
+func (Spawn) effect()            {}
+func (CheckNeeds) effect()       {}
+func (StartNeeds) effect()       {}
+func (ClaimAddresses) effect()   {}
+func (ReleaseAddresses) effect() {}
+func (RunHook) effect()          {}
+func (KillHook) effect()         {}
+func (Kill) effect()             {}
+func (SetTimer) effect()         {}
+func (Changed) effect()          {}
+func (HealthChanged) effect()    {}
+func (Crashed) effect()          {}
+func (Log) effect()              {}

@@ -16,6 +16,7 @@ type (
 	DoStart struct {
 		For    Cause `json:"for,omitzero"`
 		Needed bool  `json:"needed,omitempty"`
+		Moved  bool  `json:"moved,omitempty"` // from a lost node, which may still have its addresses
 	}
 	// DoAutoStart is the start of the daemon: it starts a process that was never started and is not held back.
 	DoAutoStart struct{}
@@ -63,6 +64,9 @@ type (
 	// NeedsChecked answers the effect CheckNeeds: what is missing, "db (BACKOFF)", or "" when nothing is. Culprit is what will not get there by
 	// itself, "" for nothing.
 	NeedsChecked struct{ Missing, Culprit string }
+	// AddressesClaimed answers the effect ClaimAddresses. Err is "" if the node has all addresses. If another host has one, InUse names both:
+	// "10.0.0.50, in use by 52:54:00:12:34:56".
+	AddressesClaimed struct{ Err, InUse string }
 	// UsersStopped reports that the dependents of the process have stopped.
 	UsersStopped struct{}
 	// HookEnded tells that the command of the effect RunHook has ended; Err is "" when it has done its work.
@@ -112,6 +116,7 @@ const (
 	onExited
 	onRefused
 	onNeeds
+	onAddresses
 	onUsers
 	onHook
 	onReady
@@ -124,31 +129,32 @@ const (
 	kinds // how many there are
 )
 
-func (DoStart) kind() kind         { return onStart }
-func (DoAutoStart) kind() kind     { return onAutoStart }
-func (DoStop) kind() kind          { return onStop }
-func (DoGiveUp) kind() kind        { return onGiveUp }
-func (DoFail) kind() kind          { return onFail }
-func (DoSignal) kind() kind        { return onSignal }
-func (ChildSpawned) kind() kind    { return onSpawned }
-func (ChildNotSpawned) kind() kind { return onNotSpawned }
-func (ChildExited) kind() kind     { return onExited }
-func (SignalRefused) kind() kind   { return onRefused }
-func (NeedsChecked) kind() kind    { return onNeeds }
-func (UsersStopped) kind() kind    { return onUsers }
-func (HookEnded) kind() kind       { return onHook }
-func (ReadyChecked) kind() kind    { return onReady }
-func (NotAlive) kind() kind        { return onNotAlive }
-func (Alive) kind() kind           { return onAlive }
-func (DoRestart) kind() kind       { return onRestart }
-func (TimerFired) kind() kind      { return onTimer }
-func (DoRun) kind() kind           { return onRun }
-func (DoSchedule) kind() kind      { return onSetting }
-func (PlanSchedule) kind() kind    { return onSetting }
-func (ClockSet) kind() kind        { return onSetting }
-func (SetStatus) kind() kind       { return onSetting }
-func (ExtendTime) kind() kind      { return onSetting }
-func (SetDisabled) kind() kind     { return onSetting }
-func (SetHeld) kind() kind         { return onSetting }
-func (SetExtraArgs) kind() kind    { return onSetting }
-func (SetSpec) kind() kind         { return onSetting }
+func (DoStart) kind() kind          { return onStart }
+func (DoAutoStart) kind() kind      { return onAutoStart }
+func (DoStop) kind() kind           { return onStop }
+func (DoGiveUp) kind() kind         { return onGiveUp }
+func (DoFail) kind() kind           { return onFail }
+func (DoSignal) kind() kind         { return onSignal }
+func (ChildSpawned) kind() kind     { return onSpawned }
+func (ChildNotSpawned) kind() kind  { return onNotSpawned }
+func (ChildExited) kind() kind      { return onExited }
+func (SignalRefused) kind() kind    { return onRefused }
+func (NeedsChecked) kind() kind     { return onNeeds }
+func (AddressesClaimed) kind() kind { return onAddresses }
+func (UsersStopped) kind() kind     { return onUsers }
+func (HookEnded) kind() kind        { return onHook }
+func (ReadyChecked) kind() kind     { return onReady }
+func (NotAlive) kind() kind         { return onNotAlive }
+func (Alive) kind() kind            { return onAlive }
+func (DoRestart) kind() kind        { return onRestart }
+func (TimerFired) kind() kind       { return onTimer }
+func (DoRun) kind() kind            { return onRun }
+func (DoSchedule) kind() kind       { return onSetting }
+func (PlanSchedule) kind() kind     { return onSetting }
+func (ClockSet) kind() kind         { return onSetting }
+func (SetStatus) kind() kind        { return onSetting }
+func (ExtendTime) kind() kind       { return onSetting }
+func (SetDisabled) kind() kind      { return onSetting }
+func (SetHeld) kind() kind          { return onSetting }
+func (SetExtraArgs) kind() kind     { return onSetting }
+func (SetSpec) kind() kind          { return onSetting }

@@ -30,7 +30,7 @@ type Info struct {
 	Unhealthy  Unhealthy // RUNNING: it does not do its work
 
 	Waiting string // STARTING: what the process waits for, "" when only time has to pass
-	Needy   bool   // STARTING: it waits for other processes; STOPPING: its dependents stop first
+	Needy   bool   // STARTING: it waits for other processes, or for an address that another host has; STOPPING: its dependents stop first
 	Culprit string // STARTING: the dependency that will not become ready unless a user acts
 
 	NextRun time.Time // by its schedule; zero while that does not hold

@@ -1,6 +1,7 @@
 package process
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -52,7 +53,7 @@ type Memory struct {
 	Again    bool            `json:"again,omitempty"`   // STOPPING: it is to be started again
 	Wish     *DoStart        `json:"wish,omitempty"`    // STOPPING: a user has asked for that
 	Hung     bool            `json:"hung,omitempty"`    // STOPPING: it was not alive
-	Missing  string          `json:"missing,omitempty"` // AwaitNeeds: what is not there yet
+	Missing  string          `json:"missing,omitempty"` // AwaitNeeds, AwaitAddresses: what is not there yet
 	Culprit  string          `json:"culprit,omitempty"` // AwaitNeeds: what will not get there by itself
 	Answer   string          `json:"answer,omitempty"`  // the last one to the ready check
 	Status   string          `json:"status,omitempty"`  // what the process says of itself
@@ -60,7 +61,7 @@ type Memory struct {
 	Delay    time.Duration   `json:"delay,omitempty"`   // the last one of restart_delay
 	Counted  []time.Time     `json:"counted,omitempty"` // automatic restarts that restart_limit counts
 
-	RetryAt   time.Time `json:"retry_at,omitzero"`   // BACKOFF, FATAL: the next attempt
+	RetryAt   time.Time `json:"retry_at,omitzero"`   // BACKOFF, FATAL, AwaitAddresses: the next attempt
 	RestartAt time.Time `json:"restart_at,omitzero"` // EXITED: the automatic restart, zero for none
 	KillAt    time.Time `json:"kill_at,omitzero"`    // STOPPING: the (next) SIGKILL
 	ReportAt  time.Time `json:"report_at,omitzero"`  // STOPPING: the next line in the log
@@ -75,6 +76,9 @@ type Memory struct {
 	Unhealthy [signs]Unhealthy `json:"unhealthy,omitzero"` // RUNNING, by the sign of life that is missing
 
 	Left *StopRules `json:"left,omitempty"` // of the child, if a daemon that was killed has left it
+
+	Addresses []Address `json:"addresses,omitempty"` // claimed and not released
+	Moved     bool      `json:"moved,omitempty"`     // of the present start, see DoStart
 
 	Disabled  bool   `json:"disabled,omitempty"`
 	Held      bool   `json:"held,omitempty"`
@@ -158,6 +162,9 @@ func (m *Machine) Resume() []Effect {
 	if m.m.State == Starting && m.m.Phase == NoPhase && m.m.PID == 0 {
 		effects = append(effects, Spawn{m.m.Asked})
 	}
+	if m.m.Phase == AwaitAddresses && m.m.RetryAt.IsZero() {
+		effects = append(effects, ClaimAddresses{m.m.Addresses})
+	}
 	return effects
 }
 
@@ -188,7 +195,7 @@ func (m *Machine) Info() Info {
 	}
 	info.PostStop = m.m.Commands[PostStop]
 	info.Again = m.m.Again
-	info.Needy = m.m.Phase == AwaitNeeds || m.m.Phase == AwaitUsers
+	info.Needy = m.m.Phase == AwaitNeeds || m.m.Phase == AwaitUsers || m.m.Phase == AwaitAddresses && m.m.Missing != ""
 	if m.m.Phase == AwaitNeeds {
 		info.Culprit = m.m.Culprit
 	}
@@ -207,6 +214,7 @@ func (m *Machine) Step(now time.Time, ev Event) ([]Effect, error) {
 	}
 	err := table[m.m.State][ev.kind()](s, ev)
 	s.keepSchedule()
+	s.releaseUnused(!m.m.RestartAt.IsZero())
 	if at := m.deadline(); !at.Equal(m.timer) {
 		m.timer = at
 		s.do(SetTimer{at})
@@ -232,6 +240,8 @@ func (m *Machine) stateEnds() time.Time {
 	switch m.m.State {
 	case Starting:
 		switch {
+		case m.m.Phase == AwaitAddresses:
+			return m.m.RetryAt
 		case m.m.PID == 0:
 		case m.m.Overtime:
 			return earlier(m.m.KillAt, m.m.ReportAt)
@@ -308,6 +318,8 @@ func (m *Machine) waiting() string {
 		return Hook(slices.Index(m.m.Commands[:], true)).String()
 	case m.m.Phase == AwaitNeeds:
 		return m.m.Missing
+	case m.m.Phase == AwaitAddresses:
+		return cmp.Or(m.m.Missing, "address")
 	case m.m.Phase == AwaitPreStart:
 		return PreStart.String()
 	case m.m.Phase == NoPhase && m.m.PID != 0 && m.m.Status != "" && m.spec.Ready.Kind != NoCheck:
@@ -342,6 +354,7 @@ func (s *step) change(to State, pid int) {
 	if to.IsStopped() && s.plan != nil {
 		s.m.LastRun = Run{End: s.now.Round(0), Took: max(0, s.m.Stop.Sub(s.m.Start)), Failed: to != Exited || !s.m.Expected}
 	}
+	s.releaseUnused(from != Unknown && s.spec.Restarts(s.m.ExitStatus))
 	s.do(Changed{Change{From: from, Info: s.Info(), Tries: s.m.Backoff, PID: pid}})
 }
 

@@ -64,6 +64,10 @@ func (s *stage) step(ev Event, logs bool) string {
 				text += fmt.Sprintf(" (%d, %v)", e.Status, e.Expected)
 			}
 			out = append(out, text)
+		case ClaimAddresses:
+			out = append(out, "claim")
+		case ReleaseAddresses:
+			out = append(out, "release")
 		case KillHook:
 			out = append(out, "end "+e.Hook.String())
 		case Kill:
@@ -145,6 +149,7 @@ var columns = []struct {
 	{"SignalRefused", []any{SignalRefused{"EPERM"}}},
 	{"NeedsChecked missing", []any{NeedsChecked{"db (FATAL)", "db"}}},
 	{"NeedsChecked", []any{NeedsChecked{}}},
+	{"AddressesClaimed", []any{AddressesClaimed{}}},
 	{"UsersStopped", []any{UsersStopped{}}},
 	{"HookEnded pre_start", []any{HookEnded{PreStart, ""}}},
 	{"HookEnded failed", []any{HookEnded{PreStart, "exit status 7"}}},

@@ -20,6 +20,7 @@ const (
 	notReadyBefore       // in the memory of a former release: see Memory.Overtime
 	AwaitUsers           // STOPPING: its dependents are stopped first
 	AwaitPreStop         // STOPPING
+	AwaitAddresses       // STARTING, between AwaitNeeds and AwaitPreStart; it comes last because the numbers are saved
 )
 
 // begin starts the process, unless starts are forbidden.
@@ -47,7 +48,7 @@ func begin(s *step, ev Event) error {
 	s.m.Start = s.now
 	s.m.SpawnErr, s.m.How, s.m.ExitStatus, s.m.Expected, s.m.Killing = "", "", 0, false, false
 	s.m.Answer, s.m.Status, s.m.Missing, s.m.Culprit = "", "", "", ""
-	s.m.Phase = NoPhase
+	s.m.Phase, s.m.Moved = NoPhase, wish.Moved
 	if s.cleaning() {
 		s.m.Phase = AwaitCommands
 	} else if len(s.spec.Needs) > 0 {
@@ -91,14 +92,14 @@ func retry(s *step, ev Event) error {
 // cleaning reports whether commands around the last run go on, which must have ended before the next start.
 func (m *Machine) cleaning() bool { return m.m.Commands != [HookKinds]bool{} }
 
-// prepare takes a process that has no child one step further: to what it needs, its pre_start, the spawn.
+// prepare takes a process that has no child one step further: to what it needs, its addresses, its pre_start, the spawn.
 func (s *step) prepare() {
 	if len(s.spec.Needs) > 0 {
 		s.m.Phase = AwaitNeeds
 		s.do(CheckNeeds{})
 		return
 	}
-	s.preStart()
+	s.claimAddresses()
 }
 
 func needsChecked(s *step, ev Event) error {
@@ -107,7 +108,7 @@ func needsChecked(s *step, ev Event) error {
 	}
 	checked := ev.(NeedsChecked)
 	if s.m.Missing, s.m.Culprit = checked.Missing, checked.Culprit; s.m.Missing == "" {
-		s.preStart()
+		s.claimAddresses()
 	}
 	return nil
 }
@@ -173,6 +174,8 @@ func spawned(s *step, ev Event) error {
 // startTimer looks at a start that takes its time.
 func startTimer(s *step, ev Event) error {
 	switch {
+	case s.m.Phase == AwaitAddresses && s.due(s.m.RetryAt):
+		s.claimAddresses()
 	case s.m.PID == 0:
 		return nil
 	case s.m.Overtime:

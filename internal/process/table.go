@@ -9,46 +9,46 @@ import (
 type action func(*step, Event) error
 
 // table decides every event in every state. The rules are those of Supervisor's documentation (subprocess); where it polls,
-// a timer is set. A process is STARTING without a pid as long as it waits for what it needs, for its pre_start, or for its files.
+// a timer is set. A process is STARTING without a pid as long as it waits for what it needs, for its addresses, for its pre_start, or for its files.
 var table = map[State][kinds]action{
 	Stopped: {
 		onStart: begin, onAutoStart: beginFirst, onStop: endSchedule(notRunning), onGiveUp: nothing, onFail: failAtOnce, onSignal: notRunning,
-		onSpawned: stray, onNotSpawned: stray, onExited: stray, onRefused: nothing, onTimer: nothing, onSetting: set,
+		onSpawned: stray, onNotSpawned: stray, onExited: stray, onRefused: nothing, onTimer: nothing, onSetting: set, onAddresses: nothing,
 		onNeeds: nothing, onUsers: nothing, onHook: hookEnded, onReady: nothing, onNotAlive: nothing, onAlive: nothing, onRestart: nothing, onRun: begin,
 	},
 	Starting: {
 		onStart: alreadyStarted, onAutoStart: nothing, onStop: endSchedule(stop), onGiveUp: nothing, onFail: nothing, onSignal: send,
-		onSpawned: spawned, onNotSpawned: notSpawned, onExited: exitedEarly, onRefused: refused, onTimer: startTimer, onSetting: set,
+		onSpawned: spawned, onNotSpawned: notSpawned, onExited: exitedEarly, onRefused: refused, onTimer: startTimer, onSetting: set, onAddresses: addressesClaimed,
 		onNeeds: needsChecked, onUsers: nothing, onHook: hookEnded, onReady: readyChecked, onNotAlive: nothing, onAlive: nothing, onRestart: stopAndStart, onRun: overlap,
 	},
 	Running: {
 		onStart: alreadyStarted, onAutoStart: nothing, onStop: endSchedule(stop), onGiveUp: nothing, onFail: nothing, onSignal: send,
-		onSpawned: stray, onNotSpawned: stray, onExited: exited, onRefused: refused, onTimer: runTimer, onSetting: set,
+		onSpawned: stray, onNotSpawned: stray, onExited: exited, onRefused: refused, onTimer: runTimer, onSetting: set, onAddresses: nothing,
 		onNeeds: nothing, onUsers: nothing, onHook: hookEnded, onReady: nothing, onNotAlive: notAlive, onAlive: alive, onRestart: stopAndStart, onRun: overlap,
 	},
 	Backoff: {
 		onStart: alreadyStarted, onAutoStart: nothing, onStop: endSchedule(stopRetrying), onGiveUp: fail, onFail: nothing, onSignal: notRunning,
-		onSpawned: stray, onNotSpawned: stray, onExited: stray, onRefused: nothing, onTimer: retry, onSetting: set,
+		onSpawned: stray, onNotSpawned: stray, onExited: stray, onRefused: nothing, onTimer: retry, onSetting: set, onAddresses: nothing,
 		onNeeds: nothing, onUsers: nothing, onHook: hookEnded, onReady: nothing, onNotAlive: nothing, onAlive: nothing, onRestart: nothing, onRun: overlap,
 	},
 	Stopping: {
 		onStart: startAfterStop, onAutoStart: nothing, onStop: endSchedule(stayStopped), onGiveUp: nothing, onFail: nothing, onSignal: send,
-		onSpawned: stray, onNotSpawned: stray, onExited: stopped, onRefused: lost, onTimer: insist, onSetting: set,
+		onSpawned: stray, onNotSpawned: stray, onExited: stopped, onRefused: lost, onTimer: insist, onSetting: set, onAddresses: nothing,
 		onNeeds: nothing, onUsers: usersStopped, onHook: hookEnded, onReady: nothing, onNotAlive: nothing, onAlive: nothing, onRestart: nothing, onRun: overlap,
 	},
 	Exited: {
 		onStart: begin, onAutoStart: nothing, onStop: endSchedule(stayDown), onGiveUp: nothing, onFail: failAtOnce, onSignal: notRunning,
-		onSpawned: stray, onNotSpawned: stray, onExited: stray, onRefused: nothing, onTimer: restart, onSetting: set,
+		onSpawned: stray, onNotSpawned: stray, onExited: stray, onRefused: nothing, onTimer: restart, onSetting: set, onAddresses: nothing,
 		onNeeds: nothing, onUsers: nothing, onHook: hookEnded, onReady: nothing, onNotAlive: nothing, onAlive: nothing, onRestart: nothing, onRun: begin,
 	},
 	Fatal: {
 		onStart: begin, onAutoStart: nothing, onStop: endSchedule(stayDown), onGiveUp: nothing, onFail: failAtOnce, onSignal: notRunning,
-		onSpawned: stray, onNotSpawned: stray, onExited: stray, onRefused: nothing, onTimer: retryFatal, onSetting: set,
+		onSpawned: stray, onNotSpawned: stray, onExited: stray, onRefused: nothing, onTimer: retryFatal, onSetting: set, onAddresses: nothing,
 		onNeeds: nothing, onUsers: nothing, onHook: hookEnded, onReady: nothing, onNotAlive: nothing, onAlive: nothing, onRestart: nothing, onRun: begin,
 	},
 	Unknown: {
 		onStart: unknown, onAutoStart: nothing, onStop: endSchedule(notRunning), onGiveUp: nothing, onFail: nothing, onSignal: notRunning,
-		onSpawned: stray, onNotSpawned: stray, onExited: exitedUnknown, onRefused: nothing, onTimer: nothing, onSetting: set,
+		onSpawned: stray, onNotSpawned: stray, onExited: exitedUnknown, onRefused: nothing, onTimer: nothing, onSetting: set, onAddresses: nothing,
 		onNeeds: nothing, onUsers: nothing, onHook: hookEnded, onReady: nothing, onNotAlive: nothing, onAlive: nothing, onRestart: nothing, onRun: nothing,
 	},
 }

@@ -192,6 +192,7 @@ func (s *Supervisor) Shutdown(ctx context.Context) error {
 	if s.aside.Wait(); ctx.Err() != nil {
 		return ctx.Err()
 	}
+	s.addresses.RemoveAll()
 	s.background.Wait() // before the lock, which a part of it may want
 	s.mu.Lock()
 	defer s.mu.Unlock()

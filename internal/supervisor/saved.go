@@ -23,6 +23,8 @@ type Saved struct {
 	Strays   []SavedStray        `json:"strays,omitempty"`
 	Sockets  []SavedHeld         `json:"sockets,omitempty"`
 	Syslog   map[string][][]byte `json:"syslog,omitempty"` // what waits for syslog servers
+
+	Addresses []process.Address `json:"addresses,omitempty"` // that the daemon has added to the host
 }
 
 func (s *Saved) syslog() map[string][][]byte {
@@ -109,7 +111,7 @@ func (s *Supervisor) Freeze(ctx context.Context) (Saved, error) {
 	}
 	var err error
 	saved.Sockets, err = s.sockets.freeze()
-	saved.Syslog = s.forwarder.Freeze()
+	saved.Syslog, saved.Addresses = s.forwarder.Freeze(), s.addresses.Added()
 	s.closeAll()
 	return saved, errors.Join(append(failed, err)...)
 }

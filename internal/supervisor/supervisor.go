@@ -17,6 +17,7 @@ import (
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/process/caller"
+	"github.com/supvisors/supvisors/internal/supervisor/address"
 	"github.com/supvisors/supvisors/internal/supervisor/child"
 	"github.com/supvisors/supvisors/internal/supervisor/event"
 	"github.com/supvisors/supvisors/internal/supervisor/filewatch"
@@ -58,9 +59,10 @@ type Deps struct {
 	Stdout     io.Writer // for result handlers that print; nil means os.Stdout
 	Disabled   []string  // programs that are disabled from the beginning
 
-	Left   []leftover.Child // what a daemon that was killed has left
-	Wishes Memory           // what users have asked for before; nil is forgotten
-	Jobs   JobMemory        // the same for schedules
+	Left    []leftover.Child // what a daemon that was killed has left
+	Records *leftover.File   // tells the next daemon which addresses this one has added; may be nil
+	Wishes  Memory           // what users have asked for before; nil is forgotten
+	Jobs    JobMemory        // the same for schedules
 
 	Files *filewatch.Watcher // for restart_on_change; nil for one of its own
 
@@ -95,6 +97,7 @@ type Supervisor struct {
 	print   *logfile.Writer // of programs whose output is printed; nil without print_output
 	status  atomic.Int32    // see ExitStatus
 
+	addresses  *address.Keeper
 	compressor *logfile.Compressor    // of old logs
 	disks      *logfile.Disks         // of the logs
 	forwarder  *logfile.Forwarder     // to syslog servers
@@ -135,9 +138,13 @@ func New(cfg *config.Config, deps Deps) (*Supervisor, error) {
 	s.forwarder = logfile.NewForwarder(deps.Log.Logger, deps.Saved.syslog())
 	s.work, s.stopWork = context.WithCancel(context.Background())
 	s.state.Store(int32(Running))
+	added := deps.Records.Addresses()
 	if deps.Saved == nil {
 		cfg = s.withWishes(cfg)
+	} else {
+		added = deps.Saved.Addresses
 	}
+	s.addresses = address.NewKeeper(deps.Log.Logger, added, deps.Records.SetAddresses)
 	s.loaded.Store(load(cfg))
 	s.current.Store(newGroups())
 	for _, program := range deps.Disabled {
@@ -183,6 +190,7 @@ func New(cfg *config.Config, deps Deps) (*Supervisor, error) {
 	}
 	s.forgetRemoved()
 	s.dropSockets()
+	s.addresses.RemoveUnused() // their programs have ended since the last daemon was killed
 	return s, nil
 }
 

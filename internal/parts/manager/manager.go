@@ -41,7 +41,7 @@ func (m *Part) Open(b *base.Base) (err error) {
 		}
 	}
 	deps := supervisor.Deps{Spawner: b.Children, Log: b.Log, Bus: b.Bus, Env: os.Environ(), Worker: b.Manager, Disabled: b.Disabled.Disabled(),
-		Inject: b.Inject, SyslogName: b.NameInSyslog, Left: b.Left.Children, Marks: b.Marks, Jobs: memory{b.State}, Sockets: b.Programs,
+		Inject: b.Inject, SyslogName: b.NameInSyslog, Left: b.Left.Children, Records: b.Records, Marks: b.Marks, Jobs: memory{b.State}, Sockets: b.Programs,
 		Notify: b.Changed, Waits: b.Waited, Reload: b.RereadPartly, Reloaded: b.Reloaded, Node: b.NodeName(), Elsewhere: b.Elsewhere}
 	if o.RestoreState {
 		deps.Wishes = memory{b.State}

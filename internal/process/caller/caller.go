@@ -101,6 +101,14 @@ func Reason(ctx context.Context) string {
 	return reason
 }
 
+type movedKey struct{}
+
+// Moving returns a context for the start of a process that ran on a node which is lost.
+func Moving(ctx context.Context) context.Context { return context.WithValue(ctx, movedKey{}, true) }
+
+// Moved reports whether a context comes from Moving.
+func Moved(ctx context.Context) bool { return ctx.Value(movedKey{}) != nil }
+
 // From returns the caller of a context.
 func From(ctx context.Context) Caller {
 	c, _ := ctx.Value(key{}).(Caller)

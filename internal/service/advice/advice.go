@@ -40,7 +40,8 @@ type Finding struct {
 }
 
 // programChecks look at one process of a program, event listener or FastCGI program.
-var programChecks = []func(*program){checkCommand, checkDirectory, checkLogs, checkEnvironment, checkAround, checkCompanions, checkFiles, checkPython, checkHome, checkKept}
+var programChecks = []func(*program){checkCommand, checkDirectory, checkLogs, checkEnvironment, checkAround, checkCompanions, checkFiles, checkPython, checkHome, checkKept,
+	checkAddress}
 
 // fileChecks look at the configuration as a whole.
 var fileChecks = []func(context.Context, *source){checkSockets, checkControl, checkCertificates, checkLogins, checkCluster, checkDefaults}

@@ -218,6 +218,15 @@ func TestInheritedVariables(t *testing.T) {
 	}
 }
 
+func TestAddress(t *testing.T) {
+	for user, want := range map[string]bool{"": false, "user=root": false, "user=nobody": true} {
+		lines := found(t, machine(nil), "[supervisord]\n"+user+"\n[program:a]\ncommand=cat\naddress=10.0.0.50/24\n")
+		if slices.ContainsFunc(lines, func(line string) bool { return strings.Contains(line, "CAP_NET_ADMIN") }) != want {
+			t.Errorf("%q: %q", user, lines)
+		}
+	}
+}
+
 // TestKept: only systemd before 254 cannot start a daemon beside programs with limits that run on.
 func TestKept(t *testing.T) {
 	const conf = "[supervisord]\nleftovers=%s\n[program:a]\ncommand=cat\n%s\n"

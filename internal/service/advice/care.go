@@ -63,6 +63,18 @@ func checkFiles(p *program) {
 	}
 }
 
+// checkAddress warns of a daemon that gives up the capabilities which address needs. Root loses all of them when it becomes another user.
+func checkAddress(p *program) {
+	user, _ := p.section.source.section("supervisord").option("user")
+	if v, _ := p.option("address"); v.Text == "" || user.Text == "" {
+		return
+	}
+	if daemon := findAccount(user.Text); daemon != nil && daemon.uid != 0 {
+		p.warn("address", "a daemon that changes from root to user %s loses CAP_NET_ADMIN and CAP_NET_RAW, and cannot add the address: "+
+			"move user from [supervisord] to the programs", user.Text)
+	}
+}
+
 // checkDefaults says what a file with [program-default] is for Supervisor.
 func checkDefaults(_ context.Context, s *source) {
 	if s.doc.Has(config.ProgramDefault) {

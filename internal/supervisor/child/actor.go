@@ -14,6 +14,7 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/process/caller"
 	"github.com/supvisors/supvisors/internal/process/schedule"
+	"github.com/supvisors/supvisors/internal/supervisor/address"
 	"github.com/supvisors/supvisors/internal/supervisor/logfile"
 	"github.com/supvisors/supvisors/internal/supervisor/probe"
 )
@@ -42,6 +43,8 @@ type Config struct {
 	Sockets []Socket
 	// Prober asks the checks of a process that has some.
 	Prober *probe.Prober
+	// Addresses is needed for a process with Spec.Addresses, and for a saved one that has some.
+	Addresses *address.Keeper
 
 	Env []string // the base for the environment of the program: the daemon's and [supervisord] environment, "NAME=value"
 	// Inject returns what is added to the environment of a child when it is started, after all else; nil adds nothing.
@@ -96,6 +99,8 @@ type Actor struct {
 	killErr              error                    // of the last signal, for who asked for it
 	tail                 tail                     // of the output of the last child
 	checked              *Command                 // of the Start that is being carried out
+	claiming             context.CancelFunc       // of the claim of addresses that is under way; nil for none
+	frozen               bool
 	counted              counters
 	clock                schedule.Clock // of a process with a schedule
 
@@ -176,7 +181,7 @@ func (a *Actor) StartWatched(ctx context.Context) (*Watch, error) {
 			a.checked = &cmd
 		}
 		defer func() { a.checked = nil }()
-		if err := a.step(process.DoStart{For: causeOf(ctx)}); err != nil {
+		if err := a.step(process.DoStart{For: causeOf(ctx), Moved: caller.Moved(ctx)}); err != nil {
 			return err
 		}
 		if info := a.machine.Info(); info.SpawnErr != "" && info.State != process.Stopping {

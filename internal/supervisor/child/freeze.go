@@ -63,6 +63,8 @@ func (a *Actor) Freeze(ctx context.Context) (Saved, error) {
 		a.service() // what has been told already would be lost
 		a.awaitHooks()
 		a.callOff() // the next image begins the start anew
+		a.cancelClaim()
+		a.frozen = true
 		saved.Memory, saved.Autorestart, saved.Counts = a.machine.Save(time.Now()), a.machine.Spec().Autorestart, a.Counts()
 		if s := a.session; s != nil && !(s.gone && s.done()) {
 			s.save(&saved)
@@ -208,8 +210,11 @@ func (a *Actor) takeUp(saved *Saved) error {
 	if err := a.takeUpAround(saved); err != nil {
 		return fmt.Errorf("take up %s: %w", spec.Name, err)
 	}
+	if held := a.machine.Addresses(); held != nil {
+		a.cfg.Addresses.Resume(a, held)
+	}
 	for _, e := range a.machine.Resume() {
-		if _, ok := e.(process.Spawn); ok { // a start that was under way begins anew, when others can see it
+		if _, ok := e.(process.SetTimer); !ok { // a start that was under way begins anew, when others can see it
 			a.mailbox.post(func() error {
 				a.perform(e)
 				return a.step(process.TimerFired{})

@@ -16,9 +16,9 @@ import (
 func (a *Actor) record(hook string) *leftover.Child {
 	spec := a.machine.Spec()
 	c := &leftover.Child{Group: spec.Group, Name: spec.Name, Program: spec.Program, Hook: hook, Listener: spec.Listener, Socket: spec.FastCGI,
-		UID: spec.UID, Dir: spec.Directory, Stop: spec.StopRules()}
+		UID: spec.UID, Dir: spec.Directory, Stop: spec.StopRules(), Addresses: a.machine.Addresses()}
 	if hook != "" {
-		c.Stop = killed
+		c.Stop, c.Addresses = killed, nil
 	} else if a.cfg.Section != nil {
 		c.Section, c.Watched = a.cfg.Section(), a.cfg.Watched()
 	}
@@ -36,8 +36,10 @@ func CommandRecord(section, option string) *leftover.Child {
 // TakeUp returns what an Actor goes on with that gets a child which was left by a daemon that was killed. If it is not kept, it is STOPPING, and is told so by
 // UsersStopped; again has it started anew after that.
 func TakeUp(c leftover.Child, spec *process.Spec, keep, again bool) *Saved {
+	memory := process.LeftMemory(c.PID, c.Since(), c.Stop, keep && c.Ended == 0, again)
+	memory.Addresses = c.Addresses
 	if c.Ended != 0 { // the rest of its process group is to be stopped
-		return &Saved{Memory: process.LeftMemory(c.PID, c.Since(), c.Stop, false, again), Autorestart: spec.Autorestart,
+		return &Saved{Memory: memory, Autorestart: spec.Autorestart,
 			Child: &SavedChild{FDs: [3]int{-1, -1, -1}, Cgroup: c.Cgroup}, Rest: &SavedGroup{Leader: c.PID, Status: process.Unwatched, Stopping: true}}
 	}
 	child := SavedChild{PID: c.PID, Started: c.Started, Cgroup: c.Cgroup, FDs: [3]int{-1, -1, -1}}
@@ -46,7 +48,7 @@ func TakeUp(c leftover.Child, spec *process.Spec, keep, again bool) *Saved {
 			child.FDs[stream] = c.Open(stream)
 		}
 	}
-	return &Saved{Memory: process.LeftMemory(c.PID, c.Since(), c.Stop, keep, again), Autorestart: spec.Autorestart, Child: &child}
+	return &Saved{Memory: memory, Autorestart: spec.Autorestart, Child: &child}
 }
 
 // left is a process that is not a child of this one: it is signalled and watched by its pidfd.

@@ -98,6 +98,10 @@ func (a *Actor) perform(e process.Effect) {
 		if a.cfg.StartNeeds != nil {
 			a.employ(a.cfg.StartNeeds)
 		}
+	case process.ClaimAddresses:
+		a.claimAddresses(e.Addresses)
+	case process.ReleaseAddresses:
+		a.releaseAddresses()
 	case process.RunHook:
 		if e.Hook == process.StopCommand {
 			a.seeTree()
@@ -275,6 +279,7 @@ func (a *Actor) shut() {
 			}
 		}
 	}
+	a.closeAddresses()
 	a.closeLogs()
 }
 

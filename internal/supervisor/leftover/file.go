@@ -49,12 +49,15 @@ type Child struct {
 	PID      int               `json:"pid,omitempty"`
 	Started  uint64            `json:"started,omitempty"` // ticks since the boot
 	Ended    uint64            `json:"ended,omitempty"`   // ticks since the boot; set when only the rest of its process group lives
+
+	Addresses []process.Address `json:"addresses,omitempty"` // that the host has for it
 }
 
 // line is one of the file: the first tells whose it is, the others are about children.
 type line struct {
-	Format int    `json:"format,omitempty"`
-	Place  string `json:"place,omitempty"`
+	Format    int               `json:"format,omitempty"`
+	Place     string            `json:"place,omitempty"`
+	Addresses []process.Address `json:"addresses,omitempty"` // that the daemon has added
 
 	ID      int    `json:"id,omitempty"` // of a child between the two lines about it
 	Child   *Child `json:"child,omitempty"`
@@ -100,6 +103,7 @@ func Open(path string, log *slog.Logger) (*File, []Child, error) {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, nil, err
 	}
+	f.self.Addresses = readAddresses(data, where)
 	former, children := read(data, where)
 	mine := former.PID == f.self.PID && former.Started == f.self.Started
 	if !mine && Alive(former.PID, former.Started) {
@@ -248,13 +252,13 @@ func (f *File) Gone(pid int) {
 	}
 }
 
-// Close ends the work on the file. It is removed unless it still lists a child.
+// Close ends the work on the file. It is removed unless it still lists a child or an address.
 func (f *File) Close() {
 	if f == nil {
 		return
 	}
 	f.mu.Lock()
-	written, empty := f.written, len(f.running) == 0 && len(f.starting) == 0
+	written, empty := f.written, len(f.running) == 0 && len(f.starting) == 0 && len(f.self.Addresses) == 0
 	f.mu.Unlock()
 	closed := make(chan struct{})
 	go func() {

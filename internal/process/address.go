@@ -1,0 +1,65 @@
+package process
+
+import (
+	"encoding/binary"
+	"fmt"
+	"net/netip"
+	"slices"
+	"strings"
+)
+
+// Address is an IP address that the node has while it runs a process.
+type Address struct {
+	IP        string `json:"ip"` // in its canonical form
+	Bits      int    `json:"bits"`
+	Interface string `json:"interface,omitempty"` // "" for the interface with an address in the same network
+}
+
+// String returns the address as it is written.
+func (a Address) String() string {
+	return strings.TrimSuffix(fmt.Sprintf("%s/%d@%s", a.IP, a.Bits, a.Interface), "@")
+}
+
+// maxInterfaceName is the limit of Linux, in bytes.
+const maxInterfaceName = 15
+
+// ParseAddresses reads a value of address: IP/BITS or IP/BITS@INTERFACE, several with commas between them.
+func ParseAddresses(text string) (all []Address, err error) {
+	for _, item := range list(strings.ReplaceAll(text, "\n", ",")) {
+		a, err := parseAddress(item)
+		if err != nil {
+			return nil, err
+		}
+		if slices.ContainsFunc(all, func(other Address) bool { return other.IP == a.IP }) {
+			return nil, fmt.Errorf("%s is listed twice: remove one of them", a.IP)
+		}
+		all = append(all, a)
+	}
+	return all, nil
+}
+
+func parseAddress(item string) (Address, error) {
+	text, name, named := strings.Cut(item, "@")
+	p, err := netip.ParsePrefix(text)
+	switch {
+	case err != nil || p.Bits() == 0 || p.Addr().Is4In6():
+		return Address{}, fmt.Errorf("%q is no IP address with a prefix length: write 10.0.0.50/24 or fd00::50/64@eth0, and commas between addresses", item)
+	case !p.Addr().IsGlobalUnicast():
+		return Address{}, fmt.Errorf("%s cannot move between hosts: use a unicast address that is neither loopback nor link-local", p.Addr())
+	case isReserved(p):
+		return Address{}, fmt.Errorf("%s is the network or broadcast address of %s: use the address of a host", p.Addr(), p.Masked())
+	case named && (name == "" || len(name) > maxInterfaceName || strings.ContainsAny(name, "/:@ \t")):
+		return Address{}, fmt.Errorf("%q is no name of an interface: write one such as eth0 after the @, and commas between addresses", name)
+	}
+	return Address{p.Addr().String(), p.Bits(), name}, nil
+}
+
+// isReserved reports whether an IPv4 address is the first or the last one of its network. Networks of one or two addresses reserve none.
+func isReserved(p netip.Prefix) bool {
+	if !p.Addr().Is4() || p.Bits() > 30 {
+		return false
+	}
+	last := ^uint32(0) >> p.Bits()
+	host := binary.BigEndian.Uint32(p.Addr().AsSlice()) & last
+	return host == 0 || host == last
+}

@@ -1,0 +1,71 @@
+package process
+
+import (
+	"strings"
+	"testing"
+	"time"
+)
+
+func addressed(s *Spec) { s.Addresses = []Address{{IP: "10.0.0.50", Bits: 24}} }
+
+var inUse = AddressesClaimed{Err: "no", InUse: "10.0.0.50, in use by x"}
+
+// TestClaims compares the order of claims, releases and states after a road.
+func TestClaims(t *testing.T) {
+	running := []any{DoStart{}, AddressesClaimed{}, ChildSpawned{12}, time.Second, TimerFired{}}
+	waiting := []any{DoStart{Moved: true}, inUse}
+	delayed := func(s *Spec) { s.RestartDelay = time.Minute }
+	for _, c := range []struct {
+		name         string
+		change       func(*Spec)
+		road, events []any
+		want         string
+	}{
+		{"start", careful, nil, []any{DoStart{}, NeedsChecked{}, AddressesClaimed{}}, "→STARTING, check needs, claim, run pre_start"},
+		{"stop", nil, running, []any{DoStop{}, exit(0)}, "→STOPPING, kill SIGTERM, release, →STOPPED"},
+		{"final exit", nil, running, []any{exit(0)}, "release, →EXITED"},
+		{"autorestart", nil, running, []any{exit(1)}, "→EXITED, crash, →STARTING, claim"},
+		{"restart", nil, running, []any{DoRestart{}, exit(0)}, "→STOPPING, kill SIGTERM, →STOPPED, →STARTING, claim"},
+		{"exit during shutdown", nil, running, []any{SetHeld{true}, exit(1)}, "release, →EXITED, crash"},
+		{"exit in UNKNOWN", nil, running, []any{DoStop{}, SignalRefused{}, exit(1)}, "→STOPPING, kill SIGTERM, →UNKNOWN, release, →EXITED"},
+		{"stop before a restart", delayed, running, []any{exit(1), DoStop{}}, "→EXITED, crash, release, refused: not running"},
+		{"disabled before a restart", delayed, running, []any{exit(1), SetDisabled{true}}, "→EXITED, crash, release"},
+		{"gives up", nil, running[:3], []any{exit(1), DoGiveUp{}}, "→BACKOFF, crash, release, →FATAL"},
+		{"in use", nil, nil, []any{DoStart{}, inUse}, "→STARTING, claim, release, →BACKOFF"},
+		{"moved, without interface", nil, nil, []any{DoStart{Moved: true}, AddressesClaimed{Err: "no"}}, "→STARTING, claim, release, →BACKOFF"},
+		{"moved", nil, waiting, []any{TimerFired{}, time.Second, TimerFired{}, inUse, time.Hour, TimerFired{}, AddressesClaimed{}}, "claim, release, claim, spawn"},
+		{"stop of a wait", nil, waiting, []any{DoStop{}, time.Second, TimerFired{}}, "→STOPPED"},
+		{"stop of a claim", nil, nil, []any{DoStart{}, DoStop{}, AddressesClaimed{}}, "→STARTING, claim, release, →STOPPED"},
+	} {
+		s := newStage(t, addressed)
+		if c.change != nil {
+			c.change(s.m.Spec())
+		}
+		s.play(c.road...)
+		var got []string
+		for _, ev := range c.events {
+			for effect := range strings.SplitSeq(s.play(ev), ", ") {
+				if effect != "" && effect != "-" && !strings.HasPrefix(effect, "timer") && !strings.Contains(effect, `"`) {
+					got = append(got, effect)
+				}
+			}
+		}
+		if strings.Join(got, ", ") != c.want {
+			t.Errorf("%s\n got %s\nwant %s", c.name, strings.Join(got, ", "), c.want)
+		}
+	}
+}
+
+func TestClaimAfterUpgrade(t *testing.T) {
+	s := newStage(t, addressed)
+	s.play(DoStart{Moved: true})
+	s.m = Restore(s.m.Spec(), s.m.Save(s.now), s.now)
+	effects := s.m.Resume()
+	if _, ok := effects[len(effects)-1].(ClaimAddresses); !ok {
+		t.Errorf("the claim does not begin anew: %v", effects)
+	}
+	s.play(inUse)
+	if info := s.m.Info(); !info.Needy || info.Description(s.now, time.UTC) != "waiting for 10.0.0.50, in use by x" {
+		t.Errorf("it does not wait: %+v", info)
+	}
+}

@@ -1,0 +1,168 @@
+package address
+
+import (
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"math"
+	"net"
+	"net/netip"
+	"os"
+	"slices"
+	"time"
+
+	"github.com/mdlayher/netlink"
+	"golang.org/x/sys/unix"
+
+	"github.com/supvisors/supvisors/internal/process"
+)
+
+const (
+	// kernelTime limits the wait for an answer of the kernel.
+	kernelTime = 5 * time.Second
+	// promoteSecondaries is IPV4_DEVCONF_PROMOTE_SECONDARIES of linux/ip.h.
+	promoteSecondaries = 20
+)
+
+var errRights = errors.New("the daemon needs CAP_NET_ADMIN and CAP_NET_RAW. Run it as root, or give it these capabilities")
+
+// link is an address with the interface that it belongs to.
+type link struct {
+	process.Address
+	ip  netip.Addr
+	nic net.Interface
+}
+
+// findLink chooses the interface for an address. It returns nil if the host has the address, on any interface.
+func findLink(a process.Address) (*link, error) {
+	ip, err := netip.ParseAddr(a.IP)
+	if err != nil {
+		return nil, err
+	}
+	own, err := net.InterfaceAddrs()
+	if err != nil || slices.ContainsFunc(own, func(o net.Addr) bool { return prefixOf(o).Addr() == ip }) {
+		return nil, err
+	}
+	nics, err := net.Interfaces()
+	if err != nil {
+		return nil, err
+	}
+	for _, nic := range nics {
+		up := nic.Flags&net.FlagUp != 0
+		if nic.Name == a.Interface && !up {
+			return nil, fmt.Errorf("the interface %s is down. Set it up, or name another one", nic.Name)
+		}
+		if nic.Name == a.Interface || a.Interface == "" && up && reaches(nic, ip) {
+			a.Interface = nic.Name
+			return &link{a, ip, nic}, nil
+		}
+	}
+	if a.Interface != "" {
+		return nil, fmt.Errorf("this host has no interface %s. Correct the name after the @", a.Interface)
+	}
+	return nil, fmt.Errorf("no interface that is up has an address in the same network. Name one, as in %s@eth0", a)
+}
+
+// reaches reports whether ip is in a network of the interface.
+func reaches(nic net.Interface, ip netip.Addr) bool {
+	own, _ := nic.Addrs() // an interface that has just gone has none
+	return slices.ContainsFunc(own, func(o net.Addr) bool { return prefixOf(o).Contains(ip) })
+}
+
+func prefixOf(a net.Addr) netip.Prefix {
+	p, _ := netip.ParsePrefix(a.String()) // an invalid prefix matches nothing
+	return p
+}
+
+// add adds the address. An IPv6 address skips the kernel's duplicate detection, so the program can bind to it at once. It is also deprecated: otherwise the
+// kernel would make it the source of the host's own connections, which would break when it moves.
+func (l *link) add() error {
+	return request(unix.RTM_NEWADDR, netlink.Create|netlink.Excl, l.header(), func(e *netlink.AttributeEncoder) {
+		e.Bytes(unix.IFA_LOCAL, l.ip.AsSlice())
+		if l.ip.Is6() {
+			lifetimes, _ := binary.Append(nil, binary.NativeEndian, unix.IfaCacheinfo{Prefered: 0, Valid: math.MaxUint32}) // its size is fixed
+			e.Bytes(unix.IFA_CACHEINFO, lifetimes)
+			e.Uint32(unix.IFA_FLAGS, unix.IFA_F_NODAD)
+		}
+	})
+}
+
+// remove removes an address that may have gone already, alone or with its interface.
+func remove(a process.Address) error {
+	ip, err := netip.ParseAddr(a.IP)
+	if err != nil {
+		return err
+	}
+	nics, err := net.Interfaces()
+	i := slices.IndexFunc(nics, func(nic net.Interface) bool { return nic.Name == a.Interface })
+	if i < 0 {
+		return err
+	}
+	l := &link{a, ip, nics[i]}
+	// By default, Linux removes all IPv4 addresses of a network with the first one.
+	if setting, _ := os.ReadFile("/proc/sys/net/ipv4/conf/" + a.Interface + "/promote_secondaries"); ip.Is4() && string(setting) != "1\n" {
+		if err := l.setPromotion(1); err != nil {
+			return err
+		}
+		defer l.setPromotion(0) // if this fails, the safer setting stays
+	}
+	err = request(unix.RTM_DELADDR, 0, l.header(), func(e *netlink.AttributeEncoder) { e.Bytes(unix.IFA_LOCAL, ip.AsSlice()) })
+	if errors.Is(err, unix.EADDRNOTAVAIL) {
+		return nil
+	}
+	return err
+}
+
+// setPromotion sets promote_secondaries by netlink, because /proc/sys is read-only in containers.
+func (l *link) setPromotion(value uint32) error {
+	return request(unix.RTM_SETLINK, 0, unix.IfInfomsg{Index: int32(l.nic.Index)}, func(e *netlink.AttributeEncoder) {
+		e.Nested(unix.IFLA_AF_SPEC, func(e *netlink.AttributeEncoder) error {
+			e.Nested(unix.AF_INET, func(e *netlink.AttributeEncoder) error {
+				e.Nested(unix.IFLA_INET_CONF, func(e *netlink.AttributeEncoder) error {
+					e.Uint32(promoteSecondaries, value)
+					return nil
+				})
+				return nil
+			})
+			return nil
+		})
+	})
+}
+
+func (l *link) header() unix.IfAddrmsg {
+	h := unix.IfAddrmsg{Family: unix.AF_INET, Prefixlen: uint8(l.Bits), Index: uint32(l.nic.Index)}
+	if l.ip.Is6() {
+		h.Family = unix.AF_INET6
+	}
+	return h
+}
+
+// request sends the kernel one change and waits for the acknowledgement.
+func request(kind netlink.HeaderType, flags netlink.HeaderFlags, header any, attributes func(*netlink.AttributeEncoder)) error {
+	e := netlink.NewAttributeEncoder()
+	attributes(e)
+	tail, err := e.Encode()
+	if err != nil {
+		return err
+	}
+	head, _ := binary.Append(nil, binary.NativeEndian, header) // its size is fixed
+	conn, err := netlink.Dial(unix.NETLINK_ROUTE, nil)
+	if err != nil {
+		return err
+	}
+	defer conn.Close()
+	if err = conn.SetDeadline(time.Now().Add(kernelTime)); err == nil {
+		_, err = conn.Execute(netlink.Message{Header: netlink.Header{Type: kind, Flags: flags | netlink.Request | netlink.Acknowledge}, Data: append(head, tail...)})
+	}
+	return explain(err)
+}
+
+func explain(err error) error {
+	switch {
+	case errors.Is(err, unix.EPERM):
+		return errRights
+	case errors.Is(err, unix.EACCES):
+		return fmt.Errorf("%w. Check the sysctl disable_ipv6 of the interface, and the policy of SELinux or AppArmor", unix.EACCES)
+	}
+	return err
+}

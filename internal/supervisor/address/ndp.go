@@ -1,0 +1,81 @@
+package address
+
+import (
+	"net"
+	"net/netip"
+	"slices"
+
+	"github.com/mdlayher/packet"
+	"golang.org/x/net/bpf"
+	"golang.org/x/net/icmp"
+	"golang.org/x/net/ipv6"
+	"golang.org/x/sys/unix"
+)
+
+// Offsets in an IPv6 packet with a neighbour solicitation or advertisement (RFC 4861).
+const (
+	ndpNextHeader = 6
+	ndpHopLimit   = 7
+	ndpSource     = 8
+	ndpType       = 40
+	ndpTarget     = 48
+	ndpSize       = 64
+)
+
+const (
+	onLink       = 255  // the hop limit of a packet that has passed no router
+	overrideFlag = 0x20 // of an advertisement that replaces cached entries
+	targetOption = 2    // carries the hardware address
+)
+
+// ndp is the protocol for an IPv6 address. It uses a packet socket, because an ICMPv6 socket cannot send without a source address.
+type ndp struct {
+	ip  netip.Addr
+	mac net.HardwareAddr
+}
+
+// listen filters for ICMPv6, or the traffic of a busy host would push the answer out of the buffer.
+func (ndp) listen(nic *net.Interface) (*packet.Conn, error) {
+	filter, err := bpf.Assemble([]bpf.Instruction{
+		bpf.LoadAbsolute{Off: ndpNextHeader, Size: 1},
+		bpf.JumpIf{Cond: bpf.JumpEqual, Val: unix.IPPROTO_ICMPV6, SkipFalse: 1},
+		bpf.RetConstant{Val: ndpSize},
+		bpf.RetConstant{Val: 0},
+	})
+	if err != nil {
+		return nil, err
+	}
+	return packet.Listen(nic, packet.Datagram, unix.ETH_P_IPV6, &packet.Config{Filter: filter})
+}
+
+// probe goes to the solicited-node group of the address. The owner answers to all nodes.
+func (n ndp) probe() frame {
+	ip := n.ip.As16()
+	group := netip.AddrFrom16([16]byte{0xff, 2, 11: 1, 0xff, ip[13], ip[14], ip[15]})
+	return multicast(netip.IPv6Unspecified(), group, ipv6.ICMPTypeNeighborSolicitation, slices.Concat([]byte{0, 0, 0, 0}, ip[:]))
+}
+
+func (n ndp) announcement() frame {
+	body := slices.Concat([]byte{overrideFlag, 0, 0, 0}, n.ip.AsSlice(), []byte{targetOption, 1}, n.mac)
+	return multicast(n.ip, netip.IPv6LinkLocalAllNodes(), ipv6.ICMPTypeNeighborAdvertisement, body)
+}
+
+func multicast(from, group netip.Addr, kind ipv6.ICMPType, body []byte) frame {
+	source, to := from.AsSlice(), group.AsSlice()
+	message, _ := (&icmp.Message{Type: kind, Body: &icmp.RawBody{Data: body}}).Marshal(icmp.IPv6PseudoHeader(source, to)) // a raw body cannot fail
+	header := []byte{ipv6.Version << 4, 0, 0, 0, 0, byte(len(message)), unix.IPPROTO_ICMPV6, onLink}
+	return frame{append([]byte{0x33, 0x33}, to[12:]...), slices.Concat(header, source, to, message)}
+}
+
+func (n ndp) read(data []byte) mention {
+	if len(data) < ndpSize || data[ndpHopLimit] != onLink || netip.AddrFrom16([16]byte(data[ndpTarget:])) != n.ip {
+		return unrelated
+	}
+	switch kind := ipv6.ICMPType(data[ndpType]); {
+	case kind == ipv6.ICMPTypeNeighborAdvertisement:
+		return owned
+	case kind == ipv6.ICMPTypeNeighborSolicitation && netip.AddrFrom16([16]byte(data[ndpSource:])).IsUnspecified():
+		return probed
+	}
+	return unrelated
+}

@@ -1,0 +1,57 @@
+package child
+
+import (
+	"context"
+	"errors"
+
+	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/supervisor/address"
+)
+
+// claimAddresses claims addresses beside the actor, because the probes take time.
+func (a *Actor) claimAddresses(wanted []process.Address) {
+	a.cancelClaim()
+	ctx, cancel := context.WithCancel(context.Background())
+	a.claiming = cancel
+	a.employ(func() {
+		answer := process.AddressesClaimed{Err: errFault.Error()}
+		defer a.mailbox.post(func() error {
+			if ctx.Err() != nil {
+				return nil
+			}
+			a.cancelClaim()
+			return a.step(answer)
+		})
+		defer a.recovered(wanted, func() {})
+		answer = answerOf(a.cfg.Addresses.Claim(ctx, a, wanted))
+	})
+}
+
+func answerOf(err error) (answer process.AddressesClaimed) {
+	if err != nil {
+		answer.Err = err.Error()
+	}
+	if used, ok := errors.AsType[*address.InUseError](err); ok {
+		answer.InUse = used.IP + ", in use by " + used.By.String()
+	}
+	return answer
+}
+
+func (a *Actor) cancelClaim() {
+	if a.claiming != nil {
+		a.claiming()
+		a.claiming = nil
+	}
+}
+
+func (a *Actor) releaseAddresses() {
+	a.cancelClaim()
+	a.cfg.Addresses.Release(a)
+}
+
+// closeAddresses releases the addresses of a process that is removed while it waits for a start. A living child and the next image keep them.
+func (a *Actor) closeAddresses() {
+	if a.machine.Addresses() != nil && a.machine.PID() == 0 && !a.frozen {
+		a.releaseAddresses()
+	}
+}

@@ -1,0 +1,43 @@
+package leftover
+
+import (
+	"bytes"
+	"encoding/json"
+	"strings"
+
+	"github.com/supvisors/supvisors/internal/process"
+)
+
+// Addresses returns the IP addresses that this daemon or a killed one has added to the host.
+func (f *File) Addresses() []process.Address {
+	if f == nil {
+		return nil
+	}
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return f.self.Addresses
+}
+
+// SetAddresses records the added addresses. It repeats the line about the daemon, which earlier releases can read too.
+func (f *File) SetAddresses(added []process.Address) {
+	if f == nil {
+		return
+	}
+	f.mu.Lock()
+	f.self.Addresses = added
+	written := f.append(f.self)
+	f.mu.Unlock()
+	f.await(written)
+}
+
+// readAddresses returns the addresses that were recorded last in this boot. Unlike children, they outlive a container that uses the network of the host.
+func readAddresses(data []byte, where string) (added []process.Address) {
+	boot, _, _ := strings.Cut(where, " ")
+	for text := range bytes.Lines(data) {
+		var l line
+		if bytes.HasPrefix(text, []byte(`{"format":`)) && json.Unmarshal(text, &l) == nil && l.Format == format && strings.HasPrefix(l.Place, boot+" ") {
+			added = l.Addresses
+		}
+	}
+	return added
+}
