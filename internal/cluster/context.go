@@ -268,7 +268,7 @@ func (c *Core) loseProcesses(n *node) {
 			ran := p.runsOn(n)
 			gone := *info
 			gone.State, gone.PID, gone.Expected = process.Fatal, 0, false
-			gone.SpawnErr = "Supervisor " + n.id.Identifier + " lost"
+			gone.SpawnErr = n.lostText()
 			gone.Change = p.changes() + 1
 			p.heard = c.now
 			c.setInfo(p, n, &gone)
@@ -278,6 +278,19 @@ func (c *Core) loseProcesses(n *node) {
 			}
 		}
 	}
+}
+
+// lostText is the error of the processes that were up on a node when it was lost.
+func (n *node) lostText() string { return "Supervisor " + n.id.Identifier + " lost" }
+
+// lostWithNode reports whether a process was up on a node that is still lost. The node replaces that error when it returns.
+func (p *proc) lostWithNode() bool {
+	for n, info := range p.infos {
+		if info.State == process.Fatal && info.SpawnErr == n.lostText() {
+			return true
+		}
+	}
+	return false
 }
 
 // changes is how often the state of a process has changed, as far as is known.

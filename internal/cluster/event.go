@@ -259,6 +259,8 @@ type Order struct {
 	Until float64 `json:"until,omitempty"`
 	// Again means that the stopped processes must start again. If the sender is lost, no other node may know that.
 	Again bool `json:"again,omitempty"`
+	// Moved means that the process to start was up on a node which is still lost.
+	Moved bool `json:"moved,omitempty"`
 	// Cause and Strategy tell why, and how the node was chosen for a start. They are for the records of the node that carries it out.
 	Cause    Cause                  `json:"cause"`
 	Strategy rules.StartingStrategy `json:"strategy"`

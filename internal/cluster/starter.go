@@ -96,7 +96,8 @@ func (c *Core) startGroup(j *job, group []*command) {
 		}
 		cmd.node, cmd.own = n, true
 		j.current = append(j.current, cmd)
-		c.order(n, Order{Action: StartProcess, Namespec: p.ns, ExtraArgs: cmd.args, Until: c.self.mono(cmd.deadline), Cause: cmd.cause, Strategy: cmd.strategy})
+		c.order(n, Order{Action: StartProcess, Namespec: p.ns, ExtraArgs: cmd.args, Until: c.self.mono(cmd.deadline), Cause: cmd.cause, Strategy: cmd.strategy,
+			Moved: p.lostWithNode()})
 	}
 }
 

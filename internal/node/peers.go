@@ -185,6 +185,9 @@ func (n *Node) execute(o cluster.Order) error {
 		by.Door = caller.Repair
 	}
 	ctx := caller.Because(caller.With(context.Background(), by), reasons[o.Cause.Why])
+	if o.Moved {
+		ctx = caller.Moving(ctx)
+	}
 	switch o.Action {
 	case cluster.StartProcess:
 		return n.cfg.Local.Start(ctx, o.Namespec, o.ExtraArgs)
