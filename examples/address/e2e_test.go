@@ -1,0 +1,32 @@
+package address
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"testing"
+
+	"github.com/supvisors/supvisors/examples/internal/story"
+)
+
+// TestReadme plays the example. The second node has the address before the server starts, and until it has ended.
+func TestReadme(t *testing.T) {
+	if servers, _ := filepath.Glob("/usr/lib/postgresql/*/bin/postgres"); len(servers) == 0 {
+		t.Skip("needs PostgreSQL: sudo apt-get install postgresql")
+	}
+	if _, err := exec.LookPath("ip"); err != nil {
+		t.Skip("needs ip: sudo apt-get install iproute2")
+	}
+	if os.Getuid() != 0 || exec.Command("unshare", "-n", "true").Run() != nil {
+		t.Skip("needs root")
+	}
+	s := story.Open(t)
+	if err := os.Chmod(filepath.Dir(t.TempDir()), 0o755); err != nil { // for the user postgres
+		t.Fatal(err)
+	}
+	for _, section := range []string{"Make a network", "Start", "Lose a host", "End"} {
+		s.Play(t, section)
+	}
+	s.End(t)
+	s.InOrder(t, "run/node2.log", 0, "added address 10.0.0.50/24@eth0", "spawned: 'db'", "removed address 10.0.0.50/24@eth0", "stopped: db")
+}
