@@ -40,8 +40,7 @@ func TestFailover(t *testing.T) {
 	bin := programs(t)
 	t.Run("from the Master", func(t *testing.T) {
 		lan, _, next := failOver(t, bin, 0)
-		<-time.After(12 * time.Second) // the Master gives up other starts after startsecs and 10 s
-		next.do("sstatus web:web", "STARTING")
+		next.stays(12*time.Second, "sstatus web:web", "STARTING") // the Master gives up other starts after startsecs and 10 s
 		next.do("upgrade", "pgraded")
 		next.do("why web", v4+", in use by ")
 		lan.ip("link set v1 down")

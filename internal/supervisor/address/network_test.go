@@ -156,6 +156,14 @@ func (h *host) do(command, want string) {
 	}
 }
 
+// stays checks again and again that the output of a command has a text.
+func (h *host) stays(d time.Duration, command, want string) {
+	h.t.Helper()
+	for end := time.Now().Add(d); time.Now().Before(end); <-time.After(500 * time.Millisecond) {
+		h.do(command, want)
+	}
+}
+
 // await repeats a command of supervisorctl until its output has a text.
 func (h *host) await(command, want string) {
 	h.t.Helper()

@@ -100,7 +100,7 @@ type Actor struct {
 	tail                 tail                     // of the output of the last child
 	checked              *Command                 // of the Start that is being carried out
 	claiming             context.CancelFunc       // of the claim of addresses that is under way; nil for none
-	frozen               bool
+	frozen               bool                     // the next image takes over the addresses
 	counted              counters
 	clock                schedule.Clock // of a process with a schedule
 
