@@ -110,7 +110,7 @@ func TestCompletion(t *testing.T) {
 		{"|", "", "*", ""},
 		{" sta|", " ", "start status ", ""},
 		{"he|", "", "help ", ""},
-		{"s|x", "", "shutdown signal start status stop ", "x"},
+		{"s|x", "", "shutdown signal start status stop services ", "x"},
 		{"help re|", "help ", "reload remove reread restart remove-node revoke ", ""},
 		{"start c|", "start ", "cat café ", ""},
 		{"start cat:|", "start ", "cat:cat cat:* ", ""},

@@ -1,8 +1,9 @@
 package daemon
 
 import (
+	"bufio"
+	"bytes"
 	"context"
-	"debug/buildinfo"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -13,6 +14,7 @@ import (
 	"os/exec"
 	"os/signal"
 	"path/filepath"
+	"runtime/debug"
 	"slices"
 	"strconv"
 	"strings"
@@ -157,15 +159,32 @@ func checkBinary(path string) error {
 	if owner != 0 && owner != os.Geteuid() || info.Mode()&0o002 != 0 {
 		return fmt.Errorf("%s could have been written by others: it must belong to root or the user of the daemon, and not be writable for everybody", path)
 	}
-	own, err := buildinfo.ReadFile(child.Self())
-	if err != nil {
-		return fmt.Errorf("build information of this daemon: %w", err)
+	own, known := debug.ReadBuildInfo()
+	if !known {
+		return errors.New("this daemon has no build information")
 	}
-	other, err := buildinfo.ReadFile(path)
-	if err != nil || other.Path != own.Path {
+	if !isBuiltFrom(path, own.Path) {
 		return fmt.Errorf("%s is not this daemon, as far as its build information tells", path)
 	}
 	return nil
+}
+
+// isBuiltFrom reports whether the build information of a binary names a main package. It searches for that line, because debug/buildinfo would bring
+// the readers of all executable formats into the daemon.
+func isBuiltFrom(path, mainPackage string) bool {
+	file, err := os.Open(path)
+	if err != nil {
+		return false
+	}
+	defer file.Close()
+	line := []byte("path\t" + mainPackage + "\nmod\t")
+	for r := bufio.NewReaderSize(file, 1<<16); ; {
+		window, err := r.Peek(r.Size())
+		if found := bytes.Contains(window, line); found || err != nil {
+			return found
+		}
+		_, _ = r.Discard(len(window) - len(line)) // they are in the buffer
+	}
 }
 
 // checkUpgrade asks a binary whether it can go on with the state and the configuration.

@@ -129,6 +129,10 @@ func TestLogsOfSeveral(t *testing.T) {
 	b := newBrowser(t)
 	w := newWorld(t, 2, talkers)
 	w.operating(w.nodes...)
+	w.nodes[0].must("supvisors.stop_application", "shop", true)
+	for _, n := range w.nodes {
+		n.must("supervisor.clearAllProcessLogs")
+	}
 	tb := b.open(t, w.nodes[0].site+"ui/logs")
 	say := func(node int, name, text string) {
 		w.nodes[node].must("supervisor.sendProcessStdin", name, text+"\n")

@@ -42,23 +42,23 @@ func (c *command) Exited(status syscall.WaitStatus) { c.exited <- status } // ha
 
 // Output runs a command until it ends or ctx ends, and returns the first 16 KiB that it has written. The Spawner alone may wait for children of the daemon.
 func Output(ctx context.Context, spawner Spawner, cmd Command) ([]byte, error) {
+	var out bytes.Buffer
+	err := runToEnd(ctx, spawner, cmd, func(data []byte) { out.Write(data[:min(len(data), max(0, maxOutput-out.Len()))]) })
+	return out.Bytes(), err
+}
+
+// runToEnd runs a command, and hands its output to write until it has ended.
+func runToEnd(ctx context.Context, spawner Spawner, cmd Command, write func([]byte)) error {
 	c := &command{ready: make(chan struct{}, 1), exited: make(chan syscall.WaitStatus, 1)}
 	cmd.MergeStderr = true
 	p, err := spawner.Spawn(ctx, cmd, c)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	p.Close(Stdin)
 	defer p.Close(Stdout)
-	var out bytes.Buffer
-	err = c.follow(ctx, p, &out)
-	return out.Bytes(), err
-}
-
-// follow reads what the program writes until it has ended.
-func (c *command) follow(ctx context.Context, p Child, out *bytes.Buffer) error {
 	read := func() {
-		more, err := p.Read(Stdout, 1<<20, func(data []byte) { out.Write(data[:min(len(data), max(0, maxOutput-out.Len()))]) })
+		more, err := p.Read(Stdout, 1<<20, write)
 		if err != nil {
 			p.Close(Stdout)
 		} else if more {
