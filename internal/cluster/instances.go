@@ -92,7 +92,7 @@ func (n *node) String() string {
 	if n.id.Nick == n.id.Identifier {
 		return n.id.Nick
 	}
-	return fmt.Sprintf("<%s>%s", n.id.Nick, n.id.Identifier)
+	return "<" + n.id.Nick + ">" + n.id.Identifier
 }
 
 // sharesMachine reports whether two nodes are on one machine, as far as is known.

@@ -184,6 +184,9 @@ func TestLogsOfSeveral(t *testing.T) {
 	}
 	say(1, "talk:bob", strings.Join(many, "\n"))
 	tb.visit(w.nodes[0].site + "ui/logs?node=node_b")
+	tb.until("the newest lines are there", `T.find('.l', 'line 699') && `+atEnd)
+	tb.wheel(".pane", -20000)
+	tb.until("the reader is at the top", `document.querySelector('.pane').scrollTop === 0`)
 	tb.click(".pane button", "Load older lines")
 	for i, text := range many {
 		many[i] = "node_b talk:bob " + text

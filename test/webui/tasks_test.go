@@ -271,7 +271,7 @@ func testMeasures(t *testing.T, b *browser, w *world) {
 	tb.visit(site + "ui/processes/crawler/crawler")
 	tb.until("it has crashed", `T.find('.tabs a', 'Crashes (') && T.find('.l')`)
 	tb.look("process")
-	for _, size := range [][3]int64{{1280, 720, 200}, {390, 844, 300}} {
+	for _, size := range [][3]int64{{1280, 720, 720 / 3}, {390, 844, 844 * 2 / 5}} { // the rest is for the log
 		tb.do(chromedp.EmulateViewport(size[0], size[1]))
 		if end := get[float64](tb, `T.find('.tabs').getBoundingClientRect().bottom + scrollY`); end > float64(size[2]) {
 			t.Errorf("at a width of %d, the tabs end at %v", size[0], end)

@@ -1,6 +1,6 @@
 // The logs of several programs in one view, merged by time. The nodes filter and merge them, as for supervisorctl logs.
 import { useEffect, useMemo, useState } from '../vendor/standalone.module.js';
-import { html, any, Choice, Head, ProcessLink, plural, time } from '../ui.js';
+import { html, Choice, Head, ProcessLink, plural, time } from '../ui.js';
 import { node, state, useStore } from '../store.js';
 import { listed, parts, root, view } from '../router.js';
 import { serves } from '../facts.js';
@@ -76,14 +76,15 @@ class Merged {
   async receive(signal) {
     const n = Math.max(portion, Math.min(room, this.lines.length));
     const lines = [];
+    let count = 0;
     for await (const got of read({ ...this.query, n, follow: !this.query.until }, signal)) {
       signal.throwIfAborted();
       const history = this.lines !== lines;
       lines.push(...got.slice(-room).map(line));
       if (got.length || !this.ready) this.lines = lines;
-      this.older ||= lines.length >= n;
+      this.older ||= count < n && (count += got.length) >= n;
       this.newer = !this.scroll.follows && lines.length > 2 * room;
-      if (this.scroll.follows && lines.length > 1.25 * room) lines.splice(0, lines.length - room);
+      if (this.scroll.follows && lines.length > 1.25 * room) this.older = lines.splice(0, lines.length - room).length > 0;
       if (!this.scroll.follows && !history) this.scroll.fresh += got.length;
       Object.assign(this, { ready: true, error: '' });
       this.scroll.draw();
@@ -147,8 +148,8 @@ export function LogsPage({ query }) {
   return html`<${Head} title="Logs">${chosen.length > 0 && html`<span>${chosen.length > 5 ? plural(chosen.length, 'process', 'processes') : chosen.join(', ')}</span>
       <button type="button" class="b" onClick=${() => view({ p: '' })}>Show all</button>`}<//>
     <section class="log" aria-label="Logs">
-      <${Controls} scroll=${scroll} query=${query} lines=${logs.lines} more=${more}>${!chosen.length && pick('Application', 'app', any(apps.map((a) => a.name)))}
-        ${cluster.clustered && pick('Node', 'node', any(nodes.map((n) => n.nick)))}<//>
+      <${Controls} scroll=${scroll} query=${query} lines=${logs.lines} more=${more}>${!chosen.length && pick('Application', 'app', [['', 'all apps'], ...apps.map((a) => [a.name])])}
+        ${cluster.clustered && pick('Node', 'node', [['', 'all nodes'], ...nodes.map((n) => [n.nick])])}<//>
       ${away.length > 0 && html`<p class="note warn">The logs of ${away.join(', ')} are missing: ${away.length > 1 ? 'the nodes are' : 'the node is'} down.</p>`}
       ${logs.error && html`<p class="note bad">${logs.error}</p>`}<${Stale} />
       <${Pane} scroll=${scroll} kind=${query.nowrap ? 'nowrap' : ''}>
