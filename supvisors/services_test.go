@@ -89,7 +89,9 @@ startsecs=0
 	defer p.start().stop()
 	p.holds("seen", "none")
 	p.mustCall(nil, "supervisor.startProcess", "web")
-	p.until("the check has failed", func() bool { return p.diagnosis() == "template:peers is not applied: check: exit status 1: line 1 is wrong" })
+	p.until("the check has failed", func() bool {
+		return p.diagnosis() == "template:peers is not applied: check: exit status 1: line 1 is wrong"
+	})
 
 	p.write("peers.tmpl", "{{range}}")
 	if err := p.call(nil, "supervisor.reloadConfig"); err == nil || !strings.Contains(err.Error(), "peers.tmpl:1") {

@@ -14,6 +14,7 @@ func (c *Core) startElsewhere(j *job, cmd *command, why string) {
 	c.log(Warn, "process %s did not start on %s: %s", cmd.proc.ns, cmd.node, why)
 	if c.self.ending != nil && !c.isMaster() { // it is owed, and the nodes that stay take it over
 		cmd.node, cmd.begun, cmd.deadline = c.self, false, noDeadline
+		j.current = appendNew(j.current, cmd) // an order that was refused has taken it out
 		return
 	}
 	j.current = without(j.current, cmd)

@@ -168,7 +168,8 @@ func (n *Node) carryOut(e cluster.Effect) {
 			if peer == n || peer.core == nil || peer.streams[n.rank] == 0 {
 				continue
 			}
-			if w.happens(300) {
+			c := &peer.contacts[n.rank]
+			if c.missed = w.happens(300) && !c.missed; c.missed { // a stream that loses two ticks in a row counts as broken, which is for Sever
 				continue
 			}
 			stream := peer.streams[n.rank]

@@ -75,6 +75,8 @@ func TestSimulationAgain(t *testing.T) {
 		{214365, 0, "a client has a program started where the place is reserved for an application that stays together"},
 		{219041, 0, "a program ends elsewhere while its application, which stays together, starts"},
 		{2002677, 0, "a program still stops when a node is reserved for its application"},
+		{1028481, 3, "a node that was asked for a restart begins to end, and refuses its own order to start"},
+		{1007309, 0, "a stream loses two ticks in a row"},
 		{2000062, 3, "a node is lost when its order to stop for a restart has reached the Master, and its stream has not"},
 	} {
 		if _, err := newSim(t, story.size, story.seed).Run(); err != nil {

@@ -15,6 +15,7 @@ type contact struct {
 	gossip.Contact
 	lost     bool          // this run of the node has given the peer up
 	together bool          // the two hear each other
+	missed   bool          // the last message of its stream was lost
 	since    time.Duration // when that began
 }
 

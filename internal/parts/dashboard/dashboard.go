@@ -41,7 +41,7 @@ type Config struct {
 	// Irix shows the load of processes in percent of one core, else it is of all cores of the host (stats_irix_mode).
 	Irix  bool
 	Rules func() *rules.Set
-	// RulesRead tells which files the rules were read from, and what was wrong with them; nil when nobody knows.
+	// RulesRead tells which files the rules were read from, and what was wrong with them; nil if that is unknown.
 	RulesRead func() (files []string, problems []rules.Problem)
 	MainLog   func() (path string, err error)
 	Version   string

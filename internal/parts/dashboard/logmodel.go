@@ -24,7 +24,7 @@ type LogChunk struct {
 // Found is a piece of the answer to a search in a log.
 type Found struct {
 	Lines []FoundLine `json:"lines"` // the last one first
-	// File and Offset are how far the search has come: another one goes on before them. Time is that of the line there, 0 for none.
+	// File and Offset are how far the search has come: another one goes on before them. Time is the time of the line there, 0 for none.
 	File   string  `json:"file"`
 	Offset int64   `json:"offset"`
 	Time   float64 `json:"time"`

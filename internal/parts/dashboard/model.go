@@ -56,7 +56,7 @@ type Node struct {
 	Load     int      `json:"load"`     // expected load in percent
 	Starting bool     `json:"starting"` // it has starts in progress
 	Stopping bool     `json:"stopping"`
-	Failure  bool     `json:"failure"` // a process has ended there in a way that nobody wanted
+	Failure  bool     `json:"failure"` // a process has ended there unexpectedly
 	Locks    []string `json:"locks"`   // applications that hold their update lock there
 	Core     bool     `json:"core"`
 	Stereos  []string `json:"stereotypes"`
@@ -103,7 +103,7 @@ type Process struct {
 	Where    string   `json:"where"`    // the node that matters: where it is up, else where it was last; "" for nowhere yet
 	On       []string `json:"on"`       // where it is up; more than one is a conflict
 	Conflict bool     `json:"conflict"` // up more than once in a managed application
-	Crashed  bool     `json:"crashed"`  // it ended in a way that nobody wanted, and has not been stopped or started by anybody since
+	Crashed  bool     `json:"crashed"`  // it ended unexpectedly, and no user has stopped or started it since
 	Starts   int      `json:"starts"`   // how often this node has seen it come up
 	Args     string   `json:"extra_args"`
 	Load     int      `json:"load"` // expected_loading in percent
@@ -140,7 +140,7 @@ type Copy struct {
 	How       string  `json:"how"`      // how its last child ended: "exit status 3"
 	Disabled  bool    `json:"disabled"`
 	Unhealthy string  `json:"unhealthy"`      // it runs, and why it does not do its work; "" for nothing
-	Restarts  int     `json:"restarts"`       // by itself, since somebody last started it
+	Restarts  int     `json:"restarts"`       // automatic restarts since the last requested start
 	Flapping  float64 `json:"flapping_until"` // it comes up again and again, and does so until then; 0 when it does not
 	NextRun   float64 `json:"next_run"`       // by its schedule, 0 without one
 	Job       bool    `json:"job"`            // it has a schedule
@@ -169,7 +169,7 @@ type Moment struct {
 	Node    string `json:"node"`    // "" where it does not matter, like the next ones
 	App     string `json:"app"`     // name of an application
 	Process string `json:"process"` // namespec
-	User    string `json:"user"`    // who wanted it, with the address
+	User    string `json:"user"`    // the user that asked for it, with the address
 
 	recorded bool // the history of its node has the same
 }
@@ -194,7 +194,7 @@ type JobRequest struct {
 type Job struct {
 	ID uint64 `json:"id"`
 	JobRequest
-	User  string  `json:"user"` // who, with the address
+	User  string  `json:"user"` // the user that asked for it, with the address
 	Began float64 `json:"began"`
 	Ended float64 `json:"ended"` // 0 while it runs
 	// State is running, done or failed.
