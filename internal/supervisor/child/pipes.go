@@ -135,9 +135,13 @@ func (c *osChild) Kill(sig syscall.Signal, group bool) error {
 	return c.system.reaper.kill(c.pid, sig, group)
 }
 
-// suspended reports whether a signal or a debugger has stopped the child.
+// suspended reports whether a signal has stopped the child. The kernel tells that of an own child in one call, because the reaper never takes such news.
 func (c *osChild) suspended() bool {
-	return leftover.Stopped(c.pid)
+	if c.left != nil {
+		return leftover.Stopped(c.pid)
+	}
+	var info unix.Siginfo
+	return unix.Waitid(unix.P_PID, c.pid, &info, unix.WSTOPPED|unix.WNOHANG|unix.WNOWAIT, nil) == nil && info.Signo != 0
 }
 
 func (c *osChild) exited(status syscall.WaitStatus, usage syscall.Rusage) {
