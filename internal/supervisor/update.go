@@ -289,6 +289,7 @@ func (u *update) exchange(ctx context.Context, old []*managed, names []string) (
 	for _, m := range fresh {
 		u.publish(event.ProcessAdded{Info: m.Info(), Spec: m.spec, By: caller.From(ctx)})
 	}
+	u.notify(event.Regrouped{})
 	u.dropSockets()
 	if !u.started.Load() { // Start is still to come
 		return nil, nil

@@ -15,6 +15,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/supervisor/event"
 	"github.com/supvisors/supvisors/internal/supervisor/leftover"
 )
 
@@ -346,4 +347,18 @@ func TestUpdateAmidStart(t *testing.T) {
 			}
 		})
 	}
+}
+
+// An observer that lists the processes at each event ends up with those that an update has left.
+func TestUpdateIsSeen(t *testing.T) {
+	inWorldOfFile(t, grouped("a run;autostart=false", "b run;autostart=false"), func(t *testing.T, w *world, configure func(string)) {
+		seen := 0
+		w.deps.Notify = func(event.Event) { seen = len(w.Processes()) }
+		w.Start()
+		configure(grouped("a run;autostart=false"))
+		changes, err := w.Reread()
+		if err = errors.Join(err, updateAll(t.Context(), w.Supervisor, changes)); err != nil || seen != 1 {
+			t.Errorf("it has seen %d processes: %v", seen, err)
+		}
+	})
 }

@@ -131,6 +131,10 @@ type HealthChanged struct {
 	Spec *process.Spec
 }
 
+// Regrouped says that an update has put a group together anew. Its ProcessRemoved came while the group still listed those processes. Like HealthChanged, it
+// is never on a Bus.
+type Regrouped struct{}
+
 func (StateChanged) sealed()         {}
 func (ProcessLog) sealed()           {}
 func (ProcessCommunication) sealed() {}
@@ -145,6 +149,7 @@ func (ProcessRemoved) sealed()       {}
 func (ProcessEnabled) sealed()       {}
 func (ProcessDisabled) sealed()      {}
 func (HealthChanged) sealed()        {}
+func (Regrouped) sealed()            {}
 
 // stateTypes gives the event type of each new state.
 var stateTypes = map[process.State]Type{
@@ -211,3 +216,6 @@ func (ProcessDisabled) Type() Type { return TypeProcessDisabled }
 
 // Type implements Event.
 func (HealthChanged) Type() Type { return TypeEvent }
+
+// Type implements Event.
+func (Regrouped) Type() Type { return TypeEvent }

@@ -67,6 +67,9 @@ func (e ProcessDisabled) Payload() string { return processTokens(e.Info) }
 // Payload implements Event.
 func (e HealthChanged) Payload() string { return processTokens(e.Info) }
 
+// Payload implements Event.
+func (Regrouped) Payload() string { return "" }
+
 // processTokens is the body of the events below PROCESS; Supvisors ends it with a space.
 func processTokens(info process.Info) string {
 	return fmt.Sprintf("processname:%s groupname:%s ", info.Name, info.Group)
