@@ -3,6 +3,7 @@ package clustertest
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -64,6 +65,9 @@ func answer(r cluster.Reply) string {
 // checkShare: the state machine takes no hop that is not allowed, the Master is in sight, no newcomer breaks into a distribution, and
 // the term only grows.
 func (n *Node) checkShare(s cluster.Share) {
+	if f := s.Delta.Forced; f != nil { // its stop was given up, also if later news hides that
+		maps.DeleteFunc(n.ending, func(p place, _ int) bool { return p.Namespec == f.Namespec })
+	}
 	old := n.modes
 	m, ok := s.Delta.ModesAfter(old)
 	if !ok {
