@@ -36,7 +36,7 @@ type templates struct {
 	ended   chan struct{}
 
 	list    []render.Template
-	written directory.Services // what the targets were made from; nil if they must be made again
+	written directory.Services // what the targets were made from
 }
 
 // open writes the files before any program starts, and has them follow from then on.
@@ -133,7 +133,7 @@ func (t *templates) awaitChange(ctx context.Context) bool {
 
 // isCurrent reports whether the endpoints are those in the targets. A daemon that ends leaves its files as they were while its programs ran.
 func (t *templates) isCurrent() bool {
-	return t.base.Supervisor.State() != supervisor.Running || t.written != nil && maps.EqualFunc(t.written, t.base.Service.Directory.Services(), slices.Equal)
+	return t.base.Supervisor.State() != supervisor.Running || maps.EqualFunc(t.written, t.base.Service.Directory.Services(), slices.Equal)
 }
 
 // update takes in the templates of the last reread, and writes all targets.
