@@ -31,10 +31,11 @@ race:
 sim:
 	$(GO) test ./internal/cluster/clustertest -count=1 -timeout 0 -run 'TestSimulation|TestReplay' -seeds $(SEEDS) -seed $(SEED) -nodes $(NODES) -v
 	$(GO) test ./internal/supervisor/nodetest -count=1 -timeout 0 -run 'TestSimulation|TestReplay' -seeds $(SEEDS) -seed $(SEED) -v
+	$(GO) test ./internal/cluster/rollout -count=1 -timeout 0 -run TestSimulation -seeds $(SEEDS)
 
 # takes cures out of the code, one at a time, and expects the simulations to find each of these bugs
 planted:
-	PLANTED=1 $(GO) test ./internal/cluster/clustertest ./internal/supervisor/nodetest -count=1 -timeout 0 -run TestPlanted -v
+	PLANTED=1 $(GO) test ./internal/cluster/... ./internal/supervisor/nodetest -count=1 -timeout 0 -run TestPlanted -v
 
 # make fuzz TIME=10m: each fuzz target in turn
 fuzz:

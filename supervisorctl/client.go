@@ -10,6 +10,7 @@ import (
 	"net"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 	"time"
 
@@ -56,7 +57,7 @@ func answersJSON(method string, args []any) bool {
 	if method == "ops.on" {
 		method, _ = args[1].(string)
 	}
-	return strings.HasPrefix(method, "ops.") && method != "ops.updateGroup" && method != "ops.upgrade"
+	return strings.HasPrefix(method, "ops.") && !slices.Contains([]string{"ops.updateGroup", "ops.upgrade", "ops.plan_set", "ops.apply"}, method)
 }
 
 // ask makes one attempt to call a method.

@@ -61,6 +61,10 @@ var commands = commandTable{
 	{"Configuration", []command{
 		{name: "plan", does: "show what update would change",
 			flags: []flag{outputFlag, nodesFlag}, most: 1, wants: "takes one file", check: statusCheck, run: plan},
+		{name: "apply", does: "roll a folder of configuration files out to all nodes",
+			flags: applyFlags, most: 1, wants: "takes one folder", check: statusCheck, run: applySet},
+		{name: "fleet", does: "show which node has which set of configuration files",
+			flags: []flag{outputFlag}, most: none, wants: "accepts no arguments", check: statusCheck, run: showFleet},
 		{name: "update", family: supervisor, arguments: argGroup, does: "read the configuration and apply all changes",
 			flags: []flag{nodesFlag, rollingFlag}, run: update},
 		{name: "reread", family: supervisor, does: "read the configuration and list the changes",

@@ -1,52 +1,46 @@
 package main
 
 import (
+	"cmp"
 	"context"
-
-	"github.com/supvisors/supvisors/rpc"
+	"strings"
+	"time"
 )
 
-func joinToken(ctx context.Context, c *control, in *invocation) error {
-	var token string
-	if err := c.call(ctx, "ops.join_token", &token, in.members); err != nil {
-		return c.refused(in.name, err)
+// showFleet prints a line for each node and set. It ends with 1 if a node differs.
+func showFleet(ctx context.Context, c *control, in *invocation) error {
+	fleet, err := c.record(ctx, "ops.fleet")
+	if err != nil {
+		return c.refusedRollout(in, err)
 	}
-	c.printf("%s", token)
+	var rows [][]string
+	for _, n := range fleet.structs("nodes") {
+		row := []string{n.text("node"), "-", "-", "-", cmp.Or(n.text("user"), "-")}
+		if sum := n.text("sum"); sum != "" {
+			row[1], row[2], row[3] = n.text("set"), sum[:min(8, len(sum))], localTime(n.seconds("since"))
+		}
+		var more []string
+		if differs := n.text("differs"); differs != "" {
+			more, c.exit = append(more, "differs: "+strings.ReplaceAll(differs, "\n", "; ")), exitGeneric
+		}
+		if name := n.text("name"); name != "main" {
+			more = append(more, "set="+name)
+		}
+		rows = append(rows, append(row, strings.Join(more, "  ")))
+	}
+	if c.data {
+		return c.printJSON(fleet)
+	}
+	c.printColumns(rows)
+	c.tellRollout(fleet.part("rollout"))
 	return nil
 }
 
-func revoke(ctx context.Context, c *control, in *invocation) error {
-	node := in.names[0]
-	really, err := c.confirm(ctx, "Really shut "+visible(node)+" out of the cluster y/N? ")
-	if err != nil || !really {
-		return err
+// tellRollout adds a line about a roll-out that runs or that went wrong.
+func (c *control) tellRollout(r record) {
+	if state := r.text("state"); state != "" && state != "done" {
+		c.printLines("roll-out " + r.text("number") + " of " + r.text("name") + ": " + state + ": " + r.text("text"))
 	}
-	if err := c.call(ctx, "ops.revoke", nil, node); err != nil {
-		return c.refused(in.name, err)
-	}
-	c.printf("%s: revoked", visible(node))
-	return nil
 }
 
-func rotateSecret(ctx context.Context, c *control, in *invocation) error {
-	if err := c.call(ctx, "ops.rotate_secret", nil); err != nil {
-		return c.refused(in.name, err)
-	}
-	c.printf("rotated")
-	return nil
-}
-
-// refused tells why the daemon does not do what a command wants.
-func (c *control) refused(name string, err error) error {
-	switch _, fault := asFault(err); {
-	case !fault:
-		return err
-	case isFault(err, rpc.IncorrectParameters):
-		return c.complain(err)
-	case isFault(err, rpc.BadName):
-		c.fail(exitGeneric, "%s: ERROR (no such node)", visible(reason(err)))
-	default:
-		c.fail(exitGeneric, "%s: ERROR (%s)", name, visible(reason(err)))
-	}
-	return nil
-}
+func localTime(unix float64) string { return time.Unix(int64(unix), 0).Format(time.DateTime) }

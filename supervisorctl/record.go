@@ -109,12 +109,20 @@ func (c *control) records(ctx context.Context, method string, args ...any) ([]re
 	return list, nil
 }
 
-// list returns the texts of an array with commas between them, "" when there is none.
-func (r record) list(key string) string {
-	values, _ := r.value(key).([]any)
-	texts := make([]string, len(values))
-	for i, v := range values {
-		texts[i] = pyStr(v)
-	}
-	return strings.Join(texts, ", ")
+// part returns a member that is a struct, nil when it is none.
+func (r record) part(key string) record {
+	m, _ := r.value(key).(rpc.Map)
+	return record(m)
 }
+
+// strings returns the texts of an array.
+func (r record) strings(key string) (texts []string) {
+	values, _ := r.value(key).([]any)
+	for _, v := range values {
+		texts = append(texts, pyStr(v))
+	}
+	return texts
+}
+
+// list returns the texts of an array with commas between them, "" when there is none.
+func (r record) list(key string) string { return strings.Join(r.strings(key), ", ") }

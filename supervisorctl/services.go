@@ -20,16 +20,10 @@ func showServices(ctx context.Context, c *control, in *invocation) error {
 	if c.data {
 		return c.printJSON(endpoints)
 	}
-	var widths [3]int
-	rows := make([][3]string, len(endpoints))
-	for i, e := range endpoints {
-		rows[i] = [3]string{e.text("service"), net.JoinHostPort(e.text("address"), e.text("port")), visible(e.text("name"))}
-		for column, text := range rows[i] {
-			widths[column] = max(widths[column], len(text))
-		}
+	var rows [][]string
+	for _, e := range endpoints {
+		rows = append(rows, []string{e.text("service"), net.JoinHostPort(e.text("address"), e.text("port")), e.text("name"), e.text("node")})
 	}
-	for i, row := range rows {
-		c.printf("%-*s  %-*s  %-*s  %s", widths[0], row[0], widths[1], row[1], widths[2], row[2], visible(endpoints[i].text("node")))
-	}
+	c.printColumns(rows)
 	return nil
 }

@@ -82,3 +82,20 @@ func longest(rows []row, i int) int {
 func pad(s string, width int) string {
 	return s + strings.Repeat(" ", max(0, width-utf8.RuneCountInString(s)))
 }
+
+// printColumns prints rows without a header, with two blanks between their columns.
+func (c *control) printColumns(rows [][]string) {
+	widths := map[int]int{}
+	for _, row := range rows {
+		for i := range row {
+			row[i] = visible(row[i])
+			widths[i] = max(widths[i], utf8.RuneCountInString(row[i]))
+		}
+	}
+	for _, row := range rows {
+		for i := range row {
+			row[i] = pad(row[i], widths[i])
+		}
+		c.printf("%s", strings.TrimRight(strings.Join(row, "  "), " "))
+	}
+}

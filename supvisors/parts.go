@@ -8,6 +8,7 @@ import (
 	"github.com/supvisors/supvisors/internal/parts/dashboard"
 	"github.com/supvisors/supvisors/internal/parts/device"
 	"github.com/supvisors/supvisors/internal/parts/events"
+	"github.com/supvisors/supvisors/internal/parts/fleet"
 	"github.com/supvisors/supvisors/internal/parts/manager"
 	"github.com/supvisors/supvisors/internal/parts/member"
 	"github.com/supvisors/supvisors/internal/parts/methods"
@@ -34,6 +35,7 @@ func parts() []base.Part {
 		ports,           // before anything touches files that a daemon with the same configuration uses
 		&manager.Part{}, // needs the names of the node, for users and logs
 		node,
+		&fleet.Part{},
 		&methods.Part{},
 		&audit.Part{}, // closed after those that act
 		&events.Part{},

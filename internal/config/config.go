@@ -15,6 +15,8 @@ type Config struct {
 	Path     string   // the configuration file as it was given
 	Here     string   // its directory, absolute; what %(here)s stands for
 	Included []string // files read because of [include], in order
+	Sets     []Set    // read after them. It is empty in a restored configuration, like Limits
+	Limits   []Limit  // the values of all options nodes, also of sections that do not exist on this node
 
 	Supervisord Supervisord
 	Inet        []InetServer // [inet_http_server] and [inet_http_server:x], in order of the file
@@ -67,6 +69,7 @@ type Supervisord struct {
 	AuditBytes   int64            // the size at which the audit trail is rotated
 	AuditBackups int              // old files that are kept
 	EditPrograms bool             // admins may change the sections of programs
+	Fleet        bool             // take sets
 	Leftovers    Leftovers        // what to do with the children of a daemon that was killed
 	Environment  []process.EnvVar // also in the Environment of each Spec
 }

@@ -11,6 +11,7 @@ type Flags struct {
 	Configuration string
 	Values        map[string]string // replace options of [supervisord]
 	Help, Version bool              // print the text and do nothing else; flags after it were not looked at
+	Site          Site              // no flag: the daemon and its commands add it. Without it, no sets are read and the nick is the identifier
 }
 
 // daemonFlags is the command line of supervisord. Flags without a case in ParseFlags are options of [supervisord].

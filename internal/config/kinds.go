@@ -34,7 +34,7 @@ var kinds = []kind{
 	{"supervisorctl", "supervisorctl needs this section to reach the daemon. It also reads serverurl, username and password from its command line.",
 		"serverurl", true, []table{of((*Ctl).options)}},
 	{supervisorSection, "Supervisor itself does not answer supervisorctl without this section. Here it may be left out.", factoryKey, true, []table{factory}},
-	{"notify:ops", "A recipient of notifications.", "", false, []table{of((*Notify).options)}},
+	{"notify:ops", "A recipient of notifications.", "", true, []table{of((*Notify).options)}},
 	{dnsSection, "Answers DNS questions about services.", "", false, []table{of((*DNS).options)}},
 	{"template:upstreams", "A file that follows the endpoints of services.", "", true, []table{of((*Template).options)}},
 	{"user:ann", "A user that can log in at all ports.", "", true, []table{of((*User).options)}},
@@ -106,6 +106,9 @@ func blankSection() *section {
 func (k kind) options(s *section) (all []option) {
 	for _, t := range k.tables {
 		all = append(all, t(s)...)
+	}
+	if kind := SectionKind(k.header); isLimited(kind) && kind != ProgramDefault {
+		all = append(all, option{name: ini.NodesKey, value: "web*,n3", text: "e.g. the section exists only on these nodes: nicks, patterns or stereotypes", apart: true})
 	}
 	return all
 }

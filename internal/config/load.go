@@ -18,32 +18,28 @@ func Load(path string, flags Flags) (*Config, error) { return LoadWith(path, fla
 // LoadWith is Load with another function that reads files, if one is given, such as one that refuses files without a signature. If it returns an
 // *fs.PathError, an included file is left out with a warning. Any other error is a problem.
 func LoadWith(path string, flags Flags, read func(path string) ([]byte, error)) (*Config, error) {
-	return load(path, flags, parserWith(read), false)
+	return load(path, flags, ini.Loader{Read: read}, false)
 }
 
 // LoadPartly is LoadWith for callers that can use a part of the configuration. A mistake in a program or group moves that group from Groups to Broken. Any
 // other mistake is an error.
 func LoadPartly(path string, flags Flags, read func(path string) ([]byte, error)) (*Config, error) {
-	return load(path, flags, parserWith(read), true)
+	return load(path, flags, ini.Loader{Read: read}, true)
 }
 
 // LoadDraft is LoadPartly for the configuration as it will be once the draft is on the disk.
 func LoadDraft(path string, flags Flags, draft ini.Draft) (*Config, error) {
-	return load(path, flags, draft.Load, true)
+	return load(path, flags, ini.Loader{Draft: draft}, true)
 }
 
-// parser reads the main file and the files that it includes.
-type parser func(path string, vars ini.Vars) (*ini.Document, error)
-
-func parserWith(read func(path string) ([]byte, error)) parser {
-	return func(path string, vars ini.Vars) (*ini.Document, error) { return ini.LoadWith(path, vars, read) }
-}
-
-func load(path string, flags Flags, parse parser, partly bool) (*Config, error) {
+func load(path string, flags Flags, files ini.Loader, partly bool) (*Config, error) {
 	l, err := newLoader(path, flags)
 	if err == nil {
 		l.partly = partly
-		l.doc, err = parse(path, l.global())
+		l.doc, err = files.Load(path, l.global())
+	}
+	if err == nil {
+		err = l.fitToNode(files)
 	}
 	if err != nil {
 		return nil, &Error{Problems: fileProblems(path, err)}
@@ -67,7 +63,7 @@ func newLoader(path string, flags Flags) (*loader, error) {
 
 // load makes a Config of the document, section by section in the order in which Supervisor looks at them.
 func (l *loader) load() (*Config, error) {
-	c := &Config{Path: l.path, Here: l.here, Included: l.doc.Included, source: l.source()}
+	c := &Config{Path: l.path, Here: l.here, Included: l.doc.Included, Sets: l.sets, Limits: l.limits, source: l.source()}
 	l.skipped()
 	l.replaced()
 	if !l.doc.Has("supervisord") {

@@ -20,6 +20,9 @@ type loader struct {
 	// partly keeps a mistake in a program or group from failing the whole load.
 	partly bool
 
+	sets   []Set
+	limits []Limit
+
 	environ ini.Vars // ENV_x of the daemon
 	env     ini.Vars // and of [supervisord] environment once that is read
 

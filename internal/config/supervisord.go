@@ -41,6 +41,7 @@ func (d *Supervisord) options(s *section) []option {
 		row("audit_maxbytes", "50MB", "the size at which the audit trail is rotated", &d.AuditBytes, ini.ByteSize),
 		row("audit_backups", "10", "how many rotated audit files are kept", &d.AuditBackups, parseCount),
 		row("edit_programs", "false", "let admins edit programs in the dashboard, and so run any command as the user of the daemon", &d.EditPrograms, ini.Bool),
+		row("fleet", "false", "take the sets of supervisorctl apply, with which an admin of any node can run any command here", &d.Fleet, ini.Bool),
 	}
 }
 

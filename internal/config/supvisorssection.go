@@ -299,3 +299,12 @@ func (s *section) firstFile(key string) func(string) (string, error) {
 		return files[0], nil
 	}
 }
+
+// FindRulesFiles returns the files that rules_files matches now.
+func (c *Config) FindRulesFiles() []string {
+	l := c.source.again()
+	l.supervisord() // for its variables
+	s, v := l.section(supvisorsSection), &Supvisors{}
+	s.read(slices.DeleteFunc(v.options(s), func(o option) bool { return o.name != "rules_files" }))
+	return v.RulesFiles
+}

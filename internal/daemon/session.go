@@ -159,10 +159,14 @@ func (s *session) live(ctx context.Context) {
 	}
 	work.Go(func() { s.tend(working) })
 	patience := time.AfterFunc(startPatience, s.LetIn)
-	s.Supervisor.Start()
+	ready := sync.OnceFunc(func() { p.notify.ready(s) })
+	if s.awaitCatchUp(ready) {
+		s.Supervisor.Start()
+	}
 	patience.Stop()
 	s.LetIn()
-	p.notify.ready(s)
+	close(s.Started)
+	ready()
 	work.Go(func() { p.notify.follow(working, s) })
 	for ending := false; !ending; {
 		select {
@@ -184,6 +188,25 @@ func (s *session) live(ctx context.Context) {
 	leave()
 	work.Wait()
 	s.close(ctx)
+}
+
+// catchUpPatience is how long a service manager waits at most for a node that catches up. The commands of a release may take minutes.
+const catchUpPatience = 15 * time.Second
+
+// awaitCatchUp waits until the programs may start, and reports whether they still should.
+func (s *session) awaitCatchUp(ready func()) bool {
+	select {
+	case <-s.CaughtUp:
+		return true
+	default:
+	}
+	defer time.AfterFunc(catchUpPatience, ready).Stop()
+	select {
+	case <-s.CaughtUp:
+		return true
+	case <-s.Supervisor.Ending():
+		return false
+	}
 }
 
 // close closes the parts in reverse, or freezes those that the next image goes on with.

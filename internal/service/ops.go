@@ -65,7 +65,7 @@ var upgradeFaults = [...]int{BadPath: rpc.BadArguments, NoBinary: rpc.NoFile, No
 
 // opsMethods returns the rows of the ops.* namespace, which no peer has.
 func opsMethods(deps Deps) []rpc.Method {
-	return append(fleetMethods(deps), []rpc.Method{
+	return append(memberMethods(deps), []rpc.Method{
 		{Name: "ops.info", Doc: "Tell which binary the daemon runs, and how its last upgrade went.", Access: rpc.Read,
 			Result: rpc.Result{Kind: rpc.Struct, Doc: "version, commit, path, since, upgrades, last_error, and rules: the same text on nodes with the same rules files", Type: ImageInfo{}},
 			Fn: func(context.Context, rpc.Args) (any, error) {

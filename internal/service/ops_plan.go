@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 
 	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -16,6 +17,15 @@ type PlanStep struct {
 	Action  string   `xmlrpc:"action"`  // add, change, restart or remove; reload for a section of the daemon, whose options hold after a restart of it
 	Running bool     `xmlrpc:"running"` // it would be stopped
 	Options []string `xmlrpc:"options"` // names of those that differ
+}
+
+// PlanSteps returns the plan of a node as clients see it.
+func PlanSteps(node string, planned []supervisor.Planned) []PlanStep {
+	steps := make([]PlanStep, len(planned))
+	for i, p := range planned {
+		steps[i] = PlanStep{node, p.Namespec.String(), string(p.Action), p.Running, p.Options}
+	}
+	return steps
 }
 
 func (o *operations) planMethod() rpc.Method {
@@ -53,10 +63,7 @@ func (o *operations) plan(cfg *config.Config) ([]PlanStep, error) {
 	if err != nil {
 		return nil, unreadable(err)
 	}
-	steps := make([]PlanStep, len(planned))
-	for i, p := range planned {
-		steps[i] = PlanStep{o.history.Node(), p.Namespec.String(), string(p.Action), p.Running, p.Options}
-	}
+	steps := PlanSteps(o.history.Node(), planned)
 	if o.running != nil {
 		for _, p := range config.Waiting(o.running, cfg) {
 			name := "[" + p.Section + "]"

@@ -39,6 +39,7 @@ type Deps struct {
 	Running    *config.Config // what the daemon began with; nil when that is not known
 	Tokens     *auth.Tokens   // of scripts; nil for none
 	Editor     *edit.Editor   // shows and changes the sections of programs; without it these rows are missing
+	Rollouts   Rollouts       // of sets and releases; without it these rows are missing
 	// Image tells which binary runs, and Upgrade has the daemon become another one ("" for the one by which it was started): it returns when that is sure to
 	// be tried, or why it is not. Without Upgrade these rows are missing.
 	Image   func() Image
@@ -49,7 +50,7 @@ type Deps struct {
 	CheckRestart  func() error
 	CheckRestarts func(context.Context) error
 
-	Fleet   Fleet          // changes the members of the cluster; needed with Upgrade
+	Members Members        // changes the members of the cluster; needed with Upgrade
 	Place   Place          // of this node in its cluster; nil for none: some ops.* rows are missing then
 	Cluster Cluster        // nil without [rpcinterface:supvisors]: there are no supvisors.* rows then
 	Options cluster.Config // of the Cluster
@@ -66,7 +67,7 @@ type Deps struct {
 
 // Remote returns the table of another daemon, which makes each call with call.
 func Remote(call func(ctx context.Context, method string, args rpc.Args) (any, error)) (*rpc.Table, error) {
-	table, err := rpc.NewTable(slices.Concat((&programs{}).methods(), clusterMethods(Deps{}), opsMethods(Deps{}), updateMethods(Deps{}), (&operations{}).methods(), (&operations{}).drainMethods(), configMethods(nil))...)
+	table, err := rpc.NewTable(slices.Concat((&programs{}).methods(), clusterMethods(Deps{}), opsMethods(Deps{}), updateMethods(Deps{}), (&operations{}).methods(), (&operations{}).drainMethods(), configMethods(nil), rolloutMethods(nil))...)
 	if err != nil {
 		return nil, err
 	}
@@ -93,6 +94,9 @@ func Table(deps Deps) (*rpc.Table, error) {
 	}
 	if deps.Editor != nil {
 		rows = append(rows, configMethods(deps.Editor)...)
+	}
+	if deps.Rollouts != nil {
+		rows = append(rows, rolloutMethods(deps.Rollouts)...)
 	}
 	if deps.Place != nil {
 		rows = append(rows, ops.drainMethods()...)

@@ -30,45 +30,6 @@ func (s *Supervisor) UpdateGroup(ctx context.Context, name string, stopped func(
 	return err
 }
 
-// RollGroup is UpdateGroup for one process after the other: each has to be RUNNING before the next one is touched. The first that fails ends it, and the
-// rest stays as it was. So does the end of ctx, once the process at hand is done with; the end of whole does not wait for that process. It returns what
-// became of those that it has started.
-func (s *Supervisor) RollGroup(ctx, whole context.Context, name string) ([]Result, error) {
-	results := []Result{}
-	u, err := s.newUpdate(s.loaded.Load(), name)
-	if err != nil {
-		return results, err
-	}
-	parts := [][]string{u.stale()}
-	if len(parts[0]) > 1 && !u.anew {
-		parts = slices.Collect(slices.Chunk(parts[0], 1))
-	}
-	for _, part := range parts {
-		if err := ctx.Err(); err != nil {
-			return results, err
-		}
-		fresh, err := u.replace(whole, part)
-		if err != nil {
-			return results, err
-		}
-		for _, m := range fresh {
-			finish := begun(m.Watch())
-			s.startThose([]*managed{m}, u.starts)
-			if !u.starts(m) {
-				continue
-			}
-			err := finish(whole)
-			if whole.Err() != nil {
-				return results, whole.Err()
-			}
-			if results = append(results, Result{name, m.spec.Name, err}); err != nil {
-				return results, nil
-			}
-		}
-	}
-	return results, nil
-}
-
 // update is what an update does with one group.
 type update struct {
 	*Supervisor

@@ -73,6 +73,8 @@ func Main(args []string, stdout, stderr io.Writer) int {
 		if cfg.Supvisors.Identity {
 			p.identity(cfg)
 		}
+	} else {
+		p.warn(config.Unfit(cfg.Limits, []string{cfg.Supervisord.Identifier}))
 	}
 	if rule != "" && p.status < 2 {
 		explain(stdout, cfg, options.Rules, process.ParseNamespec(rule))
@@ -143,6 +145,11 @@ func (p *problems) load(path string, flags config.Flags) *config.Config {
 			p.tell(f.Level, f.String())
 		}
 	}
+	if cfg != nil {
+		for _, set := range cfg.Sets {
+			p.warn(advice.Passwords(bad.Document, set))
+		}
+	}
 	return cfg
 }
 
@@ -164,7 +171,11 @@ func (p *problems) cluster(cfg *config.Config) cluster.Config {
 	if err != nil {
 		p.tell(slog.LevelError, err.Error())
 	}
-	set, _ := base.LoadRules(cfg.Supvisors, read, slog.New(p), base.NoneManaged)
+	paths, err := base.RulesPaths(cfg.Supvisors.RulesFiles, cfg.Sets)
+	if err != nil {
+		p.tell(slog.LevelError, err.Error())
+	}
+	set, _ := base.LoadRules(cfg.Supvisors, paths, read, slog.New(p), base.NoneManaged)
 	options, err := base.ClusterOptions(context.Background(), cfg, set, slog.New(p))
 	if err != nil {
 		for line := range strings.Lines(err.Error()) {
@@ -172,16 +183,16 @@ func (p *problems) cluster(cfg *config.Config) cluster.Config {
 		}
 		return options
 	}
-	known := func(name string) bool {
-		return slices.Contains(cfg.Supvisors.Stereotypes, name) || slices.ContainsFunc(options.Instances, func(id cluster.Identity) bool {
-			return name == id.Identifier || name == id.Nick
-		})
+	names := slices.Clone(cfg.Supvisors.Stereotypes)
+	for _, id := range options.Instances {
+		names = append(names, id.Identifier, id.Nick)
 	}
+	known := func(name string) bool { return slices.Contains(names, name) }
 	level := slog.LevelWarn
 	if len(options.Instances) > 1 || options.Discovery { // other nodes may have what is missing here
 		level = slog.LevelInfo
 	}
-	for _, problem := range cfg.UnknownCoreIdentifiers(known) {
+	for _, problem := range slices.Concat(cfg.UnknownCoreIdentifiers(known), config.Unfit(cfg.Limits, names)) {
 		p.tell(level, problem.String())
 	}
 	for _, problem := range slices.Concat(options.Rules.UnknownNames(known), options.Rules.Unused(processes(cfg))) {

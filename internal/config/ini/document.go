@@ -21,6 +21,7 @@ type Document struct {
 	defaults []string                  // options of [DEFAULT] with %(here)s, which expandHere gives to each section
 	given    int                       // sections that have them
 	only     func(section string) bool // what is kept; nil for everything
+	admits   Filter                    // nil for every section
 	Included []string                  // files read because of [include], in order
 	Skipped  []Skipped                 // include patterns without a file, files that could not be read
 	Replaced []Replaced                // options that are given more than once

@@ -1,7 +1,6 @@
 package ini
 
 import (
-	"os"
 	"path"
 	"slices"
 	"strings"
@@ -10,21 +9,12 @@ import (
 // Draft has the content of files that are not on the disk yet, by their absolute paths. nil stands for a file that is to be removed.
 type Draft map[string][]byte
 
-// Load reads a configuration as it will be once the draft is on the disk.
-func (d Draft) Load(path string, vars Vars) (*Document, error) {
-	return load(path, vars, d.read, d.glob)
-}
-
-func (d Draft) read(file string) ([]byte, error) {
-	if data, ok := d[file]; ok {
-		return data, nil
-	}
-	return os.ReadFile(file)
-}
-
 // glob finds a new file only by a pattern without wildcards in its directory.
 func (d Draft) glob(pattern string) []string {
 	files := Glob(pattern)
+	if len(d) == 0 {
+		return files
+	}
 	dir, base := splitPath(pattern)
 	for file, data := range d {
 		switch name := path.Base(file); {

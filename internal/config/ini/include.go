@@ -14,19 +14,30 @@ import (
 //
 // vars are the expansions of the files= option; here and host_node_name belong to them. The error joins one error per file
 // that is no configuration text.
-func Load(path string, vars Vars) (*Document, error) { return LoadWith(path, vars, nil) }
+func Load(path string, vars Vars) (*Document, error) { return Loader{}.Load(path, vars) }
 
-// LoadWith is Load with another way to read files, if one is given. Its *fs.PathError is treated like an error of the file system; any other error refuses
-// a file, an included one too, and with it the whole configuration.
-func LoadWith(path string, vars Vars, read func(path string) ([]byte, error)) (*Document, error) {
-	if read == nil {
-		read = os.ReadFile
-	}
-	return load(path, vars, read, Glob)
+// Loader says how files are read. The zero value reads them from the disk as they are.
+type Loader struct {
+	// Read replaces os.ReadFile. Its *fs.PathError is treated like an error of the file system; any other error refuses a file, an included one too, and
+	// with it the whole configuration.
+	Read   func(path string) ([]byte, error)
+	Draft  Draft // counts in place of the disk
+	Admits Filter
 }
 
-func load(path string, vars Vars, read func(path string) ([]byte, error), glob func(pattern string) []string) (*Document, error) {
-	d, err := loadOne(path, read, nil)
+func (l Loader) read(path string) ([]byte, error) {
+	if data, ok := l.Draft[path]; ok {
+		return data, nil
+	}
+	if l.Read != nil {
+		return l.Read(path)
+	}
+	return os.ReadFile(path)
+}
+
+// Load is the function Load with this way to read files.
+func (l Loader) Load(path string, vars Vars) (*Document, error) {
+	d, err := l.loadOne(path, nil)
 	if err != nil || !d.Has("include") {
 		return d, err
 	}
@@ -41,7 +52,7 @@ func load(path string, vars Vars, read func(path string) ([]byte, error), glob f
 	}
 	var errs []error
 	for _, pattern := range patterns {
-		errs = append(errs, d.include(pattern, glob(pattern), pos, read))
+		errs = append(errs, d.include(pattern, l.Draft.glob(pattern), pos, l.read))
 	}
 	if err := errors.Join(errs...); err != nil {
 		return nil, err
@@ -80,11 +91,11 @@ func (e *IncludeError) Unwrap() error { return e.Err }
 // LoadOne reads some sections of one file without what it includes, as supervisorctl does. A line that cannot be understood is an error
 // wherever it is. The texts of the errors are Supervisor's.
 func LoadOne(path string, only func(section string) bool) (*Document, error) {
-	return loadOne(path, os.ReadFile, only)
+	return Loader{}.loadOne(path, only)
 }
 
-func loadOne(path string, read func(path string) ([]byte, error), only func(section string) bool) (*Document, error) {
-	text, err := read(path)
+func (l Loader) loadOne(path string, only func(section string) bool) (*Document, error) {
+	text, err := l.read(path)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		return nil, &FileError{Path: path, Verb: "find", Err: err}
@@ -94,7 +105,7 @@ func loadOne(path string, read func(path string) ([]byte, error), only func(sect
 		return nil, err
 	}
 	d := newDocument()
-	d.only = only
+	d.only, d.admits = only, l.Admits
 	if err := d.add(path, string(text)); err != nil {
 		return nil, err
 	}

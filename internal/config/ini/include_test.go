@@ -106,20 +106,20 @@ func TestOtherReader(t *testing.T) {
 		return os.ReadFile(path)
 	}
 	var include *IncludeError
-	if d, err := LoadWith(dir+"/main.conf", nil, read); d != nil || !errors.Is(err, refused) || !errors.As(err, &include) || include.Pos.Line != 2 {
+	if d, err := (Loader{Read: read}).Load(dir+"/main.conf", nil); d != nil || !errors.Is(err, refused) || !errors.As(err, &include) || include.Pos.Line != 2 {
 		t.Errorf("got %v, %v", d, err)
 	}
 	if err := os.Remove(dir + "/p3"); err != nil {
 		t.Fatal(err)
 	}
-	d, err := LoadWith(dir+"/main.conf", nil, read)
+	d, err := (Loader{Read: read}).Load(dir+"/main.conf", nil)
 	if err != nil {
 		t.Fatal(err)
 	}
 	if !d.Has("one") || len(d.Skipped) != 1 || !errors.Is(d.Skipped[0].Err, fs.ErrPermission) {
 		t.Errorf("sections %q, skipped %+v", d.Sections(), d.Skipped)
 	}
-	if _, err := LoadWith(dir+"/p3", nil, read); err != refused {
+	if _, err := (Loader{Read: read}).Load(dir+"/p3", nil); err != refused {
 		t.Errorf("got %v", err)
 	}
 }

@@ -18,6 +18,8 @@ type lexer struct {
 	indent  int // of the line that began the current option or section
 	options []*option
 	bad     []BadLine
+	header  int          // the line of the current section
+	absent  map[int]bool // the lines of the headers that are passed over with their options
 }
 
 // option is an option whose value may still grow by continuation lines.
@@ -25,21 +27,23 @@ type option struct {
 	section, key string
 	lines        []string
 	pos          Position
+	header       int // the line of its section
 }
+
+func (o *option) text() string { return strings.TrimRightFunc(strings.Join(o.lines, "\n"), isSpace) }
 
 // lex adds the text to the document. When a line cannot be understood the document keeps what was good and the error is a
 // *SyntaxError with all bad lines.
 func lex(doc *Document, file, text string) error {
 	l := &lexer{doc: doc, file: file}
-	line := 0
-	for text := range strings.Lines(universalNewlines(text)) {
-		line++
-		if !l.line(text, line) {
-			return &SyntaxError{File: file, NoHeader: true, Lines: []BadLine{{line, text}}}
-		}
+	if doc.admits != nil {
+		l.absent = doc.admits.absent(file, text)
+	}
+	if err := l.lines(text); err != nil {
+		return err
 	}
 	for _, o := range l.options {
-		text := strings.TrimRightFunc(strings.Join(o.lines, "\n"), isSpace)
+		text := o.text()
 		if before, given := doc.places[place{o.section, o.key}]; given && before != o.pos { // a file may be included twice
 			doc.Replaced = append(doc.Replaced, Replaced{o.section, o.key, before, o.pos, doc.file.Section(o.section).Key(o.key).Value() == text})
 		}
@@ -50,6 +54,17 @@ func lex(doc *Document, file, text string) error {
 	}
 	if l.bad != nil {
 		return &SyntaxError{File: file, Lines: l.bad}
+	}
+	return nil
+}
+
+func (l *lexer) lines(text string) error {
+	line := 0
+	for text := range strings.Lines(universalNewlines(text)) {
+		line++
+		if !l.line(text, line) {
+			return &SyntaxError{File: l.file, NoHeader: true, Lines: []BadLine{{line, text}}}
+		}
 	}
 	return nil
 }
@@ -77,7 +92,7 @@ func (l *lexer) line(line string, number int) bool {
 	l.indent = indent
 	pos := Position{l.file, number}
 	if name, ok := header(text); ok {
-		l.section, l.current, l.kept = name, nil, l.doc.keeps(name)
+		l.section, l.header, l.current, l.kept = name, number, nil, l.doc.keeps(name) && !l.absent[number]
 		if l.kept {
 			l.doc.addSection(name, pos)
 		}
@@ -103,7 +118,7 @@ func (l *lexer) line(line string, number int) bool {
 		l.current = &l.passed
 		return true
 	}
-	l.current = &option{l.section, key, []string{strip(text[at+1:])}, pos}
+	l.current = &option{l.section, key, []string{strip(text[at+1:])}, pos, l.header}
 	l.options = append(l.options, l.current)
 	return true
 }

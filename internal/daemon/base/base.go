@@ -77,8 +77,11 @@ type Base struct {
 
 	Routes []Route // of all parts so far
 
-	Begun       chan struct{} // is closed by LetIn
-	LetIn       func()        // has clients wait no longer for the start of the programs
+	Begun chan struct{} // is closed by LetIn
+	LetIn func()        // has clients wait no longer for the start of the programs
+	// CaughtUp is closed when the node has the sets and releases that it has missed. No program starts by itself or for the cluster before.
+	CaughtUp    <-chan struct{}
+	Started     chan struct{} // is closed when the daemon has tried to start its programs
 	Members     []Member
 	environment []func(process.Namespec) []string
 	health      []func() []health.Check
@@ -101,7 +104,10 @@ type Base struct {
 func (b *Base) Begin(sockets map[string]int) {
 	b.Workers, b.Sockets, b.clock = worker.New(b.Log.Logger), listener.NewSockets(sockets), schedule.NewClock(time.Now())
 	b.Manager = b.Workers.Add("ProcessManager")
-	b.Begun = make(chan struct{})
+	b.Begun, b.Started = make(chan struct{}), make(chan struct{})
+	caughtUp := make(chan struct{})
+	close(caughtUp)
+	b.CaughtUp = caughtUp
 	b.LetIn = sync.OnceFunc(func() { close(b.Begun) })
 }
 

@@ -28,6 +28,9 @@ type loader func(path string, flags config.Flags, read func(path string) ([]byte
 
 // LoadConfig reads the configuration. One that wants to be signed is read as such: nothing counts of what was read before.
 func LoadConfig(load loader, path string, flags config.Flags) (*config.Config, error) {
+	if flags.Site == nil {
+		flags.Site = LocalSite{}
+	}
 	cfg, err := load(path, flags, nil)
 	if err != nil || cfg.Agent == nil || !cfg.Agent.SignedConfig {
 		return cfg, err
@@ -47,7 +50,14 @@ func (b *Base) RereadPartly() (*config.Config, error) { return b.Read(b.Path, co
 
 // Read reads a configuration file, and the sources of its templates. If the configuration of this session requires signatures, so does the next one.
 func (b *Base) Read(path string, load loader) (*config.Config, error) {
-	cfg, err := b.read(path, load)
+	return b.ReadAt(b.Flags.Site, path, load)
+}
+
+// ReadAt is Read with other sets.
+func (b *Base) ReadAt(site config.Site, path string, load loader) (*config.Config, error) {
+	flags := b.Flags
+	flags.Site = site
+	cfg, err := b.read(path, flags, load)
 	if err == nil {
 		_, err = render.Load(cfg)
 	}
@@ -57,15 +67,15 @@ func (b *Base) Read(path string, load loader) (*config.Config, error) {
 	return cfg, nil
 }
 
-func (b *Base) read(path string, load loader) (*config.Config, error) {
+func (b *Base) read(path string, flags config.Flags, load loader) (*config.Config, error) {
 	if b.Config.Agent == nil || !b.Config.Agent.SignedConfig {
-		return LoadConfig(load, path, b.Flags)
+		return LoadConfig(load, path, flags)
 	}
 	read, err := signedReader(b.Config)
 	if err != nil {
 		return nil, err
 	}
-	return load(path, b.Flags, b.Noting(read))
+	return load(path, flags, b.Noting(read))
 }
 
 // RulesReader reads the rules files as the options want it.

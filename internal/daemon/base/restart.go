@@ -24,7 +24,9 @@ const RestartTimeout = 10 * time.Second
 func (b *Base) CheckRestart() error {
 	ctx, cancel := context.WithTimeout(context.Background(), RestartTimeout) // not that of the session, which would keep the sockets
 	defer cancel()
-	next, err := LoadConfig(config.LoadWith, b.Path, b.Flags)
+	flags := b.Flags
+	flags.Site = nil // the node may get another nick
+	next, err := LoadConfig(config.LoadWith, b.Path, flags)
 	for i := 0; err == nil && i < len(b.restarts); i++ {
 		err = b.restarts[i](ctx, next)
 	}

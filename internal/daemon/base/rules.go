@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"hash/fnv"
 	"log/slog"
-	"maps"
 	"os"
 	"slices"
 	"sync"
@@ -29,6 +28,7 @@ type RulesFiles struct {
 	reading  sync.Mutex
 	set      atomic.Pointer[rules.Set] // nil for none
 	Texts    map[string][]byte         // that the set was made of
+	paths    atomic.Pointer[[]string]  // that were read last, in order
 	problems atomic.Pointer[[]rules.Problem]
 }
 
@@ -38,20 +38,39 @@ func (f *RulesFiles) Set() *rules.Set { return f.set.Load() }
 // Problems returns what was wrong with the files.
 func (f *RulesFiles) Problems() *[]rules.Problem { return f.problems.Load() }
 
-// Begin reads the files for a daemon that starts. For one that goes on, read returns them as they were read before.
-func (f *RulesFiles) Begin(read Reader) (err error) {
-	if read == nil {
-		if read, err = f.reader(); err != nil {
-			return err
-		}
+// Paths returns the files that were read last, in order.
+func (f *RulesFiles) Paths() []string { return *f.paths.Load() }
+
+// find returns the files that there are now.
+func (f *RulesFiles) find(own []string) ([]string, error) {
+	if !f.Cfg.Supervisord.Fleet {
+		return own, nil
 	}
-	set, texts := f.load(read, NoneManaged)
+	sets, err := KeptSets(StateDir(f.Cfg), SettledFile)
+	if err != nil {
+		return nil, err
+	}
+	return RulesPaths(own, sets)
+}
+
+// Begin reads the files for a daemon that starts. For one that goes on, read returns them as they were read before, and paths, unless nil, names them.
+func (f *RulesFiles) Begin(paths []string, read Reader) (err error) {
+	if paths == nil {
+		paths, err = f.find(f.Cfg.Supvisors.RulesFiles)
+	}
+	if read == nil && err == nil {
+		read, err = f.reader()
+	}
+	if err != nil {
+		return err
+	}
+	set, texts := f.load(paths, read, NoneManaged)
 	f.set.Store(set)
 	f.Texts = texts
 	return nil
 }
 
-// Reload reads the files again and applies them. If they are wrong, those that were read before stay in force.
+// Reload looks for the files again, reads them and applies them. If they are wrong, those that were read before stay in force.
 func (f *RulesFiles) Reload() error {
 	f.reading.Lock()
 	defer f.reading.Unlock()
@@ -59,7 +78,11 @@ func (f *RulesFiles) Reload() error {
 	if err != nil {
 		return err
 	}
-	set, texts := f.load(read, "the rules stay as they were")
+	paths, err := f.find(f.Cfg.FindRulesFiles())
+	if err != nil {
+		return err
+	}
+	set, texts := f.load(paths, read, "the rules stay as they were")
 	if slices.ContainsFunc(*f.Problems(), func(p rules.Problem) bool { return !p.Warning }) { // with strict_rules=false, too
 		return errors.New("the rules files are not applied, see the log")
 	}
@@ -90,7 +113,7 @@ func (f *RulesFiles) Sum() string {
 		return ""
 	}
 	all := fnv.New64a()
-	for _, path := range slices.Sorted(maps.Keys(f.Texts)) {
+	for _, path := range f.Paths() {
 		all.Write(f.Texts[path])
 	}
 	return fmt.Sprintf("%016x", all.Sum64())
@@ -106,9 +129,9 @@ func (f *RulesFiles) reader() (Reader, error) {
 }
 
 // load makes a set of the files, keeps what is wrong with them, and returns their texts too. The log says what is in force instead of wrong ones.
-func (f *RulesFiles) load(read Reader, instead string) (*rules.Set, map[string][]byte) {
+func (f *RulesFiles) load(paths []string, read Reader, instead string) (*rules.Set, map[string][]byte) {
 	texts := map[string][]byte{}
-	set, problems := LoadRules(f.Cfg.Supvisors, func(path string) ([]byte, error) {
+	set, problems := LoadRules(f.Cfg.Supvisors, paths, func(path string) ([]byte, error) {
 		data, err := read(path)
 		if err == nil {
 			texts[path] = data
@@ -116,20 +139,21 @@ func (f *RulesFiles) load(read Reader, instead string) (*rules.Set, map[string][
 		return data, err
 	}, f.Log, instead)
 	f.problems.Store(&problems)
+	f.paths.Store(&paths)
 	return set, texts
 }
 
 // LoadRules reads the rules files and logs what is wrong with them; nil when there are none. As in Supvisors, one wrong file and none of
 // them is applied: the node runs all the same, and the log says why and what is in force instead.
-func LoadRules(o *config.Supvisors, read Reader, logger *slog.Logger, instead string) (*rules.Set, []rules.Problem) {
-	if len(o.RulesFiles) == 0 {
+func LoadRules(o *config.Supvisors, paths []string, read Reader, logger *slog.Logger, instead string) (*rules.Set, []rules.Problem) {
+	if len(paths) == 0 {
 		return nil, nil
 	}
 	load := rules.LoadWith
 	if !o.StrictRules {
 		load = rules.LoadPartly
 	}
-	set, problems := load(o.RulesFiles, read)
+	set, problems := load(paths, read)
 	for _, p := range problems {
 		level := slog.LevelError
 		if p.Warning {

@@ -31,8 +31,9 @@ const asideMark = ".backup-"
 
 // leftOut reports whether a file is no state, or is made again: second copies, files that are being written, damaged ones, and the list of the
 // processes that run now, which another host has not.
-func leftOut(name string) bool {
-	return name == "children" || name == "copies" || name == "taken-from" || strings.HasPrefix(name, asideMark) || strings.HasPrefix(name, keptMark) ||
+func leftOut(path string) bool {
+	name := filepath.Base(path)
+	return path == "children" || path == "copies" || path == "taken-from" || strings.HasPrefix(name, asideMark) || strings.HasPrefix(name, keptMark) ||
 		strings.HasSuffix(name, ".tmp") || strings.HasSuffix(name, ".new") || strings.Contains(name, ".damaged-")
 }
 
@@ -51,9 +52,9 @@ func Take(dir string, held map[string][]byte) (*Snapshot, error) {
 			return nil
 		case err != nil:
 			return err
-		case name != "." && leftOut(entry.Name()) && entry.IsDir():
+		case name != "." && leftOut(name) && entry.IsDir():
 			return fs.SkipDir
-		case !entry.Type().IsRegular() || leftOut(entry.Name()) || held[name] != nil:
+		case !entry.Type().IsRegular() || leftOut(name) || held[name] != nil:
 			return nil
 		}
 		if strings.HasPrefix(name, "times/") { // there are two for each program, and each is good without the others

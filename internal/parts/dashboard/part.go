@@ -25,7 +25,7 @@ func (p *Part) Open(b *base.Base) (err error) {
 	if c := b.Cluster; c != nil {
 		o := b.Config.Supvisors
 		cfg.Node, cfg.Options, cfg.Statistics, cfg.Rules = c.Node, c.Options, c.Statistics, c.Rules.Set
-		cfg.RulesRead = func() ([]string, []rules.Problem) { return o.RulesFiles, *c.Rules.Problems() }
+		cfg.RulesRead = func() ([]string, []rules.Problem) { return c.Rules.Paths(), *c.Rules.Problems() }
 		cfg.Period, cfg.Irix = o.StatsPeriods[0], o.IrixMode
 	}
 	cfg.Usage = p.record(b)

@@ -28,6 +28,7 @@ type Part struct {
 // Open implements Part.
 func (m *Part) Open(b *base.Base) (err error) {
 	m.base, m.unwatch = b, func() {}
+	b.Flags.Site = base.LocalSite{Name: b.NodeName()}
 	if err = m.openChildren(); err != nil {
 		return err
 	}

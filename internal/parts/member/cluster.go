@@ -41,6 +41,7 @@ type clusterPlan struct {
 type SavedCluster struct {
 	Node  node.Saved        `json:"node"`
 	Rules map[string][]byte `json:"rules,omitempty"` // the files as they were read
+	Paths []string          `json:"paths,omitzero"`  // of the rules files, in order; missing in the state of earlier releases
 }
 
 // readRules returns a file as the image before has read it.
@@ -70,10 +71,11 @@ func (p *clusterPlan) Open(b *base.Base) (err error) {
 	b.Cluster = c // Close closes the log, also if the rest fails
 	c.Rules = &base.RulesFiles{Cfg: b.Config, Log: c.Log.Logger, Note: b.Noting, Apply: func(set *rules.Set) { c.SetRules(set) }}
 	var before base.Reader
+	var paths []string
 	if p.frozen != nil {
-		p.saved, before = &p.frozen.Node, p.frozen.readRules
+		p.saved, before, paths = &p.frozen.Node, p.frozen.readRules, p.frozen.Paths
 	}
-	if err = c.Rules.Begin(before); err != nil {
+	if err = c.Rules.Begin(paths, before); err != nil {
 		return err
 	}
 	if c.Options, err = base.ClusterOptions(b.Sockets.With(context.Background()), b.Config, c.Rules.Set(), c.Log.Logger); err != nil {
@@ -95,7 +97,7 @@ func (p *clusterPlan) Freeze(context.Context) (json.RawMessage, error) {
 	if c == nil {
 		return nil, nil
 	}
-	frozen, err := json.Marshal(SavedCluster{Node: *p.saved, Rules: c.Rules.Texts}) // which nobody reads again any more
+	frozen, err := json.Marshal(SavedCluster{Node: *p.saved, Rules: c.Rules.Texts, Paths: append([]string{}, c.Rules.Paths()...)}) // which nobody reads again any more
 	return frozen, errors.Join(err, p.Close())
 }
 

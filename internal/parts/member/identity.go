@@ -32,7 +32,7 @@ type identity struct{ base *base.Base }
 // Open implements Part.
 func (p *identity) Open(b *base.Base) error {
 	p.base = b
-	b.Service.Fleet = fleet{b}
+	b.Service.Members = members{b}
 	if b.Config.Supvisors == nil || !b.Config.Supvisors.Identity {
 		return nil
 	}
@@ -155,11 +155,11 @@ func revoked(known certs.Shared) []cluster.Identity {
 	return list
 }
 
-// fleet implements service.Fleet.
-type fleet struct{ *base.Base }
+// members implements service.Members.
+type members struct{ *base.Base }
 
 // keeper returns the identity of this node, or why there is none to be changed.
-func (f fleet) keeper() (*enroll.Keeper, error) {
+func (f members) keeper() (*enroll.Keeper, error) {
 	cfg := f.Config
 	section, key := cfg.ByHand()
 	switch {
@@ -175,8 +175,8 @@ func (f fleet) keeper() (*enroll.Keeper, error) {
 	return f.Identity, f.Identity.Refused()
 }
 
-// JoinToken implements service.Fleet.
-func (f fleet) JoinToken(expires time.Duration, uses int) (string, error) {
+// JoinToken implements service.Members.
+func (f members) JoinToken(expires time.Duration, uses int) (string, error) {
 	k, err := f.keeper()
 	if err != nil {
 		return "", err
@@ -184,8 +184,8 @@ func (f fleet) JoinToken(expires time.Duration, uses int) (string, error) {
 	return k.JoinToken(expires, uses)
 }
 
-// Revoke implements service.Fleet.
-func (f fleet) Revoke(ctx context.Context, name string) error {
+// Revoke implements service.Members.
+func (f members) Revoke(ctx context.Context, name string) error {
 	k, err := f.keeper()
 	if err != nil {
 		return err
@@ -196,8 +196,8 @@ func (f fleet) Revoke(ctx context.Context, name string) error {
 	return err
 }
 
-// RotateSecret implements service.Fleet.
-func (f fleet) RotateSecret(ctx context.Context) error {
+// RotateSecret implements service.Members.
+func (f members) RotateSecret(ctx context.Context) error {
 	k, err := f.keeper()
 	if err != nil {
 		return err

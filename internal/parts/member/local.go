@@ -2,6 +2,7 @@ package member
 
 import (
 	"context"
+	"errors"
 	"sync/atomic"
 	"time"
 
@@ -142,6 +143,11 @@ func (l *localNode) All() []node.LocalProcess {
 func (l *localNode) Start(ctx context.Context, ns process.Namespec, extraArgs string) error {
 	ctx, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
+	select {
+	case <-l.base.CaughtUp:
+	case <-ctx.Done():
+		return errors.New("the node still fetches a set or a release that it has missed")
+	}
 	return l.base.Supervisor.StartProcessArgs(supervisor.ForCluster(ctx), ns, extraArgs, false)
 }
 

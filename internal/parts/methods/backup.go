@@ -57,7 +57,7 @@ func (m *Part) serveBackup(w http.ResponseWriter, r *http.Request) {
 func configFiles(b *base.Base) []string {
 	files := append([]string{b.Path}, b.Config.Included...)
 	if b.Config.Supvisors != nil {
-		files = append(files, b.Config.Supvisors.RulesFiles...)
+		files = append(files, b.Config.FindRulesFiles()...)
 	}
 	files = slices.DeleteFunc(files, func(path string) bool { return !filepath.IsAbs(path) })
 	slices.Sort(files)

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"sync"
 
+	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/daemon/base"
 )
 
@@ -25,17 +26,24 @@ type state struct {
 	Alarms map[string]map[string]string `json:"alarms"` // by process: what was told of it last, until it runs again; missing in files of earlier releases
 }
 
-// open reads what receivers know. A new one is told of what happens from now on, also by a later daemon.
-func (d *delivered) open(b *base.Base) {
-	d.base = b
-	var before state
-	if err := b.State.Load(stateFile, &before); err != nil && !errors.Is(err, fs.ErrNotExist) {
+// open reads what receivers know.
+func (d *delivered) open(b *base.Base, receivers []config.Notify) {
+	if d.base = b; len(receivers) == 0 {
+		return
+	}
+	if err := b.State.Load(stateFile, &d.state); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		b.Log.Warn("what was told before is not known", "error", err)
 	}
+	d.keepOnly(receivers)
+}
+
+// keepOnly forgets all other receivers. A new one is told of what happens from now on, also by a later daemon. No receiver is served meanwhile.
+func (d *delivered) keepOnly(receivers []config.Notify) {
+	before := d.state
 	d.state = state{Told: map[string]int{}, Alarms: map[string]map[string]string{}}
-	for _, n := range b.Config.Notify {
+	for _, n := range receivers {
 		told, known := before.Told[n.Name]
-		if last := b.History.Last(); !known || told > last { // the history was lost
+		if last := d.base.History.Last(); !known || told > last { // the history was lost
 			told = last
 		}
 		d.state.Told[n.Name], d.state.Alarms[n.Name] = told, before.Alarms[n.Name]

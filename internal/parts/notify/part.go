@@ -3,6 +3,7 @@ package notify
 import (
 	"context"
 	"log/slog"
+	"reflect"
 	"sync"
 	"time"
 
@@ -22,24 +23,42 @@ type Part struct {
 	base      *base.Base
 	log       *slog.Logger
 	delivered delivered
+	reread    chan struct{} // has a token after the daemon has read its configuration again
 }
 
 // Open implements daemon.Part.
 func (p *Part) Open(b *base.Base) error {
-	p.base, p.log = b, b.Log.Logger
-	if len(b.Config.Notify) > 0 {
-		p.delivered.open(b)
-	}
+	p.base, p.log, p.reread = b, b.Log.Logger, make(chan struct{}, 1)
+	p.delivered.open(b, b.Supervisor.Loaded().Notify)
+	b.OnReread(func(*config.Config) {
+		select {
+		case p.reread <- struct{}{}:
+		default:
+		}
+	})
 	return nil
 }
 
-// Run implements daemon.Part.
+// Run implements daemon.Part. If a reread changes the receivers, all of them go on as after a restart of the daemon.
 func (p *Part) Run(ctx context.Context) {
-	var all sync.WaitGroup
-	for _, n := range p.base.Config.Notify {
-		all.Go(func() { p.serve(ctx, n) })
+	for receivers := p.base.Supervisor.Loaded().Notify; ctx.Err() == nil; {
+		serving, stop := context.WithCancel(ctx)
+		var all sync.WaitGroup
+		for _, n := range receivers {
+			all.Go(func() { p.serve(serving, n) })
+		}
+		for served := receivers; ctx.Err() == nil && reflect.DeepEqual(served, receivers); {
+			select {
+			case <-p.reread:
+				receivers = p.base.Supervisor.Loaded().Notify
+			case <-ctx.Done():
+			}
+		}
+		stop()
+		if all.Wait(); ctx.Err() == nil {
+			p.delivered.keepOnly(receivers)
+		}
 	}
-	all.Wait()
 }
 
 // Close implements daemon.Part.

@@ -55,6 +55,7 @@ const (
 	Changed     Check = "changed"
 	Outlived    Check = "outlived"
 	Services    Check = "services"
+	Behind      Check = "behind"
 )
 
 // OfNodes reports whether a check is about the cluster, so that several nodes may tell the same.

@@ -1,0 +1,175 @@
+package rollout
+
+import (
+	"maps"
+	"slices"
+)
+
+// Config describes the node of a Core.
+type Config struct {
+	Self string
+	// Peers are the other nodes of supvisors_list. With Discovery, there may be more.
+	Peers     []string
+	Discovery bool
+	// Takes reports whether the node takes versions of a subject.
+	Takes func(Subject) bool
+}
+
+// Saved is what a node keeps on its disk.
+type Saved struct {
+	Rollouts []Rollout           `json:"rollouts"`
+	Holdings map[Subject]Holding `json:"holdings"`
+}
+
+// News is all that a node tells another one. It replaces all earlier news, so it may be lost, repeated or late.
+type News struct {
+	From     string             `json:"from"`
+	Asks     bool               `json:"asks,omitempty"`     // for the news of the receiver
+	Informed bool               `json:"informed,omitempty"` // the sender has caught up with the cluster
+	Rollouts []Rollout          `json:"rollouts,omitempty"`
+	Reports  map[Subject]Report `json:"reports,omitempty"`
+}
+
+// Effects is what the driver has to do, in this order.
+type Effects struct {
+	Save   bool     // write Saved to the disk
+	Tell   []string // send News to these nodes, and retry while they are up
+	Start  []Task
+	Cancel []Subject // end their tasks early; Finished follows as usual
+}
+
+// Core is the part that one node has in all roll-outs. The driver calls a method for each event, and then Effects.
+type Core struct {
+	cfg      Config
+	rollouts map[Subject]*Rollout
+	holdings map[Subject]Holding
+	tasks    map[Subject]Task // that run
+
+	master   string
+	up       map[string]bool
+	heard    map[string]bool // since they came up, and since this node became the Master
+	unable   map[string]bool // their release knows no roll-outs
+	reports  map[string]map[Subject]Report
+	informed bool
+	ready    bool
+
+	out Effects
+}
+
+// New returns the core of a node that starts.
+func New(cfg Config, saved Saved) *Core {
+	c := &Core{cfg: cfg, rollouts: map[Subject]*Rollout{}, holdings: map[Subject]Holding{}, tasks: map[Subject]Task{},
+		heard: map[string]bool{}, unable: map[string]bool{}, reports: map[string]map[Subject]Report{}}
+	for _, r := range saved.Rollouts {
+		c.merge(r)
+	}
+	for subject, h := range saved.Holdings {
+		h.Behind = ""
+		c.holdings[subject] = h
+	}
+	c.out = Effects{}
+	return c
+}
+
+// Saved returns the state for the disk. It shares nothing that will change.
+func (c *Core) Saved() Saved {
+	s := Saved{Holdings: maps.Clone(c.holdings)}
+	for _, subject := range c.subjects() {
+		s.Rollouts = append(s.Rollouts, *c.rollouts[subject])
+	}
+	return s
+}
+
+// Ready reports whether the node has caught up since its start, so that it may start programs.
+func (c *Core) Ready() bool { return c.ready }
+
+// See brings the Master, "" for none, and the other nodes that are up.
+func (c *Core) See(master string, up []string) {
+	elected := master == c.cfg.Self && c.master != master
+	before := c.up
+	c.up = map[string]bool{}
+	for _, node := range up {
+		c.up[node] = true
+		if !before[node] || elected {
+			delete(c.heard, node)
+			c.tell(node)
+		}
+		if !before[node] {
+			c.retry(func(h Holding) bool { return h.Lacks })
+		}
+	}
+	if master != c.master {
+		c.master = master
+		c.tell(master)
+	}
+}
+
+// NewsFor returns what a node has to hear now.
+func (c *Core) NewsFor(node string) News {
+	n := News{From: c.cfg.Self, Asks: !c.heard[node], Informed: c.informed, Rollouts: c.Saved().Rollouts, Reports: map[Subject]Report{}}
+	for subject := range c.holdings {
+		n.Reports[subject] = c.reportOf(c.cfg.Self, subject)
+	}
+	return n
+}
+
+// Hear brings the news of another node.
+func (c *Core) Hear(n News) {
+	c.heard[n.From], c.informed = true, c.informed || n.Informed
+	delete(c.unable, n.From)
+	for _, r := range n.Rollouts {
+		c.merge(r)
+	}
+	if c.reports[n.From] == nil {
+		c.reports[n.From] = map[Subject]Report{}
+	}
+	for subject, report := range n.Reports {
+		if r := c.rollouts[subject]; r != nil && report.Rollout == r.ID && !c.reports[n.From][subject].covers(r.ID, report.Phase) {
+			c.reports[n.From][subject] = report
+		}
+	}
+	if n.Asks {
+		c.tell(n.From)
+	}
+}
+
+// Unable says that a node runs a release without roll-outs.
+func (c *Core) Unable(node string) { c.heard[node], c.unable[node] = true, true }
+
+// StopWaiting ends the wait for other nodes after the start.
+func (c *Core) StopWaiting() { c.informed = true }
+
+// Effects decides what follows from the events so far.
+func (c *Core) Effects() Effects {
+	c.informed = c.informed || !c.cfg.Discovery && !slices.ContainsFunc(c.cfg.Peers, func(node string) bool { return !c.heard[node] })
+	for moved := true; moved; {
+		c.work()
+		moved = c.lead()
+	}
+	out := c.out
+	c.out = Effects{}
+	return out
+}
+
+func (c *Core) subjects() []Subject { return slices.Sorted(maps.Keys(c.rollouts)) }
+
+// merge keeps the later state of a subject. The Master passes it on to all nodes, any other node to the Master.
+func (c *Core) merge(r Rollout) {
+	if known := c.rollouts[r.Subject]; !r.valid() || known != nil && r.compare(known) <= 0 {
+		return
+	}
+	c.rollouts[r.Subject], c.out.Save = &r, true
+	if c.master != c.cfg.Self {
+		c.tell(c.master)
+		return
+	}
+	for _, node := range slices.Sorted(maps.Keys(c.up)) {
+		c.tell(node)
+	}
+}
+
+func (c *Core) tell(node string) {
+	if node != "" && node != c.cfg.Self && !slices.Contains(c.out.Tell, node) {
+		c.out.Tell = append(c.out.Tell, node)
+	}
+}

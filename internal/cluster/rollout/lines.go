@@ -1,0 +1,52 @@
+package rollout
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// Lines tells users what has happened so far. No line occurs twice, so a follower prints those that it has not printed yet.
+func (r *Rollout) Lines() []string {
+	title := r.Subject.Title(r.To)
+	lines := []string{title + " goes to " + strings.Join(r.Nodes, ", ")}
+	for i, node := range r.Nodes[:r.Turn] {
+		lines = append(lines, node+": changing")
+		if i < r.Good {
+			lines = append(lines, node+": good")
+		}
+	}
+	if r.Text != "" {
+		lines = append(lines, r.Cause())
+	}
+	for _, node := range slices.Backward(r.Nodes[:r.Turn]) {
+		if r.Phase < Settling && r.reverts(node) {
+			lines = append(lines, node+": going back")
+		}
+	}
+	switch r.Phase {
+	case Done:
+		lines = append(lines, title+" is in use")
+	case Back:
+		lines = append(lines, fmt.Sprintf("%s is withdrawn; %s is in use", title, r.Subject.Title(r.From)))
+	case Failed:
+		lines = append(lines, title+" is withdrawn, but not all nodes could go back:\n"+r.Stuck)
+	}
+	return lines
+}
+
+// Cause returns Text with the node that it is about.
+func (r *Rollout) Cause() string {
+	if r.Culprit == "" {
+		return r.Text
+	}
+	return r.Culprit + ": " + r.Text
+}
+
+// Node returns the node that changes now, or the one that was not good.
+func (r *Rollout) Node() string {
+	if r.Phase == Changing && r.Good < r.Turn {
+		return r.Nodes[r.Good]
+	}
+	return r.Culprit
+}

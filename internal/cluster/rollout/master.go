@@ -1,0 +1,202 @@
+package rollout
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/process/caller"
+)
+
+// ErrNoMaster says that this node is not the Master, or has not yet heard from all nodes.
+var ErrNoMaster = errors.New("the cluster has no Master that has heard from all nodes")
+
+// ErrOvertaken says that another roll-out began after the order was planned.
+var ErrOvertaken = errors.New("another roll-out came after the plan")
+
+// BusyError says which roll-out has to end first.
+type BusyError struct{ Rollout }
+
+// Error implements error.
+func (e *BusyError) Error() string {
+	text := e.Subject.Title(e.To) + " is being rolled out"
+	if by := e.By.String(); by != "" {
+		text += " by " + by
+	}
+	return text
+}
+
+// Busy returns the error for a roll-out that keeps the subject from beginning one, nil if there is none.
+func Busy(all []Rollout, subject Subject) error {
+	for _, r := range all {
+		if !r.Phase.Ended() && r.Subject.excludes(subject) {
+			return &BusyError{r}
+		}
+	}
+	return nil
+}
+
+// Epoch returns a number that grows with each roll-out that could change the plan for a subject.
+func Epoch(all []Rollout, subject Subject) (epoch int) {
+	for _, r := range all {
+		if r.Subject.excludes(subject) {
+			epoch += r.ID.Serial
+		}
+	}
+	return epoch
+}
+
+// Begin starts a roll-out that was planned at an Epoch. A new version gets a number above all earlier ones, and at least the number that it has.
+func (c *Core) Begin(o Order, epoch int, now time.Time) (Rollout, error) {
+	all := c.Saved().Rollouts
+	switch busy := Busy(all, o.Subject); {
+	case len(o.Nodes) == 0:
+		return Rollout{}, errors.New("no node takes part")
+	case busy != nil:
+		return Rollout{}, busy
+	case !c.Leads():
+		return Rollout{}, ErrNoMaster
+	case epoch != Epoch(all, o.Subject):
+		return Rollout{}, ErrOvertaken
+	}
+	r := Rollout{ID: ID{1, now.UnixMilli(), c.cfg.Self}, Order: o, Phase: Preparing}
+	if last := c.rollouts[o.Subject]; last != nil {
+		r.ID.Serial, r.From, r.FromID, r.Greatest = last.ID.Serial+1, last.Complete(), last.completeID(), last.Greatest
+	}
+	if o.Again {
+		r.Phase = Changing
+	} else {
+		r.To.Number, r.To.User, r.To.Since, r.To.Replaces = max(o.To.Number, r.Greatest+1), o.By.User, now.Unix(), r.From.Number
+	}
+	r.Greatest = max(r.Greatest, r.To.Number)
+	for _, node := range o.Nodes { // it has answered the plan, so it was upgraded
+		delete(c.unable, node)
+	}
+	c.merge(r)
+	return r, nil
+}
+
+// Abort makes the roll-out of a subject go back, and returns it.
+func (c *Core) Abort(subject Subject, by caller.Caller) (r Rollout, err error) {
+	known := c.rollouts[subject]
+	if known == nil || known.Phase > Reverting {
+		return r, errors.New("the roll-out is ending or has ended; try again")
+	}
+	if r = *known; r.Phase.advances() {
+		r.Phase, r.Text = Reverting, strings.TrimSuffix("--back was asked for by "+by.String(), " by ")
+		c.merge(r)
+	}
+	return r, nil
+}
+
+// Leads reports whether this node is the Master and knows all that the others know.
+func (c *Core) Leads() bool {
+	for node := range c.up {
+		if !c.heard[node] {
+			return false
+		}
+	}
+	return c.master == c.cfg.Self
+}
+
+func (c *Core) isUp(node string) bool { return node == c.cfg.Self || c.up[node] && !c.unable[node] }
+
+// lead moves each roll-out on by one step, if it can. It reports whether one has moved.
+func (c *Core) lead() (moved bool) {
+	if !c.Leads() {
+		return false
+	}
+	for _, subject := range c.subjects() {
+		r := *c.rollouts[subject]
+		if c.step(&r); r.compare(c.rollouts[subject]) > 0 {
+			c.merge(r)
+			moved = true
+		}
+	}
+	return moved
+}
+
+func (c *Core) step(r *Rollout) {
+	switch r.Phase {
+	case Preparing:
+		if c.await(r, r.Nodes) == len(r.Nodes) {
+			r.Phase = Migrating
+		}
+	case Migrating:
+		if c.await(r, r.Nodes[:1]) == 1 {
+			r.Phase = Changing
+		}
+	case Changing:
+		c.change(r)
+	case Reverting:
+		c.revert(r)
+	case Settling:
+		if !slices.ContainsFunc(r.Nodes, func(node string) bool { return c.isUp(node) && !c.reportOf(node, r.Subject).answers(r) }) {
+			r.Phase = Launching
+		}
+	case Launching:
+		if report := c.reportOf(c.cfg.Self, r.Subject); report.answers(r) {
+			r.Phase, r.Text = Done, report.Error
+		}
+	}
+}
+
+// await counts the nodes that have done their task of this phase. If one has failed or is lost, the roll-out goes back and the count is -1.
+func (c *Core) await(r *Rollout, nodes []string) (good int) {
+	for _, node := range nodes {
+		report := c.reportOf(node, r.Subject)
+		switch answered := report.answers(r); {
+		case answered && report.Error == "":
+			good++
+			continue
+		case answered:
+			r.Text = report.Error
+		case !c.isUp(node):
+			r.Text = "the node was lost"
+		default:
+			continue
+		}
+		r.Phase, r.Culprit = Reverting, node
+		return -1
+	}
+	return good
+}
+
+// change gives further nodes their turn. The first node is alone.
+func (c *Core) change(r *Rollout) {
+	good := c.await(r, r.Nodes[r.Good:r.Turn])
+	if good < 0 {
+		return
+	}
+	busy := r.Turn - r.Good - good
+	for r.Good < r.Turn && c.reportOf(r.Nodes[r.Good], r.Subject).answers(r) {
+		r.Good++
+	}
+	most := 1
+	if r.Good > 0 {
+		most = max(1, r.Parallel)
+	}
+	if r.Turn += max(0, min(most-busy, len(r.Nodes)-r.Turn)); r.Good == len(r.Nodes) {
+		r.Phase = Settling
+	}
+}
+
+// revert waits for the newest changed node to go back. A node that is down goes back when it returns.
+func (c *Core) revert(r *Rollout) {
+	if r.Undone == r.Turn {
+		if r.Phase = Back; r.Stuck != "" {
+			r.Phase = Failed
+		}
+		return
+	}
+	node := r.Nodes[r.Turn-r.Undone-1]
+	report := c.reportOf(node, r.Subject)
+	if !report.answers(r) && c.isUp(node) {
+		return
+	}
+	if r.Undone++; report.answers(r) && report.Error != "" {
+		r.Stuck = strings.TrimSpace(fmt.Sprintf("%s\n%s: %s", r.Stuck, node, report.Error))
+	}
+}

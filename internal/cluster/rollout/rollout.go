@@ -1,0 +1,174 @@
+// Package rollout decides how a new version reaches the nodes of a cluster, one after the other, and how they go back. A version is a set of
+// configuration files or a release of a program.
+//
+// The package is pure: it has no goroutine, clock or I/O. All nodes keep one Rollout for each subject. The Master moves it on, and each node derives its
+// own task from it. Any two states of a subject are ordered and the later one wins, so nodes agree after lost messages, a new Master or a partition.
+package rollout
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/process/caller"
+)
+
+// Subject is what has versions, such as "set main" or "release shop".
+type Subject string
+
+// The kinds of subjects.
+const (
+	Set     = "set"
+	Release = "release"
+)
+
+// MainSet is the set of users that name none.
+const MainSet = "main"
+
+// Of returns the subject of a kind and a name.
+func Of(kind, name string) Subject { return Subject(kind + " " + name) }
+
+// Kind returns Set or Release.
+func (s Subject) Kind() string {
+	kind, _, _ := strings.Cut(string(s), " ")
+	return kind
+}
+
+// Name returns the name of the set or the release.
+func (s Subject) Name() string {
+	_, name, _ := strings.Cut(string(s), " ")
+	return name
+}
+
+// Title names a version for users: "set 12", "set 3 of shop", "release 7 of shop".
+func (s Subject) Title(v Version) string {
+	if v.Number == 0 {
+		return "no " + s.Kind()
+	}
+	title := s.Kind() + " " + strconv.Itoa(v.Number)
+	if s != Of(Set, MainSet) {
+		title += " of " + s.Name()
+	}
+	return title
+}
+
+// excludes reports whether two subjects cannot be rolled out at once. A set may change any program, so it is always alone.
+func (s Subject) excludes(other Subject) bool {
+	return s == other || s.Kind() == Set || other.Kind() == Set
+}
+
+// Version is one set or release. The zero value is what a node had before the first one.
+type Version struct {
+	Number   int    `json:"number"`
+	Sum      string `json:"sum,omitempty"`      // SHA-256 of the content
+	Size     int64  `json:"size,omitempty"`     // of the content
+	File     string `json:"file,omitempty"`     // the name of the archive
+	User     string `json:"user,omitempty"`     // who brought it
+	Since    int64  `json:"since,omitempty"`    // Unix time of its first roll-out
+	Replaces int    `json:"replaces,omitempty"` // the number that was in use then
+}
+
+// Is reports whether two versions are the same. The sides of a partition may give one number to different contents.
+func (v Version) Is(other Version) bool { return v.Number == other.Number && v.Sum == other.Sum }
+
+// ID identifies a roll-out, and orders those of one subject.
+type ID struct {
+	Serial int    `json:"serial"`
+	Began  int64  `json:"began"`  // Unix time in milliseconds
+	Master string `json:"master"` // that began it
+}
+
+func (id ID) compare(other ID) int {
+	return cmp.Or(cmp.Compare(id.Serial, other.Serial), cmp.Compare(id.Began, other.Began), cmp.Compare(id.Master, other.Master))
+}
+
+// Phase is how far a roll-out is. The numbers are stored. Their order settles a disagreement of two Masters: going back wins over going on, but not
+// over the proof that all nodes were good.
+type Phase int
+
+// The phases.
+const (
+	Preparing Phase = iota + 1 // all nodes fetch the version and prepare it
+	Migrating                  // the first node runs prepare_once
+	Changing                   // the nodes try the version, one after the other
+	Reverting                  // the changed nodes go back, newest first
+	Back                       // all have gone back
+	Failed                     // a node could not go back
+	Settling                   // all nodes were good and make the version their own
+	Launching                  // the Master starts new applications
+	Done
+)
+
+// Ended reports whether no node works on the roll-out any more.
+func (p Phase) Ended() bool { return p == Back || p == Failed || p == Done }
+
+// advances reports whether the version is still on trial.
+func (p Phase) advances() bool { return p <= Changing }
+
+// State returns the word that users see.
+func (p Phase) State() string {
+	return cmp.Or(map[Phase]string{Back: "back", Failed: "failed", Done: "done"}[p], "running")
+}
+
+// Order is what a user asks for. Nodes are named by their nicks.
+type Order struct {
+	Subject  Subject       `json:"subject"`
+	To       Version       `json:"to"`
+	Again    bool          `json:"again,omitempty"`  // the nodes have To already, so it keeps its number and is not prepared
+	Source   string        `json:"source,omitempty"` // the node that has the content first
+	Nodes    []string      `json:"nodes"`            // that take part, in their order
+	Parallel int           `json:"parallel"`         // how many change at once after the first
+	Soak     time.Duration `json:"soak"`
+	Starts   []string      `json:"starts,omitempty"` // applications that are new, in the order of their start
+	By       caller.Caller `json:"by"`
+}
+
+// Rollout is the latest roll-out of a subject. Its slices never change.
+type Rollout struct {
+	ID ID `json:"id"`
+	Order
+	From     Version `json:"from"`
+	FromID   ID      `json:"from_id"`  // of the roll-out that brought From
+	Greatest int     `json:"greatest"` // of all numbers that were given out
+	Phase    Phase   `json:"phase"`
+	Turn     int     `json:"turn"`              // so many of Nodes have begun to change
+	Good     int     `json:"good"`              // the first so many are good
+	Undone   int     `json:"undone"`            // the last so many of Turn have gone back
+	Culprit  string  `json:"culprit,omitempty"` // the node that was not good
+	Text     string  `json:"text,omitempty"`    // why the nodes go back, or which application did not start
+	Stuck    string  `json:"stuck,omitempty"`   // why nodes could not go back
+}
+
+// Complete returns the newest version with which all nodes were good.
+func (r *Rollout) Complete() Version {
+	if r.Phase >= Settling {
+		return r.To
+	}
+	return r.From
+}
+
+func (r *Rollout) completeID() ID {
+	if r.Phase >= Settling {
+		return r.ID
+	}
+	return r.FromID
+}
+
+// compare orders all states of a subject. The complete version counts first, so a failure on one side of a partition cannot undo a success on the other.
+func (r *Rollout) compare(o *Rollout) int {
+	return cmp.Or(r.completeID().compare(o.completeID()), r.ID.compare(o.ID), cmp.Compare(r.Phase, o.Phase), cmp.Compare(r.Turn, o.Turn),
+		cmp.Compare(r.Good, o.Good), cmp.Compare(r.Undone, o.Undone), cmp.Compare(r.Culprit, o.Culprit), cmp.Compare(r.Text, o.Text), cmp.Compare(r.Stuck, o.Stuck))
+}
+
+// valid reports whether the counts fit the nodes. A peer or a damaged file may bring any numbers.
+func (r *Rollout) valid() bool {
+	return len(r.Nodes) > 0 && Preparing <= r.Phase && r.Phase <= Done &&
+		0 <= r.Good && r.Good <= r.Turn && 0 <= r.Undone && r.Undone <= r.Turn && r.Turn <= len(r.Nodes)
+}
+
+// reverts reports whether a node has to be back at the former version by now.
+func (r *Rollout) reverts(node string) bool {
+	return r.Phase == Back || r.Phase == Failed || r.Phase == Reverting && slices.Index(r.Nodes, node) >= r.Turn-r.Undone-1
+}

@@ -1,0 +1,86 @@
+package rollout
+
+import (
+	"cmp"
+	"flag"
+	"testing"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/process/caller"
+	"github.com/supvisors/supvisors/internal/testing/planttest"
+)
+
+var (
+	seeds = flag.Int("seeds", 1000, "how many stories TestSimulation plays")
+	first = flag.Uint64("first", 1, "the seed of the first story")
+)
+
+// TestSimulation plays roll-outs while nodes die, the network breaks and several users act at once. When all is whole again, the nodes must agree.
+func TestSimulation(t *testing.T) {
+	for seed := *first; seed < *first+uint64(*seeds); seed++ {
+		if w := play(seed); w.fault != "" {
+			t.Fatalf("seed %d: %s", seed, w.fault)
+		}
+	}
+}
+
+func play(seed uint64) *world {
+	w := newWorld(seed, 1+int(seed%5))
+	w.nodes[0].takes = seed%7 != 0
+	subjects := []Subject{Of(Set, MainSet), Of(Release, "shop"), Of(Release, "mail")}
+	for range 40 {
+		w.after(w.upTo(90*time.Second), func() {
+			h, subject := w.nodes[w.rand.IntN(len(w.nodes))], subjects[w.rand.IntN(len(subjects))]
+			switch event := w.rand.IntN(20); {
+			case h.core == nil:
+				w.boot(h)
+			case event < 3:
+				if w.kill(h); event == 0 { // the others do not notice
+					w.boot(h)
+				}
+			case event < 5:
+				w.side[h.name] = !w.side[h.name]
+				w.note("the network is %v", w.side)
+				w.regroup()
+			case event < 6:
+				h.core.Abort(subject, caller.Caller{})
+				w.carryOut(h)
+			default:
+				bad := ""
+				if event < 10 {
+					bad = w.nodes[w.rand.IntN(len(w.nodes))].name
+				}
+				if master := w.host(cmp.Or(h.core.master, h.name)); master.core != nil {
+					_, _ = w.order(master, subject, 1+w.rand.IntN(3), bad) // a refusal is part of the story
+				}
+			}
+		})
+	}
+	w.run()
+	clear(w.side)
+	for _, h := range w.nodes {
+		if h.core == nil {
+			w.boot(h)
+		}
+	}
+	w.regroup()
+	w.run()
+	w.checkRest()
+	return w
+}
+
+func TestPlanted(t *testing.T) {
+	const master, node = "internal/cluster/rollout/master.go", "internal/cluster/rollout/node.go"
+	planttest.Find(t, []planttest.Bug{
+		{Fault: "a lost node is waited for", File: master, Cure: "case !c.isUp(node):", Without: "case false:", Test: "TestLoss", Violation: "want back"},
+		{Fault: "a task that was cut short counts as good", File: node, Cure: "Report{r.ID, r.Phase, interrupted}", Without: `Report{r.ID, r.Phase, ""}`,
+			Violation: "is complete, but was good on"},
+		{Fault: "a task that was cut short is repeated", File: node, Cure: "h.Report = Report{r.ID, r.Phase, interrupted}", Without: "_ = r",
+			Violation: "runs twice"},
+		{Fault: "late news replaces a later report", File: "internal/cluster/rollout/core.go", Cure: " && !c.reports[n.From][subject].covers(r.ID, report.Phase)",
+			Without: "", Violation: "does not end"},
+		{Fault: "a node trusts a change that was cut short", File: node, Cure: "case h.Unsure:", Without: "case false:", Seeds: "5000", Violation: "stays at"},
+		{Fault: "a node keeps the trial of a roll-out that was replaced", File: node, Cure: "case t.Rollout != r.ID, ", Without: "case ",
+			Violation: "stays at|has not finished|does not end"},
+	})
+}

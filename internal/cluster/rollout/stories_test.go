@@ -1,0 +1,192 @@
+package rollout
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/process/caller"
+)
+
+var mainSet = Of(Set, MainSet)
+
+// story is a cluster that has set 1, and the changes of its nodes since.
+type story struct {
+	*world
+	t       *testing.T
+	changes []string
+}
+
+// stories plays a story with many timings.
+func stories(t *testing.T, size int, play func(*story)) {
+	for seed := range uint64(50) {
+		s := &story{world: newWorld(seed, size), t: t}
+		s.run()
+		s.begin("n1", 1, "")
+		s.run()
+		s.check = func(h *host, task Task) {
+			if task.Action == Try || task.Action == Undo || task.Action == Adopt {
+				s.changes = append(s.changes, fmt.Sprintf("%s:%d", h.name, task.Version.Number))
+			}
+		}
+		if play(s); t.Failed() || s.fault != "" {
+			t.Fatalf("seed %d: %s\n%s", seed, s.fault, strings.Join(s.log, "\n"))
+		}
+	}
+}
+
+func (s *story) begin(master string, parallel int, bad string) {
+	if _, err := s.order(s.host(master), mainSet, parallel, bad); err != nil {
+		s.t.Error(err)
+	}
+}
+
+func (s *story) until(change string) {
+	s.runUntil(func() bool { return slices.Contains(s.changes, change) })
+}
+
+// want plays to the end, and compares the state that a node knows and the changes so far.
+func (s *story) want(node, state, changes string) Rollout {
+	s.t.Helper()
+	s.run()
+	r := s.host(node).core.Saved().Rollouts[0]
+	if got := strings.Join(s.changes, " "); r.Phase.State() != state || got != changes {
+		s.t.Errorf("%s after %s, want %s after %s", r.Phase.State(), got, state, changes)
+	}
+	return r
+}
+
+func TestNewestGoesBackFirst(t *testing.T) {
+	stories(t, 4, func(s *story) {
+		s.begin("n1", 1, "n3")
+		r := s.want("n4", "back", "n1:2 n2:2 n3:2 n3:1 n2:1 n1:1")
+		want := []string{"set 2 goes to n1, n2, n3, n4", "n1: changing", "n1: good", "n2: changing", "n2: good", "n3: changing", "n3: web is FATAL",
+			"n3: going back", "n2: going back", "n1: going back", "set 2 is withdrawn; set 1 is in use"}
+		if !slices.Equal(r.Lines(), want) {
+			t.Errorf("lines: %q", r.Lines())
+		}
+		s.changes = nil
+		s.begin("n1", 1, "")
+		s.want("n4", "done", "n1:3 n2:3 n3:3 n4:3") // the number of the bad one is not used again
+		s.checkRest()
+	})
+}
+
+func TestParallel(t *testing.T) {
+	stories(t, 6, func(s *story) {
+		most := 0
+		s.check = func(_ *host, task Task) {
+			busy := 1
+			for _, h := range s.nodes {
+				if other := h.tasks[mainSet]; other != nil && other.Action == Try {
+					busy++
+				}
+			}
+			if task.Action == Try {
+				if most = max(most, busy); busy > 1 && !slices.Contains(s.tried[task.Version.Sum], "n1") {
+					t.Error("the first node is not alone")
+				}
+			}
+		}
+		s.begin("n1", 3, "")
+		if s.want("n1", "done", ""); most != 3 {
+			t.Errorf("%d nodes changed at once, want 3", most)
+		}
+	})
+}
+
+func TestLoss(t *testing.T) {
+	t.Run("of a node while it changes", func(t *testing.T) {
+		stories(t, 3, func(s *story) {
+			s.begin("n1", 1, "")
+			s.until("n2:2")
+			n2 := s.host("n2")
+			s.kill(n2)
+			if r := s.want("n3", "back", "n1:2 n2:2 n1:1"); r.Cause() != "n2: the node was lost" {
+				t.Error(r.Cause())
+			}
+			n2.onReady = func() { s.changes = append(s.changes, "programs") }
+			s.boot(n2)
+			s.want("n2", "back", "n1:2 n2:2 n1:1 n2:1 programs")
+		})
+	})
+	t.Run("of the Master after its change", func(t *testing.T) {
+		stories(t, 3, func(s *story) {
+			s.begin("n1", 1, "")
+			s.until("n2:2")
+			s.kill(s.host("n1"))
+			s.want("n3", "done", "n1:2 n2:2 n3:2")
+			s.boot(s.host("n1"))
+			s.want("n1", "done", "n1:2 n2:2 n3:2")
+			s.checkRest()
+		})
+	})
+	t.Run("of the only node", func(t *testing.T) {
+		stories(t, 1, func(s *story) {
+			s.begin("n1", 1, "")
+			s.until("n1:2")
+			s.kill(s.nodes[0])
+			s.boot(s.nodes[0])
+			if r := s.want("n1", "back", "n1:2 n1:1"); r.Text != interrupted {
+				t.Error(r.Text)
+			}
+		})
+	})
+}
+
+func TestAway(t *testing.T) {
+	stories(t, 3, func(s *story) {
+		n1 := s.host("n1")
+		s.kill(n1)
+		s.run()
+		s.begin("n2", 1, "")
+		s.run()
+		s.begin("n2", 1, "n3")
+		s.run()
+		s.changes, n1.onReady = nil, func() { s.changes = append(s.changes, "programs") }
+		s.boot(n1)
+		s.want("n1", "back", "n1:2 programs")
+	})
+}
+
+func TestTwoUsers(t *testing.T) {
+	stories(t, 3, func(s *story) {
+		n1 := s.host("n1")
+		planned := Epoch(n1.core.Saved().Rollouts, mainSet)
+		s.begin("n1", 1, "")
+		s.until("n2:2")
+		for _, subject := range []Subject{mainSet, Of(Set, "shop"), Of(Release, "shop")} {
+			if _, err := s.order(n1, subject, 1, ""); err == nil || err.Error() != "set 2 is being rolled out" {
+				t.Errorf("%s: %v", subject, err)
+			}
+		}
+		s.host("n2").core.Abort(mainSet, caller.Caller{User: "bob"})
+		s.carryOut(s.host("n2"))
+		if r := s.want("n3", "back", "n1:2 n2:2 n2:1 n1:1"); r.Text != "--back was asked for by bob" {
+			t.Error(r.Text)
+		}
+		if _, err := n1.core.Begin(Order{Subject: mainSet, Nodes: []string{"n1"}}, planned, time.Time{}); !errors.Is(err, ErrOvertaken) {
+			t.Errorf("an order with an old plan: %v", err)
+		}
+	})
+}
+
+// TestPartition: one side completes a set while the other tries two bad ones.
+func TestPartition(t *testing.T) {
+	stories(t, 2, func(s *story) {
+		s.side["n2"] = true
+		s.regroup()
+		for _, side := range [][2]string{{"n1", ""}, {"n2", "n2"}, {"n2", "n2"}} {
+			s.run()
+			s.begin(side[0], 1, side[1])
+		}
+		s.run()
+		s.changes, s.side["n2"] = nil, false
+		s.regroup()
+		s.want("n2", "done", "n2:2")
+		s.checkRest()
+	})
+}

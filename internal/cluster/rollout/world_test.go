@@ -1,0 +1,271 @@
+package rollout
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"time"
+)
+
+// world is a cluster of cores under one clock, with a network that delays, repeats and loses news. Elections are modelled: each node sees changes
+// late, and takes the first node that it sees for the Master.
+type world struct {
+	rand  *rand.Rand
+	now   time.Duration
+	queue []planned
+	nodes []*host
+	side  map[string]bool // nodes reach those with the same value
+	log   []string
+	fault string // the first violation
+
+	bad      map[string]string   // by sum: the node on which its programs fail
+	tried    map[string][]string // by sum: the nodes whose trial was good
+	migrated map[string]bool
+	check    func(h *host, t Task) // of each task that starts
+}
+
+type planned struct {
+	at time.Duration
+	do func()
+}
+
+// host is a node with its disk.
+type host struct {
+	name  string
+	takes bool
+	core  *Core // nil while it is down
+	seen  []string
+	tasks map[Subject]*running
+
+	disk     []byte
+	uses     map[Subject]Version
+	prepared map[string]bool // by sum
+	onReady  func()
+}
+
+type running struct {
+	Task
+	cancel func()
+}
+
+func newWorld(seed uint64, size int) *world {
+	w := &world{rand: rand.New(rand.NewPCG(seed, 7)), side: map[string]bool{}, bad: map[string]string{}, tried: map[string][]string{}, migrated: map[string]bool{},
+		check: func(*host, Task) {}}
+	for i := range size {
+		w.nodes = append(w.nodes, &host{name: fmt.Sprint("n", i+1), takes: true, disk: []byte("{}"), uses: map[Subject]Version{}, prepared: map[string]bool{}})
+	}
+	for _, h := range w.nodes {
+		w.boot(h)
+	}
+	return w
+}
+
+func (w *world) note(format string, args ...any) {
+	w.log = append(w.log, fmt.Sprintf("%7.3f ", w.now.Seconds())+fmt.Sprintf(format, args...))
+}
+
+func (w *world) violate(format string, args ...any) {
+	if w.note("VIOLATION: "+format, args...); w.fault == "" {
+		w.fault = fmt.Sprintf(format, args...) + "\n" + strings.Join(w.log, "\n")
+	}
+}
+
+func (w *world) upTo(d time.Duration) time.Duration { return time.Duration(w.rand.Int64N(int64(d))) }
+
+func (w *world) after(d time.Duration, do func()) {
+	i, _ := slices.BinarySearchFunc(w.queue, w.now+d+1, func(p planned, at time.Duration) int { return int(p.at - at) })
+	w.queue = slices.Insert(w.queue, i, planned{w.now + d, do})
+}
+
+// run plays until nothing is left to do, which must come.
+func (w *world) run() { w.runUntil(func() bool { return false }) }
+
+func (w *world) runUntil(done func() bool) {
+	for steps := 0; len(w.queue) > 0 && w.fault == "" && !done(); steps++ {
+		next := w.queue[0]
+		w.queue, w.now = w.queue[1:], next.at
+		if next.do(); steps > 100_000 {
+			w.violate("the cluster does not come to rest")
+		}
+	}
+}
+
+func (w *world) host(name string) *host {
+	return w.nodes[slices.IndexFunc(w.nodes, func(h *host) bool { return h.name == name })]
+}
+
+func (w *world) reaches(from, to *host) bool {
+	return to.core != nil && w.side[from.name] == w.side[to.name]
+}
+
+func (w *world) boot(h *host) {
+	var saved Saved
+	if err := json.Unmarshal(h.disk, &saved); err != nil {
+		panic(err)
+	}
+	cfg := Config{Self: h.name, Takes: func(Subject) bool { return h.takes }}
+	for _, other := range w.nodes {
+		if other != h {
+			cfg.Peers = append(cfg.Peers, other.name)
+		}
+	}
+	w.note("%s starts", h.name)
+	h.core, h.seen, h.tasks = New(cfg, saved), nil, map[Subject]*running{}
+	w.later(h, 10*time.Second, h.core.StopWaiting)
+	w.regroup()
+}
+
+func (w *world) kill(h *host) {
+	w.note("%s is killed", h.name)
+	h.core = nil
+	w.regroup()
+}
+
+// regroup lets each node find out, in its own time, which others it reaches.
+func (w *world) regroup() {
+	for _, h := range w.nodes {
+		w.later(h, w.upTo(3*time.Second), func() {
+			master := h.name
+			h.seen = nil
+			for _, other := range w.nodes {
+				if other != h && w.reaches(h, other) {
+					h.seen, master = append(h.seen, other.name), min(master, other.name)
+				}
+			}
+			h.core.See(master, h.seen)
+		})
+	}
+}
+
+// later gives a node an event, unless it ends before.
+func (w *world) later(h *host, d time.Duration, event func()) {
+	core := h.core
+	w.after(d, func() {
+		if core != nil && h.core == core {
+			event()
+			w.carryOut(h)
+		}
+	})
+}
+
+func (w *world) carryOut(h *host) {
+	ready := h.core.Ready()
+	e := h.core.Effects()
+	if e.Save {
+		h.disk, _ = json.Marshal(h.core.Saved())
+	}
+	for _, name := range e.Tell {
+		w.send(h, w.host(name), 0)
+	}
+	for _, t := range e.Start {
+		w.start(h, t)
+	}
+	for _, subject := range e.Cancel {
+		h.tasks[subject].cancel()
+	}
+	for _, r := range h.core.Saved().Rollouts {
+		if r.Phase >= Settling && slices.ContainsFunc(r.Nodes, func(node string) bool { return !slices.Contains(w.tried[r.To.Sum], node) }) {
+			w.violate("%s is complete, but was good on %v only", r.Subject.Title(r.To), w.tried[r.To.Sum])
+		}
+	}
+	if !ready && h.core.Ready() && h.onReady != nil {
+		h.onReady()
+	}
+}
+
+// send retries as the driver does: while the receiver is seen, and for some seconds in any case.
+func (w *world) send(from, to *host, attempt int) {
+	if w.reaches(from, to) && w.rand.IntN(10) > 0 {
+		news := from.core.NewsFor(to.name)
+		w.later(to, w.upTo(50*time.Millisecond), func() { to.core.Hear(news) })
+		if w.rand.IntN(10) == 0 {
+			w.later(to, w.upTo(5*time.Second), func() { to.core.Hear(news) })
+		}
+	} else if attempt < 20 || slices.Contains(from.seen, to.name) {
+		w.later(from, 200*time.Millisecond, func() { w.send(from, to, attempt+1) })
+	}
+}
+
+func (w *world) start(h *host, t Task) {
+	subject, id := t.Rollout.Subject, t.Rollout.ID
+	w.note("%s: action %d with %s, phase %d of %v", h.name, t.Action, subject.Title(t.Version), t.Rollout.Phase, id)
+	if h.tasks[subject] != nil {
+		w.violate("%s has two tasks for %s", h.name, subject)
+	}
+	w.check(h, t)
+	out, takes := Outcome{Kept: t.Holding.Kept}, w.upTo(time.Second)
+	switch t.Action {
+	case Prepare:
+		h.prepared[t.Version.Sum] = true
+	case Migrate:
+		if w.migrated[t.Version.Sum] {
+			w.violate("prepare_once runs twice")
+		}
+		w.migrated[t.Version.Sum] = true
+	case Try:
+		if !h.prepared[t.Version.Sum] {
+			w.violate("%s tries a version that it has not prepared", h.name)
+		}
+		if h.uses[subject], takes = t.Version, takes+t.Rollout.Soak; w.bad[t.Version.Sum] == h.name {
+			out.Err = errors.New("web is FATAL")
+		}
+	case Undo, Adopt:
+		h.uses[subject], h.prepared[t.Version.Sum] = t.Version, true
+	}
+	task := &running{Task: t}
+	end := func() {
+		if h.tasks[subject] != task {
+			return
+		}
+		if delete(h.tasks, subject); t.Action == Try && out.Err == nil {
+			w.tried[t.Version.Sum] = append(w.tried[t.Version.Sum], h.name)
+		}
+		h.core.Finished(subject, out)
+	}
+	task.cancel = func() {
+		out.Err = errors.New("cancelled")
+		w.later(h, w.upTo(time.Second), end)
+	}
+	h.tasks[subject] = task
+	w.later(h, takes, end)
+}
+
+// order plans a new version for the nodes that a node sees, and gives it to that node at once.
+func (w *world) order(h *host, subject Subject, parallel int, bad string) (Rollout, error) {
+	o := Order{Subject: subject, To: Version{Sum: fmt.Sprint("sum", len(w.bad))}, Parallel: parallel, Soak: 2 * time.Second}
+	w.bad[o.To.Sum] = bad
+	for _, other := range w.nodes {
+		if other.takes && (other == h || slices.Contains(h.seen, other.name)) {
+			o.Nodes = append(o.Nodes, other.name)
+		}
+	}
+	r, err := h.core.Begin(o, Epoch(h.core.Saved().Rollouts, subject), time.Unix(0, 0).Add(w.now))
+	w.note("%s is asked for %s, bad on %q: %v, %v", h.name, subject, bad, r.ID, err)
+	w.carryOut(h)
+	return r, err
+}
+
+// checkRest checks a cluster that is whole and has nothing left to do.
+func (w *world) checkRest() {
+	want := w.nodes[0].core.Saved().Rollouts
+	for _, h := range w.nodes {
+		saved := h.core.Saved()
+		if !slices.EqualFunc(saved.Rollouts, want, func(a, b Rollout) bool { return a.compare(&b) == 0 }) {
+			w.violate("%s and n1 do not agree: %+v, %+v", h.name, saved.Rollouts, want)
+		}
+		for _, r := range saved.Rollouts {
+			held := saved.Holdings[r.Subject]
+			switch {
+			case !r.Phase.Ended():
+				w.violate("%s does not end: %+v", r.Subject, r)
+			case h.takes && (!h.uses[r.Subject].Is(r.Complete()) || !held.InUse().Is(r.Complete())):
+				w.violate("%s stays at %+v in place of %+v", h.name, h.uses[r.Subject], r.Complete())
+			case held.Trial != nil || held.Untidy || !h.core.Ready():
+				w.violate("%s has not finished: %+v", h.name, held)
+			}
+		}
+	}
+}

@@ -1,0 +1,289 @@
+package fleet
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/cluster/rollout"
+	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/process/caller"
+	"github.com/supvisors/supvisors/internal/service"
+	"github.com/supvisors/supvisors/internal/supervisor"
+	"github.com/supvisors/supvisors/rpc"
+)
+
+const (
+	// masterWait is how long an order waits for the Master to hear from all nodes.
+	masterWait = 15 * time.Second
+	// surveyLimit is how long a node may take to fetch and check a set.
+	surveyLimit = 2 * time.Minute
+	// followLimit is how long a follower waits for the next line before it gets an answer.
+	followLimit = 20 * time.Second
+)
+
+// status is what a node has.
+type status struct {
+	rollout.Saved
+	NoSets  string                     `json:"no_sets,omitempty"` // why it takes none
+	Differs map[rollout.Subject]string `json:"differs,omitempty"`
+}
+
+func (d *driver) status(context.Context, struct{}) status {
+	s := status{Saved: d.snapshot().Saved, NoSets: d.refusal(rollout.Of(rollout.Set, rollout.MainSet)), Differs: map[rollout.Subject]string{}}
+	for subject, h := range s.Holdings {
+		s.Differs[subject] = h.Behind
+		if v := h.InUse(); subject.Kind() == rollout.Set && v.Number > 0 && !d.kinds[rollout.Set].(*sets).isIntact(subject.Name(), v) {
+			s.Differs[subject] = "its kept files were changed by hand"
+		}
+	}
+	return s
+}
+
+// census is the status of all nodes.
+type census struct {
+	members
+	nodes    map[string]status
+	missing  map[string]error
+	rollouts []rollout.Rollout // as the Master knows them
+}
+
+func (d *driver) census(ctx context.Context) census {
+	ctx, cancel := context.WithTimeout(ctx, peerPatience)
+	defer cancel()
+	c, self := census{members: d.members(d.view())}, d.base.NodeName()
+	c.nodes, c.missing = askAll(ctx, d, append([]string{self}, c.up...), statusPath, d.status, struct{}{})
+	for _, node := range c.down {
+		c.missing[node] = errors.New("it is down")
+	}
+	if c.rollouts = c.nodes[c.master].Rollouts; c.rollouts == nil {
+		c.rollouts = c.nodes[self].Rollouts
+	}
+	return c
+}
+
+// latest returns the roll-out of a subject; the zero value for none.
+func latest(all []rollout.Rollout, subject rollout.Subject) rollout.Rollout {
+	if i := slices.IndexFunc(all, func(r rollout.Rollout) bool { return r.Subject == subject }); i >= 0 {
+		return all[i]
+	}
+	return rollout.Rollout{}
+}
+
+// earlier returns a version that a node keeps; with the number 0, the one that the complete version has replaced.
+func (c census) earlier(subject rollout.Subject, number int) (rollout.Version, error) {
+	r := latest(c.rollouts, subject)
+	if number = cmp.Or(number, r.Complete().Replaces); number == 0 {
+		return rollout.Version{}, failure("there is no %s before this one", subject.Kind())
+	}
+	for _, node := range slices.Sorted(maps.Keys(c.nodes)) {
+		for _, v := range c.nodes[node].Holdings[subject].Kept {
+			if v.Number == number {
+				return v, nil
+			}
+		}
+	}
+	return rollout.Version{}, failure("no node keeps %s", subject.Title(rollout.Version{Number: number}))
+}
+
+func failure(format string, args ...any) error {
+	return rpc.NewFault(rpc.Failed, fmt.Sprintf(format, args...))
+}
+
+// question asks a node about a new version.
+type question struct {
+	Subject rollout.Subject `json:"subject"`
+	Version rollout.Version `json:"version"`
+	Source  string          `json:"source"`
+}
+
+// survey is what a new version would do on a node.
+type survey struct {
+	Refusal  string             `json:"refusal,omitempty"` // why the node takes no part
+	Errors   []string           `json:"errors,omitempty"`
+	Warnings []string           `json:"warnings,omitempty"`
+	Least    int                `json:"least,omitempty"` // the lowest number that is free there
+	Steps    []service.PlanStep `json:"steps,omitempty"`
+	Limits   []config.Limit     `json:"limits,omitempty"`
+	Rules    []ruleChange       `json:"rules,omitempty"`
+}
+
+func (d *driver) survey(ctx context.Context, q question) survey {
+	if why := d.refusal(q.Subject); why != "" {
+		return survey{Refusal: why}
+	}
+	return d.kinds[q.Subject.Kind()].survey(ctx, q)
+}
+
+// draft is an order that all nodes have looked at.
+type draft struct {
+	rollout.Order
+	surveys          map[string]survey // of the nodes that take part
+	errors, warnings remarks
+}
+
+// draft asks all nodes about a version, and chooses those that take part.
+func (d *driver) draft(ctx context.Context, c census, q question, o service.RolloutOptions) (*draft, error) {
+	ctx, cancel := context.WithTimeout(ctx, surveyLimit)
+	defer cancel()
+	surveys, missing := askAll(ctx, d, slices.Collect(maps.Keys(c.nodes)), surveyPath, d.survey, q)
+	maps.Copy(missing, c.missing)
+	t := &draft{surveys: surveys, Order: rollout.Order{Subject: q.Subject, To: q.Version, Source: q.Source, Parallel: o.Parallel, Soak: o.Soak, By: caller.From(ctx)}}
+	for _, node := range slices.Sorted(maps.Keys(missing)) {
+		if o.WithoutMissing {
+			t.warnings.add(node, "it is left out: "+missing[node].Error())
+		} else {
+			t.errors.add(node, "it does not answer: "+missing[node].Error()+"; --without-missing leaves it out")
+		}
+	}
+	var refusals remarks
+	for _, node := range slices.Sorted(maps.Keys(surveys)) {
+		s := surveys[node]
+		if s.Refusal != "" {
+			refusals.add(node, s.Refusal)
+			delete(surveys, node)
+			continue
+		}
+		t.Nodes, t.To.Number = append(t.Nodes, node), max(t.To.Number, s.Least)
+		t.errors.add(node, s.Errors...)
+		t.warnings.add(node, s.Warnings...)
+	}
+	first := slices.Index(t.Nodes, o.First)
+	switch {
+	case len(t.Nodes) == 0:
+		return nil, failure("no node takes part; %s", strings.Join(refusals.lines(), "; "))
+	case o.First != "" && first < 0:
+		return nil, failure("%s cannot be the first: the nodes that take part are %s", o.First, strings.Join(t.Nodes, ", "))
+	case first > 0:
+		t.Nodes = slices.Insert(slices.Delete(t.Nodes, first, first+1), 0, o.First)
+	}
+	return t, nil
+}
+
+// remarks are texts about nodes. Nodes with the same text share a line.
+type remarks struct {
+	texts []string
+	nodes map[string][]string
+}
+
+func (r *remarks) add(node string, texts ...string) {
+	for _, text := range texts {
+		if r.nodes == nil {
+			r.nodes = map[string][]string{}
+		}
+		if r.nodes[text] == nil {
+			r.texts = append(r.texts, text)
+		}
+		if !slices.Contains(r.nodes[text], node) {
+			r.nodes[text] = append(r.nodes[text], node)
+		}
+	}
+}
+
+func (r *remarks) lines() (lines []string) {
+	for _, text := range r.texts {
+		lines = append(lines, strings.Join(r.nodes[text], ", ")+": "+text)
+	}
+	return lines
+}
+
+// request asks the Master to begin a roll-out, or with Abort to end the one of that subject.
+type request struct {
+	Order rollout.Order `json:"order"`
+	Epoch int           `json:"epoch"`
+	Abort bool          `json:"abort,omitempty"`
+}
+
+type verdict struct {
+	Rollout rollout.Rollout `json:"rollout"`
+	Fault   *rpc.Fault      `json:"fault,omitempty"`
+}
+
+// begin brings a request to the Master, and records it.
+func (d *driver) begin(ctx context.Context, q request) (rollout.Rollout, error) {
+	master := d.members(d.view()).master
+	if master == "" {
+		return rollout.Rollout{}, failure("the cluster has no Master; supervisorctl sstate says why")
+	}
+	answer, cancel := context.WithTimeout(rpc.Whole(ctx), masterWait+peerPatience)
+	defer cancel()
+	v, err := ask(answer, d, master, beginPath, d.beginHere, q)
+	switch {
+	case err != nil:
+		return v.Rollout, failure("the Master %s does not answer: %v; the roll-out may have begun", master, err)
+	case v.Fault != nil:
+		return v.Rollout, v.Fault
+	}
+	r, verb := v.Rollout, "roll out"
+	if q.Abort {
+		verb = "withdraw"
+	}
+	d.base.Acted(ctx, fmt.Sprintf("%s %s (%s)", verb, r.Subject.Title(r.To), strings.TrimSpace(r.To.File+" sha256:"+r.To.Sum)), "begun", false)
+	return r, nil
+}
+
+func (d *driver) beginHere(ctx context.Context, q request) (v verdict) {
+	ctx, cancel := context.WithTimeout(ctx, masterWait)
+	defer cancel()
+	d.wake()
+	_, _ = d.await(ctx, func(now *snapshot) bool { return now.leads || q.Abort }) // the core says why it cannot begin
+	err := supervisor.ErrEnding
+	d.do(func(c *rollout.Core) {
+		if q.Abort {
+			v.Rollout, err = c.Abort(q.Order.Subject, q.Order.By)
+		} else {
+			v.Rollout, err = c.Begin(q.Order, q.Epoch, time.Now())
+		}
+	})
+	if err != nil {
+		v.Fault = asFault(err)
+	}
+	return v
+}
+
+// asFault gives the refusals that a client may wait out a code of their own.
+func asFault(err error) *rpc.Fault {
+	if _, busy := errors.AsType[*rollout.BusyError](err); busy || errors.Is(err, rollout.ErrOvertaken) {
+		return rpc.NewFault(rpc.StillRunning, err.Error())
+	}
+	return rpc.NewFault(rpc.Failed, err.Error())
+}
+
+// holdUntilPrepared calls release when all nodes have the content of a roll-out, or will never need it.
+func (d *driver) holdUntilPrepared(r rollout.Rollout, release func()) {
+	d.spawn(func() {
+		defer release()
+		_, _ = d.await(d.ctx, func(now *snapshot) bool { // an error means that the daemon ends
+			known := latest(now.Rollouts, r.Subject)
+			return known.ID.Serial > r.ID.Serial || known.ID.Serial == r.ID.Serial && known.Phase != rollout.Preparing
+		})
+	})
+}
+
+// Follow implements service.Rollouts.
+func (d *driver) Follow(ctx context.Context, subject rollout.Subject, serial, seen int) (service.Rollout, error) {
+	patience, cancel := context.WithTimeout(ctx, followLimit)
+	defer cancel()
+	now, err := d.await(patience, func(now *snapshot) bool {
+		r := latest(now.Rollouts, subject)
+		return r.ID.Serial > serial || r.ID.Serial == serial && (serial == 0 || r.Phase.Ended() || len(r.Lines()) > seen)
+	})
+	switch r := latest(now.Rollouts, subject); {
+	case err != nil && (ctx.Err() != nil || patience.Err() == nil):
+		return service.Rollout{}, err
+	case r.ID.Serial == serial || serial == 0:
+		return service.RolloutOf(r), nil
+	case r.ID.Serial < serial: // the news is still to come
+		return service.Rollout{Serial: serial, State: rollout.Preparing.State()}, nil
+	case r.FromID.Serial == serial:
+		return service.Rollout{Serial: serial, State: rollout.Done.State(), Lines: []string{subject.Title(r.From) + " is in use"}}, nil
+	default:
+		const text = "a later roll-out has taken its place"
+		return service.Rollout{Serial: serial, State: rollout.Back.State(), Text: text, Lines: []string{text}}, nil
+	}
+}

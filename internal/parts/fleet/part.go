@@ -1,0 +1,84 @@
+// Package fleet brings sets of configuration files and releases of programs to all nodes. Package rollout decides; this one acts.
+package fleet
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+
+	"github.com/supvisors/supvisors/internal/cluster/rollout"
+	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/daemon/base"
+	"github.com/supvisors/supvisors/internal/service/doctor"
+)
+
+// stateFile keeps the roll-outs that the node knows, and what it has of them.
+const stateFile = "rollouts.json"
+
+// Part serves apply and deploy. Every node has it, because any node may be asked or be the Master. It rests until it hears of a roll-out.
+type Part struct {
+	base.Idle
+	driver
+	sets sets
+}
+
+// Open implements base.Part.
+func (p *Part) Open(b *base.Base) error {
+	var saved rollout.Saved
+	if err := b.State.Load(stateFile, &saved); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		b.Log.Warn("earlier roll-outs are not known", "error", err)
+	}
+	p.sets.driver = &p.driver
+	p.open(b, saved, map[string]kind{rollout.Set: &p.sets})
+	if b.Config.Supervisord.Fleet || len(saved.Rollouts) > 0 {
+		if p.wake(); b.Before == "" {
+			b.CaughtUp = p.caughtUp
+		}
+	}
+	b.Service.Rollouts = p
+	b.AddProblems(p.problems)
+	b.OnReread(func(*config.Config) {
+		if len(p.snapshot().Rollouts) > 0 {
+			go p.do((*rollout.Core).Retry)
+		}
+	})
+	if b.Cluster != nil {
+		p.servePeers()
+	}
+	return nil
+}
+
+// Run implements base.Part. A daemon that ends does no more for a roll-out; its next start goes on from the saved state.
+func (p *Part) Run(ctx context.Context) {
+	p.spawn(p.followCluster)
+	select {
+	case <-ctx.Done():
+	case <-p.base.Supervisor.Ending():
+	}
+	p.Yield(ctx)
+}
+
+// Yield implements base.Yielder.
+func (p *Part) Yield(context.Context) {
+	p.stop()
+	err := p.base.InTime(func() {
+		p.mu.Lock() // no goroutine is added after this
+		defer p.work.Wait()
+		defer p.mu.Unlock()
+	})
+	if err != nil {
+		p.base.Log.Warn("a roll-out does not end", "error", err)
+	}
+}
+
+// problems tells doctor of versions that this node could not take.
+func (p *Part) problems() (found []doctor.Problem) {
+	now := p.snapshot()
+	for _, r := range now.Rollouts {
+		if why := now.Holdings[r.Subject].Behind; why != "" {
+			found = append(found, doctor.Problem{Severity: doctor.Error, Check: doctor.Behind, Cure: "remove the cause, then run supervisorctl reread",
+				Problem: "this node cannot take " + r.Subject.Title(r.Complete()) + ": " + base.OneLine(why)})
+		}
+	}
+	return found
+}

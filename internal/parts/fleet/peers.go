@@ -1,0 +1,268 @@
+package fleet
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/cluster/rollout"
+	"github.com/supvisors/supvisors/internal/daemon/base"
+	"github.com/supvisors/supvisors/internal/node/gossip"
+	"github.com/supvisors/supvisors/rpc"
+)
+
+// The paths between nodes. Only requests are signed whole, so a node learns of roll-outs from requests alone, and checks content by its sum.
+const (
+	newsPath    = "/cluster/rollout/news"
+	statusPath  = "/cluster/rollout/status"
+	surveyPath  = "/cluster/rollout/survey"
+	beginPath   = "/cluster/rollout/begin"
+	contentPath = "/cluster/rollout/content"
+)
+
+const (
+	// peerPatience is how long a node may take for news or for its status.
+	peerPatience = 5 * time.Second
+	// stallLimit is how long a transfer may make no progress.
+	stallLimit = 30 * time.Second
+	// maxAnswer bounds the answer of a node, in bytes.
+	maxAnswer = 32 << 20
+	// The pauses between attempts to send news double from the first to the last.
+	firstRetry, lastRetry = 50 * time.Millisecond, 2 * time.Second
+)
+
+var errOld = errors.New("its release of supvisors knows no roll-outs: upgrade it")
+
+func (d *driver) servePeers() {
+	b := d.base
+	b.Handle(newsPath, base.Peer, http.HandlerFunc(d.takeNews))
+	b.Handle(statusPath, base.Peer, answering(d.status))
+	b.Handle(surveyPath, base.Peer, answering(d.survey))
+	b.Handle(beginPath, base.Peer, answering(d.beginHere))
+	b.Handle(contentPath, base.Peer, http.HandlerFunc(d.sendContent))
+}
+
+func (d *driver) takeNews(w http.ResponseWriter, r *http.Request) {
+	var news rollout.News
+	from := d.view().Instance(gossip.PeerOf(r.Context()))
+	switch err := json.NewDecoder(r.Body).Decode(&news); {
+	case err != nil:
+		http.Error(w, err.Error(), http.StatusBadRequest)
+	case from == nil || from.Nick != news.From || from.Rival != "":
+		http.Error(w, "the sender is not known under this nick", http.StatusConflict)
+	case !d.do(func(c *rollout.Core) { c.Hear(news) }):
+		http.Error(w, "the daemon ends", http.StatusServiceUnavailable)
+	default:
+		w.WriteHeader(http.StatusNoContent)
+	}
+}
+
+// send keeps a node supplied with the latest news. It gives up on a node that is down, but not at once: the node may be up before the cluster says so.
+func (d *driver) send(node string) {
+	for pause, begin := firstRetry, time.Now(); ; {
+		d.mu.Lock()
+		news, due := d.core.NewsFor(node), d.unsent[node] && d.ctx.Err() == nil
+		if d.unsent[node] = false; !due {
+			delete(d.unsent, node)
+		}
+		d.mu.Unlock()
+		if !due {
+			return
+		}
+		ctx, cancel := context.WithTimeout(d.ctx, peerPatience)
+		err := d.base.Cluster.Tell(ctx, d.identifier(node), newsPath, news)
+		cancel()
+		if status, ok := errors.AsType[*rpc.StatusError](err); ok && status.Code == http.StatusNotFound {
+			d.do(func(c *rollout.Core) { c.Unable(node) })
+		} else if err != nil && (time.Since(begin) < othersWait || slices.Contains(d.members(d.view()).up, node)) {
+			select {
+			case <-time.After(pause):
+			case <-d.ctx.Done():
+			}
+			pause = min(2*pause, lastRetry)
+			d.mu.Lock()
+			d.unsent[node] = true
+			d.mu.Unlock()
+		}
+	}
+}
+
+// identifier returns the address of a node, "" if it is unknown.
+func (d *driver) identifier(nick string) string {
+	for _, i := range d.view().Instances {
+		if i.Nick == nick && i.Rival == "" {
+			return i.Identifier
+		}
+	}
+	return ""
+}
+
+// answering serves a function to the other nodes. The head of the answer goes ahead, so the function may take its time.
+func answering[Q, A any](f func(context.Context, Q) A) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		var q Q
+		if err := json.NewDecoder(r.Body).Decode(&q); err != nil {
+			http.Error(w, err.Error(), http.StatusBadRequest)
+			return
+		}
+		rc := http.NewResponseController(w)
+		_ = rc.SetReadDeadline(time.Time{}) // an error means that there is none
+		_ = rc.SetWriteDeadline(time.Time{})
+		if rc.Flush() == nil {
+			_ = json.NewEncoder(w).Encode(f(r.Context(), q)) // an error means that the node does not wait any more
+		}
+	})
+}
+
+// ask calls a function on a node, which may be this one.
+func ask[Q, A any](ctx context.Context, d *driver, node, path string, here func(context.Context, Q) A, q Q) (answer A, err error) {
+	if node == d.base.NodeName() {
+		return here(ctx, q), nil
+	}
+	body, err := json.Marshal(q)
+	if err != nil {
+		return answer, err
+	}
+	resp, err := d.request(ctx, http.MethodPost, node, path, body)
+	if err != nil {
+		return answer, err
+	}
+	defer resp.Close()
+	return answer, json.NewDecoder(io.LimitReader(resp, maxAnswer)).Decode(&answer)
+}
+
+// askAll asks several nodes at once. Each is in one of the two maps.
+func askAll[Q, A any](ctx context.Context, d *driver, nodes []string, path string, here func(context.Context, Q) A, q Q) (map[string]A, map[string]error) {
+	answers, failures := map[string]A{}, map[string]error{}
+	var mu sync.Mutex
+	var all sync.WaitGroup
+	for _, node := range nodes {
+		all.Go(func() {
+			answer, err := ask(ctx, d, node, path, here, q)
+			mu.Lock()
+			defer mu.Unlock()
+			if err != nil {
+				failures[node] = err
+			} else {
+				answers[node] = answer
+			}
+		})
+	}
+	all.Wait()
+	return answers, failures
+}
+
+func (d *driver) request(ctx context.Context, method, node, path string, body []byte) (io.ReadCloser, error) {
+	resp, err := d.base.Cluster.Request(ctx, method, d.identifier(node), path, body)
+	switch {
+	case err != nil:
+		return nil, err
+	case resp.StatusCode == http.StatusOK:
+		return resp.Body, nil
+	case resp.StatusCode == http.StatusNotFound:
+		err = errOld
+	default:
+		text, _ := io.ReadAll(io.LimitReader(resp.Body, 200))
+		err = fmt.Errorf("it answers %s: %s", resp.Status, base.OneLine(string(text)))
+	}
+	resp.Body.Close()
+	return nil, err
+}
+
+// fetch hands the content of a version to keep, which checks its sum. It asks this node, the source, and then the other nodes that are up.
+func (d *driver) fetch(ctx context.Context, subject rollout.Subject, sum, source string, keep func(io.Reader) error) error {
+	if own, err := d.kinds[subject.Kind()].content(subject.Name(), sum); err == nil {
+		defer own.Close()
+		if err = keep(own); !errors.Is(err, errWrongSum) {
+			return err
+		}
+	}
+	nodes := d.members(d.view()).up
+	if source != "" && source != d.base.NodeName() && d.base.Cluster != nil {
+		nodes = append([]string{source}, slices.DeleteFunc(nodes, func(node string) bool { return node == source })...)
+	}
+	failed := rollout.ErrNoSource
+	for _, node := range nodes {
+		from := &stallGuard{}
+		err := from.open(ctx, d, node, contentPath+"?"+url.Values{"subject": {string(subject)}, "sum": {sum}}.Encode())
+		if err == nil {
+			err = keep(from)
+		}
+		if from.close(); err == nil || from.err == nil && !errors.Is(err, errWrongSum) || ctx.Err() != nil { // another node would not help
+			return err
+		}
+		if failed == rollout.ErrNoSource {
+			failed = fmt.Errorf("%w; %s: %w", failed, node, err)
+		}
+	}
+	return failed
+}
+
+var errWrongSum = errors.New("the content does not have the right SHA-256")
+
+// stallGuard reads from a node, and gives up when it makes no progress.
+type stallGuard struct {
+	body  io.ReadCloser
+	ctx   context.Context
+	end   context.CancelCauseFunc
+	timer *time.Timer
+	err   error // of the node or the network
+}
+
+func (g *stallGuard) open(ctx context.Context, d *driver, node, path string) error {
+	g.ctx, g.end = context.WithCancelCause(ctx)
+	g.timer = time.AfterFunc(stallLimit, func() { g.end(fmt.Errorf("nothing came for %v", stallLimit)) })
+	g.body, g.err = d.request(g.ctx, http.MethodGet, node, path, nil)
+	return g.err
+}
+
+// Read implements io.Reader. The time between two calls does not count: it belongs to the disk.
+func (g *stallGuard) Read(p []byte) (int, error) {
+	g.timer.Reset(stallLimit)
+	n, err := g.body.Read(p)
+	if g.timer.Stop(); err != nil && err != io.EOF {
+		if g.err = err; g.ctx.Err() != nil {
+			g.err = context.Cause(g.ctx)
+		}
+		return n, g.err
+	}
+	return n, err
+}
+
+func (g *stallGuard) close() {
+	g.timer.Stop()
+	if g.end(nil); g.body != nil {
+		g.body.Close()
+	}
+}
+
+func (d *driver) sendContent(w http.ResponseWriter, r *http.Request) {
+	subject := rollout.Subject(r.URL.Query().Get("subject"))
+	k := d.kinds[subject.Kind()]
+	if k == nil {
+		http.Error(w, "unknown kind", http.StatusBadRequest)
+		return
+	}
+	content, err := k.content(subject.Name(), r.URL.Query().Get("sum"))
+	if err != nil {
+		http.Error(w, err.Error(), http.StatusGone)
+		return
+	}
+	defer content.Close()
+	rc := http.NewResponseController(w)
+	_ = rc.SetReadDeadline(time.Time{}) // an error means that there is none
+	for err == nil && d.ctx.Err() == nil {
+		_ = rc.SetWriteDeadline(time.Now().Add(stallLimit))
+		_, err = io.CopyN(w, content, 256<<10)
+	}
+	if err != io.EOF {
+		panic(http.ErrAbortHandler) // the node sees that it is not complete
+	}
+}

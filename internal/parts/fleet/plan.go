@@ -1,0 +1,143 @@
+package fleet
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/daemon/base"
+	"github.com/supvisors/supvisors/internal/service"
+	"github.com/supvisors/supvisors/internal/service/advice"
+)
+
+// survey checks a set as supvisors check does, and plans the update. The files are on the disk only meanwhile.
+func (s *sets) survey(ctx context.Context, q question) (found survey) {
+	set := config.Set{Name: q.Subject.Name()}
+	f, err := s.fetchFiles(ctx, q.Subject, q.Version.Sum, q.Source)
+	if err == nil {
+		err = s.base.ClaimState()
+	}
+	if err == nil {
+		err = os.MkdirAll(s.path(set.Name), 0o700)
+	}
+	if err == nil {
+		set.Dir, err = os.MkdirTemp(s.path(set.Name), "plan-*.tmp")
+		defer os.RemoveAll(set.Dir)
+	}
+	for name, data := range f {
+		if err == nil {
+			err = os.WriteFile(filepath.Join(set.Dir, name), data, 0o600)
+		}
+	}
+	if err == nil {
+		err = s.plan(ctx, set, &found)
+	}
+	if err != nil {
+		found.Errors = append(found.Errors, strings.Split(err.Error(), "\n")...)
+	}
+	for _, texts := range [][]string{found.Errors, found.Warnings} {
+		for i := range texts {
+			texts[i] = strings.ReplaceAll(texts[i], cmp.Or(set.Dir, "\x00")+"/", "")
+		}
+	}
+	entries, _ := os.ReadDir(s.path(set.Name)) // a node that has lost its state file still has its sets
+	for _, e := range entries {
+		number, _ := strconv.Atoi(e.Name())
+		found.Least = max(found.Least, number+1)
+	}
+	return found
+}
+
+// draftSite has a set in place of the one of that name.
+type draftSite struct {
+	config.Site
+	set config.Set
+}
+
+// Sets implements config.Site.
+func (d draftSite) Sets(head *config.Config) ([]config.Set, error) {
+	sets, err := d.Site.Sets(head)
+	return withSet(sets, d.set), err
+}
+
+func withSet(sets []config.Set, set config.Set) []config.Set {
+	sets = append(slices.DeleteFunc(sets, func(other config.Set) bool { return other.Name == set.Name }), set)
+	slices.SortFunc(sets, func(a, b config.Set) int { return cmp.Compare(a.Name, b.Name) })
+	return sets
+}
+
+func (s *sets) plan(ctx context.Context, set config.Set, found *survey) error {
+	b, machine := s.base, advice.ThisMachine()
+	inSet := func(p config.Problem) bool { return filepath.Dir(p.Pos.File) == set.Dir }
+	cfg, err := b.ReadAt(draftSite{b.Flags.Site, set}, b.Path, config.LoadWith)
+	if bad, ok := errors.AsType[*config.Error](err); ok && bad.Document != nil {
+		bad.Problems, _ = advice.Explain(bad.Document, b.Config.Here, machine, bad.Problems, bad.Warnings)
+	}
+	if err != nil {
+		return err
+	}
+	if !cfg.Supervisord.Fleet {
+		return errors.New("fleet=true was taken out of " + b.Path)
+	}
+	doc := cfg.Document()
+	_, warnings := advice.Explain(doc, cfg.Here, machine, nil, cfg.Warnings)
+	for _, p := range slices.Concat(warnings, advice.Passwords(doc, set)) {
+		if inSet(p) {
+			found.Warnings = append(found.Warnings, p.String())
+		}
+	}
+	for _, f := range advice.Check(ctx, doc, cfg.Here, machine) {
+		if inSet(f.Problem) && f.Level >= slog.LevelError {
+			found.Errors = append(found.Errors, f.String())
+		} else if inSet(f.Problem) && f.Level >= slog.LevelWarn {
+			found.Warnings = append(found.Warnings, f.String())
+		}
+	}
+	for _, limit := range cfg.Limits {
+		if filepath.Dir(limit.Pos.File) == set.Dir {
+			limit.Pos.File = filepath.Base(limit.Pos.File)
+			found.Limits = append(found.Limits, limit)
+		}
+	}
+	planned, err := b.Supervisor.PlanGroups(cfg, s.groupsOf(set.Name, s.configuration(), cfg))
+	found.Steps = service.PlanSteps(b.NodeName(), planned)
+	return errors.Join(err, s.planRules(set, cfg, found))
+}
+
+func (s *sets) planRules(set config.Set, cfg *config.Config, found *survey) error {
+	b := s.base
+	if b.Cluster == nil {
+		paths, err := set.Files(config.RulesEnding)
+		for _, path := range paths {
+			found.Warnings = append(found.Warnings, path+": rules have no effect on a node without [rpcinterface:supvisors]")
+		}
+		return err
+	}
+	settled, err := base.KeptSets(b.State.Path(""), base.SettledFile)
+	if err != nil {
+		return err
+	}
+	paths, err := base.RulesPaths(b.Config.FindRulesFiles(), withSet(settled, set))
+	if err != nil {
+		return err
+	}
+	next, problems := base.LoadRules(b.Config.Supvisors, paths, nil, slog.New(slog.DiscardHandler), "")
+	for _, p := range problems {
+		if !p.Warning {
+			found.Errors = append(found.Errors, p.String())
+		} else if p.Warning = false; filepath.Dir(p.File) == set.Dir {
+			found.Warnings = append(found.Warnings, p.String())
+		}
+	}
+	if found.Errors == nil {
+		found.Rules = changedRules(b.Cluster, next, cfg)
+	}
+	return nil
+}

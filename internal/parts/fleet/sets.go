@@ -1,0 +1,186 @@
+package fleet
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+
+	"github.com/supvisors/supvisors/internal/cluster/rollout"
+	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/daemon/base"
+	"github.com/supvisors/supvisors/internal/disk"
+	"github.com/supvisors/supvisors/internal/supervisor"
+)
+
+// keptSets is how many sets of one name a node keeps.
+const keptSets = 10
+
+// sets is the kind of apply.
+type sets struct {
+	*driver
+	changing sync.Mutex // a node that catches up may take several sets at once
+	offered  sync.Map   // the keys are *files: the sets of clients, until all nodes have them
+}
+
+func (s *sets) refusal(name string) string {
+	switch cfg := s.base.Config; {
+	case !cfg.Supervisord.Fleet:
+		return "it takes no sets: set fleet=true in [supervisord], and restart the daemon"
+	case cfg.Agent != nil && (cfg.Agent.SignedConfig || cfg.Agent.SignedRules):
+		return "it takes no sets, because it reads signed files only"
+	case config.CheckName(name) != nil:
+		return config.CheckName(name).Error()
+	}
+	return ""
+}
+
+// path returns a path in the folder of the sets of one name.
+func (s *sets) path(name string, more ...string) string {
+	return s.base.State.Path(filepath.Join(append([]string{base.SetsFolder, name}, more...)...))
+}
+
+func (s *sets) dir(name string, v rollout.Version) string {
+	return s.path(name, strconv.Itoa(v.Number))
+}
+
+func (s *sets) isIntact(name string, v rollout.Version) bool {
+	kept, err := readFiles(s.dir(name, v))
+	return err == nil && kept.sum() == v.Sum
+}
+
+// offer lets the nodes fetch a set until withdraw is called.
+func (s *sets) offer(f files) (withdraw func()) {
+	s.offered.Store(&f, f.sum())
+	return func() { s.offered.Delete(&f) }
+}
+
+func (s *sets) content(name, sum string) (io.ReadCloser, error) {
+	var found files
+	for offered, itsSum := range s.offered.Range {
+		if itsSum == sum {
+			found = *offered.(*files)
+		}
+	}
+	h := s.snapshot().Holdings[rollout.Of(rollout.Set, name)]
+	for _, v := range append([]rollout.Version{h.InUse()}, h.Kept...) {
+		if found == nil && v.Sum == sum && s.isIntact(name, v) {
+			found, _ = readFiles(s.dir(name, v)) // the receiver checks the sum
+		}
+	}
+	if found == nil {
+		return nil, fs.ErrNotExist
+	}
+	data, err := json.Marshal(found)
+	return io.NopCloser(bytes.NewReader(data)), err
+}
+
+// fetchFiles gets a set from any node that has it.
+func (s *sets) fetchFiles(ctx context.Context, subject rollout.Subject, sum, source string) (f files, err error) {
+	err = s.fetch(ctx, subject, sum, source, func(r io.Reader) error {
+		f = nil
+		if err := json.NewDecoder(io.LimitReader(r, 2*config.MaxSetBytes)).Decode(&f); err != nil || f.sum() != sum {
+			return errors.Join(errWrongSum, err)
+		}
+		return config.CheckSet(f)
+	})
+	return f, err
+}
+
+func (s *sets) prepare(ctx context.Context, t rollout.Task) error {
+	subject := t.Rollout.Subject
+	if s.isIntact(subject.Name(), t.Version) {
+		return nil
+	}
+	f, err := s.fetchFiles(ctx, subject, t.Version.Sum, t.Rollout.Source)
+	if err == nil {
+		err = s.base.ClaimState()
+	}
+	if err != nil {
+		return err
+	}
+	return f.write(s.dir(subject.Name(), t.Version))
+}
+
+func (s *sets) migrate(context.Context, rollout.Task) error { return nil }
+
+// point writes the number of a set into one of the files that name one.
+func (s *sets) point(name, file string, v rollout.Version) error {
+	return disk.Replace(s.path(name, file), []byte(strconv.Itoa(v.Number)+"\n"), 0o600)
+}
+
+func (s *sets) change(t rollout.Task, trial *supervisor.Trial) error {
+	s.changing.Lock()
+	defer s.changing.Unlock()
+	name, sup := t.Rollout.Subject.Name(), s.base.Supervisor
+	before := s.configuration()
+	if err := s.point(name, base.InUseFile, t.Version); err != nil {
+		return err
+	}
+	if _, err := sup.Reread(); err != nil {
+		return errors.Join(err, s.point(name, base.InUseFile, t.Holding.Settled))
+	}
+	trial.Update(s.groupsOf(name, before, sup.Loaded()))
+	return nil
+}
+
+// configuration returns what the files say now, or what they said last.
+func (s *sets) configuration() *config.Config {
+	if cfg, err := s.base.RereadPartly(); err == nil {
+		return cfg
+	}
+	return s.base.Supervisor.Loaded()
+}
+
+// groupsOf chooses the groups that a change of a set concerns. Changes of other files wait for an update.
+func (s *sets) groupsOf(name string, before, after *config.Config) func(group string) bool {
+	changes, wanted := config.Diff(before, after), map[string]bool{}
+	for _, group := range slices.Concat(changes.Added, changes.Changed, changes.Removed) {
+		wanted[group] = true
+	}
+	folder := s.path(name) + "/"
+	for _, g := range slices.Concat(s.base.Supervisor.Active(), after.Groups) {
+		wanted[g.Name] = wanted[g.Name] || strings.HasPrefix(g.Pos.File, folder)
+	}
+	return func(group string) bool { return wanted[group] }
+}
+
+func (s *sets) settle(t rollout.Task) error {
+	if t.Action == rollout.Undo && !t.Holding.Unsure { // the rules have not changed
+		return nil
+	}
+	if err := s.point(t.Rollout.Subject.Name(), base.SettledFile, t.Version); err != nil || s.base.Cluster == nil {
+		return err
+	}
+	return s.base.Cluster.Rules.Reload()
+}
+
+func (s *sets) tidy(t rollout.Task) ([]rollout.Version, error) {
+	name, kept := t.Rollout.Subject.Name(), t.Holding.Kept
+	kept = kept[max(0, len(kept)-keptSets):]
+	entries, _ := os.ReadDir(s.path(name)) // without the folder there is nothing to remove
+	var errs []error
+	for _, e := range entries {
+		number, err := strconv.Atoi(e.Name())
+		if err == nil && !slices.ContainsFunc(kept, func(v rollout.Version) bool { return v.Number == number }) && !s.isPointedAt(name, e.Name()) {
+			errs = append(errs, os.RemoveAll(s.path(name, e.Name())))
+		}
+	}
+	return kept, errors.Join(errs...)
+}
+
+// isPointedAt reports whether the daemon reads a set. That is true of a set that it does not know only after the loss of its state file.
+func (s *sets) isPointedAt(name, number string) bool {
+	return slices.ContainsFunc([]string{base.InUseFile, base.SettledFile}, func(file string) bool {
+		text, _ := os.ReadFile(s.path(name, file))
+		return strings.TrimSpace(string(text)) == number
+	})
+}

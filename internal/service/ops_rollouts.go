@@ -1,0 +1,94 @@
+package service
+
+import (
+	"context"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/cluster/rollout"
+	"github.com/supvisors/supvisors/rpc"
+)
+
+// Rollouts brings sets and releases to the nodes. Its errors are faults.
+type Rollouts interface {
+	PlanSet(context.Context, SetRequest) (SetPlan, error)
+	// ApplySet returns the roll-out when it has begun; the zero value if all nodes have the set already.
+	ApplySet(context.Context, SetRequest) (Rollout, error)
+	Fleet(context.Context) FleetStatus
+	// Follow returns a roll-out when it has ended or has more than seen lines, or after some seconds. The serial 0 stands for the latest, at once.
+	Follow(ctx context.Context, subject rollout.Subject, serial, seen int) (Rollout, error)
+}
+
+// Rollout is a roll-out as clients see it. Without one, all members are empty.
+type Rollout struct {
+	Name   string   `xmlrpc:"name"`   // of the set or the release
+	Number int      `xmlrpc:"number"` // of its version
+	Set    int      `xmlrpc:"set"`    // the same for a set, 0 for a release
+	Serial int      `xmlrpc:"serial"` // counts the roll-outs of that name
+	User   string   `xmlrpc:"user"`
+	Node   string   `xmlrpc:"node"` // that changes now, or that was not good
+	Text   string   `xmlrpc:"text"` // why it goes back; else its last line
+	State  string   `xmlrpc:"state"`
+	Lines  []string `xmlrpc:"lines"`
+}
+
+// RolloutOf returns what clients see of a roll-out.
+func RolloutOf(r rollout.Rollout) Rollout {
+	if r.Phase == 0 {
+		return Rollout{}
+	}
+	shown := Rollout{Name: r.Subject.Name(), Number: r.To.Number, Serial: r.ID.Serial, User: r.By.User, Node: r.Node(), Text: r.Cause(), State: r.Phase.State(), Lines: r.Lines()}
+	if r.Subject.Kind() == rollout.Set {
+		shown.Set = r.To.Number
+	}
+	if shown.Text == "" {
+		shown.Text = shown.Lines[len(shown.Lines)-1]
+	}
+	return shown
+}
+
+// RolloutOptions say how a version goes from node to node.
+type RolloutOptions struct {
+	First          string
+	Parallel       int
+	Soak           time.Duration
+	WithoutMissing bool
+}
+
+const (
+	// DefaultSoak is how many seconds changed processes have to stay RUNNING.
+	DefaultSoak = 10
+	maxSoak     = 24 * 60 * 60
+)
+
+// NewRolloutOptions checks the options of a client. soak is in seconds.
+func NewRolloutOptions(first string, parallel, soak int, withoutMissing bool) (RolloutOptions, error) {
+	if parallel < 1 || soak < 0 || soak > maxSoak {
+		return RolloutOptions{}, rpc.NewFault(rpc.IncorrectParameters, "parallel is at least 1, and soak between 0 and 86400 seconds")
+	}
+	return RolloutOptions{first, parallel, time.Duration(soak) * time.Second, withoutMissing}, nil
+}
+
+func rolloutMembers(soak int) []rpc.Param {
+	return []rpc.Param{
+		{Name: "first", Kind: rpc.String, Doc: "the nick of the node that changes first"},
+		{Name: "parallel", Kind: rpc.Int, Default: 1, Doc: "how many nodes change at once after the first"},
+		{Name: "soak", Kind: rpc.Int, Default: soak, Doc: "seconds for which changed processes have to stay RUNNING"},
+		{Name: "without_missing", Kind: rpc.Boolean, Doc: "leave out nodes that do not answer"},
+	}
+}
+
+// rolloutOptions reads the members of rolloutMembers from the first of the arguments.
+func rolloutOptions(a rpc.Args) (RolloutOptions, error) {
+	return NewRolloutOptions(member[string](a, "first"), member[int](a, "parallel"), member[int](a, "soak"), member[bool](a, "without_missing"))
+}
+
+func rolloutMethods(r Rollouts) []rpc.Method {
+	return append(setMethods(r), rpc.Method{Name: "ops.rollout", Doc: "Wait until a roll-out has more lines or has ended, 20 seconds at most.", Access: rpc.Read,
+		Params: optionsParam(rpc.Param{Name: "set", Kind: rpc.String, Default: rollout.MainSet, Doc: "the name of the set"},
+			rpc.Param{Name: "serial", Kind: rpc.Int, Doc: "of the roll-out; without it, the latest one comes at once"},
+			rpc.Param{Name: "seen", Kind: rpc.Int, Doc: "how many lines the client has"}),
+		Result: rpc.Result{Kind: rpc.Struct, Doc: "the roll-out with all its lines so far", Type: Rollout{}},
+		Fn: func(ctx context.Context, a rpc.Args) (any, error) {
+			return r.Follow(ctx, rollout.Of(rollout.Set, member[string](a, "set")), member[int](a, "serial"), member[int](a, "seen"))
+		}})
+}

@@ -1,0 +1,90 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/supvisors/supvisors/rpc"
+)
+
+// rolloutFlags are those that apply and deploy share.
+var rolloutFlags = []flag{{long: "first", kind: rpc.String}, {long: "parallel", kind: rpc.Int}, {long: "soak", kind: rpc.Int},
+	{long: "without-missing", kind: rpc.Boolean}, {long: "back", kind: rpc.Boolean, mine: true}, {long: "follow", kind: rpc.Boolean, mine: true}}
+
+// rolloutOptions returns the flags as members of a call. With --back, words has the number of the version or nothing.
+func rolloutOptions(in *invocation, words []string) (rpc.Map, error) {
+	options := slices.Clone(in.members)
+	for i := range options {
+		options[i].Name = strings.ReplaceAll(options[i].Name, "-", "_")
+	}
+	if !in.is("back") {
+		return options, nil
+	}
+	number := 0
+	if len(words) > 0 {
+		if number, _ = strconv.Atoi(words[0]); number < 1 {
+			return nil, fmt.Errorf("--back: %q is no number", words[0])
+		}
+	}
+	return append(options, rpc.Member{Name: "back", Value: number}), nil
+}
+
+// followRollout prints the lines of a roll-out until it has ended, and returns its state. subject is the member that names the set or the release.
+func (c *control) followRollout(ctx context.Context, subject rpc.Member, r record, print func(line string)) (state string, err error) {
+	for printed := map[string]bool{}; ; {
+		lines := r.strings("lines")
+		for _, line := range lines {
+			if !printed[line] {
+				printed[line] = true
+				print(line)
+			}
+		}
+		if r.text("state") != "running" {
+			return r.text("state"), nil
+		}
+		if r, err = c.record(ctx, "ops.rollout", rpc.Map{subject, {Name: "serial", Value: r.number("serial")}, {Name: "seen", Value: len(lines)}}); err != nil {
+			return "", err
+		}
+	}
+}
+
+// showRollout follows a roll-out, and fails unless it ends in the wanted state.
+func (c *control) showRollout(ctx context.Context, in *invocation, subject rpc.Member, r record, wanted string) error {
+	state, err := c.followRollout(ctx, subject, r, c.printLines)
+	switch {
+	case err != nil:
+		fmt.Fprintf(c.errOut, "the roll-out goes on; %s --follow shows it again\n", in.name)
+	case state == "":
+		c.printf("there was no roll-out yet")
+	case state != wanted:
+		c.exit = exitGeneric
+	}
+	return err
+}
+
+// printLines prints a text that may quote the output of a program. Its further lines are indented, so that they cannot pass for the shell's own.
+func (c *control) printLines(text string) {
+	for i, line := range strings.Split(text, "\n") {
+		c.printf("%s%s", strings.Repeat("    ", min(i, 1)), visible(line))
+	}
+}
+
+// refusedRollout tells why the daemon does not begin a roll-out.
+func (c *control) refusedRollout(in *invocation, err error) error {
+	switch _, fault := asFault(err); {
+	case !fault || isFault(err, rpc.Forbidden):
+		return err
+	case isFault(err, rpc.UnknownMethod):
+		c.refuse(exitGeneric, "%s: this server does not know it", in.name)
+	case isFault(err, rpc.IncorrectParameters):
+		c.refuse(exitInvalidArgs, "%s: %s", in.name, reason(err))
+	default:
+		for line := range strings.SplitSeq(reason(err), "\n") {
+			c.refuse(exitGeneric, "error: %s", line)
+		}
+	}
+	return nil
+}
