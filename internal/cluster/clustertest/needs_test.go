@@ -33,6 +33,7 @@ func TestNeedsAgain(t *testing.T) {
 		206187:  "a program is restarted by its node at the moment when the cluster ends: it ends with its node",
 		216514:  "a node thaws, finds that a program was started twice, and goes on when the copy that was to stay has failed",
 		1013279: "a stop is given up when the cluster ends, and a node that comes back tells of that program",
+		4008864: "a node comes back amid a distribution, and a broken program is tried in four rounds",
 		203562:  "a program that was up is restarted by its node: the start sequence goes on",
 	} {
 		sim := Needs{Seed: seed, Quiet: true}.Faulty()

@@ -98,7 +98,8 @@ func (s Sim) plan() plan {
 		p.cfg.Programs, core.Rules = randomPrograms(rnd, p.cfg.Nodes)
 	}
 	if s.Programs != nil {
-		p.quietTime, p.cfg.Programs, core.WaitExitLimit = longQuietTime+2*time.Duration(s.Nodes)*tryTime, s.Programs, 0
+		const rounds = 4 // in which all nodes try a broken program: for two distributions, a repair, and a program that needs it
+		p.quietTime, p.cfg.Programs, core.WaitExitLimit = longQuietTime+rounds*time.Duration(s.Nodes)*tryTime, s.Programs, 0
 	}
 	p.alone, p.faulty = rnd.IntN(2) == 0, rnd.IntN(2) == 0
 	if rnd.IntN(2) == 0 {
