@@ -19,3 +19,10 @@ func TestSimulationOdd(t *testing.T) {
 		}
 	}
 }
+
+// TestOddAgain: the Master is no longer heard, and repairs a loss half a second before the last node notices that.
+func TestOddAgain(t *testing.T) {
+	if _, err := (Odd{Seed: 3055207, Rules: simRules(t), Quiet: true}).Run(); err != nil {
+		t.Error(err)
+	}
+}

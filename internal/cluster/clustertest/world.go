@@ -88,6 +88,7 @@ type World struct {
 	upgrades int  // as Sim.Upgrades
 	// faulty lets streams lose and repeat messages, and nodes forget orders, now and then.
 	faulty    bool
+	severed   *Node          // that no other node hears any more; nil for none
 	quietTime time.Duration  // for the cluster to come to rest
 	resting   bool           // no program runs by itself
 	lost      *child         // its changes are not passed on
