@@ -71,8 +71,14 @@ func (c *control) awaitRollouts(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	r := fleet.part("rollout")
-	_, err = c.followRollout(ctx, rpc.Member{Name: "set", Value: r.text("name")}, r, func(string) {})
+	releases, err := c.record(ctx, "ops.releases")
+	for kind, rollouts := range map[string][]record{"set": {fleet.part("rollout")}, "release": releases.structs("rollouts")} {
+		for _, r := range rollouts {
+			if err == nil {
+				_, err = c.followRollout(ctx, rpc.Member{Name: kind, Value: r.text("name")}, r, func(string) {})
+			}
+		}
+	}
 	return err
 }
 

@@ -10,6 +10,7 @@ import (
 	"net"
 	"net/http"
 	"net/url"
+	"os"
 	"slices"
 	"strings"
 	"time"
@@ -129,7 +130,7 @@ func (c *control) copyPart(ctx context.Context, path string) (next string, err e
 	return response.Trailer.Get(rpc.ResumeTrailer), err
 }
 
-// send makes a request on a connection of its own. A body is JSON.
+// send makes a request on a connection of its own. The body of a PUT is a file, and is sent only if the server wants it. Any other body is JSON.
 func (c *control) send(ctx context.Context, method, path string, body io.Reader) (*http.Response, error) {
 	transport, base := streamTransport(c.serverURL)
 	transport.DisableKeepAlives = true
@@ -137,7 +138,15 @@ func (c *control) send(ctx context.Context, method, path string, body io.Reader)
 	if err != nil {
 		return nil, err
 	}
-	if body != nil {
+	if method == http.MethodPut {
+		transport.ExpectContinueTimeout = time.Minute
+		request.Header.Set("Expect", "100-continue")
+		if file, ok := body.(*os.File); ok {
+			if info, err := file.Stat(); err == nil && info.Mode().IsRegular() {
+				request.ContentLength = info.Size()
+			}
+		}
+	} else if body != nil {
 		request.Header.Set("Content-Type", "application/json")
 	}
 	if c.password != "" {

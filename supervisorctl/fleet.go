@@ -1,10 +1,8 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"strings"
-	"time"
 )
 
 // showFleet prints a line for each node and set. It ends with 1 if a node differs.
@@ -15,9 +13,9 @@ func showFleet(ctx context.Context, c *control, in *invocation) error {
 	}
 	var rows [][]string
 	for _, n := range fleet.structs("nodes") {
-		row := []string{n.text("node"), "-", "-", "-", cmp.Or(n.text("user"), "-")}
-		if sum := n.text("sum"); sum != "" {
-			row[1], row[2], row[3] = n.text("set"), sum[:min(8, len(sum))], localTime(n.seconds("since"))
+		row := []string{n.text("node"), "-", "-", "-", "-"}
+		if n.text("sum") != "" {
+			row = append([]string{n.text("node"), n.text("set")}, origin(n)...)
 		}
 		var more []string
 		if differs := n.text("differs"); differs != "" {
@@ -35,12 +33,3 @@ func showFleet(ctx context.Context, c *control, in *invocation) error {
 	c.tellRollout(fleet.part("rollout"))
 	return nil
 }
-
-// tellRollout adds a line about a roll-out that runs or that went wrong.
-func (c *control) tellRollout(r record) {
-	if state := r.text("state"); state != "" && state != "done" {
-		c.printLines("roll-out " + r.text("number") + " of " + r.text("name") + ": " + state + ": " + r.text("text"))
-	}
-}
-
-func localTime(unix float64) string { return time.Unix(int64(unix), 0).Format(time.DateTime) }

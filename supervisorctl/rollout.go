@@ -1,11 +1,13 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/supvisors/supvisors/rpc"
 )
@@ -87,4 +89,16 @@ func (c *control) refusedRollout(in *invocation, err error) error {
 		}
 	}
 	return nil
+}
+
+// tellRollout adds a line about a roll-out that runs or that went wrong.
+func (c *control) tellRollout(r record) {
+	if state := r.text("state"); state != "" && state != "done" {
+		c.printLines("roll-out " + r.text("number") + " of " + r.text("name") + ": " + state + ": " + r.text("text"))
+	}
+}
+
+// origin returns the columns with the sum, the time and the user of a set or a release.
+func origin(r record) []string {
+	return []string{fmt.Sprintf("%.8s", r.text("sum")), time.Unix(int64(r.seconds("since")), 0).Format(time.DateTime), cmp.Or(r.text("user"), "-")}
 }

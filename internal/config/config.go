@@ -30,6 +30,7 @@ type Config struct {
 	Notify      []Notify
 	DNS         *DNS // [dns_server]; nil for none
 	Templates   []Template
+	Releases    []Release
 	Rest        []Rest  // [rest] and [rest:x], in order of the file
 	Device      *Device // [device]; nil when no listener of Rest serves the device API
 	Agent       *Agent  // [agent]; nil when no listener of Rest serves the agent API

@@ -37,6 +37,7 @@ var kinds = []kind{
 	{"notify:ops", "A recipient of notifications.", "", true, []table{of((*Notify).options)}},
 	{dnsSection, "Answers DNS questions about services.", "", false, []table{of((*DNS).options)}},
 	{"template:upstreams", "A file that follows the endpoints of services.", "", true, []table{of((*Template).options)}},
+	{"release:shop", "A program that supervisorctl deploy brings to all nodes in versions.", "", true, []table{of((*Release).options)}},
 	{"user:ann", "A user that can log in at all ports.", "", true, []table{of((*User).options)}},
 	{"program:web", `A program, which has its own name in place of "web".`, "", true, []table{of((*programSpec).options)}},
 	{ProgramDefault, "Defaults for all [program:x]. Supervisor ignores this section.", "", true, nil},

@@ -90,7 +90,7 @@ func (l *loader) load() (*Config, error) {
 		s.read(c.Agent.options(s))
 	}
 	c.Notify = l.notify()
-	c.DNS, c.Templates = l.dns(), l.templates()
+	c.DNS, c.Templates, c.Releases = l.dns(), l.templates(), l.releases(c)
 	c.Users = l.users(c)
 	l.unknown()
 	if l.problems != nil {

@@ -37,7 +37,7 @@ func Unfit(limits []Limit, names []string) (all []Problem) {
 }
 
 // isLimited reports whether a kind of section may have the option nodes.
-func isLimited(kind string) bool { return slices.Contains(setKinds, kind) }
+func isLimited(kind string) bool { return slices.Contains(setKinds, kind) || kind == "release" }
 
 // fitToNode makes the document what it is on this node: without the sections for other nodes, and with its sets.
 func (l *loader) fitToNode(files ini.Loader) (err error) {

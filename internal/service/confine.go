@@ -22,7 +22,7 @@ import (
 var impartial = strings.Fields("supervisor.getAPIVersion supervisor.getVersion supervisor.getSupervisorVersion supervisor.getIdentification supervisor.getState " +
 	"supervisor.getPID supervisor.startAllProcesses supervisor.stopAllProcesses supervisor.signalAllProcesses supervisor.clearAllProcessLogs " +
 	"supvisors.start_any_process supvisors.get_api_version supvisors.get_supvisors_state supvisors.get_master_identifier supvisors.get_all_instances_info " +
-	"supvisors.get_instance_info supvisors.get_strategies ops.info ops.on ops.services")
+	"supvisors.get_instance_info supvisors.get_strategies ops.info ops.on ops.services ops.releases ops.deploy ops.rollout")
 
 // ofProcess is what a result tells of one process, or of a group.
 type ofProcess interface{ namespec() process.Namespec }
@@ -100,7 +100,7 @@ func (o *operations) confined(m rpc.Method) function {
 func (o *operations) permit(who caller.Caller, m *rpc.Method, a rpc.Args) (named bool, err error) {
 	for i := range m.Params {
 		p := &m.Params[i]
-		if m.Name == servicesMethod { // its names are those of services
+		if m.Name == servicesMethod || m.Name == releasesMethod { // its names are no processes
 			continue
 		}
 		if p.Members != nil {

@@ -2,9 +2,11 @@ package service
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
+	"github.com/supvisors/supvisors/internal/process/caller"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -14,21 +16,26 @@ type Rollouts interface {
 	// ApplySet returns the roll-out when it has begun; the zero value if all nodes have the set already.
 	ApplySet(context.Context, SetRequest) (Rollout, error)
 	Fleet(context.Context) FleetStatus
+	// DeployBack begins the roll-out of a kept release, 0 for the one before, or ends the one that runs.
+	DeployBack(ctx context.Context, name string, number int, o RolloutOptions) (Rollout, error)
+	// Releases returns those of the names, or all that the caller has.
+	Releases(ctx context.Context, names []string) (ReleaseStatus, error)
 	// Follow returns a roll-out when it has ended or has more than seen lines, or after some seconds. The serial 0 stands for the latest, at once.
 	Follow(ctx context.Context, subject rollout.Subject, serial, seen int) (Rollout, error)
 }
 
 // Rollout is a roll-out as clients see it. Without one, all members are empty.
 type Rollout struct {
-	Name   string   `xmlrpc:"name"`   // of the set or the release
-	Number int      `xmlrpc:"number"` // of its version
-	Set    int      `xmlrpc:"set"`    // the same for a set, 0 for a release
-	Serial int      `xmlrpc:"serial"` // counts the roll-outs of that name
-	User   string   `xmlrpc:"user"`
-	Node   string   `xmlrpc:"node"` // that changes now, or that was not good
-	Text   string   `xmlrpc:"text"` // why it goes back; else its last line
-	State  string   `xmlrpc:"state"`
-	Lines  []string `xmlrpc:"lines"`
+	Name      string   `xmlrpc:"name"`   // of the set or the release
+	Number    int      `xmlrpc:"number"` // of its version
+	Set       int      `xmlrpc:"set"`    // the same for a set, 0 for a release
+	Serial    int      `xmlrpc:"serial"` // counts the roll-outs of that name
+	User      string   `xmlrpc:"user"`
+	Node      string   `xmlrpc:"node"` // that changes now, or that was not good
+	Text      string   `xmlrpc:"text"` // why it goes back; else its last line
+	State     string   `xmlrpc:"state"`
+	Withdrawn bool     `xmlrpc:"withdrawn"` // the nodes go back, or have gone back
+	Lines     []string `xmlrpc:"lines"`
 }
 
 // RolloutOf returns what clients see of a roll-out.
@@ -36,7 +43,8 @@ func RolloutOf(r rollout.Rollout) Rollout {
 	if r.Phase == 0 {
 		return Rollout{}
 	}
-	shown := Rollout{Name: r.Subject.Name(), Number: r.To.Number, Serial: r.ID.Serial, User: r.By.User, Node: r.Node(), Text: r.Cause(), State: r.Phase.State(), Lines: r.Lines()}
+	shown := Rollout{Name: r.Subject.Name(), Number: r.To.Number, Serial: r.ID.Serial, User: r.By.User, Node: r.Node(), Text: r.Cause(), State: r.Phase.State(),
+		Withdrawn: rollout.Reverting <= r.Phase && r.Phase <= rollout.Failed, Lines: r.Lines()}
 	if r.Subject.Kind() == rollout.Set {
 		shown.Set = r.To.Number
 	}
@@ -83,12 +91,25 @@ func rolloutOptions(a rpc.Args) (RolloutOptions, error) {
 }
 
 func rolloutMethods(r Rollouts) []rpc.Method {
-	return append(setMethods(r), rpc.Method{Name: "ops.rollout", Doc: "Wait until a roll-out has more lines or has ended, 20 seconds at most.", Access: rpc.Read,
+	return append(slices.Concat(setMethods(r), releaseMethods(r)), rpc.Method{Name: "ops.rollout", Doc: "Wait until a roll-out has more lines or has ended, 20 seconds at most.", Access: rpc.Read,
 		Params: optionsParam(rpc.Param{Name: "set", Kind: rpc.String, Default: rollout.MainSet, Doc: "the name of the set"},
+			rpc.Param{Name: "release", Kind: rpc.String, Doc: "the name of a release, in place of a set"},
 			rpc.Param{Name: "serial", Kind: rpc.Int, Doc: "of the roll-out; without it, the latest one comes at once"},
 			rpc.Param{Name: "seen", Kind: rpc.Int, Doc: "how many lines the client has"}),
 		Result: rpc.Result{Kind: rpc.Struct, Doc: "the roll-out with all its lines so far", Type: Rollout{}},
 		Fn: func(ctx context.Context, a rpc.Args) (any, error) {
-			return r.Follow(ctx, rollout.Of(rollout.Set, member[string](a, "set")), member[int](a, "serial"), member[int](a, "seen"))
+			subject, release := rollout.Of(rollout.Set, member[string](a, "set")), member[string](a, "release")
+			if release != "" {
+				subject = rollout.Of(rollout.Release, release)
+			}
+			if caller.From(ctx).Programs != "" {
+				if release == "" {
+					return nil, notHis(string(subject))
+				}
+				if _, err := r.Releases(ctx, []string{release}); err != nil {
+					return nil, err
+				}
+			}
+			return r.Follow(ctx, subject, member[int](a, "serial"), member[int](a, "seen"))
 		}})
 }

@@ -45,7 +45,7 @@ func (s Subject) Name() string {
 // Title names a version for users: "set 12", "set 3 of shop", "release 7 of shop".
 func (s Subject) Title(v Version) string {
 	if v.Number == 0 {
-		return "no " + s.Kind()
+		return "the state before the first " + s.Kind()
 	}
 	title := s.Kind() + " " + strconv.Itoa(v.Number)
 	if s != Of(Set, MainSet) {

@@ -104,7 +104,7 @@ func (b *Base) ClaimState() error {
 // keepsState reports whether the daemon needs a state folder.
 func keepsState(cfg *config.Config) bool {
 	return cfg.Supvisors != nil || cfg.Device != nil || cfg.Agent != nil || cfg.Supervisord.RestoreState || cfg.HasJobs() ||
-		cfg.Supervisord.Fleet && HasPlace(cfg) ||
+		(cfg.Supervisord.Fleet || len(cfg.Releases) > 0) && HasPlace(cfg) ||
 		(cfg.Supervisord.History || cfg.Supervisord.Leftovers != config.IgnoreLeftovers) && HasPlace(cfg)
 }
 

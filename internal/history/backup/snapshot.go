@@ -29,11 +29,12 @@ type file struct {
 // asideMark begins the names of what is in the state folder for the sake of a backup or a restore.
 const asideMark = ".backup-"
 
-// leftOut reports whether a file is no state, or is made again: second copies, files that are being written, damaged ones, and the list of the
+// leftOut reports whether a file is no state, or is made again: second copies, files that are being written, damaged ones, archives of releases, and the list of the
 // processes that run now, which another host has not.
 func leftOut(path string) bool {
 	name := filepath.Base(path)
-	return path == "children" || path == "copies" || path == "taken-from" || strings.HasPrefix(name, asideMark) || strings.HasPrefix(name, keptMark) ||
+	return path == "children" || path == "copies" || path == "taken-from" || strings.HasSuffix(name, ".archive") ||
+		strings.HasPrefix(name, asideMark) || strings.HasPrefix(name, keptMark) ||
 		strings.HasSuffix(name, ".tmp") || strings.HasSuffix(name, ".new") || strings.Contains(name, ".damaged-")
 }
 

@@ -70,7 +70,7 @@ func (p *Part) planSet(ctx context.Context, q service.SetRequest) (plan setPlan,
 		}
 	}
 	plan.withdraw, plan.Sum = p.sets.offer(set), set.sum()
-	t, err := p.draft(ctx, c, question{subject, rollout.Version{Sum: plan.Sum}, p.base.NodeName()}, q.RolloutOptions)
+	t, err := p.draft(ctx, c, question{Subject: subject, Version: rollout.Version{Sum: plan.Sum}, Source: p.base.NodeName()}, q.RolloutOptions)
 	if err != nil {
 		return plan, err
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/process/caller"
 	"github.com/supvisors/supvisors/internal/supervisor"
 )
 
@@ -22,6 +23,8 @@ const othersWait = 10 * time.Second
 type kind interface {
 	// refusal returns why this node takes no versions of that name, "" if it does.
 	refusal(name string) string
+	// describe adds to the status of the node, as a caller sees it.
+	describe(who caller.Caller, s *status)
 	// survey says what a new version would do on this node.
 	survey(ctx context.Context, q question) survey
 	// content opens what the nodes send each other.

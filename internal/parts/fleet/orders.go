@@ -30,17 +30,18 @@ const (
 // status is what a node has.
 type status struct {
 	rollout.Saved
-	NoSets  string                     `json:"no_sets,omitempty"` // why it takes none
-	Differs map[rollout.Subject]string `json:"differs,omitempty"`
+	NoSets   string                     `json:"no_sets,omitempty"` // why it takes none
+	Differs  map[rollout.Subject]string `json:"differs,omitempty"`
+	Releases map[string]terms           `json:"releases,omitempty"` // by the names of its sections
 }
 
-func (d *driver) status(context.Context, struct{}) status {
-	s := status{Saved: d.snapshot().Saved, NoSets: d.refusal(rollout.Of(rollout.Set, rollout.MainSet)), Differs: map[rollout.Subject]string{}}
+func (d *driver) status(ctx context.Context, _ struct{}) status {
+	s := status{Saved: d.snapshot().Saved, Differs: map[rollout.Subject]string{}}
 	for subject, h := range s.Holdings {
 		s.Differs[subject] = h.Behind
-		if v := h.InUse(); subject.Kind() == rollout.Set && v.Number > 0 && !d.kinds[rollout.Set].(*sets).isIntact(subject.Name(), v) {
-			s.Differs[subject] = "its kept files were changed by hand"
-		}
+	}
+	for _, k := range d.kinds {
+		k.describe(caller.From(ctx), &s)
 	}
 	return s
 }
@@ -100,6 +101,7 @@ type question struct {
 	Subject rollout.Subject `json:"subject"`
 	Version rollout.Version `json:"version"`
 	Source  string          `json:"source"`
+	Again   bool            `json:"again,omitempty"` // the node must have the version already
 }
 
 // survey is what a new version would do on a node.
@@ -133,7 +135,7 @@ func (d *driver) draft(ctx context.Context, c census, q question, o service.Roll
 	defer cancel()
 	surveys, missing := askAll(ctx, d, slices.Collect(maps.Keys(c.nodes)), surveyPath, d.survey, q)
 	maps.Copy(missing, c.missing)
-	t := &draft{surveys: surveys, Order: rollout.Order{Subject: q.Subject, To: q.Version, Source: q.Source, Parallel: o.Parallel, Soak: o.Soak, By: caller.From(ctx)}}
+	t := &draft{surveys: surveys, Order: rollout.Order{Subject: q.Subject, To: q.Version, Again: q.Again, Source: q.Source, Parallel: o.Parallel, Soak: o.Soak, By: caller.From(ctx)}}
 	for _, node := range slices.Sorted(maps.Keys(missing)) {
 		if o.WithoutMissing {
 			t.warnings.add(node, "it is left out: "+missing[node].Error())

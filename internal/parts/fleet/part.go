@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"io/fs"
+	"net/http"
 
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/config"
@@ -19,7 +20,8 @@ const stateFile = "rollouts.json"
 type Part struct {
 	base.Idle
 	driver
-	sets sets
+	sets     sets
+	releases releases
 }
 
 // Open implements base.Part.
@@ -28,14 +30,15 @@ func (p *Part) Open(b *base.Base) error {
 	if err := b.State.Load(stateFile, &saved); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		b.Log.Warn("earlier roll-outs are not known", "error", err)
 	}
-	p.sets.driver = &p.driver
-	p.open(b, saved, map[string]kind{rollout.Set: &p.sets})
-	if b.Config.Supervisord.Fleet || len(saved.Rollouts) > 0 {
+	p.sets.driver, p.releases.driver = &p.driver, &p.driver
+	p.open(b, saved, map[string]kind{rollout.Set: &p.sets, rollout.Release: &p.releases})
+	if b.Config.Supervisord.Fleet || len(b.Config.Releases) > 0 || len(saved.Rollouts) > 0 {
 		if p.wake(); b.Before == "" {
 			b.CaughtUp = p.caughtUp
 		}
 	}
 	b.Service.Rollouts = p
+	b.Handle(uploadPath+"*", base.REST|base.Judges, http.HandlerFunc(p.serveUpload))
 	b.AddProblems(p.problems)
 	b.OnReread(func(*config.Config) {
 		if len(p.snapshot().Rollouts) > 0 {

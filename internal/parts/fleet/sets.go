@@ -18,6 +18,7 @@ import (
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/disk"
+	"github.com/supvisors/supvisors/internal/process/caller"
 	"github.com/supvisors/supvisors/internal/supervisor"
 )
 
@@ -55,6 +56,15 @@ func (s *sets) dir(name string, v rollout.Version) string {
 func (s *sets) isIntact(name string, v rollout.Version) bool {
 	kept, err := readFiles(s.dir(name, v))
 	return err == nil && kept.sum() == v.Sum
+}
+
+func (s *sets) describe(_ caller.Caller, of *status) {
+	of.NoSets = s.driver.refusal(rollout.Of(rollout.Set, rollout.MainSet))
+	for subject, h := range of.Holdings {
+		if v := h.InUse(); subject.Kind() == rollout.Set && v.Number > 0 && !s.isIntact(subject.Name(), v) {
+			of.Differs[subject] = "its kept files were changed by hand"
+		}
+	}
 }
 
 // offer lets the nodes fetch a set until withdraw is called.

@@ -7,18 +7,24 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"os/user"
 	"path/filepath"
 	"slices"
+	"strconv"
+	"strings"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/config/ini"
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// Once is a command of an option outside the sections of programs. It runs as the user of the daemon, without a shell.
+// Once is a command of an option outside the sections of programs. It runs without a shell.
 type Once struct {
 	Section, Option string
 	Line            string   // the command line
 	Env             []string // beside the environment of the daemon
+	Dir             string   // where it runs, and where a relative path of the command begins; "" for the directory of the daemon
+	User            string   // "" for the user of the daemon
 	Stdin           *os.File // nil for an empty input
 	Limit           time.Duration
 }
@@ -32,6 +38,9 @@ func (s *System) RunOnce(ctx context.Context, o Once) error {
 	if err != nil || len(words) == 0 {
 		return errors.New("it is no command")
 	}
+	if o.Dir != "" && strings.Contains(words[0], "/") && !filepath.IsAbs(words[0]) {
+		words[0] = filepath.Join(o.Dir, words[0])
+	}
 	path, err := s.Lookup(words[0], filepath.SplitList(cmp.Or(os.Getenv("PATH"), process.DefaultPath)))
 	if err != nil {
 		return err
@@ -39,7 +48,19 @@ func (s *System) RunOnce(ctx context.Context, o Once) error {
 	ctx, cancel := context.WithTimeout(ctx, o.Limit)
 	defer cancel()
 	var end []byte
-	cmd := Command{Path: path, Args: words, Env: append(os.Environ(), o.Env...), UID: -1, Umask: -1, Stdin: o.Stdin, Record: CommandRecord(o.Section, o.Option)}
+	cmd := Command{Path: path, Args: words, Env: os.Environ(), Dir: o.Dir, UID: -1, Umask: -1, Stdin: o.Stdin, Record: CommandRecord(o.Section, o.Option)}
+	if o.User != "" {
+		if cmd.UID, err = ini.UID(o.User); err != nil {
+			return err
+		}
+		if u, err := user.LookupId(strconv.Itoa(cmd.UID)); err == nil { // tools such as pip and npm write to the home folder
+			o.Env = append([]string{"HOME=" + u.HomeDir, "USER=" + u.Username, "LOGNAME=" + u.Username}, o.Env...)
+		}
+	}
+	for _, variable := range o.Env {
+		name, _, _ := strings.Cut(variable, "=")
+		cmd.Env = append(slices.DeleteFunc(cmd.Env, func(other string) bool { return strings.HasPrefix(other, name+"=") }), variable)
+	}
 	err = runToEnd(ctx, s, cmd, func(data []byte) {
 		end = append(end, data...)
 		end = slices.Delete(end, 0, max(0, len(end)-keptOutput))

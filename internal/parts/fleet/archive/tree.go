@@ -1,0 +1,200 @@
+package archive
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+	"syscall"
+	"time"
+)
+
+// entry is a file, a folder or a link of an archive.
+type entry struct {
+	name     string
+	mode     fs.FileMode
+	modified time.Time
+	target   string // of a link
+	hard     bool   // it is a hard link
+	content  io.Reader
+}
+
+// tree writes the entries of an archive below its root.
+type tree struct {
+	Options
+	ctx     context.Context
+	root    *os.Root
+	entries int
+	bytes   int64
+	links   bool   // there are symbolic links
+	dot     bool   // the archive was made of ".", so it has no folder at its top
+	folder  string // that is known to be there
+}
+
+var errLeaves = errors.New("it leads out of the folder of the release")
+
+func (t *tree) add(e entry) error {
+	if err := t.write(e); err != nil {
+		if failed, ok := errors.AsType[*fs.PathError](err); ok {
+			err = failed.Err
+		}
+		return fmt.Errorf("%q: %w", e.name, err)
+	}
+	return t.ctx.Err()
+}
+
+func (t *tree) write(e entry) error {
+	name := path.Clean(e.name)
+	switch {
+	case !filepath.IsLocal(name), e.hard && !filepath.IsLocal(e.target):
+		return errLeaves
+	case e.mode.IsDir():
+		t.dot = t.dot || name == "."
+		if err := errors.Join(t.count(), t.makeFolder(name)); err != nil {
+			return err
+		}
+		return t.root.Chmod(name, e.mode.Perm()|0o700) // its owner must be able to fill it and to remove it
+	case e.mode.Type()&^fs.ModeSymlink != 0:
+		return errors.New("a release cannot have devices, sockets or FIFOs")
+	case e.mode&(fs.ModeSetuid|fs.ModeSetgid) != 0:
+		return errors.New("a release cannot have setuid or setgid files")
+	}
+	if err := errors.Join(t.count(), t.makeFolder(path.Dir(name))); err != nil {
+		return err
+	}
+	err := t.create(name, e)
+	if errors.Is(err, fs.ErrExist) { // as with tar, the later entry counts
+		if t.folder, err = "", t.root.Remove(name); err == nil {
+			err = t.create(name, e)
+		}
+	}
+	return err
+}
+
+func (t *tree) count() error {
+	if t.entries++; t.entries > MaxEntries {
+		return fmt.Errorf("a release has at most %d files", MaxEntries)
+	}
+	return nil
+}
+
+// makeFolder makes a folder and those above it, which an archive need not list.
+func (t *tree) makeFolder(name string) error {
+	if name == "." || name == t.folder {
+		return nil
+	}
+	err := t.root.Mkdir(name, 0o755)
+	if errors.Is(err, fs.ErrNotExist) {
+		if err = errors.Join(t.count(), t.makeFolder(path.Dir(name))); err == nil {
+			err = t.root.Mkdir(name, 0o755)
+		}
+	}
+	if t.folder = name; err == nil {
+		return t.own(name, 0o755)
+	} else if errors.Is(err, fs.ErrExist) {
+		return nil
+	}
+	return err
+}
+
+// own gives a folder its owner and its mode, whatever the umask is.
+func (t *tree) own(name string, mode fs.FileMode) error {
+	return errors.Join(t.root.Lchown(name, t.UID, t.GID), t.root.Chmod(name, mode))
+}
+
+func (t *tree) create(name string, e entry) error {
+	if e.hard {
+		return t.root.Link(e.target, name)
+	}
+	if e.mode&fs.ModeSymlink != 0 {
+		if err := t.root.Symlink(e.target, name); err != nil {
+			return err
+		}
+		t.links = true
+		return t.root.Lchown(name, t.UID, t.GID)
+	}
+	f, err := t.root.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	if err != nil {
+		return err
+	}
+	if _, err = io.Copy(struct{ io.Writer }{f}, counting{e.content, t}); err == nil {
+		err = errors.Join(f.Chown(t.UID, t.GID), f.Chmod(e.mode.Perm()))
+	}
+	if err = errors.Join(err, f.Close()); err != nil {
+		return err
+	}
+	return t.root.Chtimes(name, time.Time{}, e.modified)
+}
+
+// counting reads the content of a file until the tree is too large, or its work is called off.
+type counting struct {
+	content io.Reader
+	*tree
+}
+
+func (c counting) Read(p []byte) (int, error) {
+	n, err := c.content.Read(p)
+	switch c.bytes += int64(n); {
+	case c.bytes > c.MaxBytes:
+		return 0, ErrTooLarge
+	case err == nil:
+		return n, c.ctx.Err()
+	case err != io.EOF:
+		err = damaged(err)
+	}
+	return n, err
+}
+
+// finish returns the folder that becomes the release, as "" or "/NAME", and checks that no link leaves it.
+func (t *tree) finish() (top string, err error) {
+	dir, err := t.root.Open(".")
+	if err != nil {
+		return "", err
+	}
+	defer dir.Close()
+	entries, _ := dir.ReadDir(2)
+	if len(entries) == 0 {
+		return "", errors.New("it has no files")
+	}
+	if len(entries) == 1 && entries[0].IsDir() && !t.dot {
+		top = "/" + entries[0].Name()
+	}
+	if !t.links {
+		return top, nil
+	}
+	release, err := t.root.OpenRoot("." + top)
+	if err != nil {
+		return "", err
+	}
+	defer release.Close()
+	return top, checkLinks(release, ".")
+}
+
+// checkLinks follows each link, because a link that looks harmless may lead through another one. It takes names as they are, which fs.WalkDir does not.
+func checkLinks(release *os.Root, folder string) error {
+	dir, err := release.Open(folder)
+	if err != nil {
+		return err
+	}
+	entries, err := dir.ReadDir(-1)
+	dir.Close()
+	for _, e := range entries {
+		switch name := path.Join(folder, e.Name()); {
+		case err != nil:
+		case e.IsDir():
+			err = checkLinks(release, name)
+		case e.Type()&fs.ModeSymlink != 0:
+			target, _ := release.Readlink(name)
+			_, failed := release.Stat(name)
+			inside := failed == nil || errors.Is(failed, fs.ErrNotExist) || errors.Is(failed, syscall.ENOTDIR)
+			if !inside || !filepath.IsLocal(path.Join(folder, target)) || path.IsAbs(target) {
+				err = fmt.Errorf("%q -> %q: %w; let prepare make such links", name, target, errLeaves)
+			}
+		}
+	}
+	return err
+}

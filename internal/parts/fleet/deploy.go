@@ -1,0 +1,139 @@
+package fleet
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/supvisors/supvisors/internal/cluster/rollout"
+	"github.com/supvisors/supvisors/internal/process/caller"
+	"github.com/supvisors/supvisors/internal/service"
+	"github.com/supvisors/supvisors/rpc"
+)
+
+// terms are what the section of a node means for one caller.
+type terms struct {
+	MaxBytes int64 `json:"max_bytes"`
+	Foreign  bool  `json:"foreign,omitempty"` // the release restarts a process that the caller does not have
+	AsRoot   bool  `json:"as_root,omitempty"` // its commands would run as root only because the section names no user
+}
+
+func (r *releases) describe(who caller.Caller, s *status) {
+	s.Releases = map[string]terms{}
+	for _, section := range r.base.Supervisor.Loaded().Releases {
+		t, restarts := terms{MaxBytes: section.MaxBytes, AsRoot: section.User == "" && os.Geteuid() == 0}, false
+		for _, p := range r.base.Supervisor.Processes() {
+			if section.Restarts(p.Spec) {
+				restarts, t.Foreign = true, t.Foreign || !who.May(p.Spec.Namespec().String())
+			}
+		}
+		t.Foreign = t.Foreign || !restarts && !who.MayAll(section.Name)
+		s.Releases[section.Name] = t
+	}
+}
+
+// permit refuses a release that no node has, or that is not the caller's on every node. It returns the terms of all nodes together.
+func (c census) permit(name string) (all terms, err error) {
+	found := false
+	for _, s := range c.nodes {
+		if t, has := s.Releases[name]; has {
+			if !found || t.MaxBytes < all.MaxBytes {
+				all.MaxBytes = t.MaxBytes
+			}
+			found, all.Foreign, all.AsRoot = true, all.Foreign || t.Foreign, all.AsRoot || t.AsRoot
+		}
+	}
+	switch {
+	case !found:
+		return all, rpc.NewFault(rpc.BadName, "no node has a section [release:"+name+"]")
+	case all.Foreign:
+		return all, rpc.NewFault(rpc.Forbidden, "this user does not have all programs of the release "+name)
+	}
+	return all, nil
+}
+
+// draftRelease asks all nodes whether they are ready for a release.
+func (p *Part) draftRelease(ctx context.Context, c census, q question, o service.RolloutOptions) (request, error) {
+	t, err := p.draft(ctx, c, q, o)
+	if err != nil {
+		return request{}, err
+	}
+	if lines := t.errors.lines(); len(lines) > 0 {
+		return request{}, failure("%s", strings.Join(lines, "\n"))
+	}
+	return request{Order: t.Order, Epoch: rollout.Epoch(c.rollouts, q.Subject)}, nil
+}
+
+// DeployBack implements service.Rollouts.
+func (p *Part) DeployBack(ctx context.Context, name string, number int, o service.RolloutOptions) (service.Rollout, error) {
+	subject, c := rollout.Of(rollout.Release, name), p.census(ctx)
+	if _, err := c.permit(name); err != nil {
+		return service.Rollout{}, err
+	}
+	q, err := p.draftBack(ctx, c, subject, number, o)
+	if err != nil {
+		return service.Rollout{}, err
+	}
+	r, err := p.begin(ctx, q)
+	return service.RolloutOf(r), err
+}
+
+func (p *Part) draftBack(ctx context.Context, c census, subject rollout.Subject, number int, o service.RolloutOptions) (request, error) {
+	last := latest(c.rollouts, subject)
+	if last.Phase != 0 && !last.Phase.Ended() {
+		return request{Order: rollout.Order{Subject: subject, By: caller.From(ctx)}, Abort: true}, nil
+	}
+	v, err := c.earlier(subject, number)
+	if used := last.Complete(); err != nil && (number > 0 || used.Number == 0 || used.Replaces > 0) { // else it is the link that the first release found
+		return request{}, err
+	}
+	return p.draftRelease(ctx, c, question{Subject: subject, Version: v, Again: true}, o)
+}
+
+// Releases implements service.Rollouts.
+func (p *Part) Releases(ctx context.Context, names []string) (list service.ReleaseStatus, err error) {
+	c, named := p.census(ctx), len(names) > 0
+	if !named {
+		for _, s := range c.nodes {
+			names = slices.AppendSeq(names, maps.Keys(s.Releases))
+		}
+	}
+	slices.Sort(names)
+	for _, name := range slices.Compact(names) {
+		if _, err := c.permit(name); err != nil && named {
+			return list, err
+		} else if err != nil {
+			continue
+		}
+		subject := rollout.Of(rollout.Release, name)
+		if r := latest(c.rollouts, subject); r.Phase != 0 {
+			list.Rollouts = append(list.Rollouts, service.RolloutOf(r))
+		}
+		list.Releases = append(list.Releases, c.releases(subject)...)
+	}
+	return list, nil
+}
+
+// releases returns those that any node keeps, newest first.
+func (c census) releases(subject rollout.Subject) (rows []service.Release) {
+	for _, node := range slices.Sorted(maps.Keys(c.nodes)) {
+		h := c.nodes[node].Holdings[subject]
+		for i, v := range append([]rollout.Version{h.InUse()}, h.Kept...) {
+			if v.Number == 0 {
+				continue
+			}
+			at := slices.IndexFunc(rows, func(row service.Release) bool { return row.Number == v.Number && row.Sum == v.Sum })
+			if at < 0 {
+				at, rows = len(rows), append(rows, service.Release{Name: subject.Name(), Number: v.Number, File: v.File, Sum: v.Sum, Since: float64(v.Since), User: v.User})
+			}
+			if i == 0 {
+				rows[at].Nodes = append(rows[at].Nodes, node)
+			}
+		}
+	}
+	slices.SortStableFunc(rows, func(a, b service.Release) int { return cmp.Compare(b.Number, a.Number) })
+	return rows
+}

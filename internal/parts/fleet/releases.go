@@ -1,0 +1,280 @@
+package fleet
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/supvisors/supvisors/internal/cluster/rollout"
+	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/disk"
+	"github.com/supvisors/supvisors/internal/parts/fleet/archive"
+	"github.com/supvisors/supvisors/internal/supervisor"
+	"github.com/supvisors/supvisors/internal/supervisor/child"
+)
+
+// The state folder has the archive of each release in releases/NAME/NUMBER.archive, for nodes that come later. The file also marks the folder of that number
+// as the daemon's own. olderFile has the target that the link had before the first release.
+const archiveEnding, olderFile = ".archive", "older-link"
+
+// releases is the kind of deploy.
+type releases struct {
+	*driver
+	offered sync.Map // the keys are *upload: the archives of clients, until all nodes have them
+}
+
+func (r *releases) section(name string) (config.Release, bool) {
+	all := r.base.Supervisor.Loaded().Releases
+	if i := slices.IndexFunc(all, func(one config.Release) bool { return one.Name == name }); i >= 0 {
+		return all[i], true
+	}
+	return config.Release{Name: name}, false
+}
+
+func (r *releases) refusal(name string) string {
+	if _, ok := r.section(name); !ok {
+		return "it has no section [release:" + name + "]"
+	}
+	return ""
+}
+
+func (r *releases) open(name string) (releaseDir, error) {
+	section, _ := r.section(name)
+	return openReleaseDir(section)
+}
+
+// path returns a file in the state of a release.
+func (r *releases) path(name, file string) string {
+	return r.base.State.Path(filepath.Join(releasesFolder, name, file))
+}
+
+func (r *releases) archivePath(name string, number int) string {
+	return r.path(name, strconv.Itoa(number)+archiveEnding)
+}
+
+func (r *releases) survey(_ context.Context, q question) (found survey) {
+	name := q.Subject.Name()
+	dir, err := r.open(name)
+	if err == nil {
+		defer dir.Close()
+		_, err = dir.current()
+	}
+	kept := r.snapshot().Holdings[q.Subject].Kept
+	switch {
+	case err != nil:
+		found.Errors = []string{err.Error()}
+	case !q.Again:
+		found.Least = dir.greatest() + 1
+	case q.Version.Number == 0 && r.olderLink(name) == "":
+		found.Errors = []string{"there is no release before this one"}
+	case q.Version.Number > 0 && (!slices.ContainsFunc(kept, q.Version.Is) || !dir.has(q.Version.Number)):
+		found.Errors = []string{q.Subject.Title(q.Version) + " is not on its disk: deploy its archive again"}
+	}
+	return found
+}
+
+func (r *releases) olderLink(name string) string {
+	target, _ := os.ReadFile(r.path(name, olderFile)) // without the file there was none
+	return string(target)
+}
+
+func (r *releases) content(name, sum string) (io.ReadCloser, error) {
+	for key := range r.offered.Range {
+		if u := key.(*upload); u.sum == sum {
+			return io.NopCloser(io.NewSectionReader(u.file, 0, u.size)), nil
+		}
+	}
+	h := r.snapshot().Holdings[rollout.Of(rollout.Release, name)]
+	for _, v := range append([]rollout.Version{h.InUse()}, h.Kept...) {
+		if v.Sum == sum {
+			return os.Open(r.archivePath(name, v.Number))
+		}
+	}
+	return nil, fs.ErrNotExist
+}
+
+func (r *releases) prepare(ctx context.Context, t rollout.Task) error {
+	name, v := t.Rollout.Subject.Name(), t.Version
+	dir, err := r.open(name)
+	if err != nil {
+		return err
+	}
+	defer dir.Close()
+	switch {
+	case slices.ContainsFunc(t.Holding.Kept, v.Is) && dir.has(v.Number):
+		return nil
+	case v.Number == t.Holding.Settled.Number || dir.has(v.Number) && !slices.Contains(r.own(name, t.Holding), v.Number):
+		return fmt.Errorf("%s/%s has other files: deploy the archive again, which gives it a new number", dir.Path, folderOf(v.Number))
+	}
+	if err = dir.remove(v.Number); err == nil {
+		err = r.unpack(ctx, dir, t)
+	}
+	if err == nil {
+		err = r.run(ctx, dir.Release, "prepare", dir.Prepare, v)
+	}
+	if err == nil {
+		err = dir.sync(unix.Syncfs)
+	}
+	if err != nil {
+		return errors.Join(err, r.remove(dir, v.Number))
+	}
+	return nil
+}
+
+// unpack fetches the archive into the state folder, and makes the folder of the release.
+func (r *releases) unpack(ctx context.Context, dir releaseDir, t rollout.Task) error {
+	v, path := t.Version, r.archivePath(dir.Release.Name, t.Version.Number)
+	if v.Size > dir.MaxBytes {
+		return tooLarge(v.File, dir.MaxBytes)
+	}
+	if err := errors.Join(r.base.State.Claim(), os.MkdirAll(filepath.Dir(path), 0o700)); err != nil {
+		return err
+	}
+	file, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE|os.O_TRUNC, 0o600)
+	if err != nil {
+		return err
+	}
+	defer file.Close()
+	err = r.fetch(ctx, t.Rollout.Subject, v.Sum, t.Rollout.Source, func(from io.Reader) error {
+		sum := sha256.New()
+		_, err := io.Copy(io.MultiWriter(io.NewOffsetWriter(file, 0), sum), io.LimitReader(from, v.Size))
+		if err == nil && hex.EncodeToString(sum.Sum(nil)) != v.Sum {
+			err = errWrongSum
+		}
+		return err
+	})
+	if err == nil {
+		err = errors.Join(file.Sync(), disk.SyncDir(filepath.Dir(path)))
+	}
+	var folders *os.Root
+	if err == nil {
+		folders, err = dir.folders()
+	}
+	if err == nil {
+		defer folders.Close()
+		err = archive.Unpack(ctx, file, folders, strconv.Itoa(v.Number), archive.Options{MaxBytes: dir.MaxBytes, UID: dir.UID, GID: dir.GID})
+	}
+	if errors.Is(err, archive.ErrTooLarge) {
+		return tooLarge(v.File+", unpacked,", dir.MaxBytes)
+	} else if err != nil {
+		return fmt.Errorf("%s: %w", v.File, err)
+	}
+	return nil
+}
+
+func tooLarge(what string, limit int64) error {
+	return fmt.Errorf("%s has more than the %d bytes of maxbytes: make it smaller, or raise maxbytes", what, limit)
+}
+
+func (r *releases) migrate(ctx context.Context, t rollout.Task) error {
+	section, _ := r.section(t.Rollout.Subject.Name())
+	return r.run(ctx, section, "prepare_once", section.PrepareOnce, t.Version)
+}
+
+// run runs the command of an option in the folder of a release.
+func (r *releases) run(ctx context.Context, section config.Release, option, line string, v rollout.Version) error {
+	if line == "" {
+		return nil
+	}
+	env := []string{"SUPERVISOR_RELEASE=" + strconv.Itoa(v.Number)}
+	for _, e := range r.base.Supervisor.Loaded().Supervisord.Environment {
+		env = append(env, e.Name+"="+e.Value)
+	}
+	err := r.base.Children.RunOnce(ctx, child.Once{Section: "release:" + section.Name, Option: option, Line: line, Env: env, User: section.User,
+		Dir: filepath.Join(section.Path, folderOf(v.Number)), Limit: time.Duration(section.PrepareTimeout) * time.Second})
+	if err != nil {
+		return fmt.Errorf("%s: %w", option, err)
+	}
+	return nil
+}
+
+func (r *releases) change(t rollout.Task, trial *supervisor.Trial) error {
+	name := t.Rollout.Subject.Name()
+	dir, err := r.open(name)
+	if err != nil {
+		return err
+	}
+	defer dir.Close()
+	before, err := dir.current()
+	if err != nil {
+		return err
+	}
+	first, target := t.Holding.Settled.Number == 0 && t.Action != rollout.Undo, folderOf(t.Version.Number)
+	switch {
+	case t.Version.Number == 0:
+		target = r.olderLink(name)
+	case !dir.has(t.Version.Number):
+		return fmt.Errorf("%s/%s is missing", dir.Path, target)
+	case first:
+		err = disk.Replace(r.path(name, olderFile), []byte(before), 0o600)
+	}
+	if err == nil {
+		err = dir.link(target)
+	}
+	if err == nil && (before != target || t.Action != rollout.Undo || t.Holding.Unsure) { // a trial that failed before the link has restarted nothing
+		trial.Restart(dir.Restarts, first)
+	}
+	return err
+}
+
+func (r *releases) settle(rollout.Task) error { return nil }
+
+// own returns the numbers of the folders that this daemon has made.
+func (r *releases) own(name string, h rollout.Holding) (numbers []int) {
+	for _, v := range h.Kept {
+		numbers = append(numbers, v.Number)
+	}
+	entries, _ := os.ReadDir(r.path(name, "")) // there may be none yet
+	for _, e := range entries {
+		if number, err := strconv.Atoi(strings.TrimSuffix(e.Name(), archiveEnding)); err == nil {
+			numbers = append(numbers, number)
+		}
+	}
+	return numbers
+}
+
+func (r *releases) remove(dir releaseDir, number int) error {
+	if err := dir.remove(number); err != nil {
+		return err
+	}
+	return disk.Remove(r.archivePath(dir.Release.Name, number))
+}
+
+func (r *releases) tidy(t rollout.Task) (kept []rollout.Version, err error) {
+	name, used := t.Rollout.Subject.Name(), t.Holding.Settled
+	dir, err := r.open(name)
+	if err != nil {
+		return t.Holding.Kept, err
+	}
+	defer dir.Close()
+	others := 0
+	for _, v := range slices.Backward(t.Holding.Kept) {
+		if v.Number != used.Number && v.Number != used.Replaces {
+			if others++; others > dir.Keep {
+				continue
+			}
+		}
+		kept = slices.Insert(kept, 0, v)
+	}
+	current, _ := dir.current() // after the loss of the state file, it may be a folder that is not known
+	for _, number := range r.own(name, t.Holding) {
+		folder := folderOf(number)
+		if !slices.ContainsFunc(kept, func(v rollout.Version) bool { return v.Number == number }) && folder != current && folder != r.olderLink(name) {
+			err = errors.Join(err, r.remove(dir, number))
+		}
+	}
+	return kept, err
+}

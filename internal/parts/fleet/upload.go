@@ -1,0 +1,216 @@
+package fleet
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"os"
+	"path"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/cluster/rollout"
+	"github.com/supvisors/supvisors/internal/service"
+	"github.com/supvisors/supvisors/rpc"
+)
+
+// uploadPath is followed by the name of a release. A PUT there deploys its body.
+const uploadPath = "/ops/releases/"
+
+// upload is the archive of a client. Its file has no name, so nothing is left of it if the daemon is killed.
+type upload struct {
+	file *os.File
+	size int64
+	sum  string
+}
+
+// serveUpload answers with the lines of the roll-out and its result in JSON; with follow=false, only with the roll-out as ops.deploy does.
+// After a failure it breaks the connection, so that curl fails too.
+func (p *Part) serveUpload(w http.ResponseWriter, r *http.Request) {
+	name := strings.TrimPrefix(r.URL.Path, uploadPath)
+	w.Header().Set("Cache-Control", "no-store")
+	w.Header().Set("X-Content-Type-Options", "nosniff")
+	w.Header().Set("X-Accel-Buffering", "no") // a proxy in front must not hold lines back
+	if r.Method != http.MethodPut {
+		w.Header().Set("Allow", http.MethodPut)
+		http.Error(w, "PUT an archive here to deploy it; ops.releases lists the releases", http.StatusMethodNotAllowed)
+		return
+	}
+	q, err := parseUploadQuery(r.URL.Query())
+	var begun service.Rollout
+	if err == nil {
+		begun, err = p.deploy(r.Context(), name, q, stalling{w, r})
+	}
+	if err != nil {
+		fault := rpc.AsFault(err)
+		p.base.Acted(r.Context(), "deploy "+q.file+" to "+name, fault.Text, fault.Code == rpc.Forbidden)
+		w.Header().Set("Content-Type", "application/json")
+		w.WriteHeader(cmp.Or(map[int]int{rpc.Forbidden: 403, rpc.BadName: 404, rpc.StillRunning: 409, rpc.IncorrectParameters: 400}[fault.Code], 422))
+		writeJSON(w, rpc.Map{{Name: "ok", Value: false}, {Name: "text", Value: fault.Text}, {Name: "message", Value: fault.Text}, {Name: "code", Value: fault.Code}})
+		panic(http.ErrAbortHandler)
+	}
+	if !q.follow {
+		w.Header().Set("Content-Type", "application/json")
+		writeJSON(w, begun)
+		return
+	}
+	w.Header().Set("Content-Type", "text/plain; charset=utf-8")
+	if text := p.streamLines(r.Context(), w, begun); text != "" {
+		writeJSON(w, rpc.Map{{Name: "ok", Value: false}, {Name: "text", Value: text}})
+		panic(http.ErrAbortHandler)
+	}
+	writeJSON(w, rpc.Map{{Name: "ok", Value: true}})
+}
+
+func writeJSON(w http.ResponseWriter, value any) {
+	data, _ := rpc.AppendJSON(nil, value) // these values have a form
+	_ = rpc.Write(w, append(data, '\n'))  // an error means that the client has gone
+}
+
+// streamLines writes the lines of a roll-out as they come, and returns why it has not succeeded, "" if it has.
+func (p *Part) streamLines(ctx context.Context, w http.ResponseWriter, r service.Rollout) string {
+	subject := rollout.Of(rollout.Release, r.Name)
+	for written := map[string]bool{}; ; {
+		for _, line := range r.Lines {
+			if !written[line] {
+				written[line] = true
+				_ = rpc.Write(w, []byte(strings.ReplaceAll(line, "\n", "\n    ")+"\n")) // if the client has gone, ctx ends
+			}
+		}
+		if r.State == rollout.Done.State() {
+			return ""
+		} else if r.State != rollout.Changing.State() {
+			return r.Text
+		}
+		var err error
+		if r, err = p.Follow(ctx, subject, r.Serial, len(r.Lines)); err != nil {
+			return "this node ends or is upgraded; supervisorctl deploy --follow shows the rest"
+		}
+	}
+}
+
+type uploadQuery struct {
+	service.RolloutOptions
+	file   string
+	follow bool
+}
+
+func parseUploadQuery(values url.Values) (q uploadQuery, err error) {
+	q = uploadQuery{file: "archive", follow: true}
+	first, parallel, soak, withoutMissing := "", 1, service.DefaultSoak, false
+	for key := range values {
+		switch text := values.Get(key); strings.ReplaceAll(key, "-", "_") {
+		case "file":
+			if q.file = strings.ToValidUTF8(path.Base(text), "?"); len(q.file) > 255 || strings.ContainsFunc(text, func(r rune) bool { return r < ' ' }) {
+				q.file, err = "archive", errors.New("it is no name of a file")
+			}
+		case "first":
+			first = text
+		case "parallel":
+			parallel, err = strconv.Atoi(text)
+		case "soak":
+			soak, err = strconv.Atoi(text)
+		case "without_missing":
+			withoutMissing, err = strconv.ParseBool(cmp.Or(text, "true"))
+		case "follow":
+			q.follow, err = strconv.ParseBool(text)
+		default:
+			err = errors.New("the parameters are file, first, parallel, soak, without_missing and follow")
+		}
+		if err != nil {
+			return q, rpc.NewFault(rpc.IncorrectParameters, fmt.Sprintf("%.40q: %v", key, err))
+		}
+	}
+	q.RolloutOptions, err = service.NewRolloutOptions(first, parallel, soak, withoutMissing)
+	return q, err
+}
+
+// stalling reads the body of a request, and gives up if it makes no progress or the daemon is upgraded.
+type stalling struct {
+	w http.ResponseWriter
+	r *http.Request
+}
+
+func (s stalling) Read(p []byte) (int, error) {
+	if err := s.r.Context().Err(); err != nil {
+		return 0, err
+	}
+	rc := http.NewResponseController(s.w)
+	_ = rc.SetReadDeadline(time.Now().Add(stallLimit)) // an error means that there is none
+	defer rc.SetReadDeadline(time.Time{})
+	return s.r.Body.Read(p)
+}
+
+// deploy checks all that it can before it reads the archive, and begins the roll-out.
+func (p *Part) deploy(ctx context.Context, name string, q uploadQuery, body stalling) (none service.Rollout, err error) {
+	if fault := rpc.Permit(ctx, rpc.Act); fault != nil {
+		return none, fault
+	}
+	subject, c := rollout.Of(rollout.Release, name), p.census(ctx)
+	terms, err := c.permit(name)
+	switch busy := rollout.Busy(c.rollouts, subject); {
+	case err != nil:
+		return none, err
+	case busy != nil:
+		return none, asFault(busy)
+	case terms.AsRoot && rpc.Permit(ctx, rpc.Admin) != nil:
+		return none, rpc.NewFault(rpc.Forbidden, "the release would run commands as root, which takes the role admin: set user in [release:"+name+"]")
+	case body.r.ContentLength > terms.MaxBytes:
+		return none, failure("%v", tooLarge(q.file, terms.MaxBytes))
+	}
+	order, err := p.draftRelease(ctx, c, question{Subject: subject, Source: p.base.NodeName()}, q.RolloutOptions)
+	if err != nil {
+		return none, err
+	}
+	u, err := p.releases.receive(body, q.file, terms.MaxBytes)
+	if err != nil {
+		return none, failure("%v", err)
+	}
+	p.releases.offered.Store(u, nil)
+	withdraw := func() {
+		p.releases.offered.Delete(u)
+		u.file.Close()
+	}
+	to := &order.Order.To
+	to.Sum, to.Size, to.File = u.sum, u.size, q.file
+	r, err := p.begin(ctx, order)
+	if err != nil {
+		withdraw()
+		return none, err
+	}
+	p.holdUntilPrepared(r, withdraw)
+	return service.RolloutOf(r), nil
+}
+
+// receive writes an archive to the disk of the state folder.
+func (r *releases) receive(from io.Reader, name string, limit int64) (*upload, error) {
+	if err := r.base.State.Claim(); err != nil {
+		return nil, err
+	}
+	file, err := os.CreateTemp(r.base.State.Path(""), "upload-*.tmp")
+	if err != nil {
+		return nil, err
+	}
+	sum := sha256.New()
+	var size int64
+	if err = os.Remove(file.Name()); err == nil {
+		size, err = io.Copy(io.MultiWriter(file, sum), io.LimitReader(from, limit+1))
+	}
+	if err != nil {
+		err = fmt.Errorf("%s did not arrive: %w", name, err)
+	} else if size > limit {
+		err = tooLarge(name, limit)
+	}
+	if err != nil {
+		file.Close()
+		return nil, err
+	}
+	return &upload{file, size, hex.EncodeToString(sum.Sum(nil))}, nil
+}
