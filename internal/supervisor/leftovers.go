@@ -112,6 +112,22 @@ func (s *Supervisor) stopLeft(all []*managed) {
 	}
 }
 
+// releaseLeft lets an update before Start replace processes that were left: until Start, they do not answer and do not stop. Strays stop too.
+func (s *Supervisor) releaseLeft(ctx context.Context, old []*managed) {
+	if s.started.Load() {
+		return
+	}
+	for _, m := range old {
+		if m.Begin(); m.Info().State == process.Stopping {
+			_ = m.Stop(ctx, false) // is refused, but keeps the old version from starting again
+		}
+	}
+	for _, a := range s.strays {
+		a.Begin()
+	}
+	s.stopLeft(old)
+}
+
 // waitStrays waits until those of a group have ended, "" for all.
 func (s *Supervisor) waitStrays(ctx context.Context, group string) error {
 	for _, a := range s.strays {

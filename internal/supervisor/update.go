@@ -121,6 +121,7 @@ func (u *update) active(names []string) []*managed {
 // stopAndReplace is one try of replace. ErrStillRunning means that a process was started again.
 func (u *update) stopAndReplace(ctx context.Context, names []string) (fresh []*managed, err error) {
 	old := u.active(names)
+	u.releaseLeft(ctx, old)
 	if err = answering(ctx, old); err == nil {
 		err = u.stopOld(ctx, old)
 	}
