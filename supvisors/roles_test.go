@@ -21,14 +21,14 @@ var operating = strings.Fields(`supervisor.startProcess supervisor.startProcessG
 	supvisors.restart_application supvisors.start_process supvisors.start_any_process supvisors.start_args supvisors.stop_process supvisors.restart_process
 	supvisors.conciliate supvisors.restart_sequence supvisors.enable supvisors.disable`)
 
-var looking = strings.Fields("get read tail test_ list method multicall history why status logs info on crash doctor plan config_files config_section services")
+var looking = strings.Fields("get read tail test_ list method multicall history why status logs info on crash doctor plan config_files config_section services fleet rollout")
 
 func roleOf(method string) int {
 	_, word, _ := strings.Cut(method, ".")
 	switch {
 	case slices.Contains(operating, method):
 		return 1
-	case method != "ops.token_list" && slices.ContainsFunc(looking, func(begin string) bool { return strings.HasPrefix(word, begin) }):
+	case method != "ops.token_list" && method != "ops.plan_set" && slices.ContainsFunc(looking, func(begin string) bool { return strings.HasPrefix(word, begin) }):
 		return 0
 	}
 	return 2
