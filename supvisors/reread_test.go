@@ -15,10 +15,10 @@ import (
 func TestRulesAreReread(t *testing.T) {
 	t.Parallel()
 	p := newPlace(t)
-	p.write("conf", clustered+idle)
-	rules := func(text string) {
+	p.write("conf", strings.Replace(clustered, "rules.xml", "*.xml", 1)+idle)
+	rules := func(file, text string) {
 		t.Helper()
-		p.write("rules.xml", text)
+		p.write(file, text)
 		if err := p.call(nil, "supervisor.reloadConfig"); err != nil {
 			t.Fatal(err)
 		}
@@ -35,16 +35,18 @@ func TestRulesAreReread(t *testing.T) {
 	p.write("rules.xml", "<root/>")
 	d := p.start()
 	wantManaged(false)
-	rules("<root><application name=\"idle\"/></root>")
+	rules("rules.xml", "<root><application name=\"idle\"/></root>")
 	wantManaged(true)
-	rules("<root>\n<application")
+	rules("rules.xml", "<root>\n<application")
 	var problems []string
 	if err := p.call(&problems, "supvisors.get_rules_problems"); err != nil || len(problems) != 1 || !strings.Contains(problems[0], "rules.xml:2") {
 		t.Errorf("problems %q, %v", problems, err)
 	}
 	wantManaged(true)
-	rules("<root/>")
+	rules("rules.xml", "<root/>")
 	wantManaged(false)
+	rules("later.xml", "<root><application name=\"idle\"/></root>") // the pattern did not find it at the start
+	wantManaged(true)
 	d.stop()
 	if log := p.read("log"); strings.Contains(log, base.NoneManaged) || !strings.Contains(log, "the rules stay as they were") {
 		t.Error("the log does not say which rules are in force")

@@ -1,0 +1,181 @@
+package config
+
+import (
+	"errors"
+	"fmt"
+	"path/filepath"
+	"strings"
+	"testing"
+	"unicode/utf16"
+)
+
+const takesSets = "[supervisord]\nfleet=true\n"
+
+// folderSite is a node whose sets are the folders beside its configuration.
+type folderSite struct{ nick string }
+
+func (s folderSite) Nick(*Config) string { return s.nick }
+
+func (folderSite) Sets(head *Config) (sets []Set, err error) {
+	dirs, err := filepath.Glob(filepath.Join(head.Here, "sets", "*"))
+	for _, dir := range dirs {
+		sets = append(sets, Set{filepath.Base(dir), dir})
+	}
+	return sets, err
+}
+
+// loadAt loads files on a node. It returns the errors, or else the warnings, without the folder.
+func loadAt(t *testing.T, nick string, files map[string]string) (c *Config, remarks []string) {
+	t.Helper()
+	dir := folder(t, files)
+	c, err := Load(filepath.Join(dir, conf), Flags{Site: folderSite{nick}})
+	var found []Problem
+	if bad, ok := errors.AsType[*Error](err); ok {
+		found = bad.Problems
+	} else {
+		found = c.Warnings
+	}
+	for _, p := range found {
+		remarks = append(remarks, strings.ReplaceAll(p.String(), dir+"/", ""))
+	}
+	return c, remarks
+}
+
+// commandsAt returns "namespec command" for each process of a node.
+func commandsAt(t *testing.T, nick string, files map[string]string) (lines []string) {
+	t.Helper()
+	c, remarks := loadAt(t, nick, files)
+	if remarks != nil {
+		t.Fatal(remarks)
+	}
+	for _, g := range c.Groups {
+		for _, s := range g.Specs {
+			lines = append(lines, s.Namespec().String()+" "+s.Command)
+		}
+	}
+	return lines
+}
+
+func TestMistakesInSets(t *testing.T) {
+	const web, refused = "[program:web]\ncommand=x\n", ": a set cannot have this section"
+	for _, tt := range []struct{ own, main, shop, want string }{
+		{main: web + "[supervisord]\nuser=root\n", want: "sets/main/a.conf:3: [supervisord]" + refused},
+		{main: "[include]\nfiles=../shop/*.conf\n", want: "sets/main/a.conf:1: [include]" + refused},
+		{main: "[DEFAULT]\numask=077\n", want: "sets/main/a.conf:1: [DEFAULT]" + refused},
+		{main: "[user:ann]\npassword=x\nnodes=other\n", want: "sets/main/a.conf:1: [user:ann]" + refused},
+		{own: web, main: web, want: "sets/main/a.conf:1: [program:web]: supervisord.conf:3 has this section too"},
+		{main: "\n" + web, shop: web, want: "sets/shop/a.conf:1: [program:web]: sets/main/a.conf:2 has this section too"},
+		{main: web + "nodes=,\n", want: "sets/main/a.conf:3: [program:web] nodes: it names no node"},
+		{main: "[program-default]\nstartsecs=soon\n" + web, want: "sets/main/a.conf:2: "},
+		{main: "[program-default]\nstartsec=1\n" + web, want: "sets/main/a.conf:2: [program-default] startsec: unknown option"},
+	} {
+		_, got := loadAt(t, "n1", map[string]string{conf: takesSets + tt.own, "sets/main/a.conf": tt.main, "sets/shop/a.conf": tt.shop})
+		if len(got) != 1 || !strings.HasPrefix(got[0], tt.want) {
+			t.Errorf("got %q, want %q", got, tt.want)
+		}
+	}
+}
+
+func TestSetsNeedFleet(t *testing.T) {
+	same(t, "programs", commandsAt(t, "n1", map[string]string{conf: "[supervisord]\nfleet=false\n", "sets/main/a.conf": program}), nil)
+}
+
+// TestDefaultsOfSet: the defaults of a node reach all programs, those of a set only its own.
+func TestDefaultsOfSet(t *testing.T) {
+	c, remarks := loadAt(t, "n1", map[string]string{
+		conf:                      takesSets + "[program-default]\nstartsecs=2\nenvironment=A=node,B=node\n[program:own]\ncommand=x\n",
+		"sets/main/defaults.conf": "[program-default]\nstartsecs=3\nenvironment=B=set,C=set,\n",
+		"sets/main/a.conf":        "[program:plain]\ncommand=x\n[program:special]\ncommand=x\nstartsecs=4\nenvironment=C=program\n",
+		"sets/shop/a.conf":        "[program:shop]\ncommand=x\n",
+	})
+	if remarks != nil {
+		t.Fatal(remarks)
+	}
+	var got []string
+	for _, g := range c.Groups {
+		got = append(got, fmt.Sprintf("%s %d %v", g.Name, g.Specs[0].StartSecs, g.Specs[0].Environment))
+	}
+	same(t, "programs", got, []string{"own 2 [{A node} {B node}]", "plain 3 [{A node} {B set} {C set}]", "shop 2 [{A node} {B node}]",
+		"special 4 [{A node} {B set} {C program}]"})
+}
+
+func TestTemplatesOfSet(t *testing.T) {
+	for source, want := range map[string]string{"a.tmpl": "sets/100%/a.tmpl", "%(here)s/a.tmpl": "a.tmpl", "%(here)s/b.tmpl": "b.tmpl"} {
+		c, remarks := loadAt(t, "n1", map[string]string{conf: takesSets, "a.tmpl": "", "b.tmpl": "", "sets/100%/a.tmpl": "",
+			"sets/100%/a.conf": "[template:t]\ntarget=%(here)s/out\nsource=" + source})
+		if remarks != nil {
+			t.Fatal(remarks)
+		}
+		if got := c.Templates[0]; got.Source != filepath.Join(c.Here, want) || got.Target != filepath.Join(c.Here, "out") {
+			t.Errorf("%s: %+v", source, got)
+		}
+	}
+}
+
+func TestEncodingsOfSet(t *testing.T) {
+	const text = "[program:p]\nnodes=other\ncommand=x\n[program:p]\ncommand=café\n"
+	var wide []byte
+	for _, unit := range utf16.Encode([]rune("\ufeff" + text)) {
+		wide = append(wide, byte(unit), byte(unit>>8))
+	}
+	for name, file := range map[string]string{"CR LF": strings.ReplaceAll(text, "\n", "\r\n"), "CR": strings.ReplaceAll(text, "\n", "\r"),
+		"byte order mark": "\ufeff" + text, "UTF-16": string(wide)} {
+		same(t, name, commandsAt(t, "n1", map[string]string{conf: takesSets, "sets/main/a.conf": file}), []string{"p café"})
+	}
+}
+
+func TestNodes(t *testing.T) {
+	const node = takesSets + "[inet_http_server]\nport=127.0.0.1:9001\n[rpcinterface:supvisors]\nsynchro_options=TIMEOUT\nstereotypes=%s\n[include]\nfiles=own*.conf\n"
+	const sections = `[program:web]
+command=large
+nodes=web*, n3
+[program:web]
+nodes=small
+command=small
+[program:db]
+command=db
+nodes=n3
+[group:shop]
+programs=web,db
+[program:all]
+command=all
+`
+	for _, file := range []string{"own.conf", "sets/main/a.conf"} {
+		for _, tt := range []struct {
+			nick, stereotype string
+			want             []string
+		}{
+			{"web1", "any", []string{"all all", "shop:web large"}},
+			{"n3", "any", []string{"all all", "shop:web large", "shop:db db"}},
+			{"n4", "small", []string{"all all", "shop:web small"}},
+			{"n5", "any", []string{"all all"}},
+		} {
+			got := commandsAt(t, tt.nick, map[string]string{conf: fmt.Sprintf(node, tt.stereotype), "own0.conf": "", file: sections})
+			same(t, file+" on "+tt.nick, got, tt.want)
+		}
+	}
+}
+
+// TestNodesWithoutCluster: the nick is the identifier, and the main file needs no fleet=true.
+func TestNodesWithoutCluster(t *testing.T) {
+	c := mustLoad(t, "[supervisord]\nidentifier=n1\n"+program+"nodes=n1,typo*\n[program:other]\nnodes=n2\n[notify:ops]\nnodes=n2\n")
+	if only(t, c).Name != "p" || len(c.Notify) > 0 {
+		t.Errorf("%+v", c)
+	}
+	if unfit := Unfit(c.Limits, []string{"n1", "n2"}); len(unfit) != 1 || !strings.Contains(unfit[0].String(), ":5: [program:p] nodes: 'typo*' fits no node") {
+		t.Error(unfit)
+	}
+}
+
+func TestCheckSet(t *testing.T) {
+	for _, name := range []string{"", "a.txt", ".a.conf", "../a.conf", "a\n.conf", "\xff.conf"} {
+		if CheckSet(map[string][]byte{"b.conf": nil, name: nil}) == nil {
+			t.Errorf("a set may have the file %q", name)
+		}
+	}
+	for _, name := range []string{"", "..", "a/b", "a b", "-a", strings.Repeat("a", 65)} {
+		if CheckName(name) == nil {
+			t.Errorf("a set may have the name %q", name)
+		}
+	}
+}
