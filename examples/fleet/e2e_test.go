@@ -1,0 +1,24 @@
+package fleet
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/supvisors/supvisors/examples/internal/story"
+)
+
+// TestReadme plays the example, and checks that the bad change has restarted nothing on the web nodes.
+func TestReadme(t *testing.T) {
+	s := story.Open(t)
+	for _, title := range []string{"Start", "A merge request", "The merge", "A bad change"} {
+		s.Play(t, title)
+	}
+	s.InOrder(t, "run/back.log", 0, "changing to set 2", "success: mailer entered RUNNING", "went back to set 1")
+	for _, node := range []string{"web1", "web2"} {
+		if starts := strings.Count(s.Read("run/"+node+".log"), "spawned: 'web'"); starts != 1 {
+			t.Errorf("%s has started web %d times", node, starts)
+		}
+	}
+	s.Play(t, "Stop")
+	s.End(t)
+}

@@ -1,0 +1,13 @@
+#!/bin/sh
+# The job of a CI system, which sets BRANCH, SUPVISORS_URL and the secret SUPVISORS_TOKEN.
+set -eu
+
+apply() {
+	supervisorctl -s "$SUPVISORS_URL" -u token -p "$SUPVISORS_TOKEN" apply "$(dirname "$0")/deploy" "$@"
+}
+
+if [ "$BRANCH" = main ]; then
+	apply --yes --wait 10m --soak "${SOAK:-10}"
+else
+	apply --plan || [ $? = 3 ] # 3 means that the branch has changes
+fi
