@@ -24,8 +24,10 @@ import (
 	"github.com/supvisors/supvisors/internal/history"
 	"github.com/supvisors/supvisors/internal/history/journal"
 	"github.com/supvisors/supvisors/internal/supervisor"
-	"github.com/supvisors/supvisors/internal/supervisor/child"
+	"github.com/supvisors/supvisors/internal/supervisor/supervisortest"
 )
+
+func TestMain(m *testing.M) { supervisortest.Main(m, nil) }
 
 func TestWants(t *testing.T) {
 	w := &watcher{when: []string{config.NotifyFatal, config.NotifyFlapping, config.NotifyRecovered, config.NotifyNodeLost}, names: []string{"web:*", "db"}, told: map[string]string{}}
@@ -78,18 +80,12 @@ func newNode(t *testing.T, dir string) *node {
 // run runs the part with one receiver, and returns what ends it.
 func (n *node) run(t *testing.T, c config.Notify) (end func()) {
 	t.Helper()
-	log := slog.New(slog.DiscardHandler)
-	children, err := child.NewSystem(log)
-	if err != nil {
-		t.Fatal(err)
-	}
-	reaped := make(chan error)
-	go func() { reaped <- children.Run() }()
 	if c.Name = "ops"; c.When == nil {
 		c.When = []string{config.NotifyFatal}
 	}
+	s := supervisortest.New(t, "", func(s *supervisortest.Supervisor, _ *supervisor.Deps) { s.Started.Notify = []config.Notify{c} })
 	p := &Part{}
-	if err := p.Open(&base.Base{Config: &config.Config{Notify: []config.Notify{c}}, Log: &supervisor.ActivityLog{Logger: log}, Children: children, State: n.state, History: n.history}); err != nil {
+	if err := p.Open(&base.Base{Config: s.Started, Supervisor: s.Supervisor, Log: s.Log, Children: supervisortest.Children(t), State: n.state, History: n.history}); err != nil {
 		t.Fatal(err)
 	}
 	done := make(chan struct{})
@@ -98,8 +94,6 @@ func (n *node) run(t *testing.T, c config.Notify) (end func()) {
 	return func() {
 		cancel()
 		<-done
-		children.Close()
-		<-reaped
 	}
 }
 
