@@ -2,10 +2,6 @@ package bench
 
 import (
 	"context"
-	"fmt"
-	"os"
-	"os/exec"
-	"path/filepath"
 	"slices"
 	"sync"
 	"testing"
@@ -14,37 +10,21 @@ import (
 	"github.com/miekg/dns"
 
 	"github.com/supvisors/supvisors/internal/testing/porttest"
-	"github.com/supvisors/supvisors/rpc"
 )
 
 // offeringNode is a node of three with a DNS server and a program that offers a service.
 type offeringNode struct {
-	client *rpc.Client
-	dns    string
-	pid    int
+	clusterNode
+	dns string
 }
 
 func startOffering(b *testing.B) (nodes []offeringNode) {
-	if _, err := os.Stat("../bin/supvisors"); err != nil {
-		b.Skip("bin/supvisors is missing: make build first")
-	}
-	dir, ports := b.TempDir(), porttest.Free(b, 6)
-	for i := range 3 {
-		conf := filepath.Join(dir, fmt.Sprint(i))
-		text := fmt.Sprintf("[supervisord]\nlogfile=%[1]s.log\npidfile=%[1]s.pid\nchildlogdir=%[2]s\n[inet_http_server]\nport=127.0.0.1:%[3]s\n[dns_server]\nport=127.0.0.1:%[4]s\n"+
-			"[rpcinterface:supvisors]\nsupvisors_list=127.0.0.1:%[5]s,127.0.0.1:%[6]s,127.0.0.1:%[7]s\nevent_link=NONE\n"+
-			"[program:web]\ncommand=/bin/cat\nautostart=false\nstartsecs=0\nservice=web:80\n[program:each]\ncommand=/bin/cat\nservice=each:80\n",
-			conf, dir, ports[i], ports[3+i], ports[0], ports[1], ports[2])
-		cmd := exec.Command("../bin/supvisors", "-n", "-s", "-c", conf)
-		client, err := rpc.NewClient(rpc.ClientConfig{URL: "http://127.0.0.1:" + ports[i]})
-		if err != nil || os.WriteFile(conf, []byte(text), 0o600) != nil || cmd.Start() != nil {
-			b.Fatal("the node cannot be started: ", err)
-		}
-		b.Cleanup(func() {
-			cmd.Process.Signal(os.Interrupt)
-			cmd.Wait()
-		})
-		nodes = append(nodes, offeringNode{client, "127.0.0.1:" + ports[3+i], cmd.Process.Pid})
+	ports := porttest.Free(b, 3)
+	for i, n := range startCluster(b, 3, func(i int) string {
+		return "[dns_server]\nport=127.0.0.1:" + ports[i] + "\n[program:web]\ncommand=/bin/cat\nautostart=false\nstartsecs=0\nservice=web:80\n" +
+			"[program:each]\ncommand=/bin/cat\nservice=each:80\n"
+	}) {
+		nodes = append(nodes, offeringNode{n, "127.0.0.1:" + ports[i]})
 	}
 	for _, n := range nodes {
 		n.await(b, "each", 3)

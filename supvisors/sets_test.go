@@ -57,6 +57,9 @@ func (p *place) begin(conf string, options ...rpc.Member) (r service.Rollout) {
 func (p *place) ends(r service.Rollout, state string) string {
 	p.t.Helper()
 	options := map[string]any{"set": r.Name, "serial": r.Serial}
+	if r.Set == 0 {
+		options["release"] = r.Name
+	}
 	p.until("the roll-out has ended", func() bool { return p.call(&r, "ops.rollout", options) == nil && r.State != "running" })
 	lines := strings.Join(r.Lines, "\n")
 	if r.State != state {
@@ -411,4 +414,27 @@ func TestSetsInShell(t *testing.T) {
 			t.Errorf("a recipient needs no reload:\n%s%s", plan, s.read("shell"))
 		}
 	})
+}
+
+// TestSetsOfOthers: the daemon takes no programs from a state folder that other users can write, and starts without a set that is lost.
+func TestSetsOfOthers(t *testing.T) {
+	t.Parallel()
+	for name, damage := range map[string]func(*place) error{
+		"open": func(p *place) error { return os.Chmod(p.path("state"), 0o777) },
+		"lost": func(p *place) error { return os.RemoveAll(p.path("state/sets/main/1")) },
+	} {
+		p := newPlace(t)
+		p.write("conf", takesSets+versioned("own", 1))
+		d := p.start()
+		p.apply(versioned("web", 1))
+		d.stop()
+		if err := damage(p); err != nil {
+			t.Fatal(err)
+		}
+		d = p.start()
+		if p.runs("own"); p.call(nil, "supervisor.getProcessInfo", "web") == nil {
+			t.Errorf("%s: the daemon has the program of the set", name)
+		}
+		d.stop()
+	}
 }

@@ -16,7 +16,7 @@ type Site interface {
 	// Nick returns the name of the node.
 	Nick(head *Config) string
 	// Sets returns the sets that the node uses, by name.
-	Sets(head *Config) ([]Set, error)
+	Sets(head *Config) []Set
 }
 
 // Limit is one nick, pattern or stereotype in an option nodes.
@@ -60,9 +60,9 @@ func (l *loader) fitToNode(files ini.Loader) (err error) {
 		}
 	}
 	if head.Supervisord.Fleet && l.flags.Site != nil {
-		l.sets, err = l.flags.Site.Sets(head)
+		l.sets = l.flags.Site.Sets(head)
 	}
-	errs := []error{err}
+	var errs []error
 	for _, set := range l.sets {
 		errs = append(errs, l.addSet(set, files.Admits))
 	}

@@ -69,7 +69,7 @@ func (l *loader) releases(c *Config) (all []Release) {
 		case err != nil || !info.IsDir():
 			s.warnAt(s.place("path"), "path", r.Path+" is no folder, so deploy will fail: make it")
 		}
-		if root := os.Geteuid() == 0 && c.Supervisord.UID <= 0; root && r.User == "" {
+		if _, given := s.lookup("user"); !given && os.Geteuid() == 0 && c.Supervisord.UID <= 0 {
 			s.warnAt(s.pos(), "user", "a daemon that runs as root needs it: without it, root runs the commands of each release, and only admins may deploy")
 		}
 		if !c.restartsAny(r) {

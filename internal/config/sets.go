@@ -80,7 +80,8 @@ var setKinds = []string{"program", "fcgi-program", "eventlistener", "group", Pro
 func (l *loader) addSet(set Set, admits ini.Filter) error {
 	paths, err := set.Files(ConfEnding)
 	if err != nil {
-		return fmt.Errorf("the set %s cannot be read: %w; restore its files, or remove %s and apply it again", set.Name, err, filepath.Dir(set.Dir))
+		l.warn(Problem{Text: fmt.Sprintf("the set %s is left out: %v; apply it again", set.Name, err)})
+		return nil
 	}
 	doc, err := ini.Loader{Admits: admits}.LoadFiles(paths)
 	if err != nil {

@@ -16,12 +16,12 @@ type folderSite struct{ nick string }
 
 func (s folderSite) Nick(*Config) string { return s.nick }
 
-func (folderSite) Sets(head *Config) (sets []Set, err error) {
-	dirs, err := filepath.Glob(filepath.Join(head.Here, "sets", "*"))
+func (folderSite) Sets(head *Config) (sets []Set) {
+	dirs, _ := filepath.Glob(filepath.Join(head.Here, "sets", "*"))
 	for _, dir := range dirs {
 		sets = append(sets, Set{filepath.Base(dir), dir})
 	}
-	return sets, err
+	return sets
 }
 
 // loadAt loads files on a node. It returns the errors, or else the warnings, without the folder.

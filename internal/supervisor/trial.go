@@ -124,6 +124,7 @@ func (t *Trial) ran(m *managed) bool { return t.Ran[m.namespec()] && !t.Elsewher
 func (t *Trial) restart(m *managed) (*child.Watch, error) {
 	ctx, done := ForRestart(t.Whole)
 	defer done()
+	t.s.releaseLeft(ctx, []*managed{m})
 	if err := (&update{Supervisor: t.s}).stopOld(ctx, []*managed{m}); err != nil {
 		return nil, err
 	}

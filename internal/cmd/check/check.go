@@ -171,11 +171,7 @@ func (p *problems) cluster(cfg *config.Config) cluster.Config {
 	if err != nil {
 		p.tell(slog.LevelError, err.Error())
 	}
-	paths, err := base.RulesPaths(cfg.Supvisors.RulesFiles, cfg.Sets)
-	if err != nil {
-		p.tell(slog.LevelError, err.Error())
-	}
-	set, _ := base.LoadRules(cfg.Supvisors, paths, read, slog.New(p), base.NoneManaged)
+	set, _ := base.LoadRules(cfg.Supvisors, base.RulesPaths(cfg.Supvisors.RulesFiles, cfg.Sets), read, slog.New(p), base.NoneManaged)
 	options, err := base.ClusterOptions(context.Background(), cfg, set, slog.New(p))
 	if err != nil {
 		for line := range strings.Lines(err.Error()) {

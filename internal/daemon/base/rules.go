@@ -42,27 +42,22 @@ func (f *RulesFiles) Problems() *[]rules.Problem { return f.problems.Load() }
 func (f *RulesFiles) Paths() []string { return *f.paths.Load() }
 
 // find returns the files that there are now.
-func (f *RulesFiles) find(own []string) ([]string, error) {
+func (f *RulesFiles) find(own []string) []string {
 	if !f.Cfg.Supervisord.Fleet {
-		return own, nil
+		return own
 	}
-	sets, err := KeptSets(StateDir(f.Cfg), SettledFile)
-	if err != nil {
-		return nil, err
-	}
-	return RulesPaths(own, sets)
+	return RulesPaths(own, KeptSets(f.Cfg, SettledFile))
 }
 
 // Begin reads the files for a daemon that starts. For one that goes on, read returns them as they were read before, and paths, unless nil, names them.
 func (f *RulesFiles) Begin(paths []string, read Reader) (err error) {
 	if paths == nil {
-		paths, err = f.find(f.Cfg.Supvisors.RulesFiles)
+		paths = f.find(f.Cfg.Supvisors.RulesFiles)
 	}
-	if read == nil && err == nil {
-		read, err = f.reader()
-	}
-	if err != nil {
-		return err
+	if read == nil {
+		if read, err = f.reader(); err != nil {
+			return err
+		}
 	}
 	set, texts := f.load(paths, read, NoneManaged)
 	f.set.Store(set)
@@ -78,11 +73,7 @@ func (f *RulesFiles) Reload() error {
 	if err != nil {
 		return err
 	}
-	paths, err := f.find(f.Cfg.FindRulesFiles())
-	if err != nil {
-		return err
-	}
-	set, texts := f.load(paths, read, "the rules stay as they were")
+	set, texts := f.load(f.find(f.Cfg.FindRulesFiles()), read, "the rules stay as they were")
 	if slices.ContainsFunc(*f.Problems(), func(p rules.Problem) bool { return !p.Warning }) { // with strict_rules=false, too
 		return errors.New("the rules files are not applied, see the log")
 	}

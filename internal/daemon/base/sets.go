@@ -2,13 +2,13 @@ package base
 
 import (
 	"context"
-	"errors"
-	"io/fs"
 	"log/slog"
 	"os"
 	"path/filepath"
-	"strconv"
+	"slices"
 	"strings"
+
+	"golang.org/x/sys/unix"
 
 	"github.com/supvisors/supvisors/internal/config"
 )
@@ -20,40 +20,31 @@ const (
 	InUseFile, SettledFile = "in-use", "settled"
 )
 
-// KeptSets returns, for each name in a state folder, the set that one of the two files names.
-func KeptSets(state, file string) (sets []config.Set, err error) {
-	names, err := os.ReadDir(filepath.Join(state, SetsFolder))
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil, nil
+// KeptSets returns, for each name, the set that one of the two files names. It reads nothing in a state folder that other users control.
+func KeptSets(cfg *config.Config, file string) (sets []config.Set) {
+	var state unix.Stat_t
+	folder := filepath.Join(StateDir(cfg), SetsFolder)
+	if unix.Stat(filepath.Dir(folder), &state) != nil || state.Mode&0o022 != 0 || int(state.Uid) != os.Geteuid() && int(state.Uid) != cfg.Supervisord.UID {
+		return nil
 	}
+	names, _ := os.ReadDir(folder) // there may be none yet
 	for _, name := range names {
-		dir := filepath.Join(state, SetsFolder, name.Name())
-		text, err := os.ReadFile(filepath.Join(dir, file))
-		if errors.Is(err, fs.ErrNotExist) || !name.IsDir() {
-			continue
-		}
-		number, bad := strconv.Atoi(strings.TrimSpace(string(text)))
-		if err != nil || bad != nil {
-			return nil, &fs.PathError{Op: "read the number of the set in", Path: filepath.Join(dir, file), Err: errors.Join(err, bad)}
-		}
-		if number > 0 {
-			sets = append(sets, config.Set{Name: name.Name(), Dir: filepath.Join(dir, strconv.Itoa(number))})
+		text, err := os.ReadFile(filepath.Join(folder, name.Name(), file))
+		if number := strings.TrimSpace(string(text)); err == nil && number != "0" { // the reader of the set reports a number without a folder
+			sets = append(sets, config.Set{Name: name.Name(), Dir: filepath.Join(folder, name.Name(), filepath.Base("/"+number))})
 		}
 	}
-	return sets, err
+	return sets
 }
 
 // RulesPaths returns the rules files of a node: its own, then those of its sets.
-func RulesPaths(own []string, sets []config.Set) (paths []string, err error) {
-	paths = append(paths, own...)
+func RulesPaths(own []string, sets []config.Set) []string {
+	paths := slices.Clone(own)
 	for _, set := range sets {
-		more, err := set.Files(config.RulesEnding)
-		if err != nil {
-			return nil, err
-		}
+		more, _ := set.Files(config.RulesEnding) // the configuration warns of a set that cannot be read
 		paths = append(paths, more...)
 	}
-	return paths, nil
+	return paths
 }
 
 // LocalSite is the config.Site of this machine.
@@ -71,6 +62,6 @@ func (s LocalSite) Nick(head *config.Config) string {
 }
 
 // Sets implements config.Site.
-func (LocalSite) Sets(head *config.Config) ([]config.Set, error) {
-	return KeptSets(StateDir(head), InUseFile)
+func (LocalSite) Sets(head *config.Config) []config.Set {
+	return KeptSets(head, InUseFile)
 }

@@ -79,7 +79,7 @@ func (p *Part) planSet(ctx context.Context, q service.SetRequest) (plan setPlan,
 	for _, node := range slices.Sorted(maps.Keys(t.surveys)) {
 		s, has := t.surveys[node], c.nodes[node]
 		plan.Nodes = append(plan.Nodes, service.NodePlan{Node: node, Steps: s.Steps})
-		plan.New = plan.New || has.Holdings[subject].InUse().Sum != plan.Sum || has.Differs[subject] != "" || len(s.Steps) > 0
+		plan.New = plan.New || has.Holdings[subject].InUse().Sum != plan.Sum || has.Differs[subject] != "" || len(s.Steps)+len(s.Rules) > 0
 		rules = append(rules, s.Rules...)
 		if limits == nil { // all nodes see the same ones
 			limits = s.Limits

@@ -62,10 +62,7 @@ type draftSite struct {
 }
 
 // Sets implements config.Site.
-func (d draftSite) Sets(head *config.Config) ([]config.Set, error) {
-	sets, err := d.Site.Sets(head)
-	return withSet(sets, d.set), err
-}
+func (d draftSite) Sets(head *config.Config) []config.Set { return withSet(d.Site.Sets(head), d.set) }
 
 func withSet(sets []config.Set, set config.Set) []config.Set {
 	sets = append(slices.DeleteFunc(sets, func(other config.Set) bool { return other.Name == set.Name }), set)
@@ -120,14 +117,7 @@ func (s *sets) planRules(set config.Set, cfg *config.Config, found *survey) erro
 		}
 		return err
 	}
-	settled, err := base.KeptSets(b.State.Path(""), base.SettledFile)
-	if err != nil {
-		return err
-	}
-	paths, err := base.RulesPaths(b.Config.FindRulesFiles(), withSet(settled, set))
-	if err != nil {
-		return err
-	}
+	paths := base.RulesPaths(b.Config.FindRulesFiles(), withSet(base.KeptSets(b.Config, base.SettledFile), set))
 	next, problems := base.LoadRules(b.Config.Supvisors, paths, nil, slog.New(slog.DiscardHandler), "")
 	for _, p := range problems {
 		if !p.Warning {

@@ -37,20 +37,20 @@ func (d *driver) carryOut(ctx context.Context, t rollout.Task) (o rollout.Outcom
 	case rollout.Migrate:
 		o.Err = k.migrate(ctx, t)
 	case rollout.Try:
-		d.record(ctx, "changing to "+title, nil)
+		d.record(ctx, "the trial of "+title+" begins", "", nil)
 		o.Err = d.try(ctx, k, t)
-		d.record(ctx, title+" is good", o.Err)
+		d.record(ctx, title+" is good", title+" is not good", o.Err)
 	case rollout.Undo:
 		o.Err = d.revert(ctx, k, t)
-		d.record(ctx, "went back to "+title, o.Err)
+		d.record(ctx, "the node went back to "+title, "the node could not go back to "+title, o.Err)
 	case rollout.Settle:
-		d.record(ctx, title+" is in use", k.settle(t))
+		d.record(ctx, title+" is in use", "the rules of "+title+" are not in force", k.settle(t))
 	case rollout.Adopt:
 		o.Err = d.adopt(ctx, k, t)
-		d.record(ctx, "caught up with "+title, o.Err)
+		d.record(ctx, "the node has caught up with "+title, "the node cannot take "+title, o.Err)
 	case rollout.Tidy:
 		if o.Kept, o.Err = k.tidy(t); o.Err != nil {
-			d.record(ctx, "old versions of "+string(r.Subject)+" are removed", o.Err)
+			d.record(ctx, "", "old versions of "+string(r.Subject)+" cannot be removed", o.Err)
 		}
 	case rollout.Launch:
 		o.Err = d.launch(ctx, r.Starts)
@@ -58,13 +58,13 @@ func (d *driver) carryOut(ctx context.Context, t rollout.Task) (o rollout.Outcom
 	return o
 }
 
-// record puts the result of a task into the log and the history.
-func (d *driver) record(ctx context.Context, text string, err error) {
+// record puts the result of a task into the log and the history: text, or failure with the error.
+func (d *driver) record(ctx context.Context, text, failure string, err error) {
 	if d.ctx.Err() != nil {
 		return
 	}
 	if err != nil {
-		text = base.OneLine(fmt.Sprintf("failed: %s: %v", text, err))
+		text = base.OneLine(failure + ": " + err.Error())
 		d.base.Log.Error(text)
 	} else {
 		d.base.Log.Info(text)
@@ -113,7 +113,7 @@ func (d *driver) adopt(ctx context.Context, k kind, t rollout.Task) error {
 	failed := d.explain(trial.Soak(0))
 	if err == nil {
 		if failed = errors.Join(failed, k.settle(t)); failed != nil {
-			d.base.Log.Error(base.OneLine(t.Rollout.Subject.Title(t.Version) + ": " + failed.Error()))
+			d.record(ctx, "", t.Rollout.Subject.Title(t.Version)+" is not good", failed)
 		}
 	}
 	return err

@@ -2,7 +2,9 @@ package advice
 
 import (
 	"fmt"
+	"io/fs"
 	"log/slog"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -121,11 +123,30 @@ func (s *section) report(level slog.Level, key, format string, args ...any) bool
 		v.Pos, key = s.doc.Header(s.name), ""
 	}
 	text := strings.Join(strings.Fields(fmt.Sprintf(format, args...)), " ") // a value may have several lines
+	if level == slog.LevelWarn && s.awaitsRelease(key) {
+		level, text = slog.LevelInfo, "it is in a release that was not deployed yet"
+	}
 	f := Finding{config.Problem{Pos: v.Pos, Section: in, Key: key, Text: text}, level}
 	if !slices.Contains(s.found, f) { // the processes of a program have the same mistakes
 		s.found = append(s.found, f)
 	}
 	return true
+}
+
+// awaitsRelease reports whether an option names a path below the link of a release, and the link is not there yet.
+func (s *section) awaitsRelease(key string) bool {
+	v, _ := s.option(key)
+	for _, name := range s.doc.Sections() {
+		if !strings.HasPrefix(name, "release:") {
+			continue
+		}
+		path, _ := s.section(name).option("path")
+		link := strings.TrimSuffix(path.Text, "/") + "/current"
+		if _, err := fs.Stat(s.Files, strings.TrimPrefix(filepath.Clean(link), "/")); err != nil && strings.Contains(v.Text, link) {
+			return true
+		}
+	}
+	return false
 }
 
 // program is one process of a section with a command.
