@@ -1,7 +1,7 @@
 // Package edit shows the sections of programs as their files have them, and changes them one at a time.
 //
 // A client names a program, never a path. The package writes only the main configuration file and files that its [include] matches, and only the
-// bytes of that program's section. It writes no text that the daemon would refuse.
+// bytes of that program's section. It writes no text that the daemon would refuse. It shows the files of sets, but never writes them.
 package edit
 
 import (

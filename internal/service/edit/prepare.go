@@ -70,7 +70,9 @@ func checkText(c Change) error {
 // replace puts a text in place of the section of the program. "" removes the section.
 func (e *Editor) replace(c Change, text string) (*edit, error) {
 	places := e.find(c.Program)
-	switch {
+	switch why := ownedBySet(places); {
+	case why != "":
+		return nil, rpc.NewFault(rpc.Failed, why)
 	case len(places) == 0 && (text == "" || c.Version != ""):
 		return nil, rpc.NewFault(rpc.BadName, "no configuration file has the program "+c.Program)
 	case len(places) == 0:
@@ -92,7 +94,11 @@ func (e *Editor) replace(c Change, text string) (*edit, error) {
 	if err != nil {
 		return nil, err
 	}
-	if !slices.Equal(others(p.written, c.Program), others(now, c.Program)) || len(data) > maxFile {
+	fresh := p.span.From
+	if text == "" {
+		fresh = -1
+	}
+	if !slices.Equal(others(p.written, p.span.From), others(now, fresh)) || len(data) > maxFile {
 		return nil, refusal("the change would join the next section to this one, or make the file too large. Edit %s on the host", p.path)
 	}
 	ed := &edit{old: p.file, new: p.file, before: p.written.Text(p.span), after: text, line: p.span.From + 1}
@@ -103,10 +109,10 @@ func (e *Editor) replace(c Change, text string) (*edit, error) {
 	return ed, nil
 }
 
-// others returns the headers of all other sections. An indented header can become a part of the value above it.
-func others(w *ini.Written, program string) (names []string) {
+// others returns the headers of all sections except the one at a line. An indented header can become a part of the value above it.
+func others(w *ini.Written, line int) (names []string) {
 	for _, s := range w.Sections {
-		if config.ProgramOf(s.Name) != program {
+		if s.From != line {
 			names = append(names, s.Name)
 		}
 	}
@@ -168,7 +174,7 @@ func (e *Editor) undo(c Change) (*edit, error) {
 		return nil, changedFault(now.path)
 	case now.locked() != "":
 		return nil, rpc.NewFault(rpc.Failed, now.locked())
-	case last.after == "" && len(e.find(c.Program)) > 0:
+	case last.after == "" && slices.ContainsFunc(e.find(c.Program), place.isHere):
 		return nil, rpc.NewFault(rpc.AlreadyAdded, "another file has the program "+c.Program+" by now")
 	}
 	ed := &edit{old: now, new: last.old, before: last.after, after: last.before, line: last.line}

@@ -67,11 +67,7 @@ func (e *Editor) preview(ed *edit) (*Preview, error) {
 	if cfg.Agent != nil && cfg.Agent.SignedConfig {
 		return nil, rpc.NewFault(rpc.Forbidden, Signed)
 	}
-	was, err := config.LoadDraft(main, e.Flags, nil)
-	if err != nil { // the edit may repair that
-		was = e.Supervisor.Loaded()
-	}
-	included := cfg.Included
+	was, included := e.onDisk(), cfg.Included
 	if ed.new.data == nil {
 		included = was.Included
 	}

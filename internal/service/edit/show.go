@@ -3,14 +3,12 @@ package edit
 import (
 	"cmp"
 	"context"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
 	"sync"
 
 	"github.com/supvisors/supvisors/internal/config"
-	"github.com/supvisors/supvisors/internal/config/ini"
 	"github.com/supvisors/supvisors/internal/history"
 	"github.com/supvisors/supvisors/rpc"
 )
@@ -25,6 +23,7 @@ type Files struct {
 // File is a configuration file with its programs.
 type File struct {
 	File     string    `xmlrpc:"file"`
+	Set      string    `xmlrpc:"set"`     // that has brought it; "" for a file of the node
 	Problem  string    `xmlrpc:"problem"` // why it cannot be read
 	Programs []Program `xmlrpc:"programs"`
 }
@@ -63,9 +62,9 @@ type Part struct {
 func (e *Editor) Files(ctx context.Context) (*Files, error) {
 	return inTurn(ctx, e.readers, func() (*Files, error) {
 		all := &Files{Files: []File{}, Locked: e.lockedFor(ctx), Undo: []Past{}}
-		for _, path := range e.paths() {
-			shown := File{File: path, Programs: []Program{}}
-			if _, w, err := readWritten(path); err != nil {
+		for _, s := range e.sources() {
+			shown := File{File: s.path, Set: s.set, Programs: []Program{}}
+			if _, w, err := readWritten(s.path); err != nil {
 				shown.Problem = err.Error()
 			} else {
 				for _, s := range w.Sections {
@@ -98,7 +97,7 @@ func (e *Editor) Section(ctx context.Context, program string) (*Section, error) 
 			}
 			s.Parts = append(s.Parts, Part{p.path, p.span.From + 1, text})
 		}
-		if s.Locked = cmp.Or(s.Locked, locked(places)); s.Locked == "" {
+		if s.Locked = cmp.Or(ownedBySet(places), s.Locked, locked(places)); s.Locked == "" {
 			s.Version, s.Undo = places[0].version(), e.undoable(func(name string) bool { return name == program })
 		}
 		return s, nil
@@ -123,62 +122,6 @@ func (e *Editor) undoable(wanted func(program string) bool) []Past {
 		}
 	}
 	return all
-}
-
-func (e *Editor) mainFile() string {
-	cfg := e.Supervisor.Loaded()
-	return filepath.Join(cfg.Here, filepath.Base(cfg.Path))
-}
-
-// paths returns the main file, then the files that its patterns match now.
-func (e *Editor) paths() []string {
-	paths := []string{e.mainFile()}
-	for _, pattern := range e.Supervisor.Loaded().IncludePatterns() {
-		paths = append(paths, ini.Glob(pattern)...)
-	}
-	seen := map[string]bool{}
-	return slices.DeleteFunc(paths, func(path string) (again bool) {
-		again, seen[path] = seen[path], true
-		return again
-	})
-}
-
-// place is a section in its file.
-type place struct {
-	file
-	written *ini.Written
-	span    ini.Span
-}
-
-func readWritten(path string) (file, *ini.Written, error) {
-	f, err := readFile(path)
-	if err != nil {
-		return f, nil, err
-	}
-	w, err := ini.ReadWritten(f.data)
-	return f, w, err
-}
-
-// find returns the sections of a program. It skips files that it cannot read; Files reports them.
-func (e *Editor) find(program string) (places []place) {
-	for _, path := range e.paths() {
-		if f, w, err := readWritten(path); err == nil {
-			for _, s := range w.Sections {
-				if program != "" && config.ProgramOf(s.Name) == program {
-					places = append(places, place{f, w, s})
-				}
-			}
-		}
-	}
-	return places
-}
-
-// locked returns why the section in these places cannot be changed, "" if it can.
-func locked(places []place) string {
-	if len(places) > 1 {
-		return "The program has several sections. Join them on the host to edit it here."
-	}
-	return places[0].locked()
 }
 
 const hidden = "***"

@@ -107,7 +107,7 @@ function Files({ id }) {
   if (error || !value) return html`<${Empty}>${error ? sentence(error) : 'One moment…'}<//>`;
   return editor || html`<${Undos} list=${value.undo} open=${open} />
     ${value.locked ? html`<p class="note">${value.locked}</p>` : html`<p class="acts"><${Act} primary label="Add a program" onClick=${() => open({ action: 'write', version: '', text: '[program:NAME]\ncommand=\n' })} /></p>`}
-    <${Table} label="Configuration files" heads=${['File', 'Programs']}>${value.files.map((f) => html`<tr><th scope="row"><code>${f.file}</code></th>
+    <${Table} label="Configuration files" heads=${['File', 'Programs']}>${value.files.map((f) => html`<tr><th scope="row"><code>${f.file}</code>${f.set && html` <span class="badge n">set ${f.set}</span>`}</th>
       <td><span class="programs">${f.problem}${f.programs.map((x) => html`<a href=${nodePath(id, x.name)} title=${`line ${x.line}`}>${x.name}</a>`)}</span></td></tr>`)}<//>`;
 }
 
