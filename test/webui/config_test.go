@@ -50,14 +50,7 @@ func TestEditing(t *testing.T) {
 		tb.visit(site + page)
 		return tb
 	}
-	w.until("node_a answers", func() string {
-		answer, err := client.Get(site)
-		if err != nil {
-			return err.Error()
-		}
-		answer.Body.Close()
-		return ""
-	})
+	w.nodes[0].answers()
 	open(t, "ada", "processes").until("the cluster works", `T.state('shop:web').includes('RUNNING')`)
 	button := "main button"
 

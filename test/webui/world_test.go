@@ -226,6 +226,19 @@ func (h *host) boot() {
 	}()
 }
 
+// answers waits until the port of a node is open. It needs no login.
+func (h *host) answers() {
+	h.w.t.Helper()
+	h.w.until(h.name+" answers", func() string {
+		answer, err := client.Get(h.site + "ui/")
+		if err != nil {
+			return err.Error()
+		}
+		answer.Body.Close()
+		return ""
+	})
+}
+
 // kill ends a node as a loss of power does.
 func (h *host) kill() {
 	h.w.t.Helper()

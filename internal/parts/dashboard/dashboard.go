@@ -45,6 +45,7 @@ type Config struct {
 	RulesRead func() (files []string, problems []rules.Problem)
 	MainLog   func() (path string, err error)
 	Version   string
+	Sets      Sets
 	Look      Look
 	Log       *slog.Logger
 }

@@ -1,12 +1,15 @@
 package dashboard
 
 import (
+	"cmp"
 	"flag"
 	"fmt"
 	"os"
 	"reflect"
 	"strings"
 	"testing"
+
+	"github.com/supvisors/supvisors/internal/service"
 )
 
 var update = flag.Bool("update", false, "write the types of the documents anew")
@@ -57,7 +60,7 @@ func documents() string {
 		known[t] = true
 		var lines []string
 		for _, f := range reflect.VisibleFields(t) {
-			tag, _, _ := strings.Cut(f.Tag.Get("json"), ",")
+			tag, _, _ := strings.Cut(cmp.Or(f.Tag.Get("json"), f.Tag.Get("xmlrpc")), ",")
 			if f.Anonymous || !f.IsExported() || tag == "" {
 				continue
 			}
@@ -66,7 +69,7 @@ func documents() string {
 		fmt.Fprintf(&text, "interface %s { %s }\n", t.Name(), strings.Join(lines, " "))
 	}
 	for _, document := range []any{Snapshot{}, Change{}, Sequence{}, Stats{}, LogChunk{},
-		Found{}, Usage{}, Watching{}, Plan{}, Preview{}, Forecast{}, Entry{}, Run{}, Check{}, Samples{}} {
+		Found{}, Usage{}, Watching{}, Plan{}, Preview{}, Forecast{}, Entry{}, Run{}, Check{}, Samples{}, service.FleetStatus{}} {
 		declare(reflect.TypeOf(document))
 	}
 	text.WriteString("}\n")

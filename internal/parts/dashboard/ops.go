@@ -15,8 +15,11 @@ import (
 var questions = map[string]func(url.Values) []any{
 	"why":        func(q url.Values) []any { return []any{q.Get("name")} },
 	"crashes":    flags,
-	"token_list": func(url.Values) []any { return nil },
+	"token_list": noArguments,
+	"fleet":      noArguments,
 }
+
+func noArguments(url.Values) []any { return nil }
 
 // deeds are those that change something. Their arguments come as a list.
 var deeds = []string{"token_create", "token_revoke"}

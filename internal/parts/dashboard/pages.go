@@ -216,7 +216,7 @@ func (d *Dashboard) servePage(w http.ResponseWriter, r *http.Request) {
 
 // titles are the pages without an object.
 var titles = map[string]string{"processes": "Processes", "conflicts": "Conflicts", "events": "History", "rules": "Rules", "whatif": "What if", "help": "Help", "compare": "Compare", "logs": "Logs", "history": "History", "tokens": "Tokens",
-	"nodes": "Nodes", "apps": "Applications"}
+	"sets": "Sets", "nodes": "Nodes", "apps": "Applications"}
 
 // newRoutes is all that is below ui/.
 func (d *Dashboard) newRoutes() *http.ServeMux {

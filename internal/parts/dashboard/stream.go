@@ -124,7 +124,7 @@ func encode(document any) []byte {
 // client is one open page.
 type client struct {
 	id   string
-	side chan message // samples and pieces of logs
+	side chan message // samples, pieces of logs and roll-outs
 
 	mu       sync.Mutex
 	watching Watching
@@ -214,6 +214,9 @@ func (d *Dashboard) serveStream(w http.ResponseWriter, r *http.Request) {
 	from, hello := d.hello(c, cmp.Or(r.Header.Get("Last-Event-ID"), r.FormValue("last")))
 	out.raw("retry: 2000\n\n")
 	out.event(d.stream.epoch, from-1, hello)
+	if d.cfg.Sets.Rollouts != nil && out.own.all() {
+		go d.followSets(r.Context(), c.side)
+	}
 	beat := time.NewTicker(heartbeat)
 	defer beat.Stop()
 	for out.flush() {

@@ -30,4 +30,7 @@ interface Entry { id: number; time: number; kind: string; level: string; text: s
 interface Run { node: string; began: number; ended: number; result: string; how: string; by: string; line: string; }
 interface Check { time: number; failure: string; }
 interface Samples { period: number; mb: number; cores: number; samples: Stats[]; }
+interface NodeSet { node: string; name: string; set: number; sum: string; since: number; user: string; differs: string; }
+interface Rollout { name: string; number: number; set: number; serial: number; user: string; node: string; text: string; state: string; lines: string[]; }
+interface FleetStatus { nodes: NodeSet[]; rollout: Rollout; }
 }

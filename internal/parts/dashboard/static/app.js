@@ -15,12 +15,13 @@ import { LogsPage } from './pages/logs.js';
 import { ComparePage } from './pages/compare.js';
 import { HistoryPage } from './pages/history.js';
 import { ConflictsPage, RulesPage } from './pages/rules.js';
+import { SetsPage } from './pages/sets.js';
 import { TokensPage } from './pages/tokens.js';
 import { HelpPage, Palette, apply, beep, isDark, palette, set, settings } from './pages/help.js';
 
 const pages = {
   '': [MapPage, 'Map'], processes: [ProcessesPage, 'Processes'], nodes: [NodePage, 'Node'], apps: [ApplicationPage, 'Application'], conflicts: [ConflictsPage, 'Conflicts'],
-  logs: [LogsPage, 'Logs'], compare: [ComparePage, 'Compare'], events: [HistoryPage, 'History'], history: [HistoryPage, 'History'], rules: [RulesPage, 'Rules'], whatif: [RulesPage, 'What if'], tokens: [TokensPage, 'Tokens'], help: [HelpPage, 'Help'],
+  logs: [LogsPage, 'Logs'], compare: [ComparePage, 'Compare'], events: [HistoryPage, 'History'], history: [HistoryPage, 'History'], rules: [RulesPage, 'Rules'], whatif: [RulesPage, 'What if'], sets: [SetsPage, 'Sets'], tokens: [TokensPage, 'Tokens'], help: [HelpPage, 'Help'],
 };
 
 function Page() {
@@ -87,14 +88,14 @@ function Top() {
 }
 
 function Side() {
-  useStore('cluster');
+  useStore('cluster', 'sets');
   const { page, args } = useRoute();
   const c = counts();
   /** @type {(href: string, name: string, on: boolean, more?: unknown) => unknown} */
   const item = (href, name, on, more) => html`<li key=${href}><a href=${href} aria-current=${on ? 'page' : null} onClick=${() => menu(false)}><span class="cut grow" title=${name}>${name}</span>${more}</a></li>`;
   /** @type {[string, string, number?][]} */
-  const places = [['', 'Map'], ['processes', 'Processes', c.all], ['logs', 'Logs'], ['compare', 'Compare'], ['history', 'History'], ['conflicts', 'Conflicts', c.conflicts], ['rules', 'Rules'], ['whatif', 'What if'], ['tokens', 'Tokens'], ['help', 'Help and settings']];
-  const shown = places.filter(([p]) => (p === 'tokens' ? admin : state.cluster.clustered || !['conflicts', 'rules', 'whatif'].includes(p)));
+  const places = [['', 'Map'], ['processes', 'Processes', c.all], ['logs', 'Logs'], ['compare', 'Compare'], ['history', 'History'], ['conflicts', 'Conflicts', c.conflicts], ['rules', 'Rules'], ['whatif', 'What if'], ['sets', 'Sets'], ['tokens', 'Tokens'], ['help', 'Help and settings']];
+  const shown = places.filter(([p]) => (p === 'tokens' ? admin : p === 'sets' ? state.sets.size > 0 : state.cluster.clustered || !['conflicts', 'rules', 'whatif'].includes(p)));
   return html`<ul>${shown.map(([p, name, n]) => item(p ? `ui/${p}` : 'ui/', name, (page === 'events' ? 'history' : page) === p && !args.length, n > 0 && html`<span class="n muted">${n}</span>`))}</ul>
     <h2>Nodes</h2><ul>${state.nodes.map((n) => item(path(['nodes', n.nick]), n.nick, page === 'nodes' && (args[0] === n.nick || args[0] === n.id),
       html`${n.id === state.cluster.master && html`<${Icon} name="star" />`}<${State} word=${nodeWord(n)} kind=${lost(n) ? ['cross', 'bad'] : null} />${n.planned && html`<small class="by">${n.planned}</small>`}`))}</ul>

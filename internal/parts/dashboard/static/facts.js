@@ -9,7 +9,7 @@ const tones = {
   DRAINING: ['half', 'warn'], DRAINED: ['square', 'warn'], succeeded: ['check', 'good'], stopped: ['square', 'idle'], unknown: ['what', 'idle'],
   OPERATION: ['dot', 'good'], CONCILIATION: ['alert', 'warn'], RESTARTING: ['redo', 'warn'], RESTART: ['redo', 'warn'],
   SHUTTING_DOWN: ['square', 'warn'], SHUTDOWN: ['square', 'warn'], OFF: ['square', 'idle'],
-  done: ['check', 'good'], failed: ['cross', 'bad'], running: ['half', 'busy'], asked: ['half', 'busy'],
+  done: ['check', 'good'], failed: ['cross', 'bad'], running: ['half', 'busy'], asked: ['half', 'busy'], back: ['redo', 'warn'],
   info: ['dot', 'idle'], good: ['check', 'good'], warn: ['alert', 'warn'], bad: ['cross', 'bad'],
 };
 export const tone = (word) => tones[word] || ['half', 'busy'];

@@ -1,7 +1,7 @@
 // The history as a list, newest first. The daemon applies the filter.
 import { useEffect, useMemo, useRef, useState } from './vendor/standalone.module.js';
 import { html, Act, Empty, Failure, State, Still, plural, time } from './ui.js';
-import { listen, nick, node, process, state, useStore } from './store.js';
+import { keepLoading, nick, node, process, state, useStore } from './store.js';
 import { get } from './router.js';
 import { isJob, serves } from './facts.js';
 import { fold, starts } from './fold.js';
@@ -36,18 +36,7 @@ function useEntries(filter, paused) {
     return next;
   }, [key]);
   current.current = load;
-  useEffect(() => {
-    let timer, busy = false, more = false;
-    const soon = (wait = 300) => {
-      more = busy;
-      if (busy) return;
-      busy = true;
-      timer = setTimeout(() => load().then(() => { busy = false; if (more) soon(1000); }), wait);
-    };
-    soon(got.list ? 300 : 0); // the user may still be typing
-    const stop = listen(paused ? [] : ['moments'], () => soon());
-    return () => { stop(); clearTimeout(timer); more = false; };
-  }, [load, paused]);
+  useEffect(() => keepLoading(paused ? [] : ['moments'], load, got.list ? 300 : 0), [load, paused]); // the user may still be typing
   return { ...got, load };
 }
 

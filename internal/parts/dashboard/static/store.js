@@ -5,11 +5,12 @@ import { address, get, post } from './router.js';
 
 /**
  * @type {{ ready: boolean, cluster: Doc.Cluster, nodes: Doc.Node[], apps: Doc.Application[], processes: Map<string, Doc.Process>, jobs: Map<number, Doc.Job>,
- *   moments: Doc.Moment[], sequences: Map<string, Doc.Sequence[]>, samples: Map<string, Doc.Stats[]>, lamp: string, heard: number, skew: number }}
+ *   moments: Doc.Moment[], sequences: Map<string, Doc.Sequence[]>, samples: Map<string, Doc.Stats[]>, sets: Map<string, Doc.Rollout>, lamp: string, heard: number, skew: number }}
  */
 export const state = {
   ready: false, cluster: /** @type {Doc.Cluster} */ ({}), nodes: [], apps: [], processes: new Map(), jobs: new Map(), moments: [], sequences: new Map(),
   samples: new Map(), // by node, the latest ones
+  sets: new Map(), // by name, the latest roll-out
   lamp: 'connecting', // live, connecting, polling or lost
   heard: Date.now(),
   skew: 0, // seconds from the clock of this machine to that of the daemon
@@ -39,6 +40,20 @@ function flush() {
 export function listen(topics, f) {
   listeners.set(f, topics);
   return () => listeners.delete(f);
+}
+
+// keepLoading calls load after first ms, and again when the topics change: one call at a time, with pauses. It returns the function that ends this.
+export function keepLoading(topics, load, first = 0) {
+  let timer, busy = false, more = false;
+  const soon = (wait = 300) => {
+    more = busy;
+    if (busy) return;
+    busy = true;
+    timer = setTimeout(() => load().then(() => { busy = false; if (more) soon(1000); }), wait);
+  };
+  soon(first);
+  const stop = listen(topics, () => soon());
+  return () => { stop(); clearTimeout(timer); more = false; };
 }
 
 export function useStore(...topics) {
@@ -218,6 +233,7 @@ function connect() {
   hear('moment', remember);
   hear('job', enlist);
   hear('sequence', sequence);
+  hear('set', (r) => { state.sets.set(r.name, r); touch('sets'); });
   hear('stats', measure);
   hear('log', (c) => { for (const f of onLog) f(c); });
   hear('resync', () => { last = ''; reconnect(); });

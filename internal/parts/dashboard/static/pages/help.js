@@ -86,6 +86,7 @@ function commands() {
   /** @type {[string, string | (() => void)][]} */
   const list = [['Cluster map', 'ui/'], ['Processes', 'ui/processes'], ['History', 'ui/history'], ['Conflicts', 'ui/conflicts'], ['Rules', 'ui/rules'], ['What if', 'ui/whatif'], ...(admin ? [/** @type {[string, string]} */ (['Tokens', 'ui/tokens'])] : []), ['Help and settings', 'ui/help'],
     ['Switch the theme', () => set('theme', isDark() ? 'light' : 'dark')]];
+  if (state.sets.size) list.push(['Sets', 'ui/sets']);
   for (const n of state.nodes) list.push([`Node ${n.nick}`, path(['nodes', n.nick])], [`Host of ${n.nick}`, path(['nodes', n.nick, 'host'])]);
   if (!confined) for (const n of state.nodes) list.push([`Log of ${n.nick}`, path(['nodes', n.nick, 'log'])]);
   for (const a of state.apps) {

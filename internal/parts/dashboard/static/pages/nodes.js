@@ -12,6 +12,7 @@ import { LogView } from '../log.js';
 import { hostSamples, useGauges } from '../gauges.js';
 import { AppWhy, Why } from '../ops.js';
 import { Past } from '../past.js';
+import { Unfinished } from './sets.js';
 import { Wrong } from './wrong.js';
 
 const most = 30; // chips of an application in one place
@@ -99,7 +100,7 @@ export function MapPage({ query }) {
   const c = counts();
   return html`<${Head} title=${cluster.clustered ? 'Cluster map' : 'Overview'}>
       <span>${plural(nodes.filter(serves).length, 'node')} of ${nodes.length} up, ${c.up} of ${plural(c.all, 'process', 'processes')} running</span>
-      <${Choice} label="Show" value=${query.view || ''} options=${views} onChange=${(x) => view({ view: x })} /><//>
+      <${Choice} label="Show" value=${query.view || ''} options=${views} onChange=${(x) => view({ view: x })} /><//><${Unfinished} />
     ${apps.length === 0 ? html`<${Empty}>No program is configured. Add a [program:x] section to the configuration of a node, then choose Update on the page of the node.<//>`
     : html`<${Wrong} />${v === 'nodes' ? html`<${NodeTable} nodes=${nodes} />` : v === 'apps' ? html`<${AppTable} apps=${apps} />`
     : v === 'cards' ? html`<${Cards} nodes=${nodes} apps=${apps} />` : html`<${Matrix} nodes=${nodes} apps=${apps} />`}`}
