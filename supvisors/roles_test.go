@@ -15,7 +15,7 @@ import (
 )
 
 // operating are the methods of role operate, as docs/security.md has them; what only looks is known by its name. All others are for admins.
-var operating = strings.Fields(`supervisor.startProcess supervisor.startProcessGroup supervisor.startAllProcesses supervisor.stopProcess supervisor.stopProcessGroup
+var operating = strings.Fields(`ops.deploy supervisor.startProcess supervisor.startProcessGroup supervisor.startAllProcesses supervisor.stopProcess supervisor.stopProcessGroup
 	supervisor.stopAllProcesses supervisor.signalProcess supervisor.signalProcessGroup supervisor.signalAllProcesses supervisor.clearProcessLog supervisor.clearProcessLogs
 	supervisor.clearAllProcessLogs supervisor.sendProcessStdin supervisor.sendRemoteCommEvent supvisors.start_application supvisors.stop_application
 	supvisors.restart_application supvisors.start_process supvisors.start_any_process supvisors.start_args supvisors.stop_process supvisors.restart_process

@@ -20,6 +20,8 @@ type Rollouts interface {
 	DeployBack(ctx context.Context, name string, number int, o RolloutOptions) (Rollout, error)
 	// Releases returns those of the names, or all that the caller has.
 	Releases(ctx context.Context, names []string) (ReleaseStatus, error)
+	// Watch calls changed with the latest roll-out of each set and release, and again after each step, until ctx ends. It asks no other node.
+	Watch(ctx context.Context, changed func(Rollout))
 	// Follow returns a roll-out when it has ended or has more than seen lines, or after some seconds. The serial 0 stands for the latest, at once.
 	Follow(ctx context.Context, subject rollout.Subject, serial, seen int) (Rollout, error)
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/history/usage"
 	"github.com/supvisors/supvisors/internal/node"
+	"github.com/supvisors/supvisors/internal/service"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/internal/supervisor/stats"
 	"github.com/supvisors/supvisors/rules"
@@ -45,7 +46,7 @@ type Config struct {
 	RulesRead func() (files []string, problems []rules.Problem)
 	MainLog   func() (path string, err error)
 	Version   string
-	Sets      Sets
+	Rollouts  service.Rollouts // nil shows none
 	Look      Look
 	Log       *slog.Logger
 }

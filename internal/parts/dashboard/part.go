@@ -28,10 +28,7 @@ func (p *Part) Open(b *base.Base) (err error) {
 		cfg.RulesRead = func() ([]string, []rules.Problem) { return c.Rules.Paths(), *c.Rules.Problems() }
 		cfg.Period, cfg.Irix = o.StatsPeriods[0], o.IrixMode
 	}
-	cfg.Usage, cfg.Sets = p.record(b), Sets{Rollouts: b.Service.Rollouts, History: b.History}
-	if b.Config.Supervisord.Fleet {
-		cfg.Sets.Folder = b.State.Path(base.SetsFolder)
-	}
+	cfg.Usage, cfg.Rollouts = p.record(b), b.Service.Rollouts
 	if p.Dashboard, err = New(cfg); err != nil {
 		return err
 	}

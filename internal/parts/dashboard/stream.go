@@ -214,7 +214,7 @@ func (d *Dashboard) serveStream(w http.ResponseWriter, r *http.Request) {
 	from, hello := d.hello(c, cmp.Or(r.Header.Get("Last-Event-ID"), r.FormValue("last")))
 	out.raw("retry: 2000\n\n")
 	out.event(d.stream.epoch, from-1, hello)
-	if d.cfg.Sets.Rollouts != nil && out.own.all() {
+	if d.cfg.Rollouts != nil && out.own.all() {
 		go d.followSets(r.Context(), c.side)
 	}
 	beat := time.NewTicker(heartbeat)

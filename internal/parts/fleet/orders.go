@@ -1,7 +1,6 @@
 package fleet
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -23,74 +22,7 @@ const (
 	masterWait = 15 * time.Second
 	// surveyLimit is how long a node may take to fetch and check a set.
 	surveyLimit = 2 * time.Minute
-	// followLimit is how long a follower waits for the next line before it gets an answer.
-	followLimit = 20 * time.Second
 )
-
-// status is what a node has.
-type status struct {
-	rollout.Saved
-	NoSets   string                     `json:"no_sets,omitempty"` // why it takes none
-	Differs  map[rollout.Subject]string `json:"differs,omitempty"`
-	Releases map[string]terms           `json:"releases,omitempty"` // by the names of its sections
-}
-
-func (d *driver) status(ctx context.Context, _ struct{}) status {
-	s := status{Saved: d.snapshot().Saved, Differs: map[rollout.Subject]string{}}
-	for subject, h := range s.Holdings {
-		s.Differs[subject] = h.Behind
-	}
-	for _, k := range d.kinds {
-		k.describe(caller.From(ctx), &s)
-	}
-	return s
-}
-
-// census is the status of all nodes.
-type census struct {
-	members
-	nodes    map[string]status
-	missing  map[string]error
-	rollouts []rollout.Rollout // as the Master knows them
-}
-
-func (d *driver) census(ctx context.Context) census {
-	ctx, cancel := context.WithTimeout(ctx, peerPatience)
-	defer cancel()
-	c, self := census{members: d.members(d.view())}, d.base.NodeName()
-	c.nodes, c.missing = askAll(ctx, d, append([]string{self}, c.up...), statusPath, d.status, struct{}{})
-	for _, node := range c.down {
-		c.missing[node] = errors.New("it is down")
-	}
-	if c.rollouts = c.nodes[c.master].Rollouts; c.rollouts == nil {
-		c.rollouts = c.nodes[self].Rollouts
-	}
-	return c
-}
-
-// latest returns the roll-out of a subject; the zero value for none.
-func latest(all []rollout.Rollout, subject rollout.Subject) rollout.Rollout {
-	if i := slices.IndexFunc(all, func(r rollout.Rollout) bool { return r.Subject == subject }); i >= 0 {
-		return all[i]
-	}
-	return rollout.Rollout{}
-}
-
-// earlier returns a version that a node keeps; with the number 0, the one that the complete version has replaced.
-func (c census) earlier(subject rollout.Subject, number int) (rollout.Version, error) {
-	r := latest(c.rollouts, subject)
-	if number = cmp.Or(number, r.Complete().Replaces); number == 0 {
-		return rollout.Version{}, failure("there is no %s before this one", subject.Kind())
-	}
-	for _, node := range slices.Sorted(maps.Keys(c.nodes)) {
-		for _, v := range c.nodes[node].Holdings[subject].Kept {
-			if v.Number == number {
-				return v, nil
-			}
-		}
-	}
-	return rollout.Version{}, failure("no node keeps %s", subject.Title(rollout.Version{Number: number}))
-}
 
 func failure(format string, args ...any) error {
 	return rpc.NewFault(rpc.Failed, fmt.Sprintf(format, args...))
@@ -254,38 +186,4 @@ func asFault(err error) *rpc.Fault {
 		return rpc.NewFault(rpc.StillRunning, err.Error())
 	}
 	return rpc.NewFault(rpc.Failed, err.Error())
-}
-
-// holdUntilPrepared calls release when all nodes have the content of a roll-out, or will never need it.
-func (d *driver) holdUntilPrepared(r rollout.Rollout, release func()) {
-	d.spawn(func() {
-		defer release()
-		_, _ = d.await(d.ctx, func(now *snapshot) bool { // an error means that the daemon ends
-			known := latest(now.Rollouts, r.Subject)
-			return known.ID.Serial > r.ID.Serial || known.ID.Serial == r.ID.Serial && known.Phase != rollout.Preparing
-		})
-	})
-}
-
-// Follow implements service.Rollouts.
-func (d *driver) Follow(ctx context.Context, subject rollout.Subject, serial, seen int) (service.Rollout, error) {
-	patience, cancel := context.WithTimeout(ctx, followLimit)
-	defer cancel()
-	now, err := d.await(patience, func(now *snapshot) bool {
-		r := latest(now.Rollouts, subject)
-		return r.ID.Serial > serial || r.ID.Serial == serial && (serial == 0 || r.Phase.Ended() || len(r.Lines()) > seen)
-	})
-	switch r := latest(now.Rollouts, subject); {
-	case err != nil && (ctx.Err() != nil || patience.Err() == nil):
-		return service.Rollout{}, err
-	case r.ID.Serial == serial || serial == 0:
-		return service.RolloutOf(r), nil
-	case r.ID.Serial < serial: // the news is still to come
-		return service.Rollout{Serial: serial, State: rollout.Preparing.State()}, nil
-	case r.FromID.Serial == serial:
-		return service.Rollout{Serial: serial, State: rollout.Done.State(), Lines: []string{subject.Title(r.From) + " is in use"}}, nil
-	default:
-		const text = "a later roll-out has taken its place"
-		return service.Rollout{Serial: serial, State: rollout.Back.State(), Text: text, Lines: []string{text}}, nil
-	}
 }

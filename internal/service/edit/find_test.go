@@ -34,8 +34,8 @@ func newNode(t *testing.T, own, set string) *node {
 
 func (*node) Nick(*config.Config) string { return "tester" }
 
-func (n *node) Sets(*config.Config) ([]config.Set, error) {
-	return []config.Set{{Name: "shop", Dir: n.sup.Path("sets/shop/3")}}, nil
+func (n *node) Sets(*config.Config) []config.Set {
+	return []config.Set{{Name: "shop", Dir: n.sup.Path("sets/shop/3")}}
 }
 
 func (n *node) section(program string) *Section {

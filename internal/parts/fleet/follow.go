@@ -1,0 +1,61 @@
+package fleet
+
+import (
+	"context"
+	"reflect"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/cluster/rollout"
+	"github.com/supvisors/supvisors/internal/service"
+)
+
+// followLimit is how long a follower waits for the next line before it gets an answer.
+const followLimit = 20 * time.Second
+
+// holdUntilPrepared calls release when all nodes have the content of a roll-out, or will never need it.
+func (d *driver) holdUntilPrepared(r rollout.Rollout, release func()) {
+	d.spawn(func() {
+		defer release()
+		_, _ = d.await(d.ctx, func(now *snapshot) bool { // an error means that the daemon ends
+			known := latest(now.Rollouts, r.Subject)
+			return known.ID.Serial > r.ID.Serial || known.ID.Serial == r.ID.Serial && known.Phase != rollout.Preparing
+		})
+	})
+}
+
+// Follow implements service.Rollouts.
+func (d *driver) Follow(ctx context.Context, subject rollout.Subject, serial, seen int) (service.Rollout, error) {
+	patience, cancel := context.WithTimeout(ctx, followLimit)
+	defer cancel()
+	now, err := d.await(patience, func(now *snapshot) bool {
+		r := latest(now.Rollouts, subject)
+		return r.ID.Serial > serial || r.ID.Serial == serial && (serial == 0 || r.Phase.Ended() || len(r.Lines()) > seen)
+	})
+	switch r := latest(now.Rollouts, subject); {
+	case err != nil && (ctx.Err() != nil || patience.Err() == nil):
+		return service.Rollout{}, err
+	case r.ID.Serial == serial || serial == 0:
+		return service.RolloutOf(r), nil
+	case r.ID.Serial < serial: // the news is still to come
+		return service.Rollout{Serial: serial, State: rollout.Preparing.State()}, nil
+	case r.FromID.Serial == serial:
+		return service.Rollout{Serial: serial, State: rollout.Done.State(), Lines: []string{subject.Title(r.From) + " is in use"}}, nil
+	default:
+		const text = "a later roll-out has taken its place"
+		return service.Rollout{Serial: serial, State: rollout.Back.State(), Text: text, Lines: []string{text}}, nil
+	}
+}
+
+// Watch implements service.Rollouts.
+func (d *driver) Watch(ctx context.Context, changed func(service.Rollout)) {
+	var known []rollout.Rollout
+	_, _ = d.await(ctx, func(now *snapshot) bool { // it ends only with ctx or the daemon
+		for _, r := range now.Rollouts {
+			if !reflect.DeepEqual(r, latest(known, r.Subject)) {
+				changed(service.RolloutOf(r))
+			}
+		}
+		known = now.Rollouts
+		return false
+	})
+}
