@@ -14,7 +14,7 @@ import (
 
 // added returns the options of a program that Supervisor does not have. After some of them follow the names that ochinchina/supervisord has for them.
 func (p *programSpec) added(s *section) []option {
-	return []option{
+	return append([]option{
 		row("ready_check", "tcp://127.0.0.1:80", "e.g. makes the program RUNNING instead of startsecs: an address, log:REGEX, notify or a command",
 			&p.Ready, process.ParseCheck),
 		row("ready_timeout", "60", "seconds after which a start without an answer has failed", &p.ReadyTimeout, process.ParsePeriod).needing("ready_check"),
@@ -93,7 +93,7 @@ func (p *programSpec) added(s *section) []option {
 		apart("service", "web:8000", "e.g. NAME:PORT by which clients find the program while it is RUNNING; several with commas", &p.Services),
 		row("address", "10.0.0.50/24", "e.g. an IP address that the node has while it runs the program; 10.0.0.50/24@eth0 names the interface; several with commas",
 			&p.Addresses, process.ParseAddresses),
-	}
+	}, p.protection()...)
 }
 
 // beyond reads the options that Supervisor does not have, and returns what the process is.
@@ -110,6 +110,9 @@ func (s section) beyond(p *programReader) *process.Spec {
 	spec := p.Spec
 	if spec.Needs != nil {
 		s.needy[&spec] = &s
+	}
+	if spec.Protection.Protect {
+		s.warnOfProtect(spec.Protection)
 	}
 	s.sockets(&spec)
 	s.services(&spec)

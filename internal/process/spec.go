@@ -86,6 +86,7 @@ type Spec struct {
 	Care
 	Resources
 	Job
+	Protection Protection `json:",omitzero"`
 
 	RedirectStderr bool
 	Stdout, Stderr LogSpec

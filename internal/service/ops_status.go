@@ -6,6 +6,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/service/doctor"
+	"github.com/supvisors/supvisors/internal/supervisor/sandbox"
 	"github.com/supvisors/supvisors/internal/supervisor/stats"
 	"github.com/supvisors/supvisors/rpc"
 )
@@ -13,12 +14,13 @@ import (
 // ProcessStatus is one process in the answer of ops.status: the members of getProcessInfo and more.
 type ProcessStatus struct {
 	ProcessInfo
-	Node     string  `xmlrpc:"node"`
-	CPU      float64 `xmlrpc:"cpu"`      // percent of one processor
-	Memory   float64 `xmlrpc:"memory"`   // bytes; an int ends at 2 GB in XML-RPC
-	Restarts int     `xmlrpc:"restarts"` // automatic restarts since the last requested start
-	Flapping bool    `xmlrpc:"flapping"`
-	Problem  string  `xmlrpc:"problem"` // what is wrong with it, "" for nothing
+	Node       string   `xmlrpc:"node"`
+	CPU        float64  `xmlrpc:"cpu"`      // percent of one processor
+	Memory     float64  `xmlrpc:"memory"`   // bytes; an int ends at 2 GB in XML-RPC
+	Restarts   int      `xmlrpc:"restarts"` // automatic restarts since the last requested start
+	Flapping   bool     `xmlrpc:"flapping"`
+	Problem    string   `xmlrpc:"problem"`    // what is wrong with it, "" for nothing
+	Protection []string `xmlrpc:"protection"` // the options in force that limit what it may touch
 }
 
 func (o *operations) statusMethod() rpc.Method {
@@ -39,7 +41,8 @@ func (o *operations) status(a rpc.Args) ([]ProcessStatus, error) {
 	for _, p := range o.sup.Processes() {
 		i := &p.Info
 		if name := i.Namespec().String(); names.Has(name) {
-			s := ProcessStatus{ProcessInfo: newProcessInfo(*i, now), Node: o.history.Node(), Restarts: i.Restarts, Flapping: i.Flapping(now)}
+			s := ProcessStatus{ProcessInfo: newProcessInfo(*i, now), Node: o.history.Node(), Restarts: i.Restarts, Flapping: i.Flapping(now),
+				Protection: sandbox.InForce(&p.Spec.Protection)}
 			if found := doctor.Process(i, now); len(found) > 0 {
 				s.Problem = found[0].Problem
 			}

@@ -24,11 +24,13 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/leftover"
 	"github.com/supvisors/supvisors/internal/supervisor/logfile"
 	"github.com/supvisors/supvisors/internal/supervisor/probe"
+	"github.com/supvisors/supvisors/internal/supervisor/sandbox"
 	"github.com/supvisors/supvisors/internal/supervisor/worker"
 )
 
 // Deps is what a Supervisor works with. Spawner, Log and Bus are needed.
 type Deps struct {
+	Sandbox *sandbox.Keeper // needed for programs with protection
 	Spawner child.Spawner
 	Log     *ActivityLog
 	Bus     *event.Bus

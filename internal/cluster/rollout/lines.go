@@ -1,7 +1,6 @@
 package rollout
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 )
@@ -28,7 +27,10 @@ func (r *Rollout) Lines() []string {
 	case Done:
 		lines = append(lines, title+" is in use")
 	case Back:
-		lines = append(lines, fmt.Sprintf("%s is withdrawn; %s is in use", title, r.Subject.Title(r.From)))
+		lines = append(lines, title+" is withdrawn")
+		if r.From.Number > 0 {
+			lines[len(lines)-1] += "; " + r.Subject.Title(r.From) + " is in use"
+		}
 	case Failed:
 		lines = append(lines, title+" is withdrawn, but not all nodes could go back:\n"+r.Stuck)
 	}

@@ -9,6 +9,8 @@ import (
 	"path/filepath"
 	"strings"
 	"syscall"
+
+	"github.com/supvisors/supvisors/internal/supervisor/sandbox"
 )
 
 // lineLimit is the longest end of a file in which its last whole line is looked for.
@@ -29,11 +31,12 @@ type file struct {
 // asideMark begins the names of what is in the state folder for the sake of a backup or a restore.
 const asideMark = ".backup-"
 
-// leftOut reports whether a file is no state, or is made again: second copies, files that are being written, damaged ones, archives of releases, and the list of the
+// leftOut reports whether a file is no state, or is made again: second copies, files that are being written, damaged ones, archives of releases, folders of programs, and the list of the
 // processes that run now, which another host has not.
 func leftOut(path string) bool {
 	name := filepath.Base(path)
-	return path == "children" || path == "copies" || path == "taken-from" || strings.HasSuffix(name, ".archive") ||
+	return path == "children" || path == "copies" || path == "taken-from" || path == sandbox.StateFolder || path == sandbox.RuntimeFolder ||
+		strings.HasSuffix(name, ".archive") ||
 		strings.HasPrefix(name, asideMark) || strings.HasPrefix(name, keptMark) ||
 		strings.HasSuffix(name, ".tmp") || strings.HasSuffix(name, ".new") || strings.Contains(name, ".damaged-")
 }

@@ -6,8 +6,10 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"strings"
 
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/supervisor/sandbox"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -78,6 +80,11 @@ func (d *Dashboard) serveConfig(w http.ResponseWriter, r *http.Request) {
 	if len(program) == 0 {
 		refuse(w, http.StatusNotFound, ns.String()+" is not configured there")
 		return
+	}
+	if p, err := d.cfg.Supervisor.Process(ns); err == nil {
+		if options := sandbox.InForce(&p.Spec.Protection); options != nil {
+			program = append(program, [2]string{"protection", strings.Join(options, ", ")})
+		}
 	}
 	e := d.explainRules(ns)
 	answer(w, http.StatusOK, struct {

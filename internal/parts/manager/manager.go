@@ -5,7 +5,9 @@ import (
 	"context"
 	"encoding/json"
 	"os"
+	"slices"
 	"sync"
+	"time"
 
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/daemon/base"
@@ -14,6 +16,7 @@ import (
 	"github.com/supvisors/supvisors/internal/service"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/internal/supervisor/child"
+	"github.com/supvisors/supvisors/internal/supervisor/sandbox"
 	"github.com/supvisors/supvisors/internal/supervisor/worker"
 )
 
@@ -22,7 +25,8 @@ type Part struct {
 	base    *base.Base
 	saved   *supervisor.Saved // by the image before; nil for a daemon that begins
 	watch   func()            // begins to reap children
-	unwatch func()            // ends it
+	sandbox *sandbox.Keeper
+	unwatch func() // ends it
 }
 
 // Open implements Part.
@@ -41,7 +45,9 @@ func (m *Part) Open(b *base.Base) (err error) {
 			b.Log.Warn(err.Error())
 		}
 	}
-	deps := supervisor.Deps{Spawner: b.Children, Log: b.Log, Bus: b.Bus, Env: os.Environ(), Worker: b.Manager, Disabled: b.Disabled.Disabled(),
+	m.sandbox = sandbox.NewKeeper(sandbox.Config{Daemon: b.Config.Here + "\x00" + b.State.Path("") + "\x00" + o.Identifier, Log: b.Log.Logger,
+		State: func() (string, error) { return b.State.Path(""), b.State.Claim() }})
+	deps := supervisor.Deps{Sandbox: m.sandbox, Spawner: b.Children, Log: b.Log, Bus: b.Bus, Env: os.Environ(), Worker: b.Manager, Disabled: b.Disabled.Disabled(),
 		Inject: b.Inject, SyslogName: b.NameInSyslog, Left: b.Left.Children, Records: b.Records, Marks: b.Marks, Jobs: memory{b.State}, Sockets: b.Programs,
 		Notify: b.Changed, Waits: b.Waited, Reload: b.RereadPartly, Reloaded: b.Reloaded, Node: b.NodeName(), Elsewhere: b.Elsewhere}
 	if o.RestoreState {
@@ -98,16 +104,26 @@ func (m *Part) openChildren() (err error) {
 	return nil
 }
 
-// Run begins to reap what the image before could not know.
+// Run begins to reap what the image before could not know, and removes what a killed daemon has left in /tmp.
 func (m *Part) Run(context.Context) {
 	if m.saved != nil {
 		m.watch()
 	}
+	private := func(p supervisor.Process) bool { return p.Spec.Protection.Protect || p.Spec.Protection.PrivateTmp }
+	if b := m.base; b.Left.Alone && (len(b.Left.Children) > 0 || slices.ContainsFunc(b.Supervisor.Processes(), private)) {
+		m.sandbox.Sweep()
+	}
 }
+
+// removalTime is how long the end of the daemon waits for the removal of the folders of programs.
+const removalTime = 10 * time.Second
 
 // Close implements Part.
 func (m *Part) Close() error {
 	defer m.unwatch()
+	if m.sandbox != nil {
+		defer m.sandbox.Wait(removalTime)
+	}
 	if m.base.Supervisor != nil && m.base.Supervisor.State() == supervisor.Running { // the daemon could not start: nothing runs
 		return m.base.Supervisor.Shutdown(context.Background())
 	}

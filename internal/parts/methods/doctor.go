@@ -32,6 +32,9 @@ func (m *Part) examine(ctx context.Context) []doctor.Problem {
 	paths = slices.DeleteFunc(slices.Compact(paths), func(path string) bool { return path == "" || path[0] != '/' })
 	disks, missing := doctor.Disks(paths)
 	found := slices.Concat(doctor.Survivors(b.Supervisor.Survivors()), doctor.Silent(b.Supervisor.Silent(ctx)), doctor.Outputs(processes, missing), disks, doctor.Files(), m.unwritten(), m.changedFiles(), b.Problems())
+	for i := range processes {
+		found = append(found, doctor.Protection(processes[i].Spec)...)
+	}
 	if used, err := stats.MemoryUsed(); err == nil {
 		found = append(found, doctor.Used(used)...)
 	}

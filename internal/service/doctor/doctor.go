@@ -56,6 +56,7 @@ const (
 	Outlived    Check = "outlived"
 	Services    Check = "services"
 	Behind      Check = "behind"
+	Protected   Check = "protection"
 )
 
 // OfNodes reports whether a check is about the cluster, so that several nodes may tell the same.

@@ -17,6 +17,7 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/address"
 	"github.com/supvisors/supvisors/internal/supervisor/logfile"
 	"github.com/supvisors/supvisors/internal/supervisor/probe"
+	"github.com/supvisors/supvisors/internal/supervisor/sandbox"
 )
 
 // Config is what an Actor is made of. Spec, Spawner and Logger are needed, the rest may be left out.
@@ -43,6 +44,8 @@ type Config struct {
 	Sockets []Socket
 	// Prober asks the checks of a process that has some.
 	Prober *probe.Prober
+	// Sandbox is needed for a process with Spec.Protection.
+	Sandbox *sandbox.Keeper
 	// Addresses is needed for a process with Spec.Addresses, and for a saved one that has some.
 	Addresses *address.Keeper
 
@@ -87,6 +90,8 @@ type Actor struct {
 	room                 atomic.Uint32            // bits 1<<Stream: logs that were waited for
 	session              *session                 // the last child and what is left of it, nil before the first
 	launching, abandoned *launch                  // the start that is under way, and one that was given up but may still wait for a file; nil for none
+	run                  *sandbox.Run             // nil between two runs, and without protection
+	spawned              bool                     // the run has had its child
 	hooks                [process.HookKinds]*hook // commands that run around it
 	rest                 *survivors               // of the process group of the last child; nil for none, or if they are not known
 	follow               []process.Event          // answers to effects, applied before anything else

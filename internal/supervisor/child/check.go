@@ -11,6 +11,7 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor/leftover"
 	"github.com/supvisors/supvisors/internal/supervisor/probe"
+	"github.com/supvisors/supvisors/internal/supervisor/sandbox"
 )
 
 // asking is the question that the process is asked at the moment.
@@ -102,18 +103,19 @@ func (a *Actor) alive(sign process.Sign) {
 
 // runner returns what runs the command of a check, as the program is run but for its output. The next daemon knows it by the option.
 func (a *Actor) runner(line, option string) probe.Runner {
-	c := &checkCommand{actor: a, spec: a.machine.Spec(), line: line, more: a.pidVariable(), record: *a.record(option)}
+	c := &checkCommand{actor: a, spec: a.machine.Spec(), folders: a.run, line: line, more: a.pidVariable(), record: *a.record(option)}
 	return c.run
 }
 
 // checkCommand is the command of a check, which is run one time after the other.
 type checkCommand struct {
-	actor  *Actor
-	spec   *process.Spec
-	line   string
-	more   []string // variables
-	record leftover.Child
-	looked *search // for its files; nil until the first time, and after one that failed
+	actor   *Actor
+	spec    *process.Spec
+	folders *sandbox.Run
+	line    string
+	more    []string // variables
+	record  leftover.Child
+	looked  *search // for its files; nil until the first time, and after one that failed
 }
 
 // search finds the files of a command. It may take longer than the check that has begun it.
@@ -130,7 +132,7 @@ func (c *checkCommand) run(ctx context.Context, ended func(syscall.WaitStatus)) 
 		c.looked = l
 		c.actor.employ(func() {
 			defer close(l.done)
-			l.cmd, l.err = c.actor.commandOf(ctx, c.spec, c.line, c.more...)
+			l.cmd, l.err = c.actor.commandOf(ctx, c.spec, c.folders, c.line, c.more...)
 		})
 	}
 	select {

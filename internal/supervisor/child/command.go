@@ -16,6 +16,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/config/ini"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/supervisor/sandbox"
 )
 
 // commandLine returns that of the process as it is configured now.
@@ -28,10 +29,10 @@ func (a *Actor) commandLine() string {
 }
 
 // commandOf builds a command that runs around the process, with more variables than that has. It may be called beside the actor.
-func (a *Actor) commandOf(ctx context.Context, spec *process.Spec, line string, more ...string) (Command, error) {
+func (a *Actor) commandOf(ctx context.Context, spec *process.Spec, run *sandbox.Run, line string, more ...string) (Command, error) {
 	cmd, err := a.build(spec, line)
 	if err == nil {
-		cmd.Env, err = a.environment(ctx, spec, func(string) {}, more...)
+		err = a.complete(ctx, &cmd, spec, run, func(string) {}, more...)
 	}
 	return cmd, err
 }
@@ -70,17 +71,25 @@ func searchPath(env []string, own []process.EnvVar) []string {
 	return strings.Split(path, ":")
 }
 
-// environment returns the environment of a child: that of the daemon, what Supervisor adds, that of files, the program's own, what is injected, and
-// more. No name occurs twice: the last value counts, in the first place. waitFor is told which file is read next.
-func (a *Actor) environment(ctx context.Context, spec *process.Spec, waitFor func(string), more ...string) ([]string, error) {
+// complete gives a command its limits and its environment: that of the daemon, what Supervisor adds, that of files, the program's own, what is injected,
+// and more. No name occurs twice: the last value counts, in the first place. waitFor is told which file is read next.
+func (a *Actor) complete(ctx context.Context, cmd *Command, spec *process.Spec, run *sandbox.Run, waitFor func(string), more ...string) error {
 	files, secrets, err := fromFiles(ctx, spec, waitFor)
 	if err != nil {
-		return nil, err
+		return err
+	}
+	if run != nil {
+		waitFor("its folders")
+	}
+	box, folders, err := run.Prepare()
+	if err != nil {
+		return err
 	}
 	if a.cfg.Inject != nil {
 		more = append(a.cfg.Inject(), more...)
 	}
-	return environment(a.cfg.Env, spec, files, append(secrets, more...)), nil
+	cmd.Box, cmd.Env = box, environment(a.cfg.Env, spec, append(files, folders...), append(secrets, more...))
+	return nil
 }
 
 func environment(base []string, spec *process.Spec, files, more []string) []string {

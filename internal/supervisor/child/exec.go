@@ -8,6 +8,8 @@ import (
 	"os"
 	"os/exec"
 	"os/signal"
+	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -16,6 +18,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/supvisors/supvisors/internal/supervisor/fork"
+	"github.com/supvisors/supvisors/internal/supervisor/sandbox"
 )
 
 // ShimCommand is the hidden first argument with which the daemon's binary is called as ExecShim.
@@ -46,28 +49,45 @@ type shim struct {
 	Dir    string              `json:"dir,omitempty"`
 	Umask  int                 `json:"umask"`
 	Share  *share              `json:"share,omitempty"`
+	Box    *sandbox.Box        `json:"box,omitempty"`
 	Listen []string            `json:"listen,omitempty"` // the names of the sockets that it gets
 	Await  bool                `json:"await,omitempty"`  // the daemon waits until the share is taken, see awaitShare
 }
 
 // newShim returns the job of ExecShim for a command.
 func newShim(cmd Command) shim {
-	job := shim{UID: cmd.UID, Dir: cmd.Dir, Umask: cmd.Umask, Share: shareOf(cmd), Await: cmd.Await}
+	job := shim{UID: cmd.UID, Dir: cmd.Dir, Umask: cmd.Umask, Share: shareOf(cmd), Box: cmd.Box, Await: cmd.Await}
 	for _, socket := range cmd.Sockets {
 		job.Listen = append(job.Listen, socket.Name)
 	}
 	var err error
 	if job.Become, err = credential(cmd.UID); err != nil {
 		job.Refuse = fmt.Sprintf("couldn't setuid to %d: %v", cmd.UID, err)
+	} else if cmd.Box != nil && cmd.Box.Groups != nil {
+		job.Become = withGroups(job.Become, cmd.Box.Groups)
 	}
 	return job
+}
+
+// withGroups adds groups to a user; nil stands for the user of the daemon.
+func withGroups(c *syscall.Credential, more []int) *syscall.Credential {
+	if c == nil {
+		own, _ := syscall.Getgroups() // it cannot fail
+		c, more = &syscall.Credential{Uid: uint32(os.Getuid()), Gid: uint32(os.Getgid())}, append(own, more...)
+	}
+	for _, gid := range more {
+		if !slices.Contains(c.Groups, uint32(gid)) {
+			c.Groups = append(c.Groups, uint32(gid))
+		}
+	}
+	return c
 }
 
 // images yields what a child may become: the program itself, unless that needs more than a fork can do. If it cannot be executed, ExecShim follows: only the
 // child itself can say on its stderr what the trouble is. ExecShim gets all files, the program all but the last.
 func (j shim) images(cmd Command, files []uintptr) iter.Seq[*fork.Command] {
 	return func(yield func(*fork.Command) bool) {
-		if j.Refuse == "" && j.Umask < 0 && j.Share == nil && len(j.Listen) == 0 &&
+		if j.Refuse == "" && j.Umask < 0 && j.Share == nil && j.Box == nil && len(j.Listen) == 0 &&
 			!yield(&fork.Command{Path: cmd.Path, Args: cmd.Args, Env: cmd.Env, Dir: cmd.Dir, User: j.Become, Files: files[:3]}) {
 			return
 		}
@@ -124,7 +144,14 @@ func (job *shim) run(path string, argv []string) error {
 	if err := job.Share.take(); err != nil { // before the user is changed: only root may have more
 		return err
 	}
-	if err := become(job.Become); err != nil {
+	command := path
+	if !filepath.IsAbs(path) {
+		command = filepath.Join(job.Dir, path)
+	}
+	if err := job.Box.Enter(command, func() error { return become(job.Become) }); err != nil {
+		if _, refused := errors.AsType[*sandbox.Error](err); refused {
+			return &shareError{err.Error()}
+		}
 		return fmt.Errorf("couldn't setuid to %d: %w", job.UID, err)
 	}
 	if job.Dir != "" {

@@ -54,12 +54,12 @@ func (a *Actor) hookStarter(ctx context.Context, h *hook, run process.RunHook) f
 		more = append(more, fmt.Sprintf("SUPERVISOR_EXIT_STATUS=%d", run.Status), fmt.Sprintf("SUPERVISOR_EXPECTED=%d", expected))
 	}
 	record := a.record(run.Hook.String())
-	start := h.start
+	start, folders := h.start, a.runOfHook(run.Hook)
 	return func() {
 		defer close(start.done)
 		defer a.recovered(start, func() { start.err = errFault })
 		var cmd Command
-		if cmd, start.err = a.commandOf(ctx, spec, spec.Hooks[run.Hook], more...); start.err != nil {
+		if cmd, start.err = a.commandOf(ctx, spec, folders, spec.Hooks[run.Hook], more...); start.err != nil {
 			return
 		}
 		if !logging {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor/leftover"
+	"github.com/supvisors/supvisors/internal/supervisor/sandbox"
 )
 
 const (
@@ -55,12 +56,13 @@ func (a *Actor) afterwards(f func(), then func() process.Event) bool {
 
 // launch is a start of the program, from its files to its exec. Any of them may be on a disk that does not answer, so it goes on beside the actor.
 type launch struct {
-	actor  *Actor
-	spec   *process.Spec
-	cmd    *Command // nil until its file was found
-	line   string
-	more   []string // variables
-	before *launch  // one that was given up; nil when it has ended
+	actor   *Actor
+	spec    *process.Spec
+	cmd     *Command // nil until its file was found
+	line    string
+	folders *sandbox.Run
+	more    []string // variables
+	before  *launch  // one that was given up; nil when it has ended
 
 	ctx    context.Context
 	cancel context.CancelFunc
@@ -90,7 +92,7 @@ func (a *Actor) launch() {
 		failed(err.Error())
 		return
 	}
-	l := &launch{actor: a, spec: spec, cmd: a.checked, line: a.commandLine(), more: more, before: a.abandoned, done: make(chan struct{}), gone: make(chan struct{})}
+	l := &launch{actor: a, spec: spec, cmd: a.checked, line: a.commandLine(), folders: a.runOfChild(), more: more, before: a.abandoned, done: make(chan struct{}), gone: make(chan struct{})}
 	l.ctx, l.cancel = context.WithCancel(context.Background())
 	record := a.record("")
 	a.launching = l
@@ -127,8 +129,8 @@ func (l *launch) run(record *leftover.Child) {
 		}
 		l.cmd = &cmd
 	}
-	var err error
-	if l.cmd.Env, err = a.environment(l.ctx, l.spec, l.waitFor, l.more...); err != nil {
+	err := a.complete(l.ctx, l.cmd, l.spec, l.folders, l.waitFor, l.more...)
+	if err != nil {
 		l.failure = err.Error()
 		return
 	}

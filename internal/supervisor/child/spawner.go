@@ -8,6 +8,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor/leftover"
+	"github.com/supvisors/supvisors/internal/supervisor/sandbox"
 )
 
 // Stream is one of the three standard streams of a child; its value is the descriptor in the child.
@@ -34,9 +35,10 @@ type Command struct {
 	Umask  int    // -1 keeps the one of the daemon
 	Limits []process.Limit
 	process.Resources
-	Owner  string // the process whose cgroup the child gets, if that is to have one; "" for none
-	Await  bool   // a share of the machine that the system refuses is an error of Spawn
-	cgroup string // its folder
+	Box    *sandbox.Box // nil limits nothing
+	Owner  string       // the process whose cgroup the child gets, if that is to have one; "" for none
+	Await  bool         // a share of the machine or a Box that the system refuses is an error of Spawn
+	cgroup string       // its folder
 
 	Stdin       *os.File // given to the child as descriptor 0 in place of a pipe; it stays open
 	Sockets     []Listen // given to it from descriptor 3 on; they stay open

@@ -30,6 +30,7 @@ func (a *Actor) step(ev process.Event) error {
 	if a.machine.State() != process.Starting || a.machine.PID() != 0 {
 		a.callOff()
 	}
+	a.endIdleRun()
 	a.showChanges()
 	a.tend()
 	a.publish(a.info())
@@ -278,6 +279,9 @@ func (a *Actor) shut() {
 			case <-time.After(killTime):
 			}
 		}
+	}
+	if !a.frozen {
+		a.endRun()
 	}
 	a.closeAddresses()
 	a.closeLogs()

@@ -1,0 +1,46 @@
+package child
+
+import (
+	"slices"
+
+	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/supervisor/sandbox"
+)
+
+// beginRun ends the run before, and begins one. A run lasts from pre_start to the end of post_stop.
+func (a *Actor) beginRun(kept bool) {
+	a.endRun()
+	a.run = a.cfg.Sandbox.Begin(a.machine.Spec(), kept)
+}
+
+func (a *Actor) endRun() {
+	a.run.End()
+	a.run, a.spawned = nil, false
+}
+
+// runOfHook returns the run that a command belongs to.
+func (a *Actor) runOfHook(kind process.Hook) *sandbox.Run {
+	if a.run == nil || kind == process.PreStart {
+		a.beginRun(false)
+	}
+	return a.run
+}
+
+// runOfChild returns the run of the next child: the one that pre_start has begun, or a new one.
+func (a *Actor) runOfChild() *sandbox.Run {
+	if a.run == nil || a.spawned {
+		a.beginRun(false)
+	}
+	a.spawned = true
+	return a.run
+}
+
+// endIdleRun ends a run of which nothing is left, and of which nothing is still to come.
+func (a *Actor) endIdleRun() {
+	if a.run == nil || a.machine.PID() != 0 || a.launching != nil || a.machine.State() == process.Starting && !a.spawned {
+		return
+	}
+	if !slices.ContainsFunc(a.hooks[:], func(h *hook) bool { return h != nil }) {
+		a.endRun()
+	}
+}

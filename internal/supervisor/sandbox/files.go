@@ -1,0 +1,84 @@
+package sandbox
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/landlock-lsm/go-landlock/landlock"
+	ll "github.com/landlock-lsm/go-landlock/landlock/syscall"
+)
+
+// Files are the paths that a child may use. One that begins with "-" may be missing.
+type Files struct {
+	Writable []string `json:"writable"`
+	Readable []string `json:"readable,omitempty"` // nil allows all
+}
+
+// What every program may write, and read.
+const (
+	devices = "-/dev/null -/dev/zero -/dev/full -/dev/random -/dev/urandom -/dev/tty -/dev/ptmx -/dev/pts -/dev/shm -/dev/mqueue"
+	system  = "-/usr -/lib -/lib32 -/lib64 -/libx32 -/bin -/sbin -/etc -/etc/resolv.conf -/proc -/sys"
+)
+
+const (
+	reading landlock.AccessFSSet = ll.AccessFSExecute | ll.AccessFSReadFile | ll.AccessFSReadDir
+	writing landlock.AccessFSSet = ll.AccessFSWriteFile | ll.AccessFSRemoveDir | ll.AccessFSRemoveFile | ll.AccessFSMakeDir | ll.AccessFSMakeReg |
+		ll.AccessFSMakeSock | ll.AccessFSMakeFifo | ll.AccessFSMakeSym | ll.AccessFSRefer | ll.AccessFSTruncate
+	// makingDevices is allowed nowhere: with a device of its own, root could write the whole disk.
+	makingDevices landlock.AccessFSSet = ll.AccessFSMakeChar | ll.AccessFSMakeBlock
+	ofFiles       landlock.AccessFSSet = ll.AccessFSExecute | ll.AccessFSReadFile | ll.AccessFSWriteFile | ll.AccessFSTruncate
+)
+
+// ruleset returns the descriptor of the rules of Landlock, -1 for none. They say nothing of sockets, so those of other programs stay reachable.
+func (f *Files) ruleset(command string) (int, error) {
+	if f == nil {
+		return -1, nil
+	}
+	handled := writing | makingDevices
+	if f.Readable != nil {
+		handled |= reading
+	}
+	version := landlockVersion()
+	if version < knowsTruncate {
+		handled &^= ll.AccessFSTruncate
+	}
+	if version < knowsRefer {
+		handled &^= ll.AccessFSRefer
+	}
+	rules, err := allow("writable", slices.Concat(f.Writable, strings.Fields(devices)), (reading|writing)&handled)
+	if err == nil && f.Readable != nil {
+		var more []landlock.Rule
+		more, err = allow("readable", slices.Concat(f.Readable, strings.Fields(system), []string{"-" + command}), reading)
+		rules = append(rules, more...)
+	}
+	if err != nil {
+		return -1, err
+	}
+	fd, _, err := landlock.Config{HandledAccessFS: handled}.NewRulesetFD(rules...)
+	if err != nil {
+		return -1, &Error{"writable", err}
+	}
+	return fd, nil
+}
+
+func allow(option string, paths []string, access landlock.AccessFSSet) (rules []landlock.Rule, err error) {
+	for _, path := range paths {
+		path, optional := strings.CutPrefix(path, "-")
+		switch info, err := os.Stat(path); {
+		case err != nil && optional:
+		case errors.Is(err, fs.ErrNotExist):
+			return nil, &Error{option, fmt.Errorf("%s is missing: make it, or write -%[1]s", path)}
+		case err != nil:
+			return nil, &Error{option, err}
+		case info.IsDir():
+			rules = append(rules, landlock.PathAccess(access, path))
+		default:
+			rules = append(rules, landlock.PathAccess(access&ofFiles, path))
+		}
+	}
+	return rules, nil
+}
