@@ -173,7 +173,11 @@ func (s *Story) lay(texts map[string]string) error {
 	err := os.MkdirAll(s.Path("run"), 0o755)
 	for path, text := range texts {
 		text = portPattern.ReplaceAllStringFunc(text, s.Port)
-		err = errors.Join(err, os.MkdirAll(filepath.Dir(s.Path(path)), 0o755), os.WriteFile(s.Path(path), []byte(text), 0o644))
+		mode := os.FileMode(0o644)
+		if strings.HasPrefix(text, "#!") {
+			mode = 0o755
+		}
+		err = errors.Join(err, os.MkdirAll(filepath.Dir(s.Path(path)), 0o755), os.WriteFile(s.Path(path), []byte(text), mode))
 	}
 	return err
 }
