@@ -6,6 +6,7 @@ import (
 	"os"
 
 	"github.com/supvisors/supvisors/internal/cmd/check"
+	"github.com/supvisors/supvisors/internal/cmd/importer"
 	"github.com/supvisors/supvisors/internal/cmd/join"
 	"github.com/supvisors/supvisors/internal/cmd/restore"
 	"github.com/supvisors/supvisors/internal/config"
@@ -23,6 +24,7 @@ var commands = map[string]func(args []string, stdout, stderr io.Writer) int{
 		}
 		return check.Main(args[2:], stdout, stderr)
 	},
+	"import": func(args []string, stdout, stderr io.Writer) int { return importer.Main(args[2:], stdout, stderr) },
 	"cluster": func(args []string, stdout, stderr io.Writer) int {
 		return join.Found(args[2:], os.Stdin, stdout, stderr)
 	},

@@ -21,6 +21,7 @@ type Command struct{ Name, Arguments, Does string }
 // Commands has all of them, in the order of the help text.
 var Commands = []Command{
 	{"check", "", "find mistakes in a configuration and its rules files"},
+	{"import", "FILE...", "translate Procfiles, systemd units, crontabs and others into a configuration"},
 	{"cluster", "init", "make this host the first node of a cluster"},
 	{"join", "TOKEN", "make this host a node of a cluster"},
 	{"restore", "FILE", "put a backup of the state of a node back"},

@@ -1,0 +1,153 @@
+// Package importer is the command "supvisors import", which translates the files of other process managers.
+//
+// A parser turns its file into settings, and a translator turns settings into the options of programs. A setting that
+// no translator has judged counts as left out, so none is lost in silence. The daemon's own configuration reader then
+// checks the result, and an option that it refuses becomes a note.
+package importer
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"text/tabwriter"
+
+	"github.com/supvisors/supvisors/internal/config"
+)
+
+const usage = `supvisors import -- print sections of supervisord.conf that run programs as other files do today.
+
+Usage: supvisors import [--report [-o json]] FILE|FOLDER...
+
+It reads Procfiles, systemd units, crontabs, the files of PM2 and process-compose, service folders of runit and s6,
+and a supervisord.conf with plugins. It starts and changes nothing.
+
+--report -- print the result for each setting instead: same, differs or left out
+-o/--output json -- print the report as JSON
+-h/--help -- print this text and exit
+
+Exit status:
+0 -- all settings have the same effect
+1 -- a setting differs or is left out; a comment in the output says why
+2 -- a file cannot be read or is not recognised
+`
+
+type request struct {
+	paths              []string
+	report, json, help bool
+}
+
+// Main is "supvisors import".
+func Main(args []string, stdout, stderr io.Writer) int {
+	r, err := parseRequest(args)
+	if err != nil {
+		fmt.Fprintf(stderr, "Error: %v. See supvisors import --help\n", err)
+		return 2
+	}
+	if r.help {
+		fmt.Fprint(stdout, usage)
+		return 0
+	}
+	t, err := translate(r.paths)
+	if err == nil {
+		err = t.write(stdout, r)
+	}
+	if err != nil {
+		fmt.Fprintln(stderr, err)
+		return 2
+	}
+	if slices.ContainsFunc(t.settings, func(s *setting) bool { return s.result != same }) {
+		return 1
+	}
+	return 0
+}
+
+// parseRequest also accepts flags after a path.
+func parseRequest(args []string) (r request, err error) {
+	flags := []config.CommandFlag{{Long: "report"}, {Short: "o", Long: "output", Arg: true}, {Short: "h", Long: "help"}}
+	for len(args) > 0 {
+		var given []config.GivenFlag
+		if given, args, err = config.Getopt(args, flags); err != nil {
+			return r, err
+		}
+		for _, f := range given {
+			switch flags[f.Index].Long {
+			case "report":
+				r.report = true
+			case "help":
+				r.help = true
+			case "output":
+				if f.Arg != "json" {
+					return r, fmt.Errorf("%s takes json, not %q", f.Name, f.Arg)
+				}
+				r.report, r.json = true, true
+			}
+		}
+		if len(args) > 0 {
+			r.paths, args = append(r.paths, args[0]), args[1:]
+		}
+	}
+	if r.paths == nil && !r.help {
+		return r, errors.New("a file or a folder is needed")
+	}
+	return r, nil
+}
+
+// translation is the state of one run.
+type translation struct {
+	settings settings // of all files, in the order of reading
+	programs []*program
+	edited   []string         // the texts of supervisord.conf files
+	seen     map[string]bool  // absolute paths
+	units    []*unit          // systemd units, which are translated together
+	unitAt   map[string]*unit // by absolute path
+}
+
+// translate reports every path that it cannot read.
+func translate(paths []string) (*translation, error) {
+	t := &translation{seen: map[string]bool{}, unitAt: map[string]*unit{}}
+	var errs []error
+	for _, path := range paths {
+		errs = append(errs, t.addPath(path))
+	}
+	if err := errors.Join(append(errs, t.translateUnits())...); err != nil {
+		return nil, err
+	}
+	t.assignNames()
+	t.resolveDependencies()
+	for _, s := range t.settings {
+		if s.result == unjudged {
+			s.leaveOut("no option has this effect. Check whether the program needs it")
+		}
+	}
+	return t, t.removeRefused()
+}
+
+func (t *translation) write(w io.Writer, r request) error {
+	switch {
+	case r.json:
+		type row struct {
+			File   string `json:"file"`
+			Line   int    `json:"line"`
+			Name   string `json:"name"`
+			Result string `json:"result"`
+			Text   string `json:"text"`
+		}
+		rows := []row{}
+		for _, s := range t.settings {
+			rows = append(rows, row{s.file, s.line, s.name, s.result.String(), s.text})
+		}
+		encoder := json.NewEncoder(w)
+		encoder.SetIndent("", "  ")
+		return encoder.Encode(rows)
+	case r.report:
+		table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
+		for _, s := range t.settings {
+			fmt.Fprintf(table, "%s:%d\t%s\t%s\t%s\n", s.file, s.line, oneLine(s.name), s.result, s.text)
+		}
+		return table.Flush()
+	}
+	_, err := io.WriteString(w, t.render())
+	return err
+}

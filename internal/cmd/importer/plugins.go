@@ -1,0 +1,203 @@
+package importer
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/config/ini"
+)
+
+func isSupervisorConf(f source) bool {
+	return slices.ContainsFunc(f.lines, func(line string) bool {
+		return among(strings.TrimSpace(line), "[supervisord]* [program:* [eventlistener:* [fcgi-program:*")
+	})
+}
+
+// supervisorConf edits a configuration of Supervisor. The lines that no plugin concerns stay as they are.
+type supervisorConf struct {
+	t       *translation
+	written *ini.Written
+	own     *ini.Document // this file
+	all     *ini.Document // with the files that it includes
+	removed map[int]bool  // lines, counted from 0
+	before  map[int]string
+	added   map[string][]*option // by section
+}
+
+func (t *translation) addSupervisorConf(f source) (err error) {
+	c := &supervisorConf{t: t, removed: map[int]bool{}, before: map[int]string{}, added: map[string][]*option{}}
+	if c.own, err = ini.Parse(f.path, f.text()); err != nil {
+		if syntax, ok := errors.AsType[*ini.SyntaxError](err); ok {
+			return fmt.Errorf("%s:%d: the line is no option of a section. Correct it", f.path, syntax.Lines[0].Line)
+		}
+		return err
+	}
+	if c.written, err = ini.ReadWritten([]byte(f.text())); err != nil {
+		return err
+	}
+	if c.all = c.own; c.own.Has("include") {
+		if c.all, err = ini.Load(f.path, ini.EnvVars(os.Environ())); err != nil {
+			return fmt.Errorf("%s: %w", c.own.Header("include"), err)
+		}
+	}
+	for _, section := range c.own.Sections() {
+		c.translateStartup(section)
+	}
+	for _, section := range c.own.Sections() {
+		switch kind, name, _ := strings.Cut(section, ":"); kind {
+		case "eventlistener", "program":
+			c.translateListener(section)
+		case "rpcinterface", "ctlplugin":
+			c.noteExtension(section, name)
+		}
+	}
+	t.edited = append(t.edited, c.render())
+	return nil
+}
+
+// setting adds an option of the file to the report. It returns nil if the section does not have it.
+func (c *supervisorConf) setting(section, key string) *setting {
+	v, ok := c.own.Lookup(section, key)
+	if !ok {
+		return nil
+	}
+	s := &setting{file: v.Pos.File, line: v.Pos.Line, name: key, value: v.Text, inPlace: true}
+	c.t.settings = append(c.t.settings, s)
+	return s
+}
+
+// sectionSetting adds a whole section to the report.
+func (c *supervisorConf) sectionSetting(section, name string) *setting {
+	at := c.own.Header(section)
+	s := &setting{file: at.File, line: at.Line, name: name, value: "[" + section + "]", inPlace: true}
+	c.t.settings = append(c.t.settings, s)
+	return s
+}
+
+// remove takes the lines of some options out of a section, or all its lines if no option is named.
+func (c *supervisorConf) remove(section string, keys ...string) {
+	for _, span := range c.written.Sections {
+		for i := span.From; i < span.To && span.Name == section; i++ {
+			c.removed[i] = c.removed[i] || keys == nil || slices.Contains(keys, c.written.Lines[i].Key)
+		}
+	}
+}
+
+// add appends an option to a section. The value is written as it is, so that the expansions of the file go on working.
+func (c *supervisorConf) add(section, key, value string, from *setting) {
+	c.remove(section, key)
+	c.added[section] = append(c.added[section], &option{key, value, settings{from}})
+	from.keep("%s in [%s]", key, section)
+}
+
+func (c *supervisorConf) has(section, key string) bool {
+	_, _, given := config.Lookup(c.all, section, key)
+	return given || slices.ContainsFunc(c.added[section], func(o *option) bool { return o.key == key })
+}
+
+func (c *supervisorConf) render() string {
+	for _, span := range slices.Backward(c.written.Sections) {
+		text, noted := "", map[*setting]bool{}
+		for _, o := range c.added[span.Name] {
+			if s := o.from[0]; !noted[s] {
+				noted[s], text = true, text+s.note()
+			}
+			text += o.key + "=" + o.value + "\n"
+		}
+		c.before[span.To] = text + c.before[span.To]
+		delete(c.added, span.Name)
+	}
+	var b strings.Builder
+	for i, line := range c.written.Lines {
+		if b.WriteString(c.before[i]); !c.removed[i] {
+			b.WriteString(line.Code + line.Comment + "\n")
+		}
+	}
+	return b.String() + c.before[len(c.written.Lines)]
+}
+
+// translateStartup replaces the options of supervisord-dependent-startup in a program.
+func (c *supervisorConf) translateStartup(section string) {
+	const enabledKey, waitKey, priorityKey = "dependent_startup", "dependent_startup_wait_for", "dependent_startup_inherit_priority"
+	enabled, wait, priority := c.setting(section, enabledKey), c.setting(section, waitKey), c.setting(section, priorityKey)
+	c.remove(section, enabledKey, waitKey, priorityKey)
+	priority.keep("dependencies come before priority")
+	if !enabled.isTrue() {
+		settings{enabled, wait}.judge(same, "the plugin does not start this program")
+		return
+	}
+	c.add(section, "autostart", "true", enabled)
+	var needs []string
+	if given, ok := c.own.Lookup(section, "depends_on"); ok {
+		needs = append(needs, given.Text)
+	}
+	for item := range strings.FieldsSeq(wait.or("")) {
+		name, states, _ := strings.Cut(item, ":")
+		target := "program:" + name
+		switch states = strings.ToLower(states); {
+		case !c.all.Has(target) && c.all.Has("supervisord"):
+			wait.leaveOut("there is no program %s. Correct the name, and add it to depends_on", name)
+			continue
+		case states == "exited":
+			wait.differ("%s must end with one of its exitcodes", name)
+			if _, given := c.own.Lookup(target, "startsecs"); c.own.Has(target) && !given && !c.has(target, "startsecs") {
+				c.add(target, "startsecs", "0", enabled)
+			}
+			name += "(exited)"
+		case states != "" && states != "running":
+			wait.differ("the program waits until %s is RUNNING, and for no other state", name)
+		}
+		needs = append(needs, name)
+	}
+	if wait.keep("depends_on"); needs != nil && wait != nil {
+		c.add(section, "depends_on", strings.Join(needs, ", "), wait)
+	} else if wait != nil {
+		c.before[wait.line-1] += wait.note()
+	}
+}
+
+// noteExtension removes a section that loads Python code, if the daemon knows what replaces it.
+func (c *supervisorConf) noteExtension(section, name string) {
+	for _, plugin := range config.Plugins {
+		if strings.Contains(name, plugin.Name) {
+			s := c.sectionSetting(section, name)
+			s.leaveOut("the daemon loads no plugins; %s", plugin.Instead)
+			c.remove(section)
+			c.before[s.line-1] += s.note()
+			return
+		}
+	}
+}
+
+// programs returns the sections of the programs that a plugin means by NAME, GROUP:NAME, GROUP:* or *.
+func (c *supervisorConf) programs(pattern string) (sections []string, err error) {
+	groupOf := map[string]string{}
+	for _, section := range c.all.Sections() {
+		if group, ok := strings.CutPrefix(section, "group:"); ok {
+			members, _ := c.all.Lookup(section, "programs")
+			for _, member := range ini.List(members.Text) {
+				groupOf[member] = group
+			}
+		}
+	}
+	for _, section := range c.all.Sections() {
+		kind, name, _ := strings.Cut(section, ":")
+		group := cmp.Or(groupOf[name], name)
+		if !among(kind, "program fcgi-program") || !slices.Contains([]string{"*", name, group + ":" + name, group + ":*"}, pattern) {
+			continue
+		}
+		if !c.own.Has(section) {
+			return nil, fmt.Errorf("[%s] is in %s", section, c.all.Header(section).File)
+		}
+		sections = append(sections, section)
+	}
+	if sections == nil {
+		return nil, fmt.Errorf("this file has no program %s", pattern)
+	}
+	return sections, nil
+}

@@ -1,0 +1,137 @@
+package importer
+
+import (
+	"path/filepath"
+	"strings"
+	"unicode"
+
+	"github.com/supvisors/supvisors/internal/config/ini"
+)
+
+// In the values of a program, percent begins an expansion of the daemon, while % is an ordinary character. No source
+// can contain this byte.
+const (
+	percent       = "\x00"
+	processNumber = percent + "(process_num)d"
+	hostName      = percent + "(host_node_name)s"
+)
+
+const letters = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
+const digits = "0123456789"
+
+func consistsOf(text, characters string) bool {
+	return text != "" && strings.Trim(text, characters) == ""
+}
+
+func isPlainWord(word string) bool { return consistsOf(word, letters+digits+"_@%+=:,./-") }
+
+func isVariableName(name string) bool {
+	return consistsOf(name, letters+digits+"_") && !consistsOf(name[:1], digits)
+}
+
+// quote makes one word of a text, for the daemon and for a shell. Blanks are always within single quotes, unless the
+// text has nothing that escape must guard.
+func quote(word string) string {
+	switch {
+	case isPlainWord(word):
+		return word
+	case strings.Contains(word, "'") && !strings.ContainsAny(word, "\"\\$`!;#\n"):
+		return `"` + word + `"`
+	}
+	return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
+}
+
+func joinWords(words ...string) string {
+	quoted := make([]string, len(words))
+	for i, word := range words {
+		quoted[i] = quote(word)
+	}
+	return strings.Join(quoted, " ")
+}
+
+// shellWords are the keywords and built-in commands that exec cannot run.
+const shellWords = `. : alias break case cd command continue declare eval exec exit export for hash if local read
+	readonly return set shift source time trap type ulimit umask unset until wait while`
+
+// execLine rewrites a shell line that is one simple command, so that the command replaces the shell.
+func execLine(line string) (rewritten string, simple bool) {
+	if strings.ContainsAny(line, ";&|()`\n") {
+		return line, false
+	}
+	for rest := line; ; {
+		word, after, _ := strings.Cut(rest, " ")
+		if !isPlainWord(word) || among(word, shellWords) {
+			return line, word == "exec"
+		}
+		if !strings.Contains(word, "=") {
+			return line[:len(line)-len(rest)] + "exec " + rest, true
+		}
+		rest = after
+	}
+}
+
+// shellCommand returns the command that runs a line as a shell does. A setup, if any, ends with a semicolon.
+func shellCommand(shell, setup, line string) string {
+	if !among(filepath.Base(shell), "sh bash dash ash ksh zsh") {
+		return joinWords(shell, "-c", setup+line)
+	}
+	if words := strings.FieldsFunc(line, func(r rune) bool { return r == ' ' }); setup == "" &&
+		strings.HasPrefix(line, "/") && isPlainWord(strings.Join(words, "")) {
+		return joinWords(words...)
+	}
+	line, _ = execLine(line)
+	return joinWords(shell, "-c", setup+line)
+}
+
+// serverCommand is shellCommand for a program with kill_tree. The trap makes the shell wait for its children after
+// the stop signal. Otherwise it would end first, and the daemon would kill them in the middle of their shutdown.
+func serverCommand(shell, setup, line string) string {
+	if _, simple := execLine(line); !simple {
+		setup = "trap exit INT TERM; " + setup
+	}
+	return shellCommand(shell, setup, line)
+}
+
+// escape writes a value so that the daemon reads it unchanged. The reader drops " ;", " #" and the blanks at the ends
+// of lines, and has no escape for them. A filler that stands for nothing keeps them apart.
+func escape(value, filler string) string {
+	var b strings.Builder
+	last := '\n'
+	for _, r := range value {
+		blank, afterBlank := unicode.IsSpace(r), unicode.IsSpace(last)
+		if afterBlank && (r == ';' || r == '#' || r == '\n') || last == '\n' && blank {
+			b.WriteString(filler)
+		}
+		switch last = r; r {
+		case '%':
+			b.WriteString("%%")
+		case 0:
+			b.WriteByte('%')
+		case '\n':
+			b.WriteString("\n    ")
+		default:
+			b.WriteRune(r)
+		}
+	}
+	if value != "" && unicode.IsSpace(last) {
+		b.WriteString(filler)
+	}
+	return b.String()
+}
+
+const (
+	commandFiller = "''"                 // ends a quotation and begins the next
+	textFiller    = "%(program_name).0s" // no character of a name
+)
+
+// pair writes a variable for the option environment, which cannot hold every name or every mix of quotes.
+func (v variable) pair() (string, bool) {
+	for _, mark := range []string{`"`, `'`} {
+		text := v.name + "=" + mark + v.value + mark
+		pairs, err := ini.Pairs(text)
+		if err == nil && !strings.Contains(v.value, mark) && len(pairs) == 1 && pairs[0] == (ini.Pair{Key: v.name, Value: v.value}) {
+			return text, true
+		}
+	}
+	return "", false
+}

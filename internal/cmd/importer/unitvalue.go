@@ -1,0 +1,166 @@
+package importer
+
+import (
+	"errors"
+	"os"
+	"os/user"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// splitUnitWords splits a value as systemd does: blanks separate, quotes group, and the escapes of C work everywhere.
+// A quote that nothing closes is an ordinary character.
+func splitUnitWords(text string) (words []string) {
+	var word []byte
+	var mark byte
+	begun := false
+	for text += " "; text != ""; {
+		c, rest := text[0], text[1:]
+		switch {
+		case c == '\\':
+			var decoded string
+			decoded, rest = cutEscape(text)
+			word, begun = append(word, decoded...), true
+		case mark != 0 && c == mark:
+			mark = 0
+		case mark == 0 && (c == '"' || c == '\'') && strings.IndexByte(rest, c) >= 0:
+			mark, begun = c, true
+		case (mark != 0 && rest != "") || c != ' ' && c != '\t':
+			word, begun = append(word, c), true
+		case begun:
+			words, word, begun = append(words, string(word)), nil, false
+		}
+		text = rest
+	}
+	return words
+}
+
+// cutEscape decodes the escape that begins a text. One that systemd does not know keeps its backslash.
+func cutEscape(text string) (decoded, rest string) {
+	switch {
+	case strings.HasPrefix(text, `\s`):
+		return " ", text[2:]
+	case strings.HasPrefix(text, `\'`):
+		return "'", text[2:]
+	}
+	r, multibyte, rest, err := strconv.UnquoteChar(text, '"')
+	switch {
+	case err != nil || r == 0:
+		return `\`, text[1:]
+	case multibyte:
+		return string(r), rest
+	}
+	return string([]byte{byte(r)}), rest
+}
+
+// words returns the words of a setting, with its specifiers replaced.
+func (u *unit) words(s *setting) []string {
+	words := splitUnitWords(s.or(""))
+	for i, word := range words {
+		words[i] = u.expand(word, s)
+	}
+	return words
+}
+
+// expand replaces the specifiers in a part of a setting.
+func (u *unit) expand(text string, s *setting) string {
+	var b strings.Builder
+	for {
+		before, after, _ := strings.Cut(text, "%")
+		if after == "" {
+			return b.String() + text
+		}
+		value, known := u.specifier(after[0])
+		if !known {
+			value = "%" + after[:1]
+			if consistsOf(after[:1], letters) {
+				s.differ("%s has no counterpart and stays as it is. Write its value instead", value)
+			}
+		}
+		b.WriteString(before + value)
+		text = after[1:]
+	}
+}
+
+// specifier returns the value of a specifier of systemd.unit(5).
+func (u *unit) specifier(letter byte) (string, bool) {
+	prefix, instance, _ := strings.Cut(u.stem(), "@")
+	unescape := func(name string) string {
+		return strings.Join(splitUnitWords(strings.ReplaceAll(name, "-", "/")), " ")
+	}
+	// The specifiers of the user are those of the service manager, whatever User says.
+	manager := &user.User{Username: "root", Uid: "0", Gid: "0", HomeDir: "/root"}
+	if account := lookupUser(strconv.Itoa(os.Getuid())); account != nil && u.isPersonal() {
+		manager = account
+	}
+	values := map[byte]string{
+		'%': "%", 'n': u.name, 'N': u.stem(), 'p': prefix, 'P': unescape(prefix), 'i': instance, 'I': unescape(instance),
+		'j': prefix[strings.LastIndex(prefix, "-")+1:], 'f': "/" + unescape(instance), 'H': hostName,
+		'h': manager.HomeDir, 'u': manager.Username, 'U': manager.Uid, 'G': manager.Gid, 'T': "/tmp", 'V': "/var/tmp",
+		'y': absolute(u.path), 'Y': filepath.Dir(absolute(u.path)),
+		't': "/run", 'S': "/var/lib", 'C': "/var/cache", 'L': "/var/log", 'E': "/etc",
+	}
+	if u.isPersonal() {
+		home := manager.HomeDir
+		values['t'], values['C'], values['E'] = "/run/user/"+manager.Uid, home+"/.cache", home+"/.config"
+		values['S'], values['L'] = home+"/.local/state", home+"/.local/state/log"
+	}
+	value, known := values[letter]
+	return value, known
+}
+
+// isPersonal reports whether the unit is one of systemctl --user.
+func (u *unit) isPersonal() bool { return strings.Contains(absolute(u.path), "/systemd/user/") }
+
+// forever is the time span "infinity".
+const forever time.Duration = -1
+
+var spanUnits = []struct {
+	names  string
+	length time.Duration
+}{
+	{"us usec µs", time.Microsecond}, {"ms msec", time.Millisecond}, {"s sec second seconds", time.Second},
+	{"m min minute minutes", time.Minute}, {"h hr hour hours", time.Hour}, {"d day days", 24 * time.Hour},
+	{"w week weeks", 7 * 24 * time.Hour}, {"M month months", 2629800 * time.Second}, {"y year years", 31557600 * time.Second},
+}
+
+// parseSpan reads a time span of systemd.time(7), such as "1min 5s". A bare number is seconds.
+func parseSpan(text string) (time.Duration, error) {
+	if text == "infinity" {
+		return forever, nil
+	}
+	total := 0.0
+	for rest := text; ; {
+		afterNumber := strings.TrimLeft(rest, digits+".")
+		n, err := strconv.ParseFloat(rest[:len(rest)-len(afterNumber)], 64)
+		rest = strings.TrimLeft(afterNumber, letters+"µ ")
+		name := strings.TrimSpace(afterNumber[:len(afterNumber)-len(rest)])
+		var length time.Duration
+		for _, unit := range spanUnits {
+			if among(name, unit.names) || name == "" && unit.length == time.Second {
+				length = unit.length
+			}
+		}
+		if total += n * float64(length); err != nil || length == 0 || total >= 1<<62 {
+			return 0, errors.New("the value is no time span such as 1min 30s")
+		}
+		if rest == "" {
+			return time.Duration(total).Round(time.Microsecond), nil
+		}
+	}
+}
+
+// span returns the time span of a setting, or the default if it has none that is valid.
+func (s *setting) span(fallback time.Duration) time.Duration {
+	if s.or("") == "" {
+		return fallback
+	}
+	d, err := parseSpan(s.value)
+	if err != nil {
+		s.leaveOut("%v, so systemd ignores it too. Correct it", err)
+		return fallback
+	}
+	return d
+}
