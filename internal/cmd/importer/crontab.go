@@ -13,7 +13,10 @@ import (
 	"github.com/supvisors/supvisors/internal/process/schedule"
 )
 
-const cronJob = "cron job" // the name of its settings, which no variable has
+const (
+	cronJob  = "cron job" // the name of its settings, which no variable has
+	cronMail = "MAILTO MAILFROM CONTENT_TYPE CONTENT_TRANSFER_ENCODING"
+)
 
 // cutFields returns the first fields of a line, and the rest as it is written.
 func cutFields(line string, count int) (fields []string, rest string) {
@@ -45,11 +48,8 @@ func parseCrontab(f source) (all settings, err error) {
 		if rest == "" {
 			return all, s.errorf("the line is neither NAME=VALUE nor five time fields and a command. Correct it")
 		}
-		// A tilde is cronie's random time, which is valid there.
-		if text := strings.Join(when, " "); text != "@reboot" && !strings.Contains(text, "~") {
-			if _, err := schedule.Parse(text, time.UTC); err != nil {
-				return all, s.errorf("%v. Correct the time fields", err)
-			}
+		if err := checkCronTime(when); err != nil {
+			return all, s.errorf("%v. Correct the time fields", err)
 		}
 		s.name = cronJob
 		all = append(all, s)
@@ -57,12 +57,26 @@ func parseCrontab(f source) (all settings, err error) {
 	return all, nil
 }
 
+// checkCronTime accepts what cron does, which is more than schedule does: cronie's random times with a tilde, and a
+// day that its month does not have, with which users turn a job off.
+func checkCronTime(when []string) error {
+	text := strings.Join(when, " ")
+	if text == "@reboot" || strings.Contains(text, "~") {
+		return nil
+	}
+	if len(when) == 5 && among(when[2], "30 31") {
+		text = strings.Join(slices.Concat(when[:2], []string{"1"}, when[3:]), " ")
+	}
+	_, err := schedule.Parse(text, time.UTC)
+	return err
+}
+
 func isCrontab(f source) bool {
 	all, _ := parseCrontab(f)
 	return len(all.named(cronJob)) > 0
 }
 
-// hasUsers reports whether the jobs name their user. A copy of a system crontab gives itself away by root.
+// hasUsers reports whether the jobs name their user. A copy of a system crontab is recognised by root.
 func hasUsers(f source, jobs settings) bool {
 	return filepath.Base(f.folder()) == "cron.d" || strings.HasSuffix(absolute(f.path), "/etc/crontab") ||
 		slices.ContainsFunc(jobs, func(s *setting) bool {
@@ -74,7 +88,7 @@ func hasUsers(f source, jobs settings) bool {
 
 // crontabOwner returns the user of a personal crontab: its name in the spool of cron, or else the caller.
 func crontabOwner(f source) string {
-	if among(filepath.Base(f.folder()), "crontabs") || strings.HasSuffix(f.folder(), "/spool/cron") {
+	if filepath.Base(f.folder()) == "crontabs" || strings.HasSuffix(f.folder(), "/spool/cron") {
 		return filepath.Base(f.path)
 	}
 	if account, err := user.LookupId(strconv.Itoa(os.Getuid())); err == nil {
@@ -109,9 +123,8 @@ func (t *translation) addCrontab(f source) error {
 		p.setCronTime(s, when, variables.last("CRON_TZ"))
 	}
 	variables.judgeRest([]verdict{
-		{"MAILTO MAILFROM CONTENT_TYPE CONTENT_TRANSFER_ENCODING", leftOut,
-			"the output goes to the log of the job. For a mail when a job fails, add [notify:x] with when=exited"},
-		{"RANDOM_DELAY", leftOut, "jobs start on time. Give each host its own minute"},
+		{cronMail, leftOut, "the output goes to the log. For a mail when a job fails, add [notify:x] with when=exited"},
+		{"RANDOM_DELAY", leftOut, noRandomDelay},
 		{"*", same, "no job follows it"},
 	})
 	return nil
@@ -127,7 +140,7 @@ func (p *program) setCronCommand(s *setting, line, owner string, variables setti
 		switch {
 		case v.name == "MAILTO" && v.value == "":
 			v.keep("the daemon sends no mail")
-		case !among(v.name, "MAILTO MAILFROM CONTENT_TYPE CONTENT_TRANSFER_ENCODING RANDOM_DELAY CRON_TZ"):
+		case !among(v.name, cronMail+" RANDOM_DELAY CRON_TZ"):
 			p.setEnv(v.name, v.value, v)
 		}
 	}
@@ -156,6 +169,7 @@ func (p *program) setCronTime(s *setting, when []string, zone *setting) {
 		s.differ("it runs at each start of the daemon")
 		return
 	}
+	p.remark = "unlike cron, the daemon logs the output, and skips a run while the last one lasts"
 	p.set("autostart", "false")
 	p.set("schedule", strings.Join(when, " "), s)
 	p.copy("schedule_timezone", zone)
@@ -179,7 +193,8 @@ func jobName(line string) string {
 			if among(word, "cd test [ [[ . source sleep export command if") || strings.ContainsAny(word, "<>") {
 				break
 			}
-			helper := among(name, "sh bash env exec nice ionice nohup timeout flock sudo then php* python* perl ruby node")
+			helper := among(name, "sh bash env exec nice ionice nohup timeout flock sudo then php* python* perl "+
+				"ruby node")
 			if !helper && isPlainWord(name) && !strings.Contains(word, "=") && consistsOf(name[:1], letters) &&
 				filepath.Ext(name) != ".lock" {
 				return strings.TrimSuffix(name, filepath.Ext(name))

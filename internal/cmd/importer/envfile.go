@@ -38,7 +38,8 @@ func unquote(text string) string {
 
 func (file envFile) noteOddLine(s *setting) {
 	if file.odd > 0 {
-		s.differ("the daemon reads no escapes, comments after quotes, or values of several lines. Check line %d", file.odd)
+		s.differ("the daemon reads no escapes, comments after quotes, or values of several lines. Check line %d",
+			file.odd)
 	}
 }
 

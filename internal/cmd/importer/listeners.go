@@ -1,7 +1,6 @@
 package importer
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"path/filepath"
@@ -43,13 +42,16 @@ var listeners = []struct {
 }{
 	{"supervisord-dependent-startup supervisord_dependent_startup*", "c/config= /log-level= /error-action=",
 		(*listener).dependentStartup, "depends_on"},
-	{"memmon", mailFlags + "c/cumulative p/program= g/group= a/any= n/name= u/uptime=", (*listener).memmon, "memory_restart"},
-	{"httpok", mailFlags + "p/program= a/any t/timeout= c/code= e/eager E/not-eager n/name=", (*listener).httpok, "alive_check"},
+	{"memmon", mailFlags + "c/cumulative p/program= g/group= a/any= n/name= u/uptime=", (*listener).memmon,
+		"memory_restart"},
+	{"httpok", mailFlags + "p/program= a/any t/timeout= c/code= e/eager E/not-eager n/name=", (*listener).httpok,
+		"alive_check"},
 	{"crashmail", mailFlags + "p/program= a/any o/optionalheader=", (*listener).crashmail, "[notify:x]"},
 	{"fatalmailbatch crashmailbatch", batchFlags, (*listener).mailBatch, "[notify:x]"},
 	{"supervisor_http_check", portFlags + "u/url=", (*listener).portCheck, "alive_check"},
 	{"supervisor_tcp_check", portFlags, (*listener).portCheck, "alive_check"},
-	{"supervisor_memory_check", checkFlags + "m/max-rss= /msx-rss= c/cumulative", (*listener).memoryCheck, "memory_restart"},
+	{"supervisor_memory_check", checkFlags + "m/max-rss= /msx-rss= c/cumulative", (*listener).memoryCheck,
+		"memory_restart"},
 	{"supervisor_cpu_check supervisor_xmlrpc_check supervisor_file_check supervisor_complex_check", "",
 		func(*listener) error { return errors.New("no option makes this check") }, "a command as alive_check"},
 }
@@ -85,7 +87,7 @@ func (c *supervisorConf) translateListener(section string) {
 			c.add(ch.section, ch.key, ch.value, l.setting)
 		}
 		if l.changes == nil {
-			c.before[l.line-1] += l.note() + l.notify
+			c.before[l.line-1] += l.note() + c.indent(l.line-1, l.notify)
 		}
 		return
 	}
@@ -145,7 +147,8 @@ func (l *listener) noteMail() {
 func (l *listener) dependentStartup() error {
 	for _, section := range l.conf.all.Sections() {
 		if _, waits := l.conf.all.Lookup(section, "dependent_startup"); waits && !l.conf.own.Has(section) {
-			return fmt.Errorf("[%s] in %s needs it until you have imported that file", section, l.conf.all.Header(section).File)
+			return fmt.Errorf("[%s] in %s needs it until you have imported that file", section,
+				l.conf.all.Header(section).File)
 		}
 	}
 	return nil
@@ -155,6 +158,9 @@ func (l *listener) memmon() error {
 	type limit struct {
 		pattern, size string
 		bytes         int64
+	}
+	if len(l.args) > 0 {
+		return fmt.Errorf("memmon ignores %s, which has no flag before it", l.args[0])
 	}
 	var limits []limit
 	for _, f := range l.flags.named("program", "group", "any") {
@@ -263,7 +269,10 @@ func (l *listener) mailBatch() error {
 	if err != nil {
 		return errors.New("the interval is no number")
 	}
-	when := cmp.Or(map[string]string{"crashmailbatch": "exited"}[l.name], "fatal")
+	when := "fatal"
+	if l.name == "crashmailbatch" {
+		when = "exited"
+	}
 	subject := l.flags.last("subject").or("a program has failed")
 	return l.planMail(when, subject, l.flags.last("toEmail").or(""), fmt.Sprintf("gather=%.0f\n", minutes*60))
 }

@@ -66,6 +66,8 @@ func (t *translation) assignNames() {
 	}
 }
 
+const alsoStarts = "the program also starts %s, and waits until that succeeds"
+
 // dependency is an item of depends_on or restart_with. Its target has a section name only after all files are read.
 type dependency struct {
 	key    string

@@ -60,12 +60,13 @@ func (t *translation) addSupervisorConf(f source) (err error) {
 	return nil
 }
 
-// setting adds an option of the file to the report. It returns nil if the section does not have it.
-func (c *supervisorConf) setting(section, key string) *setting {
+// takeOption moves an option from the file to the report. It returns nil if the section does not have it.
+func (c *supervisorConf) takeOption(section, key string) *setting {
 	v, ok := c.own.Lookup(section, key)
 	if !ok {
 		return nil
 	}
+	c.remove(section, key)
 	s := &setting{file: v.Pos.File, line: v.Pos.Line, name: key, value: v.Text, inPlace: true}
 	c.t.settings = append(c.t.settings, s)
 	return s
@@ -100,6 +101,19 @@ func (c *supervisorConf) has(section, key string) bool {
 	return given || slices.ContainsFunc(c.added[section], func(o *option) bool { return o.key == key })
 }
 
+// indent aligns new lines with the last option or header up to a line. With less indentation, they would take the
+// lines below them as their continuation.
+func (c *supervisorConf) indent(at int, text string) (indented string) {
+	for at > 0 && !c.written.Lines[at].Header && (c.written.Lines[at].Key == "" || c.written.Lines[at].Continues) {
+		at--
+	}
+	code := c.written.Lines[at].Code
+	for line := range strings.Lines(text) {
+		indented += code[:len(code)-len(strings.TrimLeft(code, " \t"))] + line
+	}
+	return indented
+}
+
 func (c *supervisorConf) render() string {
 	for _, span := range slices.Backward(c.written.Sections) {
 		text, noted := "", map[*setting]bool{}
@@ -107,7 +121,7 @@ func (c *supervisorConf) render() string {
 			if s := o.from[0]; !noted[s] {
 				noted[s], text = true, text+s.note()
 			}
-			text += o.key + "=" + o.value + "\n"
+			text += c.indent(span.To-1, o.key+"="+o.value+"\n")
 		}
 		c.before[span.To] = text + c.before[span.To]
 		delete(c.added, span.Name)
@@ -123,10 +137,8 @@ func (c *supervisorConf) render() string {
 
 // translateStartup replaces the options of supervisord-dependent-startup in a program.
 func (c *supervisorConf) translateStartup(section string) {
-	const enabledKey, waitKey, priorityKey = "dependent_startup", "dependent_startup_wait_for", "dependent_startup_inherit_priority"
-	enabled, wait, priority := c.setting(section, enabledKey), c.setting(section, waitKey), c.setting(section, priorityKey)
-	c.remove(section, enabledKey, waitKey, priorityKey)
-	priority.keep("dependencies come before priority")
+	enabled, wait := c.takeOption(section, "dependent_startup"), c.takeOption(section, "dependent_startup_wait_for")
+	c.takeOption(section, "dependent_startup_inherit_priority").keep("dependencies come before priority")
 	if !enabled.isTrue() {
 		settings{enabled, wait}.judge(same, "the plugin does not start this program")
 		return
@@ -145,7 +157,7 @@ func (c *supervisorConf) translateStartup(section string) {
 			continue
 		case states == "exited":
 			wait.differ("%s must end with one of its exitcodes", name)
-			if _, given := c.own.Lookup(target, "startsecs"); c.own.Has(target) && !given && !c.has(target, "startsecs") {
+			if c.own.Has(target) && !c.has(target, "startsecs") {
 				c.add(target, "startsecs", "0", enabled)
 			}
 			name += "(exited)"
@@ -188,7 +200,8 @@ func (c *supervisorConf) programs(pattern string) (sections []string, err error)
 	for _, section := range c.all.Sections() {
 		kind, name, _ := strings.Cut(section, ":")
 		group := cmp.Or(groupOf[name], name)
-		if !among(kind, "program fcgi-program") || !slices.Contains([]string{"*", name, group + ":" + name, group + ":*"}, pattern) {
+		names := []string{"*", name, group + ":" + name, group + ":*"}
+		if !among(kind, "program fcgi-program") || !slices.Contains(names, pattern) {
 			continue
 		}
 		if !c.own.Has(section) {

@@ -19,7 +19,8 @@ func parseProcfile(f source) (settings, error) {
 		name, line, _ := strings.Cut(s.value, ":")
 		s.name, s.value = strings.TrimSpace(name), strings.TrimSpace(line)
 		if !consistsOf(s.name, letters+digits+"_-.") || s.value == "" {
-			return nil, s.errorf("the line is not NAME: COMMAND. Write a name such as web before it, or a # for a comment")
+			return nil, s.errorf("the line is not NAME: COMMAND. Write a name such as web before it, or a # for a " +
+				"comment")
 		}
 	}
 	return all, nil
@@ -48,6 +49,7 @@ func (t *translation) addProcfile(f source) error {
 		}
 		p := t.newProgram(s.name, f.path, settings{s})
 		p.group = filepath.Base(f.folder())
+		p.remark = "the daemon restarts a program that ends; foreman stops all the others"
 		p.set("command", serverCommand("/bin/sh", "", s.value), s)
 		p.set("directory", f.folder())
 		p.set("autorestart", "true")
@@ -57,10 +59,12 @@ func (t *translation) addProcfile(f source) error {
 			p.extend("env_files", dotEnv.value, dotEnv)
 		}
 		p.setEnv("PORT", strconv.Itoa(port+portStep*len(programs)), nil)
+		p.setEnv("PS", s.name+".1", nil)
 		programs = append(programs, p)
 	}
 	if release := findProgram(programs, "release"); release != nil {
 		release.runOnce()
+		release.remark = ""
 		release.settings.judge(differs, "it runs once after each start of the daemon, before the other programs")
 		for _, p := range programs {
 			if p != release {

@@ -22,6 +22,7 @@ type program struct {
 	file     string
 	group    string // "" for none
 	section  string // assignNames makes it unique
+	remark   string // a difference that all programs of this source have
 	settings settings
 	options  []*option
 	env      []variable

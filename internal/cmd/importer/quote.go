@@ -29,13 +29,13 @@ func isVariableName(name string) bool {
 	return consistsOf(name, letters+digits+"_") && !consistsOf(name[:1], digits)
 }
 
-// quote makes one word of a text, for the daemon and for a shell. Blanks are always within single quotes, unless the
-// text has nothing that escape must guard.
+// quote makes one word of a text, for the daemon and for a shell. Double quotes are only for a text in which escape
+// needs no filler.
 func quote(word string) string {
 	switch {
 	case isPlainWord(word):
 		return word
-	case strings.Contains(word, "'") && !strings.ContainsAny(word, "\"\\$`!;#\n"):
+	case strings.Contains(word, "'") && !strings.ContainsAny(word, "\"\\$`!;#%\n"):
 		return `"` + word + `"`
 	}
 	return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
@@ -49,13 +49,13 @@ func joinWords(words ...string) string {
 	return strings.Join(quoted, " ")
 }
 
-// shellWords are the keywords and built-in commands that exec cannot run.
-const shellWords = `. : alias break case cd command continue declare eval exec exit export for hash if local read
-	readonly return set shift source time trap type ulimit umask unset until wait while`
+// shellWords are keywords and built-in commands. exec cannot run them, or runs a file that behaves differently.
+const shellWords = `. : alias break case cd command continue coproc declare echo eval exec exit export for hash if kill
+	let local printf pwd read readonly return set shift source test time trap type ulimit umask unset until wait while`
 
 // execLine rewrites a shell line that is one simple command, so that the command replaces the shell.
 func execLine(line string) (rewritten string, simple bool) {
-	if strings.ContainsAny(line, ";&|()`\n") {
+	if strings.ContainsAny(strings.ReplaceAll(line, ">&", ""), ";&|()`\n") {
 		return line, false
 	}
 	for rest := line; ; {
@@ -98,7 +98,7 @@ func escape(value, filler string) string {
 	var b strings.Builder
 	last := '\n'
 	for _, r := range value {
-		blank, afterBlank := unicode.IsSpace(r), unicode.IsSpace(last)
+		blank, afterBlank := isBlank(r), isBlank(last)
 		if afterBlank && (r == ';' || r == '#' || r == '\n') || last == '\n' && blank {
 			b.WriteString(filler)
 		}
@@ -113,11 +113,15 @@ func escape(value, filler string) string {
 			b.WriteRune(r)
 		}
 	}
-	if value != "" && unicode.IsSpace(last) {
+	if value != "" && isBlank(last) {
 		b.WriteString(filler)
 	}
-	return b.String()
+	// The reader replaces %(here)s before it looks at %%.
+	return strings.ReplaceAll(b.String(), "%%(here)s", "%%"+filler+"(here)s")
 }
+
+// isBlank is Python's idea of white space, which the reader shares.
+func isBlank(r rune) bool { return unicode.IsSpace(r) || r >= 0x1c && r <= 0x1f }
 
 const (
 	commandFiller = "''"                 // ends a quotation and begins the next
@@ -129,7 +133,8 @@ func (v variable) pair() (string, bool) {
 	for _, mark := range []string{`"`, `'`} {
 		text := v.name + "=" + mark + v.value + mark
 		pairs, err := ini.Pairs(text)
-		if err == nil && !strings.Contains(v.value, mark) && len(pairs) == 1 && pairs[0] == (ini.Pair{Key: v.name, Value: v.value}) {
+		unchanged := err == nil && len(pairs) == 1 && pairs[0] == ini.Pair{Key: v.name, Value: v.value}
+		if unchanged && !strings.Contains(v.value, mark) {
 			return text, true
 		}
 	}

@@ -3,11 +3,11 @@ package importer
 import (
 	"errors"
 	"fmt"
+	"os"
 	"slices"
 	"strings"
 
 	"github.com/supvisors/supvisors/internal/config"
-	"github.com/supvisors/supvisors/internal/config/ini"
 	"github.com/supvisors/supvisors/internal/process"
 )
 
@@ -52,6 +52,9 @@ func (t *translation) sections() (all []string) {
 func (p *program) render() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "; from %s\n[program:%s]\n", oneLine(p.file), p.section)
+	if p.remark != "" {
+		fmt.Fprintf(&b, "; %s\n", p.remark)
+	}
 	noted := map[*setting]bool{}
 	writeNotes := func(all settings) {
 		for _, s := range all {
@@ -105,10 +108,10 @@ func (o *option) isCommand() bool {
 // removeRefused loads the sections as the daemon does, and turns each option that it refuses into a note. The daemon
 // hides some mistakes behind others, so this takes several rounds.
 func (t *translation) removeRefused() error {
-	const path = "/imported.conf"
+	const path = os.DevNull // it must exist, and is not read
 	for {
 		text := "[supervisord]\nlogfile=/dev/null\npidfile=/dev/null\n" + strings.Join(t.sections(), "")
-		_, err := config.LoadDraft(path, config.Flags{}, ini.Draft{path: []byte(text)})
+		_, err := config.LoadWith(path, config.Flags{}, func(string) ([]byte, error) { return []byte(text), nil })
 		refusal, ok := errors.AsType[*config.Error](err)
 		if !ok {
 			return err
@@ -138,9 +141,7 @@ func (p *program) giveUp(key, reason string) bool {
 			"itself. Create the user, and import again", o.value)
 		o.value = "nobody"
 		p.set("autostart", "false")
-		if job := p.option("schedule"); job != nil {
-			p.remove("schedule", fmt.Sprintf("the user is missing. After you have set it, add schedule=%s", job.value))
-		}
+		p.remove("schedule", "the job has no schedule until its user exists")
 	default:
 		reason, _, _ = strings.Cut(reason, " in section '")
 		p.remove(key, fmt.Sprintf("the daemon refuses %s=%s: %s. Correct that, and add the option", key, o.value,

@@ -84,6 +84,8 @@ func (v *service) extendWithWords(key string, all settings) {
 	}
 }
 
+const noExceptions = "capabilities takes no list of exceptions. List those that the program needs"
+
 // setCapabilities never grants more than systemd does. Root has the bounding set, and other users the ambient one.
 func (v *service) setCapabilities() {
 	bounding, ambient := v.list("CapabilityBoundingSet"), v.list("AmbientCapabilities")
@@ -97,13 +99,13 @@ func (v *service) setCapabilities() {
 		})
 		if from = append(ambient, limits...); inverted {
 			granted = nil
-			ambient.judge(leftOut, "capabilities takes no list of exceptions. List those that the program needs")
+			ambient.judge(leftOut, noExceptions)
 		}
 		if limits != nil && (open || len(granted) < len(allowed)) {
 			bounding.judge(differs, "the program keeps only its ambient capabilities, and files can give it no others")
 		}
 	} else if ambient.judge(same, "root has all capabilities of its bounding set"); open {
-		bounding.judge(leftOut, "capabilities takes no list of exceptions. List those that the program needs")
+		bounding.judge(leftOut, noExceptions)
 		return
 	}
 	if len(from) == 0 {
@@ -124,7 +126,8 @@ func capabilityNames(all settings) (names []string, inverted bool) {
 		}
 		for _, word := range splitUnitWords(strings.ToLower(list)) {
 			name := strings.TrimPrefix(word, "cap_")
-			if names = slices.DeleteFunc(names, func(other string) bool { return other == name }); exceptions == inverted {
+			names = slices.DeleteFunc(names, func(other string) bool { return other == name })
+			if exceptions == inverted {
 				names = append(names, name)
 			}
 		}

@@ -120,7 +120,7 @@ type verdict struct {
 func (all settings) judgeRest(verdicts []verdict) {
 	for _, v := range verdicts {
 		for _, s := range all {
-			if s.result == unjudged && among(s.name, v.names) {
+			if s != nil && s.result == unjudged && among(s.name, v.names) {
 				s.judge(v.result, "%s", v.text)
 			}
 		}

@@ -9,10 +9,6 @@ import (
 func (p *program) addSocket(u *unit) {
 	p.settings = slices.Concat(p.settings, u.settings)
 	all := u.section("Socket")
-	if all.last("Accept").isTrue() {
-		all.judge(leftOut, "the daemon starts no process for each connection. Keep this socket under systemd")
-		return
-	}
 	prefix, files := "", false
 	if name := all.last("FileDescriptorName"); name.or("") != "" {
 		prefix = u.expand(name.value, name) + "="

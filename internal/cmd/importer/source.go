@@ -72,7 +72,8 @@ func decode(path string, data []byte) (source, error) {
 		f.lines = append(f.lines, text)
 		guessed := !wide && strings.TrimSpace(line.Code) != "" && !isASCII(text) && !bytes.Contains(data, []byte(text))
 		if err == nil && (guessed || strings.Contains(text, "\x00")) {
-			err = fmt.Errorf("%s:%d: the line is not in UTF-8. Save the file as UTF-8, for example with iconv", path, i+1)
+			err = fmt.Errorf("%s:%d: the line is not in UTF-8. Save the file as UTF-8, for example with iconv",
+				path, i+1)
 		}
 	}
 	return f, err

@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-const onlyGrants = "the daemon can grant paths, but not forbid some. List what the program needs in writable or readable"
+const onlyGrants = "the daemon can only grant paths. List those that the program needs in writable or readable"
 
 // sandboxing are the protections without a counterpart.
 const sandboxing = `Protect* Private* Restrict* SystemCall* LockPersonality MemoryDenyWriteExecute RemoveIPC
@@ -16,17 +16,25 @@ const sandboxing = `Protect* Private* Restrict* SystemCall* LockPersonality Memo
 var unitVerdicts = []verdict{
 	{"Description Documentation", same, "it describes the unit and changes nothing"},
 	{"WantedBy RequiredBy", same, "the program starts with the daemon or by its schedule"},
+	{"DefaultDependencies IgnoreOnIsolate", same, "programs take no part in the boot order"},
+	{"PassEnvironment", same, "the program gets all variables of the daemon"},
+	{"UnsetEnvironment", leftOut, "the program gets all variables of the daemon. Put env -u NAME before the command"},
+	{"RuntimeDirectoryPreserve", leftOut,
+		"the daemon removes the folder after each run. Use state_directory to keep it"},
 	{"NotifyAccess", same, "every process of the program can notify"},
 	{"SyslogIdentifier", same, "the log has the name of the program"},
 	{"Alias Also DefaultInstance", leftOut, "a program has one name. Use that one, and import the other units too"},
-	{"ExecReload ReloadSignal", leftOut, "the daemon has no reload command. Use supervisorctl signal HUP, or a restart"},
+	{"ExecReload ReloadSignal", leftOut,
+		"the daemon has no reload command. Use supervisorctl signal HUP, or a restart"},
 	{"PIDFile GuessMainPID", leftOut, "the daemon knows the pid of its child. Keep the program in the foreground"},
 	{"Before", leftOut, "the later program names the order. Add depends_on there"},
 	{"Conflicts", leftOut, "the daemon does not keep programs apart. Give one of them autostart=false"},
-	{"OnFailure OnSuccess FailureAction SuccessAction StartLimitAction", leftOut, "use post_stop, or a [notify:x] section"},
+	{"OnFailure OnSuccess FailureAction SuccessAction StartLimitAction", leftOut,
+		"use post_stop, or a [notify:x] section"},
 	{"Condition* Assert* RequiresMountsFor", leftOut, "the program starts without this check. Write it as pre_start"},
 	{"LoadCredential* SetCredential* ImportCredential", leftOut, "the daemon has no credentials. Use secret_env"},
-	{"LogsDirectory CacheDirectory ConfigurationDirectory", leftOut, "the daemon does not create this folder. Create it"},
+	{"LogsDirectory CacheDirectory ConfigurationDirectory", leftOut,
+		"the daemon does not create this folder. Create it"},
 	{"StateDirectoryMode RuntimeDirectoryMode", leftOut, "the daemon chooses the mode. Call chmod in pre_start"},
 	{"ProtectHome ReadOnly* Inaccessible*", leftOut, onlyGrants},
 	{"IPAddress* SocketBind*", leftOut, "the daemon does not filter the network. Use a firewall rule for the user"},
@@ -36,7 +44,7 @@ var unitVerdicts = []verdict{
 	{"IOScheduling* CPUScheduling*", leftOut, "the daemon sets only nice. Put ionice or chrt before the command"},
 	{"CPU* IO* BlockIO* Memory* Startup* Allowed* Slice", leftOut,
 		"the daemon has no such limit. Use cpu_max, memory_max or nice, or set it in the unit of the daemon"},
-	{"RandomizedDelaySec FixedRandomDelay", leftOut, "the job starts on time. Give each host its own minute"},
+	{"RandomizedDelaySec FixedRandomDelay", leftOut, noRandomDelay},
 	{"AccuracySec", same, "the job starts on time"},
 	{"Listen*", leftOut, "the daemon passes only TCP and Unix stream sockets. Let the program open this one"},
 }
@@ -54,7 +62,8 @@ func (t *translation) translateUnits() error {
 			s.leaveOut("the unit is empty or masked, so it becomes no program. Remove it from the import")
 			t.settings = append(t.settings, s)
 		case strings.HasSuffix(u.stem(), "@"):
-			u.settings.judge(leftOut, "a template needs an instance. Import %sNAME%s, which need not exist", u.stem(), u.kind())
+			u.settings.judge(leftOut, "a template needs an instance. Import %sNAME%s, which need not exist",
+				u.stem(), u.kind())
 		case u.kind() == ".service":
 			t.translateService(u)
 		}
@@ -62,8 +71,12 @@ func (t *translation) translateUnits() error {
 	for _, u := range t.units {
 		switch target := triggers[u]; {
 		case u.kind() == ".service":
+		case u.section("Socket").last("Accept").isTrue():
+			u.settings.judge(leftOut, "the daemon starts no process for each connection. Keep this socket under "+
+				"systemd")
 		case target == nil || target.program == nil:
-			u.settings.judge(leftOut, "its service %s is no program. Put that unit beside it, or remove this one", u.triggered())
+			u.settings.judge(leftOut, "its service %s is no program. Put that unit beside it, or remove this one",
+				u.triggered())
 		case u.kind() == ".timer":
 			target.program.addTimer(u)
 		default:
@@ -73,7 +86,7 @@ func (t *translation) translateUnits() error {
 	for _, u := range t.units {
 		t.addUnitDependencies(u)
 		for _, s := range u.settings {
-			if s.result == unjudged && (s.value == "" || s.isFalse()) && among(s.name, offByDefault) {
+			if s.result == unjudged && s.isUnitDefault() {
 				s.keep("the default")
 			}
 		}
@@ -82,8 +95,13 @@ func (t *translation) translateUnits() error {
 	return nil
 }
 
-const offByDefault = sandboxing + " NoNewPrivileges DynamicUser PermissionsStartOnly Persistent Accept User Group Limit* " +
-	"Nice OOMScoreAdjust CPUQuota"
+// isUnitDefault reports whether a setting only restates a default. Other zeros and blanks can be limits.
+func (s *setting) isUnitDefault() bool {
+	const switches = `Protect* Private* Restrict* LockPersonality MemoryDenyWriteExecute RemoveIPC NoNewPrivileges
+		DynamicUser PermissionsStartOnly Persistent Accept RuntimeDirectoryPreserve RandomizedDelaySec`
+	return s.value == "" && s.section != "" || s.isFalse() && among(s.name, switches) ||
+		s.name == "StandardInput" && s.value == "null"
+}
 
 // triggered returns the name of the service that a timer or a socket starts.
 func (u *unit) triggered() string {
@@ -139,7 +157,8 @@ func (t *translation) addUnitDependencies(u *unit) {
 			switch other := t.findUnit(u, name); {
 			case among(name, bootUnits) || other != nil && (other.kind() != ".service" || other.stem() == u.stem()):
 			case other == nil || other.program == nil || u.program == nil:
-				s.leaveOut("%s is not among the imported programs. Import it too, or name it in the unit of the daemon", name)
+				s.leaveOut("%s is not among the imported programs. Import it too, or name it in the unit of the "+
+					"daemon", name)
 			default:
 				u.program.addUnitDependency(s, other.program)
 			}
@@ -165,12 +184,12 @@ func (p *program) addUnitDependency(s *setting, target *program) {
 			s.leaveOut("depends_on would also start %s. Add it if the program needs that", target.name)
 			return
 		}
-		s.differ("the program also starts %s, and waits until that succeeds", target.name)
+		s.differ(alsoStarts, target.name)
 	case "BindsTo":
 		key = "restart_with"
 	case "PartOf":
 		key = "restart_with"
-		s.differ("the program also starts %s, and waits until that succeeds", target.name)
+		s.differ(alsoStarts, target.name)
 	default:
 		if !target.oneShot {
 			s.differ("a stop of %s does not stop this program. For that, use restart_with", target.name)

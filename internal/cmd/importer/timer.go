@@ -2,6 +2,7 @@ package importer
 
 import (
 	"errors"
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -9,16 +10,24 @@ import (
 	"github.com/supvisors/supvisors/internal/process/schedule"
 )
 
+const noRandomDelay = "jobs start on time. Give each host its own minute"
+
 // addTimer makes the program a job. If no time can be translated, the job runs only when a user starts it.
 func (p *program) addTimer(u *unit) {
 	p.settings = slices.Concat(p.settings, u.settings)
+	for _, s := range p.settings.named("WantedBy") {
+		if filepath.Ext(s.file) == ".service" {
+			s.differ("only the timer starts the job. If the service is enabled too, set autostart=true")
+		}
+	}
 	all := u.section("Timer")
 	if !p.has("schedule") {
 		p.set("autostart", "false")
 	}
-	for _, s := range all.list("OnCalendar", "OnUnitActiveSec", "OnUnitInactiveSec", "OnBootSec", "OnStartupSec", "OnActiveSec") {
+	const once, repeated = "OnBootSec OnStartupSec OnActiveSec", " OnCalendar OnUnitActiveSec OnUnitInactiveSec"
+	for _, s := range all.list(strings.Fields(once + repeated)...) {
 		switch {
-		case among(s.name, "OnBootSec OnStartupSec OnActiveSec"):
+		case among(s.name, once):
 			p.set("autostart", "true", s)
 			s.differ("the job runs at each start of the daemon, without a delay")
 		case p.has("schedule"):

@@ -13,7 +13,7 @@ import (
 	"github.com/supvisors/supvisors/internal/config/ini"
 )
 
-// nested is the value of a mapping or a list in notes, which do not repeat its content: it can have secrets.
+// nested is the value of a mapping or a list. Notes do not repeat its content, which can have secrets.
 const nested = "…"
 
 // parseYAML returns the document as a tree of settings, with aliases and merge keys resolved.
@@ -131,6 +131,10 @@ func (s *setting) items() settings {
 		return nil
 	}
 	return s.children
+}
+
+func (all settings) without(one *setting) settings {
+	return slices.DeleteFunc(slices.Clone(all), func(s *setting) bool { return s == one })
 }
 
 // flatten replaces the mappings that are in a list by their children, named PARENT.CHILD.

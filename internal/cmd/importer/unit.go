@@ -25,7 +25,8 @@ func (u *unit) stem() string { return strings.TrimSuffix(u.name, u.kind()) }
 
 // section returns the settings of some sections.
 func (u *unit) section(names ...string) settings {
-	return slices.DeleteFunc(slices.Clone(u.settings), func(s *setting) bool { return !slices.Contains(names, s.section) })
+	elsewhere := func(s *setting) bool { return !slices.Contains(names, s.section) }
+	return slices.DeleteFunc(slices.Clone(u.settings), elsewhere)
 }
 
 // list returns the settings of a list that count: those after the last empty one.
@@ -177,6 +178,9 @@ func parseUnit(f source) (all settings, err error) {
 		}
 		name, value, assigns := strings.Cut(text, "=")
 		s.name, s.value = strings.TrimSpace(name), strings.TrimSpace(value)
+		if among(s.name, "SetCredential*") {
+			s.value = nested // a secret
+		}
 		if !assigns {
 			s.section = ""
 			s.leaveOut("the line has no =, so systemd ignores it too. Correct or remove it")

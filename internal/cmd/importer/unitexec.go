@@ -1,7 +1,6 @@
 package importer
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 )
@@ -39,7 +38,8 @@ func (v *service) step(s *setting, words []string) step {
 		s.differ("the command has the user and the limits of the program, not full rights")
 	}
 	if strings.Contains(prefixes, "|") {
-		return step{words: []string{"/bin/sh", "-c", quote(strings.Join(append([]string{path}, args...), " "))}, mayFail: c.mayFail}
+		c.words = []string{"/bin/sh", "-c", quote(path + " " + strings.Join(args, " "))}
+		return c
 	}
 	for _, arg := range args {
 		switch {
@@ -97,7 +97,13 @@ func (v *service) addArgument(c *step, arg string) {
 
 // daemonVariable returns the daemon's name for a variable that systemd sets.
 func daemonVariable(name string) string {
-	return cmp.Or(map[string]string{"MAINPID": "SUPERVISOR_PID", "EXIT_STATUS": "SUPERVISOR_EXIT_STATUS"}[name], name)
+	switch name {
+	case "MAINPID":
+		return "SUPERVISOR_PID"
+	case "EXIT_STATUS":
+		return "SUPERVISOR_EXIT_STATUS"
+	}
+	return name
 }
 
 // chain returns one command that runs the steps in turn, until one fails. A shell reads the variables of environment
@@ -153,7 +159,8 @@ func (v *service) setCommands() bool {
 	v.setHook("pre_stop", stop) // not stop_command, because systemd sends the signal afterwards
 	v.setHook("post_stop", stopped)
 	if s := v.last("PermissionsStartOnly"); s.isTrue() {
-		s.leaveOut("all commands have the user of the program. Use runtime_directory or state_directory to make folders")
+		s.leaveOut("all commands have the user of the program. Use runtime_directory or state_directory to make " +
+			"folders")
 	}
 	return true
 }

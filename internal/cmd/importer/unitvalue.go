@@ -59,7 +59,10 @@ func cutEscape(text string) (decoded, rest string) {
 func (u *unit) words(s *setting) []string {
 	words := splitUnitWords(s.or(""))
 	for i, word := range words {
-		words[i] = u.expand(word, s)
+		fit := strings.ToValidUTF8(strings.ReplaceAll(word, "\r", ""), "")
+		if words[i] = u.expand(fit, s); fit != word {
+			s.differ("supervisord.conf cannot hold a carriage return or bytes that are not UTF-8. Use a script")
+		}
 	}
 	return words
 }
@@ -96,7 +99,8 @@ func (u *unit) specifier(letter byte) (string, bool) {
 		manager = account
 	}
 	values := map[byte]string{
-		'%': "%", 'n': u.name, 'N': u.stem(), 'p': prefix, 'P': unescape(prefix), 'i': instance, 'I': unescape(instance),
+		'%': "%", 'n': u.name, 'N': u.stem(), 'p': prefix, 'P': unescape(prefix), 'i': instance,
+		'I': unescape(instance),
 		'j': prefix[strings.LastIndex(prefix, "-")+1:], 'f': "/" + unescape(instance), 'H': hostName,
 		'h': manager.HomeDir, 'u': manager.Username, 'U': manager.Uid, 'G': manager.Gid, 'T': "/tmp", 'V': "/var/tmp",
 		'y': absolute(u.path), 'Y': filepath.Dir(absolute(u.path)),
@@ -123,7 +127,8 @@ var spanUnits = []struct {
 }{
 	{"us usec µs", time.Microsecond}, {"ms msec", time.Millisecond}, {"s sec second seconds", time.Second},
 	{"m min minute minutes", time.Minute}, {"h hr hour hours", time.Hour}, {"d day days", 24 * time.Hour},
-	{"w week weeks", 7 * 24 * time.Hour}, {"M month months", 2629800 * time.Second}, {"y year years", 31557600 * time.Second},
+	{"w week weeks", 7 * 24 * time.Hour}, {"M month months", 2629800 * time.Second}, {"y year years",
+		31557600 * time.Second},
 }
 
 // parseSpan reads a time span of systemd.time(7), such as "1min 5s". A bare number is seconds.

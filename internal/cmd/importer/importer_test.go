@@ -1,0 +1,142 @@
+package importer
+
+import (
+	"encoding/json"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"unicode/utf16"
+)
+
+type files map[string]string
+
+// run imports in a new working directory with the files. In the output, DIR stands for that directory.
+func run(t *testing.T, given files, args ...string) (stdout, stderr string, status int) {
+	t.Helper()
+	dir := t.TempDir()
+	t.Chdir(dir)
+	for name, text := range given {
+		if err := os.MkdirAll(filepath.Dir(name), 0o755); err != nil {
+			t.Fatal(err)
+		}
+		if err := os.WriteFile(name, []byte(strings.ReplaceAll(text, "DIR", dir)), 0o755); err != nil {
+			t.Fatal(err)
+		}
+	}
+	var out, err strings.Builder
+	status = Main(args, &out, &err)
+	return strings.ReplaceAll(out.String(), dir, "DIR"), err.String(), status
+}
+
+// story is an import, and what its output must have. Each line of want begins a line of the output. With a ! before
+// it, it is nowhere in the output.
+type story struct {
+	name  string
+	files files
+	args  string // "" for the folder
+	want  string
+}
+
+func check(t *testing.T, stories []story) {
+	for _, s := range stories {
+		t.Run(s.name, func(t *testing.T) {
+			if s.args == "" {
+				s.args = "."
+			}
+			out, stderr, status := run(t, s.files, strings.Fields(s.args)...)
+			if noted := strings.Contains(out, "; differs: ") || strings.Contains(out, "; left out: "); status > 1 ||
+				noted != (status == 1) {
+				t.Fatalf("status %d: %s\n%s", status, stderr, out)
+			}
+			for line := range strings.Lines(s.want) {
+				line = strings.Trim(line, "\t\n")
+				if absent, ok := strings.CutPrefix(line, "!"); ok && strings.Contains(out, absent) ||
+					!ok && !strings.Contains("\n"+out, "\n"+line) {
+					t.Errorf("want %s in\n%s", line, out)
+				}
+			}
+		})
+	}
+}
+
+func TestNames(t *testing.T) {
+	const unit = "[Service]\nExecStart=/bin/true\n"
+	check(t, []story{
+		{"two files share one", files{"a/web.service": unit, "b/web.service": unit}, "a b",
+			"[group:a]\nprograms=a-web\n[program:b-web]\nprocess_name=web"},
+		{"a group and a program share one", files{"shop.service": unit, "cron.d/shop": "@daily root /bin/true\n"},
+			"cron.d shop.service", "[program:shop]\n[group:shop-2]"},
+		{"a file counts once", files{"web.service": unit, "notes": "Call: Eve\n"}, ". web.service",
+			"[program:web]\n![group\n!Call"},
+	})
+}
+
+func TestRefusedOptions(t *testing.T) {
+	check(t, []story{
+		{"a missing user does not become root", files{"a.service": "[Service]\nExecStart=/bin/true\nUser=no-such-user\n",
+			"a.timer": "[Timer]\nOnCalendar=daily\n"}, "",
+			"user=nobody\nautostart=false\n; left out: User=no-such-user: this host has no user\n!schedule="},
+		{"wrong values", files{"a.service": "[Service]\nExecStart=/bin/true\nNice=99\nStandardOutput=file:/no/such/a\n"}, "",
+			"; left out: Nice=99: the daemon refuses\n; left out: StandardOutput="},
+		{"a cycle", files{"a.service": "[Unit]\nRequires=a2.service\n[Service]\nExecStart=/bin/true\n",
+			"a2.service": "[Unit]\nRequires=a.service\n[Service]\nExecStart=/bin/true\n"}, "",
+			"; left out: Requires=a2.service: the daemon refuses\ndepends_on=a"},
+	})
+}
+
+func TestErrors(t *testing.T) {
+	for name, c := range map[string]struct{ text, want string }{
+		"Procfile":              {"web: a\nnode index.js\n", "Procfile:2: the line is not NAME: COMMAND"},
+		"Procfile.dev":          {"# caf\xe9\nweb: echo caf\xe9\n", "Procfile.dev:2: the line is not in UTF-8"},
+		"crontab":               {"@daily a\n61 * * * * a\n", "crontab:2: "},
+		"cron.d/a":              {"@daily /bin/true\n", "cron.d/a:1: a job of a system crontab needs a user"},
+		"a.service":             {"\nExecStart=/bin/true\n", "a.service:2: a section"},
+		"process-compose.yaml":  {"processes:\n  a: 1\n  a: 2\n", "process-compose.yaml:3: the file is not valid YAML"},
+		"ecosystem.config.json": {"{\n\"apps\": [,]}", "ecosystem.config.json:2: the file is not valid JSON"},
+		"ecosystem.config.js":   {"module.exports = {}", "node -e "},
+		"a.conf":                {"[program:a]\nnonsense\n", "a.conf:2: "},
+		"notes":                 {"Call Eve\n", "notes:1: not recognised"},
+	} {
+		out, stderr, status := run(t, files{name: c.text}, name)
+		if status != 2 || out != "" || !strings.Contains(stderr, c.want) {
+			t.Errorf("%s: status %d, %q, %q; want %q", name, status, out, stderr, c.want)
+		}
+	}
+}
+
+func TestEncodings(t *testing.T) {
+	for name, text := range map[string]string{
+		"Procfile":  "# note\nweb: echo é\n",
+		"jobs":      "A=é\n@daily echo\n",
+		"a.service": "[Service]\nExecStart=/bin/echo \\\n é\n",
+		"a.yml":     "processes:\n  a:\n    command: echo é\n",
+		"a.json":    "{\"apps\": [\n{\"script\": \"é.js\"}]}\n",
+		"a.conf":    "[program:a]\ncommand=é\n",
+	} {
+		wide := "\xff\xfe"
+		for _, unit := range utf16.Encode([]rune(text)) {
+			wide += string([]byte{byte(unit), byte(unit >> 8)})
+		}
+		want, _, _ := run(t, files{"app/" + name: text}, "app/"+name)
+		for _, variant := range []string{"\ufeff" + text, wide, strings.TrimSpace(text),
+			strings.ReplaceAll(text, "\n", "\r\n"), strings.ReplaceAll(text, "\n", "\r")} {
+			if got, stderr, _ := run(t, files{"app/" + name: variant}, "app/"+name); got != want || want == "" {
+				t.Errorf("%q gives\n%s%s\nwant\n%s", variant, got, stderr, want)
+			}
+		}
+	}
+}
+
+func TestReport(t *testing.T) {
+	given := files{"a.service": "[Service]\nExecStart=/bin/true\nRestart=on-abort\nNew=1\n"}
+	out, _, status := run(t, given, "a.service", "--report", "-o", "json")
+	var rows []struct{ Name, Result string }
+	if err := json.Unmarshal([]byte(out), &rows); err != nil || status != 1 || len(rows) != 3 ||
+		rows[0].Result != "same" || rows[1].Result != "differs" || rows[2].Result != "left out" {
+		t.Errorf("status %d, %v: %s", status, err, out)
+	}
+	if out, _, _ = run(t, given, "--report", "a.service"); !strings.HasPrefix(out, "a.service:2  ExecStart  same ") {
+		t.Error(out)
+	}
+}
