@@ -16,8 +16,7 @@ var composeVerdicts = []verdict{
 	{"ordered_shutdown", same, "the daemon stops dependents first"},
 	{"log_*", leftOut, "each program has its own log. Set stdout_logfile and log_format"},
 	{"is_tty is_foreground is_interactive", leftOut, "programs have no terminal. Run this one by hand if it needs one"},
-	{"is_elevated", leftOut, "the program has the user of the daemon. Run the daemon as root, and set user for the " +
-		"others"},
+	{"is_elevated", leftOut, "the program has the user of the daemon. Run the daemon as root for this one"},
 	{"env_cmds", leftOut, "the daemon runs no commands for variables. Set them in command"},
 	{"extends", leftOut, "the import does not merge definitions. Copy the missing options into this section"},
 	{"readiness_probe.* liveness_probe.*", leftOut,

@@ -61,8 +61,7 @@ func (c *composeProcess) setProbes() {
 		failures := c.last("readiness_probe.failure_threshold")
 		patience := delay.number(0) + max(period.number(10), 1)*max(failures.number(3), 1)
 		c.p.set("ready_timeout", strconv.Itoa(patience), delay, period, failures)
-		c.p.option("ready_check").from[0].differ("the check runs every second, and only until it succeeds. To go " +
-			"on, add alive_check")
+		c.p.option("ready_check").from[0].differ("the check runs every second, and only until it succeeds")
 	} else if s := c.last("ready_log_line"); s.or("") != "" {
 		c.p.set("ready_check", "log:"+regexp.QuoteMeta(s.value), s)
 		c.p.set("ready_timeout", unlimited)

@@ -59,6 +59,7 @@ func TestServiceFolders(t *testing.T) {
 	check(t, []story{
 		{"runit", files{"a/run": "", "a/finish": "", "a/log/run": "exec svlogd -tt main\n", "a/log/main/x": "", "b/run": ""},
 			"", "[program:b]\npost_stop=\nstdout_logfile=DIR/a/log/main/a.log\nlog_format=time\n!256"},
+		{"beside another format", files{"a/run": "", "a/jobs": "@daily b\n"}, "a", "[program:a]\n[group:jobs]"},
 		{"s6", files{"a/run": "", "a/notification-fd": "3\n", "a/down-signal": "SIGHUP\n", "a/timeout-kill": "5000"}, "a",
 			"stopsignal=SIGHUP\nstopwaitsecs=5\n; left out: notification-fd=3"},
 	})

@@ -89,6 +89,7 @@ func TestErrors(t *testing.T) {
 	for name, c := range map[string]struct{ text, want string }{
 		"Procfile":              {"web: a\nnode index.js\n", "Procfile:2: the line is not NAME: COMMAND"},
 		"Procfile.dev":          {"# caf\xe9\nweb: echo caf\xe9\n", "Procfile.dev:2: the line is not in UTF-8"},
+		"b.service":             {"[Servic\x81]\nA=1\n", "b.service:1: the line is not in UTF-8"},
 		"crontab":               {"@daily a\n61 * * * * a\n", "crontab:2: "},
 		"cron.d/a":              {"@daily /bin/true\n", "cron.d/a:1: a job of a system crontab needs a user"},
 		"a.service":             {"\nExecStart=/bin/true\n", "a.service:2: a section"},
@@ -114,12 +115,13 @@ func TestEncodings(t *testing.T) {
 		"a.json":    "{\"apps\": [\n{\"script\": \"é.js\"}]}\n",
 		"a.conf":    "[program:a]\ncommand=é\n",
 	} {
-		wide := "\xff\xfe"
+		little, big := "\xff\xfe", ""
 		for _, unit := range utf16.Encode([]rune(text)) {
-			wide += string([]byte{byte(unit), byte(unit >> 8)})
+			little += string([]byte{byte(unit), byte(unit >> 8)})
+			big += string([]byte{byte(unit >> 8), byte(unit)})
 		}
 		want, _, _ := run(t, files{"app/" + name: text}, "app/"+name)
-		for _, variant := range []string{"\ufeff" + text, wide, strings.TrimSpace(text),
+		for _, variant := range []string{"\ufeff" + text, little, big, strings.TrimSpace(text),
 			strings.ReplaceAll(text, "\n", "\r\n"), strings.ReplaceAll(text, "\n", "\r")} {
 			if got, stderr, _ := run(t, files{"app/" + name: variant}, "app/"+name); got != want || want == "" {
 				t.Errorf("%q gives\n%s%s\nwant\n%s", variant, got, stderr, want)

@@ -16,9 +16,8 @@ type pm2App struct {
 }
 
 var pm2Interpreters = [][2]string{
-	{".js .cjs .mjs", "node"}, {".ts .tsx", "bun"}, {".py", "python3"}, {".sh", "bash"}, {".rb", "ruby"}, {".php",
-		"php"},
-	{".pl", "perl"}, {".coffee", "coffee"},
+	{".js .cjs .mjs", "node"}, {".ts .tsx", "bun"}, {".py", "python3"}, {".sh", "bash"}, {".rb", "ruby"},
+	{".php", "php"}, {".pl", "perl"}, {".coffee", "coffee"},
 }
 
 func (a pm2App) setCommand(folder string) {
@@ -204,8 +203,8 @@ func (a pm2App) setLogs() {
 		a.p.set(key, path, s)
 	}
 	set("stdout_logfile", cmp.Or(a.last("pm_out_log_path"), a.last("out_file", "out", "output", "out_log")))
-	set("stderr_logfile", cmp.Or(a.last("pm_err_log_path"), a.last("error_file", "error", "err", "err_file",
-		"err_log")))
+	set("stderr_logfile", cmp.Or(a.last("pm_err_log_path"),
+		a.last("error_file", "error", "err", "err_file", "err_log")))
 	if both := a.last("log_file", "log"); a.p.has("stdout_logfile") || a.p.has("stderr_logfile") || both.isTrue() {
 		both.leaveOut("the daemon writes no third log with both streams. Use redirect_stderr for one log")
 	} else if both.or("") != "" && !both.isFalse() {

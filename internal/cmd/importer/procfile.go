@@ -19,8 +19,7 @@ func parseProcfile(f source) (settings, error) {
 		name, line, _ := strings.Cut(s.value, ":")
 		s.name, s.value = strings.TrimSpace(name), strings.TrimSpace(line)
 		if !consistsOf(s.name, letters+digits+"_-.") || s.value == "" {
-			return nil, s.errorf("the line is not NAME: COMMAND. Write a name such as web before it, or a # for a " +
-				"comment")
+			return nil, s.errorf("the line is not NAME: COMMAND. Write a name such as web before it")
 		}
 	}
 	return all, nil

@@ -15,8 +15,7 @@ const serviceFiles = `run finish log/run down check notification-fd down-signal 
 	timeout-down max-death-tally type dependencies dependencies.d control producer-for consumer-for lock-fd flag-*`
 
 var serviceVerdicts = []verdict{
-	{"notification-fd", leftOut, "the daemon passes no such descriptor. Remove its use from run, and add a " +
-		"ready_check"},
+	{"notification-fd", leftOut, "the daemon passes no such descriptor. Remove its use, and add a ready_check"},
 	{"control", leftOut, "the daemon sends signals itself. Write the script for a stop as stop_command"},
 	{"dependencies dependencies.d", leftOut, "add depends_on with the programs that it names"},
 	{"producer-for consumer-for", leftOut, "the daemon logs the output itself. Set stdout_logfile"},

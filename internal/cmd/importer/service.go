@@ -112,8 +112,7 @@ func (v *service) setEnvironment() {
 		for _, path := range paths {
 			file, err := readEnvFile(path)
 			if err != nil && assignments != nil && !(optional && errors.Is(err, fs.ErrNotExist)) {
-				s.differ("the file cannot be read now, and environment overrides it. Remove the variables of the " +
-					"file there")
+				s.differ("the file cannot be read now. Remove its variables from environment, which overrides it")
 			}
 			file.noteOddLine(s)
 			maps.Copy(v.fromFiles, file.values)

@@ -1,7 +1,6 @@
 package importer
 
 import (
-	"bytes"
 	"cmp"
 	"errors"
 	"fmt"
@@ -10,6 +9,9 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"unicode/utf8"
+
+	"golang.org/x/text/encoding/unicode"
 
 	"github.com/supvisors/supvisors/internal/config/ini"
 )
@@ -57,30 +59,28 @@ func readError(path string, err error) error {
 }
 
 // decode accepts UTF-8 and UTF-16. It accepts a code page only in comments, because a wrong guess changes a command.
-func decode(path string, data []byte) (source, error) {
-	f := source{path: path}
+func decode(path string, data []byte) (f source, err error) {
+	f.path = path
 	if len(data) > maxFileSize {
 		return f, fmt.Errorf("%s: it has more than %d MB. Check the path", path, maxFileSize>>20)
 	}
-	written, err := ini.ReadWritten(data)
-	if err != nil {
-		return f, fmt.Errorf("%s:1: %w", path, err)
+	text := string(data)
+	if zero := strings.IndexByte(text, 0); zero >= 0 && zero < 4 { // UTF-16, with or without a byte-order mark
+		order := unicode.Endianness(zero%2 == 1)
+		text, _ = unicode.UTF16(order, unicode.UseBOM).NewDecoder().String(text) // it marks damage as U+FFFD
+		text = strings.ReplaceAll(text, "\ufffd", "\xff")
 	}
-	wide := bytes.IndexByte(data, 0) >= 0
-	for i, line := range written.Lines {
-		text := line.Code + line.Comment
-		f.lines = append(f.lines, text)
-		guessed := !wide && strings.TrimSpace(line.Code) != "" && !isASCII(text) && !bytes.Contains(data, []byte(text))
-		if err == nil && (guessed || strings.Contains(text, "\x00")) {
-			err = fmt.Errorf("%s:%d: the line is not in UTF-8. Save the file as UTF-8, for example with iconv",
-				path, i+1)
+	text = strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(text)
+	for line := range strings.Lines(text) {
+		line = strings.TrimPrefix(strings.TrimSuffix(line, "\n"), "\ufeff")
+		f.lines = append(f.lines, line)
+		comment := strings.IndexAny(strings.TrimSpace(line), "#;") == 0
+		if err == nil && (!comment && !utf8.ValidString(line) || strings.Contains(line, "\x00")) {
+			err = fmt.Errorf("%s:%d: the line is not in UTF-8. Save the file as UTF-8, for example with iconv", path,
+				len(f.lines))
 		}
 	}
 	return f, err
-}
-
-func isASCII(text string) bool {
-	return !strings.ContainsFunc(text, func(r rune) bool { return r > '~' })
 }
 
 // addPath translates a path of the command line.
@@ -115,19 +115,18 @@ func (t *translation) addFolder(folder string) error {
 		case among(entry.Name(), ".* log") || isBackup(entry.Name()):
 		case isFile(filepath.Join(path, "run")):
 			found = append(found, t.addServiceFolder(path))
-		case isFile(path) && entry.Name() != "run":
+		case isFile(path) && entry.Name() == "run":
+			found = append(found, t.addServiceFolder(folder))
+		case isFile(path):
 			if err := t.addFile(path, false); err != errUnrecognised {
 				found = append(found, err)
 			}
 		}
 	}
-	switch {
-	case found != nil:
-		return errors.Join(found...)
-	case isFile(filepath.Join(folder, "run")):
-		return t.addServiceFolder(folder)
+	if found == nil {
+		return fmt.Errorf("%s: no file in this folder is recognised. supvisors import --help lists the formats", folder)
 	}
-	return fmt.Errorf("%s: no file in this folder is recognised. supvisors import --help lists the formats", folder)
+	return errors.Join(found...)
 }
 
 func isBackup(name string) bool {

@@ -19,7 +19,7 @@ const nested = "…"
 // parseYAML returns the document as a tree of settings, with aliases and merge keys resolved.
 func parseYAML(f source) (*setting, error) {
 	var document yaml.Node
-	err := yaml.Unmarshal([]byte(f.text()), &document)
+	err := yaml.Unmarshal([]byte(strings.ToValidUTF8(f.text(), "?")), &document) // comments can have a code page
 	if err == nil {
 		err = document.Decode(new(any)) // finds repeated keys, and aliases that contain themselves or explode
 	}

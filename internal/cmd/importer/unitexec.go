@@ -159,8 +159,7 @@ func (v *service) setCommands() bool {
 	v.setHook("pre_stop", stop) // not stop_command, because systemd sends the signal afterwards
 	v.setHook("post_stop", stopped)
 	if s := v.last("PermissionsStartOnly"); s.isTrue() {
-		s.leaveOut("all commands have the user of the program. Use runtime_directory or state_directory to make " +
-			"folders")
+		s.leaveOut("all commands have the user of the program. For folders, use runtime_directory")
 	}
 	return true
 }
