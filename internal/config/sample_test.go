@@ -25,6 +25,9 @@ func sampleWith(wanted func(line string) bool) string {
 	})
 }
 
+// ofThisHost matches the warnings about a release that this host does not have.
+var ofThisHost = regexp.MustCompile(`\[release:shop\] (path: .* is no folder|user: a daemon that runs as root|programs: no process fits)`)
+
 // loadSample reads a sample in a directory with the files that it names.
 func loadSample(t *testing.T, dir, text string) *Config {
 	t.Helper()
@@ -42,9 +45,11 @@ func loadSample(t *testing.T, dir, text string) *Config {
 		t.Fatal(err)
 	}
 	for _, w := range c.Warnings {
-		t.Errorf("warning: %s", w)
+		if !ofThisHost.MatchString(w.String()) {
+			t.Errorf("warning: %s", w)
+		}
 	}
-	c.Path, c.Here, c.source = "", "", nil
+	c.Path, c.Here, c.source, c.Warnings = "", "", nil, nil
 	return c
 }
 

@@ -122,7 +122,7 @@ func (w *Written) classify(l *lexer) {
 	case line.Header:
 		l.section, l.current = name, nil
 		w.Sections = append(w.Sections, Span{Name: name, From: n - 1})
-	case !l.line(line.raw, n):
+	case !l.line(line.Code+line.Comment, n): // not raw: in a code page, "]" can be the second byte of a character
 		return
 	case len(l.bad) == bad:
 		if !line.Continues {

@@ -34,6 +34,7 @@ func TestReplaceKeepsOtherBytes(t *testing.T) {
 func FuzzWritten(f *testing.F) {
 	f.Add("[a]\nx=1\n [b]\n;c\n[d] ; e\r\n y:2\r[f]")
 	f.Add("\ufeff [a]\nx=1 ;\xfc\n\ufeff[b]\n")
+	f.Add("[program:\x9d]\nx=1\n")
 	f.Fuzz(func(t *testing.T, text string) {
 		w, unreadable := ReadWritten([]byte(text))
 		doc, err := Parse("f", text)
