@@ -1,0 +1,215 @@
+// Package lease lets one node at a time own a process, also when the network breaks. It has no goroutine, clock or I/O.
+//
+// Raft orders all grants and renewals. An owner counts its lease from the moment at which it asked for a renewal. Any other node counts from the later moment
+// at which it saw that renewal, and asks for the process only after a whole lease and a margin. The request fails if the lease was renewed meanwhile.
+//
+// The log is never written to a disk. A node has a new raft ID whenever it joins a group, so no disk, lost or old, can make it vote twice. If a group has
+// lost its majority for good, a majority of the voters founds a new one and leaves the old one. The new group grants nothing until the old leases are over.
+package lease
+
+import (
+	"maps"
+	"slices"
+	"time"
+)
+
+// Config describes a node. Nodes are named by their nicks.
+type Config struct {
+	Self   string
+	Voters []string // sorted
+	// All are the nodes that may own a process; nil if that is not known.
+	All    []string
+	Lease  time.Duration
+	Random func() uint64
+}
+
+// Saved is what a node keeps on its disk. Its loss costs nothing while the clocks of the hosts are right, and all nodes have the same lease.
+type Saved struct {
+	Token   int64         `json:"token"`   // the greatest that the node has seen
+	Longest time.Duration `json:"longest"` // of the leases in its last group
+}
+
+// Time is the time of a node.
+type Time struct {
+	Mono time.Duration // of a clock that is never set
+	Unix int64
+}
+
+// Held is a lease that this node has.
+type Held struct {
+	Token int64
+	Until time.Duration
+}
+
+// Effects is what the driver has to do.
+type Effects struct {
+	Save *Saved // nil for no change
+	Send []Message
+}
+
+// Core is the part of one node. The driver calls a method for each event, and then Effects.
+type Core struct {
+	cfg   Config
+	saved Saved
+	now   Time
+	boot  uint64
+
+	group  *group // nil before the first
+	spare  uint64 // the raft ID for the next group
+	fresh  bool   // the node has had no lease and no group since its start
+	hellos map[string]heardHello
+	able   int           // ticks for which this node could have founded a group
+	led    time.Duration // when it last heard a leader, or was one
+
+	wanted map[string]int64 // with the time of a run by a schedule, else 0
+	held   map[string]Held
+	asked  map[uint64]time.Duration // when each request was made, by serial
+	serial uint64
+	urgent bool // a request is not to wait for the next tick
+
+	out Effects
+}
+
+// New returns the core of a node that starts. held are the leases that an earlier daemon has left on this host.
+func New(cfg Config, saved Saved, held map[string]Held, now Time) *Core {
+	c := &Core{cfg: cfg, saved: saved, now: now, boot: cfg.Random(), fresh: len(held) == 0, hellos: map[string]heardHello{},
+		wanted: map[string]int64{}, held: map[string]Held{}, asked: map[uint64]time.Duration{}}
+	c.spare, c.led = c.newID(), now.Mono-c.silence()-1
+	maps.Copy(c.held, held)
+	return c
+}
+
+func (c *Core) newID() uint64 { return c.cfg.Random()>>2 | 1 } // raft keeps 0 and the greatest numbers for itself
+
+// TickPeriod returns how often the driver calls Tick.
+func TickPeriod(lease time.Duration) time.Duration { return min(lease/30, 500*time.Millisecond) }
+
+// An owner renews its lease after 2/15 of it, and an election takes a third of it at most. So the loss of a leader leaves the owner half of its lease.
+const (
+	electionTicks  = 5
+	heartbeatTicks = 2
+	renewals       = 7.5 // in one lease
+)
+
+func (c *Core) silence() time.Duration { return electionTicks * TickPeriod(c.cfg.Lease) }
+
+// over returns when a lease that was seen at a moment has surely ended. The margin covers clocks whose rates differ by 1 %.
+func over(seen, lease time.Duration) time.Duration {
+	return seen + lease + lease/100 + 100*time.Millisecond
+}
+
+// Tick lets time pass.
+func (c *Core) Tick(now Time) {
+	c.now, c.urgent = now, true
+	if g := c.group; g != nil {
+		if g.node.Tick(); g.leads() {
+			c.led = now.Mono
+			c.admit()
+		}
+	}
+	if !c.hasMajority() {
+		c.seek()
+	}
+}
+
+func (c *Core) hasMajority() bool { return c.now.Mono-c.led <= c.silence() }
+
+// SetVoters brings other voters. The leader changes its group by its own list.
+func (c *Core) SetVoters(voters []string) { c.cfg.Voters = voters }
+
+// Want asks for the lease of a process until Release. due is the time of a run by a schedule, which only one node gets; else 0.
+func (c *Core) Want(name string, due int64) {
+	if before, ok := c.wanted[name]; !ok || before != due {
+		c.wanted[name], c.urgent = due, true
+	}
+}
+
+// Release gives a lease back, or ends the wish for it. The process must have ended.
+func (c *Core) Release(name string) {
+	delete(c.wanted, name)
+	delete(c.held, name)
+	c.urgent = true
+}
+
+// Resign lets another voter lead, before this node ends.
+func (c *Core) Resign() {
+	if c.group != nil && c.group.leads() {
+		c.group.handOver()
+	}
+}
+
+// Effects decides what follows from the events so far.
+func (c *Core) Effects(now Time) Effects {
+	c.now = now
+	maps.DeleteFunc(c.held, func(_ string, h Held) bool { return h.Until <= now.Mono }) // it never comes back: the process has been killed
+	maps.DeleteFunc(c.asked, func(_ uint64, at time.Duration) bool { return at+c.cfg.Lease <= now.Mono })
+	for c.group != nil {
+		if c.advance(); !c.urgent {
+			break
+		}
+		c.urgent = false
+		c.propose()
+	}
+	out := c.out
+	c.out = Effects{}
+	return out
+}
+
+// tokenEpoch makes tokens of the wall clock that fit 32 bits until 2091. They grow even if all voters lose their disks.
+const tokenEpoch = 1_700_000_000
+
+// propose asks for all that is due. A request may be lost, so it is made again at each tick until the ledger shows it.
+func (c *Core) propose() {
+	g := c.group
+	if g.since == nil {
+		return
+	}
+	q := request{Node: c.cfg.Self, Boot: c.boot, Lease: c.cfg.Lease, Open: g.Wait > 0 && g.leads() && c.now.Mono >= over(*g.since, g.Wait)}
+	for _, name := range slices.Sorted(maps.Keys(c.held)) {
+		if h := c.held[name]; h.Until-c.now.Mono <= c.cfg.Lease-time.Duration(float64(c.cfg.Lease)/renewals) {
+			q.Steps = append(q.Steps, step{Verb: renew, Name: name, Token: h.Token})
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(g.Records)) {
+		if r := g.Records[name]; r.Boot == c.boot && c.held[name].Token != r.Token {
+			q.Steps = append(q.Steps, step{Verb: release, Name: name, Token: r.Token})
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(c.wanted)) {
+		r, due := g.Records[name], c.wanted[name]
+		free := r.Node == "" && (due == 0 || due > r.Due) || r.Node != "" && c.now.Mono >= over(g.seen[name].at, r.Lease)
+		if _, has := c.held[name]; !has && free && g.Wait == 0 {
+			q.Steps = append(q.Steps, step{acquire, name, max(max(r.Token, g.Floor)+1, c.now.Unix-tokenEpoch), r.Stamp, due})
+		}
+	}
+	if q.Open || q.Steps != nil {
+		c.serial++
+		q.Serial, c.asked[c.serial] = c.serial, c.now.Mono
+		g.propose(q)
+	}
+}
+
+// applyRequest applies an entry that a majority has.
+func (c *Core) applyRequest(index uint64, q *request) {
+	g := c.group
+	if q.Open && g.Wait > 0 {
+		g.Wait, c.urgent = 0, true
+	}
+	asked, recent := c.asked[q.Serial]
+	for _, s := range q.Steps {
+		if !g.apply(index, q, s) || q.Boot != c.boot || !recent {
+			continue
+		}
+		h, has := c.held[s.Name]
+		if _, wanted := c.wanted[s.Name]; s.Verb == acquire && wanted && !has || h.Token == s.Token {
+			c.held[s.Name] = Held{s.Token, max(h.Until, asked+c.cfg.Lease)}
+		}
+	}
+}
+
+// remember has the disk keep what a later group must know.
+func (c *Core) remember(token int64, longest time.Duration) {
+	if next := (Saved{max(c.saved.Token, token), longest}); next != c.saved {
+		c.saved, c.out.Save = next, &next
+	}
+}

@@ -1,0 +1,174 @@
+package lease
+
+import (
+	"encoding/json"
+	"io"
+	"log"
+	"maps"
+	"slices"
+	"time"
+
+	"go.etcd.io/raft/v3"
+	pb "go.etcd.io/raft/v3/raftpb"
+)
+
+// keptEntries is how many applied entries stay in the log. A node that is further behind gets the ledger.
+const keptEntries = 64
+
+// group is the raft group that a node is in, with its copy of the ledger.
+type group struct {
+	*raft.MemoryStorage
+	ledger
+	number, id uint64 // of the group, and of this node in it
+	node       *raft.RawNode
+	conf       pb.ConfState
+	applied    uint64
+	nicks      map[uint64]string   // of those that have sent something, for the time before the ledger has come
+	since      *time.Duration      // when this node first knew that the group had a majority; nil before
+	seen       map[string]sighting // by the name of the process
+}
+
+// sighting is when this node first saw a stamp.
+type sighting struct {
+	stamp uint64
+	at    time.Duration
+}
+
+// newGroup returns the group of its founder, or with an empty ledger that of a node which waits for the leader to send it.
+func newGroup(number, id uint64, founded ledger) *group {
+	g := &group{MemoryStorage: raft.NewMemoryStorage(), ledger: founded, number: number, id: id, nicks: map[uint64]string{}, seen: map[string]sighting{}}
+	if founded.Members != nil {
+		for _, nick := range slices.Sorted(maps.Keys(founded.Members)) {
+			g.conf.Voters = append(g.conf.Voters, founded.Members[nick].ID)
+		}
+		g.applied = 1
+		must(g.ApplySnapshot(pb.Snapshot{Metadata: pb.SnapshotMetadata{ConfState: g.conf, Index: 1, Term: 1}}))
+		must(g.SetHardState(pb.HardState{Term: 1, Commit: 1}))
+	}
+	var err error
+	g.node, err = raft.NewRawNode(&raft.Config{ID: id, ElectionTick: electionTicks, HeartbeatTick: heartbeatTicks, Storage: g, Applied: g.applied,
+		MaxSizePerMsg: 256 << 10, MaxUncommittedEntriesSize: 4 << 20, MaxInflightMsgs: 32, CheckQuorum: true, PreVote: true, StepDownOnRemoval: true,
+		Logger: &raft.DefaultLogger{Logger: log.New(io.Discard, "", 0)}})
+	must(err)
+	return g
+}
+
+// must is for calls that fail only by a fault in this package. The driver makes a new Core after a panic.
+func must(err error) {
+	if err != nil {
+		panic(err)
+	}
+}
+
+// Snapshot implements raft.Storage. It is made when a node needs it, so it has all members.
+func (g *group) Snapshot() (pb.Snapshot, error) {
+	term, err := g.Term(g.applied)
+	must(err)
+	data, err := json.Marshal(g.ledger)
+	return pb.Snapshot{Data: data, Metadata: pb.SnapshotMetadata{ConfState: g.conf, Index: g.applied, Term: term}}, err
+}
+
+func (g *group) leads() bool { return g.node.BasicStatus().RaftState == raft.StateLeader }
+
+func (g *group) propose(q request) {
+	data, _ := json.Marshal(q) // it has only texts and numbers
+	_ = g.node.Propose(data)   // without a leader it is dropped
+}
+
+// handOver passes the lead to the voter that has most of the log.
+func (g *group) handOver() {
+	var best, match uint64
+	progress := g.node.Status().Progress
+	for _, id := range g.conf.Voters {
+		if id != g.id && progress[id].Match > match {
+			best, match = id, progress[id].Match
+		}
+	}
+	g.node.TransferLeader(best)
+}
+
+func (g *group) nickOf(id uint64) string {
+	for nick, m := range g.Members {
+		if m.ID == id {
+			return nick
+		}
+	}
+	return g.nicks[id]
+}
+
+// advance does all that raft has for this node.
+func (c *Core) advance() {
+	for g := c.group; g.node.HasReady(); {
+		ready := g.node.Ready()
+		c.urgent = c.urgent || ready.SoftState != nil && ready.Lead != raft.None // what was asked of the former leader is lost
+		if !raft.IsEmptySnap(ready.Snapshot) {
+			g.ledger, g.conf, g.applied = ledger{}, ready.Snapshot.Metadata.ConfState, ready.Snapshot.Metadata.Index
+			must(json.Unmarshal(ready.Snapshot.Data, &g.ledger))
+			must(g.ApplySnapshot(pb.Snapshot{Metadata: ready.Snapshot.Metadata}))
+		}
+		must(g.Append(ready.Entries))
+		for _, e := range ready.Entries { // before the leader hears of it: a majority must know each token that is granted
+			for _, s := range decode(e).Steps {
+				c.remember(s.Token, c.saved.Longest)
+			}
+		}
+		for _, e := range ready.CommittedEntries {
+			c.applyEntry(e)
+		}
+		for _, m := range ready.Messages {
+			c.sendRaft(m)
+		}
+		g.node.Advance(ready)
+		for _, m := range ready.Messages {
+			if m.Type == pb.MsgSnap { // if it is lost, the next heartbeat shows that
+				g.node.ReportSnapshot(m.To, raft.SnapshotFinish)
+			}
+		}
+		c.observe()
+	}
+}
+
+// decode returns the request of an entry; an empty one for the entries of raft itself.
+func decode(e pb.Entry) (q request) {
+	if e.Type == pb.EntryNormal && len(e.Data) > 0 {
+		must(json.Unmarshal(e.Data, &q))
+	}
+	return q
+}
+
+func (c *Core) applyEntry(e pb.Entry) {
+	g := c.group
+	if g.applied = e.Index; e.Type == pb.EntryNormal {
+		c.applyRequest(e.Index, new(decode(e)))
+		return
+	}
+	var change pb.ConfChangeV2
+	must(change.Unmarshal(e.Data))
+	if g.conf = *g.node.ApplyConfChange(change); len(change.Context) > 0 {
+		must(json.Unmarshal(change.Context, &g.Members))
+	}
+}
+
+// observe notes when this node has learned what the ledger says.
+func (c *Core) observe() {
+	g := c.group
+	if g.leads() {
+		c.led = c.now.Mono
+	}
+	if g.applied <= 1 {
+		return
+	}
+	if g.since == nil {
+		g.since, c.urgent = new(c.now.Mono), true
+	}
+	token, longest := g.Floor, max(c.cfg.Lease, g.Wait)
+	for name, r := range g.Records {
+		if token, longest = max(token, r.Token), max(longest, r.Lease); g.seen[name].stamp != r.Stamp {
+			g.seen[name] = sighting{r.Stamp, c.now.Mono}
+		}
+	}
+	c.remember(token, longest)
+	if first, _ := g.FirstIndex(); g.applied > first+2*keptEntries {
+		must(g.Compact(g.applied - keptEntries))
+	}
+}

@@ -1,0 +1,71 @@
+package lease
+
+import "time"
+
+// ledger is what the nodes agree on. Each applies the same entries of the log to it, in the same order. It knows no clock.
+type ledger struct {
+	Members map[string]member `json:"members"` // by nick
+	Records map[string]Record `json:"records"` // by the name of the process
+	// Wait is how long leases of earlier groups may still last. Nothing is granted before it is over; then it is 0.
+	Wait  time.Duration `json:"wait,omitempty"`
+	Floor int64         `json:"floor"` // no token of an earlier group was greater
+}
+
+type member struct {
+	ID    uint64 `json:"id"`
+	Voter bool   `json:"voter,omitempty"`
+}
+
+// Record says which node owns a process. It stays when the lease is given back.
+type Record struct {
+	Node  string        `json:"node,omitempty"` // "" for none
+	Boot  uint64        `json:"boot,omitempty"` // tells the starts of its daemon apart
+	Token int64         `json:"token"`
+	Lease time.Duration `json:"lease"`
+	Stamp uint64        `json:"stamp"`         // the index of the entry that changed or renewed it last
+	Due   int64         `json:"due,omitempty"` // Unix time of the last run by a schedule
+}
+
+// request is an entry of the log: all that one node wants at a moment.
+type request struct {
+	Node   string        `json:"node"`
+	Boot   uint64        `json:"boot"`
+	Serial uint64        `json:"serial"`
+	Lease  time.Duration `json:"lease"`
+	Open   bool          `json:"open,omitempty"` // the node has seen Wait pass
+	Steps  []step        `json:"steps,omitempty"`
+}
+
+type step struct {
+	Verb  verb   `json:"verb"`
+	Name  string `json:"name"`
+	Token int64  `json:"token"`
+	Stamp uint64 `json:"stamp,omitempty"` // of the record that the node has seen free, or without a renewal for a whole lease
+	Due   int64  `json:"due,omitempty"`
+}
+
+type verb int
+
+const (
+	acquire verb = iota + 1
+	renew
+	release
+)
+
+// apply carries a step out, and reports whether the node has the lease then.
+func (l *ledger) apply(index uint64, q *request, s step) bool {
+	r, known := l.Records[s.Name]
+	own := r.Node == q.Node && r.Token == s.Token
+	switch {
+	case s.Verb == acquire && l.Wait == 0 && s.Stamp == r.Stamp && s.Token > max(r.Token, l.Floor):
+		r.Due = max(r.Due, s.Due)
+	case s.Verb == renew && (own || !known && l.Wait > 0): // the second is a lease of an earlier group
+	case s.Verb == release && own:
+		l.Records[s.Name] = Record{Token: r.Token, Stamp: index, Due: r.Due}
+		return false
+	default:
+		return false
+	}
+	l.Records[s.Name] = Record{q.Node, q.Boot, s.Token, q.Lease, index, r.Due}
+	return true
+}

@@ -1,0 +1,182 @@
+package lease
+
+import (
+	"encoding/json"
+	"maps"
+	"slices"
+	"time"
+
+	pb "go.etcd.io/raft/v3/raftpb"
+)
+
+// Message goes from one node to another. It may be lost, repeated or late.
+type Message struct {
+	To    string `json:"-"`
+	From  string `json:"from"`
+	Group uint64 `json:"group,omitempty"` // of the sender
+	Raft  []byte `json:"raft,omitempty"`
+	Hello *Hello `json:"hello,omitempty"`
+}
+
+// Hello is what a node without a leader tells the voters.
+type Hello struct {
+	ID     uint64   `json:"id,omitempty"` // in its group
+	Spare  uint64   `json:"spare"`
+	Fresh  bool     `json:"fresh,omitempty"`
+	Voters []string `json:"voters"`
+	Saved
+}
+
+type heardHello struct {
+	Hello
+	group uint64
+	at    time.Duration
+}
+
+// Receive brings a message. One for the spare ID makes a node without a leader leave its group for good, and join that of the sender.
+func (c *Core) Receive(now Time, m Message) {
+	c.now = now
+	if m.Hello != nil {
+		c.hellos[m.From] = heardHello{*m.Hello, m.Group, now.Mono}
+		if c.group != nil && c.group.leads() {
+			c.admit()
+		}
+		return
+	}
+	var inner pb.Message
+	if inner.Unmarshal(m.Raft) != nil {
+		return
+	}
+	if inner.To == c.spare && !c.hasMajority() {
+		c.join(m.Group, ledger{})
+	}
+	g := c.group
+	if g == nil || g.number != m.Group || g.id != inner.To {
+		return
+	}
+	if g.since == nil {
+		g.nicks[inner.From] = m.From
+	}
+	err := g.node.Step(inner)
+	if fromLeader := inner.Type == pb.MsgApp || inner.Type == pb.MsgHeartbeat || inner.Type == pb.MsgSnap; err == nil && fromLeader && g.node.BasicStatus().Lead == inner.From {
+		c.led = now.Mono
+	}
+}
+
+func (c *Core) join(number uint64, founded ledger) {
+	c.group, c.spare, c.fresh, c.able = newGroup(number, c.spare, founded), c.newID(), false, 0
+	clear(c.hellos)
+}
+
+func (c *Core) sendRaft(m pb.Message) {
+	if to := c.group.nickOf(m.To); to != "" {
+		data, err := m.Marshal()
+		must(err)
+		c.out.Send = append(c.out.Send, Message{To: to, From: c.cfg.Self, Group: c.group.number, Raft: data})
+	}
+}
+
+// recentHellos forgets the others, and returns the nicks.
+func (c *Core) recentHellos() []string {
+	maps.DeleteFunc(c.hellos, func(_ string, h heardHello) bool { return c.now.Mono-h.at > c.silence() })
+	return slices.Sorted(maps.Keys(c.hellos))
+}
+
+// admit makes the group what the hellos and the voters of the leader ask for, one node at a time. A node that does not vote learns the ledger.
+func (c *Core) admit() {
+	g := c.group
+	if g.since == nil || len(g.conf.VotersOutgoing) > 0 {
+		return
+	}
+	for _, nick := range slices.Concat(c.recentHellos(), c.cfg.Voters, slices.Sorted(maps.Keys(g.Members))) {
+		was := g.Members[nick]
+		next := member{was.ID, slices.Contains(c.cfg.Voters, nick)}
+		if h, heard := c.hellos[nick]; heard && nick != c.cfg.Self && (h.group != g.number || h.ID != was.ID) {
+			next.ID = h.Spare
+		}
+		if next == was || next.ID == 0 { // a new voter counts once it has spoken
+			continue
+		}
+		change := pb.ConfChangeV2{Changes: []pb.ConfChangeSingle{{Type: pb.ConfChangeAddLearnerNode, NodeID: next.ID}}}
+		if next.Voter {
+			change.Changes[0].Type = pb.ConfChangeAddNode
+		}
+		if was.ID != 0 && was.ID != next.ID {
+			change.Changes = append(change.Changes, pb.ConfChangeSingle{Type: pb.ConfChangeRemoveNode, NodeID: was.ID})
+		}
+		if was.Voter && !next.Voter && len(g.conf.Voters) == 1 {
+			continue
+		}
+		change.Context, _ = json.Marshal(map[string]member{nick: next}) // it has only texts and numbers
+		if last, _ := g.LastIndex(); last == g.applied || c.urgent {    // raft takes one change at a time, and logs the others as empty entries
+			_ = g.node.ProposeConfChange(change)
+		}
+		return
+	}
+}
+
+// How many ticks a voter waits before it founds a group.
+const (
+	ticksForEachBefore = 4  // for each voter with a smaller nick, which could found it
+	ticksForLateNodes  = 12 // if all that have spoken are fresh: with all nodes, the group need not wait for old leases
+	ticksForElection   = 30 // if a majority is in one group, which may still elect a leader
+)
+
+// seek looks for a group, and founds one if a majority of the voters has none that works.
+func (c *Core) seek() {
+	own := heardHello{Hello: Hello{Spare: c.spare, Fresh: c.fresh, Voters: c.cfg.Voters, Saved: c.saved}, at: c.now.Mono}
+	if own.Longest = max(own.Longest, c.cfg.Lease); c.group != nil {
+		own.ID, own.group = c.group.id, c.group.number
+	}
+	for _, voter := range c.cfg.Voters {
+		if voter != c.cfg.Self {
+			c.out.Send = append(c.out.Send, Message{To: voter, From: c.cfg.Self, Group: own.group, Hello: &own.Hello})
+		}
+	}
+	c.hellos[c.cfg.Self] = own
+	present := slices.DeleteFunc(c.recentHellos(), func(nick string) bool {
+		return !slices.Contains(c.cfg.Voters, nick) || !slices.Equal(c.hellos[nick].Voters, c.cfg.Voters)
+	})
+	majority, rank := len(c.cfg.Voters)/2+1, slices.Index(present, c.cfg.Self)
+	if len(present) < majority || rank < 0 {
+		c.able = 0
+		return
+	}
+	wait, groups := rank*ticksForEachBefore, map[uint64]int{}
+	for _, nick := range present {
+		if number := c.hellos[nick].group; number != 0 {
+			if groups[number]++; groups[number] == majority {
+				wait += ticksForElection
+			}
+		}
+	}
+	if c.areFresh(present) && c.cfg.All != nil && !c.areFresh(c.cfg.All) {
+		wait += ticksForLateNodes
+	}
+	if c.able++; c.able > wait {
+		c.found(present)
+	}
+}
+
+func (c *Core) areFresh(nicks []string) bool {
+	return nicks != nil && !slices.ContainsFunc(nicks, func(nick string) bool { return !c.hellos[nick].Fresh })
+}
+
+// found makes a group of the spare IDs. A voter that is absent gets an ID that no node has, so that a majority of the group is one of the voters.
+func (c *Core) found(present []string) {
+	l := ledger{Members: map[string]member{}, Records: map[string]Record{}}
+	for _, nick := range c.cfg.Voters {
+		l.Members[nick] = member{c.newID(), true}
+	}
+	for _, nick := range present {
+		l.Members[nick] = member{c.hellos[nick].Spare, true}
+	}
+	for _, h := range c.hellos {
+		l.Wait, l.Floor = max(l.Wait, h.Longest), max(l.Floor, h.Token)
+	}
+	if c.areFresh(c.cfg.All) {
+		l.Wait = 0
+	}
+	c.join(c.newID(), l)
+	must(c.group.node.Campaign())
+}

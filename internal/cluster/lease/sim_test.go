@@ -1,0 +1,127 @@
+package lease
+
+import (
+	"flag"
+	"slices"
+	"testing"
+	"testing/cryptotest"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/testing/planttest"
+)
+
+var (
+	seeds = flag.Int("seeds", 500, "how many stories TestSimulation plays")
+	first = flag.Uint64("first", 1, "the seed of the first story")
+)
+
+// TestSimulation plays stories with all kinds of faults. No process may ever run twice, and when the faults are over, one node must run it.
+func TestSimulation(t *testing.T) {
+	for seed := *first; seed < *first+uint64(*seeds); seed++ {
+		cryptotest.SetGlobalRandom(t, seed) // raft draws its election timeouts there
+		if w := play(seed); w.fault != "" {
+			t.Fatalf("-first %d: %s", seed, w.fault)
+		}
+	}
+}
+
+func play(seed uint64) *world {
+	shape := [][2]int{{3, 3}, {3, 3}, {3, 3}, {4, 3}, {5, 5}, {2, 2}, {2, 1}}[seed%7]
+	w := newWorld(seed, shape[0], shape[1], 5*time.Second)
+	wrongClocks, copies := w.rand.IntN(3) == 0, map[*host]Saved{}
+	for _, h := range w.hosts {
+		if h.wants["radar"] = 0; wrongClocks {
+			h.wall = w.rand.Int64N(2_000_000_000)
+		}
+	}
+	for range 3 + w.rand.IntN(8) {
+		w.run(w.upTo(4*time.Second), nil)
+		h := w.hosts[w.rand.IntN(len(w.hosts))]
+		if owners := w.owners("radar"); len(owners) > 0 && w.rand.IntN(3) == 0 {
+			h = owners[0]
+		}
+		w.strike(h, wrongClocks, copies)
+	}
+	w.run(w.upTo(8*time.Second), nil)
+	w.note("the faults are over")
+	w.cut()
+	w.loss = 0
+	for _, h := range w.hosts {
+		w.boot(h)
+		w.want(h, "radar", 0)
+	}
+	settled := func() bool {
+		return len(w.owners("radar")) == 1 && !slices.ContainsFunc(w.hosts, func(h *host) bool { return h.core == nil || !h.core.hasMajority() })
+	}
+	if !w.run(10*w.lease, settled) && w.fault == "" {
+		w.violate("the cluster does not settle")
+	}
+	return w
+}
+
+// strike draws one fault for a host.
+func (w *world) strike(h *host, wrongClocks bool, copies map[*host]Saved) {
+	other := w.hosts[w.rand.IntN(len(w.hosts))]
+	switch kind := w.rand.IntN(16); kind {
+	case 0, 1, 2:
+		w.note("%s and %s are cut off", h.name, other.name)
+		w.cut(h, other)
+	case 3:
+		w.note("%s does not hear %s", h.name, other.name)
+		h.deaf[other.name] = true
+	case 4:
+		w.note("the network heals")
+		w.cut()
+	case 5:
+		w.loss = w.rand.IntN(40)
+		w.note("%d %% of the messages are lost", w.loss)
+	case 6:
+		h.thaws = max(h.thaws, w.now+w.upTo(2*w.lease))
+		w.note("%s is frozen until %v", h.name, h.thaws)
+	case 7:
+		w.note("%s stops radar", h.name)
+		w.stop(h, "radar")
+		w.after(w.upTo(w.lease), func() { w.want(h, "radar", 0) })
+	case 8:
+		w.note("all daemons are killed")
+		for _, h := range w.hosts {
+			w.down(h, w.rand.IntN(2) == 0)
+		}
+	case 9, 10, 11, 12: // also with an empty disk, or an old one
+		w.down(h, w.rand.IntN(2) == 0)
+		if old := copies[h]; kind > 10 {
+			w.note("%s has the disk %v", h.name, old)
+			h.disk, w.untrusted = old, w.untrusted || wrongClocks
+		}
+		copies[h] = h.disk
+	case 13:
+		w.event(h, h.core, func() { h.core.Resign() })
+	default:
+		w.note("%s is cut off", h.name)
+		w.cut(h)
+	}
+}
+
+// down kills a daemon, or with power its host, and starts it again later.
+func (w *world) down(h *host, power bool) {
+	w.note("%s is killed, with its processes: %v", h.name, power)
+	if h.core = nil; power {
+		clear(h.leases)
+	}
+	w.after(w.upTo(w.lease), func() { w.boot(h) })
+}
+
+func TestPlanted(t *testing.T) {
+	const dir = "internal/cluster/lease/"
+	planttest.Find(t, []planttest.Bug{
+		{Fault: "there is no margin", File: dir + "core.go", Cure: "seen + lease + lease/100 + 100*time.Millisecond", Without: "seen + lease", Seeds: "20000", Violation: "runs twice"},
+		{Fault: "a token is not checked", File: dir + "ledger.go", Cure: "own := r.Node == q.Node && r.Token == s.Token", Without: "own := known",
+			Seeds: "20000", Violation: "runs twice"},
+		{Fault: "a renewal needs no majority", File: dir + "core.go", Cure: "q.Steps = append(q.Steps, step{Verb: renew, Name: name, Token: h.Token})",
+			Without: "c.held[name] = Held{h.Token, c.now.Mono + c.cfg.Lease}", Violation: "runs twice"},
+		{Fault: "a voter votes again after a lost disk", File: dir + "members.go", Cure: "if c.areFresh(c.cfg.All) {", Without: "if c.areFresh(present) {",
+			Seeds: "20000", Violation: "runs twice"},
+		{Fault: "a takeover does not notice a renewal", File: dir + "ledger.go", Cure: " && s.Stamp == r.Stamp", Without: "", Seeds: "20000", Violation: "runs twice"},
+		{Fault: "tokens are forgotten with a group", File: dir + "members.go", Cure: "max(l.Floor, h.Token)", Without: "0", Violation: "is not above"},
+	})
+}

@@ -1,0 +1,99 @@
+package lease
+
+import (
+	"slices"
+	"testing"
+	"testing/cryptotest"
+	"time"
+)
+
+// stories plays a story with many timings, from the moment at which n2 runs radar.
+func stories(t *testing.T, size, voters int, story func(w *world, n2 *host)) {
+	for seed := range uint64(40) {
+		cryptotest.SetGlobalRandom(t, seed)
+		w := newWorld(seed, size, voters, 5*time.Second)
+		n2 := w.hosts[1]
+		if n2.wants["radar"] = 0; !w.run(3*time.Second, func() bool { return w.runsOn(n2, "radar") }) {
+			w.violate("a cluster that starts as a whole waits for old leases")
+		}
+		w.run(w.upTo(time.Second)+time.Second, nil)
+		if story(w, n2); w.fault != "" {
+			t.Fatalf("seed %d: %s", seed, w.fault)
+		}
+	}
+}
+
+// keeps demands that an owner always has the time to stop its process in order, so that it never begins to.
+func (w *world) keeps(h *host, d time.Duration) {
+	if w.run(d, func() bool { return h.leases["radar"].Until-w.time(h).Mono < w.lease*2/5+200*time.Millisecond }) {
+		w.violate("%s has to stop radar", h.name)
+	}
+}
+
+func TestOwnerIsLost(t *testing.T) {
+	stories(t, 3, 3, func(w *world, n2 *host) {
+		w.cut(n2)
+		w.want(w.hosts[2], "radar", 0)
+		if !w.run(w.lease+time.Second, func() bool { return w.runsOn(w.hosts[2], "radar") }) {
+			w.violate("n3 does not take over within a second after the lease")
+		}
+	})
+}
+
+func TestOwnerKeepsItsLease(t *testing.T) {
+	restart := func(w *world, h *host) {
+		h.core, h.disk = nil, Saved{}
+		w.boot(h)
+	}
+	for name, story := range map[string]func(*world, *host){
+		"any other voter is lost": func(w *world, n2 *host) { w.cut(w.hosts[2*w.rand.IntN(2)]) },
+		"each voter restarts with an empty disk": func(w *world, n2 *host) {
+			for _, h := range w.hosts {
+				restart(w, h)
+				w.keeps(n2, 3*time.Second)
+			}
+			w.cut(w.hosts[0])
+		},
+		"both other voters restart at once": func(w *world, n2 *host) {
+			w.event(w.hosts[0], w.hosts[0].core, w.hosts[0].core.Resign)
+			w.keeps(n2, time.Second)
+			restart(w, w.hosts[0])
+			restart(w, w.hosts[2])
+		},
+		"n4 takes the place of n1": func(w *world, n2 *host) {
+			for _, voters := range [][]string{{"n1", "n2", "n3", "n4"}, {"n2", "n3", "n4"}} {
+				for _, h := range w.hosts {
+					h.core.SetVoters(voters)
+					w.keeps(n2, time.Second)
+				}
+			}
+			w.keeps(n2, 2*time.Second)
+			w.cut(w.hosts[0], w.hosts[2])
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			stories(t, 4, 3, func(w *world, n2 *host) {
+				story(w, n2)
+				w.keeps(n2, 2*w.lease)
+			})
+		})
+	}
+}
+
+// TestRunOnce: all nodes ask for the same run of a job, and one gets it.
+func TestRunOnce(t *testing.T) {
+	stories(t, 3, 3, func(w *world, _ *host) {
+		var ran []*host
+		for _, h := range w.hosts {
+			w.want(h, "job", 100)
+		}
+		for w.run(w.lease, func() bool { return len(w.owners("job")) > 0 }) {
+			ran = append(ran, w.owners("job")...)
+			w.stop(ran[len(ran)-1], "job")
+		}
+		later := w.hosts[slices.IndexFunc(w.hosts, func(h *host) bool { return h != ran[0] })]
+		if w.want(later, "job", 101); len(ran) != 1 || !w.run(time.Second, func() bool { return w.runsOn(later, "job") }) {
+			w.violate("%d nodes had the first run, and %d have the second", len(ran), len(w.owners("job")))
+		}
+	})
+}

@@ -1,0 +1,41 @@
+package lease
+
+import (
+	"maps"
+	"time"
+)
+
+// View is what a node knows at one moment. It never changes.
+type View struct {
+	Majority bool          // the node hears a leader
+	Led      time.Duration // when it last did
+	Leads    bool
+	Joined   bool          // it has the ledger of its group
+	Opens    time.Duration // when the group will grant leases; 0 if it does
+	Owners   map[string]Owner
+	Held     map[string]Held
+}
+
+// Owner is a record with the times of this node.
+type Owner struct {
+	Record
+	Mine  bool          // this start of the daemon has it
+	Until time.Duration // when the lease ends at the latest, if it is not renewed
+	Free  time.Duration // when another node may ask for it
+}
+
+// View returns the present state.
+func (c *Core) View() *View {
+	v := &View{Majority: c.hasMajority(), Led: c.led, Held: maps.Clone(c.held), Owners: map[string]Owner{}}
+	g := c.group
+	if g == nil || g.since == nil {
+		return v
+	}
+	if v.Leads, v.Joined = g.leads(), true; g.Wait > 0 {
+		v.Opens = over(*g.since, g.Wait)
+	}
+	for name, r := range g.Records {
+		v.Owners[name] = Owner{r, r.Boot == c.boot, g.seen[name].at + r.Lease, over(g.seen[name].at, r.Lease)}
+	}
+	return v
+}

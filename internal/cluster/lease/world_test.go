@@ -1,0 +1,234 @@
+package lease
+
+import (
+	"container/heap"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"time"
+)
+
+// world is a cluster of cores with the real raft, under clocks that drift and a network that loses, repeats and delays. Each node runs a process for as
+// long as it has the lease. A watchdog ends the process when the lease does, also if the daemon is dead or frozen.
+type world struct {
+	rand  *rand.Rand
+	now   time.Duration
+	queue queue
+	hosts []*host
+	lease time.Duration
+	loss  int // percent of the messages
+	log   []string
+	fault string // the first violation
+
+	tokens    map[string]int64 // the last one of each process
+	untrusted bool             // a disk was lost while the wall clocks were wrong, so a token may repeat
+}
+
+type planned struct {
+	at     time.Duration
+	serial int
+	do     func()
+}
+
+type queue struct {
+	list   []planned
+	serial int
+}
+
+func (q *queue) Len() int      { return len(q.list) }
+func (q *queue) Swap(i, j int) { q.list[i], q.list[j] = q.list[j], q.list[i] }
+func (q *queue) Push(p any)    { q.list = append(q.list, p.(planned)) }
+func (q *queue) Less(i, j int) bool {
+	a, b := &q.list[i], &q.list[j]
+	return a.at < b.at || a.at == b.at && a.serial < b.serial
+}
+
+func (q *queue) Pop() any {
+	last := q.list[len(q.list)-1]
+	q.list = q.list[:len(q.list)-1]
+	return last
+}
+
+type host struct {
+	name   string
+	voters []string
+	rate   float64 // of its clock
+	wall   int64   // Unix time at the beginning
+	deaf   map[string]bool
+
+	core   *Core // nil while the daemon is down
+	thaws  time.Duration
+	disk   Saved
+	wants  map[string]int64
+	leases map[string]Held // of the processes that run, as the watchdog knows them
+}
+
+func newWorld(seed uint64, size, voters int, lease time.Duration) *world {
+	w := &world{rand: rand.New(rand.NewPCG(seed, 9)), lease: lease, tokens: map[string]int64{}}
+	for i := range size {
+		w.hosts = append(w.hosts, &host{name: fmt.Sprint("n", i+1), rate: 0.995 + w.rand.Float64()/100, wall: 1_800_000_000, deaf: map[string]bool{},
+			wants: map[string]int64{}, leases: map[string]Held{}})
+	}
+	for _, h := range w.hosts {
+		h.voters = w.names()[:voters]
+		w.after(w.upTo(time.Second), func() { w.boot(h) })
+	}
+	return w
+}
+
+func (w *world) names() (names []string) {
+	for _, h := range w.hosts {
+		names = append(names, h.name)
+	}
+	return names
+}
+
+func (w *world) note(format string, args ...any) {
+	w.log = append(w.log, fmt.Sprintf("%7.3f ", w.now.Seconds())+fmt.Sprintf(format, args...))
+}
+
+func (w *world) violate(format string, args ...any) {
+	if w.note("VIOLATION: "+format, args...); w.fault == "" {
+		w.fault = fmt.Sprintf(format, args...) + "\n" + strings.Join(w.log, "\n")
+	}
+}
+
+func (w *world) upTo(d time.Duration) time.Duration { return time.Duration(w.rand.Int64N(int64(d))) }
+
+func (w *world) after(d time.Duration, do func()) {
+	w.queue.serial++
+	heap.Push(&w.queue, planned{w.now + d, w.queue.serial, do})
+}
+
+// run lets time pass until done, and reports whether that came within d.
+func (w *world) run(d time.Duration, done func() bool) bool {
+	for end := w.now + d; w.fault == ""; {
+		if done != nil && done() {
+			return true
+		}
+		if w.queue.Len() == 0 || w.queue.list[0].at > end {
+			w.now = end
+			break
+		}
+		next := heap.Pop(&w.queue).(planned)
+		w.now = next.at
+		next.do()
+	}
+	return false
+}
+
+func (w *world) time(h *host) Time {
+	mono := time.Duration(float64(w.now) * h.rate)
+	return Time{time.Hour + mono, h.wall + int64(mono/time.Second)}
+}
+
+// boot starts a daemon. It keeps the processes that still run.
+func (w *world) boot(h *host) {
+	if h.core != nil {
+		return
+	}
+	w.note("%s starts", h.name)
+	kept := map[string]Held{}
+	for name, held := range h.leases {
+		if w.runsOn(h, name) {
+			kept[name] = held
+		}
+	}
+	core := New(Config{Self: h.name, Voters: h.voters, All: w.names(), Lease: w.lease, Random: w.rand.Uint64}, h.disk, kept, w.time(h))
+	h.core, h.thaws = core, 0
+	for name, due := range h.wants {
+		core.Want(name, due)
+	}
+	var tick func()
+	tick = func() {
+		w.event(h, core, func() {
+			core.Tick(w.time(h))
+			w.after(time.Duration(float64(TickPeriod(w.lease))/h.rate), tick)
+		})
+	}
+	tick()
+}
+
+// event gives a daemon an event now, or when it thaws.
+func (w *world) event(h *host, core *Core, do func()) {
+	switch {
+	case core == nil || h.core != core:
+	case h.thaws > w.now:
+		w.after(h.thaws-w.now, func() { w.event(h, core, do) })
+	default:
+		do()
+		w.carryOut(h)
+	}
+}
+
+func (w *world) carryOut(h *host) {
+	e := h.core.Effects(w.time(h))
+	if e.Save != nil {
+		h.disk = *e.Save
+	}
+	for _, m := range e.Send {
+		to := w.hosts[m.To[1]-'1']
+		for copies := 1 + w.rand.IntN(50)/49; copies > 0 && !to.deaf[h.name] && w.rand.IntN(100) >= w.loss; copies-- {
+			delay := w.upTo(5 * time.Millisecond)
+			if w.loss > 0 && w.rand.IntN(30) == 0 {
+				delay = w.upTo(2 * w.lease)
+			}
+			w.after(delay, func() { w.event(to, to.core, func() { to.core.Receive(w.time(to), m) }) })
+		}
+	}
+	for _, name := range processes {
+		if held, ok := h.core.held[name]; ok {
+			if held.Token != h.leases[name].Token || !w.runsOn(h, name) {
+				w.start(h, name, held.Token)
+			}
+			h.leases[name] = held
+		}
+	}
+}
+
+var processes = []string{"radar", "job"}
+
+func (w *world) runsOn(h *host, name string) bool { return h.leases[name].Until > w.time(h).Mono }
+
+// owners returns the nodes on which a process runs.
+func (w *world) owners(name string) []*host {
+	return slices.DeleteFunc(slices.Clone(w.hosts), func(h *host) bool { return !w.runsOn(h, name) })
+}
+
+// start checks the rules: never two, and a greater token for each new owner.
+func (w *world) start(h *host, name string, token int64) {
+	w.note("%s starts %s with token %d", h.name, name, token)
+	if others := w.owners(name); len(others) > 0 {
+		w.violate("%s runs twice: on %s and %s", name, others[0].name, h.name)
+	}
+	if token <= w.tokens[name] && !w.untrusted {
+		w.violate("the token %d of %s is not above %d", token, name, w.tokens[name])
+	}
+	w.tokens[name] = token
+}
+
+func (w *world) want(h *host, name string, due int64) {
+	w.event(h, h.core, func() {
+		h.wants[name] = due
+		h.core.Want(name, due)
+	})
+}
+
+// stop ends a process in order.
+func (w *world) stop(h *host, name string) {
+	w.event(h, h.core, func() {
+		delete(h.wants, name)
+		delete(h.leases, name)
+		h.core.Release(name)
+	})
+}
+
+// cut lets the nodes of a part hear only each other.
+func (w *world) cut(part ...*host) {
+	for _, a := range w.hosts {
+		for _, b := range w.hosts {
+			a.deaf[b.name] = slices.Contains(part, a) != slices.Contains(part, b)
+		}
+	}
+}
