@@ -101,6 +101,26 @@ func (s RunningFailureStrategy) WholeApplication() bool {
 	return s == RunningFailureStopApplication || s == RunningFailureRestartApplication
 }
 
+// PartitionPolicy says what becomes of a process when the network breaks into parts.
+type PartitionPolicy int
+
+// The partition policies.
+const (
+	Keep   PartitionPolicy = iota // each part starts the processes that it misses
+	Quorum                        // the process runs only with a lease from a majority of the voters
+	Freeze                        // the cluster does not start the process while a lost node may still run it
+)
+
+var partitionPolicies = []string{"KEEP", "QUORUM", "FREEZE"}
+
+// String returns the name used in files.
+func (p PartitionPolicy) String() string { return nameOf(partitionPolicies, p) }
+
+// ParsePartitionPolicy returns the policy of that exact name.
+func ParsePartitionPolicy(s string) (PartitionPolicy, error) {
+	return parseEnum[PartitionPolicy]("partition policy", partitionPolicies, s)
+}
+
 // Distribution says whether the processes of an application may be spread over nodes.
 type Distribution int
 

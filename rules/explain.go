@@ -84,7 +84,7 @@ func (s *Set) explainProgram(e *Explanation, applicationName, processName string
 }
 
 // inherited are the rules that a program has of its application.
-var inherited = map[string]bool{"starting_failure_strategy": true, "running_failure_strategy": true}
+var inherited = map[string]bool{"starting_failure_strategy": true, "running_failure_strategy": true, "partition_policy": true}
 
 func decisionOf(decisions []Decision, rule string) Decision {
 	i := slices.IndexFunc(decisions, func(d Decision) bool { return d.Rule == rule })

@@ -75,10 +75,12 @@ func TestExplain(t *testing.T) {
 		"  starting_strategy=LOCAL by the configuration",
 		"  starting_failure_strategy=ABORT by default",
 		`  running_failure_strategy=RESTART_PROCESS by application "app" at r.xml:9:2 <running_failure_strategy>`,
+		"  partition_policy=KEEP by default",
 		`  operational_status=any('p.*') by application "app" at r.xml:10:2 <operational_status>`}
 	failure := []string{
 		"  starting_failure_strategy=ABORT by default",
-		`  running_failure_strategy=RESTART_PROCESS by application "app" at r.xml:9:2 <running_failure_strategy>`}
+		`  running_failure_strategy=RESTART_PROCESS by application "app" at r.xml:9:2 <running_failure_strategy>`,
+		"  partition_policy=KEEP by default"}
 	tests := []struct {
 		process string
 		want    []string

@@ -40,6 +40,7 @@ type Application struct {
 	StartingStrategy StartingStrategy
 	StartingFailure  StartingFailureStrategy // default of its processes
 	RunningFailure   RunningFailureStrategy  // default of its processes
+	Partition        PartitionPolicy         // default of its processes
 	Formula          *Formula                // operational_status, nil when there is none
 
 	// Warning says what could not be applied because of the application's name, "" when all is well.
@@ -56,4 +57,5 @@ type Program struct {
 	ExpectedLoad    int  // percent, 0 to 100
 	StartingFailure StartingFailureStrategy
 	RunningFailure  RunningFailureStrategy
+	Partition       PartitionPolicy
 }

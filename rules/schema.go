@@ -27,6 +27,7 @@ var applicationFields = []field[Application]{
 		func(a *Application) *StartingFailureStrategy { return &a.StartingFailure }),
 	value("running_failure_strategy", ParseRunningFailureStrategy,
 		func(a *Application) *RunningFailureStrategy { return &a.RunningFailure }),
+	value("partition_policy", ParsePartitionPolicy, func(a *Application) *PartitionPolicy { return &a.Partition }),
 	value("operational_status", parseStatus, func(a *Application) **Formula { return &a.Formula }),
 }
 
@@ -42,6 +43,7 @@ var programFields = []field[Program]{
 		func(p *Program) *StartingFailureStrategy { return &p.StartingFailure }),
 	value("running_failure_strategy", ParseRunningFailureStrategy,
 		func(p *Program) *RunningFailureStrategy { return &p.RunningFailure }),
+	value("partition_policy", ParsePartitionPolicy, func(p *Program) *PartitionPolicy { return &p.Partition }),
 }
 
 // value makes a field out of a parser and the place of its result.

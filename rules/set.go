@@ -78,9 +78,9 @@ func (s *Set) Application(name string, starting StartingStrategy) Application {
 	return a
 }
 
-// Program returns the rules of a process of an application: the failure strategies of the application, then the models that
-// its program element refers to, then the element itself; each supersedes what is set before. The element is the one
-// with the name of the process, else the one whose pattern has the longest match.
+// Program returns the rules of a process of an application: the failure strategies and the partition policy of the application,
+// then the models that its program element refers to, then the element itself; each supersedes what is set before.
+// The element is the one with the name of the process, else the one whose pattern has the longest match.
 func (s *Set) Program(applicationName, processName string) Program {
 	elt, byPattern := s.findProgram(applicationName, processName)
 	app := s.Application(applicationName, Config)
@@ -88,10 +88,29 @@ func (s *Set) Program(applicationName, processName string) Program {
 	return p
 }
 
+// HasQuorum reports whether any application, program or model element has the partition policy Quorum.
+func (s *Set) HasQuorum() bool {
+	if s == nil {
+		return false
+	}
+	quorum := func(p *program) bool { return applied(p.set).Partition == Quorum }
+	return slices.ContainsFunc(s.modelled, quorum) || slices.ContainsFunc(s.all, func(a *application) bool {
+		return applied(a.set).Partition == Quorum || slices.ContainsFunc(a.all, quorum)
+	})
+}
+
+// applied returns the values that one element sets, without any defaults.
+func applied[T any](settings []setting[T]) (rule T) {
+	for _, set := range settings {
+		set.apply(&rule)
+	}
+	return rule
+}
+
 // program returns the rules of an element and what contradicted in them.
 func (s *Set) program(app Application, elt *program, byPattern bool) (Program, []string) {
 	p := Program{Identifiers: Identifiers{Names: []string{"*"}}, StopSequence: -1,
-		StartingFailure: app.StartingFailure, RunningFailure: app.RunningFailure}
+		StartingFailure: app.StartingFailure, RunningFailure: app.RunningFailure, Partition: app.Partition}
 	for _, e := range slices.Backward(s.chain(elt)) {
 		for _, set := range e.set {
 			set.apply(&p)

@@ -122,6 +122,7 @@ func TestCheckExplainsRules(t *testing.T) {
 		`  starting_strategy          LOCAL                 the configuration`,
 		`  starting_failure_strategy  ABORT                 default`,
 		`  running_failure_strategy   CONTINUE              default`,
+		`  partition_policy           KEEP                  default`,
 		`  operational_status         -                     default`}
 	plain := []string{
 		`  identifiers                *                     default`,
@@ -131,7 +132,8 @@ func TestCheckExplainsRules(t *testing.T) {
 		`  wait_exit                  false                 default`,
 		`  expected_loading           0                     default`,
 		`  starting_failure_strategy  ABORT                 default`,
-		`  running_failure_strategy   CONTINUE              default`}
+		`  running_failure_strategy   CONTINUE              default`,
+		`  partition_policy           KEEP                  default`}
 	tests := []struct {
 		args []string
 		want []string

@@ -37,6 +37,7 @@ type Supvisors struct {
 	StrictRules       bool          // a mistake in any rules file refuses them all
 	StrictConsistency bool          // isolate nodes with other strategy options
 	WaitExitLimit     time.Duration // longest wait for a wait_exit program, 0 without limit
+	OwnershipLease    time.Duration // of a process under QUORUM, 2 to 60 s
 
 	Identity         bool   // the nodes know each other by certificates of the cluster's own, which are with their state
 	ServiceAddress   string // an IP address; "" for the one of the node
@@ -54,6 +55,9 @@ type Supvisors struct {
 
 	Log SupvisorsLog
 }
+
+// LeaseStopTime returns the longest stop that fits into a lease: pre_stop, stop_command and stopwaitsecs together.
+func (v *Supvisors) LeaseStopTime() time.Duration { return v.OwnershipLease * 2 / 5 }
 
 // SupvisorsLog is where the cluster's messages go.
 type SupvisorsLog struct {

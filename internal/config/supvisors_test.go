@@ -21,7 +21,7 @@ func TestSupvisorsDefaults(t *testing.T) {
 		MulticastTTL: 1, InactivityTicks: 2, SynchroOptions: []rules.SyncOption{rules.SyncTimeout}, SynchroTimeout: 15 * time.Second,
 		Starting: rules.Config, Conciliation: rules.ConciliationUser, StrictRules: true, StrictConsistency: true, HostStats: true, ProcessStats: true,
 		CollectingPeriod: 5 * time.Second, StatsPeriods: []time.Duration{10 * time.Second}, StatsHisto: 200, TailLimit: 1024, TailfLimit: 1024,
-		Log: SupvisorsLog{MaxBytes: 50 << 20, Backups: 10},
+		Log: SupvisorsLog{MaxBytes: 50 << 20, Backups: 10}, OwnershipLease: 5 * time.Second,
 	}
 	if !reflect.DeepEqual(c.Supvisors, want) {
 		t.Errorf("got  %+v\nwant %+v", c.Supvisors, want)
@@ -49,6 +49,7 @@ event_port = 60100
 synchro_options = list,CORE,USER,LIST
 synchro_timeout = 1200
 inactivity_ticks = 720
+ownership_lease = 60
 core_identifiers = n1,n2,n1
 supvisors_failure_strategy = resync
 starting_strategy = less_loaded_node
@@ -81,7 +82,7 @@ wait_exit_limit = 90
 			{"10.0.0.1:60004", "10.0.0.1", 60004, 60100}, {"n5:60005", "n5", 60005, 60100}},
 		Join: []string{"seed1", "seed2:60000"}, MulticastGroup: "239.0.0.1:1234", MulticastInterface: "192.168.1.1", MulticastTTL: 2,
 		Stereotypes: []string{"a", "b"}, RulesFiles: []string{dir + "/r1.xml", dir + "/r2.xml", dir + "/sub/a.xml"}, CSSFiles: []string{dir + "/x.css"},
-		AutoFence: true, InactivityTicks: 720, EventLink: WebSocket, EventPort: 60100,
+		AutoFence: true, InactivityTicks: 720, EventLink: WebSocket, EventPort: 60100, OwnershipLease: time.Minute,
 		SynchroOptions: []rules.SyncOption{rules.SyncList, rules.SyncCore, rules.SyncUser}, SynchroTimeout: 20 * time.Minute, CoreIdentifiers: []string{"n1", "n2"},
 		FailureStrategy: rules.FailureResync, Starting: rules.LessLoadedNode, Conciliation: rules.ConciliationRunningFailure, WaitExitLimit: 90 * time.Second,
 		ClusterSecret: "s3cret", DisabilitiesFile: dir + "/new/disabilities.json", HostStats: true,

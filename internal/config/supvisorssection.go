@@ -90,6 +90,8 @@ func (v *Supvisors) added(s *section) []option {
 		row("strict_consistency", "true", "isolate a node with other strategies", &v.StrictConsistency, ini.Bool),
 		row("strict_rules", "true", "refuse all rules files if one has a mistake", &v.StrictRules, ini.Bool),
 		row("wait_exit_limit", "0", "seconds that a start sequence waits for a program with wait_exit; 0 for no limit", &v.WaitExitLimit, parseSeconds),
+		row("ownership_lease", "5", "seconds that the lease of a process with the partition_policy QUORUM lasts", &v.OwnershipLease,
+			seconds(limited("ownership_lease", 2, 60, " (seconds)"))),
 		row("service_address", "192.0.2.7", "e.g. the IP address of the services of this node; without it, the one by which other nodes reach it",
 			&v.ServiceAddress, parseServiceAddress),
 		row("cluster_identity", "false", "nodes identify each other by certificates; supvisors cluster init and supvisors join set this up", &v.Identity, ini.Bool),
