@@ -3,6 +3,7 @@ package main
 import (
 	"net"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -95,6 +96,39 @@ func TestCheckBesideOthers(t *testing.T) {
 	wantLines(t, lines, []string{
 		`note: rules.xml:2:1: /root/alias[@name="all"]: blue is no alias, and no node or stereotype that is known here`,
 		`note: rules.xml:8:1: /root/application[@name="app"]/programs/program[@name="wbe"]: no process of the group is called wbe here`})
+}
+
+func TestCheckOfQuorum(t *testing.T) {
+	t.Parallel()
+	const three = "core_identifiers=one,two,three\n"
+	const section = "conf:[0-9]+: .rpcinterface:supvisors. core_identifiers: "
+	for _, test := range []struct{ options, web, want string }{
+		{three, "", ""},
+		{"", "", "warning: " + section + "one is the only voter"},
+		{"core_identifiers=two,127.0.0.1:@PORT@,one\n", "", "warning: " + section + "the number of voters is even .one, two."},
+		{"join=192.0.2.1\n", "", "error: " + section + "the partition_policy QUORUM needs voters"},
+		{three, "stopwaitsecs=2\n", ""},
+		{three, "stopwaitsecs=3\n", "warning: conf:[0-9]+: .program:web. stopwaitsecs: 3 s do not fit .* has 2 s"},
+		{three + "ownership_lease=10\n", "stopwaitsecs=4\n", ""},
+		{three + "ownership_lease=61\n", "", "error: .*ownership_lease"},
+	} {
+		p := checkPlace(t, test.options, `<root><application name="app"><partition_policy>QUORUM</partition_policy></application></root>`)
+		conf, err := os.ReadFile(p.path("conf"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if strings.HasPrefix(test.options, "join") {
+			conf = regexp.MustCompile("supvisors_list=.*").ReplaceAll(conf, nil)
+		}
+		p.write("conf", string(conf)+test.web)
+		_, lines := p.checked()
+		lines = slices.DeleteFunc(lines, func(line string) bool {
+			return strings.Contains(line, "is no node") || strings.Contains(line, "synchro_options")
+		})
+		if got := strings.Join(lines, "\n"); len(lines) != min(1, len(test.want)) || !regexp.MustCompile(test.want).MatchString(got) {
+			t.Errorf("%q, %q: %s", test.options, test.web, got)
+		}
+	}
 }
 
 func TestCheckOfIdentifier(t *testing.T) {

@@ -179,6 +179,10 @@ func (p *problems) cluster(cfg *config.Config) cluster.Config {
 		}
 		return options
 	}
+	if set.HasQuorum() {
+		p.voters(cfg, options)
+		p.stopTimes(cfg, set)
+	}
 	names := slices.Clone(cfg.Supvisors.Stereotypes)
 	for _, id := range options.Instances {
 		names = append(names, id.Identifier, id.Nick)

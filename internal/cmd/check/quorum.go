@@ -1,0 +1,44 @@
+package check
+
+import (
+	"fmt"
+	"log/slog"
+
+	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/daemon/base"
+	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/rules"
+)
+
+// voters checks that a majority can grant the leases of QUORUM.
+func (p *problems) voters(cfg *config.Config, options cluster.Config) {
+	nicks := base.Voters(cfg, options)
+	if nicks == nil && !cfg.Supvisors.Identity {
+		p.tell(slog.LevelError, cfg.SupvisorsProblem("core_identifiers",
+			"the partition_policy QUORUM needs voters, and join or multicast_group names none. Name three nodes in core_identifiers.").String())
+	}
+	if text := base.VotersWarning(nicks); text != "" {
+		p.tell(slog.LevelWarn, cfg.SupvisorsProblem("core_identifiers", text).String())
+	}
+}
+
+// stopTimes warns once for each program under QUORUM that sets a stopwaitsecs too long for the lease.
+func (p *problems) stopTimes(cfg *config.Config, set *rules.Set) {
+	doc, limit, warned := cfg.Document(), cfg.Supvisors.LeaseStopTime(), map[string]bool{}
+	for _, group := range cfg.Groups {
+		for _, spec := range group.Specs {
+			if warned[spec.Program] || process.Seconds(spec.StopWaitSecs) <= limit || set.Program(group.Name, spec.Name).Partition != rules.Quorum {
+				continue
+			}
+			warned[spec.Program] = true
+			for _, section := range doc.Sections() {
+				if value, given := doc.Lookup(section, "stopwaitsecs"); given && doc.Header(section) == cfg.ProgramSection(spec.Program) {
+					p.tell(slog.LevelWarn, config.Problem{Pos: value.Pos, Section: section, Key: "stopwaitsecs", Text: fmt.Sprintf(
+						"%d s do not fit into the lease. If the node cannot renew it, the program has %g s to stop. Lower stopwaitsecs, or raise ownership_lease.",
+						spec.StopWaitSecs, limit.Seconds())}.String())
+				}
+			}
+		}
+	}
+}

@@ -1,0 +1,40 @@
+package base
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/config"
+)
+
+// Voters returns the sorted nicks of the nodes that grant leases: core_identifiers, else supvisors_list. A node that cannot have peers is its own voter.
+// A name that options does not know stays as it is written. The result is nil if the configuration names no voters.
+func Voters(cfg *config.Config, options cluster.Config) (nicks []string) {
+	for _, name := range cfg.Supvisors.CoreIdentifiers {
+		if i := slices.IndexFunc(options.Instances, func(id cluster.Identity) bool { return id.Identifier == name }); i >= 0 {
+			name = options.Instances[i].Nick
+		}
+		nicks = append(nicks, name)
+	}
+	if nicks == nil && (len(cfg.Supvisors.Instances) > 0 || !options.Discovery) {
+		for _, id := range options.Instances {
+			nicks = append(nicks, id.Nick)
+		}
+	}
+	slices.Sort(nicks)
+	return slices.Compact(nicks)
+}
+
+// VotersWarning returns the weakness of a set of voters and its cure, "" if it has none or is empty.
+func VotersWarning(nicks []string) string {
+	switch n := len(nicks); {
+	case n == 1:
+		return nicks[0] + " is the only voter, so all processes under QUORUM stop when it is lost. Name three nodes in core_identifiers."
+	case n > 0 && n%2 == 0:
+		return fmt.Sprintf("the number of voters is even (%s), so neither half has a majority after an even split. "+
+			"Name an odd number of nodes in core_identifiers; a node without programs can be one of them.", strings.Join(nicks, ", "))
+	}
+	return ""
+}
