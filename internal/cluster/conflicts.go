@@ -7,11 +7,11 @@ import (
 )
 
 // A process of a managed application that is up on more than one node is a conflict, unless it has a schedule: each node runs that by itself, and each run
-// ends by itself.
+// ends by itself. A process under QUORUM is never a conflict, because its lease decides which copy stays.
 
 // conflicting reports whether a process is up where it should not be.
 func (p *proc) conflicting() bool {
-	if len(p.running) < 2 || !p.app.rules.Managed {
+	if len(p.running) < 2 || !p.app.rules.Managed || p.rules.Partition == rules.Quorum {
 		return false
 	}
 	for _, info := range p.infos {
@@ -35,7 +35,7 @@ func (c *Core) conflicts() (list []*proc) {
 
 // InConflict reports whether a process of the application is up on more nodes than it should be.
 func (a *ApplicationView) InConflict(p *ProcessView) bool {
-	if len(p.Running) < 2 || !a.Rules.Managed {
+	if len(p.Running) < 2 || !a.Rules.Managed || p.Rules.Partition == rules.Quorum {
 		return false
 	}
 	for _, at := range p.Infos {

@@ -31,6 +31,9 @@ type proc struct {
 	infos map[*node]*ProcessInfo
 	// assigned is the node that a # or @ rule gave to this process, nil before it was decided or without such a rule.
 	assigned *node
+	// frozen is why the cluster must not start it, nil if it may. overtaken is set until the jobs end that its application had at the loss.
+	frozen    *Frozen
+	overtaken bool
 
 	// derived by refresh
 	state    process.State
@@ -261,22 +264,26 @@ func (c *Core) loseProcesses(n *node) {
 	}
 	for _, app := range c.apps {
 		for _, p := range app.procs {
-			info := p.infos[n]
-			if info == nil || info.State.IsStopped() {
-				continue
-			}
-			ran := p.runsOn(n)
-			gone := *info
-			gone.State, gone.PID, gone.Expected = process.Fatal, 0, false
-			gone.SpawnErr = n.lostText()
-			gone.Change = p.changes() + 1
-			p.heard = c.now
-			c.setInfo(p, n, &gone)
-			// where it is about to end does not count: a duplicate may be on its way down while the one to keep is lost
-			if ran && len(p.up()) == 0 {
-				c.lose(p)
-			}
+			c.loseProcess(p, n)
 		}
+	}
+}
+
+func (c *Core) loseProcess(p *proc, n *node) {
+	info := p.infos[n]
+	if info == nil || info.State.IsStopped() {
+		return
+	}
+	ran := p.runsOn(n)
+	gone := *info
+	gone.State, gone.PID, gone.Expected = process.Fatal, 0, false
+	gone.SpawnErr = n.lostText()
+	gone.Change = p.changes() + 1
+	p.heard = c.now
+	c.setInfo(p, n, &gone)
+	// where it is about to end does not count: a duplicate may be on its way down while the one to keep is lost
+	if ran && len(p.up()) == 0 {
+		c.lose(p)
 	}
 }
 

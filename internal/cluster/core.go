@@ -75,7 +75,8 @@ type Core struct {
 	fresh         []*command // starts that have just succeeded, see endDoubles
 	failures      failureHandler
 	lost          []loss
-	conciliated   []*proc // conflicts of the last automatic conciliation
+	frozen        []Frozen // of all nodes, see reviewFrozen
+	conciliated   []*proc  // conflicts of the last automatic conciliation
 	conciliatedAt time.Time
 	pending       []pendingRequest
 	tellBy        time.Time // until when a Master that ends the cluster waits for the others to know

@@ -67,6 +67,8 @@ type Modes struct {
 	Done []Done `json:"done,omitempty"`
 	// Left are the nodes that took leave, as their users wanted: they are not missing.
 	Left []string `json:"left,omitempty"`
+	// Frozen are the processes that the cluster must not start, because lost nodes may run them.
+	Frozen []Frozen `json:"frozen,omitempty"`
 	// Voters are those that elect a Master, as this node counts them while the nodes do not all see the same.
 	Voters []string `json:"voters,omitempty"`
 }
@@ -271,7 +273,7 @@ func changeOfModes(a, b *Modes) (d Delta, ok bool) {
 	whole := a.State != b.State || a.Degraded != b.Degraded || a.Discovery != b.Discovery || a.Master != b.Master ||
 		a.Starting != b.Starting || a.Stopping != b.Stopping || a.Term != b.Term || len(a.Instances) != len(b.Instances) ||
 		!slices.Equal(a.Lost, b.Lost) || !slices.Equal(a.Owed, b.Owed) || !slices.Equal(a.Done, b.Done) || !slices.Equal(a.Left, b.Left) ||
-		!slices.Equal(a.Voters, b.Voters)
+		!slices.Equal(a.Voters, b.Voters) || !slices.Equal(a.Frozen, b.Frozen)
 	var seen *SeenInstance
 	if !oneMap(a.Instances, b.Instances) {
 		for id, s := range b.Instances {

@@ -195,7 +195,7 @@ func (c *Core) repair() {
 	c.lost = nil
 	for _, l := range lost {
 		p := l.proc
-		if c.waitsForNode(p) {
+		if p.frozen != nil || c.waitsForNode(p) {
 			c.lost = append(c.lost, l)
 			continue
 		}

@@ -18,6 +18,7 @@ func (c *Core) state() State { return c.self.modes.State }
 // settle hops from state to state until the facts ask for no other one.
 func (c *Core) settle() {
 	for range maxHops {
+		c.reviewFrozen()
 		c.runJobs()
 		before := c.state()
 		want := c.next()

@@ -425,6 +425,9 @@ func (c *Core) invalidate() []*node {
 		}
 		n.fences = n.modes.Instances[c.cfg.Self] == InstanceIsolated
 		absence := c.whyGone(n, fence)
+		if absence.Missed() {
+			c.freeze(n)
+		}
 		c.loseProcesses(n)
 		c.setInstance(n, state)
 		c.depart(n, absence)

@@ -26,6 +26,7 @@ func fault(reason Reason, format string, args ...any) error {
 
 // ask answers a request at once, or keeps it until its job ends.
 func (c *Core) ask(ev Ask) {
+	c.reviewFrozen() // the jobs from before a loss may have ended in the last Step
 	w, result, err := c.serve(ev.Request, ev.By)
 	if err != nil || w == nil {
 		c.emit(Reply{ID: ev.ID, Result: result, Err: err})

@@ -81,10 +81,11 @@ type savedApplication struct {
 }
 
 type savedProcess struct {
-	Infos    map[string]*ProcessInfo `json:"infos"`
-	Assigned string                  `json:"assigned,omitempty"`
-	Args     string                  `json:"args,omitempty"`
-	Heard    moment                  `json:"heard"`
+	Infos     map[string]*ProcessInfo `json:"infos"`
+	Assigned  string                  `json:"assigned,omitempty"`
+	Args      string                  `json:"args,omitempty"`
+	Heard     moment                  `json:"heard"`
+	Overtaken bool                    `json:"overtaken,omitempty"`
 }
 
 type savedSequencer struct {
@@ -242,7 +243,7 @@ func (c *Core) Save(now time.Time) Saved {
 			for n, info := range p.infos {
 				infos[n.id.Identifier] = info
 			}
-			one.Processes = append(one.Processes, savedProcess{infos, nameOf(p.assigned), p.args, since(p.heard)})
+			one.Processes = append(one.Processes, savedProcess{infos, nameOf(p.assigned), p.args, since(p.heard), p.overtaken})
 		}
 		s.Applications = append(s.Applications, one)
 	}
@@ -290,7 +291,7 @@ func Restore(now time.Time, cfg Config, s Saved) (c *Core, err error) {
 				}
 			}
 			if p != nil {
-				p.assigned, p.args, p.heard = lookup(saved.Assigned), saved.Args, at(saved.Heard)
+				p.assigned, p.args, p.heard, p.overtaken = lookup(saved.Assigned), saved.Args, at(saved.Heard), saved.Overtaken
 				c.refresh(p)
 			}
 		}
@@ -331,6 +332,7 @@ func Restore(now time.Time, cfg Config, s Saved) (c *Core, err error) {
 		}
 		return restart{application(r.Application), p, r.Cause, r.Strategy, r.Args}
 	})
+	c.reviewFrozen()
 	c.running, c.effects, c.facts = nil, nil, nil
 	c.toldMaster, c.toldState = c.self.modes.Master, c.self.modes.State
 	return c, nil

@@ -122,7 +122,7 @@ func (c *Core) drain() {
 		}
 		for _, p := range app.procs {
 			from := slices.DeleteFunc(p.up(), func(n *node) bool { return n.standing != Draining || n.spares && !c.movable(p) })
-			if len(from) > 0 {
+			if len(from) > 0 && p.frozen == nil {
 				c.afterStop = append(c.afterStop, restart{app: app, proc: p, cause: Cause{Why: ByDrain}, strategy: app.rules.StartingStrategy, args: p.args})
 				c.stopProcess(p, from, true, Cause{Why: ByDrain})
 			}

@@ -73,12 +73,16 @@ func (c *Core) startGroup(j *job, group []*command) {
 	for _, cmd := range append(reserved, matching(group, func(cmd *command) bool { return cmd.node == nil })...) {
 		p := cmd.proc
 		if p.state.IsRunning() { // somebody else has started it: what comes next waits for it all the same
-			cmd.node = p.up()[0]
+			cmd.node = p.leadingCopy()
 			j.current = append(j.current, cmd)
 			c.startEvent(j, cmd)
 			continue
 		}
 		if p.state == process.Stopping {
+			continue
+		}
+		if cmd.heldBack() {
+			c.postpone(j, p)
 			continue
 		}
 		n, refusals := c.place(j, cmd)
@@ -103,12 +107,16 @@ func (c *Core) startGroup(j *job, group []*command) {
 
 // startEvent looks whether a started process has got where it should, and reports whether it has failed to.
 func (c *Core) startEvent(j *job, cmd *command) (failed bool) {
+	cmd.followOwner()
 	info := cmd.proc.infos[cmd.node]
 	cmd.begun, cmd.waiting = true, false
 	switch info.State {
 	case process.Starting, process.Backoff:
 		if cmd.deadline = c.now.Add(info.startTime() + orderMargin); info.Needy {
 			cmd.deadline = c.exitDeadline()
+		}
+		if cmd.proc.waitsForLease(cmd.node) {
+			cmd.deadline = noDeadline
 		}
 		return false
 	case process.Running:

@@ -61,7 +61,7 @@ type ProcessView struct {
 	Identifiers []string
 	State       process.State // the real state
 	Shown       process.State // the state to show: the forced one when there is one
-	Reason      string        // why the state is forced, in Supvisors' words
+	Reason      string        // why the state is forced, in Supvisors' words, or why the process is frozen
 	Detail      string        // what is known beyond them
 	Forced      float64       // when it was, in seconds since the Epoch; 0 when it is not
 	Expected    bool
@@ -154,6 +154,9 @@ func (p *proc) show(nodes []*node) *ProcessView {
 	}
 	if p.forced != nil {
 		v.Reason, v.Detail, v.Forced = p.forced.Reason, p.forced.Detail, p.forced.Since
+	}
+	if f := p.frozen; f != nil && f.Ran && p.state.IsStopped() {
+		v.Reason, v.Detail, v.Forced = f.reason(), "", f.Since
 	}
 	for i, n := range p.running {
 		v.Running[i] = n.id.Identifier

@@ -228,6 +228,8 @@ func (c *Core) mute() {
 		}
 		c.ignore(n)
 		n.muted = run
+		c.freeze(n)
+		c.loseWaitingCopies(n)
 	}
 }
 

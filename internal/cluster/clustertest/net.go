@@ -193,6 +193,7 @@ func (n *Node) carryOut(e cluster.Effect) {
 	case cluster.Send:
 		n.checkOrder(e.Order)
 		w.checkOnce(e.Order)
+		n.checkFrozen(e.Order)
 		n.send(e.Order)
 	case cluster.Reply:
 		n.checkReply(e)

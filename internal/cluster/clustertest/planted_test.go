@@ -55,6 +55,16 @@ func TestPlanted(t *testing.T) {
 			Test: "TestSimulationNeeds", Violation: "is in term",
 		},
 		{
+			Fault: "a start sequence starts a frozen process",
+			File:  "internal/cluster/starter.go", Cure: "if cmd.heldBack() {", Without: "if false {",
+			Test: "TestSimulationFreeze", Violation: "starts the frozen",
+		},
+		{
+			Fault: "a node that was restarted does not learn which processes are frozen",
+			File:  "internal/cluster/freeze.go", Cure: "if n != c.self {", Without: "if false {",
+			Test: "TestSimulationFreeze", Violation: "starts the frozen",
+		},
+		{
 			Fault: "disabled programs are started",
 			File:  "internal/cluster/placement.go", Cure: "case info.Disabled:", Without: "case false:",
 			Violation: "starts the disabled",

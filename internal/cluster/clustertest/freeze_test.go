@@ -1,0 +1,20 @@
+package clustertest
+
+import (
+	"strings"
+	"testing"
+)
+
+// TestSimulationFreeze plays stories of programs under FREEZE. A failure tells how to play it again.
+func TestSimulationFreeze(t *testing.T) {
+	t.Parallel()
+	for n := range uint64(*seeds) {
+		story := Freeze{Seed: *first + n, Quiet: true}
+		if _, err := story.Run(); err != nil {
+			story.Quiet = false
+			w, _ := story.Run()
+			lines := strings.Split(w.Transcript(), "\n")
+			t.Fatalf("-run Freeze -seeds 1 -first %d: %v\n%s", story.Seed, err, strings.Join(lines[max(0, len(lines)-80):], "\n"))
+		}
+	}
+}

@@ -1,0 +1,79 @@
+package cluster
+
+import (
+	"testing"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/rules"
+)
+
+// waitForLease has the copy of a:p on a node wait.
+func (l *lab) waitForLease(nick, culprit string) {
+	l.t.Helper()
+	info := stopped("a:p")
+	info.State, info.Needy, info.Waiting, info.Culprit = process.Starting, true, "the lease of n3, 3 s", culprit
+	l.info(nick, info)
+}
+
+func TestStartWaitsForLease(t *testing.T) {
+	start := func() *lab {
+		l := operation(t, policyRules("QUORUM"), func(cfg *Config) { cfg.WaitExitLimit = time.Minute }, "a:p", "a:q")
+		l.ask(StartApplication{Name: "a"})
+		l.waitForLease("n2", "")
+		l.wantDeadline(0)
+		return l
+	}
+	l := start()
+	l.process("n3", "a:p", process.Starting, process.Running)
+	l.process("n2", "a:p", process.Stopped)
+	l.wantOrders("start_process a:q on n1")
+	l.wantReason("")
+
+	l = start()
+	l.process("n3", "a:p", process.Starting)
+	l.process("n2", "a:p", process.Stopped)
+	l.wantOrders()
+	l.process("n3", "a:p", process.Running)
+	l.wantOrders("start_process a:q on n1")
+
+	l = start()
+	l.waitForLease("n2", "no majority")
+	if l.c.starter.busy() || l.proc("a:p").shown() != process.Starting {
+		t.Errorf("without a majority: busy %v, shown %s", l.c.starter.busy(), l.proc("a:p").shown())
+	}
+}
+
+func TestLeasedProcessIsNoConflict(t *testing.T) {
+	l := operation(t, policyRules("QUORUM"), func(cfg *Config) { cfg.Conciliation = rules.Senicide }, "a:p")
+	l.process("n3", "a:p", process.Starting, process.Running)
+	l.waitForLease("n2", "")
+	if got := l.proc("a:p").shown(); got != process.Running {
+		t.Errorf("shown %s", got)
+	}
+	l.process("n1", "a:p", process.Starting, process.Running) // seized
+	l.wantOrders()
+	l.wantState(Operation)
+	if got := l.c.View().Conflicts(); got != nil {
+		t.Errorf("conflicts: %v", got)
+	}
+}
+
+func TestWaitingCopyAndLossOfOwner(t *testing.T) {
+	for _, silent := range []bool{false, true} {
+		l := operation(t, policyRules("QUORUM"), nil, "a:p")
+		l.process("n2", "a:p", process.Starting, process.Running)
+		l.waitForLease("n3", "")
+		if !silent {
+			l.loseN2()
+			l.wantOrders()
+			continue
+		}
+		for tick := 1; l.c.byID["n3"].muted == ""; tick++ {
+			l.delta("n2", Delta{Tick: &Tick{Counter: tick}})
+			l.step(LocalTick{Tick: Tick{Counter: tick}})
+		}
+		l.step(PeerLeft{Identifier: "n2"})
+		l.wantOrders("start_process a:p on n1")
+	}
+}
