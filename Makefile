@@ -31,7 +31,7 @@ race:
 sim:
 	$(GO) test ./internal/cluster/clustertest -count=1 -timeout 0 -run 'TestSimulation|TestReplay' -seeds $(SEEDS) -seed $(SEED) -nodes $(NODES) -v
 	$(GO) test ./internal/supervisor/nodetest -count=1 -timeout 0 -run 'TestSimulation|TestReplay' -seeds $(SEEDS) -seed $(SEED) -v
-	$(GO) test ./internal/cluster/rollout -count=1 -timeout 0 -run TestSimulation -seeds $(SEEDS)
+	$(GO) test ./internal/cluster/rollout ./internal/cluster/lease -count=1 -timeout 0 -run TestSimulation -seeds $(SEEDS)
 
 # takes cures out of the code, one at a time, and expects the simulations to find each of these bugs
 planted:

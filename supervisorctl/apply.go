@@ -19,8 +19,7 @@ import (
 // exitChanges is the status of apply --plan when something would change.
 const exitChanges = 3
 
-var applyFlags = append([]flag{{long: "set", kind: rpc.String}, {long: "plan", kind: rpc.Boolean, mine: true}, {long: "yes", short: "y", kind: rpc.Boolean, mine: true},
-	{long: "wait", kind: rpc.String, mine: true}}, rolloutFlags...)
+var applyFlags = append([]flag{{long: "set", kind: rpc.String}, {long: "plan", kind: rpc.Boolean, mine: true}, yesFlag, {long: "wait", kind: rpc.String, mine: true}}, rolloutFlags...)
 
 func applySet(ctx context.Context, c *control, in *invocation) error {
 	if in.is("follow") {
@@ -43,7 +42,7 @@ func applySet(ctx context.Context, c *control, in *invocation) error {
 	for {
 		err := c.applyOnce(ctx, in, options, files)
 		if !isFault(err, rpc.StillRunning) || patience.Err() != nil {
-			return c.refusedRollout(in, err)
+			return c.refusedOps(in, err)
 		}
 		c.printf("waiting: %s", visible(reason(err)))
 		if err := c.awaitRollouts(patience); err != nil && (ctx.Err() != nil || patience.Err() == nil) {
@@ -60,7 +59,7 @@ func (c *control) followSet(ctx context.Context, in *invocation) error {
 		r, err = c.record(ctx, "ops.rollout", rpc.Map{{Name: "set", Value: name}})
 	}
 	if err != nil {
-		return c.refusedRollout(in, err)
+		return c.refusedOps(in, err)
 	}
 	return c.showRollout(ctx, in, rpc.Member{Name: "set", Value: r.text("name")}, r, "done")
 }
@@ -143,15 +142,9 @@ func (c *control) applyOnce(ctx context.Context, in *invocation, options, files 
 	case !plan.truth("new") && !ends:
 		c.printf("all nodes have these files already")
 		return nil
-	case in.is("yes"):
-	case !c.console.asks():
-		c.refuse(exitInvalidArgs, "apply: there is no terminal to ask on; add --yes")
-		return nil
-	default:
-		if answer, err := c.console.readLine(ctx, "Apply y/N? "); err != nil || !strings.HasPrefix(strings.ToLower(answer), "y") {
-			c.fail(exitGeneric, "nothing was changed")
-			return ctx.Err()
-		}
+	}
+	if agreed, err := c.agree(ctx, in, "Apply y/N? "); err != nil || !agreed {
+		return err
 	}
 	r, err := c.record(ctx, "ops.apply", append(slices.Clip(options), rpc.Member{Name: "plan", Value: plan.text("id")}), files)
 	if err != nil || r.number("serial") == 0 {

@@ -27,6 +27,9 @@ func sstate(ctx context.Context, c *control, in *invocation) error {
 	for _, r := range reasons {
 		c.printf("%s: %s", r.text("nick_identifier"), r.text("reason"))
 	}
+	if voting, err := c.record(ctx, "ops.voters"); err == nil && voting.text("problem") != "" { // nor has it voters
+		c.printf("%s", voting.text("problem"))
+	}
 	return nil
 }
 
@@ -129,7 +132,12 @@ func sstatus(ctx context.Context, c *control, in *invocation) error {
 	if !c.data {
 		reasons = c.reasons(ctx)
 	}
-	return c.showRecords(infos, nil, []column{{title: "Application"}, {title: "Process"}, {"State", 12}, {"Expected", 10}, {"Supervisor", ragged}},
+	columns := []column{{title: "Application"}, {title: "Process"}, {"State", 12}, {"Expected", 10}}
+	var leases map[string][]string // nil unless the table is wide
+	if in.text("output") == "wide" {
+		columns, leases = append(columns, column{title: "Owner"}, column{title: "Token"}), c.leases(ctx)
+	}
+	return c.showRecords(infos, nil, append(columns, column{"Supervisor", ragged}),
 		func(info record) []string {
 			expected, where := "n/a", info.text("identifiers")
 			if process.State(info.number("statecode")) == process.Exited {
@@ -138,8 +146,24 @@ func sstatus(ctx context.Context, c *control, in *invocation) error {
 			if reason := reasons[info.clusterName()]; reason != "" {
 				where += "; " + reason
 			}
-			return append(info.texts("application_name", "process_name", "statename"), expected, where)
+			cells := append(info.texts("application_name", "process_name", "statename"), expected)
+			if lease, has := leases[info.clusterName()]; has {
+				cells = append(cells, lease...)
+			} else if leases != nil {
+				cells = append(cells, "-", "-")
+			}
+			return append(cells, where)
 		})
+}
+
+// leases returns the owner and the token of each process that has a lease.
+func (c *control) leases(ctx context.Context) map[string][]string {
+	leases := map[string][]string{}
+	owners, _ := c.records(ctx, "ops.owners") // Supvisors has none
+	for _, o := range owners {
+		leases[o.text("name")] = o.texts("node", "token")
+	}
+	return leases
 }
 
 // clusterProcesses returns the processes that names stand for; faults are told.

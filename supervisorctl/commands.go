@@ -107,6 +107,8 @@ var commands = commandTable{
 	{"Nodes", []command{
 		{name: "drain", arguments: argNode, does: "move the programs of nodes to others before maintenance",
 			flags: []flag{outputFlag, nodesFlag, {long: "no-wait", kind: rpc.Boolean}}, run: drain},
+		{name: "seize", arguments: argProcess, does: "start a process under QUORUM although there is no majority",
+			flags: []flag{yesFlag}, least: 1, most: 1, wants: "takes one process", check: statusCheck, run: seize},
 		{name: "undrain", arguments: argNode, does: "have drained nodes take programs again",
 			flags: []flag{outputFlag, nodesFlag}, run: undrain},
 		{name: "remove-node", arguments: argNode, does: "take nodes out of the cluster for good",
@@ -127,7 +129,7 @@ var commands = commandTable{
 		{name: "instance_status", family: supvisors, does: "show the state of nodes",
 			flags: []flag{outputFlag}, run: instanceStatus},
 		{name: "sstatus", family: supvisors, arguments: argProcess, does: "show the state of programs in the whole cluster",
-			flags: []flag{outputFlag, nodesFlag}, patterns: 1, run: sstatus},
+			flags: []flag{wideFlag, nodesFlag}, patterns: 1, run: sstatus},
 		{name: "local_status", family: supvisors, arguments: argProcess, does: "show the state of programs as one node knows it",
 			flags: []flag{outputFlag, nodesFlag}, patterns: 1, run: localStatus},
 		{name: "application_info", family: supvisors, arguments: argGroup, does: "show the state of applications",

@@ -246,3 +246,23 @@ func (c *control) confirm(ctx context.Context, question string) (bool, error) {
 	answer, err := c.console.readLine(ctx, question)
 	return strings.HasPrefix(strings.ToLower(answer), "y"), err
 }
+
+// agree asks a question on the terminal, unless --yes has answered it. Anything but yes makes the command fail.
+func (c *control) agree(ctx context.Context, in *invocation, question string) (bool, error) {
+	if in.is("yes") {
+		return true, nil
+	}
+	if !c.console.asks() {
+		c.refuse(exitInvalidArgs, "%s: there is no terminal to ask on; add --yes", in.name)
+		return false, nil
+	}
+	if before, prompt, two := strings.Cut(question, "\n"); two {
+		c.printf("%s", before)
+		question = prompt
+	}
+	if answer, err := c.console.readLine(ctx, question); err != nil || !strings.HasPrefix(strings.ToLower(answer), "y") {
+		c.fail(exitGeneric, "nothing was changed")
+		return false, ctx.Err()
+	}
+	return true, nil
+}

@@ -37,7 +37,7 @@ func deploy(ctx context.Context, c *control, in *invocation) error {
 		return nil
 	}
 	if err != nil {
-		return c.refusedRollout(in, err)
+		return c.refusedOps(in, err)
 	}
 	if !in.is("back") || !r.truth("withdrawn") {
 		return c.showRollout(ctx, in, subject, r, "done")
@@ -88,7 +88,7 @@ func (c *control) sendRelease(ctx context.Context, name, path string, options rp
 func showReleases(ctx context.Context, c *control, in *invocation) error {
 	list, err := c.record(ctx, "ops.releases", rpc.Map{{Name: "names", Value: names(in.names)}})
 	if err != nil {
-		return c.refusedRollout(in, err)
+		return c.refusedOps(in, err)
 	}
 	if c.data {
 		return c.printJSON(list)

@@ -30,6 +30,7 @@ var (
 	sinceFlag   = flag{long: "since", kind: rpc.String}
 	untilFlag   = flag{long: "until", kind: rpc.String}
 	utcFlag     = flag{long: "utc", kind: rpc.Boolean, mine: true}
+	yesFlag     = flag{long: "yes", short: "y", kind: rpc.Boolean, mine: true}
 	rollingFlag = flag{long: "rolling", kind: rpc.Boolean} // has a command take one process after the other
 )
 

@@ -9,7 +9,7 @@ import (
 func showFleet(ctx context.Context, c *control, in *invocation) error {
 	fleet, err := c.record(ctx, "ops.fleet")
 	if err != nil {
-		return c.refusedRollout(in, err)
+		return c.refusedOps(in, err)
 	}
 	var rows [][]string
 	for _, n := range fleet.structs("nodes") {

@@ -74,8 +74,8 @@ func (c *control) printLines(text string) {
 	}
 }
 
-// refusedRollout tells why the daemon does not begin a roll-out.
-func (c *control) refusedRollout(in *invocation, err error) error {
+// refusedOps tells why the daemon refuses a call, in its own words.
+func (c *control) refusedOps(in *invocation, err error) error {
 	switch _, fault := asFault(err); {
 	case !fault || isFault(err, rpc.Forbidden):
 		return err

@@ -15,6 +15,7 @@ import (
 	"github.com/supvisors/supvisors/internal/daemon"
 	"github.com/supvisors/supvisors/internal/daemon/build"
 	"github.com/supvisors/supvisors/internal/supervisor/child"
+	"github.com/supvisors/supvisors/internal/supervisor/fence"
 )
 
 // version is the version of this program; clients of Supervisor see supervisorVersion.
@@ -39,6 +40,9 @@ func command(args []string, stdout, stderr io.Writer) int {
 	}
 	if len(args) > 1 && args[1] == child.ShimCommand {
 		child.ExecShim(args[2:]) // does not return
+	}
+	if len(args) > 1 && args[1] == fence.WatchdogCommand {
+		return fence.Watchdog(args, stderr)
 	}
 	if len(args) > 1 && commands[args[1]] != nil {
 		return commands[args[1]](args, stdout, stderr)

@@ -14,6 +14,7 @@ import (
 	"github.com/supvisors/supvisors/internal/parts/methods"
 	"github.com/supvisors/supvisors/internal/parts/metrics"
 	"github.com/supvisors/supvisors/internal/parts/notify"
+	"github.com/supvisors/supvisors/internal/parts/owner"
 	"github.com/supvisors/supvisors/internal/parts/pages"
 	"github.com/supvisors/supvisors/internal/parts/port"
 	"github.com/supvisors/supvisors/internal/parts/record"
@@ -32,7 +33,8 @@ func parts() []base.Part {
 		&access.Part{},
 		plan,
 		certificates,
-		ports,           // before anything touches files that a daemon with the same configuration uses
+		ports, // before anything touches files that a daemon with the same configuration uses
+		&owner.Part{},
 		&manager.Part{}, // needs the names of the node, for users and logs
 		node,
 		&fleet.Part{},

@@ -21,7 +21,7 @@ var operating = strings.Fields(`ops.deploy supervisor.startProcess supervisor.st
 	supvisors.restart_application supvisors.start_process supvisors.start_any_process supvisors.start_args supvisors.stop_process supvisors.restart_process
 	supvisors.conciliate supvisors.restart_sequence supvisors.enable supvisors.disable`)
 
-var looking = strings.Fields("get read tail test_ list method multicall history why status logs info on crash doctor plan config_files config_section services fleet rollout releases")
+var looking = strings.Fields("get read tail test_ list method multicall history why status logs info on crash doctor plan config_files config_section services fleet rollout releases owners voters")
 
 func roleOf(method string) int {
 	_, word, _ := strings.Cut(method, ".")

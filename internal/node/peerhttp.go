@@ -37,6 +37,15 @@ func (n *Node) Request(ctx context.Context, method, identifier, path string, bod
 	return n.ask(ctx, n.streams, method, identifier, path, body)
 }
 
+// Post sends a signed request over a connection that is kept, and leaves the answer unread.
+func (n *Node) Post(ctx context.Context, identifier, path string, body []byte) error {
+	resp, err := n.ask(ctx, n.orderClient, http.MethodPost, identifier, path, body)
+	if err != nil {
+		return err
+	}
+	return resp.Body.Close()
+}
+
 // ask sends a request. A peer whose clock was set refuses it by its time, and is asked again.
 func (n *Node) ask(ctx context.Context, client *http.Client, method, identifier, path string, body []byte) (*http.Response, error) {
 	resp, err := n.askOnce(ctx, client, method, identifier, path, body)

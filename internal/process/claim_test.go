@@ -1,7 +1,6 @@
 package process
 
 import (
-	"strings"
 	"testing"
 	"time"
 )
@@ -42,16 +41,8 @@ func TestClaims(t *testing.T) {
 			c.change(s.m.Spec())
 		}
 		s.play(c.road...)
-		var got []string
-		for _, ev := range c.events {
-			for effect := range strings.SplitSeq(s.play(ev), ", ") {
-				if effect != "" && effect != "-" && !strings.HasPrefix(effect, "timer") && !strings.Contains(effect, `"`) {
-					got = append(got, effect)
-				}
-			}
-		}
-		if strings.Join(got, ", ") != c.want {
-			t.Errorf("%s\n got %s\nwant %s", c.name, strings.Join(got, ", "), c.want)
+		if got := s.effectsOf(c.events); got != c.want {
+			t.Errorf("%s\n got %s\nwant %s", c.name, got, c.want)
 		}
 	}
 }

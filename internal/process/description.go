@@ -47,7 +47,11 @@ func (i Info) Description(now time.Time, loc *time.Location) string {
 }
 
 func (i Info) nextRun(loc *time.Location) string {
-	return "next run " + i.NextRun.In(loc).Format(dayTime)
+	text := "next run " + i.NextRun.In(loc).Format(dayTime)
+	if i.RunsOn != "" {
+		text += " on " + i.RunsOn
+	}
+	return text
 }
 
 // appendUptime writes seconds as Python writes a timedelta: "0:00:05", "1 day, 0:00:05", "12 days, 10:00:00".

@@ -21,6 +21,8 @@ type (
 	CheckNeeds struct{}
 	// StartNeeds has what the process needs started, as far as it does not run.
 	StartNeeds struct{}
+	// ClaimLease asks for the right to run the process on this node. The answer is LeaseChecked.
+	ClaimLease struct{}
 	// ClaimAddresses asks for IP addresses on this node. The answer is AddressesClaimed, unless ReleaseAddresses comes first.
 	ClaimAddresses struct{ Addresses []Address }
 	// ReleaseAddresses gives up the claim. The addresses must be gone before the next effect.
@@ -62,6 +64,7 @@ type (
 func (Spawn) effect()            {}
 func (CheckNeeds) effect()       {}
 func (StartNeeds) effect()       {}
+func (ClaimLease) effect()       {}
 func (ClaimAddresses) effect()   {}
 func (ReleaseAddresses) effect() {}
 func (RunHook) effect()          {}

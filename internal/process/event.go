@@ -25,8 +25,8 @@ type (
 	DoSchedule struct{ Due time.Time }
 	// PlanSchedule shows the next run before the daemon has started: nothing runs by the schedule until DoSchedule, or a start.
 	PlanSchedule struct{ Due time.Time }
-	// DoRun is the wish of the schedule to start the process. It comes from the machine itself.
-	DoRun struct{}
+	// DoRun is the wish of the schedule to start the process. It comes from the machine itself, or for a run that a lost node has not finished. Due is its Unix time.
+	DoRun struct{ Due int64 }
 	// ClockSet tells that the wall clock was set, by how much; back if that is negative.
 	ClockSet struct{ By time.Duration }
 	// DoStop is the wish to stop the process. With Hold, it is not signalled before UsersStopped: its dependents are stopped first.
@@ -64,6 +64,9 @@ type (
 	// NeedsChecked answers the effect CheckNeeds: what is missing, "db (BACKOFF)", or "" when nothing is. Culprit is what will not get there by
 	// itself, "" for nothing.
 	NeedsChecked struct{ Missing, Culprit string }
+	// LeaseChecked answers the effect ClaimLease, and comes again when the answer changes. The zero value lets the process run. Missing is what it has to
+	// wait for, and Culprit is set if that may take long. Refusal says why it must not run here.
+	LeaseChecked struct{ Missing, Culprit, Refusal string }
 	// AddressesClaimed answers the effect ClaimAddresses. Err is "" if the node has all addresses. If another host has one, InUse names both:
 	// "10.0.0.50, in use by 52:54:00:12:34:56".
 	AddressesClaimed struct{ Err, InUse string }
@@ -140,6 +143,7 @@ func (ChildNotSpawned) kind() kind  { return onNotSpawned }
 func (ChildExited) kind() kind      { return onExited }
 func (SignalRefused) kind() kind    { return onRefused }
 func (NeedsChecked) kind() kind     { return onNeeds }
+func (LeaseChecked) kind() kind     { return onNeeds }
 func (AddressesClaimed) kind() kind { return onAddresses }
 func (UsersStopped) kind() kind     { return onUsers }
 func (HookEnded) kind() kind        { return onHook }

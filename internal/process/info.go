@@ -34,6 +34,7 @@ type Info struct {
 	Culprit string // STARTING: the dependency that will not become ready unless a user acts
 
 	NextRun time.Time // by its schedule; zero while that does not hold
+	RunsOn  string    // the other node that has these runs; "" for this one
 	LastRun Run       // of a process with a schedule
 
 	Restarts      int       // automatic restarts since the last requested start

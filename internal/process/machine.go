@@ -67,6 +67,7 @@ type Memory struct {
 	ReportAt  time.Time `json:"report_at,omitzero"`  // STOPPING: the next line in the log
 
 	NextRun  time.Time `json:"next_run,omitzero"`   // by the schedule and the wall clock; zero while there is none
+	Due      int64     `json:"due,omitempty"`       // see Machine.Due
 	Planned  bool      `json:"planned,omitempty"`   // NextRun is shown, and waits for the start of the daemon
 	RunWaits bool      `json:"run_waits,omitempty"` // one is to follow the present one
 	LastRun  Run       `json:"last_run,omitzero"`   // of a process with a schedule
@@ -90,11 +91,12 @@ type Memory struct {
 
 // Machine is the life of one process by Supervisor's rules. It belongs to one goroutine.
 type Machine struct {
-	spec  *Spec              // with the StopRules of a child that was left
-	next  *Spec              // after that child, nil without one
-	plan  *schedule.Schedule // nil without one
-	m     Memory
-	timer time.Time // of the last SetTimer
+	spec      *Spec              // with the StopRules of a child that was left
+	next      *Spec              // after that child, nil without one
+	plan      *schedule.Schedule // nil without one
+	m         Memory
+	ownership Ownership
+	timer     time.Time // of the last SetTimer
 }
 
 // NewMachine returns the machine of a process that was never started.
@@ -162,6 +164,9 @@ func (m *Machine) Resume() []Effect {
 	if m.m.State == Starting && m.m.Phase == NoPhase && m.m.PID == 0 {
 		effects = append(effects, Spawn{m.m.Asked})
 	}
+	if m.m.Phase == AwaitLease {
+		effects = append(effects, ClaimLease{})
+	}
 	if m.m.Phase == AwaitAddresses && m.m.RetryAt.IsZero() {
 		effects = append(effects, ClaimAddresses{m.m.Addresses})
 	}
@@ -177,6 +182,9 @@ func (m *Machine) PID() int { return m.m.PID }
 // Ending reports whether the child has been told to end, or is about to be told.
 func (m *Machine) Ending() bool { return m.m.State == Stopping || m.m.Overtime }
 
+// WillRestart reports whether an automatic restart is planned.
+func (m *Machine) WillRestart() bool { return !m.m.RestartAt.IsZero() && m.forbidden() == nil }
+
 // Spec returns the configuration in force.
 func (m *Machine) Spec() *Spec { return m.spec }
 
@@ -188,15 +196,15 @@ func (m *Machine) Info() Info {
 		ExitStatus: m.m.ExitStatus, Expected: m.m.Expected, SpawnErr: m.m.SpawnErr, How: m.m.How,
 		Backoff: m.m.Backoff, Killing: m.m.Killing,
 		Left: m.m.Left != nil, Cause: m.m.Cause, Waiting: m.waiting(), Restarts: m.m.Restarts.Count, ExtraArgs: m.m.ExtraArgs, Disabled: m.m.Disabled,
-		NextRun: m.m.NextRun, LastRun: m.m.LastRun, Unhealthy: m.unhealthy(),
+		NextRun: m.m.NextRun, RunsOn: m.ownership.RunsOn, LastRun: m.m.LastRun, Unhealthy: m.unhealthy(),
 	}
 	if info.State.IsRunning() || info.ComesBack(m.spec) {
 		info.FlappingUntil = m.m.Restarts.flappingUntil()
 	}
 	info.PostStop = m.m.Commands[PostStop]
 	info.Again = m.m.Again
-	info.Needy = m.m.Phase == AwaitNeeds || m.m.Phase == AwaitUsers || m.m.Phase == AwaitAddresses && m.m.Missing != ""
-	if m.m.Phase == AwaitNeeds {
+	info.Needy = m.m.Phase == AwaitNeeds || m.m.Phase == AwaitUsers || (m.m.Phase == AwaitAddresses || m.m.Phase == AwaitLease) && m.m.Missing != ""
+	if m.m.Phase == AwaitNeeds || m.m.Phase == AwaitLease {
 		info.Culprit = m.m.Culprit
 	}
 	if info.State == Backoff {
@@ -316,7 +324,7 @@ func (m *Machine) waiting() string {
 	case m.m.State != Starting:
 	case m.m.Phase == AwaitCommands:
 		return Hook(slices.Index(m.m.Commands[:], true)).String()
-	case m.m.Phase == AwaitNeeds:
+	case m.m.Phase == AwaitNeeds, m.m.Phase == AwaitLease:
 		return m.m.Missing
 	case m.m.Phase == AwaitAddresses:
 		return cmp.Or(m.m.Missing, "address")

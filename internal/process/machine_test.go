@@ -64,6 +64,8 @@ func (s *stage) step(ev Event, logs bool) string {
 				text += fmt.Sprintf(" (%d, %v)", e.Status, e.Expected)
 			}
 			out = append(out, text)
+		case ClaimLease:
+			out = append(out, "ask for the lease")
 		case ClaimAddresses:
 			out = append(out, "claim")
 		case ReleaseAddresses:

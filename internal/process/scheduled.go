@@ -34,18 +34,20 @@ func (s *step) keepSchedule() {
 		due := s.m.NextRun
 		s.m.NextRun = s.runAfter(due)
 		s.tellMissed(due)
-		s.runNow()
+		if s.ownership.RunsOn == "" {
+			s.runNow(due.Unix())
+		}
 	}
 	if s.m.RunWaits && s.m.State.IsStopped() {
 		s.m.RunWaits = false
-		s.runNow()
+		s.runNow(0)
 	}
 }
 
 // runNow has the table decide on a run. Nobody hears of a refusal.
-func (s *step) runNow() {
+func (s *step) runNow(due int64) {
 	s.cause = causeOf(DoRun{})
-	_ = table[s.m.State][onRun](s, DoRun{})
+	_ = table[s.m.State][onRun](s, DoRun{due})
 }
 
 // runAfter returns the time of the run after one that was due by now. Those that were missed in between are not made up for.

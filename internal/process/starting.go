@@ -21,6 +21,7 @@ const (
 	AwaitUsers           // STOPPING: its dependents are stopped first
 	AwaitPreStop         // STOPPING
 	AwaitAddresses       // STARTING, between AwaitNeeds and AwaitPreStart; it comes last because the numbers are saved
+	AwaitLease           // STARTING, between AwaitNeeds and AwaitAddresses
 )
 
 // begin starts the process, unless starts are forbidden.
@@ -34,7 +35,8 @@ func begin(s *step, ev Event) error {
 	case repair:
 		s.m.Restarts.add(s.now)
 	case ev.kind() == onStart || ev.kind() == onAutoStart || ev.kind() == onRun:
-		s.m.Restarts, s.m.Counted, s.m.Delay = Restarts{}, nil, 0
+		run, _ := ev.(DoRun)
+		s.m.Restarts, s.m.Counted, s.m.Delay, s.m.Due = Restarts{}, nil, 0, run.Due
 	case ev.kind() == onRestart: // the process has not failed
 	default:
 		if s.m.Asked = false; !s.mayRestart() {
@@ -92,23 +94,26 @@ func retry(s *step, ev Event) error {
 // cleaning reports whether commands around the last run go on, which must have ended before the next start.
 func (m *Machine) cleaning() bool { return m.m.Commands != [HookKinds]bool{} }
 
-// prepare takes a process that has no child one step further: to what it needs, its addresses, its pre_start, the spawn.
+// prepare takes a process that has no child one step further: to what it needs, its lease, its addresses, its pre_start, the spawn.
 func (s *step) prepare() {
 	if len(s.spec.Needs) > 0 {
 		s.m.Phase = AwaitNeeds
 		s.do(CheckNeeds{})
 		return
 	}
-	s.claimAddresses()
+	s.claimLease()
 }
 
 func needsChecked(s *step, ev Event) error {
+	if answer, ok := ev.(LeaseChecked); ok {
+		return s.leaseChecked(answer)
+	}
 	if s.m.Phase != AwaitNeeds {
 		return nil
 	}
 	checked := ev.(NeedsChecked)
 	if s.m.Missing, s.m.Culprit = checked.Missing, checked.Culprit; s.m.Missing == "" {
-		s.claimAddresses()
+		s.claimLease()
 	}
 	return nil
 }

@@ -24,7 +24,7 @@ var table = map[State][kinds]action{
 	Running: {
 		onStart: alreadyStarted, onAutoStart: nothing, onStop: endSchedule(stop), onGiveUp: nothing, onFail: nothing, onSignal: send,
 		onSpawned: stray, onNotSpawned: stray, onExited: exited, onRefused: refused, onTimer: runTimer, onSetting: set, onAddresses: nothing,
-		onNeeds: nothing, onUsers: nothing, onHook: hookEnded, onReady: nothing, onNotAlive: notAlive, onAlive: alive, onRestart: stopAndStart, onRun: overlap,
+		onNeeds: needsChecked, onUsers: nothing, onHook: hookEnded, onReady: nothing, onNotAlive: notAlive, onAlive: alive, onRestart: stopAndStart, onRun: overlap,
 	},
 	Backoff: {
 		onStart: alreadyStarted, onAutoStart: nothing, onStop: endSchedule(stopRetrying), onGiveUp: fail, onFail: nothing, onSignal: notRunning,

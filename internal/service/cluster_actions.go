@@ -124,6 +124,9 @@ func (s *supvisors) startAny(ctx context.Context, a rpc.Args) (any, error) {
 // ask brings a request before the cluster. err is what was wrong with the arguments: the state of the cluster is judged before them,
 // as in Supvisors.
 func (s *supvisors) ask(ctx context.Context, r cluster.Request, err error) (any, error) {
+	if refusal := refuseWithoutMajority(s.deps.Owners, s.node.View(), r); refusal != nil {
+		return nil, refusal
+	}
 	if stateErr := s.node.View().CheckRequest(r); stateErr != nil {
 		return nil, stateErr
 	}

@@ -88,6 +88,7 @@ func asFault(err error) error {
 		noFile  *supervisor.NoFileError
 		bad     *config.Error
 		spawn   *child.SpawnError
+		refused *child.RefusedError
 		waits   *supervisor.WaitsError
 		upgrade *UpgradeError
 	)
@@ -114,6 +115,8 @@ func asFault(err error) error {
 		return rpc.NewFault(rpc.CantReread, bad.Explained())
 	case errors.As(err, &spawn):
 		return rpc.NewFault(rpc.SpawnError, spawn.Explain(name))
+	case errors.As(err, &refused):
+		return rpc.NewFault(rpc.SpawnError, name+"; "+refused.Why)
 	case errors.As(err, &upgrade):
 		return rpc.NewFault(upgradeFaults[upgrade.Kind], upgrade.Text)
 	case errors.As(err, &waits):

@@ -98,6 +98,7 @@ type operations struct {
 	running   *config.Config
 	tokens    *auth.Tokens
 	place     Place
+	owners    Owners
 	// configured are the nodes of supvisors_list.
 	configured []cluster.Identity
 	table      *rpc.Table // that the rows are in
@@ -108,7 +109,7 @@ func newOperations(deps Deps) *operations {
 	if deps.Examine == nil {
 		deps.Examine = func(context.Context) []doctor.Problem { return nil }
 	}
-	return &operations{sup: deps.Supervisor, cluster: deps.Cluster, history: deps.History, crashes: deps.Crashes, directory: deps.Directory, examine: deps.Examine, read: deps.ReadConfig, running: deps.Running, marks: deps.Marks, tokens: deps.Tokens, place: deps.Place, configured: deps.Options.Instances}
+	return &operations{sup: deps.Supervisor, cluster: deps.Cluster, history: deps.History, crashes: deps.Crashes, directory: deps.Directory, examine: deps.Examine, read: deps.ReadConfig, running: deps.Running, marks: deps.Marks, tokens: deps.Tokens, place: deps.Place, owners: deps.Owners, configured: deps.Options.Instances}
 }
 
 // methods returns the rows.

@@ -85,6 +85,7 @@ func (o *operations) why(ctx context.Context, name string, here bool) (Why, erro
 		slices.Sort(running)
 		lines = append(lines, "it is RUNNING on "+strings.Join(running, ", "))
 	}
+	lines = append(lines, ownerLines(o.owners, ns)...)
 	if shown != nil {
 		for _, p := range doctor.Member(view, view.Application(ns.Group), shown, now) {
 			if p.Check == doctor.Conflict {
@@ -173,7 +174,9 @@ func (o *operations) headlines(ctx context.Context, p *supervisor.Process, now t
 	}
 	var why []string
 	if i.State != process.Running {
-		if i.Waiting != "" {
+		if strings.HasPrefix(i.Waiting, "the lease") {
+			why = append(why, "waiting for "+i.Waiting)
+		} else if i.Waiting != "" {
 			why = append(why, "waits for "+i.Waiting)
 		}
 		if how := doctor.Ending(i); how != "" {

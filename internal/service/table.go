@@ -39,6 +39,7 @@ type Deps struct {
 	Running    *config.Config // what the daemon began with; nil when that is not known
 	Tokens     *auth.Tokens   // of scripts; nil for none
 	Editor     *edit.Editor   // shows and changes the sections of programs; without it these rows are missing
+	Owners     Owners         // of the processes under QUORUM; nil without a cluster
 	Rollouts   Rollouts       // of sets and releases; without it these rows are missing
 	// Image tells which binary runs, and Upgrade has the daemon become another one ("" for the one by which it was started): it returns when that is sure to
 	// be tried, or why it is not. Without Upgrade these rows are missing.
@@ -67,7 +68,7 @@ type Deps struct {
 
 // Remote returns the table of another daemon, which makes each call with call.
 func Remote(call func(ctx context.Context, method string, args rpc.Args) (any, error)) (*rpc.Table, error) {
-	table, err := rpc.NewTable(slices.Concat((&programs{}).methods(), clusterMethods(Deps{}), opsMethods(Deps{}), updateMethods(Deps{}), (&operations{}).methods(), (&operations{}).drainMethods(), configMethods(nil), rolloutMethods(nil))...)
+	table, err := rpc.NewTable(slices.Concat((&programs{}).methods(), clusterMethods(Deps{}), opsMethods(Deps{}), updateMethods(Deps{}), (&operations{}).methods(), (&operations{}).drainMethods(), configMethods(nil), rolloutMethods(nil), ownerMethods(nil))...)
 	if err != nil {
 		return nil, err
 	}
@@ -90,7 +91,7 @@ func Table(deps Deps) (*rpc.Table, error) {
 	}
 	ops := newOperations(deps)
 	if deps.History != nil {
-		rows = append(rows, ops.methods()...)
+		rows = slices.Concat(rows, ops.methods(), ownerMethods(deps.Owners))
 	}
 	if deps.Editor != nil {
 		rows = append(rows, configMethods(deps.Editor)...)

@@ -109,7 +109,7 @@ func (s *Supervisor) manage(g *group, spec *process.Spec, saved *SavedProcess) (
 		Needs:      func() process.NeedsChecked { return s.needs(m) },
 		Shown:      func(before, now process.Info) { s.shown(m, before, now) },
 		StartNeeds: func() { s.prepare(s.work, m) },
-		Prober:     s.prober, Addresses: s.addresses, Sandbox: s.deps.Sandbox, Saved: state, Section: section, Watched: m.watched,
+		Prober:     s.prober, Addresses: s.addresses, Sandbox: s.deps.Sandbox, Leases: s.deps.Leases, Saved: state, Section: section, Watched: m.watched,
 	})
 	if err != nil {
 		return nil, err

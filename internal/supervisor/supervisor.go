@@ -30,6 +30,7 @@ import (
 
 // Deps is what a Supervisor works with. Spawner, Log and Bus are needed.
 type Deps struct {
+	Leases  child.Leases    // nil without a cluster
 	Sandbox *sandbox.Keeper // needed for programs with protection
 	Spawner child.Spawner
 	Log     *ActivityLog

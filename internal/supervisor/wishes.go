@@ -74,11 +74,9 @@ func (s *Supervisor) wish(change func(*Wishes)) {
 	w.memory.Save(next)
 }
 
-type forCluster struct{}
-
 // ForCluster returns a context for what the cluster asks for. That is no wish of a user: after a restart the cluster decides again.
 func ForCluster(ctx context.Context) context.Context {
-	return context.WithValue(ctx, forCluster{}, true)
+	return child.ForCluster(ctx)
 }
 
 // wishing returns an operation that starts or stops a process, and has that count as what the caller wants of it.
@@ -101,7 +99,7 @@ func refused(err error) bool {
 // wishRun notes that processes are to run, or not.
 func (s *Supervisor) wishRun(ctx context.Context, run bool, list ...*managed) {
 	run = run || restartOf(ctx) != nil // the start follows, maybe by the next image
-	if ctx.Value(forCluster{}) != nil {
+	if child.IsForCluster(ctx) {
 		s.forget(list...)
 		return
 	}

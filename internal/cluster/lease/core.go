@@ -102,9 +102,12 @@ func over(seen, lease time.Duration) time.Duration {
 func (c *Core) Tick(now Time) {
 	c.now, c.urgent = now, true
 	if g := c.group; g != nil {
+		led := g.leads()
 		if g.node.Tick(); g.leads() {
 			c.led = now.Mono
 			c.admit()
+		} else if led { // it has not heard a majority for that long
+			c.led = now.Mono - c.silence() - 1
 		}
 	}
 	if !c.hasMajority() {

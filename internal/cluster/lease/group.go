@@ -48,10 +48,15 @@ func newGroup(number, id uint64, founded ledger) *group {
 	var err error
 	g.node, err = raft.NewRawNode(&raft.Config{ID: id, ElectionTick: electionTicks, HeartbeatTick: heartbeatTicks, Storage: g, Applied: g.applied,
 		MaxSizePerMsg: 256 << 10, MaxUncommittedEntriesSize: 4 << 20, MaxInflightMsgs: 32, CheckQuorum: true, PreVote: true, StepDownOnRemoval: true,
-		Logger: &raft.DefaultLogger{Logger: log.New(io.Discard, "", 0)}})
+		Logger: quiet{&raft.DefaultLogger{Logger: log.New(io.Discard, "", 0)}}})
 	must(err)
 	return g
 }
+
+// quiet spares raft the formatting of lines that are discarded.
+type quiet struct{ raft.Logger }
+
+func (quiet) Infof(string, ...any) {}
 
 // must is for calls that fail only by a fault in this package. The driver makes a new Core after a panic.
 func must(err error) {
@@ -85,6 +90,15 @@ func (g *group) handOver() {
 		}
 	}
 	g.node.TransferLeader(best)
+}
+
+func (g *group) voters() (nicks []string) {
+	for _, nick := range slices.Sorted(maps.Keys(g.Members)) {
+		if g.Members[nick].Voter {
+			nicks = append(nicks, nick)
+		}
+	}
+	return nicks
 }
 
 func (g *group) nickOf(id uint64) string {

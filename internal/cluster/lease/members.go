@@ -1,6 +1,7 @@
 package lease
 
 import (
+	"cmp"
 	"encoding/json"
 	"maps"
 	"slices"
@@ -24,6 +25,7 @@ type Hello struct {
 	Spare  uint64   `json:"spare"`
 	Fresh  bool     `json:"fresh,omitempty"`
 	Voters []string `json:"voters"`
+	Former []string `json:"former,omitempty"` // the voters of its group
 	Saved
 }
 
@@ -94,9 +96,10 @@ func (c *Core) admit() {
 		if h, heard := c.hellos[nick]; heard && nick != c.cfg.Self && (h.group != g.number || h.ID != was.ID) {
 			next.ID = h.Spare
 		}
-		if next == was || next.ID == 0 { // a new voter counts once it has spoken
+		if next == was {
 			continue
 		}
+		next.ID = cmp.Or(next.ID, c.newID()) // see found
 		change := pb.ConfChangeV2{Changes: []pb.ConfChangeSingle{{Type: pb.ConfChangeAddLearnerNode, NodeID: next.ID}}}
 		if next.Voter {
 			change.Changes[0].Type = pb.ConfChangeAddNode
@@ -126,7 +129,7 @@ const (
 func (c *Core) seek() {
 	own := heardHello{Hello: Hello{Spare: c.spare, Fresh: c.fresh, Voters: c.cfg.Voters, Saved: c.saved}, at: c.now.Mono}
 	if own.Longest = max(own.Longest, c.cfg.Lease); c.group != nil {
-		own.ID, own.group = c.group.id, c.group.number
+		own.ID, own.group, own.Former = c.group.id, c.group.number, c.group.voters()
 	}
 	for _, voter := range c.cfg.Voters {
 		if voter != c.cfg.Self {
@@ -138,7 +141,9 @@ func (c *Core) seek() {
 		return !slices.Contains(c.cfg.Voters, nick) || !slices.Equal(c.hellos[nick].Voters, c.cfg.Voters)
 	})
 	majority, rank := len(c.cfg.Voters)/2+1, slices.Index(present, c.cfg.Self)
-	if len(present) < majority || rank < 0 {
+	// While the voters change, the new ones alone must not found a group beside one that still works.
+	outvoted := func(nick string) bool { return !isMajority(present, c.hellos[nick].Former) }
+	if len(present) < majority || rank < 0 || slices.ContainsFunc(present, outvoted) {
 		c.able = 0
 		return
 	}
@@ -156,6 +161,12 @@ func (c *Core) seek() {
 	if c.able++; c.able > wait {
 		c.found(present)
 	}
+}
+
+// isMajority reports whether more than half of the voters are present, or there are none.
+func isMajority(present, voters []string) bool {
+	absent := slices.DeleteFunc(slices.Clone(voters), func(nick string) bool { return slices.Contains(present, nick) })
+	return voters == nil || 2*len(absent) < len(voters)
 }
 
 func (c *Core) areFresh(nicks []string) bool {

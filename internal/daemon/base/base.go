@@ -63,6 +63,7 @@ type Base struct {
 	Supervisor *supervisor.Supervisor
 	// Elsewhere is what the cluster knows of processes; nil without one.
 	Elsewhere supervisor.Elsewhere
+	Leases    child.Leases // nil without a cluster
 	Service   service.Deps
 	Table     *rpc.Table // of the Service
 	Loops     func() health.Check
@@ -92,6 +93,7 @@ type Base struct {
 	changes     []func(event.Event)
 	waits       []func(process.Info, *process.Spec)
 	orders      []func(cluster.Order)
+	majority    []func(string)
 	notes       []func(Note)
 	acts        []func(r history.Record, args []byte)
 	calls       []func(door, method string, d time.Duration, fault int)
@@ -208,6 +210,16 @@ func (b *Base) OnOrder(f func(cluster.Order)) { b.orders = append(b.orders, f) }
 
 // OnAct has f told of each call that acts, and of what was refused, with the arguments in JSON. It must not wait.
 func (b *Base) OnAct(f func(r history.Record, args []byte)) { b.acts = append(b.acts, f) }
+
+// OnMajority has f told when the node has lost the majority of the voters, in a sentence, and with "" when it is back. It must not wait.
+func (b *Base) OnMajority(f func(lacks string)) { b.majority = append(b.majority, f) }
+
+// TellMajority calls those of OnMajority.
+func (b *Base) TellMajority(lacks string) {
+	for _, f := range b.majority {
+		f(lacks)
+	}
+}
 
 // OnNote has f told of what parts note.
 func (b *Base) OnNote(f func(Note)) { b.notes = append(b.notes, f) }

@@ -34,6 +34,8 @@ type Member struct {
 	Authority  bool   `json:"authority,omitempty"`
 	// Checked tells that no other host with the key ran when the node took this name. Releases that did not look leave it false.
 	Checked bool `json:"checked,omitempty"`
+	// Joined is the Unix time in milliseconds at which it joined; 0 for the first node, and for nodes that joined an earlier release.
+	Joined int64 `json:"joined,omitempty"`
 }
 
 // SamePlace reports whether two nodes have one identifier and one address.

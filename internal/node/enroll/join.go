@@ -143,7 +143,7 @@ func (k *Keeper) admit(j joinRequest, from string) (a joinAnswer, err error) {
 	if err != nil {
 		return a, err
 	}
-	member := certs.Member{Nick: j.Nick, Identifier: j.Identifier, Address: addressOf(from, j.Port), Checked: true}
+	member := certs.Member{Nick: j.Nick, Identifier: j.Identifier, Address: addressOf(from, j.Port), Checked: true, Joined: time.Now().UnixMilli()}
 	switch {
 	case nick != j.Nick || j.Identifier == "" || member.Address == "":
 		return a, errors.New("the request says too little of the host")

@@ -75,6 +75,8 @@ type Dashboard struct {
 	jobs   *jobs
 	stats  *gauges
 
+	noMajority string
+
 	showTimeout time.Duration // bounds the wait until what a job has done shows: its answer may be faster than the View
 }
 
@@ -188,6 +190,22 @@ func (d *Dashboard) note(m Moment) {
 	d.publish(n)
 }
 
+// tellMajority has all pages say that there is no majority, or no longer.
+func (d *Dashboard) tellMajority(lacks string) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.tellChange()
+	d.noMajority = lacks
+	d.stream.publish("change", Change{Now: now(), Cluster: d.cluster(d.view)})
+}
+
+// cluster returns what holds for all nodes; d.mu is held.
+func (d *Dashboard) cluster(v *cluster.View) *Cluster {
+	c := shower{view: v, past: d.past}.cluster(d.fixed)
+	c.State, c.NoMajority = d.state(c.State), d.noMajority
+	return c
+}
+
 // flush tells the clients what has changed since the last time, and the samples that came.
 func (d *Dashboard) flush() {
 	d.mu.Lock()
@@ -213,8 +231,7 @@ func (d *Dashboard) tellChange() {
 func (d *Dashboard) change(before, v *cluster.View) (c Change, changed bool) {
 	s := shower{view: v, past: d.past}
 	c.Now = now()
-	if old, is := (shower{view: before, past: d.past}).cluster(d.fixed), s.cluster(d.fixed); *old != *is || !d.fixed.Clustered && before != v {
-		is.State = d.state(is.State)
+	if is := d.cluster(v); *d.cluster(before) != *is || !d.fixed.Clustered && before != v {
 		c.Cluster = is
 	}
 	known := before.Applications
@@ -260,9 +277,7 @@ func (d *Dashboard) state(clustered string) string {
 func (d *Dashboard) snapshot() *Snapshot {
 	d.tellChange()
 	s := shower{view: d.view, past: d.past}
-	c := s.cluster(d.fixed)
-	c.State = d.state(c.State)
-	all := &Snapshot{Now: now(), Cluster: *c, Nodes: make([]Node, len(d.view.Instances)), Applications: make([]Application, len(d.view.Applications)),
+	all := &Snapshot{Now: now(), Cluster: *d.cluster(d.view), Nodes: make([]Node, len(d.view.Instances)), Applications: make([]Application, len(d.view.Applications)),
 		Jobs: d.jobs.list(), Moments: d.past.latest(snapshotMoments)}
 	for i, n := range d.view.Instances {
 		all.Nodes[i] = s.node(n)

@@ -38,6 +38,7 @@ type Cluster struct {
 	State        string `json:"state"`     // of the state machine, or RUNNING, RESTARTING, SHUTDOWN of a Supervisor alone
 	Master       string `json:"master"`    // "" for none
 	Term         uint64 `json:"term"`
+	NoMajority   string `json:"no_majority"` // says that no process under QUORUM can run here; "" with a majority, or without such a rule
 	Starting     string `json:"starting_strategy"`
 	Conciliation string `json:"conciliation_strategy"`
 	Failure      string `json:"supvisors_failure_strategy"`

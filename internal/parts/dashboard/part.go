@@ -40,6 +40,7 @@ func (p *Part) Open(b *base.Base) (err error) {
 		return nil
 	}
 	b.Handle(PeerPath+"*", base.Peer, p.Peers())
+	b.OnMajority(p.tellMajority)
 	b.AddAudience(audience{p.Dashboard})
 	return nil
 }

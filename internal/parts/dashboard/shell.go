@@ -51,6 +51,9 @@ func (p page) write(w *markup.Page) {
 		w.Add(", Master {}", p.Nick(master))
 	}
 	w.Add("</p>\n")
+	if lacks := p.All.Cluster.NoMajority; lacks != "" {
+		w.Add("<p class=\"note bad\" role=\"alert\">Nothing under QUORUM runs here: {}.</p>\n", lacks)
+	}
 	if p.All.Cluster.Clustered && p.App == "" {
 		p.nodes(w)
 	}

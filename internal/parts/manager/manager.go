@@ -47,7 +47,7 @@ func (m *Part) Open(b *base.Base) (err error) {
 	}
 	m.sandbox = sandbox.NewKeeper(sandbox.Config{Daemon: b.Config.Here + "\x00" + b.State.Path("") + "\x00" + o.Identifier, Log: b.Log.Logger,
 		State: func() (string, error) { return b.State.Path(""), b.State.Claim() }})
-	deps := supervisor.Deps{Sandbox: m.sandbox, Spawner: b.Children, Log: b.Log, Bus: b.Bus, Env: os.Environ(), Worker: b.Manager, Disabled: b.Disabled.Disabled(),
+	deps := supervisor.Deps{Leases: b.Leases, Sandbox: m.sandbox, Spawner: b.Children, Log: b.Log, Bus: b.Bus, Env: os.Environ(), Worker: b.Manager, Disabled: b.Disabled.Disabled(),
 		Inject: b.Inject, SyslogName: b.NameInSyslog, Left: b.Left.Children, Records: b.Records, Marks: b.Marks, Jobs: memory{b.State}, Sockets: b.Programs,
 		Notify: b.Changed, Waits: b.Waited, Reload: b.RereadPartly, Reloaded: b.Reloaded, Node: b.NodeName(), Elsewhere: b.Elsewhere}
 	if o.RestoreState {

@@ -56,6 +56,7 @@ const (
 	Outlived    Check = "outlived"
 	Services    Check = "services"
 	Behind      Check = "behind"
+	Majority    Check = "majority"
 	Protected   Check = "protection"
 )
 

@@ -38,6 +38,7 @@ func Process(i *process.Info, now time.Time) (found []Problem) {
 			problem += ": " + how
 		}
 		add(check, problem, "supervisorctl why %s tells more; supervisorctl start %[1]s tries again", name)
+	case i.Culprit == process.Majority: // the node tells of that once
 	case i.Culprit != "":
 		add(Needs, "it waits for "+i.Culprit+", which will not start by itself", "supervisorctl why %s", i.Culprit)
 	}

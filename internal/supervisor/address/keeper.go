@@ -45,6 +45,15 @@ func (e *InUseError) Error() string {
 
 // Claim makes sure that the host has all addresses. If ctx is cancelled, Claim adds nothing from then on. After an error the caller calls Release.
 func (k *Keeper) Claim(ctx context.Context, holder any, wanted []process.Address) error {
+	return k.claim(ctx, holder, wanted, examine)
+}
+
+// Take is Claim without a probe, for addresses whose former host has lost the right to them.
+func (k *Keeper) Take(ctx context.Context, holder any, wanted []process.Address) error {
+	return k.claim(ctx, holder, wanted, findLink)
+}
+
+func (k *Keeper) claim(ctx context.Context, holder any, wanted []process.Address, examine func(process.Address) (*link, error)) error {
 	k.mu.Lock()
 	if ctx.Err() == nil { // another holder must not remove an address that is there already
 		k.holders[holder] = wanted
@@ -169,7 +178,7 @@ func (k *Keeper) removeUnused() {
 		}
 	}
 	for _, a := range unused {
-		if err := remove(a); err != nil {
+		if err := Remove(a); err != nil {
 			k.log.Error("cannot remove an address: remove it with ip address del", "address", a.String(), "error", err)
 			continue
 		}

@@ -87,8 +87,8 @@ func (l *link) add() error {
 	})
 }
 
-// remove removes an address that may have gone already, alone or with its interface.
-func remove(a process.Address) error {
+// Remove removes an address that may have gone already, alone or with its interface.
+func Remove(a process.Address) error {
 	ip, err := netip.ParseAddr(a.IP)
 	if err != nil {
 		return err

@@ -44,6 +44,8 @@ type Config struct {
 	Sockets []Socket
 	// Prober asks the checks of a process that has some.
 	Prober *probe.Prober
+	// Leases is nil without a cluster.
+	Leases Leases
 	// Sandbox is needed for a process with Spec.Protection.
 	Sandbox *sandbox.Keeper
 	// Addresses is needed for a process with Spec.Addresses, and for a saved one that has some.
@@ -92,6 +94,7 @@ type Actor struct {
 	launching, abandoned *launch                  // the start that is under way, and one that was given up but may still wait for a file; nil for none
 	run                  *sandbox.Run             // nil between two runs, and without protection
 	spawned              bool                     // the run has had its child
+	grant                *Grant                   // the last answer to its claim of a lease; nil without a claim
 	hooks                [process.HookKinds]*hook // commands that run around it
 	rest                 *survivors               // of the process group of the last child; nil for none, or if they are not known
 	follow               []process.Event          // answers to effects, applied before anything else
@@ -175,6 +178,11 @@ func (a *Actor) Start(ctx context.Context) error {
 func (a *Actor) StartWatched(ctx context.Context) (*Watch, error) {
 	var steps *Watch
 	err := a.ask(ctx, func() error {
+		if !IsForCluster(ctx) {
+			if err := a.refuseStart(); err != nil {
+				return err
+			}
+		}
 		steps = a.Watch()
 		var cmd Command
 		var err error

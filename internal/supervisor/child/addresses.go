@@ -13,6 +13,10 @@ func (a *Actor) claimAddresses(wanted []process.Address) {
 	a.cancelClaim()
 	ctx, cancel := context.WithCancel(context.Background())
 	a.claiming = cancel
+	claim := a.cfg.Addresses.Claim
+	if a.grant != nil && a.grant.Takeover {
+		claim = a.cfg.Addresses.Take
+	}
 	a.employ(func() {
 		answer := process.AddressesClaimed{Err: errFault.Error()}
 		defer a.mailbox.post(func() error {
@@ -23,7 +27,7 @@ func (a *Actor) claimAddresses(wanted []process.Address) {
 			return a.step(answer)
 		})
 		defer a.recovered(wanted, func() {})
-		answer = answerOf(a.cfg.Addresses.Claim(ctx, a, wanted))
+		answer = answerOf(claim(ctx, a, wanted))
 	})
 }
 

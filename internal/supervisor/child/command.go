@@ -8,6 +8,7 @@ import (
 	"io"
 	"io/fs"
 	"os"
+	"path/filepath"
 	"strings"
 	"syscall"
 	"time"
@@ -84,6 +85,11 @@ func (a *Actor) complete(ctx context.Context, cmd *Command, spec *process.Spec, 
 	box, folders, err := run.Prepare()
 	if err != nil {
 		return err
+	}
+	for _, variable := range more {
+		if path, ok := strings.CutPrefix(variable, leaseVariable); ok {
+			box = box.WithReadable(filepath.Dir(path))
+		}
 	}
 	if a.cfg.Inject != nil {
 		more = append(a.cfg.Inject(), more...)

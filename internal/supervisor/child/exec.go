@@ -17,6 +17,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/supvisors/supvisors/internal/supervisor/fence"
 	"github.com/supvisors/supvisors/internal/supervisor/fork"
 	"github.com/supvisors/supvisors/internal/supervisor/sandbox"
 )
@@ -50,6 +51,7 @@ type shim struct {
 	Umask  int                 `json:"umask"`
 	Share  *share              `json:"share,omitempty"`
 	Box    *sandbox.Box        `json:"box,omitempty"`
+	Guard  *fence.Guard        `json:"guard,omitempty"`
 	Listen []string            `json:"listen,omitempty"` // the names of the sockets that it gets
 	Await  bool                `json:"await,omitempty"`  // the daemon waits until the share is taken, see awaitShare
 }
@@ -57,6 +59,10 @@ type shim struct {
 // newShim returns the job of ExecShim for a command.
 func newShim(cmd Command) shim {
 	job := shim{UID: cmd.UID, Dir: cmd.Dir, Umask: cmd.Umask, Share: shareOf(cmd), Box: cmd.Box, Await: cmd.Await}
+	if cmd.Guard != nil {
+		job.Guard = new(*cmd.Guard)
+		job.Guard.Cgroup = cmd.cgroup
+	}
 	for _, socket := range cmd.Sockets {
 		job.Listen = append(job.Listen, socket.Name)
 	}
@@ -87,7 +93,7 @@ func withGroups(c *syscall.Credential, more []int) *syscall.Credential {
 // child itself can say on its stderr what the trouble is. ExecShim gets all files, the program all but the last.
 func (j shim) images(cmd Command, files []uintptr) iter.Seq[*fork.Command] {
 	return func(yield func(*fork.Command) bool) {
-		if j.Refuse == "" && j.Umask < 0 && j.Share == nil && j.Box == nil && len(j.Listen) == 0 &&
+		if j.Refuse == "" && j.Umask < 0 && j.Share == nil && j.Box == nil && j.Guard == nil && len(j.Listen) == 0 &&
 			!yield(&fork.Command{Path: cmd.Path, Args: cmd.Args, Env: cmd.Env, Dir: cmd.Dir, User: j.Become, Files: files[:3]}) {
 			return
 		}
@@ -140,6 +146,11 @@ func readShim(args []string) (job shim, err error) {
 func (job *shim) run(path string, argv []string) error {
 	if job.Refuse != "" {
 		return errors.New(job.Refuse)
+	}
+	if job.Guard != nil {
+		if err := job.Guard.Enter(os.Getpid()); err != nil {
+			return &shareError{"couldn't come under its lease: " + err.Error()}
+		}
 	}
 	if err := job.Share.take(); err != nil { // before the user is changed: only root may have more
 		return err

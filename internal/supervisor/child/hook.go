@@ -45,7 +45,12 @@ func (a *Actor) runHook(run process.RunHook) {
 // hookStarter returns what starts a command, as the process is now.
 func (a *Actor) hookStarter(ctx context.Context, h *hook, run process.RunHook) func() {
 	spec, to, logging := a.machine.Spec(), a.logs, a.logging()
-	more := a.pidVariable()
+	guard, more := a.fence()
+	if more = append(more, a.pidVariable()...); run.Hook == process.PostStop { // it cleans up, also after the lease
+		guard = nil
+	} else if guard != nil {
+		guard.Group = true
+	}
 	if run.Hook == process.PostStop {
 		expected := 0
 		if run.Expected {
@@ -68,7 +73,7 @@ func (a *Actor) hookStarter(ctx context.Context, h *hook, run process.RunHook) f
 			}
 			to = start.logs
 		}
-		cmd.Record = record
+		cmd.Record, cmd.Guard = record, guard
 		s := newHookSession(a, spec, to, cmd.Discard)
 		if s.child, start.err = a.cfg.Spawner.Spawn(ctx, cmd, s); start.err == nil {
 			s.pid = s.child.PID()
@@ -202,13 +207,9 @@ func (a *Actor) hookEnded(h *hook) {
 
 // closeIdleLogs closes the logs when nothing can be written to them any more.
 func (a *Actor) closeIdleLogs() {
-	if !a.session.done() {
-		return
+	if a.session.done() && !a.hasHooks() {
+		a.closeLogs()
 	}
-	for _, h := range a.hooks {
-		if h != nil {
-			return
-		}
-	}
-	a.closeLogs()
 }
+
+func (a *Actor) hasHooks() bool { return a.hooks != [process.HookKinds]*hook{} }

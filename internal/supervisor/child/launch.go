@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/supervisor/fence"
 	"github.com/supvisors/supvisors/internal/supervisor/leftover"
 	"github.com/supvisors/supvisors/internal/supervisor/sandbox"
 )
@@ -59,6 +60,7 @@ type launch struct {
 	actor   *Actor
 	spec    *process.Spec
 	cmd     *Command // nil until its file was found
+	guard   *fence.Guard
 	line    string
 	folders *sandbox.Run
 	more    []string // variables
@@ -92,7 +94,9 @@ func (a *Actor) launch() {
 		failed(err.Error())
 		return
 	}
-	l := &launch{actor: a, spec: spec, cmd: a.checked, line: a.commandLine(), folders: a.runOfChild(), more: more, before: a.abandoned, done: make(chan struct{}), gone: make(chan struct{})}
+	guard, variables := a.fence()
+	more = append(more, variables...)
+	l := &launch{actor: a, guard: guard, spec: spec, cmd: a.checked, line: a.commandLine(), folders: a.runOfChild(), more: more, before: a.abandoned, done: make(chan struct{}), gone: make(chan struct{})}
 	l.ctx, l.cancel = context.WithCancel(context.Background())
 	record := a.record("")
 	a.launching = l
@@ -139,7 +143,7 @@ func (l *launch) run(record *leftover.Child) {
 		l.failure = spawnErrText(l.spec.Name, err)
 		return
 	}
-	l.cmd.Record, l.cmd.Owner = record, l.spec.Namespec().String()
+	l.cmd.Record, l.cmd.Guard, l.cmd.Owner = record, l.guard, l.spec.Namespec().String()
 	l.cmd.Await = l.spec.StartSecs <= 0 && l.spec.Ready.Kind == process.NoCheck // it is RUNNING at once
 	s := newSession(a, l.spec, l.logs, l.cmd.Discard)
 	if s.sockets, err = a.sockets(l.spec).acquire(l.spec, l.cmd); err != nil {

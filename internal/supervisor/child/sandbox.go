@@ -1,8 +1,6 @@
 package child
 
 import (
-	"slices"
-
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor/sandbox"
 )
@@ -37,10 +35,7 @@ func (a *Actor) runOfChild() *sandbox.Run {
 
 // endIdleRun ends a run of which nothing is left, and of which nothing is still to come.
 func (a *Actor) endIdleRun() {
-	if a.run == nil || a.machine.PID() != 0 || a.launching != nil || a.machine.State() == process.Starting && !a.spawned {
-		return
-	}
-	if !slices.ContainsFunc(a.hooks[:], func(h *hook) bool { return h != nil }) {
+	if a.run != nil && a.machine.PID() == 0 && a.launching == nil && (a.machine.State() != process.Starting || a.spawned) && !a.hasHooks() {
 		a.endRun()
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"syscall"
 
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/supervisor/fence"
 	"github.com/supvisors/supvisors/internal/supervisor/leftover"
 	"github.com/supvisors/supvisors/internal/supervisor/sandbox"
 )
@@ -36,6 +37,7 @@ type Command struct {
 	Limits []process.Limit
 	process.Resources
 	Box    *sandbox.Box // nil limits nothing
+	Guard  *fence.Guard // has the child end with a lease; nil for none
 	Owner  string       // the process whose cgroup the child gets, if that is to have one; "" for none
 	Await  bool         // a share of the machine or a Box that the system refuses is an error of Spawn
 	cgroup string       // its folder

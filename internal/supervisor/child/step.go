@@ -16,6 +16,7 @@ import (
 
 // step gives the machine an event and carries out what it answers, until there is nothing left to do.
 func (a *Actor) step(ev process.Event) error {
+	a.machine.SetOwnership(a.ownership())
 	if a.machine.Spec().Schedule != "" {
 		if by := a.clock.Set(time.Now()); by != 0 {
 			_ = a.step(process.ClockSet{By: by})
@@ -31,6 +32,7 @@ func (a *Actor) step(ev process.Event) error {
 		a.callOff()
 	}
 	a.endIdleRun()
+	a.releaseIdleLease()
 	a.showChanges()
 	a.tend()
 	a.publish(a.info())
@@ -95,6 +97,8 @@ func (a *Actor) perform(e process.Effect) {
 		a.launch()
 	case process.CheckNeeds:
 		a.follow = append(a.follow, a.checkNeeds())
+	case process.ClaimLease:
+		a.follow = append(a.follow, a.claimLease())
 	case process.StartNeeds:
 		if a.cfg.StartNeeds != nil {
 			a.employ(a.cfg.StartNeeds)
@@ -282,6 +286,9 @@ func (a *Actor) shut() {
 	}
 	if !a.frozen {
 		a.endRun()
+	}
+	if !a.frozen && a.machine.PID() == 0 {
+		a.releaseLease()
 	}
 	a.closeAddresses()
 	a.closeLogs()

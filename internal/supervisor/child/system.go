@@ -116,7 +116,7 @@ func (s *System) Spawn(ctx context.Context, cmd Command, sink Sink) (Child, erro
 	}
 	files = append(files, uintptr(s.refused.write))
 	var taken *sharePipe
-	if cmd.Await = cmd.Await && (shareOf(cmd) != nil || cmd.Box != nil); cmd.Await {
+	if cmd.Await = cmd.Await && (shareOf(cmd) != nil || cmd.Box != nil || cmd.Guard != nil); cmd.Await {
 		if taken, err = newSharePipe(); err != nil {
 			c.closeAll()
 			return nil, err

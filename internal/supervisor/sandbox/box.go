@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math/bits"
 	"runtime"
+	"slices"
 
 	ll "github.com/landlock-lsm/go-landlock/landlock/syscall"
 	"golang.org/x/sys/unix"
@@ -19,6 +20,16 @@ type Box struct {
 	Capabilities    *uint64           `json:"capabilities,omitempty"`
 	Groups          []int             `json:"groups,omitempty"` // that the child adds to its user
 	Files           *Files            `json:"files,omitempty"`  // nil allows all
+}
+
+// WithReadable returns a Box in which the child can also read a folder.
+func (b *Box) WithReadable(folder string) *Box {
+	if b == nil || b.Files == nil || b.Files.Readable == nil {
+		return b
+	}
+	wider := *b
+	wider.Files = &Files{b.Files.Writable, append(slices.Clone(b.Files.Readable), "-"+folder)}
+	return &wider
 }
 
 // Enter limits the calling thread for good, and keeps the goroutine on it. It calls become to change the user, between the steps that need root and those

@@ -36,6 +36,7 @@ type plan struct {
 	enter     [][]string
 	options   string // more lines of [rpcinterface:supvisors]
 	extra     string // more sections for all nodes
+	rules     string // more applications
 	directory string // of the files that a node writes; that of the node for ""
 }
 
@@ -99,7 +100,7 @@ func newWorld(t *testing.T, n int, p plan) *world {
 	for _, h := range w.nodes {
 		w.must(os.Mkdir(h.dir, 0o755))
 		h.write("conf", configuration+p.extra, p, strings.Join(list, ","))
-		h.write("rules.xml", managed, p, "")
+		h.write("rules.xml", strings.Replace(managed, "</root>", p.rules+"</root>", 1), p, "")
 	}
 	return w
 }

@@ -28,7 +28,7 @@ function Page() {
   const route = useRoute();
   const [View] = route.page === 'processes' && route.args.length ? [ProcessPage] : pages[route.page] || pages[''];
   useLayoutEffect(alarm);
-  return html`<${Elsewhere} /><${View} key=${[route.page, ...route.args.slice(0, 2)].join('/')} ...${route} />`;
+  return html`<${Elsewhere} /><${Minority} /><${View} key=${[route.page, ...route.args.slice(0, 2)].join('/')} ...${route} />`;
 }
 
 // alarm puts failures into the title and the icon, where they are seen while another tab is in front, and has each new one heard.
@@ -59,6 +59,11 @@ function Elsewhere() {
   const others = state.nodes.filter((n) => n.id !== state.cluster.self && serves(n) && n.port);
   return html`<div class="note bad" role="alert"><p><b>${nick(state.cluster.self) || 'The node'} does not answer.</b> The page shows the state of <${Since} t=${state.heard / 1000 + state.skew} /> ago.</p>
     ${others.length > 0 && html`<p>Continue on another node: ${others.map((n) => html`<a class="b" href=${`${location.protocol}//${n.host}:${n.port}/${location.href.slice(root.length)}`}>${n.nick}</a> `)}</p>`}</div>`;
+}
+
+function Minority() {
+  useStore('cluster');
+  return state.cluster.no_majority ? html`<p class="note bad" role="alert">Nothing under QUORUM runs here: ${state.cluster.no_majority}.</p>` : null;
 }
 
 const lamps = { live: ['dot', 'good', 'live'], connecting: ['half', 'busy', 'connecting'], polling: ['half', 'warn', 'every 5 s'], lost: ['cross', 'bad', 'stale for'] };

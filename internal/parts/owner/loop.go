@@ -1,0 +1,184 @@
+package owner
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"math/rand/v2"
+	"runtime/debug"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/cluster/lease"
+	"github.com/supvisors/supvisors/internal/daemon/base"
+	"github.com/supvisors/supvisors/internal/history"
+	"github.com/supvisors/supvisors/internal/node/certs"
+	"github.com/supvisors/supvisors/internal/supervisor"
+	"github.com/supvisors/supvisors/internal/supervisor/fence"
+)
+
+func now() lease.Time { return lease.Time{Mono: fence.Now(), Unix: time.Now().Unix()} }
+
+// driver is what only the loop uses.
+type driver struct {
+	*Part
+	folders folders
+	senders senders
+	saved   lease.Saved
+	saves   chan lease.Saved // has the latest that is not on the disk
+	voters  []string
+	lacking bool // the log has said that there is no majority
+	jobs    jobs
+}
+
+func (p *Part) loop(ctx context.Context) {
+	b := p.base
+	d := &driver{Part: p, folders: openFolders(b), senders: senders{Part: p, queues: map[string]chan lease.Message{}}, saves: make(chan lease.Saved, 1)}
+	if err := b.State.Load(stateFile, &d.saved); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		b.Cluster.Log.Warn("the last fencing token is not known", "error", err)
+	}
+	saved := make(chan struct{})
+	go func() { // a slow disk must not cost a lease
+		defer close(saved)
+		for s := range d.saves {
+			b.State.Keep(stateFile, s)
+		}
+	}()
+	d.turn(func() { d.begin(d.resume()) })
+	ticker := time.NewTicker(lease.TickPeriod(p.lease))
+	defer ticker.Stop()
+	for ctx.Err() == nil {
+		select {
+		case <-ticker.C:
+			d.turn(func() {
+				d.followVoters()
+				d.core.Tick(now())
+			})
+		case messages := <-p.inbox:
+			d.turn(func() {
+				for _, m := range messages {
+					d.core.Receive(now(), m)
+				}
+			})
+		case <-p.nudged:
+			d.turn(func() {})
+		case <-ctx.Done():
+		}
+	}
+	d.turn(func() {}) // it gives the last leases back
+	d.senders.close()
+	close(d.saves)
+	_ = b.InTime(func() { <-saved }) // the state folder reports a disk that does not answer
+	d.folders.close()
+}
+
+// begin makes a core that has these leases.
+func (d *driver) begin(held map[string]lease.Held) {
+	c := d.base.Cluster
+	cfg := lease.Config{Self: c.Nick(), Lease: d.lease, Random: rand.Uint64}
+	for _, i := range c.Options.Instances {
+		if !c.Options.Discovery {
+			cfg.All = append(cfg.All, i.Nick)
+		}
+	}
+	d.core, d.voters = lease.New(cfg, d.saved, held, now()), nil
+	d.followVoters()
+}
+
+// followVoters gives the core the voters as they are now.
+func (d *driver) followVoters() {
+	voters := d.Voters()
+	if slices.Equal(voters, d.voters) {
+		return
+	}
+	d.core.SetVoters(voters)
+	d.voters = voters
+	log := d.base.Cluster.Log
+	if log.Info("the voters are " + strings.Join(voters, ", ")); base.VotersWarning(voters) != "" {
+		log.Warn(base.VotersWarning(voters))
+	}
+}
+
+// Voters returns those of the configuration that was read last, else the first three or five nodes that have joined.
+func (p *Part) Voters() []string {
+	b := p.base
+	cfg, options := b.Supervisor.Loaded(), b.Cluster.Options
+	if cfg.Supvisors == nil {
+		cfg = b.Config
+	}
+	options.Core, options.Instances = cfg.Supvisors.CoreIdentifiers, slices.Clone(options.Instances)
+	if len(options.Core) > 0 && options.Discovery { // they may be identifiers of nodes that no list names
+		for _, i := range b.Cluster.View().Instances {
+			options.Instances = append(options.Instances, i.Identity)
+		}
+	}
+	if voters := base.Voters(cfg, options); voters != nil || b.Identity == nil {
+		return voters
+	}
+	members := slices.SortedFunc(maps.Values(b.Identity.Shared().Nodes), func(a, b certs.Member) int {
+		return cmp.Or(cmp.Compare(a.Joined, b.Joined), cmp.Compare(a.Nick, b.Nick))
+	})
+	most := 3
+	if len(members) >= 5 {
+		most = 5
+	}
+	var voters []string
+	for _, m := range members[:min(most, len(members))] {
+		voters = append(voters, m.Nick)
+	}
+	slices.Sort(voters)
+	return voters
+}
+
+// turn gives the core an event and carries out what follows. After a fault in raft, the node goes on as a new member with the same leases.
+func (d *driver) turn(event func()) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	defer func() {
+		if fault := recover(); fault != nil {
+			d.base.Cluster.Log.Error("panic, please report it", "in", "leases", "panic", fmt.Sprint(fault), "stack", string(debug.Stack()))
+			held := map[string]lease.Held{}
+			for name, c := range d.claims {
+				if c.folder != "" {
+					held[name] = c.held
+				}
+			}
+			d.begin(held)
+		}
+	}()
+	if event(); d.yields.Load() || d.base.Supervisor.State() != supervisor.Running {
+		d.core.Resign()
+	}
+	d.ask()
+	e := d.core.Effects(now())
+	if e.Save != nil {
+		select {
+		case <-d.saves:
+		default:
+		}
+		d.saved = *e.Save
+		d.saves <- d.saved
+	}
+	d.senders.send(e.Send)
+	v := d.core.View()
+	d.view.Store(v)
+	d.tend(v)
+	d.tendJobs(v)
+	d.logMajority()
+}
+
+func (d *driver) logMajority() {
+	lacks := d.NoMajority()
+	if (lacks != "") == d.lacking {
+		return
+	}
+	d.lacking = !d.lacking
+	text := cmp.Or(lacks, "there is a majority of the voters again")
+	d.base.TellMajority(lacks)
+	d.base.Cluster.Log.Warn(text)
+	d.base.History.Add(history.Record{Kind: history.Daemon, Name: d.base.NodeName(), Text: text})
+}

@@ -1,0 +1,57 @@
+package process
+
+import (
+	"cmp"
+	"log/slog"
+)
+
+// Ownership is what the rules of the cluster say of a process.
+type Ownership struct {
+	Leased bool   // it runs only while this node has its lease
+	RunsOn string // the other node that has the runs of its schedule; "" for this one
+}
+
+// SetOwnership holds from the next start on.
+func (m *Machine) SetOwnership(o Ownership) { m.ownership = o }
+
+// Due returns the Unix time at which the schedule wanted the present run, 0 if a user did.
+func (m *Machine) Due() int64 { return m.m.Due }
+
+// claimLease is the step of a start between the dependencies and the addresses.
+func (s *step) claimLease() {
+	if !s.ownership.Leased || s.forbidden() != nil {
+		s.claimAddresses()
+		return
+	}
+	s.m.Phase = AwaitLease
+	s.do(ClaimLease{})
+}
+
+// leaseChecked lets a start go on, wait or end. A child whose lease ends is stopped, and the process then waits for a new lease.
+func (s *step) leaseChecked(answer LeaseChecked) error {
+	why := cmp.Or(answer.Refusal, answer.Missing)
+	switch {
+	case s.m.PID != 0 && why != "":
+		if answer.Refusal == "" {
+			why = "it has no lease: it waits for " + why
+		}
+		s.cause = Cause{Why: why}
+		s.log(slog.LevelWarn, "stopping %s: %s", s.spec.Name, why)
+		return s.stopAndStart(false)
+	case s.m.Phase != AwaitLease:
+	case answer.Refusal != "":
+		s.m.SpawnErr, s.m.Missing, s.m.Culprit, s.cause = why, "", "", Cause{Why: why}
+		return callOff(s)
+	case why == "":
+		s.m.Missing, s.m.Culprit = "", ""
+		s.claimAddresses()
+	default:
+		if s.m.Missing, s.m.Culprit = why, answer.Culprit; s.m.Addresses != nil {
+			s.releaseAddresses()
+		}
+	}
+	return nil
+}
+
+// Majority is the Culprit of a start that waits for a lease in a part without a majority.
+const Majority = "a majority of the voters"

@@ -1,0 +1,65 @@
+package process
+
+import (
+	"strings"
+	"testing"
+	"time"
+)
+
+// TestLeases compares what a process under QUORUM does with the answers to its claims.
+func TestLeases(t *testing.T) {
+	granted, missing, refused := LeaseChecked{}, LeaseChecked{Missing: "the lease of n1, 3 s"}, LeaseChecked{Refusal: "n1 owns it"}
+	running := []any{DoStart{}, granted, ChildSpawned{12}, time.Second, TimerFired{}}
+	for _, c := range []struct {
+		name         string
+		road, events []any
+		want         string
+	}{
+		{"start", nil, []any{DoStart{}, granted}, "→STARTING, ask for the lease, spawn"},
+		{"wait", []any{DoStart{}}, []any{missing, time.Hour, TimerFired{}, missing, granted}, "spawn"},
+		{"refusal", []any{DoStart{}}, []any{refused, granted}, "→STOPPED"},
+		{"stop of a wait", []any{DoStart{}, missing}, []any{DoStop{}, granted}, "→STOPPED"},
+		{"renewal", running, []any{granted}, ""},
+		{"crash", running, []any{exit(1), granted}, "→EXITED, crash, →STARTING, ask for the lease, spawn"},
+		{"end of the lease", running, []any{missing, exit(0), missing}, "→STOPPING, kill SIGTERM, →STOPPED, →STARTING, ask for the lease"},
+	} {
+		s := newStage(t, nil)
+		s.m.SetOwnership(Ownership{Leased: true})
+		s.play(c.road...)
+		if got := s.effectsOf(c.events); got != c.want {
+			t.Errorf("%s\n got %s\nwant %s", c.name, got, c.want)
+		}
+	}
+}
+
+// effectsOf plays events, and returns their effects without timers and log lines.
+func (s *stage) effectsOf(events []any) string {
+	var got []string
+	for _, next := range events {
+		ev, ok := next.(Event)
+		if !ok {
+			s.play(next)
+			continue
+		}
+		for effect := range strings.SplitSeq(s.step(ev, false), ", ") {
+			if effect != "-" && !strings.HasPrefix(effect, "timer") {
+				got = append(got, effect)
+			}
+		}
+	}
+	return strings.Join(got, ", ")
+}
+
+func TestLeaseAfterUpgrade(t *testing.T) {
+	s := newStage(t, nil)
+	s.m.SetOwnership(Ownership{Leased: true})
+	s.play(DoStart{}, LeaseChecked{Missing: "the lease of n1, 3 s"})
+	if info := s.m.Info(); !info.Needy || info.Description(s.now, time.UTC) != "waiting for the lease of n1, 3 s" {
+		t.Errorf("it does not say what it waits for: %+v", info)
+	}
+	s.m = Restore(s.m.Spec(), s.m.Save(s.now), s.now)
+	effects := s.m.Resume()
+	if _, ok := effects[len(effects)-1].(ClaimLease); !ok {
+		t.Errorf("the claim does not begin anew: %v", effects)
+	}
+}
