@@ -41,6 +41,7 @@ func clusterCheck(ctx context.Context, c *control) (bool, error) {
 func (c *control) checkServer(ctx context.Context, method, wanted, mark, shell, unknown string) (bool, error) {
 	var version string
 	err := c.call(ctx, method, &version)
+	c.unreached = errors.Is(err, syscall.ECONNREFUSED) || errors.Is(err, syscall.ENOENT)
 	switch {
 	case isFault(err, rpc.UnknownMethod):
 		c.fail(exitUnimplemented, "%s", unknown)

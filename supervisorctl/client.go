@@ -15,16 +15,27 @@ import (
 	"strings"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/process/caller"
 	"github.com/supvisors/supvisors/rpc"
 )
 
 // dial returns a client of the server at url, without connecting.
-func dial(url, user, password string) (*rpc.Client, error) {
-	client, err := rpc.NewClient(rpc.ClientConfig{URL: url, User: user, Password: password})
+func (c *control) dial(url string) (*rpc.Client, error) {
+	client, err := rpc.NewClient(rpc.ClientConfig{URL: url, User: c.username, Password: c.password, Prepare: func(r *http.Request, _ []byte) error {
+		c.introduce(r)
+		return nil
+	}})
 	if err != nil {
 		return nil, pyError{"ValueError", "Unknown protocol for serverurl " + url}
 	}
 	return client, nil
+}
+
+// introduce tells the daemon if an assistant asks.
+func (c *control) introduce(r *http.Request) {
+	if c.assistant {
+		r.Header.Set("User-Agent", caller.MCPAgent)
+	}
 }
 
 // call calls a method of the node that is asked and fills out, which may be nil.
@@ -38,7 +49,7 @@ func (c *control) call(ctx context.Context, method string, out any, args ...any)
 // callHere calls a method of the server.
 func (c *control) callHere(ctx context.Context, method string, out any, args ...any) error {
 	if c.client == nil {
-		client, err := dial(c.serverURL, c.username, c.password)
+		client, err := c.dial(c.serverURL)
 		if err != nil {
 			return err
 		}
@@ -149,7 +160,7 @@ func (c *control) send(ctx context.Context, method, path string, body io.Reader)
 	} else if body != nil {
 		request.Header.Set("Content-Type", "application/json")
 	}
-	if c.password != "" {
+	if c.introduce(request); c.password != "" {
 		request.SetBasicAuth(c.username, c.password)
 	}
 	return (&http.Client{Transport: transport}).Do(request)

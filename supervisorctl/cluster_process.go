@@ -97,7 +97,7 @@ func everywhere(ctx context.Context, c *control, in *invocation) error {
 			continue
 		}
 		running++
-		client, err := dial(c.nodeURL(info), c.username, c.password)
+		client, err := c.dial(c.nodeURL(info))
 		if err != nil {
 			return err
 		}

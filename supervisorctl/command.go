@@ -43,6 +43,7 @@ type command struct {
 	family     family
 	arguments  argument
 	does       string // in the overview; "" for none
+	tool       tool
 	flags      []flag
 	handsOn    bool     // words go to a program: options of the shell stand before all others
 	strategies []string // the first argument is one of them

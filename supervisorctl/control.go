@@ -43,6 +43,9 @@ type control struct {
 	node        string      // that is asked through the server; "" is the server
 	exit        int         // exit status so far
 	data        bool        // a program reads the output: only what was asked for is written there
+	assistant   bool        // a tool of mcp runs the command
+	failed      bool        // an error was told; an exit status may also tell of a finding
+	unreached   bool        // the daemon did not answer the check
 
 	known     []record // processes for completion, asked once between two commands
 	supvisors *bool    // whether the server has the supvisors namespace; nil when not asked yet
@@ -69,13 +72,13 @@ func (c *control) complainf(format string, args ...any) {
 
 // fail writes one line and sets the exit status.
 func (c *control) fail(status int, format string, args ...any) {
-	c.exit = status
+	c.exit, c.failed = status, true
 	c.complainf(format, args...)
 }
 
 // refuse writes one line on standard error and sets the exit status: so do the commands that neither Supervisor nor Supvisors have.
 func (c *control) refuse(status int, format string, args ...any) {
-	c.exit = status
+	c.exit, c.failed = status, true
 	fmt.Fprintln(c.errOut, visible(fmt.Sprintf(format, args...)))
 }
 
@@ -121,30 +124,39 @@ func (c *control) do(ctx context.Context, line string) error {
 			err = c.run(ctx, cmd, args)
 		}
 	}
-	switch {
-	case err == nil:
-		return nil
-	case errors.Is(err, errQuit), errors.Is(err, context.Canceled):
+	if err == nil || errors.Is(err, errQuit) || errors.Is(err, context.Canceled) {
 		return err
-	case isFault(err, rpc.Forbidden):
+	}
+	c.tellError(err)
+	return nil
+}
+
+// tellError tells what a command has returned.
+func (c *control) tellError(err error) {
+	if isFault(err, rpc.Forbidden) {
 		c.fail(exitGeneric, "ERROR: %s", visible(reason(err)))
-		return nil
+		return
 	}
 	text := describe(err)
 	if errors.Is(err, syscall.EACCES) && strings.HasPrefix(c.serverURL, "unix://") {
 		text += "; use sudo, or let this user in with chown= or chmod= of [unix_http_server]"
 	}
 	c.fail(exitGeneric, "error: %s", text)
-	return nil
 }
 
-// run reads the words behind a command and does what they say, here or on the nodes that they name.
+// run reads the words behind a command and does what they say.
 func (c *control) run(ctx context.Context, cmd *command, args []string) error {
 	in, err := cmd.parse(args)
 	if err != nil {
 		c.refuse(exitInvalidArgs, "%s: %s", cmd.name, err)
 		return nil
 	}
+	return c.dispatch(ctx, in)
+}
+
+// dispatch runs a command here or on the nodes that it names.
+func (c *control) dispatch(ctx context.Context, in *invocation) error {
+	cmd := in.command
 	c.data = in.text("output") == "json"
 	switch {
 	case cmd.name == "status" && in.text("output") != "": // which the daemon answers for all nodes, and with its own patterns

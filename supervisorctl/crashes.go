@@ -72,8 +72,12 @@ func (c *control) printCrash(r record, utc bool) {
 	}
 	if lines, _ := r.value("output").([]any); len(lines) > 0 {
 		c.printf("its last lines:")
+		margin := "    "
+		if c.assistant {
+			margin = "  | "
+		}
 		for _, line := range lines {
-			c.printf("    %s", visible(pyStr(line)))
+			c.printf("%s%s", margin, visible(pyStr(line)))
 		}
 	}
 	if around := r.structs("around"); len(around) > 0 {

@@ -45,6 +45,9 @@ func mergeLogs(ctx context.Context, c *control, in *invocation) error {
 	if !ok {
 		return err
 	}
+	if c.assistant {
+		return c.listLines(ctx, in, members)
+	}
 	query := url.Values{"format": {"json"}}
 	if len(in.names) > 0 {
 		query.Set("names", rpc.JoinList(in.names))
@@ -65,6 +68,19 @@ func mergeLogs(ctx context.Context, c *control, in *invocation) error {
 			query.Set("resume", resume)
 		}
 	}
+}
+
+// listLines shows the answer of ops.logs. The daemon hides secrets from an assistant there, and not in the stream.
+func (c *control) listLines(ctx context.Context, in *invocation, members rpc.Map) error {
+	if in.given["n"] == nil && in.text("since")+in.text("until")+in.text("grep") != "" {
+		members = append(members, rpc.Member{Name: "n", Value: mostLines})
+	}
+	lines, err := c.records(ctx, "ops.logs", append(rpc.Map{{Name: "names", Value: names(in.names)}}, members...))
+	out := bufio.NewWriter(c.out)
+	for _, l := range lines {
+		c.writeLine(out, in, &logLine{l.text("time"), l.text("node"), l.text("name"), l.text("text")})
+	}
+	return cmp.Or(c.complain(err), out.Flush())
 }
 
 // copyLines shows the lines of one answer. resume is with what the next image of the daemon goes on, since the time of the last line for one that does not know.

@@ -47,6 +47,7 @@ func (c *control) onNodes(ctx context.Context, in *invocation) error {
 				data = append(data, ofNode(one.node, value))
 			}
 		}
+		c.failed = c.failed || one.failed
 		if one.exit != exitSuccess && c.exit == exitSuccess {
 			c.exit = one.exit
 		}

@@ -70,7 +70,7 @@ func plan(ctx context.Context, c *control, in *invocation) error {
 // planned asks the daemon, or some nodes. What one cannot tell, as the file has errors, is named.
 func (c *control) planned(ctx context.Context, nodes string, options rpc.Map) (steps []record, err error) {
 	refuse := func(where, text string) {
-		c.exit = exitGeneric
+		c.exit, c.failed = exitGeneric, true
 		for line := range strings.Lines(strings.TrimPrefix(text, "CANT_REREAD: ")) {
 			fmt.Fprintf(c.errOut, "%sERROR: %s\n", where, visible(strings.TrimSpace(line)))
 		}

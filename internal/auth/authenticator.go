@@ -81,7 +81,9 @@ func (a *Authenticator) Protect(h http.Handler, route Route) http.Handler {
 // settle returns who sends a request, with a context that ends when he may not do so any more, or why he is refused.
 func (a *Authenticator) settle(r *http.Request, route *Route) (who caller.Caller, until context.Context, refused *refusal) {
 	who, until = a.peerOf(r), context.Background()
-	who.Door = route.Door
+	if who.Door = route.Door; r.UserAgent() == caller.MCPAgent {
+		who.Door = caller.MCP
+	}
 	name, password := credentials(r)
 	users := *a.users.Load()
 	if !a.asks(users, name, password, route.Keys) {

@@ -103,13 +103,16 @@ type operations struct {
 	configured []cluster.Identity
 	table      *rpc.Table // that the rows are in
 	meter      stats.Meter
+	// readsSecrets has a token while the files of secret_env are read.
+	readsSecrets chan struct{}
 }
 
 func newOperations(deps Deps) *operations {
 	if deps.Examine == nil {
 		deps.Examine = func(context.Context) []doctor.Problem { return nil }
 	}
-	return &operations{sup: deps.Supervisor, cluster: deps.Cluster, history: deps.History, crashes: deps.Crashes, directory: deps.Directory, examine: deps.Examine, read: deps.ReadConfig, running: deps.Running, marks: deps.Marks, tokens: deps.Tokens, place: deps.Place, owners: deps.Owners, configured: deps.Options.Instances}
+	return &operations{sup: deps.Supervisor, cluster: deps.Cluster, history: deps.History, crashes: deps.Crashes, directory: deps.Directory, examine: deps.Examine, read: deps.ReadConfig, running: deps.Running, marks: deps.Marks, tokens: deps.Tokens, place: deps.Place, owners: deps.Owners, configured: deps.Options.Instances,
+		readsSecrets: make(chan struct{}, 1)}
 }
 
 // methods returns the rows.

@@ -121,10 +121,10 @@ func Table(deps Deps) (*rpc.Table, error) {
 
 type function = func(context.Context, rpc.Args) (any, error)
 
-// serving returns the function of a row as callers know it: its errors are faults, and those who have only some processes see no others.
+// serving returns the function of a row as callers know it: its errors are faults, those who have only some processes see no others, and assistants no secrets.
 func (o *operations) serving(m rpc.Method) function {
 	confined := o.confined(m)
-	return func(ctx context.Context, a rpc.Args) (any, error) {
+	serve := func(ctx context.Context, a rpc.Args) (any, error) {
 		fn := m.Fn
 		if caller.From(ctx).Programs != "" {
 			fn = confined
@@ -134,6 +134,12 @@ func (o *operations) serving(m rpc.Method) function {
 			return nil, o.aboutGroup(ctx, asFault(err))
 		}
 		return value, nil
+	}
+	return func(ctx context.Context, a rpc.Args) (any, error) {
+		if caller.From(ctx).Door == caller.MCP {
+			return o.withoutSecrets(ctx, func() (any, error) { return serve(ctx, a) })
+		}
+		return serve(ctx, a)
 	}
 }
 

@@ -54,12 +54,19 @@ const (
 	XMLRPC Door = "xmlrpc"
 	REST   Door = "rest"
 	Page   Door = "page"
+	MCP    Door = "mcp" // an assistant, through supervisorctl
 	Signal Door = "signal"
 	Repair Door = "repair" // of the cluster itself, which has back what has failed
 )
 
-// String returns "ops from 10.0.0.7" or "memmon (root from unix)" as far as it is known, and "" for the daemon itself.
+// MCPAgent is the User-Agent of the door MCP.
+const MCPAgent = "supervisorctl-mcp"
+
+// String returns "ops from 10.0.0.7", "ops (mcp) from unix" or "memmon (root from unix)" as far as it is known, and "" for the daemon itself.
 func (c Caller) String() string {
+	if c.Door == MCP {
+		c.User = strings.TrimSpace(c.User + " (mcp)")
+	}
 	who := c.User + c.Address
 	if c.User != "" && c.Address != "" {
 		who = c.User + " from " + c.Address
