@@ -95,13 +95,13 @@ func (v *service) setCapabilities() {
 	if account := v.p.option("user"); account != nil && !among(account.value, "root 0") {
 		wanted, inverted := capabilityNames(ambient)
 		granted = slices.DeleteFunc(wanted, func(name string) bool {
-			return limits != nil && slices.Contains(allowed, name) == open
+			return len(limits) > 0 && slices.Contains(allowed, name) == open
 		})
 		if from = append(ambient, limits...); inverted {
 			granted = nil
 			ambient.judge(leftOut, noExceptions)
 		}
-		if limits != nil && (open || len(granted) < len(allowed)) {
+		if len(limits) > 0 && (open || len(granted) < len(allowed)) {
 			bounding.judge(differs, "the program keeps only its ambient capabilities, and files can give it no others")
 		}
 	} else if ambient.judge(same, "root has all capabilities of its bounding set"); open {

@@ -56,6 +56,7 @@ func TestProtection(t *testing.T) {
 		{"no counterpart", serviceWith("ProtectHome=yes\nProtectSystem=full\nSystemCallFilter=@basic-io"), "",
 			"; left out: ProtectHome\n; left out: ProtectSystem\n; left out: SystemCallFilter"},
 		{"the bounding set grants nothing", serviceWith(user + "CapabilityBoundingSet=CAP_KILL"), "", "capabilities=none"},
+		{"ambient alone", serviceWith(user + "AmbientCapabilities=CAP_KILL"), "", "capabilities=kill"},
 		{"ambient within bounding", serviceWith(user + "AmbientCapabilities=CAP_KILL CAP_CHOWN\nCapabilityBoundingSet=~CAP_KILL"),
 			"", "capabilities=chown"},
 		{"root", serviceWith("CapabilityBoundingSet=CAP_KILL\nCapabilityBoundingSet=CAP_CHOWN"), "", "capabilities=kill, chown"},
