@@ -4,7 +4,8 @@
 // at which it saw that renewal, and asks for the process only after a whole lease and a margin. The request fails if the lease was renewed meanwhile.
 //
 // The log is never written to a disk. A node has a new raft ID whenever it joins a group, so no disk, lost or old, can make it vote twice. If a group has
-// lost its majority for good, a majority of the voters founds a new one and leaves the old one. The new group grants nothing until the old leases are over.
+// lost its majority for good, a majority of the voters founds a new one and leaves the old one. The new group grants nothing until the old leases are over,
+// or until all nodes have reported theirs. They report in the log of the new group, because any other message may be out of date.
 package lease
 
 import (
@@ -56,7 +57,6 @@ type Core struct {
 
 	group  *group // nil before the first
 	spare  uint64 // the raft ID for the next group
-	fresh  bool   // the node has had no lease and no group since its start
 	hellos map[string]heardHello
 	able   int           // ticks for which this node could have founded a group
 	led    time.Duration // when it last heard a leader, or was one
@@ -72,7 +72,7 @@ type Core struct {
 
 // New returns the core of a node that starts. held are the leases that an earlier daemon has left on this host.
 func New(cfg Config, saved Saved, held map[string]Held, now Time) *Core {
-	c := &Core{cfg: cfg, saved: saved, now: now, boot: cfg.Random(), fresh: len(held) == 0, hellos: map[string]heardHello{},
+	c := &Core{cfg: cfg, saved: saved, now: now, boot: cfg.Random(), hellos: map[string]heardHello{},
 		wanted: map[string]int64{}, held: map[string]Held{}, asked: map[uint64]time.Duration{}}
 	c.spare, c.led = c.newID(), now.Mono-c.silence()-1
 	maps.Copy(c.held, held)
@@ -168,8 +168,11 @@ func (c *Core) propose() {
 		return
 	}
 	q := request{Node: c.cfg.Self, Boot: c.boot, Lease: c.cfg.Lease, Open: g.Wait > 0 && g.leads() && c.now.Mono >= over(*g.since, g.Wait)}
+	if q.Report = g.Wait > 0 && !slices.Contains(g.Reported, c.cfg.Self); q.Report {
+		q.Floor = c.saved.Token
+	}
 	for _, name := range slices.Sorted(maps.Keys(c.held)) {
-		if h := c.held[name]; h.Until-c.now.Mono <= c.cfg.Lease-time.Duration(float64(c.cfg.Lease)/renewals) {
+		if h := c.held[name]; q.Report || h.Until-c.now.Mono <= c.cfg.Lease-time.Duration(float64(c.cfg.Lease)/renewals) {
 			q.Steps = append(q.Steps, step{Verb: renew, Name: name, Token: h.Token})
 		}
 	}
@@ -185,7 +188,7 @@ func (c *Core) propose() {
 			q.Steps = append(q.Steps, step{acquire, name, max(max(r.Token, g.Floor)+1, c.now.Unix-tokenEpoch), r.Stamp, due})
 		}
 	}
-	if q.Open || q.Steps != nil {
+	if q.Open || q.Report || q.Steps != nil {
 		c.serial++
 		q.Serial, c.asked[c.serial] = c.serial, c.now.Mono
 		g.propose(q)
@@ -195,9 +198,6 @@ func (c *Core) propose() {
 // applyRequest applies an entry that a majority has.
 func (c *Core) applyRequest(index uint64, q *request) {
 	g := c.group
-	if q.Open && g.Wait > 0 {
-		g.Wait, c.urgent = 0, true
-	}
 	asked, recent := c.asked[q.Serial]
 	for _, s := range q.Steps {
 		if !g.apply(index, q, s) || q.Boot != c.boot || !recent {
@@ -208,6 +208,7 @@ func (c *Core) applyRequest(index uint64, q *request) {
 			c.held[s.Name] = Held{s.Token, max(h.Until, asked+c.cfg.Lease)}
 		}
 	}
+	c.urgent = g.open(q) || c.urgent
 }
 
 // remember has the disk keep what a later group must know.

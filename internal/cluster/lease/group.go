@@ -92,15 +92,6 @@ func (g *group) handOver() {
 	g.node.TransferLeader(best)
 }
 
-func (g *group) voters() (nicks []string) {
-	for _, nick := range slices.Sorted(maps.Keys(g.Members)) {
-		if g.Members[nick].Voter {
-			nicks = append(nicks, nick)
-		}
-	}
-	return nicks
-}
-
 func (g *group) nickOf(id uint64) string {
 	for nick, m := range g.Members {
 		if m.ID == id {

@@ -1,6 +1,10 @@
 package lease
 
-import "time"
+import (
+	"maps"
+	"slices"
+	"time"
+)
 
 // ledger is what the nodes agree on. Each applies the same entries of the log to it, in the same order. It knows no clock.
 type ledger struct {
@@ -9,6 +13,9 @@ type ledger struct {
 	// Wait is how long leases of earlier groups may still last. Nothing is granted before it is over; then it is 0.
 	Wait  time.Duration `json:"wait,omitempty"`
 	Floor int64         `json:"floor"` // no token of an earlier group was greater
+	// All are the nodes that may have such a lease, nil if that is not known. Reported are those that have told their leases and their greatest token.
+	All      []string `json:"all,omitempty"`
+	Reported []string `json:"reported,omitempty"`
 }
 
 type member struct {
@@ -32,7 +39,9 @@ type request struct {
 	Boot   uint64        `json:"boot"`
 	Serial uint64        `json:"serial"`
 	Lease  time.Duration `json:"lease"`
-	Open   bool          `json:"open,omitempty"` // the node has seen Wait pass
+	Open   bool          `json:"open,omitempty"`   // the node has seen Wait pass
+	Report bool          `json:"report,omitempty"` // Steps has all leases of the node
+	Floor  int64         `json:"floor,omitempty"`  // with Report, the greatest token that it has seen
 	Steps  []step        `json:"steps,omitempty"`
 }
 
@@ -68,4 +77,29 @@ func (l *ledger) apply(index uint64, q *request, s step) bool {
 	}
 	l.Records[s.Name] = Record{q.Node, q.Boot, s.Token, q.Lease, index, r.Due}
 	return true
+}
+
+// open takes a report, and tells whether that or the time has ended Wait. A majority has to report in any case, because it knows each token that was granted.
+func (l *ledger) open(q *request) bool {
+	if l.Wait == 0 {
+		return false
+	}
+	if q.Report && !slices.Contains(l.Reported, q.Node) {
+		l.Reported, l.Floor = append(l.Reported, q.Node), max(l.Floor, q.Floor)
+	}
+	all := l.All != nil && !slices.ContainsFunc(l.All, func(nick string) bool { return !slices.Contains(l.Reported, nick) })
+	if !all && !q.Open || !isMajority(l.Reported, l.voters()) {
+		return false
+	}
+	l.Wait, l.All, l.Reported = 0, nil, nil
+	return true
+}
+
+func (l *ledger) voters() (nicks []string) {
+	for _, nick := range slices.Sorted(maps.Keys(l.Members)) {
+		if l.Members[nick].Voter {
+			nicks = append(nicks, nick)
+		}
+	}
+	return nicks
 }

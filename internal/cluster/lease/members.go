@@ -21,12 +21,11 @@ type Message struct {
 
 // Hello is what a node without a leader tells the voters.
 type Hello struct {
-	ID     uint64   `json:"id,omitempty"` // in its group
-	Spare  uint64   `json:"spare"`
-	Fresh  bool     `json:"fresh,omitempty"`
-	Voters []string `json:"voters"`
-	Former []string `json:"former,omitempty"` // the voters of its group
-	Saved
+	ID      uint64        `json:"id,omitempty"` // in its group
+	Spare   uint64        `json:"spare"`
+	Voters  []string      `json:"voters"`
+	Former  []string      `json:"former,omitempty"` // the voters of its group
+	Longest time.Duration `json:"longest"`
 }
 
 type heardHello struct {
@@ -66,7 +65,7 @@ func (c *Core) Receive(now Time, m Message) {
 }
 
 func (c *Core) join(number uint64, founded ledger) {
-	c.group, c.spare, c.fresh, c.able = newGroup(number, c.spare, founded), c.newID(), false, 0
+	c.group, c.spare, c.able = newGroup(number, c.spare, founded), c.newID(), 0
 	clear(c.hellos)
 }
 
@@ -121,14 +120,13 @@ func (c *Core) admit() {
 // How many ticks a voter waits before it founds a group.
 const (
 	ticksForEachBefore = 4  // for each voter with a smaller nick, which could found it
-	ticksForLateNodes  = 12 // if all that have spoken are fresh: with all nodes, the group need not wait for old leases
 	ticksForElection   = 30 // if a majority is in one group, which may still elect a leader
 )
 
 // seek looks for a group, and founds one if a majority of the voters has none that works.
 func (c *Core) seek() {
-	own := heardHello{Hello: Hello{Spare: c.spare, Fresh: c.fresh, Voters: c.cfg.Voters, Saved: c.saved}, at: c.now.Mono}
-	if own.Longest = max(own.Longest, c.cfg.Lease); c.group != nil {
+	own := heardHello{Hello: Hello{Spare: c.spare, Voters: c.cfg.Voters, Longest: max(c.saved.Longest, c.cfg.Lease)}, at: c.now.Mono}
+	if c.group != nil {
 		own.ID, own.group, own.Former = c.group.id, c.group.number, c.group.voters()
 	}
 	for _, voter := range c.cfg.Voters {
@@ -155,9 +153,6 @@ func (c *Core) seek() {
 			}
 		}
 	}
-	if c.areFresh(present) && c.cfg.All != nil && !c.areFresh(c.cfg.All) {
-		wait += ticksForLateNodes
-	}
 	if c.able++; c.able > wait {
 		c.found(present)
 	}
@@ -169,13 +164,9 @@ func isMajority(present, voters []string) bool {
 	return voters == nil || 2*len(absent) < len(voters)
 }
 
-func (c *Core) areFresh(nicks []string) bool {
-	return nicks != nil && !slices.ContainsFunc(nicks, func(nick string) bool { return !c.hellos[nick].Fresh })
-}
-
 // found makes a group of the spare IDs. A voter that is absent gets an ID that no node has, so that a majority of the group is one of the voters.
 func (c *Core) found(present []string) {
-	l := ledger{Members: map[string]member{}, Records: map[string]Record{}}
+	l := ledger{Members: map[string]member{}, Records: map[string]Record{}, All: c.cfg.All}
 	for _, nick := range c.cfg.Voters {
 		l.Members[nick] = member{c.newID(), true}
 	}
@@ -183,10 +174,7 @@ func (c *Core) found(present []string) {
 		l.Members[nick] = member{c.hellos[nick].Spare, true}
 	}
 	for _, h := range c.hellos {
-		l.Wait, l.Floor = max(l.Wait, h.Longest), max(l.Floor, h.Token)
-	}
-	if c.areFresh(c.cfg.All) {
-		l.Wait = 0
+		l.Wait = max(l.Wait, h.Longest)
 	}
 	c.join(c.newID(), l)
 	must(c.group.node.Campaign())

@@ -91,7 +91,7 @@ func (w *world) strike(h *host, wrongClocks bool, copies map[*host]Saved) {
 		w.down(h, w.rand.IntN(2) == 0)
 		if old := copies[h]; kind > 10 {
 			w.note("%s has the disk %v", h.name, old)
-			h.disk, w.untrusted = old, w.untrusted || wrongClocks
+			h.disk, w.untrusted = old, w.untrusted || wrongClocks || w.tokens["radar"] >= w.time(h).Unix-tokenEpoch-1
 		}
 		copies[h] = h.disk
 	case 13:
@@ -119,9 +119,8 @@ func TestPlanted(t *testing.T) {
 			Seeds: "20000", Violation: "runs twice"},
 		{Fault: "a renewal needs no majority", File: dir + "core.go", Cure: "q.Steps = append(q.Steps, step{Verb: renew, Name: name, Token: h.Token})",
 			Without: "c.held[name] = Held{h.Token, c.now.Mono + c.cfg.Lease}", Violation: "runs twice"},
-		{Fault: "a voter votes again after a lost disk", File: dir + "members.go", Cure: "if c.areFresh(c.cfg.All) {", Without: "if c.areFresh(present) {",
-			Seeds: "20000", Violation: "runs twice"},
+		{Fault: "voters that have lost their memory grant at once", File: dir + "ledger.go", Cure: "!all && !q.Open || ", Without: "_ = all; ", Seeds: "20000", Violation: "runs twice"},
 		{Fault: "a takeover does not notice a renewal", File: dir + "ledger.go", Cure: " && s.Stamp == r.Stamp", Without: "", Seeds: "20000", Violation: "runs twice"},
-		{Fault: "tokens are forgotten with a group", File: dir + "members.go", Cure: "max(l.Floor, h.Token)", Without: "0", Violation: "is not above"},
+		{Fault: "tokens are forgotten with a group", File: dir + "ledger.go", Cure: "max(l.Floor, q.Floor)", Without: "0", Violation: "is not above"},
 	})
 }

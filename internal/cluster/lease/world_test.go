@@ -22,7 +22,7 @@ type world struct {
 	fault string // the first violation
 
 	tokens    map[string]int64 // the last one of each process
-	untrusted bool             // a disk was lost while the wall clocks were wrong, so a token may repeat
+	untrusted bool             // a disk was lost while the wall clocks were wrong or had not passed the last token, so a token may repeat
 }
 
 type planned struct {
