@@ -1,0 +1,42 @@
+package main
+
+import (
+	"fmt"
+	"net/http"
+	"strings"
+	"testing"
+
+	"github.com/supvisors/supvisors/internal/process/caller"
+	"github.com/supvisors/supvisors/rpc"
+)
+
+// An assistant on one node gets no secret of another one: neither the value in the file, nor the older one with which the process runs.
+func TestAssistantSeesNoSecrets(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t, 2)
+	there := c.nodes[1].place
+	there.write("key", "old \"<value>\"\n")
+	there.write("conf", there.read("conf")+"[program:leak]\ncommand=sh -c 'echo \"key $KEY, new-value\"; exec sleep 1000'\nsecret_env=KEY:@DIR@/key\nstartsecs=0\n")
+	for i := range c.nodes {
+		c.start(i)
+	}
+	c.agreed(0, 1)
+	logs := func(agent string) string {
+		client, err := rpc.NewClient(rpc.ClientConfig{URL: "unix://" + c.nodes[0].path("sock"), Prepare: func(r *http.Request, _ []byte) error {
+			r.Header.Set("User-Agent", agent)
+			return nil
+		}})
+		var lines any
+		if err == nil {
+			defer client.Close()
+			err = client.Call(t.Context(), "ops.logs", &lines, rpc.Map{{Name: "nodes", Value: []any{"all"}}})
+		}
+		return fmt.Sprint(lines, err)
+	}
+	there.until("a person reads the secret", func() bool { return strings.Contains(logs("curl"), `key old "<value>", new-value`) })
+	there.write("key", "new-value\n")
+	has(t, "what an assistant reads", logs(caller.MCPAgent), "key ***, ***")
+	for _, node := range c.nodes {
+		node.stop()
+	}
+}
