@@ -97,3 +97,20 @@ func TestRunOnce(t *testing.T) {
 		}
 	})
 }
+
+// TestOwnerIsLostEarly: the group may still be taking its members in.
+func TestOwnerIsLostEarly(t *testing.T) {
+	for seed := range uint64(400) {
+		cryptotest.SetGlobalRandom(t, seed)
+		w := newWorld(seed, 3, 3, 5*time.Second)
+		n2, n3 := w.hosts[1], w.hosts[2]
+		n2.wants["radar"] = 0
+		w.run(w.lease, func() bool { return w.runsOn(n2, "radar") })
+		w.run(w.upTo(20*time.Millisecond), nil)
+		w.cut(n2)
+		if w.want(n3, "radar", 0); !w.run(3*w.lease, func() bool { return w.runsOn(n3, "radar") }) {
+			w.violate("n3 does not take over")
+			t.Fatalf("seed %d: %s", seed, w.fault)
+		}
+	}
+}

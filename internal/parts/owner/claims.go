@@ -43,6 +43,9 @@ func (p *Part) Claim(wish child.Claim) child.Grant {
 	if c.released && c.Due != wish.Due { // the next run of a job needs a lease of its own
 		c.held.Until = 0
 	}
+	if c.released {
+		c.since = fence.Now()
+	}
 	c.Claim, c.released, c.inGrace = wish, false, c.inGrace && wish.PID != 0
 	c.answer = p.answer(name, c)
 	p.nudge()
@@ -59,6 +62,10 @@ func (p *Part) Release(ns process.Namespec) {
 	}
 }
 
+// lateRenewal is how long a renewal may be on its way. Only a later one proves that the owner lives: the Master may order a start before this node has
+// noticed the loss of the owner, and would not order it again after a refusal.
+const lateRenewal = time.Second
+
 // answer says whether a process may run now.
 func (p *Part) answer(name string, c *claim) (g child.Grant) {
 	v, now := p.view.Load(), fence.Now()
@@ -74,7 +81,7 @@ func (p *Part) answer(name string, c *claim) (g child.Grant) {
 	}
 	owner := v.Owners[name]
 	switch {
-	case p.livingOwner(v, c.Spec.Namespec()) != "":
+	case owner.Until-owner.Lease > c.since+lateRenewal && p.livingOwner(v, c.Spec.Namespec()) != "":
 		g.Refusal = p.livingOwner(v, c.Spec.Namespec())
 	case c.seized, c.inGrace && now-c.since < 2*p.lease+majorityWait:
 	case c.trouble != "":
