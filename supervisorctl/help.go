@@ -55,7 +55,7 @@ func help(ctx context.Context, c *control, in *invocation) error {
 }
 
 // maxSuggested is how many commands are named in place of one that there is not.
-const maxSuggested = 10
+const maxSuggested = 12
 
 // suggest says what to write in place of a command that there is not, unless the lines come from a file. Scripts know the standard output of Supervisor.
 func (c *control) suggest(word string) {

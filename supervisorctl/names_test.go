@@ -172,7 +172,7 @@ func TestFlagsOfMethods(t *testing.T) {
 			}
 			members := method.Params[len(method.Params)-1].Members
 			for _, f := range cmd.flags {
-				i := slices.IndexFunc(members, func(p rpc.Param) bool { return p.Name == f.long })
+				i := slices.IndexFunc(members, func(p rpc.Param) bool { return p.Name == strings.ReplaceAll(f.long, "-", "_") })
 				if f.mine || f.long == "nodes" && i < 0 || members == nil { // the shell asks the nodes
 					continue
 				}
