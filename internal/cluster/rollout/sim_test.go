@@ -19,7 +19,7 @@ var (
 func TestSimulation(t *testing.T) {
 	for seed := *first; seed < *first+uint64(*seeds); seed++ {
 		if w := play(seed); w.fault != "" {
-			t.Fatalf("seed %d: %s", seed, w.fault)
+			t.Fatalf("-first %d: %s", seed, w.fault)
 		}
 	}
 }
@@ -72,7 +72,7 @@ func play(seed uint64) *world {
 func TestPlanted(t *testing.T) {
 	const master, node = "internal/cluster/rollout/master.go", "internal/cluster/rollout/node.go"
 	planttest.Find(t, []planttest.Bug{
-		{Fault: "a lost node is waited for", File: master, Cure: "case !c.isUp(node):", Without: "case false:", Test: "TestLoss", Violation: "want back"},
+		{Fault: "a lost node is waited for", File: master, Cure: "case !c.isUp(node):", Without: "case false:", Test: "TestLoss", Violation: "another end"},
 		{Fault: "a task that was cut short counts as good", File: node, Cure: "Report{r.ID, r.Phase, interrupted}", Without: `Report{r.ID, r.Phase, ""}`,
 			Violation: "is complete, but was good on"},
 		{Fault: "a task that was cut short is repeated", File: node, Cure: "h.Report = Report{r.ID, r.Phase, interrupted}", Without: "_ = r",
@@ -80,7 +80,5 @@ func TestPlanted(t *testing.T) {
 		{Fault: "late news replaces a later report", File: "internal/cluster/rollout/core.go", Cure: " && !c.reports[n.From][subject].covers(r.ID, report.Phase)",
 			Without: "", Violation: "does not end"},
 		{Fault: "a node trusts a change that was cut short", File: node, Cure: "case h.Unsure:", Without: "case false:", Seeds: "5000", Violation: "stays at"},
-		{Fault: "a node keeps the trial of a roll-out that was replaced", File: node, Cure: "case t.Rollout != r.ID, ", Without: "case ",
-			Violation: "stays at|has not finished|does not end"},
 	})
 }

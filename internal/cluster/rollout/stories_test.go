@@ -1,6 +1,7 @@
 package rollout
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -33,7 +34,7 @@ func stories(t *testing.T, size int, play func(*story)) {
 			}
 		}
 		if play(s); t.Failed() || s.fault != "" {
-			t.Fatalf("seed %d: %s\n%s", seed, s.fault, strings.Join(s.log, "\n"))
+			t.Fatalf("-first %d: %s\n%s", seed, cmp.Or(s.fault, "the story has another end"), strings.Join(s.log, "\n"))
 		}
 	}
 }
