@@ -37,7 +37,7 @@ func (m *Meter) Measure(targets []Target) (map[string]Use, error) {
 	for i, t := range targets {
 		pids[i] = t.PID
 	}
-	all, err := readFamilies(pids)
+	all, err := readFamilies("/proc", pids, nil)
 	if err != nil {
 		return nil, err
 	}

@@ -50,7 +50,7 @@ func TestFamilies(t *testing.T) {
 	for range 2 {
 		lines.Scan()
 	}
-	few, err := readFamilies([]int{c.Process.Pid, 1 << 30})
+	few, err := readFamilies("/proc", []int{c.Process.Pid, 1 << 30}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -42,7 +42,14 @@ func (s *processSampler) sample(at instant) error {
 	}
 	_, memory, _ = s.container.memory(memory)
 	s.memory.Store(int64(memory))
-	all, err := readTree(s.proc, s.failures)
+	pids := make([]int, len(targets))
+	for i, target := range targets {
+		pids[i] = target.PID
+	}
+	all, err := readFamilies(s.proc, pids, s.failures)
+	if _, read := all.processes[s.self]; err == nil && !read {
+		_, err = all.add(s.proc, s.self, s.failures)
+	}
 	if err != nil {
 		return fmt.Errorf("read processes: %w", err)
 	}
