@@ -255,8 +255,12 @@ func (n *Node) checkStartOrder(v *cluster.View, app *cluster.ApplicationView, ow
 			continue
 		}
 		failed := slices.ContainsFunc(p.Infos, func(at cluster.ProcessAt) bool { return at.Info.State == process.Fatal })
+		hopeless := slices.ContainsFunc(p.Infos, func(at cluster.ProcessAt) bool { return at.Info.Culprit != "" })
 		for _, at := range p.Infos {
 			s := at.Info.State
+			if hopeless && at.Info.Needy && at.Info.Culprit == "" { // a second copy waits for the same, and its node has yet to look
+				continue
+			}
 			if failed && v.Stops > 0 { // the copy that was to stay has failed, and this one waits for its stop
 				continue
 			}
