@@ -12,6 +12,8 @@ import (
 	"testing"
 	"time"
 
+	"golang.org/x/sys/unix"
+
 	"github.com/supvisors/supvisors/internal/testing/porttest"
 	"github.com/supvisors/supvisors/rpc"
 )
@@ -107,14 +109,9 @@ func running(b *testing.B, url string, count int) {
 // processorTime returns what a process has taken so far, its children left out.
 func processorTime(b *testing.B, pid int) time.Duration {
 	b.Helper()
-	data, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
-	if err != nil {
+	var used unix.Timespec
+	if err := unix.ClockGettime(int32(^pid<<3|2), &used); err != nil { // the clock of clock_getcpuclockid(3)
 		b.Fatal(err)
 	}
-	_, rest, _ := strings.Cut(string(data), ") ")
-	fields := strings.Fields(rest)
-	user, _ := strconv.Atoi(fields[11])
-	system, _ := strconv.Atoi(fields[12])
-	const tick = 10 * time.Millisecond // USER_HZ is 100 on all that Go runs on
-	return time.Duration(user+system) * tick
+	return time.Duration(used.Nano())
 }

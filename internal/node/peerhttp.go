@@ -102,6 +102,8 @@ func (n *Node) newPeerClient(keep bool) *http.Client {
 	return &http.Client{
 		Transport: &http.Transport{DialContext: n.dial, TLSClientConfig: n.cfg.TLS.Clone(), DisableKeepAlives: !keep, MaxIdleConnsPerHost: 1,
 			IdleConnTimeout: idleTimeout, DisableCompression: true, ResponseHeaderTimeout: headTimeout},
-		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
+		CheckRedirect: noRedirect,
 	}
 }
+
+func noRedirect(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }

@@ -1,7 +1,7 @@
 // Package lease lets one node at a time own a process, also when the network breaks. It has no goroutine, clock or I/O.
 //
 // Raft orders all grants and renewals. An owner counts its lease from the moment at which it asked for a renewal. Any other node counts from the later moment
-// at which it saw that renewal, and asks for the process only after a whole lease and a margin. The request fails if the lease was renewed meanwhile.
+// at which that request first reached it, and asks for the process only after a whole lease and a margin. The request fails if the lease was renewed meanwhile.
 //
 // The log is never written to a disk. A node has a new raft ID whenever it joins a group, so no disk, lost or old, can make it vote twice. If a group has
 // lost its majority for good, a majority of the voters founds a new one and leaves the old one. The new group grants nothing until the old leases are over,
@@ -46,6 +46,7 @@ type Held struct {
 type Effects struct {
 	Save *Saved // nil for no change
 	Send []Message
+	Wake time.Duration // when Tick is to be called, unless another event comes first
 }
 
 // Core is the part of one node. The driver calls a method for each event, and then Effects.
@@ -61,11 +62,16 @@ type Core struct {
 	able   int           // ticks for which this node could have founded a group
 	led    time.Duration // when it last heard a leader, or was one
 
+	nextTick time.Duration // of raft
+	resting  bool          // that tick ends a rest
+
 	wanted map[string]int64 // with the time of a run by a schedule, else 0
 	held   map[string]Held
-	asked  map[uint64]time.Duration // when each request was made, by serial
+	asked  map[uint64]time.Duration // when each request without an answer was first made, by serial
 	serial uint64
-	urgent bool // a request is not to wait for the next tick
+	renews bool          // the last request has only renewals
+	tried  time.Duration // when this node last looked for something to ask
+	urgent bool          // a request is not to wait for the next tick
 
 	out Effects
 }
@@ -81,44 +87,18 @@ func New(cfg Config, saved Saved, held map[string]Held, now Time) *Core {
 
 func (c *Core) newID() uint64 { return c.cfg.Random()>>2 | 1 } // raft keeps 0 and the greatest numbers for itself
 
-// TickPeriod returns how often the driver calls Tick.
-func TickPeriod(lease time.Duration) time.Duration { return min(lease/30, 500*time.Millisecond) }
-
-// An owner renews its lease after 2/15 of it, and an election takes a third of it at most. So the loss of a leader leaves the owner half of its lease.
-const (
-	electionTicks  = 5
-	heartbeatTicks = 2
-	renewals       = 7.5 // in one lease
-)
-
-func (c *Core) silence() time.Duration { return electionTicks * TickPeriod(c.cfg.Lease) }
-
 // over returns when a lease that was seen at a moment has surely ended. The margin covers clocks whose rates differ by 1 %.
 func over(seen, lease time.Duration) time.Duration {
 	return seen + lease + lease/100 + 100*time.Millisecond
 }
 
-// Tick lets time pass.
-func (c *Core) Tick(now Time) {
-	c.now, c.urgent = now, true
-	if g := c.group; g != nil {
-		led := g.leads()
-		if g.node.Tick(); g.leads() {
-			c.led = now.Mono
-			c.admit()
-		} else if led { // it has not heard a majority for that long
-			c.led = now.Mono - c.silence() - 1
-		}
-	}
-	if !c.hasMajority() {
-		c.seek()
-	}
-}
-
 func (c *Core) hasMajority() bool { return c.now.Mono-c.led <= c.silence() }
 
 // SetVoters brings other voters. The leader changes its group by its own list.
-func (c *Core) SetVoters(voters []string) { c.cfg.Voters = voters }
+func (c *Core) SetVoters(voters []string) {
+	c.cfg.Voters = voters
+	c.stir()
+}
 
 // Want asks for the lease of a process until Release. due is the time of a run by a schedule, which only one node gets; else 0.
 func (c *Core) Want(name string, due int64) {
@@ -150,10 +130,11 @@ func (c *Core) Effects(now Time) Effects {
 		if c.advance(); !c.urgent {
 			break
 		}
-		c.urgent = false
+		c.urgent, c.tried = false, now.Mono
 		c.propose()
 	}
 	out := c.out
+	out.Wake = c.wake()
 	c.out = Effects{}
 	return out
 }
@@ -161,7 +142,8 @@ func (c *Core) Effects(now Time) Effects {
 // tokenEpoch makes tokens of the wall clock that fit 32 bits until 2091. They grow even if all voters lose their disks.
 const tokenEpoch = 1_700_000_000
 
-// propose asks for all that is due. A request may be lost, so it is made again at each tick until the ledger shows it.
+// propose asks for all that is due. A request may be lost, so it is made again at each tick until the ledger shows it. A renewal is repeated with its serial,
+// and so counts from the first time: an owner that is heard, but hears nothing, must not keep the others waiting.
 func (c *Core) propose() {
 	g := c.group
 	if g.since == nil {
@@ -171,9 +153,9 @@ func (c *Core) propose() {
 	if q.Report = g.Wait > 0 && !slices.Contains(g.Reported, c.cfg.Self); q.Report {
 		q.Floor = c.saved.Token
 	}
-	for _, name := range slices.Sorted(maps.Keys(c.held)) {
-		if h := c.held[name]; q.Report || h.Until-c.now.Mono <= c.cfg.Lease-time.Duration(float64(c.cfg.Lease)/renewals) {
-			q.Steps = append(q.Steps, step{Verb: renew, Name: name, Token: h.Token})
+	if q.Report || c.nextRenewal() <= c.now.Mono {
+		for _, name := range slices.Sorted(maps.Keys(c.held)) {
+			q.Steps = append(q.Steps, step{Verb: renew, Name: name, Token: c.held[name].Token})
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(g.Records)) {
@@ -188,19 +170,31 @@ func (c *Core) propose() {
 			q.Steps = append(q.Steps, step{acquire, name, max(max(r.Token, g.Floor)+1, c.now.Unix-tokenEpoch), r.Stamp, due})
 		}
 	}
-	if q.Open || q.Report || q.Steps != nil {
-		c.serial++
-		q.Serial, c.asked[c.serial] = c.serial, c.now.Mono
-		g.propose(q)
+	if !q.Open && !q.Report && q.Steps == nil {
+		return
 	}
+	if _, waits := c.asked[c.serial]; !waits || !c.renews || !q.onlyRenews() {
+		c.serial++
+		c.asked[c.serial] = c.now.Mono
+	}
+	q.Serial, c.renews = c.serial, q.onlyRenews()
+	g.propose(q)
 }
 
 // applyRequest applies an entry that a majority has.
 func (c *Core) applyRequest(index uint64, q *request) {
 	g := c.group
 	asked, recent := c.asked[q.Serial]
+	if q.Boot == c.boot {
+		delete(c.asked, q.Serial)
+	}
 	for _, s := range q.Steps {
-		if !g.apply(index, q, s) || q.Boot != c.boot || !recent {
+		before := g.Records[s.Name].Stamp
+		granted := g.apply(index, q, s)
+		if at, known := g.arrived[q.id()]; granted && known && g.seen[s.Name].stamp == before { // else observe takes the present time
+			g.seen[s.Name] = sighting{index, max(at, g.seen[s.Name].at)}
+		}
+		if !granted || q.Boot != c.boot || !recent {
 			continue
 		}
 		h, has := c.held[s.Name]

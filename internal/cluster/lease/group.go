@@ -23,12 +23,15 @@ type group struct {
 	node       *raft.RawNode
 	conf       pb.ConfState
 	applied    uint64
-	nicks      map[uint64]string   // of those that have sent something, for the time before the ledger has come
-	since      *time.Duration      // when this node first knew that the group had a majority; nil before
-	seen       map[string]sighting // by the name of the process
+	nicks      map[uint64]string           // of those that have sent something, for the time before the ledger has come
+	since      *time.Duration              // when this node first knew that the group had a majority; nil before
+	seen       map[string]sighting         // by the name of the process
+	arrived    map[requestID]time.Duration // when the recent requests first came into the log of this node
+	answered   map[string]time.Duration    // when each member last answered this node as its leader
+	complete   bool                        // the leader has nobody to admit
 }
 
-// sighting is when this node first saw a stamp.
+// sighting is a moment at which all requests up to a stamp had been made.
 type sighting struct {
 	stamp uint64
 	at    time.Duration
@@ -36,7 +39,8 @@ type sighting struct {
 
 // newGroup returns the group of its founder, or with an empty ledger that of a node which waits for the leader to send it.
 func newGroup(number, id uint64, founded ledger) *group {
-	g := &group{MemoryStorage: raft.NewMemoryStorage(), ledger: founded, number: number, id: id, nicks: map[uint64]string{}, seen: map[string]sighting{}}
+	g := &group{MemoryStorage: raft.NewMemoryStorage(), ledger: founded, number: number, id: id, nicks: map[uint64]string{}, seen: map[string]sighting{},
+		arrived: map[requestID]time.Duration{}, answered: map[string]time.Duration{}}
 	if founded.Members != nil {
 		for _, nick := range slices.Sorted(maps.Keys(founded.Members)) {
 			g.conf.Voters = append(g.conf.Voters, founded.Members[nick].ID)
@@ -105,23 +109,29 @@ func (g *group) nickOf(id uint64) string {
 func (c *Core) advance() {
 	for g := c.group; g.node.HasReady(); {
 		ready := g.node.Ready()
-		c.urgent = c.urgent || ready.SoftState != nil && ready.Lead != raft.None // what was asked of the former leader is lost
+		if ready.SoftState != nil {
+			c.urgent = c.urgent || ready.Lead != raft.None // what was asked of the former leader is lost
+			if ready.Lead == raft.None || ready.Lead == g.id {
+				c.stir()
+			}
+		}
 		if !raft.IsEmptySnap(ready.Snapshot) {
 			g.ledger, g.conf, g.applied = ledger{}, ready.Snapshot.Metadata.ConfState, ready.Snapshot.Metadata.Index
 			must(json.Unmarshal(ready.Snapshot.Data, &g.ledger))
 			must(g.ApplySnapshot(pb.Snapshot{Metadata: ready.Snapshot.Metadata}))
 		}
 		must(g.Append(ready.Entries))
-		for _, e := range ready.Entries { // before the leader hears of it: a majority must know each token that is granted
-			for _, s := range decode(e).Steps {
-				c.remember(s.Token, c.saved.Longest)
-			}
+		for _, e := range ready.Entries {
+			c.arrive(decode(e))
 		}
+		var committed []request
 		for _, e := range ready.CommittedEntries {
-			c.applyEntry(e)
+			committed = append(committed, c.applyEntry(e))
 		}
 		for _, m := range ready.Messages {
-			c.sendRaft(m)
+			if len(ready.Entries) > 0 || !g.needless(m, committed) {
+				c.sendRaft(m)
+			}
 		}
 		g.node.Advance(ready)
 		for _, m := range ready.Messages {
@@ -141,17 +151,31 @@ func decode(e pb.Entry) (q request) {
 	return q
 }
 
-func (c *Core) applyEntry(e pb.Entry) {
+// arrive notes a request that has come into the log, before the leader hears of that: a majority must know each token that is granted.
+func (c *Core) arrive(q request) {
 	g := c.group
+	maps.DeleteFunc(g.arrived, func(_ requestID, at time.Duration) bool { return at+c.cfg.Lease < c.now.Mono })
+	if _, repeated := g.arrived[q.id()]; !repeated {
+		g.arrived[q.id()] = c.now.Mono
+	}
+	for _, s := range q.Steps {
+		c.remember(s.Token, c.saved.Longest)
+	}
+}
+
+// applyEntry applies what a majority has, and returns its request.
+func (c *Core) applyEntry(e pb.Entry) request {
+	g, q := c.group, decode(e)
 	if g.applied = e.Index; e.Type == pb.EntryNormal {
-		c.applyRequest(e.Index, new(decode(e)))
-		return
+		c.applyRequest(e.Index, &q)
+		return q
 	}
 	var change pb.ConfChangeV2
 	must(change.Unmarshal(e.Data))
 	if g.conf = *g.node.ApplyConfChange(change); len(change.Context) > 0 {
 		must(json.Unmarshal(change.Context, &g.Members))
 	}
+	return q
 }
 
 // observe notes when this node has learned what the ledger says.

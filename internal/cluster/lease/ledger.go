@@ -45,6 +45,15 @@ type request struct {
 	Steps  []step        `json:"steps,omitempty"`
 }
 
+// requestID is the same for a request and its repetitions.
+type requestID struct{ boot, serial uint64 }
+
+func (q *request) id() requestID { return requestID{q.Boot, q.Serial} }
+
+func (q *request) onlyRenews() bool {
+	return !q.Open && !q.Report && len(q.Steps) > 0 && !slices.ContainsFunc(q.Steps, func(s step) bool { return s.Verb != renew })
+}
+
 type step struct {
 	Verb  verb   `json:"verb"`
 	Name  string `json:"name"`

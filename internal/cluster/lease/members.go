@@ -2,6 +2,7 @@ package lease
 
 import (
 	"cmp"
+	"encoding/binary"
 	"encoding/json"
 	"maps"
 	"slices"
@@ -17,6 +18,26 @@ type Message struct {
 	Group uint64 `json:"group,omitempty"` // of the sender
 	Raft  []byte `json:"raft,omitempty"`
 	Hello *Hello `json:"hello,omitempty"`
+}
+
+// Encode returns a message without its sender and addressee: a hello as JSON, anything else as a zero, the group and the message of raft.
+func (m Message) Encode() []byte {
+	if m.Hello == nil {
+		return append(binary.BigEndian.AppendUint64([]byte{0}, m.Group), m.Raft...)
+	}
+	data, _ := json.Marshal(m) // it has only texts and numbers
+	return data
+}
+
+// Decode reads what Encode has written on the node from.
+func Decode(from string, data []byte) (m Message, err error) {
+	if len(data) > 8 && data[0] == 0 {
+		m = Message{Group: binary.BigEndian.Uint64(data[1:]), Raft: data[9:]}
+	} else {
+		err = json.Unmarshal(data, &m)
+	}
+	m.From = from
+	return m, err
 }
 
 // Hello is what a node without a leader tells the voters.
@@ -40,6 +61,7 @@ func (c *Core) Receive(now Time, m Message) {
 	if m.Hello != nil {
 		c.hellos[m.From] = heardHello{*m.Hello, m.Group, now.Mono}
 		if c.group != nil && c.group.leads() {
+			c.stir()
 			c.admit()
 		}
 		return
@@ -58,9 +80,18 @@ func (c *Core) Receive(now Time, m Message) {
 	if g.since == nil {
 		g.nicks[inner.From] = m.From
 	}
-	err := g.node.Step(inner)
-	if fromLeader := inner.Type == pb.MsgApp || inner.Type == pb.MsgHeartbeat || inner.Type == pb.MsgSnap; err == nil && fromLeader && g.node.BasicStatus().Lead == inner.From {
-		c.led = now.Mono
+	if g.node.Step(inner) != nil {
+		return
+	}
+	switch lead := g.node.BasicStatus().Lead; inner.Type {
+	case pb.MsgApp, pb.MsgHeartbeat, pb.MsgSnap:
+		if lead == inner.From {
+			c.heardLeader()
+		}
+	case pb.MsgAppResp, pb.MsgHeartbeatResp:
+		if lead == g.id {
+			c.heardFollower(m.From)
+		}
 	}
 }
 
@@ -115,6 +146,7 @@ func (c *Core) admit() {
 		}
 		return
 	}
+	g.complete = true
 }
 
 // How many ticks a voter waits before it founds a group.

@@ -9,7 +9,7 @@ import (
 
 // stories plays a story with many timings, from the moment at which n2 runs radar.
 func stories(t *testing.T, size, voters int, story func(w *world, n2 *host)) {
-	for seed := range uint64(40) {
+	for seed := range uint64(*seeds / 5) {
 		cryptotest.SetGlobalRandom(t, seed)
 		w := newWorld(seed, size, voters, 5*time.Second)
 		n2 := w.hosts[1]
@@ -17,6 +17,12 @@ func stories(t *testing.T, size, voters int, story func(w *world, n2 *host)) {
 			w.violate("a cluster that starts as a whole waits for old leases")
 		}
 		w.run(w.upTo(time.Second)+time.Second, nil)
+		if seed%2 == 0 { // so that each node leads in some stories
+			for _, h := range w.hosts[:1+seed%3] {
+				w.event(h, h.core, h.core.Resign)
+				w.run(w.upTo(time.Second)+time.Second, nil)
+			}
+		}
 		if story(w, n2); w.fault != "" {
 			t.Fatalf("seed %d: %s", seed, w.fault)
 		}
@@ -31,11 +37,37 @@ func (w *world) keeps(h *host, d time.Duration) {
 }
 
 func TestOwnerIsLost(t *testing.T) {
+	for name, lose := range map[string]func(*world, *host){
+		"cut off": func(w *world, n2 *host) { w.cut(n2) },
+		"deaf":    func(_ *world, n2 *host) { n2.deaf["n1"], n2.deaf["n3"] = true, true },
+	} {
+		t.Run(name, func(t *testing.T) {
+			stories(t, 3, 3, func(w *world, n2 *host) {
+				lose(w, n2)
+				w.want(w.hosts[2], "radar", 0)
+				if !w.run(w.lease+time.Second, func() bool { return w.runsOn(w.hosts[2], "radar") }) {
+					w.violate("n3 does not take over within a second after the lease")
+				}
+			})
+		})
+	}
+}
+
+// TestRest: a renewal takes six messages and the timer of the owner, and nothing happens between two of them.
+func TestRest(t *testing.T) {
 	stories(t, 3, 3, func(w *world, n2 *host) {
-		w.cut(n2)
-		w.want(w.hosts[2], "radar", 0)
-		if !w.run(w.lease+time.Second, func() bool { return w.runsOn(w.hosts[2], "radar") }) {
-			w.violate("n3 does not take over within a second after the lease")
+		w.keeps(n2, w.lease)
+		count := func() (ticks, sent int) {
+			for _, h := range w.hosts {
+				ticks, sent = ticks+h.ticks, sent+h.sent
+			}
+			return ticks, sent
+		}
+		ticksBefore, sentBefore := count()
+		w.keeps(n2, 10*w.lease)
+		const rounds = 12 * renewals // the network repeats some messages, and these are answered
+		if ticks, sent := count(); float64(ticks-ticksBefore) > rounds || float64(sent-sentBefore) > 6*rounds {
+			w.violate("%d ticks and %d messages in ten leases", ticks-ticksBefore, sent-sentBefore)
 		}
 	})
 }

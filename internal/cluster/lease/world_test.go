@@ -58,10 +58,13 @@ type host struct {
 	deaf   map[string]bool
 
 	core   *Core // nil while the daemon is down
+	timer  time.Duration
 	thaws  time.Duration
 	disk   Saved
 	wants  map[string]int64
 	leases map[string]Held // of the processes that run, as the watchdog knows them
+
+	ticks, sent int
 }
 
 func newWorld(seed uint64, size, voters int, lease time.Duration) *world {
@@ -140,14 +143,22 @@ func (w *world) boot(h *host) {
 	for name, due := range h.wants {
 		core.Want(name, due)
 	}
-	var tick func()
-	tick = func() {
-		w.event(h, core, func() {
-			core.Tick(w.time(h))
-			w.after(time.Duration(float64(TickPeriod(w.lease))/h.rate), tick)
-		})
-	}
-	tick()
+	w.setTimer(h, w.time(h).Mono)
+}
+
+// setTimer has a daemon tick at a time of its clock, and not at the one that was set before.
+func (w *world) setTimer(h *host, at time.Duration) {
+	core := h.core
+	h.timer = at
+	w.after(max(0, time.Duration(float64(at-w.time(h).Mono)/h.rate))+time.Microsecond, func() {
+		if h.timer == at {
+			w.event(h, core, func() {
+				h.timer = 0
+				h.ticks++
+				core.Tick(w.time(h))
+			})
+		}
+	})
 }
 
 // event gives a daemon an event now, or when it thaws.
@@ -167,6 +178,10 @@ func (w *world) carryOut(h *host) {
 	if e.Save != nil {
 		h.disk = *e.Save
 	}
+	if e.Wake != h.timer {
+		w.setTimer(h, e.Wake)
+	}
+	h.sent += len(e.Send)
 	for _, m := range e.Send {
 		to := w.hosts[m.To[1]-'1']
 		for copies := 1 + w.rand.IntN(50)/49; copies > 0 && !to.deaf[h.name] && w.rand.IntN(100) >= w.loss; copies-- {

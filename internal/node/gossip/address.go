@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/supvisors/supvisors/internal/listener"
 )
 
 const (
@@ -19,18 +21,22 @@ const (
 	ackTimeout = 5 * time.Second
 )
 
-// dialer opens connections between nodes.
-func dialer() *net.Dialer {
-	return &net.Dialer{Timeout: dialTimeout, Control: func(_, _ string, c syscall.RawConn) error {
+// Dialer opens connections between nodes, which break when sent data stays unacknowledged for the time of patience.
+func Dialer(patience time.Duration) func(ctx context.Context, network, addr string) (net.Conn, error) {
+	dialer := &net.Dialer{Timeout: dialTimeout, Control: func(_, _ string, c syscall.RawConn) error {
 		var err error
 		cerr := c.Control(func(fd uintptr) {
-			err = unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_USER_TIMEOUT, int(ackTimeout.Milliseconds()))
+			err = unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_USER_TIMEOUT, int(patience.Milliseconds()))
 		})
 		if cerr != nil {
 			return cerr
 		}
 		return err
 	}}
+	return func(ctx context.Context, network, addr string) (net.Conn, error) {
+		c, err := dialer.DialContext(ctx, network, addr)
+		return listener.Direct(c), err
+	}
 }
 
 func lookup(ctx context.Context, host string) ([]netip.Addr, error) {

@@ -120,7 +120,7 @@ func (c *Config) prepare() error {
 // fillNetwork stands the real network for what is not replaced.
 func (c *Config) fillNetwork() {
 	if c.Dial == nil {
-		c.Dial = dialer().DialContext
+		c.Dial = Dialer(ackTimeout)
 	}
 	if c.Resolve == nil {
 		c.Resolve = lookup

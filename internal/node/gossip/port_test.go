@@ -155,7 +155,7 @@ func benchmarkFanOut(b *testing.B, peers int) {
 	ready.Add(peers)
 	for i := range peers {
 		reports := make(chan report, streamBuffer)
-		cfg := Config{Trust: NewTrust("secret", fmt.Sprint("peer", i)), Dial: dialer().DialContext}
+		cfg := Config{Trust: NewTrust("secret", fmt.Sprint("peer", i)), Dial: Dialer(ackTimeout)}
 		followers.Go(func() { newFollower(&cfg, "a:1", ln.Addr().String(), "", 0, reports).run(ctx) })
 		followers.Go(func() {
 			for {

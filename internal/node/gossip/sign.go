@@ -156,13 +156,9 @@ func (t *Trust) Verify(w http.ResponseWriter, r *http.Request) (from string, err
 // Confirm checks that the answer to a signed request comes from the node that the request was for, and learns how far the clock
 // of that node is off, so that the next request to it fits. To be called for answers that refuse the request, too.
 func (t *Trust) Confirm(resp *http.Response) error {
-	to, nonce := resp.Request.Header.Get(headerTo), resp.Request.Header.Get(headerNonce)
-	stamp := resp.Header.Get(headerTime)
-	ms, err := strconv.ParseInt(stamp, 10, 64)
-	signed := func(k *keys) bool {
-		return hmac.Equal([]byte(k.answer(to, nonce, stamp)), []byte(resp.Header.Get(headerSignature)))
-	}
-	if err != nil || t.find(signed) == nil {
+	to := resp.Request.Header.Get(headerTo)
+	ms, err := strconv.ParseInt(resp.Header.Get(headerTime), 10, 64)
+	if err != nil || t.answeredWith(resp.Request.Header, resp.Header) == nil {
 		return fmt.Errorf("answer of %s: %w", to, ErrSignature)
 	}
 	skew := time.Until(time.UnixMilli(ms))
@@ -174,6 +170,13 @@ func (t *Trust) Confirm(resp *http.Response) error {
 		t.skews[to] = skew
 	}
 	return nil
+}
+
+// answeredWith returns the keys that have signed the answer to a request, nil when none has.
+func (t *Trust) answeredWith(request, answer http.Header) *keys {
+	return t.find(func(k *keys) bool {
+		return hmac.Equal([]byte(k.answer(request.Get(headerTo), request.Get(headerNonce), answer.Get(headerTime))), []byte(answer.Get(headerSignature)))
+	})
 }
 
 // used returns the keys that this node signs with.

@@ -214,7 +214,9 @@ func (d *driver) keep(name string, c *claim, held lease.Held) (err error) {
 		if err := folder.Extend(held.Token, held.Until); err != nil {
 			return err
 		}
-		folder.Prune()
+		if held.Until/d.lease != c.held.Until/d.lease { // once in a lease
+			folder.Prune()
+		}
 	}
 	c.folder, c.held = folder, held
 	if c.PID != 0 && c.PID != c.guarded { // it may have begun without a lease

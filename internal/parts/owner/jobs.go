@@ -1,9 +1,6 @@
 package owner
 
 import (
-	"cmp"
-	"slices"
-
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/lease"
 	"github.com/supvisors/supvisors/internal/process"
@@ -42,7 +39,9 @@ func (d *driver) placeJobs(policy *policy, view *cluster.View) {
 		ns := p.Spec.Namespec()
 		before := d.Ownership(ns)
 		if before.Leased && p.Spec.Schedule != "" {
-			if runsOn[ns] = nodeOfJob(view, ns); runsOn[ns] == "" && p.Spec.CatchUp && !p.Info.NextRun.IsZero() {
+			if n := view.NodeOfJob(ns); n != nil && n != view.Self {
+				runsOn[ns] = n.Nick
+			} else if p.Spec.CatchUp && !p.Info.NextRun.IsZero() {
 				j.catchUps = append(j.catchUps, ns)
 			}
 		}
@@ -55,30 +54,4 @@ func (d *driver) placeJobs(policy *policy, view *cluster.View) {
 	for _, ns := range changed {
 		d.base.Supervisor.CheckLease(ns)
 	}
-}
-
-// nodeOfJob returns the first node of the rule identifiers that is up and has the schedule, "" if that is this one or if there is none.
-func nodeOfJob(view *cluster.View, ns process.Namespec) string {
-	job := view.Process(ns)
-	if job == nil {
-		return ""
-	}
-	var nodes []*cluster.InstanceView
-	for _, name := range job.Identifiers {
-		nodes = append(nodes, view.Resolve(name)...)
-	}
-	if len(nodes) == 0 {
-		nodes = slices.SortedFunc(slices.Values(view.Instances), func(a, b *cluster.InstanceView) int { return cmp.Compare(a.Nick, b.Nick) })
-	}
-	for _, n := range nodes {
-		info := job.At(n.Identifier)
-		if up := n.State == cluster.InstanceRunning || n.State == cluster.InstanceChecked; !up || n.Standing != cluster.Serving || info == nil || info.NextRun == 0 {
-			continue
-		}
-		if n == view.Self {
-			break
-		}
-		return n.Nick
-	}
-	return ""
 }

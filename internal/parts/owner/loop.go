@@ -23,15 +23,17 @@ import (
 
 func now() lease.Time { return lease.Time{Mono: fence.Now(), Unix: time.Now().Unix()} }
 
-// driver is what only the loop uses.
+// driver is what only turns use. The goroutine that has an event takes the turn, so that no other is woken.
 type driver struct {
 	*Part
 	folders folders
 	senders senders
 	saved   lease.Saved
 	saves   chan lease.Saved // has the latest that is not on the disk
+	ended   bool             // no turn is taken any more
 	voters  []string
-	lacking bool // the log has said that there is no majority
+	checked time.Duration // when voters were last compared
+	lacking bool          // the log has said that there is no majority
 	jobs    jobs
 }
 
@@ -49,27 +51,23 @@ func (p *Part) loop(ctx context.Context) {
 		}
 	}()
 	d.turn(func() { d.begin(d.resume()) })
-	ticker := time.NewTicker(lease.TickPeriod(p.lease))
-	defer ticker.Stop()
+	p.driver.Store(d)
+	go func() {
+		for p.alarm.Wait() {
+			d.turn(func() { d.core.Tick(now()) })
+		}
+	}()
 	for ctx.Err() == nil {
 		select {
-		case <-ticker.C:
-			d.turn(func() {
-				d.followVoters()
-				d.core.Tick(now())
-			})
-		case messages := <-p.inbox:
-			d.turn(func() {
-				for _, m := range messages {
-					d.core.Receive(now(), m)
-				}
-			})
 		case <-p.nudged:
-			d.turn(func() {})
 		case <-ctx.Done():
 		}
+		d.turn(func() {})
 	}
 	d.turn(func() {}) // it gives the last leases back
+	d.mu.Lock()
+	d.ended = true
+	d.mu.Unlock()
 	d.senders.close()
 	close(d.saves)
 	_ = b.InTime(func() { <-saved }) // the state folder reports a disk that does not answer
@@ -92,7 +90,7 @@ func (d *driver) begin(held map[string]lease.Held) {
 // followVoters gives the core the voters as they are now.
 func (d *driver) followVoters() {
 	voters := d.Voters()
-	if slices.Equal(voters, d.voters) {
+	if d.checked = fence.Now(); slices.Equal(voters, d.voters) {
 		return
 	}
 	d.core.SetVoters(voters)
@@ -138,6 +136,9 @@ func (p *Part) Voters() []string {
 func (d *driver) turn(event func()) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
+	if d.ended {
+		return
+	}
 	defer func() {
 		if fault := recover(); fault != nil {
 			d.base.Cluster.Log.Error("panic, please report it", "in", "leases", "panic", fmt.Sprint(fault), "stack", string(debug.Stack()))
@@ -148,13 +149,18 @@ func (d *driver) turn(event func()) {
 				}
 			}
 			d.begin(held)
+			d.alarm.Set(fence.Now() + lease.TickPeriod(d.lease))
 		}
 	}()
 	if event(); d.yields.Load() || d.base.Supervisor.State() != supervisor.Running {
 		d.core.Resign()
 	}
+	if fence.Now()-d.checked >= lease.TickPeriod(d.lease) {
+		d.followVoters()
+	}
 	d.ask()
 	e := d.core.Effects(now())
+	d.alarm.Set(e.Wake)
 	if e.Save != nil {
 		select {
 		case <-d.saves:

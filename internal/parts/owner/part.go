@@ -11,6 +11,7 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster/lease"
 	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/supervisor/fence"
 	"github.com/supvisors/supvisors/rules"
 )
 
@@ -28,10 +29,14 @@ type Part struct {
 	policy atomic.Pointer[policy]
 	awake  chan struct{} // is closed when a rule says QUORUM, or another node asks for a vote
 	wake   func()
-	nudged chan struct{} // has a token when the loop has something to do
-	inbox  chan []lease.Message
+	nudged chan struct{}              // has a token when the loop has something to do
+	alarm  *fence.Alarm               // of the loop
+	driver atomic.Pointer[driver]     // nil until the loop runs
 	view   atomic.Pointer[lease.View] // nil until the loop runs
 	yields atomic.Bool
+
+	running context.Context // ends with Run, and the links of other nodes with it
+	end     func()
 
 	mu     sync.Mutex
 	core   *lease.Core // nil until the loop runs
@@ -52,7 +57,8 @@ func (p *Part) Open(b *base.Base) error {
 		return nil
 	}
 	p.base, p.lease, p.claims = b, b.Config.Supvisors.OwnershipLease, map[string]*claim{}
-	p.awake, p.nudged, p.inbox = make(chan struct{}), make(chan struct{}, 1), make(chan []lease.Message, 256)
+	p.awake, p.nudged = make(chan struct{}), make(chan struct{}, 1)
+	p.running, p.end = context.WithCancel(context.Background())
 	p.wake = sync.OnceFunc(func() { close(p.awake) })
 	p.useRules(c.Rules.Set())
 	apply := c.Rules.Apply
@@ -61,7 +67,8 @@ func (p *Part) Open(b *base.Base) error {
 		apply(set)
 	}
 	b.Leases, b.Service.Owners = p, p
-	b.Handle(messagesPath, base.Peer, http.HandlerFunc(p.receive))
+	b.Handle(messagesPath, base.Peer, http.HandlerFunc(p.receiveList))
+	b.Handle(linkPath, base.Peer, http.HandlerFunc(p.receiveLink))
 	b.AddProblems(p.problems)
 	return nil
 }
@@ -105,8 +112,15 @@ func (p *Part) Run(ctx context.Context) {
 	if p.base == nil {
 		return
 	}
+	defer p.end()
 	select {
 	case <-p.awake:
+		var err error
+		if p.alarm, err = fence.NewAlarm(); err != nil {
+			p.base.Cluster.Log.Error("this node takes no part in leases until it is restarted", "error", err)
+			return
+		}
+		defer p.alarm.Close()
 		p.loop(ctx)
 	case <-ctx.Done():
 	}

@@ -3,6 +3,7 @@
 package fence
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -21,13 +22,6 @@ import (
 
 // Margin is how long before the end of its lease a process gets SIGKILL.
 const Margin = 150 * time.Millisecond
-
-// Now returns CLOCK_MONOTONIC, which all processes of the host share.
-func Now() time.Duration {
-	var t unix.Timespec
-	_ = unix.ClockGettime(unix.CLOCK_MONOTONIC, &t) // it cannot fail
-	return time.Duration(t.Nano())
-}
 
 // Folder is the path of the folder of one lease.
 type Folder string
@@ -50,12 +44,26 @@ func (f Folder) Extend(token int64, until time.Duration) error {
 	return replace(f.LeaseFile(), fmt.Appendf(nil, "%d %d.%03d\n", token, until/time.Second, until%time.Second/time.Millisecond))
 }
 
+// replace runs at each renewal. Package os would take twice as many system calls.
 func replace(path string, data []byte) error {
 	next := filepath.Join(filepath.Dir(path), "."+filepath.Base(path))
-	if err := errors.Join(os.WriteFile(next, data, 0o644), os.Chmod(next, 0o644)); err != nil {
-		return err
+	fd, err := unix.Open(next, unix.O_WRONLY|unix.O_CREAT|unix.O_TRUNC|unix.O_CLOEXEC, 0o644)
+	if err == nil {
+		var n int
+		if n, err = unix.Write(fd, data); err == nil && n < len(data) {
+			err = unix.ENOSPC
+		}
+		err = cmp.Or(err, unix.Fchmod(fd, 0o644), unix.Close(fd))
 	}
-	return os.Rename(next, path)
+	if err == nil && unix.Renameat2(unix.AT_FDCWD, next, unix.AT_FDCWD, path, unix.RENAME_EXCHANGE) == nil { // a plain rename has ext4 write the file to the disk
+		err = unix.Unlink(next)
+	} else if err == nil {
+		err = unix.Rename(next, path)
+	}
+	if err != nil {
+		return &os.PathError{Op: "write", Path: path, Err: err}
+	}
+	return nil
 }
 
 // Lease reads the lease file.
