@@ -52,17 +52,26 @@ func BenchmarkBack(b *testing.B) {
 	}
 }
 
-// BenchmarkSend deploys SEND_MB megabytes (1000) to ten nodes. It compares that with the least that scp and tar could do, one node after the other: to copy
-// the archive, unpack it, and sync. The disk needs room for 22 copies.
+// BenchmarkSend deploys SEND_MB megabytes (1000) to ten nodes. It compares that with scp, tar and sync for one node after the other.
+// The disk needs room for 22 copies.
 func BenchmarkSend(b *testing.B) {
 	megabytes := int64(1000)
 	_, _ = fmt.Sscan(os.Getenv("SEND_MB"), &megabytes) // without it, the default holds
 	nodes, archive := startCluster(b, 10, func(int) string { return "[release:web]\npath=%(here)s\n" }), archiveOf(b, megabytes*1e6)
-	began, dir := time.Now(), b.TempDir()
+	scp, dir := scpToItself(b), b.TempDir()
+	var sending, unpacking time.Duration
 	for range nodes {
-		run(b, "sh", "-c", `cat "$0" | cat > "$1/a.tar" && tar -C "$1" -xf "$1/a.tar" && sync -f "$1" && rm "$1"/*`, archive, dir)
+		began := time.Now()
+		run(b, append(scp, archive, "node:"+dir+"/a.tar")...)
+		sent := time.Now()
+		run(b, "sh", "-c", `tar -C "$0" -xf "$0/a.tar" && sync -f "$0"`, dir)
+		sending, unpacking = sending+sent.Sub(began), unpacking+time.Since(sent)
+		run(b, "sh", "-c", `rm "$0"/*`, dir)
 	}
-	copying, before := time.Since(began), peaks(b, nodes)
+	for _, n := range nodes {
+		run(b, "sh", "-c", fmt.Sprintf("echo 5 > /proc/%d/clear_refs", n.pid)) // the peak begins anew
+	}
+	before := peaks(b, nodes)
 	for b.Loop() {
 		nodes[0].deploy(b, archive, "--parallel", "10")
 	}
@@ -71,7 +80,20 @@ func BenchmarkSend(b *testing.B) {
 		growth = max(growth, peak-before[i])
 	}
 	b.ReportMetric(float64(growth)/1000, "growth-MB")
-	b.ReportMetric(b.Elapsed().Seconds()/float64(b.N)/copying.Seconds(), "x-copying")
+	b.ReportMetric(b.Elapsed().Seconds()/float64(b.N)/sending.Seconds(), "x-scp")
+	b.ReportMetric(b.Elapsed().Seconds()/float64(b.N)/(sending+unpacking).Seconds(), "x-scp-tar-sync")
+}
+
+// scpToItself returns a call of scp that starts an sshd of its own over a pipe, with a new key.
+func scpToItself(b *testing.B) []string {
+	const sshd = "/usr/sbin/sshd"
+	key := b.TempDir() + "/key"
+	run(b, "ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", key)
+	if exec.Command(sshd, "-t", "-f", "none", "-h", key).Run() != nil {
+		b.Skip("it needs openssh-server, and as root the folder /run/sshd")
+	}
+	return []string{"scp", "-q", "-F", "none", "-i", key, "-o", "BatchMode=yes", "-o", "StrictHostKeyChecking=no", "-o", "UserKnownHostsFile=/dev/null", "-o",
+		"ProxyCommand=" + sshd + " -i -f none -h " + key + " -o StrictModes=no -o AuthorizedKeysFile=" + key + ".pub -o 'Subsystem sftp internal-sftp'"}
 }
 
 // peaks returns the most memory that each daemon has had, in kB.
