@@ -34,6 +34,7 @@ type proc struct {
 	// frozen is why the cluster must not start it, nil if it may. overtaken is set until the jobs end that its application had at the loss.
 	frozen    *Frozen
 	overtaken bool
+	round     uint64 // the last in which it was owed
 
 	// derived by refresh
 	state    process.State

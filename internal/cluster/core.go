@@ -66,7 +66,9 @@ type Core struct {
 	apps    []*application // sorted by name
 	byApp   map[string]*application
 	seq     uint64
-	shared  Modes // the Modes as last shared
+	shared  Modes   // the Modes as last shared
+	owing   []*proc // those of the list Owed
+	round   uint64  // see owed
 
 	starter, stopper sequencer
 	// placed is told of each start before it is ordered; only a prediction wants to know.
@@ -297,7 +299,7 @@ func (c *Core) share(d Delta) {
 // what it was about to do.
 func (c *Core) shareModes() {
 	m := &c.self.modes
-	m.Starting, m.Stopping, m.Lost, m.Owed = c.starter.busy(), c.stopper.busy(), c.lostNames(), c.owedNames()
+	m.Starting, m.Stopping, m.Lost, m.Owed = c.starter.busy(), c.stopper.busy(), c.lostNames(), c.owedAfter(m.Owed)
 	if d, ok := changeOfModes(&c.shared, m); ok {
 		c.shared = *m
 		if c.self.standing.member() {

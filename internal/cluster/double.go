@@ -40,8 +40,11 @@ func (c *Core) endDoubles() {
 
 // endDouble stops a process where this node has started it, if it is up elsewhere too. The one on the smallest identifier stays, which all see alike.
 func (c *Core) endDouble(cmd *command) bool {
+	if !cmd.own || len(cmd.proc.infos) < 2 {
+		return false
+	}
 	up := cmd.proc.up()
-	if !cmd.own || len(up) < 2 || !cmd.proc.conflicting() || !slices.Contains(up, cmd.node) {
+	if len(up) < 2 || !cmd.proc.conflicting() || !slices.Contains(up, cmd.node) {
 		return false
 	}
 	stays := slices.MinFunc(up, byIdentifier)

@@ -236,6 +236,8 @@ type Delta struct {
 	Modes *Modes `json:"modes,omitempty"`
 	// Instance is all that has changed in the Modes. When many nodes find each other, they would not say much else to each other.
 	Instance *SeenInstance `json:"instance,omitempty"`
+	// Paid is all that has changed too: these have left a long list Owed. A node of an older release keeps them until the next whole Modes.
+	Paid []process.Namespec `json:"paid,omitempty"`
 
 	Tick    *Tick             `json:"tick,omitempty"`
 	Process *ProcessInfo      `json:"process,omitempty"` // added, changed, enabled or disabled
@@ -264,6 +266,9 @@ func (d *Delta) ModesAfter(old Modes) (m Modes, ok bool) {
 		return *d.Modes, true
 	case d.Instance != nil:
 		return old.with(d.Instance.Identifier, d.Instance.State), true
+	case d.Paid != nil:
+		old.Owed = slices.DeleteFunc(slices.Clone(old.Owed), func(ns process.Namespec) bool { return slices.Contains(d.Paid, ns) })
+		return old, true
 	}
 	return old, false
 }
@@ -272,7 +277,7 @@ func (d *Delta) ModesAfter(old Modes) (m Modes, ok bool) {
 func changeOfModes(a, b *Modes) (d Delta, ok bool) {
 	whole := a.State != b.State || a.Degraded != b.Degraded || a.Discovery != b.Discovery || a.Master != b.Master ||
 		a.Starting != b.Starting || a.Stopping != b.Stopping || a.Term != b.Term || len(a.Instances) != len(b.Instances) ||
-		!slices.Equal(a.Lost, b.Lost) || !slices.Equal(a.Owed, b.Owed) || !slices.Equal(a.Done, b.Done) || !slices.Equal(a.Left, b.Left) ||
+		!slices.Equal(a.Lost, b.Lost) || !slices.Equal(a.Done, b.Done) || !slices.Equal(a.Left, b.Left) ||
 		!slices.Equal(a.Voters, b.Voters) || !slices.Equal(a.Frozen, b.Frozen)
 	var seen *SeenInstance
 	if !oneMap(a.Instances, b.Instances) {
@@ -282,6 +287,12 @@ func changeOfModes(a, b *Modes) (d Delta, ok bool) {
 				seen = &SeenInstance{id, s}
 			}
 		}
+	}
+	if !slices.Equal(a.Owed, b.Owed) {
+		if paid := paidOf(a.Owed, b.Owed); paid != nil && !whole && seen == nil {
+			return Delta{Paid: paid}, true
+		}
+		whole = true
 	}
 	if whole {
 		sent := *b

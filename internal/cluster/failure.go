@@ -84,40 +84,6 @@ func (c *Core) lostNames() (names []process.Namespec) {
 	return distinct(names)
 }
 
-// owedNames returns the processes that are to be started when other jobs have ended, and the applications that a distribution starts, without a
-// process.
-func (c *Core) owedNames() (names []process.Namespec) {
-	add := func(p *proc) { names = append(names, p.ns) }
-	for _, l := range c.lost {
-		if l.owed {
-			add(l.proc)
-		}
-	}
-	for _, r := range c.afterStop {
-		if r.proc != nil {
-			add(r.proc)
-			continue
-		}
-		for _, p := range r.app.sequenced() {
-			add(p)
-		}
-	}
-	if !c.starter.busy() {
-		return distinct(names)
-	}
-	for j := range c.starter.jobs() {
-		for cmd := range j.commands() {
-			switch {
-			case cmd.cause.Why == BySequence:
-				add(j.app.rest)
-			case !cmd.begun:
-				add(cmd.proc)
-			}
-		}
-	}
-	return distinct(names)
-}
-
 // loss is a process that is missing, and that no Master has taken care of yet.
 type loss struct {
 	proc   *proc

@@ -44,14 +44,17 @@ func (c *Core) ahead(n *node) (count int) {
 // giveTurns goes on with the commands that wait, as far as their nodes have turns left. A start is placed anew, as things may have changed.
 func (c *Core) giveTurns() {
 	left := map[*node]int{}
+	var full *node // spares thousands that wait for it the map
 	next := func(cmd *command) bool {
-		if !cmd.waiting {
+		if !cmd.waiting || full != nil && cmd.node == full {
 			return false
 		}
 		if _, known := left[cmd.node]; !known {
 			left[cmd.node] = maxTurns - c.ahead(cmd.node)
 		}
-		left[cmd.node]--
+		if left[cmd.node]--; left[cmd.node] < 0 {
+			full = cmd.node
+		}
 		return left[cmd.node] >= 0
 	}
 	c.starter.resume(next, func(j *job, group []*command) {
