@@ -111,7 +111,7 @@ func (d *Dashboard) followOwn(v *cluster.View) {
 		default:
 			before = was.Processes
 		}
-		for old, p := range cluster.Different(before, is.Processes, func(a, b *cluster.ProcessView) int { return strings.Compare(a.Namespec.Process, b.Namespec.Process) }) {
+		for old, p := range cluster.Different(before, is.Processes, byProcess) {
 			f := cluster.Fact{Kind: cluster.ProcessChanged}
 			if old != nil {
 				f.Process, f.Was = old.Namespec, old.Infos[0].Info
@@ -235,3 +235,7 @@ func reuse(old, app *cluster.ApplicationView) *cluster.ApplicationView {
 }
 
 func byName(a, b *cluster.ApplicationView) int { return strings.Compare(a.Name, b.Name) }
+
+func byProcess(a, b *cluster.ProcessView) int {
+	return strings.Compare(a.Namespec.Process, b.Namespec.Process)
+}

@@ -76,9 +76,7 @@ func (d *Dashboard) serveSequences(w http.ResponseWriter, r *http.Request) {
 	found := []Sequence{}
 	d.mu.Lock()
 	for _, s := range d.past.sequences[app] {
-		copied := *s
-		copied.Steps = slices.Clone(s.Steps)
-		found = append(found, copied)
+		found = append(found, s.ordered())
 	}
 	d.mu.Unlock()
 	answer(w, http.StatusOK, struct {

@@ -23,6 +23,8 @@ const (
 	viewQueue = 1024
 	// gather is how long changes are gathered before they are told: what happens at once is one change.
 	gather = 40 * time.Millisecond
+	// longSequence is the number of steps above which the changes of a sequence are gathered too.
+	longSequence = 50
 )
 
 // Table is the method table: an *rpc.Table.
@@ -76,6 +78,7 @@ type Dashboard struct {
 	stats  *gauges
 
 	noMajority string
+	untold     []*Sequence // long ones that wait for the flush
 
 	showTimeout time.Duration // bounds the wait until what a job has done shows: its answer may be faster than the View
 }
@@ -176,7 +179,13 @@ func (d *Dashboard) publish(n news) {
 		d.stream.publish("moment", m)
 	}
 	for _, s := range n.sequences {
-		d.stream.publish("sequence", s)
+		if !d.stream.wanted() {
+			d.stream.forget()
+		} else if len(s.Steps) <= longSequence {
+			d.stream.publish("sequence", s.ordered())
+		} else if !slices.Contains(d.untold, s) {
+			d.untold = append(d.untold, s)
+		}
 	}
 }
 
@@ -211,6 +220,10 @@ func (d *Dashboard) flush() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.tellChange()
+	for _, s := range d.untold {
+		d.stream.publish("sequence", s.ordered())
+	}
+	d.untold = nil
 	d.stream.samples(d.stats.take())
 }
 

@@ -1,17 +1,13 @@
 package dashboard
 
 import (
-	"cmp"
 	"fmt"
 	"maps"
-	"math"
 	"slices"
-	"sort"
 	"strings"
 
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/process"
-	"github.com/supvisors/supvisors/internal/service/doctor"
 )
 
 // How much of the past is kept.
@@ -36,7 +32,7 @@ type history struct {
 	moments   []Moment
 	next      uint64
 	sequences map[string][]*Sequence
-	open      map[string]*Sequence // that go on, by application
+	open      map[string]*openSequence // that go on, by application
 }
 
 type nodePast struct {
@@ -51,7 +47,7 @@ type appPast struct {
 
 func newHistory(core []string) *history {
 	return &history{core: core, nodes: map[string]nodePast{}, apps: map[string]appPast{}, starts: map[process.Namespec]int{},
-		crashed: map[process.Namespec]bool{}, ends: map[process.Namespec]string{}, moments: []Moment{}, next: 1, sequences: map[string][]*Sequence{}, open: map[string]*Sequence{}}
+		crashed: map[process.Namespec]bool{}, ends: map[process.Namespec]string{}, moments: []Moment{}, next: 1, sequences: map[string][]*Sequence{}, open: map[string]*openSequence{}}
 }
 
 // snapshotMoments is how much of the timeline comes with a snapshot.
@@ -65,7 +61,7 @@ func (h *history) latest(n int) []Moment {
 // news is what one View has added to the history.
 type news struct {
 	moments   []Moment
-	sequences []*Sequence
+	sequences []*Sequence // that have changed; they may go on to
 }
 
 // note adds a Moment.
@@ -300,172 +296,4 @@ func became(m Moment, info *cluster.ProcessInfo) Moment {
 		m.Text += fmt.Sprintf(", pid %d", info.PID)
 	}
 	return m
-}
-
-// sequence keeps the record of the start or the stop of an application. One that turns into the other is two.
-func (t *taking) sequence(was cluster.ApplicationState, is *cluster.ApplicationView) {
-	kind := sequenceKinds[is.State]
-	open := t.open[is.Name]
-	if open == nil && kind == "start" && !slices.ContainsFunc(is.Processes, starts) {
-		return // what comes up again by itself is no start of the application
-	}
-	if open != nil && kind != "" && kind != open.Kind {
-		t.record(open, is)
-		t.closeSequence(open)
-		open = nil
-	}
-	if open == nil {
-		if kind == "" || kind == sequenceKinds[was] {
-			return
-		}
-		open = t.openSequence(is, kind)
-		t.open[is.Name] = open
-		records := append(t.sequences[is.Name], open)
-		t.sequences[is.Name] = records[max(0, len(records)-maxSequences):]
-	}
-	t.record(open, is)
-	t.tellSequence(open)
-}
-
-// starts reports whether somebody has started a process that is on its way up.
-func starts(p *cluster.ProcessView) bool {
-	last := doctor.Last(p)
-	return (p.Shown == process.Starting || p.Shown == process.Backoff) && last != nil && last.Info.Restarts == 0
-}
-
-// sequenceKinds are the states of an application in which a sequence goes on.
-var sequenceKinds = map[cluster.ApplicationState]string{cluster.ApplicationStarting: "start", cluster.ApplicationStopping: "stop"}
-
-// tellSequence tells it as it is now: what was told is not changed any more.
-func (t *taking) tellSequence(s *Sequence) {
-	told := *s
-	told.Steps = slices.Clone(s.Steps)
-	if i := len(t.news.sequences) - 1; i >= 0 && t.news.sequences[i].App == s.App && t.news.sequences[i].Began == s.Began {
-		t.news.sequences[i] = &told
-		return
-	}
-	t.news.sequences = append(t.news.sequences, &told)
-}
-
-// closeSequences ends the records of the applications that have come to rest. Between two numbers of a sequence an application rests too, but
-// not the node that starts it.
-func (t *taking) closeSequences() {
-	if len(t.open) == 0 || t.busy() {
-		return
-	}
-	for _, name := range slices.Sorted(maps.Keys(t.open)) {
-		if sequenceKinds[t.view.Application(name).State] == "" {
-			t.closeSequence(t.open[name])
-		}
-	}
-}
-
-// closeSequence ends a record with its last step. What still waits was not part of it, unless a failure before it has kept it from being started.
-func (t *taking) closeSequence(s *Sequence) {
-	delete(t.open, s.App)
-	all := slices.Clone(s.Steps)
-	s.Steps = slices.DeleteFunc(s.Steps, func(step Step) bool {
-		return step.Began == 0 && !slices.ContainsFunc(all, func(f Step) bool { return f.State == process.Fatal.String() && f.Number < step.Number })
-	})
-	for _, step := range s.Steps {
-		s.Ended = max(s.Ended, step.Ended)
-	}
-	if s.Ended == 0 {
-		s.Ended = t.now
-	}
-	t.tellSequence(s)
-}
-
-// busy reports whether any node has starts or stops in progress.
-func (t *taking) busy() bool {
-	return slices.ContainsFunc(t.view.Instances, func(n *cluster.InstanceView) bool {
-		return n.State == cluster.InstanceRunning && (n.Modes.Starting || n.Modes.Stopping)
-	})
-}
-
-// openSequence begins a record in which all processes wait that belong to the sequence.
-func (t *taking) openSequence(app *cluster.ApplicationView, kind string) *Sequence {
-	s := &Sequence{App: app.Name, Kind: kind, Began: t.now, Steps: []Step{}}
-	for _, p := range app.Processes {
-		up := p.State.IsRunning() || p.State == process.Stopping
-		number := p.Rules.StartSequence
-		if s.Kind == "stop" {
-			number = p.Rules.StopSequence
-		}
-		waits := number > 0 && (p.Shown == process.Stopped || p.Shown == process.Exited && p.Expected)
-		if s.Kind == "start" && (waits || starts(p)) || s.Kind == "stop" && up {
-			step := Step{Process: p.Namespec.String(), Number: number, State: p.Shown.String()}
-			if moving(p) {
-				step.Began = t.now
-				if last := doctor.Last(p); last != nil {
-					step.Node = last.Identifier
-				}
-			}
-			s.Steps = append(s.Steps, step)
-		}
-	}
-	return s
-}
-
-// moving reports whether a process is on its way up or down.
-func moving(p *cluster.ProcessView) bool {
-	return p.Shown == process.Starting || p.Shown == process.Backoff || p.Shown == process.Stopping
-}
-
-// record brings the steps of a sequence up to date.
-func (t *taking) record(s *Sequence, app *cluster.ApplicationView) {
-	steps := make(map[string]int, len(s.Steps))
-	for i := range s.Steps {
-		steps[s.Steps[i].Process] = i
-	}
-	for _, p := range app.Processes {
-		name := p.Namespec.String()
-		i, known := steps[name]
-		last := doctor.Last(p)
-		if last != nil && last.Info.Restarts > 0 && (!known || s.Steps[i].Ended > 0) {
-			continue // it comes up again by itself
-		}
-		if !known {
-			if !p.State.IsRunning() || p.State == process.Running {
-				continue
-			}
-			s.Steps = append(s.Steps, Step{Process: name, Number: p.Rules.StartSequence})
-			i = len(s.Steps) - 1
-		}
-		step, state := &s.Steps[i], p.Shown.String()
-		moved := step.State != state
-		if !moved {
-			continue
-		}
-		if step.Began == 0 {
-			step.Began = t.now
-		}
-		if p.Shown == process.Backoff {
-			step.Retries++
-		}
-		step.State, step.Ended, step.Text = state, 0, ""
-		if last != nil {
-			step.Node = last.Identifier
-		}
-		if !moving(p) {
-			step.Ended = t.now
-			step.Text = shower{view: t.view, past: t.history}.why(p, last)
-		}
-	}
-	sort.SliceStable(s.Steps, func(i, j int) bool {
-		a, b := &s.Steps[i], &s.Steps[j]
-		order := cmp.Compare(a.Number, b.Number)
-		if s.Kind == "stop" {
-			order = -order
-		}
-		return cmp.Or(cmp.Compare(began(*a), began(*b)), order) < 0
-	})
-}
-
-// began orders what waits behind all that has begun.
-func began(s Step) float64 {
-	if s.Began == 0 {
-		return math.MaxFloat64
-	}
-	return s.Began
 }

@@ -261,7 +261,7 @@ func (l *lab) sequence(want ...string) {
 	l.t.Helper()
 	var got []string
 	for _, s := range l.past.sequences["shop"] {
-		got = append(got, sequenceOf(s))
+		got = append(got, sequenceOf(new(s.ordered())))
 	}
 	if !slices.Equal(got, want) {
 		l.t.Errorf("sequences\n\t%s\nwanted\n\t%s", strings.Join(got, "\n\t"), strings.Join(want, "\n\t"))
@@ -291,7 +291,7 @@ func TestSequence(t *testing.T) {
 	if before.Application("shop") != l.view.Application("shop") {
 		t.Error("the end of the sequence came with a change of the application")
 	}
-	s := l.past.sequences["shop"][0]
+	s := l.past.sequences["shop"][0].ordered()
 	if last := s.Steps[2]; s.Ended != last.Ended || s.Began == 0 || s.Steps[0].Ended > s.Steps[1].Began {
 		t.Errorf("%+v", s)
 	}
@@ -358,9 +358,10 @@ func TestSequencesKept(t *testing.T) {
 	db.Shown = process.Starting
 	app.State, app.Processes = cluster.ApplicationStarting, []*cluster.ProcessView{&db}
 	news := l.past.take(withApp(before, &app, 1), 5)
-	told := sequenceOf(news.sequences[0])
+	kept := news.sequences[0].ordered()
+	told := sequenceOf(&kept)
 	l.past.take(withApp(before, before.Application("shop"), 2), 6)
-	if sequenceOf(news.sequences[0]) != told {
+	if sequenceOf(&kept) != told {
 		t.Error("what was told has changed")
 	}
 }

@@ -1,0 +1,191 @@
+package dashboard
+
+import (
+	"cmp"
+	"maps"
+	"math"
+	"slices"
+
+	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/service/doctor"
+)
+
+// openSequence is a record that goes on. Its steps stay in their places until it ends, so that a change of one process costs the same however many there are.
+type openSequence struct {
+	*Sequence
+	places map[process.Namespec]int
+	seen   []*cluster.ProcessView // as the steps have them
+}
+
+// sequence keeps the record of the start or the stop of an application. One that turns into the other is two.
+func (t *taking) sequence(was cluster.ApplicationState, is *cluster.ApplicationView) {
+	kind := sequenceKinds[is.State]
+	open := t.open[is.Name]
+	if open == nil && kind == "start" && !slices.ContainsFunc(is.Processes, starts) {
+		return // what comes up again by itself is no start of the application
+	}
+	if open != nil && kind != "" && kind != open.Kind {
+		t.record(open, is)
+		t.closeSequence(open)
+		open = nil
+	}
+	if open == nil {
+		if kind == "" || kind == sequenceKinds[was] {
+			return
+		}
+		open = t.beginSequence(is, kind)
+		t.open[is.Name] = open
+		records := append(t.sequences[is.Name], open.Sequence)
+		t.sequences[is.Name] = records[max(0, len(records)-maxSequences):]
+	}
+	t.record(open, is)
+	t.tellSequence(open.Sequence)
+}
+
+// starts reports whether somebody has started a process that is on its way up.
+func starts(p *cluster.ProcessView) bool {
+	last := doctor.Last(p)
+	return (p.Shown == process.Starting || p.Shown == process.Backoff) && last != nil && last.Info.Restarts == 0
+}
+
+// sequenceKinds are the states of an application in which a sequence goes on.
+var sequenceKinds = map[cluster.ApplicationState]string{cluster.ApplicationStarting: "start", cluster.ApplicationStopping: "stop"}
+
+func (t *taking) tellSequence(s *Sequence) {
+	if told := t.news.sequences; len(told) == 0 || told[len(told)-1] != s {
+		t.news.sequences = append(t.news.sequences, s)
+	}
+}
+
+// closeSequences ends the records of the applications that have come to rest. Between two numbers of a sequence an application rests too, but
+// not the node that starts it.
+func (t *taking) closeSequences() {
+	if len(t.open) == 0 || t.busy() {
+		return
+	}
+	for _, name := range slices.Sorted(maps.Keys(t.open)) {
+		if sequenceKinds[t.view.Application(name).State] == "" {
+			t.closeSequence(t.open[name])
+		}
+	}
+}
+
+// closeSequence ends a record with its last step. What still waits was not part of it, unless a failure before it has kept it from being started.
+func (t *taking) closeSequence(s *openSequence) {
+	delete(t.open, s.App)
+	failed := math.MaxInt // the first number with a failure
+	for _, step := range s.Steps {
+		if step.State == process.Fatal.String() {
+			failed = min(failed, step.Number)
+		}
+	}
+	s.Steps = slices.DeleteFunc(s.Steps, func(step Step) bool { return step.Began == 0 && step.Number <= failed })
+	for _, step := range s.Steps {
+		s.Ended = max(s.Ended, step.Ended)
+	}
+	if s.Ended == 0 {
+		s.Ended = t.now
+	}
+	t.tellSequence(s.Sequence)
+}
+
+// busy reports whether any node has starts or stops in progress.
+func (t *taking) busy() bool {
+	return slices.ContainsFunc(t.view.Instances, func(n *cluster.InstanceView) bool {
+		return n.State == cluster.InstanceRunning && (n.Modes.Starting || n.Modes.Stopping)
+	})
+}
+
+// beginSequence begins a record in which all processes wait that belong to the sequence.
+func (t *taking) beginSequence(app *cluster.ApplicationView, kind string) *openSequence {
+	s := &openSequence{Sequence: &Sequence{App: app.Name, Kind: kind, Began: t.now, Steps: []Step{}}, places: map[process.Namespec]int{}}
+	for _, p := range app.Processes {
+		up := p.State.IsRunning() || p.State == process.Stopping
+		number := p.Rules.StartSequence
+		if s.Kind == "stop" {
+			number = p.Rules.StopSequence
+		}
+		waits := number > 0 && (p.Shown == process.Stopped || p.Shown == process.Exited && p.Expected)
+		if s.Kind == "start" && (waits || starts(p)) || s.Kind == "stop" && up {
+			step := Step{Process: p.Namespec.String(), Number: number, State: p.Shown.String()}
+			if moving(p) {
+				step.Began = t.now
+				if last := doctor.Last(p); last != nil {
+					step.Node = last.Identifier
+				}
+			}
+			s.places[p.Namespec], s.Steps = len(s.Steps), append(s.Steps, step)
+		}
+	}
+	return s
+}
+
+// moving reports whether a process is on its way up or down.
+func moving(p *cluster.ProcessView) bool {
+	return p.Shown == process.Starting || p.Shown == process.Backoff || p.Shown == process.Stopping
+}
+
+// record brings the steps of a sequence up to date.
+func (t *taking) record(s *openSequence, app *cluster.ApplicationView) {
+	before := s.seen
+	s.seen = app.Processes
+	for _, p := range cluster.Different(before, app.Processes, byProcess) {
+		if p == nil {
+			continue
+		}
+		i, known := s.places[p.Namespec]
+		last := doctor.Last(p)
+		if last != nil && last.Info.Restarts > 0 && (!known || s.Steps[i].Ended > 0) {
+			continue // it comes up again by itself
+		}
+		if !known {
+			if !p.State.IsRunning() || p.State == process.Running {
+				continue
+			}
+			i = len(s.Steps)
+			s.places[p.Namespec], s.Steps = i, append(s.Steps, Step{Process: p.Namespec.String(), Number: p.Rules.StartSequence})
+		}
+		step, state := &s.Steps[i], p.Shown.String()
+		moved := step.State != state
+		if !moved {
+			continue
+		}
+		if step.Began == 0 {
+			step.Began = t.now
+		}
+		if p.Shown == process.Backoff {
+			step.Retries++
+		}
+		step.State, step.Ended, step.Text = state, 0, ""
+		if last != nil {
+			step.Node = last.Identifier
+		}
+		if !moving(p) {
+			step.Ended = t.now
+			step.Text = shower{view: t.view, past: t.history}.why(p, last)
+		}
+	}
+}
+
+// ordered returns a copy that has the steps in the order of their beginning.
+func (s *Sequence) ordered() Sequence {
+	copied := *s
+	copied.Steps = slices.Clone(s.Steps)
+	slices.SortStableFunc(copied.Steps, func(a, b Step) int {
+		order := cmp.Compare(a.Number, b.Number)
+		if s.Kind == "stop" {
+			order = -order
+		}
+		return cmp.Or(cmp.Compare(began(a), began(b)), order)
+	})
+	return copied
+}
+
+// began orders what waits behind all that has begun.
+func began(s Step) float64 {
+	if s.Began == 0 {
+		return math.MaxFloat64
+	}
+	return s.Began
+}
