@@ -43,6 +43,7 @@ func NewSystem(logger *slog.Logger) (*System, error) {
 		return nil, err
 	}
 	_, _ = fork.InheritedFiles() // which waits for a child, as no one else may later; an error is told again
+	fork.Reserve()
 	poller, err := newPoller()
 	if err != nil {
 		return nil, err

@@ -1,18 +1,18 @@
 #include "textflag.h"
 
-// func clone(flags uintptr, living *uint32, first *call) (result uintptr)
-TEXT ·clone(SB), NOSPLIT, $0-32
-	MOVQ	flags+0(FP), DI
-	MOVQ	living+8(FP), R10
-	MOVQ	first+16(FP), R12
-	MOVQ	$0, SI
+// func clone(number, flags, size uintptr, living *uint32, first *call) (result uintptr)
+TEXT ·clone(SB), NOSPLIT, $0-48
+	MOVQ	flags+8(FP), DI
+	MOVQ	living+24(FP), R10
+	MOVQ	first+32(FP), R12
+	MOVQ	size+16(FP), SI
 	MOVQ	$0, DX
 	MOVQ	$0, R8
-	MOVQ	$56, AX // clone
+	MOVQ	number+0(FP), AX
 	SYSCALL
 	TESTQ	AX, AX
 	JEQ	child
-	MOVQ	AX, result+24(FP)
+	MOVQ	AX, result+40(FP)
 	RET
 child:
 	MOVQ	0(R12), AX

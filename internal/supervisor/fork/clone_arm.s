@@ -1,18 +1,18 @@
 #include "textflag.h"
 
-// func clone(flags uintptr, living *uint32, first *call) (result uintptr)
-TEXT ·clone(SB), NOSPLIT, $0-16
-	MOVW	flags+0(FP), R0
-	MOVW	living+4(FP), R4
-	MOVW	first+8(FP), R8
-	MOVW	$0, R1
+// func clone(number, flags, size uintptr, living *uint32, first *call) (result uintptr)
+TEXT ·clone(SB), NOSPLIT, $0-24
+	MOVW	flags+4(FP), R0
+	MOVW	living+12(FP), R4
+	MOVW	first+16(FP), R8
+	MOVW	size+8(FP), R1
 	MOVW	$0, R2
 	MOVW	$0, R3
-	MOVW	$120, R7 // clone
+	MOVW	number+0(FP), R7
 	SWI	$0
 	CMP	$0, R0
 	BEQ	child
-	MOVW	R0, result+12(FP)
+	MOVW	R0, result+20(FP)
 	RET
 child:
 	MOVW	0(R8), R7

@@ -1,17 +1,17 @@
 #include "textflag.h"
 
-// func clone(flags uintptr, living *uint32, first *call) (result uintptr)
-TEXT ·clone(SB), NOSPLIT, $0-32
-	MOVD	flags+0(FP), R0
-	MOVD	living+8(FP), R4
-	MOVD	first+16(FP), R19
-	MOVD	ZR, R1
+// func clone(number, flags, size uintptr, living *uint32, first *call) (result uintptr)
+TEXT ·clone(SB), NOSPLIT, $0-48
+	MOVD	flags+8(FP), R0
+	MOVD	living+24(FP), R4
+	MOVD	first+32(FP), R19
+	MOVD	size+16(FP), R1
 	MOVD	ZR, R2
 	MOVD	ZR, R3
-	MOVD	$220, R8 // clone
+	MOVD	number+0(FP), R8
 	SVC
 	CBZ	R0, child
-	MOVD	R0, result+24(FP)
+	MOVD	R0, result+40(FP)
 	RET
 child:
 	MOVD	0(R19), R8

@@ -4,4 +4,4 @@ package fork
 
 import "syscall"
 
-func clone(uintptr, *uint32, *call) (result uintptr) { return ^uintptr(syscall.ENOSYS - 1) }
+func clone(_, _, _ uintptr, _ *uint32, _ *call) (result uintptr) { return ^uintptr(syscall.ENOSYS - 1) }

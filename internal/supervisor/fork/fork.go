@@ -5,6 +5,7 @@
 package fork
 
 import (
+	"errors"
 	"os"
 	"runtime"
 	"sync"
@@ -29,34 +30,66 @@ type Command struct {
 type Child struct {
 	PID    int
 	apart  uint32 // 0 when it has become the program or has ended; the kernel sets it
+	ledge  *ledge // nil if the child has got a copy of all descriptors
 	script script // what the child reads until then
 }
 
-// Start forks a child and does not wait for its exec, unless the system has no such fork.
+var errUnknownCall = errors.New("the system has no such fork")
+
+// withoutClone3 is set when the kernel or a filter of system calls has refused it.
+var withoutClone3 atomic.Bool
+
+// Start forks a child and does not wait for its exec, unless the system has no such fork. The files must stay open until Await has returned true.
 func Start(cmd *Command) (*Child, error) {
-	c := &Child{apart: 1}
 	limit, err := FileLimit()
 	if err != nil {
 		return startAndWait(cmd)
 	}
-	if err := c.script.write(cmd, &limit); err != nil {
+	if !withoutClone3.Load() {
+		c, err := fork(cmd, &limit, true)
+		if err != errUnknownCall {
+			return c, err
+		}
+		withoutClone3.Store(true)
+	}
+	c, err := fork(cmd, &limit, false)
+	if err == errUnknownCall { // another processor, or an emulator
+		return startAndWait(cmd)
+	}
+	return c, err
+}
+
+// fork uses clone or clone3. The second ends the handling of signals by itself, which spares each start a hundred system calls.
+func fork(cmd *Command, limit *unix.Rlimit, clone3 bool) (*Child, error) {
+	c := &Child{apart: 1, ledge: takeLedge(cmd.Files)}
+	if err := c.script.write(cmd, limit, c.ledge, !clone3); err != nil {
+		c.ledge.release()
 		return nil, err
+	}
+	flags := uintptr(unix.CLONE_VM | unix.CLONE_CHILD_CLEARTID)
+	if c.ledge != nil {
+		flags |= unix.CLONE_FILES
+	}
+	number, first, size := uintptr(unix.SYS_CLONE), flags|uintptr(unix.SIGCHLD), uintptr(0)
+	if clone3 {
+		args := &[8]uint64{0: uint64(flags) | unix.CLONE_CLEAR_SIGHAND, 2: uint64(address(&c.script, &c.apart)), 4: uint64(unix.SIGCHLD)} // struct clone_args
+		number, first, size = unix.SYS_CLONE3, address(&c.script, args), unsafe.Sizeof(*args)
 	}
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
 	all, mask := ^uint64(0), uint64(0)
 	setMask(&all, &mask) // the child must not run a handler of this process
-	result := clone(unix.CLONE_VM|unix.CLONE_CHILD_CLEARTID|uintptr(unix.SIGCHLD), &c.apart, &c.script.calls[0])
+	result := clone(number, first, size, &c.apart, &c.script.calls[0])
 	setMask(&mask, nil)
-	switch err := failure(result); err {
-	case 0:
-		c.PID = int(result)
-		return c, nil
-	case unix.ENOSYS, unix.EINVAL: // another processor, or an emulator
-		return startAndWait(cmd)
-	default:
+	if err := failure(result); err != 0 {
+		c.ledge.release()
+		if err == unix.ENOSYS || err == unix.EINVAL || err == unix.EPERM && clone3 {
+			return nil, errUnknownCall
+		}
 		return nil, err
 	}
+	c.PID = int(result)
+	return c, nil
 }
 
 func startAndWait(cmd *Command) (*Child, error) {
@@ -79,6 +112,8 @@ func (c *Child) Await(patience time.Duration) bool {
 		wait := unix.NsecToTimespec(rest.Nanoseconds())
 		_, _, _ = unix.Syscall6(unix.SYS_FUTEX, uintptr(unsafe.Pointer(&c.apart)), futexWait, 1, uintptr(unsafe.Pointer(&wait)), 0, 0)
 	}
+	c.ledge.release()
+	c.ledge = nil
 	return true
 }
 

@@ -144,3 +144,36 @@ func TestSlowExecHoldsUpNothingElse(t *testing.T) {
 		t.Errorf("the child ended with %v", status)
 	}
 }
+
+// TestManyFiles: with either fork, a program gets files with high numbers and no others, and this process keeps nothing of them.
+func TestManyFiles(t *testing.T) {
+	Reserve()
+	if len(ledges) == 0 {
+		t.Skip("there is no close_range")
+	}
+	defer withoutClone3.Store(withoutClone3.Load())
+	signal.Ignore(syscall.SIGUSR2)
+	defer signal.Reset(syscall.SIGUSR2)
+	for _, old := range []bool{false, true} {
+		withoutClone3.Store(old)
+		r, w, err := os.Pipe()
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer r.Close()
+		high, err := unix.FcntlInt(w.Fd(), unix.F_DUPFD_CLOEXEC, manyFiles)
+		if w.Close(); err != nil {
+			t.Fatal(err)
+		}
+		out := uintptr(high)
+		c := start(t, &Command{Path: "/bin/sh", Args: []string{"sh", "-c", "kill -USR2 $$; echo /proc/$$/fd/*"}, Files: []uintptr{r.Fd(), out, out}})
+		if c.ledge == nil || !c.Await(time.Minute) || c.Err() != nil || len(ledges) != cap(ledges) {
+			t.Fatalf("error %v, %d ledges are free", c.Err(), len(ledges))
+		}
+		unix.Close(high)
+		text, _ := io.ReadAll(r)                                                         // it ends only if no slot has the pipe
+		if status := wait(t, c); status != 0 || len(strings.Fields(string(text))) != 4 { // one is the folder itself
+			t.Errorf("without clone3 %v: status %v, files %s", old, status, text)
+		}
+	}
+}

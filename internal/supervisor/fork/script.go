@@ -26,7 +26,7 @@ type script struct {
 const exitNotStarted = 127
 
 // write writes the script of a command. limit is what the program gets as its limit of open files.
-func (s *script) write(cmd *Command, limit *unix.Rlimit) error {
+func (s *script) write(cmd *Command, limit *unix.Rlimit, via *ledge, resetSignals bool) error {
 	path, err := syscall.BytePtrFromString(cmd.Path)
 	if err != nil {
 		return err
@@ -39,9 +39,13 @@ func (s *script) write(cmd *Command, limit *unix.Rlimit) error {
 	if err != nil {
 		return err
 	}
+	s.calls = make([]call, 0, 20)
 	s.must(unix.SYS_SETPGID)
-	s.placeFiles(cmd.Files)
-	s.resetSignals()
+	s.placeFiles(via.carry(s, cmd.Files))
+	if resetSignals {
+		s.resetSignals()
+	}
+	s.must(unix.SYS_RT_SIGPROCMASK, unix.SIG_SETMASK, address(s, new(uint64)), 0, signalSetSize)
 	if u := cmd.User; u != nil {
 		s.must(setgroups, uintptr(len(u.Groups)), address(s, unsafe.SliceData(u.Groups)))
 		s.must(setgid, uintptr(u.Gid))
@@ -105,18 +109,19 @@ func (s *script) placeFiles(files []uintptr) {
 	s.may(unix.SYS_CLOSE_RANGE, uintptr(len(files)), uintptr(^uint32(0)), 0) // else the exec closes them
 }
 
+const signalSetSize = unsafe.Sizeof(uint64(0))
+
 // action is struct sigaction of the kernel, whose first word is the handler everywhere.
 type action [8]uintptr
 
 // resetSignals ends the handling of signals by this process. Those that it ignores stay ignored.
 func (s *script) resetSignals() {
-	const ignore, size = 1, unsafe.Sizeof(uint64(0)) // of a set of signals
+	const ignore = 1
 	none := address(s, new(action))
 	for sig := uintptr(1); sig <= 64; sig++ {
 		now := new(action)
-		if _, _, err := syscall.RawSyscall6(unix.SYS_RT_SIGACTION, sig, 0, uintptr(unsafe.Pointer(now)), size, 0, 0); err == 0 && now[0] > ignore {
-			s.may(unix.SYS_RT_SIGACTION, sig, none, 0, size)
+		if _, _, err := syscall.RawSyscall6(unix.SYS_RT_SIGACTION, sig, 0, uintptr(unsafe.Pointer(now)), signalSetSize, 0, 0); err == 0 && now[0] > ignore {
+			s.may(unix.SYS_RT_SIGACTION, sig, none, 0, signalSetSize)
 		}
 	}
-	s.must(unix.SYS_RT_SIGPROCMASK, unix.SIG_SETMASK, address(s, new(uint64)), 0, size)
 }
