@@ -5,6 +5,7 @@ import (
 	"os"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -43,6 +44,26 @@ func killedForMemory() map[int]time.Time {
 	if !leftover.HostPIDs() { // the messages have the pids of the host
 		return nil
 	}
+	counters, _ := os.ReadFile("/proc/vmstat") // without it, the messages are read each time
+	_, count, _ := strings.Cut(string(counters), "\noom_kill ")
+	count, _, _ = strings.Cut(count, "\n")
+	knownKills.Lock()
+	defer knownKills.Unlock()
+	if count == "0" || count != "" && count == knownKills.count {
+		return knownKills.all
+	}
+	knownKills.count, knownKills.all = count, readKills()
+	return knownKills.all
+}
+
+// knownKills spares a crash the thousands of reads of all messages, unless the kernel has counted another kill.
+var knownKills struct {
+	sync.Mutex
+	count string
+	all   map[int]time.Time
+}
+
+func readKills() map[int]time.Time {
 	file, err := unix.Open(kernelLog, os.O_RDONLY|unix.O_NONBLOCK|unix.O_CLOEXEC, 0)
 	if err != nil {
 		return nil
