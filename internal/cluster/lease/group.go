@@ -27,7 +27,7 @@ type group struct {
 	since      *time.Duration              // when this node first knew that the group had a majority; nil before
 	seen       map[string]sighting         // by the name of the process
 	arrived    map[requestID]time.Duration // when the recent requests first came into the log of this node
-	answered   map[string]time.Duration    // when each member last answered this node as its leader
+	answered   map[uint64]time.Duration    // when each raft ID last answered this node as its leader
 	complete   bool                        // the leader has nobody to admit
 }
 
@@ -40,7 +40,7 @@ type sighting struct {
 // newGroup returns the group of its founder, or with an empty ledger that of a node which waits for the leader to send it.
 func newGroup(number, id uint64, founded ledger) *group {
 	g := &group{MemoryStorage: raft.NewMemoryStorage(), ledger: founded, number: number, id: id, nicks: map[uint64]string{}, seen: map[string]sighting{},
-		arrived: map[requestID]time.Duration{}, answered: map[string]time.Duration{}}
+		arrived: map[requestID]time.Duration{}, answered: map[uint64]time.Duration{}}
 	if founded.Members != nil {
 		for _, nick := range slices.Sorted(maps.Keys(founded.Members)) {
 			g.conf.Voters = append(g.conf.Voters, founded.Members[nick].ID)
@@ -155,7 +155,7 @@ func decode(e pb.Entry) (q request) {
 func (c *Core) arrive(q request) {
 	g := c.group
 	maps.DeleteFunc(g.arrived, func(_ requestID, at time.Duration) bool { return at+c.cfg.Lease < c.now.Mono })
-	if _, repeated := g.arrived[q.id()]; !repeated {
+	if _, repeated := g.arrived[q.id()]; !repeated && q.Boot != 0 {
 		g.arrived[q.id()] = c.now.Mono
 	}
 	for _, s := range q.Steps {
@@ -170,6 +170,8 @@ func (c *Core) applyEntry(e pb.Entry) request {
 		c.applyRequest(e.Index, &q)
 		return q
 	}
+	clear(g.answered)
+	c.stir()
 	var change pb.ConfChangeV2
 	must(change.Unmarshal(e.Data))
 	if g.conf = *g.node.ApplyConfChange(change); len(change.Context) > 0 {

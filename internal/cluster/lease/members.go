@@ -90,7 +90,7 @@ func (c *Core) Receive(now Time, m Message) {
 		}
 	case pb.MsgAppResp, pb.MsgHeartbeatResp:
 		if lead == g.id {
-			c.heardFollower(m.From)
+			c.heardFollower(inner.From)
 		}
 	}
 }

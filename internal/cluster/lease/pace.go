@@ -69,12 +69,12 @@ func (c *Core) heardLeader() {
 func (c *Core) partOfTick() time.Duration { return time.Duration(c.cfg.Random() % uint64(c.ticks(1))) }
 
 // heardFollower lets a leader rest, if its group is complete and all members answer.
-func (c *Core) heardFollower(nick string) {
+func (c *Core) heardFollower(id uint64) {
 	g, oldest := c.group, c.now.Mono
-	g.answered[nick] = oldest
-	for nick := range g.Members {
-		if nick != c.cfg.Self {
-			oldest = min(oldest, g.answered[nick])
+	g.answered[id] = oldest
+	for _, m := range g.Members {
+		if m.ID != g.id {
+			oldest = min(oldest, g.answered[m.ID])
 		}
 	}
 	if g.complete {

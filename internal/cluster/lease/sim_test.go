@@ -25,6 +25,15 @@ func TestSimulation(t *testing.T) {
 	}
 }
 
+// TestSimulationAgain plays a story that has failed once: a late hello has the leader replace the only other voter, whose answers then do not count.
+func TestSimulationAgain(t *testing.T) {
+	const seed = 10072704
+	cryptotest.SetGlobalRandom(t, seed)
+	if w := play(seed); w.fault != "" {
+		t.Fatal(w.fault)
+	}
+}
+
 func play(seed uint64) *world {
 	shape := [][2]int{{3, 3}, {3, 3}, {3, 3}, {4, 3}, {5, 5}, {2, 2}, {2, 1}}[seed%7]
 	w := newWorld(seed, shape[0], shape[1], 5*time.Second)

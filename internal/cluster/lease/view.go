@@ -34,8 +34,12 @@ func (c *Core) View() *View {
 	if v.Leads, v.Joined = g.leads(), true; g.Wait > 0 {
 		v.Opens = over(*g.since, g.Wait)
 	}
+	asked := map[uint64]time.Duration{} // by boot: of its last renewal, a node may not know yet that it has counted
+	for id, at := range g.arrived {
+		asked[id.boot] = max(asked[id.boot], at)
+	}
 	for name, r := range g.Records {
-		v.Owners[name] = Owner{r, r.Boot == c.boot, g.seen[name].at + r.Lease, over(g.seen[name].at, r.Lease)}
+		v.Owners[name] = Owner{r, r.Boot == c.boot, max(g.seen[name].at, asked[r.Boot]) + r.Lease, over(g.seen[name].at, r.Lease)}
 	}
 	return v
 }
