@@ -32,6 +32,8 @@ type Child struct {
 	apart  uint32 // 0 when it has become the program or has ended; the kernel sets it
 	ledge  *ledge // nil if the child has got a copy of all descriptors
 	script script // what the child reads until then
+	over   sync.Once
+	err    error
 }
 
 var errUnknownCall = errors.New("the system has no such fork")
@@ -112,23 +114,29 @@ func (c *Child) Await(patience time.Duration) bool {
 		wait := unix.NsecToTimespec(rest.Nanoseconds())
 		_, _, _ = unix.Syscall6(unix.SYS_FUTEX, uintptr(unsafe.Pointer(&c.apart)), futexWait, 1, uintptr(unsafe.Pointer(&wait)), 0, 0)
 	}
-	c.ledge.release()
-	c.ledge = nil
+	c.over.Do(c.finish)
 	return true
 }
 
 // futexWait is FUTEX_WAIT of linux/futex.h.
 const futexWait = 0
 
-// Err returns why the child could not become the program, nil if it has, or was killed before.
+// Err returns why the child could not become the program, nil if it has, or was killed before. Await must have returned true, or the child must have ended.
 func (c *Child) Err() error {
+	c.over.Do(c.finish)
+	return c.err
+}
+
+// finish lets go of all that the child has read, such as its environment.
+func (c *Child) finish() {
 	for i := range c.script.calls {
 		call := &c.script.calls[i]
-		if err := failure(atomic.LoadUintptr(&call.result)); err != 0 && call.orElse != nil {
-			return err
+		if err := failure(atomic.LoadUintptr(&call.result)); err != 0 && call.orElse != nil && c.err == nil {
+			c.err = err
 		}
 	}
-	return nil
+	c.ledge.release()
+	c.script, c.ledge = script{}, nil
 }
 
 // failure returns the error that a system call has returned, 0 for none.
@@ -148,16 +156,23 @@ func setMask(mask, before *uint64) {
 // limit, and only its own fork gives the former one back. So a child is made that way, which is stopped before it runs, and asked. No other goroutine may
 // wait for children at the first call.
 var InheritedFiles = sync.OnceValues(func() (uint64, error) {
+	var limit unix.Rlimit
+	if err := unix.Getrlimit(unix.RLIMIT_NOFILE, &limit); err != nil || limit.Cur != limit.Max-1 {
+		return limit.Cur, err
+	}
 	runtime.LockOSThread() // it traces the child
 	defer runtime.UnlockOSThread()
-	p, err := os.StartProcess("/proc/self/exe", []string{os.Args[0], "-h"}, &os.ProcAttr{Sys: &syscall.SysProcAttr{Ptrace: true}})
+	pid, err := syscall.ForkExec("/proc/self/exe", []string{os.Args[0], "-h"}, &syscall.ProcAttr{Sys: &syscall.SysProcAttr{Ptrace: true}}) // package os would fork twice
 	if err != nil {
 		return 0, err
 	}
-	var limit unix.Rlimit
-	err = unix.Prlimit(p.Pid, unix.RLIMIT_NOFILE, nil, &limit)
-	_ = p.Kill()
-	_, _ = p.Wait()
+	err = unix.Prlimit(pid, unix.RLIMIT_NOFILE, nil, &limit)
+	_ = unix.Kill(pid, unix.SIGKILL) // it is a child that was not reaped
+	for status := unix.WaitStatus(0); !status.Signaled(); {
+		if _, err := unix.Wait4(pid, &status, 0, nil); err != nil && err != unix.EINTR {
+			break
+		}
+	}
 	return limit.Cur, err
 })
 

@@ -43,7 +43,12 @@ func readStat(pid int) (s stat, err error) {
 	}
 	data := buf[:n]
 	// The name of the program, in parentheses, may hold anything.
-	fields := bytes.Fields(data[bytes.LastIndexByte(data, ')')+1:])
+	fields := make([][]byte, 0, 24)
+	for field := range bytes.FieldsSeq(data[bytes.LastIndexByte(data, ')')+1:]) {
+		if fields = append(fields, field); len(fields) == cap(fields) {
+			break
+		}
+	}
 	if len(fields) < 24 {
 		return s, errors.New("/proc/PID/stat is too short")
 	}
