@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/gorilla/mux"
 	"github.com/supvisors/supvisors/internal/auth"
 	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/process/caller"
@@ -40,19 +39,38 @@ func (o *openListener) handler(routes []base.Route) (http.Handler, error) {
 			handlers[pattern] = h
 		}
 	}
-	patterns := slices.SortedFunc(maps.Keys(handlers), func(a, b string) int { return cmp.Or(cmp.Compare(len(b), len(a)), cmp.Compare(a, b)) })
-	router := mux.NewRouter().SkipClean(true)
-	for _, pattern := range patterns {
-		if path, below := strings.CutSuffix(pattern, "*"); below {
-			router.PathPrefix(path).Handler(handlers[pattern])
-		} else {
-			router.Path(path).Handler(handlers[pattern])
-		}
-	}
+	router := newRouter(handlers)
 	if o.Alone {
 		return rest.CORS(o.Rest.Origins, http.StripPrefix(o.Rest.Prefix, router)), nil
 	}
 	return router, nil
+}
+
+// router finds the handler of a whole path, else that of the longest pattern that ends with a star. gorilla/mux would try a regular expression for each
+// route, and copy the request twice.
+type router struct {
+	handlers map[string]http.Handler // by pattern
+	starred  []string                // the longest first
+}
+
+func newRouter(handlers map[string]http.Handler) router {
+	starred := slices.DeleteFunc(slices.Collect(maps.Keys(handlers)), func(pattern string) bool { return !strings.HasSuffix(pattern, "*") })
+	slices.SortFunc(starred, func(a, b string) int { return cmp.Compare(len(b), len(a)) })
+	return router{handlers, starred}
+}
+
+func (ro router) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	if h := ro.handlers[r.URL.Path]; h != nil {
+		h.ServeHTTP(w, r)
+		return
+	}
+	for _, pattern := range ro.starred {
+		if strings.HasPrefix(r.URL.Path, pattern[:len(pattern)-1]) {
+			ro.handlers[pattern].ServeHTTP(w, r)
+			return
+		}
+	}
+	http.NotFound(w, r)
 }
 
 // protect has the callers of h settled before it gets their requests.
