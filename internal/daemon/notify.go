@@ -67,6 +67,9 @@ func (n *notifier) send(lines ...string) {
 // ready tells that a session is up: its ports are open, and what starts by itself was started. The manager has counted the time since the last
 // WATCHDOG=1 through the restart or the upgrade, and follow begins with a whole period.
 func (n *notifier) ready(s *session) {
+	if n == nil {
+		return
+	}
 	n.send("READY=1", "STATUS="+summary(s.Supervisor))
 	n.alive(s)
 }

@@ -15,7 +15,7 @@ import (
 )
 
 // maxHeard bounds how many changes may wait to be shown. Beyond it, all processes are looked at anew.
-const maxHeard = 4096
+const maxHeard = 512
 
 // heard is what the Supervisor has told, where there is no cluster to tell it.
 type heard struct {
@@ -48,10 +48,10 @@ func (h *heard) add(change *process.Info) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	first := len(h.changes) == 0 && !h.anew
-	if change != nil && len(h.changes) < maxHeard {
+	if change != nil && len(h.changes) < maxHeard && !h.anew {
 		h.changes = append(h.changes, *change)
 	} else {
-		h.anew = true
+		h.changes, h.anew = nil, true
 	}
 	if first {
 		token(h.wake)

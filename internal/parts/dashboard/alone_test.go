@@ -72,7 +72,7 @@ func TestHeard(t *testing.T) {
 	if len(alone.heard.wake) > 0 {
 		t.Error("it is woken up for each of many")
 	}
-	if changes, anew := alone.heard.take(); len(changes) != maxHeard || !anew {
+	if changes, anew := alone.heard.take(); len(changes) > 0 || !anew {
 		t.Errorf("%d changes wait, anew %v", len(changes), anew)
 	}
 	alone.Heard(event.GroupAdded{Group: "c"})

@@ -36,6 +36,7 @@ type Table interface {
 type Config struct {
 	Table      Table
 	Supervisor *supervisor.Supervisor
+	Started    <-chan struct{}  // is closed when a Supervisor alone has started its programs; may be nil
 	Node       *node.Node       // nil for a Supervisor alone
 	Options    cluster.Config   // of the Node
 	Statistics *stats.Collector // nil without a Node
@@ -130,16 +131,22 @@ func (d *Dashboard) Run(ctx context.Context) {
 	flush := time.NewTimer(0)
 	defer flush.Stop()
 	pending := true
-	var due <-chan time.Time // when to follow a Supervisor alone that nobody looks at
+	var due <-chan time.Time  // when to follow a Supervisor alone that nobody looks at
+	starting := d.cfg.Started // nil when the start is over
 	for {
 		select {
+		case <-starting:
+			starting = nil
+			d.followAlone()
 		case v := <-views:
 			d.follow(v)
 		case <-d.heard.wake:
 			if d.stream.wanted() {
 				d.followAlone()
-			} else if due == nil && d.cfg.Supervisor.State() == supervisor.Running { // thousands may be starting, and no page is open; at the end, none will be
-				due = time.After(gather)
+			} else if due == nil && d.cfg.Supervisor.State() == supervisor.Running { // at the end, no page will be open
+				if due = time.After(gather); starting != nil { // thousands may be starting
+					due = time.After(time.Second)
+				}
 			}
 		case <-due:
 			due = nil

@@ -28,6 +28,9 @@ func (p *Part) Open(b *base.Base) (err error) {
 		cfg.RulesRead = func() ([]string, []rules.Problem) { return c.Rules.Paths(), *c.Rules.Problems() }
 		cfg.Period, cfg.Irix = o.StatsPeriods[0], o.IrixMode
 	}
+	if b.Cluster == nil {
+		cfg.Started = b.Started
+	}
 	cfg.Usage, cfg.Rollouts = p.record(b), b.Service.Rollouts
 	if p.Dashboard, err = New(cfg); err != nil {
 		return err
