@@ -162,7 +162,9 @@ var InheritedFiles = sync.OnceValues(func() (uint64, error) {
 	}
 	runtime.LockOSThread() // it traces the child
 	defer runtime.UnlockOSThread()
-	pid, err := syscall.ForkExec("/proc/self/exe", []string{os.Args[0], "-h"}, &syscall.ProcAttr{Sys: &syscall.SysProcAttr{Ptrace: true}}) // package os would fork twice
+	// Package os would fork twice. Without Pdeathsig, the child of a daemon that is killed just then stays stopped for ever.
+	pid, err := syscall.ForkExec("/proc/self/exe", []string{os.Args[0], "-h"},
+		&syscall.ProcAttr{Env: os.Environ(), Sys: &syscall.SysProcAttr{Ptrace: true, Pdeathsig: syscall.SIGKILL}})
 	if err != nil {
 		return 0, err
 	}
