@@ -18,23 +18,18 @@ const (
 	startLimit = time.Minute
 )
 
-// startGC is GOGC until then: what a start makes is kept, so that there is little to be found for a collector.
-const startGC = 400
-
 // settler gives memory back when the start of a session is over: reading the configuration and starting programs need several times of
 // what watching them takes.
 type settler struct {
 	timer *time.Timer
 	over  atomic.Bool
 	limit time.Time
-	usual int // GOGC
 }
 
 func newSettler() *settler {
-	s := &settler{limit: time.Now().Add(startLimit), usual: debug.SetGCPercent(startGC)}
+	s := &settler{limit: time.Now().Add(startLimit)}
 	s.timer = time.AfterFunc(quietTime, func() {
 		s.over.Store(true)
-		debug.SetGCPercent(s.usual)
 		debug.FreeOSMemory()
 		dropCode()
 	})
@@ -50,8 +45,8 @@ func (s *settler) heard() {
 
 // stop ends it, whether the start is over or not.
 func (s *settler) stop() {
-	if s != nil && s.timer.Stop() {
-		debug.SetGCPercent(s.usual)
+	if s != nil {
+		s.timer.Stop()
 	}
 }
 

@@ -2,7 +2,6 @@ package daemon
 
 import (
 	"os"
-	"runtime/debug"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -10,16 +9,13 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// A start is over when it is quiet, or after a minute when it never is; the collector works as usual then.
+// A start is over when it is quiet, or after a minute when it never is.
 func TestSettler(t *testing.T) {
-	usual := debug.SetGCPercent(100)
-	defer debug.SetGCPercent(usual)
 	synctest.Test(t, func(t *testing.T) {
-		is := func(s *settler, over bool, percent int) {
+		is := func(s *settler, over bool) {
 			t.Helper()
-			now := debug.SetGCPercent(percent)
-			if s.over.Load() != over || now != percent {
-				t.Errorf("over: %v, GOGC %d; wanted %v, %d", s.over.Load(), now, over, percent)
+			if s.over.Load() != over {
+				t.Errorf("over: %v, wanted %v", s.over.Load(), over)
 			}
 		}
 		quiet := newSettler()
@@ -27,28 +23,28 @@ func TestSettler(t *testing.T) {
 			time.Sleep(quietTime - time.Millisecond)
 			quiet.heard()
 		}
-		is(quiet, false, startGC)
+		is(quiet, false)
 		time.Sleep(quietTime)
 		synctest.Wait()
-		is(quiet, true, 100)
+		is(quiet, true)
 		quiet.heard()
 		quiet.stop()
-		is(quiet, true, 100)
+		is(quiet, true)
 
 		restless := newSettler()
 		for begin := time.Now(); time.Since(begin) < startLimit-quietTime/2; {
 			time.Sleep(quietTime / 2)
 			restless.heard()
 		}
-		is(restless, false, startGC)
+		is(restless, false)
 		time.Sleep(quietTime)
 		synctest.Wait()
-		is(restless, true, 100)
+		is(restless, true)
 
 		stopped := newSettler()
 		stopped.stop()
 		time.Sleep(quietTime)
-		is(stopped, false, 100)
+		is(stopped, false)
 	})
 }
 
