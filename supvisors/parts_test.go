@@ -20,6 +20,7 @@ import (
 	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/service/health"
+	"github.com/supvisors/supvisors/internal/supervisor/fork"
 )
 
 // withTrial gives a daemon the part trial.
@@ -115,6 +116,7 @@ func TestPartsThatFail(t *testing.T) {
 	p.write("conf", strings.Replace(clustered, "[supervisord]\n", "[supervisord]\nnodaemon=true\nsilent=true\n", 1)+
 		"[rest:edge]\nport=@DIR@/edge\napis=device,agent\n[device]\nlock_dir=@DIR@/locks\n"+idle)
 	p.write("rules.xml", "<root/>\n")
+	fork.Reserve() // for the life of a process
 	var open []string
 	var running int
 	for at := range len(parts()) + 1 {
