@@ -97,7 +97,12 @@ func (n *node) String() string {
 
 // sharesMachine reports whether two nodes are on one machine, as far as is known.
 func (n *node) sharesMachine(m *node) bool {
-	return m == n || m.id.Machine != "" && m.id.Machine == n.id.Machine
+	return m == n || n.id.sameMachine(m.id)
+}
+
+// sameMachine reports whether two nodes name the same machine.
+func (id Identity) sameMachine(other Identity) bool {
+	return id.Machine != "" && id.Machine == other.Machine
 }
 
 func (c *Core) addNode(id Identity) *node {

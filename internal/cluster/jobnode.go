@@ -38,7 +38,7 @@ func (v *View) NodeOfJob(ns process.Namespec) *InstanceView {
 	for i, n := range nodes {
 		list[i].own = loads[n.Identifier]
 		for _, m := range v.Instances {
-			if m == n || m.Machine != "" && m.Machine == n.Machine {
+			if m == n || n.sameMachine(m.Identity) {
 				list[i].machine += loads[m.Identifier]
 			}
 		}

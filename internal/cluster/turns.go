@@ -44,7 +44,7 @@ func (c *Core) ahead(n *node) (count int) {
 // giveTurns goes on with the commands that wait, as far as their nodes have turns left. A start is placed anew, as things may have changed.
 func (c *Core) giveTurns() {
 	left := map[*node]int{}
-	var full *node // spares thousands that wait for it the map
+	var full *node // has no turn left; its commands are skipped without a look at the map
 	next := func(cmd *command) bool {
 		if !cmd.waiting || full != nil && cmd.node == full {
 			return false

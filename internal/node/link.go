@@ -1,7 +1,6 @@
 package node
 
 import (
-	"cmp"
 	"context"
 	"net"
 	"net/http"
@@ -15,7 +14,7 @@ func (n *Node) OpenLink(identifier, path string, patience time.Duration) (*gossi
 	ctx, cancel := context.WithTimeout(context.Background(), patience)
 	defer cancel()
 	transport := &http.Transport{TLSClientConfig: n.cfg.TLS.Clone(), DialContext: func(ctx context.Context, network, _ string) (net.Conn, error) {
-		return gossip.Dialer(patience)(ctx, network, cmp.Or(n.member(identifier).Addr, identifier))
+		return gossip.Dialer(patience)(ctx, network, n.dialAddress(identifier))
 	}}
 	defer transport.CloseIdleConnections()
 	resp, err := n.ask(ctx, &http.Client{Transport: upgrader{transport}, CheckRedirect: noRedirect}, http.MethodGet, identifier, path, nil)

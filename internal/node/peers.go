@@ -153,8 +153,11 @@ func (n *Node) member(identifier string) (found gossip.Member) {
 
 // dial connects to a peer where gossip sees it: its identifier may be a name that only itself can resolve.
 func (n *Node) dial(ctx context.Context, network, identifier string) (net.Conn, error) {
-	address := cmp.Or(n.member(identifier).Addr, identifier)
-	return (&net.Dialer{Timeout: orderTimeout}).DialContext(ctx, network, address)
+	return (&net.Dialer{Timeout: orderTimeout}).DialContext(ctx, network, n.dialAddress(identifier))
+}
+
+func (n *Node) dialAddress(identifier string) string {
+	return cmp.Or(n.member(identifier).Addr, identifier)
 }
 
 // reasons are what the history has for orders that nobody has just asked for.

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"log/slog"
 	"os"
 	"slices"
 	"strconv"
@@ -158,7 +157,7 @@ func childrenOf(root string, pid, threads int) (children []int) {
 
 // Resident returns how many bytes of memory each of these processes has, with all its descendants. A process that has ended is missing.
 func Resident(pids []int) (map[int]int64, error) {
-	all, err := readFamilies("/proc", pids, &failures{logger: slog.New(slog.DiscardHandler), seen: map[failure]bool{}})
+	all, err := readFamilies("/proc", pids, nil)
 	if err != nil {
 		return nil, err
 	}
