@@ -90,7 +90,7 @@ func scpToItself(b *testing.B) []string {
 	key := b.TempDir() + "/key"
 	run(b, "ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", key)
 	if exec.Command(sshd, "-t", "-f", "none", "-h", key).Run() != nil {
-		b.Skip("it needs openssh-server, and as root the folder /run/sshd")
+		b.Skip("the comparison with scp needs an sshd: install openssh-server, and as root make the folder /run/sshd")
 	}
 	return []string{"scp", "-q", "-F", "none", "-i", key, "-o", "BatchMode=yes", "-o", "StrictHostKeyChecking=no", "-o", "UserKnownHostsFile=/dev/null", "-o",
 		"ProxyCommand=" + sshd + " -i -f none -h " + key + " -o StrictModes=no -o AuthorizedKeysFile=" + key + ".pub -o 'Subsystem sftp internal-sftp'"}

@@ -28,7 +28,7 @@ type group struct {
 	seen       map[string]sighting         // by the name of the process
 	arrived    map[requestID]time.Duration // when the recent requests first came into the log of this node
 	answered   map[uint64]time.Duration    // when each raft ID last answered this node as its leader
-	complete   bool                        // the leader has nobody to admit
+	complete   bool                        // no member has to be added or changed
 }
 
 // sighting is a moment at which all requests up to a stamp had been made.
@@ -110,7 +110,7 @@ func (c *Core) advance() {
 	for g := c.group; g.node.HasReady(); {
 		ready := g.node.Ready()
 		if ready.SoftState != nil {
-			c.urgent = c.urgent || ready.Lead != raft.None // what was asked of the former leader is lost
+			c.urgent = c.urgent || ready.Lead != raft.None // requests to the former leader are lost
 			if ready.Lead == raft.None || ready.Lead == g.id {
 				c.stir()
 			}

@@ -135,8 +135,8 @@ func (c *Core) wake() time.Duration {
 	return at
 }
 
-// needless reports whether a message follows only from the commit of these requests, and nobody waits for it. Of a renewal, only the owner must learn at once.
-// The others learn it with the next one, and the leader needs no receipt.
+// needless reports whether a message about committed renewals can be dropped. Only the owner must learn of the commit at once. The other nodes learn of it
+// with the next renewal, and the leader needs no receipt.
 func (g *group) needless(m pb.Message, committed []request) bool {
 	if len(committed) == 0 || slices.ContainsFunc(committed, func(q request) bool { return !q.onlyRenews() }) {
 		return false

@@ -34,7 +34,7 @@ func (c *Core) View() *View {
 	if v.Leads, v.Joined = g.leads(), true; g.Wait > 0 {
 		v.Opens = over(*g.since, g.Wait)
 	}
-	asked := map[uint64]time.Duration{} // by boot: of its last renewal, a node may not know yet that it has counted
+	asked := map[uint64]time.Duration{} // the last request of each boot, which may not be committed here yet
 	for id, at := range g.arrived {
 		asked[id.boot] = max(asked[id.boot], at)
 	}

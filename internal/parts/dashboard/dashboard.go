@@ -131,7 +131,7 @@ func (d *Dashboard) Run(ctx context.Context) {
 	flush := time.NewTimer(0)
 	defer flush.Stop()
 	pending := true
-	var due <-chan time.Time  // when to follow a Supervisor alone that nobody looks at
+	var due <-chan time.Time  // when to read the changes of a Supervisor alone while no page is open
 	starting := d.cfg.Started // nil when the start is over
 	for {
 		select {

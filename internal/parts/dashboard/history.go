@@ -61,7 +61,7 @@ func (h *history) latest(n int) []Moment {
 // news is what one View has added to the history.
 type news struct {
 	moments   []Moment
-	sequences []*Sequence // that have changed; they may go on to
+	sequences []*Sequence // the changed ones; they are not copies
 }
 
 // note adds a Moment.

@@ -23,7 +23,7 @@ func (t *taking) sequence(was cluster.ApplicationState, is *cluster.ApplicationV
 	kind := sequenceKinds[is.State]
 	open := t.open[is.Name]
 	if open == nil && kind == "start" && !slices.ContainsFunc(is.Processes, starts) {
-		return // what comes up again by itself is no start of the application
+		return // an automatic restart is not a start of the application
 	}
 	if open != nil && kind != "" && kind != open.Kind {
 		t.record(open, is)
@@ -43,7 +43,7 @@ func (t *taking) sequence(was cluster.ApplicationState, is *cluster.ApplicationV
 	t.tellSequence(open.Sequence)
 }
 
-// starts reports whether somebody has started a process that is on its way up.
+// starts reports whether a process is starting, and not by an automatic restart.
 func starts(p *cluster.ProcessView) bool {
 	last := doctor.Last(p)
 	return (p.Shown == process.Starting || p.Shown == process.Backoff) && last != nil && last.Info.Restarts == 0
@@ -71,7 +71,7 @@ func (t *taking) closeSequences() {
 	}
 }
 
-// closeSequence ends a record with its last step. What still waits was not part of it, unless a failure before it has kept it from being started.
+// closeSequence ends a record with its last step. It drops the steps that never began, except those that an earlier failure has blocked.
 func (t *taking) closeSequence(s *openSequence) {
 	delete(t.open, s.App)
 	failed := math.MaxInt // the first number with a failure

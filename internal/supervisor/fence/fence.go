@@ -44,7 +44,7 @@ func (f Folder) Extend(token int64, until time.Duration) error {
 	return replace(f.LeaseFile(), fmt.Appendf(nil, "%d %d.%03d\n", token, until/time.Second, until%time.Second/time.Millisecond))
 }
 
-// replace runs at each renewal. Package os would take twice as many system calls.
+// replace runs at each renewal. Package os would take more system calls.
 func replace(path string, data []byte) error {
 	next := filepath.Join(filepath.Dir(path), "."+filepath.Base(path))
 	fd, err := unix.Open(next, unix.O_WRONLY|unix.O_CREAT|unix.O_TRUNC|unix.O_CLOEXEC, 0o644)

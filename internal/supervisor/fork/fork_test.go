@@ -149,7 +149,7 @@ func TestSlowExecHoldsUpNothingElse(t *testing.T) {
 func TestManyFiles(t *testing.T) {
 	Reserve()
 	if len(ledges) == 0 {
-		t.Skip("there is no close_range")
+		t.Skip("close_range needs Linux 5.9 and must not be filtered; without it, a child copies all descriptors")
 	}
 	defer withoutClone3.Store(withoutClone3.Load())
 	signal.Ignore(syscall.SIGUSR2)

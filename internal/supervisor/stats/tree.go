@@ -52,7 +52,7 @@ func readTree(root string, failures *failures) (tree, error) {
 	return t, nil
 }
 
-// add reads the file stat of a process, and returns how many threads it has. procfs would take four times as long, because it scans all 52 fields.
+// add reads the file stat of a process, and returns how many threads it has. procfs would scan all 52 fields.
 func (t tree) add(root string, pid int, failures *failures) (threads int, err error) {
 	var buffer [2048]byte
 	text, err := readSmall(root+"/"+strconv.Itoa(pid)+"/stat", buffer[:0])
@@ -89,7 +89,7 @@ func (t tree) add(root string, pid int, failures *failures) (threads int, err er
 	return int(fields[threadCount]), nil
 }
 
-// readSmall reads a file of proc into a buffer. os.ReadFile would take twice as many system calls.
+// readSmall reads a file of proc into a buffer. os.ReadFile would take more system calls.
 func readSmall(path string, buffer []byte) ([]byte, error) {
 	fd, err := syscall.Open(path, syscall.O_RDONLY|syscall.O_CLOEXEC, 0)
 	if err != nil {
