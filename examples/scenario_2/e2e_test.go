@@ -38,9 +38,29 @@ func services(t *testing.T, s *story.Story, since int, application string) {
 
 // sequence is what a server does, one after the other, when it starts the services.
 var sequence = []string{
-	"spawned: 'scen2_internal_data_bus'", "spawned: 'scen2_check_internal_data_bus'", "exited: scen2_check_internal_data_bus",
-	"spawned: 'scen2_config_manager'", "success: scen2_config_manager", "spawned: 'scen2_check_common_data_bus'",
-	"exited: scen2_check_common_data_bus", "spawned: 'scen2_common_bus_interface'",
+	"scen2_internal_data_bus is STARTING", "scen2_check_internal_data_bus is STARTING", "scen2_check_internal_data_bus is EXITED",
+	"scen2_config_manager is STARTING", "scen2_config_manager is RUNNING", "scen2_check_common_data_bus is STARTING",
+	"scen2_check_common_data_bus is EXITED", "scen2_common_bus_interface is STARTING",
+}
+
+// followsSequence reads the history of a server. Its log would not do: a line there may come after the start that it has caused.
+func followsSequence(t *testing.T, s *story.Story, port string) {
+	t.Helper()
+	var records []struct {
+		Text string `xmlrpc:"text"`
+	}
+	if err := s.Call(t, port, "ops.history", &records, map[string]any{"n": 1000}); err != nil {
+		t.Fatal(err)
+	}
+	missing := sequence
+	for _, r := range records {
+		if len(missing) > 0 && strings.Contains(r.Text, missing[0]) {
+			missing = missing[1:]
+		}
+	}
+	if len(missing) > 0 {
+		t.Errorf("%q does not come in its turn at port %s: %v", missing[0], port, records)
+	}
 }
 
 // TestReadme plays the scenario: windows that open and do not, conflicts, crashes, lost servers and consoles.
@@ -53,9 +73,7 @@ func TestReadme(t *testing.T) {
 	for application, port := range map[string]string{"scen2_srv_01": "61201", "scen2_srv_02": "61202", "scen2_srv_03": "61203"} {
 		alone(t, s, application, port)
 		services(t, s, 0, application)
-	}
-	for _, server := range []string{"server_1", "server_2", "server_3"} {
-		s.InOrder(t, "run/"+server+".log", 0, sequence...)
+		followsSequence(t, s, port)
 	}
 	s.InOrder(t, "run/journal", 0, "common_data_bus:common_data_bus is operational",
 		"scen2_srv_01:scen2_check_common_data_bus found the bus")

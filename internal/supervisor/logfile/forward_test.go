@@ -143,15 +143,17 @@ func TestForwardOverTCP(t *testing.T) {
 		expect(t, lines, text)
 	}
 	s := f.servers["tcp:"+address]
-	eventually(t, "the end of the connection", func() bool {
+	hungUp := func() bool {
 		f.mu.Lock()
 		defer f.mu.Unlock()
 		return !s.working && isClosed(s.conn)
-	})
+	}
+	eventually(t, "the end of the connection", hungUp)
 	send("another")
 	expect(t, lines, "another")
 	send("go")
 	expect(t, lines, "go")
+	eventually(t, "the end of the next connection", hungUp) // else it would still take a line
 	l.Close()
 
 	send("kept")
