@@ -7,8 +7,8 @@ function duration(ns) {
 	return sprintf("%.4g s ", ns / 1e9)
 }
 BEGIN {
-	row = "%-28s %-36s %9s %9s %10s %10s\n"
-	printf row, "package", "benchmark", "time/op", "MB/s", "B/op", "allocs/op"
+	row = "%-28s %-36s %9s %9s %10s %10s %9s\n"
+	printf row, "package", "benchmark", "time/op", "MB/s", "B/op", "allocs/op", "calls/op"
 }
 /^pkg: / { n = split($2, path, "supvisors/"); package = path[n]; next }
 /^(goos|goarch|cpu): |^PASS$|^ok / { next }
@@ -17,7 +17,7 @@ BEGIN {
 	for (i = 3; i < NF; i += 2) figure[$(i + 1)] = $i
 	sub(/^Benchmark/, "", $1)
 	sub(/-[0-9]+$/, "", $1) # the number of cores
-	printf row, package, $1, duration(figure["ns/op"]), cell("MB/s"), cell("B/op"), cell("allocs/op")
+	printf row, package, $1, duration(figure["ns/op"]), cell("MB/s"), cell("B/op"), cell("allocs/op"), cell("calls/op")
 	rows++
 	next
 }
