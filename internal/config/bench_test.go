@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/testing/costtest"
 )
 
 // BenchmarkLoad reads a configuration of 1,000 programs.
@@ -22,11 +23,11 @@ func BenchmarkLoad(b *testing.B) {
 	if err := os.WriteFile(path, []byte(text.String()), 0o600); err != nil {
 		b.Fatal(err)
 	}
-	for b.Loop() {
+	costtest.Guard(b, costtest.Budget{Allocs: 110_000, Calls: 10}, func() {
 		if _, err := Load(path, Flags{}); err != nil {
 			b.Fatal(err)
 		}
-	}
+	})
 }
 
 // included returns a configuration that includes n files of one program each.

@@ -12,6 +12,9 @@ const ProgramDefault = "program-default"
 
 // Lookup returns an option of a section, and the section that contains it. A program inherits all options of [program-default] but process_name.
 func Lookup(doc *ini.Document, section, key string) (v ini.Value, in string, ok bool) {
+	if !doc.Mentions(key) {
+		return v, section, false
+	}
 	v, ok = doc.Lookup(section, key)
 	if strings.HasPrefix(section, "program:") && key != "process_name" && (!ok || fromDefault(doc, key, v.Pos)) {
 		if common, given := commonOption(doc, key); given {

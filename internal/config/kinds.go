@@ -76,26 +76,36 @@ func SectionKind(section string) string {
 	return kind
 }
 
-// known has the options of each kind of section by name.
-var known = sync.OnceValue(func() map[string]map[string]option {
-	all := map[string]map[string]option{}
+// known returns the options of each kind of section by their names. A daemon needs only a few of these maps, and makes no others.
+var known = sync.OnceValue(func() map[string]func() map[string]*option {
+	all := map[string]func() map[string]*option{}
 	for _, k := range kinds {
-		options := map[string]option{}
-		for _, o := range k.options(blankSection()) {
-			options[o.name] = o
-		}
-		all[SectionKind(k.header)] = options
-	}
-	for _, kind := range []string{ProgramDefault, EventListener.String(), FastCGI.String()} {
-		for name, o := range all[Programs.String()] {
-			if _, own := all[kind][name]; !own {
-				all[kind][name] = o
+		name := SectionKind(k.header)
+		all[name] = sync.OnceValue(func() map[string]*option {
+			options := map[string]*option{}
+			if name == ProgramDefault || name == EventListener.String() || name == FastCGI.String() {
+				options = maps.Clone(all[Programs.String()]())
 			}
-		}
+			if name == ProgramDefault {
+				delete(options, "process_name")
+			}
+			list := k.options(blankSection())
+			for i := range list {
+				options[list[i].name] = &list[i]
+			}
+			return options
+		})
 	}
-	delete(all[ProgramDefault], "process_name")
 	return all
 })
+
+// optionsOf returns the options that a section can have, by their names.
+func optionsOf(section string) map[string]*option {
+	if options := known()[SectionKind(section)]; options != nil {
+		return options()
+	}
+	return nil
+}
 
 // blankSection returns a section without options, for tables that are not read.
 func blankSection() *section {
@@ -118,20 +128,20 @@ func (k kind) options(s *section) (all []option) {
 func KnownOptions() map[string][]string {
 	names := map[string][]string{}
 	for kind, options := range known() {
-		names[kind] = slices.Sorted(maps.Keys(options))
+		names[kind] = slices.Sorted(maps.Keys(options()))
 	}
 	return names
 }
 
 // IsOption reports whether a section can have an option.
-func IsOption(section, key string) bool {
-	_, ok := known()[SectionKind(section)][key]
-	return ok
-}
+func IsOption(section, key string) bool { return optionsOf(section)[key] != nil }
 
 // Needs returns the options without any of which this one has no effect.
 func Needs(section, key string) (needs []string) {
-	options := known()[SectionKind(section)]
+	options := optionsOf(section)
+	if options[key] == nil {
+		return nil
+	}
 	needs = slices.Clone(options[key].needs)
 	for _, name := range slices.Sorted(maps.Keys(options)) {
 		if slices.Contains(needs, options[name].other) {

@@ -74,7 +74,7 @@ func TestDefaultsOfManual(t *testing.T) {
 	}
 	standards := map[string][]string{} // several sections may have an option of one name
 	for _, options := range known() {
-		for name, o := range options {
+		for name, o := range options() {
 			standards[name] = append(standards[name], o.standard())
 		}
 	}

@@ -52,7 +52,7 @@ func Usage(program string) string {
 		if f.Arg {
 			flags.WriteString(" VALUE")
 		}
-		fmt.Fprintf(&flags, " -- %s\n", cmp.Or(flagTexts[f.Long], strings.TrimPrefix(known()["supervisord"][f.Long].text, "e.g. ")))
+		fmt.Fprintf(&flags, " -- %s\n", cmp.Or(flagTexts[f.Long], strings.TrimPrefix(cmp.Or(optionsOf("supervisord")[f.Long], &option{}).text, "e.g. ")))
 	}
 	var commands strings.Builder
 	for _, c := range Commands {

@@ -17,6 +17,7 @@ type Document struct {
 	names    []string  // of the sections, in the order of their first headers
 	headers  map[string]Position
 	places   map[place]Position
+	keys     map[string]bool           // that any section has or had
 	here     []place                   // options with %(here)s that expandHere has not seen
 	defaults []string                  // options of [DEFAULT] with %(here)s, which expandHere gives to each section
 	given    int                       // sections that have them
@@ -50,6 +51,7 @@ func newDocument() *Document {
 		file:    ini.Empty(ini.LoadOptions{ChildSectionDelimiter: "\x00", AllowNonUniqueSections: true}),
 		headers: map[string]Position{},
 		places:  map[place]Position{},
+		keys:    map[string]bool{},
 	}
 }
 
@@ -93,8 +95,11 @@ func (d *Document) set(section, key, text string, pos Position) {
 	if _, err := d.file.Section(section).NewKey(key, text); err != nil {
 		panic(err) // only for an empty key, which is a bad line
 	}
-	d.places[place{section, key}] = pos
+	d.places[place{section, key}], d.keys[key] = pos, true
 }
+
+// Mentions reports whether any section may have an option. Most options are in none, and this is the quickest way to know.
+func (d *Document) Mentions(key string) bool { return d.keys[key] }
 
 // Sections returns the names of the sections in the order of their first headers, without [DEFAULT].
 func (d *Document) Sections() []string { return slices.Clone(d.names) }

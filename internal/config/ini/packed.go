@@ -20,7 +20,7 @@ type packedLine struct {
 
 // Pack returns what Unpack makes the same Document of.
 func (d *Document) Pack() *Packed {
-	p := &Packed{included: d.Included, skipped: d.Skipped}
+	p := &Packed{included: d.Included, skipped: d.Skipped, lines: make([]packedLine, 0, len(d.headers)+len(d.places))}
 	for _, name := range d.file.SectionStrings() {
 		pos, written := d.headers[name]
 		if !written {
