@@ -19,6 +19,8 @@ const (
 	maxBytes = 16 << 20
 	// maxHeld is how many reports wait in memory for a disk that does not take them.
 	maxHeld = 1000
+	// writeDelay is how long a report waits for its completion, which would delay the next start of the program.
+	writeDelay = 200 * time.Millisecond
 )
 
 // Store has the reports of a node.
@@ -64,7 +66,7 @@ func (s *Store) Add(r Report) {
 	r.Time = history.At(time.Now())
 	s.fresh = append(s.fresh, r)
 	s.fresh = s.fresh[max(0, len(s.fresh)-maxHeld):]
-	s.writing.Soon(0)
+	s.writing.Soon(writeDelay)
 }
 
 // Close writes what is held.

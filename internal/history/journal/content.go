@@ -200,7 +200,10 @@ func (f *Folder) copy(name string, data []byte) {
 	if now, err := readRegular(path); err == nil && bytes.Equal(now, data) {
 		return
 	}
-	err := makeDir(filepath.Dir(path))
+	made, err := makeDir(filepath.Dir(path))
+	if made {
+		err = disk.SyncDir(f.dir)
+	}
 	if err == nil {
 		err = replaceFile(path, data)
 	}

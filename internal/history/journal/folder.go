@@ -35,6 +35,7 @@ type Folder struct {
 	starting bool              // what the disk refuses is held
 	held     map[string][]byte // by name: what is not on disk
 	alone    map[string]error  // by name: why a file is neither read nor written
+	unsynced bool              // the directory is new, and the disk may not keep it yet
 	lasting  bool              // it was looked at whether the directory is in memory
 	told     string            // why the directory cannot be used, as it was logged last
 	others   error             // why nothing in it can be trusted, as it was found at the start
@@ -99,6 +100,9 @@ func (f *Folder) use(make bool) error {
 		return f.others
 	}
 	err := f.claim(make)
+	if make && err == nil {
+		err = f.syncNew()
+	}
 	if f.starting && errors.Is(err, errOthers) {
 		f.others = err
 	}
@@ -115,9 +119,11 @@ func (f *Folder) use(make bool) error {
 
 func (f *Folder) claim(make bool) error {
 	if make {
-		if err := makeDir(f.dir); err != nil {
+		made, err := makeDir(f.dir)
+		if err != nil {
 			return fmt.Errorf("state directory: %w", err)
 		}
+		f.unsynced = f.unsynced || made
 	}
 	if err := ownOnly(f.dir); err != nil {
 		return fmt.Errorf("state directory %w", err)
@@ -160,19 +166,31 @@ func (f *Folder) tellLasting() {
 	}
 }
 
-// makeDir makes a directory for its owner alone.
-func makeDir(dir string) error {
+// makeDir makes a directory for its owner alone, unless there is one.
+func makeDir(dir string) (made bool, err error) {
 	if _, err := os.Stat(dir); err == nil {
-		return nil
+		return false, nil
 	}
-	parent := filepath.Dir(dir)
-	if err := os.MkdirAll(parent, 0o755); err != nil { // others may have theirs there
-		return err
+	if err := os.MkdirAll(filepath.Dir(dir), 0o755); err != nil { // others may have theirs there
+		return false, err
 	}
 	if err := os.Mkdir(dir, 0o700); err != nil && !errors.Is(err, fs.ErrExist) {
-		return err
+		return false, err
 	}
-	return errors.Join(disk.SyncDir(parent), disk.SyncDir(filepath.Dir(parent)))
+	return true, nil
+}
+
+// syncNew has the disk keep a directory that was just made. The launch does not wait for that, but the first file that must last does.
+func (f *Folder) syncNew() error {
+	if !f.unsynced {
+		return nil
+	}
+	parent := filepath.Dir(f.dir)
+	if err := errors.Join(disk.SyncDir(parent), disk.SyncDir(filepath.Dir(parent))); err != nil {
+		return fmt.Errorf("state directory: %w", err)
+	}
+	f.unsynced = false
+	return nil
 }
 
 // ownOnly refuses a directory that others may write or that belongs to another user.
@@ -206,6 +224,7 @@ func (f *Folder) Started() {
 func (f *Folder) Retry() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
+	_ = f.syncNew() // an error comes again with the first file
 	f.bringHeld()
 }
 

@@ -170,6 +170,10 @@ func backward(file io.ReaderAt, size int64) iter.Seq2[int64, []byte] {
 
 // wholeLines returns where the last whole line ends.
 func wholeLines(file io.ReaderAt, size int64) int64 {
+	var last [1]byte
+	if _, err := file.ReadAt(last[:], size-1); err == nil && last[0] == '\n' {
+		return size
+	}
 	for at, line := range backward(file, size) {
 		return at + int64(len(line))
 	}
