@@ -18,6 +18,9 @@ const (
 	stall     = time.Minute
 )
 
+// shortSize is how large a document may be that waits in the buffer of the server until the handler has returned.
+const shortSize = 2 << 10
+
 // maxWhole is how large a document may be that is sent as a whole, with its length, in bytes.
 const maxWhole = 4 << 20
 
@@ -126,7 +129,12 @@ func (a *answer) finish() error {
 	if !a.begun {
 		a.w.Header().Set("Content-Length", strconv.Itoa(len(a.b)))
 	}
-	return a.send()
+	if a.begun || len(a.b) > shortSize {
+		return a.send()
+	}
+	_ = http.NewResponseController(a.w).SetWriteDeadline(time.Now().Add(stall)) // the server flushes, and ends the deadline
+	_, err := a.w.Write(a.b)
+	return err
 }
 
 func (a *answer) add(s string) { a.b = append(a.b, s...) }

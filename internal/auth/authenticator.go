@@ -55,9 +55,13 @@ func (a *Authenticator) Protect(h http.Handler, route Route) http.Handler {
 			refused.answer(w)
 			return
 		}
-		ctx, cancel := context.WithCancel(caller.Noting(Limited(caller.With(r.Context(), who))))
-		defer cancel()
-		stop := context.AfterFunc(until, cancel)
+		ctx, stop := Limited(caller.Noting(r.Context(), who)), func() bool { return true }
+		if until.Done() != nil {
+			var cancel context.CancelFunc
+			ctx, cancel = context.WithCancel(ctx)
+			defer cancel()
+			stop = context.AfterFunc(until, cancel)
+		}
 		r = r.WithContext(ctx)
 		if host := outerHost(r.Header); host != "" {
 			r.Host = host

@@ -78,7 +78,9 @@ func (a Address) Listen(ctx context.Context) (net.Listener, error) {
 	sockets := socketsOf(ctx)
 	ln, err := sockets.take(a.String())
 	if err == nil && ln == nil {
-		ln, err = open(ctx, a, "tcp", new(net.ListenConfig).Listen)
+		var plain net.ListenConfig
+		plain.SetMultipathTCP(false) // no client asks for it, and each connection would pass through its layer
+		ln, err = open(ctx, a, "tcp", plain.Listen)
 	}
 	if err != nil {
 		return nil, &OpenError{Address: a.String(), Err: err}

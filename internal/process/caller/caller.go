@@ -80,13 +80,28 @@ func (c Caller) String() string {
 type key struct{}
 
 // With returns a context in which c is the caller.
-func With(ctx context.Context, c Caller) context.Context { return context.WithValue(ctx, key{}, c) }
+func With(ctx context.Context, c Caller) context.Context { return context.WithValue(ctx, key{}, &c) }
 
 type notedKey struct{}
 
-// Noting returns a context that remembers whether the history has something of what is done in it.
-func Noting(ctx context.Context) context.Context {
-	return context.WithValue(ctx, notedKey{}, new(atomic.Bool))
+// Noting is With for a request: the context also remembers whether the history has something of what is done in it.
+func Noting(ctx context.Context, c Caller) context.Context { return &request{Context: ctx, caller: c} }
+
+type request struct {
+	context.Context
+	caller Caller
+	noted  atomic.Bool
+}
+
+// Value implements context.Context.
+func (r *request) Value(k any) any {
+	switch k.(type) {
+	case key:
+		return &r.caller
+	case notedKey:
+		return &r.noted
+	}
+	return r.Context.Value(k)
 }
 
 // Note tells that the history has something, and returns whether it had before.
@@ -118,6 +133,8 @@ func Moved(ctx context.Context) bool { return ctx.Value(movedKey{}) != nil }
 
 // From returns the caller of a context.
 func From(ctx context.Context) Caller {
-	c, _ := ctx.Value(key{}).(Caller)
-	return c
+	if c, ok := ctx.Value(key{}).(*Caller); ok {
+		return *c
+	}
+	return Caller{}
 }
