@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/supvisors/supvisors/internal/process"
@@ -14,6 +15,9 @@ import (
 
 // visitTime is how long processes may take for what all of them are asked to do.
 const visitTime = 5 * time.Second
+
+// inTurn is how long they are asked one after the other, which is cheapest. Then each of the rest gets a goroutine, as one may hang.
+const inTurn = 20 * time.Millisecond
 
 // silentError tells that a process does not answer.
 type silentError struct {
@@ -38,10 +42,21 @@ func answers(ctx context.Context, list []*managed, do func(*managed, context.Con
 	ctx, cancel := context.WithTimeout(ctx, visitTime)
 	defer cancel()
 	coming := make([]chan error, len(list))
-	for i, m := range list {
+	for i := range list {
 		coming[i] = make(chan error, 1)
-		go func() { coming[i] <- do(m, ctx) }() // which may run on when nobody waits any more
 	}
+	var taken atomic.Int64
+	visit := func() { // it may run on when nobody waits any more
+		for i := int(taken.Add(1)) - 1; i < len(list); i = int(taken.Add(1)) - 1 {
+			coming[i] <- do(list[i], ctx)
+		}
+	}
+	go visit()
+	defer time.AfterFunc(inTurn, func() {
+		for range len(list) - int(taken.Load()) {
+			go visit()
+		}
+	}).Stop()
 	all := make([]error, len(list))
 	for i, m := range list {
 		err := context.DeadlineExceeded

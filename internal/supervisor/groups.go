@@ -17,18 +17,19 @@ import (
 // managed is one process with what it is run by.
 type managed struct {
 	*child.Actor
-	spec     *process.Spec   // as configured
-	running  *process.Spec   // as run: with the paths of log files called AUTO
-	resident atomic.Int64    // bytes at the last look of memory_restart
-	tooLarge atomic.Uint64   // how often it was restarted for them
-	files    *filewatch.Task // nil unless it has restart_on_change
-	member   *member         // nil unless it is an event listener
-	aside    atomic.Bool     // its actor does not answer, and the end of the daemon does not wait for it
-	resumes  bool            // it was made with a child, and goes on with Start
-	planned  bool            // its schedule was shown by the image before, and begins with Start
-	due      atomic.Pointer[due]
-	gone     atomic.Bool // what users want of its name is for another one, see dismiss
-	obsolete bool        // to be removed from its group when it has stopped; of Supervisor.mu
+	spec          *process.Spec   // as configured
+	running       *process.Spec   // as run: with the paths of log files called AUTO
+	resident      atomic.Int64    // bytes at the last look of memory_restart
+	tooLarge      atomic.Uint64   // how often it was restarted for them
+	files         *filewatch.Task // nil unless it has restart_on_change
+	member        *member         // nil unless it is an event listener
+	aside         atomic.Bool     // its actor does not answer, and the end of the daemon does not wait for it
+	resumes       bool            // it was made with a child, and goes on with Start
+	planned       bool            // its schedule was shown by the image before, and begins with Start
+	due           atomic.Pointer[due]
+	gone          atomic.Bool // what users want of its name is for another one, see dismiss
+	groupPriority int
+	obsolete      bool // to be removed from its group when it has stopped; of Supervisor.mu
 }
 
 func (m *managed) namespec() process.Namespec {

@@ -80,18 +80,46 @@ func (s *Supervisor) startThose(list []*managed, wanted func(*managed) bool) {
 			m.due.Store(dueFor(ctx))
 		}
 	}
-	for _, m := range list {
-		if s.State() != Running || s.yields.Load() {
+	var starts sync.WaitGroup
+	defer starts.Wait()
+	free, equals := make(chan struct{}, lanes), 0
+	for i, m := range list {
+		if equals++; i > 0 && !s.sameTurn(list[i-1], m) {
+			starts.Wait()
+			equals = 1
+		}
+		if free <- struct{}{}; s.State() != Running || s.yields.Load() {
 			return
 		}
-		s.schedule(m)
-		if m.due.Load() != nil {
-			s.prepare(ctx, m)
+		start := func() {
+			defer func() { <-free }()
+			s.startOne(ctx, m)
 		}
-		if d := m.due.Load(); d != nil {
-			_ = m.AutoStart(s.work)
-			m.due.CompareAndSwap(d, nil)
+		if equals <= strictOrder {
+			start()
+		} else {
+			starts.Go(start)
 		}
+	}
+}
+
+// Of processes with the same priority, the first strictOrder start one after the other, as in Supervisor. The rest start in so many lanes, and one may
+// overtake another: in a single lane, the daemon would wait for each exec.
+const strictOrder, lanes = 100, 4
+
+// sameTurn reports whether the configuration asks for no order between two processes.
+func (s *Supervisor) sameTurn(a, b *managed) bool {
+	return !s.ordered() && a.groupPriority == b.groupPriority && a.spec.Priority == b.spec.Priority
+}
+
+func (s *Supervisor) startOne(ctx context.Context, m *managed) {
+	s.schedule(m)
+	if m.due.Load() != nil {
+		s.prepare(ctx, m)
+	}
+	if d := m.due.Load(); d != nil {
+		_ = m.AutoStart(s.work)
+		m.due.CompareAndSwap(d, nil)
 	}
 }
 

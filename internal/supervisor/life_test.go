@@ -3,7 +3,9 @@ package supervisor
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -338,4 +340,28 @@ func TestStopAmidStarts(t *testing.T) {
 			expectText(t, "states", w.states(), "g:a STOPPED, g:b STOPPED, g:c STOPPED")
 		})
 	}
+}
+
+// Of very many processes with one priority, the first ones start in their order and the rest a few at a time. The next priority waits for all of them.
+func TestAutostartOfMany(t *testing.T) {
+	var many []*process.Spec
+	var want []string
+	for i := range strictOrder + 10*lanes {
+		many, want = append(many, member1(fmt.Sprintf("p%03d", i), "run")), append(want, fmt.Sprintf("p%03d", i))
+	}
+	inWorld(t, []config.Group{groupOf("many", 1, many...), groupOf("last", 2, member1("z", "run"))}, func(t *testing.T, w *world) {
+		const exec = 10 * time.Millisecond
+		w.spawner.spawned = func() { time.Sleep(exec) }
+		begin := time.Now()
+		w.Start()
+		if took := time.Since(begin); took != (strictOrder+10+1)*exec {
+			t.Errorf("the starts took %v", took)
+		}
+		var got []string
+		for _, line := range w.spawner.take() {
+			got = append(got, strings.Fields(line)[2])
+		}
+		slices.Sort(got[strictOrder : len(got)-1])
+		expect(t, "spawns", got, append(want, "z"))
+	})
 }

@@ -25,7 +25,7 @@ type lineQueue struct {
 	waiting atomic.Int64  // bytes
 
 	mu     sync.Mutex
-	lines  chan queuedLine
+	lines  chan *queuedLine
 	lost   int
 	closed bool
 }
@@ -36,7 +36,7 @@ type queuedLine struct {
 }
 
 func newLineQueue(out io.Writer, size int) *lineQueue {
-	q := &lineQueue{out: out, lines: make(chan queuedLine, size), done: make(chan struct{})}
+	q := &lineQueue{out: out, lines: make(chan *queuedLine, size), done: make(chan struct{})}
 	go func() {
 		defer close(q.done)
 		for line := range q.lines {
@@ -74,7 +74,7 @@ func (q *lineQueue) put(line []byte, written chan struct{}) (queued bool, err er
 		own = append(fmt.Appendf(nil, "(%d lines lost)\n", q.lost), own...)
 	}
 	select {
-	case q.lines <- queuedLine{own, written}:
+	case q.lines <- &queuedLine{own, written}:
 		q.waiting.Add(int64(len(own)))
 		q.lost = 0
 		return true, nil

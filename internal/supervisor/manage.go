@@ -75,7 +75,7 @@ func (s *Supervisor) manage(g *group, spec *process.Spec, saved *SavedProcess) (
 		inForce = &own
 	}
 	left := saved == nil && state != nil && state.Child.PID != 0
-	m := &managed{spec: spec, running: running, resumes: state != nil, planned: state != nil && state.Memory.Planned}
+	m := &managed{spec: spec, running: running, groupPriority: g.config.Priority, resumes: state != nil, planned: state != nil && state.Memory.Planned}
 	if saved != nil {
 		m.obsolete = saved.Obsolete
 		if saved.Due != nil {

@@ -9,6 +9,7 @@ import (
 	"net"
 	"os"
 	"os/signal"
+	"path/filepath"
 	"runtime"
 	"strconv"
 	"strings"
@@ -20,6 +21,7 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/internal/supervisor/event"
 	"github.com/supvisors/supvisors/internal/supervisor/supervisortest"
+	"github.com/supvisors/supvisors/internal/testing/costtest"
 )
 
 // TestMain makes the test binary also the child that tests start.
@@ -66,6 +68,15 @@ func play(role string, args []string) {
 				os.Exit(3)
 			}
 			fmt.Print("RESULT 2\nOK")
+		}
+	case "confirm": // answers OK to events of one line, and writes a byte for each to a file
+		out, _ := os.OpenFile(args[0], os.O_WRONLY, 0)
+		fmt.Print("READY\n")
+		for in := bufio.NewScanner(os.Stdin); in.Scan(); {
+			if strings.Contains(in.Text(), "ver:3.0") {
+				fmt.Print("RESULT 2\nOKREADY\n")
+				out.Write([]byte{1})
+			}
 		}
 	case "hold": // so many megabytes
 		n, _ := strconv.Atoi(args[0])
@@ -200,11 +211,32 @@ func TestRealFastCGI(t *testing.T) {
 func BenchmarkStartStop(b *testing.B) {
 	s := supervisortest.New(b, "[program:p]\ncommand=/bin/sleep 1000\nnumprocs=100\nprocess_name=%(program_name)s%(process_num)d\n"+
 		"startsecs=0\nautostart=false\nstdout_logfile=NONE\nstderr_logfile=NONE\n", nil)
-	for b.Loop() {
+	costtest.Guard(b, costtest.Budget{Allocs: 25_000, Calls: 600}, func() {
 		for _, f := range []func(context.Context, bool) ([]supervisor.Result, error){s.StartAll, s.StopAll} {
 			if list, err := f(b.Context(), true); err != nil || len(list) != 100 {
 				b.Fatal(len(list), err)
 			}
 		}
+	})
+}
+
+// BenchmarkEvent is the way of an event to a listener, and of its answer back.
+func BenchmarkEvent(b *testing.B) {
+	answers := filepath.Join(b.TempDir(), "answers")
+	if err := syscall.Mkfifo(answers, 0o600); err != nil {
+		b.Fatal(err)
 	}
+	s := supervisortest.New(b, "[eventlistener:l]\ncommand=PLAY confirm "+answers+"\nevents=REMOTE_COMMUNICATION\nstartsecs=0\n", nil)
+	s.Start()
+	confirmed, err := os.Open(answers)
+	if err != nil {
+		b.Fatal(err)
+	}
+	defer confirmed.Close()
+	costtest.Guard(b, costtest.Budget{Allocs: 28, Calls: 8}, func() {
+		s.Bus.Publish(event.RemoteCommunication{Kind: "t", Data: "d"})
+		if _, err := confirmed.Read(make([]byte, 1)); err != nil {
+			b.Fatal(err)
+		}
+	})
 }

@@ -322,6 +322,9 @@ func (s *Supervisor) closeAll() {
 		s.memory.Stop()
 	}
 	s.stopWork()
+	for _, m := range s.current.Load().lexical() { // all at once: the groups wait for them
+		m.Close()
+	}
 	for _, g := range s.current.Load().added() {
 		g.close()
 	}

@@ -83,6 +83,10 @@ func (d *Daemon) collector(now time.Time) Check {
 	if !status.Host && !status.Process {
 		return c
 	}
+	if status.Dormant {
+		c.Detail = "statistics begin with their first reader"
+		return c
+	}
 	c.Age, c.Detail = d.age(now, d.Collector), "statistics are collected"
 	if c.Age > max(3*status.Period, minCollector) {
 		c.OK, c.Detail = false, fmt.Sprintf("no sample for %s", c.Age.Round(time.Second))

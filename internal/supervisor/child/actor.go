@@ -115,6 +115,7 @@ type Actor struct {
 	givenUp [process.HookKinds]chan struct{} // closed when nothing is left of a command whose start was given up; nil for none
 
 	living  atomic.Pointer[session] // the last child, for StopAside
+	outbox  atomic.Pointer[message] // the newest of those that wait, see Send
 	mailbox mailbox
 	begin   sync.Once
 	latest  atomic.Pointer[snapshot]
@@ -354,21 +355,6 @@ func (a *Actor) SetSpec(ctx context.Context, spec *process.Spec) error {
 // ErrStdinFull or process.ErrNotRunning tell that nothing was sent.
 func (a *Actor) WriteStdin(ctx context.Context, data []byte) error {
 	return a.ask(ctx, func() error { return a.writeStdin(data) })
-}
-
-// Send is WriteStdin for callers that must not wait, such as Hooks. The data is meant for the child of that pid, and for no later one. An error is told to
-// failed, by the actor.
-func (a *Actor) Send(pid int, data []byte, failed func(error)) {
-	a.mailbox.post(func() error {
-		err := process.ErrNotRunning
-		if a.machine.PID() == pid {
-			err = a.writeStdin(data)
-		}
-		if err != nil {
-			failed(err)
-		}
-		return nil
-	})
 }
 
 // ReopenLogs opens the log files anew, so that files moved away are let go.

@@ -9,6 +9,7 @@ import (
 // Counts is what an Actor has counted since it was made. Nothing of it outlives the actor.
 type Counts struct {
 	Starts   uint64     // attempts to spawn a child
+	Ups      uint64     `json:",omitempty"` // starts that have made it RUNNING
 	Restarts uint64     // automatic starts: after an exit, by autorestart, and after a start that went wrong
 	Hung     uint64     // restarts because the process was not alive
 	Silent   bool       // the last alive check was not answered as it should be
@@ -25,10 +26,10 @@ type Traffic struct {
 
 // counters are the Counts as they grow. Only the actor and what writes its logs add to them, and everybody may read.
 type counters struct {
-	starts, restarts, hung atomic.Uint64
-	silent                 atomic.Bool
-	logs                   [3]traffic
-	checks                 atomic.Pointer[[]CheckResult] // nil without an alive_check; a list is replaced, never changed
+	starts, ups, restarts, hung atomic.Uint64
+	silent                      atomic.Bool
+	logs                        [3]traffic
+	checks                      atomic.Pointer[[]CheckResult] // nil without an alive_check; a list is replaced, never changed
 }
 
 type traffic struct {
@@ -38,7 +39,8 @@ type traffic struct {
 
 // Counts returns what was counted so far. It never waits.
 func (a *Actor) Counts() Counts {
-	c := Counts{Starts: a.counted.starts.Load(), Restarts: a.counted.restarts.Load(), Hung: a.counted.hung.Load(), Silent: a.counted.silent.Load()}
+	c := Counts{Starts: a.counted.starts.Load(), Ups: a.counted.ups.Load(), Restarts: a.counted.restarts.Load(), Hung: a.counted.hung.Load(),
+		Silent: a.counted.silent.Load()}
 	for stream := range c.Logs {
 		t := &a.counted.logs[stream]
 		c.Logs[stream] = Traffic{Bytes: t.bytes.Load(), Rotations: t.rotations.Load(), Failures: t.failures.Load()}
@@ -52,6 +54,7 @@ func (a *Actor) Counts() Counts {
 // resume goes on with what another image of the daemon has counted.
 func (c *counters) resume(before Counts) {
 	c.starts.Store(before.Starts)
+	c.ups.Store(before.Ups)
 	c.restarts.Store(before.Restarts)
 	c.hung.Store(before.Hung)
 	c.silent.Store(before.Silent)

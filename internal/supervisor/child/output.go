@@ -43,6 +43,7 @@ func (o *output) take(data []byte) {
 	defer o.actor.recovered(o, func() {})
 	if o.actor.cfg.Hooks.Raw != nil && !o.plain {
 		o.actor.cfg.Hooks.Raw(o.stream, data)
+		o.actor.deliver()
 	}
 	if o.actor.lines != nil && !o.plain {
 		o.actor.lines.take(o.stream, data)

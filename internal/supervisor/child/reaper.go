@@ -21,10 +21,12 @@ type reaper struct {
 	logger *slog.Logger
 	born   chan struct{} // has a token when there is a new child
 
-	forks    sync.RWMutex // held for reading by each fork until its child is known, for writing by reap
-	mu       sync.Mutex   // taken after forks
-	children map[int]exitFunc
-	outlive  map[int]func() // by the pid of a leader that has gone: who is told when the last of its process group has
+	forks     sync.RWMutex // held for reading by each fork until its child is known, for writing by reap
+	stopped   bool         // of forks
+	mu        sync.Mutex   // taken after forks
+	children  map[int]exitFunc
+	signalled []int          // children that got a signal since the last collect
+	outlive   map[int]func() // by the pid of a leader that has gone: who is told when the last of its process group has
 }
 
 // exitFunc is told how a child has ended, and what it has taken.
@@ -39,53 +41,49 @@ func newReaper(logger *slog.Logger) *reaper {
 // run reaps until stop is closed. Children that have died before are reaped at once.
 func (r *reaper) run(stop <-chan struct{}) {
 	r.reap()
-	ended := make(chan chan struct{})
-	go r.watch(ended, stop)
+	go r.watch(stop)
+	<-stop
+	r.forks.Lock()
+	defer r.forks.Unlock()
+	r.stopped = true
+}
+
+// watch reaps children as they end. It needs a thread, for all children together: SIGCHLD may never come, as the kernel gives it to the thread that has
+// forked the child, and that may hang on a disk by then. After stop it returns with the next end of a child.
+func (r *reaper) watch(stop <-chan struct{}) {
 	for {
-		select {
-		case reaped := <-ended:
-			r.reap()
-			close(reaped)
-		case <-stop:
+		switch err := unix.Waitid(unix.P_ALL, 0, nil, unix.WEXITED|unix.WNOWAIT, nil); {
+		case errors.Is(err, unix.EINTR):
+		case err == nil && !r.reap(), err != nil && !r.awaitChild(stop):
 			return
 		}
 	}
 }
 
-// watch tells when children have ended, and goes on when they were reaped. It needs a thread, for all children together: SIGCHLD may never come, as the kernel
-// gives it to the thread that has forked the child, and that may hang on a disk by then. After stop it returns with the next end of a child.
-func (r *reaper) watch(ended chan<- chan struct{}, stop <-chan struct{}) {
+// awaitChild waits until this process may have a child again. It returns false after stop.
+func (r *reaper) awaitChild(stop <-chan struct{}) bool {
 	orphans := make(chan os.Signal, 1) // pid 1 gets children that it has not forked; their signal goes to the main thread, which never hangs
 	signal.Notify(orphans, syscall.SIGCHLD)
 	defer signal.Stop(orphans)
-	for {
-		err := unix.Waitid(unix.P_ALL, 0, nil, unix.WEXITED|unix.WNOWAIT, nil)
-		if errors.Is(err, unix.EINTR) {
-			continue
-		}
-		if err != nil { // there is no child
-			select {
-			case <-r.born:
-				continue
-			case <-orphans:
-				continue
-			case <-stop:
-				return
-			}
-		}
-		reaped := make(chan struct{})
-		select {
-		case ended <- reaped:
-			<-reaped
-		case <-stop:
-			return
-		}
+	if unix.Waitid(unix.P_ALL, 0, nil, unix.WEXITED|unix.WNOWAIT|unix.WNOHANG, nil) == nil { // one came before the signal was asked for
+		return true
 	}
+	select {
+	case <-r.born:
+	case <-orphans:
+	case <-stop:
+		return false
+	}
+	return true
 }
 
-func (r *reaper) reap() {
+// reap takes all exits. It returns false when they are for the next image of the daemon.
+func (r *reaper) reap() bool {
 	r.forks.Lock()
 	defer r.forks.Unlock()
+	if r.stopped {
+		return false
+	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.collect()
@@ -95,29 +93,39 @@ func (r *reaper) reap() {
 			gone()
 		}
 	}
+	return true
 }
 
-// collect takes all exits that there are; mu is held.
+// collect takes exits, at least one if there is any; mu is held. To find any child that has ended, the kernel walks all children. So those that got a
+// signal are asked for by their pids first.
 func (r *reaper) collect() {
-	for {
-		var status syscall.WaitStatus
-		var usage syscall.Rusage
-		pid, err := syscall.Wait4(-1, &status, syscall.WNOHANG, &usage)
-		if errors.Is(err, syscall.EINTR) {
-			continue
-		}
-		if err != nil || pid <= 0 {
-			return
-		}
-		exited, ok := r.children[pid]
-		if !ok {
-			_, how := process.ExitText(status)
-			r.logger.Info(fmt.Sprintf("reaped unknown pid %d (%s)", pid, how))
-			continue
-		}
+	found := false
+	for _, pid := range r.signalled {
+		found = r.take(pid) || found
+	}
+	r.signalled = nil
+	for !found && r.take(anyChild) {
+	}
+}
+
+const anyChild = -1
+
+// take reaps a child, and reports whether it had ended.
+func (r *reaper) take(pid int) bool {
+	var status syscall.WaitStatus
+	var usage syscall.Rusage
+	pid, err := syscall.Wait4(pid, &status, syscall.WNOHANG, &usage) // it never waits, so no signal interrupts it
+	if err != nil || pid <= 0 {
+		return false
+	}
+	if exited, ok := r.children[pid]; ok {
 		delete(r.children, pid)
 		exited(status, usage)
+	} else {
+		_, how := process.ExitText(status)
+		r.logger.Info(fmt.Sprintf("reaped unknown pid %d (%s)", pid, how))
 	}
+	return true
 }
 
 // fork starts a child; exited is called once with its status and must not wait.
@@ -147,6 +155,9 @@ func (r *reaper) kill(pid int, sig syscall.Signal, group bool) error {
 	defer r.mu.Unlock()
 	if _, ok := r.children[pid]; !ok {
 		return ErrGone
+	}
+	if len(r.signalled) < len(r.children) {
+		r.signalled = append(r.signalled, pid)
 	}
 	if group {
 		pid = -pid

@@ -62,6 +62,7 @@ func (s *session) post(bit uint32) {
 
 // service looks at everything that happened to the child and the commands around it since the last time.
 func (a *Actor) service() {
+	a.deliver()
 	room := a.room.Swap(0)
 	if s := a.session; s != nil {
 		s.news.Or(room)

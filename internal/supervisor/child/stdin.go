@@ -41,3 +41,41 @@ func (s *session) flush() {
 		s.stdin = nil
 	}
 }
+
+// message is data for the stdin of one child.
+type message struct {
+	pid    int
+	data   []byte
+	failed func(error)
+	before *message // that waits too
+}
+
+// Send is WriteStdin for callers that must not wait, such as Hooks. The data is meant for the child of that pid, and for no later one. An error is told to
+// failed, by the actor. What Hooks.Raw sends is written before the log is, so that the child can answer meanwhile.
+func (a *Actor) Send(pid int, data []byte, failed func(error)) {
+	m := &message{pid: pid, data: data, failed: failed, before: a.outbox.Load()}
+	for !a.outbox.CompareAndSwap(m.before, m) {
+		m.before = a.outbox.Load()
+	}
+	a.mailbox.wake()
+}
+
+// deliver writes what was sent.
+func (a *Actor) deliver() {
+	if a.outbox.Load() != nil {
+		a.write(a.outbox.Swap(nil))
+	}
+}
+
+func (a *Actor) write(m *message) {
+	if m.before != nil {
+		a.write(m.before)
+	}
+	err := process.ErrNotRunning
+	if a.machine.PID() == m.pid {
+		err = a.writeStdin(m.data)
+	}
+	if err != nil {
+		m.failed(err)
+	}
+}

@@ -49,6 +49,9 @@ func (a *Actor) apply(ev process.Event) error {
 		switch e := e.(type) {
 		case process.Changed:
 			a.unseen = append(a.unseen, withLogs(e.Change.Info, a.machine.Spec()))
+			if e.Change.Info.State == process.Running {
+				a.counted.ups.Add(1)
+			}
 		case process.Spawn:
 			a.counted.spawning(e)
 		}

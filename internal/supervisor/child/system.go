@@ -7,6 +7,7 @@ import (
 	"math"
 	"os"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -22,7 +23,8 @@ type System struct {
 	reaper  *reaper
 	poller  *poller
 	refused *refusals
-	buffers sync.Pool // of *[]byte, taken only while there is something to read
+	buffers sync.Pool    // of *[]byte, taken only while there is something to read
+	wide    atomic.Int32 // pipes, see widen
 	workers workers
 	records *leftover.File
 	cgroups *cgroup.Groups
@@ -187,12 +189,7 @@ func (s *System) start(ctx context.Context, image *fork.Command, record *leftove
 func (s *System) writingDown(record leftover.Child, fork func() (int, error), exited exitFunc) (func() (int, error), exitFunc) {
 	var pid int
 	return func() (_ int, err error) {
-			id := s.records.Begin(record)
-			if pid, err = fork(); err != nil {
-				s.records.Failed(id)
-			} else {
-				s.records.Began(id, pid)
-			}
+			pid, err = s.records.Fork(record, fork)
 			return pid, err
 		}, func(status syscall.WaitStatus, usage syscall.Rusage) {
 			s.records.Ended(pid, func() bool { return hasGroup(pid) })

@@ -20,7 +20,7 @@ type ledge struct {
 }
 
 // ledges are those that are free. A child whose exec hangs keeps its own.
-var ledges = make(chan *ledge, 2)
+var ledges = make(chan *ledge, 4)
 
 // Reserve takes the descriptors for ledges, while low numbers are still free. Linux before 5.9 gets none.
 var Reserve = sync.OnceFunc(func() {

@@ -10,6 +10,7 @@ import (
 	"os"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/supvisors/supvisors/internal/process"
@@ -71,6 +72,8 @@ type File struct {
 	path string
 	log  *slog.Logger
 	self line
+
+	byClock atomic.Bool // see startOf
 
 	mu       sync.Mutex
 	last     int            // ID
@@ -177,51 +180,6 @@ func read(data []byte, where string) (daemon line, alive []Child) {
 		alive = append(alive, slices.DeleteFunc(lost, func(c Child) bool { return c.PID == 0 })...)
 	}
 	return daemon, alive
-}
-
-// Begin writes down a child that is about to be forked. It returns what Began and Failed want to know.
-func (f *File) Begin(c Child) (id int) {
-	if f == nil {
-		return 0
-	}
-	f.mu.Lock()
-	f.last++
-	id = f.last
-	f.starting[id] = &c
-	written := f.append(line{ID: id, Child: &c})
-	f.mu.Unlock()
-	f.await(written)
-	return id
-}
-
-// Began tells that it was forked, before it can have been reaped.
-func (f *File) Began(id, pid int) {
-	if f == nil {
-		return
-	}
-	s, err := readStat(pid)
-	f.mu.Lock()
-	c := f.starting[id]
-	delete(f.starting, id)
-	if err != nil {
-		f.mu.Unlock()
-		return
-	}
-	c.PID, c.Started = pid, s.started
-	f.running[pid] = c
-	written := f.append(line{ID: id, PID: pid, Started: s.started})
-	f.mu.Unlock()
-	f.await(written)
-}
-
-// Failed tells that it was not.
-func (f *File) Failed(id int) {
-	if f == nil {
-		return
-	}
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	delete(f.starting, id)
 }
 
 // Ended tells that a child has gone. That need not be written, because the reader of the file checks whether the child lives. But if the rest of its

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -99,10 +100,10 @@ func place() (string, error) {
 }
 
 // HostPIDs reports whether this process knows others by the pids of the host, and not by those of a container.
-func HostPIDs() bool {
+var HostPIDs = sync.OnceValue(func() bool {
 	space, err := os.Readlink("/proc/self/ns/pid")
 	return err == nil && space == "pid:[4026531836]" // PROC_PID_INIT_INO of the kernel
-}
+})
 
 // Since returns when the child was started, by the present clock of the system.
 func (c *Child) Since() time.Time { return since(c.Started) }

@@ -17,11 +17,15 @@ import (
 // minPeriod is the shortest collecting period that is obeyed, whatever a client asks for.
 const minPeriod = time.Second
 
+// never is a wait that does not end.
+const never = time.Duration(math.MaxInt64)
+
 // Config says what a Collector measures and for whom.
 type Config struct {
 	Identifier string          // of this node, for the samples
 	Host       bool            // host statistics are collected from the beginning (stats_enabled)
 	Process    bool            // process statistics are collected from the beginning (stats_enabled)
+	OnDemand   bool            // until the first reader, each kind takes one sample only, which shows that it works
 	Period     time.Duration   // at least so much time between two measures (stats_collecting_period), obeyed from 1 s on
 	Periods    []time.Duration // integration periods (stats_periods), at most 3
 	Depth      int             // samples that a history keeps (stats_histo)
@@ -48,6 +52,7 @@ type Status struct {
 	Host    bool
 	Process bool
 	Period  time.Duration
+	Dormant bool // there has been no reader yet
 }
 
 // Collector takes the samples and keeps the histories. All its methods may be called from any goroutine, Run from one.
@@ -75,7 +80,7 @@ func New(cfg Config) *Collector {
 	}
 	c.worker.Sub("Host")
 	c.worker.Sub("Process")
-	c.status.Store(&Status{Host: cfg.Host, Process: cfg.Process, Period: cfg.Period})
+	c.status.Store(&Status{Host: cfg.Host, Process: cfg.Process, Period: cfg.Period, Dormant: cfg.OnDemand})
 	return c
 }
 
@@ -121,9 +126,16 @@ func (c *Collector) Run(ctx context.Context) {
 	}
 	timer := time.NewTimer(0)
 	defer timer.Stop()
-	for {
+	for dormant := c.Status().Dormant; ; {
 		status := c.Status()
 		period := max(status.Period, minPeriod)
+		if status.Dormant {
+			period = never
+		} else if dormant {
+			dormant = false
+			host.restart()
+			processes.restart()
+		}
 		if status.Host || status.Process {
 			c.worker.Set(worker.Started)
 		} else {
@@ -144,7 +156,7 @@ func (c *Collector) Run(ctx context.Context) {
 // turn switches a collection and takes its sample if it is time for one.
 func (c *Collector) turn(k *collection, on bool, period time.Duration) {
 	if k.on && !on {
-		k.forget()
+		k.restart()
 	}
 	k.on = on
 	if on {
@@ -182,9 +194,23 @@ type collection struct {
 // wait returns how long it is to the next sample, less than nothing if it is late.
 func (k *collection) wait(period time.Duration) time.Duration {
 	if !k.on {
-		return math.MaxInt64
+		return never
 	}
 	return period - time.Since(k.last)
+}
+
+// restart has the next sample taken at once, as the first one.
+func (k *collection) restart() {
+	k.forget()
+	k.last = time.Time{}
+}
+
+// Wake tells that there is a reader. The first one ends the dormancy, and has samples after one period.
+func (c *Collector) Wake() {
+	if c.Status().Dormant {
+		c.worker.Beat() // for those who look whether it is alive before its next sample
+		c.change(func(s *Status) { s.Dormant = false })
+	}
 }
 
 // EnableHost switches the host statistics. What is switched off is forgotten.
@@ -222,10 +248,14 @@ func (c *Collector) Memory() float64 { return float64(c.processes.memory.Load())
 
 // HostHistory returns the samples of an integration period, oldest first, at most as many as the depth; nil if there is no such
 // period. The slice is shared and may not be changed.
-func (c *Collector) HostHistory(period time.Duration) []HostSample { return c.host.history(period) }
+func (c *Collector) HostHistory(period time.Duration) []HostSample {
+	c.Wake()
+	return c.host.history(period)
+}
 
 // ProcessHistory returns what an integration period has shown of a program that was up at the last measure, and false if there
 // is no such period or program.
 func (c *Collector) ProcessHistory(namespec string, period time.Duration) (ProcessHistory, bool) {
+	c.Wake()
 	return c.processes.history(namespec, period)
 }

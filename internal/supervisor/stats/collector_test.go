@@ -345,3 +345,14 @@ func TestReadersBesideTheSampler(t *testing.T) {
 	close(done)
 	readers.Wait()
 }
+
+func TestOnDemand(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := run(t, Config{Host: true, Process: true, OnDemand: true, Period: 2 * time.Second, Periods: []time.Duration{2 * time.Second}})
+		b.expect("without a reader", time.Hour, "0 host", "0 processes")
+		if !b.Status().Dormant || len(b.HostHistory(2*time.Second)) != 0 || b.Status().Dormant {
+			t.Errorf("the first reader has left the status %+v", b.Status())
+		}
+		b.expect("with a reader", 3*time.Second, "3600 host", "3600 processes", "3602 host", "3602 hstats 2 [0 2]", "3602 processes", "3602 pstats 2 [0 2]")
+	})
+}
