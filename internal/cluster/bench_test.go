@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/testing/costtest"
 )
 
 const benchRules = `<application pattern="app_"><programs><program pattern="p_"><expected_loading>1</expected_loading></program></programs></application>`
@@ -83,6 +84,25 @@ func BenchmarkReport(b *testing.B) {
 	eachSize(b, func(b *testing.B, l *lab) {
 		for b.Loop() {
 			l.c.Report()
+		}
+	})
+}
+
+// BenchmarkStartApplication is the start of 2,000 processes on a peer, from the request until the last one is RUNNING.
+func BenchmarkStartApplication(b *testing.B) {
+	names := make([]string, 2000)
+	for i := range names {
+		names[i] = fmt.Sprintf("shop:work_%04d", i)
+	}
+	costtest.Guard(b, costtest.Budget{Allocs: 160_000, Calls: 10}, func() {
+		l := operation(b, `<application name="shop"><programs><program pattern="work_"><identifiers>n3</identifiers><start_sequence>1</start_sequence>
+			</program></programs></application>`, nil, names...)
+		l.ask(StartApplication{Name: "shop"})
+		for _, name := range names {
+			l.process("n3", name, process.Starting, process.Running)
+		}
+		if l.c.starter.busy() {
+			b.Fatal("the start has not ended")
 		}
 	})
 }

@@ -30,8 +30,8 @@ func (c *Core) endDoubles() {
 	}
 	c.fresh = slices.DeleteFunc(c.fresh, func(cmd *command) bool { return c.now.After(cmd.deadline) || c.endDouble(cmd) })
 	for _, j := range c.starter.current {
-		for _, cmd := range slices.Clone(j.current) {
-			if cmd.begun && c.endDouble(cmd) {
+		for _, cmd := range matching(j.current, func(cmd *command) bool { return cmd.begun }) {
+			if c.endDouble(cmd) {
 				c.startEvent(j, cmd) // the client waits for the other one
 			}
 		}
@@ -40,7 +40,7 @@ func (c *Core) endDoubles() {
 
 // endDouble stops a process where this node has started it, if it is up elsewhere too. The one on the smallest identifier stays, which all see alike.
 func (c *Core) endDouble(cmd *command) bool {
-	if !cmd.own || len(cmd.proc.infos) < 2 {
+	if !cmd.own || len(cmd.proc.running) < 2 {
 		return false
 	}
 	up := cmd.proc.up()

@@ -366,8 +366,8 @@ func (c *Core) failCommand(s *sequencer, j *job, cmd *command, reason string) {
 // jobEvent tells the jobs that something happened to a process on a node, and reports whether that was the failure of a start.
 func (c *Core) jobEvent(p *proc, n *node) (failed bool) {
 	for _, j := range c.starter.current {
-		for _, cmd := range slices.Clone(j.current) {
-			if cmd.proc == p && cmd.node == n {
+		for _, cmd := range matching(j.current, func(cmd *command) bool { return cmd.proc == p }) {
+			if cmd.node == n {
 				failed = c.startEvent(j, cmd) || failed
 			}
 		}

@@ -158,7 +158,7 @@ func (c *Core) requestedLoads() map[*node]int {
 	sums := map[*node]int{}
 	for _, j := range c.starter.current {
 		for cmd := range j.commands() {
-			if cmd.node != nil && !(cmd.proc.state.IsRunning() && cmd.proc.runsOn(cmd.node)) {
+			if cmd.node != nil && cmd.proc.rules.ExpectedLoad != 0 && !(cmd.proc.state.IsRunning() && cmd.proc.runsOn(cmd.node)) {
 				sums[cmd.node] += cmd.proc.rules.ExpectedLoad
 			}
 		}

@@ -200,7 +200,10 @@ func (c *Core) circular(p *proc, seen map[*proc]bool) bool {
 
 // waits returns what the node tells of a process that waits there for others, else nil.
 func (cmd *command) waits() *ProcessInfo {
-	if info := cmd.proc.infos[cmd.node]; cmd.begun && info != nil && info.Needy {
+	if !cmd.begun {
+		return nil
+	}
+	if info := cmd.proc.infos[cmd.node]; info != nil && info.Needy {
 		return info
 	}
 	return nil
