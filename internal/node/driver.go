@@ -4,15 +4,19 @@ import (
 	"context"
 	"encoding/json"
 	"log/slog"
+	"slices"
 	"sync"
 	"time"
 
 	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/node/gossip"
 )
 
 const (
 	// leaveTimeout bounds the goodbye to the peers.
 	leaveTimeout = 500 * time.Millisecond
+	// sightDelay is how long a sight waits for others, for each gossip.Crowd of nodes.
+	sightDelay = 400 * time.Millisecond
 	// A node that was discovered and then lost is forgotten after a day; it is looked for every so many ticks.
 	forgetAfter, forgetTicks = 24 * time.Hour, 720
 )
@@ -88,16 +92,31 @@ func (n *Node) Run(ctx context.Context) {
 
 // takeIn lets the core take into account what has come so far. What a cluster said that the node has left is of no interest any more.
 func (n *Node) takeIn(work context.Context) {
-	for _, ev := range n.inbox.take() {
-		if n.membership.Load() != nil || !needsMember(ev) {
-			n.step(work, ev)
+	events := n.inbox.take()
+	if n.membership.Load() == nil {
+		events = slices.DeleteFunc(events, needsMember)
+	}
+	for i, ev := range events {
+		effects := n.core.Step(time.Now(), ev)
+		if len(effects) > 0 || i == len(events)-1 || !isSight(ev) {
+			n.publish(work, effects)
 		}
 	}
 }
 
+// isSight reports whether a peer only tells how it sees another node. Nodes that find each other tell that thousands of times, and it needs no View of
+// its own while more events wait.
+func isSight(ev cluster.Event) bool {
+	d, ok := ev.(cluster.PeerDelta)
+	return ok && d.Delta.Instance != nil
+}
+
 // step lets the core take one event into account, publishes what it sees then, and has the effects carried out.
 func (n *Node) step(ctx context.Context, ev cluster.Event) {
-	effects := n.core.Step(time.Now(), ev)
+	n.publish(ctx, n.core.Step(time.Now(), ev))
+}
+
+func (n *Node) publish(ctx context.Context, effects []cluster.Effect) {
 	n.show(n.core.View())
 	for _, e := range effects {
 		n.carryOut(ctx, e)
@@ -159,11 +178,19 @@ func (n *Node) share(e cluster.Share) {
 	}
 	data, err := json.Marshal(e.Delta)
 	if err == nil {
-		err = s.log.Append(e.Seq, data)
+		err = s.log.AppendWithin(n.delayOf(e.Delta), e.Seq, data)
 	}
 	if err != nil { // the followers will find the number missing and ask for everything
 		n.cfg.Logger.Error("change is not published", "seq", e.Seq, "error", err)
 	}
+}
+
+// delayOf returns how long a change may wait for others. When many nodes find each other, a write for each sight would wake each peer twice for each node.
+func (n *Node) delayOf(d cluster.Delta) time.Duration {
+	if d.Instance == nil {
+		return 0
+	}
+	return time.Duration(len(n.View().Instances)/gossip.Crowd) * sightDelay
 }
 
 func (n *Node) reply(r cluster.Reply) {

@@ -53,6 +53,8 @@ type Config struct {
 	// driver calls them: they must not wait.
 	Sent   func(cluster.Order)
 	Forced func(cluster.Forced)
+	// SamplesAsked is called when a peer begins to follow the statistics of this node. It may be nil. It must not wait.
+	SamplesAsked func()
 	// ReadRules reads the rules files of this node again and applies them; nil when it has none. The error says why the old rules stay in force.
 	ReadRules func() error
 	Logger    *slog.Logger

@@ -66,6 +66,9 @@ func (n *Node) serveSamples(w http.ResponseWriter, r *http.Request) {
 	n.samples.all[c] = struct{}{}
 	n.samples.mu.Unlock()
 	n.samples.count.Add(1)
+	if n.cfg.SamplesAsked != nil {
+		n.cfg.SamplesAsked()
+	}
 	defer func() {
 		n.samples.count.Add(-1)
 		n.samples.mu.Lock()

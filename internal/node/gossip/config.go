@@ -88,8 +88,8 @@ func Calm() Timings {
 const (
 	// defaultTicks is the default of inactivity_ticks.
 	defaultTicks = 2
-	// crowd is how many nodes make a cluster one step more patient.
-	crowd = 20
+	// Crowd is how many nodes make a cluster one step more patient, and one step more sparing with messages.
+	Crowd = 20
 )
 
 // prepare checks the configuration and fills in the defaults.
@@ -131,8 +131,11 @@ func (c *Config) fillNetwork() {
 // nodes probe, the sooner one of them is unlucky, and to believe it costs all of them work, which makes the next one unlucky.
 func (c *Config) suspicionMult() int {
 	ticks := max(c.InactivityTicks, defaultTicks)
-	return (c.Timings.SuspicionMult*ticks+defaultTicks-1)/defaultTicks + len(c.Peers)/crowd
+	return (c.Timings.SuspicionMult*ticks+defaultTicks-1)/defaultTicks + c.crowding() - 1
 }
+
+// crowding is 1 for a small cluster, and grows with the number of nodes.
+func (c *Config) crowding() int { return 1 + len(c.Peers)/Crowd }
 
 // allowed returns the test whether a node of some name may be a member. Discovery allows all.
 func (c *Config) allowed() func(name string) bool {

@@ -1,24 +1,19 @@
 package gossip
 
 import (
-	"context"
 	"encoding/json"
 	"sync"
+	"time"
 )
 
 // ringSize is how many entries a Log keeps for readers that are behind or come back.
 const ringSize = 8192
 
-// SnapshotFunc returns all that the node publishes, and the number of the last entry that it includes. It is called from the
-// goroutines of readers, many at a time, and waits at most as long as ctx allows. The snapshot must not be older than the
-// entries that were appended before the call.
-type SnapshotFunc func(ctx context.Context) (seq uint64, data json.RawMessage, err error)
-
 // Log is what a node publishes: numbered entries, the last 8,192 of which are kept, encoded once for all readers. Append never
 // waits for a reader. A reader that wants an entry that is not kept any more gets a snapshot first.
 type Log struct {
-	Epoch    string // identifies this run of the node
-	snapshot SnapshotFunc
+	Epoch     string // identifies this run of the node
+	snapshots snapshots
 
 	mu     sync.Mutex
 	ring   [ringSize][]byte // entry n, as a line, is at n % ringSize
@@ -27,16 +22,20 @@ type Log struct {
 	bye    bool             // the node is shutting down
 	closed bool
 	change chan struct{} // closed at the next change; nil when nobody waits
+	due    *time.Timer   // closes it for entries that wait; nil for none
 }
 
 // NewLog returns an empty log, the first entry of which will be number seq+1.
 func NewLog(epoch string, seq uint64, snapshot SnapshotFunc) *Log {
-	return &Log{Epoch: epoch, snapshot: snapshot, first: seq + 1, head: seq}
+	return &Log{Epoch: epoch, snapshots: snapshots{take: snapshot, turn: make(chan struct{}, 1)}, first: seq + 1, head: seq}
 }
 
 // Append publishes the entry number seq. When it does not follow the one before, what is in the log is forgotten and readers
 // get a snapshot. data must be JSON.
-func (l *Log) Append(seq uint64, data json.RawMessage) error {
+func (l *Log) Append(seq uint64, data json.RawMessage) error { return l.AppendWithin(0, seq, data) }
+
+// AppendWithin is Append for an entry that may wait so long for others, with which the readers then get it in one write.
+func (l *Log) AppendWithin(delay time.Duration, seq uint64, data json.RawMessage) error {
 	b, err := line{Seq: seq, Data: data}.encode()
 	if err != nil {
 		return err
@@ -50,7 +49,15 @@ func (l *Log) Append(seq uint64, data json.RawMessage) error {
 	l.ring[seq%ringSize] = b
 	l.head = seq
 	l.first = max(l.first, seq-min(seq, ringSize-1))
-	l.wake()
+	if delay == 0 {
+		l.wake()
+	} else if l.due == nil {
+		l.due = time.AfterFunc(delay, func() {
+			l.mu.Lock()
+			defer l.mu.Unlock()
+			l.wake()
+		})
+	}
 	return nil
 }
 
@@ -84,6 +91,10 @@ func (l *Log) ended() (closed, bye bool) {
 }
 
 func (l *Log) wake() {
+	if l.due != nil {
+		l.due.Stop()
+		l.due = nil
+	}
 	if l.change != nil {
 		close(l.change)
 		l.change = nil

@@ -3,12 +3,17 @@ package gossip
 import (
 	"bufio"
 	"bytes"
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
+	"sync"
 	"testing"
+	"testing/synctest"
+	"time"
 )
 
 func appendN(t *testing.T, l *Log, from, to uint64) {
@@ -204,4 +209,52 @@ func BenchmarkReadLine(b *testing.B) {
 			}
 		})
 	}
+}
+
+// An entry that may wait wakes no reader before its time, or before one that may not.
+func TestAppendWithin(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := NewLog("A", 0, nil)
+		for _, tt := range []struct{ first, second, want time.Duration }{{time.Second, time.Minute, time.Second}, {time.Second, 0, 0}} {
+			next, begin := l.Head()+1, time.Now()
+			changed := l.read(next).changed
+			for _, delay := range []time.Duration{tt.first, tt.second} {
+				if err := l.AppendWithin(delay, l.Head()+1, json.RawMessage("1")); err != nil {
+					t.Fatal(err)
+				}
+			}
+			<-changed
+			if waited, n := time.Since(begin), len(l.read(next).lines); waited != tt.want || n != 2 {
+				t.Errorf("%+v: %d entries after %v", tt, n, waited)
+			}
+		}
+	})
+}
+
+// Readers that ask together share a snapshot, unless it is too old for one of them. A later reader gets a new one.
+func TestSharedSnapshot(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var taken uint64
+		l := NewLog("A", 0, func(context.Context) (uint64, json.RawMessage, error) {
+			time.Sleep(time.Second)
+			taken++
+			return taken, json.RawMessage("1"), nil
+		})
+		ask := func(seqs ...uint64) uint64 {
+			var all sync.WaitGroup
+			for _, seq := range seqs {
+				all.Go(func() {
+					if s, err := l.snapshots.get(t.Context(), seq); err != nil || s.seq < seq {
+						t.Errorf("for entry %d: %+v, %v", seq, s, err)
+					}
+				})
+				synctest.Wait()
+			}
+			all.Wait()
+			return taken
+		}
+		if got := []uint64{ask(0, 1, 1, 0), ask(0), ask(0, 4, 4)}; !slices.Equal(got, []uint64{1, 2, 4}) {
+			t.Errorf("snapshots so far: %v", got)
+		}
+	})
 }

@@ -135,7 +135,7 @@ func (l *loop) handle(what any) {
 	case checkName:
 		l.checkName()
 	case resync:
-		if p := l.peers[w.name]; p != nil {
+		if p := l.peers[w.name]; p != nil && !(p.up && p.epoch == "") { // else a snapshot is on its way
 			p.epoch = ""
 			l.follow(p)
 		}

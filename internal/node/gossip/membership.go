@@ -124,7 +124,7 @@ func (m *Membership) settings() *memberlist.Config {
 	c.Label = label
 	c.ProbeInterval, c.ProbeTimeout = t.Probe, t.ProbeTimeout
 	c.SuspicionMult, c.SuspicionMaxTimeoutMult = m.cfg.suspicionMult(), t.SuspicionMaxMult
-	c.RetransmitMult = retransmitMult
+	c.RetransmitMult = max(retransmitMult/m.cfg.crowding(), 2)
 	c.GossipInterval, c.PushPullInterval = t.Gossip, t.PushPull
 	c.AwarenessMaxMultiplier, c.TCPTimeout = t.AwarenessMax, t.Stream
 	c.DeadNodeReclaimTime = time.Second // a node may come back at another address
@@ -271,7 +271,7 @@ func (m *Membership) spread() {
 		}
 		if len(m.Members()) > 0 {
 			m.tellAround(m.ctx)
-			wait(m.ctx, newsPause)
+			wait(m.ctx, newsPause*time.Duration(m.cfg.crowding()*m.cfg.crowding()))
 		}
 	}
 }

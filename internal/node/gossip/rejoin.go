@@ -19,6 +19,8 @@ const (
 	resolveTimeout = 5 * time.Second
 	// maxRemembered bounds the peers that discovery found and that are joined again although nobody configured them.
 	maxRemembered = 256
+	// A large cluster tries joinsAtOnce peers together, and then waits joinPause for each Crowd. A peer that answers tells of all others.
+	joinsAtOnce, joinPause = 4, 100 * time.Millisecond
 )
 
 // quickAttempts are the pauses before the first attempts to join: nodes that are started together meet within a second.
@@ -137,12 +139,16 @@ func (r *rejoiner) attempt(ctx context.Context) {
 	names, _ := r.alive()
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	for p, state := range r.peers {
+	begun := 0
+	for p, state := range r.peers { // in a random order
 		if state.busy || names[p.Name] || p.Name != "" && !r.allow(p.Name) {
 			continue
 		}
 		state.busy = true
+		delay := time.Duration(begun/joinsAtOnce*(r.cfg.crowding()-1)) * joinPause
+		begun++
 		r.wg.Go(func() {
+			wait(ctx, delay)
 			if err := r.try(ctx, p); err != nil && ctx.Err() == nil {
 				r.complain(p, err)
 			}

@@ -1,10 +1,11 @@
 package gossip
 
 import (
-	"bufio"
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"log/slog"
 	"net/http"
 	"sort"
@@ -75,7 +76,7 @@ func (e *events) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	ctx, cancel := context.WithCancelCause(r.Context())
 	defer cancel(nil)
 	next, _ := strconv.ParseUint(q.Get("from"), 10, 64)
-	s := &stream{log: e.log, w: bufio.NewWriterSize(w, 16<<10), rc: http.NewResponseController(w), cancel: cancel}
+	s := &stream{log: e.log, w: w, rc: http.NewResponseController(w), cancel: cancel}
 	s.next.Store(next)
 	defer e.enter(reader{from, q.Get("run")}, s)()
 	w.Header().Set("Content-Type", "application/x-ndjson")
@@ -133,7 +134,7 @@ type reader struct{ name, run string }
 // stream writes the log to one reader.
 type stream struct {
 	log    *Log
-	w      *bufio.Writer
+	w      io.Writer
 	rc     *http.ResponseController
 	cancel context.CancelCauseFunc
 	next   atomic.Uint64 // number of the entry to be written next; only the stream changes it
@@ -143,7 +144,7 @@ func (s *stream) run(ctx context.Context, snapshot bool) error {
 	if err := s.rc.SetReadDeadline(time.Time{}); err != nil {
 		return err
 	}
-	if err := s.write(); err != nil { // the reader wants to know that it is connected
+	if err := s.write(nil); err != nil { // the reader wants to know that it is connected
 		return err
 	}
 	alive := time.NewTicker(keepAlive)
@@ -162,7 +163,7 @@ func (s *stream) run(ctx context.Context, snapshot bool) error {
 			continue
 		}
 		if len(p.lines) > 0 {
-			if err := s.write(p.lines...); err != nil {
+			if err := s.write(bytes.Join(p.lines, nil)); err != nil {
 				return err
 			}
 			tries = 0
@@ -188,16 +189,12 @@ func (s *stream) run(ctx context.Context, snapshot bool) error {
 func (s *stream) writeSnapshot(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, writeTimeout)
 	defer cancel()
-	seq, data, err := s.log.snapshot(ctx)
+	whole, err := s.log.snapshots.get(ctx, s.log.Head())
 	if err != nil {
-		return fmt.Errorf("take snapshot: %w", err)
+		return err
 	}
-	b, err := line{Snapshot: true, Seq: seq, Data: data}.encode()
-	if err != nil {
-		return fmt.Errorf("encode snapshot: %w", err)
-	}
-	s.next.Store(seq + 1)
-	return s.write(b)
+	s.next.Store(whole.seq + 1)
+	return s.write(whole.line)
 }
 
 func (s *stream) end(bye bool) error {
@@ -211,16 +208,11 @@ func (s *stream) end(bye bool) error {
 	return s.write(b)
 }
 
-func (s *stream) write(lines ...[]byte) error {
+func (s *stream) write(text []byte) error {
 	if err := s.rc.SetWriteDeadline(time.Now().Add(writeTimeout)); err != nil {
 		return err
 	}
-	for _, b := range lines {
-		if _, err := s.w.Write(b); err != nil {
-			return err
-		}
-	}
-	if err := s.w.Flush(); err != nil {
+	if _, err := s.w.Write(text); err != nil {
 		return err
 	}
 	return s.rc.Flush()

@@ -465,7 +465,7 @@ func TestStrangeAnswers(t *testing.T) {
 func TestSnapshotFails(t *testing.T) {
 	streamBubble(t, nil, func(t *testing.T, s *streamTest) {
 		fail := true
-		s.node.log.snapshot = func(context.Context) (uint64, json.RawMessage, error) {
+		s.node.log.snapshots.take = func(context.Context) (uint64, json.RawMessage, error) {
 			if fail {
 				fail = false
 				return 0, nil, errors.New("not now")
@@ -480,7 +480,7 @@ func TestSnapshotFails(t *testing.T) {
 		for range ringSize + 10 {
 			s.node.publish(t)
 		}
-		s.node.log.snapshot = func(context.Context) (uint64, json.RawMessage, error) { return 1, json.RawMessage(`1`), nil }
+		s.node.log.snapshots.take = func(context.Context) (uint64, json.RawMessage, error) { return 1, json.RawMessage(`1`), nil }
 		s.follow(s.trust(), "", 0)
 		s.expect("up A", "snapshot A 1", "snapshot A 1", "snapshot A 1", "down: *")
 	})
