@@ -1,6 +1,7 @@
 package dashboard
 
 import (
+	"context"
 	"slices"
 	"strings"
 	"sync"
@@ -25,6 +26,8 @@ type heard struct {
 	mu      sync.Mutex
 	changes []process.Info // in order for each process
 	anew    bool           // all processes must be looked at
+	// ends has the last end of each process until the first request, and nothing else is noted. It is nil afterwards.
+	ends map[process.Namespec]process.Info
 }
 
 // Heard takes an event of a Supervisor alone. It never waits.
@@ -47,6 +50,12 @@ func (d *Dashboard) Waits(info process.Info) { d.heard.add(&info) }
 func (h *heard) add(change *process.Info) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
+	if h.ends != nil {
+		if change != nil && (change.State == process.Exited || change.State == process.Backoff) {
+			h.ends[change.Namespec()] = *change
+		}
+		return
+	}
 	first := len(h.changes) == 0 && !h.anew
 	if change != nil && len(h.changes) < maxHeard && !h.anew {
 		h.changes = append(h.changes, *change)
@@ -64,6 +73,33 @@ func (h *heard) take() (changes []process.Info, anew bool) {
 	changes, anew = h.changes, h.anew
 	h.changes, h.anew = nil, false
 	return changes, anew
+}
+
+// listen has all changes noted from now on, and returns the ends until now.
+func (h *heard) listen() (ends map[process.Namespec]process.Info) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	ends, h.ends = h.ends, nil
+	return ends
+}
+
+// beginAlone makes the first View of a Supervisor alone, and the past that its processes still show.
+func (d *Dashboard) beginAlone(launched float64) {
+	defer close(d.begun)
+	ends := d.heard.listen()
+	d.cfg.Supervisor.Silent(context.Background()) // a change is told before it shows: this waits for those that were told just before
+	v := d.ownView(nil)
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.view, d.told = v, v
+	d.past.take(v, launched)
+	for _, p := range d.cfg.Supervisor.Counted() {
+		var end *cluster.ProcessInfo
+		if info, ended := ends[p.Info.Namespec()]; ended {
+			end = ownInfo(supervisor.Process{Info: info, Spec: p.Spec})
+		}
+		d.past.recall(ownInfo(p.Process), end, int(p.Counts.Ups))
+	}
 }
 
 // followAlone brings the View up to what was heard: one step for the first change of each process, one for the second, so that none is
@@ -185,11 +221,16 @@ func (d *Dashboard) ownView(before *cluster.View) *cluster.View {
 	return v
 }
 
+// ownInfo leaves out what changes with time alone.
+func ownInfo(p supervisor.Process) *cluster.ProcessInfo {
+	return new(node.Clock{}.Fact(node.LocalProcess(p), time.Time{}))
+}
+
 func ownProcess(self string, p supervisor.Process) *cluster.ProcessView {
-	info := node.Clock{}.Fact(node.LocalProcess(p), time.Time{}) // what changes with time alone is left out
+	info := ownInfo(p)
 	ns := info.Namespec()
 	v := &cluster.ProcessView{Namespec: ns, State: info.State, Shown: info.State, Expected: info.Expected, ExtraArgs: info.ExtraArgs,
-		Identifiers: []string{self}, Infos: []cluster.ProcessAt{{Identifier: self, Info: &info}}}
+		Identifiers: []string{self}, Infos: []cluster.ProcessAt{{Identifier: self, Info: info}}}
 	if info.State.IsRunning() || info.State == process.Stopping {
 		v.Running = []string{self}
 	}

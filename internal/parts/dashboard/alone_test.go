@@ -5,6 +5,7 @@ import (
 	"reflect"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/supvisors/supvisors/internal/cluster"
@@ -78,5 +79,31 @@ func TestHeard(t *testing.T) {
 	alone.Heard(event.GroupAdded{Group: "c"})
 	if changes, anew := alone.heard.take(); len(changes) > 0 || !anew {
 		t.Errorf("%d changes wait, anew %v", len(changes), anew)
+	}
+}
+
+// A Supervisor alone follows nothing until the first request, and then shows what has happened before.
+func TestFirstRequest(t *testing.T) {
+	d := newUnvisited(t, "[program:calm]\ncommand=PLAY idle\nstartsecs=0\n[program:victim]\ncommand=PLAY idle\nstartsecs=0\n")
+	d.sup.Start()
+	victim := func() process.Info {
+		p, _ := d.sup.Process(process.ParseNamespec("victim"))
+		return p.Info
+	}
+	if err := syscall.Kill(victim().PID, syscall.SIGKILL); err != nil {
+		t.Fatal(err)
+	}
+	supervisortest.Until(t, "it is back", func() bool { return victim().Restarts == 1 && victim().State == process.Running })
+	if d.current() != nil {
+		t.Fatal("there is a View before the first request")
+	}
+	var all Snapshot
+	d.get("/ui/api/snapshot", &all)
+	calm, back := all.Applications[0].Processes[0], all.Applications[1].Processes[0]
+	if calm.Starts != 1 || calm.Crashed || back.Starts != 2 || !back.Crashed || !strings.Contains(back.Why, "the last run ended with terminated by SIGKILL") {
+		t.Errorf("the processes are\n%+v\n%+v", calm, back)
+	}
+	if since := all.Applications[1].Since; since != back.At[0].Started {
+		t.Errorf("the application is up since %v, and its process since %v", since, back.At[0].Started)
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/history/usage"
 	"github.com/supvisors/supvisors/internal/node"
+	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/service"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/internal/supervisor/stats"
@@ -36,7 +37,6 @@ type Table interface {
 type Config struct {
 	Table      Table
 	Supervisor *supervisor.Supervisor
-	Started    <-chan struct{}  // is closed when a Supervisor alone has started its programs; may be nil
 	Node       *node.Node       // nil for a Supervisor alone
 	Options    cluster.Config   // of the Node
 	Statistics *stats.Collector // nil without a Node
@@ -65,8 +65,9 @@ type Look struct {
 type Dashboard struct {
 	cfg      Config
 	fixed    Cluster // what does not change
-	routes   *http.ServeMux
-	files    map[string]*asset
+	routes   func() *http.ServeMux
+	begin    func()        // is called before each request
+	begun    chan struct{} // closed when there is a View
 	heard    heard         // of a Supervisor alone
 	searches chan struct{} // one for each search in a log that works
 
@@ -84,8 +85,9 @@ type Dashboard struct {
 	showTimeout time.Duration // bounds the wait until what a job has done shows: its answer may be faster than the View
 }
 
-// New returns the dashboard of a node. It shows nothing new before Run.
-func New(cfg Config) (*Dashboard, error) {
+// New returns the dashboard of a node. It shows nothing new before Run. A member of a cluster follows it from the start, because the steps of a
+// sequence are kept nowhere else. A Supervisor alone begins with the first request.
+func New(cfg Config) *Dashboard {
 	if cfg.Node == nil {
 		return newDashboard(cfg, nil)
 	}
@@ -93,26 +95,23 @@ func New(cfg Config) (*Dashboard, error) {
 }
 
 // newDashboard returns the dashboard that begins with a View of a cluster, or without one for a Supervisor alone.
-func newDashboard(cfg Config, first *cluster.View) (*Dashboard, error) {
-	d := &Dashboard{cfg: cfg, heard: heard{wake: make(chan struct{}, 1)}, past: newHistory(cfg.Options.Core), stats: newGauges(cfg.Irix),
-		showTimeout: 2 * time.Second, searches: make(chan struct{}, maxSearches)}
+func newDashboard(cfg Config, first *cluster.View) *Dashboard {
+	d := &Dashboard{cfg: cfg, heard: heard{wake: make(chan struct{}, 1), ends: map[process.Namespec]process.Info{}}, past: newHistory(cfg.Options.Core),
+		stats: newGauges(cfg.Irix), stream: newStream(rand.Text()[:8]), begun: make(chan struct{}), showTimeout: 2 * time.Second,
+		searches: make(chan struct{}, maxSearches)}
 	d.fixed = Cluster{Name: cfg.Look.Name, Icon: cfg.Look.Icon, Version: cfg.Version, Clustered: first != nil}
-	if d.fixed.Clustered {
-		d.fixed.Starting, d.fixed.Conciliation = cfg.Options.Starting.String(), cfg.Options.Conciliation.String()
-		d.fixed.Failure = cfg.Options.Failure.String()
-	} else {
-		first = d.ownView(nil)
+	d.jobs, d.routes = newJobs(d), sync.OnceValue(d.newRoutes)
+	if first == nil {
+		launched := now()
+		d.begin = sync.OnceFunc(func() { d.beginAlone(launched) })
+		return d
 	}
-	d.view, d.told = first, first
+	d.fixed.Starting, d.fixed.Conciliation = cfg.Options.Starting.String(), cfg.Options.Conciliation.String()
+	d.fixed.Failure = cfg.Options.Failure.String()
+	d.view, d.told, d.begin = first, first, func() {}
 	d.past.take(first, now())
-	d.stream = newStream(rand.Text()[:8])
-	d.jobs = newJobs(d)
-	var err error
-	if d.files, err = findAssets(); err != nil {
-		return nil, err
-	}
-	d.routes = d.newRoutes()
-	return d, nil
+	close(d.begun)
+	return d
 }
 
 // now is the time in the documents.
@@ -121,7 +120,13 @@ func now() float64 { return float64(time.Now().UnixMicro()) / 1e6 }
 // Run follows the cluster until ctx ends.
 func (d *Dashboard) Run(ctx context.Context) {
 	defer d.jobs.wait()
+	defer d.stream.close()
 	d.jobs.open(ctx)
+	select {
+	case <-d.begun:
+	case <-ctx.Done():
+		return
+	}
 	var views <-chan *cluster.View // never ready for a Supervisor alone
 	if d.cfg.Node != nil {
 		watch := d.cfg.Node.Watch(viewQueue)
@@ -131,22 +136,16 @@ func (d *Dashboard) Run(ctx context.Context) {
 	flush := time.NewTimer(0)
 	defer flush.Stop()
 	pending := true
-	var due <-chan time.Time  // when to read the changes of a Supervisor alone while no page is open
-	starting := d.cfg.Started // nil when the start is over
+	var due <-chan time.Time // when to read the changes of a Supervisor alone while no page is open
 	for {
 		select {
-		case <-starting:
-			starting = nil
-			d.followAlone()
 		case v := <-views:
 			d.follow(v)
 		case <-d.heard.wake:
 			if d.stream.wanted() {
 				d.followAlone()
 			} else if due == nil && d.cfg.Supervisor.State() == supervisor.Running { // at the end, no page will be open
-				if due = time.After(gather); starting != nil { // thousands may be starting
-					due = time.After(time.Second)
-				}
+				due = time.After(gather)
 			}
 		case <-due:
 			due = nil
@@ -157,7 +156,6 @@ func (d *Dashboard) Run(ctx context.Context) {
 			d.flush()
 			continue
 		case <-ctx.Done():
-			d.stream.close()
 			return
 		}
 		if !pending && d.stream.wanted() {
@@ -357,5 +355,6 @@ func (d *Dashboard) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		refuse(w, http.StatusForbidden, "a page of another site must not do this")
 		return
 	}
-	d.routes.ServeHTTP(w, r)
+	d.begin()
+	d.routes().ServeHTTP(w, r)
 }

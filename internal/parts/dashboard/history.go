@@ -107,6 +107,26 @@ func (h *history) take(v *cluster.View, now float64) (n news) {
 	return n
 }
 
+// recall notes the past of a process that was not followed. end is its last one, nil for none.
+func (h *history) recall(is, end *cluster.ProcessInfo, starts int) {
+	ns := is.Namespec()
+	if starts > 0 {
+		h.starts[ns] = starts
+	}
+	if end != nil {
+		h.ends[ns] = ending(end)
+	}
+	if crashed(is) || is.State.IsRunning() && is.Restarts > 0 && end != nil && crashed(end) {
+		h.crashed[ns] = true
+	}
+	app := h.apps[ns.Group]
+	app.since = max(app.since, is.Start, is.Stop)
+	h.apps[ns.Group] = app
+}
+
+// crashed reports whether a process has just ended, and nobody wanted that.
+func crashed(info *cluster.ProcessInfo) bool { return failed(info) || info.State == process.Backoff }
+
 // taking is one look at a View.
 type taking struct {
 	*history
@@ -234,7 +254,7 @@ func (t *taking) process(about Moment, f cluster.Fact) {
 		t.ends[f.Process] = ending(is)
 	}
 	switch {
-	case failed(is) || is.State == process.Backoff:
+	case crashed(is):
 		t.crashed[f.Process] = true
 	case is.State == process.Stopping, is.State == process.Starting && !restarts(was):
 		delete(t.crashed, f.Process)

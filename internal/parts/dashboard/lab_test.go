@@ -63,11 +63,7 @@ func startLab(t *testing.T, rulesXML string, tune func(*cluster.Config), program
 	}
 	l := &lab{t: t, now: time.Unix(labWall, 0), seq: map[string]uint64{}, core: cluster.New(time.Unix(labWall, 0), cfg)}
 	l.core.Step(l.now, cluster.LocalTick{Tick: cluster.Tick{Wall: labWall}})
-	var err error
-	l.Dashboard, err = newDashboard(Config{Options: cfg, Rules: func() *rules.Set { return set }, Log: slog.New(slog.DiscardHandler)}, l.core.View())
-	if err != nil {
-		t.Fatal(err)
-	}
+	l.Dashboard = newDashboard(Config{Options: cfg, Rules: func() *rules.Set { return set }, Log: slog.New(slog.DiscardHandler)}, l.core.View())
 	return l
 }
 

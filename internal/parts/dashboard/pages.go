@@ -45,17 +45,17 @@ type content struct {
 	data, gzip []byte
 }
 
-// findAssets returns all that is embedded.
-func findAssets() (map[string]*asset, error) {
+// assets returns all that is embedded, by name.
+var assets = sync.OnceValue(func() map[string]*asset {
 	files := map[string]*asset{}
-	err := fs.WalkDir(embedded, "static", func(name string, entry fs.DirEntry, err error) error {
-		if err == nil && !entry.IsDir() {
+	_ = fs.WalkDir(embedded, "static", func(name string, entry fs.DirEntry, _ error) error { // an embedded folder can always be read
+		if !entry.IsDir() {
 			files[strings.TrimPrefix(name, "static/")] = &asset{mediaType(name), sync.OnceValues(func() (*content, error) { return readAsset(name) })}
 		}
-		return err
+		return nil
 	})
-	return files, err
-}
+	return files
+})
 
 func readAsset(name string) (*content, error) {
 	data, err := embedded.ReadFile(name)
@@ -90,13 +90,13 @@ func mediaType(name string) string {
 }
 
 // filesOf returns the names of the files with an extension, sorted.
-func (d *Dashboard) filesOf(extension string) []string {
-	return slices.DeleteFunc(slices.Sorted(maps.Keys(d.files)), func(name string) bool { return path.Ext(name) != extension })
+func filesOf(extension string) []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(assets())), func(name string) bool { return path.Ext(name) != extension })
 }
 
 // serveFile serves one of the files. Browsers ask each time whether it is still the same: its name does not change with a new version.
 func (d *Dashboard) serveFile(w http.ResponseWriter, r *http.Request) {
-	asset := d.files[r.PathValue("name")]
+	asset := assets()[r.PathValue("name")]
 	if asset == nil {
 		http.NotFound(w, r)
 		return
@@ -168,8 +168,8 @@ func (d *Dashboard) servePage(w http.ResponseWriter, r *http.Request) {
 	}
 	where := strings.TrimPrefix(r.URL.Path, "/ui/")
 	parts := strings.Split(where, "/")
-	p := page{Base: "./" + strings.Repeat("../", len(parts)), Title: "Cluster", Look: d.cfg.Look, Path: parts[0], Self: strings.TrimPrefix(r.URL.RequestURI(), "/"), All: ownOf(r).snapshot(d.Snapshot()), Modules: d.filesOf(".js"),
-		Styles:   d.filesOf(".css"),
+	p := page{Base: "./" + strings.Repeat("../", len(parts)), Title: "Cluster", Look: d.cfg.Look, Path: parts[0], Self: strings.TrimPrefix(r.URL.RequestURI(), "/"), All: ownOf(r).snapshot(d.Snapshot()), Modules: filesOf(".js"),
+		Styles:   filesOf(".css"),
 		ReadOnly: rpc.Permit(r.Context(), rpc.Act) != nil}
 	p.User, p.May = whoIs(r)
 	status := http.StatusOK

@@ -124,13 +124,13 @@ func TestAssets(t *testing.T) {
 		t.Fatalf("the shell names %q", named)
 	}
 	for _, m := range named {
-		if l.files[m[1]] == nil {
+		if assets()[m[1]] == nil {
 			t.Errorf("the shell names %s, which does not exist", m[1])
 		}
 	}
 	imports := regexp.MustCompile(`(?:from|import)\s*\(?\s*'(\.{1,2}/[^']+)'`)
 	raw, packed := 0, 0
-	for name, asset := range l.files {
+	for name, asset := range assets() {
 		file, err := asset.content()
 		if err != nil {
 			t.Fatal(err)
@@ -164,7 +164,7 @@ func TestAssets(t *testing.T) {
 			if up, ok := strings.CutPrefix(m[1], "../"); ok {
 				to = up
 			}
-			if strings.HasSuffix(name, ".js") && l.files[to] == nil {
+			if strings.HasSuffix(name, ".js") && assets()[to] == nil {
 				t.Errorf("%s imports %s, which does not exist", name, m[1])
 			}
 		}

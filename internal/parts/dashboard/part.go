@@ -19,7 +19,7 @@ type Part struct {
 }
 
 // Open implements daemon.Part.
-func (p *Part) Open(b *base.Base) (err error) {
+func (p *Part) Open(b *base.Base) error {
 	cfg := Config{Table: b.Table, Supervisor: b.Supervisor, MainLog: b.Log.Path, Version: build.Version, Log: b.Log.Logger, Look: Look(b.Look),
 		Rules: func() *rules.Set { return nil }}
 	if c := b.Cluster; c != nil {
@@ -28,13 +28,8 @@ func (p *Part) Open(b *base.Base) (err error) {
 		cfg.RulesRead = func() ([]string, []rules.Problem) { return c.Rules.Paths(), *c.Rules.Problems() }
 		cfg.Period, cfg.Irix = o.StatsPeriods[0], o.IrixMode
 	}
-	if b.Cluster == nil {
-		cfg.Started = b.Started
-	}
 	cfg.Usage, cfg.Rollouts = p.record(b), b.Service.Rollouts
-	if p.Dashboard, err = New(cfg); err != nil {
-		return err
-	}
+	p.Dashboard = New(cfg)
 	b.Handle("/ui", base.Site|base.Judges, p)
 	b.Handle("/ui/*", base.Site|base.Judges, p)
 	if b.Cluster == nil {

@@ -111,7 +111,7 @@ func (s shower) why(p *cluster.ProcessView, last *cluster.ProcessAt) string {
 	}
 	switch {
 	case last == nil:
-	case failed(last.Info) || last.Info.State == process.Backoff:
+	case crashed(last.Info):
 		if text := ending(last.Info); text != "" {
 			parts = append(parts, text+" on "+s.nick(last.Identifier))
 		}

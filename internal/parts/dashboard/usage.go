@@ -1,6 +1,7 @@
 package dashboard
 
 import (
+	"cmp"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -73,12 +74,12 @@ func (d *Dashboard) upElsewhere(before, v *cluster.View) {
 	if d.cfg.Usage == nil {
 		return
 	}
-	for _, app := range cluster.Different(before.Applications, v.Applications, byName) {
+	for was, app := range cluster.Different(before.Applications, v.Applications, byName) {
 		if app == nil {
 			continue
 		}
-		for _, p := range app.Processes {
-			if len(p.Running) > 0 && !slices.Contains(p.Running, v.Self.Identifier) {
+		for _, p := range cluster.Different(cmp.Or(was, &cluster.ApplicationView{}).Processes, app.Processes, byProcess) {
+			if p != nil && len(p.Running) > 0 && !slices.Contains(p.Running, v.Self.Identifier) {
 				d.cfg.Usage.Elsewhere(p.Namespec)
 			}
 		}

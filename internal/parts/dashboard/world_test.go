@@ -93,8 +93,17 @@ func (d *desk) Call(ctx context.Context, name string, params []any) (any, error)
 	return true, nil
 }
 
-// newAlone returns the dashboard of a Supervisor without a cluster.
+// newAlone returns the dashboard of a Supervisor without a cluster, which has followed it from its start.
 func newAlone(t *testing.T, programs string) *desk {
+	t.Helper()
+	d := newUnvisited(t, programs)
+	d.Dashboard.begin()
+	d.sup.Start()
+	return d
+}
+
+// newUnvisited returns the dashboard of a Supervisor that is not started, and has had no request.
+func newUnvisited(t *testing.T, programs string) *desk {
 	t.Helper()
 	d := &desk{t: t}
 	var board atomic.Pointer[Dashboard]
@@ -108,7 +117,6 @@ func newAlone(t *testing.T, programs string) *desk {
 	d.begin(Config{}, service.Deps{})
 	board.Store(d.Dashboard)
 	d.site = doortest.Serve(t, d)
-	d.sup.Start()
 	return d
 }
 
@@ -124,9 +132,7 @@ func (d *desk) begin(cfg Config, deps service.Deps) {
 	cfg.Table, cfg.Supervisor, cfg.Rules, cfg.MainLog, cfg.Version = d, d.sup.Supervisor, func() *rules.Set { return set }, d.sup.Log.Path, "1.2.3"
 	cfg.Usage = newUsage(d.t)
 	cfg.Look, cfg.Log = Look{Name: "My <cluster>", Styles: []string{"ui/mine.css"}}, slog.New(slog.DiscardHandler)
-	if d.Dashboard, err = New(cfg); err != nil {
-		d.t.Fatal(err)
-	}
+	d.Dashboard = New(cfg)
 	ctx, stop := context.WithCancel(context.Background())
 	ended := make(chan struct{})
 	go func() {

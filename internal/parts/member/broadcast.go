@@ -23,7 +23,7 @@ func (b *broadcast) newStatistics(base *base.Base) {
 	b.base = base
 	cfg, c := base.Config.Supvisors, base.Cluster
 	c.Collector = b.base.Workers.Add("Statistics")
-	c.Statistics = stats.New(stats.Config{Identifier: c.Options.Self, Host: cfg.HostStats, Process: cfg.ProcessStats,
+	c.Statistics = stats.New(stats.Config{Identifier: c.Options.Self, Host: cfg.HostStats, Process: cfg.ProcessStats, OnDemand: true,
 		Period: cfg.CollectingPeriod, Periods: cfg.StatsPeriods, Depth: cfg.StatsHisto,
 		Processes: b.base.Targets, Publish: b.sample, Logger: c.Log.Logger, Worker: c.Collector})
 }
@@ -63,6 +63,7 @@ func (b *broadcast) run(ctx context.Context) {
 	group.Go(func() { c.Collector.Supervise(ctx, c.Statistics.Run) })
 	group.Go(func() { b.feed.Run(ctx, c.Watch(base.ViewQueue)) })
 	for b.demand(ctx, true) {
+		c.Statistics.Wake()
 		peers, stop := context.WithCancel(ctx)
 		var following sync.WaitGroup
 		following.Go(func() { c.FollowSamples(peers, b.Publish) })

@@ -93,6 +93,7 @@ func (c *clusterNode) newNode() error {
 		Core: options, Withdrawn: b.Joining.Standing == cluster.Withdrawn || place.Removed, Stereotypes: b.Joining.Stereotypes, Ordered: b.Ordered,
 		Sent: c.decisions.sent, Forced: c.decisions.forced, Saved: c.saved, Gossip: g, Token: b.Cluster.Secret, Local: c.local, TLS: g.TLS,
 		End: c.end, Logger: b.Cluster.Log.Logger, Moved: c.moved, SaveTerm: c.saveTerm, ReadRules: b.Cluster.Rules.Reload,
+		SamplesAsked: func() { b.Cluster.Statistics.Wake() },
 	})
 	if err != nil {
 		return err

@@ -45,7 +45,7 @@ func exposed(t *testing.T) map[string]family {
 	t.Helper()
 	m := show(everything, silent())
 	m.ObserveRPC("xmlrpc", "supervisor.getState", time.Millisecond, 1)
-	gathered, err := m.registry.Gather()
+	gathered, err := m.Gather()
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -5,11 +5,13 @@ import (
 	"log/slog"
 	"net/http"
 	"strconv"
+	"sync"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/collectors"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
+	dto "github.com/prometheus/client_model/go"
 
 	"github.com/supvisors/supvisors/internal/node"
 	"github.com/supvisors/supvisors/internal/process/caller"
@@ -30,17 +32,18 @@ var buckets = []float64{.0005, .001, .005, .01, .05, .1, .5, 1, 5, 10, 60}
 // Config is what there is to be shown.
 type Config struct {
 	Supervisor *supervisor.Supervisor
-	Node       *node.Node            // nil for a plain Supervisor
-	Statistics *stats.Collector      // nil when nothing can be measured
-	Period     time.Duration         // the integration period of Statistics that is shown, the shortest one as a rule
-	Health     func() []health.Check // nil if there are no health checks
-	Version    string                // of the daemon
+	Node       *node.Node             // nil for a plain Supervisor
+	Statistics *stats.Collector       // nil when nothing can be measured
+	Period     time.Duration          // the integration period of Statistics that is shown, the shortest one as a rule
+	Health     func() []health.Check  // nil if there are no health checks
+	More       []prometheus.Collector // series of other parts
+	Version    string                 // of the daemon
 	Log        *slog.Logger
 }
 
 // Metrics is the daemon as Prometheus sees it. Its methods may be called from any goroutine.
 type Metrics struct {
-	registry  *prometheus.Registry
+	registry  func() *prometheus.Registry // made for the first scrape
 	log       *slog.Logger
 	durations *prometheus.HistogramVec
 	faults    *prometheus.CounterVec
@@ -48,24 +51,32 @@ type Metrics struct {
 }
 
 // New returns the metrics of a daemon.
-func New(cfg Config) *Metrics { return show(cfg.read, cfg.Log) }
+func New(cfg Config) *Metrics { return show(cfg.read, cfg.Log, cfg.More...) }
 
 // show returns the metrics of what read tells at each scrape.
-func show(read func() facts, log *slog.Logger) *Metrics {
-	m := &Metrics{registry: prometheus.NewRegistry(), log: log, confined: make(chan struct{}, maxScrapes)}
+func show(read func() facts, log *slog.Logger, more ...prometheus.Collector) *Metrics {
+	m := &Metrics{log: log, confined: make(chan struct{}, maxScrapes)}
 	row := table[rpcDuration]
 	m.durations = prometheus.NewHistogramVec(prometheus.HistogramOpts{Name: row.name, Help: row.help, Buckets: buckets}, row.labels)
 	row = table[rpcFaults]
 	m.faults = prometheus.NewCounterVec(prometheus.CounterOpts{Name: row.name, Help: row.help}, row.labels)
-	m.registry.MustRegister(newCollector(read), m.durations, m.faults, collectors.NewGoCollector(),
-		collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
+	m.registry = sync.OnceValue(func() *prometheus.Registry {
+		registry := prometheus.NewRegistry()
+		registry.MustRegister(newCollector(read), m.durations, m.faults, collectors.NewGoCollector(),
+			collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
+		registry.MustRegister(more...)
+		return registry
+	})
 	return m
 }
+
+// Gather implements prometheus.Gatherer.
+func (m *Metrics) Gather() ([]*dto.MetricFamily, error) { return m.registry().Gather() }
 
 // Handler serves GET /metrics, whatever the path is.
 func (m *Metrics) Handler() http.Handler {
 	// one bad series must not hide all others
-	scrape := promhttp.HandlerFor(m.registry, promhttp.HandlerOpts{ErrorLog: errorLog{m.log},
+	scrape := promhttp.HandlerFor(m, promhttp.HandlerOpts{ErrorLog: errorLog{m.log},
 		ErrorHandling: promhttp.ContinueOnError, MaxRequestsInFlight: maxScrapes})
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.Method != http.MethodGet && r.Method != http.MethodHead {

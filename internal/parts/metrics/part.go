@@ -13,16 +13,11 @@ type Part struct{}
 
 // Open implements daemon.Part.
 func (Part) Open(b *base.Base) error {
-	cfg := Config{Supervisor: b.Supervisor, Health: b.Health, Version: build.Version, Log: b.Log.Logger}
+	cfg := Config{Supervisor: b.Supervisor, Health: b.Health, More: b.Metrics(), Version: build.Version, Log: b.Log.Logger}
 	if c := b.Cluster; c != nil {
 		cfg.Node, cfg.Statistics, cfg.Period = c.Node, c.Statistics, b.Config.Supvisors.StatsPeriods[0]
 	}
 	m := New(cfg)
-	for _, c := range b.Metrics() {
-		if err := m.registry.Register(c); err != nil {
-			return err
-		}
-	}
 	b.OnCall(m.ObserveRPC)
 	scrape := m.Handler()
 	b.HandleAt(base.Login|base.Judges, func(l *base.Listener) (http.Handler, error) {
