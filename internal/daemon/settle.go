@@ -30,8 +30,9 @@ func newSettler() *settler {
 	s := &settler{limit: time.Now().Add(startLimit)}
 	s.timer = time.AfterFunc(quietTime, func() {
 		s.over.Store(true)
+		code := codePages() // first, as the search needs memory and code too
 		debug.FreeOSMemory()
-		dropCode()
+		dropPages(code)
 	})
 	return s
 }
@@ -50,28 +51,38 @@ func (s *settler) stop() {
 	}
 }
 
-// dropCode lets go of the pages of the program's file. What is needed of it comes back from the cache of the kernel, at a fault each; most of
-// it was needed once. An error leaves everything as it is.
-func dropCode() {
+// mapping is a range of addresses.
+type mapping struct{ begin, end uintptr }
+
+// codePages returns where the program's file is in memory, as it is on the disk. After an error there is nothing.
+func codePages() (all []mapping) {
 	self, err := os.Readlink("/proc/self/exe")
 	if err != nil {
-		return
+		return nil
 	}
 	maps, err := os.Open("/proc/self/smaps")
 	if err != nil {
-		return
+		return nil
 	}
 	defer maps.Close()
-	var begin, end uintptr
+	var m mapping
 	readOnly := false
 	for lines := bufio.NewScanner(maps); lines.Scan(); {
 		switch fields := strings.Fields(lines.Text()); {
 		case !strings.HasSuffix(fields[0], ":"): // the next mapping
-			_, err := fmt.Sscanf(fields[0], "%x-%x", &begin, &end)
+			_, err := fmt.Sscanf(fields[0], "%x-%x", &m.begin, &m.end)
 			readOnly = err == nil && fields[1][1] == '-' && strings.HasSuffix(lines.Text(), self)
 		case fields[0] == "Anonymous:" && fields[1] == "0" && readOnly:
 			// A build with -buildmode=pie has pages that the linker has written before they became read-only: they are not in the file.
-			_, _, _ = unix.Syscall(unix.SYS_MADVISE, begin, end-begin, unix.MADV_DONTNEED)
+			all = append(all, m)
 		}
+	}
+	return all
+}
+
+// dropPages lets go of pages of a file. What is needed again comes back from the cache of the kernel, at a fault each; most of it was needed once.
+func dropPages(all []mapping) {
+	for _, m := range all {
+		_, _, _ = unix.Syscall(unix.SYS_MADVISE, m.begin, m.end-m.begin, unix.MADV_DONTNEED) // an error leaves them as they are
 	}
 }

@@ -64,7 +64,7 @@ func TestChangedCode(t *testing.T) {
 	if err := unix.Mprotect(page, unix.PROT_READ); err != nil {
 		t.Fatal(err)
 	}
-	dropCode()
+	dropPages(codePages())
 	if got := string(page[:7]); got != "changed" {
 		t.Errorf("the page has %q", got)
 	}
