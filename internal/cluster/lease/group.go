@@ -10,6 +10,7 @@ import (
 
 	"go.etcd.io/raft/v3"
 	pb "go.etcd.io/raft/v3/raftpb"
+	"google.golang.org/protobuf/proto"
 )
 
 // keptEntries is how many applied entries stay in the log. A node that is further behind gets the ledger.
@@ -21,7 +22,7 @@ type group struct {
 	ledger
 	number, id uint64 // of the group, and of this node in it
 	node       *raft.RawNode
-	conf       pb.ConfState
+	conf       *pb.ConfState
 	applied    uint64
 	nicks      map[uint64]string           // of those that have sent something, for the time before the ledger has come
 	since      *time.Duration              // when this node first knew that the group had a majority; nil before
@@ -39,15 +40,15 @@ type sighting struct {
 
 // newGroup returns the group of its founder, or with an empty ledger that of a node which waits for the leader to send it.
 func newGroup(number, id uint64, founded ledger) *group {
-	g := &group{MemoryStorage: raft.NewMemoryStorage(), ledger: founded, number: number, id: id, nicks: map[uint64]string{}, seen: map[string]sighting{},
-		arrived: map[requestID]time.Duration{}, answered: map[uint64]time.Duration{}}
+	g := &group{MemoryStorage: raft.NewMemoryStorage(), ledger: founded, number: number, id: id, conf: new(pb.ConfState), nicks: map[uint64]string{},
+		seen: map[string]sighting{}, arrived: map[requestID]time.Duration{}, answered: map[uint64]time.Duration{}}
 	if founded.Members != nil {
 		for _, nick := range slices.Sorted(maps.Keys(founded.Members)) {
 			g.conf.Voters = append(g.conf.Voters, founded.Members[nick].ID)
 		}
 		g.applied = 1
-		must(g.ApplySnapshot(pb.Snapshot{Metadata: pb.SnapshotMetadata{ConfState: g.conf, Index: 1, Term: 1}}))
-		must(g.SetHardState(pb.HardState{Term: 1, Commit: 1}))
+		must(g.ApplySnapshot(g.snapshot(1, nil)))
+		must(g.SetHardState(&pb.HardState{Term: new(uint64(1)), Commit: new(g.applied)}))
 	}
 	var err error
 	g.node, err = raft.NewRawNode(&raft.Config{ID: id, ElectionTick: electionTicks, HeartbeatTick: heartbeatTicks, Storage: g, Applied: g.applied,
@@ -70,11 +71,15 @@ func must(err error) {
 }
 
 // Snapshot implements raft.Storage. It is made when a node needs it, so it has all members.
-func (g *group) Snapshot() (pb.Snapshot, error) {
+func (g *group) Snapshot() (*pb.Snapshot, error) {
 	term, err := g.Term(g.applied)
 	must(err)
 	data, err := json.Marshal(g.ledger)
-	return pb.Snapshot{Data: data, Metadata: pb.SnapshotMetadata{ConfState: g.conf, Index: g.applied, Term: term}}, err
+	return g.snapshot(term, data), err
+}
+
+func (g *group) snapshot(term uint64, data []byte) *pb.Snapshot {
+	return &pb.Snapshot{Data: data, Metadata: &pb.SnapshotMetadata{ConfState: proto.CloneOf(g.conf), Index: new(g.applied), Term: &term}}
 }
 
 func (g *group) leads() bool { return g.node.BasicStatus().RaftState == raft.StateLeader }
@@ -116,9 +121,9 @@ func (c *Core) advance() {
 			}
 		}
 		if !raft.IsEmptySnap(ready.Snapshot) {
-			g.ledger, g.conf, g.applied = ledger{}, ready.Snapshot.Metadata.ConfState, ready.Snapshot.Metadata.Index
+			g.ledger, g.conf, g.applied = ledger{}, ready.Snapshot.Metadata.ConfState, ready.Snapshot.Metadata.GetIndex()
 			must(json.Unmarshal(ready.Snapshot.Data, &g.ledger))
-			must(g.ApplySnapshot(pb.Snapshot{Metadata: ready.Snapshot.Metadata}))
+			must(g.ApplySnapshot(&pb.Snapshot{Metadata: ready.Snapshot.Metadata}))
 		}
 		must(g.Append(ready.Entries))
 		for _, e := range ready.Entries {
@@ -135,8 +140,8 @@ func (c *Core) advance() {
 		}
 		g.node.Advance(ready)
 		for _, m := range ready.Messages {
-			if m.Type == pb.MsgSnap { // if it is lost, the next heartbeat shows that
-				g.node.ReportSnapshot(m.To, raft.SnapshotFinish)
+			if m.GetType() == pb.MsgSnap { // if it is lost, the next heartbeat shows that
+				g.node.ReportSnapshot(m.GetTo(), raft.SnapshotFinish)
 			}
 		}
 		c.observe()
@@ -144,8 +149,8 @@ func (c *Core) advance() {
 }
 
 // decode returns the request of an entry; an empty one for the entries of raft itself.
-func decode(e pb.Entry) (q request) {
-	if e.Type == pb.EntryNormal && len(e.Data) > 0 {
+func decode(e *pb.Entry) (q request) {
+	if e.GetType() == pb.EntryNormal && len(e.Data) > 0 {
 		must(json.Unmarshal(e.Data, &q))
 	}
 	return q
@@ -164,17 +169,17 @@ func (c *Core) arrive(q request) {
 }
 
 // applyEntry applies what a majority has, and returns its request.
-func (c *Core) applyEntry(e pb.Entry) request {
+func (c *Core) applyEntry(e *pb.Entry) request {
 	g, q := c.group, decode(e)
-	if g.applied = e.Index; e.Type == pb.EntryNormal {
-		c.applyRequest(e.Index, &q)
+	if g.applied = e.GetIndex(); e.GetType() == pb.EntryNormal {
+		c.applyRequest(e.GetIndex(), &q)
 		return q
 	}
 	clear(g.answered)
 	c.stir()
-	var change pb.ConfChangeV2
-	must(change.Unmarshal(e.Data))
-	if g.conf = *g.node.ApplyConfChange(change); len(change.Context) > 0 {
+	change := new(pb.ConfChangeV2)
+	must(proto.Unmarshal(e.Data, change))
+	if g.conf = g.node.ApplyConfChange(change); len(change.Context) > 0 {
 		must(json.Unmarshal(change.Context, &g.Members))
 	}
 	return q

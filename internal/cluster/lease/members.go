@@ -9,6 +9,7 @@ import (
 	"time"
 
 	pb "go.etcd.io/raft/v3/raftpb"
+	"google.golang.org/protobuf/proto"
 )
 
 // Message goes from one node to another. It may be lost, repeated or late.
@@ -66,31 +67,31 @@ func (c *Core) Receive(now Time, m Message) {
 		}
 		return
 	}
-	var inner pb.Message
-	if inner.Unmarshal(m.Raft) != nil {
+	inner := new(pb.Message)
+	if proto.Unmarshal(m.Raft, inner) != nil {
 		return
 	}
-	if inner.To == c.spare && !c.hasMajority() {
+	if inner.GetTo() == c.spare && !c.hasMajority() {
 		c.join(m.Group, ledger{})
 	}
 	g := c.group
-	if g == nil || g.number != m.Group || g.id != inner.To {
+	if g == nil || g.number != m.Group || g.id != inner.GetTo() {
 		return
 	}
 	if g.since == nil {
-		g.nicks[inner.From] = m.From
+		g.nicks[inner.GetFrom()] = m.From
 	}
 	if g.node.Step(inner) != nil {
 		return
 	}
-	switch lead := g.node.BasicStatus().Lead; inner.Type {
+	switch lead := g.node.BasicStatus().Lead; inner.GetType() {
 	case pb.MsgApp, pb.MsgHeartbeat, pb.MsgSnap:
-		if lead == inner.From {
+		if lead == inner.GetFrom() {
 			c.heardLeader()
 		}
 	case pb.MsgAppResp, pb.MsgHeartbeatResp:
 		if lead == g.id {
-			c.heardFollower(inner.From)
+			c.heardFollower(inner.GetFrom())
 		}
 	}
 }
@@ -100,9 +101,9 @@ func (c *Core) join(number uint64, founded ledger) {
 	clear(c.hellos)
 }
 
-func (c *Core) sendRaft(m pb.Message) {
-	if to := c.group.nickOf(m.To); to != "" {
-		data, err := m.Marshal()
+func (c *Core) sendRaft(m *pb.Message) {
+	if to := c.group.nickOf(m.GetTo()); to != "" {
+		data, err := proto.Marshal(m)
 		must(err)
 		c.out.Send = append(c.out.Send, Message{To: to, From: c.cfg.Self, Group: c.group.number, Raft: data})
 	}
@@ -130,12 +131,12 @@ func (c *Core) admit() {
 			continue
 		}
 		next.ID = cmp.Or(next.ID, c.newID()) // see found
-		change := pb.ConfChangeV2{Changes: []pb.ConfChangeSingle{{Type: pb.ConfChangeAddLearnerNode, NodeID: next.ID}}}
+		change := &pb.ConfChangeV2{Changes: []*pb.ConfChangeSingle{{Type: new(pb.ConfChangeAddLearnerNode), NodeId: &next.ID}}}
 		if next.Voter {
-			change.Changes[0].Type = pb.ConfChangeAddNode
+			change.Changes[0].Type = new(pb.ConfChangeAddNode)
 		}
 		if was.ID != 0 && was.ID != next.ID {
-			change.Changes = append(change.Changes, pb.ConfChangeSingle{Type: pb.ConfChangeRemoveNode, NodeID: was.ID})
+			change.Changes = append(change.Changes, &pb.ConfChangeSingle{Type: new(pb.ConfChangeRemoveNode), NodeId: &was.ID})
 		}
 		if was.Voter && !next.Voter && len(g.conf.Voters) == 1 {
 			continue

@@ -137,10 +137,10 @@ func (c *Core) wake() time.Duration {
 
 // needless reports whether a message about committed renewals can be dropped. Only the owner must learn of the commit at once. The other nodes learn of it
 // with the next renewal, and the leader needs no receipt.
-func (g *group) needless(m pb.Message, committed []request) bool {
+func (g *group) needless(m *pb.Message, committed []request) bool {
 	if len(committed) == 0 || slices.ContainsFunc(committed, func(q request) bool { return !q.onlyRenews() }) {
 		return false
 	}
-	asked := slices.ContainsFunc(committed, func(q request) bool { return g.Members[q.Node].ID == m.To })
-	return m.Type == pb.MsgApp && len(m.Entries) == 0 && !asked || m.Type == pb.MsgAppResp && !m.Reject && m.Index == g.applied
+	asked := slices.ContainsFunc(committed, func(q request) bool { return g.Members[q.Node].ID == m.GetTo() })
+	return m.GetType() == pb.MsgApp && len(m.Entries) == 0 && !asked || m.GetType() == pb.MsgAppResp && !m.GetReject() && m.GetIndex() == g.applied
 }
