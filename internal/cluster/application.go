@@ -8,6 +8,10 @@ import (
 
 // refreshApplication derives the state and the operational status of an application from its processes.
 func (c *Core) refreshApplication(a *application) {
+	if c.gathers {
+		c.changed = appendNew(c.changed, a)
+		return
+	}
 	c.touchApplication(a)
 	if len(a.procs) == 0 {
 		a.state = ApplicationDeleted

@@ -3,6 +3,7 @@ package cluster
 import (
 	"fmt"
 	"testing"
+	"time"
 
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/testing/costtest"
@@ -90,18 +91,13 @@ func BenchmarkReport(b *testing.B) {
 
 // BenchmarkStartApplication is the start of 2,000 processes on a peer, from the request until the last one is RUNNING.
 func BenchmarkStartApplication(b *testing.B) {
-	names := make([]string, 2000)
-	for i := range names {
-		names[i] = fmt.Sprintf("shop:work_%04d", i)
-	}
 	costtest.Guard(b, costtest.Budget{Allocs: 160_000, Calls: 10}, func() {
-		l := operation(b, `<application name="shop"><programs><program pattern="work_"><identifiers>n3</identifiers><start_sequence>1</start_sequence>
-			</program></programs></application>`, nil, names...)
-		l.ask(StartApplication{Name: "shop"})
+		l, names := largeStart(b, 2000)
 		for _, name := range names {
+			l.now = l.now.Add(300 * time.Microsecond) // as long as a fork takes
 			l.process("n3", name, process.Starting, process.Running)
 		}
-		if l.c.starter.busy() {
+		if l.wait(gatherTime); l.c.starter.busy() {
 			b.Fatal("the start has not ended")
 		}
 	})

@@ -38,6 +38,8 @@ type Config struct {
 	WaitExitLimit time.Duration
 	// LockLimit ends the wait of the cluster's own jobs for an update lock; 0 waits for ever.
 	LockLimit time.Duration
+	// Many is the number of processes in an application, and of pairs of nodes, above which their events are gathered; 0 for the default.
+	Many      int
 	Rules     *rules.Set // nil when there is no rules file
 	Processes []ProcessInfo
 }
@@ -89,6 +91,10 @@ type Core struct {
 	toldState     State
 	recorded      uint64 // facts so far
 
+	concluded time.Time      // last
+	gathers   bool           // see Gathers
+	changed   []*application // by what was gathered
+
 	doubts map[process.Namespec]string // differences of the last comparison, see localProcesses
 
 	effects []Effect
@@ -118,15 +124,13 @@ func New(now time.Time, cfg Config) *Core {
 	return c
 }
 
-// Step takes one event into account and returns what must be done, in order. The slice belongs to the caller.
+// Step takes one event into account and returns what must be done, in order. The slice belongs to the caller. See NeedsTimer.
 func (c *Core) Step(now time.Time, ev Event) []Effect {
 	c.resume(now)
+	c.gathers = now.Before(c.concluded.Add(gatherTime)) && c.isRoutine(ev)
 	sights := c.sights
-	if c.apply(ev); !isTick(ev) || c.sights != sights || !c.atRest() {
-		c.settle()
-		c.shareModes()
-		c.recordModes()
-		c.answerPending()
+	if c.apply(ev); !c.gathers && (!isTick(ev) || c.sights != sights || !c.atRest()) {
+		c.conclude()
 	}
 	if c.ending != nil { // the peers have heard of it, and the clients have their answers
 		c.emit(*c.ending)
@@ -239,6 +243,9 @@ func (c *Core) apply(ev Event) {
 
 // Deadline returns the next time at which a Timer event is needed, and false when nothing is timed.
 func (c *Core) Deadline() (time.Time, bool) {
+	if c.gathers {
+		return c.concluded.Add(gatherTime), true
+	}
 	var at time.Time
 	earlier := func(t time.Time) {
 		// what is due already and did not change anything is looked at again with the next event

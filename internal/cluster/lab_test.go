@@ -61,6 +61,9 @@ func stopped(namespec string) ProcessInfo {
 
 func (l *lab) step(ev Event) []Effect {
 	l.t.Helper()
+	if l.c.NeedsTimer(ev) {
+		l.step(Timer{})
+	}
 	l.effects = l.c.Step(l.now, ev)
 	for _, e := range l.effects {
 		if log, ok := e.(Log); ok && log.Level == Critical {

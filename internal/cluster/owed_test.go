@@ -2,7 +2,6 @@ package cluster
 
 import (
 	"encoding/json"
-	"fmt"
 	"slices"
 	"testing"
 
@@ -11,15 +10,10 @@ import (
 
 // TestLongOwed: a peer knows at each moment what is still to be started, and is told bytes in proportion to the number of starts.
 func TestLongOwed(t *testing.T) {
-	names := make([]string, 1000)
-	for i := range names {
-		names[i] = fmt.Sprintf("shop:work_%03d", i)
-	}
-	l := operation(t, `<application name="shop"><programs><program pattern="work_"><identifiers>n3</identifiers><start_sequence>1</start_sequence>
-		</program></programs></application>`, nil, names...)
-	l.ask(StartApplication{Name: "shop"})
+	l, names := largeStart(t, 1000)
 	known, sent := l.c.Report().Modes, 0
 	for i, name := range names {
+		l.now = l.now.Add(gatherTime)
 		l.process("n3", name, process.Starting)
 		for _, e := range l.effects {
 			if share, is := e.(Share); is {

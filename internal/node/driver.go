@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"log/slog"
-	"slices"
 	"sync"
 	"time"
 
@@ -71,7 +70,7 @@ func (n *Node) Run(ctx context.Context) {
 		case <-n.inbox.wake:
 			n.takeIn(work)
 		case f := <-n.calls:
-			n.takeIn(work)
+			n.catchUp(work)
 			f(work)
 			if n.frozen {
 				return
@@ -92,32 +91,29 @@ func (n *Node) Run(ctx context.Context) {
 
 // takeIn lets the core take into account what has come so far. What a cluster said that the node has left is of no interest any more.
 func (n *Node) takeIn(work context.Context) {
-	events := n.inbox.take()
-	if n.membership.Load() == nil {
-		events = slices.DeleteFunc(events, needsMember)
-	}
-	for i, ev := range events {
-		effects := n.core.Step(time.Now(), ev)
-		if len(effects) > 0 || i == len(events)-1 || !isSight(ev) {
-			n.publish(work, effects)
+	for _, ev := range n.inbox.take() {
+		if n.membership.Load() != nil || !needsMember(ev) {
+			n.step(work, ev)
 		}
 	}
 }
 
-// isSight reports whether a peer only tells how it sees another node. Nodes that find each other tell that thousands of times, and it needs no View of
-// its own while more events wait.
-func isSight(ev cluster.Event) bool {
-	d, ok := ev.(cluster.PeerDelta)
-	return ok && d.Delta.Instance != nil
+// catchUp is takeIn, after which the core has concluded from all events.
+func (n *Node) catchUp(work context.Context) {
+	if n.takeIn(work); n.core.Gathers() {
+		n.step(work, cluster.Timer{})
+	}
 }
 
 // step lets the core take one event into account, publishes what it sees then, and has the effects carried out.
 func (n *Node) step(ctx context.Context, ev cluster.Event) {
-	n.publish(ctx, n.core.Step(time.Now(), ev))
-}
-
-func (n *Node) publish(ctx context.Context, effects []cluster.Effect) {
-	n.show(n.core.View())
+	if n.core.NeedsTimer(ev) {
+		n.step(ctx, cluster.Timer{})
+	}
+	effects := n.core.Step(time.Now(), ev)
+	if !n.core.Gathers() {
+		n.show(n.core.View())
+	}
 	for _, e := range effects {
 		n.carryOut(ctx, e)
 	}

@@ -56,7 +56,7 @@ func (n *Node) Freeze(ctx context.Context) (saved Saved, err error) {
 			defer time.AfterFunc(deliveryPatience, s.stop).Stop()
 		}
 		n.holding.Store(true)
-		for n.takeIn(work); len(n.peers) > 0; n.takeIn(work) { // an order that fails may lead to others
+		for n.catchUp(work); len(n.peers) > 0; n.catchUp(work) { // an order that fails may lead to others
 			for _, p := range n.endPeers(true) {
 				<-p.done
 			}

@@ -312,6 +312,9 @@ func (n *Node) checkTerms() {
 
 // checkStep holds after every step of a core.
 func (n *Node) checkStep() {
+	if n.core.Gathers() {
+		return
+	}
 	if n.w.revoked != nil {
 		n.checkRevoked()
 	}

@@ -259,14 +259,15 @@ const clocksOff = 1
 
 // obey asks the core of the receiver whether an order is to be carried out, and does it.
 func (n *Node) obey(o cluster.Order, from *Node, failed func(string, bool)) {
-	if n.core == nil {
+	received := cluster.OrderReceived{ID: 1, Order: o}
+	if n.prepare(received); n.core == nil {
 		failed("connection reset", true)
 		return
 	}
 	n.w.Steps++
 	term := n.modes.Term
 	var taken []cluster.Order
-	for _, e := range n.core.Step(n.clock(), cluster.OrderReceived{ID: 1, Order: o}) {
+	for _, e := range n.core.Step(n.clock(), received) {
 		switch e := e.(type) {
 		case cluster.Execute:
 			if o.Term < term {

@@ -63,7 +63,7 @@ func (s Crowd) Run() (*World, error) {
 		return nil, fmt.Errorf("%v", problems)
 	}
 	cfg := Config{Seed: s.Seed, Nodes: []string{"n1", "n2", "n3"}[:1+rnd.IntN(3)], OrderTime: time.Duration(1+rnd.IntN(600)) * time.Millisecond,
-		Core: cluster.Config{Rules: set, Strict: true, SyncTimeout: 15 * time.Second, Conciliation: rules.Senicide}}
+		Core: cluster.Config{Rules: set, Strict: true, SyncTimeout: 15 * time.Second, Conciliation: rules.Senicide, Many: 100}}
 	cfg.Core.Sync[rules.SyncStrict] = true
 	count := 1 + rnd.IntN(200)
 	for i := range count {

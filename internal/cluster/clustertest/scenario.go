@@ -25,6 +25,7 @@ type Sim struct {
 	Length time.Duration
 	// Upgrades has every so many steps of the world a node go on with what its Core has saved; 0 none.
 	Upgrades int
+	Many     int // as in cluster.Config
 	Quiet    bool
 }
 
@@ -78,7 +79,7 @@ type act struct {
 func (s Sim) plan() plan {
 	rnd := rand.New(rand.NewPCG(s.Seed, 2))
 	p := plan{quietTime: quietTime, upgrades: s.Upgrades, cfg: Config{Seed: s.Seed, Programs: Programs, Own: map[string]*cluster.Config{}, Core: cluster.Config{Rules: s.Rules, Strict: true,
-		SyncTimeout: 15 * time.Second, LockLimit: s.Length + longQuietTime, WaitExitLimit: 30 * time.Second}}}
+		SyncTimeout: 15 * time.Second, LockLimit: s.Length + longQuietTime, WaitExitLimit: 30 * time.Second, Many: s.Many}}}
 	core := &p.cfg.Core
 	for core.Conciliation == rules.ConciliationUser { // it leaves conflicts to the user
 		core.Conciliation = rules.ConciliationStrategy(rnd.IntN(6))

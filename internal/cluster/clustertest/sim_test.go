@@ -64,6 +64,19 @@ func TestSimulation(t *testing.T) {
 	}
 }
 
+// TestSimulationLarge plays random stories in which the nodes take each application and each cluster for a large one.
+func TestSimulationLarge(t *testing.T) {
+	t.Parallel()
+	for n := range uint64(*seeds) {
+		seed := *first + n
+		sim := newSim(t, 5*int(seed%2), seed)
+		sim.Many, sim.Upgrades = 1, 29
+		if _, err := sim.Run(); err != nil {
+			t.Fatalf("-first %d: %v\n%s", seed, err, shrink(sim))
+		}
+	}
+}
+
 // TestSimulationAgain plays stories that have failed once.
 func TestSimulationAgain(t *testing.T) {
 	for _, story := range []struct {

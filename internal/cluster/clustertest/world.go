@@ -460,10 +460,11 @@ func (n *Node) beat(run int) {
 
 // step gives one event to the core and carries its effects out.
 func (n *Node) step(ev cluster.Event) {
+	n.prepare(ev)
 	if n.core == nil || n.w.Violation != "" {
 		return
 	}
-	if n.w.Steps++; n.w.upgrades > 0 && n.w.Steps%n.w.upgrades == 0 {
+	if n.w.Steps++; n.w.upgrades > 0 && n.w.Steps%n.w.upgrades == 0 && !n.core.Gathers() {
 		n.upgrade()
 	}
 	for _, e := range n.core.Step(n.clock(), ev) {
@@ -480,6 +481,13 @@ func (n *Node) step(ev cluster.Event) {
 		n.lookSoon()
 	}
 	n.arm()
+}
+
+// prepare has the core conclude from what it has gathered, if the next event asks for that.
+func (n *Node) prepare(next cluster.Event) {
+	if n.core != nil && n.core.NeedsTimer(next) {
+		n.step(cluster.Timer{})
+	}
 }
 
 // arm schedules the next Timer event.

@@ -1,0 +1,47 @@
+package cluster
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/supvisors/supvisors/internal/process"
+)
+
+// largeStart returns a Master that has begun to start so many processes of shop on n3.
+func largeStart(t testing.TB, count int) (l *lab, names []string) {
+	for i := range count {
+		names = append(names, fmt.Sprintf("shop:work_%04d", i))
+	}
+	l = operation(t, `<application name="shop"><programs><program pattern="work_"><identifiers>n3</identifiers><start_sequence>1</start_sequence>
+		</program></programs></application>`, nil, names...)
+	l.ask(StartApplication{Name: "shop"})
+	return l, names
+}
+
+func TestGather(t *testing.T) {
+	orders := func(effects []Effect) int {
+		return len(matching(effects, func(e Effect) bool { _, is := e.(Send); return is }))
+	}
+	l, names := largeStart(t, defaultMany)
+	if l.process("n3", names[0], process.Starting); l.c.Gathers() || orders(l.effects) != 1 {
+		t.Errorf("a small application waits: %v", l.effects)
+	}
+
+	l, names = largeStart(t, defaultMany+1)
+	for _, name := range names[:3] {
+		if l.process("n3", name, process.Starting); !l.c.Gathers() || len(l.effects) > 0 {
+			t.Fatalf("%s is not gathered: %v", name, l.effects)
+		}
+	}
+	if at, _ := l.c.Deadline(); at != l.now.Add(gatherTime) {
+		t.Errorf("the deadline is in %s", at.Sub(l.now))
+	}
+	if effects := l.wait(gatherTime); orders(effects) != 3 || l.c.View().Application("shop").State != ApplicationStarting {
+		t.Errorf("the conclusion: %v", effects)
+	}
+
+	l.process("n3", names[0], process.Running)
+	if l.process("n3", names[0], process.Exited); l.c.Gathers() {
+		t.Error("a crash waits")
+	}
+}
