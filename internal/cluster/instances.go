@@ -10,8 +10,9 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// checkLimit is how long a node may take to send its first Report after gossip has seen it.
-const checkLimit = 10 * time.Second
+// checkLimit is how long a node may take to send its first Report after gossip has seen it. It gets as much again for each crowd of nodes, as
+// all of them may have asked for it at once.
+const checkLimit, crowd = 10 * time.Second, 20
 
 // node is a Supvisors instance as this one knows it. What the node tells about itself (epoch to tick) is only ever replaced by
 // what its stream brings.
@@ -149,7 +150,7 @@ func (c *Core) setInstance(n *node, s InstanceState) {
 		n.absence = Absence{}
 	}
 	if s == InstanceChecking {
-		n.checkBy, n.ended, n.ending = c.now.Add(checkLimit), false, nil
+		n.checkBy, n.ended, n.ending = c.now.Add(checkLimit*time.Duration(1+len(c.nodes)/crowd)), false, nil
 	}
 	if s != InstanceRunning && c.self.modes.Master == n.id.Identifier {
 		c.setMaster("")

@@ -19,7 +19,7 @@ import (
 const (
 	// silenceTimeout is how long a stream may say nothing before it is opened anew.
 	silenceTimeout = 3 * keepAlive
-	// answerTimeout bounds the wait for the beginning of an answer.
+	// answerTimeout bounds the wait for the beginning of an answer, in a small cluster.
 	answerTimeout = 5 * time.Second
 	// The pauses between attempts to open a stream double from the first to the last.
 	firstPause, lastPause = 100 * time.Millisecond, 5 * time.Second
@@ -82,12 +82,13 @@ func newFollower(cfg *Config, name, addr, epoch string, next uint64, out chan<- 
 
 // client returns a client for requests to the node at addr, whatever the URL says. A connection is for one request.
 func (c *Config) client(addr string) *http.Client {
+	patience := answerTimeout * time.Duration(c.crowding()) // a request that is given up and repeated only adds to the load
 	return &http.Client{
 		Transport: &http.Transport{
 			DialContext:       func(ctx context.Context, network, _ string) (net.Conn, error) { return c.Dial(ctx, network, addr) },
 			TLSClientConfig:   c.TLS.Clone(),
 			DisableKeepAlives: true, DisableCompression: true,
-			TLSHandshakeTimeout: answerTimeout, ResponseHeaderTimeout: answerTimeout,
+			TLSHandshakeTimeout: patience, ResponseHeaderTimeout: patience,
 			MaxResponseHeaderBytes: 64 << 10,
 		},
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
