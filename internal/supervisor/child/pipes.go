@@ -114,17 +114,16 @@ func inode(fd int) uint64 {
 
 // osChild is a real child. It implements Child.
 type osChild struct {
-	system  *System
-	sink    Sink
-	pid     int
-	fds     [3]int // the daemon's ends by Stream, -1 when closed
-	polled  [3]bool
-	widened [3]bool            // see System.widen
-	left    *left              // nil for a child of this process
-	parent  int                // who takes in its orphans
-	cgroup  string             // the folder of its own one, "" for none
-	seen    []leftover.Process // of seeTree
-	usage   syscall.Rusage     // when it has ended
+	system *System
+	sink   Sink
+	pid    int
+	fds    [3]int // the daemon's ends by Stream, -1 when closed
+	polled [3]bool
+	left   *left              // nil for a child of this process
+	parent int                // who takes in its orphans
+	cgroup string             // the folder of its own one, "" for none
+	seen   []leftover.Process // of seeTree
+	usage  syscall.Rusage     // when it has ended
 }
 
 func (c *osChild) PID() int { return c.pid }
@@ -181,20 +180,6 @@ func (c *osChild) watch(stream Stream, events uint32) error {
 // leastRead is what a read costs of the budget at least: a child that answers each short message at once must not keep its actor from other work.
 const leastRead = 256
 
-// A child that fills its pipe gets a wider one, so that it goes on while the daemon writes the log. The kernel gives one user 64 MiB for all pipes, and
-// only tiny ones after that. So few are wide at a time.
-const wideSize, maxWide = 256 << 10, 16
-
-// widen reports whether it counts the pipe among the wide ones.
-func (s *System) widen(fd int) bool {
-	if s.wide.Add(1) > maxWide {
-		s.wide.Add(-1)
-		return false
-	}
-	_, _ = unix.FcntlInt(uintptr(fd), unix.F_SETPIPE_SZ, wideSize) // after an error it stays as it is
-	return true
-}
-
 func (c *osChild) Read(stream Stream, budget int, f func([]byte)) (more bool, err error) {
 	fd := c.fds[stream]
 	if fd < 0 {
@@ -215,9 +200,6 @@ func (c *osChild) Read(stream Stream, budget int, f func([]byte)) (more bool, er
 		default:
 			f((*buf)[:n])
 			budget -= max(n, leastRead)
-			if n == readSize && !c.widened[stream] {
-				c.widened[stream] = c.system.widen(fd)
-			}
 		}
 	}
 	return true, nil
@@ -251,9 +233,6 @@ func (c *osChild) Close(stream Stream) {
 	}
 	if c.polled[stream] {
 		c.system.poller.remove(fd)
-	}
-	if c.widened[stream] {
-		c.system.wide.Add(-1)
 	}
 	c.fds[stream] = -1
 	unix.Close(fd)

@@ -7,7 +7,6 @@ import (
 	"math"
 	"os"
 	"sync"
-	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -23,8 +22,7 @@ type System struct {
 	reaper  *reaper
 	poller  *poller
 	refused *refusals
-	buffers sync.Pool    // of *[]byte, taken only while there is something to read
-	wide    atomic.Int32 // pipes, see widen
+	buffers sync.Pool // of *[]byte, taken only while there is something to read
 	workers workers
 	records *leftover.File
 	cgroups *cgroup.Groups
