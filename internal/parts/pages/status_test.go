@@ -14,6 +14,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor"
+	"github.com/supvisors/supvisors/rpc"
 )
 
 // Each state has its class and its actions; those that are not offered leave a hidden link in their place.
@@ -170,7 +171,11 @@ func BenchmarkStatus(b *testing.B) {
 		info := process.Info{Group: "q", Name: fmt.Sprint("p", i), State: process.Running, Start: time.Now()}
 		list = append(list, supervisor.Process{Info: info})
 	}
-	h := New(Config{Processes: func() []supervisor.Process { return list }})
+	table, err := rpc.NewTable()
+	if err != nil {
+		b.Fatal(err)
+	}
+	h := New(Config{Table: table, Processes: func() []supervisor.Process { return list }})
 	r := httptest.NewRequestWithContext(b.Context(), http.MethodGet, "/", nil)
 	for b.Loop() {
 		w := httptest.NewRecorder()
