@@ -75,7 +75,6 @@ func TestEditing(t *testing.T) {
 
 	t.Run("edit a program and undo it", func(t *testing.T) {
 		tb := open(t, "ada", "processes/mail/mail")
-		tb.until("the tabs have their place", `T.find('main', 'Last day')`)
 		took := tb.counting()
 		tb.click(".tabs a", "Configuration")
 		tb.until("it is as written", `T.find('main code', 'mail.ini:2') && T.find('.source > span', 'grün').innerText.startsWith('3') && T.find('.source', 's3cret') && !document.querySelector('main details:has(table)').open`)
@@ -97,6 +96,23 @@ func TestEditing(t *testing.T) {
 		tb.until("it is undone", `T.find(`+quote(button)+`, 'Edit') && !T.find('.source', 'startsecs')`)
 		holds(t, mail, mailFile)
 		tb.calm()
+	})
+
+	t.Run("an update leaves the editor open", func(t *testing.T) {
+		everywhere := func(method string) {
+			for _, n := range w.nodes {
+				(&host{w: w, site: strings.Replace(n.site, "//", "//ada:pw@", 1)}).must(method, "loose")
+			}
+		}
+		tb := open(t, "ada", "processes/loose/loose?tab=config")
+		tb.click(button, "Edit")
+		get[bool](tb, `(window.stayed = T.when(() => !T.find('nav a', 'loose') && [!!T.find('main textarea')], 100000), true)`)
+		everywhere("supervisor.removeProcessGroup")
+		if !get[bool](tb, `window.stayed.then((v) => v[0])`) {
+			t.Error("the editor closes as soon as the group is removed")
+		}
+		tb.until("the page follows", `T.find('main .empty', 'There is no process of this name')`)
+		everywhere("supervisor.addProcessGroup")
 	})
 
 	t.Run("the cluster starts its own again", func(t *testing.T) {

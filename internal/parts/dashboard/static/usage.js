@@ -98,13 +98,14 @@ function Uptime({ name, steps, times }) {
     ${parts.map(({ kind, i, n }) => (kind === 'missed' || kind === 'both') && html`<g><title>${`missed at ${time(times[i])}`}</title>${bar('r3', 5, i, Math.max(n, least))}</g>`)}</svg>`;
 }
 
-// Available is the last day of one program.
+// Available is the last day of one program. It holds its place until the nodes answer, so that the buttons below it do not move.
 export function Available({ name }) {
-  const { past } = usePast([name], 86400);
-  if (!past) return null;
+  const { past, error } = usePast([name], 86400);
+  const row = (bar, text) => html`<div class="row minor"><span class="n muted">Last day</span>${bar}<span class="n share">${text}</span></div>`;
+  if (!past) return error === undefined ? row(html`<span class="uptime" />`) : null;
   const { steps } = past.programs[0];
   const { share, missed } = availability(steps);
-  return html`<div class="row minor"><span class="n muted">Last day</span><${Uptime} name=${name} steps=${steps} times=${past.times} /><span class="n">${share}${missed && `, missed for ${missed}`}</span></div>`;
+  return row(html`<${Uptime} name=${name} steps=${steps} times=${past.times} />`, html`${share}${missed && `, missed for ${missed}`}`);
 }
 
 // Values are those of the curves and bars as a table, in no more than 24 times.

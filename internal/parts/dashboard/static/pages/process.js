@@ -1,4 +1,5 @@
 // A process: its state with the reason, and its log, statistics, history and configuration.
+import { useLayoutEffect, useReducer, useRef } from '../vendor/standalone.module.js';
 import { html, Act, Empty, Failure, Head, Icon, State, Since, Tabs, NodeLink, AppLink, Nothing, names, processPath, useFetch } from '../ui.js';
 import { useStore, node, process, state } from '../store.js';
 import { path } from '../router.js';
@@ -15,9 +16,22 @@ import { Runs, RunStrip } from '../runs.js';
 import { useHistory } from './nodes.js';
 import { began, crashed, description } from './processes.js';
 
+// useProcess keeps a process for a second after it has gone. An update removes and adds it, and must not close what a reader has open.
+function useProcess(group, name) {
+  const p = process(`${group}:${name}`) || process(name);
+  const last = useRef();
+  const [, again] = useReducer((n) => n + 1, 0);
+  if (p) last.current = { p, group, name };
+  useLayoutEffect(() => {
+    const timer = !p && setTimeout(() => { last.current = null; again(); }, 1000);
+    return () => clearTimeout(timer);
+  }, [!p]);
+  return last.current?.group === group && last.current.name === name ? last.current.p : null;
+}
+
 export function ProcessPage({ args: [group, name = group], query }) {
   useStore('cluster');
-  const p = process(`${group}:${name}`) || process(name);
+  const p = useProcess(group, name);
   return p ? html`<${Process} p=${p} group=${group} query=${query} />` : html`<${Nothing} what="process" name=${name} href="ui/processes" />`;
 }
 
