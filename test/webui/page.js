@@ -16,6 +16,15 @@ window.T = {
     const hit = document.elementFromPoint(x, y);
     return hit && (e.contains(hit) || hit.contains(e)) ? { x, y } : null;
   },
+  // aim is point, and stops the next click if the page moves and it hits another element. T.missed tells whether it did.
+  aim: (e) => {
+    const at = T.point(e);
+    if (!at) return null;
+    const hit = document.elementFromPoint(at.x, at.y);
+    T.hits = (target) => target === hit || e.contains(target);
+    T.missed = false;
+    return at;
+  },
   // when resolves to what f returns as soon as it is true; to null when it takes too long.
   when: (f, ms) => new Promise((resolve) => {
     const end = (v) => { observer.disconnect(); clearInterval(timer); clearTimeout(limit); resolve(v); };
@@ -28,3 +37,11 @@ window.T = {
   }),
   clock: () => performance.timeOrigin + performance.now(),
 };
+for (const type of ['pointerdown', 'mousedown', 'pointerup', 'mouseup', 'click']) {
+  addEventListener(type, (event) => {
+    if (!T.hits) return;
+    T.missed ||= !T.hits(event.target);
+    if (T.missed) { event.preventDefault(); event.stopImmediatePropagation(); }
+    if (type === 'click') T.hits = null;
+  }, true);
+}

@@ -177,11 +177,18 @@ func (tb *tab) click(css, text string) {
 	tb.clickOn(fmt.Sprintf("T.find(%s, %s)", quote(css), quote(text)))
 }
 
+// clickOn clicks on an element, and again if the page has moved between the aim and the click.
 func (tb *tab) clickOn(expression string) {
 	tb.t.Helper()
-	at := wait[struct{ X, Y float64 }](tb, "there is something to click on", "T.point("+expression+")")
 	tb.clicks++
-	tb.do(chromedp.MouseClickXY(at.X, at.Y))
+	until(tb.t, "a click hits", func() string {
+		at := wait[struct{ X, Y float64 }](tb, "there is something to click on", "T.aim("+expression+")")
+		tb.do(chromedp.MouseClickXY(at.X, at.Y))
+		if missed, _ := evaluate[bool](tb, "(T.hits = null, !!T.missed)"); missed { // an error means that the click has led to another page
+			return expression
+		}
+		return ""
+	})
 }
 
 // deed clicks on a button in the row of a process.
