@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"slices"
 	"strconv"
 )
 
@@ -78,22 +79,23 @@ func (w *Writer) shift() error {
 		defer w.compressor.renames.Unlock()
 	}
 	h := History{path: w.path}
-	for i := w.backups - 1; i >= 0; i-- {
-		for _, packed := range []bool{false, true} {
-			if packed && (i == 0 || w.compressor == nil && !h.isMarked(i)) {
-				continue
-			}
-			to := File{number: i + 1, packed: packed}
-			err := os.Rename(h.name(File{number: i, packed: packed}), h.name(to))
-			if errors.Is(err, fs.ErrNotExist) {
-				continue
-			}
-			if err != nil {
-				return err
-			}
-			if to.packed = !packed; i+1 == w.backups && (packed || w.compressor != nil || h.isMarked(i+1)) {
-				_ = os.Remove(h.name(to)) // the oldest one, which is there rarely in this form
-			}
+	for f := range h.look { // and not each number up to backups, which may be huge
+		if f.number >= w.backups {
+			break
+		}
+		if !f.packed || f.number > 0 && (w.compressor != nil || f.marked) {
+			h.files = append(h.files, f)
+		}
+	}
+	for _, f := range slices.Backward(h.files) {
+		to := File{number: f.number + 1, packed: f.packed}
+		if err := os.Rename(h.name(f), h.name(to)); errors.Is(err, fs.ErrNotExist) {
+			continue
+		} else if err != nil {
+			return err
+		}
+		if to.packed = !f.packed; to.number == w.backups && (f.packed || w.compressor != nil || h.isMarked(to.number)) {
+			_ = os.Remove(h.name(to)) // the oldest one, which is there rarely in this form
 		}
 	}
 	return nil

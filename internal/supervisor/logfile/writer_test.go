@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"math"
 	"os"
 	"path/filepath"
 	"strings"
@@ -71,6 +72,7 @@ func TestRotation(t *testing.T) {
 		{2, 2, "aa bb cc dd e", "log=e log.1=dd log.2=cc", 4},
 		{2, 1, "aa bb cc", "log= log.1=cc", 3},
 		{2, 0, "aa bb c", "log=c", 2},
+		{2, math.MaxInt32, "aa bb", "log= log.1=bb log.2=aa", 2}, // takes no longer than with 2
 		{2, -1, "aa", "log=", 1},
 		{2, 10, "a b c d e f g h i j k l m n o p q r s t u v w x",
 			"log= log.1=wx log.10=ef log.2=uv log.3=st log.4=qr log.5=op log.6=mn log.7=kl log.8=ij log.9=gh", 12},
@@ -101,6 +103,20 @@ func TestRotationCountsWhatIsThere(t *testing.T) {
 	}
 	write(t, w, "b")
 	if got := content(t, folder); got != "log= log.1=old-ab" {
+		t.Error(got)
+	}
+}
+
+func TestRotationKeepsHoles(t *testing.T) {
+	folder := t.TempDir()
+	path := filepath.Join(folder, "log")
+	w := newWriter(t, path, 1, 100)
+	write(t, w, "a", "b", "c")
+	if err := os.Remove(path + ".2"); err != nil {
+		t.Fatal(err)
+	}
+	write(t, w, "d")
+	if got := content(t, folder); got != "log= log.1=d log.2=c log.4=a" {
 		t.Error(got)
 	}
 }
