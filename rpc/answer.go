@@ -12,10 +12,13 @@ import (
 	"unicode/utf8"
 )
 
-// pieceSize is how much of a long document is written at once, in bytes; stall is how long a client may take for it.
+// pieceSize is how much of a long document is written at once, in bytes; stall is how long a client may take for it. For a client that takes a piece
+// promptly, the next one is four times as large, up to maxPiece.
 const (
 	pieceSize = 64 << 10
+	maxPiece  = 1 << 20
 	stall     = time.Minute
+	promptly  = 5 * time.Millisecond
 )
 
 // shortSize is how large a document may be that waits in the buffer of the server until the handler has returned.
@@ -27,12 +30,15 @@ const maxWhole = 4 << 20
 // Write sends a client a part of its answer and returns when it is on its way. A client that takes nothing for a minute is given up.
 func Write(w http.ResponseWriter, data []byte) error {
 	out := http.NewResponseController(w)
-	for len(data) > 0 {
-		piece := data[:min(len(data), pieceSize)]
+	for size := pieceSize; len(data) > 0; {
+		piece, begin := data[:min(len(data), size)], time.Now()
 		data = data[len(piece):]
-		_ = out.SetWriteDeadline(time.Now().Add(stall)) // a writer that knows no deadlines has none to set: the recorder of a test
+		_ = out.SetWriteDeadline(begin.Add(stall)) // a writer that knows no deadlines has none to set: the recorder of a test
 		if _, err := w.Write(piece); err != nil {
 			return err
+		}
+		if size = min(4*size, maxPiece); time.Since(begin) > promptly {
+			size = pieceSize
 		}
 	}
 	err := out.Flush()

@@ -221,3 +221,30 @@ func TestReserve(t *testing.T) {
 		}
 	})
 }
+
+// paced is a client that takes some time for each piece, and notes their sizes in KiB.
+type paced struct {
+	http.ResponseWriter
+	pauses []time.Duration // for the first pieces
+	sizes  []int
+}
+
+func (p *paced) Write(piece []byte) (int, error) {
+	if i := len(p.sizes); i < len(p.pauses) {
+		time.Sleep(p.pauses[i])
+	}
+	p.sizes = append(p.sizes, len(piece)>>10)
+	return len(piece), nil
+}
+
+func TestPiecesFollowThePaceOfTheClient(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		client := &paced{pauses: []time.Duration{time.Second, 0, time.Second}}
+		if err := Write(client, make([]byte, 2752<<10)); err != nil {
+			t.Fatal(err)
+		}
+		if want := []int{64, 64, 256, 64, 256, 1024, 1024}; !slices.Equal(client.sizes, want) {
+			t.Errorf("the pieces have %v KiB, want %v", client.sizes, want)
+		}
+	})
+}

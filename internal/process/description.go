@@ -12,7 +12,7 @@ const dayTime = "Jan 02 03:04 PM"
 // Description returns the free text of getProcessInfo and supervisorctl status: "pid 12, uptime 0:00:05", the reason of a
 // start that went wrong, or when the process stopped or runs next, in the time zone loc. Like Supervisor it counts whole seconds of the
 // wall clock, so that it agrees with the fields start and now.
-func (i Info) Description(now time.Time, loc *time.Location) string {
+func (i *Info) Description(now time.Time, loc *time.Location) string {
 	switch i.State {
 	case Running:
 		b := strconv.AppendInt([]byte("pid "), int64(i.PID), 10)
@@ -46,7 +46,7 @@ func (i Info) Description(now time.Time, loc *time.Location) string {
 	return ""
 }
 
-func (i Info) nextRun(loc *time.Location) string {
+func (i *Info) nextRun(loc *time.Location) string {
 	text := "next run " + i.NextRun.In(loc).Format(dayTime)
 	if i.RunsOn != "" {
 		text += " on " + i.RunsOn

@@ -52,7 +52,7 @@ func TestLeft(t *testing.T) {
 			if info := s.m.Info(); info.PID != 7 && (info.Left || info.Restarts > 0 && !c.keep || info.ExitStatus > 0) {
 				t.Errorf("%+v", info)
 			}
-			if text := (Info{State: Stopping, Left: true}).Description(epoch, time.UTC); !strings.Contains(text, "killed") {
+			if text := (&Info{State: Stopping, Left: true}).Description(epoch, time.UTC); !strings.Contains(text, "killed") {
 				t.Errorf("it is described as %q", text)
 			}
 		})

@@ -30,7 +30,7 @@ type ProcessInfo struct {
 	Description   string `xmlrpc:"description"`
 }
 
-func newProcessInfo(i process.Info, now time.Time) ProcessInfo {
+func newProcessInfo(i *process.Info, now time.Time) ProcessInfo {
 	return ProcessInfo{
 		Name: i.Name, Group: i.Group, Start: epoch(i.Start), Stop: epoch(i.Stop), Now: epoch(now),
 		State: int(i.State), StateName: i.State.String(), SpawnErr: i.SpawnErr, ExitStatus: i.ExitStatus,
@@ -135,12 +135,12 @@ func (p *programs) getProcessInfo(_ context.Context, a rpc.Args) (any, error) {
 	if err != nil {
 		return nil, about(a.String(0), err)
 	}
-	return newProcessInfo(proc.Info, time.Now()), nil
+	return newProcessInfo(&proc.Info, time.Now()), nil
 }
 
 func (p *programs) getAllProcessInfo(context.Context, rpc.Args) (any, error) {
 	now := time.Now()
-	return supervisor.Infos(p.sup, func(i process.Info) ProcessInfo { return newProcessInfo(i, now) }), nil
+	return supervisor.Infos(p.sup, func(i *process.Info) ProcessInfo { return newProcessInfo(i, now) }), nil
 }
 
 func (p *programs) getAllConfigInfo(context.Context, rpc.Args) (any, error) {

@@ -34,11 +34,11 @@ func (s *Supervisor) Identifier() string { return s.daemon.Identifier }
 func (s *Supervisor) Processes() []Process { return processes(s.current.Load().lexical()) }
 
 // Infos returns what f makes of each process, in the order of Processes, without a list of them in between.
-func Infos[T any](s *Supervisor, f func(process.Info) T) []T {
+func Infos[T any](s *Supervisor, f func(*process.Info) T) []T {
 	list := s.current.Load().lexical()
 	all := make([]T, len(list))
 	for i, m := range list {
-		all[i] = f(m.Info())
+		all[i] = f(m.Shared())
 	}
 	return all
 }

@@ -34,6 +34,9 @@ func (a *Actor) publish(info process.Info) {
 // Info returns the process as it is now. It never waits.
 func (a *Actor) Info() process.Info { return a.latest.Load().info }
 
+// Shared returns the latest Info without copying it. The caller must not change it.
+func (a *Actor) Shared() *process.Info { return &a.latest.Load().info }
+
 // PID returns the pid in the latest Info.
 func (a *Actor) PID() int { return a.latest.Load().info.PID }
 
