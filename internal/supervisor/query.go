@@ -38,7 +38,7 @@ func Infos[T any](s *Supervisor, f func(*process.Info) T) []T {
 	list := s.current.Load().lexical()
 	all := make([]T, len(list))
 	for i, m := range list {
-		all[i] = f(m.Shared())
+		m.Look(func(info *process.Info) { all[i] = f(info) })
 	}
 	return all
 }

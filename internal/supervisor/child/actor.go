@@ -118,7 +118,8 @@ type Actor struct {
 	outbox  atomic.Pointer[message] // the newest of those that wait, see Send
 	mailbox mailbox
 	begin   sync.Once
-	latest  atomic.Pointer[snapshot]
+
+	published published
 }
 
 // New returns the actor of one process, for Begin. It fails only if it cannot take over a saved child.
@@ -130,7 +131,7 @@ func New(cfg Config) (*Actor, error) {
 			return nil, err
 		}
 	}
-	a.latest.Store(newSnapshot(a.info()))
+	a.published.info = a.info()
 	return a, nil
 }
 

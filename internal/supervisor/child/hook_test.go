@@ -68,7 +68,7 @@ func TestCommandsAround(t *testing.T) {
 			t.Errorf("post_stop got %q", after.Env)
 		}
 		s.start() // waits for post_stop
-		if got := s.Shared().Description(time.Now(), time.UTC); got != "waiting for post_stop" {
+		if got := new(s.Info()).Description(time.Now(), time.UTC); got != "waiting for post_stop" {
 			t.Errorf("the start says %q", got)
 		}
 		after.exit(0)

@@ -2,46 +2,82 @@ package child
 
 import (
 	"context"
+	"sync"
+	"weak"
 
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// snapshot is one Info in the chain of all that were published. next is valid once ready is closed.
+// published is the current Info of a process. mu is held only to read or to replace it.
+type published struct {
+	mu   sync.Mutex
+	info process.Info
+	last weak.Pointer[snapshot] // the end of the chain, as long as a Watch holds some part of it
+}
+
+// snapshot is one Info in the chain of those that were published since a Watch began. next is valid once ready is closed.
 type snapshot struct {
 	info  process.Info
 	next  *snapshot
 	ready chan struct{}
 }
 
-func newSnapshot(info process.Info) *snapshot {
-	return &snapshot{info: info, ready: make(chan struct{})}
+// extend returns a new end of the chain; mu is held.
+func (p *published) extend() *snapshot {
+	s := &snapshot{info: p.info, ready: make(chan struct{})}
+	p.last = weak.Make(s)
+	return s
 }
 
 // publish makes info the current one. Only the actor calls it.
 func (a *Actor) publish(info process.Info) {
-	last := a.latest.Load()
-	if last.info == info {
+	p := &a.published
+	before := p.info
+	if before == info {
 		return
 	}
-	last.next = newSnapshot(info)
-	a.latest.Store(last.next)
-	close(last.ready)
+	p.mu.Lock()
+	p.info = info
+	if last := p.last.Value(); last != nil {
+		last.next = p.extend()
+		close(last.ready)
+	}
+	p.mu.Unlock()
 	if a.cfg.Shown != nil {
-		a.cfg.Shown(last.info, info)
+		a.cfg.Shown(before, info)
 	}
 }
 
-// Info returns the process as it is now. It never waits.
-func (a *Actor) Info() process.Info { return a.latest.Load().info }
+// Look calls f with the process as it is now. f must not wait, call the Actor or keep the pointer.
+func (a *Actor) Look(f func(*process.Info)) {
+	a.published.mu.Lock()
+	defer a.published.mu.Unlock()
+	f(&a.published.info)
+}
 
-// Shared returns the latest Info without copying it. The caller must not change it.
-func (a *Actor) Shared() *process.Info { return &a.latest.Load().info }
+// Info returns the process as it is now. It never waits for the actor.
+func (a *Actor) Info() (info process.Info) {
+	a.Look(func(i *process.Info) { info = *i })
+	return info
+}
 
 // PID returns the pid in the latest Info.
-func (a *Actor) PID() int { return a.latest.Load().info.PID }
+func (a *Actor) PID() (pid int) {
+	a.Look(func(i *process.Info) { pid = i.PID })
+	return pid
+}
 
-// Watch returns a view of the process that sees everything that becomes of it from now on. It never waits.
-func (a *Actor) Watch() *Watch { return &Watch{at: a.latest.Load(), quit: a.mailbox.quit} }
+// Watch returns a view of the process that sees everything that becomes of it from now on. It never waits for the actor.
+func (a *Actor) Watch() *Watch {
+	p := &a.published
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	at := p.last.Value()
+	if at == nil {
+		at = p.extend()
+	}
+	return &Watch{at: at, quit: a.mailbox.quit}
+}
 
 // Watch follows one process step by step and misses none. It belongs to one goroutine and needs no closing.
 type Watch struct {

@@ -1,0 +1,31 @@
+package child
+
+import (
+	"runtime"
+	"testing"
+
+	"github.com/supvisors/supvisors/internal/process"
+)
+
+// Steps are kept while a Watch may ask for them, and no longer.
+func TestStepsAreKeptOnlyForAWatch(t *testing.T) {
+	a := &Actor{}
+	step := func() { a.publish(process.Info{PID: a.PID() + 1}) }
+	w := a.Watch()
+	for range 3 {
+		runtime.GC()
+		step()
+	}
+	for want := 1; want <= 3; want++ {
+		if info, err := w.Next(t.Context()); err != nil || info.PID != want {
+			t.Fatalf("step %d has pid %d, error %v", want, info.PID, err)
+		}
+	}
+	runtime.GC()
+	if n := testing.AllocsPerRun(100, step); n > 0 {
+		t.Errorf("a step without a Watch takes %v allocations", n)
+	}
+	if got := a.Watch().Info().PID; got != a.PID() {
+		t.Errorf("a new Watch begins with pid %d, want %d", got, a.PID())
+	}
+}
