@@ -57,6 +57,11 @@ func (p *proc) shown() process.State {
 
 func (p *proc) runsOn(n *node) bool { return p.state.IsRunning() && slices.Contains(p.running, n) }
 
+// restarting reports whether a node stops the process in order to start it again.
+func (p *proc) restarting() bool {
+	return slices.ContainsFunc(p.running, func(n *node) bool { return p.infos[n].restarting() })
+}
+
 // up returns the nodes where the process is up and not about to end.
 func (p *proc) up() []*node {
 	return slices.DeleteFunc(slices.Clone(p.running), func(n *node) bool { return !p.infos[n].State.IsRunning() })
@@ -166,21 +171,23 @@ func (c *Core) setInfo(p *proc, n *node, info *ProcessInfo) {
 func (c *Core) processEvent(n *node, info *ProcessInfo) {
 	p := c.find(info.Namespec())
 	known := p != nil && p.infos[n] != nil
-	var before process.State
-	var waited bool
+	before := &ProcessInfo{}
 	if known {
-		before, waited = p.infos[n].State, p.infos[n].Needy
+		before = p.infos[n]
 	}
 	p = c.storeProcess(n, info)
-	if known && before == info.State {
-		if waited || info.Needy { // its deadline depends on that
+	if known && before.State == info.State {
+		if before.Needy || info.Needy { // its deadline depends on that
 			c.jobEvent(p, n)
+		}
+		if n.endsWithNode(before, info) {
+			c.loseAtEnd(p)
 		}
 		return
 	}
 	p.heard = c.now
 	c.withdraw(p)
-	if info.State.IsRunning() && !before.IsRunning() {
+	if info.State.IsRunning() && !before.State.IsRunning() {
 		c.notLost(p) // whoever has started it
 		c.notDone(p)
 	}
@@ -189,11 +196,15 @@ func (c *Core) processEvent(n *node, info *ProcessInfo) {
 	}
 	switch {
 	case n.endsWithNode(before, info):
-		if len(p.up()) == 0 && !c.state().closing() {
-			c.lose(p)
-		}
+		c.loseAtEnd(p)
 	case info.crashed() && len(p.running) == 0:
-		c.crashEvent(p, before == process.Running)
+		c.crashEvent(p, before.State == process.Running)
+	}
+}
+
+func (c *Core) loseAtEnd(p *proc) {
+	if len(p.up()) == 0 && !c.state().closing() {
+		c.lose(p)
 	}
 }
 
@@ -272,12 +283,12 @@ func (c *Core) loseProcesses(n *node) {
 
 func (c *Core) loseProcess(p *proc, n *node) {
 	info := p.infos[n]
-	if info == nil || info.State.IsStopped() {
+	if info == nil || info.State.IsStopped() && !info.restarting() {
 		return
 	}
-	ran := p.runsOn(n)
+	ran := p.runsOn(n) || info.restarting()
 	gone := *info
-	gone.State, gone.PID, gone.Expected = process.Fatal, 0, false
+	gone.State, gone.PID, gone.Expected, gone.Returns = process.Fatal, 0, false, false
 	gone.SpawnErr = n.lostText()
 	gone.Change = p.changes() + 1
 	p.heard = c.now

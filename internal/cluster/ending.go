@@ -3,7 +3,6 @@ package cluster
 import (
 	"slices"
 
-	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/process/caller"
 )
 
@@ -39,8 +38,9 @@ func (c *Core) setEnding(n *node, e *Ending) {
 }
 
 // endsWithNode reports whether a change is the end of a process by that of its node. Such a process is missing as if its node were lost.
-func (n *node) endsWithNode(before process.State, info *ProcessInfo) bool {
-	return n.ending != nil && before.IsRunning() && !info.State.IsRunning() && (info.Ends || info.crashed())
+func (n *node) endsWithNode(before, info *ProcessInfo) bool {
+	return n.ending != nil && !info.State.IsRunning() && !info.restarting() &&
+		(before.restarting() || before.State.IsRunning() && (info.Ends || info.crashed()))
 }
 
 // tellEnd returns the Delta for a change of a process while this node ends. Nodes of earlier releases do not know what to make of it: for them the

@@ -92,3 +92,57 @@ func TestLostWhileWaiting(t *testing.T) {
 		t.Errorf("%s", got)
 	}
 }
+
+// db returns what n2 tells of shop:db in a state.
+func (l *lab) db(s process.State, returns bool) *ProcessInfo {
+	info := *l.proc("shop:db").infos[l.c.byID["n2"]]
+	info.State, info.Returns = s, returns
+	return &info
+}
+
+// A process that its node stops to start it again is missing if the node goes in between. One that was to stay stopped is not.
+func TestLossAmidRestart(t *testing.T) {
+	for name, c := range map[string]struct {
+		then   func(*lab)
+		orders []string
+	}{
+		"lost while it stops": {(*lab).loseN2, []string{"start_process shop:db on n1"}},
+		"lost when it has stopped": {func(l *lab) {
+			l.delta("n2", Delta{Process: l.db(process.Stopped, true)})
+			l.loseN2()
+		}, []string{"start_process shop:db on n1"}},
+		"shut down": {func(l *lab) {
+			l.delta("n2", Delta{Ending: &Ending{}})
+			l.delta("n2", Delta{Ended: l.db(process.Stopping, false)})
+			l.wantOrders()
+			l.delta("n2", Delta{Ended: l.db(process.Stopped, false)})
+		}, []string{"start_process shop:db on n1"}},
+		"stopped by a user, then lost": {func(l *lab) {
+			l.delta("n2", Delta{Process: l.db(process.Stopping, false)})
+			l.loseN2()
+		}, nil},
+	} {
+		t.Run(name, func(t *testing.T) {
+			l := operation(t, endingRules, nil, "shop:db", "shop:web")
+			l.process("n1", "shop:web", process.Starting, process.Running)
+			l.process("n2", "shop:db", process.Starting, process.Running)
+			l.delta("n2", Delta{Process: l.db(process.Stopping, true)})
+			l.wantOrders()
+			c.then(l)
+			l.wantOrders(c.orders...)
+		})
+	}
+}
+
+// A stop calls off the start that a node has in mind.
+func TestStopAmidRestart(t *testing.T) {
+	l := operation(t, endingRules, nil, "shop:db")
+	l.process("n2", "shop:db", process.Starting, process.Running)
+	l.delta("n2", Delta{Process: l.db(process.Stopping, true)})
+	l.ask(StopApplication{Name: "shop"})
+	l.wantOrders("stop_process shop:db on n2")
+	l.delta("n2", Delta{Process: l.db(process.Stopping, false)})
+	if l.delta("n2", Delta{Process: l.db(process.Stopped, false)}); l.c.stopper.busy() {
+		t.Error("the stop has not ended")
+	}
+}

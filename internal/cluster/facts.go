@@ -142,7 +142,7 @@ type ProcessInfo struct {
 	Needy   bool   `json:"needy,omitempty"`   // STARTING, STOPPING: it waits for other processes, which takes as long as it takes
 	Culprit string `json:"culprit,omitempty"` // STARTING: of those, what will not get there by itself
 
-	Returns bool `json:"returns,omitempty"` // EXITED: its node will start it again
+	Returns bool `json:"returns,omitempty"` // STOPPING, STOPPED, EXITED: its node will start it again
 	Ends    bool `json:"ends,omitempty"`    // STOPPING, STOPPED: because its node ends
 
 	StartTime float64 `json:"start_time,omitempty"` // how long a start may take, 0 for StartSecs
@@ -157,6 +157,11 @@ type ProcessInfo struct {
 // Namespec returns the name of the process.
 func (p *ProcessInfo) Namespec() process.Namespec {
 	return process.Namespec{Group: p.Group, Process: p.Name}
+}
+
+// restarting reports whether the node stops the process in order to start it again.
+func (p *ProcessInfo) restarting() bool {
+	return p.Returns && (p.State == process.Stopping || p.State == process.Stopped)
 }
 
 // Uptime returns how long the process had been up when the node last said so.

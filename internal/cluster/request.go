@@ -227,7 +227,7 @@ func (c *Core) askStopApplication(r StopApplication, cause Cause) (*pendingReque
 	if err != nil {
 		return nil, nil, err
 	}
-	if !app.up() {
+	if !app.up() && !slices.ContainsFunc(app.procs, (*proc).restarting) {
 		return nil, nil, fault(NotRunning, "failed to stop %s", r.Name)
 	}
 	c.stopApplication(app, false, cause)
@@ -346,7 +346,7 @@ func (c *Core) askStopProcesses(r StopProcesses, cause Cause) (*pendingRequest, 
 		on = c.resolve(r.On)
 	}
 	for _, p := range procs {
-		if p.state.IsRunning() { // Supvisors leaves alone what is on its way down
+		if p.state.IsRunning() || p.restarting() { // Supvisors leaves alone what is on its way down
 			c.stopProcess(p, on, false, cause)
 		}
 	}

@@ -74,22 +74,24 @@ func (c *Core) restartProcess(p *proc, strategy rules.StartingStrategy, args str
 	c.stopProcess(p, nil, yields, cause)
 }
 
-// stopGroup stops the processes of one sequence number. One that is on its way down already is waited for all the same.
+// stopGroup stops the processes of one sequence number. One that is on its way down already is waited for all the same, and gets an order only if its
+// node would start it again.
 func (c *Core) stopGroup(j *job, group []*command) {
 	for _, cmd := range group {
 		info := cmd.proc.infos[cmd.node]
+		if info == nil || info.State.IsStopped() && !info.restarting() {
+			continue
+		}
+		j.current = append(j.current, cmd)
 		switch {
-		case info == nil:
-		case info.State == process.Stopping:
+		case info.State == process.Stopping && !info.restarting():
+		case c.locked(cmd):
+			c.hold(cmd)
+		default:
+			c.orderStop(cmd)
+		}
+		if info.State == process.Stopping {
 			c.stopEvent(cmd)
-			j.current = append(j.current, cmd)
-		case info.State.IsRunning():
-			j.current = append(j.current, cmd)
-			if c.locked(cmd) {
-				c.hold(cmd)
-			} else {
-				c.orderStop(cmd)
-			}
 		}
 	}
 }
@@ -128,6 +130,9 @@ func (c *Core) release(cmd *command) {
 // stopEvent reports whether the stop of a process is complete.
 func (c *Core) stopEvent(cmd *command) bool {
 	info := cmd.proc.infos[cmd.node]
+	if info.restarting() && (cmd.held || cmd.waiting) {
+		return false // it comes back, and gets its order then
+	}
 	if info.State.IsStopped() {
 		return true
 	}

@@ -134,13 +134,8 @@ func stopAndStart(s *step, ev Event) error {
 	}
 	wish := ev.(DoRestart)
 	s.log(slog.LevelInfo, "restarting %s: %s", s.spec.Name, wish.Why)
-	return s.stopAndStart(wish.Hold)
-}
-
-func (s *step) stopAndStart(hold bool) error {
-	err := stop(s, DoStop{Hold: hold})
-	s.m.Again = true
-	return err
+	s.stopChild(wish.Hold, true)
+	return nil
 }
 
 // startAfterStop has a process started that is being stopped, as soon as it has ended.
@@ -165,23 +160,28 @@ func stop(s *step, ev Event) error {
 	if s.m.PID == 0 {
 		return callOff(s)
 	}
-	s.m.Again, s.m.Wish, s.m.Hung = false, nil, false
+	s.stopChild(ev.(DoStop).Hold, false)
+	return nil
+}
+
+// stopChild begins the stop of the child. With hold, it first waits for the processes that need it; with again, a start follows.
+func (s *step) stopChild(hold, again bool) {
+	s.m.Again, s.m.Wish, s.m.Hung = again, nil, false
 	if s.m.Overtime { // it has been told
 		s.m.Overtime = false
 		s.change(Stopping, s.m.PID)
-		return nil
+		return
 	}
 	s.m.KillAt = time.Time{}
 	s.m.ReportAt = s.now.Add(reportPeriod)
 	switch {
-	case ev.(DoStop).Hold:
+	case hold:
 		s.m.Phase = AwaitUsers
 		s.change(Stopping, s.m.PID)
 	default:
 		s.preStop()
 	}
 	s.logWaiting()
-	return nil
 }
 
 // callOff ends a start that has no child yet.

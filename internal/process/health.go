@@ -46,9 +46,9 @@ func notAlive(s *step, ev Event) error {
 	s.log(slog.LevelWarn, "%s is not alive: %s (alive_action=%s)", s.spec.Name, failed.Why, action)
 	switch action {
 	case AliveRestart:
-		err := s.stopAndStart(false)
+		s.stopChild(false, true)
 		s.m.Hung = true
-		return err
+		return nil
 	case AliveStop:
 		return stop(s, DoStop{})
 	}

@@ -37,7 +37,7 @@ func (s *step) leaseChecked(answer LeaseChecked) error {
 		}
 		s.cause = Cause{Why: why}
 		s.log(slog.LevelWarn, "stopping %s: %s", s.spec.Name, why)
-		return s.stopAndStart(false)
+		s.stopChild(false, true)
 	case s.m.Phase != AwaitLease:
 	case answer.Refusal != "":
 		s.m.SpawnErr, s.m.Missing, s.m.Culprit, s.cause = why, "", "", Cause{Why: why}

@@ -13,6 +13,7 @@ import (
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor/child"
+	"github.com/supvisors/supvisors/internal/supervisor/event"
 )
 
 // results writes a list of results in one line.
@@ -387,5 +388,33 @@ func TestLists(t *testing.T) {
 			t.Errorf("stop: %v", err)
 		}
 		expectText(t, "stopped", w.states(), "bad FATAL, good STOPPED")
+	})
+}
+
+// The cluster must know whether a start follows a stop, as it repairs the process if the node is lost in between.
+func TestStopTellsWhetherAStartFollows(t *testing.T) {
+	var told []string
+	tell := func(i process.Info, _ *process.Spec) {
+		if i.State == process.Stopping {
+			told = append(told, fmt.Sprint(i.Again))
+		}
+	}
+	listen := func(d *Deps) {
+		d.Waits, d.Notify = tell, func(ev event.Event) {
+			if c, ok := ev.(event.StateChanged); ok {
+				tell(c.Info, nil)
+			}
+		}
+	}
+	inWorldOf(t, &config.Config{Groups: []config.Group{program("p", "stubborn")}}, listen, func(t *testing.T, w *world) {
+		w.Start()
+		time.Sleep(2 * time.Second)
+		p := w.current.Load().lexical()[0]
+		p.RestartSoon("a file has changed")
+		synctest.Wait()
+		if err := p.Stop(t.Context(), false); !errors.Is(err, process.ErrNotRunning) {
+			t.Errorf("a stop during the stop: %v", err)
+		}
+		expect(t, "a start follows", told, []string{"true", "false"})
 	})
 }

@@ -40,7 +40,7 @@ type Deps struct {
 	Notify func(event.Event)
 	// Crashed is called when a process ends unexpectedly. If it is nil, the last lines of output are not kept. It is called as Notify is.
 	Crashed func(child.Crash)
-	// Waits is told when what a process waits for has changed, be it for its next run. It is called as Notify is.
+	// Waits is told when what a process waits for has changed, be it for its next run or start. It is called as Notify is.
 	Waits func(process.Info, *process.Spec)
 	// Elsewhere knows the processes of other nodes; nil without a cluster. Its methods look only at what is shown.
 	Elsewhere Elsewhere

@@ -82,6 +82,10 @@ func (n *Node) spawned(ch *child) {
 }
 
 func (n *Node) stop(ch *child) string {
+	if ch.info.Returns { // it goes on stopping, but for good
+		ch.info.Returns, ch.info.Now, ch.info.NowMono = false, n.wall(), n.mono()
+		n.step(cluster.LocalProcess{Info: ch.info})
+	}
 	if !ch.info.State.IsRunning() {
 		return "NOT_RUNNING"
 	}
@@ -92,6 +96,18 @@ func (n *Node) stop(ch *child) string {
 	n.change(ch, process.Stopping)
 	n.later(ch, ch.prog.StopTakes+time.Millisecond, func() { n.change(ch, process.Stopped) })
 	return ""
+}
+
+// restart stops a child slowly and starts it again, as a node does when a check fails or a lease ends.
+func (n *Node) restart(ch *child) {
+	ch.info.Returns = true
+	n.change(ch, process.Stopping)
+	n.later(ch, minLoss, func() {
+		if n.change(ch, process.Stopped); ch.info.Returns {
+			ch.info.Returns, ch.launched, ch.over = false, n.w.now, false
+			n.launch(ch)
+		}
+	})
 }
 
 // Crash ends a child as a segmentation fault does.

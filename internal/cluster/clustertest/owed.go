@@ -31,6 +31,13 @@ func (p *plan) owed(rnd *rand.Rand, known bool) act {
 		return act{text: fmt.Sprintf("%s of the Master, %s after %s was to leave %s (by a drain: %v)", how.name, after, name, nick, drain),
 			do: func(w *World) error { return w.loseMasterAmid(w.Node(nick), name, drain, after, how.of) }}
 	case 4:
+		switch kind := rnd.IntN(len(departures) + 3); {
+		case kind < len(departures):
+			return act{text: fmt.Sprintf("%s of %s while it restarts %s", departures[kind].name, nick, name),
+				do: func(w *World) error { return w.loseAmidRestart(w.Node(nick), name, departures[kind].of) }}
+		case kind == len(departures):
+			return act{text: fmt.Sprintf("stop of %s while %s restarts it", name, nick), do: func(w *World) error { return w.stopAmidRestart(w.Node(nick), name) }}
+		}
 		return act{text: "restart of shop:web, which is to stay where shop:db is", do: (*World).restartGathered}
 	}
 	back := rnd.IntN(2) == 0
@@ -136,6 +143,43 @@ func (w *World) crashUnseen(n *Node) error {
 	w.Rest(w.quietTime / 2)
 	if !w.isUp(name) {
 		return fmt.Errorf("%s crashed when the Master was lost, and stays down", name)
+	}
+	return w.CheckSettled()
+}
+
+// amidRestart has a node tell of the stop of a process, but not yet of its new start. It reports whether the process could run there.
+func (w *World) amidRestart(n *Node, name string) bool {
+	w.restOn(n, name)
+	ch := n.configured(process.ParseNamespec(name))
+	if ch.info.State != process.Running {
+		return false
+	}
+	n.restart(ch)
+	w.Run(minLoss / 2)
+	return true
+}
+
+// stopAmidRestart stops a process that its node is restarting. It must stay down.
+func (w *World) stopAmidRestart(n *Node, name string) error {
+	if !w.amidRestart(n, name) {
+		return nil
+	}
+	w.nodes[0].Ask(cluster.StopProcesses{Namespec: name})
+	if w.Rest(w.quietTime / 2); w.isUp(name) {
+		return fmt.Errorf("%s was stopped during its restart, and is up again", name)
+	}
+	return w.CheckSettled()
+}
+
+// loseAmidRestart takes a node away that is restarting a process. The process must not stay down.
+func (w *World) loseAmidRestart(n *Node, name string, depart func(*Node)) error {
+	if len(w.nodes) == 1 || !w.amidRestart(n, name) {
+		return nil
+	}
+	depart(n)
+	w.Rest(w.quietTime / 2)
+	if !w.isUp(name) {
+		return fmt.Errorf("%s was being restarted by its node, and stays down", name)
 	}
 	return w.CheckSettled()
 }

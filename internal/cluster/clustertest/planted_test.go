@@ -35,6 +35,16 @@ func TestPlanted(t *testing.T) {
 			Violation: "still refers to",
 		},
 		{
+			Fault: "a program that its node restarts is not missed when the node is lost",
+			File:  "internal/cluster/context.go", Cure: "p.runsOn(n) || info.restarting()", Without: "p.runsOn(n)",
+			Violation: "was being restarted by its node",
+		},
+		{
+			Fault: "a stop lets the node of a program go on with its restart",
+			File:  "internal/cluster/stopper.go", Cure: "process.Stopping && !info.restarting():", Without: "process.Stopping:",
+			Violation: "was stopped during its restart",
+		},
+		{
 			Fault: "a program that stops with its node is not missed",
 			File:  "internal/cluster/context.go", Cure: "case n.endsWithNode(before, info):", Without: "case false:",
 			Violation: "shop:(db|web)",

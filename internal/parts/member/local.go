@@ -155,7 +155,11 @@ func (l *localNode) Start(ctx context.Context, ns process.Namespec, extraArgs st
 func (l *localNode) Stop(ctx context.Context, ns process.Namespec) error {
 	ctx, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
-	return l.base.Supervisor.StopProcess(supervisor.ForCluster(ctx), ns, false)
+	err := l.base.Supervisor.StopProcess(supervisor.ForCluster(ctx), ns, false)
+	if p, _ := l.base.Supervisor.Process(ns); errors.Is(err, process.ErrNotRunning) && p.Info.State == process.Stopping {
+		return nil // it was stopping already, and now stays down
+	}
+	return err
 }
 
 // UseArgs implements node.Local.
