@@ -30,7 +30,8 @@ func newSettler() *settler {
 	s := &settler{limit: time.Now().Add(startLimit)}
 	s.timer = time.AfterFunc(quietTime, func() {
 		s.over.Store(true)
-		code := codePages() // first, as the search needs memory and code too
+		paceCollections()   // not during the start: more garbage between its objects would keep more pages in use
+		code := codePages() // before the rest, as the search needs memory and code too
 		debug.FreeOSMemory()
 		dropPages(code)
 	})
