@@ -283,7 +283,7 @@ func (c *Core) loseProcesses(n *node) {
 
 func (c *Core) loseProcess(p *proc, n *node) {
 	info := p.infos[n]
-	if info == nil || info.State.IsStopped() && !info.restarting() {
+	if info.down() {
 		return
 	}
 	ran := p.runsOn(n) || info.restarting()

@@ -164,6 +164,9 @@ func (p *ProcessInfo) restarting() bool {
 	return p.Returns && (p.State == process.Stopping || p.State == process.Stopped)
 }
 
+// down reports whether the process is stopped and no restart is under way. It is true for nil: the node does not have the process.
+func (p *ProcessInfo) down() bool { return p == nil || p.State.IsStopped() && !p.restarting() }
+
 // Uptime returns how long the process had been up when the node last said so.
 func (p *ProcessInfo) Uptime() float64 {
 	if p.State == process.Running || p.State == process.Stopping {

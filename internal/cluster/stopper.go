@@ -79,7 +79,7 @@ func (c *Core) restartProcess(p *proc, strategy rules.StartingStrategy, args str
 func (c *Core) stopGroup(j *job, group []*command) {
 	for _, cmd := range group {
 		info := cmd.proc.infos[cmd.node]
-		if info == nil || info.State.IsStopped() && !info.restarting() {
+		if info.down() {
 			continue
 		}
 		j.current = append(j.current, cmd)

@@ -56,7 +56,10 @@ func TestEachCollectionIsHeardOf(t *testing.T) {
 		default:
 		}
 	})
-	for n := 0; n < 3; {
+	for n, end := 0, time.Now().Add(time.Minute); n < 3; {
+		if time.Now().After(end) {
+			t.Fatalf("heard of %d collections, want 3", n)
+		}
 		runtime.GC()
 		select {
 		case <-heard:

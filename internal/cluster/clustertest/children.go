@@ -82,7 +82,7 @@ func (n *Node) spawned(ch *child) {
 }
 
 func (n *Node) stop(ch *child) string {
-	if ch.info.Returns { // it goes on stopping, but for good
+	if ch.info.Returns { // the stop cancels the start that was to follow
 		ch.info.Returns, ch.info.Now, ch.info.NowMono = false, n.wall(), n.mono()
 		n.step(cluster.LocalProcess{Info: ch.info})
 	}

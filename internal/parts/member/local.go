@@ -156,7 +156,10 @@ func (l *localNode) Stop(ctx context.Context, ns process.Namespec) error {
 	ctx, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
 	err := l.base.Supervisor.StopProcess(supervisor.ForCluster(ctx), ns, false)
-	if p, _ := l.base.Supervisor.Process(ns); errors.Is(err, process.ErrNotRunning) && p.Info.State == process.Stopping {
+	if !errors.Is(err, process.ErrNotRunning) {
+		return err
+	}
+	if p, _ := l.base.Supervisor.Process(ns); p.Info.State == process.Stopping {
 		return nil // it was stopping already, and now stays down
 	}
 	return err

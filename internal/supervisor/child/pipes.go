@@ -120,7 +120,7 @@ type osChild struct {
 	fds    [3]int // the daemon's ends by Stream, -1 when closed
 	polled [3]bool
 	left   *left              // nil for a child of this process
-	parent int                // who takes in its orphans
+	parent int                // pid of the process that adopts its orphans
 	cgroup string             // the folder of its own one, "" for none
 	seen   []leftover.Process // of seeTree
 	usage  syscall.Rusage     // when it has ended
