@@ -194,8 +194,8 @@ func (l *loader) fastCGIGroup(name string, env []process.EnvVar) Group {
 // unique keeps the first group of each name and the last process of each name in a group, as Supervisor does. It drops groups with the name of a broken
 // group, which may be the first one.
 func (l *loader) unique(groups []Group, broken []Broken) []Group {
-	var kept []Group
-	known := map[string]bool{}
+	kept := make([]Group, 0, len(groups))
+	known := make(map[string]bool, len(groups))
 	for _, g := range groups {
 		if slices.ContainsFunc(broken, func(b Broken) bool { return b.Name == g.Name }) {
 			continue

@@ -14,9 +14,10 @@ type option struct {
 	value string
 	text  string // what the option does; "" hides it from the sample and the manual
 	field
-	needs []string // options without any of which this one has no effect
-	other string   // the option that this one is another name for
-	apart bool     // other code reads the value
+	needs  []string // options without any of which this one has no effect
+	needed []field  // their fields, once they were looked up
+	other  string   // the option that this one is another name for
+	apart  bool     // other code reads the value
 }
 
 // field is where the value of an option goes.
@@ -122,12 +123,14 @@ func (s *section) counts(o *option) bool {
 
 // isIdle reports whether the option has no effect, because none of those that it needs is given.
 func (o *option) isIdle(table []option) bool {
-	for i := range table {
-		if slices.Contains(o.needs, table[i].name) && !table[i].get().IsZero() {
-			return false
+	if o.needed == nil {
+		for _, other := range table {
+			if slices.Contains(o.needs, other.name) {
+				o.needed = append(o.needed, other.field)
+			}
 		}
 	}
-	return true
+	return !slices.ContainsFunc(o.needed, func(f field) bool { return !f.get().IsZero() })
 }
 
 // leaveOut makes a default zero that has no effect, so that it does not count as a difference between two programs.

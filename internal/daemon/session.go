@@ -40,6 +40,7 @@ type session struct {
 func (p *daemonProcess) session(cfg *config.Config) (next *config.Config, err error) {
 	saved := p.saved
 	p.saved = nil
+	makeRoomForDescriptors(cfg.Groups)
 	s := &session{Base: base.Base{Config: cfg, Path: p.path, Flags: p.flags, Bus: p.bus, Programs: p.sockets}, process: p, yields: make(chan bool), tick: make(chan struct{}, 1)}
 	var console io.Writer
 	if cfg.Supervisord.NoDaemon && !cfg.Supervisord.Silent {

@@ -66,18 +66,15 @@ func (h *ActivityHandler) Enabled(_ context.Context, level slog.Level) bool {
 
 // Handle implements slog.Handler. A writer that fails does not keep the others from the line.
 func (h *ActivityHandler) Handle(_ context.Context, r slog.Record) error {
-	var b strings.Builder
-	b.WriteString(r.Time.Local().Format("2006-01-02 15:04:05,000 "))
-	b.WriteString(tag(r.Level))
-	b.WriteByte(' ')
-	b.WriteString(r.Message)
-	b.WriteString(h.attrs)
-	r.Attrs(func(a slog.Attr) bool {
-		appendAttr(&b, h.prefix, a)
-		return true
-	})
-	b.WriteByte('\n')
-	line := []byte(b.String())
+	const head = "2006-01-02 15:04:05,000 "
+	line := r.Time.Local().AppendFormat(make([]byte, 0, len(head)+len("INFO \n")+len(r.Message)+len(h.attrs)), head)
+	for _, text := range [...]string{tag(r.Level), " ", r.Message, h.attrs} {
+		line = append(line, text...)
+	}
+	for a := range r.Attrs {
+		line = appendAttr(line, h.prefix, a)
+	}
+	line = append(line, '\n')
 	var first error
 	for _, w := range h.out {
 		if _, err := w.Write(line); err != nil && first == nil {
@@ -89,13 +86,10 @@ func (h *ActivityHandler) Handle(_ context.Context, r slog.Record) error {
 
 // WithAttrs implements slog.Handler.
 func (h *ActivityHandler) WithAttrs(attrs []slog.Attr) slog.Handler {
-	var b strings.Builder
-	b.WriteString(h.attrs)
-	for _, a := range attrs {
-		appendAttr(&b, h.prefix, a)
-	}
 	with := *h
-	with.attrs = b.String()
+	for _, a := range attrs {
+		with.attrs += string(appendAttr(nil, h.prefix, a))
+	}
 	return &with
 }
 
@@ -108,24 +102,24 @@ func (h *ActivityHandler) WithGroup(name string) slog.Handler {
 	return &with
 }
 
-// appendAttr writes " key=value"; a value that would be ambiguous in a line is quoted.
-func appendAttr(b *strings.Builder, prefix string, a slog.Attr) {
+// appendAttr appends " key=value"; a value that would be ambiguous in a line is quoted.
+func appendAttr(line []byte, prefix string, a slog.Attr) []byte {
 	v := a.Value.Resolve()
 	if v.Kind() == slog.KindGroup {
 		if a.Key != "" {
 			prefix += a.Key + "."
 		}
 		for _, inner := range v.Group() {
-			appendAttr(b, prefix, inner)
+			line = appendAttr(line, prefix, inner)
 		}
-		return
+		return line
 	}
 	if a.Key == "" {
-		return
+		return line
 	}
 	text := v.String()
 	if text == "" || strings.ContainsAny(text, " =\"\\") || strconv.Quote(text) != `"`+text+`"` {
 		text = strconv.Quote(text)
 	}
-	fmt.Fprintf(b, " %s%s=%s", prefix, a.Key, text)
+	return fmt.Appendf(line, " %s%s=%s", prefix, a.Key, text)
 }

@@ -86,8 +86,8 @@ func (s *Supervisor) adoptStrays() error {
 }
 
 func (s *Supervisor) addStray(saved SavedStray) error {
-	a, err := child.New(child.Config{Spec: saved.Spec, Spawner: s.deps.Spawner, Logger: s.deps.Log.Logger, Env: s.deps.Env, Syslog: s.deps.Syslog,
-		Addresses: s.addresses, Saved: &saved.Actor})
+	shared := &child.Shared{Spawner: s.deps.Spawner, Logger: s.deps.Log.Logger, Env: s.deps.Env, Syslog: s.deps.Syslog, Addresses: s.addresses}
+	a, err := child.New(child.Config{Shared: shared, Spec: saved.Spec, Saved: &saved.Actor})
 	if err != nil {
 		return err
 	}

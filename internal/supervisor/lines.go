@@ -7,6 +7,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/supvisors/supvisors/internal/supervisor/latch"
 )
 
 // lineQueueSize is how many lines may wait for a slow terminal or pipe, and lineQueueBytes how long they may be together; flushTime is how long
@@ -32,7 +34,7 @@ type lineQueue struct {
 
 type queuedLine struct {
 	text    []byte
-	written chan struct{} // closed when it was written; nil if nobody waits for that
+	written *latch.Latch // opened when it was written; nil if nobody waits for that
 }
 
 func newLineQueue(out io.Writer, size int) *lineQueue {
@@ -43,7 +45,7 @@ func newLineQueue(out io.Writer, size int) *lineQueue {
 			_, _ = q.out.Write(line.text) // there is nowhere to tell it
 			q.waiting.Add(-int64(len(line.text)))
 			if line.written != nil {
-				close(line.written)
+				line.written.Open()
 			}
 		}
 	}()
@@ -59,7 +61,7 @@ func (q *lineQueue) Write(line []byte) (int, error) {
 }
 
 // put queues one line, and reports whether there was room.
-func (q *lineQueue) put(line []byte, written chan struct{}) (queued bool, err error) {
+func (q *lineQueue) put(line []byte, written *latch.Latch) (queued bool, err error) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	if q.closed {
@@ -104,8 +106,9 @@ func (q *lineQueue) Close() error {
 // patience.
 type promptQueue struct {
 	*lineQueue
-	late  atomic.Bool
-	stuck func() // told when the disk does not answer
+	latches latch.Pool
+	late    atomic.Bool
+	stuck   func() // told when the disk does not answer
 }
 
 // patience is how long a disk may take for a line of the activity log.
@@ -117,17 +120,13 @@ func (q *promptQueue) Write(line []byte) (int, error) {
 		return q.lineQueue.Write(line)
 	}
 	q.late.Store(false)
-	written := make(chan struct{})
+	written := q.latches.Get()
 	if queued, err := q.put(line, written); err != nil {
 		return 0, err
 	} else if !queued {
 		return len(line), nil
 	}
-	timer := time.NewTimer(patience)
-	defer timer.Stop()
-	select {
-	case <-written:
-	case <-timer.C:
+	if !written.Wait(patience) {
 		q.late.Store(true)
 		q.stuck()
 	}

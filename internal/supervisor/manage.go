@@ -85,33 +85,20 @@ func (s *Supervisor) manage(g *group, spec *process.Spec, saved *SavedProcess) (
 	if len(spec.Needs) > 0 && !s.ordered() {
 		close(s.orders)
 	}
-	var inject func() []string
-	var syslogName func() string
-	var section func() string
-	if s.daemon.Leftovers == config.KeepLeftovers { // else nobody asks, and it takes its time
-		section = sync.OnceValue(func() string { return config.Fingerprint(spec) })
-	}
-	ns := spec.Namespec()
-	if s.deps.Inject != nil {
-		inject = func() []string { return s.deps.Inject(ns) }
-	}
-	if s.deps.SyslogName != nil {
-		syslogName = func() string { return s.deps.SyslogName(ns) }
-	}
-	m.Actor, err = child.New(child.Config{
-		Spec: inForce, Spawner: s.deps.Spawner, Logger: s.deps.Log.Logger, Socket: g.socket, Sockets: s.sockets.hold(spec.Sockets, left, s.deps.Log.Logger),
-		Env: s.deps.Env, Inject: inject, StripANSI: s.daemon.StripANSI, Syslog: s.deps.Syslog, SyslogName: syslogName, Print: s.print,
-		Node: s.deps.Node, Compressor: s.compressor, Disks: s.disks, Forwarder: s.forwarder, Marks: s.deps.Marks,
-		Notify:     func(c process.Change) { s.changed(g.pool, m, c) },
+	listeners := g.pool // the functions must not keep g, which is about to be replaced
+	cfg := child.Config{
+		Shared: s.shared, Spec: inForce, Saved: state, Socket: g.socket, Sockets: s.sockets.hold(spec.Sockets, left, s.deps.Log.Logger),
+		Notify:     func(c process.Change) { s.changed(listeners, m, c) },
 		Health:     func(i process.Info) { s.notify(event.HealthChanged{Info: i, Spec: m.spec}) },
-		Crashed:    s.deps.Crashed,
-		Hooks:      s.hooks(g.pool, m),
+		Hooks:      s.hooks(listeners, m),
 		Needs:      func() process.NeedsChecked { return s.needs(m) },
 		Shown:      func(before, now process.Info) { s.shown(m, before, now) },
 		StartNeeds: func() { s.prepare(s.work, m) },
-		Prober:     s.prober, Addresses: s.addresses, Sandbox: s.deps.Sandbox, Leases: s.deps.Leases, Saved: state, Section: section, Watched: m.watched,
-	})
-	if err != nil {
+	}
+	if s.daemon.Leftovers == config.KeepLeftovers { // else nobody asks, and it takes its time
+		cfg.Section, cfg.Watched = sync.OnceValue(func() string { return config.Fingerprint(spec) }), m.watched
+	}
+	if m.Actor, err = child.New(cfg); err != nil {
 		return nil, err
 	}
 	if g.pool != nil {

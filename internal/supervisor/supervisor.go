@@ -100,9 +100,9 @@ type Supervisor struct {
 	print   *logfile.Writer // of programs whose output is printed; nil without print_output
 	status  atomic.Int32    // see ExitStatus
 
+	shared     *child.Shared // by the actors
 	addresses  *address.Keeper
 	compressor *logfile.Compressor    // of old logs
-	disks      *logfile.Disks         // of the logs
 	forwarder  *logfile.Forwarder     // to syslog servers
 	taps       atomic.Pointer[[]*tap] // who follows the output of all processes
 
@@ -137,7 +137,7 @@ func New(cfg *config.Config, deps Deps) (*Supervisor, error) {
 		s.looking = cfg.Supvisors.CollectingPeriod
 	}
 	s.wishes, s.jobs = recall(deps.Wishes), recallJobs(deps.Jobs)
-	s.compressor, s.disks = logfile.NewCompressor(deps.Log.Logger), logfile.NewDisks()
+	s.compressor = logfile.NewCompressor(deps.Log.Logger)
 	s.forwarder = logfile.NewForwarder(deps.Log.Logger, deps.Saved.syslog())
 	s.work, s.stopWork = context.WithCancel(context.Background())
 	s.state.Store(int32(Running))
@@ -169,6 +169,11 @@ func New(cfg *config.Config, deps Deps) (*Supervisor, error) {
 	var err error
 	if s.daemon.PrintOutput {
 		s.print, err = logfile.New("/dev/stdout", 0, 0)
+	}
+	s.shared = &child.Shared{
+		Spawner: deps.Spawner, Logger: deps.Log.Logger, Crashed: deps.Crashed, Prober: s.prober, Leases: deps.Leases, Sandbox: deps.Sandbox, Addresses: s.addresses,
+		Env: deps.Env, Inject: deps.Inject, StripANSI: s.daemon.StripANSI, Syslog: s.deps.Syslog, SyslogName: deps.SyslogName, Print: s.print, Node: deps.Node,
+		Compressor: s.compressor, Disks: logfile.NewDisks(), Marks: deps.Marks, Forwarder: s.forwarder,
 	}
 	if err == nil && deps.Saved != nil {
 		s.loaded.Store(load(deps.Loaded))

@@ -9,7 +9,14 @@ import (
 type Packed struct {
 	included []string
 	skipped  []Skipped
-	lines    []packedLine
+	rows     []packedRow
+	files    []string // of the rows
+}
+
+// packedRow is a packedLine in half of its memory. A header has the name of its section as its text.
+type packedRow struct {
+	key, text  string
+	file, line int32
 }
 
 // packedLine is an option, or the header of a section when it has no key.
@@ -20,23 +27,43 @@ type packedLine struct {
 
 // Pack returns what Unpack makes the same Document of.
 func (d *Document) Pack() *Packed {
-	p := &Packed{included: d.Included, skipped: d.Skipped, lines: make([]packedLine, 0, len(d.headers)+len(d.places))}
+	p := &Packed{included: d.Included, skipped: d.Skipped, rows: make([]packedRow, 0, len(d.headers)+len(d.places))}
 	for _, name := range d.file.SectionStrings() {
 		pos, written := d.headers[name]
 		if !written {
 			continue
 		}
-		p.lines = append(p.lines, packedLine{section: name, pos: pos})
-		for _, k := range d.file.Section(name).KeyStrings() {
-			p.lines = append(p.lines, packedLine{name, k, d.file.Section(name).Key(k).Value(), d.places[place{name, k}]})
+		p.add("", name, pos)
+		for _, k := range d.file.Section(name).Keys() {
+			p.add(k.Name(), k.Value(), d.places[place{name, k.Name()}])
 		}
 	}
 	return p
 }
 
+func (p *Packed) add(key, text string, pos Position) {
+	if len(p.files) == 0 || p.files[len(p.files)-1] != pos.File {
+		p.files = append(p.files, pos.File)
+	}
+	p.rows = append(p.rows, packedRow{key, text, int32(len(p.files) - 1), int32(pos.Line)})
+}
+
+// lines yields them in order.
+func (p *Packed) lines(yield func(packedLine) bool) {
+	section := ""
+	for _, r := range p.rows {
+		if r.key == "" {
+			section, r.text = r.text, ""
+		}
+		if !yield(packedLine{section, r.key, r.text, Position{p.files[r.file], int(r.line)}}) {
+			return
+		}
+	}
+}
+
 // Header returns the position of the first header of the section.
 func (p *Packed) Header(section string) Position {
-	for _, l := range p.lines {
+	for l := range p.lines {
 		if l.section == section && l.key == "" {
 			return l.pos
 		}
@@ -48,7 +75,7 @@ func (p *Packed) Header(section string) Position {
 func (p *Packed) Unpack() *Document {
 	d := newDocument()
 	d.Included, d.Skipped = p.included, p.skipped
-	for _, l := range p.lines {
+	for l := range p.lines {
 		if l.key == "" {
 			d.addSection(l.section, l.pos)
 		} else {
@@ -77,8 +104,8 @@ func (p *Packed) Differ(q *Packed) []string {
 
 // byPlace returns the lines, and adds those to set that are in no file: they have the position of the header.
 func (p *Packed) byPlace(set map[place]bool) map[place]packedLine {
-	lines, header := make(map[place]packedLine, len(p.lines)), Position{}
-	for _, l := range p.lines {
+	lines, header := make(map[place]packedLine, len(p.rows)), Position{}
+	for l := range p.lines {
 		at := place{l.section, l.key}
 		lines[at] = l
 		if l.key == "" {

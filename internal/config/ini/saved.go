@@ -21,7 +21,7 @@ type savedRow struct {
 func (p *Packed) MarshalJSON() ([]byte, error) {
 	d := savedDocument{Included: p.included}
 	index := map[string]int{}
-	for _, l := range p.lines {
+	for l := range p.lines {
 		file, known := index[l.pos.File]
 		if !known {
 			file = len(d.Files)
@@ -44,16 +44,15 @@ func (p *Packed) UnmarshalJSON(data []byte) error {
 		return err
 	}
 	*p = Packed{included: d.Included}
-	section := ""
 	for _, r := range d.Rows {
 		if r.Key == "" {
-			section = r.Section
+			r.Text = r.Section
 		}
 		var file string
 		if r.File >= 0 && r.File < len(d.Files) {
 			file = d.Files[r.File]
 		}
-		p.lines = append(p.lines, packedLine{section, r.Key, r.Text, Position{file, r.Line}})
+		p.add(r.Key, r.Text, Position{file, r.Line})
 	}
 	return nil
 }

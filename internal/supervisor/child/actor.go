@@ -4,8 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
-	"log/slog"
 	"sync"
 	"sync/atomic"
 	"syscall"
@@ -14,73 +12,8 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/process/caller"
 	"github.com/supvisors/supvisors/internal/process/schedule"
-	"github.com/supvisors/supvisors/internal/supervisor/address"
-	"github.com/supvisors/supvisors/internal/supervisor/logfile"
-	"github.com/supvisors/supvisors/internal/supervisor/probe"
 	"github.com/supvisors/supvisors/internal/supervisor/sandbox"
 )
-
-// Config is what an Actor is made of. Spec, Spawner and Logger are needed, the rest may be left out.
-type Config struct {
-	Spec    *process.Spec // never changed, see SetSpec; the log file AUTO was replaced by a path
-	Spawner Spawner
-	Logger  *slog.Logger // the activity log; records are whole lines in Supervisor's words
-
-	// Notify is told every change of state, in order.
-	Notify func(process.Change)
-	// Health is told what process.HealthChanged tells, in order with Notify. It may be nil.
-	Health func(process.Info)
-	// Crashed is called after Notify when a child ends unexpectedly. It must not wait. If it is nil, output that has no other reader bypasses the daemon.
-	Crashed func(Crash)
-	Hooks   Hooks
-	// Needs tells what is missing of what the process needs. Shown is told when Info shows another state of it. Neither may wait.
-	Needs func() process.NeedsChecked
-	Shown func(before, now process.Info)
-	// StartNeeds starts what the process needs, for a run by its schedule. It may wait.
-	StartNeeds func()
-	// Socket is what a process with Spec.FastCGI gets in place of a stdin pipe.
-	Socket Socket
-	// Sockets are those of Spec.Sockets, which the process gets as systemd hands them over.
-	Sockets []Socket
-	// Prober asks the checks of a process that has some.
-	Prober *probe.Prober
-	// Leases is nil without a cluster.
-	Leases Leases
-	// Sandbox is needed for a process with Spec.Protection.
-	Sandbox *sandbox.Keeper
-	// Addresses is needed for a process with Spec.Addresses, and for a saved one that has some.
-	Addresses *address.Keeper
-
-	Env []string // the base for the environment of the program: the daemon's and [supervisord] environment, "NAME=value"
-	// Inject returns what is added to the environment of a child when it is started, after all else; nil adds nothing.
-	Inject    func() []string
-	Section   func() string // a fingerprint of the configuration of the process, for the next daemon; nil is none
-	Watched   func() []byte // the files of restart_on_change in JSON, for the next daemon; set whenever Section is
-	StripANSI bool          // [supervisord] strip_ansi
-	Syslog    io.Writer     // gets the output of programs that log to syslog, one call for each piece
-	// SyslogName returns what begins each line there from a start on; nil is the name of the process.
-	SyslogName func() string
-	Print      io.Writer           // gets the output that is printed, in whole lines
-	Node       string              // what this node is called, in lines of JSON
-	Compressor *logfile.Compressor // of old log files
-	Disks      *logfile.Disks      // where the logs are; nil for no bound of the threads that wait for them
-	Marks      *logfile.Marks      // when it was written; may be nil
-	Forwarder  *logfile.Forwarder  // to syslog servers
-
-	// Saved makes the actor go on where another one was frozen.
-	Saved *Saved
-}
-
-// Hooks are told what a child writes. They are called by the actor, must not wait for it or for anything
-// else, and may not keep the data after they return.
-type Hooks struct {
-	// Raw gets everything as it was read. An event listener's stdout carries its protocol.
-	Raw func(s Stream, data []byte)
-	// Log gets what is written to the log of the stream, or would be if there were one (PROCESS_LOG events).
-	Log func(s Stream, pid int, data []byte)
-	// Capture gets what was written between the capture tokens (PROCESS_COMMUNICATION events).
-	Capture func(s Stream, pid int, data []byte)
-}
 
 // Actor manages one process. All methods may be called from any goroutine but, unless they say that they never wait, not
 // from Notify and the Hooks.
@@ -125,7 +58,7 @@ type Actor struct {
 // New returns the actor of one process, for Begin. It fails only if it cannot take over a saved child.
 func New(cfg Config) (*Actor, error) {
 	a := &Actor{cfg: cfg, machine: process.NewMachine(cfg.Spec), clock: schedule.NewClock(time.Now())}
-	a.mailbox = mailbox{owner: a, quit: make(chan struct{}), done: make(chan struct{}), busy: true}
+	a.mailbox = mailbox{owner: a, done: make(chan struct{}), busy: true}
 	if cfg.Saved != nil {
 		if err := a.takeUp(cfg.Saved); err != nil {
 			return nil, err
@@ -140,6 +73,7 @@ func (a *Actor) Begin() { a.begin.Do(a.mailbox.leave) }
 
 // Close ends the actor. A child that still lives is left to itself, without the daemon's ends of its pipes. It never waits.
 func (a *Actor) Close() {
+	a.published.close()
 	a.mailbox.close()
 	a.Begin()
 }

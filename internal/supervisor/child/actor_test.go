@@ -61,8 +61,8 @@ func onStage(t *testing.T, change func(*stage, *Config), story func(*stage)) {
 			ExitCodes: []int{0}, StopSignal: syscall.SIGTERM, StopWaitSecs: 10,
 		}
 		cfg := Config{
-			Spec: s.spec, Spawner: s.fake, Notify: s.notify,
-			Logger: slog.New(slog.NewTextHandler(&s.log, &slog.HandlerOptions{ReplaceAttr: onlyText, Level: slog.LevelInfo})),
+			Spec: s.spec, Notify: s.notify,
+			Shared: &Shared{Spawner: s.fake, Logger: slog.New(slog.NewTextHandler(&s.log, &slog.HandlerOptions{ReplaceAttr: onlyText, Level: slog.LevelInfo}))},
 		}
 		if change != nil {
 			change(s, &cfg)

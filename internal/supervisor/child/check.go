@@ -103,7 +103,7 @@ func (a *Actor) alive(sign process.Sign) {
 
 // runner returns what runs the command of a check, as the program is run but for its output. The next daemon knows it by the option.
 func (a *Actor) runner(line, option string) probe.Runner {
-	c := &checkCommand{actor: a, spec: a.machine.Spec(), folders: a.run, line: line, more: a.pidVariable(), record: *a.record(option)}
+	c := &checkCommand{actor: a, spec: a.machine.Spec(), folders: a.run, line: line, more: a.pidVariable(), record: a.record(option)}
 	return c.run
 }
 

@@ -92,7 +92,7 @@ func (a *Actor) complete(ctx context.Context, cmd *Command, spec *process.Spec, 
 		}
 	}
 	if a.cfg.Inject != nil {
-		more = append(a.cfg.Inject(), more...)
+		more = append(a.cfg.Inject(spec.Namespec()), more...)
 	}
 	cmd.Box, cmd.Env = box, environment(a.cfg.Env, spec, append(files, folders...), append(secrets, more...))
 	return nil

@@ -20,7 +20,13 @@ type Crash struct {
 }
 
 // measured is a Child that knows what it has taken.
-type measured interface{ taken() syscall.Rusage }
+type measured interface{ taken() usage }
+
+// usage is CPU and Memory of a Crash.
+type usage struct {
+	cpu    time.Duration
+	memory int64
+}
 
 func (a *Actor) crashed(e process.Crashed) {
 	if a.cfg.Crashed == nil {
@@ -28,9 +34,8 @@ func (a *Actor) crashed(e process.Crashed) {
 	}
 	c := Crash{Info: e.Info, PID: e.PID, Status: e.Status, Dir: a.machine.Spec().Directory, Output: a.tail.lines()}
 	if child, ok := a.session.child.(measured); ok {
-		usage := child.taken()
-		c.CPU = time.Duration(usage.Utime.Nano() + usage.Stime.Nano())
-		c.Memory = int64(usage.Maxrss) << 10
+		taken := child.taken()
+		c.CPU, c.Memory = taken.cpu, taken.memory
 	}
 	a.cfg.Crashed(c)
 }

@@ -71,7 +71,7 @@ func (d *image) actor(name string, saved *Saved) *Actor {
 		spec.Hooks[process.PreStart], spec.HookTimeout = "/bin/sh -c 'while ! test -e "+d.dir+"/go; do sleep 0.05; done; echo prepared'", time.Minute
 	}
 	spec.Name, spec.Stdout.File, spec.Stderr.File = name, filepath.Join(d.dir, name), ""
-	a, err := New(Config{Spec: spec, Env: os.Environ(), Spawner: d.system, Logger: slog.New(slog.DiscardHandler), Saved: saved})
+	a, err := New(Config{Spec: spec, Shared: &Shared{Env: os.Environ(), Spawner: d.system, Logger: slog.New(slog.DiscardHandler)}, Saved: saved})
 	check(err)
 	a.Begin()
 	return a

@@ -73,7 +73,7 @@ func (a *Actor) hookStarter(ctx context.Context, h *hook, run process.RunHook) f
 			}
 			to = start.logs
 		}
-		cmd.Record, cmd.Guard = record, guard
+		cmd.Record, cmd.Guard = &record, guard
 		s := newHookSession(a, spec, to, cmd.Discard)
 		if s.child, start.err = a.cfg.Spawner.Spawn(ctx, cmd, s); start.err == nil {
 			s.pid = s.child.PID()

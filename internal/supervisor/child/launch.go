@@ -24,18 +24,15 @@ const (
 // when it has.
 func (a *Actor) beside(f, later func()) bool {
 	var met atomic.Bool
-	done := make(chan struct{})
+	done := a.cfg.latches.Get()
 	a.employ(func() {
 		f()
 		late := met.Swap(true)
-		if close(done); late {
+		if done.Open(); late {
 			a.mailbox.post(func() error { later(); return nil })
 		}
 	})
-	select {
-	case <-done:
-	case <-time.After(moment):
-	}
+	done.Wait(moment)
 	return met.Swap(true)
 }
 
@@ -62,6 +59,7 @@ type launch struct {
 	cmd     *Command // nil until its file was found
 	guard   *fence.Guard
 	line    string
+	record  leftover.Child
 	folders *sandbox.Run
 	more    []string // variables
 	before  *launch  // one that was given up; nil when it has ended
@@ -98,9 +96,8 @@ func (a *Actor) launch() {
 	more = append(more, variables...)
 	l := &launch{actor: a, guard: guard, spec: spec, cmd: a.checked, line: a.commandLine(), folders: a.runOfChild(), more: more, before: a.abandoned, done: make(chan struct{}), gone: make(chan struct{})}
 	l.ctx, l.cancel = context.WithCancel(context.Background())
-	record := a.record("")
-	a.launching = l
-	if a.afterwards(func() { l.run(record) }, func() process.Event { return a.install(l) }) {
+	l.record, a.launching = a.record(""), l
+	if a.afterwards(l.run, func() process.Event { return a.install(l) }) {
 		return
 	}
 	l.timer = time.AfterFunc(fileTime, func() {
@@ -115,7 +112,7 @@ func (a *Actor) launch() {
 }
 
 // run takes all steps of the start.
-func (l *launch) run(record *leftover.Child) {
+func (l *launch) run() {
 	defer close(l.done)
 	a := l.actor
 	defer a.recovered(l, func() { l.failure = "unknown error spawning '" + l.spec.Name + "'" })
@@ -143,7 +140,7 @@ func (l *launch) run(record *leftover.Child) {
 		l.failure = spawnErrText(l.spec.Name, err)
 		return
 	}
-	l.cmd.Record, l.cmd.Guard, l.cmd.Owner = record, l.guard, l.spec.Namespec().String()
+	l.cmd.Record, l.cmd.Guard, l.cmd.Owner = &l.record, l.guard, l.spec.Namespec().String()
 	l.cmd.Await = l.spec.StartSecs <= 0 && l.spec.Ready.Kind == process.NoCheck // it is RUNNING at once
 	s := newSession(a, l.spec, l.logs, l.cmd.Discard)
 	if s.sockets, err = a.sockets(l.spec).acquire(l.spec, l.cmd); err != nil {

@@ -13,9 +13,9 @@ import (
 )
 
 // record is what the next daemon needs to know of a child if this one is killed.
-func (a *Actor) record(hook string) *leftover.Child {
+func (a *Actor) record(hook string) leftover.Child {
 	spec := a.machine.Spec()
-	c := &leftover.Child{Group: spec.Group, Name: spec.Name, Program: spec.Program, Hook: hook, Listener: spec.Listener, Socket: spec.FastCGI,
+	c := leftover.Child{Group: spec.Group, Name: spec.Name, Program: spec.Program, Hook: hook, Listener: spec.Listener, Socket: spec.FastCGI,
 		UID: spec.UID, Dir: spec.Directory, Stop: spec.StopRules(), Addresses: a.machine.Addresses()}
 	if hook != "" {
 		c.Stop, c.Addresses = killed, nil

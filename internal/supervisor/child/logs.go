@@ -48,7 +48,7 @@ func (a *Actor) openLogs(spec *process.Spec, waitFor func(string)) (all logs, er
 		if to.Syslog {
 			name := spec.Name
 			if a.cfg.SyslogName != nil {
-				name = a.cfg.SyslogName()
+				name = a.cfg.SyslogName(spec.Namespec())
 			}
 			add(&target{out: named{a.cfg.Syslog, name}}, true)
 		}

@@ -18,7 +18,6 @@ type mailbox struct {
 		employ(func())                 // has the function run on another goroutine; it does not wait
 		recovered(in any, then func()) // deferred around all that is run
 	}
-	quit chan struct{} // closed by close
 	done chan struct{} // closed after shut
 
 	mu      sync.Mutex
@@ -110,7 +109,6 @@ func (m *mailbox) close() {
 		return
 	}
 	m.closed = true
-	close(m.quit)
 	for _, j := range m.waiting {
 		j.answer <- ErrClosed
 	}

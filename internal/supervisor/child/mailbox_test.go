@@ -33,7 +33,7 @@ func (w *worker) employ(f func()) {
 func at(t *testing.T, story func(t *testing.T, w *worker, box *mailbox)) {
 	synctest.Test(t, func(t *testing.T) {
 		w := &worker{}
-		box := &mailbox{owner: w, quit: make(chan struct{}), done: make(chan struct{}), busy: true}
+		box := &mailbox{owner: w, done: make(chan struct{}), busy: true}
 		box.leave()
 		story(t, w, box)
 		box.close()

@@ -245,7 +245,7 @@ func TestDebugLevelCopiesOutput(t *testing.T) {
 }
 
 func TestSyslog(t *testing.T) {
-	for begins, name := range map[string]func() string{"p": nil, "web-1": func() string { return "web-1" }} {
+	for begins, name := range map[string]func(process.Namespec) string{"p": nil, "web-1": func(process.Namespec) string { return "web-1" }} {
 		var syslog syncBuffer
 		onStage(t, func(s *stage, c *Config) {
 			s.spec.Stderr.Syslog = true
@@ -360,7 +360,7 @@ func TestFreeze(t *testing.T) {
 		}
 
 		next, err := New(Config{
-			Spec: s.spec, Spawner: s.fake, Logger: slog.New(slog.DiscardHandler), Notify: s.notify, Hooks: hooks, Saved: &saved,
+			Spec: s.spec, Shared: &Shared{Spawner: s.fake, Logger: slog.New(slog.DiscardHandler)}, Notify: s.notify, Hooks: hooks, Saved: &saved,
 		})
 		if err != nil {
 			t.Fatal(err)

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"sync"
 	"syscall"
+	"time"
 
 	"golang.org/x/sys/unix"
 
@@ -123,7 +124,7 @@ type osChild struct {
 	parent int                // pid of the process that adopts its orphans
 	cgroup string             // the folder of its own one, "" for none
 	seen   []leftover.Process // of seeTree
-	usage  syscall.Rusage     // when it has ended
+	usage  usage              // when it has ended
 }
 
 func (c *osChild) PID() int { return c.pid }
@@ -144,13 +145,13 @@ func (c *osChild) suspended() bool {
 	return unix.Waitid(unix.P_PID, c.pid, &info, unix.WSTOPPED|unix.WNOHANG|unix.WNOWAIT, nil) == nil && info.Signo != 0
 }
 
-func (c *osChild) exited(status syscall.WaitStatus, usage syscall.Rusage) {
-	c.usage = usage // before anybody looks
+func (c *osChild) exited(status syscall.WaitStatus, taken syscall.Rusage) {
+	c.usage = usage{time.Duration(taken.Utime.Nano() + taken.Stime.Nano()), int64(taken.Maxrss) << 10} // before anybody looks
 	c.sink.Exited(status)
 }
 
 // taken implements measured.
-func (c *osChild) taken() syscall.Rusage { return c.usage }
+func (c *osChild) taken() usage { return c.usage }
 
 // refusal implements refuser.
 func (c *osChild) refusal() string { return c.system.refused.of(c.pid) }

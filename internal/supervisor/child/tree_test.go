@@ -166,7 +166,7 @@ func TestUpgradeAmidKillTree(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	b.run(Config{Spec: b.spec, Spawner: realSystem(), Logger: b.cfg.Logger, Notify: b.notify, Saved: &saved})
+	b.run(Config{Spec: b.spec, Shared: &Shared{Spawner: realSystem(), Logger: b.cfg.Logger}, Notify: b.notify, Saved: &saved})
 	b.await(process.Stopped)
 	if runs(pid) {
 		t.Errorf("%d outlives the stop", pid)

@@ -10,12 +10,13 @@ import (
 
 // published is the current Info of a process. mu is held only to read or to replace it.
 type published struct {
-	mu   sync.Mutex
-	info process.Info
-	last weak.Pointer[snapshot] // the end of the chain, as long as a Watch holds some part of it
+	mu     sync.Mutex
+	closed bool // the chain does not go on
+	info   process.Info
+	last   weak.Pointer[snapshot] // the end of the chain, as long as a Watch holds some part of it
 }
 
-// snapshot is one Info in the chain of those that were published since a Watch began. next is valid once ready is closed.
+// snapshot is one Info in the chain of those that were published since a Watch began. next is valid once ready is closed, and nil if the Actor was.
 type snapshot struct {
 	info  process.Info
 	next  *snapshot
@@ -25,8 +26,22 @@ type snapshot struct {
 // extend returns a new end of the chain; mu is held.
 func (p *published) extend() *snapshot {
 	s := &snapshot{info: p.info, ready: make(chan struct{})}
-	p.last = weak.Make(s)
+	if p.closed {
+		close(s.ready)
+	} else {
+		p.last = weak.Make(s)
+	}
 	return s
+}
+
+// close ends the chain.
+func (p *published) close() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if last := p.last.Value(); last != nil {
+		close(last.ready)
+	}
+	p.closed, p.last = true, weak.Pointer[snapshot]{}
 }
 
 // publish makes info the current one. Only the actor calls it.
@@ -76,14 +91,11 @@ func (a *Actor) Watch() *Watch {
 	if at == nil {
 		at = p.extend()
 	}
-	return &Watch{at: at, quit: a.mailbox.quit}
+	return &Watch{at}
 }
 
 // Watch follows one process step by step and misses none. It belongs to one goroutine and needs no closing.
-type Watch struct {
-	at   *snapshot
-	quit <-chan struct{}
-}
+type Watch struct{ at *snapshot }
 
 // Info returns the process as of this step.
 func (w *Watch) Info() process.Info { return w.at.info }
@@ -95,11 +107,12 @@ func (w *Watch) Next(ctx context.Context) (process.Info, error) {
 	default:
 		select {
 		case <-w.at.ready:
-		case <-w.quit:
-			return w.at.info, ErrClosed
 		case <-ctx.Done():
 			return w.at.info, ctx.Err()
 		}
+	}
+	if w.at.next == nil {
+		return w.at.info, ErrClosed
 	}
 	w.at = w.at.next
 	return w.at.info, nil

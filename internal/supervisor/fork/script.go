@@ -79,8 +79,11 @@ func (s *script) may(number uintptr, args ...uintptr) {
 
 func (s *script) must(number uintptr, args ...uintptr) {
 	s.may(number, args...)
-	s.calls[len(s.calls)-1].orElse = &call{} // until the last one is known
+	s.calls[len(s.calls)-1].orElse = &unknownEnd
 }
+
+// unknownEnd stands for the last call until that is known.
+var unknownEnd call
 
 // address returns that of what the child reads, and keeps it there.
 func address[T any](s *script, to *T) uintptr {

@@ -25,9 +25,8 @@ func (f *File) SetAddresses(added []process.Address) {
 	}
 	f.mu.Lock()
 	f.self.Addresses = added
-	written := f.append(f.self)
-	f.mu.Unlock()
-	f.await(written)
+	f.append(f.self)
+	f.unlockAndAwait()
 }
 
 // readAddresses returns the addresses that were recorded last in this boot. Unlike children, they outlive a container that uses the network of the host.

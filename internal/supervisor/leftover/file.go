@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/supervisor/latch"
 )
 
 // format numbers the content of the file. One of another format tells nothing.
@@ -74,13 +75,15 @@ type File struct {
 	self line
 
 	byClock atomic.Bool // see startOf
+	latches latch.Pool
 
 	mu       sync.Mutex
 	last     int            // ID
 	starting map[int]*Child // by ID
 	running  map[int]*Child // by pid
 	lines    []byte         // that wait for the disk
-	written  chan struct{}  // closed when there is nothing left to write; nil when there is nothing
+	writing  bool           // a goroutine does
+	waiting  []*latch.Latch // opened when there is nothing left to write
 	size     int64          // 0 has the file written anew
 	limit    int64
 	failed   bool // the last change was not written, which was told
@@ -216,13 +219,13 @@ func (f *File) Close() {
 		return
 	}
 	f.mu.Lock()
-	written, empty := f.written, len(f.running) == 0 && len(f.starting) == 0 && len(f.self.Addresses) == 0
+	written, empty := f.written(), len(f.running) == 0 && len(f.starting) == 0 && len(f.self.Addresses) == 0
 	f.mu.Unlock()
 	closed := make(chan struct{})
 	go func() {
 		defer close(closed)
-		if written != nil {
-			<-written
+		if written != nil && !written.Wait(lastWait) {
+			return
 		}
 		f.file.Close()
 		if empty {
@@ -241,10 +244,10 @@ func (f *File) Retry() {
 		return
 	}
 	f.mu.Lock()
-	var written chan struct{}
-	if f.failed {
-		written = f.write()
+	if !f.failed {
+		f.mu.Unlock()
+		return
 	}
-	f.mu.Unlock()
-	f.await(written)
+	f.write()
+	f.unlockAndAwait()
 }

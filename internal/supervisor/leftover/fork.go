@@ -22,9 +22,8 @@ func (f *File) begin(c Child) (id int) {
 	f.last++
 	id = f.last
 	f.starting[id] = &c
-	written := f.append(line{ID: id, Child: &c})
-	f.mu.Unlock()
-	f.await(written)
+	f.append(line{ID: id, Child: &c})
+	f.unlockAndAwait()
 	return id
 }
 
@@ -40,9 +39,8 @@ func (f *File) began(id, pid int, tick uint64) {
 	delete(f.starting, id)
 	c.PID, c.Started = pid, started
 	f.running[pid] = c
-	written := f.append(line{ID: id, PID: pid, Started: started})
-	f.mu.Unlock()
-	f.await(written)
+	f.append(line{ID: id, PID: pid, Started: started})
+	f.unlockAndAwait()
 }
 
 func (f *File) failedFork(id int) {

@@ -6,45 +6,50 @@ import (
 	"maps"
 	"os"
 	"slices"
-	"time"
+
+	"github.com/supvisors/supvisors/internal/supervisor/latch"
 )
 
-// append has a line written, for await; mu is held. What cannot be written is tried again with the next one, or by Retry.
-func (f *File) append(l line) (written chan struct{}) {
+// append has a line written; mu is held. What cannot be written is tried again with the next one, or by Retry.
+func (f *File) append(l line) {
 	text, _ := json.Marshal(l)                                                  // it has nothing that JSON does not know
 	if f.lines = append(append(f.lines, text...), '\n'); len(f.lines) > slack { // the disk stands still
 		f.lines, f.size = []byte("\n"), 0
 	}
-	return f.write()
+	f.write()
 }
 
 // write has a goroutine write what there is to be written; mu is held.
-func (f *File) write() (written chan struct{}) {
-	if f.written == nil {
-		f.written = make(chan struct{})
+func (f *File) write() {
+	if !f.writing {
+		f.writing = true
 		go f.run()
 	}
-	return f.written
 }
 
-// await waits a moment until all has been written, if anything. On a disk that stands still only the first one does.
-func (f *File) await(written chan struct{}) {
-	f.mu.Lock()
-	late := f.late
-	f.mu.Unlock()
-	if written == nil || late {
-		return
+// written returns a latch that opens when there is nothing left to write, nil if there is nothing; mu is held.
+func (f *File) written() *latch.Latch {
+	if !f.writing {
+		return nil
 	}
-	patience := time.NewTimer(moment)
-	defer patience.Stop()
-	select {
-	case <-written:
+	l := f.latches.Get()
+	f.waiting = append(f.waiting, l)
+	return l
+}
+
+// unlockAndAwait releases mu, and waits a moment until all has been written. On a disk that stands still only the first one does.
+func (f *File) unlockAndAwait() {
+	var written *latch.Latch
+	if !f.late {
+		written = f.written()
+	}
+	f.mu.Unlock()
+	if written == nil || written.Wait(moment) {
 		return
-	case <-patience.C:
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if f.written != nil && !f.late {
+	if f.writing && !f.late {
 		f.late = true
 		f.log.Warn("children are not written down: if the daemon is killed, the next one will not find them", "error", f.path+" does not answer")
 	}
@@ -74,8 +79,10 @@ func (f *File) run() {
 		}
 		f.failed = err != nil
 	}
-	close(f.written)
-	f.written, f.late = nil, false
+	for _, l := range f.waiting {
+		l.Open()
+	}
+	f.writing, f.waiting, f.late = false, f.waiting[:0], false
 }
 
 func (f *File) put(text []byte, anew bool) (size int64, err error) {

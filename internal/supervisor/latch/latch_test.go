@@ -1,0 +1,21 @@
+package latch
+
+import (
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+func TestLatch(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var pool Pool
+		for _, takes := range []time.Duration{0, time.Second, 3 * time.Second, time.Second, 3 * time.Second, 3 * time.Second, 0} {
+			l, begin := pool.Get(), time.Now()
+			time.AfterFunc(takes, l.Open)
+			const patience = 2 * time.Second
+			if opened := l.Wait(patience); opened != (takes < patience) || time.Since(begin) != min(takes, patience) {
+				t.Errorf("opened after %v: the wait gives %v after %v", takes, opened, time.Since(begin))
+			}
+		}
+	})
+}
