@@ -206,6 +206,10 @@ func TestWorkers(t *testing.T) {
 		rest("while one works", maxResting-1)
 		close(gate)
 		rest("after that", maxResting)
+		time.Sleep(restTime)
+		if synctest.Wait(); c.resting.Load() > minResting {
+			t.Errorf("%d goroutines rest for long", c.resting.Load())
+		}
 		close(quit)
 		rest("at the end", 0)
 		done := false

@@ -162,7 +162,7 @@ func (s *System) start(ctx context.Context, image *fork.Command, record *leftove
 		}
 	}
 	if record != nil {
-		begin, ended = s.writingDown(*record, begin, ended)
+		begin, ended = s.writingDown(record, begin, ended)
 	}
 	if pid, err = s.reaper.fork(begin, ended); err != nil {
 		return 0, os.NewSyscallError("fork", err)
@@ -184,10 +184,10 @@ func (s *System) start(ctx context.Context, image *fork.Command, record *leftove
 }
 
 // writingDown returns both functions such that the child is in the records from before its fork until it was reaped.
-func (s *System) writingDown(record leftover.Child, fork func() (int, error), exited exitFunc) (func() (int, error), exitFunc) {
+func (s *System) writingDown(record *leftover.Child, fork func() (int, error), exited exitFunc) (func() (int, error), exitFunc) {
 	var pid int
 	return func() (_ int, err error) {
-			pid, err = s.records.Fork(record, fork)
+			pid, err = s.records.Fork(*record, fork)
 			return pid, err
 		}, func(status syscall.WaitStatus, usage syscall.Rusage) {
 			s.records.Ended(pid, func() bool { return hasGroup(pid) })

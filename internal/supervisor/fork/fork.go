@@ -29,9 +29,9 @@ type Command struct {
 // Child is a process from its fork on.
 type Child struct {
 	PID    int
-	apart  uint32 // 0 when it has become the program or has ended; the kernel sets it
-	ledge  *ledge // nil if the child has got a copy of all descriptors
-	script script // what the child reads until then
+	apart  uint32  // 0 when it has become the program or has ended; the kernel sets it
+	ledge  *ledge  // nil if the child has got a copy of all descriptors
+	script *script // what the child reads until then
 	over   sync.Once
 	err    error
 }
@@ -63,7 +63,7 @@ func Start(cmd *Command) (*Child, error) {
 
 // fork uses clone or clone3. The second ends the handling of signals by itself, which spares each start a hundred system calls.
 func fork(cmd *Command, limit *unix.Rlimit, clone3 bool) (*Child, error) {
-	c := &Child{apart: 1, ledge: takeLedge(cmd.Files)}
+	c := &Child{apart: 1, ledge: takeLedge(cmd.Files), script: scripts.Get().(*script)}
 	if err := c.script.write(cmd, limit, c.ledge, !clone3); err != nil {
 		c.ledge.release()
 		return nil, err
@@ -74,8 +74,8 @@ func fork(cmd *Command, limit *unix.Rlimit, clone3 bool) (*Child, error) {
 	}
 	number, first, size := uintptr(unix.SYS_CLONE), flags|uintptr(unix.SIGCHLD), uintptr(0)
 	if clone3 {
-		args := &[8]uint64{0: uint64(flags) | unix.CLONE_CLEAR_SIGHAND, 2: uint64(address(&c.script, &c.apart)), 4: uint64(unix.SIGCHLD)} // struct clone_args
-		number, first, size = unix.SYS_CLONE3, address(&c.script, args), unsafe.Sizeof(*args)
+		args := &[8]uint64{0: uint64(flags) | unix.CLONE_CLEAR_SIGHAND, 2: uint64(address(c.script, &c.apart)), 4: uint64(unix.SIGCHLD)} // struct clone_args
+		number, first, size = unix.SYS_CLONE3, address(c.script, args), unsafe.Sizeof(*args)
 	}
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
@@ -129,6 +129,9 @@ func (c *Child) Err() error {
 
 // finish lets go of all that the child has read, such as its environment.
 func (c *Child) finish() {
+	if c.script == nil { // the standard library has started it
+		return
+	}
 	for i := range c.script.calls {
 		call := &c.script.calls[i]
 		if err := failure(atomic.LoadUintptr(&call.result)); err != 0 && call.orElse != nil && c.err == nil {
@@ -136,7 +139,8 @@ func (c *Child) finish() {
 		}
 	}
 	c.ledge.release()
-	c.script, c.ledge = script{}, nil
+	c.script.release()
+	c.script, c.ledge = nil, nil
 }
 
 // failure returns the error that a system call has returned, 0 for none.

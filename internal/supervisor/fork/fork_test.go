@@ -167,8 +167,8 @@ func TestManyFiles(t *testing.T) {
 		}
 		out := uintptr(high)
 		c := start(t, &Command{Path: "/bin/sh", Args: []string{"sh", "-c", "kill -USR2 $$; echo /proc/$$/fd/*"}, Files: []uintptr{r.Fd(), out, out}})
-		if c.ledge == nil || !c.Await(time.Minute) || c.Err() != nil || len(ledges) != cap(ledges) || c.script.refer != nil {
-			t.Fatalf("error %v, %d ledges are free, %d things are kept", c.Err(), len(ledges), len(c.script.refer))
+		if c.ledge == nil || !c.Await(time.Minute) || c.Err() != nil || len(ledges) != cap(ledges) || c.script != nil {
+			t.Fatalf("error %v, %d ledges are free, script %p", c.Err(), len(ledges), c.script)
 		}
 		unix.Close(high)
 		text, _ := io.ReadAll(r)                                                         // it ends only if no slot has the pipe

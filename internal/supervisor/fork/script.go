@@ -2,6 +2,8 @@ package fork
 
 import (
 	"slices"
+	"strings"
+	"sync"
 	"syscall"
 	"unsafe"
 
@@ -19,7 +21,32 @@ type call struct {
 // script is what a child does until its exec.
 type script struct {
 	calls []call
-	refer []any // to what the calls have the addresses of
+	refer []any   // to what the calls have the addresses of
+	text  []byte  // strings as C has them
+	lists []*byte // of those strings, each ended by nil
+}
+
+// scripts are empty ones: with its environment, a script has several kB.
+var scripts = sync.Pool{New: func() any { return new(script) }}
+
+// release forgets a script that no child reads any more. Its environment may have secrets.
+func (s *script) release() {
+	clear(s.refer)
+	clear(s.text)
+	clear(s.lists)
+	*s = script{s.calls[:0], s.refer[:0], s.text[:0], s.lists[:0]}
+	scripts.Put(s)
+}
+
+// list returns strings as C has them. If text grows, those before stay where they are.
+func (s *script) list(all ...string) []*byte {
+	first := len(s.lists)
+	for _, one := range all {
+		s.text = append(append(s.text, one...), 0)
+		s.lists = append(s.lists, &s.text[len(s.text)-len(one)-1])
+	}
+	s.lists = append(s.lists, nil)
+	return s.lists[first:]
 }
 
 // exitNotStarted is the status of a child that could not become its program.
@@ -27,19 +54,11 @@ const exitNotStarted = 127
 
 // write writes the script of a command. limit is what the program gets as its limit of open files.
 func (s *script) write(cmd *Command, limit *unix.Rlimit, via *ledge, resetSignals bool) error {
-	path, err := syscall.BytePtrFromString(cmd.Path)
-	if err != nil {
-		return err
+	for _, all := range [...][]string{{cmd.Path, cmd.Dir}, cmd.Args, cmd.Env} {
+		if slices.ContainsFunc(all, func(one string) bool { return strings.IndexByte(one, 0) >= 0 }) {
+			return unix.EINVAL
+		}
 	}
-	args, err := syscall.SlicePtrFromStrings(cmd.Args)
-	if err != nil {
-		return err
-	}
-	env, err := syscall.SlicePtrFromStrings(cmd.Env)
-	if err != nil {
-		return err
-	}
-	s.calls = make([]call, 0, 20)
 	s.must(unix.SYS_SETPGID)
 	s.placeFiles(via.carry(s, cmd.Files))
 	if resetSignals {
@@ -52,14 +71,10 @@ func (s *script) write(cmd *Command, limit *unix.Rlimit, via *ledge, resetSignal
 		s.must(setuid, uintptr(u.Uid))
 	}
 	if cmd.Dir != "" {
-		dir, err := syscall.BytePtrFromString(cmd.Dir)
-		if err != nil {
-			return err
-		}
-		s.must(unix.SYS_CHDIR, address(s, dir))
+		s.must(unix.SYS_CHDIR, address(s, s.list(cmd.Dir)[0]))
 	}
 	s.may(unix.SYS_PRLIMIT64, 0, unix.RLIMIT_NOFILE, address(s, limit), 0)
-	s.must(unix.SYS_EXECVE, address(s, path), address(s, &args[0]), address(s, &env[0]))
+	s.must(unix.SYS_EXECVE, address(s, s.list(cmd.Path)[0]), address(s, &s.list(cmd.Args...)[0]), address(s, &s.list(cmd.Env...)[0]))
 	s.may(unix.SYS_EXIT_GROUP, exitNotStarted)
 	end := &s.calls[len(s.calls)-1]
 	for i := range s.calls {
