@@ -210,7 +210,7 @@ func (a *answer) item(v reflect.Value, depth int) error {
 
 // text writes a long string. A character that a part cuts comes with the next.
 func (a *answer) text(from io.ReaderAt, size int64) error {
-	a.add("<value><string>")
+	a.add(stringStart)
 	if size > maxWhole && !a.begun {
 		if err := a.begin(); err != nil {
 			return err
@@ -234,7 +234,7 @@ func (a *answer) text(from io.ReaderAt, size int64) error {
 			return err
 		}
 	}
-	a.add("</string>" + valueEnd)
+	a.add(stringEnd)
 	return nil
 }
 

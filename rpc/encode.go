@@ -2,6 +2,7 @@ package rpc
 
 import (
 	"encoding/base64"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"math"
@@ -66,6 +67,10 @@ const (
 	structStart = "<value><struct>\n"
 	structEnd   = "</struct>" + valueEnd
 	memberEnd   = "</member>\n"
+	stringStart = "<value><string>"
+	stringEnd   = "</string>" + valueEnd
+	intStart    = "<value><int>"
+	intEnd      = "</int>" + valueEnd
 	arrayStart  = "<value><array><data>\n"
 	arrayEnd    = "</data></array>" + valueEnd
 )
@@ -208,16 +213,23 @@ func appendStruct(b []byte, v reflect.Value, depth int) ([]byte, error) {
 	fields := planOf(v.Type()).fields
 	for i := range fields {
 		f := &fields[i]
-		value := v.FieldByIndex(f.index)
-		if f.omitEmpty && value.IsZero() {
-			continue
+		value := v.Field(f.index[0])
+		if len(f.index) > 1 {
+			value = value.FieldByIndex(f.index[1:])
 		}
-		b = append(b, f.start...)
-		var err error
-		if b, err = appendReflect(b, value, depth); err != nil {
-			return nil, fmt.Errorf("member %s: %w", f.name, err)
+		switch kind := value.Kind(); { // nearly all members are strings and ints, and their tags are most of a document
+		case f.omitEmpty && value.IsZero():
+		case kind == reflect.String:
+			b = append(appendText(append(b, f.typed...), value.String()), stringEnd+memberEnd...)
+		case kind == reflect.Int && isShort(value.Int()):
+			b = append(strconv.AppendInt(append(b, f.typed...), value.Int(), 10), intEnd+memberEnd...)
+		default:
+			var err error
+			if b, err = appendReflect(append(b, f.start...), value, depth); err != nil {
+				return nil, fmt.Errorf("member %s: %w", f.name, err)
+			}
+			b = append(b, memberEnd...)
 		}
-		b = append(b, memberEnd...)
 	}
 	return append(b, structEnd...), nil
 }
@@ -230,22 +242,24 @@ func appendMemberName(b []byte, name string) []byte {
 }
 
 func appendString(b []byte, s string) []byte {
-	b = append(b, "<value><string>"...)
+	b = append(b, stringStart...)
 	b = appendText(b, s)
-	return append(b, "</string>"+valueEnd...)
+	return append(b, stringEnd...)
 }
 
 // appendInt writes integers beyond 32 bit as i8, which the readers of Python take too.
 func appendInt(b []byte, n int64) []byte {
-	if n < math.MinInt32 || n > math.MaxInt32 {
+	if !isShort(n) {
 		b = append(b, "<value><i8>"...)
 		b = strconv.AppendInt(b, n, 10)
 		return append(b, "</i8>"+valueEnd...)
 	}
-	b = append(b, "<value><int>"...)
+	b = append(b, intStart...)
 	b = strconv.AppendInt(b, n, 10)
-	return append(b, "</int>"+valueEnd...)
+	return append(b, intEnd...)
 }
+
+func isShort(n int64) bool { return int64(int32(n)) == n }
 
 func appendBool(b []byte, v bool) []byte {
 	if v {
@@ -292,11 +306,21 @@ var marked = func() (bytes [256]bool) {
 	return bytes
 }()
 
+// isPlain reports whether eight bytes are printable ASCII without <, > and &. It looks at all of them at once.
+func isPlain(s string) bool {
+	const each, high = 0x0101010101010101, 0x8080808080808080
+	w := binary.LittleEndian.Uint64([]byte(s))
+	// A byte gets its high bit if it has it, or if it is below what is subtracted. < and > differ only in the bit 2.
+	return (w|(w-' '*each)|((w^'&'*each)-each)|(((w|2*each)^'>'*each)-each))&high == 0
+}
+
 // appendText writes character data. What XML cannot hold becomes U+FFFD; a carriage return is written as a reference, since
 // readers turn a bare one into a line feed.
 func appendText(b []byte, s string) []byte {
 	start := 0
 	for i := 0; ; {
+		for ; i+8 <= len(s) && isPlain(s[i:i+8]); i += 8 {
+		}
 		for i < len(s) && !marked[s[i]] {
 			i++
 		}

@@ -209,3 +209,16 @@ func TestEncodeDocuments(t *testing.T) {
 		t.Errorf("fault\n%s\nwant\n%s", got, wantFault)
 	}
 }
+
+// Text is searched eight bytes at a time: each byte, at each place, is written as it is alone.
+func TestTextAtEachPlace(t *testing.T) {
+	for c := range 256 {
+		one := string([]byte{byte(c)})
+		for at := range 17 {
+			before, after := strings.Repeat("a", at), strings.Repeat("~", 16-at)
+			if got, want := string(appendText(nil, before+one+after)), before+string(appendText(nil, one))+after; got != want {
+				t.Fatalf("%q, wanted %q", got, want)
+			}
+		}
+	}
+}

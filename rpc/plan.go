@@ -15,7 +15,8 @@ type plan struct {
 // field is one member.
 type field struct {
 	name      string
-	start     []byte // the opening of the member with its name
+	start     string // the opening of the member with its name
+	typed     string // start, and the opening of the value if it is a string or an int
 	index     []int
 	omitEmpty bool
 }
@@ -67,7 +68,13 @@ func (p *plan) add(t reflect.Type, index []int) {
 		case name == "":
 			name = f.Name
 		}
-		member := field{name: name, start: appendMemberName(nil, name), index: at, omitEmpty: option == "omitempty"}
+		member := field{name: name, start: string(appendMemberName(nil, name)), index: at, omitEmpty: option == "omitempty"}
+		switch f.Type.Kind() {
+		case reflect.String:
+			member.typed = member.start + stringStart
+		case reflect.Int:
+			member.typed = member.start + intStart
+		}
 		old, known := p.byName[name]
 		switch {
 		case !known:
