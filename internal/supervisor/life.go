@@ -12,6 +12,7 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/process/caller"
 	"github.com/supvisors/supvisors/internal/process/schedule"
+	"github.com/supvisors/supvisors/internal/supervisor/child"
 	"github.com/supvisors/supvisors/internal/supervisor/event"
 	"github.com/supvisors/supvisors/internal/supervisor/worker"
 )
@@ -295,23 +296,22 @@ func finishPools(ctx context.Context, list []*group) {
 
 // stopTogether stops the processes of the list, in order but without waiting in between, and waits for all of them.
 func (s *Supervisor) stopTogether(ctx context.Context, list []*managed) error {
+	patient := child.WithPatience(ctx, visitTime)
 	for _, m := range s.usersFirst(list) {
 		if m.aside.Load() {
 			continue
 		}
-		patience, cancel := context.WithTimeout(ctx, visitTime)
-		switch m.Info().State { // a refusal means that it has stopped by itself
+		var refusal error // any but ErrSilent means that it has stopped by itself
+		switch m.Info().State {
 		case process.Running, process.Starting:
-			_ = s.stopOne(patience, m)
+			refusal = s.stopOne(patient, m)
 		case process.Backoff:
-			_ = m.GiveUp(patience)
+			refusal = m.GiveUp(patient)
 		}
-		late := patience.Err() != nil
-		cancel()
 		if err := ctx.Err(); err != nil {
 			return err
 		}
-		if late {
+		if errors.Is(refusal, child.ErrSilent) {
 			s.stopAside(ctx, m)
 		}
 	}
@@ -325,7 +325,7 @@ func (s *Supervisor) stopTogether(ctx context.Context, list []*managed) error {
 
 // awaitStop waits until it is over with a process, or until its actor does not answer any more.
 func (s *Supervisor) awaitStop(ctx context.Context, m *managed) error {
-	for !m.aside.Load() {
+	for !m.aside.Load() && !over(m.Info()) {
 		patience, cancel := context.WithTimeout(ctx, visitTime)
 		_, err := m.Wait(patience, over)
 		cancel()
