@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"os"
 	"os/signal"
+	"runtime"
 	"sync"
 	"syscall"
 
@@ -57,6 +58,7 @@ func (r *reaper) watch(stop <-chan struct{}) {
 		case err == nil && !r.reap(), err != nil && !r.awaitChild(stop):
 			return
 		}
+		runtime.Gosched() // the actors go on at once on this thread, which is awake
 	}
 }
 
