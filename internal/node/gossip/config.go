@@ -74,13 +74,13 @@ type Timings struct {
 
 // Calm finds a silent node in 2 to 4 s: a peer probes it within two probes, suspects it a third later, and it has the time of a fourth to object. Then each
 // node asks it once more. memberlist probes in a random order, so in a cluster of three it is 5 s once in a while. That a killed node is seen at once is
-// the business of the streams, so a cluster that is well has to pay for little more than one probe a second. Ticks of gossip are as rare because they only
-// repeat what Membership.tellAround has sent already.
+// the business of the streams, so a cluster that is well has to pay for little more than one probe a second. Ticks of gossip only repeat what
+// Membership.tellAround has sent already. They fall together with the probes, so that a node wakes up once for both.
 func Calm() Timings {
 	return Timings{
 		Probe: 800 * time.Millisecond, ProbeTimeout: 300 * time.Millisecond,
 		SuspicionMult: 1, SuspicionMaxMult: 2,
-		Gossip: time.Second, PushPull: 30 * time.Second, AwarenessMax: 4,
+		Gossip: 800 * time.Millisecond, PushPull: 30 * time.Second, AwarenessMax: 4,
 		Stream: 3 * time.Second, Rejoin: 10 * time.Second,
 	}
 }
