@@ -34,7 +34,7 @@ func (c *Core) isRoutine(ev Event) bool {
 	case OrderReceived:
 		return orderVerbs[ev.Order.Action] != "" && !ev.Order.Again && c.isLarge(ev.Order.Namespec.Group)
 	case PeerDelta:
-		if ev.Delta.Instance != nil {
+		if ev.Delta.Instance != nil || ev.Delta.Tick != nil {
 			return c.isMany(len(c.nodes) * len(c.nodes))
 		}
 		return ev.Delta.Process != nil && c.isProgress(ev.Delta.Process)

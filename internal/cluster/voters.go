@@ -96,9 +96,13 @@ func (c *Core) judge() {
 			break
 		}
 	}
+	listed := make(map[*node]bool, len(list))
+	for _, id := range list {
+		listed[c.byID[id]] = true
+	}
 	voters := []*node{}
 	for _, n := range c.runners() {
-		if slices.Contains(list, n.id.Identifier) {
+		if listed[n] {
 			voters = append(voters, n)
 		}
 	}

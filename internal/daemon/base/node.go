@@ -95,23 +95,28 @@ func (c *Cluster) Others() map[string]bool {
 	return all
 }
 
-// MeetNodes calls met for each other node that takes part, whenever the cluster has changed, until ctx ends. fresh tells that it did not before.
+// MeetNodes calls met for each other node that takes part, whenever it has changed or ticked, until ctx ends. fresh tells that it did not before.
 func (c *Cluster) MeetNodes(ctx context.Context, met func(i *cluster.InstanceView, fresh bool)) {
 	watch := c.Watch(ViewQueue)
 	defer watch.Close()
 	known := map[string]bool{}
+	var before []*cluster.InstanceView
 	for {
 		select {
 		case <-ctx.Done():
 			return
 		case v := <-watch.C:
-			for _, i := range v.Instances {
+			for at, i := range v.Instances {
+				if at < len(before) && before[at] == i {
+					continue
+				}
 				here := i != v.Self && i.State == cluster.InstanceRunning
 				if here {
 					met(i, !known[i.Identifier])
 				}
 				known[i.Identifier] = here
 			}
+			before = v.Instances
 		}
 	}
 }
