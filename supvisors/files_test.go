@@ -117,3 +117,18 @@ priority=1
 	has(t, "log", p.read("log"), "received SIGINT again", "killing 'group' (", "killing 'hook' (")
 	d.clean()
 }
+
+// TestRoomForDescriptors: the table is large enough before the programs need it. Each time that it grows, all starts wait.
+func TestRoomForDescriptors(t *testing.T) {
+	p := newPlace(t)
+	p.write("conf", basics+idle+"autostart=false\nnumprocs=100\nprocess_name=%(process_num)d\n")
+	d := p.start()
+	d.until("there is room for 100 programs", func() bool {
+		status, _ := os.ReadFile(fmt.Sprintf("/proc/%d/status", d.cmd.Process.Pid))
+		_, rest, _ := strings.Cut(string(status), "FDSize:")
+		var size int
+		_, err := fmt.Sscan(rest, &size)
+		return err == nil && size > 500
+	})
+	d.stop()
+}

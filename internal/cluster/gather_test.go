@@ -45,3 +45,13 @@ func TestGather(t *testing.T) {
 		t.Error("a crash waits")
 	}
 }
+
+// In a large cluster that is not at rest, a conclusion from each tick would keep a node that lags behind from catching up.
+func TestGatherTicks(t *testing.T) {
+	for many, gathered := range map[int]bool{3 * 3: false, 3*3 - 1: true} {
+		l := operation(t, "", func(c *Config) { c.Many = many })
+		if l.delta("n2", Delta{Tick: &Tick{Counter: 1}}); l.c.Gathers() != gathered {
+			t.Errorf("with Many %d, a tick is gathered: %v", many, !gathered)
+		}
+	}
+}
