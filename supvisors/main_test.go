@@ -17,6 +17,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/daemon"
 	"github.com/supvisors/supvisors/internal/daemon/base"
+	"github.com/supvisors/supvisors/internal/supervisor/fence"
 	"github.com/supvisors/supvisors/internal/testing/tagtest"
 )
 
@@ -29,6 +30,8 @@ func TestMain(m *testing.M) {
 	case len(os.Args) > 1 && os.Args[1] == "play":
 		play(os.Args[2], os.Args[3:])
 		os.Exit(0)
+	case len(os.Args) > 1 && os.Args[1] == fence.WatchdogCommand: // which gets none of the daemon's variables
+		main()
 	case os.Getenv(asDaemon) != "":
 		go tellGoroutines()
 		if os.Getenv(withTrial) != "" && os.Args[1] != "check" {
