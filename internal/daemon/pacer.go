@@ -37,7 +37,7 @@ type pacer struct {
 // paceCollections begins the pacer of this process, unless the user has set GOGC.
 var paceCollections = sync.OnceFunc(func() {
 	if os.Getenv("GOGC") == "" {
-		afterCollections((&pacer{live: liveHeap, setPercent: debug.SetGCPercent, free: debug.FreeOSMemory, percent: usualPercent}).collected)
+		afterCollections((&pacer{live: liveHeap, setPercent: debug.SetGCPercent, free: returnMemory, percent: usualPercent}).collected)
 	}
 })
 

@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"fmt"
 	"os"
+	"runtime"
 	"runtime/debug"
 	"strings"
 	"sync/atomic"
@@ -32,10 +33,16 @@ func newSettler() *settler {
 		s.over.Store(true)
 		paceCollections()   // not during the start: more garbage between its objects would keep more pages in use
 		code := codePages() // before the rest, as the search needs memory and code too
-		debug.FreeOSMemory()
+		returnMemory()
 		dropPages(code)
 	})
 	return s
+}
+
+// returnMemory gives all free memory to the system. What a sync.Pool holds, such as the buffer of a long answer, is free after the second collection.
+func returnMemory() {
+	runtime.GC()
+	debug.FreeOSMemory()
 }
 
 // heard says that the start goes on. It never waits.

@@ -17,7 +17,11 @@ func Coerce() {
 		return
 	}
 	files := locales{root: "/", path: os.Getenv("LOCPATH")}
-	if name := cmp.Or(os.Getenv("LC_CTYPE"), os.Getenv("LANG"), files.standard()); name != "C" && name != "POSIX" && files.has(name) {
+	name := cmp.Or(os.Getenv("LC_CTYPE"), os.Getenv("LANG"))
+	if name == "" {
+		name = files.standard()
+	}
+	if name != "C" && name != "POSIX" && files.has(name) {
 		return
 	}
 	for _, name := range []string{"C.UTF-8", "C.utf8", "UTF-8"} {
