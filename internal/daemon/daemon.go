@@ -58,6 +58,7 @@ func Main(args []string, stdout, stderr io.Writer, parts func() []base.Part) int
 		fmt.Fprintln(stdout, base.SupervisorVersion)
 		return 0
 	}
+	delayFirstCollection()
 	d := &daemonProcess{flags: flags, ready: ready, console: stdout, bus: event.NewBus(), signals: signals.Caught, upgrades: make(chan string, 1),
 		notify: notify, parts: parts, image: firstImage(args[0]), sockets: supervisor.NewSockets()}
 	if d.path, err = config.Find(flags); err != nil {

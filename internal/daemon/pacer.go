@@ -41,6 +41,14 @@ var paceCollections = sync.OnceFunc(func() {
 	}
 })
 
+// delayFirstCollection gives the launch the room of a busy daemon once, unless the user has set GOGC. A hundred programs then start without a collection.
+func delayFirstCollection() {
+	if os.Getenv("GOGC") == "" {
+		debug.SetGCPercent(usualPercent * busyRoom / minHeap)
+		runtime.AddCleanup(new(*byte), func(percent int) { debug.SetGCPercent(percent) }, usualPercent)
+	}
+}
+
 // afterCollections has f called after each garbage collection.
 func afterCollections(f func()) {
 	runtime.AddCleanup(new(*byte), func(f func()) { f(); afterCollections(f) }, f)

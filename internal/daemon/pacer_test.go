@@ -3,6 +3,8 @@ package daemon
 import (
 	"fmt"
 	"runtime"
+	"runtime/debug"
+	"runtime/metrics"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -69,5 +71,24 @@ func TestEachCollectionIsHeardOf(t *testing.T) {
 	}
 	if liveHeap() == 0 {
 		t.Error("the size of the heap is unknown")
+	}
+}
+
+func TestOnlyTheFirstCollectionIsDelayed(t *testing.T) {
+	t.Setenv("GOGC", "")
+	defer debug.SetGCPercent(debug.SetGCPercent(usualPercent))
+	percent := func() uint64 {
+		sample := []metrics.Sample{{Name: "/gc/gogc:percent"}}
+		metrics.Read(sample)
+		return sample[0].Value.Uint64()
+	}
+	runtime.GC() // so that the next one is far away
+	if delayFirstCollection(); percent()*minHeap/usualPercent != busyRoom {
+		t.Errorf("the launch has GOGC=%d", percent())
+	}
+	for end := time.Now().Add(time.Minute); percent() != usualPercent; runtime.GC() {
+		if time.Now().After(end) {
+			t.Fatalf("GOGC stays %d", percent())
+		}
 	}
 }

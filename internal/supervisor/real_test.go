@@ -211,7 +211,7 @@ func TestRealFastCGI(t *testing.T) {
 func BenchmarkStartStop(b *testing.B) {
 	s := supervisortest.New(b, "[program:p]\ncommand=/bin/sleep 1000\nnumprocs=100\nprocess_name=%(program_name)s%(process_num)d\n"+
 		"startsecs=0\nautostart=false\nstdout_logfile=NONE\nstderr_logfile=NONE\n", nil)
-	costtest.Guard(b, costtest.Budget{Allocs: 25_000, Calls: 600}, func() {
+	costtest.Guard(b, costtest.Budget{Allocs: 18_000, Calls: 600}, func() {
 		for _, f := range []func(context.Context, bool) ([]supervisor.Result, error){s.StartAll, s.StopAll} {
 			if list, err := f(b.Context(), true); err != nil || len(list) != 100 {
 				b.Fatal(len(list), err)
