@@ -8,7 +8,7 @@ import (
 )
 
 // To conclude from an event, a Core looks at all commands of its jobs and at all nodes, and so do the readers of the View. The start of a large application
-// brings thousands of events, and so does the launch of a large cluster. Such events are noted at once, and gathered for one conclusion.
+// brings thousands of events, and so do the launch and the ticks of a large cluster. Such events are noted at once, and gathered for one conclusion.
 
 const (
 	// defaultMany is the default of Config.Many.
