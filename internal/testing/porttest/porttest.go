@@ -14,7 +14,7 @@ import (
 
 // Ports of five digits, below what net.ipv4.ip_local_port_range begins with where nobody changed it.
 const (
-	lowest  = 10000
+	lowest  = 10081 // browsers refuse 10080
 	highest = 32767
 )
 
