@@ -39,7 +39,7 @@ func newSettler() *settler {
 	return s
 }
 
-// returnMemory gives all free memory to the system. What a sync.Pool holds, such as the buffer of a long answer, is free after the second collection.
+// returnMemory gives all free memory to the system. It collects twice, because a buffer in a sync.Pool survives one collection.
 func returnMemory() {
 	runtime.GC()
 	debug.FreeOSMemory()

@@ -34,7 +34,7 @@ type lineQueue struct {
 
 type queuedLine struct {
 	text    []byte
-	written *latch.Latch // opened when it was written; nil if nobody waits for that
+	written *latch.Latch // opens after the write; nil if the caller does not wait
 }
 
 func newLineQueue(out io.Writer, size int) *lineQueue {

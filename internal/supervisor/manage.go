@@ -95,7 +95,7 @@ func (s *Supervisor) manage(g *group, spec *process.Spec, saved *SavedProcess) (
 		Shown:      func(before, now process.Info) { s.shown(m, before, now) },
 		StartNeeds: func() { s.prepare(s.work, m) },
 	}
-	if s.daemon.Leftovers == config.KeepLeftovers { // else nobody asks, and it takes its time
+	if s.daemon.Leftovers == config.KeepLeftovers { // only this mode needs the fingerprint, which is slow to compute
 		cfg.Section, cfg.Watched = sync.OnceValue(func() string { return config.Fingerprint(spec) }), m.watched
 	}
 	if m.Actor, err = child.New(cfg); err != nil {

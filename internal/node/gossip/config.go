@@ -77,10 +77,11 @@ type Timings struct {
 // the business of the streams, so a cluster that is well has to pay for little more than one probe a second. Ticks of gossip only repeat what
 // Membership.tellAround has sent already. They fall together with the probes, so that a node wakes up once for both.
 func Calm() Timings {
+	const period = 800 * time.Millisecond
 	return Timings{
-		Probe: 800 * time.Millisecond, ProbeTimeout: 300 * time.Millisecond,
+		Probe: period, ProbeTimeout: 300 * time.Millisecond,
 		SuspicionMult: 1, SuspicionMaxMult: 2,
-		Gossip: 800 * time.Millisecond, PushPull: 30 * time.Second, AwarenessMax: 4,
+		Gossip: period, PushPull: 30 * time.Second, AwarenessMax: 4,
 		Stream: 3 * time.Second, Rejoin: 10 * time.Second,
 	}
 }

@@ -36,7 +36,7 @@ type Shared struct {
 	// SyslogName returns what begins each line there from a start on; nil is the name of the process.
 	SyslogName func(process.Namespec) string
 	Print      io.Writer           // gets the output that is printed, in whole lines
-	Node       string              // what this node is called, in lines of JSON
+	Node       string              // the name of this node, for logs in JSON
 	Compressor *logfile.Compressor // of old log files
 	Disks      *logfile.Disks      // where the logs are; nil for no bound of the threads that wait for them
 	Marks      *logfile.Marks      // when it was written; may be nil

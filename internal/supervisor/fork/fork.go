@@ -31,7 +31,7 @@ type Child struct {
 	PID    int
 	apart  uint32  // 0 when it has become the program or has ended; the kernel sets it
 	ledge  *ledge  // nil if the child has got a copy of all descriptors
-	script *script // what the child reads until then
+	script *script // the system calls of the child before its exec
 	over   sync.Once
 	err    error
 }

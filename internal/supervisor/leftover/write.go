@@ -10,7 +10,7 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/latch"
 )
 
-// append has a line written; mu is held. What cannot be written is tried again with the next one, or by Retry.
+// append queues a line for the file; mu is held. After a failed write, the next line or Retry writes the file anew.
 func (f *File) append(l line) {
 	text, _ := json.Marshal(l)                                                  // it has nothing that JSON does not know
 	if f.lines = append(append(f.lines, text...), '\n'); len(f.lines) > slack { // the disk stands still
