@@ -97,6 +97,7 @@ func (a *Actor) launch() {
 	l := &launch{actor: a, guard: guard, spec: spec, cmd: a.checked, line: a.commandLine(), folders: a.runOfChild(), more: more, before: a.abandoned, done: make(chan struct{}), gone: make(chan struct{})}
 	l.ctx, l.cancel = context.WithCancel(context.Background())
 	l.record, a.launching = a.record(""), l
+	l.waitFor("command") // on a busy host, run may begin only after the moment
 	if a.afterwards(l.run, func() process.Event { return a.install(l) }) {
 		return
 	}
@@ -116,8 +117,8 @@ func (l *launch) run() {
 	defer close(l.done)
 	a := l.actor
 	defer a.recovered(l, func() { l.failure = "unknown error spawning '" + l.spec.Name + "'" })
-	l.waitFor("the last start")
 	if l.before != nil { // nothing runs twice, and no more than one start waits for a file
+		l.waitFor("the last start")
 		<-l.before.gone
 		l.before = nil
 	}

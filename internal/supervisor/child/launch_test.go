@@ -50,6 +50,26 @@ func TestSecretThatComesLate(t *testing.T) {
 	}
 }
 
+// busyHost lets no goroutine of an actor begin until free is closed.
+type busyHost struct {
+	Spawner
+	free chan struct{}
+}
+
+func (h busyHost) Go(f func()) { h.Spawner.Go(func() { <-h.free; f() }) }
+
+func TestStartOnABusyHost(t *testing.T) {
+	host := busyHost{realSystem(), make(chan struct{})}
+	b := newBench(t, func(c *Config) { c.Spec.Command, c.Spawner = "/bin/sleep 1000", host })
+	err := b.AutoStart(t.Context())
+	info := b.Info()
+	close(host.free)
+	if err != nil || info.State != process.Starting || info.Waiting != "command" {
+		t.Fatalf("%s and waiting for %q, with the error %v", info.State, info.Waiting, err)
+	}
+	eventually(t, "the child", func() bool { return b.Info().PID != 0 })
+}
+
 // slowFile returns a program whose file does not answer until release is called, like one on a disk that hangs.
 func slowFile(t *testing.T) (slow string, release func()) {
 	slow = filepath.Join(t.TempDir(), "slow")
