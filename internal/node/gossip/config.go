@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"math"
 	"net"
 	"net/netip"
 	"time"
@@ -121,7 +122,7 @@ func (c *Config) prepare() error {
 // fillNetwork stands the real network for what is not replaced.
 func (c *Config) fillNetwork() {
 	if c.Dial == nil {
-		c.Dial = Dialer(ackTimeout)
+		c.Dial = dialerWithin(c.patience(dialTimeout), ackTimeout)
 	}
 	if c.Resolve == nil {
 		c.Resolve = lookup
@@ -135,8 +136,18 @@ func (c *Config) suspicionMult() int {
 	return (c.Timings.SuspicionMult*ticks+defaultTicks-1)/defaultTicks + c.crowding() - 1
 }
 
+// suspicionWindow is the least time for which memberlist suspects one of so many nodes before it gives that node up.
+func (c *Config) suspicionWindow(nodes int) time.Duration {
+	return time.Duration(float64(c.suspicionMult()) * max(1, math.Log10(float64(nodes))) * float64(c.Timings.Probe))
+}
+
 // crowding is 1 for a small cluster, and grows with the number of nodes.
 func (c *Config) crowding() int { return 1 + len(c.Peers)/Crowd }
+
+// patience stretches the time limit of a small cluster. A request that is given up and repeated only adds to the load.
+func (c *Config) patience(limit time.Duration) time.Duration {
+	return limit * time.Duration(c.crowding())
+}
 
 // allowed returns the test whether a node of some name may be a member. Discovery allows all.
 func (c *Config) allowed() func(name string) bool {

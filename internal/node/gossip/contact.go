@@ -4,6 +4,7 @@ import (
 	"context"
 	"net"
 	"net/netip"
+	"sync/atomic"
 	"time"
 )
 
@@ -59,7 +60,7 @@ func (c *Contact) Answered(answers bool) Verdict {
 // doubt asks a peer that gossip has given up, and tells the loop whether it answers.
 func (m *Membership) doubt(p *peer, at member, pause time.Duration) {
 	wait(m.ctx, pause)
-	answers := m.answers(m.ctx, at)
+	answers := m.answers(m.ctx, at, &p.spoke)
 	if answers && pause > 0 { // the news that it was given up should have come with the first question
 		if _, err := m.list.Load().Join([]string{at.addr}); err != nil {
 			m.cfg.Logger.Debug("states are not exchanged", "peer", at.name, "error", err)
@@ -68,8 +69,8 @@ func (m *Membership) doubt(p *peer, at member, pause time.Duration) {
 	m.loop.inbox.put(answered{p, answers})
 }
 
-// answers reports whether a peer answers this node.
-func (m *Membership) answers(ctx context.Context, p member) bool {
+// answers reports whether a peer answers this node. A peer that is too busy for a ping counts too, if its stream spoke while gossip suspected it.
+func (m *Membership) answers(ctx context.Context, p member, spoke *atomic.Pointer[time.Time]) bool {
 	to, err := netip.ParseAddrPort(p.addr)
 	if err != nil {
 		return false
@@ -79,6 +80,9 @@ func (m *Membership) answers(ctx context.Context, p member) bool {
 			return false
 		}
 		if _, err := m.list.Load().Ping(p.name, net.TCPAddrFromAddrPort(to)); err == nil {
+			return true
+		}
+		if at := spoke.Load(); at != nil && time.Since(*at) < m.cfg.suspicionWindow(len(m.Members())+1) {
 			return true
 		}
 		m.transport.senders.forget(p.addr) // the connection may have broken unnoticed

@@ -1,6 +1,7 @@
 package gossip
 
 import (
+	"slices"
 	"testing"
 	"time"
 )
@@ -26,6 +27,30 @@ func TestHealingLosesNobody(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestPeerThatOnlyItsStreamProvesAlive(t *testing.T) {
+	bubble(t, 3, func(t *testing.T, c *testCluster) {
+		meet(c)
+		c.forget()
+		if err := c.nodes[3].member.list.Load().Shutdown(); err != nil {
+			t.Fatal(err)
+		}
+		lost := func() bool {
+			texts, _ := c.nodes[1].events.of(testName(3))
+			return slices.Contains(texts, "left: it does not answer")
+		}
+		for range 100 {
+			c.nodes[3].publish(t)
+			settle(Calm().Probe / 2)
+		}
+		if lost() {
+			t.Error("it is lost while it publishes")
+		}
+		if settle(4 * time.Second); !lost() {
+			t.Error("it is not lost when it is silent")
+		}
+	})
 }
 
 func TestContact(t *testing.T) {

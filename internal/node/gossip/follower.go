@@ -3,7 +3,6 @@ package gossip
 import (
 	"bufio"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -82,7 +81,7 @@ func newFollower(cfg *Config, name, addr, epoch string, next uint64, out chan<- 
 
 // client returns a client for requests to the node at addr, whatever the URL says. A connection is for one request.
 func (c *Config) client(addr string) *http.Client {
-	patience := answerTimeout * time.Duration(c.crowding()) // a request that is given up and repeated only adds to the load
+	patience := c.patience(answerTimeout)
 	return &http.Client{
 		Transport: &http.Transport{
 			DialContext:       func(ctx context.Context, network, _ string) (net.Conn, error) { return c.Dial(ctx, network, addr) },
@@ -136,10 +135,13 @@ func wait(ctx context.Context, d time.Duration) {
 	}
 }
 
-func (f *follower) tell(ctx context.Context, what any) {
+// tell hands a report to the loop, unless ctx ends first. It reports whether it has.
+func (f *follower) tell(ctx context.Context, what any) bool {
 	select {
 	case f.out <- report{f, what}:
+		return true
 	case <-ctx.Done():
+		return false
 	}
 }
 
@@ -240,8 +242,8 @@ func (f *follower) read(ctx context.Context, body io.Reader, epoch string, silen
 		if cap(buf) > 1<<16 {
 			buf = nil
 		}
-		var l line
-		if err := json.Unmarshal(b, &l); err != nil {
+		l, err := decodeLine(b)
+		if err != nil {
 			f.epoch = ""
 			return fmt.Errorf("line of the stream: %w", err)
 		}
@@ -257,7 +259,9 @@ func (f *follower) read(ctx context.Context, body io.Reader, epoch string, silen
 				return errGap
 			}
 		}
-		f.tell(ctx, streamData{epoch, l})
+		if !f.tell(ctx, streamData{epoch, l}) {
+			return ctx.Err() // the next stream begins with this line
+		}
 		f.epoch, f.next = epoch, l.Seq+1
 	}
 }

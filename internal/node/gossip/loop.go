@@ -55,6 +55,7 @@ type peer struct {
 	Contact
 	up       bool // StreamUp was told, and no StreamDown since
 	follower *follower
+	spoke    atomic.Pointer[time.Time] // when its stream last brought data
 
 	rumour    string // the run that gossip told of last
 	epoch     string // position in its log: the run, "" for none,
@@ -122,7 +123,7 @@ func (l *loop) handle(what any) {
 		}
 	case answered:
 		if p := w.peer; l.peers[p.name] == p {
-			l.judge(p, p.Answered(w.answers), l.cfg.Timings.Probe)
+			l.judge(p, p.Answered(w.answers), l.cfg.patience(l.cfg.Timings.Probe))
 		}
 	case Moved: // connections from the old address bring nothing any more
 		for _, p := range l.peers {
@@ -194,6 +195,7 @@ func (l *loop) stream(p *peer, what any) {
 	switch w := what.(type) {
 	case streamData:
 		p.epoch, p.seq = w.epoch, w.line.Seq
+		p.spoke.Store(new(time.Now()))
 		if w.line.Snapshot {
 			l.notify(StreamSnapshot{p.name, w.epoch, w.line.Seq, w.line.Data})
 		} else {

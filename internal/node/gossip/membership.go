@@ -126,7 +126,7 @@ func (m *Membership) settings() *memberlist.Config {
 	c.SuspicionMult, c.SuspicionMaxTimeoutMult = m.cfg.suspicionMult(), t.SuspicionMaxMult
 	c.RetransmitMult = max(retransmitMult/m.cfg.crowding(), 2)
 	c.GossipInterval, c.PushPullInterval = t.Gossip, t.PushPull
-	c.AwarenessMaxMultiplier, c.TCPTimeout = t.AwarenessMax, t.Stream
+	c.AwarenessMaxMultiplier, c.TCPTimeout = t.AwarenessMax, m.cfg.patience(t.Stream)
 	c.DeadNodeReclaimTime = time.Second // a node may come back at another address
 	c.EnableCompression = false         // messages are small
 	c.BindPort = int(m.cfg.Advertise.Port())

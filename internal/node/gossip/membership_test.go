@@ -285,6 +285,9 @@ func TestLargeClustersAreMorePatient(t *testing.T) {
 		if got := c.suspicionMult(); got != want {
 			t.Errorf("%d peers: %d, want %d", peers, got, want)
 		}
+		if got := c.patience(time.Second); got != time.Duration(want)*time.Second {
+			t.Errorf("%d peers: a second becomes %v", peers, got)
+		}
 	}
 }
 

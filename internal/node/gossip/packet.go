@@ -92,7 +92,7 @@ func (s *senders) run(ctx context.Context, p *sender) {
 }
 
 func (s *senders) write(ctx context.Context, p *sender) error {
-	dctx, cancel := context.WithTimeout(ctx, packetTimeout)
+	dctx, cancel := context.WithTimeout(ctx, s.patience(packetTimeout))
 	defer cancel()
 	c, err := s.connect(dctx, p.addr, listener.PacketByte)
 	if err != nil {
@@ -110,7 +110,7 @@ func (s *senders) write(ctx context.Context, p *sender) error {
 	for {
 		select {
 		case frame := <-p.queue:
-			if err := c.SetWriteDeadline(time.Now().Add(packetTimeout)); err != nil {
+			if err := c.SetWriteDeadline(time.Now().Add(s.patience(packetTimeout))); err != nil {
 				return err
 			}
 			if _, err := c.Write(frame); err != nil {

@@ -13,6 +13,7 @@ import (
 	"net"
 	"net/http"
 	"net/http/httptest"
+	"reflect"
 	"slices"
 	"strings"
 	"sync"
@@ -282,6 +283,34 @@ func TestSilentPublisherIsAskedAgain(t *testing.T) {
 		}
 		s.expect("entry A 1")
 	})
+}
+
+// The wait for a busy loop can take so long that the stream counts as silent. No line is lost by that.
+func TestBusyLoopMissesNoLine(t *testing.T) {
+	streamBubble(t, nil, func(t *testing.T, s *streamTest) {
+		s.follow(s.trust(), "", 0)
+		s.expect("up A")
+		settle(silenceTimeout + time.Second)
+		s.node.publish(t)
+		s.expect("down: "+errSilence.Error(), "up A", "snapshot A 1")
+		s.node.publish(t)
+		settle(silenceTimeout + time.Second)
+		s.node.publish(t)
+		s.expect("down: "+errSilence.Error(), "up A", "entry A 2", "entry A 3")
+	})
+}
+
+func TestDecodeLine(t *testing.T) {
+	for _, text := range []string{
+		`{"seq":6,"data":{"data":{"seq":1}}}`, `{"snapshot":true,"seq":5,"data":{}}`, `{"snapshot":true,"data":{}}`, `{"bye":true}`,
+		`{"seq":6,"data":"}"}`, `{"data":{},"seq":6}`, `{"seq": 6,"data":{}}`, `{"seq":6,"data":{},"new":1}`, `{"seq":-6,"data":{}}`, `6,"data":{}}`,
+	} {
+		var want line
+		wantErr := json.Unmarshal([]byte(text), &want)
+		if got, err := decodeLine([]byte(text)); (err == nil) != (wantErr == nil) || !reflect.DeepEqual(got, want) {
+			t.Errorf("%s: %+v and %v, want %+v and %v", text, got, err, want, wantErr)
+		}
+	}
 }
 
 // A reader that takes nothing for a while costs the publisher and the others nothing, and then gets a snapshot.

@@ -41,15 +41,16 @@ var (
 // transport is memberlist's network on the one port. A stream is a connection of its own; packets go, with their length before
 // them, over one connection per peer and direction. Like UDP, packets are dropped rather than waited for.
 type transport struct {
-	home    netip.AddrPort                  // of this node, for memberlist
-	locate  func(memberlist.Address) string // where a node is reached
-	dial    func(ctx context.Context, network, addr string) (net.Conn, error)
-	trust   *Trust
-	tls     *tls.Config // nil for gossip outside of TLS
-	secure  *Secure
-	log     *slog.Logger
-	once    *onceSet
-	outlets [2]*listener.Outlet
+	home     netip.AddrPort                  // of this node, for memberlist
+	locate   func(memberlist.Address) string // where a node is reached
+	dial     func(ctx context.Context, network, addr string) (net.Conn, error)
+	patience func(time.Duration) time.Duration
+	trust    *Trust
+	tls      *tls.Config // nil for gossip outside of TLS
+	secure   *Secure
+	log      *slog.Logger
+	once     *onceSet
+	outlets  [2]*listener.Outlet
 
 	packets chan *memberlist.Packet
 	streams chan net.Conn
@@ -65,7 +66,7 @@ func newTransport(cfg *Config) (*transport, error) {
 		return nil, err
 	}
 	t := &transport{
-		home: cfg.Home, locate: func(to memberlist.Address) string { return to.Addr }, dial: cfg.Dial, trust: cfg.Trust, log: cfg.Logger, once: &onceSet{},
+		home: cfg.Home, locate: func(to memberlist.Address) string { return to.Addr }, dial: cfg.Dial, patience: cfg.patience, trust: cfg.Trust, log: cfg.Logger, once: &onceSet{},
 		outlets: [2]*listener.Outlet{cfg.Streams, cfg.Packets},
 		packets: make(chan *memberlist.Packet, 64), streams: make(chan net.Conn),
 	}
@@ -115,7 +116,7 @@ func (t *transport) admit(c net.Conn, kind byte, open *atomic.Int32, limit int32
 
 // greet reads the hello of a new connection.
 func (t *transport) greet(c net.Conn, kind byte) error {
-	if err := c.SetReadDeadline(time.Now().Add(helloTimeout)); err != nil {
+	if err := c.SetReadDeadline(time.Now().Add(t.patience(helloTimeout))); err != nil {
 		return err
 	}
 	hello := make([]byte, helloSize)
