@@ -163,8 +163,18 @@ func (c *Core) setInfo(p *proc, n *node, info *ProcessInfo) {
 		}
 	}
 	c.touchNode(n)
-	c.refresh(p)
+	if old == nil && p.isOnlyAnotherPlace(info) {
+		c.touchProcess(p)
+	} else {
+		c.refresh(p)
+	}
 	c.seenTo(p)
+}
+
+// isOnlyAnotherPlace reports whether the first info of a node leaves the derived state of a known process as it is. A launch of N nodes brings
+// N such infos for each process, and refresh looks at all nodes.
+func (p *proc) isOnlyAnotherPlace(info *ProcessInfo) bool {
+	return len(p.infos) > 1 && info != nil && neverStarted(info) && info.ExtraArgs == p.args && info.Expected == p.expected
 }
 
 // processEvent applies a change of a process on a node, and lets jobs and strategies react to it.

@@ -55,3 +55,34 @@ func TestGatherTicks(t *testing.T) {
 		}
 	}
 }
+
+func TestLargeClusterWaitsLongerForTicks(t *testing.T) {
+	l := newLab(t, "", func(c *Config) {
+		for i := len(c.Instances); i < 2*crowd; i++ {
+			c.Instances = append(c.Instances, Identity{Identifier: fmt.Sprint("other", i), Nick: fmt.Sprint("other", i)})
+		}
+	})
+	l.join("n2")
+	ticks := 0
+	for ; l.c.byID["n2"].state == InstanceRunning && ticks < 100; ticks++ {
+		l.now = l.now.Add(tickPeriod)
+		l.step(LocalTick{Tick: Tick{Counter: ticks + 1}})
+	}
+	if want := 4 + 2; ticks != want { // TestSilentNode has the 4
+		t.Errorf("the silent node is given up at tick %d, want %d", ticks, want)
+	}
+}
+
+// A peer that tells of one instance after the other does not change the Views that were taken before.
+func TestSightsLeaveViewsAlone(t *testing.T) {
+	l := operation(t, "", nil)
+	l.delta("n2", Delta{Instance: &SeenInstance{"n3", InstanceChecking}})
+	before := l.c.View().Instance("n2").Modes
+	if l.c.united() {
+		t.Error("united while n2 checks n3")
+	}
+	l.delta("n2", Delta{Instance: &SeenInstance{"n3", InstanceRunning}})
+	if now := l.c.View().Instance("n2").Modes; before.Instances["n3"] != InstanceChecking || now.Instances["n3"] != InstanceRunning || !l.c.united() {
+		t.Errorf("n2 saw %v and sees %v; united: %v", before.Instances, now.Instances, l.c.united())
+	}
+}

@@ -10,8 +10,8 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// checkLimit is how long a node may take to send its first Report after gossip has seen it. It gets as much again for each crowd of nodes, as
-// all of them may have asked for it at once.
+// checkLimit is how long a node may take to send its first Report after gossip has seen it. It gets twice the grace of a large cluster, as
+// all nodes may have asked for it at once.
 const checkLimit, crowd = 10 * time.Second, 20
 
 // node is a Supvisors instance as this one knows it. What the node tells about itself (epoch to tick) is only ever replaced by
@@ -24,6 +24,7 @@ type node struct {
 	epoch             string
 	seq               uint64
 	modes             Modes
+	ownsInstances     bool    // no View or event shares the map of modes
 	sights            *uint64 // of the Core
 	running, wavering int     // of the instances in modes: seen RUNNING, in no definite state
 	tick              Tick
@@ -69,10 +70,29 @@ type node struct {
 // setModes changes the modes, and reports whether the node sees others than before.
 func (n *node) setModes(m Modes) bool {
 	same := oneMap(n.modes.Instances, m.Instances) || maps.Equal(n.modes.Instances, m.Instances)
-	if n.modes = m; !same {
+	if n.modes, n.ownsInstances = m, false; !same {
 		n.count()
 	}
 	return !same
+}
+
+// see changes the state in which a peer sees one instance, and reports whether that is new. Between two Views it copies the map only once.
+func (n *node) see(seen SeenInstance) bool {
+	old, known := n.modes.Instances[seen.Identifier]
+	if known && old == seen.State {
+		return false
+	}
+	if n.ownsInstances {
+		n.modes.Instances[seen.Identifier] = seen.State
+	} else {
+		n.modes, n.ownsInstances = n.modes.with(seen.Identifier, seen.State), true
+	}
+	if known {
+		n.countState(old, -1)
+	}
+	n.countState(seen.State, 1)
+	*n.sights++
+	return true
 }
 
 // count counts the instances that the node sees.
@@ -80,12 +100,16 @@ func (n *node) count() {
 	*n.sights++
 	n.running, n.wavering = 0, 0
 	for _, s := range n.modes.Instances {
-		switch {
-		case s == InstanceRunning:
-			n.running++
-		case !s.stable():
-			n.wavering++
-		}
+		n.countState(s, 1)
+	}
+}
+
+func (n *node) countState(s InstanceState, by int) {
+	switch {
+	case s == InstanceRunning:
+		n.running += by
+	case !s.stable():
+		n.wavering += by
 	}
 }
 
@@ -150,7 +174,7 @@ func (c *Core) setInstance(n *node, s InstanceState) {
 		n.absence = Absence{}
 	}
 	if s == InstanceChecking {
-		n.checkBy, n.ended, n.ending = c.now.Add(checkLimit*time.Duration(1+len(c.nodes)/crowd)), false, nil
+		n.checkBy, n.ended, n.ending = c.now.Add(checkLimit+2*c.grace()), false, nil
 	}
 	if s != InstanceRunning && c.self.modes.Master == n.id.Identifier {
 		c.setMaster("")
@@ -344,7 +368,9 @@ func (c *Core) peerDelta(ev PeerDelta) {
 	n.seq = ev.Seq
 	n.heard()
 	d := &ev.Delta
-	if m, ok := d.ModesAfter(n.modes); ok {
+	if d.Instance != nil {
+		c.modesChanged(n, n.see(*d.Instance))
+	} else if m, ok := d.ModesAfter(n.modes); ok {
 		c.setModes(n, m)
 	}
 	switch {
@@ -378,12 +404,15 @@ func (c *Core) peerDelta(ev PeerDelta) {
 }
 
 // setModes takes over what a peer says.
-func (c *Core) setModes(n *node, m Modes) {
-	if n.setModes(m) {
+func (c *Core) setModes(n *node, m Modes) { c.modesChanged(n, n.setModes(m)) }
+
+// modesChanged draws the conclusions from the new modes of a peer.
+func (c *Core) modesChanged(n *node, seesOthers bool) {
+	if seesOthers {
 		c.inSight()
 	}
-	c.hearLeft(m)
-	if m.Instances[c.cfg.Self] == InstanceIsolated && (n.state == InstanceChecked || n.state == InstanceRunning) {
+	c.hearLeft(n.modes)
+	if n.modes.Instances[c.cfg.Self] == InstanceIsolated && (n.state == InstanceChecked || n.state == InstanceRunning) {
 		c.log(Warn, "instance %s has isolated this one", n)
 		n.parting = fenced
 		c.setInstance(n, InstanceFailed)

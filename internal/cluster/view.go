@@ -106,6 +106,7 @@ func (c *Core) View() *View {
 }
 
 func (n *node) show() *InstanceView {
+	n.ownsInstances = false
 	rival := ""
 	if n.rival != nil {
 		rival = n.rival.id.Identifier

@@ -16,6 +16,11 @@ const (
 	minTicks = 2
 )
 
+// graceTicks is how much longer a large cluster waits for a node. To give a slow node up costs all nodes work, which makes the next one slow.
+func (c *Core) graceTicks() int { return len(c.nodes) / crowd }
+
+func (c *Core) grace() time.Duration { return time.Duration(c.graceTicks()) * tickPeriod }
+
 // Whoever is RUNNING for this node votes, as long as all of them see the same nodes. Where they do not, and that lasts (a line is cut, a
 // certificate has expired, a supvisors_list is longer than others), voters are those that hear each other, and each node tells the others whom
 // it counts: a Master is elected only by nodes that count the same ones. Who is not among them follows their Master if it hears it, and does
@@ -81,7 +86,7 @@ func (c *Core) judge() {
 		c.setVoters(nil, nil)
 		return
 	}
-	if !c.judged && c.now.Sub(c.sightAt) >= tornLimit {
+	if !c.judged && c.now.Sub(c.sightAt) >= tornLimit+c.grace() {
 		c.judged = true
 		c.self.modes.Voters = identifiers(c.companions())
 	}
@@ -194,7 +199,7 @@ func (c *Core) peerUnheard(ev PeerUnheard) {
 	n.silence, n.refuses, n.listens = ev.Reason, ev.Stranger, ev.Hears
 	if n.unheard {
 		c.setTrouble(n, n.silence)
-	} else if by := c.now.Add(reasonLimit); n.state == InstanceChecking && by.Before(n.checkBy) {
+	} else if by := c.now.Add(reasonLimit + c.grace()); n.state == InstanceChecking && by.Before(n.checkBy) {
 		n.checkBy = by
 	}
 }
@@ -219,7 +224,7 @@ func (c *Core) ignore(n *node) {
 // started nowhere else until gossip loses them.
 func (c *Core) mute() {
 	for _, n := range c.nodes {
-		limit := max(c.cfg.InactivityTicks, minTicks)
+		limit := max(c.cfg.InactivityTicks, minTicks) + c.graceTicks()
 		if n.silence == "" {
 			limit++ // it may only be slow
 		}
