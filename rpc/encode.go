@@ -213,10 +213,7 @@ func appendStruct(b []byte, v reflect.Value, depth int) ([]byte, error) {
 	fields := planOf(v.Type()).fields
 	for i := range fields {
 		f := &fields[i]
-		value := v.Field(f.index[0])
-		if len(f.index) > 1 {
-			value = value.FieldByIndex(f.index[1:])
-		}
+		value := v.FieldByIndex(f.index)
 		switch kind := value.Kind(); { // nearly all members are strings and ints, and their tags are most of a document
 		case f.omitEmpty && value.IsZero():
 		case kind == reflect.String:

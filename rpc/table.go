@@ -25,6 +25,7 @@ type Table struct {
 	names []string // sorted
 	bulk  chan struct{}
 	held  budget
+	sent  repeats
 	afar  bool // another daemon has the methods
 }
 

@@ -5,7 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"sync"
 	"syscall"
+	"weak"
 
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/config/ini"
@@ -21,6 +23,9 @@ const supervisorAPI = "3.0"
 type programs struct {
 	sup  *supervisor.Supervisor
 	deps Deps
+
+	mu        sync.Mutex
+	lastInfos weak.Pointer[allInfos]
 }
 
 // Results and parameters that several rows share.

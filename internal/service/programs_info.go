@@ -5,6 +5,7 @@ import (
 	"context"
 	"sort"
 	"time"
+	"weak"
 
 	"github.com/supvisors/supvisors/internal/node"
 	"github.com/supvisors/supvisors/internal/process"
@@ -123,7 +124,7 @@ func (p *programs) infoMethods() []rpc.Method {
 	return []rpc.Method{
 		{Name: "supervisor.getProcessInfo", Doc: "Get information about a process.", Access: rpc.Read, Params: []rpc.Param{nameParam},
 			Result: rpc.Result{Kind: rpc.Struct, Doc: "information about it", Type: ProcessInfo{}}, Fn: p.getProcessInfo},
-		{Name: "supervisor.getAllProcessInfo", Doc: "Get information about all processes, sorted by group and name.", Access: rpc.Read, Bulk: true,
+		{Name: "supervisor.getAllProcessInfo", Doc: "Get information about all processes, sorted by group and name.", Access: rpc.Read, Bulk: true, Immutable: true,
 			Result: rpc.Result{Kind: rpc.Array, Doc: "information about each", Type: []ProcessInfo(nil)}, Fn: p.getAllProcessInfo},
 		{Name: "supervisor.getAllConfigInfo", Doc: "Get the configuration of all processes as it was read last, sorted by name.", Access: rpc.Read, Bulk: true,
 			Result: rpc.Result{Kind: rpc.Array, Doc: "the configuration of each", Type: []ConfigInfo(nil)}, Fn: p.getAllConfigInfo},
@@ -138,9 +139,27 @@ func (p *programs) getProcessInfo(_ context.Context, a rpc.Args) (any, error) {
 	return newProcessInfo(&proc.Info, time.Now()), nil
 }
 
+// allInfos is an answer of getAllProcessInfo. Its times are whole seconds, so it is right for the rest of its second unless a process changes.
+type allInfos struct {
+	second   int
+	revision supervisor.Revision
+	list     []ProcessInfo
+}
+
 func (p *programs) getAllProcessInfo(context.Context, rpc.Args) (any, error) {
 	now := time.Now()
-	return supervisor.Infos(p.sup, func(i *process.Info) ProcessInfo { return newProcessInfo(i, now) }), nil
+	all := &allInfos{second: epoch(now), revision: p.sup.Revision()}
+	p.mu.Lock()
+	last := p.lastInfos.Value()
+	p.mu.Unlock()
+	if last != nil && last.second == all.second && last.revision == all.revision {
+		return last.list, nil
+	}
+	all.list = supervisor.Infos(p.sup, func(i *process.Info) ProcessInfo { return newProcessInfo(i, now) })
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.lastInfos = weak.Make(all)
+	return all.list, nil
 }
 
 func (p *programs) getAllConfigInfo(context.Context, rpc.Args) (any, error) {

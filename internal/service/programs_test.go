@@ -190,6 +190,25 @@ func TestAllProcessInfoIsSorted(t *testing.T) {
 	}
 }
 
+// Calls within one second share their answer, but each change shows at once.
+func TestAllProcessInfoFollowsChanges(t *testing.T) {
+	d := newDaemon(t, "[program:a]\ncommand=PLAY idle\nautostart=false\nstartsecs=0\n", nil)
+	for _, step := range []struct{ method, want string }{
+		{"startProcess", "[RUNNING]"}, {"stopProcess", "[STOPPED]"}, {"removeProcessGroup", "[]"}, {"addProcessGroup", "[STOPPED]"},
+	} {
+		d.call("supervisor.getAllProcessInfo")
+		d.want(true, "supervisor."+step.method, "a")
+		all, _ := d.call("supervisor.getAllProcessInfo")
+		var states []any
+		for _, info := range all.([]any) {
+			states = append(states, get(t, info, "statename"))
+		}
+		if got := fmt.Sprint(states); got != step.want {
+			t.Errorf("after %s: %s, want %s", step.method, got, step.want)
+		}
+	}
+}
+
 func TestConfigInfo(t *testing.T) {
 	d := newDaemon(t, `
 [program:plain]

@@ -43,6 +43,15 @@ func Infos[T any](s *Supervisor, f func(*process.Info) T) []T {
 	return all
 }
 
+// Revision stands for the Infos of all processes. If two Revisions are equal, no process has changed, come or gone between them.
+type Revision struct {
+	groups  *groups
+	changes uint64
+}
+
+// Revision returns the present Revision.
+func (s *Supervisor) Revision() Revision { return Revision{s.current.Load(), s.shared.Changes()} }
+
 // Counted is a process with what was counted of it since it became active.
 type Counted struct {
 	Process

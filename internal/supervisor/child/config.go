@@ -3,6 +3,7 @@ package child
 import (
 	"io"
 	"log/slog"
+	"sync/atomic"
 
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor/address"
@@ -43,7 +44,11 @@ type Shared struct {
 	Forwarder  *logfile.Forwarder  // to syslog servers
 
 	latches latch.Pool
+	changes atomic.Uint64
 }
+
+// Changes counts the changes of Info of all actors. It grows before a change can be seen.
+func (s *Shared) Changes() uint64 { return s.changes.Load() }
 
 // Config is what an Actor is made of. Shared and Spec are needed, the rest may be left out.
 type Config struct {

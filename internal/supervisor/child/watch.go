@@ -52,6 +52,7 @@ func (a *Actor) publish(info process.Info) {
 		return
 	}
 	p.mu.Lock()
+	a.cfg.changes.Add(1)
 	p.info = info
 	if last := p.last.Value(); last != nil {
 		last.next = p.extend()
