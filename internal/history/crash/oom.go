@@ -1,6 +1,8 @@
 package crash
 
 import (
+	"bufio"
+	"bytes"
 	"fmt"
 	"os"
 	"strconv"
@@ -44,9 +46,7 @@ func killedForMemory() map[int]time.Time {
 	if !leftover.HostPIDs() { // the messages have the pids of the host
 		return nil
 	}
-	counters, _ := os.ReadFile("/proc/vmstat") // without it, the messages are read each time
-	_, count, _ := strings.Cut(string(counters), "\noom_kill ")
-	count, _, _ = strings.Cut(count, "\n")
+	count := countedKills() // without it, the messages are read each time
 	knownKills.Lock()
 	defer knownKills.Unlock()
 	if count == "0" || count != "" && count == knownKills.count {
@@ -54,6 +54,22 @@ func killedForMemory() map[int]time.Time {
 	}
 	knownKills.count, knownKills.all = count, readKills()
 	return knownKills.all
+}
+
+// countedKills returns how many processes the kernel has killed, "" if it does not tell. The kernel sums up all its counters for each read, and the first
+// read of the scanner is large enough for this one.
+func countedKills() string {
+	counters, err := os.Open("/proc/vmstat")
+	if err != nil {
+		return ""
+	}
+	defer counters.Close()
+	for lines := bufio.NewScanner(counters); lines.Scan(); {
+		if count, ok := bytes.CutPrefix(lines.Bytes(), []byte("oom_kill ")); ok {
+			return string(count)
+		}
+	}
+	return ""
 }
 
 // knownKills spares a crash the thousands of reads of all messages, unless the kernel has counted another kill.
