@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -145,13 +146,16 @@ func ticks() uint64 {
 type activity struct{ *image }
 
 func (a activity) Enabled(_ context.Context, level slog.Level) bool {
-	return !a.node.quiet && level >= slog.LevelInfo && a.ctx.Err() == nil
+	return (!a.node.quiet && level >= slog.LevelInfo || level >= slog.LevelError) && a.ctx.Err() == nil
 }
 
 func (a activity) Handle(_ context.Context, r slog.Record) error {
 	text := r.Message
 	r.Attrs(func(at slog.Attr) bool { text += " " + at.String(); return true })
 	a.node.tell("daemon", "%s", text)
+	if strings.HasPrefix(text, "panic") {
+		a.node.violate("the daemon logs a %s", text)
+	}
 	return nil
 }
 

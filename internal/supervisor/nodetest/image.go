@@ -7,6 +7,7 @@ import (
 	"io"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"syscall"
 	"time"
@@ -27,8 +28,9 @@ type image struct {
 
 	state *journal.Folder
 
-	ends  atomic.Bool // it stops its programs
-	reaps bool        // it waits for its children; of host.mu
+	begun atomic.Int64 // goroutines, by Go
+	ends  atomic.Bool  // it stops its programs
+	reaps bool         // it waits for its children; of host.mu
 }
 
 // errKilled is what a daemon that was killed would be told by the system.
@@ -48,8 +50,20 @@ func (i *image) pause(d time.Duration) error {
 	return nil
 }
 
-// Go implements child.Spawner.
-func (i *image) Go(f func()) { go f() }
+// busyTime is how long a goroutine may wait for a processor on a busy host. It is longer than an actor waits for a file.
+const busyTime = 150 * time.Millisecond
+
+// Go implements child.Spawner. One story in four is on a busy host, where some goroutines begin late.
+func (i *image) Go(f func()) {
+	var wait time.Duration
+	if h := i.node.host; h.chance(4, "busy") == 0 && h.chance(8, "late", i.begun.Add(1)) == 0 {
+		wait = busyTime
+	}
+	go func() {
+		_ = i.pause(wait) // f finds out that the daemon was killed
+		f()
+	}()
+}
 
 // Lookup implements child.Spawner. The file may be on a server that does not answer.
 func (i *image) Lookup(program string, _ []string) (string, error) {
@@ -58,7 +72,9 @@ func (i *image) Lookup(program string, _ []string) (string, error) {
 
 // Spawn implements child.Spawner.
 func (i *image) Spawn(ctx context.Context, cmd child.Command, sink child.Sink) (child.Child, error) {
-	h, p := i.node.host, &proc{parent: i, nature: natureOf(cmd.Args), exited: sink.Exited, ready: sink.Ready, role: "check"}
+	var once sync.Once
+	exited := func(status syscall.WaitStatus) { once.Do(func() { sink.Exited(status) }) }
+	h, p := i.node.host, &proc{parent: i, nature: natureOf(cmd.Args), exited: exited, ready: sink.Ready, role: "check"}
 	for _, v := range cmd.Env {
 		if name, ok := strings.CutPrefix(v, "SUPERVISOR_PROCESS_NAME="); ok {
 			p.of.Process = name
@@ -71,7 +87,7 @@ func (i *image) Spawn(ctx context.Context, cmd child.Command, sink child.Sink) (
 		p.role, p.whole = cmd.Record.Hook, cmd.Record.Stop.KillAsGroup
 		p.exited = func(status syscall.WaitStatus) {
 			h.disk.ended(p)
-			sink.Exited(status)
+			exited(status)
 		}
 	}
 	if i.ctx.Err() != nil {
@@ -95,7 +111,7 @@ func (i *image) Spawn(ctx context.Context, cmd child.Command, sink child.Sink) (
 	if i.ctx.Err() != nil {
 		return nil, errKilled
 	}
-	return &osChild{image: i, proc: p}, nil
+	return &osChild{image: i, proc: p, exited: exited}, nil
 }
 
 // Adopt implements child.Spawner.
@@ -159,6 +175,7 @@ type osChild struct {
 	image   *image
 	proc    *proc // nil when only its output was left
 	started uint64
+	exited  func(syscall.WaitStatus) // tells the image that spawned it; nil for an adopted child
 }
 
 // PID implements child.Child.
@@ -167,6 +184,9 @@ func (c *osChild) PID() int { return c.proc.pid }
 // Kill implements child.Child.
 func (c *osChild) Kill(sig syscall.Signal, group bool) error {
 	h := c.image.node.host
+	if sig == syscall.SIGKILL && c.exited != nil { // an exec or a kill ends the goroutine that waits for this child
+		context.AfterFunc(c.image.ctx, func() { c.exited(syscall.WaitStatus(sig)) })
+	}
 	if err := c.image.pause(time.Duration(h.chance(int(signalTime), "kill", c.proc.pid, time.Since(h.begin)))); err != nil {
 		return err
 	}

@@ -15,6 +15,11 @@ func TestPlanted(t *testing.T) {
 			Violation: "is STOPPING for|has no answer to",
 		},
 		{
+			Fault: "a start that gets no processor in time has no file to show",
+			File:  "internal/supervisor/child/launch.go", Cure: `l.waitFor("command") // on`, Without: "// on",
+			Violation: "the daemon logs a panic",
+		},
+		{
 			Fault: "a start of a program that is stopping is refused",
 			File:  "internal/process/table.go", Cure: "onStart: startAfterStop,", Without: "onStart: alreadyStarted,",
 			Violation: "is STOPPED, and was to be up",
