@@ -22,12 +22,7 @@ func eachSize(b *testing.B, run func(b *testing.B, l *lab)) {
 			for i := range programs {
 				programs[i] = fmt.Sprintf("app_%d:p_%02d", i/10, i)
 			}
-			l := newLab(b, benchRules, func(cfg *Config) {
-				for i := len(cfg.Instances) + 1; i <= size.nodes; i++ {
-					nick := fmt.Sprint("n", i)
-					cfg.Instances = append(cfg.Instances, Identity{Identifier: nick, Nick: nick})
-				}
-			}, programs...)
+			l := newLab(b, benchRules, withNodes(size.nodes), programs...)
 			for _, n := range l.c.nodes[1:] {
 				l.join(n.id.Nick, programs...)
 			}
@@ -99,6 +94,24 @@ func BenchmarkStartApplication(b *testing.B) {
 		}
 		if l.wait(gatherTime); l.c.starter.busy() {
 			b.Fatal("the start has not ended")
+		}
+	})
+}
+
+// BenchmarkLaunch is one of 50 nodes that find each other: each peer sends its Report, and then tells of each node that it has met.
+func BenchmarkLaunch(b *testing.B) {
+	costtest.Guard(b, costtest.Budget{Allocs: 22_000, Calls: 10}, func() {
+		l := newLab(b, "", withNodes(50), "shop:db")
+		for _, n := range l.c.nodes[1:] {
+			l.join(n.id.Nick, "shop:db")
+			for _, state := range []InstanceState{InstanceChecking, InstanceRunning} {
+				for _, seen := range l.c.nodes {
+					l.delta(n.id.Nick, Delta{Instance: &SeenInstance{seen.id.Identifier, state}})
+				}
+			}
+		}
+		if l.wait(gatherTime); !l.c.united() {
+			b.Fatal("the nodes are not united")
 		}
 	})
 }

@@ -57,11 +57,7 @@ func TestGatherTicks(t *testing.T) {
 }
 
 func TestLargeClusterWaitsLongerForTicks(t *testing.T) {
-	l := newLab(t, "", func(c *Config) {
-		for i := len(c.Instances); i < 2*crowd; i++ {
-			c.Instances = append(c.Instances, Identity{Identifier: fmt.Sprint("other", i), Nick: fmt.Sprint("other", i)})
-		}
-	})
+	l := newLab(t, "", withNodes(2*crowd))
 	l.join("n2")
 	ticks := 0
 	for ; l.c.byID["n2"].state == InstanceRunning && ticks < 100; ticks++ {

@@ -48,6 +48,16 @@ func newLab(t testing.TB, rulesXML string, tune func(*Config), programs ...strin
 	return l
 }
 
+// withNodes has a lab configure so many nodes, n1 and on.
+func withNodes(count int) func(*Config) {
+	return func(cfg *Config) {
+		for i := len(cfg.Instances) + 1; i <= count; i++ {
+			nick := fmt.Sprint("n", i)
+			cfg.Instances = append(cfg.Instances, Identity{Identifier: nick, Nick: nick})
+		}
+	}
+}
+
 // stopped is a process that was never started; a name like "shop:work_01" is the second process of the program work.
 func stopped(namespec string) ProcessInfo {
 	ns := process.ParseNamespec(namespec)

@@ -21,7 +21,8 @@
 //   - After such a Left, the peer is Joined again when, and only when, its stream answers or memberlist reports a join after a
 //     loss. Both take a live process that holds the cluster secret and listens on the port.
 //   - memberlist's loss of a member may be no more than what another node believes, which was cut off itself. This node asks the member, and
-//     asks on until memberlist has it again. Without an answer, all ends: Left unless it was told, and no more attempts to open its stream.
+//     asks on until memberlist has it again. New data on its stream counts as an answer. Without an answer, all ends: Left unless it was told, and no more
+//     attempts to open its stream.
 //
 // A node that leaves with a word and comes back on the same port with the same name is Left and Joined at once, even in the same run:
 // memberlist tells it that it has left, and it contradicts with a newer incarnation. Its log may go on where it stopped.

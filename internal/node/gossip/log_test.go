@@ -182,7 +182,7 @@ func BenchmarkAppend(b *testing.B) {
 // BenchmarkReadLine reads one line of a stream: a change, and a snapshot of 256 kB.
 func BenchmarkReadLine(b *testing.B) {
 	for _, entries := range []int{1, 1024} {
-		data := "[" + strings.Repeat(`,{"group":"web","process":"nginx","state":20,"pad":"`+strings.Repeat("x", 198)+`"}`, entries)[1:] + "]"
+		data := `{"all":[` + strings.Repeat(`,{"group":"web","process":"nginx","state":20,"pad":"`+strings.Repeat("x", 198)+`"}`, entries)[1:] + "]}"
 		text, err := line{Seq: 1, Snapshot: entries > 1, Data: json.RawMessage(data)}.encode()
 		if err != nil {
 			b.Fatal(err)
@@ -202,8 +202,7 @@ func BenchmarkReadLine(b *testing.B) {
 				if entries == 1 {
 					buf = got // that of a snapshot is not used again
 				}
-				var l line
-				if err := json.Unmarshal(got, &l); err != nil {
+				if _, err := decodeLine(got); err != nil {
 					b.Fatal(err)
 				}
 			}
