@@ -3,7 +3,6 @@ package rpc
 import (
 	"bytes"
 	"reflect"
-	"slices"
 	"sync"
 	"weak"
 )
@@ -26,21 +25,18 @@ func (r *repeats) reply(a *answer, value any) error {
 	if list.Kind() != reflect.Slice {
 		return a.reply(value)
 	}
-	last := r.find(list)
-	if last != nil && last.document != nil {
-		for piece := range slices.Chunk(last.document, pieceSize) {
-			a.b = append(a.b, piece...)
-			if err := a.pass(); err != nil {
-				return err
-			}
+	document, again := r.find(list)
+	if document != nil {
+		if a.b = append(a.b, document...); a.hold() {
+			return nil
 		}
-		return nil
+		a.b = a.b[:0] // a slow client must not hold a document that no budget counts
 	}
 	if err := a.reply(value); err != nil || a.begun {
 		return err
 	}
 	sent := &sentList{list: list}
-	if last != nil {
+	if again {
 		sent.document = bytes.Clone(a.b)
 	}
 	r.mu.Lock()
@@ -49,13 +45,13 @@ func (r *repeats) reply(a *answer, value any) error {
 	return nil
 }
 
-// find returns the last list that was sent if it is this one, else nil.
-func (r *repeats) find(list reflect.Value) *sentList {
+// find reports whether the list is the last one that was sent, and returns its document if that was kept.
+func (r *repeats) find(list reflect.Value) (document []byte, again bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	last := r.last.Value()
 	if last == nil || last.list.Type() != list.Type() || last.list.Len() != list.Len() || last.list.UnsafePointer() != list.UnsafePointer() {
-		return nil
+		return nil, false
 	}
-	return last
+	return last.document, true
 }

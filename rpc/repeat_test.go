@@ -38,6 +38,10 @@ func TestRepeatedListIsEncodedOnce(t *testing.T) {
 	if !isFresh("test.usual") {
 		t.Error("a method without the promise got the old document")
 	}
+	if table.held.held = maxHeld; !isFresh("test.immutable") {
+		t.Error("the document is held beyond the budget")
+	}
+	table.held.held = 0
 	if runtime.GC(); !isFresh("test.immutable") {
 		t.Error("the document outlasts a garbage collection")
 	}
