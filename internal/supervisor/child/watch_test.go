@@ -9,7 +9,7 @@ import (
 
 // Steps are kept while a Watch may ask for them, and no longer.
 func TestStepsAreKeptOnlyForAWatch(t *testing.T) {
-	a := &Actor{}
+	a := &Actor{cfg: Config{Shared: &Shared{}}}
 	step := func() { a.publish(process.Info{PID: a.PID() + 1}) }
 	w := a.Watch()
 	for range 3 {
