@@ -118,19 +118,17 @@ func (n *notifier) follow(ctx context.Context, s *session) {
 		defer ticker.Stop()
 		patrol = ticker.C
 	}
-	for {
+	for news := n.news; ; {
 		select {
 		case <-ctx.Done():
 			n.alive(s) // the next session, or the next image, begins with a whole period
 			return
 		case <-patrol:
 			n.alive(s)
-		case <-n.news:
-			if pause == nil {
-				pause = time.After(statusPause)
-			}
+		case <-news: // later news waits for a pause of its own, because it comes a moment before the process shows the change
+			news, pause = nil, time.After(statusPause)
 		case <-pause:
-			pause = nil
+			news = n.news
 			n.send(append(needsTime(s.Supervisor), "STATUS="+summary(s.Supervisor))...)
 		}
 	}

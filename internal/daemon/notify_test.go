@@ -1,6 +1,7 @@
 package daemon
 
 import (
+	"context"
 	"errors"
 	"log/slog"
 	"net"
@@ -21,14 +22,13 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/event"
 )
 
-// TestUpgradeThatCannotBegin lacks a descriptor for a second socket. The service manager must not take the daemon to be reloading for good.
-func TestUpgradeThatCannotBegin(t *testing.T) {
-	dir := t.TempDir()
+// managedSession returns a session without programs, and the socket of its service manager.
+func managedSession(t *testing.T, dir string) (*net.UnixConn, *session) {
 	manager, err := net.ListenUnixgram("unixgram", &net.UnixAddr{Name: filepath.Join(dir, "notify"), Net: "unixgram"})
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer manager.Close()
+	t.Cleanup(func() { manager.Close() })
 	conf := filepath.Join(dir, "conf")
 	if err := os.WriteFile(conf, []byte("[supervisord]\n"), 0o600); err != nil {
 		t.Fatal(err)
@@ -42,11 +42,32 @@ func TestUpgradeThatCannotBegin(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer sup.Shutdown(t.Context())
-	s := &session{Base: base.Base{Config: cfg, Log: log, Supervisor: sup, Sockets: listener.NewSockets(nil)}, yields: make(chan bool, 2),
-		process: &daemonProcess{notify: &notifier{socket: filepath.Join(dir, "notify")}}}
+	t.Cleanup(func() { sup.Shutdown(context.Background()) })
+	return manager, &session{Base: base.Base{Config: cfg, Log: log, Supervisor: sup, Sockets: listener.NewSockets(nil)}, yields: make(chan bool, 2),
+		process: &daemonProcess{notify: &notifier{socket: filepath.Join(dir, "notify"), news: make(chan struct{}, 1)}}}
+}
+
+// A change that is announced during a pause may not show yet at its end.
+func TestStatusFollowsLateNews(t *testing.T) {
+	manager, s := managedSession(t, t.TempDir())
+	n := s.process.notify
+	go n.follow(t.Context(), s)
+	n.news <- struct{}{}
+	n.news <- struct{}{} // waits until the first one has begun the pause
+	manager.SetReadDeadline(time.Now().Add(time.Minute))
+	for i := range 2 {
+		if _, err := manager.Read(make([]byte, 1000)); err != nil {
+			t.Fatalf("status %d: %v", i+1, err)
+		}
+	}
+}
+
+// TestUpgradeThatCannotBegin lacks a descriptor for a second socket. The service manager must not take the daemon to be reloading for good.
+func TestUpgradeThatCannotBegin(t *testing.T) {
+	dir := t.TempDir()
+	manager, s := managedSession(t, dir)
 	for _, name := range []string{"a", "b"} {
-		ln, err := listener.Unix{Path: filepath.Join(dir, name), Mode: 0o700, UID: -1, GID: -1}.Listen(s.Sockets.With(t.Context()), log.Logger)
+		ln, err := listener.Unix{Path: filepath.Join(dir, name), Mode: 0o700, UID: -1, GID: -1}.Listen(s.Sockets.With(t.Context()), s.Log.Logger)
 		if err != nil {
 			t.Fatal(err)
 		}
