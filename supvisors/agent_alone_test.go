@@ -35,10 +35,10 @@ func TestAgentAlone(t *testing.T) {
 		t.Errorf("the id of a container is %q", n.vars["CONTAINER"])
 	}
 	n.soon(step{"GET /service", 200, []string{"instances.active[0].containers[0].State=running", "PID:=instances.active[0].containers[0].Pid"}})
-	env, err := os.ReadFile("/proc/" + strconv.Itoa(number(t, n.vars["PID"])) + "/environ")
-	if err != nil || !strings.Contains(string(env), "\x00FOO=bar\x00") {
-		t.Errorf("environment %q, %v", env, err)
-	}
+	p.until("the program has FOO", func() bool { // the file is empty during the exec of the shell
+		env, _ := os.ReadFile("/proc/" + strconv.Itoa(number(t, n.vars["PID"])) + "/environ")
+		return strings.Contains(string(env), "\x00FOO=bar\x00")
+	})
 	n.all(
 		step{`POST /node {"organization":"supvisors","token":"any"}`, 409, nil},
 		step{"DELETE /node", 204, nil},
