@@ -47,8 +47,8 @@ type NIC struct {
 	Netmask string `json:"netmask" xmlrpc:"netmask"`
 }
 
-// Modes is the state of the cluster as one node sees it, and what it is busy with (Supvisors' state and modes). Its map and
-// its list are never changed, only replaced: Views, Reports and Deltas share it.
+// Modes is the state of the cluster as one node sees it, and what it is busy with (Supvisors' state and modes). Views, Reports and
+// Deltas share its map and its lists, which are then only replaced. node.see changes a map in place until a View shares it.
 type Modes struct {
 	State     State                    `json:"state"`
 	Degraded  bool                     `json:"degraded,omitempty"`
@@ -309,7 +309,7 @@ func changeOfModes(a, b *Modes) (d Delta, ok bool) {
 	return Delta{Instance: seen}, seen != nil
 }
 
-// oneMap reports whether two Modes share their map, which then has the same in it: it is never written.
+// oneMap reports whether two Modes share their map, which then has the same in it: a shared map is never written.
 func oneMap(a, b map[string]InstanceState) bool {
 	return reflect.ValueOf(a).Pointer() == reflect.ValueOf(b).Pointer()
 }
