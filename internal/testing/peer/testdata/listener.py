@@ -12,8 +12,9 @@ def say(text):
     sys.stdout.flush()
 
 
-def tell(text):
-    sys.stderr.write(text + "\n")
+def tell(*lines):
+    """Writes the lines at once: a scenario that has waited for one of them may read them all."""
+    sys.stderr.write("\n".join(lines) + "\n")
     sys.stderr.flush()
 
 
@@ -27,9 +28,7 @@ while True:
     headers = dict(word.split(":", 1) for word in line.split())
     payload = sys.stdin.read(int(headers["len"]))
     answer = answers.pop(0) if len(answers) > 1 else answers[0]
-    tell(line.rstrip("\n") + " -> " + answer)
-    for text in payload.split("\n"):
-        tell("| " + text)
+    tell(line.rstrip("\n") + " -> " + answer, *("| " + text for text in payload.split("\n")))
     if answer == "ok":
         say("RESULT 2\nOK")
     elif answer == "fail":
