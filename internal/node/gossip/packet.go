@@ -16,7 +16,7 @@ import (
 const (
 	// packetQueue is how many packets may wait for the connection to a peer. More are dropped.
 	packetQueue = 64
-	// packetTimeout bounds the time to open a connection for packets and to write to it. What is older than this is of no use.
+	// packetTimeout bounds the time to open a connection for packets. What is older than this is of no use.
 	packetTimeout = 2 * time.Second
 )
 
@@ -105,20 +105,16 @@ func (s *senders) write(ctx context.Context, p *sender) error {
 		c.Read(make([]byte, 1))
 		p.stop()
 	})
-	idle := time.NewTimer(packetIdle)
+	// It also ends a write that is stuck. A shorter deadline for each write would wake a node at rest twice for each packet.
+	idle := time.AfterFunc(packetIdle, p.stop)
 	defer idle.Stop()
 	for {
 		select {
 		case frame := <-p.queue:
-			if err := c.SetWriteDeadline(time.Now().Add(s.patience(packetTimeout))); err != nil {
-				return err
-			}
 			if _, err := c.Write(frame); err != nil {
 				return err
 			}
 			idle.Reset(packetIdle)
-		case <-idle.C:
-			return nil
 		case <-ctx.Done():
 			return nil
 		}
