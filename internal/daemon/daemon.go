@@ -60,7 +60,8 @@ func Main(args []string, stdout, stderr io.Writer, parts func() []base.Part) int
 	}
 	delayFirstCollection()
 	d := &daemonProcess{flags: flags, ready: ready, console: stdout, bus: event.NewBus(), signals: signals.Caught, upgrades: make(chan string, 1),
-		notify: notify, parts: parts, image: firstImage(args[0]), sockets: supervisor.NewSockets()}
+		notify: notify, parts: parts, image: firstImage(args[0]), sockets: supervisor.NewSockets(), governor: newGovernor()}
+	defer d.governor.stop()
 	if d.path, err = config.Find(flags); err != nil {
 		return fail(err)
 	}
@@ -105,6 +106,7 @@ type daemonProcess struct {
 	status   int                // that the daemon ends with
 	parts    func() []base.Part // of a session
 	sockets  *supervisor.Sockets
+	governor *governor
 	notify   *notifier // nil without a service manager that wants to know
 	mu       sync.Mutex
 	image    imageInfo   // its LastError of mu

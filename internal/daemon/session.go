@@ -40,6 +40,7 @@ type session struct {
 func (p *daemonProcess) session(cfg *config.Config) (next *config.Config, err error) {
 	saved := p.saved
 	p.saved = nil
+	p.governor.expectWork()
 	makeRoomForDescriptors(cfg.Groups)
 	s := &session{Base: base.Base{Config: cfg, Path: p.path, Flags: p.flags, Bus: p.bus, Programs: p.sockets}, process: p, yields: make(chan bool), tick: make(chan struct{}, 1)}
 	var console io.Writer
@@ -179,6 +180,7 @@ func (s *session) live(ctx context.Context) {
 			}
 		}
 	}
+	p.governor.expectWork()
 	p.notify.ending(s)
 	if c := s.Cluster; c != nil {
 		c.Ends(s.Supervisor.State() == supervisor.Restarting, s.Supervisor.EndedBy())
