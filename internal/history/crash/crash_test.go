@@ -4,12 +4,16 @@ import (
 	"bytes"
 	"fmt"
 	"log/slog"
+	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
 	"time"
+
+	"golang.org/x/sys/unix"
 
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor/child"
@@ -217,5 +221,33 @@ func TestOutOfMemory(t *testing.T) {
 			t.Errorf("%s apart after %s: %v", tt.apart, tt.up, got)
 		}
 	}
-	killedForMemory() // it must not wait for messages to come
+	var host kernelLog
+	defer host.close()
+	host.killedForMemory() // it must not wait for messages to come
+}
+
+// The report of a kill may come after another report has read the kernel's message.
+func TestKernelLogRemembersKills(t *testing.T) {
+	ends, err := unix.Socketpair(unix.AF_UNIX, unix.SOCK_SEQPACKET|unix.SOCK_NONBLOCK|unix.SOCK_CLOEXEC, 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer unix.Close(ends[1])
+	log := kernelLog{fd: ends[0], opened: true}
+	defer log.close()
+	kill := func(pid int) map[int]time.Time {
+		if _, err := unix.Write(ends[1], fmt.Appendf(nil, "3,412,5140900,-;Out of memory: Killed process %d (a)", pid)); err != nil {
+			t.Fatal(err)
+		}
+		return log.killedForMemory()
+	}
+	kill(7)
+	if got := slices.Sorted(maps.Keys(kill(8))); !slices.Equal(got, []int{7, 8}) {
+		t.Errorf("killed: %v, want 7 and 8", got)
+	}
+	for pid := range 3 * maxHeld {
+		if kills := kill(pid); kills[pid].IsZero() || len(kills) > maxHeld+1 {
+			t.Fatalf("after %d kills it knows %d, the last at %v", pid+1, len(kills), kills[pid])
+		}
+	}
 }

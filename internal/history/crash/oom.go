@@ -1,10 +1,8 @@
 package crash
 
 import (
-	"bufio"
-	"bytes"
 	"fmt"
-	"os"
+	"io"
 	"strconv"
 	"strings"
 	"sync"
@@ -15,10 +13,7 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/leftover"
 )
 
-// kernelLog is where the kernel tells which processes it has killed.
-const kernelLog = "/dev/kmsg"
-
-// maxMessage is the longest message there, in bytes.
+// maxMessage is the longest message of the kernel, in bytes.
 const maxMessage = 8 << 10
 
 // outOfMemory is what is told of such a process.
@@ -40,65 +35,67 @@ func sinceBoot() time.Duration {
 	return time.Duration(up.Nano())
 }
 
-// killedForMemory returns the processes, by their pids, that the kernel has killed because there was no memory left, and when. There are none for a daemon that
-// may not read its messages, or is in a container.
-func killedForMemory() map[int]time.Time {
-	if !leftover.HostPIDs() { // the messages have the pids of the host
-		return nil
-	}
-	count := countedKills() // without it, the messages are read each time
-	knownKills.Lock()
-	defer knownKills.Unlock()
-	if count == "0" || count != "" && count == knownKills.count {
-		return knownKills.all
-	}
-	knownKills.count, knownKills.all = count, readKills()
-	return knownKills.all
+// kernelLog follows the messages of the kernel. It stays open, so a crash reads only those that are new. Its zero value begins with the oldest.
+type kernelLog struct {
+	mu     sync.Mutex
+	fd     int // 0 for a daemon that may not read it, or is in a container
+	opened bool
+	kills  map[int]time.Time
 }
 
-// countedKills returns how many processes the kernel has killed, "" if it does not tell. The kernel sums up all its counters for each read, and the first
-// read of the scanner is large enough for this one.
-func countedKills() string {
-	counters, err := os.Open("/proc/vmstat")
-	if err != nil {
-		return ""
-	}
-	defer counters.Close()
-	for lines := bufio.NewScanner(counters); lines.Scan(); {
-		if count, ok := bytes.CutPrefix(lines.Bytes(), []byte("oom_kill ")); ok {
-			return string(count)
+// open reports whether the log can be read; mu is held.
+func (k *kernelLog) open() bool {
+	if !k.opened && leftover.HostPIDs() { // the messages have the pids of the host
+		if fd, err := unix.Open("/dev/kmsg", unix.O_RDONLY|unix.O_NONBLOCK|unix.O_CLOEXEC, 0); err == nil {
+			k.fd = fd
 		}
 	}
-	return ""
+	k.opened = true
+	return k.fd > 0
 }
 
-// knownKills spares a crash the thousands of reads of all messages, unless the kernel has counted another kill.
-var knownKills struct {
-	sync.Mutex
-	count string
-	all   map[int]time.Time
+// skip leaves out the messages that the log has now.
+func (k *kernelLog) skip() {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	if k.open() {
+		_, _ = unix.Seek(k.fd, 0, io.SeekEnd) // after an error they are read once
+	}
 }
 
-func readKills() map[int]time.Time {
-	file, err := unix.Open(kernelLog, os.O_RDONLY|unix.O_NONBLOCK|unix.O_CLOEXEC, 0)
-	if err != nil {
+// killedForMemory returns the pids that the kernel has killed because there was no memory left, and when.
+func (k *kernelLog) killedForMemory() map[int]time.Time {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	if !k.open() {
 		return nil
 	}
-	defer unix.Close(file)
+	if k.kills == nil || len(k.kills) > maxHeld {
+		k.kills = map[int]time.Time{}
+	}
 	booted := time.Now().Add(-sinceBoot())
-	all, message := map[int]time.Time{}, make([]byte, maxMessage)
+	var message [maxMessage]byte
 	for {
-		n, err := unix.Read(file, message) // one message at a time
+		n, err := unix.Read(k.fd, message[:]) // one message at a time
 		switch {
 		case err == unix.EPIPE || err == unix.EINTR: // it was written over meanwhile
 		case err != nil || n <= 0:
-			return all
+			return k.kills
 		default:
 			if pid, at, ok := killed(string(message[:n])); ok {
-				all[pid] = booted.Add(at)
+				k.kills[pid] = booted.Add(at)
 			}
 		}
 	}
+}
+
+func (k *kernelLog) close() {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	if k.fd > 0 {
+		unix.Close(k.fd)
+	}
+	k.fd, k.opened = 0, true
 }
 
 // killed understands a message like

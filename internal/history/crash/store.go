@@ -28,6 +28,7 @@ type Store struct {
 	logger  *slog.Logger
 	file    lines.File
 	writing *lines.Background
+	kernel  kernelLog
 	failing bool // the last reports could not be written
 
 	mu     sync.Mutex
@@ -41,6 +42,9 @@ func Open(path string, logger *slog.Logger) *Store {
 	s.writing = lines.NewBackground(s.write)
 	return s
 }
+
+// SkipOldKills spares the first report the thousands of messages that the kernel has logged so far. It is for a daemon that has no children yet.
+func (s *Store) SkipOldKills() { s.kernel.skip() }
 
 // wanted returns a function that is asked for lines, from the newest to the oldest, which of them are kept.
 func wanted() func(line []byte) bool {
@@ -76,6 +80,7 @@ func (s *Store) Close() {
 	s.mu.Unlock()
 	_ = s.writing.Now(context.Background()) // errors were logged
 	_ = s.file.Close()
+	s.kernel.close()
 }
 
 // Select returns the reports of the processes that are wanted, newest first.
@@ -101,7 +106,7 @@ func (s *Store) write() error {
 	fresh := s.fresh
 	s.fresh = nil
 	s.mu.Unlock()
-	kills := sync.OnceValue(killedForMemory)
+	kills := sync.OnceValue(s.kernel.killedForMemory)
 	var all [][]byte
 	for i := range fresh {
 		fresh[i].complete(kills)

@@ -47,6 +47,8 @@ func (h *Part) Open(b *base.Base) (err error) {
 	verb := "started"
 	if b.Before != "" {
 		verb = "upgraded from " + b.Before
+	} else {
+		b.Crashes.SkipOldKills()
 	}
 	b.History.Add(history.Record{Kind: history.Daemon, Text: fmt.Sprintf("supervisord %s %s, with pid %d", build.Version, verb, os.Getpid())})
 	b.OnChange(h.recorded)
