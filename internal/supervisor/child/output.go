@@ -22,6 +22,8 @@ type output struct {
 	format  *logfile.Format // of lines in files, nil before the first and for those that are raw
 	text    []byte          // lines that are to be written
 	plain   bool            // it is of a command around the process: only its log is of interest
+
+	untilWide uint8 // large reads until the pipe is widened; 0 for never
 }
 
 func newOutput(a *Actor, s *session, stream Stream, to *log, listener bool, spec *process.LogSpec) *output {
@@ -32,6 +34,9 @@ func newOutput(a *Actor, s *session, stream Stream, to *log, listener bool, spec
 	if spec.CaptureBytes > 0 && !(listener && stream == Stdout) {
 		o.capture = &capture{max: int(spec.CaptureBytes), plain: o.write, captured: o.captured}
 	}
+	if !listener && takesWideReads(to, spec) {
+		o.untilWide = widenAfter
+	}
 	if a.cfg.StripANSI {
 		o.ansi = &stripANSI{}
 	}
@@ -41,6 +46,7 @@ func newOutput(a *Actor, s *session, stream Stream, to *log, listener bool, spec
 // take handles a piece of output. It is valid during the call only.
 func (o *output) take(data []byte) {
 	defer o.actor.recovered(o, func() {})
+	o.countRead(len(data))
 	if o.actor.cfg.Hooks.Raw != nil && !o.plain {
 		o.actor.cfg.Hooks.Raw(o.stream, data)
 		o.actor.deliver()

@@ -120,6 +120,7 @@ type osChild struct {
 	pid    int
 	fds    [3]int // the daemon's ends by Stream, -1 when closed
 	polled [3]bool
+	wide   [3]bool
 	left   *left              // nil for a child of this process
 	parent int                // pid of the process that adopts its orphans
 	cgroup string             // the folder of its own one, "" for none
@@ -186,8 +187,12 @@ func (c *osChild) Read(stream Stream, budget int, f func([]byte)) (more bool, er
 	if fd < 0 {
 		return false, io.EOF
 	}
-	buf := c.system.buffers.Get().(*[]byte)
-	defer c.system.buffers.Put(buf)
+	buffers := &c.system.buffers
+	if c.wide[stream] {
+		buffers = &wideBuffers
+	}
+	buf := buffers.Get().(*[]byte)
+	defer buffers.Put(buf)
 	for budget > 0 {
 		n, err := unix.Read(fd, *buf)
 		switch {
@@ -234,6 +239,9 @@ func (c *osChild) Close(stream Stream) {
 	}
 	if c.polled[stream] {
 		c.system.poller.remove(fd)
+	}
+	if c.wide[stream] {
+		c.system.wide.Add(-1)
 	}
 	c.fds[stream] = -1
 	unix.Close(fd)

@@ -7,6 +7,7 @@ import (
 	"math"
 	"os"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -22,7 +23,8 @@ type System struct {
 	reaper  *reaper
 	poller  *poller
 	refused *refusals
-	buffers sync.Pool // of *[]byte, taken only while there is something to read
+	buffers sync.Pool    // of *[]byte, taken only while there is something to read
+	wide    atomic.Int32 // pipes that were widened
 	workers workers
 	records *leftover.File
 	cgroups *cgroup.Groups
