@@ -46,12 +46,19 @@ func newGovernor() *governor {
 	return g
 }
 
-// expectWork gives the daemon all processors for calmTime at least.
-func (g *governor) expectWork() {
+// expectWork gives the daemon all processors until it has been idle for calmTime.
+func (g *governor) expectWork() { g.expect(false) }
+
+// expectRest gives the daemon one processor until it is busy.
+func (g *governor) expectRest() { g.expect(true) }
+
+func (g *governor) expect(idle bool) {
 	if g != nil {
 		g.mu.Lock()
 		defer g.mu.Unlock()
-		g.begin(false)
+		if !g.stopped {
+			g.begin(idle)
+		}
 	}
 }
 

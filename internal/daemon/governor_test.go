@@ -76,7 +76,8 @@ func TestGovernor(t *testing.T) {
 			}
 		}
 		m.work(0, 2*calmTime)
-		if m.stop(); m.work(idleLoad/2, 2*calmTime) {
+		m.stop()
+		if m.expectRest(); m.work(idleLoad/2, 2*calmTime) {
 			t.Error("the process has one processor after the stop")
 		}
 	})

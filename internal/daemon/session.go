@@ -70,7 +70,7 @@ func (p *daemonProcess) session(cfg *config.Config) (next *config.Config, err er
 
 // open opens all parts. Nothing is started before, so that whatever keeps the daemon from running costs no program.
 func (s *session) open(saved *savedState) error {
-	s.settler = newSettler()
+	s.settler = newSettler(s.process.governor)
 	if saved == nil {
 		saved = &savedState{}
 	} else {

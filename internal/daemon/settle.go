@@ -27,13 +27,16 @@ type settler struct {
 	limit time.Time
 }
 
-func newSettler() *settler {
+func newSettler(g *governor) *settler {
 	s := &settler{limit: time.Now().Add(startLimit)}
 	s.timer = time.AfterFunc(quietTime, func() {
 		s.over.Store(true)
 		paceCollections()   // not during the start: more garbage between its objects would keep more pages in use
 		code := codePages() // before the rest, as the search needs memory and code too
 		returnMemory()
+		// The governor and its new goroutine act now, or they would bring dropped pages back.
+		g.expectRest()
+		runtime.Gosched()
 		dropPages(code)
 	})
 	return s

@@ -18,7 +18,7 @@ func TestSettler(t *testing.T) {
 				t.Errorf("over: %v, wanted %v", s.over.Load(), over)
 			}
 		}
-		quiet := newSettler()
+		quiet := newSettler(nil)
 		for range 5 {
 			time.Sleep(quietTime - time.Millisecond)
 			quiet.heard()
@@ -31,7 +31,7 @@ func TestSettler(t *testing.T) {
 		quiet.stop()
 		is(quiet, true)
 
-		restless := newSettler()
+		restless := newSettler(nil)
 		for begin := time.Now(); time.Since(begin) < startLimit-quietTime/2; {
 			time.Sleep(quietTime / 2)
 			restless.heard()
@@ -41,10 +41,22 @@ func TestSettler(t *testing.T) {
 		synctest.Wait()
 		is(restless, true)
 
-		stopped := newSettler()
+		stopped := newSettler(nil)
 		stopped.stop()
 		time.Sleep(quietTime)
 		is(stopped, false)
+	})
+}
+
+// After the start, no measurement of the load is left that would touch dropped pages.
+func TestSettledDaemonIsIdle(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		m := newMachine()
+		m.expectWork()
+		newSettler(m.governor)
+		if !m.work(0, quietTime) || m.calm.Stop() {
+			t.Error("the governor still measures the start")
+		}
 	})
 }
 
