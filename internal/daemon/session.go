@@ -181,6 +181,7 @@ func (s *session) live(ctx context.Context) {
 		}
 	}
 	p.governor.expectWork()
+	s.Log.Hurry()
 	p.notify.ending(s)
 	if c := s.Cluster; c != nil {
 		c.Ends(s.Supervisor.State() == supervisor.Restarting, s.Supervisor.EndedBy())

@@ -108,15 +108,19 @@ type promptQueue struct {
 	*lineQueue
 	latches latch.Pool
 	late    atomic.Bool
-	stuck   func() // told when the disk does not answer
+	hurried atomic.Bool // nobody waits while fewer than hurryLines are queued
+	stuck   func()      // told when the disk does not answer
 }
 
 // patience is how long a disk may take for a line of the activity log.
 const patience = 500 * time.Millisecond
 
+// hurryLines is how far a file may lag in a hurry.
+const hurryLines = 256
+
 // Write implements io.Writer.
 func (q *promptQueue) Write(line []byte) (int, error) {
-	if q.late.Load() && q.waiting.Load() > 0 {
+	if q.late.Load() && q.waiting.Load() > 0 || q.hurried.Load() && len(q.lines) < hurryLines {
 		return q.lineQueue.Write(line)
 	}
 	q.late.Store(false)

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -103,6 +104,35 @@ func TestPromptQueue(t *testing.T) {
 		wants("1234")
 		if err := q.Close(); err != nil {
 			t.Error(err)
+		}
+	})
+}
+
+// In a hurry, callers wait only for a file that lags far behind, and no line is lost.
+func TestHurriedLog(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		file, err := os.Stat("lines_test.go")
+		if err != nil {
+			t.Fatal(err)
+		}
+		var log ActivityLog
+		g := &gate{open: make(chan struct{})}
+		w := log.unhindered(g, nil, file)
+		log.Hurry()
+		var logged atomic.Int32
+		go func() {
+			for range 2 * lineQueueSize {
+				_, _ = w.Write([]byte("x"))
+				logged.Add(1)
+			}
+		}()
+		if synctest.Wait(); logged.Load() < hurryLines || logged.Load() > hurryLines+1 { // one may be on its way to the file
+			t.Errorf("%d lines were logged without waiting, want %d", logged.Load(), hurryLines)
+		}
+		close(g.open)
+		synctest.Wait()
+		if err := log.Close(); err != nil || g.buf.Len() != 2*lineQueueSize {
+			t.Errorf("%d bytes were written, want %d: %v", g.buf.Len(), 2*lineQueueSize, err)
 		}
 	})
 }

@@ -20,6 +20,7 @@ type ActivityLog struct {
 	Level   slog.LevelVar   // of the lines that are written
 	file    *logfile.Writer // nil when there is no file
 	outputs []output        // in the order in which they are closed
+	prompt  []*promptQueue  // before those that are regular files
 	failed  atomic.Pointer[error]
 }
 
@@ -102,11 +103,20 @@ func (a *ActivityLog) unhindered(w io.Writer, closer io.Closer, info fs.FileInfo
 	if info == nil || !info.Mode().IsRegular() {
 		return q
 	}
-	return &promptQueue{lineQueue: q, stuck: func() {
+	prompt := &promptQueue{lineQueue: q, stuck: func() {
 		if closer != nil { // it is the logfile
 			a.failed.Store(&errStuck)
 		}
 	}}
+	a.prompt = append(a.prompt, prompt)
+	return prompt
+}
+
+// Hurry lets callers go on before their lines are in the files. It is for the end of the daemon, which logs a line for each program.
+func (a *ActivityLog) Hurry() {
+	for _, q := range a.prompt {
+		q.hurried.Store(true)
+	}
 }
 
 var errStuck = errors.New("its disk does not answer")
