@@ -2,9 +2,11 @@ package gossip
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"io"
 	"net"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -104,6 +106,47 @@ func TestIdlePacketConnectionIsClosed(t *testing.T) {
 		defer n.mu.Unlock()
 		if len(n.conns) != 0 {
 			t.Errorf("%d ends of connections are left", len(n.conns))
+		}
+	})
+}
+
+// stallingConn takes no more bytes once it is stalled, as a connection to a peer that does not read.
+type stallingConn struct {
+	net.Conn
+	stalled *atomic.Bool
+	closed  context.Context
+	cancel  context.CancelFunc
+}
+
+func (c *stallingConn) Write(p []byte) (int, error) {
+	if c.stalled.CompareAndSwap(true, false) {
+		<-c.closed.Done()
+	}
+	return c.Conn.Write(p)
+}
+
+func (c *stallingConn) Close() error {
+	defer c.cancel()
+	return c.Conn.Close()
+}
+
+func TestStuckPacketConnectionIsReplaced(t *testing.T) {
+	transportBubble(t, func(t *testing.T, n *memNet, a, b *testTransport) {
+		var stalled atomic.Bool
+		dial := a.dial
+		a.dial = func(ctx context.Context, network, addr string) (net.Conn, error) {
+			c, err := dial(ctx, network, addr)
+			closed, cancel := context.WithCancel(t.Context())
+			return &stallingConn{c, &stalled, closed, cancel}, err
+		}
+		a.packet(t, testName(2), []byte("x"))
+		<-b.PacketCh()
+		stalled.Store(true)
+		a.packet(t, testName(2), []byte("stuck"))
+		time.Sleep(packetIdle + time.Second)
+		a.packet(t, testName(2), []byte("new"))
+		if p := <-b.PacketCh(); string(p.Buf) != "new" || n.dialled(2) != 2 {
+			t.Errorf("packet %q, %d connections", p.Buf, n.dialled(2))
 		}
 	})
 }
