@@ -108,7 +108,7 @@ type promptQueue struct {
 	*lineQueue
 	latches latch.Pool
 	late    atomic.Bool
-	hurried atomic.Bool // nobody waits while fewer than hurryLines are queued
+	hurried atomic.Bool // callers wait only if hurryLines are queued
 	stuck   func()      // told when the disk does not answer
 }
 

@@ -20,7 +20,7 @@ type ActivityLog struct {
 	Level   slog.LevelVar   // of the lines that are written
 	file    *logfile.Writer // nil when there is no file
 	outputs []output        // in the order in which they are closed
-	prompt  []*promptQueue  // before those that are regular files
+	prompt  []*promptQueue  // the queues of regular files
 	failed  atomic.Pointer[error]
 }
 
