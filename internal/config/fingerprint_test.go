@@ -1,0 +1,31 @@
+package config
+
+import (
+	"fmt"
+	"os"
+	"strings"
+	"testing"
+)
+
+// TestFingerprintIsStable pins the fingerprints that commit 6b3611c computes. A daemon with leftovers=keep adopts a
+// running process only if the stored fingerprint matches, so a changed value makes an upgrade restart that process.
+// Never regenerate the golden file: change the code until the values match again.
+func TestFingerprintIsStable(t *testing.T) {
+	cfg, err := Load("testdata/every_option.conf", Flags{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	var got strings.Builder
+	for _, group := range cfg.Groups {
+		for _, spec := range group.Specs {
+			fmt.Fprintln(&got, spec.Namespec(), Fingerprint(spec))
+		}
+	}
+	want, err := os.ReadFile("testdata/fingerprints.golden")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got.String() != string(want) {
+		t.Errorf("the fingerprints have changed\ngot:\n%swant:\n%s", got.String(), want)
+	}
+}
