@@ -24,6 +24,7 @@ var imports = []subsystem{
 	{"rpc", nil},
 	{"rules", nil},
 	{"internal/disk", nil},
+	{"internal/secret", nil},
 	{"internal/process", nil},
 	{"internal/listener", nil},
 	{"rest", []string{"internal/listener", "rpc"}},
@@ -97,6 +98,9 @@ func TestFloors(t *testing.T) {
 		may := append(slices.Clone(imports[i].may), imports[i].folder)
 		if imports[i].folder == "internal/parts" {
 			may = append(slices.Concat(imports[i].may, shared), strings.Join(strings.Split(name, "/")[:3], "/"))
+		}
+		if in(name, "internal") || in(name, "supvisors") || in(name, "supervisorctl") || in(name, "rest") {
+			may = append(may, "internal/secret") // Any layer may hold a secret.
 		}
 		for _, imp := range p.Imports {
 			if other, ours := strings.CutPrefix(imp, module); ours && !slices.ContainsFunc(may, func(folder string) bool { return in(other, folder) }) {

@@ -1,0 +1,63 @@
+package secret
+
+import (
+	"errors"
+	"fmt"
+	"log/slog"
+	"net/url"
+)
+
+// URL is an address that grants access to whoever knows it, such as a webhook. Only its scheme, host and port are
+// printed: the login, the path, the query and the fragment may each hold the credential.
+type URL string
+
+// Reveal returns the whole address.
+func (u URL) Reveal() string { return string(u) }
+
+// String returns the scheme and the host, followed by "/***" if the address has any other part. It returns [Mask] for
+// a text that is not an absolute URL, and "" if u is empty.
+func (u URL) String() string {
+	if u == "" {
+		return ""
+	}
+	parsed, err := url.Parse(string(u))
+	if err != nil || parsed.Scheme == "" || parsed.Host == "" {
+		return Mask
+	}
+	origin := parsed.Scheme + "://" + parsed.Host
+	if string(u) == origin || string(u) == origin+"/" {
+		return string(u)
+	}
+	return origin + "/" + Mask
+}
+
+// Format implements [fmt.Formatter]. Every verb formats the redacted address.
+func (u URL) Format(f fmt.State, verb rune) { fmt.Fprintf(f, fmt.FormatString(f, verb), u.String()) }
+
+// LogValue implements [slog.LogValuer].
+func (u URL) LogValue() slog.Value { return slog.StringValue(u.String()) }
+
+// MarshalText implements [encoding.TextMarshaler]. It returns the redacted address.
+func (u URL) MarshalText() ([]byte, error) { return []byte(u.String()), nil }
+
+// StripURL returns the cause of the [*url.Error] in err, which lacks the address that packages net/http and net/url
+// put into their errors. Call it before wrapping the error, because the text of outer errors is dropped too.
+// StripURL returns any other error, and nil, unchanged.
+func StripURL(err error) error {
+	for {
+		urlErr, ok := errors.AsType[*url.Error](err)
+		if !ok {
+			return err
+		}
+		err = urlErr.Err
+	}
+}
+
+// RedactError returns the error of a request to u with the redacted address in place of the whole one, for example
+// "https://example.com/***: connection refused". The result wraps the cause. RedactError returns nil if err is nil.
+func (u URL) RedactError(err error) error {
+	if err == nil {
+		return nil
+	}
+	return fmt.Errorf("%v: %w", u, StripURL(err))
+}
