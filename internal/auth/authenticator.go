@@ -228,6 +228,7 @@ func (g *Gate) recordRequest(r *http.Request, route *Route, status int, refused 
 	switch {
 	case !route.Keys && (status != http.StatusForbidden || caller.Note(r.Context())),
 		looks(r) && !forbidden,
+		caller.From(r.Context()).Role == "" && precedesKeyCheck(status),
 		status == http.StatusUnauthorized && r.Header.Get("Authorization") == "" && r.URL.Query().Get("apikey") == "": // without credentials
 		return
 	case route.Keys && refused != nil:
@@ -236,6 +237,16 @@ func (g *Gate) recordRequest(r *http.Request, route *Route, status int, refused 
 		result = fmt.Sprintf("%d %s", status, http.StatusText(status))
 	}
 	g.Record(r.Context(), r.Method+" "+r.URL.Path, result, forbidden)
+}
+
+// precedesKeyCheck reports whether a handler with keys of its own may send the status before it has checked a key.
+// Such a request changes nothing, and recording it would let any stranger fill the history.
+func precedesKeyCheck(status int) bool {
+	switch status {
+	case http.StatusBadRequest, http.StatusNotFound, http.StatusMethodNotAllowed, http.StatusGone:
+		return true
+	}
+	return false
 }
 
 // Known tells a handler with keys of its own whether the caller has logged in, and whether he may only look.

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/listener/loglimit"
 )
 
 // fqdnTimeout bounds the look-up of this host's full name.
@@ -23,6 +24,8 @@ type KnownHosts struct {
 	Names   []string // of this node and its peers, in lower case
 	Allowed []string // allowed_hosts
 	Log     *slog.Logger
+
+	warnings loglimit.Limiter
 }
 
 // HostsOf returns the names that the configuration gives to this node and its peers.
@@ -51,7 +54,7 @@ func (k *KnownHosts) refuse(r *http.Request) *refusal {
 	if k.knows(host) {
 		return nil
 	}
-	k.Log.Warn("browser refused: the host is not a name of this node", "host", host, "remote", r.RemoteAddr)
+	k.warnings.Warn(k.Log, "browser refused: the host is not a name of this node", "host", host, "remote", r.RemoteAddr)
 	return &refusal{status: http.StatusForbidden, why: "the host " + host + " is not known to be this one: give this port a username and a password, or add " +
 		"the name to allowed_hosts in its [inet_http_server] section"}
 }

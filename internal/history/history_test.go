@@ -38,7 +38,7 @@ func texts(records []Record) string {
 	return strings.Join(all, " ")
 }
 
-// TestKeptOverRestarts: both halves are one list, and the numbers go on, whether the daemon ended in order or was killed.
+// TestKeptOverRestarts: all partitions are one list, and the numbers go on, whether the daemon ended in order or was killed.
 func TestKeptOverRestarts(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "history")
 	l := open(t, dir, usual)
@@ -81,7 +81,7 @@ func TestDamage(t *testing.T) {
 	l.Add(Record{Kind: Command, Text: "a"})
 	l.Add(Record{Kind: Command, Text: "b"})
 	l.Close()
-	path := l.files.halves[1].list[0].path
+	path := l.files.partitions[otherPartition].list[0].path
 	data, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)

@@ -1,6 +1,7 @@
 package history
 
 import (
+	"cmp"
 	"iter"
 	"slices"
 	"time"
@@ -23,25 +24,24 @@ func (l *Log) Select(q Query) []Record {
 	if oldest := time.Now().AddDate(0, 0, -l.files.limits.Days); q.Since.Before(oldest) {
 		q.Since = oldest
 	}
-	a, b := newCursor(l.files.halves[0].records(q.Since)), newCursor(l.files.halves[1].records(q.Since))
+	var cursors [partitionCount]*cursor
+	for i := range cursors {
+		cursors[i] = newCursor(l.files.partitions[i].records(q.Since))
+		defer cursors[i].stop()
+	}
 	l.files.mu.Unlock()
-	defer a.stop()
-	defer b.stop()
 	since, until := At(q.Since), ""
 	if !q.Until.IsZero() {
 		until = At(q.Until)
 	}
 	var found []Record
 	for q.Most == 0 || len(found) < q.Most {
-		newer := a
-		if b.record.ID > a.record.ID {
-			newer = b
-		}
-		r := newer.record
-		if r.ID <= q.After { // which is 0 at the end of both
+		newest := slices.MaxFunc(cursors[:], func(a, b *cursor) int { return cmp.Compare(a.record.ID, b.record.ID) })
+		r := newest.record
+		if r.ID <= q.After { // which is 0 at the end of all partitions
 			break
 		}
-		newer.move()
+		newest.move()
 		// a clock that was set back makes times that are out of order, so the numbers alone say where to end
 		if r.Time < since || until != "" && r.Time > until {
 			continue
@@ -55,14 +55,14 @@ func (l *Log) Select(q Query) []Record {
 	return found
 }
 
-// cursor goes through a half from the newest record to the oldest.
+// cursor goes through a partition from the newest record to the oldest.
 type cursor struct {
 	record Record // the present one; its number is 0 at the end
 	next   func() (Record, bool)
 	stop   func()
 }
 
-// newCursor returns a cursor at the newest record. What comes to the half from now on is not for it.
+// newCursor returns a cursor at the newest record. What comes to the partition from now on is not for it.
 func newCursor(all iter.Seq[Record]) *cursor {
 	c := &cursor{}
 	c.next, c.stop = iter.Pull(all)

@@ -95,6 +95,7 @@ type Base struct {
 	orders      []func(cluster.Order)
 	majority    []func(string)
 	notes       []func(Note)
+	refusals    refusalCounters
 	acts        []func(r history.Record, args []byte)
 	calls       []func(door, method string, d time.Duration, fault int)
 	restarts    []func(ctx context.Context, next *config.Config) error
@@ -106,6 +107,7 @@ type Base struct {
 func (b *Base) Begin(sockets map[string]int) {
 	b.Workers, b.Sockets, b.clock = worker.New(b.Log.Logger), listener.NewSockets(sockets), schedule.NewClock(time.Now())
 	b.Manager = b.Workers.Add("ProcessManager")
+	b.refusals = newRefusalCounters(func(summary history.Record) { b.store(summary, nil, nil) })
 	b.Begun, b.Started = make(chan struct{}), make(chan struct{})
 	caughtUp := make(chan struct{})
 	close(caughtUp)

@@ -54,9 +54,21 @@ func (b *Base) Did(ctx context.Context, r history.Record, m *rpc.Method, args rp
 		r.Text += " by " + who
 	}
 	r.Text += ": " + r.Result
+	if r.Kind == history.Refused && !b.refusals.counterFor(by).Admit(&r) {
+		return
+	}
+	b.store(r, m, args)
+}
+
+// store adds a record to the history, and passes it to the callbacks of OnAct.
+func (b *Base) store(r history.Record, m *rpc.Method, args rpc.Args) {
 	r = b.History.Add(r)
 	for _, f := range b.acts {
-		f(r, []byte(auth.Hide(string(shownArgs(m, args)))))
+		shown := auth.Hide(string(shownArgs(m, args)))
+		if r.Kind == history.Refused && len(shown) > maxArgument {
+			shown = `["…"]`
+		}
+		f(r, []byte(shown))
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/listener/loglimit"
 	"github.com/supvisors/supvisors/internal/node/certs"
 )
 
@@ -97,6 +98,7 @@ func Files(s certs.Shared, files map[string][]byte) (map[string][]byte, error) {
 
 // Joins lets new hosts in that have a token.
 func (k *Keeper) Joins() http.Handler {
+	var warnings loglimit.Limiter
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.TLS == nil {
 			http.Error(w, "a host joins by TLS", http.StatusForbidden)
@@ -113,7 +115,7 @@ func (k *Keeper) Joins() http.Handler {
 		}
 		answer, err := k.admit(j, r.RemoteAddr)
 		if err != nil {
-			k.log.Warn("host is not let in", "node", j.Nick, "address", r.RemoteAddr, "error", err)
+			warnings.Warn(k.log, "host is not let in", "node", j.Nick, "address", r.RemoteAddr, "error", err.Error())
 			http.Error(w, err.Error(), http.StatusForbidden)
 			return
 		}

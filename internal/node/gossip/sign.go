@@ -17,6 +17,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/memberlist"
+
+	"github.com/supvisors/supvisors/internal/listener/loglimit"
 )
 
 // The headers of a signed request, and of the answer to it.
@@ -64,8 +66,9 @@ type Trust struct {
 	ringMu sync.Mutex
 	ring   *memberlist.Keyring // of the membership that has started last
 
-	warned  onceSet
-	callers callers
+	warned   onceSet
+	warnings loglimit.Limiter
+	callers  callers
 
 	mu     sync.Mutex
 	skews  map[string]time.Duration // clock of a peer minus ours, where it matters

@@ -16,6 +16,7 @@ import (
 	"github.com/hashicorp/memberlist"
 
 	"github.com/supvisors/supvisors/internal/listener"
+	"github.com/supvisors/supvisors/internal/listener/loglimit"
 )
 
 const (
@@ -50,6 +51,7 @@ type transport struct {
 	secure   *Secure
 	log      *slog.Logger
 	once     *onceSet
+	warnings loglimit.Limiter
 	outlets  [2]*listener.Outlet
 
 	packets chan *memberlist.Packet
@@ -125,7 +127,7 @@ func (t *transport) greet(c net.Conn, kind byte) error {
 	}
 	if !t.trust.knows(kind, hello) {
 		if from := c.RemoteAddr().String(); t.once.first(from) {
-			t.log.Warn("gossip refused: the sender has another cluster secret", "from", from)
+			t.warnings.Warn(t.log, "gossip refused: the sender has another cluster secret", "from", from)
 		}
 		return errHello
 	}

@@ -30,10 +30,12 @@ func (t *Trust) Verified(h http.Handler, logger *slog.Logger) http.Handler {
 
 // refuse answers with the reason, which is a warning the first time that somebody gets it.
 func (t *Trust) refuse(w http.ResponseWriter, r *http.Request, status int, err error, logger *slog.Logger) {
-	level := slog.LevelDebug
+	const message = "request of a peer refused"
+	attrs := []any{"path", r.URL.Path, "address", r.RemoteAddr, "from", r.Header.Get(headerFrom), "error", err.Error()}
 	if t.warned.first(r.RemoteAddr, err.Error()) {
-		level = slog.LevelWarn
+		t.warnings.Warn(logger, message, attrs...)
+	} else {
+		logger.Debug(message, attrs...)
 	}
-	logger.Log(r.Context(), level, "request of a peer refused", "path", r.URL.Path, "address", r.RemoteAddr, "from", r.Header.Get(headerFrom), "error", err)
 	http.Error(w, err.Error(), status)
 }

@@ -182,5 +182,6 @@ func (p *Part) Close() error {
 	if p.trail == nil {
 		return nil
 	}
+	p.base.FlushRefusals()
 	return p.trail.Close()
 }

@@ -3,6 +3,7 @@ package notify
 import (
 	"context"
 	"errors"
+	"slices"
 
 	"github.com/supvisors/supvisors/internal/history"
 )
@@ -16,15 +17,22 @@ type batch struct {
 	count   int              // of all
 }
 
+// add puts refusals behind all other records, so that a stranger cannot push a failure out of the message.
 func (b *batch) add(r history.Record) {
-	if b.count++; len(b.records) < maxEvents {
-		b.records = append(b.records, r)
+	b.count++
+	at := len(b.records)
+	for r.Kind != history.Refused && at > 0 && b.records[at-1].Kind == history.Refused {
+		at--
+	}
+	if at < maxEvents {
+		b.records = slices.Insert(b.records, at, r)
+		b.records = b.records[:min(len(b.records), maxEvents)]
 	}
 }
 
 // followedBy returns both as one.
 func (b batch) followedBy(later batch) batch {
-	all := batch{records: b.records[:len(b.records):len(b.records)], count: b.count + later.count - len(later.records)}
+	all := batch{records: slices.Clone(b.records), count: b.count + later.count - len(later.records)}
 	for _, r := range later.records {
 		all.add(r)
 	}

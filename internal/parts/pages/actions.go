@@ -52,7 +52,8 @@ func (p *Pages) act(w http.ResponseWriter, r *http.Request, word string) {
 	}
 	switch p.judge(r) {
 	case foreign:
-		p.Log.Warn("action of another site refused", "remote", r.RemoteAddr, "origin", r.Header.Get("Origin"), "referer", r.Referer())
+		p.warnings.Warn(p.Log, "action of another site refused",
+			"remote", r.RemoteAddr, "origin", r.Header.Get("Origin"), "referer", r.Referer())
 		p.fail(w, http.StatusForbidden, "a page of another site must not do this")
 		return
 	case unknown:

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/listener/loglimit"
 	"github.com/supvisors/supvisors/internal/parts/markup"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/rpc"
@@ -64,6 +65,8 @@ type Pages struct {
 	views map[string]http.HandlerFunc // by path, without leading slashes
 	files map[string]file             // likewise
 	frame frame
+
+	warnings loglimit.Limiter
 }
 
 // Looks returns the paths of the icon, "" for none, and of the style sheets that users have added, for other pages of the site.

@@ -73,6 +73,7 @@ func (h *Part) Close() error {
 }
 
 func (h *Part) close() error {
+	h.base.FlushRefusals()
 	return h.base.InTime(func() {
 		h.base.History.Close()
 		h.base.Crashes.Close()

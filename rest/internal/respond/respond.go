@@ -14,6 +14,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/supvisors/supvisors/internal/listener/loglimit"
 )
 
 // bodyTimeout is how long the body of a request may take when a Reader does not say.
@@ -27,6 +29,8 @@ type Reader struct {
 	guard   *http.CrossOriginProtection
 	timeout time.Duration // for a whole body
 	log     *slog.Logger
+
+	warnings loglimit.Limiter
 }
 
 // NewReader returns a Reader that trusts the pages of some origins. A timeout of 0 is 30 s. The error is an origin that is none.
@@ -37,7 +41,7 @@ func NewReader(origins []string, timeout time.Duration, log *slog.Logger) (*Read
 			return nil, err
 		}
 	}
-	return &Reader{guard, cmp.Or(timeout, bodyTimeout), log}, nil
+	return &Reader{guard: guard, timeout: cmp.Or(timeout, bodyTimeout), log: log}, nil
 }
 
 // Refuses reports whether a page of another site sends what it must not, and logs it.
@@ -45,7 +49,8 @@ func (in *Reader) Refuses(r *http.Request) bool {
 	if in.guard.Check(r) == nil {
 		return false
 	}
-	in.log.Warn("request of another site refused", "remote", r.RemoteAddr, "origin", r.Header.Get("Origin"), "path", r.URL.Path)
+	in.warnings.Warn(in.log, "request of another site refused",
+		"remote", r.RemoteAddr, "origin", r.Header.Get("Origin"), "path", r.URL.Path)
 	return true
 }
 
