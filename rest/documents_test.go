@@ -2,9 +2,11 @@ package rest_test
 
 import (
 	"encoding/json"
+	"slices"
 	"strings"
 	"testing"
 
+	"github.com/getkin/kin-openapi/openapi2"
 	"github.com/getkin/kin-openapi/openapi3"
 
 	"github.com/supvisors/supvisors/rest"
@@ -49,6 +51,39 @@ func TestOpenAPI(t *testing.T) {
 	info := doc.Components.Schemas["ClusterProcessInfo"].Value
 	if info == nil || info.Properties["identifiers"] == nil || len(info.Required) != 9 {
 		t.Errorf("ClusterProcessInfo: %+v", info)
+	}
+}
+
+func TestOpenAPINamesBearerToken(t *testing.T) {
+	doc, err := openapi3.NewLoader().LoadFromData([]byte(newSite(t, nil).do("GET", "/openapi.json", "").Text))
+	if err != nil {
+		t.Fatal(err)
+	}
+	var got []string
+	for _, requirement := range doc.Security {
+		for name := range requirement {
+			got = append(got, doc.Components.SecuritySchemes[name].Value.Scheme)
+		}
+	}
+	if want := []string{"basic", "bearer"}; !slices.Equal(got, want) {
+		t.Errorf("got the security schemes %q, want %q", got, want)
+	}
+}
+
+// Swagger 2.0 allows only simple types outside a body, and requires the type of the items of an array.
+func TestSwaggerParameterTypes(t *testing.T) {
+	var doc openapi2.T
+	if err := json.Unmarshal([]byte(newSite(t, nil).do("GET", "/swagger.json", "").Text), &doc); err != nil {
+		t.Fatal(err)
+	}
+	for path, item := range doc.Paths {
+		for _, operation := range item.Operations() {
+			for _, p := range operation.Parameters {
+				if p.Type.Is("object") || p.Type.Is("array") && p.Items == nil {
+					t.Errorf("%s: %s has the type %v without items, want a simple type or items", path, p.Name, p.Type)
+				}
+			}
+		}
 	}
 }
 

@@ -87,8 +87,12 @@ func (g *Gateway) openAPI() rpc.Map {
 	}
 	return object("openapi", "3.1.0",
 		"info", object("title", title, "version", g.cfg.Version, "description", "The methods of Supervisor and Supvisors over HTTP."),
-		"tags", tags, "servers", []any{object("url", ".")}, "security", []any{rpc.Map{}, object("basic", []any{})}, "paths", paths,
-		"components", object("schemas", s.definitions, "securitySchemes", object("basic", object("type", "http", "scheme", "basic"))))
+		"tags", tags, "servers", []any{object("url", ".")}, "paths", paths,
+		"security", []any{rpc.Map{}, object("basic", []any{}), object("bearer", []any{})},
+		"components", object("schemas", s.definitions, "securitySchemes", object(
+			"basic", object("type", "http", "scheme", "basic"),
+			"bearer", object("type", "http", "scheme", "bearer",
+				"description", "A token from `supervisorctl token create`."))))
 }
 
 // swagger describes the routes as Supvisors' gateway does, in Swagger 2.0.

@@ -97,6 +97,9 @@ func parameter(p *rpc.Param) rpc.Map {
 		kind = "string"
 	}
 	schema := object("type", kind)
+	if kind == "array" { // Swagger 2.0 requires items, and a query holds only strings.
+		schema = append(schema, rpc.Member{Name: "items", Value: object("type", "string")})
+	}
 	if p.Values != nil {
 		schema = append(schema, rpc.Member{Name: "enum", Value: slices.Clone(p.Values)})
 	}
