@@ -69,7 +69,7 @@ var commands = commandTable{
 			flags: rolloutFlags, least: 1, most: 2, wants: "takes the name of a release, and an archive or a folder", check: statusCheck, run: deploy},
 		{name: "releases", does: "show which node uses which release",
 			flags: []flag{outputFlag}, check: statusCheck, run: showReleases},
-		{name: "update", family: supervisor, arguments: argGroup, does: "read the configuration and apply all changes", tool: tool{acts: true},
+		{name: "update", family: supervisor, arguments: argGroup, does: "read the configuration and apply all changes", tool: tool{acts: true, words: "names"},
 			flags: []flag{nodesFlag, rollingFlag}, run: update},
 		{name: "reread", family: supervisor, does: "read the configuration and list the changes",
 			flags: []flag{outputFlag}, most: none, wants: "accepts no arguments", run: reread},

@@ -6,8 +6,11 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
+	"os/signal"
 	"slices"
 	"strings"
+	"syscall"
 	"time"
 
 	"github.com/modelcontextprotocol/go-sdk/mcp"
@@ -59,6 +62,13 @@ func serveMCP(ctx context.Context, c *control, in *invocation) error {
 		c.refuse(exitInvalidArgs, "mcp: an assistant starts this command, outside the shell")
 		return nil
 	}
+	// A client that leaves sends SIGTERM, hangs up, or closes the output. None of these may cut an action short.
+	serving, stop := signal.NotifyContext(ctx, syscall.SIGTERM, syscall.SIGHUP)
+	defer stop()
+	brokenPipe := make(chan os.Signal, 1)
+	signal.Notify(brokenPipe, syscall.SIGPIPE)
+	defer signal.Stop(brokenPipe)
+
 	server := mcp.NewServer(&mcp.Implementation{Name: "supervisorctl", Version: build.Version}, &mcp.ServerOptions{Instructions: instructions})
 	asking, cancel := context.WithTimeout(ctx, 2*time.Second)
 	alone := isFault(c.forAssistant(io.Discard).call(asking, "supvisors.get_api_version", nil), rpc.UnknownMethod) // a daemon that is down may be in a cluster
@@ -68,21 +78,44 @@ func serveMCP(ctx context.Context, c *control, in *invocation) error {
 		if cmd.family == supvisors && alone {
 			continue
 		}
-		mcp.AddTool(server, cmd.asTool(), func(ctx context.Context, _ *mcp.CallToolRequest, arguments map[string]any) (*mcp.CallToolResult, any, error) {
-			text, failed := c.callTool(ctx, cmd, arguments)
-			return &mcp.CallToolResult{Content: []mcp.Content{&mcp.TextContent{Text: text}}, IsError: failed}, nil, nil
-		})
+		mcp.AddTool(server, cmd.asTool(), c.toolHandler(serving, cmd))
 	}
-	err := server.Run(ctx, &mcp.IOTransport{Reader: io.NopCloser(c.console.in), Writer: keptOpen{c.out}})
-	if err != nil && !errors.Is(err, io.EOF) && ctx.Err() == nil {
+	stream := newMCPStream(c.console.in, c.out)
+	// Run returns only after all calls have ended. The stream limits the length of a line itself.
+	err := server.Run(serving, &mcp.IOTransport{Reader: stream, Writer: stream, MaxLineLength: -1})
+	if err != nil && !errors.Is(err, io.EOF) && serving.Err() == nil {
 		c.refuse(exitGeneric, "mcp: %s", err)
 	}
 	return ctx.Err()
 }
 
-type keptOpen struct{ io.Writer }
+// maxArgumentBytes limits the arguments of one call of a tool, as JSON.
+const maxArgumentBytes = 64 << 10
 
-func (keptOpen) Close() error { return nil }
+// toolHandler returns the handler of a command's tool. A call that only reads ends with its request or with serving.
+// An action that has begun is finished in both cases.
+func (c *control) toolHandler(serving context.Context, cmd *command) mcp.ToolHandlerFor[map[string]any, any] {
+	return func(ctx context.Context, request *mcp.CallToolRequest, args map[string]any) (*mcp.CallToolResult, any, error) {
+		if size := len(request.Params.Arguments); size > maxArgumentBytes {
+			return nil, nil, fmt.Errorf("the arguments have %d bytes, and the limit is %d KiB; send shorter ones",
+				size, maxArgumentBytes>>10)
+		}
+		ctx, cancel := context.WithCancel(ctx)
+		defer cancel()
+		defer context.AfterFunc(serving, cancel)()
+		if err := ctx.Err(); err != nil {
+			return nil, nil, err
+		}
+		defer reportProgress(ctx, request)()
+		if cmd.tool.acts {
+			var release context.CancelFunc
+			ctx, release = actionContext(ctx)
+			defer release()
+		}
+		text, failed := c.callTool(ctx, cmd, args)
+		return &mcp.CallToolResult{Content: []mcp.Content{&mcp.TextContent{Text: text}}, IsError: failed}, nil, nil
+	}
+}
 
 // asTool describes a command. Its arguments are its words, and the flags that go to the daemon.
 func (cmd *command) asTool() *mcp.Tool {
@@ -92,6 +125,10 @@ func (cmd *command) asTool() *mcp.Tool {
 		switch {
 		case name == "names":
 			property["type"], property["items"] = "array", map[string]any{"type": "string", "minLength": 1}
+			if cmd.arguments == argGroup {
+				// Without names, update applies everything. An empty list must not mean the same.
+				property["description"], property["minItems"] = "names of groups; the default is all groups", 1
+			}
 		case name == "n":
 			property["type"], property["minimum"], property["maximum"] = "integer", 1, mostLines
 		case kind == rpc.Boolean:
@@ -155,8 +192,10 @@ func (c *control) callTool(ctx context.Context, cmd *command, arguments map[stri
 	switch {
 	case isUnauthorized(err):
 		one.fail(exitGeneric, "The daemon refuses the login. Ask the user for a valid token in the configuration of this server.")
-	case err != nil:
+	case isFault(err, rpc.Forbidden):
 		one.tellError(err)
+	case err != nil: // tellError would add the name of a Python class, which only Supervisor's scripts expect.
+		one.fail(exitGeneric, "error: %s", plainError(err))
 	}
 	if one.failed && one.unreached {
 		one.printf("The daemon does not answer. Ask the user to start it, or to check the address in the configuration of this server.")
@@ -164,4 +203,12 @@ func (c *control) callTool(ctx context.Context, cmd *command, arguments map[stri
 		one.printf("Without arguments, status lists the names that this login can use.")
 	}
 	return fit(out.String(), slices.Contains(cmd.flags, sinceFlag)), one.failed || cmd.tool.acts && one.exit != exitSuccess
+}
+
+// plainError returns the text of an error for an assistant.
+func plainError(err error) string {
+	if fault, ok := asFault(err); ok {
+		return fault.Text
+	}
+	return err.Error()
 }
