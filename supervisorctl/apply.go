@@ -19,7 +19,19 @@ import (
 // exitChanges is the status of apply --plan when something would change.
 const exitChanges = 3
 
-var applyFlags = append([]flag{{long: "set", kind: rpc.String}, {long: "plan", kind: rpc.Boolean, mine: true}, yesFlag, {long: "wait", kind: rpc.String, mine: true}}, rolloutFlags...)
+var applyFlags = append([]flag{
+	{long: "set", kind: rpc.String, value: "NAME", about: "the name of the set"},
+	{long: "plan", kind: rpc.Boolean, mine: true, about: "show what would change, and change nothing"},
+	yesFlag,
+	{long: "wait", kind: rpc.String, mine: true, value: "DURATION", about: "wait this long for a running roll-out to end"},
+}, rolloutFlags...)
+
+func validateApply(in *invocation) *usageError {
+	if in.is("follow") && len(in.names) > 0 {
+		return in.usageErrorf("takes a folder, or --back, or --follow")
+	}
+	return nil
+}
 
 func applySet(ctx context.Context, c *control, in *invocation) error {
 	if in.is("follow") {

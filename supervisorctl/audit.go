@@ -13,12 +13,18 @@ import (
 	"github.com/supvisors/supvisors/internal/history/trail"
 )
 
+func validateAudit(in *invocation) *usageError {
+	if in.names[0] == "verify" && len(in.given) == 0 || in.names[0] == "export" && len(in.names) == 1 {
+		return nil
+	}
+	return in.countError()
+}
+
 func audit(ctx context.Context, c *control, in *invocation) error {
 	var err error
-	switch {
-	case in.names[0] == "verify" && len(in.given) == 0:
+	if in.names[0] == "verify" {
 		err = c.verifyTrail(ctx, strings.Join(in.names[1:], ""))
-	case in.names[0] == "export" && len(in.names) == 1:
+	} else {
 		query := url.Values{}
 		for _, m := range in.members {
 			query.Set(m.Name, fmt.Sprint(m.Value))
@@ -28,8 +34,6 @@ func audit(ctx context.Context, c *control, in *invocation) error {
 			defer lines.Close()
 			_, err = io.Copy(c.out, lines)
 		}
-	default:
-		return c.wrongNumber(in)
 	}
 	if err != nil {
 		c.refuse(exitGeneric, "audit: %s", err)

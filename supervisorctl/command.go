@@ -34,10 +34,11 @@ type topic struct {
 	commands []command
 }
 
-// none is the number of arguments of a command that takes none.
-const none = -1
+// many is the value of command.most for a command that takes any number of arguments.
+const many = -1
 
-// command is one row of the table of commands.
+// command is one row of the table of commands. Every command knows --help, and refuses the flags and words that its
+// row does not declare.
 type command struct {
 	name       string
 	family     family
@@ -45,12 +46,19 @@ type command struct {
 	does       string // in the overview; "" for none
 	tool       tool
 	flags      []flag
-	handsOn    bool     // words go to a program: options of the shell stand before all others
+	handsOn    bool     // the words after the name go to a program or a subcommand, and are never flags
 	strategies []string // the first argument is one of them
 	patterns   int      // from which argument on patterns may stand for processes; 0 for none
 	least      int      // how many arguments there must be
-	most       int      // how many there may be; 0 is any number
+	most       int      // how many there may be, if more than least; or many
 	wants      string   // the arguments in words, for the error when they are too few or too many
+
+	// takesModifier allows -f or -BYTES before the arguments, as Supervisor's tail does.
+	takesModifier bool
+	// refusesSurplus is set if Supervisor or Supvisors refuses surplus words itself. Its text and status are kept.
+	refusesSurplus bool
+	// validate checks the arguments without the server. It returns nil if it finds no mistake.
+	validate func(in *invocation) *usageError
 
 	// check looks at the server before run. It reports false when it has told the user why the command cannot run.
 	check func(ctx context.Context, c *control) (bool, error)

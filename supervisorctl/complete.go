@@ -25,7 +25,11 @@ func (c *control) proposals(before []string, prefix string) []string {
 	var all []string
 	if len(before) == 0 {
 		all = c.actions(ctx)
-	} else if cmd := c.commands.find(before[0]); cmd != nil {
+	} else if cmd := c.commands.find(before[0]); cmd != nil && strings.HasPrefix(prefix, "-") {
+		for _, f := range cmd.allFlags() {
+			all = append(all, f.spellings()...)
+		}
+	} else if cmd != nil {
 		switch cmd.arguments {
 		case argAction:
 			all = c.actions(ctx)

@@ -28,7 +28,7 @@ func TestSuggestions(t *testing.T) {
 		"-s x --history_file ":                                     "file",
 		"-s ":                                                      "",
 		"--bogus ":                                                 "",
-		"-c " + conf + " start -":                                  "",
+		"-c " + conf + " start -":                                  "--nodes -h --help",
 	} {
 		var out, errOut outcome
 		exit := run(t.Context(), append([]string{"supervisorctl", "completion", "words"}, strings.Split(line, " ")...), nil, &out, &errOut)

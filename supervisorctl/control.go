@@ -9,7 +9,6 @@ import (
 	"strings"
 	"syscall"
 
-	"github.com/supvisors/supvisors/internal/config/ini"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/rpc"
 )
@@ -151,6 +150,10 @@ func (c *control) run(ctx context.Context, cmd *command, args []string) error {
 		c.refuse(exitInvalidArgs, "%s: %s", cmd.name, err)
 		return nil
 	}
+	if in.is("help") {
+		fmt.Fprint(c.out, cmd.helpPage())
+		return nil
+	}
 	return c.dispatch(ctx, in)
 }
 
@@ -158,6 +161,9 @@ func (c *control) run(ctx context.Context, cmd *command, args []string) error {
 func (c *control) dispatch(ctx context.Context, in *invocation) error {
 	cmd := in.command
 	c.data = in.text("output") == "json"
+	if mistake := in.findMistake(); mistake != nil {
+		return c.reportMistake(ctx, cmd, mistake)
+	}
 	switch {
 	case cmd.name == "status" && in.text("output") != "": // which the daemon answers for all nodes, and with its own patterns
 		other := *cmd
@@ -166,7 +172,7 @@ func (c *control) dispatch(ctx context.Context, in *invocation) error {
 		return c.execute(ctx, *in)
 	case in.text("nodes") == "", cmd.family == ours: // the daemon asks the nodes
 		return c.execute(ctx, *in)
-	case cmd.name == "tail" && len(in.names) > 1 && in.names[0] == "-f":
+	case cmd.name == "tail" && in.modifier == "-f":
 		return c.tailNodes(ctx, in)
 	}
 	return c.onNodes(ctx, in)
@@ -174,32 +180,11 @@ func (c *control) dispatch(ctx context.Context, in *invocation) error {
 
 // execute runs a command on the node that the control is for.
 func (c *control) execute(ctx context.Context, in invocation) error {
-	n := len(in.names)
-	wrong := n < in.least || in.most == none && n > 0 || in.most > 0 && n > in.most
-	if wrong && in.family == ours { // the others ask the server first
-		return c.wrongNumber(&in)
-	}
-	check := in.check
-	if in.family == supvisors {
-		check = clusterCheck
-	}
-	if check != nil {
-		if ok, err := check(ctx, c); err != nil || !ok {
-			return err
-		}
-	}
-	if wrong {
-		return c.wrongNumber(&in)
+	if ok, err := c.checkFor(ctx, in.command); err != nil || !ok {
+		return err
 	}
 	if in.strategies != nil {
-		word := in.names[0]
-		if in.strategy = slices.Index(in.strategies, word); in.strategy < 0 {
-			about := " for " + in.name + "." // the peer words it otherwise for one command
-			if in.name == "restart_process" {
-				about = "=" + word + "."
-			}
-			return c.usage(exitInvalidArgs, in.command, "ERROR: unknown strategy%s use one of %s", about, ini.ReprList(in.strategies))
-		}
+		in.strategy = slices.Index(in.strategies, in.names[0])
 	}
 	if in.patterns > 0 && len(in.names) >= in.patterns {
 		names, err := c.expand(ctx, in.family, in.names[in.patterns-1:])
@@ -214,18 +199,15 @@ func (c *control) execute(ctx context.Context, in invocation) error {
 	return in.run(ctx, c, &in)
 }
 
-// wrongNumber tells that there are too few or too many words behind a command, each family in its own way.
-func (c *control) wrongNumber(in *invocation) error {
+// checkFor reports whether the server can run a command. If it cannot, the user has been told why.
+func (c *control) checkFor(ctx context.Context, cmd *command) (bool, error) {
 	switch {
-	case in.family == ours:
-		c.refuse(exitInvalidArgs, "%s: %s", in.name, in.wants)
-		return nil
-	case in.family == supvisors:
-		return c.usage(exitInvalidArgs, in.command, "ERROR: %s %s", in.name, in.wants)
-	case in.name == "start":
-		return c.usage(exitInvalidArgs, in.command, "Error: %s %s", in.name, in.wants)
+	case cmd.family == supvisors:
+		return clusterCheck(ctx, c)
+	case cmd.check != nil:
+		return cmd.check(ctx, c)
 	}
-	return c.usage(exitGeneric, in.command, "Error: %s %s", in.name, in.wants)
+	return true, nil
 }
 
 // login asks for the credentials that the server wants.

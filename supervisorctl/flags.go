@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -19,19 +20,49 @@ type flag struct {
 	kind   rpc.Kind
 	values string // that it may have, with a blank between them; "" for any
 	mine   bool   // the daemon is not told of it
+	value  string // the placeholder for the value in the help
+	about  string // the explanation in the help
 }
 
 // The flags that several commands have.
 var (
-	outputFlag  = flag{long: "output", short: "o", kind: rpc.String, values: "json", mine: true}
-	wideFlag    = flag{long: "output", short: "o", kind: rpc.String, values: "json wide", mine: true}
-	nodesFlag   = flag{long: "nodes", kind: rpc.String} // has a command asked of several nodes, whose answers are one
-	numberFlag  = flag{long: "n", short: "n", kind: rpc.Int}
-	sinceFlag   = flag{long: "since", kind: rpc.String}
-	untilFlag   = flag{long: "until", kind: rpc.String}
-	utcFlag     = flag{long: "utc", kind: rpc.Boolean, mine: true}
-	yesFlag     = flag{long: "yes", short: "y", kind: rpc.Boolean, mine: true}
-	rollingFlag = flag{long: "rolling", kind: rpc.Boolean} // has a command take one process after the other
+	helpFlag   = flag{long: "help", short: "h", kind: rpc.Boolean, mine: true, about: "print this help and do nothing else"}
+	outputFlag = flag{long: "output", short: "o", kind: rpc.String, values: "json", mine: true, value: "json",
+		about: "print JSON"}
+	wideFlag = flag{long: "output", short: "o", kind: rpc.String, values: "json wide", mine: true, value: "json|wide",
+		about: "print JSON, or more columns"}
+	nodesFlag = flag{long: "nodes", kind: rpc.String, value: "NODES",
+		about: "run on these nodes: all, or nicks separated by commas"}
+	numberFlag = flag{long: "n", short: "n", kind: rpc.Int, value: "N", about: "show only the newest N entries"}
+	sinceFlag  = flag{long: "since", kind: rpc.String, value: "TIME",
+		about: "begin at this time, such as 2h (ago), 10:32 or 2026-01-31"}
+	untilFlag   = flag{long: "until", kind: rpc.String, value: "TIME", about: "end at this time"}
+	utcFlag     = flag{long: "utc", kind: rpc.Boolean, mine: true, about: "print times in UTC"}
+	yesFlag     = flag{long: "yes", short: "y", kind: rpc.Boolean, mine: true, about: "do not ask for confirmation"}
+	rollingFlag = flag{long: "rolling", kind: rpc.Boolean,
+		about: "take one process after the other, and stop at the first failure"}
+	expiresFlag = flag{long: "expires", kind: rpc.String, value: "DURATION",
+		about: "how long the token is valid, such as 1h or 30d"}
+)
+
+// The flags of single commands.
+var (
+	byFlag            = flag{long: "by", kind: rpc.String, value: "USER", about: "show only what this user did"}
+	followRecordsFlag = flag{long: "follow", short: "f", kind: rpc.Boolean, mine: true, about: "wait for new records"}
+	clientFlag        = flag{long: "client", kind: rpc.Boolean, about: "print the version of supervisorctl instead"}
+	usesFlag          = flag{long: "uses", kind: rpc.Int, value: "N", about: "how many hosts may join with the token"}
+	noWaitFlag        = flag{long: "no-wait", kind: rpc.Boolean, about: "do not wait until the programs have moved"}
+	allowActionsFlag  = flag{long: "allow-actions", kind: rpc.Boolean, mine: true,
+		about: "also offer the commands that change something"}
+
+	logsFlags = []flag{outputFlag, nodesFlag, numberFlag,
+		{long: "grep", kind: rpc.String, value: "REGEX", about: "show only the lines that match"},
+		{long: "stdout", kind: rpc.Boolean, about: "show only standard output"},
+		{long: "stderr", kind: rpc.Boolean, about: "show only standard error"},
+		{long: "follow", short: "f", kind: rpc.Boolean, about: "wait for new lines"},
+		{long: "time", short: "t", kind: rpc.Boolean, mine: true, about: "print the time of each line"},
+		{long: "no-prefix", kind: rpc.Boolean, mine: true, about: "omit the node and the process"},
+		sinceFlag, untilFlag, utcFlag}
 )
 
 // invocation is a command with what the user wrote behind it.
@@ -41,6 +72,8 @@ type invocation struct {
 	given    map[string]any // the flags by their long names
 	members  rpc.Map        // those that the daemon is told
 	strategy int            // the number of the first word, if that is a strategy
+	modifier string         // -f or -BYTES, if the command takes a modifier
+	unknown  string         // the first unknown flag. It is also in names, where Supervisor would look for it
 }
 
 // is reports whether a flag without a value was given.
@@ -52,52 +85,81 @@ func (in *invocation) text(long string) string {
 	return text
 }
 
-// parse reads the words behind a command. Those of Supervisor and Supvisors have words of their own that begin with a dash, so that only the flags of
-// the table are taken out there.
+// allFlags returns the flags of the row and --help.
+func (cmd *command) allFlags() []flag { return append(slices.Clip(cmd.flags), helpFlag) }
+
+// parse reads the words after a command. A request for help takes precedence over any mistake.
+//
+// An unknown flag of a command of Supervisor or Supvisors is no error yet, because the original may refuse the command
+// line in its own words. It is noted in the invocation for findMistake.
 func (cmd *command) parse(args []string) (*invocation, error) {
 	in := &invocation{command: cmd, given: map[string]any{}}
-	for i := 0; i < len(args); i++ {
-		word := args[i]
-		one, value, attached := findFlag(cmd.flags, word)
-		switch {
-		case one != nil:
-		case cmd.handsOn:
-			in.names = args[i:]
-			return in, nil
-		case cmd.family == ours && word == "--":
-			in.names = append(in.names, args[i+1:]...)
-			return in, in.localTimes()
-		case cmd.family == ours && len(word) > 1 && word[0] == '-':
-			return nil, fmt.Errorf("option %s not recognized", word)
-		default:
-			in.names = append(in.names, word)
-			continue
+	var mistake error
+	for len(args) > 0 {
+		if cmd.handsOn && len(in.names) >= max(1, cmd.least-1) { // the name is the last word before the extra arguments
+			break
 		}
-		if one.kind == rpc.Boolean {
-			if attached {
-				return nil, fmt.Errorf("option %s takes no value", word)
-			}
-			in.set(one, true)
-			continue
+		word := args[0]
+		args = args[1:]
+		if word == "--" {
+			break
 		}
-		if !attached {
-			if i++; i == len(args) {
-				return nil, fmt.Errorf("option %s requires argument", word)
-			}
-			value = args[i]
-		}
-		switch n, err := strconv.Atoi(value); {
-		case one.values != "" && !slices.Contains(strings.Fields(one.values), value):
-			return nil, fmt.Errorf("-%s: there is no %s", one.short, value)
-		case one.kind != rpc.Int:
-			in.set(one, value)
-		case err != nil || n < 0:
-			return nil, fmt.Errorf("%s: %q is no number", word, value)
-		default:
-			in.set(one, n)
-		}
+		var err error
+		args, err = in.parseWord(word, args)
+		mistake = cmp.Or(mistake, err)
+	}
+	in.names = append(in.names, args...)
+	switch {
+	case in.is("help"):
+		return in, nil
+	case mistake != nil:
+		return nil, mistake
 	}
 	return in, in.localTimes()
+}
+
+// parseWord reads one word, and the value from rest if the word is a flag that needs one. It returns the unread words.
+func (in *invocation) parseWord(word string, rest []string) ([]string, error) {
+	f, value, attached := findFlag(in.allFlags(), word)
+	switch {
+	case f != nil:
+	case !strings.HasPrefix(word, "-"), word == "-" && !in.takesModifier:
+		in.names = append(in.names, word)
+		return rest, nil
+	case in.family == ours:
+		return rest, fmt.Errorf("option %s not recognized", word)
+	case in.takesModifier && in.modifier == "" && len(in.names) == 0:
+		in.modifier = word
+		return rest, nil
+	default:
+		in.names = append(in.names, word)
+		in.unknown = cmp.Or(in.unknown, word)
+		return rest, nil
+	}
+	if f.kind == rpc.Boolean {
+		if attached {
+			return rest, fmt.Errorf("option %s takes no value", word)
+		}
+		in.set(f, true)
+		return rest, nil
+	}
+	if !attached {
+		if len(rest) == 0 {
+			return rest, fmt.Errorf("option %s requires argument", word)
+		}
+		value, rest = rest[0], rest[1:]
+	}
+	switch n, err := strconv.Atoi(value); {
+	case f.values != "" && !slices.Contains(strings.Fields(f.values), value):
+		return rest, fmt.Errorf("-%s: there is no %s", f.short, value)
+	case f.kind != rpc.Int:
+		in.set(f, value)
+	case err != nil || n < 0:
+		return rest, fmt.Errorf("%s: %q is no number", word, value)
+	default:
+		in.set(f, n)
+	}
+	return rest, nil
 }
 
 func (in *invocation) set(one *flag, value any) {

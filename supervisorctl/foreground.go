@@ -10,19 +10,23 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-func foreground(ctx context.Context, c *control, in *invocation) error {
-	names := in.names
+// validateForeground refuses what Supervisor's fg refuses, in its words.
+func validateForeground(in *invocation) *usageError {
 	switch {
-	case len(names) == 0:
-		return c.usage(exitGeneric, in.command, "ERROR: no process name supplied")
-	case len(names) > 1:
-		c.fail(exitGeneric, "ERROR: too many process names supplied")
-		return nil
-	case c.node != "":
+	case len(in.names) == 0:
+		return originalError(exitGeneric, "ERROR: no process name supplied").withHelp()
+	case len(in.names) > 1:
+		return originalError(exitGeneric, "ERROR: too many process names supplied")
+	}
+	return nil
+}
+
+func foreground(ctx context.Context, c *control, in *invocation) error {
+	if c.node != "" {
 		c.fail(exitGeneric, "ERROR: %s", errElsewhere)
 		return nil
 	}
-	name, err := c.only(ctx, names[0])
+	name, err := c.only(ctx, in.names[0])
 	if err != nil || name == "" {
 		return err
 	}

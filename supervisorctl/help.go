@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"text/tabwriter"
 
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/process/pattern"
@@ -22,6 +23,36 @@ func helpOf(name string) string {
 	_, text, _ := strings.Cut(helpTexts+"# ", "\n# "+name+"\n")
 	text, _, _ = strings.Cut(text, "\n# ")
 	return text
+}
+
+// helpPage returns what --help prints: the purpose of the command, its forms and its flags.
+func (cmd *command) helpPage() string {
+	var b strings.Builder
+	if cmd.does != "" {
+		fmt.Fprintf(&b, "%s: %s\n\n", cmd.name, cmd.does)
+	}
+	name, _, _ := strings.Cut(cmd.name, " ") // a subcommand shares the text of its command
+	if forms := strings.TrimSpace(helpOf(name)); forms != "" {
+		fmt.Fprintf(&b, "%s\n\n", forms)
+	}
+	b.WriteString("Flags:\n")
+	table := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
+	for _, f := range cmd.allFlags() {
+		fmt.Fprintf(table, "  %s\t%s\n", strings.TrimSpace(strings.Join(f.spellings(), ", ")+" "+f.value), f.about)
+	}
+	table.Flush()
+	return b.String()
+}
+
+// spellings returns the ways to write a flag, the longest last.
+func (f flag) spellings() []string {
+	switch f.short {
+	case "":
+		return []string{"--" + f.long}
+	case f.long:
+		return []string{"-" + f.short}
+	}
+	return []string{"-" + f.short, "--" + f.long}
 }
 
 func quit(_ context.Context, c *control, _ *invocation) error {

@@ -13,31 +13,62 @@ const tailBytes = 1600
 
 const followBanner = "==> Press Ctrl-C to exit <=="
 
-func tail(ctx context.Context, c *control, in *invocation) error {
-	args := in.names
+// validateTail refuses what Supervisor's tail refuses, in its words.
+func validateTail(in *invocation) *usageError {
+	switch words := in.countWords(); {
+	case words == 0:
+		return originalError(exitGeneric, "Error: too few arguments").withHelp()
+	case words > 3:
+		return originalError(exitGeneric, "Error: too many arguments").withHelp()
+	case len(in.names) == 0:
+		return originalError(exitGeneric, "Error: tail requires process name")
+	}
+	if channel := tailChannel(in); channel != "stdout" && channel != "stderr" {
+		return originalError(exitGeneric, "Error: bad channel %s", ini.Repr(channel))
+	}
+	return validateModifier(in)
+}
+
+// validateMaintail refuses what Supervisor's maintail refuses, in its words.
+func validateMaintail(in *invocation) *usageError {
 	switch {
-	case len(args) == 0:
-		return c.usage(exitGeneric, in.command, "Error: too few arguments")
-	case len(args) > 3:
-		return c.usage(exitGeneric, in.command, "Error: too many arguments")
+	case in.countWords() > 1:
+		return originalError(exitGeneric, "Error: too many arguments").withHelp()
+	case len(in.names) == 1:
+		return originalError(exitGeneric, "Error: bad argument %s", in.names[0])
 	}
-	modifier := ""
-	if strings.HasPrefix(args[0], "-") {
-		modifier, args = args[0], args[1:]
+	return validateModifier(in)
+}
+
+func validateModifier(in *invocation) *usageError {
+	switch size, err := tailSize(in.modifier); {
+	case err != nil:
+		return originalError(exitGeneric, "Error: bad argument %s", in.modifier)
+	case size < 0:
+		return in.usageErrorf("option %s not recognized", in.modifier)
 	}
-	if len(args) == 0 {
-		c.fail(exitGeneric, "Error: tail requires process name")
-		return nil
+	return nil
+}
+
+// tailSize returns the number of bytes that a modifier asks for.
+func tailSize(modifier string) (int, error) {
+	if modifier == "" || modifier == "-f" {
+		return tailBytes, nil
 	}
-	name, channel := args[0], "stdout"
-	if len(args) > 1 {
-		channel = strings.ToLower(args[len(args)-1])
+	return ini.Int(modifier[1:])
+}
+
+// tailChannel returns the stream that the arguments of tail name.
+func tailChannel(in *invocation) string {
+	if len(in.names) < 2 {
+		return "stdout"
 	}
-	if channel != "stdout" && channel != "stderr" {
-		c.fail(exitGeneric, "Error: bad channel %s", ini.Repr(channel))
-		return nil
-	}
-	name, err := c.only(ctx, name)
+	return strings.ToLower(in.names[len(in.names)-1])
+}
+
+func tail(ctx context.Context, c *control, in *invocation) error {
+	channel := tailChannel(in)
+	name, err := c.only(ctx, in.names[0])
 	if err != nil || name == "" {
 		return err
 	}
@@ -45,40 +76,24 @@ func tail(ctx context.Context, c *control, in *invocation) error {
 	if channel == "stderr" {
 		method = "supervisor.readProcessStderrLog"
 	}
-	return c.tailLog(ctx, modifier, "/logtail/"+name+"/"+channel, name, method, name)
+	return c.tailLog(ctx, in.modifier, "/logtail/"+name+"/"+channel, name, method, name)
 }
 
 func maintail(ctx context.Context, c *control, in *invocation) error {
-	args := in.names
-	modifier := ""
-	switch {
-	case len(args) > 1:
-		return c.usage(exitGeneric, in.command, "Error: too many arguments")
-	case len(args) == 1 && !strings.HasPrefix(args[0], "-"):
-		c.fail(exitGeneric, "Error: bad argument %s", args[0])
-		return nil
-	case len(args) == 1:
-		modifier = args[0]
-	}
-	return c.tailLog(ctx, modifier, "/mainlogtail", "supervisord", "supervisor.readLog")
+	return c.tailLog(ctx, in.modifier, "/mainlogtail", "supervisord", "supervisor.readLog")
 }
 
 // tailLog shows the end of a log: with "-f" as a stream of path, with "-N" its last N bytes, read by method.
 func (c *control) tailLog(ctx context.Context, modifier, path, owner, method string, args ...any) error {
-	size := tailBytes
-	switch {
-	case modifier == "-f":
+	if modifier == "-f" {
 		return c.tailFollow(ctx, path)
-	case modifier != "":
-		n, err := ini.Int(modifier[1:])
-		if err != nil {
-			c.fail(exitGeneric, "Error: bad argument %s", modifier)
-			return nil
-		}
-		size = n
+	}
+	size, err := tailSize(modifier)
+	if err != nil {
+		return err
 	}
 	var text string
-	err := c.call(ctx, method, &text, append(args, -size, 0)...)
+	err = c.call(ctx, method, &text, append(args, -size, 0)...)
 	switch {
 	case isFault(err, rpc.NoFile):
 		c.fail(exitGeneric, "%s: ERROR (no log file)", owner)

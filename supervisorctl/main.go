@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/config/ini"
 )
 
@@ -22,6 +23,11 @@ func main() {
 
 // run does what the command line says and returns the exit status.
 func run(ctx context.Context, args []string, in *console, out, errOut io.Writer) int {
+	isCallback := len(args) > 2 && args[1] == "completion" && args[2] == "words"
+	if cmd := findHelpRequest(args[1:]); cmd != nil && !isCallback { // help needs no configuration
+		fmt.Fprint(out, cmd.helpPage())
+		return exitSuccess
+	}
 	if len(args) > 1 && args[1] == "completion" { // which needs no configuration
 		return completion(args[0], args[2:], commands, out, errOut)
 	}
@@ -47,4 +53,26 @@ func run(ctx context.Context, args []string, in *console, out, errOut io.Writer)
 		return exitInterrupted
 	}
 	return c.exit
+}
+
+// findHelpRequest returns the command whose help a command line asks for, or nil.
+func findHelpRequest(args []string) *command {
+	_, words, err := config.Getopt(args, ctlFlags)
+	if err != nil || len(words) == 0 {
+		return nil
+	}
+	cmd := commands.find(words[0])
+	words = words[1:]
+	if cmd != nil && cmd.name == "token" && len(words) > 0 {
+		if verb := findTokenVerb(words[0]); verb != nil {
+			cmd, words = verb, words[1:]
+		}
+	}
+	if cmd == nil {
+		return nil
+	}
+	if in, err := cmd.parse(words); err != nil || !in.is("help") {
+		return nil
+	}
+	return cmd
 }

@@ -24,13 +24,10 @@ type logLine struct {
 	Time, Node, Name, Text string
 }
 
-// tailNodes is tail -f of other nodes. The words behind -f are the name and perhaps the channel.
+// tailNodes is tail -f of other nodes.
 func (c *control) tailNodes(ctx context.Context, in *invocation) error {
-	channel := "stdout"
-	if len(in.names) > 2 {
-		channel = strings.ToLower(in.names[2])
-	}
-	logs, err := c.commands.find("logs").parse([]string{"-f", "-n", "10", "--nodes", in.text("nodes"), "--" + channel, "--", in.names[1]})
+	words := []string{"-f", "-n", "10", "--nodes", in.text("nodes"), "--" + tailChannel(in), "--", in.names[0]}
+	logs, err := c.commands.find("logs").parse(words)
 	if err != nil {
 		c.refuse(exitInvalidArgs, "tail: %s", err)
 		return nil

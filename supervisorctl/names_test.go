@@ -41,7 +41,7 @@ func TestChoose(t *testing.T) {
 
 // The commands of Supervisor have words of their own that begin with a dash, and some hand words on to a program.
 func TestParseForeign(t *testing.T) {
-	for words, want := range map[string]string{"a -o json b": "json||a b", "-o=wide": "wide||", "a": "||a", "a -ojson": "json||a", "a --other -x --": "||a --other -x --",
+	for words, want := range map[string]string{"a -o json b": "json||a b", "-o=wide": "wide||", "a": "||a", "a -ojson": "json||a", "a --other -x -- -o": "||a --other -x -o",
 		"--nodes n2 a": "|n2|a", "--nodes=n2 -f a": "|n2|-f a"} {
 		cmd := &command{family: supervisor, flags: []flag{wideFlag, nodesFlag}}
 		in, err := cmd.parse(strings.Fields(words))

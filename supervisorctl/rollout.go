@@ -13,8 +13,14 @@ import (
 )
 
 // rolloutFlags are those that apply and deploy share.
-var rolloutFlags = []flag{{long: "first", kind: rpc.String}, {long: "parallel", kind: rpc.Int}, {long: "soak", kind: rpc.Int},
-	{long: "without-missing", kind: rpc.Boolean}, {long: "back", kind: rpc.Boolean, mine: true}, {long: "follow", kind: rpc.Boolean, mine: true}}
+var rolloutFlags = []flag{
+	{long: "first", kind: rpc.String, value: "NODE", about: "begin with this node"},
+	{long: "parallel", kind: rpc.Int, value: "N", about: "change N nodes at a time after the first"},
+	{long: "soak", kind: rpc.Int, value: "SECONDS", about: "watch the changed programs this long before going on"},
+	{long: "without-missing", kind: rpc.Boolean, about: "proceed although nodes are missing"},
+	{long: "back", kind: rpc.Boolean, mine: true, about: "roll back to the previous version, or to the given number"},
+	{long: "follow", kind: rpc.Boolean, mine: true, about: "show the running roll-out, or the last one"},
+}
 
 // rolloutOptions returns the flags as members of a call. With --back, words has the number of the version or nothing.
 func rolloutOptions(in *invocation, words []string) (rpc.Map, error) {

@@ -45,7 +45,7 @@ func TestCommands(t *testing.T) {
 			case cmd.name == "EOF":
 			case cmd.does == "" || !strings.HasPrefix(helpOf(cmd.name), cmd.name[:2]):
 				t.Errorf("%s: %q, help %q", cmd.name, cmd.does, helpOf(cmd.name))
-			case (cmd.least > 0 || cmd.most != 0) != (cmd.wants != ""), cmd.strategies != nil && cmd.least == 0:
+			case (cmd.least > 0 || cmd.refusesSurplus) && cmd.wants == "", cmd.strategies != nil && cmd.least == 0:
 				t.Errorf("%s: %d to %d arguments, %q", cmd.name, cmd.least, cmd.most, cmd.wants)
 			}
 			seen[cmd.name] = true

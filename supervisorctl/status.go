@@ -145,15 +145,18 @@ func version(ctx context.Context, c *control, in *invocation) error {
 	return c.tellText(text)
 }
 
+// validateOpen refuses what Supervisor's open refuses, in its words.
+func validateOpen(in *invocation) *usageError {
+	scheme, _, _ := strings.Cut(strings.Join(in.names, " "), ":")
+	if !slices.Contains([]string{"unix", "http", "https"}, strings.ToLower(scheme)) {
+		return originalError(exitGeneric, "ERROR: url must be http:// or unix://")
+	}
+	return nil
+}
+
 // open makes another server the one that commands go to, and shows its processes without touching the exit status.
 func open(ctx context.Context, c *control, in *invocation) error {
-	url := strings.Join(in.names, " ")
-	scheme, _, _ := strings.Cut(url, ":")
-	if !slices.Contains([]string{"unix", "http", "https"}, strings.ToLower(scheme)) {
-		c.fail(exitGeneric, "ERROR: url must be http:// or unix://")
-		return nil
-	}
-	c.connect(url)
+	c.connect(in.names[0])
 	exit := c.exit
 	err := c.run(ctx, c.commands.find("status"), nil)
 	if !errors.Is(err, context.Canceled) {

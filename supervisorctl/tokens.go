@@ -57,22 +57,32 @@ func (c *control) newPassword(ctx context.Context) (string, error) {
 func tokenVerbs() commandTable {
 	return commandTable{{"", []command{
 		{name: "create", least: 1, most: 1, wants: "takes one name", run: createToken, flags: []flag{
-			{long: "role", kind: rpc.String}, {long: "programs", kind: rpc.String}, {long: "expires", kind: rpc.String}}},
-		{name: "list", most: none, wants: "takes no name", check: upcheck, run: listTokens, flags: []flag{outputFlag}},
+			{long: "role", kind: rpc.String, value: "ROLE", about: "read, operate or admin"},
+			{long: "programs", kind: rpc.String, value: "PATTERNS", about: "limit the token to these programs"},
+			expiresFlag}},
+		{name: "list", wants: "takes no name", check: upcheck, run: listTokens, flags: []flag{outputFlag}},
 		{name: "revoke", least: 1, most: 1, wants: "takes one name", check: upcheck, run: revokeToken},
 	}}}
+}
+
+// findTokenVerb returns a subcommand of token under its full name, or nil.
+func findTokenVerb(word string) *command {
+	verb := tokenVerbs().find(word)
+	if verb != nil {
+		verb.name = "token " + verb.name
+	}
+	return verb
 }
 
 func token(ctx context.Context, c *control, in *invocation) error {
 	var verb *command
 	if len(in.names) > 0 {
-		verb = tokenVerbs().find(in.names[0])
+		verb = findTokenVerb(in.names[0])
 	}
 	if verb == nil {
 		c.refuse(exitInvalidArgs, "token: takes create, list or revoke")
 		return nil
 	}
-	verb.name = "token " + verb.name
 	err := c.run(ctx, verb, in.names[1:])
 	switch {
 	case isFault(err, rpc.BadName):
