@@ -39,6 +39,10 @@ type Route struct {
 	SameSite bool        // pages of other sites may only look; without it, the handler sees to them
 	Judges   bool        // the handler looks at the role and the programs of its caller; without it, only admins may act, and users of some programs are refused
 	Keys     bool        // the handler has keys of its own: it decides about requests without the login of a user
+	// Verified is true for a route that only verified callers may use; see [RequireVerified].
+	Verified bool
+	// Origins are the other sites whose pages may act despite SameSite (cors_origins).
+	Origins []string
 	// Wait, if set, has the request wait before the handler gets it.
 	Wait func(context.Context)
 }
@@ -49,18 +53,28 @@ type Operable interface{ Operates(r *http.Request) bool }
 // Protect has h serve the requests whose callers may send them. h finds the caller in the context.
 func (a *Authenticator) Protect(h http.Handler, route Route) http.Handler {
 	sites := http.NewCrossOriginProtection()
+	for _, origin := range route.Origins {
+		_ = sites.AddTrustedOrigin(origin) // The REST gateway reports a malformed origin.
+	}
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		who, until, refused := a.settle(r, &route)
+		who, login, refused := a.settle(r, &route)
 		if refused != nil {
 			refused.answer(w)
 			return
 		}
 		ctx, stop := Limited(caller.Noting(r.Context(), who)), func() bool { return true }
-		if until.Done() != nil {
+		if !a.verifies(login) {
+			request := r
+			ctx = caller.WithVerifier(ctx, func() bool { return isFromOwner(request) })
+		}
+		if login != nil && login.ctx.Done() != nil {
 			var cancel context.CancelFunc
 			ctx, cancel = context.WithCancel(ctx)
 			defer cancel()
-			stop = context.AfterFunc(until, cancel)
+			stop = context.AfterFunc(login.ctx, cancel)
+			if login.isToken() && looks(r) {
+				defer context.AfterFunc(a.untilDetached(), cancel)()
+			}
 		}
 		r = r.WithContext(ctx)
 		if host := outerHost(r.Header); host != "" {
@@ -82,19 +96,20 @@ func (a *Authenticator) Protect(h http.Handler, route Route) http.Handler {
 	})
 }
 
-// settle returns who sends a request, with a context that ends when he may not do so any more, or why he is refused.
-func (a *Authenticator) settle(r *http.Request, route *Route) (who caller.Caller, until context.Context, refused *refusal) {
-	who, until = a.peerOf(r), context.Background()
+// settle returns the caller of a request, or why the request is refused. login is nil if the caller has not logged in.
+func (a *Authenticator) settle(r *http.Request, route *Route) (who caller.Caller, login *member, refused *refusal) {
+	who = a.peerOf(r)
 	if who.Door = route.Door; r.UserAgent() == caller.MCPAgent {
 		who.Door = caller.MCP
 	}
 	name, password := credentials(r)
-	users := *a.users.Load()
+	users := a.users.Load().byName
 	if !a.asks(users, name, password, route.Keys) {
 		if a.Hosts != nil && !route.Keys && isBrowser(r) { // no page can make other programs call it
 			refused = a.Hosts.refuse(r)
 		}
-		return who, until, refused
+		who.Anonymous = !a.Unix && !route.Keys
+		return who, nil, refused
 	}
 	account := who.User
 	who.User = name
@@ -102,8 +117,12 @@ func (a *Authenticator) settle(r *http.Request, route *Route) (who caller.Caller
 	switch {
 	case locked > 0:
 		refused = &refusal{status: http.StatusTooManyRequests, why: "Too Many Requests: too many wrong passwords", wait: locked, json: route.JSON}
+	case m != nil && a.isStaleToken(m):
+		why := "Unauthorized: this node has left its cluster, so it no longer accepts the cluster's tokens"
+		refused = &refusal{status: http.StatusUnauthorized, why: why, json: route.JSON}
 	case m != nil:
-		who.User, who.Role, who.Programs, until = m.Name, m.Role, strings.Join(m.Programs, ","), m.ctx
+		who.User, who.Role = m.Name, m.Role
+		who.Programs, who.Nodes = strings.Join(m.Programs, ","), strings.Join(m.Nodes, ",")
 		if route.Keys && who.Role == "" { // the handler is to know that this caller needs no key
 			who.Role = rpc.Admin.Role()
 		}
@@ -112,7 +131,7 @@ func (a *Authenticator) settle(r *http.Request, route *Route) (who caller.Caller
 	default:
 		refused = &refusal{status: http.StatusUnauthorized, why: "Unauthorized", json: route.JSON}
 	}
-	return who, until, refused
+	return who, m, refused
 }
 
 // peerOf returns what is known of the other end of a connection, whatever the request says.
@@ -175,7 +194,9 @@ func (a *Authenticator) asks(users map[string]*member, name, password string, ke
 // forbids returns why a known caller must not send a request to h; nil if he may.
 func (route *Route) forbids(r *http.Request, h http.Handler, sites *http.CrossOriginProtection) *refusal {
 	if route.SameSite {
-		if err := sites.Check(r); err != nil {
+		if err := sites.Check(r); err != nil && route.Door == caller.REST {
+			return &refusal{status: http.StatusForbidden, why: "a page of another site must not do this", json: true}
+		} else if err != nil {
 			return &refusal{status: http.StatusForbidden, why: err.Error()}
 		}
 	}
@@ -192,7 +213,12 @@ func (route *Route) forbids(r *http.Request, h http.Handler, sites *http.CrossOr
 		need = rpc.Act
 	}
 	if fault := rpc.Permit(r.Context(), need); fault != nil {
-		return &refusal{status: http.StatusForbidden, why: strings.TrimPrefix(fault.Text, "FORBIDDEN: "), json: true}
+		return &refusal{status: http.StatusForbidden, why: reasonOf(fault), json: true}
+	}
+	if route.Verified {
+		if err := RequireVerified(r.Context()); err != nil {
+			return &refusal{status: http.StatusForbidden, why: reasonOf(err), json: true}
+		}
 	}
 	return nil
 }

@@ -2,7 +2,7 @@ package auth
 
 import (
 	"context"
-	"slices"
+	"reflect"
 	"sync/atomic"
 	"time"
 
@@ -18,10 +18,22 @@ type Gate struct {
 	Record func(ctx context.Context, what, result string, refused bool)
 	// ProgramOf returns the name of the program to which a process belongs, "" for none of this node. nil knows none.
 	ProgramOf func(pid int) string
+	// HasOpenPort is true if a TCP port of the node has no login of its own.
+	HasOpenPort bool
+	// HasSecret reports whether the cluster has a secret or certificates. It is nil for a standalone node.
+	HasSecret func() bool
 
-	users   atomic.Pointer[map[string]*member]
-	locks   locks
-	hashing *hashing
+	users      atomic.Pointer[userTable]
+	attachment attachment
+	locks      locks
+	hashing    *hashing
+}
+
+// userTable holds the [user:] sections of a node. It does not change once it is published.
+type userTable struct {
+	node      string             // the nick of the node
+	byName    map[string]*member // the users whose sections apply to the node
+	elsewhere map[string]bool    // the names of the users whose sections apply only to other nodes
 }
 
 // member is somebody who has a name, by a section or by a token.
@@ -40,24 +52,25 @@ func newMember(u config.User) *member {
 // NewGate returns a Gate without users.
 func NewGate(record func(ctx context.Context, what, result string, refused bool)) *Gate {
 	g := &Gate{Record: record, hashing: newHashing()}
-	g.users.Store(&map[string]*member{})
+	g.users.Store(&userTable{})
 	return g
 }
 
 // Use replaces the users of a node. If a user was removed or has another role, the open streams of this user end.
 func (g *Gate) Use(all []config.User, node string) {
-	before, now := *g.users.Load(), map[string]*member{}
+	before, now, elsewhere := g.users.Load().byName, map[string]*member{}, map[string]bool{}
 	for _, u := range all {
-		if u.Nodes != nil && !slices.Contains(u.Nodes, node) {
+		if !u.AppliesTo(node) {
+			elsewhere[u.Name] = true
 			continue
 		}
-		if m := before[u.Name]; m != nil && m.Password == u.Password && m.Role == u.Role && slices.Equal(m.Programs, u.Programs) {
+		if m := before[u.Name]; m != nil && reflect.DeepEqual(m.User, u) {
 			now[u.Name] = m
 			continue
 		}
 		now[u.Name] = newMember(u)
 	}
-	g.users.Store(&now)
+	g.users.Store(&userTable{node: node, byName: now, elsewhere: elsewhere})
 	for name, m := range before {
 		if now[name] != m {
 			m.end()
@@ -66,7 +79,7 @@ func (g *Gate) Use(all []config.User, node string) {
 }
 
 // Asks reports whether the node has users. Then each port asks for a login.
-func (g *Gate) Asks() bool { return len(*g.users.Load()) > 0 }
+func (g *Gate) Asks() bool { return len(g.users.Load().byName) > 0 }
 
 // logIn returns the user with this name and password, nil for none, or for how long the name is locked. It counts wrong passwords; tokens are too long to be
 // guessed. A name that gets locked while its password is compared is locked for that too: the answer does not tell whether it was right.

@@ -53,6 +53,8 @@ type Core struct {
 	wall   float64   // wall clock of the last local tick, advanced by the time since
 	ticks  time.Time // when that tick came
 
+	distrustsPeers bool // see LocalDistrust
+
 	nodes []*node // supvisors_list order, then discovery order
 	byID  map[string]*node
 	self  *node
@@ -212,6 +214,8 @@ func (c *Core) apply(ev Event) {
 		c.localRevoked(ev.Nodes)
 	case LocalRefused:
 		c.setAbsence(c.self, Absence{Kind: WasRefused, Reason: ev.Reason})
+	case LocalDistrust:
+		c.distrustsPeers = ev.On
 	case LocalStanding:
 		c.localStanding(ev.Standing)
 	case LocalEnding:

@@ -86,6 +86,10 @@ type LocalRevoked struct{ Nodes []Identity }
 // LocalRefused tells why the cluster does not take this node, which has withdrawn.
 type LocalRefused struct{ Reason string }
 
+// LocalDistrust sets whether any host could pose as a peer of this node. If so, the node does not follow a Master that
+// restarts or shuts down the cluster.
+type LocalDistrust struct{ On bool }
+
 // LocalRemoved tells that a process of this node is not configured any more.
 type LocalRemoved struct{ Namespec process.Namespec }
 
@@ -133,6 +137,7 @@ func (LocalStereotypes) event() {}
 func (LocalRules) event()       {}
 func (LocalRevoked) event()     {}
 func (LocalRefused) event()     {}
+func (LocalDistrust) event()    {}
 func (Ask) event()              {}
 func (Cancel) event()           {}
 func (OrderFailed) event()      {}

@@ -234,7 +234,7 @@ func (c *Core) nextElection() State {
 	if c.isMaster() {
 		return Distribution
 	}
-	if s := c.masterState(); s > Election && s < Final {
+	if s := c.masterState(); s > Election && s.working() || c.followsClosing(s) {
 		c.adoptTerm()
 		return s
 	}
@@ -299,10 +299,15 @@ func (c *Core) followMaster() State {
 	c.relieve()
 	c.yield()
 	s := c.masterState()
-	if s == Synchronization || s.working() || s == Restarting || s == ShuttingDown {
+	if s == Synchronization || s.working() || c.followsClosing(s) {
 		return s
 	}
 	return c.state()
+}
+
+// followsClosing reports whether the Master's state ends the cluster, and this node must end with it.
+func (c *Core) followsClosing(master State) bool {
+	return (master == Restarting || master == ShuttingDown) && !c.distrustsPeers
 }
 
 // clusterBusy reports whether any node has jobs: newcomers wait, to leave the sequences in progress alone.

@@ -36,6 +36,8 @@ func (p *programSpec) added(s *section) []option {
 		row("restart_limit", "5/600", "e.g. instead of the sixth restart after a failure within 600 seconds, the program becomes FATAL", &p.RestartLimit, process.ParseRestartLimit),
 		row("retry_fatal", "0", "seconds after which a FATAL program is started again; 0 for never", &p.RetryFatal, process.ParseSeconds),
 		row("end_daemon", "never", "end the daemon with the program: fatal, or exited, which also counts a normal end", &p.EndDaemon, process.ParseEndDaemon),
+		row("allow_extra_args", "false", "let the role operate start the program with extra arguments; admins always may",
+			&p.AllowExtraArgs, ini.Bool),
 		row("pre_start", "/bin/true", "e.g. a command before each start; if it fails, the start has failed", &p.Hooks[process.PreStart], process.ParseCommand),
 		row("pre_start_hook", "", "", &p.Hooks[process.PreStart], process.ParseCommand).insteadOf("pre_start"),
 		row("post_start", "/bin/true", "e.g. a command that runs once the program is RUNNING", &p.Hooks[process.PostStart], process.ParseCommand),

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 	"sync"
 )
@@ -15,6 +16,20 @@ type User struct {
 	Role     string   // one of Roles
 	Programs []string // patterns of the processes that the user can see; nil for all
 	Nodes    []string // nicks of the nodes that accept the login; nil for all
+}
+
+// AppliesTo reports whether the user can log in at the node with this nick.
+func (u *User) AppliesTo(node string) bool { return u.Nodes == nil || slices.Contains(u.Nodes, node) }
+
+// PortsWithoutLogin returns the TCP ports on which anyone can call methods as long as the node has no users.
+func (c *Config) PortsWithoutLogin() []InetServer {
+	ports := slices.Clone(c.Inet)
+	for _, r := range c.Rest {
+		if r.Socket == "" && !r.Guarded && slices.Contains(r.APIs, "supvisors") {
+			ports = append(ports, r.Server)
+		}
+	}
+	return slices.DeleteFunc(ports, func(port InetServer) bool { return port.Username != "" })
 }
 
 // Roles are those of users and tokens, the smallest first.
@@ -70,7 +85,7 @@ func (u *User) options(*section) []option {
 		row("password", "secret", "e.g. needed; supervisorctl passwd makes the line", &u.Password, parsePassword),
 		row("role", Roles[0], "read can only read, operate can start and stop programs, admin can do everything", &u.Role, oneOf(Roles...)),
 		row("programs", "web,site:*", "e.g. patterns of the processes that the user can see; without it, all", &u.Programs, someNames),
-		row("nodes", "one", "e.g. the nodes that accept the login; without it, all", &u.Nodes, someNames),
+		row("nodes", "one", "e.g. the nodes where the user can log in and act; without it, all", &u.Nodes, someNames),
 	}
 }
 

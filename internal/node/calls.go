@@ -45,6 +45,9 @@ func (n *Node) Call(ctx context.Context, identifier, method string, args ...any)
 		return nil, err
 	}
 	defer resp.Body.Close()
+	if err := Forbidden(resp); err != nil {
+		return nil, err
+	}
 	if resp.StatusCode != http.StatusOK {
 		return nil, fmt.Errorf("it answers %s", resp.Status)
 	}

@@ -213,6 +213,7 @@ func (n *Node) enter(ctx context.Context, j Joining) (s *membership, err error) 
 	if cerr := n.call(ctx, func(work context.Context) {
 		if n.cfg.Gossip.Secure == nil {
 			n.cfg.Gossip.Trust.SetSecret(j.Secret)
+			n.hasSecret.Store(j.Secret != "")
 		}
 		if s, err = n.newMembership(n.core.Report().Seq, j.Peers); err != nil {
 			return

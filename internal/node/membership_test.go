@@ -108,7 +108,7 @@ func TestWithdrawAndJoin(t *testing.T) {
 	if err := n3.Withdraw(t.Context(), false); !errors.Is(err, ErrNoMember) {
 		t.Errorf("withdraw of no member: %v", err)
 	}
-	for _, path := range []string{"/cluster/events", samplesPath, ordersPath, oldOrdersPath} {
+	for _, path := range []string{"/cluster/events", SamplesPath, ordersPath, oldOrdersPath} {
 		resp, err := http.Get("http://" + id + path)
 		if err != nil {
 			t.Fatal(err)

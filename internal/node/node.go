@@ -40,6 +40,10 @@ type Config struct {
 	TLS *tls.Config
 	// Token is what Join takes for the secret of the cluster where the nodes have certificates, by which the true one comes: see gossip.Secure.
 	Token string
+	// HasSecret is true if the node starts with a secret or a certificate by which peers recognize each other.
+	HasSecret bool
+	// AuthorizeOrder returns why this node refuses an order of a peer. If it is nil, all orders are authorized.
+	AuthorizeOrder func(cluster.Order) error
 	// SaveTerm keeps the term on disk.
 	SaveTerm func(term uint64) error
 	// Moved is called with each new "ip:port" of this node. It may be nil. It must not wait.
@@ -85,6 +89,7 @@ type Node struct {
 	ticked      atomic.Pointer[time.Time]
 	out         atomic.Pointer[map[string]bool] // see ShutOut
 	standing    standing
+	hasSecret   atomic.Bool
 
 	mu      sync.Mutex
 	nextAsk uint64
@@ -98,6 +103,7 @@ func New(cfg Config) (*Node, error) {
 	n := &Node{cfg: cfg, clock: NewClock(), inbox: newInbox(), peers: map[string]*peer{}, calls: make(chan func(context.Context)),
 		done: make(chan struct{}), moving: make(chan struct{}, 1), waiting: map[uint64]chan cluster.Reply{}, judging: map[uint64]chan orderAnswer{}}
 	n.streams, n.orderClient = n.newPeerClient(false), n.newPeerClient(true)
+	n.hasSecret.Store(cfg.HasSecret)
 	n.samples.all = map[chan []byte]struct{}{}
 	now := time.Now()
 	epoch := fmt.Sprintf("%x", now.UnixNano())
@@ -127,6 +133,12 @@ func New(cfg Config) (*Node, error) {
 	n.membership.Store(s)
 	return n, nil
 }
+
+// HasSecret reports whether peers must know a secret or have a certificate. If not, any host can pose as a peer.
+func (n *Node) HasSecret() bool { return n.hasSecret.Load() }
+
+// SetDistrust sets whether the node distrusts its peers; see [cluster.LocalDistrust].
+func (n *Node) SetDistrust(on bool) { n.inbox.put(cluster.LocalDistrust{On: on}) }
 
 // Clock returns the clock by which the node measures.
 func (n *Node) Clock() Clock { return n.clock }

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/rpc"
 )
 
 const (
@@ -39,7 +40,7 @@ func (n *Node) Handler() http.Handler {
 		}
 		noMember(w)
 	})
-	mux.HandleFunc(samplesPath, n.serveSamples)
+	mux.HandleFunc(SamplesPath, n.serveSamples)
 	mux.HandleFunc("POST "+ordersPath, n.serveOrder)
 	mux.HandleFunc("POST "+orderListPath, n.serveOrders)
 	mux.Handle(oldOrdersPath, n.oldOrders())
@@ -70,6 +71,11 @@ func (n *Node) serveOrder(w http.ResponseWriter, r *http.Request) {
 
 // takeOrder lets the core judge an order of a peer, then carries it out.
 func (n *Node) takeOrder(o cluster.Order) error {
+	if n.cfg.AuthorizeOrder != nil {
+		if err := n.cfg.AuthorizeOrder(o); err != nil {
+			return refusal(rpc.AsFault(err).Text)
+		}
+	}
 	answer := make(chan orderAnswer, 1)
 	n.mu.Lock()
 	n.nextAsk++

@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"io"
 	"net/http"
 	"net/url"
 	"strings"
@@ -23,18 +24,57 @@ const (
 // Request sends a signed request to the port of a peer and returns its answer, which is known to come from that peer. The path begins with /cluster/; it
 // may have a query. The peer learns the caller that ctx carries. The caller of Request closes the body.
 func (n *Node) Request(ctx context.Context, method, identifier, path string, body []byte) (*http.Response, error) {
-	if by := caller.From(ctx); by != (caller.Caller{}) {
-		text, err := json.Marshal(by)
-		if err != nil {
-			return nil, err
-		}
-		separator := "?"
-		if strings.Contains(path, "?") {
-			separator = "&"
-		}
-		path += separator + callerParam + "=" + url.QueryEscape(string(text))
+	path, err := withCaller(ctx, path)
+	if err != nil {
+		return nil, err
 	}
-	return n.ask(ctx, n.streams, method, identifier, path, body)
+	resp, err := n.ask(ctx, n.streams, method, identifier, path, body)
+	if err != nil {
+		return nil, err
+	}
+	if s := n.membership.Load(); s != nil {
+		resp.Body = closeWith(s.ctx, resp.Body) // A node that leaves the cluster loses its streams from the others.
+	}
+	return resp, nil
+}
+
+// closeWith returns a body that is also closed when ctx ends.
+func closeWith(ctx context.Context, body io.ReadCloser) io.ReadCloser {
+	return &watchedBody{ReadCloser: body, stopWatching: context.AfterFunc(ctx, func() { body.Close() })}
+}
+
+type watchedBody struct {
+	io.ReadCloser
+	stopWatching func() bool
+}
+
+func (b *watchedBody) Close() error {
+	b.stopWatching()
+	return b.ReadCloser.Close()
+}
+
+// forwardedCaller is the value of callerParam.
+type forwardedCaller struct {
+	caller.Caller
+	// Unverified is the opposite of [caller.IsVerified]. It is negated because earlier releases do not send it.
+	Unverified bool `json:"unverified,omitempty"`
+}
+
+// withCaller adds the caller of ctx to the query of a path.
+func withCaller(ctx context.Context, path string) (string, error) {
+	by := forwardedCaller{Caller: caller.From(ctx), Unverified: !caller.IsVerified(ctx)}
+	if by == (forwardedCaller{}) {
+		return path, nil
+	}
+	text, err := json.Marshal(by)
+	if err != nil {
+		return "", err
+	}
+	separator := "?"
+	if strings.Contains(path, "?") {
+		separator = "&"
+	}
+	return path + separator + callerParam + "=" + url.QueryEscape(string(text)), nil
 }
 
 // Post sends a signed request over a connection that is kept, and leaves the answer unread.
@@ -78,9 +118,10 @@ func (n *Node) askOnce(ctx context.Context, client *http.Client, method, identif
 // of a cluster has no peers, and answers 503.
 func (n *Node) Verified(h http.Handler) http.Handler {
 	verified := n.cfg.Gossip.Trust.Verified(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		var by caller.Caller
+		var by forwardedCaller
 		if json.Unmarshal([]byte(r.URL.Query().Get(callerParam)), &by) == nil {
-			r = r.WithContext(caller.With(r.Context(), by))
+			ctx := caller.With(r.Context(), by.Caller)
+			r = r.WithContext(caller.WithVerifier(ctx, func() bool { return !by.Unverified }))
 		}
 		h.ServeHTTP(w, r)
 	}), n.cfg.Logger)

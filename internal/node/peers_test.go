@@ -54,7 +54,7 @@ func TestClockIsSet(t *testing.T) {
 		t.Errorf("two runs on %v", on)
 	}
 	believeOldClock(t, n1, n3)
-	answer, err := n1.Request(t.Context(), http.MethodGet, n3.cfg.Core.Self, samplesPath, nil)
+	answer, err := n1.Request(t.Context(), http.MethodGet, n3.cfg.Core.Self, SamplesPath, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

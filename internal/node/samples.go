@@ -15,8 +15,8 @@ import (
 )
 
 const (
-	// samplesPath is where a node serves its statistics to its peers.
-	samplesPath = "/cluster/statistics"
+	// SamplesPath is where a node serves its statistics to its peers.
+	SamplesPath = "/cluster/statistics"
 	// sampleQueue is how many samples may wait for one peer; what does not fit is lost to it.
 	sampleQueue = 4096
 	// sampleTimeout is how long a peer may take to accept samples.
@@ -143,7 +143,7 @@ func (n *Node) followSamples(ctx context.Context, identifier string, take func(s
 }
 
 func (n *Node) readSamples(ctx context.Context, identifier string, take func(string, []byte)) error {
-	resp, err := n.Request(ctx, http.MethodGet, identifier, samplesPath, nil)
+	resp, err := n.Request(ctx, http.MethodGet, identifier, SamplesPath, nil)
 	if err != nil {
 		return err
 	}

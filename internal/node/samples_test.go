@@ -63,7 +63,7 @@ func TestSamples(t *testing.T) {
 func TestSamplesAreForPeers(t *testing.T) {
 	members := newCluster(t, 1, sameSecret)
 	members[0].run(t)
-	resp, err := http.Get("http://" + members[0].cfg.Core.Self + samplesPath)
+	resp, err := http.Get("http://" + members[0].cfg.Core.Self + SamplesPath)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -43,6 +43,9 @@ type Care struct {
 
 	Services  []Service `json:",omitempty"`
 	Addresses []Address `json:",omitempty"`
+
+	// AllowExtraArgs lets callers with the role operate add arguments to the command line.
+	AllowExtraArgs bool `json:",omitempty"`
 }
 
 // ParseSeconds reads a number of seconds, which may have a fraction.

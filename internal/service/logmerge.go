@@ -13,6 +13,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/node"
 	"github.com/supvisors/supvisors/internal/supervisor/logfile"
 	"github.com/supvisors/supvisors/internal/supervisor/output"
 	"github.com/supvisors/supvisors/rpc"
@@ -53,6 +54,9 @@ func (s *logStream) nodes(ctx context.Context, targets []target, query url.Value
 	}
 	asking.Wait()
 	all = slices.DeleteFunc(all, func(n *nodeLines) bool { return n == nil })
+	if refusal := s.refusal.Load(); refusal != nil && len(all) == 0 {
+		return refusal
+	}
 	if err := s.merge(all, q.Most); err != nil || !s.follows {
 		return err
 	}
@@ -130,6 +134,9 @@ func (s *logStream) linesOf(ctx, open context.Context, t target, query url.Value
 			return nil
 		}
 		if resp.StatusCode != http.StatusOK {
+			if err := node.Forbidden(resp); err != nil {
+				s.refusal.Store(rpc.AsFault(err))
+			}
 			resp.Body.Close()
 			return nil
 		}

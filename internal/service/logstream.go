@@ -3,12 +3,14 @@ package service
 import (
 	"bufio"
 	"context"
+	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/supvisors/supvisors/internal/process/caller"
@@ -55,6 +57,10 @@ func Logs(table *rpc.Table, deps Deps) http.Handler {
 		} else {
 			err = s.nodes(r.Context(), targets, query, q)
 		}
+		if refusal := s.refusal.Load(); refusal != nil && errors.Is(err, refusal) {
+			refuseLogs(w, refusal)
+			return
+		}
 		if context.Cause(r.Context()) == rpc.ErrTryAgain {
 			w.Header().Set(http.TrailerPrefix+rpc.ResumeTrailer, s.resume.Encode())
 		}
@@ -89,6 +95,9 @@ func (f flushing) Write(p []byte) (int, error) { return len(p), rpc.Write(f.w, p
 // logStream is one answer.
 type logStream struct {
 	*operations
+	// refusal is the FORBIDDEN fault of a node that refused the caller. It is the response if no other node has lines.
+	refusal atomic.Pointer[rpc.Fault]
+
 	peer, json, follows bool
 
 	mu     sync.Mutex // of those who write the lines of several nodes as they come

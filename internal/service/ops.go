@@ -105,6 +105,8 @@ type operations struct {
 	meter      stats.Meter
 	// readsSecrets has a token while the files of secret_env are read.
 	readsSecrets chan struct{}
+
+	authorizeOnPeer func(ctx context.Context, identifier string, action any) error // see Deps.AuthorizeOnPeer
 }
 
 func newOperations(deps Deps) *operations {
@@ -112,7 +114,7 @@ func newOperations(deps Deps) *operations {
 		deps.Examine = func(context.Context) []doctor.Problem { return nil }
 	}
 	return &operations{sup: deps.Supervisor, cluster: deps.Cluster, history: deps.History, crashes: deps.Crashes, directory: deps.Directory, examine: deps.Examine, read: deps.ReadConfig, running: deps.Running, marks: deps.Marks, tokens: deps.Tokens, place: deps.Place, owners: deps.Owners, configured: deps.Options.Instances,
-		readsSecrets: make(chan struct{}, 1)}
+		readsSecrets: make(chan struct{}, 1), authorizeOnPeer: deps.AuthorizeOnPeer}
 }
 
 // methods returns the rows.

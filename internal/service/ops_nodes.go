@@ -8,7 +8,6 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/node"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/process/pattern"
@@ -57,7 +56,7 @@ func (o *operations) targets(names []any) ([]target, error) {
 			switch {
 			case i.Identifier == view.Self.Identifier:
 				t.identifier = ""
-			case i.State == cluster.InstanceStopped || i.State == cluster.InstanceFailed || i.State == cluster.InstanceIsolated:
+			case !isReachable(i):
 				t.trouble = cmp.Or(i.Absence.Clause(), "it is "+i.State.String())
 			}
 			if !slices.ContainsFunc(list, func(known target) bool { return known.name == t.name }) {

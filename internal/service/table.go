@@ -51,6 +51,9 @@ type Deps struct {
 	CheckRestart  func() error
 	CheckRestarts func(context.Context) error
 
+	// AuthorizeOnPeer asks a peer whether the caller may carry out an Action there. If it is nil, no peer is asked.
+	AuthorizeOnPeer func(ctx context.Context, identifier string, action any) error
+
 	Members Members        // changes the members of the cluster; needed with Upgrade
 	Place   Place          // of this node in its cluster; nil for none: some ops.* rows are missing then
 	Cluster Cluster        // nil without [rpcinterface:supvisors]: there are no supvisors.* rows then
@@ -123,6 +126,7 @@ type function = func(context.Context, rpc.Args) (any, error)
 
 // serving returns the function of a row as callers know it: its errors are faults, those who have only some processes see no others, and assistants no secrets.
 func (o *operations) serving(m rpc.Method) function {
+	m.Fn = o.authorized(m)
 	confined := o.confined(m)
 	serve := func(ctx context.Context, a rpc.Args) (any, error) {
 		fn := m.Fn

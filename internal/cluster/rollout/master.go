@@ -64,11 +64,13 @@ func (c *Core) Begin(o Order, epoch int, now time.Time) (Rollout, error) {
 	r := Rollout{ID: ID{1, now.UnixMilli(), c.cfg.Self}, Order: o, Phase: Preparing}
 	if last := c.rollouts[o.Subject]; last != nil {
 		r.ID.Serial, r.From, r.FromID, r.Greatest = last.ID.Serial+1, last.Complete(), last.completeID(), last.Greatest
+		r.From.Author = last.AuthorOf(r.From)
 	}
 	if o.Again {
 		r.Phase = Changing
 	} else {
 		r.To.Number, r.To.User, r.To.Since, r.To.Replaces = max(o.To.Number, r.Greatest+1), o.By.User, now.Unix(), r.From.Number
+		r.To.Author = o.By
 	}
 	r.Greatest = max(r.Greatest, r.To.Number)
 	for _, node := range o.Nodes { // it has answered the plan, so it was upgraded

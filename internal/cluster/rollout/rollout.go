@@ -68,6 +68,9 @@ type Version struct {
 	User     string `json:"user,omitempty"`     // who brought it
 	Since    int64  `json:"since,omitempty"`    // Unix time of its first roll-out
 	Replaces int    `json:"replaces,omitempty"` // the number that was in use then
+
+	// Author is the caller who brought the version, with the rights of that moment. Earlier releases do not store it.
+	Author caller.Caller `json:"author,omitzero"`
 }
 
 // Is reports whether two versions are the same. The sides of a partition may give one number to different contents.
@@ -147,6 +150,15 @@ func (r *Rollout) Complete() Version {
 		return r.To
 	}
 	return r.From
+}
+
+// AuthorOf returns the caller who brought a version of this roll-out's subject. If an earlier release has stored the
+// version, the author is known only as long as no later roll-out has begun. Otherwise the result is the zero value.
+func (r *Rollout) AuthorOf(v Version) caller.Caller {
+	if v.Author == (caller.Caller{}) && v.Is(r.To) && !r.Again {
+		return r.By
+	}
+	return v.Author
 }
 
 func (r *Rollout) completeID() ID {

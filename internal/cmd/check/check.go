@@ -17,6 +17,7 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/service/advice"
 	"github.com/supvisors/supvisors/internal/service/directory/render"
+	"github.com/supvisors/supvisors/internal/service/doctor"
 )
 
 const checkUsage = `supvisors check -- say what is wrong with a configuration and its rules files; nothing is started.
@@ -37,7 +38,7 @@ is a pattern that matches nothing.
 Exit status:
 0 -- nothing is wrong; there may be notes
 1 -- there are warnings only
-2 -- the daemon would not start, or would not apply the rules files
+2 -- the daemon would not start, would not apply the rules files, or would refuse requests of other nodes
 `
 
 // Main reports every problem of a configuration and its rules files. checkUsage says what it prints and returns.
@@ -76,6 +77,7 @@ func Main(args []string, stdout, stderr io.Writer) int {
 	} else {
 		p.warn(config.Unfit(cfg.Limits, []string{cfg.Supervisord.Identifier}))
 	}
+	p.exposures(cfg, options)
 	if rule != "" && p.status < 2 {
 		explain(stdout, cfg, options.Rules, process.ParseNamespec(rule))
 	}
@@ -151,6 +153,22 @@ func (p *problems) load(path string, flags config.Flags) *config.Config {
 		}
 	}
 	return cfg
+}
+
+// exposures prints how the configuration leaves the node open.
+func (p *problems) exposures(cfg *config.Config, options cluster.Config) {
+	node, lacksSecret := cfg.Supervisord.Identifier, false
+	if cfg.Supvisors != nil {
+		node = (&base.Cluster{Options: options}).Nick()
+		lacksSecret = !cfg.Supvisors.Identity && base.ClusterSecret(cfg) == ""
+	}
+	for _, e := range doctor.Exposures(cfg, cfg, node, lacksSecret) {
+		level := slog.LevelWarn
+		if e.Severity == doctor.Error {
+			level = slog.LevelError
+		}
+		p.tell(level, config.Problem{Pos: cfg.Document().Header(e.Section), Section: e.Section, Text: e.String()}.String())
+	}
 }
 
 func (p *problems) warn(warnings []config.Problem) {

@@ -29,7 +29,15 @@ const (
 	// Judges marks a handler that checks the role and the processes of its caller itself: Login|Judges. On all other routes, users may only read, admins
 	// may do the rest, and users that are limited to some processes are refused.
 	Judges Access = 1 << 8
+	// Verified marks a route that reveals files of the host: REST|Verified. See [auth.RequireVerified].
+	Verified Access = 1 << 9
+	// Essential marks a route without which the cluster cannot keep programs running: Peer|Essential. It stays open
+	// while the node distrusts its peers, so its handler must refuse what a stranger could misuse.
+	Essential Access = 1 << 10
 )
+
+// Kind returns the access without its flags.
+func (a Access) Kind() Access { return a &^ (Judges | Verified | Essential) }
 
 // Route is what a part serves.
 type Route struct {

@@ -8,6 +8,7 @@ import (
 	"io"
 	"io/fs"
 	"net/http"
+	"slices"
 	"sync"
 	"time"
 
@@ -34,6 +35,8 @@ type keptTokens struct {
 type Part struct {
 	base   *base.Base
 	untold sync.Map // identifiers of peers that could not be told of tokens
+
+	exposures exposures
 }
 
 // Open implements Part.
@@ -45,6 +48,10 @@ func (a *Part) Open(b *base.Base) error {
 	}
 	b.Gate = auth.NewGate(b.Acted)
 	b.Gate.ProgramOf = a.programOf
+	b.Gate.HasOpenPort = len(b.Config.PortsWithoutLogin()) > 0
+	a.exposures.base = b
+	b.AddProblems(a.exposures.problems)
+	b.OnReread(a.exposures.logNew)
 	b.Gate.Tokens = auth.NewTokens(kept.Tokens, func(all []auth.Token) error {
 		b.State.Keep(tokensFile, keptTokens{all}) // what was revoked stays revoked
 		return nil
@@ -56,13 +63,14 @@ func (a *Part) Open(b *base.Base) error {
 	})
 	if b.Config.Supvisors != nil {
 		b.Gate.Tokens.Share = a.share
-		b.Handle(tokensPath, base.Peer, http.HandlerFunc(a.take))
+		b.Handle(tokensPath, base.Peer|base.Essential, http.HandlerFunc(a.take))
 	}
 	return nil
 }
 
 // Run tells each node that comes into the cluster of all tokens.
 func (a *Part) Run(ctx context.Context) {
+	a.exposures.logNew(a.base.Supervisor.Loaded())
 	if a.base.Cluster == nil {
 		return
 	}
@@ -82,7 +90,7 @@ func (a *Part) Close() error { return nil }
 func (a *Part) tell(identifier string, all []auth.Token) {
 	ctx, cancel := context.WithTimeout(context.Background(), shareTimeout)
 	defer cancel()
-	err := a.base.Cluster.Tell(ctx, identifier, tokensPath, keptTokens{all})
+	err := a.base.Cluster.Tell(ctx, identifier, tokensPath, keptTokens{a.shareable(all)})
 	if status, ok := errors.AsType[*rpc.StatusError](err); ok && status.Code == http.StatusNotFound { // an earlier release
 		return
 	}
@@ -90,6 +98,15 @@ func (a *Part) tell(identifier string, all []auth.Token) {
 		a.base.Log.Warn("node does not know of the newest tokens yet", "node", identifier, "error", err)
 		a.untold.Store(identifier, true)
 	}
+}
+
+// shareable returns the tokens that the node may send to a peer or accept from one. A node that distrusts its peers
+// exchanges only revocations, so that a stranger can neither add a token nor learn the names of the valid ones.
+func (a *Part) shareable(all []auth.Token) []auth.Token {
+	if !a.base.Gate.DistrustsPeers() {
+		return all
+	}
+	return slices.DeleteFunc(slices.Clone(all), func(t auth.Token) bool { return t.Sum != "" })
 }
 
 // share tells all peers, and waits a moment for them.
@@ -120,7 +137,7 @@ func (a *Part) take(w http.ResponseWriter, r *http.Request) {
 		err = json.Unmarshal(data, &got)
 	}
 	if err == nil {
-		err = a.base.Gate.Tokens.Merge(got.Tokens)
+		err = a.base.Gate.Tokens.Merge(a.shareable(got.Tokens))
 	}
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusBadRequest)

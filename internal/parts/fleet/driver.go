@@ -97,7 +97,7 @@ func (d *driver) refusal(s rollout.Subject) string {
 		return k.refusal(s.Name())
 	case !base.HasPlace(b.Config):
 		return "it has no state folder: set state_dir in [supervisord]"
-	case b.Cluster != nil && b.Cluster.Secret == "" && !b.Config.Supvisors.Identity && b.Gate.Asks():
+	case b.Gate.DistrustsPeers():
 		return "any host could send it code without a login: set cluster_secret on all nodes"
 	}
 	return ""

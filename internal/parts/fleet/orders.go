@@ -51,6 +51,9 @@ func (d *driver) survey(ctx context.Context, q question) survey {
 	if why := d.refusal(q.Subject); why != "" {
 		return survey{Refusal: why}
 	}
+	if err := d.authorize(caller.From(ctx), q.Subject, !q.Again); err != nil {
+		return survey{Errors: []string{rpc.AsFault(err).Text}}
+	}
 	return d.kinds[q.Subject.Kind()].survey(ctx, q)
 }
 
@@ -69,6 +72,9 @@ func (d *driver) draft(ctx context.Context, c census, q question, o service.Roll
 	maps.Copy(missing, c.missing)
 	t := &draft{surveys: surveys, Order: rollout.Order{Subject: q.Subject, To: q.Version, Again: q.Again, Source: q.Source, Parallel: o.Parallel, Soak: o.Soak, By: caller.From(ctx)}}
 	for _, node := range slices.Sorted(maps.Keys(missing)) {
+		if fault := rpc.AsFault(missing[node]); fault.Code == rpc.Forbidden {
+			return nil, fault
+		}
 		if o.WithoutMissing {
 			t.warnings.add(node, "it is left out: "+missing[node].Error())
 		} else {

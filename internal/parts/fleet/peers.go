@@ -13,6 +13,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/daemon/base"
+	"github.com/supvisors/supvisors/internal/node"
 	"github.com/supvisors/supvisors/internal/node/gossip"
 	"github.com/supvisors/supvisors/rpc"
 )
@@ -76,7 +77,7 @@ func (d *driver) send(node string) {
 		ctx, cancel := context.WithTimeout(d.ctx, peerPatience)
 		err := d.base.Cluster.Tell(ctx, d.identifier(node), newsPath, news)
 		cancel()
-		if status, ok := errors.AsType[*rpc.StatusError](err); ok && status.Code == http.StatusNotFound {
+		if status, ok := errors.AsType[*rpc.StatusError](err); ok && (status.Code == http.StatusNotFound || status.Code == http.StatusForbidden) {
 			d.do(func(c *rollout.Core) { c.Unable(node) })
 		} else if err != nil && (time.Since(begin) < othersWait || slices.Contains(d.members(d.view()).up, node)) {
 			select {
@@ -156,8 +157,8 @@ func askAll[Q, A any](ctx context.Context, d *driver, nodes []string, path strin
 	return answers, failures
 }
 
-func (d *driver) request(ctx context.Context, method, node, path string, body []byte) (io.ReadCloser, error) {
-	resp, err := d.base.Cluster.Request(ctx, method, d.identifier(node), path, body)
+func (d *driver) request(ctx context.Context, method, nick, path string, body []byte) (io.ReadCloser, error) {
+	resp, err := d.base.Cluster.Request(ctx, method, d.identifier(nick), path, body)
 	switch {
 	case err != nil:
 		return nil, err
@@ -165,6 +166,8 @@ func (d *driver) request(ctx context.Context, method, node, path string, body []
 		return resp.Body, nil
 	case resp.StatusCode == http.StatusNotFound:
 		err = errOld
+	case resp.StatusCode == http.StatusForbidden:
+		err = node.Forbidden(resp)
 	default:
 		text, _ := io.ReadAll(io.LimitReader(resp.Body, 200))
 		err = fmt.Errorf("it answers %s: %s", resp.Status, base.OneLine(string(text)))

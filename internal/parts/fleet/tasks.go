@@ -25,11 +25,17 @@ const launchLimit = 10 * time.Minute
 // carryOut does a task on behalf of the user that asked for the roll-out.
 func (d *driver) carryOut(ctx context.Context, t rollout.Task) (o rollout.Outcome) {
 	r, k := &t.Rollout, d.kinds[t.Rollout.Subject.Kind()]
-	r.By.Role, r.By.Programs = "", "" // the order was checked, and needed programs may be those of others
-	ctx, title := caller.With(ctx, r.By), r.Subject.Title(t.Version)
+	// The task runs with the daemon's own rights, because a restart may include dependencies that the user does not
+	// have. authorizeTask checks the user's rights.
+	by := caller.Caller{User: r.By.User, Address: r.By.Address, Door: r.By.Door, Program: r.By.Program}
+	ctx, title := caller.With(ctx, by), r.Subject.Title(t.Version)
 	defer func() { o.Time = time.Now().Unix() }()
 	if why := d.refusal(r.Subject); why != "" && t.Action != rollout.Launch {
 		return rollout.Outcome{Err: errors.New(why), Kept: t.Holding.Kept}
+	}
+	if err := d.authorizeTask(t); err != nil {
+		d.record(ctx, "", "the node refuses "+title, err)
+		return rollout.Outcome{Err: err, Kept: t.Holding.Kept}
 	}
 	switch t.Action {
 	case rollout.Prepare:

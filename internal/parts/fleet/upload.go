@@ -154,14 +154,12 @@ func (p *Part) deploy(ctx context.Context, name string, q uploadQuery, body stal
 		return none, fault
 	}
 	subject, c := rollout.Of(rollout.Release, name), p.census(ctx)
-	terms, err := c.permit(name)
+	terms, err := c.permit(ctx, name, true)
 	switch busy := rollout.Busy(c.rollouts, subject); {
 	case err != nil:
 		return none, err
 	case busy != nil:
 		return none, asFault(busy)
-	case terms.AsRoot && rpc.Permit(ctx, rpc.Admin) != nil:
-		return none, rpc.NewFault(rpc.Forbidden, "the release would run commands as root, which takes the role admin: set user in [release:"+name+"]")
 	case body.r.ContentLength > terms.MaxBytes:
 		return none, failure("%v", tooLarge(q.file, terms.MaxBytes))
 	}

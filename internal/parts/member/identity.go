@@ -116,6 +116,7 @@ func (c *clusterNode) introduce(trust *gossip.Trust, address string) {
 	n, k := c.base.Cluster, c.base.Identity
 	out := k.Refused() != nil
 	if out {
+		c.base.Gate.Detach(time.Now())
 		n.Refuse(k.Refused().Error())
 	}
 	self := certs.Member{Nick: n.Nick(), Identifier: n.Options.Self, Address: address}
@@ -126,6 +127,7 @@ func (c *clusterNode) introduce(trust *gossip.Trust, address string) {
 		n.ShutOut(revoked(known))
 		if !out && k.Refused() != nil {
 			out = true
+			c.base.Gate.Detach(time.Now())
 			go func() {
 				_ = n.Withdraw(context.Background(), false) // an error means that it has ended
 				n.Refuse(k.Refused().Error())

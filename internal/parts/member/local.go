@@ -148,7 +148,7 @@ func (l *localNode) Start(ctx context.Context, ns process.Namespec, extraArgs st
 	case <-ctx.Done():
 		return errors.New("the node still fetches a set or a release that it has missed")
 	}
-	return l.base.Supervisor.StartProcessArgs(supervisor.ForCluster(ctx), ns, extraArgs, false)
+	return l.base.Supervisor.StartProcessArgs(supervisor.ForCluster(ctx), ns, l.trustedArgs(ctx, ns, extraArgs), false)
 }
 
 // Stop implements node.Local.
@@ -167,6 +167,9 @@ func (l *localNode) Stop(ctx context.Context, ns process.Namespec) error {
 
 // UseArgs implements node.Local.
 func (l *localNode) UseArgs(ns process.Namespec, extraArgs string) {
+	if l.base.Gate.DistrustsPeers() {
+		return
+	}
 	ctx, cancel := context.WithTimeout(context.Background(), startTimeout)
 	defer cancel()
 	// an error means that the process is gone

@@ -48,7 +48,14 @@ func (c *clusterNode) Open(b *base.Base) error {
 		return err
 	}
 	c.local.attach(b.Cluster.Node)
-	b.Handle("/cluster/*", base.Peer, b.Cluster.Handler())
+	b.Gate.HasSecret = b.Cluster.HasSecret
+	b.Cluster.SetDistrust(b.Gate.DistrustsPeers())
+	b.OnReread(func(*config.Config) { b.Cluster.SetDistrust(b.Gate.DistrustsPeers()) })
+	peers := b.Cluster.Handler()
+	b.Handle("/cluster/*", base.Peer|base.Essential, peers)
+	b.Handle(node.SamplesPath, base.Peer, peers)
+	b.Handle(node.AuthorizePath, base.Peer, service.AuthorizeHandler(b.Supervisor))
+	b.Service.AuthorizeOnPeer = b.Cluster.Authorize
 	b.Handle(base.RestartPath, base.Peer, http.HandlerFunc(c.answerRestart))
 	return nil
 }
@@ -93,7 +100,9 @@ func (c *clusterNode) newNode() error {
 		Core: options, Withdrawn: b.Joining.Standing == cluster.Withdrawn || place.Removed, Stereotypes: b.Joining.Stereotypes, Ordered: b.Ordered,
 		Sent: c.decisions.sent, Forced: c.decisions.forced, Saved: c.saved, Gossip: g, Token: b.Cluster.Secret, Local: c.local, TLS: g.TLS,
 		End: c.end, Logger: b.Cluster.Log.Logger, Moved: c.moved, SaveTerm: c.saveTerm, ReadRules: b.Cluster.Rules.Reload,
-		SamplesAsked: func() { b.Cluster.Statistics.Wake() },
+		SamplesAsked:   func() { b.Cluster.Statistics.Wake() },
+		HasSecret:      cmp.Or(b.Joining.Secret, b.Cluster.Secret) != "" || cfg.Supvisors.Identity,
+		AuthorizeOrder: c.local.authorizeOrder,
 	})
 	if err != nil {
 		return err
@@ -101,6 +110,9 @@ func (c *clusterNode) newNode() error {
 	b.Cluster.Node = n
 	if b.Joining.Standing == cluster.Reserved && b.Before == "" {
 		n.SetStanding(cluster.Reserved)
+	}
+	if place.Removed {
+		b.Gate.Detach(place.Since)
 	}
 	if place.Drained {
 		n.SetDrained(place.drain())

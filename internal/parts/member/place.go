@@ -74,6 +74,7 @@ func (p place) Undrain(ctx context.Context) error {
 		if err != nil && !errors.Is(err, node.ErrMember) {
 			return err
 		}
+		p.Gate.Attach()
 	} else if p.Cluster.View().Self.Standing >= cluster.Withdrawn {
 		return node.ErrNoMember
 	}
@@ -111,6 +112,9 @@ func (p place) Leave(ctx context.Context) error {
 		return err
 	}
 	p.State.Keep(placeFile, placeRecord{Removed: p.Unregister == nil, Since: time.Now()})
+	if p.Unregister == nil {
+		p.Gate.Detach(time.Now())
+	}
 	p.Cluster.SetDrained(nil)
 	return nil
 }

@@ -22,7 +22,7 @@ func (m *Part) editingLocked() string {
 		return edit.Signed
 	case !cfg.Supervisord.EditPrograms:
 		return "Editing is off. To turn it on, set edit_programs=true in [supervisord] and restart the daemon."
-	case b.Cluster != nil && b.Cluster.Secret == "" && !cfg.Supvisors.Identity:
+	case b.Cluster != nil && !b.Cluster.HasSecret():
 		return "Editing is off, because the cluster has no secret. Set cluster_secret on all nodes."
 	}
 	for _, s := range servers {

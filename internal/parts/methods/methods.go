@@ -65,7 +65,7 @@ func (m *Part) Open(b *base.Base) (err error) {
 	if b.Cluster != nil {
 		b.Handle(service.PeerLogsPath, base.Peer, logs)
 	}
-	b.Handle(backupPath, base.REST, http.HandlerFunc(m.serveBackup))
+	b.Handle(backupPath, base.REST|base.Verified, http.HandlerFunc(m.serveBackup))
 	b.Handle("/logtail*", base.Login|base.Judges, service.LogTail(*d))
 	b.Handle("/mainlogtail*", base.Login|base.Judges, service.MainLogTail(*d))
 	return nil

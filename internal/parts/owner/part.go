@@ -67,8 +67,8 @@ func (p *Part) Open(b *base.Base) error {
 		apply(set)
 	}
 	b.Leases, b.Service.Owners = p, p
-	b.Handle(messagesPath, base.Peer, http.HandlerFunc(p.receiveList))
-	b.Handle(linkPath, base.Peer, http.HandlerFunc(p.receiveLink))
+	b.Handle(messagesPath, base.Peer|base.Essential, http.HandlerFunc(p.receiveList))
+	b.Handle(linkPath, base.Peer|base.Essential, http.HandlerFunc(p.receiveLink))
 	b.AddProblems(p.problems)
 	return nil
 }

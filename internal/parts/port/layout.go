@@ -19,7 +19,7 @@ var callers = map[base.Access]auth.Route{
 	base.Login:  {Door: caller.Page, SameSite: true},
 	base.Site:   {Door: caller.Page},
 	base.XMLRPC: {Door: caller.XMLRPC, SameSite: true},
-	base.REST:   {Door: caller.REST, JSON: true},
+	base.REST:   {Door: caller.REST, JSON: true, SameSite: true},
 	base.Key:    {Door: caller.REST, JSON: true, Keys: true},
 }
 
@@ -75,19 +75,21 @@ func (ro router) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 
 // protect has the callers of h settled before it gets their requests.
 func (o *openListener) protect(h http.Handler, a base.Access) http.Handler {
-	if a == base.Peer {
-		return o.port.verified(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { // a peer may do what the caller may for whom it asks
-			h.ServeHTTP(w, r.WithContext(auth.Limited(r.Context())))
-		}))
+	if a.Kind() == base.Peer {
+		return o.port.verified(o.port.Gate.ProtectPeer(h, a&base.Essential != 0))
 	}
-	route := callers[a&^base.Judges]
+	route := callers[a.Kind()]
 	route.Judges = a&base.Judges != 0
+	route.Verified = a&base.Verified != 0
+	if a.Kind() == base.REST && o.Rest != nil {
+		route.Origins = o.Rest.Origins
+	}
 	route.JSON = route.JSON || o.Alone
 	if route.Door != caller.XMLRPC { // its calls wait one by one, see callsAfterStart
 		route.Wait = o.port.AwaitStart
 	}
 	h = o.authenticator.Protect(h, route)
-	if a&^base.Judges == base.REST && o.Rest != nil && !o.Alone {
+	if a.Kind() == base.REST && o.Rest != nil && !o.Alone {
 		h = rest.CORS(o.Rest.Origins, h)
 	}
 	return h

@@ -299,10 +299,6 @@ func (p *portListener) Close() error { return p.split.Close() }
 
 // add adds a listener for everything.
 func (l *listeners) add(at base.Listener, ln net.Listener) {
-	if at.Username == "" && (at.Names == nil || !l.Gate.Asks()) {
-		l.Log.Log(context.Background(), supervisor.LevelCritical,
-			"Server '"+at.Section+"' running without any HTTP authentication checking")
-	}
 	l.xmlrpc = l.Workers.Add("XmlRpc")
 	l.append(at, ln)
 }
@@ -329,6 +325,10 @@ func (l *listeners) authenticatorOf(at *base.Listener) auth.Authenticator {
 func (l *listeners) serve(routes []base.Route) error {
 	tlsOnly := l.Config.Supvisors != nil && l.Config.Supvisors.Identity // for other hosts
 	for _, open := range l.list {
+		if !open.Alone && open.Username == "" && (open.authenticator.Unix || !l.Gate.Asks()) {
+			l.Log.Log(context.Background(), supervisor.LevelCritical,
+				"Server '"+open.Section+"' running without any HTTP authentication checking")
+		}
 		h, err := open.handler(routes)
 		if err != nil {
 			return err

@@ -4,6 +4,7 @@ package caller
 
 import (
 	"context"
+	"slices"
 	"strings"
 	"sync/atomic"
 
@@ -19,6 +20,15 @@ type Caller struct {
 	// Role and Programs bound what the caller may do, and which processes there are for him: patterns with commas between them. "" is no bound.
 	Role     string `json:"role,omitempty"`
 	Programs string `json:"programs,omitempty"`
+	// Nodes lists the nicks of the nodes on which the caller may act, separated by commas. It is empty for all nodes.
+	Nodes string `json:"nodes,omitempty"`
+	// Anonymous is true if the request came to a TCP port that asks for no login.
+	Anonymous bool `json:"anonymous,omitempty"`
+}
+
+// MayUseNode reports whether the caller may act on the node with this nick.
+func (c Caller) MayUseNode(nick string) bool {
+	return c.Nodes == "" || slices.Contains(strings.Split(c.Nodes, ","), nick)
 }
 
 // May reports whether there is a process for the caller, by its name as status shows it: group:name, or the one name that both have.

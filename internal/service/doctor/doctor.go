@@ -58,6 +58,7 @@ const (
 	Behind      Check = "behind"
 	Majority    Check = "majority"
 	Protected   Check = "protection"
+	Access      Check = "access"
 )
 
 // OfNodes reports whether a check is about the cluster, so that several nodes may tell the same.

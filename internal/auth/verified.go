@@ -1,0 +1,44 @@
+package auth
+
+import (
+	"context"
+	"net/http"
+	"os"
+	"slices"
+
+	"github.com/supvisors/supvisors/internal/listener/peercred"
+	"github.com/supvisors/supvisors/internal/process/caller"
+)
+
+// RequireVerified returns a FORBIDDEN fault unless the caller is verified; see [caller.IsVerified].
+//
+// A caller on a port without a login is an admin, as in Supervisor. But Supervisor has no call that reveals the files
+// of the host, runs a binary of the caller's choice or issues credentials, so those calls need more.
+func RequireVerified(ctx context.Context) error {
+	if caller.IsVerified(ctx) {
+		return nil
+	}
+	return forbidden("this call needs a login, or a caller on the daemon's host that is root or the daemon's user. " +
+		"Run it there with sudo, or add a section [user:NAME] and log in")
+}
+
+// verifies reports whether a login makes its caller verified. login is nil for a caller without one. A token does not
+// count while the node accepts tokens from unauthenticated peers, because any host could have added it.
+func (g *Gate) verifies(login *member) bool {
+	if login == nil {
+		return false
+	}
+	return !login.isToken() || g.peersAreAuthenticated() || g.DistrustsPeers()
+}
+
+// proxyHeaders show that the other end of a connection only relays the request.
+var proxyHeaders = []string{"Forwarded", "X-Forwarded-For", "X-Forwarded-Host", "X-Real-Ip", "Via"}
+
+// isFromOwner reports whether a process of root or of the daemon's user on this host has sent the request itself.
+func isFromOwner(r *http.Request) bool {
+	if slices.ContainsFunc(proxyHeaders, func(name string) bool { return r.Header.Get(name) != "" }) {
+		return false
+	}
+	uid, err := peercred.User(r)
+	return err == nil && (uid == 0 || uid == os.Geteuid())
+}

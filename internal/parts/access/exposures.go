@@ -1,0 +1,62 @@
+package access
+
+import (
+	"context"
+	"log/slog"
+	"slices"
+	"sync"
+
+	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/daemon/base"
+	"github.com/supvisors/supvisors/internal/service/doctor"
+	"github.com/supvisors/supvisors/internal/supervisor"
+)
+
+// exposures reports to doctor and to the log how the configuration leaves the node open.
+type exposures struct {
+	base *base.Base
+
+	mu       sync.Mutex
+	logged   []doctor.Exposure // those of the last configuration, which the log has already
+	hadUsers bool
+}
+
+func (e *exposures) find(loaded *config.Config) []doctor.Exposure {
+	b := e.base
+	lacksSecret := b.Cluster != nil && !b.Cluster.HasSecret()
+	return doctor.Exposures(b.Config, loaded, b.NodeName(), lacksSecret)
+}
+
+func (e *exposures) problems() (found []doctor.Problem) {
+	for _, exposure := range e.find(e.base.Supervisor.Loaded()) {
+		found = append(found, exposure.AsProblem())
+	}
+	return found
+}
+
+// logNew logs the exposures that a configuration adds, and each port that it opens by removing the last user.
+func (e *exposures) logNew(loaded *config.Config) {
+	b := e.base
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	found := e.find(loaded)
+	for _, exposure := range found {
+		if slices.Contains(e.logged, exposure) {
+			continue
+		}
+		level := slog.LevelWarn
+		if exposure.Severity == doctor.Error {
+			level = slog.LevelError
+		}
+		b.Log.Log(context.Background(), level, exposure.String())
+	}
+	e.logged = found
+
+	if e.hadUsers && !b.Gate.Asks() {
+		for _, port := range b.Config.PortsWithoutLogin() {
+			b.Log.Log(context.Background(), supervisor.LevelCritical, "the last user of this node was removed: "+
+				"Server '"+port.Section+"' running without any HTTP authentication checking")
+		}
+	}
+	e.hadUsers = b.Gate.Asks()
+}

@@ -1,0 +1,58 @@
+package fleet
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/supvisors/supvisors/internal/cluster/rollout"
+	"github.com/supvisors/supvisors/internal/process/caller"
+	"github.com/supvisors/supvisors/rpc"
+)
+
+// authorize returns a FORBIDDEN fault unless a caller may change a set or a release on this node. bringsCode is false
+// for a rollback to a release that the nodes have already.
+func (d *driver) authorize(who caller.Caller, subject rollout.Subject, bringsCode bool) error {
+	ctx, err := d.base.Gate.AdmitContext(caller.With(context.Background(), who))
+	if err != nil {
+		return err
+	}
+	need := rpc.Admin
+	if subject.Kind() == rollout.Release {
+		need = rpc.Act
+	}
+	if fault := rpc.Permit(ctx, need); fault != nil {
+		return fault
+	}
+	if subject.Kind() != rollout.Release {
+		return nil
+	}
+	var local status
+	d.kinds[rollout.Release].describe(caller.From(ctx), &local)
+	return local.Releases[subject.Name()].authorize(ctx, subject.Name(), bringsCode)
+}
+
+// authorize returns a FORBIDDEN fault unless the terms let the caller of ctx deploy the release of that name.
+func (t terms) authorize(ctx context.Context, name string, bringsCode bool) error {
+	switch {
+	case t.Foreign:
+		return rpc.NewFault(rpc.Forbidden, "this user does not have all programs of the release "+name)
+	case t.AsRoot && bringsCode && rpc.Permit(ctx, rpc.Admin) != nil:
+		return rpc.NewFault(rpc.Forbidden,
+			"the release would run commands as root, which takes the role admin: set user in [release:"+name+"]")
+	}
+	return nil
+}
+
+// authorizeTask checks the stored author of a version before this node takes that version. The node may have been
+// down, or not yet in the cluster, when the other nodes checked the request.
+func (d *driver) authorizeTask(t rollout.Task) error {
+	takesVersion := t.Action == rollout.Prepare || t.Action == rollout.Adopt && t.Version.Number > 0
+	if !takesVersion {
+		return nil
+	}
+	author := t.Rollout.AuthorOf(t.Version)
+	if err := d.authorize(author, t.Rollout.Subject, true); err != nil {
+		return fmt.Errorf("it came from %s: %s; an admin can also roll it out again", author, rpc.AsFault(err).Text)
+	}
+	return nil
+}

@@ -1,0 +1,60 @@
+package member
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/process/caller"
+	"github.com/supvisors/supvisors/internal/service"
+	"github.com/supvisors/supvisors/rpc"
+)
+
+// authorizeOrder decides whether this node carries out the order of a peer, and records a refusal.
+func (l *localNode) authorizeOrder(o cluster.Order) error {
+	ctx := caller.With(context.Background(), o.Cause.By)
+	err := l.checkOrder(ctx, o)
+	if err != nil {
+		l.base.Acted(ctx, fmt.Sprintf("%s %s from node %s", o.Action, o.Namespec, o.From), rpc.AsFault(err).Text, true)
+	}
+	return err
+}
+
+func (l *localNode) checkOrder(ctx context.Context, o cluster.Order) error {
+	gate := l.base.Gate
+	// Even in a cluster without a secret, the Master must be able to start and to fail over managed processes.
+	keepsProgramRunning := o.Action == cluster.StartProcess && o.Cause.Why != cluster.ByRequest &&
+		l.Managed(o.Namespec.Group)
+	if err := gate.RequireTrustedPeers(); err != nil && !keepsProgramRunning {
+		return err
+	}
+	ctx, err := gate.AdmitContext(ctx)
+	if err != nil {
+		return err
+	}
+	// The action names no process, because a user's start may include dependencies that the user does not have.
+	if err := service.Authorize(ctx, l.base.Supervisor, service.Action{Role: rpc.Act.Role()}); err != nil {
+		return err
+	}
+	if o.Action == cluster.StartProcess && o.ExtraArgs != "" && o.ExtraArgs != l.extraArgs(o.Namespec) {
+		return service.AuthorizeExtraArgs(ctx, l.base.Supervisor, o.Namespec)
+	}
+	return nil
+}
+
+// extraArgs returns the extra arguments that a process has on this node.
+func (l *localNode) extraArgs(ns process.Namespec) string {
+	p, _ := l.base.Supervisor.Process(ns) // An unknown process has none.
+	return p.Info.ExtraArgs
+}
+
+// trustedArgs returns the extra arguments for a start that the cluster has ordered. The cluster learns arguments by
+// gossip, so a node that distrusts its peers uses only those that it had before, or that its own client has given.
+func (l *localNode) trustedArgs(ctx context.Context, ns process.Namespec, ordered string) string {
+	isRequest := caller.Reason(ctx) == ""
+	if isRequest || !l.base.Gate.DistrustsPeers() {
+		return ordered
+	}
+	return l.extraArgs(ns)
+}

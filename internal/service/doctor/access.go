@@ -1,0 +1,71 @@
+package doctor
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/supvisors/supvisors/internal/config"
+)
+
+// Exposure is a way in which the configuration lets in more callers than its author is likely to expect.
+type Exposure struct {
+	Severity Severity
+	// Section is the section of the configuration that needs the change.
+	Section string
+	Problem string
+	Cure    string
+}
+
+// Exposures returns the exposures of a node, for check, doctor and the log. The ports are those of running, the
+// configuration with which the daemon has started. Users and releases are those of loaded, the one that it read last.
+// lacksSecret is true if the node belongs to a cluster that has neither a secret nor certificates.
+func Exposures(running, loaded *config.Config, node string, lacksSecret bool) (found []Exposure) {
+	if slices.ContainsFunc(loaded.Users, func(u config.User) bool { return u.AppliesTo(node) }) {
+		if !lacksSecret {
+			return nil
+		}
+		return []Exposure{{
+			Severity: Error,
+			Section:  "rpcinterface:supvisors",
+			Problem: "this node has users, but the cluster has no secret, so any host can pose as a node. " +
+				"Programs keep running, but the node refuses commands, logs, tokens and roll-outs from other nodes",
+			Cure: "set the same cluster_secret in [rpcinterface:supvisors] on all nodes, and restart them",
+		}}
+	}
+	var commands []string
+	if running.Supervisord.Fleet {
+		commands = append(commands, "apply (fleet=true)")
+	}
+	if len(loaded.Releases) > 0 {
+		commands = append(commands, "deploy ([release:"+loaded.Releases[0].Name+"])")
+	}
+	for _, port := range running.PortsWithoutLogin() {
+		if len(loaded.Users) > 0 {
+			found = append(found, Exposure{
+				Severity: Warning,
+				Section:  port.Section,
+				Problem: "no [user:] section applies to the node " + node + ", so [" + port.Section +
+					"] asks for no login",
+				Cure: "add " + node + " to the option nodes of a user, or give the port a username and a password",
+			})
+		}
+		if len(commands) > 0 {
+			found = append(found, Exposure{
+				Severity: Warning,
+				Section:  port.Section,
+				Problem: "[" + port.Section + "] has no login, so anyone who reaches the port can run code by " +
+					strings.Join(commands, " and "),
+				Cure: "give the port a username and a password, or add a section [user:NAME]",
+			})
+		}
+	}
+	return found
+}
+
+// AsProblem returns the exposure as doctor lists it.
+func (e Exposure) AsProblem() Problem {
+	return Problem{Severity: e.Severity, Check: Access, Problem: e.Problem, Cure: e.Cure}
+}
+
+// String returns the problem and its cure in one line.
+func (e Exposure) String() string { return e.Problem + ": " + e.Cure }
