@@ -22,6 +22,7 @@ type Part struct {
 	driver
 	sets     sets
 	releases releases
+	uploads  uploadSlots
 }
 
 // Open implements base.Part.
@@ -40,6 +41,7 @@ func (p *Part) Open(b *base.Base) error {
 	b.Service.Rollouts = p
 	b.Handle(uploadPath+"*", base.REST|base.Judges, http.HandlerFunc(p.serveUpload))
 	b.AddProblems(p.problems)
+	b.AddProblems(p.unusedVersions)
 	b.OnReread(func(*config.Config) {
 		if len(p.snapshot().Rollouts) > 0 {
 			go p.do((*rollout.Core).Retry)

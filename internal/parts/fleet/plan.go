@@ -25,10 +25,8 @@ func (s *sets) survey(ctx context.Context, q question) (found survey) {
 		err = s.base.ClaimState()
 	}
 	if err == nil {
-		err = os.MkdirAll(s.path(set.Name), 0o700)
-	}
-	if err == nil {
-		set.Dir, err = os.MkdirTemp(s.path(set.Name), "plan-*.tmp")
+		set.Dir, err = s.makePlanFolder(set.Name)
+		defer s.removeEmptyFolders()
 		defer os.RemoveAll(set.Dir)
 	}
 	for name, data := range f {
@@ -53,6 +51,16 @@ func (s *sets) survey(ctx context.Context, q question) (found survey) {
 		found.Least = max(found.Least, number+1)
 	}
 	return found
+}
+
+// makePlanFolder makes a temporary folder beside the versions of a set.
+func (s *sets) makePlanFolder(name string) (string, error) {
+	s.folders.RLock()
+	defer s.folders.RUnlock()
+	if err := os.MkdirAll(s.path(name), 0o700); err != nil {
+		return "", err
+	}
+	return os.MkdirTemp(s.path(name), "plan-*.tmp")
 }
 
 // draftSite has a set in place of the one of that name.

@@ -30,6 +30,9 @@ type sets struct {
 	*driver
 	changing sync.Mutex // a node that catches up may take several sets at once
 	offered  sync.Map   // the keys are *files: the sets of clients, until all nodes have them
+
+	// folders is held for reading while a file is put into the folder of a name, which may be empty until then.
+	folders sync.RWMutex
 }
 
 func (s *sets) refusal(name string) string {
@@ -117,6 +120,8 @@ func (s *sets) prepare(ctx context.Context, t rollout.Task) error {
 	if err != nil {
 		return err
 	}
+	s.folders.RLock()
+	defer s.folders.RUnlock()
 	return f.write(s.dir(subject.Name(), t.Version))
 }
 
@@ -124,6 +129,11 @@ func (s *sets) migrate(context.Context, rollout.Task) error { return nil }
 
 // point writes the number of a set into one of the files that name one.
 func (s *sets) point(name, file string, v rollout.Version) error {
+	s.folders.RLock()
+	defer s.folders.RUnlock()
+	if err := os.MkdirAll(s.path(name), 0o700); err != nil {
+		return err
+	}
 	return disk.Replace(s.path(name, file), []byte(strconv.Itoa(v.Number)+"\n"), 0o600)
 }
 

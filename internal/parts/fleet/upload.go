@@ -14,9 +14,10 @@ import (
 	"path"
 	"strconv"
 	"strings"
-	"time"
+	"unicode"
 
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
+	"github.com/supvisors/supvisors/internal/process/caller"
 	"github.com/supvisors/supvisors/internal/service"
 	"github.com/supvisors/supvisors/rpc"
 )
@@ -44,9 +45,12 @@ func (p *Part) serveUpload(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	q, err := parseUploadQuery(r.URL.Query())
+	if fault := rpc.Permit(r.Context(), rpc.Act); fault != nil { // A reader is refused whatever the query says.
+		err = fault
+	}
 	var begun service.Rollout
 	if err == nil {
-		begun, err = p.deploy(r.Context(), name, q, stalling{w, r})
+		begun, err = p.deploy(r.Context(), name, q, &uploadBody{w: w, r: r})
 	}
 	if err != nil {
 		fault := rpc.AsFault(err)
@@ -81,7 +85,8 @@ func (p *Part) streamLines(ctx context.Context, w http.ResponseWriter, r service
 		for _, line := range r.Lines {
 			if !written[line] {
 				written[line] = true
-				_ = rpc.Write(w, []byte(strings.ReplaceAll(line, "\n", "\n    ")+"\n")) // if the client has gone, ctx ends
+				indented := strings.ReplaceAll(escapeControls(line), "\n", "\n    ")
+				_ = rpc.Write(w, []byte(indented+"\n")) // if the client has gone, ctx ends
 			}
 		}
 		if r.State == rollout.Done.State() {
@@ -94,6 +99,22 @@ func (p *Part) streamLines(ctx context.Context, w http.ResponseWriter, r service
 			return "this node ends or is upgraded; supervisorctl deploy --follow shows the rest"
 		}
 	}
+}
+
+// escapeControls keeps the output of a command from controlling the client's terminal. Tabs and line ends stay.
+func escapeControls(text string) string {
+	var b strings.Builder
+	for _, r := range text {
+		switch {
+		case unicode.Is(unicode.Bidi_Control, r):
+			fmt.Fprintf(&b, `\u%04x`, r)
+		case unicode.IsControl(r) && r != '\t' && r != '\n':
+			fmt.Fprintf(&b, `\x%02x`, r)
+		default:
+			b.WriteRune(r)
+		}
+	}
+	return b.String()
 }
 
 type uploadQuery struct {
@@ -132,27 +153,8 @@ func parseUploadQuery(values url.Values) (q uploadQuery, err error) {
 	return q, err
 }
 
-// stalling reads the body of a request, and gives up if it makes no progress or the daemon is upgraded.
-type stalling struct {
-	w http.ResponseWriter
-	r *http.Request
-}
-
-func (s stalling) Read(p []byte) (int, error) {
-	if err := s.r.Context().Err(); err != nil {
-		return 0, err
-	}
-	rc := http.NewResponseController(s.w)
-	_ = rc.SetReadDeadline(time.Now().Add(stallLimit)) // an error means that there is none
-	defer rc.SetReadDeadline(time.Time{})
-	return s.r.Body.Read(p)
-}
-
 // deploy checks all that it can before it reads the archive, and begins the roll-out.
-func (p *Part) deploy(ctx context.Context, name string, q uploadQuery, body stalling) (none service.Rollout, err error) {
-	if fault := rpc.Permit(ctx, rpc.Act); fault != nil {
-		return none, fault
-	}
+func (p *Part) deploy(ctx context.Context, name string, q uploadQuery, body *uploadBody) (none service.Rollout, err error) {
 	subject, c := rollout.Of(rollout.Release, name), p.census(ctx)
 	terms, err := c.permit(ctx, name, true)
 	switch busy := rollout.Busy(c.rollouts, subject); {
@@ -163,6 +165,11 @@ func (p *Part) deploy(ctx context.Context, name string, q uploadQuery, body stal
 	case body.r.ContentLength > terms.MaxBytes:
 		return none, failure("%v", tooLarge(q.file, terms.MaxBytes))
 	}
+	free, err := p.uploads.reserve(name, caller.From(ctx))
+	if err != nil {
+		return none, err
+	}
+	defer free() // Once the roll-out has begun, rollout.Busy refuses further uploads.
 	order, err := p.draftRelease(ctx, c, question{Subject: subject, Source: p.base.NodeName()}, q.RolloutOptions)
 	if err != nil {
 		return none, err
