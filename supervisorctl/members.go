@@ -2,6 +2,8 @@ package main
 
 import (
 	"context"
+	"fmt"
+	"strings"
 
 	"github.com/supvisors/supvisors/rpc"
 )
@@ -21,11 +23,46 @@ func revoke(ctx context.Context, c *control, in *invocation) error {
 	if err != nil || !really {
 		return err
 	}
+	nick := c.nickOf(ctx, node)
 	if err := c.call(ctx, "ops.revoke", nil, node); err != nil {
 		return c.refused(in.name, err)
 	}
 	c.printf("%s: revoked", visible(node))
+	c.warnOfTokens(ctx, nick)
 	return nil
+}
+
+// nickOf returns the nick of the node with this identifier. It returns any other name as it is.
+func (c *control) nickOf(ctx context.Context, name string) string {
+	nodes, _ := c.records(ctx, "supvisors.get_all_instances_info") // The call that follows reports the error.
+	for _, node := range nodes {
+		if node.text("identifier") == name {
+			return node.text("nick_identifier")
+		}
+	}
+	return name
+}
+
+// warnOfTokens names the tokens that a revoked node has made, or may have made. They stay valid.
+func (c *control) warnOfTokens(ctx context.Context, nick string) {
+	tokens, err := c.records(ctx, "ops.token_list")
+	if err != nil {
+		fmt.Fprintln(c.errOut, visible("warning: check with token list which tokens "+nick+" made: "+err.Error()))
+		return
+	}
+	byNode := map[string][]string{}
+	for _, token := range tokens {
+		byNode[token.text("node")] = append(byNode[token.text("node")], token.text("name"))
+	}
+	warn := func(names []string, origin string) {
+		if len(names) > 0 {
+			text := fmt.Sprintf("warning: these tokens %s, and stay valid until token revoke: %s",
+				origin, strings.Join(names, ", "))
+			fmt.Fprintln(c.errOut, visible(text))
+		}
+	}
+	warn(byNode[nick], "were made on "+nick)
+	warn(byNode[""], "may have been made on "+nick)
 }
 
 func rotateSecret(ctx context.Context, c *control, in *invocation) error {

@@ -124,8 +124,11 @@ func listTokens(ctx context.Context, c *control, _ *invocation) error {
 	if err != nil {
 		return err
 	}
-	return c.showRecords(list, nil, []column{{"NAME", 0}, {"ROLE", 0}, {"PROGRAMS", 0}, {"EXPIRES", 0}, {"CREATED", 0}, {"BY", ragged}}, func(t record) []string {
-		cells := []string{t.text("name"), t.text("role"), t.text("programs"), moment(t.text("expires"), false), moment(t.text("created"), false), t.text("by")}
+	columns := []column{{"NAME", 0}, {"ROLE", 0}, {"PROGRAMS", 0}, {"EXPIRES", 0}, {"CREATED", 0}, {"BY", 0},
+		{"NODE", ragged}}
+	return c.showRecords(list, nil, columns, func(t record) []string {
+		cells := []string{t.text("name"), t.text("role"), t.text("programs"), moment(t.text("expires"), false),
+			moment(t.text("created"), false), t.text("by"), t.text("node")}
 		for i, cell := range cells {
 			cells[i] = cmp.Or(visible(cell), "-")
 		}

@@ -41,7 +41,22 @@ type Token struct {
 	Expires  time.Time `json:"expires,omitzero"`
 	Created  time.Time `json:"created"`
 	By       string    `json:"by,omitempty"`
-	Changed  time.Time `json:"changed"` // of two nodes, the one with the later change is right
+	Node     string    `json:"node,omitempty"` // the node that made it; "" if an earlier release made it or passed it on
+	Changed  time.Time `json:"changed"`        // of two nodes, the one with the later change is right
+}
+
+// Valid reports whether the token is neither revoked nor expired.
+func (t *Token) Valid(now time.Time) bool { return !t.over(now) }
+
+// Revoked returns the entry that takes the place of a token when it is revoked.
+func (t Token) Revoked() Token {
+	t.Sum, t.Programs = "", nil
+	return t
+}
+
+// isForgotten reports whether a revoked or expired token has been remembered for long enough.
+func (t *Token) isForgotten(now time.Time) bool {
+	return t.over(now) && now.Sub(t.Changed) >= buriedFor
 }
 
 func (t *Token) over(now time.Time) bool {
@@ -50,8 +65,10 @@ func (t *Token) over(now time.Time) bool {
 
 // The errors of Tokens.
 var (
-	ErrTokenExists = errors.New("there is a token of that name")
-	ErrNoToken     = errors.New("there is no token of that name")
+	ErrTokenExists   = errors.New("there is a token of that name")
+	ErrNoToken       = errors.New("there is no token of that name")
+	ErrTooManyTokens = errors.New("the list of tokens has reached its limit of 3 MiB, about 10,000 tokens: " +
+		"reuse the name of a revoked or expired token, which stays in the list for 90 days")
 )
 
 // Tokens are those of a cluster. Each node has all of them.
@@ -112,7 +129,11 @@ func (t *Tokens) merge(others []Token) (changed bool) {
 	now := time.Now()
 	for _, o := range others {
 		known, there := t.all[o.Name]
-		if there && !o.Changed.After(known.Changed) || o.over(now) && now.Sub(o.Changed) > buriedFor {
+		if there && known.Node == "" && o.Node != "" && o.Changed.Equal(known.Changed) {
+			known.Node = o.Node // A node of an earlier release has passed the token on without this field.
+			t.all[o.Name], changed = known, true
+		}
+		if there && !o.Changed.After(known.Changed) || !there && o.isForgotten(now) {
 			continue
 		}
 		changed = true
@@ -125,7 +146,22 @@ func (t *Tokens) merge(others []Token) (changed bool) {
 			t.admit(o, now)
 		}
 	}
+	t.forgetOld(now)
 	return changed
+}
+
+// forgetOld frees the memory of tokens that need not be remembered any more. The caller holds mu.
+func (t *Tokens) forgetOld(now time.Time) {
+	for name, one := range t.all {
+		if !one.isForgotten(now) {
+			continue
+		}
+		if h := t.holders[one.Sum]; h.member != nil {
+			h.end()
+		}
+		delete(t.holders, one.Sum)
+		delete(t.all, name)
+	}
 }
 
 // admit lets in the holder of a token; the caller holds mu.
@@ -172,7 +208,7 @@ func (t *Tokens) All() []Token {
 	defer t.mu.Unlock()
 	all := []Token{}
 	for _, one := range t.all {
-		if !one.over(time.Now()) || time.Since(one.Changed) < buriedFor {
+		if !one.isForgotten(time.Now()) {
 			all = append(all, one)
 		}
 	}
@@ -196,6 +232,9 @@ func (t *Tokens) Create(one Token) (secret string, err error) {
 		if there {
 			return one, ErrTokenExists
 		}
+		if !fitsInList(one, t.All()) {
+			return one, ErrTooManyTokens
+		}
 		return one, nil
 	}); err != nil {
 		return "", err
@@ -209,15 +248,14 @@ func (t *Tokens) Revoke(name string) error {
 		if !there {
 			return known, ErrNoToken
 		}
-		known.Sum = ""
-		return known, nil
+		return known.Revoked(), nil
 	})
 }
 
 // change replaces a token, and tells the others.
 func (t *Tokens) change(name string, f func(known Token, there bool) (Token, error)) error {
 	err := t.replace(name, f)
-	if t.Share != nil && err != ErrTokenExists && err != ErrNoToken {
+	if t.Share != nil && err != ErrTokenExists && err != ErrNoToken && err != ErrTooManyTokens {
 		t.Share(t.All())
 	}
 	return err

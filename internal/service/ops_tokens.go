@@ -23,6 +23,7 @@ type TokenInfo struct {
 	Expires  string `xmlrpc:"expires"`
 	Created  string `xmlrpc:"created"`
 	By       string `xmlrpc:"by"`
+	Node     string `xmlrpc:"node"` // the node that made it
 }
 
 func (o *operations) tokenMethods() []rpc.Method {
@@ -40,7 +41,7 @@ func (o *operations) tokenMethods() []rpc.Method {
 			Fn: func(context.Context, rpc.Args) (any, error) {
 				all := []TokenInfo{}
 				for _, t := range o.tokens.List() {
-					i := TokenInfo{Name: t.Name, Role: t.Role, Programs: strings.Join(t.Programs, ","), Created: history.At(t.Created), By: t.By}
+					i := TokenInfo{Name: t.Name, Role: t.Role, Programs: strings.Join(t.Programs, ","), Created: history.At(t.Created), By: t.By, Node: t.Node}
 					if !t.Expires.IsZero() {
 						i.Expires = history.At(t.Expires)
 					}
@@ -67,6 +68,7 @@ func (o *operations) createToken(ctx context.Context, a rpc.Args) (any, error) {
 	}
 	now := time.Now().Round(0)
 	t := auth.Token{Name: a.String(0), Role: option("role").(string), Created: now, By: caller.From(ctx).User}
+	t.Node = o.history.Node()
 	wrong := func(text string) error { return rpc.NewFault(rpc.IncorrectParameters, text) }
 	if err := config.CheckAccount(t.Name); err != nil {
 		return nil, wrong(err.Error())
@@ -94,6 +96,9 @@ func (o *operations) createToken(ctx context.Context, a rpc.Args) (any, error) {
 	secret, err := o.tokens.Create(t)
 	if errors.Is(err, auth.ErrTokenExists) {
 		return nil, rpc.NewFault(rpc.AlreadyAdded, t.Name)
+	}
+	if errors.Is(err, auth.ErrTooManyTokens) {
+		return nil, rpc.NewFault(rpc.Failed, err.Error())
 	}
 	return secret, err
 }

@@ -88,9 +88,7 @@ func (a *Part) Close() error { return nil }
 
 // tell tells a peer of all tokens. It is told again when it could not be.
 func (a *Part) tell(identifier string, all []auth.Token) {
-	ctx, cancel := context.WithTimeout(context.Background(), shareTimeout)
-	defer cancel()
-	err := a.base.Cluster.Tell(ctx, identifier, tokensPath, keptTokens{a.shareable(all)})
+	err := a.sendTokens(identifier, a.shareable(all))
 	if status, ok := errors.AsType[*rpc.StatusError](err); ok && status.Code == http.StatusNotFound { // an earlier release
 		return
 	}
@@ -98,6 +96,19 @@ func (a *Part) tell(identifier string, all []auth.Token) {
 		a.base.Log.Warn("node does not know of the newest tokens yet", "node", identifier, "error", err)
 		a.untold.Store(identifier, true)
 	}
+}
+
+// sendTokens sends a list of any length to a peer, in requests that stay below maxTokens.
+func (a *Part) sendTokens(identifier string, tokens []auth.Token) error {
+	for _, batch := range auth.Batches(tokens) {
+		ctx, cancel := context.WithTimeout(context.Background(), shareTimeout)
+		err := a.base.Cluster.Tell(ctx, identifier, tokensPath, keptTokens{Tokens: batch})
+		cancel()
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // shareable returns the tokens that the node may send to a peer or accept from one. A node that distrusts its peers
