@@ -3,8 +3,10 @@ package main
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"net/http"
+	"net/url"
 	"os"
 	"path/filepath"
 	"time"
@@ -75,10 +77,19 @@ func rewind(f *os.File) error {
 }
 
 func (c *control) copyBackup(ctx context.Context, to io.Writer) (int64, error) {
-	from, err := c.fetch(ctx, http.MethodPost, "/ops/backup", nil)
+	response, err := c.open(ctx, http.MethodPost, "/ops/backup", nil)
 	if err != nil {
 		return 0, err
 	}
-	defer from.Close()
-	return io.Copy(to, from)
+	defer response.Body.Close()
+	size, err := io.Copy(to, response.Body)
+	if err != nil {
+		return size, err
+	}
+	for _, encoded := range response.Header.Values("Supvisors-Missing") {
+		if file, err := url.QueryUnescape(encoded); err == nil {
+			fmt.Fprintln(c.errOut, "warning: the backup lacks", visible(file))
+		}
+	}
+	return size, nil
 }

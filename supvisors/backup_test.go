@@ -1,6 +1,7 @@
 package main
 
 import (
+	"fmt"
 	"net/http"
 	"os"
 	"os/exec"
@@ -82,4 +83,40 @@ func TestBackupIsForAdmins(t *testing.T) {
 		}
 	}
 	d.stop()
+}
+
+// TestBackupHasPresentFiles adds files after the start. The backup must have each file or name it as missing, and the
+// log and the history must name its caller.
+func TestBackupHasPresentFiles(t *testing.T) {
+	t.Parallel()
+	control := buildControl(t)
+	p := newPlace(t)
+	p.mkdir("conf.d")
+	p.write("secret", "s3cret")
+	p.write("conf", basics+members+
+		"[rpcinterface:supvisors]\ncluster_secret_file=secret\n[include]\nfiles=@DIR@/conf.d/*.conf\n")
+	d := p.start()
+	defer d.stop()
+	p.write("a.tmpl", "text")
+	p.write("conf.d/read.conf", "[template:a]\nsource=@DIR@/a.tmpl\ntarget=@DIR@/a.out\n")
+	p.write("conf.d/gone.conf", "")
+	p.mustCall(nil, "supervisor.reloadConfig")
+	p.write("conf.d/unread.conf", "")
+	p.remove("conf.d/gone.conf")
+
+	out, err := exec.Command(control, "-s", "http://127.0.0.1:"+p.port, "-u", "ada", "-p", "pw",
+		"backup", p.path("saved")).CombinedOutput()
+	if err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+	has(t, "the output", string(out), "warning: the backup lacks "+p.path("conf.d/gone.conf"))
+	names, err := exec.Command("tar", "tzf", p.path("saved")).Output()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, name := range []string{"conf", "secret", "a.tmpl", "conf.d/read.conf", "conf.d/unread.conf"} {
+		has(t, "the archive", string(names), "config"+p.path(name)+"\n")
+	}
+	d.logged("ada from 127.0.0.1", 2)
+	has(t, "the history", fmt.Sprint(p.history()), "backup by ada from 127.0.0.1: ok")
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"os"
 	"strings"
 
@@ -23,6 +24,8 @@ FILE -- the backup, or - for standard input
 
 The daemon must not run. The state of the backup replaces what is there, which is kept beside it. On another host the node has its old identity, so
 the old host must not come back. The backup has the configuration files of the node too: tar xzf FILE config
+
+Tokens and nodes that were revoked in the replaced state stay revoked. The command lists the tokens of which it cannot know that.
 
 The status is 1 when something keeps it from that, and nothing is changed then.
 `
@@ -105,7 +108,9 @@ func restore(name string, flags config.Flags, in io.Reader, out io.Writer) error
 	if cfg.Supvisors != nil && cfg.Supvisors.DisabilitiesFile != "" {
 		outside[base.OutsideFile] = cfg.Supvisors.DisabilitiesFile
 	}
-	m, kept, err := backup.Restore(in, dir, uid, outside)
+	earlier := backup.Replaced(dir)
+	revoked := revocations{replaced: base.StateDir(cfg)}
+	m, kept, err := backup.Restore(in, backup.Target{Dir: dir, UID: uid, Outside: outside, Amend: revoked.carryOver})
 	if err != nil {
 		return fmt.Errorf("%s: %w", name, err)
 	}
@@ -113,5 +118,28 @@ func restore(name string, flags config.Flags, in io.Reader, out io.Writer) error
 	if kept != "" {
 		fmt.Fprintf(out, "what was there is in %s\n", kept)
 	}
+	for _, state := range earlier {
+		if _, err := os.Stat(state.Path); err != nil { // It lay inside the folder that was just set aside.
+			continue
+		}
+		fmt.Fprintf(out, "an earlier restore has left %s: remove it if you no longer need it\n", state.Path)
+	}
+	for _, line := range revoked.report {
+		fmt.Fprintln(out, line)
+	}
+	reportAbsentFiles(out, m)
 	return nil
+}
+
+// reportAbsentFiles names the files that the node needs, and that neither the backup nor this host has.
+func reportAbsentFiles(out io.Writer, m backup.Manifest) {
+	paths := m.EnvironmentFiles
+	for _, file := range m.Missing {
+		paths = append(paths, file.Path)
+	}
+	for _, path := range paths {
+		if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) {
+			fmt.Fprintf(out, "warning: the configuration needs %q, which is neither in the backup nor on this host\n", path)
+		}
+	}
 }

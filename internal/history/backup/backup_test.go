@@ -76,7 +76,7 @@ func TestRoundTrip(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "new", "state")
 	for _, before := range []map[string]string{nil, {"old": "x"}} {
 		write(t, dir, before)
-		m, kept, err := Restore(bytes.NewReader(packed), dir, os.Getuid(), nil)
+		m, kept, err := Restore(bytes.NewReader(packed), Target{Dir: dir, UID: os.Getuid()})
 		if err != nil || m.Node != "n1" || (kept != "") != (before != nil) {
 			t.Fatalf("%+v, kept %q, %v", m, kept, err)
 		}
@@ -186,7 +186,7 @@ func TestRefused(t *testing.T) {
 	dir := filepath.Join(parent, "state")
 	write(t, dir, map[string]string{"old": "x"})
 	for name, tt := range tests {
-		_, _, err := Restore(iotest.HalfReader(bytes.NewReader(tt.data)), dir, os.Getuid(), nil)
+		_, _, err := Restore(iotest.HalfReader(bytes.NewReader(tt.data)), Target{Dir: dir, UID: os.Getuid()})
 		if err == nil || !strings.Contains(err.Error(), tt.want) {
 			t.Errorf("%s: %v, want %q", name, err, tt.want)
 		}
@@ -207,7 +207,7 @@ func TestInUse(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, _, err := Restore(nil, dir, os.Getuid(), nil); !errors.Is(err, errRuns) {
+	if _, _, err := Restore(nil, Target{Dir: dir, UID: os.Getuid()}); !errors.Is(err, errRuns) {
 		t.Error(err)
 	}
 }

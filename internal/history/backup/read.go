@@ -15,6 +15,9 @@ import (
 	"strings"
 )
 
+// maxManifest bounds the manifest of a backup, in bytes.
+const maxManifest = 16 << 20
+
 // Why a file cannot be restored.
 var (
 	errForeign = errors.New("it is no backup of supervisorctl backup")
@@ -66,7 +69,7 @@ func extract(from io.Reader, to string) (m Manifest, err error) {
 }
 
 func readManifest(from io.Reader) (m Manifest, err error) {
-	data, err := io.ReadAll(io.LimitReader(from, lineLimit))
+	data, err := io.ReadAll(io.LimitReader(from, maxManifest))
 	switch {
 	case err != nil:
 		return m, errCut

@@ -19,9 +19,42 @@ import (
 // keptMark is in the names of what was there before a restore.
 const keptMark = "before-restore-"
 
-// Restore replaces a state folder by the state in an archive, for a daemon of that user. outside has by name the paths of files that lie elsewhere. What
-// was there is kept beside, and kept says where; "" is for nothing. After an error all is as it was.
-func Restore(from io.Reader, dir string, uid int, outside map[string]string) (m Manifest, kept string, err error) {
+// stampFormat is the layout of the time that follows keptMark.
+const stampFormat = "20060102T150405Z"
+
+// A ReplacedState is a folder in which a restore has kept the state that it replaced.
+type ReplacedState struct {
+	Path string
+	Time time.Time // of the restore
+}
+
+// Replaced returns the earlier states of dir that restores have kept.
+func Replaced(dir string) (states []ReplacedState) {
+	for _, prefix := range []string{dir + "." + keptMark, filepath.Join(dir, keptMark)} {
+		entries, _ := os.ReadDir(filepath.Dir(prefix)) // A folder that cannot be read has nothing to report.
+		for _, entry := range entries {
+			stamp, found := strings.CutPrefix(entry.Name(), filepath.Base(prefix))
+			if at, err := time.Parse(stampFormat, stamp); found && err == nil {
+				states = append(states, ReplacedState{Path: prefix + stamp, Time: at})
+			}
+		}
+	}
+	return states
+}
+
+// Target says where and how a backup is restored.
+type Target struct {
+	Dir     string            // the state folder
+	UID     int               // the user of the daemon
+	Outside map[string]string // by name, the paths of state files that lie elsewhere
+	// Amend, if set, may change the extracted state in the folder staged before it replaces Dir.
+	Amend func(staged string) error
+}
+
+// Restore replaces a state folder by the state in an archive. The former state is moved to the folder kept, which is ""
+// if there was none. After an error all is as it was.
+func Restore(from io.Reader, to Target) (m Manifest, kept string, err error) {
+	dir, uid := to.Dir, to.UID
 	if err := os.MkdirAll(filepath.Dir(dir), 0o755); err != nil {
 		return m, "", err
 	}
@@ -45,8 +78,12 @@ func Restore(from io.Reader, dir string, uid int, outside map[string]string) (m 
 	}
 	defer os.RemoveAll(fresh)
 	var put func() error
-	if m, err = extract(from, fresh); err == nil {
-		put, err = stage(fresh, uid, outside)
+	m, err = extract(from, fresh)
+	if err == nil && to.Amend != nil {
+		err = to.Amend(fresh)
+	}
+	if err == nil {
+		put, err = stage(fresh, uid, to.Outside)
 	}
 	if err == nil {
 		err = settle(fresh, uid)
@@ -118,7 +155,7 @@ func settle(dir string, uid int) error {
 
 // exchange puts a folder in the place of the one that it lies in. That is one step, unless the place is a volume of its own.
 func exchange(dir, fresh string) (kept string, err error) {
-	stamp := time.Now().UTC().Format("20060102T150405Z")
+	stamp := time.Now().UTC().Format(stampFormat)
 	kept = dir + "." + keptMark + stamp
 	if err = os.Rename(fresh, kept); err != nil {
 		return within(dir, fresh, stamp)

@@ -13,20 +13,40 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/sandbox"
 )
 
-// lineLimit is the longest end of a file in which its last whole line is looked for.
-const lineLimit = 1 << 20
+const (
+	// lineLimit is the longest end of a file in which its last whole line is looked for.
+	lineLimit = 1 << 20
+	// A Snapshot copies state files of up to maxCopied bytes, and keeps at most maxOpen larger ones open.
+	maxCopied = 4 << 10
+	maxOpen   = 64
+)
 
-// Snapshot is the state at one moment. Its files are open, so that nothing that the daemon does later changes what is read from them.
-type Snapshot struct{ files []file }
+// Snapshot is the state at one moment. The files that the daemon changes are copied or open, so that later changes do
+// not reach the archive. All others are opened one at a time, while the archive is written.
+type Snapshot struct {
+	files   []file
+	open    int // how many of the files hold a descriptor
+	missing []MissingFile
+}
 
-// file is one that was opened, with its size at that moment.
+// file is one entry of the archive.
 type file struct {
 	name    string // in the archive
 	size    int64
 	content io.ReaderAt
 	close   func() error
-	late    string // the path of a file that is opened when its turn comes; else ""
+
+	late     string // the path of a file that is opened when its turn comes; else ""
+	optional bool   // the backup is complete without this late file
 }
+
+// A MissingFile is a file of the configuration that the daemon could not read for a backup.
+type MissingFile struct {
+	Path   string `json:"path"`
+	Reason string `json:"reason"`
+}
+
+var errNotRegular = errors.New("not a regular file")
 
 // asideMark begins the names of what is in the state folder for the sake of a backup or a restore.
 const asideMark = ".backup-"
@@ -61,23 +81,47 @@ func Take(dir string, held map[string][]byte) (*Snapshot, error) {
 		case !entry.Type().IsRegular() || leftOut(name) || held[name] != nil:
 			return nil
 		}
-		if strings.HasPrefix(name, "times/") { // there are two for each program, and each is good without the others
-			s.files = append(s.files, file{name: "state/" + name, late: path, close: func() error { return nil }})
-			return nil
-		}
-		f, err := open("state/"+name, path)
-		if err == nil {
-			s.files = append(s.files, f)
-		} else if errors.Is(err, fs.ErrNotExist) {
-			err = nil
-		}
-		return err
+		return s.addState(name, path)
 	})
 	if err != nil {
 		s.Close()
 		return nil, err
 	}
 	return s, nil
+}
+
+// addState adds a file of the state folder, unless it has just been removed.
+func (s *Snapshot) addState(name, path string) error {
+	f := openLater("state/"+name, path)
+	// Each program has two files in times/, and each is good without the others.
+	f.optional = strings.HasPrefix(name, "times/")
+	// The files of a kept set never change, and there may be thousands.
+	inSet, _ := filepath.Match("sets/*/*/*", name)
+	if f.optional || inSet {
+		s.files = append(s.files, f)
+		return nil
+	}
+	opened, err := open(f.name, path)
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		return nil
+	case err != nil:
+		return err
+	case opened.size <= maxCopied:
+		defer opened.close()
+		data, err := io.ReadAll(io.NewSectionReader(opened.content, 0, opened.size))
+		if err != nil {
+			return err
+		}
+		f = inMemory(f.name, data)
+	case s.open < maxOpen:
+		f = opened
+		s.open++
+	default:
+		opened.close()
+	}
+	s.files = append(s.files, f)
+	return nil
 }
 
 // AddOutside adds a file of the state that lies elsewhere, as users want it. held is what the disk has not taken yet, nil for nothing.
@@ -88,19 +132,31 @@ func (s *Snapshot) AddOutside(name, path string, held []byte) error {
 	}
 	if err == nil {
 		s.files = append(s.files, f)
-	} else if errors.Is(err, fs.ErrNotExist) {
+	} else if errors.Is(err, fs.ErrNotExist) || errors.Is(err, errNotRegular) { // Users may name /dev/null.
 		err = nil
 	}
 	return err
 }
 
-// AddConfig adds configuration files. One that the daemon may not read any more is left out.
-func (s *Snapshot) AddConfig(paths []string) {
+// AddConfig adds the files of the configuration, and returns those that cannot be read. The manifest lists them too.
+func (s *Snapshot) AddConfig(paths []string) []MissingFile {
 	for _, path := range paths {
-		if f, err := open("config"+path, path); err == nil {
-			s.files = append(s.files, f)
+		f, err := open("config"+path, path)
+		if err != nil {
+			if pathErr, ok := errors.AsType[*fs.PathError](err); ok {
+				err = pathErr.Err
+			}
+			s.missing = append(s.missing, MissingFile{Path: path, Reason: err.Error()})
+			continue
 		}
+		f.close()
+		s.files = append(s.files, openLater(f.name, path))
 	}
+	return s.missing
+}
+
+func openLater(name, path string) file {
+	return file{name: name, late: path, close: func() error { return nil }}
 }
 
 func inMemory(name string, data []byte) file {
@@ -114,10 +170,13 @@ func open(name, path string) (file, error) {
 		return file{}, err
 	}
 	info, err := from.Stat()
+	if err == nil && !info.Mode().IsRegular() {
+		err = &fs.PathError{Op: "open", Path: path, Err: errNotRegular}
+	}
 	size := int64(0)
 	if err == nil {
 		size = info.Size()
-		if strings.Contains(name, ".jsonl") || strings.Contains(name, "/history/") {
+		if growsByLines(name) {
 			size, err = wholeLines(from, size)
 		}
 	}
@@ -126,6 +185,12 @@ func open(name, path string) (file, error) {
 		return file{}, err
 	}
 	return file{name: name, size: size, content: from, close: from.Close}, nil
+}
+
+// growsByLines reports whether the daemon appends lines to the file with this name in the archive.
+func growsByLines(name string) bool {
+	name, inState := strings.CutPrefix(name, "state/")
+	return inState && (strings.HasPrefix(name, "history/") || filepath.Dir(name) == "." && strings.Contains(name, ".jsonl"))
 }
 
 // wholeLines returns the size of a file without a line that is being written.

@@ -30,11 +30,16 @@ type Manifest struct {
 	Time          time.Time `json:"time"`
 	StateDir      string    `json:"state_dir"`
 	Configuration string    `json:"configuration"` // its path, also below config/
+
+	// Missing lists the files that belong below config/ and could not be read.
+	Missing []MissingFile `json:"missing,omitempty"`
+	// EnvironmentFiles lists the files of env_files and secret_env. They belong to the programs, and are never saved.
+	EnvironmentFiles []string `json:"environment_files,omitempty"`
 }
 
 // Write writes the archive. It needs the same memory for any size.
 func (s *Snapshot) Write(to io.Writer, m Manifest) error {
-	m.Format = format
+	m.Format, m.Missing = format, s.missing
 	about, err := json.MarshalIndent(m, "", "  ")
 	if err != nil {
 		return err
@@ -56,11 +61,14 @@ func (s *Snapshot) Write(to io.Writer, m Manifest) error {
 	}
 	for _, f := range append([]file{inMemory(manifestName, append(about, '\n'))}, s.files...) {
 		if f.late != "" {
-			if f, err = open(f.name, f.late); errors.Is(err, fs.ErrNotExist) {
+			opened, err := open(f.name, f.late)
+			if f.optional && errors.Is(err, fs.ErrNotExist) {
 				continue
-			} else if err != nil {
+			}
+			if err != nil {
 				return err
 			}
+			f = opened
 		}
 		err := add(f)
 		if f.close(); err != nil { // it was only read

@@ -252,3 +252,9 @@ func writeInPlace(path string, data []byte) error {
 	}
 	return errors.Join(err, file.Close())
 }
+
+// Locations returns the paths of a file in a state folder and of its second copy, for readers without a Folder.
+func Locations(dir, name string) []string {
+	f := Folder{dir: dir}
+	return []string{f.Path(name), f.copyOf(name)}
+}

@@ -46,6 +46,7 @@ func (s *Part) Open(b *base.Base) (err error) {
 		s.store.Set(worker.Initialized)
 	}
 	s.findLeft()
+	b.AddProblems(replacedStates(b.State.Path("")))
 	b.OnTick(func(bool) {
 		b.State.Retry()
 		b.Records.Retry()

@@ -1,0 +1,218 @@
+package restore
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/auth"
+	"github.com/supvisors/supvisors/internal/disk"
+	"github.com/supvisors/supvisors/internal/history/journal"
+	"github.com/supvisors/supvisors/internal/node/certs"
+)
+
+// The files of the state folder that grant access.
+const (
+	tokensFile     = "tokens.json"
+	joinTokensFile = "join-tokens.json"
+	apiKeysFile    = "keys.json"
+	trustFolder    = "trust"
+)
+
+// revocations carries what was revoked after a backup over into the restored state.
+type revocations struct {
+	replaced string   // the state folder that the restore replaces; it may not exist
+	report   []string // the lines that tell the user what was done, and what could not be known
+}
+
+func (r *revocations) reportf(format string, args ...any) {
+	r.report = append(r.report, fmt.Sprintf(format, args...))
+}
+
+// carryOver changes the state that was extracted to the folder staged.
+func (r *revocations) carryOver(staged string) error {
+	for _, step := range []func(staged string) error{r.keepTokensRevoked, r.keepNodesRevoked, r.dropUsedJoinTokens} {
+		if err := step(staged); err != nil {
+			return fmt.Errorf("keep what was revoked: %w", err)
+		}
+	}
+	r.reportRevivedKeys(staged)
+	return nil
+}
+
+type tokenList struct {
+	Tokens []auth.Token `json:"tokens"`
+}
+
+// keepTokensRevoked revokes each token of the backup that the replaced state has revoked, or has replaced by another
+// token of the same name. It adds no valid token.
+func (r *revocations) keepTokensRevoked(staged string) error {
+	restored, _ := load[tokenList](staged, tokensFile)
+	replaced, _ := load[tokenList](r.replaced, tokensFile)
+	later := map[string]auth.Token{}
+	for _, token := range replaced.Tokens {
+		later[token.Name] = token
+	}
+	var revoked, revived []string
+	changed, now := false, time.Now()
+	for i, token := range restored.Tokens {
+		successor, known := later[token.Name]
+		delete(later, token.Name)
+		switch {
+		case known && successor.Sum == token.Sum && token.Sum != "":
+			continue
+		case !known || !successor.Changed.After(token.Changed):
+			if token.Valid(now) {
+				revived = append(revived, fmt.Sprintf("%s (%s)", token.Name, token.Role))
+			}
+			continue
+		}
+		restored.Tokens[i], changed = revocationOf(successor), true
+		if token.Valid(now) {
+			revoked = append(revoked, token.Name)
+		}
+	}
+	// A node that was away may still hold a token that was both made and revoked after the backup.
+	for _, name := range slices.Sorted(maps.Keys(later)) {
+		if token := later[name]; token.Sum == "" {
+			restored.Tokens, changed = append(restored.Tokens, token), true
+		}
+	}
+	if len(revoked) > 0 {
+		r.reportf("these tokens were revoked after the backup, and stay revoked: %s", strings.Join(revoked, ", "))
+	}
+	if len(revived) > 0 {
+		r.reportf("warning: these tokens are valid again, even if they were revoked after the backup: %s",
+			strings.Join(revived, ", "))
+		r.reportf("end those that you do not want with supervisorctl token revoke NAME")
+	}
+	if !changed {
+		return nil
+	}
+	return store(staged, tokensFile, restored)
+}
+
+// revocationOf returns the entry that revokes all earlier tokens with the name of successor. If successor is itself not
+// revoked, the entry is dated just before it, so that the other nodes of a cluster keep successor.
+func revocationOf(successor auth.Token) auth.Token {
+	if successor.Sum != "" {
+		successor.Changed = successor.Changed.Add(-time.Nanosecond)
+	}
+	return successor.Revoked()
+}
+
+// keepNodesRevoked merges what the replaced state knew of the cluster, as the node would with the news of a peer. That
+// includes the newer secret of gossip, because a revoked node knows the older one.
+func (r *revocations) keepNodesRevoked(staged string) error {
+	restored, ok := load[certs.Shared](staged, certs.SharedFile)
+	if !ok {
+		return nil
+	}
+	replaced, ok := load[certs.Shared](r.replaced, certs.SharedFile)
+	if !ok || replaced.Check() != nil || !r.isUnchanged(staged, certs.AuthorityCert) {
+		r.reportf("warning: this node accepts nodes that were revoked after the backup, until another node tells it")
+		return nil
+	}
+	merged, changed := restored.Merge(replaced)
+	if !changed {
+		return nil
+	}
+	var nicks []string
+	for key, node := range merged.Revoked {
+		if _, known := restored.Revoked[key]; !known {
+			nicks = append(nicks, node.Nick)
+		}
+	}
+	if len(nicks) > 0 {
+		slices.Sort(nicks)
+		r.reportf("the keys of these nodes were revoked after the backup, and stay revoked: %s", strings.Join(nicks, ", "))
+	}
+	return store(staged, certs.SharedFile, merged)
+}
+
+type joinTokenList struct {
+	Tokens certs.Tokens `json:"tokens"`
+}
+
+// dropUsedJoinTokens removes each join token, unless the replaced state confirms that it was not used since.
+func (r *revocations) dropUsedJoinTokens(staged string) error {
+	restored, _ := load[joinTokenList](staged, joinTokensFile)
+	replaced, _ := load[joinTokenList](r.replaced, joinTokensFile)
+	dropped := false
+	for id, grant := range restored.Tokens {
+		if time.Now().Before(grant.Until) && replaced.Tokens[id].Uses < grant.Uses {
+			delete(restored.Tokens, id)
+			dropped = true
+		}
+	}
+	if !dropped {
+		return nil
+	}
+	r.reportf("join tokens that may have been used after the backup are invalid: supervisorctl join-token makes new ones")
+	return store(staged, joinTokensFile, restored)
+}
+
+// reportRevivedKeys names the other credentials that the backup brings back. They leave no record of a revocation.
+func (r *revocations) reportRevivedKeys(staged string) {
+	if _, err := os.Stat(filepath.Join(staged, apiKeysFile)); err == nil && !r.isUnchanged(staged, apiKeysFile) {
+		r.reportf("warning: the device and agent APIs have the keys of the backup again: replace any that have leaked")
+	}
+	entries, _ := os.ReadDir(filepath.Join(staged, trustFolder)) // Most nodes trust no key.
+	for _, entry := range entries {
+		if name := filepath.Join(trustFolder, entry.Name()); !r.isUnchanged(staged, name) {
+			r.reportf("warning: the node trusts the signing key %q of the backup again", name)
+		}
+	}
+}
+
+// isUnchanged reports whether the backup and the replaced state both have a file, with the same content.
+func (r *revocations) isUnchanged(staged, name string) bool {
+	restored, err := os.ReadFile(filepath.Join(staged, name))
+	if err != nil {
+		return false
+	}
+	for _, path := range journal.Locations(r.replaced, name) {
+		if replaced, err := os.ReadFile(path); err == nil && bytes.Equal(restored, replaced) {
+			return true
+		}
+	}
+	return false
+}
+
+// load reads a state file, or its second copy if the file is damaged or lost. Unlike a journal.Folder, it changes
+// nothing, and lets root read the folder of another user.
+func load[T any](dir, name string) (content T, ok bool) {
+	for _, path := range journal.Locations(dir, name) {
+		var parsed T
+		if data, err := os.ReadFile(path); err == nil && json.Unmarshal(data, &parsed) == nil {
+			return parsed, true
+		}
+	}
+	return content, false
+}
+
+// store writes the members of content into a state file. The other members of the file, such as its version, stay.
+func store(dir, name string, content any) error {
+	object, _ := load[map[string]json.RawMessage](dir, name)
+	if object == nil {
+		object = map[string]json.RawMessage{"version": fmt.Append(nil, journal.FormatVersion)}
+	}
+	data, err := json.Marshal(content)
+	if err != nil {
+		return err
+	}
+	if err := json.Unmarshal(data, &object); err != nil {
+		return err
+	}
+	data, err = json.MarshalIndent(object, "", "  ")
+	if err != nil {
+		return err
+	}
+	return disk.Replace(filepath.Join(dir, name), append(data, '\n'), 0o600)
+}
