@@ -99,7 +99,7 @@ func loadOptions(path string) (options, error) {
 		return options{}, err
 	}
 	return options{
-		serverURL: ctl.ServerURL, username: ctl.Username, password: ctl.Password, prompt: ctl.Prompt, historyFile: ctl.HistoryFile,
+		serverURL: ctl.ServerURL, username: ctl.Username, password: ctl.Password.Reveal(), prompt: ctl.Prompt, historyFile: ctl.HistoryFile,
 		supvisorsPlugin: ctl.Supvisors,
 	}, nil
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/process/caller"
+	"github.com/supvisors/supvisors/internal/secret"
 )
 
 func TestOneLogin(t *testing.T) {
@@ -40,7 +41,7 @@ func TestOneLogin(t *testing.T) {
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			h := require(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, "in") }),
-				config.Login{Username: test.username, Password: test.password}, false)
+				config.Login{Username: test.username, Password: secret.String(test.password)}, false)
 			r := httptest.NewRequest("POST", "/RPC2", nil)
 			if test.user+test.pass != "" {
 				r.SetBasicAuth(test.user, test.pass)

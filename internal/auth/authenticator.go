@@ -185,7 +185,7 @@ func (a *Authenticator) asks(users map[string]*member, name, password string, ke
 		return true
 	case keys:
 		return name != "" && name == a.Username || name == config.TokenUser && strings.HasPrefix(password, tokenPrefix)
-	case a.Username+a.Password != "" && !a.Optional, name == config.TokenUser && !a.Tokens.none():
+	case a.Username+a.Password.Reveal() != "" && !a.Optional, name == config.TokenUser && !a.Tokens.none():
 		return true
 	}
 	return !a.Unix && (a.Guarded || len(users) > 0)

@@ -108,9 +108,9 @@ func (g *Gate) logIn(ctx context.Context, own config.Login, users map[string]*me
 // find returns the user with this name and password; nil for none. The one login of a listener has no role, and may do everything.
 func (g *Gate) find(own config.Login, users map[string]*member, name, password string) *member {
 	switch {
-	case own.Username+own.Password != "" && fits(name, password, own.Username, own.Password):
+	case own.Username+own.Password.Reveal() != "" && fits(name, password, own.Username, own.Password.Reveal()):
 		return &member{User: config.User{Name: name}, ctx: context.Background()}
-	case own.ReadOnlyUsername != "" && fits(name, password, own.ReadOnlyUsername, own.ReadOnlyPassword):
+	case own.ReadOnlyUsername != "" && fits(name, password, own.ReadOnlyUsername, own.ReadOnlyPassword.Reveal()):
 		return &member{User: config.User{Name: name, Role: rpc.Read.Role()}, ctx: context.Background()}
 	case name == config.TokenUser:
 		return g.Tokens.find(password)
@@ -119,7 +119,7 @@ func (g *Gate) find(own config.Login, users map[string]*member, name, password s
 	if m == nil && len(users) > 0 {
 		g.hashing.fits(password, nobodys)
 	}
-	if m == nil || !g.hashing.fits(password, m.Password) {
+	if m == nil || !g.hashing.fits(password, m.Password.Reveal()) {
 		return nil
 	}
 	return m

@@ -89,7 +89,7 @@ func TestEntrances(t *testing.T) {
 		{"one who has some programs", g, Authenticator{}, "otto:pw-otto", 200, "otto less than admin shop:*,cat"},
 		{"an admin", g, Authenticator{}, "bea:pw-bea", 200, "bea all"},
 		{"a password that only begins as a hash does", g, Authenticator{}, "dollar:$20 a month", 200, "dollar less than operate"},
-		{"her hash", g, Authenticator{}, "bea:" + users[2].Password, 401, "Unauthorized"},
+		{"her hash", g, Authenticator{}, "bea:" + users[2].Password.Reveal(), 401, "Unauthorized"},
 		{"a user of another node", g, Authenticator{}, "two:x", 401, "Unauthorized"},
 		{"the old pair", g, Authenticator{Login: old}, "ops:p", 200, "ops all"},
 		{"the old reader", g, Authenticator{Login: old}, "guest:q", 200, "guest less than operate"},

@@ -205,7 +205,7 @@ func (s *section) binary(spec *process.Spec) (files []string) {
 	}
 	for _, v := range spec.Environment {
 		if v.Name == "PATH" {
-			path = v.Value
+			path = v.Value.Reveal()
 		}
 	}
 	for _, dir := range filepath.SplitList(path) {

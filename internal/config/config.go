@@ -8,6 +8,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/config/ini"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/secret"
 )
 
 // Config is everything that the configuration files and the command line say. It is read-only.
@@ -77,9 +78,11 @@ type Supervisord struct {
 
 // Login has the users of a server. A password is in clear text, or {SHA} and its SHA-1 in hexadecimal digits.
 type Login struct {
-	Username, Password string // both "" if no client needs a login
+	Username string // "" if no client needs a login
+	Password secret.String
 	// ReadOnlyUsername can read everything and change nothing; "" for no such user.
-	ReadOnlyUsername, ReadOnlyPassword string
+	ReadOnlyUsername string
+	ReadOnlyPassword secret.String
 }
 
 // InetServer is a TCP server. Host "" stands for all addresses.

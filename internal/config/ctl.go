@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/supvisors/supvisors/internal/config/ini"
+	"github.com/supvisors/supvisors/internal/secret"
 )
 
 const (
@@ -17,11 +18,12 @@ const ctlPlugin = "ctlplugin:supvisors"
 
 // Ctl is the [supervisorctl] section.
 type Ctl struct {
-	ServerURL          string
-	Username, Password string // "" when not given
-	Prompt             string
-	HistoryFile        string // absolute; "" keeps no history
-	Supvisors          bool   // there is a [ctlplugin:supvisors]; of LoadCtl alone
+	ServerURL   string
+	Username    string // "" when not given
+	Password    secret.String
+	Prompt      string
+	HistoryFile string // absolute; "" keeps no history
+	Supvisors   bool   // there is a [ctlplugin:supvisors]; of LoadCtl alone
 }
 
 // LoadCtl reads what supervisorctl wants of a configuration file. Nothing but the [supervisorctl] section is looked at, and
@@ -55,7 +57,7 @@ func (c *Ctl) options(*section) []option {
 	return []option{
 		row("serverurl", "unix:///tmp/supervisor.sock", "e.g. the server; without it, "+ctlServerURL, &c.ServerURL, normalizeURL),
 		row("username", "ops", "e.g. the login of the server", &c.Username, plain),
-		row("password", "secret", "e.g. its password, in clear text", &c.Password, plain),
+		row("password", "secret", "e.g. its password, in clear text", &c.Password, secret.Parse),
 		row("prompt", ctlPrompt, "the prompt of the shell", &c.Prompt, plain),
 		row("history_file", "~/.sc_history", "e.g. the file for the commands that were typed", &c.HistoryFile, parseOptionalPath),
 	}
@@ -81,7 +83,7 @@ func (l *loader) ofServers(c *Ctl) {
 		l.fail(Problem{Pos: ini.Position{File: l.path}, Text: ".ini file does not include supervisorctl section"})
 	}
 	c.ServerURL = serverURL(inet, unix)
-	if !strings.HasPrefix(login.Password, "{SHA}") { // else only its user knows it
+	if !strings.HasPrefix(login.Password.Reveal(), "{SHA}") { // else only its user knows it
 		c.Username, c.Password = login.Username, login.Password
 	}
 }

@@ -16,7 +16,7 @@ func TestProgramDefault(t *testing.T) {
 	var got []string
 	for _, g := range c.Groups {
 		s := g.Specs[0]
-		got = append(got, fmt.Sprint(g.Name, g.Priority, s.Priority, s.StartSecs, s.Directory, s.Environment, s.Umask))
+		got = append(got, fmt.Sprint(g.Name, g.Priority, s.Priority, s.StartSecs, s.Directory, revealed(s.Environment), s.Umask))
 	}
 	same(t, "programs", got, []string{"l-1 999 1[] 63", "p5 5 7/srv/p[{A all} {B all}] 63", "q6 6 2/srv/q[{A all} {B q}] 63"})
 	if len(c.Warnings) > 0 {

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/secret"
 )
 
 // Changes are the names of the groups that differ between two configurations.
@@ -126,8 +127,8 @@ func Canonical(specs []*process.Spec) []*process.Spec {
 	return all
 }
 
-func environment(s *process.Spec) map[string]string {
-	vars := make(map[string]string, len(s.Environment))
+func environment(s *process.Spec) map[string]secret.String {
+	vars := make(map[string]secret.String, len(s.Environment))
 	for _, e := range s.Environment {
 		vars[e.Name] = e.Value
 	}

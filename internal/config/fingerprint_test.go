@@ -29,3 +29,15 @@ func TestFingerprintIsStable(t *testing.T) {
 		t.Errorf("the fingerprints have changed\ngot:\n%swant:\n%s", got.String(), want)
 	}
 }
+
+// TestChangedSecretIsAChange checks that the masks of secret values do not make two configurations look the same.
+func TestChangedSecretIsAChange(t *testing.T) {
+	const program = daemon + "[program:p]\ncommand=/bin/cat\nenvironment=PASSWORD="
+	before, after := mustLoad(t, program+"one\n"), mustLoad(t, program+"two\n")
+	if got := Diff(before, after).Changed; len(got) != 1 {
+		t.Errorf("changed groups: got %q, want [p]", got)
+	}
+	if got := Fingerprint(only(t, after)); got == Fingerprint(only(t, before)) {
+		t.Errorf("got the fingerprint %s twice, want two different ones", got)
+	}
+}

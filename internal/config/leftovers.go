@@ -67,6 +67,8 @@ func writeValue(w io.Writer, v reflect.Value) {
 		}
 	case reflect.Pointer:
 		writeValue(w, v.Elem())
+	case reflect.String: // A secret.String would format itself as a mask, and a new password would go unnoticed.
+		fmt.Fprintf(w, "%#v", v.String())
 	default:
 		fmt.Fprintf(w, "%#v", v)
 	}

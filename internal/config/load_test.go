@@ -13,6 +13,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/config/ini"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/secret"
 )
 
 func TestDefaultsOfAProgram(t *testing.T) {
@@ -78,13 +79,21 @@ func TestProcessNumbers(t *testing.T) {
 	}
 }
 
+// revealed returns the names and real values of variables, in a form that package fmt prints.
+func revealed(vars []process.EnvVar) (pairs []ini.Pair) {
+	for _, v := range vars {
+		pairs = append(pairs, ini.Pair{Key: v.Name, Value: v.Value.Reveal()})
+	}
+	return pairs
+}
+
 func TestEnvironment(t *testing.T) {
 	t.Setenv("OUTER", "out 100%")
 	c := mustLoad(t, daemon+"environment=A=\"1\",OWN=\"%(ENV_OUTER)s\",PATH=\"/x:%(ENV_PATH)s\"\n"+
 		"[program:p]\ncommand=/bin/echo %(ENV_A)s %(ENV_B)s\nenvironment=B=\"b %(ENV_A)s\",A=2\ndirectory=/tmp/%(ENV_A)s\n")
 	s := only(t, c)
 	path := "/x:" + os.Getenv("PATH")
-	want := []process.EnvVar{{Name: "A", Value: "2"}, {Name: "OWN", Value: "out 100%"}, {Name: "PATH", Value: path}, {Name: "B", Value: "b 1"}}
+	want := []process.EnvVar{{Name: "A", Value: "2"}, {Name: "OWN", Value: "out 100%"}, {Name: "PATH", Value: secret.String(path)}, {Name: "B", Value: "b 1"}}
 	if !slices.Equal(s.Environment, want) {
 		t.Errorf("got %q", s.Environment)
 	}

@@ -167,7 +167,7 @@ func (s *section) process(p *programReader, env []process.EnvVar) *process.Spec 
 	own, ok := s.environment(s.expandOnce)
 	s.noEnviron = !ok
 	for _, e := range own {
-		s.vars["ENV_"+e.Name] = e.Value
+		s.vars["ENV_"+e.Name] = e.Value.Reveal()
 	}
 	p.Environment = merge(env, own)
 	p.section = *s

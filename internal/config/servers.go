@@ -10,6 +10,7 @@ import (
 	"github.com/supvisors/supvisors/internal/config/ini"
 	"github.com/supvisors/supvisors/internal/listener"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/secret"
 )
 
 // servers reads the sections of both kinds of servers.
@@ -112,9 +113,9 @@ func (l *loader) unixServer(name string) UnixServer {
 func (l *Login) options(*section) []option {
 	return []option{
 		row("username", "ops", "e.g. the login for all calls; without it, [rest] has the login of [inet_http_server], and the others have none", &l.Username, plain),
-		row("password", "secret", "e.g. in clear text, or {SHA} and the SHA-1 in hexadecimal digits", &l.Password, plain),
+		row("password", "secret", "e.g. in clear text, or {SHA} and the SHA-1 in hexadecimal digits", &l.Password, secret.Parse),
 		row("read_only_username", "guest", "e.g. a second login, which can read everything and change nothing", &l.ReadOnlyUsername, plain),
-		row("read_only_password", "guest", "e.g. the password of read_only_username", &l.ReadOnlyPassword, plain),
+		row("read_only_password", "guest", "e.g. the password of read_only_username", &l.ReadOnlyPassword, secret.Parse),
 	}
 }
 

@@ -93,7 +93,7 @@ func TestDefaultsOfSet(t *testing.T) {
 	}
 	var got []string
 	for _, g := range c.Groups {
-		got = append(got, fmt.Sprintf("%s %d %v", g.Name, g.Specs[0].StartSecs, g.Specs[0].Environment))
+		got = append(got, fmt.Sprintf("%s %d %v", g.Name, g.Specs[0].StartSecs, revealed(g.Specs[0].Environment)))
 	}
 	same(t, "programs", got, []string{"own 2 [{A node} {B node}]", "plain 3 [{A node} {B set} {C set}]", "shop 2 [{A node} {B node}]",
 		"special 4 [{A node} {B set} {C program}]"})

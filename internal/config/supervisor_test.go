@@ -93,10 +93,10 @@ func shown(c *Config) map[string]any {
 	}
 	servers := []any{}
 	for _, s := range c.Inet {
-		servers = append(servers, []any{s.Section, s.Host, s.Port, nil, noneIfEmpty(s.Username), noneIfEmpty(s.Password), nil, nil})
+		servers = append(servers, []any{s.Section, s.Host, s.Port, nil, noneIfEmpty(s.Username), noneIfEmpty(s.Password.Reveal()), nil, nil})
 	}
 	for _, s := range c.Unix {
-		servers = append(servers, []any{s.Section, nil, nil, s.File, noneIfEmpty(s.Username), noneIfEmpty(s.Password), s.Mode, []any{s.UID, s.GID}})
+		servers = append(servers, []any{s.Section, nil, nil, s.File, noneIfEmpty(s.Username), noneIfEmpty(s.Password.Reveal()), s.Mode, []any{s.UID, s.GID}})
 	}
 	d := c.Supervisord
 	warnings, infos := []string{}, []string{}
@@ -178,7 +178,11 @@ func noneIf(n int) any {
 }
 
 func shownEnvironment(vars []process.EnvVar) map[string]string {
-	return environment(&process.Spec{Environment: vars})
+	shown := map[string]string{}
+	for _, v := range vars {
+		shown[v.Name] = v.Value.Reveal()
+	}
+	return shown
 }
 
 // compared are configurations that Supervisor and we must understand alike.

@@ -7,6 +7,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/config/ini"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/secret"
 )
 
 // options returns the options of the section in the order in which Supervisor reads them.
@@ -53,7 +54,7 @@ func (l *loader) supervisord() Supervisord {
 	if v, ok := s.environment(s.expandTwice); ok {
 		d.Environment = v
 		for _, e := range v {
-			l.env["ENV_"+e.Name] = e.Value
+			l.env["ENV_"+e.Name] = e.Value.Reveal()
 		}
 	}
 	return d
@@ -111,7 +112,7 @@ func (s *section) variables(v ini.Value, expand func(string) (string, error)) ([
 	}
 	vars := make([]process.EnvVar, len(pairs))
 	for i, p := range pairs {
-		vars[i] = process.EnvVar{Name: p.Key, Value: p.Value}
+		vars[i] = process.EnvVar{Name: p.Key, Value: secret.String(p.Value)}
 	}
 	return vars, true
 }

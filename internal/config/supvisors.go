@@ -4,6 +4,7 @@ import (
 	"log/slog"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/secret"
 	"github.com/supvisors/supvisors/rules"
 )
 
@@ -39,10 +40,10 @@ type Supvisors struct {
 	WaitExitLimit     time.Duration // longest wait for a wait_exit program, 0 without limit
 	OwnershipLease    time.Duration // of a process under QUORUM, 2 to 60 s
 
-	Identity         bool   // the nodes know each other by certificates of the cluster's own, which are with their state
-	ServiceAddress   string // an IP address; "" for the one of the node
-	ClusterSecret    string // as written or read from ClusterSecretFile; "" derives it from the server's user and password
-	DisabilitiesFile string // absolute; "" keeps nothing; its directory may be missing
+	Identity         bool          // the nodes know each other by certificates of the cluster's own, which are with their state
+	ServiceAddress   string        // an IP address; "" for the one of the node
+	ClusterSecret    secret.String // as written or read from ClusterSecretFile; "" derives it from the server's user and password
+	DisabilitiesFile string        // absolute; "" keeps nothing; its directory may be missing
 
 	HostStats        bool
 	ProcessStats     bool

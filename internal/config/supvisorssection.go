@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/supvisors/supvisors/internal/config/ini"
+	"github.com/supvisors/supvisors/internal/secret"
 	"github.com/supvisors/supvisors/rules"
 )
 
@@ -167,18 +168,18 @@ func (s *section) identity(v *Supvisors, inet []InetServer) {
 	}
 }
 
-func parseSecret(s string) (string, error) {
+func parseSecret(s string) (secret.String, error) {
 	if s == "" {
 		return "", fmt.Errorf("the secret is empty")
 	}
-	return s, nil
+	return secret.String(s), nil
 }
 
 // maxSecret bounds the file of a secret, in bytes.
 const maxSecret = 64 << 10
 
 // readSecret returns the content of the file without the blanks around it.
-func (l *loader) readSecret(path string) (string, error) {
+func (l *loader) readSecret(path string) (secret.String, error) {
 	path, err := l.ownFile(path)
 	if err != nil {
 		return "", err

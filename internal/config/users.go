@@ -7,15 +7,17 @@ import (
 	"slices"
 	"strings"
 	"sync"
+
+	"github.com/supvisors/supvisors/internal/secret"
 )
 
 // User can log in at every listener: a section [user:name].
 type User struct {
 	Name     string
-	Password string   // as it is, {SHA} and hexadecimal digits, or a hash of bcrypt
-	Role     string   // one of Roles
-	Programs []string // patterns of the processes that the user can see; nil for all
-	Nodes    []string // nicks of the nodes that accept the login; nil for all
+	Password secret.String // as it is, {SHA} and hexadecimal digits, or a hash of bcrypt
+	Role     string        // one of Roles
+	Programs []string      // patterns of the processes that the user can see; nil for all
+	Nodes    []string      // nicks of the nodes that accept the login; nil for all
 }
 
 // AppliesTo reports whether the user can log in at the node with this nick.
@@ -61,14 +63,14 @@ func IsBcrypt(password string) bool { return bcryptHash().MatchString(password) 
 const noPassword = "there is no password: supervisorctl passwd makes the line"
 
 // parsePassword refuses a hash that is cut off or has another format, because no password could match it.
-func parsePassword(s string) (string, error) {
+func parsePassword(s string) (secret.String, error) {
 	switch {
 	case s == "":
 		return "", errors.New(noPassword)
 	case (IsBcrypt(s) || strings.HasPrefix(s, "{SHA}")) && !wholeHash().MatchString(s):
 		return "", errors.New("no password fits this hash, which is not whole: supervisorctl passwd makes the line")
 	}
-	return s, nil
+	return secret.String(s), nil
 }
 
 // someNames reads a list of names that must not be empty, because an empty one would mean all.

@@ -7,6 +7,8 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+
+	"github.com/supvisors/supvisors/internal/secret"
 )
 
 // Check is a question to a program: whether it is ready, or alive.
@@ -34,12 +36,16 @@ const (
 	notifyWord = "notify"
 )
 
-// String returns the check as it is written.
+// String returns the check as it is written, but with its credentials masked. The text goes to logs, the history and
+// notifications.
 func (c Check) String() string {
-	if c.Kind == CheckLog {
+	switch c.Kind {
+	case CheckLog:
 		return logScheme + c.Target
+	case CheckCommand:
+		return secret.RedactCommand(c.Target)
 	}
-	return c.Target
+	return secret.RedactURLs(c.Target)
 }
 
 // ParseCheck reads a value of ready_check. An empty one is no check.

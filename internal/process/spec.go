@@ -1,6 +1,7 @@
 package process
 
 import (
+	"encoding/json"
 	"errors"
 	"fmt"
 	"reflect"
@@ -8,6 +9,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"github.com/supvisors/supvisors/internal/secret"
 )
 
 // Autorestart says when an exited process is started again (Supervisor's autorestart option).
@@ -50,7 +53,19 @@ func parseWord[T ~int](words []string, s string) (T, error) {
 }
 
 // EnvVar is one environment variable. A slice of them keeps the order of the configuration.
-type EnvVar struct{ Name, Value string }
+type EnvVar struct {
+	Name  string
+	Value secret.String
+}
+
+// MarshalJSON implements [json.Marshaler]. It writes the real value, because the JSON of a Spec is handed to the next
+// binary in an upgrade and is hashed to detect changes. Never send that JSON to a client.
+func (v EnvVar) MarshalJSON() ([]byte, error) {
+	return json.Marshal(struct {
+		Name  string `json:"Name"`
+		Value string `json:"Value"`
+	}{Name: v.Name, Value: v.Value.Reveal()})
+}
 
 // Limit is one resource limit of a child, as setrlimit(2) takes it.
 type Limit struct {

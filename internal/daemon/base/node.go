@@ -49,13 +49,13 @@ func (c *Cluster) MasterURL() string {
 // ClusterSecret is what the nodes of a cluster share: cluster_secret, or else the login of their port.
 func ClusterSecret(cfg *config.Config) string {
 	if cfg.Supvisors.ClusterSecret != "" {
-		return cfg.Supvisors.ClusterSecret
+		return cfg.Supvisors.ClusterSecret.Reveal()
 	}
 	inet := cfg.Inet[0]
 	if inet.Username == "" && inet.Password == "" {
 		return ""
 	}
-	return inet.Username + ":" + inet.Password
+	return inet.Username + ":" + inet.Password.Reveal()
 }
 
 // Nick is the name of this node in its cluster.

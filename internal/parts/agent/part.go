@@ -134,7 +134,7 @@ func (p *Part) config(b *base.Base) Config {
 func environmentOf(s *process.Spec) map[string]string {
 	env := map[string]string{}
 	for _, v := range s.Environment {
-		env[v.Name] = v.Value
+		env[v.Name] = v.Value.Reveal()
 	}
 	return env
 }

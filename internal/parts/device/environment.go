@@ -11,13 +11,11 @@ import (
 	"github.com/supvisors/supvisors/internal/auth/key"
 	"github.com/supvisors/supvisors/internal/parts/host"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/secret"
 )
 
 // private are the variables that are never shown.
 var private = map[string]bool{"RESIN_SUPERVISOR_API_KEY": true, "RESIN_API_KEY": true, "BALENA_SUPERVISOR_API_KEY": true, "BALENA_API_KEY": true}
-
-// secretWords are in the names of variables whose values are told to few.
-var secretWords = []string{"PASSWORD", "PASSWD", "SECRET", "TOKEN", "CREDENTIAL"}
 
 // masked stands for a value that is not told.
 const masked = "********"
@@ -67,25 +65,15 @@ func (d *Device) shownEnvironment(s *process.Spec, secrets bool) map[string]stri
 		env[name] = value
 	}
 	for _, v := range s.Environment {
-		env[v.Name] = v.Value
+		env[v.Name] = v.Value.Reveal()
 	}
-	for name := range env {
+	for name, value := range env {
 		switch {
 		case private[name]:
 			delete(env, name)
-		case !secrets && secret(name):
+		case !secrets && (secret.IsSuspectName(name) || secret.HasURLPassword(value)):
 			env[name] = masked
 		}
 	}
 	return env
-}
-
-func secret(name string) bool {
-	name = strings.ToUpper(name)
-	for _, word := range secretWords {
-		if strings.Contains(name, word) {
-			return true
-		}
-	}
-	return strings.HasSuffix(name, "_KEY")
 }

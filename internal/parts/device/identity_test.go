@@ -13,6 +13,7 @@ import (
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/parts/host"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/secret"
 	"github.com/supvisors/supvisors/rest/device"
 )
 
@@ -204,7 +205,7 @@ func TestPrograms(t *testing.T) {
 	} {
 		s := &process.Spec{Command: tt.command, Directory: tt.dir}
 		if tt.path != "" {
-			s.Environment = []process.EnvVar{{Name: "PATH", Value: tt.path}}
+			s.Environment = []process.EnvVar{{Name: "PATH", Value: secret.String(tt.path)}}
 		}
 		want(t, tt.command, host.Program(s), tt.want)
 	}

@@ -191,7 +191,7 @@ func (r *releases) run(ctx context.Context, section config.Release, option, line
 	}
 	env := []string{"SUPERVISOR_RELEASE=" + strconv.Itoa(v.Number)}
 	for _, e := range r.base.Supervisor.Loaded().Supervisord.Environment {
-		env = append(env, e.Name+"="+e.Value)
+		env = append(env, e.Name+"="+e.Value.Reveal())
 	}
 	err := r.base.Children.RunOnce(ctx, child.Once{Section: "release:" + section.Name, Option: option, Line: line, Env: env, User: section.User,
 		Dir: filepath.Join(section.Path, folderOf(v.Number)), Limit: time.Duration(section.PrepareTimeout) * time.Second})

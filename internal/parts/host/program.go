@@ -8,13 +8,14 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/secret"
 )
 
 // Program returns the absolute path of the program of a process, or its first word when there is none of that name.
 func Program(s *process.Spec) string {
 	words, err := process.SplitCommand(s.Command)
 	if err != nil || len(words) == 0 {
-		return s.Command
+		return secret.RedactCommand(s.Command)
 	}
 	if strings.Contains(words[0], "/") {
 		if filepath.IsAbs(words[0]) || s.Directory == "" {
@@ -25,7 +26,7 @@ func Program(s *process.Spec) string {
 	path := SearchPath()
 	for _, v := range s.Environment {
 		if v.Name == "PATH" {
-			path = v.Value
+			path = v.Value.Reveal()
 		}
 	}
 	for dir := range strings.SplitSeq(path, ":") {

@@ -2,19 +2,11 @@ package advice
 
 import (
 	"path/filepath"
-	"regexp"
 	"strings"
-	"sync"
 
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/config/ini"
-)
-
-var (
-	secretName = sync.OnceValue(func() *regexp.Regexp {
-		return regexp.MustCompile(`(?i)(PASSWORD|PASSWD|PASSPHRASE|SECRET|TOKEN|(^|_)(PASS|PW)|(API|ACCESS|SECRET|PRIVATE)_?KEY)$`)
-	})
-	urlPassword = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`://[^/\s:]*:[^/\s]+@`) })
+	"github.com/supvisors/supvisors/internal/secret"
 )
 
 // Passwords warns of variables in the files of a set that look like passwords. Every node keeps these files. It never quotes a value.
@@ -26,7 +18,7 @@ func Passwords(doc *ini.Document, set config.Set) (all []config.Problem) {
 		}
 		pairs, _ := ini.Pairs(v.Text) // the load has reported the error
 		for _, p := range pairs {
-			if p.Value != "" && !strings.Contains(p.Value, "%(ENV_") && (secretName().MatchString(p.Key) || urlPassword().MatchString(p.Value)) {
+			if p.Value != "" && !strings.Contains(p.Value, "%(ENV_") && (secret.IsPasswordName(p.Key) || secret.HasURLPassword(p.Value)) {
 				all = append(all, config.Problem{Pos: v.Pos, Section: section, Key: "environment",
 					Text: p.Key + " looks like a password, and every node keeps the whole set: put it into a file on the node, and name the file in secret_env"})
 			}

@@ -11,6 +11,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/secret"
 )
 
 // elfFile is the beginning of a program of 64 bits that asks for a loader.
@@ -67,7 +68,7 @@ func TestTroubleInTheChild(t *testing.T) {
 		{"#!/bin/sh\n", func(s *process.Spec) { s.Command += " a " + strings.Repeat("y", maxString) },
 			"couldn't exec @FILE: E2BIG; argument 2 ('yyyyyyyyyyyyyyyyyyy…) has 131072 bytes, and Linux takes 131071"},
 		{"#!/bin/sh\n", func(s *process.Spec) {
-			s.Environment = []process.EnvVar{{Name: "BIG", Value: strings.Repeat("y", maxString)}}
+			s.Environment = []process.EnvVar{{Name: "BIG", Value: secret.String(strings.Repeat("y", maxString))}}
 		}, "couldn't exec @FILE: E2BIG; the environment variable BIG has 131076 bytes, and Linux takes 131071"},
 		{"x", func(s *process.Spec) { s.UID = int(nobody) }, "couldn't setuid to 4294967295: " + refusal},
 	} {

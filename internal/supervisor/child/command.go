@@ -17,6 +17,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/config/ini"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/secret"
 	"github.com/supvisors/supvisors/internal/supervisor/sandbox"
 )
 
@@ -42,7 +43,7 @@ func (a *Actor) commandOf(ctx context.Context, spec *process.Spec, run *sandbox.
 func (a *Actor) build(spec *process.Spec, line string) (Command, error) {
 	args, err := process.SplitCommand(line)
 	if err != nil {
-		return Command{}, &CommandError{ErrBadCommand, fmt.Sprintf("can't parse command %s: %v", ini.Repr(line), err)}
+		return Command{}, &CommandError{ErrBadCommand, fmt.Sprintf("can't parse command %s: %v", ini.Repr(secret.RedactCommand(line)), err)}
 	}
 	if len(args) == 0 {
 		return Command{}, &CommandError{ErrBadCommand, "command is empty"}
@@ -66,7 +67,7 @@ func searchPath(env []string, own []process.EnvVar) []string {
 	}
 	for _, v := range own {
 		if v.Name == "PATH" {
-			path = v.Value
+			path = v.Value.Reveal()
 		}
 	}
 	return strings.Split(path, ":")
@@ -121,7 +122,7 @@ func environment(base []string, spec *process.Spec, files, more []string) []stri
 		set(v)
 	}
 	for _, v := range spec.Environment {
-		set(v.Name + "=" + v.Value)
+		set(v.Name + "=" + v.Value.Reveal())
 	}
 	for _, v := range more {
 		set(v)

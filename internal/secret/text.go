@@ -1,0 +1,130 @@
+package secret
+
+import (
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+)
+
+var (
+	// urlRest matches a URL from the end of its scheme to the next white space.
+	urlRest = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`://\S+`) })
+	// plainAuthority matches the beginning of a URL that has a host and perhaps a port, but no login.
+	plainAuthority = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`^(\[[^\]@]*\]|[^:@/?#]*)(:[0-9]+)?(/|$)`)
+	})
+	// webPath matches a web address. The first group is the part before the path.
+	webPath = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`(?i)(https?://[^/\s'"]+/)[^\s'"]+`) })
+	// authHeader matches an HTTP header with a credential. The first group is the part before the value.
+	authHeader = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`(?i)((?:authorization|cookie|-token|-key): *)[^'"\n]+`)
+	})
+	// shellWord matches one word of a command line. A quote that is never closed counts as an ordinary character.
+	shellWord = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`(?:"[^"]*"|'[^']*'|\\.|\S)+`) })
+)
+
+// passwordFlags maps common programs to the short flag by which they take a password.
+var passwordFlags = map[string]string{
+	"mariadb": "-p", "mariadb-admin": "-p", "mongosh": "-p", "mysql": "-p", "mysqladmin": "-p", "mysqldump": "-p",
+	"redis-cli": "-a", "sshpass": "-p", "valkey-cli": "-a",
+}
+
+// RedactURLs masks the login, the query and the fragment of each URL in text. It keeps the path, so it suits
+// addresses such as that of a health check. The URLs need not be valid.
+func RedactURLs(text string) string {
+	if !strings.Contains(text, "://") {
+		return text
+	}
+	return urlRest().ReplaceAllStringFunc(text, func(word string) string {
+		address := strings.TrimRight(word, `'",;:)`)
+		return redactAddress(address) + word[len(address):]
+	})
+}
+
+// redactAddress redacts a word that begins with "://". The word may be a list of URLs.
+func redactAddress(word string) string {
+	var query, maskedQuery string
+	if i := strings.IndexAny(word, "?#"); i >= 0 {
+		word, query, maskedQuery = word[:i], word[i:], word[i:i+1]+Mask
+	}
+	parts := strings.Split(word, "://")
+	for i, part := range parts {
+		switch at := strings.LastIndexByte(part, '@'); {
+		case plainAuthority().MatchString(part):
+		case at >= 0:
+			parts[i] = Mask + part[at:]
+		case strings.Contains(query, "@"): // The "?" or "#" is a character of the password.
+			parts[i], maskedQuery = Mask, ""
+		}
+	}
+	return strings.Join(parts, "://") + maskedQuery
+}
+
+// RedactCommand masks the secrets that can be recognized in a command line: the parts of URLs that [RedactURLs]
+// masks, the path of each web address because it may be a webhook, HTTP headers with credentials, and the values of
+// flags and variables that are named like passwords. It cannot recognize a password that is an ordinary argument.
+func RedactCommand(line string) string {
+	var redactor argRedactor
+	return shellWord().ReplaceAllStringFunc(line, redactor.redact)
+}
+
+// RedactArgs is [RedactCommand] for a command that is already split into words. It returns a new slice.
+func RedactArgs(args []string) []string {
+	var redactor argRedactor
+	redacted := slices.Clone(args)
+	for i, arg := range args {
+		redacted[i] = redactor.redact(arg)
+	}
+	return redacted
+}
+
+// argRedactor redacts the words of one command, in their order.
+type argRedactor struct {
+	previous     string // the word before the current one
+	passwordFlag string // the entry of passwordFlags for the program that was named last
+}
+
+func (r *argRedactor) redact(word string) string {
+	previous := r.previous
+	r.previous = word
+	if flag, ok := passwordFlags[path.Base(word)]; ok {
+		r.passwordFlag = flag
+	}
+	name, value, isAssignment := strings.Cut(word, "=")
+	switch {
+	case r.takesPassword(previous) && !strings.HasPrefix(word, "--"), isLogin(previous, word):
+		return Mask
+	case isAssignment && !strings.ContainsAny(name, " /") && (IsPasswordName(name) || isLogin(name, value)):
+		return name + "=" + Mask
+	case r.passwordFlag != "" && len(word) > len(r.passwordFlag) && strings.HasPrefix(word, r.passwordFlag):
+		return r.passwordFlag + Mask
+	}
+	word = authHeader().ReplaceAllString(word, "${1}"+Mask)
+	if strings.ContainsAny(word, " \t\n") {
+		word = redactScript(word)
+	}
+	return webPath().ReplaceAllString(RedactURLs(word), "${1}"+Mask)
+}
+
+// takesPassword reports whether word is a flag whose value is a password in the next word.
+func (r *argRedactor) takesPassword(word string) bool {
+	return strings.HasPrefix(word, "-") && !strings.Contains(word, "=") && (word == r.passwordFlag || IsPasswordName(word))
+}
+
+// isLogin reports whether a flag and its value have the form of curl's -u user:password.
+func isLogin(flag, value string) bool {
+	return (flag == "-u" || flag == "--user") && strings.Contains(value, ":") && !strings.Contains(value, "://")
+}
+
+// redactScript redacts a word with white space in it, such as the script of sh -c, as a command of its own.
+func redactScript(word string) string {
+	if quote := word[:1]; (quote == `"` || quote == "'") && strings.HasSuffix(word[1:], quote) {
+		return quote + RedactCommand(word[1:len(word)-1]) + quote
+	}
+	if shellWord().FindString(word) == word { // The white space is quoted or escaped within the word.
+		return word
+	}
+	return RedactCommand(word)
+}

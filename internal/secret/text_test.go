@@ -1,0 +1,105 @@
+package secret
+
+import (
+	"slices"
+	"strings"
+	"testing"
+)
+
+func TestRedactURLs(t *testing.T) {
+	tests := []struct{ text, want string }{
+		{text: "no address: a@b?c", want: "no address: a@b?c"},
+		{text: "http://host:80/users/@me", want: "http://host:80/users/@me"},
+		{text: "unix:///run/app@1.sock", want: "unix:///run/app@1.sock"},
+		{text: "http://[::1]:80/health", want: "http://[::1]:80/health"},
+		{text: "http://mon:pw@host/health: refused", want: "http://***@host/health: refused"},
+		{text: "https://token@host", want: "https://***@host"},
+		{text: "redis://:pw@host/0", want: "redis://***@host/0"},
+		{text: "http://mon:p@s/s@host/", want: "http://***@host/"},
+		{text: "http://mon:p#w@host/", want: "http://***"},
+		{text: "'http://host/x?mail=a@b&token=pw'", want: "'http://host/x?***'"},
+		{text: "http://host/?next=http://other&token=pw", want: "http://host/?***"},
+		{text: "amqp://a/b,amqp://u:pw@c", want: "amqp://a/b,amqp://***@c"},
+	}
+	for _, test := range tests {
+		t.Run(test.text, func(t *testing.T) {
+			if got := RedactURLs(test.text); got != test.want {
+				t.Errorf("got %q, want %q", got, test.want)
+			}
+		})
+	}
+}
+
+func TestRedactCommand(t *testing.T) {
+	tests := []struct{ line, want string }{
+		{line: "app  -p 80 -a 'x y' --password-file /run/pw", want: "app  -p 80 -a 'x y' --password-file /run/pw"},
+		{line: "app --no-password --port 80", want: "app --no-password --port 80"},
+		{line: "curl https://chat.example/services/T1/pw", want: "curl https://chat.example/***"},
+		{line: "worker --broker=redis://:pw@host/0", want: "worker --broker=redis://***@host/0"},
+		{line: "curl -u mon:pw http://host/", want: "curl -u *** http://host/"},
+		{line: `curl -H "Authorization: Bearer pw" host`, want: `curl -H "Authorization: ***" host`},
+		{line: `app --db-password "p w" --api-key=pw -v`, want: "app --db-password *** --api-key=*** -v"},
+		{line: "env PGPASSWORD=pw psql", want: "env PGPASSWORD=*** psql"},
+		{line: "/usr/bin/redis-cli -a pw ping", want: "/usr/bin/redis-cli -a *** ping"},
+		{line: "mysqladmin ping -ppw", want: "mysqladmin ping -p***"},
+		{line: `sh -c 'app --token "p w" && true'`, want: "sh -c 'app --token *** && true'"},
+		{line: "app 'open http://u:pw@host", want: "app 'open http://***@host"},
+	}
+	for _, test := range tests {
+		t.Run(test.line, func(t *testing.T) {
+			if got := RedactCommand(test.line); got != test.want {
+				t.Errorf("got %q, want %q", got, test.want)
+			}
+		})
+	}
+}
+
+func TestRedactArgs(t *testing.T) {
+	got := RedactArgs([]string{"sh", "-c", "app --token pw", "--password", "p w", ""})
+	if want := []string{"sh", "-c", "app --token ***", "--password", "***", ""}; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func FuzzRedactCommand(f *testing.F) {
+	f.Add(`sh -c 'curl -u a:b "http://c:d@e/f?g"' \ x"`)
+	f.Fuzz(func(t *testing.T, line string) {
+		RedactArgs([]string{line})
+		if got := RedactCommand(line); got != line && !strings.Contains(got, Mask) {
+			t.Errorf("got %q, want %q or a text with %s", got, line, Mask)
+		}
+	})
+}
+
+func TestNames(t *testing.T) {
+	tests := []struct {
+		name              string
+		password, suspect bool
+	}{
+		{name: "DB_PASSWORD", password: true, suspect: true},
+		{name: "db_pw", password: true, suspect: true},
+		{name: "PASSWORD_FILE", suspect: true},
+		{name: "STRIPE_KEY", suspect: true},
+		{name: "COMPASS"},
+	}
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			if got := IsPasswordName(test.name); got != test.password {
+				t.Errorf("IsPasswordName: got %t, want %t", got, test.password)
+			}
+			if got := IsSuspectName(test.name); got != test.suspect {
+				t.Errorf("IsSuspectName: got %t, want %t", got, test.suspect)
+			}
+		})
+	}
+}
+
+func TestHider(t *testing.T) {
+	hider := NewHider([]String{"", "abc\n", "abcdef", "{\n  long line\n}"})
+	if got, want := hider.Hide("abc abcdef long line }"), "*** *** *** }"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+	if got, want := NewHider(nil).Hide("abc"), "abc"; got != want {
+		t.Errorf("without secrets: got %q, want %q", got, want)
+	}
+}
