@@ -69,7 +69,7 @@ func answersJSON(method string, args []any) bool {
 	if method == "ops.on" {
 		method, _ = args[1].(string)
 	}
-	return strings.HasPrefix(method, "ops.") && !slices.Contains([]string{"ops.updateGroup", "ops.upgrade", "ops.plan_set", "ops.apply"}, method)
+	return strings.HasPrefix(method, "ops.") && !slices.Contains([]string{"ops.locate", "ops.updateGroup", "ops.upgrade", "ops.plan_set", "ops.apply"}, method)
 }
 
 // ask makes one attempt to call a method.

@@ -43,6 +43,11 @@ func stopProcess(ctx context.Context, c *control, in *invocation) error {
 
 func startArgs(ctx context.Context, c *control, in *invocation) error {
 	name := in.names[0]
+	c.confirmLocations(ctx, in.names[:1])
+	if r := c.routeOf(startAction, name); r.refusal != "" {
+		c.reportRefusal(startAction, r)
+		return nil
+	}
 	return c.request(ctx, name, name+" started: ", "supvisors.start_args", name, strings.Join(in.names[1:], " "))
 }
 

@@ -53,6 +53,8 @@ type command struct {
 	most       int      // how many there may be, if more than least; or many
 	wants      string   // the arguments in words, for the error when they are too few or too many
 
+	// locates is set if the command must know where the managed processes run.
+	locates bool
 	// takesModifier allows -f or -BYTES before the arguments, as Supervisor's tail does.
 	takesModifier bool
 	// refusesSurplus is set if Supervisor or Supvisors refuses surplus words itself. Its text and status are kept.

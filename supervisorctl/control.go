@@ -45,6 +45,8 @@ type control struct {
 	assistant   bool        // a tool of mcp runs the command
 	failed      bool        // an error was told; an exit status may also tell of a finding
 	unreached   bool        // the daemon did not answer the check
+	isOneOfMany bool        // the command also runs on other nodes than node
+	locations   locations   // of the managed processes when the command began; nil unless its row has locates
 
 	known     []record // processes for completion, asked once between two commands
 	supvisors *bool    // whether the server has the supvisors namespace; nil when not asked yet
@@ -161,6 +163,7 @@ func (c *control) run(ctx context.Context, cmd *command, args []string) error {
 func (c *control) dispatch(ctx context.Context, in *invocation) error {
 	cmd := in.command
 	c.data = in.text("output") == "json"
+	c.locations = nil
 	if mistake := in.findMistake(); mistake != nil {
 		return c.reportMistake(ctx, cmd, mistake)
 	}
@@ -173,7 +176,7 @@ func (c *control) dispatch(ctx context.Context, in *invocation) error {
 	case in.text("nodes") == "", cmd.family == ours: // the daemon asks the nodes
 		return c.execute(ctx, *in)
 	case cmd.name == "tail" && in.modifier == "-f":
-		return c.tailNodes(ctx, in)
+		return c.followOnNodes(ctx, in.text("nodes"), in.names[0], tailChannel(in), "node-prefix")
 	}
 	return c.onNodes(ctx, in)
 }
@@ -185,6 +188,12 @@ func (c *control) execute(ctx context.Context, in invocation) error {
 	}
 	if in.strategies != nil {
 		in.strategy = slices.Index(in.strategies, in.names[0])
+	}
+	if in.locates && c.node == "" {
+		var err error
+		if c.locations, err = c.locate(ctx); err != nil {
+			return err
+		}
 	}
 	if in.patterns > 0 && len(in.names) >= in.patterns {
 		names, err := c.expand(ctx, in.family, in.names[in.patterns-1:])

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"strings"
 	"sync"
 
 	"github.com/supvisors/supvisors/internal/process"
@@ -29,6 +30,10 @@ func foreground(ctx context.Context, c *control, in *invocation) error {
 	name, err := c.only(ctx, in.names[0])
 	if err != nil || name == "" {
 		return err
+	}
+	if l, _ := c.locations.find(name); l.isRemote() {
+		c.fail(exitGeneric, "ERROR: process runs on %s; run fg there", strings.Join(l.Running, ", "))
+		return nil
 	}
 	running, err := c.isRunning(ctx, name)
 	fault, ok := asFault(err)

@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"slices"
 	"strings"
 
 	"github.com/supvisors/supvisors/internal/config/ini"
@@ -71,6 +72,15 @@ func tail(ctx context.Context, c *control, in *invocation) error {
 	name, err := c.only(ctx, in.names[0])
 	if err != nil || name == "" {
 		return err
+	}
+	l, _ := c.locations.find(name)
+	if nodes := l.logNodes(); c.node == "" && len(nodes) > 0 && !slices.Contains(nodes, l.Server) {
+		c.notef("the log of %s is on %s", name, nodes[0])
+		if in.modifier == "-f" {
+			return c.followOnNodes(ctx, nodes[0], name, channel, "no-prefix")
+		}
+		c.node = nodes[0]
+		defer func() { c.node = "" }()
 	}
 	method := "supervisor.readProcessStdoutLog"
 	if channel == "stderr" {

@@ -12,6 +12,7 @@ import (
 	"net/http"
 	"net/url"
 	"regexp"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -24,20 +25,58 @@ type logLine struct {
 	Time, Node, Name, Text string
 }
 
-// tailNodes is tail -f of other nodes.
-func (c *control) tailNodes(ctx context.Context, in *invocation) error {
-	words := []string{"-f", "-n", "10", "--nodes", in.text("nodes"), "--" + tailChannel(in), "--", in.names[0]}
-	logs, err := c.commands.find("logs").parse(words)
+// followOnNodes is tail -f of other nodes. prefix is the flag of logs that says what precedes each line.
+func (c *control) followOnNodes(ctx context.Context, nodes, name, channel, prefix string) error {
+	logs, err := c.commands.find("logs").parse([]string{"-f", "-n", "10", "--nodes", nodes, "--" + channel, "--", name})
 	if err != nil {
-		c.refuse(exitInvalidArgs, "tail: %s", err)
-		return nil
+		return err
 	}
-	logs.given["node-prefix"] = true
+	logs.given[prefix] = true
 	c.printf("%s", followBanner)
 	return mergeLogs(ctx, c, logs)
 }
 
+// nodesWithLogs returns the nodes that have the current output of the processes that words select. It returns nil if
+// that is only the server.
+func (c *control) nodesWithLogs(ctx context.Context, words []string) ([]string, error) {
+	elsewhere := c.locations.names(func(l location) bool { return len(l.logNodes()) > 0 })
+	if len(words) == 0 || len(elsewhere) == 0 {
+		return nil, nil
+	}
+	infos, err := c.allProcesses(ctx)
+	if err != nil {
+		return nil, err
+	}
+	known := slices.Clone(elsewhere)
+	for _, info := range infos {
+		known = append(known, info.namespec())
+	}
+	server := c.locations[elsewhere[0]].Server
+	var nodes []string
+	for _, name := range choose(known, words) {
+		if there := c.locations[name].logNodes(); len(there) > 0 {
+			nodes = append(nodes, there...)
+		} else {
+			nodes = append(nodes, server)
+		}
+	}
+	nodes = slices.Compact(slices.Sorted(slices.Values(nodes)))
+	if slices.Equal(nodes, []string{server}) {
+		return nil, nil
+	}
+	return nodes, nil
+}
+
 func mergeLogs(ctx context.Context, c *control, in *invocation) error {
+	if in.text("nodes") == "" {
+		nodes, err := c.nodesWithLogs(ctx, in.names)
+		if err != nil {
+			return err
+		}
+		if len(nodes) > 0 {
+			in.set(&nodesFlag, strings.Join(nodes, ","))
+		}
+	}
 	members, ok, err := c.toThose(ctx, in.members)
 	if !ok {
 		return err

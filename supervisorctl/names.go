@@ -29,6 +29,11 @@ func (c *control) expand(ctx context.Context, of family, words []string) (names 
 		for _, info := range infos {
 			names = append(names, info.namespec())
 		}
+		for _, name := range c.locations.names(location.isRemote) { // this node may not have them in its configuration
+			if c.node == "" && !slices.Contains(names, name) {
+				names = append(names, name)
+			}
+		}
 	}
 	return choose(names, words), err
 }

@@ -25,12 +25,18 @@ func (c *control) onNodes(ctx context.Context, in *invocation) error {
 	if c.exit != exitSuccess && in.name == "status" {
 		c.exit = exitStatusUnknown
 	}
+	if in.locates && len(there) > 0 { // once for all nodes, before any of them stops a process
+		if c.locations, err = c.locate(ctx); err != nil {
+			return err
+		}
+	}
 	controls, errs := make([]*control, len(there)), make([]error, len(there))
 	outputs, complaints := make([]bytes.Buffer, len(there)), make([]bytes.Buffer, len(there))
 	var all sync.WaitGroup
 	for i, name := range there {
 		one := *c
 		one.node, one.out, one.errOut, one.exit, one.known, one.supvisors = name, &outputs[i], &complaints[i], exitSuccess, nil, nil
+		one.isOneOfMany = len(there) > 1
 		controls[i] = &one
 		all.Go(func() { errs[i] = one.execute(ctx, *in) })
 	}

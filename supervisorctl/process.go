@@ -19,42 +19,59 @@ type action struct {
 	failureText     bool           // FAILED is told in the server's words
 	harmless        int            // fault that leaves the exit status alone
 	noGroupStatus   int            // exit status when a group is unknown
+	starts          bool           // it could make a second copy of a managed process
+	follows         bool           // it goes to the node on which a managed process runs
+	precedesStart   bool           // it is the stop of a restart, whose start reports what is refused
 }
 
 var (
 	startAction = action{one: "supervisor.startProcess", group: "supervisor.startProcessGroup", all: "supervisor.startAllProcesses",
-		done: "started", harmless: rpc.AlreadyStarted, noGroupStatus: exitInvalidArgs,
+		done: "started", starts: true, harmless: rpc.AlreadyStarted, noGroupStatus: exitInvalidArgs,
 		faults: map[int]string{rpc.BadName: "no such process", rpc.NoFile: "no such file", rpc.NotExecutable: "file is not executable",
 			rpc.AlreadyStarted: "already started", rpc.SpawnError: "spawn error", rpc.AbnormalTermination: "abnormal termination"}}
 	stopAction = action{one: "supervisor.stopProcess", group: "supervisor.stopProcessGroup", all: "supervisor.stopAllProcesses",
-		done: "stopped", harmless: rpc.NotRunning, noGroupStatus: exitGeneric, failureText: true, faults: signalFaults}
+		done: "stopped", follows: true, harmless: rpc.NotRunning, noGroupStatus: exitGeneric, failureText: true, faults: signalFaults}
 	signalAction = action{one: "supervisor.signalProcess", group: "supervisor.signalProcessGroup", all: "supervisor.signalAllProcesses",
-		done: "signalled", noGroupStatus: exitGeneric, failureText: true, faults: signalFaults}
+		done: "signalled", follows: true, noGroupStatus: exitGeneric, failureText: true, faults: signalFaults}
 	clearAction = action{one: "supervisor.clearProcessLogs", all: "supervisor.clearAllProcessLogs",
-		done: "cleared", faults: map[int]string{rpc.BadName: "no such process", rpc.Failed: "failed"}}
+		done: "cleared", follows: true, faults: map[int]string{rpc.BadName: "no such process", rpc.Failed: "failed"}}
 
 	signalFaults = map[int]string{rpc.BadName: "no such process", rpc.BadSignal: "bad signal name", rpc.NotRunning: "not running"}
 )
 
 func start(ctx context.Context, c *control, in *invocation) error {
+	c.confirmLocations(ctx, in.names)
 	return c.act(ctx, startAction, in.names)
 }
 
 func stop(ctx context.Context, c *control, in *invocation) error {
+	c.confirmLocations(ctx, in.names)
 	return c.act(ctx, stopAction, in.names)
 }
 
 func restart(ctx context.Context, c *control, in *invocation) error {
+	c.confirmLocations(ctx, in.names)
 	if in.is("rolling") {
 		return c.restartRolling(ctx, in.names)
 	}
-	if err := c.act(ctx, stopAction, in.names); err != nil {
+	stopping, starting := restartActions()
+	if err := c.act(ctx, stopping, in.names); err != nil {
 		return err
 	}
-	return c.act(ctx, startAction, in.names)
+	c.noteMoves(ctx)
+	return c.act(ctx, starting, in.names)
+}
+
+// restartActions returns the two halves of a restart. The start goes to the node on which the process was stopped.
+func restartActions() (stopping, starting action) {
+	stopping, starting = stopAction, startAction
+	stopping.precedesStart = true
+	starting.follows = true
+	return stopping, starting
 }
 
 func signalProcesses(ctx context.Context, c *control, in *invocation) error {
+	c.confirmLocations(ctx, in.names[1:])
 	a := signalAction
 	a.args = []any{in.names[0]}
 	return c.act(ctx, a, in.names[1:])
@@ -67,12 +84,12 @@ func clearLogs(ctx context.Context, c *control, in *invocation) error {
 // act carries out an action on each name and tells every result.
 func (c *control) act(ctx context.Context, a action, names []string) error {
 	if slices.Contains(names, "all") {
-		return c.actOnMany(ctx, a, a.all, a.args...)
+		return c.actOnSelection(ctx, a, "all")
 	}
 	for _, name := range names {
 		var err error
-		if spec := process.ParseNamespec(name); spec.WholeGroup() && a.group != "" {
-			err = c.actOnGroup(ctx, a, spec.Group)
+		if process.ParseNamespec(name).WholeGroup() && a.group != "" {
+			err = c.actOnSelection(ctx, a, name)
 		} else {
 			err = c.actOnOne(ctx, a, name)
 		}
@@ -81,6 +98,20 @@ func (c *control) act(ctx context.Context, a action, names []string) error {
 		}
 	}
 	return nil
+}
+
+// actOnSelection carries out an action on all or on group:*.
+func (c *control) actOnSelection(ctx context.Context, a action, word string) error {
+	routes, err := c.planRoutes(ctx, a, word)
+	switch {
+	case err != nil:
+		return err
+	case routes != nil:
+		return c.actOnRoutes(ctx, a, routes)
+	case word == "all":
+		return c.actOnMany(ctx, a, a.all, a.args...)
+	}
+	return c.actOnGroup(ctx, a, process.ParseNamespec(word).Group)
 }
 
 func (c *control) actOnMany(ctx context.Context, a action, method string, args ...any) error {
@@ -106,11 +137,14 @@ func (c *control) actOnGroup(ctx context.Context, a action, group string) error 
 }
 
 func (c *control) actOnOne(ctx context.Context, a action, name string) error {
-	err := c.call(ctx, a.one, nil, append([]any{name}, a.args...)...)
-	result := rpc.Fault{Code: rpc.Success}
-	if fault, ok := asFault(err); ok {
-		result = *fault
-	} else if err != nil {
+	r := c.routeOf(a, name)
+	if r.refusal != "" {
+		c.reportRefusal(a, r)
+		return nil
+	}
+	c.announce(a, r)
+	result, err := c.callRoute(ctx, a, r)
+	if err != nil {
 		return err
 	}
 	if result.Code == rpc.BadName {
@@ -135,6 +169,8 @@ func (c *control) printResult(a action, name string, code int, text string) erro
 		c.printf("%s", text)
 	case code == rpc.Failed:
 		c.printf("%s: ERROR (%s)", name, strings.TrimPrefix(text, "FAILED: "))
+	case code == codeUnreachable:
+		c.printf("%s: ERROR (%s)", name, visible(text))
 	case code == rpc.Disabled:
 		c.printf("%s: ERROR disabled", name)
 	case code == rpc.Forbidden:

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -35,6 +36,10 @@ func (c *control) restartRolling(ctx context.Context, names []string) error {
 			}
 		}
 		for _, one := range list {
+			if l, isManaged := c.locations.find(one); isManaged && name == "all" && c.node == "" &&
+				!slices.Contains(l.Running, l.Server) {
+				continue // all never reaches other nodes
+			}
 			if done, err := c.restartOne(ctx, one, many); err != nil || !done {
 				return err
 			}
@@ -43,8 +48,29 @@ func (c *control) restartRolling(ctx context.Context, names []string) error {
 	return nil
 }
 
-// members returns the names of all processes, or of those of a group, in the order of their start. It tells when there is no such group.
-func (c *control) members(ctx context.Context, name string) (list []string, err error) {
+// members returns the names of all processes of the node, or those of a group wherever they run, in the order of their
+// start. It tells when there is no such group.
+func (c *control) members(ctx context.Context, word string) ([]string, error) {
+	list, err := c.localMembers(ctx, word)
+	if err != nil || word == "all" {
+		return list, err
+	}
+	for _, name := range c.locations.names(location.isRemote) {
+		if c.node == "" && selects(word, name) && !slices.Contains(list, name) {
+			list = append(list, name)
+		}
+	}
+	if len(list) == 0 {
+		c.fail(exitGeneric, "%s: ERROR (no such group)", process.ParseNamespec(word).Group)
+	}
+	slices.SortStableFunc(list, func(a, b string) int {
+		return cmp.Compare(c.locations[a].StartSequence, c.locations[b].StartSequence)
+	})
+	return list, nil
+}
+
+// localMembers returns the names of the node's processes that all or group:* selects, in the order of their priority.
+func (c *control) localMembers(ctx context.Context, word string) (list []string, err error) {
 	infos, err := c.allProcesses(ctx)
 	if err != nil {
 		return nil, err
@@ -53,14 +79,10 @@ func (c *control) members(ctx context.Context, name string) (list []string, err 
 	if err != nil {
 		return nil, err
 	}
-	group := process.ParseNamespec(name).Group
 	for _, info := range infos {
-		if name == "all" || info.text("group") == group {
+		if selects(word, info.namespec()) {
 			list = append(list, info.namespec())
 		}
-	}
-	if len(list) == 0 && name != "all" {
-		c.fail(exitGeneric, "%s: ERROR (no such group)", group)
 	}
 	priority := map[string][]int{}
 	for _, info := range configured {
@@ -72,7 +94,18 @@ func (c *control) members(ctx context.Context, name string) (list []string, err 
 
 // restartOne restarts a process if it runs, which one in BACKOFF does not: it would end the roll for those that do. It returns false when it has failed, after telling that.
 func (c *control) restartOne(ctx context.Context, name string, quiet bool) (done bool, err error) {
-	info, err := c.record(ctx, "supervisor.getProcessInfo", name)
+	if _, isManaged := c.locations.find(name); isManaged { // the process may have moved since the roll began
+		if c.locations, err = c.locate(ctx); err != nil {
+			return false, err
+		}
+		c.confirmLocations(ctx, []string{name})
+	}
+	r := c.routeOf(stopAction, name)
+	if r.refusal != "" {
+		c.reportRefusal(stopAction, r)
+		return false, nil
+	}
+	info, err := c.on(r.node).record(ctx, "supervisor.getProcessInfo", name)
 	if state := process.State(info.number("state")); err == nil && (!state.IsRunning() || state == process.Backoff) {
 		if quiet {
 			return true, nil
@@ -80,7 +113,8 @@ func (c *control) restartOne(ctx context.Context, name string, quiet bool) (done
 		return true, c.printResult(stopAction, process.ParseNamespec(name).String(), rpc.NotRunning, "")
 	}
 	before := c.exit
-	for _, a := range []action{stopAction, startAction} {
+	stopping, starting := restartActions()
+	for _, a := range []action{stopping, starting} {
 		c.exit = exitSuccess
 		if err := c.actOnOne(ctx, a, name); err != nil || c.exit != exitSuccess {
 			return false, err

@@ -126,8 +126,21 @@ func (c *control) pidOf(ctx context.Context, name string) error {
 	c.printf("%s", info.text("pid"))
 	if info.number("pid") == 0 {
 		c.exit = exitNotRunning
+		c.noteRemote(ctx, name)
 	}
 	return nil
+}
+
+// noteRemote names the nodes of a managed process that runs elsewhere. pid does not follow the process there, because
+// a script would send its signal to an unrelated process of this host.
+func (c *control) noteRemote(ctx context.Context, name string) {
+	if c.node != "" {
+		return
+	}
+	all, _ := c.locate(ctx) // the note is only advice
+	if l, _ := all.find(name); l.isRemote() {
+		c.notef("%s runs on %s: add --nodes %s", name, strings.Join(l.Running, ", "), strings.Join(l.Running, ","))
+	}
 }
 
 func version(ctx context.Context, c *control, in *invocation) error {

@@ -200,6 +200,13 @@ func (m *liveView) do(key string, p record) {
 	case "r":
 		m.question = "Restart " + m.at + "? (y)"
 		m.act = func() tea.Msg {
+			var err error
+			if one.locations, err = one.locate(m.ctx); err != nil {
+				return done(err)
+			}
+			if r := one.routeOf(startAction, name); r.refusal != "" {
+				return topText{name + " was not restarted: " + r.refusal}
+			}
 			if err := call("supervisor.stopProcess", nil, name); err != nil && !isFault(err, rpc.NotRunning) {
 				return done(err)
 			}

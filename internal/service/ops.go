@@ -119,11 +119,12 @@ func newOperations(deps Deps) *operations {
 
 // methods returns the rows.
 func (o *operations) methods() []rpc.Method {
-	return append(slices.Concat(o.historyMethods(), o.crashMethods(), o.tokenMethods()), o.statusMethod(), o.servicesMethod(), o.logsMethod(), o.doctorMethod(), o.planMethod(), rpc.Method{Name: "ops.on", Doc: "Call a method on other nodes of the cluster.", Access: rpc.Read,
-		Params: []rpc.Param{{Name: "nodes", Kind: rpc.String, Doc: "nicks of nodes with commas between them, or all"}, {Name: "method", Kind: rpc.String, Doc: "full name of the method"},
-			{Name: "params", Kind: rpc.Array, Secret: true, Optional: true, Doc: "its parameters"}},
-		Result: rpc.Result{Kind: rpc.Array, Doc: "for each node its value, or the code and the text of what went wrong", Type: []NodeAnswer(nil)},
-		Fn:     o.on})
+	return append(slices.Concat(o.historyMethods(), o.crashMethods(), o.tokenMethods()), o.statusMethod(), o.servicesMethod(), o.logsMethod(), o.doctorMethod(), o.planMethod(),
+		o.locateMethod(), rpc.Method{Name: "ops.on", Doc: "Call a method on other nodes of the cluster.", Access: rpc.Read,
+			Params: []rpc.Param{{Name: "nodes", Kind: rpc.String, Doc: "nicks of nodes with commas between them, or all"}, {Name: "method", Kind: rpc.String, Doc: "full name of the method"},
+				{Name: "params", Kind: rpc.Array, Secret: true, Optional: true, Doc: "its parameters"}},
+			Result: rpc.Result{Kind: rpc.Array, Doc: "for each node its value, or the code and the text of what went wrong", Type: []NodeAnswer(nil)},
+			Fn:     o.on})
 }
 
 // updateMethods returns those of them that update processes by the configuration.

@@ -96,17 +96,23 @@ func stopAll(ctx context.Context, t Table, _ string) string {
 func restartAll(ctx context.Context, t Table, _ string) string {
 	ctx, done := supervisor.ForRestart(rpc.Whole(ctx))
 	defer done()
-	for _, method := range []string{"supervisor.stopAllProcesses", "supervisor.startAllProcesses"} {
-		if _, err := t.Call(ctx, method, nil); err == rpc.ErrTryAgain {
-			break
-		} else if err != nil {
-			return unexpected(err)
-		}
+	obstacles, err := findStartObstacles(ctx, t)
+	if err == nil {
+		_, err = t.Call(ctx, "supervisor.stopAllProcesses", nil)
+	}
+	if err == nil {
+		err = startAllExcept(ctx, t, obstacles)
+	}
+	if err != nil && err != rpc.ErrTryAgain {
+		return unexpected(err)
 	}
 	return "All restarted at " + ctime()
 }
 
 func start(ctx context.Context, t Table, name string) string {
+	if refusal := refuseSecondCopy(ctx, t, name); refusal != "" {
+		return refusal
+	}
 	if _, err := t.Call(ctx, "supervisor.startProcess", []any{name}); err != nil {
 		return notStarted(name, err)
 	}
@@ -122,6 +128,9 @@ func stop(ctx context.Context, t Table, name string) string {
 
 // restart starts a process that did not run, too, and one that it has stopped as restartAll does.
 func restart(ctx context.Context, t Table, name string) string {
+	if refusal := refuseSecondCopy(ctx, t, name); refusal != "" {
+		return refusal
+	}
 	ctx, done := supervisor.ForRestart(rpc.Whole(ctx))
 	defer done()
 	_, err := t.Call(ctx, "supervisor.stopProcess", []any{name})

@@ -1,0 +1,78 @@
+package pages
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/service"
+	"github.com/supvisors/supvisors/rpc"
+)
+
+// findStartObstacles returns the managed processes whose start on this node could make a second copy, each with the
+// reason.
+func findStartObstacles(ctx context.Context, t Table) (map[process.Namespec]string, error) {
+	value, err := t.Call(ctx, "ops.locate", nil)
+	if err != nil && rpc.AsFault(err).Code == rpc.UnknownMethod {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	var locations []service.ProcessLocation
+	if err := rpc.Assign(&locations, value); err != nil {
+		return nil, err
+	}
+	obstacles := map[process.Namespec]string{}
+	for _, l := range locations {
+		name := process.Namespec{Group: l.Group, Process: l.Name}
+		switch {
+		case slices.Contains(l.Running, l.Node):
+		case len(l.Running) > 0:
+			obstacles[name] = "already running on " + strings.Join(l.Running, ", ")
+		case l.Doubt != "":
+			obstacles[name] = "cannot tell where it runs: " + l.Doubt
+		}
+	}
+	return obstacles, nil
+}
+
+// refuseSecondCopy returns the message for a process that must not be started on this node, or "".
+func refuseSecondCopy(ctx context.Context, t Table, name string) string {
+	obstacles, err := findStartObstacles(ctx, t)
+	if err != nil {
+		return notStarted(name, err)
+	}
+	if reason := obstacles[process.ParseNamespec(name)]; reason != "" {
+		return fmt.Sprintf("ERROR: Process %s: %s", name, reason)
+	}
+	return ""
+}
+
+// startAllExcept starts the processes of this node that have no obstacle, and waits for them.
+func startAllExcept(ctx context.Context, t Table, obstacles map[process.Namespec]string) error {
+	if len(obstacles) == 0 {
+		_, err := t.Call(ctx, "supervisor.startAllProcesses", nil)
+		return err
+	}
+	value, err := t.Call(ctx, "supervisor.getAllProcessInfo", nil)
+	if err != nil {
+		return err
+	}
+	var infos []service.ProcessInfo
+	if err := rpc.Assign(&infos, value); err != nil {
+		return err
+	}
+	var starts sync.WaitGroup
+	for _, info := range infos {
+		if name := (process.Namespec{Group: info.Group, Process: info.Name}); obstacles[name] == "" {
+			// As with startAllProcesses, the table on the page shows which starts have failed.
+			starts.Go(func() { _, _ = t.Call(ctx, "supervisor.startProcess", []any{name.String()}) })
+		}
+	}
+	starts.Wait()
+	return nil
+}
