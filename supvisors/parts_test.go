@@ -40,6 +40,13 @@ func (t *trial) Open(b *base.Base) error {
 		return errors.New("the trial has failed")
 	}
 	b.Handle("/trial", base.Login, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprintf(w, "tried %d", t.runs) }))
+	b.Handle("/trial/routes", base.Login, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		var patterns []string
+		for _, route := range b.Routes {
+			patterns = append(patterns, route.Patterns...)
+		}
+		json.NewEncoder(w).Encode(patterns)
+	}))
 	b.AddEnvironment(func(ns process.Namespec) []string { return []string{"TRIAL=" + ns.Group} })
 	b.AddHealth(func() []health.Check { return []health.Check{{Name: "trial", OK: true}} })
 	b.AddMetrics(prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "trials", Help: "Trials."}, func() float64 { return 7 }))

@@ -123,6 +123,23 @@ func TestShutdownStrategyOfAFollower(t *testing.T) {
 	}
 }
 
+// TestDistrustedMasterCannotEndNode covers a cluster without a secret, in which any host can pose as the Master.
+func TestDistrustedMasterCannotEndNode(t *testing.T) {
+	for _, closing := range []State{ShuttingDown, Restarting} {
+		t.Run(closing.String(), func(t *testing.T) {
+			l := slave(t, "", func(*Config) {})
+			l.step(LocalDistrust{On: true})
+			m := l.modes(closing, "n2")
+			m.Term = 7
+			l.peerModes("n2", m)
+			l.wantState(Operation)
+
+			l.step(LocalDistrust{On: false})
+			l.wantState(closing)
+		})
+	}
+}
+
 // TestFencing: a lost node is isolated with auto_fence while the cluster works, the Master like any other.
 func TestFencing(t *testing.T) {
 	for _, fence := range []bool{false, true} {
