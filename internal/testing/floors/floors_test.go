@@ -23,6 +23,7 @@ type subsystem struct {
 var imports = []subsystem{
 	{"rpc", nil},
 	{"rules", nil},
+	{"internal/safepath", nil},
 	{"internal/disk", nil},
 	{"internal/secret", nil},
 	{"internal/process", nil},
@@ -43,6 +44,9 @@ var imports = []subsystem{
 	{"supvisors", below("supvisors")},
 	{"examples", []string{"rpc"}},
 }
+
+// leaf may be imported by every subsystem: all of them have to open paths safely.
+const leaf = "internal/safepath"
 
 // shared are the folders of parts that are none: several parts use them. A part never imports another one.
 var shared = []string{"internal/parts/host", "internal/parts/markup"}
@@ -95,9 +99,9 @@ func TestFloors(t *testing.T) {
 			t.Errorf("package %s has no place in the house", name)
 			continue
 		}
-		may := append(slices.Clone(imports[i].may), imports[i].folder)
+		may := append(slices.Clone(imports[i].may), imports[i].folder, leaf)
 		if imports[i].folder == "internal/parts" {
-			may = append(slices.Concat(imports[i].may, shared), strings.Join(strings.Split(name, "/")[:3], "/"))
+			may = append(slices.Concat(imports[i].may, shared), leaf, strings.Join(strings.Split(name, "/")[:3], "/"))
 		}
 		if in(name, "internal") || in(name, "supvisors") || in(name, "supervisorctl") || in(name, "rest") {
 			may = append(may, "internal/secret") // Any layer may hold a secret.

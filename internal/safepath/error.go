@@ -1,0 +1,43 @@
+package safepath
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+)
+
+// A RefusedError reports a link that was not followed because another user may have planted it.
+type RefusedError struct {
+	Link string // the path of the link
+	User string // the owner of a symbolic link
+	Hard bool   // it is a hard link
+}
+
+func (e *RefusedError) Error() string { return e.Reason() + "; " + e.Remedy() }
+
+// Is reports whether target is [fs.ErrPermission].
+func (e *RefusedError) Is(target error) bool { return target == fs.ErrPermission }
+
+// Reason says what is wrong.
+func (e *RefusedError) Reason() string {
+	if e.Hard {
+		return fmt.Sprintf("the hard link %s is refused, because users who may not open the file can write its folder",
+			e.Link)
+	}
+	return fmt.Sprintf("the symbolic link %s is refused, because it belongs to user %s, who has no such access to "+
+		"its target", e.Link, e.User)
+}
+
+// Remedy says what to do.
+func (e *RefusedError) Remedy() string {
+	if e.Hard {
+		return "remove it, or replace it by a copy if it is intended"
+	}
+	return "remove the link, or if it is intended, run chown -h root " + e.Link
+}
+
+// Refusal returns the [*RefusedError] that err wraps, or nil.
+func Refusal(err error) *RefusedError {
+	refused, _ := errors.AsType[*RefusedError](err)
+	return refused
+}
