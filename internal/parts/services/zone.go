@@ -38,7 +38,7 @@ func (z *zone) ServeDNS(w dns.ResponseWriter, query *dns.Msg) {
 	}
 	if edns != nil {
 		room = min(int(edns.UDPSize()), maxDatagram)
-		reply.SetEdns0(dns.DefaultMsgSize, false)
+		reply.SetEdns0(maxDatagram, false)
 	}
 	if w.LocalAddr().Network() == "tcp" {
 		room = dns.MaxMsgSize
@@ -47,8 +47,9 @@ func (z *zone) ServeDNS(w dns.ResponseWriter, query *dns.Msg) {
 	_ = w.WriteMsg(reply) // an error means that the client has gone
 }
 
-// maxDatagram is the most that UDP carries.
-const maxDatagram = 65507
+// maxDatagram is the largest response over UDP, in bytes. It fits every IPv6 link unfragmented, and keeps the server
+// from amplifying queries with a forged sender. A client gets a longer response over TCP.
+const maxDatagram = 1232
 
 func (z *zone) answer(reply *dns.Msg, q dns.Question) {
 	name := strings.ToLower(q.Name)

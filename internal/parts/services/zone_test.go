@@ -110,10 +110,14 @@ func TestLargeAnswers(t *testing.T) {
 	if !small.Truncated || len(small.Answer) < 25 || values(small.Answer) == values(again.Answer) {
 		t.Errorf("512 bytes:\n%s\n%s", small, again)
 	}
-	for network, q := range map[string]*dns.Msg{"udp": query().SetEdns0(4096, false), "tcp": query()} {
-		if reply := exchange(t, network, address, q); reply.Truncated || len(reply.Answer) != 200 {
-			t.Errorf("%s: %d records, truncated %v", network, len(reply.Answer), reply.Truncated)
-		}
+	large := exchange(t, "udp", address, query().SetEdns0(4096, false))
+	large.Compress = true // as it was sent
+	if !large.Truncated || large.Len() > 1232 || len(large.Answer) <= len(small.Answer) {
+		t.Errorf("udp: got %d records in %d bytes, truncated %v; want more than %d in at most 1232 bytes, truncated",
+			len(large.Answer), large.Len(), large.Truncated, len(small.Answer))
+	}
+	if all := exchange(t, "tcp", address, query()); all.Truncated || len(all.Answer) != 200 {
+		t.Errorf("tcp: got %d records, truncated %v; want all 200", len(all.Answer), all.Truncated)
 	}
 }
 
