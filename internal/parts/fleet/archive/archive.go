@@ -18,6 +18,10 @@ import (
 // MaxEntries bounds the files, folders and links of an archive.
 const MaxEntries = 1_000_000
 
+// MaxDepth bounds the components of a path in an archive, and of the target of a link. Each operation on a file walks
+// its whole path, so the time for nested folders grows with the square of their depth.
+const MaxDepth = 128
+
 // maxWindow bounds the memory of zstd. It is the limit of the command zstd without --long.
 const maxWindow = 128 << 20
 

@@ -152,3 +152,24 @@ func FuzzUnpack(f *testing.F) {
 		}
 	})
 }
+
+func TestDepth(t *testing.T) {
+	folders := func(n int) string { return strings.Repeat("d/", n) }
+	for _, tc := range []struct {
+		name    string
+		entries []string
+		want    error
+	}{
+		{"at the limit", []string{"l->d", folders(MaxDepth-1) + "f=1"}, nil},
+		{"a long name", []string{"l->d", folders(3000) + "f=1"}, errTooDeep},
+		{"a long target", []string{"f=1", "l->" + folders(1000)}, errTooDeep},
+		{"through a link", []string{folders(70), "l->" + folders(70), "l/" + folders(70) + "f=1"}, errTooDeep},
+	} {
+		t.Run(tc.name, func(t *testing.T) {
+			left, err := unpack(t.Context(), t, tarOf(tc.entries...))
+			if !errors.Is(err, tc.want) || err != nil && left != "" {
+				t.Errorf("got error %v and %d bytes of names, want error %v", err, len(left), tc.want)
+			}
+		})
+	}
+}

@@ -9,6 +9,8 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"strconv"
+	"strings"
 	"syscall"
 	"time"
 )
@@ -37,12 +39,25 @@ type tree struct {
 
 var errLeaves = errors.New("it leads out of the folder of the release")
 
+var errTooDeep = fmt.Errorf("a path in a release has at most %d levels; nest the folders less deeply", MaxDepth)
+
+func isTooDeep(name string) bool { return strings.Count(name, "/") >= MaxDepth }
+
+// quote quotes a name for an error message, and shortens a long one.
+func quote(name string) string {
+	const longest = 200
+	if len(name) > longest {
+		return fmt.Sprintf("%q...", name[:longest])
+	}
+	return strconv.Quote(name)
+}
+
 func (t *tree) add(e entry) error {
 	if err := t.write(e); err != nil {
 		if failed, ok := errors.AsType[*fs.PathError](err); ok {
 			err = failed.Err
 		}
-		return fmt.Errorf("%q: %w", e.name, err)
+		return fmt.Errorf("%s: %w", quote(e.name), err)
 	}
 	return t.ctx.Err()
 }
@@ -52,6 +67,8 @@ func (t *tree) write(e entry) error {
 	switch {
 	case !filepath.IsLocal(name), e.hard && !filepath.IsLocal(e.target):
 		return errLeaves
+	case isTooDeep(name), isTooDeep(e.target):
+		return errTooDeep
 	case e.mode.IsDir():
 		t.dot = t.dot || name == "."
 		if err := errors.Join(t.count(), t.makeFolder(name)); err != nil {
@@ -171,11 +188,11 @@ func (t *tree) finish() (top string, err error) {
 		return "", err
 	}
 	defer release.Close()
-	return top, checkLinks(release, ".")
+	return top, checkLinks(t.ctx, release, ".")
 }
 
 // checkLinks follows each link, because a link that looks harmless may lead through another one. It takes names as they are, which fs.WalkDir does not.
-func checkLinks(release *os.Root, folder string) error {
+func checkLinks(ctx context.Context, release *os.Root, folder string) error {
 	dir, err := release.Open(folder)
 	if err != nil {
 		return err
@@ -185,8 +202,12 @@ func checkLinks(release *os.Root, folder string) error {
 	for _, e := range entries {
 		switch name := path.Join(folder, e.Name()); {
 		case err != nil:
+		case ctx.Err() != nil:
+			err = ctx.Err()
+		case isTooDeep(name): // Entries that were written through links lie deeper than their names tell.
+			err = fmt.Errorf("%s: %w", quote(name), errTooDeep)
 		case e.IsDir():
-			err = checkLinks(release, name)
+			err = checkLinks(ctx, release, name)
 		case e.Type()&fs.ModeSymlink != 0:
 			target, _ := release.Readlink(name)
 			_, failed := release.Stat(name)
