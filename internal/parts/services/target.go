@@ -5,12 +5,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
 	"time"
 
 	"github.com/supvisors/supvisors/internal/disk"
+	"github.com/supvisors/supvisors/internal/safepath"
 	"github.com/supvisors/supvisors/internal/service/directory/render"
 	"github.com/supvisors/supvisors/internal/supervisor/child"
 )
@@ -20,7 +22,7 @@ const checkLimit = 10 * time.Second
 
 // write gives the target of a template its text, if it has another one and the check agrees.
 func (t *templates) write(ctx context.Context, of *render.Template) error {
-	text, err := of.Text(t.base.NodeName(), t.written)
+	text, err := of.Text(ctx, t.base.NodeName(), t.written)
 	if err != nil {
 		return err
 	}
@@ -55,22 +57,33 @@ func (f *target) former() string {
 
 // findTarget reads a target. If a daemon was killed during a check, the former file comes back first.
 func findTarget(path string) (f *target, err error) {
-	if real, err := filepath.EvalSymlinks(path); err == nil {
-		path = real
+	resolved, err := safepath.Resolve(path, safepath.Read|safepath.Write)
+	if err != nil {
+		return nil, err
+	}
+	if _, err := os.Lstat(resolved); err == nil { // A link to a missing file is replaced.
+		path = resolved
 	}
 	f = &target{path: path}
-	if os.Rename(f.former(), path) == nil {
+	if safepath.Rename(f.former(), path) == nil {
 		_ = disk.Remove(f.former()) // it stays if both are one file; try reports an error
 	}
-	switch f.info, err = os.Stat(path); {
+	file, info, err := safepath.OpenRegular(path)
+	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		return f, nil
+	case errors.Is(err, safepath.ErrNotRegular):
+		return nil, fmt.Errorf("%s is no regular file", path)
 	case err != nil:
 		return nil, err
-	case !f.info.Mode().IsRegular():
-		return nil, fmt.Errorf("%s is no regular file", path)
 	}
-	f.text, err = os.ReadFile(path)
+	defer file.Close()
+	f.info = info
+	f.text, err = io.ReadAll(io.LimitReader(file, render.MaxText+1))
+	if len(f.text) > render.MaxText {
+		return nil, fmt.Errorf("%s has more than %d MiB, so no template has written it: move it away", path,
+			render.MaxText>>20)
+	}
 	return f, err
 }
 
@@ -83,7 +96,7 @@ func (f *target) replace(text []byte) error {
 
 // try replaces the file, and brings the former one back if the check fails. That is the very same file, so that no watcher takes it for a change.
 func (f *target) try(text []byte, check func() error) error {
-	linked := f.info != nil && os.Link(f.path, f.former()) == nil // some file systems have no links
+	linked := f.info != nil && safepath.Link(f.path, f.former()) == nil // some file systems have no links
 	err := f.replace(text)
 	if err == nil {
 		err = check()
@@ -91,7 +104,7 @@ func (f *target) try(text []byte, check func() error) error {
 	switch {
 	case err == nil:
 	case linked:
-		err = errors.Join(err, os.Rename(f.former(), f.path))
+		err = errors.Join(err, safepath.Rename(f.former(), f.path))
 	case f.info == nil:
 		err = errors.Join(err, disk.Remove(f.path))
 	default:

@@ -62,7 +62,7 @@ func (t *templates) open(b *base.Base) (err error) {
 		begun := t.begin()
 		select {
 		case <-begun:
-		case <-time.After(time.Duration(len(t.list))*checkLimit + diskPatience):
+		case <-time.After(time.Duration(len(t.list))*(render.Timeout+checkLimit) + diskPatience):
 			b.Log.Warn("the programs start before all templates are written: a disk does not answer")
 		}
 	}

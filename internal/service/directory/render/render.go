@@ -3,27 +3,29 @@ package render
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"strings"
-	"syscall"
 	"text/template"
+	"time"
 
 	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/safepath"
 	"github.com/supvisors/supvisors/internal/service/directory"
 )
 
-// maxText bounds a source and the text that is made of it, in bytes.
-const maxText = 16 << 20
+// MaxText bounds a source and the text that is made of it, in bytes.
+const MaxText = 16 << 20
 
-var errTooLong = fmt.Errorf("the text is longer than %d MiB", maxText>>20)
+var errTooLong = fmt.Errorf("the text is longer than %d MiB", MaxText>>20)
 
 // Template is a section with its source as it was read.
 type Template struct {
 	config.Template
-	parsed *template.Template
+	parsed  *template.Template
+	retryAt time.Time // when the template may run again after a timeout
 }
 
 // Load reads the sources of all templates of a configuration. Its error is a *config.Error that names the line of each mistake.
@@ -43,7 +45,7 @@ func Load(cfg *config.Config) (all []Template, err error) {
 }
 
 func (t *Template) parse() error {
-	file, err := os.OpenFile(t.Source, os.O_RDONLY|syscall.O_NONBLOCK, 0) // a FIFO must not wait for a writer
+	file, _, err := safepath.OpenRegular(t.Source)
 	if err != nil {
 		return err
 	}
@@ -56,13 +58,28 @@ func (t *Template) parse() error {
 	if t.parsed, err = template.New(t.Source).Funcs(functions("", nil)).Parse(source); err != nil {
 		return plain(err)
 	}
+	addCheckpoints(t.parsed)
 	return nil
 }
 
-// Text returns what the target is to hold. Two calls must not overlap.
-func (t *Template) Text(node string, services directory.Services) ([]byte, error) {
+// Text returns what the target is to hold. It stops the template when ctx ends or a limit is reached. After a timeout
+// it returns the same error for a while without running the template. Two calls must not overlap.
+func (t *Template) Text(ctx context.Context, node string, services directory.Services) ([]byte, error) {
+	if time.Now().Before(t.retryAt) {
+		return nil, errTimeout
+	}
+	ctx, cancel := context.WithTimeoutCause(ctx, Timeout, errTimeout)
+	defer cancel()
 	var text limited
-	if err := t.parsed.Funcs(functions(node, services)).Execute(&text, nil); err != nil {
+	limits := &limiter{ctx: ctx}
+	err := t.parsed.Funcs(functions(node, services)).Funcs(limits.functions()).Execute(&text, nil)
+	if limits.err == errTimeout {
+		t.retryAt = time.Now().Add(retryDelay)
+	}
+	switch {
+	case limits.err != nil:
+		return nil, limits.err
+	case err != nil:
 		return nil, plain(err)
 	}
 	return text.buffer.Bytes(), nil
@@ -78,11 +95,11 @@ func functions(node string, services directory.Services) template.FuncMap {
 // plain makes an error of package template begin with the file and the line.
 func plain(err error) error { return errors.New(strings.TrimPrefix(err.Error(), "template: ")) }
 
-// limited is a buffer that takes at most maxText bytes.
+// limited is a buffer that takes at most MaxText bytes.
 type limited struct{ buffer bytes.Buffer }
 
 func (l *limited) Write(p []byte) (int, error) {
-	if l.buffer.Len()+len(p) > maxText {
+	if l.buffer.Len()+len(p) > MaxText {
 		return 0, errTooLong
 	}
 	return l.buffer.Write(p)
