@@ -1,4 +1,5 @@
 // Package disk writes files that survive a crash and a power loss: they have the old content or the new one, and never a part of it.
+// It follows links as package safepath does.
 package disk
 
 import (
@@ -7,6 +8,8 @@ import (
 	"os"
 	"path/filepath"
 	"syscall"
+
+	"github.com/supvisors/supvisors/internal/safepath"
 )
 
 // Replace gives a file new content and this mode, whatever the umask is. A reader finds the old content or the new one. Replace writes over what an interrupted
@@ -25,7 +28,7 @@ func replace(path string, data []byte, mode fs.FileMode, uid, gid int) error {
 	temp := path + ".tmp"
 	err := Write(temp, data, mode, uid, gid)
 	if err == nil {
-		err = os.Rename(temp, path)
+		err = safepath.Rename(temp, path)
 	}
 	if err != nil {
 		_ = Remove(temp) // it may hold the last room of a full disk
@@ -39,7 +42,7 @@ func Write(path string, data []byte, mode fs.FileMode, uid, gid int) error {
 	if err := Remove(path); err != nil { // what is there may be anything, of any mode
 		return err
 	}
-	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, mode)
+	f, err := safepath.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, mode)
 	if err != nil {
 		return err
 	}
@@ -55,7 +58,7 @@ func Write(path string, data []byte, mode fs.FileMode, uid, gid int) error {
 
 // Remove removes a file that may be there.
 func Remove(path string) error {
-	if err := os.Remove(path); !errors.Is(err, fs.ErrNotExist) {
+	if err := safepath.Remove(path); !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
 	return nil
@@ -63,7 +66,7 @@ func Remove(path string) error {
 
 // SyncDir makes the names in a directory survive a power loss.
 func SyncDir(dir string) error {
-	d, err := os.Open(dir)
+	d, err := safepath.OpenFile(dir, os.O_RDONLY|syscall.O_DIRECTORY, 0)
 	if err != nil {
 		return err
 	}

@@ -10,6 +10,8 @@ import (
 	"sync"
 	"syscall"
 	"time"
+
+	"github.com/supvisors/supvisors/internal/safepath"
 )
 
 // Youth is how old the files of a daemon may become. Programs that clean up remove files after ten days or so.
@@ -58,7 +60,7 @@ func (l *unixListener) Close() error {
 		defer l.mu.Unlock()
 		l.closed = true
 		if now, err := os.Lstat(l.Path); err == nil && os.SameFile(now, l.file) {
-			os.Remove(l.Path)
+			safepath.Remove(l.Path)
 		}
 	})
 	return l.current().Close()
@@ -68,7 +70,7 @@ func (l *unixListener) Close() error {
 func (l *unixListener) tend() {
 	now, err := os.Lstat(l.Path)
 	if err == nil && time.Since(now.ModTime()) > Youth {
-		_ = os.Chtimes(l.Path, time.Now(), time.Now()) // without it, the worst is that the file is removed and made again
+		_ = safepath.Touch(l.Path, time.Now()) // without it, the worst is that the file is removed and made again
 	}
 	if !errors.Is(err, fs.ErrNotExist) {
 		return
@@ -94,7 +96,7 @@ func (l *unixListener) tend() {
 	})
 	former.Close()
 	if former == socket { // the daemon ends, or the next image has the socket without a file
-		os.Remove(l.Path)
+		safepath.Remove(l.Path)
 		return
 	}
 	l.told = ""

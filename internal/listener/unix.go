@@ -15,6 +15,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/supvisors/supvisors/internal/safepath"
 )
 
 // MaxUnixPath is the longest path that the kernel takes for a socket, in bytes.
@@ -76,9 +78,9 @@ func (u Unix) make(ctx context.Context, logger *slog.Logger) (*net.UnixListener,
 	if err != nil {
 		return nil, err
 	}
-	defer os.Remove(temp)
+	defer safepath.Remove(temp)
 	for range staleTries {
-		if err = os.Link(temp, u.Path); err == nil {
+		if err = safepath.Link(temp, u.Path); err == nil {
 			return ln, nil
 		}
 		if !errors.Is(err, fs.ErrExist) {
@@ -95,30 +97,54 @@ func (u Unix) make(ctx context.Context, logger *slog.Logger) (*net.UnixListener,
 // create makes the complete socket at the path temp. The mode is set before the file exists, so that there is no moment in which
 // others may connect.
 func (u Unix) create(ctx context.Context, temp string) (*net.UnixListener, error) {
-	if err := os.Remove(temp); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if err := safepath.Remove(temp); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
 	}
-	lc := net.ListenConfig{Control: func(_, _ string, c syscall.RawConn) error {
-		var err error
-		if cerr := c.Control(func(fd uintptr) { err = unix.Fchmod(int(fd), uint32(u.Mode.Perm())) }); cerr != nil {
-			return cerr
-		}
-		return err
-	}}
-	l, err := lc.Listen(ctx, "unix", temp)
+	ln, err := Bind(ctx, temp, u.Mode)
 	if err != nil {
 		return nil, err
 	}
-	ln := l.(*net.UnixListener)
-	ln.SetUnlinkOnClose(false)
-	if err = os.Chmod(temp, u.Mode.Perm()); err == nil && (u.UID >= 0 || u.GID >= 0) {
-		if err = os.Lchown(temp, u.UID, u.GID); errors.Is(err, fs.ErrPermission) {
+	if err = safepath.ChmodSocket(temp, u.Mode.Perm()); err == nil && (u.UID >= 0 || u.GID >= 0) {
+		if err = safepath.ChownSocket(temp, u.UID, u.GID); errors.Is(err, unix.EPERM) {
 			err = &chownError{u}
 		}
 	}
 	if err != nil {
 		ln.Close()
-		os.Remove(temp)
+		safepath.Remove(temp)
+		return nil, err
+	}
+	return ln, nil
+}
+
+// Bind creates a listening socket whose file has at most the permissions of mode, and stays when the socket is closed.
+// It refuses a path that leads through a link which another user has planted.
+func Bind(ctx context.Context, path string, mode fs.FileMode) (*net.UnixListener, error) {
+	lc := net.ListenConfig{Control: func(_, _ string, c syscall.RawConn) error {
+		var err error
+		if cerr := c.Control(func(fd uintptr) { err = unix.Fchmod(int(fd), uint32(mode.Perm())) }); cerr != nil {
+			return cerr
+		}
+		return err
+	}}
+	var ln *net.UnixListener
+	// Linux cannot bind relative to a descriptor, and servers such as Puma find an inherited socket by the path that
+	// it was bound to. So the whole path is bound, and the file must then be in the directory that was checked.
+	err := safepath.At(path, func(dir int, name string) error {
+		l, err := lc.Listen(ctx, "unix", path)
+		if err != nil {
+			return err
+		}
+		ln = l.(*net.UnixListener)
+		ln.SetUnlinkOnClose(false)
+		var st unix.Stat_t
+		if err := unix.Fstatat(dir, name, &st, unix.AT_SYMLINK_NOFOLLOW); err != nil {
+			ln.Close()
+			return fmt.Errorf("%s was moved while it was being created: %w", path, err)
+		}
+		return nil
+	})
+	if err != nil {
 		return nil, err
 	}
 	return ln, nil
@@ -146,7 +172,7 @@ func (u Unix) RemoveStale(ctx context.Context, logger *slog.Logger) error {
 		return fmt.Errorf("%w: %w", syscall.EADDRINUSE, err)
 	}
 	logger.Warn("unlinking stale socket", "path", u.Path)
-	if err = os.Remove(u.Path); errors.Is(err, fs.ErrNotExist) {
+	if err = safepath.Remove(u.Path); errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
 	return err

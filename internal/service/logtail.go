@@ -13,6 +13,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/process/caller"
+	"github.com/supvisors/supvisors/internal/safepath"
 	"github.com/supvisors/supvisors/internal/supervisor/event"
 	"github.com/supvisors/supvisors/internal/supervisor/logfile"
 	"github.com/supvisors/supvisors/rpc"
@@ -81,7 +82,9 @@ func serveTail(w http.ResponseWriter, r *http.Request, path string, start int64,
 		return
 	}
 	if err != nil {
-		if !logfile.Kept(path) {
+		if refused := safepath.Refusal(err); refused != nil {
+			w.Header().Set(rpc.ReasonHeader, refused.Error())
+		} else if !logfile.Kept(path) {
 			w.Header().Set(rpc.ReasonHeader, notKept(path))
 		}
 		http.NotFound(w, r)

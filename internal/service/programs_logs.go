@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/safepath"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/internal/supervisor/event"
 	"github.com/supvisors/supvisors/internal/supervisor/logfile"
@@ -75,6 +76,9 @@ func (p *programs) readLog(c event.Channel) function {
 	return func(_ context.Context, a rpc.Args) (any, error) {
 		ns := process.ParseNamespec(a.String(0))
 		part, err := p.sup.ReadLog(ns, c, a.Int64(1), a.Int64(2))
+		if refused := safepath.Refusal(err); refused != nil {
+			return nil, rpc.NewFault(rpc.Failed, a.String(0)+"; "+refused.Error())
+		}
 		if errors.Is(err, logfile.ErrFailed) {
 			if path, err := p.sup.LogPath(ns, c); err == nil && !logfile.Kept(path) {
 				return nil, rpc.NewFault(rpc.Failed, a.String(0)+"; "+notKept(path))
@@ -92,6 +96,9 @@ func notKept(path string) string {
 func (p *programs) tailLog(c event.Channel) function {
 	return func(_ context.Context, a rpc.Args) (any, error) {
 		part, next, overflow, err := p.sup.TailLog(process.ParseNamespec(a.String(0)), c, a.Int64(1), a.Int64(2))
+		if refused := safepath.Refusal(err); refused != nil {
+			return nil, rpc.NewFault(rpc.Failed, a.String(0)+"; "+refused.Error())
+		}
 		end := []any{"", rpc.Integer(next), overflow}
 		if part != nil {
 			end[0] = part

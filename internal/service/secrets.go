@@ -5,11 +5,11 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"os"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/safepath"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/rpc"
 )
@@ -120,10 +120,11 @@ func readSecrets(processes []supervisor.Process) (secrets []string) {
 
 // readRegular returns as much of a regular file as a child can get, and "" for anything else.
 func readRegular(path string) string {
-	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() {
+	// To open a FIFO would wake its writer, whose text is meant for the next start of the program.
+	if info, err := safepath.Stat(path); err != nil || !info.Mode().IsRegular() {
 		return ""
 	}
-	f, err := os.Open(path)
+	f, _, err := safepath.OpenRegular(path)
 	if err != nil {
 		return ""
 	}

@@ -1,11 +1,18 @@
 package supervisor
 
 import (
+	"cmp"
+	"errors"
 	"fmt"
+	"io/fs"
+	"math/rand/v2"
 	"os"
+	"path/filepath"
+	"strings"
 	"time"
 
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/safepath"
 	"github.com/supvisors/supvisors/internal/supervisor/child"
 )
 
@@ -41,7 +48,17 @@ func (s *Supervisor) resolve(configured *process.Spec) (*process.Spec, error) {
 
 // autoLog creates the file that stands for AUTO: NAME-CHANNEL---IDENTIFIER-xxxxxx.log in dir, readable by its owner only. The caller closes it.
 func autoLog(dir, name, channel, identifier string) (*os.File, error) {
-	return os.CreateTemp(dir, fmt.Sprintf("%s-%s---%s-*.log", name, channel, identifier))
+	prefix := fmt.Sprintf("%s-%s---%s-", name, channel, identifier)
+	if strings.Contains(prefix, "/") {
+		return nil, fmt.Errorf("the file name %s*.log contains a slash", prefix)
+	}
+	for {
+		path := filepath.Join(cmp.Or(dir, os.TempDir()), fmt.Sprintf("%s%d.log", prefix, rand.Uint32()))
+		file, err := safepath.OpenFile(path, os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o600)
+		if !errors.Is(err, fs.ErrExist) {
+			return file, err
+		}
+	}
 }
 
 // makeAutoLog creates the file for a process, and returns its name. It does not wait for a disk that stands still.
@@ -70,7 +87,7 @@ func (s *Supervisor) makeAutoLog(spec *process.Spec, l process.LogSpec, channel 
 	case <-timer.C:
 		go func() {
 			if file := <-made; file.err == nil {
-				_ = os.Remove(file.name) // the next start of the daemon removes one that stays
+				_ = safepath.Remove(file.name) // the next start of the daemon removes one that stays
 			}
 		}()
 		return "", fmt.Errorf("%s: %w", folder, errStuck)

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -14,6 +15,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/listener"
+	"github.com/supvisors/supvisors/internal/safepath"
 )
 
 // maxPID is the length of the longest pid, with some room.
@@ -24,13 +26,13 @@ const maxPID = 12
 func WritePIDFile(path string) error {
 	text := fmt.Appendln(nil, os.Getpid())
 	longer := false // than text, is what is there
-	if info, err := os.Stat(path); err == nil && info.Mode().IsRegular() {
+	if info, err := safepath.Stat(path); err == nil && info.Mode().IsRegular() {
 		longer = info.Size() > int64(len(text))
-		if before, err := os.ReadFile(path); !longer && err == nil && bytes.Equal(before, text) {
+		if !longer && startsWith(path, text) {
 			return nil
 		}
 	}
-	file, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE, 0o644)
+	file, err := safepath.OpenFile(path, os.O_WRONLY|os.O_CREATE|syscall.O_NONBLOCK, 0o644)
 	if err == nil {
 		if longer {
 			_, err = fmt.Fprintf(file, "%-*s", maxPID, text)
@@ -44,6 +46,18 @@ func WritePIDFile(path string) error {
 		return fmt.Errorf("could not write pidfile %s: %w; [supervisord] pidfile= names another one", path, err)
 	}
 	return nil
+}
+
+// startsWith reports whether a regular file begins with a text.
+func startsWith(path string, text []byte) bool {
+	file, _, err := safepath.OpenRegular(path)
+	if err != nil {
+		return false
+	}
+	defer file.Close()
+	head := make([]byte, len(text))
+	_, err = io.ReadFull(file, head)
+	return err == nil && bytes.Equal(head, text)
 }
 
 // ClearChildLogs removes the log files that AUTO gave to children of a daemon of that identifier, with their backups. Those of other users stay, except for
@@ -61,7 +75,7 @@ func ClearChildLogs(dir, identifier string, owners ...int) []error {
 		if !auto.MatchString(e.Name()) || !slices.Contains(owners, ownerOf(e)) {
 			continue
 		}
-		if err := os.Remove(filepath.Join(dir, e.Name())); err != nil {
+		if err := safepath.Remove(filepath.Join(dir, e.Name())); err != nil {
 			failed = append(failed, fmt.Errorf("could not clean up childlog: %w", err))
 		}
 	}
@@ -96,7 +110,7 @@ func TendPIDFile(path string) (again bool) {
 	}
 	info, err := os.Stat(path)
 	if err == nil && info.Mode().IsRegular() && time.Since(info.ModTime()) > listener.Youth {
-		_ = os.Chtimes(path, time.Now(), time.Now()) // without it, the worst is that the file is removed and written again
+		_ = safepath.Touch(path, time.Now()) // without it, the worst is that the file is removed and written again
 	}
 	return errors.Is(err, fs.ErrNotExist) && WritePIDFile(path) == nil
 }

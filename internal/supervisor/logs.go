@@ -14,6 +14,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/safepath"
 	"github.com/supvisors/supvisors/internal/supervisor/event"
 	"github.com/supvisors/supvisors/internal/supervisor/logfile"
 )
@@ -60,6 +61,11 @@ func (s *Supervisor) TailLog(ns process.Namespec, c event.Channel, offset, lengt
 		return nil, 0, false, err
 	}
 	part, next, overflow = logfile.Tail(path, offset, length)
+	if part == nil {
+		if refused := safepath.Check(path, safepath.Read); refused != nil {
+			return nil, 0, false, fmt.Errorf("%w: %w", logfile.ErrFailed, refused)
+		}
+	}
 	return part, next, overflow, nil
 }
 
@@ -112,7 +118,7 @@ func (s *Supervisor) CheckLogs(ctx context.Context) error {
 
 // CheckLog returns why a log file could not be opened, or made if it is not there.
 func CheckLog(path string) error {
-	file, err := os.OpenFile(path, os.O_WRONLY|os.O_APPEND|unix.O_NONBLOCK, 0)
+	file, err := safepath.OpenFile(path, os.O_WRONLY|os.O_APPEND|unix.O_NONBLOCK, 0)
 	switch {
 	case err == nil:
 		return file.Close()

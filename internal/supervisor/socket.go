@@ -15,6 +15,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/listener"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/safepath"
 )
 
 // sharedSocket is a listening socket that the daemon opens for its children. That of a [fcgi-program:x] exists as long as a child has it; as in
@@ -93,9 +94,6 @@ func (s *sharedSocket) open() (*os.File, error) {
 		return nil, err
 	}
 	defer ln.Close()
-	if u, ok := ln.(*net.UnixListener); ok {
-		u.SetUnlinkOnClose(false)
-	}
 	f, err := ln.(interface{ File() (*os.File, error) }).File()
 	if err != nil {
 		return nil, err
@@ -125,7 +123,7 @@ func (s *sharedSocket) listen() (net.Listener, error) {
 		}
 		return net.Listen(s.config.Network, address)
 	}
-	info, err := os.Stat(address)
+	info, err := safepath.Stat(address)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 	case err != nil:
@@ -137,20 +135,20 @@ func (s *sharedSocket) listen() (net.Listener, error) {
 	case info.Mode().Type() != fs.ModeSocket: // Supervisor deletes it
 		return nil, fmt.Errorf("%s exists and is not a socket: move it away or name another path", address)
 	default:
-		if err := os.Remove(address); err != nil {
+		if err := safepath.Remove(address); err != nil {
 			return nil, err
 		}
 	}
-	return net.Listen("unix", address)
+	return listener.Bind(context.Background(), address, fs.FileMode(s.config.Mode))
 }
 
 // prepare gives the socket the owner, mode and backlog of the configuration.
 func (s *sharedSocket) prepare(f *os.File) error {
 	if s.config.Network == "unix" {
-		if err := os.Chown(s.config.Address, s.config.UID, s.config.GID); err != nil {
+		if err := safepath.ChownSocket(s.config.Address, s.config.UID, s.config.GID); err != nil {
 			return err
 		}
-		if err := os.Chmod(s.config.Address, fs.FileMode(s.config.Mode)); err != nil {
+		if err := safepath.ChmodSocket(s.config.Address, fs.FileMode(s.config.Mode)); err != nil {
 			return err
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"sync"
 
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/safepath"
 	"github.com/supvisors/supvisors/internal/supervisor/child"
 	"github.com/supvisors/supvisors/internal/supervisor/leftover"
 )
@@ -123,7 +124,7 @@ func (s *sharedSocket) drop() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.file != nil && s.made != nil && s.hasFile() {
-		os.Remove(s.config.Address) // an error means that somebody was faster
+		safepath.Remove(s.config.Address) // an error means that somebody was faster
 	}
 	s.close()
 }

@@ -65,6 +65,7 @@ func Main(args []string, stdout, stderr io.Writer) int {
 	if cfg == nil {
 		return p.status
 	}
+	p.links(cfg)
 	if _, err := render.Load(cfg); err != nil {
 		p.fail(err.(*config.Error).Problems)
 	}

@@ -6,6 +6,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/supvisors/supvisors/internal/safepath"
 )
 
 // dump is the memory of a process that the kernel has written somewhere.
@@ -42,7 +44,7 @@ func (d *dump) among(pattern string, usesPID bool) string {
 	}
 	found, _ := filepath.Glob(d.glob(pattern)) // it is a good one
 	for _, file := range found {
-		if info, err := os.Stat(file); err == nil && info.Mode().IsRegular() && !info.ModTime().Before(d.since.Truncate(time.Second)) {
+		if info, err := safepath.Stat(file); err == nil && info.Mode().IsRegular() && !info.ModTime().Before(d.since.Truncate(time.Second)) {
 			return file
 		}
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/parts/fleet/archive"
+	"github.com/supvisors/supvisors/internal/safepath"
 )
 
 // The names in the path of a release.
@@ -23,8 +24,10 @@ type releaseDir struct {
 }
 
 func openReleaseDir(r config.Release) (releaseDir, error) {
-	root, err := os.OpenRoot(r.Path)
-	if err != nil {
+	root, err := safepath.OpenRoot(r.Path)
+	if safepath.Refusal(err) != nil {
+		err = fmt.Errorf("path of [release:%s]: %w", r.Name, err)
+	} else if err != nil {
 		err = fmt.Errorf("path of [release:%s]: %w; make the folder", r.Name, err)
 	}
 	return releaseDir{root, r}, err

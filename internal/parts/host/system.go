@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/supvisors/supvisors/internal/disk"
+	"github.com/supvisors/supvisors/internal/safepath"
 	"github.com/supvisors/supvisors/internal/supervisor/child"
 )
 
@@ -59,7 +60,7 @@ func (m machine) Run(ctx context.Context, argv []string) error {
 // Replace implements System.
 func (machine) Replace(path string, data []byte) error {
 	if data == nil {
-		if err := os.Remove(path); err != nil && !errors.Is(err, os.ErrNotExist) {
+		if err := safepath.Remove(path); err != nil && !errors.Is(err, os.ErrNotExist) {
 			return err
 		}
 		return nil

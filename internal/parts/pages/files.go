@@ -10,9 +10,10 @@ import (
 	"io/fs"
 	"mime"
 	"net/http"
-	"os"
 	"path"
 	"time"
+
+	"github.com/supvisors/supvisors/internal/safepath"
 )
 
 //go:embed static
@@ -106,7 +107,7 @@ func (p *Pages) addFile(name, path string) bool {
 }
 
 func readLimited(path string) ([]byte, error) {
-	f, err := os.Open(path)
+	f, _, err := safepath.OpenRegular(path)
 	if err != nil {
 		return nil, err
 	}

@@ -59,6 +59,7 @@ const (
 	Majority    Check = "majority"
 	Protected   Check = "protection"
 	Access      Check = "access"
+	Link        Check = "link"
 )
 
 // OfNodes reports whether a check is about the cluster, so that several nodes may tell the same.

@@ -8,6 +8,8 @@ import (
 	"syscall"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/supvisors/supvisors/internal/safepath"
 )
 
 // Errors of the actor. The refusals of process.Machine (process.ErrAlreadyStarted, process.ErrNotRunning …) are returned as
@@ -71,6 +73,9 @@ func spawnErrText(name string, err error) string {
 	var refused *SpawnError
 	if errors.As(err, &refused) {
 		return refused.Text
+	}
+	if safepath.Refusal(err) != nil {
+		return fmt.Sprintf("cannot start '%s': %v", name, err)
 	}
 	var errno syscall.Errno
 	if !errors.As(err, &errno) {

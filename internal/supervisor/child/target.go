@@ -2,6 +2,7 @@ package child
 
 import (
 	"bytes"
+	"errors"
 	"io"
 	"log/slog"
 	"sync/atomic"
@@ -46,6 +47,8 @@ func (t *target) write(data []byte) {
 	}
 	switch failed := err != nil; {
 	case t.failing.Swap(failed) == failed:
+	case errors.Is(err, logfile.ErrHeld):
+		t.logger.Error("output of '" + t.name + "' is not written: " + err.Error())
 	case failed:
 		t.logger.Error("output of '" + t.name + "' is lost: " + err.Error())
 	default:

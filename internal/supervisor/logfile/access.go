@@ -6,6 +6,8 @@ import (
 	"io/fs"
 	"os"
 	"syscall"
+
+	"github.com/supvisors/supvisors/internal/safepath"
 )
 
 // Access is the owner and the permissions of new files of a log. What it leaves open is taken from the file before, so that a user that may read one of
@@ -42,9 +44,9 @@ func (a Access) after(before *os.File) Access {
 // create makes a new file, which nobody else can open before it has its permissions. If another writer was faster, that one's file is opened as it is.
 func (a Access) create(path string, flags int) (*os.File, error) {
 	mode := cmp.Or(a.Mode, 0o666)
-	f, err := os.OpenFile(path, flags|os.O_CREATE|os.O_EXCL, mode)
+	f, err := safepath.OpenFile(path, flags|os.O_CREATE|os.O_EXCL, mode)
 	if errors.Is(err, fs.ErrExist) { // or it is a link to a file that is missing
-		return os.OpenFile(path, flags|os.O_CREATE, mode)
+		return safepath.OpenFile(path, flags|os.O_CREATE, mode)
 	}
 	if err == nil {
 		a.Give(f)

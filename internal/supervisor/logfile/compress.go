@@ -15,6 +15,8 @@ import (
 	"sync/atomic"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/supvisors/supvisors/internal/safepath"
 )
 
 // Compressor compresses the old files of logs: path.1 becomes path.1.gz. It does one at a time, with a low CPU priority, and has no goroutine when there is
@@ -137,7 +139,7 @@ func (c *Compressor) next(path string) (next File, found bool) {
 		switch {
 		case f.packed || f.number == 0:
 		case slices.ContainsFunc(files, func(o File) bool { return o.packed && o.same(f) }):
-			_ = os.Remove(h.name(f)) // else History passes over it
+			_ = safepath.Remove(h.name(f)) // else History passes over it
 		case !found && !slices.ContainsFunc(files, func(o File) bool { return o.packed && o.number == f.number }): // else somebody else has made that
 			next, found = f, true
 		}
@@ -159,15 +161,15 @@ func (c *Compressor) compress(path string, f File) error {
 	}
 	defer from.Close()
 	temporary := path + unfinished
-	_ = os.Remove(temporary) // what a daemon that was killed has left; else the next call tells
-	to, err := os.OpenFile(temporary, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	_ = safepath.Remove(temporary) // what a daemon that was killed has left; else the next call tells
+	to, err := safepath.OpenFile(temporary, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
 		return err
 	}
-	defer os.Remove(temporary) // unless it has another name by then
+	defer safepath.Remove(temporary) // unless it has another name by then
 	err = errors.Join(c.pack(from, to, f, filepath.Base(path)), to.Close())
 	if err == nil {
-		err = os.Chtimes(temporary, f.Changed, f.Changed)
+		err = safepath.Touch(temporary, f.Changed)
 	}
 	if err != nil {
 		return err
@@ -178,7 +180,7 @@ func (c *Compressor) compress(path string, f File) error {
 		if !now.packed && now.same(f) {
 			plain := h.name(now)
 			now.packed = true
-			return errors.Join(os.Rename(temporary, h.name(now)), os.Remove(plain))
+			return errors.Join(safepath.Rename(temporary, h.name(now)), safepath.Remove(plain))
 		}
 	}
 	return nil

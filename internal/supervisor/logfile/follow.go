@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/supvisors/supvisors/internal/safepath"
 )
 
 // Truncated is what Follow emits in the place of lost bytes when the file has become shorter, the text that Supervisor documents.
@@ -166,7 +168,7 @@ func (f *Follower) start() error {
 
 // watchFolders makes a new file at the path, or at what it links to, an event.
 func (f *Follower) watchFolders() error {
-	target, err := filepath.EvalSymlinks(f.path)
+	target, err := safepath.Resolve(f.path, safepath.Read)
 	if err != nil {
 		return err
 	}

@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/supvisors/supvisors/internal/safepath"
 )
 
 // maxHole is how many numbers may be missing among the old files of a log: somebody may have deleted some.
@@ -60,6 +62,11 @@ func OpenHistory(path string) (*History, error) {
 			h.files = append(h.files, f)
 		}
 	}
+	if len(h.files) == 0 || h.files[0].number != 0 {
+		if refused := safepath.Check(path, safepath.Read); refused != nil {
+			return nil, &fs.PathError{Op: "open", Path: path, Err: refused}
+		}
+	}
 	if len(h.files) == 0 {
 		return nil, &fs.PathError{Op: "open", Path: path, Err: fs.ErrNotExist}
 	}
@@ -84,7 +91,7 @@ func (h *History) look(yield func(File) bool) {
 // find looks at one file.
 func (h *History) find(number int, packed bool) (File, error) {
 	name := h.name(File{number: number, packed: packed})
-	f, err := identify(unix.AT_FDCWD, name)
+	f, err := identifyPath(name)
 	f.number, f.packed = number, packed
 	if err == nil && packed {
 		if file, _, err := openRegular(name); err == nil {

@@ -2,28 +2,43 @@ package logfile
 
 import (
 	"encoding/binary"
+	"errors"
 	"io"
+	"io/fs"
 	"os"
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/supvisors/supvisors/internal/safepath"
 )
 
 // ID tells which file it is. It stays when the file is renamed or compressed, and no later file gets it, unless the file system does not know when
 // files were made.
 func ID(file *os.File) uint64 {
-	f, _ := identify(int(file.Fd()), "")
+	f, _ := identify(file)
 	return f.ID
 }
 
-// identify looks at an open file, or at the one of a path.
-func identify(fd int, path string) (f File, err error) {
-	flags := 0
-	if path == "" {
-		flags = unix.AT_EMPTY_PATH
+// identifyPath describes the file at a path.
+func identifyPath(path string) (File, error) {
+	// Most of the names that a History tries do not exist, which one system call can tell.
+	if _, err := os.Lstat(path); errors.Is(err, fs.ErrNotExist) {
+		return File{}, err
 	}
+	file, err := safepath.OpenFile(path, unix.O_PATH, 0)
+	if err != nil {
+		return File{}, err
+	}
+	defer file.Close()
+	return identify(file)
+}
+
+// identify describes an open file.
+func identify(file *os.File) (f File, err error) {
+	fd := int(file.Fd())
 	var x unix.Statx_t
-	if unix.Statx(fd, path, flags, unix.STATX_BASIC_STATS|unix.STATX_BTIME, &x) == nil {
+	if unix.Statx(fd, "", unix.AT_EMPTY_PATH, unix.STATX_BASIC_STATS|unix.STATX_BTIME, &x) == nil {
 		f = File{ID: x.Ino, Changed: time.Unix(x.Mtime.Sec, int64(x.Mtime.Nsec)), size: int64(x.Size), mode: uint32(x.Mode)}
 		if x.Mask&unix.STATX_BTIME != 0 {
 			f.ID = f.ID*0x9e3779b97f4a7c15 ^ uint64(time.Unix(x.Btime.Sec, int64(x.Btime.Nsec)).UnixNano())
@@ -31,11 +46,7 @@ func identify(fd int, path string) (f File, err error) {
 		return f, nil
 	}
 	var s unix.Stat_t // an old kernel, or a container that forbids the other call
-	if path == "" {
-		err = unix.Fstat(fd, &s)
-	} else {
-		err = unix.Stat(path, &s)
-	}
+	err = unix.Fstat(fd, &s)
 	return File{ID: s.Ino, Changed: time.Unix(s.Mtim.Unix()), size: s.Size, mode: s.Mode}, err
 }
 
@@ -68,7 +79,7 @@ func (f *File) readMark(r io.ReaderAt) {
 
 // is reports whether an open file is this one.
 func (f File) is(file *os.File) bool {
-	o, err := identify(int(file.Fd()), "")
+	o, err := identify(file)
 	if f.packed {
 		o.readMark(file)
 	}

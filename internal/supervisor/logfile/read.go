@@ -8,6 +8,8 @@ import (
 	"os"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/supvisors/supvisors/internal/safepath"
 )
 
 // MaxRead is the most bytes of a Part: enough for a log of Supervisor's default size (50 MB). Supervisor itself has no limit.
@@ -77,7 +79,7 @@ func newPart(f *os.File, size, offset, length int64) *Part {
 // openRegular opens a regular file and returns its size. Opening a FIFO must not wait for a writer. /dev/null, where many
 // configurations send what they do not want, reads as an empty log.
 func openRegular(path string) (*os.File, int64, error) {
-	f, err := os.OpenFile(path, os.O_RDONLY|unix.O_NONBLOCK, 0)
+	f, err := safepath.OpenFile(path, os.O_RDONLY|unix.O_NONBLOCK, 0)
 	if err != nil {
 		return nil, 0, err
 	}

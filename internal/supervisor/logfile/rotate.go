@@ -7,6 +7,8 @@ import (
 	"os"
 	"slices"
 	"strconv"
+
+	"github.com/supvisors/supvisors/internal/safepath"
 )
 
 // rotate moves the full file out of the way. On an error the current file stays in use and the next attempt waits until
@@ -89,13 +91,13 @@ func (w *Writer) shift() error {
 	}
 	for _, f := range slices.Backward(h.files) {
 		to := File{number: f.number + 1, packed: f.packed}
-		if err := os.Rename(h.name(f), h.name(to)); errors.Is(err, fs.ErrNotExist) {
+		if err := safepath.Rename(h.name(f), h.name(to)); errors.Is(err, fs.ErrNotExist) {
 			continue
 		} else if err != nil {
 			return err
 		}
 		if to.packed = !f.packed; to.number == w.backups && (f.packed || w.compressor != nil || h.isMarked(to.number)) {
-			_ = os.Remove(h.name(to)) // the oldest one, which is there rarely in this form
+			_ = safepath.Remove(h.name(to)) // the oldest one, which is there rarely in this form
 		}
 	}
 	return nil

@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/supvisors/supvisors/internal/safepath"
 )
 
 // Writer appends chunks to a log file and rotates it. It is safe for concurrent use, and Close ends a Write that waits for
@@ -29,6 +31,7 @@ type Writer struct {
 
 	looked  time.Time // when replace has looked at the file
 	removed error     // why there is no new file in place of one that was removed
+	held    []byte    // output that waits until a refused link at the path is gone
 
 	disks      *Disks      // nil without a bound of the threads that wait
 	disk       *disk       // of the file
@@ -82,7 +85,7 @@ func (w *Writer) Write(p []byte) (n int, err error) {
 	defer w.mu.Unlock()
 	defer w.disk.enter().leave()
 	if err := w.replace(); err != nil {
-		return 0, err
+		return w.hold(p, err)
 	}
 	n, err = w.write(w.file, p)
 	w.size += int64(n)
@@ -148,7 +151,7 @@ func (w *Writer) Clear() error {
 	if w.stream {
 		return nil
 	}
-	if err := os.Remove(w.path); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if err := safepath.Remove(w.path); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("clear log: %w", err)
 	}
 	return w.open()
@@ -162,14 +165,18 @@ func (w *Writer) Close() error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	defer w.disk.enter().leave()
-	return w.file.Close()
+	var err error
+	if len(w.held) > 0 {
+		err = w.open()
+	}
+	return errors.Join(err, w.file.Close())
 }
 
 // open makes the file at the path the current one, or changes nothing.
 func (w *Writer) open() error {
 	// Without O_NONBLOCK the daemon would wait in open(2) for somebody to read a FIFO; regular files do not know it.
 	const flags = os.O_WRONLY | os.O_APPEND | unix.O_NONBLOCK
-	f, err := os.OpenFile(w.path, flags, 0)
+	f, err := safepath.OpenFile(w.path, flags, 0)
 	fd, inherited := descriptor(w.path)
 	switch {
 	case err != nil && inherited:
@@ -192,7 +199,8 @@ func (w *Writer) open() error {
 	}
 	w.file, w.stream = f, inherited || !info.Mode().IsRegular()
 	w.id, w.size, w.limit, w.disk = ID(f), info.Size(), w.maxBytes, w.disks.of(w.path, info)
-	return nil
+	w.removed = nil
+	return w.writeHeld()
 }
 
 // Kept reports whether a log keeps what is written to it: a pipe and a device do not, and what goes to /dev/stdout is among the output of others.

@@ -9,6 +9,8 @@ import (
 	"syscall"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/supvisors/supvisors/internal/safepath"
 )
 
 // connecting returns the ways to ask a HOST:PORT. Names, but for localhost, can only be waited for.
@@ -38,7 +40,12 @@ func connectingUnix(path string) func(*kernel) error {
 			return fmt.Errorf("the path of a socket has %d bytes at most, not %d", most, len(path))
 		}
 	}
-	return func(*kernel) error { return open(&unix.SockaddrUnix{Name: path}) }
+	return func(*kernel) error {
+		if refused := safepath.Check(path, safepath.Write); refused != nil {
+			return refused
+		}
+		return open(&unix.SockaddrUnix{Name: path})
+	}
 }
 
 // open tells whether a connection to one of the addresses opens, and closes it. If none does, it is the first that counts.

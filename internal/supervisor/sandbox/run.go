@@ -8,8 +8,11 @@ import (
 	"strings"
 	"sync"
 
+	"golang.org/x/sys/unix"
+
 	"github.com/supvisors/supvisors/internal/config/ini"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/safepath"
 )
 
 // A Run is one run of a process with the commands around it. They share its folders. A nil Run limits nothing.
@@ -136,35 +139,63 @@ func (r *Run) makeFolders(kind folderKind) (paths []string, err error) {
 // makeFolder makes a folder for a user. The user may own its first element, so no link below that may lead out of it.
 func makeFolder(parent, name string, uid, gid int) error {
 	first, rest, _ := strings.Cut(name, "/")
-	made := os.MkdirAll(parent, 0o755) == nil && os.Mkdir(filepath.Join(parent, first), 0o755) == nil
-	root, err := os.OpenRoot(filepath.Join(parent, first))
+	top := filepath.Join(parent, first)
+	made := safepath.MkdirAll(parent, 0o755) == nil &&
+		safepath.At(top, func(dir int, name string) error { return unix.Mkdirat(dir, name, 0o755) }) == nil
+	root, err := safepath.OpenRoot(top)
 	if err != nil {
 		return err
 	}
 	defer root.Close()
+	setMode := func(dir *os.File) error { return dir.Chmod(0o755) } // whatever the umask is
 	if made {
-		err = root.Chmod(".", 0o755) // whatever the umask is
+		err = changeFolder(root, ".", setMode)
 	}
 	path := "."
 	for element := range strings.FieldsFuncSeq(rest, func(r rune) bool { return r == '/' }) {
 		if path += "/" + element; root.Mkdir(path, 0o755) == nil {
-			err = errors.Join(err, root.Chmod(path, 0o755))
+			err = errors.Join(err, changeFolder(root, path, setMode))
 		}
 	}
-	return errors.Join(err, root.Lchown(path, uid, gid))
+	if refused := safepath.Check(filepath.Join(parent, name)+"/.", safepath.Write); refused != nil {
+		return refused
+	}
+	return errors.Join(err, changeFolder(root, path, func(dir *os.File) error { return dir.Chown(uid, gid) }))
+}
+
+// changeFolder calls change with an open folder, so that it cannot hit a file that a user has put in its place. It
+// leaves the target of a symbolic link as it is.
+func changeFolder(root *os.Root, path string, change func(*os.File) error) error {
+	above, err := root.OpenFile(filepath.Dir(path), os.O_RDONLY|unix.O_DIRECTORY, 0)
+	if err != nil {
+		return err
+	}
+	defer above.Close()
+	const flags = unix.O_RDONLY | unix.O_DIRECTORY | unix.O_NOFOLLOW | unix.O_CLOEXEC
+	name := filepath.Join(root.Name(), path)
+	fd, err := unix.Openat(int(above.Fd()), filepath.Base(path), flags, 0)
+	if err != nil {
+		if info, statErr := root.Lstat(path); statErr == nil && info.Mode().Type() == os.ModeSymlink {
+			return nil
+		}
+		return &os.PathError{Op: "open", Path: name, Err: err}
+	}
+	dir := os.NewFile(uintptr(fd), name)
+	defer dir.Close()
+	return change(dir)
 }
 
 func removeFolder(parent, name string) error {
 	first, rest, nested := strings.Cut(name, "/")
-	if !nested {
-		return os.RemoveAll(filepath.Join(parent, first))
+	if nested {
+		parent, name = filepath.Join(parent, first), rest
 	}
-	root, err := os.OpenRoot(filepath.Join(parent, first))
+	root, err := safepath.OpenRoot(parent)
 	if err != nil {
 		return nil // so there is nothing below it
 	}
 	defer root.Close()
-	return root.RemoveAll(rest)
+	return root.RemoveAll(name)
 }
 
 // End has the folders of the run removed. It never waits.

@@ -10,6 +10,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/supvisors/supvisors/internal/safepath"
 	"github.com/supvisors/supvisors/internal/supervisor/leftover"
 )
 
@@ -86,7 +87,7 @@ func Open(cfg Config) (*Locks, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := os.MkdirAll(cfg.Dir, 0o755); err != nil {
+	if err := safepath.MkdirAll(cfg.Dir, 0o755); err != nil {
 		return nil, fmt.Errorf("make lock directory: %w; [device] lock_dir= names another one", err)
 	}
 	for _, dir := range []string{filepath.Dir(cfg.Dir), cfg.Dir} {
@@ -114,7 +115,7 @@ func (l *Locks) Prepare(app App) error {
 	if err := checkName(app.Name); err != nil {
 		return err
 	}
-	base, err := openDir(unix.AT_FDCWD, l.cfg.Dir)
+	base, err := openDirByPath(l.cfg.Dir)
 	if err != nil {
 		return fmt.Errorf("lock directory %s: %w", l.cfg.Dir, err)
 	}
@@ -141,7 +142,7 @@ func (l *Locks) Prepare(app App) error {
 func (l *Locks) PrepareLegacy() error {
 	var failed []error
 	for _, path := range l.cfg.Legacy {
-		if err := makeOpen(unix.AT_FDCWD, filepath.Dir(path)); err != nil {
+		if err := safepath.At(filepath.Dir(path), makeOpen); err != nil {
 			failed = append(failed, fmt.Errorf("lock directory %s: %w", filepath.Dir(path), err))
 		}
 	}
@@ -196,7 +197,7 @@ func (l *Locks) Held(app App) *Held {
 // legacy opens the directories of the files that lock all applications, where there are any.
 func (l *Locks) legacy() (all places) {
 	for _, path := range l.cfg.Legacy {
-		if dir, err := openDir(unix.AT_FDCWD, filepath.Dir(path)); err == nil {
+		if dir, err := openDirByPath(filepath.Dir(path)); err == nil {
 			all = append(all, place{dir, filepath.Base(path), path})
 		}
 	}
@@ -208,7 +209,7 @@ func (l *Locks) places(app App) (places, error) {
 	if err := checkName(app.Name); err != nil {
 		return nil, err
 	}
-	base, err := openDir(unix.AT_FDCWD, l.cfg.Dir)
+	base, err := openDirByPath(l.cfg.Dir)
 	if err != nil {
 		return nil, fmt.Errorf("lock directory %s: %w", l.cfg.Dir, err)
 	}
@@ -245,6 +246,15 @@ func (l *Locks) open(base int, app App) (places, error) {
 // openDir opens a directory for the calls that are relative to it. A symbolic link is none.
 func openDir(at int, name string) (int, error) {
 	return unix.Openat(at, name, unix.O_PATH|unix.O_DIRECTORY|unix.O_NOFOLLOW|unix.O_CLOEXEC, 0)
+}
+
+// openDirByPath is openDir for a whole path.
+func openDirByPath(path string) (fd int, err error) {
+	err = safepath.At(filepath.Clean(path), func(dir int, name string) error {
+		fd, err = openDir(dir, name)
+		return err
+	})
+	return fd, err
 }
 
 // checkName refuses names that are no names of one directory.

@@ -1,0 +1,35 @@
+package logfile
+
+import (
+	"errors"
+	"fmt"
+
+	"github.com/supvisors/supvisors/internal/safepath"
+)
+
+// maxHeld is how many bytes of output a Writer keeps in memory while a refused link stands in the place of its file.
+const maxHeld = 1 << 20
+
+// ErrHeld is wrapped by the error of a Write whose data is kept in memory, to be written when the path can be opened.
+var ErrHeld = errors.New("up to 1 MiB is kept in memory until the log can be opened")
+
+// hold keeps output that has no file to go to because of a refused link. It returns the results of Write.
+func (w *Writer) hold(p []byte, cause error) (int, error) {
+	if safepath.Refusal(cause) == nil || len(w.held)+len(p) > maxHeld {
+		return 0, cause
+	}
+	w.held = append(w.held, p...)
+	return len(p), fmt.Errorf("%w; %w", cause, ErrHeld)
+}
+
+// writeHeld writes the output that hold has kept to the file that was just opened.
+func (w *Writer) writeHeld() error {
+	held := w.held
+	w.held = nil
+	if len(held) == 0 || w.stream { // A write to a pipe could wait while the caller holds the lock.
+		return nil
+	}
+	n, err := w.write(w.file, held)
+	w.size += int64(n)
+	return err
+}
