@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -171,12 +172,33 @@ print(','.join(sorted(p['process_name'] for p in node.supvisors.get_process_info
 print(node.supervisor.getState()['statename'])
 `
 
+// checkReadme checks that the README names the dashboard and the node to kill that the demo prints.
+func checkReadme(t *testing.T, d *demo) {
+	t.Helper()
+	dashboard := d.until(t, `The dashboard of (node\d) is at (\S+)/ui/`)
+	victim := d.until(t, `kill -9 \d+ +kill (node\d)`)[1]
+	readme, err := os.ReadFile("../../README.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	// The test has replaced the ports of the example, which are 61001 to 61003.
+	port := 61001 + slices.Index(d.urls, dashboard[2])
+	want := fmt.Sprintf("dashboard of %s, <http://127.0.0.1:%d/ui/>. Kill %s ", dashboard[1], port, victim)
+	if !strings.Contains(strings.Join(strings.Fields(string(readme)), " "), want) {
+		t.Errorf("the README lacks %q", want)
+	}
+	if victim == dashboard[1] {
+		t.Errorf("the demo proposes to kill %s, which serves the dashboard", victim)
+	}
+}
+
 // TestDemo is the promise of the README: three nodes become a cluster, a Python script talks to it, the Master is killed, another
 // one takes over, and what was lost runs elsewhere. Ctrl-C leaves nothing behind.
 func TestDemo(t *testing.T) {
 	d := startDemo(t)
 	d.until(t, `three nodes are in OPERATION after`)
 	m := d.until(t, `Master: (node\d) \(pid (\d+)\)`)
+	checkReadme(t, d)
 	pid, err := strconv.Atoi(m[2])
 	if err != nil {
 		t.Fatal(err)

@@ -170,8 +170,10 @@ func tell(ctx context.Context, bin string, nodes []*demoNode) error {
 		}
 		fmt.Printf("  %-16s %-8s %s\n", p.Application+":"+p.Name, p.State, strings.Join(where, ", "))
 	}
+	// The README names the same two nodes. The dashboard must be on a node that survives.
+	victim, survivor := nodes[0], nodes[1]
 	fmt.Printf(`
-The dashboard is at %[2]s/ui/ and shows all nodes.
+The dashboard of %[4]s is at %[2]s/ui/ and shows all nodes.
 
 Try in another terminal:
   %[1]s/supervisorctl -s %[2]s sstate
@@ -179,19 +181,10 @@ Try in another terminal:
   %[1]s/supervisorctl -s %[2]s restart_application LESS_LOADED shop
   python3 -c 'from xmlrpc.client import ServerProxy; print(ServerProxy("%[2]s").supvisors.get_supvisors_state())'
   curl http://127.0.0.1:61011/        the shop itself
-  kill -9 %[3]d                        the Master is lost: see which node takes over
+  kill -9 %[3]d                        kill %[5]s, and watch its programs move
 Ctrl-C ends the demo.
-`, bin, nodes[(indexOf(nodes, master)+1)%len(nodes)].url, master.cmd.Process.Pid)
+`, bin, survivor.url, victim.cmd.Process.Pid, survivor.name, victim.name)
 	return nil
-}
-
-func indexOf(nodes []*demoNode, n *demoNode) int {
-	for i := range nodes {
-		if nodes[i] == n {
-			return i
-		}
-	}
-	return 0
 }
 
 // watch waits for Ctrl-C. The programs of a node that was killed are ended when they arrive here.
