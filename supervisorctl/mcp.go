@@ -95,7 +95,9 @@ const maxArgumentBytes = 64 << 10
 // toolHandler returns the handler of a command's tool. A call that only reads ends with its request or with serving.
 // An action that has begun is finished in both cases.
 func (c *control) toolHandler(serving context.Context, cmd *command) mcp.ToolHandlerFor[map[string]any, any] {
-	return func(ctx context.Context, request *mcp.CallToolRequest, args map[string]any) (*mcp.CallToolResult, any, error) {
+	return func(
+		ctx context.Context, request *mcp.CallToolRequest, args map[string]any,
+	) (*mcp.CallToolResult, any, error) {
 		if size := len(request.Params.Arguments); size > maxArgumentBytes {
 			return nil, nil, fmt.Errorf("the arguments have %d bytes, and the limit is %d KiB; send shorter ones",
 				size, maxArgumentBytes>>10)

@@ -68,7 +68,7 @@ var methodRules = func() map[string]methodRule {
 		"supvisors.change_log_level", "supvisors.enable_host_statistics", "supvisors.enable_process_statistics",
 		"supvisors.update_collecting_period", "supvisors.update_numprocs",
 		"ops.updateGroup", "ops.config_check", "ops.config_write", "ops.config_remove", "ops.config_undo",
-		"ops.drain", "ops.undrain", "ops.token_list", "ops.token_revoke")
+		"ops.drain", "ops.undrain", "ops.token_list", "ops.token_revoke", "ops.notify_test")
 	add(methodRule{role: rpc.Admin, reachesOtherNodes: true},
 		"supvisors.end_sync", "supvisors.reread_rules", "supvisors.forget_instance", "supvisors.restart",
 		"supvisors.shutdown", "ops.seize", "ops.remove_node", "ops.revoke", "ops.rotate_secret", "ops.plan_set",

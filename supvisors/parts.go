@@ -38,6 +38,7 @@ func parts() []base.Part {
 		&manager.Part{}, // needs the names of the node, for users and logs
 		node,
 		&fleet.Part{},
+		&notify.Part{}, // before the methods, which test its receivers
 		&methods.Part{},
 		&audit.Part{}, // closed after those that act
 		&events.Part{},
@@ -47,7 +48,6 @@ func parts() []base.Part {
 		&device.Part{},
 		&agent.Part{},
 		&services.Part{}, // writes its files before programs start
-		&notify.Part{},
 		&metrics.Part{},
 		server,
 		membership, // last, as only its Run ends what it begins

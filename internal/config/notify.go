@@ -1,12 +1,12 @@
 package config
 
 import (
-	"fmt"
+	"errors"
 	"net/url"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/config/ini"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/secret"
 )
 
 // The occasions for a notification.
@@ -18,9 +18,14 @@ const (
 	NotifyRecovered = "recovered" // it runs again, after something was told of it
 	NotifyNodeLost  = "node_lost" // a node of the cluster is gone; the Master tells
 	NotifyRefused   = "refused"   // a wrong login, or a call that was not allowed
+
+	NotifyJobFailed = "job_failed" // a run of a program with a schedule has failed
+	NotifyConflict  = "conflict"   // a managed process runs on several nodes
+	NotifyProblem   = "problem"    // doctor reports an error of any kind
 )
 
-var notifyOccasions = []string{NotifyFatal, NotifyExited, NotifyFlapping, NotifyUnhealthy, NotifyRecovered, NotifyNodeLost, NotifyRefused}
+var notifyOccasions = []string{NotifyFatal, NotifyExited, NotifyFlapping, NotifyUnhealthy, NotifyRecovered,
+	NotifyNodeLost, NotifyRefused, NotifyJobFailed, NotifyConflict, NotifyProblem}
 
 // Notify is a recipient of notifications: a section [notify:name].
 type Notify struct {
@@ -28,13 +33,15 @@ type Notify struct {
 	When    []string      // occasions
 	Names   []string      // patterns of processes, nil for all
 	Command string        // gets the text on its stdin; "" for none
-	URL     string        // gets it as JSON by POST; "" for none
+	URL     secret.URL    // gets it as JSON by POST; "" for none
 	Gather  time.Duration // in which further occasions come into the same message
 }
 
 func (n *Notify) options(*section) []option {
 	return []option{
-		row("when", "fatal,flapping,unhealthy,node_lost", "the occasions; also exited, recovered and refused (a wrong login)", &n.When, oneOrMore(notifyOccasions)),
+		row("when", "fatal,flapping,unhealthy,node_lost,job_failed,conflict",
+			"the events; also exited, recovered, refused (a wrong login) and problem (any error of doctor)",
+			&n.When, oneOrMore(notifyOccasions)),
 		row("names", "web:*", "e.g. patterns of processes; without it, all processes count", &n.Names, parseNames),
 		row("command", `mail -s "%(host_node_name)s" ops@example.com`, "e.g. a command that gets the text on its standard input. Either command or url is needed",
 			&n.Command, process.ParseCommand),
@@ -56,10 +63,11 @@ func (l *loader) notify() (all []Notify) {
 	return all
 }
 
-func httpURL(text string) (string, error) {
+// httpURL parses the address of a webhook. The error does not quote it, because a mistyped address is still a secret.
+func httpURL(text string) (secret.URL, error) {
 	u, err := url.Parse(text)
 	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" {
-		return "", fmt.Errorf("%s is no address that begins with http:// or https://", ini.Repr(text))
+		return "", errors.New("the value is no address that begins with http:// or https://")
 	}
-	return text, nil
+	return secret.URL(text), nil
 }

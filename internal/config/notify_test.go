@@ -10,9 +10,14 @@ import (
 func TestNotify(t *testing.T) {
 	got := mustLoad(t, daemon+"[notify:ops]\nwhen=Fatal, refused\nnames=web:*,db\nurl=https://h/x%%20y\ngather=300\n[notify:mail]\ncommand=mail -s \"a b\" x\n").Notify
 	want := []Notify{{Name: "ops", When: []string{"fatal", "refused"}, Names: []string{"web:*", "db"}, URL: "https://h/x%20y", Gather: 5 * time.Minute},
-		{Name: "mail", When: []string{"fatal", "flapping", "unhealthy", "node_lost"}, Command: `mail -s "a b" x`, Gather: 10 * time.Second}}
+		{Name: "mail", When: []string{"fatal", "flapping", "unhealthy", "node_lost", "job_failed", "conflict"},
+			Command: `mail -s "a b" x`, Gather: 10 * time.Second}}
 	if !reflect.DeepEqual(got, want) {
 		t.Errorf("got  %+v\nwant %+v", got, want)
+	}
+	_, _, err := loadText(t, daemon+"[notify:ops]\nurl=htps://h/SECRET\n", Flags{})
+	if err == nil || strings.Contains(err.Error(), "SECRET") {
+		t.Errorf("got %v, want an error that does not quote the address", err)
 	}
 	for text, want := range map[string]string{
 		"url=ftp://x": "is no address that begins with", "command=mail 'x": "No closing quotation", "when=always\nurl=http://h": "is not one of fatal,",

@@ -18,6 +18,12 @@ type Record struct {
 	Text    string `json:"text" xmlrpc:"text"`                 // all of it in one sentence
 	Alarm   string `json:"alarm,omitempty" xmlrpc:"-"`         // the event of [notify:x] that this record triggers; "" for none
 	First   bool   `json:"first,omitempty" xmlrpc:"-"`         // nothing that has happened before to the process is a cause of it
+
+	// Job is set in a record of the kind Process if the process has a schedule.
+	Job bool `json:"job,omitempty" xmlrpc:"-"`
+	// Repeats is set in a record of the kind Problem if an earlier record has announced the problem. It is the Alarm
+	// of that record.
+	Repeats string `json:"repeats,omitempty" xmlrpc:"-"`
 }
 
 // Kind is what a Record is about.
@@ -31,6 +37,7 @@ const (
 	Master  Kind = "master"  // a decision of the Master
 	Config  Kind = "config"  // a change of the configuration
 	Daemon  Kind = "daemon"  // its start and end
+	Problem Kind = "problem" // an error of doctor that has lasted; recorded only while a [notify:x] asks for it
 )
 
 // StartedAgain is in the Text of an automatic start.

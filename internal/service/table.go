@@ -41,6 +41,7 @@ type Deps struct {
 	Editor     *edit.Editor   // shows and changes the sections of programs; without it these rows are missing
 	Owners     Owners         // of the processes under QUORUM; nil without a cluster
 	Rollouts   Rollouts       // of sets and releases; without it these rows are missing
+	Receivers  Receivers      // of notifications; without it ops.notify_test is missing
 	// Image tells which binary runs, and Upgrade has the daemon become another one ("" for the one by which it was started): it returns when that is sure to
 	// be tried, or why it is not. Without Upgrade these rows are missing.
 	Image   func() Image
@@ -71,7 +72,7 @@ type Deps struct {
 
 // Remote returns the table of another daemon, which makes each call with call.
 func Remote(call func(ctx context.Context, method string, args rpc.Args) (any, error)) (*rpc.Table, error) {
-	table, err := rpc.NewTable(slices.Concat((&programs{}).methods(), clusterMethods(Deps{}), opsMethods(Deps{}), updateMethods(Deps{}), (&operations{}).methods(), (&operations{}).drainMethods(), configMethods(nil), rolloutMethods(nil), ownerMethods(nil))...)
+	table, err := rpc.NewTable(slices.Concat((&programs{}).methods(), clusterMethods(Deps{}), opsMethods(Deps{}), updateMethods(Deps{}), (&operations{}).methods(), (&operations{}).drainMethods(), configMethods(nil), rolloutMethods(nil), ownerMethods(nil), notifyMethods(nil))...)
 	if err != nil {
 		return nil, err
 	}
@@ -101,6 +102,9 @@ func Table(deps Deps) (*rpc.Table, error) {
 	}
 	if deps.Rollouts != nil {
 		rows = append(rows, rolloutMethods(deps.Rollouts)...)
+	}
+	if deps.Receivers != nil {
+		rows = append(rows, notifyMethods(deps.Receivers)...)
 	}
 	if deps.Place != nil {
 		rows = append(rows, ops.drainMethods()...)

@@ -73,6 +73,8 @@ type Base struct {
 	Reached   func() map[string]bool
 	// SyslogName returns what begins the lines of a process in the syslog; nil is its name.
 	SyslogName func(process.Namespec) string
+	// FindErrors returns the errors that doctor reports on this node. It can take seconds.
+	FindErrors func(ctx context.Context) []doctor.Problem
 	// Unregister takes the node out of its cluster for good; nil when no part keeps a registration.
 	Unregister func(ctx context.Context) error
 

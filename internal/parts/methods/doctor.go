@@ -19,8 +19,27 @@ import (
 // peersWait is how long other nodes are waited for when somebody asks what is wrong.
 const peersWait = 3 * time.Second
 
-// examine looks for all that is wrong here, and with what this node knows of the others.
+// examine returns all problems for a user who runs doctor.
 func (m *Part) examine(ctx context.Context) []doctor.Problem {
+	var unreachable []doctor.Problem
+	var probing sync.WaitGroup
+	if receivers := m.base.Service.Receivers; receivers != nil {
+		probing.Go(func() { unreachable = receivers.Probe(ctx) })
+	}
+	found := m.findProblems(ctx, true)
+	probing.Wait()
+	return append(found, unreachable...)
+}
+
+// findErrors returns the errors for notifications. It is called periodically on every node, so it does not compare the
+// rules, which costs a request to each node and yields only a warning.
+func (m *Part) findErrors(ctx context.Context) []doctor.Problem {
+	found := m.findProblems(ctx, false)
+	return slices.DeleteFunc(found, func(p doctor.Problem) bool { return p.Severity != doctor.Error })
+}
+
+// findProblems looks for all that is wrong on this node, and with what it knows of the others.
+func (m *Part) findProblems(ctx context.Context, compareRules bool) []doctor.Problem {
 	b := m.base
 	now, processes := time.Now(), b.Supervisor.Counted()
 	o := b.Config.Supervisord
@@ -39,7 +58,7 @@ func (m *Part) examine(ctx context.Context) []doctor.Problem {
 		found = append(found, doctor.Used(used)...)
 	}
 	if b.Cluster != nil {
-		return slices.Concat(found, doctor.Programs(b.Cluster.View(), now), examineCluster(ctx, b.Cluster))
+		return slices.Concat(found, doctor.Programs(b.Cluster.View(), now), examineCluster(ctx, b.Cluster, compareRules))
 	}
 	for i := range processes {
 		found = append(found, doctor.Process(&processes[i].Info, now)...)
@@ -99,7 +118,7 @@ func (m *Part) changedFiles() (found []doctor.Problem) {
 }
 
 // examineCluster asks the other nodes what only they know, and looks at the cluster.
-func examineCluster(ctx context.Context, c *base.Cluster) []doctor.Problem {
+func examineCluster(ctx context.Context, c *base.Cluster, compareRules bool) []doctor.Problem {
 	ctx, end := context.WithTimeout(ctx, peersWait)
 	defer end()
 	v := c.View()
@@ -107,7 +126,7 @@ func examineCluster(ctx context.Context, c *base.Cluster) []doctor.Problem {
 	var all sync.WaitGroup
 	var mu sync.Mutex
 	for _, i := range v.Instances {
-		if i == v.Self {
+		if i == v.Self || i.State == cluster.InstanceRunning && !compareRules {
 			continue
 		}
 		all.Go(func() {

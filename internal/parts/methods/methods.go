@@ -36,6 +36,7 @@ func (m *Part) Open(b *base.Base) (err error) {
 	d.Supervisor, d.History, d.Crashes, d.Marks, d.Tokens, d.Running, d.Log = b.Supervisor, b.History, b.Crashes, b.Marks, b.Gate.Tokens, b.Config, b.Log
 	d.SupervisorVersion, d.PID = base.SupervisorVersion, os.Getpid()
 	d.Examine, d.CheckRestart = m.examine, b.CheckRestart
+	b.FindErrors = m.findErrors
 	d.ReadConfig = func(file string) (*config.Config, error) {
 		if file == "" {
 			file = b.Path

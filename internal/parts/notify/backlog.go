@@ -39,42 +39,64 @@ func (b batch) followedBy(later batch) batch {
 	return all
 }
 
-// backlog is what a receiver does not know yet.
+// maxOvertaken is how often newer messages may arrive while an older one keeps failing, before that one is dropped.
+const maxOvertaken = 3
+
+// backlog holds the events that a receiver has not accepted yet.
 type backlog struct {
-	failed batch // was sent, and did not arrive
-	fresh  batch // came since
+	failed    batch // was sent, and did not arrive
+	fresh     batch // has not been sent yet
+	overtaken int   // how often the receiver has accepted a newer message between two failures of failed
 
 	deliver func(batch) error
-	drop    func(batch, error) // is told of what will never arrive
+	drop    func(batch, error) // is called for a message that will never arrive
 }
 
 func (b *backlog) empty() bool { return b.failed.count+b.fresh.count == 0 }
 
-// send tries to deliver all in one message. The error means that it is to be tried again. A message that the receiver refuses while it takes others is
-// dropped, so that it does not hold them up.
+// send tries to deliver all events in one message. An error means that events remain, and that the caller must try
+// again. It drops a message only if the receiver refuses it, or has shown repeatedly that it fails on this one alone.
 func (b *backlog) send() error {
 	all := b.failed.followedBy(b.fresh)
 	err := b.deliver(all)
+	if err == nil || b.failed.count == 0 || b.fresh.count == 0 || !mayBlameMessage(err) {
+		return b.settle(all, err)
+	}
+	// The older events may be the cause, and must not hold up the newer ones.
+	err = b.deliver(b.fresh)
+	if err != nil {
+		b.keep(all)
+		return err
+	}
+	b.fresh = batch{}
+	err = b.deliver(b.failed)
+	if err != nil && mayBlameMessage(err) {
+		b.overtaken++
+	}
+	return b.settle(b.failed, err)
+}
+
+// settle handles the outcome of a message that had all events of the backlog.
+func (b *backlog) settle(sent batch, err error) error {
 	switch {
 	case err == nil:
-	case b.failed.count == 0 || b.fresh.count == 0:
-		if !refused(err) {
-			b.failed, b.fresh = all, batch{}
-			return err
-		}
-		b.drop(all, err)
-	case b.deliver(b.fresh) != nil:
-		b.failed, b.fresh = all, batch{}
-		return err
+	case isRefusal(err) || b.overtaken == maxOvertaken:
+		b.drop(sent, err)
 	default:
-		b.fresh = batch{}
-		switch err := b.deliver(b.failed); {
-		case errors.Is(err, context.Canceled):
-			return err
-		case err != nil:
-			b.drop(b.failed, err)
-		}
+		b.keep(sent)
+		return err
 	}
-	b.failed, b.fresh = batch{}, batch{}
+	b.keep(batch{})
 	return nil
 }
+
+// keep makes unsent the whole backlog.
+func (b *backlog) keep(unsent batch) {
+	if unsent.count != b.failed.count { // It is another message now, of which nothing is known.
+		b.overtaken = 0
+	}
+	b.failed, b.fresh = unsent, batch{}
+}
+
+// mayBlameMessage reports whether the content of a message can be the cause of err.
+func mayBlameMessage(err error) bool { return !isUnavailable(err) && !errors.Is(err, context.Canceled) }

@@ -4,15 +4,16 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"net/http"
 	"os"
+	"regexp"
 	"time"
 
 	"golang.org/x/sys/unix"
 
 	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/secret"
 	"github.com/supvisors/supvisors/internal/supervisor/child"
 )
 
@@ -21,6 +22,7 @@ const patience = 30 * time.Second
 
 // client follows a redirect only if that repeats the POST. After 301, 302 and 303 Go would ask with GET, and take the page that comes for a success.
 var client = &http.Client{CheckRedirect: func(r *http.Request, before []*http.Request) error {
+	r.Header.Del("Referer") // It would reveal the secret address to the next server.
 	if r.Method != http.MethodPost || len(before) == maxRedirects {
 		return http.ErrUseLastResponse
 	}
@@ -29,44 +31,24 @@ var client = &http.Client{CheckRedirect: func(r *http.Request, before []*http.Re
 
 const maxRedirects = 10
 
-// answerError is the answer of a receiver that has not taken a message.
-type answerError struct {
-	code             int
-	status, location string
-}
-
-// Error implements error.
-func (e *answerError) Error() string {
-	if e.location != "" {
-		return fmt.Sprintf("it answers %s; if %s is its new address, set url to it", e.status, e.location)
-	}
-	return "it answers " + e.status
-}
-
-// refused reports whether a receiver will never take this message: the message, or the address, is wrong.
-func refused(err error) bool {
-	var answer *answerError
-	return errors.As(err, &answer) && answer.code/100 == 4 && answer.code != http.StatusRequestTimeout && answer.code != http.StatusTooManyRequests
-}
-
-// post sends a message to an address.
-func post(ctx context.Context, url string, m message) error {
+// post sends a message to an address. The error is a [*statusError] or an [*unreachableError].
+func post(ctx context.Context, address secret.URL, m message) error {
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
-	r, err := http.NewRequestWithContext(ctx, http.MethodPost, url, bytes.NewReader(m.json()))
+	r, err := http.NewRequestWithContext(ctx, http.MethodPost, address.Reveal(), bytes.NewReader(m.json()))
 	if err != nil {
-		return err
+		return newUnreachableError(err, address)
 	}
 	r.Header.Set("Content-Type", "application/json")
 	resp, err := client.Do(r)
 	if err != nil {
-		return err
+		return newUnreachableError(err, address)
 	}
 	defer resp.Body.Close()
-	_, _ = io.CopyN(io.Discard, resp.Body, 64<<10) // the connection can be used again
 	if resp.StatusCode/100 != 2 {
-		return &answerError{resp.StatusCode, resp.Status, resp.Header.Get("Location")}
+		return newStatusError(resp, address)
 	}
+	_, _ = io.CopyN(io.Discard, resp.Body, maxBodyBytes) // The connection can then be used again.
 	return nil
 }
 
@@ -77,8 +59,26 @@ func run(ctx context.Context, children *child.System, n config.Notify, m message
 		return err
 	}
 	defer stdin.Close()
-	return children.RunOnce(ctx, child.Once{Section: "notify:" + n.Name, Option: "command", Line: n.Command, Env: []string{"SUPVISORS_NODE=" + m.Node}, Stdin: stdin,
-		Limit: patience})
+	err = children.RunOnce(ctx, child.Once{
+		Section: "notify:" + n.Name,
+		Option:  "command",
+		Line:    n.Command,
+		Env:     []string{"SUPVISORS_NODE=" + m.Node},
+		Stdin:   stdin,
+		Limit:   patience,
+	})
+	if err != nil { // The error ends with output of the command, which may quote the address of a webhook.
+		return errors.New(secret.RedactCommand(sanitizeReason(err.Error(), addressesIn(n.Command)...)))
+	}
+	return nil
+}
+
+// addressesIn returns the web addresses in a command line.
+func addressesIn(command string) (addresses []secret.URL) {
+	for _, match := range regexp.MustCompile(`https?://[^\s'"]+`).FindAllString(command, -1) {
+		addresses = append(addresses, secret.URL(match))
+	}
+	return addresses
 }
 
 // memory returns a file that holds a text and no disk knows of.

@@ -24,6 +24,9 @@ type delivered struct {
 type state struct {
 	Told   map[string]int               `json:"told"`   // the number of the last record that was looked at
 	Alarms map[string]map[string]string `json:"alarms"` // by process: what was told of it last, until it runs again; missing in files of earlier releases
+
+	// Problems has the result of tracker.reported for the events conflict and problem. Earlier releases lack it.
+	Problems map[string]map[string]string `json:"problems"`
 }
 
 // open reads what receivers know.
@@ -40,7 +43,10 @@ func (d *delivered) open(b *base.Base, receivers []config.Notify) {
 // keepOnly forgets all other receivers. A new one is told of what happens from now on, also by a later daemon. No receiver is served meanwhile.
 func (d *delivered) keepOnly(receivers []config.Notify) {
 	before := d.state
-	d.state = state{Told: map[string]int{}, Alarms: map[string]map[string]string{}}
+	d.state = state{Told: map[string]int{}, Alarms: map[string]map[string]string{}, Problems: before.Problems}
+	maps.DeleteFunc(d.state.Problems, func(event string, _ map[string]string) bool {
+		return !isWatched(receivers, event)
+	})
 	for _, n := range receivers {
 		told, known := before.Told[n.Name]
 		if last := d.base.History.Last(); !known || told > last { // the history was lost
@@ -71,6 +77,27 @@ func (d *delivered) keep(name string, last int, alarms map[string]string, sent b
 		return
 	}
 	d.state.Alarms[name] = maps.Clone(alarms)
+	d.save()
+}
+
+// problems returns the problems that were reported for an event and still exist.
+func (d *delivered) problems(event string) map[string]string {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.state.Problems[event]
+}
+
+// keepProblems stores the reported problems of an event if they have changed. It takes ownership of the map.
+func (d *delivered) keepProblems(event string, reported map[string]string) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if maps.Equal(d.state.Problems[event], reported) {
+		return
+	}
+	if d.state.Problems == nil {
+		d.state.Problems = map[string]map[string]string{}
+	}
+	d.state.Problems[event] = reported
 	d.save()
 }
 

@@ -23,6 +23,7 @@ import (
 	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/history"
 	"github.com/supvisors/supvisors/internal/history/journal"
+	"github.com/supvisors/supvisors/internal/secret"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/internal/supervisor/supervisortest"
 )
@@ -97,16 +98,16 @@ func (n *node) run(t *testing.T, c config.Notify) (end func()) {
 	}
 }
 
-// receiver is a webhook. It answers with a status while that is set.
-type receiver struct {
+// webhook is a receiver. It answers with a status while that is set.
+type webhook struct {
 	*httptest.Server
 	status  atomic.Int32
 	got     chan message
 	refused chan message
 }
 
-func newReceiver(t *testing.T) *receiver {
-	r := &receiver{got: make(chan message, 10), refused: make(chan message, 10)}
+func newReceiver(t *testing.T) *webhook {
+	r := &webhook{got: make(chan message, 10), refused: make(chan message, 10)}
 	r.Server = httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, q *http.Request) {
 		var m message
 		if err := json.NewDecoder(q.Body).Decode(&m); err != nil {
@@ -132,13 +133,13 @@ func fatal(name string) history.Record {
 func TestAddress(t *testing.T) {
 	n, r := newNode(t, filepath.Join(t.TempDir(), "history")), newReceiver(t)
 	r.status.Store(http.StatusServiceUnavailable)
-	end := n.run(t, config.Notify{URL: r.URL})
+	end := n.run(t, config.Notify{URL: secret.URL(r.URL)})
 	n.history.Add(fatal("a"))
 	<-r.refused
 	end()
 	n.history.Add(fatal("b"))
 	r.status.Store(0)
-	end = n.run(t, config.Notify{URL: r.URL})
+	end = n.run(t, config.Notify{URL: secret.URL(r.URL)})
 	defer end()
 	if m := <-r.got; m.Text != "n1: 2 events\na is FATAL\nb is FATAL" || len(m.Events) != 2 {
 		t.Errorf("got %+v", m)
@@ -157,7 +158,7 @@ func TestRecoveredLater(t *testing.T) {
 	if err := n.state.Write(stateFile, []byte(`{"told": {"ops": 1, "gone": 1}, "version": 1}`)); err != nil {
 		t.Fatal(err)
 	}
-	c := config.Notify{URL: r.URL, When: []string{config.NotifyFatal, config.NotifyRecovered}}
+	c := config.Notify{URL: secret.URL(r.URL), When: []string{config.NotifyFatal, config.NotifyRecovered}}
 	end := n.run(t, c)
 	if m := <-r.got; m.Text != "n1: a is FATAL" {
 		t.Errorf("got %+v", m)
@@ -182,7 +183,7 @@ func TestRecoveredLater(t *testing.T) {
 // TestMemory: no disk is needed for what happens while the daemon runs.
 func TestMemory(t *testing.T) {
 	n, r := newNode(t, ""), newReceiver(t)
-	defer n.run(t, config.Notify{URL: r.URL})()
+	defer n.run(t, config.Notify{URL: secret.URL(r.URL)})()
 	n.history.Add(fatal("a"))
 	if m := <-r.got; m.Text != "n1: a is FATAL" {
 		t.Errorf("got %+v", m)
@@ -192,7 +193,7 @@ func TestMemory(t *testing.T) {
 // TestRefusedMessage: a message that the receiver will never take does not hold up the next one.
 func TestRefusedMessage(t *testing.T) {
 	n, r := newNode(t, filepath.Join(t.TempDir(), "history")), newReceiver(t)
-	defer n.run(t, config.Notify{URL: r.URL})()
+	defer n.run(t, config.Notify{URL: secret.URL(r.URL)})()
 	r.status.Store(http.StatusBadRequest)
 	n.history.Add(fatal("a"))
 	<-r.refused
@@ -207,18 +208,18 @@ func TestAnswers(t *testing.T) {
 	r := newReceiver(t)
 	for status, drops := range map[int]bool{301: false, 302: false, 303: false, 307: false, 400: true, 404: true, 408: false, 413: true, 429: false, 500: false, 503: false} {
 		r.status.Store(int32(status))
-		err := post(t.Context(), r.URL, message{Text: "a"})
+		err := post(t.Context(), secret.URL(r.URL), message{Text: "a"})
 		for range len(r.refused) { // 307 is followed
 			<-r.refused
 		}
-		if err == nil || refused(err) != drops || !strings.Contains(err.Error(), fmt.Sprint("it answers ", status)) {
-			t.Errorf("%d: %v, refused %v", status, err, refused(err))
+		if err == nil || isRefusal(err) != drops || !strings.Contains(err.Error(), fmt.Sprint("it answers ", status)) {
+			t.Errorf("%d: %v, refused %v", status, err, isRefusal(err))
 		}
 	}
 	moved := httptest.NewServer(http.RedirectHandler(r.URL, http.StatusTemporaryRedirect))
 	defer moved.Close()
 	r.status.Store(0)
-	if err := post(t.Context(), moved.URL, message{Text: "a"}); err != nil || (<-r.got).Text != "a" {
+	if err := post(t.Context(), secret.URL(moved.URL), message{Text: "a"}); err != nil || (<-r.got).Text != "a" {
 		t.Errorf("a redirect that repeats the POST: %v", err)
 	}
 }
@@ -256,15 +257,18 @@ func TestBacklog(t *testing.T) {
 		{"poison", false, ""},
 		{"", false, ""},
 		{"e", true, ""}, // whether the message or the receiver is at fault is not known
-		{"f", false, "f, dropped poison+e"},
+		{"f", false, "f"},
 		{"g", false, "g"},
+		{"h", false, "h, dropped poison+e"},
+		{"i", false, "i"},
 	} {
 		told, away = nil, step.away
 		if step.text != "" {
 			b.fresh.add(history.Record{Text: step.text})
 		}
 		err := b.send()
-		if got := strings.Join(told, ", "); got != step.want || (err == nil) != (step.want != "") || b.empty() != (err == nil) {
+		isDone := step.want != "" && step.text != "f" && step.text != "g" // The poison is kept until h.
+		if got := strings.Join(told, ", "); got != step.want || (err == nil) != isDone || b.empty() != (err == nil) {
 			t.Errorf("%s: told %q, %v, want %q", step.text, got, err, step.want)
 		}
 	}

@@ -4,7 +4,9 @@ import (
 	"context"
 	"log/slog"
 	"reflect"
+	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/supvisors/supvisors/internal/config"
@@ -23,49 +25,82 @@ type Part struct {
 	base      *base.Base
 	log       *slog.Logger
 	delivered delivered
-	reread    chan struct{} // has a token after the daemon has read its configuration again
+	receivers atomic.Pointer[[]*receiver] // those that are being served
+	reread    chan struct{}               // has a token after the daemon has read its configuration again
 }
 
 // Open implements daemon.Part.
 func (p *Part) Open(b *base.Base) error {
 	p.base, p.log, p.reread = b, b.Log.Logger, make(chan struct{}, 1)
 	p.delivered.open(b, b.Supervisor.Loaded().Notify)
-	b.OnReread(func(*config.Config) {
-		select {
-		case p.reread <- struct{}{}:
-		default:
-		}
+	p.receivers.Store(new([]*receiver))
+	p.setReceivers(b.Supervisor.Loaded().Notify)
+	b.OnReread(func(cfg *config.Config) {
+		p.setReceivers(cfg.Notify)
+		signal(p.reread)
 	})
+	b.Service.Receivers = p
+	b.AddProblems(p.failedReceivers)
 	return nil
+}
+
+// setReceivers replaces the receivers. One whose section has not changed keeps its state.
+func (p *Part) setReceivers(sections []config.Notify) {
+	old := *p.receivers.Load()
+	receivers := make([]*receiver, len(sections))
+	for i, section := range sections {
+		receivers[i] = &receiver{Notify: section, retryNow: make(chan struct{}, 1)}
+		if j := slices.IndexFunc(old, func(r *receiver) bool { return reflect.DeepEqual(r.Notify, section) }); j >= 0 {
+			receivers[i] = old[j]
+		}
+	}
+	p.receivers.Store(&receivers)
 }
 
 // Run implements daemon.Part. If a reread changes the receivers, all of them go on as after a restart of the daemon.
 func (p *Part) Run(ctx context.Context) {
-	for receivers := p.base.Supervisor.Loaded().Notify; ctx.Err() == nil; {
+	for ctx.Err() == nil {
+		receivers := *p.receivers.Load()
+		sections := make([]config.Notify, len(receivers))
+		for i, r := range receivers {
+			sections[i] = r.Notify
+		}
+		p.delivered.keepOnly(sections)
+
 		serving, stop := context.WithCancel(ctx)
 		var all sync.WaitGroup
-		for _, n := range receivers {
-			all.Go(func() { p.serve(serving, n) })
+		for _, r := range receivers {
+			all.Go(func() { p.serve(serving, r) })
 		}
-		for served := receivers; ctx.Err() == nil && reflect.DeepEqual(served, receivers); {
+		if p.base.Cluster != nil && isWatched(sections, config.NotifyConflict) {
+			all.Go(func() { p.watchConflicts(serving) })
+		}
+		if isWatched(sections, config.NotifyProblem) {
+			all.Go(func() { p.watchErrors(serving) })
+		}
+		for ctx.Err() == nil && slices.Equal(receivers, *p.receivers.Load()) {
 			select {
 			case <-p.reread:
-				receivers = p.base.Supervisor.Loaded().Notify
 			case <-ctx.Done():
 			}
 		}
 		stop()
-		if all.Wait(); ctx.Err() == nil {
-			p.delivered.keepOnly(receivers)
-		}
+		all.Wait()
 	}
+}
+
+// isWatched reports whether any receiver needs the event conflict or problem. The latter includes the former.
+func isWatched(sections []config.Notify, event string) bool {
+	return slices.ContainsFunc(sections, func(n config.Notify) bool {
+		return slices.Contains(n.When, event) || slices.Contains(n.When, config.NotifyProblem)
+	})
 }
 
 // Close implements daemon.Part.
 func (p *Part) Close() error { return nil }
 
 // serve tells one receiver until ctx ends. What it was not told by then is for the next daemon.
-func (p *Part) serve(ctx context.Context, n config.Notify) {
+func (p *Part) serve(ctx context.Context, n *receiver) {
 	h := p.base.History
 	seen, told := p.delivered.to(n.Name)
 	w := &watcher{when: n.When, names: n.Names, told: told}
@@ -99,8 +134,15 @@ func (p *Part) serve(ctx context.Context, n config.Notify) {
 			if err == nil {
 				break
 			}
-			p.log.Warn("notify:"+n.Name+" cannot be reached", "error", err, "again", pause)
-			if !rest(ctx, pause) {
+			if ctx.Err() != nil {
+				return
+			}
+			wait := max(pause, retryAfter(err))
+			p.log.Warn("notify:"+n.Name+" cannot be reached", "error", err, "again", wait)
+			select {
+			case <-time.After(wait):
+			case <-n.retryNow:
+			case <-ctx.Done():
 				return
 			}
 			look()
@@ -109,12 +151,12 @@ func (p *Part) serve(ctx context.Context, n config.Notify) {
 	}
 }
 
-func (p *Part) deliver(ctx context.Context, n config.Notify, b batch) error {
-	node := p.base.History.Node()
-	if n.URL != "" {
-		return post(ctx, n.URL, newMessage(node, b, chatText))
+// signal leaves a token in c, unless c has one already.
+func signal(c chan<- struct{}) {
+	select {
+	case c <- struct{}{}:
+	default:
 	}
-	return run(ctx, p.base.Children, n, newMessage(node, b, plainText))
 }
 
 // rest waits, and reports whether ctx goes on.

@@ -98,6 +98,7 @@ func (h *Part) recorded(ev event.Event) {
 	case event.StateChanged:
 		i := &ev.Change.Info
 		h.base.History.Add(base.CausedBy(i.Cause.By, history.Record{Kind: history.Process, Name: i.Namespec().String(), State: i.State.String(), Text: changeText(i), Alarm: alarm(i),
+			Job:   !i.NextRun.IsZero(),
 			First: i.State == process.Starting && i.Cause != (process.Cause{}) && i.Cause.By.Door != caller.Repair || i.State == process.Stopping}))
 	case event.HealthChanged:
 		i := &ev.Info

@@ -148,6 +148,22 @@ func TestDiskWithoutAnAnswer(t *testing.T) {
 	want(t, found, "error disk: the file system of /nfs does not answer")
 }
 
+func TestHangingDiskIsQueriedOnce(t *testing.T) {
+	hangs := make(chan struct{})
+	spaceOf := func(string) (space, error) { <-hangs; return space{}, nil }
+	first, second := querySpace("/hangs", spaceOf), querySpace("/hangs", spaceOf)
+	close(hangs)
+	<-first.done
+	if second != first {
+		t.Error("got a second query while the first one hangs, want the same")
+	}
+	third := querySpace("/hangs", spaceOf)
+	<-third.done
+	if third == first {
+		t.Error("got the finished query, want a new one")
+	}
+}
+
 func TestUse(t *testing.T) {
 	want(t, append(files(899, 1000), Used(89)...))
 	want(t, append(files(900, 1000), Used(97.2)...), "error memory: 97 % of the memory is used",

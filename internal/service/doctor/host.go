@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"sync"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -31,28 +32,46 @@ type space struct {
 	missing     bool   // the file itself, which is to be there
 }
 
+// spaceQuery is a request to a file system. Its result is valid after done is closed.
+type spaceQuery struct {
+	space
+	err  error
+	done chan struct{}
+}
+
+// pendingQueries maps a path to its *spaceQuery that has not returned yet.
+var pendingQueries sync.Map
+
+// querySpace starts a query, or returns the one that is pending for the path. A file system that hangs blocks a thread
+// for each query, so repeated checks must not start new ones.
+func querySpace(path string, spaceOf func(string) (space, error)) *spaceQuery {
+	q := &spaceQuery{done: make(chan struct{})}
+	pending, isPending := pendingQueries.LoadOrStore(path, q)
+	if isPending {
+		return pending.(*spaceQuery)
+	}
+	go func() {
+		q.space, q.err = spaceOf(path)
+		pendingQueries.Delete(path)
+		close(q.done)
+	}()
+	return q
+}
+
 // Disks looks at the file systems where these files are, or are to be. missing are those that do not exist.
 func Disks(paths []string) (found []Problem, missing []string) { return disks(paths, spaceOf) }
 
 func disks(paths []string, spaceOf func(string) (space, error)) (found []Problem, missing []string) {
-	type answer struct {
-		space
-		err error
-	}
-	answers := make([]chan answer, len(paths))
+	queries := make([]*spaceQuery, len(paths))
 	for i, path := range paths {
-		answers[i] = make(chan answer, 1) // nobody may wait for it any more
-		go func() {
-			s, err := spaceOf(path)
-			answers[i] <- answer{s, err}
-		}()
+		queries[i] = querySpace(path, spaceOf)
 	}
 	patience := time.After(diskWait)
 	seen := map[uint64]bool{}
 	for i, path := range paths {
-		var a answer
+		a := queries[i]
 		select {
-		case a = <-answers[i]:
+		case <-a.done:
 		case <-patience:
 			p := Problem{Severity: Error, Check: Disk, Problem: fmt.Sprintf("the file system of %s does not answer", path), Cure: "look at its server, or mount it anew"}
 			return append(found, p), missing

@@ -1,0 +1,159 @@
+package notify
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/history"
+	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/service/doctor"
+)
+
+const (
+	// conflictDelay and problemDelay are how long a conflict and any other error must last before they are reported.
+	// They leave the cluster the time to repair what it can.
+	conflictDelay = 10 * time.Second
+	problemDelay  = 30 * time.Second
+
+	// The checks of doctor run at most every minScanInterval. They run at least every maxScanInterval, because no
+	// event announces a full disk or a broken configuration file.
+	minScanInterval = 10 * time.Second
+	maxScanInterval = time.Minute
+)
+
+var (
+	// processAlarms are the checks for which the node of a process has already recorded an alarm of the same name.
+	processAlarms = []doctor.Check{doctor.Fatal, doctor.Exited, doctor.Flapping, doctor.Unhealthy}
+
+	// nodeChecks are the checks whose problems are named after a node, not a process.
+	nodeChecks = []doctor.Check{doctor.Ports, doctor.Secret, doctor.Options, doctor.Names}
+)
+
+// watchConflicts records the conflicts of the cluster in the history until ctx ends. It wakes only when the view of
+// the cluster changes or a conflict is due.
+func (p *Part) watchConflicts(ctx context.Context) {
+	t := newTracker(conflictDelay, p.delivered.problems(config.NotifyConflict), time.Now())
+	watch := p.base.Cluster.Watch(1)
+	defer watch.Close()
+	for {
+		var due <-chan time.Time
+		if deadline := t.nextDeadline(); !deadline.IsZero() {
+			due = time.After(time.Until(deadline))
+		}
+		select {
+		case <-watch.C:
+		case <-due:
+		case <-ctx.Done():
+			return
+		}
+		view := p.base.Cluster.View()
+		p.recordProblems(t, config.NotifyConflict, openConflicts(view), view)
+	}
+}
+
+// openConflicts returns the conflicts that this node reports, without those that a stop is about to end.
+func openConflicts(view *cluster.View) []doctor.Problem {
+	if !speaksForCluster(view) {
+		return nil
+	}
+	isOpen := map[string]bool{}
+	for _, p := range view.Conflicts() {
+		copies := len(p.Running)
+		for _, at := range p.Infos {
+			if at.Info.State == process.Stopping && slices.Contains(p.Running, at.Identifier) {
+				copies--
+			}
+		}
+		isOpen[p.Namespec.String()] = copies > 1
+	}
+	if len(isOpen) == 0 {
+		return nil
+	}
+	return slices.DeleteFunc(doctor.Programs(view, time.Now()), func(p doctor.Problem) bool {
+		return p.Check != doctor.Conflict || !isOpen[p.Name]
+	})
+}
+
+// watchErrors records the other errors of doctor in the history until ctx ends.
+func (p *Part) watchErrors(ctx context.Context) {
+	t := newTracker(problemDelay, p.delivered.problems(config.NotifyProblem), time.Now())
+	for {
+		lastRecord := p.base.History.Last()
+		result := make(chan []doctor.Problem, 1)
+		go func() { result <- p.base.FindErrors(ctx) }() // A disk that hangs must not keep the daemon from ending.
+		select {
+		case found := <-result:
+			var view *cluster.View
+			if p.base.Cluster != nil {
+				view = p.base.Cluster.View()
+			}
+			found = slices.DeleteFunc(found, func(problem doctor.Problem) bool {
+				return problem.Check == doctor.Conflict || !reportsProblem(view, problem)
+			})
+			p.recordProblems(t, config.NotifyProblem, found, view)
+		case <-ctx.Done():
+			return
+		}
+		if !rest(ctx, minScanInterval) {
+			return
+		}
+		if t.nextDeadline().IsZero() {
+			idle, cancel := context.WithTimeout(ctx, maxScanInterval-minScanInterval)
+			_ = p.base.History.Wait(idle, lastRecord) // A new record and the timeout both lead to the next scan.
+			cancel()
+		}
+		if ctx.Err() != nil {
+			return
+		}
+	}
+}
+
+// reportsProblem reports whether this node is the one that sends a problem, which other nodes may see too.
+// The view is nil on a standalone node.
+func reportsProblem(view *cluster.View, p doctor.Problem) bool {
+	if view == nil || !doctor.OfNodes(p.Check) || p.Check == doctor.Rules { // Each node reads its own rules files.
+		return true
+	}
+	if host := view.Instance(p.At); host != nil && host.State == cluster.InstanceRunning {
+		return host == view.Self
+	}
+	return speaksForCluster(view)
+}
+
+// speaksForCluster reports whether this node sends the problems of the whole cluster. The Master does. While there is
+// none, the running node with the smallest nick does.
+func speaksForCluster(view *cluster.View) bool {
+	if master := view.Master(); master != nil {
+		return master == view.Self
+	}
+	return !slices.ContainsFunc(view.Instances, func(other *cluster.InstanceView) bool {
+		return other.State == cluster.InstanceRunning && other.Nick < view.Self.Nick
+	})
+}
+
+// recordProblems adds the problems that have lasted long enough to the history, from which the receivers are served.
+func (p *Part) recordProblems(t *tracker, event string, found []doctor.Problem, view *cluster.View) {
+	for _, problem := range t.observe(found, time.Now()) {
+		p.base.History.Add(problemRecord(problem, event, view))
+	}
+	p.delivered.keepProblems(event, t.reported())
+}
+
+// problemRecord returns the history record of a problem. The view is nil on a standalone node.
+func problemRecord(p doctor.Problem, event string, view *cluster.View) history.Record {
+	r := history.Record{Kind: history.Problem, Alarm: event, Text: p.Problem + "; " + p.Cure}
+	if p.Name != "" && !slices.Contains(nodeChecks, p.Check) {
+		r.Name, r.Text = p.Name, p.Name+": "+r.Text
+	}
+	isLostNode := func(i *cluster.InstanceView) bool { return i.Nick == p.Name && i.Absence.Missed() }
+	switch {
+	case slices.Contains(processAlarms, p.Check) && (view == nil || p.At == view.Self.Identifier):
+		r.Repeats = string(p.Check)
+	case p.Check == doctor.Ports && view != nil && slices.ContainsFunc(view.Instances, isLostNode):
+		r.Repeats = config.NotifyNodeLost
+	}
+	return r
+}

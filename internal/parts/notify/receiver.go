@@ -1,0 +1,124 @@
+package notify
+
+import (
+	"cmp"
+	"context"
+	"net"
+	"net/http"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/history"
+	"github.com/supvisors/supvisors/internal/process/caller"
+	"github.com/supvisors/supvisors/internal/secret"
+	"github.com/supvisors/supvisors/internal/service"
+	"github.com/supvisors/supvisors/internal/service/doctor"
+)
+
+// probeTimeout is how long doctor waits for a connection to a receiver.
+const probeTimeout = 3 * time.Second
+
+// receiver is one [notify:x] section with the outcome of its last delivery.
+type receiver struct {
+	config.Notify
+	lastError atomic.Pointer[error] // nil unless the last delivery failed
+	retryNow  chan struct{}         // has a token after a test message has ended a failure
+}
+
+// deliver sends one message and records the outcome.
+func (p *Part) deliver(ctx context.Context, r *receiver, b batch) error {
+	node := p.base.History.Node()
+	var err error
+	if r.URL != "" {
+		err = post(ctx, r.URL, newMessage(node, b, chatText))
+	} else {
+		err = run(ctx, p.base.Children, r.Notify, newMessage(node, b, plainText))
+	}
+	switch {
+	case err == nil:
+		r.lastError.Store(nil)
+	case ctx.Err() != nil: // The receiver is not at fault.
+		return ctx.Err()
+	default:
+		r.lastError.Store(&err)
+	}
+	return err
+}
+
+// SendTest implements [service.Receivers].
+func (p *Part) SendTest(ctx context.Context, name string) error {
+	receivers := *p.receivers.Load()
+	i := slices.IndexFunc(receivers, func(r *receiver) bool { return r.Name == name })
+	if i < 0 {
+		return service.ErrNoReceiver
+	}
+	r := receivers[i]
+	record := history.Record{
+		Time: history.At(time.Now()),
+		Node: p.base.History.Node(),
+		Kind: history.Command,
+		Text: "this is a test of [notify:" + name + "]",
+	}
+	if who := caller.From(ctx).String(); who != "" {
+		record.Text += ", by " + who
+	}
+	var b batch
+	b.add(record)
+	wasFailing := r.lastError.Load() != nil
+	err := p.deliver(ctx, r, b)
+	if err == nil && wasFailing {
+		signal(r.retryNow)
+	}
+	return err
+}
+
+// failedReceivers returns a problem for each receiver whose last delivery failed.
+func (p *Part) failedReceivers() (found []doctor.Problem) {
+	for _, r := range *p.receivers.Load() {
+		if err := r.lastError.Load(); err != nil {
+			found = append(found, doctor.FailedReceiver(r.Name, *err, isRefusal(*err)))
+		}
+	}
+	return found
+}
+
+// Probe implements [service.Receivers]. It leaves out the receivers that failedReceivers reports.
+func (p *Part) Probe(ctx context.Context) (found []doctor.Problem) {
+	receivers := *p.receivers.Load()
+	errs := make([]error, len(receivers))
+	var probes sync.WaitGroup
+	for i, r := range receivers {
+		if r.URL != "" && r.lastError.Load() == nil {
+			probes.Go(func() { errs[i] = connect(ctx, r.URL) })
+		}
+	}
+	probes.Wait()
+	for i, err := range errs {
+		if err != nil {
+			found = append(found, doctor.FailedReceiver(receivers[i].Name, err, false))
+		}
+	}
+	return found
+}
+
+// connect opens and closes a TCP connection to the host of address. It tries nothing if requests go through a proxy.
+func connect(ctx context.Context, address secret.URL) error {
+	request, err := http.NewRequestWithContext(ctx, http.MethodPost, address.Reveal(), nil)
+	if err != nil {
+		return newUnreachableError(err, address)
+	}
+	if proxy, _ := http.ProxyFromEnvironment(request); proxy != nil {
+		return nil
+	}
+	u := request.URL
+	dialer := net.Dialer{Timeout: probeTimeout}
+	conn, err := dialer.DialContext(ctx, "tcp", net.JoinHostPort(u.Hostname(), cmp.Or(u.Port(), u.Scheme)))
+	if err != nil {
+		return newUnreachableError(err, address)
+	}
+	conn.Close()
+	return nil
+}
