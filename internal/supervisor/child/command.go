@@ -17,6 +17,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/config/ini"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/safepath"
 	"github.com/supvisors/supvisors/internal/secret"
 	"github.com/supvisors/supvisors/internal/supervisor/sandbox"
 )
@@ -226,13 +227,12 @@ func readVariables(ctx context.Context, path string) (string, error) {
 
 // openReadable opens a file. A FIFO is readable once it has a writer: nobody waits in the open, who would still be there to take the text from the next start.
 func openReadable(ctx context.Context, path string) (*os.File, error) {
-	info, err := os.Stat(path)
-	if err != nil || info.Mode()&fs.ModeNamedPipe == 0 {
-		return os.Open(path)
-	}
-	f, err := os.OpenFile(path, os.O_RDONLY|unix.O_NONBLOCK, 0)
+	f, err := safepath.OpenFile(path, os.O_RDONLY|unix.O_NONBLOCK, 0)
 	if err != nil {
 		return nil, err
+	}
+	if info, err := f.Stat(); err != nil || info.Mode()&fs.ModeNamedPipe == 0 {
+		return f, nil
 	}
 	defer context.AfterFunc(ctx, func() { _ = f.SetReadDeadline(time.Unix(1, 0)) })()
 	conn, err := f.SyscallConn()
