@@ -228,12 +228,19 @@ func sectionName(section string) string {
 // merge lays the later variables over the earlier ones; a name keeps its first place.
 func merge(earlier, later []process.EnvVar) []process.EnvVar {
 	all := slices.Clone(earlier)
+	if len(later) == 0 {
+		return all
+	}
+	place := map[string]int{}
+	for i, e := range all {
+		place[e.Name] = i
+	}
 	for _, e := range later {
-		i := slices.IndexFunc(all, func(known process.EnvVar) bool { return known.Name == e.Name })
-		if i < 0 {
-			all = append(all, e)
-		} else {
+		if i, known := place[e.Name]; known {
 			all[i] = e
+		} else {
+			place[e.Name] = len(all)
+			all = append(all, e)
 		}
 	}
 	return all

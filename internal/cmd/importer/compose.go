@@ -68,8 +68,9 @@ func (t *translation) addCompose(f source) error {
 		c.setProbes()
 		c.setShutdown()
 	}
+	byName := programsByName(programs)
 	for _, p := range programs {
-		p.addComposeDependencies(programs)
+		p.addComposeDependencies(byName)
 		p.settings.judgeRest(composeVerdicts)
 	}
 	project.judgeRest(composeVerdicts)

@@ -133,14 +133,14 @@ func (c *composeProcess) setShutdown() {
 	}
 }
 
-func (p *program) addComposeDependencies(programs []*program) {
+func (p *program) addComposeDependencies(programs map[string]*program) {
 	for _, s := range p.settings {
 		name, depends := strings.CutPrefix(s.name, "depends_on.")
 		if !depends {
 			continue
 		}
 		s.value = s.children.last("condition").or("process_started")
-		target := findProgram(programs, name)
+		target := programs[name]
 		if target == nil {
 			s.leaveOut("this file has no such program. Add depends_on if another file has it")
 			continue

@@ -104,10 +104,10 @@ func (t *translation) addCrontab(f source) error {
 	}
 	t.settings = append(t.settings, all...)
 	system := hasUsers(f, all.named(cronJob))
-	var variables settings
+	var variables, inForce settings
 	for _, s := range all {
 		if s.name != cronJob {
-			variables = append(variables, s)
+			variables, inForce = append(variables, s), append(inForce, s)
 			continue
 		}
 		when, line := cutTime(s.value)
@@ -119,8 +119,10 @@ func (t *translation) addCrontab(f source) error {
 		}
 		p := t.newProgram(jobName(line), f.path, settings{s})
 		p.group = strings.TrimSuffix(filepath.Base(f.path), filepath.Ext(f.path))
-		p.setCronCommand(s, line, owner[0], variables)
-		p.setCronTime(s, when, variables.last("CRON_TZ"))
+		p.setCronCommand(s, line, owner[0], inForce)
+		p.setCronTime(s, when, inForce.last("CRON_TZ"))
+		last := inForce.lastByName()
+		inForce = slices.DeleteFunc(inForce, func(v *setting) bool { return last[v.name] != v })
 	}
 	variables.judgeRest([]verdict{
 		{cronMail, leftOut, "the output goes to the log. For a mail when a job fails, add [notify:x] with when=exited"},

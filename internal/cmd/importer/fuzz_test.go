@@ -79,7 +79,7 @@ func FuzzEscape(f *testing.F) {
 		if !utf8.ValidString(text) || strings.ContainsAny(text, "\x00\r\ufeff") {
 			t.Skip("no source has it")
 		}
-		p := &program{section: "a", env: []variable{{name: "A", value: text}}}
+		p := &program{section: "a", env: map[string]variable{"A": {name: "A", value: text}}}
 		p.set("command", joinWords("a", text))
 		doc, err := ini.Parse("", p.render())
 		if err != nil {

@@ -19,15 +19,16 @@ func safeName(name string) string {
 	}, name), "app")
 }
 
-// namespace hands out each name once.
-type namespace map[string]bool
+// namespace hands out each name once. For a name that is taken, it has the last number that was appended to it.
+type namespace map[string]int
 
 func (taken namespace) claim(name string) string {
 	unique := name
-	for n := 2; taken[unique]; n++ {
-		unique = fmt.Sprintf("%s-%d", name, n)
+	for taken[unique] > 0 {
+		taken[name]++
+		unique = fmt.Sprintf("%s-%d", name, taken[name])
 	}
-	taken[unique] = true
+	taken[unique] = 1
 	return unique
 }
 
@@ -88,10 +89,11 @@ func (t *translation) resolveDependencies() {
 	}
 }
 
-// findProgram returns the program of a name, nil if there is none.
-func findProgram(programs []*program, name string) *program {
-	if i := slices.IndexFunc(programs, func(p *program) bool { return p.name == name }); i >= 0 {
-		return programs[i]
+// programsByName returns the first program of each name.
+func programsByName(programs []*program) map[string]*program {
+	byName := make(map[string]*program, len(programs))
+	for _, p := range slices.Backward(programs) {
+		byName[p.name] = p
 	}
-	return nil
+	return byName
 }

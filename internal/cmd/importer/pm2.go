@@ -103,16 +103,17 @@ func (t *translation) addPM2(f source) error {
 			dumped[app.children.last("name").or("")]++
 		}
 	}
-	first := len(t.programs)
+	added := map[string]bool{}
 	for _, entry := range apps {
 		all := entry.children
 		t.settings = append(t.settings, all...)
 		script, named := filepath.Base(pm2Script(all).value), all.last("name")
 		name := named.or(strings.TrimSuffix(script, filepath.Ext(script)))
-		if dumped[name] > 0 && findProgram(t.programs[first:], name) != nil {
+		if dumped[name] > 0 && added[name] {
 			all.judge(same, "an instance of %s, whose first entry counts", name)
 			continue
 		}
+		added[name] = true
 		named.keep("the name of the program")
 		a := pm2App{t.newProgram(name, f.path, all), all}
 		a.setCommand(f.folder())
@@ -124,8 +125,9 @@ func (t *translation) addPM2(f source) error {
 		a.setStop()
 		a.setLogs()
 		all.judgeRest(pm2Verdicts)
+		env := all.last("env").items().lastByName()
 		for _, s := range all {
-			if dumped[name] > 0 && s.result == unjudged && len(all.last("env").items().named(s.name)) > 0 {
+			if dumped[name] > 0 && s.result == unjudged && env[s.name] != nil {
 				s.keep("a copy of its entry in env")
 			} else if s.result == unjudged && (s.isFalse() || s.or(nested) == nested && s.children == nil) {
 				s.keep("it is empty")

@@ -42,8 +42,10 @@ func (t *translation) addProcfile(f source) error {
 		port = firstPort
 	}
 	var programs []*program
+	last := all.lastByName()
 	for _, s := range all {
-		if all.last(s.name) != s {
+		if last[s.name] != s {
+			settings{s}.replacedBy(last[s.name])
 			continue
 		}
 		p := t.newProgram(s.name, f.path, settings{s})
@@ -61,7 +63,7 @@ func (t *translation) addProcfile(f source) error {
 		p.setEnv("PS", s.name+".1", nil)
 		programs = append(programs, p)
 	}
-	if release := findProgram(programs, "release"); release != nil {
+	if release := programsByName(programs)["release"]; release != nil {
 		release.runOnce()
 		release.remark = ""
 		release.settings.judge(differs, "it runs once after each start of the daemon, before the other programs")

@@ -25,7 +25,8 @@ type program struct {
 	remark   string // a difference that all programs of this source have
 	settings settings
 	options  []*option
-	env      []variable
+	env      map[string]variable
+	envCount int // how many variables were set so far
 	needs    []dependency
 	oneShot  bool // a systemd service whose dependents wait for its end
 }
@@ -38,6 +39,7 @@ type option struct {
 type variable struct {
 	name, value string
 	from        *setting
+	order       int // variables are written in the order in which they were last set
 }
 
 func (t *translation) newProgram(name, file string, own settings) *program {
@@ -103,20 +105,19 @@ func (p *program) remove(key, reason string) {
 }
 
 func (p *program) setEnv(name, value string, from *setting) {
-	p.unsetEnv(name)
-	p.env = append(p.env, variable{name, value, from})
+	if p.env == nil {
+		p.env = map[string]variable{}
+	}
+	p.envCount++
+	p.env[name] = variable{name: name, value: value, from: from, order: p.envCount}
 	from.keep("environment")
 }
 
-func (p *program) unsetEnv(name string) {
-	p.env = slices.DeleteFunc(p.env, func(v variable) bool { return v.name == name })
-}
+func (p *program) unsetEnv(name string) { delete(p.env, name) }
 
 func (p *program) getenv(name string) (string, bool) {
-	if i := slices.IndexFunc(p.env, func(v variable) bool { return v.name == name }); i >= 0 {
-		return p.env[i].value, true
-	}
-	return "", false
+	v, ok := p.env[name]
+	return v.value, ok
 }
 
 // setLogin sets the variables of an account, which the daemon does not set for user.

@@ -3,6 +3,7 @@ package importer
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"slices"
 	"strings"
@@ -55,11 +56,14 @@ func (p *program) render() string {
 	if p.remark != "" {
 		fmt.Fprintf(&b, "; %s\n", p.remark)
 	}
-	noted := map[*setting]bool{}
+	unwritten := make(map[*setting]bool, len(p.settings))
+	for _, s := range p.settings {
+		unwritten[s] = true
+	}
 	writeNotes := func(all settings) {
 		for _, s := range all {
-			if !noted[s] && slices.Contains(p.settings, s) {
-				noted[s] = true
+			if unwritten[s] {
+				delete(unwritten, s)
 				b.WriteString(s.note())
 			}
 		}
@@ -81,7 +85,8 @@ func (p *program) render() string {
 func (p *program) environment() (options []*option, prefix string) {
 	var pairs, words []string
 	var from settings
-	for _, v := range p.env {
+	byOrder := func(a, b variable) int { return a.order - b.order }
+	for _, v := range slices.SortedFunc(maps.Values(p.env), byOrder) {
 		if pair, ok := v.pair(); ok {
 			pairs, from = append(pairs, pair), append(from, v.from)
 		} else {
@@ -109,6 +114,10 @@ func (o *option) isCommand() bool {
 // hides some mistakes behind others, so this takes several rounds.
 func (t *translation) removeRefused() error {
 	const path = os.DevNull // it must exist, and is not read
+	bySection := make(map[string]*program, len(t.programs))
+	for _, p := range t.programs {
+		bySection["program:"+p.section] = p
+	}
 	for {
 		text := "[supervisord]\nlogfile=/dev/null\npidfile=/dev/null\n" + strings.Join(t.sections(), "")
 		_, err := config.LoadWith(path, config.Flags{}, func(string) ([]byte, error) { return []byte(text), nil })
@@ -118,8 +127,7 @@ func (t *translation) removeRefused() error {
 		}
 		changed := false
 		for _, problem := range refusal.Problems {
-			i := slices.IndexFunc(t.programs, func(p *program) bool { return "program:"+p.section == problem.Section })
-			if i >= 0 && t.programs[i].giveUp(problem.Key, problem.Text) {
+			if p := bySection[problem.Section]; p != nil && p.giveUp(problem.Key, problem.Text) {
 				changed = true
 			}
 		}

@@ -85,7 +85,22 @@ type settings []*setting
 
 // named returns the settings that have one of the names.
 func (all settings) named(names ...string) settings {
-	return slices.DeleteFunc(slices.Clone(all), func(s *setting) bool { return !slices.Contains(names, s.name) })
+	var found settings
+	for _, s := range all {
+		if slices.Contains(names, s.name) {
+			found = append(found, s)
+		}
+	}
+	return found
+}
+
+// lastByName returns the last setting of each name. A loop over settings uses it in place of named and last.
+func (all settings) lastByName() map[string]*setting {
+	last := make(map[string]*setting, len(all))
+	for _, s := range all {
+		last[s.name] = s
+	}
+	return last
 }
 
 // last returns the setting that counts among those with one of the names, nil if there is none.

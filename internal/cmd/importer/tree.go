@@ -62,9 +62,11 @@ func (s *setting) fillFromYAML(node *yaml.Node) {
 				merged = append(settings{c}, c.children.named("")...)
 			}
 		}
+		present := s.children.lastByName()
 		for _, mapping := range merged {
 			for _, c := range mapping.children {
-				if c.name != "" && len(s.children.named(c.name)) == 0 {
+				if c.name != "" && present[c.name] == nil {
+					present[c.name] = c
 					s.children = append(s.children, c)
 				}
 			}
