@@ -11,7 +11,6 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
-	"slices"
 	"strconv"
 	"strings"
 	"syscall"
