@@ -1,0 +1,99 @@
+package bench
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/testing/porttest"
+)
+
+// memoryConf is valid for both daemons. Its arguments are a folder, a port and the number of programs.
+const memoryConf = `[supervisord]
+logfile=%[1]s/log
+pidfile=%[1]s/pid
+childlogdir=%[1]s
+[inet_http_server]
+port=127.0.0.1:%[2]s
+[supervisorctl]
+serverurl=http://127.0.0.1:%[2]s
+[rpcinterface:supervisor]
+supervisor.rpcinterface_factory=supervisor.rpcinterface:make_main_rpcinterface
+[program:p]
+command=/bin/sleep 1000
+numprocs=%[3]d
+process_name=%%(process_num)d
+`
+
+// BenchmarkMemory compares the private memory of this daemon and of Debian's Supervisor, which run side by side with
+// 100 programs each. A minute after the start, each daemon gets one status from its own client. Ten seconds later the
+// benchmark reads RssAnon, which leaves out the pages of files: the kernel shares those and can take them back.
+//
+//	make build && go test -run '^$' -bench Memory -benchtime 1x ./bench
+func BenchmarkMemory(b *testing.B) {
+	const programs = 100
+	daemons := []struct {
+		metric, server, client string
+		conf                   string
+		pid                    int
+	}{
+		{metric: "here-MiB", server: "../bin/supvisors", client: "../bin/supervisorctl"},
+		{metric: "supervisor-MiB", server: "/usr/bin/supervisord", client: "/usr/bin/supervisorctl"},
+	}
+	if _, err := os.Stat(daemons[1].server); err != nil {
+		b.Skip("needs Supervisor: sudo apt-get install supervisor")
+	}
+	for b.Loop() {
+		for i := range daemons {
+			daemons[i].conf, daemons[i].pid = startIdleDaemon(b, daemons[i].server, programs)
+		}
+		<-time.After(time.Minute)
+		for _, d := range daemons {
+			out, err := exec.Command(d.client, "-c", d.conf, "status").CombinedOutput()
+			if got := strings.Count(string(out), "RUNNING"); err != nil || got != programs {
+				b.Fatalf("%s: got %d running programs, want %d: %v\n%s", d.client, got, programs, err, out)
+			}
+		}
+		<-time.After(10 * time.Second)
+		for _, d := range daemons {
+			b.ReportMetric(anonymousMiB(b, d.pid), d.metric)
+		}
+	}
+}
+
+// startIdleDaemon starts a daemon with sleeping programs. The daemon ends with the benchmark.
+func startIdleDaemon(b *testing.B, binary string, programs int) (conf string, pid int) {
+	dir := b.TempDir()
+	conf = filepath.Join(dir, "conf")
+	if err := os.WriteFile(conf, fmt.Appendf(nil, memoryConf, dir, porttest.Free(b, 1)[0], programs), 0o600); err != nil {
+		b.Fatal(err)
+	}
+	cmd := exec.Command(binary, "-n", "-c", conf)
+	if err := cmd.Start(); err != nil {
+		b.Fatal("make build first: ", err)
+	}
+	b.Cleanup(func() {
+		cmd.Process.Signal(syscall.SIGTERM)
+		cmd.Wait()
+	})
+	return conf, cmd.Process.Pid
+}
+
+// anonymousMiB returns the RssAnon of a process.
+func anonymousMiB(b *testing.B, pid int) float64 {
+	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
+	if err != nil {
+		b.Fatal(err)
+	}
+	_, rest, _ := strings.Cut(string(status), "RssAnon:")
+	var kib float64
+	if _, err := fmt.Sscan(rest, &kib); err != nil {
+		b.Fatalf("the status of process %d has no RssAnon: %v", pid, err)
+	}
+	return kib / 1024
+}
