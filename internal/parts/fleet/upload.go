@@ -15,6 +15,7 @@ import (
 	"strconv"
 	"strings"
 	"unicode"
+	"unicode/utf8"
 
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/process/caller"
@@ -73,9 +74,19 @@ func (p *Part) serveUpload(w http.ResponseWriter, r *http.Request) {
 	writeJSON(w, rpc.Map{{Name: "ok", Value: true}})
 }
 
+// writeJSON writes a value and a line end. It also escapes the control characters that JSON allows in a string, because
+// the value may hold the output of a command, and curl prints it to a terminal.
 func writeJSON(w http.ResponseWriter, value any) {
 	data, _ := rpc.AppendJSON(nil, value) // these values have a form
-	_ = rpc.Write(w, append(data, '\n'))  // an error means that the client has gone
+	var line []byte
+	for _, r := range string(data) {
+		if unicode.IsControl(r) || unicode.Is(unicode.Bidi_Control, r) {
+			line = fmt.Appendf(line, `\u%04x`, r)
+		} else {
+			line = utf8.AppendRune(line, r)
+		}
+	}
+	_ = rpc.Write(w, append(line, '\n')) // an error means that the client has gone
 }
 
 // streamLines writes the lines of a roll-out as they come, and returns why it has not succeeded, "" if it has.

@@ -59,3 +59,11 @@ func TestEscapeControls(t *testing.T) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
+
+func TestWriteJSONEscapesControls(t *testing.T) {
+	w := httptest.NewRecorder()
+	writeJSON(w, "\x1b\x7f\u009bä")
+	if got, want := w.Body.String(), `"\u001b\u007f\u009bä"`+"\n"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

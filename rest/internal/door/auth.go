@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/listener/loglimit"
 	"github.com/supvisors/supvisors/internal/listener/peercred"
 	"github.com/supvisors/supvisors/rest/internal/respond"
 )
@@ -41,12 +42,14 @@ type Authenticator struct {
 	*respond.Reader
 	door Door
 	log  *slog.Logger
+
+	warnings loglimit.Limiter
 }
 
 // New returns the Authenticator of a door. The error is an origin that is none.
 func New(d Door, log *slog.Logger) (*Authenticator, error) {
 	reader, err := respond.NewReader(d.Origins, d.BodyTimeout, log)
-	return &Authenticator{reader, d, log}, err
+	return &Authenticator{Reader: reader, door: d, log: log}, err
 }
 
 // KeyParam is the key in a query.
@@ -119,7 +122,7 @@ func (a *Authenticator) distrust(r *http.Request) string {
 	uid, err := peercred.User(r)
 	switch {
 	case err != nil:
-		a.log.Warn("caller is not trusted", "error", err)
+		a.warnings.Warn(a.log, "caller is not trusted", "error", err)
 		return ". It is not certain which user has called without one."
 	case uid != 0 && uid != os.Geteuid():
 		return fmt.Sprintf(". On this machine, only root and the user of the daemon can do without one, and user %d has called.", uid)
