@@ -37,7 +37,7 @@ func (w *walker) checkOpened(st *unix.Stat_t, access Access) error {
 	unlinked := *st
 	unlinked.Nlink++
 	if w.checkHardLink(&unlinked, access) != nil {
-		return unix.ENOENT // The file was renamed or removed, as a moment later the open would have found too.
+		return errReplaced
 	}
 	return nil
 }

@@ -51,7 +51,18 @@ func OpenFile(path string, flag int, perm fs.FileMode) (*os.File, error) {
 	return os.NewFile(uintptr(fd), path), nil
 }
 
-func open(path string, flag int, perm fs.FileMode) (int, error) {
+// open tries again if the file is replaced meanwhile, as happens when a log is rotated.
+func open(path string, flag int, perm fs.FileMode) (fd int, err error) {
+	const tries = 5
+	for range tries {
+		if fd, err = openOnce(path, flag, perm); err != errReplaced {
+			break
+		}
+	}
+	return fd, err
+}
+
+func openOnce(path string, flag int, perm fs.FileMode) (int, error) {
 	const exclusive = os.O_CREATE | os.O_EXCL
 	access := accessOf(flag)
 	w, err := walk(path, flag&unix.O_NOFOLLOW == 0 && flag&exclusive != exclusive)

@@ -54,6 +54,7 @@ func (m *Part) findProblems(ctx context.Context, compareRules bool) []doctor.Pro
 	for i := range processes {
 		found = append(found, doctor.Protection(processes[i].Spec)...)
 	}
+	found = append(found, doctor.Links(b.Supervisor.Loaded())...)
 	if used, err := stats.MemoryUsed(); err == nil {
 		found = append(found, doctor.Used(used)...)
 	}
