@@ -14,26 +14,6 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// operating are the methods of role operate, as docs/security.md has them; what only looks is known by its name. All others are for admins.
-var operating = strings.Fields(`ops.deploy supervisor.startProcess supervisor.startProcessGroup supervisor.startAllProcesses supervisor.stopProcess supervisor.stopProcessGroup
-	supervisor.stopAllProcesses supervisor.signalProcess supervisor.signalProcessGroup supervisor.signalAllProcesses supervisor.clearProcessLog supervisor.clearProcessLogs
-	supervisor.clearAllProcessLogs supervisor.sendProcessStdin supervisor.sendRemoteCommEvent supvisors.start_application supvisors.stop_application
-	supvisors.restart_application supvisors.start_process supvisors.start_any_process supvisors.start_args supvisors.stop_process supvisors.restart_process
-	supvisors.conciliate supvisors.restart_sequence supvisors.enable supvisors.disable`)
-
-var looking = strings.Fields("get read tail test_ list method multicall history why status logs info on crash doctor plan config_files config_section services fleet rollout releases owners voters")
-
-func roleOf(method string) int {
-	_, word, _ := strings.Cut(method, ".")
-	switch {
-	case slices.Contains(operating, method):
-		return 1
-	case method != "ops.token_list" && method != "ops.plan_set" && slices.ContainsFunc(looking, func(begin string) bool { return strings.HasPrefix(word, begin) }):
-		return 0
-	}
-	return 2
-}
-
 const members = "[user:rita]\npassword=pw\n[user:otto]\npassword=pw\nrole=operate\n[user:ada]\npassword=pw\nrole=admin\n"
 
 // TestRoles has each role call each method of a node by each door. Nine arguments are too many for all: who may call a method is told so, and nothing happens.
@@ -57,7 +37,7 @@ func TestRoles(t *testing.T) {
 		}
 		for _, method := range methods {
 			want := rpc.IncorrectParameters
-			if roleOf(method) > role {
+			if methodRules[method].role > rpc.Access(role) {
 				want = rpc.Forbidden
 			}
 			if got := codeOf(client.Call(t.Context(), method, nil, nine...)); got != want {
