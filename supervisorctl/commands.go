@@ -41,6 +41,8 @@ var commands = commandTable{
 			run: showCrash},
 		{name: "doctor", does: "list problems of programs and nodes, with cures", tool: tool{looks: true},
 			flags: []flag{outputFlag, nodesFlag}, wants: "takes no names", check: statusCheck, run: examine},
+		{name: "notify-test", does: "send a test message to a receiver of notifications",
+			least: 1, wants: "takes the name of one [notify:NAME] section", check: statusCheck, run: notifyTest},
 		{name: "audit", does: "verify or export the audit trail",
 			flags: []flag{sinceFlag, untilFlag}, least: 1, most: 2, wants: "takes verify [FILE] or export", check: statusCheck,
 			run: audit, validate: validateAudit},
