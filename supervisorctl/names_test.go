@@ -127,7 +127,7 @@ func TestArgumentsOfPrograms(t *testing.T) {
 func TestNameOfGroup(t *testing.T) {
 	none := map[string]any{"fault": []any{rpc.BadName, "BAD_NAME: web"}}
 	server := newFake(t, map[string]any{
-		"supervisor.getVersion": "3.0", "*": none,
+		"supervisor.getVersion": "3.0", "ops.locate": []any{}, "*": none,
 		"supervisor.getAllProcessInfo": []any{map[string]any{"group": "web", "name": "web_00", "statename": "RUNNING", "state": 20, "description": "", "pid": 7}},
 	})
 	const group = "; it is a group: web:*\n"

@@ -21,6 +21,7 @@ func TestData(t *testing.T) {
 		return answers
 	}
 	server := newFake(t, map[string]any{
+		"ops.locate":            []any{},
 		"supervisor.getVersion": "3.0", "supervisor.getSupervisorVersion": "4.3.0", "supvisors.get_api_version": "0.19", "supervisor.getPID": 5,
 		"supervisor.getAllProcessInfo": []any{cat, web}, `supervisor.getProcessInfo ["cat"]`: cat, `supervisor.getProcessInfo ["web:web_00"]`: web,
 		"supervisor.readProcessStdoutLog": "hello\n", "supervisor.readLog": "log\n", "supervisor.reloadConfig": []any{[]any{[]any{"new"}, []any{}, []any{}}},
