@@ -23,18 +23,17 @@ func revoke(ctx context.Context, c *control, in *invocation) error {
 	if err != nil || !really {
 		return err
 	}
-	nick := c.nickOf(ctx, node)
 	if err := c.call(ctx, "ops.revoke", nil, node); err != nil {
 		return c.refused(in.name, err)
 	}
 	c.printf("%s: revoked", visible(node))
-	c.warnOfTokens(ctx, nick)
+	c.warnOfTokens(ctx, node)
 	return nil
 }
 
 // nickOf returns the nick of the node with this identifier. It returns any other name as it is.
 func (c *control) nickOf(ctx context.Context, name string) string {
-	nodes, _ := c.records(ctx, "supvisors.get_all_instances_info") // The call that follows reports the error.
+	nodes, _ := c.records(ctx, "supvisors.get_all_instances_info") // Without the list, name counts as a nick.
 	for _, node := range nodes {
 		if node.text("identifier") == name {
 			return node.text("nick_identifier")
@@ -44,15 +43,19 @@ func (c *control) nickOf(ctx context.Context, name string) string {
 }
 
 // warnOfTokens names the tokens that a revoked node has made, or may have made. They stay valid.
-func (c *control) warnOfTokens(ctx context.Context, nick string) {
+func (c *control) warnOfTokens(ctx context.Context, node string) {
 	tokens, err := c.records(ctx, "ops.token_list")
 	if err != nil {
-		fmt.Fprintln(c.errOut, visible("warning: check with token list which tokens "+nick+" made: "+err.Error()))
+		fmt.Fprintln(c.errOut, visible("warning: check with token list which tokens "+node+" made: "+err.Error()))
 		return
 	}
-	byNode := map[string][]string{}
+	if len(tokens) == 0 {
+		return
+	}
+	nick, byNode := c.nickOf(ctx, node), map[string][]string{}
 	for _, token := range tokens {
-		byNode[token.text("node")] = append(byNode[token.text("node")], token.text("name"))
+		maker := nodeOfToken(token)
+		byNode[maker] = append(byNode[maker], token.text("name"))
 	}
 	warn := func(names []string, origin string) {
 		if len(names) > 0 {

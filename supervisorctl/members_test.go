@@ -1,7 +1,6 @@
 package main
 
 import (
-	"slices"
 	"strings"
 	"testing"
 
@@ -11,6 +10,7 @@ import (
 // TestFleetCommands: the words of their names have a dash between them, and what the daemon does not do is told in a line.
 func TestFleetCommands(t *testing.T) {
 	server := newFake(t, map[string]any{
+		"ops.token_list": []any{},
 		"ops.join_token": "svj_x", "ops.revoke": map[string]any{"fault": []any{10, "BAD_NAME: n9"}},
 		"ops.rotate_secret": map[string]any{"fault": []any{30, "FAILED: this cluster is configured by hand"}},
 		`ops.revoke ["n2"]`: true, "ops.join_token [[{expires soon}]]": map[string]any{"fault": []any{2, "INCORRECT_PARAMETERS: expires: no time"}},
@@ -25,7 +25,7 @@ func TestFleetCommands(t *testing.T) {
 		{[]string{"join-token", "--expires", "soon"}, result{"", "INCORRECT_PARAMETERS: expires: no time\n", 2}, "ops.join_token [[{expires soon}]]"},
 		{[]string{"join-token", "x"}, result{"", "join-token: takes no names\n", 2}, ""},
 		{[]string{"join-token", "--what"}, result{"", "join-token: option --what not recognized\n", 2}, ""},
-		{[]string{"revoke", "n2"}, result{"n2: revoked\n", "", 0}, `ops.revoke ["n2"]`},
+		{[]string{"revoke", "n2"}, result{"n2: revoked\n", "", 0}, `ops.revoke ["n2"]; ops.token_list []`},
 		{[]string{"revoke", "n9"}, result{"n9: ERROR (no such node)\n", "", 1}, `ops.revoke ["n9"]`},
 		{[]string{"revoke"}, result{"", "revoke: takes one node\n", 2}, ""},
 		{[]string{"token", "create", "x", "--programs", ","}, result{"", "token create: --programs: it is empty\n", 2}, ""},
@@ -35,9 +35,27 @@ func TestFleetCommands(t *testing.T) {
 		if got := runWith(t, "", append([]string{"-s", server.url}, c.words...)...); got != c.want {
 			t.Errorf("%q: got %+v, want %+v", c.words, got, c.want)
 		}
-		if calls := server.takeCalls(); !slices.Equal(calls, slices.DeleteFunc([]string{c.asked}, func(s string) bool { return s == "" })) {
+		if calls := server.takeCalls(); strings.Join(calls, "; ") != c.asked {
 			t.Errorf("%q: asked %q", c.words, calls)
 		}
+	}
+}
+
+// TestRevokeNamesTokens revokes a node by its identifier. The token without a node comes from an earlier release.
+func TestRevokeNamesTokens(t *testing.T) {
+	server := newFake(t, map[string]any{
+		"ops.revoke":                       true,
+		"supvisors.get_all_instances_info": []any{map[string]any{"identifier": "b:9001", "nick_identifier": "n2"}},
+		"ops.token_list": []any{
+			map[string]any{"name": "a", "node": "n1"},
+			map[string]any{"name": "b", "node": "n2"},
+			map[string]any{"name": "c"},
+		},
+	})
+	want := "warning: these tokens were made on n2, and stay valid until token revoke: b\n" +
+		"warning: these tokens may have been made on n2, and stay valid until token revoke: c\n"
+	if got := runWith(t, "", "-s", server.url, "revoke", "b:9001"); got.errOut != want || got.exit != 0 {
+		t.Errorf("got %+v, want status 0 and the warnings %q", got, want)
 	}
 }
 

@@ -119,6 +119,12 @@ func revokeToken(ctx context.Context, c *control, in *invocation) error {
 	return c.call(ctx, "ops.token_revoke", nil, in.names[0])
 }
 
+// nodeOfToken returns the node that made a token, or "" if that is not known. Earlier releases send no such member.
+func nodeOfToken(token record) string {
+	node, _ := token.value("node").(string)
+	return node
+}
+
 func listTokens(ctx context.Context, c *control, _ *invocation) error {
 	list, err := c.records(ctx, "ops.token_list")
 	if err != nil {
@@ -128,7 +134,7 @@ func listTokens(ctx context.Context, c *control, _ *invocation) error {
 		{"NODE", ragged}}
 	return c.showRecords(list, nil, columns, func(t record) []string {
 		cells := []string{t.text("name"), t.text("role"), t.text("programs"), moment(t.text("expires"), false),
-			moment(t.text("created"), false), t.text("by"), t.text("node")}
+			moment(t.text("created"), false), t.text("by"), nodeOfToken(t)}
 		for i, cell := range cells {
 			cells[i] = cmp.Or(visible(cell), "-")
 		}

@@ -68,7 +68,9 @@ func (o *operations) createToken(ctx context.Context, a rpc.Args) (any, error) {
 	}
 	now := time.Now().Round(0)
 	t := auth.Token{Name: a.String(0), Role: option("role").(string), Created: now, By: caller.From(ctx).User}
-	t.Node = o.history.Node()
+	if o.history != nil {
+		t.Node = o.history.Node()
+	}
 	wrong := func(text string) error { return rpc.NewFault(rpc.IncorrectParameters, text) }
 	if err := config.CheckAccount(t.Name); err != nil {
 		return nil, wrong(err.Error())
