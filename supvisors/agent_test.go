@@ -297,7 +297,7 @@ data_dirs=web:@DIR@/data/web
 		step{"GET /metrics", 200, []string{"supvisors_health_check{check"}},
 		step{"GET /v1/apps/1002", 200, []string{"appName=web", "env.BASE=1", "env.DB_PASSWORD=********", "env.RESIN_SUPERVISOR_API_KEY="}},
 		step{"GET /v1/apps/1002?apikey={K}", 200, []string{"env.DB_PASSWORD=secret", "env.RESIN_SUPERVISOR_API_KEY="}},
-		step{"GET /v1/apps/1002?apikey={R}", 200, []string{"env.BASE=1"}},
+		step{"GET /v1/apps/1002?apikey={R}", 200, []string{"env.BASE=********"}},
 		step{"POST /v1/apps/1002/stop?apikey={R}", 401, nil},
 		step{"GET /v1/device?apikey=0123", 401, nil},
 		step{"GET /v1/device", 200, []string{"status=Idle", "update_pending=false", "download_progress=", "fsm_state=OPERATION"}},

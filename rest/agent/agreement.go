@@ -101,7 +101,7 @@ type deployedConfig struct {
 // archived reports whether an agreement is told with those that have ended.
 func (a *Agreement) archived() bool { return a.Archived || a.Terminated != 0 }
 
-func (a *Agreement) body(secrets bool) agreementBody {
+func (a *Agreement) body(c clearance) agreementBody {
 	b := agreementBody{
 		Name: a.Name, Dependents: listed(a.Dependents), Archived: a.Archived, ID: a.ID, Consumer: a.Consumer, Counterparty: a.Counterparty,
 		Created: a.Created, Accepted: a.Accepted, Finalized: a.Finalized, Terminated: a.Terminated, ForceTerminated: a.ForceTerminated,
@@ -114,7 +114,10 @@ func (a *Agreement) body(secrets bool) agreementBody {
 		if labels == nil {
 			labels = map[string]string{}
 		}
-		b.Deployment[name] = deployedBody{Config: deployedConfig{assignments(shownVariables(d.Environment, secrets)), listed(d.Command), d.Program, labels}}
+		b.Deployment[name] = deployedBody{Config: deployedConfig{
+			Env: assignments(c.redactEnvironment(d.Environment)), Cmd: listed(c.redactArgs(d.Command)),
+			Image: d.Program, Labels: labels,
+		}}
 	}
 	return b
 }
@@ -150,7 +153,7 @@ func agreement(c *call) error {
 func (c *call) sendAgreements(all []Agreement) error {
 	body := agreementsBody{newArchive[agreementBody]()}
 	for i := range all {
-		body.Agreements.add(all[i].body(c.secrets()), all[i].archived())
+		body.Agreements.add(all[i].body(c.clearance()), all[i].archived())
 	}
 	active, archived := body.Agreements.Active, body.Agreements.Archived
 	sort.Slice(active, func(i, j int) bool {

@@ -83,7 +83,7 @@ func (c *call) shown(a Attribute, apps []Application) Attribute {
 		specs = append(specs, spec)
 	}
 	a.ServiceSpecs = specs
-	a.Mappings = mask(a.Type, a.Mappings, c.secrets())
+	a.Mappings = mask(a.Type, a.Mappings, c.clearance())
 	return a
 }
 

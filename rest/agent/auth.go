@@ -12,9 +12,6 @@ type client struct {
 	keyless bool // trusted for where it calls from: nothing secret is told to it
 }
 
-// secrets reports whether a client may see values that are called like a secret.
-func (c client) secrets() bool { return c.scope == Global && !c.keyless }
-
 // client returns the permissions of the sender of a request. The error tells why it has none.
 func (h *Handler) client(r *http.Request) (client, error) {
 	open := func(key string) (client, bool) {

@@ -86,7 +86,7 @@ type containerBody struct {
 	Namespec        string            `json:"Namespec"`
 }
 
-func (i *Instance) body() instanceBody {
+func (i *Instance) body(c clearance) instanceBody {
 	app := &i.Application
 	b := instanceBody{
 		RefURL: app.url(), Organization: app.Organization, Version: app.Version, Arch: runtime.GOARCH, ID: i.ID, Archived: i.Archived,
@@ -96,19 +96,20 @@ func (i *Instance) body() instanceBody {
 		Containers: []containerBody{},
 	}
 	for j := range i.Containers {
-		b.Containers = append(b.Containers, i.Containers[j].body(app))
+		b.Containers = append(b.Containers, i.Containers[j].body(app, c))
 	}
 	return b
 }
 
-func (p *Container) body(app *Application) containerBody {
+func (p *Container) body(app *Application, c clearance) containerBody {
 	state, status := p.dockerState()
 	labels := map[string]string{"openhorizon.anax.service_name": app.url()}
 	if p.Agreement != "" {
 		labels["openhorizon.anax.agreement_id"] = p.Agreement
 	}
 	return containerBody{
-		ID: p.ID, Image: p.Program, Command: p.Command, Created: p.Created, State: state, Status: status, Names: []string{"/" + p.Namespec},
+		ID: p.ID, Image: p.Program, Command: c.redactCommand(p.Command),
+		Created: p.Created, State: state, Status: status, Names: []string{"/" + p.Namespec},
 		Labels: labels, Mounts: []struct{}{}, PID: p.PID, Namespec: p.Namespec,
 	}
 }

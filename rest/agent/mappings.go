@@ -7,7 +7,8 @@ import (
 	"math"
 	"slices"
 	"strconv"
-	"strings"
+
+	"github.com/supvisors/supvisors/internal/secret"
 )
 
 // AttributeType is what an attribute is about.
@@ -231,26 +232,14 @@ func isAuths(v any) bool {
 	return ok
 }
 
-// masked stands for what is not shown.
-const masked = "********"
-
-// secretWords are in the names of variables whose values are told to few, in any letter case.
-var secretWords = []string{"PASSWORD", "PASSWD", "SECRET", "TOKEN", "CREDENTIAL"}
-
-// isSecret reports whether a variable is called like a secret.
-func isSecret(name string) bool {
-	name = strings.ToUpper(name)
-	return slices.ContainsFunc(secretWords, func(word string) bool { return strings.Contains(name, word) })
-}
-
 // mask returns mappings as they may be shown: passwords never, other secrets to some.
-func mask(kind AttributeType, m Mappings, secrets bool) Mappings {
+func mask(kind AttributeType, m Mappings, c clearance) Mappings {
 	shown := Mappings{}
 	for key, value := range m {
 		switch t := &attributeTypes[kind]; {
 		case t.secret == key && kind == DockerRegistryAuth:
 			value = maskTokens(value)
-		case t.secret == key, t.free && !secrets && isSecret(key):
+		case t.secret == key, t.free && c.hidesProperty(key), kind == UserInput && c.hidesVariable(key):
 			value = masked
 		}
 		shown[key] = value
@@ -278,5 +267,5 @@ func isMasked(t *typeSpec, key string, value any) bool {
 			return auth["token"] == masked
 		})
 	}
-	return value == masked && (t.secret == key || t.free && isSecret(key))
+	return value == masked && (t.secret == key || t.free && secret.IsSuspectName(key))
 }

@@ -99,7 +99,7 @@ func (c *call) advertised() (properties []NodeProperty) {
 		if a.Type != Property || !a.Publishable {
 			continue
 		}
-		shown := mask(a.Type, a.Mappings, c.secrets())
+		shown := mask(a.Type, a.Mappings, c.clearance())
 		for _, name := range slices.Sorted(maps.Keys(shown)) {
 			properties = append(properties, NodeProperty{name, shown[name]})
 		}

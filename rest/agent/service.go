@@ -75,10 +75,10 @@ func services(c *call) error {
 	}
 	for i := range all.Definitions {
 		d := &all.Definitions[i]
-		body.Definitions.add(d.body(c.secrets()), d.Archived)
+		body.Definitions.add(d.body(c.clearance()), d.Archived)
 	}
 	for i := range all.Instances {
-		body.Instances.add(all.Instances[i].body(), all.Instances[i].Archived)
+		body.Instances.add(all.Instances[i].body(c.clearance()), all.Instances[i].Archived)
 	}
 	return c.json(http.StatusOK, body)
 }
@@ -138,7 +138,7 @@ type processBody struct {
 	Autostart   bool     `json:"autostart"`
 }
 
-func (d *Definition) body(secrets bool) definition {
+func (d *Definition) body(c clearance) definition {
 	app := &d.Application
 	b := definition{
 		RecordID: d.RecordID, Owner: "local", Label: d.Label, Description: d.Description, SpecRef: app.url(), Organization: app.Organization,
@@ -148,9 +148,10 @@ func (d *Definition) body(secrets bool) definition {
 	}
 	inputs, deployed := map[string]string{}, map[string]processBody{}
 	for _, p := range d.Processes {
-		env := shownVariables(p.Environment, secrets)
+		env := c.redactEnvironment(p.Environment)
+		args := c.redactArgs(p.Arguments)
 		maps.Copy(inputs, env)
-		deployed[p.Name] = processBody{listed(p.Arguments), assignments(env), p.Directory, p.User, p.Autostart}
+		deployed[p.Name] = processBody{listed(args), assignments(env), p.Directory, p.User, p.Autostart}
 	}
 	b.UserInput = []userInputBody{}
 	for _, name := range slices.Sorted(maps.Keys(inputs)) {
@@ -158,18 +159,6 @@ func (d *Definition) body(secrets bool) definition {
 	}
 	b.Deployment = jsonText(map[string]any{"services": deployed})
 	return b
-}
-
-// shownVariables returns an environment with those masked that are called like a secret, unless secrets are shown.
-func shownVariables(env map[string]string, secrets bool) map[string]string {
-	shown := map[string]string{}
-	for name, value := range env {
-		if !secrets && isSecret(name) {
-			value = masked
-		}
-		shown[name] = value
-	}
-	return shown
 }
 
 // assignments returns an environment as NAME=value, sorted.

@@ -59,7 +59,7 @@ func (c *call) sendInputs(status int, all []ServiceInput) error {
 	for _, in := range all {
 		inputs := []Input{}
 		for _, one := range in.Inputs {
-			if !c.secrets() && isSecret(one.Name) {
+			if c.clearance().hidesVariable(one.Name) {
 				one.Value = masked
 			}
 			inputs = append(inputs, one)

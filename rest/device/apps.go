@@ -40,7 +40,19 @@ func app(c *call) error {
 			body.Env = first.Env
 		}
 	}
+	if c.scope.Read && !c.scope.secrets(name) {
+		body.Env = maskValues(body.Env)
+	}
 	return c.json(http.StatusOK, body)
+}
+
+// maskValues returns the names of env with masked values. Readers see no value, because any of them may be a secret.
+func maskValues(env map[string]string) map[string]string {
+	masked := make(map[string]string, len(env))
+	for name := range env {
+		masked[name] = "********"
+	}
+	return masked
 }
 
 type containersBody struct {
