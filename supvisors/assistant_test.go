@@ -21,7 +21,7 @@ func TestAssistantSeesNoSecrets(t *testing.T) {
 		c.start(i)
 	}
 	c.agreed(0, 1)
-	logs := func(agent string) string {
+	logs := func(agent string, options ...rpc.Member) string {
 		client, err := rpc.NewClient(rpc.ClientConfig{URL: "unix://" + c.nodes[0].path("sock"), Prepare: func(r *http.Request, _ []byte) error {
 			r.Header.Set("User-Agent", agent)
 			return nil
@@ -29,13 +29,20 @@ func TestAssistantSeesNoSecrets(t *testing.T) {
 		var lines any
 		if err == nil {
 			defer client.Close()
-			err = client.Call(t.Context(), "ops.logs", &lines, rpc.Map{{Name: "nodes", Value: []any{"all"}}})
+			options = append(options, rpc.Member{Name: "nodes", Value: []any{"all"}})
+			err = client.Call(t.Context(), "ops.logs", &lines, rpc.Map(options))
 		}
 		return fmt.Sprint(lines, err)
 	}
 	there.until("a person reads the secret", func() bool { return strings.Contains(logs("curl"), `key old "<value>", new-value`) })
 	there.write("key", "new-value\n")
 	has(t, "what an assistant reads", logs(caller.MCPAgent), "key ***, ***")
+	for guess, want := range map[string]bool{"key old": false, ", new-v": false, `key \*`: true} {
+		found := logs(caller.MCPAgent, rpc.Member{Name: "grep", Value: guess})
+		if got := strings.Contains(found, "key ***"); got != want {
+			t.Errorf("grep %q finds the line: got %t, want %t", guess, got, want)
+		}
+	}
 	for _, node := range c.nodes {
 		node.stop()
 	}

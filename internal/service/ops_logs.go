@@ -33,6 +33,7 @@ func (o *operations) logsMethod() rpc.Method {
 			if err != nil {
 				return nil, err
 			}
+			q.Hider = hiderFrom(ctx)
 			lines, size := []output.Line{}, 0
 			err = o.logs(ctx).Each(ctx, q, func(l *output.Line) error {
 				if size += len(l.Text) + 200; size > maxLines {

@@ -1,44 +1,44 @@
 package service
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"io"
-	"slices"
 	"strings"
 	"time"
 
 	"github.com/supvisors/supvisors/internal/safepath"
+	"github.com/supvisors/supvisors/internal/secret"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/rpc"
 )
 
-const (
-	// secretsWait is how long the files of secret_env may take.
-	secretsWait = 2 * time.Second
-	// shortestLine is the length from which one line of a longer secret is hidden, so that "}" is not.
-	shortestLine = 8
-)
+// secretsWait is how long the files of secret_env may take.
+const secretsWait = 2 * time.Second
 
-// withoutSecrets returns an answer or a fault with *** for the values of secret_env. If they cannot be read in time, there is no answer.
-func (o *operations) withoutSecrets(ctx context.Context, call func() (any, error)) (any, error) {
+type hiderKey struct{}
+
+// hiderFrom returns the Hider of a call that withoutSecrets makes. For any other call, the result masks nothing.
+func hiderFrom(ctx context.Context) secret.Hider {
+	hider, _ := ctx.Value(hiderKey{}).(secret.Hider)
+	return hider
+}
+
+// withoutSecrets returns the result or the fault of call with the values of secret_env masked. If the values cannot be
+// read in time, it does not make the call.
+func (o *operations) withoutSecrets(ctx context.Context, call func(context.Context) (any, error)) (any, error) {
 	secrets, err := o.secrets(ctx)
 	if err != nil {
 		return nil, err
 	}
-	value, err := call()
-	if len(secrets) == 0 {
+	hider := secret.NewHider(secrets)
+	value, err := call(context.WithValue(ctx, hiderKey{}, hider))
+	if hider.IsZero() {
 		return value, err
 	}
-	var pairs []string
-	for _, s := range secrets {
-		pairs = append(pairs, s, "***")
-	}
-	hider := strings.NewReplacer(pairs...)
 	if err != nil {
 		fault := rpc.AsFault(err)
-		return nil, &rpc.Fault{Code: fault.Code, Text: hider.Replace(fault.Text)}
+		return nil, &rpc.Fault{Code: fault.Code, Text: hider.Hide(fault.Text)}
 	}
 	data, err := rpc.AppendJSON(nil, value)
 	if err == nil {
@@ -47,10 +47,10 @@ func (o *operations) withoutSecrets(ctx context.Context, call func() (any, error
 	return hide(value, hider), err
 }
 
-func hide(value any, hider *strings.Replacer) any {
+func hide(value any, hider secret.Hider) any {
 	switch v := value.(type) {
 	case string:
-		return hider.Replace(v)
+		return hider.Hide(v)
 	case []any:
 		for i := range v {
 			v[i] = hide(v[i], hider)
@@ -63,11 +63,11 @@ func hide(value any, hider *strings.Replacer) any {
 	return value
 }
 
-// secrets returns the texts to hide, the longest first. One reading runs at a time, so a disk that hangs costs one goroutine.
-func (o *operations) secrets(ctx context.Context) ([]string, error) {
+// secrets returns the values of secret_env. One reading runs at a time, so a disk that hangs costs one goroutine.
+func (o *operations) secrets(ctx context.Context) ([]secret.String, error) {
 	ctx, cancel := context.WithTimeout(ctx, secretsWait)
 	defer cancel()
-	found := make(chan []string, 1)
+	found := make(chan []secret.String, 1)
 	select {
 	case o.readsSecrets <- struct{}{}:
 		go func() {
@@ -85,17 +85,7 @@ func (o *operations) secrets(ctx context.Context) ([]string, error) {
 }
 
 // readSecrets has the values of the files as they are now, and those with which the processes run. It leaves a FIFO to the next start.
-func readSecrets(processes []supervisor.Process) (secrets []string) {
-	add := func(value string) {
-		if value = strings.TrimSpace(value); value != "" {
-			secrets = append(secrets, value)
-		}
-		for line := range strings.Lines(value) {
-			if line = strings.TrimSpace(line); len(line) >= shortestLine {
-				secrets = append(secrets, line)
-			}
-		}
-	}
+func readSecrets(processes []supervisor.Process) (secrets []secret.String) {
 	seen := map[string]bool{}
 	for _, p := range processes {
 		var environment string
@@ -105,17 +95,16 @@ func readSecrets(processes []supervisor.Process) (secrets []string) {
 		for _, s := range p.Spec.Secrets {
 			if !seen[s.Path] {
 				seen[s.Path] = true
-				add(readRegular(s.Path))
+				secrets = append(secrets, secret.String(readRegular(s.Path)))
 			}
 			for variable := range strings.SplitSeq(environment, "\x00") {
 				if value, ok := strings.CutPrefix(variable, s.Name+"="); ok {
-					add(value)
+					secrets = append(secrets, secret.String(value))
 				}
 			}
 		}
 	}
-	slices.SortFunc(secrets, func(a, b string) int { return cmp.Or(len(b)-len(a), strings.Compare(a, b)) })
-	return slices.Compact(secrets)
+	return secrets
 }
 
 // readRegular returns as much of a regular file as a child can get, and "" for anything else.

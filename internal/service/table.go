@@ -145,7 +145,7 @@ func (o *operations) serving(m rpc.Method) function {
 	}
 	return func(ctx context.Context, a rpc.Args) (any, error) {
 		if caller.From(ctx).Door == caller.MCP {
-			return o.withoutSecrets(ctx, func() (any, error) { return serve(ctx, a) })
+			return o.withoutSecrets(ctx, func(ctx context.Context) (any, error) { return serve(ctx, a) })
 		}
 		return serve(ctx, a)
 	}

@@ -87,7 +87,7 @@ func (a *Actor) Freeze(ctx context.Context) (Saved, error) {
 		if a.lines != nil {
 			saved.Lines = &a.lines.lines
 		}
-		saved.Tail = (*SavedTail)(&a.tail)
+		saved.Tail = a.tail.save()
 		a.session, a.rest, a.notify, a.hooks = nil, nil, nil, [process.HookKinds]*hook{} // shut must not close their pipes, nor kill
 		a.Close()
 		return nil
@@ -168,7 +168,7 @@ func (a *Actor) takeUp(saved *Saved) error {
 		a.spawned = a.machine.PID() != 0 || a.machine.State() != process.Starting
 	}
 	if saved.Tail != nil {
-		a.tail = tail(*saved.Tail)
+		a.tail = saved.Tail.restore()
 	}
 	if saved.Child != nil {
 		var discard [3]bool // nothing: what a former configuration wanted must be read, or the child would wait

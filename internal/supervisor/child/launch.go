@@ -181,6 +181,7 @@ func (a *Actor) install(l *launch) process.Event {
 		return process.ChildNotSpawned{Reason: l.failure}
 	}
 	a.logs, a.session = l.logs, l.session
+	a.tail.Secrets = secretsIn(l.cmd.Env, l.spec)
 	a.living.Store(l.session)
 	a.mailbox.wake() // the child may have written already
 	a.began(func(info *process.Info) {

@@ -3,7 +3,11 @@ package child
 import (
 	"bytes"
 	"math"
+	"strings"
 	"unicode/utf8"
+
+	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/secret"
 )
 
 // What is kept of the output of a run, to be told when it has ended badly.
@@ -18,12 +22,46 @@ const (
 type tail struct {
 	Text []byte    // whole lines, each with its end: those that are wanted, and maybe some before
 	Open [3][]byte // by Stream: the last line as far as it goes
+	// Secrets are the values of secret_env that the child has got. The method lines masks them.
+	Secrets []secret.String
 }
 
 // SavedTail is a tail as the next image of the daemon finds it.
 type SavedTail struct {
 	Text []byte    `json:"text,omitempty"`
 	Open [3][]byte `json:"open"`
+	// Secrets has the real values, because the next image must mask them too.
+	Secrets []string `json:"secrets,omitempty"`
+}
+
+// save returns the tail for the next image of the daemon.
+func (t *tail) save() *SavedTail {
+	saved := &SavedTail{Text: t.Text, Open: t.Open}
+	for _, value := range t.Secrets {
+		saved.Secrets = append(saved.Secrets, value.Reveal())
+	}
+	return saved
+}
+
+// restore is the inverse of save.
+func (s *SavedTail) restore() tail {
+	t := tail{Text: s.Text, Open: s.Open}
+	for _, value := range s.Secrets {
+		t.Secrets = append(t.Secrets, secret.String(value))
+	}
+	return t
+}
+
+// secretsIn returns the values that the variables of secret_env have in the environment of a child.
+func secretsIn(env []string, spec *process.Spec) (values []secret.String) {
+	for _, s := range spec.Secrets {
+		for _, variable := range env {
+			if value, ok := strings.CutPrefix(variable, s.Name+"="); ok {
+				values = append(values, secret.String(value))
+			}
+		}
+	}
+	return values
 }
 
 // take adds a piece of output. Of a long one only the end is looked at.
@@ -110,7 +148,7 @@ func lastLines(text []byte, most, size int) []byte {
 	return text[from:]
 }
 
-// lines returns the last lines, those without an end behind the others.
+// lines returns the last lines, those without an end behind the others. It masks the values of secret_env.
 func (t *tail) lines() []string {
 	all := tail{Text: bytes.Clone(t.Text)}
 	for _, line := range t.Open {
@@ -118,9 +156,9 @@ func (t *tail) lines() []string {
 			all.add(line)
 		}
 	}
-	lines := []string{}
+	lines, hider := []string{}, secret.NewHider(t.Secrets)
 	for line := range bytes.Lines(lastLines(all.Text, tailLines, tailBytes)) {
-		lines = append(lines, string(line[:len(line)-1]))
+		lines = append(lines, hider.Hide(string(line[:len(line)-1])))
 	}
 	return lines
 }

@@ -1,10 +1,13 @@
 package child
 
 import (
+	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/supvisors/supvisors/internal/process"
 )
 
 func numbered(from, to int) (lines []string) {
@@ -96,5 +99,25 @@ func BenchmarkTail(b *testing.B) {
 	var tail tail
 	for b.Loop() {
 		tail.take(Stdout, piece)
+	}
+}
+
+// TestTailMasksSecrets checks that the values of secret_env stay masked after an upgrade in place.
+func TestTailMasksSecrets(t *testing.T) {
+	spec := &process.Spec{Care: process.Care{Secrets: []process.Secret{{Name: "KEY"}}}}
+	before := tail{Secrets: secretsIn([]string{"KEYS=plain", "KEY=hunter2"}, spec)}
+	before.take(Stdout, []byte("plain hun"))
+	data, err := json.Marshal(before.save())
+	if err != nil {
+		t.Fatal(err)
+	}
+	var saved SavedTail
+	if err := json.Unmarshal(data, &saved); err != nil {
+		t.Fatal(err)
+	}
+	after := saved.restore()
+	after.take(Stdout, []byte("ter2\n"))
+	if got, want := after.lines(), []string{"plain ***"}; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }

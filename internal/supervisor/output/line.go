@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/process/pattern"
+	"github.com/supvisors/supvisors/internal/secret"
 )
 
 // Line is a line that a process has written.
@@ -34,6 +35,7 @@ type Query struct {
 	Since  time.Time      // zero is from the beginning
 	Until  time.Time      // zero is to the end
 	Grep   *regexp.Regexp // nil is all
+	Hider  secret.Hider   // masks secrets in a line before Grep sees it, so that a search cannot confirm a guess
 	Most   int            // the newest so many; -1 is all
 	// Begun is given the line of a log that had no end yet at the time of Until, and may take it from the others. It may be nil.
 	Begun func(*Line) (taken bool)
@@ -45,7 +47,18 @@ type bounds struct{ since, until string }
 func (q *Query) bounds() bounds { return bounds{at(q.Since), at(q.Until)} }
 
 func (q *Query) wants(l *Line, b bounds) bool {
-	return b.have(l.Time) && (q.Grep == nil || q.Grep.MatchString(l.Text))
+	return b.have(l.Time) && (q.Grep == nil || q.Grep.MatchString(q.Hider.Hide(l.Text)))
+}
+
+// matches reports whether the text of a line passes Grep.
+func (q *Query) matches(text []byte) bool {
+	if q.Grep == nil {
+		return true
+	}
+	if q.Hider.IsZero() {
+		return q.Grep.Match(text)
+	}
+	return q.Grep.MatchString(q.Hider.Hide(string(text)))
 }
 
 func (b bounds) have(time string) bool { return time >= b.since && (b.until == "" || time <= b.until) }

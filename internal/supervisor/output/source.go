@@ -86,7 +86,7 @@ func (f *finder) line(l logfile.Line) (line Line, wanted bool) {
 			return line, false
 		}
 	}
-	if !f.b.have(line.Time) || f.q.Grep != nil && !f.q.Grep.Match(l.Text) {
+	if !f.b.have(line.Time) || !f.q.matches(l.Text) {
 		return line, false
 	}
 	line.Text = string(l.Text)
