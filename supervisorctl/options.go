@@ -93,7 +93,7 @@ func loadOptions(path string) (options, error) {
 	ctl, err := config.LoadCtl(path)
 	var wrong *config.Error
 	if errors.As(err, &wrong) {
-		return options{}, errors.New(wrong.Explained())
+		return options{}, errors.New(wrong.Reveal().Explained())
 	}
 	if err != nil {
 		return options{}, err

@@ -33,6 +33,9 @@ func loadText(t *testing.T, text string, flags Flags) (*Config, string, error) {
 	t.Helper()
 	dir := folder(t, map[string]string{conf: text})
 	c, err := Load(filepath.Join(dir, conf), flags)
+	if bad, ok := errors.AsType[*Error](err); ok {
+		err = bad.Reveal() // The tests compare the texts that admins get.
+	}
 	return c, dir, err
 }
 
@@ -61,6 +64,7 @@ func problems(t *testing.T, text string) (wrong, warnings []string) {
 	c, dir, err := loadText(t, text, Flags{})
 	show := func(all []Problem) (lines []string) {
 		for _, p := range all {
+			p = p.Reveal()
 			line := strings.TrimSuffix(p.String(), " ("+p.cure()+")") // see TestCures
 			line = strings.TrimLeft(strings.TrimPrefix(line, filepath.Join(dir, conf)), ": ")
 			lines = append(lines, strings.ReplaceAll(line, dir, "@DIR@"))

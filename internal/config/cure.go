@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"regexp"
 	"strconv"
 	"strings"
@@ -44,10 +45,8 @@ var cures = []struct{ words, cure string }{
 
 // cure returns what to do about a problem, "" when its text says it.
 func (p Problem) cure() string {
-	if cure := p.letter(); cure != "" {
-		return cure
-	}
-	if cure := p.unit(); cure != "" {
+	// These two cures repeat a part of the value.
+	if cure := cmp.Or(p.letter(), p.unit()); cure != "" && !p.Sensitive {
 		return cure
 	}
 	for _, c := range cures {

@@ -107,7 +107,7 @@ func (l *loader) skipped() {
 		if s.Err != nil {
 			text = fmt.Sprintf(`Included file "%s" cannot be read: %v`, s.Path, s.Err)
 		}
-		l.warn(Problem{s.Pos, "include", "files", text})
+		l.warn(Problem{Pos: s.Pos, Section: "include", Key: "files", Text: text})
 	}
 }
 
@@ -117,7 +117,8 @@ func (l *loader) replaced() {
 	for _, r := range l.doc.Replaced {
 		switch {
 		case r.Pos.File == r.By.File && !r.Same:
-			l.warn(Problem{r.By, r.Section, r.Key, fmt.Sprintf("it replaces the value in line %d: leave one of the two out", r.Pos.Line)})
+			l.warn(Problem{Pos: r.By, Section: r.Section, Key: r.Key,
+				Text: fmt.Sprintf("it replaces the value in line %d: leave one of the two out", r.Pos.Line)})
 		case r.Pos.File != r.By.File && strings.Contains(r.Section, ":") && slices.Contains([]string{"command", "programs", "password", "url"}, r.Key):
 			l.warn(Problem{Pos: r.By, Section: r.Section, Text: fmt.Sprintf("%s has this section too, and its %s= is lost: rename one of the two sections", r.Pos, r.Key)})
 		}
@@ -141,7 +142,7 @@ func fileProblems(path string, err error) []Problem {
 			if i == 0 {
 				text = syntax.Error()
 			}
-			all = append(all, Problem{Pos: ini.Position{File: syntax.File, Line: bad.Line}, Text: text})
+			all = append(all, Problem{Pos: ini.Position{File: syntax.File, Line: bad.Line}, Text: text, Sensitive: true})
 		}
 		return all
 	}

@@ -72,6 +72,7 @@ func (l *loader) global() ini.Vars {
 }
 
 func (l *loader) fail(p Problem) {
+	p.Sensitive = p.Sensitive || l.mayHoldSecret(p.Section, p.Key)
 	place := p.place()
 	if l.reported[place] {
 		return
@@ -84,6 +85,7 @@ func (l *loader) fail(p Problem) {
 }
 
 func (l *loader) warn(p Problem) {
+	p.Sensitive = p.Sensitive || l.swallowsOption(p.Section, p.Key)
 	if !l.warned[p] {
 		l.warned[p] = true
 		l.warnings = append(l.warnings, p)
@@ -162,20 +164,20 @@ func (s *section) failAt(pos ini.Position, key, text string) {
 	if s.tells {
 		text += fmt.Sprintf(" in section %s (file: %s)", ini.Repr(in), ini.Repr(s.doc.Header(in).File))
 	}
-	s.loader.fail(Problem{pos, in, key, text})
+	s.loader.fail(Problem{Pos: pos, Section: in, Key: key, Text: text})
 }
 
 // wrong reports a value that cannot be read.
 func (s *section) wrong(pos ini.Position, key, text string) {
 	if s.lenient {
-		s.loader.warn(Problem{pos, s.name, key, text})
+		s.loader.warn(Problem{Pos: pos, Section: s.name, Key: key, Text: text, Sensitive: s.mayHoldSecret(s.name, key)})
 	} else {
 		s.failAt(pos, key, text)
 	}
 }
 
 func (s *section) warnAt(pos ini.Position, key, text string) {
-	s.loader.warn(Problem{pos, s.in(key, pos), key, text})
+	s.loader.warn(Problem{Pos: pos, Section: s.in(key, pos), Key: key, Text: text})
 }
 
 // fail reports what is wrong with the section as a whole.

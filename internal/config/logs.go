@@ -23,8 +23,9 @@ func (s *section) log(stream string, spec *process.LogSpec) []option {
 		row(key+"_maxbytes", "50MB", "the size at which the log is rotated; Supervisor needs 0 for /dev/stdout", &spec.MaxBytes, func(text string) (int64, error) {
 			n, err := ini.ByteSize(text)
 			if err == nil && n == 0 && spec.File == autoLog {
-				s.warn(Problem{s.pos(), s.name, key, fmt.Sprintf("For [%s], AUTO logging used for %s without rollover, "+
-					"set maxbytes > 0 to avoid filling up filesystem unintentionally", s.name, key)})
+				s.warn(Problem{Pos: s.pos(), Section: s.name, Key: key,
+					Text: fmt.Sprintf("For [%s], AUTO logging used for %s without rollover, "+
+						"set maxbytes > 0 to avoid filling up filesystem unintentionally", s.name, key)})
 			}
 			return n, err
 		}),

@@ -60,7 +60,7 @@ func (n *needsCheck) problem(spec *process.Spec, along bool, text string) Proble
 	}
 	s := n.needy[spec]
 	v, _ := s.lookup(key)
-	return Problem{v.Pos, s.in(key, v.Pos), key, text}
+	return Problem{Pos: v.Pos, Section: s.in(key, v.Pos), Key: key, Text: text}
 }
 
 // unknown tells of a name that no process has. In a cluster another node may have it, and a group with mistakes or without processes has its names too.

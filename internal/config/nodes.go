@@ -30,7 +30,8 @@ type Limit struct {
 func Unfit(limits []Limit, names []string) (all []Problem) {
 	for _, l := range limits {
 		if !(pattern.List{strings.TrimPrefix(l.Value, "!")}).Has(names...) {
-			all = append(all, Problem{l.Pos, l.Section, ini.NodesKey, ini.Repr(l.Value) + " fits no node: use a nick, a pattern of nicks or a stereotype"})
+			all = append(all, Problem{Pos: l.Pos, Section: l.Section, Key: ini.NodesKey,
+				Text: ini.Repr(l.Value) + " fits no node: use a nick, a pattern of nicks or a stereotype"})
 		}
 	}
 	return all
@@ -102,7 +103,7 @@ func (l *loader) limit(section string, nodes ini.Value) pattern.List {
 		err = errors.New("it names no node: name some, or leave it out for all nodes")
 	}
 	if err != nil {
-		l.fail(Problem{nodes.Pos, section, ini.NodesKey, err.Error()})
+		l.fail(Problem{Pos: nodes.Pos, Section: section, Key: ini.NodesKey, Text: err.Error()})
 	}
 	for _, value := range values {
 		l.limits = append(l.limits, Limit{nodes.Pos, section, value})

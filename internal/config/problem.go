@@ -14,6 +14,25 @@ type Problem struct {
 	Section string // "" when it is not in a section
 	Key     string // "" when it is not in an option
 	Text    string // Supervisor's own text where it has one
+	// Sensitive means that Text may quote a secret. The methods of Problem and Error then leave Text out.
+	Sensitive bool
+}
+
+// withheldText replaces the text of a sensitive problem.
+const withheldText = "the message may quote a secret: run supvisors check to see it"
+
+// Reveal returns a copy of the problem that prints its whole text. It is for users who may read the files.
+func (p Problem) Reveal() Problem {
+	p.Sensitive = false
+	return p
+}
+
+// shownText returns Text, unless the problem is sensitive.
+func (p Problem) shownText() string {
+	if p.Sensitive {
+		return withheldText
+	}
+	return p.Text
 }
 
 // place identifies the option of a problem. One problem for each option is reported.
@@ -37,9 +56,9 @@ func (p Problem) String() string {
 		where += "[" + p.Section + "]: "
 	}
 	if cure := p.cure(); cure != "" {
-		return where + p.Text + " (" + cure + ")"
+		return where + p.shownText() + " (" + cure + ")"
 	}
-	return where + p.Text
+	return where + p.shownText()
 }
 
 // Error is all that keeps a configuration from being used.
@@ -47,6 +66,16 @@ type Error struct {
 	Problems []Problem     // at least one, in the order in which Supervisor would meet them
 	Warnings []Problem     // as in Config
 	Document *ini.Document // what the files say; nil if one cannot be read
+}
+
+// Reveal returns a copy of the error that prints the whole text of its problems. Never log or record that copy.
+func (e *Error) Reveal() *Error {
+	revealed := *e
+	revealed.Problems = make([]Problem, len(e.Problems))
+	for i, p := range e.Problems {
+		revealed.Problems[i] = p.Reveal()
+	}
+	return &revealed
 }
 
 // Error lists all problems, one per line with its place.
@@ -59,11 +88,14 @@ func (e *Error) Error() string {
 }
 
 // Text returns the first problem in Supervisor's words alone: what is on standard error after "Error: ".
-func (e *Error) Text() string { return e.Problems[0].Text }
+func (e *Error) Text() string { return e.Problems[0].shownText() }
 
 // Explained returns the first problem in one line, for the CANT_REREAD fault: Supervisor's words, then the place and the cure if the words lack them.
 func (e *Error) Explained() string {
 	p := e.Problems[0]
+	if p.Sensitive {
+		return p.String()
+	}
 	var more []string
 	switch named := strings.Contains(p.Text, ini.Repr(p.Pos.File)); {
 	case p.Pos.Line == 0:

@@ -70,8 +70,9 @@ func (l *loader) oneStateDir(all []Rest, dir string) {
 		if r.StateDir != "" && r.StateDir != counts.StateDir {
 			name := r.Server.Section
 			v, _ := l.doc.Lookup(name, "state_dir")
-			l.warn(Problem{v.Pos, name, "state_dir", fmt.Sprintf("%s is ignored: a node has one state_dir, and the one of [%s] is %s", r.StateDir,
-				counts.Server.Section, counts.StateDir)})
+			l.warn(Problem{Pos: v.Pos, Section: name, Key: "state_dir",
+				Text: fmt.Sprintf("%s is ignored: a node has one state_dir, and the one of [%s] is %s", r.StateDir,
+					counts.Server.Section, counts.StateDir)})
 		}
 	}
 }

@@ -25,7 +25,7 @@ func (l *loader) unknown() {
 		for _, key := range l.doc.Keys(name) {
 			v, _ := l.doc.Lookup(name, key)
 			if !IsOption(name, key) && !fromDefault(l.doc, key, v.Pos) {
-				l.warn(Problem{v.Pos, name, key, "unknown option"})
+				l.warn(Problem{Pos: v.Pos, Section: name, Key: key, Text: "unknown option"})
 			}
 		}
 	}

@@ -74,7 +74,8 @@ func (l *loader) plainHTTP(c *Config) {
 	for _, i := range c.Inet {
 		if i.PlainHTTP && (c.Supvisors == nil || !c.Supvisors.Identity) {
 			value, _ := l.doc.Lookup(i.Section, "plain_http")
-			l.warn(Problem{value.Pos, i.Section, "plain_http", "it changes nothing without cluster_identity in [rpcinterface:supvisors]"})
+			l.warn(Problem{Pos: value.Pos, Section: i.Section, Key: "plain_http",
+				Text: "it changes nothing without cluster_identity in [rpcinterface:supvisors]"})
 		}
 	}
 }

@@ -91,7 +91,8 @@ func (l *loader) checkSockets(groups []Group, wrong mistakes) {
 				own, also := pair[0].spec, pair[1]
 				if s := l.listens[own]; s != nil { // else it is a FastCGI program, which Supervisor lets share
 					v, _ := s.lookup("sockets")
-					wrong.add(own.Group, Problem{v.Pos, s.in("sockets", v.Pos), "sockets", fmt.Sprintf("%s has the socket %s, too", also.spec.Program, also.socket.URL)})
+					wrong.add(own.Group, Problem{Pos: v.Pos, Section: s.in("sockets", v.Pos), Key: "sockets",
+						Text: fmt.Sprintf("%s has the socket %s, too", also.spec.Program, also.socket.URL)})
 				}
 			}
 		}

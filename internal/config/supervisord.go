@@ -108,7 +108,8 @@ func (s *section) variables(v ini.Value, expand func(string) (string, error)) ([
 		return nil, false
 	}
 	for _, token := range lost {
-		s.warnAt(v.Pos, "environment", fmt.Sprintf("%s is ignored: a value with such characters needs quotes, as in A=\"x y\"", ini.Repr(token)))
+		text := ini.Repr(token) + ` is ignored: a value with such characters needs quotes, as in A="x y"`
+		s.warn(Problem{Pos: v.Pos, Section: s.in("environment", v.Pos), Key: "environment", Text: text, Sensitive: true})
 	}
 	vars := make([]process.EnvVar, len(pairs))
 	for i, p := range pairs {

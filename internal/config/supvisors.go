@@ -76,7 +76,7 @@ func (c *Config) SupvisorsProblem(key, text string) Problem {
 	if !ok {
 		value.Pos = doc.Header(supvisorsSection)
 	}
-	return Problem{value.Pos, supvisorsSection, key, text}
+	return Problem{Pos: value.Pos, Section: supvisorsSection, Key: key, Text: text}
 }
 
 // UnknownCoreIdentifiers returns a warning for each of core_identifiers that is not known, as a node or a stereotype.

@@ -219,7 +219,8 @@ func (s *section) instances(v *Supvisors, inet []InetServer) {
 			return other.Nick == instance.Nick || other.Identifier() == instance.Identifier()
 		}
 		if i := slices.IndexFunc(v.Instances, same); i >= 0 {
-			s.warn(Problem{list.Pos, s.name, "supvisors_list", fmt.Sprintf("%s names the same node as %s and is ignored", item, v.Instances[i])})
+			s.warn(Problem{Pos: list.Pos, Section: s.name, Key: "supvisors_list",
+				Text: fmt.Sprintf("%s names the same node as %s and is ignored", item, v.Instances[i])})
 			continue
 		}
 		v.Instances = append(v.Instances, instance)
@@ -231,7 +232,8 @@ func (s *section) synchronization(v *Supvisors) {
 	at := s.place("synchro_options")
 	drop := func(option rules.SyncOption, empty bool, needs string) {
 		if i := slices.Index(v.SynchroOptions, option); i >= 0 && empty {
-			s.warn(Problem{at, s.name, "synchro_options", fmt.Sprintf("cancellation of synchro_options %s with no %s", option, needs)})
+			s.warn(Problem{Pos: at, Section: s.name, Key: "synchro_options",
+				Text: fmt.Sprintf("cancellation of synchro_options %s with no %s", option, needs)})
 			v.SynchroOptions = slices.Delete(v.SynchroOptions, i, i+1)
 		}
 	}
@@ -242,8 +244,8 @@ func (s *section) synchronization(v *Supvisors) {
 		s.failAt(at, "synchro_options", supvisorsFailure+"synchro_options shall not be empty")
 	}
 	if slices.Contains(v.SynchroOptions, rules.SyncTimeout) && v.FailureStrategy != rules.FailureContinue {
-		s.warn(Problem{s.place("supvisors_failure_strategy"), s.name, "supvisors_failure_strategy",
-			"force supvisors_failure_strategy=CONTINUE because it is incompatible with synchro_options=TIMEOUT"})
+		s.warn(Problem{Pos: s.place("supvisors_failure_strategy"), Section: s.name, Key: "supvisors_failure_strategy",
+			Text: "force supvisors_failure_strategy=CONTINUE because it is incompatible with synchro_options=TIMEOUT"})
 		v.FailureStrategy = rules.FailureContinue
 	}
 }
@@ -274,7 +276,7 @@ func (s *section) files(key string) func(string) ([]string, error) {
 		}
 		if text != "" && len(found) == 0 {
 			v, _ := s.lookup(key)
-			s.warn(Problem{v.Pos, s.name, key, "no file found matching " + text})
+			s.warn(Problem{Pos: v.Pos, Section: s.name, Key: key, Text: "no file found matching " + text})
 		}
 		slices.Sort(found)
 		return slices.Compact(found), nil
@@ -297,7 +299,8 @@ func (s *section) firstFile(key string) func(string) (string, error) {
 		}
 		if len(files) > 1 {
 			v, _ := s.lookup(key)
-			s.warn(Problem{v.Pos, s.name, key, fmt.Sprintf("multiple candidates found matching %s - %s", text, ini.ReprList(files))})
+			s.warn(Problem{Pos: v.Pos, Section: s.name, Key: key,
+				Text: fmt.Sprintf("multiple candidates found matching %s - %s", text, ini.ReprList(files))})
 		}
 		return files[0], nil
 	}

@@ -117,21 +117,25 @@ type daemonProcess struct {
 	pidfile string // the path that has the pid of this daemon, "" for none
 }
 
-// load reads the configuration. An error is Supervisor's text of the first problem, as its users know it, then the place of each
-// problem for which that text tells none.
+// load reads the configuration. The error may quote secrets, so it is only for the standard error of the daemon.
 func (p *daemonProcess) load() (*config.Config, error) {
 	cfg, err := base.LoadConfig(config.LoadWith, p.path, p.flags)
-	var bad *config.Error
-	if !errors.As(err, &bad) {
-		return cfg, err
+	if bad, ok := errors.AsType[*config.Error](err); ok {
+		return nil, startError(bad.Reveal())
 	}
+	return cfg, err
+}
+
+// startError returns Supervisor's text of the first problem, as its users know it, then the place of each problem for
+// which that text names none.
+func startError(bad *config.Error) error {
 	text := bad.Text()
 	for _, problem := range bad.Problems {
-		if problem.Section != "" {
+		if problem.Section != "" || problem.Sensitive {
 			text += "\n" + problem.String()
 		}
 	}
-	return nil, errors.New(text)
+	return errors.New(text)
 }
 
 // run has another thread than the main one do the work.

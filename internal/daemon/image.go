@@ -245,10 +245,13 @@ func CheckUpgrade(args []string, in io.Reader, out io.Writer) int {
 		p.path, err = config.Find(flags)
 	}
 	if err == nil {
-		_, err = p.load()
+		_, err = base.LoadConfig(config.LoadWith, p.path, flags)
 	}
 	if err == nil {
 		_, err = config.Restore(s.Config, p.path, flags)
+	}
+	if bad, ok := errors.AsType[*config.Error](err); ok {
+		err = startError(bad) // It stays redacted, because the daemon shows the output to readers in ops.info.
 	}
 	if err != nil {
 		fmt.Fprintln(out, err)

@@ -11,6 +11,7 @@ import (
 	"github.com/supvisors/supvisors/internal/history"
 	"github.com/supvisors/supvisors/internal/history/crash"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/process/caller"
 	"github.com/supvisors/supvisors/internal/service/directory"
 	"github.com/supvisors/supvisors/internal/service/doctor"
 	"github.com/supvisors/supvisors/internal/supervisor"
@@ -68,8 +69,11 @@ func opsMethods(deps Deps) []rpc.Method {
 	return append(memberMethods(deps), []rpc.Method{
 		{Name: "ops.info", Doc: "Tell which binary the daemon runs, and how its last upgrade went.", Access: rpc.Read,
 			Result: rpc.Result{Kind: rpc.Struct, Doc: "version, commit, path, since, upgrades, last_error, and rules: the same text on nodes with the same rules files", Type: ImageInfo{}},
-			Fn: func(context.Context, rpc.Args) (any, error) {
+			Fn: func(ctx context.Context, _ rpc.Args) (any, error) {
 				i := deps.Image()
+				if i.LastError != "" && caller.From(ctx).Programs != "" { // The reason may name other programs.
+					i.LastError = "the last upgrade failed; ask an admin for the reason"
+				}
 				return ImageInfo{i.Version, i.Commit, i.Path, float64(i.Since.UnixMicro()) / 1e6, i.Upgrades, i.LastError, i.Rules}, nil
 			}},
 		{Name: "ops.upgrade", Doc: "Have the daemon become another binary, without stopping a process. It is true when the checks are passed; ops.info tells how it went.",

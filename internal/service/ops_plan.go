@@ -35,7 +35,7 @@ func (o *operations) planMethod() rpc.Method {
 		Result: rpc.Result{Kind: rpc.Array, Doc: "the processes that an update would touch, in its order", Type: []PlanStep(nil)},
 		Fn: func(ctx context.Context, a rpc.Args) (any, error) {
 			if member[bool](a, "loaded") {
-				return o.plan(o.sup.Loaded())
+				return o.plan(ctx, o.sup.Loaded())
 			}
 			return o.planOf(ctx, member[string](a, "file"))
 		}},
@@ -53,15 +53,15 @@ func (o *operations) planOf(ctx context.Context, file string) ([]PlanStep, error
 	}
 	cfg, err := o.read(file)
 	if err != nil {
-		return nil, unreadable(err)
+		return nil, unreadable(ctx, err)
 	}
-	return o.plan(cfg)
+	return o.plan(ctx, cfg)
 }
 
-func (o *operations) plan(cfg *config.Config) ([]PlanStep, error) {
+func (o *operations) plan(ctx context.Context, cfg *config.Config) ([]PlanStep, error) {
 	planned, err := o.sup.Plan(cfg)
 	if err != nil {
-		return nil, unreadable(err)
+		return nil, unreadable(ctx, err)
 	}
 	steps := PlanSteps(o.history.Node(), planned)
 	if o.running != nil {
@@ -81,9 +81,9 @@ func (o *operations) plan(cfg *config.Config) ([]PlanStep, error) {
 const reloadAction = "reload"
 
 // unreadable has the fault tell all that is wrong.
-func unreadable(err error) error {
+func unreadable(ctx context.Context, err error) error {
 	if wrong, ok := errors.AsType[*config.Error](err); ok {
-		return rpc.NewFault(rpc.CantReread, wrong.Error())
+		return configFault(ctx, wrong, (*config.Error).Error)
 	}
 	return err
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/node"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/secret"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/rpc"
 )
@@ -162,12 +163,16 @@ func (p *programs) getAllProcessInfo(context.Context, rpc.Args) (any, error) {
 	return all.list, nil
 }
 
-func (p *programs) getAllConfigInfo(context.Context, rpc.Args) (any, error) {
-	infos := []ConfigInfo{}
+func (p *programs) getAllConfigInfo(ctx context.Context, _ rpc.Args) (any, error) {
+	infos, seesSecrets := []ConfigInfo{}, MaySeeSecrets(ctx)
 	for _, g := range p.sup.Configured() {
 		for _, spec := range g.Specs {
 			active, _ := p.sup.Process(process.Namespec{Group: g.Name, Process: spec.Name}) // nothing when it is not active
-			infos = append(infos, newConfigInfo(g, spec, active.Info))
+			info := newConfigInfo(g, spec, active.Info)
+			if !seesSecrets {
+				info.Command, info.ServerURL = secret.RedactCommand(info.Command), secret.RedactURLs(info.ServerURL)
+			}
+			infos = append(infos, info)
 		}
 	}
 	sort.SliceStable(infos, func(i, j int) bool { return infos[i].Name < infos[j].Name })

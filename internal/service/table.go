@@ -139,7 +139,7 @@ func (o *operations) serving(m rpc.Method) function {
 		}
 		value, err := fn(ctx, a)
 		if err != nil {
-			return nil, o.aboutGroup(ctx, asFault(err))
+			return nil, o.aboutGroup(ctx, faultFor(ctx, err))
 		}
 		return value, nil
 	}

@@ -174,13 +174,13 @@ func (p *problems) exposures(cfg *config.Config, options cluster.Config) {
 
 func (p *problems) warn(warnings []config.Problem) {
 	for _, w := range warnings {
-		p.tell(slog.LevelWarn, w.String())
+		p.tell(slog.LevelWarn, w.Reveal().String())
 	}
 }
 
 func (p *problems) fail(errors []config.Problem) {
 	for _, e := range errors {
-		p.tell(slog.LevelError, e.String())
+		p.tell(slog.LevelError, e.Reveal().String())
 	}
 }
 

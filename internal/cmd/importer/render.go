@@ -132,7 +132,7 @@ func (t *translation) removeRefused() error {
 			}
 		}
 		if !changed {
-			return fmt.Errorf("the daemon would refuse the translation: %w", err)
+			return fmt.Errorf("the daemon would refuse the translation: %w", refusal.Reveal())
 		}
 	}
 }

@@ -105,7 +105,7 @@ func status(err error, errOut io.Writer) int {
 	}
 	text := err.Error()
 	if bad, ok := errors.AsType[*config.Error](err); ok {
-		text = bad.Explained()
+		text = bad.Reveal().Explained()
 	}
 	fmt.Fprintf(errOut, "Error: %s\nNothing was changed.\n", text)
 	return failed

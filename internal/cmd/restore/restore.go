@@ -52,7 +52,7 @@ func Main(args []string, in io.Reader, out, errOut io.Writer) int {
 	if err := restore(name, flags, in, out); err != nil {
 		text := err.Error()
 		if bad, ok := errors.AsType[*config.Error](err); ok {
-			text = bad.Explained()
+			text = bad.Reveal().Explained()
 		}
 		fmt.Fprintf(errOut, "Error: %s\nNothing was changed.\n", text)
 		return failed

@@ -12,6 +12,7 @@ import (
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/process/caller"
 	"github.com/supvisors/supvisors/internal/service"
+	"github.com/supvisors/supvisors/rpc"
 )
 
 // setPlan is a set that all nodes have checked.
@@ -36,7 +37,8 @@ func (p *Part) ApplySet(ctx context.Context, q service.SetRequest) (service.Roll
 	case q.Plan != "" && q.Plan != plan.ID:
 		err = asFault(rollout.ErrOvertaken)
 	case len(plan.Errors) > 0:
-		err = failure("%s", strings.Join(plan.Errors, "\n"))
+		err = service.SensitiveFault(ctx, rpc.Failed, strings.Join(plan.Errors, "\n"),
+			"the set has errors and was not applied; supervisorctl apply --plan lists them")
 	case plan.New || plan.Ends != "":
 		var r rollout.Rollout
 		if r, err = p.begin(ctx, request{plan.order, plan.Epoch, plan.Ends != ""}); err == nil {

@@ -85,6 +85,10 @@ func (s *sets) plan(ctx context.Context, set config.Set, found *survey) error {
 	if bad, ok := errors.AsType[*config.Error](err); ok && bad.Document != nil {
 		bad.Problems, _ = advice.Explain(bad.Document, b.Config.Here, machine, bad.Problems, bad.Warnings)
 	}
+	seesSecrets := service.MaySeeSecrets(ctx)
+	if bad, ok := errors.AsType[*config.Error](err); ok && seesSecrets {
+		return bad.Reveal()
+	}
 	if err != nil {
 		return err
 	}
@@ -94,6 +98,9 @@ func (s *sets) plan(ctx context.Context, set config.Set, found *survey) error {
 	doc := cfg.Document()
 	_, warnings := advice.Explain(doc, cfg.Here, machine, nil, cfg.Warnings)
 	for _, p := range slices.Concat(warnings, advice.Passwords(doc, set)) {
+		if seesSecrets {
+			p = p.Reveal()
+		}
 		if inSet(p) {
 			found.Warnings = append(found.Warnings, p.String())
 		}

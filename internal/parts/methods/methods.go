@@ -85,7 +85,7 @@ var naming = []string{"name", "namespec", "application_name", "program_name", "i
 func (m *Part) called(ctx context.Context, of *rpc.Method, args rpc.Args, err error) {
 	r := history.Record{Kind: history.Command, Method: of.Name, Result: "ok"}
 	if err != nil {
-		fault := rpc.AsFault(err)
+		fault := service.RedactedFault(err)
 		r.Result = fault.Text
 		if fault.Code == rpc.Forbidden {
 			r.Kind, r.Alarm = history.Refused, config.NotifyRefused

@@ -30,7 +30,7 @@ func explained(t *testing.T, text string) (lines []string) {
 	found, warnings := Explain(doc, filepath.Dir(path), ThisMachine(), bad.Problems, bad.Warnings)
 	for _, p := range append(found, warnings...) {
 		p.Pos.File = ""
-		lines = append(lines, p.String())
+		lines = append(lines, p.Reveal().String())
 	}
 	return lines
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/secret"
 	"github.com/supvisors/supvisors/internal/supervisor/leftover"
 )
 
@@ -11,7 +12,7 @@ import (
 func Survivors(all []leftover.Orphan) (found []Problem) {
 	for _, o := range all {
 		found = append(found, Problem{Severity: Warning, Name: process.Namespec{Group: o.Group, Process: o.Name}.String(), Check: Outlived,
-			Problem: fmt.Sprintf("process %d (%s) has outlived its program", o.PID, o.Command),
+			Problem: fmt.Sprintf("process %d (%s) has outlived its program", o.PID, secret.RedactCommand(o.Command)),
 			Cure: "end it; then let the command run in the foreground, begin the last line of a script with exec, " +
 				"or set stopasgroup=true or kill_tree=true"})
 	}

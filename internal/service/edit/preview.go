@@ -48,7 +48,7 @@ func (p *Preview) report(level slog.Level, problem config.Problem) {
 	} else if level >= slog.LevelWarn {
 		word = "warning"
 	}
-	p.Findings = append(p.Findings, Finding{word, problem.String()})
+	p.Findings = append(p.Findings, Finding{word, problem.Reveal().String()})
 }
 
 // preview checks and plans the configuration with the new file.

@@ -3,13 +3,12 @@ package edit
 import (
 	"cmp"
 	"context"
-	"regexp"
 	"slices"
 	"strings"
-	"sync"
 
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/history"
+	"github.com/supvisors/supvisors/internal/secret"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -124,27 +123,37 @@ func (e *Editor) undoable(wanted func(program string) bool) []Past {
 	return all
 }
 
-const hidden = "***"
-
-var urlLogin = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`://[^/\s]*@`) })
-
-// masked returns the text without what may be a secret: the environment, logins in addresses, and options that are unknown or commented out.
+// masked returns the text without what may be a secret: the environment, credentials in addresses and commands,
+// and options that are unknown or commented out.
 func (p place) masked() string {
 	var b strings.Builder
 	for _, line := range p.written.Lines[p.span.From:p.span.To] {
 		code, comment := line.Code, line.Comment
-		secret := line.Key == "environment" || !config.IsOption(p.span.Name, line.Key)
+		isSecret := config.IsSecretOption(line.Key) || !config.IsOption(p.span.Name, line.Key)
 		switch {
 		case line.Header || strings.TrimSpace(code) == "":
-		case secret && (line.Continues || line.Key == ""):
-			code, comment = "    "+hidden, ""
-		case secret: // a comment sign may have cut a password in two
-			code, comment = code[:strings.IndexAny(code, "=:")+1]+hidden, ""
+		case isSecret && (line.Continues || line.Key == ""):
+			code, comment = "    "+secret.Mask, ""
+		case isSecret: // a comment sign may have cut a password in two
+			code, comment = code[:strings.IndexAny(code, "=:")+1]+secret.Mask, ""
+		case line.Continues:
+			code = secret.RedactCommand(code)
+		default:
+			end := strings.IndexAny(code, "=:") + 1
+			code = code[:end] + redactValue(code[end:])
 		}
 		if at := strings.IndexByte(comment, '='); at >= 0 {
-			comment = comment[:at+1] + hidden
+			comment = comment[:at+1] + secret.Mask
 		}
-		b.WriteString(urlLogin().ReplaceAllString(code+comment, "://"+hidden+"@") + "\n")
+		b.WriteString(code + secret.RedactURLs(comment) + "\n")
 	}
 	return b.String()
+}
+
+// redactValue masks the credentials in the value of an option. A value of several words may be a command line.
+func redactValue(value string) string {
+	if len(strings.Fields(value)) > 1 {
+		return secret.RedactCommand(value)
+	}
+	return secret.RedactURLs(value)
 }
