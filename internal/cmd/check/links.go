@@ -9,7 +9,7 @@ import (
 func (p *problems) links(cfg *config.Config) {
 	for _, refused := range doctor.RefusedPaths(cfg) {
 		value, _, _ := config.Lookup(cfg.Document(), refused.Section, refused.Option)
-		problem := config.Problem{Pos: value.Pos, Section: refused.Section, Key: refused.Option, Text: refused.Err.Error()}
-		p.warn([]config.Problem{problem})
+		text := refused.Err.Error()
+		p.warn([]config.Problem{{Pos: value.Pos, Section: refused.Section, Key: refused.Option, Text: text}})
 	}
 }

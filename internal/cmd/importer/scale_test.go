@@ -60,7 +60,7 @@ func TestImportIsLinear(t *testing.T) {
 				return after.TotalAlloc - before.TotalAlloc
 			}
 			if small, large := allocated(150), allocated(1500); large > 12*small {
-				t.Errorf("ten times the entries: got %.1f times the bytes, want at most 12", float64(large)/float64(small))
+				t.Errorf("10 times the input: got %.1f times the bytes, want at most 12", float64(large)/float64(small))
 			}
 		})
 	}
