@@ -11,6 +11,8 @@ import (
 
 func TestRouteOf(t *testing.T) {
 	_, restartAction := restartActions()
+	restartAll := restartAction
+	restartAll.isConfined = true
 	for _, tt := range []struct {
 		name    string
 		action  action
@@ -31,6 +33,11 @@ func TestRouteOf(t *testing.T) {
 			where: location{Running: []string{"n1"}, Doubt: "n2 is lost"}},
 		{name: "a chosen node overrides doubt", action: startAction, where: location{Doubt: "n2 is lost"},
 			chosen: "n1", node: "n1"},
+		{name: "restart returns to the last node", action: restartAction, where: location{Last: "n2"}, node: "n2"},
+		{name: "start stays here", action: startAction, where: location{Last: "n2"}},
+		{name: "restart all takes what failed here", action: restartAll, where: location{Last: "n1"}},
+		{name: "restart all skips what another node is restarting", action: restartAll, where: location{Last: "n2"},
+			refusal: "not running on this node"},
 		{name: "restart after a move", action: restartAction,
 			where: location{Running: []string{"n1"}, movedTo: []string{"n3"}}, refusal: "started on n3"},
 	} {

@@ -21,6 +21,8 @@ type action struct {
 	noGroupStatus   int            // exit status when a group is unknown
 	starts          bool           // it could make a second copy of a managed process
 	follows         bool           // it goes to the node on which a managed process runs
+	followsLast     bool           // if a managed process runs nowhere, it goes to the node that ran the process last
+	isConfined      bool           // it leaves the managed processes of other nodes alone
 	precedesStart   bool           // it is the stop of a restart, whose start reports what is refused
 }
 
@@ -34,7 +36,8 @@ var (
 	signalAction = action{one: "supervisor.signalProcess", group: "supervisor.signalProcessGroup", all: "supervisor.signalAllProcesses",
 		done: "signalled", follows: true, noGroupStatus: exitGeneric, failureText: true, faults: signalFaults}
 	clearAction = action{one: "supervisor.clearProcessLogs", all: "supervisor.clearAllProcessLogs",
-		done: "cleared", follows: true, faults: map[int]string{rpc.BadName: "no such process", rpc.Failed: "failed"}}
+		done: "cleared", follows: true, followsLast: true,
+		faults: map[int]string{rpc.BadName: "no such process", rpc.Failed: "failed"}}
 
 	signalFaults = map[int]string{rpc.BadName: "no such process", rpc.BadSignal: "bad signal name", rpc.NotRunning: "not running"}
 )
@@ -66,7 +69,7 @@ func restart(ctx context.Context, c *control, in *invocation) error {
 func restartActions() (stopping, starting action) {
 	stopping, starting = stopAction, startAction
 	stopping.precedesStart = true
-	starting.follows = true
+	starting.follows, starting.followsLast = true, true
 	return stopping, starting
 }
 

@@ -28,22 +28,26 @@ type route struct {
 func (c *control) routeOf(a action, name string) route {
 	r := route{name: name, node: c.node}
 	l, isManaged := c.locations.find(name)
-	nodes := strings.Join(l.Running, ", ")
+	here, nodes := cmp.Or(c.node, l.Server), strings.Join(l.Running, ", ")
 	switch {
 	case !isManaged, c.node != "" && !a.starts:
 	case a.starts && len(l.movedTo) > 0:
 		r.refusal = "meanwhile started on " + strings.Join(l.movedTo, ", ")
-	case slices.Contains(l.Running, cmp.Or(c.node, l.Server)):
-	case len(l.Running) > 0 && (!a.follows || c.node != ""):
+	case slices.Contains(l.Running, here):
+	case len(l.Running) > 0 && (!a.follows || a.isConfined || c.node != ""):
 		r.refusal, r.isOptional = "already running on "+nodes, true
 	case len(l.Running) == 1:
 		r.node = l.Running[0]
 	case len(l.Running) > 1:
 		r.refusal = "it runs on " + nodes + "; choose with --nodes"
-	case c.isOneOfMany:
+	case a.isConfined && a.followsLast && l.Last != here:
+		r.refusal, r.isOptional = "managed, and not running on this node", true
+	case c.isOneOfMany && !(a.followsLast && l.Last == here):
 		r.refusal, r.isOptional = "it must run only once; name one node with --nodes", a.follows
 	case l.Doubt != "" && c.node == "":
 		r.refusal = "cannot tell where it runs: " + l.Doubt + "; try again later, or choose a node with --nodes"
+	case a.followsLast && c.node == "" && l.Last != here:
+		r.node = l.Last
 	}
 	return r
 }
@@ -52,7 +56,10 @@ func (c *control) routeOf(a action, name string) route {
 func (c *control) announce(a action, r route) {
 	l, _ := c.locations.find(r.name)
 	switch {
-	case c.node != "", a.starts && a.follows: // the stop of a restart has announced it
+	case c.node != "":
+	case r.node != "" && len(l.Running) == 0:
+		c.notef("%s ran last on %s", r.name, r.node)
+	case a.starts && a.follows: // the stop of a restart has announced the node
 	case r.node != "":
 		c.notef("%s runs on %s", r.name, r.node)
 	case len(l.Running) > 1:
@@ -92,7 +99,7 @@ const codeUnreachable = -1
 // processes does the right thing. The word all stands for the processes of one node, and never reaches other nodes.
 func (c *control) planRoutes(ctx context.Context, a action, word string) ([]route, error) {
 	isAll := word == "all"
-	a.follows = a.follows && !(isAll && c.node == "")
+	a.isConfined = isAll
 	var special []route
 	for _, name := range c.locations.names(func(l location) bool { return selects(word, shortName(l.Group, l.Name)) }) {
 		if r := c.routeOf(a, name); r.node != c.node || r.refusal != "" {

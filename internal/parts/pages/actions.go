@@ -96,7 +96,7 @@ func stopAll(ctx context.Context, t Table, _ string) string {
 func restartAll(ctx context.Context, t Table, _ string) string {
 	ctx, done := supervisor.ForRestart(rpc.Whole(ctx))
 	defer done()
-	obstacles, err := findStartObstacles(ctx, t)
+	obstacles, err := findStartObstacles(ctx, t, true)
 	if err == nil {
 		_, err = t.Call(ctx, "supervisor.stopAllProcesses", nil)
 	}

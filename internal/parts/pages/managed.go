@@ -13,8 +13,8 @@ import (
 )
 
 // findStartObstacles returns the managed processes whose start on this node could make a second copy, each with the
-// reason.
-func findStartObstacles(ctx context.Context, t Table) (map[process.Namespec]string, error) {
+// reason. With onlyOwn, it also returns those that this node did not run last: another node may be restarting them.
+func findStartObstacles(ctx context.Context, t Table, onlyOwn bool) (map[process.Namespec]string, error) {
 	value, err := t.Call(ctx, "ops.locate", nil)
 	if err != nil && rpc.AsFault(err).Code == rpc.UnknownMethod {
 		return nil, nil
@@ -35,6 +35,8 @@ func findStartObstacles(ctx context.Context, t Table) (map[process.Namespec]stri
 			obstacles[name] = "already running on " + strings.Join(l.Running, ", ")
 		case l.Doubt != "":
 			obstacles[name] = "cannot tell where it runs: " + l.Doubt
+		case onlyOwn && l.Last != l.Node:
+			obstacles[name] = "managed, and not running on this node"
 		}
 	}
 	return obstacles, nil
@@ -42,7 +44,7 @@ func findStartObstacles(ctx context.Context, t Table) (map[process.Namespec]stri
 
 // refuseSecondCopy returns the message for a process that must not be started on this node, or "".
 func refuseSecondCopy(ctx context.Context, t Table, name string) string {
-	obstacles, err := findStartObstacles(ctx, t)
+	obstacles, err := findStartObstacles(ctx, t, false)
 	if err != nil {
 		return notStarted(name, err)
 	}
