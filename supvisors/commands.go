@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 
 	"github.com/supvisors/supvisors/internal/cmd/check"
 	"github.com/supvisors/supvisors/internal/cmd/importer"
@@ -38,15 +39,46 @@ var commands = map[string]func(args []string, stdout, stderr io.Writer) int{
 	"pidproxy": func(args []string, stdout, stderr io.Writer) int {
 		return pidproxy(args[0]+" pidproxy", args[2:], stdout, stderr)
 	},
-	"echo_supervisord_conf": func(_ []string, stdout, _ io.Writer) int { return sampleConf(stdout) },
-	"version": func(_ []string, stdout, _ io.Writer) int {
+	"echo_supervisord_conf": func(args []string, stdout, stderr io.Writer) int {
+		return echoSampleConf(args[2:], stdout, stderr)
+	},
+	"version": func(args []string, stdout, stderr io.Writer) int {
+		if status, isDone := answerArguments("version", args[2:], stdout, stderr); isDone {
+			return status
+		}
 		fmt.Fprintln(stdout, "supvisors", build.String())
 		return 0
 	},
-	"help": func(args []string, stdout, _ io.Writer) int {
+	"help": func(args []string, stdout, stderr io.Writer) int {
+		if status, isDone := answerArguments("help", args[2:], stdout, stderr); isDone {
+			return status
+		}
 		fmt.Fprint(stdout, config.Usage(args[0]))
 		return 0
 	},
+}
+
+// helpFlags are the flags of a command that has only --help.
+var helpFlags = []config.CommandFlag{{Short: "h", Long: "help"}}
+
+// answerArguments prints the help or the refusal of a command that takes no arguments. isDone is false if there are no
+// arguments, so that the command may run.
+func answerArguments(name string, args []string, stdout, stderr io.Writer) (status int, isDone bool) {
+	flags, words, err := config.Getopt(args, helpFlags)
+	switch {
+	case err != nil:
+	case len(flags) > 0:
+		i := slices.IndexFunc(config.Commands, func(c config.Command) bool { return c.Name == name })
+		fmt.Fprintf(stdout, "supvisors %s -- %s.\n\nUsage: supvisors %[1]s\n\n-h/--help -- print this text and exit\n",
+			name, config.Commands[i].Does)
+		return 0, true
+	case len(words) > 0:
+		err = fmt.Errorf("supvisors %s takes no arguments", name)
+	default:
+		return 0, false
+	}
+	fmt.Fprintf(stderr, "Error: %v. See supvisors %s --help\n", err, name)
+	return 2, true
 }
 
 // ofSupervisorctl are commands that users look for here, as systemctl and docker have them in one program.

@@ -36,7 +36,7 @@ func command(args []string, stdout, stderr io.Writer) int {
 	case "pidproxy":
 		return pidproxy(args[0], args[1:], stdout, stderr)
 	case "echo_supervisord_conf":
-		return sampleConf(stdout)
+		return echoSampleConf(args[1:], stdout, stderr)
 	}
 	if len(args) > 1 && args[1] == child.ShimCommand {
 		child.ExecShim(args[2:]) // does not return

@@ -15,8 +15,11 @@ import (
 	"github.com/supvisors/supvisors/internal/config"
 )
 
-// sampleConf is Supervisor's echo_supervisord_conf.
-func sampleConf(stdout io.Writer) int {
+// echoSampleConf is Supervisor's echo_supervisord_conf.
+func echoSampleConf(args []string, stdout, stderr io.Writer) int {
+	if status, isDone := answerArguments("echo_supervisord_conf", args, stdout, stderr); isDone {
+		return status
+	}
 	if _, err := io.WriteString(stdout, config.Sample()); err != nil {
 		return 1
 	}
@@ -36,10 +39,19 @@ Usage: %s <pidfile name> <command> [<cmdarg1> ...]
 // pidproxy is Supervisor's program of that name: it runs a command that leaves the foreground to another process, and sends the signals it gets
 // to the process that the pidfile names. Its exit status does not tell that of the command, as there. name is how it was called.
 func pidproxy(name string, args []string, stdout, stderr io.Writer) int {
-	if len(args) < 2 {
+	flags, words, err := config.Getopt(args, helpFlags) // the words after the pidfile belong to the command
+	switch {
+	case len(flags) > 0:
+		fmt.Fprintf(stdout, pidproxyUsage, name)
+		return 0
+	case err != nil && len(args) >= 2:
+		fmt.Fprintf(stderr, "Error: %v. See %s --help\n", err, name)
+		return 2
+	case len(words) < 2:
 		fmt.Fprintf(stdout, pidproxyUsage, name)
 		return 1
 	}
+	args = words
 	signals := make(chan os.Signal, 8)
 	signal.Notify(signals, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGINT, syscall.SIGUSR1, syscall.SIGUSR2, syscall.SIGQUIT)
 	defer signal.Stop(signals)

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"errors"
 	"fmt"
 
 	"github.com/supvisors/supvisors/internal/config/ini"
@@ -64,4 +65,14 @@ func ParseFlags(args []string) (Flags, error) {
 		}
 	}
 	return f, nil
+}
+
+// ParseCommandFlags is ParseFlags for a subcommand that takes the options of the daemon. It refuses --version, at which
+// ParseFlags stops reading: the command would ignore the later options, and act on the wrong configuration.
+func ParseCommandFlags(args []string) (Flags, error) {
+	f, err := ParseFlags(args)
+	if err == nil && f.Version {
+		return f, errors.New("option --version not recognized; supvisors version prints the version")
+	}
+	return f, err
 }

@@ -46,7 +46,7 @@ func Main(args []string, stdout, stderr io.Writer) int {
 	rule, args, err := ruleFlag(args)
 	var flags config.Flags
 	if err == nil {
-		flags, err = config.ParseFlags(args)
+		flags, err = config.ParseCommandFlags(args)
 	}
 	if err == nil && flags.Help {
 		fmt.Fprint(stdout, checkUsage)

@@ -68,6 +68,7 @@ func parseRequest(args []string) (r request, err error) {
 	flags := []config.CommandFlag{{Long: "report"}, {Short: "o", Long: "output", Arg: true}, {Short: "h", Long: "help"}}
 	for len(args) > 0 {
 		var given []config.GivenFlag
+		before := args
 		if given, args, err = config.Getopt(args, flags); err != nil {
 			return r, err
 		}
@@ -83,6 +84,9 @@ func parseRequest(args []string) (r request, err error) {
 				}
 				r.report, r.json = true, true
 			}
+		}
+		if read := len(before) - len(args); read > 0 && before[read-1] == "--" { // no later word is a flag
+			r.paths, args = append(r.paths, args...), nil
 		}
 		if len(args) > 0 {
 			r.paths, args = append(r.paths, args[0]), args[1:]

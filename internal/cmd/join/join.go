@@ -117,6 +117,11 @@ func (c *command) parse(args []string) (err error) {
 	for i := 0; i < len(args); i++ {
 		name, value, attached := strings.Cut(args[i], "=")
 		switch {
+		case i > 0 && takesValue(args[i-1]):
+			rest = append(rest, args[i])
+		case args[i] == "--":
+			c.words = append(c.words, args[i+1:]...)
+			i = len(args)
 		case args[i] == "--yes":
 			c.yes = true
 		case name == "--lifetime":
@@ -132,13 +137,13 @@ func (c *command) parse(args []string) (err error) {
 			if err != nil {
 				return fmt.Errorf("--lifetime: %w", err)
 			}
-		case !strings.HasPrefix(args[i], "-") && (i == 0 || !takesValue(args[i-1])):
+		case !strings.HasPrefix(args[i], "-"):
 			c.words = append(c.words, args[i])
 		default:
 			rest = append(rest, args[i])
 		}
 	}
-	c.flags, err = config.ParseFlags(rest)
+	c.flags, err = config.ParseCommandFlags(rest)
 	return err
 }
 

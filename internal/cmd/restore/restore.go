@@ -72,10 +72,10 @@ func parse(args []string) (name string, flags config.Flags, err error) {
 			}
 		}
 		rest := append(args[:i:i], args[i+1:]...)
-		flags, err = config.ParseFlags(rest)
+		flags, err = config.ParseCommandFlags(rest)
 		return word, flags, err
 	}
-	flags, err = config.ParseFlags(args)
+	flags, err = config.ParseCommandFlags(args)
 	return "", flags, err
 }
 

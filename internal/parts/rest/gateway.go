@@ -11,7 +11,9 @@ import (
 	"net/http"
 	"os"
 	"os/signal"
+	"slices"
 	"strconv"
+	"strings"
 	"syscall"
 
 	"golang.org/x/net/netutil"
@@ -35,7 +37,7 @@ Usage: supvisors rest -u URL [options]
 -h/--host HOST -- the address to listen to (default 127.0.0.1); every client that reaches it may do everything
 -p/--port PORT -- the port to listen to (default 5000)
 -d/--debug -- say more
---help -- print this text and exit
+--help, or -h without a host -- print this text and exit
 `
 
 var gatewayFlags = []config.CommandFlag{{Short: "u", Long: "supervisor_url", Arg: true}, {Short: "h", Long: "host", Arg: true},
@@ -56,6 +58,10 @@ type gatewayOptions struct {
 func parseGateway(args []string, getenv func(string) string) (gatewayOptions, error) {
 	o := gatewayOptions{address: listener.Address{Host: "127.0.0.1", Port: 5000},
 		client: rpc.ClientConfig{URL: getenv("SUPERVISOR_SERVER_URL"), User: getenv("SUPERVISOR_USERNAME"), Password: getenv("SUPERVISOR_PASSWORD")}}
+	// -h is short for --host here. Without a host, it asks for help as in every other command.
+	if i := slices.Index(args, "-h"); i >= 0 && (i+1 == len(args) || strings.HasPrefix(args[i+1], "-")) {
+		args = slices.Concat(args[:i], []string{"--help"}, args[i+1:])
+	}
 	given, words, err := config.Getopt(args, gatewayFlags)
 	if err != nil {
 		return o, err
