@@ -1,6 +1,7 @@
 package rpc
 
 import (
+	"bufio"
 	"bytes"
 	"context"
 	"crypto/tls"
@@ -30,6 +31,20 @@ var ErrReplyTooLarge = errors.New("reply is too large")
 type StatusError struct {
 	Code   int
 	Status string // as the server words it, such as "401 Unauthorized"
+	// Message is the first line of the response if that is plain text, and "" otherwise.
+	Message string
+}
+
+// maxStatusMessage limits StatusError.Message, in bytes.
+const maxStatusMessage = 512
+
+// statusMessage reads the explanation of a refusal from a response.
+func statusMessage(response *http.Response) string {
+	if !strings.HasPrefix(response.Header.Get("Content-Type"), "text/plain") {
+		return ""
+	}
+	line, _ := bufio.NewReader(io.LimitReader(response.Body, maxStatusMessage)).ReadString('\n') // a part is of use too
+	return strings.TrimSpace(line)
 }
 
 // Error implements error.
@@ -163,7 +178,7 @@ func (c *Client) post(ctx context.Context, body []byte) ([]byte, error) {
 	}
 	defer response.Body.Close()
 	if response.StatusCode != http.StatusOK {
-		return nil, &StatusError{Code: response.StatusCode, Status: response.Status}
+		return nil, &StatusError{Code: response.StatusCode, Status: response.Status, Message: statusMessage(response)}
 	}
 	if n := response.ContentLength; c.config.Reserve != nil && (n < 0 || n > uncounted) {
 		if n < 0 || 2*n > largeHeld { // reply and value

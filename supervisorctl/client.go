@@ -21,10 +21,17 @@ import (
 
 // dial returns a client of the server at url, without connecting.
 func (c *control) dial(url string) (*rpc.Client, error) {
-	client, err := rpc.NewClient(rpc.ClientConfig{URL: url, User: c.username, Password: c.password, Prepare: func(r *http.Request, _ []byte) error {
-		c.introduce(r)
-		return nil
-	}})
+	trust, err := c.tlsConfig(url)
+	if err != nil {
+		return nil, err
+	}
+	client, err := rpc.NewClient(rpc.ClientConfig{
+		URL: url, User: c.username, Password: c.password, TLS: trust,
+		Prepare: func(r *http.Request, _ []byte) error {
+			c.introduce(r)
+			return nil
+		},
+	})
 	if err != nil {
 		return nil, pyError{"ValueError", "Unknown protocol for serverurl " + url}
 	}
@@ -143,7 +150,12 @@ func (c *control) copyPart(ctx context.Context, path string) (next string, err e
 
 // send makes a request on a connection of its own. The body of a PUT is a file, and is sent only if the server wants it. Any other body is JSON.
 func (c *control) send(ctx context.Context, method, path string, body io.Reader) (*http.Response, error) {
+	trust, err := c.tlsConfig(c.serverURL)
+	if err != nil {
+		return nil, err
+	}
 	transport, base := streamTransport(c.serverURL)
+	transport.TLSClientConfig = trust
 	transport.DisableKeepAlives = true
 	request, err := http.NewRequestWithContext(ctx, method, base+path, body)
 	if err != nil {

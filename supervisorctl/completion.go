@@ -56,11 +56,11 @@ func suggestions(program string, words []string, commands commandTable) (list []
 			return nil, false
 		}
 		name := ctlFlags[given[len(given)-1].Index].Long
-		return nil, name == "configuration" || name == "history_file"
+		return nil, slices.Contains([]string{"configuration", "history_file", "cacert", "token-file"}, name)
 	}
 	if len(rest) == 0 && strings.HasPrefix(current, "-") {
 		for _, f := range ctlFlags {
-			if name := "--" + f.Long; f.Long != "" && strings.HasPrefix(name, current) {
+			if name := "--" + f.Long; len(f.Long) > 1 && strings.HasPrefix(name, current) {
 				list = append(list, name)
 			}
 		}

@@ -138,6 +138,10 @@ func (c *control) tellError(err error) {
 		c.fail(exitGeneric, "ERROR: %s", visible(reason(err)))
 		return
 	}
+	if text := c.explainConnectionError(err); text != "" {
+		c.fail(exitGeneric, "error: %s", visible(text))
+		return
+	}
 	text := describe(err)
 	if errors.Is(err, syscall.EACCES) && strings.HasPrefix(c.serverURL, "unix://") {
 		text += "; use sudo, or let this user in with chown= or chmod= of [unix_http_server]"

@@ -40,6 +40,9 @@ func run(ctx context.Context, args []string, in *console, out, errOut io.Writer)
 		printUsage(errOut, args[0], err)
 		return exitInvalidArgs
 	}
+	for _, warning := range o.warnings {
+		fmt.Fprintln(errOut, "warning:", warning)
+	}
 	c := newControl(o, in, out, errOut)
 	if len(o.args) == 0 {
 		c.shell(ctx)

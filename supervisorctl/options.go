@@ -17,14 +17,19 @@ type options struct {
 	username, password string
 	prompt             string
 	historyFile        string // "" keeps no history
-	interactive        bool   // a user is there to answer questions
-	supvisorsPlugin    bool   // the configuration has [ctlplugin:supvisors]
+	caCerts            string // the file with the authorities for https; "" for those of the system
+	tokenFile          string // token_file of the configuration; "" for none
+	warnings           []string
+	interactive        bool // a user is there to answer questions
+	supvisorsPlugin    bool // the configuration has [ctlplugin:supvisors]
 	args               []string
 }
 
 var ctlFlags = []config.CommandFlag{
 	{Short: "h", Long: "help"}, {Short: "?"}, {Short: "c", Long: "configuration", Arg: true}, {Short: "i", Long: "interactive"}, {Short: "s", Long: "serverurl", Arg: true},
 	{Short: "u", Long: "username", Arg: true}, {Short: "p", Long: "password", Arg: true}, {Short: "r", Long: "history_file", Arg: true},
+	{Long: "cacert", Arg: true}, {Long: "token-file", Arg: true},
+	{Long: "c", Arg: true}, // in Supervisor, --c abbreviates --configuration
 }
 
 const helpText = `supervisorctl -- control applications run by supervisord from the cmd line.
@@ -40,13 +45,17 @@ Options:
 -u/--username USERNAME -- username to use for authentication with server
 -p/--password PASSWORD -- password to use for authentication with server
 -r/--history_file FILENAME -- keep the lines of the shell in this file
+--cacert FILENAME -- trust the authorities in this file for https, such as the
+     ca.crt of a cluster
+--token-file FILENAME -- log in with the token in this file; the variable
+     SUPVISORS_TOKEN can hold a token too
 
 action [arguments] -- see below
 
 Actions are commands like "tail" or "stop".  If -i is specified or no action is
 specified on the command line, a "shell" interpreting actions typed
 interactively is started.  Use the action "help" to find out about available
-actions.
+actions, and "ACTION --help" for the arguments and flags of one.
 
 `
 
@@ -67,6 +76,9 @@ func readOptions(args []string) (options, error) {
 		if name == "help" || flag.Short == "?" {
 			return options{}, errHelp
 		}
+		if name == "c" {
+			name = "configuration"
+		}
 		if name == "serverurl" && !isURL(f.Arg) {
 			return options{}, fmt.Errorf("invalid value for %s %s: value %[2]s is not a URL", f.Name, ini.Repr(f.Arg))
 		}
@@ -85,6 +97,12 @@ func readOptions(args []string) (options, error) {
 	}
 	o.args = rest
 	o.override(given)
+	if _, ok := given["cacert"]; ok && !isHTTPS(o.serverURL) {
+		o.warnings = append(o.warnings, "--cacert has no effect, because the URL of the server does not begin with https://")
+	}
+	if err := o.loadToken(given); err != nil {
+		return options{}, err
+	}
 	return o, nil
 }
 
@@ -100,14 +118,14 @@ func loadOptions(path string) (options, error) {
 	}
 	return options{
 		serverURL: ctl.ServerURL, username: ctl.Username, password: ctl.Password.Reveal(), prompt: ctl.Prompt, historyFile: ctl.HistoryFile,
-		supvisorsPlugin: ctl.Supvisors,
+		supvisorsPlugin: ctl.Supvisors, caCerts: ctl.CACerts, tokenFile: ctl.TokenFile,
 	}, nil
 }
 
 // override lets the command line have the last word.
 func (o *options) override(given map[string]string) {
 	for name, field := range map[string]*string{"serverurl": &o.serverURL, "username": &o.username, "password": &o.password,
-		"history_file": &o.historyFile} {
+		"history_file": &o.historyFile, "cacert": &o.caCerts} {
 		if value, ok := given[name]; ok {
 			*field = value
 		}

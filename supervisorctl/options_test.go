@@ -97,7 +97,8 @@ func TestHelpOption(t *testing.T) {
 			t.Errorf("%s: exit %d, %q, %q", option, exit, out.String(), errOut.String())
 		}
 		for _, f := range ctlFlags {
-			if !strings.Contains(out.String(), "-"+f.Short+"/--"+f.Long) && f.Long != "" {
+			want := strings.TrimPrefix("-"+f.Short+"/--"+f.Long, "-/") // some flags have no short form
+			if !strings.Contains(out.String(), want) && f.Long != "" {
 				t.Errorf("%s does not tell of --%s", option, f.Long)
 			}
 		}

@@ -23,6 +23,8 @@ type Ctl struct {
 	Password    secret.String
 	Prompt      string
 	HistoryFile string // absolute; "" keeps no history
+	CACerts     string // absolute path of the authorities for https; "" for those of the system
+	TokenFile   string // absolute path of a file with a token; "" for none
 	Supvisors   bool   // there is a [ctlplugin:supvisors]; of LoadCtl alone
 }
 
@@ -58,6 +60,10 @@ func (c *Ctl) options(*section) []option {
 		row("serverurl", "unix:///tmp/supervisor.sock", "e.g. the server; without it, "+ctlServerURL, &c.ServerURL, normalizeURL),
 		row("username", "ops", "e.g. the login of the server", &c.Username, plain),
 		row("password", "secret", "e.g. its password, in clear text", &c.Password, secret.Parse),
+		row("token_file", "~/.supvisors_token", "e.g. a file with a token, which replaces username and password",
+			&c.TokenFile, parseOptionalPath),
+		row("ca_certs", "tls/ca.crt", "e.g. the authorities to trust for https; without it, those of the system",
+			&c.CACerts, parseOptionalPath),
 		row("prompt", ctlPrompt, "the prompt of the shell", &c.Prompt, plain),
 		row("history_file", "~/.sc_history", "e.g. the file for the commands that were typed", &c.HistoryFile, parseOptionalPath),
 	}
