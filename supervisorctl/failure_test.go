@@ -158,6 +158,7 @@ func TestUnexpectedResults(t *testing.T) {
 		{"supvisors.get_all_instances_info", "instance_status", 7},
 	} {
 		server := newFake(t, map[string]any{"supervisor.getVersion": "3.0", "supvisors.get_api_version": "0.19", c.method: c.reply})
+		server.replies["ops.locate"] = []any{}
 		r := runWith(t, "", append([]string{"-s", server.url}, strings.Fields(c.command)...)...)
 		if r.exit != 1 || !strings.HasPrefix(r.out, "error: <class 'Exception'>, unexpected result of "+c.method) {
 			t.Errorf("%s %v: exit %d, %q", c.command, c.reply, r.exit, r.out)
