@@ -115,6 +115,11 @@ func (o gatewayOptions) serve(ctx context.Context, logger *slog.Logger) error {
 	var table *rpc.Table
 	o.client.MaxReply = maxGatewayReply
 	o.client.Reserve = func(ctx context.Context, n int64) error { return table.Reserve(ctx, n) }
+	// The gateway may run as root. The header keeps the daemon from taking the gateway's clients for root.
+	o.client.Prepare = func(r *http.Request, _ []byte) error {
+		r.Header.Set("Via", "1.1 supvisors-rest")
+		return nil
+	}
 	client, err := rpc.NewClient(o.client)
 	if err != nil {
 		return err

@@ -2,7 +2,12 @@ package rest
 
 import (
 	"bytes"
+	"encoding/json"
+	"io"
 	"log/slog"
+	"net"
+	"net/http"
+	"net/http/httptest"
 	"strings"
 	"testing"
 
@@ -47,5 +52,37 @@ func TestGatewayCommandLine(t *testing.T) {
 	}
 	if code := Main([]string{"-u", "ftp://x"}, &out, &failed); code != 2 || !strings.Contains(failed.String(), "Error: server url") {
 		t.Errorf("%d %q", code, failed.String())
+	}
+}
+
+// TestGatewayIdentifiesItselfAsProxy checks the header by which a daemon knows that it cannot identify the client.
+func TestGatewayIdentifiesItselfAsProxy(t *testing.T) {
+	via := make(chan string, 1)
+	daemon := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		via <- r.Header.Get("Via")
+	}))
+	defer daemon.Close()
+	options, err := parseGateway([]string{"-u", daemon.URL, "-p", "0"}, func(string) string { return "" })
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	log, logWriter := io.Pipe()
+	go func() { logWriter.CloseWithError(options.serve(t.Context(), slog.New(slog.NewJSONHandler(logWriter, nil)))) }()
+	var opened struct {
+		Address net.TCPAddr `json:"address"`
+	}
+	if err := json.NewDecoder(log).Decode(&opened); err != nil {
+		t.Fatal(err)
+	}
+	log.Close()
+
+	resp, err := http.Get("http://" + opened.Address.String() + "/supervisor/getPID")
+	if err != nil {
+		t.Fatal(err)
+	}
+	resp.Body.Close()
+	if got := <-via; got == "" {
+		t.Error("the request to the daemon has no Via header")
 	}
 }
