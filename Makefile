@@ -52,7 +52,7 @@ VM ?= ../shared/cases/vm
 # real daemons on loopback, and what happens to real hosts: kills, freezes, cut networks, full disks. Some of it is for root only
 e2e: build
 	$(GO) test -count=1 -v ./examples/...
-	E2E=1 $(GO) test -count=1 -timeout 60m -parallel 2 -v ./internal/testing/faults
+	E2E=1 $(GO) test -count=1 -timeout 60m -parallel 2 -v ./test/faults
 	E2E=1 $(GO) test -count=1 -v -run AmidUpgrade ./supvisors
 	@if [ ! -x $(VM)/run ] || [ "$$(id -u)" != 0 ]; then echo 'no test with systemd: that needs root and $(VM)'; else \
 		$(MAKE) packages ARCH=amd64 && $(VM)/run bin/dist/*_amd64.deb $(filter-out %/lib.sh,$(wildcard $(VM)/*.sh tools/package/systemd/*.sh)); fi

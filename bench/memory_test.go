@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/testing/porttest"
+	"github.com/supvisors/supvisors/internal/testutil/porttest"
 )
 
 // memoryConf is valid for both daemons. Its arguments are a folder, a port and the number of programs.

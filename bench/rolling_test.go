@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/testing/porttest"
+	"github.com/supvisors/supvisors/internal/testutil/porttest"
 )
 
 // rolls is how often the web server is restarted, and visitors how many ask it meanwhile without pause.

@@ -15,7 +15,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/testing/porttest"
+	"github.com/supvisors/supvisors/internal/testutil/porttest"
 	"github.com/supvisors/supvisors/rpc"
 )
 

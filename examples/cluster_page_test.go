@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/supvisors/supvisors/examples/internal/story"
-	"github.com/supvisors/supvisors/internal/testing/porttest"
+	"github.com/supvisors/supvisors/internal/testutil/porttest"
 )
 
 // host is a host of docs/cluster.md: a folder that stands for its /etc/supervisor, and a port.

@@ -4,7 +4,7 @@ import (
 	"net/http"
 	"testing"
 
-	"github.com/supvisors/supvisors/internal/testing/doortest"
+	"github.com/supvisors/supvisors/internal/testutil/doortest"
 	"github.com/supvisors/supvisors/rest"
 )
 

@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/service"
-	"github.com/supvisors/supvisors/internal/testing/doortest"
+	"github.com/supvisors/supvisors/internal/testutil/doortest"
 	"github.com/supvisors/supvisors/rest"
 	"github.com/supvisors/supvisors/rpc"
 )

@@ -8,7 +8,7 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/supvisors/supvisors/internal/testing/porttest"
+	"github.com/supvisors/supvisors/internal/testutil/porttest"
 )
 
 // stranger is a user who has no business here: www-data, under whom proxies run.

@@ -15,7 +15,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/testing/porttest"
+	"github.com/supvisors/supvisors/internal/testutil/porttest"
 )
 
 var kills = flag.Int("kills", 10, "how often TestKilled kills the daemon")

@@ -18,7 +18,7 @@ import (
 	"github.com/supvisors/supvisors/internal/daemon"
 	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/supervisor/fence"
-	"github.com/supvisors/supvisors/internal/testing/tagtest"
+	"github.com/supvisors/supvisors/internal/testutil/tagtest"
 )
 
 // asDaemon makes the test binary the daemon.

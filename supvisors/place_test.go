@@ -16,8 +16,8 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/history"
-	"github.com/supvisors/supvisors/internal/testing/porttest"
-	"github.com/supvisors/supvisors/internal/testing/tagtest"
+	"github.com/supvisors/supvisors/internal/testutil/porttest"
+	"github.com/supvisors/supvisors/internal/testutil/tagtest"
 	"github.com/supvisors/supvisors/rpc"
 )
 

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/supvisors/supvisors/internal/service"
-	"github.com/supvisors/supvisors/internal/testing/porttest"
+	"github.com/supvisors/supvisors/internal/testutil/porttest"
 	"github.com/supvisors/supvisors/rpc"
 )
 

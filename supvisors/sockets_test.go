@@ -16,7 +16,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/supvisors/supvisors/internal/testing/porttest"
+	"github.com/supvisors/supvisors/internal/testutil/porttest"
 )
 
 // serve is a server that gets its socket from the daemon. It answers each connection with its pid, and finishes the one at hand before it ends.

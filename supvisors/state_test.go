@@ -13,7 +13,7 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/supvisors/supvisors/internal/testing/porttest"
+	"github.com/supvisors/supvisors/internal/testutil/porttest"
 )
 
 // keeper is a node with all that is kept: the programs and names are those of testdata/state.

@@ -12,7 +12,7 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/supvisors/supvisors/internal/testing/buildtest"
+	"github.com/supvisors/supvisors/internal/testutil/buildtest"
 )
 
 func buildControl(t *testing.T) string {

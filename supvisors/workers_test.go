@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/testing/holdtest"
+	"github.com/supvisors/supvisors/internal/testutil/holdtest"
 	"github.com/supvisors/supvisors/rpc"
 )
 

@@ -19,7 +19,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/supvisors/supvisors/internal/testing/buildtest"
+	"github.com/supvisors/supvisors/internal/testutil/buildtest"
 )
 
 const patience = 60 * time.Second

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/supvisors/supvisors/internal/process/caller"
-	"github.com/supvisors/supvisors/internal/testing/costtest"
+	"github.com/supvisors/supvisors/internal/testutil/costtest"
 	"github.com/supvisors/supvisors/rpc"
 )
 

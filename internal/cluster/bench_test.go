@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/process"
-	"github.com/supvisors/supvisors/internal/testing/costtest"
+	"github.com/supvisors/supvisors/internal/testutil/costtest"
 )
 
 const benchRules = `<application pattern="app_"><programs><program pattern="p_"><expected_loading>1</expected_loading></program></programs></application>`

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/supvisors/supvisors/internal/process"
-	"github.com/supvisors/supvisors/internal/testing/costtest"
+	"github.com/supvisors/supvisors/internal/testutil/costtest"
 )
 
 // BenchmarkLoad reads a configuration of 1,000 programs.

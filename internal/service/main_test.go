@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/supervisor/supervisortest"
-	"github.com/supvisors/supvisors/internal/testing/tagtest"
+	"github.com/supvisors/supvisors/internal/testutil/tagtest"
 )
 
 // TestMain makes the test binary also the child that tests start.

@@ -15,7 +15,7 @@ import (
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor/event"
-	"github.com/supvisors/supvisors/internal/testing/holdtest"
+	"github.com/supvisors/supvisors/internal/testutil/holdtest"
 )
 
 // inWorldOfFile is inWorld with a configuration file; configure replaces its programs.

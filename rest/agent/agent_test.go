@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/testing/doortest"
+	"github.com/supvisors/supvisors/internal/testutil/doortest"
 	"github.com/supvisors/supvisors/rest/agent"
 	"github.com/supvisors/supvisors/rpc"
 )

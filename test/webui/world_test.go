@@ -14,8 +14,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/testing/porttest"
-	"github.com/supvisors/supvisors/internal/testing/tagtest"
+	"github.com/supvisors/supvisors/internal/testutil/porttest"
+	"github.com/supvisors/supvisors/internal/testutil/tagtest"
 )
 
 // patience bounds every wait. Nothing here asserts that something is fast: the machine may have other things to do.

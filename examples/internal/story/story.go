@@ -24,9 +24,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/testing/buildtest"
-	"github.com/supvisors/supvisors/internal/testing/porttest"
-	"github.com/supvisors/supvisors/internal/testing/tagtest"
+	"github.com/supvisors/supvisors/internal/testutil/buildtest"
+	"github.com/supvisors/supvisors/internal/testutil/porttest"
+	"github.com/supvisors/supvisors/internal/testutil/tagtest"
 )
 
 // patience is how long anything may take on a busy machine.

@@ -7,7 +7,7 @@ import (
 	"testing/cryptotest"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/testing/planttest"
+	"github.com/supvisors/supvisors/internal/testutil/planttest"
 )
 
 var (

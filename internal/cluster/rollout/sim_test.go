@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/process/caller"
-	"github.com/supvisors/supvisors/internal/testing/planttest"
+	"github.com/supvisors/supvisors/internal/testutil/planttest"
 )
 
 var (

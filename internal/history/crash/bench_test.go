@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/testing/costtest"
+	"github.com/supvisors/supvisors/internal/testutil/costtest"
 )
 
 // BenchmarkKilled is the report of a process that got SIGKILL. It must not read the thousands of messages of the kernel.

@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/testing/tagtest"
+	"github.com/supvisors/supvisors/internal/testutil/tagtest"
 )
 
 // writerEnv makes the test binary a process that writes to the log of that path until it is killed.

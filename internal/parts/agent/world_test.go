@@ -22,7 +22,7 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/internal/supervisor/event"
 	"github.com/supvisors/supvisors/internal/supervisor/supervisortest"
-	"github.com/supvisors/supvisors/internal/testing/tagtest"
+	"github.com/supvisors/supvisors/internal/testutil/tagtest"
 	"github.com/supvisors/supvisors/rest/agent"
 	"github.com/supvisors/supvisors/rules"
 )

@@ -13,7 +13,7 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/process/caller"
 	"github.com/supvisors/supvisors/internal/supervisor/supervisortest"
-	"github.com/supvisors/supvisors/internal/testing/doortest"
+	"github.com/supvisors/supvisors/internal/testutil/doortest"
 	"github.com/supvisors/supvisors/rpc"
 )
 

@@ -13,7 +13,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/supvisors/supvisors/internal/supervisor/supervisortest"
-	"github.com/supvisors/supvisors/internal/testing/doortest"
+	"github.com/supvisors/supvisors/internal/testutil/doortest"
 )
 
 const talker = `[program:talk]

@@ -9,7 +9,7 @@ import (
 
 	records "github.com/supvisors/supvisors/internal/history"
 	"github.com/supvisors/supvisors/internal/process"
-	"github.com/supvisors/supvisors/internal/testing/doortest"
+	"github.com/supvisors/supvisors/internal/testutil/doortest"
 	"github.com/supvisors/supvisors/rpc"
 )
 

@@ -9,7 +9,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor/supervisortest"
-	"github.com/supvisors/supvisors/internal/testing/tagtest"
+	"github.com/supvisors/supvisors/internal/testutil/tagtest"
 )
 
 // locks is the child that takes a lock as soon as it runs, says so, and gives it back.

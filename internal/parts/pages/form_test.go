@@ -16,7 +16,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor"
-	"github.com/supvisors/supvisors/internal/testing/doortest"
+	"github.com/supvisors/supvisors/internal/testutil/doortest"
 	"github.com/supvisors/supvisors/rpc"
 )
 

@@ -14,7 +14,7 @@ import (
 	"github.com/miekg/dns"
 
 	"github.com/supvisors/supvisors/internal/service/directory"
-	"github.com/supvisors/supvisors/internal/testing/porttest"
+	"github.com/supvisors/supvisors/internal/testutil/porttest"
 )
 
 // serveZone serves some services until the test ends, and returns the address.

@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/testing/buildtest"
-	"github.com/supvisors/supvisors/internal/testing/tagtest"
+	"github.com/supvisors/supvisors/internal/testutil/buildtest"
+	"github.com/supvisors/supvisors/internal/testutil/tagtest"
 )
 
 const patience = 90 * time.Second

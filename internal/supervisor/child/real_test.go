@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/process"
-	"github.com/supvisors/supvisors/internal/testing/tagtest"
+	"github.com/supvisors/supvisors/internal/testutil/tagtest"
 )
 
 // bench is an actor with a real child and everything that a test wants to see of it.

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/testing/holdtest"
+	"github.com/supvisors/supvisors/internal/testutil/holdtest"
 )
 
 // folder is a watched folder in which a test writes.

@@ -15,7 +15,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/supvisors/supvisors/internal/testing/costtest"
+	"github.com/supvisors/supvisors/internal/testutil/costtest"
 )
 
 // sleeper starts a child that others would call p; its standard output is a pipe.

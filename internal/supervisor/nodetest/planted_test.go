@@ -3,7 +3,7 @@ package nodetest
 import (
 	"testing"
 
-	"github.com/supvisors/supvisors/internal/testing/planttest"
+	"github.com/supvisors/supvisors/internal/testutil/planttest"
 )
 
 // TestPlanted takes cures out of the process manager, one at a time, and expects the random stories to find that.

@@ -1,11 +1,11 @@
-// Package peer compares this product with the program that it replaces. Each scenario of testdata is played twice, by Debian's
+// Package compat compares this product with the program that it replaces. Each scenario of testdata is played twice, by Debian's
 // supervisord and supervisorctl of Supervisor 4.2.5 and by ours, side by side; the two transcripts must agree line by line,
 // but for times, pids, paths and the few differences that are accepted below with their reasons.
 //
 // A transcript holds what a user of Supervisor sees: output and exit codes of the shell, replies of the XML-RPC interface with their
 // types, exit codes and messages of the daemon, files of logs, and what event listeners were told. The replies are decoded here by
 // the test's own reader, so that an error of package rpc cannot hide itself.
-package peer
+package compat
 
 import (
 	"flag"
@@ -17,7 +17,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/supvisors/supvisors/internal/testing/buildtest"
+	"github.com/supvisors/supvisors/internal/testutil/buildtest"
 )
 
 // debian is the Supervisor that we are compared with.

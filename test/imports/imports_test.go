@@ -1,5 +1,5 @@
-// Package floors holds the test of the house: which subsystem may import which.
-package floors
+// Package imports tests which subsystem may import which.
+package imports
 
 import (
 	"encoding/json"
@@ -66,11 +66,12 @@ func in(pkg, folder string) bool { return pkg == folder || strings.HasPrefix(pkg
 
 // forTests reports whether only tests use a package: what it imports does not matter.
 func forTests(pkg string) bool {
-	return in(pkg, "internal/testing") || in(pkg, "examples/internal") || in(pkg, "bench") || strings.HasSuffix(pkg, "test")
+	return in(pkg, "internal/testutil") || in(pkg, "examples/internal") || in(pkg, "bench") ||
+		in(pkg, "test") || strings.HasSuffix(pkg, "test")
 }
 
-// TestFloors reads what every package imports, its tests left out, and refuses each import that is not in the table.
-func TestFloors(t *testing.T) {
+// TestImports reads what every package imports, its tests left out, and refuses each import that is not in the table.
+func TestImports(t *testing.T) {
 	out, err := exec.Command("go", "list", "-json=ImportPath,Imports", module+"...").Output()
 	if err != nil {
 		if exit, ok := errors.AsType[*exec.ExitError](err); ok {
@@ -96,7 +97,7 @@ func TestFloors(t *testing.T) {
 		}
 		i := slices.IndexFunc(imports, func(s subsystem) bool { return in(name, s.folder) })
 		if i < 0 {
-			t.Errorf("package %s has no place in the house", name)
+			t.Errorf("package %s belongs to no subsystem: add it to the table in this file", name)
 			continue
 		}
 		may := append(slices.Clone(imports[i].may), imports[i].folder, leaf)

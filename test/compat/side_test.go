@@ -1,4 +1,4 @@
-package peer
+package compat
 
 import (
 	"bytes"
@@ -17,7 +17,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/testing/porttest"
+	"github.com/supvisors/supvisors/internal/testutil/porttest"
 )
 
 // patience is how long a step may last.

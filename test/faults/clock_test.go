@@ -54,7 +54,7 @@ func steppedDaemon(t *testing.T) string {
 	if err != nil || strings.Count(string(text), clockRead) != 1 {
 		t.Skipf("this Go reads its clock in another way: %v", err)
 	}
-	main, err := filepath.Abs("../../../supvisors")
+	main, err := filepath.Abs("../../supvisors")
 	if err != nil {
 		t.Fatal(err)
 	}

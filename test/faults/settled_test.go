@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/testing/tagtest"
+	"github.com/supvisors/supvisors/internal/testutil/tagtest"
 )
 
 // alive is a process of the world as the OS sees it. Daemons have no namespec.
