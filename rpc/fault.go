@@ -77,8 +77,8 @@ func FaultName(code int) string {
 // Fault is the error that a server answers instead of a value. Encoded as a value, it is the struct that stands for a
 // failed call among the results of system.multicall.
 type Fault struct {
-	Code int    `xmlrpc:"faultCode"`
-	Text string `xmlrpc:"faultString"`
+	Code int    `json:"Code" xmlrpc:"faultCode"`
+	Text string `json:"Text" xmlrpc:"faultString"`
 }
 
 // NewFault returns a fault with Supervisor's text: the name of the code, and ": detail" when a detail is given, even an

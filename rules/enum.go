@@ -11,12 +11,12 @@ type StartingStrategy int
 
 // The starting strategies.
 const (
-	Config         StartingStrategy = iota // the first node of the identifiers rule
-	LessLoaded                             // the node with the least load
-	MostLoaded                             // the node with the greatest load that can bear the process
-	Local                                  // the node that was asked
-	LessLoadedNode                         // the least loaded instance of the least loaded machine
-	MostLoadedNode                         // the most loaded instance of the most loaded machine
+	Config         StartingStrategy = 0 // the first node of the identifiers rule
+	LessLoaded     StartingStrategy = 1 // the node with the least load
+	MostLoaded     StartingStrategy = 2 // the node with the greatest load that can bear the process
+	Local          StartingStrategy = 3 // the node that was asked
+	LessLoadedNode StartingStrategy = 4 // the least loaded instance of the least loaded machine
+	MostLoadedNode StartingStrategy = 5 // the most loaded instance of the most loaded machine
 )
 
 var startingStrategies = []string{"CONFIG", "LESS_LOADED", "MOST_LOADED", "LOCAL", "LESS_LOADED_NODE", "MOST_LOADED_NODE"}
@@ -126,9 +126,9 @@ type Distribution int
 
 // The distributions.
 const (
-	AllInstances   Distribution = iota // each process where its own rules allow
-	SingleInstance                     // all on one Supvisors instance
-	SingleNode                         // all on the instances of one machine
+	AllInstances   Distribution = 0 // each process where its own rules allow
+	SingleInstance Distribution = 1 // all on one Supvisors instance
+	SingleNode     Distribution = 2 // all on the instances of one machine
 )
 
 var distributions = []string{"ALL_INSTANCES", "SINGLE_INSTANCE", "SINGLE_NODE"}

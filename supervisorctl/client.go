@@ -195,8 +195,8 @@ func (c *control) open(ctx context.Context, method, path string, body io.Reader)
 	}
 	defer response.Body.Close()
 	var refusal struct {
-		Message string
-		Code    int
+		Message string `json:"message"`
+		Code    int    `json:"code"`
 	}
 	switch err := json.NewDecoder(response.Body).Decode(&refusal); {
 	case err == nil && refusal.Code != 0:

@@ -22,7 +22,10 @@ import (
 
 // logLine is a line as the daemon sends it.
 type logLine struct {
-	Time, Node, Name, Text string
+	Time string `json:"time"`
+	Node string `json:"node"`
+	Name string `json:"name"`
+	Text string `json:"text"`
 }
 
 // followOnNodes is tail -f of other nodes. prefix is the flag of logs that says what precedes each line.

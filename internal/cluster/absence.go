@@ -21,14 +21,14 @@ type AbsenceKind int
 
 // The kinds. Present is also for a node that this one has never met.
 const (
-	Present AbsenceKind = iota
-	WasShutDown
-	WasRestarted // it is about to come back
-	TookLeave    // it is no member any more
-	WasRevoked
-	WasLost
-	WasRefused // by the handshake, or because of its name
-	IsUnheard  // gossip sees it, and its Report does not come
+	Present      AbsenceKind = 0
+	WasShutDown  AbsenceKind = 1
+	WasRestarted AbsenceKind = 2 // it is about to come back
+	TookLeave    AbsenceKind = 3 // it is no member any more
+	WasRevoked   AbsenceKind = 4
+	WasLost      AbsenceKind = 5
+	WasRefused   AbsenceKind = 6 // by the handshake, or because of its name
+	IsUnheard    AbsenceKind = 7 // gossip sees it, and its Report does not come
 )
 
 var absenceTexts = [...]string{WasShutDown: "was shut down", WasRestarted: "is being restarted", TookLeave: "has left the cluster", WasRevoked: "was revoked",

@@ -10,15 +10,15 @@ type State int
 
 // The states, in the order of Supvisors' codes.
 const (
-	Off State = iota
-	Synchronization
-	Election
-	Distribution
-	Operation
-	Conciliation
-	Restarting
-	ShuttingDown
-	Final
+	Off             State = 0
+	Synchronization State = 1
+	Election        State = 2
+	Distribution    State = 3
+	Operation       State = 4
+	Conciliation    State = 5
+	Restarting      State = 6
+	ShuttingDown    State = 7
+	Final           State = 8
 )
 
 var stateNames = []string{"OFF", "SYNCHRONIZATION", "ELECTION", "DISTRIBUTION", "OPERATION", "CONCILIATION",
@@ -80,11 +80,11 @@ type Standing int
 
 // The standings.
 const (
-	Serving   Standing = iota // it takes what is placed on it
-	Reserved                  // a member that is not chosen for any start
-	Draining                  // as Reserved, and its processes of managed applications move to other nodes
-	Withdrawn                 // no member: it does its own work, in state OFF
-	Gone                      // withdrawn for good: the other nodes may forget it
+	Serving   Standing = 0 // it takes what is placed on it
+	Reserved  Standing = 1 // a member that is not chosen for any start
+	Draining  Standing = 2 // as Reserved, and its processes of managed applications move to other nodes
+	Withdrawn Standing = 3 // no member: it does its own work, in state OFF
+	Gone      Standing = 4 // withdrawn for good: the other nodes may forget it
 )
 
 var standingNames = []string{"SERVING", "RESERVED", "DRAINING", "WITHDRAWN", "GONE"}

@@ -10,9 +10,9 @@ type Kind int
 
 // The kinds of groups.
 const (
-	Programs      Kind = iota // [program:x], or [group:x] of several programs
-	EventListener             // [eventlistener:x]
-	FastCGI                   // [fcgi-program:x] that is in no [group:x]
+	Programs      Kind = 0 // [program:x], or [group:x] of several programs
+	EventListener Kind = 1 // [eventlistener:x]
+	FastCGI       Kind = 2 // [fcgi-program:x] that is in no [group:x]
 )
 
 // kindNames are the section prefixes.
@@ -23,18 +23,19 @@ func (k Kind) String() string { return kindNames[k] }
 
 // Group is a process group as the configuration wants it.
 type Group struct {
-	Name     string
-	Kind     Kind
-	Priority int
-	Specs    []*process.Spec // of each program by priority and name; programs of a [group:x] in its order. Read-only.
-	Listener *Listener       // only for EventListener
-	Socket   *process.Socket // that the processes share; only for FastCGI
-	Pos      ini.Position    // of its section
+	Name     string `json:"Name"`
+	Kind     Kind   `json:"Kind"`
+	Priority int    `json:"Priority"`
+	// Specs is read-only. It is sorted by priority and name in each program; a [group:x] orders its programs.
+	Specs    []*process.Spec `json:"Specs"`
+	Listener *Listener       `json:"Listener"` // only for EventListener
+	Socket   *process.Socket `json:"Socket"`   // that the processes share; only for FastCGI
+	Pos      ini.Position    `json:"Pos"`      // of its section
 }
 
 // Listener is what an event listener pool adds to a group.
 type Listener struct {
-	Events        []string // names of event types in upper case, sorted, each once
-	BufferSize    int      // events kept while no listener is ready, at least 1
-	ResultHandler string   // Supervisor's default handler or StdoutHandler
+	Events        []string `json:"Events"`        // names of event types in upper case, sorted, each once
+	BufferSize    int      `json:"BufferSize"`    // events kept while no listener is ready, at least 1
+	ResultHandler string   `json:"ResultHandler"` // Supervisor's default handler or StdoutHandler
 }

@@ -21,9 +21,9 @@ type Site interface {
 
 // Limit is one nick, pattern or stereotype in an option nodes.
 type Limit struct {
-	Pos     ini.Position
-	Section string
-	Value   string
+	Pos     ini.Position `json:"Pos"`
+	Section string       `json:"Section"`
+	Value   string       `json:"Value"`
 }
 
 // Unfit returns a warning for each limit that fits none of these nicks and stereotypes.

@@ -14,38 +14,36 @@ import (
 // Care is what a program section says about the life of its processes beyond Supervisor. Without any of it, a process lives by Supervisor's rules. What
 // only has a meaning beside another value is zero without that one. Paths are those of a log file: a relative one counts from where the daemon is.
 type Care struct {
-	Ready         Check         // ready_check: ends STARTING, in place of StartSecs
-	ReadyTimeout  time.Duration // from the spawn; then the start has failed
-	Alive         Check         // alive_check: asked while the process is RUNNING
-	AlivePeriod   time.Duration
-	AliveTimeout  time.Duration // for one try, of Ready too
-	AliveFailures int           // in a row that count
-	AliveAction   AliveAction
-	Watchdog      time.Duration // watchdog_secs: the longest time between two WATCHDOG=1; 0 for none
+	Ready         Check         `json:"Ready"`        // ready_check: ends STARTING, in place of StartSecs
+	ReadyTimeout  time.Duration `json:"ReadyTimeout"` // from the spawn; then the start has failed
+	Alive         Check         `json:"Alive"`        // alive_check: asked while the process is RUNNING
+	AlivePeriod   time.Duration `json:"AlivePeriod"`
+	AliveTimeout  time.Duration `json:"AliveTimeout"`  // for one try, of Ready too
+	AliveFailures int           `json:"AliveFailures"` // in a row that count
+	AliveAction   AliveAction   `json:"AliveAction"`
+	Watchdog      time.Duration `json:"Watchdog"` // watchdog_secs: the longest time between two WATCHDOG=1; 0 for none
 
-	Needs []Need // depends_on and restart_with
+	Needs []Need `json:"Needs"` // depends_on and restart_with
 
-	RestartDelay    time.Duration // 0 is Supervisor's way
-	RestartDelayMax time.Duration // at least RestartDelay
-	RestartLimit    RestartLimit
-	RetryFatal      time.Duration // 0 leaves a FATAL process alone
+	RestartDelay    time.Duration `json:"RestartDelay"`    // 0 is Supervisor's way
+	RestartDelayMax time.Duration `json:"RestartDelayMax"` // at least RestartDelay
+	RestartLimit    RestartLimit  `json:"RestartLimit"`
+	RetryFatal      time.Duration `json:"RetryFatal"` // 0 leaves a FATAL process alone
 
-	Hooks       [HookKinds]string // command lines by Hook, "" for none
-	HookTimeout time.Duration
-	EnvFiles    []EnvFile
-	Secrets     []Secret
-	OnChange    []string       // restart_on_change: files, and patterns of filepath.Match
-	ChangeSig   syscall.Signal // restart_on_change_signal; 0 restarts
+	Hooks       [HookKinds]string `json:"Hooks"` // command lines by Hook, "" for none
+	HookTimeout time.Duration     `json:"HookTimeout"`
+	EnvFiles    []EnvFile         `json:"EnvFiles"`
+	Secrets     []Secret          `json:"Secrets"`
+	OnChange    []string          `json:"OnChange"`  // restart_on_change: files, and patterns of filepath.Match
+	ChangeSig   syscall.Signal    `json:"ChangeSig"` // restart_on_change_signal; 0 restarts
 
-	Sockets []Socket // held for the process, and handed over in this order
+	Sockets []Socket `json:"Sockets"` // held for the process, and handed over in this order
 
-	// Later options are left out of the JSON if they are not given, because hashes of it stand for a configuration.
-
-	Services  []Service `json:",omitempty"`
-	Addresses []Address `json:",omitempty"`
+	Services  []Service `json:"Services,omitempty"`
+	Addresses []Address `json:"Addresses,omitempty"`
 
 	// AllowExtraArgs lets callers with the role operate add arguments to the command line.
-	AllowExtraArgs bool `json:",omitempty"`
+	AllowExtraArgs bool `json:"AllowExtraArgs,omitempty"`
 }
 
 // ParseSeconds reads a number of seconds, which may have a fraction.
@@ -82,9 +80,9 @@ type AliveAction int
 
 // The actions.
 const (
-	AliveRestart AliveAction = iota
-	AliveStop
-	AliveNone
+	AliveRestart AliveAction = 0
+	AliveStop    AliveAction = 1
+	AliveNone    AliveAction = 2
 )
 
 var aliveActionNames = []string{"restart", "stop", "none"}
@@ -99,9 +97,9 @@ func ParseAliveAction(s string) (AliveAction, error) {
 
 // Need is what must be there before each spawn of a process.
 type Need struct {
-	Name   string // of a program, a process (group:process) or a group (group:*)
-	Exited bool   // it must have ended with an expected exit status; else it must be RUNNING
-	Along  bool   // restart_with: when it leaves RUNNING, this process is stopped, and waits for it
+	Name   string `json:"Name"`   // of a program, a process (group:process) or a group (group:*)
+	Exited bool   `json:"Exited"` // it must have ended with an expected exit status; else it must be RUNNING
+	Along  bool   `json:"Along"`  // restart_with: when it leaves RUNNING, this process is stopped, and waits for it
 }
 
 // Means reports whether the need names a process of a program.
@@ -137,8 +135,8 @@ func ParseNeeds(s string) (needs []Need, err error) {
 
 // RestartLimit makes a process FATAL in place of one more automatic restart, when there were Count within a time. Zero is no limit.
 type RestartLimit struct {
-	Count  int
-	Within time.Duration
+	Count  int           `json:"Count"`
+	Within time.Duration `json:"Within"`
 }
 
 // ParseRestartLimit reads a value of restart_limit: the number of restarts and the seconds, with a slash between them.
@@ -157,12 +155,12 @@ type Hook int
 
 // The hooks.
 const (
-	PreStart    Hook = iota // before each spawn; if it fails, so has the start
-	PostStart               // once the process is RUNNING
-	PreStop                 // before the stop signal
-	PostStop                // after every end
-	StopCommand             // in place of the stop signal
-	HookKinds               // how many there are
+	PreStart    Hook = 0 // before each spawn; if it fails, so has the start
+	PostStart   Hook = 1 // once the process is RUNNING
+	PreStop     Hook = 2 // before the stop signal
+	PostStop    Hook = 3 // after every end
+	StopCommand Hook = 4 // in place of the stop signal
+	HookKinds   Hook = 5 // how many there are
 )
 
 var hookNames = [HookKinds]string{"pre_start", "post_start", "pre_stop", "post_stop", "stop_command"}
@@ -172,8 +170,8 @@ func (h Hook) String() string { return hookNames[h] }
 
 // EnvFile is a file with variables, read at each start.
 type EnvFile struct {
-	Path     string
-	Optional bool // it may be missing
+	Path     string `json:"Path"`
+	Optional bool   `json:"Optional"` // it may be missing
 }
 
 // ParseEnvFiles reads a value of env_files. A minus sign before a path says that the file may be missing.
@@ -189,7 +187,10 @@ func ParseEnvFiles(s string) (files []EnvFile, err error) {
 }
 
 // Secret is a variable whose value is read from a file at each start, and shown nowhere.
-type Secret struct{ Name, Path string }
+type Secret struct {
+	Name string `json:"Name"`
+	Path string `json:"Path"`
+}
 
 // ParseSecrets reads a value of secret_env.
 func ParseSecrets(s string) (secrets []Secret, err error) {

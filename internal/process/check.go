@@ -13,8 +13,8 @@ import (
 
 // Check is a question to a program: whether it is ready, or alive.
 type Check struct {
-	Kind   CheckKind
-	Target string // as it is written, with the scheme in lower case and without "log:"
+	Kind   CheckKind `json:"Kind"`
+	Target string    `json:"Target"` // as it is written, with the scheme in lower case and without "log:"
 }
 
 // CheckKind is how a Check is asked.
@@ -22,13 +22,13 @@ type CheckKind int
 
 // The kinds of checks. Only a program that is asked whether it is ready may answer by CheckNotify and CheckLog.
 const (
-	NoCheck      CheckKind = iota
-	CheckTCP               // tcp://HOST:PORT: a connection opens
-	CheckUnix              // unix:///PATH: a connection opens
-	CheckHTTP              // http:// or https://: the status is 200 to 399
-	CheckCommand           // the exit status is 0
-	CheckNotify            // the program sends READY=1 to NOTIFY_SOCKET
-	CheckLog               // log:REGEX is found in a line of its output
+	NoCheck      CheckKind = 0
+	CheckTCP     CheckKind = 1 // tcp://HOST:PORT: a connection opens
+	CheckUnix    CheckKind = 2 // unix:///PATH: a connection opens
+	CheckHTTP    CheckKind = 3 // http:// or https://: the status is 200 to 399
+	CheckCommand CheckKind = 4 // the exit status is 0
+	CheckNotify  CheckKind = 5 // the program sends READY=1 to NOTIFY_SOCKET
+	CheckLog     CheckKind = 6 // log:REGEX is found in a line of its output
 )
 
 const (

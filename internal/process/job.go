@@ -8,11 +8,11 @@ import (
 
 // Job is what a program section says about when its processes run, and for how long. Without any of it nothing starts them but Supervisor's rules.
 type Job struct {
-	Schedule  string // as written, "" for none
-	Timezone  string // of the tz database, "" for the time zone of the daemon
-	Overlap   Overlap
-	TimeLimit time.Duration // from the spawn; 0 for none
-	CatchUp   bool          // one run after the start of the daemon, when a time was missed
+	Schedule  string        `json:"Schedule"` // as written, "" for none
+	Timezone  string        `json:"Timezone"` // of the tz database, "" for the time zone of the daemon
+	Overlap   Overlap       `json:"Overlap"`
+	TimeLimit time.Duration `json:"TimeLimit"` // from the spawn; 0 for none
+	CatchUp   bool          `json:"CatchUp"`   // one run after the start of the daemon, when a time was missed
 }
 
 // Overlap is what becomes of a run whose time comes while the one before goes on.
@@ -20,9 +20,9 @@ type Overlap int
 
 // The values of Overlap.
 const (
-	OverlapSkip    Overlap = iota
-	OverlapWait            // it follows, once however many there were
-	OverlapReplace         // it follows, and the one before is stopped
+	OverlapSkip    Overlap = 0
+	OverlapWait    Overlap = 1 // it follows, once however many there were
+	OverlapReplace Overlap = 2 // it follows, and the one before is stopped
 )
 
 var overlapNames = []string{"skip", "wait", "replace"}

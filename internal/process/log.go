@@ -15,26 +15,32 @@ import (
 
 // LogSpec is what a program section says about one of its two output streams.
 type LogSpec struct {
-	File          string // path; "" for none (NONE), "AUTO" for a file in childlogdir
-	Syslog        bool   // also or only to syslog
-	Auto          bool   `json:",omitempty"` // File stands for AUTO; never in a configuration
-	Printed       bool   // on the standard output of the daemon, each line after the name of the process; never in a configuration
-	MaxBytes      int64  // size that triggers a rotation, 0 never
-	Backups       int    // old files kept
-	CaptureBytes  int64  // stdout_capture_maxbytes, 0 switches capture mode off
-	EventsEnabled bool   // PROCESS_LOG events
+	File   string `json:"File"`           // path; "" for none (NONE), "AUTO" for a file in childlogdir
+	Syslog bool   `json:"Syslog"`         // also or only to syslog
+	Auto   bool   `json:"Auto,omitempty"` // File stands for AUTO; never in a configuration
+	// Printed sends each line to the stdout of the daemon, after the process name. No configuration sets it.
+	Printed       bool  `json:"Printed"`
+	MaxBytes      int64 `json:"MaxBytes"`      // size that triggers a rotation, 0 never
+	Backups       int   `json:"Backups"`       // old files kept
+	CaptureBytes  int64 `json:"CaptureBytes"`  // stdout_capture_maxbytes, 0 switches capture mode off
+	EventsEnabled bool  `json:"EventsEnabled"` // PROCESS_LOG events
 
-	Copies   []string  `json:",omitempty"` // files that get the same as File
-	Servers  []string  `json:",omitempty"` // syslog servers, each as udp:HOST:PORT or tcp:HOST:PORT
-	Format   LogFormat `json:",omitempty"` // of lines in files
-	Compress bool      `json:",omitempty"` // old files
-	RotateAt string    `json:",omitempty"` // a schedule; "" for none
-	Owner    *Owner    `json:",omitempty"` // of new files; nil means the owner of the previous file, and at first the user of the daemon
-	Mode     int       `json:",omitempty"` // permissions of new files; 0 for those of the file before, and at first what the umask leaves
+	Copies   []string  `json:"Copies,omitempty"`   // files that get the same as File
+	Servers  []string  `json:"Servers,omitempty"`  // syslog servers, each as udp:HOST:PORT or tcp:HOST:PORT
+	Format   LogFormat `json:"Format,omitempty"`   // of lines in files
+	Compress bool      `json:"Compress,omitempty"` // old files
+	RotateAt string    `json:"RotateAt,omitempty"` // a schedule; "" for none
+	// Owner owns new files. Nil means the owner of the previous file, and at first the user of the daemon.
+	Owner *Owner `json:"Owner,omitempty"`
+	// Mode has the permissions of new files. 0 means those of the previous file, and at first what the umask leaves.
+	Mode int `json:"Mode,omitempty"`
 }
 
 // Owner is a user and a group; -1 stands for those of the daemon.
-type Owner struct{ UID, GID int }
+type Owner struct {
+	UID int `json:"UID"`
+	GID int `json:"GID"`
+}
 
 // Files yields all files that the stream is written to.
 func (l *LogSpec) Files() []string {
@@ -49,9 +55,9 @@ type LogFormat int
 
 // The values of LogFormat.
 const (
-	FormatRaw  LogFormat = iota // as the program writes them
-	FormatTime                  // each after its time
-	FormatJSON                  // each as an object
+	FormatRaw  LogFormat = 0 // as the program writes them
+	FormatTime LogFormat = 1 // each after its time
+	FormatJSON LogFormat = 2 // each as an object
 )
 
 var logFormatNames = []string{"raw", "time", "json"}

@@ -3,7 +3,10 @@ package process
 import "strings"
 
 // Namespec names a process inside its group, or a whole group when Process is empty.
-type Namespec struct{ Group, Process string }
+type Namespec struct {
+	Group   string `json:"Group"`
+	Process string `json:"Process"`
+}
 
 // ParseNamespec reads "group:process", "group:*", "group:" and the short form "name", which stands for "name:name".
 func ParseNamespec(s string) Namespec {

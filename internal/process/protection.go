@@ -10,14 +10,15 @@ import (
 
 // Protection limits what a process and the commands around it may touch. The zero value limits nothing.
 type Protection struct {
-	Protect         bool
-	NoNewPrivileges bool
-	PrivateTmp      bool
-	Capabilities    *uint64  // a bit for each that it has; nil keeps those of its user
-	Groups          []int    // beside those of its user
-	Writable        []string // absolute paths; one that begins with "-" may be missing
-	Readable        []string
-	State, Runtime  []string // names of folders, relative
+	Protect         bool     `json:"Protect"`
+	NoNewPrivileges bool     `json:"NoNewPrivileges"`
+	PrivateTmp      bool     `json:"PrivateTmp"`
+	Capabilities    *uint64  `json:"Capabilities"` // a bit for each that it has; nil keeps those of its user
+	Groups          []int    `json:"Groups"`       // beside those of its user
+	Writable        []string `json:"Writable"`     // absolute paths; one that begins with "-" may be missing
+	Readable        []string `json:"Readable"`
+	State           []string `json:"State"`   // names of folders, relative
+	Runtime         []string `json:"Runtime"` // names of folders, relative
 }
 
 // Options returns the names of the options that are set.

@@ -11,20 +11,22 @@ import (
 
 // Resources is what a program section says about the share of the machine that its processes get, beside Spec.Limits. Nil and zero keep what the daemon has.
 type Resources struct {
-	Nice        *int
-	OOMScoreAdj *int
-	CPUs        []int // cpu_affinity, in order
+	Nice        *int  `json:"Nice"`
+	OOMScoreAdj *int  `json:"OOMScoreAdj"`
+	CPUs        []int `json:"CPUs"` // cpu_affinity, in order
 
-	Cgroup        Cgroup
-	MemoryRestart int64 // resident bytes of the process with its descendants, above which it is restarted
-	KillTree      bool  // nothing that descends from the process outlives it
+	Cgroup Cgroup `json:"Cgroup"`
+	// MemoryRestart is the resident size of the process tree, in bytes, above which the process is restarted.
+	MemoryRestart int64 `json:"MemoryRestart"`
+	KillTree      bool  `json:"KillTree"` // nothing that descends from the process outlives it
 }
 
 // Cgroup is what a process may use together with all its descendants. Zero is no limit.
 type Cgroup struct {
-	MemoryMax, MemoryHigh int64 // bytes
-	CPUMax                int   // percent of one CPU
-	PidsMax               int
+	MemoryMax  int64 `json:"MemoryMax"`  // bytes
+	MemoryHigh int64 `json:"MemoryHigh"` // bytes
+	CPUMax     int   `json:"CPUMax"`     // percent of one CPU
+	PidsMax    int   `json:"PidsMax"`
 }
 
 // limits are the options that set a Limit, without rlimit_.

@@ -9,8 +9,8 @@ import (
 
 // Service is what a RUNNING process offers to clients: a name by which they ask for it, and its port.
 type Service struct {
-	Name string
-	Port int
+	Name string `json:"Name"`
+	Port int    `json:"Port"`
 }
 
 // maxServiceName is the length of the longest label in DNS.

@@ -18,9 +18,9 @@ type Autorestart int
 
 // The values of Autorestart.
 const (
-	RestartNever      Autorestart = iota // autorestart=false
-	RestartUnexpected                    // autorestart=unexpected: when the exit code is not in ExitCodes
-	RestartAlways                        // autorestart=true
+	RestartNever      Autorestart = 0 // autorestart=false
+	RestartUnexpected Autorestart = 1 // autorestart=unexpected: when the exit code is not in ExitCodes
+	RestartAlways     Autorestart = 2 // autorestart=true
 )
 
 // EndDaemon says when the end of a process also ends the daemon (end_daemon), for containers.
@@ -28,9 +28,9 @@ type EndDaemon int
 
 // The values of EndDaemon.
 const (
-	EndNever    EndDaemon = iota
-	EndOnFatal            // when it is FATAL
-	EndOnExited           // when it is FATAL, or EXITED and not started again
+	EndNever    EndDaemon = 0
+	EndOnFatal  EndDaemon = 1 // when it is FATAL
+	EndOnExited EndDaemon = 2 // when it is FATAL, or EXITED and not started again
 )
 
 var endDaemonNames = []string{"never", "fatal", "exited"}
@@ -54,8 +54,8 @@ func parseWord[T ~int](words []string, s string) (T, error) {
 
 // EnvVar is one environment variable. A slice of them keeps the order of the configuration.
 type EnvVar struct {
-	Name  string
-	Value secret.String
+	Name  string        `json:"Name"`
+	Value secret.String `json:"Value"`
 }
 
 // MarshalJSON implements [json.Marshaler]. It writes the real value, because the JSON of a Spec is handed to the next
@@ -69,50 +69,52 @@ func (v EnvVar) MarshalJSON() ([]byte, error) {
 
 // Limit is one resource limit of a child, as setrlimit(2) takes it.
 type Limit struct {
-	Resource   int // RLIMIT_…
-	Soft, Hard uint64
+	Resource int    `json:"Resource"` // RLIMIT_…
+	Soft     uint64 `json:"Soft"`
+	Hard     uint64 `json:"Hard"`
 }
 
 // Spec is everything the configuration says about one process: options of the program section after expansion,
 // one Spec for each of its numprocs. It is a value; two Specs are compared with Equal to find changed programs.
 type Spec struct {
-	Program string // name of the [program:x] section
-	Group   string // group the process lives in
-	Name    string // expanded process_name
-	Index   int    // process_num - numprocs_start
+	Program string `json:"Program"` // name of the [program:x] section
+	Group   string `json:"Group"`   // group the process lives in
+	Name    string `json:"Name"`    // expanded process_name
+	Index   int    `json:"Index"`   // process_num - numprocs_start
 
-	Command      string  // expanded, split by shlex only when the process is spawned
-	Directory    string  // "" keeps the directory of the daemon
-	User         string  // as written; "" keeps the user of the daemon
-	UID          int     // resolved user, -1 when User is ""
-	Umask        int     // -1 keeps the umask of the daemon
-	Limits       []Limit // resource limits of the child; none keeps those of the daemon
-	Priority     int
-	Autostart    bool
-	Autorestart  Autorestart
-	StartSecs    int // seconds
-	StartRetries int
-	ExitCodes    []int
-	StopSignal   syscall.Signal
-	StopWaitSecs int // seconds between the stop signal and SIGKILL
-	StopAsGroup  bool
-	KillAsGroup  bool
-	EndDaemon    EndDaemon
+	Command      string         `json:"Command"`   // expanded, split by shlex only when the process is spawned
+	Directory    string         `json:"Directory"` // "" keeps the directory of the daemon
+	User         string         `json:"User"`      // as written; "" keeps the user of the daemon
+	UID          int            `json:"UID"`       // resolved user, -1 when User is ""
+	Umask        int            `json:"Umask"`     // -1 keeps the umask of the daemon
+	Limits       []Limit        `json:"Limits"`    // resource limits of the child; none keeps those of the daemon
+	Priority     int            `json:"Priority"`
+	Autostart    bool           `json:"Autostart"`
+	Autorestart  Autorestart    `json:"Autorestart"`
+	StartSecs    int            `json:"StartSecs"` // seconds
+	StartRetries int            `json:"StartRetries"`
+	ExitCodes    []int          `json:"ExitCodes"`
+	StopSignal   syscall.Signal `json:"StopSignal"`
+	StopWaitSecs int            `json:"StopWaitSecs"` // seconds between the stop signal and SIGKILL
+	StopAsGroup  bool           `json:"StopAsGroup"`
+	KillAsGroup  bool           `json:"KillAsGroup"`
+	EndDaemon    EndDaemon      `json:"EndDaemon"`
 	Care
 	Resources
 	Job
-	Protection Protection `json:",omitzero"`
+	Protection Protection `json:"Protection,omitzero"`
 
-	RedirectStderr bool
-	Stdout, Stderr LogSpec
-	Environment    []EnvVar // of [supervisord], then of the section; each name once
-	ServerURL      string   // value of SUPERVISOR_SERVER_URL, "" when AUTO found no server
-	AutoServerURL  bool     // ServerURL was found by AUTO; getAllConfigInfo then shows "none"
+	RedirectStderr bool     `json:"RedirectStderr"`
+	Stdout         LogSpec  `json:"Stdout"`
+	Stderr         LogSpec  `json:"Stderr"`
+	Environment    []EnvVar `json:"Environment"`   // of [supervisord], then of the section; each name once
+	ServerURL      string   `json:"ServerURL"`     // value of SUPERVISOR_SERVER_URL, "" when AUTO found no server
+	AutoServerURL  bool     `json:"AutoServerURL"` // ServerURL was found by AUTO; getAllConfigInfo then shows "none"
 
 	// Listener marks a process of an [eventlistener:x]: its stdin and stdout carry the listener protocol.
-	Listener bool
+	Listener bool `json:"Listener"`
 	// FastCGI is the socket of a [fcgi-program:x] that is handed to the child as descriptor 0, "" otherwise.
-	FastCGI string
+	FastCGI string `json:"FastCGI"`
 }
 
 // Namespec returns the name of the process.

@@ -12,11 +12,13 @@ import (
 
 // PlanStep is what an update would do to one process.
 type PlanStep struct {
-	Node    string   `xmlrpc:"node"`
-	Name    string   `xmlrpc:"name"`
-	Action  string   `xmlrpc:"action"`  // add, change, restart or remove; reload for a section of the daemon, whose options hold after a restart of it
-	Running bool     `xmlrpc:"running"` // it would be stopped
-	Options []string `xmlrpc:"options"` // names of those that differ
+	Node string `json:"Node" xmlrpc:"node"`
+	Name string `json:"Name" xmlrpc:"name"`
+	// Action is add, change, restart or remove. It is reload for a section of the daemon, whose options apply
+	// after a restart of the daemon.
+	Action  string   `json:"Action" xmlrpc:"action"`
+	Running bool     `json:"Running" xmlrpc:"running"` // it would be stopped
+	Options []string `json:"Options" xmlrpc:"options"` // names of those that differ
 }
 
 // PlanSteps returns the plan of a node as clients see it.

@@ -11,28 +11,28 @@ import (
 // Agreement is a decision of the Master that processes of an application run on this node. The rest of its JSON says that there are no
 // blockchains and no metering.
 type Agreement struct {
-	Name         string
-	ID           string // 64 hex digits
-	Consumer     string // organization/nick name of the Master; "local" without one
-	Counterparty string // its identifier
+	Name         string `json:"Name"`
+	ID           string `json:"ID"`           // 64 hex digits
+	Consumer     string `json:"Consumer"`     // organization/nick name of the Master; "local" without one
+	Counterparty string `json:"Counterparty"` // its identifier
 
-	Created           Seconds // the request has come
-	Accepted          Seconds // and can be met
-	Started           Seconds // the first process is spawned
-	DataReceived      Seconds // the first process is RUNNING
-	Finalized         Seconds // all are, or have exited as they should
-	Terminated        Seconds // it was decided to end it
-	WorkloadEnded     Seconds // the last process has stopped
-	ProtocolEnded     Seconds // the Master was told
-	ForceTerminated   Seconds // found open when the daemon started
-	Reason            int     // why it ended; 0 before
-	ReasonDescription string
+	Created           Seconds `json:"Created"`         // the request has come
+	Accepted          Seconds `json:"Accepted"`        // and can be met
+	Started           Seconds `json:"Started"`         // the first process is spawned
+	DataReceived      Seconds `json:"DataReceived"`    // the first process is RUNNING
+	Finalized         Seconds `json:"Finalized"`       // all are, or have exited as they should
+	Terminated        Seconds `json:"Terminated"`      // it was decided to end it
+	WorkloadEnded     Seconds `json:"WorkloadEnded"`   // the last process has stopped
+	ProtocolEnded     Seconds `json:"ProtocolEnded"`   // the Master was told
+	ForceTerminated   Seconds `json:"ForceTerminated"` // found open when the daemon started
+	Reason            int     `json:"Reason"`          // why it ended; 0 before
+	ReasonDescription string  `json:"ReasonDescription"`
 
-	Proposal   Proposal
-	Deployment map[string]Deployed // by the name of the process
-	Workload   Workload
-	Dependents []ServiceDependency
-	Archived   bool
+	Proposal   Proposal            `json:"Proposal"`
+	Deployment map[string]Deployed `json:"Deployment"` // by the name of the process
+	Workload   Workload            `json:"Workload"`
+	Dependents []ServiceDependency `json:"Dependents"`
+	Archived   bool                `json:"Archived"`
 }
 
 // Proposal is how the Master has decided.
@@ -47,10 +47,10 @@ type Proposal struct {
 
 // Deployed is what a process of an agreement was started as.
 type Deployed struct {
-	Command     []string
-	Program     string
-	Environment map[string]string
-	Labels      map[string]string
+	Command     []string          `json:"Command"`
+	Program     string            `json:"Program"`
+	Environment map[string]string `json:"Environment"`
+	Labels      map[string]string `json:"Labels"`
 }
 
 type agreementBody struct {

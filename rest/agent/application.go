@@ -7,11 +7,11 @@ import (
 
 // Application is an application of this node; it has the architecture of the daemon.
 type Application struct {
-	Name         string // of its group
-	URL          string // its alias (service_urls); "" without one
-	Organization string
-	Version      string
-	Suspended    bool // all its programs are disabled here
+	Name         string `json:"Name"` // of its group
+	URL          string `json:"URL"`  // its alias (service_urls); "" without one
+	Organization string `json:"Organization"`
+	Version      string `json:"Version"`
+	Suspended    bool   `json:"Suspended"` // all its programs are disabled here
 }
 
 // url returns what clients call the application.

@@ -8,36 +8,37 @@ import (
 
 // Instance is a run of an application on this node: from its first process started to its last one ended.
 type Instance struct {
-	ID           string
-	Application  Application
-	Created      Seconds
-	Started      Seconds // its first process
-	FailureCode  int     // 0, the exit status of a process, or 200 for one that is FATAL
-	FailureText  string  // the spawn error
-	Ending       Seconds // when it began to be stopped
-	Archived     bool    // it has ended
-	Agreements   []string
-	Definition   string // RecordID of its configuration
-	Managed      bool
-	StartRetries int     // allowed
-	Retries      int     // done
-	RetryStarted Seconds // the present one
-	StaleEnv     bool    // its environment has changed since it was started
-	Containers   []Container
+	ID           string      `json:"ID"`
+	Application  Application `json:"Application"`
+	Created      Seconds     `json:"Created"`
+	Started      Seconds     `json:"Started"`     // its first process
+	FailureCode  int         `json:"FailureCode"` // 0, the exit status of a process, or 200 for one that is FATAL
+	FailureText  string      `json:"FailureText"` // the spawn error
+	Ending       Seconds     `json:"Ending"`      // when it began to be stopped
+	Archived     bool        `json:"Archived"`    // it has ended
+	Agreements   []string    `json:"Agreements"`
+	Definition   string      `json:"Definition"` // RecordID of its configuration
+	Managed      bool        `json:"Managed"`
+	StartRetries int         `json:"StartRetries"` // allowed
+	Retries      int         `json:"Retries"`      // done
+	RetryStarted Seconds     `json:"RetryStarted"` // the present one
+	StaleEnv     bool        `json:"StaleEnv"`     // its environment has changed since it was started
+	Containers   []Container `json:"Containers"`
 }
 
 // Container is a process that was started.
 type Container struct {
-	ID         string // as in the device API
-	Program    string // its path
-	Command    string
-	Created    Seconds
-	State      string    // of Supervisor: STARTING, RUNNING and so on; "" when it was never started
-	Since      time.Time // when it was started, or has ended; monotonic
-	ExitStatus int       // as a shell tells it: 128 and the number of the signal for a process that was killed
-	Namespec   string
-	PID        int
-	Agreement  string // id of the agreement it runs for; "" without one
+	ID      string    `json:"ID"`      // as in the device API
+	Program string    `json:"Program"` // its path
+	Command string    `json:"Command"`
+	Created Seconds   `json:"Created"`
+	State   string    `json:"State"` // of Supervisor: STARTING, RUNNING and so on; "" when it was never started
+	Since   time.Time `json:"Since"` // when it was started, or has ended; monotonic
+	// ExitStatus is what a shell reports: 128 plus the signal number for a process that was killed.
+	ExitStatus int    `json:"ExitStatus"`
+	Namespec   string `json:"Namespec"`
+	PID        int    `json:"PID"`
+	Agreement  string `json:"Agreement"` // id of the agreement it runs for; "" without one
 }
 
 // instanceBody is an Instance for clients.

@@ -54,9 +54,10 @@ func putPolicy(c *call) error {
 // patchPolicy replaces what is given, and of the properties those of the same name.
 func patchPolicy(c *call) error {
 	var given struct {
-		Properties             []PolicyProperty
-		Constraints            []string
-		Deployment, Management *PolicyTerms
+		Properties  []PolicyProperty `json:"Properties"`
+		Constraints []string         `json:"Constraints"`
+		Deployment  *PolicyTerms     `json:"Deployment"`
+		Management  *PolicyTerms     `json:"Management"`
 	}
 	if err := c.decode("policy", &given); err != nil {
 		return err

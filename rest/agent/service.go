@@ -33,13 +33,13 @@ type Definition struct {
 
 // Process is what an application has a process do.
 type Process struct {
-	Name        string
-	Command     string
-	Arguments   []string `json:"-"` // the words of Command
-	Environment map[string]string
-	Directory   string
-	User        string
-	Autostart   bool
+	Name        string            `json:"Name"`
+	Command     string            `json:"Command"`
+	Arguments   []string          `json:"-"` // the words of Command
+	Environment map[string]string `json:"Environment"`
+	Directory   string            `json:"Directory"`
+	User        string            `json:"User"`
+	Autostart   bool              `json:"Autostart"`
 }
 
 type servicesBody struct {

@@ -82,11 +82,11 @@ type Placer interface {
 
 // Scope is what a caller may do: everything, everything that only looks, or what concerns one application.
 type Scope struct {
-	Global bool
-	Read   bool
-	App    string // name of the group whose key it is; "" with the others
+	Global bool   `json:"Global"`
+	Read   bool   `json:"Read"`
+	App    string `json:"App"` // name of the group whose key it is; "" with the others
 	// Keyless marks a caller that is trusted because of where it calls from (trust_loopback, a Unix socket). It gets no secrets.
-	Keyless bool
+	Keyless bool `json:"Keyless"`
 }
 
 // Health is the state of the five checks.

@@ -65,9 +65,9 @@ type step struct {
 type verb int
 
 const (
-	acquire verb = iota + 1
-	renew
-	release
+	acquire verb = 1
+	renew   verb = 2
+	release verb = 3
 )
 
 // apply carries a step out, and reports whether the node has the lease then.

@@ -93,15 +93,15 @@ type Phase int
 
 // The phases.
 const (
-	Preparing Phase = iota + 1 // all nodes fetch the version and prepare it
-	Migrating                  // the first node runs prepare_once
-	Changing                   // the nodes try the version, one after the other
-	Reverting                  // the changed nodes go back, newest first
-	Back                       // all have gone back
-	Failed                     // a node could not go back
-	Settling                   // all nodes were good and make the version their own
-	Launching                  // the Master starts new applications
-	Done
+	Preparing Phase = 1 // all nodes fetch the version and prepare it
+	Migrating Phase = 2 // the first node runs prepare_once
+	Changing  Phase = 3 // the nodes try the version, one after the other
+	Reverting Phase = 4 // the changed nodes go back, newest first
+	Back      Phase = 5 // all have gone back
+	Failed    Phase = 6 // a node could not go back
+	Settling  Phase = 7 // all nodes were good and make the version their own
+	Launching Phase = 8 // the Master starts new applications
+	Done      Phase = 9
 )
 
 // Ended reports whether no node works on the roll-out any more.

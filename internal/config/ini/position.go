@@ -4,8 +4,8 @@ import "strconv"
 
 // Position is a place in a configuration file. Line counts from 1; 0 stands for the file as a whole.
 type Position struct {
-	File string
-	Line int
+	File string `json:"File"`
+	Line int    `json:"Line"`
 }
 
 // String returns "file:line", or the file alone when there is no line.

@@ -50,7 +50,9 @@ func (s *Store) SkipOldKills() { s.kernel.skip() }
 func wanted() func(line []byte) bool {
 	size, numbers := 0, map[string]int{}
 	return func(line []byte) bool {
-		var r struct{ Name string }
+		var r struct {
+			Name string `json:"Name"`
+		}
 		if json.Unmarshal(line, &r) != nil || r.Name == "" || numbers[r.Name] == Kept || size+len(line) > maxBytes {
 			return false
 		}

@@ -20,9 +20,10 @@ func (p Problem) String() string { return fmt.Sprintf("%s %d", p.What, p.ID) }
 
 // Known is what is known of a trail from elsewhere.
 type Known struct {
-	Keys  []string // that its node has signed with
-	First int      // the number of its oldest line; 0 for a part, which may begin anywhere and end at any seal
-	Seals []Seal   // that others have kept
+	Keys []string `json:"Keys"` // that its node has signed with
+	// First is the number of its oldest line; 0 for a part, which may begin anywhere and end at any seal.
+	First int    `json:"First"`
+	Seals []Seal `json:"Seals"` // that others have kept
 }
 
 // Seal is the signed line that others keep.

@@ -16,8 +16,8 @@ import (
 
 // Peer is a node to be joined.
 type Peer struct {
-	Name string // its identifier; "" for an address at which any node may be, as in the join option
-	Addr string // "host:port"; a host name is resolved anew for each attempt
+	Name string `json:"Name"` // its identifier; "" for an address at which any node may be, as in the join option
+	Addr string `json:"Addr"` // "host:port"; a host name is resolved anew for each attempt
 }
 
 // Config describes the membership of a node.

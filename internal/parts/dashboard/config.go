@@ -21,8 +21,8 @@ func (d *Dashboard) configRoutes() map[string]http.HandlerFunc {
 // serveEditor calls one of the rows ops.config_* on a node.
 func (d *Dashboard) serveEditor(w http.ResponseWriter, r *http.Request) {
 	var call struct {
-		Node string
-		Args []string
+		Node string   `json:"node"`
+		Args []string `json:"args"`
 	}
 	if !readJSON(w, r, &call) {
 		return

@@ -60,7 +60,9 @@ func (d *Dashboard) remote(ctx context.Context, node, what string, query url.Val
 	}
 	if resp.StatusCode != http.StatusOK {
 		defer resp.Body.Close()
-		var answer struct{ Message string }
+		var answer struct {
+			Message string `json:"message"`
+		}
 		if json.NewDecoder(io.LimitReader(resp.Body, maxBody)).Decode(&answer) == nil && answer.Message != "" {
 			return nil, fmt.Errorf("%s: %s", d.nick(node), answer.Message)
 		}

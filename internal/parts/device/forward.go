@@ -19,11 +19,11 @@ const (
 
 // envelope carries a request of the device API, and the scope of its sender, to another node. All of it is signed.
 type envelope struct {
-	Scope  device.Scope
-	Method string
-	Path   string
-	Query  string
-	Body   []byte
+	Scope  device.Scope `json:"Scope"`
+	Method string       `json:"Method"`
+	Path   string       `json:"Path"`
+	Query  string       `json:"Query"`
+	Body   []byte       `json:"Body"`
 }
 
 // call has another node answer a request.

@@ -8,20 +8,23 @@ import (
 
 // Counts is what an Actor has counted since it was made. Nothing of it outlives the actor.
 type Counts struct {
-	Starts   uint64     // attempts to spawn a child
-	Ups      uint64     `json:",omitempty"` // starts that have made it RUNNING
-	Restarts uint64     // automatic starts: after an exit, by autorestart, and after a start that went wrong
-	Hung     uint64     // restarts because the process was not alive
-	Silent   bool       // the last alive check was not answered as it should be
-	Logs     [3]Traffic // by Stream; nothing for Stdin, nor for Stderr when it goes where Stdout goes
+	Starts uint64 `json:"Starts"`        // attempts to spawn a child
+	Ups    uint64 `json:"Ups,omitempty"` // starts that have made it RUNNING
+	// Restarts counts automatic starts: after an exit, by autorestart, and after a failed start.
+	Restarts uint64 `json:"Restarts"`
+	Hung     uint64 `json:"Hung"`   // restarts because the process was not alive
+	Silent   bool   `json:"Silent"` // the last alive check was not answered as it should be
+	// Logs is indexed by Stream. It has nothing for Stdin, nor for Stderr if that is redirected to Stdout.
+	Logs [3]Traffic `json:"Logs"`
 }
 
 // Traffic is what became of one stream on its way to its log.
 type Traffic struct {
-	Bytes     uint64 // written to its log, lost ones included
-	Rotations uint64 // of the log file
-	Failures  uint64 // writes that went wrong: their bytes are lost, or the file could not be rotated
-	Lost      string `json:",omitempty"` // why the last write went wrong; "" when it did not
+	Bytes     uint64 `json:"Bytes"`     // written to its log, lost ones included
+	Rotations uint64 `json:"Rotations"` // of the log file
+	// Failures counts failed writes: their bytes are lost, or the file could not be rotated.
+	Failures uint64 `json:"Failures"`
+	Lost     string `json:"Lost,omitempty"` // why the last write went wrong; "" when it did not
 }
 
 // counters are the Counts as they grow. Only the actor and what writes its logs add to them, and everybody may read.

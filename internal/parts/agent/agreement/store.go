@@ -95,7 +95,9 @@ func appendRead[T any](list []*T, data []byte) []*T {
 
 // fromDatabase makes lines of the entries in the database of an earlier release, which had numbers as keys.
 func fromDatabase(bucket string, _, value []byte) []byte {
-	var named struct{ ID string }
+	var named struct {
+		ID string `json:"ID"`
+	}
 	if json.Unmarshal(value, &named) != nil {
 		return nil
 	}
