@@ -1,9 +1,11 @@
+# shellcheck shell=sh
 # A file has a mistake. Neither "systemctl reload" nor the installation of a new version should cost a program.
 conf <<C
 [program:web]
 command=sleep 100000
 C
-reach web RUNNING; web=$(supervisorctl pid web)
+reach web RUNNING
+web=$(supervisorctl pid web)
 echo 'startsecs=soon' >>/etc/supervisor/conf.d/test.conf
 systemctl reload supervisor && wrong "the reload succeeds"
 journalctl -u supervisor -o cat | grep -q 'CANT_REREAD.*startsecs' || wrong "the journal does not name the mistake"

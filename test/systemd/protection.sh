@@ -1,5 +1,9 @@
-# A protected unit is imported. The kernel of Debian 12 has an old Landlock: the limits hold, and doctor names the one that it lacks.
-mkdir -p /srv/data /srv/other; chown nobody /srv/data /srv/other; touch /tmp/of-the-host
+# shellcheck shell=sh
+# A protected unit is imported. The kernel of Debian 12 has an old Landlock: the limits hold, and doctor names the one
+# that it lacks.
+mkdir -p /srv/data /srv/other
+chown nobody /srv/data /srv/other
+touch /tmp/of-the-host
 cat >/usr/local/bin/probe <<'P'
 #!/bin/sh
 touch /srv/other/written /srv/data/written /var/lib/web/written

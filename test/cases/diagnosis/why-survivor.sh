@@ -1,0 +1,33 @@
+#!/bin/bash
+# The command is a script that starts its server without exec. After "restart", the old server still has its address and
+# the new one fails. "why" or "doctor" should name the process that is left, or the cure (exec, stopasgroup, kill_tree).
+# Sources: edgi-govdata-archiving/web-monitoring-processing#207, mozilla/minion-backend#253
+. "$(dirname "$0")/../lib.bash"
+cat >"$d/server.py" <<X
+import os, socket, time
+open('$d/pids', 'a').write('%d\n' % os.getpid())
+s = socket.socket(socket.AF_UNIX); s.bind('\0$d'); s.listen()
+print('listening', flush=True); time.sleep(1000)
+X
+printf '#!/bin/sh\npython3 %s/server.py\n' "$d" >"$d/start.sh"
+chmod +x "$d/start.sh"
+conf <<X
+[program:web]
+command=$d/start.sh
+stdout_logfile=$d/web.log
+startsecs=2
+startretries=0
+X
+up
+soon 10 grep -q listening "$d/web.log"
+reach web RUNNING
+first=$(head -n 1 "$d/pids")
+ctl restart web >/dev/null
+soon 10 is web 'FATAL|EXITED|BACKOFF' || right "web runs again"
+kill -0 "$first" 2>/dev/null || right "the first server has ended with its script"
+seen=$(
+	ctl why web
+	ctl doctor
+)
+grep -qE "\b$first\b|stopasgroup|kill_tree|left behind|outlive|\bexec\b" <<<"$seen" && right "the user learns about process $first"
+wrong "web is $(state web) because its old server still has the address. doctor says: $(ctl doctor | head -n 1)"

@@ -1,0 +1,28 @@
+#!/bin/bash
+# A managed program runs twice, and the cluster waits for a user. A [notify:x] with the default occasions must tell
+# somebody.
+# CONTROL=1 kills n2 instead, which is told.
+. "$(dirname "$0")/../lib.bash"
+port=31160 nodes=2
+rules "<application name='shop'><start_sequence>1</start_sequence><programs><program name='db'><start_sequence>1</start_sequence></program></programs></application>"
+for n in 1 2; do
+	node $n "rules_files=$d/rules.xml" <<X
+[group:shop]
+programs=db
+[program:db]
+command=sh -c "echo db is up; exec sleep 1000"
+autostart=false
+[notify:ops]
+url=http://127.0.0.1:31169/
+gather=1
+X
+done
+receiver 31169
+cluster
+soon 15 eval 'at 1 status shop:db | grep RUNNING' || wrong "the case could not be tried: db does not run on n1"
+if [ "$CONTROL" ]; then kill -9 "$node2"; else
+	python3 -c "import xmlrpc.client as x; x.ServerProxy('http://127.0.0.1:$((port + 2))').supervisor.startProcess('shop:db')" 2>/dev/null
+	soon 10 eval 'at 1 sstate | grep CONCILIATION' || right "no second copy was started, or it was stopped at once"
+fi
+soon 25 test -s "$d/told" || wrong "db runs on two nodes, the cluster waits in CONCILIATION, and nobody was told within 25 s"
+right "told: $(head -n 1 "$d/told")"

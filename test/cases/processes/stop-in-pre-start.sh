@@ -1,0 +1,21 @@
+#!/bin/bash
+# A program fails twice, and the user stops it while its pre_start runs. The next start should have all its
+# startretries, as docs/differences.md says.
+. "$(dirname "$0")/../lib.bash"
+conf <<X
+[program:web]
+command=/bin/sh -c 'echo start >>$d/starts; exit 1'
+pre_start=sleep 1
+startretries=2
+autostart=false
+X
+up
+ctl start web >/dev/null &
+soon 12 eval '[ $(cat "$d/starts" | wc -l) = 2 ]'
+soon 5 eval 'ctl status web | grep pre_start' || wrong "the case could not be tried"
+ctl stop web >/dev/null
+rm "$d/starts"
+ctl start web >/dev/null
+soon 14 is web FATAL
+[ "$(wc -l <"$d/starts")" = 3 ] && right "the next start has three attempts"
+wrong "the next start has $(wc -l <"$d/starts") attempt(s), not 3 (startretries=2)"

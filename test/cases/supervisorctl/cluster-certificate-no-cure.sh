@@ -1,0 +1,22 @@
+#!/bin/bash
+# After "cluster init" other machines must use https. A client without the cluster's authority must be told how to give
+# it one: the error names ca.crt, an option or a variable. CONTROL=1 sets Go's SSL_CERT_FILE, with which the call works.
+. "$(dirname "$0")/../lib.bash"
+conf identifier=n1 <<'X'
+[inet_http_server]
+port=*:31210
+username=ops
+password=secret
+X
+"$SUPERVISORD" cluster init -c "$d/s.conf" --yes >"$d/init" 2>&1 || wrong "the case could not be tried: $(tail -n 1 "$d/init")"
+up
+mkdir "$d/laptop"
+cd "$d/laptop" || exit
+echo '[supervisorctl]' >ctl.conf
+if [ "$CONTROL" ]; then
+	SSL_CERT_FILE=$(find "$d" -name ca.crt -not -path '*/copies/*' | head -n 1)
+	export SSL_CERT_FILE
+fi
+said=$("$SUPERVISORCTL" -c ctl.conf -s https://127.0.0.1:31210 -u ops -p secret pid 2>&1) && right "the call works"
+grep -qiE 'ca\.crt|SSL_CERT_FILE|ca_certs|--ca|fingerprint' <<<"$said" || wrong "no cure is named: $said"
+right "the error names the cure: $said"

@@ -1,0 +1,1 @@
+"""The implementation of test/run: jobs finds the tests, execute runs them, and main prints the results."""

@@ -1,0 +1,182 @@
+"""The command line of test/run: it selects the jobs, runs them in parallel, and prints the results."""
+
+import argparse
+import io
+import os
+import shlex
+import shutil
+import signal
+import sys
+import textwrap
+import time
+from collections import Counter
+from concurrent.futures import ThreadPoolExecutor, as_completed
+from pathlib import Path
+
+from .execute import Result, can_isolate, cancelled, run_job
+from .jobs import CASES, CONFORMANCE, ROOT, Job, Kind, can_import, find_jobs
+
+# If more jobs than this fail, the load of the machine is not the cause, and --retry does not run them again.
+MAX_RETRIES = 20
+
+
+def parse_arguments() -> argparse.Namespace:
+    parser = argparse.ArgumentParser(
+        prog="test/run",
+        description="Runs black-box tests against the programs in bin/, or against $SUPERVISORD and $SUPERVISORCTL.",
+        epilog="The exit status is 0 if no test failed and at least one passed.",
+    )
+    add = parser.add_argument
+    add("paths", nargs="*", type=Path, metavar="PATH", help="files and folders to run (default: all suites and cases)")
+    add("-k", dest="keyword", default="", help='run only the tests whose id, "FILE::Class.method", contains KEYWORD')
+    add("-j", dest="jobs", type=int, default=3, help="clusters or cases at once; twice as many daemons (default: 3)")
+    add("-v", dest="verbose", action="store_true", help="print a line for each test")
+    add("--list", action="store_true", help="print the ids of the tests, and run nothing")
+    add("--peer", action="store_true", help="test the real Supervisor, and the real Supvisors if it is installed")
+    add("--retry", action="store_true", help="run what failed once more, alone; what passes then is named as flaky")
+    arguments = parser.parse_args()
+    if arguments.jobs < 1:
+        parser.error("-j must be at least 1")
+    return arguments
+
+
+def select_programs(peer: bool) -> None:
+    """Sets $SUPERVISORD and $SUPERVISORCTL, and exits if one of the programs is missing."""
+    if peer:
+        os.environ.update(SUPERVISORD="/usr/bin/supervisord", SUPERVISORCTL="/usr/bin/supervisorctl")
+    for variable, name in ("SUPERVISORD", "supvisors"), ("SUPERVISORCTL", "supervisorctl"):
+        program = os.environ.get(variable) or str(ROOT / "bin" / name)
+        found = shutil.which(program)
+        if not found:
+            sys.exit(f"{program} is missing: run {'sudo apt-get install supervisor' if peer else 'make build'}")
+        os.environ[variable] = os.path.abspath(found)
+
+
+def peer_suites() -> list[Path]:
+    if can_import("/usr/bin/python3", "supvisors.plugin"):
+        return [CONFORMANCE / "supervisor", CONFORMANCE / "cluster"]
+    print(
+        "Skipping test/conformance/cluster: /usr/bin/python3 cannot import Supvisors. Install 0.19, or set PYTHONPATH."
+    )
+    return [CONFORMANCE / "supervisor"]
+
+
+def last_line(text: str) -> str:
+    return text.strip().rpartition("\n")[2][:300]
+
+
+def count_outcomes(results: list[Result]) -> str:
+    counts = Counter(result.outcome for result in results)
+    return f"{counts['passed']} passed, {counts['failed']} failed, {counts['skipped']} skipped"
+
+
+def has_failure(results: list[Result]) -> bool:
+    return any(result.outcome == "failed" for result in results)
+
+
+def run_jobs(jobs: list[Job], parallel: int, isolate: bool, verbose: bool) -> dict[Job, list[Result]]:
+    """Runs jobs in parallel. It prints each failure at once, and a line for each file when its last job ends."""
+    results: dict[Job, list[Result]] = {}
+    started: dict[Path, float] = {}
+
+    def run(job: Job) -> list[Result]:
+        started.setdefault(job.path, time.monotonic())
+        return run_job(job, isolate)
+
+    pool = ThreadPoolExecutor(parallel)
+    try:
+        futures = {pool.submit(run, job): job for job in jobs}
+        for future in as_completed(futures):
+            job = futures[future]
+            results[job] = future.result()
+            for result in results[job]:
+                if result.outcome == "failed":
+                    print(f"--- FAIL: {result.id}\n{textwrap.indent(result.text[-4000:].strip(), '    ')}")
+                elif verbose and job.kind is not Kind.CASE:
+                    print(f"--- {result.outcome}: {result.id}")
+            siblings = [other for other in jobs if other.path == job.path]
+            if all(other in results for other in siblings):
+                of_file = [result for other in siblings for result in results[other]]
+                print_file(job, of_file, time.monotonic() - started[job.path])
+    except BaseException:
+        cancelled.set()
+        raise
+    finally:
+        pool.shutdown(cancel_futures=True)
+    return results
+
+
+def print_file(job: Job, results: list[Result], seconds: float) -> None:
+    word = "FAIL" if has_failure(results) else "ok" if any(r.outcome == "passed" for r in results) else "skip"
+    detail = last_line(results[0].text) if job.kind is Kind.CASE else count_outcomes(results)
+    print(f"{word:4} {job.file} ({seconds:.0f} s): {detail}")
+
+
+def print_summary(results: list[Result], flaky: list[Result], seconds: float) -> None:
+    skipped = [result for result in results if result.outcome == "skipped"]
+    for reason in sorted({last_line(result.text) for result in skipped}):
+        print(f"\nskipped, {reason}:", *(r.id for r in skipped if last_line(r.text) == reason), sep="\n  ")
+    if flaky:
+        print("\nflaky, failed beside other tests and passed alone:", *(result.id for result in flaky), sep="\n  ")
+    if has_failure(results):
+        print("\nfailed:", *(rerun_command(result) for result in results if result.outcome == "failed"), sep="\n  ")
+    print(f"\n{count_outcomes(results)} in {seconds // 60:.0f}m{seconds % 60 // 1:02.0f}s")
+
+
+def rerun_command(result: Result) -> str:
+    file, _, test = result.id.partition("::")
+    is_test = test.replace(".", "_").isidentifier()  # A fixture cannot be selected.
+    return shlex.join(["test/run", file, "-k", test] if is_test else ["test/run", file])
+
+
+def run_all() -> int:
+    arguments, start = parse_arguments(), time.monotonic()
+    if not arguments.list:
+        select_programs(arguments.peer)
+    paths = [path.resolve() for path in arguments.paths] or (peer_suites() if arguments.peer else [CONFORMANCE, CASES])
+    jobs = find_jobs(paths, arguments.keyword)
+    if not jobs:
+        sys.exit("no test matches: test/run --list prints the ids of all tests")
+    if arguments.list:
+        print(*(test for job in jobs for test in job.ids), sep="\n")
+        return 0
+
+    # The real Supvisors does not recognize itself by a loopback address, which is all that an isolated network has.
+    isolate = not arguments.peer and can_isolate()
+    if not isolate and any(job.kind is Kind.CASE for job in jobs):
+        print("The cases share ports and run one at a time. With root and iproute2, each gets a network of its own.")
+    parallel = {
+        Kind.DAEMON: 2 * arguments.jobs,
+        Kind.HEAVY: min(2, arguments.jobs),
+        Kind.CLUSTER: arguments.jobs,
+        Kind.CASE: arguments.jobs if isolate else 1,
+    }
+    results: dict[Job, list[Result]] = {}
+    for kind, limit in parallel.items():
+        results |= run_jobs([job for job in jobs if job.kind is kind], limit, isolate, arguments.verbose)
+
+    flaky = []
+    failed = [job for job in results if has_failure(results[job])]
+    if arguments.retry and 0 < len(failed) <= MAX_RETRIES:
+        print("\nRunning what failed once more, alone.")
+        for job, again in run_jobs(failed, 1, isolate, arguments.verbose).items():
+            if not has_failure(again):
+                flaky += [result for result in results[job] if result.outcome == "failed"]
+            results[job] = again
+
+    final = [result for job in jobs for result in results[job]]
+    print_summary(final, flaky, time.monotonic() - start)
+    return 0 if any(result.outcome == "passed" for result in final) and not has_failure(final) else 1
+
+
+def main() -> int:
+    if isinstance(sys.stdout, io.TextIOWrapper):
+        sys.stdout.reconfigure(line_buffering=True)
+    # Handlers, unlike ignored signals, are not inherited. So the jobs can be interrupted even in a background job.
+    for number in signal.SIGINT, signal.SIGTERM:
+        signal.signal(number, signal.default_int_handler)
+    try:
+        return run_all()
+    except KeyboardInterrupt:
+        print("interrupted", file=sys.stderr)
+        return 130

@@ -1,0 +1,85 @@
+"""Loads and runs the unittest suites of test/conformance, in a process apart from the runner.
+
+    worker.py list OUTPUT FILE...             writes the test classes of each file to OUTPUT
+    worker.py run OUTPUT FILE CLASS.METHOD... appends a line with the result of each test to OUTPUT
+
+OUTPUT is JSON. Standard output belongs to the tests.
+"""
+
+import importlib.util
+import json
+import sys
+import traceback
+import unittest
+from pathlib import Path
+from typing import Any, TextIO
+
+
+def load_classes(path: str) -> dict[str, type[unittest.TestCase]]:
+    """Imports a file and returns the test classes that it defines."""
+    spec = importlib.util.spec_from_file_location(Path(path).stem, path)
+    assert spec and spec.loader
+    module = importlib.util.module_from_spec(spec)
+    sys.modules[spec.name] = module  # unittest looks for setUpModule there.
+    spec.loader.exec_module(module)
+    return {
+        name: value
+        for name, value in sorted(vars(module).items())
+        if isinstance(value, type) and issubclass(value, unittest.TestCase) and value.__module__ == spec.name
+    }
+
+
+def describe(path: str) -> list[dict[str, Any]]:
+    return [
+        {
+            "tests": [f"{name}.{method}" for method in unittest.defaultTestLoader.getTestCaseNames(cls)],
+            "shares_daemon": hasattr(cls, "CONFIG"),
+            "heavy": getattr(cls, "heavy", False),
+        }
+        for name, cls in load_classes(path).items()
+    ]
+
+
+class Recorder(unittest.TestResult):
+    """Writes each result at once, so that it survives a later timeout."""
+
+    def __init__(self, output: TextIO) -> None:
+        super().__init__()
+        self.output = output
+
+    def record(self, test: Any, outcome: str, text: str = "") -> None:
+        test = getattr(test, "test_case", test)  # A subtest counts for its test.
+        is_fixture = not isinstance(test, unittest.TestCase)  # setUpClass, tearDownModule and the like
+        name = test.id() if is_fixture else test.id().split(".", 1)[1]
+        row = {"name": name, "outcome": outcome, "text": text, "is_fixture": is_fixture}
+        print(json.dumps(row), file=self.output, flush=True)
+
+    def addSuccess(self, test: Any) -> None:
+        self.record(test, "passed")
+
+    def addError(self, test: Any, err: Any) -> None:
+        self.record(test, "failed", "".join(traceback.format_exception(*err)))
+
+    addFailure = addError
+
+    def addSubTest(self, test: Any, subtest: Any, err: Any) -> None:
+        if err is not None:
+            self.record(test, "failed", f"{subtest}\n" + "".join(traceback.format_exception(*err)))
+
+    def addSkip(self, test: Any, reason: str) -> None:
+        self.record(test, "skipped", reason)
+
+
+def main(command: str, output: str, *arguments: str) -> None:
+    sys.path[0] = str(Path(__file__).resolve().parents[1] / "conformance")
+    with open(output, "w") as stream:
+        if command == "list":
+            json.dump({path: describe(path) for path in arguments}, stream)
+            return
+        classes = load_classes(arguments[0])
+        tests = [classes[cls](method) for cls, method in (name.split(".") for name in arguments[1:])]
+        unittest.TestSuite(tests).run(Recorder(stream))
+
+
+if __name__ == "__main__":
+    main(*sys.argv[1:])
