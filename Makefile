@@ -1,11 +1,16 @@
 GO ?= go
 SEEDS ?= 1000
+FIRST ?= 1
 SEED ?= 0
 NODES ?= 5
 
 TIME ?= 1m
 
-.PHONY: go build demo test race sim planted fuzz e2e webui bench lint dist packages packages-test
+RUFF ?= ruff
+MYPY ?= mypy
+
+.PHONY: go build demo test race conformance sim sim-new planted fuzz e2e systemd webui bench nightly
+.PHONY: lint lint-go lint-scripts lint-workflows format vulncheck dist packages packages-test
 
 # The messages of an older Go do not help: before 1.21 it cannot read go.mod, and some distributions have it fetch no other version
 go:
@@ -20,18 +25,28 @@ build: go
 demo: build
 	bin/demo
 
-# all tests, with the programs as users get them. The last lines name what was skipped, and how to run it
+# all Go tests, with the programs as users get them. The last lines name what was skipped, and how to run it
+# make test SAVE_SKIPPED=FILE writes the skipped tests to a file, and make test ONLY=FILE runs just those
 test: build
-	cd tools && CGO_ENABLED=0 PROGRAMS=$(CURDIR)/bin $(GO) run ./tests -trimpath -parallel 4 -timeout 10m ./...
+	cd tools && CGO_ENABLED=0 PROGRAMS=$(CURDIR)/bin $(GO) run ./tests -save-skipped "$(abspath $(SAVE_SKIPPED))" -only "$(abspath $(ONLY))" \
+		-- -trimpath -parallel 4 -timeout 10m
 
 race:
-	$(GO) test -race ./...
+	$(GO) test -race -timeout 60m ./...
+
+# the black-box suites and cases, see test/README.md. With PEER=1, the real Supervisor and Supvisors are tested instead
+conformance: $(if $(PEER),,build)
+	SUPERVISORD=bin/supvisors SUPERVISORCTL=bin/supervisorctl test/run --retry $(if $(PEER),--peer)
 
 # make sim SEEDS=100000, or make sim SEED=42 NODES=5 to replay one story with its transcript
 sim:
-	$(GO) test ./internal/cluster/clustertest -count=1 -timeout 0 -run 'TestSimulation|TestReplay' -seeds $(SEEDS) -seed $(SEED) -nodes $(NODES) -v
-	$(GO) test ./internal/supervisor/nodetest -count=1 -timeout 0 -run 'TestSimulation|TestReplay' -seeds $(SEEDS) -seed $(SEED) -v
-	$(GO) test ./internal/cluster/rollout ./internal/cluster/lease -count=1 -timeout 0 -run TestSimulation -seeds $(SEEDS)
+	$(GO) test ./internal/cluster/clustertest -count=1 -timeout 0 -run 'TestSimulation|TestReplay' -seeds $(SEEDS) -first $(FIRST) -seed $(SEED) -nodes $(NODES) -v
+	$(GO) test ./internal/supervisor/nodetest -count=1 -timeout 0 -run 'TestSimulation|TestReplay' -seeds $(SEEDS) -first $(FIRST) -seed $(SEED) -v
+	$(GO) test ./internal/cluster/rollout ./internal/cluster/lease -count=1 -timeout 0 -run TestSimulation -seeds $(SEEDS) -first $(FIRST)
+
+# the simulations with other seeds each day. A failure prints its seed
+sim-new:
+	$(MAKE) sim FIRST=$$(date -u +%Y%m%d)000000
 
 # takes cures out of the code, one at a time, and expects the simulations to find each of these bugs
 planted:
@@ -46,16 +61,16 @@ fuzz:
 		done; \
 	done
 
-# what runs tests of the .deb under a real systemd, in a virtual machine. It is not part of the repository
-VM ?= ../shared/cases/vm
-
 # real daemons on loopback, and what happens to real hosts: kills, freezes, cut networks, full disks. Some of it is for root only
 e2e: build
 	$(GO) test -count=1 -v ./examples/...
 	E2E=1 $(GO) test -count=1 -timeout 60m -parallel 2 -v ./test/faults
 	E2E=1 $(GO) test -count=1 -v -run AmidUpgrade ./supvisors
-	@if [ ! -x $(VM)/run ] || [ "$$(id -u)" != 0 ]; then echo 'no test with systemd: that needs root and $(VM)'; else \
-		$(MAKE) packages ARCH=amd64 && $(VM)/run bin/dist/*_amd64.deb $(filter-out %/lib.sh,$(wildcard $(VM)/*.sh tools/package/systemd/*.sh)); fi
+
+# the .deb under a real systemd, in a virtual machine. For root on Debian 12
+systemd:
+	$(MAKE) packages ARCH=amd64
+	test/systemd/run bin/dist/*_amd64.deb $(filter-out %/lib.sh,$(wildcard test/systemd/*.sh))
 
 # the dashboard in a real browser. Its tests are a module of their own, which lint does not reach
 webui: build
@@ -70,10 +85,44 @@ bench:
 	@$(GO) test -run '^$$' -bench . -benchmem -benchtime 200ms \
 		$$(grep -rl '^func Benchmark' --include=*_test.go --exclude-dir=bench --exclude-dir=test . | xargs dirname | sort -u) | awk -f tools/bench.awk
 
-lint:
+# what takes too long for each change. It goes on after a failure, and takes hours
+nightly:
+	$(MAKE) --keep-going test race e2e systemd sim planted fuzz bench vulncheck SEEDS=1700; \
+		status=$$?; $(MAKE) sim-new && exit $$status
+
+lint: lint-go lint-scripts lint-workflows
+
+lint-go:
 	@test -z "$$(gofmt -l .)" || { echo 'gofmt -w is needed for:'; gofmt -l .; exit 1; }
 	$(GO) vet ./...
 	$(GO) tool -modfile=tools/go.mod staticcheck ./...
+
+LINTER = $(GO) tool -modfile=tools/lint/go.mod
+SCRIPTS = $(wildcard .ci/* test/cases/*.bash test/cases/*/*.sh test/systemd/*)
+
+lint-scripts:
+	@for tool in $(RUFF) $(MYPY) shellcheck; do \
+		command -v $$tool >/dev/null || { echo "$$tool is missing: see docs/development.md"; exit 1; }; \
+	done
+	$(RUFF) check
+	$(RUFF) format --diff
+	$(MYPY) --strict --cache-dir bin/cache/mypy test/runner
+	@echo shellcheck; shellcheck $(SCRIPTS)
+	@echo shfmt; $(LINTER) shfmt --diff $(SCRIPTS)
+
+lint-workflows:
+	$(LINTER) actionlint
+
+# formats Go, Python and shell code as lint wants it
+format:
+	gofmt -w .
+	$(RUFF) check --select I --fix
+	$(RUFF) format
+	@echo shfmt; $(LINTER) shfmt --write $(SCRIPTS)
+
+# known vulnerabilities in the code that the programs call. It needs the network
+vulncheck:
+	$(LINTER) govulncheck ./...
 
 # what users install, in bin/dist: an archive for each architecture, a bill of materials, SHA256SUMS; with packages a .deb and an .rpm too
 # make packages ARCH=amd64 makes those of one architecture

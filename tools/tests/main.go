@@ -1,5 +1,9 @@
-// Command tests runs "go test" with its arguments in the folder above. It prints the result of each package and the output of failed tests.
-// At the end it names the tests that were skipped, each with the command that runs it, because go test mentions them only with -v.
+// Command tests runs "go test" on all packages of the module in the folder above.
+//
+//	tests [-save-skipped FILE] [-only FILE] [-- flags of go test]
+//
+// It prints the result of each package and the output of failed tests. Then it names the tests that were skipped, each
+// with the command that runs it, because go test mentions them only with -v. The last line counts the tests.
 //
 // The reason that a test gives to t.Skip decides the command:
 //
@@ -13,18 +17,39 @@ package main
 import (
 	"encoding/json"
 	"errors"
+	"flag"
 	"fmt"
 	"io"
 	"log"
 	"os"
 	"os/exec"
 	"os/signal"
+	"slices"
+	"time"
 )
 
 func main() {
 	log.SetFlags(0)
+	saveSkipped := flag.String("save-skipped", "", "write the skipped tests to this `file`")
+	only := flag.String("only", "", "run only the tests in this `file`, which -save-skipped has written")
+	flag.Parse()
+	selection := []string{"./..."}
+	if *only != "" {
+		tests, err := readTests(*only)
+		if err != nil {
+			log.Fatal(err)
+		}
+		if len(tests) == 0 {
+			fmt.Println(*only, "lists no tests")
+			return
+		}
+		pattern, folders := selectTests(tests)
+		selection = append([]string{"-run", pattern}, folders...)
+	}
+
+	start := time.Now()
 	signal.Notify(make(chan os.Signal, 1), os.Interrupt) // Ctrl-C ends go test, whose results are still printed
-	cmd := exec.Command("go", append([]string{"test", "-json"}, os.Args[1:]...)...)
+	cmd := exec.Command("go", slices.Concat([]string{"test", "-json"}, flag.Args(), selection)...)
 	cmd.Dir, cmd.Stderr = "..", os.Stderr
 	out, err := cmd.StdoutPipe()
 	if err == nil {
@@ -39,7 +64,12 @@ func main() {
 	if err := cmd.Wait(); err != nil && !errors.As(err, &exit) || read != nil {
 		log.Fatal(errors.Join(read, err))
 	}
-	r.end()
+	r.end(time.Since(start))
+	if *saveSkipped != "" {
+		if err := writeTests(*saveSkipped, r.allSkipped()); err != nil {
+			log.Fatal(err)
+		}
+	}
 	os.Exit(cmd.ProcessState.ExitCode())
 }
 

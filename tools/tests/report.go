@@ -7,6 +7,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 )
 
 const module = "github.com/supvisors/supvisors/"
@@ -18,7 +19,9 @@ type test struct{ pkg, name string }
 type report struct {
 	to      io.Writer
 	printed map[test]string
+	passed  int
 	failed  []test
+	broken  []string          // packages that failed although none of their tests did
 	skipped map[string][]test // by reason
 }
 
@@ -46,6 +49,8 @@ func (r *report) add(e event) {
 	case "pass":
 		if t.name == "" {
 			fmt.Fprint(r.to, r.printed[t])
+		} else {
+			r.passed++
 		}
 		delete(r.printed, t)
 	case "fail":
@@ -53,6 +58,9 @@ func (r *report) add(e event) {
 			r.failed = append(r.failed, t)
 		} else {
 			r.unfinished(t.pkg)
+			if !slices.ContainsFunc(r.failed, func(failed test) bool { return failed.pkg == t.pkg }) {
+				r.broken = append(r.broken, t.pkg)
+			}
 		}
 		fmt.Fprint(r.to, titled(r.printed[t]))
 		delete(r.printed, t)
@@ -90,8 +98,8 @@ func reasonOf(printed string) string {
 	return "no reason given"
 }
 
-// end prints the commands for the tests that have failed or were skipped.
-func (r *report) end() {
+// end prints the commands for the tests that have failed or were skipped, and then a summary.
+func (r *report) end(elapsed time.Duration) {
 	if len(r.failed) > 0 {
 		fmt.Fprintf(r.to, "\nfailed:\n  %s\n", command("", r.failed))
 	}
@@ -101,6 +109,15 @@ func (r *report) end() {
 	for _, reason := range slices.Sorted(maps.Keys(r.skipped)) {
 		fmt.Fprintf(r.to, "  %s\n    %s\n", reason, cure(reason, r.skipped[reason]))
 	}
+	fmt.Fprintf(r.to, "\n%d passed, %d failed, %d skipped in %v\n",
+		r.passed, len(r.failed), len(r.allSkipped()), elapsed.Round(time.Second))
+	if len(r.broken) > 0 {
+		fmt.Fprintf(r.to, "FAIL: these packages did not build or did not finish: %s\n", strings.Join(r.broken, " "))
+	}
+}
+
+func (r *report) allSkipped() []test {
+	return slices.Concat(slices.Collect(maps.Values(r.skipped))...)
 }
 
 // install finds the command that installs what a test needs.
@@ -122,12 +139,6 @@ func cure(reason string, tests []test) string {
 
 // command runs tests again, whatever go test remembers of them.
 func command(flags string, tests []test) string {
-	var names, folders []string
-	for _, t := range tests {
-		name, _, _ := strings.Cut(t.name, "/")
-		names, folders = append(names, name), append(folders, "./"+t.pkg)
-	}
-	slices.Sort(names)
-	slices.Sort(folders)
-	return fmt.Sprintf("go test -count=1%s -run '^(%s)$' %s", flags, strings.Join(slices.Compact(names), "|"), strings.Join(slices.Compact(folders), " "))
+	pattern, folders := selectTests(tests)
+	return fmt.Sprintf("go test -count=1%s -run '%s' %s", flags, pattern, strings.Join(folders, " "))
 }

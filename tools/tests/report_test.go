@@ -8,6 +8,7 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 )
 
 const probe = `package probe
@@ -41,6 +42,8 @@ skipped:
     go test -count=1 -exec "sudo env PATH=$PATH" -run '^(TestParts|TestRoot)$' ./probe
   the kernel cannot: ENOSYS
     go test -count=1 -run '^(TestKernel)$' ./probe
+
+2 passed, 3 failed, 5 skipped in 1m30s
 `
 
 func TestReport(t *testing.T) {
@@ -58,9 +61,20 @@ func TestReport(t *testing.T) {
 	if err := r.read(strings.NewReader(string(out))); err != nil {
 		t.Fatal(err)
 	}
-	r.end()
+	r.end(90 * time.Second)
 	text := regexp.MustCompile(`(?s) \[recovered.*?(\nFAIL\tprobe)\t\S+`).ReplaceAllString(got.String(), "$1")
 	if text != wanted {
 		t.Errorf("got\n%s\nwanted\n%s", text, wanted)
+	}
+}
+
+func TestSummaryNamesBrokenPackage(t *testing.T) {
+	var got strings.Builder
+	r := newReport(&got)
+	r.add(event{Action: "fail", Package: module + "rpc"})
+	r.end(time.Second)
+	want := "\n0 passed, 0 failed, 0 skipped in 1s\nFAIL: these packages did not build or did not finish: rpc\n"
+	if got.String() != want {
+		t.Errorf("got %q, want %q", got.String(), want)
 	}
 }

@@ -1,0 +1,42 @@
+# The checks of each pull request. Each job calls a make target, so a failure can be repeated on any machine.
+name: ci
+
+on:
+  pull_request:
+  push:
+    branches: [main]
+
+permissions:
+  contents: read
+
+concurrency:
+  group: ci-${{ github.ref }}
+  cancel-in-progress: ${{ github.event_name == 'pull_request' }}
+
+jobs:
+  test:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v4
+      - uses: ./.github/actions/setup
+      - run: make test SAVE_SKIPPED="$RUNNER_TEMP/skipped"
+      - name: Run the tests that need root
+        run: sudo env "PATH=$PATH" make test ONLY="$RUNNER_TEMP/skipped"
+
+  lint:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 20
+    steps:
+      - uses: actions/checkout@v4
+      - uses: ./.github/actions/setup
+      - run: pipx install ruff==0.16.9
+      - run: make lint
+
+  conformance:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v4
+      - uses: ./.github/actions/setup
+      - run: sudo env "PATH=$PATH" make conformance

@@ -1,0 +1,40 @@
+# The checks that take too long for a pull request. Each job calls a make target.
+name: nightly
+
+on:
+  schedule:
+    - cron: "17 2 * * *"
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+jobs:
+  make:
+    name: ${{ matrix.target }}
+    runs-on: ubuntu-24.04
+    timeout-minutes: 180
+    strategy:
+      fail-fast: false
+      matrix:
+        target:
+          - test
+          - race
+          - e2e
+          - sim SEEDS=1700
+          - sim-new SEEDS=5000
+          - planted
+          - fuzz
+          - bench
+          - vulncheck
+          - conformance PEER=1
+    steps:
+      - uses: actions/checkout@v4
+      - uses: ./.github/actions/setup
+      - run: sudo env "PATH=$PATH" make ${{ matrix.target }}
+      - name: Save the inputs that made a fuzz target fail
+        if: failure() && matrix.target == 'fuzz'
+        uses: actions/upload-artifact@v4
+        with:
+          name: fuzz-corpus
+          path: "**/testdata/fuzz"
