@@ -48,6 +48,17 @@ func (a Absence) String() string {
 	return absenceTexts[a.Kind] + byWhom(a.By)
 }
 
+// absenceLabels are the short forms of those absenceTexts that have one.
+var absenceLabels = map[AbsenceKind]string{WasShutDown: "shut down", WasRevoked: "revoked"}
+
+// Label returns the absence as it is shown beside the name of a node: "shut down by alice".
+func (a Absence) Label() string {
+	if label, ok := absenceLabels[a.Kind]; ok {
+		return label + byWhom(a.By)
+	}
+	return a.String()
+}
+
 // byWhom returns " by alice", and "" for a caller that is not known.
 func byWhom(by caller.Caller) string {
 	switch name := by.String(); {

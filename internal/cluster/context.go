@@ -145,6 +145,9 @@ func (c *Core) setRules(p *proc, r rules.Program) {
 
 // setInfo replaces what a node says about a process, nil for nothing any more, and keeps the counts of the node.
 func (c *Core) setInfo(p *proc, n *node, info *ProcessInfo) {
+	if info != nil {
+		info.fillLegacyKinds()
+	}
 	old := p.infos[n]
 	c.recordProcess(p, n, old, info)
 	if old != nil {
@@ -299,7 +302,7 @@ func (c *Core) loseProcess(p *proc, n *node) {
 	ran := p.runsOn(n) || info.restarting()
 	gone := *info
 	gone.State, gone.PID, gone.Expected, gone.Returns = process.Fatal, 0, false, false
-	gone.SpawnErr = n.lostText()
+	gone.SpawnErr, gone.SpawnErrKind = n.lostText(), process.SpawnErrNodeLost
 	gone.Change = p.changes() + 1
 	p.heard = c.now
 	c.setInfo(p, n, &gone)
@@ -314,8 +317,8 @@ func (n *node) lostText() string { return "Supervisor " + n.id.Identifier + " lo
 
 // lostWithNode reports whether a process was up on a node that is still lost. The node replaces that error when it returns.
 func (p *proc) lostWithNode() bool {
-	for n, info := range p.infos {
-		if info.State == process.Fatal && info.SpawnErr == n.lostText() {
+	for _, info := range p.infos {
+		if info.State == process.Fatal && info.SpawnErrKind == process.SpawnErrNodeLost {
 			return true
 		}
 	}

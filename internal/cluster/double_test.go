@@ -53,7 +53,8 @@ func TestDoubles(t *testing.T) {
 func TestQuickerStart(t *testing.T) {
 	l := operation(t, shopRules, nil, "shop:db")
 	l.ask(StartProcesses{Namespec: "shop:db", Wait: true})
-	l.step(OrderFailed{Order: Order{Action: StartProcess, Namespec: process.ParseNamespec("shop:db"), To: "n1"}, Reason: "shop:db: " + process.ErrAlreadyStarted.Error()})
+	l.step(OrderFailed{Order: Order{Action: StartProcess, Namespec: process.ParseNamespec("shop:db"), To: "n1"}, Reason: "shop:db: " + process.ErrAlreadyStarted.Error(),
+		AlreadyStarted: true})
 	if p := l.proc("shop:db"); p.shown() != process.Stopped {
 		t.Errorf("shop:db is %s", p.shown())
 	}

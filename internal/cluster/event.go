@@ -109,6 +109,8 @@ type OrderFailed struct {
 	Reason string
 	// Lost is set when the peer could not be reached, as opposed to a peer that said no.
 	Lost bool
+	// AlreadyStarted is set when the node refused a start because the process is up there.
+	AlreadyStarted bool
 }
 
 // OrderReceived is an order of another node to this one. The Core answers with an Execute effect, or with a Refuse effect when

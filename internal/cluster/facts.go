@@ -142,6 +142,13 @@ type ProcessInfo struct {
 	Needy   bool   `json:"needy,omitempty"`   // STARTING, STOPPING: it waits for other processes, which takes as long as it takes
 	Culprit string `json:"culprit,omitempty"` // STARTING: of those, what will not get there by itself
 
+	// These fields hold what code needs to know of SpawnErr, Waiting and By. Earlier releases do not send them; see
+	// fillLegacyKinds.
+	SpawnErrKind process.SpawnErrKind `json:"spawnerr_kind,omitempty"`
+	WaitKind     process.WaitKind     `json:"wait_kind,omitempty"`
+	Awaited      process.NameList     `json:"awaited,omitempty"`
+	ByLogin      string               `json:"by_login,omitempty"`
+
 	Returns bool `json:"returns,omitempty"` // STOPPING, STOPPED, EXITED: its node will start it again
 	Ends    bool `json:"ends,omitempty"`    // STOPPING, STOPPED: because its node ends
 
@@ -235,8 +242,9 @@ type Report struct {
 
 // Drain describes how a user has drained a node. It is immutable.
 type Drain struct {
-	By   string   `json:"by,omitempty"`   // the user, with the address
-	Held []string `json:"held,omitempty"` // the managed processes that were up there
+	By      string   `json:"by,omitempty"`       // the user, with the address
+	ByLogin string   `json:"by_login,omitempty"` // the user alone
+	Held    []string `json:"held,omitempty"`     // the managed processes that were up there
 }
 
 // Delta is one change of a Report: exactly one of its fields is set.

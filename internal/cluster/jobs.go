@@ -3,7 +3,6 @@ package cluster
 import (
 	"iter"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/supvisors/supvisors/internal/process"
@@ -443,7 +442,7 @@ func (c *Core) loseJobs(gone []*node) {
 func (c *Core) orderFailed(ev OrderFailed) {
 	o := ev.Order
 	c.log(Warn, "order %s %s to %s: %s", o.Action, o.Namespec, o.To, ev.Reason)
-	if ev.Lost || strings.HasSuffix(ev.Reason, process.ErrAlreadyStarted.Error()) { // another node was quicker, and what comes of it is yet to be heard
+	if ev.Lost || ev.AlreadyStarted { // another node was quicker, and what comes of it is yet to be heard
 		return
 	}
 	s := &c.starter

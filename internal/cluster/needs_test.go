@@ -76,7 +76,9 @@ func TestCircle(t *testing.T) {
 	l := operation(t, needyRules, nil, "shop:api", "shop:db", "shop:web")
 	l.ask(StartApplication{Name: "shop", Wait: true})
 	waits := func(namespec, missing string) {
-		l.tell(namespec, func(p *ProcessInfo) { p.State, p.Needy, p.Waiting = process.Starting, true, missing })
+		l.tell(namespec, func(p *ProcessInfo) { // as an earlier release sends it
+			p.State, p.Needy, p.Waiting, p.WaitKind = process.Starting, true, missing, ""
+		})
 	}
 	waits("shop:api", "shop:db (STARTING)")
 	waits("shop:db", "other (unknown), shop:web (STOPPED)")

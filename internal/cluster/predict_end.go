@@ -71,6 +71,7 @@ func (c *Core) comeBack(n *node, begins []process.Namespec, moves []Move) []Move
 			}
 			info := *p.infos[n]
 			info.State, info.Expected, info.SpawnErr, info.Start, info.Stop = process.Stopped, true, "", 0, 0
+			info.SpawnErrKind = ""
 			if slices.Contains(begins, p.ns) && !info.Disabled {
 				info.State = process.Running
 				moves = arrive(moves, p.ns, n.id.Identifier)

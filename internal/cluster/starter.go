@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/process"
-	"github.com/supvisors/supvisors/internal/process/needs"
 	"github.com/supvisors/supvisors/rules"
 )
 
@@ -188,7 +187,7 @@ func (c *Core) circular(p *proc, seen map[*proc]bool) bool {
 		if info.State != process.Starting || !info.Needy {
 			continue
 		}
-		for _, name := range needs.Names(info.Waiting) {
+		for _, name := range info.Awaited.Names() {
 			if next := c.find(process.ParseNamespec(name)); next != nil && c.circular(next, seen) {
 				return true
 			}

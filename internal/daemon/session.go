@@ -186,7 +186,7 @@ func (s *session) live(ctx context.Context) {
 	if c := s.Cluster; c != nil {
 		c.Ends(s.Supervisor.State() == supervisor.Restarting, s.Supervisor.EndedBy())
 	}
-	if err := s.Supervisor.Shutdown(caller.Because(ctx, process.DaemonEnds)); err != nil {
+	if err := s.Supervisor.Shutdown(caller.Because(ctx, caller.ReasonDaemonEnds, process.DaemonEnds)); err != nil {
 		s.Log.Error("shutdown: " + err.Error())
 	}
 	leave()

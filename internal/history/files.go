@@ -139,7 +139,11 @@ func (p *partition) records(since time.Time) iter.Seq[Record] {
 		pass := func(all iter.Seq[[]byte]) bool {
 			for line := range all {
 				var r Record
-				if json.Unmarshal(line, &r) == nil && r.ID > 0 && !yield(r) {
+				if json.Unmarshal(line, &r) != nil || r.ID <= 0 {
+					continue
+				}
+				r.fillLegacyEvent()
+				if !yield(r) {
 					return false
 				}
 			}

@@ -1,6 +1,7 @@
 package history
 
 import (
+	"cmp"
 	"context"
 	"log/slog"
 	"sync"
@@ -64,7 +65,8 @@ func (l *Log) Node() string {
 // Add gives the record its number, its time and its node, keeps it, and returns it.
 func (l *Log) Add(r Record) Record {
 	r.Time = At(time.Now())
-	for _, member := range []*string{&r.Name, &r.User, &r.Method, &r.Result, &r.Text} {
+	r.Event = cmp.Or(r.Event, EventOther)
+	for _, member := range []*string{&r.Name, &r.User, &r.Method, &r.Result, &r.Text, &r.Outcome} {
 		if len(*member) > maxText {
 			*member = (*member)[:maxText] + "…"
 		}

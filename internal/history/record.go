@@ -19,6 +19,11 @@ type Record struct {
 	Alarm   string `json:"alarm,omitempty" xmlrpc:"-"`         // the event of [notify:x] that this record triggers; "" for none
 	First   bool   `json:"first,omitempty" xmlrpc:"-"`         // nothing that has happened before to the process is a cause of it
 
+	// Event classifies Text. Log.Add replaces an empty value with EventOther.
+	Event Event `json:"event,omitempty" xmlrpc:"event"`
+	// Outcome says how a run has ended, as in "exit status 3". It is set if a process has entered a stopped state.
+	Outcome string `json:"outcome,omitempty" xmlrpc:"outcome"`
+
 	// Job is set in a record of the kind Process if the process has a schedule.
 	Job bool `json:"job,omitempty" xmlrpc:"-"`
 	// Repeats is set in a record of the kind Problem if an earlier record has announced the problem. It is the Alarm
@@ -40,8 +45,20 @@ const (
 	Problem Kind = "problem" // an error of doctor that has lasted; recorded only while a [notify:x] asks for it
 )
 
-// StartedAgain is in the Text of an automatic start.
-const StartedAgain = "started again by itself"
+// Event says what has happened, for code that must not depend on the wording of a record's Text. The values are stored
+// and sent to clients, so they must not change.
+type Event string
+
+// The values of Event.
+const (
+	EventRestart        Event = "restart"         // The daemon has started a process again by itself.
+	EventScheduledStart Event = "scheduled_start" // A run of a schedule has begun.
+	EventUnexpectedExit Event = "unexpected_exit"
+	EventUnhealthy      Event = "unhealthy"
+	EventNodeLost       Event = "node_lost"
+	EventMasterChanged  Event = "master_changed"
+	EventOther          Event = "other"
+)
 
 // TimeFormat is the layout of times. They are in UTC, so they sort as text.
 const TimeFormat = "2006-01-02T15:04:05.000000Z"

@@ -8,6 +8,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/process/caller"
 )
 
 // Local is the process manager of this node, as far as the cluster needs it. Its methods may be called from any goroutine.
@@ -40,12 +41,13 @@ func (c Clock) Fact(p LocalProcess, now time.Time) cluster.ProcessInfo {
 		Start: Wall(p.Info.Start), Stop: Wall(p.Info.Stop), Now: Wall(now),
 		StartMono: c.Mono(p.Info.Start), StopMono: c.Mono(p.Info.Stop), NowMono: c.Mono(now),
 		Expected: p.Info.Expected || !ended(p.Info.State), SpawnErr: p.Info.SpawnErr, How: p.Info.How, By: p.Info.Cause.By.String(), ExtraArgs: p.Info.ExtraArgs, Disabled: p.Info.Disabled,
-		ByCluster: ofCluster(p.Info.Cause.Why),
+		ByCluster: p.Info.Cause.Kind == caller.ReasonCluster, ByLogin: p.Info.Cause.By.User,
+		SpawnErrKind: p.Info.SpawnErrKind, WaitKind: p.Info.WaitKind, Awaited: p.Info.Awaited,
 		Unhealthy: p.Info.Unhealthy.Reason, Restarts: p.Info.Restarts, FlappingUntil: Wall(p.Info.FlappingUntil), NextRun: Wall(p.Info.NextRun), Job: p.Spec.Schedule != "",
 		StartSecs: p.Spec.StartSecs, StopWaitSecs: p.Spec.StopWaitSecs, Services: process.JoinServices(p.Spec.Services),
 		HasStdout: p.Spec.Stdout.File != "" || p.Spec.Stdout.Syslog,
 		HasStderr: p.Spec.Stderr.File != "" || p.Spec.Stderr.Syslog,
-		Waiting:   p.Info.Waiting, Needy: p.Info.Needy, Culprit: p.Info.Culprit, Returns: p.Info.ComesBack(p.Spec), Ends: p.Info.Cause.Why == process.DaemonEnds && !p.Info.State.IsRunning(),
+		Waiting:   p.Info.Waiting, Needy: p.Info.Needy, Culprit: p.Info.Culprit, Returns: p.Info.ComesBack(p.Spec), Ends: p.Info.Cause.Kind == caller.ReasonDaemonEnds && !p.Info.State.IsRunning(),
 	}
 	d := p.Spec.StartTime()
 	if p.Info.State == process.Backoff && p.Spec.RestartDelay > 0 {

@@ -79,7 +79,7 @@ func (n *Node) oldOrders() http.Handler {
 			}
 			err = n.takeOrder(o)
 			if refused, ok := errors.AsType[refusal](err); ok {
-				return nil, rpc.NewFault(rpc.BadSupvisorsState, string(refused))
+				return nil, rpc.NewFault(rpc.BadSupvisorsState, refused.Text)
 			}
 			return true, err
 		},
@@ -110,7 +110,7 @@ func (n *Node) carryOld(ctx context.Context, o cluster.Order) error {
 	}
 	_, err = rpc.DecodeReply(answer)
 	if fault, failed := errors.AsType[*rpc.Fault](err); failed {
-		return refusal(fault.Text)
+		return legacyRefusal(fault.Text)
 	}
 	return err
 }

@@ -22,7 +22,7 @@ const (
 	singleOrders, listsOfOrders = 1, 2
 )
 
-// serveOrders writes a text for each order: "", or why it came to nothing. If the daemon becomes another image meanwhile, it leaves the rest to that.
+// serveOrders writes the result of each order. If the daemon becomes another image meanwhile, it leaves the rest to that.
 func (n *Node) serveOrders(w http.ResponseWriter, r *http.Request) {
 	var orders []cluster.Order
 	err := json.NewDecoder(r.Body).Decode(&orders)
@@ -34,18 +34,17 @@ func (n *Node) serveOrders(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	rc, answers := http.NewResponseController(w), json.NewEncoder(w)
+	typed := r.URL.Query().Has(typedRefusalsParam)
 	for i, o := range orders {
 		if i > 0 && r.Context().Err() != nil {
 			return
 		}
 		o.To = n.cfg.Core.Self
-		reason := ""
-		if err := n.takeOrder(o); errors.Is(err, ErrEnded) {
+		err := n.takeOrder(o)
+		if errors.Is(err, ErrEnded) {
 			return
-		} else if err != nil {
-			reason = err.Error()
 		}
-		if answers.Encode(reason) != nil || rc.Flush() != nil {
+		if answers.Encode(encodeOrderResult(err, typed)) != nil || rc.Flush() != nil {
 			return
 		}
 	}
@@ -91,7 +90,7 @@ func (n *Node) carryList(ctx context.Context, orders []cluster.Order, ended func
 	if err != nil {
 		return 0, err
 	}
-	resp, err := n.ask(ctx, n.orderClient, http.MethodPost, orders[0].To, orderListPath, body)
+	resp, err := n.ask(ctx, n.orderClient, http.MethodPost, orders[0].To, orderListPath+"?"+typedRefusalsParam, body)
 	if err != nil {
 		return 0, err
 	}
@@ -102,17 +101,17 @@ func (n *Node) carryList(ctx context.Context, orders []cluster.Order, ended func
 	}
 	answers := json.NewDecoder(io.LimitReader(resp.Body, int64(len(orders)*maxReason)))
 	for i, o := range orders {
-		var reason string
-		if err := answers.Decode(&reason); err == io.EOF && i > 0 {
+		var refused refusal
+		if err := answers.Decode(&refused); err == io.EOF && i > 0 {
 			return i, nil
 		} else if err != nil {
 			return i, err
 		}
 		patience.Reset(orderTimeout)
-		if reason == "" {
+		if refused.Text == "" {
 			ended(o, nil)
 		} else {
-			ended(o, refusal(reason))
+			ended(o, refused)
 		}
 	}
 	return len(orders), nil

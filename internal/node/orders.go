@@ -25,11 +25,6 @@ type orderAnswer struct {
 	order   cluster.Order
 }
 
-// refusal is why a peer did not carry an order out.
-type refusal string
-
-func (r refusal) Error() string { return string(r) }
-
 // Handler serves what peers want of this node: the stream of its changes, and the orders. It is for requests that [Node.Verified] lets through.
 func (n *Node) Handler() http.Handler {
 	mux := http.NewServeMux()
@@ -73,7 +68,7 @@ func (n *Node) serveOrder(w http.ResponseWriter, r *http.Request) {
 func (n *Node) takeOrder(o cluster.Order) error {
 	if n.cfg.AuthorizeOrder != nil {
 		if err := n.cfg.AuthorizeOrder(o); err != nil {
-			return refusal(rpc.AsFault(err).Text)
+			return refusal{Text: rpc.AsFault(err).Text, Kind: refusedOther}
 		}
 	}
 	answer := make(chan orderAnswer, 1)
@@ -86,7 +81,7 @@ func (n *Node) takeOrder(o cluster.Order) error {
 	select {
 	case a := <-answer:
 		if a.refused != "" {
-			return refusal(a.refused)
+			return refusal{Text: a.refused, Kind: refusedOther}
 		}
 		return n.execute(a.order)
 	case <-n.done:
@@ -123,7 +118,7 @@ func (n *Node) carry(ctx context.Context, o cluster.Order) error {
 	text, err := io.ReadAll(io.LimitReader(resp.Body, maxReason))
 	switch {
 	case resp.StatusCode == http.StatusConflict:
-		return refusal(strings.TrimSpace(string(text)))
+		return legacyRefusal(strings.TrimSpace(string(text)))
 	case err == nil && resp.StatusCode != http.StatusNoContent:
 		err = errors.New(resp.Status + ": " + strings.TrimSpace(string(text)))
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/node/gossip"
+	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/process/caller"
 )
 
@@ -136,7 +137,10 @@ func (p *peer) deliver(ctx context.Context, orders []cluster.Order) {
 // fail tells the core that an order came to nothing: refused by the peer, or never delivered.
 func (p *peer) fail(o cluster.Order, err error) {
 	_, refused := errors.AsType[refusal](err)
-	p.node.inbox.put(cluster.OrderFailed{Order: o, Reason: err.Error(), Lost: !refused && o.To != p.node.cfg.Core.Self})
+	p.node.inbox.put(cluster.OrderFailed{
+		Order: o, Reason: err.Error(), Lost: !refused && o.To != p.node.cfg.Core.Self,
+		AlreadyStarted: errors.Is(err, process.ErrAlreadyStarted),
+	})
 }
 
 // member returns a peer as gossip sees it, nothing when it does not.
@@ -168,16 +172,6 @@ var reasons = map[cluster.Why]string{
 	cluster.ByDrain:    "its node is being drained",
 }
 
-// ofCluster reports whether a process entered its state for one of these reasons.
-func ofCluster(why string) bool {
-	for _, reason := range reasons {
-		if why == reason {
-			return true
-		}
-	}
-	return false
-}
-
 // execute carries an order out on this node.
 func (n *Node) execute(o cluster.Order) error {
 	if n.cfg.Ordered != nil && (o.Action == cluster.StartProcess || o.Action == cluster.StopProcess) {
@@ -187,7 +181,10 @@ func (n *Node) execute(o cluster.Order) error {
 	if o.Cause.Why == cluster.ByFailure {
 		by.Door = caller.Repair
 	}
-	ctx := caller.Because(caller.With(context.Background(), by), reasons[o.Cause.Why])
+	ctx := caller.With(context.Background(), by)
+	if reason, ok := reasons[o.Cause.Why]; ok {
+		ctx = caller.Because(ctx, caller.ReasonCluster, reason)
+	}
 	if o.Moved {
 		ctx = caller.Moving(ctx)
 	}

@@ -58,7 +58,7 @@ func TestWaiting(t *testing.T) {
 		ev            Event
 		want, culprit string
 	}{
-		{DoStart{}, "", ""}, {NeedsChecked{"db (FATAL)", "db"}, "waiting for db (FATAL)", "db"}, {NeedsChecked{"db (STARTING)", ""}, "waiting for db (STARTING)", ""},
+		{DoStart{}, "", ""}, {NeedsChecked{Missing: "db (FATAL)", Culprit: "db"}, "waiting for db (FATAL)", "db"}, {NeedsChecked{Missing: "db (STARTING)", Culprit: ""}, "waiting for db (STARTING)", ""},
 		{NeedsChecked{}, "waiting for pre_start", ""}, {HookEnded{PreStart, ""}, "", ""}, {ChildSpawned{12}, "waiting for tcp://127.0.0.1:80", ""},
 		{SetStatus{"loading"}, "waiting for tcp://127.0.0.1:80 (loading)", ""}, {ReadyChecked{"refused"}, "waiting for tcp://127.0.0.1:80 (loading)", ""},
 		{ReadyChecked{}, "pid 12, uptime 0:00:00", ""},
@@ -70,7 +70,7 @@ func TestWaiting(t *testing.T) {
 		}
 	}
 	s = newStage(t, careful)
-	s.play(DoStart{}, NeedsChecked{"db (FATAL)", "db"}, DoStop{}, DoStart{})
+	s.play(DoStart{}, NeedsChecked{Missing: "db (FATAL)", Culprit: "db"}, DoStop{}, DoStart{})
 	if info := s.m.Info(); info.Waiting+info.Culprit != "" {
 		t.Errorf("another start waits for %s because of %s, before it has looked", info.Waiting, info.Culprit)
 	}

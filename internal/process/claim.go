@@ -28,14 +28,15 @@ func addressesClaimed(s *step, ev Event) error {
 	}
 	switch answer := ev.(AddressesClaimed); {
 	case answer.Err == "":
-		s.m.Missing = ""
+		s.setMissing("", "", "")
 		s.preStart()
 	case answer.InUse != "" && s.m.Moved:
 		if s.m.Missing == "" {
 			s.log(slog.LevelWarn, "%s waits for %s", s.spec.Name, answer.InUse)
 		}
 		s.releaseAddresses()
-		s.m.Missing, s.m.RetryAt = answer.InUse, s.now.Add(claimPause)
+		s.setMissing(WaitForAddress, answer.InUse, "")
+		s.m.RetryAt = s.now.Add(claimPause)
 	default:
 		s.releaseAddresses()
 		s.m.Phase = NoPhase

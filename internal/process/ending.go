@@ -13,13 +13,14 @@ func leave(s *step, ev Event) (pid int, how string) {
 	s.m.PID, s.m.Stop, s.m.Phase = 0, s.now, NoPhase
 	s.m.ExitStatus, how = ExitText(ev.(ChildExited).Status)
 	s.m.Expected, s.m.How = s.spec.Expects(s.m.ExitStatus), how
+	s.m.ShellStatus = shellStatus(ev.(ChildExited).Status)
 	if s.m.Killing && s.m.ExitStatus < 0 {
 		s.m.How += fmt.Sprintf(", as it did not end within %d s (stopwaitsecs)", s.spec.StopWaitSecs)
 	}
 	late := s.m.Overtime && s.m.State == Running
 	if s.m.Overtime = false; late {
 		s.m.Killing, s.m.Expected = false, false
-		s.m.SpawnErr = fmt.Sprintf("time_limit: stopped after %v seconds", s.spec.TimeLimit.Seconds())
+		s.setSpawnErr(SpawnErrTimeLimit, fmt.Sprintf("time_limit: stopped after %v seconds", s.spec.TimeLimit.Seconds()))
 		if s.spec.Expects(s.m.ExitStatus) {
 			s.m.ExitStatus = -1 // that is no success
 		}
@@ -70,7 +71,7 @@ func ended(s *step, ev Event) {
 	level, verdict := slog.LevelInfo, "expected"
 	if !s.m.Expected {
 		if s.m.SpawnErr == "" {
-			s.m.SpawnErr = fmt.Sprintf("Bad exit code %d", s.m.ExitStatus)
+			s.setSpawnErr(SpawnErrBadExit, fmt.Sprintf("Bad exit code %d", s.m.ExitStatus))
 		}
 		level, verdict = slog.LevelWarn, "not expected"
 	}
@@ -115,7 +116,8 @@ func (s *step) mayRestart() bool {
 		s.m.Counted = append(counted, s.now)
 		return true
 	}
-	s.m.SpawnErr = fmt.Sprintf("restart_limit: restarted %d times within %v seconds", limit.Count, limit.Within.Seconds())
+	s.setSpawnErr(SpawnErrRestartLimit,
+		fmt.Sprintf("restart_limit: restarted %d times within %v seconds", limit.Count, limit.Within.Seconds()))
 	_ = fail(s, nil)
 	s.log(slog.LevelWarn, "gave up: %s entered FATAL state, %s", s.spec.Name, s.m.SpawnErr)
 	return false

@@ -63,10 +63,16 @@ type (
 
 	// NeedsChecked answers the effect CheckNeeds: what is missing, "db (BACKOFF)", or "" when nothing is. Culprit is what will not get there by
 	// itself, "" for nothing.
-	NeedsChecked struct{ Missing, Culprit string }
+	NeedsChecked struct {
+		Missing, Culprit string
+		Names            NameList // the dependencies that Missing lists
+	}
 	// LeaseChecked answers the effect ClaimLease, and comes again when the answer changes. The zero value lets the process run. Missing is what it has to
 	// wait for, and Culprit is set if that may take long. Refusal says why it must not run here.
-	LeaseChecked struct{ Missing, Culprit, Refusal string }
+	LeaseChecked struct {
+		Missing, Culprit, Refusal string
+		Kind                      WaitKind // classifies Missing; the default is WaitForLease
+	}
 	// AddressesClaimed answers the effect ClaimAddresses. Err is "" if the node has all addresses. If another host has one, InUse names both:
 	// "10.0.0.50, in use by 52:54:00:12:34:56".
 	AddressesClaimed struct{ Err, InUse string }

@@ -2,7 +2,6 @@ package process
 
 import (
 	"fmt"
-	"strings"
 	"syscall"
 
 	"golang.org/x/sys/unix"
@@ -32,19 +31,15 @@ func ExitText(status syscall.WaitStatus) (code int, text string) {
 // shellSignal and the number of a signal are how a shell tells a death by it.
 const shellSignal = 128
 
-// ShellStatus returns how the last child ended as a shell tells it: its exit code, or 128 and the number of the signal; 0 when there was none.
-func (i Info) ShellStatus() int {
-	code := 0
-	if name, ok := strings.CutPrefix(i.How, "terminated by "); ok {
-		name, _, _ = strings.Cut(name, ",")
-		name, _, _ = strings.Cut(name, " (")
-		if _, err := fmt.Sscanf(name, "signal %d", &code); err != nil {
-			code = int(unix.SignalNum(name))
-		}
-		return shellSignal + code
+// shellStatus returns the exit code, or 128 plus the number of the signal. It returns 0 if the status is unknown.
+func shellStatus(status syscall.WaitStatus) int {
+	switch {
+	case status == Unwatched:
+		return 0
+	case status.Signaled():
+		return shellSignal + int(status.Signal())
 	}
-	_, _ = fmt.Sscanf(i.How, "exit status %d", &code) // other texts have none
-	return code
+	return max(0, status.ExitStatus())
 }
 
 // SignalName returns the name of a signal with its "SIG", or "signal 42" for one without a name.

@@ -29,6 +29,13 @@ type Info struct {
 	Cause      Cause     // why it entered its state
 	Unhealthy  Unhealthy // RUNNING: it does not do its work
 
+	// ShellStatus is how a shell would report the end of the last child: its exit code, or 128 plus the number of the
+	// signal. It is 0 if no child has ended.
+	ShellStatus  int
+	SpawnErrKind SpawnErrKind
+	WaitKind     WaitKind
+	Awaited      NameList // the dependencies that Waiting lists
+
 	Waiting string // STARTING: what the process waits for, "" when only time has to pass
 	Needy   bool   // STARTING: it waits for other processes, or for an address that another host has; STOPPING: its dependents stop first
 	Culprit string // STARTING: the dependency that will not become ready unless a user acts
@@ -47,8 +54,9 @@ type Info struct {
 
 // Cause is why a process has entered a state, and for whom. The zero value is that it did so by itself.
 type Cause struct {
-	By  caller.Caller `json:"by,omitzero"`
-	Why string        `json:"why,omitempty"` // "" for a plain request
+	By   caller.Caller     `json:"by,omitzero"`
+	Why  string            `json:"why,omitempty"`  // "" for a plain request
+	Kind caller.ReasonKind `json:"kind,omitempty"` // classifies Why
 }
 
 // Autostarted is why processes are started with the daemon, or with their group.
@@ -65,13 +73,16 @@ func causeOf(ev Event) Cause {
 	case DoStop:
 		return ev.For
 	case DoRestart:
-		return Cause{ev.By, ev.Why}
+		if ev.Why == "" {
+			return Cause{By: ev.By}
+		}
+		return Cause{By: ev.By, Why: ev.Why, Kind: caller.ReasonOther}
 	case DoAutoStart:
-		return Cause{Why: Autostarted}
+		return Cause{Why: Autostarted, Kind: caller.ReasonOther}
 	case DoRun:
-		return Cause{Why: "started by its schedule"}
+		return Cause{Why: "started by its schedule", Kind: caller.ReasonSchedule}
 	case NotAlive:
-		return Cause{Why: "it was not alive: " + ev.Why}
+		return Cause{Why: "it was not alive: " + ev.Why, Kind: caller.ReasonNotAlive}
 	}
 	return Cause{}
 }

@@ -3,6 +3,8 @@ package process
 import (
 	"cmp"
 	"log/slog"
+
+	"github.com/supvisors/supvisors/internal/process/caller"
 )
 
 // Ownership is what the rules of the cluster say of a process.
@@ -35,18 +37,23 @@ func (s *step) leaseChecked(answer LeaseChecked) error {
 		if answer.Refusal == "" {
 			why = "it has no lease: it waits for " + why
 		}
-		s.cause = Cause{Why: why}
+		s.cause = Cause{Why: why, Kind: caller.ReasonOther}
 		s.log(slog.LevelWarn, "stopping %s: %s", s.spec.Name, why)
 		s.stopChild(false, true)
 	case s.m.Phase != AwaitLease:
 	case answer.Refusal != "":
-		s.m.SpawnErr, s.m.Missing, s.m.Culprit, s.cause = why, "", "", Cause{Why: why}
+		s.setSpawnErr(SpawnErrOther, why)
+		s.setMissing("", "", "")
+		s.m.Culprit, s.cause = "", Cause{Why: why, Kind: caller.ReasonOther}
 		return callOff(s)
 	case why == "":
-		s.m.Missing, s.m.Culprit = "", ""
+		s.setMissing("", "", "")
+		s.m.Culprit = ""
 		s.claimAddresses()
 	default:
-		if s.m.Missing, s.m.Culprit = why, answer.Culprit; s.m.Addresses != nil {
+		s.setMissing(cmp.Or(answer.Kind, WaitForLease), why, "")
+		s.m.Culprit = answer.Culprit
+		if s.m.Addresses != nil {
 			s.releaseAddresses()
 		}
 	}

@@ -48,6 +48,12 @@ type Memory struct {
 	Backoff    int       `json:"backoff,omitempty"`
 	Killing    bool      `json:"killing,omitempty"`
 
+	// These fields classify How, SpawnErr and Missing. Restore derives them if an earlier release has saved the state.
+	ShellStatus  int          `json:"shell_status,omitempty"`
+	SpawnErrKind SpawnErrKind `json:"spawn_err_kind,omitempty"`
+	MissingKind  WaitKind     `json:"missing_kind,omitempty"`
+	MissingNames NameList     `json:"missing_names,omitempty"`
+
 	Phase    Phase           `json:"phase,omitempty"`
 	Asked    bool            `json:"asked,omitempty"`   // the present start was requested
 	Again    bool            `json:"again,omitempty"`   // STOPPING: it is to be started again
@@ -116,6 +122,7 @@ func Restore(spec *Spec, saved Memory, now time.Time) *Machine {
 	if saved.Phase == notReadyBefore {
 		saved.Phase, saved.Overtime = NoPhase, true
 	}
+	saved.fillLegacyKinds()
 	m := &Machine{m: saved}
 	m.use(spec)
 	return m
@@ -194,7 +201,7 @@ func (m *Machine) Info() Info {
 		Group: m.spec.Group, Name: m.spec.Name, Program: m.spec.Program, Index: m.spec.Index,
 		State: m.m.State, PID: m.m.PID, Start: m.m.Start, Stop: m.m.Stop,
 		ExitStatus: m.m.ExitStatus, Expected: m.m.Expected, SpawnErr: m.m.SpawnErr, How: m.m.How,
-		Backoff: m.m.Backoff, Killing: m.m.Killing,
+		Backoff: m.m.Backoff, Killing: m.m.Killing, ShellStatus: m.m.ShellStatus, SpawnErrKind: m.m.SpawnErrKind,
 		Left: m.m.Left != nil, Cause: m.m.Cause, Waiting: m.waiting(), Restarts: m.m.Restarts.Count, ExtraArgs: m.m.ExtraArgs, Disabled: m.m.Disabled,
 		NextRun: m.m.NextRun, RunsOn: m.ownership.RunsOn, LastRun: m.m.LastRun, Unhealthy: m.unhealthy(),
 	}
@@ -206,6 +213,9 @@ func (m *Machine) Info() Info {
 	info.Needy = m.m.Phase == AwaitNeeds || m.m.Phase == AwaitUsers || (m.m.Phase == AwaitAddresses || m.m.Phase == AwaitLease) && m.m.Missing != ""
 	if m.m.Phase == AwaitNeeds || m.m.Phase == AwaitLease {
 		info.Culprit = m.m.Culprit
+	}
+	if info.Needy && info.State == Starting {
+		info.WaitKind, info.Awaited = m.m.MissingKind, m.m.MissingNames
 	}
 	if info.State == Backoff {
 		info.NextRetry = m.m.RetryAt
@@ -350,6 +360,22 @@ func (s *step) do(e Effect) { s.effects = append(s.effects, e) }
 
 func (s *step) log(level slog.Level, format string, args ...any) {
 	s.do(Log{level, fmt.Sprintf(format, args...)})
+}
+
+// setSpawnErr records why a start or a run has failed.
+func (s *step) setSpawnErr(kind SpawnErrKind, text string) {
+	s.m.SpawnErr, s.m.SpawnErrKind = text, kind
+	if text == "" {
+		s.m.SpawnErrKind = ""
+	}
+}
+
+// setMissing records what a start waits for. An empty text means that it waits for nothing.
+func (s *step) setMissing(kind WaitKind, text string, names NameList) {
+	s.m.Missing, s.m.MissingKind, s.m.MissingNames = text, kind, names
+	if text == "" {
+		s.m.MissingKind = ""
+	}
 }
 
 // change enters a state; pid is the child the change is about.

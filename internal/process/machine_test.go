@@ -149,7 +149,7 @@ var columns = []struct {
 	{"ChildExited", []any{exit(3)}},
 	{"ChildExited later", []any{time.Minute, exit(0)}},
 	{"SignalRefused", []any{SignalRefused{"EPERM"}}},
-	{"NeedsChecked missing", []any{NeedsChecked{"db (FATAL)", "db"}}},
+	{"NeedsChecked missing", []any{NeedsChecked{Missing: "db (FATAL)", Culprit: "db"}}},
 	{"NeedsChecked", []any{NeedsChecked{}}},
 	{"AddressesClaimed", []any{AddressesClaimed{}}},
 	{"UsersStopped", []any{UsersStopped{}}},
@@ -352,7 +352,7 @@ func TestInfo(t *testing.T) {
 	s := newStage(t, nil)
 	s.play(SetExtraArgs{"-x"}, DoStart{}, ChildNotSpawned{"why"})
 	want := Info{
-		Group: "g", Name: "p", Program: "prog", State: Backoff, Start: epoch, SpawnErr: "why", Backoff: 1,
+		Group: "g", Name: "p", Program: "prog", State: Backoff, Start: epoch, SpawnErr: "why", SpawnErrKind: SpawnErrOther, Backoff: 1,
 		NextRetry: epoch.Add(time.Second), ExtraArgs: "-x",
 	}
 	if got := s.m.Info(); got != want {

@@ -3,6 +3,8 @@ package process
 import (
 	"log/slog"
 	"time"
+
+	"github.com/supvisors/supvisors/internal/process/caller"
 )
 
 // A schedule wishes starts by the wall clock. What comes of such a wish, the event DoRun, is decided by the table as for all others.
@@ -97,7 +99,7 @@ func overlap(s *step, _ Event) error {
 	s.m.RunWaits = true
 	if s.spec.Overlap == OverlapReplace && s.m.State != Stopping {
 		s.log(slog.LevelInfo, "stopping %s for its next run", s.spec.Name)
-		s.cause = Cause{Why: "its next run is due"}
+		s.cause = Cause{Why: "its next run is due", Kind: caller.ReasonOther}
 		return stop(s, DoStop{})
 	}
 	return nil

@@ -48,8 +48,10 @@ func begin(s *step, ev Event) error {
 		s.beginSchedule()
 	}
 	s.m.Start = s.now
-	s.m.SpawnErr, s.m.How, s.m.ExitStatus, s.m.Expected, s.m.Killing = "", "", 0, false, false
-	s.m.Answer, s.m.Status, s.m.Missing, s.m.Culprit = "", "", "", ""
+	s.setSpawnErr("", "")
+	s.setMissing("", "", "")
+	s.m.How, s.m.ExitStatus, s.m.ShellStatus, s.m.Expected, s.m.Killing = "", 0, 0, false, false
+	s.m.Answer, s.m.Status, s.m.Culprit = "", "", ""
 	s.m.Phase, s.m.Moved = NoPhase, wish.Moved
 	if s.cleaning() {
 		s.m.Phase = AwaitCommands
@@ -112,7 +114,9 @@ func needsChecked(s *step, ev Event) error {
 		return nil
 	}
 	checked := ev.(NeedsChecked)
-	if s.m.Missing, s.m.Culprit = checked.Missing, checked.Culprit; s.m.Missing == "" {
+	s.setMissing(WaitForDependencies, checked.Missing, checked.Names)
+	s.m.Culprit = checked.Culprit
+	if s.m.Missing == "" {
 		s.claimLease()
 	}
 	return nil
@@ -222,7 +226,7 @@ func readyChecked(s *step, ev Event) error {
 
 // notReady ends a start that took too long.
 func (s *step) notReady() {
-	s.m.SpawnErr = fmt.Sprintf("not ready after %v seconds: %s", s.spec.ReadyTimeout.Seconds(), s.spec.Ready)
+	s.setSpawnErr(SpawnErrOther, fmt.Sprintf("not ready after %v seconds: %s", s.spec.ReadyTimeout.Seconds(), s.spec.Ready))
 	if s.m.Answer != "" {
 		s.m.SpawnErr += ": " + s.m.Answer
 	}
@@ -234,7 +238,7 @@ func notSpawned(s *step, ev Event) error {
 	if s.m.PID != 0 || s.m.Phase != NoPhase {
 		return stray(s, ev)
 	}
-	s.m.SpawnErr = ev.(ChildNotSpawned).Reason
+	s.setSpawnErr(SpawnErrOther, ev.(ChildNotSpawned).Reason)
 	s.log(slog.LevelInfo, "spawnerr: %s", s.m.SpawnErr)
 	backOff(s)
 	giveUp(s)
@@ -254,7 +258,7 @@ func exitedEarly(s *step, ev Event) error {
 	pid, how := leave(s, ev)
 	s.m.ExitStatus, s.m.Expected = 0, false // Supervisor tells no exit status of a start that went wrong
 	if !late {
-		s.m.SpawnErr = "Exited too quickly (process log may have details)"
+		s.setSpawnErr(SpawnErrOther, "Exited too quickly"+LogHint)
 		if why := ev.(ChildExited).Why; why != "" {
 			s.m.SpawnErr += "; " + why
 		}
@@ -297,7 +301,8 @@ func fail(s *step, _ Event) error {
 
 // failAtOnce shows a start that could not even be tried. For event listeners it comes from BACKOFF, as with Supvisors.
 func failAtOnce(s *step, ev Event) error {
-	s.m.SpawnErr, s.m.RestartAt = ev.(DoFail).Reason, time.Time{}
+	s.setSpawnErr(SpawnErrOther, ev.(DoFail).Reason)
+	s.m.RestartAt = time.Time{}
 	s.m.State = Backoff
 	return fail(s, ev)
 }

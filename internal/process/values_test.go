@@ -47,17 +47,11 @@ func TestDescription(t *testing.T) {
 }
 
 func TestShellStatus(t *testing.T) {
-	for status, want := range map[syscall.WaitStatus]int{0: 0, 3 << 8: 3, 255 << 8: 255, 9: 137, 11 | 0x80: 139, 40: 168} {
+	for status, want := range map[syscall.WaitStatus]int{0: 0, 3 << 8: 3, 255 << 8: 255, 9: 137, 11 | 0x80: 139, 40: 168, Unwatched: 0} {
 		_, how := ExitText(status)
-		if got := (Info{How: how}).ShellStatus(); got != want {
+		if got := shellStatus(status); got != want {
 			t.Errorf("%s: %d, want %d", how, got, want)
 		}
-	}
-	if got := (Info{How: "terminated by SIGKILL, as it did not end within 1 s (stopwaitsecs)"}).ShellStatus(); got != 137 {
-		t.Errorf("after stopwaitsecs: %d", got)
-	}
-	if got := (Info{}).ShellStatus(); got != 0 {
-		t.Errorf("without an end: %d", got)
 	}
 }
 

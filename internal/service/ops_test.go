@@ -157,13 +157,13 @@ func TestFollowOfNodes(t *testing.T) {
 func TestWhyOfALoop(t *testing.T) {
 	d, w, log := newOpsWorld(t)
 	w.calls = func(string, []any) (any, error) { return nil, errors.New("it does not answer") }
-	add := func(state, text string) {
-		log.Add(history.Record{Kind: history.Process, Name: "cat", State: state, Text: "cat is " + state + ": " + text})
+	add := func(state, text string, event history.Event) {
+		log.Add(history.Record{Kind: history.Process, Name: "cat", State: state, Text: "cat is " + state + ": " + text, Event: event})
 	}
-	add("STARTING", "by ops from 10.0.0.7")
+	add("STARTING", "by ops from 10.0.0.7", history.EventOther)
 	for range 60 {
-		add("EXITED", "exit status 0")
-		add("STARTING", history.StartedAgain)
+		add("EXITED", "exit status 0", history.EventOther)
+		add("STARTING", "started again by itself", history.EventRestart)
 	}
 	for _, here := range []bool{true, false} {
 		value, err := d.call("ops.why", "cat", here)

@@ -68,6 +68,7 @@ func (o *operations) why(ctx context.Context, name string, here bool) (Why, erro
 		if answer.Error != "" || rpc.Assign(&other, answer.Value) != nil {
 			continue // those that are there are enough
 		}
+		history.FillLegacyEvents(other.Causes)
 		w.Causes = append(w.Causes, other.Causes...)
 		if other.State == process.Running.String() {
 			running = append(running, answer.Node)
@@ -143,7 +144,7 @@ func (o *operations) causes(ctx context.Context, name string) []history.Record {
 
 // begins reports whether a process was started by somebody, or with the daemon, and not again by itself.
 func begins(r history.Record) bool {
-	return r.Kind == history.Process && r.State == process.Starting.String() && !strings.Contains(r.Text, history.StartedAgain)
+	return r.Kind == history.Process && r.State == process.Starting.String() && r.Event != history.EventRestart
 }
 
 // told says causes, a line each.
@@ -174,7 +175,7 @@ func (o *operations) headlines(ctx context.Context, p *supervisor.Process, now t
 	}
 	var why []string
 	if i.State != process.Running {
-		if strings.HasPrefix(i.Waiting, "the lease") {
+		if i.WaitKind == process.WaitForLease {
 			why = append(why, "waiting for "+i.Waiting)
 		} else if i.Waiting != "" {
 			why = append(why, "waits for "+i.Waiting)

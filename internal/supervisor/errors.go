@@ -2,9 +2,9 @@ package supervisor
 
 import (
 	"errors"
-	"strings"
+	"slices"
 
-	"github.com/supvisors/supvisors/internal/process/needs"
+	"github.com/supvisors/supvisors/internal/process"
 )
 
 // Errors of the Supervisor. Those of package child and the refusals of package process are returned as they are, all wrapped
@@ -31,15 +31,14 @@ func (e *NoFileError) Error() string {
 // WaitsError says that a start waits for a dependency that will not become ready unless a user acts. The request stays pending.
 type WaitsError struct {
 	Missing string
-	Culprit string // of that, or further down
+	Names   process.NameList // the dependencies that Missing lists
+	Culprit string           // of that, or further down
 }
 
 // Error implements error.
 func (e *WaitsError) Error() string {
-	for _, name := range needs.Names(e.Missing) {
-		if strings.TrimSuffix(name, "(exited)") == e.Culprit {
-			return "it waits for " + e.Missing
-		}
+	if slices.Contains(e.Names.Names(), e.Culprit) {
+		return "it waits for " + e.Missing
 	}
 	return "it waits for " + e.Missing + ", and that for " + e.Culprit
 }

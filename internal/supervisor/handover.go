@@ -19,7 +19,8 @@ type due struct {
 }
 
 func dueFor(ctx context.Context) *due {
-	return &due{cause: process.Cause{By: caller.From(ctx), Why: caller.Reason(ctx)}}
+	kind, why := caller.Reason(ctx)
+	return &due{cause: process.Cause{By: caller.From(ctx), Why: why, Kind: kind}}
 }
 
 type forRestart struct{}
@@ -73,7 +74,7 @@ func (s *Supervisor) startDue(all []*managed) {
 			s.schedule(m)
 		}
 		if d != nil {
-			ctx := caller.Because(caller.With(s.work, d.cause.By), d.cause.Why)
+			ctx := caller.Because(caller.With(s.work, d.cause.By), d.cause.Kind, d.cause.Why)
 			s.prepare(ctx, m)
 			_ = m.StartNeeded(ctx) // also after its stop, if that goes on; trouble is told by its state
 			m.due.Store(nil)

@@ -75,7 +75,7 @@ func (s *Supervisor) autostart(list []*managed) {
 }
 
 func (s *Supervisor) startThose(list []*managed, wanted func(*managed) bool) {
-	ctx := caller.Because(s.work, process.Autostarted)
+	ctx := caller.Because(s.work, caller.ReasonOther, process.Autostarted)
 	for _, m := range list { // each start may take its time: a stop before that calls it off, and an upgrade leaves it to the next image
 		if wanted(m) {
 			m.due.Store(dueFor(ctx))

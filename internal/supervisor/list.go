@@ -67,7 +67,7 @@ func (s *Supervisor) StartList(ctx context.Context, list []Process) error {
 // notStarted returns why a start came to nothing.
 func notStarted(i process.Info) string {
 	if i.Culprit != "" {
-		return (&WaitsError{i.Waiting, i.Culprit}).Error()
+		return (&WaitsError{Missing: i.Waiting, Names: i.Awaited, Culprit: i.Culprit}).Error()
 	}
 	return strings.TrimSuffix(cmp.Or(i.SpawnErr, "it is "+i.State.String())+", "+i.How, ", ")
 }

@@ -161,7 +161,7 @@ func (s *Supervisor) changed(p *pool, m *managed, c process.Change) {
 	}
 	s.publish(event.StateChanged{Change: c, Spec: m.spec})
 	if m.spec.EndsDaemon(c.Info) && s.State() == Running {
-		s.status.Store(int32(c.Info.ShellStatus()))
+		s.status.Store(int32(c.Info.ShellStatus))
 		if c.Info.State == process.Fatal {
 			s.status.CompareAndSwap(0, 1)
 		}

@@ -275,7 +275,7 @@ func begun(steps *child.Watch) rest {
 		case info.State == process.Running:
 			return nil
 		case info.Culprit != "":
-			return &WaitsError{info.Waiting, info.Culprit}
+			return &WaitsError{Missing: info.Waiting, Names: info.Awaited, Culprit: info.Culprit}
 		case info.SpawnErr != "":
 			return &child.SpawnError{Text: info.SpawnErr}
 		}

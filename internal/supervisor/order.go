@@ -108,7 +108,7 @@ func (s *Supervisor) planned(m *managed) (p *plan, i int, active bool) {
 // needs tells what a process waits for. It is asked by its actor and looks only at what others show.
 func (s *Supervisor) needs(m *managed) process.NeedsChecked {
 	missing := s.missing(m, false)
-	return process.NeedsChecked{Missing: missing.String(), Culprit: missing.Culprit}
+	return process.NeedsChecked{Missing: missing.String(), Culprit: missing.Culprit, Names: missing.Names()}
 }
 
 // missing returns what is not as a process needs it; with along, of that without which it is not to go on, and which this node does not run.

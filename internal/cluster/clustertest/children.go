@@ -1,39 +1,42 @@
 package clustertest
 
 import (
+	"errors"
+	"fmt"
 	"slices"
 	"time"
 
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/process/needs"
 )
 
 // execute starts or stops a child; it returns why it cannot.
-func (n *Node) execute(o cluster.Order, from *Node) string {
+func (n *Node) execute(o cluster.Order, from *Node) error {
 	if o.Action != cluster.StartProcess && o.Action != cluster.StopProcess {
-		return ""
+		return nil
 	}
 	ch := n.configured(o.Namespec)
 	if ch == nil {
-		return "BAD_NAME: " + o.Namespec.String()
+		return fmt.Errorf("BAD_NAME: %s", o.Namespec)
 	}
 	if n.w.happens(100) {
 		n.w.tell(n, "forgets to %s %s", o.Action, o.Namespec)
-		return ""
+		return nil
 	}
 	if o.Action == cluster.StopProcess {
 		return n.stop(ch)
 	}
 	if n.ends {
-		return "start " + o.Namespec.String() + ": " + process.ErrHeld.Error()
+		return fmt.Errorf("start %s: %w", o.Namespec, process.ErrHeld)
 	}
 	if !ch.info.State.IsStopped() {
-		return o.Namespec.String() + ": " + process.ErrAlreadyStarted.Error()
+		return fmt.Errorf("%s: %w", o.Namespec, process.ErrAlreadyStarted)
 	}
 	ch.info.ExtraArgs, ch.info.ByCluster = o.ExtraArgs, o.Cause.Why != cluster.ByRequest
 	ch.starter, ch.launched, ch.over = from, n.w.now, false
 	n.launch(ch)
-	return ""
+	return nil
 }
 
 // launch plays the life of a child.
@@ -44,7 +47,7 @@ func (n *Node) launch(ch *child) {
 	missing := n.missing(ch)
 	ch.over = ch.over || missing.Culprit != ""
 	if missing.String() != "" {
-		ch.info.Needy, ch.info.Waiting, ch.info.Culprit = true, missing.String(), missing.Culprit
+		ch.waitFor(missing)
 		n.change(ch, process.Starting)
 		return
 	}
@@ -81,21 +84,21 @@ func (n *Node) spawned(ch *child) {
 	})
 }
 
-func (n *Node) stop(ch *child) string {
+func (n *Node) stop(ch *child) error {
 	if ch.info.Returns { // the stop cancels the start that was to follow
 		ch.info.Returns, ch.info.Now, ch.info.NowMono = false, n.wall(), n.mono()
 		n.step(cluster.LocalProcess{Info: ch.info})
 	}
 	if !ch.info.State.IsRunning() {
-		return "NOT_RUNNING"
+		return errors.New("NOT_RUNNING")
 	}
 	if ch.info.PID == 0 { // it has waited for others
 		n.change(ch, process.Stopped)
-		return ""
+		return nil
 	}
 	n.change(ch, process.Stopping)
 	n.later(ch, ch.prog.StopTakes+time.Millisecond, func() { n.change(ch, process.Stopped) })
-	return ""
+	return nil
 }
 
 // restart stops a child slowly and starts it again, as a node does when a check fails or a lease ends.
@@ -192,7 +195,7 @@ func (n *Node) change(ch *child, s process.State) {
 		ch.left = n.w.now
 	}
 	if s != process.Starting {
-		ch.info.Needy, ch.info.Waiting, ch.info.Culprit = false, "", ""
+		ch.waitFor(needs.Missing{})
 	}
 	now, mono := n.wall(), n.mono()
 	ch.info.State, ch.info.Now, ch.info.NowMono = s, now, mono

@@ -1,10 +1,12 @@
 package clustertest
 
 import (
+	"errors"
 	"slices"
 	"time"
 
 	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/process"
 )
 
 // The longest and the shortest time after which gossip tells about the loss and the return of a node.
@@ -221,11 +223,12 @@ func (n *Node) carryOut(e cluster.Effect) {
 // send delivers an order, and tells the sender when it could not be carried out.
 func (n *Node) send(o cluster.Order) {
 	w, run := n.w, n.run
-	failed := func(reason string, lost bool) {
+	failed := func(err error, lost bool) {
 		w.after(w.delay(), func() {
 			if n.core != nil && n.run == run {
 				delete(n.ending, place{o.Namespec, o.To})
-				n.step(cluster.OrderFailed{Order: o, Reason: reason, Lost: lost})
+				n.step(cluster.OrderFailed{Order: o, Reason: err.Error(), Lost: lost,
+					AlreadyStarted: errors.Is(err, process.ErrAlreadyStarted)})
 			}
 		})
 	}
@@ -242,7 +245,7 @@ func (n *Node) send(o cluster.Order) {
 	}
 	w.after(n.orderWay(o, to), func() {
 		if to != n && !w.reaches(n, to) || to.core == nil {
-			failed("connection refused", true)
+			failed(errors.New("connection refused"), true)
 			return
 		}
 		arrive := func() { to.obey(o, n, failed) }
@@ -258,10 +261,10 @@ func (n *Node) send(o cluster.Order) {
 const clocksOff = 1
 
 // obey asks the core of the receiver whether an order is to be carried out, and does it.
-func (n *Node) obey(o cluster.Order, from *Node, failed func(string, bool)) {
+func (n *Node) obey(o cluster.Order, from *Node, failed func(error, bool)) {
 	received := cluster.OrderReceived{ID: 1, Order: o}
 	if n.prepare(received); n.core == nil {
-		failed("connection reset", true)
+		failed(errors.New("connection reset"), true)
 		return
 	}
 	n.w.Steps++
@@ -278,7 +281,7 @@ func (n *Node) obey(o cluster.Order, from *Node, failed func(string, bool)) {
 			}
 			taken = append(taken, e.Order)
 		case cluster.Refuse:
-			failed(e.Reason, false)
+			failed(errors.New(e.Reason), false)
 		default:
 			n.carryOut(e)
 		}
@@ -287,8 +290,8 @@ func (n *Node) obey(o cluster.Order, from *Node, failed func(string, bool)) {
 		}
 	}
 	for _, o := range taken { // when the others have been told what the core has to say about it
-		if reason := n.execute(o, from); reason != "" {
-			failed(reason, false)
+		if err := n.execute(o, from); err != nil {
+			failed(err, false)
 		}
 	}
 	if n.core == nil { // that was the last to stop, and the cluster has ended

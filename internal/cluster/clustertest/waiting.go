@@ -36,6 +36,16 @@ func (n *Node) missing(ch *child) (m needs.Missing) {
 	return m
 }
 
+// waitFor records which dependencies a child waits for.
+func (ch *child) waitFor(missing needs.Missing) {
+	info := &ch.info
+	info.Waiting, info.Awaited, info.Culprit = missing.String(), missing.Names(), missing.Culprit
+	info.Needy, info.WaitKind = false, ""
+	if info.Waiting != "" {
+		info.Needy, info.WaitKind = true, process.WaitForDependencies
+	}
+}
+
 // lookSoon has the children that wait for others look again, since the node may have heard of them.
 func (n *Node) lookSoon() {
 	waits := func(ch *child) bool { return ch.info.Needy }
@@ -69,7 +79,7 @@ func (n *Node) look(ch *child) {
 	if text == ch.info.Waiting && missing.Culprit == ch.info.Culprit {
 		return
 	}
-	ch.info.Needy, ch.info.Waiting, ch.info.Culprit = text != "", text, missing.Culprit
+	ch.waitFor(missing)
 	ch.over = ch.over || missing.Culprit != ""
 	if text == "" {
 		n.checkNeeds(ch)

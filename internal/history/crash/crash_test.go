@@ -134,6 +134,7 @@ func TestOf(t *testing.T) {
 	early.State, early.SpawnErr = process.Backoff, "Exited too quickly"
 	late, bad := info, info
 	late.SpawnErr, bad.SpawnErr = "time_limit: stopped after 60 seconds", "Bad exit code 3"
+	late.SpawnErrKind, bad.SpawnErrKind = process.SpawnErrTimeLimit, process.SpawnErrBadExit
 	for name, c := range map[string]struct {
 		crash child.Crash
 		want  string

@@ -79,7 +79,7 @@ func Of(c child.Crash) Report {
 			r.dump = &dump{dir: c.Dir, pid: c.PID, since: i.Start}
 		}
 	}
-	if i.SpawnErr != "" && !strings.HasPrefix(i.SpawnErr, "Bad exit code") { // which how tells
+	if i.SpawnErr != "" && i.SpawnErrKind != process.SpawnErrBadExit { // which how tells
 		how = i.SpawnErr + ", " + how
 	}
 	r.Text = fmt.Sprintf("%s crashed after %s: %s", r.Name, lasted(uptime), how)

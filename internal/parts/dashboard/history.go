@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/supvisors/supvisors/internal/cluster"
+	records "github.com/supvisors/supvisors/internal/history"
 	"github.com/supvisors/supvisors/internal/process"
 )
 
@@ -156,8 +157,8 @@ func (t *taking) fact(f cluster.Fact) {
 		if f.Standing != cluster.Serving {
 			m.Level = "warn"
 		}
-		if n := t.view.Instance(m.Node); n != nil && f.Standing == cluster.Draining {
-			m.User = drainedBy(n)
+		if n := t.view.Instance(m.Node); n != nil && f.Standing == cluster.Draining && n.Drain != nil {
+			m.User, m.login = n.Drain.By, n.Drain.Login()
 		}
 	case cluster.NodeForgotten:
 		delete(t.nodes, f.Node.Identifier)
@@ -165,7 +166,7 @@ func (t *taking) fact(f cluster.Fact) {
 		if f.Node.Identifier == "" { // the state of the cluster says so
 			return
 		}
-		m.Kind = "cluster"
+		m.Kind, m.event, m.subject = "cluster", records.EventMasterChanged, f.Node.Nick
 		m.Text += fmt.Sprintf(", term %d", f.Term)
 	case cluster.StateChanged:
 		m.Kind, m.Level = "cluster", levelOf(f.Cluster)
@@ -191,7 +192,7 @@ func (t *taking) fact(f cluster.Fact) {
 
 // part completes the moment at which a node begins to take part, or does not any more.
 func (t *taking) part(m Moment, f cluster.Fact) Moment {
-	m.User = f.Absence.By.String()
+	m.User, m.login = f.Absence.By.String(), f.Absence.By.User
 	switch {
 	case f.Absence.Missed():
 		m.Level = "bad"
@@ -291,7 +292,7 @@ func restarts(info *cluster.ProcessInfo) bool {
 
 // became completes the moment at which a process came into a state.
 func became(m Moment, info *cluster.ProcessInfo) Moment {
-	m.User, m.recorded = info.By, true
+	m.User, m.login, m.recorded = info.By, info.ByLogin, true
 	switch info.State {
 	case process.Running:
 		m.Level = "good"

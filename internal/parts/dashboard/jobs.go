@@ -156,7 +156,7 @@ func (j *jobs) begin(by context.Context, request JobRequest, work func(context.C
 	j.publishJob(first)
 	j.mu.Unlock()
 	j.d.note(Moment{Kind: "job", Level: "info", Node: request.Node, App: appOf(request), Process: processOf(request), User: user,
-		Text: user + " " + asked})
+		Text: user + " " + asked, Asked: request.Action, login: caller.From(by).User})
 	go func() { // what comes of it is told after that it was asked for
 		defer j.working.Done()
 		defer end()
@@ -193,7 +193,7 @@ func (j *jobs) do(ctx context.Context, job *Job, work func(context.Context) (str
 		level = "bad"
 	}
 	j.d.note(Moment{Kind: "job", Level: level, Node: job.Node, App: appOf(job.JobRequest), Process: processOf(job.JobRequest), User: job.User,
-		Text: j.d.describe(job.JobRequest) + ": " + said})
+		Text: j.d.describe(job.JobRequest) + ": " + said, login: caller.From(ctx).User})
 }
 
 // publishJob tells the pages of a job; j.mu is held, so that they hear of its states in their order.

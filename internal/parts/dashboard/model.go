@@ -3,6 +3,8 @@ package dashboard
 import (
 	"strings"
 
+	records "github.com/supvisors/supvisors/internal/history"
+
 	"github.com/supvisors/supvisors/internal/service/doctor"
 )
 
@@ -171,8 +173,13 @@ type Moment struct {
 	App     string `json:"app"`     // name of an application
 	Process string `json:"process"` // namespec
 	User    string `json:"user"`    // the user that asked for it, with the address
+	// Asked is the action of a job, in the moment at which a user asks for it.
+	Asked string `json:"asked,omitempty"`
 
-	recorded bool // the history of its node has the same
+	login    string        // the name in User
+	event    records.Event // set where Entry.repeats needs it
+	subject  string        // the nick of the node that event is about
+	recorded bool          // the history of its node has the same
 }
 
 // JobRequest asks for something to be done.

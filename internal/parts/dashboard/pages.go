@@ -140,6 +140,7 @@ type page struct {
 	Failed             int
 	ReadOnly           bool // the user may not act
 	User, May          string
+	Confined           bool // the user may see only some programs
 }
 
 // has reports whether the reader has an application, and a process of it unless that is "".
@@ -172,6 +173,7 @@ func (d *Dashboard) servePage(w http.ResponseWriter, r *http.Request) {
 		Styles:   filesOf(".css"),
 		ReadOnly: rpc.Permit(r.Context(), rpc.Act) != nil}
 	p.User, p.May = whoIs(r)
+	p.Confined = p.User != "" && !ownOf(r).all()
 	status := http.StatusOK
 	switch {
 	case parts[0] == "" && len(parts) == 1:

@@ -5,7 +5,6 @@ import (
 	"context"
 	"net/http"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -83,7 +82,7 @@ func runsOf(list []records.Record) []Run {
 		switch {
 		case r.State == "STARTING" && state[r.Node] != "BACKOFF":
 			run := Run{Node: r.Node, Began: node.Wall(at), Result: "running", By: userOf(&r), since: at}
-			if strings.Contains(r.Text, "by its schedule") {
+			if r.Event == records.EventScheduledStart {
 				run.By = "its schedule"
 			}
 			if before.Result == "running" {
@@ -97,9 +96,8 @@ func runsOf(list []records.Record) []Run {
 			}
 			latest[r.Node], runs = len(runs), append(runs, run)
 		case before.Result == "running" && runResults[r.State] != "":
-			_, how, _ := strings.Cut(r.Text, r.State+": ")
-			before.Ended, before.Result, before.How = node.Wall(at), runResults[r.State], strings.Replace(how, ", "+unexpected, "", 1)
-			if before.How, _, _ = strings.Cut(before.How, ", started by"); recordLevel(&r) == "bad" {
+			before.Ended, before.Result, before.How = node.Wall(at), runResults[r.State], r.Outcome
+			if recordLevel(&r) == "bad" {
 				before.Result = "failed"
 			}
 		}

@@ -19,7 +19,8 @@ func (p page) write(w *markup.Page) {
 	if p.Failed > 0 {
 		title = fmt.Sprintf("(%d!) %s", p.Failed, title)
 	}
-	w.Add("<!DOCTYPE html>\n<html lang=\"en\""+markup.If(p.ReadOnly, " data-read-only")+" data-user=\"{}\" data-may=\"{}\">\n<head>\n<meta charset=\"utf-8\">\n", p.User, p.May)
+	w.Add("<!DOCTYPE html>\n<html lang=\"en\""+markup.If(p.ReadOnly, " data-read-only")+markup.If(p.Confined, " data-confined")+
+		" data-user=\"{}\" data-may=\"{}\">\n<head>\n<meta charset=\"utf-8\">\n", p.User, p.May)
 	w.Add(`<base href="{}">
 <title>{}</title>
 <meta name="viewport" content="width=device-width, initial-scale=1">

@@ -11,6 +11,7 @@ import (
 	"github.com/supvisors/supvisors/internal/node"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/service/doctor"
+	"github.com/supvisors/supvisors/rpc"
 )
 
 // shower turns parts of a View into documents. What the View does not know, it gets from the history.
@@ -41,7 +42,7 @@ func (s shower) node(n *cluster.InstanceView) Node {
 func planned(n *cluster.InstanceView) string {
 	switch {
 	case n.Absence.Planned():
-		return strings.TrimPrefix(n.Absence.String(), "was ")
+		return n.Absence.Label()
 	case !drained(n):
 		return ""
 	case drainedBy(n) == "":
@@ -144,16 +145,15 @@ func ending(info *cluster.ProcessInfo) string {
 // spawnErr is why a process could not be started, or went with its node, without what pages show anyway: the node, and the log that Supervisor's
 // sentence points to.
 func spawnErr(info *cluster.ProcessInfo) string {
-	if strings.HasPrefix(info.SpawnErr, "Supervisor ") && strings.HasSuffix(info.SpawnErr, " lost") {
+	switch {
+	case info.SpawnErrKind == process.SpawnErrNodeLost:
 		return "Supervisor lost"
-	}
-	if strings.HasPrefix(info.SpawnErr, "Bad exit code ") && info.How != "" {
+	case info.SpawnErrKind == process.SpawnErrBadExit && info.How != "":
 		return "" // How tells it
-	}
-	if strings.HasPrefix(info.SpawnErr, "time_limit: ") {
+	case info.SpawnErrKind == process.SpawnErrTimeLimit:
 		return "it reached its time_limit" // the duration of the run follows
 	}
-	return strings.TrimPrefix(strings.TrimSuffix(info.SpawnErr, " (process log may have details)"), "NO_FILE: ")
+	return strings.TrimPrefix(strings.TrimSuffix(info.SpawnErr, process.LogHint), rpc.FaultName(rpc.NoFile)+": ")
 }
 
 // howEnded is how the child of the last start ended, "" when that is not known: it was another one, or went with its node.

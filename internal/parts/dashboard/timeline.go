@@ -56,8 +56,13 @@ func (d *Dashboard) timeline(ctx context.Context, f *entryFilter, limit int) ([]
 
 // repeats reports whether a moment says what the Master has recorded at about the same time.
 func (e Entry) repeats(decision Entry) bool {
-	text, _, _ := strings.Cut(decision.Text, ", after ")
-	return math.Abs(e.Time-decision.Time) < 10 && strings.HasPrefix(e.Text, text)
+	if math.Abs(e.Time-decision.Time) >= 10 {
+		return false
+	}
+	if decision.event == records.EventMasterChanged { // The two texts end with different details.
+		return e.event == decision.event && e.subject == decision.subject
+	}
+	return strings.HasPrefix(e.Text, decision.Text)
 }
 
 // recordedEntries goes back through the records of all nodes until enough of them have passed the filter.
@@ -86,14 +91,12 @@ func (d *Dashboard) recordedEntries(ctx context.Context, f *entryFilter, limit i
 // readRecords calls ops.history for all nodes. The row leaves out what the caller may not see.
 func (d *Dashboard) readRecords(ctx context.Context, options rpc.Map) (list []records.Record, err error) {
 	err = d.callInto(ctx, &list, "", "ops.history", append(options, rpc.Member{Name: "nodes", Value: []any{"all"}}))
+	records.FillLegacyEvents(list)
 	return list, err
 }
 
 func (d *Dashboard) momentEntry(m Moment) Entry {
-	e := Entry{Moment: m, Key: fmt.Sprintf("%s-%d", d.stream.epoch, m.ID)}
-	if login, _, ok := strings.Cut(m.User, " from "); ok && login != anonymous {
-		e.Login = login
-	}
+	e := Entry{Moment: m, Key: fmt.Sprintf("%s-%d", d.stream.epoch, m.ID), Login: m.login}
 	if e.Kind == "configuration" {
 		e.Kind = string(records.Config)
 	}
@@ -102,7 +105,8 @@ func (d *Dashboard) momentEntry(m Moment) Entry {
 
 func recordEntry(v *cluster.View, r *records.Record) Entry {
 	e := Entry{Key: fmt.Sprint(r.Node, " ", r.ID, " ", r.Time), Login: r.User, Moment: Moment{ID: uint64(r.ID), Time: node.Wall(r.When()), Kind: string(r.Kind),
-		Level: recordLevel(r), Text: r.Text, Node: r.Node, App: process.ParseNamespec(r.Name).Group, Process: r.Name, User: userOf(r)}}
+		Level: recordLevel(r), Text: r.Text, Node: r.Node, App: process.ParseNamespec(r.Name).Group, Process: r.Name, User: userOf(r),
+		event: r.Event, subject: r.Name}}
 	if r.Kind == records.Process {
 		e.State = r.State
 	}
@@ -122,16 +126,12 @@ func userOf(r *records.Record) string {
 	return caller.Caller{User: r.User, Address: r.Address}.String()
 }
 
-// unexpected is in the text of a record about an exit that is a failure.
-const unexpected = "not expected"
-
-// recordLevel grades a record by its text, because the nodes do not send its alarm.
+// recordLevel grades a record: bad, warn, good or info.
 func recordLevel(r *records.Record) string {
-	says := func(text string) bool { return strings.Contains(r.Text, text) }
 	switch {
-	case r.State == "FATAL", r.State == "UNKNOWN", r.State == "EXITED" && says(unexpected), r.Kind == records.Master && says(" is lost"):
+	case r.State == "FATAL", r.State == "UNKNOWN", r.Event == records.EventUnexpectedExit, r.Event == records.EventNodeLost:
 		return "bad"
-	case r.State == "BACKOFF", r.Kind == records.Refused, r.Result != "" && r.Result != "ok", r.State == "RUNNING" && says(" is unhealthy: "):
+	case r.State == "BACKOFF", r.Kind == records.Refused, r.Result != "" && r.Result != "ok", r.Event == records.EventUnhealthy:
 		return "warn"
 	case r.State == "RUNNING":
 		return "good"

@@ -21,6 +21,7 @@ func story(lines ...string) (list []records.Record) {
 		list = append(list, records.Record{ID: i + 1, Time: records.At(time.Unix(labWall+int64(i), 0)), Node: "the-" + node, Kind: records.Process, Name: "job",
 			State: state, Text: "job is " + text})
 	}
+	records.FillLegacyEvents(list)
 	return list
 }
 

@@ -52,7 +52,8 @@ func (l *localNode) extraArgs(ns process.Namespec) string {
 // trustedArgs returns the extra arguments for a start that the cluster has ordered. The cluster learns arguments by
 // gossip, so a node that distrusts its peers uses only those that it had before, or that its own client has given.
 func (l *localNode) trustedArgs(ctx context.Context, ns process.Namespec, ordered string) string {
-	isRequest := caller.Reason(ctx) == ""
+	kind, _ := caller.Reason(ctx)
+	isRequest := kind == ""
 	if isRequest || !l.base.Gate.DistrustsPeers() {
 		return ordered
 	}

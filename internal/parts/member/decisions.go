@@ -141,10 +141,14 @@ func (d *decisions) look(v *cluster.View) {
 			if f.Absence.Missed() {
 				r.Alarm = config.NotifyNodeLost
 			}
+			if f.Absence.Kind == cluster.WasLost {
+				r.Event = history.EventNodeLost
+			}
 		case f.Kind == cluster.MasterChanged && f.Node.Nick != "" && f.Node.Nick != d.master:
 			if d.master != "" {
 				r.Text += ", after " + d.master
 			}
+			r.Event = history.EventMasterChanged
 			d.master = f.Node.Nick
 		default:
 			continue

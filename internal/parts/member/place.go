@@ -28,9 +28,12 @@ type placeRecord struct {
 	Since     time.Time `json:"since"`
 	Processes []string  `json:"processes"` // that were up when the drain began
 	By        string    `json:"by,omitempty"`
+	ByLogin   string    `json:"by_login,omitempty"` // the user in By; earlier releases did not write it
 }
 
-func (r placeRecord) drain() *cluster.Drain { return &cluster.Drain{By: r.By, Held: r.Processes} }
+func (r placeRecord) drain() *cluster.Drain {
+	return &cluster.Drain{By: r.By, ByLogin: r.ByLogin, Held: r.Processes}
+}
 
 // read reads which place the node has. One that users have removed stays out of its cluster.
 func (p place) read() (r placeRecord) {
@@ -51,7 +54,7 @@ func (p place) Drain(ctx context.Context) ([]string, error) {
 	}
 	r := p.read()
 	if !r.Drained {
-		r = placeRecord{Drained: true, Since: time.Now(), By: caller.From(ctx).String()}
+		r = placeRecord{Drained: true, Since: time.Now(), By: caller.From(ctx).String(), ByLogin: caller.From(ctx).User}
 	}
 	for _, app := range v.Applications {
 		for _, one := range app.Processes {

@@ -89,11 +89,12 @@ func (p *Part) answer(name string, c *claim) (g child.Grant) {
 	case v.Majority && c.Due != 0 && owner.Node == "" && owner.Due >= c.Due:
 		g.Refusal = "this run is over"
 	case !v.Majority || c.folder != "":
-		if g.Missing = process.Majority; p.NoMajority() != "" {
-			g.Missing, g.Culprit = "the lease", process.Majority
+		g.Missing, g.Kind = process.Majority, process.WaitForMajority
+		if p.NoMajority() != "" {
+			g.Missing, g.Kind, g.Culprit = "the lease", process.WaitForLease, process.Majority
 		}
 	case v.Opens > now:
-		g.Missing = "the end of earlier leases, " + seconds(v.Opens-now)
+		g.Missing, g.Kind = "the end of earlier leases, "+seconds(v.Opens-now), process.WaitForEarlierLeases
 	case owner.Node != "" && !owner.Mine:
 		g.Missing = "the lease of " + owner.Node + ", " + seconds(min(owner.Until-now, owner.Lease))
 	default:

@@ -94,7 +94,7 @@ func (p *Part) Seize(ctx context.Context, ns process.Namespec) error {
 		return err
 	}
 	sup.CheckLease(ns)
-	if err = sup.StartProcess(caller.Because(ctx, "it was seized"), ns, false); errors.Is(err, process.ErrAlreadyStarted) { // it waited for the lease
+	if err = sup.StartProcess(caller.Because(ctx, caller.ReasonOther, "it was seized"), ns, false); errors.Is(err, process.ErrAlreadyStarted) { // it waited for the lease
 		return nil
 	} else if err != nil {
 		p.Release(ns)

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -98,15 +99,17 @@ func (h *Part) recorded(ev event.Event) {
 	case event.StateChanged:
 		i := &ev.Change.Info
 		h.base.History.Add(base.CausedBy(i.Cause.By, history.Record{Kind: history.Process, Name: i.Namespec().String(), State: i.State.String(), Text: changeText(i), Alarm: alarm(i),
+			Event: changeEvent(i), Outcome: outcome(i),
 			Job:   !i.NextRun.IsZero(),
 			First: i.State == process.Starting && i.Cause != (process.Cause{}) && i.Cause.By.Door != caller.Repair || i.State == process.Stopping}))
 	case event.HealthChanged:
 		i := &ev.Info
-		text := i.Namespec().String() + " is healthy again"
+		text, what := i.Namespec().String()+" is healthy again", history.EventOther
 		if i.Unhealthy.Reason != "" {
-			text = i.Namespec().String() + " is unhealthy: " + i.Unhealthy.Reason
+			text, what = i.Namespec().String()+" is unhealthy: "+i.Unhealthy.Reason, history.EventUnhealthy
 		}
-		h.base.History.Add(history.Record{Kind: history.Process, Name: i.Namespec().String(), State: i.State.String(), Text: text, Alarm: alarm(i)})
+		h.base.History.Add(history.Record{Kind: history.Process, Name: i.Namespec().String(), State: i.State.String(), Text: text,
+			Alarm: alarm(i), Event: what})
 	case event.GroupAdded:
 		if h.base.Supervisor != nil { // else it is the start of the daemon
 			h.configured(ev.Group+":*", "group "+ev.Group+" was added: "+h.programsOf(ev.Group), ev.By)
@@ -150,6 +153,40 @@ func (h *Part) programsOf(group string) string {
 	return strings.Join(names, ", ")
 }
 
+// changeEvent classifies the sentence of changeText.
+func changeEvent(i *process.Info) history.Event {
+	switch {
+	case i.State == process.Starting && i.Cause == (process.Cause{}):
+		return history.EventRestart
+	case i.State == process.Starting && i.Cause.Kind == caller.ReasonSchedule:
+		return history.EventScheduledStart
+	case i.State == process.Exited && !i.Expected:
+		return history.EventUnexpectedExit
+	}
+	return history.EventOther
+}
+
+// outcome says how a run has ended, and who ended it. It returns "" if the process is not in a stopped state.
+func outcome(i *process.Info) string {
+	if !i.State.IsStopped() {
+		return ""
+	}
+	var parts []string
+	if i.State == process.Fatal {
+		parts = append(parts, i.SpawnErr)
+	}
+	if i.State != process.Unknown {
+		parts = append(parts, i.How)
+	}
+	if i.Cause.Kind != caller.ReasonSchedule { // The schedule is why the run began, not why it ended.
+		parts = append(parts, i.Cause.Why)
+	}
+	if by := i.Cause.By.String(); by != "" {
+		parts = append(parts, "by "+by)
+	}
+	return strings.Join(slices.DeleteFunc(parts, func(part string) bool { return part == "" }), ", ")
+}
+
 // changeText says in a sentence what has become of a process, and why.
 func changeText(i *process.Info) string {
 	var why []string
@@ -161,7 +198,7 @@ func changeText(i *process.Info) string {
 	switch i.State {
 	case process.Starting:
 		if i.Cause == (process.Cause{}) {
-			say(history.StartedAgain)
+			say("started again by itself")
 		}
 		if i.Waiting != "" {
 			say("waits for " + i.Waiting)

@@ -120,19 +120,6 @@ func Note(ctx context.Context) (before bool) {
 	return ok && noted.Swap(true)
 }
 
-type reasonKey struct{}
-
-// Because returns a context in which something is done for a reason, and not just because the caller has asked for it.
-func Because(ctx context.Context, reason string) context.Context {
-	return context.WithValue(ctx, reasonKey{}, reason)
-}
-
-// Reason returns the reason of a context, "" for none.
-func Reason(ctx context.Context) string {
-	reason, _ := ctx.Value(reasonKey{}).(string)
-	return reason
-}
-
 type movedKey struct{}
 
 // Moving returns a context for the start of a process that ran on a node which is lost.

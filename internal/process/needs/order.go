@@ -122,7 +122,8 @@ func (s Status) met(exited bool) bool {
 
 // Missing is what a process waits for. The zero value is nothing.
 type Missing struct {
-	list []string
+	list  []string
+	names []string
 	// Culprit is the first, here or further down, that will not get there unless a user acts.
 	Culprit string
 }
@@ -130,15 +131,8 @@ type Missing struct {
 // String returns "db (BACKOFF)", with commas between several.
 func (m *Missing) String() string { return strings.Join(m.list, ", ") }
 
-// Names returns what a text of String names.
-func Names(missing string) (names []string) {
-	for item := range strings.SplitSeq(missing, ", ") {
-		if end := strings.LastIndex(item, " ("); end > 0 {
-			names = append(names, item[:end])
-		}
-	}
-	return names
-}
+// Names returns the names of the missing dependencies.
+func (m *Missing) Names() process.NameList { return process.NewNameList(m.names...) }
 
 // Add adds a process, unless it is as it must be: RUNNING, or with exited at its expected end.
 func (m *Missing) Add(name string, exited bool, s Status) {
@@ -152,15 +146,18 @@ func (m *Missing) Add(name string, exited bool, s Status) {
 	case culprit == name: // it waits for one that waits for it and has not heard of its start: in a circle, such news would go round and round
 		culprit = ""
 	}
-	m.add(name+" ("+s.State.String()+")", culprit)
+	m.add(name, name+" ("+s.State.String()+")", culprit)
 }
 
 // AddUnknown adds a dependency that matches no known process.
-func (m *Missing) AddUnknown(need process.Need) { m.add(need.String()+" (unknown)", need.Name) }
+func (m *Missing) AddUnknown(need process.Need) {
+	m.add(need.Name, need.String()+" (unknown)", need.Name)
+}
 
-func (m *Missing) add(text, culprit string) {
+func (m *Missing) add(name, text, culprit string) {
 	if !slices.Contains(m.list, text) { // it may be needed as a process and by its group
 		m.list = append(m.list, text)
+		m.names = append(m.names, name)
 	}
 	m.Culprit = cmp.Or(m.Culprit, culprit)
 }

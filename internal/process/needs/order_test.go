@@ -207,7 +207,7 @@ func TestMissingNames(t *testing.T) {
 	if got, want := fmt.Sprintf("%s because of %s", &m, m.Culprit), "shop:db (BACKOFF), gone(exited) (unknown) because of gone"; got != want {
 		t.Errorf("%s, want %s", got, want)
 	}
-	if got := Names(m.String()); !slices.Equal(got, []string{"shop:db", "gone(exited)"}) || Names("") != nil {
+	if got := m.Names().Names(); !slices.Equal(got, []string{"shop:db", "gone"}) || new(Missing).Names() != "" {
 		t.Errorf("names %q", got)
 	}
 }

@@ -59,7 +59,9 @@ func TestProcess(t *testing.T) {
 		{info("off", process.Stopped, nil), nil},
 		{info("loop", process.Running, func(i *process.Info) { i.FlappingUntil = now.Add(time.Second) }), []string{"error flapping loop: it is flapping, started again and again by itself"}},
 		{info("web", process.Fatal, func(i *process.Info) { i.SpawnErr, i.How = "Exited too quickly", "exit status 3" }), []string{"error fatal web: it is FATAL: Exited too quickly, exit status 3"}},
-		{info("web", process.Exited, func(i *process.Info) { i.Expected, i.SpawnErr, i.How = false, "Bad exit code 3", "exit status 3" }), []string{"error exited web: it is EXITED: exit status 3"}},
+		{info("web", process.Exited, func(i *process.Info) {
+			i.Expected, i.SpawnErr, i.SpawnErrKind, i.How = false, "Bad exit code 3", process.SpawnErrBadExit, "exit status 3"
+		}), []string{"error exited web: it is EXITED: exit status 3"}},
 		{info("web", process.Unknown, nil), []string{"error fatal web: it is UNKNOWN"}},
 		{info("job", process.Exited, func(i *process.Info) { i.Expected, i.How, i.NextRun = false, "exit status 3", now.Add(time.Hour) }), []string{"error exited job: its last run has failed: exit status 3"}},
 		{info("web", process.Starting, func(i *process.Info) { i.Culprit = "db" }), []string{"error needs web: it waits for db, which will not start by itself"}},

@@ -51,7 +51,7 @@ func Process(i *process.Info, now time.Time) (found []Problem) {
 // Ending tells why a process could not be started, and how its last child ended.
 func Ending(i *process.Info) string {
 	why := i.SpawnErr
-	if i.How != "" && strings.HasPrefix(why, "Bad exit code") { // which How tells
+	if i.How != "" && i.SpawnErrKind == process.SpawnErrBadExit { // which How tells
 		why = ""
 	}
 	return strings.Trim(why+", "+i.How, ", ")
@@ -121,7 +121,7 @@ func Last(p *cluster.ProcessView) *cluster.ProcessAt {
 // infoOf returns what a node has told of a process.
 func infoOf(c *cluster.ProcessInfo) *process.Info {
 	i := &process.Info{Group: c.Group, Name: c.Name, State: c.State, Expected: c.Expected, SpawnErr: c.SpawnErr, How: c.How, Restarts: c.Restarts, Culprit: c.Culprit,
-		FlappingUntil: moment(c.FlappingUntil), NextRun: moment(c.NextRun)}
+		SpawnErrKind: c.SpawnErrKind, FlappingUntil: moment(c.FlappingUntil), NextRun: moment(c.NextRun)}
 	i.Unhealthy.Reason = c.Unhealthy
 	return i
 }

@@ -100,7 +100,8 @@ func (a *Actor) insist(ctx context.Context, ev process.Event) error {
 
 // causeOf tells on whose behalf a context is, and why.
 func causeOf(ctx context.Context) process.Cause {
-	return process.Cause{By: caller.From(ctx), Why: caller.Reason(ctx)}
+	kind, why := caller.Reason(ctx)
+	return process.Cause{By: caller.From(ctx), Why: why, Kind: kind}
 }
 
 // Start starts the process and returns when that has been tried: nil means that there is (or was) a child, or that the process is started as soon as it
@@ -225,7 +226,7 @@ func (a *Actor) CheckNeeds() {
 func (a *Actor) checkNeeds() process.NeedsChecked {
 	checked := a.needs()
 	if checked.Missing != "" {
-		a.show(checked.Missing)
+		a.show(checked)
 		checked = a.needs()
 	}
 	return checked

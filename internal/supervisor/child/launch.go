@@ -186,6 +186,7 @@ func (a *Actor) install(l *launch) process.Event {
 	a.mailbox.wake() // the child may have written already
 	a.began(func(info *process.Info) {
 		info.PID, info.Needy, info.Waiting = l.session.pid, false, l.spec.Ready.String()
+		info.WaitKind, info.Awaited = "", ""
 	})
 	return process.ChildSpawned{PID: l.session.pid}
 }

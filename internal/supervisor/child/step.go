@@ -43,7 +43,7 @@ func (a *Actor) apply(ev process.Event) error {
 	effects, err := a.machine.Step(time.Now(), ev)
 	for _, e := range effects {
 		if _, ok := e.(process.RunHook); ok { // the command must see the state of now
-			a.show("")
+			a.show(process.NeedsChecked{})
 		}
 		a.perform(e)
 		switch e := e.(type) {
@@ -68,11 +68,14 @@ func (a *Actor) showChanges() {
 }
 
 // show publishes all up to now, with what a start waits for.
-func (a *Actor) show(waiting string) {
+func (a *Actor) show(waiting process.NeedsChecked) {
 	last := a.info()
-	if waiting != "" {
-		a.began(func(info *process.Info) { info.Waiting = waiting })
-		last.Waiting = waiting
+	if waiting.Missing != "" {
+		setWaiting := func(info *process.Info) {
+			info.Waiting, info.WaitKind, info.Awaited = waiting.Missing, process.WaitForDependencies, waiting.Names
+		}
+		a.began(setWaiting)
+		setWaiting(&last)
 	}
 	a.showChanges()
 	a.publish(last)

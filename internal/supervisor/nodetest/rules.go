@@ -2,11 +2,11 @@ package nodetest
 
 import (
 	"slices"
-	"strings"
 	"testing/synctest"
 	"time"
 
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/process/caller"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/internal/supervisor/event"
 )
@@ -92,7 +92,7 @@ func (i *image) changed(ev event.StateChanged) {
 		h.falls++
 	case process.Stopping:
 		again = n.refreshed(ns, h, ev.Info.Cause)
-		if strings.HasPrefix(ev.Info.Cause.Why, "it was not alive") || ev.Spec.Overlap == process.OverlapReplace {
+		if ev.Info.Cause.Kind == caller.ReasonNotAlive || ev.Spec.Overlap == process.OverlapReplace {
 			h.falls++
 		}
 	case process.Running:
@@ -113,7 +113,7 @@ func (i *image) changed(ev event.StateChanged) {
 	if now != process.Fatal || i.ends.Load() {
 		return
 	}
-	if limit := ev.Spec.RestartLimit.Count; strings.HasPrefix(ev.Info.SpawnErr, "restart_limit") {
+	if limit := ev.Spec.RestartLimit.Count; ev.Info.SpawnErrKind == process.SpawnErrRestartLimit {
 		if falls < limit {
 			n.violate("%s is FATAL by restart_limit=%d, and has ended %d times by itself", name(ns), limit, falls)
 		}

@@ -7,7 +7,7 @@ interface Trouble { check: string; node: string; text: string; until: number; }
 interface Process { name: string; process: string; program: string; state: string; real: string; why: string; where: string; on: string[]; conflict: boolean; crashed: boolean; starts: number; extra_args: string; load: number; start: number; stop: number; required: boolean; wait_exit: boolean; allowed: string[]; starting_failure_strategy: string; running_failure_strategy: string; at: Copy[]; wrong: Trouble[]; }
 interface Application { name: string; managed: boolean; state: string; since: number; major: boolean; minor: boolean; formula: string; verdict: string; strategy: string; spread: string; start: number; stop: number; starting_failure_strategy: string; running_failure_strategy: string; processes: Process[]; partial: boolean; }
 interface Job { id: number; action: string; target: string; node: string; strategy: string; args: string; signal: string; user: string; began: number; ended: number; state: string; text: string; tail: string; }
-interface Moment { id: number; time: number; kind: string; level: string; text: string; node: string; app: string; process: string; user: string; }
+interface Moment { id: number; time: number; kind: string; level: string; text: string; node: string; app: string; process: string; user: string; asked: string; }
 interface Snapshot { now: number; cluster: Cluster; nodes: Node[]; applications: Application[]; jobs: Job[]; moments: Moment[]; }
 interface Change { now: number; cluster: Cluster; nodes: Node[]; applications: Application[]; gone: string[]; }
 interface Step { process: string; number: number; node: string; began: number; ended: number; state: string; text: string; retries: number; }
@@ -26,7 +26,7 @@ interface Plan { steps: PlanStep[]; }
 interface Preview { process: string; strategy: string; stops: string[]; keeps: string[]; then: string; }
 interface Place { process: string; node: string; why: string; }
 interface Forecast { stops: Place[]; starts: Place[]; leaves: Place[]; stays: Place[]; }
-interface Entry { id: number; time: number; kind: string; level: string; text: string; node: string; app: string; process: string; user: string; key: string; state: string; login: string; }
+interface Entry { id: number; time: number; kind: string; level: string; text: string; node: string; app: string; process: string; user: string; asked: string; key: string; state: string; login: string; }
 interface Run { node: string; began: number; ended: number; result: string; how: string; by: string; line: string; }
 interface Check { time: number; failure: string; }
 interface Samples { period: number; mb: number; cores: number; samples: Stats[]; }

@@ -119,7 +119,7 @@ func (h *History) endedInstance(app *application) *agent.Instance {
 func (h *History) addContainer(i *agent.Instance, p supervisor.Process, agreement string) {
 	c := agent.Container{
 		Program: host.Program(p.Spec), Command: p.Spec.Command, Created: seconds(p.Info.Start), State: p.Info.State.String(), Since: p.Info.Start,
-		ExitStatus: p.Info.ShellStatus(), Namespec: cmp.Or(p.Info.Group, p.Spec.Group) + ":" + p.Spec.Name, PID: p.Info.PID, Agreement: agreement,
+		ExitStatus: p.Info.ShellStatus, Namespec: cmp.Or(p.Info.Group, p.Spec.Group) + ":" + p.Spec.Name, PID: p.Info.PID, Agreement: agreement,
 	}
 	if p.Info.State.IsStopped() && p.Info.Stop.After(p.Info.Start) {
 		c.Since = p.Info.Stop

@@ -130,7 +130,7 @@ export const readOnly = 'readOnly' in document.documentElement.dataset;
 export const admin = !readOnly && ['', 'admin'].includes(me.may);
 
 // confined: the user has only some programs.
-export const confined = me.may.includes(' of ');
+export const confined = 'confined' in document.documentElement.dataset;
 
 // blocked is why nothing can be started by the rules at the moment, "" when it can.
 export function blocked() {

@@ -161,7 +161,7 @@ export async function startWith(p, preset) {
 const toConflicts = (label, icon, bare, name) => !readOnly && html`<a class=${bare ? 'b bare' : 'b'} data-do=${name} href="ui/conflicts" title=${`${label}: there are conflicts to solve first`}
   aria-label=${`${label}: there are conflicts to solve first`}><${Icon} name=${icon} />${bare ? '' : html`<span>${label}</span>`}</a>`;
 
-const stuck = (why) => why && why === blocked() && why.startsWith('There are conflicts');
+const stuck = (why) => why && why === blocked() && state.cluster.state === 'CONCILIATION';
 
 const kinds = {
   start: ['Start', 'start'], stop: ['Stop', 'stop'], restart: ['Restart', 'redo'], signal: ['Signal', 'right'], clear: ['Clear logs', 'square'],

@@ -25,9 +25,13 @@ export const Line = ({ e }) => html`<li class="moment"><span class="n when">${ti
   <span class="grow">${shown(e.text)}${e.user && !e.text.includes(e.login || e.user) && html` <span class="muted">by ${e.user}</span>`}</span>
   <span class="links">${process(e.process) ? html`<${ProcessLink} name=${e.process} />` : app(e.app) && html`<${AppLink} name=${e.app} />`} ${e.login && html`<${UserLink} user=${e.login} />`} ${node(e.node) && html`<${NodeLink} id=${e.node} />`}</span></li>`;
 
+// legacyEvent derives the event of a record that a node of an earlier release has sent. The text is a frozen copy.
+const legacyEvent = (r) => (r.state === 'EXITED' && r.text.includes('not expected') ? 'unexpected_exit' : 'other');
+const eventOf = (r) => r.event || legacyEvent(r);
+
 // Entries are the records that come with a reason or a crash.
 const Entries = ({ list }) => html`<ol class="moments">${list.map((r) => html`<${Line} key=${`${r.node} ${r.id} ${r.time}`}
-  e=${{ ...r, time: at(r), process: r.name, login: r.user, level: r.kind === 'refused' ? 'warn' : r.state === 'EXITED' && r.text.includes('not expected') ? 'bad' : 'info' }} />`)}</ol>`;
+  e=${{ ...r, time: at(r), process: r.name, login: r.user, level: r.kind === 'refused' ? 'warn' : eventOf(r) === 'unexpected_exit' ? 'bad' : 'info' }} />`)}</ol>`;
 
 // Why stands beside a state, and opens the reason for it, unless all is well. The state may be that on one node.
 export const Why = ({ name, word, colour = tone(word)[1], full = false }) => colour !== 'good' && html`<${Act} bare=${!full} icon="what" name="why" label=${full ? 'Why?' : `Why is ${name} ${word}?`}

@@ -45,7 +45,7 @@ function WhatIf({ name, query }) {
 /** @param {{ name: string, c: Doc.Copy }} copy */
 function Asked({ name, c }) {
   useStore('moments');
-  const m = state.moments.findLast((x) => x.process === name && x.kind === 'job' && x.text.includes(' asked: start ') && (!x.node || x.node === c.node) && Math.abs(x.time - c.started) < 5);
+  const m = state.moments.findLast((x) => x.process === name && x.asked === 'start' && (!x.node || x.node === c.node) && Math.abs(x.time - c.started) < 5);
   return m ? html`<p>${m.text}, at ${time(m.time)}</p>` : null;
 }
 

@@ -1,0 +1,35 @@
+package caller
+
+import "context"
+
+// ReasonKind classifies why the daemon starts or stops a process. It is empty for a plain request. The values are
+// handed over in an upgrade, so they must not change.
+type ReasonKind string
+
+// The values of ReasonKind.
+const (
+	ReasonCluster    ReasonKind = "cluster"     // The cluster has decided it, and no user has asked for it.
+	ReasonDaemonEnds ReasonKind = "daemon_ends" // The daemon shuts down.
+	ReasonSchedule   ReasonKind = "schedule"    // A scheduled run is due.
+	ReasonNotAlive   ReasonKind = "not_alive"   // The alive check has failed.
+	ReasonOther      ReasonKind = "other"
+)
+
+type reasonKey struct{}
+
+type reason struct {
+	kind ReasonKind
+	text string
+}
+
+// Because returns a context in which something is done for a reason, and not just because the caller has asked for it.
+// The text explains the reason to users.
+func Because(ctx context.Context, kind ReasonKind, text string) context.Context {
+	return context.WithValue(ctx, reasonKey{}, reason{kind: kind, text: text})
+}
+
+// Reason returns the values that were given to Because. Both are empty if the context has no reason.
+func Reason(ctx context.Context) (kind ReasonKind, text string) {
+	r, _ := ctx.Value(reasonKey{}).(reason)
+	return r.kind, r.text
+}

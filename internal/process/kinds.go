@@ -1,0 +1,43 @@
+package process
+
+import "strings"
+
+// The types in this file stand beside texts that are written for people. Code decides by them, never by the text.
+// Their values are stored and sent to peers, so they must not change.
+
+// SpawnErrKind classifies the text in SpawnErr. It is empty if there is no text.
+type SpawnErrKind string
+
+// The values of SpawnErrKind.
+const (
+	SpawnErrBadExit      SpawnErrKind = "bad_exit"      // The exit code was unexpected. How says the same.
+	SpawnErrTimeLimit    SpawnErrKind = "time_limit"    // The daemon stopped the run at its time_limit.
+	SpawnErrRestartLimit SpawnErrKind = "restart_limit" // The process has used up its restart_limit.
+	SpawnErrNodeLost     SpawnErrKind = "node_lost"     // The cluster lost the node on which the process ran.
+	SpawnErrOther        SpawnErrKind = "other"
+)
+
+// LogHint ends Supervisor's text about a process that exited too quickly.
+const LogHint = " (process log may have details)"
+
+// WaitKind classifies the text in Waiting. It is empty unless the start depends on other processes or hosts.
+type WaitKind string
+
+// The values of WaitKind.
+const (
+	WaitForDependencies  WaitKind = "dependencies"
+	WaitForAddress       WaitKind = "address"        // Another host still uses the address.
+	WaitForLease         WaitKind = "lease"          // The lease is requested, or another node holds it.
+	WaitForMajority      WaitKind = "majority"       // The voters have not answered yet.
+	WaitForEarlierLeases WaitKind = "earlier_leases" // The leases of an earlier majority must expire first.
+)
+
+// NameList holds names of processes, separated by spaces, which no name can contain. Unlike a slice, it keeps the
+// structs that contain it comparable and immutable.
+type NameList string
+
+// NewNameList returns the list of the given names.
+func NewNameList(names ...string) NameList { return NameList(strings.Join(names, " ")) }
+
+// Names returns the names in the list.
+func (l NameList) Names() []string { return strings.Fields(string(l)) }

@@ -1,0 +1,113 @@
+package process
+
+import (
+	"encoding/json"
+	"fmt"
+	"strings"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/supvisors/supvisors/internal/process/caller"
+)
+
+// Earlier releases stored and sent texts without their kinds. This file derives the kinds from those texts. Its
+// strings are frozen copies of what those releases wrote: do not update them when a message changes.
+
+// fillLegacyKinds completes the state that an earlier release has handed over in an upgrade.
+func (m *Memory) fillLegacyKinds() {
+	if m.SpawnErrKind == "" {
+		m.SpawnErrKind = LegacySpawnErrKind(m.SpawnErr)
+	}
+	if m.ShellStatus == 0 {
+		m.ShellStatus = legacyShellStatus(m.How)
+	}
+	if m.MissingKind == "" {
+		m.MissingKind, m.MissingNames = LegacyWaitKind(m.Missing)
+	}
+}
+
+// LegacySpawnErrKind returns the kind of a SpawnErr that an earlier release has written.
+func LegacySpawnErrKind(text string) SpawnErrKind {
+	switch {
+	case text == "":
+		return ""
+	case strings.HasPrefix(text, "Bad exit code "):
+		return SpawnErrBadExit
+	case strings.HasPrefix(text, "time_limit: "):
+		return SpawnErrTimeLimit
+	case strings.HasPrefix(text, "restart_limit: "):
+		return SpawnErrRestartLimit
+	case strings.HasPrefix(text, "Supervisor ") && strings.HasSuffix(text, " lost"):
+		return SpawnErrNodeLost
+	}
+	return SpawnErrOther
+}
+
+// LegacyWaitKind returns what a start waits for, given the text of an earlier release. For dependencies, which were
+// written as "db (BACKOFF), cache (unknown)", it also returns their names.
+func LegacyWaitKind(text string) (WaitKind, NameList) {
+	var names []string
+	for item := range strings.SplitSeq(text, ", ") {
+		if end := strings.LastIndex(item, " ("); end > 0 {
+			names = append(names, strings.TrimSuffix(item[:end], "(exited)"))
+		}
+	}
+	switch {
+	case strings.HasPrefix(text, "the lease"):
+		return WaitForLease, ""
+	case text == "a majority of the voters":
+		return WaitForMajority, ""
+	case strings.HasPrefix(text, "the end of earlier leases"):
+		return WaitForEarlierLeases, ""
+	case strings.Contains(text, ", in use by "):
+		return WaitForAddress, ""
+	case len(names) > 0:
+		return WaitForDependencies, NewNameList(names...)
+	}
+	return "", ""
+}
+
+// legacyShellStatus derives Info.ShellStatus from the How of an earlier release.
+func legacyShellStatus(how string) int {
+	code := 0
+	if name, ok := strings.CutPrefix(how, "terminated by "); ok {
+		name, _, _ = strings.Cut(name, ",")
+		name, _, _ = strings.Cut(name, " (")
+		if _, err := fmt.Sscanf(name, "signal %d", &code); err != nil {
+			code = int(unix.SignalNum(name))
+		}
+		return shellSignal + code
+	}
+	_, _ = fmt.Sscanf(how, "exit status %d", &code) // Other texts have no status.
+	return code
+}
+
+// UnmarshalJSON decodes a cause, and derives its kind if an earlier release has written it.
+func (c *Cause) UnmarshalJSON(data []byte) error {
+	type plain Cause
+	if err := json.Unmarshal(data, (*plain)(c)); err != nil {
+		return err
+	}
+	if c.Kind == "" {
+		c.Kind = legacyReasonKind(c.Why)
+	}
+	return nil
+}
+
+func legacyReasonKind(why string) caller.ReasonKind {
+	switch why {
+	case "":
+		return ""
+	case "supervisord ends":
+		return caller.ReasonDaemonEnds
+	case "started by its schedule":
+		return caller.ReasonSchedule
+	case "the cluster's sequence", "the cluster has back what has failed", "the cluster ends a conflict",
+		"its node is being drained":
+		return caller.ReasonCluster
+	}
+	if strings.HasPrefix(why, "it was not alive: ") {
+		return caller.ReasonNotAlive
+	}
+	return caller.ReasonOther
+}
