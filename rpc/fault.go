@@ -3,6 +3,7 @@ package rpc
 import (
 	"errors"
 	"fmt"
+	"strings"
 )
 
 // The fault codes of Supervisor, from SupvisorsConfError on those that Supvisors adds, and two of our own.
@@ -89,6 +90,22 @@ func NewFault(code int, detail ...string) *Fault {
 		text += ": " + d
 	}
 	return &Fault{Code: code, Text: text}
+}
+
+// unknownNodeDetail begins the detail of the BAD_NAME fault for a node. XML-RPC gives a fault only a code and a text,
+// and clients of all releases tell nodes from processes by these words. They are part of the protocol.
+const unknownNodeDetail = "no node has the name "
+
+// NewUnknownNodeFault returns the BAD_NAME fault for a node that does not exist. A hint may follow the name.
+func NewUnknownNodeFault(name string) *Fault { return NewFault(BadName, unknownNodeDetail+name) }
+
+// UnknownNode reports whether f is a fault of NewUnknownNodeFault, and returns the argument of that call.
+func (f *Fault) UnknownNode() (name string, ok bool) {
+	name, ok = strings.CutPrefix(f.Text, NewUnknownNodeFault("").Text)
+	if !ok || f.Code != BadName {
+		return "", false
+	}
+	return name, true
 }
 
 // AsFault returns the fault in err's chain; any other error becomes a FAILED fault that tells it. It is what every door

@@ -9,6 +9,32 @@ import (
 // Unused returns a warning for each element that applies to none of the processes, given by application. Other nodes may have
 // processes that it applies to.
 func (s *Set) Unused(processes map[string][]string) []Problem {
+	var problems []Problem
+	for _, e := range s.unusedElements(processes) {
+		problems = append(problems, e.problem)
+	}
+	return problems
+}
+
+// UnmatchedPatterns returns those warnings of [Set.Unused] that are about a pattern which matches nothing. Such a
+// pattern may be meant for programs that are added later.
+func (s *Set) UnmatchedPatterns(processes map[string][]string) []Problem {
+	var problems []Problem
+	for _, e := range s.unusedElements(processes) {
+		if e.unmatched {
+			problems = append(problems, e.problem)
+		}
+	}
+	return problems
+}
+
+// unusedElement is an element that applies to nothing.
+type unusedElement struct {
+	problem   Problem
+	unmatched bool // It has a pattern that matches nothing.
+}
+
+func (s *Set) unusedElements(processes map[string][]string) []unusedElement {
 	if s == nil {
 		return nil
 	}
@@ -18,7 +44,7 @@ func (s *Set) Unused(processes map[string][]string) []Problem {
 			applications[a] = append(applications[a], name)
 		}
 	}
-	var found []Problem
+	var found []unusedElement
 	for _, a := range s.all {
 		names := applications[a]
 		switch {
@@ -43,14 +69,14 @@ func (s *Set) reachable(a *application) bool {
 }
 
 // unusedPrograms is Unused for the programs of an element.
-func (a *application) unusedPrograms(processes []string) []Problem {
+func (a *application) unusedPrograms(processes []string) []unusedElement {
 	used := map[*program]bool{}
 	for _, name := range processes {
 		if p, _ := a.findProgram(name); p != nil {
 			used[p] = true
 		}
 	}
-	var found []Problem
+	var found []unusedElement
 	for _, p := range a.all {
 		reachable := p.name != "" && a.programs[p.name] == p || slices.Contains(a.patterns, p)
 		if reachable && !used[p] {
@@ -62,7 +88,7 @@ func (a *application) unusedPrograms(processes []string) []Problem {
 }
 
 // unused is the warning for an element that applies to nothing; matched says that its pattern would.
-func (k *key) unused(what string, matched bool) Problem {
+func (k *key) unused(what string, matched bool) unusedElement {
 	text := fmt.Sprintf("no %s is called %s here", what, k.name)
 	switch {
 	case matched:
@@ -70,7 +96,7 @@ func (k *key) unused(what string, matched bool) Problem {
 	case k.name == "":
 		text = fmt.Sprintf("the pattern matches no %s here", what)
 	}
-	return k.element.problem(text)
+	return unusedElement{problem: k.element.problem(text), unmatched: !matched && k.name == ""}
 }
 
 // UnknownNames returns a warning for each place where identifiers or an alias have a name that is no alias and that is not known,

@@ -45,7 +45,7 @@ func (c *control) managed(infos []record, names []string, verb string) (chosen [
 		case known:
 			c.printf("%s: IGNORED (unmanaged. use %s %s:*)", name, verb, name)
 		default:
-			c.fail(exitInvalidArgs, "%s: ERROR (no such application)", name)
+			c.failUnknownName(exitInvalidArgs, "%s: ERROR (no such application)", name)
 		}
 	}
 	return chosen

@@ -44,6 +44,7 @@ type control struct {
 	data        bool        // a program reads the output: only what was asked for is written there
 	assistant   bool        // a tool of mcp runs the command
 	failed      bool        // an error was told; an exit status may also tell of a finding
+	unknownName bool        // an error was about a name that the daemon does not know
 	unreached   bool        // the daemon did not answer the check
 	isOneOfMany bool        // the command also runs on other nodes than node
 	locations   locations   // of the managed processes when the command began; nil unless its row has locates
@@ -75,6 +76,12 @@ func (c *control) complainf(format string, args ...any) {
 func (c *control) fail(status int, format string, args ...any) {
 	c.exit, c.failed = status, true
 	c.complainf(format, args...)
+}
+
+// failUnknownName is fail for a name that the daemon does not know.
+func (c *control) failUnknownName(status int, format string, args ...any) {
+	c.unknownName = true
+	c.fail(status, format, args...)
 }
 
 // refuse writes one line on standard error and sets the exit status: so do the commands that neither Supervisor nor Supvisors have.

@@ -51,7 +51,7 @@ func showCrash(ctx context.Context, c *control, in *invocation) error {
 func (c *control) tellCrash(ctx context.Context, name string, number int, utc bool) error {
 	r, err := c.record(ctx, "ops.crash", name, number)
 	if isFault(err, rpc.NoFile) {
-		c.fail(exitGeneric, "%s: ERROR (no such crash report)", name)
+		c.failUnknownName(exitGeneric, "%s: ERROR (no such crash report)", name)
 		return nil
 	}
 	if err != nil {

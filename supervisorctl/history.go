@@ -138,13 +138,14 @@ func (c *control) complain(err error) error {
 		return err
 	}
 	text := reason(err)
-	node, isNode := strings.CutPrefix(text, "no node has the name ")
+	node, isNode := fault.UnknownNode()
 	switch {
-	case fault.Code == rpc.BadName && isNode:
+	case isNode:
+		c.unknownName = true
 		c.refuse(exitGeneric, "%s: ERROR (no such node)", node)
 	case fault.Code == rpc.BadName:
 		name, _, _ := strings.Cut(text, "; ") // the name of a group has more behind it
-		c.fail(exitGeneric, "%s: ERROR (no such process)%s", name, strings.TrimPrefix(text, name))
+		c.failUnknownName(exitGeneric, "%s: ERROR (no such process)%s", name, strings.TrimPrefix(text, name))
 	case fault.Code == rpc.IncorrectParameters:
 		c.refuse(exitInvalidArgs, "%s", fault.Text)
 	default:

@@ -114,7 +114,7 @@ func (c *control) tailLog(ctx context.Context, modifier, path, owner, method str
 		}
 		c.fail(exitGeneric, "%s: ERROR (unknown error reading log)%s", owner, why)
 	case isFault(err, rpc.BadName):
-		c.fail(exitGeneric, "%s: ERROR (no such process name)%s", owner, c.ofGroup(ctx, owner))
+		c.failUnknownName(exitGeneric, "%s: ERROR (no such process name)%s", owner, c.ofGroup(ctx, owner))
 	case err != nil:
 		return err
 	default:

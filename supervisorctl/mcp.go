@@ -201,7 +201,7 @@ func (c *control) callTool(ctx context.Context, cmd *command, arguments map[stri
 	}
 	if one.failed && one.unreached {
 		one.printf("The daemon does not answer. Ask the user to start it, or to check the address in the configuration of this server.")
-	} else if strings.Contains(out.String(), "(no such ") {
+	} else if one.unknownName {
 		one.printf("Without arguments, status lists the names that this login can use.")
 	}
 	return fit(out.String(), slices.Contains(cmd.flags, sinceFlag)), one.failed || cmd.tool.acts && one.exit != exitSuccess

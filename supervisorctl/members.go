@@ -84,7 +84,7 @@ func (c *control) refused(name string, err error) error {
 	case isFault(err, rpc.IncorrectParameters):
 		return c.complain(err)
 	case isFault(err, rpc.BadName):
-		c.fail(exitGeneric, "%s: ERROR (no such node)", visible(reason(err)))
+		c.failUnknownName(exitGeneric, "%s: ERROR (no such node)", visible(reason(err)))
 	default:
 		c.fail(exitGeneric, "%s: ERROR (%s)", name, visible(reason(err)))
 	}

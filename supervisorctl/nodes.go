@@ -54,6 +54,7 @@ func (c *control) onNodes(ctx context.Context, in *invocation) error {
 			}
 		}
 		c.failed = c.failed || one.failed
+		c.unknownName = c.unknownName || one.unknownName
 		if one.exit != exitSuccess && c.exit == exitSuccess {
 			c.exit = one.exit
 		}

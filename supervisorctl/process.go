@@ -133,7 +133,7 @@ func (c *control) actOnMany(ctx context.Context, a action, method string, args .
 func (c *control) actOnGroup(ctx context.Context, a action, group string) error {
 	err := c.actOnMany(ctx, a, a.group, append([]any{group}, a.args...)...)
 	if isFault(err, rpc.BadName) {
-		c.fail(a.noGroupStatus, "%s: ERROR (no such group)", group)
+		c.failUnknownName(a.noGroupStatus, "%s: ERROR (no such group)", group)
 		return nil
 	}
 	return err
@@ -163,6 +163,7 @@ func (c *control) printResult(a action, name string, code int, text string) erro
 	case code == rpc.Success:
 		c.printf("%s: %s", name, a.done)
 	case expected:
+		c.unknownName = c.unknownName || code == rpc.BadName
 		if _, cause, known := strings.Cut(text, "; "); known { // ours follows Supervisor's words
 			c.printf("%s: ERROR (%s); %s", name, words, cause)
 		} else {

@@ -61,7 +61,7 @@ func (c *control) members(ctx context.Context, word string) ([]string, error) {
 		}
 	}
 	if len(list) == 0 {
-		c.fail(exitGeneric, "%s: ERROR (no such group)", process.ParseNamespec(word).Group)
+		c.failUnknownName(exitGeneric, "%s: ERROR (no such group)", process.ParseNamespec(word).Group)
 	}
 	slices.SortStableFunc(list, func(a, b string) int {
 		return cmp.Compare(c.locations[a].StartSequence, c.locations[b].StartSequence)

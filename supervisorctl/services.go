@@ -11,7 +11,7 @@ import (
 func showServices(ctx context.Context, c *control, in *invocation) error {
 	endpoints, err := c.records(ctx, "ops.services", rpc.Map{{Name: "names", Value: names(in.names)}})
 	if fault, ok := asFault(err); ok && fault.Code == rpc.BadName {
-		c.fail(exitGeneric, "%s: ERROR (no such service)", visible(reason(err)))
+		c.failUnknownName(exitGeneric, "%s: ERROR (no such service)", visible(reason(err)))
 		return nil
 	}
 	if err != nil {

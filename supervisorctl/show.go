@@ -53,6 +53,7 @@ func (c *control) chosen(all []record, words []string) []record {
 	wanted := choose(names, words)
 	for _, word := range words {
 		if !slices.Contains(names, word) && slices.Contains(wanted, word) {
+			c.unknownName = true
 			c.refuse(exitStatusUnknown, "%s: ERROR (no such process)", word)
 		}
 	}

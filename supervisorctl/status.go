@@ -51,9 +51,9 @@ func (c *control) selectProcesses(all []record, names []string) []record {
 		case len(matching) > 0:
 			chosen = append(chosen, matching...)
 		case spec.WholeGroup():
-			c.fail(exitStatusUnknown, "%s: ERROR (no such group)", spec.Group)
+			c.failUnknownName(exitStatusUnknown, "%s: ERROR (no such group)", spec.Group)
 		default:
-			c.fail(exitStatusUnknown, "%s: ERROR (no such process)%s", name, ofGroup(all, name))
+			c.failUnknownName(exitStatusUnknown, "%s: ERROR (no such process)%s", name, ofGroup(all, name))
 		}
 	}
 	return chosen

@@ -6,41 +6,35 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+
+	"github.com/supvisors/supvisors/internal/config/ini"
 )
 
-// cures say what to do about Supervisor's messages, whose words stay as they are because scripts read them. The first entry whose words are in a message
-// counts.
-var cures = []struct{ words, cure string }{
-	{"_logfile' is badly formatted", "a percent sign is written %%%% here"},
-	{"is badly formatted", "a percent sign is written %%"},
-	{"contains names ('ENV_", "the environment of the daemon has no such variable; [supervisord] environment= can set it"},
-	{"Unexpected end of key/value pairs", `expected KEY="value",KEY2="value"`},
-	{"No closing quotation", "a quote is never closed"},
-	{"names unknown program", "there is no [program:x] section of that name"},
-	{"is ambiguous (exists", "rename one of the two sections"},
-	{"not a valid boolean value", "expected true or false"},
-	{"invalid 'autorestart' value", "expected true, false or unexpected"},
-	{"invalid literal for int()", "expected a whole number"},
-	{"not a valid list of exit codes", "expected numbers of 0 to 255 with commas between them"},
-	{"not a valid signal", "expected TERM, HUP, INT, QUIT, KILL, USR1 or USR2; stop_command can send several"},
-	{"bad logging level name", "expected critical, error, warn, info, debug, trace or blather"},
-	{"can not be converted to an octal type", "expected digits of 0 to 7, as in 022"},
-	{"Invalid chmod value", "expected digits of 0 to 7, as in 0700"},
-	{"Invalid socket_mode value", "expected digits of 0 to 7, as in 0700"},
-	{"Invalid log_mode value", "expected digits of 0 to 7, as in 0640"},
-	{"not a valid port number", "expected 9001, 127.0.0.1:9001 or [::1]:9001"},
-	{"no port number specified", "expected 9001, 127.0.0.1:9001 or [::1]:9001"},
-	{"not a valid address", "expected 9001, 127.0.0.1:9001 or [::1]:9001"},
-	{"Bad socket format", "expected unix:///path or tcp://host:port"},
-	{"is not an existing directory", "make it, or name another one"},
-	{"The directory named as part", "make it, or name another one"},
-	{"Invalid user name", "add the user, or name another one"},
-	{"must be present within process_name", "add process_name=%(program_name)s_%(process_num)02d"},
-	{"does not specify a command", "add command="},
-	{"does not include supervisord section", "add [supervisord]"},
-	{"contains no section headers", "a section such as [supervisord] must come first"},
-	{"contains parsing errors", "expected key=value, [section] or a comment"},
-	{"Cannot set stopasgroup=true", "remove killasgroup"},
+// cures say what to do about Supervisor's messages, whose words stay as they are because scripts read them.
+var cures = map[ini.Kind]string{
+	ini.KindBadFormat:              "a percent sign is written %%",
+	ini.KindBadEnvironment:         `expected KEY="value",KEY2="value"`,
+	ini.KindUnclosedQuote:          "a quote is never closed",
+	ini.KindUnknownProgram:         "there is no [program:x] section of that name",
+	ini.KindAmbiguousProgram:       "rename one of the two sections",
+	ini.KindBadBool:                "expected true or false",
+	ini.KindBadAutorestart:         "expected true, false or unexpected",
+	ini.KindBadInt:                 "expected a whole number",
+	ini.KindBadExitCodes:           "expected numbers of 0 to 255 with commas between them",
+	ini.KindBadSignal:              "expected TERM, HUP, INT, QUIT, KILL, USR1 or USR2; stop_command can send several",
+	ini.KindBadLogLevel:            "expected critical, error, warn, info, debug, trace or blather",
+	ini.KindBadOctal:               "expected digits of 0 to 7, as in 022",
+	ini.KindBadMode:                "expected digits of 0 to 7, as in 0700",
+	ini.KindBadAddress:             "expected 9001, 127.0.0.1:9001 or [::1]:9001",
+	ini.KindBadSocket:              "expected unix:///path or tcp://host:port",
+	ini.KindMissingDirectory:       "make it, or name another one",
+	ini.KindUnknownUser:            "add the user, or name another one",
+	ini.KindMissingProcessNum:      "add process_name=%(program_name)s_%(process_num)02d",
+	ini.KindMissingCommand:         "add command=",
+	ini.KindMissingSupervisord:     "add [supervisord]",
+	ini.KindMissingSectionHeader:   "a section such as [supervisord] must come first",
+	ini.KindBadLine:                "expected key=value, [section] or a comment",
+	ini.KindStopWithoutKillAsGroup: "remove killasgroup",
 }
 
 // cure returns what to do about a problem, "" when its text says it.
@@ -49,12 +43,15 @@ func (p Problem) cure() string {
 	if cure := cmp.Or(p.letter(), p.unit()); cure != "" && !p.Sensitive {
 		return cure
 	}
-	for _, c := range cures {
-		if strings.Contains(p.Text, c.words) {
-			return c.cure
-		}
+	switch {
+	case p.Kind == ini.KindBadFormat && strings.HasSuffix(p.Key, "_logfile"): // Supervisor expands these options twice.
+		return "a percent sign is written %%%% here"
+	case p.Kind == ini.KindBadMode && p.Key == "log_mode":
+		return "expected digits of 0 to 7, as in 0640"
+	case p.lacksEnvironmentVariable():
+		return "the environment of the daemon has no such variable; [supervisord] environment= can set it"
 	}
-	return ""
+	return cures[p.Kind]
 }
 
 // expansion is a variable, with what says how it is printed: s for a text, d with or without a width for a number.
@@ -62,10 +59,10 @@ var expansion = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile
 
 // letter finds a variable without a letter after its bracket. Python's message does not name it.
 func (p Problem) letter() string {
-	if !strings.Contains(p.Text, "is badly formatted") {
+	if p.Kind != ini.KindBadFormat {
 		return ""
 	}
-	for _, found := range expansion().FindAllStringSubmatch(p.Text, -1) {
+	for _, found := range expansion().FindAllStringSubmatch(p.Subject, -1) {
 		name, kind := found[1], found[2]
 		if number := strings.HasSuffix(name, "process_num") || name == "numprocs"; kind == "" || !number && strings.HasSuffix(kind, "d") {
 			return "a letter for the kind of value follows the bracket: write %(" + name + ")s"
@@ -74,15 +71,15 @@ func (p Problem) letter() string {
 	return ""
 }
 
-// number is a number with a unit, in the error of Python.
+// number matches a number with a unit.
 var number = sync.OnceValue(func() *regexp.Regexp {
-	return regexp.MustCompile(`(?i)invalid literal for int\(\) with base 10: '([0-9]+) *([a-z]+)'`)
+	return regexp.MustCompile(`(?i)^([0-9]+) *([a-z]+)$`)
 })
 
 // unit returns the cure for a number with a unit that the option does not take.
 func (p Problem) unit() string {
-	found := number().FindStringSubmatch(p.Text)
-	if found == nil {
+	found := number().FindStringSubmatch(p.Subject)
+	if p.Kind != ini.KindBadInt || found == nil {
 		return ""
 	}
 	count, unit := found[1], strings.ToLower(found[2])

@@ -60,7 +60,7 @@ func (l *loader) knowDefaults() []Problem {
 	alone.specs(ProgramDefault, "", nil)
 	return slices.DeleteFunc(alone.problems, func(p Problem) bool {
 		v, ok := commonOption(l.doc, p.Key)
-		return !ok || v.Pos != p.Pos || !IsOption(ProgramDefault, p.Key) || strings.Contains(p.Text, " contains names (") // a program may have these variables
+		return !ok || v.Pos != p.Pos || !IsOption(ProgramDefault, p.Key) || p.Kind == ini.KindUnknownVariable // a program may have these variables
 	})
 }
 

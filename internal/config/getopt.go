@@ -1,10 +1,14 @@
 package config
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
 )
+
+// ErrMissingArgument is wrapped by the error for an option that is given without its value.
+var ErrMissingArgument = errors.New("requires argument")
 
 // CommandFlag is one option of a command line.
 type CommandFlag struct {
@@ -56,7 +60,7 @@ func shortOptions(letters string, args []string, flags []CommandFlag) ([]GivenFl
 		if flags[i].Arg {
 			if letters == "" {
 				if len(args) == 0 {
-					return nil, nil, fmt.Errorf("option %s requires argument", g.Name)
+					return nil, nil, fmt.Errorf("option %s %w", g.Name, ErrMissingArgument)
 				}
 				letters, args = args[0], args[1:]
 			}
@@ -79,7 +83,7 @@ func longOption(text string, args []string, flags []CommandFlag) ([]GivenFlag, [
 	case !f.Arg && hasArg:
 		return nil, nil, fmt.Errorf("option %s must not have an argument", g.Name)
 	case f.Arg && !hasArg && len(args) == 0:
-		return nil, nil, fmt.Errorf("option %s requires argument", g.Name)
+		return nil, nil, fmt.Errorf("option %s %w", g.Name, ErrMissingArgument)
 	case f.Arg && !hasArg:
 		g.Arg, args = args[0], args[1:]
 	}

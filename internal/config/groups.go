@@ -93,7 +93,7 @@ func (l *loader) group(name string, env []process.EnvVar, taken map[string]strin
 		section, err := l.member(name, program)
 		if err != nil {
 			v, _ := s.lookup("programs")
-			s.failAt(v.Pos, "", err.Error())
+			s.failWith(v.Pos, "", err)
 			continue
 		}
 		taken[section] = g.Name
@@ -118,7 +118,7 @@ func (l *loader) checkName(section string) {
 	if _, err := groupName(sectionName(section)); err != nil {
 		s := l.section(section)
 		s.tells = true
-		s.fail(err.Error())
+		s.failWith(s.pos(), "", err)
 	}
 }
 
@@ -127,13 +127,13 @@ func (l *loader) member(group, program string) (section string, err error) {
 	plain, fcgi := Programs.String()+":"+program, FastCGI.String()+":"+program
 	switch {
 	case l.doc.Has(plain) && l.doc.Has(fcgi):
-		return "", fmt.Errorf("[%s] name %s is ambiguous (exists as program and fcgi-program)", group, program)
+		return "", ini.Errorf(ini.KindAmbiguousProgram, "[%s] name %s is ambiguous (exists as program and fcgi-program)", group, program)
 	case l.doc.Has(plain):
 		return plain, nil
 	case l.doc.Has(fcgi):
 		return fcgi, nil
 	}
-	return "", fmt.Errorf("[%s] names unknown program or fcgi-program %s", group, program)
+	return "", ini.Errorf(ini.KindUnknownProgram, "[%s] names unknown program or fcgi-program %s", group, program)
 }
 
 func (l *loader) programGroup(name string, env []process.EnvVar) Group {
@@ -146,7 +146,7 @@ func (l *loader) programGroup(name string, env []process.EnvVar) Group {
 func (s *section) header(priority string) Group {
 	name, err := groupName(sectionName(s.name))
 	if err != nil {
-		s.fail(err.Error())
+		s.failWith(s.pos(), "", err)
 	}
 	delete(s.vars, "host_node_name")
 	g := Group{Name: name, Pos: s.pos()}
@@ -214,7 +214,8 @@ func (l *loader) unique(groups []Group, broken []Broken) []Group {
 			if last[spec.Name] == i {
 				specs = append(specs, spec)
 			} else {
-				l.warn(Problem{Pos: g.Pos, Text: fmt.Sprintf("group %s has more than one process named %s, the last one is kept", g.Name, spec.Name)})
+				l.warn(Problem{Pos: g.Pos, Kind: ini.KindDuplicateProcess, Subject: spec.Name,
+					Text: fmt.Sprintf("group %s has more than one process named %s, the last one is kept", g.Name, spec.Name)})
 			}
 		}
 		g.Specs = specs

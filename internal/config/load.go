@@ -67,7 +67,8 @@ func (l *loader) load() (*Config, error) {
 	l.skipped()
 	l.replaced()
 	if !l.doc.Has("supervisord") {
-		l.fail(Problem{Pos: ini.Position{File: l.path}, Text: ".ini file does not include supervisord section"})
+		l.fail(Problem{Pos: ini.Position{File: l.path}, Kind: ini.KindMissingSupervisord,
+			Text: ".ini file does not include supervisord section"})
 	}
 	c.Supervisord = l.supervisord()
 	c.Groups, c.Broken = l.groups(c.Supervisord.Environment)
@@ -103,11 +104,11 @@ func (l *loader) load() (*Config, error) {
 // skipped warns of files of [include] that are missing, in Supervisor's words.
 func (l *loader) skipped() {
 	for _, s := range l.doc.Skipped {
-		text := fmt.Sprintf(`No file matches via include "%s"`, s.Path)
+		kind, text := ini.KindNoIncludeMatch, fmt.Sprintf(`No file matches via include "%s"`, s.Path)
 		if s.Err != nil {
-			text = fmt.Sprintf(`Included file "%s" cannot be read: %v`, s.Path, s.Err)
+			kind, text = ini.KindOther, fmt.Sprintf(`Included file "%s" cannot be read: %v`, s.Path, s.Err)
 		}
-		l.warn(Problem{Pos: s.Pos, Section: "include", Key: "files", Text: text})
+		l.warn(Problem{Pos: s.Pos, Section: "include", Key: "files", Kind: kind, Subject: s.Path, Text: text})
 	}
 }
 
@@ -138,23 +139,26 @@ func fileProblems(path string, err error) []Problem {
 	if errors.As(err, &syntax) {
 		var all []Problem
 		for i, bad := range syntax.Lines {
-			text := "not a section and not an option: " + ini.Repr(strings.TrimRight(bad.Text, "\n"))
+			kind, text := ini.KindOther, "not a section and not an option: "+ini.Repr(strings.TrimRight(bad.Text, "\n"))
 			if i == 0 {
-				text = syntax.Error()
+				kind, text = ini.KindBadLine, syntax.Error()
 			}
-			all = append(all, Problem{Pos: ini.Position{File: syntax.File, Line: bad.Line}, Text: text, Sensitive: true})
+			if syntax.NoHeader {
+				kind = ini.KindMissingSectionHeader
+			}
+			all = append(all, Problem{Pos: ini.Position{File: syntax.File, Line: bad.Line}, Kind: kind, Text: text, Sensitive: true})
 		}
 		return all
 	}
 	var encoding *ini.EncodingError
 	if errors.As(err, &encoding) {
-		return []Problem{{Pos: encoding.Pos, Text: err.Error()}}
+		return []Problem{{Pos: encoding.Pos, Kind: ini.KindBadEncoding, Text: err.Error()}}
 	}
 	var include *ini.IncludeError
 	if errors.As(err, &include) {
-		return []Problem{{Pos: include.Pos, Section: "include", Text: include.Error()}}
+		return []Problem{problemOf(include).at(include.Pos, "include", "")}
 	}
-	return []Problem{{Pos: ini.Position{File: path}, Text: err.Error()}}
+	return []Problem{problemOf(err).at(ini.Position{File: path}, "", "")}
 }
 
 // Document returns the text that the configuration was read from, with the place of each option. Each call makes a new one.

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -149,31 +150,38 @@ func (s *section) expanded(key string) (v ini.Value, ok bool) {
 	}
 	text, err := s.expand(v.Text, s.in(key, v.Pos)+"."+key)
 	if err != nil {
-		s.failAt(v.Pos, key, err.Error())
+		s.failWith(v.Pos, key, err)
 		return v, false
 	}
 	v.Text = text
 	return v, true
 }
 
-func (s *section) failAt(pos ini.Position, key, text string) {
-	if s.noEnviron && strings.Contains(text, " contains names ('ENV_") {
+func (s *section) failAt(pos ini.Position, key, text string) { s.failWith(pos, key, errors.New(text)) }
+
+// failWith reports an error in an option, or in the whole section if key is empty.
+func (s *section) failWith(pos ini.Position, key string, err error) {
+	in := s.in(key, pos)
+	p := problemOf(err).at(pos, in, key)
+	if s.noEnviron && p.lacksEnvironmentVariable() {
 		return
 	}
-	in := s.in(key, pos)
 	if s.tells {
-		text += fmt.Sprintf(" in section %s (file: %s)", ini.Repr(in), ini.Repr(s.doc.Header(in).File))
+		p.Brief = p.BriefText()
+		p.Text += fmt.Sprintf(" in section %s (file: %s)", ini.Repr(in), ini.Repr(s.doc.Header(in).File))
 	}
-	s.loader.fail(Problem{Pos: pos, Section: in, Key: key, Text: text})
+	s.loader.fail(p)
 }
 
 // wrong reports a value that cannot be read.
-func (s *section) wrong(pos ini.Position, key, text string) {
-	if s.lenient {
-		s.loader.warn(Problem{Pos: pos, Section: s.name, Key: key, Text: text, Sensitive: s.mayHoldSecret(s.name, key)})
-	} else {
-		s.failAt(pos, key, text)
+func (s *section) wrong(pos ini.Position, key string, err error) {
+	if !s.lenient {
+		s.failWith(pos, key, err)
+		return
 	}
+	p := problemOf(err).at(pos, s.name, key)
+	p.Sensitive = s.mayHoldSecret(s.name, key)
+	s.loader.warn(p)
 }
 
 func (s *section) warnAt(pos ini.Position, key, text string) {

@@ -45,7 +45,7 @@ func parseLogMode(s string) (int, error) {
 	mode, err := parseMode("log_mode")(s)
 	switch {
 	case err == nil && mode > 0o777:
-		err = fmt.Errorf("Invalid log_mode value %s", s)
+		err = ini.Errorf(ini.KindBadMode, "Invalid log_mode value %s", s)
 	case err == nil && mode&0o600 != 0o600:
 		err = fmt.Errorf("with mode %04o the owner of a log cannot read and write it: add 0600", mode)
 	}

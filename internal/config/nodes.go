@@ -103,7 +103,7 @@ func (l *loader) limit(section string, nodes ini.Value) pattern.List {
 		err = errors.New("it names no node: name some, or leave it out for all nodes")
 	}
 	if err != nil {
-		l.fail(Problem{Pos: nodes.Pos, Section: section, Key: ini.NodesKey, Text: err.Error()})
+		l.fail(problemOf(err).at(nodes.Pos, section, ini.NodesKey))
 	}
 	for _, value := range values {
 		l.limits = append(l.limits, Limit{nodes.Pos, section, value})

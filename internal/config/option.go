@@ -98,7 +98,7 @@ func (s *section) readGiven(table []option) {
 			continue
 		}
 		if err := o.set(v.Text); err != nil {
-			s.wrong(v.Pos, o.name, err.Error())
+			s.wrong(v.Pos, o.name, err)
 		}
 	}
 	for i := range table {

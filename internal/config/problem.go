@@ -1,11 +1,15 @@
 package config
 
 import (
+	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/supvisors/supvisors/internal/config/ini"
+	"github.com/supvisors/supvisors/internal/listener"
+	"github.com/supvisors/supvisors/internal/process"
 )
 
 // Problem is one thing that is wrong in a configuration.
@@ -14,8 +18,50 @@ type Problem struct {
 	Section string // "" when it is not in a section
 	Key     string // "" when it is not in an option
 	Text    string // Supervisor's own text where it has one
+	// Kind classifies Text. Subject is what the problem is about, for the kinds that say so.
+	Kind    ini.Kind
+	Subject string
+	// Brief is Text without the place and the list of names that Supervisor appends. It is "" if Text has neither.
+	Brief string
 	// Sensitive means that Text may quote a secret. The methods of Problem and Error then leave Text out.
 	Sensitive bool
+}
+
+// problemOf returns the problem that an error describes, without a place.
+func problemOf(err error) Problem {
+	p := Problem{Text: err.Error()}
+	if e, ok := errors.AsType[*ini.Error](err); ok {
+		p.Kind, p.Subject = e.Kind, e.Subject
+		if e.Brief != "" {
+			p.Brief = strings.Replace(p.Text, e.Text, e.Brief, 1) // Other errors may wrap e.
+		}
+	} else if e, ok := errors.AsType[*listener.PortSyntaxError](err); ok {
+		p.Kind, p.Subject = ini.KindBadInt, e.Port
+	} else if _, ok := errors.AsType[*listener.AddressError](err); ok {
+		p.Kind = ini.KindBadAddress
+	} else if errors.Is(err, process.ErrNoClosingQuotation) {
+		p.Kind = ini.KindUnclosedQuote
+	}
+	return p
+}
+
+// at returns the problem with the given place.
+func (p Problem) at(pos ini.Position, section, key string) Problem {
+	p.Pos, p.Section, p.Key = pos, section, key
+	return p
+}
+
+// BriefText returns Brief, or Text if the problem has no shorter form. Like Text, it may quote a secret.
+func (p Problem) BriefText() string { return cmp.Or(p.Brief, p.Text) }
+
+// lacksEnvironmentVariable reports whether the problem is an expansion %(ENV_X)s of a variable that is not set.
+func (p Problem) lacksEnvironmentVariable() bool {
+	return p.Kind == ini.KindUnknownVariable && strings.HasPrefix(p.Subject, "ENV_")
+}
+
+// namesLine reports whether Text already has the number of the line.
+func (p Problem) namesLine() bool {
+	return p.Kind == ini.KindMissingSectionHeader || p.Kind == ini.KindBadLine || p.Kind == ini.KindBadEncoding
 }
 
 // withheldText replaces the text of a sensitive problem.
@@ -38,7 +84,7 @@ func (p Problem) shownText() string {
 // place identifies the option of a problem. One problem for each option is reported.
 func (p Problem) place() Problem {
 	if p.Key != "" {
-		p.Text = ""
+		return Problem{Pos: p.Pos, Section: p.Section, Key: p.Key, Sensitive: p.Sensitive}
 	}
 	return p
 }
@@ -99,7 +145,7 @@ func (e *Error) Explained() string {
 	var more []string
 	switch named := strings.Contains(p.Text, ini.Repr(p.Pos.File)); {
 	case p.Pos.Line == 0:
-	case named && !strings.Contains(p.Text, "line"):
+	case named && !p.namesLine():
 		more = append(more, fmt.Sprintf("line %d", p.Pos.Line))
 	case !named:
 		more = append(more, p.Pos.String())

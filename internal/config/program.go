@@ -1,7 +1,6 @@
 package config
 
 import (
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -89,7 +88,8 @@ func (l *loader) specs(name, group string, env []process.EnvVar) []*process.Spec
 	}
 	s.processName(&all)
 	if all.StopAsGroup && !all.KillAsGroup {
-		s.fail("Cannot set stopasgroup=true and killasgroup=false")
+		s.failWith(s.pos(), "",
+			ini.Errorf(ini.KindStopWithoutKillAsGroup, "Cannot set stopasgroup=true and killasgroup=false"))
 	}
 	var specs []*process.Spec
 	for i := range all.count {
@@ -155,10 +155,10 @@ func (s *section) processName(p *programSpec) {
 	var err error
 	p.names, err = groupName(v.Text)
 	if err == nil && p.count > 1 && !strings.Contains(p.names, "%(process_num)") {
-		err = errors.New("%(process_num) must be present within process_name when numprocs > 1")
+		err = ini.Errorf(ini.KindMissingProcessNum, "%%(process_num) must be present within process_name when numprocs > 1")
 	}
 	if err != nil {
-		s.failAt(v.Pos, "process_name", err.Error())
+		s.failWith(v.Pos, "process_name", err)
 	}
 }
 
@@ -181,13 +181,13 @@ func (s *section) process(p *programReader, env []process.EnvVar) *process.Spec 
 		p.Stderr.File, p.Stderr.Copies = "", nil
 	}
 	if _, given := s.lookup("command"); !given {
-		s.fail("program section " + s.name + " does not specify a command")
+		s.failWith(s.pos(), "", ini.Errorf(ini.KindMissingCommand, "program section %s does not specify a command", s.name))
 	}
 	spec := s.beyond(p)
 	var err error
 	if spec.Name, err = s.expand(p.names, "process_name"); err != nil {
 		v, _ := s.lookup("process_name")
-		s.failAt(v.Pos, "process_name", err.Error())
+		s.failWith(v.Pos, "process_name", err)
 	}
 	return spec
 }
@@ -200,7 +200,7 @@ func parseAutorestart(s string) (process.Autorestart, error) {
 	always, err := ini.Bool(text)
 	switch {
 	case err != nil:
-		return 0, fmt.Errorf("invalid 'autorestart' value %s", ini.Repr(text))
+		return 0, ini.Errorf(ini.KindBadAutorestart, "invalid 'autorestart' value %s", ini.Repr(text))
 	case always:
 		return process.RestartAlways, nil
 	}

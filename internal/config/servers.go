@@ -177,7 +177,7 @@ func parseMode(option string) func(string) (int, error) {
 	return func(s string) (int, error) {
 		mode, err := ini.Octal(s)
 		if err != nil {
-			return 0, fmt.Errorf("Invalid %s value %s", option, s)
+			return 0, ini.Errorf(ini.KindBadMode, "Invalid %s value %s", option, s)
 		}
 		return mode, nil
 	}

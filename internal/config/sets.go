@@ -106,7 +106,7 @@ func (l *loader) addSet(set Set, admits ini.Filter) error {
 	}
 	for _, key := range doc.Keys(ProgramDefault) {
 		if v, _ := doc.Lookup(ProgramDefault, key); !IsOption(ProgramDefault, key) {
-			l.warn(Problem{Pos: v.Pos, Section: ProgramDefault, Key: key, Text: "unknown option"})
+			l.warn(Problem{Pos: v.Pos, Section: ProgramDefault, Key: key, Kind: ini.KindUnknownOption, Text: "unknown option"})
 		}
 	}
 	l.doc.Replaced = append(l.doc.Replaced, doc.Replaced...)

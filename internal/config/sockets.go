@@ -33,7 +33,7 @@ func (s *section) fastCGISocket() *process.Socket {
 		err = errForFile
 	}
 	if err != nil {
-		s.failAt(v.Pos, "socket", fmt.Sprintf("%v in [%s] socket", err, s.name))
+		s.failWith(v.Pos, "socket", fmt.Errorf("%w in [%s] socket", err, s.name))
 		return &process.Socket{}
 	}
 	return &socket
@@ -192,7 +192,7 @@ func (o *socketOptions) parse(text string) (process.Socket, error) {
 	}
 	m := tcpSocket().FindStringSubmatch(text)
 	if m == nil {
-		return process.Socket{}, fmt.Errorf("Bad socket format %s", text)
+		return process.Socket{}, ini.Errorf(ini.KindBadSocket, "Bad socket format %s", text)
 	}
 	port, err := listener.ParsePort(m[2])
 	if err != nil {

@@ -104,7 +104,7 @@ func (s *section) variables(v ini.Value, expand func(string) (string, error)) ([
 		pairs, lost, err = ini.ReadPairs(text)
 	}
 	if err != nil {
-		s.failAt(v.Pos, "environment", err.Error())
+		s.failWith(v.Pos, "environment", err)
 		return nil, false
 	}
 	for _, token := range lost {
@@ -149,9 +149,9 @@ func (s *section) resolveUser(d *Supervisord, pos ini.Position) {
 	if err == nil {
 		return
 	}
-	p := Problem{Pos: pos, Section: s.name, Key: "user", Text: err.Error()}
+	p := problemOf(err).at(pos, s.name, "user")
 	if s.flags.Values["user"] != "" {
-		p = Problem{Text: err.Error()}
+		p = problemOf(err)
 	}
 	s.loader.fail(p)
 }
@@ -161,7 +161,7 @@ func (s *section) normalize(key string, path *string) {
 	abs, err := ini.Normalize(*path)
 	if err != nil {
 		v, _ := s.lookup(key)
-		s.failAt(v.Pos, key, err.Error())
+		s.failWith(v.Pos, key, err)
 		return
 	}
 	*path = abs

@@ -212,7 +212,7 @@ func (s *section) instances(v *Supvisors, inet []InetServer) {
 	for _, item := range items {
 		instance, err := ParseInstance(item, inet[0].Port, v.EventPort)
 		if err != nil {
-			s.failAt(list.Pos, "", supvisorsFailure+err.Error())
+			s.failWith(list.Pos, "", fmt.Errorf("%s%w", supvisorsFailure, err))
 			continue
 		}
 		same := func(other Instance) bool {

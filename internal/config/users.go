@@ -8,6 +8,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/supvisors/supvisors/internal/config/ini"
 	"github.com/supvisors/supvisors/internal/secret"
 )
 
@@ -108,7 +109,7 @@ func (l *loader) users(c *Config) (all []User) {
 		u := User{Name: sectionName(section)}
 		s.read(u.options(s))
 		if err := CheckAccount(u.Name); err != nil {
-			s.fail(err.Error())
+			s.failWith(s.pos(), "", err)
 		} else if taken[u.Name] {
 			s.fail("the name " + u.Name + " is taken")
 		}
@@ -120,7 +121,7 @@ func (l *loader) users(c *Config) (all []User) {
 		}
 		for _, key := range l.doc.Keys(section) { // a slip of the keyboard must not give more than was meant
 			if !IsOption(section, key) {
-				s.failAt(s.place(key), key, "unknown option")
+				s.failWith(s.place(key), key, ini.Errorf(ini.KindUnknownOption, "unknown option"))
 			}
 		}
 		taken[u.Name] = true

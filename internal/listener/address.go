@@ -17,6 +17,20 @@ type Address struct {
 	IPv6 bool   // an empty Host stands for all interfaces
 }
 
+// AddressError reports a text that does not have the form of an address.
+type AddressError struct{ Text string }
+
+// Error implements error.
+func (e *AddressError) Error() string { return e.Text }
+
+// PortSyntaxError reports a port that is not a number.
+type PortSyntaxError struct{ Port string }
+
+// Error implements error.
+func (e *PortSyntaxError) Error() string {
+	return fmt.Sprintf("invalid literal for int() with base 10: '%s'", e.Port)
+}
+
 // ParseAddress reads "host:port", "*:port", ":port", "port" or "[address]:port", as Supervisor's inet_address does, which lacks the last form. The port is
 // what follows the last colon, also in "::1:9001". A port is 1 to 65535. The texts of errors are Supervisor's.
 func ParseAddress(s string) (Address, error) {
@@ -27,15 +41,15 @@ func ParseAddress(s string) (Address, error) {
 	}
 	n, err := ParsePort(port)
 	if err != nil && i < 0 {
-		err = fmt.Errorf("not a valid port number: '%s' ", s)
+		err = &AddressError{Text: fmt.Sprintf("not a valid port number: '%s' ", s)}
 	}
 	if inner, ok := strings.CutPrefix(host, "["); ok {
 		host, ok = strings.CutSuffix(inner, "]")
 		if address, bad := netip.ParseAddr(host); !ok || bad != nil || !address.Is6() {
-			err = fmt.Errorf("not a valid address: '%s'", s)
+			err = &AddressError{Text: fmt.Sprintf("not a valid address: '%s'", s)}
 		}
 	} else if _, bad := netip.ParseAddr(host); strings.ContainsAny(host, ":/") && bad != nil {
-		err = fmt.Errorf("not a valid address: '%s'", s)
+		err = &AddressError{Text: fmt.Sprintf("not a valid address: '%s'", s)}
 	}
 	if err != nil {
 		return Address{}, err
@@ -51,11 +65,11 @@ func ParsePort(s string) (int, error) {
 	n, err := strconv.Atoi(strings.TrimSpace(s))
 	switch {
 	case s == "":
-		return 0, errors.New("no port number specified in ''")
+		return 0, &AddressError{Text: "no port number specified in ''"}
 	case errors.Is(err, strconv.ErrRange) && !strings.Contains(s, "-"):
 		return 0, fmt.Errorf("%s is above upper bound (65535)", strings.TrimSpace(s))
 	case err != nil:
-		return 0, fmt.Errorf("invalid literal for int() with base 10: '%s'", s)
+		return 0, &PortSyntaxError{Port: s}
 	case n < 1:
 		return 0, fmt.Errorf("%d is below lower bound (1)", n)
 	case n > 65535:

@@ -367,6 +367,7 @@ func TestInfo(t *testing.T) {
 	}
 	s.play(death(syscall.SIGKILL))
 	want.State, want.PID, want.Killing, want.ExitStatus, want.How, want.Stop = Stopped, 0, false, -1, "terminated by SIGKILL, as it did not end within 10 s (stopwaitsecs)", s.now
+	want.ShellStatus = 137
 	if got := s.m.Info(); got != want {
 		t.Errorf("in STOPPED\n got %+v\nwant %+v", got, want)
 	}

@@ -169,6 +169,9 @@ func (s Spec) Equal(o Spec) bool {
 // DefaultPath is where commands are looked for when there is no PATH, as by Supervisor.
 const DefaultPath = "/bin:/usr/bin:/usr/local/bin"
 
+// ErrNoClosingQuotation is the error for a command line with a quote that is never closed.
+var ErrNoClosingQuotation = errors.New("No closing quotation") //nolint:staticcheck // Python's words, shown to users
+
 // SplitCommand splits a command line into words the way Supervisor does (Python's shlex.split): blanks separate, quotes
 // group, a backslash keeps the next character, inside double quotes only before a quote or a backslash. There are no
 // variables, wildcards or comments.
@@ -231,5 +234,5 @@ func quoted(s string, quote byte, word *strings.Builder) (int, error) {
 			word.WriteByte(c)
 		}
 	}
-	return 0, errors.New("No closing quotation") //nolint:staticcheck // Python's words, shown to users
+	return 0, ErrNoClosingQuotation
 }

@@ -97,7 +97,7 @@ func (o *operations) nodesNamed(words string) (list []target, err error) {
 			if near := pattern.Nearest(name, nicks); near != "" {
 				hint = "did you mean " + near + "?"
 			}
-			return nil, rpc.NewFault(rpc.BadName, fmt.Sprintf("no node has the name %s; %s", word, hint))
+			return nil, rpc.NewUnknownNodeFault(word + "; " + hint)
 		}
 		for _, n := range found {
 			form := pattern.Quote(n.Identifier)

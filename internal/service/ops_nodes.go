@@ -37,7 +37,7 @@ func (o *operations) targets(names []any) ([]target, error) {
 	if o.cluster == nil {
 		for _, name := range names {
 			if name != "all" && name != self[0].name {
-				return nil, rpc.NewFault(rpc.BadName, "no node has the name "+asText(name))
+				return nil, rpc.NewUnknownNodeFault(asText(name))
 			}
 		}
 		return self, nil
@@ -48,7 +48,7 @@ func (o *operations) targets(names []any) ([]target, error) {
 		found := view.Instances
 		if name != "all" {
 			if found = view.Resolve(asText(name)); len(found) == 0 {
-				return nil, rpc.NewFault(rpc.BadName, "no node has the name "+asText(name))
+				return nil, rpc.NewUnknownNodeFault(asText(name))
 			}
 		}
 		for _, i := range found {

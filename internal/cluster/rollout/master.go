@@ -87,7 +87,10 @@ func (c *Core) Abort(subject Subject, by caller.Caller) (r Rollout, err error) {
 		return r, errors.New("the roll-out is ending or has ended; try again")
 	}
 	if r = *known; r.Phase.advances() {
-		r.Phase, r.Text = Reverting, strings.TrimSuffix("--back was asked for by "+by.String(), " by ")
+		r.Phase, r.Text = Reverting, "--back was asked for"
+		if name := by.String(); name != "" {
+			r.Text += " by " + name
+		}
 		c.merge(r)
 	}
 	return r, nil

@@ -214,9 +214,11 @@ func (p *problems) cluster(cfg *config.Config) cluster.Config {
 	for _, problem := range slices.Concat(cfg.UnknownCoreIdentifiers(known), config.Unfit(cfg.Limits, names)) {
 		p.tell(level, problem.String())
 	}
+	unmatched := options.Rules.UnmatchedPatterns(processes(cfg))
 	for _, problem := range slices.Concat(options.Rules.UnknownNames(known), options.Rules.Unused(processes(cfg))) {
-		problem.Warning = false                                         // tell says it
-		if strings.HasPrefix(problem.Text, "the pattern matches no ") { // it is written for what may come
+		isUnmatched := slices.Contains(unmatched, problem)
+		problem.Warning = false // tell says it
+		if isUnmatched {        // it is written for what may come
 			p.tell(slog.LevelInfo, problem.String())
 		} else {
 			p.tell(level, problem.String())

@@ -127,7 +127,7 @@ func (t *translation) removeRefused() error {
 		}
 		changed := false
 		for _, problem := range refusal.Problems {
-			if p := bySection[problem.Section]; p != nil && p.giveUp(problem.Key, problem.Text) {
+			if p := bySection[problem.Section]; p != nil && p.giveUp(problem.Key, problem.BriefText()) {
 				changed = true
 			}
 		}
@@ -151,7 +151,6 @@ func (p *program) giveUp(key, reason string) bool {
 		p.set("autostart", "false")
 		p.remove("schedule", "the job has no schedule until its user exists")
 	default:
-		reason, _, _ = strings.Cut(reason, " in section '")
 		p.remove(key, fmt.Sprintf("the daemon refuses %s=%s: %s. Correct that, and add the option", key, o.value,
 			strings.TrimSuffix(reason, ".")))
 	}

@@ -150,7 +150,7 @@ func (c *command) parse(args []string) (err error) {
 // takesValue reports whether a word is an option of the daemon whose value is the next word.
 func takesValue(word string) bool {
 	_, err := config.ParseFlags([]string{word})
-	return err != nil && strings.HasSuffix(err.Error(), "requires argument")
+	return errors.Is(err, config.ErrMissingArgument)
 }
 
 // host is a host that may become a node.

@@ -18,7 +18,7 @@ var intText = regexp.MustCompile(`^[+-]?[0-9]+(_[0-9]+)*$`)
 func Int(s string) (int, error) {
 	text := strip(s)
 	if !intText.MatchString(text) {
-		return 0, fmt.Errorf("invalid literal for int() with base 10: %s", Repr(s))
+		return 0, &Error{Kind: KindBadInt, Subject: s, Text: "invalid literal for int() with base 10: " + Repr(s)}
 	}
 	n, err := strconv.Atoi(strings.ReplaceAll(text, "_", ""))
 	if err != nil {
@@ -35,7 +35,7 @@ func Bool(s string) (bool, error) {
 	case "no", "false", "off", "0":
 		return false, nil
 	default:
-		return false, fmt.Errorf("not a valid boolean value: %s", Repr(s))
+		return false, Errorf(KindBadBool, "not a valid boolean value: %s", Repr(s))
 	}
 }
 
@@ -82,7 +82,7 @@ func ExitCodes(s string) ([]int, error) {
 	for item := range strings.SplitSeq(s, ",") {
 		n, err := Int(item)
 		if err != nil || n < 0 || n > 255 {
-			return nil, fmt.Errorf("not a valid list of exit codes: %s", Repr(s))
+			return nil, Errorf(KindBadExitCodes, "not a valid list of exit codes: %s", Repr(s))
 		}
 		codes = append(codes, n)
 	}
@@ -97,7 +97,7 @@ func Octal(s string) (int, error) {
 	}
 	n, err := strconv.ParseUint(text, 0, 16) // the underscores of Go are Python's
 	if err != nil || n > 0o7777 {
-		return 0, fmt.Errorf("%s can not be converted to an octal type", s)
+		return 0, Errorf(KindBadOctal, "%s can not be converted to an octal type", s)
 	}
 	return int(n), nil
 }
@@ -120,7 +120,7 @@ func Signal(s string) (syscall.Signal, error) {
 		if n == 0 || unix.SignalName(sig) != "" || sig == sigRTMin || sig == sigRTMax {
 			return sig, nil
 		}
-		return 0, fmt.Errorf("value %s is not a valid signal number", Repr(s))
+		return 0, Errorf(KindBadSignal, "value %s is not a valid signal number", Repr(s))
 	}
 	name := strings.ToUpper(strip(s))
 	if !strings.HasPrefix(name, "SIG") {
@@ -132,7 +132,7 @@ func Signal(s string) (syscall.Signal, error) {
 	if sig, ok := signalAliases[name]; ok {
 		return sig, nil
 	}
-	return 0, fmt.Errorf("value %s is not a valid signal name", Repr(s))
+	return 0, Errorf(KindBadSignal, "value %s is not a valid signal name", Repr(s))
 }
 
 // levels are Supervisor's logging levels on the scale of slog: critical above error, trace and blather below debug.
@@ -150,7 +150,7 @@ var levels = map[string]slog.Level{
 func Level(s string) (slog.Level, error) {
 	level, ok := levels[strings.ToLower(s)]
 	if !ok {
-		return 0, fmt.Errorf("bad logging level name %s", Repr(s))
+		return 0, Errorf(KindBadLogLevel, "bad logging level name %s", Repr(s))
 	}
 	return level, nil
 }

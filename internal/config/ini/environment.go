@@ -1,7 +1,6 @@
 package ini
 
 import (
-	"fmt"
 	"strings"
 	"unicode/utf8"
 )
@@ -41,7 +40,7 @@ func pairsOf(s string, tokens []string) (pairs []Pair, lost []string, err error)
 	place := map[string]int{}
 	for i := 0; i < len(tokens); i += 4 {
 		if i+3 > len(tokens) || tokens[i+1] != "=" {
-			return nil, nil, fmt.Errorf("Unexpected end of key/value pairs in value '%s'", s)
+			return nil, nil, Errorf(KindBadEnvironment, "Unexpected end of key/value pairs in value '%s'", s)
 		}
 		if i+3 < len(tokens) && tokens[i+3] != "," {
 			lost = append(lost, tokens[i+3])

@@ -39,10 +39,13 @@ func Expand(text, option string, vars ...Vars) (string, error) {
 	for e.rest != "" {
 		if err := e.next(); err != nil {
 			if missing, ok := err.(missingName); ok {
-				return "", fmt.Errorf("Format string %s for %s contains names (%s) which cannot be expanded. Available names: %s",
-					Repr(text), Repr(option), Repr(string(missing)), strings.Join(names(vars), ", "))
+				brief := fmt.Sprintf("Format string %s for %s contains names (%s) which cannot be expanded",
+					Repr(text), Repr(option), Repr(string(missing)))
+				return "", &Error{Kind: KindUnknownVariable, Subject: string(missing), Brief: brief,
+					Text: brief + ". Available names: " + strings.Join(names(vars), ", ")}
 			}
-			return "", fmt.Errorf("Format string %s for %s is badly formatted: %w", Repr(text), Repr(option), err)
+			return "", &Error{Kind: KindBadFormat, Subject: text,
+				Text: fmt.Sprintf("Format string %s for %s is badly formatted: %v", Repr(text), Repr(option), err)}
 		}
 	}
 	return e.out.String(), nil

@@ -45,7 +45,7 @@ func lookup(name string) (*user.User, error) {
 func ExistingDirectory(s string) (string, error) {
 	path := ExpandUser(s)
 	if !isDir(path) {
-		return "", fmt.Errorf("%s is not an existing directory", s)
+		return "", Errorf(KindMissingDirectory, "%s is not an existing directory", s)
 	}
 	return path, nil
 }
@@ -54,7 +54,7 @@ func ExistingDirectory(s string) (string, error) {
 func ExistingDirPath(s string) (string, error) {
 	path := ExpandUser(s)
 	if i := strings.LastIndexByte(path, '/'); i >= 0 && !isDir(path[:i+1]) {
-		return "", fmt.Errorf("The directory named as part of the path %s does not exist", s)
+		return "", Errorf(KindMissingDirectory, "The directory named as part of the path %s does not exist", s)
 	}
 	return path, nil
 }

@@ -7,7 +7,7 @@ import (
 
 // The two errors of Python's shlex, which Supervisor shows when a command or an environment cannot be split.
 var (
-	ErrNoClosingQuotation = errors.New("No closing quotation")
+	ErrNoClosingQuotation = Errorf(KindUnclosedQuote, "No closing quotation")
 	ErrNoEscapedCharacter = errors.New("No escaped character")
 )
 

@@ -28,7 +28,7 @@ func UID(s string) (int, error) {
 	case s == "root":
 		return 0, nil
 	}
-	return 0, fmt.Errorf("Invalid user name %s", s)
+	return 0, Errorf(KindUnknownUser, "Invalid user name %s", s)
 }
 
 // GID reads the name of a group that exists, or a number.

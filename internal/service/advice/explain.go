@@ -2,10 +2,8 @@ package advice
 
 import (
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
-	"sync"
 
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/config/ini"
@@ -16,46 +14,38 @@ import (
 func Explain(doc *ini.Document, here string, m Machine, errors, warnings []config.Problem) (clearErrors, clearWarnings []config.Problem) {
 	s := newSource(doc, here, m)
 	for _, p := range errors {
-		p.Text = s.explain(p)
+		p.Text, p.Brief = s.explain(p), ""
 		clearErrors = append(clearErrors, p)
 	}
 	for _, p := range warnings {
 		if !s.usual(p, errors) {
-			p.Text = s.explain(p)
+			p.Text, p.Brief = s.explain(p), ""
 			clearWarnings = append(clearWarnings, p)
 		}
 	}
 	return clearErrors, clearWarnings
 }
 
-const unknownOption = "unknown option"
-
 // usual reports whether a warning does not concern the author of the file.
 func (s *source) usual(p config.Problem, errors []config.Problem) bool {
 	_, given := s.doc.Lookup(p.Section, p.Key)
 	switch {
-	case strings.Contains(p.Text, "more than one process named ,"): // their name is wrong
+	case p.Kind == ini.KindDuplicateProcess && p.Subject == "": // their name is wrong
 		return true
 	case slices.ContainsFunc(errors, func(e config.Problem) bool { return e.Pos == p.Pos && e.Key == p.Key && e.Text == p.Text }):
 		return true
 	case p.Key == "synchro_options":
 		return !given // the default
-	case p.Section == "include" && strings.HasPrefix(p.Text, "No file matches"):
+	case p.Kind == ini.KindNoIncludeMatch:
 		// Debian includes a directory that is empty at first
-		pattern := strings.Trim(strings.TrimPrefix(p.Text, "No file matches via include "), `"`)
-		return strings.ContainsAny(filepath.Base(pattern), "*?[") && s.isDir(filepath.Dir(pattern))
+		return strings.ContainsAny(filepath.Base(p.Subject), "*?[") && s.isDir(filepath.Dir(p.Subject))
 	}
 	return false
 }
 
-// surplus matches what Supervisor adds to its errors: the place, which each line has anyway, and a long list of names.
-var surplus = sync.OnceValue(func() *regexp.Regexp {
-	return regexp.MustCompile(`(?s)(\. Available names: .*?)?( in section '[^']*' \(file: '[^']*'\))?$`)
-})
-
 // explain returns the text of a problem with the cure.
 func (s *source) explain(p config.Problem) string {
-	text := surplus().ReplaceAllString(p.Text, "")
+	text := p.BriefText()
 	if cure := s.cure(p); cure != "" {
 		return text + ": " + cure
 	}
@@ -68,15 +58,15 @@ func (s *source) cure(p config.Problem) string {
 	sec := s.section(p.Section)
 	plain := p.Key != "environment" && p.Key != "" && p.Key != "command" // their quotes and signs mean something
 	switch name, sign := comment(v.Text); {
-	case p.Text == unknownOption:
+	case p.Kind == ini.KindUnknownOption:
 		return meant(p.Section, p.Key)
-	case p.Text == "this extension is not known and ignored":
+	case p.Kind == ini.KindUnknownExtension:
 		return instead(p.Section)
-	case p.Text == "unknown section":
+	case p.Kind == ini.KindUnknownSection:
 		return s.meantSection(p.Section)
-	case strings.Contains(p.Text, "which cannot be expanded"):
+	case p.Kind == ini.KindUnknownVariable:
 		return ""
-	case strings.Contains(p.Text, "No closing quotation") && sec.unclosedBy(p.Key) != "":
+	case p.Kind == ini.KindUnclosedQuote && sec.unclosedBy(p.Key) != "":
 		return "a " + sec.unclosedBy(p.Key) + " after a blank begins a comment, between quotes too, so leave out the blank before it"
 	case plain && isQuoted(v.Text):
 		return "leave out the quotes, they are taken for a part of the value"

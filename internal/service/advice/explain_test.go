@@ -81,7 +81,7 @@ func TestOptionsAreKnown(t *testing.T) {
 		text += key + "=\n"
 	}
 	for _, line := range explained(t, text) {
-		if strings.Contains(line, unknownOption) {
+		if strings.Contains(line, "unknown option") {
 			t.Error(line)
 		}
 	}

@@ -1,0 +1,139 @@
+package repocheck
+
+import (
+	"go/ast"
+	"go/parser"
+	"go/token"
+	"path"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+)
+
+// allowedSearches lists, by file, the phrases that code may search for. Our own messages do not belong here: give
+// them a typed kind. The texts of earlier releases belong in a file named legacy.go.
+var allowedSearches = map[string][]string{
+	// Texts and formats of other software.
+	"internal/cmd/importer/envfile.go":    {"export "},
+	"internal/cmd/importer/pm2app.go":     {"node "},
+	"internal/cmd/importer/tree.go":       {"unmarshal errors: "},
+	"internal/daemon/trust/key.go":        {"PUBLIC KEY", "RSA PUBLIC KEY"},
+	"internal/history/crash/oom.go":       {"Killed process "},
+	"internal/history/trail/key.go":       {"EC PRIVATE KEY"},
+	"internal/listener/first.go":          {" HTTP/1.1"},
+	"internal/node/gossip/rejoin.go":      {"reset by peer"},
+	"internal/parts/dashboard/confine.go": {"POST "},
+	"internal/service/advice/comment.go":  {"echo "},
+	"rest/agent/trust.go":                 {"PUBLIC KEY", "RSA PUBLIC KEY"},
+	"rules/pattern.go":                    {"error parsing regexp: ", " in `"},
+	"rules/xmltree.go":                    {"invalid UTF-8"},
+
+	// A marker in the tables of options; see CONTRIBUTING.md.
+	"internal/config/sample.go": {"e.g. needed"},
+	// This only shortens a text for a narrow column.
+	"supervisorctl/show.go": {"it is "},
+}
+
+// phrase matches a word with a space beside it.
+var phrase = regexp.MustCompile(`[A-Za-z]{2} | [A-Za-z]{2}`)
+
+// searchFunctions matches the functions of the packages strings and bytes that look for their second argument.
+var searchFunctions = regexp.MustCompile(
+	`^(Contains|Count|Cut(Prefix|Suffix)?|EqualFold|Has(Prefix|Suffix)|(Last)?Index|Replace(All)?|Split(N|Seq)?|Trim(Prefix|Suffix))$`)
+
+// TestCodeDoesNotSearchMessages keeps behaviour independent of the wording of messages.
+func TestCodeDoesNotSearchMessages(t *testing.T) {
+	for name, file := range goFiles(t) {
+		if !isProduct(name) || path.Base(name) == "legacy.go" {
+			continue
+		}
+		for pos, text := range searchedPhrases(file) {
+			if !slices.Contains(allowedSearches[name], text) {
+				t.Errorf("%s searches for %q: decide by a type or a constant, or add a foreign format to allowedSearches",
+					positions.Position(pos), text)
+			}
+		}
+	}
+}
+
+func TestSearchedPhrases(t *testing.T) {
+	for statement, want := range map[string]int{
+		`_ = strings.Contains(s, "is lost")`:        1,
+		`_ = strings.HasPrefix(s, name + " lost")`:  1,
+		`_ = bytes.Index(b, []byte("is lost"))`:     1,
+		`_ = s == "unknown option"`:                 1,
+		`switch s { case "ok", "unknown option": }`: 1,
+		`_ = strings.Cut(s, ": ")`:                  0,
+		`_ = strings.TrimSuffix("it is " + s, ",")`: 0,
+		`_ = errors.New("it is lost")`:              0,
+	} {
+		t.Run(statement, func(t *testing.T) {
+			file, err := parser.ParseFile(token.NewFileSet(), "", "package p; func f() { "+statement+" }", 0)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if got := searchedPhrases(file); len(got) != want {
+				t.Errorf("got %v, want %d phrases", got, want)
+			}
+		})
+	}
+}
+
+// isProduct reports whether a file is part of the released programs.
+func isProduct(name string) bool {
+	top, _, _ := strings.Cut(name, "/")
+	return !strings.HasSuffix(name, "_test.go") && !strings.HasSuffix(path.Dir(name), "test") &&
+		!strings.HasPrefix(name, "internal/testutil/") && !slices.Contains([]string{"bench", "examples", "test", "tools"}, top)
+}
+
+// searchedPhrases returns the phrases that a file searches for or compares with, by their position.
+func searchedPhrases(file *ast.File) map[token.Pos]string {
+	found := map[token.Pos]string{}
+	ast.Inspect(file, func(node ast.Node) bool {
+		switch node := node.(type) {
+		case *ast.CallExpr:
+			if isSearch(node) {
+				collectPhrases(found, node.Args[1])
+			}
+		case *ast.BinaryExpr:
+			if node.Op == token.EQL || node.Op == token.NEQ {
+				collectPhrases(found, node.X, node.Y)
+			}
+		case *ast.CaseClause:
+			collectPhrases(found, node.List...)
+		}
+		return true
+	})
+	return found
+}
+
+func isSearch(call *ast.CallExpr) bool {
+	function, ok := call.Fun.(*ast.SelectorExpr)
+	if !ok || len(call.Args) < 2 {
+		return false
+	}
+	pkg, ok := function.X.(*ast.Ident)
+	return ok && (pkg.Name == "strings" || pkg.Name == "bytes") && searchFunctions.MatchString(function.Sel.Name)
+}
+
+// collectPhrases adds the literals that are phrases to found. It looks into concatenations and conversions to []byte.
+func collectPhrases(found map[token.Pos]string, expressions ...ast.Expr) {
+	for _, e := range expressions {
+		switch e := e.(type) {
+		case *ast.BasicLit:
+			if text, err := strconv.Unquote(e.Value); err == nil && phrase.MatchString(text) {
+				found[e.Pos()] = text
+			}
+		case *ast.BinaryExpr:
+			if e.Op == token.ADD {
+				collectPhrases(found, e.X, e.Y)
+			}
+		case *ast.CallExpr:
+			if _, ok := e.Fun.(*ast.ArrayType); ok {
+				collectPhrases(found, e.Args...)
+			}
+		}
+	}
+}
