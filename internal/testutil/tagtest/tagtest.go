@@ -1,4 +1,5 @@
-// Package tagtest finds the processes that came of a test, by whatever way they did: a variable in their environment marks them.
+// Package tagtest finds and kills the processes that a test started, directly or not. It recognizes them by a tag, an
+// environment variable "NAME=value" that they inherit. A process that clears its environment is not found.
 package tagtest
 
 import (
@@ -11,16 +12,39 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/supvisors/supvisors/internal/testutil/wait"
 )
 
-// Each goes through the living processes that have the variable tag, "NAME=value", and tells the environment of each.
+// Each yields the pid and the environment of each live process that has the tag.
 func Each(tag string) iter.Seq2[int, []string] {
+	return eachMatching(func(entry string) bool { return entry == tag })
+}
+
+// Find returns the pids of the live processes that have the tag.
+func Find(tag string) (pids []int) {
+	for pid := range Each(tag) {
+		pids = append(pids, pid)
+	}
+	return pids
+}
+
+// Kill kills all processes that have the tag. The test fails if some still exist after the timeout.
+func Kill(t testing.TB, tag string, timeout time.Duration) {
+	t.Helper()
+	if !killMatching(func(entry string) bool { return entry == tag }, timeout) {
+		t.Errorf("processes %v cannot be killed", Find(tag))
+	}
+}
+
+// eachMatching yields the live processes in whose environment isTag accepts an entry.
+func eachMatching(isTag func(entry string) bool) iter.Seq2[int, []string] {
 	return func(yield func(int, []string) bool) {
 		files, _ := filepath.Glob("/proc/[0-9]*/environ")
 		for _, file := range files {
 			data, err := os.ReadFile(file)
 			env := strings.Split(string(data), "\x00")
-			if err != nil || !slices.Contains(env, tag) {
+			if err != nil || !slices.ContainsFunc(env, isTag) {
 				continue
 			}
 			pid, _ := strconv.Atoi(filepath.Base(filepath.Dir(file)))
@@ -31,27 +55,15 @@ func Each(tag string) iter.Seq2[int, []string] {
 	}
 }
 
-// Find returns the pids of those processes.
-func Find(tag string) (pids []int) {
-	for pid := range Each(tag) {
-		pids = append(pids, pid)
-	}
-	return pids
-}
-
-// Kill kills them until there are none. That some withstand it for so long fails the test.
-func Kill(t testing.TB, tag string, patience time.Duration) {
-	t.Helper()
-	deadline := time.After(patience)
-	for left := Find(tag); len(left) > 0; left = Find(tag) { // one of them may have started another meanwhile
-		for _, pid := range left {
+// killMatching kills matching processes until none is left, because one of them may start another in the meantime. It
+// reports whether it succeeded before the timeout.
+func killMatching(isTag func(entry string) bool, timeout time.Duration) bool {
+	return wait.Poll(timeout, func() bool {
+		noneLeft := true
+		for pid := range eachMatching(isTag) {
 			syscall.Kill(pid, syscall.SIGKILL)
+			noneLeft = false
 		}
-		select {
-		case <-deadline:
-			t.Errorf("processes %v cannot be killed", left)
-			return
-		case <-time.After(10 * time.Millisecond):
-		}
-	}
+		return noneLeft
+	})
 }

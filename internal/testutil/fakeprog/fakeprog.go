@@ -1,0 +1,94 @@
+// Package fakeprog turns a test binary into the programs that its tests supervise.
+//
+// A test package calls Dispatch first in its TestMain. After that, the command
+//
+//	TESTBINARY play ROLE ARGUMENT...
+//
+// plays one of the roles in this package's table instead of running tests.
+package fakeprog
+
+import (
+	"fmt"
+	"os"
+	"os/signal"
+	"strconv"
+	"syscall"
+)
+
+// A Role is a behavior of the fake program. The process exits with status 0 when the function returns.
+type Role func(args []string)
+
+// roles lists the roles that all test packages have. The comment of each function describes its arguments.
+var roles = map[string]Role{
+	"idle":    func([]string) { Idle() },
+	"env":     reportEnvironment,
+	"orphan":  leaveOrphan,
+	"eat":     eatMemory,
+	"signals": recordSignals,
+	"only":    runExclusively,
+	"short":   runExclusivelyAndBriefly,
+	"work":    workWhileDaemonLives,
+	"stay":    stopSlowly,
+	"talk":    talk,
+	"flood":   flood,
+	"events":  recordEventSerials,
+	"serve":   serveInheritedSocket,
+}
+
+// Dispatch plays a role and exits if the command line asks for one. Otherwise it returns.
+//
+// The map extra, which may be nil, adds roles that need the internals of the calling package.
+func Dispatch(extra map[string]Role) {
+	if len(os.Args) < 3 || os.Args[1] != "play" {
+		return
+	}
+	name := os.Args[2]
+	role := roles[name]
+	if role == nil {
+		role = extra[name]
+	}
+	if role == nil {
+		fmt.Fprintf(os.Stderr, "fakeprog: there is no role %q\n", name)
+		os.Exit(2)
+	}
+	role(os.Args[3:])
+	os.Exit(0)
+}
+
+// Idle blocks until a signal ends the process. Without cgo, the runtime would report an empty select as a deadlock.
+func Idle() {
+	for {
+		syscall.Pause()
+	}
+}
+
+func check(err error) {
+	if err != nil {
+		panic(err)
+	}
+}
+
+func number(arg string) int {
+	n, err := strconv.Atoi(arg)
+	check(err)
+	return n
+}
+
+// catch returns a channel that receives the given signals.
+func catch(signals ...os.Signal) <-chan os.Signal {
+	c := make(chan os.Signal, 16)
+	signal.Notify(c, signals...)
+	return c
+}
+
+// writeAtomically writes a file so that a test which polls it never reads a part of it.
+func writeAtomically(path, text string) {
+	check(os.WriteFile(path+".new", []byte(text), 0o600))
+	check(os.Rename(path+".new", path))
+}
+
+func openForAppend(path string) *os.File {
+	file, err := os.OpenFile(path, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
+	check(err)
+	return file
+}

@@ -1,0 +1,54 @@
+// Package wait lets a test wait for a condition that nothing signals, such as a line in a file or the state of another
+// process. Tests inside a synctest bubble use synctest.Wait instead.
+package wait
+
+import (
+	"testing"
+	"time"
+)
+
+// The pause between two checks is as long as the last check took, within these bounds. A cheap condition is noticed
+// quickly, and an expensive one leaves processor time to the processes under test.
+const (
+	minPause = 5 * time.Millisecond
+	maxPause = 50 * time.Millisecond
+)
+
+// Poll calls done until it returns true or the timeout expires, and returns its last result. It calls done at least
+// once, and always in the caller's goroutine.
+func Poll(timeout time.Duration, done func() bool) bool {
+	deadline := time.Now().Add(timeout)
+	for {
+		start := time.Now()
+		if done() {
+			return true
+		}
+		if time.Now().After(deadline) {
+			return false
+		}
+		<-time.After(min(max(time.Since(start), minPause), maxPause))
+	}
+}
+
+// Until waits until done returns true, and ends the test with a failure if the timeout expires first. The description
+// completes the words "waiting until".
+func Until(t testing.TB, timeout time.Duration, description string, done func() bool) {
+	t.Helper()
+	if !Poll(timeout, done) {
+		t.Fatalf("timed out after %v waiting until %s", timeout, description)
+	}
+}
+
+// UntilNoProblem is like Until for a condition that can explain itself: problem describes what is still wrong, and
+// returns "" once the condition holds. The failure includes the last problem.
+func UntilNoProblem(t testing.TB, timeout time.Duration, description string, problem func() string) {
+	t.Helper()
+	var last string
+	solved := Poll(timeout, func() bool {
+		last = problem()
+		return last == ""
+	})
+	if !solved {
+		t.Fatalf("timed out after %v waiting until %s: %s", timeout, description, last)
+	}
+}
