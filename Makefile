@@ -65,7 +65,7 @@ fuzz:
 e2e: build
 	$(GO) test -count=1 -v ./examples/...
 	E2E=1 $(GO) test -count=1 -timeout 60m -parallel 2 -v ./test/faults
-	E2E=1 $(GO) test -count=1 -v -run AmidUpgrade ./supvisors
+	E2E=1 $(GO) test -count=1 -v -run AmidUpgrade ./test/e2e
 
 # the .deb under a real systemd, in a virtual machine. For root on Debian 12
 systemd:

@@ -1,55 +1,7 @@
-// Command supvisors is the daemon of a node: a process manager that takes supervisord's place, and with [rpcinterface:supvisors] in
-// its configuration a member of a Supvisors cluster.
+// Command supvisors is the daemon of a node: a process manager that takes supervisord's place, and with
+// [rpcinterface:supvisors] in its configuration a member of a Supvisors cluster.
 package main
 
-import (
-	"io"
-	"os"
-	"path/filepath"
-	"runtime"
-	"strings"
-	"time"
-	_ "time/tzdata" // hosts and containers may have no time zones of their own
+import "github.com/supvisors/supvisors/internal/app"
 
-	"github.com/supvisors/supvisors/internal/config/ini"
-	"github.com/supvisors/supvisors/internal/daemon"
-	"github.com/supvisors/supvisors/internal/daemon/build"
-	"github.com/supvisors/supvisors/internal/supervisor/child"
-	"github.com/supvisors/supvisors/internal/supervisor/fence"
-)
-
-// version is the version of this program; clients of Supervisor see supervisorVersion.
-const version = build.Version
-
-// The kernel gives the signals of a process to its main thread first. It only waits in the daemon: a thread that hangs on a frozen disk acts on no signal.
-func init() { runtime.LockOSThread() }
-
-func main() {
-	time.Local = ini.LocalTime()
-	os.Exit(command(os.Args, os.Stdout, os.Stderr))
-}
-
-// command runs a sub-command, or the daemon when none is named, and returns the exit status. Two can also be called by a link of their name, as the
-// programs of Supervisor that they are.
-func command(args []string, stdout, stderr io.Writer) int {
-	switch filepath.Base(args[0]) {
-	case "pidproxy":
-		return pidproxy(args[0], args[1:], stdout, stderr)
-	case "echo_supervisord_conf":
-		return echoSampleConf(args[1:], stdout, stderr)
-	}
-	if len(args) > 1 && args[1] == child.ShimCommand {
-		child.ExecShim(args[2:]) // does not return
-	}
-	if len(args) > 1 && args[1] == fence.WatchdogCommand {
-		return fence.Watchdog(args, stderr)
-	}
-	if len(args) > 1 && commands[args[1]] != nil {
-		return commands[args[1]](args, stdout, stderr)
-	}
-	status := daemon.Main(args, stdout, stderr, parts)
-	if len(args) > 1 && !strings.HasPrefix(args[1], "-") {
-		suggest(args[1], stderr)
-	}
-	return status
-}
+func main() { app.Main() }

@@ -41,7 +41,8 @@ var imports = []subsystem{
 	{"internal/parts", below("internal/parts")},
 	{"internal/cmd", below("internal/parts")},
 	{"supervisorctl", []string{"internal/config", "internal/daemon/build", "internal/history/trail", "internal/process", "internal/service/when", "rpc"}},
-	{"supvisors", below("supvisors")},
+	{"internal/app", below("internal/app")},
+	{"supvisors", []string{"internal/app"}},
 	{"examples", []string{"rpc"}},
 }
 

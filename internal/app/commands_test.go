@@ -1,0 +1,57 @@
+package app
+
+import (
+	"bytes"
+	"strings"
+	"testing"
+
+	"github.com/supvisors/supvisors/internal/config"
+)
+
+func TestCommands(t *testing.T) {
+	for _, c := range config.Commands {
+		if commands[c.Name] == nil {
+			t.Errorf("the help lists %s, which does not exist", c.Name)
+		}
+	}
+	if len(commands) != len(config.Commands) {
+		t.Errorf("there are %d commands, and the help lists %d", len(commands), len(config.Commands))
+	}
+	for word, want := range map[string]string{
+		"chek":   "Did you mean supvisors check?\n",
+		"status": "Did you mean supervisorctl status?\n",
+		"xyzzy":  "For help, use supvisors -h\n",
+	} {
+		var out, errs bytes.Buffer
+		if code := command([]string{"supvisors", word}, &out, &errs); code != 2 || out.Len() > 0 || !strings.HasSuffix(errs.String(), want) {
+			t.Errorf("%s: %d %s%s", word, code, &out, &errs)
+		}
+	}
+}
+
+// No command may get as far as its configuration, which does not exist.
+func TestCommandsCheckTheirArguments(t *testing.T) {
+	conf := []string{"-c", "/no/such/file"}
+	valid := map[string][]string{
+		"check": conf, "cluster": append([]string{"init", "--yes"}, conf...), "join": append([]string{"svj_x"}, conf...),
+		"restore": append([]string{"/no/such/backup"}, conf...), "import": {"/no/such/Procfile"},
+		"rest": {"-u", "unix:///no/such/socket"}, "pidproxy": {"/no/such/pidfile", "/no/such/command"},
+	}
+	for _, c := range config.Commands {
+		for word, want := range map[string]int{"--help": 0, "-h": 0, "--bogus": 2, "--version": 2, "surplus": 2} {
+			if word == "surplus" && (c.Name == "import" || c.Name == "pidproxy") { // they take any number of words
+				continue
+			}
+			t.Run(c.Name+" "+word, func(t *testing.T) {
+				args := append([]string{"supvisors", c.Name, word}, valid[c.Name]...)
+				var out, errs bytes.Buffer
+				got := command(args, &out, &errs)
+				isHelp := strings.Contains(out.String(), "Usage: ") && errs.Len() == 0
+				isRefusal := out.Len() == 0 && errs.Len() > 0 && !strings.Contains(errs.String(), "could not find config")
+				if got != want || want == 0 && !isHelp || want == 2 && !isRefusal {
+					t.Errorf("got status %d, output %q and errors %q, want status %d", got, &out, &errs, want)
+				}
+			})
+		}
+	}
+}

@@ -1,0 +1,96 @@
+package e2e
+
+import (
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// In the foreground print_output shows what all programs say, line by line after their names, and no log file is made for it.
+func TestPrintOutput(t *testing.T) {
+	t.Parallel()
+	p := newPlace(t)
+	p.write("conf", strings.Replace(basics, "user=root", "user=root\nprint_output=true\nsilent=true", 1)+`
+[program:web]
+command=/bin/sh -c 'echo one; printf tw; sleep 0.1; echo o; echo three >&2; printf "no end"; echo > @DIR@/done; exec sleep 1000'
+[program:own]
+command=/bin/sh -c 'echo kept; exec sleep 1000'
+stdout_logfile=@DIR@/own.log
+[eventlistener:deaf]
+command=@SELF@ play events @DIR@/events
+events=PROCESS_STATE
+[group:shop]
+programs=web
+`)
+	d := p.start()
+	p.until("all is printed", func() bool {
+		return strings.Count(p.read("stdout"), "\n") >= 3 && p.read("done") != "" && p.read("own.log") == "kept\n"
+	})
+	d.stop()
+	lines := strings.Split(strings.TrimSpace(p.read("stdout")), "\n")
+	slices.Sort(lines)
+	if want := []string{"shop:web | no end", "shop:web | one", "shop:web | three", "shop:web | two"}; !slices.Equal(lines, want) {
+		t.Errorf("printed %q, want %q", lines, want)
+	}
+	files, err := os.ReadDir(p.dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, f := range files {
+		if strings.Contains(f.Name(), "---supervisor-") {
+			t.Errorf("there is an automatic log %s", f.Name())
+		}
+	}
+}
+
+// With end_daemon the end of a program is that of the daemon, which others can tell by the exit status.
+func TestEndDaemon(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		program string
+		want    int
+	}{
+		{"command=/bin/sh -c 'sleep 0.2; exit 3'\nstartsecs=0\nautorestart=false\nend_daemon=exited", 3},
+		{"command=/bin/true\nstartsecs=0\nautorestart=false\nend_daemon=exited", 0},
+		{"command=/bin/sh -c 'kill -9 $$'\nstartsecs=0\nautorestart=false\nend_daemon=exited", 137},
+		{"command=/bin/sh -c 'exit 4'\nstartretries=0\nend_daemon=fatal", 4},
+		{"command=/bin/true\nstartretries=0\nend_daemon=fatal", 1},
+		{"command=/none\nstartretries=0\nend_daemon=exited", 1},
+	} {
+		t.Run(fmt.Sprint(c.want), func(t *testing.T) {
+			t.Parallel()
+			p := newPlace(t)
+			p.write("conf", basics+idle+"[program:main]\n"+c.program+"\n")
+			d := p.launch(p.command(t.Context(), "-n", "-c", p.path("conf")))
+			if code := d.end(); code != c.want {
+				t.Errorf("exit status %d, want %d: %s", code, c.want, &d.errors)
+			}
+			d.clean()
+			inOrder(t, p.read("log"), "and the daemon ends with it", "stopped: idle")
+		})
+	}
+}
+
+// Where a default path cannot be written, the message has the option for another one.
+func TestReadOnlyDefaults(t *testing.T) {
+	t.Parallel()
+	p := newPlace(t)
+	if err := os.Mkdir(p.path("log"), 0o700); err != nil { // nobody can write to a directory, not even root
+		t.Fatal(err)
+	}
+	p.write("conf", "[supervisord]\nuser=root\nlogfile=@DIR@/log\npidfile=@DIR@/pid\n")
+	if r := p.run("-n", "-c", p.path("conf")); r.code != 2 || !strings.Contains(r.stderr, "; [supervisord] logfile= names another one") {
+		t.Errorf("log: %+v", r)
+	}
+	p.write("conf", "[supervisord]\nuser=root\nlogfile=/dev/null\npidfile=@DIR@/log\n[program:quick]\ncommand=/bin/true\nstartsecs=0\nautorestart=false\nend_daemon=exited\n")
+	if r := p.run("-n", "-c", p.path("conf")); r.code != 0 || !strings.Contains(r.stdout, "; [supervisord] pidfile= names another one") {
+		t.Errorf("pidfile: %+v", r)
+	}
+	p.write("conf", "[supervisord]\nuser=root\nlogfile=/dev/null\npidfile=@DIR@/pid\nchildlogdir=/proc\n[program:quick]\ncommand=/bin/true\n")
+	if r := p.run("-n", "-c", p.path("conf")); r.code != 2 || !strings.Contains(r.stderr, "; [supervisord] childlogdir= names another directory") {
+		t.Errorf("childlogdir: %+v", r)
+	}
+	os.Remove(p.path("log"))
+}

@@ -1,0 +1,140 @@
+package e2e
+
+import (
+	"bufio"
+	"io"
+	"net/http"
+	"strings"
+	"testing"
+)
+
+const shopRules = `<root><application name="shop"><start_sequence>1</start_sequence><programs>
+<program name="db"><identifiers>node1</identifiers><start_sequence>1</start_sequence></program>
+<program name="cache"><identifiers>node1</identifiers><start_sequence>1</start_sequence></program>
+<program name="web"><identifiers>node2</identifiers><start_sequence>2</start_sequence></program>
+</programs></application></root>`
+
+// newShopCluster returns two nodes. The rules put shop:db and shop:cache on the first, and shop:web on the second,
+// which does not have shop:cache in its configuration. Each node runs its own copy of the program "plain".
+func newShopCluster(t *testing.T) *clusterPlace {
+	c := newCluster(t, 2)
+	for i, programs := range []string{"db,web,cache", "db,web"} {
+		node := c.nodes[i]
+		conf, _, _ := strings.Cut(node.read("conf"), "[group:app]")
+		conf += "[user:dba]\npassword=x\nrole=operate\nprograms=shop:db\n" +
+			"[program:plain]\ncommand=sleep 1000\nstartsecs=0\n[group:shop]\nprograms=" + programs + "\n"
+		for name := range strings.SplitSeq(programs, ",") {
+			conf += "[program:" + name + "]\ncommand=sh -c 'echo " + name + " is up; exec sleep 1000'\n" +
+				"autostart=false\nstartsecs=0\n"
+		}
+		node.write("conf", conf)
+		node.write("rules.xml", shopRules)
+	}
+	return c
+}
+
+// pidOf returns the pid of a process on one node, or 0.
+func (p *place) pidOf(name string) int {
+	p.t.Helper()
+	var info struct {
+		PID int `xmlrpc:"pid"`
+	}
+	if err := p.call(&info, "supervisor.getProcessInfo", name); err != nil {
+		p.t.Fatal(err)
+	}
+	return info.PID
+}
+
+func TestShellActsWhereProcessRuns(t *testing.T) {
+	t.Parallel()
+	control := buildControl(t)
+	c := newShopCluster(t)
+	c.start(1)
+	here := shell{place: c.nodes[1].place, control: control}
+	here.says("start shop:db", 1, "cannot tell where it runs")
+	here.says("restart plain", 0, "plain: started")
+	c.start(0)
+	there := c.nodes[0].place
+	c.until("the shop runs", func() bool { return here.pidOf("shop:web") != 0 })
+	c.agreed(0, 1)
+
+	for _, tt := range []struct {
+		line, want string
+		status     int
+		restartsDB bool
+	}{
+		{line: "restart shop:db", want: "shop:db: started", restartsDB: true},
+		{line: "restart shop:*", want: "shop:cache: started", restartsDB: true},
+		{line: "restart shop:[cd]*", want: "shop:cache: started", restartsDB: true},
+		{line: "restart --rolling shop:*", want: "shop:web: started", restartsDB: true},
+		{line: "restart --nodes all all", want: "node1 shop:db: started", restartsDB: true},
+		{line: "-u dba -p x restart shop:*", want: "shop:db: started", restartsDB: true},
+		{line: "restart all", want: "plain: started"},
+		{line: "restart --rolling all", want: "shop:web: started"},
+		{line: "restart --nodes node2 shop:db", want: "already running on node1", status: 1},
+		{line: "start shop:db", want: "shop:db: ERROR (already running on node1)", status: 1},
+		{line: "start_args shop:db -x", want: "already running on node1", status: 1},
+		{line: "start shop:*", want: "shop:db: skipped (already running on node1)"},
+		{line: "start all", want: "shop:db: skipped"},
+		{line: "signal CONT shop:db", want: "shop:db: signalled"},
+		{line: "signal CONT shop:*", want: "shop:cache: signalled"},
+		{line: "tail shop:db", want: "db is up"},
+		{line: "logs shop:db", want: "node1 shop:db | db is up"},
+		{line: "logs shop:*", want: "node1 shop:cache | cache is up"},
+		{line: "pid shop:db", want: "runs on node1", status: 7},
+		{line: "fg shop:db", want: "runs on node1", status: 1},
+	} {
+		before := there.pidOf("shop:db")
+		here.says(tt.line, tt.status, tt.want)
+		if after := there.pidOf("shop:db"); after == 0 || (after != before) != tt.restartsDB {
+			t.Errorf("%s: the pid went from %d to %d, want a restart: %t", tt.line, before, after, tt.restartsDB)
+		}
+		if pid := here.pidOf("shop:db"); pid != 0 {
+			t.Fatalf("%s: a second copy runs with pid %d", tt.line, pid)
+		}
+	}
+
+	for _, action := range []string{"start", "restart", "restartall"} {
+		url := "http://u:p@127.0.0.1:" + here.port + "/index.html?processname=shop:db&action=" + action
+		response, err := http.Get(url)
+		if err != nil {
+			t.Fatal(err)
+		}
+		page, _ := io.ReadAll(response.Body)
+		response.Body.Close()
+		if action != "restartall" {
+			has(t, action, string(page), "already running on node1")
+		}
+		if db, web := here.pidOf("shop:db"), here.pidOf("shop:web"); db != 0 || web == 0 {
+			t.Fatalf("button %s: got pids %d of db and %d of web, want only web to run", action, db, web)
+		}
+	}
+
+	follow := here.command("tail", "-f", "shop:db")
+	follow.Stdout = nil
+	output, err := follow.StdoutPipe()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := follow.Start(); err != nil {
+		t.Fatal(err)
+	}
+	lines := bufio.NewScanner(output)
+	lines.Scan() // the banner
+	if lines.Scan(); lines.Text() != "db is up" {
+		t.Errorf("tail -f: got %q, want the line of node1", lines.Text())
+	}
+	follow.Process.Kill()
+	follow.Wait()
+
+	here.says("stop shop:*", 0, "shop:db: stopped", "shop:web: stopped")
+	here.says("tail shop:db", 0, "db is up")
+	here.says("start --nodes all shop:db", 1, "only once")
+	if pid := there.pidOf("shop:db"); pid != 0 {
+		t.Errorf("shop:db runs with pid %d after the stop", pid)
+	}
+	here.says("start shop:db", 0, "shop:db: started")
+	for _, node := range c.nodes {
+		node.stop()
+	}
+}

@@ -1,0 +1,150 @@
+package e2e
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"path/filepath"
+	"runtime"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/supvisors/supvisors/internal/app"
+	"github.com/supvisors/supvisors/internal/daemon"
+	"github.com/supvisors/supvisors/internal/daemon/base"
+	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/service/health"
+	"github.com/supvisors/supvisors/internal/supervisor/fork"
+)
+
+// withTrial gives a daemon the part trial.
+const withTrial = "SUPVISORS_TEST_TRIAL"
+
+// trial is a part with one contribution of each kind.
+type trial struct {
+	base *base.Base
+	fail bool
+	runs int // in all images of the daemon
+}
+
+func (t *trial) Open(b *base.Base) error {
+	t.base = b
+	t.runs++
+	if t.fail || os.Remove("fail") == nil {
+		return errors.New("the trial has failed")
+	}
+	b.Handle("/trial", base.Login, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprintf(w, "tried %d", t.runs) }))
+	b.Handle("/trial/routes", base.Login, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		var patterns []string
+		for _, route := range b.Routes {
+			patterns = append(patterns, route.Patterns...)
+		}
+		json.NewEncoder(w).Encode(patterns)
+	}))
+	b.AddEnvironment(func(ns process.Namespec) []string { return []string{"TRIAL=" + ns.Group} })
+	b.AddHealth(func() []health.Check { return []health.Check{{Name: "trial", OK: true}} })
+	b.AddMetrics(prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "trials", Help: "Trials."}, func() float64 { return 7 }))
+	return nil
+}
+
+func (t *trial) Run(ctx context.Context) {
+	<-ctx.Done()
+	t.base.State.Save("trial.json", map[string]string{"ran": "to its end"})
+}
+
+func (t *trial) Close() error {
+	if t.base != nil && !t.fail {
+		t.base.Log.Info("the trial is closed")
+	}
+	return nil
+}
+
+func (t *trial) FrozenAs() string { return "trial" }
+
+func (t *trial) Freeze(context.Context) (json.RawMessage, error) { return json.Marshal(t.runs) }
+
+func (t *trial) Thaw(runs json.RawMessage) error { return json.Unmarshal(runs, &t.runs) }
+
+// TestPart: one line in the list of parts brings a route, a variable, a check of health, a metric, a file of the state, a goroutine, and what an upgrade
+// keeps.
+func TestPart(t *testing.T) {
+	t.Setenv(withTrial, "x")
+	p := newPlace(t)
+	p.write("conf", basics+"[program:a]\ncommand=/bin/sh -c 'echo $TRIAL; exec sleep 1000'\nstdout_logfile=@DIR@/out\n")
+	d := p.start()
+	site := "http://127.0.0.1:" + p.port
+	for _, want := range []string{"tried 1", "tried 2"} {
+		if got := send(t, nil, "GET", site+"/trial"); got.text != want {
+			t.Errorf("the route answers %d %s, want %s", got.code, got.text, want)
+		}
+		if want == "tried 1" {
+			if err := d.call(nil, "ops.upgrade", ""); err != nil {
+				t.Fatal(err)
+			}
+			d.logged("supervisord upgraded from", 1)
+		}
+	}
+	p.until("the program has the variable", func() bool { return p.read("out") == "a\n" })
+	if got := send(t, nil, "GET", site+"/metrics").text; !strings.Contains(got, "\ntrials 7\n") || !strings.Contains(got, `{check="trial"} 1`) {
+		t.Errorf("metrics:\n%s", got)
+	}
+	d.stop()
+	if got := p.read("pid.state/trial.json"); !strings.Contains(got, "to its end") {
+		files, _ := filepath.Glob(p.dir + "/*")
+		t.Errorf("the state is %q, of %q", got, files)
+	}
+	if !strings.Contains(p.read("log"), "the trial is closed") {
+		t.Error("the part was not closed")
+	}
+}
+
+// TestPartsThatFail: wherever a start fails, nothing is left behind.
+func TestPartsThatFail(t *testing.T) {
+	p := newPlace(t)
+	state := func() (open []string, running int) {
+		entries, err := os.ReadDir("/proc/self/fd")
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, e := range entries {
+			if target, err := os.Readlink("/proc/self/fd/" + e.Name()); err == nil && !strings.HasPrefix(target, "/proc/") {
+				open = append(open, target)
+			}
+		}
+		slices.Sort(open)
+		return open, runtime.NumGoroutine()
+	}
+	p.write("conf", strings.Replace(clustered, "[supervisord]\n", "[supervisord]\nnodaemon=true\nsilent=true\n", 1)+
+		"[rest:edge]\nport=@DIR@/edge\napis=device,agent\n[device]\nlock_dir=@DIR@/locks\n"+idle)
+	p.write("rules.xml", "<root/>\n")
+	fork.Reserve() // for the life of a process
+	var open []string
+	var running int
+	for at := range len(app.Parts()) + 1 {
+		start := func() []base.Part {
+			return slices.Insert(app.Parts(), at, base.Part(&trial{fail: true}))
+		}
+		if code := daemon.Main([]string{"supvisors", "-c", p.path("conf")}, io.Discard, io.Discard, start); code != 2 || !strings.Contains(p.read("log"), "the trial has failed") {
+			t.Fatalf("%d: exit status %d, log\n%s", at, code, p.read("log"))
+		}
+		if at == 0 { // the first one finds out what stays for the life of a process
+			open, running = state()
+			continue
+		}
+		p.until("nothing is left", func() bool {
+			runtime.GC()
+			now, more := state()
+			return more <= running && slices.Equal(now, open)
+		})
+		if left, _ := filepath.Glob(p.dir + "/{sock,edge}"); left != nil {
+			t.Errorf("%d: %q", at, left)
+		}
+	}
+}

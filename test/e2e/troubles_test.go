@@ -1,0 +1,116 @@
+package e2e
+
+import (
+	"os"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/supvisors/supvisors/internal/service/doctor"
+)
+
+// TestTroubles makes the troubles of docs/troubleshooting.md, except for a host without memory, and expects the messages of that page.
+func TestTroubles(t *testing.T) {
+	t.Parallel()
+	if os.Getuid() != 0 {
+		t.Skip("needs root")
+	}
+	p, other := newPlace(t), newPlace(t)
+	cluster := "username=ops\npassword=pw\n[rpcinterface:supvisors]\nsupvisors_list=<n1>127.0.0.1:" + p.port + ",<n2>127.0.0.1:" + other.port + "\n"
+	other.write("conf", basics+cluster+"cluster_secret=another\n")
+	p.write("private", "#!/bin/sh\n")
+	if err := os.Chmod(p.path("private"), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	const programs = `[program:missing]
+command=/opt/shop/bin/web
+startretries=0
+[program:user]
+command=@DIR@/private
+user=nobody
+startretries=0
+[program:port]
+command=sh -c 'echo "bind: Address already in use" >&2; exit 1'
+startretries=0
+[program:killed]
+command=sh -c 'echo working; kill -KILL $$'
+startsecs=0
+autorestart=false
+[program:loop]
+command=sh -c 'echo cannot reach db1; exit 3'
+startsecs=0
+autorestart=true
+[program:needy]
+command=cat
+depends_on=missing
+[program:full]
+command=sh -c 'echo x; exec cat'
+startsecs=0
+stdout_logfile=/dev/full
+stdout_logfile_maxbytes=0
+[program:hangs]
+command=cat
+startsecs=0
+alive_check=unix:///nowhere
+alive_period=0.1
+alive_action=none
+[program:web]
+command=cat
+startsecs=0
+`
+	conf := basics + cluster + "cluster_secret=one\n" + programs
+	p.write("conf", conf)
+	second, first := other.start(), p.start()
+	defer first.stop()
+	defer second.stop()
+	p.until("web is stopped", func() bool { return first.call(nil, "supervisor.stopProcess", "web") == nil })
+	p.write("conf", conf+"[program:later]\ncommand=cat\n")
+
+	for name, facts := range map[string][]string{
+		"missing": {"missing is FATAL", "can't find command '/opt/shop/bin/web'"},
+		"user":    {"user is FATAL", "user 65534 may not "},
+		"port":    {"port is FATAL", "exit status 1", "last output: bind: Address already in use"},
+		"killed":  {"killed is EXITED", "terminated by SIGKILL", "last output: working"},
+		"loop":    {"it is flapping", "cannot reach db1"},
+		"hangs":   {"hangs is RUNNING", "it is unhealthy: unix:///nowhere"},
+		"needy":   {"needy is STARTING", "waits for missing (FATAL)"},
+		"full":    {"full is RUNNING", "its output is lost: write /dev/full: no space left on device"},
+		"web":     {"web is STOPPED", "by "},
+		"n2":      {"n2 is STOPPED", "n2 has another secret than n1"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			var why struct {
+				Text string `xmlrpc:"text"`
+			}
+			defer func() {
+				if t.Failed() {
+					t.Logf("wanted %q in: %s", facts, why.Text)
+				}
+			}()
+			at := *p
+			at.t = t
+			at.until("it is explained", func() bool {
+				if err := first.call(&why, "ops.why", name); err != nil {
+					t.Fatal(err)
+				}
+				return !slices.ContainsFunc(facts, func(fact string) bool { return !strings.Contains(why.Text, fact) })
+			})
+		})
+	}
+	var found []doctor.Problem
+	if err := first.call(&found, "ops.doctor"); err != nil {
+		t.Fatal(err)
+	}
+	if len(found) == 0 || found[0].Check != doctor.Fatal {
+		t.Errorf("it does not begin with what is FATAL: %+v", found)
+	}
+	told := map[string]string{}
+	for _, one := range found {
+		told[string(one.Check)+" "+one.Name] = one.Problem
+	}
+	for about, fact := range map[string]string{"fatal missing": "can't find command", "exited killed": "SIGKILL", "needs needy": "missing", "unhealthy hangs": "/nowhere", "flapping loop": "started again", "log full": "no space left", "changed ": p.path("conf"), "secret n2": "another secret"} {
+		if !strings.Contains(told[about], fact) {
+			t.Errorf("%s: %q lacks %q", about, told[about], fact)
+		}
+	}
+}
