@@ -8,6 +8,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/supvisors/supvisors/internal/testutil/daemontest"
 	"github.com/supvisors/supvisors/internal/testutil/porttest"
 )
 
@@ -45,21 +46,21 @@ func needRoot(t *testing.T, programs ...string) {
 func TestWhoCalls(t *testing.T) {
 	t.Parallel()
 	needRoot(t, "curl")
-	p := newPlace(t)
+	h := daemontest.NewHost(t)
 	ports := porttest.Free(t, 3)
 	conf := basics + "[rest]\nport=127.0.0.1:" + ports[0] + "\nstate_dir=@DIR@/state\n[rest:all]\ninsecure=true\ntrust_loopback=true\nport=*:" + ports[1] +
 		"\napis=device,agent\n[rest:four]\nport=127.0.0.1:" + ports[2] + "\napis=device,agent\n[rest:file]\nport=@DIR@/rest.sock\napis=device,agent\n[device]\nlock_dir=@DIR@/locks\n" + idle
-	p.write("conf", conf)
-	d := p.start()
-	for _, path := range []string{p.dir, p.path("rest.sock")} { // somebody has let the proxy in
+	h.Write("conf", conf)
+	d := h.Start()
+	for _, path := range []string{h.Dir, h.Path("rest.sock")} { // somebody has let the proxy in
 		if err := os.Chmod(path, 0o777); err != nil {
 			t.Fatal(err)
 		}
 	}
-	key := strings.TrimSpace(p.read("state/global.key"))
+	key := strings.TrimSpace(h.Read("state/global.key"))
 	for _, way := range [][]string{
 		{"http://127.0.0.1:" + ports[2]}, {"http://localhost:" + ports[2]}, {"http://127.0.0.1:" + ports[1]}, {"http://[::1]:" + ports[1]},
-		{"--unix-socket", p.path("rest.sock"), "http://localhost"},
+		{"--unix-socket", h.Path("rest.sock"), "http://localhost"},
 	} {
 		site := way[len(way)-1]
 		ask := func(uid int, path string, more ...string) string {
@@ -85,5 +86,5 @@ func TestWhoCalls(t *testing.T) {
 	if got := curl(t, 0, "http://127.0.0.1:"+ports[2]+"/node"); !strings.HasPrefix(got, "200 {") {
 		t.Errorf("root and the agent API: %s", got)
 	}
-	d.stop()
+	d.Stop()
 }

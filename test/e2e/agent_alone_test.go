@@ -6,19 +6,20 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/supvisors/supvisors/internal/testutil/daemontest"
 	"github.com/supvisors/supvisors/internal/testutil/porttest"
 )
 
 // TestAgentAlone: the agent API on a node without a cluster, through restarts of the daemon.
 func TestAgentAlone(t *testing.T) {
 	t.Parallel()
-	p := newPlace(t)
+	h := daemontest.NewHost(t)
 	port := porttest.Free(t, 1)[0]
-	n := &contract{place: p, api: "http://127.0.0.1:" + port, vars: map[string]string{}}
-	p.write("conf", basics+"[rest]\nport=127.0.0.1:"+port+"\napis=agent\nstate_dir=@DIR@/state\n[agent]\nagreements=all\n"+
+	n := &contract{Host: h, api: "http://127.0.0.1:" + port, vars: map[string]string{}}
+	h.Write("conf", basics+"[rest]\nport=127.0.0.1:"+port+"\napis=agent\nstate_dir=@DIR@/state\n[agent]\nagreements=all\n"+
 		"[program:web]\ncommand=sh -c \"exec @SELF@ play idle\"\nstartsecs=0\n")
-	d := p.start()
-	n.key = strings.TrimSpace(p.read("state/global.key"))
+	d := h.Start()
+	n.key = strings.TrimSpace(h.Read("state/global.key"))
 	const node = "GET /node"
 	n.soon(step{"GET /agreement", 200, []string{"#agreements.active=1", "agreements.active[0].consumer_id=local"}})
 	n.all(
@@ -35,7 +36,7 @@ func TestAgentAlone(t *testing.T) {
 		t.Errorf("the id of a container is %q", n.vars["CONTAINER"])
 	}
 	n.soon(step{"GET /service", 200, []string{"instances.active[0].containers[0].State=running", "PID:=instances.active[0].containers[0].Pid"}})
-	p.until("the program has FOO", func() bool { // the file is empty during the exec of the shell
+	h.Until("the program has FOO", func() bool { // the file is empty during the exec of the shell
 		env, _ := os.ReadFile("/proc/" + strconv.Itoa(number(t, n.vars["PID"])) + "/environ")
 		return strings.Contains(string(env), "\x00FOO=bar\x00")
 	})
@@ -44,8 +45,8 @@ func TestAgentAlone(t *testing.T) {
 		step{"DELETE /node", 204, nil},
 		step{"GET /service", 424, nil},
 	)
-	d.stop()
-	d = p.start()
+	d.Stop()
+	d = h.Start()
 	n.all(
 		step{node, 200, []string{"id={ID}", "configstate.state=unconfigured"}},
 		step{`POST /node {"organization":"supvisors","token":"any","pattern":"edge"}`, 400, []string{"input=device.pattern"}},
@@ -54,5 +55,5 @@ func TestAgentAlone(t *testing.T) {
 		step{"GET /service", 200, []string{"instances.active[0].ref_url=web"}},
 		step{"GET /node/userinput", 200, []string{"[0].inputs[0].value=bar"}},
 	)
-	d.stop()
+	d.Stop()
 }

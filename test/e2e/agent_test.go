@@ -16,32 +16,30 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/supvisors/supvisors/internal/testutil/daemontest"
 	"github.com/supvisors/supvisors/internal/testutil/porttest"
-	"github.com/supvisors/supvisors/internal/testutil/tagtest"
 	"github.com/supvisors/supvisors/rpc"
 )
 
 // edgeCluster is a cluster whose nodes have the device and the agent API.
 type edgeCluster struct {
-	*clusterPlace
+	*daemontest.Cluster
 	nodes []*contract
 }
 
 // newEdgeCluster starts three nodes, sup01 to sup03. Application web is managed and runs on the first one that may take it; loose is not.
 func newEdgeCluster(t *testing.T, device, agent string) *edgeCluster {
-	c := &edgeCluster{clusterPlace: &clusterPlace{place: newPlace(t)}}
+	c := &edgeCluster{Cluster: daemontest.NewCluster(t, 3)}
 	var list []string
-	for i := range 3 {
-		p := newPlace(t)
-		c.clusterPlace.nodes = append(c.clusterPlace.nodes, &running{place: p})
-		list = append(list, fmt.Sprintf("<sup0%d>127.0.0.1:%s", i+1, p.port))
+	for i, node := range c.Nodes {
+		list = append(list, fmt.Sprintf("<sup0%d>127.0.0.1:%s", i+1, node.Port))
 	}
-	for _, node := range c.clusterPlace.nodes {
+	for _, node := range c.Nodes {
 		port := porttest.Free(t, 1)[0]
-		node.write("rules.xml", `<root><application name="web"><start_sequence>1</start_sequence><starting_strategy>CONFIG</starting_strategy>
+		node.Write("rules.xml", `<root><application name="web"><start_sequence>1</start_sequence><starting_strategy>CONFIG</starting_strategy>
 <programs><program name="web"><start_sequence>1</start_sequence><required>true</required><expected_loading>10</expected_loading>
 <running_failure_strategy>RESTART_PROCESS</running_failure_strategy></program></programs></application></root>`)
-		node.write("conf", strings.ReplaceAll(basics, "@PORT@", node.port)+`[rpcinterface:supvisors]
+		node.Write("conf", strings.ReplaceAll(basics, "@PORT@", node.Port)+`[rpcinterface:supvisors]
 supvisors_list=`+strings.Join(list, ",")+`
 cluster_secret=s3cret
 rules_files=@DIR@/rules.xml
@@ -70,20 +68,20 @@ environment=BASE="1",DB_PASSWORD="secret"
 command=@SELF@ play idle
 startsecs=0
 `)
-		c.nodes = append(c.nodes, &contract{place: node.place, api: "http://127.0.0.1:" + port, vars: map[string]string{"ARCH": runtime.GOARCH}})
+		c.nodes = append(c.nodes, &contract{Host: node.Host, api: "http://127.0.0.1:" + port, vars: map[string]string{"ARCH": runtime.GOARCH}})
 	}
 	for i := range c.nodes {
 		c.boot(i)
 	}
-	c.agreed(0, 1, 2)
+	c.AwaitAgreement(0, 1, 2)
 	return c
 }
 
 // boot starts a node.
 func (c *edgeCluster) boot(i int) {
-	c.t.Helper()
-	c.start(i)
-	c.nodes[i].key = strings.TrimSpace(c.nodes[i].read("state/global.key"))
+	c.T.Helper()
+	c.Start(i)
+	c.nodes[i].key = strings.TrimSpace(c.nodes[i].Read("state/global.key"))
 }
 
 // pid returns that of web on a node, 0 when it does not run there.
@@ -91,8 +89,8 @@ func (c *edgeCluster) pid(i int) int {
 	var info struct {
 		PID int `xmlrpc:"pid"`
 	}
-	if err := c.nodes[i].call(&info, "supervisor.getProcessInfo", "web"); err != nil {
-		c.t.Fatal(err)
+	if err := c.nodes[i].Call(&info, "supervisor.getProcessInfo", "web"); err != nil {
+		c.T.Fatal(err)
 	}
 	return info.PID
 }
@@ -101,7 +99,7 @@ func (c *edgeCluster) pid(i int) int {
 func (c *edgeCluster) environment(pid int) []string {
 	data, err := os.ReadFile(fmt.Sprintf("/proc/%d/environ", pid))
 	if err != nil {
-		c.t.Fatal(err)
+		c.T.Fatal(err)
 	}
 	return strings.Split(string(data), "\x00")
 }
@@ -111,7 +109,7 @@ func TestAgentContract(t *testing.T) {
 	t.Parallel()
 	c := newEdgeCluster(t, "", "inject_env=true\nservice_versions=web:2.1.0")
 	n := c.nodes[0]
-	c.until("web runs on sup01", func() bool { return c.pid(0) > 0 })
+	c.Until("web runs on sup01", func() bool { return c.pid(0) > 0 })
 
 	n.all(
 		step{"GET /status", 200, []string{"configuration.architecture={ARCH}", "connectivity.sup02=true", "nick_identifier=sup01", "fsm_statename=OPERATION"}},
@@ -149,7 +147,7 @@ func TestAgentContract(t *testing.T) {
 	n.all(step{"DELETE /agreement/{AG}", 200, nil})
 	n.soon(step{"GET /agreement", 200, []string{"agreements.archived[current_agreement_id={AG}].terminated_reason=105", "#agreements.active=1",
 		"NEW:=agreements.active[workload_to_run.url=web].current_agreement_id"}})
-	c.until("web runs anew", func() bool { now := c.pid(0); return now > 0 && now != before })
+	c.Until("web runs anew", func() bool { now := c.pid(0); return now > 0 && now != before })
 	env := c.environment(c.pid(0))
 	for _, want := range []string{"BASE=1", "FOO=bar", "N=5", "L=a b", "HZN_NODE_ID=sup01", "HZN_AGREEMENTID=" + n.vars["NEW"], "HZN_ARCH=" + runtime.GOARCH} {
 		if !slices.Contains(env, want) {
@@ -170,8 +168,8 @@ func TestAgentContract(t *testing.T) {
 
 	// suspended here, and also after a restart; the Master does not choose the node for it
 	n.all(step{`POST /service/configstate {"url":"web","org":"supvisors","configState":"suspended"}`, 200, nil})
-	c.until("web is stopped", func() bool { return c.pid(0) == 0 })
-	if err := n.call(nil, "supervisor.startProcess", "web"); faultCode(err) != 103 {
+	c.Until("web is stopped", func() bool { return c.pid(0) == 0 })
+	if err := n.Call(nil, "supervisor.startProcess", "web"); faultCode(err) != 103 {
 		t.Errorf("a suspended program is started: %v", err)
 	}
 	n.soon(step{"GET /agreement", 200, []string{"agreements.archived[current_agreement_id={NEW}].terminated_reason=119", "#agreements.active=0"}})
@@ -186,9 +184,9 @@ func TestAgentContract(t *testing.T) {
 		step{"GET /eventlog/all", 200, []string{"KEPT:=#"}},
 	)
 	key := n.key
-	c.clusterPlace.nodes[0].stop()
+	c.Nodes[0].Stop()
 	c.boot(0)
-	c.agreed(0, 1, 2)
+	c.AwaitAgreement(0, 1, 2)
 	if n.key != key {
 		t.Error("the restart has changed the key")
 	}
@@ -204,12 +202,12 @@ func TestAgentContract(t *testing.T) {
 	if number(t, n.vars["NEXT"]) <= number(t, n.vars["LAST"]) || number(t, n.vars["AFTER"]) < number(t, n.vars["KEPT"]) {
 		t.Errorf("the event log had %s records up to %s, and has %s from %s on", n.vars["KEPT"], n.vars["LAST"], n.vars["AFTER"], n.vars["NEXT"])
 	}
-	if err := n.call(nil, "supvisors.start_application", "CONFIG", "web", true); c.pid(0) != 0 || c.pid(1)+c.pid(2) == 0 { // the restart may have done it
+	if err := n.Call(nil, "supvisors.start_application", "CONFIG", "web", true); c.pid(0) != 0 || c.pid(1)+c.pid(2) == 0 { // the restart may have done it
 		t.Errorf("the Master starts web with pids %d %d %d, %v", c.pid(0), c.pid(1), c.pid(2), err)
 	}
 	c.stopWeb(n)
 	n.all(step{`POST /service/configstate {"url":"web","org":"supvisors","configstate":"active"}`, 200, nil})
-	c.until("web runs again", func() bool { return c.pid(0)+c.pid(1)+c.pid(2) > 0 })
+	c.Until("web runs again", func() bool { return c.pid(0)+c.pid(1)+c.pid(2) > 0 })
 
 	// a process that is killed ends its agreement
 	at := slices.IndexFunc([]int{0, 1, 2}, func(i int) bool { return c.pid(i) > 0 })
@@ -218,12 +216,12 @@ func TestAgentContract(t *testing.T) {
 	syscall.Kill(c.pid(at), syscall.SIGKILL)
 	there.soon(step{"GET /agreement/{AG}", 200, []string{"agreements.archived[0].terminated_reason=103"}})
 
-	c.clusterPlace.nodes[1].cmd.Process.Kill()
-	c.clusterPlace.nodes[1].end()
-	tagtest.Kill(t, c.clusterPlace.nodes[1].tag, patience)
+	c.Nodes[1].Cmd.Process.Kill()
+	c.Nodes[1].Wait()
+	c.Nodes[1].KillAll()
 	n.soon(step{"GET /status", 200, []string{"connectivity.sup02=false", "connectivity.sup03=true"}})
-	c.clusterPlace.nodes[0].stop()
-	c.clusterPlace.nodes[2].stop()
+	c.Nodes[0].Stop()
+	c.Nodes[2].Stop()
 }
 
 func faultCode(err error) int {
@@ -279,15 +277,15 @@ hostname_command=true {hostname}
 data_dirs=web:@DIR@/data/web
 `, "")
 	n, other := c.nodes[0], c.nodes[1]
-	if err := os.MkdirAll(n.path("data/web/below"), 0o700); err != nil {
+	if err := os.MkdirAll(n.Path("data/web/below"), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	c.until("web runs on sup01", func() bool { return c.pid(0) > 0 })
+	c.Until("web runs on sup01", func() bool { return c.pid(0) > 0 })
 	for _, node := range c.nodes[:2] {
 		node.all(step{"GET /v1/device", 200, []string{"UUID:=uuid"}})
 	}
 	n.vars["U2"] = other.vars["UUID"]
-	n.vars["K"], n.vars["R"] = n.key, strings.TrimSpace(n.read("state/read.key"))
+	n.vars["K"], n.vars["R"] = n.key, strings.TrimSpace(n.Read("state/read.key"))
 	n.key = "" // a loopback port is trusted, but told no secret
 	n.all(
 		step{"GET /ping", 200, []string{"OK"}},
@@ -316,21 +314,21 @@ data_dirs=web:@DIR@/data/web
 		step{`PATCH /v1/device/host-config {"network":{"hostname":"bad name!"}}`, 400, nil},
 		step{"GET /v1/device/host-config", 200, []string{`"hostname"`}},
 		step{"POST /v1/shutdown", 403, []string{"Error=shutdown is disabled on this node; add it to allow in [device]"}},
-		step{`POST /supervisor/v1/device {"uuid":"{U2}","method":"GET"}`, 200, []string{"nothing=", "identifier=127.0.0.1:" + other.port}},
+		step{`POST /supervisor/v1/device {"uuid":"{U2}","method":"GET"}`, 200, []string{"nothing=", "identifier=127.0.0.1:" + other.Port}},
 		step{`POST /supervisor/v1/update {"appId":"web","data":{"force":true}}`, 200, []string{"#Data=3", "Error="}},
 		step{`POST /supervisor/v1/device {"uuid":"ffff"}`, 404, []string{"Data="}},
 		step{`POST /supervisor/getState {"uuid":"{U2}"}`, 404, nil},
 	)
-	if _, err := os.Stat(n.path("data/web/below")); err != nil {
+	if _, err := os.Stat(n.Path("data/web/below")); err != nil {
 		t.Errorf("a dry run has purged the data of web: %v", err)
 	}
 	// managed, and it runs on the first node
 	other.key = ""
-	other.all(step{"POST /v1/apps/web/start", 400, []string{"127.0.0.1:" + n.port}})
+	other.all(step{"POST /v1/apps/web/start", 400, []string{"127.0.0.1:" + n.Port}})
 
 	// the end of a host, without its end: the Master has web go on elsewhere, and the node comes back
 	n.all(step{"POST /v1/reboot", 202, []string{"Data=OK", "Error="}})
-	c.until("web runs elsewhere", func() bool { return c.pid(1)+c.pid(2) > 0 })
+	c.Until("web runs elsewhere", func() bool { return c.pid(1)+c.pid(2) > 0 })
 	n.soon(step{"GET /eventlog?event_code=device_dry_run", 200, []string{"[-1].message=dry run: run true"}})
 	n.soon(step{"GET /eventlog?event_code=device_reboot", 200, []string{"#=1"}})
 	n.soon(step{"GET /v1/apps/loose", 200, []string{"status=RUNNING"}})
@@ -338,21 +336,21 @@ data_dirs=web:@DIR@/data/web
 	n.key = n.vars["K"]
 	n.all(step{"POST /v1/regenerate-api-key", 200, nil})
 	n.all(step{"GET /v1/device", 401, nil})
-	fresh := strings.TrimSpace(n.read("state/global.key"))
-	c.clusterPlace.nodes[0].stop()
+	fresh := strings.TrimSpace(n.Read("state/global.key"))
+	c.Nodes[0].Stop()
 	c.boot(0)
 	if n.key != fresh {
 		t.Errorf("the key was %s and is %s", fresh, n.key)
 	}
-	c.agreed(0, 1, 2)
+	c.AwaitAgreement(0, 1, 2)
 	n.all(
 		step{"GET /v1/device", 200, []string{"uuid={UUID}"}},
 		step{"GET /v1/device?apikey={K}", 401, nil},
 		step{"GET /v1/device?apikey={R}", 200, nil},
 		step{"GET /eventlog?event_code=device_purge", 200, []string{"#=1", "[0].event_source.service_url=web"}},
 	)
-	for _, node := range c.clusterPlace.nodes {
-		node.stop()
+	for _, node := range c.Nodes {
+		node.Stop()
 	}
 }
 
@@ -361,11 +359,11 @@ func TestRegistration(t *testing.T) {
 	t.Parallel()
 	c := newEdgeCluster(t, "", "")
 	n := c.nodes[0]
-	c.until("web runs on sup01", func() bool { return c.pid(0) > 0 })
+	c.Until("web runs on sup01", func() bool { return c.pid(0) > 0 })
 	var loose struct {
 		PID int `xmlrpc:"pid"`
 	}
-	if err := n.call(&loose, "supervisor.getProcessInfo", "loose"); err != nil {
+	if err := n.Call(&loose, "supervisor.getProcessInfo", "loose"); err != nil {
 		t.Fatal(err)
 	}
 	kept := loose.PID
@@ -373,8 +371,8 @@ func TestRegistration(t *testing.T) {
 	if c.pid(0) != 0 || c.pid(1)+c.pid(2) == 0 {
 		t.Errorf("web has pids %d %d %d", c.pid(0), c.pid(1), c.pid(2))
 	}
-	c.agreed(1, 2)
-	if err := n.call(&loose, "supervisor.getProcessInfo", "loose"); err != nil || loose.PID != kept {
+	c.AwaitAgreement(1, 2)
+	if err := n.Call(&loose, "supervisor.getProcessInfo", "loose"); err != nil || loose.PID != kept {
 		t.Errorf("loose had pid %d and has %d, %v", kept, loose.PID, err)
 	}
 	alone := []step{
@@ -385,14 +383,14 @@ func TestRegistration(t *testing.T) {
 		{`PUT /node/configstate {"state":"configured"}`, 404, nil},
 	}
 	n.all(alone...)
-	if err := n.call(nil, "supvisors.start_application", "CONFIG", "web", false); faultCode(err) != 101 {
+	if err := n.Call(nil, "supvisors.start_application", "CONFIG", "web", false); faultCode(err) != 101 {
 		t.Errorf("it starts applications of the cluster: %v", err)
 	}
 	n.all(step{"GET /agreement", 200, []string{"agreements.archived[-1].terminated_reason=116", "#agreements.active=0"}},
 		step{"GET /eventlog/all?event_code=node_unregistration_complete", 200, []string{"#=1"}})
-	c.clusterPlace.nodes[0].stop()
+	c.Nodes[0].Stop()
 	c.boot(0)
-	has(t, "log", n.read("log"), "unregistered")
+	has(t, "log", n.Read("log"), "unregistered")
 	n.all(alone...)
 	n.all(
 		step{`POST /node {"id":"sup01","organization":"else","token":"s3cret"}`, 400, []string{"input=device.organization"}},
@@ -402,77 +400,77 @@ func TestRegistration(t *testing.T) {
 		step{`POST /node {"id":"sup01","organization":"supvisors","token":"s3cret","name":"sup01"}`, 201, []string{"configstate.state=configuring"}},
 		step{`POST /node {"id":"sup01","organization":"supvisors","token":"s3cret","name":"sup01"}`, 409, nil},
 	)
-	c.agreed(0, 1, 2)
+	c.AwaitAgreement(0, 1, 2)
 	// a member that is not chosen, until it is configured
 	c.stopWeb(n)
-	if err := n.call(nil, "supvisors.start_application", "CONFIG", "web", true); err != nil || c.pid(0) != 0 {
+	if err := n.Call(nil, "supvisors.start_application", "CONFIG", "web", true); err != nil || c.pid(0) != 0 {
 		t.Errorf("a node that is configuring runs web: %v", err)
 	}
 	n.all(step{`PATCH /node {"id":"sup01","token":"s3cret"}`, 200, []string{"configstate.state=configuring"}})
-	c.agreed(0, 1, 2)
-	c.clusterPlace.nodes[0].stop()
+	c.AwaitAgreement(0, 1, 2)
+	c.Nodes[0].Stop()
 	c.boot(0)
-	c.agreed(0, 1, 2)
+	c.AwaitAgreement(0, 1, 2)
 	n.all(
 		step{"GET /node", 200, []string{"configstate.state=configuring"}},
 		step{`PUT /node/configstate {"state":"configured"}`, 201, []string{"state=configured"}},
 		step{"GET /eventlog", 200, nil},
 	)
 	c.stopWeb(n)
-	c.until("web may run on sup01 again", func() bool {
-		err := n.call(nil, "supvisors.start_application", "CONFIG", "web", true)
-		return err == nil && c.pid(0) > 0 || c.pid(1)+c.pid(2) > 0 && n.call(nil, "supvisors.stop_application", "web", true) != nil
+	c.Until("web may run on sup01 again", func() bool {
+		err := n.Call(nil, "supvisors.start_application", "CONFIG", "web", true)
+		return err == nil && c.pid(0) > 0 || c.pid(1)+c.pid(2) > 0 && n.Call(nil, "supvisors.stop_application", "web", true) != nil
 	})
-	for _, node := range c.clusterPlace.nodes {
-		node.stop()
+	for _, node := range c.Nodes {
+		node.Stop()
 	}
 }
 
 // stopWeb stops the application wherever it runs.
 func (c *edgeCluster) stopWeb(n *contract) {
-	c.t.Helper()
-	c.until("web is stopped", func() bool {
-		return c.pid(0)+c.pid(1)+c.pid(2) == 0 || n.call(nil, "supvisors.stop_application", "web", true) == nil
+	c.T.Helper()
+	c.Until("web is stopped", func() bool {
+		return c.pid(0)+c.pid(1)+c.pid(2) == 0 || n.Call(nil, "supvisors.stop_application", "web", true) == nil
 	})
 }
 
 // TestSigned: rules and configuration that are not signed by somebody who is trusted are refused, at the start and when they are read again.
 func TestSigned(t *testing.T) {
 	t.Parallel()
-	p := newPlace(t)
+	h := daemontest.NewHost(t)
 	port := porttest.Free(t, 1)[0]
-	n := &contract{place: p, api: "http://127.0.0.1:" + port, vars: map[string]string{}}
+	n := &contract{Host: h, api: "http://127.0.0.1:" + port, vars: map[string]string{}}
 	conf := basics + "[rest]\nport=127.0.0.1:" + port + "\napis=device,agent\nstate_dir=@DIR@/state\n[agent]\nREQUIRE\n[device]\nlock_dir=@DIR@/locks\n" +
 		"[include]\nfiles=@DIR@/extra.conf\n[program:idle]\ncommand=@SELF@ play idle\nstartsecs=0\n"
-	p.write("extra.conf", "[program:extra]\ncommand=@SELF@ play idle\nstartsecs=0\n")
-	p.write("conf", strings.Replace(conf, "REQUIRE", "", 1))
-	d := p.start()
-	n.key = strings.TrimSpace(p.read("state/global.key"))
+	h.Write("extra.conf", "[program:extra]\ncommand=@SELF@ play idle\nstartsecs=0\n")
+	h.Write("conf", strings.Replace(conf, "REQUIRE", "", 1))
+	d := h.Start()
+	n.key = strings.TrimSpace(h.Read("state/global.key"))
 	private := n.trusts(t)
-	d.stop()
+	d.Stop()
 	sign := func(name string) {
 		t.Helper()
-		signature := ed25519.Sign(private, []byte(p.read(name)))
-		p.write(name+".sig", base64.StdEncoding.EncodeToString(signature)+"\n")
+		signature := ed25519.Sign(private, []byte(h.Read(name)))
+		h.Write(name+".sig", base64.StdEncoding.EncodeToString(signature)+"\n")
 	}
-	p.write("conf", strings.Replace(conf, "REQUIRE", "require_signed=config", 1))
-	if got := p.run("-n", "-c", p.path("conf")); got.code != 2 || !strings.Contains(got.stderr, "conf") {
-		t.Errorf("an unsigned configuration: %d %s", got.code, got.stderr)
+	h.Write("conf", strings.Replace(conf, "REQUIRE", "require_signed=config", 1))
+	if got := h.Run("-n", "-c", h.Path("conf")); got.Code != 2 || !strings.Contains(got.Stderr, "conf") {
+		t.Errorf("an unsigned configuration: %d %s", got.Code, got.Stderr)
 	}
 	sign("conf")
-	if got := p.run("-n", "-c", p.path("conf")); got.code != 2 || !strings.Contains(got.stderr, filepath.Base(p.path("extra.conf"))) {
-		t.Errorf("an unsigned file that is included: %d %s", got.code, got.stderr)
+	if got := h.Run("-n", "-c", h.Path("conf")); got.Code != 2 || !strings.Contains(got.Stderr, filepath.Base(h.Path("extra.conf"))) {
+		t.Errorf("an unsigned file that is included: %d %s", got.Code, got.Stderr)
 	}
 	sign("extra.conf")
-	d = p.start()
-	p.write("extra.conf", "[program:other]\ncommand=@SELF@ play idle\nstartsecs=0\n")
-	if err := p.call(nil, "supervisor.reloadConfig"); err == nil {
+	d = h.Start()
+	h.Write("extra.conf", "[program:other]\ncommand=@SELF@ play idle\nstartsecs=0\n")
+	if err := h.Call(nil, "supervisor.reloadConfig"); err == nil {
 		t.Error("a changed file is taken")
 	}
 	n.soon(step{"GET /eventlog?event_code=error_in_deployment_configuration", 200, []string{"[0].severity=error", "extra.conf"}})
 	sign("extra.conf")
-	if err := p.call(nil, "supervisor.reloadConfig"); err != nil {
+	if err := h.Call(nil, "supervisor.reloadConfig"); err != nil {
 		t.Error(err)
 	}
-	d.stop()
+	d.Stop()
 }

@@ -14,15 +14,15 @@ import (
 func TestAssistantSeesNoSecrets(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, 2)
-	there := c.nodes[1].place
-	there.write("key", "old \"<value>\"\n")
-	there.write("conf", there.read("conf")+"[program:leak]\ncommand=sh -c 'echo \"key $KEY, new-value\"; exec sleep 1000'\nsecret_env=KEY:@DIR@/key\nstartsecs=0\n")
-	for i := range c.nodes {
-		c.start(i)
+	there := c.Nodes[1].Host
+	there.Write("key", "old \"<value>\"\n")
+	there.Write("conf", there.Read("conf")+"[program:leak]\ncommand=sh -c 'echo \"key $KEY, new-value\"; exec sleep 1000'\nsecret_env=KEY:@DIR@/key\nstartsecs=0\n")
+	for i := range c.Nodes {
+		c.Start(i)
 	}
-	c.agreed(0, 1)
+	c.AwaitAgreement(0, 1)
 	logs := func(agent string, options ...rpc.Member) string {
-		client, err := rpc.NewClient(rpc.ClientConfig{URL: "unix://" + c.nodes[0].path("sock"), Prepare: func(r *http.Request, _ []byte) error {
+		client, err := rpc.NewClient(rpc.ClientConfig{URL: "unix://" + c.Nodes[0].Path("sock"), Prepare: func(r *http.Request, _ []byte) error {
 			r.Header.Set("User-Agent", agent)
 			return nil
 		}})
@@ -34,8 +34,8 @@ func TestAssistantSeesNoSecrets(t *testing.T) {
 		}
 		return fmt.Sprint(lines, err)
 	}
-	there.until("a person reads the secret", func() bool { return strings.Contains(logs("curl"), `key old "<value>", new-value`) })
-	there.write("key", "new-value\n")
+	there.Until("a person reads the secret", func() bool { return strings.Contains(logs("curl"), `key old "<value>", new-value`) })
+	there.Write("key", "new-value\n")
 	has(t, "what an assistant reads", logs(caller.MCPAgent), "key ***, ***")
 	for guess, want := range map[string]bool{"key old": false, ", new-v": false, `key \*`: true} {
 		found := logs(caller.MCPAgent, rpc.Member{Name: "grep", Value: guess})
@@ -43,7 +43,7 @@ func TestAssistantSeesNoSecrets(t *testing.T) {
 			t.Errorf("grep %q finds the line: got %t, want %t", guess, got, want)
 		}
 	}
-	for _, node := range c.nodes {
-		node.stop()
+	for _, node := range c.Nodes {
+		node.Stop()
 	}
 }

@@ -14,20 +14,21 @@ import (
 
 	"github.com/supvisors/supvisors/internal/history"
 	"github.com/supvisors/supvisors/internal/history/trail"
+	"github.com/supvisors/supvisors/internal/testutil/daemontest"
 )
 
 // TestRewrittenPast has somebody make the whole audit trail of a node anew, with the key of the node: another one still knows how it was.
 func TestRewrittenPast(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, 2)
-	for i, node := range c.nodes {
-		node.write("conf", strings.Replace(node.read("conf"), "[supervisord]\n", "[supervisord]\naudit=true\n", 1))
-		c.start(i)
+	for i, node := range c.Nodes {
+		node.Write("conf", strings.Replace(node.Read("conf"), "[supervisord]\n", "[supervisord]\naudit=true\n", 1))
+		c.Start(i)
 	}
-	c.agreed(0, 1)
-	node := c.nodes[0]
+	c.AwaitAgreement(0, 1)
+	node := c.Nodes[0]
 	ask := func(path string) io.ReadCloser {
-		request, err := http.NewRequest(http.MethodGet, "http://127.0.0.1:"+c.nodes[0].port+path, nil)
+		request, err := http.NewRequest(http.MethodGet, "http://127.0.0.1:"+c.Nodes[0].Port+path, nil)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -55,16 +56,16 @@ func TestRewrittenPast(t *testing.T) {
 		}
 		return found
 	}
-	if err := node.call(nil, "supervisor.signalProcess", "app:only", "CONT"); err != nil {
+	if err := node.Call(nil, "supervisor.signalProcess", "app:only", "CONT"); err != nil {
 		t.Log(err) // it may run elsewhere, which is as good
 	}
-	c.until("the other node has kept a seal", func() bool { return verify() == "" })
+	c.Until("the other node has kept a seal", func() bool { return verify() == "" })
 	export, err := io.ReadAll(ask("/ops/audit"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	for name, want := range map[string]string{"node1": "", "": "changed"} { // the other node can verify it, if it knows whose lines these are
-		client := "http://127.0.0.1:" + c.nodes[1].port + "/ops/audit/known?node=" + name
+		client := "http://127.0.0.1:" + c.Nodes[1].Port + "/ops/audit/known?node=" + name
 		var known trail.Known
 		if err := json.Unmarshal([]byte(send(t, nil, http.MethodGet, client, "Authorization", "u:p").text), &known); err != nil {
 			t.Fatal(err)
@@ -75,9 +76,9 @@ func TestRewrittenPast(t *testing.T) {
 			t.Errorf("verified for %q: %s, %v", name, found, err)
 		}
 	}
-	node.stop()
+	node.Stop()
 
-	dir := node.path("pid.state")
+	dir := node.Path("pid.state")
 	path := filepath.Join(dir, "audit.jsonl")
 	before, err := os.ReadFile(path)
 	if err != nil {
@@ -100,26 +101,26 @@ func TestRewrittenPast(t *testing.T) {
 	if err := forged.Close(); err != nil {
 		t.Fatal(err)
 	}
-	c.start(0)
-	c.agreed(0, 1)
+	c.Start(0)
+	c.AwaitAgreement(0, 1)
 	if got := verify(); !strings.Contains(got, "changed") {
 		t.Errorf("of a new past it says %q", got)
 	}
-	for _, node := range c.nodes {
-		node.stop()
+	for _, node := range c.Nodes {
+		node.Stop()
 	}
 }
 
 // TestActsByKey looks for requests of the device API in the history: no row of the method table serves them.
 func TestActsByKey(t *testing.T) {
 	t.Parallel()
-	n := startEdge(t, newPlace(t), "")
+	n := startEdge(t, daemontest.NewHost(t), "")
 	n.ask("POST", "/v1/blink", "", n.key)
 	n.ask("POST", "/v1/restart", `{"appId":1}`, "wrong")
 	n.ask("POST", "/v1/blink", "", "") // nobody has tried anything
 	n.ask("GET", "/v1/device", "", n.key)
 	var records []history.Record
-	if err := n.call(&records, "ops.history", map[string]any{"since": "1h"}); err != nil {
+	if err := n.Call(&records, "ops.history", map[string]any{"since": "1h"}); err != nil {
 		t.Fatal(err)
 	}
 	var got []string
@@ -131,5 +132,5 @@ func TestActsByKey(t *testing.T) {
 	if want := []string{"command POST /v1/blink rest: ok", "refused POST /v1/restart rest: 401 Unauthorized"}; !slices.Equal(got, want) {
 		t.Errorf("the history has %q, wanted %q", got, want)
 	}
-	n.d.stop()
+	n.d.Stop()
 }

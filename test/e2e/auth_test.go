@@ -8,17 +8,18 @@ import (
 	"testing"
 
 	"github.com/supvisors/supvisors/internal/node/gossip"
+	"github.com/supvisors/supvisors/internal/testutil/daemontest"
 	"github.com/supvisors/supvisors/rpc"
 )
 
 // TestSignedRequests checks that a signature opens nothing but what nodes ask each other, and that a wrong one opens nothing.
 func TestSignedRequests(t *testing.T) {
 	t.Parallel()
-	p := newPlace(t)
-	p.write("conf", strings.Replace(clustered, "port=127.0.0.1:@PORT@", "port=127.0.0.1:@PORT@\nusername=u\npassword=p", 1)+idle)
-	p.write("rules.xml", "<root/>\n")
-	d := p.start()
-	self := "127.0.0.1:" + p.port
+	h := daemontest.NewHost(t)
+	h.Write("conf", strings.Replace(clustered, "port=127.0.0.1:@PORT@", "port=127.0.0.1:@PORT@\nusername=u\npassword=p", 1)+idle)
+	h.Write("rules.xml", "<root/>\n")
+	d := h.Start()
+	self := "127.0.0.1:" + h.Port
 	ask := func(path, secret string) int {
 		t.Helper()
 		r, err := http.NewRequestWithContext(t.Context(), "GET", "http://"+self+path, nil)
@@ -28,7 +29,7 @@ func TestSignedRequests(t *testing.T) {
 		if secret != "" {
 			gossip.NewTrust(secret, self).Sign(r, self, nil)
 		}
-		ctx, cancel := context.WithTimeout(t.Context(), patience)
+		ctx, cancel := context.WithTimeout(t.Context(), timeout)
 		defer cancel()
 		resp, err := http.DefaultClient.Do(r.WithContext(ctx))
 		if err != nil {
@@ -53,15 +54,15 @@ func TestSignedRequests(t *testing.T) {
 			t.Errorf("%s with secret %q: %d, wanted %s", test.path, test.secret, code, test.wanted)
 		}
 	}
-	d.stop()
+	d.Stop()
 }
 
 // TestCrossOrigin checks that a page of another site cannot act through the browser of somebody who may, and that programs can.
 func TestCrossOrigin(t *testing.T) {
 	t.Parallel()
-	p := newPlace(t)
-	p.write("conf", basics+idle)
-	d := p.start()
+	h := daemontest.NewHost(t)
+	h.Write("conf", basics+idle)
+	d := h.Start()
 	const body = "<methodCall><methodName>supervisor.getPID</methodName></methodCall>"
 	for _, test := range []struct {
 		name    string
@@ -69,8 +70,8 @@ func TestCrossOrigin(t *testing.T) {
 		want    int
 	}{
 		{"script", nil, 200},
-		{"own page", map[string]string{"Origin": "http://127.0.0.1:" + p.port, "Sec-Fetch-Site": "same-origin"}, 200},
-		{"own page in an old browser", map[string]string{"Origin": "http://127.0.0.1:" + p.port}, 200},
+		{"own page", map[string]string{"Origin": h.URL(), "Sec-Fetch-Site": "same-origin"}, 200},
+		{"own page in an old browser", map[string]string{"Origin": h.URL()}, 200},
 		{"other site", map[string]string{"Origin": "http://evil.example", "Sec-Fetch-Site": "cross-site"}, 403},
 		{"other site in an old browser", map[string]string{"Origin": "http://evil.example"}, 403},
 		{"other port of this host", map[string]string{"Origin": "http://127.0.0.1:1", "Sec-Fetch-Site": "same-site"}, 403},
@@ -79,7 +80,7 @@ func TestCrossOrigin(t *testing.T) {
 		{"own page behind another", map[string]string{"Origin": "http://ops.lan:81", "Forwarded": `for=10.0.0.1; Host="ops.lan:81", host=inner`}, 200},
 		{"other site behind a proxy", map[string]string{"Origin": "http://evil.example", "X-Forwarded-Host": "ops.lan"}, 403},
 	} {
-		r, err := http.NewRequestWithContext(t.Context(), "POST", "http://127.0.0.1:"+p.port+"/RPC2", strings.NewReader(body))
+		r, err := http.NewRequestWithContext(t.Context(), "POST", h.URL()+"/RPC2", strings.NewReader(body))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -96,18 +97,18 @@ func TestCrossOrigin(t *testing.T) {
 			t.Errorf("%s: %s", test.name, resp.Status)
 		}
 	}
-	d.stop()
+	d.Stop()
 }
 
 // TestReadOnly has somebody at every door of a daemon who may look at everything and change nothing.
 func TestReadOnly(t *testing.T) {
 	t.Parallel()
-	p := newPlace(t)
-	p.write("conf", basics+"username=u\npassword=p\nread_only_username=guest\nread_only_password="+
+	h := daemontest.NewHost(t)
+	h.Write("conf", basics+"username=u\npassword=p\nread_only_username=guest\nread_only_password="+
 		"{SHA}35675e68f4b5af7b995d9205ad0fc43842f16450"+ // of "guest"
 		"\n[supervisorctl]\nserverurl=http://127.0.0.1:@PORT@\nusername=guest\npassword=guest\n"+idle+"startsecs=0\n")
-	d := p.start()
-	site := "http://127.0.0.1:" + p.port
+	d := h.Start()
+	site := h.URL()
 	for _, tt := range []struct {
 		verb, path string
 		want       int
@@ -155,7 +156,7 @@ func TestReadOnly(t *testing.T) {
 	if err := client.Call(t.Context(), "system.multicall", &results, []any{call("supervisor.getPID"), call("supervisor.stopProcess", "idle")}); err != nil {
 		t.Fatal(err)
 	}
-	if len(results) != 2 || fmt.Sprint(results[0]) != fmt.Sprint(d.cmd.Process.Pid) || !strings.Contains(fmt.Sprint(results[1]), "FORBIDDEN") {
+	if len(results) != 2 || fmt.Sprint(results[0]) != fmt.Sprint(d.Cmd.Process.Pid) || !strings.Contains(fmt.Sprint(results[1]), "FORBIDDEN") {
 		t.Errorf("multicall: %v", results)
 	}
 	var info struct {
@@ -164,6 +165,6 @@ func TestReadOnly(t *testing.T) {
 	if err := client.Call(t.Context(), "supervisor.getProcessInfo", &info, "idle"); err != nil || info.State != "RUNNING" {
 		t.Errorf("in the end idle is %s, %v", info.State, err)
 	}
-	d.stop()
-	p.clean()
+	d.Stop()
+	h.CheckClean()
 }

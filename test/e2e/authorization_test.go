@@ -15,6 +15,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/node/gossip"
 	"github.com/supvisors/supvisors/internal/service"
+	"github.com/supvisors/supvisors/internal/testutil/daemontest"
 	"github.com/supvisors/supvisors/internal/testutil/porttest"
 	"github.com/supvisors/supvisors/rpc"
 )
@@ -57,25 +58,23 @@ startsecs=0
 
 // startPair starts a cluster of node1 and node2. Each text continues the section [inet_http_server] of its node, and
 // clusterOptions continues [rpcinterface:supvisors] of both.
-func startPair(t *testing.T, clusterOptions string, texts ...string) *clusterPlace {
+func startPair(t *testing.T, clusterOptions string, texts ...string) *daemontest.Cluster {
 	t.Helper()
 	c := newCluster(t, 2)
-	list := fmt.Sprintf("<node1>127.0.0.1:%s,<node2>127.0.0.1:%s", c.nodes[0].port, c.nodes[1].port)
-	for i, node := range c.nodes {
-		node.write("conf", basics+texts[i]+"[rpcinterface:supvisors]\nsupvisors_list="+list+
+	list := fmt.Sprintf("<node1>127.0.0.1:%s,<node2>127.0.0.1:%s", c.Nodes[0].Port, c.Nodes[1].Port)
+	for i, node := range c.Nodes {
+		node.Write("conf", basics+texts[i]+"[rpcinterface:supvisors]\nsupvisors_list="+list+
 			"\nsynchro_options=LIST\nrules_files=@DIR@/rules.xml\n"+clusterOptions)
-		node.write("rules.xml", "<root/>")
-		c.start(i)
+		node.Write("rules.xml", "<root/>")
+		c.Start(i)
 	}
-	c.agreed(0, 1)
+	c.AwaitAgreement(0, 1)
 	return c
 }
 
-func (p *place) url() string { return "http://127.0.0.1:" + p.port }
-
-// accounts returns a login of each kind at a node with portLogins and userSections.
-func (p *place) accounts() []account {
-	p.t.Helper()
+// accountsOf returns a login of each kind at a node with portLogins and userSections.
+func accountsOf(h *daemontest.Host) []account {
+	h.T.Helper()
 	all := []account{
 		{kind: "read-only login of the port", user: "guest", password: "pw", role: rpc.Read},
 		{kind: "login of the port", user: "ops", password: "pw", role: rpc.Admin},
@@ -90,8 +89,8 @@ func (p *place) accounts() []account {
 			options = append(options, rpc.Member{Name: "programs", Value: []any{"own"}})
 		}
 		a.kind, a.user = strings.Replace(a.kind, "user", "token", 1), "token"
-		if err := p.call(&a.password, "ops.token_create", fmt.Sprint("t", i), options); err != nil {
-			p.t.Fatal(err)
+		if err := h.Call(&a.password, "ops.token_create", fmt.Sprint("t", i), options); err != nil {
+			h.T.Fatal(err)
 		}
 		all = append(all, a)
 	}
@@ -177,11 +176,11 @@ func wantRefusal(t *testing.T, what string, code int, isRefused bool) {
 func TestMethodAuthorization(t *testing.T) {
 	t.Parallel()
 	c := startPair(t, "cluster_secret=0123456789abcdef\n", portLogins+userSections+samplePrograms, samplePrograms)
-	guarded, open := c.nodes[0], c.nodes[1]
+	guarded, open := c.Nodes[0], c.Nodes[1]
 	ctx := t.Context()
 
 	var methods []string
-	if err := guarded.call(&methods, "system.listMethods"); err != nil {
+	if err := guarded.Call(&methods, "system.listMethods"); err != nil {
 		t.Fatal(err)
 	}
 	for _, method := range methods {
@@ -194,9 +193,9 @@ func TestMethodAuthorization(t *testing.T) {
 	}
 	canBeForwarded := func(method string) bool { return method != "ops.on" && method != "system.multicall" }
 
-	for _, a := range guarded.accounts() {
+	for _, a := range accountsOf(guarded.Host) {
 		t.Run(a.kind, func(t *testing.T) {
-			client := dial(t, guarded.url(), a.user, a.password)
+			client := dial(t, guarded.URL(), a.user, a.password)
 			for method, rule := range methodRules {
 				args, isRefused := tooManyArgs, a.role < rule.role
 				if a.isLimited && (!rule.forLimitedUsers || rule.role == rpc.Read) {
@@ -214,8 +213,8 @@ func TestMethodAuthorization(t *testing.T) {
 		client    *rpc.Client
 		otherNode string
 	}{
-		"admin of one node":                {client: dial(t, guarded.url(), "nora", "pw"), otherNode: "node2"},
-		"caller on a port without a login": {client: dial(t, open.url(), "", ""), otherNode: "node1"},
+		"admin of one node":                {client: dial(t, guarded.URL(), "nora", "pw"), otherNode: "node2"},
+		"caller on a port without a login": {client: dial(t, open.URL(), "", ""), otherNode: "node1"},
 	}
 	for kind, outsider := range outsiders {
 		t.Run(kind, func(t *testing.T) {
@@ -232,8 +231,8 @@ func TestMethodAuthorization(t *testing.T) {
 			}
 		})
 	}
-	open.stop()
-	guarded.stop()
+	open.Stop()
+	guarded.Stop()
 }
 
 // TestCallersWithoutLogin checks that only root and the daemon's user reach the files of the host without a login,
@@ -241,17 +240,17 @@ func TestMethodAuthorization(t *testing.T) {
 func TestCallersWithoutLogin(t *testing.T) {
 	t.Parallel()
 	c := startPair(t, "", samplePrograms, samplePrograms)
-	node := c.nodes[0]
+	node := c.Nodes[0]
 	var token string
-	if err := node.call(&token, "ops.token_create", "ci", rpc.Map{{Name: "role", Value: "admin"}}); err != nil {
+	if err := node.Call(&token, "ops.token_create", "ci", rpc.Map{{Name: "role", Value: "admin"}}); err != nil {
 		t.Fatal(err)
 	}
-	proxy := viaProxy(t, node.url())
+	proxy := viaProxy(t, node.URL())
 	for _, tt := range []struct {
 		name, site, user, password string
 		isVerified                 bool
 	}{
-		{name: "the daemon's user", site: node.url(), isVerified: true},
+		{name: "the daemon's user", site: node.URL(), isVerified: true},
 		{name: "an unknown client", site: proxy},
 		{name: "a token that any host could have added", site: proxy, user: "token", password: token},
 	} {
@@ -274,8 +273,8 @@ func TestCallersWithoutLogin(t *testing.T) {
 			}
 		})
 	}
-	c.nodes[1].stop()
-	node.stop()
+	c.Nodes[1].Stop()
+	node.Stop()
 }
 
 func basicAuth(user, password string) func(*http.Request) {
@@ -308,19 +307,19 @@ func statusOf(t *testing.T, site, request string, prepare func(*http.Request)) i
 // TestRouteAuthorization sends a request to every route as every kind of caller.
 func TestRouteAuthorization(t *testing.T) {
 	t.Parallel()
-	p := newPlace(t)
+	h := daemontest.NewHost(t)
 	edgePort := porttest.Free(t, 1)[0]
 	// The port has no login of its own, so the cluster has no secret.
 	conf := strings.Replace(clustered, "user=root\n", "user=root\naudit=true\n", 1)
 	edge := "[rest]\nport=127.0.0.1:" + edgePort + "\napis=device,agent\n[device]\nallow=purge,fleet\n"
-	p.write("conf", conf+userSections+samplePrograms+edge)
-	cmd := p.command(context.Background(), "-n", "-c", p.path("conf"))
+	h.Write("conf", conf+userSections+samplePrograms+edge)
+	cmd := h.Command(context.Background(), "-n", "-c", h.Path("conf"))
 	cmd.Env = append(cmd.Env, withTrial+"=1")
-	d := p.launch(cmd)
-	p.until("the daemon answers", func() bool { return p.call(nil, "supervisor.getPID") == nil })
+	d := h.Launch(cmd)
+	h.Until("the daemon answers", func() bool { return h.Call(nil, "supervisor.getPID") == nil })
 
 	var patterns []string
-	listed := send(t, nil, http.MethodGet, p.url()+"/trial/routes", "Authorization", "ada:pw")
+	listed := send(t, nil, http.MethodGet, h.URL()+"/trial/routes", "Authorization", "ada:pw")
 	if err := json.Unmarshal([]byte(listed.text), &patterns); err != nil {
 		t.Fatalf("routes: %v: %s", err, listed.text)
 	}
@@ -333,22 +332,22 @@ func TestRouteAuthorization(t *testing.T) {
 		}
 	}
 
-	accounts := slices.DeleteFunc(p.accounts(), func(a account) bool { return a.user == "ops" || a.user == "guest" })
-	for site, rules := range map[string]map[string]routeRule{p.url(): routeRules, "http://127.0.0.1:" + edgePort: edgeRouteRules} {
+	accounts := slices.DeleteFunc(accountsOf(h), func(a account) bool { return a.user == "ops" || a.user == "guest" })
+	for site, rules := range map[string]map[string]routeRule{h.URL(): routeRules, "http://127.0.0.1:" + edgePort: edgeRouteRules} {
 		for _, rule := range rules {
 			t.Run(rule.request, func(t *testing.T) { checkRoute(t, site, rule, accounts) })
 		}
 	}
 
-	self := "127.0.0.1:" + p.port
+	self := "127.0.0.1:" + h.Port
 	stranger := gossip.NewTrust("", "127.0.0.1:1")
 	for _, rule := range routeRules {
 		if rule.isForPeers {
-			status := statusOf(t, p.url(), rule.request, func(r *http.Request) { stranger.Sign(r, self, nil) })
+			status := statusOf(t, h.URL(), rule.request, func(r *http.Request) { stranger.Sign(r, self, nil) })
 			wantRefusal(t, rule.request+" of a host that knows no secret", status, !rule.isEssential)
 		}
 	}
-	d.stop()
+	d.Stop()
 }
 
 func checkRoute(t *testing.T, site string, rule routeRule, accounts []account) {

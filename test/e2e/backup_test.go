@@ -8,66 +8,68 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/supvisors/supvisors/internal/testutil/daemontest"
 )
 
 // TestSaveAndRestore saves a node that works and is upgraded meanwhile, and puts it back on another machine, where it is the same node.
 func TestSaveAndRestore(t *testing.T) {
 	t.Parallel()
 	control := buildControl(t)
-	p := newPlace(t)
+	h := daemontest.NewHost(t)
 	conf := strings.Replace(basics, "[supervisord]\n", "[supervisord]\nidentifier=old\nstate_dir=@DIR@/state\n", 1)
-	p.write("conf", conf+"[rpcinterface:supvisors]\n[program:talk]\ncommand=@SELF@ play talk\n")
-	d := p.start()
+	h.Write("conf", conf+"[rpcinterface:supvisors]\n[program:talk]\ncommand=@SELF@ play talk\n")
+	d := h.Start()
 	backup := func(file string) (string, int) {
-		cmd := exec.Command(control, "-s", "unix://"+p.path("sock"), "backup", file)
+		cmd := exec.Command(control, "-s", "unix://"+h.Path("sock"), "backup", file)
 		out, _ := cmd.CombinedOutput() // the exit status tells
 		return string(out), cmd.ProcessState.ExitCode()
 	}
-	d.runs("talk")
-	if out, code := backup(p.path("saved")); code != 0 {
+	awaitRunning(d.Host, "talk")
+	if out, code := backup(h.Path("saved")); code != 0 {
 		t.Fatal(out)
 	}
-	if info, err := os.Stat(p.path("saved")); err != nil || info.Mode().Perm() != 0o600 {
+	if info, err := os.Stat(h.Path("saved")); err != nil || info.Mode().Perm() != 0o600 {
 		t.Errorf("%v, %v", info.Mode(), err)
 	}
 	if out, code := backup("/dev/full"); code != 1 || !strings.Contains(out, "no space left on device") {
 		t.Errorf("a full disk: %d %s", code, out)
 	}
-	if err := p.call(nil, "ops.upgrade", ""); err != nil {
+	if err := h.Call(nil, "ops.upgrade", ""); err != nil {
 		t.Fatal(err)
 	}
-	if out, code := backup(p.path("saved")); code != 0 {
+	if out, code := backup(h.Path("saved")); code != 0 {
 		t.Fatalf("during an upgrade: %s", out)
 	}
-	d.logged("supervisord upgraded from", 1)
-	if r := p.run("restore", p.path("saved"), "-c", p.path("conf")); r.code != 1 || !strings.Contains(r.stderr, "stop it first") {
+	d.AwaitLog("supervisord upgraded from", 1)
+	if r := h.Run("restore", h.Path("saved"), "-c", h.Path("conf")); r.Code != 1 || !strings.Contains(r.Stderr, "stop it first") {
 		t.Errorf("below a daemon: %+v", r)
 	}
-	begun := p.history()[0]
-	d.stop()
-	if left, _ := filepath.Glob(p.path(".saved*")); len(left) > 0 {
+	begun := historyOf(h)[0]
+	d.Stop()
+	if left, _ := filepath.Glob(h.Path(".saved*")); len(left) > 0 {
 		t.Errorf("files are left: %q", left)
 	}
 
-	other := newPlace(t)
-	other.write("conf", conf+"[rpcinterface:supvisors]\n"+idle)
-	has(t, "restore", other.must("restore", "-c", other.path("conf"), p.path("saved")), "the state of old")
-	d = other.start()
-	if again := other.history()[0]; again != begun {
+	other := daemontest.NewHost(t)
+	other.Write("conf", conf+"[rpcinterface:supvisors]\n"+idle)
+	has(t, "restore", other.MustRun("restore", "-c", other.Path("conf"), h.Path("saved")), "the state of old")
+	d = other.Start()
+	if again := historyOf(other)[0]; again != begun {
 		t.Errorf("the history begins with %+v, not with %+v", again, begun)
 	}
-	d.stop()
-	has(t, "second restore", other.must("restore", p.path("saved"), "-c", other.path("conf")), "what was there is in "+other.path("state.before-restore-"))
+	d.Stop()
+	has(t, "second restore", other.MustRun("restore", h.Path("saved"), "-c", other.Path("conf")), "what was there is in "+other.Path("state.before-restore-"))
 }
 
 // TestBackupIsForAdmins: it holds keys.
 func TestBackupIsForAdmins(t *testing.T) {
 	t.Parallel()
-	p := newPlace(t)
-	p.write("conf", basics+members)
-	d := p.start()
+	h := daemontest.NewHost(t)
+	h.Write("conf", basics+members)
+	d := h.Start()
 	for user, want := range map[string]int{"rita": http.StatusForbidden, "otto": http.StatusForbidden, "ada": http.StatusOK, "": http.StatusUnauthorized} {
-		r, err := http.NewRequest(http.MethodPost, "http://127.0.0.1:"+p.port+"/ops/backup", nil)
+		r, err := http.NewRequest(http.MethodPost, h.URL()+"/ops/backup", nil)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -82,7 +84,7 @@ func TestBackupIsForAdmins(t *testing.T) {
 			t.Errorf("%q gets %s", user, resp.Status)
 		}
 	}
-	d.stop()
+	d.Stop()
 }
 
 // TestBackupHasPresentFiles adds files after the start. The backup must have each file or name it as missing, and the
@@ -90,33 +92,33 @@ func TestBackupIsForAdmins(t *testing.T) {
 func TestBackupHasPresentFiles(t *testing.T) {
 	t.Parallel()
 	control := buildControl(t)
-	p := newPlace(t)
-	p.mkdir("conf.d")
-	p.write("secret", "s3cret")
-	p.write("conf", basics+members+
+	h := daemontest.NewHost(t)
+	makeDir(h, "conf.d")
+	h.Write("secret", "s3cret")
+	h.Write("conf", basics+members+
 		"[rpcinterface:supvisors]\ncluster_secret_file=secret\n[include]\nfiles=@DIR@/conf.d/*.conf\n")
-	d := p.start()
-	defer d.stop()
-	p.write("a.tmpl", "text")
-	p.write("conf.d/read.conf", "[template:a]\nsource=@DIR@/a.tmpl\ntarget=@DIR@/a.out\n")
-	p.write("conf.d/gone.conf", "")
-	p.mustCall(nil, "supervisor.reloadConfig")
-	p.write("conf.d/unread.conf", "")
-	p.remove("conf.d/gone.conf")
+	d := h.Start()
+	defer d.Stop()
+	h.Write("a.tmpl", "text")
+	h.Write("conf.d/read.conf", "[template:a]\nsource=@DIR@/a.tmpl\ntarget=@DIR@/a.out\n")
+	h.Write("conf.d/gone.conf", "")
+	h.MustCall(nil, "supervisor.reloadConfig")
+	h.Write("conf.d/unread.conf", "")
+	removeFile(h, "conf.d/gone.conf")
 
-	out, err := exec.Command(control, "-s", "http://127.0.0.1:"+p.port, "-u", "ada", "-p", "pw",
-		"backup", p.path("saved")).CombinedOutput()
+	out, err := exec.Command(control, "-s", h.URL(), "-u", "ada", "-p", "pw",
+		"backup", h.Path("saved")).CombinedOutput()
 	if err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
-	has(t, "the output", string(out), "warning: the backup lacks "+p.path("conf.d/gone.conf"))
-	names, err := exec.Command("tar", "tzf", p.path("saved")).Output()
+	has(t, "the output", string(out), "warning: the backup lacks "+h.Path("conf.d/gone.conf"))
+	names, err := exec.Command("tar", "tzf", h.Path("saved")).Output()
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, name := range []string{"conf", "secret", "a.tmpl", "conf.d/read.conf", "conf.d/unread.conf"} {
-		has(t, "the archive", string(names), "config"+p.path(name)+"\n")
+		has(t, "the archive", string(names), "config"+h.Path(name)+"\n")
 	}
-	d.logged("ada from 127.0.0.1", 2)
-	has(t, "the history", fmt.Sprint(p.history()), "backup by ada from 127.0.0.1: ok")
+	d.AwaitLog("ada from 127.0.0.1", 2)
+	has(t, "the history", fmt.Sprint(historyOf(h)), "backup by ada from 127.0.0.1: ok")
 }

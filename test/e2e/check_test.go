@@ -7,12 +7,14 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/supvisors/supvisors/internal/testutil/daemontest"
 )
 
 // checkPlace has a configuration and rules files that are read, and a group with two processes.
-func checkPlace(t *testing.T, options, rules string) *place {
-	p := newPlace(t)
-	p.write("conf", strings.NewReplacer("list=127", "list=<one>127", "port=127.0.0.1:", "port=").Replace(clustered)+options+`[group:app]
+func checkPlace(t *testing.T, options, rules string) *daemontest.Host {
+	h := daemontest.NewHost(t)
+	h.Write("conf", strings.NewReplacer("list=127", "list=<one>127", "port=127.0.0.1:", "port=").Replace(clustered)+options+`[group:app]
 programs=prg,web
 [program:prg]
 command=/bin/true
@@ -21,24 +23,24 @@ numprocs=2
 [program:web]
 command=/bin/true
 `)
-	p.write("rules.xml", rules)
-	return p
+	h.Write("rules.xml", rules)
+	return h
 }
 
-// checked runs check and returns its exit status and lines, without the folder of the place.
-func (p *place) checked(args ...string) (int, []string) {
-	got := p.run(append([]string{"check", "-c", p.path("conf")}, args...)...)
-	text := strings.TrimSuffix(strings.ReplaceAll(got.stdout+got.stderr, p.dir+"/", ""), "\n")
+// runCheck runs check and returns its exit status and lines, without the folder of the host.
+func runCheck(h *daemontest.Host, args ...string) (int, []string) {
+	got := h.Run(append([]string{"check", "-c", h.Path("conf")}, args...)...)
+	text := strings.TrimSuffix(strings.ReplaceAll(got.Stdout+got.Stderr, h.Dir+"/", ""), "\n")
 	if text == "" {
-		return got.code, nil
+		return got.Code, nil
 	}
 	lines := slices.DeleteFunc(strings.Split(text, "\n"), func(line string) bool {
 		return strings.Contains(line, "every client that reaches this port may do everything") // each configuration here has such a port
 	})
 	if len(lines) == 0 {
-		return got.code, nil
+		return got.Code, nil
 	}
-	return got.code, lines
+	return got.Code, lines
 }
 
 func wantLines(t *testing.T, got, want []string) {
@@ -60,19 +62,19 @@ const goodRules = `<root>
 
 func TestCheckOfGoodFile(t *testing.T) {
 	t.Parallel()
-	p := checkPlace(t, "stereotypes=blue\ncore_identifiers=one,127.0.0.1:@PORT@,blue\n", goodRules)
-	if code, lines := p.checked(); code != 0 || lines != nil {
+	h := checkPlace(t, "stereotypes=blue\ncore_identifiers=one,127.0.0.1:@PORT@,blue\n", goodRules)
+	if code, lines := runCheck(h); code != 0 || lines != nil {
 		t.Errorf("%d, %q", code, lines)
 	}
-	p.clean()
+	h.CheckClean()
 }
 
 // TestCheckOfNames has names that this node does not know: warnings, as other nodes may.
 func TestCheckOfNames(t *testing.T) {
 	t.Parallel()
-	p := checkPlace(t, "core_identifiers=one,two\n", strings.NewReplacer(`name="web"`, `name="wbe"`, "</root>",
+	h := checkPlace(t, "core_identifiers=one,two\n", strings.NewReplacer(`name="web"`, `name="wbe"`, "</root>",
 		"<application name=\"shop\"><identifiers>three</identifiers></application></root>").Replace(goodRules))
-	code, lines := p.checked()
+	code, lines := runCheck(h)
 	if code != 1 {
 		t.Errorf("exit status %d", code)
 	}
@@ -88,8 +90,8 @@ func TestCheckOfNames(t *testing.T) {
 // TestCheckBesideOthers has the same names where other nodes may know them: notes, and all is well.
 func TestCheckBesideOthers(t *testing.T) {
 	t.Parallel()
-	p := checkPlace(t, "join=192.0.2.1\n", strings.Replace(goodRules, `name="web"`, `name="wbe"`, 1))
-	code, lines := p.checked()
+	h := checkPlace(t, "join=192.0.2.1\n", strings.Replace(goodRules, `name="web"`, `name="wbe"`, 1))
+	code, lines := runCheck(h)
 	if code != 0 {
 		t.Errorf("exit status %d", code)
 	}
@@ -112,16 +114,16 @@ func TestCheckOfQuorum(t *testing.T) {
 		{three + "ownership_lease=10\n", "stopwaitsecs=4\n", ""},
 		{three + "ownership_lease=61\n", "", "error: .*ownership_lease"},
 	} {
-		p := checkPlace(t, test.options, `<root><application name="app"><partition_policy>QUORUM</partition_policy></application></root>`)
-		conf, err := os.ReadFile(p.path("conf"))
+		h := checkPlace(t, test.options, `<root><application name="app"><partition_policy>QUORUM</partition_policy></application></root>`)
+		conf, err := os.ReadFile(h.Path("conf"))
 		if err != nil {
 			t.Fatal(err)
 		}
 		if strings.HasPrefix(test.options, "join") {
 			conf = regexp.MustCompile("supvisors_list=.*").ReplaceAll(conf, nil)
 		}
-		p.write("conf", string(conf)+test.web)
-		_, lines := p.checked()
+		h.Write("conf", string(conf)+test.web)
+		_, lines := runCheck(h)
 		lines = slices.DeleteFunc(lines, func(line string) bool {
 			return strings.Contains(line, "is no node") || strings.Contains(line, "synchro_options")
 		})
@@ -133,20 +135,20 @@ func TestCheckOfQuorum(t *testing.T) {
 
 func TestCheckOfIdentifier(t *testing.T) {
 	t.Parallel()
-	p := checkPlace(t, "stereotypes=blue\n", goodRules)
-	code, lines := p.checked("-i", "two")
+	h := checkPlace(t, "stereotypes=blue\n", goodRules)
+	code, lines := runCheck(h, "-i", "two")
 	if code != 1 {
 		t.Errorf("exit status %d", code)
 	}
 	wantLines(t, lines, []string{`warning: conf:11: [rpcinterface:supvisors] supvisors_list: mismatch between Supervisor identifier "two" and local Supvisors identified in supvisors_list "one"`})
-	if code, lines := p.checked("-i", "one"); code != 0 || lines != nil {
+	if code, lines := runCheck(h, "-i", "one"); code != 0 || lines != nil {
 		t.Errorf("%d, %q", code, lines)
 	}
 }
 
 func TestCheckExplainsRules(t *testing.T) {
 	t.Parallel()
-	p := checkPlace(t, "stereotypes=blue\nstarting_strategy=LOCAL\n", goodRules)
+	h := checkPlace(t, "stereotypes=blue\nstarting_strategy=LOCAL\n", goodRules)
 	application := []string{
 		`application app: rules.xml:5:1: application "app"`,
 		`  distribution               ALL_INSTANCES         default`,
@@ -186,7 +188,7 @@ func TestCheckExplainsRules(t *testing.T) {
 			"application other: no element applies, it is not managed", "process other: no element applies"}, plain)},
 	}
 	for _, test := range tests {
-		code, lines := p.checked(test.args...)
+		code, lines := runCheck(h, test.args...)
 		if code != 0 {
 			t.Errorf("%v: exit status %d", test.args, code)
 		}
@@ -197,9 +199,9 @@ func TestCheckExplainsRules(t *testing.T) {
 // TestCheckWithoutCluster explains rules where there are none.
 func TestCheckWithoutCluster(t *testing.T) {
 	t.Parallel()
-	p := newPlace(t)
-	p.write("conf", basics+idle)
-	code, lines := p.checked("--rule", "idle")
+	h := daemontest.NewHost(t)
+	h.Write("conf", basics+idle)
+	code, lines := runCheck(h, "--rule", "idle")
 	if code != 0 || len(lines) == 0 || lines[1] != "application idle: no element applies, it is not managed" {
 		t.Errorf("%d, %q", code, lines)
 	}
@@ -207,20 +209,20 @@ func TestCheckWithoutCluster(t *testing.T) {
 
 func TestCheckUsage(t *testing.T) {
 	t.Parallel()
-	p := checkPlace(t, "", "<root>")
+	h := checkPlace(t, "", "<root>")
 	for _, flag := range []string{"-h", "--help"} {
-		code, lines := p.checked(flag)
+		code, lines := runCheck(h, flag)
 		if code != 0 || !strings.HasPrefix(lines[0], "supvisors check -- ") || len(lines) < 10 {
 			t.Errorf("%s: %d, %q", flag, code, lines)
 		}
 	}
 	for _, args := range [][]string{{"--rule"}, {"--rule="}, {"--rule", "app:*"}, {"--rule=app:"}, {"--rule", ":web"}} {
-		code, lines := p.checked(args...)
+		code, lines := runCheck(h, args...)
 		if want := []string{"Error: --rule wants a process, as group:process"}; code != 2 || !slices.Equal(lines, want) {
 			t.Errorf("%q: %d, %q", args, code, lines)
 		}
 	}
-	code, lines := p.checked("--rule", "app:web") // the rules are wrong: nothing is explained
+	code, lines := runCheck(h, "--rule", "app:web") // the rules are wrong: nothing is explained
 	if code != 2 || len(lines) != 2 || !strings.HasPrefix(lines[0], "error: rules.xml:1:7: malformed XML") {
 		t.Errorf("%d, %q", code, lines)
 	}
@@ -243,12 +245,12 @@ func TestCheckFindsSelf(t *testing.T) {
 			hosts = append(hosts, network.IP.String())
 		}
 	}
-	p := newPlace(t)
+	h := daemontest.NewHost(t)
 	for _, host := range hosts {
 		for form, found := range map[string]bool{"%s": true, "%s:@PORT@": true, "<me>%s": true, "<me>%s:@PORT@": true, "%s:1": false, "<me>%s:1": false} {
 			item := strings.Replace(form, "%s", host, 1)
-			p.write("conf", strings.Replace(basics, "port=127.0.0.1:", "port=", 1)+"[rpcinterface:supvisors]\nsupvisors_list=198.51.100.1,"+item+",<other>198.51.100.2:@PORT@\nsynchro_options=LIST\n"+idle)
-			code, lines := p.checked()
+			h.Write("conf", strings.Replace(basics, "port=127.0.0.1:", "port=", 1)+"[rpcinterface:supvisors]\nsupvisors_list=198.51.100.1,"+item+",<other>198.51.100.2:@PORT@\nsynchro_options=LIST\n"+idle)
+			code, lines := runCheck(h)
 			told := strings.HasPrefix(strings.Join(lines, "\n"), "error: conf:11: [rpcinterface:supvisors] supvisors_list: could not find the Supvisors in supvisors_list: none of 198.51.100.1:")
 			if found != (code == 0) || found == told {
 				t.Errorf("%s: %d, %q", item, code, lines)
@@ -278,10 +280,10 @@ func TestCheckGivesAdvice(t *testing.T) {
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
-			p := newPlace(t)
-			p.write("more.ini", "[program:more]\ncommand=true\ndirectory=/none\n")
-			p.write("conf", basics+test.conf)
-			code, lines := p.checked()
+			h := daemontest.NewHost(t)
+			h.Write("more.ini", "[program:more]\ncommand=true\ndirectory=/none\n")
+			h.Write("conf", basics+test.conf)
+			code, lines := runCheck(h)
 			if code != test.code {
 				t.Errorf("exit status %d", code)
 			}

@@ -6,13 +6,15 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/supvisors/supvisors/internal/testutil/daemontest"
 )
 
 // In the foreground print_output shows what all programs say, line by line after their names, and no log file is made for it.
 func TestPrintOutput(t *testing.T) {
 	t.Parallel()
-	p := newPlace(t)
-	p.write("conf", strings.Replace(basics, "user=root", "user=root\nprint_output=true\nsilent=true", 1)+`
+	h := daemontest.NewHost(t)
+	h.Write("conf", strings.Replace(basics, "user=root", "user=root\nprint_output=true\nsilent=true", 1)+`
 [program:web]
 command=/bin/sh -c 'echo one; printf tw; sleep 0.1; echo o; echo three >&2; printf "no end"; echo > @DIR@/done; exec sleep 1000'
 [program:own]
@@ -24,17 +26,17 @@ events=PROCESS_STATE
 [group:shop]
 programs=web
 `)
-	d := p.start()
-	p.until("all is printed", func() bool {
-		return strings.Count(p.read("stdout"), "\n") >= 3 && p.read("done") != "" && p.read("own.log") == "kept\n"
+	d := h.Start()
+	h.Until("all is printed", func() bool {
+		return strings.Count(h.Read("stdout"), "\n") >= 3 && h.Read("done") != "" && h.Read("own.log") == "kept\n"
 	})
-	d.stop()
-	lines := strings.Split(strings.TrimSpace(p.read("stdout")), "\n")
+	d.Stop()
+	lines := strings.Split(strings.TrimSpace(h.Read("stdout")), "\n")
 	slices.Sort(lines)
 	if want := []string{"shop:web | no end", "shop:web | one", "shop:web | three", "shop:web | two"}; !slices.Equal(lines, want) {
 		t.Errorf("printed %q, want %q", lines, want)
 	}
-	files, err := os.ReadDir(p.dir)
+	files, err := os.ReadDir(h.Dir)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -61,14 +63,14 @@ func TestEndDaemon(t *testing.T) {
 	} {
 		t.Run(fmt.Sprint(c.want), func(t *testing.T) {
 			t.Parallel()
-			p := newPlace(t)
-			p.write("conf", basics+idle+"[program:main]\n"+c.program+"\n")
-			d := p.launch(p.command(t.Context(), "-n", "-c", p.path("conf")))
-			if code := d.end(); code != c.want {
-				t.Errorf("exit status %d, want %d: %s", code, c.want, &d.errors)
+			h := daemontest.NewHost(t)
+			h.Write("conf", basics+idle+"[program:main]\n"+c.program+"\n")
+			d := h.StartNoWait()
+			if code := d.Wait(); code != c.want {
+				t.Errorf("exit status %d, want %d: %s", code, c.want, d.Stderr())
 			}
-			d.clean()
-			inOrder(t, p.read("log"), "and the daemon ends with it", "stopped: idle")
+			d.CheckClean()
+			inOrder(t, h.Read("log"), "and the daemon ends with it", "stopped: idle")
 		})
 	}
 }
@@ -76,21 +78,21 @@ func TestEndDaemon(t *testing.T) {
 // Where a default path cannot be written, the message has the option for another one.
 func TestReadOnlyDefaults(t *testing.T) {
 	t.Parallel()
-	p := newPlace(t)
-	if err := os.Mkdir(p.path("log"), 0o700); err != nil { // nobody can write to a directory, not even root
+	h := daemontest.NewHost(t)
+	if err := os.Mkdir(h.Path("log"), 0o700); err != nil { // nobody can write to a directory, not even root
 		t.Fatal(err)
 	}
-	p.write("conf", "[supervisord]\nuser=root\nlogfile=@DIR@/log\npidfile=@DIR@/pid\n")
-	if r := p.run("-n", "-c", p.path("conf")); r.code != 2 || !strings.Contains(r.stderr, "; [supervisord] logfile= names another one") {
+	h.Write("conf", "[supervisord]\nuser=root\nlogfile=@DIR@/log\npidfile=@DIR@/pid\n")
+	if r := h.Run("-n", "-c", h.Path("conf")); r.Code != 2 || !strings.Contains(r.Stderr, "; [supervisord] logfile= names another one") {
 		t.Errorf("log: %+v", r)
 	}
-	p.write("conf", "[supervisord]\nuser=root\nlogfile=/dev/null\npidfile=@DIR@/log\n[program:quick]\ncommand=/bin/true\nstartsecs=0\nautorestart=false\nend_daemon=exited\n")
-	if r := p.run("-n", "-c", p.path("conf")); r.code != 0 || !strings.Contains(r.stdout, "; [supervisord] pidfile= names another one") {
+	h.Write("conf", "[supervisord]\nuser=root\nlogfile=/dev/null\npidfile=@DIR@/log\n[program:quick]\ncommand=/bin/true\nstartsecs=0\nautorestart=false\nend_daemon=exited\n")
+	if r := h.Run("-n", "-c", h.Path("conf")); r.Code != 0 || !strings.Contains(r.Stdout, "; [supervisord] pidfile= names another one") {
 		t.Errorf("pidfile: %+v", r)
 	}
-	p.write("conf", "[supervisord]\nuser=root\nlogfile=/dev/null\npidfile=@DIR@/pid\nchildlogdir=/proc\n[program:quick]\ncommand=/bin/true\n")
-	if r := p.run("-n", "-c", p.path("conf")); r.code != 2 || !strings.Contains(r.stderr, "; [supervisord] childlogdir= names another directory") {
+	h.Write("conf", "[supervisord]\nuser=root\nlogfile=/dev/null\npidfile=@DIR@/pid\nchildlogdir=/proc\n[program:quick]\ncommand=/bin/true\n")
+	if r := h.Run("-n", "-c", h.Path("conf")); r.Code != 2 || !strings.Contains(r.Stderr, "; [supervisord] childlogdir= names another directory") {
 		t.Errorf("childlogdir: %+v", r)
 	}
-	os.Remove(p.path("log"))
+	os.Remove(h.Path("log"))
 }

@@ -7,11 +7,13 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"github.com/supvisors/supvisors/internal/testutil/daemontest"
 )
 
 // contract is a conversation with one node over HTTP, as curl and jq would have it.
 type contract struct {
-	*place
+	*daemontest.Host
 	api, key string
 	vars     map[string]string // what was kept of answers, for {NAME} in what follows
 }
@@ -26,18 +28,18 @@ type step struct {
 
 // ask sends a request.
 func (c *contract) ask(request string) reply {
-	c.t.Helper()
+	c.T.Helper()
 	request = c.filled(request)
 	verb, rest, _ := strings.Cut(request, " ")
 	path, body, _ := strings.Cut(rest, " ")
-	r, err := http.NewRequestWithContext(c.t.Context(), verb, c.api+path, strings.NewReader(body))
+	r, err := http.NewRequestWithContext(c.T.Context(), verb, c.api+path, strings.NewReader(body))
 	if err != nil {
-		c.t.Fatal(err)
+		c.T.Fatal(err)
 	}
 	if c.key != "" {
 		r.Header.Set("Authorization", "Bearer "+c.key)
 	}
-	return do(c.t, r)
+	return do(c.T, r)
 }
 
 func (c *contract) filled(text string) string {
@@ -49,26 +51,26 @@ func (c *contract) filled(text string) string {
 
 // all goes through the steps, each of which must hold at once.
 func (c *contract) all(steps ...step) {
-	c.t.Helper()
+	c.T.Helper()
 	for _, s := range steps {
 		got := c.ask(s.request)
 		if wrong := c.wrong(s, got); wrong != "" {
-			c.t.Errorf("%s: %s\n%d %s", c.filled(s.request), wrong, got.code, got.text)
+			c.T.Errorf("%s: %s\n%d %s", c.filled(s.request), wrong, got.code, got.text)
 		}
 	}
 }
 
 // soon repeats a request that only looks until the answer is as wanted.
 func (c *contract) soon(s step) {
-	c.t.Helper()
+	c.T.Helper()
 	var wrong string
 	var got reply
 	defer func() {
-		if c.t.Failed() && wrong != "" {
-			c.t.Logf("last: %s: %d %s", wrong, got.code, got.text)
+		if c.T.Failed() && wrong != "" {
+			c.T.Logf("last: %s: %d %s", wrong, got.code, got.text)
 		}
 	}()
-	c.until(s.request, func() bool {
+	c.Until(s.request, func() bool {
 		got = c.ask(s.request)
 		wrong = c.wrong(s, got)
 		return wrong == ""
@@ -209,7 +211,7 @@ func TestContractSelects(t *testing.T) {
 			t.Errorf("%s is %q, wanted %q", path, got, want)
 		}
 	}
-	c := &contract{place: &place{t: t}, vars: map[string]string{}}
+	c := &contract{Host: &daemontest.Host{T: t}, vars: map[string]string{}}
 	if wrong := c.wrong(step{"", 200, []string{"X:=a.b[0].n", "a.b[n={X}].v=1", `"v":1`}}, reply{200, `{"a":{"b":[{"n":"x","v":1}]}}`, nil}); wrong != "" {
 		t.Error(wrong)
 	}

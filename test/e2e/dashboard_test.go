@@ -12,19 +12,20 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/parts/dashboard"
+	"github.com/supvisors/supvisors/internal/testutil/daemontest"
 )
 
 // page is a browser at the dashboard of a node, with its login.
 type page struct {
-	t      *testing.T
+	t      testing.TB
 	site   string // root
 	login  bool
 	conn   string // of its stream
 	events chan [2]string
 }
 
-func (r *running) page() *page {
-	return &page{t: r.t, site: "http://127.0.0.1:" + r.port + "/", login: true}
+func newPage(r *daemontest.Daemon) *page {
+	return &page{t: r.T, site: "http://127.0.0.1:" + r.Port + "/", login: true}
 }
 
 // do sends a request, with a body of JSON if there is one, and returns the answer.
@@ -111,7 +112,7 @@ func (p *page) listen(watching string) {
 // hears waits for an event.
 func (p *page) hears(event string, is func(data string) bool) {
 	p.t.Helper()
-	for late := time.After(patience); ; {
+	for late := time.After(timeout); ; {
 		select {
 		case e := <-p.events:
 			if e[0] == event && is(e[1]) {
@@ -127,13 +128,13 @@ func (p *page) hears(event string, is func(data string) bool) {
 func TestDashboard(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, 3)
-	for i, node := range c.nodes {
-		node.write("conf", node.read("conf")+"[program:talk]\ncommand=@SELF@ play talk\nautostart=false\nstartsecs=0\n")
-		c.start(i)
+	for i, node := range c.Nodes {
+		node.Write("conf", node.Read("conf")+"[program:talk]\ncommand=@SELF@ play talk\nautostart=false\nstartsecs=0\n")
+		c.Start(i)
 	}
-	c.agreed(0, 1, 2)
-	here, there, other := c.nodes[0].page(), c.nodes[1], c.nodes[2].page()
-	id := "127.0.0.1:" + there.port
+	c.AwaitAgreement(0, 1, 2)
+	here, there, other := newPage(c.Nodes[0]), c.Nodes[1], newPage(c.Nodes[2])
+	id := "127.0.0.1:" + there.Port
 	other.listen(`{"stats":[],"logs":[]}`)
 	if got := here.do("POST", "ui/api/jobs", `{"action":"start","target":"talk","node":"node2"}`); got.code != 202 {
 		t.Fatal(got)
@@ -159,19 +160,19 @@ func TestDashboard(t *testing.T) {
 		text += chunk.Text
 		return strings.HasPrefix(text, "talk\ntalk\ntalk\n")
 	})
-	c.until("the job is done", func() bool {
+	c.Until("the job is done", func() bool {
 		jobs := here.snapshot().Jobs
 		return len(jobs) == 1 && jobs[0].State == "done" && jobs[0].Text == "talk is RUNNING on node2" && strings.HasPrefix(jobs[0].User, "u from 127.0.0.1")
 	})
 
-	there.cmd.Process.Kill()
-	there.end()
+	there.Cmd.Process.Kill()
+	there.Wait()
 	here.hears("moment", func(data string) bool {
 		var m dashboard.Moment
 		here.decode(data, &m)
 		return m.Node == id && m.Level == "bad" && strings.HasPrefix(m.Text, "node2 is lost: ") && strings.HasSuffix(m.Text, "; it held talk")
 	})
-	c.until("the snapshot shows what was lost", func() bool {
+	c.Until("the snapshot shows what was lost", func() bool {
 		for _, n := range here.snapshot().Nodes {
 			if n.ID == id {
 				return n.Missed != "" && slices.Equal(n.Held, []string{"talk"})
@@ -179,20 +180,20 @@ func TestDashboard(t *testing.T) {
 		}
 		return false
 	})
-	there.until("its program has ended", func() bool { return len(there.processes()) == 0 })
-	c.agreed(0, 2)
-	c.nodes[0].stop()
-	c.nodes[2].stop()
+	there.Until("its program has ended", func() bool { return len(there.Processes()) == 0 })
+	c.AwaitAgreement(0, 2)
+	c.Nodes[0].Stop()
+	c.Nodes[2].Stop()
 }
 
 // The pages need the login of the node, no other site can do anything with them, and what Supvisors' pages were called leads to them.
 func TestDashboardDoor(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, 1)
-	c.start(0)
-	c.agreed(0)
-	p := c.nodes[0].page()
-	stranger := &page{t: t, site: "http://127.0.0.1:" + c.nodes[0].port + "/"}
+	c.Start(0)
+	c.AwaitAgreement(0)
+	p := newPage(c.Nodes[0])
+	stranger := &page{t: t, site: "http://127.0.0.1:" + c.Nodes[0].Port + "/"}
 	for _, request := range []string{"GET ", "GET ui/", "GET ui/api/snapshot", "GET ui/api/stream", "GET ui/static/app.js", "POST ui/api/jobs", "POST ui/api/stream/x",
 		"GET cluster/dashboard/log", "POST cluster/dashboard/call"} {
 		verb, path, _ := strings.Cut(request, " ")
@@ -227,7 +228,7 @@ func TestDashboardDoor(t *testing.T) {
 	if got := p.do("POST", "ui/api/jobs", `{"action":"dance"}`, "Sec-Fetch-Site", "same-origin"); got.code != 400 {
 		t.Errorf("its own page: %d %s", got.code, got.text)
 	}
-	self := "127.0.0.1:" + c.nodes[0].port
+	self := "127.0.0.1:" + c.Nodes[0].Port
 	for path, want := range map[string]string{
 		"":                               "ui/",
 		"index.html":                     "ui/",
@@ -255,5 +256,5 @@ func TestDashboardDoor(t *testing.T) {
 	if got := p.do("POST", "", ""); got.code == http.StatusFound {
 		t.Errorf("what is sent to a page is lead to %s", got.head.Get("Location"))
 	}
-	c.nodes[0].stop()
+	c.Nodes[0].Stop()
 }

@@ -11,13 +11,14 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/supvisors/supvisors/internal/testutil/daemontest"
 	"github.com/supvisors/supvisors/internal/testutil/porttest"
 )
 
 // edgeNode is a node with the device API.
 type edgeNode struct {
-	*place
-	d   *running
+	*daemontest.Host
+	d   *daemontest.Daemon
 	api string
 	key string // the global one
 }
@@ -37,21 +38,21 @@ programs=one,two
 `
 
 // edge starts a node whose configuration has these lines before its programs.
-func startEdge(t *testing.T, p *place, lines string) *edgeNode {
+func startEdge(t *testing.T, h *daemontest.Host, lines string) *edgeNode {
 	t.Helper()
-	n := &edgeNode{place: p}
+	n := &edgeNode{Host: h}
 	port := porttest.Free(t, 1)[0]
 	n.api = "http://127.0.0.1:" + port
-	p.write("conf", basics+lines+"[rest]\nport=127.0.0.1:"+porttest.Free(t, 1)[0]+"\nstate_dir=@DIR@/state\n[rest:device]\napis=device\ntrust_loopback=false\nport=127.0.0.1:"+port+"\n"+edgePrograms)
+	h.Write("conf", basics+lines+"[rest]\nport=127.0.0.1:"+porttest.Free(t, 1)[0]+"\nstate_dir=@DIR@/state\n[rest:device]\napis=device\ntrust_loopback=false\nport=127.0.0.1:"+port+"\n"+edgePrograms)
 	n.boot()
 	return n
 }
 
 func (n *edgeNode) boot() {
-	n.t.Helper()
-	n.d = n.start()
-	n.key = strings.TrimSpace(n.read("state/global.key"))
-	n.until("all programs run", func() bool {
+	n.T.Helper()
+	n.d = n.Start()
+	n.key = strings.TrimSpace(n.Read("state/global.key"))
+	n.Until("all programs run", func() bool {
 		got := n.ask("GET", "/v1/device", "", n.key)
 		return got.code == 200 && strings.Contains(got.text, `"status":"Idle"`) && n.service("web", "web").Status == "RUNNING"
 	})
@@ -59,10 +60,10 @@ func (n *edgeNode) boot() {
 
 // ask sends a request with a JSON body and a key, both "" for none.
 func (n *edgeNode) ask(verb, path, body, key string) reply {
-	n.t.Helper()
-	r, err := http.NewRequestWithContext(n.t.Context(), verb, n.api+path, bytes.NewReader([]byte(body)))
+	n.T.Helper()
+	r, err := http.NewRequestWithContext(n.T.Context(), verb, n.api+path, bytes.NewReader([]byte(body)))
 	if err != nil {
-		n.t.Fatal(err)
+		n.T.Fatal(err)
 	}
 	if key != "" {
 		r.Header.Set("Authorization", "Bearer "+key)
@@ -70,11 +71,11 @@ func (n *edgeNode) ask(verb, path, body, key string) reply {
 	if body != "" {
 		r.Header.Set("Content-Type", "application/json")
 	}
-	return do(n.t, r)
+	return do(n.T, r)
 }
 
 // do sends a request and reads the answer.
-func do(t *testing.T, r *http.Request) reply {
+func do(t testing.TB, r *http.Request) reply {
 	t.Helper()
 	resp, err := http.DefaultClient.Do(r)
 	if err != nil {
@@ -95,23 +96,23 @@ type edgeService struct {
 
 // service returns a process of an application.
 func (n *edgeNode) service(app, process string) edgeService {
-	n.t.Helper()
+	n.T.Helper()
 	var a struct{ Services map[string]edgeService }
 	if err := json.Unmarshal([]byte(n.ask("GET", "/v1/apps/"+app, "", n.key).text), &a); err != nil {
-		n.t.Fatal(err)
+		n.T.Fatal(err)
 	}
 	return a.Services[process]
 }
 
 // flags returns what GET /v1/device says of an update: pending, failed.
 func (n *edgeNode) flags() string {
-	n.t.Helper()
+	n.T.Helper()
 	var d struct {
 		Pending bool `json:"update_pending"`
 		Failed  bool `json:"update_failed"`
 	}
 	if err := json.Unmarshal([]byte(n.ask("GET", "/v1/device", "", n.key).text), &d); err != nil {
-		n.t.Fatal(err)
+		n.T.Fatal(err)
 	}
 	return fmt.Sprint(d.Pending, d.Failed)
 }
@@ -119,7 +120,7 @@ func (n *edgeNode) flags() string {
 // A device is read, its applications are stopped, started and restarted; what is dangerous is off; keys survive a restart.
 func TestDeviceAPI(t *testing.T) {
 	t.Parallel()
-	n := startEdge(t, newPlace(t), "[device]\nlock_dir=@DIR@/locks\ninject_env=web\napp_ids=web:1002\nblink_command=touch @DIR@/blinked\n"+
+	n := startEdge(t, daemontest.NewHost(t), "[device]\nlock_dir=@DIR@/locks\ninject_env=web\napp_ids=web:1002\nblink_command=touch @DIR@/blinked\n"+
 		strings.Replace(serialsListener, "SUPERVISOR_STATE_CHANGE", "REMOTE_COMMUNICATION", 1))
 	for _, tt := range []struct {
 		verb, path, body, key string
@@ -156,8 +157,8 @@ func TestDeviceAPI(t *testing.T) {
 			t.Errorf("%s %s: %d %s", tt.verb, tt.path, got.code, got.text)
 		}
 	}
-	n.until("the device has blinked", func() bool { _, err := os.Stat(n.path("blinked")); return err == nil })
-	n.until("an event tells of it", func() bool { return strings.Contains(n.read("serials"), "REMOTE_COMMUNICATION") })
+	n.Until("the device has blinked", func() bool { _, err := os.Stat(n.Path("blinked")); return err == nil })
+	n.Until("an event tells of it", func() bool { return strings.Contains(n.Read("serials"), "REMOTE_COMMUNICATION") })
 	environment, err := os.ReadFile(fmt.Sprintf("/proc/%d/environ", n.service("web", "web").PID))
 	if err != nil {
 		t.Fatal(err)
@@ -173,7 +174,7 @@ func TestDeviceAPI(t *testing.T) {
 		t.Errorf("a new key: %d %s", fresh.code, fresh.text)
 	}
 	uuid := n.ask("GET", "/v1/device", "", fresh.text).text
-	n.d.stop()
+	n.d.Stop()
 	n.boot()
 	if n.key != fresh.text {
 		t.Errorf("after a restart the key is %s", n.key)
@@ -181,18 +182,18 @@ func TestDeviceAPI(t *testing.T) {
 	if before, after := field(t, uuid, "uuid"), field(t, n.ask("GET", "/v1/device", "", n.key).text, "uuid"); before != after || len(before) != 32 {
 		t.Errorf("the device was %s and is %s", before, after)
 	}
-	n.d.stop()
+	n.d.Stop()
 }
 
 // Programs for devices call the API with what they find in their environment, each in its own way.
 func TestProgramsForDevices(t *testing.T) {
 	t.Parallel()
-	p := newPlace(t)
-	data := p.path("srv/grp")
+	h := daemontest.NewHost(t)
+	data := h.Path("srv/grp")
 	if err := os.MkdirAll(data, 0o700); err != nil {
 		t.Fatal(err)
 	}
-	n := startEdge(t, p, "[device]\nlock_dir=@DIR@/locks\ninject_env=true\ndry_run=true\nallow=purge,reboot,shutdown,host-config\ndata_dirs=grp:"+data+
+	n := startEdge(t, h, "[device]\nlock_dir=@DIR@/locks\ninject_env=true\ndry_run=true\nallow=purge,reboot,shutdown,host-config\ndata_dirs=grp:"+data+
 		"\nreboot_command=true\nshutdown_command=true\nhostname_command=true\n")
 	environment, err := os.ReadFile(fmt.Sprintf("/proc/%d/environ", n.service("grp", "one").PID))
 	if err != nil {
@@ -237,7 +238,7 @@ func TestProgramsForDevices(t *testing.T) {
 			t.Errorf("%s %s %s: %d %s", tt.verb, tt.path, tt.body, got.code, got.text)
 		}
 	}
-	n.d.stop()
+	n.d.Stop()
 }
 
 func field(t *testing.T, text, name string) string {
@@ -252,18 +253,18 @@ func field(t *testing.T, text, name string) string {
 // An application that holds its update lock is not touched by an update, which stays pending and goes through when the lock is given back.
 func TestUpdateWaitsForLock(t *testing.T) {
 	t.Parallel()
-	n := startEdge(t, newPlace(t), "[device]\nlock_dir=@DIR@/locks\n")
-	lock := filepath.Join(n.dir, "locks/web/updates.lock")
+	n := startEdge(t, daemontest.NewHost(t), "[device]\nlock_dir=@DIR@/locks\n")
+	lock := filepath.Join(n.Dir, "locks/web/updates.lock")
 	if err := os.WriteFile(lock, nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
 	pid := n.service("web", "web").PID
-	n.write("conf", strings.Replace(n.read("conf"), `FOO="bar"`, `FOO="other"`, 1))
-	n.until("the change is seen", func() bool { return n.flags() == "true false" })
+	n.Write("conf", strings.Replace(n.Read("conf"), `FOO="bar"`, `FOO="other"`, 1))
+	n.Until("the change is seen", func() bool { return n.flags() == "true false" })
 	if got := n.ask("POST", "/v1/update", "", n.key); got.code != 204 {
 		t.Errorf("%d %s", got.code, got.text)
 	}
-	n.until("the update is locked", func() bool { return n.flags() == "true true" })
+	n.Until("the update is locked", func() bool { return n.flags() == "true true" })
 	if got := n.ask("POST", "/v1/restart", `{"appId":"web"}`, n.key); got.code != 423 || !strings.Contains(got.text, "Updates are locked") {
 		t.Errorf("%d %s", got.code, got.text)
 	}
@@ -273,11 +274,11 @@ func TestUpdateWaitsForLock(t *testing.T) {
 	if err := os.Remove(lock); err != nil {
 		t.Fatal(err)
 	}
-	n.until("the update is done", func() bool { return n.flags() == "false false" && n.service("web", "web").PID != pid })
+	n.Until("the update is done", func() bool { return n.flags() == "false false" && n.service("web", "web").PID != pid })
 	if got := n.ask("GET", "/v1/apps/web", "", n.key); !strings.Contains(got.text, `"FOO":"other"`) {
 		t.Errorf("%d %s", got.code, got.text)
 	}
-	n.d.stop()
+	n.d.Stop()
 }
 
 // Any node of a cluster asks any other one, and a restart by the cluster waits for the update lock where the application runs.
@@ -285,22 +286,22 @@ func TestFleet(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, 2)
 	var nodes []*edgeNode
-	for i, node := range c.nodes {
-		n := &edgeNode{place: node.place}
+	for i, node := range c.Nodes {
+		n := &edgeNode{Host: node.Host}
 		port := porttest.Free(t, 1)[0]
 		n.api = "http://127.0.0.1:" + port
-		node.write("conf", node.read("conf")+"\n[rest]\nport=127.0.0.1:"+porttest.Free(t, 1)[0]+"\nstate_dir="+node.path("state")+
-			"\n[rest:device]\napis=device\ntrust_loopback=false\nport=127.0.0.1:"+port+"\n[device]\nallow=fleet\nlock_dir="+node.path("locks")+"\n")
-		c.start(i)
-		n.key = strings.TrimSpace(node.read("state/global.key"))
+		node.Write("conf", node.Read("conf")+"\n[rest]\nport=127.0.0.1:"+porttest.Free(t, 1)[0]+"\nstate_dir="+node.Path("state")+
+			"\n[rest:device]\napis=device\ntrust_loopback=false\nport=127.0.0.1:"+port+"\n[device]\nallow=fleet\nlock_dir="+node.Path("locks")+"\n")
+		c.Start(i)
+		n.key = strings.TrimSpace(node.Read("state/global.key"))
 		nodes = append(nodes, n)
 	}
-	c.agreed(0, 1)
+	c.AwaitAgreement(0, 1)
 	here, there := nodes[0], nodes[1]
 	uuid := field(t, there.ask("GET", "/v1/device", "", there.key).text, "uuid")
-	c.until("the nodes know each other's devices", func() bool {
+	c.Until("the nodes know each other's devices", func() bool {
 		got := here.ask("POST", "/supervisor/v1/device", `{"uuid":"`+uuid+`","method":"GET"}`, here.key)
-		return got.code == 200 && field(t, got.text, "identifier") == "127.0.0.1:"+there.port
+		return got.code == 200 && field(t, got.text, "identifier") == "127.0.0.1:"+there.Port
 	})
 	if got := here.ask("POST", "/supervisor/v1/device", `{"appId":"app","method":"GET"}`, here.key); got.code != 200 || strings.Count(got.text, `"status":200`) != 2 {
 		t.Errorf("all: %d %s", got.code, got.text)
@@ -315,19 +316,19 @@ func TestFleet(t *testing.T) {
 	}
 
 	// the application runs on the first node: its lock there is the Master's matter too
-	lock := filepath.Join(here.dir, "locks/app/updates.lock")
+	lock := filepath.Join(here.Dir, "locks/app/updates.lock")
 	if err := os.WriteFile(lock, nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	c.until("the lock is known", func() bool { // until then, restarts are done at once
-		send(t, nil, "POST", "http://u:p@127.0.0.1:"+here.port+"/supvisors/restart_application/CONFIG/app?wait=false")
-		return strings.Contains(here.read("log"), "stop of app:only on <node1>127.0.0.1:"+here.port+" waits: application app holds an update lock")
+	c.Until("the lock is known", func() bool { // until then, restarts are done at once
+		send(t, nil, "POST", "http://u:p@127.0.0.1:"+here.Port+"/supvisors/restart_application/CONFIG/app?wait=false")
+		return strings.Contains(here.Read("log"), "stop of app:only on <node1>127.0.0.1:"+here.Port+" waits: application app holds an update lock")
 	})
 	pid := here.service("app", "only").PID
 	var modes struct {
 		Stopping []string `xmlrpc:"stopping_jobs"`
 	}
-	if err := here.call(&modes, "supvisors.get_supvisors_state"); err != nil || len(modes.Stopping) == 0 || pid == 0 {
+	if err := here.Call(&modes, "supvisors.get_supvisors_state"); err != nil || len(modes.Stopping) == 0 || pid == 0 {
 		t.Errorf("while the restart waits: pid %d, %+v, %v", pid, modes, err)
 	}
 	if now := here.service("app", "only").PID; now != pid {
@@ -336,7 +337,7 @@ func TestFleet(t *testing.T) {
 	if err := os.Remove(lock); err != nil {
 		t.Fatal(err)
 	}
-	c.until("the application is restarted", func() bool {
+	c.Until("the application is restarted", func() bool {
 		now := here.service("app", "only").PID + there.service("app", "only").PID
 		return now != pid && now != 0
 	})
@@ -345,14 +346,14 @@ func TestFleet(t *testing.T) {
 	if got := here.ask("POST", "/supervisor/v1/apps/app/stop", `{"appId":"app"}`, here.key); got.code != 200 {
 		t.Errorf("stop: %d %s", got.code, got.text)
 	}
-	c.until("the application is started", func() bool { // as soon as the cluster knows that it is stopped
+	c.Until("the application is started", func() bool { // as soon as the cluster knows that it is stopped
 		got := here.ask("POST", "/supervisor/v1/apps/app/start", `{"appId":"app"}`, here.key)
 		return got.code == 200 && strings.Contains(got.text, `"status":"RUNNING"`)
 	})
 	if one, two := here.service("app", "only").PID, there.service("app", "only").PID; (one == 0) == (two == 0) {
 		t.Errorf("the pids are %d and %d", one, two)
 	}
-	for _, node := range c.nodes {
-		node.stop()
+	for _, node := range c.Nodes {
+		node.Stop()
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/supvisors/supvisors/internal/service/edit"
+	"github.com/supvisors/supvisors/internal/testutil/daemontest"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -22,17 +23,17 @@ const (
 
 // editing is a daemon with the programs of catFile.
 type editing struct {
-	*place
+	*daemontest.Host
 	t *testing.T
 }
 
 func newEditing(t *testing.T, conf string) editing {
 	t.Parallel()
-	e := editing{newPlace(t), t}
-	e.must(os.Mkdir(e.path("conf.d"), 0o755))
-	e.write("conf", conf)
-	e.write("conf.d/cat.conf", catFile)
-	t.Cleanup(e.start().stop)
+	e := editing{daemontest.NewHost(t), t}
+	e.must(os.Mkdir(e.Path("conf.d"), 0o755))
+	e.Write("conf", conf)
+	e.Write("conf.d/cat.conf", catFile)
+	t.Cleanup(e.Start().Stop)
 	return e
 }
 
@@ -44,7 +45,7 @@ func (e editing) must(err error) {
 }
 
 func (e editing) as(user string, out any, method string, args ...any) error {
-	client, err := rpc.NewClient(rpc.ClientConfig{URL: "http://127.0.0.1:" + e.port, User: user, Password: "pw"})
+	client, err := rpc.NewClient(rpc.ClientConfig{URL: "http://127.0.0.1:" + e.Port, User: user, Password: "pw"})
 	e.must(err)
 	defer client.Close()
 	return client.Call(e.t.Context(), "ops.config_"+method, out, args...)
@@ -60,38 +61,38 @@ func (e editing) pid(name string) int {
 	var info struct {
 		PID int `xmlrpc:"pid"`
 	}
-	_ = e.call(&info, "supervisor.getProcessInfo", name) // 0 for a process that does not exist
+	_ = e.Call(&info, "supervisor.getProcessInfo", name) // 0 for a process that does not exist
 	return info.PID
 }
 
 func (e editing) refuses(user, reason, method string, args ...any) {
 	e.t.Helper()
-	before := e.read("conf.d/cat.conf")
-	if err := e.as(user, nil, method, args...); err == nil || !strings.Contains(err.Error(), reason) || e.read("conf.d/cat.conf") != before {
+	before := e.Read("conf.d/cat.conf")
+	if err := e.as(user, nil, method, args...); err == nil || !strings.Contains(err.Error(), reason) || e.Read("conf.d/cat.conf") != before {
 		e.t.Errorf("%s %.80q by %s: %v, want %q", method, args, user, err, reason)
 	}
 }
 
 func TestEditAndUndo(t *testing.T) {
 	e := newEditing(t, editable)
-	file := e.path("conf.d/cat.conf")
-	e.must(os.Rename(file, e.path("real")))
+	file := e.Path("conf.d/cat.conf")
+	e.must(os.Rename(file, e.Path("real")))
 	e.must(os.Symlink("../real", file))
 	e.must(os.Chmod(file, 0o640))
 	if os.Geteuid() == 0 {
 		e.must(os.Chown(file, 12, 34))
 	}
-	e.write("conf.d/more.conf", "[program:unplanned]\ncommand=/bin/cat\n[program:broken]\n")
-	e.until("both run", func() bool { return e.pid("cat") != 0 && e.pid("other") != 0 })
+	e.Write("conf.d/more.conf", "[program:unplanned]\ncommand=/bin/cat\n[program:broken]\n")
+	e.Until("both run", func() bool { return e.pid("cat") != 0 && e.pid("other") != 0 })
 	cat, other, s := e.pid("cat"), e.pid("other"), e.section("ada", "cat")
 	text := strings.Replace(s.Parts[0].Text, "/bin/cat ; grün", "/bin/cat -u ; grün", 1)
 	var p edit.Preview
 	e.must(e.as("ada", &p, "check", "cat", "write", s.Version, text))
-	if s.Parts[0].Line != 2 || !p.Valid || len(p.Steps) != 1 || p.Steps[0].Action != "restart" || !p.Steps[0].Starts || !slices.Equal(p.Steps[0].Options, []string{"command"}) || e.read("real") != catFile {
+	if s.Parts[0].Line != 2 || !p.Valid || len(p.Steps) != 1 || p.Steps[0].Action != "restart" || !p.Steps[0].Starts || !slices.Equal(p.Steps[0].Options, []string{"command"}) || e.Read("real") != catFile {
 		t.Fatalf("%+v\n%+v", s, p)
 	}
 	e.must(e.as("ada", nil, "write", "cat", s.Version, text))
-	if got := e.read("real"); got != strings.Replace(catFile, "cat ;", "cat -u ;", 1) {
+	if got := e.Read("real"); got != strings.Replace(catFile, "cat ;", "cat -u ;", 1) {
 		t.Errorf("%q", got)
 	}
 	if info, err := os.Stat(file); err != nil || info.Mode() != 0o640 || os.Geteuid() == 0 && info.Sys().(*syscall.Stat_t).Gid != 34 {
@@ -101,16 +102,16 @@ func TestEditAndUndo(t *testing.T) {
 		t.Error("the update has not touched exactly the group cat")
 	}
 	e.must(e.as("ada", nil, "undo", "cat", e.section("ada", "cat").Undo[0].Version))
-	if got := e.read("real"); got != catFile {
+	if got := e.Read("real"); got != catFile {
 		t.Errorf("%q", got)
 	}
-	e.until("it runs again", func() bool { cat = e.pid("cat"); return cat != 0 })
+	e.Until("it runs again", func() bool { cat = e.pid("cat"); return cat != 0 })
 	e.must(e.as("ada", nil, "write", "cat", s.Version, s.Parts[0].Text+"; more\n"))
 	if e.pid("cat") != cat {
 		t.Error("a comment has restarted it")
 	}
 	var did []string
-	for _, r := range e.history() {
+	for _, r := range historyOf(e.Host) {
 		if strings.HasPrefix(r.Method, "ops.config") {
 			did = append(did, r.Method+" "+r.Name+" "+r.User)
 		}
@@ -118,8 +119,8 @@ func TestEditAndUndo(t *testing.T) {
 	if !slices.Equal(did, []string{"ops.config_write cat ada", "ops.config_undo cat ada", "ops.config_write cat ada"}) {
 		t.Errorf("the history has %q", did)
 	}
-	e.until("the audit trail has it", func() bool { return strings.Contains(e.read("pid.state/audit.jsonl"), "ops.config_undo") })
-	if trail := e.read("pid.state/audit.jsonl"); strings.Contains(trail, "s3cret") {
+	e.Until("the audit trail has it", func() bool { return strings.Contains(e.Read("pid.state/audit.jsonl"), "ops.config_undo") })
+	if trail := e.Read("pid.state/audit.jsonl"); strings.Contains(trail, "s3cret") {
 		t.Error(trail)
 	}
 }
@@ -129,20 +130,20 @@ func TestAddAndRemove(t *testing.T) {
 	const text = "[program:new]\ncommand=/bin/cat\n"
 	files := func(want int) {
 		t.Helper()
-		if got, _ := filepath.Glob(e.path("conf.d/*")); len(got) != want {
+		if got, _ := filepath.Glob(e.Path("conf.d/*")); len(got) != want {
 			t.Errorf("%q", got)
 		}
 	}
-	if got := send(t, nil, http.MethodPost, "http://127.0.0.1:"+e.port+"/ops/config_write/new?text="+url.QueryEscape(text), "Authorization", "ada:pw"); got.code != http.StatusOK {
+	if got := send(t, nil, http.MethodPost, "http://127.0.0.1:"+e.Port+"/ops/config_write/new?text="+url.QueryEscape(text), "Authorization", "ada:pw"); got.code != http.StatusOK {
 		t.Fatal(got)
 	}
-	e.until("it runs", func() bool { return e.pid("new") != 0 })
+	e.Until("it runs", func() bool { return e.pid("new") != 0 })
 	e.must(e.as("ada", nil, "remove", "new", e.section("ada", "new").Version))
 	if files(1); e.pid("new") != 0 {
 		t.Error("it still runs")
 	}
 	e.must(e.as("ada", nil, "undo", "new", ""))
-	if files(2); e.read("conf.d/new.conf") != text {
+	if files(2); e.Read("conf.d/new.conf") != text {
 		t.Error("the file is not back")
 	}
 }
@@ -170,20 +171,20 @@ func TestEditRefusals(t *testing.T) {
 	e.refuses("ada", "nothing was written", "remove", "cat", version) // needy depends on it
 	var p edit.Preview
 	e.must(e.as("ada", &p, "check", "cat", "write", version, "[program:cat]\ncommand=/no/cat\nstartsecs=soon\nautostrat=true\n"))
-	has(t, "the findings", fmt.Sprint(p.Findings), "error "+e.path("conf.d/cat.conf:4"), "autostart", "/no/cat")
+	has(t, "the findings", fmt.Sprint(p.Findings), "error "+e.Path("conf.d/cat.conf:4"), "autostart", "/no/cat")
 
 	e.must(e.as("ada", nil, "write", "cat", version, good))
 	version = e.section("ada", "cat").Version
-	e.write("conf.d/cat.conf", catFile+"; by hand\n")
+	e.Write("conf.d/cat.conf", catFile+"; by hand\n")
 	e.refuses("ada", "has changed since", "write", "cat", version, good)
 	e.refuses("ada", "has changed since", "undo", "cat", e.section("ada", "cat").Version)
-	e.must(os.Chmod(e.path("conf.d/cat.conf"), 0o444))
+	e.must(os.Chmod(e.Path("conf.d/cat.conf"), 0o444))
 	has(t, "the reason", e.section("ada", "cat").Locked, "read-only")
-	e.must(os.Chmod(e.path("conf.d/cat.conf"), 0o644))
+	e.must(os.Chmod(e.Path("conf.d/cat.conf"), 0o644))
 	version = e.section("ada", "cat").Version
-	e.must(os.Chmod(e.path("conf.d/cat.conf"), 0o444))
+	e.must(os.Chmod(e.Path("conf.d/cat.conf"), 0o444))
 	e.refuses("ada", "read-only", "write", "cat", version, good)
-	e.write("conf", strings.Replace(editable, "conf.d/", "other.d/", 1))
+	e.Write("conf", strings.Replace(editable, "conf.d/", "other.d/", 1))
 	e.refuses("ada", "does not match", "write", "new", "", "[program:new]\ncommand=/bin/cat\n")
 }
 

@@ -6,37 +6,39 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/supvisors/supvisors/internal/testutil/daemontest"
 )
 
 // TestEndIsAnswered checks that a client which ends or restarts the daemon gets its answer, even when there is nothing to wait for.
 func TestEndIsAnswered(t *testing.T) {
 	t.Parallel()
-	p := newPlace(t)
-	p.write("conf", basics)
-	d := p.start()
+	h := daemontest.NewHost(t)
+	h.Write("conf", basics)
+	d := h.Start()
 	var ok bool
 	for i := range 20 {
-		if err := d.call(&ok, "supervisor.restart"); err != nil || !ok {
+		if err := d.Call(&ok, "supervisor.restart"); err != nil || !ok {
 			t.Errorf("restart %d: %v, %v", i, ok, err)
 		}
-		d.logged("supervisord started with pid", i+2)
+		d.AwaitLog("supervisord started with pid", i+2)
 	}
-	if err := d.callAt("http://127.0.0.1:"+p.port, &ok, "supervisor.shutdown"); err != nil || !ok {
+	if err := d.CallAt(h.URL(), &ok, "supervisor.shutdown"); err != nil || !ok {
 		t.Errorf("shutdown: %v, %v", ok, err)
 	}
-	if code := d.end(); code != 0 {
-		t.Errorf("exit status %d: %s", code, &d.errors)
+	if code := d.Wait(); code != 0 {
+		t.Errorf("exit status %d: %s", code, d.Stderr())
 	}
-	d.clean()
+	d.CheckClean()
 }
 
 // TestFollowersDoNotDelayTheEnd checks that a client which follows a log does not hold the daemon up, nor one that says nothing.
 func TestFollowersDoNotDelayTheEnd(t *testing.T) {
-	p := newPlace(t)
-	p.write("conf", basics+"[program:talk]\ncommand=@SELF@ play talk\nstdout_logfile=@DIR@/talk.log\n")
-	d := p.start()
-	d.logged("spawned: 'talk'", 1)
-	resp, err := http.Get(fmt.Sprintf("http://127.0.0.1:%s/logtail/talk", p.port))
+	h := daemontest.NewHost(t)
+	h.Write("conf", basics+"[program:talk]\ncommand=@SELF@ play talk\nstdout_logfile=@DIR@/talk.log\n")
+	d := h.Start()
+	d.AwaitLog("spawned: 'talk'", 1)
+	resp, err := http.Get(fmt.Sprintf("http://127.0.0.1:%s/logtail/talk", h.Port))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -45,9 +47,9 @@ func TestFollowersDoNotDelayTheEnd(t *testing.T) {
 		t.Fatal(err)
 	}
 	began := time.Now()
-	d.stop()
+	d.Stop()
 	if took := time.Since(began); took > 900*time.Millisecond {
 		t.Errorf("the end took %v", took)
 	}
-	inOrder(t, strings.ReplaceAll(p.read("log"), "\n", " "), "received SIGTERM", "stopped: talk")
+	inOrder(t, strings.ReplaceAll(h.Read("log"), "\n", " "), "received SIGTERM", "stopped: talk")
 }

@@ -9,40 +9,41 @@ import (
 	"testing"
 
 	"github.com/supvisors/supvisors/internal/service/doctor"
+	"github.com/supvisors/supvisors/internal/testutil/daemontest"
 )
 
-// disk mounts a file system of its own in a folder of the place. Frozen, it takes no write until it is thawed.
-func (p *place) disk(name string) (freeze, thaw func()) {
-	p.t.Helper()
-	image, folder := p.path(name+".image"), p.path(name)
+// mountDisk mounts a file system of its own in a folder of the host. Frozen, it takes no write until it is thawed.
+func mountDisk(h *daemontest.Host, name string) (freeze, thaw func()) {
+	h.T.Helper()
+	image, folder := h.Path(name+".image"), h.Path(name)
 	file, err := os.Create(image)
 	if err != nil {
-		p.t.Fatal(err)
+		h.T.Fatal(err)
 	}
 	defer file.Close()
 	if err := file.Truncate(32 << 20); err != nil {
-		p.t.Fatal(err)
+		h.T.Fatal(err)
 	}
 	if err := os.Mkdir(folder, 0o700); err != nil {
-		p.t.Fatal(err)
+		h.T.Fatal(err)
 	}
 	run := func(command ...string) error { return exec.Command(command[0], command[1:]...).Run() }
 	for _, command := range [][]string{{"mkfs.ext4", "-q", image}, {"mount", "-o", "loop", image, folder}, {"fsfreeze", "-f", folder}, {"fsfreeze", "-u", folder}} {
 		if err := run(command...); err != nil {
 			_ = run("umount", folder)
-			p.t.Skipf("needs root, and a host that lets it mount and freeze a file: %s: %v", command[0], err)
+			h.T.Skipf("needs root, and a host that lets it mount and freeze a file: %s: %v", command[0], err)
 		}
 	}
-	p.t.Cleanup(func() {
+	h.T.Cleanup(func() {
 		_ = run("fsfreeze", "-u", folder) // else it was thawed
 		if err := run("umount", "-l", folder); err != nil {
-			p.t.Error(err)
+			h.T.Error(err)
 		}
 	})
 	change := func(how string) func() {
 		return func() {
 			if err := run("fsfreeze", how, folder); err != nil {
-				p.t.Fatal(err)
+				h.T.Fatal(err)
 			}
 		}
 	}
@@ -53,44 +54,44 @@ func (p *place) disk(name string) (freeze, thaw func()) {
 // ended, answers, and obeys SIGTERM.
 func TestFrozenDisk(t *testing.T) {
 	t.Parallel()
-	p := newPlace(t)
-	freeze, thaw := p.disk("disk")
-	p.write("conf", strings.Replace(basics, "logfile=@DIR@/log", "logfile=@DIR@/disk/log\nstate_dir=@DIR@/disk/state", 1)+
+	h := daemontest.NewHost(t)
+	freeze, thaw := mountDisk(h, "disk")
+	h.Write("conf", strings.Replace(basics, "logfile=@DIR@/log", "logfile=@DIR@/disk/log\nstate_dir=@DIR@/disk/state", 1)+
 		"[program:talker]\ncommand=/bin/sh -c 'while echo x; do sleep 0.1; done'\nstdout_logfile=@DIR@/disk/talker\nstartsecs=0\nstopasgroup=true\n"+
 		"[program:victim]\ncommand=@SELF@ play idle\nstartsecs=0\nautorestart=true\n")
-	d := p.start()
+	d := h.Start()
 	pid := func() int {
 		var info struct {
 			PID int `xmlrpc:"pid"`
 		}
-		if err := d.call(&info, "supervisor.getProcessInfo", "victim"); err != nil {
+		if err := d.Call(&info, "supervisor.getProcessInfo", "victim"); err != nil {
 			t.Fatal(err)
 		}
 		return info.PID
 	}
-	d.until("the program runs", func() bool { return pid() != 0 && p.read("disk/talker") != "" })
+	d.Until("the program runs", func() bool { return pid() != 0 && h.Read("disk/talker") != "" })
 	freeze()
 	for range 3 {
 		before := pid()
 		_ = syscall.Kill(before, syscall.SIGKILL)
-		d.until("the program runs again", func() bool { now := pid(); return now != 0 && now != before })
+		d.Until("the program runs again", func() bool { now := pid(); return now != 0 && now != before })
 	}
-	if err := d.call(nil, "ops.upgrade", ""); err == nil || !strings.Contains(err.Error(), "does not answer") {
+	if err := d.Call(nil, "ops.upgrade", ""); err == nil || !strings.Contains(err.Error(), "does not answer") {
 		t.Errorf("an upgrade that could not go on with the state: %v", err)
 	}
 	var problems []doctor.Problem
-	if err := d.call(&problems, "ops.doctor"); err != nil {
+	if err := d.Call(&problems, "ops.doctor"); err != nil {
 		t.Fatal(err)
 	}
 	if !slices.ContainsFunc(problems, func(p doctor.Problem) bool { return p.Name == "talker" && p.Check == doctor.Log }) {
 		t.Errorf("doctor does not name the program whose log stands still: %+v", problems)
 	}
 	last := pid()
-	d.cmd.Process.Signal(syscall.SIGTERM)
-	d.until("SIGTERM has stopped the program", func() bool { return syscall.Kill(last, 0) != nil })
+	d.Cmd.Process.Signal(syscall.SIGTERM)
+	d.Until("SIGTERM has stopped the program", func() bool { return syscall.Kill(last, 0) != nil })
 	thaw()
-	if code := d.end(); code != 0 {
-		t.Errorf("exit status %d: %s", code, &d.errors)
+	if code := d.Wait(); code != 0 {
+		t.Errorf("exit status %d: %s", code, d.Stderr())
 	}
-	d.clean()
+	d.CheckClean()
 }

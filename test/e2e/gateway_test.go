@@ -1,6 +1,7 @@
 package e2e
 
 import (
+	"context"
 	"encoding/json"
 	"io"
 	"net/http"
@@ -9,49 +10,42 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
-	"time"
 
-	"github.com/supvisors/supvisors/internal/testutil/porttest"
+	"github.com/supvisors/supvisors/internal/testutil/daemontest"
+	"github.com/supvisors/supvisors/internal/testutil/wait"
 )
 
 // startGateway serves REST in front of a daemon and returns its address.
 func startGateway(t *testing.T, url string) string {
 	t.Helper()
-	port := porttest.Free(t, 1)[0]
-	cmd := exec.Command(os.Args[0], "rest", "-u", url, "-p", port)
-	cmd.Env = append(os.Environ(), asDaemon+"=1")
-	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
+	h := daemontest.NewHost(t)
+	gateway := h.Launch(h.Command(context.Background(), "rest", "-u", url, "-p", h.Port))
 	t.Cleanup(func() {
-		cmd.Process.Signal(os.Interrupt)
-		if err := cmd.Wait(); err != nil {
-			t.Error(err)
+		gateway.Signal(syscall.SIGINT)
+		if code := gateway.Wait(); code != 0 {
+			t.Errorf("the gateway exited with status %d, want 0", code)
 		}
 	})
-	return "http://127.0.0.1:" + port
+	return h.URL()
 }
 
 // ask sends a request and returns the status and the value.
 func askREST(t *testing.T, verb, url string) (int, any) {
 	t.Helper()
 	var resp *http.Response
-	deadline := time.After(patience)
-	for {
+	wait.UntilNoProblem(t, timeout, "the gateway listens", func() string {
 		r, err := http.NewRequestWithContext(t.Context(), verb, url, nil)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if resp, err = http.DefaultClient.Do(r); err == nil {
-			break
+		resp, err = http.DefaultClient.Do(r)
+		if err != nil {
+			return err.Error()
 		}
-		select {
-		case <-deadline:
-			t.Fatal(err)
-		case <-time.After(5 * time.Millisecond): // it is about to listen
-		}
-	}
+		return ""
+	})
 	defer resp.Body.Close()
 	data, err := io.ReadAll(resp.Body)
 	if err != nil {
@@ -67,10 +61,10 @@ func askREST(t *testing.T, verb, url string) (int, any) {
 // The gateway shows a daemon that asks for a login; when it is gone, that is a 500.
 func TestGateway(t *testing.T) {
 	t.Parallel()
-	p := newPlace(t)
-	p.write("conf", basics+"username=u\npassword=p\n"+idle)
-	d := p.start()
-	at := startGateway(t, "http://u:p@127.0.0.1:"+p.port)
+	h := daemontest.NewHost(t)
+	h.Write("conf", basics+"username=u\npassword=p\n"+idle)
+	d := h.Start()
+	at := startGateway(t, "http://u:p@127.0.0.1:"+h.Port)
 	if code, state := askREST(t, "GET", at+"/supervisor/getState"); code != 200 || state.(map[string]any)["statename"] != "RUNNING" {
 		t.Errorf("%d %v", code, state)
 	}
@@ -86,7 +80,7 @@ func TestGateway(t *testing.T) {
 	if code, names := askREST(t, "GET", at+"/system/listMethods"); code != 200 || slices.Contains(names.([]any), any("supvisors.get_supvisors_state")) {
 		t.Errorf("%d %v", code, names)
 	}
-	d.stop()
+	d.Stop()
 	if code, fault := askREST(t, "GET", at+"/supervisor/getState"); code != 500 || fault.(map[string]any)["code"] != 30. {
 		t.Errorf("%d %v", code, fault)
 	}
@@ -99,11 +93,11 @@ func TestGatewayBeforeSupervisor(t *testing.T) {
 	if _, err := os.Stat(daemon); err != nil {
 		t.Skip("needs Supervisor: sudo apt-get install supervisor")
 	}
-	p := newPlace(t)
-	socket := filepath.Join(p.dir, "sock")
-	p.write("conf", strings.ReplaceAll(basics, "user=root\n", "nodaemon=true\n")+"[rpcinterface:supervisor]\n"+
+	h := daemontest.NewHost(t)
+	socket := filepath.Join(h.Dir, "sock")
+	h.Write("conf", strings.ReplaceAll(basics, "user=root\n", "nodaemon=true\n")+"[rpcinterface:supervisor]\n"+
 		"supervisor.rpcinterface_factory=supervisor.rpcinterface:make_main_rpcinterface\n[program:cat]\ncommand=/bin/cat\n")
-	cmd := exec.Command(daemon, "-c", p.path("conf"))
+	cmd := exec.Command(daemon, "-c", h.Path("conf"))
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
@@ -113,7 +107,7 @@ func TestGatewayBeforeSupervisor(t *testing.T) {
 	})
 	at := startGateway(t, "unix://"+socket)
 	var state any
-	p.until("Supervisor answers", func() bool {
+	h.Until("Supervisor answers", func() bool {
 		var code int
 		code, state = askREST(t, "GET", at+"/supervisor/getProcessInfo/cat")
 		return code == 200 && state.(map[string]any)["statename"] == "RUNNING"
@@ -124,7 +118,7 @@ func TestGatewayBeforeSupervisor(t *testing.T) {
 	if code, value := askREST(t, "POST", at+"/supervisor/sendProcessStdin/cat/a%2Fb%0A"); code != 200 || value != true {
 		t.Errorf("%d %v", code, value)
 	}
-	p.until("the program has written what it was told", func() bool {
+	h.Until("the program has written what it was told", func() bool {
 		_, text := askREST(t, "GET", at+"/supervisor/tailProcessStdoutLog/cat/0/100")
 		list, ok := text.([]any)
 		return ok && list[0] == "a/b\n"

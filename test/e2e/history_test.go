@@ -7,32 +7,33 @@ import (
 	"testing"
 
 	"github.com/supvisors/supvisors/internal/history"
+	"github.com/supvisors/supvisors/internal/testutil/daemontest"
 )
 
 // TestWhoDidIt: who changes the configuration, or ends the daemon, has caused what becomes of the processes.
 func TestWhoDidIt(t *testing.T) {
 	t.Parallel()
-	p := newPlace(t)
+	h := daemontest.NewHost(t)
 	two := strings.Replace(idle, ":idle]", ":two]", 1) + "process_name=%(process_num)d\n"
-	p.write("conf", basics+idle+two+"numprocs=2\n")
-	d := p.start()
-	p.runs("two:1")
-	p.write("conf", basics+idle+two+"numprocs=1\n"+strings.Replace(idle, ":idle]", ":new]", 1))
-	if err := p.call(nil, "supervisor.reloadConfig"); err != nil {
+	h.Write("conf", basics+idle+two+"numprocs=2\n")
+	d := h.Start()
+	awaitRunning(h, "two:1")
+	h.Write("conf", basics+idle+two+"numprocs=1\n"+strings.Replace(idle, ":idle]", ":new]", 1))
+	if err := h.Call(nil, "supervisor.reloadConfig"); err != nil {
 		t.Fatal(err)
 	}
 	for method, group := range map[string]string{"ops.updateGroup": "two", "supervisor.addProcessGroup": "new"} {
-		if err := p.call(nil, method, group); err != nil {
+		if err := h.Call(nil, method, group); err != nil {
 			t.Fatal(err)
 		}
 	}
-	if err := p.call(nil, "supervisor.shutdown"); err != nil {
+	if err := h.Call(nil, "supervisor.shutdown"); err != nil {
 		t.Fatal(err)
 	}
-	d.end()
-	d = p.start()
-	defer d.stop()
-	records := p.history()
+	d.Wait()
+	d = h.Start()
+	defer d.Stop()
+	records := historyOf(h)
 	me, err := user.Current()
 	if err != nil {
 		t.Fatal(err)

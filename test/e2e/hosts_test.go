@@ -4,6 +4,8 @@ import (
 	"net/http"
 	"strings"
 	"testing"
+
+	"github.com/supvisors/supvisors/internal/testutil/daemontest"
 )
 
 // A port with a login asks for that alone; one without checks the name, and takes allowed_hosts from its section.
@@ -20,10 +22,10 @@ func TestHostsOfPorts(t *testing.T) {
 		{"username=u\npassword=p\n", true, 200},
 		{"username=u\npassword=p\n", false, 401},
 	} {
-		p := newPlace(t)
-		p.write("conf", strings.Replace(basics, "@PORT@", "@PORT@\n"+tt.options, 1))
-		d := p.start()
-		r, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "http://127.0.0.1:"+p.port+"/ok.html", nil)
+		h := daemontest.NewHost(t)
+		h.Write("conf", strings.Replace(basics, "@PORT@", "@PORT@\n"+tt.options, 1))
+		d := h.Start()
+		r, err := http.NewRequestWithContext(t.Context(), http.MethodGet, h.URL()+"/ok.html", nil)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -40,6 +42,6 @@ func TestHostsOfPorts(t *testing.T) {
 		if reply.StatusCode != tt.want {
 			t.Errorf("%q, login %v: %s", tt.options, tt.login, reply.Status)
 		}
-		d.stop()
+		d.Stop()
 	}
 }

@@ -9,14 +9,15 @@ import (
 	"testing"
 
 	"github.com/supvisors/supvisors/internal/config/locale"
+	"github.com/supvisors/supvisors/internal/testutil/daemontest"
 )
 
 // Children begin as those of Supervisor do: a broken pipe and a file at its limit are errors, not signals, no signal is blocked, and there is a
 // locale.
 func TestWhatChildrenInherit(t *testing.T) {
-	p := newPlace(t)
+	h := daemontest.NewHost(t)
 	show := "command=/bin/sh -c 'grep ^Sig[PBI] /proc/self/status; echo $LC_CTYPE; exec sleep 1000'\nstdout_logfile=@DIR@/"
-	p.write("conf", basics+"[program:direct]\n"+show+"direct\n[program:shim]\numask=027\n"+show+"shim\n")
+	h.Write("conf", basics+"[program:direct]\n"+show+"direct\n[program:shim]\numask=027\n"+show+"shim\n")
 	for _, name := range []string{"LC_ALL", "LC_CTYPE", "LANG"} {
 		t.Setenv(name, "")
 	}
@@ -25,14 +26,14 @@ func TestWhatChildrenInherit(t *testing.T) {
 		want += "C.UTF-8"
 	}
 	want += "\n"
-	d := p.start()
+	d := h.Start()
 	for _, name := range []string{"direct", "shim"} {
-		p.until("the program has said what it has", func() bool { return strings.Count(p.read(name), "\n") == 4 })
-		if got := p.read(name); got != want {
+		h.Until("the program has said what it has", func() bool { return strings.Count(h.Read(name), "\n") == 4 })
+		if got := h.Read(name); got != want {
 			t.Errorf("%s has\n%swanted\n%s", name, got, want)
 		}
 	}
-	d.stop()
+	d.Stop()
 }
 
 // ignoredByLibrary returns the bit of signal 32, if this test was started without it: glibc keeps the signal for itself and has what make starts

@@ -11,6 +11,8 @@ import (
 	"unsafe"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/supvisors/supvisors/internal/testutil/daemontest"
 )
 
 // young are the system calls that came after Linux 3.10: an old kernel does not know them, and the seccomp profile of an old Docker refuses them.
@@ -35,52 +37,63 @@ func refuse(answer syscall.Errno) error {
 	return unix.Prctl(unix.PR_SET_SECCOMP, unix.SECCOMP_MODE_FILTER, uintptr(unsafe.Pointer(&program)), 0, 0)
 }
 
+// execOnOldKernel plays the role "refused ERRNO PROGRAM ARGUMENT...". It executes a program in which the young system
+// calls fail with ERRNO.
+func execOnOldKernel(args []string) {
+	errno, _ := strconv.Atoi(args[0])
+	err := refuse(syscall.Errno(errno))
+	if err == nil {
+		err = syscall.Exec(args[1], args[1:], os.Environ())
+	}
+	panic(err)
+}
+
 // A daemon on an old kernel does all that it does on a new one: it starts programs in every way, keeps descriptors from them, restarts, detaches.
 func TestOldKernel(t *testing.T) {
 	t.Parallel()
 	for _, answer := range []syscall.Errno{syscall.EPERM, syscall.ENOSYS} {
 		t.Run(unix.ErrnoName(answer), func(t *testing.T) {
 			t.Parallel()
-			p := newPlace(t)
-			p.write("conf", basics+"[program:env]\ncommand=@SELF@ play env @DIR@/env\n[program:shim]\ncommand=@SELF@ play env @DIR@/shim\numask=027\n")
+			h := daemontest.NewHost(t)
+			h.Write("conf", basics+"[program:env]\ncommand=@SELF@ play env @DIR@/env\n[program:shim]\ncommand=@SELF@ play env @DIR@/shim\numask=027\n")
 			number := strconv.Itoa(int(answer))
-			cmd := p.command(context.Background(), "play", "refused", number, os.Args[0], "-n", "-c", p.path("conf"))
+			cmd := h.Command(context.Background(), "play", "refused", number, os.Args[0], "-n", "-c", h.Path("conf"))
 			inherited, err := os.Open(os.DevNull)
 			if err != nil {
 				t.Fatal(err)
 			}
 			defer inherited.Close()
 			cmd.ExtraFiles = []*os.File{inherited}
-			d := p.launch(cmd)
+			d := h.Launch(cmd)
 			for n := range 2 {
 				for _, name := range []string{"env", "shim"} {
-					p.until("the program has told what it sees", func() bool { return p.read(name) != "" })
-					if seen := p.read(name); strings.Contains(seen, "fd 3 /dev/null") {
+					h.Until("the program has told what it sees", func() bool { return h.Read(name) != "" })
+					if seen := h.Read(name); strings.Contains(seen, "fd 3 /dev/null") {
 						t.Errorf("%s sees a descriptor of the daemon:\n%s", name, seen)
 					}
-					os.Remove(p.path(name))
+					os.Remove(h.Path(name))
 				}
 				if n == 0 {
-					d.cmd.Process.Signal(syscall.SIGHUP)
+					d.Cmd.Process.Signal(syscall.SIGHUP)
 				}
 			}
-			d.stop()
-			if r := p.run("play", "refused", number, os.Args[0], "-c", p.path("conf")); r.code != 0 {
+			d.Stop()
+			if r := h.Run("play", "refused", number, os.Args[0], "-c", h.Path("conf")); r.Code != 0 {
 				t.Fatalf("detached: %+v", r)
 			}
-			p.stopDetached()
+			stopDetached(h)
 		})
 	}
 }
 
 // stopDetached ends a daemon that has detached.
-func (p *place) stopDetached() {
-	p.t.Helper()
-	pid, err := strconv.Atoi(strings.TrimSpace(p.read("pid")))
+func stopDetached(h *daemontest.Host) {
+	h.T.Helper()
+	pid, err := strconv.Atoi(strings.TrimSpace(h.Read("pid")))
 	if err != nil {
-		p.t.Fatal(err)
+		h.T.Fatal(err)
 	}
 	syscall.Kill(pid, syscall.SIGTERM)
-	p.until("the daemon has ended", func() bool { return len(p.processes()) == 0 })
-	p.clean()
+	h.Until("the daemon has ended", func() bool { return len(h.Processes()) == 0 })
+	h.CheckClean()
 }

@@ -12,28 +12,29 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/daemon/build"
+	"github.com/supvisors/supvisors/internal/testutil/daemontest"
 )
 
 func TestForeground(t *testing.T) {
 	t.Parallel()
-	p := newPlace(t)
-	p.write("conf", basics+idle)
-	d := p.start()
-	d.logged("spawned: 'idle'", 1)
-	pid := d.cmd.Process.Pid
+	h := daemontest.NewHost(t)
+	h.Write("conf", basics+idle)
+	d := h.Start()
+	d.AwaitLog("spawned: 'idle'", 1)
+	pid := d.Cmd.Process.Pid
 	var daemon, child int
 	var info struct {
 		PID int `xmlrpc:"pid"`
 	}
-	if err := d.call(&daemon, "supervisor.getPID"); err != nil || daemon != pid {
+	if err := d.Call(&daemon, "supervisor.getPID"); err != nil || daemon != pid {
 		t.Errorf("getPID: %d, %v", daemon, err)
 	}
-	if err := d.callAt("http://127.0.0.1:"+p.port, &info, "supervisor.getProcessInfo", "idle"); err != nil {
+	if err := d.CallAt(h.URL(), &info, "supervisor.getProcessInfo", "idle"); err != nil {
 		t.Error(err)
 	}
 	child = info.PID
-	d.stop()
-	inOrder(t, p.read("log"),
+	d.Stop()
+	inOrder(t, h.Read("log"),
 		fmt.Sprintf(" INFO Set uid to user %d succeeded\n", os.Getuid()),
 		" CRIT Server 'unix_http_server' running without any HTTP authentication checking\n",
 		" CRIT Server 'inet_http_server' running without any HTTP authentication checking\n",
@@ -43,11 +44,11 @@ func TestForeground(t *testing.T) {
 		" WARN received SIGTERM indicating exit request\n",
 		" INFO waiting for idle to die\n",
 		" WARN stopped: idle (terminated by SIGTERM)\n")
-	if p.read("stdout") != p.read("log") {
-		t.Errorf("standard output differs from the log:\n%s", p.read("stdout"))
+	if h.Read("stdout") != h.Read("log") {
+		t.Errorf("standard output differs from the log:\n%s", h.Read("stdout"))
 	}
-	if d.errors.Len() > 0 {
-		t.Errorf("standard error: %s", &d.errors)
+	if d.Stderr() != "" {
+		t.Errorf("standard error: %s", d.Stderr())
 	}
 }
 
@@ -67,21 +68,21 @@ func inOrder(t *testing.T, text string, parts ...string) {
 // TestFirstAnswer: who asks as soon as there is an answer finds all programs tried, also behind one that fails at once.
 func TestFirstAnswer(t *testing.T) {
 	t.Parallel()
-	p := newPlace(t)
-	p.write("conf", basics+"[program:bad]\ncommand=/does/not/exist\nstartretries=0\npriority=1\n"+
+	h := daemontest.NewHost(t)
+	h.Write("conf", basics+"[program:bad]\ncommand=/does/not/exist\nstartretries=0\npriority=1\n"+
 		"[program:many]\ncommand=@SELF@ play idle\nnumprocs=20\nprocess_name=%(process_num)02d\nstartsecs=0\n")
-	d := p.launch(p.command(t.Context(), "-n", "-c", p.path("conf")))
+	d := h.StartNoWait()
 	var all []struct {
 		Name  string `xmlrpc:"name"`
 		State string `xmlrpc:"statename"`
 	}
-	p.until("the daemon answers", func() bool { return d.call(&all, "supervisor.getAllProcessInfo") == nil })
+	h.Until("the daemon answers", func() bool { return d.Call(&all, "supervisor.getAllProcessInfo") == nil })
 	for _, one := range all {
 		if want := map[bool]string{true: "FATAL", false: "RUNNING"}[one.Name == "bad"]; one.State != want {
 			t.Errorf("%s is %s", one.Name, one.State)
 		}
 	}
-	d.stop()
+	d.Stop()
 }
 
 func TestSignalsThatEnd(t *testing.T) {
@@ -89,16 +90,16 @@ func TestSignalsThatEnd(t *testing.T) {
 	for _, sig := range []syscall.Signal{syscall.SIGTERM, syscall.SIGINT, syscall.SIGQUIT} {
 		t.Run(sig.String(), func(t *testing.T) {
 			t.Parallel()
-			p := newPlace(t)
-			p.write("conf", basics+idle)
-			d := p.start("-s")
-			d.logged("spawned: 'idle'", 1)
-			d.cmd.Process.Signal(sig)
-			if code := d.end(); code != 0 {
+			h := daemontest.NewHost(t)
+			h.Write("conf", basics+idle)
+			d := h.Start("-s")
+			d.AwaitLog("spawned: 'idle'", 1)
+			d.Cmd.Process.Signal(sig)
+			if code := d.Wait(); code != 0 {
 				t.Errorf("exit status %d", code)
 			}
-			d.clean()
-			if out := p.read("stdout"); out != "" {
+			d.CheckClean()
+			if out := h.Read("stdout"); out != "" {
 				t.Errorf("-s prints %q", out)
 			}
 		})
@@ -108,34 +109,34 @@ func TestSignalsThatEnd(t *testing.T) {
 // TestDetached checks that the command ends with 0 when the daemon is up, and not before.
 func TestDetached(t *testing.T) {
 	t.Parallel()
-	p := newPlace(t)
-	if err := os.Mkdir(p.path("work"), 0o700); err != nil {
+	h := daemontest.NewHost(t)
+	if err := os.Mkdir(h.Path("work"), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	p.write("conf", strings.Replace(basics, "user=root", "user=root\ndirectory=@DIR@/work\numask=027", 1)+
+	h.Write("conf", strings.Replace(basics, "user=root", "user=root\ndirectory=@DIR@/work\numask=027", 1)+
 		"[program:env]\ncommand=@SELF@ play env @DIR@/env\n")
 	r, w, err := os.Pipe()
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer r.Close()
-	cmd := p.command(t.Context(), "-c", "conf")
+	cmd := h.Command(t.Context(), "-c", "conf")
 	cmd.ExtraFiles = []*os.File{w, w} // of the script that starts it
 	out, err := cmd.CombinedOutput()
 	w.Close()
 	if err != nil || len(out) > 0 {
 		t.Fatalf("%v: %s", err, out)
 	}
-	r.SetReadDeadline(time.Now().Add(patience))
+	r.SetReadDeadline(time.Now().Add(timeout))
 	if n, err := r.Read(make([]byte, 1)); n != 0 || err != io.EOF {
 		t.Errorf("the daemon keeps a descriptor of its starter: %v", err)
 	}
-	pid, err := strconv.Atoi(strings.TrimSpace(p.read("pid")))
+	pid, err := strconv.Atoi(strings.TrimSpace(h.Read("pid")))
 	if err != nil {
 		t.Fatal(err)
 	}
 	var up int
-	if err := p.call(&up, "supervisor.getPID"); err != nil || up != pid {
+	if err := h.Call(&up, "supervisor.getPID"); err != nil || up != pid {
 		t.Errorf("getPID: %d, %v", up, err)
 	}
 	if sid, _, _ := syscall.Syscall(syscall.SYS_GETSID, uintptr(pid), 0, 0); int(sid) != pid {
@@ -147,15 +148,15 @@ func TestDetached(t *testing.T) {
 		}
 	}
 	for name, want := range map[string]os.FileMode{"log": 0o644, "pid": 0o640} { // the log is opened before the umask counts, as by Supervisor
-		if info, err := os.Stat(p.path(name)); err != nil || info.Mode().Perm() != want {
+		if info, err := os.Stat(h.Path(name)); err != nil || info.Mode().Perm() != want {
 			t.Errorf("%s: %v, %v; want %o", name, info, err, want)
 		}
 	}
-	if cwd, err := os.Readlink(fmt.Sprintf("/proc/%d/cwd", pid)); err != nil || cwd != p.path("work") {
+	if cwd, err := os.Readlink(fmt.Sprintf("/proc/%d/cwd", pid)); err != nil || cwd != h.Path("work") {
 		t.Errorf("directory %s, %v", cwd, err)
 	}
-	p.until("the program has told what it sees", func() bool { return p.read("env") != "" })
-	if seen := p.read("env"); strings.Contains(seen, "SUPVISORS_READY_FD") || strings.Contains(seen, "fd 3 pipe") {
+	h.Until("the program has told what it sees", func() bool { return h.Read("env") != "" })
+	if seen := h.Read("env"); strings.Contains(seen, "SUPVISORS_READY_FD") || strings.Contains(seen, "fd 3 pipe") {
 		t.Errorf("the program sees the line to the command:\n%s", seen)
 	}
 
@@ -171,48 +172,48 @@ func TestDetached(t *testing.T) {
 	}
 	named()
 	syscall.Kill(pid, syscall.SIGHUP) // the path on the command line was relative to another directory
-	p.logged("supervisord started with pid", 2)
+	h.AwaitLog("supervisord started with pid", 2)
 	named()
 	syscall.Kill(pid, syscall.SIGTERM)
-	p.until("the daemon has ended", func() bool { return len(p.processes()) == 0 })
-	p.clean()
-	has(t, "log", p.read("log"), "set current directory: '"+p.path("work")+"'")
+	h.Until("the daemon has ended", func() bool { return len(h.Processes()) == 0 })
+	h.CheckClean()
+	has(t, "log", h.Read("log"), "set current directory: '"+h.Path("work")+"'")
 }
 
 func TestRestart(t *testing.T) {
 	t.Parallel()
-	p := newPlace(t)
-	p.write("conf", basics+idle+serialsListener)
-	d := p.start()
+	h := daemontest.NewHost(t)
+	h.Write("conf", basics+idle+serialsListener)
+	d := h.Start()
 	starts := func(n int) {
-		d.until(fmt.Sprintf("the listener has seen %d starts", n), func() bool {
-			return strings.Count(p.read("serials"), "SUPERVISOR_STATE_CHANGE_RUNNING") == n
+		d.Until(fmt.Sprintf("the listener has seen %d starts", n), func() bool {
+			return strings.Count(h.Read("serials"), "SUPERVISOR_STATE_CHANGE_RUNNING") == n
 		})
 	}
 	starts(1)
 	for i, name := range []string{"second", "third"} {
-		p.write("conf", basics+serialsListener+"[program:"+name+"]\ncommand=@SELF@ play idle\n")
-		d.cmd.Process.Signal(syscall.SIGHUP)
-		d.logged("spawned: '"+name+"'", 1)
+		h.Write("conf", basics+serialsListener+"[program:"+name+"]\ncommand=@SELF@ play idle\n")
+		d.Cmd.Process.Signal(syscall.SIGHUP)
+		d.AwaitLog("spawned: '"+name+"'", 1)
 		starts(i + 2)
 	}
 	var pid int
-	if err := d.call(&pid, "supervisor.getPID"); err != nil || pid != d.cmd.Process.Pid {
+	if err := d.Call(&pid, "supervisor.getPID"); err != nil || pid != d.Cmd.Process.Pid {
 		t.Errorf("getPID: %d, %v", pid, err)
 	}
-	d.stop()
+	d.Stop()
 	last := -1
-	for line := range strings.Lines(p.read("serials")) {
+	for line := range strings.Lines(h.Read("serials")) {
 		serial, err := strconv.Atoi(strings.Fields(line)[0])
 		if err != nil || serial <= last {
 			t.Errorf("serial %d, %v after %d", serial, err, last)
 		}
 		last = serial
 	}
-	if n := strings.Count(p.read("log"), "received SIGHUP indicating restart request"); n != 2 {
+	if n := strings.Count(h.Read("log"), "received SIGHUP indicating restart request"); n != 2 {
 		t.Errorf("%d restarts are logged", n)
 	}
-	inOrder(t, p.read("log"), "spawned: 'idle'", "stopped: idle", "spawned: 'second'", "stopped: second", "spawned: 'third'", "stopped: third")
+	inOrder(t, h.Read("log"), "spawned: 'idle'", "stopped: idle", "spawned: 'second'", "stopped: second", "spawned: 'third'", "stopped: third")
 }
 
 // serialsListener is a listener that writes serial number and name of each event of the daemon to a file.
@@ -225,153 +226,149 @@ startsecs=0
 // TestNothingLeaks checks that a daemon has as many goroutines and descriptors after its restarts as before.
 func TestNothingLeaks(t *testing.T) {
 	t.Parallel()
-	p := newPlace(t)
-	p.write("conf", clustered+idle)
-	p.write("rules.xml", "<root/>\n")
-	d := p.start()
-	d.logged("spawned: 'idle'", 1)
+	h := daemontest.NewHost(t)
+	h.Write("conf", clustered+idle)
+	h.Write("rules.xml", "<root/>\n")
+	d := h.Start()
+	d.AwaitLog("spawned: 'idle'", 1)
 	profile := func() (total int, text string) {
-		os.Remove(p.path("goroutines"))
-		d.cmd.Process.Signal(syscall.SIGWINCH)
-		d.until("the goroutines are told", func() bool { text = p.read("goroutines"); return text != "" })
+		os.Remove(h.Path("goroutines"))
+		d.Cmd.Process.Signal(syscall.SIGWINCH)
+		d.Until("the goroutines are told", func() bool { text = h.Read("goroutines"); return text != "" })
 		fmt.Sscanf(text, "goroutine profile: total %d", &total)
 		return total, text
 	}
 	descriptors := func() int {
-		list, err := os.ReadDir(fmt.Sprintf("/proc/%d/fd", d.cmd.Process.Pid))
+		list, err := os.ReadDir(fmt.Sprintf("/proc/%d/fd", d.Cmd.Process.Pid))
 		if err != nil {
 			t.Fatal(err)
 		}
 		return len(list)
 	}
 	goroutines, files := 0, 0
-	d.until("the daemon has settled", func() bool {
+	d.Until("the daemon has settled", func() bool {
 		before := goroutines
 		goroutines, _ = profile()
 		files = descriptors()
-		return before == goroutines && strings.Contains(p.read("log"), "state OPERATION")
+		return before == goroutines && strings.Contains(h.Read("log"), "state OPERATION")
 	})
 	const restarts = 5
 	for i := range restarts {
-		d.cmd.Process.Signal(syscall.SIGHUP)
-		d.logged("spawned: 'idle'", i+2)
+		d.Cmd.Process.Signal(syscall.SIGHUP)
+		d.AwaitLog("spawned: 'idle'", i+2)
 	}
-	d.until(fmt.Sprintf("there are %d goroutines and %d descriptors, as before the restarts", goroutines, files), func() bool {
+	d.Until(fmt.Sprintf("there are %d goroutines and %d descriptors, as before the restarts", goroutines, files), func() bool {
 		now, _ := profile()
 		return now <= goroutines+restarts/2 && descriptors() <= files+restarts/2 // connections end on their own
 	})
-	d.stop()
+	d.Stop()
 }
 
 // TestSignalsAtTheEnd checks that signals count while the daemon waits for its programs: a shutdown overrides a restart, and is
 // not taken back.
 func TestSignalsAtTheEnd(t *testing.T) {
 	t.Parallel()
-	p := newPlace(t)
-	p.write("conf", basics+"[program:only]\ncommand=@SELF@ play only @DIR@/lock me\n")
-	d := p.start()
-	d.until("the program runs", func() bool { return strings.Contains(p.read("lock"), "start") })
-	d.cmd.Process.Signal(syscall.SIGHUP)
-	d.logged("received SIGHUP indicating restart request", 1)
-	d.cmd.Process.Signal(syscall.SIGTERM)
-	d.logged("received SIGTERM indicating exit request", 1)
-	d.cmd.Process.Signal(syscall.SIGHUP)
-	if code := d.end(); code != 0 {
-		t.Errorf("exit status %d: %s", code, &d.errors)
+	h := daemontest.NewHost(t)
+	h.Write("conf", basics+"[program:only]\ncommand=@SELF@ play only @DIR@/lock me\n")
+	d := h.Start()
+	d.Until("the program runs", func() bool { return strings.Contains(h.Read("lock"), "start") })
+	d.Cmd.Process.Signal(syscall.SIGHUP)
+	d.AwaitLog("received SIGHUP indicating restart request", 1)
+	d.Cmd.Process.Signal(syscall.SIGTERM)
+	d.AwaitLog("received SIGTERM indicating exit request", 1)
+	d.Cmd.Process.Signal(syscall.SIGHUP)
+	if code := d.Wait(); code != 0 {
+		t.Errorf("exit status %d: %s", code, d.Stderr())
 	}
-	d.clean()
-	if got := p.read("lock"); got != "start me\nstop me\n" {
+	d.CheckClean()
+	if got := h.Read("lock"); got != "start me\nstop me\n" {
 		t.Errorf("the program: %q", got)
 	}
-	has(t, "log", p.read("log"), "ignored SIGHUP indicating restart request (shutdown in progress)")
+	has(t, "log", h.Read("log"), "ignored SIGHUP indicating restart request (shutdown in progress)")
 }
 
 func TestReopenLogs(t *testing.T) {
 	t.Parallel()
-	p := newPlace(t)
-	p.write("conf", basics+"[program:talk]\ncommand=@SELF@ play talk\nstdout_logfile=@DIR@/talk.log\n")
-	d := p.start()
-	d.until("the program talks", func() bool { return p.read("talk.log") != "" })
+	h := daemontest.NewHost(t)
+	h.Write("conf", basics+"[program:talk]\ncommand=@SELF@ play talk\nstdout_logfile=@DIR@/talk.log\n")
+	d := h.Start()
+	d.Until("the program talks", func() bool { return h.Read("talk.log") != "" })
 	for _, name := range []string{"log", "talk.log"} {
-		if err := os.Rename(p.path(name), p.path(name+".old")); err != nil {
+		if err := os.Rename(h.Path(name), h.Path(name+".old")); err != nil {
 			t.Fatal(err)
 		}
 	}
-	d.cmd.Process.Signal(syscall.SIGUSR2)
-	d.until("the program's new log is written", func() bool { return p.read("talk.log") != "" })
-	d.until("the new log exists", func() bool { _, err := os.Stat(p.path("log")); return err == nil })
-	d.stop()
-	has(t, "old log", p.read("log.old"), "received SIGUSR2 indicating log reopen request")
-	has(t, "new log", p.read("log"), "received SIGTERM indicating exit request")
+	d.Cmd.Process.Signal(syscall.SIGUSR2)
+	d.Until("the program's new log is written", func() bool { return h.Read("talk.log") != "" })
+	d.Until("the new log exists", func() bool { _, err := os.Stat(h.Path("log")); return err == nil })
+	d.Stop()
+	has(t, "old log", h.Read("log.old"), "received SIGUSR2 indicating log reopen request")
+	has(t, "new log", h.Read("log"), "received SIGTERM indicating exit request")
 }
 
 // TestReaderGoesAway checks that a reader of the standard output that ends takes nothing along.
 func TestReaderGoesAway(t *testing.T) {
 	t.Parallel()
-	p := newPlace(t)
-	p.write("conf", basics+idle)
+	h := daemontest.NewHost(t)
+	h.Write("conf", basics+idle)
 	r, w, err := os.Pipe()
 	if err != nil {
 		t.Fatal(err)
 	}
-	cmd := p.command(t.Context(), "-n", "-c", p.path("conf"))
+	cmd := h.Command(t.Context(), "-n", "-c", h.Path("conf"))
 	cmd.Stdout, cmd.Stderr = w, w
-	d := &running{place: p, cmd: cmd, ended: make(chan error, 1)}
-	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
-	go func() { d.ended <- cmd.Wait() }()
+	d := h.Launch(cmd)
 	w.Close()
-	d.logged("spawned: 'idle'", 1)
+	d.AwaitLog("spawned: 'idle'", 1)
 	r.Close()
 	var ok bool
-	if err := d.call(&ok, "supervisor.stopProcess", "idle"); err != nil {
+	if err := d.Call(&ok, "supervisor.stopProcess", "idle"); err != nil {
 		t.Error(err)
 	}
-	d.logged("stopped: idle", 1)
-	d.stop()
+	d.AwaitLog("stopped: idle", 1)
+	d.Stop()
 }
 
 func TestUnderOldName(t *testing.T) {
 	t.Parallel()
-	p := newPlace(t)
+	h := daemontest.NewHost(t)
 	self, err := os.Executable()
 	if err != nil {
 		t.Fatal(err)
 	}
-	name := p.path("supervisord")
+	name := h.Path("supervisord")
 	if err := os.Symlink(self, name); err != nil {
 		t.Fatal(err)
 	}
-	run := func(args ...string) result {
+	run := func(args ...string) daemontest.Result {
 		var out, errs strings.Builder
-		cmd := p.command(t.Context(), args...)
+		cmd := h.Command(t.Context(), args...)
 		cmd.Path, cmd.Args[0] = name, name
 		cmd.Stdout, cmd.Stderr = &out, &errs
 		cmd.Run()
-		return result{cmd.ProcessState.ExitCode(), out.String(), errs.String()}
+		return daemontest.Result{Code: cmd.ProcessState.ExitCode(), Stdout: out.String(), Stderr: errs.String()}
 	}
-	if got := run("-h"); got.code != 0 || !strings.HasPrefix(got.stdout, name+" -- run a set of applications as daemons.\n\nUsage: "+name+" [options]\n") {
+	if got := run("-h"); got.Code != 0 || !strings.HasPrefix(got.Stdout, name+" -- run a set of applications as daemons.\n\nUsage: "+name+" [options]\n") {
 		t.Errorf("-h: %+v", got)
 	}
-	if got, want := run("-v"), (result{stdout: "4.3.0\n"}); got != want {
+	if got, want := run("-v"), (daemontest.Result{Stdout: "4.3.0\n"}); got != want {
 		t.Errorf("-v: %+v", got)
 	}
-	if got, want := run("version"), (result{stdout: "supvisors " + build.Version + "\n"}); got != want {
+	if got, want := run("version"), (daemontest.Result{Stdout: "supvisors " + build.Version + "\n"}); got != want {
 		t.Errorf("version: %+v", got)
 	}
-	if got := run("-x"); got.code != 2 || !strings.HasSuffix(got.stderr, "For help, use "+name+" -h\n") {
+	if got := run("-x"); got.Code != 2 || !strings.HasSuffix(got.Stderr, "For help, use "+name+" -h\n") {
 		t.Errorf("-x: %+v", got)
 	}
 	// it finds etc/supervisord.conf beside the directory it is in
-	if err := os.Mkdir(p.path("etc"), 0o700); err != nil {
+	if err := os.Mkdir(h.Path("etc"), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	p.write(filepath.Join("etc", "supervisord.conf"), basics+idle)
-	if got := run(); got != (result{}) {
+	h.Write(filepath.Join("etc", "supervisord.conf"), basics+idle)
+	if got := run(); got != (daemontest.Result{}) {
 		t.Fatalf("detached: %+v", got)
 	}
-	pid, err := strconv.Atoi(strings.TrimSpace(p.read("pid")))
+	pid, err := strconv.Atoi(strings.TrimSpace(h.Read("pid")))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -379,20 +376,20 @@ func TestUnderOldName(t *testing.T) {
 		t.Errorf("command line %q, %v", line, err)
 	}
 	syscall.Kill(pid, syscall.SIGTERM)
-	p.until("the daemon has ended", func() bool { return len(p.processes()) == 0 })
-	p.clean()
+	h.Until("the daemon has ended", func() bool { return len(h.Processes()) == 0 })
+	h.CheckClean()
 }
 
 // TestEndDuringTheStart checks that a signal which comes before the daemon is up counts, and leaves nothing behind.
 func TestEndDuringTheStart(t *testing.T) {
 	t.Parallel()
-	p := newPlace(t)
-	p.write("conf", clustered+idle)
-	p.write("rules.xml", "<root/>\n")
+	h := daemontest.NewHost(t)
+	h.Write("conf", clustered+idle)
+	h.Write("rules.xml", "<root/>\n")
 	for range 10 {
-		os.Remove(p.path("log"))
-		d := p.launch(p.command(t.Context(), "-n", "-c", p.path("conf")))
-		p.until("the log is open", func() bool { _, err := os.Stat(p.path("log")); return err == nil })
-		d.stop()
+		os.Remove(h.Path("log"))
+		d := h.StartNoWait()
+		h.Until("the log is open", func() bool { _, err := os.Stat(h.Path("log")); return err == nil })
+		d.Stop()
 	}
 }

@@ -8,63 +8,64 @@ import (
 	"testing"
 
 	"github.com/supvisors/supvisors/internal/service/doctor"
+	"github.com/supvisors/supvisors/internal/testutil/daemontest"
 )
 
 const rootsText = "KEY=only-for-root\n"
 
-// newLinkPlace returns a place with the private file root/file, and a function that makes a link of another user, who
+// newLinkHost returns a host with the private file root/file, and a function that makes a link of another user, who
 // owns the folders app and app/shared.
-func newLinkPlace(t *testing.T) (*place, func(target, name string)) {
+func newLinkHost(t *testing.T) (*daemontest.Host, func(target, name string)) {
 	t.Helper()
 	if os.Getuid() != 0 {
 		t.Skip("needs root")
 	}
 	const uid = 54321
-	p := newPlace(t)
-	p.mkdir("root")
-	p.mkdir("app/shared")
-	p.write("root/file", rootsText)
-	err := errors.Join(os.Chmod(p.path("root"), 0o700), os.Chown(p.path("app"), uid, uid),
-		os.Chown(p.path("app/shared"), uid, uid))
+	h := daemontest.NewHost(t)
+	makeDir(h, "root")
+	makeDir(h, "app/shared")
+	h.Write("root/file", rootsText)
+	err := errors.Join(os.Chmod(h.Path("root"), 0o700), os.Chown(h.Path("app"), uid, uid),
+		os.Chown(h.Path("app/shared"), uid, uid))
 	if err != nil {
 		t.Fatal(err)
 	}
-	return p, func(target, name string) {
+	return h, func(target, name string) {
 		t.Helper()
-		next := p.path(name + ".next")
-		err := errors.Join(os.Symlink(p.path(target), next), os.Lchown(next, uid, uid), os.Rename(next, p.path(name)))
+		next := h.Path(name + ".next")
+		err := errors.Join(os.Symlink(h.Path(target), next), os.Lchown(next, uid, uid), os.Rename(next, h.Path(name)))
 		if err != nil {
 			t.Fatal(err)
 		}
 	}
 }
 
-func wantRootsFolderUnchanged(p *place) {
-	p.t.Helper()
-	entries, _ := os.ReadDir(p.path("root"))
-	if got := p.read("root/file"); got != rootsText || len(entries) != 1 {
-		p.t.Errorf("got %q among %v, want only the file with %q", got, entries, rootsText)
+func wantRootsFolderUnchanged(h *daemontest.Host) {
+	h.T.Helper()
+	entries, _ := os.ReadDir(h.Path("root"))
+	if got := h.Read("root/file"); got != rootsText || len(entries) != 1 {
+		h.T.Errorf("got %q among %v, want only the file with %q", got, entries, rootsText)
 	}
 }
 
-func wantInWhy(p *place, name, want string) {
-	p.t.Helper()
+func wantInWhy(h *daemontest.Host, name, want string) {
+	h.T.Helper()
 	var why struct {
 		Text string `xmlrpc:"text"`
 	}
-	if p.mustCall(&why, "ops.why", name); !strings.Contains(why.Text, want) {
-		p.t.Errorf("why %s: got %q, want %q in it", name, why.Text, want)
+	if h.MustCall(&why, "ops.why", name); !strings.Contains(why.Text, want) {
+		h.T.Errorf("why %s: got %q, want %q in it", name, why.Text, want)
 	}
 }
 
 // TestPlantedLinks checks each option that names a path, with a link to a folder of root and with a harmless one.
 func TestPlantedLinks(t *testing.T) {
 	t.Parallel()
-	p, link := newLinkPlace(t)
+	h, link := newLinkHost(t)
 	link("root", "app/planted")
 	link("app/shared", "app/usual")
-	p.write("app/shared/file", "A=b\n")
-	p.write("source", "text")
+	h.Write("app/shared/file", "A=b\n")
+	h.Write("source", "text")
 	options := map[string]string{
 		"stdout_logfile": "PATH/out.log",
 		"env_files":      "-PATH/file",
@@ -80,54 +81,54 @@ func TestPlantedLinks(t *testing.T) {
 		}
 		conf += "[template:" + kind + "]\nsource=source\ntarget=" + dir + "/target\n"
 	}
-	p.write("conf", conf)
-	_, warnings := p.checked()
-	defer p.start().stop()
+	h.Write("conf", conf)
+	_, warnings := runCheck(h)
+	defer h.Start().Stop()
 
-	refusal := "the symbolic link " + p.path("app/planted") + " is refused"
+	refusal := "the symbolic link " + h.Path("app/planted") + " is refused"
 	for option := range options {
-		p.runs("usual_" + option)
-		p.until("planted_"+option+" fails", func() bool { return p.stateOf("planted_"+option) == "FATAL" })
-		wantInWhy(p, "planted_"+option, refusal)
+		awaitRunning(h, "usual_"+option)
+		h.Until("planted_"+option+" fails", func() bool { return stateOf(h, "planted_"+option) == "FATAL" })
+		wantInWhy(h, "planted_"+option, refusal)
 	}
 	for _, option := range []string{"stdout_logfile", "env_files", "secret_env", "sockets", "target", "path"} {
 		warns := func(line string) bool { return strings.Contains(line, option+": the symbolic link app/planted") }
 		if !slices.ContainsFunc(warnings, warns) {
 			t.Errorf("check: got %q, want a warning about %s", warnings, option)
 		}
-		if !p.hasProblem(doctor.Link, doctor.Error, option+" of [") {
+		if !hasProblem(h, doctor.Link, doctor.Error, option+" of [") {
 			t.Errorf("doctor: got no error about %s, want one", option)
 		}
 	}
-	if p.hasProblem(doctor.Link, doctor.Error, "app/usual") {
+	if hasProblem(h, doctor.Link, doctor.Error, "app/usual") {
 		t.Error("doctor: got an error about the harmless link, want none")
 	}
-	p.logged(refusal, len(options)+1)
-	p.holds("app/shared/target", "text")
-	wantRootsFolderUnchanged(p)
+	h.AwaitLog(refusal, len(options)+1)
+	awaitFile(h, "app/shared/target", "text")
+	wantRootsFolderUnchanged(h)
 }
 
 // TestLinkReplacesOpenLog checks that such a link is neither read nor written, and that no output is lost.
 func TestLinkReplacesOpenLog(t *testing.T) {
 	t.Parallel()
-	p, link := newLinkPlace(t)
-	p.write("conf", basics+"[program:cat]\ncommand=/bin/cat\nstartsecs=0\nstdout_logfile=@DIR@/app/cat.log\n")
-	defer p.start().stop()
-	p.runs("cat")
+	h, link := newLinkHost(t)
+	h.Write("conf", basics+"[program:cat]\ncommand=/bin/cat\nstartsecs=0\nstdout_logfile=@DIR@/app/cat.log\n")
+	defer h.Start().Stop()
+	awaitRunning(h, "cat")
 	link("root/file", "app/cat.log")
 
-	refusal := "the symbolic link " + p.path("app/cat.log") + " is refused"
+	refusal := "the symbolic link " + h.Path("app/cat.log") + " is refused"
 	for _, method := range []string{"supervisor.readProcessStdoutLog", "supervisor.tailProcessStdoutLog"} {
-		if err := p.call(nil, method, "cat", 0, 100); err == nil || !strings.Contains(err.Error(), refusal) {
+		if err := h.Call(nil, method, "cat", 0, 100); err == nil || !strings.Contains(err.Error(), refusal) {
 			t.Errorf("%s: got error %v, want %q", method, err, refusal)
 		}
 	}
-	p.until("the refusal is logged", func() bool {
-		p.mustCall(nil, "supervisor.sendProcessStdin", "cat", "held\n")
-		return strings.Contains(p.read("log"), refusal)
+	h.Until("the refusal is logged", func() bool {
+		h.MustCall(nil, "supervisor.sendProcessStdin", "cat", "held\n")
+		return strings.Contains(h.Read("log"), refusal)
 	})
-	wantInWhy(p, "cat", refusal)
-	p.mustCall(nil, "supervisor.clearProcessLogs", "cat")
-	p.until("the held output is written", func() bool { return strings.HasPrefix(p.read("app/cat.log"), "held\n") })
-	wantRootsFolderUnchanged(p)
+	wantInWhy(h, "cat", refusal)
+	h.MustCall(nil, "supervisor.clearProcessLogs", "cat")
+	h.Until("the held output is written", func() bool { return strings.HasPrefix(h.Read("app/cat.log"), "held\n") })
+	wantRootsFolderUnchanged(h)
 }

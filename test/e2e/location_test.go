@@ -6,6 +6,8 @@ import (
 	"net/http"
 	"strings"
 	"testing"
+
+	"github.com/supvisors/supvisors/internal/testutil/daemontest"
 )
 
 const shopRules = `<root><application name="shop"><start_sequence>1</start_sequence><programs>
@@ -16,31 +18,31 @@ const shopRules = `<root><application name="shop"><start_sequence>1</start_seque
 
 // newShopCluster returns two nodes. The rules put shop:db and shop:cache on the first, and shop:web on the second,
 // which does not have shop:cache in its configuration. Each node runs its own copy of the program "plain".
-func newShopCluster(t *testing.T) *clusterPlace {
+func newShopCluster(t *testing.T) *daemontest.Cluster {
 	c := newCluster(t, 2)
 	for i, programs := range []string{"db,web,cache", "db,web"} {
-		node := c.nodes[i]
-		conf, _, _ := strings.Cut(node.read("conf"), "[group:app]")
+		node := c.Nodes[i]
+		conf, _, _ := strings.Cut(node.Read("conf"), "[group:app]")
 		conf += "[user:dba]\npassword=x\nrole=operate\nprograms=shop:db\n" +
 			"[program:plain]\ncommand=sleep 1000\nstartsecs=0\n[group:shop]\nprograms=" + programs + "\n"
 		for name := range strings.SplitSeq(programs, ",") {
 			conf += "[program:" + name + "]\ncommand=sh -c 'echo " + name + " is up; exec sleep 1000'\n" +
 				"autostart=false\nstartsecs=0\n"
 		}
-		node.write("conf", conf)
-		node.write("rules.xml", shopRules)
+		node.Write("conf", conf)
+		node.Write("rules.xml", shopRules)
 	}
 	return c
 }
 
 // pidOf returns the pid of a process on one node, or 0.
-func (p *place) pidOf(name string) int {
-	p.t.Helper()
+func pidOf(h *daemontest.Host, name string) int {
+	h.T.Helper()
 	var info struct {
 		PID int `xmlrpc:"pid"`
 	}
-	if err := p.call(&info, "supervisor.getProcessInfo", name); err != nil {
-		p.t.Fatal(err)
+	if err := h.Call(&info, "supervisor.getProcessInfo", name); err != nil {
+		h.T.Fatal(err)
 	}
 	return info.PID
 }
@@ -49,14 +51,14 @@ func TestShellActsWhereProcessRuns(t *testing.T) {
 	t.Parallel()
 	control := buildControl(t)
 	c := newShopCluster(t)
-	c.start(1)
-	here := shell{place: c.nodes[1].place, control: control}
+	c.Start(1)
+	here := shell{Host: c.Nodes[1].Host, control: control}
 	here.says("start shop:db", 1, "cannot tell where it runs")
 	here.says("restart plain", 0, "plain: started")
-	c.start(0)
-	there := c.nodes[0].place
-	c.until("the shop runs", func() bool { return here.pidOf("shop:web") != 0 })
-	c.agreed(0, 1)
+	c.Start(0)
+	there := c.Nodes[0].Host
+	c.Until("the shop runs", func() bool { return pidOf(here.Host, "shop:web") != 0 })
+	c.AwaitAgreement(0, 1)
 
 	for _, tt := range []struct {
 		line, want string
@@ -84,18 +86,18 @@ func TestShellActsWhereProcessRuns(t *testing.T) {
 		{line: "pid shop:db", want: "runs on node1", status: 7},
 		{line: "fg shop:db", want: "runs on node1", status: 1},
 	} {
-		before := there.pidOf("shop:db")
+		before := pidOf(there, "shop:db")
 		here.says(tt.line, tt.status, tt.want)
-		if after := there.pidOf("shop:db"); after == 0 || (after != before) != tt.restartsDB {
+		if after := pidOf(there, "shop:db"); after == 0 || (after != before) != tt.restartsDB {
 			t.Errorf("%s: the pid went from %d to %d, want a restart: %t", tt.line, before, after, tt.restartsDB)
 		}
-		if pid := here.pidOf("shop:db"); pid != 0 {
+		if pid := pidOf(here.Host, "shop:db"); pid != 0 {
 			t.Fatalf("%s: a second copy runs with pid %d", tt.line, pid)
 		}
 	}
 
 	for _, action := range []string{"start", "restart", "restartall"} {
-		url := "http://u:p@127.0.0.1:" + here.port + "/index.html?processname=shop:db&action=" + action
+		url := "http://u:p@127.0.0.1:" + here.Port + "/index.html?processname=shop:db&action=" + action
 		response, err := http.Get(url)
 		if err != nil {
 			t.Fatal(err)
@@ -105,7 +107,7 @@ func TestShellActsWhereProcessRuns(t *testing.T) {
 		if action != "restartall" {
 			has(t, action, string(page), "already running on node1")
 		}
-		if db, web := here.pidOf("shop:db"), here.pidOf("shop:web"); db != 0 || web == 0 {
+		if db, web := pidOf(here.Host, "shop:db"), pidOf(here.Host, "shop:web"); db != 0 || web == 0 {
 			t.Fatalf("button %s: got pids %d of db and %d of web, want only web to run", action, db, web)
 		}
 	}
@@ -130,11 +132,11 @@ func TestShellActsWhereProcessRuns(t *testing.T) {
 	here.says("stop shop:*", 0, "shop:db: stopped", "shop:web: stopped")
 	here.says("tail shop:db", 0, "db is up")
 	here.says("start --nodes all shop:db", 1, "only once")
-	if pid := there.pidOf("shop:db"); pid != 0 {
+	if pid := pidOf(there, "shop:db"); pid != 0 {
 		t.Errorf("shop:db runs with pid %d after the stop", pid)
 	}
 	here.says("start shop:db", 0, "shop:db: started")
-	for _, node := range c.nodes {
-		node.stop()
+	for _, node := range c.Nodes {
+		node.Stop()
 	}
 }

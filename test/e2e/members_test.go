@@ -11,23 +11,24 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/node/certs"
+	"github.com/supvisors/supvisors/internal/testutil/daemontest"
 )
 
 // fleetNode is a host with the configuration that all hosts of a fleet have, but for its name.
-func fleetNode(t *testing.T, nick string) *running {
-	p := newPlace(t)
-	p.write("conf", strings.Replace(basics, "[supervisord]\n", "[supervisord]\nidentifier="+nick+"\nstate_dir=@DIR@/state\n", 1))
-	return &running{place: p}
+func fleetNode(t *testing.T, nick string) *daemontest.Daemon {
+	h := daemontest.NewHost(t)
+	h.Write("conf", strings.Replace(basics, "[supervisord]\n", "[supervisord]\nidentifier="+nick+"\nstate_dir=@DIR@/state\n", 1))
+	return &daemontest.Daemon{Host: h}
 }
 
-// states returns how a node sees the others, by their nicks.
-func (p *place) states() map[string]string {
+// nodeStates returns how a node sees the others, by their nicks.
+func nodeStates(h *daemontest.Host) map[string]string {
 	var list []struct {
 		Nick  string `xmlrpc:"nick_identifier"`
 		State string `xmlrpc:"statename"`
 	}
 	all := map[string]string{}
-	if p.call(&list, "supvisors.get_all_instances_info") == nil {
+	if h.Call(&list, "supvisors.get_all_instances_info") == nil {
 		for _, i := range list {
 			all[i.Nick] = i.State
 		}
@@ -36,12 +37,12 @@ func (p *place) states() map[string]string {
 }
 
 // together waits until nodes see each other RUNNING.
-func together(t *testing.T, nodes ...*running) {
+func together(t *testing.T, nodes ...*daemontest.Daemon) {
 	t.Helper()
 	for _, n := range nodes {
-		n.until("the nodes see each other", func() bool {
+		n.Until("the nodes see each other", func() bool {
 			up := 0
-			for _, state := range n.states() {
+			for _, state := range nodeStates(n.Host) {
 				if state == "RUNNING" {
 					up++
 				}
@@ -51,20 +52,11 @@ func together(t *testing.T, nodes ...*running) {
 	}
 }
 
-func (p *place) must(args ...string) string {
-	p.t.Helper()
-	r := p.run(args...)
-	if r.code != 0 {
-		p.t.Fatalf("%q: %d %s%s", args, r.code, r.stdout, r.stderr)
-	}
-	return r.stdout
-}
-
-func (p *place) joinToken(uses int) string {
-	p.t.Helper()
+func newJoinToken(h *daemontest.Host, uses int) string {
+	h.T.Helper()
 	token := ""
-	if err := p.call(&token, "ops.join_token", map[string]any{"uses": uses}); err != nil {
-		p.t.Fatal(err)
+	if err := h.Call(&token, "ops.join_token", map[string]any{"uses": uses}); err != nil {
+		h.T.Fatal(err)
 	}
 	return token
 }
@@ -73,51 +65,51 @@ func (p *place) joinToken(uses int) string {
 func TestHostsJoin(t *testing.T) {
 	t.Parallel()
 	first := fleetNode(t, "host0")
-	before := first.read("conf")
-	if r := first.run("cluster", "init", "-c", first.path("conf")); r.code != 1 || first.read("conf") != before {
+	before := first.Read("conf")
+	if r := first.Run("cluster", "init", "-c", first.Path("conf")); r.Code != 1 || first.Read("conf") != before {
 		t.Errorf("nobody was asked: %+v", r)
 	}
-	has(t, "init", first.must("cluster", "init", "-c", first.path("conf"), "--yes"), "[rpcinterface:supvisors]", "cluster_identity = true", "ca.key")
-	after, key := first.read("conf"), first.read("state/ca.key")
-	first.must("cluster", "init", "-c", first.path("conf"), "--yes")
-	if first.read("conf") != after || first.read("state/ca.key") != key {
+	has(t, "init", first.MustRun("cluster", "init", "-c", first.Path("conf"), "--yes"), "[rpcinterface:supvisors]", "cluster_identity = true", "ca.key")
+	after, key := first.Read("conf"), first.Read("state/ca.key")
+	first.MustRun("cluster", "init", "-c", first.Path("conf"), "--yes")
+	if first.Read("conf") != after || first.Read("state/ca.key") != key {
 		t.Error("a second init has changed something")
 	}
-	first.must("check", "-c", first.path("conf"))
-	first = first.place.start()
-	nodes := []*running{first}
-	token := first.joinToken(3)
+	first.MustRun("check", "-c", first.Path("conf"))
+	first = first.Host.Start()
+	nodes := []*daemontest.Daemon{first}
+	token := newJoinToken(first.Host, 3)
 	for i := range 3 {
 		n := fleetNode(t, fmt.Sprint("host", i+1))
-		n.must("join", token, "-c", n.path("conf"), "--yes")
-		nodes = append(nodes, n.place.start())
+		n.MustRun("join", token, "-c", n.Path("conf"), "--yes")
+		nodes = append(nodes, n.Host.Start())
 	}
 	together(t, nodes...)
 
 	late := fleetNode(t, "late")
-	before = late.read("conf")
-	if r := late.run("join", token, "-c", late.path("conf"), "--yes"); r.code != 1 || !strings.Contains(r.stderr, certs.ErrToken.Error()) || late.read("conf") != before {
+	before = late.Read("conf")
+	if r := late.Run("join", token, "-c", late.Path("conf"), "--yes"); r.Code != 1 || !strings.Contains(r.Stderr, certs.ErrToken.Error()) || late.Read("conf") != before {
 		t.Errorf("a token that was used: %+v", r)
 	}
-	if _, err := os.Stat(late.path("state")); err == nil {
+	if _, err := os.Stat(late.Path("state")); err == nil {
 		t.Error("a host that was not let in has a state folder")
 	}
 
-	if err := nodes[1].call(nil, "ops.revoke", "host3"); err != nil {
+	if err := nodes[1].Call(nil, "ops.revoke", "host3"); err != nil {
 		t.Fatal(err)
 	}
 	for _, n := range nodes[:3] {
-		if state := n.states()["host3"]; state != "ISOLATED" {
+		if state := nodeStates(n.Host)["host3"]; state != "ISOLATED" {
 			t.Errorf("host3 is %s", state)
 		}
 	}
-	nodes[3].logged("this instance is WITHDRAWN", 1)
-	nodes[3].stop()
-	nodes[3].must("join", first.joinToken(1), "-c", nodes[3].path("conf"), "--yes")
-	nodes[3] = nodes[3].place.start()
+	nodes[3].AwaitLog("this instance is WITHDRAWN", 1)
+	nodes[3].Stop()
+	nodes[3].MustRun("join", newJoinToken(first.Host, 1), "-c", nodes[3].Path("conf"), "--yes")
+	nodes[3] = nodes[3].Host.Start()
 	together(t, nodes...)
 	for _, n := range nodes {
-		n.stop()
+		n.Stop()
 	}
 }
 
@@ -125,20 +117,20 @@ func TestHostsJoin(t *testing.T) {
 func TestCertificateEnds(t *testing.T) {
 	t.Parallel()
 	one, two := fleetNode(t, "one"), fleetNode(t, "two")
-	one.must("cluster", "init", "-c", one.path("conf"), "--yes")
-	one = one.place.start()
-	two.must("join", one.joinToken(1), "-c", two.path("conf"), "--yes")
-	two = two.place.start()
+	one.MustRun("cluster", "init", "-c", one.Path("conf"), "--yes")
+	one = one.Host.Start()
+	two.MustRun("join", newJoinToken(one.Host, 1), "-c", two.Path("conf"), "--yes")
+	two = two.Host.Start()
 	together(t, one, two)
-	two.stop()
-	if err := one.call(nil, "ops.rotate_secret"); err != nil {
+	two.Stop()
+	if err := one.Call(nil, "ops.rotate_secret"); err != nil {
 		t.Fatal(err)
 	}
-	node, err := certs.NewNode([]byte(two.read("state/ca.crt")), []byte(two.read("state/node.crt")), []byte(two.read("state/node.key")))
+	node, err := certs.NewNode([]byte(two.Read("state/ca.crt")), []byte(two.Read("state/node.crt")), []byte(two.Read("state/node.key")))
 	if err != nil {
 		t.Fatal(err)
 	}
-	authority, err := certs.OpenAuthority(one.path("state"))
+	authority, err := certs.OpenAuthority(one.Path("state"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -150,26 +142,26 @@ func TestCertificateEnds(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := os.WriteFile(two.path("state/node.crt"), ended, 0o600); err != nil {
+	if err := os.WriteFile(two.Path("state/node.crt"), ended, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if r := two.run("check", "-c", two.path("conf")); r.code != 1 || !strings.Contains(r.stdout, "node.crt") {
+	if r := two.Run("check", "-c", two.Path("conf")); r.Code != 1 || !strings.Contains(r.Stdout, "node.crt") {
 		t.Errorf("check: %+v", r)
 	}
-	two = two.place.start()
+	two = two.Host.Start()
 	together(t, one, two)
-	two.logged("certificate of this node was renewed", 1)
+	two.AwaitLog("certificate of this node was renewed", 1)
 
 	var image struct {
 		Upgrades int `xmlrpc:"upgrades"`
 	}
-	if err := two.call(nil, "ops.upgrade", ""); err != nil {
+	if err := two.Call(nil, "ops.upgrade", ""); err != nil {
 		t.Fatal(err)
 	}
-	two.until("the next image answers", func() bool { return two.call(&image, "ops.info") == nil && image.Upgrades == 1 })
+	two.Until("the next image answers", func() bool { return two.Call(&image, "ops.info") == nil && image.Upgrades == 1 })
 	together(t, one, two)
 	client := http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}}
-	resp, err := client.Get("https://127.0.0.1:" + two.port + "/supervisor/getPID")
+	resp, err := client.Get("https://127.0.0.1:" + two.Port + "/supervisor/getPID")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -177,26 +169,26 @@ func TestCertificateEnds(t *testing.T) {
 	if body, _ := io.ReadAll(resp.Body); resp.StatusCode != http.StatusOK || resp.TLS.PeerCertificates[0].Subject.CommonName != "two" {
 		t.Errorf("by TLS: %s %s", resp.Status, body)
 	}
-	one.stop()
-	two.stop()
+	one.Stop()
+	two.Stop()
 }
 
 // TestConfiguredByHand: where users say who belongs to a cluster, the commands for certificates say so, and change nothing.
 func TestConfiguredByHand(t *testing.T) {
 	t.Parallel()
-	p := newPlace(t)
-	p.write("conf", basics+"[rpcinterface:supvisors]\ncluster_secret=s\n")
-	before := p.read("conf")
+	h := daemontest.NewHost(t)
+	h.Write("conf", basics+"[rpcinterface:supvisors]\ncluster_secret=s\n")
+	before := h.Read("conf")
 	for _, args := range [][]string{{"cluster", "init"}, {"join", certs.Token{Address: "127.0.0.1:1", CA: "x", Secret: "x"}.String()}} {
-		if r := p.run(append(args, "-c", p.path("conf"), "--yes")...); r.code != 1 || !strings.Contains(r.stderr, "cluster_secret") || p.read("conf") != before {
+		if r := h.Run(append(args, "-c", h.Path("conf"), "--yes")...); r.Code != 1 || !strings.Contains(r.Stderr, "cluster_secret") || h.Read("conf") != before {
 			t.Errorf("%q: %+v", args, r)
 		}
 	}
-	r := p.start()
+	r := h.Start()
 	for method, args := range map[string][]any{"ops.join_token": nil, "ops.revoke": {"x"}, "ops.rotate_secret": nil} {
-		if err := r.call(nil, method, args...); err == nil || !strings.Contains(err.Error(), "by hand: cluster_secret in [rpcinterface:supvisors]") {
+		if err := r.Call(nil, method, args...); err == nil || !strings.Contains(err.Error(), "by hand: cluster_secret in [rpcinterface:supvisors]") {
 			t.Errorf("%s: %v", method, err)
 		}
 	}
-	r.stop()
+	r.Stop()
 }

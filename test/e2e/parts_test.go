@@ -22,6 +22,7 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/service/health"
 	"github.com/supvisors/supvisors/internal/supervisor/fork"
+	"github.com/supvisors/supvisors/internal/testutil/daemontest"
 )
 
 // withTrial gives a daemon the part trial.
@@ -76,38 +77,38 @@ func (t *trial) Thaw(runs json.RawMessage) error { return json.Unmarshal(runs, &
 // keeps.
 func TestPart(t *testing.T) {
 	t.Setenv(withTrial, "x")
-	p := newPlace(t)
-	p.write("conf", basics+"[program:a]\ncommand=/bin/sh -c 'echo $TRIAL; exec sleep 1000'\nstdout_logfile=@DIR@/out\n")
-	d := p.start()
-	site := "http://127.0.0.1:" + p.port
+	h := daemontest.NewHost(t)
+	h.Write("conf", basics+"[program:a]\ncommand=/bin/sh -c 'echo $TRIAL; exec sleep 1000'\nstdout_logfile=@DIR@/out\n")
+	d := h.Start()
+	site := h.URL()
 	for _, want := range []string{"tried 1", "tried 2"} {
 		if got := send(t, nil, "GET", site+"/trial"); got.text != want {
 			t.Errorf("the route answers %d %s, want %s", got.code, got.text, want)
 		}
 		if want == "tried 1" {
-			if err := d.call(nil, "ops.upgrade", ""); err != nil {
+			if err := d.Call(nil, "ops.upgrade", ""); err != nil {
 				t.Fatal(err)
 			}
-			d.logged("supervisord upgraded from", 1)
+			d.AwaitLog("supervisord upgraded from", 1)
 		}
 	}
-	p.until("the program has the variable", func() bool { return p.read("out") == "a\n" })
+	h.Until("the program has the variable", func() bool { return h.Read("out") == "a\n" })
 	if got := send(t, nil, "GET", site+"/metrics").text; !strings.Contains(got, "\ntrials 7\n") || !strings.Contains(got, `{check="trial"} 1`) {
 		t.Errorf("metrics:\n%s", got)
 	}
-	d.stop()
-	if got := p.read("pid.state/trial.json"); !strings.Contains(got, "to its end") {
-		files, _ := filepath.Glob(p.dir + "/*")
+	d.Stop()
+	if got := h.Read("pid.state/trial.json"); !strings.Contains(got, "to its end") {
+		files, _ := filepath.Glob(h.Dir + "/*")
 		t.Errorf("the state is %q, of %q", got, files)
 	}
-	if !strings.Contains(p.read("log"), "the trial is closed") {
+	if !strings.Contains(h.Read("log"), "the trial is closed") {
 		t.Error("the part was not closed")
 	}
 }
 
 // TestPartsThatFail: wherever a start fails, nothing is left behind.
 func TestPartsThatFail(t *testing.T) {
-	p := newPlace(t)
+	h := daemontest.NewHost(t)
 	state := func() (open []string, running int) {
 		entries, err := os.ReadDir("/proc/self/fd")
 		if err != nil {
@@ -121,9 +122,9 @@ func TestPartsThatFail(t *testing.T) {
 		slices.Sort(open)
 		return open, runtime.NumGoroutine()
 	}
-	p.write("conf", strings.Replace(clustered, "[supervisord]\n", "[supervisord]\nnodaemon=true\nsilent=true\n", 1)+
+	h.Write("conf", strings.Replace(clustered, "[supervisord]\n", "[supervisord]\nnodaemon=true\nsilent=true\n", 1)+
 		"[rest:edge]\nport=@DIR@/edge\napis=device,agent\n[device]\nlock_dir=@DIR@/locks\n"+idle)
-	p.write("rules.xml", "<root/>\n")
+	h.Write("rules.xml", "<root/>\n")
 	fork.Reserve() // for the life of a process
 	var open []string
 	var running int
@@ -131,19 +132,19 @@ func TestPartsThatFail(t *testing.T) {
 		start := func() []base.Part {
 			return slices.Insert(app.Parts(), at, base.Part(&trial{fail: true}))
 		}
-		if code := daemon.Main([]string{"supvisors", "-c", p.path("conf")}, io.Discard, io.Discard, start); code != 2 || !strings.Contains(p.read("log"), "the trial has failed") {
-			t.Fatalf("%d: exit status %d, log\n%s", at, code, p.read("log"))
+		if code := daemon.Main([]string{"supvisors", "-c", h.Path("conf")}, io.Discard, io.Discard, start); code != 2 || !strings.Contains(h.Read("log"), "the trial has failed") {
+			t.Fatalf("%d: exit status %d, log\n%s", at, code, h.Read("log"))
 		}
 		if at == 0 { // the first one finds out what stays for the life of a process
 			open, running = state()
 			continue
 		}
-		p.until("nothing is left", func() bool {
+		h.Until("nothing is left", func() bool {
 			runtime.GC()
 			now, more := state()
 			return more <= running && slices.Equal(now, open)
 		})
-		if left, _ := filepath.Glob(p.dir + "/{sock,edge}"); left != nil {
+		if left, _ := filepath.Glob(h.Dir + "/{sock,edge}"); left != nil {
 			t.Errorf("%d: %q", at, left)
 		}
 	}

@@ -17,50 +17,51 @@ import (
 	"github.com/supvisors/supvisors/internal/process/caller"
 	"github.com/supvisors/supvisors/internal/service"
 	"github.com/supvisors/supvisors/internal/service/doctor"
+	"github.com/supvisors/supvisors/internal/testutil/daemontest"
 	"github.com/supvisors/supvisors/rpc"
 )
 
 // postAsPeer sends a value to a node, signed with a secret, and returns the status and the body of the response.
-func (p *place) postAsPeer(secret, path string, value any) (int, string) {
-	p.t.Helper()
+func postAsPeer(h *daemontest.Host, secret, path string, value any) (int, string) {
+	h.T.Helper()
 	body, err := json.Marshal(value)
 	if err != nil {
-		p.t.Fatal(err)
+		h.T.Fatal(err)
 	}
-	r, err := http.NewRequestWithContext(p.t.Context(), http.MethodPost, p.url()+path, bytes.NewReader(body))
+	r, err := http.NewRequestWithContext(h.T.Context(), http.MethodPost, h.URL()+path, bytes.NewReader(body))
 	if err != nil {
-		p.t.Fatal(err)
+		h.T.Fatal(err)
 	}
-	gossip.NewTrust(secret, "127.0.0.1:1").Sign(r, "127.0.0.1:"+p.port, body)
+	gossip.NewTrust(secret, "127.0.0.1:1").Sign(r, "127.0.0.1:"+h.Port, body)
 	resp, err := http.DefaultClient.Do(r)
 	if err != nil {
-		p.t.Fatal(err)
+		h.T.Fatal(err)
 	}
 	defer resp.Body.Close()
 	text, err := io.ReadAll(resp.Body)
 	if err != nil {
-		p.t.Fatal(err)
+		h.T.Fatal(err)
 	}
 	return resp.StatusCode, string(text)
 }
 
-func (p *place) stateOf(name string) string {
-	p.t.Helper()
+func stateOf(h *daemontest.Host, name string) string {
+	h.T.Helper()
 	var info struct {
 		State string `xmlrpc:"statename"`
 	}
-	if err := p.call(&info, "supervisor.getProcessInfo", name); err != nil {
-		p.t.Fatal(err)
+	if err := h.Call(&info, "supervisor.getProcessInfo", name); err != nil {
+		h.T.Fatal(err)
 	}
 	return info.State
 }
 
 // hasProblem reports whether doctor lists a problem of this check and severity that contains the text.
-func (p *place) hasProblem(check doctor.Check, severity doctor.Severity, text string) bool {
-	p.t.Helper()
+func hasProblem(h *daemontest.Host, check doctor.Check, severity doctor.Severity, text string) bool {
+	h.T.Helper()
 	var problems []doctor.Problem
-	if err := p.call(&problems, "ops.doctor"); err != nil {
-		p.t.Fatal(err)
+	if err := h.Call(&problems, "ops.doctor"); err != nil {
+		h.T.Fatal(err)
 	}
 	return slices.ContainsFunc(problems, func(found doctor.Problem) bool {
 		return found.Check == check && found.Severity == severity && strings.Contains(found.Problem+found.Cure, text)
@@ -76,18 +77,18 @@ func order(action cluster.Action, name string, cause cluster.Cause) cluster.Orde
 func TestClusterWithUsersAndNoSecret(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, 2)
-	for i, node := range c.nodes {
-		node.write("conf", strings.Replace(node.read("conf"), "username=u\npassword=p\n", "", 1)+members+samplePrograms)
-		c.start(i)
+	for i, node := range c.Nodes {
+		node.Write("conf", strings.Replace(node.Read("conf"), "username=u\npassword=p\n", "", 1)+members+samplePrograms)
+		c.Start(i)
 	}
-	c.agreed(0, 1)
-	c.happened("start node1")
-	first, second := c.nodes[0], c.nodes[1]
+	c.AwaitAgreement(0, 1)
+	awaitLockLines(c, "start node1")
+	first, second := c.Nodes[0], c.Nodes[1]
 
-	if got := second.run("check", "-c", second.path("conf")); got.code != 2 || !strings.Contains(got.stdout, "cluster_secret") {
-		t.Errorf("check ended with %d and printed %q, want 2 and the remedy", got.code, got.stdout)
+	if got := second.Run("check", "-c", second.Path("conf")); got.Code != 2 || !strings.Contains(got.Stdout, "cluster_secret") {
+		t.Errorf("check ended with %d and printed %q, want 2 and the remedy", got.Code, got.Stdout)
 	}
-	if !second.hasProblem(doctor.Access, doctor.Error, "cluster_secret") {
+	if !hasProblem(second.Host, doctor.Access, doctor.Error, "cluster_secret") {
 		t.Error("doctor lists no error that names cluster_secret")
 	}
 
@@ -98,37 +99,37 @@ func TestClusterWithUsersAndNoSecret(t *testing.T) {
 		"start of an unmanaged process": order(cluster.StartProcess, "spare", repair),
 		"shutdown":                      order(cluster.ShutdownCluster, "", repair),
 	} {
-		if status, text := second.postAsPeer("", "/cluster/orders", o); !strings.Contains(text, "cluster_secret") {
+		if status, text := postAsPeer(second.Host, "", "/cluster/orders", o); !strings.Contains(text, "cluster_secret") {
 			t.Errorf("%s: got %d %q, want a refusal that names cluster_secret", name, status, text)
 		}
 	}
-	second.postAsPeer("", "/cluster/tokens", map[string][]auth.Token{"tokens": {{Name: "planted", Sum: "00", Role: "admin"}}})
+	postAsPeer(second.Host, "", "/cluster/tokens", map[string][]auth.Token{"tokens": {{Name: "planted", Sum: "00", Role: "admin"}}})
 	var tokens []service.TokenInfo
-	if err := second.call(&tokens, "ops.token_list"); err != nil || len(tokens) > 0 {
+	if err := second.Call(&tokens, "ops.token_list"); err != nil || len(tokens) > 0 {
 		t.Errorf("tokens = %v, %v; want none", tokens, err)
 	}
-	if err := first.call(nil, "supvisors.stop_process", "other"); codeOf(err) != rpc.Forbidden {
+	if err := first.Call(nil, "supvisors.stop_process", "other"); codeOf(err) != rpc.Forbidden {
 		t.Errorf("stop_process: got %v, want FORBIDDEN", err)
 	}
-	for _, node := range c.nodes {
-		if got := node.stateOf("other"); got != "RUNNING" {
+	for _, node := range c.Nodes {
+		if got := stateOf(node.Host, "other"); got != "RUNNING" {
 			t.Errorf("other is %s, want RUNNING", got)
 		}
 	}
 
-	first.stop()
-	c.until("the program has moved", func() bool { return slices.Contains(c.lines(), "start node2") })
-	second.stop()
+	first.Stop()
+	c.Until("the program has moved", func() bool { return slices.Contains(lockLines(c), "start node2") })
+	second.Stop()
 }
 
 // TestOrdersAreAuthorized checks the node that carries an order out, because the sender may run an earlier release.
 func TestOrdersAreAuthorized(t *testing.T) {
 	t.Parallel()
 	const secret = "0123456789abcdef"
-	p := newPlace(t)
-	p.write("conf", clustered+"cluster_secret="+secret+"\n"+userSections+samplePrograms)
-	d := p.start()
-	p.until("other runs", func() bool { return p.stateOf("other") == "RUNNING" })
+	h := daemontest.NewHost(t)
+	h.Write("conf", clustered+"cluster_secret="+secret+"\n"+userSections+samplePrograms)
+	d := h.Start()
+	h.Until("other runs", func() bool { return stateOf(h, "other") == "RUNNING" })
 	for name, tt := range map[string]struct {
 		by        caller.Caller
 		extraArgs string
@@ -141,15 +142,15 @@ func TestOrdersAreAuthorized(t *testing.T) {
 	} {
 		o := order(cluster.StartProcess, "spare", cluster.Cause{By: tt.by})
 		o.ExtraArgs = tt.extraArgs
-		if status, text := p.postAsPeer(secret, "/cluster/orders", o); !strings.Contains(text, "FORBIDDEN") {
+		if status, text := postAsPeer(h, secret, "/cluster/orders", o); !strings.Contains(text, "FORBIDDEN") {
 			t.Errorf("%s: got %d %q, want FORBIDDEN", name, status, text)
 		}
 	}
 	allowed := order(cluster.StartProcess, "spare", cluster.Cause{By: caller.Caller{User: "otto", Role: "operate"}})
-	if status, text := p.postAsPeer(secret, "/cluster/orders", allowed); status != http.StatusNoContent {
+	if status, text := postAsPeer(h, secret, "/cluster/orders", allowed); status != http.StatusNoContent {
 		t.Errorf("an operator: got %d %q, want 204", status, text)
 	}
-	d.stop()
+	d.Stop()
 }
 
 func TestExtraArgsNeedAdmin(t *testing.T) {
@@ -171,7 +172,7 @@ func TestExtraArgsNeedAdmin(t *testing.T) {
 		{user: "ada", program: "closed", args: "-x"},
 		{user: "ops", program: "closed", args: "-x"},
 	} {
-		client := dial(t, c.nodes[0].url(), tt.user, "pw")
+		client := dial(t, c.Nodes[0].URL(), tt.user, "pw")
 		for method, args := range map[string][]any{
 			"supvisors.start_args":        {tt.program, tt.args},
 			"supvisors.start_process":     {"CONFIG", tt.program, tt.args},
@@ -185,54 +186,54 @@ func TestExtraArgsNeedAdmin(t *testing.T) {
 			if err != nil {
 				continue
 			}
-			c.until(tt.program+" is stopped", func() bool {
-				return c.nodes[0].call(nil, "supvisors.stop_process", tt.program) == nil
+			c.Until(tt.program+" is stopped", func() bool {
+				return c.Nodes[0].Call(nil, "supvisors.stop_process", tt.program) == nil
 			})
 		}
 	}
-	c.nodes[1].stop()
-	c.nodes[0].stop()
+	c.Nodes[1].Stop()
+	c.Nodes[0].Stop()
 }
 
 // TestRemovedNodeRefusesTokens covers a node that no longer hears when a token is revoked.
 func TestRemovedNodeRefusesTokens(t *testing.T) {
 	t.Parallel()
 	c := startPair(t, "", portLogins+"[program:talk]\ncommand=@SELF@ play talk\n", portLogins)
-	createToken := func(node *running, name string) (token string) {
-		if err := node.call(&token, "ops.token_create", name, rpc.Map{}); err != nil {
+	createToken := func(node *daemontest.Daemon, name string) (token string) {
+		if err := node.Call(&token, "ops.token_create", name, rpc.Map{}); err != nil {
 			t.Fatal(err)
 		}
 		return token
 	}
 	wantStatus := func(when, token string, want int) {
 		t.Helper()
-		if got := statusOf(t, c.nodes[1].url(), "GET /supervisor/getPID", basicAuth("token", token)); got != want {
+		if got := statusOf(t, c.Nodes[1].URL(), "GET /supervisor/getPID", basicAuth("token", token)); got != want {
 			t.Errorf("%s: status %d, want %d", when, got, want)
 		}
 	}
 	follow := func(path, user, password string) io.Reader {
-		r, err := http.NewRequestWithContext(t.Context(), http.MethodGet, c.nodes[1].url()+path, nil)
+		r, err := http.NewRequestWithContext(t.Context(), http.MethodGet, c.Nodes[1].URL()+path, nil)
 		if err != nil {
 			t.Fatal(err)
 		}
 		r.SetBasicAuth(user, password)
-		resp, err := (&http.Client{Timeout: patience}).Do(r)
+		resp, err := (&http.Client{Timeout: timeout}).Do(r)
 		if err != nil {
 			t.Fatal(err)
 		}
 		t.Cleanup(func() { resp.Body.Close() })
 		return resp.Body
 	}
-	token := createToken(c.nodes[0], "ci")
-	c.until("node2 knows the token", func() bool {
-		return statusOf(t, c.nodes[1].url(), "GET /supervisor/getPID", basicAuth("token", token)) == http.StatusOK
+	token := createToken(c.Nodes[0], "ci")
+	c.Until("node2 knows the token", func() bool {
+		return statusOf(t, c.Nodes[1].URL(), "GET /supervisor/getPID", basicAuth("token", token)) == http.StatusOK
 	})
 	streams := map[string]io.Reader{
 		"a token's stream":    follow("/events", "token", token),
 		"a stream from node1": follow("/ops/logs?follow=true&nodes=node1", "ops", "pw"),
 	}
 
-	if err := c.nodes[0].call(nil, "ops.remove_node", "node2"); err != nil {
+	if err := c.Nodes[0].Call(nil, "ops.remove_node", "node2"); err != nil {
 		t.Fatal(err)
 	}
 	for name, stream := range streams {
@@ -241,81 +242,81 @@ func TestRemovedNodeRefusesTokens(t *testing.T) {
 		}
 	}
 	wantStatus("after the removal", token, http.StatusUnauthorized)
-	own := createToken(c.nodes[1], "own")
-	c.nodes[1].stop()
-	c.start(1)
+	own := createToken(c.Nodes[1], "own")
+	c.Nodes[1].Stop()
+	c.Start(1)
 	wantStatus("after a restart", token, http.StatusUnauthorized)
 	wantStatus("a token from after the removal", own, http.StatusOK)
-	if err := c.nodes[1].call(nil, "ops.undrain", "node2"); err != nil {
+	if err := c.Nodes[1].Call(nil, "ops.undrain", "node2"); err != nil {
 		t.Fatal(err)
 	}
 	wantStatus("back in the cluster", token, http.StatusOK)
-	c.nodes[1].stop()
-	c.nodes[0].stop()
+	c.Nodes[1].Stop()
+	c.Nodes[0].Stop()
 }
 
 // TestReturningNodeChecksAuthor deploys while a node is down on which the user has no access.
 func TestReturningNodeChecksAuthor(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, 2)
-	for i, node := range c.nodes {
-		node.mkdir("srv")
-		node.write("conf", node.read("conf")+"[release:web]\npath=@DIR@/srv\n"+
+	for i, node := range c.Nodes {
+		makeDir(node.Host, "srv")
+		node.Write("conf", node.Read("conf")+"[release:web]\npath=@DIR@/srv\n"+
 			"[user:nora]\npassword=p\nrole=admin\nnodes=node1\n")
-		c.start(i)
+		c.Start(i)
 	}
-	c.agreed(0, 1)
-	first := c.nodes[0]
-	if status, answer := first.put("nora", "1", "soak=0&without_missing=true"); status != http.StatusForbidden {
+	c.AwaitAgreement(0, 1)
+	first := c.Nodes[0]
+	if status, answer := putRelease(first.Host, "nora", "1", "soak=0&without_missing=true"); status != http.StatusForbidden {
 		t.Fatalf("a deploy while node2 is up: got %d %s, want 403", status, answer)
 	}
 
-	c.nodes[1].stop()
-	c.agreed(0)
+	c.Nodes[1].Stop()
+	c.AwaitAgreement(0)
 	var rollout service.Rollout
-	if status, answer := first.put("nora", "1", "soak=0&without_missing=true"); json.Unmarshal(answer, &rollout) != nil || status != http.StatusOK {
+	if status, answer := putRelease(first.Host, "nora", "1", "soak=0&without_missing=true"); json.Unmarshal(answer, &rollout) != nil || status != http.StatusOK {
 		t.Fatalf("a deploy while node2 is down: got %d %s, want 200", status, answer)
 	}
-	first.ends(rollout, "done")
+	awaitRollout(first.Host, rollout, "done")
 
-	c.start(1)
-	second := c.nodes[1]
-	c.until("node2 reports the refusal", func() bool { return second.hasProblem(doctor.Behind, doctor.Error, "nora") })
-	if got := second.read("srv/current/version"); got != "" {
+	c.Start(1)
+	second := c.Nodes[1]
+	c.Until("node2 reports the refusal", func() bool { return hasProblem(second.Host, doctor.Behind, doctor.Error, "nora") })
+	if got := second.Read("srv/current/version"); got != "" {
 		t.Errorf("node2 has version %q, want none", got)
 	}
-	c.agreed(0, 1)
-	first.ends(first.deploy("2", "soak=0"), "done")
-	if got := second.read("srv/current/version"); got != "2\n" {
+	c.AwaitAgreement(0, 1)
+	awaitRollout(first.Host, deployRelease(first.Host, "2", "soak=0"), "done")
+	if got := second.Read("srv/current/version"); got != "2\n" {
 		t.Errorf("after an admin's deploy, node2 has version %q, want 2", got)
 	}
-	second.stop()
-	first.stop()
+	second.Stop()
+	first.Stop()
 }
 
 func TestOpenPortIsReported(t *testing.T) {
 	t.Parallel()
 	const noLogin = "Server 'inet_http_server' running without any HTTP authentication checking"
-	p := newPlace(t)
+	h := daemontest.NewHost(t)
 	conf := strings.Replace(basics, "user=root\n", "user=root\nfleet=true\n", 1)
-	p.write("conf", conf+members)
-	d := p.start()
-	if log := p.read("log"); strings.Contains(log, noLogin) || p.hasProblem(doctor.Access, doctor.Warning, "") {
+	h.Write("conf", conf+members)
+	d := h.Start()
+	if log := h.Read("log"); strings.Contains(log, noLogin) || hasProblem(h, doctor.Access, doctor.Warning, "") {
 		t.Errorf("a port that users protect is reported as open:\n%s", log)
 	}
 
-	p.write("conf", conf+"[user:ann]\npassword=pw\nnodes=elsewhere\n")
-	if err := p.call(nil, "supervisor.reloadConfig"); err != nil {
+	h.Write("conf", conf+"[user:ann]\npassword=pw\nnodes=elsewhere\n")
+	if err := h.Call(nil, "supervisor.reloadConfig"); err != nil {
 		t.Fatal(err)
 	}
-	check := p.run("check", "-c", p.path("conf"))
-	p.logged(noLogin, 1)
+	check := h.Run("check", "-c", h.Path("conf"))
+	h.AwaitLog(noLogin, 1)
 	for _, text := range []string{"no [user:] section applies", "can run code by apply"} {
-		p.logged(text, 1)
-		has(t, "check", check.stdout, text)
-		if !p.hasProblem(doctor.Access, doctor.Warning, text) {
+		h.AwaitLog(text, 1)
+		has(t, "check", check.Stdout, text)
+		if !hasProblem(h, doctor.Access, doctor.Warning, text) {
 			t.Errorf("doctor lacks the warning %q", text)
 		}
 	}
-	d.stop()
+	d.Stop()
 }

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/testutil/daemontest"
 )
 
 // Signals reach the process of the pidfile, however the program is called, and as with Supervisor's own.
@@ -25,39 +26,39 @@ func TestPidproxy(t *testing.T) {
 			if _, err := os.Stat(argv[0]); err != nil {
 				t.Skip("needs Supervisor: sudo apt-get install supervisor")
 			}
-			p := newPlace(t)
-			cmd := p.command(context.Background())
-			cmd.Path, cmd.Args = argv[0], append(argv[1:], p.path("pidfile"), self, "play", "signals", p.path("pidfile"), p.path("signals"))
-			d := p.launch(cmd)
+			h := daemontest.NewHost(t)
+			cmd := h.Command(context.Background())
+			cmd.Path, cmd.Args = argv[0], append(argv[1:], h.Path("pidfile"), self, "play", "signals", h.Path("pidfile"), h.Path("signals"))
+			d := h.Launch(cmd)
 			gets := func(sig syscall.Signal, file, want string) {
 				t.Helper()
 				cmd.Process.Signal(sig)
-				p.until(file+" has "+want, func() bool { return strings.Contains(p.read(file), want) })
+				h.Until(file+" has "+want, func() bool { return strings.Contains(h.Read(file), want) })
 			}
-			p.until("the program has told its pid", func() bool { return p.read("pidfile") != "" })
+			h.Until("the program has told its pid", func() bool { return h.Read("pidfile") != "" })
 			gets(syscall.SIGHUP, "signals", "hangup")
-			pidfile := p.read("pidfile")
-			p.write("pidfile", "none")
-			gets(syscall.SIGTERM, "stdout", "Can't read child pidfile "+p.path("pidfile")+"!\n")
-			p.write("pidfile", pidfile)
+			pidfile := h.Read("pidfile")
+			h.Write("pidfile", "none")
+			gets(syscall.SIGTERM, "stdout", "Can't read child pidfile "+h.Path("pidfile")+"!\n")
+			h.Write("pidfile", pidfile)
 			gets(syscall.SIGTERM, "signals", "hangup\nterminated\n")
-			if code := d.end(); code != 0 {
-				t.Errorf("exit status %d: %s", code, &d.errors)
+			if code := d.Wait(); code != 0 {
+				t.Errorf("exit status %d: %s", code, d.Stderr())
 			}
-			p.until("the program has ended", func() bool { return len(p.processes()) == 0 })
+			h.Until("the program has ended", func() bool { return len(h.Processes()) == 0 })
 		})
 	}
 }
 
 func TestPidproxyIsUsedWrongly(t *testing.T) {
 	t.Parallel()
-	p := newPlace(t)
+	h := daemontest.NewHost(t)
 	for _, c := range []struct{ args, out, errors string }{
 		{"pidfile", "Usage: ", ""},
-		{"pidfile none", "", "pidproxy: fork/exec " + p.path("none") + ": no such file or directory\n"},
+		{"pidfile none", "", "pidproxy: fork/exec " + h.Path("none") + ": no such file or directory\n"},
 	} {
-		r := p.run(append([]string{"pidproxy"}, strings.Fields(c.args)...)...)
-		if r.code != 1 || !strings.Contains(r.stdout, c.out) || r.stderr != c.errors {
+		r := h.Run(append([]string{"pidproxy"}, strings.Fields(c.args)...)...)
+		if r.Code != 1 || !strings.Contains(r.Stdout, c.out) || r.Stderr != c.errors {
 			t.Errorf("%s: %+v", c.args, r)
 		}
 	}
@@ -66,20 +67,20 @@ func TestPidproxyIsUsedWrongly(t *testing.T) {
 // The daemon runs with the sample as it is printed.
 func TestSampleConf(t *testing.T) {
 	t.Parallel()
-	p := newPlace(t)
-	cmd := p.command(t.Context())
+	h := daemontest.NewHost(t)
+	cmd := h.Command(t.Context())
 	cmd.Args = []string{"echo_supervisord_conf"}
 	out, err := cmd.Output()
 	if err != nil || string(out) != config.Sample() {
 		t.Errorf("%v: %s", err, out)
 	}
-	if r := p.run("echo_supervisord_conf"); r != (result{stdout: config.Sample()}) {
+	if r := h.Run("echo_supervisord_conf"); r != (daemontest.Result{Stdout: config.Sample()}) {
 		t.Errorf("as a sub-command: %+v", r)
 	}
-	p.write("conf", strings.ReplaceAll(config.Sample(), "/tmp/", "@DIR@/"))
-	cmd = p.command(context.Background(), "-n", "-c", p.path("conf"))
-	d := p.launch(cmd)
+	h.Write("conf", strings.ReplaceAll(config.Sample(), "/tmp/", "@DIR@/"))
+	cmd = h.Command(context.Background(), "-n", "-c", h.Path("conf"))
+	d := h.Launch(cmd)
 	var pid int
-	p.until("it answers", func() bool { return p.callAt("unix://"+p.path("supervisor.sock"), &pid, "supervisor.getPID") == nil })
-	d.stop()
+	h.Until("it answers", func() bool { return h.CallAt("unix://"+h.Path("supervisor.sock"), &pid, "supervisor.getPID") == nil })
+	d.Stop()
 }

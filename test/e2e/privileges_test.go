@@ -8,6 +8,8 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"github.com/supvisors/supvisors/internal/testutil/daemontest"
 )
 
 // TestDropPrivileges checks that a daemon of root becomes the user of its configuration before it opens anything.
@@ -20,28 +22,28 @@ func TestDropPrivileges(t *testing.T) {
 	if err != nil {
 		t.Skip("this host has no user nobody to become:", err)
 	}
-	p := newPlace(t)
+	h := daemontest.NewHost(t)
 	uid, _ := strconv.Atoi(nobody.Uid)
 	gid, _ := strconv.Atoi(nobody.Gid)
-	if err := os.Chown(p.dir, uid, gid); err != nil {
+	if err := os.Chown(h.Dir, uid, gid); err != nil {
 		t.Fatal(err)
 	}
-	p.write("conf", strings.Replace(basics, "user=root", "user=nobody", 1)+"[program:idle]\ncommand=/bin/sleep 1000\n")
-	if err := os.Chmod(p.path("conf"), 0o644); err != nil {
+	h.Write("conf", strings.Replace(basics, "user=root", "user=nobody", 1)+"[program:idle]\ncommand=/bin/sleep 1000\n")
+	if err := os.Chmod(h.Path("conf"), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	if got := p.run("-c", p.path("conf")); got != (result{}) {
+	if got := h.Run("-c", h.Path("conf")); got != (daemontest.Result{}) {
 		t.Fatalf("%+v", got)
 	}
-	pid, err := strconv.Atoi(strings.TrimSpace(p.read("pid")))
+	pid, err := strconv.Atoi(strings.TrimSpace(h.Read("pid")))
 	if err != nil {
 		t.Fatal(err)
 	}
-	p.logged("spawned: 'idle'", 1)
+	h.AwaitLog("spawned: 'idle'", 1)
 	var info struct {
 		PID int `xmlrpc:"pid"`
 	}
-	if err := p.call(&info, "supervisor.getProcessInfo", "idle"); err != nil {
+	if err := h.Call(&info, "supervisor.getProcessInfo", "idle"); err != nil {
 		t.Error(err)
 	}
 	for _, pid := range []int{pid, info.PID} {
@@ -53,14 +55,14 @@ func TestDropPrivileges(t *testing.T) {
 			fmt.Sprintf("\nGid:\t%[1]d\t%[1]d\t%[1]d\t%[1]d\n", gid), fmt.Sprintf("\nGroups:\t%d \n", gid))
 	}
 	for _, name := range []string{"log", "pid", "sock"} {
-		if stat, err := os.Stat(p.path(name)); err != nil || int(stat.Sys().(*syscall.Stat_t).Uid) != uid {
+		if stat, err := os.Stat(h.Path(name)); err != nil || int(stat.Sys().(*syscall.Stat_t).Uid) != uid {
 			t.Errorf("%s: not of nobody, %v", name, err)
 		}
 	}
 	syscall.Kill(pid, syscall.SIGHUP)
-	p.logged("supervisord started with pid", 2)
+	h.AwaitLog("supervisord started with pid", 2)
 	syscall.Kill(pid, syscall.SIGTERM)
-	p.until("the daemon has ended", func() bool { return len(p.processes()) == 0 })
-	p.clean()
-	has(t, "log", p.read("log"), fmt.Sprintf("Set uid to user %d succeeded", uid))
+	h.Until("the daemon has ended", func() bool { return len(h.Processes()) == 0 })
+	h.CheckClean()
+	has(t, "log", h.Read("log"), fmt.Sprintf("Set uid to user %d succeeded", uid))
 }

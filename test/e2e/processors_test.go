@@ -5,6 +5,8 @@ import (
 	"regexp"
 	"runtime"
 	"testing"
+
+	"github.com/supvisors/supvisors/internal/testutil/daemontest"
 )
 
 // An idle daemon runs on one processor and a busy one on all, also after an upgrade that began while it was idle.
@@ -13,18 +15,18 @@ func TestProcessorsFollowTheLoad(t *testing.T) {
 	if runtime.GOMAXPROCS(0) == 1 || os.Getenv("GOMAXPROCS") != "" {
 		t.Skip("the number of processors is fixed")
 	}
-	p := newPlace(t)
-	p.write("conf", basics+idle)
-	cmd := p.command(t.Context(), "-n", "-c", p.path("conf"))
+	h := daemontest.NewHost(t)
+	h.Write("conf", basics+idle)
+	cmd := h.Command(t.Context(), "-n", "-c", h.Path("conf"))
 	cmd.Path, cmd.Args = "/bin/sh", append([]string{"sh", "-c", `exec "$@" 2>trace`, "sh"}, cmd.Args...)
 	cmd.Env = append(cmd.Env, "GODEBUG=schedtrace=100") // a question to the daemon would make it busy
-	d := p.launch(cmd)
-	p.logged("spawned: 'idle'", 1)
+	d := h.Launch(cmd)
+	h.AwaitLog("spawned: 'idle'", 1)
 	read := 0
 	next := func(pattern string) func() bool { // finds a line after those that were found before
 		line := regexp.MustCompile("gomaxprocs=" + pattern + " ")
 		return func() bool {
-			at := line.FindStringIndex(p.read("trace")[read:])
+			at := line.FindStringIndex(h.Read("trace")[read:])
 			if at != nil {
 				read += at[1]
 			}
@@ -32,20 +34,20 @@ func TestProcessorsFollowTheLoad(t *testing.T) {
 		}
 	}
 	one, all := next("1"), next(`([2-9]|\d\d+)`)
-	p.until("the daemon has one processor", one)
-	if err := p.call(nil, "ops.upgrade"); err != nil {
+	h.Until("the daemon has one processor", one)
+	if err := h.Call(nil, "ops.upgrade"); err != nil {
 		t.Fatal(err)
 	}
-	p.logged("supervisord upgraded from", 1)
-	read = len(p.read("trace"))
-	p.until("the new image has one processor", one)
-	p.until("the busy daemon has all processors", func() bool {
+	h.AwaitLog("supervisord upgraded from", 1)
+	read = len(h.Read("trace"))
+	h.Until("the new image has one processor", one)
+	h.Until("the busy daemon has all processors", func() bool {
 		for range 100 {
-			if err := p.call(nil, "supervisor.getState"); err != nil {
+			if err := h.Call(nil, "supervisor.getState"); err != nil {
 				t.Fatal(err)
 			}
 		}
 		return all()
 	})
-	d.stop()
+	d.Stop()
 }

@@ -15,32 +15,33 @@ import (
 
 	"github.com/coder/websocket"
 
+	"github.com/supvisors/supvisors/internal/testutil/daemontest"
 	"github.com/supvisors/supvisors/internal/testutil/porttest"
 )
 
 const nginx = "/usr/sbin/nginx"
 
-// proxy runs nginx with these servers until the test ends. Its workers are strangers.
-func (p *place) proxy(port, servers string) {
-	p.t.Helper()
-	if err := os.Chmod(p.dir, 0o755); err != nil {
-		p.t.Fatal(err)
+// startProxy runs nginx with these servers until the test ends. Its workers are strangers.
+func startProxy(h *daemontest.Host, port, servers string) {
+	h.T.Helper()
+	if err := os.Chmod(h.Dir, 0o755); err != nil {
+		h.T.Fatal(err)
 	}
-	p.write("nginx.conf", "user www-data;\ndaemon off;\npid @DIR@/nginx.pid;\nerror_log @DIR@/nginx.log;\nevents {}\nhttp {\naccess_log off;\n"+
+	h.Write("nginx.conf", "user www-data;\ndaemon off;\npid @DIR@/nginx.pid;\nerror_log @DIR@/nginx.log;\nevents {}\nhttp {\naccess_log off;\n"+
 		"client_body_temp_path @DIR@/body;\nproxy_temp_path @DIR@/proxy;\nfastcgi_temp_path @DIR@/f;\nuwsgi_temp_path @DIR@/u;\nscgi_temp_path @DIR@/s;\n"+
 		servers+"}\n")
-	cmd := exec.Command(nginx, "-p", p.dir, "-c", p.path("nginx.conf"))
+	cmd := exec.Command(nginx, "-p", h.Dir, "-c", h.Path("nginx.conf"))
 	if err := cmd.Start(); err != nil {
-		p.t.Fatal(err)
+		h.T.Fatal(err)
 	}
-	p.t.Cleanup(func() {
-		if p.t.Failed() {
-			p.t.Log(p.read("nginx.log"))
+	h.T.Cleanup(func() {
+		if h.T.Failed() {
+			h.T.Log(h.Read("nginx.log"))
 		}
 		cmd.Process.Signal(syscall.SIGTERM)
 		cmd.Wait()
 	})
-	p.until("nginx answers", func() bool {
+	h.Until("nginx answers", func() bool {
 		conn, err := net.Dial("tcp", "127.0.0.1:"+port)
 		if err == nil {
 			conn.Close()
@@ -53,13 +54,13 @@ func (p *place) proxy(port, servers string) {
 func TestProxyIsNobody(t *testing.T) {
 	t.Parallel()
 	needRoot(t, nginx)
-	p := newPlace(t)
+	h := daemontest.NewHost(t)
 	ports := porttest.Free(t, 5)
 	const apis = "\napis=device,agent\n"
-	p.write("conf", basics+"[rest]\nstate_dir=@DIR@/state\nport=127.0.0.1:"+ports[0]+apis+"[rest:six]\nport=[::1]:"+ports[1]+apis+
+	h.Write("conf", basics+"[rest]\nstate_dir=@DIR@/state\nport=127.0.0.1:"+ports[0]+apis+"[rest:six]\nport=[::1]:"+ports[1]+apis+
 		"[rest:file]\nport=@DIR@/rest.sock"+apis+"[device]\nlock_dir=@DIR@/locks\n")
-	d := p.start()
-	if err := os.Chmod(p.path("rest.sock"), 0o666); err != nil { // somebody has let the proxy in
+	d := h.Start()
+	if err := os.Chmod(h.Path("rest.sock"), 0o666); err != nil { // somebody has let the proxy in
 		t.Fatal(err)
 	}
 	ways := map[string]string{ports[2]: "http://127.0.0.1:" + ports[0], ports[3]: "http://[::1]:" + ports[1], ports[4]: "http://unix:@DIR@/rest.sock"}
@@ -67,8 +68,8 @@ func TestProxyIsNobody(t *testing.T) {
 	for port, way := range ways {
 		servers += "server { listen 127.0.0.1:" + port + "; location / { proxy_pass " + way + "; } }\n"
 	}
-	p.proxy(ports[4], servers)
-	nobody, friend := visitor{}, visitor{"Authorization": {"Bearer " + strings.TrimSpace(p.read("state/global.key"))}}
+	startProxy(h, ports[4], servers)
+	nobody, friend := visitor{}, visitor{"Authorization": {"Bearer " + strings.TrimSpace(h.Read("state/global.key"))}}
 	for port, way := range ways {
 		site := "http://127.0.0.1:" + port
 		for _, target := range []string{"GET /v1/device", "POST /v1/blink", "GET /node", "DELETE /node"} {
@@ -84,7 +85,7 @@ func TestProxyIsNobody(t *testing.T) {
 	if status, text := nobody.ask(t, "POST", "http://127.0.0.1:"+ports[0]+"/v1/blink", "", ""); status != 200 {
 		t.Errorf("root without a proxy: %d %s", status, text)
 	}
-	d.stop()
+	d.Stop()
 }
 
 // visitor is a browser, or another client with these headers.
@@ -92,7 +93,7 @@ type visitor http.Header
 
 func (v visitor) open(t *testing.T, verb, url, kind, body string) *http.Response {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	ctx, cancel := context.WithTimeout(t.Context(), timeout)
 	t.Cleanup(cancel)
 	r, err := http.NewRequestWithContext(ctx, verb, url, strings.NewReader(body))
 	if err != nil {
@@ -131,17 +132,17 @@ func TestProxyAsPrinted(t *testing.T) {
 	if len(blocks) != 3 {
 		t.Fatalf("%d configurations are printed", len(blocks))
 	}
-	p := newPlace(t)
+	h := daemontest.NewHost(t)
 	ports := porttest.Free(t, 3)
 	for i := range blocks {
-		blocks[i] = strings.NewReplacer("127.0.0.1:9001", "127.0.0.1:"+p.port, "127.0.0.1:9002", "127.0.0.1:"+ports[2],
+		blocks[i] = strings.NewReplacer("127.0.0.1:9001", "127.0.0.1:"+h.Port, "127.0.0.1:9002", "127.0.0.1:"+ports[2],
 			"listen 80;", "listen 127.0.0.1:"+ports[max(i-1, 0)]+";").Replace(blocks[i])
 	}
 	before, _, _ := strings.Cut(basics, "[inet_http_server]")
-	p.write("conf", before+strings.NewReplacer("```ini\n", "", "```\n", "").Replace(blocks[0])+"[rpcinterface:supvisors]\nsupervisor.rpcinterface_factory=supvisors.plugin:make_supvisors_rpcinterface\n"+
+	h.Write("conf", before+strings.NewReplacer("```ini\n", "", "```\n", "").Replace(blocks[0])+"[rpcinterface:supvisors]\nsupervisor.rpcinterface_factory=supvisors.plugin:make_supvisors_rpcinterface\n"+
 		"supvisors_list=127.0.0.1:@PORT@\nsynchro_options=LIST\nevent_link=WS\nevent_port="+ports[2]+"\n"+idle)
-	d := p.start()
-	p.proxy(ports[1], blocks[1]+blocks[2])
+	d := h.Start()
+	startProxy(h, ports[1], blocks[1]+blocks[2])
 	browser := visitor{"Host": {"ops.example.com"}, "Origin": {"http://ops.example.com"}, "Authorization": {"Basic b3BzOnMzY3JldA=="}} // ops:s3cret
 	for _, site := range []string{"http://127.0.0.1:" + ports[0] + "/", "http://127.0.0.1:" + ports[1] + "/node1/"} {
 		for _, tt := range []struct {
@@ -167,7 +168,7 @@ func TestProxyAsPrinted(t *testing.T) {
 			resp.Body.Close()
 		}
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	ctx, cancel := context.WithTimeout(t.Context(), timeout)
 	defer cancel()
 	ws, _, err := websocket.Dial(ctx, "ws://127.0.0.1:"+ports[0]+"/ws/all", &websocket.DialOptions{HTTPHeader: http.Header(browser), Host: "ops.example.com"})
 	if err != nil {
@@ -177,5 +178,5 @@ func TestProxyAsPrinted(t *testing.T) {
 	if _, data, err := ws.Read(ctx); err != nil || !strings.HasPrefix(string(data), `["`) {
 		t.Errorf("event interface: %s, %v", data, err)
 	}
-	d.stop()
+	d.Stop()
 }

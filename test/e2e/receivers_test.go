@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/supvisors/supvisors/internal/service/doctor"
+	"github.com/supvisors/supvisors/internal/testutil/daemontest"
 )
 
 // TestReceiverInDoctor follows a webhook that refuses, is repaired, and goes down.
@@ -24,9 +25,9 @@ func TestReceiverInDoctor(t *testing.T) {
 		}
 	}))
 	defer chat.Close()
-	p := newPlace(t)
-	p.write("conf", basics+"[notify:chat]\nurl="+chat.URL+"/hooks/"+marker+"\n")
-	defer p.start().stop()
+	h := daemontest.NewHost(t)
+	h.Write("conf", basics+"[notify:chat]\nurl="+chat.URL+"/hooks/"+marker+"\n")
+	defer h.Start().Stop()
 
 	check := func(what, got, want string) {
 		t.Helper()
@@ -34,10 +35,10 @@ func TestReceiverInDoctor(t *testing.T) {
 			t.Errorf("%s: got %q, want %q and no secret", what, got, want)
 		}
 	}
-	sendTest := func(name string) string { return fmt.Sprint(p.call(nil, "ops.notify_test", name)) }
+	sendTest := func(name string) string { return fmt.Sprint(h.Call(nil, "ops.notify_test", name)) }
 	diagnose := func() string {
 		var found []doctor.Problem
-		p.mustCall(&found, "ops.doctor")
+		h.MustCall(&found, "ops.doctor")
 		var texts []string
 		for _, problem := range found {
 			if problem.Check == doctor.Notify {
@@ -54,14 +55,14 @@ func TestReceiverInDoctor(t *testing.T) {
 	check("doctor after the success", diagnose(), "0: []")
 	chat.Close()
 	check("doctor without a server", diagnose(), "connection refused")
-	check("history", fmt.Sprint(p.history()), "no hook at ***")
+	check("history", fmt.Sprint(historyOf(h)), "no hook at ***")
 }
 
 func TestFailedJobIsNotifiedByDefault(t *testing.T) {
 	t.Parallel()
-	p := newPlace(t)
-	p.write("conf", basics+"[program:backup]\ncommand=/bin/false\nschedule=* * * * * *\n"+
+	h := daemontest.NewHost(t)
+	h.Write("conf", basics+"[program:backup]\ncommand=/bin/false\nschedule=* * * * * *\n"+
 		"[notify:ops]\ngather=0\ncommand=/bin/sh -c 'cat >> @DIR@/messages'\n")
-	defer p.start().stop()
-	p.until("a message arrives", func() bool { return strings.Contains(p.read("messages"), "backup is EXITED") })
+	defer h.Start().Stop()
+	h.Until("a message arrives", func() bool { return strings.Contains(h.Read("messages"), "backup is EXITED") })
 }

@@ -5,23 +5,25 @@ import (
 	"net/http"
 	"strings"
 	"testing"
+
+	"github.com/supvisors/supvisors/internal/testutil/daemontest"
 )
 
 // TestRefusalsAreCounted floods a port without a valid login. The audit trail must stay short, count the
 // refused requests, and still name a user whose call was refused during the flood.
 func TestRefusalsAreCounted(t *testing.T) {
 	t.Parallel()
-	p := newPlace(t)
+	h := daemontest.NewHost(t)
 	conf := strings.Replace(basics, "[supervisord]\n", "[supervisord]\naudit=true\n", 1)
-	p.write("conf", conf+"[user:sam]\npassword=pw\nrole=read\n"+idle)
-	d := p.start()
-	url := "http://127.0.0.1:" + p.port + "/supervisor/stopProcess/idle"
+	h.Write("conf", conf+"[user:sam]\npassword=pw\nrole=read\n"+idle)
+	d := h.Start()
+	url := h.URL() + "/supervisor/stopProcess/idle"
 	for i := range 120 {
 		send(t, nil, http.MethodPost, url, "Authorization", fmt.Sprintf("token:svt_%d", i))
 	}
 	send(t, nil, http.MethodPost, url, "Authorization", "sam:pw")
-	d.stop()
-	trail := p.read("pid.state/audit.jsonl")
+	d.Stop()
+	trail := h.Read("pid.state/audit.jsonl")
 	if got := strings.Count(trail, `"kind":"refused"`); got > 4 {
 		t.Errorf("got %d records of refusals, want at most 4", got)
 	}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/service"
 	"github.com/supvisors/supvisors/internal/service/doctor"
+	"github.com/supvisors/supvisors/internal/testutil/daemontest"
 )
 
 // releasing is a release whose program appends its version to web.starts. Its prepare fails while the node has the file unready.
@@ -27,36 +28,36 @@ ready_check=/bin/sh -c "tail -1 @DIR@/web.starts | cmp - version"
 startretries=0
 `
 
-func (p *place) mkdir(name string) {
-	p.t.Helper()
-	if err := os.MkdirAll(p.path(name), 0o755); err != nil {
-		p.t.Fatal(err)
+func makeDir(h *daemontest.Host, name string) {
+	h.T.Helper()
+	if err := os.MkdirAll(h.Path(name), 0o755); err != nil {
+		h.T.Fatal(err)
 	}
 }
 
-// put sends a release with a version, as a user whose password is p.
-func (p *place) put(user, version, query string) (status int, answer []byte) {
-	p.t.Helper()
+// putRelease sends a release with a version, as a user whose password is p.
+func putRelease(h *daemontest.Host, user, version, query string) (status int, answer []byte) {
+	h.T.Helper()
 	var archive bytes.Buffer
 	w := tar.NewWriter(&archive)
 	w.WriteHeader(&tar.Header{Name: "version", Mode: 0o644, Size: int64(len(version) + 1)})
 	fmt.Fprintln(w, version)
 	w.Close()
-	r, _ := http.NewRequest(http.MethodPut, "http://127.0.0.1:"+p.port+"/ops/releases/web?follow=false&"+query, &archive)
+	r, _ := http.NewRequest(http.MethodPut, h.URL()+"/ops/releases/web?follow=false&"+query, &archive)
 	r.SetBasicAuth(user, "p")
 	resp, err := http.DefaultClient.Do(r)
 	if err != nil {
-		p.t.Fatal(err)
+		h.T.Fatal(err)
 	}
 	defer resp.Body.Close()
 	answer, _ = io.ReadAll(resp.Body) // a refusal ends with a broken connection
 	return resp.StatusCode, answer
 }
 
-func (p *place) deploy(version, query string) (r service.Rollout) {
-	p.t.Helper()
-	if status, answer := p.put("u", version, query); status != http.StatusOK || json.Unmarshal(answer, &r) != nil {
-		p.t.Fatalf("%d: %s", status, answer)
+func deployRelease(h *daemontest.Host, version, query string) (r service.Rollout) {
+	h.T.Helper()
+	if status, answer := putRelease(h, "u", version, query); status != http.StatusOK || json.Unmarshal(answer, &r) != nil {
+		h.T.Fatalf("%d: %s", status, answer)
 	}
 	return r
 }
@@ -67,24 +68,24 @@ func TestReleaseIsInterrupted(t *testing.T) {
 	for _, how := range []string{"leftovers=stop", "leftovers=keep", "upgrade"} {
 		t.Run(how, func(t *testing.T) {
 			t.Parallel()
-			p := newPlace(t)
-			p.mkdir("srv")
-			p.write("conf", strings.Replace(takesSets, "fleet=true", strings.TrimSuffix(how, "upgrade"), 1)+releasing)
-			d := p.start()
-			p.ends(p.deploy("1", "soak=0"), "done")
-			r := p.deploy("2", "soak=600")
-			p.started("web", "1 2")
-			if p.runs("web"); how == "upgrade" {
-				p.mustCall(nil, "ops.upgrade")
+			h := daemontest.NewHost(t)
+			makeDir(h, "srv")
+			h.Write("conf", strings.Replace(takesSets, "fleet=true", strings.TrimSuffix(how, "upgrade"), 1)+releasing)
+			d := h.Start()
+			awaitRollout(h, deployRelease(h, "1", "soak=0"), "done")
+			r := deployRelease(h, "2", "soak=600")
+			awaitVersions(h, "web", "1 2")
+			if awaitRunning(h, "web"); how == "upgrade" {
+				h.MustCall(nil, "ops.upgrade")
 			} else {
-				d.kill()
-				d = p.start()
+				d.Kill()
+				d = h.Start()
 			}
-			defer d.stop()
-			has(t, "the roll-out", p.ends(r, "back"), "in the middle of it")
-			p.runs("web")
-			p.started("web", "1 2 1")
-			p.until("the folder is gone", func() bool { return !anyExists(p.path("srv/releases/2"), p.path("state/releases/web/2.archive")) })
+			defer d.Stop()
+			has(t, "the roll-out", awaitRollout(h, r, "back"), "in the middle of it")
+			awaitRunning(h, "web")
+			awaitVersions(h, "web", "1 2 1")
+			h.Until("the folder is gone", func() bool { return !anyExists(h.Path("srv/releases/2"), h.Path("state/releases/web/2.archive")) })
 		})
 	}
 }
@@ -92,50 +93,50 @@ func TestReleaseIsInterrupted(t *testing.T) {
 // TestOlderLink: the link of another tool is the release before the first, and its folders stay.
 func TestOlderLink(t *testing.T) {
 	t.Parallel()
-	p, older := newPlace(t), "releases/20260301120000"
-	p.mkdir("srv/" + older)
-	p.write("srv/"+older+"/version", "old\n")
-	if err := os.Symlink(older, p.path("srv/current")); err != nil {
+	h, older := daemontest.NewHost(t), "releases/20260301120000"
+	makeDir(h, "srv/"+older)
+	h.Write("srv/"+older+"/version", "old\n")
+	if err := os.Symlink(older, h.Path("srv/current")); err != nil {
 		t.Fatal(err)
 	}
-	p.write("conf", takesSets+strings.Replace(releasing, "[program:web]", "keep=0\n[program:web]", 1))
-	defer p.start().stop()
-	p.runs("web")
-	has(t, "the first release", p.ends(p.deploy("1", "soak=0"), "done"), "release 1 of web is in use")
+	h.Write("conf", takesSets+strings.Replace(releasing, "[program:web]", "keep=0\n[program:web]", 1))
+	defer h.Start().Stop()
+	awaitRunning(h, "web")
+	has(t, "the first release", awaitRollout(h, deployRelease(h, "1", "soak=0"), "done"), "release 1 of web is in use")
 	var r service.Rollout
-	p.mustCall(&r, "ops.deploy", "web", map[string]any{"back": 0})
-	p.ends(r, "done")
-	p.started("web", "old 1 old")
-	has(t, "a second way back", fmt.Sprint(p.call(nil, "ops.deploy", "web", map[string]any{"back": 0})), "there is no release before this one")
+	h.MustCall(&r, "ops.deploy", "web", map[string]any{"back": 0})
+	awaitRollout(h, r, "done")
+	awaitVersions(h, "web", "old 1 old")
+	has(t, "a second way back", fmt.Sprint(h.Call(nil, "ops.deploy", "web", map[string]any{"back": 0})), "there is no release before this one")
 }
 
 // TestBehindWithRelease: a node whose prepare fails keeps the old release, says so, and tries again after a reread.
 func TestBehindWithRelease(t *testing.T) {
 	t.Parallel()
 	c, master := newFleet(t, 2, releasing)
-	defer c.stop()
-	first, other := c.nodes[master], 1-master
-	for _, node := range c.nodes {
-		node.mkdir("srv")
+	defer c.Stop()
+	first, other := c.Nodes[master], 1-master
+	for _, node := range c.Nodes {
+		makeDir(node.Host, "srv")
 	}
-	first.ends(first.deploy("1", "soak=0"), "done")
-	c.nodes[other].stop()
-	first.ends(first.deploy("2", "soak=0&without_missing"), "done")
-	c.nodes[other].write("unready", "")
-	c.start(other)
-	late := c.nodes[other]
-	late.started("web", "1 1")
+	awaitRollout(first.Host, deployRelease(first.Host, "1", "soak=0"), "done")
+	c.Nodes[other].Stop()
+	awaitRollout(first.Host, deployRelease(first.Host, "2", "soak=0&without_missing"), "done")
+	c.Nodes[other].Write("unready", "")
+	c.Start(other)
+	late := c.Nodes[other]
+	awaitVersions(late.Host, "web", "1 1")
 	var found []doctor.Problem
-	late.mustCall(&found, "ops.doctor")
+	late.MustCall(&found, "ops.doctor")
 	if !slices.ContainsFunc(found, func(p doctor.Problem) bool {
 		return p.Check == doctor.Behind && strings.Contains(p.Problem, "no compiler")
 	}) {
 		t.Errorf("doctor finds %v", found)
 	}
-	late.runs("web")
-	late.remove("unready")
-	late.mustCall(nil, "supervisor.reloadConfig")
-	late.started("web", "1 1 2")
+	awaitRunning(late.Host, "web")
+	removeFile(late.Host, "unready")
+	late.MustCall(nil, "supervisor.reloadConfig")
+	awaitVersions(late.Host, "web", "1 1 2")
 }
 
 // TestDeployAsRoot: a release without a user would give root to a user that may only operate.
@@ -144,11 +145,11 @@ func TestDeployAsRoot(t *testing.T) {
 	if os.Geteuid() != 0 {
 		t.Skip("needs root")
 	}
-	p := newPlace(t)
-	p.mkdir("srv")
-	p.write("conf", takesSets+releasing+"[user:bob]\npassword=p\nrole=operate\n")
-	defer p.start().stop()
-	if status, answer := p.put("bob", "1", ""); status != http.StatusForbidden || !bytes.Contains(answer, []byte("set user in [release:web]")) {
+	h := daemontest.NewHost(t)
+	makeDir(h, "srv")
+	h.Write("conf", takesSets+releasing+"[user:bob]\npassword=p\nrole=operate\n")
+	defer h.Start().Stop()
+	if status, answer := putRelease(h, "bob", "1", ""); status != http.StatusForbidden || !bytes.Contains(answer, []byte("set user in [release:web]")) {
 		t.Errorf("%d: %s", status, answer)
 	}
 }

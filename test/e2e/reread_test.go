@@ -8,38 +8,39 @@ import (
 
 	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/service"
+	"github.com/supvisors/supvisors/internal/testutil/daemontest"
 	"github.com/supvisors/supvisors/rpc"
 )
 
 // TestRulesAreReread: the rules files belong to the configuration that clients have read again. Wrong ones change nothing, and nothing else is said.
 func TestRulesAreReread(t *testing.T) {
 	t.Parallel()
-	p := newPlace(t)
-	p.write("conf", strings.Replace(clustered, "rules.xml", "*.xml", 1)+idle)
+	h := daemontest.NewHost(t)
+	h.Write("conf", strings.Replace(clustered, "rules.xml", "*.xml", 1)+idle)
 	rules := func(file, text string) {
 		t.Helper()
-		p.write(file, text)
-		if err := p.call(nil, "supervisor.reloadConfig"); err != nil {
+		h.Write(file, text)
+		if err := h.Call(nil, "supervisor.reloadConfig"); err != nil {
 			t.Fatal(err)
 		}
 	}
 	wantManaged := func(want bool) {
 		t.Helper()
-		p.until("the rules are applied", func() bool {
+		h.Until("the rules are applied", func() bool {
 			var answer struct {
 				Managed bool `xmlrpc:"managed"`
 			}
-			return p.call(&answer, "supvisors.get_application_rules", "idle") == nil && answer.Managed == want
+			return h.Call(&answer, "supvisors.get_application_rules", "idle") == nil && answer.Managed == want
 		})
 	}
-	p.write("rules.xml", "<root/>")
-	d := p.start()
+	h.Write("rules.xml", "<root/>")
+	d := h.Start()
 	wantManaged(false)
 	rules("rules.xml", "<root><application name=\"idle\"/></root>")
 	wantManaged(true)
 	rules("rules.xml", "<root>\n<application")
 	var problems []string
-	if err := p.call(&problems, "supvisors.get_rules_problems"); err != nil || len(problems) != 1 || !strings.Contains(problems[0], "rules.xml:2") {
+	if err := h.Call(&problems, "supvisors.get_rules_problems"); err != nil || len(problems) != 1 || !strings.Contains(problems[0], "rules.xml:2") {
 		t.Errorf("problems %q, %v", problems, err)
 	}
 	wantManaged(true)
@@ -47,8 +48,8 @@ func TestRulesAreReread(t *testing.T) {
 	wantManaged(false)
 	rules("later.xml", "<root><application name=\"idle\"/></root>") // the pattern did not find it at the start
 	wantManaged(true)
-	d.stop()
-	if log := p.read("log"); strings.Contains(log, base.NoneManaged) || !strings.Contains(log, "the rules stay as they were") {
+	d.Stop()
+	if log := h.Read("log"); strings.Contains(log, base.NoneManaged) || !strings.Contains(log, "the rules stay as they were") {
 		t.Error("the log does not say which rules are in force")
 	}
 }
@@ -56,18 +57,18 @@ func TestRulesAreReread(t *testing.T) {
 // TestWhyNotStarted: who asks for a start is told what the cluster knows when no node can take it.
 func TestWhyNotStarted(t *testing.T) {
 	t.Parallel()
-	p := newPlace(t)
-	p.write("conf", clustered+strings.Replace(idle, ":idle", ":lost", 1)+"autostart=false\n")
-	p.write("rules.xml", `<root><application name="lost"><programs><program name="lost"><identifiers>nowhere</identifiers></program></programs></application></root>`)
-	d := p.start()
-	p.until("the start is refused for its own sake", func() bool {
+	h := daemontest.NewHost(t)
+	h.Write("conf", clustered+strings.Replace(idle, ":idle", ":lost", 1)+"autostart=false\n")
+	h.Write("rules.xml", `<root><application name="lost"><programs><program name="lost"><identifiers>nowhere</identifiers></program></programs></application></root>`)
+	d := h.Start()
+	h.Until("the start is refused for its own sake", func() bool {
 		var fault *rpc.Fault
-		return errors.As(p.call(nil, "supvisors.start_process", "CONFIG", "lost"), &fault) && fault.Code == rpc.AbnormalTermination
+		return errors.As(h.Call(nil, "supvisors.start_process", "CONFIG", "lost"), &fault) && fault.Code == rpc.AbnormalTermination
 	})
 	var reasons []service.ProcessReason
 	want := []service.ProcessReason{{Application: "lost", Name: "lost", Reason: "No resource available; no instance is allowed by the rules"}}
-	if err := p.call(&reasons, "supvisors.get_process_reasons"); err != nil || !slices.Equal(reasons, want) {
+	if err := h.Call(&reasons, "supvisors.get_process_reasons"); err != nil || !slices.Equal(reasons, want) {
 		t.Errorf("reasons %q, %v", reasons, err)
 	}
-	d.stop()
+	d.Stop()
 }

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/supvisors/supvisors/internal/testutil/daemontest"
 	"github.com/supvisors/supvisors/internal/testutil/porttest"
 )
 
@@ -55,18 +56,18 @@ func send(t *testing.T, client *http.Client, verb, url string, headers ...string
 // REST is on the port and the socket of the node, and on listeners of its own, each with the protection that its section gives it.
 func TestREST(t *testing.T) {
 	t.Parallel()
-	p := newPlace(t)
+	h := daemontest.NewHost(t)
 	ports := porttest.Free(t, 2)
 	open, closed := ports[0], ports[1]
-	p.write("conf", basics+"username=u\npassword=p\n[rest:open]\nport=127.0.0.1:"+open+"\nusername=r\npassword=q\nprefix=/api\nfault_status=rich\nmetrics=true\n"+
+	h.Write("conf", basics+"username=u\npassword=p\n[rest:open]\nport=127.0.0.1:"+open+"\nusername=r\npassword=q\nprefix=/api\nfault_status=rich\nmetrics=true\n"+
 		"cors_origins=https://ops.example.com\n[rest]\nport=127.0.0.1:"+closed+"\n[rest:file]\nport=@DIR@/rest.sock\n"+idle)
-	d := p.start()
-	node, own, file := "http://127.0.0.1:"+p.port, "http://127.0.0.1:"+open+"/api", "http://unix"
+	d := h.Start()
+	node, own, file := h.URL(), "http://127.0.0.1:"+open+"/api", "http://unix"
 	unix := &http.Client{Transport: &http.Transport{DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
-		return (&net.Dialer{}).DialContext(ctx, "unix", p.path("rest.sock"))
+		return (&net.Dialer{}).DialContext(ctx, "unix", h.Path("rest.sock"))
 	}}}
 	socket := &http.Client{Transport: &http.Transport{DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
-		return (&net.Dialer{}).DialContext(ctx, "unix", p.path("sock"))
+		return (&net.Dialer{}).DialContext(ctx, "unix", h.Path("sock"))
 	}}}
 	const running = `{"statecode": 1, "statename": "RUNNING"}` + "\n"
 	for _, tt := range []struct {
@@ -105,38 +106,38 @@ func TestREST(t *testing.T) {
 			t.Errorf("%s: %d %.200s", tt.name, got.code, got.text)
 		}
 	}
-	d.stop()
-	p.clean()
+	d.Stop()
+	h.CheckClean()
 }
 
 // A REST port that is open to browsers takes those only that call it by a name of this host.
 func TestRESTHost(t *testing.T) {
 	t.Parallel()
-	p := newPlace(t)
-	p.write("conf", basics+"[rest]\nport=127.0.0.1:"+porttest.Free(t, 1)[0]+"\nallowed_hosts=ops.example.com\n")
-	port := strings.Split(strings.Split(p.read("conf"), "[rest]\nport=127.0.0.1:")[1], "\n")[0]
-	d := p.start()
+	h := daemontest.NewHost(t)
+	h.Write("conf", basics+"[rest]\nport=127.0.0.1:"+porttest.Free(t, 1)[0]+"\nallowed_hosts=ops.example.com\n")
+	port := strings.Split(strings.Split(h.Read("conf"), "[rest]\nport=127.0.0.1:")[1], "\n")[0]
+	d := h.Start()
 	for host, want := range map[string]int{"ops.example.com": 200, "localhost": 200, "evil.example": 403} {
 		if got := send(t, nil, "GET", "http://127.0.0.1:"+port+"/supervisor/getState", "Host", host, "Accept-Language", "en"); got.code != want {
 			t.Errorf("%s: %d %s", host, got.code, got.text)
 		}
 	}
-	d.stop()
+	d.Stop()
 }
 
 // The events of a daemon, with and without a cluster, can be followed.
 func TestRESTEvents(t *testing.T) {
 	t.Parallel()
 	for _, section := range []string{"", clustered[len(basics):]} {
-		p := newPlace(t)
-		p.write("conf", basics+section+idle)
-		p.write("rules.xml", "<root/>\n")
-		d := p.start()
-		p.until("the program runs", func() bool {
-			got := send(t, nil, "GET", "http://127.0.0.1:"+p.port+"/supervisor/getProcessInfo/idle")
+		h := daemontest.NewHost(t)
+		h.Write("conf", basics+section+idle)
+		h.Write("rules.xml", "<root/>\n")
+		d := h.Start()
+		h.Until("the program runs", func() bool {
+			got := send(t, nil, "GET", h.URL()+"/supervisor/getProcessInfo/idle")
 			return strings.Contains(got.text, `"RUNNING"`)
 		})
-		r, err := http.NewRequestWithContext(t.Context(), "GET", "http://127.0.0.1:"+p.port+"/events?type=event&process=idle", nil)
+		r, err := http.NewRequestWithContext(t.Context(), "GET", h.URL()+"/events?type=event&process=idle", nil)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -144,7 +145,7 @@ func TestRESTEvents(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := send(t, nil, "POST", "http://127.0.0.1:"+p.port+"/supervisor/stopProcess/idle"); got.text != "true\n" {
+		if got := send(t, nil, "POST", h.URL()+"/supervisor/stopProcess/idle"); got.text != "true\n" {
 			t.Fatalf("%d %s", got.code, got.text)
 		}
 		var states []int
@@ -164,7 +165,7 @@ func TestRESTEvents(t *testing.T) {
 		if len(states) != 2 || states[0] != 40 || states[1] != 0 {
 			t.Errorf("states %v", states)
 		}
-		d.stop() // and the stream does not hold it up
+		d.Stop() // and the stream does not hold it up
 		resp.Body.Close()
 	}
 }
@@ -172,8 +173,8 @@ func TestRESTEvents(t *testing.T) {
 // The examples of Supvisors' REST interface, in their order, on a node that is alone.
 func TestRESTExamples(t *testing.T) {
 	t.Parallel()
-	p := newPlace(t)
-	p.write("conf", clustered+`[program:conv]
+	h := daemontest.NewHost(t)
+	h.Write("conf", clustered+`[program:conv]
 command=@SELF@ play idle
 process_name=conv_%(process_num)02d
 numprocs=3
@@ -185,13 +186,13 @@ programs=conv
 command=/bin/cat
 startsecs=0
 `)
-	p.write("rules.xml", "<root/>\n")
-	d := p.start()
-	basics := "http://127.0.0.1:" + p.port
-	p.until("OPERATION", func() bool {
+	h.Write("rules.xml", "<root/>\n")
+	d := h.Start()
+	basics := h.URL()
+	h.Until("OPERATION", func() bool {
 		return strings.Contains(send(t, nil, "GET", basics+"/supvisors/supvisors_state").text, `"OPERATION"`)
 	})
-	p.until("catp runs", func() bool {
+	h.Until("catp runs", func() bool {
 		return strings.Contains(send(t, nil, "GET", basics+"/supervisor/getProcessInfo/catp").text, `"RUNNING"`)
 	})
 	const begins, holds = "^", "~" // how the body is compared; else it is the whole body
@@ -238,5 +239,5 @@ startsecs=0
 			t.Errorf("%s %s: %d %.300s", tt.verb, tt.path, got.code, text)
 		}
 	}
-	d.stop()
+	d.Stop()
 }

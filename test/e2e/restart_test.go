@@ -7,18 +7,19 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/supvisors/supvisors/internal/testutil/daemontest"
 	"github.com/supvisors/supvisors/rpc"
 )
 
 // TestRestartRefused has mistakes in the files of a daemon that runs. Whoever requests a restart learns of them, and all programs run on.
 func TestRestartRefused(t *testing.T) {
 	t.Parallel()
-	p, other := newPlace(t), newPlace(t)
-	occupy(t, "tcp", "127.0.0.1:"+other.port)
-	occupy(t, "unix", p.path("other"))
-	p.write("conf", basics+idle)
-	d := p.start()
-	d.logged("spawned: 'idle'", 1)
+	h, other := daemontest.NewHost(t), daemontest.NewHost(t)
+	occupy(t, "tcp", "127.0.0.1:"+other.Port)
+	occupy(t, "unix", h.Path("other"))
+	h.Write("conf", basics+idle)
+	d := h.Start()
+	d.AwaitLog("spawned: 'idle'", 1)
 	for _, c := range []struct{ name, conf, says string }{
 		{"bad value", basics + "[program:idle]\ncommand=x\nstartsecs=soon\n", "startsecs"},
 		{"folder", strings.Replace(basics, "@DIR@/log", "@DIR@/none/log", 1), "none/log"},
@@ -34,42 +35,42 @@ func TestRestartRefused(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			if c.conf == "" {
-				os.Remove(p.path("conf"))
+				os.Remove(h.Path("conf"))
 			} else {
-				p.write("conf", strings.ReplaceAll(c.conf, "@OTHER@", other.port))
+				h.Write("conf", strings.ReplaceAll(c.conf, "@OTHER@", other.Port))
 			}
-			before := strings.Count(p.read("log"), "restart refused: ")
-			fault, _ := errors.AsType[*rpc.Fault](d.call(nil, "supervisor.restart"))
+			before := strings.Count(h.Read("log"), "restart refused: ")
+			fault, _ := errors.AsType[*rpc.Fault](d.Call(nil, "supervisor.restart"))
 			if fault == nil || fault.Code != rpc.CantReread || !strings.Contains(fault.Text, c.says) || strings.Contains(fault.Text, "\n") {
 				t.Errorf("got %v", fault)
 			}
-			d.cmd.Process.Signal(syscall.SIGHUP)
-			d.logged("restart refused: ", before+1)
+			d.Cmd.Process.Signal(syscall.SIGHUP)
+			d.AwaitLog("restart refused: ", before+1)
 		})
 	}
-	p.write("conf", basics+idle)
-	if err := d.call(nil, "supervisor.restart"); err != nil {
+	h.Write("conf", basics+idle)
+	if err := d.Call(nil, "supervisor.restart"); err != nil {
 		t.Error(err)
 	}
-	d.logged("spawned: 'idle'", 2)
-	if n := strings.Count(p.read("log"), "stopped: idle"); n != 1 {
+	d.AwaitLog("spawned: 'idle'", 2)
+	if n := strings.Count(h.Read("log"), "stopped: idle"); n != 1 {
 		t.Errorf("idle was stopped %d times", n)
 	}
-	d.stop()
+	d.Stop()
 }
 
 // TestRestartAtAnotherAddress: the daemon itself has the port that the next start needs.
 func TestRestartAtAnotherAddress(t *testing.T) {
 	t.Parallel()
-	p := newPlace(t)
-	p.write("conf", basics)
-	d := p.start()
-	p.write("conf", strings.Replace(basics, "port=127.0.0.1", "port=*", 1))
-	if err := d.call(nil, "supervisor.restart"); err != nil {
+	h := daemontest.NewHost(t)
+	h.Write("conf", basics)
+	d := h.Start()
+	h.Write("conf", strings.Replace(basics, "port=127.0.0.1", "port=*", 1))
+	if err := d.Call(nil, "supervisor.restart"); err != nil {
 		t.Error(err)
 	}
-	d.logged("supervisord started with pid", 2)
-	d.stop()
+	d.AwaitLog("supervisord started with pid", 2)
+	d.Stop()
 }
 
 // TestRestartOnFormerConfiguration has a file become wrong when the restart has begun.
@@ -81,18 +82,18 @@ func TestRestartOnFormerConfiguration(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			p, other := newPlace(t), newPlace(t)
-			occupy(t, "tcp", "127.0.0.1:"+other.port)
-			p.write("later", strings.ReplaceAll(later, "@OTHER@", other.port))
-			p.write("conf", basics+idle+"pre_stop=/bin/cp @DIR@/later @DIR@/conf\n")
-			d := p.start()
-			d.logged("spawned: 'idle'", 1)
-			if err := d.call(nil, "supervisor.restart"); err != nil {
+			h, other := daemontest.NewHost(t), daemontest.NewHost(t)
+			occupy(t, "tcp", "127.0.0.1:"+other.Port)
+			h.Write("later", strings.ReplaceAll(later, "@OTHER@", other.Port))
+			h.Write("conf", basics+idle+"pre_stop=/bin/cp @DIR@/later @DIR@/conf\n")
+			d := h.Start()
+			d.AwaitLog("spawned: 'idle'", 1)
+			if err := d.Call(nil, "supervisor.restart"); err != nil {
 				t.Fatal(err)
 			}
-			d.logged("spawned: 'idle'", 2)
-			has(t, "log", p.read("log"), "CRIT supervisord goes on with the configuration that it had before")
-			d.stop()
+			d.AwaitLog("spawned: 'idle'", 2)
+			has(t, "log", h.Read("log"), "CRIT supervisord goes on with the configuration that it had before")
+			d.Stop()
 		})
 	}
 }
@@ -101,26 +102,26 @@ func TestRestartOnFormerConfiguration(t *testing.T) {
 func TestClusterRestartRefused(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, 2)
-	c.start(0)
-	c.start(1)
-	c.agreed(0, 1)
-	sound := c.nodes[1].read("conf")
-	c.nodes[1].write("conf", sound+"[program:x]\n")
-	fault, _ := errors.AsType[*rpc.Fault](c.nodes[0].call(nil, "supvisors.restart"))
+	c.Start(0)
+	c.Start(1)
+	c.AwaitAgreement(0, 1)
+	sound := c.Nodes[1].Read("conf")
+	c.Nodes[1].Write("conf", sound+"[program:x]\n")
+	fault, _ := errors.AsType[*rpc.Fault](c.Nodes[0].Call(nil, "supvisors.restart"))
 	if fault == nil || fault.Code != rpc.CantReread || !strings.Contains(fault.Text, "node2: program section program:x does not specify a command") {
 		t.Errorf("got %v", fault)
 	}
-	c.nodes[1].write("conf", sound)
-	if err := c.nodes[0].call(nil, "supvisors.restart"); err != nil {
+	c.Nodes[1].Write("conf", sound)
+	if err := c.Nodes[0].Call(nil, "supvisors.restart"); err != nil {
 		t.Error(err)
 	}
-	for _, node := range c.nodes {
-		node.logged("supervisord started with pid", 2)
-		if n := strings.Count(node.read("log"), "supervisord started with pid"); n != 2 {
+	for _, node := range c.Nodes {
+		node.AwaitLog("supervisord started with pid", 2)
+		if n := strings.Count(node.Read("log"), "supervisord started with pid"); n != 2 {
 			t.Errorf("started %d times", n)
 		}
 	}
-	c.agreed(0, 1)
-	c.nodes[0].stop()
-	c.nodes[1].stop()
+	c.AwaitAgreement(0, 1)
+	c.Nodes[0].Stop()
+	c.Nodes[1].Stop()
 }

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/history"
+	"github.com/supvisors/supvisors/internal/testutil/daemontest"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -19,10 +20,10 @@ const members = "[user:rita]\npassword=pw\n[user:otto]\npassword=pw\nrole=operat
 // TestRoles has each role call each method of a node by each door. Nine arguments are too many for all: who may call a method is told so, and nothing happens.
 func TestRoles(t *testing.T) {
 	t.Parallel()
-	p := newPlace(t)
-	p.write("conf", clustered+members+idle)
-	d := p.start()
-	site := "http://127.0.0.1:" + p.port
+	h := daemontest.NewHost(t)
+	h.Write("conf", clustered+members+idle)
+	d := h.Start()
+	site := h.URL()
 	users := []string{"rita", "otto", "ada"}
 	nine := slices.Repeat([]any{1}, 9)
 	for role, user := range users {
@@ -62,15 +63,15 @@ func TestRoles(t *testing.T) {
 			}
 		}
 	}
-	d.stop()
+	d.Stop()
 }
 
 // TestRoleBeforeArguments: by REST, too, nobody is told what is wrong with a call that he may not make.
 func TestRoleBeforeArguments(t *testing.T) {
 	t.Parallel()
-	p := newPlace(t)
-	p.write("conf", clustered+members+idle)
-	d := p.start()
+	h := daemontest.NewHost(t)
+	h.Write("conf", clustered+members+idle)
+	d := h.Start()
 	for _, tt := range []struct {
 		path, body string
 		able       int // for who may
@@ -82,12 +83,12 @@ func TestRoleBeforeArguments(t *testing.T) {
 		{"/supervisor/sendProcessStdin/idle", strings.Repeat("x", 2<<20), 413},
 	} {
 		for user, want := range map[string]int{"rita": 403, "otto": tt.able} {
-			if status, text := post(t, "http://127.0.0.1:"+p.port+tt.path, user, tt.body); status != want {
+			if status, text := post(t, h.URL()+tt.path, user, tt.body); status != want {
 				t.Errorf("%s as %s: %d %s", tt.path, user, status, text)
 			}
 		}
 	}
-	d.stop()
+	d.Stop()
 }
 
 // codeOf returns the code of a fault, 0 for none.
@@ -134,10 +135,10 @@ func post(t *testing.T, url, user, body string) (int, string) {
 // TestEveryDoorAsks: with one user, nothing of a node answers who has no login, but what nodes ask each other, which has a signature.
 func TestEveryDoorAsks(t *testing.T) {
 	t.Parallel()
-	p := newPlace(t)
-	p.write("conf", clustered+members+idle)
-	d := p.start()
-	site := "http://127.0.0.1:" + p.port
+	h := daemontest.NewHost(t)
+	h.Write("conf", clustered+members+idle)
+	d := h.Start()
+	site := h.URL()
 	for _, path := range []string{"/", "/index.html", "/tail.html?processname=idle", "/ok.html", "/stylesheets/supervisor.css", "/ui/", "/ui/api/snapshot", "/ui/api/stream", "/ui/api/none",
 		"/metrics", "/events", "/logtail/idle", "/mainlogtail", "/ops/logs", "/supervisor/getState", "/openapi.json", "/swagger/", "/RPC2", "/cluster/order", "/nothing"} {
 		for _, verb := range []string{http.MethodGet, http.MethodPost} {
@@ -146,17 +147,17 @@ func TestEveryDoorAsks(t *testing.T) {
 			}
 		}
 	}
-	d.stop()
+	d.Stop()
 }
 
 // TestUsersChange: users change with a reread that succeeds and with nothing else, an upgrade neither. The nick of a node is the one in supvisors_list.
 func TestUsersChange(t *testing.T) {
 	t.Parallel()
-	p := newPlace(t)
+	h := daemontest.NewHost(t)
 	conf := strings.Replace(clustered, "list=127", "list=<one>127", 1)
 	const one, two = "[user:one]\npassword=pw\nnodes=one\n", "[user:two]\npassword=pw\nnodes=one\n[user:far]\npassword=pw\nnodes=two\n"
-	p.write("conf", conf+one+idle)
-	d := p.start()
+	h.Write("conf", conf+one+idle)
+	d := h.Start()
 	known := func(when string, wanted ...string) {
 		t.Helper()
 		for _, user := range []string{"one", "two", "far"} {
@@ -164,34 +165,34 @@ func TestUsersChange(t *testing.T) {
 			if slices.Contains(wanted, user) {
 				want = http.StatusOK
 			}
-			if got := send(t, nil, http.MethodGet, "http://127.0.0.1:"+p.port+"/supervisor/getPID", "Authorization", user+":pw"); got.code != want {
+			if got := send(t, nil, http.MethodGet, h.URL()+"/supervisor/getPID", "Authorization", user+":pw"); got.code != want {
 				t.Errorf("%s, %s gets %d", when, user, got.code)
 			}
 		}
 	}
 	known("at the start", "one")
-	p.write("conf", conf+two+idle+"autostart=maybe\n")
-	if err := p.call(nil, "supervisor.reloadConfig"); codeOf(err) != rpc.CantReread {
+	h.Write("conf", conf+two+idle+"autostart=maybe\n")
+	if err := h.Call(nil, "supervisor.reloadConfig"); codeOf(err) != rpc.CantReread {
 		t.Error(err)
 	}
 	known("after a mistake", "one")
-	p.write("conf", conf+two+idle)
-	if err := p.call(nil, "supervisor.reloadConfig"); err != nil {
+	h.Write("conf", conf+two+idle)
+	if err := h.Call(nil, "supervisor.reloadConfig"); err != nil {
 		t.Error(err)
 	}
 	known("after a reread", "two")
-	d.cmd.Process.Signal(syscall.SIGUSR1)
-	p.logged("supervisord upgraded from", 1)
+	d.Cmd.Process.Signal(syscall.SIGUSR1)
+	h.AwaitLog("supervisord upgraded from", 1)
 	known("after an upgrade", "two")
-	d.stop()
+	d.Stop()
 }
 
 // TestTokenCost: a login with a token, or with a password that is kept as a hash, takes about as long as the old one. The figure is in docs/development/performance.md.
 func TestTokenCost(t *testing.T) {
-	p := newPlace(t)
-	p.write("conf", clustered+"[user:bea]\nrole=admin\npassword=$2b$10$kQ9vTzLr3nW8yXc5Jd2Mhe9WigQYUhmwtEOdi4DYjfKjahadgckDW\n[user:ada]\nrole=admin\npassword=pw\n"+idle)
-	d := p.start()
-	site := "http://127.0.0.1:" + p.port
+	h := daemontest.NewHost(t)
+	h.Write("conf", clustered+"[user:bea]\nrole=admin\npassword=$2b$10$kQ9vTzLr3nW8yXc5Jd2Mhe9WigQYUhmwtEOdi4DYjfKjahadgckDW\n[user:ada]\nrole=admin\npassword=pw\n"+idle)
+	d := h.Start()
+	site := h.URL()
 	dial := func(user, password string) *rpc.Client {
 		client, err := rpc.NewClient(rpc.ClientConfig{URL: site, User: user, Password: password})
 		if err != nil {
@@ -223,30 +224,30 @@ func TestTokenCost(t *testing.T) {
 	if ratio(1) > 5 || ratio(2) > 5 { // a hash that is computed at each call would take a hundred times as long
 		t.Error("a login has become slow")
 	}
-	d.stop()
+	d.Stop()
 }
 
 // TestTokensAreNotTold: who takes a token for a name does not find it in the history, nor in the audit trail.
 func TestTokensAreNotTold(t *testing.T) {
 	t.Parallel()
-	p := newPlace(t)
-	p.write("conf", strings.Replace(basics, "user=root", "user=root\naudit=true", 1)+members+idle)
-	d := p.start()
+	h := daemontest.NewHost(t)
+	h.Write("conf", strings.Replace(basics, "user=root", "user=root\naudit=true", 1)+members+idle)
+	d := h.Start()
 	var token string
-	if err := p.call(&token, "ops.token_create", "ci"); err != nil {
+	if err := h.Call(&token, "ops.token_create", "ci"); err != nil {
 		t.Fatal(err)
 	}
-	if got := send(t, nil, http.MethodGet, "http://127.0.0.1:"+p.port+"/supervisor/getPID", "Authorization", token+":"); got.code != http.StatusUnauthorized {
+	if got := send(t, nil, http.MethodGet, h.URL()+"/supervisor/getPID", "Authorization", token+":"); got.code != http.StatusUnauthorized {
 		t.Error(got)
 	}
-	if err := p.call(nil, "ops.token_revoke", token); codeOf(err) != rpc.BadName {
+	if err := h.Call(nil, "ops.token_revoke", token); codeOf(err) != rpc.BadName {
 		t.Error(err)
 	}
-	if err := p.call(nil, "ops.token_list"); err != nil { // which looks, and leaves nothing
+	if err := h.Call(nil, "ops.token_list"); err != nil { // which looks, and leaves nothing
 		t.Error(err)
 	}
-	records := p.history()
-	d.stop()
+	records := historyOf(h)
+	d.Stop()
 	var got []string
 	for _, r := range records {
 		if r.Method != "" {
@@ -260,7 +261,7 @@ func TestTokensAreNotTold(t *testing.T) {
 	if want := []string{"ops.token_create ci" + self.Username, "login ***", "ops.token_revoke ***" + self.Username}; !slices.Equal(got, want) {
 		t.Errorf("the history has %q", got)
 	}
-	if trail := p.read("pid.state/audit.jsonl"); strings.Contains(trail, token) || !strings.Contains(trail, `["***"]`) {
+	if trail := h.Read("pid.state/audit.jsonl"); strings.Contains(trail, token) || !strings.Contains(trail, `["***"]`) {
 		t.Error(trail)
 	}
 }
@@ -268,21 +269,21 @@ func TestTokensAreNotTold(t *testing.T) {
 // TestRefusalsAreKept: the history has each of them once, whichever part of the daemon has refused.
 func TestRefusalsAreKept(t *testing.T) {
 	t.Parallel()
-	p := newPlace(t)
-	p.write("conf", basics+"[user:sam]\npassword=pw\nprograms=other\n"+idle)
-	d := p.start()
+	h := daemontest.NewHost(t)
+	h.Write("conf", basics+"[user:sam]\npassword=pw\nprograms=other\n"+idle)
+	d := h.Start()
 	want := []string{"GET /logtail/idle", "GET /ops/audit", "GET /index.html", "POST /supervisor/getPID", "supervisor.readProcessStdoutLog", "supervisor.getProcessInfo"}
 	for _, path := range []string{"/logtail/idle", "/ops/audit", "/index.html?action=stop&processname=idle", "/supervisor/getPID", "/tail.html?processname=idle", "/supervisor/getProcessInfo/idle"} {
 		verb, more := http.MethodGet, []string{"Authorization", "sam:pw"}
 		if path == "/supervisor/getPID" {
 			verb, more = http.MethodPost, append(more, "Sec-Fetch-Site", "cross-site")
 		}
-		if got := send(t, nil, verb, "http://127.0.0.1:"+p.port+path, more...); got.code != http.StatusForbidden {
+		if got := send(t, nil, verb, h.URL()+path, more...); got.code != http.StatusForbidden {
 			t.Errorf("%s: %d", path, got.code)
 		}
 	}
-	records := p.history()
-	d.stop()
+	records := historyOf(h)
+	d.Stop()
 	var got []string
 	for _, r := range records {
 		if r.Kind == history.Refused && r.User == "sam" {
@@ -298,10 +299,10 @@ func TestRefusalsAreKept(t *testing.T) {
 func TestTokensOfACluster(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, 2)
-	c.start(0)
-	c.start(1)
-	c.agreed(0, 1)
-	client, err := rpc.NewClient(rpc.ClientConfig{URL: "http://127.0.0.1:" + c.nodes[0].port, User: "u", Password: "p"})
+	c.Start(0)
+	c.Start(1)
+	c.AwaitAgreement(0, 1)
+	client, err := rpc.NewClient(rpc.ClientConfig{URL: "http://127.0.0.1:" + c.Nodes[0].Port, User: "u", Password: "p"})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -313,7 +314,7 @@ func TestTokensOfACluster(t *testing.T) {
 		return token
 	}
 	status := func(token string) int {
-		return send(t, nil, http.MethodGet, "http://127.0.0.1:"+c.nodes[1].port+"/supervisor/getPID", "Authorization", "token:"+token).code
+		return send(t, nil, http.MethodGet, "http://127.0.0.1:"+c.Nodes[1].Port+"/supervisor/getPID", "Authorization", "token:"+token).code
 	}
 	first, second := create("first"), create("second")
 	if a, b := status(first), status(second); a != 200 || b != 200 {
@@ -322,18 +323,18 @@ func TestTokensOfACluster(t *testing.T) {
 	if err := client.Call(t.Context(), "ops.token_revoke", nil, "first"); err != nil || status(first) != 401 {
 		t.Errorf("%v, and the other node answers %d", err, status(first))
 	}
-	c.nodes[1].stop()
+	c.Nodes[1].Stop()
 	if err := client.Call(t.Context(), "ops.token_revoke", nil, "second"); err != nil {
 		t.Fatal(err)
 	}
 	third := create("third")
-	c.start(1)
-	c.agreed(0, 1)
-	for deadline := time.Now().Add(patience); status(second) != 401 || status(third) != 200; {
+	c.Start(1)
+	c.AwaitAgreement(0, 1)
+	for deadline := time.Now().Add(timeout); status(second) != 401 || status(third) != 200; {
 		if time.Now().After(deadline) {
 			t.Fatalf("the node that was away answers %d and %d", status(second), status(third))
 		}
 	}
-	c.nodes[1].stop()
-	c.nodes[0].stop()
+	c.Nodes[1].Stop()
+	c.Nodes[0].Stop()
 }

@@ -19,6 +19,7 @@ import (
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/process/caller"
 	"github.com/supvisors/supvisors/internal/service"
+	"github.com/supvisors/supvisors/internal/testutil/daemontest"
 	"github.com/supvisors/supvisors/internal/testutil/porttest"
 	"github.com/supvisors/supvisors/rpc"
 )
@@ -111,15 +112,15 @@ files=@DIR@/*.ini
 // that a reader can get.
 func TestReadersSeeNoSecrets(t *testing.T) {
 	t.Parallel()
-	p, ports := newPlace(t), porttest.Free(t, 2)
-	p.write("conf", strings.NewReplacer("@REST@", ports[0], "@CLOSED@", ports[1]).Replace(plantedSecrets))
-	p.write("key", marker+"\n")
-	d := p.start()
-	site := &secretSearch{place: p, site: "http://127.0.0.1:" + p.port, edge: "http://127.0.0.1:" + ports[0]}
+	h, ports := daemontest.NewHost(t), porttest.Free(t, 2)
+	h.Write("conf", strings.NewReplacer("@REST@", ports[0], "@CLOSED@", ports[1]).Replace(plantedSecrets))
+	h.Write("key", marker+"\n")
+	d := h.Start()
+	site := &secretSearch{Host: h, site: h.URL(), edge: "http://127.0.0.1:" + ports[0]}
 	for _, name := range []string{"web", "unready", "unquoted", "crash"} {
-		p.until(name+" is notified", func() bool { return strings.Contains(p.read("notified"), name) })
+		h.Until(name+" is notified", func() bool { return strings.Contains(h.Read("notified"), name) })
 	}
-	p.logged("notify:chat", 1)
+	h.AwaitLog("notify:chat", 1)
 	const input = `[{"serviceUrl":"web","inputs":[{"name":"PLAIN","value":"hunter2"}]}]`
 	if status, text := post(t, site.edge+"/node/userinput", "ada", input); status != http.StatusCreated {
 		t.Fatalf("POST /node/userinput: got %d %s, want 201", status, text)
@@ -132,7 +133,7 @@ func TestReadersSeeNoSecrets(t *testing.T) {
 
 	for i, mistake := range plantedMistakes() {
 		t.Run(mistake.name, func(t *testing.T) {
-			p.write("new.ini", mistake.text)
+			h.Write("new.ini", mistake.text)
 			site.provokeErrors(t, d, i+1, mistake.text)
 			if seen := site.search(t, "rita"); !strings.Contains(seen, "new.ini:") {
 				t.Error("a reader does not learn the file and the line of the mistake")
@@ -140,15 +141,15 @@ func TestReadersSeeNoSecrets(t *testing.T) {
 			if seen := site.search(t, "wendy"); strings.Contains(seen, "payroll") {
 				t.Errorf("a user with programs=web learns of another program: %s", around(seen, "payroll"))
 			}
-			if got := p.run("check", "-c", p.path("conf")); !strings.Contains(got.stdout, marker) {
-				t.Errorf("supvisors check: got %q, want the value", got.stdout)
+			if got := h.Run("check", "-c", h.Path("conf")); !strings.Contains(got.Stdout, marker) {
+				t.Errorf("supvisors check: got %q, want the value", got.Stdout)
 			}
 		})
 	}
 	for _, file := range []string{"log", "notified"} {
-		wantNoMarker(t, file, p.read(file))
+		wantNoMarker(t, file, h.Read(file))
 	}
-	d.stop()
+	d.Stop()
 }
 
 type plantedMistake struct{ name, text string }
@@ -180,12 +181,12 @@ func plantedMistakes() []plantedMistake {
 
 // secretSearch is a daemon with planted secrets.
 type secretSearch struct {
-	*place
+	*daemontest.Host
 	site, edge string // the addresses of the node's port and of the device and agent APIs
 }
 
 // provokeErrors has an admin meet the mistake in every way that leaves a trace. It is the nth call.
-func (s *secretSearch) provokeErrors(t *testing.T, d *running, n int, mistake string) {
+func (s *secretSearch) provokeErrors(t *testing.T, d *daemontest.Daemon, n int, mistake string) {
 	for _, method := range []string{"supervisor.reloadConfig", "supervisor.restart", "ops.plan"} {
 		if _, text := post(t, s.site+"/rpc/"+method, "ada", "[]"); !strings.Contains(text, marker) {
 			t.Errorf("%s by an admin: got %s, want an error with the value", method, text)
@@ -193,17 +194,17 @@ func (s *secretSearch) provokeErrors(t *testing.T, d *running, n int, mistake st
 	}
 	set := rpc.Map{{Name: "set.conf", Value: mistake}}
 	for method, args := range map[string][]any{"ops.upgrade": nil, "supvisors.restart": nil, "ops.apply": {rpc.Map{}, set}} {
-		if err := s.call(nil, method, args...); err == nil {
+		if err := s.Call(nil, method, args...); err == nil {
 			t.Fatalf("%s: got no error, want the mistake", method)
 		}
 	}
-	if err := d.cmd.Process.Signal(syscall.SIGHUP); err != nil {
+	if err := d.Cmd.Process.Signal(syscall.SIGHUP); err != nil {
 		t.Fatal(err)
 	}
-	s.logged("restart refused", n)
+	s.AwaitLog("restart refused", n)
 	post(t, s.edge+"/v1/update", "ada", "{}")
 	post(t, s.site+"/ui/api/jobs", "ada", `{"action":"update"}`)
-	s.until("the job of the dashboard has failed", func() bool {
+	s.Until("the job of the dashboard has failed", func() bool {
 		return strings.Count(fetch(t, s.site+"/ui/api/jobs", "ada"), "CANT_REREAD") >= n
 	})
 	assistant := s.clientOf(t, "ada", caller.MCPAgent)
@@ -357,7 +358,7 @@ const streamTime = 300 * time.Millisecond
 
 // fetch returns the body of a GET request by a user with the password pw, or the beginning of a stream.
 func fetch(t *testing.T, url, user string) string {
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	ctx, cancel := context.WithTimeout(t.Context(), timeout)
 	defer cancel()
 	r, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
 	if err != nil {

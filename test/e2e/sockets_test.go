@@ -3,50 +3,17 @@ package e2e
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"net"
-	"os"
-	"os/signal"
 	"strings"
 	"sync"
 	"syscall"
 	"testing"
 	"time"
 
-	"golang.org/x/sys/unix"
-
+	"github.com/supvisors/supvisors/internal/testutil/daemontest"
 	"github.com/supvisors/supvisors/internal/testutil/porttest"
 )
-
-// serve is a server that gets its socket from the daemon. It answers each connection with its pid, and finishes the one at hand before it ends.
-func serve() {
-	if os.Getenv("LISTEN_PID") != fmt.Sprint(os.Getpid()) {
-		panic("no socket for me")
-	}
-	waits, err := unix.FcntlInt(3, unix.F_GETFL, 0)
-	if err != nil || waits&unix.O_NONBLOCK != 0 {
-		panic(fmt.Sprint("accept does not wait: ", err))
-	}
-	ln, err := net.FileListener(os.NewFile(3, "socket")) // from here on it does not, for all who have it
-	if err != nil {
-		panic(err)
-	}
-	stop, cancel := signal.NotifyContext(context.Background(), syscall.SIGTERM)
-	defer cancel()
-	context.AfterFunc(stop, func() { ln.Close() })
-	for {
-		conn, err := ln.Accept()
-		if errors.Is(err, net.ErrClosed) {
-			return
-		}
-		if err != nil {
-			panic(err)
-		}
-		fmt.Fprint(conn, os.Getpid())
-		conn.Close()
-	}
-}
 
 // visitors connect again and again.
 type visitors struct {
@@ -76,12 +43,12 @@ func visit(network, address string) *visitors {
 }
 
 func ask(network, address string) (string, error) {
-	conn, err := net.DialTimeout(network, address, patience)
+	conn, err := net.DialTimeout(network, address, timeout)
 	if err != nil {
 		return "", err
 	}
 	defer conn.Close()
-	conn.SetDeadline(time.Now().Add(patience))
+	conn.SetDeadline(time.Now().Add(timeout))
 	text, err := io.ReadAll(conn)
 	if err == nil && len(text) == 0 {
 		err = errors.New("closed without an answer")
@@ -98,15 +65,15 @@ func (v *visitors) answer() string {
 // TestHeldSockets: nobody is refused while a program with a socket begins anew, whoever wants that, and however the daemon goes on.
 func TestHeldSockets(t *testing.T) {
 	t.Parallel()
-	p := newPlace(t)
+	h := daemontest.NewHost(t)
 	port := "127.0.0.1:" + porttest.Free(t, 1)[0]
-	p.write("conf", basics+"[program:web]\ncommand=@SELF@ play serve\nstartsecs=0\nsockets=tcp://"+port+"\n"+
+	h.Write("conf", basics+"[program:web]\ncommand=@SELF@ play serve\nstartsecs=0\nsockets=tcp://"+port+"\n"+
 		"[program:local]\ncommand=@SELF@ play serve\nstartsecs=0\nsockets=unix://@DIR@/local.sock\n")
-	d := p.start()
-	servers := map[string]*visitors{"web": visit("tcp", port), "local": visit("unix", p.path("local.sock"))}
+	d := h.Start()
+	servers := map[string]*visitors{"web": visit("tcp", port), "local": visit("unix", h.Path("local.sock"))}
 	call := func(method string, args ...any) {
 		t.Helper()
-		if err := p.call(nil, method, args...); err != nil {
+		if err := h.Call(nil, method, args...); err != nil {
 			t.Fatal(method, err)
 		}
 	}
@@ -130,22 +97,22 @@ func TestHeldSockets(t *testing.T) {
 		}},
 		{"upgrade, then a restart", func() {
 			call("ops.upgrade")
-			p.logged("supervisord upgraded from", 1)
+			h.AwaitLog("supervisord upgraded from", 1)
 			for name := range servers {
 				call("supervisor.stopProcess", name)
 				call("supervisor.startProcess", name)
 			}
 		}},
-		{"reload", func() { d.cmd.Process.Signal(syscall.SIGHUP) }},
+		{"reload", func() { d.Cmd.Process.Signal(syscall.SIGHUP) }},
 	} {
 		before := map[string]string{}
 		for name, v := range servers {
-			p.until(name+" answers", func() bool { return v.answer() != "" })
+			h.Until(name+" answers", func() bool { return v.answer() != "" })
 			before[name] = v.answer()
 		}
 		step.do()
 		for name, v := range servers {
-			p.until("another "+name+" answers after "+step.name, func() bool { now := v.answer(); return now != "" && now != before[name] })
+			h.Until("another "+name+" answers after "+step.name, func() bool { now := v.answer(); return now != "" && now != before[name] })
 		}
 	}
 	for name, v := range servers {
@@ -155,7 +122,7 @@ func TestHeldSockets(t *testing.T) {
 			t.Errorf("%s: %v", name, errors.Join(v.failed...))
 		}
 	}
-	d.stop()
+	d.Stop()
 	if conn, err := net.Dial("tcp", port); err == nil {
 		conn.Close()
 		t.Error("the socket is open without its daemon")
@@ -165,14 +132,14 @@ func TestHeldSockets(t *testing.T) {
 // TestForeignSockets: a daemon that is itself handed sockets keeps them from its programs.
 func TestForeignSockets(t *testing.T) {
 	t.Parallel()
-	p := newPlace(t)
-	p.write("conf", basics+"[program:env]\ncommand=@SELF@ play env @DIR@/env\nstartsecs=0\n")
-	cmd := p.command(t.Context(), "-n", "-c", p.path("conf"))
+	h := daemontest.NewHost(t)
+	h.Write("conf", basics+"[program:env]\ncommand=@SELF@ play env @DIR@/env\nstartsecs=0\n")
+	cmd := h.Command(t.Context(), "-n", "-c", h.Path("conf"))
 	cmd.Env = append(cmd.Env, "LISTEN_FDS=1", "LISTEN_PID=1", "LISTEN_FDNAMES=x")
-	d := p.launch(cmd)
-	p.until("the program runs", func() bool { return p.read("env") != "" })
-	if text := p.read("env"); strings.Contains(text, "LISTEN_") {
+	d := h.Launch(cmd)
+	h.Until("the program runs", func() bool { return h.Read("env") != "" })
+	if text := h.Read("env"); strings.Contains(text, "LISTEN_") {
 		t.Errorf("it sees\n%s", text)
 	}
-	d.stop()
+	d.Stop()
 }

@@ -13,6 +13,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/supvisors/supvisors/internal/testutil/daemontest"
 	"github.com/supvisors/supvisors/internal/testutil/porttest"
 )
 
@@ -50,54 +51,52 @@ startsecs=0
 // newKeeper has what an earlier release left in run/, beside the pid file, which the daemon knows by another name.
 func newKeeper(t *testing.T, run string) *contract {
 	t.Helper()
-	p, rest := newPlace(t), porttest.Free(t, 1)[0]
-	if err := errors.Join(os.Mkdir(p.path("run"), 0o755), os.Mkdir(p.path("lib"), 0o755)); err != nil {
+	h, rest := daemontest.NewHost(t), porttest.Free(t, 1)[0]
+	if err := errors.Join(os.Mkdir(h.Path("run"), 0o755), os.Mkdir(h.Path("lib"), 0o755)); err != nil {
 		t.Fatal(err)
 	}
-	p.write("conf", strings.NewReplacer("@RUN@", run, "@REST@", rest).Replace(keeper))
-	if out, err := exec.Command("tar", "xzf", "testdata/state/state.tar.gz", "-C", p.path("run")).CombinedOutput(); err != nil {
+	h.Write("conf", strings.NewReplacer("@RUN@", run, "@REST@", rest).Replace(keeper))
+	if out, err := exec.Command("tar", "xzf", "testdata/state/state.tar.gz", "-C", h.Path("run")).CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
-	c := &contract{place: p, api: "http://127.0.0.1:" + rest, vars: map[string]string{"DEVICE": p.read("run/supervisord.state/device.json")}}
-	c.key = strings.TrimSpace(p.read("run/supervisord.state/global.key"))
+	c := &contract{Host: h, api: "http://127.0.0.1:" + rest, vars: map[string]string{"DEVICE": h.Read("run/supervisord.state/device.json")}}
+	c.key = strings.TrimSpace(h.Read("run/supervisord.state/global.key"))
 	return c
 }
 
 // up starts the daemon, after a shell has done something in a mount namespace of its own, and waits until it runs.
-func (c *contract) up(before string) *running {
-	c.t.Helper()
-	started := strings.Count(c.read("log"), "supervisord started with pid")
-	cmd := c.command(context.Background(), "-n", "-s", "-c", c.path("conf"))
+func (c *contract) up(before string) *daemontest.Daemon {
+	c.T.Helper()
+	started := strings.Count(c.Read("log"), "supervisord started with pid")
+	cmd := c.Command(context.Background(), "-n", "-s", "-c", c.Path("conf"))
 	if before != "" {
 		cmd.Args = append([]string{"sh", "-ec", before + "\nexec \"$@\"", "sh", cmd.Path}, cmd.Args[1:]...)
 		cmd.Path, cmd.SysProcAttr = "/bin/sh", &syscall.SysProcAttr{Unshareflags: syscall.CLONE_NEWNS}
 	}
-	d := c.launch(cmd)
-	c.until("the daemon is up", func() bool {
-		select {
-		case err := <-d.ended:
-			c.t.Fatalf("it has ended: %v %s", err, &d.errors)
-		default:
+	d := c.Launch(cmd)
+	c.Until("the daemon is up", func() bool {
+		if d.Exited() {
+			c.T.Fatalf("the daemon has exited: %v", d.Cmd.ProcessState)
 		}
-		return strings.Count(c.read("log"), "supervisord started with pid") > started
+		return strings.Count(c.Read("log"), "supervisord started with pid") > started
 	})
-	c.until("programs run", func() bool {
+	c.Until("programs run", func() bool {
 		var info struct {
 			State string `xmlrpc:"statename"`
 		}
-		return c.call(&info, "supervisor.getProcessInfo", "idle") == nil && info.State == "RUNNING"
+		return c.Call(&info, "supervisor.getProcessInfo", "idle") == nil && info.State == "RUNNING"
 	})
 	return d
 }
 
 // whole checks that nothing of the state of testdata is lost.
 func (c *contract) whole() {
-	c.t.Helper()
-	c.until("the cluster works", func() bool {
+	c.T.Helper()
+	c.Until("the cluster works", func() bool {
 		var state struct {
 			Name string `xmlrpc:"fsm_statename"`
 		}
-		return c.call(&state, "supvisors.get_supvisors_state") == nil && state.Name == "OPERATION"
+		return c.Call(&state, "supvisors.get_supvisors_state") == nil && state.Name == "OPERATION"
 	})
 	c.all(
 		step{"GET /v1/device", 200, []string{"UUID:=uuid"}},
@@ -108,11 +107,11 @@ func (c *contract) whole() {
 		step{"GET /agreement", 200, nil},
 	)
 	if uuid := c.vars["UUID"]; !strings.Contains(c.vars["DEVICE"], uuid) {
-		c.t.Errorf("the device is %s, and was %s", uuid, c.vars["DEVICE"])
+		c.T.Errorf("the device is %s, and was %s", uuid, c.vars["DEVICE"])
 	}
 	for _, program := range []string{"web", "off"} {
-		if err := c.call(nil, "supervisor.startProcess", program); faultCode(err) != 103 {
-			c.t.Errorf("%s is started although it is disabled: %v", program, err)
+		if err := c.Call(nil, "supervisor.startProcess", program); faultCode(err) != 103 {
+			c.T.Errorf("%s is started although it is disabled: %v", program, err)
 		}
 	}
 }
@@ -120,9 +119,9 @@ func (c *contract) whole() {
 // asHost has a daemon see run/ and lib/ as /run and /var/lib.
 func (c *contract) asHost() string {
 	if os.Geteuid() != 0 {
-		c.t.Skip("needs root")
+		c.T.Skip("needs root")
 	}
-	return c.fill("mount --bind @DIR@/run /run\nmount --bind @DIR@/lib /var/lib")
+	return c.Expand("mount --bind @DIR@/run /run\nmount --bind @DIR@/lib /var/lib")
 }
 
 // TestStateOfAnEarlierRelease starts on what a daemon of an earlier release has left.
@@ -142,28 +141,28 @@ func TestStateOfAnEarlierRelease(t *testing.T) {
 				before = n.asHost()
 			}
 			if c.uid != 0 {
-				n.write("conf", strings.Replace(n.read("conf"), "[supervisord]", fmt.Sprint("[supervisord]\nuser=", c.uid), 1))
-				if out, err := exec.Command("chown", "-R", fmt.Sprint(c.uid), n.dir).CombinedOutput(); err != nil {
+				n.Write("conf", strings.Replace(n.Read("conf"), "[supervisord]", fmt.Sprint("[supervisord]\nuser=", c.uid), 1))
+				if out, err := exec.Command("chown", "-R", fmt.Sprint(c.uid), n.Dir).CombinedOutput(); err != nil {
 					t.Fatalf("%v: %s", err, out)
 				}
-				if err := os.Chown(n.path("lib"), 0, 0); err != nil {
+				if err := os.Chown(n.Path("lib"), 0, 0); err != nil {
 					t.Fatal(err)
 				}
 			}
 			for range 2 {
 				d := n.up(before)
 				n.whole()
-				d.stop()
+				d.Stop()
 				if c.run == "/run" { // the end of the host leaves nothing there
-					if err := errors.Join(os.RemoveAll(n.path("run")), os.Mkdir(n.path("run"), 0o755), os.Chown(n.path("run"), c.uid, 0)); err != nil {
+					if err := errors.Join(os.RemoveAll(n.Path("run")), os.Mkdir(n.Path("run"), 0o755), os.Chown(n.Path("run"), c.uid, 0)); err != nil {
 						t.Fatal(err)
 					}
 				}
 			}
-			if term := n.read(c.now + "/supervisord.state/term"); term != "4\n" || n.read("run/supervisord.term") != "" {
+			if term := n.Read(c.now + "/supervisord.state/term"); term != "4\n" || n.Read("run/supervisord.term") != "" {
 				t.Errorf("the term is %q: 2, and one for each start", term)
 			}
-			if log := n.read("log"); strings.Contains(log, " ERRO ") || strings.Count(log, "state was taken along") != strings.Count(before, "/run\n") {
+			if log := n.Read("log"); strings.Contains(log, " ERRO ") || strings.Count(log, "state was taken along") != strings.Count(before, "/run\n") {
 				t.Error("that is not what is to be logged")
 			}
 		})
@@ -185,18 +184,18 @@ func TestDamagedState(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			n := newKeeper(t, "@DIR@/run")
 			for _, file := range files {
-				path := n.path("run/supervisord.state/" + file)
+				path := n.Path("run/supervisord.state/" + file)
 				data, err := os.ReadFile(path)
 				if err = errors.Join(err, harm(path, data)); err != nil {
 					t.Fatal(err)
 				}
 			}
-			n.write("run/supervisord.term", "many")
+			n.Write("run/supervisord.term", "many")
 			for range 2 {
-				n.up("").stop()
+				n.up("").Stop()
 			}
 			var told []string
-			for line := range strings.Lines(n.read("log")) {
+			for line := range strings.Lines(n.Read("log")) {
 				if strings.Contains(line, " ERRO ") && strings.Contains(line, "damaged") {
 					told = append(told, line)
 				}
@@ -247,22 +246,22 @@ func TestStateThatIsWithheld(t *testing.T) {
 			}
 			n := newKeeper(t, "@DIR@/run")
 			if c.harm != nil {
-				if err := c.harm(t, n.path("run/supervisord.state")); err != nil {
+				if err := c.harm(t, n.Path("run/supervisord.state")); err != nil {
 					t.Fatal(err)
 				}
 			}
 			if c.user != "" {
-				n.write("conf", strings.Replace(n.read("conf"), "[supervisord]", "[supervisord]\nuser="+c.user, 1))
-				if out, err := exec.Command("chown", "-R", c.user, n.dir).CombinedOutput(); err != nil {
+				n.Write("conf", strings.Replace(n.Read("conf"), "[supervisord]", "[supervisord]\nuser="+c.user, 1))
+				if out, err := exec.Command("chown", "-R", c.user, n.Dir).CombinedOutput(); err != nil {
 					t.Fatalf("%v: %s", err, out)
 				}
 			}
-			keys := n.path("run/supervisord.state/keys.json")
+			keys := n.Path("run/supervisord.state/keys.json")
 			before, _ := os.ReadFile(keys) // there may be none
 			for range 2 {
-				n.up(n.fill(c.before)).stop()
+				n.up(n.Expand(c.before)).Stop()
 			}
-			has(t, "log", n.read("log"), c.says)
+			has(t, "log", n.Read("log"), c.says)
 			if now, _ := os.ReadFile(keys); !bytes.Equal(now, before) {
 				t.Errorf("the keys are now %s", now)
 			}
@@ -274,9 +273,9 @@ func TestStateThatIsWithheld(t *testing.T) {
 func TestStateOnAVolume(t *testing.T) {
 	t.Parallel()
 	n := newKeeper(t, "/run")
-	n.up(n.asHost() + "\nmount -t tmpfs -o mode=700 none /run/supervisord.state").stop()
-	has(t, "log", n.read("log"), "WARN state directory is in memory: what is kept there is lost when the host restarts")
-	if made, err := os.ReadDir(n.path("lib")); len(made) > 0 || err != nil {
+	n.up(n.asHost() + "\nmount -t tmpfs -o mode=700 none /run/supervisord.state").Stop()
+	has(t, "log", n.Read("log"), "WARN state directory is in memory: what is kept there is lost when the host restarts")
+	if made, err := os.ReadDir(n.Path("lib")); len(made) > 0 || err != nil {
 		t.Errorf("/var/lib has %v, %v", made, err)
 	}
 }
@@ -286,19 +285,19 @@ func TestBackup(t *testing.T) {
 	t.Parallel()
 	n := newKeeper(t, "@DIR@/run")
 	d := n.up("")
-	out, err := exec.Command(buildControl(t), "-s", "unix://"+n.path("sock"), "backup", n.path("backup")).CombinedOutput()
+	out, err := exec.Command(buildControl(t), "-s", "unix://"+n.Path("sock"), "backup", n.Path("backup")).CombinedOutput()
 	if err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
-	d.stop()
-	if err := os.RemoveAll(n.path("run/supervisord.state")); err != nil {
+	d.Stop()
+	if err := os.RemoveAll(n.Path("run/supervisord.state")); err != nil {
 		t.Fatal(err)
 	}
-	n.must("restore", n.path("backup"), "-c", n.path("conf"))
+	n.MustRun("restore", n.Path("backup"), "-c", n.Path("conf"))
 	d = n.up("")
 	n.whole()
-	d.stop()
-	if strings.Contains(n.read("log"), "damaged") {
+	d.Stop()
+	if strings.Contains(n.Read("log"), "damaged") {
 		t.Error("the copy is damaged")
 	}
 }
@@ -306,14 +305,14 @@ func TestBackup(t *testing.T) {
 // TestPlainNodeKeepsNothing: a Supervisor without clusters, APIs and history has no state, wherever it would be.
 func TestPlainNodeKeepsNothing(t *testing.T) {
 	t.Parallel()
-	p := newPlace(t)
+	h := daemontest.NewHost(t)
 	plain := strings.Replace(basics, "user=root", "user=root\nhistory=false", 1) + idle
-	p.write("conf", plain)
-	p.start().stop()
-	p.write("conf", strings.Replace(plain, "user=root", "user=root\nstate_dir=@DIR@/state", 1))
-	p.start().stop()
+	h.Write("conf", plain)
+	h.Start().Stop()
+	h.Write("conf", strings.Replace(plain, "user=root", "user=root\nstate_dir=@DIR@/state", 1))
+	h.Start().Stop()
 	for _, name := range []string{"state", "pid.state", "pid.term"} {
-		if _, err := os.Lstat(p.path(name)); !errors.Is(err, fs.ErrNotExist) {
+		if _, err := os.Lstat(h.Path(name)); !errors.Is(err, fs.ErrNotExist) {
 			t.Errorf("there is %s, %v", name, err)
 		}
 	}

@@ -11,14 +11,15 @@ import (
 
 	"github.com/supvisors/supvisors/internal/auth"
 	"github.com/supvisors/supvisors/internal/service"
+	"github.com/supvisors/supvisors/internal/testutil/daemontest"
 )
 
 // awaitTokens waits until the valid tokens of a node have these names.
-func (p *place) awaitTokens(names ...string) {
-	p.t.Helper()
-	p.until(fmt.Sprint("the tokens are ", names), func() bool {
+func awaitTokens(h *daemontest.Host, names ...string) {
+	h.T.Helper()
+	h.Until(fmt.Sprint("the tokens are ", names), func() bool {
 		var tokens []service.TokenInfo
-		return p.call(&tokens, "ops.token_list") == nil &&
+		return h.Call(&tokens, "ops.token_list") == nil &&
 			slices.EqualFunc(tokens, names, func(t service.TokenInfo, name string) bool { return t.Name == name })
 	})
 }
@@ -28,8 +29,8 @@ func (p *place) awaitTokens(names ...string) {
 func TestRevocationSpreadsWithOversizedList(t *testing.T) {
 	t.Parallel()
 	c, _ := newFleet(t, 2, "")
-	defer c.stop()
-	c.nodes[0].stop()
+	defer c.Stop()
+	c.Nodes[0].Stop()
 	past := time.Now().Add(-time.Hour)
 	tokens := []auth.Token{{Name: "leaked", Sum: "1", Role: "admin", Changed: past}}
 	for i := range 50 {
@@ -40,31 +41,31 @@ func TestRevocationSpreadsWithOversizedList(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	c.nodes[0].write("state/tokens.json", string(data))
-	c.start(0)
-	c.agreed(0, 1)
-	c.nodes[1].awaitTokens("leaked")
-	has(t, "a new token", fmt.Sprint(c.nodes[0].call(nil, "ops.token_create", "new")), "limit of 3 MiB")
-	c.nodes[0].mustCall(nil, "ops.token_revoke", "leaked")
-	c.nodes[1].awaitTokens()
+	c.Nodes[0].Write("state/tokens.json", string(data))
+	c.Start(0)
+	c.AwaitAgreement(0, 1)
+	awaitTokens(c.Nodes[1].Host, "leaked")
+	has(t, "a new token", fmt.Sprint(c.Nodes[0].Call(nil, "ops.token_create", "new")), "limit of 3 MiB")
+	c.Nodes[0].MustCall(nil, "ops.token_revoke", "leaked")
+	awaitTokens(c.Nodes[1].Host)
 }
 
 func TestRevokeNamesTokensOfNode(t *testing.T) {
 	t.Parallel()
 	control := buildControl(t)
 	one, two := fleetNode(t, "one"), fleetNode(t, "two")
-	one.must("cluster", "init", "-c", one.path("conf"), "--yes")
-	one = one.place.start()
-	defer one.stop()
-	two.must("join", one.joinToken(1), "-c", two.path("conf"), "--yes")
-	two = two.place.start()
-	defer two.stop()
+	one.MustRun("cluster", "init", "-c", one.Path("conf"), "--yes")
+	one = one.Host.Start()
+	defer one.Stop()
+	two.MustRun("join", newJoinToken(one.Host, 1), "-c", two.Path("conf"), "--yes")
+	two = two.Host.Start()
+	defer two.Stop()
 	together(t, one, two)
-	one.mustCall(nil, "ops.token_create", "a")
-	two.mustCall(nil, "ops.token_create", "b")
-	one.awaitTokens("a", "b")
+	one.MustCall(nil, "ops.token_create", "a")
+	two.MustCall(nil, "ops.token_create", "b")
+	awaitTokens(one.Host, "a", "b")
 	run := func(args ...string) string {
-		out, err := exec.Command(control, append([]string{"-s", "unix://" + one.path("sock")}, args...)...).CombinedOutput()
+		out, err := exec.Command(control, append([]string{"-s", "unix://" + one.Path("sock")}, args...)...).CombinedOutput()
 		if err != nil {
 			t.Fatalf("%q: %v: %s", args, err, out)
 		}

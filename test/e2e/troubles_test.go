@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/supvisors/supvisors/internal/service/doctor"
+	"github.com/supvisors/supvisors/internal/testutil/daemontest"
 )
 
 // TestTroubles makes the troubles of docs/troubleshooting.md, except for a host without memory, and expects the messages of that page.
@@ -15,11 +16,11 @@ func TestTroubles(t *testing.T) {
 	if os.Getuid() != 0 {
 		t.Skip("needs root")
 	}
-	p, other := newPlace(t), newPlace(t)
-	cluster := "username=ops\npassword=pw\n[rpcinterface:supvisors]\nsupvisors_list=<n1>127.0.0.1:" + p.port + ",<n2>127.0.0.1:" + other.port + "\n"
-	other.write("conf", basics+cluster+"cluster_secret=another\n")
-	p.write("private", "#!/bin/sh\n")
-	if err := os.Chmod(p.path("private"), 0o700); err != nil {
+	h, other := daemontest.NewHost(t), daemontest.NewHost(t)
+	cluster := "username=ops\npassword=pw\n[rpcinterface:supvisors]\nsupvisors_list=<n1>127.0.0.1:" + h.Port + ",<n2>127.0.0.1:" + other.Port + "\n"
+	other.Write("conf", basics+cluster+"cluster_secret=another\n")
+	h.Write("private", "#!/bin/sh\n")
+	if err := os.Chmod(h.Path("private"), 0o700); err != nil {
 		t.Fatal(err)
 	}
 	const programs = `[program:missing]
@@ -59,12 +60,12 @@ command=cat
 startsecs=0
 `
 	conf := basics + cluster + "cluster_secret=one\n" + programs
-	p.write("conf", conf)
-	second, first := other.start(), p.start()
-	defer first.stop()
-	defer second.stop()
-	p.until("web is stopped", func() bool { return first.call(nil, "supervisor.stopProcess", "web") == nil })
-	p.write("conf", conf+"[program:later]\ncommand=cat\n")
+	h.Write("conf", conf)
+	second, first := other.Start(), h.Start()
+	defer first.Stop()
+	defer second.Stop()
+	h.Until("web is stopped", func() bool { return first.Call(nil, "supervisor.stopProcess", "web") == nil })
+	h.Write("conf", conf+"[program:later]\ncommand=cat\n")
 
 	for name, facts := range map[string][]string{
 		"missing": {"missing is FATAL", "can't find command '/opt/shop/bin/web'"},
@@ -87,10 +88,10 @@ startsecs=0
 					t.Logf("wanted %q in: %s", facts, why.Text)
 				}
 			}()
-			at := *p
-			at.t = t
-			at.until("it is explained", func() bool {
-				if err := first.call(&why, "ops.why", name); err != nil {
+			at := *h
+			at.T = t
+			at.Until("it is explained", func() bool {
+				if err := first.Call(&why, "ops.why", name); err != nil {
 					t.Fatal(err)
 				}
 				return !slices.ContainsFunc(facts, func(fact string) bool { return !strings.Contains(why.Text, fact) })
@@ -98,7 +99,7 @@ startsecs=0
 		})
 	}
 	var found []doctor.Problem
-	if err := first.call(&found, "ops.doctor"); err != nil {
+	if err := first.Call(&found, "ops.doctor"); err != nil {
 		t.Fatal(err)
 	}
 	if len(found) == 0 || found[0].Check != doctor.Fatal {
@@ -108,7 +109,7 @@ startsecs=0
 	for _, one := range found {
 		told[string(one.Check)+" "+one.Name] = one.Problem
 	}
-	for about, fact := range map[string]string{"fatal missing": "can't find command", "exited killed": "SIGKILL", "needs needy": "missing", "unhealthy hangs": "/nowhere", "flapping loop": "started again", "log full": "no space left", "changed ": p.path("conf"), "secret n2": "another secret"} {
+	for about, fact := range map[string]string{"fatal missing": "can't find command", "exited killed": "SIGKILL", "needs needy": "missing", "unhealthy hangs": "/nowhere", "flapping loop": "started again", "log full": "no space left", "changed ": h.Path("conf"), "secret n2": "another secret"} {
 		if !strings.Contains(told[about], fact) {
 			t.Errorf("%s: %q lacks %q", about, told[about], fact)
 		}

@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"github.com/supvisors/supvisors/internal/testutil/buildtest"
+	"github.com/supvisors/supvisors/internal/testutil/daemontest"
 )
 
 func buildControl(t *testing.T) string {
@@ -32,15 +33,15 @@ func TestCommandsGoOn(t *testing.T) {
 		"restart a b idle": stopped + started, "update": "a: stopped\na: updated process group\n", "update --rolling": "a: stopped\na: updated process group\n"} {
 		t.Run(args, func(t *testing.T) {
 			t.Parallel()
-			p := newPlace(t)
-			p.write("conf", basics+idle+"startsecs=0\n[program:a]\n"+slow+"[program:b]\n"+slow)
-			d := p.start()
-			p.runs("a")
-			p.runs("b")
+			h := daemontest.NewHost(t)
+			h.Write("conf", basics+idle+"startsecs=0\n[program:a]\n"+slow+"[program:b]\n"+slow)
+			d := h.Start()
+			awaitRunning(h, "a")
+			awaitRunning(h, "b")
 			if strings.HasPrefix(args, "update") {
-				p.write("conf", basics+idle+"startsecs=0\n[program:a]\n"+slow+"priority=5\n[program:b]\n"+slow)
+				h.Write("conf", basics+idle+"startsecs=0\n[program:a]\n"+slow+"priority=5\n[program:b]\n"+slow)
 			}
-			cmd := exec.Command(control, append([]string{"-s", "unix://" + p.path("sock")}, strings.Fields(args)...)...)
+			cmd := exec.Command(control, append([]string{"-s", "unix://" + h.Path("sock")}, strings.Fields(args)...)...)
 			var out strings.Builder
 			cmd.Stdout = &out
 			if err := cmd.Start(); err != nil {
@@ -50,11 +51,11 @@ func TestCommandsGoOn(t *testing.T) {
 				if i == 1 && !strings.Contains(args, "restart") {
 					break
 				}
-				p.until("it is "+state, func() bool { return p.state("a", state) != 0 })
-				if err := p.call(nil, "ops.upgrade"); err != nil {
+				h.Until("it is "+state, func() bool { return pidInState(h, "a", state) != 0 })
+				if err := h.Call(nil, "ops.upgrade"); err != nil {
 					t.Fatal(err)
 				}
-				d.logged("supervisord upgraded from", i+1)
+				d.AwaitLog("supervisord upgraded from", i+1)
 			}
 			if err := cmd.Wait(); err != nil {
 				t.Errorf("%v", err)
@@ -70,9 +71,9 @@ func TestCommandsGoOn(t *testing.T) {
 				t.Errorf("%q", got)
 			}
 			if args != "stop all" {
-				p.runs("a")
+				awaitRunning(h, "a")
 			}
-			d.stop()
+			d.Stop()
 		})
 	}
 }
@@ -82,10 +83,10 @@ func TestUpgradeNodes(t *testing.T) {
 	t.Parallel()
 	control := buildControl(t)
 	c := newCluster(t, 2)
-	c.start(0)
-	c.start(1)
-	master := c.agreed(0, 1)
-	c.until("the program runs", func() bool { return c.read("lock") != "" })
+	c.Start(0)
+	c.Start(1)
+	master := c.AwaitAgreement(0, 1)
+	c.Until("the program runs", func() bool { return c.Shared.Read("lock") != "" })
 	for _, step := range []struct {
 		args   []string
 		want   string
@@ -96,7 +97,7 @@ func TestUpgradeNodes(t *testing.T) {
 		{[]string{"--nodes", "all", "/bin/true"}, `^node1 upgrade: ERROR \(/bin/true is not this daemon, .*\)\n$`, 1},
 		{[]string{"--nodes", "node2,node7,other"}, `^ERROR: no such node: node7, other\n$`, 2},
 	} {
-		cmd := exec.Command(control, append([]string{"-s", "http://127.0.0.1:" + c.nodes[0].port, "-u", "u", "-p", "p", "upgrade"}, step.args...)...)
+		cmd := exec.Command(control, append([]string{"-s", "http://127.0.0.1:" + c.Nodes[0].Port, "-u", "u", "-p", "p", "upgrade"}, step.args...)...)
 		out, err := cmd.CombinedOutput()
 		if _, failed := errors.AsType[*exec.ExitError](err); err != nil && !failed {
 			t.Fatal(err)
@@ -105,61 +106,61 @@ func TestUpgradeNodes(t *testing.T) {
 			t.Errorf("upgrade %q: %q and status %d", step.args, out, status)
 		}
 	}
-	if now := c.agreed(0, 1); now != master {
+	if now := c.AwaitAgreement(0, 1); now != master {
 		t.Errorf("Master was %s and is %s", master, now)
 	}
-	if lines := c.lines(); len(lines) != 1 {
+	if lines := lockLines(c); len(lines) != 1 {
 		t.Errorf("the program was started or stopped: %q", lines)
 	}
-	c.nodes[1].stop()
-	c.nodes[0].stop()
+	c.Nodes[1].Stop()
+	c.Nodes[0].Stop()
 }
 
 // TestRestartFailsAfterUpgrade: a restart that fails does not bring back the image that was before the upgrade.
 func TestRestartFailsAfterUpgrade(t *testing.T) {
 	t.Setenv(withTrial, "x")
-	p := newPlace(t)
-	p.write("conf", basics)
-	d := p.start()
-	d.cmd.Process.Signal(syscall.SIGUSR1)
-	d.logged("supervisord upgraded from", 1)
-	p.write("fail", "")
-	d.cmd.Process.Signal(syscall.SIGHUP)
-	d.logged("supervisord started with pid", 2) // with the configuration that it had
-	if n := strings.Count(p.read("log"), "supervisord upgraded from"); n != 1 {
+	h := daemontest.NewHost(t)
+	h.Write("conf", basics)
+	d := h.Start()
+	d.Cmd.Process.Signal(syscall.SIGUSR1)
+	d.AwaitLog("supervisord upgraded from", 1)
+	h.Write("fail", "")
+	d.Cmd.Process.Signal(syscall.SIGHUP)
+	d.AwaitLog("supervisord started with pid", 2) // with the configuration that it had
+	if n := strings.Count(h.Read("log"), "supervisord upgraded from"); n != 1 {
 		t.Errorf("%d upgrades", n)
 	}
-	d.stop()
+	d.Stop()
 }
 
 // TestUpgradesMeet has two clients, or two signals, ask at the same time: what was promised to either is done.
 func TestUpgradesMeet(t *testing.T) {
-	p := newPlace(t)
-	p.write("conf", basics+idle)
-	d := p.start()
+	h := daemontest.NewHost(t)
+	h.Write("conf", basics+idle)
+	d := h.Start()
 	upgraded := 0
 	for range 5 {
 		answers := make(chan error, 2)
 		for range 2 {
-			go func() { answers <- p.call(nil, "ops.upgrade") }()
+			go func() { answers <- h.Call(nil, "ops.upgrade") }()
 		}
 		for range 2 {
 			if err := <-answers; err == nil { // else it was told to try again
 				upgraded++
 			}
 		}
-		d.logged("supervisord upgraded from", upgraded)
+		d.AwaitLog("supervisord upgraded from", upgraded)
 	}
-	count := func(text string) int { return strings.Count(p.read("log"), text) }
+	count := func(text string) int { return strings.Count(h.Read("log"), text) }
 	for i := range 10 {
 		amid := []string{"received SIGUSR1", "upgrading to"}[i%2] // the new binary is looked at, and this one gives way to it
 		before, upgraded := count(amid), count("supervisord upgraded from")
-		d.cmd.Process.Signal(syscall.SIGUSR1)
-		d.logged(amid, before+1)
-		d.cmd.Process.Signal(syscall.SIGUSR1)
-		d.logged("supervisord upgraded from", upgraded+2)
+		d.Cmd.Process.Signal(syscall.SIGUSR1)
+		d.AwaitLog(amid, before+1)
+		d.Cmd.Process.Signal(syscall.SIGUSR1)
+		d.AwaitLog("supervisord upgraded from", upgraded+2)
 	}
-	d.stop()
+	d.Stop()
 }
 
 // TestRestartAmidUpgrade checks that a restart counts that is asked for while the daemon becomes another image. On a busy machine its signal may come in the
@@ -168,29 +169,29 @@ func TestRestartAmidUpgrade(t *testing.T) {
 	if os.Getenv("E2E") == "" {
 		t.Skip("for make e2e")
 	}
-	p := newPlace(t)
-	p.write("conf", basics+idle)
-	d := p.start()
-	d.logged("spawned: 'idle'", 1)
+	h := daemontest.NewHost(t)
+	h.Write("conf", basics+idle)
+	d := h.Start()
+	d.AwaitLog("spawned: 'idle'", 1)
 	for i := range 10 {
-		d.cmd.Process.Signal(syscall.SIGUSR1)
-		d.logged("upgrading to", i+1)
-		d.cmd.Process.Signal(syscall.SIGHUP)
-		d.logged("spawned: 'idle'", i+2)
+		d.Cmd.Process.Signal(syscall.SIGUSR1)
+		d.AwaitLog("upgrading to", i+1)
+		d.Cmd.Process.Signal(syscall.SIGHUP)
+		d.AwaitLog("spawned: 'idle'", i+2)
 	}
-	d.stop()
+	d.Stop()
 }
 
 // TestWayBack: an image that cannot take over gives way to the one before, and no client is refused.
 func TestWayBack(t *testing.T) {
 	t.Setenv(withTrial, "x")
-	p := newPlace(t)
-	p.write("conf", basics+idle+"[fcgi-program:web]\ncommand=@SELF@ play idle\nstartsecs=0\nsocket=unix://@DIR@/web.fcgi\n")
-	d := p.start()
-	pid := p.runs("idle")
-	p.runs("web:web")
-	p.write("fail", "")
-	if err := p.call(nil, "ops.upgrade"); err != nil {
+	h := daemontest.NewHost(t)
+	h.Write("conf", basics+idle+"[fcgi-program:web]\ncommand=@SELF@ play idle\nstartsecs=0\nsocket=unix://@DIR@/web.fcgi\n")
+	d := h.Start()
+	pid := awaitRunning(h, "idle")
+	awaitRunning(h, "web:web")
+	h.Write("fail", "")
+	if err := h.Call(nil, "ops.upgrade"); err != nil {
 		t.Fatal(err)
 	}
 	var info struct {
@@ -198,49 +199,49 @@ func TestWayBack(t *testing.T) {
 		LastError string `xmlrpc:"last_error"`
 	}
 	for info.LastError == "" {
-		if err := p.call(&info, "ops.info"); err != nil && !strings.Contains(err.Error(), "503") {
+		if err := h.Call(&info, "ops.info"); err != nil && !strings.Contains(err.Error(), "503") {
 			t.Fatal(err)
 		}
 	}
-	if info.Upgrades != 0 || !strings.Contains(info.LastError, "the trial has failed") || p.runs("idle") != pid {
+	if info.Upgrades != 0 || !strings.Contains(info.LastError, "the trial has failed") || awaitRunning(h, "idle") != pid {
 		t.Errorf("%+v", info)
 	}
-	if conn, err := net.Dial("unix", p.path("web.fcgi")); err != nil {
+	if conn, err := net.Dial("unix", h.Path("web.fcgi")); err != nil {
 		t.Error(err)
 	} else {
 		conn.Close()
 	}
-	if err := p.call(nil, "supervisor.stopProcess", "web:web"); err != nil {
+	if err := h.Call(nil, "supervisor.stopProcess", "web:web"); err != nil {
 		t.Error(err)
 	}
-	if err := p.call(nil, "supervisor.startProcess", "web:web"); err != nil {
+	if err := h.Call(nil, "supervisor.startProcess", "web:web"); err != nil {
 		t.Error(err)
 	}
-	d.stop()
+	d.Stop()
 }
 
 // TestFilesGone upgrades a daemon that could not open its files again: it says so. Its socket it makes anew.
 func TestFilesGone(t *testing.T) {
 	t.Parallel()
-	p := newPlace(t)
-	p.write("conf", basics+idle+"stdout_logfile=@DIR@/out\n")
-	d := p.start()
-	pid := p.runs("idle")
-	os.Remove(p.path("out"))
-	if err := os.Mkdir(p.path("out"), 0o700); err != nil {
+	h := daemontest.NewHost(t)
+	h.Write("conf", basics+idle+"stdout_logfile=@DIR@/out\n")
+	d := h.Start()
+	pid := awaitRunning(h, "idle")
+	os.Remove(h.Path("out"))
+	if err := os.Mkdir(h.Path("out"), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	if err := p.call(nil, "ops.upgrade"); err == nil || !strings.Contains(err.Error(), "out of idle cannot be opened again: ") {
+	if err := h.Call(nil, "ops.upgrade"); err == nil || !strings.Contains(err.Error(), "out of idle cannot be opened again: ") {
 		t.Errorf("it is %v that a log is a directory", err)
 	}
-	os.Remove(p.path("out"))
-	os.Remove(p.path("sock"))
-	if err := p.callAt("http://127.0.0.1:"+p.port, nil, "ops.upgrade"); err != nil {
+	os.Remove(h.Path("out"))
+	os.Remove(h.Path("sock"))
+	if err := h.CallAt(h.URL(), nil, "ops.upgrade"); err != nil {
 		t.Fatal(err)
 	}
-	d.logged("supervisord upgraded from", 1)
-	if now := p.runs("idle"); now != pid || strings.Contains(p.read("log"), "Cannot open") {
+	d.AwaitLog("supervisord upgraded from", 1)
+	if now := awaitRunning(h, "idle"); now != pid || strings.Contains(h.Read("log"), "Cannot open") {
 		t.Errorf("pid %d, then %d", pid, now)
 	}
-	d.stop()
+	d.Stop()
 }

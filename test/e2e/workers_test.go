@@ -9,14 +9,15 @@ import (
 	"testing"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/testutil/daemontest"
 	"github.com/supvisors/supvisors/internal/testutil/holdtest"
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// became returns what the log says of a worker, "Gossip" or "Gossip/Sync", in order.
-func (p *place) became(name string) string {
+// workerStates returns what the log says of a worker, "Gossip" or "Gossip/Sync", in order.
+func workerStates(h *daemontest.Host, name string) string {
 	var all []string
-	for line := range strings.Lines(p.read("log")) {
+	for line := range strings.Lines(h.Read("log")) {
 		if _, status, found := strings.Cut(line, " worker has changed worker="+name+" status="); found {
 			all = append(all, strings.Trim(status, "\"\n"))
 		}
@@ -27,18 +28,18 @@ func (p *place) became(name string) string {
 // TestWorkers has a node tell where all its parts stand, in the log for those who debug.
 func TestWorkers(t *testing.T) {
 	t.Parallel()
-	p := newPlace(t)
+	h := daemontest.NewHost(t)
 	taken, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer taken.Close()
 	port := taken.Addr().(*net.TCPAddr).Port
-	n := startEdge(t, p, "[rpcinterface:supvisors]\nsupvisors_list=127.0.0.1:@PORT@\nsynchro_options=LIST\ncluster_secret=s\nstats_enabled=HOST\n"+
+	n := startEdge(t, h, "[rpcinterface:supvisors]\nsupvisors_list=127.0.0.1:@PORT@\nsynchro_options=LIST\ncluster_secret=s\nstats_enabled=HOST\n"+
 		fmt.Sprintf("event_link=WS\nevent_port=%d\n", port)+"[device]\nlock_dir=@DIR@/locks\n[supervisord]\nloglevel=debug\n")
 	want := func(what, name, want string) {
 		t.Helper()
-		p.until(what+" "+name+" is told: "+want, func() bool { return p.became(name) == want })
+		h.Until(what+" "+name+" is told: "+want, func() bool { return workerStates(h, name) == want })
 	}
 	want("the port is taken:", "EventPublisher", "started, initialization failed")
 	want("statistics of the host:", "Statistics", "started, initialized")
@@ -46,7 +47,7 @@ func TestWorkers(t *testing.T) {
 	want("statistics of the host:", "Statistics/Process", "terminated")
 	for _, on := range []bool{true, false} {
 		for _, method := range []string{"supvisors.enable_process_statistics", "supvisors.enable_host_statistics"} {
-			if err := p.call(nil, method, on); err != nil {
+			if err := h.Call(nil, method, on); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -63,7 +64,7 @@ func TestWorkers(t *testing.T) {
 		t.Errorf("tcp-ping: %d", code)
 	}
 	want("switched off:", "Probe", "started, initialized, terminated")
-	n.d.stop()
+	n.d.Stop()
 	const whole = "started, initialized, terminating, terminated"
 	for name, want := range map[string]string{
 		"ProcessManager": whole, "ProcessManager/Reaper": whole, "ProcessManager/LogPump": whole,
@@ -74,7 +75,7 @@ func TestWorkers(t *testing.T) {
 		"EventPublisher": "started, initialization failed, initialized, terminating, terminated",
 		"Statistics":     "started, initialized, terminated", "Statistics/Process": "terminated, started, initialized, terminated",
 	} {
-		if got := p.became(name); got != want {
+		if got := workerStates(h, name); got != want {
 			t.Errorf("%s was %s, want %s", name, got, want)
 		}
 	}
@@ -83,14 +84,14 @@ func TestWorkers(t *testing.T) {
 // A plain process manager has no parts of a cluster.
 func TestWorkersWithoutCluster(t *testing.T) {
 	t.Parallel()
-	p := newPlace(t)
-	p.write("conf", strings.Replace(basics, "user=root", "user=root\nloglevel=debug", 1)+idle)
-	d := p.start()
-	d.logged("worker=ProcessManager status=initialized", 1)
-	d.stop()
-	has(t, "log", p.read("log"), "worker=XmlRpc status=initialized", "worker=Rest/inet_http_server status=terminated")
+	h := daemontest.NewHost(t)
+	h.Write("conf", strings.Replace(basics, "user=root", "user=root\nloglevel=debug", 1)+idle)
+	d := h.Start()
+	d.AwaitLog("worker=ProcessManager status=initialized", 1)
+	d.Stop()
+	has(t, "log", h.Read("log"), "worker=XmlRpc status=initialized", "worker=Rest/inet_http_server status=terminated")
 	for _, name := range []string{"Gossip", "FSM", "Starter", "Stopper", "Conciliator", "Statistics", "EventPublisher", "Store", "Probe", "ConfigUpdater"} {
-		if got := p.became(name); got != "" {
+		if got := workerStates(h, name); got != "" {
 			t.Errorf("%s was %s", name, got)
 		}
 	}
@@ -99,15 +100,15 @@ func TestWorkersWithoutCluster(t *testing.T) {
 // What is off is terminated.
 func TestWorkersThatAreOff(t *testing.T) {
 	t.Parallel()
-	p := newPlace(t)
-	p.write("conf", strings.Replace(basics, "user=root", "user=root\nloglevel=debug", 1)+
+	h := daemontest.NewHost(t)
+	h.Write("conf", strings.Replace(basics, "user=root", "user=root\nloglevel=debug", 1)+
 		"[rpcinterface:supvisors]\nsupvisors_list=127.0.0.1:@PORT@\nsynchro_options=LIST\ncluster_secret=s\nstats_enabled=OFF\n")
-	d := p.start()
+	d := h.Start()
 	for name, want := range map[string]string{"EventPublisher": "terminated", "Statistics": "started, terminated", "Statistics/Host": "terminated"} {
-		p.until(name+" is "+want, func() bool { return p.became(name) == want })
+		h.Until(name+" is "+want, func() bool { return workerStates(h, name) == want })
 	}
-	d.stop()
-	if got := p.became("Statistics"); got != "started, terminated" {
+	d.Stop()
+	if got := workerStates(h, "Statistics"); got != "started, terminated" {
 		t.Errorf("at the end Statistics was %s", got)
 	}
 }
@@ -118,14 +119,14 @@ const loopLimit = 10 * time.Second
 // TestHealthyWhileDriverStands holds the driver of a node where it writes the term of the cluster.
 func TestHealthyWhileDriverStands(t *testing.T) {
 	t.Parallel()
-	n := startEdge(t, newPlace(t), "[rpcinterface:supvisors]\nsupvisors_list=127.0.0.1:@PORT@\nsynchro_options=USER\ncluster_secret=s\n[device]\nlock_dir=@DIR@/locks\n")
+	n := startEdge(t, daemontest.NewHost(t), "[rpcinterface:supvisors]\nsupvisors_list=127.0.0.1:@PORT@\nsynchro_options=USER\ncluster_secret=s\n[device]\nlock_dir=@DIR@/locks\n")
 	healthy := func() bool { return n.ask("GET", "/v1/healthy", "", "").code == 200 }
 	if !healthy() {
 		t.Error("unhealthy at the beginning")
 	}
-	release, err := holdtest.Folder(n.path("state"))
+	release, err := holdtest.Folder(n.Path("state"))
 	if err != nil {
-		n.d.stop()
+		n.d.Stop()
 		t.Skip(err)
 	}
 	defer release()
@@ -134,7 +135,7 @@ func TestHealthyWhileDriverStands(t *testing.T) {
 	defer cancel()
 	go func() { // its answer waits for the driver
 		defer close(asked)
-		client, err := rpc.NewClient(rpc.ClientConfig{URL: "unix://" + n.path("sock")})
+		client, err := rpc.NewClient(rpc.ClientConfig{URL: "unix://" + n.Path("sock")})
 		if err != nil {
 			t.Error(err)
 			return
@@ -144,7 +145,7 @@ func TestHealthyWhileDriverStands(t *testing.T) {
 			t.Error(err)
 		}
 	}()
-	n.until("the node is unhealthy", func() bool { return !healthy() })
+	n.Until("the node is unhealthy", func() bool { return !healthy() })
 	if after := time.Since(held); after > loopLimit+time.Second {
 		t.Errorf("it is unhealthy after %s", after)
 	}
@@ -153,24 +154,24 @@ func TestHealthyWhileDriverStands(t *testing.T) {
 		t.Errorf("%d %s", got.code, got.text)
 	}
 	release()
-	n.until("the node is healthy again", healthy)
+	n.Until("the node is healthy again", healthy)
 	<-asked
-	n.d.stop()
+	n.d.Stop()
 }
 
 // TestHealthyWithoutNetwork has a node lose the only other one, which answers nothing any more: that is no illness of the node.
 func TestHealthyWithoutNetwork(t *testing.T) {
 	t.Parallel()
-	here, there := newPlace(t), newPlace(t)
-	cluster := fmt.Sprintf("[rpcinterface:supvisors]\nsupvisors_list=127.0.0.1:%s,127.0.0.1:%s\nsynchro_options=LIST\ncluster_secret=s\n", here.port, there.port)
+	here, there := daemontest.NewHost(t), daemontest.NewHost(t)
+	cluster := fmt.Sprintf("[rpcinterface:supvisors]\nsupvisors_list=127.0.0.1:%s,127.0.0.1:%s\nsynchro_options=LIST\ncluster_secret=s\n", here.Port, there.Port)
 	n := startEdge(t, here, cluster+"[device]\nlock_dir=@DIR@/locks\nconnectivity_check=true\nconnectivity_interval=1\n")
-	there.write("conf", basics+cluster)
-	other := there.start()
+	there.Write("conf", basics+cluster)
+	other := there.Start()
 	var instances []struct {
 		State string `xmlrpc:"statename"`
 	}
 	running := func() (up int) {
-		if err := here.call(&instances, "supvisors.get_all_instances_info"); err != nil {
+		if err := here.Call(&instances, "supvisors.get_all_instances_info"); err != nil {
 			t.Fatal(err)
 		}
 		for _, i := range instances {
@@ -180,17 +181,17 @@ func TestHealthyWithoutNetwork(t *testing.T) {
 		}
 		return up
 	}
-	here.until("both run", func() bool { return running() == 2 })
-	other.cmd.Process.Signal(syscall.SIGSTOP)
+	here.Until("both run", func() bool { return running() == 2 })
+	other.Cmd.Process.Signal(syscall.SIGSTOP)
 	away := time.Now()
-	here.until("the other is lost", func() bool { return n.ask("GET", "/v1/healthy", "", "").code != 200 || running() == 1 })
-	here.until("a loop that waits for it would be missed", func() bool {
+	here.Until("the other is lost", func() bool { return n.ask("GET", "/v1/healthy", "", "").code != 200 || running() == 1 })
+	here.Until("a loop that waits for it would be missed", func() bool {
 		if got := n.ask("GET", "/v1/healthy?verbose=true", "", ""); got.code != 200 {
 			t.Fatalf("%d %s", got.code, got.text)
 		}
 		return time.Since(away) > loopLimit+2*time.Second
 	})
-	other.cmd.Process.Kill()
-	other.end()
-	n.d.stop()
+	other.Cmd.Process.Kill()
+	other.Wait()
+	n.d.Stop()
 }

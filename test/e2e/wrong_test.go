@@ -5,6 +5,8 @@ import (
 	"os"
 	"strings"
 	"testing"
+
+	"github.com/supvisors/supvisors/internal/testutil/daemontest"
 )
 
 const clustered = basics + `[rpcinterface:supvisors]
@@ -22,7 +24,7 @@ func TestWrongInput(t *testing.T) {
 		conf    string
 		rules   string
 		args    []string
-		prepare func(t *testing.T, p *place)
+		prepare func(t *testing.T, h *daemontest.Host)
 		says    []string
 		checks  []string // what check says of the same file; nil when it finds nothing
 	}{
@@ -35,9 +37,9 @@ func TestWrongInput(t *testing.T) {
 		{name: "no command", conf: basics + "[program:a]\nstartsecs=1\n",
 			says: []string{"Error: ", "[program:a]", "command"}, checks: []string{"error: ", "[program:a]"}},
 		{name: "not an ini file", conf: "command=/bin/true\n", says: []string{"Error: ", "conf"}, checks: []string{"error: "}},
-		{name: "port in use", conf: basics, prepare: func(t *testing.T, p *place) { occupy(t, "tcp", "127.0.0.1:"+p.port) },
+		{name: "port in use", conf: basics, prepare: func(t *testing.T, h *daemontest.Host) { occupy(t, "tcp", "127.0.0.1:"+h.Port) },
 			says: []string{"Error: Another program is already listening on a port that one of our HTTP servers is configured to use", "127.0.0.1:@PORT@"}},
-		{name: "socket in use", conf: basics, prepare: func(t *testing.T, p *place) { occupy(t, "unix", p.path("sock")) },
+		{name: "socket in use", conf: basics, prepare: func(t *testing.T, h *daemontest.Host) { occupy(t, "unix", h.Path("sock")) },
 			says: []string{"Error: Another program is already listening on a port", "@DIR@/sock"}},
 		{name: "not in the list", conf: strings.Replace(clustered, "list=127.0.0.1:@PORT@", "list=127.0.0.1:1,192.0.2.1:@PORT@", 1), rules: "<root/>\n",
 			says:   []string{"Error: could not find the Supvisors in supvisors_list: none of 127.0.0.1:1, 192.0.2.1:@PORT@ is this host with port @PORT@"},
@@ -60,48 +62,48 @@ func TestWrongInput(t *testing.T) {
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			t.Parallel()
-			p := newPlace(t)
+			h := daemontest.NewHost(t)
 			if test.name == "no file at all" && anyExists("/etc/supervisord.conf", "/etc/supervisor/supervisord.conf") {
 				t.Skip("this host has a configuration file in /etc, which the daemon would find")
 			}
 			args := test.args
 			if args == nil {
-				p.write("conf", test.conf+idle)
-				args = []string{"-c", p.path("conf")}
+				h.Write("conf", test.conf+idle)
+				args = []string{"-c", h.Path("conf")}
 			}
 			if test.rules != "" {
-				p.write("rules.xml", test.rules)
+				h.Write("rules.xml", test.rules)
 			}
 			if test.prepare != nil {
-				test.prepare(t, p)
+				test.prepare(t, h)
 			}
-			checked := p.run(append([]string{"check"}, args...)...)
-			if len(test.checks) > 0 != (checked.code == 2) {
-				t.Errorf("check: exit status %d", checked.code)
+			checked := h.Run(append([]string{"check"}, args...)...)
+			if len(test.checks) > 0 != (checked.Code == 2) {
+				t.Errorf("check: exit status %d", checked.Code)
 			}
 			for _, text := range test.checks {
-				has(t, "check", checked.stdout+checked.stderr, p.fill(text))
+				has(t, "check", checked.Stdout+checked.Stderr, h.Expand(text))
 			}
 			for _, mode := range [][]string{{"-n"}, nil} { // in the foreground, and detached
-				got := p.run(append(mode, args...)...)
-				if got.code != 2 {
-					t.Errorf("%v: exit status %d", mode, got.code)
+				got := h.Run(append(mode, args...)...)
+				if got.Code != 2 {
+					t.Errorf("%v: exit status %d", mode, got.Code)
 				}
 				for _, text := range test.says {
-					has(t, "standard error", got.stderr, p.fill(text))
+					has(t, "standard error", got.Stderr, h.Expand(text))
 				}
-				has(t, "standard error", got.stderr, "\nFor help, use "+os.Args[0]+" -h\n")
-				if n := strings.Count(got.stderr, "For help"); n != 1 {
+				has(t, "standard error", got.Stderr, "\nFor help, use "+os.Args[0]+" -h\n")
+				if n := strings.Count(got.Stderr, "For help"); n != 1 {
 					t.Errorf("help is offered %d times", n)
 				}
-				if pids := p.processes(); len(pids) > 0 {
+				if pids := h.Processes(); len(pids) > 0 {
 					t.Errorf("%v: processes are left: %v", mode, pids)
 				}
-				if strings.Contains(p.read("log"), "spawned") {
+				if strings.Contains(h.Read("log"), "spawned") {
 					t.Errorf("%v: a program was started", mode)
 				}
 				if test.name != "port in use" && test.name != "socket in use" {
-					p.clean()
+					h.CheckClean()
 				}
 			}
 		})
@@ -130,22 +132,22 @@ func anyExists(paths ...string) bool {
 // TestUnknownNames checks that what is not understood is told with its place and keeps nothing from running.
 func TestUnknownNames(t *testing.T) {
 	t.Parallel()
-	p := newPlace(t)
-	p.write("conf", clustered+"color=blue\n[program:a]\ncommand=@SELF@ play idle\nstartsces=3\n[progam:b]\ncommand=x\n")
-	p.write("rules.xml", "<root>\n<application name=\"app\">\n<programs><program name=\"p\">\n<reference>none</reference>\n"+
+	h := daemontest.NewHost(t)
+	h.Write("conf", clustered+"color=blue\n[program:a]\ncommand=@SELF@ play idle\nstartsces=3\n[progam:b]\ncommand=x\n")
+	h.Write("rules.xml", "<root>\n<application name=\"app\">\n<programs><program name=\"p\">\n<reference>none</reference>\n"+
 		"</program></programs></application></root>\n")
 	places := []string{"conf:14: [rpcinterface:supvisors] color: ", "conf:17: [program:a] startsces: ", "conf:18: [progam:b]: ", "rules.xml:3:11: "}
 
-	checked := p.run("check", "-c", p.path("conf"))
-	if checked.code != 1 {
-		t.Errorf("check: exit status %d", checked.code)
+	checked := h.Run("check", "-c", h.Path("conf"))
+	if checked.Code != 1 {
+		t.Errorf("check: exit status %d", checked.Code)
 	}
-	d := p.start()
-	d.logged("spawned: 'a'", 1)
-	d.stop()
+	d := h.Start()
+	d.AwaitLog("spawned: 'a'", 1)
+	d.Stop()
 	for _, place := range places {
-		has(t, "check", checked.stdout, "warning: "+p.path(place))
-		has(t, "log", p.read("log"), " WARN "+p.path(place))
+		has(t, "check", checked.Stdout, "warning: "+h.Path(place))
+		has(t, "log", h.Read("log"), " WARN "+h.Path(place))
 	}
 }
 
@@ -169,27 +171,27 @@ func TestWrongRules(t *testing.T) {
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			t.Parallel()
-			p := newPlace(t)
+			h := daemontest.NewHost(t)
 			conf := clustered + idle
 			if test.name == "not strict" {
 				conf = clustered + "strict_rules=false\n" + idle
 			}
-			p.write("conf", conf)
+			h.Write("conf", conf)
 			if test.rules != "" {
-				p.write("rules.xml", test.rules)
-			} else if err := os.Mkdir(p.path("rules.xml"), 0o700); err != nil {
+				h.Write("rules.xml", test.rules)
+			} else if err := os.Mkdir(h.Path("rules.xml"), 0o700); err != nil {
 				t.Fatal(err)
 			}
-			checked := p.run("check", "-c", p.path("conf"))
-			if checked.code != 2 {
-				t.Errorf("check: exit status %d", checked.code)
+			checked := h.Run("check", "-c", h.Path("conf"))
+			if checked.Code != 2 {
+				t.Errorf("check: exit status %d", checked.Code)
 			}
-			d := p.start()
-			d.logged(test.says[0], 1)
-			d.stop()
+			d := h.Start()
+			d.AwaitLog(test.says[0], 1)
+			d.Stop()
 			for _, text := range test.says {
-				has(t, "check", checked.stdout, text)
-				has(t, "log", p.read("log"), text)
+				has(t, "check", checked.Stdout, text)
+				has(t, "log", h.Read("log"), text)
 			}
 		})
 	}
