@@ -9,7 +9,6 @@ OUTPUT is JSON. Standard output belongs to the tests.
 import importlib.util
 import json
 import sys
-import traceback
 import unittest
 from pathlib import Path
 from typing import Any, TextIO
@@ -58,13 +57,15 @@ class Recorder(unittest.TestResult):
         self.record(test, "passed")
 
     def addError(self, test: Any, err: Any) -> None:
-        self.record(test, "failed", "".join(traceback.format_exception(*err)))
+        super().addError(test, err)  # It formats the traceback without the frames of unittest.
+        self.record(test, "failed", self.errors[-1][1])
 
     addFailure = addError
 
     def addSubTest(self, test: Any, subtest: Any, err: Any) -> None:
         if err is not None:
-            self.record(test, "failed", f"{subtest}\n" + "".join(traceback.format_exception(*err)))
+            super().addError(test, err)
+            self.record(test, "failed", f"{subtest}\n{self.errors[-1][1]}")
 
     def addSkip(self, test: Any, reason: str) -> None:
         self.record(test, "skipped", reason)

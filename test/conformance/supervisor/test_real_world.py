@@ -1,6 +1,7 @@
 """What configuration files and programs found in public showed: each passes on the real Supervisor 4.2.5."""
 
 import os
+import re
 import resource
 import socket
 import time
@@ -150,5 +151,7 @@ if __name__ == '__main__':
 
 class Files(Case):
     def test_percent_letter_in_a_command(self):
-        d = self.daemon(show("/bin/sh -c 'echo up $(date +%s | cut -c1-0)'"))
+        # Supervisor replaces %s with all of its variables. A space or a quote in one of them would break the command.
+        env = {name: "" for name, value in os.environ.items() if not re.fullmatch(r"[\w/.:-]*", value)}
+        d = self.daemon(show("/bin/sh -c 'echo up $(date +%s | cut -c1-0)'"), env=env)
         wait_until(lambda: "up" in d.read("a.out"), what="output")
