@@ -17,7 +17,6 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/fence"
 )
 
-
 // The kernel gives the signals of a process to its main thread first. It only waits in the daemon: a thread that hangs on a frozen disk acts on no signal.
 func init() { runtime.LockOSThread() }
 
