@@ -68,7 +68,9 @@ func TestGatewayIdentifiesItselfAsProxy(t *testing.T) {
 	}
 
 	log, logWriter := io.Pipe()
-	go func() { logWriter.CloseWithError(options.serve(t.Context(), slog.New(slog.NewJSONHandler(logWriter, nil)))) }()
+	go func() {
+		logWriter.CloseWithError(options.serve(t.Context(), slog.New(slog.NewJSONHandler(logWriter, nil))))
+	}()
 	var opened struct {
 		Address net.TCPAddr `json:"address"`
 	}
