@@ -22,6 +22,9 @@ type flag struct {
 	mine   bool   // the daemon is not told of it
 	value  string // the placeholder for the value in the help
 	about  string // the explanation in the help
+	// isList is set if the value is a list with commas that narrows what the command does. Repeating the flag extends
+	// the list. An empty list is refused, because it usually comes from an unset variable of a script.
+	isList bool
 }
 
 // The flags that several commands have.
@@ -31,7 +34,7 @@ var (
 		about: "print JSON"}
 	wideFlag = flag{long: "output", short: "o", kind: rpc.String, values: "json wide", mine: true, value: "json|wide",
 		about: "print JSON, or more columns"}
-	nodesFlag = flag{long: "nodes", kind: rpc.String, value: "NODES",
+	nodesFlag = flag{long: "nodes", kind: rpc.String, value: "NODES", isList: true,
 		about: "run on these nodes: all, or nicks separated by commas"}
 	numberFlag = flag{long: "n", short: "n", kind: rpc.Int, value: "N", about: "show only the newest N entries"}
 	sinceFlag  = flag{long: "since", kind: rpc.String, value: "TIME",
@@ -152,6 +155,10 @@ func (in *invocation) parseWord(word string, rest []string) ([]string, error) {
 	switch n, err := strconv.Atoi(value); {
 	case f.values != "" && !slices.Contains(strings.Fields(f.values), value):
 		return rest, fmt.Errorf("-%s: there is no %s", f.short, value)
+	case f.isList && strings.Trim(value, ", ") == "":
+		return rest, fmt.Errorf("option --%s needs at least one name", f.long)
+	case f.isList && in.text(f.long) != "":
+		in.set(f, in.text(f.long)+","+value)
 	case f.kind != rpc.Int:
 		in.set(f, value)
 	case err != nil || n < 0:

@@ -70,7 +70,7 @@ func help(ctx context.Context, c *control, in *invocation) error {
 		} else {
 			c.printf("*** No help on %s", topic)
 			if len(in.names) == 1 {
-				c.suggest(topic)
+				c.suggest(topic, 3)
 			}
 		}
 		return nil
@@ -89,7 +89,8 @@ func help(ctx context.Context, c *control, in *invocation) error {
 const maxSuggested = 12
 
 // suggest says what to write in place of a command that there is not, unless the lines come from a file. Scripts know the standard output of Supervisor.
-func (c *control) suggest(word string) {
+// If no command is similar, it lists those that share at least minPrefix letters with the beginning of the word.
+func (c *control) suggest(word string, minPrefix int) {
 	if len(c.args) == 0 && (c.console == nil || !c.console.asks()) {
 		return
 	}
@@ -103,7 +104,7 @@ func (c *control) suggest(word string) {
 	like := []string{pattern.Nearest(word, all)}
 	for n := len(word); like[0] == "" && n > 0; n-- { // those that begin like it
 		others := slices.DeleteFunc(slices.Clone(all), func(name string) bool { return !strings.HasPrefix(name, word[:n]) })
-		if len(others) > 0 && (n > 1 || len(others) > maxSuggested) { // one letter is no hint
+		if len(others) > 0 && (n >= minPrefix || len(others) > maxSuggested) {
 			like = others
 		}
 	}

@@ -66,6 +66,9 @@ func (c *control) upgradeTo(ctx context.Context, path string) (string, error) {
 		}
 		pause(ctx)
 		err = c.call(ctx, "ops.info", &after)
+		if c.node != "" && ctx.Err() == nil {
+			err = nil // The server cannot reach the node while the node changes its binary.
+		}
 	}
 	if err == nil && after.LastError != "" {
 		err = errors.New(after.LastError)

@@ -40,14 +40,23 @@ func (c *control) upgradeNodes(ctx context.Context, names, path string) error {
 	}
 	slices.SortFunc(nodes, func(a, b record) int { return strings.Compare(a.text("nick_identifier"), b.text("nick_identifier")) })
 	for _, info := range nodes {
-		node := *c
-		node.serverURL, node.client = c.nodeURL(info), nil
-		versions, err := node.upgradeAndCompare(ctx, c, path)
+		versions, err := c.reachNode(ctx, info).upgradeAndCompare(ctx, c, path)
 		if c.tellUpgrade(info.text("nick_identifier")+" ", versions, err); err != nil {
 			return nil
 		}
 	}
 	return nil
+}
+
+// reachNode returns a control for another node. It connects to the node's own port if it can. Otherwise the calls go
+// through the server, as for root on the Unix socket, which has no login for the ports.
+func (c *control) reachNode(ctx context.Context, info record) *control {
+	direct := *c
+	direct.serverURL, direct.client = c.nodeURL(info), nil
+	if direct.call(ctx, "supervisor.getState", nil) == nil {
+		return &direct
+	}
+	return c.on(info.text("nick_identifier"))
 }
 
 // upgradeAndCompare upgrades a node. It is an error, too, when the node, or the cluster as it and the server see it, is not as before.

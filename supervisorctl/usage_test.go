@@ -149,3 +149,22 @@ func TestSurplusWordsThatWereIgnored(t *testing.T) {
 		})
 	}
 }
+
+func TestListFlags(t *testing.T) {
+	stop := commands.find("stop")
+	in, err := stop.parse([]string{"--nodes", "n1", "--nodes=n2,n3", "web"})
+	if err != nil || in.text("nodes") != "n1,n2,n3" {
+		t.Errorf("a repeated --nodes: got %+v, %v; want n1,n2,n3", in, err)
+	}
+	server := newFake(t, map[string]any{"*": true})
+	for _, line := range [][]string{
+		{"stop", "--nodes=", "all"},
+		{"upgrade", "--nodes", ""},
+		{"restart", "--nodes", ",", "web"},
+	} {
+		got := runWith(t, "", append([]string{"-s", server.url}, line...)...)
+		if calls := server.takeCalls(); got.exit != int(exitInvalidArgs) || len(calls) > 0 {
+			t.Errorf("%q: got %+v and the requests %q, want status 2 and none", line, got, calls)
+		}
+	}
+}
