@@ -36,7 +36,7 @@ func (r *releases) describe(who caller.Caller, s *status) {
 }
 
 // permit refuses a release that no node has, or that is not the caller's on every node. It returns the terms of all nodes together.
-func (c census) permit(ctx context.Context, name string, bringsCode bool) (all terms, err error) {
+func (c census) permit(ctx context.Context, name string) (all terms, err error) {
 	found := false
 	for _, s := range c.nodes {
 		if t, has := s.Releases[name]; has {
@@ -49,7 +49,7 @@ func (c census) permit(ctx context.Context, name string, bringsCode bool) (all t
 	if !found {
 		return all, rpc.NewFault(rpc.BadName, "no node has a section [release:"+name+"]")
 	}
-	return all, all.authorize(ctx, name, bringsCode)
+	return all, all.authorize(ctx, name, false)
 }
 
 // draftRelease asks all nodes whether they are ready for a release.
@@ -67,7 +67,7 @@ func (p *Part) draftRelease(ctx context.Context, c census, q question, o service
 // DeployBack implements service.Rollouts.
 func (p *Part) DeployBack(ctx context.Context, name string, number int, o service.RolloutOptions) (service.Rollout, error) {
 	subject, c := rollout.Of(rollout.Release, name), p.census(ctx)
-	if _, err := c.permit(ctx, name, false); err != nil {
+	if _, err := c.permit(ctx, name); err != nil {
 		return service.Rollout{}, err
 	}
 	q, err := p.draftBack(ctx, c, subject, number, o)
@@ -100,7 +100,7 @@ func (p *Part) Releases(ctx context.Context, names []string) (list service.Relea
 	}
 	slices.Sort(names)
 	for _, name := range slices.Compact(names) {
-		if _, err := c.permit(ctx, name, false); err != nil && named {
+		if _, err := c.permit(ctx, name); err != nil && named {
 			return list, err
 		} else if err != nil {
 			continue

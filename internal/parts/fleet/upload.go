@@ -167,13 +167,17 @@ func parseUploadQuery(values url.Values) (q uploadQuery, err error) {
 // deploy checks all that it can before it reads the archive, and begins the roll-out.
 func (p *Part) deploy(ctx context.Context, name string, q uploadQuery, body *uploadBody) (none service.Rollout, err error) {
 	subject, c := rollout.Of(rollout.Release, name), p.census(ctx)
-	terms, err := c.permit(ctx, name, true)
-	switch busy := rollout.Busy(c.rollouts, subject); {
-	case err != nil:
+	terms, err := c.permit(ctx, name)
+	if err != nil {
 		return none, err
-	case busy != nil:
+	}
+	if busy := rollout.Busy(c.rollouts, subject); busy != nil {
 		return none, asFault(busy)
-	case body.r.ContentLength > terms.MaxBytes:
+	}
+	if err := terms.authorize(ctx, name, true); err != nil {
+		return none, err
+	}
+	if body.r.ContentLength > terms.MaxBytes {
 		return none, failure("%v", tooLarge(q.file, terms.MaxBytes))
 	}
 	free, err := p.uploads.reserve(name, caller.From(ctx))
