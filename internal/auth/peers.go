@@ -24,7 +24,7 @@ func (g *Gate) RequireTrustedPeers() error {
 		return nil
 	}
 	return forbidden("%s has users, but the cluster has no secret, so it refuses requests of other nodes. "+
-		"Set the same cluster_secret on all nodes, and restart them", g.users.Load().node)
+		"Set the same cluster_secret on all nodes; supervisorctl doctor says how", g.users.Load().node)
 }
 
 // Admit decides what a caller who has entered the cluster at any node may do on this one. It returns the caller with

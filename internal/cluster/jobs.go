@@ -451,9 +451,15 @@ func (c *Core) orderFailed(ev OrderFailed) {
 	}
 	for _, j := range s.current {
 		for _, cmd := range slices.Clone(j.current) {
-			if cmd.proc.ns == o.Namespec && cmd.node.id.Identifier == o.To && !cmd.waiting && !c.underWay(s, cmd) {
-				c.failCommand(s, j, cmd, ev.Reason)
+			if cmd.proc.ns != o.Namespec || cmd.node.id.Identifier != o.To || cmd.waiting || c.underWay(s, cmd) {
+				continue
 			}
+			if o.Action == StopProcess && cmd.proc.runsOn(cmd.node) {
+				// The process keeps running, so it must not be shown as STOPPED.
+				j.current = without(j.current, cmd)
+				continue
+			}
+			c.failCommand(s, j, cmd, ev.Reason)
 		}
 	}
 }

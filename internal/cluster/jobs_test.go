@@ -352,7 +352,7 @@ func TestOrderFailed(t *testing.T) {
 	l.ask(StopProcesses{Namespec: "shop:db", Wait: true})
 	o.Action = StopProcess
 	fail(l, o, "connection refused")
-	if p := l.proc("shop:db"); p.shown() != process.Stopped || l.answer(l.asked) != "STILL_RUNNING: processes=['shop:db']" {
+	if p := l.proc("shop:db"); p.shown() != process.Running || l.answer(l.asked) != "STILL_RUNNING: processes=['shop:db']" {
 		t.Errorf("shop:db is %s, answer %s", p.shown(), l.answer(l.asked))
 	}
 }

@@ -3,6 +3,7 @@ package member
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/process"
@@ -23,10 +24,7 @@ func (l *localNode) authorizeOrder(o cluster.Order) error {
 
 func (l *localNode) checkOrder(ctx context.Context, o cluster.Order) error {
 	gate := l.base.Gate
-	// Even in a cluster without a secret, the Master must be able to start and to fail over managed processes.
-	keepsProgramRunning := o.Action == cluster.StartProcess && o.Cause.Why != cluster.ByRequest &&
-		l.Managed(o.Namespec.Group)
-	if err := gate.RequireTrustedPeers(); err != nil && !keepsProgramRunning {
+	if err := gate.RequireTrustedPeers(); err != nil && !l.isEssential(o) {
 		return err
 	}
 	ctx, err := gate.AdmitContext(ctx)
@@ -41,6 +39,28 @@ func (l *localNode) checkOrder(ctx context.Context, o cluster.Order) error {
 		return service.AuthorizeExtraArgs(ctx, l.base.Supervisor, o.Namespec)
 	}
 	return nil
+}
+
+// isEssential reports whether a node that distrusts its peers carries an order out all the same, because the order
+// keeps a managed process running exactly once. The node confirms the reason for a stop from its own state.
+func (l *localNode) isEssential(o cluster.Order) bool {
+	if !l.Managed(o.Namespec.Group) {
+		return false
+	}
+	view := l.base.Cluster.View()
+	switch {
+	case o.Action == cluster.StartProcess:
+		return o.Cause.Why != cluster.ByRequest
+	case o.Action != cluster.StopProcess:
+		return false
+	case view.Self.Standing == cluster.Draining:
+		return true
+	}
+	p := view.Process(o.Namespec)
+	runsOnListedPeer := p != nil && slices.ContainsFunc(l.base.Cluster.Options.Instances, func(id cluster.Identity) bool {
+		return id.Identifier != view.Self.Identifier && slices.Contains(p.Running, id.Identifier)
+	})
+	return o.Cause.Why == cluster.ByConflict && runsOnListedPeer
 }
 
 // extraArgs returns the extra arguments that a process has on this node.

@@ -29,7 +29,8 @@ func Exposures(running, loaded *config.Config, node string, lacksSecret bool) (f
 			Section:  "rpcinterface:supvisors",
 			Problem: "this node has users, but the cluster has no secret, so any host can pose as a node. " +
 				"Programs keep running, but the node refuses commands, logs, tokens and roll-outs from other nodes",
-			Cure: "set the same cluster_secret in [rpcinterface:supvisors] on all nodes, and restart them",
+			Cure: "set the same cluster_secret in [rpcinterface:supvisors] on all nodes, stop all of them, and then start them. " +
+				"Restarting one after the other would run managed programs twice",
 		}}
 	}
 	var commands []string
