@@ -113,7 +113,7 @@ func (k *Keeper) Joins() http.Handler {
 			http.Error(w, err.Error(), http.StatusBadRequest)
 			return
 		}
-		answer, err := k.admit(j, r.RemoteAddr)
+		answer, err := k.admit(r.Context(), j, r.RemoteAddr)
 		if err != nil {
 			warnings.Warn(k.log, "host is not let in", "node", j.Nick, "address", r.RemoteAddr, "error", err.Error())
 			http.Error(w, err.Error(), http.StatusForbidden)
@@ -136,7 +136,7 @@ func (k *Keeper) present() []certs.Member {
 }
 
 // admit takes a use of the token when all else is well.
-func (k *Keeper) admit(j joinRequest, from string) (a joinAnswer, err error) {
+func (k *Keeper) admit(ctx context.Context, j joinRequest, from string) (a joinAnswer, err error) {
 	authority, err := certs.OpenAuthority(k.folder.Path(""))
 	if err != nil {
 		return a, err
@@ -152,14 +152,14 @@ func (k *Keeper) admit(j joinRequest, from string) (a joinAnswer, err error) {
 	case k.Refused() != nil:
 		return a, k.Refused()
 	}
-	if err := k.withTokens(func(t certs.Tokens) error {
-		if err := k.free(member); err != nil { // known to who has a token only
-			if t.Knows(j.Token, time.Now()) == nil {
-				return err
-			}
-		}
-		return t.Use(j.Token, time.Now())
-	}); err != nil {
+	// Only a host with a valid token learns which names are taken.
+	if err := k.withTokens(func(t certs.Tokens) error { return t.Knows(j.Token, time.Now()) }); err != nil {
+		return a, err
+	}
+	if err := k.checkNames(ctx, member); err != nil {
+		return a, err
+	}
+	if err := k.withTokens(func(t certs.Tokens) error { return t.Use(j.Token, time.Now()) }); err != nil {
 		return a, err
 	}
 	cert, err := authority.Sign([]byte(j.Request), k.Node.Lifetime())
@@ -179,19 +179,4 @@ func addressOf(from string, port int) string {
 		return ""
 	}
 	return net.JoinHostPort(host, strconv.Itoa(port))
-}
-
-// free refuses a name that another node has.
-func (k *Keeper) free(m certs.Member) error {
-	for key, known := range k.Shared().Nodes {
-		switch {
-		case known.Identifier == m.Identifier && k.running(m.Identifier):
-			return fmt.Errorf("%s is a node of the cluster and runs: there is nothing to join; for another certificate, revoke it first", known.Nick)
-		case known.Identifier != m.Identifier && known.Nick == m.Nick && (key == k.Node.Key() || k.running(known.Identifier)):
-			return fmt.Errorf("the cluster has a node %s already, %s, which runs: give this one another identifier= in [supervisord]", m.Nick, known.Identifier)
-		case known.Identifier != m.Identifier && known.Nick == m.Nick:
-			return fmt.Errorf("the cluster has a node %s already, %s: give this one another identifier= in [supervisord], or revoke that one", m.Nick, known.Identifier)
-		}
-	}
-	return nil
 }

@@ -21,6 +21,7 @@ import (
 	"github.com/supvisors/supvisors/internal/node/certs"
 	"github.com/supvisors/supvisors/internal/node/enroll"
 	"github.com/supvisors/supvisors/internal/node/gossip"
+	"github.com/supvisors/supvisors/internal/service/doctor"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/rpc"
 )
@@ -48,8 +49,10 @@ func (p *identity) Open(b *base.Base) error {
 		b.Joining.Standing = cluster.Withdrawn
 	}
 	if k == nil {
+		b.AddProblems(func() []doctor.Problem { return doctor.Excluded(err) })
 		return nil
 	}
+	b.AddProblems(func() []doctor.Problem { return doctor.Excluded(k.Refused()) })
 	b.Identity, b.Secure, b.Cluster.Secure = k, secure(k), true
 	b.Handle(enroll.Path, base.Key, k)
 	b.Handle(enroll.JoinPath, base.Key, k.Joins())

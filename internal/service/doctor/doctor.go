@@ -60,6 +60,7 @@ const (
 	Protected   Check = "protection"
 	Access      Check = "access"
 	Link        Check = "link"
+	Identity    Check = "identity"
 )
 
 // OfNodes reports whether a check is about the cluster, so that several nodes may tell the same.
@@ -68,7 +69,7 @@ func OfNodes(c Check) bool {
 }
 
 // urgent are the checks that come first: programs that are down, conflicts, lost nodes, and programs that do not work.
-var urgent = [][]Check{{Fatal}, {Exited}, {Conflict}, {Ports, Secret, Names, Options}, {Unhealthy}}
+var urgent = [][]Check{{Fatal}, {Exited}, {Conflict}, {Identity, Ports, Secret, Names, Options}, {Unhealthy}}
 
 // Rank orders problems: the urgent errors first, then the others, then warnings.
 func Rank(severity Severity, check Check) int {
