@@ -41,11 +41,11 @@ const (
 func (c Check) String() string {
 	switch c.Kind {
 	case CheckLog:
-		return logScheme + c.Target
+		return logScheme + secret.RedactIndented(c.Target)
 	case CheckCommand:
 		return secret.RedactCommand(c.Target)
 	}
-	return secret.RedactURLs(c.Target)
+	return secret.RedactURLs(secret.RedactIndented(c.Target))
 }
 
 // ParseCheck reads a value of ready_check. An empty one is no check.

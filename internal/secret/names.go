@@ -14,7 +14,7 @@ var (
 	suspectName = sync.OnceValue(func() *regexp.Regexp {
 		return regexp.MustCompile(`(?i)PASSWORD|PASSWD|SECRET|TOKEN|CREDENTIAL|_KEY$`)
 	})
-	urlPassword = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`://[^/\s:]*:[^/\s]+@`) })
+	urlPassword = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`://[^/\s:]*:\S*[^/\s]@`) })
 )
 
 // IsPasswordName reports whether a variable or a flag with this name almost certainly holds a password, as DB_PASSWORD

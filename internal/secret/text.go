@@ -9,12 +9,23 @@ import (
 )
 
 var (
-	// urlRest matches a URL from the end of its scheme to the next white space.
-	urlRest = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`://\S+`) })
 	// plainAuthority matches the beginning of a URL that has a host and perhaps a port, but no login.
 	plainAuthority = sync.OnceValue(func() *regexp.Regexp {
 		return regexp.MustCompile(`^(\[[^\]@]*\]|[^:@/?#]*)(:[0-9]+)?(/|$)`)
 	})
+	// loginWithSlash matches a URL after its scheme if it seems to begin with a host, but an "@" follows. The "host" is
+	// then probably a login with a slash in it: a user and the digits that begin a password, or a token without dots.
+	loginWithSlash = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`^[^:@/?#\[]*:[0-9]+[/?#].*@|^[^.:@/?#\[]+/[^?#]*@`)
+	})
+	// userPage matches a URL after its scheme if its only "@" begins the last element of the path, as in /users/@me.
+	userPage = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[^@]*/@\w+$`) })
+	// bareLogin matches user:password@ in an address that lacks its scheme.
+	bareLogin = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`[^'"=@]*:.*@`) })
+	// bareQuery matches the query of an address that lacks its scheme. The first group is the part before it.
+	bareQuery = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`(\w/[^?]*\?)[\w.-]+=[^'"]*`) })
+	// nonSpace matches a text between white space.
+	nonSpace = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`\S+`) })
 	// webPath matches a web address. The first group is the part before the path.
 	webPath = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`(?i)(https?://[^/\s'"]+/)[^\s'"]+`) })
 	// authHeader matches an HTTP header with a credential. The first group is the part before the value.
@@ -32,15 +43,33 @@ var passwordFlags = map[string]string{
 }
 
 // RedactURLs masks the login, the query and the fragment of each URL in text. It keeps the path, so it suits
-// addresses such as that of a health check. The URLs need not be valid.
+// addresses such as that of a health check. The URLs need not be valid, and may lack their scheme.
 func RedactURLs(text string) string {
-	if !strings.Contains(text, "://") {
+	if !strings.ContainsAny(text, ":?") {
 		return text
 	}
-	return urlRest().ReplaceAllStringFunc(text, func(word string) string {
-		address := strings.TrimRight(word, `'",;:)`)
-		return redactAddress(address) + word[len(address):]
+	return nonSpace().ReplaceAllStringFunc(text, func(word string) string {
+		start := strings.Index(word, "://")
+		if start < 0 {
+			return redactBareAddress(word)
+		}
+		end := max(start+len("://"), len(strings.TrimRight(word, `'",;:)`)))
+		return redactBareAddress(word[:start]) + redactAddress(word[start:end]) + word[end:]
 	})
+}
+
+// redactBareAddress redacts a word without a scheme, such as user:password@host/path?query.
+func redactBareAddress(word string) string {
+	if !strings.Contains(word, "@sha256:") { // A container image is written name:tag@sha256:digest.
+		word = bareLogin().ReplaceAllString(word, Mask+"@")
+	}
+	return bareQuery().ReplaceAllString(word, "${1}"+Mask)
+}
+
+// hasMisreadLogin reports whether a URL, given without its scheme and "://", probably begins with a login that a parser
+// takes for the host, because the login has a "/", "?" or "#" that is not escaped.
+func hasMisreadLogin(rest string) bool {
+	return loginWithSlash().MatchString(rest) && !userPage().MatchString(rest)
 }
 
 // redactAddress redacts a word that begins with "://". The word may be a list of URLs.
@@ -52,7 +81,7 @@ func redactAddress(word string) string {
 	parts := strings.Split(word, "://")
 	for i, part := range parts {
 		switch at := strings.LastIndexByte(part, '@'); {
-		case plainAuthority().MatchString(part):
+		case plainAuthority().MatchString(part) && !hasMisreadLogin(part+query):
 		case at >= 0:
 			parts[i] = Mask + part[at:]
 		case strings.Contains(query, "@"): // The "?" or "#" is a character of the password.
@@ -64,10 +93,11 @@ func redactAddress(word string) string {
 
 // RedactCommand masks the secrets that can be recognized in a command line: the parts of URLs that [RedactURLs]
 // masks, the path of each web address because it may be a webhook, HTTP headers with credentials, and the values of
-// flags and variables that are named like passwords. It cannot recognize a password that is an ordinary argument.
+// flags and variables that are named like passwords, and what [RedactIndented] masks. It cannot recognize a password
+// that is an ordinary argument.
 func RedactCommand(line string) string {
 	var redactor argRedactor
-	return shellWord().ReplaceAllStringFunc(line, redactor.redact)
+	return shellWord().ReplaceAllStringFunc(RedactIndented(line), redactor.redact)
 }
 
 // RedactArgs is [RedactCommand] for a command that is already split into words. It returns a new slice.
@@ -84,6 +114,7 @@ func RedactArgs(args []string) []string {
 type argRedactor struct {
 	previous     string // the word before the current one
 	passwordFlag string // the entry of passwordFlags for the program that was named last
+	inVariables  bool   // an earlier word began the option environment, which was indented by mistake
 }
 
 func (r *argRedactor) redact(word string) string {
@@ -94,6 +125,14 @@ func (r *argRedactor) redact(word string) string {
 	}
 	name, value, isAssignment := strings.Cut(word, "=")
 	switch {
+	case r.inVariables:
+		return Mask
+	case name == "environment" && strings.Contains(value, "="):
+		r.inVariables = true
+		return name + "=" + Mask
+	case previous == "environment" && name == "" && isAssignment, strings.HasPrefix(word, "environment:"):
+		r.inVariables = true
+		return Mask
 	case r.takesPassword(previous) && !strings.HasPrefix(word, "--"), isLogin(previous, word):
 		return Mask
 	case isAssignment && !strings.ContainsAny(name, " /") && (IsPasswordName(name) || isLogin(name, value)):

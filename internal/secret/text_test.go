@@ -19,6 +19,15 @@ func TestRedactURLs(t *testing.T) {
 		{text: "http://mon:p#w@host/", want: "http://***"},
 		{text: "'http://host/x?mail=a@b&token=pw'", want: "'http://host/x?***'"},
 		{text: "http://host/?next=http://other&token=pw", want: "http://host/?***"},
+		{text: "mon:pw@127.0.0.1:1/health", want: "***@127.0.0.1:1/health"},
+		{text: "http:/mon:p=w@host/", want: "***@host/"},
+		{text: "host:80/health?token=pw", want: "host:80/health?***"},
+		{text: "http://mon:2024/Xy+pw@host:1/health", want: "http://***@host:1/health"},
+		{text: "http://mon:2024/pw/@host:1/health", want: "http://***@host:1/health"},
+		{text: "http://mon:2024/p?w@host/", want: "http://***"},
+		{text: "https://to/ken@host/", want: "https://***@host/"},
+		{text: "https://chat.example/hook/a@b/c", want: "https://chat.example/hook/a@b/c"},
+		{text: "nginx:1@sha256:ab me@host:/srv ://", want: "nginx:1@sha256:ab me@host:/srv ://"},
 		{text: "amqp://a/b,amqp://u:pw@c", want: "amqp://a/b,amqp://***@c"},
 	}
 	for _, test := range tests {
@@ -43,6 +52,11 @@ func TestRedactCommand(t *testing.T) {
 		{line: "/usr/bin/redis-cli -a pw ping", want: "/usr/bin/redis-cli -a *** ping"},
 		{line: "mysqladmin ping -ppw", want: "mysqladmin ping -p***"},
 		{line: `sh -c 'app --token "p w" && true'`, want: "sh -c 'app --token *** && true'"},
+		{line: "app\n-v\napp:main\n--port=80", want: "app\n-v\napp:main\n--port=80"},
+		{line: "app\nenvironment=A=\"pw\",\nB=pw", want: "app\nenvironment=***"},
+		{line: "app environment=A=pw, B=pw", want: "app environment=*** ***"},
+		{line: "app environment = A=pw", want: "app environment *** ***"},
+		{line: "app --dsn=shop:pw@tcp(db)/shop", want: "app --dsn=***@tcp(db)/shop"},
 		{line: "app 'open http://u:pw@host", want: "app 'open http://***@host"},
 	}
 	for _, test := range tests {
@@ -51,6 +65,32 @@ func TestRedactCommand(t *testing.T) {
 				t.Errorf("got %q, want %q", got, test.want)
 			}
 		})
+	}
+}
+
+func TestRedactIndented(t *testing.T) {
+	tests := []struct{ text, want string }{
+		{text: "/srv/a=b", want: "/srv/a=b"},
+		{text: "/tmp\nenvironment = A=pw,\nB=pw", want: "/tmp\nenvironment =***"},
+		{text: "/tmp\n\nEnvironment:A=pw", want: "/tmp\n\nEnvironment:***"},
+		{text: `open '/tmp\nurl: http://host/pw'`, want: `open '/tmp\nurl: ***`},
+	}
+	for _, test := range tests {
+		t.Run(test.text, func(t *testing.T) {
+			if got := RedactIndented(test.text); got != test.want {
+				t.Errorf("got %q, want %q", got, test.want)
+			}
+		})
+	}
+}
+
+func TestPasswordWithSlash(t *testing.T) {
+	const address = "http://mon:2024/pw@host/hook"
+	if got, want := URL(address).String(), "http://***"; got != want {
+		t.Errorf("URL.String: got %q, want %q", got, want)
+	}
+	if !HasURLPassword(address) {
+		t.Error("HasURLPassword: got false, want true")
 	}
 }
 

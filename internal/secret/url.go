@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net/url"
+	"strings"
 )
 
 // URL is an address that grants access to whoever knows it, such as a webhook. Only its scheme, host and port are
@@ -24,11 +25,21 @@ func (u URL) String() string {
 	if err != nil || parsed.Scheme == "" || parsed.Host == "" {
 		return Mask
 	}
+	if u.HasMisreadLogin() {
+		return parsed.Scheme + "://" + Mask
+	}
 	origin := parsed.Scheme + "://" + parsed.Host
 	if string(u) == origin || string(u) == origin+"/" {
 		return string(u)
 	}
 	return origin + "/" + Mask
+}
+
+// HasMisreadLogin reports whether the host and the port of the address are probably the beginning of a login, as in
+// http://user:2024/word@host. They are then secret too.
+func (u URL) HasMisreadLogin() bool {
+	_, rest, _ := strings.Cut(string(u), "://")
+	return hasMisreadLogin(rest)
 }
 
 // Format implements [fmt.Formatter]. Every verb formats the redacted address.

@@ -6,6 +6,7 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/secret"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/internal/supervisor/child"
 	"github.com/supvisors/supvisors/internal/supervisor/logfile"
@@ -110,7 +111,7 @@ func asFault(err error) error {
 		if noFile.Path == "" {
 			return rpc.NewFault(rpc.NoFile)
 		}
-		return rpc.NewFault(rpc.NoFile, noFile.Path)
+		return rpc.NewFault(rpc.NoFile, secret.RedactIndented(noFile.Path))
 	case errors.As(err, &bad):
 		return rpc.NewFault(rpc.CantReread, bad.Explained())
 	case errors.As(err, &spawn):

@@ -33,10 +33,11 @@ type ProcessInfo struct {
 }
 
 func newProcessInfo(i *process.Info, now time.Time) ProcessInfo {
+	stdout, stderr := secret.RedactIndented(i.StdoutLog), secret.RedactIndented(i.StderrLog)
 	return ProcessInfo{
 		Name: i.Name, Group: i.Group, Start: epoch(i.Start), Stop: epoch(i.Stop), Now: epoch(now),
 		State: int(i.State), StateName: i.State.String(), SpawnErr: i.SpawnErr, ExitStatus: i.ExitStatus,
-		LogFile: i.StdoutLog, StdoutLogFile: i.StdoutLog, StderrLogFile: i.StderrLog, PID: i.PID,
+		LogFile: stdout, StdoutLogFile: stdout, StderrLogFile: stderr, PID: i.PID,
 		Description: i.Description(now, time.Local),
 	}
 }
@@ -100,6 +101,14 @@ func newConfigInfo(g supervisor.Configured, s *process.Spec, active process.Info
 		c.ServerURL = s.ServerURL
 	}
 	return c
+}
+
+// redact masks the secrets that the values may hold.
+func (c *ConfigInfo) redact() {
+	c.Command, c.ServerURL = secret.RedactCommand(c.Command), secret.RedactURLs(secret.RedactIndented(c.ServerURL))
+	for _, path := range []*string{&c.Directory, &c.StdoutLogFile, &c.StderrLogFile} {
+		*path = secret.RedactIndented(*path)
+	}
 }
 
 func autorestart(a process.Autorestart) any {
@@ -170,7 +179,7 @@ func (p *programs) getAllConfigInfo(ctx context.Context, _ rpc.Args) (any, error
 			active, _ := p.sup.Process(process.Namespec{Group: g.Name, Process: spec.Name}) // nothing when it is not active
 			info := newConfigInfo(g, spec, active.Info)
 			if !seesSecrets {
-				info.Command, info.ServerURL = secret.RedactCommand(info.Command), secret.RedactURLs(info.ServerURL)
+				info.redact()
 			}
 			infos = append(infos, info)
 		}

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/secret"
 	"github.com/supvisors/supvisors/rest/internal/respond"
 )
 
@@ -151,7 +152,8 @@ func (d *Definition) body(c clearance) definition {
 		env := c.redactEnvironment(p.Environment)
 		args := c.redactArgs(p.Arguments)
 		maps.Copy(inputs, env)
-		deployed[p.Name] = processBody{listed(args), assignments(env), p.Directory, p.User, p.Autostart}
+		dir := secret.RedactIndented(p.Directory)
+		deployed[p.Name] = processBody{listed(args), assignments(env), dir, p.User, p.Autostart}
 	}
 	b.UserInput = []userInputBody{}
 	for _, name := range slices.Sorted(maps.Keys(inputs)) {

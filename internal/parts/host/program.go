@@ -21,7 +21,7 @@ func Program(s *process.Spec) string {
 		if filepath.IsAbs(words[0]) || s.Directory == "" {
 			return words[0]
 		}
-		return filepath.Join(s.Directory, words[0])
+		return filepath.Join(secret.RedactIndented(s.Directory), words[0])
 	}
 	path := SearchPath()
 	for _, v := range s.Environment {
@@ -35,5 +35,5 @@ func Program(s *process.Spec) string {
 			return file
 		}
 	}
-	return words[0]
+	return secret.RedactCommand(words[0])
 }

@@ -141,6 +141,9 @@ func credentials(address secret.URL) []secret.String {
 	if len(u.Path) > len("/") {
 		parts = append(parts, u.Path, u.EscapedPath())
 	}
+	if address.HasMisreadLogin() {
+		parts = append(parts, u.Hostname(), u.Port())
+	}
 	if u.User != nil {
 		password, _ := u.User.Password()
 		basicAuth := base64.StdEncoding.EncodeToString([]byte(u.User.Username() + ":" + password))

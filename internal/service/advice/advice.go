@@ -44,7 +44,8 @@ var programChecks = []func(*program){checkCommand, checkDirectory, checkLogs, ch
 	checkAddress, checkProtection}
 
 // fileChecks look at the configuration as a whole.
-var fileChecks = []func(context.Context, *source){checkSockets, checkControl, checkCertificates, checkLogins, checkCluster, checkDefaults}
+var fileChecks = []func(context.Context, *source){checkSockets, checkControl, checkCertificates, checkLogins, checkCluster, checkDefaults,
+	checkIndentation, checkWebhooks}
 
 // Check returns all findings for a configuration; here is the directory of its main file, absolute.
 func Check(ctx context.Context, doc *ini.Document, here string, m Machine) []Finding {
@@ -63,6 +64,7 @@ func CheckSection(doc *ini.Document, here string, m Machine, draft ini.Draft, se
 		s.files[file] = strings.Split(string(data), "\n")
 	}
 	s.checkPrograms(func(name string) bool { return name == section })
+	s.section(section).checkIndentation()
 	return s.found
 }
 

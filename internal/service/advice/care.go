@@ -17,6 +17,7 @@ func checkAround(p *program) {
 		around := *p
 		around.take(key)
 		if strings.Contains(key, "check") {
+			p.checkLogin(key)
 			if check, err := process.ParseCheck(around.command.Text); err != nil || check.Kind != process.CheckCommand {
 				continue // the configuration itself tells what is wrong
 			}

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/secret"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/internal/supervisor/child"
 )
@@ -20,6 +21,7 @@ func Outputs(all []supervisor.Counted, missing []string) (found []Problem) {
 		}
 		for _, file := range []string{p.Info.StdoutLog, p.Info.StderrLog} {
 			if p.Info.PID != 0 && file != "" && slices.Contains(missing, file) {
+				file = secret.RedactIndented(file)
 				found = append(found, Problem{Severity: Warning, Name: name, Check: Log, Problem: "its log " + file + " was removed",
 					Cure: "its next output begins a new one, as does supervisorctl clear " + name})
 			}

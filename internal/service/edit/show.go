@@ -127,9 +127,13 @@ func (e *Editor) undoable(wanted func(program string) bool) []Past {
 // and options that are unknown or commented out.
 func (p place) masked() string {
 	var b strings.Builder
+	indented := false // The current value has a line that is an option, indented by mistake.
 	for _, line := range p.written.Lines[p.span.From:p.span.To] {
 		code, comment := line.Code, line.Comment
-		isSecret := config.IsSecretOption(line.Key) || !config.IsOption(p.span.Name, line.Key)
+		if strings.TrimSpace(code) != "" {
+			indented = line.Continues && (indented || secret.RedactIndented("\n"+code) != "\n"+code)
+		}
+		isSecret := indented || config.IsSecretOption(line.Key) || !config.IsOption(p.span.Name, line.Key)
 		switch {
 		case line.Header || strings.TrimSpace(code) == "":
 		case isSecret && (line.Continues || line.Key == ""):

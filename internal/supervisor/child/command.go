@@ -148,7 +148,7 @@ func lookup(program string, path []string) (string, error) {
 	}
 	switch {
 	case err != nil:
-		return "", &CommandError{ErrNotFound, explained("can't find command "+ini.Repr(program), missingCause(program, err))}
+		return "", notFoundError(program, err)
 	case info.IsDir():
 		return "", &CommandError{ErrNotExecutable, fmt.Sprintf("command at %s is a directory", ini.Repr(file))}
 	case info.Mode()&0o111 == 0:
@@ -157,6 +157,19 @@ func lookup(program string, path []string) (string, error) {
 		return "", &CommandError{ErrNotExecutable, explained("no permission to run command "+ini.Repr(file), fileCause(file, unix.EACCES, 0))}
 	}
 	return file, nil
+}
+
+// notFoundError explains why a program is missing. An address whose scheme was forgotten counts as a program, so the
+// error shows no credentials.
+func notFoundError(program string, err error) error {
+	shown, cause := secret.RedactCommand(program), ""
+	switch {
+	case shown == program:
+		cause = missingCause(program, err)
+	case secret.RedactURLs(program) != program:
+		cause = "if it is an address, begin it with its scheme, such as http://"
+	}
+	return &CommandError{ErrNotFound, explained("can't find command "+ini.Repr(shown), cause)}
 }
 
 // credential returns what a child becomes that is to run as uid, nil for what the daemon is. The groups are the user's own
@@ -185,21 +198,21 @@ const maxVariables = 2 << 20
 // fromFiles returns the variables of env_files and secret_env as the files are now.
 func fromFiles(ctx context.Context, spec *process.Spec, waitFor func(string)) (files, secrets []string, err error) {
 	for _, f := range spec.EnvFiles {
-		waitFor("env_files: " + f.Path)
+		waitFor("env_files: " + secret.RedactIndented(f.Path))
 		text, err := readVariables(ctx, f.Path)
 		if errors.Is(err, fs.ErrNotExist) && f.Optional {
 			continue
 		}
 		if err != nil {
-			return nil, nil, fmt.Errorf("env_files: %w", err)
+			return nil, nil, fmt.Errorf("env_files: %w", redactError(err))
 		}
 		files = append(files, parseVariables(text)...)
 	}
 	for _, s := range spec.Secrets {
-		waitFor("secret_env: " + s.Path)
+		waitFor("secret_env: " + secret.RedactIndented(s.Path))
 		value, err := readVariables(ctx, s.Path)
 		if err != nil {
-			return nil, nil, fmt.Errorf("secret_env: %w", err)
+			return nil, nil, fmt.Errorf("secret_env: %w", redactError(err))
 		}
 		secrets = append(secrets, s.Name+"="+strings.TrimSuffix(strings.TrimSuffix(value, "\n"), "\r"))
 	}

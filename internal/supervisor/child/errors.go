@@ -10,6 +10,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/supvisors/supvisors/internal/safepath"
+	"github.com/supvisors/supvisors/internal/secret"
 )
 
 // Errors of the actor. The refusals of process.Machine (process.ErrAlreadyStarted, process.ErrNotRunning …) are returned as
@@ -75,11 +76,11 @@ func spawnErrText(name string, err error) string {
 		return refused.Text
 	}
 	if safepath.Refusal(err) != nil {
-		return fmt.Sprintf("cannot start '%s': %v", name, err)
+		return fmt.Sprintf("cannot start '%s': %v", name, redactError(err))
 	}
 	var errno syscall.Errno
 	if !errors.As(err, &errno) {
-		return fmt.Sprintf("unknown error making dispatchers for '%s': %v", name, err)
+		return fmt.Sprintf("unknown error making dispatchers for '%s': %v", name, redactError(err))
 	}
 	var call *os.SyscallError
 	forked := errors.As(err, &call) && call.Syscall == "fork"
@@ -91,5 +92,14 @@ func spawnErrText(name string, err error) string {
 	case errno == unix.EMFILE:
 		return explained(fmt.Sprintf("too many open files to spawn '%s'", name), resourceCause(errno))
 	}
-	return explained(fmt.Sprintf("unknown error making dispatchers for '%s': %s", name, errnoName(errno)), logCause(err))
+	cause := secret.RedactIndented(logCause(err))
+	return explained(fmt.Sprintf("unknown error making dispatchers for '%s': %s", name, errnoName(errno)), cause)
+}
+
+// redactError returns err, or a redacted substitute if err quotes a path that an indented option has continued.
+func redactError(err error) error {
+	if text := secret.RedactIndented(err.Error()); text != err.Error() {
+		return errors.New(text + ": an indented line continues the path: remove the indentation")
+	}
+	return err
 }

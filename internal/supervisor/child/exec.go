@@ -17,6 +17,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/supvisors/supvisors/internal/config/ini"
+	"github.com/supvisors/supvisors/internal/secret"
 	"github.com/supvisors/supvisors/internal/supervisor/fence"
 	"github.com/supvisors/supvisors/internal/supervisor/fork"
 	"github.com/supvisors/supvisors/internal/supervisor/sandbox"
@@ -167,7 +169,7 @@ func (job *shim) run(path string, argv []string) error {
 	}
 	if job.Dir != "" {
 		if err := syscall.Chdir(job.Dir); err != nil {
-			return fmt.Errorf("couldn't chdir to %s: %s", job.Dir, explained(errnoName(err), folderCause(job.Dir)))
+			return chdirError(job.Dir, err)
 		}
 	}
 	if job.Umask >= 0 {
@@ -180,6 +182,15 @@ func (job *shim) run(path string, argv []string) error {
 		return err
 	}
 	return fmt.Errorf("couldn't exec %s: %s", argv[0], explained(errnoName(err), execCause(path, argv, os.Environ(), err)))
+}
+
+// chdirError explains why a program cannot enter its directory. The text goes to the log of the program, too.
+func chdirError(dir string, err error) error {
+	shown, cause := secret.RedactIndented(dir), folderCause(dir)
+	if shown != dir {
+		shown, cause = ini.Repr(shown), "an indented line continues the value of directory: remove the indentation"
+	}
+	return fmt.Errorf("couldn't chdir to %s: %s", shown, explained(errnoName(err), cause))
 }
 
 // nameSockets tells the program which sockets it gets, as systemd does: see sd_listen_fds(3).

@@ -104,7 +104,7 @@ func LogAccess(name string, to *process.LogSpec, path string, log *slog.Logger) 
 
 func (a *Actor) rotate(spec *process.Spec, file *logfile.Writer) {
 	if err := file.Rotate(); err != nil {
-		a.cfg.Logger.Warn("log of '"+spec.Name+"' stays as it is", "error", err)
+		a.cfg.Logger.Warn("log of '"+spec.Name+"' stays as it is", "error", redactError(err))
 	}
 }
 

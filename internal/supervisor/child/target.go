@@ -42,15 +42,15 @@ func (t *target) write(data []byte) {
 	_, err := t.out.Write(data)
 	if err != nil {
 		t.counted.failures.Add(1)
-		why := err.Error()
+		why := redactError(err).Error()
 		t.counted.lost.Store(&why)
 	}
 	switch failed := err != nil; {
 	case t.failing.Swap(failed) == failed:
 	case errors.Is(err, logfile.ErrHeld):
-		t.logger.Error("output of '" + t.name + "' is not written: " + err.Error())
+		t.logger.Error("output of '" + t.name + "' is not written: " + redactError(err).Error())
 	case failed:
-		t.logger.Error("output of '" + t.name + "' is lost: " + err.Error())
+		t.logger.Error("output of '" + t.name + "' is lost: " + redactError(err).Error())
 	default:
 		t.counted.lost.Store(nil) // another target that still fails says so with its next write
 	}

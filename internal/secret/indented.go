@@ -1,0 +1,27 @@
+package secret
+
+import (
+	"regexp"
+	"strings"
+	"sync"
+)
+
+// indentedOption matches a line break, as it is or quoted as \n, and the beginning of an option behind it. A colon
+// without a space counts only after the names of secrets, because arguments such as app:main look the same.
+var indentedOption = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`(?i)(?:\n|\\n)[ \t]*(?:[a-z_]+[ \t]*(?:=|: )|(?:environment|password)[ \t]*:)`)
+})
+
+// RedactIndented masks the rest of text after the first continuation line that looks like an option. A line such as
+// environment=… that is indented by mistake becomes a part of the value above it, so any value of the configuration may
+// end with secrets. The text is such a value, or a message that quotes one.
+func RedactIndented(text string) string {
+	if !strings.ContainsAny(text, "\n\\") {
+		return text
+	}
+	match := indentedOption().FindStringIndex(text)
+	if match == nil {
+		return text
+	}
+	return text[:match[1]] + Mask
+}

@@ -1,0 +1,20 @@
+package edit
+
+import (
+	"testing"
+
+	"github.com/supvisors/supvisors/internal/config/ini"
+)
+
+func TestMaskedHidesIndentedOptions(t *testing.T) {
+	const text = "[program:p]\ncommand=app\n  -v\n  environment=A=hunter2,\n\n  B=hunter2\n" +
+		"ready_check=mon:hunter2@host/\n"
+	written, err := ini.ReadWritten([]byte(text))
+	if err != nil {
+		t.Fatal(err)
+	}
+	got := place{written: written, span: written.Sections[0]}.masked()
+	if want := "[program:p]\ncommand=app\n  -v\n    ***\n\n    ***\nready_check=***@host/\n"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
