@@ -13,7 +13,7 @@ var indentedOption = sync.OnceValue(func() *regexp.Regexp {
 })
 
 // RedactIndented masks the rest of text after the first continuation line that looks like an option. A line such as
-// environment=… that is indented by mistake becomes a part of the value above it, so any value of the configuration may
+// environment=… that is indented by mistake becomes a part of the value above it, so any configured value may
 // end with secrets. The text is such a value, or a message that quotes one.
 func RedactIndented(text string) string {
 	if !strings.ContainsAny(text, "\n\\") {

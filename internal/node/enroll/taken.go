@@ -27,7 +27,7 @@ func (k *Keeper) checkNames(ctx context.Context, newcomer certs.Member) error {
 			// This node does not see one that has just started or is cut off, so it asks. A host that joins again from
 			// the address of the node can only replace itself.
 			if runs || known.Address != newcomer.Address && k.answersWithKey(ctx, known.Address, key) {
-				return fmt.Errorf("%s runs and has the identifier %s: %s; to replace that node, stop it or revoke it first",
+				return fmt.Errorf("%s runs and has the identifier %s: %s; to replace it, stop it or revoke it first",
 					known.Nick, known.Identifier, identifierRemedy)
 			}
 		case known.Nick == newcomer.Nick && runs:

@@ -44,8 +44,10 @@ var programChecks = []func(*program){checkCommand, checkDirectory, checkLogs, ch
 	checkAddress, checkProtection}
 
 // fileChecks look at the configuration as a whole.
-var fileChecks = []func(context.Context, *source){checkSockets, checkControl, checkCertificates, checkLogins, checkCluster, checkDefaults,
-	checkIndentation, checkWebhooks}
+var fileChecks = []func(context.Context, *source){
+	checkSockets, checkControl, checkCertificates, checkLogins, checkCluster, checkDefaults, checkIndentation,
+	checkWebhooks,
+}
 
 // Check returns all findings for a configuration; here is the directory of its main file, absolute.
 func Check(ctx context.Context, doc *ini.Document, here string, m Machine) []Finding {

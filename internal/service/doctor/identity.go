@@ -14,7 +14,7 @@ func Excluded(reason error) []Problem {
 	}
 	cure := "run supervisorctl join-token on a member that has ca.key and supvisors join here, then restart supervisord"
 	if errors.Is(reason, certs.ErrRevoked) {
-		cure += "; if this host is to stay out, stop supervisord, because the cluster starts its managed programs elsewhere"
+		cure += "; if this host is to stay out, stop supervisord, because its managed programs may run twice"
 	}
 	return []Problem{{
 		Severity: Error,
