@@ -240,12 +240,12 @@ type Action int
 
 // The actions.
 const (
-	StartProcess Action = iota
-	StopProcess
-	RestartCluster  // the Master is asked to restart all nodes
-	ShutdownCluster // the Master is asked to shut all nodes down
-	ForgetLost      // a lost node, named by ExtraArgs, is to be forgotten
-	ReadRules       // the rules files are to be read again, see the node
+	StartProcess    Action = 0
+	StopProcess     Action = 1
+	RestartCluster  Action = 2 // the Master is asked to restart all nodes
+	ShutdownCluster Action = 3 // the Master is asked to shut all nodes down
+	ForgetLost      Action = 4 // a lost node, named by ExtraArgs, is to be forgotten
+	ReadRules       Action = 5 // the rules files are to be read again, see the node
 )
 
 var actionNames = []string{"start_process", "stop_process", "restart", "shutdown", "forget", "read_rules"}
@@ -292,11 +292,11 @@ type Why int
 
 // The kinds of causes.
 const (
-	ByRequest  Why = iota // of a client
-	BySequence            // of DISTRIBUTION, or of the end of the cluster
-	ByFailure             // strategies for starting and running failures, and repair after the loss of a node
-	ByConflict            // conciliation
-	ByDrain               // its node is being drained
+	ByRequest  Why = 0 // of a client
+	BySequence Why = 1 // of DISTRIBUTION, or of the end of the cluster
+	ByFailure  Why = 2 // strategies for starting and running failures, and repair after the loss of a node
+	ByConflict Why = 3 // conciliation
+	ByDrain    Why = 4 // its node is being drained
 )
 
 var whyNames = []string{"request", "sequence", "failure", "conciliation", "drain"}

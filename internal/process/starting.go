@@ -13,15 +13,15 @@ type Phase int
 
 // The phases, in the order in which a start and a stop go through them.
 const (
-	NoPhase        Phase = iota
-	AwaitCommands        // STARTING: commands around the last run must have ended
-	AwaitNeeds           // STARTING: what the process needs
-	AwaitPreStart        // STARTING
-	notReadyBefore       // in the memory of a former release: see Memory.Overtime
-	AwaitUsers           // STOPPING: its dependents are stopped first
-	AwaitPreStop         // STOPPING
-	AwaitAddresses       // STARTING, between AwaitNeeds and AwaitPreStart; it comes last because the numbers are saved
-	AwaitLease           // STARTING, between AwaitNeeds and AwaitAddresses
+	NoPhase        Phase = 0
+	AwaitCommands  Phase = 1 // STARTING: commands around the last run must have ended
+	AwaitNeeds     Phase = 2 // STARTING: what the process needs
+	AwaitPreStart  Phase = 3 // STARTING
+	notReadyBefore Phase = 4 // in the memory of a former release: see Memory.Overtime
+	AwaitUsers     Phase = 5 // STOPPING: its dependents are stopped first
+	AwaitPreStop   Phase = 6 // STOPPING
+	AwaitAddresses Phase = 7 // STARTING, between AwaitNeeds and AwaitPreStart
+	AwaitLease     Phase = 8 // STARTING, between AwaitNeeds and AwaitAddresses
 )
 
 // begin starts the process, unless starts are forbidden.
