@@ -107,8 +107,7 @@ func (s section) beyond(p *programReader) *process.Spec {
 	if p.Schedule == "" {
 		p.Job = process.Job{TimeLimit: p.TimeLimit}
 	}
-	out, err := &p.Stdout, &p.Stderr
-	err.Format, err.Compress, err.RotateAt, err.Owner, err.Mode = out.Format, out.Compress, out.RotateAt, out.Owner, out.Mode
+	p.copyLogOptions()
 	spec := p.Spec
 	if spec.Needs != nil {
 		s.needy[&spec] = &s
@@ -119,6 +118,13 @@ func (s section) beyond(p *programReader) *process.Spec {
 	s.sockets(&spec)
 	s.services(&spec)
 	return &spec
+}
+
+// copyLogOptions applies the options for both logs, which the table reads into Stdout, to Stderr.
+func (p *programSpec) copyLogOptions() {
+	out, err := &p.Stdout, &p.Stderr
+	err.Format, err.Compress, err.RotateAt = out.Format, out.Compress, out.RotateAt
+	err.Owner, err.Mode = out.Owner, out.Mode
 }
 
 // isScheduled reports whether a process is started by a schedule, which changes what some options are if they are not given.

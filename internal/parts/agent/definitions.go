@@ -5,7 +5,6 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -18,7 +17,6 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/config"
-	"github.com/supvisors/supvisors/internal/config/ini"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor/event"
 	"github.com/supvisors/supvisors/rest/agent"
@@ -165,7 +163,7 @@ func trim(list []definition) []definition {
 // configured returns the definitions of the active groups, by name.
 func (a *Agent) configured() (now []definition) {
 	for _, g := range a.sup.Active() {
-		d := definition{Group: g.Name, Updated: changeOf(g.Pos.File), Hash: fingerprint(g)}
+		d := definition{Group: g.Name, Updated: changeOf(g.Pos.File), Hash: config.HashGroup(g)}
 		for _, spec := range g.Specs {
 			d.Processes = append(d.Processes, shownProcess(spec))
 		}
@@ -187,14 +185,6 @@ func changeOf(file string) time.Time {
 
 func shownProcess(s *process.Spec) agent.Process {
 	return agent.Process{Name: s.Name, Command: s.Command, Environment: environmentOf(s), Directory: s.Directory, User: s.User, Autostart: s.Autostart}
-}
-
-// fingerprint stands for the effective configuration of a group: neither comments nor the order of options change it.
-func fingerprint(g config.Group) []byte {
-	g.Specs, g.Pos = config.Canonical(g.Specs), ini.Position{}
-	hash := sha256.New()
-	_ = json.NewEncoder(hash).Encode(g) // neither values nor a hash can fail
-	return hash.Sum(nil)
 }
 
 // Definition returns the record_id of the present configuration of a group, for the history of its runs; "" when it is not
