@@ -1,0 +1,12 @@
+package rollout
+
+import (
+	"testing"
+
+	"github.com/supvisors/supvisors/internal/testutil/formattest"
+)
+
+func TestJSONFormats(t *testing.T) {
+	formattest.Check[Saved](t, "rollouts")
+	formattest.Check[News](t, "news")
+}

@@ -1,0 +1,11 @@
+package ini
+
+import (
+	"testing"
+
+	"github.com/supvisors/supvisors/internal/testutil/formattest"
+)
+
+func TestJSONFormats(t *testing.T) {
+	formattest.Check[savedDocument](t, "document")
+}

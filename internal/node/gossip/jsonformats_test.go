@@ -1,0 +1,13 @@
+package gossip
+
+import (
+	"testing"
+
+	"github.com/supvisors/supvisors/internal/testutil/formattest"
+)
+
+func TestJSONFormats(t *testing.T) {
+	formattest.Check[line](t, "line")
+	formattest.Check[Meta](t, "meta")
+	formattest.Check[announcement](t, "announcement")
+}

@@ -1,0 +1,16 @@
+package fleet
+
+import (
+	"testing"
+
+	"github.com/supvisors/supvisors/internal/testutil/formattest"
+)
+
+func TestJSONFormats(t *testing.T) {
+	formattest.Check[files](t, "set")
+	formattest.Check[status](t, "status")
+	formattest.Check[question](t, "question")
+	formattest.Check[survey](t, "survey")
+	formattest.Check[request](t, "request")
+	formattest.Check[verdict](t, "verdict")
+}

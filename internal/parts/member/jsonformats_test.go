@@ -1,0 +1,12 @@
+package member
+
+import (
+	"testing"
+
+	"github.com/supvisors/supvisors/internal/testutil/formattest"
+)
+
+func TestJSONFormats(t *testing.T) {
+	formattest.Check[placeRecord](t, "place")
+	formattest.Check[SavedCluster](t, "handover")
+}

@@ -1,0 +1,12 @@
+package notify
+
+import (
+	"testing"
+
+	"github.com/supvisors/supvisors/internal/testutil/formattest"
+)
+
+func TestJSONFormats(t *testing.T) {
+	formattest.Check[state](t, "notify")
+	formattest.Check[message](t, "message")
+}

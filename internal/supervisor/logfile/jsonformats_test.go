@@ -1,0 +1,11 @@
+package logfile
+
+import (
+	"testing"
+
+	"github.com/supvisors/supvisors/internal/testutil/formattest"
+)
+
+func TestJSONFormats(t *testing.T) {
+	formattest.Check[Entry](t, "entry")
+}
