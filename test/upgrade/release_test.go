@@ -1,0 +1,48 @@
+package upgrade
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"testing"
+)
+
+// releasedCommit is the release that the test upgrades from.
+const releasedCommit = "6b3611c5"
+
+// buildRelease returns a folder with supvisors and supervisorctl of releasedCommit. It builds them from the history of
+// the repository, and keeps them in bin/cache for the next run.
+func buildRelease(t *testing.T) string {
+	t.Helper()
+	root, err := filepath.Abs("../..")
+	if err != nil {
+		t.Fatal(err)
+	}
+	cached := filepath.Join(root, "bin", "cache", "release-"+releasedCommit)
+	if _, err := os.Stat(cached); err == nil {
+		return cached
+	}
+	if err := exec.Command("git", "-C", root, "cat-file", "-e", releasedCommit+"^{commit}").Run(); err != nil {
+		t.Skipf("needs commit %s, which a shallow clone or a tarball lacks: git fetch --unshallow", releasedCommit)
+	}
+	source := t.TempDir()
+	run(t, root, "git", "archive", "--output", filepath.Join(source, "source.tar"), releasedCommit)
+	run(t, source, "tar", "xf", "source.tar")
+	// The folder gets its name only when it is complete, so that an interrupted build is not taken for a cached one.
+	partial := cached + ".partial"
+	run(t, source, "go", "build", "-trimpath", "-buildvcs=false", "-o", partial+"/", "./supvisors", "./supervisorctl")
+	if err := os.Rename(partial, cached); err != nil {
+		t.Fatal(err)
+	}
+	return cached
+}
+
+func run(t *testing.T, dir string, args ...string) {
+	t.Helper()
+	cmd := exec.CommandContext(t.Context(), args[0], args[1:]...)
+	cmd.Dir = dir
+	cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
+	if out, err := cmd.CombinedOutput(); err != nil {
+		t.Fatalf("%q: %v\n%s", args, err, out)
+	}
+}
