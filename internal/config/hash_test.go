@@ -47,7 +47,8 @@ func TestHashIgnoresGoDeclarations(t *testing.T) {
 	members := slices.Concat(required("Priority"), inSection("Care", required("Command")),
 		[]layout{{name: "Hooks", length: 2}})
 	standard := later{Retries: 3}
-	const compact, json = `Priority{1}Care{Command{"cat"}}Hooks{,"a",""`, `{"Priority":1,"Command":"cat","Hooks":["a",""`
+	const compact = `Priority{1}Care{Command{"cat"}}Hooks{,"a",""`
+	const json = `{"Priority":1,"Command":"cat","Hooks":["a",""`
 
 	for _, tc := range []struct {
 		name                  string

@@ -18,7 +18,7 @@ import (
 	"testing"
 )
 
-var goldenCommit = flag.String("golden", "", "add a golden file, named after this `commit`, for formats with new fields")
+var goldenCommit = flag.String("golden", "", "add golden files for new fields, named after this `commit`")
 
 // Check compares the type T with the golden files testdata/formats/NAME.COMMIT.json. Each file holds a value with all
 // fields filled, as the code of that commit encoded it, and never changes.

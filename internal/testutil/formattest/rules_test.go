@@ -95,7 +95,7 @@ func (s *shape) constantsWithoutNumber() []string {
 		}
 		if len(spec.Values) == 0 || usesIota(spec.Values[0]) {
 			problems = append(problems, s.program.problem(spec.Pos(),
-				"the constant %s is encoded as a number: write = %s instead of using iota", constant.Name(), constant.Val()))
+				"the constant %s is encoded: write = %s instead of using iota", constant.Name(), constant.Val()))
 		}
 	}
 	return problems

@@ -83,7 +83,9 @@ func xmlrpcRoots(f *flow) []root {
 		}
 	}
 	for node := range nodesOf[*ast.StructType](f.program) {
-		hasTag := func(field *ast.Field) bool { return field.Tag != nil && strings.Contains(field.Tag.Value, "xmlrpc:") }
+		hasTag := func(field *ast.Field) bool {
+			return field.Tag != nil && strings.Contains(field.Tag.Value, "xmlrpc:")
+		}
 		if slices.ContainsFunc(node.Fields.List, hasTag) {
 			tracer.traceExpr(node)
 		}
