@@ -102,7 +102,7 @@ SCRIPTS = $(wildcard .ci/* test/cases/*.bash test/cases/*/*.sh test/systemd/*)
 
 lint-scripts:
 	@for tool in $(RUFF) $(MYPY) shellcheck; do \
-		command -v $$tool >/dev/null || { echo "$$tool is missing: see docs/development.md"; exit 1; }; \
+		command -v $$tool >/dev/null || { echo "$$tool is missing: see CONTRIBUTING.md"; exit 1; }; \
 	done
 	$(RUFF) check
 	$(RUFF) format --diff
