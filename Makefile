@@ -9,7 +9,7 @@ TIME ?= 1m
 RUFF ?= ruff
 MYPY ?= mypy
 
-.PHONY: go build demo test race conformance sim sim-new planted fuzz e2e systemd webui bench nightly
+.PHONY: go build demo test race conformance sim sim-new planted fuzz e2e upgrade-test systemd webui bench nightly
 .PHONY: lint lint-go lint-scripts lint-workflows format vulncheck dist packages packages-test
 
 # The messages of an older Go do not help: before 1.21 it cannot read go.mod, and some distributions have it fetch no other version
@@ -66,6 +66,10 @@ e2e: build
 	$(GO) test -count=1 -v ./examples/...
 	E2E=1 $(GO) test -count=1 -timeout 60m -parallel 2 -v ./test/faults
 	E2E=1 $(GO) test -count=1 -v -run AmidUpgrade ./test/e2e
+
+# upgrades three nodes in place from the released binary, which it builds from the git history and keeps in bin/cache
+upgrade-test: build
+	UPGRADE=1 PROGRAMS=$(CURDIR)/bin $(GO) test -count=1 -v ./test/upgrade
 
 # the .deb under a real systemd, in a virtual machine. For root on Debian 12
 systemd:

@@ -40,3 +40,13 @@ jobs:
       - uses: actions/checkout@v4
       - uses: ./.github/actions/setup
       - run: sudo env "PATH=$PATH" make conformance
+
+  upgrade:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 20
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0 # The test builds an earlier commit.
+      - uses: ./.github/actions/setup
+      - run: make upgrade-test
