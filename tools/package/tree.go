@@ -22,7 +22,8 @@ func here(root string) string { return filepath.Join(root, "tools", "package") }
 // layOut makes the part of the tree that is the same for all architectures. Paths are those of the checkout, so that what the pages and
 // examples say holds in both.
 func layOut(root, tree string) error {
-	list, err := output(exec.Command("git", "-C", root, "ls-files", "-z", "--", "LICENSE", "README.md", "docs", "examples"))
+	list, err := output(exec.Command("git", "-C", root, "ls-files", "-z", "--", "LICENSE", "README.md",
+		"ARCHITECTURE.md", "CONTRIBUTING.md", "SECURITY.md", "docs", "examples"))
 	if err != nil {
 		return err
 	}
