@@ -23,6 +23,7 @@ import (
 	"github.com/supvisors/supvisors/internal/service/health"
 	"github.com/supvisors/supvisors/internal/supervisor/fork"
 	"github.com/supvisors/supvisors/internal/testutil/daemontest"
+	"github.com/supvisors/supvisors/internal/testutil/wait"
 )
 
 // withTrial gives a daemon the part trial.
@@ -139,10 +140,13 @@ func TestPartsThatFail(t *testing.T) {
 			open, running = state()
 			continue
 		}
-		h.Until("nothing is left", func() bool {
+		wait.UntilNoProblem(t, timeout, "nothing is left", func() string {
 			runtime.GC()
 			now, more := state()
-			return more <= running && slices.Equal(now, open)
+			if more > running || !slices.Equal(now, open) {
+				return fmt.Sprintf("got %d goroutines and the files %q, want %d and %q", more, now, running, open)
+			}
+			return ""
 		})
 		if left, _ := filepath.Glob(h.Dir + "/{sock,edge}"); left != nil {
 			t.Errorf("%d: %q", at, left)

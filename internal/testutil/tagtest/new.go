@@ -26,9 +26,6 @@ const killTimeout = 30 * time.Second
 var (
 	tagPrefix = Variable + "=" + rand.Text() + "-" // All tags of this test binary begin with it.
 	tagCount  atomic.Int64
-
-	// janitorPipe is the janitor's standard input. It is never written to, and stays open until this process ends.
-	janitorPipe io.WriteCloser
 )
 
 // New returns a unique tag, "NAME=value", for the environment of the processes that a test starts.
@@ -57,20 +54,25 @@ func commandLine(pid int) string {
 	return strings.TrimSpace(strings.ReplaceAll(string(data), "\x00", " "))
 }
 
-// startJanitor starts a copy of the test binary, which init turns into the janitor.
-var startJanitor = sync.OnceValue(func() (err error) {
-	cmd := exec.Command("/proc/self/exe")
-	cmd.Args = []string{"test-janitor"}
-	cmd.Env = []string{janitorVariable + "=" + tagPrefix, "GORACE=atexit_sleep_ms=1"}
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true} // Ctrl-C must not end the janitor together with the tests.
-	janitorPipe, err = cmd.StdinPipe()
+// startJanitor starts a copy of the test binary, which init turns into the janitor. A shell starts it in the background,
+// so that it is not a child of this process: code under test may wait for all children.
+var startJanitor = sync.OnceValue(func() error {
+	self, err := os.Executable()
 	if err != nil {
 		return err
 	}
-	if err := cmd.Start(); err != nil {
+	// The write end is a bare descriptor, which no finalizer closes. It stays open until this process ends.
+	var pipe [2]int
+	if err := syscall.Pipe2(pipe[:], syscall.O_CLOEXEC); err != nil {
 		return err
 	}
-	return cmd.Process.Release() // The janitor outlives this process.
+	r := os.NewFile(uintptr(pipe[0]), "janitor")
+	defer r.Close()
+	cmd := exec.Command("/bin/sh", "-c", `"$0" <&3 &`, self)
+	cmd.Env = []string{janitorVariable + "=" + tagPrefix, "GORACE=atexit_sleep_ms=1"}
+	cmd.ExtraFiles = []*os.File{r}
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true} // Ctrl-C must not end the janitor together with the tests.
+	return cmd.Run()
 })
 
 // init runs the janitor, so that test packages need no TestMain for it.
