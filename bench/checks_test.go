@@ -5,8 +5,6 @@ import (
 	"fmt"
 	"net"
 	"os"
-	"os/exec"
-	"path/filepath"
 	"strconv"
 	"strings"
 	"testing"
@@ -14,7 +12,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/supvisors/supvisors/internal/testutil/porttest"
+	"github.com/supvisors/supvisors/internal/testutil/wait"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -28,8 +26,8 @@ func BenchmarkAliveChecks(b *testing.B) {
 	if err != nil {
 		count = 10000
 	}
-	dir := b.TempDir()
-	port := porttest.Free(b, 1)[0]
+	h := newHost(b, builtDaemon)
+	dir, port := h.Dir, h.Port
 	var checks []string
 	for _, at := range []struct{ network, address string }{{"tcp", "127.0.0.1:0"}, {"unix", dir + "/alive"}} {
 		ln, err := net.Listen(at.network, at.address)
@@ -53,24 +51,17 @@ func BenchmarkAliveChecks(b *testing.B) {
 		conf += fmt.Sprintf("[program:p%d]\ncommand=/bin/sleep 100000\nnumprocs=%d\nprocess_name=%%(program_name)s_%%(process_num)d\nstartsecs=0\n"+
 			"stdout_logfile=NONE\nstderr_logfile=NONE\nalive_check=%s\nalive_period=10\n", i, count/2, check)
 	}
-	if err := os.WriteFile(filepath.Join(dir, "conf"), []byte(conf), 0o600); err != nil {
-		b.Fatal(err)
-	}
-	cmd := exec.Command("../bin/supvisors", "-n", "-s", "-c", filepath.Join(dir, "conf"))
-	if err := cmd.Start(); err != nil {
-		b.Fatal("make build first: ", err)
-	}
-	defer cmd.Wait()
-	defer cmd.Process.Signal(os.Interrupt)
-	running(b, "http://127.0.0.1:"+port, count)
+	d := startSilently(h, conf)
+	defer d.Stop()
+	running(b, h.URL(), count)
 	for b.Loop() {
 		<-time.After(watched) // the checks have spread over their period
-		before, start := processorTime(b, cmd.Process.Pid), time.Now()
+		before, start := processorTime(b, d.Cmd.Process.Pid), time.Now()
 		<-time.After(watched)
-		took := processorTime(b, cmd.Process.Pid) - before
+		took := processorTime(b, d.Cmd.Process.Pid) - before
 		b.ReportMetric(100*took.Seconds()/time.Since(start).Seconds(), "%core")
 	}
-	running(b, "http://127.0.0.1:"+port, count)
+	running(b, h.URL(), count)
 	log, err := os.ReadFile(dir + "/log")
 	if n := strings.Count(string(log), "is not alive"); n > 0 || err != nil {
 		b.Errorf("%d checks have failed, %v", n, err)
@@ -87,23 +78,22 @@ func running(b *testing.B, url string, count int) {
 	defer client.Close()
 	ctx, cancel := context.WithTimeout(b.Context(), 3*time.Minute)
 	defer cancel()
-	for up := 0; up < count; {
+	wait.UntilNoProblem(b, 3*time.Minute, "all programs run", func() string {
 		var all []struct {
 			State string `xmlrpc:"statename"`
 		}
 		_ = client.Call(ctx, "supervisor.getAllProcessInfo", &all) // it may not be up yet
-		up = 0
+		up := 0
 		for _, p := range all {
 			if p.State == "RUNNING" {
 				up++
 			}
 		}
-		select {
-		case <-ctx.Done():
-			b.Fatalf("%d of %d programs run", up, count)
-		case <-time.After(200 * time.Millisecond):
+		if up < count {
+			return fmt.Sprintf("%d of %d run", up, count)
 		}
-	}
+		return ""
+	})
 }
 
 // processorTime returns what a process has taken so far, its children left out.

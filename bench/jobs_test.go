@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"testing"
 	"time"
@@ -35,18 +34,12 @@ func BenchmarkJobs(b *testing.B) {
 
 // observe lets a daemon with that many programs work, and returns how many runs there were and what processor time it has taken for them.
 func observe(b *testing.B, count int, options string) (runs int, took time.Duration) {
-	dir := b.TempDir()
+	h := newHost(b, builtDaemon)
+	dir := h.Dir
 	conf := fmt.Sprintf("[supervisord]\nlogfile=%[1]s/log\nlogfile_maxbytes=0\npidfile=%[1]s/pid\nminfds=1024\n[program:p]\ncommand=/bin/true\nnumprocs=%[2]d\n"+
 		"process_name=%%(process_num)d\nstdout_logfile=NONE\nstderr_logfile=NONE\n%[3]s", dir, count, options)
-	if err := os.WriteFile(filepath.Join(dir, "conf"), []byte(conf), 0o600); err != nil {
-		b.Fatal(err)
-	}
-	cmd := exec.Command("../bin/supvisors", "-n", "-s", "-c", filepath.Join(dir, "conf"))
-	if err := cmd.Start(); err != nil {
-		b.Fatal("make build first: ", err)
-	}
-	defer cmd.Wait()
-	defer cmd.Process.Signal(os.Interrupt)
+	d := startSilently(h, conf)
+	defer d.Stop()
 	spawned := func() int {
 		log, err := os.ReadFile(filepath.Join(dir, "log"))
 		if err != nil {
@@ -55,8 +48,8 @@ func observe(b *testing.B, count int, options string) (runs int, took time.Durat
 		return bytes.Count(log, []byte("spawned: "))
 	}
 	<-time.After(5 * time.Second) // all have begun
-	before, began := processorTime(b, cmd.Process.Pid), spawned()
+	before, began := processorTime(b, d.Cmd.Process.Pid), spawned()
 	<-time.After(watched)
-	took = processorTime(b, cmd.Process.Pid) - before
+	took = processorTime(b, d.Cmd.Process.Pid) - before
 	return spawned() - began, took
 }

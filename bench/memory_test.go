@@ -4,13 +4,9 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
-
-	"github.com/supvisors/supvisors/internal/testutil/porttest"
 )
 
 // memoryConf is valid for both daemons. Its arguments are a folder, a port and the number of programs.
@@ -42,7 +38,7 @@ func BenchmarkMemory(b *testing.B) {
 		conf                   string
 		pid                    int
 	}{
-		{metric: "here-MiB", server: "../bin/supvisors", client: "../bin/supervisorctl"},
+		{metric: "here-MiB", server: builtDaemon, client: "../bin/supervisorctl"},
 		{metric: "supervisor-MiB", server: "/usr/bin/supervisord", client: "/usr/bin/supervisorctl"},
 	}
 	if _, err := os.Stat(daemons[1].server); err != nil {
@@ -68,20 +64,11 @@ func BenchmarkMemory(b *testing.B) {
 
 // startIdleDaemon starts a daemon with sleeping programs. The daemon ends with the benchmark.
 func startIdleDaemon(b *testing.B, binary string, programs int) (conf string, pid int) {
-	dir := b.TempDir()
-	conf = filepath.Join(dir, "conf")
-	if err := os.WriteFile(conf, fmt.Appendf(nil, memoryConf, dir, porttest.Free(b, 1)[0], programs), 0o600); err != nil {
-		b.Fatal(err)
-	}
-	cmd := exec.Command(binary, "-n", "-c", conf)
-	if err := cmd.Start(); err != nil {
-		b.Fatal("make build first: ", err)
-	}
-	b.Cleanup(func() {
-		cmd.Process.Signal(syscall.SIGTERM)
-		cmd.Wait()
-	})
-	return conf, cmd.Process.Pid
+	h := newHost(b, binary)
+	h.Write("conf", fmt.Sprintf(memoryConf, h.Dir, h.Port, programs))
+	d := h.StartNoWait()
+	b.Cleanup(d.Stop)
+	return h.Path("conf"), d.Cmd.Process.Pid
 }
 
 // anonymousMiB returns the RssAnon of a process.

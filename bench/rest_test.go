@@ -6,8 +6,6 @@ import (
 	"io"
 	"net/http"
 	"os"
-	"os/exec"
-	"path/filepath"
 	"strconv"
 	"strings"
 	"sync"
@@ -15,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/testutil/porttest"
+	"github.com/supvisors/supvisors/internal/testutil/wait"
 )
 
 // clients is how many connections are kept busy at one time.
@@ -24,46 +22,22 @@ const clients = 64
 // startNode runs a node that is alone in its cluster and returns its address and pid.
 func startNode(b *testing.B) (url string, pid int) {
 	b.Helper()
-	binary, err := filepath.Abs("../bin/supvisors")
-	if err != nil {
-		b.Fatal(err)
-	}
-	if _, err := os.Stat(binary); err != nil {
-		b.Skip("bin/supvisors is missing: make build first")
-	}
-	address := "127.0.0.1:" + porttest.Free(b, 1)[0]
-	dir := b.TempDir()
-	conf := filepath.Join(dir, "conf")
+	h := newHost(b, builtDaemon)
+	dir, address := h.Dir, "127.0.0.1:"+h.Port
 	text := fmt.Sprintf("[supervisord]\nlogfile=%s/log\npidfile=%s/pid\nchildlogdir=%s\n[inet_http_server]\nport=%s\n"+
 		"[rpcinterface:supvisors]\nsupvisors_list=%s\nsynchro_options=LIST\n[program:cat]\ncommand=/bin/cat\n", dir, dir, dir, address, address)
-	if err := os.WriteFile(conf, []byte(text), 0o600); err != nil {
-		b.Fatal(err)
-	}
-	cmd := exec.Command(binary, "-n", "-s", "-c", conf)
-	if err := cmd.Start(); err != nil {
-		b.Fatal(err)
-	}
-	b.Cleanup(func() {
-		cmd.Process.Signal(os.Interrupt)
-		cmd.Wait()
+	d := startSilently(h, text)
+	b.Cleanup(d.Stop)
+	wait.Until(b, 20*time.Second, "the node is in OPERATION", func() bool {
+		resp, err := http.Get(h.URL() + "/supvisors/supvisors_state")
+		if err != nil {
+			return false
+		}
+		defer resp.Body.Close()
+		data, _ := io.ReadAll(resp.Body)
+		return strings.Contains(string(data), "OPERATION")
 	})
-	url = "http://" + address
-	deadline := time.After(20 * time.Second)
-	for {
-		resp, err := http.Get(url + "/supvisors/supvisors_state")
-		if err == nil {
-			data, _ := io.ReadAll(resp.Body)
-			resp.Body.Close()
-			if strings.Contains(string(data), "OPERATION") {
-				return url, cmd.Process.Pid
-			}
-		}
-		select {
-		case <-deadline:
-			b.Fatal("the node does not come up")
-		case <-time.After(10 * time.Millisecond):
-		}
-	}
+	return h.URL(), d.Cmd.Process.Pid
 }
 
 // resident returns the memory of a process in KiB.

@@ -7,7 +7,6 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
@@ -30,21 +29,12 @@ func BenchmarkRolling(b *testing.B) {
 	if err != nil {
 		b.Fatal(err)
 	}
-	dir := b.TempDir()
-	conf := filepath.Join(dir, "conf")
-	changed := strings.NewReplacer("61711", ports[0], "61712", ports[1], "%(here)s/../../../bin", bin, "%(here)s/../run", dir).Replace(string(text))
-	if err := os.WriteFile(conf, []byte(changed), 0o600); err != nil {
-		b.Fatal(err)
-	}
-	cmd := exec.Command(bin+"/supvisors", "-n", "-s", "-c", conf)
-	if err := cmd.Start(); err != nil {
-		b.Fatal("make build first: ", err)
-	}
-	defer cmd.Wait()
-	defer cmd.Process.Signal(syscall.SIGTERM)
+	h := newHost(b, builtDaemon)
+	changed := strings.NewReplacer("61711", ports[0], "61712", ports[1], "%(here)s/../../../bin", bin, "%(here)s/../run", h.Dir).Replace(string(text))
+	defer startSilently(h, changed).Stop()
 	running(b, "http://127.0.0.1:"+ports[0], 2)
 
-	restart := fmt.Sprintf("for i in $(seq %d); do %s/supervisorctl -c %s restart --rolling all; done", rolls, bin, conf)
+	restart := fmt.Sprintf("for i in $(seq %d); do %s/supervisorctl -c %s restart --rolling all; done", rolls, bin, h.Path("conf"))
 	for b.Loop() {
 		out, err := exec.Command(bin+"/plant", "visit", "http://127.0.0.1:"+ports[1]+"/", fmt.Sprint(visitors), "sh", "-ec", restart).CombinedOutput()
 		result := regexp.MustCompile(`\n(\d+) refused, (\d+) reset, (\d+) failed\n(\d+) answered, after (\S+) at most\n$`).FindStringSubmatch(string(out))

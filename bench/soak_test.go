@@ -7,7 +7,6 @@ import (
 	"math/rand/v2"
 	"net/http"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -16,7 +15,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/testutil/porttest"
+	"github.com/supvisors/supvisors/internal/testutil/daemontest"
+	"github.com/supvisors/supvisors/internal/testutil/wait"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -30,15 +30,27 @@ const (
 	soakRound, soakRest = time.Minute, 90 * time.Second
 )
 
+const soakConf = `[supervisord]
+logfile=@DIR@/log
+pidfile=@DIR@/pid
+childlogdir=@DIR@
+[inet_http_server]
+port=127.0.0.1:@PORT@
+[rpcinterface:supvisors]
+rules_files=@DIR@/rules.xml
+synchro_options=LIST,TIMEOUT
+conciliation_strategy=SENICIDE
+cluster_secret=soak
+event_link=NONE
+`
+
 // soaked is a cluster that is soaked.
 type soaked struct {
-	t      *testing.T
-	binary string
-	rnd    *rand.Rand
-	urls   []string
-	confs  []string
-	cmds   []*exec.Cmd
-	done   map[string]int // what was done, and how often
+	t     *testing.T
+	rnd   *rand.Rand
+	urls  []string
+	nodes []*daemontest.Daemon
+	done  map[string]int // what was done, and how often
 }
 
 // TestSoak has five nodes with 200 programs suffer random commands and kills for as long as SOAK says, such as 60m. Once a minute they are left
@@ -72,20 +84,21 @@ func TestSoak(t *testing.T) {
 }
 
 func newSoaked(t *testing.T) *soaked {
-	binary, err := os.ReadFile("../bin/supvisors")
+	binary, err := os.ReadFile(builtDaemon)
 	if err != nil {
 		t.Fatal("make build first: ", err)
 	}
-	dir := t.TempDir()
-	own := filepath.Join(dir, "supvisors") // a build meanwhile does not matter
+	own := filepath.Join(t.TempDir(), "supvisors") // a build meanwhile does not matter
 	if err := os.WriteFile(own, binary, 0o700); err != nil {
 		t.Fatal(err)
 	}
-	s := &soaked{t: t, binary: own, rnd: rand.New(rand.NewPCG(uint64(time.Now().UnixNano()), 1)), done: map[string]int{}}
+	s := &soaked{t: t, rnd: rand.New(rand.NewPCG(uint64(time.Now().UnixNano()), 1)), done: map[string]int{}}
+	s.nodes = daemontest.NewCluster(t, soakNodes).Nodes
 	var list []string
-	for i, port := range porttest.Free(t, soakNodes) {
-		list = append(list, fmt.Sprintf("<n%d>127.0.0.1:%s", i+1, port))
-		s.urls = append(s.urls, "http://127.0.0.1:"+port)
+	for i, node := range s.nodes {
+		node.Binary = own
+		list = append(list, fmt.Sprintf("<n%d>127.0.0.1:%s", i+1, node.Port))
+		s.urls = append(s.urls, node.URL())
 	}
 	var programs, rules strings.Builder
 	for i := range soakApps {
@@ -94,38 +107,17 @@ func newSoaked(t *testing.T) *soaked {
 <program pattern="app"><start_sequence>1</start_sequence><expected_loading>1</expected_loading><running_failure_strategy>RESTART_PROCESS</running_failure_strategy>
 </program></programs></application>`, i, i%3)
 	}
-	for i, url := range s.urls {
-		conf := filepath.Join(dir, fmt.Sprintf("n%d.conf", i+1))
-		text := fmt.Sprintf("[supervisord]\nlogfile=%[1]s.log\npidfile=%[1]s.pid\nchildlogdir=%[2]s\n[inet_http_server]\nport=%[3]s\n[rpcinterface:supvisors]\n"+
-			"supvisors_list=%[4]s\nrules_files=%[1]s.xml\nsynchro_options=LIST,TIMEOUT\nconciliation_strategy=SENICIDE\ncluster_secret=soak\nevent_link=NONE\n%[5]s", conf, dir,
-			strings.TrimPrefix(url, "http://"), strings.Join(list, ","), &programs)
-		for name, text := range map[string]string{conf: text, conf + ".xml": "<root>" + rules.String() + "</root>"} {
-			if err := os.WriteFile(name, []byte(text), 0o600); err != nil {
-				t.Fatal(err)
-			}
-		}
-		s.confs = append(s.confs, conf)
-		s.cmds = append(s.cmds, nil)
+	for _, node := range s.nodes {
+		node.Write("conf", soakConf+"supvisors_list="+strings.Join(list, ",")+"\n"+programs.String())
+		node.Write("rules.xml", "<root>"+rules.String()+"</root>")
 	}
-	t.Cleanup(func() {
-		for _, cmd := range s.cmds {
-			if cmd != nil {
-				cmd.Process.Signal(syscall.SIGCONT)
-				cmd.Process.Signal(syscall.SIGTERM)
-				cmd.Wait()
-			}
-		}
-	})
 	return s
 }
 
+// boot starts a node. It is killed with its programs after the test.
 func (s *soaked) boot(i int) {
-	cmd := exec.Command(s.binary, "-n", "-s", "-c", s.confs[i])
-	cmd.Stderr = os.Stderr
-	if err := cmd.Start(); err != nil {
-		s.t.Fatal(err)
-	}
-	s.cmds[i] = cmd
+	s.nodes[i] = s.nodes[i].StartNoWait("-s")
+	s.t.Cleanup(s.nodes[i].KillAll)
 }
 
 // act does something at random every now and then.
@@ -173,13 +165,12 @@ func (s *soaked) once() {
 func (s *soaked) hurt(i int) {
 	if s.rnd.IntN(2) == 0 {
 		s.done["kill of a node"]++
-		s.cmds[i].Process.Kill()
-		s.cmds[i].Wait()
+		s.nodes[i].Kill()
 		s.boot(i)
 		return
 	}
 	s.done["freeze of a node"]++
-	process := s.cmds[i].Process
+	process := s.nodes[i].Cmd.Process
 	process.Signal(syscall.SIGSTOP)
 	timer := time.NewTimer(time.Duration(s.rnd.Int64N(int64(6 * time.Second))))
 	<-timer.C
@@ -206,20 +197,7 @@ func (s *soaked) call(i int, out any, method string, args ...any) error {
 // rest waits until all nodes are in OPERATION under one Master, without jobs or conflicts, and tell the same of every process.
 func (s *soaked) rest() {
 	s.t.Helper()
-	deadline := time.After(soakRest)
-	often := time.NewTicker(200 * time.Millisecond)
-	defer often.Stop()
-	for {
-		what := s.disagreement()
-		if what == "" {
-			return
-		}
-		select {
-		case <-often.C:
-		case <-deadline:
-			s.t.Fatalf("after %s of peace: %s", soakRest, what)
-		}
-	}
+	wait.UntilNoProblem(s.t, soakRest, "the nodes agree", s.disagreement)
 }
 
 // disagreement tells what is not as it should be.

@@ -4,18 +4,15 @@ import (
 	"context"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
 	"sync"
 	"sync/atomic"
-	"syscall"
 	"testing"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/testutil/porttest"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -27,26 +24,12 @@ const upgradeClients, upgradePause = 64, 20 * time.Millisecond
 //
 //	make build && go test -run '^$' -bench Upgrade -benchtime 200x ./bench
 func BenchmarkUpgrade(b *testing.B) {
-	dir := b.TempDir()
-	port := porttest.Free(b, 1)[0]
-	conf := filepath.Join(dir, "conf")
+	h := newHost(b, builtDaemon)
+	dir, port := h.Dir, h.Port
 	text := fmt.Sprintf("[supervisord]\nlogfile=%[1]s/log\npidfile=%[1]s/pid\n[inet_http_server]\nport=127.0.0.1:%[2]s\n[program:lines]\n"+
 		"command=/bin/sh -c \"i=0; while :; do echo $i; i=$((i+1)); done\"\nstdout_logfile=%[1]s/lines\nstdout_logfile_maxbytes=0\n", dir, port)
-	if err := os.WriteFile(conf, []byte(text), 0o600); err != nil {
-		b.Fatal(err)
-	}
-	binary, err := filepath.Abs("../bin/supvisors")
-	if err != nil {
-		b.Fatal(err)
-	}
-	cmd := exec.Command(binary, "-n", "-s", "-c", conf)
-	if err := cmd.Start(); err != nil {
-		b.Fatal("make build first: ", err)
-	}
-	defer func() {
-		cmd.Process.Signal(syscall.SIGTERM)
-		cmd.Wait()
-	}()
+	d := startSilently(h, text)
+	defer d.Stop()
 	call := func(method string, out any, args ...any) error { // each on a connection of its own
 		client, err := rpc.NewClient(rpc.ClientConfig{URL: "http://127.0.0.1:" + port})
 		if err != nil {

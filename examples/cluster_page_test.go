@@ -32,6 +32,7 @@ func (h host) do(t *testing.T, commands string) string {
 // TestCluster plays "The first day" of docs/cluster.md on three hosts, and loses the first.
 func TestCluster(t *testing.T) {
 	s := story.OpenPage(t, "../docs/cluster.md")
+	defer s.KillAll()
 	packaged, err := os.ReadFile("../tools/package/supervisord.conf")
 	if err != nil {
 		t.Fatal(err)

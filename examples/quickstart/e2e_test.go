@@ -20,6 +20,7 @@ import (
 	"github.com/supvisors/supvisors/internal/testutil/buildtest"
 	"github.com/supvisors/supvisors/internal/testutil/porttest"
 	"github.com/supvisors/supvisors/internal/testutil/tagtest"
+	"github.com/supvisors/supvisors/internal/testutil/wait"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -66,7 +67,7 @@ type demo struct {
 func startDemo(t *testing.T) *demo {
 	t.Helper()
 	root, urls := copyExample(t)
-	d := &demo{tag: fmt.Sprintf("QUICKSTART_E2E=%d.%d", os.Getpid(), time.Now().UnixNano()), urls: urls, root: root}
+	d := &demo{tag: tagtest.New(t), urls: urls, root: root}
 	d.cmd = exec.Command(filepath.Join(root, "bin", "demo"), "-bin", filepath.Join(root, "bin"), "-dir",
 		filepath.Join(root, "examples", "quickstart"))
 	d.cmd.Env = append(os.Environ(), d.tag)
@@ -80,7 +81,6 @@ func startDemo(t *testing.T) *demo {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
-		tagtest.Kill(t, d.tag, 10*time.Second)
 		if t.Failed() {
 			t.Log(errors.String())
 			logs, _ := filepath.Glob(filepath.Join(root, "examples", "quickstart", "run", "*.log"))
@@ -130,19 +130,6 @@ func call(t *testing.T, url, method string, out any, args ...any) error {
 	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
 	defer cancel()
 	return client.Call(ctx, method, out, args...)
-}
-
-// await asks until a condition holds.
-func await(t *testing.T, what string, cond func() bool) {
-	t.Helper()
-	deadline := time.After(30 * time.Second)
-	for !cond() {
-		select {
-		case <-deadline:
-			t.Fatalf("%s: not reached", what)
-		case <-time.After(20 * time.Millisecond):
-		}
-	}
 }
 
 // allRunning tells whether the shop is complete, and that nothing of it runs on a node.
@@ -206,7 +193,7 @@ func TestDemo(t *testing.T) {
 	if m[1] == "node3" {
 		survivor = d.urls[0]
 	}
-	await(t, "the shop runs", func() bool { return allRunning(t, survivor, "") })
+	wait.Until(t, 30*time.Second, "the shop runs", func() bool { return allRunning(t, survivor, "") })
 
 	t.Run("python", func(t *testing.T) {
 		python, err := exec.LookPath("python3")
@@ -232,7 +219,7 @@ func TestDemo(t *testing.T) {
 	if err := syscall.Kill(pid, syscall.SIGKILL); err != nil {
 		t.Fatal(err)
 	}
-	await(t, "another Master, and the shop runs without the lost node", func() bool {
+	wait.Until(t, 30*time.Second, "another Master, and the shop runs without the lost node", func() bool {
 		var s state
 		return call(t, survivor, "supvisors.get_supvisors_state", &s) == nil && s.Name == "OPERATION" && s.Master != "" &&
 			s.Master != before.Master && allRunning(t, survivor, before.Master)

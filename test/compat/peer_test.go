@@ -18,6 +18,7 @@ import (
 	"testing"
 
 	"github.com/supvisors/supvisors/internal/testutil/buildtest"
+	"github.com/supvisors/supvisors/internal/testutil/daemontest"
 )
 
 // debian is the Supervisor that we are compared with.
@@ -95,19 +96,15 @@ func TestPeer(t *testing.T) {
 // compare plays sc on both sides at once and demands the same transcript. Supervisor has races of its own (a signal is lost on the
 // copy that it forks, its loop sees what comes together in any order), so it may play twice; ours plays once.
 func compare(t *testing.T, name string, sc *scenario, bin string, forks *net.UnixAddr) {
-	top, err := os.MkdirTemp("", "peer") // short: paths of unix sockets have no more than 107 bytes
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { os.RemoveAll(top) })
+	host := daemontest.NewHost(t) // Both sides share its tag, because transcripts show the environment.
 	supervisor := func(dir string) []string {
-		side := newSide(t, filepath.Join(top, dir), debianDaemon, debianShell)
+		side := newSide(host, dir, debianDaemon, debianShell)
 		side.forks = forks
 		return accept(name, play(sc, side))
 	}
 	theirs := make(chan []string, 1)
 	go func() { theirs <- supervisor("peer") }()
-	ours := play(sc, newSide(t, filepath.Join(top, "ours"), filepath.Join(bin, "supvisors"), filepath.Join(bin, "supervisorctl")))
+	ours := play(sc, newSide(host, "ours", filepath.Join(bin, "supvisors"), filepath.Join(bin, "supervisorctl")))
 	want, got := <-theirs, accept(name, ours)
 	if d := diff(want, got); d != "" {
 		t.Logf("Supervisor plays again; at first:\n%s", d)

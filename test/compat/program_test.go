@@ -24,6 +24,7 @@ func (s *side) launch(stdin, path string, args ...string) (*program, error) {
 	cmd := exec.Command(path, args...)
 	cmd.Dir = s.dir
 	cmd.Env = []string{"PATH=/usr/local/bin:/usr/bin:/bin", "HOME=" + s.dir, "LANG=C.UTF-8", "TZ=UTC", "PEER=yes"}
+	cmd.Env = append(cmd.Env, s.host.Tag)
 	cmd.Stdin = strings.NewReader(stdin)
 	cmd.WaitDelay = time.Second
 	p := &program{exited: make(chan struct{})}
@@ -32,12 +33,10 @@ func (s *side) launch(stdin, path string, args ...string) (*program, error) {
 	}
 	cmd.Stdout, cmd.Stderr = &p.stdout, &p.stderr
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
-	if err := cmd.Start(); err != nil {
-		return nil, err
-	}
+	started := s.host.Launch(cmd)
 	p.process = cmd.Process
 	go func() {
-		cmd.Wait()
+		<-started.Done()
 		p.status = cmd.ProcessState.Sys().(syscall.WaitStatus)
 		close(p.exited)
 	}()

@@ -14,10 +14,11 @@ import (
 	"strconv"
 	"strings"
 	"syscall"
-	"testing"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/testutil/daemontest"
 	"github.com/supvisors/supvisors/internal/testutil/porttest"
+	"github.com/supvisors/supvisors/internal/testutil/wait"
 )
 
 // patience is how long a step may last.
@@ -25,6 +26,7 @@ const patience = 15 * time.Second
 
 // side is one of the two programs that play a scenario, in a directory of its own.
 type side struct {
+	host       *daemontest.Host
 	dir        string
 	daemonPath string
 	shellPath  string
@@ -37,8 +39,17 @@ type side struct {
 	transcript []string
 }
 
-func newSide(t *testing.T, dir, daemonPath, shellPath string) *side {
-	s := &side{dir: dir, port: porttest.Free(t, 1)[0], daemonPath: daemonPath, shellPath: shellPath, pids: map[string]string{}}
+// newSide returns a side in the subdirectory name of the host.
+func newSide(host *daemontest.Host, name, daemonPath, shellPath string) *side {
+	dir := host.Path(name)
+	s := &side{
+		host:       host,
+		dir:        dir,
+		port:       porttest.Free(host.T, 1)[0],
+		daemonPath: daemonPath,
+		shellPath:  shellPath,
+		pids:       map[string]string{},
+	}
 	dial := func(ctx context.Context, _, _ string) (net.Conn, error) {
 		return (&net.Dialer{}).DialContext(ctx, "unix", filepath.Join(dir, "s.sock"))
 	}
@@ -136,15 +147,8 @@ func closed(text string) string {
 
 // until asks ready until it says yes.
 func until(what string, ready func() bool) error {
-	deadline := time.After(patience)
-	pause := time.NewTicker(20 * time.Millisecond)
-	defer pause.Stop()
-	for !ready() {
-		select {
-		case <-deadline:
-			return fmt.Errorf("%s: not within %v", what, patience)
-		case <-pause.C:
-		}
+	if !wait.Poll(patience, ready) {
+		return fmt.Errorf("%s: not within %v", what, patience)
 	}
 	return nil
 }

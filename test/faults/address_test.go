@@ -32,7 +32,7 @@ func TestTogether(t *testing.T) {
 // apart tells whether one of two nodes has ever lost the other.
 func (w *world) apart(a, b *host) string {
 	for _, pair := range [][2]*host{{a, b}, {b, a}} {
-		if strings.Contains(pair[0].read("log"), fmt.Sprintf("instance <%s>%s is lost", pair[1].name, pair[1].identifier)) {
+		if strings.Contains(pair[0].Read("log"), fmt.Sprintf("instance <%s>%s is lost", pair[1].name, pair[1].identifier)) {
 			return fmt.Sprintf("%s has lost %s", pair[0].name, pair[1].name)
 		}
 	}
@@ -58,7 +58,7 @@ func TestAddress(t *testing.T) {
 		w.must(n.within(at, "ip", "addr", "flush", "dev", n.spaces[at], "scope", "global"))
 		w.must(n.within(at, "ip", "addr", "add", to+"/24", "dev", n.spaces[at]))
 		w.until("the node has noticed", func() string {
-			if !strings.Contains(plain.read("log"), "new="+to+":") {
+			if !strings.Contains(plain.Read("log"), "new="+to+":") {
 				return "its log does not say so"
 			}
 			return ""

@@ -87,13 +87,13 @@ func steppedDaemon(t *testing.T) string {
 // step sets the clock of a node off by so much, and waits until it goes by it.
 func (h *host) step(by time.Duration) {
 	h.w.t.Helper()
-	h.w.must(os.WriteFile(filepath.Join(h.dir, "clock"), fmt.Append(nil, int(by.Seconds())), 0o600))
-	h.signal(syscall.SIGWINCH)
+	h.w.must(os.WriteFile(h.Path("clock"), fmt.Append(nil, int(by.Seconds())), 0o600))
+	h.Signal(syscall.SIGWINCH)
 	h.w.until("the clock of "+h.name+" is set", func() string {
 		var info struct {
 			Now int64 `xmlrpc:"now"`
 		}
-		if err := h.call(&info, "supervisor.getProcessInfo", "app:db"); err != nil {
+		if err := h.Call(&info, "supervisor.getProcessInfo", "app:db"); err != nil {
 			return err.Error()
 		}
 		if off := time.Until(time.Unix(info.Now, 0)) - by; off.Abs() > 2*time.Second {
@@ -128,7 +128,7 @@ func TestSteppedClock(t *testing.T) {
 		t.Logf("%s is off by %s: 24 requests took %s", s.who.name, s.by, time.Since(began).Round(time.Millisecond))
 	}
 	for _, h := range w.nodes {
-		if n := strings.Count(h.read("log"), "lost:"); n > 0 {
+		if n := strings.Count(h.Read("log"), "lost:"); n > 0 {
 			t.Errorf("%s has lost somebody %d times", h.name, n)
 		}
 	}

@@ -4,7 +4,6 @@ import (
 	"net"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
@@ -22,11 +21,11 @@ func newFleet(t *testing.T, n int, lifetime string, daemon func(*testing.T) stri
 	w.must(err)
 	byHand := regexp.MustCompile(`(?m)^(supvisors_list|cluster_secret)=.*\n`)
 	for i, h := range w.nodes {
-		h.identifier = net.JoinHostPort(name, h.port)
-		conf := byHand.ReplaceAllString(h.read("conf"), "")
-		conf = strings.Replace(conf, "[supervisord]\n", "[supervisord]\nidentifier="+h.name+"\nstate_dir="+h.dir+"/state\n", 1)
+		h.identifier = net.JoinHostPort(name, h.Port)
+		conf := byHand.ReplaceAllString(h.Read("conf"), "")
+		conf = strings.Replace(conf, "[supervisord]\n", "[supervisord]\nidentifier="+h.name+"\nstate_dir="+h.Dir+"/state\n", 1)
 		conf = strings.Replace(conf, "[rpcinterface:supvisors]\n", "[rpcinterface:supvisors]\ncluster_identity=true\n", 1)
-		w.must(os.WriteFile(filepath.Join(h.dir, "conf"), []byte(conf), 0o600))
+		w.must(os.WriteFile(h.Path("conf"), []byte(conf), 0o600))
 		if i == 0 {
 			h.command("cluster", "init", "--lifetime", lifetime)
 			w.boot(h)
@@ -44,17 +43,15 @@ func newFleet(t *testing.T, n int, lifetime string, daemon func(*testing.T) stri
 // command runs a command of the daemon's binary for a node.
 func (h *host) command(args ...string) {
 	h.w.t.Helper()
-	cmd := exec.Command(h.w.daemon, append(args, "--yes", "-c", filepath.Join(h.dir, "conf"))...)
-	if out, err := cmd.CombinedOutput(); err != nil {
-		h.w.t.Fatalf("%s: %q: %v\n%s", h.name, args, err, out)
-	}
+	h.Binary = h.w.daemon
+	h.MustRun(append(args, "--yes", "-c", h.Path("conf"))...)
 }
 
 // enrol has a host join the cluster of the first node, and starts it.
 func (h *host) enrol() {
 	h.w.t.Helper()
 	var token string
-	h.w.must(h.w.nodes[0].call(&token, "ops.join_token", map[string]any{}))
+	h.w.must(h.w.nodes[0].Call(&token, "ops.join_token", map[string]any{}))
 	h.command("join", token)
 	h.w.boot(h)
 }
@@ -66,12 +63,12 @@ func TestCopiedHosts(t *testing.T) {
 	original.enrol()
 	third.enrol()
 	w.settled()
-	w.must(exec.Command("cp", "-a", filepath.Join(original.dir, "state"), copied.dir).Run())
+	w.must(exec.Command("cp", "-a", original.Path("state"), copied.Dir).Run())
 	refused := func(times int) {
 		t.Helper()
 		copied.live = false
 		w.until("the copy is refused", func() string {
-			if strings.Count(copied.read("log"), "this host is a copy of "+original.name) < times {
+			if strings.Count(copied.Read("log"), "this host is a copy of "+original.name) < times {
 				return "its log does not say so"
 			}
 			return ""
@@ -85,7 +82,7 @@ func TestCopiedHosts(t *testing.T) {
 		w.boot(h)
 		w.settled()
 	}
-	if err := third.call(nil, "ops.revoke", copied.name); err == nil {
+	if err := third.Call(nil, "ops.revoke", copied.name); err == nil {
 		t.Error("the copy was revoked, which has the key of the original")
 	}
 	w.settled()
@@ -108,7 +105,7 @@ func TestSteppedClockRenews(t *testing.T) {
 	for _, h := range w.nodes {
 		h.step(50 * time.Minute)
 		w.until("the certificate is renewed", func() string {
-			if !strings.Contains(h.read("log"), "certificate of this node was renewed") {
+			if !strings.Contains(h.Read("log"), "certificate of this node was renewed") {
 				return "the log does not say so"
 			}
 			return ""

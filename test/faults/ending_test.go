@@ -19,14 +19,14 @@ func TestSlowEnd(t *testing.T) {
 				ends, lost = lost, ends
 			}
 			w.busy(ends)
-			w.must(ends.call(nil, "supervisor.startProcess", "slow", true))
+			w.must(ends.Call(nil, "supervisor.startProcess", "slow", true))
 			w.until("the slow program is ready", func() string {
 				if there := w.programs(ends); !slices.Contains(there, "slow:slow@"+ends.name) {
 					return strings.Join(there, " ")
 				}
 				return ""
 			})
-			ends.signal(syscall.SIGTERM)
+			ends.Signal(syscall.SIGTERM)
 			ends.live = false
 			w.kill(lost)
 			w.until("the others run everything", func() string {
@@ -38,7 +38,7 @@ func TestSlowEnd(t *testing.T) {
 				}
 				return ""
 			})
-			if !ends.running() || !slices.ContainsFunc(w.on(ends), func(a alive) bool { return a.namespec == "slow:slow" }) {
+			if ends.Exited() || !slices.ContainsFunc(w.on(ends), func(a alive) bool { return a.namespec == "slow:slow" }) {
 				t.Errorf("%s has ended before the others ran everything", ends.name)
 			}
 			ends.end()

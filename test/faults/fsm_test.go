@@ -32,7 +32,7 @@ var acts = []act{
 	{"ELECTION", plan{}, func(w *world) (master, plain *host) {
 		// the word of a frozen node keeps the others from electing
 		old, plain, third := w.three()
-		plain.signal(syscall.SIGSTOP)
+		plain.Signal(syscall.SIGSTOP)
 		w.kill(old)
 		w.reached("ELECTION", third)
 		return third, plain
@@ -61,19 +61,19 @@ var acts = []act{
 	}, nil},
 	{"RESTARTING", plan{stop: 2500}, func(w *world) (master, plain *host) {
 		master, plain, _ = w.three()
-		w.must(plain.call(nil, "supvisors.restart"))
+		w.must(plain.Call(nil, "supvisors.restart"))
 		w.reached("RESTARTING", w.nodes...)
 		return master, plain
 	}, func(w *world) {
 		for _, h := range w.nodes {
-			if n := strings.Count(h.read("log"), "supervisord started with pid"); n != 2 {
+			if n := strings.Count(h.Read("log"), "supervisord started with pid"); n != 2 {
 				w.t.Errorf("%s has started %d times", h.name, n)
 			}
 		}
 	}},
 	{"SHUTTING_DOWN", plan{stop: 2500}, func(w *world) (master, plain *host) {
 		master, plain, _ = w.three()
-		w.must(plain.call(nil, "supvisors.shutdown"))
+		w.must(plain.Call(nil, "supvisors.shutdown"))
 		w.reached("SHUTTING_DOWN", w.nodes...)
 		return master, plain
 	}, nil},
@@ -98,7 +98,7 @@ func (w *world) conflict(older, kept *host) {
 	w.t.Helper()
 	w.must(older.ask(true, "jobs:job_0", "supervisor.startProcess", "jobs:job_0", true))
 	w.settled()
-	w.must(kept.call(nil, "supervisor.startProcess", "jobs:job_0", true))
+	w.must(kept.Call(nil, "supervisor.startProcess", "jobs:job_0", true))
 	w.reached("CONCILIATION", w.nodes...)
 }
 
@@ -132,23 +132,23 @@ func lose(w *world, a act, victim *host, killed bool) {
 	if killed {
 		w.kill(victim)
 	} else {
-		victim.signal(syscall.SIGSTOP)
+		victim.Signal(syscall.SIGSTOP)
 	}
 	for _, h := range rest {
-		h.signal(syscall.SIGCONT) // one of them may have been frozen to hold the others
+		h.Signal(syscall.SIGCONT) // one of them may have been frozen to hold the others
 	}
 	asked := make(chan error, 1)
 	go func() { asked <- rest[0].startJob(3) }() // refused or carried out, but not forgotten
 	w.until("the others have noticed", func() string {
 		for _, h := range rest {
-			if h.running() && h.sees(victim) == "RUNNING" {
+			if !h.Exited() && h.sees(victim) == "RUNNING" {
 				return h.name + " has not"
 			}
 		}
 		return ""
 	})
 	if !killed {
-		victim.signal(syscall.SIGCONT)
+		victim.Signal(syscall.SIGCONT)
 		rest = append(rest, victim)
 	}
 	if a.state == "SHUTTING_DOWN" {

@@ -45,7 +45,7 @@ func TestGarbage(t *testing.T) {
 		{"huge bodies", (*stranger).bodies},
 	} {
 		began := time.Now()
-		ctx, cancel := context.WithTimeout(t.Context(), patience)
+		ctx, cancel := context.WithTimeout(t.Context(), timeout)
 		g.talk(&stranger{t: t, to: h, ctx: ctx, random: rand.New(rand.NewPCG(1, 2))})
 		cancel()
 		t.Logf("%s: %s, %+v", g.name, time.Since(began).Round(time.Millisecond), h.usage())
@@ -74,7 +74,7 @@ func TestGarbage(t *testing.T) {
 	if now := h.usage(); now.memory > before.memory+maxGrowth {
 		t.Errorf("memory: %d KiB, before %d", now.memory, before.memory)
 	}
-	if n := strings.Count(plain.read("log"), "lost"); n > 0 {
+	if n := strings.Count(plain.Read("log"), "lost"); n > 0 {
 		t.Errorf("the other node has lost somebody %d times", n)
 	}
 	w.shut()
@@ -96,7 +96,7 @@ func (w *world) watch(h *host) func() (p99 time.Duration, states []string) {
 			}
 			began := time.Now()
 			var m modes
-			if err := h.callFor(patience, &m, "supvisors.get_supvisors_state"); err != nil {
+			if err := h.callFor(timeout, &m, "supvisors.get_supvisors_state"); err != nil {
 				m.State = err.Error()
 			}
 			took, states = append(took, time.Since(began)), append(states, m.State)

@@ -44,7 +44,7 @@ func TestHalfReachable(t *testing.T) {
 		t.Errorf("who is not heard runs %v", up)
 	}
 	for _, h := range rest {
-		if !strings.Contains(h.read("log"), "event stream cannot be opened node="+half.identifier) {
+		if !strings.Contains(h.Read("log"), "event stream cannot be opened node="+half.identifier) {
 			t.Errorf("%s does not tell why %s takes no part", h.name, half.name)
 		}
 	}
@@ -102,12 +102,12 @@ func TestClone(t *testing.T) {
 	w := newWorld(t, 4, p)
 	name, err := os.Hostname()
 	w.must(err)
-	join := "join=" + net.JoinHostPort(w.nodes[1].address, w.nodes[1].port) // who has no list is called by the name of its host
+	join := "join=" + net.JoinHostPort(w.nodes[1].address, w.nodes[1].Port) // who has no list is called by the name of its host
 	clone, twin := w.nodes[0], w.nodes[3]                                   // the later one counts where nodes are looked up
-	clone.port = twin.port
+	clone.Port = twin.Port
 	for _, h := range w.nodes {
 		h.write("conf", strings.Replace(configuration, "supvisors_list=@LIST@", join, 1), p, "")
-		h.identifier = net.JoinHostPort(name, h.port)
+		h.identifier = net.JoinHostPort(name, h.Port)
 	}
 	rest := w.nodes[1:]
 	w.boot(rest...)
@@ -120,7 +120,7 @@ func TestClone(t *testing.T) {
 	w.boot(clone)
 	clone.live = false // it is to take no part
 	w.until("the clone tells both addresses", func() string {
-		if log := clone.read("log"); !slices.ContainsFunc(strings.Split(log, "\n"), func(line string) bool {
+		if log := clone.Read("log"); !slices.ContainsFunc(strings.Split(log, "\n"), func(line string) bool {
 			return strings.Contains(line, clone.address+":") && strings.Contains(line, twin.address+":")
 		}) {
 			return "its log does not have them in one line"
@@ -137,7 +137,7 @@ func TestClone(t *testing.T) {
 		_, lacks := w.restless(rest...)
 		return lacks
 	})
-	w.must(clone.cmd.Process.Kill())
+	w.must(clone.Cmd.Process.Kill())
 	clone.end()
 	w.settled()
 	w.shut()

@@ -20,7 +20,7 @@ func TestHalted(t *testing.T) {
 			}
 			rest := w.busy(victim)
 			before := w.on(victim)
-			victim.signal(syscall.SIGSTOP)
+			victim.Signal(syscall.SIGSTOP)
 			w.until("the others run its programs", func() string {
 				elsewhere := strings.Join(w.programs(rest...), " ")
 				for _, a := range before {
@@ -30,7 +30,7 @@ func TestHalted(t *testing.T) {
 				}
 				return ""
 			})
-			victim.signal(syscall.SIGCONT)
+			victim.Signal(syscall.SIGCONT)
 			w.settled()
 			if after := w.on(victim); len(before) == 0 || !slices.Equal(after, before) {
 				t.Errorf("%v ran on %s, and %v does now", before, victim.name, after)

@@ -5,17 +5,13 @@
 package faults
 
 import (
-	"bufio"
 	"fmt"
-	"io"
 	"os"
 	"os/exec"
-	"os/signal"
 	"path/filepath"
-	"strconv"
-	"syscall"
 	"testing"
-	"time"
+
+	"github.com/supvisors/supvisors/internal/testutil/fakeprog"
 )
 
 // enabled is the variable of the environment that wants these tests.
@@ -26,10 +22,7 @@ const daemonFile = "FAULTS_BINARY"
 
 // TestMain makes the test binary also the program that the daemons start, and builds the daemon once.
 func TestMain(m *testing.M) {
-	if len(os.Args) > 1 && os.Args[1] == "play" {
-		play(os.Args[2], os.Args[3:])
-		os.Exit(0)
-	}
+	fakeprog.Dispatch(nil)
 	os.Exit(run(m))
 }
 
@@ -53,52 +46,3 @@ func run(m *testing.M) int {
 	os.Setenv(daemonFile, file)
 	return m.Run()
 }
-
-// play is a program under the daemon: one role per kind of fault.
-func play(role string, args []string) {
-	switch role {
-	case "work": // until it is told to stop, for which it takes its time; or until its daemon is dead
-		go func() {
-			io.Copy(io.Discard, os.Stdin) // the daemon holds the other end
-			os.Exit(3)
-		}()
-		stop(args[0])
-	case "stay": // does not care for its daemon
-		stop(args[0])
-	case "talk": // 64 KiB of output at each turn
-		out := bufio.NewWriter(os.Stdout)
-		for range time.Tick(50 * time.Millisecond) {
-			for i := range 1024 {
-				fmt.Fprintf(out, "%063d\n", i)
-			}
-			out.Flush()
-		}
-	case "eat": // memory, a MiB at a time, until there is no more
-		var eaten [][]byte
-		for len(eaten) < 4096 {
-			piece := make([]byte, 1<<20)
-			for i := range piece {
-				piece[i] = 1
-			}
-			eaten = append(eaten, piece)
-		}
-	}
-}
-
-// stop waits for SIGTERM, and then for some milliseconds.
-func stop(ms string) {
-	n, err := strconv.Atoi(ms)
-	if err != nil {
-		panic(err)
-	}
-	told := make(chan os.Signal, 1)
-	signal.Notify(told, syscall.SIGTERM)
-	if err := os.WriteFile(readyFile(os.Getpid()), nil, 0o600); err != nil {
-		panic(err)
-	}
-	<-told
-	<-time.After(time.Duration(n) * time.Millisecond)
-}
-
-// readyFile is what a program leaves in the directory of its node when it is ready to be told to stop.
-func readyFile(pid int) string { return fmt.Sprintf("ready.%d", pid) }

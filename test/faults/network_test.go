@@ -134,7 +134,7 @@ func TestBadLines(t *testing.T) {
 				n, p := newHub(t, 3)
 				p.options = fmt.Sprintf("inactivity_ticks=%d", ticks)
 				w := newWorld(t, 3, p)
-				w.patience = 4 * patience // whatever is said has to be said again and again
+				w.timeout = 4 * timeout // whatever is said has to be said again and again
 				_, plain, _ := w.three()
 				w.busy(plain)
 				for node := range w.nodes {

@@ -12,7 +12,7 @@ import (
 func TestQuorum(t *testing.T) {
 	type fault struct{ strike, mend func(*hub, *world, int) }
 	faults := map[string]fault{
-		"halted": {func(_ *hub, w *world, at int) { w.nodes[at].signal(syscall.SIGSTOP) }, func(_ *hub, w *world, at int) { w.nodes[at].signal(syscall.SIGCONT) }},
+		"halted": {func(_ *hub, w *world, at int) { w.nodes[at].Signal(syscall.SIGSTOP) }, func(_ *hub, w *world, at int) { w.nodes[at].Signal(syscall.SIGCONT) }},
 		"killed": {func(_ *hub, w *world, at int) { w.kill(w.nodes[at]) }, func(_ *hub, w *world, at int) { w.boot(w.nodes[at]) }},
 	}
 	for _, c := range cuts {
@@ -78,8 +78,8 @@ func (w *world) knowOwner(owner alive) string {
 		var owners []struct {
 			Node string `xmlrpc:"node"`
 		}
-		if h.call(&state, "supvisors.get_supvisors_state") != nil || state.State != "OPERATION" ||
-			h.call(&owners, "ops.owners") != nil || len(owners) != 1 || owners[0].Node != owner.node {
+		if h.Call(&state, "supvisors.get_supvisors_state") != nil || state.State != "OPERATION" ||
+			h.Call(&owners, "ops.owners") != nil || len(owners) != 1 || owners[0].Node != owner.node {
 			return fmt.Sprintf("%s is in %s and has %v", h.name, state.State, owners)
 		}
 	}

@@ -15,6 +15,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/supvisors/supvisors/internal/testutil/fakeprog"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -22,7 +23,7 @@ import (
 func TestDiskFull(t *testing.T) {
 	disk := t.TempDir()
 	w := newWorld(t, 3, plan{directory: disk, extra: `[program:talk]
-command=@SELF@ play talk
+command=@SELF@ play flood
 stdout_logfile=@FILES@/talk.log
 stdout_logfile_maxbytes=0
 autostart=false
@@ -44,7 +45,7 @@ startsecs=0
 		w.must(syscall.Statfs(disk, &s))
 		return s.Bfree
 	}
-	w.must(h.call(nil, "supervisor.startProcess", "talk:talk", true)) // it fills the disk with its log, and goes on
+	w.must(h.Call(nil, "supervisor.startProcess", "talk:talk", true)) // it fills the disk with its log, and goes on
 	w.until("the disk is full", func() string {
 		if n := free(); n > 0 {
 			return fmt.Sprintf("%d blocks are free", n)
@@ -61,9 +62,9 @@ startsecs=0
 	}
 	w.boot(w.nodes[1:]...)
 	w.settledBut("talk:talk")
-	w.must(h.call(nil, "supervisor.stopProcess", "talk:talk", true))
+	w.must(h.Call(nil, "supervisor.stopProcess", "talk:talk", true))
 	delete(w.want, "talk:talk")
-	w.must(h.call(nil, "supervisor.clearProcessLogs", "talk:talk"))
+	w.must(h.Call(nil, "supervisor.clearProcessLogs", "talk:talk"))
 	w.must(os.Truncate(filepath.Join(disk, "talk.log"), 0))
 	log := func() string {
 		text, err := os.ReadFile(filepath.Join(disk, "log"))
@@ -88,7 +89,7 @@ func (w *world) settledBut(namespec string) {
 	w.t.Helper()
 	for _, a := range w.processes() {
 		if a.namespec == namespec {
-			w.must(os.WriteFile(filepath.Join(w.node(a.node).dir, readyFile(a.pid)), nil, 0o600))
+			w.must(os.WriteFile(filepath.Join(w.node(a.node).Dir, fakeprog.ReadyFile(a.pid)), nil, 0o600))
 		}
 	}
 	w.settled()
@@ -116,15 +117,15 @@ func TestNoDescriptors(t *testing.T) {
 	kept, err := rpc.NewClient(rpc.ClientConfig{URL: "http://" + h.identifier}) // one connection that is there already
 	w.must(err)
 	defer kept.Close()
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	ctx, cancel := context.WithTimeout(t.Context(), timeout)
 	defer cancel()
 	w.must(kept.Call(ctx, "supvisors.get_supvisors_state", nil))
 	pids, before := programs(), h.usage()
 	var old unix.Rlimit
 	low := unix.Rlimit{Cur: uint64(before.descriptors) + 8, Max: 1 << 16}
-	w.must(unix.Prlimit(h.cmd.Process.Pid, unix.RLIMIT_NOFILE, nil, &old))
+	w.must(unix.Prlimit(h.Cmd.Process.Pid, unix.RLIMIT_NOFILE, nil, &old))
 	low.Max = old.Max
-	w.must(unix.Prlimit(h.cmd.Process.Pid, unix.RLIMIT_NOFILE, &low, nil))
+	w.must(unix.Prlimit(h.Cmd.Process.Pid, unix.RLIMIT_NOFILE, &low, nil))
 	var conns []net.Conn
 	for range 200 {
 		c, err := net.Dial("tcp", h.identifier)
@@ -159,7 +160,7 @@ func TestNoDescriptors(t *testing.T) {
 		}
 		return ""
 	})
-	w.must(unix.Prlimit(h.cmd.Process.Pid, unix.RLIMIT_NOFILE, &old, nil))
+	w.must(unix.Prlimit(h.Cmd.Process.Pid, unix.RLIMIT_NOFILE, &old, nil))
 	w.settled()
 	for _, pid := range pids {
 		if !slices.Contains(programs(), pid) {
@@ -194,26 +195,26 @@ startsecs=0
 			w.boot(w.nodes...)
 			w.settled()
 			h := w.nodes[0]
-			pid := h.cmd.Process.Pid
-			w.must(h.call(nil, "supervisor.startProcess", "eat:eat", true))
+			pid := h.Cmd.Process.Pid
+			w.must(h.Call(nil, "supervisor.startProcess", "eat:eat", true))
 			var info struct {
 				State       string `xmlrpc:"statename"`
 				Description string `xmlrpc:"description"`
 				ExitStatus  int    `xmlrpc:"exitstatus"`
 			}
 			w.until("the program has ended", func() string {
-				w.must(h.call(&info, "supervisor.getProcessInfo", "eat:eat"))
+				w.must(h.Call(&info, "supervisor.getProcessInfo", "eat:eat"))
 				if info.State != "EXITED" && info.State != "FATAL" {
 					return info.State
 				}
 				return ""
 			})
-			if reason := h.read("log"); info.ExitStatus == 0 || !strings.Contains(reason, "exited: eat") || !strings.Contains(reason, "not expected") {
+			if reason := h.Read("log"); info.ExitStatus == 0 || !strings.Contains(reason, "exited: eat") || !strings.Contains(reason, "not expected") {
 				t.Errorf("no reason is told: %+v", info)
 			}
 			t.Logf("%+v", info)
 			w.settled()
-			if h.cmd.Process.Pid != pid || !h.running() {
+			if h.Cmd.Process.Pid != pid || h.Exited() {
 				t.Error("the daemon has ended")
 			}
 			w.shut()

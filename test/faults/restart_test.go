@@ -35,7 +35,7 @@ func TestRestarts(t *testing.T) {
 		if i%2 == 0 {
 			w.kill(victim)
 		} else {
-			victim.signal(syscall.SIGTERM)
+			victim.Signal(syscall.SIGTERM)
 			victim.end()
 		}
 		w.boot(victim)
@@ -63,7 +63,7 @@ type usage struct {
 }
 
 func (h *host) proc(name string) string {
-	return filepath.Join("/proc", strconv.Itoa(h.cmd.Process.Pid), name)
+	return filepath.Join("/proc", strconv.Itoa(h.Cmd.Process.Pid), name)
 }
 
 func (h *host) descriptors() int {
@@ -80,7 +80,7 @@ func (h *host) usage() (u usage) {
 	h.w.must(err)
 	_, rest, _ := strings.Cut(string(status), "VmRSS:")
 	fmt.Sscan(rest, &u.memory)
-	client := http.Client{Timeout: patience, Transport: &http.Transport{DisableKeepAlives: true}}
+	client := http.Client{Timeout: timeout, Transport: &http.Transport{DisableKeepAlives: true}}
 	resp, err := client.Get("http://" + h.identifier + "/metrics")
 	h.w.must(err)
 	defer resp.Body.Close()
@@ -126,7 +126,7 @@ command=@SELF@ play work 0
 	w.boot(h)
 	there(1, 1)
 	w.until("both are ready", func() string {
-		if files, _ := filepath.Glob(filepath.Join(h.dir, "ready.*")); len(files) < 2 {
+		if files, _ := filepath.Glob(h.Path("ready.*")); len(files) < 2 {
 			return "not yet"
 		}
 		return ""
@@ -135,7 +135,7 @@ command=@SELF@ play work 0
 	there(1, 0)
 	w.boot(h)
 	there(1, 1)
-	h.signal(syscall.SIGTERM)
+	h.Signal(syscall.SIGTERM)
 	if code := h.end(); code != 0 {
 		t.Errorf("exit status %d", code)
 	}

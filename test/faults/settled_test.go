@@ -4,11 +4,11 @@ import (
 	"fmt"
 	"maps"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/testutil/fakeprog"
 	"github.com/supvisors/supvisors/internal/testutil/tagtest"
 )
 
@@ -22,17 +22,19 @@ func (a alive) String() string { return fmt.Sprintf("%s@%s(%d)", a.namespec, a.n
 
 // processes are all that came of this world and have not ended.
 func (w *world) processes() (found []alive) {
-	for pid, entries := range tagtest.Each(w.tag) {
-		env := map[string]string{}
-		for _, entry := range entries {
-			key, value, _ := strings.Cut(entry, "=")
-			env[key] = value
+	for _, h := range w.nodes {
+		for pid, entries := range tagtest.Each(h.Tag) {
+			env := map[string]string{}
+			for _, entry := range entries {
+				key, value, _ := strings.Cut(entry, "=")
+				env[key] = value
+			}
+			a := alive{pid: pid, node: h.name}
+			if name := env["SUPERVISOR_PROCESS_NAME"]; name != "" {
+				a.namespec = env["SUPERVISOR_GROUP_NAME"] + ":" + name
+			}
+			found = append(found, a)
 		}
-		a := alive{pid: pid, node: env["FAULTS_NODE"]}
-		if name := env["SUPERVISOR_PROCESS_NAME"]; name != "" {
-			a.namespec = env["SUPERVISOR_GROUP_NAME"] + ":" + name
-		}
-		found = append(found, a)
 	}
 	return found
 }
@@ -44,7 +46,7 @@ func (w *world) programs(nodes ...*host) (found []string) {
 		if a.namespec == "" || !slices.Contains(nodes, h) {
 			continue
 		}
-		if _, err := os.Stat(filepath.Join(h.dir, readyFile(a.pid))); err != nil {
+		if _, err := os.Stat(h.Path(fakeprog.ReadyFile(a.pid))); err != nil {
 			a.node += "?"
 		}
 		found = append(found, a.namespec+"@"+a.node)
@@ -214,7 +216,7 @@ func (w *world) master() (master, plain *host) {
 	w.t.Helper()
 	live := w.live()
 	var m modes
-	w.must(live[0].call(&m, "supvisors.get_supvisors_state"))
+	w.must(live[0].Call(&m, "supvisors.get_supvisors_state"))
 	for _, h := range live {
 		if h.identifier == m.Master {
 			master = h

@@ -41,7 +41,7 @@ func TestOrdersOfOtherVersions(t *testing.T) {
 	}})
 	w.must(err)
 	defer client.Close()
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	ctx, cancel := context.WithTimeout(t.Context(), timeout)
 	defer cancel()
 	for _, c := range []struct {
 		name   string
@@ -112,8 +112,8 @@ func TestReportsOfOtherVersions(t *testing.T) {
 	w.settled()
 	w.shut()
 	for _, h := range w.nodes {
-		if strings.Contains(h.errors.String(), "panic") {
-			t.Errorf("%s: %s", h.name, &h.errors)
+		if strings.Contains(h.Stderr(), "panic") {
+			t.Errorf("%s: %s", h.name, h.Stderr())
 		}
 	}
 }
@@ -134,7 +134,7 @@ func newOtherVersion(w *world, place *host) *otherVersion {
 	trust := gossip.NewTrust(secret, place.identifier)
 	report := reportOf(w, trust, w.nodes[0])
 	for key, value := range map[string]string{
-		"identity": `{"identifier":"` + place.identifier + `","nick":"` + place.name + `","host":"127.0.0.1","port":` + place.port + `,"colour":"blue"}`,
+		"identity": `{"identifier":"` + place.identifier + `","nick":"` + place.name + `","host":"127.0.0.1","port":` + place.Port + `,"colour":"blue"}`,
 		"epoch":    `"other"`, "seq": "0", "moon": `{"phase":[1,2,3]}`, "modes": `{"state":1,"term":0,"colour":3}`, "processes": "[]",
 	} {
 		report[key] = json.RawMessage(value)
@@ -167,7 +167,7 @@ func newOtherVersion(w *world, place *host) *otherVersion {
 // reportOf reads what a node says of itself from its stream, as a peer does.
 func reportOf(w *world, trust *gossip.Trust, h *host) map[string]json.RawMessage {
 	w.t.Helper()
-	ctx, cancel := context.WithTimeout(w.t.Context(), patience)
+	ctx, cancel := context.WithTimeout(w.t.Context(), timeout)
 	defer cancel()
 	r, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+h.identifier+"/cluster/events", nil)
 	w.must(err)

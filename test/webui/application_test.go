@@ -21,7 +21,7 @@ func testTimeline(t *testing.T, b *browser, w *world) {
 		const steps = [...d.querySelectorAll('.lane')].flatMap((l) => [...l.querySelectorAll('li')].map((s) => { const r = s.querySelector('.step')?.getBoundingClientRect();
 			return r && { lane: l.querySelector('b').innerText, process: s.querySelector('a').innerText, state: s.querySelector('.came .st').innerText.trim(), from: r.left, to: r.right }; }));
 		return steps.every(Boolean) && steps; })()`
-	steps := wait[[]step](tb, "the start is over", read)
+	steps := awaitValue[[]step](tb, "the start is over", read)
 	if len(steps) != 2 {
 		t.Fatalf("steps of the start: %+v", steps)
 	}
@@ -47,7 +47,7 @@ func testWhatIf(t *testing.T, b *browser, w *world) {
 	plan := map[string]string{}
 	for _, strategy := range []string{"MOST_LOADED", "CONFIG", "LESS_LOADED"} {
 		tb.visit(w.nodes[0].site + "ui/whatif?app=shop&strategy=" + strategy)
-		plan = wait[map[string]string](tb, "the plan is there", `(() => { const rows = [...document.querySelectorAll('main tbody tr')]; return rows.length === 2 && Object.fromEntries(rows.map((r) => [r.querySelector('th').innerText, r.children[2].innerText])); })()`)
+		plan = awaitValue[map[string]string](tb, "the plan is there", `(() => { const rows = [...document.querySelectorAll('main tbody tr')]; return rows.length === 2 && Object.fromEntries(rows.map((r) => [r.querySelector('th').innerText, r.children[2].innerText])); })()`)
 		t.Logf("%s: %v", strategy, plan)
 	}
 	if w.nodes[0].up("shop:db") {
@@ -64,7 +64,7 @@ func testWhatIf(t *testing.T, b *browser, w *world) {
 	tb.click("main .head [data-do=start]", "")
 	tb.agree()
 	tb.toast("done", "Start application shop")
-	placed := wait[map[string]string](tb, "both run", `(() => { const rows = [...document.querySelectorAll('main tr[data-row]')]; return rows.every((r) => r.children[1].innerText.trim() === 'RUNNING') && Object.fromEntries(rows.map((r) => ['shop:' + r.querySelector('th a').innerText, r.children[2].innerText.trim()])); })()`)
+	placed := awaitValue[map[string]string](tb, "both run", `(() => { const rows = [...document.querySelectorAll('main tr[data-row]')]; return rows.every((r) => r.children[1].innerText.trim() === 'RUNNING') && Object.fromEntries(rows.map((r) => ['shop:' + r.querySelector('th a').innerText, r.children[2].innerText.trim()])); })()`)
 	if fmt.Sprint(placed) != fmt.Sprint(plan) {
 		t.Errorf("the plan was %v, it came to %v", plan, placed)
 	}

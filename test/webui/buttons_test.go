@@ -3,7 +3,6 @@ package webui
 import (
 	"fmt"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -165,7 +164,7 @@ func TestButtons(t *testing.T) {
 	t.Run("place of a start", func(t *testing.T) {
 		w.nodes[0].must("supervisor.stopProcess", loose, true)
 		tb := b.open(t, w.nodes[0].site+"ui/processes/loose/loose")
-		node := wait[string](tb, "the page tells where it would start", `T.find('main .facts', 'would start on node_')?.innerText.match(/would start on (node_.)/)[1]`)
+		node := awaitValue[string](tb, "the page tells where it would start", `T.find('main .facts', 'would start on node_')?.innerText.match(/would start on (node_.)/)[1]`)
 		tb.click("main .head [data-do=start]", "")
 		contains(t, "the notice", tb.toast("done", "Start loose"), "loose is RUNNING on "+node)
 		tb.calm()
@@ -190,7 +189,7 @@ func TestButtonsAlone(t *testing.T) {
 
 	// An update ends what is configured otherwise: that is told before.
 	w.nodes[0].must("supervisor.startProcess", "plain:job_4", true)
-	file := filepath.Join(w.nodes[0].dir, "conf")
+	file := w.nodes[0].Path("conf")
 	conf, err := os.ReadFile(file)
 	w.must(err)
 	w.must(os.WriteFile(file, []byte(strings.Replace(string(conf), "numprocs=5", "numprocs=2", 1)), 0o600))

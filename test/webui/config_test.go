@@ -2,7 +2,6 @@ package webui
 
 import (
 	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 
@@ -37,7 +36,7 @@ func (tb *tab) usable(what string) {
 // TestEditing changes the files of node_b through the pages of node_a.
 func TestEditing(t *testing.T) {
 	b, w := newBrowser(t), newWorld(t, 2, editingOn)
-	site, mail := w.nodes[0].site+"ui/", filepath.Join(w.nodes[1].dir, "mail.ini")
+	site, mail := w.nodes[0].site+"ui/", w.nodes[1].Path("mail.ini")
 	holds := func(t *testing.T, file, want string) {
 		t.Helper()
 		if got, _ := os.ReadFile(file); string(got) != want {

@@ -3,7 +3,6 @@ package webui
 import (
 	"fmt"
 	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 
@@ -22,7 +21,7 @@ startsecs=0
 // write appends lines to the log of quiet.
 func (h *host) write(text string) {
 	h.w.t.Helper()
-	file, err := os.OpenFile(filepath.Join(h.dir, "quiet.log"), os.O_APPEND|os.O_WRONLY|os.O_CREATE, 0o644)
+	file, err := os.OpenFile(h.Path("quiet.log"), os.O_APPEND|os.O_WRONLY|os.O_CREATE, 0o644)
 	h.w.must(err)
 	defer file.Close()
 	_, err = file.WriteString(text)
@@ -193,6 +192,6 @@ func TestLogsOfSeveral(t *testing.T) {
 	}
 	shows("older lines come once each", append([]string{"node_b talk:ann one", "node_b eve six"}, many...)...)
 
-	w.nodes[1].kill()
+	w.nodes[1].Kill()
 	tb.until("a node that is down is named", `T.find('.log .note', 'The logs of node_b are missing')`)
 }

@@ -13,7 +13,7 @@ import (
 // wheel turns the mouse wheel over the first element of a selector.
 func (tb *tab) wheel(css string, by float64) {
 	tb.t.Helper()
-	at := wait[struct{ X, Y float64 }](tb, css+" is there", fmt.Sprintf(`(() => { const r = T.find(%s)?.getBoundingClientRect(); return r && { x: r.left + r.width / 2, y: r.top + r.height / 2 }; })()`, quote(css)))
+	at := awaitValue[struct{ X, Y float64 }](tb, css+" is there", fmt.Sprintf(`(() => { const r = T.find(%s)?.getBoundingClientRect(); return r && { x: r.left + r.width / 2, y: r.top + r.height / 2 }; })()`, quote(css)))
 	// A delta of zero would be left out of the command, which must have both.
 	call(tb, input.DispatchMouseEvent, input.DispatchMouseEventParams{Type: chromedp.MouseWheel, X: at.X, Y: at.Y, DeltaX: 1e-6, DeltaY: by})
 }

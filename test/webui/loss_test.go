@@ -18,7 +18,7 @@ func TestLoss(t *testing.T) {
 	list := b.open(t, serving.site+"ui/processes")
 	list.until("it runs", `T.state('loose') === 'RUNNING'`)
 
-	lost.kill()
+	lost.Kill()
 	tb.until("the map tells what is lost", `T.find('.hatch', 'Lost') && T.find('.hatch li', 'loose')`)
 	tb.until("the top tells of it", `T.find('#top .counts a', '1 node lost')`)
 	tb.until("the node is LOST or FAILED in the list", fmt.Sprintf(`/LOST|FAILED|ISOLATED/.test([...document.querySelectorAll('#nav li')].find((l) => l.innerText.includes('%s')).innerText)`, lost.name))
@@ -36,7 +36,7 @@ func TestLoss(t *testing.T) {
 	tb.until("the events tell of it", fmt.Sprintf(`T.find('.moment', '%s')`, lost.name))
 
 	tb.visit(serving.site + "ui/processes?q=shop")
-	serving.kill()
+	serving.Kill()
 	tb.until("the page tells that its node is gone", `T.find('[role=alert]', 'does not answer') && T.text('.lamp').startsWith('stale')`)
 	links := get[[]string](tb, `[...document.querySelectorAll('[role=alert] a')].map((a) => a.href)`)
 	if !slices.Equal(links, []string{other.site + "ui/processes?q=shop"}) {
@@ -56,7 +56,7 @@ func TestRestart(t *testing.T) {
 	tb := b.open(t, serving.site+"ui/processes")
 	get[bool](tb, `window.loaded = true`)
 	events := b.open(t, serving.site+"ui/events")
-	serving.kill()
+	serving.Kill()
 	tb.until("the page has noticed", `!T.live()`)
 	other.must("supervisor.startProcess", loose, true)
 	serving.boot()

@@ -50,7 +50,7 @@ func TestMany(t *testing.T) {
 	for _, cache := range []string{"empty", "filled"} {
 		began := time.Now()
 		tb.do(chromedp.Navigate(h.site + "ui/processes"))
-		first := wait[float64](tb, "rows are there", `T.rows().length > 5 && performance.now()`)
+		first := awaitValue[float64](tb, "rows are there", `T.rows().length > 5 && performance.now()`)
 		t.Logf("500 processes, cache %s: first rows %v after the navigation began (%v with the driver)", cache, millis(first), time.Since(began).Round(time.Millisecond))
 	}
 	tb.until("it is live", `T.live()`)

@@ -41,7 +41,7 @@ func TestScreens(t *testing.T) {
 	h.comes("batch:flaky", "FATAL")
 	tb := b.open(t, h.site+"ui/nodes/"+h.name+"/host")
 	tb.until("there are some samples", `parseInt(T.text('main .acts > .muted')) > 6`)
-	w.nodes[2].kill()
+	w.nodes[2].Kill()
 	tb.visit(h.site + "ui/")
 	tb.until("it is lost", `T.find('.hatch', 'Lost')`)
 	w.conflict(w.nodes[0], w.nodes[1])

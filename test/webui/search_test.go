@@ -33,7 +33,7 @@ func (h *host) history() (begin time.Time) {
 			}
 			at = at.Add(10 * time.Second)
 		}
-		name := filepath.Join(h.dir, strings.TrimSuffix(fmt.Sprintf("orders.log.%d", n), ".0"))
+		name := filepath.Join(h.Dir, strings.TrimSuffix(fmt.Sprintf("orders.log.%d", n), ".0"))
 		h.w.must(os.WriteFile(name, []byte(text.String()), 0o644))
 		h.w.must(os.Chtimes(name, at, at))
 	}
@@ -84,7 +84,7 @@ func TestLogSearch(t *testing.T) {
 		for range 2 {
 			tb.until("there can be more", fmt.Sprintf(`T.point(T.find('.pane button', 'Load %s lines'))`, end))
 			n := get[int](tb, `document.querySelectorAll('.l').length`)
-			id := wait[string](tb, "a line is in the middle", middle)
+			id := awaitValue[string](tb, "a line is in the middle", middle)
 			line := `document.getElementById(` + quote(id) + `)`
 			before := tb.rests(line)
 			tb.click(".pane button", "Load "+end+" lines")
@@ -125,9 +125,9 @@ func TestLogSearch(t *testing.T) {
 	// However much is written meanwhile, what a reader has on the screen stays there.
 	tb.wheel(".pane", -600)
 	tb.until("it is paused", `T.find('[data-do=follow]').getAttribute('aria-pressed') === 'false'`)
-	line := `document.getElementById(` + quote(wait[string](tb, "a line is in the middle", middle)) + `)`
+	line := `document.getElementById(` + quote(awaitValue[string](tb, "a line is in the middle", middle)) + `)`
 	before := tb.rests(line)
-	file, err := os.OpenFile(filepath.Join(w.nodes[1].dir, "orders.log"), os.O_APPEND|os.O_WRONLY, 0)
+	file, err := os.OpenFile(w.nodes[1].Path("orders.log"), os.O_APPEND|os.O_WRONLY, 0)
 	w.must(err)
 	defer file.Close()
 	for i := range 12 {

@@ -24,7 +24,7 @@ func (h *host) apply(login []string, text string, args ...string) (ends func(sta
 	t, dir := h.w.t, h.w.t.TempDir()
 	h.w.must(os.WriteFile(filepath.Join(dir, "programs.conf"), []byte(text), 0o600))
 	cmd := exec.CommandContext(t.Context(), filepath.Join(filepath.Dir(*daemon), "supervisorctl"),
-		slices.Concat([]string{"-c", filepath.Join(h.dir, "conf"), "-s", "http://" + h.id}, login, []string{"apply", "--yes", "--soak", "0"}, args, []string{dir})...)
+		slices.Concat([]string{"-c", h.Path("conf"), "-s", "http://" + h.id}, login, []string{"apply", "--yes", "--soak", "0"}, args, []string{dir})...)
 	output := make(chan []byte, 1)
 	go func() {
 		out, _ := cmd.CombinedOutput() // the status tells
@@ -58,9 +58,9 @@ func TestSets(t *testing.T) {
 	tb.until("the map names the roll-out", `T.find('main .note', 'now on node_b')`)
 	tb.click("#nav a", "Sets")
 	tb.until("the first node changes", inSet("edge", ".tail", "node_b: changing")+" && "+setOf("edge", "node_a")+" === '–'")
-	w.must(os.WriteFile(filepath.Join(first.dir, "open"), nil, 0o600))
+	w.must(os.WriteFile(first.Path("open"), nil, 0o600))
 	tb.until("the second node changes", inSet("edge", ".tail", "node_b: good")+" && "+inSet("edge", ".facts", "now on node_a"))
-	w.must(os.WriteFile(filepath.Join(a.dir, "open"), nil, 0o600))
+	w.must(os.WriteFile(a.Path("open"), nil, 0o600))
 	ends(0)
 	tb.until("it is done", inSet("edge", ".facts", "done")+" && "+setOf("edge", "node_a")+" === '1' && /^[0-9a-f]{8}$/.test(T.text('main td code')) && !"+inSet("main", "h2", ""))
 
@@ -69,14 +69,14 @@ func TestSets(t *testing.T) {
 	tb.until("it has gone back", inSet("main", ".facts", "went back")+" && "+inSet("main", ".facts", "failed on node_b")+" && "+setOf("main", "node_b")+" === '1'")
 	tb.until("the cause is text", inSet("main", ".note", "<b>no</b> database")+" && !T.find('.rollout :is(.note, .tail) b')")
 
-	w.must(os.WriteFile(filepath.Join(first.dir, "pid.state/sets/main/1/programs.conf"), []byte(mailSet+"; by hand\n"), 0o600))
+	w.must(os.WriteFile(first.Path("pid.state/sets/main/1/programs.conf"), []byte(mailSet+"; by hand\n"), 0o600))
 	tb.visit(a.site + "ui/sets")
 	tb.until("a node differs", inSet("main", "tr.iswarn", "changed by hand")+" && "+inSet("main", "h2", "differs on 1 of 2")+" && "+inSet("edge", ".facts", "done"))
 	tb.usable("sets")
 	tb.picture("sets")
 	tb.do(chromedp.EmulateViewport(390, 844))
 	tb.picture("sets-phone")
-	first.kill()
+	first.Kill()
 	tb.until("a lost node differs", inSet("edge", "tr.iswarn", "it does not answer"))
 	tb.calm()
 }

@@ -17,6 +17,8 @@ import (
 	"github.com/chromedp/cdproto/page"
 	"github.com/chromedp/chromedp"
 	"github.com/chromedp/chromedp/kb"
+
+	"github.com/supvisors/supvisors/internal/testutil/wait"
 )
 
 //go:embed page.js
@@ -130,13 +132,13 @@ func (tb *tab) do(actions ...chromedp.Action[chromedp.Void]) {
 // until waits for an expression to be true.
 func (tb *tab) until(what, expression string) {
 	tb.t.Helper()
-	wait[json.RawMessage](tb, what, "!!("+expression+")")
+	awaitValue[json.RawMessage](tb, what, "!!("+expression+")")
 }
 
-// wait is the value of an expression as soon as it is true. Pages may go away meanwhile.
-func wait[T any](tb *tab, what, expression string) (value T) {
+// awaitValue returns the value of an expression as soon as it is true. Pages may go away meanwhile.
+func awaitValue[T any](tb *tab, what, expression string) (value T) {
 	tb.t.Helper()
-	until(tb.t, what, func() string {
+	wait.UntilNoProblem(tb.t, patience, what, func() string {
 		v, err := evaluate[*T](tb, fmt.Sprintf("T.when(() => (%s), 5000)", expression))
 		if err != nil {
 			return err.Error()
@@ -181,8 +183,8 @@ func (tb *tab) click(css, text string) {
 func (tb *tab) clickOn(expression string) {
 	tb.t.Helper()
 	tb.clicks++
-	until(tb.t, "a click hits", func() string {
-		at := wait[struct{ X, Y float64 }](tb, "there is something to click on", "T.aim("+expression+")")
+	wait.UntilNoProblem(tb.t, patience, "a click hits", func() string {
+		at := awaitValue[struct{ X, Y float64 }](tb, "there is something to click on", "T.aim("+expression+")")
 		tb.do(chromedp.MouseClickXY(at.X, at.Y))
 		if missed, _ := evaluate[bool](tb, "(T.hits = null, !!T.missed)"); missed { // an error means that the click has led to another page
 			return expression
@@ -240,7 +242,7 @@ func (tb *tab) choose(css, value string) {
 // toast waits for what came of an action, in a notice of a kind (done, failed), and returns it.
 func (tb *tab) toast(kind, text string) string {
 	tb.t.Helper()
-	return wait[string](tb, kind+" "+text, fmt.Sprintf("T.find('.toast.%s', %s)?.innerText", kind, quote(text)))
+	return awaitValue[string](tb, kind+" "+text, fmt.Sprintf("T.find('.toast.%s', %s)?.innerText", kind, quote(text)))
 }
 
 // calm fails when the page has complained.

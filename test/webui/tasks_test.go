@@ -149,7 +149,7 @@ func TestTasks(t *testing.T) {
 	task("did the backup run", "carol", 3, func(tb *tab) {
 		tb.click("#nav a", "Processes")
 		tb.click("main th a", "backup")
-		got := wait[string](tb, "there are runs", `[...document.querySelectorAll('.runs tbody tr')].map((r) => r.cells[1].innerText.trim() + ': ' + r.cells[5].innerText).join('; ')`)
+		got := awaitValue[string](tb, "there are runs", `[...document.querySelectorAll('.runs tbody tr')].map((r) => r.cells[1].innerText.trim() + ': ' + r.cells[5].innerText).join('; ')`)
 		if want := "succeeded: run 3 is over; failed exit status 1: run 2 is over; succeeded: run 1 is over"; got != want {
 			tb.t.Errorf("got %s, want %s", got, want)
 		}

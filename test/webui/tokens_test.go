@@ -60,7 +60,7 @@ func TestTokens(t *testing.T) {
 			tb.until("a wrong value is told, and what was typed stays", `T.find('main .note.bad', 'soon is no time') && document.querySelector('main [name=name]').value === 'deploy'`)
 			tb.fill("main [name=expires]", "30d")
 			tb.keys("\r")
-			secret := wait[string](tb, "it is shown", `document.querySelector('main .secret')?.value`)
+			secret := awaitValue[string](tb, "it is shown", `document.querySelector('main .secret')?.value`)
 			if got := status(secret); !strings.HasPrefix(secret, "svt_") || got != 200 {
 				t.Errorf("%q is answered %d", secret, got)
 			}
@@ -86,7 +86,7 @@ func TestTokens(t *testing.T) {
 				t.Errorf("what was revoked is answered %d", got)
 			}
 			tb.calm()
-			w.must(filepath.WalkDir(h.dir, func(path string, entry fs.DirEntry, err error) error {
+			w.must(filepath.WalkDir(h.Dir, func(path string, entry fs.DirEntry, err error) error {
 				if err != nil || !entry.Type().IsRegular() {
 					return err
 				}

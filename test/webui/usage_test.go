@@ -3,7 +3,6 @@ package webui
 import (
 	"encoding/json"
 	"os/exec"
-	"path/filepath"
 	"testing"
 
 	"github.com/chromedp/chromedp"
@@ -19,7 +18,7 @@ type phase struct {
 // lived gives a node that is down the past of a daemon that ran up to this moment. What writes it belongs to another module.
 func (h *host) lived(phases ...phase) {
 	h.w.t.Helper()
-	past, err := json.Marshal(map[string]any{"Dir": filepath.Join(h.dir, "pid.state"), "Phases": phases})
+	past, err := json.Marshal(map[string]any{"Dir": h.Path("pid.state"), "Phases": phases})
 	h.w.must(err)
 	if out, err := exec.Command("go", "-C", "../..", "test", "./internal/history/usage", "-count=1", "-run", "^TestPast$", "-past", string(past)).CombinedOutput(); err != nil {
 		h.w.t.Fatalf("%v\n%s", err, out)
@@ -32,7 +31,7 @@ func TestCompareAlone(t *testing.T) {
 	w := newWorld(t, 0, "[program:mail]\ncommand=/bin/cat\nstartsecs=0\n[program:index]\ncommand=/bin/cat\nautostart=false\n[program:idle]\ncommand=/bin/cat\nautostart=false\n")
 	h := w.nodes[0]
 	h.comes("mail", "RUNNING")
-	h.kill()
+	h.Kill()
 	h.lived(phase{30 * 3600, map[string]float64{"mail": 0.25, "index": 1.5}, map[string]string{"mail": "RUNNING", "index": "RUNNING"}},
 		phase{18 * 60, map[string]float64{"mail": 0.25}, map[string]string{"index": "FATAL"}},
 		phase{10 * 60, map[string]float64{"mail": 0.25, "index": 0.5}, map[string]string{"index": "RUNNING"}})

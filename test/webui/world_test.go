@@ -8,14 +8,13 @@ import (
 	"io"
 	"net/http"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/testutil/porttest"
-	"github.com/supvisors/supvisors/internal/testutil/tagtest"
+	"github.com/supvisors/supvisors/internal/testutil/daemontest"
+	"github.com/supvisors/supvisors/internal/testutil/wait"
 )
 
 // patience bounds every wait. Nothing here asserts that something is fast: the machine may have other things to do.
@@ -26,20 +25,17 @@ var daemon = flag.String("daemon", "../../bin/supvisors", "the daemon to test")
 // world is a cluster of real daemons.
 type world struct {
 	t     *testing.T
-	tag   string // in the environment of every process
 	nodes []*host
 }
 
-// host is a node with its place on the disk.
+// host is a node of a world.
 type host struct {
-	w      *world
-	name   string
-	id     string // host:port
-	site   string // where its pages are, with a slash at the end
-	dir    string
-	cmd    *exec.Cmd
-	errors bytes.Buffer
-	ended  chan struct{}
+	*daemontest.Daemon // The latest run of the node's daemon.
+
+	w    *world
+	name string
+	id   string // host:port
+	site string // where its pages are, with a slash at the end
 }
 
 const configuration = `[supervisord]
@@ -121,27 +117,29 @@ func newWorld(t *testing.T, n int, more string) *world {
 	if _, err := os.Stat(*daemon); err != nil {
 		t.Fatalf("%v: make build makes it", err)
 	}
-	root := t.TempDir()
-	w := &world{t: t, tag: "WEBUI_WORLD=" + root}
-	t.Cleanup(w.clear)
+	binary, err := filepath.Abs(*daemon)
+	if err != nil {
+		t.Fatal(err)
+	}
+	w := &world{t: t}
 	var list []string
-	for i, port := range porttest.Free(t, max(n, 1)) {
-		h := &host{w: w, name: "node_" + string(rune('a'+i)), id: "127.0.0.1:" + port, site: "http://127.0.0.1:" + port + "/"}
-		h.dir = filepath.Join(root, h.name)
+	for i, node := range daemontest.NewCluster(t, max(n, 1)).Nodes {
+		node.Binary = binary
+		node.Timeout = patience
+		h := &host{Daemon: node, w: w, name: "node_" + string(rune('a'+i))}
+		h.id = "127.0.0.1:" + node.Port
+		h.site = node.URL() + "/"
 		list = append(list, "<"+h.name+">"+h.id)
 		w.nodes = append(w.nodes, h)
 	}
 	for _, h := range w.nodes {
-		w.must(os.Mkdir(h.dir, 0o755))
-		_, port, _ := strings.Cut(h.id, ":")
 		text := configuration
 		if n > 0 {
 			text += clustered + programs
 		}
-		text = strings.NewReplacer("@DIR@", h.dir, "@PORT@", port, "@LIST@", strings.Join(list, ",")).Replace(text + more)
-		w.must(os.WriteFile(filepath.Join(h.dir, "conf"), []byte(text), 0o600))
-		w.must(os.WriteFile(filepath.Join(h.dir, "rules.xml"), []byte(rules), 0o600))
-		w.must(os.WriteFile(filepath.Join(h.dir, "web.sh"), []byte(web), 0o600))
+		h.Write("conf", strings.ReplaceAll(text+more, "@LIST@", strings.Join(list, ",")))
+		h.Write("rules.xml", rules)
+		h.Write("web.sh", web)
 	}
 	for _, h := range w.nodes {
 		h.boot()
@@ -188,42 +186,16 @@ func (w *world) must(err error) {
 }
 
 // until waits for a condition; holds tells what it lacks, "" for nothing.
-func (w *world) until(what string, holds func() string) { w.t.Helper(); until(w.t, what, holds) }
-
-func until(t *testing.T, what string, holds func() string) {
-	t.Helper()
-	deadline, next := time.After(patience), time.NewTicker(50*time.Millisecond)
-	defer next.Stop()
-	for {
-		lacks := holds()
-		if lacks == "" {
-			return
-		}
-		select {
-		case <-next.C:
-		case <-deadline:
-			t.Fatalf("in vain waited until %s: %s", what, lacks)
-		}
-	}
+func (w *world) until(what string, holds func() string) {
+	w.t.Helper()
+	wait.UntilNoProblem(w.t, patience, what, holds)
 }
 
+// boot starts a node. The tests here do not care how it ends, so it is killed with its programs after the test.
 func (h *host) boot() {
-	h.w.t.Helper()
-	file, err := filepath.Abs(*daemon)
-	h.w.must(err)
-	h.cmd = exec.Command(file, "-n", "-c", filepath.Join(h.dir, "conf"))
-	h.cmd.Dir = h.dir
-	h.cmd.Env = append(os.Environ(), h.w.tag)
-	h.cmd.WaitDelay = time.Second
-	h.errors.Reset()
-	h.cmd.Stderr = &h.errors
-	h.w.must(h.cmd.Start())
-	cmd, ended := h.cmd, make(chan struct{})
-	h.ended = ended
-	go func() {
-		defer close(ended)
-		cmd.Wait() // how it ended shows in its state
-	}()
+	h.T.Helper()
+	h.Daemon = h.StartNoWait()
+	h.T.Cleanup(h.KillAll)
 }
 
 // answers waits until the port of a node is open. It needs no login.
@@ -237,27 +209,6 @@ func (h *host) answers() {
 		answer.Body.Close()
 		return ""
 	})
-}
-
-// kill ends a node as a loss of power does.
-func (h *host) kill() {
-	h.w.t.Helper()
-	h.w.must(h.cmd.Process.Kill())
-	select {
-	case <-h.ended:
-	case <-time.After(patience):
-		h.w.t.Fatalf("%s does not end", h.name)
-	}
-}
-
-// clear kills what is left after a test, and tells what the daemons have logged if it failed.
-func (w *world) clear() {
-	tagtest.Kill(w.t, w.tag, patience)
-	for _, h := range w.nodes {
-		if log, _ := os.ReadFile(filepath.Join(h.dir, "log")); w.t.Failed() {
-			w.t.Logf("log of %s:\n%s%s", h.name, log[max(0, len(log)-4000):], &h.errors)
-		}
-	}
 }
 
 // snapshot is what the tests read of ui/api/snapshot.

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
+	"github.com/supvisors/supvisors/internal/testutil/wait"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -35,14 +35,7 @@ func (s *Story) Call(t *testing.T, port, method string, out any, args ...any) er
 // Await asks until a condition holds.
 func (s *Story) Await(t *testing.T, what string, holds func() bool) {
 	t.Helper()
-	deadline := time.After(patience)
-	for !holds() {
-		select {
-		case <-deadline:
-			t.Fatalf("%s: not reached", what)
-		case <-time.After(20 * time.Millisecond):
-		}
-	}
+	wait.Until(t, patience, what, holds)
 }
 
 // Settled waits until the cluster of the node on a port of the README is in OPERATION under a Master and has nothing more to do.
@@ -117,13 +110,8 @@ func (s *Story) InOrder(t *testing.T, path string, offset int, texts ...string) 
 		}
 		return true
 	}
-	deadline := time.After(patience)
-	for !found() {
-		select {
-		case <-deadline:
-			t.Fatalf("%q does not come in its turn in %s:\n%s", missing, path, s.Read(path)[offset:])
-		case <-time.After(20 * time.Millisecond):
-		}
+	if !wait.Poll(patience, found) {
+		t.Fatalf("%q does not come in its turn in %s:\n%s", missing, path, s.Read(path)[offset:])
 	}
 }
 

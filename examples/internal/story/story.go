@@ -13,7 +13,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"math/rand/v2"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -27,6 +26,7 @@ import (
 	"github.com/supvisors/supvisors/internal/testutil/buildtest"
 	"github.com/supvisors/supvisors/internal/testutil/porttest"
 	"github.com/supvisors/supvisors/internal/testutil/tagtest"
+	"github.com/supvisors/supvisors/internal/testutil/wait"
 )
 
 // patience is how long anything may take on a busy machine.
@@ -50,8 +50,8 @@ var assignments = regexp.MustCompile(`(?m)^(?:[A-Z]\w*=(?:"[^"]*"|\$\([^)]*\)|[^
 // portPattern finds the ports of the scenarios and pages in their texts.
 var portPattern = regexp.MustCompile(`\b(61[1-9]\d\d|8510|9001|48484)\b`)
 
-// Open lays out the example in the working directory below a root of its own and builds the binaries that it needs. When the test
-// ends, so does every process that the story has started, and the logs of a failed story are shown.
+// Open lays out the example in the working directory below a root of its own and builds the binaries that it needs. A process
+// that outlives the test fails it and is killed. The logs of a failed story are shown.
 func Open(t *testing.T) *Story {
 	t.Helper()
 	dir, err := os.Getwd()
@@ -114,8 +114,7 @@ func open(t *testing.T, home string, texts map[string]string, readme string, pro
 
 func prepare(t *testing.T, home string, texts map[string]string, readme string) *Story {
 	t.Helper()
-	s := &Story{t: t, root: t.TempDir(), home: home, ports: map[string]string{}}
-	s.tag = fmt.Sprintf("STORY=%s.%d.%d", filepath.Base(home), os.Getpid(), rand.Int())
+	s := &Story{t: t, root: t.TempDir(), home: home, tag: tagtest.New(t), ports: map[string]string{}}
 	if err := s.lay(texts); err != nil {
 		t.Fatal(err)
 	}
@@ -123,7 +122,7 @@ func prepare(t *testing.T, home string, texts map[string]string, readme string) 
 	if s.sections, err = parse(s.Read(readme)); err != nil {
 		t.Fatalf("%s: %v", readme, err)
 	}
-	t.Cleanup(s.end)
+	t.Cleanup(s.showLogs)
 	return s
 }
 
@@ -239,16 +238,12 @@ func (s *Story) play(t *testing.T, step step) {
 		}
 		return alike(step.shown, out)
 	}
-	deadline := time.After(patience)
-	for !try() {
-		if !step.look {
-			t.Fatalf("%s\nprints\n%s\nwanted\n%s", step.commands, got, step.shown)
-		}
-		select {
-		case <-deadline:
-			t.Fatalf("%s\nprints\n%s\nand not, at last,\n%s", step.commands, got, step.shown)
-		case <-time.After(50 * time.Millisecond):
-		}
+	var timeout time.Duration // A command that acts runs only once.
+	if step.look {
+		timeout = patience
+	}
+	if !wait.Poll(timeout, try) {
+		t.Fatalf("%s\nprints\n%s\nwanted\n%s", step.commands, got, step.shown)
 	}
 	for _, line := range assignments.FindAllString(step.commands, -1) {
 		s.shell += line + "\n"
@@ -302,9 +297,11 @@ func (s *Story) Run(commands string) (string, error) {
 	return string(text), failure
 }
 
-// end kills what is left of the story, and tells how it came to a bad end.
-func (s *Story) end() {
-	tagtest.Kill(s.t, s.tag, patience)
+// KillAll kills all processes of the story. It is for a page that leaves its daemons running.
+func (s *Story) KillAll() { tagtest.Kill(s.t, s.tag, patience) }
+
+// showLogs prints the logs of a story that has failed.
+func (s *Story) showLogs() {
 	if !s.t.Failed() {
 		return
 	}

@@ -2,6 +2,7 @@ package daemontest
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -15,13 +16,15 @@ type Cluster struct {
 	Shared *Host     // Shared runs no daemon. It holds files that all nodes use, and its Timeout bounds the waits below.
 }
 
-// NewCluster returns a cluster of n nodes that have no configuration and are not started.
+// NewCluster returns a cluster of n nodes that have no configuration and are not started. Their ports, and so
+// their identifiers, are in ascending order.
 func NewCluster(t testing.TB, n int) *Cluster {
 	t.Helper()
 	c := &Cluster{T: t, Shared: NewHost(t)}
 	for range n {
 		c.Nodes = append(c.Nodes, &Daemon{Host: NewHost(t)})
 	}
+	slices.SortFunc(c.Nodes, func(a, b *Daemon) int { return strings.Compare(a.Port, b.Port) })
 	return c
 }
 

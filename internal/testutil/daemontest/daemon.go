@@ -86,6 +86,9 @@ func (d *Daemon) Signal(sig syscall.Signal) {
 	}
 }
 
+// Done returns a channel that is closed when the daemon has exited.
+func (d *Daemon) Done() <-chan struct{} { return d.exited }
+
 // Exited reports whether the daemon has exited.
 func (d *Daemon) Exited() bool {
 	select {

@@ -23,7 +23,7 @@ func Poll(timeout time.Duration, done func() bool) bool {
 		if done() {
 			return true
 		}
-		if time.Now().After(deadline) {
+		if !time.Now().Before(deadline) {
 			return false
 		}
 		<-time.After(min(max(time.Since(start), minPause), maxPause))
