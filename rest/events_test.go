@@ -10,6 +10,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/supvisors/supvisors/internal/testutil/wait"
 )
 
 // listener reads a stream.
@@ -234,14 +236,7 @@ func TestStreamFilters(t *testing.T) {
 // waitFor waits until there are only so many listeners.
 func waitFor(t *testing.T, s *Stream, n int32) {
 	t.Helper()
-	deadline := time.After(20 * time.Second)
-	for s.listeners.Load() > n {
-		select {
-		case <-deadline:
-			t.Fatal("who has left is still there")
-		case <-time.After(time.Millisecond):
-		}
-	}
+	wait.Until(t, 20*time.Second, "the clients that left are gone", func() bool { return s.listeners.Load() <= n })
 }
 
 // A client too many is told so; when one leaves there is room again.

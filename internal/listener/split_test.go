@@ -14,6 +14,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/supvisors/supvisors/internal/testutil/wait"
 )
 
 // start opens a split port and serves "hello" over HTTP on it.
@@ -106,21 +108,11 @@ func TestThousandSilentConnections(t *testing.T) {
 	for _, c := range conns {
 		c.Close()
 	}
-	eventually(t, "the goroutines end", func() bool { return runtime.NumGoroutine() < before+10 })
+	wait.Until(t, waitTimeout, "the goroutines end", func() bool { return runtime.NumGoroutine() < before+10 })
 }
 
-func eventually(t *testing.T, what string, done func() bool) {
-	t.Helper()
-	deadline, tick := time.After(10*time.Second), time.NewTicker(5*time.Millisecond)
-	defer tick.Stop()
-	for !done() {
-		select {
-		case <-deadline:
-			t.Fatalf("waited in vain: %s", what)
-		case <-tick.C:
-		}
-	}
-}
+// waitTimeout bounds each wait for a condition.
+const waitTimeout = 10 * time.Second
 
 func TestSilentConnectionIsClosed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

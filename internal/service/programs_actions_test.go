@@ -123,7 +123,7 @@ func TestAllProcesses(t *testing.T) {
 }
 
 func TestSignals(t *testing.T) {
-	d := newDaemon(t, "[program:p]\ncommand=PLAY signals\nstartsecs=0\nstdout_logfile=DIR/out\n"+
+	d := newDaemon(t, "[program:p]\ncommand=PLAY echo-signals\nstartsecs=0\nstdout_logfile=DIR/out\n"+
 		"[program:gone]\ncommand=/no/such\nautostart=false\n", nil)
 	d.waitText("out", "up\n")
 	want := "up\n"

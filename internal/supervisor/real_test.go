@@ -1,17 +1,12 @@
 package supervisor_test
 
 import (
-	"bufio"
-	"bytes"
 	"context"
 	"fmt"
 	"io"
 	"net"
 	"os"
-	"os/signal"
 	"path/filepath"
-	"runtime"
-	"strconv"
 	"strings"
 	"syscall"
 	"testing"
@@ -25,76 +20,7 @@ import (
 )
 
 // TestMain makes the test binary also the child that tests start.
-func TestMain(m *testing.M) { supervisortest.Main(m, play) }
-
-// play is the life of a child.
-func play(role string, args []string) {
-	switch role {
-	case "trace": // notes in a file when it starts, is told to stop and ends, which takes as long as it is told
-		stop := make(chan os.Signal, 1)
-		signal.Notify(stop, syscall.SIGTERM)
-		note := func(what string) {
-			out, _ := os.OpenFile(args[0], os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
-			fmt.Fprintln(out, args[1], what)
-			out.Close()
-		}
-		note("starts")
-		<-stop
-		note("stops")
-		if pause, err := time.ParseDuration(args[2]); err == nil {
-			<-time.After(pause)
-		}
-		note("ends")
-	case "listen": // answers OK and writes the headers and payloads to a file; dies at the first event if DIED does not exist yet
-		file, died := args[0], args[1]
-		in := bufio.NewReader(os.Stdin)
-		for {
-			fmt.Print("READY\n")
-			header, err := in.ReadString('\n')
-			if err != nil {
-				return
-			}
-			_, length, _ := strings.Cut(strings.TrimSpace(header), "len:")
-			n, _ := strconv.Atoi(length)
-			body := make([]byte, n)
-			if _, err := io.ReadFull(in, body); err != nil {
-				return
-			}
-			out, _ := os.OpenFile(file, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
-			fmt.Fprintf(out, "%s%s\n", header, body)
-			out.Close()
-			if _, err := os.Stat(died); err != nil {
-				os.WriteFile(died, nil, 0o600)
-				os.Exit(3)
-			}
-			fmt.Print("RESULT 2\nOK")
-		}
-	case "confirm": // answers OK to events of one line, and writes a byte for each to a file
-		out, _ := os.OpenFile(args[0], os.O_WRONLY, 0)
-		fmt.Print("READY\n")
-		for in := bufio.NewScanner(os.Stdin); in.Scan(); {
-			if strings.Contains(in.Text(), "ver:3.0") {
-				fmt.Print("RESULT 2\nOKREADY\n")
-				out.Write([]byte{1})
-			}
-		}
-	case "hold": // so many megabytes
-		n, _ := strconv.Atoi(args[0])
-		held := bytes.Repeat([]byte{1}, n<<20)
-		io.Copy(io.Discard, os.Stdin)
-		runtime.KeepAlive(held)
-	case "accept": // answers one connection on descriptor 0, and says so
-		ln, err := net.FileListener(os.Stdin)
-		if err != nil {
-			fmt.Println("no listener:", err)
-			return
-		}
-		c, err := ln.Accept()
-		fmt.Println("accepted", err)
-		c.Write([]byte("hello"))
-		c.Close()
-	}
-}
+func TestMain(m *testing.M) { supervisortest.Main(m, nil) }
 
 // next returns the first event of the type, waiting for it.
 func next(t *testing.T, sub *event.Subscription, accept func(event.Event) bool) event.Event {

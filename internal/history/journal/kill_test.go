@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/testutil/tagtest"
+	"github.com/supvisors/supvisors/internal/testutil/fakeprog"
 )
 
 // writerEnv makes the test binary a process that writes to the log of that path until it is killed.
@@ -44,7 +44,7 @@ func writeUntilKilled(path string) {
 			}
 		}()
 	}
-	tagtest.Idle()
+	fakeprog.Idle()
 }
 
 // TestKilledHundredTimes is the promise of the log: it opens each time, no acknowledged event is lost, numbers never repeat.

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/listener"
+	testwait "github.com/supvisors/supvisors/internal/testutil/wait"
 )
 
 // realNode is a node on loopback, on a port of its own.
@@ -64,24 +65,14 @@ func realNodes(t *testing.T, n int) []*realNode {
 // told waits until node r was told these things of node p, and nothing else.
 func (r *realNode) told(t *testing.T, p *realNode, want ...string) {
 	t.Helper()
-	eventually(t, fmt.Sprintf("%s is told %q of %s", r.name, want, p.name), func() bool {
+	testwait.Until(t, waitTimeout, fmt.Sprintf("%s is told %q of %s", r.name, want, p.name), func() bool {
 		got, _ := r.events.of(p.name)
 		return slices.Equal(got, want)
 	})
 }
 
-func eventually(t *testing.T, what string, done func() bool) {
-	t.Helper()
-	deadline, tick := time.After(20*time.Second), time.NewTicker(time.Millisecond)
-	defer tick.Stop()
-	for !done() {
-		select {
-		case <-deadline:
-			t.Fatalf("waited in vain until %s", what)
-		case <-tick.C:
-		}
-	}
-}
+// waitTimeout bounds each wait for a condition.
+const waitTimeout = 20 * time.Second
 
 func TestThreeNodesOnRealPorts(t *testing.T) {
 	before := runtime.NumGoroutine()
@@ -126,7 +117,7 @@ func TestThreeNodesOnRealPorts(t *testing.T) {
 	a.told(t, b, "down", "left: it is shutting down")
 	a.close(t)
 	http.DefaultClient.CloseIdleConnections()
-	eventually(t, "all goroutines end", func() bool { return runtime.NumGoroutine() <= before+1 })
+	testwait.Until(t, waitTimeout, "all goroutines end", func() bool { return runtime.NumGoroutine() <= before+1 })
 }
 
 // BenchmarkFanOut appends entries that many peers follow over real connections; an operation is one entry that has reached all.

@@ -22,24 +22,12 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/internal/supervisor/event"
 	"github.com/supvisors/supvisors/internal/supervisor/supervisortest"
-	"github.com/supvisors/supvisors/internal/testutil/tagtest"
 	"github.com/supvisors/supvisors/rest/agent"
 	"github.com/supvisors/supvisors/rules"
 )
 
 // TestMain makes the test binary also the child that tests start.
-func TestMain(m *testing.M) { supervisortest.Main(m, play) }
-
-// play is the child that says in a file what environment it has.
-func play(role string, args []string) {
-	if role != "env" {
-		return
-	}
-	temp := args[0] + ".new"
-	os.WriteFile(temp, []byte(strings.Join(os.Environ(), "\n")+"\n"), 0o600)
-	os.Rename(temp, args[0])
-	tagtest.Idle()
-}
+func TestMain(m *testing.M) { supervisortest.Main(m, nil) }
 
 // world is an agent over a Supervisor with real children, in a cluster that only records.
 type world struct {

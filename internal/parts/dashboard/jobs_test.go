@@ -229,7 +229,7 @@ startretries=9
 command=DIR/missing
 autostart=false
 [program:long]
-command=PLAY slow
+command=PLAY slow 200
 autostart=false
 startsecs=600
 [program:idle]

@@ -9,7 +9,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor/supervisortest"
-	"github.com/supvisors/supvisors/internal/testutil/tagtest"
+	"github.com/supvisors/supvisors/internal/testutil/fakeprog"
 )
 
 // locks is the child that takes a lock as soon as it runs, says so, and gives it back.
@@ -26,7 +26,7 @@ func locks(path, log string) {
 		fmt.Fprintln(f, word)
 		f.Close()
 	}
-	tagtest.Idle()
+	fakeprog.Idle()
 }
 
 // TestLockAtStart has a program that takes its lock right after each of its starts, whatever it was stopped for.

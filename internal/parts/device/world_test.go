@@ -5,13 +5,11 @@ import (
 	"fmt"
 	"log/slog"
 	"os"
-	"os/signal"
 	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
-	"syscall"
 	"testing"
 	"time"
 
@@ -25,28 +23,12 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/internal/supervisor/supervisortest"
 	"github.com/supvisors/supvisors/internal/supervisor/worker"
+	"github.com/supvisors/supvisors/internal/testutil/fakeprog"
 )
 
 // TestMain makes the test binary also the child that tests start.
-func TestMain(m *testing.M) { supervisortest.Main(m, play) }
-
-// play is the child that takes a lock, or the one that says when it goes.
-func play(role string, args []string) {
-	if role == "locks" {
-		locks(args[0], args[1])
-	}
-	if role != "last" {
-		return
-	}
-	c := make(chan os.Signal, 1)
-	signal.Notify(c, syscall.SIGTERM)
-	os.WriteFile(args[0]+"."+args[1], nil, 0o600)
-	<-c
-	f, err := os.OpenFile(args[0], os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
-	if err == nil {
-		fmt.Fprintln(f, args[1])
-		f.Close()
-	}
+func TestMain(m *testing.M) {
+	supervisortest.Main(m, map[string]fakeprog.Role{"locks": func(args []string) { locks(args[0], args[1]) }})
 }
 
 // world is a device over a Supervisor with real children, on a host that only records.

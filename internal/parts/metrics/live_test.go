@@ -18,6 +18,7 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/child"
 	"github.com/supvisors/supvisors/internal/supervisor/event"
 	"github.com/supvisors/supvisors/internal/supervisor/stats"
+	"github.com/supvisors/supvisors/internal/testutil/wait"
 )
 
 // running runs a Supervisor with groups until the test ends.
@@ -67,18 +68,15 @@ func program(name, command string) config.Group {
 // awaitSeries scrapes until a condition holds, and returns what was shown then.
 func awaitSeries(t *testing.T, what string, m *Metrics, cond func(map[string]float64) bool) map[string]float64 {
 	t.Helper()
-	deadline := time.After(20 * time.Second)
-	for {
-		got := own(t, scrape(t, m))
-		if cond(got) {
-			return got
+	var got map[string]float64
+	wait.UntilNoProblem(t, 20*time.Second, what, func() string {
+		got = own(t, scrape(t, m))
+		if !cond(got) {
+			return fmt.Sprint("the series are ", got)
 		}
-		select {
-		case <-deadline:
-			t.Fatalf("%s: not shown; there is %v", what, got)
-		case <-time.After(10 * time.Millisecond):
-		}
-	}
+		return ""
+	})
+	return got
 }
 
 // A real daemon with real children: what becomes of them is shown, and what is measured.

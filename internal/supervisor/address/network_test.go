@@ -13,6 +13,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/testutil/buildtest"
 	"github.com/supvisors/supvisors/internal/testutil/tagtest"
+	"github.com/supvisors/supvisors/internal/testutil/wait"
 )
 
 const patience = 90 * time.Second
@@ -167,12 +168,10 @@ func (h *host) stays(d time.Duration, command, want string) {
 // await repeats a command of supervisorctl until its output has a text.
 func (h *host) await(command, want string) {
 	h.t.Helper()
-	deadline := time.After(patience)
-	for out := h.ctl(command); !strings.Contains(out, want); out = h.ctl(command) {
-		select {
-		case <-deadline:
-			h.t.Fatalf("%s: no %q in\n%s", command, want, out)
-		case <-time.After(100 * time.Millisecond):
+	wait.UntilNoProblem(h.t, patience, command+" prints "+want, func() string {
+		if out := h.ctl(command); !strings.Contains(out, want) {
+			return "it prints\n" + out
 		}
-	}
+		return ""
+	})
 }

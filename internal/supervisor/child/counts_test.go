@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/testutil/wait"
 )
 
 // A restart is a start that nobody asked for.
@@ -90,7 +91,7 @@ func TestLostOutputIsCounted(t *testing.T) {
 		if err := b.WriteStdin(t.Context(), []byte(strings.Repeat("x", 10))); err != nil {
 			t.Fatal(err)
 		}
-		eventually(t, "a failure", func() bool {
+		wait.Until(t, waitTimeout, "a failure", func() bool {
 			got := b.Counts().Logs[Stdout]
 			return got.Failures == n+1 && got.Bytes == 10*(n+1) && strings.HasSuffix(got.Lost, "no space left on device")
 		})

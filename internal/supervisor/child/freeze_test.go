@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/testutil/wait"
 )
 
 // TestUpgradeInPlace runs a little daemon (upgrade, below) that becomes another image while its children live.
@@ -148,12 +149,9 @@ func (d *image) read(name string) string {
 }
 
 func (d *image) until(what string, met func() bool) {
-	for end := time.Now().Add(10 * time.Second); time.Now().Before(end); <-time.After(time.Millisecond) {
-		if met() {
-			return
-		}
+	if !wait.Poll(waitTimeout, met) {
+		check(fmt.Errorf("timeout: %s", what))
 	}
-	check(fmt.Errorf("timeout: %s", what))
 }
 
 // check ends a child that is a daemon itself.

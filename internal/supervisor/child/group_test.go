@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/testutil/wait"
 )
 
 // subreaper makes orphans children of the test process, as the daemon does.
@@ -40,10 +41,8 @@ func (b *bench) grandchildren(n int) (pids []int) {
 
 func (b *bench) until(what string, met func() bool) {
 	b.t.Helper()
-	for end := time.Now().Add(10 * time.Second); !met(); <-time.After(time.Millisecond) {
-		if time.Now().After(end) {
-			b.t.Fatalf("timeout: %s; log %s", what, b.logged())
-		}
+	if !wait.Poll(waitTimeout, met) {
+		b.t.Fatalf("timeout: %s; log %s", what, b.logged())
 	}
 }
 

@@ -12,6 +12,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor/probe"
+	"github.com/supvisors/supvisors/internal/testutil/wait"
 )
 
 // TestSecretThatComesLate has a secret in a FIFO whose writer is not there yet. The process waits for it alone, and can be stopped.
@@ -44,7 +45,7 @@ func TestSecretThatComesLate(t *testing.T) {
 	if err := os.WriteFile(fifo, []byte("swordfish\n"), 0); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "the secret", func() bool { return b.read("out") == "swordfish\n" })
+	wait.Until(t, waitTimeout, "the secret", func() bool { return b.read("out") == "swordfish\n" })
 	if err := b.Stop(t.Context(), false); err != nil {
 		t.Error(err)
 	}
@@ -67,7 +68,7 @@ func TestStartOnABusyHost(t *testing.T) {
 	if err != nil || info.State != process.Starting || info.Waiting != "command" {
 		t.Fatalf("%s and waiting for %q, with the error %v", info.State, info.Waiting, err)
 	}
-	eventually(t, "the child", func() bool { return b.Info().PID != 0 })
+	wait.Until(t, waitTimeout, "the child", func() bool { return b.Info().PID != 0 })
 }
 
 // slowFile returns a program whose file does not answer until release is called, like one on a disk that hangs.

@@ -12,6 +12,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor/logfile"
+	"github.com/supvisors/supvisors/internal/testutil/wait"
 )
 
 // TestLines gives output in pieces, a second apart, and gets lines with the second in which they began.
@@ -60,7 +61,7 @@ func TestFormattedLog(t *testing.T) {
 	})
 	pid := b.start().PID
 	b.await(process.Exited)
-	eventually(t, "the command after the end", func() bool { return strings.Count(b.read("out"), "\n") == 3 })
+	wait.Until(t, waitTimeout, "the command after the end", func() bool { return strings.Count(b.read("out"), "\n") == 3 })
 	var texts []string
 	for line := range strings.Lines(b.read("out")) {
 		var e logfile.Entry

@@ -14,6 +14,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/testutil/wait"
 )
 
 func TestOutputIsKeptApart(t *testing.T) {
@@ -90,7 +91,7 @@ func TestGrandchildKeepsStdout(t *testing.T) {
 	b := newBench(t, nil, "parent", "stubborn")
 	b.start()
 	var pid int
-	eventually(t, "the grandchild", func() bool {
+	wait.Until(t, waitTimeout, "the grandchild", func() bool {
 		_, told, _ := strings.Cut(b.read("out"), "grandchild ") // it may have been faster than its parent
 		_, err := fmt.Sscan(told, &pid)
 		return err == nil
@@ -98,9 +99,9 @@ func TestGrandchildKeepsStdout(t *testing.T) {
 	defer syscall.Kill(pid, syscall.SIGKILL)
 	b.WriteStdin(t.Context(), []byte("\n"))
 	b.await(process.Exited)
-	eventually(t, "the grandchild's word", func() bool { return strings.Contains(b.read("out"), "up\n") })
+	wait.Until(t, waitTimeout, "the grandchild's word", func() bool { return strings.Contains(b.read("out"), "up\n") })
 	syscall.Kill(pid, syscall.SIGHUP)
-	eventually(t, "the grandchild's other word", func() bool { return strings.Contains(b.read("out"), "hangup\n") })
+	wait.Until(t, waitTimeout, "the grandchild's other word", func() bool { return strings.Contains(b.read("out"), "hangup\n") })
 	if got := b.states(); got != "STARTING RUNNING EXITED" {
 		t.Errorf("states %s", got)
 	}
@@ -117,7 +118,7 @@ func TestStdinOfARealChild(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	eventually(t, "all that was sent", func() bool { return len(b.read("out")) == want.Len() })
+	wait.Until(t, waitTimeout, "all that was sent", func() bool { return len(b.read("out")) == want.Len() })
 	if b.read("out") != want.String() {
 		t.Error("what was sent arrives in another order")
 	}
@@ -140,7 +141,7 @@ func TestSend(t *testing.T) {
 	}
 	b.start()
 	b.Send(b.Info().PID, []byte("0123456789abcdef\n"), func(err error) { failed <- err })
-	eventually(t, "the last answer", func() bool { return len(b.read("out")) >= 17*63 })
+	wait.Until(t, waitTimeout, "the last answer", func() bool { return len(b.read("out")) >= 17*63 })
 	if text := b.read("out"); strings.ReplaceAll(text, "0123456789abcdef\n", "") != "" {
 		t.Errorf("the child was sent %q", text)
 	}
@@ -152,7 +153,7 @@ func TestSend(t *testing.T) {
 func TestStdinClosedByTheChild(t *testing.T) {
 	b := newBench(t, nil, "deaf")
 	b.start()
-	eventually(t, "up", func() bool { return b.read("out") == "up\n" })
+	wait.Until(t, waitTimeout, "up", func() bool { return b.read("out") == "up\n" })
 	if err := b.WriteStdin(t.Context(), []byte("x")); !errors.Is(err, ErrNoStdin) {
 		t.Errorf("write: %v", err)
 	}
@@ -186,7 +187,7 @@ func TestClearAndReopen(t *testing.T) {
 		if err := b.WriteStdin(t.Context(), []byte(text)); err != nil {
 			t.Fatal(err)
 		}
-		eventually(t, text, func() bool { return strings.HasSuffix(b.read("out"), text) })
+		wait.Until(t, waitTimeout, text, func() bool { return strings.HasSuffix(b.read("out"), text) })
 	}
 	b.start()
 	say("one\n")
@@ -225,7 +226,7 @@ func TestFullDisk(t *testing.T) {
 	for range 3 {
 		b.WriteStdin(t.Context(), []byte("x"))
 	}
-	eventually(t, "a complaint", func() bool { return strings.Contains(b.logged(), "output of 'p' is lost: ") })
+	wait.Until(t, waitTimeout, "a complaint", func() bool { return strings.Contains(b.logged(), "output of 'p' is lost: ") })
 	b.Stop(t.Context(), false)
 	b.await(process.Stopped)
 	if got := strings.Count(b.logged(), "is lost"); got != 1 {
@@ -259,7 +260,7 @@ func TestLogThatNobodyReads(t *testing.T) {
 		return err == nil && stays && n > 3900 && b.blocked()
 	}
 	b.start()
-	eventually(t, "a log that is full", full)
+	wait.Until(t, waitTimeout, "a log that is full", full)
 	if got := b.Info().State; got != process.Running {
 		t.Fatalf("state %s: nothing held the child up", got)
 	}
@@ -280,13 +281,13 @@ func TestLogThatNobodyReads(t *testing.T) {
 	}
 
 	b.start() // and now nobody reads to the end
-	eventually(t, "a log that is full", full)
+	wait.Until(t, waitTimeout, "a log that is full", full)
 	if err := b.Stop(t.Context(), false); err != nil {
 		t.Fatal(err)
 	}
 	b.await(process.Stopped)
 	b.start() // gives the old log up, whose writer is told so
-	eventually(t, "a complaint", func() bool { return strings.Contains(b.logged(), "output of 'p' is lost") })
+	wait.Until(t, waitTimeout, "a complaint", func() bool { return strings.Contains(b.logged(), "output of 'p' is lost") })
 }
 
 // blocked reports whether the log of stdout cannot take more.

@@ -4,27 +4,28 @@ import (
 	"bufio"
 	"encoding/json"
 	"fmt"
-	"io"
 	"os"
-	"os/signal"
-	"strconv"
 	"syscall"
 	"testing"
 
-	"github.com/supvisors/supvisors/internal/testutil/tagtest"
+	"github.com/supvisors/supvisors/internal/testutil/fakeprog"
 )
 
 // TestMain makes the test binary also the child that tests start, and the shim that starts it.
 func TestMain(m *testing.M) {
-	if len(os.Args) > 1 {
-		switch os.Args[1] {
-		case ShimCommand:
-			ExecShim(os.Args[2:])
-		case "play":
-			play(os.Args[2], os.Args[3:])
-			os.Exit(0)
-		}
+	if len(os.Args) > 1 && os.Args[1] == ShimCommand {
+		ExecShim(os.Args[2:])
 	}
+	fakeprog.Dispatch(map[string]fakeprog.Role{
+		"facts": func(args []string) {
+			report(args)
+			fakeprog.Idle()
+		},
+		"parent":   startGrandchild,
+		"upgrade":  func(args []string) { upgrade("upgrade", args[0]) },
+		"upgraded": func(args []string) { upgrade("upgraded", args[0]) },
+		"notify":   func(args []string) { sayTo(args[0], args[1]) },
+	})
 	os.Exit(m.Run())
 }
 
@@ -39,51 +40,6 @@ type facts struct {
 	UID    int
 	GID    int
 	Groups []int
-}
-
-// play is the child: one role per test.
-func play(role string, args []string) {
-	switch role {
-	case "exit":
-		code, _ := strconv.Atoi(args[0])
-		os.Exit(code)
-	case "say": // to stdout, to stderr, exit code
-		fmt.Fprint(os.Stdout, args[0])
-		fmt.Fprint(os.Stderr, args[1])
-		code, _ := strconv.Atoi(args[2])
-		os.Exit(code)
-	case "cat":
-		io.Copy(os.Stdout, os.Stdin)
-	case "idle":
-		tagtest.Idle()
-	case "facts":
-		report(args)
-		tagtest.Idle()
-	case "stubborn": // names what it gets, ends on nothing
-		c := make(chan os.Signal, 16)
-		signal.Notify(c, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGUSR1)
-		fmt.Println("up")
-		for sig := range c {
-			fmt.Println(sig.(syscall.Signal))
-		}
-	case "parent": // starts a child of its own that keeps stdout, says its pid and ends when told to
-		startGrandchild(args)
-	case "lines": // n numbered lines of 100 bytes
-		n, _ := strconv.Atoi(args[0])
-		w := bufio.NewWriterSize(os.Stdout, 10000)
-		for i := range n {
-			fmt.Fprintf(w, "%099d\n", i)
-		}
-		w.Flush()
-	case "upgrade", "upgraded":
-		upgrade(role, args[0])
-	case "notify":
-		sayTo(args[0], args[1])
-	case "deaf": // closes its stdin
-		os.Stdin.Close()
-		fmt.Println("up")
-		tagtest.Idle()
-	}
 }
 
 func report(args []string) {

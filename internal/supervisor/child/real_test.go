@@ -156,16 +156,8 @@ func (b *bench) await(want process.State) process.Info {
 	return info
 }
 
-// eventually waits for a condition that no event announces.
-func eventually(t *testing.T, what string, ok func() bool) {
-	t.Helper()
-	for end := time.Now().Add(10 * time.Second); !ok(); {
-		if time.Now().After(end) {
-			t.Fatalf("never came: %s", what)
-		}
-		<-time.After(2 * time.Millisecond)
-	}
-}
+// waitTimeout bounds each wait for a condition.
+const waitTimeout = 10 * time.Second
 
 func (b *bench) read(name string) string {
 	data, err := os.ReadFile(filepath.Join(b.dir, name))

@@ -17,6 +17,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/testutil/wait"
 )
 
 // world starts a child that tells what it sees.
@@ -29,7 +30,7 @@ func world(t *testing.T, change func(*Config)) (*bench, facts) {
 
 func (b *bench) facts() (f facts) {
 	b.t.Helper()
-	eventually(b.t, "what the child sees", func() bool { return json.Unmarshal([]byte(b.read("out")), &f) == nil })
+	wait.Until(b.t, waitTimeout, "what the child sees", func() bool { return json.Unmarshal([]byte(b.read("out")), &f) == nil })
 	return f
 }
 
@@ -127,7 +128,7 @@ func TestUser(t *testing.T) {
 			c.Env = []string{"HOME=/as/it/was", "PATH=/bin:/usr/bin"}
 		})
 		b.start()
-		eventually(t, "five lines", func() bool { return strings.Count(b.read("out"), "\n") == 5 })
+		wait.Until(t, waitTimeout, "five lines", func() bool { return strings.Count(b.read("out"), "\n") == 5 })
 		lines := strings.Split(b.read("out"), "\n")
 		if want := fmt.Sprintf("[%d %d Groups:\t%d  /as/it/was", uid, gid, gid); !strings.HasPrefix(fmt.Sprint(lines), want) {
 			t.Errorf("umask %o: child is %v, want %s …", umask, lines, want)
@@ -212,7 +213,7 @@ func TestDescriptorsAreGivenBack(t *testing.T) {
 		}
 		b.Stop(t.Context(), false)
 		b.await(process.Stopped)
-		eventually(t, "the descriptors", func() bool { return count() == before })
+		wait.Until(t, waitTimeout, "the descriptors", func() bool { return count() == before })
 	}
 	b.spec.Command = "/no/such/file"
 	b.Start(t.Context())
@@ -230,7 +231,7 @@ func TestSubreaper(t *testing.T) {
 	b := newBench(t, nil, "parent", "exit", "7")
 	b.start()
 	var orphan int
-	eventually(t, "the grandchild", func() bool {
+	wait.Until(t, waitTimeout, "the grandchild", func() bool {
 		_, told, _ := strings.Cut(b.read("out"), "grandchild ")
 		_, err := fmt.Sscan(told, &orphan)
 		return err == nil
@@ -238,7 +239,7 @@ func TestSubreaper(t *testing.T) {
 	b.WriteStdin(t.Context(), []byte("\n"))
 	b.await(process.Exited)
 	want := fmt.Sprintf("reaped unknown pid %d (exit status 7)", orphan)
-	eventually(t, want, func() bool { return strings.Contains(systemLog.String(), want) })
+	wait.Until(t, waitTimeout, want, func() bool { return strings.Contains(systemLog.String(), want) })
 }
 
 func TestGroupSignals(t *testing.T) {
@@ -257,7 +258,7 @@ func TestGroupSignals(t *testing.T) {
 		}, "parent", tt.role)
 		b.start()
 		var pid int
-		eventually(t, "the grandchild", func() bool {
+		wait.Until(t, waitTimeout, "the grandchild", func() bool {
 			_, told, _ := strings.Cut(b.read("out"), "grandchild ")
 			_, err := fmt.Sscan(told, &pid)
 			return err == nil
@@ -270,18 +271,18 @@ func TestGroupSignals(t *testing.T) {
 			}
 			syscall.Kill(pid, syscall.SIGKILL)
 		}
-		eventually(t, "the end of the grandchild", func() bool { return syscall.Kill(pid, 0) != nil })
+		wait.Until(t, waitTimeout, "the end of the grandchild", func() bool { return syscall.Kill(pid, 0) != nil })
 	}
 }
 
 func TestSignalDoesNotChangeState(t *testing.T) {
 	b := newBench(t, nil, "stubborn")
 	b.start()
-	eventually(t, "up", func() bool { return b.read("out") == "up\n" })
+	wait.Until(t, waitTimeout, "up", func() bool { return b.read("out") == "up\n" })
 	if err := b.Signal(t.Context(), syscall.SIGUSR1); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "the signal", func() bool { return b.read("out") == "up\nuser defined signal 1\n" })
+	wait.Until(t, waitTimeout, "the signal", func() bool { return b.read("out") == "up\nuser defined signal 1\n" })
 	if got := b.states(); got != "STARTING RUNNING" {
 		t.Errorf("states %s", got)
 	}
@@ -293,7 +294,7 @@ func TestRestartAfterKill(t *testing.T) {
 	b.await(process.Running)
 	syscall.Kill(first, syscall.SIGKILL)
 	b.await(process.Starting)
-	eventually(t, "the successor", func() bool { pid := b.Info().PID; return pid != 0 && pid != first })
+	wait.Until(t, waitTimeout, "the successor", func() bool { pid := b.Info().PID; return pid != 0 && pid != first })
 	if got, want := b.states(), "STARTING RUNNING EXITED STARTING"; got != want {
 		t.Errorf("states %s, want %s", got, want)
 	}
@@ -317,7 +318,7 @@ func TestSocketAsStdin(t *testing.T) {
 	for _, text := range []string{"one", "two"} { // the socket is used again by the next child
 		b.start()
 		ours.WriteString(text)
-		eventually(t, text, func() bool { return strings.HasSuffix(b.read("out"), text) })
+		wait.Until(t, waitTimeout, text, func() bool { return strings.HasSuffix(b.read("out"), text) })
 		if err := b.WriteStdin(t.Context(), []byte("x")); !errors.Is(err, ErrNoStdin) {
 			t.Errorf("write: %v", err)
 		}

@@ -11,6 +11,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/supvisors/supvisors/internal/testutil/wait"
 )
 
 // said is a log that may be read while it is written.
@@ -41,15 +43,8 @@ func newForwarder(t *testing.T, left map[string][][]byte) (*Forwarder, *said) {
 
 var began = time.Date(2026, 12, 18, 10, 32, 7, 123456000, time.UTC)
 
-// eventually waits for a condition that no event announces.
-func eventually(t *testing.T, what string, ok func() bool) {
-	t.Helper()
-	for end := time.Now().Add(10 * time.Second); !ok(); <-time.After(time.Millisecond) {
-		if time.Now().After(end) {
-			t.Fatalf("never came: %s", what)
-		}
-	}
-}
+// waitTimeout bounds each wait for a condition.
+const waitTimeout = 10 * time.Second
 
 func TestForwardDatagrams(t *testing.T) {
 	server, err := net.ListenPacket("udp", "127.0.0.1:0")
@@ -148,16 +143,16 @@ func TestForwardOverTCP(t *testing.T) {
 		defer f.mu.Unlock()
 		return !s.working && isClosed(s.conn)
 	}
-	eventually(t, "the end of the connection", hungUp)
+	wait.Until(t, waitTimeout, "the end of the connection", hungUp)
 	send("another")
 	expect(t, lines, "another")
 	send("go")
 	expect(t, lines, "go")
-	eventually(t, "the end of the next connection", hungUp) // else it would still take a line
+	wait.Until(t, waitTimeout, "the end of the next connection", hungUp) // else it would still take a line
 	l.Close()
 
 	send("kept")
-	eventually(t, "a try", func() bool {
+	wait.Until(t, waitTimeout, "a try", func() bool {
 		f.mu.Lock()
 		defer f.mu.Unlock()
 		return s.err != nil
@@ -211,7 +206,7 @@ func TestForwardToAServerThatHangs(t *testing.T) {
 			t.Fatalf("%d bytes, %v", len(got), err)
 		}
 	}
-	eventually(t, "the number", func() bool { return log.count(fmt.Sprintf("takes lines again\" lost=%d", lost)) == 1 })
+	wait.Until(t, waitTimeout, "the number", func() bool { return log.count(fmt.Sprintf("takes lines again\" lost=%d", lost)) == 1 })
 }
 
 func TestForwardToNobody(t *testing.T) {
@@ -221,7 +216,7 @@ func TestForwardToNobody(t *testing.T) {
 	}
 	server.Close()
 	f, log := newForwarder(t, nil)
-	eventually(t, "a complaint", func() bool {
+	wait.Until(t, waitTimeout, "a complaint", func() bool {
 		f.Send("udp:"+server.LocalAddr().String(), "p", 42, began, []byte("x"))
 		return log.count("connection refused") == 1
 	})

@@ -3,31 +3,23 @@ package supervisortest
 import (
 	"io"
 	"log/slog"
+	"maps"
 	"os"
-	"strconv"
 	"strings"
 	"sync"
 	"testing"
 
 	"github.com/supvisors/supvisors/internal/supervisor/child"
+	"github.com/supvisors/supvisors/internal/testutil/fakeprog"
 )
 
-// Main runs the tests of a package. It makes the test binary also the child that they start: as "play ROLE ARGUMENT…" it plays the role
-// and ends. There are idle, until its Supervisor has gone, and exit with a code; play, which may be nil, knows more.
-func Main(m *testing.M, play func(role string, args []string)) {
-	if len(os.Args) < 3 || os.Args[1] != "play" {
-		os.Exit(m.Run())
-	}
-	switch role, args := os.Args[2], os.Args[3:]; role {
-	case "idle":
-		io.Copy(io.Discard, os.Stdin)
-	case "exit":
-		code, _ := strconv.Atoi(args[0])
-		os.Exit(code)
-	default:
-		play(role, args)
-	}
-	os.Exit(0)
+// Main runs the tests of a package. It makes the test binary also the fake program that they start, with the roles of
+// package fakeprog and those in extra, which may be nil. The role "idle" exits when its Supervisor has gone.
+func Main(m *testing.M, extra map[string]fakeprog.Role) {
+	roles := map[string]fakeprog.Role{"idle": func([]string) { io.Copy(io.Discard, os.Stdin) }}
+	maps.Copy(roles, extra)
+	fakeprog.Dispatch(roles)
+	os.Exit(m.Run())
 }
 
 var children = sync.OnceValues(func() (*child.System, error) {

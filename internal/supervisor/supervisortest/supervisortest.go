@@ -13,6 +13,7 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/internal/supervisor/event"
+	"github.com/supvisors/supvisors/internal/testutil/wait"
 )
 
 // patience is how long a test waits for anything.
@@ -123,14 +124,5 @@ func (s *Supervisor) States() string {
 // Until waits for a condition that others make true.
 func Until(tb testing.TB, what string, met func() bool) {
 	tb.Helper()
-	tick := time.NewTicker(5 * time.Millisecond)
-	defer tick.Stop()
-	deadline := time.After(patience)
-	for !met() {
-		select {
-		case <-tick.C:
-		case <-deadline:
-			tb.Fatalf("timeout: %s", what)
-		}
-	}
+	wait.Until(tb, patience, what, met)
 }

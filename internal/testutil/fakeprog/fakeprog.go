@@ -20,32 +20,56 @@ type Role func(args []string)
 
 // roles lists the roles that all test packages have. The comment of each function describes its arguments.
 var roles = map[string]Role{
-	"idle":    func([]string) { Idle() },
-	"env":     reportEnvironment,
-	"orphan":  leaveOrphan,
-	"eat":     eatMemory,
-	"signals": recordSignals,
-	"only":    runExclusively,
-	"short":   runExclusivelyAndBriefly,
-	"work":    workWhileDaemonLives,
-	"stay":    stopSlowly,
-	"talk":    talk,
-	"flood":   flood,
+	// See process.go.
+	"idle":   func([]string) { Idle() },
+	"exit":   exit,
+	"env":    reportEnvironment,
+	"orphan": leaveOrphan,
+	"hold":   holdMemory,
+	"eat":    eatMemory,
+
+	// See stop.go.
+	"signals":      recordSignals,
+	"echo-signals": echoSignals,
+	"stubborn":     ignoreSignals,
+	"slow":         announceAndStopSlowly,
+	"trace":        traceLife,
+	"last":         recordStopOrder,
+	"only":         runExclusively,
+	"short":        runExclusivelyAndBriefly,
+	"stay":         stopSlowly,
+	"work":         workWhileDaemonLives,
+
+	// See output.go.
+	"cat":   cat,
+	"deaf":  closeInput,
+	"say":   say,
+	"fail":  fail,
+	"lines": printLines,
+	"talk":  talk,
+	"flood": flood,
+
+	// See listener.go.
 	"events":  recordEventSerials,
-	"serve":   serveInheritedSocket,
+	"listen":  recordEvents,
+	"confirm": countEvents,
+
+	// See socket.go.
+	"serve":  serveInheritedSocket,
+	"accept": acceptOnce,
 }
 
 // Dispatch plays a role and exits if the command line asks for one. Otherwise it returns.
 //
-// The map extra, which may be nil, adds roles that need the internals of the calling package.
+// The map extra, which may be nil, adds or replaces roles. It is for those that only make sense in the calling package.
 func Dispatch(extra map[string]Role) {
 	if len(os.Args) < 3 || os.Args[1] != "play" {
 		return
 	}
 	name := os.Args[2]
-	role := roles[name]
+	role := extra[name]
 	if role == nil {
-		role = extra[name]
+		role = roles[name]
 	}
 	if role == nil {
 		fmt.Fprintf(os.Stderr, "fakeprog: there is no role %q\n", name)

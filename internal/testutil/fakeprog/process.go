@@ -3,6 +3,7 @@ package fakeprog
 import (
 	"bytes"
 	"fmt"
+	"io"
 	"os"
 	"os/exec"
 	"runtime"
@@ -41,3 +42,13 @@ func eatMemory([]string) {
 	}
 	runtime.KeepAlive(eaten)
 }
+
+// holdMemory plays "hold MIB". It keeps that much memory in use until its input ends.
+func holdMemory(args []string) {
+	held := bytes.Repeat([]byte{1}, number(args[0])<<20)
+	io.Copy(io.Discard, os.Stdin)
+	runtime.KeepAlive(held)
+}
+
+// exit plays "exit STATUS".
+func exit(args []string) { os.Exit(number(args[0])) }

@@ -40,3 +40,17 @@ func serveInheritedSocket([]string) {
 		conn.Close()
 	}
 }
+
+// acceptOnce plays "accept". It accepts one connection on descriptor 0, as a FastCGI program does, and sends "hello".
+func acceptOnce([]string) {
+	ln, err := net.FileListener(os.Stdin)
+	if err != nil {
+		fmt.Println("no listener:", err)
+		return
+	}
+	conn, err := ln.Accept()
+	fmt.Println("accepted", err)
+	check(err)
+	conn.Write([]byte("hello"))
+	conn.Close()
+}

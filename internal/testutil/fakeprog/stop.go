@@ -73,3 +73,66 @@ func workWhileDaemonLives(args []string) {
 	}()
 	stopSlowly(args)
 }
+
+// echoSignals plays "echo-signals". It prints "up", and then the name of each SIGHUP, SIGUSR1 and SIGTERM. It exits on
+// SIGTERM.
+func echoSignals([]string) {
+	signals := catch(syscall.SIGHUP, syscall.SIGUSR1, syscall.SIGTERM)
+	fmt.Println("up")
+	for sig := range signals {
+		fmt.Println(sig)
+		if sig == syscall.SIGTERM {
+			return
+		}
+	}
+}
+
+// ignoreSignals plays "stubborn". It is like "echo-signals", but does not exit on SIGTERM.
+func ignoreSignals([]string) {
+	signals := catch(syscall.SIGHUP, syscall.SIGUSR1, syscall.SIGTERM)
+	fmt.Println("up")
+	for sig := range signals {
+		fmt.Println(sig)
+	}
+}
+
+// announceAndStopSlowly plays "slow [MILLISECONDS]". It prints "up", and exits that long after SIGTERM. The default is
+// one second.
+func announceAndStopSlowly(args []string) {
+	delay := time.Second
+	if len(args) > 0 {
+		delay = time.Duration(number(args[0])) * time.Millisecond
+	}
+	stop := catch(syscall.SIGTERM)
+	fmt.Println("up")
+	<-stop
+	<-time.After(delay)
+}
+
+// traceLife plays "trace FILE NAME DURATION". It appends "NAME starts" to FILE, "NAME stops" on SIGTERM, and
+// "NAME ends" when it exits DURATION later.
+func traceLife(args []string) {
+	stop := catch(syscall.SIGTERM)
+	note := func(step string) {
+		file := openForAppend(args[0]) // Tests remove the file between the steps.
+		defer file.Close()
+		fmt.Fprintln(file, args[1], step)
+	}
+	note("starts")
+	<-stop
+	note("stops")
+	if delay, err := time.ParseDuration(args[2]); err == nil {
+		<-time.After(delay)
+	}
+	note("ends")
+}
+
+// recordStopOrder plays "last FILE NAME". It creates FILE.NAME once it handles SIGTERM. On SIGTERM it appends NAME to
+// FILE and exits.
+func recordStopOrder(args []string) {
+	stop := catch(syscall.SIGTERM)
+	path, name := args[0], args[1]
+	check(os.WriteFile(path+"."+name, nil, 0o600))
+	<-stop
+	fmt.Fprintln(openForAppend(path), name)
+}
