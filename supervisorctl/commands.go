@@ -128,8 +128,8 @@ var commands = commandTable{
 		{name: "completion", does: "print a script that completes commands in bash, zsh or fish", run: printCompletion,
 			most: 1},
 		{name: "EOF", family: shell, run: quit},
-		{name: "exit", family: supervisor, does: "leave the shell", run: quit},
-		{name: "quit", family: supervisor, does: "leave the shell", run: quit},
+		{name: "exit", family: supervisor, does: "leave the shell", run: quit, most: many},
+		{name: "quit", family: supervisor, does: "leave the shell", run: quit, most: many},
 	}},
 	{"Cluster: state", []command{
 		{name: "sstate", family: supvisors, does: "show the state and modes of Supvisors", tool: tool{looks: true},

@@ -111,7 +111,7 @@ func (c *control) do(ctx context.Context, line string) error {
 	}
 	if cmd == nil {
 		c.fail(exitGeneric, "*** Unknown syntax: %s", whole)
-		c.suggest(first, 2)
+		c.suggest(first)
 		return nil
 	}
 	c.known, c.data = nil, false

@@ -104,7 +104,7 @@ func (cmd *command) parse(args []string) (*invocation, error) {
 		}
 		word := args[0]
 		args = args[1:]
-		if word == "--" {
+		if word == "--" && in.dashesEndFlags(args) {
 			break
 		}
 		var err error
@@ -119,6 +119,13 @@ func (cmd *command) parse(args []string) (*invocation, error) {
 		return nil, mistake
 	}
 	return in, in.localTimes()
+}
+
+// dashesEndFlags reports whether "--", followed by rest, ends the flags. Supervisor's tail and maintail take a leading
+// "--" for their modifier and refuse it. That refusal stays, unless the next word needs the protection.
+func (in *invocation) dashesEndFlags(rest []string) bool {
+	isModifier := in.takesModifier && in.modifier == "" && len(in.names) == 0
+	return !isModifier || len(rest) > 0 && strings.HasPrefix(rest[0], "-")
 }
 
 // parseWord reads one word, and the value from rest if the word is a flag that needs one. It returns the unread words.

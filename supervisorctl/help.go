@@ -70,7 +70,7 @@ func help(ctx context.Context, c *control, in *invocation) error {
 		} else {
 			c.printf("*** No help on %s", topic)
 			if len(in.names) == 1 {
-				c.suggest(topic, 3)
+				c.suggest(topic)
 			}
 		}
 		return nil
@@ -89,8 +89,7 @@ func help(ctx context.Context, c *control, in *invocation) error {
 const maxSuggested = 12
 
 // suggest says what to write in place of a command that there is not, unless the lines come from a file. Scripts know the standard output of Supervisor.
-// If no command is similar, it lists those that share at least minPrefix letters with the beginning of the word.
-func (c *control) suggest(word string, minPrefix int) {
+func (c *control) suggest(word string) {
 	if len(c.args) == 0 && (c.console == nil || !c.console.asks()) {
 		return
 	}
@@ -104,7 +103,9 @@ func (c *control) suggest(word string, minPrefix int) {
 	like := []string{pattern.Nearest(word, all)}
 	for n := len(word); like[0] == "" && n > 0; n-- { // those that begin like it
 		others := slices.DeleteFunc(slices.Clone(all), func(name string) bool { return !strings.HasPrefix(name, word[:n]) })
-		if len(others) > 0 && (n >= minPrefix || len(others) > maxSuggested) {
+		// One letter is no hint. A single command is suggested only if it shares more than half of the word.
+		isHint := n > 1 && (len(others) > 1 || 2*n > len(word))
+		if len(others) > 0 && (isHint || len(others) > maxSuggested) {
 			like = others
 		}
 	}

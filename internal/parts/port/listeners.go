@@ -102,6 +102,7 @@ func (s *server) Open(b *base.Base) error {
 	if b.Cluster != nil {
 		s.listeners.verified = b.Cluster.Verified
 	}
+	s.listeners.logMissingLogins()
 	b.Log.Info("RPC interface 'supervisor' initialized")
 	if b.Cluster != nil {
 		b.Log.Info("RPC interface 'supvisors' initialized")
@@ -321,14 +322,20 @@ func (l *listeners) authenticatorOf(at *base.Listener) auth.Authenticator {
 	return a
 }
 
-// serve lets clients in.
-func (l *listeners) serve(routes []base.Route) error {
-	tlsOnly := l.Config.Supvisors != nil && l.Config.Supvisors.Identity // for other hosts
+// logMissingLogins writes Supervisor's line for each server without a login. The users must have been loaded.
+func (l *listeners) logMissingLogins() {
 	for _, open := range l.list {
 		if !open.Alone && open.Username == "" && (open.authenticator.Unix || !l.Gate.Asks()) {
 			l.Log.Log(context.Background(), supervisor.LevelCritical,
 				"Server '"+open.Section+"' running without any HTTP authentication checking")
 		}
+	}
+}
+
+// serve lets clients in.
+func (l *listeners) serve(routes []base.Route) error {
+	tlsOnly := l.Config.Supvisors != nil && l.Config.Supvisors.Identity // for other hosts
+	for _, open := range l.list {
 		h, err := open.handler(routes)
 		if err != nil {
 			return err
