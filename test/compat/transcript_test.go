@@ -39,7 +39,7 @@ func (s *side) normal(text string) []string {
 	text = strings.ReplaceAll(text, s.dir, "{dir}")
 	text = strings.ReplaceAll(text, s.daemonPath, "{supervisord}")
 	text = strings.ReplaceAll(text, s.shellPath, "{supervisorctl}")
-	text = strings.ReplaceAll(text, s.port, "{port}")
+	text = strings.ReplaceAll(text, ":"+s.port, ":{port}") // Without the colon, a pid could match.
 	for _, v := range volatile {
 		text = v.text.ReplaceAllString(text, v.as)
 	}
