@@ -20,6 +20,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/supvisors/supvisors/internal/testutil/buildtest"
+	"github.com/supvisors/supvisors/internal/testutil/wait"
 )
 
 const patience = 60 * time.Second
@@ -143,24 +144,21 @@ func TestImage(t *testing.T) {
 
 	says := func(pattern string) {
 		t.Helper()
-		often := time.NewTicker(10 * time.Millisecond)
-		defer often.Stop()
-		for deadline := time.After(patience); ; {
+		wait.UntilNoProblem(t, patience, "it says "+pattern, func() string {
 			text, err := os.ReadFile(output)
 			if err != nil {
 				t.Fatal(err)
 			}
 			if regexp.MustCompile("(?m)" + pattern).Match(text) {
-				return
+				return ""
 			}
 			select {
-			case <-often.C:
 			case err := <-ended:
 				t.Fatalf("it ended with %v before it said %s:\n%s", err, pattern, text)
-			case <-deadline:
-				t.Fatalf("does not say %s:\n%s", pattern, text)
+			default:
 			}
-		}
+			return "its output is:\n" + string(text)
+		})
 	}
 	for _, pattern := range []string{"INFO supervisord started with pid 1$", `^db \| 0 orders, 0 done$`, `^loader \| 200 orders loaded$`, `^worker:1 \| order \d+ done true$`,
 		`^web \| listening on :8080$`, "INFO success: web entered RUNNING state"} {

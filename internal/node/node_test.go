@@ -18,6 +18,7 @@ import (
 	"github.com/supvisors/supvisors/internal/listener"
 	"github.com/supvisors/supvisors/internal/node/gossip"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/testutil/wait"
 	"github.com/supvisors/supvisors/rules"
 )
 
@@ -314,19 +315,14 @@ func TestHealth(t *testing.T) {
 	}
 	for i, m := range members {
 		peer := members[1-i].cfg.Core.Self
-		deadline := time.After(20 * time.Second)
-		for {
+		wait.UntilNoProblem(t, 20*time.Second, m.View().Self.Nick+" is healthy", func() string {
 			h := m.Health()
 			if h.Orders == 0 && len(h.Members) == 1 && h.Members[0].Name == peer && h.Members[0].StreamUp &&
 				slices.Equal(h.Readers, []gossip.Reader{{Name: peer}}) {
-				break
+				return ""
 			}
-			select {
-			case <-deadline:
-				t.Fatalf("%s: %+v", m.View().Self.Nick, h)
-			case <-time.After(5 * time.Millisecond):
-			}
-		}
+			return fmt.Sprintf("%+v", h)
+		})
 	}
 }
 

@@ -6,6 +6,8 @@ import (
 	"net/http"
 	"testing"
 	"time"
+
+	"github.com/supvisors/supvisors/internal/testutil/wait"
 )
 
 // Statistics go to the peers that ask, as long as they ask, and to nobody else.
@@ -49,14 +51,9 @@ func TestSamples(t *testing.T) {
 	}
 	stop()
 	<-ended
-	deadline := time.After(20 * time.Second)
-	for members[1].SamplesWanted() || members[2].SamplesWanted() {
-		select {
-		case <-deadline:
-			t.Fatal("the streams do not end")
-		case <-time.After(5 * time.Millisecond):
-		}
-	}
+	wait.Until(t, 20*time.Second, "the streams end", func() bool {
+		return !members[1].SamplesWanted() && !members[2].SamplesWanted()
+	})
 }
 
 // Nobody who does not know the secret gets any.

@@ -3,6 +3,8 @@ package node
 import (
 	"testing"
 	"time"
+
+	"github.com/supvisors/supvisors/internal/testutil/wait"
 )
 
 func TestTicked(t *testing.T) {
@@ -11,16 +13,7 @@ func TestTicked(t *testing.T) {
 		t.Errorf("before the first tick: %v", at)
 	}
 	m.run(t)
-	deadline := time.After(10 * time.Second)
-	tick := time.NewTicker(time.Millisecond)
-	defer tick.Stop()
-	for m.Ticked().IsZero() {
-		select {
-		case <-tick.C:
-		case <-deadline:
-			t.Fatal("the driver does not tick")
-		}
-	}
+	wait.Until(t, 10*time.Second, "the driver ticks", func() bool { return !m.Ticked().IsZero() })
 	if age := time.Since(m.Ticked()); age < 0 || age > 2*tickPeriod {
 		t.Errorf("it has ticked %v ago", age)
 	}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/history"
 	"github.com/supvisors/supvisors/internal/testutil/daemontest"
+	"github.com/supvisors/supvisors/internal/testutil/wait"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -330,11 +331,9 @@ func TestTokensOfACluster(t *testing.T) {
 	third := create("third")
 	c.Start(1)
 	c.AwaitAgreement(0, 1)
-	for deadline := time.Now().Add(timeout); status(second) != 401 || status(third) != 200; {
-		if time.Now().After(deadline) {
-			t.Fatalf("the node that was away answers %d and %d", status(second), status(third))
-		}
-	}
+	wait.Until(t, timeout, "the node that was away knows both changes", func() bool {
+		return status(second) == 401 && status(third) == 200
+	})
 	c.Nodes[1].Stop()
 	c.Nodes[0].Stop()
 }

@@ -12,6 +12,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/supvisors/supvisors/internal/testutil/wait"
 )
 
 func TestZMQSubscriptions(t *testing.T) {
@@ -241,15 +243,16 @@ func TestZMQStuckClient(t *testing.T) {
 
 	late := follow(stuck.numbers)
 	late.reach(t, queueLength-1)
-	deadline := time.After(20 * time.Second)
-	for n := manyMessages; len(log.lines("messages are dropped")) == 0; n++ { // it catches up; until then some are dropped still
-		h.Publish(Process, body(n, 0))
-		select {
-		case <-time.After(time.Millisecond):
-		case <-deadline:
-			t.Fatal("the log does not tell what is missing")
+	// The client catches up. Until then, some messages are still dropped.
+	next := manyMessages
+	wait.Until(t, 20*time.Second, "the log reports the dropped messages", func() bool {
+		if len(log.lines("messages are dropped")) > 0 {
+			return true
 		}
-	}
+		h.Publish(Process, body(next, 0))
+		next++
+		return false
+	})
 	h.Publish(Process, body(1_000_000, 0))
 	late.reach(t, 1_000_000)
 	if !slices.IsSorted(late.got) || len(late.got) >= manyMessages {

@@ -11,7 +11,6 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
-	"runtime"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -26,6 +25,7 @@ import (
 	"github.com/supvisors/supvisors/internal/secret"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/internal/supervisor/supervisortest"
+	"github.com/supvisors/supvisors/internal/testutil/wait"
 )
 
 func TestMain(m *testing.M) { supervisortest.Main(m, nil) }
@@ -163,15 +163,17 @@ func TestRecoveredLater(t *testing.T) {
 	if m := <-r.got; m.Text != "n1: a is FATAL" {
 		t.Errorf("got %+v", m)
 	}
-	for deadline := time.Now().Add(10 * time.Second); ; runtime.Gosched() { // the receiver has it a moment before the disk
+	// The receiver gets the message a moment before the state is saved.
+	wait.UntilNoProblem(t, 10*time.Second, "the state is saved", func() string {
 		var kept state
-		if err := n.state.Load(stateFile, &kept); err != nil || time.Now().After(deadline) {
-			t.Fatalf("the disk has %+v, %v", kept, err)
+		if err := n.state.Load(stateFile, &kept); err != nil {
+			t.Fatal(err)
 		}
 		if kept.Told["ops"] == 2 && kept.Alarms["ops"]["a"] != "" && len(kept.Told) == 1 {
-			break
+			return ""
 		}
-	}
+		return fmt.Sprintf("the disk has %+v", kept)
+	})
 	end()
 	n.history.Add(history.Record{Kind: history.Process, Name: "a", State: "RUNNING", Text: "a is RUNNING"})
 	defer n.run(t, c)()
