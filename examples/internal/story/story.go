@@ -123,6 +123,8 @@ func prepare(t *testing.T, home string, texts map[string]string, readme string) 
 		t.Fatalf("%s: %v", readme, err)
 	}
 	t.Cleanup(s.showLogs)
+	// The shutdown command returns before the daemon has ended. Package tagtest reports what is left after this wait.
+	t.Cleanup(func() { wait.Poll(patience, func() bool { return t.Failed() || t.Skipped() || s.Quiet() }) })
 	return s
 }
 
