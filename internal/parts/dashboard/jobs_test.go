@@ -230,6 +230,7 @@ command=DIR/missing
 autostart=false
 [program:long]
 command=PLAY slow 200
+stdout_logfile=NONE
 autostart=false
 startsecs=600
 [program:idle]
