@@ -62,7 +62,7 @@ func TestEditing(t *testing.T) {
 		tb.click(button, "Add a program")
 		tb.fill("main textarea", "[program:mail]\rcommand=/bin/cat")
 		tb.click(button, "Check")
-		tb.until("it plans", `T.find('.editor li', 'mail is added and starts') && T.find('.editor code', 'node_b/mail.ini')`)
+		tb.until("it plans", `T.find('.editor li', 'mail is added and starts') && T.find('.editor code', `+quote(mail)+`)`)
 		holds(t, mail, "")
 		tb.click(button, "Apply")
 		tb.until("it is done", `T.find('main .note', 'ada added mail') && T.find('.source', 'command=/bin/cat')`)
