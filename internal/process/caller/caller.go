@@ -24,6 +24,9 @@ type Caller struct {
 	Nodes string `json:"nodes,omitempty"`
 	// Anonymous is true if the request came to a TCP port that asks for no login.
 	Anonymous bool `json:"anonymous,omitempty"`
+	// Rollout names the release or set whose roll-out acts on the caller's behalf, such as
+	// "release 2 of shop (shop-1.5.0.tgz)". It is empty for everything else.
+	Rollout string `json:"rollout,omitempty"`
 }
 
 // MayUseNode reports whether the caller may act on the node with this nick.
