@@ -38,6 +38,7 @@ type Rollout struct {
 	State     string   `xmlrpc:"state"`
 	Withdrawn bool     `xmlrpc:"withdrawn"` // the nodes go back, or have gone back
 	Lines     []string `xmlrpc:"lines"`
+	Failing   []string `xmlrpc:"failing"` // the processes that should run and do not, each with the reason
 }
 
 // RolloutOf returns what clients see of a roll-out.
@@ -45,7 +46,7 @@ func RolloutOf(r rollout.Rollout) Rollout {
 	if r.Phase == 0 {
 		return Rollout{}
 	}
-	shown := Rollout{Name: r.Subject.Name(), Number: r.To.Number, Serial: r.ID.Serial, User: r.By.User, Node: r.Node(), Text: r.Cause(), State: r.Phase.State(),
+	shown := Rollout{Name: r.Subject.Name(), Number: r.To.Number, Serial: r.ID.Serial, User: r.By.User, Node: r.Node(), Text: r.Cause(), State: r.State(), Failing: r.Failing,
 		Withdrawn: rollout.Reverting <= r.Phase && r.Phase <= rollout.Failed, Lines: r.Lines()}
 	if r.Subject.Kind() == rollout.Set {
 		shown.Set = r.To.Number

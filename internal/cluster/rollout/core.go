@@ -13,12 +13,19 @@ type Config struct {
 	Discovery bool
 	// Takes reports whether the node takes versions of a subject.
 	Takes func(Subject) bool
+	// IsAlone reports whether the node is outside any cluster. Nil means that it never is.
+	IsAlone func() bool
+	// NewID returns a random string for a new Identity.
+	NewID func() string
+	// Upgraded is true after an upgrade in place. The node then repeats an interrupted Prepare or Try.
+	Upgraded bool
 }
 
 // Saved is what a node keeps on its disk.
 type Saved struct {
 	Rollouts []Rollout           `json:"rollouts"`
 	Holdings map[Subject]Holding `json:"holdings"`
+	Identity Identity            `json:"identity,omitzero"`
 }
 
 // News is all that a node tells another one. It replaces all earlier news, so it may be lost, repeated or late.
@@ -28,6 +35,15 @@ type News struct {
 	Informed bool               `json:"informed,omitempty"` // the sender has caught up with the cluster
 	Rollouts []Rollout          `json:"rollouts,omitempty"`
 	Reports  map[Subject]Report `json:"reports,omitempty"`
+
+	Identity Identity `json:"identity,omitzero"`
+	// OwnRollouts replaces Rollouts if the receiver may belong to another cluster. Earlier releases would merge
+	// Rollouts without looking at the identity, and they ignore this field.
+	OwnRollouts []Rollout `json:"own_rollouts,omitempty"`
+	// KnowsStages is false for earlier releases, which do not answer in the stage Confirming.
+	KnowsStages bool `json:"knows_stages,omitempty"`
+	// Behind says why the sender does not have the complete version of a subject.
+	Behind map[Subject]string `json:"behind,omitempty"`
 }
 
 // Effects is what the driver has to do, in this order.
@@ -44,6 +60,9 @@ type Core struct {
 	rollouts map[Subject]*Rollout
 	holdings map[Subject]Holding
 	tasks    map[Subject]Task // that run
+	resumed  map[Subject]bool // subjects whose Try an upgrade in place has interrupted
+	identity Identity
+	paused   bool
 
 	master   string
 	up       map[string]bool
@@ -53,18 +72,28 @@ type Core struct {
 	informed bool
 	ready    bool
 
+	// news has the latest news of each node.
+	news map[string]News
+	// foreign has the nodes whose latest news was not merged, because they have another identity.
+	foreign map[string]bool
+
 	out Effects
 }
 
 // New returns the core of a node that starts.
 func New(cfg Config, saved Saved) *Core {
 	c := &Core{cfg: cfg, rollouts: map[Subject]*Rollout{}, holdings: map[Subject]Holding{}, tasks: map[Subject]Task{},
-		heard: map[string]bool{}, unable: map[string]bool{}, reports: map[string]map[Subject]Report{}}
+		heard: map[string]bool{}, unable: map[string]bool{}, reports: map[string]map[Subject]Report{},
+		resumed: map[Subject]bool{}, identity: saved.Identity, news: map[string]News{}, foreign: map[string]bool{}}
 	for _, r := range saved.Rollouts {
 		c.merge(r)
 	}
 	for subject, h := range saved.Holdings {
 		h.Behind = ""
+		if cfg.Upgraded && h.Report.Error == interrupted && h.Report.Phase != Migrating {
+			h.Report = Report{}
+			c.resumed[subject] = true
+		}
 		c.holdings[subject] = h
 	}
 	c.out = Effects{}
@@ -73,7 +102,7 @@ func New(cfg Config, saved Saved) *Core {
 
 // Saved returns the state for the disk. It shares nothing that will change.
 func (c *Core) Saved() Saved {
-	s := Saved{Holdings: maps.Clone(c.holdings)}
+	s := Saved{Holdings: maps.Clone(c.holdings), Identity: c.identity}
 	for _, subject := range c.subjects() {
 		s.Rollouts = append(s.Rollouts, *c.rollouts[subject])
 	}
@@ -82,6 +111,35 @@ func (c *Core) Saved() Saved {
 
 // Ready reports whether the node has caught up since its start, so that it may start programs.
 func (c *Core) Ready() bool { return c.ready }
+
+// Pause sets whether the node holds back new tasks. Those that run continue.
+func (c *Core) Pause(paused bool) { c.paused = paused }
+
+// Running returns the tasks that have started and not finished, ordered by subject.
+func (c *Core) Running() []Task {
+	var tasks []Task
+	for _, subject := range slices.Sorted(maps.Keys(c.tasks)) {
+		tasks = append(tasks, c.tasks[subject])
+	}
+	return tasks
+}
+
+// NodesBehind returns, by subject and nick, why other nodes that are up do not have the complete version.
+func (c *Core) NodesBehind() map[Subject]map[string]string {
+	behind := map[Subject]map[string]string{}
+	for node := range c.up {
+		if c.foreign[node] {
+			continue
+		}
+		for subject, reason := range c.news[node].Behind {
+			if behind[subject] == nil {
+				behind[subject] = map[string]string{}
+			}
+			behind[subject][node] = reason
+		}
+	}
+	return behind
+}
 
 // See brings the Master, "" for none, and the other nodes that are up.
 func (c *Core) See(master string, up []string) {
@@ -106,17 +164,41 @@ func (c *Core) See(master string, up []string) {
 
 // NewsFor returns what a node has to hear now.
 func (c *Core) NewsFor(node string) News {
-	n := News{From: c.cfg.Self, Asks: !c.heard[node], Informed: c.informed, Rollouts: c.Saved().Rollouts, Reports: map[Subject]Report{}}
-	for subject := range c.holdings {
+	n := News{From: c.cfg.Self, Asks: !c.heard[node], Informed: c.informed, Rollouts: c.Saved().Rollouts,
+		Reports: map[Subject]Report{}, Identity: c.identity, KnowsStages: true, Behind: map[Subject]string{}}
+	if c.hidesRolloutsFrom(node) {
+		n.Rollouts, n.OwnRollouts = nil, n.Rollouts
+	}
+	for subject, h := range c.holdings {
 		n.Reports[subject] = c.reportOf(c.cfg.Self, subject)
+		if h.Behind != "" {
+			n.Behind[subject] = h.Behind
+		}
 	}
 	return n
 }
 
 // Hear brings the news of another node.
 func (c *Core) Hear(n News) {
-	c.heard[n.From], c.informed = true, c.informed || n.Informed
+	hid := c.hidesRolloutsFrom(n.From)
+	n.Rollouts, n.OwnRollouts = slices.Concat(n.Rollouts, n.OwnRollouts), nil
+	c.heard[n.From], c.news[n.From] = true, n
 	delete(c.unable, n.From)
+	c.absorb(n)
+	if n.Asks || hid && !c.hidesRolloutsFrom(n.From) {
+		c.tell(n.From)
+	}
+}
+
+// absorb merges the roll-outs and reports of a node, unless the node belongs to another cluster.
+func (c *Core) absorb(n News) {
+	if !c.isRelated(n) {
+		c.foreign[n.From] = true
+		return
+	}
+	delete(c.foreign, n.From)
+	c.shareIdentity(n.Identity)
+	c.informed = c.informed || n.Informed
 	for _, r := range n.Rollouts {
 		c.merge(r)
 	}
@@ -124,12 +206,10 @@ func (c *Core) Hear(n News) {
 		c.reports[n.From] = map[Subject]Report{}
 	}
 	for subject, report := range n.Reports {
-		if r := c.rollouts[subject]; r != nil && report.Rollout == r.ID && !c.reports[n.From][subject].covers(r.ID, report.Phase) {
+		r := c.rollouts[subject]
+		if r != nil && report.Rollout == r.ID && report.supersedes(c.reports[n.From][subject]) {
 			c.reports[n.From][subject] = report
 		}
-	}
-	if n.Asks {
-		c.tell(n.From)
 	}
 }
 
@@ -141,6 +221,7 @@ func (c *Core) StopWaiting() { c.informed = true }
 
 // Effects decides what follows from the events so far.
 func (c *Core) Effects() Effects {
+	c.settleIdentity()
 	c.informed = c.informed || !c.cfg.Discovery && !slices.ContainsFunc(c.cfg.Peers, func(node string) bool { return !c.heard[node] })
 	for moved := true; moved; {
 		c.work()
@@ -159,10 +240,19 @@ func (c *Core) merge(r Rollout) {
 		return
 	}
 	c.rollouts[r.Subject], c.out.Save = &r, true
+	c.spread()
+}
+
+// spread passes a change on: from the Master to all nodes, and from any other node to the Master.
+func (c *Core) spread() {
 	if c.master != c.cfg.Self {
 		c.tell(c.master)
 		return
 	}
+	c.tellAll()
+}
+
+func (c *Core) tellAll() {
 	for _, node := range slices.Sorted(maps.Keys(c.up)) {
 		c.tell(node)
 	}

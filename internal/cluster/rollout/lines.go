@@ -11,8 +11,18 @@ func (r *Rollout) Lines() []string {
 	lines := []string{title + " goes to " + strings.Join(r.Nodes, ", ")}
 	for i, node := range r.Nodes[:r.Turn] {
 		lines = append(lines, node+": changing")
+		for _, note := range r.Notes {
+			if note.Node == node && note.Stage == InTurn {
+				lines = append(lines, node+": "+note.Text)
+			}
+		}
 		if i < r.Good {
 			lines = append(lines, node+": good")
+		}
+	}
+	for _, note := range r.Notes {
+		if line := note.Node + ": " + note.Text; note.Stage != InTurn && !slices.Contains(lines, line) {
+			lines = append(lines, line)
 		}
 	}
 	if r.Text != "" {
@@ -26,6 +36,9 @@ func (r *Rollout) Lines() []string {
 	switch r.Phase {
 	case Done:
 		lines = append(lines, title+" is in use")
+		if len(r.Failing) > 0 {
+			lines[len(lines)-1] += ", but some processes that should run do not:\n" + strings.Join(r.Failing, "\n")
+		}
 	case Back:
 		lines = append(lines, title+" is withdrawn")
 		if r.From.Number > 0 {

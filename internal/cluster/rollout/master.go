@@ -61,6 +61,12 @@ func (c *Core) Begin(o Order, epoch int, now time.Time) (Rollout, error) {
 	case epoch != Epoch(all, o.Subject):
 		return Rollout{}, ErrOvertaken
 	}
+	for _, node := range c.Strangers() {
+		if slices.Contains(o.Nodes, node) {
+			return Rollout{}, fmt.Errorf("%s and the Master have sets or releases of different clusters", node)
+		}
+	}
+	c.claimIdentity()
 	r := Rollout{ID: ID{1, now.UnixMilli(), c.cfg.Self}, Order: o, Phase: Preparing}
 	if last := c.rollouts[o.Subject]; last != nil {
 		r.ID.Serial, r.From, r.FromID, r.Greatest = last.ID.Serial+1, last.Complete(), last.completeID(), last.Greatest
@@ -87,7 +93,7 @@ func (c *Core) Abort(subject Subject, by caller.Caller) (r Rollout, err error) {
 		return r, errors.New("the roll-out is ending or has ended; try again")
 	}
 	if r = *known; r.Phase.advances() {
-		r.Phase, r.Text = Reverting, "--back was asked for"
+		r.withdraw("", "--back was asked for")
 		if name := by.String(); name != "" {
 			r.Text += " by " + name
 		}
@@ -106,7 +112,9 @@ func (c *Core) Leads() bool {
 	return c.master == c.cfg.Self
 }
 
-func (c *Core) isUp(node string) bool { return node == c.cfg.Self || c.up[node] && !c.unable[node] }
+func (c *Core) isUp(node string) bool {
+	return node == c.cfg.Self || c.up[node] && !c.unable[node] && !c.isStranger(node)
+}
 
 // lead moves each roll-out on by one step, if it can. It reports whether one has moved.
 func (c *Core) lead() (moved bool) {
@@ -130,7 +138,7 @@ func (c *Core) step(r *Rollout) {
 			r.Phase = Migrating
 		}
 	case Migrating:
-		if c.await(r, r.Nodes[:1]) == 1 {
+		if c.await(r, []string{r.migrator()}) == 1 {
 			r.Phase = Changing
 		}
 	case Changing:
@@ -142,8 +150,29 @@ func (c *Core) step(r *Rollout) {
 			r.Phase = Launching
 		}
 	case Launching:
-		if report := c.reportOf(c.cfg.Self, r.Subject); report.answers(r) {
+		if r.Confirmed {
+			r.Phase = Done
+		} else if report := c.reportOf(c.cfg.Self, r.Subject); report.answers(r) {
 			r.Phase, r.Text = Done, report.Error
+			r.takeOutput(c.cfg.Self, report)
+		}
+	}
+}
+
+// withdraw begins the rollback. The culprit is the node that has caused it, if any.
+func (r *Rollout) withdraw(culprit, reason string) {
+	r.Phase, r.Stage, r.Culprit, r.Text, r.Failing = Reverting, InTurn, culprit, reason, nil
+}
+
+// takeOutput adds the notes and the failing processes of a report. It leaves the former slices unchanged, because
+// snapshots share them.
+func (r *Rollout) takeOutput(node string, report Report) {
+	for _, text := range report.Notes {
+		r.Notes = append(slices.Clip(r.Notes), Note{Node: node, Stage: r.Stage, Text: text})
+	}
+	for _, text := range report.Failing {
+		if !slices.Contains(r.Failing, text) {
+			r.Failing = append(slices.Clip(r.Failing), text)
 		}
 	}
 }
@@ -155,45 +184,97 @@ func (c *Core) await(r *Rollout, nodes []string) (good int) {
 		switch answered := report.answers(r); {
 		case answered && report.Error == "":
 			good++
-			continue
 		case answered:
-			r.Text = report.Error
+			r.withdraw(node, report.Error)
+			return -1
 		case !c.isUp(node):
-			r.Text = "the node was lost"
-		default:
-			continue
+			r.withdraw(node, "the node was lost")
+			return -1
 		}
-		r.Phase, r.Culprit = Reverting, node
-		return -1
 	}
 	return good
 }
 
-// change gives further nodes their turn. The first node is alone.
+// change moves the phase Changing on. A node counts from its turn to the end of the phase, so a failure on a node
+// that was good still causes the rollback.
 func (c *Core) change(r *Rollout) {
+	for _, node := range r.Nodes[:r.Turn] {
+		report := c.reportOf(node, r.Subject)
+		if report.Rollout == r.ID && report.Phase == Changing && report.Stage != Starting && report.Error != "" {
+			r.withdraw(node, report.Error)
+			return
+		}
+	}
+	switch r.Stage {
+	case InTurn:
+		c.giveTurns(r)
+	case Starting:
+		c.awaitStarts(r)
+	default:
+		c.awaitConfirmations(r)
+	}
+}
+
+// giveTurns lets further nodes change. The first node changes alone.
+func (c *Core) giveTurns(r *Rollout) {
 	good := c.await(r, r.Nodes[r.Good:r.Turn])
 	if good < 0 {
 		return
 	}
 	busy := r.Turn - r.Good - good
-	for r.Good < r.Turn && c.reportOf(r.Nodes[r.Good], r.Subject).answers(r) {
+	for _, node := range r.Nodes[r.Good:r.Turn] {
+		report := c.reportOf(node, r.Subject)
+		if !report.answers(r) {
+			break
+		}
+		r.takeOutput(node, report)
 		r.Good++
 	}
 	most := 1
 	if r.Good > 0 {
 		most = max(1, r.Parallel)
 	}
-	if r.Turn += max(0, min(most-busy, len(r.Nodes)-r.Turn)); r.Good == len(r.Nodes) {
-		r.Phase = Settling
+	r.Turn += max(0, min(most-busy, len(r.Nodes)-r.Turn))
+	if r.Good == len(r.Nodes) {
+		r.Stage = Starting
 	}
+}
+
+// awaitStarts waits until this node, the Master, has started the managed processes that are missing.
+func (c *Core) awaitStarts(r *Rollout) {
+	report := c.reportOf(c.cfg.Self, r.Subject)
+	switch {
+	case !report.answers(r):
+	case report.Error != "":
+		r.withdraw("", report.Error)
+	default:
+		r.takeOutput(c.cfg.Self, report)
+		r.Stage = Confirming
+	}
+}
+
+// awaitConfirmations ends the trial of the version when each node that is up has confirmed that it is still good.
+func (c *Core) awaitConfirmations(r *Rollout) {
+	for _, node := range r.Nodes {
+		knowsStages := node == c.cfg.Self || c.news[node].KnowsStages
+		if c.isUp(node) && knowsStages && !c.reportOf(node, r.Subject).answers(r) {
+			return
+		}
+	}
+	for _, node := range r.Nodes {
+		if report := c.reportOf(node, r.Subject); report.answers(r) {
+			r.takeOutput(node, report)
+		} else if !c.isUp(node) {
+			r.takeOutput(node, Report{Notes: []string{"warning: the node was lost after it was good"}})
+		}
+	}
+	r.Phase, r.Stage, r.Confirmed = Settling, InTurn, true
 }
 
 // revert waits for the newest changed node to go back. A node that is down goes back when it returns.
 func (c *Core) revert(r *Rollout) {
 	if r.Undone == r.Turn {
-		if r.Phase = Back; r.Stuck != "" {
-			r.Phase = Failed
-		}
+		c.endRollback(r)
 		return
 	}
 	node := r.Nodes[r.Turn-r.Undone-1]
@@ -201,7 +282,38 @@ func (c *Core) revert(r *Rollout) {
 	if !report.answers(r) && c.isUp(node) {
 		return
 	}
-	if r.Undone++; report.answers(r) && report.Error != "" {
-		r.Stuck = strings.TrimSpace(fmt.Sprintf("%s\n%s: %s", r.Stuck, node, report.Error))
+	r.Undone++
+	if report.answers(r) && report.Error != "" {
+		r.addStuck(node, report.Error)
 	}
+}
+
+// endRollback ends the phase Reverting once the Master has started again what ran before the roll-out.
+func (c *Core) endRollback(r *Rollout) {
+	switch {
+	case r.Turn == 0:
+		// No node has changed, but a migration may still run. It is never cancelled.
+		if c.isUp(r.migrator()) && !c.reportOf(r.migrator(), r.Subject).answers(r) {
+			return
+		}
+	case r.Stage == InTurn:
+		r.Stage = Starting
+		return
+	default:
+		report := c.reportOf(c.cfg.Self, r.Subject)
+		if !report.answers(r) {
+			return
+		}
+		if report.Error != "" {
+			r.addStuck(c.cfg.Self, report.Error)
+		}
+	}
+	r.Phase, r.Stage = Back, InTurn
+	if r.Stuck != "" {
+		r.Phase = Failed
+	}
+}
+
+func (r *Rollout) addStuck(node, reason string) {
+	r.Stuck = strings.TrimSpace(fmt.Sprintf("%s\n%s: %s", r.Stuck, node, reason))
 }

@@ -115,6 +115,27 @@ func (p Phase) State() string {
 	return cmp.Or(map[Phase]string{Back: "back", Failed: "failed", Done: "done"}[p], "running")
 }
 
+// Degraded is the state of a roll-out whose version is in use although some processes that should run do not.
+const Degraded = "degraded"
+
+// Stage divides the phases Changing and Reverting. The numbers are stored. Earlier releases ignore the stage, and
+// end these phases after InTurn.
+type Stage int
+
+// The stages. Reverting has only the first two.
+const (
+	InTurn     Stage = 0 // the nodes change one after the other
+	Starting   Stage = 1 // the Master starts the managed processes that should run and do not
+	Confirming Stage = 2 // all nodes judge the processes that have started since their turn
+)
+
+// A Note is a line of output about the work of one node.
+type Note struct {
+	Node  string `json:"node"`
+	Stage Stage  `json:"stage,omitempty"`
+	Text  string `json:"text"`
+}
+
 // Order is what a user asks for. Nodes are named by their nicks.
 type Order struct {
 	Subject  Subject       `json:"subject"`
@@ -126,7 +147,20 @@ type Order struct {
 	Soak     time.Duration `json:"soak"`
 	Starts   []string      `json:"starts,omitempty"` // applications that are new, in the order of their start
 	By       caller.Caller `json:"by"`
+
+	// Migrator is the node that runs prepare_once. If it is empty, the first of Nodes does.
+	Migrator string `json:"migrator,omitempty"`
+	// Scope names the managed processes that the version affects, as "group:process" or "group:*".
+	Scope []string `json:"scope,omitempty"`
+	// Tolerated names, in the same form, the managed processes whose failure causes no rollback, because they or
+	// their whole application did not run before.
+	Tolerated []string `json:"tolerated,omitempty"`
+	// Autostart names the managed processes with autostart=true that the version adds. The Master starts each once.
+	Autostart []string `json:"autostart,omitempty"`
 }
+
+// migrator returns the node that runs prepare_once.
+func (o *Order) migrator() string { return cmp.Or(o.Migrator, o.Nodes[0]) }
 
 // Rollout is the latest roll-out of a subject. Its slices never change.
 type Rollout struct {
@@ -142,6 +176,22 @@ type Rollout struct {
 	Culprit  string  `json:"culprit,omitempty"` // the node that was not good
 	Text     string  `json:"text,omitempty"`    // why the nodes go back, or which application did not start
 	Stuck    string  `json:"stuck,omitempty"`   // why nodes could not go back
+
+	Stage Stage `json:"stage,omitempty"`
+	// Confirmed is true if the stage Confirming has ended. It stays false if an earlier release was the Master.
+	Confirmed bool `json:"confirmed,omitempty"`
+	// Notes say what the nodes have restarted and judged.
+	Notes []Note `json:"notes,omitempty"`
+	// Failing describes the processes that should run and do not, but caused no rollback.
+	Failing []string `json:"failing,omitempty"`
+}
+
+// State returns the word that users see.
+func (r *Rollout) State() string {
+	if r.Phase == Done && len(r.Failing) > 0 {
+		return Degraded
+	}
+	return r.Phase.State()
 }
 
 // Complete returns the newest version with which all nodes were good.
@@ -170,8 +220,13 @@ func (r *Rollout) completeID() ID {
 
 // compare orders all states of a subject. The complete version counts first, so a failure on one side of a partition cannot undo a success on the other.
 func (r *Rollout) compare(o *Rollout) int {
-	return cmp.Or(r.completeID().compare(o.completeID()), r.ID.compare(o.ID), cmp.Compare(r.Phase, o.Phase), cmp.Compare(r.Turn, o.Turn),
-		cmp.Compare(r.Good, o.Good), cmp.Compare(r.Undone, o.Undone), cmp.Compare(r.Culprit, o.Culprit), cmp.Compare(r.Text, o.Text), cmp.Compare(r.Stuck, o.Stuck))
+	return cmp.Or(
+		r.completeID().compare(o.completeID()), r.ID.compare(o.ID), cmp.Compare(r.Phase, o.Phase),
+		cmp.Compare(r.Turn, o.Turn), cmp.Compare(r.Good, o.Good), cmp.Compare(r.Undone, o.Undone),
+		cmp.Compare(r.Culprit, o.Culprit), cmp.Compare(r.Text, o.Text), cmp.Compare(r.Stuck, o.Stuck),
+		// Earlier releases drop the fields below, so they must not decide before the others.
+		cmp.Compare(r.Stage, o.Stage), slices.Compare(r.Failing, o.Failing), cmp.Compare(len(r.Notes), len(o.Notes)),
+	)
 }
 
 // valid reports whether the counts fit the nodes. A peer or a damaged file may bring any numbers.

@@ -106,7 +106,7 @@ func (w *world) boot(h *host) {
 	if err := json.Unmarshal(h.disk, &saved); err != nil {
 		panic(err)
 	}
-	cfg := Config{Self: h.name, Takes: func(Subject) bool { return h.takes }}
+	cfg := Config{Self: h.name, NewID: func() string { return fmt.Sprint(w.rand.Uint64()) }, Takes: func(Subject) bool { return h.takes }}
 	for _, other := range w.nodes {
 		if other != h {
 			cfg.Peers = append(cfg.Peers, other.name)

@@ -2,6 +2,7 @@ package fleet
 
 import (
 	"context"
+	"crypto/rand"
 	"io"
 	"slices"
 	"sync"
@@ -73,6 +74,7 @@ func (d *driver) open(b *base.Base, saved rollout.Saved, kinds map[string]kind) 
 	d.wake = sync.OnceFunc(func() { close(d.awake) })
 	d.cancels, d.unsent, d.ran = map[rollout.Subject]context.CancelFunc{}, map[string]bool{}, map[rollout.Subject]map[process.Namespec]bool{}
 	cfg := rollout.Config{Self: b.NodeName(), Takes: func(s rollout.Subject) bool { return d.refusal(s) == "" }}
+	cfg.NewID, cfg.IsAlone = rand.Text, d.isAlone
 	if c := b.Cluster; c != nil {
 		cfg.Discovery = c.Options.Discovery
 		for _, i := range c.Options.Instances {
@@ -213,6 +215,12 @@ func (d *driver) view() *cluster.View {
 		return nil
 	}
 	return d.base.Cluster.View()
+}
+
+// isAlone reports whether the node is outside any cluster, or its cluster can have no other node.
+func (d *driver) isAlone() bool {
+	v := d.view()
+	return v == nil || v.Self.Standing >= cluster.Withdrawn || len(v.Instances) == 1 && !d.base.Cluster.Options.Discovery
 }
 
 func (d *driver) members(v *cluster.View) (m members) {
