@@ -38,6 +38,9 @@ const byDefault = "default"
 // Explain says which elements decide the rules of a process; starting is the strategy that Application is asked with. The values
 // are those of Application and Program.
 func (s *Set) Explain(applicationName, processName string, starting StartingStrategy) Explanation {
+	if s.fallsBackForApplication(applicationName) {
+		return s.fallback.Explain(applicationName, processName, starting)
+	}
 	var e Explanation
 	app := s.Application(applicationName, starting)
 	var set []setting[Application]
@@ -58,7 +61,15 @@ func (s *Set) Explain(applicationName, processName string, starting StartingStra
 	if app.Warning != "" {
 		e.Notes = append(e.Notes, app.Warning)
 	}
-	s.explainProgram(&e, applicationName, processName, app)
+	if s.fallsBackForProgram(applicationName, processName) {
+		former := s.fallback.Explain(applicationName, processName, starting)
+		e.Program, e.ProgramRules = former.Program, former.ProgramRules
+	} else {
+		s.explainProgram(&e, applicationName, processName, s.ownApplication(applicationName, starting))
+	}
+	if s != nil && s.fallback != nil {
+		explainKeptQuorum(e.ProgramRules, s.Program(applicationName, processName).Partition)
+	}
 	return e
 }
 

@@ -19,6 +19,8 @@ type Set struct {
 
 	all      []*application // every application element, also one that another replaces
 	modelled []*program     // every model element with a name
+
+	fallback *Set // nil unless WithFallback has made the Set
 }
 
 // key is how an application, program or model element is found.
@@ -63,9 +65,22 @@ type alias struct {
 	names   []string
 }
 
-// Application returns the rules of an application: those of the element with its name, else of the pattern with the longest match.
-// The starting strategy is the one of the configuration ([rpcinterface:supvisors]) unless a rule says otherwise.
+// Application returns the rules of an application: those of the element with its name, else of the pattern with the
+// longest match. The starting strategy is the one of the configuration ([rpcinterface:supvisors]) unless a rule says
+// otherwise.
 func (s *Set) Application(name string, starting StartingStrategy) Application {
+	if s.fallsBackForApplication(name) {
+		return s.fallback.Application(name, starting)
+	}
+	app := s.ownApplication(name, starting)
+	if s != nil && s.fallback != nil && s.fallback.Application(name, starting).Partition == Quorum {
+		app.Partition = Quorum
+	}
+	return app
+}
+
+// ownApplication is Application without the fallback.
+func (s *Set) ownApplication(name string, starting StartingStrategy) Application {
 	a := Application{Identifiers: Identifiers{Names: []string{"*"}}, StopSequence: -1, StartingStrategy: starting}
 	if elt := s.findApplication(name); elt != nil {
 		a.Managed = true
@@ -78,12 +93,29 @@ func (s *Set) Application(name string, starting StartingStrategy) Application {
 	return a
 }
 
-// Program returns the rules of a process of an application: the failure strategies and the partition policy of the application,
-// then the models that its program element refers to, then the element itself; each supersedes what is set before.
-// The element is the one with the name of the process, else the one whose pattern has the longest match.
+// Program returns the rules of a process of an application: the failure strategies and the partition policy of the
+// application, then the models that its program element refers to, then the element itself; each supersedes what is
+// set before. The element is the one with the name of the process, else the one whose pattern has the longest match.
 func (s *Set) Program(applicationName, processName string) Program {
+	own := s.ownProgram(applicationName, processName)
+	if s == nil || s.fallback == nil {
+		return own
+	}
+	former := s.fallback.Program(applicationName, processName)
+	chosen := own
+	if s.fallsBackForProgram(applicationName, processName) {
+		chosen = former
+	}
+	if own.Partition == Quorum || former.Partition == Quorum {
+		chosen.Partition = Quorum
+	}
+	return chosen
+}
+
+// ownProgram is Program without the fallback.
+func (s *Set) ownProgram(applicationName, processName string) Program {
 	elt, byPattern := s.findProgram(applicationName, processName)
-	app := s.Application(applicationName, Config)
+	app := s.ownApplication(applicationName, Config)
 	p, _ := s.program(app, elt, byPattern)
 	return p
 }
@@ -92,6 +124,9 @@ func (s *Set) Program(applicationName, processName string) Program {
 func (s *Set) HasQuorum() bool {
 	if s == nil {
 		return false
+	}
+	if s.fallback.HasQuorum() {
+		return true
 	}
 	quorum := func(p *program) bool { return applied(p.set).Partition == Quorum }
 	return slices.ContainsFunc(s.modelled, quorum) || slices.ContainsFunc(s.all, func(a *application) bool {

@@ -39,3 +39,8 @@ func (n *Node) ReadRules(ctx context.Context) error {
 	}
 	return errors.New(strings.Join(refused, "; "))
 }
+
+// AwaitRules waits until the cluster core of this node goes by the rules of the last call of SetRules.
+func (n *Node) AwaitRules(ctx context.Context) error {
+	return n.call(ctx, func(context.Context) {})
+}

@@ -7,8 +7,11 @@ import (
 	"fmt"
 	"hash/fnv"
 	"log/slog"
+	"maps"
 	"os"
+	"path/filepath"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 
@@ -30,6 +33,14 @@ type RulesFiles struct {
 	Texts    map[string][]byte         // that the set was made of
 	paths    atomic.Pointer[[]string]  // that were read last, in order
 	problems atomic.Pointer[[]rules.Problem]
+	settled  *settledRules // nil unless the rules of a roll-out are in force; guarded by reading
+}
+
+// settledRules are the rules that a node has without the set that is being rolled out.
+type settledRules struct {
+	set   *rules.Set
+	paths []string
+	texts map[string][]byte
 }
 
 // Set returns the rules that are in force, nil for none.
@@ -46,7 +57,60 @@ func (f *RulesFiles) find(own []string) []string {
 	if !f.Cfg.Supervisord.Fleet {
 		return own
 	}
-	return RulesPaths(own, KeptSets(f.Cfg, SettledFile))
+	return RulesPaths(own, newestSets(f.Cfg))
+}
+
+// loadSettled reads the rules of the settled sets. It returns nil if paths, the files of the newest sets, are the same.
+func (f *RulesFiles) loadSettled(paths []string, read Reader) *settledRules {
+	if !f.Cfg.Supervisord.Fleet {
+		return nil
+	}
+	folder := filepath.Join(StateDir(f.Cfg), SetsFolder) + "/"
+	own := slices.DeleteFunc(slices.Clone(paths), func(path string) bool { return strings.HasPrefix(path, folder) })
+	settled := &settledRules{paths: RulesPaths(own, KeptSets(f.Cfg, SettledFile)), texts: map[string][]byte{}}
+	if slices.Equal(settled.paths, paths) {
+		return nil
+	}
+	quiet := slog.New(slog.DiscardHandler) // The log has had the problems of these files since they came.
+	settled.set, _ = LoadRules(f.Cfg.Supvisors, settled.paths, recordTexts(read, settled.texts), quiet, "")
+	return settled
+}
+
+// store keeps the rules that were made of texts. During a roll-out, it adds the settled rules as their fallback.
+func (f *RulesFiles) store(set *rules.Set, texts map[string][]byte, read Reader) {
+	f.settled = f.loadSettled(f.Paths(), read)
+	if f.settled != nil {
+		set = set.WithFallback(f.settled.set)
+		maps.Copy(texts, f.settled.texts)
+	}
+	f.set.Store(set)
+	f.Texts = texts
+}
+
+// DropProposed puts the settled rules back in force after a roll-out was withdrawn. Unlike Reload it reads no file, so
+// it cannot fail. It does nothing if only settled rules are in force.
+func (f *RulesFiles) DropProposed() {
+	f.reading.Lock()
+	defer f.reading.Unlock()
+	settled := f.settled
+	if settled == nil {
+		return
+	}
+	problems := slices.DeleteFunc(slices.Clone(*f.Problems()), func(p rules.Problem) bool {
+		return slices.Contains(f.Paths(), p.File) && !slices.Contains(settled.paths, p.File)
+	})
+	f.settled, f.Texts = nil, settled.texts
+	f.set.Store(settled.set)
+	f.paths.Store(&settled.paths)
+	f.problems.Store(&problems)
+	f.Apply(settled.set)
+}
+
+// HasProposed reports whether the rules of a set that is not settled are in force.
+func (f *RulesFiles) HasProposed() bool {
+	f.reading.Lock()
+	defer f.reading.Unlock()
+	return f.settled != nil
 }
 
 // Begin reads the files for a daemon that starts. For one that goes on, read returns them as they were read before, and paths, unless nil, names them.
@@ -60,8 +124,7 @@ func (f *RulesFiles) Begin(paths []string, read Reader) (err error) {
 		}
 	}
 	set, texts := f.load(paths, read, NoneManaged)
-	f.set.Store(set)
-	f.Texts = texts
+	f.store(set, texts, read)
 	return nil
 }
 
@@ -77,9 +140,8 @@ func (f *RulesFiles) Reload() error {
 	if slices.ContainsFunc(*f.Problems(), func(p rules.Problem) bool { return !p.Warning }) { // with strict_rules=false, too
 		return errors.New("the rules files are not applied, see the log")
 	}
-	f.set.Store(set)
-	f.Texts = texts
-	f.Apply(set)
+	f.store(set, texts, read)
+	f.Apply(f.Set())
 	return nil
 }
 
@@ -122,16 +184,21 @@ func (f *RulesFiles) reader() (Reader, error) {
 // load makes a set of the files, keeps what is wrong with them, and returns their texts too. The log says what is in force instead of wrong ones.
 func (f *RulesFiles) load(paths []string, read Reader, instead string) (*rules.Set, map[string][]byte) {
 	texts := map[string][]byte{}
-	set, problems := LoadRules(f.Cfg.Supvisors, paths, func(path string) ([]byte, error) {
+	set, problems := LoadRules(f.Cfg.Supvisors, paths, recordTexts(read, texts), f.Log, instead)
+	f.problems.Store(&problems)
+	f.paths.Store(&paths)
+	return set, texts
+}
+
+// recordTexts returns a Reader that also puts the content of each file into texts.
+func recordTexts(read Reader, texts map[string][]byte) Reader {
+	return func(path string) ([]byte, error) {
 		data, err := read(path)
 		if err == nil {
 			texts[path] = data
 		}
 		return data, err
-	}, f.Log, instead)
-	f.problems.Store(&problems)
-	f.paths.Store(&paths)
-	return set, texts
+	}
 }
 
 // LoadRules reads the rules files and logs what is wrong with them; nil when there are none. As in Supvisors, one wrong file and none of

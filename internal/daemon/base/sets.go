@@ -1,6 +1,7 @@
 package base
 
 import (
+	"cmp"
 	"context"
 	"log/slog"
 	"os"
@@ -13,14 +14,19 @@ import (
 	"github.com/supvisors/supvisors/internal/config"
 )
 
-// The state folder has the files of a set in sets/NAME/NUMBER. Two files beside these folders hold a number each.
+// The state folder has the files of a set in sets/NAME/NUMBER. Pointer files beside these folders name one each.
 const (
 	SetsFolder = "sets"
-	// InUseFile names the set whose sections the daemon reads, and SettledFile the one whose rules it reads. They differ during a roll-out.
-	InUseFile, SettledFile = "in-use", "settled"
+	// InUseFile names the set whose sections the daemon reads.
+	InUseFile = "in-use"
+	// SettledFile names the last set with which all nodes were good. Its rules are the fallback during a roll-out.
+	SettledFile = "settled"
+	// ProposedFile exists only during a roll-out. It names the new set, whose rules are in force before any node
+	// changes its programs. Earlier releases ignore the file.
+	ProposedFile = "proposed"
 )
 
-// KeptSets returns, for each name, the set that one of the two files names. It reads nothing in a state folder that other users control.
+// KeptSets returns, for each name, the set that a pointer file names. It reads nothing in a state folder that other users control.
 func KeptSets(cfg *config.Config, file string) (sets []config.Set) {
 	var state unix.Stat_t
 	folder := filepath.Join(StateDir(cfg), SetsFolder)
@@ -33,6 +39,22 @@ func KeptSets(cfg *config.Config, file string) (sets []config.Set) {
 		if number := strings.TrimSpace(string(text)); err == nil && number != "0" { // the reader of the set reports a number without a folder
 			sets = append(sets, config.Set{Name: name.Name(), Dir: filepath.Join(folder, name.Name(), filepath.Base("/"+number))})
 		}
+	}
+	return sets
+}
+
+// WithSet returns the sets, sorted by name, with set in place of the one of its name. It may modify the slice.
+func WithSet(sets []config.Set, set config.Set) []config.Set {
+	sets = append(slices.DeleteFunc(sets, func(other config.Set) bool { return other.Name == set.Name }), set)
+	slices.SortFunc(sets, func(a, b config.Set) int { return cmp.Compare(a.Name, b.Name) })
+	return sets
+}
+
+// newestSets returns, for each name, the set that is being rolled out, or else the set in use.
+func newestSets(cfg *config.Config) []config.Set {
+	sets := KeptSets(cfg, InUseFile)
+	for _, proposed := range KeptSets(cfg, ProposedFile) {
+		sets = WithSet(sets, proposed)
 	}
 	return sets
 }

@@ -33,6 +33,7 @@ func (p *Part) Open(b *base.Base) error {
 	}
 	p.sets.driver, p.releases.driver = &p.driver, &p.driver
 	p.open(b, saved, map[string]kind{rollout.Set: &p.sets, rollout.Release: &p.releases})
+	p.sets.withdrawLeftoverRules(saved)
 	if b.Config.Supervisord.Fleet || len(b.Config.Releases) > 0 || len(saved.Rollouts) > 0 {
 		if p.wake(); b.Before == "" {
 			b.CaughtUp = p.caughtUp

@@ -70,12 +70,8 @@ type draftSite struct {
 }
 
 // Sets implements config.Site.
-func (d draftSite) Sets(head *config.Config) []config.Set { return withSet(d.Site.Sets(head), d.set) }
-
-func withSet(sets []config.Set, set config.Set) []config.Set {
-	sets = append(slices.DeleteFunc(sets, func(other config.Set) bool { return other.Name == set.Name }), set)
-	slices.SortFunc(sets, func(a, b config.Set) int { return cmp.Compare(a.Name, b.Name) })
-	return sets
+func (d draftSite) Sets(head *config.Config) []config.Set {
+	return base.WithSet(d.Site.Sets(head), d.set)
 }
 
 func (s *sets) plan(ctx context.Context, set config.Set, found *survey) error {
@@ -132,7 +128,7 @@ func (s *sets) planRules(set config.Set, cfg *config.Config, found *survey) erro
 		}
 		return err
 	}
-	paths := base.RulesPaths(b.Config.FindRulesFiles(), withSet(base.KeptSets(b.Config, base.SettledFile), set))
+	paths := base.RulesPaths(b.Config.FindRulesFiles(), base.WithSet(base.KeptSets(b.Config, base.SettledFile), set))
 	next, problems := base.LoadRules(b.Config.Supvisors, paths, nil, slog.New(slog.DiscardHandler), "")
 	for _, p := range problems {
 		if !p.Warning {

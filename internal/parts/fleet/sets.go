@@ -109,6 +109,14 @@ func (s *sets) fetchFiles(ctx context.Context, subject rollout.Subject, sum, sou
 }
 
 func (s *sets) prepare(ctx context.Context, t rollout.Task) error {
+	if err := s.download(ctx, t); err != nil {
+		return err
+	}
+	return s.proposeRules(ctx, t.Rollout.Subject.Name(), t.Version)
+}
+
+// download puts the files of a task's set into their folder, unless they are there already.
+func (s *sets) download(ctx context.Context, t rollout.Task) error {
 	subject := t.Rollout.Subject
 	if s.isIntact(subject.Name(), t.Version) {
 		return nil
@@ -146,7 +154,7 @@ func (s *sets) change(t rollout.Task, trial *supervisor.Trial) error {
 		return err
 	}
 	if _, err := sup.Reread(); err != nil {
-		return errors.Join(err, s.point(name, base.InUseFile, t.Holding.Settled))
+		return errors.Join(err, s.point(name, base.InUseFile, t.Holding.Settled), s.withdrawStaleRules(t.Rollout))
 	}
 	trial.Update(s.groupsOf(name, before, sup.Loaded()))
 	return nil
@@ -174,20 +182,26 @@ func (s *sets) groupsOf(name string, before, after *config.Config) func(group st
 }
 
 func (s *sets) settle(t rollout.Task) error {
-	if t.Action == rollout.Undo && !t.Holding.Unsure { // the rules have not changed
-		return nil
+	if t.Action == rollout.Undo && !t.Holding.Unsure { // Other nodes may still run the programs of the new set.
+		return s.withdrawStaleRules(t.Rollout)
 	}
-	if err := s.point(t.Rollout.Subject.Name(), base.SettledFile, t.Version); err != nil || s.base.Cluster == nil {
+	name := t.Rollout.Subject.Name()
+	if err := s.point(name, base.SettledFile, t.Version); err != nil {
 		return err
 	}
-	return s.base.Cluster.Rules.Reload()
+	if t.Action != rollout.Undo || !s.isProposedBy(t.Rollout) {
+		if err := s.removePointer(name, base.ProposedFile); err != nil {
+			return err
+		}
+	}
+	return s.reloadRules(s.ctx)
 }
 
 func (s *sets) tidy(t rollout.Task) ([]rollout.Version, error) {
 	name, kept := t.Rollout.Subject.Name(), t.Holding.Kept
 	kept = kept[max(0, len(kept)-keptSets):]
 	entries, _ := os.ReadDir(s.path(name)) // without the folder there is nothing to remove
-	var errs []error
+	errs := []error{s.withdrawRules(name)}
 	for _, e := range entries {
 		number, err := strconv.Atoi(e.Name())
 		if err == nil && !slices.ContainsFunc(kept, func(v rollout.Version) bool { return v.Number == number }) && !s.isPointedAt(name, e.Name()) {
@@ -199,8 +213,22 @@ func (s *sets) tidy(t rollout.Task) ([]rollout.Version, error) {
 
 // isPointedAt reports whether the daemon reads a set. That is true of a set that it does not know only after the loss of its state file.
 func (s *sets) isPointedAt(name, number string) bool {
-	return slices.ContainsFunc([]string{base.InUseFile, base.SettledFile}, func(file string) bool {
-		text, _ := os.ReadFile(s.path(name, file))
-		return strings.TrimSpace(string(text)) == number
+	return slices.ContainsFunc([]string{base.InUseFile, base.SettledFile, base.ProposedFile}, func(file string) bool {
+		return s.readPointer(name, file) == number
 	})
+}
+
+// readPointer returns the folder that a pointer file names, or "" if there is no such file.
+func (s *sets) readPointer(name, file string) string {
+	text, _ := os.ReadFile(s.path(name, file))
+	return strings.TrimSpace(string(text))
+}
+
+// removePointer removes a pointer file durably, if it exists.
+func (s *sets) removePointer(name, file string) error {
+	err := os.Remove(s.path(name, file))
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	return errors.Join(err, disk.SyncDir(s.path(name)))
 }
