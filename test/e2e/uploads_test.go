@@ -1,9 +1,13 @@
 package e2e
 
 import (
+	"archive/tar"
+	"archive/zip"
 	"bufio"
 	"bytes"
+	"crypto/sha256"
 	"fmt"
+	"io"
 	"net"
 	"net/http"
 	"os"
@@ -11,6 +15,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/supvisors/supvisors/internal/service"
 	"github.com/supvisors/supvisors/internal/service/doctor"
 	"github.com/supvisors/supvisors/internal/testutil/daemontest"
 	"github.com/supvisors/supvisors/rpc"
@@ -78,5 +83,50 @@ func TestDoctorNamesArchivesOfRemovedRelease(t *testing.T) {
 	}
 	if _, err := os.Stat(archive); err != nil {
 		t.Errorf("the archive must stay for a rollback: %v", err)
+	}
+}
+
+// putFile deploys a file to the release web, and returns the status and the whole answer.
+func putFile(h *daemontest.Host, name string, content []byte) (status int, answer string) {
+	h.T.Helper()
+	r, _ := http.NewRequest(http.MethodPut, h.URL()+"/ops/releases/web?soak=0&file="+name, bytes.NewReader(content))
+	r.SetBasicAuth("u", "p")
+	resp, err := http.DefaultClient.Do(r)
+	if err != nil {
+		h.T.Fatal(err)
+	}
+	defer resp.Body.Close()
+	data, _ := io.ReadAll(resp.Body) // A failure ends with a broken connection.
+	return resp.StatusCode, string(data)
+}
+
+func TestSingleFileAfterRefusedUploads(t *testing.T) {
+	t.Parallel()
+	h := daemontest.NewHost(t)
+	makeDir(h, "srv")
+	h.Write("conf", takesSets+"[release:web]\npath=@DIR@/srv\n")
+	defer h.Start().Stop()
+	var venv, jar bytes.Buffer
+	tw := tar.NewWriter(&venv)
+	tw.WriteHeader(&tar.Header{Name: "python", Typeflag: tar.TypeSymlink, Linkname: "/usr/bin/python3"})
+	tw.Close()
+	zw := zip.NewWriter(&jar)
+	zw.Create("META-INF/MANIFEST.MF")
+	zw.Close()
+
+	for name, content := range map[string][]byte{"venv.tar": venv.Bytes(), "page.tgz": []byte("404"), "archive": {'x'}} {
+		if status, got := putFile(h, name, content); status != http.StatusUnprocessableEntity {
+			t.Errorf("%s: got %d %s, want 422", name, status, got)
+		}
+	}
+	_, answer := putFile(h, "app.jar", jar.Bytes())
+	has(t, "the answer", answer, "release 1 of web is in use")
+	if got := h.Read("srv/current/app.jar"); got != jar.String() {
+		t.Errorf("got the file %q, want %q", got, jar.String())
+	}
+	var list service.ReleaseStatus
+	h.MustCall(&list, "ops.releases")
+	if got, want := list.Releases[0].Sum, fmt.Sprintf("%x", sha256.Sum256(jar.Bytes())); got != want {
+		t.Errorf("got the sum %s, want %s", got, want)
 	}
 }

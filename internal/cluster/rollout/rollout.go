@@ -71,7 +71,13 @@ type Version struct {
 
 	// Author is the caller who brought the version, with the rights of that moment. Earlier releases do not store it.
 	Author caller.Caller `json:"author,omitzero"`
+
+	// FileSum is the SHA-256 of the user's file, if the content is an archive that a node has made around that file.
+	FileSum string `json:"file_sum,omitempty"`
 }
+
+// UserSum returns the SHA-256 of what the user has sent.
+func (v Version) UserSum() string { return cmp.Or(v.FileSum, v.Sum) }
 
 // Is reports whether two versions are the same. The sides of a partition may give one number to different contents.
 func (v Version) Is(other Version) bool { return v.Number == other.Number && v.Sum == other.Sum }

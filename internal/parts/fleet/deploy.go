@@ -122,9 +122,9 @@ func (c census) releases(subject rollout.Subject) (rows []service.Release) {
 			if v.Number == 0 {
 				continue
 			}
-			at := slices.IndexFunc(rows, func(row service.Release) bool { return row.Number == v.Number && row.Sum == v.Sum })
+			at := slices.IndexFunc(rows, func(row service.Release) bool { return row.Number == v.Number && row.Sum == v.UserSum() })
 			if at < 0 {
-				at, rows = len(rows), append(rows, service.Release{Name: subject.Name(), Number: v.Number, File: v.File, Sum: v.Sum, Since: float64(v.Since), User: v.User})
+				at, rows = len(rows), append(rows, service.Release{Name: subject.Name(), Number: v.Number, File: v.File, Sum: v.UserSum(), Since: float64(v.Since), User: v.User})
 			}
 			if i == 0 {
 				rows[at].Nodes = append(rows[at].Nodes, node)

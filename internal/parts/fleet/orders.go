@@ -163,7 +163,7 @@ func (d *driver) begin(ctx context.Context, q request) (rollout.Rollout, error) 
 	if q.Abort {
 		verb = "withdraw"
 	}
-	d.base.Acted(ctx, fmt.Sprintf("%s %s (%s)", verb, r.Subject.Title(r.To), strings.TrimSpace(r.To.File+" sha256:"+r.To.Sum)), "begun", false)
+	d.base.Acted(ctx, fmt.Sprintf("%s %s (%s)", verb, r.Subject.Title(r.To), strings.TrimSpace(r.To.File+" sha256:"+r.To.UserSum())), "begun", false)
 	return r, nil
 }
 

@@ -3,14 +3,10 @@ package fleet
 import (
 	"cmp"
 	"context"
-	"crypto/sha256"
-	"encoding/hex"
 	"errors"
 	"fmt"
-	"io"
 	"net/http"
 	"net/url"
-	"os"
 	"path"
 	"strconv"
 	"strings"
@@ -26,12 +22,8 @@ import (
 // uploadPath is followed by the name of a release. A PUT there deploys its body.
 const uploadPath = "/ops/releases/"
 
-// upload is the archive of a client. Its file has no name, so nothing is left of it if the daemon is killed.
-type upload struct {
-	file *os.File
-	size int64
-	sum  string
-}
+// unnamedFile stands for the name of an upload that has none.
+const unnamedFile = "archive"
 
 // serveUpload answers with the lines of the roll-out and its result in JSON; with follow=false, only with the roll-out as ops.deploy does.
 // After a failure it breaks the connection, so that curl fails too.
@@ -135,13 +127,13 @@ type uploadQuery struct {
 }
 
 func parseUploadQuery(values url.Values) (q uploadQuery, err error) {
-	q = uploadQuery{file: "archive", follow: true}
+	q = uploadQuery{file: unnamedFile, follow: true}
 	first, parallel, soak, withoutMissing := "", 1, service.DefaultSoak, false
 	for key := range values {
 		switch text := values.Get(key); strings.ReplaceAll(key, "-", "_") {
 		case "file":
 			if q.file = strings.ToValidUTF8(path.Base(text), "?"); len(q.file) > 255 || strings.ContainsFunc(text, func(r rune) bool { return r < ' ' }) {
-				q.file, err = "archive", errors.New("it is no name of a file")
+				q.file, err = unnamedFile, errors.New("it is no name of a file")
 			}
 		case "first":
 			first = text
@@ -189,7 +181,7 @@ func (p *Part) deploy(ctx context.Context, name string, q uploadQuery, body *upl
 	if err != nil {
 		return none, err
 	}
-	u, err := p.releases.receive(body, q.file, terms.MaxBytes)
+	u, err := p.releases.receive(ctx, body, q.file, terms.MaxBytes)
 	if err != nil {
 		return none, failure("%v", err)
 	}
@@ -199,7 +191,7 @@ func (p *Part) deploy(ctx context.Context, name string, q uploadQuery, body *upl
 		u.file.Close()
 	}
 	to := &order.Order.To
-	to.Sum, to.Size, to.File = u.sum, u.size, q.file
+	to.Sum, to.Size, to.File, to.FileSum = u.sum, u.size, q.file, u.fileSum
 	r, err := p.begin(ctx, order)
 	if err != nil {
 		withdraw()
@@ -207,30 +199,4 @@ func (p *Part) deploy(ctx context.Context, name string, q uploadQuery, body *upl
 	}
 	p.holdUntilPrepared(r, withdraw)
 	return service.RolloutOf(r), nil
-}
-
-// receive writes an archive to the disk of the state folder.
-func (r *releases) receive(from io.Reader, name string, limit int64) (*upload, error) {
-	if err := r.base.State.Claim(); err != nil {
-		return nil, err
-	}
-	file, err := os.CreateTemp(r.base.State.Path(""), "upload-*.tmp")
-	if err != nil {
-		return nil, err
-	}
-	sum := sha256.New()
-	var size int64
-	if err = os.Remove(file.Name()); err == nil {
-		size, err = io.Copy(io.MultiWriter(file, sum), io.LimitReader(from, limit+1))
-	}
-	if err != nil {
-		err = fmt.Errorf("%s did not arrive: %w", name, err)
-	} else if size > limit {
-		err = tooLarge(name, limit)
-	}
-	if err != nil {
-		file.Close()
-		return nil, err
-	}
-	return &upload{file, size, hex.EncodeToString(sum.Sum(nil))}, nil
 }

@@ -1,18 +1,12 @@
-// Package archive unpacks the archive of a release: tar, also with gzip or zstd, or zip. It writes nothing outside the new folder, and its memory does
-// not grow with the size of the files.
+// Package archive checks and unpacks the archive of a release: zip, or tar with or without gzip, zstd, xz or bzip2. It
+// writes nothing outside the new folder, and its memory does not grow with the size of the files.
 package archive
 
 import (
-	"bufio"
-	"bytes"
-	"compress/gzip"
 	"context"
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
-
-	"github.com/klauspost/compress/zstd"
 )
 
 // MaxEntries bounds the files, folders and links of an archive.
@@ -21,9 +15,6 @@ const MaxEntries = 1_000_000
 // MaxDepth bounds the components of a path in an archive, and of the target of a link. Each operation on a file walks
 // its whole path, so the time for nested folders grows with the square of their depth.
 const MaxDepth = 128
-
-// maxWindow bounds the memory of zstd. It is the limit of the command zstd without --long.
-const maxWindow = 128 << 20
 
 // ErrTooLarge says that the files have more than MaxBytes.
 var ErrTooLarge = errors.New("the files are too large")
@@ -51,14 +42,30 @@ func Unpack(ctx context.Context, archive *os.File, parent *os.Root, name string,
 	}
 	defer root.Close()
 	t := &tree{ctx: ctx, root: root, Options: o}
-	if err := errors.Join(t.own(".", 0o755), read(archive, t)); err != nil {
+	if err := t.own(".", 0o755); err != nil {
+		return err
+	}
+	// Check refuses a tar without its end marker. Earlier releases took it, so a node may have to catch up with one.
+	if err := read(ctx, archive, t.add); err != nil && !errors.Is(err, errNoEndMarker) {
 		return err
 	}
 	top, err := t.finish()
+	if err == nil {
+		err = makeReadable(root, "."+top)
+	}
 	if err != nil {
 		return err
 	}
 	return parent.Rename(unfinished+"/files"+top, name)
+}
+
+// makeReadable opens a folder that only its owner may enter, as mktemp -d makes it, to the users of the programs.
+func makeReadable(root *os.Root, folder string) error {
+	info, err := root.Stat(folder)
+	if err != nil || info.Mode()&0o077 != 0 {
+		return err
+	}
+	return root.Chmod(folder, 0o755)
 }
 
 // Unfinished returns the name that a folder has while it is unpacked.
@@ -77,33 +84,3 @@ func Remove(parent *os.Root, name string) error {
 	})
 	return parent.RemoveAll(name)
 }
-
-// read knows the format by the first bytes, whatever the file is called.
-func read(archive *os.File, t *tree) error {
-	packed := bufio.NewReaderSize(archive, 64<<10)
-	magic, _ := packed.Peek(6) // a shorter file is no archive, as tar finds out
-	switch has := func(prefix string) bool { return bytes.HasPrefix(magic, []byte(prefix)) }; {
-	case has("PK\x03\x04"), has("PK\x05\x06"):
-		return readZip(archive, t)
-	case has("\x1f\x8b"):
-		plain, err := gzip.NewReader(packed)
-		if err != nil {
-			return damaged(err)
-		}
-		return readTar(plain, t)
-	case has("\x28\xb5\x2f\xfd"), has("\x50\x2a\x4d\x18"): // the second is the first frame of pzstd
-		plain, err := zstd.NewReader(packed, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxWindow(maxWindow))
-		if err != nil {
-			return err
-		}
-		defer plain.Close()
-		return readTar(plain, t)
-	case has("\xfd7zXZ"), has("BZh9"):
-		return errors.New("xz and bzip2 are not read: pack it as " + formats)
-	}
-	return readTar(packed, t)
-}
-
-const formats = ".tar, .tar.gz, .tar.zst or .zip"
-
-func damaged(err error) error { return fmt.Errorf("it is damaged, or no %s: %w", formats, err) }

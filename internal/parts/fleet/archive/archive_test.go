@@ -128,7 +128,7 @@ func TestRefused(t *testing.T) {
 		"too much together":                {tarOf("a="+strings.Repeat("x", 60), "b="+strings.Repeat("x", 60)), ErrTooLarge.Error()},
 		"a wrong checksum":                 {wrongSum, "it is damaged"},
 		"nothing":                          {nil, "it has no files"},
-		"xz":                               {[]byte("\xfd7zXZ\x00"), "pack it as"},
+		"xz":                               {[]byte("\xfd7zXZ\x00"), "it is damaged"},
 	} {
 		if got, err := unpack(t.Context(), t, c.archive); got != "" || err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: %q, %v; want nothing and %s", name, got, err, c.want)

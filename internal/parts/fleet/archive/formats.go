@@ -3,35 +3,127 @@ package archive
 import (
 	"archive/tar"
 	"archive/zip"
+	"bufio"
+	"bytes"
+	"context"
 	"errors"
+	"fmt"
 	"io"
 	"io/fs"
 	"math"
 	"os"
+	"path"
 	"strings"
+	"unicode/utf8"
+
+	"golang.org/x/text/encoding/charmap"
 )
 
 // maxPadding is how much may follow the end of a tar archive. It is read for the sake of the checksum behind it.
 const maxPadding = 16 << 20
 
-func readTar(plain io.Reader, t *tree) error {
-	for r := tar.NewReader(plain); ; {
+// blockSize is the size of a tar header, and of each of the two blocks of zeros that end a tar archive.
+const blockSize = 512
+
+const formats = ".tar, .tar.gz, .tar.zst, .tar.xz, .tar.bz2 or .zip"
+
+func damaged(err error) error { return fmt.Errorf("it is damaged, or no %s: %w", formats, err) }
+
+var errNoEndMarker = errors.New("it is cut off: the end of the tar archive is missing, so files may be missing too")
+
+// read calls add for each entry of an archive. It knows the format by the first bytes.
+func read(ctx context.Context, archive *os.File, add func(entry) error) error {
+	if isZip(archive) {
+		return readZip(archive, add)
+	}
+	plain, err := decompress(ctx, archive)
+	if err != nil {
+		return err
+	}
+	defer plain.Close()
+	return readTar(plain, add)
+}
+
+func isZip(file *os.File) bool { return hasMagic(file, "PK\x03\x04", "PK\x05\x06") }
+
+// isTar reports whether the first blockSize bytes of a file are those of a tar archive.
+func isTar(head []byte) bool {
+	const magicOffset = 257
+	if len(head) < blockSize {
+		return false
+	}
+	_, err := tar.NewReader(bytes.NewReader(head)).Next()
+	return !errors.Is(err, tar.ErrHeader) || bytes.HasPrefix(head[magicOffset:], []byte("ustar\x00"))
+}
+
+// zeroCounter counts the zero bytes at the end of what was read.
+type zeroCounter struct {
+	io.Reader
+	zeros int
+}
+
+// Read implements io.Reader.
+func (z *zeroCounter) Read(p []byte) (int, error) {
+	n, err := z.Reader.Read(p)
+	rest := len(bytes.TrimRight(p[:n], "\x00"))
+	if rest > 0 {
+		z.zeros = 0
+	}
+	z.zeros += n - rest
+	return n, err
+}
+
+// readTar calls add for each entry. It returns errNoEndMarker after the last entry if the end of the archive is
+// missing, which package tar does not report.
+func readTar(plain io.Reader, add func(entry) error) error {
+	counter := &zeroCounter{Reader: plain}
+	r := tar.NewReader(counter)
+	for {
+		counter.zeros = 0
 		h, err := r.Next()
 		if err == io.EOF {
 			break
 		}
-		if err != nil && !errors.Is(err, tar.ErrInsecurePath) { // the tree refuses it by name
+		if err != nil && !errors.Is(err, tar.ErrInsecurePath) { // add refuses it by its name.
 			return damaged(err)
 		}
-		if h.Typeflag == tar.TypeXGlobalHeader { // git archive writes one
+		if h.Typeflag == tar.TypeXGlobalHeader { // git archive writes one.
 			continue
 		}
-		e := entry{name: h.Name, mode: h.FileInfo().Mode(), modified: h.ModTime, target: h.Linkname, hard: h.Typeflag == tar.TypeLink, content: r}
-		if err := t.add(e); err != nil {
+		e := entry{
+			name:     h.Name,
+			mode:     h.FileInfo().Mode(),
+			modified: h.ModTime,
+			target:   h.Linkname,
+			hard:     h.Typeflag == tar.TypeLink,
+			content:  r,
+		}
+		if err := addUnlessAppleDouble(e, h.Size, add); err != nil {
 			return err
 		}
 	}
 	if _, err := io.CopyN(io.Discard, plain, maxPadding); err != nil && err != io.EOF {
+		return damaged(err)
+	}
+	if counter.zeros < blockSize {
+		return errNoEndMarker
+	}
+	return nil
+}
+
+// addUnlessAppleDouble calls add, except for a file ._NAME in which macOS has stored the extended attributes of NAME.
+func addUnlessAppleDouble(e entry, size int64, add func(entry) error) error {
+	const magic = "\x00\x05\x16\x07"
+	const maxSize = 16 << 20 // A larger file is kept, so that it counts for MaxBytes.
+	if !e.mode.IsRegular() || !strings.HasPrefix(path.Base(e.name), "._") || size > maxSize {
+		return add(e)
+	}
+	content := bufio.NewReader(e.content)
+	if head, _ := content.Peek(len(magic)); string(head) != magic { // add meets a read error again.
+		e.content = content
+		return add(e)
+	}
+	if _, err := io.Copy(io.Discard, content); err != nil {
 		return damaged(err)
 	}
 	return nil
@@ -53,20 +145,28 @@ func (r *rationed) ReadAt(p []byte, at int64) (int, error) {
 	return r.file.ReadAt(p, at)
 }
 
-func readZip(archive *os.File, t *tree) error {
+func openZip(archive *os.File) (*zip.Reader, error) {
 	info, err := archive.Stat()
 	if err != nil {
-		return err
+		return nil, err
 	}
 	from := &rationed{archive, maxDirectory}
 	r, err := zip.NewReader(from, info.Size())
 	if err != nil && !errors.Is(err, zip.ErrInsecurePath) {
-		return damaged(err)
+		return nil, err
 	}
 	from.left = math.MaxInt64
+	return r, nil
+}
+
+func readZip(archive *os.File, add func(entry) error) error {
+	r, err := openZip(archive)
+	if err != nil {
+		return damaged(err)
+	}
 	for _, f := range r.File {
 		if !strings.HasPrefix(f.Name, "__MACOSX/") { // the Finder adds it beside the folder at the top
-			if err := addZipped(f, t); err != nil {
+			if err := addZipped(f, add); err != nil {
 				return err
 			}
 		}
@@ -74,7 +174,7 @@ func readZip(archive *os.File, t *tree) error {
 	return nil
 }
 
-func addZipped(f *zip.File, t *tree) error {
+func addZipped(f *zip.File, add func(entry) error) error {
 	const unix, macOS, maxTarget = 3, 19, 4096
 	content, err := f.Open()
 	if err != nil {
@@ -82,7 +182,12 @@ func addZipped(f *zip.File, t *tree) error {
 	}
 	defer content.Close()
 	e := entry{name: f.Name, mode: f.Mode(), modified: f.Modified, content: content}
-	if system := f.CreatorVersion >> 8; system != unix && system != macOS || e.mode.Perm() == 0 { // it has no modes, and may have backslashes
+	system := f.CreatorVersion >> 8
+	isFromUnix := system == unix || system == macOS
+	if !isFromUnix && !utf8.ValidString(e.name) {
+		e.name, _ = charmap.CodePage437.NewDecoder().String(e.name) // Each byte has a character.
+	}
+	if !isFromUnix || e.mode.Perm() == 0 { // it has no modes, and may have backslashes
 		if e.name, e.mode = strings.ReplaceAll(e.name, `\`, "/"), 0o644; strings.HasSuffix(e.name, "/") || f.Mode().IsDir() {
 			e.mode = fs.ModeDir | 0o755
 		}
@@ -93,5 +198,5 @@ func addZipped(f *zip.File, t *tree) error {
 			return damaged(err)
 		}
 	}
-	return t.add(e)
+	return addUnlessAppleDouble(e, f.FileInfo().Size(), add)
 }

@@ -41,6 +41,19 @@ var errLeaves = errors.New("it leads out of the folder of the release")
 
 var errTooDeep = fmt.Errorf("a path in a release has at most %d levels; nest the folders less deeply", MaxDepth)
 
+var errTooMany = fmt.Errorf("a release has at most %d files", MaxEntries)
+
+var errEmpty = errors.New("it has no files")
+
+func linkError(name, target string) error {
+	return fmt.Errorf("%q -> %q: %w; let prepare make such links", name, target, errLeaves)
+}
+
+// leadsOut reports whether the text of a link's target is enough to see that it leaves the release.
+func leadsOut(name, target string) bool {
+	return path.IsAbs(target) || !filepath.IsLocal(path.Join(path.Dir(name), target))
+}
+
 func isTooDeep(name string) bool { return strings.Count(name, "/") >= MaxDepth }
 
 // quote quotes a name for an error message, and shortens a long one.
@@ -62,7 +75,8 @@ func (t *tree) add(e entry) error {
 	return t.ctx.Err()
 }
 
-func (t *tree) write(e entry) error {
+// validate refuses an entry that no release may have, whatever the other entries are.
+func (e entry) validate() error {
 	name := path.Clean(e.name)
 	switch {
 	case !filepath.IsLocal(name), e.hard && !filepath.IsLocal(e.target):
@@ -70,15 +84,26 @@ func (t *tree) write(e entry) error {
 	case isTooDeep(name), isTooDeep(e.target):
 		return errTooDeep
 	case e.mode.IsDir():
+		return nil
+	case e.mode.Type()&^fs.ModeSymlink != 0:
+		return errors.New("a release cannot have devices, sockets or FIFOs")
+	case e.mode&(fs.ModeSetuid|fs.ModeSetgid) != 0:
+		return errors.New("a release cannot have setuid or setgid files")
+	}
+	return nil
+}
+
+func (t *tree) write(e entry) error {
+	if err := e.validate(); err != nil {
+		return err
+	}
+	name := path.Clean(e.name)
+	if e.mode.IsDir() {
 		t.dot = t.dot || name == "."
 		if err := errors.Join(t.count(), t.makeFolder(name)); err != nil {
 			return err
 		}
 		return t.root.Chmod(name, e.mode.Perm()|0o700) // its owner must be able to fill it and to remove it
-	case e.mode.Type()&^fs.ModeSymlink != 0:
-		return errors.New("a release cannot have devices, sockets or FIFOs")
-	case e.mode&(fs.ModeSetuid|fs.ModeSetgid) != 0:
-		return errors.New("a release cannot have setuid or setgid files")
 	}
 	if err := errors.Join(t.count(), t.makeFolder(path.Dir(name))); err != nil {
 		return err
@@ -94,7 +119,7 @@ func (t *tree) write(e entry) error {
 
 func (t *tree) count() error {
 	if t.entries++; t.entries > MaxEntries {
-		return fmt.Errorf("a release has at most %d files", MaxEntries)
+		return errTooMany
 	}
 	return nil
 }
@@ -175,7 +200,7 @@ func (t *tree) finish() (top string, err error) {
 	defer dir.Close()
 	entries, _ := dir.ReadDir(2)
 	if len(entries) == 0 {
-		return "", errors.New("it has no files")
+		return "", errEmpty
 	}
 	if len(entries) == 1 && entries[0].IsDir() && !t.dot {
 		top = "/" + entries[0].Name()
@@ -212,8 +237,8 @@ func checkLinks(ctx context.Context, release *os.Root, folder string) error {
 			target, _ := release.Readlink(name)
 			_, failed := release.Stat(name)
 			inside := failed == nil || errors.Is(failed, fs.ErrNotExist) || errors.Is(failed, syscall.ENOTDIR)
-			if !inside || !filepath.IsLocal(path.Join(folder, target)) || path.IsAbs(target) {
-				err = fmt.Errorf("%q -> %q: %w; let prepare make such links", name, target, errLeaves)
+			if !inside || leadsOut(name, target) {
+				err = linkError(name, target)
 			}
 		}
 	}

@@ -1,0 +1,102 @@
+package archive
+
+import (
+	"bufio"
+	"compress/bzip2"
+	"compress/gzip"
+	"context"
+	"io"
+	"math"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/klauspost/compress/zstd"
+	"github.com/ulikunitz/xz"
+)
+
+// maxWindow bounds the memory of zstd and xz. It is the limit of the command zstd without --long, and twice what
+// xz -9 needs.
+const maxWindow = 128 << 20
+
+// compression is named by the usual ending of its files.
+type compression string
+
+const (
+	uncompressed compression = ""
+	withGzip     compression = ".gz"
+	withZstd     compression = ".zst"
+	withXZ       compression = ".xz"
+	withBzip2    compression = ".bz2"
+)
+
+// compressionOf knows the compression of a file by its first bytes.
+func compressionOf(file *os.File) compression {
+	switch {
+	case hasMagic(file, "\x1f\x8b"):
+		return withGzip
+	case hasMagic(file, "\x28\xb5\x2f\xfd", "\x50\x2a\x4d\x18"): // The second is the first frame of pzstd.
+		return withZstd
+	case hasMagic(file, "\xfd7zXZ\x00"):
+		return withXZ
+	case hasMagic(file, "BZh1", "BZh2", "BZh3", "BZh4", "BZh5", "BZh6", "BZh7", "BZh8", "BZh9"):
+		return withBzip2
+	}
+	return uncompressed
+}
+
+// hasMagic reports whether a file begins with one of the magic numbers.
+func hasMagic(file *os.File, magics ...string) bool {
+	var head [8]byte
+	n, _ := file.ReadAt(head[:], 0) // A shorter file has none, and a read error comes again.
+	return slices.ContainsFunc(magics, func(magic string) bool { return strings.HasPrefix(string(head[:n]), magic) })
+}
+
+// decompress returns the content of a file from its beginning, without the compression.
+func decompress(ctx context.Context, file *os.File) (io.ReadCloser, error) {
+	var plain io.Reader
+	var err error
+	switch compressionOf(file) {
+	case withGzip:
+		plain, err = gzip.NewReader(newFileReader(ctx, file))
+	case withZstd:
+		decoder, err := zstd.NewReader(newFileReader(ctx, file),
+			zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxWindow(maxWindow))
+		if err != nil {
+			return nil, err
+		}
+		return decoder.IOReadCloser(), nil
+	case withXZ:
+		if err := checkXZ(newFileReader(ctx, file)); err != nil {
+			return nil, err
+		}
+		plain, err = xz.NewReader(newFileReader(ctx, file))
+	case withBzip2:
+		plain = bzip2.NewReader(newFileReader(ctx, file))
+	default:
+		plain = newFileReader(ctx, file)
+	}
+	if err != nil {
+		return nil, damaged(err)
+	}
+	return io.NopCloser(plain), nil
+}
+
+// newFileReader reads a file from its beginning until ctx ends. It does not move the offset of the file.
+func newFileReader(ctx context.Context, file *os.File) *bufio.Reader {
+	return bufio.NewReaderSize(contextReader{ctx: ctx, from: io.NewSectionReader(file, 0, math.MaxInt64)}, 64<<10)
+}
+
+// contextReader reads until its context ends.
+type contextReader struct {
+	ctx  context.Context
+	from io.Reader
+}
+
+// Read implements io.Reader.
+func (r contextReader) Read(p []byte) (int, error) {
+	if err := r.ctx.Err(); err != nil {
+		return 0, err
+	}
+	return r.from.Read(p)
+}
