@@ -18,6 +18,8 @@ const (
 	upgradeTimeout = 30 * time.Second
 	// resumePause is between two questions to a daemon that changes.
 	resumePause = 100 * time.Millisecond
+	// exitTryLater (EX_TEMPFAIL) tells the scripts of the packages that a restart would cut short a migration.
+	exitTryLater = 75
 )
 
 // image is the answer of ops.info.
@@ -48,7 +50,11 @@ func (c *control) tellUpgrade(who, versions string, err error) {
 		c.printf("%supgraded: %s", who, versions)
 		return
 	}
-	c.fail(exitGeneric, "%supgrade: ERROR (%s)", who, strings.ReplaceAll(reason(err), "\n", " "))
+	status := exitGeneric
+	if fault, ok := errors.AsType[*rpc.Fault](err); ok && fault.Code == rpc.StillRunning {
+		status = exitTryLater
+	}
+	c.fail(status, "%supgrade: ERROR (%s)", who, strings.ReplaceAll(reason(err), "\n", " "))
 }
 
 // upgradeTo has the daemon become another image, and returns both versions.

@@ -33,6 +33,7 @@ type session struct {
 	yields      chan bool     // tells run that another image is to go on with the session, or that it has come to nothing
 	yielding    atomic.Bool   // likewise for those who were asked before
 	frozen      *savedState   // what it has left to the next image
+	resumes     []func()      // end the pauses of parts for an upgrade; process.mu guards them
 }
 
 // session runs the daemon with a configuration until it is told to end. It returns the configuration to start again with, nil for

@@ -4,6 +4,8 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
+	"time"
 
 	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/daemon/build"
@@ -34,24 +36,77 @@ func (s *session) askUpgrade(ctx context.Context, path string) error {
 	}
 	err := s.checkUpgrade(ctx, path)
 	if err == nil {
+		err = s.pauseParts(ctx)
+	}
+	if err == nil {
 		select {
 		case p.upgrades <- path:
 		default:
-			err = errUpgrading
+			err = errUpgrading // The pause ends with that other upgrade.
 		}
 	}
+	p.setLastError(err)
+	return err
+}
+
+// setLastError stores for ops.info why the last upgrade failed, or that it did not.
+func (p *daemonProcess) setLastError(err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.image.LastError = ""
 	if err != nil {
 		p.image.LastError = err.Error()
 	}
-	return err
+}
+
+// pauseTimeout is how long an upgrade waits for work that it must not interrupt, such as a migration.
+const pauseTimeout = time.Minute
+
+// pauseParts waits until an upgrade interrupts no work of a base.Pauser. The parts stay paused until resumeParts.
+func (s *session) pauseParts(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, pauseTimeout)
+	defer cancel()
+	var resumes []func()
+	for _, part := range s.parts {
+		pauser, ok := part.(base.Pauser)
+		if !ok {
+			continue
+		}
+		resume, err := pauser.PauseForUpgrade(ctx)
+		if err != nil {
+			for _, resume := range resumes {
+				resume()
+			}
+			return &service.UpgradeError{Kind: service.Busy, Text: fmt.Sprintf("%v; upgrade when that has ended", err)}
+		}
+		resumes = append(resumes, resume)
+	}
+	s.process.mu.Lock()
+	defer s.process.mu.Unlock()
+	s.resumes = append(s.resumes, resumes...)
+	return nil
+}
+
+// resumeParts ends all pauses after an upgrade has failed.
+func (s *session) resumeParts() {
+	s.process.mu.Lock()
+	resumes := s.resumes
+	s.resumes = nil
+	s.process.mu.Unlock()
+	for _, resume := range resumes {
+		resume()
+	}
 }
 
 // yield has another image go on with the session. leave ends what runs. It returns false if that could not begin: the session goes on here.
 func (s *session) yield(ctx context.Context, path string, leave func()) bool {
 	p := s.process
+	if err := s.pauseParts(ctx); err != nil { // The request may have come to the image before, which paused nothing here.
+		s.Log.Error("upgrade refused: " + err.Error())
+		p.setLastError(err)
+		s.resumeParts()
+		return false
+	}
 	p.notify.reloading("Upgrading")
 	s.yielding.Store(true)
 	s.yields <- true
@@ -59,6 +114,7 @@ func (s *session) yield(ctx context.Context, path string, leave func()) bool {
 	sockets, err := s.Sockets.Freeze()
 	if err != nil {
 		s.Log.Error("upgrade: " + err.Error())
+		s.resumeParts()
 		s.yields <- false
 		s.yielding.Store(false)
 		p.notify.ready(s)

@@ -60,9 +60,13 @@ const (
 	NoBinary
 	NotExecutable
 	BadConfig
+	Busy // the upgrade would interrupt work such as a migration
 )
 
-var upgradeFaults = [...]int{BadPath: rpc.BadArguments, NoBinary: rpc.NoFile, NotExecutable: rpc.NotExecutable, BadConfig: rpc.CantReread}
+var upgradeFaults = [...]int{
+	BadPath: rpc.BadArguments, NoBinary: rpc.NoFile, NotExecutable: rpc.NotExecutable, BadConfig: rpc.CantReread,
+	Busy: rpc.StillRunning,
+}
 
 // opsMethods returns the rows of the ops.* namespace, which no peer has.
 func opsMethods(deps Deps) []rpc.Method {

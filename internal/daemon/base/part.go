@@ -35,6 +35,14 @@ type Yielder interface {
 	Yield(ctx context.Context)
 }
 
+// Pauser is a Part with work that an upgrade in place must not interrupt.
+type Pauser interface {
+	Part
+	// PauseForUpgrade waits for the end of such work, and begins no more of it until resume is called. Several pauses
+	// may overlap. If ctx ends first, the error says what the part is busy with, and the part is not paused.
+	PauseForUpgrade(ctx context.Context) (resume func(), err error)
+}
+
 // Freezer is a Part that another image of the daemon goes on with after an upgrade in place.
 type Freezer interface {
 	Part

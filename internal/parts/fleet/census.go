@@ -17,6 +17,8 @@ type status struct {
 	NoSets   string                     `json:"no_sets,omitempty"` // why it takes none
 	Differs  map[rollout.Subject]string `json:"differs,omitempty"`
 	Releases map[string]terms           `json:"releases,omitempty"` // by the names of its sections
+	// Links has the target of each link "current" that does not point to the release that the holding names.
+	Links map[rollout.Subject]string `json:"links,omitempty"`
 }
 
 func (d *driver) status(ctx context.Context, _ struct{}) status {

@@ -21,8 +21,12 @@ func (r *releases) run(ctx context.Context, section config.Release, option, line
 	for _, e := range r.base.Supervisor.Loaded().Supervisord.Environment {
 		env = append(env, e.Name+"="+e.Value.Reveal())
 	}
+	var grace time.Duration
+	if option == migrationOption {
+		grace = migrationGrace
+	}
 	err := r.base.Children.RunOnce(ctx, child.Once{Section: "release:" + section.Name, Option: option, Line: line, Env: env, User: section.User,
-		Dir: filepath.Join(section.Path, folderOf(v.Number)), Limit: time.Duration(section.PrepareTimeout) * time.Second})
+		Dir: filepath.Join(section.Path, folderOf(v.Number)), Limit: time.Duration(section.PrepareTimeout) * time.Second, Grace: grace})
 	if err != nil {
 		return fmt.Errorf("%s: %w", option, err)
 	}

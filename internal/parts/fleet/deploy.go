@@ -61,6 +61,11 @@ func (p *Part) draftRelease(ctx context.Context, c census, q question, o service
 	if lines := t.errors.lines(); len(lines) > 0 {
 		return request{}, failure("%s", strings.Join(lines, "\n"))
 	}
+	if !q.Again {
+		if t.Migrator, err = t.chooseMigrator(c.master); err != nil {
+			return request{}, err
+		}
+	}
 	return request{Order: t.Order, Epoch: rollout.Epoch(c.rollouts, q.Subject)}, nil
 }
 

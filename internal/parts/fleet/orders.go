@@ -45,6 +45,12 @@ type survey struct {
 	Steps    []service.PlanStep `json:"steps,omitempty"`
 	Limits   []config.Limit     `json:"limits,omitempty"`
 	Rules    []ruleChange       `json:"rules,omitempty"`
+
+	// Migrates says whether the node has prepare_once. It is nil for a set, and from nodes with an earlier release.
+	Migrates *bool `json:"migrates,omitempty"`
+	// LacksFolder and LacksArchive say what the node does not have of an earlier release that is to be used again.
+	LacksFolder  bool `json:"lacks_folder,omitempty"`
+	LacksArchive bool `json:"lacks_archive,omitempty"`
 }
 
 func (d *driver) survey(ctx context.Context, q question) survey {

@@ -23,6 +23,7 @@ type Part struct {
 	sets     sets
 	releases releases
 	uploads  uploadSlots
+	pauses   int // upgrades that hold back new tasks; driver.mu guards it
 }
 
 // Open implements base.Part.
@@ -40,6 +41,7 @@ func (p *Part) Open(b *base.Base) error {
 		}
 	}
 	b.Service.Rollouts = p
+	b.OnRestart(p.releases.checkReload)
 	b.Handle(uploadPath+"*", base.REST|base.Judges, http.HandlerFunc(p.serveUpload))
 	b.AddProblems(p.problems)
 	b.AddProblems(p.unusedVersions)
@@ -56,6 +58,7 @@ func (p *Part) Open(b *base.Base) error {
 
 // Run implements base.Part. A daemon that ends does no more for a roll-out; its next start goes on from the saved state.
 func (p *Part) Run(ctx context.Context) {
+	p.resumeOffers()
 	p.spawn(p.followCluster)
 	select {
 	case <-ctx.Done():
@@ -67,6 +70,7 @@ func (p *Part) Run(ctx context.Context) {
 // Yield implements base.Yielder.
 func (p *Part) Yield(context.Context) {
 	p.stop()
+	p.releases.awaitMigrations()
 	err := p.base.InTime(func() {
 		p.mu.Lock() // no goroutine is added after this
 		defer p.work.Wait()

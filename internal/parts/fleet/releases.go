@@ -29,6 +29,9 @@ const archiveEnding, olderFile = ".archive", "older-link"
 type releases struct {
 	*driver
 	offered sync.Map // the keys are *upload: the archives of clients, until all nodes have them
+
+	// migrations is held for reading while prepare_once runs.
+	migrations sync.RWMutex
 }
 
 func (r *releases) section(name string) (config.Release, bool) {
@@ -67,6 +70,7 @@ func (r *releases) survey(_ context.Context, q question) (found survey) {
 		defer dir.Close()
 		_, err = dir.current()
 	}
+	found.Migrates = new(dir.PrepareOnce != "")
 	kept := r.snapshot().Holdings[q.Subject].Kept
 	switch {
 	case err != nil:
@@ -129,11 +133,6 @@ func (r *releases) prepare(ctx context.Context, t rollout.Task) error {
 	return nil
 }
 
-func (r *releases) migrate(ctx context.Context, t rollout.Task) error {
-	section, _ := r.section(t.Rollout.Subject.Name())
-	return r.run(ctx, section, "prepare_once", section.PrepareOnce, t.Version)
-}
-
 func (r *releases) change(t rollout.Task, trial *supervisor.Trial) error {
 	name := t.Rollout.Subject.Name()
 	dir, err := r.open(name)
@@ -151,7 +150,7 @@ func (r *releases) change(t rollout.Task, trial *supervisor.Trial) error {
 		target = r.olderLink(name)
 	case !dir.has(t.Version.Number):
 		return fmt.Errorf("%s/%s is missing", dir.Path, target)
-	case first:
+	case first && before != target: // A repeated trial finds its own link.
 		err = disk.Replace(r.path(name, olderFile), []byte(before), 0o600)
 	}
 	if err == nil {

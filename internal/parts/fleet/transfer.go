@@ -16,9 +16,30 @@ import (
 // stallLimit is how long a transfer may make no progress.
 const stallLimit = 30 * time.Second
 
-// fetch hands the content of a version to keep, which checks its sum. It asks this node, the source, and then the other nodes that are up.
+// sourceRetries is how often a node asks again for a new version, because an upgrade in place of the source breaks the
+// transfer. The pauses add up to about 6 s.
+const sourceRetries = 7
+
+// fetch hands the content of a version to keep, which checks its sum.
 func (d *driver) fetch(ctx context.Context, subject rollout.Subject, sum, source string, keep func(io.Reader) error) error {
-	if own, err := d.kinds[subject.Kind()].content(subject.Name(), sum); err == nil {
+	for attempt := 0; ; attempt++ {
+		err := d.fetchOnce(ctx, subject, sum, source, keep)
+		r := latest(d.snapshot().Rollouts, subject)
+		isOffered := r.Phase == rollout.Preparing && r.To.Sum == sum && slices.Contains(d.members(d.view()).up, source)
+		if !errors.Is(err, rollout.ErrNoSource) || !isOffered || attempt == sourceRetries {
+			return err
+		}
+		select {
+		case <-time.After(firstRetry << attempt):
+		case <-ctx.Done():
+			return err
+		}
+	}
+}
+
+// fetchOnce asks this node, the source, and then the other nodes that are up.
+func (d *driver) fetchOnce(ctx context.Context, subject rollout.Subject, sum, source string, keep func(io.Reader) error) error {
+	if own, err := d.openContent(subject, sum); err == nil {
 		defer own.Close()
 		if err = keep(own); !errors.Is(err, errWrongSum) {
 			return err
@@ -85,12 +106,11 @@ func (g *stallGuard) close() {
 
 func (d *driver) sendContent(w http.ResponseWriter, r *http.Request) {
 	subject := rollout.Subject(r.URL.Query().Get("subject"))
-	k := d.kinds[subject.Kind()]
-	if k == nil {
+	if d.kinds[subject.Kind()] == nil {
 		http.Error(w, "unknown kind", http.StatusBadRequest)
 		return
 	}
-	content, err := k.content(subject.Name(), r.URL.Query().Get("sum"))
+	content, err := d.openContent(subject, r.URL.Query().Get("sum"))
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusGone)
 		return

@@ -27,6 +27,8 @@ type Once struct {
 	User            string   // "" for the user of the daemon
 	Stdin           *os.File // nil for an empty input
 	Limit           time.Duration
+	// Grace is the time between SIGTERM and SIGKILL for a command that is cut short. With 0, it gets SIGKILL alone.
+	Grace time.Duration
 }
 
 // keptOutput is how much of the end of the output is kept, in bytes.
@@ -61,7 +63,7 @@ func (s *System) RunOnce(ctx context.Context, o Once) error {
 		name, _, _ := strings.Cut(variable, "=")
 		cmd.Env = append(slices.DeleteFunc(cmd.Env, func(other string) bool { return strings.HasPrefix(other, name+"=") }), variable)
 	}
-	err = runToEnd(ctx, s, cmd, func(data []byte) {
+	err = runToEnd(ctx, s, cmd, o.Grace, func(data []byte) {
 		end = append(end, data...)
 		end = slices.Delete(end, 0, max(0, len(end)-keptOutput))
 	})

@@ -43,12 +43,13 @@ func (c *command) Exited(status syscall.WaitStatus) { c.exited <- status } // ha
 // Output runs a command until it ends or ctx ends, and returns the first 16 KiB that it has written. The Spawner alone may wait for children of the daemon.
 func Output(ctx context.Context, spawner Spawner, cmd Command) ([]byte, error) {
 	var out bytes.Buffer
-	err := runToEnd(ctx, spawner, cmd, func(data []byte) { out.Write(data[:min(len(data), max(0, maxOutput-out.Len()))]) })
+	err := runToEnd(ctx, spawner, cmd, 0, func(data []byte) { out.Write(data[:min(len(data), max(0, maxOutput-out.Len()))]) })
 	return out.Bytes(), err
 }
 
-// runToEnd runs a command, and hands its output to write until it has ended.
-func runToEnd(ctx context.Context, spawner Spawner, cmd Command, write func([]byte)) error {
+// runToEnd runs a command, and hands its output to write until it has ended. When ctx ends, the command is killed.
+// With a grace period, it first gets SIGTERM and that much time.
+func runToEnd(ctx context.Context, spawner Spawner, cmd Command, grace time.Duration, write func([]byte)) error {
 	c := &command{ready: make(chan struct{}, 1), exited: make(chan syscall.WaitStatus, 1)}
 	cmd.MergeStderr = true
 	p, err := spawner.Spawn(ctx, cmd, c)
@@ -65,17 +66,26 @@ func runToEnd(ctx context.Context, spawner Spawner, cmd Command, write func([]by
 			c.Ready(Stdout)
 		}
 	}
-	for {
+	var kill <-chan time.Time
+	for cancelled := ctx.Done(); ; {
 		select {
 		case <-c.ready:
 			read()
 		case status := <-c.exited:
 			read()
-			if status != 0 {
+			switch {
+			case kill != nil:
+				return ctx.Err()
+			case status != 0:
 				return &StatusError{status}
 			}
 			return nil
-		case <-ctx.Done():
+		case <-cancelled:
+			if grace > 0 {
+				_ = p.Kill(syscall.SIGTERM, true) // If the command has ended, c.exited says so.
+			}
+			cancelled, kill = nil, time.After(grace)
+		case <-kill:
 			_ = p.Kill(syscall.SIGKILL, true) // if it has gone, it is told below
 			select {
 			case <-c.exited:
