@@ -86,7 +86,7 @@ func (c *control) awaitRollouts(ctx context.Context) error {
 	for kind, rollouts := range map[string][]record{"set": {fleet.part("rollout")}, "release": releases.structs("rollouts")} {
 		for _, r := range rollouts {
 			if err == nil {
-				_, err = c.followRollout(ctx, rpc.Member{Name: kind, Value: r.text("name")}, r, func(string) {})
+				_, err = c.followRollout(ctx, rpc.Member{Name: kind, Value: r.text("name")}, r, func(string) {}, nil)
 			}
 		}
 	}

@@ -10,7 +10,6 @@ import (
 	"net"
 	"net/http"
 	"net/url"
-	"os"
 	"slices"
 	"strings"
 	"time"
@@ -164,10 +163,9 @@ func (c *control) send(ctx context.Context, method, path string, body io.Reader)
 	if method == http.MethodPut {
 		transport.ExpectContinueTimeout = time.Minute
 		request.Header.Set("Expect", "100-continue")
-		if file, ok := body.(*os.File); ok {
-			if info, err := file.Stat(); err == nil && info.Mode().IsRegular() {
-				request.ContentLength = info.Size()
-			}
+		request.ContentLength = remainingSize(body)
+		if upload, ok := body.(*progressReader); ok {
+			request.ContentLength = upload.size
 		}
 	} else if body != nil {
 		request.Header.Set("Content-Type", "application/json")

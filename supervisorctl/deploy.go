@@ -58,7 +58,7 @@ func (c *control) latestRollout(ctx context.Context, name string) (record, error
 
 // sendRelease sends an archive or a folder, and returns the roll-out that has begun.
 func (c *control) sendRelease(ctx context.Context, name, path string, options rpc.Map) (record, error) {
-	content, file, err := openRelease(path)
+	content, file, err := c.openRelease(path)
 	if err != nil {
 		return nil, err
 	}
@@ -67,7 +67,9 @@ func (c *control) sendRelease(ctx context.Context, name, path string, options rp
 	for _, o := range options {
 		query.Set(o.Name, fmt.Sprint(o.Value))
 	}
-	answer, err := c.fetch(ctx, http.MethodPut, "/ops/releases/"+url.PathEscape(name)+"?"+query.Encode(), content)
+	upload := newProgressReader(content, file, c.errOut)
+	answer, err := c.fetch(ctx, http.MethodPut, "/ops/releases/"+url.PathEscape(name)+"?"+query.Encode(), upload)
+	upload.finish()
 	if status, ok := errors.AsType[*rpc.StatusError](err); ok && (status.Code == http.StatusNotFound || status.Code == http.StatusNotImplemented) {
 		err = rpc.NewFault(rpc.UnknownMethod)
 	}

@@ -9,23 +9,41 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"strings"
 )
 
 // packError says why the files of a release cannot be read.
 type packError struct{ error }
 
-// openRelease returns an archive and its name. A folder is packed while it is read.
-func openRelease(path string) (content io.ReadCloser, name string, err error) {
+// unnamedFile is the name of an archive that has none. The node refuses a single file with this name.
+const unnamedFile = "archive"
+
+// openRelease returns an archive or a single file, and its name. A folder is packed while it is read. The path "-" is
+// the standard input.
+func (c *control) openRelease(path string) (content io.ReadCloser, name string, err error) {
+	if path == "-" {
+		if c.interactive || c.console.asks() {
+			return nil, "", &packError{errors.New("- reads the standard input: pipe an archive into supervisorctl deploy")}
+		}
+		return io.NopCloser(c.console.in), unnamedFile, nil
+	}
 	path, err = filepath.Abs(path)
 	if err != nil {
 		return nil, "", &packError{err}
+	}
+	name = filepath.Base(path)
+	if path == "/dev/stdin" || filepath.Dir(path) == "/dev/fd" {
+		name = unnamedFile
 	}
 	if info, err := os.Stat(path); err != nil || !info.IsDir() {
 		file, err := os.Open(path)
 		if err != nil {
 			return nil, "", &packError{err}
 		}
-		return file, filepath.Base(path), nil
+		return file, name, nil
+	}
+	if strings.HasSuffix(name, ".zip") || strings.HasSuffix(name, ".tar") { // The node trusts such an ending.
+		name += ".tgz"
 	}
 	from, to := io.Pipe()
 	go func() {
@@ -34,10 +52,10 @@ func openRelease(path string) (content io.ReadCloser, name string, err error) {
 		}
 		to.Close()
 	}()
-	return from, filepath.Base(path), nil
+	return from, name, nil
 }
 
-// pack writes a folder as `tar -C FOLDER -cz .` does.
+// pack writes a folder as `tar -C FOLDER --exclude .git -cz .` does.
 func pack(to io.Writer, folder string) error {
 	zipped, _ := gzip.NewWriterLevel(to, gzip.BestSpeed) // the level exists
 	w := tar.NewWriter(zipped)
@@ -45,6 +63,12 @@ func pack(to io.Writer, folder string) error {
 	err := filepath.Walk(top, func(path string, info fs.FileInfo, err error) error {
 		if err != nil {
 			return err
+		}
+		if info.Name() == ".git" && path != top { // In a submodule or a worktree it is a file.
+			if info.IsDir() {
+				return filepath.SkipDir
+			}
+			return nil
 		}
 		target, _ := os.Readlink(path) // only a link has one
 		h, err := tar.FileInfoHeader(info, target)

@@ -3,6 +3,7 @@ package main
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -40,29 +41,15 @@ func rolloutOptions(in *invocation, words []string) (rpc.Map, error) {
 	return append(options, rpc.Member{Name: "back", Value: number}), nil
 }
 
-// followRollout prints the lines of a roll-out until it has ended, and returns its state. subject is the member that names the set or the release.
-func (c *control) followRollout(ctx context.Context, subject rpc.Member, r record, print func(line string)) (state string, err error) {
-	for printed := map[string]bool{}; ; {
-		lines := r.strings("lines")
-		for _, line := range lines {
-			if !printed[line] {
-				printed[line] = true
-				print(line)
-			}
-		}
-		if r.text("state") != "running" {
-			return r.text("state"), nil
-		}
-		if r, err = c.record(ctx, "ops.rollout", rpc.Map{subject, {Name: "serial", Value: r.number("serial")}, {Name: "seen", Value: len(lines)}}); err != nil {
-			return "", err
-		}
-	}
-}
-
 // showRollout follows a roll-out, and fails unless it ends in the wanted state.
 func (c *control) showRollout(ctx context.Context, in *invocation, subject rpc.Member, r record, wanted string) error {
-	state, err := c.followRollout(ctx, subject, r, c.printLines)
+	state, err := c.followRollout(ctx, subject, r, c.printLines, func(node, text string) {
+		c.printf("%s | %s", visible(node), visible(text))
+	})
 	switch {
+	case errors.Is(err, errNodeGone):
+		c.refuse(exitGeneric, "error: %s; %s --follow shows it, also on another node", err, in.name)
+		return nil
 	case err != nil:
 		fmt.Fprintf(c.errOut, "the roll-out goes on; %s --follow shows it again\n", in.name)
 	case state == "":

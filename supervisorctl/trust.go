@@ -67,6 +67,9 @@ func (o *options) explainConnectionError(err error) string {
 		return fmt.Sprintf("the certificate of %s is signed by an unknown authority. Name it with %s", server, authorityAdvice)
 	case errors.As(err, &invalid):
 		return fmt.Sprintf("the certificate of %s is not accepted: %v", server, invalid.Err)
+	case errors.As(err, &refused) && refused.Code == http.StatusRequestEntityTooLarge && refused.Message == "":
+		return fmt.Sprintf("%s answers %s. If a proxy is in front of the node, raise its limit for the size of a request: "+
+			"client_max_body_size in nginx", server, refused.Status)
 	case errors.As(err, &refused) && refused.Code == http.StatusForbidden && refused.Message != "":
 		text := fmt.Sprintf("%s answers %s: %s", server, refused.Status, refused.Message)
 		if server.Scheme == "http" {

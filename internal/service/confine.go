@@ -22,7 +22,7 @@ import (
 var impartial = strings.Fields("supervisor.getAPIVersion supervisor.getVersion supervisor.getSupervisorVersion supervisor.getIdentification supervisor.getState " +
 	"supervisor.getPID supervisor.startAllProcesses supervisor.stopAllProcesses supervisor.signalAllProcesses supervisor.clearAllProcessLogs " +
 	"supvisors.start_any_process supvisors.get_api_version supvisors.get_supvisors_state supvisors.get_master_identifier supvisors.get_all_instances_info " +
-	"supvisors.get_instance_info supvisors.get_strategies ops.info ops.on ops.services ops.releases ops.deploy ops.rollout ops.voters")
+	"supvisors.get_instance_info supvisors.get_strategies ops.info ops.on ops.services ops.releases ops.deploy ops.rollout ops.rollout_output ops.voters")
 
 // ofProcess is what a result tells of one process, or of a group.
 type ofProcess interface{ namespec() process.Namespec }

@@ -24,6 +24,8 @@ type Rollouts interface {
 	Watch(ctx context.Context, changed func(Rollout))
 	// Follow returns a roll-out when it has ended or has more than seen lines, or after some seconds. The serial 0 stands for the latest, at once.
 	Follow(ctx context.Context, subject rollout.Subject, serial, seen int) (Rollout, error)
+	// FollowOutput is Follow for a release. It also returns when a command of the release has output beyond the cursor.
+	FollowOutput(ctx context.Context, name string, serial, seen int, cursor string) (RolloutOutput, error)
 }
 
 // Rollout is a roll-out as clients see it. Without one, all members are empty.
@@ -94,7 +96,7 @@ func rolloutOptions(a rpc.Args) (RolloutOptions, error) {
 }
 
 func rolloutMethods(r Rollouts) []rpc.Method {
-	return append(slices.Concat(setMethods(r), releaseMethods(r)), rpc.Method{Name: "ops.rollout", Doc: "Wait until a roll-out has more lines or has ended, 20 seconds at most.", Access: rpc.Read,
+	return append(slices.Concat(setMethods(r), releaseMethods(r)), rolloutOutputMethod(r), rpc.Method{Name: "ops.rollout", Doc: "Wait until a roll-out has more lines or has ended, 20 seconds at most.", Access: rpc.Read,
 		Params: optionsParam(rpc.Param{Name: "set", Kind: rpc.String, Default: rollout.MainSet, Doc: "the name of the set"},
 			rpc.Param{Name: "release", Kind: rpc.String, Doc: "the name of a release, in place of a set"},
 			rpc.Param{Name: "serial", Kind: rpc.Int, Doc: "of the roll-out; without it, the latest one comes at once"},

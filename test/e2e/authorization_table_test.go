@@ -45,7 +45,7 @@ var methodRules = func() map[string]methodRule {
 		"supvisors.get_process_rules", "supvisors.get_local_process_info", "supvisors.get_inner_process_info",
 		"supvisors.test_start_application", "supvisors.test_start_process",
 		"ops.why", "ops.crash", "ops.config_files", "ops.config_section", "ops.fleet", "ops.getBeginningProcesses",
-		"ops.getStaleProcesses", "ops.rollout")
+		"ops.getStaleProcesses", "ops.rollout", "ops.rollout_output")
 	add(methodRule{role: rpc.Read, needsVerifiedCaller: true}, "ops.plan") // With the argument file.
 
 	add(methodRule{role: rpc.Act, forLimitedUsers: true},
@@ -131,6 +131,7 @@ var routeRules = map[string]routeRule{
 	"/cluster/rollout/begin":   {request: "POST /cluster/rollout/begin", isForPeers: true},
 	"/cluster/rollout/content": {request: "GET /cluster/rollout/content", isForPeers: true},
 	"/cluster/rollout/news":    {request: "POST /cluster/rollout/news", isForPeers: true},
+	"/cluster/rollout/output":  {request: "POST /cluster/rollout/output", isForPeers: true},
 	"/cluster/rollout/status":  {request: "POST /cluster/rollout/status", isForPeers: true},
 	"/cluster/rollout/survey":  {request: "POST /cluster/rollout/survey", isForPeers: true},
 }

@@ -51,12 +51,12 @@ var errNotRegular = errors.New("not a regular file")
 // asideMark begins the names of what is in the state folder for the sake of a backup or a restore.
 const asideMark = ".backup-"
 
-// leftOut reports whether a file is no state, or is made again: second copies, files that are being written, damaged ones, archives of releases, folders of programs, and the list of the
+// leftOut reports whether a file is no state, or is made again: second copies, files that are being written, damaged ones, archives and logs of releases, folders of programs, and the list of the
 // processes that run now, which another host has not.
 func leftOut(path string) bool {
 	name := filepath.Base(path)
 	return path == "children" || path == "copies" || path == "taken-from" || path == sandbox.StateFolder || path == sandbox.RuntimeFolder ||
-		strings.HasSuffix(name, ".archive") ||
+		strings.HasSuffix(name, ".archive") || strings.HasPrefix(path, "releases/") && strings.HasSuffix(name, ".log") ||
 		strings.HasPrefix(name, asideMark) || strings.HasPrefix(name, keptMark) ||
 		strings.HasSuffix(name, ".tmp") || strings.HasSuffix(name, ".new") || strings.Contains(name, ".damaged-")
 }

@@ -12,12 +12,16 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/child"
 )
 
-// run runs the command of an option in the folder of a release.
+// releaseVariable has the number of the release, for its commands and programs.
+const releaseVariable = "SUPERVISOR_RELEASE"
+
+// run runs the command of an option in the folder of a release. Its output goes to the clients that follow the
+// roll-out, and to a log.
 func (r *releases) run(ctx context.Context, section config.Release, option, line string, v rollout.Version) error {
 	if line == "" {
 		return nil
 	}
-	env := []string{"SUPERVISOR_RELEASE=" + strconv.Itoa(v.Number)}
+	env := []string{releaseVariable + "=" + strconv.Itoa(v.Number)}
 	for _, e := range r.base.Supervisor.Loaded().Supervisord.Environment {
 		env = append(env, e.Name+"="+e.Value.Reveal())
 	}
@@ -25,10 +29,32 @@ func (r *releases) run(ctx context.Context, section config.Release, option, line
 	if option == migrationOption {
 		grace = migrationGrace
 	}
-	err := r.base.Children.RunOnce(ctx, child.Once{Section: "release:" + section.Name, Option: option, Line: line, Env: env, User: section.User,
-		Dir: filepath.Join(section.Path, folderOf(v.Number)), Limit: time.Duration(section.PrepareTimeout) * time.Second, Grace: grace})
-	if err != nil {
+	log := &outputLog{path: r.path(section.Name, filepath.Join(logsFolder, fmt.Sprintf("%d.%s.log", v.Number, option)))}
+	output := &lineSplitter{emit: func(lines []string) {
+		r.output.add(rollout.Of(rollout.Release, section.Name), v, lines)
+		log.add(lines)
+	}}
+	err := r.base.Children.RunOnce(ctx, child.Once{
+		Section: "release:" + section.Name,
+		Option:  option,
+		Line:    line,
+		Env:     env,
+		User:    section.User,
+		Dir:     filepath.Join(section.Path, folderOf(v.Number)),
+		Limit:   time.Duration(section.PrepareTimeout) * time.Second,
+		Grace:   grace,
+		Output:  output.write,
+	})
+	output.flush()
+	logErr := log.close()
+	if logErr != nil {
+		r.base.Log.Warn("the output of "+option+" cannot be kept", "error", logErr)
+	}
+	switch {
+	case err == nil:
+		return nil
+	case logErr != nil || log.written == 0:
 		return fmt.Errorf("%s: %w", option, err)
 	}
-	return nil
+	return fmt.Errorf("%s: %w\nthat node has the output in %s", option, err, log.path)
 }

@@ -13,4 +13,7 @@ func TestJSONFormats(t *testing.T) {
 	formattest.Check[survey](t, "survey")
 	formattest.Check[request](t, "request")
 	formattest.Check[verdict](t, "verdict")
+	formattest.Check[outputRequest](t, "output-request")
+	formattest.Check[outputResponse](t, "output-response")
+	formattest.Check[outputCursor](t, "output-cursor")
 }

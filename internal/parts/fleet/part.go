@@ -52,6 +52,7 @@ func (p *Part) Open(b *base.Base) error {
 	})
 	if b.Cluster != nil {
 		p.servePeers()
+		b.Handle(outputPath, base.Peer, answering(p.releases.serveOutput))
 	}
 	return nil
 }

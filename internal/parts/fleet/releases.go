@@ -29,6 +29,7 @@ const archiveEnding, olderFile = ".archive", "older-link"
 type releases struct {
 	*driver
 	offered sync.Map // the keys are *upload: the archives of clients, until all nodes have them
+	output  liveOutput
 
 	// migrations is held for reading while prepare_once runs.
 	migrations sync.RWMutex

@@ -81,24 +81,36 @@ func writeJSON(w http.ResponseWriter, value any) {
 	_ = rpc.Write(w, append(line, '\n')) // an error means that the client has gone
 }
 
-// streamLines writes the lines of a roll-out as they come, and returns why it has not succeeded, "" if it has.
-func (p *Part) streamLines(ctx context.Context, w http.ResponseWriter, r service.Rollout) string {
-	subject := rollout.Of(rollout.Release, r.Name)
-	for written := map[string]bool{}; ; {
+// streamLines writes the lines of a roll-out and the output of its commands as they come. It returns why the roll-out
+// has not succeeded, "" if it has.
+func (p *Part) streamLines(ctx context.Context, w http.ResponseWriter, begun service.Rollout) string {
+	written := map[string]bool{}
+	progress := service.RolloutOutput{Rollout: begun}
+	for {
+		r := progress.Rollout
+		var text strings.Builder
+		for _, line := range progress.Output {
+			text.WriteString(escapeControls(line.Node+" | "+line.Text) + "\n")
+		}
 		for _, line := range r.Lines {
 			if !written[line] {
 				written[line] = true
-				indented := strings.ReplaceAll(escapeControls(line), "\n", "\n    ")
-				_ = rpc.Write(w, []byte(indented+"\n")) // if the client has gone, ctx ends
+				text.WriteString(strings.ReplaceAll(escapeControls(line), "\n", "\n    ") + "\n")
 			}
 		}
+		if text.Len() == 0 {
+			text.WriteString("still running\n") // A proxy ends a response that stays silent.
+		}
+		_ = rpc.Write(w, []byte(text.String())) // If the client has gone, ctx ends.
 		if r.State == rollout.Done.State() {
 			return ""
-		} else if r.State != rollout.Changing.State() {
-			return r.Text
+		}
+		if r.State != rollout.Changing.State() {
+			return cmp.Or(r.Text, r.State)
 		}
 		var err error
-		if r, err = p.Follow(ctx, subject, r.Serial, len(r.Lines)); err != nil {
+		progress, err = p.FollowOutput(ctx, begun.Name, begun.Serial, len(r.Lines), progress.Cursor)
+		if err != nil {
 			return "this node ends or is upgraded; supervisorctl deploy --follow shows the rest"
 		}
 	}

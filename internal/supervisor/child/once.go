@@ -29,6 +29,8 @@ type Once struct {
 	Limit           time.Duration
 	// Grace is the time between SIGTERM and SIGKILL for a command that is cut short. With 0, it gets SIGKILL alone.
 	Grace time.Duration
+	// Output gets the standard output and error as they come, if it is not nil. It must not keep data.
+	Output func(data []byte)
 }
 
 // keptOutput is how much of the end of the output is kept, in bytes.
@@ -64,6 +66,9 @@ func (s *System) RunOnce(ctx context.Context, o Once) error {
 		cmd.Env = append(slices.DeleteFunc(cmd.Env, func(other string) bool { return strings.HasPrefix(other, name+"=") }), variable)
 	}
 	err = runToEnd(ctx, s, cmd, o.Grace, func(data []byte) {
+		if o.Output != nil {
+			o.Output(data)
+		}
 		end = append(end, data...)
 		end = slices.Delete(end, 0, max(0, len(end)-keptOutput))
 	})

@@ -1,0 +1,71 @@
+package e2e
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/supvisors/supvisors/internal/service"
+)
+
+// talkingRelease has commands that write. prepare waits for the file go, and prepare_once fails.
+const talkingRelease = `[release:web]
+path=@DIR@/srv
+prepare=/bin/sh -c "echo building; until test -e @DIR@/go; do sleep 0.05; done; printf built"
+prepare_once=/bin/sh -c "echo the cause >&2; echo a notice; exit 1"
+[user:eve]
+password=p
+role=read
+`
+
+func TestOutputOfCommands(t *testing.T) {
+	t.Parallel()
+	c, master := newFleet(t, 2, talkingRelease)
+	defer c.Stop()
+	for _, node := range c.Nodes {
+		makeDir(node.Host, "srv")
+	}
+	h := c.Nodes[1-master].Host
+	progress := service.RolloutOutput{Rollout: deployRelease(h, "1", "soak=0&first=node1")}
+	options := map[string]any{"release": "web", "serial": progress.Rollout.Serial}
+	got := map[string][]string{}
+	poll := func() {
+		options["seen"], options["cursor"] = len(progress.Rollout.Lines), progress.Cursor
+		progress = service.RolloutOutput{}
+		h.MustCall(&progress, "ops.rollout_output", options)
+		for _, line := range progress.Output {
+			got[line.Node] = append(got[line.Node], line.Text)
+		}
+	}
+	h.Until("both nodes show output while prepare runs", func() bool { poll(); return len(got) == 2 })
+	for _, node := range c.Nodes {
+		node.Write("go", "")
+	}
+	h.Until("the roll-out has ended", func() bool { poll(); return progress.Rollout.State != "running" })
+	for node, want := range map[string][]string{
+		"node1": {"building", "built", "the cause", "a notice"},
+		"node2": {"building", "built"},
+	} {
+		if !slices.Equal(got[node], want) {
+			t.Errorf("%s: got %q, want %q", node, got[node], want)
+		}
+	}
+
+	const log = "state/releases/web/logs/1.prepare_once.log"
+	has(t, "the failure", progress.Rollout.Text, c.Nodes[0].Path(log))
+	has(t, "the log", c.Nodes[0].Read(log), "the cause\n")
+
+	var forReader service.RolloutOutput
+	url := strings.Replace(h.URL(), "//", "//eve:p@", 1)
+	if err := h.CallAt(url, &forReader, "ops.rollout_output", map[string]any{"release": "web"}); err != nil {
+		t.Fatal(err)
+	}
+	if len(forReader.Output) > 0 || forReader.Rollout.State != "back" {
+		t.Errorf("a reader got %+v, want the state back and no output", forReader)
+	}
+
+	_, answer := putFile(h, "web", []byte("#!/bin/sh"))
+	for _, want := range []string{"\nnode2 | built\n", " | the cause\n", `"ok"`, "false"} {
+		has(t, "the answer to curl", answer, want)
+	}
+}
