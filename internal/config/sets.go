@@ -16,6 +16,7 @@ import (
 // The endings of the files of a set.
 const (
 	ConfEnding     = ".conf"
+	IniEnding      = ".ini" // counts like ConfEnding
 	RulesEnding    = ".xml"
 	TemplateEnding = ".tmpl"
 )
@@ -31,7 +32,7 @@ func CheckSet(files map[string][]byte) error {
 	size, configures := 0, false
 	for name, data := range files {
 		if !IsSetFile(name) {
-			return fmt.Errorf("%s cannot be in a set, which has files named *.conf, *.xml and *.tmpl", ini.Repr(name))
+			return fmt.Errorf("%s cannot be in a set, which has files named *.conf, *.ini, *.xml and *.tmpl", ini.Repr(name))
 		}
 		size, configures = size+len(data), configures || filepath.Ext(name) != TemplateEnding
 	}
@@ -39,7 +40,7 @@ func CheckSet(files map[string][]byte) error {
 	case size > MaxSetBytes || len(files) > maxSetFiles:
 		return ErrSetTooLarge
 	case !configures:
-		return errors.New("there is no file *.conf or *.xml; to remove all programs of a set, apply an empty one")
+		return errors.New("there is no file *.conf, *.ini or *.xml; to remove all programs of a set, apply an empty one")
 	}
 	return nil
 }
@@ -55,7 +56,7 @@ func CheckName(name string) error {
 
 // IsSetFile reports whether a file of that name belongs to a set.
 func IsSetFile(name string) bool {
-	return slices.Contains([]string{ConfEnding, RulesEnding, TemplateEnding}, filepath.Ext(name)) && name[0] != '.' &&
+	return slices.Contains([]string{ConfEnding, IniEnding, RulesEnding, TemplateEnding}, filepath.Ext(name)) && name[0] != '.' &&
 		utf8.ValidString(name) && !strings.ContainsFunc(name, func(r rune) bool { return r == '/' || unicode.IsControl(r) })
 }
 
@@ -73,12 +74,20 @@ func (s Set) Files(ending string) (paths []string, err error) {
 	return paths, err
 }
 
+// ConfigFiles returns the paths of the files with sections, sorted.
+func (s Set) ConfigFiles() ([]string, error) {
+	paths, err := s.Files("")
+	return slices.DeleteFunc(paths, func(path string) bool {
+		return filepath.Ext(path) != ConfEnding && filepath.Ext(path) != IniEnding
+	}), err
+}
+
 // setKinds are the kinds of sections that a set may have.
 var setKinds = []string{"program", "fcgi-program", "eventlistener", "group", ProgramDefault, "template", "notify"}
 
 // addSet adds the sections of a set to the document.
 func (l *loader) addSet(set Set, admits ini.Filter) error {
-	paths, err := set.Files(ConfEnding)
+	paths, err := set.ConfigFiles()
 	if err != nil {
 		l.warn(Problem{Text: fmt.Sprintf("the set %s is left out: %v; apply it again", set.Name, err)})
 		return nil

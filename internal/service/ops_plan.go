@@ -13,7 +13,7 @@ import (
 // PlanStep is what an update would do to one process.
 type PlanStep struct {
 	Node string `json:"Node" xmlrpc:"node"`
-	Name string `json:"Name" xmlrpc:"name"`
+	Name string `json:"Name" xmlrpc:"name"` // of a process, or of another section in brackets
 	// Action is add, change, restart or remove. It is reload for a section of the daemon, whose options apply
 	// after a restart of the daemon.
 	Action  string   `json:"Action" xmlrpc:"action"`

@@ -65,6 +65,7 @@ type Base struct {
 	Elsewhere supervisor.Elsewhere
 	Leases    child.Leases // nil without a cluster
 	Service   service.Deps
+	Templates Templates  // is set before any part runs
 	Table     *rpc.Table // of the Service
 	Loops     func() health.Check
 	Look      Look

@@ -114,9 +114,10 @@ func (s *sets) plan(ctx context.Context, set config.Set, found *survey) error {
 			found.Limits = append(found.Limits, limit)
 		}
 	}
-	planned, err := b.Supervisor.PlanGroups(cfg, s.groupsOf(set.Name, s.configuration(), cfg))
+	before := s.configuration()
+	planned, err := b.Supervisor.PlanGroups(cfg, s.groupsOf(set.Name, before, cfg))
 	found.Steps = service.PlanSteps(b.NodeName(), planned)
-	return errors.Join(err, s.planRules(set, cfg, found))
+	return errors.Join(err, s.planRules(set, cfg, found), s.planSections(ctx, set, before, cfg, found))
 }
 
 func (s *sets) planRules(set config.Set, cfg *config.Config, found *survey) error {

@@ -2,6 +2,7 @@ package fleet
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -28,8 +29,9 @@ const keptSets = 10
 // sets is the kind of apply.
 type sets struct {
 	*driver
-	changing sync.Mutex // a node that catches up may take several sets at once
-	offered  sync.Map   // the keys are *files: the sets of clients, until all nodes have them
+	changing  sync.Mutex // a node that catches up may take several sets at once
+	offered   sync.Map   // the keys are *files: the sets of clients, until all nodes have them
+	templates sync.Map   // the templateOutcome of the last change, by the name of the set
 
 	// folders is held for reading while a file is put into the folder of a name, which may be empty until then.
 	folders sync.RWMutex
@@ -52,8 +54,17 @@ func (s *sets) path(name string, more ...string) string {
 	return s.base.State.Path(filepath.Join(append([]string{base.SetsFolder, name}, more...)...))
 }
 
+// replacedEnding marks the folder of a set that had to give its number to another set. The sides of a network
+// partition, and a node's earlier life, may use one number for different files.
+const replacedEnding = ".replaced"
+
+// dir returns the folder of a version.
 func (s *sets) dir(name string, v rollout.Version) string {
-	return s.path(name, strconv.Itoa(v.Number))
+	dir := s.path(name, strconv.Itoa(v.Number))
+	if kept, err := readFiles(dir + replacedEnding); err == nil && kept.sum() == v.Sum {
+		return dir + replacedEnding
+	}
+	return dir
 }
 
 func (s *sets) isIntact(name string, v rollout.Version) bool {
@@ -112,7 +123,11 @@ func (s *sets) prepare(ctx context.Context, t rollout.Task) error {
 	if err := s.download(ctx, t); err != nil {
 		return err
 	}
-	return s.proposeRules(ctx, t.Rollout.Subject.Name(), t.Version)
+	name := t.Rollout.Subject.Name()
+	if err := os.RemoveAll(s.path(name, formerTargets)); err != nil { // The node may have missed the end of a roll-out.
+		return err
+	}
+	return s.proposeRules(ctx, name, t.Version)
 }
 
 // download puts the files of a task's set into their folder, unless they are there already.
@@ -125,6 +140,9 @@ func (s *sets) download(ctx context.Context, t rollout.Task) error {
 	if err == nil {
 		err = s.base.ClaimState()
 	}
+	if err == nil {
+		err = s.vacate(subject.Name(), strconv.Itoa(t.Version.Number))
+	}
 	if err != nil {
 		return err
 	}
@@ -133,31 +151,86 @@ func (s *sets) download(ctx context.Context, t rollout.Task) error {
 	return f.write(s.dir(subject.Name(), t.Version))
 }
 
+// vacate moves the daemon from a folder that is about to be overwritten to a copy of it. The node keeps a whole set
+// in use even if it then cannot change, or is killed.
+func (s *sets) vacate(name, folder string) error {
+	pointers := slices.DeleteFunc([]string{base.InUseFile, base.SettledFile}, func(file string) bool {
+		return s.readPointer(name, file) != folder
+	})
+	if len(pointers) == 0 {
+		return nil
+	}
+	content, err := readFiles(s.path(name, folder))
+	if err != nil {
+		return nil // A folder that cannot be read has nothing to lose.
+	}
+	if err := content.write(s.path(name, folder+replacedEnding)); err != nil {
+		return err
+	}
+	for _, file := range pointers {
+		if err := s.writePointer(name, file, folder+replacedEnding); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 func (s *sets) migrate(context.Context, rollout.Task) error { return nil }
 
-// point writes the number of a set into one of the files that name one.
+// point makes a pointer file name the folder of a version.
 func (s *sets) point(name, file string, v rollout.Version) error {
+	return s.writePointer(name, file, filepath.Base(s.dir(name, v)))
+}
+
+func (s *sets) writePointer(name, file, folder string) error {
 	s.folders.RLock()
 	defer s.folders.RUnlock()
 	if err := os.MkdirAll(s.path(name), 0o700); err != nil {
 		return err
 	}
-	return disk.Replace(s.path(name, file), []byte(strconv.Itoa(v.Number)+"\n"), 0o600)
+	return disk.Replace(s.path(name, file), []byte(folder+"\n"), 0o600)
 }
 
 func (s *sets) change(t rollout.Task, trial *supervisor.Trial) error {
 	s.changing.Lock()
 	defer s.changing.Unlock()
 	name, sup := t.Rollout.Subject.Name(), s.base.Supervisor
-	before := s.configuration()
+	before, former := s.configuration(), cmp.Or(s.readPointer(name, base.InUseFile), "0")
+	if err := s.switchTo(t, before); err != nil {
+		s.templates.Delete(name)
+		return errors.Join(err, s.restorePointer(t, former), s.withdrawStaleRules(t.Rollout))
+	}
+	after := sup.Loaded()
+	err := s.writeTemplates(t, before, after)
+	if err != nil && t.Action == rollout.Try { // No program changes, and the Undo that follows restores the targets.
+		return err
+	}
+	trial.Update(s.groupsOf(name, before, after))
+	return nil // After Undo and Adopt, the set is in use whatever its templates do. settle reports their errors.
+}
+
+// restorePointer names the former set again after a change has failed.
+func (s *sets) restorePointer(t rollout.Task, former string) error {
+	name := t.Rollout.Subject.Name()
+	if t.Action == rollout.Undo { // The next start of the daemon must not read the withdrawn set.
+		return s.point(name, base.InUseFile, t.Holding.Settled)
+	}
+	return s.writePointer(name, base.InUseFile, former)
+}
+
+// switchTo makes the daemon read the set of a task.
+func (s *sets) switchTo(t rollout.Task, before *config.Config) error {
+	name := t.Rollout.Subject.Name()
 	if err := s.point(name, base.InUseFile, t.Version); err != nil {
 		return err
 	}
-	if _, err := sup.Reread(); err != nil {
-		return errors.Join(err, s.point(name, base.InUseFile, t.Holding.Settled), s.withdrawStaleRules(t.Rollout))
+	if t.Action == rollout.Try {
+		if err := s.saveTargets(name, before); err != nil {
+			return err
+		}
 	}
-	trial.Update(s.groupsOf(name, before, sup.Loaded()))
-	return nil
+	_, err := s.base.Supervisor.Reread()
+	return err
 }
 
 // configuration returns what the files say now, or what they said last.
@@ -182,6 +255,15 @@ func (s *sets) groupsOf(name string, before, after *config.Config) func(group st
 }
 
 func (s *sets) settle(t rollout.Task) error {
+	err := s.settleRules(t)
+	if t.Action == rollout.Undo || t.Action == rollout.Adopt {
+		err = errors.Join(s.lastTemplates(t.Rollout.Subject.Name()).err, err)
+	}
+	return err
+}
+
+// settleRules makes the set of a task the settled one, and drops the rules that no node needs any more.
+func (s *sets) settleRules(t rollout.Task) error {
 	if t.Action == rollout.Undo && !t.Holding.Unsure { // Other nodes may still run the programs of the new set.
 		return s.withdrawStaleRules(t.Rollout)
 	}
@@ -201,10 +283,11 @@ func (s *sets) tidy(t rollout.Task) ([]rollout.Version, error) {
 	name, kept := t.Rollout.Subject.Name(), t.Holding.Kept
 	kept = kept[max(0, len(kept)-keptSets):]
 	entries, _ := os.ReadDir(s.path(name)) // without the folder there is nothing to remove
-	errs := []error{s.withdrawRules(name)}
+	errs := []error{s.withdrawRules(name), os.RemoveAll(s.path(name, formerTargets))}
 	for _, e := range entries {
 		number, err := strconv.Atoi(e.Name())
-		if err == nil && !slices.ContainsFunc(kept, func(v rollout.Version) bool { return v.Number == number }) && !s.isPointedAt(name, e.Name()) {
+		isOld := err == nil && !slices.ContainsFunc(kept, func(v rollout.Version) bool { return v.Number == number })
+		if (isOld || strings.HasSuffix(e.Name(), replacedEnding)) && !s.isPointedAt(name, e.Name()) {
 			errs = append(errs, os.RemoveAll(s.path(name, e.Name())))
 		}
 	}

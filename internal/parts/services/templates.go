@@ -29,6 +29,7 @@ const (
 type templates struct {
 	base    *base.Base
 	changed chan struct{}                 // has a token after a change of a process of this node, or of the configuration
+	calls   chan func(context.Context)    // run on the goroutine that writes the targets
 	reread  atomic.Pointer[config.Config] // whose templates are to be loaded; nil for none
 	active  atomic.Bool                   // there are templates
 	failed  atomic.Pointer[[]doctor.Problem]
@@ -41,7 +42,8 @@ type templates struct {
 
 // open writes the files before any program starts, and has them follow from then on.
 func (t *templates) open(b *base.Base) (err error) {
-	t.base, t.changed = b, make(chan struct{}, 1)
+	t.base, t.changed, t.calls = b, make(chan struct{}, 1), make(chan func(context.Context))
+	b.Templates = t
 	if b.Before != "" { // the programs run, and an upgrade does not fail for a source that was edited meanwhile
 		t.reread.Store(b.Config)
 	} else if t.list, err = render.Load(b.Config); err != nil {
@@ -88,8 +90,8 @@ func (t *templates) begin() <-chan struct{} {
 		defer close(t.ended)
 		t.update(ctx)
 		close(begun)
-		for t.awaitChange(ctx) {
-			t.update(ctx)
+		for ctx.Err() == nil {
+			t.awaitWork(ctx)(ctx)
 		}
 	}()
 	return begun
@@ -107,8 +109,9 @@ func (t *templates) end() {
 	}
 }
 
-// awaitChange waits until the targets may be out of date, and then until it is calm. It reports whether ctx goes on.
-func (t *templates) awaitChange(ctx context.Context) bool {
+// awaitWork returns the next thing to do: a call, or an update once the targets may be out of date and it is calm.
+func (t *templates) awaitWork(ctx context.Context) func(context.Context) {
+	nothing := func(context.Context) {}
 	var views <-chan *cluster.View
 	if c := t.base.Cluster; c != nil && len(t.list) > 0 {
 		watch := c.Node.Watch(1)
@@ -119,15 +122,19 @@ func (t *templates) awaitChange(ctx context.Context) bool {
 		select {
 		case <-views:
 		case <-t.changed:
+		case call := <-t.calls:
+			return call
 		case <-ctx.Done():
-			return false
+			return nothing
 		}
 	}
 	select {
 	case <-time.After(calm):
-		return true
+		return func(ctx context.Context) { t.update(ctx) }
+	case call := <-t.calls:
+		return call
 	case <-ctx.Done():
-		return false
+		return nothing
 	}
 }
 
@@ -136,14 +143,19 @@ func (t *templates) isCurrent() bool {
 	return t.base.Supervisor.State() != supervisor.Running || maps.EqualFunc(t.written, t.base.Service.Directory.Services(), slices.Equal)
 }
 
-// update takes in the templates of the last reread, and writes all targets.
-func (t *templates) update(ctx context.Context) {
+// update takes in the templates of the last reread, and writes all targets. It returns the error of each template
+// that is not applied, by its name.
+func (t *templates) update(ctx context.Context) map[string]error {
+	errs := map[string]error{}
 	var failed []doctor.Problem
 	if cfg := t.reread.Swap(nil); cfg != nil {
 		if list, err := render.Load(cfg); err == nil {
 			t.list = list
 		} else {
 			failed = append(failed, t.report(base.OneLine(err.Error())))
+			for _, section := range cfg.Templates {
+				errs[section.Name] = err
+			}
 		}
 	}
 	if t.active.Store(len(t.list) > 0); len(t.list) > 0 {
@@ -151,12 +163,14 @@ func (t *templates) update(ctx context.Context) {
 	}
 	for i := range t.list {
 		if err := t.write(ctx, &t.list[i]); ctx.Err() != nil {
-			return
+			return errs
 		} else if err != nil {
+			errs[t.list[i].Name] = err
 			failed = append(failed, t.report("template:"+t.list[i].Name+" is not applied: "+base.OneLine(err.Error())))
 		}
 	}
 	t.failed.Store(&failed)
+	return errs
 }
 
 // report puts a failure into the log and the history, unless it is known already.

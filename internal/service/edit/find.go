@@ -44,7 +44,7 @@ func (e *Editor) sources() (all []source) {
 		cfg = e.onDisk()
 	}
 	for _, set := range cfg.Sets {
-		paths, _ := set.Files(config.ConfEnding) // Check reports a set that cannot be read
+		paths, _ := set.ConfigFiles() // Check reports a set that cannot be read
 		add(set.Name, paths...)
 	}
 	return all

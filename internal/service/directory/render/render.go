@@ -4,6 +4,7 @@ package render
 import (
 	"bytes"
 	"context"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"io"
@@ -24,8 +25,9 @@ var errTooLong = fmt.Errorf("the text is longer than %d MiB", MaxText>>20)
 // Template is a section with its source as it was read.
 type Template struct {
 	config.Template
-	parsed  *template.Template
-	retryAt time.Time // when the template may run again after a timeout
+	SourceSum string // the SHA-256 of the source, in hexadecimal
+	parsed    *template.Template
+	retryAt   time.Time // when the template may run again after a timeout
 }
 
 // Load reads the sources of all templates of a configuration. Its error is a *config.Error that names the line of each mistake.
@@ -54,6 +56,7 @@ func (t *Template) parse() error {
 	if _, err := io.Copy(&text, file); err != nil {
 		return err
 	}
+	t.SourceSum = fmt.Sprintf("%x", sha256.Sum256(text.buffer.Bytes()))
 	source := strings.TrimPrefix(text.buffer.String(), "\ufeff")
 	if t.parsed, err = template.New(t.Source).Funcs(functions("", nil)).Parse(source); err != nil {
 		return plain(err)
@@ -65,6 +68,28 @@ func (t *Template) parse() error {
 // Text returns what the target is to hold. It stops the template when ctx ends or a limit is reached. After a timeout
 // it returns the same error for a while without running the template. Two calls must not overlap.
 func (t *Template) Text(ctx context.Context, node string, services directory.Services) ([]byte, error) {
+	return t.execute(ctx, node, func(name string) []directory.Endpoint { return services[name] })
+}
+
+// Probe returns the error of Text. It then runs the template with a made-up endpoint for each service that has none,
+// which finds mistakes in a loop that is empty today. It must not overlap with Text.
+func (t *Template) Probe(ctx context.Context, node string, services directory.Services) error {
+	if _, err := t.Text(ctx, node, services); err != nil {
+		return err
+	}
+	_, err := t.execute(ctx, node, func(name string) []directory.Endpoint {
+		if len(services[name]) > 0 {
+			return services[name]
+		}
+		return []directory.Endpoint{{Service: name, Address: "127.0.0.1", Port: 8080, Name: name, Node: node}}
+	})
+	return err
+}
+
+// A lookup returns the endpoints of a service.
+type lookup func(service string) []directory.Endpoint
+
+func (t *Template) execute(ctx context.Context, node string, endpoints lookup) ([]byte, error) {
 	if time.Now().Before(t.retryAt) {
 		return nil, errTimeout
 	}
@@ -72,7 +97,7 @@ func (t *Template) Text(ctx context.Context, node string, services directory.Ser
 	defer cancel()
 	var text limited
 	limits := &limiter{ctx: ctx}
-	err := t.parsed.Funcs(functions(node, services)).Funcs(limits.functions()).Execute(&text, nil)
+	err := t.parsed.Funcs(functions(node, endpoints)).Funcs(limits.functions()).Execute(&text, nil)
 	if limits.err == errTimeout {
 		t.retryAt = time.Now().Add(retryDelay)
 	}
@@ -85,9 +110,9 @@ func (t *Template) Text(ctx context.Context, node string, services directory.Ser
 	return text.buffer.Bytes(), nil
 }
 
-func functions(node string, services directory.Services) template.FuncMap {
+func functions(node string, endpoints lookup) template.FuncMap {
 	return template.FuncMap{
-		"service": func(name string) []directory.Endpoint { return services[name] },
+		"service": endpoints,
 		"node":    func() string { return node },
 	}
 }
