@@ -92,6 +92,10 @@ func showReleases(ctx context.Context, c *control, in *invocation) error {
 	if err != nil {
 		return c.refusedOps(in, err)
 	}
+	differences := list.structs("differences")
+	if len(differences) > 0 {
+		c.exit = exitGeneric
+	}
 	if c.data {
 		return c.printJSON(list)
 	}
@@ -105,6 +109,9 @@ func showReleases(ctx context.Context, c *control, in *invocation) error {
 	}
 	if c.printColumns(rows); len(rows) == 0 {
 		c.printf("no release was deployed yet")
+	}
+	for _, d := range differences {
+		c.printf("%s: %s differs: %s", d.text("name"), d.text("node"), strings.ReplaceAll(d.text("text"), "\n", "; "))
 	}
 	for _, r := range list.structs("rollouts") {
 		c.tellRollout(r)

@@ -107,6 +107,7 @@ type operations struct {
 	tokens    *auth.Tokens
 	place     Place
 	owners    Owners
+	catchUp   func() string // see Deps.CatchUp
 	// configured are the nodes of supvisors_list.
 	configured []cluster.Identity
 	table      *rpc.Table // that the rows are in
@@ -122,7 +123,7 @@ func newOperations(deps Deps) *operations {
 		deps.Examine = func(context.Context) []doctor.Problem { return nil }
 	}
 	return &operations{sup: deps.Supervisor, cluster: deps.Cluster, history: deps.History, crashes: deps.Crashes, directory: deps.Directory, examine: deps.Examine, read: deps.ReadConfig, running: deps.Running, marks: deps.Marks, tokens: deps.Tokens, place: deps.Place, owners: deps.Owners, configured: deps.Options.Instances,
-		readsSecrets: make(chan struct{}, 1), authorizeOnPeer: deps.AuthorizeOnPeer}
+		readsSecrets: make(chan struct{}, 1), authorizeOnPeer: deps.AuthorizeOnPeer, catchUp: deps.CatchUp}
 }
 
 // methods returns the rows.

@@ -10,6 +10,15 @@ import (
 type ReleaseStatus struct {
 	Releases []Release `xmlrpc:"releases"` // by name, newest first
 	Rollouts []Rollout `xmlrpc:"rollouts"` // the latest of each name
+
+	Differences []ReleaseDifference `xmlrpc:"differences"`
+}
+
+// ReleaseDifference says why a node is not known to use the release that it should.
+type ReleaseDifference struct {
+	Name string `xmlrpc:"name"` // of the release
+	Node string `xmlrpc:"node"`
+	Text string `xmlrpc:"text"`
 }
 
 // Release is a version of a program that a node has on its disk.
@@ -30,7 +39,7 @@ func releaseMethods(r Rollouts) []rpc.Method {
 	return []rpc.Method{
 		{Name: releasesMethod, Doc: "Tell which releases the nodes have and use, and how their last roll-outs went.", Access: rpc.Read,
 			Params: optionsParam(rpc.Param{Name: "names", Kind: rpc.Array, Doc: "of the sections [release:NAME]; all without it"}),
-			Result: rpc.Result{Kind: rpc.Struct, Doc: "releases, newest first, and rollouts", Type: ReleaseStatus{}},
+			Result: rpc.Result{Kind: rpc.Struct, Doc: "releases, newest first, rollouts, and differences of nodes", Type: ReleaseStatus{}},
 			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
 				var names []string
 				for _, name := range member[[]any](a, "names") {

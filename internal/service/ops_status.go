@@ -41,7 +41,7 @@ func (o *operations) status(a rpc.Args) ([]ProcessStatus, error) {
 	for _, p := range o.sup.Processes() {
 		i := &p.Info
 		if name := i.Namespec().String(); names.Has(name) {
-			s := ProcessStatus{ProcessInfo: newProcessInfo(i, now), Node: o.history.Node(), Restarts: i.Restarts, Flapping: i.Flapping(now),
+			s := ProcessStatus{ProcessInfo: newProcessInfo(i, now).withCatchUp(o.catchUp), Node: o.history.Node(), Restarts: i.Restarts, Flapping: i.Flapping(now),
 				Protection: sandbox.InForce(&p.Spec.Protection)}
 			if found := doctor.Process(i, now); len(found) > 0 {
 				s.Problem = found[0].Problem

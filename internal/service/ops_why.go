@@ -202,6 +202,11 @@ func (o *operations) headlines(ctx context.Context, p *supervisor.Process, now t
 	if i.Start.IsZero() && i.State == process.Stopped && !p.Spec.Autostart {
 		why = append(why, "no user has started it, and it has autostart=false")
 	}
+	if i.Start.IsZero() && i.State == process.Stopped && o.catchUp != nil {
+		if reason := o.catchUp(); reason != "" {
+			why = append(why, reason)
+		}
+	}
 	if len(why) > 0 {
 		text += ": " + strings.Join(why, ", ")
 	}

@@ -42,6 +42,17 @@ func newProcessInfo(i *process.Info, now time.Time) ProcessInfo {
 	}
 }
 
+// withCatchUp adds to the description of a process why it has not started, if the node is still catching up.
+func (i ProcessInfo) withCatchUp(catchUp func() string) ProcessInfo {
+	if catchUp == nil || i.Start != 0 || i.State != int(process.Stopped) {
+		return i
+	}
+	if reason := catchUp(); reason != "" {
+		i.Description += ": " + reason
+	}
+	return i
+}
+
 func epoch(t time.Time) int { return capped(node.Wall(t)) }
 
 // ConfigInfo is one process of the configuration, in the answer of supervisor.getAllConfigInfo. Where XML-RPC has no value for what
@@ -146,7 +157,7 @@ func (p *programs) getProcessInfo(_ context.Context, a rpc.Args) (any, error) {
 	if err != nil {
 		return nil, about(a.String(0), err)
 	}
-	return newProcessInfo(&proc.Info, time.Now()), nil
+	return newProcessInfo(&proc.Info, time.Now()).withCatchUp(p.deps.CatchUp), nil
 }
 
 // allInfos is an answer of getAllProcessInfo. Its times are whole seconds, so it is right for the rest of its second unless a process changes.
@@ -165,7 +176,9 @@ func (p *programs) getAllProcessInfo(context.Context, rpc.Args) (any, error) {
 	if last != nil && last.second == all.second && last.revision == all.revision {
 		return last.list, nil
 	}
-	all.list = supervisor.Infos(p.sup, func(i *process.Info) ProcessInfo { return newProcessInfo(i, now) })
+	all.list = supervisor.Infos(p.sup, func(i *process.Info) ProcessInfo {
+		return newProcessInfo(i, now).withCatchUp(p.deps.CatchUp)
+	})
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.lastInfos = weak.Make(all)

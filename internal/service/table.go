@@ -42,6 +42,9 @@ type Deps struct {
 	Owners     Owners         // of the processes under QUORUM; nil without a cluster
 	Rollouts   Rollouts       // of sets and releases; without it these rows are missing
 	Receivers  Receivers      // of notifications; without it ops.notify_test is missing
+	// CatchUp returns why the programs wait for a set or a release that the node has missed, "" if they do not.
+	// It may be nil.
+	CatchUp func() string
 	// Image tells which binary runs, and Upgrade has the daemon become another one ("" for the one by which it was started): it returns when that is sure to
 	// be tried, or why it is not. Without Upgrade these rows are missing.
 	Image   func() Image

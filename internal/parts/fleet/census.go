@@ -22,9 +22,14 @@ type status struct {
 }
 
 func (d *driver) status(ctx context.Context, _ struct{}) status {
-	s := status{Saved: d.snapshot().Saved, Differs: map[rollout.Subject]string{}}
+	findings := d.verifyDisk()
+	s := status{Saved: d.snapshot().Saved, Differs: map[rollout.Subject]string{}, Links: map[rollout.Subject]string{}}
 	for subject, h := range s.Holdings {
-		s.Differs[subject] = h.Behind
+		f := findings[subject]
+		s.Differs[subject] = cmp.Or(h.Behind, f.missing, f.changed)
+		if f.link != "" {
+			s.Links[subject] = f.link
+		}
 	}
 	for _, k := range d.kinds {
 		k.describe(caller.From(ctx), &s)

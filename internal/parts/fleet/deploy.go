@@ -3,6 +3,7 @@ package fleet
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"maps"
 	"os"
 	"slices"
@@ -58,6 +59,7 @@ func (p *Part) draftRelease(ctx context.Context, c census, q question, o service
 	if err != nil {
 		return request{}, err
 	}
+	t.requireArchive()
 	if lines := t.errors.lines(); len(lines) > 0 {
 		return request{}, failure("%s", strings.Join(lines, "\n"))
 	}
@@ -67,6 +69,18 @@ func (p *Part) draftRelease(ctx context.Context, c census, q question, o service
 		}
 	}
 	return request{Order: t.Order, Epoch: rollout.Epoch(c.rollouts, q.Subject)}, nil
+}
+
+// requireArchive adds an error for each node that lacks an earlier release, if no node can send it.
+func (t *draft) requireArchive() {
+	if slices.ContainsFunc(t.Nodes, func(node string) bool { return !t.surveys[node].LacksArchive }) {
+		return
+	}
+	for _, node := range t.Nodes {
+		if t.surveys[node].LacksFolder {
+			t.errors.add(node, t.Subject.Title(t.To)+" is not on its disk: deploy its archive again")
+		}
+	}
 }
 
 // DeployBack implements service.Rollouts.
@@ -88,11 +102,29 @@ func (p *Part) draftBack(ctx context.Context, c census, subject rollout.Subject,
 	if last.Phase != 0 && !last.Phase.Ended() {
 		return request{Order: rollout.Order{Subject: subject, By: caller.From(ctx)}, Abort: true}, nil
 	}
+	if isWithdrawn := last.Phase == rollout.Back || last.Phase == rollout.Failed; isWithdrawn && !last.Again && number == 0 {
+		return request{}, refuseSecondRollback(last)
+	}
 	v, err := c.earlier(subject, number)
 	if used := last.Complete(); err != nil && (number > 0 || used.Number == 0 || used.Replaces > 0) { // else it is the link that the first release found
 		return request{}, err
 	}
 	return p.draftRelease(ctx, c, question{Subject: subject, Version: v, Again: true}, o)
+}
+
+// refuseSecondRollback returns the error for a rollback without a number after a release was withdrawn. A pipeline that
+// rolls back after each failure would otherwise replace a good release by an older one.
+func refuseSecondRollback(last rollout.Rollout) error {
+	subject, used := last.Subject, last.Complete()
+	text := fmt.Sprintf("%s was already withdrawn, and the nodes were rolled back to %s", subject.Title(last.To),
+		subject.Title(used))
+	switch {
+	case used.Number == 0:
+		return failure("%s; there is no release before this one", text)
+	case used.Replaces == 0:
+		return failure("%s, which is the first; --back %d puts it in use again", text, used.Number)
+	}
+	return failure("%s; to go further back, name the release: --back %d", text, used.Replaces)
 }
 
 // Releases implements service.Rollouts.
@@ -115,6 +147,7 @@ func (p *Part) Releases(ctx context.Context, names []string) (list service.Relea
 			list.Rollouts = append(list.Rollouts, service.RolloutOf(r))
 		}
 		list.Releases = append(list.Releases, c.releases(subject)...)
+		list.Differences = append(list.Differences, c.releaseDifferences(subject)...)
 	}
 	return list, nil
 }
@@ -123,7 +156,8 @@ func (p *Part) Releases(ctx context.Context, names []string) (list service.Relea
 func (c census) releases(subject rollout.Subject) (rows []service.Release) {
 	for _, node := range slices.Sorted(maps.Keys(c.nodes)) {
 		h := c.nodes[node].Holdings[subject]
-		for i, v := range append([]rollout.Version{h.InUse()}, h.Kept...) {
+		used := c.nodes[node].releaseInUse(subject)
+		for _, v := range append([]rollout.Version{h.InUse()}, h.Kept...) {
 			if v.Number == 0 {
 				continue
 			}
@@ -131,11 +165,48 @@ func (c census) releases(subject rollout.Subject) (rows []service.Release) {
 			if at < 0 {
 				at, rows = len(rows), append(rows, service.Release{Name: subject.Name(), Number: v.Number, File: v.File, Sum: v.UserSum(), Since: float64(v.Since), User: v.User})
 			}
-			if i == 0 {
+			if v.Is(used) && !slices.Contains(rows[at].Nodes, node) {
 				rows[at].Nodes = append(rows[at].Nodes, node)
 			}
 		}
 	}
 	slices.SortStableFunc(rows, func(a, b service.Release) int { return cmp.Compare(b.Number, a.Number) })
 	return rows
+}
+
+// releaseInUse returns the release that the link of the node points to. It returns the zero value if the link or the
+// folder is missing, or if the node does not know the target.
+func (s status) releaseInUse(subject rollout.Subject) rollout.Version {
+	h := s.Holdings[subject]
+	target, isTurned := s.Links[subject]
+	if !isTurned && (!h.Repair || h.Trial != nil) {
+		return h.InUse()
+	}
+	if i := slices.IndexFunc(h.Kept, func(v rollout.Version) bool { return folderOf(v.Number) == target }); i >= 0 {
+		return h.Kept[i]
+	}
+	return rollout.Version{}
+}
+
+// releaseDifferences returns the nodes that do not use the complete release, and those that do not answer.
+func (c census) releaseDifferences(subject rollout.Subject) (all []service.ReleaseDifference) {
+	r := latest(c.rollouts, subject)
+	nodes := slices.AppendSeq(slices.Collect(maps.Keys(c.nodes)), maps.Keys(c.missing))
+	for _, node := range slices.Sorted(slices.Values(nodes)) {
+		has := c.nodes[node]
+		_, hasSection := has.Releases[subject.Name()]
+		v, text := has.Holdings[subject].InUse(), has.Differs[subject]
+		switch {
+		case r.Phase == 0, c.missing[node] == nil && !hasSection:
+			continue
+		case c.missing[node] != nil:
+			text = "it does not answer: " + c.missing[node].Error()
+		case !v.Is(r.Complete()) && (r.Phase.Ended() || !v.Is(r.To)):
+			text = strings.TrimSuffix("it is behind "+subject.Title(r.Complete())+": "+text, ": ")
+		}
+		if text != "" {
+			all = append(all, service.ReleaseDifference{Name: subject.Name(), Node: node, Text: text})
+		}
+	}
+	return all
 }

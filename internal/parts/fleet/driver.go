@@ -28,6 +28,8 @@ type kind interface {
 	describe(who caller.Caller, s *status)
 	// survey says what a new version would do on this node.
 	survey(ctx context.Context, q question) survey
+	// inspect compares the disk with the version that the node has settled on.
+	inspect(name string, v rollout.Version) finding
 	// content opens what the nodes send each other.
 	content(name, sum string) (io.ReadCloser, error)
 	// prepare makes a version ready on this node. It changes no process.
@@ -52,6 +54,7 @@ type driver struct {
 	awake    chan struct{} // is closed when the node has a reason to follow the cluster
 	wake     func()
 	caughtUp chan struct{}
+	verified chan struct{} // has a token after a verification of the disk
 	latest   atomic.Pointer[snapshot]
 
 	mu      sync.Mutex
@@ -71,6 +74,7 @@ type snapshot struct {
 func (d *driver) open(b *base.Base, saved rollout.Saved, kinds map[string]kind) {
 	d.base, d.kinds, d.awake, d.caughtUp = b, kinds, make(chan struct{}), make(chan struct{})
 	d.ctx, d.stop = context.WithCancel(context.Background())
+	d.verified = make(chan struct{}, 1)
 	d.wake = sync.OnceFunc(func() { close(d.awake) })
 	d.cancels, d.unsent, d.ran = map[rollout.Subject]context.CancelFunc{}, map[string]bool{}, map[rollout.Subject]map[process.Namespec]bool{}
 	cfg := rollout.Config{Self: b.NodeName(), Takes: func(s rollout.Subject) bool { return d.refusal(s) == "" }}

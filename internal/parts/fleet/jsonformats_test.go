@@ -7,6 +7,7 @@ import (
 )
 
 func TestJSONFormats(t *testing.T) {
+	formattest.Check[[]holder](t, "holders")
 	formattest.Check[files](t, "set")
 	formattest.Check[status](t, "status")
 	formattest.Check[question](t, "question")

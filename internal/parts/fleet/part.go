@@ -10,7 +10,6 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/daemon/base"
-	"github.com/supvisors/supvisors/internal/service/doctor"
 )
 
 // stateFile keeps the roll-outs that the node knows, and what it has of them.
@@ -40,6 +39,9 @@ func (p *Part) Open(b *base.Base) error {
 			b.CaughtUp = p.caughtUp
 		}
 	}
+	p.openDisk(saved)
+	b.OnTick(func(bool) { p.releases.tidyAfterHolders() })
+	b.Service.CatchUp = p.describeCatchUp
 	b.Service.Rollouts = p
 	b.OnRestart(p.releases.checkReload)
 	b.Handle(uploadPath+"*", base.REST|base.Judges, http.HandlerFunc(p.serveUpload))
@@ -47,7 +49,10 @@ func (p *Part) Open(b *base.Base) error {
 	b.AddProblems(p.unusedVersions)
 	b.OnReread(func(*config.Config) {
 		if len(p.snapshot().Rollouts) > 0 {
-			go p.do((*rollout.Core).Retry)
+			go func() {
+				p.verifyDisk()
+				p.do((*rollout.Core).Retry)
+			}()
 		}
 	})
 	if b.Cluster != nil {
@@ -61,6 +66,7 @@ func (p *Part) Open(b *base.Base) error {
 func (p *Part) Run(ctx context.Context) {
 	p.resumeOffers()
 	p.spawn(p.followCluster)
+	p.spawn(p.maintain)
 	select {
 	case <-ctx.Done():
 	case <-p.base.Supervisor.Ending():
@@ -82,14 +88,26 @@ func (p *Part) Yield(context.Context) {
 	}
 }
 
-// problems tells doctor of versions that this node could not take.
-func (p *Part) problems() (found []doctor.Problem) {
-	now := p.snapshot()
-	for _, r := range now.Rollouts {
-		if why := now.Holdings[r.Subject].Behind; why != "" {
-			found = append(found, doctor.Problem{Severity: doctor.Error, Check: doctor.Behind, Cure: "remove the cause, then run supervisorctl reread",
-				Problem: "this node cannot take " + r.Subject.Title(r.Complete()) + ": " + base.OneLine(why)})
+// openDisk reads what an earlier daemon has left on the disk, and compares it with the saved state.
+func (p *Part) openDisk(saved rollout.Saved) {
+	if len(saved.Holdings) == 0 {
+		return
+	}
+	for subject := range saved.Holdings {
+		if subject.Kind() == rollout.Release {
+			p.releases.removePartialArchives(subject.Name())
+			p.releases.loadHolders(subject.Name())
 		}
 	}
-	return found
+	p.verifyDiskAtStart()
+}
+
+// maintain runs the retries from the moment when the node has something to do with roll-outs.
+func (p *Part) maintain() {
+	select {
+	case <-p.awake:
+		p.spawn(p.releases.keepArchives)
+		p.retryCatchUps()
+	case <-p.ctx.Done():
+	}
 }

@@ -13,11 +13,10 @@ import (
 	"strings"
 	"sync"
 
-	"golang.org/x/sys/unix"
-
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/disk"
+	"github.com/supvisors/supvisors/internal/parts/fleet/archive"
 	"github.com/supvisors/supvisors/internal/supervisor"
 )
 
@@ -33,6 +32,8 @@ type releases struct {
 
 	// migrations is held for reading while prepare_once runs.
 	migrations sync.RWMutex
+	// holders maps the name of a release to a []holder that never changes.
+	holders sync.Map
 }
 
 func (r *releases) section(name string) (config.Release, bool) {
@@ -72,7 +73,6 @@ func (r *releases) survey(_ context.Context, q question) (found survey) {
 		_, err = dir.current()
 	}
 	found.Migrates = new(dir.PrepareOnce != "")
-	kept := r.snapshot().Holdings[q.Subject].Kept
 	switch {
 	case err != nil:
 		found.Errors = []string{err.Error()}
@@ -80,8 +80,9 @@ func (r *releases) survey(_ context.Context, q question) (found survey) {
 		found.Least = dir.greatest() + 1
 	case q.Version.Number == 0 && r.olderLink(name) == "":
 		found.Errors = []string{"there is no release before this one"}
-	case q.Version.Number > 0 && (!slices.ContainsFunc(kept, q.Version.Is) || !dir.has(q.Version.Number)):
-		found.Errors = []string{q.Subject.Title(q.Version) + " is not on its disk: deploy its archive again"}
+	case q.Version.Number > 0:
+		found.LacksFolder = !r.isPrepared(dir, r.snapshot().Holdings[q.Subject], q.Version)
+		found.LacksArchive = !r.hasArchive(name, q.Version)
 	}
 	return found
 }
@@ -114,24 +115,17 @@ func (r *releases) prepare(ctx context.Context, t rollout.Task) error {
 	}
 	defer dir.Close()
 	switch {
-	case slices.ContainsFunc(t.Holding.Kept, v.Is) && dir.has(v.Number):
+	case r.isPrepared(dir, t.Holding, v):
 		return nil
+	case t.Action == rollout.Try: // The node lacks an earlier release, and has not yet checked its author.
+		if err := r.authorizeTask(rollout.Task{Action: rollout.Prepare, Version: v, Rollout: t.Rollout}); err != nil {
+			return err
+		}
+	case t.Action == rollout.Adopt:
 	case v.Number == t.Holding.Settled.Number || dir.has(v.Number) && !slices.Contains(r.own(name, t.Holding), v.Number):
 		return fmt.Errorf("%s/%s has other files: deploy the archive again, which gives it a new number", dir.Path, folderOf(v.Number))
 	}
-	if err = dir.remove(v.Number); err == nil {
-		err = r.unpack(ctx, dir, t)
-	}
-	if err == nil {
-		err = r.run(ctx, dir.Release, "prepare", dir.Prepare, v)
-	}
-	if err == nil {
-		err = dir.sync(unix.Syncfs)
-	}
-	if err != nil {
-		return errors.Join(err, r.remove(dir, v.Number))
-	}
-	return nil
+	return r.buildFolder(ctx, dir, t)
 }
 
 func (r *releases) change(t rollout.Task, trial *supervisor.Trial) error {
@@ -149,18 +143,28 @@ func (r *releases) change(t rollout.Task, trial *supervisor.Trial) error {
 	switch {
 	case t.Version.Number == 0:
 		target = r.olderLink(name)
-	case !dir.has(t.Version.Number):
+	case !r.hasFolder(dir, t.Version.Number):
 		return fmt.Errorf("%s/%s is missing", dir.Path, target)
 	case first && before != target: // A repeated trial finds its own link.
 		err = disk.Replace(r.path(name, olderFile), []byte(before), 0o600)
 	}
 	if err == nil {
-		err = dir.link(target)
+		err = r.turnLink(dir, before, target)
 	}
 	if err == nil && (before != target || t.Action != rollout.Undo || t.Holding.Unsure) { // a trial that failed before the link has restarted nothing
 		trial.Restart(dir.Restarts, first)
 	}
 	return err
+}
+
+// turnLink points the link to a new target, and records which processes still run from the old one.
+func (r *releases) turnLink(dir releaseDir, before, target string) error {
+	if before == "" || before == target {
+		return dir.link(target)
+	}
+	holders := r.withNewHolders(dir, dir.resolve(before))
+	defer r.saveHolders(dir.Release.Name, holders)
+	return dir.link(target)
 }
 
 func (r *releases) settle(rollout.Task) error { return nil }
@@ -172,7 +176,8 @@ func (r *releases) own(name string, h rollout.Holding) (numbers []int) {
 	}
 	entries, _ := os.ReadDir(r.path(name, "")) // there may be none yet
 	for _, e := range entries {
-		if number, err := strconv.Atoi(strings.TrimSuffix(e.Name(), archiveEnding)); err == nil {
+		stem := strings.TrimSuffix(strings.TrimSuffix(e.Name(), archiveEnding), incompleteEnding)
+		if number, err := strconv.Atoi(stem); err == nil {
 			numbers = append(numbers, number)
 		}
 	}
@@ -183,13 +188,15 @@ func (r *releases) remove(dir releaseDir, number int) error {
 	if err := dir.remove(number); err != nil {
 		return err
 	}
-	return disk.Remove(r.archivePath(dir.Release.Name, number))
+	name := dir.Release.Name
+	return errors.Join(disk.Remove(r.archivePath(name, number)), disk.Remove(r.incompletePath(name, number)))
 }
 
 func (r *releases) tidy(t rollout.Task) (kept []rollout.Version, err error) {
 	name, used := t.Rollout.Subject.Name(), t.Holding.Settled
 	dir, err := r.open(name)
 	if err != nil {
+		r.saveHolders(name, withoutDelays(r.recordedHolders(name))) // Otherwise each tick would ask for this task again.
 		return t.Holding.Kept, err
 	}
 	defer dir.Close()
@@ -202,12 +209,34 @@ func (r *releases) tidy(t rollout.Task) (kept []rollout.Version, err error) {
 		}
 		kept = slices.Insert(kept, 0, v)
 	}
-	current, _ := dir.current() // after the loss of the state file, it may be a folder that is not known
+	unwanted := dir.replacedFolders()
 	for _, number := range r.own(name, t.Holding) {
-		folder := folderOf(number)
-		if !slices.ContainsFunc(kept, func(v rollout.Version) bool { return v.Number == number }) && folder != current && folder != r.olderLink(name) {
-			err = errors.Join(err, r.remove(dir, number))
+		if !slices.ContainsFunc(kept, func(v rollout.Version) bool { return v.Number == number }) && number != used.Number {
+			unwanted = append(unwanted, folderOf(number))
 		}
 	}
-	return kept, err
+	return kept, r.removeUnused(dir, unwanted)
+}
+
+// removeUnused removes those of the folders that no link names and no process runs from.
+func (r *releases) removeUnused(dir releaseDir, folders []string) (err error) {
+	name, found := dir.Release.Name, r.findHolders(dir)
+	holders := withoutDelays(slices.DeleteFunc(r.recordedHolders(name), holder.hasEnded))
+	for _, folder := range slices.Compact(slices.Sorted(slices.Values(folders))) {
+		switch number := numberOfFolder(folder); {
+		case r.isLinked(dir, folder):
+		case len(found[folder]) > 0:
+			holders = slices.DeleteFunc(holders, func(h holder) bool { return h.Folder == folder })
+			for _, h := range found[folder] {
+				h.Delays = true
+				holders = append(holders, h)
+			}
+		case number > 0:
+			err = errors.Join(err, r.remove(dir, number))
+		default:
+			err = errors.Join(err, archive.Remove(dir.Root, folder))
+		}
+	}
+	r.saveHolders(name, holders)
+	return err
 }

@@ -37,6 +37,12 @@ func (d *driver) carryOut(ctx context.Context, t rollout.Task) (o rollout.Outcom
 		d.record(ctx, "", "the node refuses "+title, err)
 		return rollout.Outcome{Err: err, Kept: t.Holding.Kept}
 	}
+	if t.Action == rollout.Try && r.Again && t.Version.Number > 0 { // A node that came later lacks the earlier release.
+		if err := k.prepare(ctx, t); err != nil {
+			d.record(ctx, "", "the node cannot take "+title, err)
+			return rollout.Outcome{Err: err}
+		}
+	}
 	switch t.Action {
 	case rollout.Prepare:
 		o.Err = k.prepare(ctx, t)

@@ -114,6 +114,9 @@ func (p *Part) watchErrors(ctx context.Context) {
 // reportsProblem reports whether this node is the one that sends a problem, which other nodes may see too.
 // The view is nil on a standalone node.
 func reportsProblem(view *cluster.View, p doctor.Problem) bool {
+	if p.Check == doctor.Behind && p.At != "" { // The node that is behind sends that itself.
+		return false
+	}
 	if view == nil || !doctor.OfNodes(p.Check) || p.Check == doctor.Rules { // Each node reads its own rules files.
 		return true
 	}
