@@ -22,10 +22,13 @@ const (
 	NotifyJobFailed = "job_failed" // a run of a program with a schedule has failed
 	NotifyConflict  = "conflict"   // a managed process runs on several nodes
 	NotifyProblem   = "problem"    // doctor reports an error of any kind
+
+	NotifyRolloutFailed = "rollout_failed" // a set or a release is withdrawn, or is in use while processes fail
+	NotifyRolloutDone   = "rollout_done"   // a set or a release is in use
 )
 
 var notifyOccasions = []string{NotifyFatal, NotifyExited, NotifyFlapping, NotifyUnhealthy, NotifyRecovered,
-	NotifyNodeLost, NotifyRefused, NotifyJobFailed, NotifyConflict, NotifyProblem}
+	NotifyNodeLost, NotifyRefused, NotifyJobFailed, NotifyConflict, NotifyProblem, NotifyRolloutFailed, NotifyRolloutDone}
 
 // Notify is a recipient of notifications: a section [notify:name].
 type Notify struct {
@@ -39,8 +42,8 @@ type Notify struct {
 
 func (n *Notify) options(*section) []option {
 	return []option{
-		row("when", "fatal,flapping,unhealthy,node_lost,job_failed,conflict",
-			"the events; also exited, recovered, refused (a wrong login) and problem (any error of doctor)",
+		row("when", "fatal,flapping,unhealthy,node_lost,job_failed,conflict,rollout_failed",
+			"the events; also exited, recovered, rollout_done, refused (a wrong login) and problem (any error of doctor)",
 			&n.When, oneOrMore(notifyOccasions)),
 		row("names", "web:*", "e.g. patterns of processes; without it, all processes count", &n.Names, parseNames),
 		row("command", `mail -s "%(host_node_name)s" ops@example.com`, "e.g. a command that gets the text on its standard input. Either command or url is needed",

@@ -10,7 +10,7 @@ import (
 func TestNotify(t *testing.T) {
 	got := mustLoad(t, daemon+"[notify:ops]\nwhen=Fatal, refused\nnames=web:*,db\nurl=https://h/x%%20y\ngather=300\n[notify:mail]\ncommand=mail -s \"a b\" x\n").Notify
 	want := []Notify{{Name: "ops", When: []string{"fatal", "refused"}, Names: []string{"web:*", "db"}, URL: "https://h/x%20y", Gather: 5 * time.Minute},
-		{Name: "mail", When: []string{"fatal", "flapping", "unhealthy", "node_lost", "job_failed", "conflict"},
+		{Name: "mail", When: []string{"fatal", "flapping", "unhealthy", "node_lost", "job_failed", "conflict", "rollout_failed"},
 			Command: `mail -s "a b" x`, Gather: 10 * time.Second}}
 	if !reflect.DeepEqual(got, want) {
 		t.Errorf("got  %+v\nwant %+v", got, want)

@@ -26,6 +26,17 @@ type Rollouts interface {
 	Follow(ctx context.Context, subject rollout.Subject, serial, seen int) (Rollout, error)
 	// FollowOutput is Follow for a release. It also returns when a command of the release has output beyond the cursor.
 	FollowOutput(ctx context.Context, name string, serial, seen int, cursor string) (RolloutOutput, error)
+	// LocalVersions returns the state of each set and release as this node knows it. It does not wait.
+	LocalVersions() []LocalVersion
+}
+
+// LocalVersion is the state of a set or a release on one node.
+type LocalVersion struct {
+	Subject rollout.Subject
+	State   string // of the latest roll-out
+	Takes   bool   // the node takes part in the roll-outs of Subject; if not, the other fields are zero
+	Number  int    // of the version in use, 0 for none
+	Behind  bool   // the node does not have the version that the cluster has agreed on
 }
 
 // Rollout is a roll-out as clients see it. Without one, all members are empty.

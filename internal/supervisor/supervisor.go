@@ -53,11 +53,11 @@ type Deps struct {
 	Node string
 
 	Env []string // environment of the daemon, "NAME=value"
-	// Inject returns what is added to the environment of a process when it is started, "NAME=value"; nil adds nothing. It must not wait, nor
-	// call the Supervisor.
+	// Inject returns what is added to the environment of a process when it is started, "NAME=value"; nil adds nothing. It may read files, but
+	// must not wait for the Supervisor.
 	Inject func(process.Namespec) []string
 	Syslog io.Writer // for programs that log to syslog; nil means the syslog of the system
-	// SyslogName returns what begins the lines of a process there; nil is its name. It is as Inject.
+	// SyslogName returns what begins the lines of a process there; nil is its name. It must not wait.
 	SyslogName func(process.Namespec) string
 	Stdout     io.Writer // for result handlers that print; nil means os.Stdout
 	Disabled   []string  // programs that are disabled from the beginning

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/supvisors/supvisors/internal/service"
+	"github.com/supvisors/supvisors/internal/testutil/daemontest"
 )
 
 // talkingRelease has commands that write. prepare waits for the file go, and prepare_once fails.
@@ -67,5 +68,54 @@ func TestOutputOfCommands(t *testing.T) {
 	_, answer := putFile(h, "web", []byte("#!/bin/sh"))
 	for _, want := range []string{"\nnode2 | built\n", " | the cause\n", `"ok"`, "false"} {
 		has(t, "the answer to curl", answer, want)
+	}
+}
+
+func TestProgramsGetReleaseNumber(t *testing.T) {
+	t.Parallel()
+	h := daemontest.NewHost(t)
+	makeDir(h, "srv")
+	program := strings.Replace(releasing, "cat version >>", "echo $SUPERVISOR_RELEASE >>", 1)
+	h.Write("conf", takesSets+program)
+	defer h.Start().Stop()
+	awaitRollout(h, deployRelease(h, "1", "soak=0"), "done")
+	awaitRollout(h, deployRelease(h, "2", "soak=0"), "done")
+	var back service.Rollout
+	h.MustCall(&back, "ops.deploy", "web", map[string]any{"back": 0})
+	awaitRollout(h, back, "done")
+	awaitVersions(h, "web", "1 2 1")
+}
+
+func TestRolloutIsNotifiedOnce(t *testing.T) {
+	t.Parallel()
+	const receivers = `[notify:default]
+command=/bin/sh -c "cat >> @DIR@/default; echo >> @DIR@/default"
+gather=0
+[notify:all]
+command=/bin/sh -c "cat >> @DIR@/all; echo >> @DIR@/all"
+when=rollout_failed,rollout_done
+gather=0
+`
+	c, master := newFleet(t, 2, releasing+receivers)
+	defer c.Stop()
+	for _, node := range c.Nodes {
+		makeDir(node.Host, "srv")
+	}
+	leader, other := c.Nodes[master].Host, c.Nodes[1-master].Host
+	awaitRollout(other, deployRelease(other, "1", "soak=0"), "done")
+	other.Write("unready", "")
+	awaitRollout(other, deployRelease(other, "2", "soak=0"), "back")
+	const success, failure = "ended: release 1 of web is in use", "ended: release 2 of web is withdrawn"
+	leader.Until("both receivers have the failure", func() bool {
+		return strings.Contains(leader.Read("default"), "no compiler") && strings.Contains(leader.Read("all"), failure)
+	})
+	for _, tc := range []struct {
+		receiver, text string
+		want           int
+	}{{"default", success, 0}, {"default", failure, 1}, {"all", success, 1}, {"all", failure, 1}} {
+		sent := leader.Read(tc.receiver) + other.Read(tc.receiver)
+		if got := strings.Count(sent, tc.text); got != tc.want {
+			t.Errorf("%s got %q %d times, want %d times: %s", tc.receiver, tc.text, got, tc.want, sent)
+		}
 	}
 }

@@ -47,6 +47,7 @@ func (p *Part) Open(b *base.Base) error {
 	b.Handle(uploadPath+"*", base.REST|base.Judges, http.HandlerFunc(p.serveUpload))
 	b.AddProblems(p.problems)
 	b.AddProblems(p.unusedVersions)
+	b.AddEnvironment(p.releases.environment)
 	b.OnReread(func(*config.Config) {
 		if len(p.snapshot().Rollouts) > 0 {
 			go func() {
@@ -65,6 +66,7 @@ func (p *Part) Open(b *base.Base) error {
 // Run implements base.Part. A daemon that ends does no more for a roll-out; its next start goes on from the saved state.
 func (p *Part) Run(ctx context.Context) {
 	p.resumeOffers()
+	p.announceResults()
 	p.spawn(p.followCluster)
 	p.spawn(p.maintain)
 	select {

@@ -8,6 +8,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 	dto "github.com/prometheus/client_model/go"
 
+	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/process/caller"
 )
@@ -31,6 +32,12 @@ func may(who caller.Caller, m *dto.Metric) bool {
 	}
 	if group, ok := labels["group"]; ok {
 		return who.May(process.Namespec{Group: group, Process: labels["name"]}.String())
+	}
+	switch labels["kind"] {
+	case rollout.Set: // A set may have any program.
+		return false
+	case rollout.Release:
+		return who.MayAll(labels["name"])
 	}
 	for _, name := range []string{"application", "pool"} {
 		if group, ok := labels[name]; ok {

@@ -4,6 +4,7 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/node"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/service"
 	"github.com/supvisors/supvisors/internal/service/health"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/internal/supervisor/stats"
@@ -18,6 +19,7 @@ type facts struct {
 	pools     []supervisor.Pool
 	view      *cluster.View // nil for a plain Supervisor
 	health    node.Health
+	versions  []service.LocalVersion
 	host      *stats.HostSample                // nil when there is none
 	usage     map[process.Namespec]stats.Point // of the processes that were measured
 }
@@ -27,6 +29,9 @@ func (c Config) read() facts {
 	f := facts{version: c.Version, state: c.Supervisor.State(), processes: c.Supervisor.Counted(), pools: c.Supervisor.Pools()}
 	if c.Health != nil {
 		f.checks = c.Health()
+	}
+	if c.Versions != nil {
+		f.versions = c.Versions()
 	}
 	if c.Node != nil {
 		f.view, f.health = c.Node.View(), c.Node.Health()

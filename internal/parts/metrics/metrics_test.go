@@ -15,6 +15,7 @@ import (
 	"github.com/supvisors/supvisors/internal/node"
 	"github.com/supvisors/supvisors/internal/node/gossip"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/service"
 	"github.com/supvisors/supvisors/internal/service/health"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/internal/supervisor/child"
@@ -42,6 +43,10 @@ func everything() facts {
 	twice := &cluster.ProcessView{Namespec: process.Namespec{Group: "app", Process: "up"}, Running: []string{"10.0.0.1:9001", "10.0.0.2:9001"}}
 	return facts{
 		version: "1.2.3", state: supervisor.Running, checks: []health.Check{{Name: "loop", OK: true}, {Name: "store"}},
+		versions: []service.LocalVersion{
+			{Subject: "release shop", State: "degraded", Takes: true, Number: 7, Behind: true},
+			{Subject: "set main", State: "done"},
+		},
 		processes: []supervisor.Counted{
 			counted("up", process.Running, func(c *supervisor.Counted) {
 				c.Info.Start, c.Info.Restarts, c.Info.FlappingUntil = epoch, 4, time.Now().Add(time.Minute)

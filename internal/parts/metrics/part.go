@@ -17,6 +17,9 @@ func (Part) Open(b *base.Base) error {
 	if c := b.Cluster; c != nil {
 		cfg.Node, cfg.Statistics, cfg.Period = c.Node, c.Statistics, b.Config.Supvisors.StatsPeriods[0]
 	}
+	if r := b.Service.Rollouts; r != nil {
+		cfg.Versions = r.LocalVersions
+	}
 	m := New(cfg)
 	b.OnCall(m.ObserveRPC)
 	scrape := m.Handler()

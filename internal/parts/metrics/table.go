@@ -64,6 +64,10 @@ const (
 	applicationState
 	applicationFailure
 
+	rolloutVersion
+	rolloutState
+	rolloutBehind
+
 	rpcDuration
 	rpcFaults
 
@@ -94,6 +98,7 @@ var (
 	ofNames       = []string{"identifier", "nick_identifier"}
 	ofState       = []string{"state"}
 	ofApplication = []string{"application"}
+	ofRollout     = []string{"kind", "name"}
 )
 
 type row struct {
@@ -169,6 +174,13 @@ var table = [families]row{
 
 	applicationState:   {"supvisors_application_state", gauge, ofApplication, "State of the application: 0 STOPPED, 1 STARTING, 2 RUNNING, 3 STOPPING, 4 DELETED."},
 	applicationFailure: {"supvisors_application_failure", gauge, []string{"application", "severity"}, "Whether the application has a major or a minor failure."},
+
+	rolloutVersion: {"supvisors_rollout_version", gauge, ofRollout,
+		"Number of the set or release that this node uses, 0 for none."},
+	rolloutState: {"supvisors_rollout_state", gauge, []string{"kind", "name", "state"},
+		"Whether the latest roll-out of the set or release is in this state: running, done, degraded, back or failed."},
+	rolloutBehind: {"supvisors_rollout_behind", gauge, ofRollout,
+		"Whether this node lacks the version of the set or release that the cluster uses."},
 
 	rpcDuration: {"supvisors_rpc_duration_seconds", histogram, []string{"door", "method"}, "Time until a call is answered."},
 	rpcFaults:   {"supvisors_rpc_faults_total", counter, []string{"door", "method", "code"}, "Calls that were answered with a fault."},

@@ -1,0 +1,24 @@
+package metrics
+
+import (
+	"github.com/supvisors/supvisors/internal/cluster/rollout"
+	"github.com/supvisors/supvisors/internal/service"
+)
+
+// rolloutStates are the values of the label state. Each has a series, so that an alert sees a 0 and no gap.
+var rolloutStates = []string{
+	rollout.Changing.State(), rollout.Done.State(), rollout.Degraded, rollout.Back.State(), rollout.Failed.State(),
+}
+
+func (s sink) rollouts(versions []service.LocalVersion) {
+	for _, v := range versions {
+		kind, name := v.Subject.Kind(), v.Subject.Name()
+		for _, state := range rolloutStates {
+			s.flag(rolloutState, v.State == state, kind, name, state)
+		}
+		if v.Takes {
+			s.put(rolloutVersion, float64(v.Number), kind, name)
+			s.flag(rolloutBehind, v.Behind, kind, name)
+		}
+	}
+}
