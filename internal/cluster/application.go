@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/rules"
 )
 
 // refreshApplication derives the state and the operational status of an application from its processes.
@@ -89,6 +90,11 @@ func (c *Core) judgeByFormula(a *application) {
 // up reports whether any process of the application is running, also one that is not in its sequence.
 func (a *application) up() bool {
 	return slices.ContainsFunc(a.procs, func(p *proc) bool { return p.state.IsRunning() })
+}
+
+// staysTogether reports whether the rules keep all processes of the application on one node or host.
+func (a *application) staysTogether() bool {
+	return a.rules.Managed && a.rules.Distribution != rules.AllInstances
 }
 
 func (a *application) neverStarted() bool {

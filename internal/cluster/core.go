@@ -99,6 +99,9 @@ type Core struct {
 
 	doubts map[process.Namespec]string // differences of the last comparison, see localProcesses
 
+	records         recordSet
+	missingRequests []*missingRequest
+
 	effects []Effect
 }
 
@@ -156,7 +159,7 @@ func isTick(ev Event) bool {
 // atRest reports whether time alone changes nothing: the nodes see the same of each other and work, and nothing is open.
 func (c *Core) atRest() bool {
 	return (c.state() == Operation || c.state() == Distribution) && c.united() && !c.jobsBusy() &&
-		len(c.lost)+len(c.fresh)+len(c.failures.open)+len(c.pending) == 0 &&
+		len(c.lost)+len(c.fresh)+len(c.failures.open)+len(c.pending)+len(c.missingRequests) == 0 &&
 		!slices.ContainsFunc(c.runners(), func(n *node) bool { return n.standing == Draining })
 }
 
@@ -291,7 +294,7 @@ func (c *Core) Report() Report {
 	}
 	r.Forced = append(r.Forced, c.self.forced...)
 	r.Locks, r.Standing, r.Ending, r.Spares = slices.Clone(c.self.locks), c.self.standing, c.self.ending, c.self.spares
-	r.Drain = c.self.drain
+	r.Drain, r.Records = c.self.drain, c.records.sorted()
 	return r
 }
 
@@ -311,6 +314,7 @@ func (c *Core) share(d Delta) {
 func (c *Core) shareModes() {
 	m := &c.self.modes
 	m.Starting, m.Stopping, m.Lost, m.Owed = c.starter.busy(), c.stopper.busy(), c.lostNames(), c.owedAfter(m.Owed)
+	m.Jobs = c.jobNames()
 	if d, ok := changeOfModes(&c.shared, m); ok {
 		c.shared = *m
 		if c.self.standing.member() {
@@ -335,6 +339,7 @@ func (c *Core) localTick(t Tick) {
 	c.mute()
 	c.missRestarted()
 	c.dropFacts()
+	c.reviewRecords()
 	if t.Counter%ComparePeriod == 0 {
 		t.Sum = c.self.told()
 	}
@@ -351,6 +356,10 @@ func (c *Core) wallNow() float64 {
 }
 
 func (c *Core) localProcess(info ProcessInfo) {
+	c.observeChange(c.self, &info)
+	if !info.State.IsRunning() {
+		c.shareRecords() // The peers must know the reason first, or they would miss the process for a moment.
+	}
 	if p := c.find(info.Namespec()); p != nil {
 		if info.Change = p.changes(); !neverStarted(&info) {
 			info.Change++

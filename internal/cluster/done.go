@@ -36,6 +36,7 @@ func (c *Core) noteDone(p *proc, last *ProcessInfo) {
 
 // notDone forgets that a program has ended: it runs again, or does not exist any more. The list is shared, so it is replaced.
 func (c *Core) notDone(p *proc) {
+	c.touchProcess(p)
 	c.self.modes.Done = slices.DeleteFunc(slices.Clone(c.self.modes.Done), func(d Done) bool { return d.Namespec == p.ns })
 }
 
@@ -45,6 +46,7 @@ func (c *Core) learnDone() {
 		for _, d := range n.modes.Done {
 			if p := c.find(d.Namespec); n.state.active() && p != nil && !c.isDone(p) && d.Change >= p.changes() {
 				c.self.modes.Done = append(slices.Clone(c.self.modes.Done), d)
+				c.touchProcess(p)
 				c.refreshApplication(p.app)
 			}
 		}
@@ -57,5 +59,7 @@ func (c *Core) toStart(app *application, cause Cause) []*proc {
 	anew := cause.Why == ByRequest || cause.Why == ByFailure && slices.ContainsFunc(c.failures.open, func(p *proc) bool {
 		return p.app == app && p.rules.RunningFailure == rules.RunningFailureRestartApplication
 	})
-	return slices.DeleteFunc(app.sequenced(), func(p *proc) bool { return !anew && c.isDone(p) })
+	return slices.DeleteFunc(app.sequenced(), func(p *proc) bool {
+		return !anew && c.isDone(p) || cause.Why != ByRequest && c.isStoppedByUser(p)
+	})
 }

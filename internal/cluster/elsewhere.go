@@ -9,6 +9,9 @@ import (
 
 // A start that has not made its program RUNNING is placed on another node, until none is left. Supvisors tries one node.
 
+// noResource is the reason that Supvisors gives for a process that no node can take.
+const noResource = "No resource available"
+
 // startElsewhere places a start again that came to nothing on its node.
 func (c *Core) startElsewhere(j *job, cmd *command, why string) {
 	c.log(Warn, "process %s did not start on %s: %s", cmd.proc.ns, cmd.node, why)
@@ -29,7 +32,7 @@ func (c *Core) startElsewhere(j *job, cmd *command, why string) {
 
 // notStarted ends a start that no node can take, or that none could carry out.
 func (c *Core) notStarted(j *job, cmd *command, no refusals) {
-	p, reason := cmd.proc, "No resource available"
+	p, reason := cmd.proc, noResource
 	if len(cmd.failed) == 0 {
 		c.log(Warn, "process %s: no resource available (%s)", p.ns, no)
 	} else if reason = cmd.failed[len(cmd.failed)-1].why; p.state == process.Fatal {

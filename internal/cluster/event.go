@@ -297,9 +297,10 @@ const (
 	ByFailure  Why = 2 // strategies for starting and running failures, and repair after the loss of a node
 	ByConflict Why = 3 // conciliation
 	ByDrain    Why = 4 // its node is being drained
+	ByRollout  Why = 5 // StartMissing; a node of an earlier release carries such an order out like a request
 )
 
-var whyNames = []string{"request", "sequence", "failure", "conciliation", "drain"}
+var whyNames = []string{"request", "sequence", "failure", "conciliation", "drain", "roll-out"}
 
 // String returns the name of the kind.
 func (w Why) String() string { return enumName(whyNames, int(w)) }

@@ -63,6 +63,8 @@ type Modes struct {
 	Lost []process.Namespec `json:"lost,omitempty"`
 	// Owed are the processes that this node was about to start when it had moved, stopped or started others. If it is lost, the Master starts them.
 	Owed []process.Namespec `json:"owed,omitempty"`
+	// Jobs names the applications for which this node has start or stop jobs. Earlier releases do not send it.
+	Jobs []string `json:"jobs,omitempty"`
 	// Done are the wait_exit programs that have ended as expected.
 	Done []Done `json:"done,omitempty"`
 	// Left are the nodes that took leave, as their users wanted: they are not missing.
@@ -149,6 +151,8 @@ type ProcessInfo struct {
 	Awaited      process.NameList     `json:"awaited,omitempty"`
 	ByLogin      string               `json:"by_login,omitempty"`
 
+	Origin Origin `json:"origin,omitempty"` // who has caused its state
+
 	Returns bool `json:"returns,omitempty"` // STOPPING, STOPPED, EXITED: its node will start it again
 	Ends    bool `json:"ends,omitempty"`    // STOPPING, STOPPED: because its node ends
 
@@ -160,6 +164,18 @@ type ProcessInfo struct {
 	HasStdout    bool `json:"stdout,omitempty"`
 	HasStderr    bool `json:"stderr,omitempty"`
 }
+
+// Origin says who has caused the state of a process.
+type Origin string
+
+// The values of Origin.
+const (
+	OriginUnknown Origin = ""        // The node has an earlier release.
+	OriginUser    Origin = "user"    // A client has asked for it, on the node or through the cluster.
+	OriginCluster Origin = "cluster" // A sequence or a strategy of the cluster has ordered it.
+	OriginRollout Origin = "rollout" // It is part of a roll-out.
+	OriginNode    Origin = "node"    // It follows from the configuration, an update, or the process itself.
+)
 
 // Namespec returns the name of the process.
 func (p *ProcessInfo) Namespec() process.Namespec {
@@ -238,6 +254,7 @@ type Report struct {
 	Ending     *Ending       `json:"ending,omitempty"` // nil for a node that goes on
 	Spares     bool          `json:"spares,omitempty"` // see LocalSpares
 	Drain      *Drain        `json:"drain,omitempty"`
+	Records    []Record      `json:"records,omitempty"` // the desired state, including the records of other nodes
 }
 
 // Drain describes how a user has drained a node. It is immutable.
@@ -267,6 +284,8 @@ type Delta struct {
 	Ended  *ProcessInfo `json:"ended,omitempty"` // a process that is on its way down while its node ends
 	Spares *bool        `json:"spares,omitempty"`
 	Drain  *Drain       `json:"drain,omitempty"` // comes only with Spares
+
+	Records []Record `json:"records,omitempty"` // additions to the desired state; earlier releases ignore them
 }
 
 // SeenInstance is the state of one instance as a node sees it.
@@ -294,7 +313,7 @@ func changeOfModes(a, b *Modes) (d Delta, ok bool) {
 	whole := a.State != b.State || a.Degraded != b.Degraded || a.Discovery != b.Discovery || a.Master != b.Master ||
 		a.Starting != b.Starting || a.Stopping != b.Stopping || a.Term != b.Term || len(a.Instances) != len(b.Instances) ||
 		!slices.Equal(a.Lost, b.Lost) || !slices.Equal(a.Done, b.Done) || !slices.Equal(a.Left, b.Left) ||
-		!slices.Equal(a.Voters, b.Voters) || !slices.Equal(a.Frozen, b.Frozen)
+		!slices.Equal(a.Voters, b.Voters) || !slices.Equal(a.Frozen, b.Frozen) || !slices.Equal(a.Jobs, b.Jobs)
 	var seen *SeenInstance
 	if !oneMap(a.Instances, b.Instances) {
 		for id, s := range b.Instances {

@@ -113,7 +113,7 @@ func (c *Core) postpone(j *job, p *proc) {
 		c.force(p, process.Fatal, p.frozen.reason())
 	}
 	c.owe(p.ns)
-	if p.rules.Required && p.rules.StartingFailure != rules.StartingFailureContinue {
+	if p.holdsUpSequence() {
 		j.planned = map[int][]*command{}
 	}
 }

@@ -64,6 +64,7 @@ func (c *Core) enter(to State) {
 		}
 	case Restarting, ShuttingDown:
 		c.abortJobs()
+		c.dropRecords()
 		c.tellBy = c.now.Add(tickPeriod)
 		if c.isMaster() {
 			c.stopApplications()
@@ -280,6 +281,7 @@ func (c *Core) nextWorking(gone []*node) State {
 		}
 		c.drain()
 		c.fill()
+		c.resumeDeferred()
 		return Operation
 	default:
 		if c.jobsBusy() {
@@ -290,6 +292,7 @@ func (c *Core) nextWorking(gone []*node) State {
 		}
 		c.conciliateAgain()
 		c.drain() // a conflict may last until its user comes
+		c.resumeDeferred()
 		return Conciliation
 	}
 }

@@ -228,7 +228,7 @@ func checkView(t *testing.T, c *Core) {
 	}
 	for _, app := range c.apps {
 		for i, shown := range app.view.Processes {
-			if fresh := app.procs[i].show(c.nodes); !reflect.DeepEqual(shown, fresh) {
+			if fresh := c.showProcess(app.procs[i]); !reflect.DeepEqual(shown, fresh) {
 				t.Fatalf("%s is shown as %+v, is %+v", shown.Namespec, shown, fresh)
 			}
 		}

@@ -66,7 +66,10 @@ func (c *Core) conclude() {
 	}
 	c.changed = nil
 	c.settle()
+	c.planMissingRequests()
 	c.shareModes()
+	c.shareRecords()
 	c.recordModes()
 	c.answerPending()
+	c.answerMissingRequests()
 }

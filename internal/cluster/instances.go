@@ -310,6 +310,8 @@ func (c *Core) peerReport(r *Report) {
 		c.setInstance(n, InstanceChecked)
 	}
 	c.learnDone()
+	c.mergeRecords(r.Records)
+	c.deriveRecords(n)
 	c.touchNode(n)
 }
 
@@ -381,10 +383,13 @@ func (c *Core) peerDelta(ev PeerDelta) {
 		c.touchNode(n)
 	case d.Process != nil:
 		info := *d.Process
+		c.observeChange(n, &info)
 		c.processEvent(n, &info)
 	case d.Ended != nil:
 		info := *d.Ended
 		c.processEvent(n, &info)
+	case d.Records != nil:
+		c.mergeRecords(d.Records)
 	case d.Ending != nil:
 		c.setEnding(n, d.Ending)
 	case d.Removed != nil:
@@ -466,6 +471,7 @@ func (c *Core) invalidate() []*node {
 		c.loseProcesses(n)
 		c.setInstance(n, state)
 		c.depart(n, absence)
+		c.relayRecords(n)
 		switch {
 		case forget:
 			c.forget(n)

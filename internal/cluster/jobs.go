@@ -51,6 +51,7 @@ type job struct {
 	refused   refusals // why the others were not
 	stopAfter bool     // a required program failed with starting_failure_strategy STOP
 	kept      bool     // a process was left running, for its application did not give its update lock back
+	onlyOn    string   // the nick of the only node that may take its starts; empty for any node
 	urgent    bool     // it brings back what is missing, and does not wait for the exit of programs of other applications
 }
 
@@ -236,6 +237,9 @@ func (c *Core) abortJobs() {
 		c.owe(ns)
 	}
 	c.interrupt()
+	for _, r := range c.missingRequests {
+		r.isPlanned = false
+	}
 	c.effects = slices.DeleteFunc(c.effects, func(e Effect) bool { _, order := e.(Send); return order })
 	c.starter.planned, c.starter.current = nil, nil
 	c.stopper.planned, c.stopper.current = nil, nil

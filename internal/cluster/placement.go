@@ -210,7 +210,18 @@ func (c *Core) place(j *job, cmd *command) (*node, refusals) {
 		}
 		return n, nil
 	}
+	if cmd.cause.Why == ByRollout {
+		nodes = j.restrict(nodes)
+	}
 	return c.choose(nodes, strategy, p.rules.ExpectedLoad, triedFilter(cmd), c.runningFilter, knowsFilter(p))
+}
+
+// restrict returns those of the nodes that the request of a job allows.
+func (j *job) restrict(nodes []*node) []*node {
+	if j.onlyOn == "" {
+		return nodes
+	}
+	return matching(nodes, func(n *node) bool { return n.id.Nick == j.onlyOn })
 }
 
 // together reports whether the application may not be spread over all nodes.
@@ -230,7 +241,7 @@ func (c *Core) placeTogether(j *job) {
 	}
 	for cmd := range j.commands() {
 		if cmd.node = nil; !cmd.proc.state.IsRunning() { // one that runs has no room here: if it ends before its turn, it gets what is left
-			cmd.node, _ = c.choose(j.among, j.strategy, cmd.proc.rules.ExpectedLoad, c.runningFilter, knowsFilter(cmd.proc))
+			cmd.node, _ = c.choose(j.restrict(j.among), j.strategy, cmd.proc.rules.ExpectedLoad, c.runningFilter, knowsFilter(cmd.proc))
 		}
 	}
 }
@@ -247,7 +258,7 @@ func (c *Core) nodesTogether(j *job) ([]*node, refusals) {
 	if j.spread == rules.SingleNode {
 		known = c.machineFilter(j.app, nodes)
 	}
-	n, no := c.choose(c.joined(j, nodes), j.strategy, load, c.runningFilter, known)
+	n, no := c.choose(j.restrict(c.joined(j, nodes)), j.strategy, load, c.runningFilter, known)
 	if n == nil {
 		return nil, no
 	}

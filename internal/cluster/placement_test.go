@@ -275,7 +275,7 @@ func TestAssignments(t *testing.T) {
 			var got []string
 			for i := range 5 {
 				p := l.proc(fmt.Sprintf("work:p_%02d", i))
-				ids := p.show(l.c.nodes).Identifiers
+				ids := l.c.showProcess(p).Identifiers
 				if len(ids) == 0 {
 					ids = []string{"-"}
 				}

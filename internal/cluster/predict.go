@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 
 	"github.com/supvisors/supvisors/internal/process"
@@ -200,6 +201,7 @@ func (c *Core) clone() *Core {
 	t := &Core{cfg: c.cfg, now: c.now, start: c.start, wall: c.wall, ticks: c.ticks, seq: c.seq, shared: c.shared,
 		byID: map[string]*node{}, byApp: map[string]*application{}}
 	t.starter.lowFirst = true
+	t.records.byName = maps.Clone(c.records.byName)
 	nodes := map[*node]*node{}
 	for _, n := range c.nodes {
 		m := *n

@@ -27,6 +27,10 @@ func fault(reason Reason, format string, args ...any) error {
 // ask answers a request at once, or keeps it until its job ends.
 func (c *Core) ask(ev Ask) {
 	c.reviewFrozen() // the jobs from before a loss may have ended in the last Step
+	if r, ok := ev.Request.(StartMissing); ok {
+		c.askStartMissing(ev.ID, r, ev.By)
+		return
+	}
 	w, result, err := c.serve(ev.Request, ev.By)
 	if err != nil || w == nil {
 		c.emit(Reply{ID: ev.ID, Result: result, Err: err})
@@ -38,6 +42,7 @@ func (c *Core) ask(ev Ask) {
 
 func (c *Core) cancel(id uint64) {
 	c.pending = slices.DeleteFunc(c.pending, func(p pendingRequest) bool { return p.id == id })
+	c.missingRequests = slices.DeleteFunc(c.missingRequests, func(r *missingRequest) bool { return r.id == id })
 }
 
 // answerPending replies to the requests whose jobs have ended.
@@ -108,7 +113,7 @@ func (c *Core) serve(r Request, by caller.Caller) (*pendingRequest, any, error) 
 		c.conciliate(r.Strategy)
 		return nil, true, nil
 	case RestartSequence:
-		return c.askRestartSequence(r)
+		return c.askRestartSequence(r, cause)
 	case EndSync:
 		return nil, true, c.endSync(r.Master)
 	case ForgetInstance:
@@ -128,7 +133,7 @@ func (c *Core) serve(r Request, by caller.Caller) (*pendingRequest, any, error) 
 func checkRequest(state State, r Request) error {
 	wanted := []State{Operation}
 	switch r.(type) {
-	case WhatIf, WhatIfEnds, WhatIfDrained, ForgetInstance, ForgetOld:
+	case WhatIf, WhatIfEnds, WhatIfDrained, ForgetInstance, ForgetOld, StartMissing:
 		return nil
 	case StopApplication, StopProcesses:
 		wanted = []State{Operation, Conciliation}
@@ -209,6 +214,7 @@ func (c *Core) askStartApplication(r StartApplication, cause Cause) (*pendingReq
 	if app.state != ApplicationStopped {
 		return nil, nil, fault(AlreadyStarted, "%s", r.Name)
 	}
+	c.recordApplicationRequest(app, IntentRun, cause)
 	c.startApplication(app, r.Strategy, cause)
 	c.runJobs()
 	if c.starter.job(app) == nil {
@@ -227,6 +233,9 @@ func (c *Core) askStopApplication(r StopApplication, cause Cause) (*pendingReque
 	if err != nil {
 		return nil, nil, err
 	}
+	// The stop is recorded even if nothing runs: that is how a user accepts that a failed application stays down.
+	c.recordUnsequencedStop(app, cause)
+	c.recordApplicationRequest(app, IntentStop, cause)
 	if !app.up() && !slices.ContainsFunc(app.procs, (*proc).restarting) {
 		return nil, nil, fault(NotRunning, "failed to stop %s", r.Name)
 	}
@@ -246,6 +255,8 @@ func (c *Core) askRestartApplication(r RestartApplication, cause Cause) (*pendin
 		return nil, nil, err
 	}
 	goesOn := runsOf(app.procs)
+	c.recordUnsequencedStop(app, cause)
+	c.recordApplicationRequest(app, IntentRun, cause)
 	c.restartApplication(app, r.Strategy, cause)
 	c.runJobs()
 	if !c.hasJob(app) {
@@ -292,6 +303,7 @@ func (c *Core) askStartProcesses(r StartProcesses, cause Cause) (*pendingRequest
 			return nil, nil, fault(AlreadyStarted, "%s", p.ns)
 		}
 	}
+	c.recordProcessRequest(procs, IntentRun, cause)
 	for _, p := range procs {
 		c.startProcess(p, r.Strategy, r.ExtraArgs, cause)
 	}
@@ -332,6 +344,7 @@ func (c *Core) askStartAny(r StartAny, cause Cause) (*pendingRequest, any, error
 	if p == nil {
 		return nil, nil, fault(Failed, `no candidate process matching "%s"`, r.Regex)
 	}
+	c.recordProcessRequest([]*proc{p}, IntentRun, cause)
 	c.startProcess(p, r.Strategy, r.ExtraArgs, cause)
 	return c.answerStart([]*proc{p}, r.Wait, p.ns.String(), p.ns.String())
 }
@@ -345,6 +358,9 @@ func (c *Core) askStopProcesses(r StopProcesses, cause Cause) (*pendingRequest, 
 	if r.On != nil {
 		on = c.resolve(r.On)
 	}
+	c.recordProcessRequest(matching(procs, func(p *proc) bool {
+		return on == nil || !slices.ContainsFunc(p.up(), func(n *node) bool { return !slices.Contains(on, n) })
+	}), IntentStop, cause)
 	for _, p := range procs {
 		if p.state.IsRunning() || p.restarting() { // Supvisors leaves alone what is on its way down
 			c.stopProcess(p, on, false, cause)
@@ -365,6 +381,7 @@ func (c *Core) askRestartProcesses(r RestartProcesses, cause Cause) (*pendingReq
 		return nil, nil, err
 	}
 	goesOn := runsOf(procs)
+	c.recordProcessRequest(procs, IntentRun, cause)
 	for _, p := range procs {
 		c.restartProcess(p, r.Strategy, r.ExtraArgs, false, cause)
 	}
@@ -380,9 +397,12 @@ func (c *Core) askRestartProcesses(r RestartProcesses, cause Cause) (*pendingReq
 	})
 }
 
-func (c *Core) askRestartSequence(r RestartSequence) (*pendingRequest, any, error) {
+func (c *Core) askRestartSequence(r RestartSequence, cause Cause) (*pendingRequest, any, error) {
 	if c.clusterBusy() {
 		return nil, nil, fault(BadState, "jobs in progress")
+	}
+	for _, app := range matching(c.apps, c.needsDistribution) {
+		c.recordApplicationRequest(app, IntentRun, cause)
 	}
 	c.startApplications()
 	c.runJobs()

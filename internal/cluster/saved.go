@@ -33,10 +33,17 @@ type Saved struct {
 	Lost          []savedLoss        `json:"lost,omitempty"`
 	Conciliated   []process.Namespec `json:"conciliated,omitempty"`
 	ConciliatedAt moment             `json:"conciliated_at"`
+	Records       *savedRecords      `json:"records,omitempty"` // nil from an earlier release
 }
 
 // moment is a time, counted from the Save; nil for the zero time.
 type moment *time.Duration
+
+type savedRecords struct {
+	List     []Record `json:"list,omitempty"`
+	Clock    int64    `json:"clock,omitempty"`
+	ReviewAt moment   `json:"review_at,omitempty"`
+}
 
 type savedNode struct {
 	Identity  Identity      `json:"identity"`
@@ -105,6 +112,7 @@ type savedJob struct {
 	StopAfter   bool                   `json:"stop_after,omitempty"`
 	Kept        bool                   `json:"kept,omitempty"`
 	Urgent      bool                   `json:"urgent,omitempty"`
+	OnlyOn      string                 `json:"only_on,omitempty"`
 }
 
 type savedCommand struct {
@@ -212,7 +220,7 @@ func (c *Core) Save(now time.Time) Saved {
 	}
 	job := func(j *job) savedJob {
 		return savedJob{j.app.name, eachOf(j.planned, command), each(j.current, command), each(j.started, command), j.strategy, j.spread, each(j.among, nameOf),
-			each(j.refused, saveRefusal), j.stopAfter, j.kept, j.urgent}
+			each(j.refused, saveRefusal), j.stopAfter, j.kept, j.urgent, j.onlyOn}
 	}
 	s := Saved{Now: since(c.now), Start: since(c.start), Thawed: since(c.thawed), Wall: c.wall, Ticks: since(c.ticks), Seq: c.seq, Shared: c.shared, Aside: c.aside, SightAt: since(c.sightAt),
 		Judged: c.judged, Voters: each(c.voters, nameOf), TellBy: since(c.tellBy), Returned: c.returned, Conciliated: each(c.conciliated, namespecOf),
@@ -230,6 +238,7 @@ func (c *Core) Save(now time.Time) Saved {
 			return savedRestart{r.app.name, name, r.cause, r.strategy, r.args}
 		}),
 	}
+	s.Records = &savedRecords{List: c.records.sorted(), Clock: c.records.clock, ReviewAt: since(c.records.reviewAt)}
 	for _, n := range c.nodes {
 		s.Nodes = append(s.Nodes, savedNode{Identity: n.id, State: n.state, Epoch: n.epoch, Seq: n.seq, Modes: n.modes, Tick: n.tick, TickAt: since(n.tickAt),
 			Clock: n.clock, ClockAt: since(n.clockAt), LocalTick: n.localTick, Forced: n.forced, Locks: n.locks, Core: n.core, Standing: n.standing, Ending: n.ending, Spares: n.spares, Drain: n.drain,
@@ -316,7 +325,7 @@ func Restore(now time.Time, cfg Config, s Saved) (c *Core, err error) {
 		return &job{app: app, planned: eachOf(s.Planned, restoreCommand), current: each(s.Current, restoreCommand), started: each(s.Started, restoreCommand),
 			strategy: s.Strategy, spread: s.Spread, among: each(s.Among, lookup),
 			refused:   each(s.Refused, restoreRefusal),
-			stopAfter: s.StopAfter, kept: s.Kept, urgent: s.Urgent}
+			stopAfter: s.StopAfter, kept: s.Kept, urgent: s.Urgent, onlyOn: s.OnlyOn}
 	}
 	c.now, c.thawed, c.start, c.wall, c.ticks, c.seq, c.shared, c.aside = at(s.Now), at(s.Thawed), at(s.Start), s.Wall, at(s.Ticks), s.Seq, s.Shared, s.Aside
 	c.sightAt, c.judged, c.voters, c.tellBy, c.returned = at(s.SightAt), s.Judged, each(s.Voters, lookup), at(s.TellBy), s.Returned
@@ -335,5 +344,21 @@ func Restore(now time.Time, cfg Config, s Saved) (c *Core, err error) {
 	c.reviewFrozen()
 	c.running, c.effects, c.facts = nil, nil, nil
 	c.toldMaster, c.toldState = c.self.modes.Master, c.self.modes.State
+	if s.Records == nil {
+		c.catchUpOnRecords()
+		return c, nil
+	}
+	c.mergeRecords(s.Records.List)
+	c.records.clock, c.records.reviewAt, c.records.changed = s.Records.Clock, at(s.Records.ReviewAt), nil
 	return c, nil
+}
+
+// catchUpOnRecords builds the desired state after an upgrade from a release that ignored the records of its peers.
+func (c *Core) catchUpOnRecords() {
+	for _, n := range c.nodes {
+		c.deriveRecords(n)
+		if n != c.self && n.state.active() {
+			c.emit(Resync{Identifier: n.id.Identifier})
+		}
+	}
 }

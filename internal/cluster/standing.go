@@ -18,6 +18,7 @@ func (c *Core) localStanding(s Standing) {
 	switch {
 	case !s.member():
 		c.leave()
+		c.dropRecords()
 		c.restartAlone(true)
 	case !before.member():
 		c.restartAlone(false)

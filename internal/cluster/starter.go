@@ -12,10 +12,14 @@ import (
 // started to the end (DISTRIBUTION).
 func (c *Core) startApplications() {
 	for _, app := range c.apps {
-		if app.rules.StartSequence > 0 && (app.neverStarted() || app.major || app.minor || c.halfStarted(app)) {
+		if c.needsDistribution(app) {
 			c.planStart(app, app.rules.StartingStrategy, Cause{Why: BySequence})
 		}
 	}
+}
+
+func (c *Core) needsDistribution(app *application) bool {
+	return app.rules.StartSequence > 0 && (app.neverStarted() || app.major || app.minor || c.halfStarted(app))
 }
 
 func (c *Core) halfStarted(app *application) bool {
@@ -77,7 +81,7 @@ func (c *Core) startGroup(j *job, group []*command) {
 			c.startEvent(j, cmd)
 			continue
 		}
-		if p.state == process.Stopping {
+		if p.state == process.Stopping || cmd.cause.Why != ByRequest && c.isStoppedByUser(p) {
 			continue
 		}
 		if cmd.heldBack() {
@@ -212,7 +216,17 @@ func (cmd *command) waits() *ProcessInfo {
 func (c *Core) endWait(j *job, cmd *command, missing string) {
 	c.log(Warn, "process %s on %s waits for %s", cmd.proc.ns, cmd.node, missing)
 	j.current = without(j.current, cmd)
-	c.startFailed(j, cmd.proc)
+	p := cmd.proc
+	// The strategy STOP still applies if a dependency fails: it stops the waiting process too.
+	isStopped := p.rules.StartingFailure == rules.StartingFailureStop && p.infos[cmd.node].Awaited != ""
+	switch {
+	case !p.holdsUpSequence():
+	case isStopped:
+		c.startFailed(j, p)
+	default:
+		c.log(Warn, "application %s: start aborted, %s is required; it continues when that is ready", j.app.name, p.ns)
+		c.deferRest(j)
+	}
 }
 
 // startFailed applies the starting failure strategy of a required process to the rest of its application.

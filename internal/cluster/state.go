@@ -72,6 +72,9 @@ func (s State) working() bool {
 	return s == Election || s == Distribution || s == Operation || s == Conciliation
 }
 
+// operating reports whether the distribution is over and the cluster takes requests.
+func (s State) operating() bool { return s == Operation || s == Conciliation }
+
 // closing reports whether the cluster is on its way to restart or shut down.
 func (s State) closing() bool { return s == Restarting || s == ShuttingDown || s == Final }
 

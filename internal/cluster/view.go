@@ -69,6 +69,15 @@ type ProcessView struct {
 	ExtraArgs   string
 	Running     []string // identifiers of the nodes where it is up
 	Infos       []ProcessAt
+
+	// Desired is true if the process should run, by the rules or because it was started. It is false for unmanaged
+	// processes, scheduled jobs, finished tasks and disabled programs.
+	Desired bool
+	// StoppedByUser is true if a user has stopped the managed process or its application.
+	StoppedByUser bool
+
+	deferred bool // see IntentDeferred
+	blocks   bool // the later processes of the start sequence have to wait for it
 }
 
 // Explanation returns why the state to show was forced, with what is known beyond that.
@@ -84,6 +93,12 @@ type ProcessAt struct {
 func (c *Core) touchNode(n *node)               { n.view = nil }
 func (c *Core) touchApplication(a *application) { a.view = nil }
 func (c *Core) touchProcess(p *proc)            { p.view, p.app.view = nil, nil }
+
+func (c *Core) touchProcesses(a *application) {
+	for _, p := range a.procs {
+		c.touchProcess(p)
+	}
+}
 
 // View returns the cluster as it is after the last Step.
 func (c *Core) View() *View {
@@ -133,16 +148,19 @@ func (c *Core) showApplication(a *application) *ApplicationView {
 	}
 	for i, p := range a.procs {
 		if p.view == nil {
-			p.view = p.show(c.nodes)
+			p.view = c.showProcess(p)
 		}
 		v.Processes[i] = p.view
 	}
 	return v
 }
 
-func (p *proc) show(nodes []*node) *ProcessView {
+func (c *Core) showProcess(p *proc) *ProcessView {
 	v := &ProcessView{Namespec: p.ns, Rules: p.rules, State: p.state, Shown: p.shown(), Expected: p.expected, Heard: p.heard,
 		ExtraArgs: p.args, Running: make([]string, len(p.running)), Infos: make([]ProcessAt, 0, len(p.infos))}
+	intent := c.intentOf(p)
+	v.Desired, v.StoppedByUser = c.isDesired(p), intent == IntentStop
+	v.deferred, v.blocks = intent == IntentDeferred, c.blocksSequence(p)
 	switch ids := p.rules.Identifiers; {
 	case p.assigned != nil:
 		v.Identifiers = []string{p.assigned.id.Identifier}
@@ -162,7 +180,7 @@ func (p *proc) show(nodes []*node) *ProcessView {
 	for i, n := range p.running {
 		v.Running[i] = n.id.Identifier
 	}
-	for _, n := range nodes { // which are sorted by rank
+	for _, n := range c.nodes { // which are sorted by rank
 		if info := p.infos[n]; info != nil {
 			v.Infos = append(v.Infos, ProcessAt{n.id.Identifier, info})
 		}

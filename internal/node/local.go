@@ -41,7 +41,7 @@ func (c Clock) Fact(p LocalProcess, now time.Time) cluster.ProcessInfo {
 		Start: Wall(p.Info.Start), Stop: Wall(p.Info.Stop), Now: Wall(now),
 		StartMono: c.Mono(p.Info.Start), StopMono: c.Mono(p.Info.Stop), NowMono: c.Mono(now),
 		Expected: p.Info.Expected || !ended(p.Info.State), SpawnErr: p.Info.SpawnErr, How: p.Info.How, By: p.Info.Cause.By.String(), ExtraArgs: p.Info.ExtraArgs, Disabled: p.Info.Disabled,
-		ByCluster: p.Info.Cause.Kind == caller.ReasonCluster, ByLogin: p.Info.Cause.By.User,
+		ByCluster: p.Info.Cause.Kind == caller.ReasonCluster, ByLogin: p.Info.Cause.By.User, Origin: originOf(p.Info.Cause),
 		SpawnErrKind: p.Info.SpawnErrKind, WaitKind: p.Info.WaitKind, Awaited: p.Info.Awaited,
 		Unhealthy: p.Info.Unhealthy.Reason, Restarts: p.Info.Restarts, FlappingUntil: Wall(p.Info.FlappingUntil), NextRun: Wall(p.Info.NextRun), Job: p.Spec.Schedule != "",
 		StartSecs: p.Spec.StartSecs, StopWaitSecs: p.Spec.StopWaitSecs, Services: process.JoinServices(p.Spec.Services),
@@ -60,6 +60,18 @@ func (c Clock) Fact(p LocalProcess, now time.Time) cluster.ProcessInfo {
 		info.StopTime = d.Seconds()
 	}
 	return info
+}
+
+func originOf(cause process.Cause) cluster.Origin {
+	switch {
+	case cause.By.Rollout != "":
+		return cluster.OriginRollout
+	case cause.Kind == caller.ReasonCluster:
+		return cluster.OriginCluster
+	case cause.Kind == "" && cause.By != (caller.Caller{}):
+		return cluster.OriginUser
+	}
+	return cluster.OriginNode
 }
 
 // ended reports whether a process is in a state of which it can be said whether it was expected.

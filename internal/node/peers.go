@@ -170,6 +170,7 @@ var reasons = map[cluster.Why]string{
 	cluster.ByFailure:  "the cluster has back what has failed",
 	cluster.ByConflict: "the cluster ends a conflict",
 	cluster.ByDrain:    "its node is being drained",
+	cluster.ByRollout:  "a roll-out starts what should run",
 }
 
 // execute carries an order out on this node.

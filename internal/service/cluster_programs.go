@@ -12,6 +12,7 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/process/caller"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/rpc"
 	"github.com/supvisors/supvisors/rules"
@@ -110,7 +111,7 @@ func count(v any) int {
 
 // removeObsolete stops the processes that are too many, and has them removed when the caller waits for that.
 func (s *supvisors) removeObsolete(ctx context.Context, program string, n int, obsolete []process.Namespec, wait bool) error {
-	if err := s.stop(ctx, obsolete, wait); err != nil || !wait {
+	if err := s.stop(caller.Updating(ctx), obsolete, wait); err != nil || !wait {
 		return err
 	}
 	// the same number once more removes at once what has stopped by now

@@ -146,7 +146,7 @@ func tries(i process.Info) bool {
 // stopTrying ends the attempts to start a process that is held.
 func stopTrying(ctx context.Context, m *managed) {
 	if tries(m.Info()) {
-		_ = m.Stop(ctx, false) // a refusal means that it has stopped by itself
+		_ = m.Stop(caller.Updating(ctx), false) // a refusal means that it has stopped by itself
 	}
 }
 

@@ -140,7 +140,7 @@ func (u *update) stopAndReplace(ctx context.Context, names []string) (fresh []*m
 
 // stopOld stops processes that are to be replaced, and returns when each has stopped, or runs again.
 func (u *update) stopOld(ctx context.Context, old []*managed) error {
-	results, err := many(ctx, u.usersFirst(old), canStop, u.Supervisor.stop, false, nil)
+	results, err := many(caller.Updating(ctx), u.usersFirst(old), canStop, u.Supervisor.stop, false, nil)
 	for _, result := range results {
 		if errors.Is(result.Err, child.ErrSilent) { // any other refusal means that it has stopped by itself
 			return result.Err

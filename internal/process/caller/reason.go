@@ -12,6 +12,7 @@ const (
 	ReasonDaemonEnds ReasonKind = "daemon_ends" // The daemon shuts down.
 	ReasonSchedule   ReasonKind = "schedule"    // A scheduled run is due.
 	ReasonNotAlive   ReasonKind = "not_alive"   // The alive check has failed.
+	ReasonUpdate     ReasonKind = "update"      // The configuration of the process is replaced or removed.
 	ReasonOther      ReasonKind = "other"
 )
 
@@ -26,6 +27,15 @@ type reason struct {
 // The text explains the reason to users.
 func Because(ctx context.Context, kind ReasonKind, text string) context.Context {
 	return context.WithValue(ctx, reasonKey{}, reason{kind: kind, text: text})
+}
+
+// Updating returns a context for stops that make room for a new configuration. The cluster does not take them for a
+// user's decision that the processes should stay down. A reason that ctx already has is kept.
+func Updating(ctx context.Context) context.Context {
+	if kind, _ := Reason(ctx); kind != "" {
+		return ctx
+	}
+	return Because(ctx, ReasonUpdate, "")
 }
 
 // Reason returns the values that were given to Because. Both are empty if the context has no reason.

@@ -133,7 +133,7 @@ func (h *History) propose(group string, s start) *accord {
 // triggers are the causes of orders in the words of the agent API.
 var triggers = map[cluster.Why]string{
 	cluster.ByRequest: "start_application", cluster.BySequence: "restart_sequence", cluster.ByFailure: "failure",
-	cluster.ByConflict: "conciliation", cluster.ByDrain: "re-place",
+	cluster.ByConflict: "conciliation", cluster.ByDrain: "re-place", cluster.ByRollout: "start_application",
 }
 
 // dependents returns the applications that the sequence starts before this one.

@@ -1,0 +1,233 @@
+package cluster
+
+import (
+	"slices"
+
+	"github.com/supvisors/supvisors/internal/process"
+)
+
+// The desired state says which managed processes should run. The rules give the default: a process should run if both
+// it and its application have a start_sequence. Records (see records.go) hold the exceptions. This file derives the
+// desired state from both, and writes records for what users do.
+
+// intentOf returns what is wanted of a process, or "" if nothing is. Unmanaged processes and scheduled jobs have no
+// desired state.
+func (c *Core) intentOf(p *proc) Intent {
+	if !p.app.rules.Managed || p.isJob() {
+		return ""
+	}
+	own, app := c.records.byName[p.ns], c.records.byName[p.app.rest.ns]
+	isSequenced := p.rules.StartSequence > 0
+	switch {
+	case app.Intent == IntentStop && app.Clock > own.Clock:
+		return IntentStop
+	case app.Intent == IntentRun && app.Clock > own.Clock && isSequenced && own.Intent != IntentFinished:
+		return IntentRun
+	case own.Intent != "":
+		return own.Intent
+	case isSequenced && p.app.rules.StartSequence > 0:
+		return IntentRun
+	}
+	return ""
+}
+
+// isDesired reports whether a process should run.
+func (c *Core) isDesired(p *proc) bool {
+	return c.intentOf(p).wantsRun() && !c.isDone(p) && !c.isDisabled(p)
+}
+
+func (c *Core) isStoppedByUser(p *proc) bool { return c.intentOf(p) == IntentStop }
+
+// isStarted reports whether the start sequence of an application should run, apart from records of single processes.
+func (c *Core) isStarted(app *application) bool {
+	intent := c.records.byName[app.rest.ns].Intent
+	return intent == IntentRun || intent == "" && app.rules.StartSequence > 0
+}
+
+func (p *proc) isJob() bool {
+	for _, info := range p.infos {
+		if info.Job {
+			return true
+		}
+	}
+	return false
+}
+
+// isDisabled reports whether the program of a process is disabled on every node that the rules allow for it.
+func (c *Core) isDisabled(p *proc) bool {
+	isEnabledOn := func(n *node) bool { return p.infos[n] != nil && !p.infos[n].Disabled }
+	for _, info := range p.infos {
+		if info.Disabled {
+			return !slices.ContainsFunc(c.eligibleNodes(p), isEnabledOn)
+		}
+	}
+	return false
+}
+
+// eligibleNodes returns the nodes on which the rules allow a process, whatever their state and load.
+func (c *Core) eligibleNodes(p *proc) []*node {
+	switch {
+	case p.app.staysTogether():
+		return c.applicationNodes(p.app)
+	case p.assigned != nil:
+		return []*node{p.assigned}
+	}
+	return c.allowedNodes(p.rules.Identifiers)
+}
+
+// isUser reports whether the cause is a user's own request.
+func (c Cause) isUser() bool { return c.Why == ByRequest && c.By.Rollout == "" }
+
+// recordProcessRequest records that a user has asked to start or stop processes.
+func (c *Core) recordProcessRequest(procs []*proc, intent Intent, cause Cause) {
+	if !cause.isUser() {
+		return
+	}
+	for _, p := range procs {
+		if p.app.rules.Managed && !p.isJob() {
+			c.writeRecord(p.ns, intent)
+		}
+	}
+}
+
+// recordApplicationRequest records that a user has asked to start or stop an application.
+func (c *Core) recordApplicationRequest(app *application, intent Intent, cause Cause) {
+	if cause.isUser() && app.rules.Managed {
+		c.writeRecord(app.rest.ns, intent)
+	}
+}
+
+// recordUnsequencedStop records the stop of those processes that a later start of their application does not start.
+func (c *Core) recordUnsequencedStop(app *application, cause Cause) {
+	procs := matching(app.procs, func(p *proc) bool { return p.rules.StartSequence <= 0 && c.intentOf(p).wantsRun() })
+	c.recordProcessRequest(procs, IntentStop, cause)
+}
+
+// observeChange records what a change of a process on a node says about the desired state. Each node does this for its
+// own processes, and for those of earlier releases, which keep no records. The call precedes storeProcess.
+func (c *Core) observeChange(n *node, info *ProcessInfo) {
+	p := c.find(info.Namespec())
+	if p == nil || !p.app.rules.Managed || info.Job || n != c.self && info.Origin != OriginUnknown {
+		return
+	}
+	before := p.infos[n]
+	if before == nil || before.State == info.State && before.Returns == info.Returns {
+		return
+	}
+	intent := c.intentOf(p)
+	switch {
+	case info.State.IsRunning():
+		// An automatic start may have crossed a user's stop. If the process stays up, reviewRecords adopts it.
+		isAutomatic := info.ByCluster || info.Origin == OriginRollout || info.Restarts > 0
+		if !before.State.IsRunning() && intent != IntentRun && (intent != IntentStop || !isAutomatic) {
+			c.writeRecord(p.ns, IntentRun)
+		}
+	case slices.ContainsFunc(p.up(), func(other *node) bool { return other != n }):
+		// Only one of several copies has ended.
+	case info.isUserStop():
+		if intent != IntentStop && !c.isOwed(p) {
+			c.writeRecord(p.ns, IntentStop)
+		}
+	case p.isFinishedBy(info):
+		if intent.wantsRun() {
+			c.writeRecord(p.ns, IntentFinished)
+		}
+	}
+}
+
+// isUserStop reports whether a user has stopped the process on its node.
+func (p *ProcessInfo) isUserStop() bool {
+	if p.State != process.Stopping && p.State != process.Stopped || p.Returns || p.Ends {
+		return false
+	}
+	return p.Origin == OriginUser || p.Origin == OriginUnknown && p.By != ""
+}
+
+// isFinishedBy reports whether info shows that the process has done its work. A process outside the start sequence may
+// be a manual task, which must not run again even if it has failed.
+func (p *proc) isFinishedBy(info *ProcessInfo) bool {
+	return info.State == process.Exited && !info.Returns && !info.Ends && (info.Expected || p.rules.StartSequence <= 0)
+}
+
+// isOwed reports whether some node is about to start the process, so that its stop is only half of a restart.
+func (c *Core) isOwed(p *proc) bool {
+	isRestarted := func(r restart) bool {
+		return r.proc == p || r.proc == nil && r.app == p.app && p.rules.StartSequence > 0
+	}
+	return slices.ContainsFunc(c.afterStop, isRestarted) ||
+		slices.ContainsFunc(c.lost, func(l loss) bool { return l.proc == p && l.owed }) ||
+		slices.ContainsFunc(c.nodes, func(n *node) bool { return slices.Contains(n.modes.Owed, p.ns) })
+}
+
+// deriveRecords writes the records that a node of an earlier release would have written for its processes.
+func (c *Core) deriveRecords(n *node) {
+	for _, app := range c.apps {
+		for _, p := range app.procs {
+			info := p.infos[n]
+			if !app.rules.Managed || info == nil || info.Origin != OriginUnknown || info.Job {
+				continue
+			}
+			if c.records.byName[p.ns].Intent != "" || c.records.byName[app.rest.ns].Intent != "" {
+				continue
+			}
+			switch {
+			case info.State.IsRunning():
+				if c.intentOf(p) != IntentRun {
+					c.amendRecord(p, IntentRun)
+				}
+			case len(p.up()) > 0 || info.Change < p.changes():
+				// Another node has more recent news.
+			case info.isUserStop() && !neverStarted(info) && !c.isOwed(p):
+				c.amendRecord(p, IntentStop)
+			case p.isFinishedBy(info):
+				c.amendRecord(p, IntentFinished)
+			}
+		}
+	}
+}
+
+// reviewRecords adopts the processes that keep running on this node although the records say otherwise. That happens
+// if a stop was interrupted, or concerned the copy in another part of a split cluster. Without this, nothing would
+// repair or report the loss of such a process.
+func (c *Core) reviewRecords() {
+	if at := c.records.reviewAt; at.IsZero() || c.now.Before(at) || !c.state().operating() || c.clusterBusy() {
+		return
+	}
+	for _, app := range c.apps {
+		for _, p := range app.procs {
+			info := p.infos[c.self]
+			if app.rules.Managed && info != nil && info.State.IsRunning() && !p.isJob() && c.intentOf(p) != IntentRun {
+				c.amendRecord(p, IntentRun)
+			}
+		}
+	}
+	c.shareRecords()
+	c.records.reviewAt = noDeadline
+}
+
+// inferApplicationRecord treats an application as stopped once users have stopped all its processes one by one, and as
+// started once they have started its whole sequence. The record decides about processes that are added or renamed later.
+func (c *Core) inferApplicationRecord(app *application) {
+	var running, stopped, sequencedDown int
+	current := c.records.byName[app.rest.ns]
+	clock := current.Clock + 1
+	for _, p := range app.procs {
+		intent := c.intentOf(p)
+		clock = max(clock, c.records.byName[p.ns].Clock)
+		switch intent {
+		case IntentRun, IntentDeferred:
+			running++
+		case IntentStop:
+			stopped++
+		}
+		if p.rules.StartSequence > 0 && intent != IntentRun && intent != IntentFinished && !p.isJob() {
+			sequencedDown++
+		}
+	}
+	switch {
+	case running == 0 && stopped > 0 && current.Intent != IntentStop:
+		c.publishRecord(Record{Name: app.rest.ns, Intent: IntentStop, Clock: clock})
+	case running > 0 && sequencedDown == 0 && !c.isStarted(app):
+		c.publishRecord(Record{Name: app.rest.ns, Intent: IntentRun, Clock: clock})
+	}
+}

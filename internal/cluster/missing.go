@@ -1,0 +1,166 @@
+package cluster
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/supvisors/supvisors/internal/process"
+)
+
+// Missing is a managed process that should run and does not.
+type Missing struct {
+	Process process.Namespec
+	Kind    MissingKind
+	// Reason is a clause for users, such as "it has not been started".
+	Reason string
+	// Repairing is true if the cluster or a node is working on the process, so that no user has to act yet.
+	Repairing bool
+}
+
+// MissingKind classifies why a process does not run.
+type MissingKind string
+
+// The values of MissingKind.
+const (
+	MissingNotStarted MissingKind = "not_started" // It is new, or its configuration was replaced.
+	MissingStopped    MissingKind = "stopped"     // Something other than a user has stopped it.
+	MissingFailed     MissingKind = "failed"      // It did not start, or has crashed.
+	MissingLost       MissingKind = "lost"        // It ran on a node that was lost or has ended.
+	MissingNoNode     MissingKind = "no_node"     // No node could take it.
+	MissingFrozen     MissingKind = "frozen"      // A lost node may still run it.
+	MissingWaiting    MissingKind = "waiting"     // It is STARTING, and waits for a lease, an address or a dependency.
+	MissingBlocked    MissingKind = "blocked"     // A required process before it in the start sequence is not ready.
+)
+
+// Missing returns the differences between the desired state and what runs, sorted by name.
+func (v *View) Missing() []Missing {
+	var list []Missing
+	for _, app := range v.Applications {
+		for _, p := range app.Processes {
+			if !p.Desired || p.hasChild() {
+				continue
+			}
+			m := Missing{Process: p.Namespec}
+			m.Kind, m.Reason = v.explainMissing(app, p)
+			m.Repairing = m.Kind != MissingFrozen && v.isRepairing(p)
+			list = append(list, m)
+		}
+	}
+	return list
+}
+
+// hasChild reports whether a copy of the process runs, or starts without waiting for anything.
+func (p *ProcessView) hasChild() bool {
+	return slices.ContainsFunc(p.Infos, func(at ProcessAt) bool { return at.Info.State.IsRunning() && !at.Info.Needy })
+}
+
+// latest returns the report that determines the state of the process.
+func (p *ProcessView) latest() ProcessAt {
+	var last ProcessAt
+	for _, at := range p.Infos {
+		if at.Info.State == p.State && (last.Info == nil || at.Info.later(last.Info)) {
+			last = at
+		}
+	}
+	if last.Info == nil {
+		return p.Infos[0]
+	}
+	return last
+}
+
+func (v *View) explainMissing(app *ApplicationView, p *ProcessView) (MissingKind, string) {
+	at := p.latest()
+	info, nick := at.Info, v.Instance(at.Identifier).Nick
+	isAbout := func(f Frozen) bool { return f.Namespec == p.Namespec }
+	if i := slices.IndexFunc(v.Self.Modes.Frozen, isAbout); i >= 0 {
+		return MissingFrozen, "it is " + v.Self.Modes.Frozen[i].reason()
+	}
+	blocker := app.blockerOf(p)
+	switch {
+	case info.State.IsRunning():
+		return MissingWaiting, "it waits on " + nick + " for " + info.Waiting
+	case blocker != nil && (p.deferred || p.Shown == process.Stopped):
+		return MissingBlocked, "it starts after " + blocker.Namespec.String() + ", which is required and is " +
+			blocker.Shown.String()
+	case p.Shown == process.Fatal && p.Reason == noResource:
+		return MissingNoNode, "no node can take it (" + p.Detail + ")"
+	case p.Shown == process.Fatal && p.Reason != "":
+		return MissingFailed, "it did not start: " + p.Explanation()
+	case info.SpawnErrKind == process.SpawnErrNodeLost:
+		return MissingLost, "it ran on " + nick + ", which was lost"
+	case info.Ends:
+		return MissingLost, "it ran on " + nick + ", which was shut down"
+	case info.State == process.Fatal:
+		return MissingFailed, "it is FATAL on " + nick + ": " + info.failure()
+	case info.State == process.Exited || info.State == process.Unknown:
+		return MissingFailed, "it has exited on " + nick + ": " + cmp.Or(info.How, info.failure())
+	case neverStarted(info):
+		return MissingNotStarted, "it has not been started since it was configured, or since its node started"
+	case info.Origin == OriginCluster:
+		return MissingStopped, "the cluster has stopped it on " + nick + " after a failure, a conflict or a drain"
+	case info.Origin == OriginRollout:
+		return MissingStopped, "a roll-out has stopped it on " + nick
+	}
+	return MissingStopped, "it was stopped on " + nick + " and has not been started again"
+}
+
+// blockerOf returns a required process that comes before p in the start sequence and is not ready, or nil.
+func (a *ApplicationView) blockerOf(p *ProcessView) *ProcessView {
+	for _, q := range a.Processes {
+		if q.blocks && q.Rules.StartSequence < p.Rules.StartSequence {
+			return q
+		}
+	}
+	return nil
+}
+
+// isRepairing reports whether something is under way that may bring a process back without a user.
+func (v *View) isRepairing(p *ProcessView) bool {
+	master := v.Master()
+	if master == nil || !v.Self.Modes.State.operating() || !master.Modes.State.operating() {
+		return true
+	}
+	for _, n := range v.Instances {
+		info := p.At(n.Identifier)
+		switch {
+		case n.State == InstanceChecked: // A distribution follows.
+			return true
+		case n.State != InstanceRunning:
+		case n.Modes.worksOn(p.Namespec.Group):
+			return true
+		case info != nil && (info.Returns || info.State == process.Stopping || info.Needy && info.Culprit == ""):
+			return true
+		case n == v.Self || n == master:
+			if slices.Contains(n.Modes.Lost, p.Namespec) || slices.Contains(n.Modes.Owed, p.Namespec) {
+				return true
+			}
+		}
+	}
+	if !p.deferred {
+		return false
+	}
+	// A deferred process shares the fate of the process that it waits for.
+	blocker := v.Application(p.Namespec.Group).blockerOf(p)
+	return blocker == nil || blocker.hasChild() || blocker.Desired && v.isRepairing(blocker)
+}
+
+// worksOn reports whether the node has jobs for an application. An earlier release does not name the applications, so
+// any of its jobs counts.
+func (m *Modes) worksOn(application string) bool {
+	return slices.Contains(m.Jobs, application) || len(m.Jobs) == 0 && (m.Starting || m.Stopping)
+}
+
+// jobNames returns the sorted names of the applications for which this node has jobs.
+func (c *Core) jobNames() []string {
+	if !c.starter.busy() && !c.stopper.busy() {
+		return nil
+	}
+	var names []string
+	for _, s := range []*sequencer{&c.starter, &c.stopper} {
+		for j := range s.jobs() {
+			names = append(names, j.app.name)
+		}
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}

@@ -1,0 +1,161 @@
+package cluster
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/process"
+)
+
+// Record is one entry of the desired state. Records are keyed by name, so they outlive the removal of a group. Every
+// node holds all records. Of two records with the same name the later one wins, so the order of arrival does not matter.
+type Record struct {
+	// Name is a process, or an application if Name.Process is empty.
+	Name   process.Namespec `json:"name"`
+	Intent Intent           `json:"intent"`
+	// Clock is a hybrid logical clock: microseconds since the Epoch, but more than any value that the writer has seen.
+	Clock int64 `json:"clock"`
+	// Node is the identifier of the writer.
+	Node string `json:"node"`
+}
+
+// Intent says what is wanted of a process or an application.
+type Intent string
+
+// The values of Intent. An application has only the first two.
+const (
+	IntentRun      Intent = "run"      // It was started, and should keep running.
+	IntentStop     Intent = "stop"     // A user has stopped it.
+	IntentFinished Intent = "finished" // It has done its work and exited.
+	IntentDeferred Intent = "deferred" // The Master starts it as soon as the processes before it are ready.
+)
+
+func (i Intent) wantsRun() bool { return i == IntentRun || i == IntentDeferred }
+
+func (r Record) supersedes(old Record) bool {
+	return cmp.Or(cmp.Compare(r.Clock, old.Clock), cmp.Compare(r.Node, old.Node), cmp.Compare(r.Intent, old.Intent)) > 0
+}
+
+// maxOrphanRecords limits the records of names that no node has any more. The oldest ones are dropped first.
+const maxOrphanRecords = 10_000
+
+// recordSet holds the records of a node. Its zero value is empty.
+type recordSet struct {
+	byName   map[process.Namespec]Record
+	clock    int64     // the greatest Clock seen
+	unshared []Record  // what the peers have yet to be sent
+	changed  []string  // the applications whose records have changed since shareRecords
+	deferred []string  // the applications that may have records with IntentDeferred
+	reviewAt time.Time // when reviewRecords is due; zero if it is not
+}
+
+// sorted returns all records, ordered by name.
+func (s *recordSet) sorted() []Record {
+	return slices.SortedFunc(maps.Values(s.byName), func(a, b Record) int {
+		return cmp.Or(cmp.Compare(a.Name.Group, b.Name.Group), cmp.Compare(a.Name.Process, b.Name.Process))
+	})
+}
+
+// writeRecord records something that happens now.
+func (c *Core) writeRecord(name process.Namespec, intent Intent) {
+	c.publishRecord(Record{Name: name, Intent: intent, Clock: max(c.records.clock+1, int64(c.wallNow()*1e6))})
+}
+
+// amendRecord records a conclusion from the current records of a process. The new record supersedes only those, so it
+// loses against a user's request that this node has not heard of yet.
+func (c *Core) amendRecord(p *proc, intent Intent) {
+	clock := max(c.records.byName[p.ns].Clock, c.records.byName[p.app.rest.ns].Clock)
+	c.publishRecord(Record{Name: p.ns, Intent: intent, Clock: clock + 1})
+}
+
+func (c *Core) publishRecord(r Record) {
+	r.Node = c.cfg.Self
+	if c.storeRecord(r) {
+		c.records.unshared = append(c.records.unshared, r)
+	}
+}
+
+func (c *Core) mergeRecords(list []Record) {
+	for _, r := range list {
+		c.storeRecord(r)
+	}
+}
+
+// storeRecord keeps a record unless a later one is known, and reports whether it did.
+func (c *Core) storeRecord(r Record) bool {
+	s := &c.records
+	if !c.self.standing.member() || c.state().closing() || !r.supersedes(s.byName[r.Name]) {
+		return false
+	}
+	if s.byName == nil {
+		s.byName = map[process.Namespec]Record{}
+	}
+	s.byName[r.Name] = r
+	s.clock = max(s.clock, r.Clock)
+	s.changed = appendNew(s.changed, r.Name.Group)
+	s.reviewAt = c.now.Add(tickPeriod)
+	if r.Intent == IntentDeferred {
+		s.deferred = appendNew(s.deferred, r.Name.Group)
+	}
+	if p := c.find(r.Name); p != nil {
+		c.touchProcess(p)
+	} else if app := c.byApp[r.Name.Group]; app != nil {
+		c.touchProcesses(app)
+	}
+	return true
+}
+
+// shareRecords sends the new records of this node to its peers.
+func (c *Core) shareRecords() {
+	s := &c.records
+	for _, name := range s.changed {
+		if app := c.byApp[name]; app != nil && app.rules.Managed {
+			c.inferApplicationRecord(app)
+		}
+	}
+	if len(s.changed) > 0 {
+		c.pruneRecords()
+	}
+	if len(s.unshared) > 0 {
+		c.share(Delta{Records: s.unshared})
+	}
+	s.changed, s.unshared = nil, nil
+}
+
+// relayRecords passes on the records of a lost node, whose last ones may not have reached every peer.
+func (c *Core) relayRecords(lost *node) {
+	for _, r := range c.records.sorted() {
+		if r.Node == lost.id.Identifier {
+			c.records.unshared = append(c.records.unshared, r)
+		}
+	}
+}
+
+func (c *Core) pruneRecords() {
+	if len(c.records.byName) <= maxOrphanRecords {
+		return
+	}
+	var orphans []Record
+	for _, r := range c.records.byName {
+		if c.byApp[r.Name.Group] == nil || r.Name.Process != "" && c.find(r.Name) == nil {
+			orphans = append(orphans, r)
+		}
+	}
+	slices.SortFunc(orphans, func(a, b Record) int {
+		return cmp.Or(cmp.Compare(a.Clock, b.Clock), cmp.Compare(a.Name.String(), b.Name.String()))
+	})
+	for _, r := range orphans[:max(0, len(orphans)-maxOrphanRecords)] {
+		delete(c.records.byName, r.Name)
+	}
+}
+
+// dropRecords forgets all records. The rules alone decide after a restart of the whole cluster, and a node that leaves
+// must not carry its records into another cluster.
+func (c *Core) dropRecords() {
+	c.records = recordSet{clock: c.records.clock}
+	for _, app := range c.apps {
+		c.touchProcesses(app)
+	}
+}

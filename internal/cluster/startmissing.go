@@ -1,0 +1,213 @@
+package cluster
+
+import (
+	"slices"
+
+	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/process/caller"
+)
+
+// StartMissing starts the managed processes that should run and are not up on any node, including FATAL ones. It
+// follows the start sequence and the usual placement. It never starts a process that a user has stopped, a finished
+// wait_exit task, a scheduled job, a disabled program or a second copy.
+//
+// The request waits until the state is OPERATION or CONCILIATION and no node has jobs for the applications in Scope.
+// The reply is a StartResult, and comes when the starts have ended. The request acts on the View of the node that
+// receives it, so after a change on another node, the caller must wait until that View shows the change.
+type StartMissing struct {
+	// Scope lists names of the form "group:process" or "group:*". Unknown and unmanaged names are ignored.
+	Scope []string
+	// Also lists processes in Scope that should run although the rules do not start them. A user's stop wins over it.
+	Also []process.Namespec
+	// Node is the nick of the only node on which processes may start. It is empty for any node.
+	Node string
+}
+
+func (StartMissing) request() {}
+
+// StartResult is the reply to StartMissing.
+type StartResult struct {
+	Started []process.Namespec // the processes that the request has started successfully
+	Missing []Missing          // the processes in Scope that should run and still do not
+}
+
+// missingRequest is a StartMissing that has not been answered yet.
+type missingRequest struct {
+	StartMissing
+	id        uint64
+	cause     Cause
+	isPlanned bool               // its jobs exist or have ended; an election resets it
+	attempted []process.Namespec // the processes that it has planned to start
+}
+
+func (c *Core) askStartMissing(id uint64, r StartMissing, by caller.Caller) {
+	if r.Node != "" && c.nodeByNick(r.Node) == nil {
+		c.emit(Reply{ID: id, Err: fault(BadName, "unknown Supvisors identifier=%s", r.Node)})
+		return
+	}
+	c.missingRequests = append(c.missingRequests, &missingRequest{StartMissing: r, id: id, cause: Cause{Why: ByRollout, By: by}})
+}
+
+func (c *Core) nodeByNick(nick string) *node {
+	if i := slices.IndexFunc(c.nodes, func(n *node) bool { return n.id.Nick == nick }); i >= 0 {
+		return c.nodes[i]
+	}
+	return nil
+}
+
+// scopeOf returns the managed applications that a request names, and its processes in them.
+func (c *Core) scopeOf(r *missingRequest) (apps []*application, inScope func(*proc) bool) {
+	names := make(map[process.Namespec]bool, len(r.Scope))
+	for _, name := range r.Scope {
+		ns := process.ParseNamespec(name)
+		if ns.WholeGroup() {
+			ns.Process = ""
+		}
+		names[ns] = true
+		if app := c.byApp[ns.Group]; app != nil && app.rules.Managed {
+			apps = appendNew(apps, app)
+		}
+	}
+	return apps, func(p *proc) bool { return names[p.ns] || names[p.app.rest.ns] }
+}
+
+// planMissingRequests plans the jobs of the requests that need not wait any longer.
+func (c *Core) planMissingRequests() {
+	for _, r := range c.missingRequests {
+		if r.isPlanned || !c.state().operating() {
+			continue
+		}
+		apps, inScope := c.scopeOf(r)
+		mustWait := func(app *application) bool {
+			isStopping := func(p *proc) bool { return inScope(p) && p.state == process.Stopping }
+			return !c.canPlan(app) || slices.ContainsFunc(app.procs, isStopping)
+		}
+		if slices.ContainsFunc(apps, mustWait) {
+			continue
+		}
+		r.isPlanned = true
+		for _, app := range apps {
+			c.planRequest(r, app, matching(app.procs, inScope))
+		}
+		c.runJobs()
+	}
+}
+
+func (c *Core) planRequest(r *missingRequest, app *application, scope []*proc) {
+	c.assignNumbered(app)
+	var missing []*proc
+	for _, p := range scope {
+		if c.becomesDesired(p, slices.Contains(r.Also, p.ns)) {
+			c.amendRecord(p, IntentRun)
+		}
+		if c.isDesired(p) && p.isDown() && (r.Node == "" || c.mayRunOn(p, c.nodeByNick(r.Node))) {
+			missing = append(missing, p)
+			r.attempted = append(r.attempted, p.ns)
+		}
+	}
+	c.planMissing(app, missing, r.cause, r.Node)
+}
+
+// becomesDesired reports whether a roll-out wants a process to run that has no reason to so far.
+func (c *Core) becomesDesired(p *proc, isListed bool) bool {
+	switch c.intentOf(p) {
+	case "":
+		return isListed && !p.isJob()
+	case IntentFinished:
+		// A process of the start sequence that has exited gets a new run when its configuration was replaced.
+		isReplaced := p.rules.StartSequence > 0 && p.state == process.Stopped && c.isStarted(p.app)
+		return !p.rules.WaitExit && (isListed || isReplaced)
+	}
+	return false
+}
+
+// mayRunOn reports whether the rules and the configuration allow a process on a node, which may be nil.
+func (c *Core) mayRunOn(p *proc, n *node) bool {
+	nodes := c.eligibleNodes(p)
+	if p.app.staysTogether() {
+		nodes = c.joined(&job{app: p.app, spread: p.app.rules.Distribution}, nodes)
+	}
+	return slices.Contains(nodes, n) && firstRefusal(n, []filter{c.runningFilter, knowsFilter(p)}) == ""
+}
+
+// isDown reports whether a process is not up anywhere, and no node is about to restart it.
+func (p *proc) isDown() bool {
+	for n, info := range p.infos {
+		if info.Returns && n.state.active() {
+			return false
+		}
+	}
+	return len(p.running) == 0
+}
+
+// canPlan reports whether this node may plan starts for an application without crossing the plans of any node.
+func (c *Core) canPlan(app *application) bool {
+	isJoining := func(n *node) bool { return n.state == InstanceChecking || n.state == InstanceChecked }
+	isWorking := func(n *node) bool { return n != c.self && n.modes.worksOn(app.name) }
+	awaitsRepair := func(l loss) bool { return l.proc.app == app && l.proc.frozen == nil }
+	return !c.hasJob(app) && !c.failures.waits(app) && !slices.ContainsFunc(c.lost, awaitsRepair) &&
+		!slices.ContainsFunc(c.nodes, isJoining) && !slices.ContainsFunc(c.runners(), isWorking)
+}
+
+// planMissing plans the start of some processes of an application that has no job. If nick is not empty, they may start
+// only on that node.
+func (c *Core) planMissing(app *application, procs []*proc, cause Cause, nick string) {
+	if len(procs) == 0 {
+		return
+	}
+	c.assignNumbered(app)
+	strategy := app.rules.StartingStrategy
+	j := &job{app: app, strategy: strategy, planned: map[int][]*command{}, urgent: true, onlyOn: nick}
+	add := func(p *proc) {
+		seq := p.rules.StartSequence
+		cmd := &command{proc: p, cause: cause, strategy: strategy, args: p.args, ignoreExit: seq <= 0}
+		j.planned[seq] = append(j.planned[seq], cmd)
+	}
+	for _, p := range procs {
+		add(p)
+	}
+	// The job also waits for the earlier processes of the sequence that are already on their way.
+	last := pick(j.planned, false)
+	for _, p := range app.sequenced() {
+		isOnItsWay := p.state.IsRunning() && (p.state != process.Running || p.rules.WaitExit)
+		if isOnItsWay && p.rules.StartSequence < last {
+			add(p)
+		}
+	}
+	c.starter.plan(app.rules.StartSequence, j)
+}
+
+// answerMissingRequests replies to the requests whose jobs have ended.
+func (c *Core) answerMissingRequests() {
+	c.missingRequests = slices.DeleteFunc(c.missingRequests, func(r *missingRequest) bool {
+		if !r.isPlanned {
+			return false
+		}
+		apps, inScope := c.scopeOf(r)
+		if slices.ContainsFunc(apps, c.hasJob) {
+			return false
+		}
+		c.emit(Reply{ID: r.id, Result: c.resultOf(r, inScope)})
+		return true
+	})
+}
+
+func (c *Core) resultOf(r *missingRequest, inScope func(*proc) bool) StartResult {
+	var result StartResult
+	for _, m := range c.View().Missing() {
+		p := c.find(m.Process)
+		if !inScope(p) {
+			continue
+		}
+		if r.Node != "" && p.isDown() && !c.mayRunOn(p, c.nodeByNick(r.Node)) {
+			m.Kind, m.Reason = MissingNoNode, "it cannot run on "+r.Node+"; "+m.Reason
+		}
+		result.Missing = append(result.Missing, m)
+	}
+	for _, ns := range distinct(r.attempted) {
+		if p := c.find(ns); p != nil && (p.state == process.Running || p.state == process.Exited && p.expected) {
+			result.Started = append(result.Started, ns)
+		}
+	}
+	return result
+}
