@@ -100,6 +100,9 @@ type (
 	SetDisabled struct{ On bool }
 	// SetHeld forbids or allows starts while the daemon shuts down.
 	SetHeld struct{ On bool }
+	// ExpectStart says whether the owner of the machine will start the process, or one that replaces it, after a stop.
+	// It only sets Info.Again. The next start clears it, and it is not saved.
+	ExpectStart struct{ On bool }
 	// SetExtraArgs replaces the arguments that are added to the command line (Supvisors' start_args).
 	SetExtraArgs struct{ Args string }
 	// SetStatus is what the process says of itself (STATUS= of sd_notify).
@@ -166,5 +169,6 @@ func (SetStatus) kind() kind        { return onSetting }
 func (ExtendTime) kind() kind       { return onSetting }
 func (SetDisabled) kind() kind      { return onSetting }
 func (SetHeld) kind() kind          { return onSetting }
+func (ExpectStart) kind() kind      { return onSetting }
 func (SetExtraArgs) kind() kind     { return onSetting }
 func (SetSpec) kind() kind          { return onSetting }

@@ -103,6 +103,8 @@ type Machine struct {
 	m         Memory
 	ownership Ownership
 	timer     time.Time // of the last SetTimer
+
+	startExpected bool // see ExpectStart
 }
 
 // NewMachine returns the machine of a process that was never started.
@@ -209,7 +211,7 @@ func (m *Machine) Info() Info {
 		info.FlappingUntil = m.m.Restarts.flappingUntil()
 	}
 	info.PostStop = m.m.Commands[PostStop]
-	info.Again = m.m.Again
+	info.Again = m.m.Again || m.startExpected && (info.State == Stopping || info.State == Stopped)
 	info.Needy = m.m.Phase == AwaitNeeds || m.m.Phase == AwaitUsers || (m.m.Phase == AwaitAddresses || m.m.Phase == AwaitLease) && m.m.Missing != ""
 	if m.m.Phase == AwaitNeeds || m.m.Phase == AwaitLease {
 		info.Culprit = m.m.Culprit

@@ -47,7 +47,7 @@ func begin(s *step, ev Event) error {
 	if ev.kind() == onStart && !wish.Needed {
 		s.beginSchedule()
 	}
-	s.m.Start = s.now
+	s.m.Start, s.startExpected = s.now, false
 	s.setSpawnErr("", "")
 	s.setMissing("", "", "")
 	s.m.How, s.m.ExitStatus, s.m.ShellStatus, s.m.Expected, s.m.Killing = "", 0, 0, false, false

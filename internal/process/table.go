@@ -107,6 +107,8 @@ func set(s *step, ev Event) error {
 		}
 	case ClockSet:
 		s.clockSet(ev.By)
+	case ExpectStart:
+		s.startExpected = ev.On
 	case SetHeld:
 		s.m.Held = ev.On
 	case SetExtraArgs:

@@ -28,6 +28,8 @@ type managed struct {
 	planned       bool            // its schedule was shown by the image before, and begins with Start
 	due           atomic.Pointer[due]
 	gone          atomic.Bool // what users want of its name is for another one, see dismiss
+	stopRequested atomic.Bool // a user or the cluster has stopped it, and it has not started since
+	isService     atomic.Bool // a Trial has expected it to stay RUNNING, so even an expected exit is a failure
 	groupPriority int
 	obsolete      bool // to be removed from its group when it has stopped; of Supervisor.mu
 }
@@ -72,6 +74,8 @@ type groups struct {
 	next    int               // place of the next group
 	lists   func() *lists
 	plan    func() *plan
+
+	outdated chan struct{} // closed when another set has replaced this one
 }
 
 // buckets is how many buckets the set has, of which a change copies one.
@@ -88,6 +92,7 @@ func newGroups() *groups { return (&groups{}).changed() }
 
 // changed completes a new set.
 func (gs *groups) changed() *groups {
+	gs.outdated = make(chan struct{})
 	gs.lists = sync.OnceValue(gs.list)
 	gs.plan = sync.OnceValue(func() *plan { return newPlan(gs.lexical()) })
 	return gs

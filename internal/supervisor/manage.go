@@ -78,6 +78,7 @@ func (s *Supervisor) manage(g *group, spec *process.Spec, saved *SavedProcess) (
 	m := &managed{spec: spec, running: running, groupPriority: g.config.Priority, resumes: state != nil, planned: state != nil && state.Memory.Planned}
 	if saved != nil {
 		m.obsolete = saved.Obsolete
+		m.stopRequested.Store(saved.StopRequested)
 		if saved.Due != nil {
 			m.due.Store(&due{cause: *saved.Due})
 		}
@@ -94,6 +95,9 @@ func (s *Supervisor) manage(g *group, spec *process.Spec, saved *SavedProcess) (
 		Needs:      func() process.NeedsChecked { return s.needs(m) },
 		Shown:      func(before, now process.Info) { s.shown(m, before, now) },
 		StartNeeds: func() { s.prepare(s.work, m) },
+	}
+	if old, replaces := s.predecessors.Load(spec.Namespec()); replaces {
+		cfg.StartExpected = old.(*managed).Info().Again
 	}
 	if s.daemon.Leftovers == config.KeepLeftovers { // only this mode needs the fingerprint, which is slow to compute
 		cfg.Section, cfg.Watched = sync.OnceValue(func() string { return config.Fingerprint(spec) }), m.watched
@@ -158,6 +162,9 @@ func (m *managed) Close() {
 func (s *Supervisor) changed(p *pool, m *managed, c process.Change) {
 	if p != nil { // first, so that nobody is sent the event of its own end
 		p.changed(m.member, c.Info.State, c.Info.PID)
+	}
+	if c.Info.State == process.Starting {
+		m.stopRequested.Store(false)
 	}
 	s.publish(event.StateChanged{Change: c, Spec: m.spec})
 	if m.spec.EndsDaemon(c.Info) && s.State() == Running {

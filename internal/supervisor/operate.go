@@ -285,6 +285,7 @@ func begun(steps *child.Watch) rest {
 
 func (s *Supervisor) stop(ctx context.Context, m *managed) (rest, error) {
 	steps := m.Watch()
+	m.noteStop(ctx)
 	m.due.Store(restartOf(ctx))
 	if err := s.stopOne(ctx, m); err != nil || m.Info().State.IsStopped() {
 		if err != nil && m.Info().State != process.Stopping {

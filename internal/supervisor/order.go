@@ -184,7 +184,7 @@ func (p *plan) release(i int) {
 
 // regroup replaces the set of groups. Who waits for others looks again: they may have come or gone.
 func (s *Supervisor) regroup(set *groups) {
-	s.current.Store(set)
+	close(s.current.Swap(set).outdated)
 	if p := s.plan(); p != nil {
 		for i := range p.procs {
 			p.release(i)
@@ -210,12 +210,17 @@ func (s *Supervisor) prepare(ctx context.Context, m *managed) {
 // stopOne stops a process. Those who need it are stopped before: to be started again if they have restart_with, and if they are being stopped anyway.
 // Each is held until the next ones have stopped, so that nobody is back before his turn.
 func (s *Supervisor) stopOne(ctx context.Context, m *managed) error {
+	return s.stopWithUsers(ctx, m, func(hold bool) error { return m.Stop(ctx, hold) })
+}
+
+// stopWithUsers is stopOne with the function that stops the process itself.
+func (s *Supervisor) stopWithUsers(ctx context.Context, m *managed, stop func(hold bool) error) error {
 	p, i, active := s.planned(m)
 	if !active {
-		return m.Stop(ctx, false)
+		return stop(false)
 	}
 	along := p.along(i)
-	if err := m.Stop(ctx, p.usersGo(i)); err != nil {
+	if err := stop(p.usersGo(i)); err != nil {
 		return err
 	}
 	for _, user := range slices.Backward(along) {
@@ -253,6 +258,16 @@ func (p *plan) along(i int) (list []int) {
 
 // usersFirst returns the processes with those first who need others of them. Else the order stays.
 func (s *Supervisor) usersFirst(list []*managed) []*managed {
+	return s.sortByEdges(list, (*needs.Graph).Users)
+}
+
+// dependenciesFirst returns the processes with each after those of the list that it needs. Else the order stays.
+func (s *Supervisor) dependenciesFirst(list []*managed) []*managed {
+	return s.sortByEdges(list, (*needs.Graph).Needs)
+}
+
+// sortByEdges moves each process behind those of the list to which its edges lead.
+func (s *Supervisor) sortByEdges(list []*managed, edges func(*needs.Graph, int) []needs.Edge) []*managed {
 	p := s.plan()
 	if p == nil {
 		return list
@@ -269,7 +284,7 @@ func (s *Supervisor) usersFirst(list []*managed) []*managed {
 		}
 		wanted[m] = false
 		if i, active := p.index[m]; active {
-			for _, e := range p.Users(i) {
+			for _, e := range edges(p.Graph, i) {
 				visit(p.procs[e.To])
 			}
 		}

@@ -57,12 +57,7 @@ func (s *Supervisor) PlanGroups(cfg *config.Config, wanted func(group string) bo
 // plan tells what becomes of one of the processes that are stale.
 func (u *update) plan(name string) Planned {
 	p := Planned{Namespec: process.Namespec{Group: u.name, Process: name}, Action: AddAction, Options: []string{}}
-	var spec *process.Spec // nil when it is not configured any more
-	if u.now != nil {
-		if i := slices.IndexFunc(u.now.Specs, func(spec *process.Spec) bool { return spec.Name == name }); i >= 0 {
-			spec = u.now.Specs[i]
-		}
-	}
+	spec := u.spec(name)
 	m, err := u.current.Load().find(p.Namespec)
 	p.Running = err == nil && m.Info().State.IsRunning()
 	p.Starts = spec != nil && (spec.Autostart || p.Running && u.deps.Elsewhere != nil && u.deps.Elsewhere.Managed(u.name))

@@ -39,15 +39,7 @@ func hasFailed(i *process.Info) bool {
 // roll replaces the stale processes one after the other, until start returns false. start gets each new process with the last state of its predecessor,
 // nil for none.
 func (u *update) roll(ctx, whole context.Context, start func(m *managed, before *process.Info) bool) error {
-	parts := [][]string{u.stale()}
-	if len(parts[0]) > 1 && !u.anew {
-		specs := map[string][]*process.Spec{}
-		for _, spec := range u.now.Specs {
-			specs[spec.Name] = []*process.Spec{spec}
-		}
-		parts = slices.Collect(slices.Chunk(neededFirst(parts[0], specs), 1))
-	}
-	for _, part := range parts {
+	for _, part := range u.batches() {
 		if err := ctx.Err(); err != nil {
 			return err
 		}
@@ -66,6 +58,20 @@ func (u *update) roll(ctx, whole context.Context, start func(m *managed, before 
 		}
 	}
 	return nil
+}
+
+// batches returns the names of the stale processes in the order of their replacement. Each batch has one process,
+// unless the whole group has to be made anew.
+func (u *update) batches() [][]string {
+	stale := u.stale()
+	if len(stale) <= 1 || u.anew {
+		return [][]string{stale}
+	}
+	specs := map[string][]*process.Spec{}
+	for _, spec := range u.now.Specs {
+		specs[spec.Name] = []*process.Spec{spec}
+	}
+	return slices.Collect(slices.Chunk(neededFirst(stale, specs), 1))
 }
 
 // neededFirst moves each name before those whose processes depend on its own, so that no process waits for one that is still to be added.

@@ -47,9 +47,10 @@ type SavedProcess struct {
 	Logs          *[2]process.LogSpec `json:"logs,omitempty"`           // stdout and stderr, where the daemon has chosen their files
 	NoAutorestart bool                `json:"no_autorestart,omitempty"` // the cluster restarts it
 	Obsolete      bool                `json:"obsolete,omitempty"`
-	Due           *process.Cause      `json:"due,omitempty"`          // it is to be started, because of that
-	Files         filewatch.Files     `json:"files,omitzero"`         // of restart_on_change, as they were when it was last told of a change
-	FileChanged   string              `json:"file_changed,omitempty"` // for images that do not know Files: one that has changed since
+	StopRequested bool                `json:"stop_requested,omitempty"` // a request has stopped it, and it has not started since
+	Due           *process.Cause      `json:"due,omitempty"`            // it is to be started, because of that
+	Files         filewatch.Files     `json:"files,omitzero"`           // of restart_on_change, as they were when it was last told of a change
+	FileChanged   string              `json:"file_changed,omitempty"`   // for images that do not know Files: one that has changed since
 	Actor         child.Saved         `json:"actor"`
 }
 
@@ -129,6 +130,7 @@ func (m *managed) freeze(ctx context.Context) (SavedProcess, error) {
 		return saved, fmt.Errorf("freeze %s: %w", m.namespec(), err)
 	}
 	saved.Due = m.saveDue(&saved.Actor)
+	saved.StopRequested = m.stopRequested.Load()
 	saved.NoAutorestart = saved.Actor.Autorestart != m.spec.Autorestart
 	return saved, nil
 }

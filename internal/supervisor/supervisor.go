@@ -88,17 +88,20 @@ type Supervisor struct {
 	state   atomic.Int32
 	ending  chan struct{} // closed when the state leaves Running
 	endedBy caller.Caller // who has asked for that; set before ending is closed
-	current atomic.Pointer[groups]
-	loaded  atomic.Pointer[loaded] // what the groups to come are made of
-	syslog  io.Closer              // nil unless it was opened here
-	stdout  printer                // of result handlers
-	sockets *Sockets
-	left    []leftover.Child // for processes that are about to be made
-	wishes  *wishes          // nil without restore_state
-	jobs    *jobs
-	strays  []*stray        // what was left of processes that there are not any more
-	print   *logfile.Writer // of programs whose output is printed; nil without print_output
-	status  atomic.Int32    // see ExitStatus
+
+	predecessors sync.Map // by namespec, the *managed that a Trial is replacing at the moment
+	removedStops sync.Map // by namespec, the keptStop of a process that a Trial has removed; a rollback needs it
+	current      atomic.Pointer[groups]
+	loaded       atomic.Pointer[loaded] // what the groups to come are made of
+	syslog       io.Closer              // nil unless it was opened here
+	stdout       printer                // of result handlers
+	sockets      *Sockets
+	left         []leftover.Child // for processes that are about to be made
+	wishes       *wishes          // nil without restore_state
+	jobs         *jobs
+	strays       []*stray        // what was left of processes that there are not any more
+	print        *logfile.Writer // of programs whose output is printed; nil without print_output
+	status       atomic.Int32    // see ExitStatus
 
 	shared     *child.Shared // by the actors
 	addresses  *address.Keeper

@@ -3,193 +3,200 @@ package supervisor
 import (
 	"cmp"
 	"context"
-	"errors"
-	"fmt"
 	"slices"
 	"sync"
 	"time"
 
 	"github.com/supvisors/supvisors/internal/process"
-	"github.com/supvisors/supvisors/internal/supervisor/child"
 )
 
-// startLimit is how long a Trial waits for a process beyond its startsecs. It matters for a process that waits for others.
-const startLimit = 10 * time.Minute
-
-// TrialConfig says how a Trial treats processes.
+// TrialConfig says how a Trial treats processes. A nil function counts as one that returns false, or does nothing.
 type TrialConfig struct {
-	// Lenient has the trial change all processes, whatever becomes of them. Only those of Ran have to be good.
+	// Lenient makes the trial change all processes, even after a failure. Only the processes of Ran are judged.
 	Lenient bool
-	// Ran are processes that the trial starts if it changes them, although they do not start by themselves.
+	// Ran lists the processes that were RUNNING before an earlier trial: the one that a lenient trial rolls back, or
+	// the attempt of a strict trial that an upgrade in place has interrupted. They count as RUNNING before this trial.
 	Ran map[process.Namespec]bool
-	// Elsewhere reports whether the cluster runs a process on another node, so that it must not be started again here.
-	Elsewhere func(process.Namespec) bool
+	// Managed reports whether the cluster's Master decides where a process runs. The trial replaces such a process in
+	// place if it is up on this node, and never starts one that is down here.
+	Managed func(process.Namespec) bool
+	// OneShot reports whether a process is meant to exit (the rule wait_exit).
+	OneShot func(process.Namespec) bool
+	// Drained keeps the trial from starting a process that is down, unless the process is in Ran.
+	Drained bool
 	// Unlocked waits until the processes of a group may be stopped.
 	Unlocked func(ctx context.Context, group string)
-	// Whole ends with the daemon. Only its end interrupts a process between its stop and its start.
+	// Whole ends with the daemon, and carries the caller that the history names. Only its end interrupts a process
+	// between its stop and its start.
 	Whole context.Context
 }
 
-// NotGoodError says which process has failed a Trial.
-type NotGoodError struct {
-	Info process.Info // when it failed
-}
-
-// Error implements error.
-func (e *NotGoodError) Error() string {
-	return e.Info.Namespec().String() + " is " + e.Info.State.String()
-}
-
-// A Trial changes processes one after the other, and watches whether they stay good: RUNNING, or ended as expected. One goroutine uses it, and ends with Soak.
+// A Trial changes processes one after the other, and then watches them until Close. A process is good if it is
+// RUNNING, its alive_check has passed, and it does not exit. Jobs and one-shot programs may exit as expected.
+//
+// Failed, Err and Result may be called from any goroutine. The other methods must not be called concurrently.
 type Trial struct {
-	TrialConfig
-	s        *Supervisor
-	ctx      context.Context // ends with the first failure, unless the trial is lenient
-	cancel   context.CancelFunc
-	ready    []<-chan struct{}
-	watchers sync.WaitGroup
+	cfg        TrialConfig
+	s          *Supervisor
+	ctx        context.Context // ends with Close, and in a strict trial with the first failure
+	cancel     context.CancelFunc
+	failed     chan struct{}
+	goroutines sync.WaitGroup
+	needsSoak  bool // a process has been added since the last complete Soak
 
-	mu     sync.Mutex
-	failed error // the first
+	mu       sync.Mutex
+	err      error // the first failure
+	watchers []*watcher
+	progress chan struct{} // closed and replaced when the phase of a watcher changes
+	result   TrialResult   // without what Result reads from the watchers
 }
 
-// NewTrial returns a Trial that the end of ctx ends early.
+// NewTrial returns a Trial, which the caller must close. The end of ctx ends the trial early.
 func (s *Supervisor) NewTrial(ctx context.Context, cfg TrialConfig) *Trial {
-	t := &Trial{TrialConfig: cfg, s: s}
+	never := func(process.Namespec) bool { return false }
+	if cfg.Managed == nil {
+		cfg.Managed = never
+	}
+	if cfg.OneShot == nil {
+		cfg.OneShot = never
+	}
+	if cfg.Unlocked == nil {
+		cfg.Unlocked = func(context.Context, string) {}
+	}
+	if cfg.Whole == nil {
+		cfg.Whole = context.WithoutCancel(ctx)
+	}
+	t := &Trial{cfg: cfg, s: s, failed: make(chan struct{}), progress: make(chan struct{})}
 	t.ctx, t.cancel = context.WithCancel(ctx)
 	return t
 }
 
-// Update makes the wanted groups what the configuration says that was read last, as RollGroup does. The processes of a new group start together.
-func (t *Trial) Update(wanted func(group string) bool) {
-	cfg := t.s.loaded.Load()
-	changes, specs := t.s.Changes(cfg.Config), map[string][]*process.Spec{}
-	for _, g := range cfg.Groups {
-		specs[g.Name] = g.Specs
-	}
-	names := slices.DeleteFunc(slices.Concat(changes.Removed, changes.Changed, changes.Added), func(name string) bool { return !wanted(name) })
-	for _, name := range neededFirst(names, specs) {
-		u, err := t.s.newUpdate(cfg, name)
-		if err == nil {
-			t.Unlocked(t.ctx, name)
-			err = u.roll(t.ctx, t.Whole, func(m *managed, before *process.Info) bool {
-				steps, ran := m.Watch(), t.ran(m)
-				t.s.startThose([]*managed{m}, func(m *managed) bool { return u.starts(m) || ran })
-				if (ran || u.starts(m) && !t.Lenient && (before == nil || before.State == process.Running)) && !m.Info().Disabled {
-					if ready := t.watch(m, steps); !slices.Contains(changes.Added, name) {
-						<-ready
-						t.Unlocked(t.ctx, name)
-					}
-				}
-				return t.ctx.Err() == nil
-			})
-		}
-		if t.fail(err); t.ctx.Err() != nil {
-			return
-		}
-	}
-}
-
-// Restart restarts the wanted processes that are up, and starts those that have failed. With first, those with autostart have to be good even if they were not before.
-func (t *Trial) Restart(wanted func(*process.Spec) bool, first bool) {
+// Include adds the wanted processes that are up on this node and not watched yet, because the Master has started them.
+// The failure of a tolerated process does not fail the trial, but is listed in the result. tolerated may be nil.
+func (t *Trial) Include(wanted func(*process.Spec) bool, tolerated func(process.Namespec) bool) {
 	for _, m := range t.s.current.Load().all() {
-		if !wanted(m.spec) || m.spec.Schedule != "" { // a job has the new version at its next run
+		if !wanted(m.spec) || isJob(m.spec) || t.hasHandled(m.namespec()) {
 			continue
 		}
-		if m.Info().PID != 0 {
-			t.Unlocked(t.ctx, m.spec.Group)
-		}
-		before, ran := m.Info(), t.ran(m)
-		up := before.State == process.Running || before.State == process.Starting
-		switch {
-		case t.ctx.Err() != nil:
-			return
-		case before.Disabled, !up && !ran && (!hasFailed(&before) || t.Elsewhere(m.namespec())):
+		steps := m.Watch()
+		if info := steps.Info(); !info.State.IsRunning() && !info.Again {
 			continue
 		}
-		steps, err := t.restart(m)
-		switch judged := ran || !t.Lenient && (before.State == process.Running || first && m.spec.Autostart); {
-		case !judged:
-		case err != nil:
-			t.fail(fmt.Errorf("%s cannot be started: %w", m.namespec(), err))
-		default:
-			<-t.watch(m, steps)
-		}
-	}
-}
-
-func (t *Trial) ran(m *managed) bool { return t.Ran[m.namespec()] && !t.Elsewhere(m.namespec()) }
-
-// restart stops a process and starts it. If its command is missing, it becomes FATAL, so that the next version starts it again.
-func (t *Trial) restart(m *managed) (*child.Watch, error) {
-	ctx, done := ForRestart(t.Whole)
-	defer done()
-	t.s.releaseLeft(ctx, []*managed{m})
-	if err := (&update{Supervisor: t.s}).stopOld(ctx, []*managed{m}); err != nil {
-		return nil, err
-	}
-	steps := m.Watch()
-	_, err := operation(t.s.start).begin(ctx, m)
-	if bad, ok := errors.AsType[*child.CommandError](err); ok {
-		_ = m.Fail(ctx, bad.Fault()) // an error means that the process is not there any more
-	}
-	if errors.Is(err, process.ErrAlreadyStarted) { // for another process that needs it
-		err = nil
-	}
-	return steps, err
-}
-
-// watch follows a process from its start to the end of the trial. The channel is closed when the process is RUNNING or has failed.
-func (t *Trial) watch(m *managed, steps *child.Watch) <-chan struct{} {
-	ready := make(chan struct{})
-	t.ready = append(t.ready, ready)
-	t.watchers.Go(func() {
-		patience, cancel := context.WithTimeout(t.ctx, time.Duration(m.spec.StartSecs)*time.Second+startLimit)
-		defer cancel()
-		begun := false
-		info, err := steps.Until(patience, func(i process.Info) bool {
-			begun = begun || i.State == process.Starting || i.State == process.Running
-			return begun && (i.State != process.Starting || i.Culprit != "")
+		t.recordStart(m.namespec(), false)
+		t.watch(m, steps, criteria{
+			tolerated: tolerated != nil && tolerated(m.namespec()),
+			mayExit:   t.mayExit(m, t.cfg.Ran[m.namespec()]),
 		})
-		if err != nil || info.State != process.Running {
-			t.fail(&NotGoodError{steps.Info()})
-			close(ready)
-			return
-		}
-		close(ready)
-		_, err = steps.Until(t.ctx, func(i process.Info) bool { return i.State != process.Running || i.Unhealthy.Reason != "" })
-		if info = steps.Info(); err == nil && !(info.State == process.Exited && info.Expected) {
-			t.fail(&NotGoodError{info})
-		}
-	})
-	return ready
+	}
 }
 
-// fail keeps the first error. What follows from the end of the trial is none.
+// Soak waits until the watched processes are RUNNING and their checks have passed. If processes have been added since
+// the last Soak, it then waits for d and runs the checks once more. It returns the first failure of the trial, or the
+// error of a context that has ended. The processes stay watched afterwards.
+func (t *Trial) Soak(ctx context.Context, d time.Duration) error {
+	t.awaitAll(ctx)
+	if t.needsSoak && d > 0 {
+		t.sleep(ctx, d)
+		// A process that was restarted meanwhile has its own soak. Further restarts do not extend the wait again.
+		t.awaitAll(ctx)
+		t.sleep(ctx, d-time.Since(t.latestStart()))
+		t.repeatChecks()
+		t.awaitAll(ctx)
+	}
+	if ctx.Err() == nil {
+		t.needsSoak = false
+	}
+	ended := t.ctx.Err() // Read first, because a failure is stored before it ends t.ctx.
+	return cmp.Or(t.Err(), ended, ctx.Err())
+}
+
+// Failed returns a channel that is closed at the first failure of the trial.
+func (t *Trial) Failed() <-chan struct{} { return t.failed }
+
+// Err returns the first failure of the trial, or nil. It is a *NotGoodError if a process has failed.
+func (t *Trial) Err() error {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.err
+}
+
+// Close stops watching the processes. Err and Result keep their values. Close may be called more than once.
+func (t *Trial) Close() {
+	t.cancel()
+	t.goroutines.Wait()
+}
+
+// fail keeps the first error. It ignores nil, and errors that follow from the end of the trial.
 func (t *Trial) fail(err error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if err == nil || t.ctx.Err() != nil {
+	if err == nil || t.err != nil || t.ctx.Err() != nil {
 		return
 	}
-	if t.failed = cmp.Or(t.failed, err); !t.Lenient {
+	t.err = err
+	close(t.failed)
+	if !t.cfg.Lenient {
 		t.cancel()
 	}
 }
 
-// Soak waits until all processes that have to be good are RUNNING, and then for d if there are any. It ends the trial and returns its first failure.
-func (t *Trial) Soak(d time.Duration) error {
-	for _, ready := range t.ready {
-		<-ready
-	}
-	if len(t.ready) > 0 {
+// await waits until done returns true, or until ctx or the trial ends. It calls done with t.mu held.
+func (t *Trial) await(ctx context.Context, done func() bool) {
+	for {
+		t.mu.Lock()
+		finished, progress := done(), t.progress
+		t.mu.Unlock()
+		if finished {
+			return
+		}
 		select {
-		case <-time.After(d):
+		case <-progress:
+		case <-ctx.Done():
+			return
 		case <-t.ctx.Done():
+			return
 		}
 	}
-	err := t.ctx.Err()
-	t.cancel()
-	t.watchers.Wait()
-	return cmp.Or(t.failed, err)
+}
+
+// awaitAll waits until each watcher has a verdict.
+func (t *Trial) awaitAll(ctx context.Context) {
+	t.await(ctx, func() bool { return !slices.ContainsFunc(t.watchers, (*watcher).isPending) })
+}
+
+func (t *Trial) sleep(ctx context.Context, d time.Duration) {
+	select {
+	case <-time.After(d):
+	case <-ctx.Done():
+	case <-t.ctx.Done():
+	}
+}
+
+// latestStart returns the last time at which a watched process became RUNNING.
+func (t *Trial) latestStart() (latest time.Time) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for _, w := range t.watchers {
+		if w.runningSince.After(latest) {
+			latest = w.runningSince
+		}
+	}
+	return latest
+}
+
+// repeatChecks makes each good process pass its alive_check again. The regular checks may be too far apart to notice
+// within the soak that a process has stopped working.
+func (t *Trial) repeatChecks() {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for _, w := range t.watchers {
+		if w.phase != phaseGood {
+			continue
+		}
+		w.phase = phaseChecking
+		select {
+		case w.recheck <- struct{}{}:
+		default: // A request is waiting already.
+		}
+	}
 }

@@ -28,13 +28,13 @@ func changeTo(t *testing.T, before, after string, f func(*testing.T, *world)) {
 	})
 }
 
-// trial returns a Trial in which all that cfg leaves out has no effect.
+// trial returns a Trial in which processes named "moved..." are managed, and "once" is a one-shot program.
 func (w *world) trial(ctx context.Context, cfg TrialConfig) *Trial {
-	cfg.Whole, cfg.Elsewhere = context.WithoutCancel(ctx), func(ns process.Namespec) bool { return ns.Process == "moved" }
-	if cfg.Unlocked == nil {
-		cfg.Unlocked = func(context.Context, string) {}
-	}
-	return w.NewTrial(ctx, cfg)
+	cfg.Managed = func(ns process.Namespec) bool { return strings.HasPrefix(ns.Process, "moved") }
+	cfg.OneShot = func(ns process.Namespec) bool { return ns.Process == "once" }
+	trial := w.NewTrial(ctx, cfg)
+	w.t.Cleanup(trial.Close)
+	return trial
 }
 
 func allGroups(string) bool { return true }
@@ -53,7 +53,8 @@ func TestTrial(t *testing.T) {
 		"removed":             {running, grouped("a run"), nil, "<nil>", "g:a RUNNING", 0},
 		"start fails":         {running, grouped("a"+fails, "b"+fails), nil, "g:a is FATAL", "g:a FATAL, g:b RUNNING", 0},
 		"ends in the soak":    {running, grouped("a exit 1 5;autorestart=false", "b run"), nil, "g:a is EXITED", "g:a EXITED, g:b RUNNING", 5 * time.Second},
-		"ends as expected":    {running, grouped("a exit 0 5", "b run"), nil, "<nil>", "g:a EXITED, g:b RUNNING", time.Second + soak},
+		"ends with status 0":  {running, grouped("a exit 0 5", "b run"), nil, "g:a is EXITED", "g:a EXITED, g:b RUNNING", 5 * time.Second},
+		"ends as expected":    {grouped("once run"), grouped("once exit 0 5"), nil, "<nil>", "g:once EXITED", time.Second + soak},
 		"had failed before":   {grouped("a"+fails, "b run"), grouped("a"+fails+";umask=0", "b run 2"), nil, "<nil>", "g:a FATAL, g:b RUNNING", time.Second + soak},
 		"no autostart":        {"", grouped("a" + fails + off), nil, "<nil>", "g:a STOPPED", 0},
 		"lenient goes on":     {running, grouped("a"+fails, "b run 2"), []string{"g:a", "g:b"}, "g:a is FATAL", "g:a FATAL, g:b RUNNING", time.Second + soak},
@@ -69,7 +70,7 @@ func TestTrial(t *testing.T) {
 				trial := w.trial(t.Context(), cfg)
 				trial.Update(allGroups)
 				// a process without retries passes BACKOFF on its way to FATAL
-				expectText(t, "error", strings.Replace(fmt.Sprint(trial.Soak(soak)), "BACKOFF", "FATAL", 1), tt.err)
+				expectText(t, "error", strings.Replace(fmt.Sprint(trial.Soak(t.Context(), soak)), "BACKOFF", "FATAL", 1), tt.err)
 				expectText(t, "duration", time.Since(begun).Round(time.Second).String(), tt.took.String())
 				expectText(t, "states", w.states(), tt.states)
 			})
@@ -88,7 +89,7 @@ func TestTrialIsCancelled(t *testing.T) {
 			<-ctx.Done()
 		}})
 		trial.Update(func(group string) bool { return group == "b" })
-		if err := trial.Soak(soak); err == nil || !slices.Equal(locked, []string{"b"}) {
+		if err := trial.Soak(t.Context(), soak); err == nil || !slices.Equal(locked, []string{"b"}) {
 			t.Errorf("%v after the locks of %q", err, locked)
 		}
 		expect(t, "events", w.events(), nil)

@@ -82,6 +82,24 @@ func (u *update) stale() (names []string) {
 	return names
 }
 
+// spec returns the new configuration of a process, or nil if the process is not configured any more.
+func (u *update) spec(name string) *process.Spec {
+	if u.now == nil {
+		return nil
+	}
+	i := slices.IndexFunc(u.now.Specs, func(spec *process.Spec) bool { return spec.Name == name })
+	if i < 0 {
+		return nil
+	}
+	return u.now.Specs[i]
+}
+
+// keepsDependencies reports whether a process has a successor with the same dependencies.
+func (u *update) keepsDependencies(m *managed) bool {
+	next := u.spec(m.spec.Name)
+	return next != nil && slices.Equal(next.Needs, m.spec.Needs)
+}
+
 // replace stops some processes and puts in their place what the configuration says. It returns those that are new, in the order of their start.
 func (u *update) replace(ctx context.Context, names []string) (fresh []*managed, err error) {
 	clustered := u.deps.Elsewhere != nil && u.deps.Elsewhere.Managed(u.name)

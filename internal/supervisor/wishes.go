@@ -99,6 +99,9 @@ func refused(err error) bool {
 // wishRun notes that processes are to run, or not.
 func (s *Supervisor) wishRun(ctx context.Context, run bool, list ...*managed) {
 	run = run || restartOf(ctx) != nil // the start follows, maybe by the next image
+	for _, m := range list {
+		m.stopRequested.Store(!run)
+	}
 	if child.IsForCluster(ctx) {
 		s.forget(list...)
 		return

@@ -94,10 +94,11 @@ func (d *driver) try(ctx context.Context, k kind, t rollout.Task) error {
 	d.ran[t.Rollout.Subject] = d.running()
 	d.mu.Unlock()
 	trial := d.newTrial(ctx, nil)
+	defer trial.Close()
 	if err := k.change(t, trial); err != nil {
-		return errors.Join(err, trial.Soak(0))
+		return errors.Join(err, trial.Soak(ctx, 0))
 	}
-	return d.explain(trial.Soak(t.Rollout.Soak))
+	return d.explain(trial.Soak(ctx, t.Rollout.Soak))
 }
 
 // revert goes back, and starts again what ran before the trial.
@@ -110,7 +111,8 @@ func (d *driver) revert(ctx context.Context, k kind, t rollout.Task) error {
 		ran = d.running()
 	}
 	trial := d.newTrial(ctx, ran)
-	return errors.Join(k.change(t, trial), k.settle(t), d.explain(trial.Soak(0)))
+	defer trial.Close()
+	return errors.Join(k.change(t, trial), k.settle(t), d.explain(trial.Soak(ctx, 0)))
 }
 
 // adopt takes a version that the other nodes have proven. A program that fails with it is no reason to stay behind.
@@ -121,8 +123,9 @@ func (d *driver) adopt(ctx context.Context, k kind, t rollout.Task) error {
 		}
 	}
 	trial := d.newTrial(ctx, d.running())
+	defer trial.Close()
 	err := k.change(t, trial)
-	failed := d.explain(trial.Soak(0))
+	failed := d.explain(trial.Soak(ctx, 0))
 	if err == nil {
 		if failed = errors.Join(failed, k.settle(t)); failed != nil {
 			d.record(ctx, "", t.Rollout.Subject.Title(t.Version)+" is not good", failed)
@@ -144,7 +147,7 @@ func (d *driver) running() map[process.Namespec]bool {
 // newTrial returns a strict trial, or with ran a lenient one.
 func (d *driver) newTrial(ctx context.Context, ran map[process.Namespec]bool) *supervisor.Trial {
 	return d.base.Supervisor.NewTrial(ctx, supervisor.TrialConfig{Lenient: ran != nil, Ran: ran, Unlocked: d.awaitUnlocked, Whole: caller.With(d.ctx, caller.From(ctx)),
-		Elsewhere: func(ns process.Namespec) bool { return d.view() != nil && d.view().Elsewhere(ns) != "" }})
+		Managed: func(ns process.Namespec) bool { return d.view() != nil && d.view().Elsewhere(ns) != "" }})
 }
 
 // awaitUnlocked waits until an application has given its update lock back, as long as the cluster's own stops do.
@@ -170,7 +173,7 @@ func (d *driver) awaitUnlocked(ctx context.Context, group string) {
 // explain replaces the error for a process that is not good by the words of why.
 func (d *driver) explain(err error) error {
 	bad, ok := errors.AsType[*supervisor.NotGoodError](err)
-	if !ok {
+	if !ok || bad.Reason != "" {
 		return err
 	}
 	value, err := d.base.Table.Call(d.ctx, "ops.why", []any{bad.Info.Namespec().String(), true})

@@ -64,6 +64,9 @@ func New(cfg Config) (*Actor, error) {
 			return nil, err
 		}
 	}
+	if cfg.StartExpected {
+		_, _ = a.machine.Step(time.Now(), process.ExpectStart{On: true}) // A setting has no effects and no error.
+	}
 	a.published.info = a.info()
 	return a, nil
 }

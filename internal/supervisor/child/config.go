@@ -75,6 +75,8 @@ type Config struct {
 
 	// Saved makes the actor go on where another one was frozen.
 	Saved *Saved
+	// StartExpected makes the process show as restarting from the beginning; see Actor.ExpectStart.
+	StartExpected bool
 }
 
 // Hooks are told what a child writes. They are called by the actor, must not wait for it or for anything

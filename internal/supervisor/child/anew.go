@@ -1,0 +1,98 @@
+package child
+
+import (
+	"context"
+	"fmt"
+	"sync/atomic"
+
+	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/supervisor/probe"
+)
+
+// StartAnew starts the process, and first stops its child if it has one. The actor takes both steps at once, so the
+// process shows as restarting throughout, and a stop that arrives later cancels the start. With hold, the child gets no
+// signal before UsersStopped.
+//
+// The actor first calls wanted, which must not wait. If wanted returns false, nothing changes and the Watch is nil.
+// Otherwise the Watch begins after the steps. A start that fails shows in the state of the process.
+func (a *Actor) StartAnew(ctx context.Context, hold bool, wanted func(process.Info) bool) (*Watch, error) {
+	var steps *Watch
+	err := a.ask(ctx, func() error {
+		info := a.info()
+		if !wanted(info) {
+			return nil
+		}
+		if info.Disabled {
+			return process.ErrDisabled
+		}
+		err := a.stopAndStart(causeOf(ctx), hold)
+		steps = a.Watch()
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	return steps, nil
+}
+
+func (a *Actor) stopAndStart(cause process.Cause, hold bool) error {
+	if state := a.machine.State(); state.IsRunning() {
+		if state == process.Backoff {
+			a.endSurvivors()
+		}
+		_ = a.step(process.ExpectStart{On: true}) // A setting is never refused.
+		defer func() { _ = a.step(process.ExpectStart{}) }()
+		if err := a.signalling(process.DoStop{Hold: hold, For: cause}); err != nil {
+			return err
+		}
+	}
+	return a.step(process.DoStart{For: cause})
+}
+
+// ExpectStart sets whether the process shows as restarting while it is STOPPING or STOPPED. Its next start clears the
+// setting. ExpectStart never waits.
+func (a *Actor) ExpectStart(on bool) { a.post(process.ExpectStart{On: on}) }
+
+// AwaitAlive runs the alive_check of a RUNNING process at once, and repeats it until it passes. These tries do not
+// count towards alive_failures. If ctx ends first, the error describes the last try.
+func (a *Actor) AwaitAlive(ctx context.Context) error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	passed := make(chan struct{})
+	var failure atomic.Pointer[error]
+	err := a.ask(ctx, func() error {
+		check, running := a.machine.Question()
+		if !running {
+			return process.ErrNotRunning
+		}
+		if check.Kind == process.NoCheck {
+			close(passed)
+			return nil
+		}
+		question := probe.Question{Check: check, Timeout: a.machine.Spec().AliveTimeout}
+		if check.Kind == process.CheckCommand {
+			question.Run = a.runner(check.Target, "alive_check")
+		}
+		task := a.cfg.Prober.Ask(question, func(err error) {
+			if err == nil {
+				close(passed) // A question without a period ends with its first good answer.
+				return
+			}
+			failure.Store(new(fmt.Errorf("%s: %w", check, err)))
+		})
+		context.AfterFunc(ctx, task.Stop)
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	select {
+	case <-passed:
+		return nil
+	case <-ctx.Done():
+	}
+	if last := failure.Load(); last != nil {
+		return *last
+	}
+	return ctx.Err()
+}

@@ -1,0 +1,129 @@
+package supervisor
+
+import (
+	"slices"
+
+	"github.com/supvisors/supvisors/internal/process"
+)
+
+// TrialResult says what a Trial has done on this node so far.
+type TrialResult struct {
+	Restarted []process.Namespec // were up, and have been replaced in place
+	Started   []process.Namespec // were down or new; includes those that Include has found
+	Judged    []process.Namespec // are watched, whether they are tolerated or not
+	Added     []process.Namespec // managed processes that are new on this node
+	Removed   []process.Namespec // managed processes that were up on this node and no longer exist
+	Left      []LeftAlone
+	Failing   []*NotGoodError // tolerated processes that have failed
+}
+
+// NotGoodError says which process has failed in a Trial.
+type NotGoodError struct {
+	Info process.Info // at the moment of the failure
+	// Reason is set if the state of the process does not show the failure, so that "why" cannot explain it either. An
+	// example is a RUNNING process whose alive_check has never passed.
+	Reason string
+}
+
+// Error implements error.
+func (e *NotGoodError) Error() string {
+	text := e.Info.Namespec().String() + " is " + e.Info.State.String()
+	if e.Reason != "" {
+		text += ", but " + e.Reason
+	}
+	return text
+}
+
+// LeftAlone is a process that still runs the old version, or that a Trial has deliberately not started.
+type LeftAlone struct {
+	Namespec process.Namespec
+	Reason   LeftReason
+}
+
+// String returns a sentence about the process for users.
+func (l LeftAlone) String() string { return l.Namespec.String() + " " + l.Reason.String() }
+
+// LeftReason is why a Trial has left a process alone.
+type LeftReason string
+
+// The values of LeftReason.
+const (
+	LeftRunningJob   LeftReason = "running_job"
+	LeftRunningTask  LeftReason = "running_task"
+	LeftEndedTask    LeftReason = "ended_task"
+	LeftStopped      LeftReason = "stopped"
+	LeftDisabled     LeftReason = "disabled"
+	LeftDrained      LeftReason = "drained"
+	LeftNeedsStopped LeftReason = "needs_stopped"
+)
+
+var leftReasonTexts = map[LeftReason]string{
+	LeftRunningJob:   "is a running job, and gets the new version at its next run",
+	LeftRunningTask:  "is a running manual task, and gets the new version at its next start",
+	LeftEndedTask:    "is a manual task, and is not run again",
+	LeftStopped:      "was stopped on request, and stays stopped",
+	LeftDisabled:     "is disabled, and gets the new version at its next start",
+	LeftDrained:      "is not started, because the node is drained",
+	LeftNeedsStopped: "is not started anew, because a process that it depends on is stopped",
+}
+
+// String returns the words that follow the name of the process.
+func (r LeftReason) String() string { return leftReasonTexts[r] }
+
+// Result returns what the trial has done and seen so far.
+func (t *Trial) Result() TrialResult {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	result := TrialResult{
+		Restarted: slices.Clone(t.result.Restarted),
+		Started:   slices.Clone(t.result.Started),
+		Added:     slices.Clone(t.result.Added),
+		Removed:   slices.Clone(t.result.Removed),
+		Left:      slices.Clone(t.result.Left),
+	}
+	for _, w := range t.watchers {
+		if w.phase == phaseStopped {
+			result.Left = append(result.Left, LeftAlone{Namespec: w.name, Reason: LeftStopped})
+			continue
+		}
+		result.Judged = append(result.Judged, w.name)
+		if w.tolerated && w.failure != nil {
+			result.Failing = append(result.Failing, w.failure)
+		}
+	}
+	return result
+}
+
+// record changes the result under the lock.
+func (t *Trial) record(change func(*TrialResult)) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	change(&t.result)
+}
+
+func (t *Trial) recordStart(name process.Namespec, wasUp bool) {
+	t.record(func(r *TrialResult) {
+		switch {
+		case slices.Contains(r.Restarted, name) || slices.Contains(r.Started, name):
+		case wasUp:
+			r.Restarted = append(r.Restarted, name)
+		default:
+			r.Started = append(r.Started, name)
+		}
+	})
+}
+
+// recordLeft notes why a process is left alone. An empty reason is not worth a note.
+func (t *Trial) recordLeft(name process.Namespec, reason LeftReason) {
+	if reason != "" {
+		t.record(func(r *TrialResult) { r.Left = append(r.Left, LeftAlone{Namespec: name, Reason: reason}) })
+	}
+}
+
+// hasHandled reports whether the trial watches a process, or has left it running the old version.
+func (t *Trial) hasHandled(name process.Namespec) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return slices.ContainsFunc(t.watchers, func(w *watcher) bool { return w.name == name }) ||
+		slices.Contains(t.result.Left, LeftAlone{Namespec: name, Reason: LeftRunningTask})
+}

@@ -1,0 +1,270 @@
+package supervisor
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/supvisors/supvisors/internal/process"
+)
+
+// Update makes the wanted groups what the configuration says that was read last. It replaces one process after the
+// other, each after those that it depends on. The processes of a new group start together.
+func (t *Trial) Update(wanted func(group string) bool) {
+	cfg := t.s.loaded.Load()
+	changes, specs := t.s.Changes(cfg.Config), map[string][]*process.Spec{}
+	for _, g := range cfg.Groups {
+		specs[g.Name] = g.Specs
+	}
+	groups := slices.Concat(changes.Removed, changes.Changed, changes.Added)
+	groups = slices.DeleteFunc(groups, func(name string) bool { return !wanted(name) })
+
+	r := &replacement{
+		Trial:     t,
+		before:    t.s.readStates(),
+		stale:     map[process.Namespec]bool{},
+		suspended: map[*managed]processState{},
+	}
+	for _, name := range t.s.Stale() {
+		r.stale[name] = slices.Contains(groups, name.Group)
+	}
+	defer r.resumeSuspended()
+	for _, name := range neededFirst(groups, specs) {
+		u, err := t.s.newUpdate(cfg, name)
+		if err == nil {
+			err = r.updateGroup(u, slices.Contains(changes.Added, name))
+		}
+		t.fail(err)
+		if t.ctx.Err() != nil {
+			return
+		}
+	}
+}
+
+// replacement is the state of one call of Trial.Update.
+type replacement struct {
+	*Trial
+	before map[process.Namespec]processState // of all processes, before the first change
+	stale  map[process.Namespec]bool         // the processes that are still to be replaced or removed
+	// suspended has the old processes that the trial has stopped, with their states before that stop.
+	suspended map[*managed]processState
+}
+
+func (r *replacement) updateGroup(u *update, isNew bool) error {
+	for _, names := range u.batches() {
+		r.cfg.Unlocked(r.ctx, u.name)
+		if r.ctx.Err() != nil {
+			return nil
+		}
+		if err := r.replaceBatch(u, names, isNew); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// replaceBatch stops some processes of a group, replaces them, and starts the successors that should run.
+func (r *replacement) replaceBatch(u *update, names []string, together bool) error {
+	old := u.active(names)
+	for _, m := range old {
+		if r.cfg.Lenient || m.PID() == 0 || !u.keepsDependencies(m) {
+			continue
+		}
+		if err := r.checkDependencies(m); err != nil {
+			return err
+		}
+	}
+	states, stops := map[string]processState{}, map[string]keptStop{}
+	for _, m := range old {
+		states[m.spec.Name] = r.suspend(m, u.spec(m.spec.Name) != nil)
+		stops[m.spec.Name] = r.s.readKeptStop(m)
+		r.s.predecessors.Store(m.namespec(), m)
+		defer r.s.predecessors.Delete(m.namespec())
+	}
+	users := r.suspendStaleUsers(old)
+	fresh, err := u.replace(r.cfg.Whole, names)
+	if err != nil {
+		return err
+	}
+
+	for _, m := range old {
+		name, state := m.spec.Name, states[m.spec.Name]
+		delete(r.suspended, m)
+		delete(r.stale, m.namespec())
+		if m.stopRequested.Load() && !state.stopped && !isJob(m.spec) { // The request came while the process stopped.
+			state.stopped = true
+			states[name], stops[name] = state, keptStop{stopped: true, byUser: !r.cfg.Managed(m.namespec())}
+		}
+		if u.spec(name) == nil {
+			r.recordRemoval(m, state, stops[name])
+		}
+	}
+	for _, m := range u.active(names) {
+		r.inheritStop(m, states, stops)
+	}
+	r.startSuccessors(fresh, states, together)
+	r.judgeUsers(users, r.before)
+	return nil
+}
+
+// suspend notes that an old process is about to be stopped, and returns its state before the trial did so. If the
+// process is up and has a successor, the cluster sees it as restarting from now on.
+func (r *replacement) suspend(m *managed, hasSuccessor bool) processState {
+	state, suspended := r.suspended[m]
+	if !suspended {
+		state = r.s.readState(m)
+		r.suspended[m] = state
+	}
+	m.ExpectStart(hasSuccessor && r.restartsInPlace(m.spec, state) && !m.stopRequested.Load())
+	return state
+}
+
+// restartsInPlace reports whether a process is started again because it was up at its turn.
+func (r *replacement) restartsInPlace(spec *process.Spec, state processState) bool {
+	return state.isUp() && !state.stopped && !isJob(spec) && !r.runsOnce(spec)
+}
+
+// suspendStaleUsers stops the processes that restart_with would restart along with old, if their own turn is still to
+// come. They would be restarted twice otherwise. It returns the other processes that restart_with will restart.
+func (r *replacement) suspendStaleUsers(old []*managed) (others []*managed) {
+	var stale []*managed
+	for _, m := range old {
+		for _, user := range r.s.restartedAlong(m) {
+			switch {
+			case slices.Contains(old, user) || slices.Contains(stale, user):
+			case r.stale[user.namespec()]:
+				r.cfg.Unlocked(r.ctx, user.spec.Group)
+				r.suspend(user, true)
+				stale = append(stale, user)
+			default:
+				others = append(others, user)
+			}
+		}
+	}
+	// The start stays due until the successor starts, so that an upgrade in place does not lose it.
+	ctx, _ := ForRestart(r.cfg.Whole)
+	_ = (&update{Supervisor: r.s}).stopOld(ctx, stale) // The same error comes again at the turn of the process.
+	return others
+}
+
+// resumeSuspended starts the old processes again that the trial has stopped but not replaced, because it ended early.
+func (r *replacement) resumeSuspended() {
+	if r.cfg.Whole.Err() != nil {
+		return
+	}
+	for _, m := range r.s.dependenciesFirst(slices.Collect(maps.Keys(r.suspended))) {
+		if r.restartsInPlace(m.spec, r.suspended[m]) && r.s.current.Load().has(m) {
+			_, err := r.startAnew(m, isDown)
+			r.fail(err)
+		}
+		m.cancelStart()
+	}
+}
+
+func isDown(info process.Info) bool { return !info.State.IsRunning() }
+
+func (r *replacement) recordRemoval(m *managed, state processState, stop keptStop) {
+	if state.isUp() && r.cfg.Managed(m.namespec()) {
+		r.record(func(result *TrialResult) { result.Removed = append(result.Removed, m.namespec()) })
+	}
+	if stop.stopped {
+		r.s.removedStops.Store(m.namespec(), stop)
+	}
+}
+
+// inheritStop keeps a new process stopped if a request had stopped its predecessor, and notes that in states. A
+// process with a new name counts as stopped if all processes of its program were, or if a rollback brings it back.
+func (r *replacement) inheritStop(m *managed, states map[string]processState, stops map[string]keptStop) {
+	name := m.spec.Name
+	stop, hasPredecessor := stops[name]
+	removed, wasRemoved := r.s.removedStops.LoadAndDelete(m.namespec())
+	switch {
+	case hasPredecessor:
+	case r.cfg.Managed(m.namespec()):
+		r.record(func(result *TrialResult) { result.Added = append(result.Added, m.namespec()) })
+	case wasRemoved && r.cfg.Lenient:
+		stop = removed.(keptStop)
+	case r.wasProgramStopped(m.spec):
+		stop = keptStop{stopped: true, byUser: true}
+	}
+	if stop.stopped {
+		r.s.keepStopped(r.cfg.Whole, m, stop)
+		state := states[name]
+		state.stopped = true
+		states[name] = state
+	}
+}
+
+// wasProgramStopped reports whether the program of a process had processes in its group, all stopped on request.
+func (r *replacement) wasProgramStopped(spec *process.Spec) bool {
+	found := false
+	for _, state := range r.before {
+		if state.info.Group != spec.Group || state.info.Program != spec.Program {
+			continue
+		}
+		if !state.stopped {
+			return false
+		}
+		found = true
+	}
+	return found
+}
+
+// startSuccessors starts and judges the new processes that should run. states has the states of their predecessors.
+func (r *replacement) startSuccessors(fresh []*managed, states map[string]processState, together bool) {
+	var starting []*managed
+	for _, m := range r.s.dependenciesFirst(fresh) {
+		r.s.schedule(m)
+		if r.startsSuccessor(m, states[m.spec.Name]) {
+			m.due.Store(dueFor(r.cfg.Whole)) // An upgrade in place leaves the start to the next image.
+			starting = append(starting, m)
+		} else {
+			m.cancelStart()
+		}
+	}
+	for _, m := range starting {
+		var w *watcher
+		if r.ctx.Err() == nil || r.cfg.Managed(m.namespec()) { // A rollback restarts a managed process only if it is up.
+			w = r.startSuccessor(m, states[m.spec.Name])
+		}
+		if r.cfg.Whole.Err() == nil {
+			m.cancelStart()
+		}
+		if !together {
+			r.awaitTurn(w, r.before[m.namespec()])
+		}
+	}
+}
+
+// startsSuccessor reports whether a new process is started. If not, it records why.
+func (r *replacement) startsSuccessor(m *managed, predecessor processState) bool {
+	if r.restartsInPlace(m.spec, predecessor) {
+		if m.Info().Disabled {
+			r.recordLeft(m.namespec(), LeftDisabled)
+		}
+		return !m.Info().Disabled
+	}
+	if predecessor.isUp() && !predecessor.stopped && r.runsOnce(m.spec) {
+		r.recordLeft(m.namespec(), LeftEndedTask)
+		return false
+	}
+	starts, reason := r.startsWhenDown(m, r.before[m.namespec()], predecessor, m.spec.Autostart)
+	r.recordLeft(m.namespec(), reason)
+	return starts
+}
+
+func (r *replacement) startSuccessor(m *managed, predecessor processState) *watcher {
+	if args := predecessor.info.ExtraArgs; args != "" && predecessor.isUp() {
+		_ = m.SetExtraArgs(r.cfg.Whole, args) // An error comes again with the start.
+	}
+	steps, err := r.startAnew(m, isDown)
+	if err != nil {
+		r.fail(err)
+		return nil
+	}
+	if steps == nil { // A request has started or stopped the process first.
+		steps = m.Watch()
+	}
+	before := r.before[m.namespec()]
+	neverRan := !before.exists || before.info.State == process.Stopped && !before.failed
+	return r.judge(m, steps, before, neverRan)
+}

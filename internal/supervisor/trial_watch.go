@@ -1,0 +1,260 @@
+package supervisor
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/process/caller"
+	"github.com/supvisors/supvisors/internal/supervisor/child"
+)
+
+const (
+	// startLimit is how long a Trial waits for a process beyond its own time limits. It matters for a process that
+	// waits for others. It also bounds the wait for an alive_check.
+	startLimit = 10 * time.Minute
+	// restartGrace is how long a process or its dependency may be STOPPED before a Trial concludes that no start
+	// follows. Clients restart a process with two requests.
+	restartGrace = 3 * time.Second
+)
+
+// criteria says how a Trial judges one process.
+type criteria struct {
+	tolerated bool // a failure is listed, but does not fail the trial
+	mayExit   bool // an expected exit is no failure
+}
+
+// phase is how far a watched process has come in its current run.
+type phase int
+
+const (
+	phaseStarting phase = iota // not RUNNING yet, or being restarted
+	phaseChecking              // RUNNING, and the alive_check has not passed yet
+	phaseGood                  // RUNNING, and the alive_check has passed
+	phaseStopped               // stopped on request; it is judged again if it starts
+	phaseOver                  // failed, or exited as expected; this phase is final
+)
+
+// watcher judges one process until the trial ends.
+type watcher struct {
+	criteria
+	trial   *Trial
+	name    process.Namespec
+	recheck chan struct{} // asks for another alive_check
+
+	// Trial.mu guards these fields.
+	phase        phase
+	runningSince time.Time
+	failure      *NotGoodError
+
+	// Only the goroutine of judge uses these fields.
+	last        observation
+	timeout     <-chan time.Time // limits phaseStarting
+	checked     <-chan error     // receives the result of the alive_check
+	cancelCheck context.CancelFunc
+}
+
+// observation is one step of a watched process.
+type observation struct {
+	process  *managed
+	info     process.Info
+	tooLarge uint64 // how often memory_restart has restarted the process
+}
+
+// isPending reports whether the watcher has no verdict yet. The caller holds Trial.mu.
+func (w *watcher) isPending() bool { return w.phase == phaseStarting || w.phase == phaseChecking }
+
+// watch judges a process from the current one of its steps on.
+func (t *Trial) watch(m *managed, steps *child.Watch, c criteria) *watcher {
+	w := &watcher{criteria: c, trial: t, name: m.namespec(), recheck: make(chan struct{}, 1), cancelCheck: func() {}}
+	t.mu.Lock()
+	t.watchers = append(t.watchers, w)
+	t.mu.Unlock()
+	t.needsSoak = true
+	m.isService.Store(!c.mayExit)
+
+	ctx, cancel := context.WithCancel(t.ctx)
+	observations := make(chan observation)
+	t.goroutines.Go(func() { t.s.observe(ctx, m, steps, observations) })
+	t.goroutines.Go(func() {
+		defer cancel()
+		w.judge(ctx, observations)
+	})
+	return w
+}
+
+// observe sends each step of a process until ctx ends. If an update replaces the process, it follows the successor.
+func (s *Supervisor) observe(ctx context.Context, m *managed, steps *child.Watch, out chan<- observation) {
+	for {
+		select {
+		case out <- observation{process: m, info: steps.Info(), tooLarge: m.tooLarge.Load()}:
+		case <-ctx.Done():
+			return
+		}
+		_, err := steps.Next(ctx)
+		if errors.Is(err, child.ErrClosed) {
+			m, err = s.awaitSuccessor(ctx, m)
+			if err == nil {
+				steps = m.Watch()
+			}
+		}
+		if err != nil {
+			return
+		}
+	}
+}
+
+// awaitSuccessor waits until another process has the name of one that was removed.
+func (s *Supervisor) awaitSuccessor(ctx context.Context, removed *managed) (*managed, error) {
+	for {
+		set := s.current.Load()
+		if m, err := set.find(removed.namespec()); err == nil && m != removed {
+			return m, nil
+		}
+		select {
+		case <-set.outdated:
+		case <-ctx.Done():
+			return nil, ctx.Err()
+		}
+	}
+}
+
+// judge runs until the verdict on the process is final, or ctx ends.
+func (w *watcher) judge(ctx context.Context, observations <-chan observation) {
+	for over := false; !over; {
+		select {
+		case o := <-observations:
+			over = w.handleStep(ctx, o)
+		case <-w.timeout:
+			over = w.handleTimeout()
+		case err := <-w.checked:
+			over = w.handleCheck(err)
+		case <-w.recheck:
+			if w.last.info.State == process.Running {
+				w.beginCheck(ctx)
+			}
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// handleStep judges a step of the process. Like the other handlers, it reports whether the verdict is final.
+func (w *watcher) handleStep(ctx context.Context, now observation) (over bool) {
+	before, info, spec := w.last, now.info, now.process.spec
+	same := before.process == now.process
+	changed := !same || before.info.State != info.State || isIdle(before.info) != isIdle(info)
+	if !changed && info.Unhealthy.Reason == "" {
+		w.last.info = info
+		return false
+	}
+	w.last = now
+	w.cancelCheck()
+	w.timeout, w.checked = nil, nil
+
+	leftRunning := same && before.info.State == process.Running
+	switch {
+	case info.State == process.Exited && info.Expected && w.mayExit:
+		w.enter(phaseOver)
+		return true
+	case info.State == process.Exited, info.State == process.Unknown, hasFailed(&info), info.Unhealthy.Reason != "",
+		leftRunning && info.Cause.Kind == caller.ReasonNotAlive, info.Cause.Kind == caller.ReasonDaemonEnds:
+		return w.fail(info, "")
+	case leftRunning && now.tooLarge > before.tooLarge:
+		return w.fail(before.info, "it has exceeded memory_restart")
+	case info.State == process.Running:
+		w.enter(phaseChecking)
+		w.beginCheck(ctx)
+	case isIdle(info):
+		w.enter(phaseStarting)
+		w.timeout = time.After(restartGrace)
+	default:
+		w.enter(phaseStarting)
+		w.timeout = time.After(max(spec.StartTime(), spec.StopTime()) + startLimit)
+	}
+	return false
+}
+
+// isIdle reports whether a process stays as it is until a request starts it or its dependency.
+func isIdle(info process.Info) bool {
+	return info.State == process.Stopped && !info.Again || info.Culprit != ""
+}
+
+func (w *watcher) handleTimeout() (over bool) {
+	info := w.last.info
+	// A user who stops a dependency also stops the processes that have restart_with.
+	stoppedAlong := info.Culprit != "" && w.hasRun() && w.trial.stoppedDependency(w.last.process) != nil
+	if info.State == process.Stopped || stoppedAlong {
+		w.enter(phaseStopped)
+		return false
+	}
+	return w.fail(info, "")
+}
+
+func (w *watcher) hasRun() bool {
+	w.trial.mu.Lock()
+	defer w.trial.mu.Unlock()
+	return !w.runningSince.IsZero()
+}
+
+// checkLimit returns how long a process has to pass its alive_check. It is the time after which the regular checks
+// would find the process dead.
+func checkLimit(spec *process.Spec) time.Duration {
+	tries := time.Duration(max(spec.AliveFailures, 1))
+	return min(spec.AlivePeriod, startLimit/tries)*tries + spec.AliveTimeout
+}
+
+func (w *watcher) beginCheck(ctx context.Context) {
+	w.cancelCheck()
+	m := w.last.process
+	if m.spec.Alive.Kind == process.NoCheck {
+		w.enter(phaseGood)
+		return
+	}
+	checked := make(chan error, 1)
+	w.checked = checked
+	ctx, w.cancelCheck = context.WithTimeout(ctx, checkLimit(m.spec))
+	w.trial.goroutines.Go(func() { checked <- m.AwaitAlive(ctx) })
+}
+
+func (w *watcher) handleCheck(err error) (over bool) {
+	switch {
+	case err == nil:
+		w.enter(phaseGood)
+	case errors.Is(err, process.ErrNotRunning), errors.Is(err, child.ErrClosed): // The next step says why.
+	default:
+		limit := checkLimit(w.last.process.spec)
+		return w.fail(w.last.info, fmt.Sprintf("its alive_check has not passed within %v: %v", limit, err))
+	}
+	return false
+}
+
+func (w *watcher) enter(next phase) {
+	t := w.trial
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if next == phaseChecking {
+		w.runningSince = time.Now()
+	}
+	w.phase = next
+	close(t.progress)
+	t.progress = make(chan struct{})
+}
+
+// fail ends the watch with a failure, and returns true.
+func (w *watcher) fail(info process.Info, reason string) (over bool) {
+	t, failure := w.trial, &NotGoodError{Info: info, Reason: reason}
+	if t.ctx.Err() != nil {
+		return true
+	}
+	if !w.tolerated {
+		t.fail(failure)
+	}
+	t.mu.Lock()
+	w.failure = failure
+	t.mu.Unlock()
+	w.enter(phaseOver)
+	return true
+}
