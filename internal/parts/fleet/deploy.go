@@ -94,7 +94,18 @@ func (p *Part) DeployBack(ctx context.Context, name string, number int, o servic
 		return service.Rollout{}, err
 	}
 	r, err := p.begin(ctx, q)
-	return service.RolloutOf(r), err
+	shown := service.RolloutOf(r)
+	if last := latest(c.rollouts, subject); err == nil && number == 0 && wasWithdrawn(last) {
+		warning := fmt.Sprintf("warning: no node has used %s, so this rollback replaces %s", subject.Title(last.To),
+			subject.Title(last.Complete()))
+		shown.Lines = slices.Insert(shown.Lines, 0, warning)
+	}
+	return shown, err
+}
+
+// wasWithdrawn reports whether a roll-out has brought a new version and has ended without it.
+func wasWithdrawn(r rollout.Rollout) bool {
+	return !r.Again && (r.Phase == rollout.Back || r.Phase == rollout.Failed)
 }
 
 func (p *Part) draftBack(ctx context.Context, c census, subject rollout.Subject, number int, o service.RolloutOptions) (request, error) {
@@ -102,7 +113,7 @@ func (p *Part) draftBack(ctx context.Context, c census, subject rollout.Subject,
 	if last.Phase != 0 && !last.Phase.Ended() {
 		return request{Order: rollout.Order{Subject: subject, By: caller.From(ctx)}, Abort: true}, nil
 	}
-	if isWithdrawn := last.Phase == rollout.Back || last.Phase == rollout.Failed; isWithdrawn && !last.Again && number == 0 {
+	if number == 0 && wasWithdrawn(last) && last.Turn > 0 {
 		return request{}, refuseSecondRollback(last)
 	}
 	v, err := c.earlier(subject, number)
@@ -112,8 +123,8 @@ func (p *Part) draftBack(ctx context.Context, c census, subject rollout.Subject,
 	return p.draftRelease(ctx, c, question{Subject: subject, Version: v, Again: true}, o)
 }
 
-// refuseSecondRollback returns the error for a rollback without a number after a release was withdrawn. A pipeline that
-// rolls back after each failure would otherwise replace a good release by an older one.
+// refuseSecondRollback returns the error for a rollback without a number that follows an automatic one. A pipeline
+// that rolls back after each failure would otherwise replace a good release by an older one.
 func refuseSecondRollback(last rollout.Rollout) error {
 	subject, used := last.Subject, last.Complete()
 	text := fmt.Sprintf("%s was already withdrawn, and the nodes were rolled back to %s", subject.Title(last.To),
