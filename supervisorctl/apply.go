@@ -217,6 +217,8 @@ func stepLines(steps []record) string {
 			sign, what = "-", "stop and remove"
 		case action == "remove":
 			sign, what = "-", "remove"
+		case s.truth("stays_stopped"):
+			what = strings.TrimSuffix(what, ": ") + "; stays stopped"
 		}
 		fmt.Fprintf(&b, "\n  %s %s %s", sign, pad(visible(s.text("name")), 18), strings.TrimSuffix(what, ": "))
 	}

@@ -19,13 +19,17 @@ type PlanStep struct {
 	Action  string   `json:"Action" xmlrpc:"action"`
 	Running bool     `json:"Running" xmlrpc:"running"` // it would be stopped
 	Options []string `json:"Options" xmlrpc:"options"` // names of those that differ
+	// StaysStopped is only set in the plan of a set: the process is stopped, and the roll-out does not start it.
+	StaysStopped bool `json:"stays_stopped,omitempty" xmlrpc:"stays_stopped,omitempty"`
 }
 
 // PlanSteps returns the plan of a node as clients see it.
 func PlanSteps(node string, planned []supervisor.Planned) []PlanStep {
 	steps := make([]PlanStep, len(planned))
 	for i, p := range planned {
-		steps[i] = PlanStep{node, p.Namespec.String(), string(p.Action), p.Running, p.Options}
+		steps[i] = PlanStep{
+			Node: node, Name: p.Namespec.String(), Action: string(p.Action), Running: p.Running, Options: p.Options,
+		}
 	}
 	return steps
 }

@@ -3,6 +3,7 @@ package e2e
 import (
 	"fmt"
 	"os"
+	"strings"
 	"testing"
 
 	"github.com/supvisors/supvisors/internal/service"
@@ -78,6 +79,66 @@ func TestLeftoverProposalIsWithdrawn(t *testing.T) {
 	c.AwaitAgreement(0)
 	if got := expectedLoad(h, "web"); got != 0 {
 		t.Errorf("got the load %d, want 0", got)
+	}
+	c.Stop()
+}
+
+func TestPlanWarnsOfAutostart(t *testing.T) {
+	t.Parallel()
+	c, _ := newFleet(t, 2, "")
+	h := c.Nodes[0].Host
+	const program, cure = "[program:web]\ncommand=/bin/true\n", "add autostart=false"
+	for option, want := range map[string]bool{"": true, "autostart=false": false, "nodes=node1": false} {
+		t.Run(option, func(t *testing.T) {
+			plan := planFiles(h, map[string]any{"a.conf": program + option, "a.xml": loadRule("web", 1)})
+			if got := strings.Join(plan.Warnings, "\n"); strings.Contains(got, cure) != want {
+				t.Errorf("got the warnings %q, want %q in them: %t", got, cure, want)
+			}
+		})
+	}
+	c.Stop()
+	h.Write("conf", h.Read("conf")+"[group:app]\nprograms=web\n"+program)
+	has(t, "check", h.MustRun("check", "-c", h.Path("conf")), "the cluster manages app", cure)
+}
+
+func TestPlanSaysWhatStaysStopped(t *testing.T) {
+	t.Parallel()
+	h := daemontest.NewHost(t)
+	h.Write("conf", takesSets)
+	defer h.Start().Stop()
+	applySet(h, versioned("runs", 1)+versioned("standby", 1))
+	h.MustCall(nil, "supervisor.stopProcess", "standby")
+	steps := planFiles(h, map[string]any{"a.conf": h.Expand(versioned("runs", 2) + versioned("standby", 2))}).Nodes[0].Steps
+	if len(steps) != 2 || steps[0].StaysStopped || !steps[1].StaysStopped {
+		t.Errorf("got the steps %+v, want that standby alone stays stopped", steps)
+	}
+}
+
+// TestAdoptSetWithSameNumber has a node whose record and disk hold other files under the number of the cluster's set.
+func TestAdoptSetWithSameNumber(t *testing.T) {
+	t.Parallel()
+	c, master := newFleet(t, 2, "")
+	away, h := 1-master, c.Nodes[1-master].Host
+	applySet(h, versioned("web", 1))
+	sum := planFiles(h, map[string]any{"a.conf": h.Expand(versioned("web", 1))}).Sum
+	other := h.Expand(versioned("old", 1))
+	otherSum := planFiles(h, map[string]any{"a.conf": other}).Sum
+	c.Nodes[away].Stop()
+	holdings, rollouts, _ := strings.Cut(h.Read("state/rollouts.json"), `"rollouts"`)
+	h.Write("state/rollouts.json", strings.ReplaceAll(holdings, sum, otherSum)+`"rollouts"`+rollouts)
+	h.Write("state/sets/main/1/a.conf", other)
+	conf := h.Read("conf")
+	h.Write("conf", conf+versioned("web", 9)) // The cluster's set has this section too, so the node cannot take it.
+	c.Start(away)
+	h.AwaitLog("the node cannot take set 1", 1)
+	awaitRunning(h, "old")
+
+	h.Write("conf", conf)
+	h.MustCall(nil, "supervisor.reloadConfig")
+	awaitVersions(h, "web", "1 9 1")
+	awaitSetNumbers(h, 1, 1)
+	if pidInState(h, "old", "RUNNING") != 0 {
+		t.Error("the program of the replaced set still runs")
 	}
 	c.Stop()
 }

@@ -202,6 +202,9 @@ func (p *problems) cluster(cfg *config.Config) cluster.Config {
 		p.voters(cfg, options)
 		p.stopTimes(cfg, set)
 	}
+	if len(options.Instances) > 1 || options.Discovery {
+		p.autostarts(cfg, set)
+	}
 	names := slices.Clone(cfg.Supvisors.Stereotypes)
 	for _, id := range options.Instances {
 		names = append(names, id.Identifier, id.Nick)

@@ -92,6 +92,7 @@ func (p *Part) planSet(ctx context.Context, q service.SetRequest) (plan setPlan,
 		t.warnings.add(c.master, "the Master takes no part, so it will not act by these rules: set fleet=true there")
 	}
 	plan.order, plan.Errors, plan.Warnings = t.Order, t.errors.lines(), t.warnings.lines()
+	plan.Warnings = append(plan.Warnings, autostartWarnings(t.surveys)...)
 	for _, problem := range config.Unfit(limits, c.names) {
 		plan.Warnings = append(plan.Warnings, problem.String())
 	}

@@ -46,6 +46,9 @@ type survey struct {
 	Limits   []config.Limit     `json:"limits,omitempty"`
 	Rules    []ruleChange       `json:"rules,omitempty"`
 
+	// Autostarted lists the programs of a set that the node starts by itself although the cluster manages them.
+	Autostarted []autostartedProgram `json:"autostarted,omitempty"`
+
 	// Migrates says whether the node has prepare_once. It is nil for a set, and from nodes with an earlier release.
 	Migrates *bool `json:"migrates,omitempty"`
 	// LacksFolder and LacksArchive say what the node does not have of an earlier release that is to be used again.

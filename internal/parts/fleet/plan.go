@@ -117,7 +117,9 @@ func (s *sets) plan(ctx context.Context, set config.Set, found *survey) error {
 	before := s.configuration()
 	planned, err := b.Supervisor.PlanGroups(cfg, s.groupsOf(set.Name, before, cfg))
 	found.Steps = service.PlanSteps(b.NodeName(), planned)
-	return errors.Join(err, s.planRules(set, cfg, found), s.planSections(ctx, set, before, cfg, found))
+	err = errors.Join(err, s.planRules(set, cfg, found), s.planSections(ctx, set, before, cfg, found))
+	s.markStopped(planned, found)
+	return err
 }
 
 func (s *sets) planRules(set config.Set, cfg *config.Config, found *survey) error {
@@ -140,6 +142,7 @@ func (s *sets) planRules(set config.Set, cfg *config.Config, found *survey) erro
 	}
 	if found.Errors == nil {
 		found.Rules = changedRules(b.Cluster, next, cfg)
+		found.Autostarted = findAutostarted(set, cfg, next)
 	}
 	return nil
 }
