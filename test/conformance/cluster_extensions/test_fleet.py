@@ -211,7 +211,7 @@ class Plan(FleetCase):
         self.assertEqual((before, sets), (self.processes(), self.sets()))
 
     def test_rules(self):
-        """They change on all nodes, after the last one."""
+        """They change on all nodes, before the first program does."""
 
         def files(sequence, version):
             return {
@@ -229,9 +229,8 @@ class Plan(FleetCase):
         C.mark()
         proc = self.begin("n2", files(2, "two"), 2)
         while proc.poll() is None:
-            now = seen()
-            if "n3" not in [nick for _, nick in self.starts("two")]:
-                self.assertEqual([1, 1, 1], now)
+            if self.starts("two"):
+                self.assertEqual([2, 2, 2], seen())
             time.sleep(0.2)
         self.assertEqual(0, proc.returncode)
         wait_until(lambda: seen() == [2, 2, 2], 20, "the new rules")
