@@ -104,7 +104,7 @@ func (f *follower) poll(ctx context.Context) (r record, output []record, err err
 	return r, nil, err
 }
 
-// isRestarting reports whether err is what a client gets while the daemon is upgraded or reloaded, also through a proxy.
+// isRestarting reports whether err can come from a daemon that is upgraded or reloaded, or from its proxy.
 func isRestarting(err error) bool {
 	if status, ok := errors.AsType[*rpc.StatusError](err); ok {
 		unavailable := []int{http.StatusBadGateway, http.StatusServiceUnavailable, http.StatusGatewayTimeout}

@@ -43,7 +43,8 @@ func rolloutOutputMethod(r Rollouts) rpc.Method {
 					return nil, err
 				}
 			}
-			return r.FollowOutput(ctx, name, member[int](a, "serial"), member[int](a, "seen"), member[string](a, "cursor"))
+			serial, seen := member[int](a, "serial"), member[int](a, "seen")
+			return r.FollowOutput(ctx, name, serial, seen, member[string](a, "cursor"))
 		},
 	}
 }

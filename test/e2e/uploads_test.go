@@ -114,7 +114,8 @@ func TestSingleFileAfterRefusedUploads(t *testing.T) {
 	zw.Create("META-INF/MANIFEST.MF")
 	zw.Close()
 
-	for name, content := range map[string][]byte{"venv.tar": venv.Bytes(), "page.tgz": []byte("404"), "archive": {'x'}} {
+	refused := map[string][]byte{"venv.tar": venv.Bytes(), "page.tgz": []byte("404"), "archive": {'x'}}
+	for name, content := range refused {
 		if status, got := putFile(h, name, content); status != http.StatusUnprocessableEntity {
 			t.Errorf("%s: got %d %s, want 422", name, status, got)
 		}

@@ -38,8 +38,8 @@ func TestResultRecord(t *testing.T) {
 		alarm, text string
 	}{
 		{rollout.Rollout{Phase: rollout.Done}, config.NotifyRolloutDone, "release 3 of shop is in use"},
-		{rollout.Rollout{Phase: rollout.Done, Failing: []string{"web is FATAL"}}, config.NotifyRolloutFailed, "web is FATAL"},
-		{rollout.Rollout{Phase: rollout.Back, Culprit: "n1", Text: "it exits"}, config.NotifyRolloutFailed, "n1: it exits"},
+		{rollout.Rollout{Phase: rollout.Done, Failing: []string{"web ends"}}, config.NotifyRolloutFailed, "web ends"},
+		{rollout.Rollout{Phase: rollout.Back, Culprit: "n1", Text: "exits"}, config.NotifyRolloutFailed, "n1: exits"},
 		{rollout.Rollout{Phase: rollout.Failed, Stuck: "n1: disk full"}, config.NotifyRolloutFailed, "n1: disk full"},
 	} {
 		t.Run(tc.rollout.State(), func(t *testing.T) {

@@ -30,10 +30,12 @@ type outputCursor struct {
 }
 
 // FollowOutput implements service.Rollouts.
-func (p *Part) FollowOutput(ctx context.Context, name string, serial, seen int, cursorText string) (service.RolloutOutput, error) {
+func (p *Part) FollowOutput(
+	ctx context.Context, name string, serial, seen int, cursorText string,
+) (service.RolloutOutput, error) {
 	var cursor outputCursor
 	if cursorText != "" && json.Unmarshal([]byte(cursorText), &cursor) != nil {
-		return service.RolloutOutput{}, rpc.NewFault(rpc.IncorrectParameters, "cursor is not that of an earlier response")
+		return service.RolloutOutput{}, rpc.NewFault(rpc.IncorrectParameters, "cursor is not from a response")
 	}
 	subject := rollout.Of(rollout.Release, name)
 	if serial == 0 {
@@ -105,7 +107,9 @@ func (p *Part) awaitProgress(ctx context.Context, subject rollout.Subject, seria
 }
 
 // collectOutput fetches the output beyond a cursor from all nodes of a roll-out, and returns it with the next cursor.
-func (p *Part) collectOutput(ctx context.Context, r rollout.Rollout, cursor outputCursor) ([]service.OutputLine, outputCursor) {
+func (p *Part) collectOutput(
+	ctx context.Context, r rollout.Rollout, cursor outputCursor,
+) ([]service.OutputLine, outputCursor) {
 	ctx, cancel := context.WithTimeout(ctx, outputTimeout)
 	defer cancel()
 	nodes := p.outputNodes(r, cursor)
@@ -113,7 +117,8 @@ func (p *Part) collectOutput(ctx context.Context, r rollout.Rollout, cursor outp
 	var requests sync.WaitGroup
 	for i, node := range nodes {
 		requests.Go(func() {
-			responses[i], errs[i] = ask(ctx, &p.driver, node, outputPath, p.releases.serveOutput, cursor.request(r, node))
+			q := cursor.request(r, node)
+			responses[i], errs[i] = ask(ctx, &p.driver, node, outputPath, p.releases.serveOutput, q)
 		})
 	}
 	requests.Wait()

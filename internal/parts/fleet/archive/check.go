@@ -40,7 +40,7 @@ type checker struct {
 	top       string // the first component of the first name
 	hasNoTop  bool   // top is not the only thing at the top, or it is no folder
 
-	// leavesRoot and leavesTop are for the first link that leaves the archive, and the first that leaves the folder top.
+	// leavesRoot and leavesTop are for the first link that leaves the archive, and the first that leaves top.
 	leavesRoot, leavesTop error
 }
 

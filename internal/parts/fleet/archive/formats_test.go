@@ -121,7 +121,8 @@ func TestPrivateTopFolderBecomesReadable(t *testing.T) {
 				t.Fatal(err)
 			}
 			defer parent.Close()
-			if err := Unpack(t.Context(), fileWith(t, data), parent, "1", Options{MaxBytes: 9, UID: -1, GID: -1}); err != nil {
+			options := Options{MaxBytes: 9, UID: -1, GID: -1}
+			if err := Unpack(t.Context(), fileWith(t, data), parent, "1", options); err != nil {
 				t.Fatal(err)
 			}
 			if info, err := parent.Stat("1"); err != nil || info.Mode().Perm() != want {
