@@ -30,7 +30,7 @@ func (r *Release) options(s *section) []option {
 		row("programs", "shop:*,worker", "e.g. patterns of the processes to restart; without it, the group of the same name", &r.Programs, someNames),
 		row("user", "www-data", "e.g. the user that owns the files and runs the commands; without it, the user of the daemon", &r.User, r.setUser),
 		row("prepare", "./bin/prepare", "e.g. a command that each node runs in the new folder", &r.Prepare, process.ParseCommand),
-		row("prepare_once", "./bin/migrate", "e.g. a command that the first node runs after that; nothing undoes it", &r.PrepareOnce, process.ParseCommand),
+		row("prepare_once", "./bin/migrate", "e.g. a command that runs after that, on the first node that has it; nothing undoes it", &r.PrepareOnce, process.ParseCommand),
 		row("prepare_timeout", "600", "seconds for each of the two commands", &r.PrepareTimeout, parseCount),
 		row("keep", "3", "releases that stay on the disk besides the one in use and the one it replaced", &r.Keep, between("keep", 0, 1000)),
 		row("maxbytes", "10GB", "the largest size of a release, packed or unpacked", &r.MaxBytes, atLeast(1<<10, ini.ByteSize)),

@@ -1,0 +1,38 @@
+#!/bin/bash
+# A machine is replaced after the last deploy. The other node has the release before, with its archive. deploy --back must work.
+# With CONTROL=1 the trigger is left out.
+. "$(dirname "$0")/../lib.bash"
+# release NAME [BODY]: a folder with the program bin/web.
+release() {
+	mkdir -p "$d/$1/bin"
+	echo "$1" >"$d/$1/version"
+	printf '#!/bin/sh\n%s\n' "${2:-exec sleep 1000}" >"$d/$1/bin/web"
+	chmod +x "$d/$1/bin/web"
+}
+port=31760 nodes=2
+for n in $(seq $nodes); do
+	node "$n" <<X
+[release:shop]
+path=%(here)s/srv
+[group:shop]
+programs=web
+[program:web]
+command=%(here)s/srv/current/bin/web
+directory=%(here)s/srv/current
+X
+	mkdir "$d/$n/srv"
+done
+cluster
+release v1
+release v2
+at 1 deploy shop "$d/v1" --soak 0 >"$d/o" || wrong "the case could not be tried: $(tail -n 2 "$d/o" | xargs -0)"
+at 1 deploy shop "$d/v2" --soak 0 >"$d/o" || wrong "the case could not be tried: $(tail -n 2 "$d/o" | xargs -0)"
+at 2 shutdown >/dev/null
+wait "$node2"
+[ "$CONTROL" ] || rm -rf "$d/2/d.state" "$d"/2/srv/*
+start 2
+soon 30 eval 'settled && at 2 status shop:web | grep -q RUNNING' || wrong "the case could not be tried: n2 does not catch up"
+at 1 deploy shop --back >"$d/o"
+status=$?
+[ $status = 0 ] && [ "$(cat "$d"/?/srv/current/version | sort -u)" = v1 ] && right "all nodes are back"
+wrong "--back ended with $status: $(tail -n 1 "$d/o")"

@@ -1,0 +1,34 @@
+#!/bin/bash
+# An upgrade in place comes while prepare_once runs. The migration must be able to end, or at least be asked to.
+# With CONTROL=1 the trigger is left out.
+. "$(dirname "$0")/../lib.bash"
+# release NAME [BODY]: a folder with the program bin/web.
+release() {
+	mkdir -p "$d/$1/bin"
+	echo "$1" >"$d/$1/version"
+	printf '#!/bin/sh\n%s\n' "${2:-exec sleep 1000}" >"$d/$1/bin/web"
+	chmod +x "$d/$1/bin/web"
+}
+mkdir "$d/srv"
+conf <<X
+[release:shop]
+path=%(here)s/srv
+prepare_once=./bin/migrate
+[group:shop]
+programs=web
+[program:web]
+command=%(here)s/srv/current/bin/web
+directory=%(here)s/srv/current
+X
+up
+release v1
+release v2
+printf '#!/bin/sh\n' >"$d/v1/bin/migrate"
+printf '#!/bin/sh\ntrap "echo asked >>%s; exit 1" TERM INT; echo begin >>%s; sleep 5 & wait; echo end >>%s\n' "$d/steps"{,,} >"$d/v2/bin/migrate"
+chmod +x "$d"/v?/bin/migrate
+ctl deploy shop "$d/v1" --soak 0 >"$d/o" || wrong "the case could not be tried: $(tail -n 2 "$d/o" | xargs -0)"
+ctl deploy shop "$d/v2" --soak 0 >/dev/null &
+soon 15 test -e "$d/steps" || wrong "the case could not be tried: the migration does not begin"
+[ "$CONTROL" ] || ctl upgrade >/dev/null
+soon 15 grep -qE 'end|asked' "$d/steps" && right "the migration could end in order"
+wrong "upgrade has killed the migration with SIGKILL"

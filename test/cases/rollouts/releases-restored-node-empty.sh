@@ -1,0 +1,35 @@
+#!/bin/bash
+# A node is restored from its backup on a new machine, as docs/state.md says. It must fetch the release, as a node without a backup does.
+# With CONTROL=1 the trigger is left out.
+. "$(dirname "$0")/../lib.bash"
+# release NAME [BODY]: a folder with the program bin/web.
+release() {
+	mkdir -p "$d/$1/bin"
+	echo "$1" >"$d/$1/version"
+	printf '#!/bin/sh\n%s\n' "${2:-exec sleep 1000}" >"$d/$1/bin/web"
+	chmod +x "$d/$1/bin/web"
+}
+port=31780 nodes=2
+for n in $(seq $nodes); do
+	node "$n" <<X
+[release:shop]
+path=%(here)s/srv
+[group:shop]
+programs=web
+[program:web]
+command=%(here)s/srv/current/bin/web
+directory=%(here)s/srv/current
+X
+	mkdir "$d/$n/srv"
+done
+cluster
+release v1
+at 1 deploy shop "$d/v1" --soak 0 >"$d/o" || wrong "the case could not be tried: $(tail -n 2 "$d/o" | xargs -0)"
+at 2 backup "$d/b.tgz" >/dev/null
+at 2 shutdown >/dev/null
+wait "$node2"
+rm -rf "$d/2/d.state" "$d"/2/srv/*
+[ "$CONTROL" ] || "$SUPERVISORD" restore -c "$d/2/s.conf" "$d/b.tgz" >/dev/null 2>&1 || wrong "the case could not be tried: restore fails"
+start 2
+soon 25 eval 'at 2 status shop:web | grep -q RUNNING' && right "n2 runs the release"
+wrong "n2 has no files, and releases says: $(at 1 releases | head -n 1 | tr -s ' ')"
