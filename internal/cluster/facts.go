@@ -153,6 +153,9 @@ type ProcessInfo struct {
 
 	Origin Origin `json:"origin,omitempty"` // who has caused its state
 
+	// Rollout is the release or set with which its failures began. It is only sent for a process that flaps or has failed.
+	Rollout process.Rollout `json:"rollout,omitzero"`
+
 	Returns bool `json:"returns,omitempty"` // STOPPING, STOPPED, EXITED: its node will start it again
 	Ends    bool `json:"ends,omitempty"`    // STOPPING, STOPPED: because its node ends
 

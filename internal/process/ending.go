@@ -25,6 +25,7 @@ func leave(s *step, ev Event) (pid int, how string) {
 			s.m.ExitStatus = -1 // that is no success
 		}
 	}
+	s.forgetProvenRollout()
 	if s.m.Left != nil {
 		s.m.Left = nil
 		s.use(s.next)

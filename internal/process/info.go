@@ -27,6 +27,7 @@ type Info struct {
 	Again      bool      // STOPPING, STOPPED: it is being started again
 	PostStop   bool      // the command runs that follows the last child
 	Cause      Cause     // why it entered its state
+	Rollout    Rollout   // that has started it, unless a long run has followed
 	Unhealthy  Unhealthy // RUNNING: it does not do its work
 
 	// ShellStatus is how a shell would report the end of the last child: its exit code, or 128 plus the number of the

@@ -93,6 +93,7 @@ type Memory struct {
 
 	Restarts Restarts `json:"restarts,omitzero"`
 	Cause    Cause    `json:"cause,omitzero"`
+	Rollout  Rollout  `json:"rollout,omitzero"`
 }
 
 // Machine is the life of one process by Supervisor's rules. It belongs to one goroutine.
@@ -206,6 +207,7 @@ func (m *Machine) Info() Info {
 		Backoff: m.m.Backoff, Killing: m.m.Killing, ShellStatus: m.m.ShellStatus, SpawnErrKind: m.m.SpawnErrKind,
 		Left: m.m.Left != nil, Cause: m.m.Cause, Waiting: m.waiting(), Restarts: m.m.Restarts.Count, ExtraArgs: m.m.ExtraArgs, Disabled: m.m.Disabled,
 		NextRun: m.m.NextRun, RunsOn: m.ownership.RunsOn, LastRun: m.m.LastRun, Unhealthy: m.unhealthy(),
+		Rollout: m.m.Rollout,
 	}
 	if info.State.IsRunning() || info.ComesBack(m.spec) {
 		info.FlappingUntil = m.m.Restarts.flappingUntil()

@@ -48,6 +48,7 @@ func begin(s *step, ev Event) error {
 		s.beginSchedule()
 	}
 	s.m.Start, s.startExpected = s.now, false
+	s.noteRollout()
 	s.setSpawnErr("", "")
 	s.setMissing("", "", "")
 	s.m.How, s.m.ExitStatus, s.m.ShellStatus, s.m.Expected, s.m.Killing = "", 0, 0, false, false

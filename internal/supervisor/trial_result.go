@@ -115,9 +115,12 @@ func (t *Trial) recordStart(name process.Namespec, wasUp bool) {
 
 // recordLeft notes why a process is left alone. An empty reason is not worth a note.
 func (t *Trial) recordLeft(name process.Namespec, reason LeftReason) {
-	if reason != "" {
-		t.record(func(r *TrialResult) { r.Left = append(r.Left, LeftAlone{Namespec: name, Reason: reason}) })
-	}
+	left := LeftAlone{Namespec: name, Reason: reason}
+	t.record(func(r *TrialResult) {
+		if reason != "" && !slices.Contains(r.Left, left) {
+			r.Left = append(r.Left, left)
+		}
+	})
 }
 
 // hasHandled reports whether the trial watches a process, or has left it running the old version.

@@ -160,8 +160,10 @@ func (w *watcher) handleStep(ctx context.Context, now observation) (over bool) {
 		w.enter(phaseOver)
 		return true
 	case info.State == process.Exited, info.State == process.Unknown, hasFailed(&info), info.Unhealthy.Reason != "",
-		leftRunning && info.Cause.Kind == caller.ReasonNotAlive, info.Cause.Kind == caller.ReasonDaemonEnds:
+		info.Cause.Kind == caller.ReasonDaemonEnds:
 		return w.fail(info, "")
+	case leftRunning && info.Cause.Kind == caller.ReasonNotAlive:
+		return w.fail(before.info, info.Cause.Why)
 	case leftRunning && now.tooLarge > before.tooLarge:
 		return w.fail(before.info, "it has exceeded memory_restart")
 	case info.State == process.Running:

@@ -132,6 +132,8 @@ func TestOf(t *testing.T) {
 	info := process.Info{Group: "shop", Name: "web", State: process.Exited, Start: begun, Stop: begun.Add(1234 * time.Millisecond)}
 	early := info
 	early.State, early.SpawnErr = process.Backoff, "Exited too quickly"
+	deployed := info
+	deployed.Rollout.Name = "release 2 of shop"
 	late, bad := info, info
 	late.SpawnErr, bad.SpawnErr = "time_limit: stopped after 60 seconds", "Bad exit code 3"
 	late.SpawnErrKind, bad.SpawnErrKind = process.SpawnErrTimeLimit, process.SpawnErrBadExit
@@ -141,9 +143,11 @@ func TestOf(t *testing.T) {
 	}{
 		"status": {child.Crash{Info: bad, Status: 3 << 8, Output: []string{"a", "why", " "}}, "3 : shop:web crashed after 1.2s: exit status 3, last output: why"},
 		"signal": {child.Crash{Info: info, Status: syscall.WaitStatus(syscall.SIGSEGV)}, "-1 SIGSEGV: shop:web crashed after 1.2s: terminated by SIGSEGV"},
-		"early":  {child.Crash{Info: early}, "0 : shop:web crashed after 1.2s: Exited too quickly, exit status 0"},
-		"late":   {child.Crash{Info: late, Status: syscall.WaitStatus(syscall.SIGTERM)}, "-1 SIGTERM: shop:web crashed after 1.2s: time_limit: stopped after 60 seconds, terminated by SIGTERM"},
-		"left":   {child.Crash{Info: info, Status: process.Unwatched}, "-1 : shop:web crashed after 1.2s: exit status unknown"},
+		"roll-out": {child.Crash{Info: deployed, Status: 1 << 8},
+			"1 : shop:web crashed after 1.2s: exit status 1, started by release 2 of shop"},
+		"early": {child.Crash{Info: early}, "0 : shop:web crashed after 1.2s: Exited too quickly, exit status 0"},
+		"late":  {child.Crash{Info: late, Status: syscall.WaitStatus(syscall.SIGTERM)}, "-1 SIGTERM: shop:web crashed after 1.2s: time_limit: stopped after 60 seconds, terminated by SIGTERM"},
+		"left":  {child.Crash{Info: info, Status: process.Unwatched}, "-1 : shop:web crashed after 1.2s: exit status unknown"},
 	} {
 		r := Of(c.crash)
 		if got := fmt.Sprintf("%d %s: %s", r.Status, r.Signal, r.Text); got != c.want {

@@ -83,6 +83,9 @@ func Of(c child.Crash) Report {
 		how = i.SpawnErr + ", " + how
 	}
 	r.Text = fmt.Sprintf("%s crashed after %s: %s", r.Name, lasted(uptime), how)
+	if i.Rollout.Name != "" {
+		r.Text += ", started by " + i.Rollout.Name
+	}
 	if last := LastLine(c.Output); last != "" {
 		r.Text += ", last output: " + last
 	}

@@ -27,6 +27,9 @@ type Caller struct {
 	// Rollout names the release or set whose roll-out acts on the caller's behalf, such as
 	// "release 2 of shop (shop-1.5.0.tgz)". It is empty for everything else.
 	Rollout string `json:"rollout,omitempty"`
+	// Rollback holds the arguments of supervisorctl that undo that roll-out, such as "deploy shop --back". It is empty
+	// if there is nothing to return to, or if the roll-out is itself going back.
+	Rollback string `json:"rollback,omitempty"`
 }
 
 // MayUseNode reports whether the caller may act on the node with this nick.
@@ -76,7 +79,16 @@ const (
 const MCPAgent = "supervisorctl-mcp"
 
 // String returns "ops from 10.0.0.7", "ops (mcp) from unix" or "memmon (root from unix)" as far as it is known, and "" for the daemon itself.
+// A roll-out comes before its user: "release 2 of shop (shop-1.5.0.tgz), ops from 10.0.0.7".
 func (c Caller) String() string {
+	client := c.client()
+	if c.Rollout != "" && client != "" {
+		return c.Rollout + ", " + client
+	}
+	return c.Rollout + client
+}
+
+func (c Caller) client() string {
 	if c.Door == MCP {
 		c.User = strings.TrimSpace(c.User + " (mcp)")
 	}

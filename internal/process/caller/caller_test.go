@@ -22,6 +22,8 @@ func TestString(t *testing.T) {
 	for want, c := range map[string]Caller{
 		"": {}, "ops": {User: "ops"}, "ops from 10.0.0.7": {User: "ops", Address: "10.0.0.7"},
 		"memmon (root from unix)": {User: "root", Address: Unix, Program: "memmon"},
+		"set 2":                   {Rollout: "set 2"},
+		"release 2 of shop (shop.tgz), ann from unix": {User: "ann", Address: Unix, Rollout: "release 2 of shop (shop.tgz)"},
 	} {
 		if got := c.String(); got != want {
 			t.Errorf("%+v is %q, want %q", c, got, want)

@@ -26,6 +26,7 @@ func Process(i *process.Info, now time.Time) (found []Problem) {
 	case i.State != process.Fatal && i.Flapping(now):
 		add(Flapping, "it is flapping, started again and again by itself", "supervisorctl why %s tells how it ends; restart_delay has it come back less often", name)
 		found[0].Until = i.FlappingUntil
+		suggestRollback(&found[0], i)
 	case Failed(i.State, i.Expected):
 		check, problem := Fatal, "it is "+i.State.String()
 		if i.State == process.Exited {
@@ -38,6 +39,7 @@ func Process(i *process.Info, now time.Time) (found []Problem) {
 			problem += ": " + how
 		}
 		add(check, problem, "supervisorctl why %s tells more; supervisorctl start %[1]s tries again", name)
+		suggestRollback(&found[0], i)
 	case i.Culprit == process.Majority: // the node tells of that once
 	case i.Culprit != "":
 		add(Needs, "it waits for "+i.Culprit+", which will not start by itself", "supervisorctl why %s", i.Culprit)
@@ -46,6 +48,15 @@ func Process(i *process.Info, now time.Time) (found []Problem) {
 		add(Unhealthy, "it is unhealthy: "+i.Unhealthy.Reason, "supervisorctl restart %s; with alive_action=restart the daemon does that", name)
 	}
 	return found
+}
+
+// suggestRollback replaces the cure for a failure that began with a roll-out.
+func suggestRollback(problem *Problem, i *process.Info) {
+	if i.Rollout.Rollback == "" {
+		return
+	}
+	problem.Cure = fmt.Sprintf("this began with %s: supervisorctl why %s tells more; supervisorctl %s rolls back",
+		i.Rollout.Name, i.Namespec(), i.Rollout.Rollback)
 }
 
 // Ending tells why a process could not be started, and how its last child ended.
@@ -122,7 +133,7 @@ func Last(p *cluster.ProcessView) *cluster.ProcessAt {
 func infoOf(c *cluster.ProcessInfo) *process.Info {
 	i := &process.Info{Group: c.Group, Name: c.Name, State: c.State, Expected: c.Expected, SpawnErr: c.SpawnErr, How: c.How, Restarts: c.Restarts, Culprit: c.Culprit,
 		SpawnErrKind: c.SpawnErrKind, FlappingUntil: moment(c.FlappingUntil), NextRun: moment(c.NextRun)}
-	i.Unhealthy.Reason = c.Unhealthy
+	i.Unhealthy.Reason, i.Rollout = c.Unhealthy, c.Rollout
 	return i
 }
 

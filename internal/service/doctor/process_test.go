@@ -1,0 +1,40 @@
+package doctor
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/process"
+)
+
+func TestCureNamesRollback(t *testing.T) {
+	const cure = "this began with release 2 of shop: supervisorctl why shop:web tells more; " +
+		"supervisorctl deploy shop --back rolls back"
+	now := time.Now()
+	flapsUntil := float64(now.Add(time.Minute).Unix())
+	release := process.Rollout{Name: "release 2 of shop", Rollback: "deploy shop --back"}
+	for name, tt := range map[string]struct {
+		info cluster.ProcessInfo
+		want string
+	}{
+		"flapping": {
+			info: cluster.ProcessInfo{State: process.Running, FlappingUntil: flapsUntil, Rollout: release},
+			want: cure,
+		},
+		"FATAL": {info: cluster.ProcessInfo{State: process.Fatal, Rollout: release}, want: cure},
+		"nothing to return to": {
+			info: cluster.ProcessInfo{State: process.Fatal, Rollout: process.Rollout{Name: "release 1 of shop"}},
+			want: "supervisorctl start shop:web tries again",
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			tt.info.Group, tt.info.Name = "shop", "web"
+			got := Process(infoOf(&tt.info), now)
+			if len(got) != 1 || !strings.HasSuffix(got[0].Cure, tt.want) {
+				t.Errorf("got %+v, want one problem whose cure ends with %q", got, tt.want)
+			}
+		})
+	}
+}
