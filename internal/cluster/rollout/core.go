@@ -15,7 +15,7 @@ type Config struct {
 	Takes func(Subject) bool
 	// IsAlone reports whether the node is outside any cluster. Nil means that it never is.
 	IsAlone func() bool
-	// NewID returns a random string for a new Identity.
+	// NewID returns a new random string.
 	NewID func() string
 	// Upgraded is true after an upgrade in place. The node then repeats an interrupted Prepare or Try.
 	Upgraded bool
@@ -36,6 +36,9 @@ type News struct {
 	Rollouts []Rollout          `json:"rollouts,omitempty"`
 	Reports  map[Subject]Report `json:"reports,omitempty"`
 
+	// Run is a random name for one run of the sender, and Seq counts its news in that run.
+	Run      string   `json:"run,omitempty"`
+	Seq      int      `json:"seq,omitempty"`
 	Identity Identity `json:"identity,omitzero"`
 	// OwnRollouts replaces Rollouts if the receiver may belong to another cluster. Earlier releases would merge
 	// Rollouts without looking at the identity, and they ignore this field.
@@ -63,6 +66,8 @@ type Core struct {
 	resumed  map[Subject]bool // subjects whose Try an upgrade in place has interrupted
 	identity Identity
 	paused   bool
+	run      string // see News.Run
+	sent     int
 
 	master   string
 	up       map[string]bool
@@ -84,7 +89,8 @@ type Core struct {
 func New(cfg Config, saved Saved) *Core {
 	c := &Core{cfg: cfg, rollouts: map[Subject]*Rollout{}, holdings: map[Subject]Holding{}, tasks: map[Subject]Task{},
 		heard: map[string]bool{}, unable: map[string]bool{}, reports: map[string]map[Subject]Report{},
-		resumed: map[Subject]bool{}, identity: saved.Identity, news: map[string]News{}, foreign: map[string]bool{}}
+		resumed: map[Subject]bool{}, identity: saved.Identity, run: cfg.NewID(),
+		news: map[string]News{}, foreign: map[string]bool{}}
 	for _, r := range saved.Rollouts {
 		c.merge(r)
 	}
@@ -164,7 +170,8 @@ func (c *Core) See(master string, up []string) {
 
 // NewsFor returns what a node has to hear now.
 func (c *Core) NewsFor(node string) News {
-	n := News{From: c.cfg.Self, Asks: !c.heard[node], Informed: c.informed, Rollouts: c.Saved().Rollouts,
+	c.sent++
+	n := News{From: c.cfg.Self, Run: c.run, Seq: c.sent, Asks: !c.heard[node], Informed: c.informed, Rollouts: c.Saved().Rollouts,
 		Reports: map[Subject]Report{}, Identity: c.identity, KnowsStages: true, Behind: map[Subject]string{}}
 	if c.hidesRolloutsFrom(node) {
 		n.Rollouts, n.OwnRollouts = nil, n.Rollouts
@@ -182,9 +189,12 @@ func (c *Core) NewsFor(node string) News {
 func (c *Core) Hear(n News) {
 	hid := c.hidesRolloutsFrom(n.From)
 	n.Rollouts, n.OwnRollouts = slices.Concat(n.Rollouts, n.OwnRollouts), nil
-	c.heard[n.From], c.news[n.From] = true, n
+	if known := c.news[n.From]; n.Run != known.Run || n.Seq >= known.Seq { // otherwise it was overtaken
+		c.news[n.From] = n
+	}
+	c.heard[n.From] = true
 	delete(c.unable, n.From)
-	c.absorb(n)
+	c.absorb(c.news[n.From])
 	if n.Asks || hid && !c.hidesRolloutsFrom(n.From) {
 		c.tell(n.From)
 	}

@@ -109,7 +109,9 @@ func (c *Core) claimIdentity() {
 func (c *Core) settleIdentity() {
 	if len(c.tasks) == 0 {
 		for _, node := range slices.Sorted(maps.Keys(c.foreign)) {
-			if c.foreign[node] && c.up[node] && c.shouldFollow(c.news[node]) {
+			// A node without roll-outs does not watch its peers yet, so it cannot know whether they are up.
+			isBlank := c.identity.ID == "" && len(c.rollouts) == 0
+			if c.foreign[node] && (c.up[node] || isBlank) && c.shouldFollow(c.news[node]) {
 				c.follow(c.news[node])
 			}
 		}

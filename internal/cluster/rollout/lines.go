@@ -35,6 +35,9 @@ func (r *Rollout) Lines() []string {
 	}
 	switch r.Phase {
 	case Done:
+		if r.Confirmed && r.Judged == 0 {
+			lines = append(lines, "warning: no node has restarted or judged a process, so "+title+" was not seen to work")
+		}
 		lines = append(lines, title+" is in use")
 		if len(r.Failing) > 0 {
 			lines[len(lines)-1] += ", but some processes that should run do not:\n" + strings.Join(r.Failing, "\n")

@@ -167,6 +167,7 @@ func (r *Rollout) withdraw(culprit, reason string) {
 // takeOutput adds the notes and the failing processes of a report. It leaves the former slices unchanged, because
 // snapshots share them.
 func (r *Rollout) takeOutput(node string, report Report) {
+	r.Judged += report.Judged
 	for _, text := range report.Notes {
 		r.Notes = append(slices.Clip(r.Notes), Note{Node: node, Stage: r.Stage, Text: text})
 	}

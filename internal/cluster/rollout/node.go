@@ -46,7 +46,8 @@ type Report struct {
 	Phase   Phase  `json:"phase"`
 	Error   string `json:"error,omitempty"`
 	Stage   Stage  `json:"stage,omitempty"`
-	// Notes and Failing are added to the fields of the same names in the Rollout.
+	// The Master adds the following fields to those of the same names in the Rollout.
+	Judged  int      `json:"judged,omitempty"`
 	Notes   []string `json:"notes,omitempty"`
 	Failing []string `json:"failing,omitempty"`
 }
@@ -102,8 +103,9 @@ type Outcome struct {
 	Err  error
 	Kept []Version // that Tidy has left on the disk
 	Time int64     // Unix time
-	// Notes and Failing go into the node's Report.
+	// The following fields go into the node's Report.
 	Notes, Failing []string
+	Judged         int
 }
 
 // ErrNoSource marks the error of a task that no node could send the content for.
@@ -289,7 +291,7 @@ func (h *Holding) settle(v Version) {
 
 // report stores the result of this node's part in the present stage, and sends it to the Master.
 func (c *Core) report(r *Rollout, h Holding, o Outcome) {
-	h.Report = Report{Rollout: r.ID, Phase: r.Phase, Stage: r.Stage, Notes: o.Notes, Failing: o.Failing}
+	h.Report = Report{Rollout: r.ID, Phase: r.Phase, Stage: r.Stage, Notes: o.Notes, Failing: o.Failing, Judged: o.Judged}
 	if o.Err != nil {
 		h.Report.Error = o.Err.Error()
 	}

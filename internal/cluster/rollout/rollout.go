@@ -188,6 +188,8 @@ type Rollout struct {
 	Confirmed bool `json:"confirmed,omitempty"`
 	// Notes say what the nodes have restarted and judged.
 	Notes []Note `json:"notes,omitempty"`
+	// Judged counts the processes and templates that the nodes have restarted or judged.
+	Judged int `json:"judged,omitempty"`
 	// Failing describes the processes that should run and do not, but caused no rollback.
 	Failing []string `json:"failing,omitempty"`
 }

@@ -54,8 +54,8 @@ func (s *story) want(node, state, changes string) Rollout {
 	s.t.Helper()
 	s.run()
 	r := s.host(node).core.Saved().Rollouts[0]
-	if got := strings.Join(s.changes, " "); r.Phase.State() != state || got != changes {
-		s.t.Errorf("%s after %s, want %s after %s", r.Phase.State(), got, state, changes)
+	if got := strings.Join(s.changes, " "); r.State() != state || got != changes {
+		s.t.Errorf("%s after %s, want %s after %s", r.State(), got, state, changes)
 	}
 	return r
 }

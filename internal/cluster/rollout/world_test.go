@@ -25,6 +25,7 @@ type world struct {
 	tried    map[string][]string // by sum: the nodes whose trial was good
 	migrated map[string]bool
 	check    func(h *host, t Task) // of each task that starts
+	decide   func(Task, *Outcome)  // may change how a task ends; nil leaves it
 }
 
 type planned struct {
@@ -44,6 +45,9 @@ type host struct {
 	uses     map[Subject]Version
 	prepared map[string]bool // by sum
 	onReady  func()
+
+	isAlone    bool // the node runs without a cluster
+	isUpgraded bool // the next start is an upgrade in place
 }
 
 type running struct {
@@ -107,12 +111,14 @@ func (w *world) boot(h *host) {
 		panic(err)
 	}
 	cfg := Config{Self: h.name, NewID: func() string { return fmt.Sprint(w.rand.Uint64()) }, Takes: func(Subject) bool { return h.takes }}
+	cfg.IsAlone, cfg.Upgraded = func() bool { return h.isAlone }, h.isUpgraded
 	for _, other := range w.nodes {
 		if other != h {
 			cfg.Peers = append(cfg.Peers, other.name)
 		}
 	}
 	w.note("%s starts", h.name)
+	h.isUpgraded = false
 	h.core, h.seen, h.tasks = New(cfg, saved), nil, map[Subject]*running{}
 	w.later(h, 10*time.Second, h.core.StopWaiting)
 	w.regroup()
@@ -214,6 +220,9 @@ func (w *world) start(h *host, t Task) {
 		}
 	case Undo, Adopt:
 		h.uses[subject], h.prepared[t.Version.Sum] = t.Version, true
+	}
+	if w.decide != nil {
+		w.decide(t, &out)
 	}
 	task := &running{Task: t}
 	end := func() {

@@ -87,6 +87,7 @@ func (p *Part) planSet(ctx context.Context, q service.SetRequest) (plan setPlan,
 			limits = s.Limits
 		}
 	}
+	plan.New = plan.New || t.hasWorkLeft(p.view())
 	plan.Rules, t.Starts = mergeRules(rules)
 	if _, takes := t.surveys[c.master]; !takes && len(rules) > 0 {
 		t.warnings.add(c.master, "the Master takes no part, so it will not act by these rules: set fleet=true there")
@@ -132,6 +133,8 @@ func (p *Part) Fleet(ctx context.Context) (f service.FleetStatus) {
 func (c census) differs(node string, subject rollout.Subject) string {
 	r, has := latest(c.rollouts, subject), c.nodes[node]
 	switch v := has.Holdings[subject].InUse(); {
+	case errors.Is(c.missing[node], errStranger):
+		return errStranger.Error()
 	case c.missing[node] != nil:
 		return "it does not answer: " + c.missing[node].Error()
 	case has.NoSets != "":

@@ -53,6 +53,10 @@ func (d *driver) census(ctx context.Context) census {
 	for _, node := range c.down {
 		c.missing[node] = errors.New("it is down")
 	}
+	for _, node := range d.snapshot().strangers {
+		delete(c.nodes, node)
+		c.missing[node] = errStranger
+	}
 	if c.rollouts = c.nodes[c.master].Rollouts; c.rollouts == nil {
 		c.rollouts = c.nodes[self].Rollouts
 	}

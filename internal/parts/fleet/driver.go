@@ -30,6 +30,12 @@ type kind interface {
 	survey(ctx context.Context, q question) survey
 	// inspect compares the disk with the version that the node has settled on.
 	inspect(name string, v rollout.Version) finding
+	// affects returns a function that reports whether a process belongs to the set or the release of that name.
+	affects(name string) func(*process.Spec) bool
+	// writtenTargets returns the targets of the templates that the last change has written.
+	writtenTargets(name string) []string
+	// judgeTemplates writes the templates of the version in use again, and returns the first that fails.
+	judgeTemplates(ctx context.Context, name string) error
 	// content opens what the nodes send each other.
 	content(name, sum string) (io.ReadCloser, error)
 	// prepare makes a version ready on this node. It changes no process.
@@ -62,6 +68,7 @@ type driver struct {
 	cancels map[rollout.Subject]context.CancelFunc
 	unsent  map[string]bool                               // nodes with a sender; true if they need news once more
 	ran     map[rollout.Subject]map[process.Namespec]bool // what was RUNNING before the trial
+	trials  map[rollout.Subject]*openTrial                // good trials that still watch their processes
 }
 
 // snapshot is the state of the core after an event.
@@ -69,11 +76,15 @@ type snapshot struct {
 	rollout.Saved
 	ready, leads bool
 	stale        chan struct{} // is closed after the next event
+	strangers    []string      // see rollout.Core.Strangers
+	// replaced has the last state of the roll-out before the latest one, for clients that still follow it.
+	replaced map[rollout.Subject]rollout.Rollout
 }
 
 func (d *driver) open(b *base.Base, saved rollout.Saved, kinds map[string]kind) {
 	d.base, d.kinds, d.awake, d.caughtUp = b, kinds, make(chan struct{}), make(chan struct{})
 	d.ctx, d.stop = context.WithCancel(context.Background())
+	d.trials = map[rollout.Subject]*openTrial{}
 	d.verified = make(chan struct{}, 1)
 	d.wake = sync.OnceFunc(func() { close(d.awake) })
 	d.cancels, d.unsent, d.ran = map[rollout.Subject]context.CancelFunc{}, map[string]bool{}, map[rollout.Subject]map[process.Namespec]bool{}
@@ -118,7 +129,11 @@ func (d *driver) do(event func(*rollout.Core)) bool {
 	}
 	event(d.core)
 	e := d.core.Effects()
-	now := &snapshot{d.core.Saved(), d.core.Ready(), d.core.Leads(), make(chan struct{})}
+	now := &snapshot{
+		Saved: d.core.Saved(), ready: d.core.Ready(), leads: d.core.Leads(), strangers: d.core.Strangers(),
+		stale: make(chan struct{}),
+	}
+	now.replaced = d.snapshot().replacedBy(now.Rollouts)
 	if e.Save {
 		d.base.State.Keep(stateFile, now.Saved)
 		d.wake()

@@ -2,6 +2,7 @@ package fleet
 
 import (
 	"context"
+	"maps"
 	"reflect"
 	"time"
 
@@ -38,12 +39,26 @@ func (d *driver) Follow(ctx context.Context, subject rollout.Subject, serial, se
 		return service.RolloutOf(r), nil
 	case r.ID.Serial < serial: // the news is still to come
 		return service.Rollout{Serial: serial, State: rollout.Preparing.State()}, nil
+	case now.replaced[subject].ID.Serial == serial && now.replaced[subject].Phase.Ended():
+		return service.RolloutOf(now.replaced[subject]), nil
 	case r.FromID.Serial == serial:
 		return service.Rollout{Serial: serial, State: rollout.Done.State(), Lines: []string{subject.Title(r.From) + " is in use"}}, nil
 	default:
 		const text = "a later roll-out has taken its place"
 		return service.Rollout{Serial: serial, State: rollout.Back.State(), Text: text, Lines: []string{text}}, nil
 	}
+}
+
+// replacedBy returns the field replaced of the next snapshot, which has the given roll-outs.
+func (s *snapshot) replacedBy(next []rollout.Rollout) map[rollout.Subject]rollout.Rollout {
+	replaced := map[rollout.Subject]rollout.Rollout{}
+	maps.Copy(replaced, s.replaced)
+	for _, r := range s.Rollouts {
+		if latest(next, r.Subject).ID != r.ID {
+			replaced[r.Subject] = r
+		}
+	}
+	return replaced
 }
 
 // Watch implements service.Rollouts.

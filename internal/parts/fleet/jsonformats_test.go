@@ -14,6 +14,8 @@ func TestJSONFormats(t *testing.T) {
 	formattest.Check[survey](t, "survey")
 	formattest.Check[request](t, "request")
 	formattest.Check[verdict](t, "verdict")
+	formattest.Check[startRequest](t, "start-request")
+	formattest.Check[startResponse](t, "start-response")
 	formattest.Check[outputRequest](t, "output-request")
 	formattest.Check[outputResponse](t, "output-response")
 	formattest.Check[outputCursor](t, "output-cursor")

@@ -45,6 +45,7 @@ type survey struct {
 	Steps    []service.PlanStep `json:"steps,omitempty"`
 	Limits   []config.Limit     `json:"limits,omitempty"`
 	Rules    []ruleChange       `json:"rules,omitempty"`
+	Scope    processScope       `json:"scope,omitzero"`
 
 	// Autostarted lists the programs of a set that the node starts by itself although the cluster manages them.
 	Autostarted []autostartedProgram `json:"autostarted,omitempty"`
@@ -63,7 +64,12 @@ func (d *driver) survey(ctx context.Context, q question) survey {
 	if err := d.authorize(caller.From(ctx), q.Subject, !q.Again); err != nil {
 		return survey{Errors: []string{rpc.AsFault(err).Text}}
 	}
-	return d.kinds[q.Subject.Kind()].survey(ctx, q)
+	k := d.kinds[q.Subject.Kind()]
+	found := k.survey(ctx, q)
+	if q.Subject.Kind() == rollout.Release { // the processes of a set are known only while it is planned
+		found.Scope = d.scopeOf(d.affectedSpecs(k, q.Subject), d.rulesInForce())
+	}
+	return found
 }
 
 // draft is an order that all nodes have looked at.
@@ -84,9 +90,14 @@ func (d *driver) draft(ctx context.Context, c census, q question, o service.Roll
 		if fault := rpc.AsFault(missing[node]); fault.Code == rpc.Forbidden {
 			return nil, fault
 		}
-		if o.WithoutMissing {
+		switch {
+		case errors.Is(missing[node], errStranger) && node == c.master:
+			return nil, failure("the Master %s cannot lead this roll-out, because %v", node, errStranger)
+		case o.WithoutMissing:
 			t.warnings.add(node, "it is left out: "+missing[node].Error())
-		} else {
+		case errors.Is(missing[node], errStranger):
+			t.errors.add(node, errStranger.Error()+"; --without-missing leaves it out")
+		default:
 			t.errors.add(node, "it does not answer: "+missing[node].Error()+"; --without-missing leaves it out")
 		}
 	}
@@ -111,6 +122,7 @@ func (d *driver) draft(ctx context.Context, c census, q question, o service.Roll
 	case first > 0:
 		t.Nodes = slices.Insert(slices.Delete(t.Nodes, first, first+1), 0, o.First)
 	}
+	setScope(&t.Order, surveys, d.view())
 	return t, nil
 }
 

@@ -47,6 +47,7 @@ func (p *Part) Open(b *base.Base) error {
 	b.Handle(uploadPath+"*", base.REST|base.Judges, http.HandlerFunc(p.serveUpload))
 	b.AddProblems(p.problems)
 	b.AddProblems(p.unusedVersions)
+	b.AddProblems(p.identityProblems)
 	b.AddEnvironment(p.releases.environment)
 	b.OnReread(func(*config.Config) {
 		if len(p.snapshot().Rollouts) > 0 {

@@ -20,11 +20,13 @@ import (
 
 // The paths between nodes. Only requests are signed whole, so a node learns of roll-outs from requests alone, and checks content by its sum.
 const (
-	newsPath    = "/cluster/rollout/news"
-	statusPath  = "/cluster/rollout/status"
-	surveyPath  = "/cluster/rollout/survey"
-	beginPath   = "/cluster/rollout/begin"
-	contentPath = "/cluster/rollout/content"
+	newsPath      = "/cluster/rollout/news"
+	statusPath    = "/cluster/rollout/status"
+	surveyPath    = "/cluster/rollout/survey"
+	beginPath     = "/cluster/rollout/begin"
+	contentPath   = "/cluster/rollout/content"
+	startPath     = "/cluster/rollout/start"
+	processesPath = "/cluster/rollout/processes"
 )
 
 const (
@@ -44,6 +46,8 @@ func (d *driver) servePeers() {
 	b.Handle(statusPath, base.Peer, answering(d.status))
 	b.Handle(surveyPath, base.Peer, answering(d.survey))
 	b.Handle(beginPath, base.Peer, answering(d.beginHere))
+	b.Handle(startPath, base.Peer, answering(d.startHere))
+	b.Handle(processesPath, base.Peer, answering(d.localProcesses))
 	b.Handle(contentPath, base.Peer, http.HandlerFunc(d.sendContent))
 }
 

@@ -129,6 +129,7 @@ func (s *sets) planRules(set config.Set, cfg *config.Config, found *survey) erro
 		for _, path := range paths {
 			found.Warnings = append(found.Warnings, path+": rules have no effect on a node without [rpcinterface:supvisors]")
 		}
+		found.Scope = s.scopeOf(s.plannedSpecs(set.Name, cfg), nil)
 		return err
 	}
 	paths := base.RulesPaths(b.Config.FindRulesFiles(), base.WithSet(base.KeptSets(b.Config, base.SettledFile), set))
@@ -143,6 +144,7 @@ func (s *sets) planRules(set config.Set, cfg *config.Config, found *survey) erro
 	if found.Errors == nil {
 		found.Rules = changedRules(b.Cluster, next, cfg)
 		found.Autostarted = findAutostarted(set, cfg, next)
+		found.Scope = s.scopeOf(s.plannedSpecs(set.Name, cfg), next)
 	}
 	return nil
 }

@@ -240,3 +240,8 @@ func (r *releases) removeUnused(dir releaseDir, folders []string) (err error) {
 	r.saveHolders(name, holders)
 	return err
 }
+
+// A release has no templates.
+func (r *releases) writtenTargets(string) []string { return nil }
+
+func (r *releases) judgeTemplates(context.Context, string) error { return nil }

@@ -1,0 +1,118 @@
+package rollout
+
+import (
+	"errors"
+	"slices"
+	"testing"
+	"time"
+)
+
+func TestFailureAfterGoodCausesRollback(t *testing.T) {
+	stories(t, 3, func(s *story) {
+		s.begin("n1", 1, "")
+		s.runUntil(func() bool { return slices.Contains(s.changes, "n3:2") })
+		n2 := s.host("n2")
+		n2.core.ProcessFailed(mainSet, n2.core.Saved().Rollouts[0].ID, errors.New("web is EXITED"))
+		s.carryOut(n2)
+		if r := s.want("n3", "back", "n1:2 n2:2 n3:2 n3:1 n2:1 n1:1"); r.Cause() != "n2: web is EXITED" {
+			t.Errorf("the cause is %q, want the failure on n2", r.Cause())
+		}
+	})
+}
+
+func TestResultsOfTheLastStages(t *testing.T) {
+	failure := errors.New("shop:web does not run")
+	tests := []struct {
+		name           string
+		action         Action
+		outcome        Outcome
+		state, changes string
+	}{
+		{"a start fails", Launch, Outcome{Err: failure}, "back", "n1:2 n2:2 n2:1 n1:1"},
+		{"a tolerated start fails", Launch, Outcome{Failing: []string{failure.Error()}}, Degraded, "n1:2 n2:2"},
+		{"a started process fails", Confirm, Outcome{Err: failure}, "back", "n1:2 n2:2 n2:1 n1:1"},
+		{"a tolerated process fails", Confirm, Outcome{Failing: []string{failure.Error()}}, Degraded, "n1:2 n2:2"},
+	}
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			stories(t, 2, func(s *story) {
+				s.decide = func(task Task, outcome *Outcome) {
+					if task.Action == test.action && task.Rollout.Phase == Changing {
+						*outcome = test.outcome
+					}
+				}
+				s.begin("n1", 1, "")
+				s.want("n2", test.state, test.changes)
+			})
+		})
+	}
+}
+
+func TestRollbackFailsIfAProcessStaysDown(t *testing.T) {
+	stories(t, 2, func(s *story) {
+		s.decide = func(task Task, outcome *Outcome) {
+			if task.Action == Launch {
+				outcome.Err = errors.New("shop:web does not run")
+			}
+		}
+		s.begin("n1", 1, "n2")
+		s.want("n2", "failed", "n1:2 n2:2 n2:1 n1:1")
+	})
+}
+
+func TestRolloutSurvivesUpgrade(t *testing.T) {
+	stories(t, 1, func(s *story) {
+		s.begin("n1", 1, "")
+		s.until("n1:2")
+		s.host("n1").isUpgraded = true
+		s.reboot("n1")
+		s.want("n1", "done", "n1:2 n1:2")
+	})
+}
+
+func TestRollbackWaitsForMigration(t *testing.T) {
+	stories(t, 2, func(s *story) {
+		n1, n2 := s.host("n1"), s.host("n2")
+		order := Order{Subject: mainSet, To: Version{Sum: "new"}, Nodes: []string{"n1", "n2"}, Migrator: "n2"}
+		if _, err := n1.core.Begin(order, 1, time.Unix(100, 0)); err != nil {
+			t.Fatal(err)
+		}
+		s.carryOut(n1)
+		isMigrating := func() bool { return n2.tasks[mainSet] != nil && n2.tasks[mainSet].Action == Migrate }
+		s.runUntil(isMigrating)
+		if !isMigrating() {
+			t.Fatal("n2 does not migrate")
+		}
+		n2.tasks[mainSet].cancel = func() { t.Error("the migration was cancelled") }
+		if _, err := n1.core.Abort(mainSet, order.By); err != nil {
+			t.Fatal(err)
+		}
+		s.carryOut(n1)
+		s.runUntil(func() bool { return n1.core.Saved().Rollouts[0].Phase.Ended() })
+		if isMigrating() {
+			t.Error("the roll-out has ended before the migration")
+		}
+		s.want("n1", "back", "")
+	})
+}
+
+func TestFailedUndoIsRepaired(t *testing.T) {
+	stories(t, 2, func(s *story) {
+		s.decide = func(task Task, outcome *Outcome) {
+			if task.Action == Undo {
+				outcome.Err = ErrUnchanged
+			}
+		}
+		s.begin("n1", 1, "n1")
+		s.want("n2", "failed", "n1:2 n1:1")
+		if behind := s.host("n2").core.NodesBehind()[mainSet]; behind["n1"] == "" {
+			t.Errorf("n2 knows of the nodes behind %q, want n1", behind)
+		}
+		s.host("n1").core.Retry()
+		s.carryOut(s.host("n1"))
+		s.want("n2", "failed", "n1:2 n1:1 n1:1")
+		if behind := s.host("n2").core.NodesBehind(); len(behind) > 0 {
+			t.Errorf("n2 knows of the nodes behind %q, want none", behind)
+		}
+	})
+}
