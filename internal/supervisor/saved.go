@@ -47,7 +47,7 @@ type SavedProcess struct {
 	Logs          *[2]process.LogSpec `json:"logs,omitempty"`           // stdout and stderr, where the daemon has chosen their files
 	NoAutorestart bool                `json:"no_autorestart,omitempty"` // the cluster restarts it
 	Obsolete      bool                `json:"obsolete,omitempty"`
-	StopRequested bool                `json:"stop_requested,omitempty"` // a request has stopped it, and it has not started since
+	StopRequested bool                `json:"stop_requested,omitempty"` // see managed.stopRequested
 	Due           *process.Cause      `json:"due,omitempty"`            // it is to be started, because of that
 	Files         filewatch.Files     `json:"files,omitzero"`           // of restart_on_change, as they were when it was last told of a change
 	FileChanged   string              `json:"file_changed,omitempty"`   // for images that do not know Files: one that has changed since

@@ -4,7 +4,7 @@ import (
 	"context"
 )
 
-// A roll-out never starts a process that a request has stopped. So the stop has to pass to the process that replaces it.
+// A roll-out never starts a process that a request has stopped, so the stop has to pass to its successor.
 
 // keptStop describes the stop of a process that is about to be replaced.
 type keptStop struct {

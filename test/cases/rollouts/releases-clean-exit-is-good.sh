@@ -1,0 +1,29 @@
+#!/bin/bash
+# The server of the new release ends with status 0 in the soak, as one does that forks or logs an error and returns. It was RUNNING before, so the node is not good.
+# With CONTROL=1 the trigger is left out.
+. "$(dirname "$0")/../lib.bash"
+# release NAME [BODY]: a folder with the program bin/web.
+release() {
+	mkdir -p "$d/$1/bin"
+	echo "$1" >"$d/$1/version"
+	printf '#!/bin/sh\n%s\n' "${2:-exec sleep 1000}" >"$d/$1/bin/web"
+	chmod +x "$d/$1/bin/web"
+}
+mkdir "$d/srv"
+conf <<X
+[release:shop]
+path=%(here)s/srv
+[group:shop]
+programs=web
+[program:web]
+command=%(here)s/srv/current/bin/web
+directory=%(here)s/srv/current
+X
+up
+release v1
+release v2 "sleep 2; exit ${CONTROL:-0}"
+ctl deploy shop "$d/v1" --soak 0 >"$d/o" || wrong "the case could not be tried: $(tail -n 2 "$d/o" | xargs -0)"
+ctl deploy shop "$d/v2" --soak 6 >"$d/o"
+status=$?
+[ $status != 0 ] && soon 10 is shop:web RUNNING && right "the release was withdrawn, and web runs"
+wrong "deploy ended with $status, and web is $(state shop:web): $(tail -n 1 "$d/o")"
