@@ -75,8 +75,10 @@ func (c *Core) Begin(o Order, epoch int, now time.Time) (Rollout, error) {
 	if o.Again {
 		r.Phase = Changing
 	} else {
-		r.To.Number, r.To.User, r.To.Since, r.To.Replaces = max(o.To.Number, r.Greatest+1), o.By.User, now.Unix(), r.From.Number
-		r.To.Author = o.By
+		r.To.Number, r.To.User, r.To.Since, r.To.Author = max(o.To.Number, r.Greatest+1), o.By.User, now.Unix(), o.By
+		if o.To.Restores == 0 {
+			r.To.Replaces = r.From.Number
+		}
 	}
 	r.Greatest = max(r.Greatest, r.To.Number)
 	for _, node := range o.Nodes { // it has answered the plan, so it was upgraded

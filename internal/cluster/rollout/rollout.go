@@ -68,6 +68,8 @@ type Version struct {
 	User     string `json:"user,omitempty"`     // who brought it
 	Since    int64  `json:"since,omitempty"`    // Unix time of its first roll-out
 	Replaces int    `json:"replaces,omitempty"` // the number that was in use then
+	// Restores is the number of the earlier set whose files this set has again. Replaces is then that of the earlier set.
+	Restores int `json:"restores,omitempty"`
 
 	// Author is the caller who brought the version, with the rights of that moment. Earlier releases do not store it.
 	Author caller.Caller `json:"author,omitzero"`

@@ -61,7 +61,7 @@ func (p *Part) planSet(ctx context.Context, q service.SetRequest) (plan setPlan,
 		plan.order, plan.Ends, plan.ID = rollout.Order{Subject: subject, By: caller.From(ctx)}, busy.Error(), plan.ID+"-running"
 		return plan, nil
 	}
-	set := files(q.Files)
+	set, version := files(q.Files), rollout.Version{}
 	if set == nil {
 		v, err := c.earlier(subject, q.Back)
 		if err != nil {
@@ -70,9 +70,11 @@ func (p *Part) planSet(ctx context.Context, q service.SetRequest) (plan setPlan,
 		if set, err = p.sets.fetchFiles(ctx, subject, v.Sum, ""); err != nil {
 			return plan, failure("%s: %v", subject.Title(v), err)
 		}
+		version.Restores, version.Replaces = v.Number, v.Replaces
 	}
 	plan.withdraw, plan.Sum = p.sets.offer(set), set.sum()
-	t, err := p.draft(ctx, c, question{Subject: subject, Version: rollout.Version{Sum: plan.Sum}, Source: p.base.NodeName()}, q.RolloutOptions)
+	version.Sum = plan.Sum
+	t, err := p.draft(ctx, c, question{Subject: subject, Version: version, Source: p.base.NodeName()}, q.RolloutOptions)
 	if err != nil {
 		return plan, err
 	}
