@@ -18,27 +18,37 @@ func (c *Core) refreshApplication(a *application) {
 		a.state = ApplicationDeleted
 		return
 	}
-	a.state = ApplicationStopped
-	for _, p := range a.procs {
-		switch p.shown() {
-		case process.Stopping:
-			a.state = ApplicationStopping
-		case process.Starting, process.Backoff:
-			if a.state != ApplicationStopping {
-				a.state = ApplicationStarting
-			}
-		case process.Running:
-			if a.state == ApplicationStopped {
-				a.state = ApplicationRunning
-			}
-		}
-	}
+	a.state = stateOf(a.procs)
 	a.major, a.minor = false, false
 	if a.rules.Formula != nil {
 		c.judgeByFormula(a)
 	} else {
 		c.judgeByRequired(a)
 	}
+}
+
+// stateOf returns the state of an application that consists of these processes.
+func stateOf(procs []*proc) ApplicationState {
+	state := ApplicationStopped
+	for _, p := range procs {
+		switch p.shown() {
+		case process.Stopping:
+			return ApplicationStopping
+		case process.Starting, process.Backoff:
+			state = ApplicationStarting
+		case process.Running:
+			if state == ApplicationStopped {
+				state = ApplicationRunning
+			}
+		}
+	}
+	return state
+}
+
+// services returns the processes of the application without those that only their schedule starts. The run of such a
+// job says nothing about whether the application has been started.
+func (a *application) services() []*proc {
+	return matching(a.procs, func(p *proc) bool { return p.rules.StartSequence > 0 || !p.isJob() })
 }
 
 // failed reports whether a process shows a failure, as opposed to being stopped or having ended as planned.
@@ -98,7 +108,7 @@ func (a *application) staysTogether() bool {
 }
 
 func (a *application) neverStarted() bool {
-	return !slices.ContainsFunc(a.procs, func(p *proc) bool { return !p.neverStarted() })
+	return !slices.ContainsFunc(a.services(), func(p *proc) bool { return !p.neverStarted() })
 }
 
 // sequenced returns the processes that start with the application.

@@ -379,6 +379,7 @@ func (c *Core) refresh(p *proc) {
 	if p.state.IsRunning() {
 		for _, n := range p.running {
 			n.load += p.rules.ExpectedLoad
+			n.processes++
 			c.touchNode(n)
 		}
 	}
@@ -395,6 +396,7 @@ func (c *Core) unload(p *proc) {
 	if p.state.IsRunning() {
 		for _, n := range p.running {
 			n.load -= p.rules.ExpectedLoad
+			n.processes--
 			c.touchNode(n)
 		}
 	}

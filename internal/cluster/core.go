@@ -100,6 +100,7 @@ type Core struct {
 	doubts map[process.Namespec]string // differences of the last comparison, see localProcesses
 
 	records         recordSet
+	rollingOut      scope // see LocalRollouts; it is replaced, never changed
 	missingRequests []*missingRequest
 
 	effects []Effect
@@ -219,6 +220,8 @@ func (c *Core) apply(ev Event) {
 		c.setAbsence(c.self, Absence{Kind: WasRefused, Reason: ev.Reason})
 	case LocalDistrust:
 		c.distrustsPeers = ev.On
+	case LocalRollouts:
+		c.rollingOut = parseScope(ev.Scope)
 	case LocalStanding:
 		c.localStanding(ev.Standing)
 	case LocalEnding:

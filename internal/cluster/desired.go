@@ -206,7 +206,7 @@ func (c *Core) reviewRecords() {
 }
 
 // inferApplicationRecord treats an application as stopped once users have stopped all its processes one by one, and as
-// started once they have started its whole sequence. The record decides about processes that are added or renamed later.
+// started once they have started its whole sequence. The record decides about new and renamed processes.
 func (c *Core) inferApplicationRecord(app *application) {
 	var running, stopped, sequencedDown int
 	current := c.records.byName[app.rest.ns]

@@ -90,6 +90,10 @@ type LocalRefused struct{ Reason string }
 // restarts or shuts down the cluster.
 type LocalDistrust struct{ On bool }
 
+// LocalRollouts names the processes that roll-outs in progress may stop and replace, as StartMissing.Scope does. While
+// they are down, View.Missing counts them as being repaired.
+type LocalRollouts struct{ Scope []string }
+
 // LocalRemoved tells that a process of this node is not configured any more.
 type LocalRemoved struct{ Namespec process.Namespec }
 
@@ -140,6 +144,7 @@ func (LocalRules) event()       {}
 func (LocalRevoked) event()     {}
 func (LocalRefused) event()     {}
 func (LocalDistrust) event()    {}
+func (LocalRollouts) event()    {}
 func (Ask) event()              {}
 func (Cancel) event()           {}
 func (OrderFailed) event()      {}

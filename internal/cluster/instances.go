@@ -41,30 +41,31 @@ type node struct {
 	spares    bool    // see LocalSpares
 	drain     *Drain
 
-	found   bool               // nobody configured it: what it is called, only its Report tells
-	joined  bool               // it has been RUNNING
-	alive   bool               // gossip sees it
-	unheard bool               // but its Report does not come; STOPPED until it does
-	silence string             // why, as far as is known
-	refuses bool               // it does not know this node
-	listens bool               // it hears this node
-	muted   string             // the run in which it fell silent; what it ran then counts until gossip loses it
-	ended   bool               // it said itself that it ends
-	parting string             // why contact with it was lost
-	absence Absence            // why it takes no part
-	holding []process.Namespec // what was up there when it began to end
-	trouble string             // why it has no vote, "" when it has one or does not run
-	differs string             // what is configured otherwise there
-	rival   *node              // that has its nick and keeps it
-	refused bool               // ISOLATED by what it said in the handshake: its next run may say something else
-	fences  bool               // it has isolated this node
-	revoked bool               // ISOLATED as long as it is
-	load    int                // expected load of the processes that are up there, in percent
-	crashes int                // processes that ended there in a way that nobody wanted
-	sum     uint64             // of what it tells of its processes
-	doubted bool               // that was wrong, and its whole Report was asked for
-	view    *InstanceView      // nil when it is out of date
-	checkBy time.Time          // deadline of CHECKING
+	found     bool               // nobody configured it: what it is called, only its Report tells
+	joined    bool               // it has been RUNNING
+	alive     bool               // gossip sees it
+	unheard   bool               // but its Report does not come; STOPPED until it does
+	silence   string             // why, as far as is known
+	refuses   bool               // it does not know this node
+	listens   bool               // it hears this node
+	muted     string             // the run in which it fell silent; what it ran then counts until gossip loses it
+	ended     bool               // it said itself that it ends
+	parting   string             // why contact with it was lost
+	absence   Absence            // why it takes no part
+	holding   []process.Namespec // what was up there when it began to end
+	trouble   string             // why it has no vote, "" when it has one or does not run
+	differs   string             // what is configured otherwise there
+	rival     *node              // that has its nick and keeps it
+	refused   bool               // ISOLATED by what it said in the handshake: its next run may say something else
+	fences    bool               // it has isolated this node
+	revoked   bool               // ISOLATED as long as it is
+	load      int                // expected load of the processes that are up there, in percent
+	processes int                // how many are up there
+	crashes   int                // processes that ended there in a way that nobody wanted
+	sum       uint64             // of what it tells of its processes
+	doubted   bool               // that was wrong, and its whole Report was asked for
+	view      *InstanceView      // nil when it is out of date
+	checkBy   time.Time          // deadline of CHECKING
 }
 
 // setModes changes the modes, and reports whether the node sees others than before.

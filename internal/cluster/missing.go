@@ -37,16 +37,46 @@ func (v *View) Missing() []Missing {
 	var list []Missing
 	for _, app := range v.Applications {
 		for _, p := range app.Processes {
-			if !p.Desired || p.hasChild() {
-				continue
+			if m, isMissing := v.MissingProcess(app, p); isMissing {
+				list = append(list, m)
 			}
-			m := Missing{Process: p.Namespec}
-			m.Kind, m.Reason = v.explainMissing(app, p)
-			m.Repairing = m.Kind != MissingFrozen && v.isRepairing(p)
-			list = append(list, m)
 		}
 	}
 	return list
+}
+
+// MissingProcess returns the entry of Missing for one process of an application, and whether it has one.
+func (v *View) MissingProcess(app *ApplicationView, p *ProcessView) (Missing, bool) {
+	if !p.Desired || p.hasChild() {
+		return Missing{}, false
+	}
+	m := Missing{Process: p.Namespec}
+	m.Kind, m.Reason = v.explainMissing(app, p)
+	switch m.Kind {
+	case MissingFrozen:
+	case MissingNotStarted, MissingStopped:
+		m.Repairing = v.isRepairing(p) || v.rollingOut.has(p.Namespec) || app.isChanging()
+	case MissingBlocked:
+		m.Repairing = v.isRepairing(p) || v.rollingOut.has(p.Namespec) || !p.deferred && app.isChanging()
+	default:
+		m.Repairing = v.isRepairing(p)
+	}
+	return m, true
+}
+
+// isChanging reports whether a process of the application is on its way up or down for the first time. An update stops
+// and starts the processes of a group in their order, and the cluster has no job for that.
+func (a *ApplicationView) isChanging() bool {
+	if a.State != ApplicationStarting && a.State != ApplicationStopping {
+		return false
+	}
+	return slices.ContainsFunc(a.Processes, func(p *ProcessView) bool {
+		return slices.ContainsFunc(p.Infos, func(at ProcessAt) bool {
+			info := at.Info
+			isMoving := info.State == process.Stopping || info.State == process.Starting && !info.Needy
+			return isMoving && !info.Job && info.Restarts == 0
+		})
+	})
 }
 
 // hasChild reports whether a copy of the process runs, or starts without waiting for anything.
@@ -128,7 +158,7 @@ func (v *View) isRepairing(p *ProcessView) bool {
 		case n.State != InstanceRunning:
 		case n.Modes.worksOn(p.Namespec.Group):
 			return true
-		case info != nil && (info.Returns || info.State == process.Stopping || info.Needy && info.Culprit == ""):
+		case info != nil && (info.Returns || info.State == process.Stopping || info.waitsBriefly()):
 			return true
 		case n == v.Self || n == master:
 			if slices.Contains(n.Modes.Lost, p.Namespec) || slices.Contains(n.Modes.Owed, p.Namespec) {
@@ -142,6 +172,12 @@ func (v *View) isRepairing(p *ProcessView) bool {
 	// A deferred process shares the fate of the process that it waits for.
 	blocker := v.Application(p.Namespec.Group).blockerOf(p)
 	return blocker == nil || blocker.hasChild() || blocker.Desired && v.isRepairing(blocker)
+}
+
+// waitsBriefly reports whether the process waits for something that is on its way. Another host may keep an address
+// for ever.
+func (p *ProcessInfo) waitsBriefly() bool {
+	return p.Needy && p.Culprit == "" && p.WaitKind != process.WaitForAddress
 }
 
 // worksOn reports whether the node has jobs for an application. An earlier release does not name the applications, so

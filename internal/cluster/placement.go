@@ -17,6 +17,7 @@ const maxLoad = 100
 type candidate struct {
 	node         *node
 	machine, own int
+	processes    int // that are up or requested there
 }
 
 // refusals collects why nodes were not chosen, to tell the user when none is left.
@@ -82,6 +83,10 @@ func knowsFilter(p *proc) filter {
 // none.
 func (c *Core) choose(nodes []*node, strategy rules.StartingStrategy, load int, filters ...filter) (*node, refusals) {
 	requested := c.requestedLoads()
+	var starts map[*node]int
+	if strategy == rules.LessLoaded || strategy == rules.LessLoadedNode {
+		starts = c.requestedStarts()
+	}
 	var no refusals
 	var list []candidate
 	for _, n := range nodes {
@@ -90,6 +95,7 @@ func (c *Core) choose(nodes []*node, strategy rules.StartingStrategy, load int, 
 			continue
 		}
 		cand := candidate{node: n, machine: c.machineLoad(n, requested), own: n.load + requested[n]}
+		cand.processes = n.processes + starts[n]
 		if strategy == rules.Local && n != c.self {
 			no.add(n, "it is not the local instance")
 			continue
@@ -115,8 +121,9 @@ func firstRefusal(n *node, filters []filter) string {
 	return ""
 }
 
-// best compares the candidates as the starting strategies of Supvisors do: ties go to the first one for the least loaded, to the last
-// one for the most loaded.
+// best compares the candidates as the starting strategies of Supvisors do. For the least loaded, a tie goes to the node
+// with the fewest processes, so that programs without an expected_loading spread too, and then to the first one. For the
+// most loaded it goes to the last one.
 func best(list []candidate, strategy rules.StartingStrategy) int {
 	byOwn := func(a, b candidate) int { return cmp.Or(cmp.Compare(a.own, b.own), cmp.Compare(a.machine, b.machine)) }
 	byMachine := func(a, b candidate) int { return cmp.Or(cmp.Compare(a.machine, b.machine), cmp.Compare(a.own, b.own)) }
@@ -131,11 +138,11 @@ func best(list []candidate, strategy rules.StartingStrategy) int {
 	}
 	switch strategy {
 	case rules.LessLoaded:
-		return pickBest(func(a, b candidate) bool { return byOwn(a, b) < 0 })
+		return pickBest(func(a, b candidate) bool { return cmp.Or(byOwn(a, b), a.processes-b.processes) < 0 })
 	case rules.MostLoaded:
 		return pickBest(func(a, b candidate) bool { return byOwn(a, b) >= 0 })
 	case rules.LessLoadedNode:
-		return pickBest(func(a, b candidate) bool { return byMachine(a, b) < 0 })
+		return pickBest(func(a, b candidate) bool { return cmp.Or(byMachine(a, b), a.processes-b.processes) < 0 })
 	case rules.MostLoadedNode:
 		return pickBest(func(a, b candidate) bool { return byMachine(a, b) >= 0 })
 	}
@@ -164,6 +171,19 @@ func (c *Core) requestedLoads() map[*node]int {
 		}
 	}
 	return sums
+}
+
+// requestedStarts counts the starts that are placed but not up on their node yet.
+func (c *Core) requestedStarts() map[*node]int {
+	counts := map[*node]int{}
+	for _, j := range c.starter.current {
+		for cmd := range j.commands() {
+			if cmd.node != nil && !cmd.proc.runsOn(cmd.node) {
+				counts[cmd.node]++
+			}
+		}
+	}
+	return counts
 }
 
 // allowedNodes are the nodes that an identifiers rule names, in its order; all nodes for "*".

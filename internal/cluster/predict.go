@@ -15,7 +15,7 @@ func (c *Core) testStartApplication(r TestStartApplication) ([]Prediction, error
 	if err != nil {
 		return nil, err
 	}
-	if app.state != ApplicationStopped {
+	if stateOf(app.services()) != ApplicationStopped {
 		return nil, fault(AlreadyStarted, "%s", r.Name)
 	}
 	c.assignNumbered(app) // final, as in Supvisors: the start will use what was predicted

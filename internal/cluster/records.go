@@ -10,7 +10,7 @@ import (
 )
 
 // Record is one entry of the desired state. Records are keyed by name, so they outlive the removal of a group. Every
-// node holds all records. Of two records with the same name the later one wins, so the order of arrival does not matter.
+// node holds all records. Of two records with the same name the later one wins, whichever arrives first.
 type Record struct {
 	// Name is a process, or an application if Name.Process is empty.
 	Name   process.Namespec `json:"name"`

@@ -211,7 +211,7 @@ func (c *Core) askStartApplication(r StartApplication, cause Cause) (*pendingReq
 	if err != nil {
 		return nil, nil, err
 	}
-	if app.state != ApplicationStopped {
+	if stateOf(app.services()) != ApplicationStopped {
 		return nil, nil, fault(AlreadyStarted, "%s", r.Name)
 	}
 	c.recordApplicationRequest(app, IntentRun, cause)
@@ -221,7 +221,7 @@ func (c *Core) askStartApplication(r StartApplication, cause Cause) (*pendingReq
 		return nil, nil, fault(AbnormalTermination, "failed to start %s", r.Name)
 	}
 	return c.answer(r.Wait, app, func() (any, error) {
-		if app.state != ApplicationRunning {
+		if stateOf(app.services()) != ApplicationRunning {
 			return nil, fault(NotRunning, "%s", r.Name)
 		}
 		return true, nil

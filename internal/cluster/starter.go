@@ -45,7 +45,7 @@ func (c *Core) planStart(app *application, strategy rules.StartingStrategy, caus
 
 // startApplication plans the start of an application that is stopped.
 func (c *Core) startApplication(app *application, strategy rules.StartingStrategy, cause Cause) {
-	if app.state == ApplicationStopped {
+	if stateOf(app.services()) == ApplicationStopped {
 		c.planStart(app, strategy, cause)
 	}
 }

@@ -35,6 +35,7 @@ type StartResult struct {
 type missingRequest struct {
 	StartMissing
 	id        uint64
+	scope     scope
 	cause     Cause
 	isPlanned bool               // its jobs exist or have ended; an election resets it
 	attempted []process.Namespec // the processes that it has planned to start
@@ -45,7 +46,8 @@ func (c *Core) askStartMissing(id uint64, r StartMissing, by caller.Caller) {
 		c.emit(Reply{ID: id, Err: fault(BadName, "unknown Supvisors identifier=%s", r.Node)})
 		return
 	}
-	c.missingRequests = append(c.missingRequests, &missingRequest{StartMissing: r, id: id, cause: Cause{Why: ByRollout, By: by}})
+	request := &missingRequest{StartMissing: r, id: id, scope: parseScope(r.Scope), cause: Cause{Why: ByRollout, By: by}}
+	c.missingRequests = append(c.missingRequests, request)
 }
 
 func (c *Core) nodeByNick(nick string) *node {
@@ -55,20 +57,30 @@ func (c *Core) nodeByNick(nick string) *node {
 	return nil
 }
 
-// scopeOf returns the managed applications that a request names, and its processes in them.
-func (c *Core) scopeOf(r *missingRequest) (apps []*application, inScope func(*proc) bool) {
-	names := make(map[process.Namespec]bool, len(r.Scope))
-	for _, name := range r.Scope {
+// scope is a set of processes. A key without a process name stands for its whole group.
+type scope map[process.Namespec]bool
+
+func parseScope(names []string) scope {
+	s := make(scope, len(names))
+	for _, name := range names {
 		ns := process.ParseNamespec(name)
 		if ns.WholeGroup() {
 			ns.Process = ""
 		}
-		names[ns] = true
-		if app := c.byApp[ns.Group]; app != nil && app.rules.Managed {
-			apps = appendNew(apps, app)
-		}
+		s[ns] = true
 	}
-	return apps, func(p *proc) bool { return names[p.ns] || names[p.app.rest.ns] }
+	return s
+}
+
+func (s scope) has(ns process.Namespec) bool { return s[ns] || s[process.Namespec{Group: ns.Group}] }
+
+func (r *missingRequest) covers(p *proc) bool { return r.scope.has(p.ns) }
+
+// applicationsOf returns the managed applications that have processes in the scope of a request.
+func (c *Core) applicationsOf(r *missingRequest) []*application {
+	return matching(c.apps, func(app *application) bool {
+		return app.rules.Managed && slices.ContainsFunc(app.procs, r.covers)
+	})
 }
 
 // planMissingRequests plans the jobs of the requests that need not wait any longer.
@@ -77,9 +89,9 @@ func (c *Core) planMissingRequests() {
 		if r.isPlanned || !c.state().operating() {
 			continue
 		}
-		apps, inScope := c.scopeOf(r)
+		apps := c.applicationsOf(r)
 		mustWait := func(app *application) bool {
-			isStopping := func(p *proc) bool { return inScope(p) && p.state == process.Stopping }
+			isStopping := func(p *proc) bool { return r.covers(p) && p.state == process.Stopping }
 			return !c.canPlan(app) || slices.ContainsFunc(app.procs, isStopping)
 		}
 		if slices.ContainsFunc(apps, mustWait) {
@@ -87,16 +99,16 @@ func (c *Core) planMissingRequests() {
 		}
 		r.isPlanned = true
 		for _, app := range apps {
-			c.planRequest(r, app, matching(app.procs, inScope))
+			c.planRequest(r, app)
 		}
 		c.runJobs()
 	}
 }
 
-func (c *Core) planRequest(r *missingRequest, app *application, scope []*proc) {
+func (c *Core) planRequest(r *missingRequest, app *application) {
 	c.assignNumbered(app)
 	var missing []*proc
-	for _, p := range scope {
+	for _, p := range matching(app.procs, r.covers) {
 		if c.becomesDesired(p, slices.Contains(r.Also, p.ns)) {
 			c.amendRecord(p, IntentRun)
 		}
@@ -183,20 +195,19 @@ func (c *Core) answerMissingRequests() {
 		if !r.isPlanned {
 			return false
 		}
-		apps, inScope := c.scopeOf(r)
-		if slices.ContainsFunc(apps, c.hasJob) {
+		if slices.ContainsFunc(c.applicationsOf(r), c.hasJob) {
 			return false
 		}
-		c.emit(Reply{ID: r.id, Result: c.resultOf(r, inScope)})
+		c.emit(Reply{ID: r.id, Result: c.resultOf(r)})
 		return true
 	})
 }
 
-func (c *Core) resultOf(r *missingRequest, inScope func(*proc) bool) StartResult {
+func (c *Core) resultOf(r *missingRequest) StartResult {
 	var result StartResult
 	for _, m := range c.View().Missing() {
 		p := c.find(m.Process)
-		if !inScope(p) {
+		if !r.covers(p) {
 			continue
 		}
 		if r.Node != "" && p.isDown() && !c.mayRunOn(p, c.nodeByNick(r.Node)) {

@@ -19,6 +19,8 @@ type View struct {
 	Starts       int                // processes that this node is about to start, here or elsewhere, or waits for
 	Stops        int                // processes that it is about to stop, or waits for
 	Facts        []Fact             // the latest ones, oldest first; see News
+
+	rollingOut scope
 }
 
 // InstanceView is one node.
@@ -103,7 +105,7 @@ func (c *Core) touchProcesses(a *application) {
 // View returns the cluster as it is after the last Step.
 func (c *Core) View() *View {
 	v := &View{Instances: make([]*InstanceView, len(c.nodes)), Applications: make([]*ApplicationView, len(c.apps)),
-		Starts: c.starter.size(), Stops: c.stopper.size(), Facts: c.facts}
+		Starts: c.starter.size(), Stops: c.stopper.size(), Facts: c.facts, rollingOut: c.rollingOut}
 	for i, n := range c.nodes {
 		if n.view == nil {
 			n.view = n.show()

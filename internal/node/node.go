@@ -190,6 +190,9 @@ func (n *Node) Locked(applications []string) {
 // SetRules has the cluster go by other rules, as far as this node is concerned; nil is for no rules files.
 func (n *Node) SetRules(set *rules.Set) { n.inbox.put(cluster.LocalRules{Rules: set}) }
 
+// SetRollouts tells the cluster which processes the roll-outs in progress affect; see [cluster.LocalRollouts].
+func (n *Node) SetRollouts(scope []string) { n.inbox.put(cluster.LocalRollouts{Scope: scope}) }
+
 // Ask brings a request of a client before the cluster and waits for the answer, as long as ctx allows. The error is a
 // *cluster.RequestError when the cluster refused the request or could not fulfil it.
 func (n *Node) Ask(ctx context.Context, r cluster.Request) (any, error) {

@@ -89,7 +89,7 @@ func (o *operations) why(ctx context.Context, name string, here bool) (Why, erro
 	lines = append(lines, ownerLines(o.owners, ns)...)
 	if shown != nil {
 		for _, p := range doctor.Member(view, view.Application(ns.Group), shown, now) {
-			if p.Check == doctor.Conflict {
+			if p.Check == doctor.Conflict || p.Check == doctor.Missing {
 				lines = append(lines, p.Problem+": "+p.Cure)
 			}
 		}

@@ -382,6 +382,9 @@ func (w *World) CheckSettled() error {
 			return fmt.Errorf("request %d to %s was never answered", id, q.node.id.Nick)
 		}
 	}
+	if err := w.checkDesiredState(); err != nil {
+		return err
+	}
 	return w.checkTruth()
 }
 

@@ -25,8 +25,9 @@ func (n *Node) execute(o cluster.Order, from *Node) error {
 		return nil
 	}
 	if o.Action == cluster.StopProcess {
-		return n.stop(ch)
+		return n.stop(ch, originOf(o))
 	}
+	n.checkRolloutStart(o)
 	if n.ends {
 		return fmt.Errorf("start %s: %w", o.Namespec, process.ErrHeld)
 	}
@@ -34,6 +35,7 @@ func (n *Node) execute(o cluster.Order, from *Node) error {
 		return fmt.Errorf("%s: %w", o.Namespec, process.ErrAlreadyStarted)
 	}
 	ch.info.ExtraArgs, ch.info.ByCluster = o.ExtraArgs, o.Cause.Why != cluster.ByRequest
+	ch.info.Origin = originOf(o)
 	ch.starter, ch.launched, ch.over = from, n.w.now, false
 	n.launch(ch)
 	return nil
@@ -84,7 +86,7 @@ func (n *Node) spawned(ch *child) {
 	})
 }
 
-func (n *Node) stop(ch *child) error {
+func (n *Node) stop(ch *child, origin cluster.Origin) error {
 	if ch.info.Returns { // the stop cancels the start that was to follow
 		ch.info.Returns, ch.info.Now, ch.info.NowMono = false, n.wall(), n.mono()
 		n.step(cluster.LocalProcess{Info: ch.info})
@@ -92,6 +94,7 @@ func (n *Node) stop(ch *child) error {
 	if !ch.info.State.IsRunning() {
 		return errors.New("NOT_RUNNING")
 	}
+	ch.info.Origin = origin
 	if ch.info.PID == 0 { // it has waited for others
 		n.change(ch, process.Stopped)
 		return nil
@@ -103,7 +106,7 @@ func (n *Node) stop(ch *child) error {
 
 // restart stops a child slowly and starts it again, as a node does when a check fails or a lease ends.
 func (n *Node) restart(ch *child) {
-	ch.info.Returns = true
+	ch.info.Returns, ch.info.Origin = true, cluster.OriginNode
 	n.change(ch, process.Stopping)
 	n.later(ch, minLoss, func() {
 		if n.change(ch, process.Stopped); ch.info.Returns {
@@ -126,6 +129,7 @@ func (n *Node) Crash(namespec string) {
 // StartLocal starts a child behind the cluster's back, as supervisorctl on that node does.
 func (n *Node) StartLocal(namespec string) {
 	if ch := n.configured(process.ParseNamespec(namespec)); n.core != nil && ch != nil && ch.info.State.IsStopped() {
+		ch.info.Origin = cluster.OriginUser
 		ch.info.ByCluster, ch.starter, ch.launched, ch.over = false, nil, n.w.now, false
 		n.launch(ch)
 	}
@@ -134,7 +138,7 @@ func (n *Node) StartLocal(namespec string) {
 // StopLocal stops a child behind the cluster's back.
 func (n *Node) StopLocal(namespec string) {
 	if ch := n.configured(process.ParseNamespec(namespec)); n.core != nil && ch != nil {
-		n.stop(ch)
+		n.stop(ch, cluster.OriginUser)
 	}
 }
 

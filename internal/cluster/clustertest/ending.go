@@ -27,7 +27,7 @@ func (n *Node) End(restart bool) {
 		if ch.info.State == process.Backoff {
 			n.change(ch, process.Fatal)
 		}
-		n.stop(ch)
+		n.stop(ch, cluster.OriginNode)
 	}
 	n.leaveWhenStopped()
 }

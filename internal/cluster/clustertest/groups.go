@@ -32,7 +32,7 @@ func (n *Node) Update(group string, away time.Duration) {
 	}
 	n.w.tell(n, "removes %s", group)
 	for _, ch := range members {
-		n.stop(ch)
+		n.stop(ch, cluster.OriginNode)
 	}
 	n.removeWhenStopped(members, away, n.w.now+removeLimit)
 }

@@ -196,6 +196,7 @@ func (n *Node) carryOut(e cluster.Effect) {
 		n.checkOrder(e.Order)
 		w.checkOnce(e.Order)
 		n.checkFrozen(e.Order)
+		n.checkDesiredOrder(e.Order)
 		n.send(e.Order)
 	case cluster.Reply:
 		n.checkReply(e)

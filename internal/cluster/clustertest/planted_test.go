@@ -75,6 +75,36 @@ func TestPlanted(t *testing.T) {
 			Test: "TestSimulationFreeze", Violation: "starts the frozen",
 		},
 		{
+			Fault: "a stop on a node is not recorded",
+			File:  "internal/cluster/desired.go", Cure: "if intent != IntentStop && !c.isOwed(p) {", Without: "if false {",
+			Test: "TestSimulationDesired", Violation: "no user wants it to run|as missing: got true",
+		},
+		{
+			Fault: "the stop of an update counts as a user's stop",
+			File:  "internal/cluster/desired.go", Cure: "return p.Origin == OriginUser ||", Without: "return p.Origin != OriginCluster ||",
+			Test: "TestSimulationDesired", Violation: "as missing: got false|does not run after StartMissing",
+		},
+		{
+			Fault: "a node that was restarted does not learn the desired state",
+			File:  "internal/cluster/instances.go", Cure: "c.mergeRecords(r.Records)", Without: "",
+			Test: "TestSimulationDesired", Violation: "the records differ|no user wants it to run",
+		},
+		{
+			Fault: "records are ordered by the wall clock alone",
+			File:  "internal/cluster/records.go", Cure: "max(c.records.clock+1, ", Without: "max(0, ",
+			Test: "TestSimulationDesired", Violation: "no user wants it to run|as missing|does not run after StartMissing",
+		},
+		{
+			Fault: "StartMissing starts what a user has stopped",
+			File:  "internal/cluster/startmissing.go", Cure: "if c.becomesDesired(p, ", Without: "if c.isStoppedByUser(p) || c.becomesDesired(p, ",
+			Test: "TestSimulationDesired", Violation: "for a roll-out, although no user wants it to run",
+		},
+		{
+			Fault: "StartMissing does not wait for the jobs of the application",
+			File:  "internal/cluster/startmissing.go", Cure: "return !c.canPlan(app) ||", Without: "return",
+			Test: "TestSimulationDesired", Violation: "start a second copy",
+		},
+		{
 			Fault: "disabled programs are started",
 			File:  "internal/cluster/placement.go", Cure: "case info.Disabled:", Without: "case false:",
 			Violation: "starts the disabled",

@@ -95,6 +95,8 @@ type World struct {
 	garbled   *child         // nor told to the other nodes
 	over      map[start]bool // see child
 	heals     int            // how often a comparison has found something
+	// wanted holds the processes that the users want to run. It is nil unless the story keeps track of that.
+	wanted map[string]bool
 	// blow is how long after the next order to repair a loss the node that gets it goes as well; 0 for no such thing.
 	blow time.Duration
 }
@@ -336,7 +338,8 @@ func (n *Node) Start() {
 // unstarted is what a node tells of a process that never ran.
 func (n *Node) unstarted(p *Program) cluster.ProcessInfo {
 	return cluster.ProcessInfo{Group: p.Group, Name: p.Name, Program: cmp.Or(p.Of, p.Name), Index: p.Index, StartSecs: p.StartSecs,
-		StartTime: p.ReadyTimeout.Seconds(), StopWaitSecs: 10, Expected: true, Job: p.Every > 0, Now: n.wall(), NowMono: n.mono()}
+		StartTime: p.ReadyTimeout.Seconds(), StopWaitSecs: 10, Expected: true, Job: p.Every > 0, Now: n.wall(), NowMono: n.mono(),
+		Origin: cluster.OriginNode}
 }
 
 // declared is what the others know of a node before they meet it.

@@ -9,8 +9,9 @@ import (
 )
 
 // announceResults begins to record the end of each roll-out in the history, from which notifications are sent. Only
-// the Master records it, so a cluster sends one notification.
+// the Master records it, so a cluster sends one notification. It also keeps the cluster core informed.
 func (d *driver) announceResults() {
+	d.spawn(d.shareAffectedProcesses)
 	known := d.snapshot().Rollouts
 	d.spawn(func() {
 		_, _ = d.await(d.ctx, func(now *snapshot) bool { // It ends only with the daemon.

@@ -39,6 +39,7 @@ const (
 	Flapping    Check = "flapping"
 	Unhealthy   Check = "unhealthy"
 	Needs       Check = "needs"
+	Missing     Check = "missing"
 	Conflict    Check = "conflict"
 	Ports       Check = "ports"
 	Secret      Check = "secret"
@@ -65,11 +66,11 @@ const (
 
 // OfNodes reports whether a check is about the cluster, so that several nodes may tell the same.
 func OfNodes(c Check) bool {
-	return slices.Contains([]Check{Fatal, Exited, Flapping, Unhealthy, Needs, Conflict, Ports, Secret, Versions, Options, Rules, Clock, Names, Drained}, c)
+	return slices.Contains([]Check{Fatal, Exited, Flapping, Unhealthy, Needs, Missing, Conflict, Ports, Secret, Versions, Options, Rules, Clock, Names, Drained}, c)
 }
 
 // urgent are the checks that come first: programs that are down, conflicts, lost nodes, and programs that do not work.
-var urgent = [][]Check{{Fatal}, {Exited}, {Conflict}, {Identity, Ports, Secret, Names, Options}, {Unhealthy}}
+var urgent = [][]Check{{Fatal}, {Exited}, {Conflict}, {Identity, Ports, Secret, Names, Options}, {Missing}, {Unhealthy}}
 
 // Rank orders problems: the urgent errors first, then the others, then warnings.
 func Rank(severity Severity, check Check) int {

@@ -111,6 +111,9 @@ func Member(v *cluster.View, app *cluster.ApplicationView, p *cluster.ProcessVie
 			found = append(found, problem)
 		}
 	}
+	if len(found) == 0 { // Any other problem already says why the process does not run.
+		return missingProblems(v, app, p)
+	}
 	return found
 }
 

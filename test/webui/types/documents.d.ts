@@ -31,6 +31,6 @@ interface Run { node: string; began: number; ended: number; result: string; how:
 interface Check { time: number; failure: string; }
 interface Samples { period: number; mb: number; cores: number; samples: Stats[]; }
 interface NodeSet { node: string; name: string; set: number; sum: string; since: number; user: string; differs: string; }
-interface Rollout { name: string; number: number; set: number; serial: number; user: string; node: string; text: string; state: string; withdrawn: boolean; lines: string[]; }
+interface Rollout { name: string; number: number; set: number; serial: number; user: string; node: string; text: string; state: string; withdrawn: boolean; lines: string[]; failing: string[]; }
 interface FleetStatus { nodes: NodeSet[]; rollout: Rollout; }
 }

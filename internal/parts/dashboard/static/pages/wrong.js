@@ -8,7 +8,7 @@ import { LastLines } from '../log.js';
 import { Why } from '../ops.js';
 
 const most = 8; // of each kind: the last line of a process costs a look into its log
-const cures = { fatal: ['start'], exited: ['start'], needs: ['stop'] };
+const cures = { fatal: ['start'], exited: ['start'], missing: ['start'], needs: ['stop'] };
 
 function Process({ p, found: [w, ...more] }) {
   const c = copyAt(p, w.node) || mainCopy(p);

@@ -1,0 +1,225 @@
+package clustertest
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/rules"
+)
+
+// Desired is a story about the desired state. Users start and stop processes, while programs crash, nodes restart,
+// groups are replaced and roll-outs send StartMissing. The story keeps its own model of what the users want.
+type Desired struct {
+	Seed  uint64
+	Quiet bool
+}
+
+var desiredPrograms = []Program{
+	{Group: "shop", Name: "db", StartSecs: 1, StopTakes: time.Second},
+	{Group: "shop", Name: "web", StartSecs: 2},
+	{Group: "shop", Name: "worker", StartSecs: 1},
+	{Group: "shop", Name: "tool", StartSecs: 1},
+}
+
+// manualProgram is the program of desiredPrograms that has no start_sequence.
+const manualProgram = "shop:tool"
+
+func desiredRules(rnd *rand.Rand) *rules.Set {
+	text := `<application name="shop">` + element("start_sequence", 1) +
+		element("starting_strategy", pick(rnd, rules.Config, rules.LessLoaded, rules.MostLoaded)) + "<programs>"
+	for i, p := range desiredPrograms[:3] {
+		strategy := pick(rnd, rules.RunningFailureContinue, rules.RunningFailureRestartProcess,
+			rules.RunningFailureRestartApplication, rules.RunningFailureStopApplication)
+		text += fmt.Sprintf("<program name=%q>%s%s%s</program>", p.Name, element("start_sequence", 1+i),
+			element("required", i == 0), element("running_failure_strategy", strategy))
+	}
+	return shopRules(text + "</programs></application>")()
+}
+
+// Run plays the story and returns the world, and what is wrong with it.
+func (s Desired) Run() (*World, error) {
+	rnd := rand.New(rand.NewPCG(s.Seed, 12))
+	core := cluster.Config{Rules: desiredRules(rnd), Strict: true, SyncTimeout: 15 * time.Second}
+	core.Sync[rules.SyncTimeout] = true
+	w := New(Config{Seed: s.Seed, Programs: desiredPrograms, Core: core, Nodes: []string{"n1", "n2", "n3"}})
+	w.quiet, w.quietTime, w.upgrades = s.Quiet, quietTime, pick(rnd, 0, 29)
+	w.wanted = map[string]bool{"shop:db": true, "shop:web": true, "shop:worker": true}
+	for _, n := range w.nodes {
+		n.Jump(time.Duration(rnd.IntN(3)-1) * time.Hour)
+	}
+	w.repair()
+	for range 8 {
+		w.actAsUser(rnd)
+		w.Run(10 * time.Second)
+		w.disturbDesired(rnd)
+		isRolledOut := rnd.IntN(2) == 0
+		if isRolledOut {
+			w.rollOut(rnd)
+		}
+		w.repair()
+		if err := w.CheckSettled(); err != nil {
+			return w, err
+		}
+		if err := w.checkWanted(isRolledOut); err != nil {
+			return w, err
+		}
+	}
+	return w, nil
+}
+
+// actAsUser starts or stops something, through the cluster or on a node, and updates the model.
+func (w *World) actAsUser(rnd *rand.Rand) {
+	n, program := pick(rnd, w.nodes...), pick(rnd, desiredPrograms...)
+	name := program.Group + ":" + program.Name
+	up := w.running(name)
+	switch choice := rnd.IntN(6); {
+	case choice == 0:
+		n.Ask(cluster.StopApplication{Name: "shop"})
+		clear(w.wanted)
+	case choice == 1:
+		n.Ask(cluster.RestartApplication{Name: "shop"})
+		w.wanted = map[string]bool{"shop:db": true, "shop:web": true, "shop:worker": true}
+	case choice < 4 && len(up) > 0:
+		w.Node(up[0]).StopLocal(name)
+		delete(w.wanted, name)
+	case choice < 4:
+		n.StartLocal(name)
+		w.wanted[name] = true
+	case choice == 4:
+		n.Ask(cluster.StopProcesses{Namespec: name})
+		delete(w.wanted, name)
+	default:
+		n.Ask(cluster.RestartProcesses{Namespec: name})
+		w.wanted[name] = true
+	}
+}
+
+// disturbDesired takes processes down in a way that no user has asked for.
+func (w *World) disturbDesired(rnd *rand.Rand) {
+	n := pick(rnd, w.nodes...)
+	switch rnd.IntN(3) {
+	case 0:
+		name := "shop:" + pick(rnd, desiredPrograms...).Name
+		for _, nick := range w.running(name) {
+			w.Node(nick).Crash(name)
+			if name == manualProgram { // It may have been a task, which must not run again.
+				delete(w.wanted, name)
+			}
+		}
+	case 1:
+		n.Kill()
+		w.Run(time.Duration(rnd.IntN(20)) * time.Second)
+		n.Start()
+	default:
+		w.replaceGroup(time.Duration(rnd.IntN(2)) * time.Second)
+	}
+}
+
+// replaceGroup removes the group from all nodes, and adds it again after a while.
+func (w *World) replaceGroup(away time.Duration) {
+	for _, n := range w.nodes {
+		n.Update("shop", away)
+	}
+	w.Run(5 * time.Second)
+}
+
+// rollOut sends StartMissing to the Master twice, while the cluster may still be repairing the last disturbance.
+// Once the cluster is at rest, it sends two more requests to any nodes.
+func (w *World) rollOut(rnd *rand.Rand) {
+	for range 2 {
+		w.Run(time.Millisecond << rnd.IntN(13))
+		for _, n := range w.nodes {
+			if n.modes.Master == n.id.Identifier {
+				n.Ask(cluster.StartMissing{Scope: []string{"shop:*"}})
+			}
+		}
+	}
+	w.Rest(w.quietTime)
+	if rnd.IntN(2) == 0 {
+		w.replaceGroup(0)
+	}
+	for range 2 {
+		pick(rnd, w.nodes...).Ask(cluster.StartMissing{Scope: []string{"shop:*"}})
+		w.Run(100 * time.Millisecond)
+	}
+}
+
+// checkDesiredOrder checks that the cluster starts only what the users want.
+func (n *Node) checkDesiredOrder(o cluster.Order) {
+	if n.w.wanted == nil || o.Action != cluster.StartProcess || o.Cause.Why == cluster.ByRequest {
+		return
+	}
+	name := o.Namespec.String()
+	if !n.w.wanted[name] {
+		n.w.violate("%s starts %s for a %s, although no user wants it to run", n.label, name, o.Cause)
+	}
+}
+
+// checkRolloutStart checks that no node gets an order of a roll-out to start a process that is up anywhere.
+func (n *Node) checkRolloutStart(o cluster.Order) {
+	if o.Cause.Why != cluster.ByRollout {
+		return
+	}
+	if up := n.w.running(o.Namespec.String()); len(up) > 0 {
+		n.w.violate("%s is told to start a second copy of %s, which runs on %v", n.label, o.Namespec, up)
+	}
+}
+
+// checkWanted compares the model with the children, and with what each node lists as missing.
+func (w *World) checkWanted(isRolledOut bool) error {
+	for _, program := range desiredPrograms {
+		ns := process.Namespec{Group: program.Group, Process: program.Name}
+		isMissing := w.wanted[ns.String()] && len(w.running(ns.String())) == 0
+		if isMissing && isRolledOut {
+			return fmt.Errorf("%s does not run after StartMissing", ns)
+		}
+		for _, n := range w.nodes {
+			isListed := slices.ContainsFunc(n.core.View().Missing(), func(m cluster.Missing) bool {
+				return m.Process == ns && !m.Repairing
+			})
+			if isListed != isMissing {
+				return fmt.Errorf("%s lists %s as missing: got %t, want %t", n.label, ns, isListed, isMissing)
+			}
+		}
+	}
+	return nil
+}
+
+// checkDesiredState checks, in a cluster at rest, that connected nodes agree on the desired state, and that none of
+// them claims to be repairing a process that is down.
+func (w *World) checkDesiredState() error {
+	for _, a := range w.up() {
+		if !a.member() {
+			continue
+		}
+		v := a.core.View()
+		for _, m := range v.Missing() {
+			if m.Repairing && v.Process(m.Process).State.IsStopped() && m.Kind != cluster.MissingBlocked {
+				return fmt.Errorf("%s is at rest and claims to repair %s: %s", a.label, m.Process, m.Reason)
+			}
+		}
+		for _, b := range w.up() {
+			if !w.linked(a, b) || b.rank <= a.rank {
+				continue
+			}
+			if ours, theirs := a.core.Report().Records, b.core.Report().Records; !slices.Equal(ours, theirs) {
+				return fmt.Errorf("the records differ: %s has %v, %s has %v", a.label, ours, b.label, theirs)
+			}
+		}
+	}
+	return nil
+}
+
+func originOf(o cluster.Order) cluster.Origin {
+	switch o.Cause.Why {
+	case cluster.ByRequest:
+		return cluster.OriginUser
+	case cluster.ByRollout:
+		return cluster.OriginRollout
+	}
+	return cluster.OriginCluster
+}

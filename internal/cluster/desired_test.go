@@ -1,0 +1,160 @@
+package cluster
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+
+	"github.com/supvisors/supvisors/internal/process"
+)
+
+const manualShopRules = `<application name="shop"><programs>
+	<program name="db"><start_sequence>1</start_sequence><required>true</required></program>
+	<program pattern="web"><start_sequence>2</start_sequence></program>
+</programs></application>`
+
+// startedShop returns a cluster in which a user has started shop:db and shop:web on n1.
+func startedShop(t *testing.T) *lab {
+	t.Helper()
+	l := operation(t, manualShopRules, nil, "shop:db", "shop:tool", "shop:web")
+	l.ask(StartApplication{Name: "shop"})
+	l.process("n1", "shop:db", process.Starting, process.Running)
+	l.process("n1", "shop:web", process.Starting, process.Running)
+	return l
+}
+
+// stopFor stops a process on a node for a reason.
+func (l *lab) stopFor(nick, namespec string, origin Origin, by string) {
+	l.t.Helper()
+	p := l.proc(namespec)
+	info := *p.infos[l.c.byID[nick]]
+	info.State, info.Origin, info.By, info.Stop, info.Change = process.Stopped, origin, by, info.Now, p.changes()+1
+	l.info(nick, info)
+}
+
+// wantMissing checks the differences that the cluster is not repairing, each as "name kind".
+func (l *lab) wantMissing(want ...string) {
+	l.t.Helper()
+	var got []string
+	for _, m := range l.c.View().Missing() {
+		if !m.Repairing {
+			got = append(got, fmt.Sprint(m.Process, " ", m.Kind))
+		}
+	}
+	if !slices.Equal(got, want) {
+		l.t.Fatalf("missing: got %q, want %q", got, want)
+	}
+}
+
+func TestOnlyAUsersStopIsDesired(t *testing.T) {
+	for _, tt := range []struct {
+		name   string
+		origin Origin
+		by     string
+		want   []string
+	}{
+		{name: "user", origin: OriginUser},
+		{name: "user of an earlier release", by: "ops"},
+		{name: "earlier release by itself", want: []string{"shop:web stopped"}},
+		{name: "update", origin: OriginNode, by: "ops", want: []string{"shop:web stopped"}},
+		{name: "roll-out", origin: OriginRollout, by: "ops", want: []string{"shop:web stopped"}},
+		{name: "strategy", origin: OriginCluster, want: []string{"shop:web stopped"}},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			l := startedShop(t)
+			l.stopFor("n1", "shop:web", tt.origin, tt.by)
+			l.wantMissing(tt.want...)
+		})
+	}
+}
+
+func TestNewProcessIsListedUntilStarted(t *testing.T) {
+	l := startedShop(t)
+	l.info("n2", stopped("shop:web2"))
+	l.wantOrders()
+	l.wantMissing("shop:web2 not_started")
+	l.step(LocalRollouts{Scope: []string{"shop:*"}})
+	l.wantMissing()
+	l.step(LocalRollouts{})
+
+	l.ask(StartMissing{Scope: []string{"shop:*"}, Node: "n1"})
+	l.wantOrders()
+	l.ask(StartMissing{Scope: []string{"shop:*"}})
+	l.wantOrders("start_process shop:web2 on n2")
+	l.wantMissing()
+	l.process("n2", "shop:web2", process.Starting, process.Running)
+	if got, want := l.answer(l.asked), "{[shop:web2] []}"; got != want {
+		t.Errorf("reply: got %s, want %s", got, want)
+	}
+}
+
+func TestStartMissingAlso(t *testing.T) {
+	l := startedShop(t)
+	tool := process.ParseNamespec("shop:tool")
+	request := StartMissing{Scope: []string{"shop:*"}, Also: []process.Namespec{tool}, Node: "n3"}
+	l.ask(request)
+	l.wantOrders("start_process shop:tool on n3")
+	l.process("n3", "shop:tool", process.Starting, process.Running)
+	l.stopFor("n3", "shop:tool", OriginUnknown, "ops")
+	l.ask(request)
+	l.wantOrders()
+}
+
+func TestRenamedProcessOfStoppedApplicationStaysDown(t *testing.T) {
+	l := startedShop(t)
+	l.stopFor("n1", "shop:web", OriginUser, "ops")
+	l.stopFor("n1", "shop:db", OriginUser, "ops")
+	l.info("n1", stopped("shop:web2"))
+	l.ask(StartMissing{Scope: []string{"shop:*"}})
+	l.wantOrders()
+	l.wantMissing()
+}
+
+func TestUpgradeDerivesRecords(t *testing.T) {
+	l := startedShop(t)
+	l.stopFor("n1", "shop:web", OriginUnknown, "ops")
+	saved := l.c.Save(l.now)
+	saved.Records = nil // as an earlier release writes it
+	c, err := Restore(l.now, l.c.cfg, saved)
+	if err != nil {
+		t.Fatal(err)
+	}
+	shop := c.View().Application("shop")
+	if db, web := shop.Process("db"), shop.Process("web"); !db.Desired || !web.StoppedByUser {
+		t.Errorf("db.Desired and web.StoppedByUser: got %t and %t, want both true", db.Desired, web.StoppedByUser)
+	}
+}
+
+func TestSequenceContinuesAfterWait(t *testing.T) {
+	l := operation(t, manualShopRules, nil, "shop:db", "shop:web")
+	l.ask(StartApplication{Name: "shop"})
+	l.tell("shop:db", func(p *ProcessInfo) { p.State, p.Needy, p.Culprit = process.Starting, true, process.Majority })
+	l.wantMissing("shop:db waiting", "shop:web blocked")
+	l.tell("shop:db", func(p *ProcessInfo) { p.Needy, p.Culprit = false, "" })
+	l.wantOrders()
+	l.wantMissing()
+	l.process("n1", "shop:db", process.Running)
+	l.wantOrders("start_process shop:web on n1")
+}
+
+func TestRunOfJobDoesNotFailApplicationStart(t *testing.T) {
+	l := operation(t, manualShopRules, nil, "shop:db", "shop:report")
+	l.tell("shop:report", func(p *ProcessInfo) { p.State, p.Job = process.Starting, true })
+	l.ask(StartApplication{Name: "shop", Wait: true})
+	l.wantOrders("start_process shop:db on n1")
+	l.process("n1", "shop:db", process.Starting, process.Running)
+	if got := l.answer(l.asked); got != "true" {
+		t.Errorf("reply: got %s, want true", got)
+	}
+}
+
+func TestLessLoadedSpreadsWithoutLoads(t *testing.T) {
+	const spread = `<application name="web"><start_sequence>1</start_sequence>
+		<starting_strategy>LESS_LOADED</starting_strategy>
+		<programs><program pattern="web_"><start_sequence>1</start_sequence></program></programs></application>`
+	programs := []string{"web:web_1", "web:web_2"}
+	l := newLab(t, spread, nil, programs...)
+	l.join("n2", programs...)
+	l.join("n3", programs...)
+	l.wantOrders("start_process web:web_1 on n1", "start_process web:web_2 on n2")
+}
