@@ -14,13 +14,15 @@ import (
 )
 
 // Ask sends a request of a client to a node.
-func (n *Node) Ask(r cluster.Request) {
+func (n *Node) Ask(r cluster.Request) { n.askWithCallback(r, nil) }
+
+func (n *Node) askWithCallback(r cluster.Request, onReply func(cluster.Reply)) {
 	if n.core == nil || n.frozen {
 		return
 	}
 	w := n.w
 	w.nextAsk++
-	w.asked[w.nextAsk] = &asked{node: n, run: n.run}
+	w.asked[w.nextAsk] = &asked{node: n, run: n.run, onReply: onReply}
 	w.tell(n, "is asked %T %+v", r, r)
 	n.step(cluster.Ask{ID: w.nextAsk, Request: r})
 }
@@ -34,6 +36,9 @@ func (n *Node) checkReply(r cluster.Reply) {
 	}
 	a.replies++
 	n.w.tell(n, "%s", answer(r))
+	if a.onReply != nil {
+		a.onReply(r)
+	}
 	if a.replies > 1 {
 		n.w.violate("request %d was answered twice", r.ID)
 	}

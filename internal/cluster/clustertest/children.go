@@ -58,6 +58,9 @@ func (n *Node) launch(ch *child) {
 }
 
 func (n *Node) spawned(ch *child) {
+	if n.w.onSpawn != nil {
+		n.w.onSpawn(n, ch)
+	}
 	p := ch.prog
 	up := time.Duration(p.StartSecs) * time.Second
 	if p.Ready > 0 {

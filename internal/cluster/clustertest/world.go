@@ -99,6 +99,8 @@ type World struct {
 	wanted map[string]bool
 	// blow is how long after the next order to repair a loss the node that gets it goes as well; 0 for no such thing.
 	blow time.Duration
+	// onSpawn is called before each spawn of a child, unless it is nil. It may replace the child's program.
+	onSpawn func(*Node, *child)
 }
 
 type asked struct {
@@ -107,6 +109,8 @@ type asked struct {
 	replies int
 	// cancelled requests need no answer.
 	cancelled bool
+	// onReply receives the reply, unless it is nil.
+	onReply func(cluster.Reply)
 }
 
 // Node is one simulated host with its daemon.

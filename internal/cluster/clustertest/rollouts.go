@@ -1,0 +1,282 @@
+package clustertest
+
+import (
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/cluster/rollout"
+	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/rules"
+)
+
+// Rollouts is a story that plays the roll-out core together with the cluster core. Versions of a managed application
+// are rolled out while users stop and start its processes, programs fail, and nodes are lost and return. The
+// invariants are in rolloutchecks.go.
+type Rollouts struct {
+	Seed  uint64
+	Quiet bool
+}
+
+const (
+	wholeShop   = "shop:*"
+	rolloutSoak = 3 * time.Second
+)
+
+// shopNames are the processes of all versions. Each version has db, either web or www, and perhaps worker.
+var shopNames = []string{"shop:db", "shop:web", "shop:www", "shop:worker"}
+
+// version is the content of a set.
+type version struct {
+	sum   string
+	names []string
+	// flawed is the process that fails, if any. It crashes after crashesAfter, or fails to start if that is zero.
+	flawed       string
+	crashesAfter time.Duration
+}
+
+func (v *version) program(name string) Program {
+	ns := process.ParseNamespec(name)
+	p := Program{Group: ns.Group, Name: ns.Process, StartSecs: 1, StopTakes: 500 * time.Millisecond}
+	if name == v.flawed {
+		p.FailStart, p.Exits, p.ExitCode = v.crashesAfter == 0, v.crashesAfter, 1
+	}
+	return p
+}
+
+func (v *version) programs() []Program {
+	var programs []Program
+	for _, name := range v.names {
+		programs = append(programs, v.program(name))
+	}
+	return programs
+}
+
+func (v *version) namesNotIn(other *version) []string {
+	isInOther := func(name string) bool { return slices.Contains(other.names, name) }
+	return slices.DeleteFunc(slices.Clone(v.names), isInOther)
+}
+
+// rolloutStory is the state of a Rollouts story.
+type rolloutStory struct {
+	*World
+	choices  *rand.Rand
+	drivers  []*rolloutDriver
+	versions map[string]*version // by sum; "" is the version before the first roll-out
+	actors   []*routine
+	broken   string // a process that fails to start with any version, or ""
+	// isHealthy keeps new children from crashing, so that the cluster can come to rest.
+	isHealthy bool
+	rolloutModel
+}
+
+func rolloutRules(rnd *rand.Rand) *rules.Set {
+	text := `<application name="shop">` + element("start_sequence", 1) +
+		element("starting_strategy", pick(rnd, rules.Config, rules.LessLoaded)) + "<programs>"
+	for i, name := range shopNames {
+		strategy := pick(rnd, rules.RunningFailureContinue, rules.RunningFailureRestartProcess)
+		text += fmt.Sprintf("<program name=%q>%s%s%s</program>", process.ParseNamespec(name).Process,
+			element("start_sequence", 1+i), element("expected_loading", 10),
+			element("running_failure_strategy", strategy))
+	}
+	return shopRules(text + "</programs></application>")()
+}
+
+// Run plays the story and returns the world, and what is wrong with it.
+func (r Rollouts) Run() (*World, error) {
+	rnd := rand.New(rand.NewPCG(r.Seed, 13))
+	core := cluster.Config{Rules: rolloutRules(rnd), Strict: true, SyncTimeout: 15 * time.Second}
+	core.Sync[rules.SyncTimeout] = true
+	w := New(Config{Seed: r.Seed, Core: core, Nodes: []string{"n1", "n2", "n3", "n4"}[:2+rnd.IntN(3)]})
+	initial := &version{names: []string{"shop:db", "shop:web"}}
+	s := &rolloutStory{World: w, choices: rnd, rolloutModel: newRolloutModel()}
+	s.versions = map[string]*version{"": initial}
+	w.quiet, w.onSpawn = r.Quiet, s.spawn
+	for _, n := range w.nodes {
+		d := &rolloutDriver{Node: n, story: s, saved: []byte("{}"), inUse: initial}
+		s.drivers = append(s.drivers, d)
+		d.boot()
+	}
+	defer s.killRoutines()
+	s.play(20 * time.Second)
+	for round := 0; round < 4 && w.Violation == ""; round++ {
+		s.playRound()
+	}
+	if w.Violation != "" {
+		return w, errors.New(w.Violation)
+	}
+	return w, nil
+}
+
+// playRound plays one roll-out with some disturbances, and checks the cluster when it has come to rest.
+func (s *rolloutStory) playRound() {
+	s.actors = []*routine{newRoutine(s.World, s.deploy)}
+	for _, actor := range []func(*routine){s.operate, s.loseNode, s.breakProcess} {
+		if s.choices.IntN(2) == 0 {
+			s.actors = append(s.actors, newRoutine(s.World, actor))
+		}
+	}
+	s.play(2 * time.Minute)
+	s.isHealthy = true
+	s.play(quietTime)
+	s.checkRest()
+	s.isHealthy = false
+}
+
+// play lets time pass. After each event of the world, the drivers and the actors react.
+func (s *rolloutStory) play(d time.Duration) {
+	end := s.now + d
+	for s.next(end) {
+		for hasMoved := true; hasMoved && s.Violation == ""; {
+			hasMoved = slices.ContainsFunc(s.drivers, (*rolloutDriver).poll) ||
+				slices.ContainsFunc(s.actors, (*routine).poll)
+		}
+		s.observeChildren()
+	}
+	s.now = end
+}
+
+func (s *rolloutStory) killRoutines() {
+	for _, d := range s.drivers {
+		d.task.kill()
+	}
+	for _, actor := range s.actors {
+		actor.kill()
+	}
+}
+
+func (s *rolloutStory) driver(nick string) *rolloutDriver { return s.drivers[s.Node(nick).rank] }
+
+// spawn gives a child the program of the version that its node uses.
+func (s *rolloutStory) spawn(n *Node, ch *child) {
+	v := s.drivers[n.rank].inUse
+	program := v.program(ch.name())
+	program.FailStart = program.FailStart || ch.name() == s.broken
+	if s.isHealthy {
+		program.Exits = 0
+	}
+	ch.prog = &program
+	s.checkSpawn(n, ch, v)
+}
+
+// deploy draws a version, and orders its roll-out as soon as a Master accepts the order.
+func (s *rolloutStory) deploy(r *routine) {
+	v := &version{sum: fmt.Sprint("v", len(s.versions))}
+	v.names = []string{"shop:db", pick(s.choices, "shop:web", "shop:www"), "shop:worker"}[:2+s.choices.IntN(2)]
+	if s.choices.IntN(2) == 0 {
+		v.flawed = pick(s.choices, v.names...)
+		v.crashesAfter = pick(s.choices, 0, s.between(time.Millisecond, 4*rolloutSoak))
+	}
+	s.versions[v.sum] = v
+	r.sleep(s.between(3*time.Second, 8*time.Second))
+	for !slices.ContainsFunc(s.drivers, func(d *rolloutDriver) bool { return s.begin(d, v) }) {
+		r.sleep(time.Second)
+	}
+}
+
+// begin plans a roll-out as setScope in internal/parts/fleet does, and reports whether a node has accepted it.
+func (s *rolloutStory) begin(d *rolloutDriver, v *version) bool {
+	if d.rollouts == nil || !d.rollouts.Leads() {
+		return false
+	}
+	order := rollout.Order{
+		Subject:  rollout.Of(rollout.Set, rollout.MainSet),
+		To:       rollout.Version{Sum: v.sum},
+		Nodes:    append([]string{d.label}, d.peers...),
+		Parallel: 1 + s.choices.IntN(2),
+		Soak:     rolloutSoak,
+		Scope:    []string{wholeShop},
+	}
+	nodes := order.Nodes
+	s.choices.Shuffle(len(nodes), func(i, j int) { nodes[i], nodes[j] = nodes[j], nodes[i] })
+	processes := d.core.View().Application("shop").Processes
+	for _, p := range processes {
+		if p.State != process.Running {
+			order.Tolerated = append(order.Tolerated, p.Namespec.String())
+		}
+	}
+	if len(order.Tolerated) == len(processes) {
+		order.Tolerated = []string{wholeShop}
+	}
+	var err error
+	d.do(func(c *rollout.Core) {
+		_, err = c.Begin(order, rollout.Epoch(c.Saved().Rollouts, order.Subject), d.clock())
+	})
+	s.tell(d.Node, "is asked to roll out %+v on %v, tolerating %v: %v", *v, order.Nodes, order.Tolerated, err)
+	return err == nil
+}
+
+// operate plays a user who stops and starts the application and its processes, one request after the other.
+func (s *rolloutStory) operate(r *routine) {
+	for range 1 + s.choices.IntN(3) {
+		r.sleep(s.between(time.Second, 12*time.Second))
+		// The user never names db, so requests for single processes never amount to one for the application.
+		d, name := pick(s.choices, s.drivers...), pick(s.choices, shopNames[1:]...)
+		switch s.choices.IntN(6) {
+		case 0:
+			s.request(r, d, cluster.StopApplication{Name: "shop", Wait: true}, wishStop, shopNames...)
+		case 1, 2:
+			s.request(r, d, cluster.StartApplication{Name: "shop", Wait: true}, wishRun, shopNames...)
+		case 3:
+			s.request(r, d, cluster.StopProcesses{Namespec: name, Wait: true}, wishStop, name)
+		case 4:
+			s.request(r, d, cluster.StartProcesses{Namespec: name, Wait: true}, wishRun, name)
+		default:
+			for _, nick := range s.running(name) {
+				s.tell(s.Node(nick), "is asked by a local user to stop %s", name)
+				s.Node(nick).StopLocal(name)
+				s.wishes[name] = wishStop
+			}
+		}
+	}
+}
+
+// request sends a user's request. The wish holds from the moment at which the user has a response without an error.
+func (s *rolloutStory) request(r *routine, d *rolloutDriver, request cluster.Request, w wish, names ...string) {
+	core := d.core
+	if core == nil {
+		return
+	}
+	for _, name := range names {
+		s.wishes[name] = wishUnknown
+	}
+	var reply *cluster.Reply
+	d.askWithCallback(request, func(got cluster.Reply) { reply = &got })
+	r.await(func() bool { return reply != nil || d.core != core })
+	if reply != nil && reply.Err == nil {
+		for _, name := range names {
+			s.wishes[name] = w
+		}
+	}
+}
+
+// loseNode cuts the power of a node, which may be the Master, and boots it again.
+func (s *rolloutStory) loseNode(r *routine) {
+	d, isLate := pick(s.choices, s.drivers...), s.choices.IntN(3) == 0
+	// Some losses wait for the last stage, which is short.
+	isDue := func() bool { return isLate && d.latest.Stage == rollout.Confirming }
+	r.awaitFor(s.between(time.Second, 30*time.Second), isDue)
+	for _, ch := range d.children() {
+		if ch.info.State.IsRunning() || ch.info.Returns {
+			s.lostWith[ch.name()] = d.label
+		}
+	}
+	d.powerOff()
+	r.sleep(s.between(time.Second, 30*time.Second))
+	d.boot()
+}
+
+// breakProcess crashes a process, and keeps it from starting for a while, so that it becomes FATAL.
+func (s *rolloutStory) breakProcess(r *routine) {
+	r.sleep(pick(s.choices, time.Second, s.between(time.Second, 30*time.Second)))
+	s.broken = pick(s.choices, shopNames...)
+	s.tell(nil, "%s is broken", s.broken)
+	for _, nick := range s.running(s.broken) {
+		s.Node(nick).Crash(s.broken)
+	}
+	r.sleep(s.between(time.Millisecond, 30*time.Second))
+	s.broken = ""
+}

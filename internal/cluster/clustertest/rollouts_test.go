@@ -1,0 +1,60 @@
+package clustertest
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/supvisors/supvisors/internal/testutil/planttest"
+)
+
+// TestSimulationRollouts plays roll-outs together with the cluster. A failure tells how to play it again.
+func TestSimulationRollouts(t *testing.T) {
+	t.Parallel()
+	for n := range uint64(*seeds) {
+		story := Rollouts{Seed: *first + n, Quiet: true}
+		if _, err := story.Run(); err != nil {
+			story.Quiet = false
+			w, _ := story.Run()
+			lines := strings.Split(w.Transcript(), "\n")
+			ending := strings.Join(lines[max(0, len(lines)-120):], "\n")
+			t.Fatalf("-run SimulationRollouts -seeds 1 -first %d: %v\n%s", story.Seed, err, ending)
+		}
+	}
+}
+
+// TestPlantedRollouts takes cures out of both cores, and expects each invariant of Rollouts to notice.
+func TestPlantedRollouts(t *testing.T) {
+	const (
+		test   = "TestSimulationRollouts"
+		master = "internal/cluster/rollout/master.go"
+	)
+	planttest.Find(t, []planttest.Bug{
+		{
+			Fault: "a roll-out does not start the processes that it adds",
+			File:  master, Cure: "r.Stage = Starting\n\t}\n}", Without: "r.Stage = Confirming\n\t}\n}",
+			Test: test, Violation: "is done, but .* does not run",
+		},
+		{
+			Fault: "a roll-out is done although processes have ended with a lost node",
+			File:  master, Cure: "return !c.isUp(node) })", Without: "return false })",
+			Test: test, Violation: "is done, but .* does not run",
+		},
+		{
+			Fault: "a job starts a process that has started elsewhere since the job was planned",
+			File:  "internal/cluster/starter.go", Cure: "if p.state.IsRunning() { //", Without: "if false { //",
+			Test: test, Violation: "runs twice",
+		},
+		{
+			Fault: "a roll-out starts a process that a user has stopped",
+			File:  "internal/cluster/startmissing.go",
+			Cure:  "if c.becomesDesired(p, ", Without: "if c.isStoppedByUser(p) || c.becomesDesired(p, ",
+			Test: test, Violation: "which a user has stopped",
+		},
+		{
+			Fault: "a process that has failed is not listed as missing",
+			File:  "internal/cluster/missing.go",
+			Cure:  "!p.Desired || p.hasChild()", Without: "!p.Desired || p.hasChild() || p.State == process.Exited",
+			Test: test, Violation: "as missing: got false, want true",
+		},
+	})
+}

@@ -1,0 +1,340 @@
+package clustertest
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/cluster/rollout"
+	"github.com/supvisors/supvisors/internal/process"
+)
+
+// This file models tasks.go, trials.go and starts.go of internal/parts/fleet, and keeps their function names.
+
+var errCancelled = errors.New("the task was cancelled")
+
+// trial watches processes, as supervisor.Trial does.
+type trial struct {
+	began     time.Duration
+	isLenient bool
+	isOpen    bool // the task Try has ended, so a failure goes to Core.ProcessFailed
+	needsSoak bool
+	watched   []watchedChild
+	failing   []string // the failures of tolerated processes
+	err       error
+}
+
+type watchedChild struct {
+	*child
+	isTolerated bool
+}
+
+func (t *trial) watch(ch *child, isTolerated bool) {
+	if !slices.ContainsFunc(t.watched, func(w watchedChild) bool { return w.child == ch }) {
+		t.watched, t.needsSoak = append(t.watched, watchedChild{child: ch, isTolerated: isTolerated}), true
+	}
+}
+
+// hasVerdicts reports whether no watched process is still on its way up.
+func (t *trial) hasVerdicts() bool {
+	return !slices.ContainsFunc(t.watched, func(w watchedChild) bool { return w.info.State != process.Running })
+}
+
+func (ch *child) name() string { return ch.info.Namespec().String() }
+
+func (ch *child) hasFailed() bool {
+	return ch.info.State == process.Fatal || ch.info.State == process.Exited
+}
+
+// watchTrial judges the watched processes. A process that a request has stopped is no longer watched.
+func (d *rolloutDriver) watchTrial() {
+	t := d.trial
+	if t == nil {
+		return
+	}
+	t.watched = slices.DeleteFunc(t.watched, func(w watchedChild) bool {
+		if w.hasFailed() {
+			err := fmt.Errorf("%s is %s on %s", w.name(), w.info.State, d.label)
+			if w.isTolerated {
+				t.failing = append(t.failing, err.Error())
+			} else {
+				t.err = cmp.Or(t.err, err)
+			}
+		}
+		return w.info.State.IsStopped() && !w.info.Returns
+	})
+	if t.isOpen && t.err != nil {
+		t.isOpen = false
+		d.do(func(c *rollout.Core) { c.ProcessFailed(d.latest.Subject, d.latest.ID, t.err) })
+	}
+}
+
+// isInterrupted reports whether the trial ends early.
+func (d *rolloutDriver) isInterrupted() bool {
+	return d.isCancelled || d.trial.err != nil && !d.trial.isLenient
+}
+
+func (d *rolloutDriver) carryOutTask(r *routine, task rollout.Task) rollout.Outcome {
+	switch task.Action {
+	case rollout.Try:
+		return rollout.Outcome{Err: d.try(r, task)}
+	case rollout.Launch:
+		return d.launchMissing(r, &task.Rollout)
+	case rollout.Confirm:
+		return d.confirm(r, &task.Rollout)
+	case rollout.Undo:
+		return rollout.Outcome{Err: d.revert(r, task)}
+	case rollout.Adopt:
+		d.adopt(r, task)
+	}
+	d.trial = nil
+	return rollout.Outcome{Kept: task.Holding.Kept}
+}
+
+func (d *rolloutDriver) try(r *routine, task rollout.Task) error {
+	before := d.inUse
+	d.ran, d.trial = d.runningHere(), &trial{began: d.w.now}
+	d.changeVersion(r, task.Version, d.ran)
+	if !d.isInterrupted() {
+		d.startReplacements(r, before, d.ran)
+		d.includeStarted(&task.Rollout)
+	}
+	err := d.soak(r, task.Rollout.Soak)
+	d.trial.isOpen = err == nil
+	return err
+}
+
+func (d *rolloutDriver) confirm(r *routine, ro *rollout.Rollout) rollout.Outcome {
+	if d.trial == nil { // The node was restarted after its turn.
+		d.trial = &trial{isOpen: true}
+	}
+	d.includeStarted(ro)
+	err := d.soak(r, ro.Soak)
+	return rollout.Outcome{Err: err, Failing: d.trial.failing}
+}
+
+func (d *rolloutDriver) revert(r *routine, task rollout.Task) error {
+	before, ran, ranInTrial := d.inUse, d.ran, d.runningHere()
+	if ran == nil {
+		ran = ranInTrial
+	}
+	d.ran, d.trial = nil, &trial{isLenient: true}
+	d.changeVersion(r, task.Version, ran)
+	if d.rollouts.Ready() {
+		restore := cluster.StartMissing{Node: d.label}
+		for _, ch := range d.children() {
+			if ch.info.State.IsStopped() && ran[ch.name()] && slices.Contains(before.names, ch.name()) {
+				restore.Scope = append(restore.Scope, ch.name())
+			}
+		}
+		d.askMasterToStart(r, restore)
+		if task.Rollout.Phase != rollout.Reverting {
+			d.startReplacements(r, before, ranInTrial)
+		}
+	}
+	return d.soak(r, 0)
+}
+
+func (d *rolloutDriver) adopt(r *routine, task rollout.Task) {
+	before, ran := d.inUse, d.runningHere()
+	d.trial = &trial{isLenient: true}
+	d.changeVersion(r, task.Version, ran)
+	_ = d.soak(r, 0) // A program that fails is no reason to stay behind.
+	if !d.rollouts.Ready() {
+		return
+	}
+	d.startReplacements(r, before, ran)
+	var fatal cluster.StartMissing
+	for _, ch := range d.children() {
+		if ch.info.State == process.Fatal {
+			fatal.Scope = append(fatal.Scope, ch.name())
+		}
+	}
+	d.askMasterToStart(r, fatal)
+}
+
+// changeVersion removes, replaces and adds processes, one after the other. It never starts a process that is down.
+func (d *rolloutDriver) changeVersion(r *routine, to rollout.Version, ran map[string]bool) {
+	next := d.story.versions[to.Sum]
+	if next == d.inUse {
+		return
+	}
+	d.inUse = next
+	for _, ch := range d.children() {
+		switch {
+		case d.isInterrupted():
+			return
+		case !slices.Contains(next.names, ch.name()):
+			d.removeChild(r, ch)
+		case ch.info.State.IsRunning():
+			d.trial.watch(ch, !ran[ch.name()])
+			d.replaceChild(r, ch)
+			r.await(func() bool { return d.trial.hasVerdicts() || d.isInterrupted() })
+		}
+	}
+	for _, program := range next.programs() {
+		ch := &child{prog: &program, info: d.unstarted(&program)}
+		if ns := ch.info.Namespec(); d.configured(ns) == nil {
+			d.procs = append(d.children(), ch)
+			d.step(cluster.LocalProcess{Info: ch.info})
+		}
+	}
+}
+
+// replaceChild restarts a child in place, unless a request stops it meanwhile.
+func (d *rolloutDriver) replaceChild(r *routine, ch *child) {
+	ch.info.Returns, ch.info.Origin = true, cluster.OriginRollout
+	d.change(ch, process.Stopping)
+	r.sleep(ch.prog.StopTakes)
+	d.change(ch, process.Stopped)
+	if ch.info.Returns {
+		ch.info.Returns, ch.launched = false, d.w.now
+		d.launch(ch)
+	}
+}
+
+func (d *rolloutDriver) removeChild(r *routine, ch *child) {
+	for !ch.info.State.IsStopped() {
+		_ = d.stop(ch, cluster.OriginRollout) // An error means that the child is stopping already.
+		r.await(func() bool { return ch.info.State != process.Stopping })
+	}
+	ch.gone = true
+	ch.gen++
+	d.step(cluster.LocalRemoved{Namespec: ch.info.Namespec()})
+}
+
+// soak waits until the watched processes are RUNNING, and then for the given time if some of them are new.
+func (d *rolloutDriver) soak(r *routine, soak time.Duration) error {
+	t := d.trial
+	isJudged := func() bool { return t.hasVerdicts() || d.isInterrupted() }
+	r.await(isJudged)
+	if t.needsSoak {
+		r.awaitFor(soak, d.isInterrupted)
+		r.await(isJudged)
+	}
+	t.needsSoak = false
+	if t.err == nil && d.isCancelled {
+		return errCancelled
+	}
+	return t.err
+}
+
+// includeStarted makes the trial watch the processes that have started on this node since the trial began.
+func (d *rolloutDriver) includeStarted(ro *rollout.Rollout) {
+	for _, ch := range d.children() {
+		if ch.info.State.IsRunning() && ch.launched >= d.trial.began {
+			d.trial.watch(ch, isTolerated(ro, ch.name()))
+		}
+	}
+}
+
+func isTolerated(ro *rollout.Rollout, name string) bool {
+	return slices.Contains(ro.Tolerated, name) || slices.Contains(ro.Tolerated, wholeShop)
+}
+
+// launchMissing carries out the task Launch.
+func (d *rolloutDriver) launchMissing(r *routine, ro *rollout.Rollout) rollout.Outcome {
+	request := cluster.StartMissing{Scope: ro.Scope}
+	if ro.Phase == rollout.Reverting {
+		wasDown := func(name string) bool { return isTolerated(ro, name) }
+		request.Scope = slices.DeleteFunc(slices.Clone(shopNames), wasDown)
+	}
+	var outcome rollout.Outcome
+	for _, m := range d.startOn(r, d, request, ro.Nodes).Missing {
+		text := m.Process.String() + " does not run: " + m.Reason
+		if isTolerated(ro, m.Process.String()) || ro.Phase == rollout.Launching {
+			outcome.Failing = append(outcome.Failing, text)
+		} else {
+			outcome.Err = errors.New(text)
+		}
+	}
+	if d.isCancelled {
+		outcome.Err = errCancelled
+	}
+	return outcome
+}
+
+// startReplacements asks for the start of new processes once this node has stopped the last of the removed ones.
+func (d *rolloutDriver) startReplacements(r *routine, before *version, ran map[string]bool) {
+	hasStoppedOld := false
+	for _, name := range before.namesNotIn(d.inUse) {
+		if d.core.View().Elsewhere(process.ParseNamespec(name)) != "" {
+			return
+		}
+		hasStoppedOld = hasStoppedOld || ran[name]
+	}
+	if hasStoppedOld {
+		d.askMasterToStart(r, cluster.StartMissing{Scope: d.inUse.namesNotIn(before)})
+	}
+}
+
+func (d *rolloutDriver) askMasterToStart(r *routine, request cluster.StartMissing) {
+	if master := d.master; master != "" && len(request.Scope) > 0 {
+		r.sleep(d.w.delay())
+		d.startOn(r, d.story.driver(master), request, []string{d.label})
+	}
+}
+
+// startOn gives a request to the cluster core of a node once that core knows the processes of the changed nodes. The
+// result is empty if the node is lost or the task is cancelled.
+func (d *rolloutDriver) startOn(
+	r *routine, on *rolloutDriver, request cluster.StartMissing, changed []string,
+) cluster.StartResult {
+	core := on.core
+	isAborted := func() bool { return core == nil || on.core != core || d.isCancelled }
+	for _, nick := range changed {
+		r.awaitFor(5*time.Second, func() bool { return isAborted() || on.knowsProcesses(d.story.driver(nick)) })
+	}
+	if isAborted() {
+		return cluster.StartResult{}
+	}
+	var reply *cluster.Reply
+	on.askWithCallback(request, func(got cluster.Reply) { reply = &got })
+	id := d.w.nextAsk
+	r.await(func() bool { return reply != nil || isAborted() })
+	if reply != nil {
+		result, _ := reply.Result.(cluster.StartResult)
+		return result
+	}
+	d.w.asked[id].cancelled = true
+	if on.core == core {
+		on.step(cluster.Cancel{ID: id})
+	}
+	return cluster.StartResult{}
+}
+
+// knowsProcesses reports whether the cluster core knows which processes another node has, and which of them are up.
+func (d *rolloutDriver) knowsProcesses(other *rolloutDriver) bool {
+	if other.core == nil {
+		return true
+	}
+	view := d.core.View()
+	for _, name := range shopNames {
+		ns := process.ParseNamespec(name)
+		var info *cluster.ProcessInfo
+		if p := view.Process(ns); p != nil {
+			info = p.At(other.id.Identifier)
+		}
+		ch := other.configured(ns)
+		if (ch == nil) != (info == nil) || ch != nil && ch.info.State.IsRunning() != info.State.IsRunning() {
+			return false
+		}
+	}
+	return true
+}
+
+// children returns the processes that are configured on the node.
+func (d *rolloutDriver) children() []*child {
+	return slices.DeleteFunc(slices.Clone(d.procs), func(ch *child) bool { return ch.gone })
+}
+
+func (d *rolloutDriver) runningHere() map[string]bool {
+	running := map[string]bool{}
+	for _, ch := range d.children() {
+		running[ch.name()] = ch.info.State == process.Running
+	}
+	return running
+}
