@@ -149,7 +149,8 @@ func (c *Core) step(r *Rollout) {
 		c.revert(r)
 	case Settling:
 		if !slices.ContainsFunc(r.Nodes, func(node string) bool { return c.isUp(node) && !c.reportOf(node, r.Subject).answers(r) }) {
-			r.Phase = Launching
+			// Processes may have ended with a lost node, so the Master starts what is missing once more.
+			r.Phase, r.Confirmed = Launching, r.Confirmed && !c.hasLostNode(r)
 		}
 	case Launching:
 		if r.Confirmed {
@@ -271,7 +272,12 @@ func (c *Core) awaitConfirmations(r *Rollout) {
 			r.takeOutput(node, Report{Notes: []string{"warning: the node was lost after it was good"}})
 		}
 	}
-	r.Phase, r.Stage, r.Confirmed = Settling, InTurn, true
+	r.Phase, r.Stage, r.Confirmed = Settling, InTurn, !c.hasLostNode(r)
+}
+
+// hasLostNode reports whether a node that takes part in a roll-out is down.
+func (c *Core) hasLostNode(r *Rollout) bool {
+	return slices.ContainsFunc(r.Nodes, func(node string) bool { return !c.isUp(node) })
 }
 
 // revert waits for the newest changed node to go back. A node that is down goes back when it returns.

@@ -186,7 +186,8 @@ type Rollout struct {
 	Stuck    string  `json:"stuck,omitempty"`   // why nodes could not go back
 
 	Stage Stage `json:"stage,omitempty"`
-	// Confirmed is true if the stage Confirming has ended. It stays false if an earlier release was the Master.
+	// Confirmed is true if the stage Confirming has ended. It is false if an earlier release was the Master, or if a
+	// node was lost. The Master then carries out the task Launch in the phase Launching.
 	Confirmed bool `json:"confirmed,omitempty"`
 	// Notes say what the nodes have restarted and judged.
 	Notes []Note `json:"notes,omitempty"`
