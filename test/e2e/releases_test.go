@@ -62,7 +62,8 @@ func deployRelease(h *daemontest.Host, version, query string) (r service.Rollout
 	return r
 }
 
-// TestReleaseIsInterrupted: a release in its soak is withdrawn, and the one before runs again.
+// TestReleaseIsInterrupted: a release in its soak is withdrawn, and the one before runs again. After an upgrade in
+// place, the soak continues until a user ends it.
 func TestReleaseIsInterrupted(t *testing.T) {
 	t.Parallel()
 	for _, how := range []string{"leftovers=stop", "leftovers=keep", "upgrade"} {
@@ -75,14 +76,18 @@ func TestReleaseIsInterrupted(t *testing.T) {
 			awaitRollout(h, deployRelease(h, "1", "soak=0"), "done")
 			r := deployRelease(h, "2", "soak=600")
 			awaitVersions(h, "web", "1 2")
+			cause := "in the middle of it"
 			if awaitRunning(h, "web"); how == "upgrade" {
-				h.MustCall(nil, "ops.upgrade")
+				upgradeInPlace(h)
+				h.AwaitLog("continues after the upgrade", 1)
+				h.MustCall(nil, "ops.deploy", "web", map[string]any{"back": 0})
+				cause = "--back was asked for"
 			} else {
 				d.Kill()
 				d = h.Start()
 			}
 			defer d.Stop()
-			has(t, "the roll-out", awaitRollout(h, r, "back"), "in the middle of it")
+			has(t, "the roll-out", awaitRollout(h, r, "back"), cause)
 			awaitRunning(h, "web")
 			awaitVersions(h, "web", "1 2 1")
 			h.Until("the folder is gone", func() bool { return !anyExists(h.Path("srv/releases/2"), h.Path("state/releases/web/2.archive")) })

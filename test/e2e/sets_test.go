@@ -149,6 +149,7 @@ func TestSetLeavesOwnChanges(t *testing.T) {
 }
 
 // TestSetIsInterrupted: a complete set outlasts the daemon. A set in its soak is withdrawn, and its program does not start a second time.
+// After an upgrade in place, the soak continues until a user ends it.
 func TestSetIsInterrupted(t *testing.T) {
 	t.Parallel()
 	for method, starts := range map[string]string{"kill": "1 1", "kill and keep": "1", "supervisor.restart": "1 1", "ops.upgrade": "1"} {
@@ -182,7 +183,13 @@ func TestSetIsInterrupted(t *testing.T) {
 			awaitVersions(h, "web", starts+" 2")
 			awaitRunning(h, "web")
 			interrupt(2)
-			has(t, "the roll-out", awaitRollout(h, r, "back"), "in the middle of it", "set 2 is withdrawn; set 1 is in use")
+			cause := "in the middle of it"
+			if method == "ops.upgrade" {
+				h.AwaitLog("continues after the upgrade", 1)
+				h.MustCall(nil, "ops.apply", map[string]any{"back": 0})
+				cause = "--back was asked for"
+			}
+			has(t, "the roll-out", awaitRollout(h, r, "back"), cause, "set 2 is withdrawn; set 1 is in use")
 			awaitVersions(h, "web", starts+" 2 1")
 			awaitRunning(h, "web")
 			awaitSetNumbers(h, 1)

@@ -62,13 +62,16 @@ type driver struct {
 	caughtUp chan struct{}
 	verified chan struct{} // has a token after a verification of the disk
 	latest   atomic.Pointer[snapshot]
+	// handedOver is what the image before an upgrade in place has left, or nil.
+	handedOver *handover
 
 	mu      sync.Mutex
 	core    *rollout.Core
 	cancels map[rollout.Subject]context.CancelFunc
 	unsent  map[string]bool                               // nodes with a sender; true if they need news once more
 	ran     map[rollout.Subject]map[process.Namespec]bool // what was RUNNING before the trial
-	trials  map[rollout.Subject]*openTrial                // good trials that still watch their processes
+	origins map[rollout.Subject]trialOrigin
+	trials  map[rollout.Subject]*openTrial // good trials that still watch their processes
 }
 
 // snapshot is the state of the core after an event.
@@ -89,7 +92,8 @@ func (d *driver) open(b *base.Base, saved rollout.Saved, kinds map[string]kind) 
 	d.wake = sync.OnceFunc(func() { close(d.awake) })
 	d.cancels, d.unsent, d.ran = map[rollout.Subject]context.CancelFunc{}, map[string]bool{}, map[rollout.Subject]map[process.Namespec]bool{}
 	cfg := rollout.Config{Self: b.NodeName(), Takes: func(s rollout.Subject) bool { return d.refusal(s) == "" }}
-	cfg.NewID, cfg.IsAlone = rand.Text, d.isAlone
+	cfg.NewID, cfg.IsAlone, cfg.Upgraded = rand.Text, d.isAlone, d.handedOver != nil
+	d.restoreTrials()
 	if c := b.Cluster; c != nil {
 		cfg.Discovery = c.Options.Discovery
 		for _, i := range c.Options.Instances {

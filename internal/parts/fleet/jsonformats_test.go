@@ -8,6 +8,7 @@ import (
 
 func TestJSONFormats(t *testing.T) {
 	formattest.Check[[]holder](t, "holders")
+	formattest.Check[handover](t, "handover")
 	formattest.Check[files](t, "set")
 	formattest.Check[status](t, "status")
 	formattest.Check[question](t, "question")

@@ -17,6 +17,7 @@ import (
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/disk"
 	"github.com/supvisors/supvisors/internal/parts/fleet/archive"
+	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor"
 )
 
@@ -151,8 +152,12 @@ func (r *releases) change(t rollout.Task, trial *supervisor.Trial) error {
 	if err == nil {
 		err = r.turnLink(dir, before, target)
 	}
+	var changed map[process.Namespec]bool // by the image before an upgrade in place
+	if origin, isResumed := r.interruptedOrigin(t); isResumed && before == target {
+		changed = r.changedSince(origin)
+	}
 	if err == nil && (before != target || t.Action != rollout.Undo || t.Holding.Unsure) { // a trial that failed before the link has restarted nothing
-		trial.Restart(dir.Restarts, first)
+		trial.Restart(func(spec *process.Spec) bool { return dir.Restarts(spec) && !changed[spec.Namespec()] }, first)
 	}
 	return err
 }

@@ -107,7 +107,10 @@ func (d *driver) try(ctx context.Context, k kind, t rollout.Task) rollout.Outcom
 	before := d.allProcesses()
 	trial := d.newTrial(ctx, false, ranBeforeUpgrade)
 	stopCancelling := context.AfterFunc(ctx, trial.cancel)
-	err := k.change(t, trial.Trial)
+	err := d.beginTrial(ctx, k, t, trial)
+	if err == nil {
+		err = k.change(t, trial.Trial)
+	}
 	if err == nil && trial.Err() == nil {
 		d.restartFailed(k, r.Subject, trial)
 		d.startReplacements(ctx, r, before, ran)
