@@ -95,7 +95,10 @@ func TestCheckBesideOthers(t *testing.T) {
 	if code != 0 {
 		t.Errorf("exit status %d", code)
 	}
+	const startsTwice = " autostart: the cluster manages app, but each node that has this program also starts it: add autostart=false"
 	wantLines(t, lines, []string{
+		"note: conf:17: [program:prg]" + startsTwice,
+		"note: conf:21: [program:web]" + startsTwice,
 		`note: rules.xml:2:1: /root/alias[@name="all"]: blue is no alias, and no node or stereotype that is known here`,
 		`note: rules.xml:8:1: /root/application[@name="app"]/programs/program[@name="wbe"]: no process of the group is called wbe here`})
 }
