@@ -1,0 +1,46 @@
+#!/bin/bash
+# The cluster was started before the first release, so web is FATAL on the nodes where it does not run. A user stops the application.
+# The next deploy must leave it stopped.
+# With CONTROL=1 the trigger is left out.
+. "$(dirname "$0")/../lib.bash"
+# release NAME [BODY]: a folder with the program bin/web.
+release() {
+	mkdir -p "$d/$1/bin"
+	echo "$1" >"$d/$1/version"
+	printf '#!/bin/sh\n%s\n' "${2:-exec sleep 1000}" >"$d/$1/bin/web"
+	chmod +x "$d/$1/bin/web"
+}
+port=31740 nodes=2
+rules "<application name='shop'><start_sequence>1</start_sequence><programs><program pattern='web'><start_sequence>1</start_sequence>
+<running_failure_strategy>RESTART_PROCESS</running_failure_strategy></program></programs></application>"
+for n in $(seq $nodes); do
+	node "$n" "rules_files=$d/rules.xml" <<X
+[release:shop]
+path=%(here)s/srv
+[group:shop]
+programs=web
+[program:web]
+command=%(here)s/srv/current/bin/web
+directory=%(here)s/srv/current
+autostart=false
+X
+	mkdir "$d/$n/srv"
+done
+cluster
+copies() { for n in $(seq $nodes); do at "$n" status; done | grep -cE '^shop:web.* (RUNNING|STARTING)'; }
+sleep 3
+release v1
+release v2
+at 1 deploy shop "$d/v1" --soak 0 >"$d/o" || wrong "the case could not be tried: $(tail -n 2 "$d/o" | xargs -0)"
+soon 10 eval '[ "$(copies)" = 1 ]' || at 1 start_application CONFIG shop >/dev/null
+sleep 2
+at 1 stop_application shop >/dev/null
+[ "$(copies)" = 0 ] || wrong "the case could not be tried: shop does not stop"
+[ "$CONTROL" ] && for n in 1 2; do
+	at $n start shop:web
+	at $n stop shop:web
+done >/dev/null
+at 1 deploy shop "$d/v2" --soak 0 >/dev/null
+sleep 3
+[ "$(copies)" = 0 ] && right "the application stays stopped"
+wrong "deploy has started the application that the user had stopped"
