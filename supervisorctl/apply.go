@@ -1,7 +1,6 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -187,16 +186,20 @@ func (c *control) printSetPlan(plan record) (changes bool) {
 		return false
 	}
 	var texts []string
-	nodes := map[string][]string{}
+	alike := map[string][]record{} // nodes, by the text of their steps
 	for _, node := range plan.structs("nodes") {
-		text := stepLines(node.structs("steps"))
-		if changes = changes || text != ""; nodes[text] == nil {
-			texts = append(texts, text)
+		var text strings.Builder
+		for _, step := range node.structs("steps") {
+			text.WriteString(stepLine(step) + "\n")
 		}
-		nodes[text] = append(nodes[text], visible(node.text("node")))
+		if alike[text.String()] == nil {
+			texts = append(texts, text.String())
+		}
+		alike[text.String()] = append(alike[text.String()], node)
+		changes = changes || text.Len() > 0
 	}
 	for _, text := range texts {
-		c.printf("%s%s", strings.Join(nodes[text], ", "), cmp.Or(text, ": no change"))
+		c.printSteps(alike[text])
 	}
 	for _, line := range plan.strings("rules") {
 		c.printf("rules: %s", visible(line))
@@ -205,22 +208,44 @@ func (c *control) printSetPlan(plan record) (changes bool) {
 	return changes
 }
 
-// stepLines returns a line for each step, each behind a line end.
-func stepLines(steps []record) string {
-	var b strings.Builder
-	for _, s := range steps {
-		sign, what := "~", s.text("action")+": "+s.list("options")
-		switch action := s.text("action"); {
-		case action == "add":
-			sign, what = "+", "new"
-		case action == "remove" && s.truth("running"):
-			sign, what = "-", "stop and remove"
-		case action == "remove":
-			sign, what = "-", "remove"
-		case s.truth("stays_stopped"):
-			what = strings.TrimSuffix(what, ": ") + "; stays stopped"
-		}
-		fmt.Fprintf(&b, "\n  %s %s %s", sign, pad(visible(s.text("name")), 18), strings.TrimSuffix(what, ": "))
+// printSteps prints the plan of nodes that have the same steps. Below a step are the old and new values on the first
+// node. Its name follows a value that another node does not have.
+func (c *control) printSteps(nodes []record) {
+	var names []string
+	var steps [][]record
+	for _, node := range nodes {
+		names, steps = append(names, visible(node.text("node"))), append(steps, node.structs("steps"))
 	}
-	return b.String()
+	if len(steps[0]) == 0 {
+		c.printf("%s: no change", strings.Join(names, ", "))
+		return
+	}
+	c.printf("%s", strings.Join(names, ", "))
+	for i, step := range steps[0] {
+		c.printf("  %s", stepLine(step))
+		for _, value := range step.strings("values") {
+			lacksValue := func(other []record) bool { return !slices.Contains(other[i].strings("values"), value) }
+			if slices.ContainsFunc(steps[1:], lacksValue) {
+				c.printf("      %s (on %s)", visible(value), names[0])
+			} else {
+				c.printf("      %s", visible(value))
+			}
+		}
+	}
+}
+
+// stepLine describes a step of a plan.
+func stepLine(s record) string {
+	sign, what := "~", s.text("action")+": "+s.list("options")
+	switch action := s.text("action"); {
+	case action == "add":
+		sign, what = "+", "new"
+	case action == "remove" && s.truth("running"):
+		sign, what = "-", "stop and remove"
+	case action == "remove":
+		sign, what = "-", "remove"
+	case s.truth("stays_stopped"):
+		what = strings.TrimSuffix(what, ": ") + "; stays stopped"
+	}
+	return fmt.Sprintf("%s %s %s", sign, pad(visible(s.text("name")), 18), strings.TrimSuffix(what, ": "))
 }

@@ -21,6 +21,8 @@ type PlanStep struct {
 	Options []string `json:"Options" xmlrpc:"options"` // names of those that differ
 	// StaysStopped is only set in the plan of a set: the process is stopped, and the roll-out does not start it.
 	StaysStopped bool `json:"stays_stopped,omitempty" xmlrpc:"stays_stopped,omitempty"`
+	// Values is only set in the plan of a set. It has lines such as "startsecs: 1 -> 5", in which secrets are masked.
+	Values []string `json:"values,omitempty" xmlrpc:"values,omitempty"`
 }
 
 // PlanSteps returns the plan of a node as clients see it.

@@ -14,6 +14,7 @@ type Planned struct {
 	Running  bool     // it would be stopped
 	Starts   bool     // it would be started afterwards
 	Options  []string // names of those that differ, for ChangeAction and RestartAction
+	Values   []string // the old and new values of these options, as config.ChangedValues describes them
 }
 
 // Action is what an update does to a process.
@@ -72,6 +73,7 @@ func (u *update) plan(name string) Planned {
 	default:
 		p.Action = ChangeAction
 	}
-	p.Options = config.Options(u.current.Load().named(u.name).config, *u.now, name)
+	before := u.current.Load().named(u.name).config
+	p.Options, p.Values = config.Options(before, *u.now, name), config.ChangedValues(before, *u.now, name)
 	return p
 }

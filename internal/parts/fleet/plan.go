@@ -117,6 +117,9 @@ func (s *sets) plan(ctx context.Context, set config.Set, found *survey) error {
 	before := s.configuration()
 	planned, err := b.Supervisor.PlanGroups(cfg, s.groupsOf(set.Name, before, cfg))
 	found.Steps = service.PlanSteps(b.NodeName(), planned)
+	for i, step := range planned {
+		found.Steps[i].Values = step.Values
+	}
 	err = errors.Join(err, s.planRules(set, cfg, found), s.planSections(ctx, set, before, cfg, found))
 	s.markStopped(planned, found)
 	return err
