@@ -269,7 +269,8 @@ func (c *Core) awaitConfirmations(r *Rollout) {
 		if report := c.reportOf(node, r.Subject); report.answers(r) {
 			r.takeOutput(node, report)
 		} else if !c.isUp(node) {
-			r.takeOutput(node, Report{Notes: []string{"warning: the node was lost after it was good"}})
+			const warning = "warning: the node was lost after it was good; if only its daemon ended, its programs still run"
+			r.takeOutput(node, Report{Notes: []string{warning}})
 		}
 	}
 	r.Phase, r.Stage, r.Confirmed = Settling, InTurn, !c.hasLostNode(r)

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/service/doctor"
@@ -40,9 +41,20 @@ func (d *driver) describeTrial(k kind, subject rollout.Subject, result superviso
 	}
 	var left []string
 	for _, l := range result.Left {
-		left = append(left, l.String())
+		left = append(left, describeLeft(l, d.view()))
 	}
 	return append(notes, limitLines(left)...)
+}
+
+// describeLeft says why a trial has left a process alone. The trial cannot tell a user's stop from a stop by the
+// cluster, such as a drain, but the desired state can.
+func describeLeft(l supervisor.LeftAlone, v *cluster.View) string {
+	if l.Reason == supervisor.LeftStopped && v != nil {
+		if p := v.Process(l.Namespec); p != nil && p.Desired {
+			return l.Namespec.String() + " was stopped on this node by the cluster"
+		}
+	}
+	return l.String()
 }
 
 // describeFailing lists the affected processes of this node that should run and do not, each with the reason.
