@@ -175,19 +175,22 @@ class RollOut(Fleet):
         self.assertEqual("back", json.loads(self.ctl(d, "fleet", "-o", "json"))["rollout"]["state"])
 
     def test_what_need_not_run(self):
-        """Not RUNNING before, not started by itself, or ended as expected: all is well."""
+        """What failed before, does not start by itself or ends as expected causes no rollback. A failure is named."""
         d = self.box()
         sick = dict(command="/bin/false", startsecs=1, startretries=0)
         self.apply(d, prog("web") + prog("sick", autostart="false", **sick) + prog("idle", autostart="false"))
         self.assertFault(50, None, d.rpc.startProcess, "sick")
-        self.apply(
+        text = self.apply(
             d,
             prog("web", "two")
             + prog("sick", "two", **sick)
             + prog("idle", "two", autostart="false")
             + prog("late", autostart="false")
             + prog("once", command="/bin/true", autorestart="false"),
+            status=1,
         )
+        failing = text.partition("some processes that should run do not:")[2]
+        self.assertEqual(["sick"], [line.split()[1] for line in failing.strip().splitlines()])
         self.assertEqual(
             ("two", "STOPPED", "STOPPED", "EXITED"),
             (self.version(d, "web"), d.state("idle"), d.state("late"), d.state("once")),
