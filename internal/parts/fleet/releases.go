@@ -220,12 +220,20 @@ func (r *releases) tidy(t rollout.Task) (kept []rollout.Version, err error) {
 			unwanted = append(unwanted, folderOf(number))
 		}
 	}
-	return kept, r.removeUnused(dir, unwanted)
+	found := r.findHolders(dir)
+	if isWithdrawn := !t.Rollout.Again && !t.Rollout.Complete().Is(t.Rollout.To); isWithdrawn {
+		// What the stopped programs of a withdrawn release have left behind may never end, so it does not keep the folder.
+		folder, recorded := folderOf(t.Rollout.To.Number), r.recordedHolders(name)
+		found[folder] = slices.DeleteFunc(found[folder], func(h holder) bool {
+			return !slices.ContainsFunc(recorded, h.isSameProcess)
+		})
+	}
+	return kept, r.removeUnused(dir, unwanted, found)
 }
 
-// removeUnused removes those of the folders that no link names and no process runs from.
-func (r *releases) removeUnused(dir releaseDir, folders []string) (err error) {
-	name, found := dir.Release.Name, r.findHolders(dir)
+// removeUnused removes those of the folders that no link names and that have no holders in found.
+func (r *releases) removeUnused(dir releaseDir, folders []string, found map[string][]holder) (err error) {
+	name := dir.Release.Name
 	holders := withoutDelays(slices.DeleteFunc(r.recordedHolders(name), holder.hasEnded))
 	for _, folder := range slices.Compact(slices.Sorted(slices.Values(folders))) {
 		switch number := numberOfFolder(folder); {
