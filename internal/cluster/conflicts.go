@@ -7,7 +7,8 @@ import (
 )
 
 // A process of a managed application that is up on more than one node is a conflict, unless it has a schedule: each node runs that by itself, and each run
-// ends by itself. A process under QUORUM is never a conflict, because its lease decides which copy stays.
+// ends by itself. The lease of a process under QUORUM decides which copy stays, so the Master does not conciliate it;
+// see duplicates.go.
 
 // conflicting reports whether a process is up where it should not be.
 func (p *proc) conflicting() bool {
@@ -35,6 +36,9 @@ func (c *Core) conflicts() (list []*proc) {
 
 // InConflict reports whether a process of the application is up on more nodes than it should be.
 func (a *ApplicationView) InConflict(p *ProcessView) bool {
+	if p.Duplicates != nil {
+		return true
+	}
 	if len(p.Running) < 2 || !a.Rules.Managed || p.Rules.Partition == rules.Quorum {
 		return false
 	}

@@ -45,6 +45,11 @@ type proc struct {
 	args     string       // extra arguments, as last told
 	heard    time.Time    // when it was last heard of, or forced
 	view     *ProcessView // nil when it is out of date
+
+	// overlapSince is when this node first saw several live copies under QUORUM. It is zero while there is at most one.
+	overlapSince time.Time
+	// duplicates are the nodes that have confirmed such a copy since then. It is nil unless there are at least two.
+	duplicates []*node
 }
 
 // shown is the state that clients see.
@@ -386,6 +391,7 @@ func (c *Core) refresh(p *proc) {
 	forced := p.forced
 	p.forced = c.findForced(p)
 	c.recordForced(p, forced)
+	c.refreshDuplicates(p)
 	c.recordConflict(p)
 	c.touchProcess(p)
 	c.refreshApplication(p.app)

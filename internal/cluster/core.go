@@ -84,6 +84,7 @@ type Core struct {
 	frozen        []Frozen // of all nodes, see reviewFrozen
 	conciliated   []*proc  // conflicts of the last automatic conciliation
 	conciliatedAt time.Time
+	overlaps      []*proc // the processes with an overlapSince
 	pending       []pendingRequest
 	tellBy        time.Time // until when a Master that ends the cluster waits for the others to know
 	returned      bool      // a node serves again, and has yet to be filled

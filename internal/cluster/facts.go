@@ -137,8 +137,15 @@ type ProcessInfo struct {
 	Job     bool    `json:"job,omitempty"`      // it has a schedule; a node of an older release does not tell
 
 	Services string `json:"services,omitempty"` // that it offers, as process.JoinServices writes them
+	// ServiceIPs are the IP addresses in the option address of a process with Services.
+	ServiceIPs process.NameList `json:"service_ips,omitempty"`
+
+	// Leased is true if the process has a child, and its node has the rule QUORUM for it.
+	Leased bool `json:"leased,omitempty"`
 
 	Unhealthy string `json:"unhealthy,omitempty"` // RUNNING: why it does not do its work
+	// AddressLost is true if Unhealthy is about an address of the process, and not about a sign of life.
+	AddressLost bool `json:"address_lost,omitempty"`
 
 	Waiting string `json:"waiting,omitempty"` // STARTING: what it waits for
 	Needy   bool   `json:"needy,omitempty"`   // STARTING, STOPPING: it waits for other processes, which takes as long as it takes

@@ -381,6 +381,7 @@ func (c *Core) peerDelta(ev PeerDelta) {
 		n.localTick = c.self.tick
 		n.setTick(*d.Tick, c.now, false)
 		c.compareSum(n, d.Tick.Sum)
+		c.confirmOverlaps(n)
 		c.touchNode(n)
 	case d.Process != nil:
 		info := *d.Process

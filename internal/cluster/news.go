@@ -141,7 +141,7 @@ func (c *Core) recordModes() {
 
 // recordConflict adds that a process has come into a conflict or out of it.
 func (c *Core) recordConflict(p *proc) {
-	is := p.conflicting()
+	is := p.conflicting() || p.duplicates != nil
 	if is == p.conflict {
 		return
 	}
@@ -149,7 +149,11 @@ func (c *Core) recordConflict(p *proc) {
 	f := Fact{Kind: ConflictEnded, Process: p.ns}
 	if is {
 		f.Kind = ConflictBegan
-		for _, n := range p.running {
+		copies := p.duplicates
+		if copies == nil {
+			copies = p.running
+		}
+		for _, n := range copies {
 			f.On = append(f.On, n.id)
 		}
 	}

@@ -93,6 +93,7 @@ type savedProcess struct {
 	Args      string                  `json:"args,omitempty"`
 	Heard     moment                  `json:"heard"`
 	Overtaken bool                    `json:"overtaken,omitempty"`
+	Overlap   moment                  `json:"overlap,omitempty"`
 }
 
 type savedSequencer struct {
@@ -252,7 +253,8 @@ func (c *Core) Save(now time.Time) Saved {
 			for n, info := range p.infos {
 				infos[n.id.Identifier] = info
 			}
-			one.Processes = append(one.Processes, savedProcess{infos, nameOf(p.assigned), p.args, since(p.heard), p.overtaken})
+			one.Processes = append(one.Processes, savedProcess{Infos: infos, Assigned: nameOf(p.assigned), Args: p.args,
+				Heard: since(p.heard), Overtaken: p.overtaken, Overlap: since(p.overlapSince)})
 		}
 		s.Applications = append(s.Applications, one)
 	}
@@ -301,6 +303,9 @@ func Restore(now time.Time, cfg Config, s Saved) (c *Core, err error) {
 			}
 			if p != nil {
 				p.assigned, p.args, p.heard, p.overtaken = lookup(saved.Assigned), saved.Args, at(saved.Heard), saved.Overtaken
+				if saved.Overlap != nil && !p.overlapSince.IsZero() {
+					p.overlapSince = at(saved.Overlap)
+				}
 				c.refresh(p)
 			}
 		}

@@ -72,6 +72,9 @@ type ProcessView struct {
 	Running     []string // identifiers of the nodes where it is up
 	Infos       []ProcessAt
 
+	// Duplicates has the identifiers of the nodes with a live copy, if a process under QUORUM is known to have several.
+	Duplicates []string
+
 	// Desired is true if the process should run, by the rules or because it was started. It is false for unmanaged
 	// processes, scheduled jobs, finished tasks and disabled programs.
 	Desired bool
@@ -160,6 +163,7 @@ func (c *Core) showApplication(a *application) *ApplicationView {
 func (c *Core) showProcess(p *proc) *ProcessView {
 	v := &ProcessView{Namespec: p.ns, Rules: p.rules, State: p.state, Shown: p.shown(), Expected: p.expected, Heard: p.heard,
 		ExtraArgs: p.args, Running: make([]string, len(p.running)), Infos: make([]ProcessAt, 0, len(p.infos))}
+	v.Duplicates = each(p.duplicates, nameOf)
 	intent := c.intentOf(p)
 	v.Desired, v.StoppedByUser = c.isDesired(p), intent == IntentStop
 	v.deferred, v.blocks = intent == IntentDeferred, c.blocksSequence(p)
@@ -312,13 +316,10 @@ func (n *InstanceView) Reasons() []string {
 // Master returns the Master, nil when there is none.
 func (v *View) Master() *InstanceView { return v.Instance(v.Self.Modes.Master) }
 
-// Conflicts returns the processes of managed applications that are up on more than one node.
+// Conflicts returns the processes that must run once and are up on more than one node.
 func (v *View) Conflicts() []*ProcessView {
 	var list []*ProcessView
 	for _, app := range v.Applications {
-		if !app.Rules.Managed {
-			continue
-		}
 		for _, p := range app.Processes {
 			if app.InConflict(p) {
 				list = append(list, p)

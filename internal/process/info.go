@@ -29,6 +29,7 @@ type Info struct {
 	Cause      Cause     // why it entered its state
 	Rollout    Rollout   // that has started it, unless a long run has followed
 	Unhealthy  Unhealthy // RUNNING: it does not do its work
+	Leased     bool      // it has a child, and runs under the rule QUORUM
 
 	// ShellStatus is how a shell would report the end of the last child: its exit code, or 128 plus the number of the
 	// signal. It is 0 if no child has ended.

@@ -212,6 +212,7 @@ func (m *Machine) Info() Info {
 	if info.State.IsRunning() || info.ComesBack(m.spec) {
 		info.FlappingUntil = m.m.Restarts.flappingUntil()
 	}
+	info.Leased = m.ownership.Leased && m.m.PID != 0
 	info.PostStop = m.m.Commands[PostStop]
 	info.Again = m.m.Again || m.startExpected && (info.State == Stopping || info.State == Stopped)
 	info.Needy = m.m.Phase == AwaitNeeds || m.m.Phase == AwaitUsers || (m.m.Phase == AwaitAddresses || m.m.Phase == AwaitLease) && m.m.Missing != ""

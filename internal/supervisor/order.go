@@ -138,7 +138,8 @@ func (s *Supervisor) missing(m *managed, along bool) (missing needs.Missing) {
 // shown is called when others can see what has become of a process: those who wait for it look again, and those who need it to run do not go on
 // without it.
 func (s *Supervisor) shown(m *managed, before, now process.Info) {
-	replanned := (before.NextRun != now.NextRun || before.Again != now.Again) && before.State == now.State // else the change of the state tells it
+	replanned := (before.NextRun != now.NextRun || before.Again != now.Again || before.Leased != now.Leased) &&
+		before.State == now.State // else the change of the state tells it
 	if s.deps.Waits != nil && (before.Waiting != now.Waiting || before.Needy != now.Needy || before.Culprit != now.Culprit || replanned) {
 		s.deps.Waits(now, m.spec)
 	}

@@ -67,7 +67,7 @@ func openConflicts(view *cluster.View) []doctor.Problem {
 				copies--
 			}
 		}
-		isOpen[p.Namespec.String()] = copies > 1
+		isOpen[p.Namespec.String()] = copies > 1 || p.Duplicates != nil
 	}
 	if len(isOpen) == 0 {
 		return nil

@@ -14,8 +14,8 @@ const startupGrace = time.Minute
 
 // tracker turns repeated lists of problems into one report for each problem that lasts. It has no clock.
 type tracker struct {
-	// delay is how long a problem must last before it is reported, and how long it must be gone before it can be
-	// reported again.
+	// delay is how long a problem must last before it is reported, unless it is urgent, and how long it must be gone
+	// before it can be reported again.
 	delay   time.Duration
 	entries map[string]*trackedProblem // by the keys of identify
 }
@@ -52,6 +52,9 @@ func (t *tracker) observe(problems []doctor.Problem, now time.Time) (due []docto
 	}
 	for key, problem := range current {
 		switch entry := t.entries[key]; {
+		case problem.Urgent && (entry == nil || entry.reportedText == ""):
+			t.entries[key] = &trackedProblem{reportedText: problem.Problem}
+			due = append(due, problem)
 		case entry == nil:
 			t.entries[key] = &trackedProblem{deadline: now.Add(t.delay)}
 		case entry.reportedText != "":

@@ -18,6 +18,9 @@ type Problem struct {
 
 	At    string    `xmlrpc:"-"` // the identifier of the node where a process has it; "" for all nodes
 	Until time.Time `xmlrpc:"-"` // when it is over if nothing else happens; zero for never
+
+	// Urgent is true if the problem has already done harm, so that a notification does not wait for a repair.
+	Urgent bool `xmlrpc:"-"`
 }
 
 // Severity tells whether something does not work, or might not for long.

@@ -87,7 +87,10 @@ func Programs(v *cluster.View, now time.Time) (found []Problem) {
 // up, else where it was last. Without rules each node has a process of its own.
 func Member(v *cluster.View, app *cluster.ApplicationView, p *cluster.ProcessView, now time.Time) (found []Problem) {
 	name := p.Namespec.String()
-	if app.InConflict(p) {
+	switch {
+	case p.Duplicates != nil:
+		found = append(found, duplicatesProblem(v, p))
+	case app.InConflict(p):
 		found = append(found, Problem{Severity: Error, Name: name, Check: Conflict, Problem: "it runs more than once: on " + strings.Join(nicks(v, p.Running), ", "),
 			Cure: "supervisorctl conciliate SENICIDE keeps the youngest one, INFANTICIDE the oldest"})
 	}
@@ -115,6 +118,20 @@ func Member(v *cluster.View, app *cluster.ApplicationView, p *cluster.ProcessVie
 		return missingProblems(v, app, p)
 	}
 	return found
+}
+
+// duplicatesProblem reports a process under QUORUM that has several live copies.
+func duplicatesProblem(v *cluster.View, p *cluster.ProcessView) Problem {
+	name := p.Namespec.String()
+	return Problem{
+		Severity: Error,
+		Name:     name,
+		Check:    Conflict,
+		Problem:  "it runs more than once in spite of QUORUM: on " + strings.Join(nicks(v, p.Duplicates), ", "),
+		Cure: "stop all copies but one with supervisorctl stop --nodes NODE " + name +
+			", check its data, and give all nodes the same rules and voters",
+		Urgent: true,
+	}
 }
 
 // Last is where a process is up, else where it was last, or was to be; nil when no start was ever tried.

@@ -57,7 +57,7 @@ export function ConflictsPage() {
   const preview = (p, s) => value?.previews.find((v) => v.process === p.name && v.strategy === s);
   const others = Object.keys(conciliations).filter((s) => s !== 'USER');
   const { conciliation_strategy: own, state: phase } = state.cluster;
-  return html`<${Head} title="Conflicts" acts=${list.length > 0 && !readOnly && !confined && html`<span>Solve all by</span>${others.map((s) => html`<${Act} does label=${s} danger onClick=${() => act({ action: 'conciliate', strategy: s })} />`)}`}>
+  return html`<${Head} title="Conflicts" acts=${list.length > 0 && phase === 'CONCILIATION' && !readOnly && !confined && html`<span>Solve all by</span>${others.map((s) => html`<${Act} does label=${s} danger onClick=${() => act({ action: 'conciliate', strategy: s })} />`)}`}>
       <span>${list.length ? plural(list.length, 'conflict') : 'none'}</span>${own && html`<span>conciliation_strategy is ${own}: ${conciliations[own]}</span>`}<//>
     ${phase === 'CONCILIATION' && html`<p class="note warn">While there are conflicts, Supvisors starts nothing by itself and refuses to start what you ask for.</p>`}
     ${list.length === 0 ? html`<${Empty}>No process of a managed application runs more than once. Were there a conflict, its copies would stand here side by side, with what each strategy would do.<//>`
