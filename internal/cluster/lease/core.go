@@ -73,6 +73,9 @@ type Core struct {
 	tried  time.Duration // when this node last looked for something to ask
 	urgent bool          // a request is not to wait for the next tick
 
+	histories   Histories        // includes those of the ledger
+	interrupted map[string]int64 // the token of the last lease under which a job did not finish, by name
+
 	out Effects
 }
 
@@ -81,6 +84,7 @@ func New(cfg Config, saved Saved, held map[string]Held, now Time) *Core {
 	c := &Core{cfg: cfg, saved: saved, now: now, boot: cfg.Random(), hellos: map[string]heardHello{},
 		wanted: map[string]int64{}, held: map[string]Held{}, asked: map[uint64]time.Duration{}}
 	c.spare, c.led = c.newID(), now.Mono-c.silence()-1
+	c.interrupted = map[string]int64{}
 	maps.Copy(c.held, held)
 	return c
 }
@@ -151,23 +155,32 @@ func (c *Core) propose() {
 	}
 	q := request{Node: c.cfg.Self, Boot: c.boot, Lease: c.cfg.Lease, Open: g.Wait > 0 && g.leads() && c.now.Mono >= over(*g.since, g.Wait)}
 	if q.Report = g.Wait > 0 && !slices.Contains(g.Reported, c.cfg.Self); q.Report {
-		q.Floor = c.saved.Token
+		q.Floor, q.Histories = c.saved.Token, c.histories.beyond(g.Histories)
+	} else {
+		c.proposeHistories()
 	}
 	if q.Report || c.nextRenewal() <= c.now.Mono {
 		for _, name := range slices.Sorted(maps.Keys(c.held)) {
 			q.Steps = append(q.Steps, step{Verb: renew, Name: name, Token: c.held[name].Token})
 		}
 	}
+	if q.Report { // A new group does not know which runs the leases are for.
+		for i, s := range q.Steps {
+			q.Steps[i].Due = c.wanted[s.Name]
+		}
+	}
 	for _, name := range slices.Sorted(maps.Keys(g.Records)) {
 		if r := g.Records[name]; r.Boot == c.boot && c.held[name].Token != r.Token {
-			q.Steps = append(q.Steps, step{Verb: release, Name: name, Token: r.Token})
+			isInterrupted := c.interrupted[name] == r.Token
+			q.Steps = append(q.Steps, step{Verb: release, Name: name, Token: r.Token, Interrupted: isInterrupted})
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(c.wanted)) {
 		r, due := g.Records[name], c.wanted[name]
-		free := r.Node == "" && (due == 0 || due > r.Due) || r.Node != "" && c.now.Mono >= over(g.seen[name].at, r.Lease)
-		if _, has := c.held[name]; !has && free && g.Wait == 0 {
-			q.Steps = append(q.Steps, step{acquire, name, max(max(r.Token, g.Floor)+1, c.now.Unix-tokenEpoch), r.Stamp, due})
+		free := r.Node == "" && !r.HasFinished(due) || r.Node != "" && c.now.Mono >= over(g.seen[name].at, r.Lease)
+		if _, has := c.held[name]; !has && free && g.Wait == 0 && c.mayRun(name, due) {
+			token := max(max(r.Token, g.Floor, c.histories[name].Owner.Token)+1, c.now.Unix-tokenEpoch)
+			q.Steps = append(q.Steps, step{Verb: acquire, Name: name, Token: token, Stamp: r.Stamp, Due: due})
 		}
 	}
 	if !q.Open && !q.Report && q.Steps == nil {
@@ -201,6 +214,9 @@ func (c *Core) applyRequest(index uint64, q *request) {
 		if _, wanted := c.wanted[s.Name]; s.Verb == acquire && wanted && !has || h.Token == s.Token {
 			c.held[s.Name] = Held{s.Token, max(h.Until, asked+c.cfg.Lease)}
 		}
+	}
+	if !q.onlyRenews() {
+		c.learnHistories(q.Histories, q.names())
 	}
 	c.urgent = g.open(q) || c.urgent
 }

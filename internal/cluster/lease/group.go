@@ -124,6 +124,7 @@ func (c *Core) advance() {
 			g.ledger, g.conf, g.applied = ledger{}, ready.Snapshot.Metadata.ConfState, ready.Snapshot.Metadata.GetIndex()
 			must(json.Unmarshal(ready.Snapshot.Data, &g.ledger))
 			must(g.ApplySnapshot(&pb.Snapshot{Metadata: ready.Snapshot.Metadata}))
+			c.learnHistories(nil, slices.Collect(maps.Keys(g.Records)))
 		}
 		must(g.Append(ready.Entries))
 		for _, e := range ready.Entries {

@@ -16,6 +16,8 @@ type ledger struct {
 	// All are the nodes that may have such a lease, nil if that is not known. Reported are those that have told their leases and their greatest token.
 	All      []string `json:"all,omitempty"`
 	Reported []string `json:"reported,omitempty"`
+
+	Histories Histories `json:"histories,omitempty"`
 }
 
 type member struct {
@@ -31,6 +33,8 @@ type Record struct {
 	Lease time.Duration `json:"lease"`
 	Stamp uint64        `json:"stamp"`         // the index of the entry that changed or renewed it last
 	Due   int64         `json:"due,omitempty"` // Unix time of the last run by a schedule
+
+	Interrupted bool `json:"interrupted,omitempty"` // the lease was given back before that run had finished
 }
 
 // request is an entry of the log: all that one node wants at a moment.
@@ -43,6 +47,8 @@ type request struct {
 	Report bool          `json:"report,omitempty"` // Steps has all leases of the node
 	Floor  int64         `json:"floor,omitempty"`  // with Report, the greatest token that it has seen
 	Steps  []step        `json:"steps,omitempty"`
+
+	Histories Histories `json:"histories,omitempty"` // what the node knows beyond the ledger
 }
 
 // requestID is the same for a request and its repetitions.
@@ -60,6 +66,8 @@ type step struct {
 	Token int64  `json:"token"`
 	Stamp uint64 `json:"stamp,omitempty"` // of the record that the node has seen free, or without a renewal for a whole lease
 	Due   int64  `json:"due,omitempty"`
+
+	Interrupted bool `json:"interrupted,omitempty"` // for release; see Record
 }
 
 type verb int
@@ -78,13 +86,14 @@ func (l *ledger) apply(index uint64, q *request, s step) bool {
 	case s.Verb == acquire && l.Wait == 0 && s.Stamp == r.Stamp && s.Token > max(r.Token, l.Floor):
 		r.Due = max(r.Due, s.Due)
 	case s.Verb == renew && (own || !known && l.Wait > 0): // the second is a lease of an earlier group
+		r.Due = max(r.Due, s.Due)
 	case s.Verb == release && own:
-		l.Records[s.Name] = Record{Token: r.Token, Stamp: index, Due: r.Due}
+		l.Records[s.Name] = Record{Token: r.Token, Stamp: index, Due: r.Due, Interrupted: s.Interrupted}
 		return false
 	default:
 		return false
 	}
-	l.Records[s.Name] = Record{q.Node, q.Boot, s.Token, q.Lease, index, r.Due}
+	l.Records[s.Name] = Record{Node: q.Node, Boot: q.Boot, Token: s.Token, Lease: q.Lease, Stamp: index, Due: r.Due}
 	return true
 }
 

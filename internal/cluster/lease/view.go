@@ -14,6 +14,9 @@ type View struct {
 	Opens    time.Duration // when the group will grant leases; 0 if it does
 	Owners   map[string]Owner
 	Held     map[string]Held
+
+	Histories Histories // all that this node knows
+	Committed Histories // the part of Histories that a majority has
 }
 
 // Owner is a record with the times of this node.
@@ -27,10 +30,12 @@ type Owner struct {
 // View returns the present state.
 func (c *Core) View() *View {
 	v := &View{Majority: c.hasMajority(), Led: c.led, Held: maps.Clone(c.held), Owners: map[string]Owner{}}
+	v.Histories = c.histories
 	g := c.group
 	if g == nil || g.since == nil {
 		return v
 	}
+	v.Committed = g.Histories
 	if v.Leads, v.Joined = g.leads(), true; g.Wait > 0 {
 		v.Opens = over(*g.since, g.Wait)
 	}

@@ -1,0 +1,110 @@
+package lease
+
+import (
+	"testing"
+	"time"
+)
+
+// restartAll restarts every daemon with the histories that it had. The first node comes back without any.
+func (w *world) restartAll() {
+	kept := map[*host]Histories{}
+	for _, h := range w.hosts[1:] {
+		kept[h] = h.core.View().Histories
+	}
+	for _, h := range w.hosts {
+		h.core = nil
+		clear(h.leases)
+		clear(h.wants)
+	}
+	for _, h := range w.hosts {
+		w.boot(h)
+		h.core.AddHistories(kept[h])
+	}
+}
+
+// runsJob has a node ask for a scheduled run, and reports whether it gets the lease.
+func (w *world) runsJob(h *host, due int64) bool {
+	w.want(h, "job", due)
+	return w.run(2*w.lease, func() bool { return w.runsOn(h, "job") })
+}
+
+func TestFinishedRunSurvivesRestartOfAllNodes(t *testing.T) {
+	stories(t, 3, 3, func(w *world, n2 *host) {
+		n1, due := w.hosts[0], w.time(n2).Unix
+		if !w.runsJob(n2, due) {
+			w.violate("n2 does not get the first run")
+		}
+		first := Tenure{Node: "n2", Token: n2.leases["job"].Token}
+		w.stop(n2, "job")
+		w.run(time.Second, nil)
+		w.restartAll()
+		if w.runsJob(n1, due) {
+			w.violate("n1 repeats a finished run")
+		}
+		if !w.runsJob(n1, due+1) {
+			w.violate("n1 does not get the next run")
+		}
+		if got := n1.core.View().Histories["job"].Predecessor(n1.leases["job"].Token); got != first {
+			w.violate("the previous owner is %+v, want %+v", got, first)
+		}
+	})
+}
+
+func TestInterruptedRunIsRepeated(t *testing.T) {
+	stories(t, 3, 3, func(w *world, n2 *host) {
+		due := w.time(n2).Unix
+		w.runsJob(n2, due)
+		n2.core.Interrupt("job", n2.leases["job"].Token)
+		w.stop(n2, "job")
+		if !w.runsJob(w.hosts[2], due) {
+			w.violate("n3 does not get the interrupted run")
+		}
+	})
+}
+
+func TestStoppedJobGetsNoLease(t *testing.T) {
+	stories(t, 3, 3, func(w *world, n2 *host) {
+		n1, due := w.hosts[0], w.time(n2).Unix
+		request := func(h *host, state ScheduleState) {
+			w.event(h, h.core, func() { h.core.AddHistories(Histories{"job": {Schedule: state}}) })
+			if !w.run(time.Second, func() bool { return h.core.View().Committed["job"].Schedule == state }) {
+				w.violate("%+v is not committed", state)
+			}
+		}
+		request(n2, ScheduleState{Stopped: true, Clock: 1, Node: "n2"})
+		w.restartAll()
+		if w.runsJob(n1, due) {
+			w.violate("n1 runs a stopped job")
+		}
+		request(w.hosts[2], ScheduleState{Clock: 2, Node: "n3"})
+		if !w.runsJob(n1, due) {
+			w.violate("n1 does not run the resumed job")
+		}
+	})
+}
+
+func TestHistoriesMergeInAnyOrder(t *testing.T) {
+	parts := []History{
+		{Owner: Tenure{Node: "n1", Token: 1}, LastRun: FinishedRun{Due: 900, Token: 1}},
+		{Owner: Tenure{Node: "n2", Token: 2}, Schedule: ScheduleState{Clock: 8, Node: "n1"}},
+		{Owner: Tenure{Token: 3}, LastRun: FinishedRun{Due: 100, Token: 3}},
+		{Owner: Tenure{Node: "n3", Token: 3}, Schedule: ScheduleState{Stopped: true, Clock: 7, Node: "n3"}},
+	}
+	want := History{Owner: parts[3].Owner, Previous: parts[1].Owner, LastRun: parts[2].LastRun, Schedule: parts[1].Schedule}
+	for _, order := range [][]int{{0, 1, 2, 3}, {3, 2, 1, 0}, {2, 0, 3, 1}, {1, 3, 0, 2, 1}} {
+		var got History
+		for _, i := range order {
+			got = got.merge(parts[i])
+		}
+		if got != want {
+			t.Errorf("in the order %v: got %+v, want %+v", order, got, want)
+		}
+	}
+}
+
+func TestRunFromWrongClockDoesNotCount(t *testing.T) {
+	h := History{LastRun: FinishedRun{Due: 10 * maxClockError, Token: 1}}
+	if got := h.LastDue(maxClockError); got != 0 {
+		t.Errorf("LastDue = %d, want 0", got)
+	}
+}
