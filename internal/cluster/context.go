@@ -34,6 +34,7 @@ type proc struct {
 	// frozen is why the cluster must not start it, nil if it may. overtaken is set until the jobs end that its application had at the loss.
 	frozen    *Frozen
 	overtaken bool
+	failover  failover
 	round     uint64 // the last in which it was owed
 
 	// derived by refresh
@@ -114,6 +115,7 @@ func (c *Core) storeProcess(n *node, info *ProcessInfo) *proc {
 	if p == nil {
 		p = &proc{app: app, ns: info.Namespec(), infos: map[*node]*ProcessInfo{}, expected: true, heard: c.now}
 		p.rules = c.cfg.Rules.Program(app.name, info.Name)
+		c.hasFreezeRule = c.hasFreezeRule || p.rules.Partition == rules.Freeze
 		app.procs = insertSorted(app.procs, p, func(p *proc) string { return p.ns.Process })
 	}
 	if n == c.self && p.infos[n] == nil && c.self.standing.member() && p.rules.RunningFailure.WholeApplication() {
@@ -145,6 +147,7 @@ func (c *Core) setRules(p *proc, r rules.Program) {
 		c.emit(DisableAutorestart{Namespec: p.ns})
 	}
 	p.rules = r
+	c.hasFreezeRule = c.hasFreezeRule || r.Partition == rules.Freeze
 	c.refresh(p)
 }
 
@@ -155,6 +158,7 @@ func (c *Core) setInfo(p *proc, n *node, info *ProcessInfo) {
 	}
 	old := p.infos[n]
 	c.recordProcess(p, n, old, info)
+	c.trackFailover(p, n, old, info)
 	if old != nil {
 		n.sum -= old.sum()
 		if old.crashed() {
@@ -215,6 +219,7 @@ func (c *Core) processEvent(n *node, info *ProcessInfo) {
 	switch {
 	case n.endsWithNode(before, info):
 		c.loseAtEnd(p)
+	case info.hasFailedTakeoverCheck(): // Nothing has run; see failOver.
 	case info.crashed() && len(p.running) == 0:
 		c.crashEvent(p, before.State == process.Running)
 	}

@@ -42,6 +42,8 @@ type Config struct {
 	Many      int
 	Rules     *rules.Set // nil when there is no rules file
 	Processes []ProcessInfo
+	// Frozen is the last SaveFrozen of the previous run.
+	Frozen []Frozen
 }
 
 // Core is the cluster as one node knows it, and what it is about to do. See the package documentation.
@@ -100,6 +102,12 @@ type Core struct {
 
 	doubts map[process.Namespec]string // differences of the last comparison, see localProcesses
 
+	failingOver []*proc // the processes whose failover may have work for the Master
+
+	hasFreezeRule bool     // a process has had the partition_policy FREEZE
+	recalled      []Frozen // the records of the previous run that this node does not share; see reviewRecalled
+	storedFrozen  []Frozen // the last SaveFrozen
+
 	records         recordSet
 	rollingOut      scope // see LocalRollouts; it is replaced, never changed
 	missingRequests []*missingRequest
@@ -118,6 +126,7 @@ func New(now time.Time, cfg Config) *Core {
 		panic(fmt.Sprintf("cluster: %s is not one of its own instances", cfg.Self))
 	}
 	c.starter = sequencer{lowFirst: true}
+	c.recalled, c.storedFrozen = slices.Clone(cfg.Frozen), cfg.Frozen
 	c.self.epoch, c.self.core = cfg.Epoch, append([]string{}, cfg.Core...)
 	m := &c.self.modes
 	m.Term, m.Discovery, m.Instances = cfg.Term, cfg.Discovery, make(map[string]InstanceState, len(c.nodes))
@@ -282,6 +291,7 @@ func (c *Core) Deadline() (time.Time, bool) {
 	}
 	c.starter.eachCurrent(func(cmd *command) { earlier(cmd.deadline) })
 	c.stopper.eachCurrent(func(cmd *command) { earlier(cmd.deadline) })
+	earlier(c.nextFailover())
 	return at, !at.IsZero()
 }
 

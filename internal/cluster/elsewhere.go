@@ -44,6 +44,10 @@ func (c *Core) notStarted(j *job, cmd *command, no refusals) {
 	if reason != "" {
 		c.force(p, process.Fatal, reason)
 	}
+	if cmd.hasTriedTakeoverCheck() && p.holdsUpSequence() { // The sequence continues when a node passes the check.
+		c.deferRest(j)
+		return
+	}
 	c.startFailed(j, p)
 }
 

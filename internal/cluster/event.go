@@ -191,6 +191,9 @@ type Forget struct{ Identifier string }
 // SaveTerm keeps the term on disk before anything that follows is done.
 type SaveTerm struct{ Term uint64 }
 
+// SaveFrozen replaces the records that the node keeps on disk for Config.Frozen of its next run.
+type SaveFrozen struct{ Frozen []Frozen }
+
 // DisableAutorestart takes the restart of a process away from its node, because its running failure strategy concerns the whole
 // application.
 type DisableAutorestart struct{ Namespec process.Namespec }
@@ -234,6 +237,7 @@ func (Execute) effect()            {}
 func (Refuse) effect()             {}
 func (Reply) effect()              {}
 func (SaveTerm) effect()           {}
+func (SaveFrozen) effect()         {}
 func (DisableAutorestart) effect() {}
 func (EnableAutorestart) effect()  {}
 func (UseArgs) effect()            {}

@@ -31,21 +31,39 @@ func (f *Frozen) reason() string {
 func (c *Core) freeze(n *node) {
 	for _, app := range c.apps {
 		for _, p := range app.procs {
-			if p.rules.Partition != rules.Freeze || p.infos[n] == nil {
-				continue
-			}
-			allowed := p.rules.Identifiers
-			if app.rules.Distribution != rules.AllInstances {
-				allowed = app.rules.Identifiers
-			}
-			f := Frozen{p.ns, n.id.Identifier, n.id.Nick, slices.Contains(p.running, n), c.wallNow()}
-			if (f.Ran || slices.Contains(c.allowedNodes(allowed), n)) && c.stillFrozen(f) {
+			if f, mayRun := c.frozenBy(p, n); mayRun && c.stillFrozen(f) {
+				f.Since = c.wallNow()
 				c.self.modes.Frozen = append(slices.Clip(c.self.modes.Frozen), f)
 				p.overtaken = c.hasJob(app)
 			}
 		}
 	}
 	c.reviewFrozen()
+}
+
+// frozenBy returns the record, without its time, that the loss of a node would leave for a process. It also reports
+// whether the process is under FREEZE and the node may run it.
+func (c *Core) frozenBy(p *proc, n *node) (f Frozen, mayRun bool) {
+	if p.rules.Partition != rules.Freeze || p.infos[n] == nil {
+		return Frozen{}, false
+	}
+	allowed := p.rules.Identifiers
+	if p.app.rules.Distribution != rules.AllInstances {
+		allowed = p.app.rules.Identifiers
+	}
+	f = Frozen{Namespec: p.ns, Node: n.id.Identifier, Nick: n.id.Nick, Ran: slices.Contains(p.running, n)}
+	return f, f.Ran || slices.Contains(c.allowedNodes(allowed), n)
+}
+
+// distinctFrozen drops, in place, the records that repeat an earlier one.
+func distinctFrozen(list []Frozen) []Frozen {
+	seen := map[Frozen]bool{}
+	return slices.DeleteFunc(list, func(f Frozen) bool {
+		key := Frozen{Namespec: f.Namespec, Node: f.Node, Ran: f.Ran}
+		again := seen[key]
+		seen[key] = true
+		return again
+	})
 }
 
 // stillFrozen reports whether a record holds. It ends when the node is back or was removed, or when a user has started the process. If the process
@@ -63,7 +81,9 @@ func (c *Core) stillFrozen(f Frozen) bool {
 // reviewFrozen merges the records of all nodes and drops those that have ended. This node obeys a record about a node that it does not know, but does not
 // pass it on: else the record would outlive the removal of that node.
 func (c *Core) reviewFrozen() {
+	c.reviewRecalled()
 	all := slices.DeleteFunc(slices.Clone(c.self.modes.Frozen), c.ofUnknownNode)
+	all = append(all, matching(c.recalled, c.ofUnknownNode)...)
 	for _, n := range c.nodes {
 		if n != c.self {
 			all = append(all, n.modes.Frozen...)
@@ -72,13 +92,7 @@ func (c *Core) reviewFrozen() {
 	if len(all)+len(c.frozen) == 0 {
 		return
 	}
-	seen := map[Frozen]bool{}
-	all = slices.DeleteFunc(all, func(f Frozen) bool {
-		key := Frozen{Namespec: f.Namespec, Node: f.Node, Ran: f.Ran}
-		again := seen[key]
-		seen[key] = true
-		return again || !c.stillFrozen(f)
-	})
+	all = slices.DeleteFunc(distinctFrozen(all), func(f Frozen) bool { return !c.stillFrozen(f) })
 	if !slices.Equal(all, c.frozen) {
 		for _, f := range slices.Concat(all, c.frozen) {
 			if p := c.find(f.Namespec); p != nil {

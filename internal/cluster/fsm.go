@@ -281,6 +281,7 @@ func (c *Core) nextWorking(gone []*node) State {
 		}
 		c.drain()
 		c.fill()
+		c.failOver()
 		c.resumeDeferred()
 		return Operation
 	default:
@@ -292,6 +293,7 @@ func (c *Core) nextWorking(gone []*node) State {
 		}
 		c.conciliateAgain()
 		c.drain() // a conflict may last until its user comes
+		c.failOver()
 		c.resumeDeferred()
 		return Conciliation
 	}

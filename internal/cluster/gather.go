@@ -67,6 +67,7 @@ func (c *Core) conclude() {
 	c.changed = nil
 	c.settle()
 	c.planMissingRequests()
+	c.storeFrozen()
 	c.shareModes()
 	c.shareRecords()
 	c.recordModes()

@@ -16,20 +16,11 @@ func (v *View) NodeOfJob(ns process.Namespec) *InstanceView {
 	if job == nil {
 		return nil
 	}
-	var nodes []*InstanceView
-	for _, name := range job.Identifiers {
-		nodes = append(nodes, v.Resolve(name)...)
-	}
-	if len(nodes) == 0 {
-		nodes = slices.SortedFunc(slices.Values(v.Instances), func(a, b *InstanceView) int { return cmp.Compare(a.Nick, b.Nick) })
-	}
-	nodes = slices.DeleteFunc(nodes, func(n *InstanceView) bool {
-		info := job.At(n.Identifier)
-		return n.State != InstanceRunning && n.State != InstanceChecked || n.Standing != Serving || info == nil || info.NextRun == 0
-	})
+	nodes := slices.DeleteFunc(v.allowedInstances(job), func(n *InstanceView) bool { return job.At(n.Identifier).NextRun == 0 })
 	if len(nodes) == 0 {
 		return nil
 	}
+	nodes = job.withoutFailedNodes(nodes)
 	app := v.Application(ns.Group)
 	if s := app.Rules.StartingStrategy; s == rules.Config || s == rules.Local {
 		return nodes[0]
@@ -44,6 +35,33 @@ func (v *View) NodeOfJob(ns process.Namespec) *InstanceView {
 		}
 	}
 	return nodes[best(list, app.Rules.StartingStrategy)]
+}
+
+// withoutFailedNodes leaves out the nodes on which a job is FATAL. If that is true of all, the one that has failed
+// first is left. A node of an earlier release would choose differently, so nothing is left out beside such a node.
+func (p *ProcessView) withoutFailedNodes(nodes []*InstanceView) []*InstanceView {
+	if slices.ContainsFunc(nodes, func(n *InstanceView) bool { return p.At(n.Identifier).Origin == OriginUnknown }) {
+		return nodes
+	}
+	if good := matching(nodes, func(n *InstanceView) bool { return !p.At(n.Identifier).hasFailedHere() }); good != nil {
+		return good
+	}
+	return []*InstanceView{slices.MinFunc(nodes, func(a, b *InstanceView) int {
+		return cmp.Compare(p.At(a.Identifier).Change, p.At(b.Identifier).Change)
+	})}
+}
+
+// IsUnplacedJob reports whether a process is a job under QUORUM that has a schedule and no node to run on.
+func (v *View) IsUnplacedJob(p *ProcessView) bool {
+	isScheduled := func(at ProcessAt) bool {
+		return at.Info.NextRun != 0 && v.Instance(at.Identifier).State == InstanceRunning
+	}
+	return p.Rules.Partition == rules.Quorum && slices.ContainsFunc(p.Infos, isScheduled) && v.NodeOfJob(p.Namespec) == nil
+}
+
+// IsJob reports whether the process has a schedule on any node.
+func (p *ProcessView) IsJob() bool {
+	return slices.ContainsFunc(p.Infos, func(at ProcessAt) bool { return at.Info.Job })
 }
 
 // steadyLoads returns the load of each node without that of jobs, by identifier.

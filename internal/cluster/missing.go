@@ -30,6 +30,8 @@ const (
 	MissingFrozen     MissingKind = "frozen"      // A lost node may still run it.
 	MissingWaiting    MissingKind = "waiting"     // It is STARTING, and waits for a lease, an address or a dependency.
 	MissingBlocked    MissingKind = "blocked"     // A required process before it in the start sequence is not ready.
+	// The process is under QUORUM, and has failed on every node that may run it.
+	MissingFailedEverywhere MissingKind = "failed_everywhere"
 )
 
 // Missing returns the differences between the desired state and what runs, sorted by name.
@@ -54,6 +56,8 @@ func (v *View) MissingProcess(app *ApplicationView, p *ProcessView) (Missing, bo
 	m.Kind, m.Reason = v.explainMissing(app, p)
 	switch m.Kind {
 	case MissingFrozen:
+	case MissingFailedEverywhere: // The cluster may be repeating a takeover_check, but a user has to know.
+		m.Repairing = v.rollingOut.has(p.Namespec) && v.isRepairing(p)
 	case MissingNotStarted, MissingStopped:
 		m.Repairing = v.isRepairing(p) || v.rollingOut.has(p.Namespec) || app.isChanging()
 	case MissingBlocked:
@@ -104,6 +108,9 @@ func (v *View) explainMissing(app *ApplicationView, p *ProcessView) (MissingKind
 	isAbout := func(f Frozen) bool { return f.Namespec == p.Namespec }
 	if i := slices.IndexFunc(v.Self.Modes.Frozen, isAbout); i >= 0 {
 		return MissingFrozen, "it is " + v.Self.Modes.Frozen[i].reason()
+	}
+	if reason := v.explainFailover(p); reason != "" {
+		return MissingFailedEverywhere, reason
 	}
 	blocker := app.blockerOf(p)
 	switch {

@@ -261,7 +261,8 @@ func (c *Core) placeTogether(j *job) {
 	}
 	for cmd := range j.commands() {
 		if cmd.node = nil; !cmd.proc.state.IsRunning() { // one that runs has no room here: if it ends before its turn, it gets what is left
-			cmd.node, _ = c.choose(j.restrict(j.among), j.strategy, cmd.proc.rules.ExpectedLoad, c.runningFilter, knowsFilter(cmd.proc))
+			cmd.node, _ = c.choose(j.restrict(j.among), j.strategy, cmd.proc.rules.ExpectedLoad,
+				triedFilter(cmd), c.runningFilter, knowsFilter(cmd.proc))
 		}
 	}
 }
@@ -278,7 +279,7 @@ func (c *Core) nodesTogether(j *job) ([]*node, refusals) {
 	if j.spread == rules.SingleNode {
 		known = c.machineFilter(j.app, nodes)
 	}
-	n, no := c.choose(j.restrict(c.joined(j, nodes)), j.strategy, load, c.runningFilter, known)
+	n, no := c.choose(j.restrict(c.joined(j, nodes)), j.strategy, load, j.untriedFilter, c.runningFilter, known)
 	if n == nil {
 		return nil, no
 	}

@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/supvisors/supvisors/internal/process"
@@ -34,6 +35,7 @@ type Saved struct {
 	Conciliated   []process.Namespec `json:"conciliated,omitempty"`
 	ConciliatedAt moment             `json:"conciliated_at"`
 	Records       *savedRecords      `json:"records,omitempty"` // nil from an earlier release
+	Recalled      []Frozen           `json:"recalled,omitempty"`
 }
 
 // moment is a time, counted from the Save; nil for the zero time.
@@ -94,6 +96,15 @@ type savedProcess struct {
 	Heard     moment                  `json:"heard"`
 	Overtaken bool                    `json:"overtaken,omitempty"`
 	Overlap   moment                  `json:"overlap,omitempty"`
+	Failover  *savedFailover          `json:"failover,omitempty"`
+}
+
+type savedFailover struct {
+	FailedOn      []string `json:"failed_on"`
+	IsDue         bool     `json:"due,omitempty"`
+	IsSeekingNode bool     `json:"seeking_node,omitempty"`
+	Rounds        int      `json:"rounds,omitempty"`
+	Since         moment   `json:"since"`
 }
 
 type savedSequencer struct {
@@ -239,6 +250,7 @@ func (c *Core) Save(now time.Time) Saved {
 			return savedRestart{r.app.name, name, r.cause, r.strategy, r.args}
 		}),
 	}
+	s.Recalled = slices.Clone(c.recalled)
 	s.Records = &savedRecords{List: c.records.sorted(), Clock: c.records.clock, ReviewAt: since(c.records.reviewAt)}
 	for _, n := range c.nodes {
 		s.Nodes = append(s.Nodes, savedNode{Identity: n.id, State: n.state, Epoch: n.epoch, Seq: n.seq, Modes: n.modes, Tick: n.tick, TickAt: since(n.tickAt),
@@ -253,8 +265,13 @@ func (c *Core) Save(now time.Time) Saved {
 			for n, info := range p.infos {
 				infos[n.id.Identifier] = info
 			}
-			one.Processes = append(one.Processes, savedProcess{Infos: infos, Assigned: nameOf(p.assigned), Args: p.args,
-				Heard: since(p.heard), Overtaken: p.overtaken, Overlap: since(p.overlapSince)})
+			saved := savedProcess{Infos: infos, Assigned: nameOf(p.assigned), Args: p.args,
+				Heard: since(p.heard), Overtaken: p.overtaken, Overlap: since(p.overlapSince)}
+			if f := p.failover; f.failedOn != nil {
+				saved.Failover = &savedFailover{FailedOn: slices.Clone(f.failedOn), IsDue: f.isDue,
+					IsSeekingNode: f.isSeekingNode, Rounds: f.rounds, Since: since(f.since)}
+			}
+			one.Processes = append(one.Processes, saved)
 		}
 		s.Applications = append(s.Applications, one)
 	}
@@ -277,7 +294,7 @@ func Restore(now time.Time, cfg Config, s Saved) (c *Core, err error) {
 	s.Prune()
 	cfg.Processes = nil
 	c = New(now, cfg)
-	c.nodes, c.byID = nil, map[string]*node{}
+	c.nodes, c.byID, c.recalled = nil, map[string]*node{}, s.Recalled
 	for _, n := range s.Nodes {
 		own := c.addNode(n.Identity)
 		own.state, own.epoch, own.seq, own.tick, own.tickAt, own.clock, own.clockAt = n.State, n.Epoch, n.Seq, n.Tick, at(n.TickAt), n.Clock, at(n.ClockAt)
@@ -303,6 +320,12 @@ func Restore(now time.Time, cfg Config, s Saved) (c *Core, err error) {
 			}
 			if p != nil {
 				p.assigned, p.args, p.heard, p.overtaken = lookup(saved.Assigned), saved.Args, at(saved.Heard), saved.Overtaken
+				p.failover = failover{}
+				if f := saved.Failover; f != nil {
+					p.failover = failover{failedOn: f.FailedOn, isDue: f.IsDue, isSeekingNode: f.IsSeekingNode, rounds: f.Rounds,
+						since: at(f.Since)}
+					c.failingOver = appendNew(c.failingOver, p)
+				}
 				if saved.Overlap != nil && !p.overlapSince.IsZero() {
 					p.overlapSince = at(saved.Overlap)
 				}

@@ -151,6 +151,10 @@ func (n *Node) carryOut(ctx context.Context, e cluster.Effect) {
 		if err := n.cfg.SaveTerm(e.Term); err != nil {
 			n.cfg.Logger.Error("term is not kept", "term", e.Term, "error", err)
 		}
+	case cluster.SaveFrozen:
+		if n.cfg.SaveFrozen != nil {
+			n.cfg.SaveFrozen(e.Frozen)
+		}
 	case cluster.DisableAutorestart:
 		n.cfg.Local.DisableAutorestart(e.Namespec)
 	case cluster.EnableAutorestart:

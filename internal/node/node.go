@@ -46,6 +46,8 @@ type Config struct {
 	AuthorizeOrder func(cluster.Order) error
 	// SaveTerm keeps the term on disk.
 	SaveTerm func(term uint64) error
+	// SaveFrozen keeps the records on disk that the next run gets in Core.Frozen. It may be nil.
+	SaveFrozen func([]cluster.Frozen)
 	// Moved is called with each new "ip:port" of this node. It may be nil. It must not wait.
 	Moved func(address string)
 	// End restarts or shuts down this node. It must not wait for the Node.

@@ -44,7 +44,14 @@ type Care struct {
 
 	// AllowExtraArgs lets callers with the role operate add arguments to the command line.
 	AllowExtraArgs bool `json:"AllowExtraArgs,omitempty"`
+
+	// TakeoverCheck is a command line that must succeed before the node asks for the lease of the process.
+	TakeoverCheck   string        `json:"TakeoverCheck,omitempty"`
+	TakeoverTimeout time.Duration `json:"TakeoverTimeout,omitempty"`
 }
+
+// TakeoverCheckOption is the name of the option that sets Care.TakeoverCheck.
+const TakeoverCheckOption = "takeover_check"
 
 // ParseSeconds reads a number of seconds, which may have a fraction.
 func ParseSeconds(s string) (time.Duration, error) {

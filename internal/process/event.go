@@ -33,6 +33,8 @@ type (
 	DoStop struct {
 		Hold bool
 		For  Cause
+		// KeepSchedule limits the stop of a job to its current run.
+		KeepSchedule bool
 	}
 	// DoRestart has the process stop and be started again, for this reason. One that has no child is left alone.
 	DoRestart struct {
@@ -72,6 +74,8 @@ type (
 	LeaseChecked struct {
 		Missing, Culprit, Refusal string
 		Kind                      WaitKind // classifies Missing; the default is WaitForLease
+		// CheckFailure says why the takeover_check has failed. The other fields are then empty.
+		CheckFailure string
 	}
 	// AddressesClaimed answers the effect ClaimAddresses. Err is "" if the node has all addresses. If another host has one, InUse names both:
 	// "10.0.0.50, in use by 52:54:00:12:34:56".

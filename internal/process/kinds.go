@@ -10,11 +10,13 @@ type SpawnErrKind string
 
 // The values of SpawnErrKind.
 const (
-	SpawnErrBadExit      SpawnErrKind = "bad_exit"      // The exit code was unexpected. How says the same.
-	SpawnErrTimeLimit    SpawnErrKind = "time_limit"    // The daemon stopped the run at its time_limit.
-	SpawnErrRestartLimit SpawnErrKind = "restart_limit" // The process has used up its restart_limit.
-	SpawnErrNodeLost     SpawnErrKind = "node_lost"     // The cluster lost the node on which the process ran.
-	SpawnErrOther        SpawnErrKind = "other"
+	SpawnErrBadExit       SpawnErrKind = "bad_exit"       // The exit code was unexpected. How says the same.
+	SpawnErrTimeLimit     SpawnErrKind = "time_limit"     // The daemon stopped the run at its time_limit.
+	SpawnErrRestartLimit  SpawnErrKind = "restart_limit"  // The process has used up its restart_limit.
+	SpawnErrNodeLost      SpawnErrKind = "node_lost"      // The cluster lost the node on which the process ran.
+	SpawnErrRefused       SpawnErrKind = "refused"        // The node may not have the lease, for example as another node owns it.
+	SpawnErrTakeoverCheck SpawnErrKind = "takeover_check" // The takeover_check has failed on this node.
+	SpawnErrOther         SpawnErrKind = "other"
 )
 
 // LogHint ends Supervisor's text about a process that exited too quickly.
@@ -30,6 +32,7 @@ const (
 	WaitForLease         WaitKind = "lease"          // The lease is requested, or another node holds it.
 	WaitForMajority      WaitKind = "majority"       // The voters have not answered yet.
 	WaitForEarlierLeases WaitKind = "earlier_leases" // The leases of an earlier majority must expire first.
+	WaitForTakeoverCheck WaitKind = "takeover_check" // The lease is free, and the takeover_check is running.
 )
 
 // NameList holds names of processes, separated by spaces, which no name can contain. Unlike a slice, it keeps the

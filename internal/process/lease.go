@@ -11,6 +11,9 @@ import (
 type Ownership struct {
 	Leased bool   // it runs only while this node has its lease
 	RunsOn string // the other node that has the runs of its schedule; "" for this one
+	// Unplaced is true if no node may run the job at the moment. RunsOn is then empty.
+	Unplaced bool
+	Job      ClusterJob
 }
 
 // SetOwnership holds from the next start on.
@@ -21,6 +24,9 @@ func (m *Machine) Due() int64 { return m.m.Due }
 
 // claimLease is the step of a start between the dependencies and the addresses.
 func (s *step) claimLease() {
+	if !s.ownership.Leased && s.spec.TakeoverCheck != "" && s.m.Asked {
+		s.log(slog.LevelWarn, "takeover_check of '%s' is ignored: it needs the partition_policy QUORUM", s.spec.Name)
+	}
 	if !s.ownership.Leased || s.forbidden() != nil {
 		s.claimAddresses()
 		return
@@ -41,8 +47,10 @@ func (s *step) leaseChecked(answer LeaseChecked) error {
 		s.log(slog.LevelWarn, "stopping %s: %s", s.spec.Name, why)
 		s.stopChild(false, true)
 	case s.m.Phase != AwaitLease:
+	case answer.CheckFailure != "":
+		s.failTakeover(answer.CheckFailure)
 	case answer.Refusal != "":
-		s.setSpawnErr(SpawnErrOther, why)
+		s.setSpawnErr(SpawnErrRefused, why)
 		s.setMissing("", "", "")
 		s.m.Culprit, s.cause = "", Cause{Why: why, Kind: caller.ReasonOther}
 		return callOff(s)
@@ -58,6 +66,16 @@ func (s *step) leaseChecked(answer LeaseChecked) error {
 		}
 	}
 	return nil
+}
+
+// failTakeover makes the process FATAL without retries, because the cluster tries the other nodes first.
+func (s *step) failTakeover(why string) {
+	s.setSpawnErr(SpawnErrTakeoverCheck, TakeoverCheckOption+" failed: "+why)
+	s.setMissing("", "", "")
+	s.m.Phase, s.m.Culprit = NoPhase, ""
+	s.m.State = Backoff // Event listeners expect FATAL to follow BACKOFF.
+	_ = fail(s, nil)
+	s.log(slog.LevelWarn, "gave up: %s entered FATAL state, %s", s.spec.Name, s.m.SpawnErr)
 }
 
 // Majority is the Culprit of a start that waits for a lease in a part without a majority.

@@ -80,6 +80,8 @@ type Memory struct {
 	Extended time.Time `json:"extended,omitzero"`   // the process has asked for time until then
 	Overtime bool      `json:"overtime,omitempty"`  // it is being stopped: STARTING because of ready_timeout, RUNNING because of time_limit
 
+	PendingRun int64 `json:"pending_run,omitempty"` // see Info.PendingRun
+
 	Unhealthy [signs]Unhealthy `json:"unhealthy,omitzero"` // RUNNING, by the sign of life that is missing
 
 	Left *StopRules `json:"left,omitempty"` // of the child, if a daemon that was killed has left it
@@ -105,7 +107,8 @@ type Machine struct {
 	ownership Ownership
 	timer     time.Time // of the last SetTimer
 
-	startExpected bool // see ExpectStart
+	startExpected bool       // see ExpectStart
+	followedJob   ClusterJob // what followClusterJob has last applied
 }
 
 // NewMachine returns the machine of a process that was never started.
@@ -213,6 +216,7 @@ func (m *Machine) Info() Info {
 		info.FlappingUntil = m.m.Restarts.flappingUntil()
 	}
 	info.Leased = m.ownership.Leased && m.m.PID != 0
+	info.PendingRun = m.m.PendingRun
 	info.PostStop = m.m.Commands[PostStop]
 	info.Again = m.m.Again || m.startExpected && (info.State == Stopping || info.State == Stopped)
 	info.Needy = m.m.Phase == AwaitNeeds || m.m.Phase == AwaitUsers || (m.m.Phase == AwaitAddresses || m.m.Phase == AwaitLease) && m.m.Missing != ""

@@ -32,11 +32,14 @@ func (s *step) keepSchedule() {
 	if s.m.Held || s.m.Planned {
 		return
 	}
+	s.followClusterJob()
 	if s.due(s.m.NextRun) {
 		due := s.m.NextRun
 		s.m.NextRun = s.runAfter(due)
 		s.tellMissed(due)
-		if s.ownership.RunsOn == "" {
+		if s.ownership.Leased {
+			s.runClusterJob(due)
+		} else {
 			s.runNow(due.Unix())
 		}
 	}
@@ -91,7 +94,10 @@ func (s *step) clockSet(by time.Duration) {
 }
 
 // overlap is a run whose time comes while the one before has not ended.
-func overlap(s *step, _ Event) error {
+func overlap(s *step, ev Event) error {
+	if due := ev.(DoRun).Due; s.ownership.Leased && due != 0 && due == s.m.Due {
+		return nil // The timer and the catch-up have asked for the same run.
+	}
 	if s.spec.Overlap == OverlapSkip || s.m.PID == 0 { // one that waits for its begin is as good
 		s.log(slog.LevelInfo, "a run of '%s' is skipped: the one before has not ended", s.spec.Name)
 		return nil
@@ -108,6 +114,10 @@ func overlap(s *step, _ Event) error {
 // endSchedule makes a stop by somebody that of the schedule, too. Between two runs, that is all there is to be stopped.
 func endSchedule(stop action) action {
 	return func(s *step, ev Event) error {
+		if ev.(DoStop).KeepSchedule {
+			s.m.RunWaits = false
+			return stop(s, ev)
+		}
 		ended := !s.m.NextRun.IsZero() && !s.m.Held
 		if ended {
 			s.m.NextRun, s.m.RunWaits = time.Time{}, false

@@ -133,7 +133,7 @@ func (s *supvisors) ask(ctx context.Context, r cluster.Request, err error) (any,
 	if err != nil {
 		return nil, err
 	}
-	return s.node.Ask(ctx, r)
+	return s.askWithJobs(ctx, r)
 }
 
 func (s *supvisors) predict(ctx context.Context, r cluster.Request, err error) (any, error) {

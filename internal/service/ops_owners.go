@@ -18,6 +18,9 @@ type Owners interface {
 	Ownership(process.Namespec) process.Ownership
 	// Seize starts a process here without a lease.
 	Seize(context.Context, process.Namespec) error
+	// StopJobs ends the schedules of jobs under QUORUM on all nodes, and ResumeJobs continues them.
+	StopJobs(context.Context, []process.Namespec) error
+	ResumeJobs([]process.Namespec)
 }
 
 // Owner is the lease of a process.
@@ -70,6 +73,9 @@ func ownerMethods(owners Owners) []rpc.Method {
 func ownerLines(owners Owners, ns process.Namespec) []string {
 	if owners == nil || !owners.Ownership(ns).Leased {
 		return nil
+	}
+	if owners.Ownership(ns).Job.Stopped {
+		return []string{"a user has stopped the job in the whole cluster: supervisorctl start " + ns.String() + " resumes it"}
 	}
 	if why := owners.NoMajority(); why != "" {
 		return []string{"it is under QUORUM, and " + why}

@@ -239,7 +239,8 @@ func (p *programs) stopProcess(ctx context.Context, a rpc.Args) (any, error) {
 	if ns.WholeGroup() {
 		return p.stopGroup(ctx, name, ns.Group, a.Bool(1))
 	}
-	return true, p.about(name, p.sup.StopProcess(ctx, ns, a.Bool(1)))
+	err := p.sup.StopProcess(ctx, ns, a.Bool(1))
+	return true, p.about(name, p.stopRunElsewhere(ctx, ns, a.Bool(1), err))
 }
 
 func (p *programs) stopGroup(ctx context.Context, name, group string, wait bool) (any, error) {

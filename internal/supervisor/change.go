@@ -157,6 +157,7 @@ func (s *Supervisor) RemoveGroup(ctx context.Context, name string) error {
 	g.close()
 	s.dropSockets()
 	s.dismiss(g.procs...)
+	s.resumeRemovedJobs(g.procs)
 	s.forgetNumprocs(nil)
 	s.publish(event.GroupRemoved{Group: name, By: caller.From(ctx)})
 	return nil

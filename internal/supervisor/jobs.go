@@ -92,6 +92,14 @@ func (j *jobs) forget(list ...*managed) {
 	j.save()
 }
 
+// firstOpenRun returns the earliest run of a job that a later daemon would have to make up for.
+func firstOpenRun(info process.Info) time.Time {
+	if info.PendingRun != 0 && !info.NextRun.IsZero() {
+		return time.Unix(info.PendingRun, 0)
+	}
+	return info.NextRun
+}
+
 // planned notes when a process with catch_up runs next. It never waits.
 func (j *jobs) planned(ctx context.Context, spec *process.Spec, next time.Time) {
 	j.mu.Lock()

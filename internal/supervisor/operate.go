@@ -31,13 +31,13 @@ func (op operation) begin(ctx context.Context, m *managed) (rest, error) {
 // StartProcess starts a process, with wait until it is RUNNING. Errors, beside ErrBadName, are those of child.Actor.Start; while waiting also a
 // *child.SpawnError, or ErrAbnormalTermination when another caller stopped it.
 func (s *Supervisor) StartProcess(ctx context.Context, ns process.Namespec, wait bool) error {
-	return s.one(ctx, "start", ns, s.wishing(true, s.start), wait)
+	return s.one(ctx, "start", ns, s.sharing(true, s.wishing(true, s.start)), wait)
 }
 
 // StartProcessArgs is StartProcess with arguments that are added to the command line (Supvisors' start_args), also of restarts. As with
 // Supvisors, a command that cannot be run makes the process FATAL.
 func (s *Supervisor) StartProcessArgs(ctx context.Context, ns process.Namespec, args string, wait bool) error {
-	return s.one(ctx, "start", ns, s.wishing(true, func(ctx context.Context, m *managed) (rest, error) {
+	return s.one(ctx, "start", ns, s.sharing(true, s.wishing(true, func(ctx context.Context, m *managed) (rest, error) {
 		if err := m.SetStartArgs(ctx, args); err != nil {
 			return nil, err
 		}
@@ -47,12 +47,12 @@ func (s *Supervisor) StartProcessArgs(ctx context.Context, ns process.Namespec, 
 			_ = m.Fail(ctx, bad.Fault()) // an error means that the process is not there any more
 		}
 		return rest, err
-	}), wait)
+	})), wait)
 }
 
 // StopProcess stops a process, with wait until it has ended.
 func (s *Supervisor) StopProcess(ctx context.Context, ns process.Namespec, wait bool) error {
-	return s.one(ctx, "stop", ns, s.wishing(false, s.stop), wait)
+	return s.one(ctx, "stop", ns, s.sharing(false, s.wishing(false, s.stop)), wait)
 }
 
 // SignalProcess sends a signal to a process.
@@ -231,12 +231,20 @@ func (s *Supervisor) startMany(ctx context.Context, list []*managed, wait bool) 
 			}
 		}
 		s.wishRun(ctx, true, begun...)
+		_ = s.shareSchedules(ctx, true, begun...) // Only a stop can fail.
 	})
 }
 
 // stopMany stops those of the list that run. The restart of others is called off, of which no result tells.
 func (s *Supervisor) stopMany(ctx context.Context, list []*managed, wait bool) ([]Result, error) {
-	results, err := many(ctx, s.usersFirst(list), canStop, s.stop, wait, func(begun []*managed) { s.wishRun(ctx, false, begun...) })
+	var shareErr error
+	results, err := many(ctx, s.usersFirst(list), canStop, s.stop, wait, func(begun []*managed) {
+		s.wishRun(ctx, false, begun...)
+		shareErr = s.shareSchedules(ctx, false, begun...)
+	})
+	if shareErr != nil {
+		s.failClusterJobs(results, list, shareErr)
+	}
 	return slices.DeleteFunc(results, func(r Result) bool { return errors.Is(r.Err, process.ErrNotRunning) }), err
 }
 
@@ -277,7 +285,7 @@ func begun(steps *child.Watch) rest {
 		case info.Culprit != "":
 			return &WaitsError{Missing: info.Waiting, Names: info.Awaited, Culprit: info.Culprit}
 		case info.SpawnErr != "":
-			return &child.SpawnError{Text: info.SpawnErr}
+			return child.StartError(info)
 		}
 		return ErrAbnormalTermination
 	}

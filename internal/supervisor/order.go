@@ -143,8 +143,8 @@ func (s *Supervisor) shown(m *managed, before, now process.Info) {
 	if s.deps.Waits != nil && (before.Waiting != now.Waiting || before.Needy != now.Needy || before.Culprit != now.Culprit || replanned) {
 		s.deps.Waits(now, m.spec)
 	}
-	if m.spec.CatchUp && before.NextRun != now.NextRun {
-		s.jobs.planned(s.work, m.spec, now.NextRun)
+	if m.spec.CatchUp && firstOpenRun(before) != firstOpenRun(now) {
+		s.jobs.planned(s.work, m.spec, firstOpenRun(now))
 	}
 	p, i, active := s.planned(m)
 	if !active {

@@ -78,9 +78,20 @@ func (w *World) breakNetwork(rnd *rand.Rand) {
 	w.Run(20 * time.Second)
 	disturb()
 	w.Run(20 * time.Second)
-	if side := pick(rnd, sides...); len(side) > 1 { // each node learns from the others what it has forgotten
+	side := pick(rnd, sides...)
+	if rnd.IntN(2) == 0 { // Only their disks tell the nodes what is frozen.
 		for _, nick := range side {
 			w.Node(nick).Kill()
+		}
+		for _, nick := range side {
+			w.Run(time.Duration(rnd.IntN(10)) * time.Second)
+			w.Node(nick).Start()
+		}
+		w.Run(40 * time.Second)
+	} else if len(side) > 1 { // each node learns from the others what it has forgotten
+		for _, nick := range side {
+			w.Node(nick).Kill()
+			w.Node(nick).savedFrozen = nil
 			w.Run(time.Duration(rnd.IntN(10)) * time.Second)
 			w.Node(nick).Start()
 			w.Run(30 * time.Second)

@@ -200,6 +200,8 @@ func (n *Node) carryOut(e cluster.Effect) {
 		n.send(e.Order)
 	case cluster.Reply:
 		n.checkReply(e)
+	case cluster.SaveFrozen:
+		n.cfg.Frozen, n.savedFrozen = e.Frozen, e.Frozen
 	case cluster.SaveTerm:
 		n.term = e.Term
 		n.checkTerms()

@@ -115,45 +115,46 @@ type asked struct {
 
 // Node is one simulated host with its daemon.
 type Node struct {
-	w         *World
-	label     string // in transcripts
-	twin      *Node  // the other host with its name, nil for none
-	second    bool   // gossip has the other one
-	rank      int
-	id        cluster.Identity
-	core      *cluster.Core // nil when it is down
-	cfg       cluster.Config
-	run       int
-	epoch     string
-	term      uint64        // on disk
-	terms     int           // how many were written there
-	termsFrom time.Duration // since this moment
-	drift     float64       // how much too fast its clock goes, a share of the time
-	ahead     time.Duration // how much its time of day is ahead
-	frozen    bool
-	ends      bool     // it starts nothing any more
-	returns   bool     // when it has ended
-	held      []func() // what arrived while it was frozen
-	procs     []*child
-	looks     bool                       // its processes that wait for others are about to look again
-	looked    []*cluster.ApplicationView // what they saw
-	locks     []string                   // applications that hold their update lock here
-	standing  cluster.Standing
-	lists     []string // its supvisors_list, nil for all
-	tick      int
-	modes     cluster.Modes // as last shared
-	ordered   map[place]int // loads of the starts that were ordered at this moment
-	orderedAt time.Duration
-	started   map[place]bool // starts that were ordered since the last election
-	ending    map[place]int  // what was up when the cluster began to end, with its pid
-	streams   []int          // number of the stream to each peer, by rank; 0 for none
-	sees      []bool         // what gossip has told of each peer
-	contacts  []contact      // how it has come to that
-	place     whereabouts
-	queues    []time.Duration // when the last message to each peer arrives
-	lanes     []time.Duration // and the last order
-	waiting   map[place]int   // orders that have not arrived yet
-	timerAt   time.Duration
+	w           *World
+	label       string // in transcripts
+	twin        *Node  // the other host with its name, nil for none
+	second      bool   // gossip has the other one
+	rank        int
+	id          cluster.Identity
+	core        *cluster.Core // nil when it is down
+	cfg         cluster.Config
+	run         int
+	epoch       string
+	term        uint64           // on disk
+	savedFrozen []cluster.Frozen // on disk
+	terms       int              // how many were written there
+	termsFrom   time.Duration    // since this moment
+	drift       float64          // how much too fast its clock goes, a share of the time
+	ahead       time.Duration    // how much its time of day is ahead
+	frozen      bool
+	ends        bool     // it starts nothing any more
+	returns     bool     // when it has ended
+	held        []func() // what arrived while it was frozen
+	procs       []*child
+	looks       bool                       // its processes that wait for others are about to look again
+	looked      []*cluster.ApplicationView // what they saw
+	locks       []string                   // applications that hold their update lock here
+	standing    cluster.Standing
+	lists       []string // its supvisors_list, nil for all
+	tick        int
+	modes       cluster.Modes // as last shared
+	ordered     map[place]int // loads of the starts that were ordered at this moment
+	orderedAt   time.Duration
+	started     map[place]bool // starts that were ordered since the last election
+	ending      map[place]int  // what was up when the cluster began to end, with its pid
+	streams     []int          // number of the stream to each peer, by rank; 0 for none
+	sees        []bool         // what gossip has told of each peer
+	contacts    []contact      // how it has come to that
+	place       whereabouts
+	queues      []time.Duration // when the last message to each peer arrives
+	lanes       []time.Duration // and the last order
+	waiting     map[place]int   // orders that have not arrived yet
+	timerAt     time.Duration
 }
 
 // child is a simulated process of a node.
@@ -309,6 +310,7 @@ func (n *Node) Start() {
 		cfg = *own
 	}
 	cfg.Self, cfg.Epoch, cfg.Term = n.id.Identifier, n.epoch, n.term
+	cfg.Frozen = n.savedFrozen
 	cfg.Instances, n.lists = nil, w.wiring.lists[n.rank]
 	for _, m := range w.nodes {
 		switch {
@@ -393,7 +395,7 @@ func (n *Node) Take(s cluster.Standing) {
 func (n *Node) LoseDisk() {
 	if n.core == nil && n.term > 0 {
 		n.w.tell(n, "loses its disk")
-		n.term = 0
+		n.term, n.savedFrozen = 0, nil
 	}
 }
 

@@ -84,7 +84,7 @@ func (c *clusterNode) newNode() error {
 	for _, addr := range b.Joining.Peers {
 		peers = append(peers, gossip.Peer{Addr: addr})
 	}
-	options.Term = c.loadTerm()
+	options.Term, options.Frozen = c.loadTerm(), c.loadFrozen()
 	multicast, err := multicastOf(cfg.Supvisors)
 	if err != nil {
 		return err
@@ -102,6 +102,7 @@ func (c *clusterNode) newNode() error {
 		End: c.end, Logger: b.Cluster.Log.Logger, Moved: c.moved, SaveTerm: c.saveTerm, ReadRules: b.Cluster.Rules.Reload,
 		SamplesAsked:   func() { b.Cluster.Statistics.Wake() },
 		HasSecret:      cmp.Or(b.Joining.Secret, b.Cluster.Secret) != "" || cfg.Supvisors.Identity,
+		SaveFrozen:     c.saveFrozen,
 		AuthorizeOrder: c.local.authorizeOrder,
 	})
 	if err != nil {

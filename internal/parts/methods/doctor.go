@@ -52,7 +52,9 @@ func (m *Part) findProblems(ctx context.Context, compareRules bool) []doctor.Pro
 	disks, missing := doctor.Disks(paths)
 	found := slices.Concat(doctor.Survivors(b.Supervisor.Survivors()), doctor.Silent(b.Supervisor.Silent(ctx)), doctor.Outputs(processes, missing), disks, doctor.Files(), m.unwritten(), m.changedFiles(), b.Problems())
 	for i := range processes {
-		found = append(found, doctor.Protection(processes[i].Spec)...)
+		spec := processes[i].Spec
+		found = append(found, doctor.Protection(spec)...)
+		found = append(found, doctor.TakeoverCheck(spec, b.Leases != nil && b.Leases.Ownership(spec.Namespec()).Leased)...)
 	}
 	found = append(found, doctor.Links(b.Supervisor.Loaded())...)
 	if used, err := stats.MemoryUsed(); err == nil {

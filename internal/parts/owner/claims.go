@@ -17,6 +17,7 @@ type claim struct {
 	since       time.Duration // of the first wish
 	released    bool          // the loop is to give it back
 	answer      child.Grant   // that the process has got last
+	isWanted    bool          // the core asks for the lease
 
 	seized   bool // an admin lets it run without a lease
 	inGrace  bool // it ran before its rule became QUORUM, and has had no lease yet
@@ -70,8 +71,13 @@ const lateRenewal = time.Second
 func (p *Part) answer(name string, c *claim) (g child.Grant) {
 	v, now := p.view.Load(), fence.Now()
 	stop := min(c.Spec.StopTime(), p.base.Config.Supvisors.LeaseStopTime()) + fence.Margin + lease.TickPeriod(p.lease)
+	if c.Due != 0 && c.PID == 0 && p.histories.get()[name].Schedule.Stopped {
+		g.Refusal = "the job is stopped"
+		return g
+	}
+	g.LastOwner = p.lastOwner(name, c.held.Token)
 	if c.folder != "" && c.held.Until-now > stop && c.trouble == "" {
-		return child.Grant{Folder: c.folder, Token: c.held.Token, Takeover: c.takeover}
+		return child.Grant{Folder: c.folder, Token: c.held.Token, Takeover: c.takeover, LastOwner: g.LastOwner}
 	}
 	if v == nil { // the leases of the daemon before are still to be found
 		if c.PID == 0 {
@@ -86,7 +92,7 @@ func (p *Part) answer(name string, c *claim) (g child.Grant) {
 	case c.seized, c.inGrace && now-c.since < 2*p.lease+majorityWait:
 	case c.trouble != "":
 		g.Refusal = c.trouble
-	case v.Majority && c.Due != 0 && owner.Node == "" && owner.Due >= c.Due:
+	case v.Majority && isRunOver(v, name, c.Due):
 		g.Refusal = "this run is over"
 	case !v.Majority || c.folder != "":
 		g.Missing, g.Kind = process.Majority, process.WaitForMajority
@@ -95,6 +101,8 @@ func (p *Part) answer(name string, c *claim) (g child.Grant) {
 		}
 	case v.Opens > now:
 		g.Missing, g.Kind = "the end of earlier leases, "+seconds(v.Opens-now), process.WaitForEarlierLeases
+	case isFree(v, name, now) && p.needsTakeoverCheck(name, c):
+		g.Missing, g.Kind = process.TakeoverCheckOption, process.WaitForTakeoverCheck
 	case owner.Node != "" && !owner.Mine:
 		g.Missing = "the lease of " + owner.Node + ", " + seconds(min(owner.Until-now, owner.Lease))
 	default:
@@ -145,6 +153,7 @@ func (d *driver) resume() map[string]lease.Held {
 
 // ask tells the core what the processes want. A lease ends with all that it guards: what the watchdog has missed is killed here.
 func (d *driver) ask() {
+	d.core.AddHistories(d.histories.get())
 	for name, c := range d.claims {
 		if c.Spec == nil && d.isStarted() {
 			p, unknown := d.base.Supervisor.Process(process.ParseNamespec(name))
@@ -156,7 +165,7 @@ func (d *driver) ask() {
 		if c.released {
 			delete(d.claims, name)
 		} else if c.Spec != nil && c.trouble == "" {
-			d.core.Want(name, c.Due)
+			d.want(name, c)
 		}
 	}
 }
@@ -171,6 +180,9 @@ func (d *driver) isStarted() bool {
 }
 
 func (d *driver) endLease(name string, c *claim) {
+	if !c.released && c.Due != 0 && c.Spec.CatchUp {
+		d.core.Interrupt(name, c.held.Token)
+	}
 	if c.folder != "" && (c.Spec == nil || !c.released) {
 		if err := c.folder.Kill(); err != nil {
 			d.base.Cluster.Log.Error("the addresses of "+name+" stay after the end of its lease", "error", err)
@@ -182,6 +194,17 @@ func (d *driver) endLease(name string, c *claim) {
 	}
 	c.folder, c.held, c.watchdog, c.guarded, c.takeover = "", lease.Held{}, nil, 0, false
 	d.core.Release(name)
+}
+
+// want has the core ask for a lease, unless the takeover_check has to pass first.
+func (d *driver) want(name string, c *claim) {
+	wasWanted := c.isWanted
+	c.isWanted = !d.needsTakeoverCheck(name, c)
+	if c.isWanted {
+		d.core.Want(name, c.Due)
+	} else if wasWanted {
+		d.core.Release(name)
+	}
 }
 
 // tend writes the leases down, and has the processes ask again whose answer has changed.

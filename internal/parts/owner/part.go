@@ -35,19 +35,23 @@ type Part struct {
 	view   atomic.Pointer[lease.View] // nil until the loop runs
 	yields atomic.Bool
 
+	histories *historyStore
+
 	running context.Context // ends with Run, and the links of other nodes with it
 	end     func()
 
 	mu     sync.Mutex
 	core   *lease.Core // nil until the loop runs
 	claims map[string]*claim
+	turned chan struct{} // see nextTurn; nil while no caller waits
 }
 
 // policy is what the rules in force say.
 type policy struct {
 	rules  *rules.Set // nil if none says QUORUM
 	leased sync.Map   // bool by process.Namespec
-	runsOn atomic.Pointer[map[process.Namespec]string]
+
+	placements atomic.Pointer[map[process.Namespec]placement] // of the jobs that do not run on this node
 }
 
 // Open implements base.Part. It comes before the process manager, which must start nothing without asking.
@@ -60,6 +64,7 @@ func (p *Part) Open(b *base.Base) error {
 	p.awake, p.nudged = make(chan struct{}), make(chan struct{}, 1)
 	p.running, p.end = context.WithCancel(context.Background())
 	p.wake = sync.OnceFunc(func() { close(p.awake) })
+	p.histories = openHistoryStore(b)
 	p.useRules(c.Rules.Set())
 	apply := c.Rules.Apply
 	c.Rules.Apply = func(set *rules.Set) {
@@ -93,10 +98,16 @@ func (p *Part) Ownership(ns process.Namespec) (o process.Ownership) {
 		leased = policy.rules.Program(ns.Group, ns.Process).Partition == rules.Quorum
 		policy.leased.Store(ns, leased)
 	}
-	if runsOn := policy.runsOn.Load(); runsOn != nil {
-		o.RunsOn = (*runsOn)[ns]
+	if !leased.(bool) {
+		return o
 	}
-	o.Leased = leased.(bool)
+	if placements := policy.placements.Load(); placements != nil {
+		at := (*placements)[ns]
+		o.RunsOn, o.Unplaced = at.runsOn, at.isUnplaced
+	}
+	h := p.histories.get()[ns.String()]
+	o.Leased = true
+	o.Job = process.ClusterJob{LastDue: h.LastDue(time.Now().Unix()), Stopped: h.Schedule.Stopped, Request: h.Schedule.Clock}
 	return o
 }
 
@@ -121,6 +132,8 @@ func (p *Part) Run(ctx context.Context) {
 			return
 		}
 		defer p.alarm.Close()
+		stopSaving := p.histories.saveInBackground()
+		defer stopSaving()
 		p.loop(ctx)
 	case <-ctx.Done():
 	}

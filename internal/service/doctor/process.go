@@ -114,6 +114,7 @@ func Member(v *cluster.View, app *cluster.ApplicationView, p *cluster.ProcessVie
 			found = append(found, problem)
 		}
 	}
+	found = append(found, quorumProblems(v, app, p)...)
 	if len(found) == 0 { // Any other problem already says why the process does not run.
 		return missingProblems(v, app, p)
 	}

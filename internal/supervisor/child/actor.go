@@ -28,6 +28,7 @@ type Actor struct {
 	run                  *sandbox.Run             // nil between two runs, and without protection
 	spawned              bool                     // the run has had its child
 	grant                *Grant                   // the last answer to its claim of a lease; nil without a claim
+	takeover             *takeoverCheck           // the takeover_check of the current start; nil for none
 	hooks                [process.HookKinds]*hook // commands that run around it
 	rest                 *survivors               // of the process group of the last child; nil for none, or if they are not known
 	follow               []process.Event          // answers to effects, applied before anything else
@@ -138,7 +139,7 @@ func (a *Actor) StartWatched(ctx context.Context) (*Watch, error) {
 			return err
 		}
 		if info := a.machine.Info(); info.SpawnErr != "" && info.State != process.Stopping {
-			return &SpawnError{info.SpawnErr}
+			return StartError(info)
 		}
 		return nil
 	})
@@ -177,7 +178,9 @@ func (a *Actor) Stop(ctx context.Context, hold bool) error {
 		if a.machine.State() == process.Backoff {
 			a.endSurvivors() // or it would be STOPPED with them
 		}
-		return a.signalling(process.DoStop{Hold: hold, For: causeOf(ctx)})
+		// The cluster stops a run to move it, for example. Only users end the schedule of a job under QUORUM.
+		keepSchedule := IsForCluster(ctx) && a.ownership().Leased
+		return a.signalling(process.DoStop{Hold: hold, For: causeOf(ctx), KeepSchedule: keepSchedule})
 	})
 }
 

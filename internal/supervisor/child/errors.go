@@ -47,12 +47,18 @@ func (e *CommandError) Fault() string {
 }
 
 // SpawnError is a start that went wrong at once; Text is the spawnerr that clients see.
-type SpawnError struct{ Text string }
+type SpawnError struct {
+	Text          string
+	IsExplanation bool // Text contains no words of Supervisor, only the cause
+}
 
 func (e *SpawnError) Error() string { return e.Text }
 
 // Explain adds the cause that Text tells, if it does, to other words.
 func (e *SpawnError) Explain(words string) string {
+	if e.IsExplanation {
+		return explained(words, e.Text)
+	}
 	_, cause, _ := strings.Cut(e.Text, because)
 	return explained(words, cause)
 }

@@ -9,7 +9,8 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/fence"
 )
 
-// Leases lets a process run on one node at a time. Its methods do not wait. It has Actor.CheckLease called when an answer would change.
+// Leases lets a process run on one node at a time. Its methods do not wait unless they say so.
+// It has Actor.CheckLease called when an answer would change.
 type Leases interface {
 	Ownership(process.Namespec) process.Ownership
 	// Refusal returns why a user cannot start a process here, "" if a start may be tried.
@@ -17,6 +18,14 @@ type Leases interface {
 	// Claim asks for the lease, or whether it still lasts. It holds until Release.
 	Claim(Claim) Grant
 	Release(process.Namespec)
+
+	// StopJobs ends the schedules of jobs on all nodes. It waits until a majority has the stop. After an error, the stop
+	// holds on this node, and reaches the others later.
+	StopJobs(context.Context, []process.Namespec) error
+	// ResumeJobs continues the schedules of jobs on all nodes. It waits for the disk.
+	ResumeJobs([]process.Namespec)
+	// WithdrawStops is ResumeJobs for those of the jobs that were stopped on this node.
+	WithdrawStops([]process.Namespec)
 }
 
 // Claim is the wish for a lease.
@@ -26,6 +35,8 @@ type Claim struct {
 	PID  int   // of the child; 0 for a start
 	// Addresses are those that the daemon has added for the child.
 	Addresses []process.Address
+	// CheckedAfter is the last owner for which the takeover_check has passed. It is nil before that.
+	CheckedAfter *LastOwner
 }
 
 // Grant answers a Claim.
@@ -34,6 +45,8 @@ type Grant struct {
 	Folder   fence.Folder // "" without a lease, also for a process that was seized
 	Token    int64
 	Takeover bool // the owner before was lost, so it may still have the addresses
+	// LastOwner is the owner before this node.
+	LastOwner LastOwner
 }
 
 // RefusedError says why the process may not start on this node.
@@ -41,6 +54,15 @@ type RefusedError struct{ Why string }
 
 // Error implements error.
 func (e *RefusedError) Error() string { return e.Why }
+
+// StartError returns the error for a start that has ended with a SpawnErr. Clients are shown the whole text of a
+// refusal, but only Supervisor's words for other failures.
+func StartError(info process.Info) error {
+	if kind := info.SpawnErrKind; kind == process.SpawnErrRefused || kind == process.SpawnErrTakeoverCheck {
+		return &SpawnError{Text: info.SpawnErr, IsExplanation: true}
+	}
+	return &SpawnError{Text: info.SpawnErr}
+}
 
 // CheckLease has the process ask again. One that runs, and whose rule has become QUORUM, asks for the first time. It never waits.
 func (a *Actor) CheckLease() {
@@ -73,7 +95,10 @@ func (a *Actor) refuseStart() error {
 }
 
 func (a *Actor) claimLease() process.LeaseChecked {
-	a.grant = new(a.cfg.Leases.Claim(Claim{a.machine.Spec(), a.machine.Due(), a.machine.PID(), a.addedAddresses()}))
+	claim := Claim{Spec: a.machine.Spec(), Due: a.machine.Due(), PID: a.machine.PID(), Addresses: a.addedAddresses(),
+		CheckedAfter: a.takeover.passedAfter()}
+	a.grant = new(a.cfg.Leases.Claim(claim))
+	a.updateTakeoverCheck(a.grant)
 	return a.grant.LeaseChecked
 }
 
@@ -111,7 +136,7 @@ func (a *Actor) fence() (*fence.Guard, []string) {
 		return nil, nil
 	}
 	return &fence.Guard{Folder: g.Folder, Token: g.Token, Group: a.machine.Spec().KillAsGroup, Addresses: a.addedAddresses()},
-		[]string{"SUPVISORS_FENCING_TOKEN=" + strconv.FormatInt(g.Token, 10), leaseVariable + g.Folder.LeaseFile()}
+		append(g.LastOwner.variables(), "SUPVISORS_FENCING_TOKEN="+strconv.FormatInt(g.Token, 10), leaseVariable+g.Folder.LeaseFile())
 }
 
 const leaseVariable = "SUPVISORS_LEASE_FILE="

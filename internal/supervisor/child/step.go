@@ -30,6 +30,7 @@ func (a *Actor) step(ev process.Event) error {
 	a.follow = nil
 	if a.machine.State() != process.Starting || a.machine.PID() != 0 {
 		a.callOff()
+		a.dropTakeoverCheck()
 	}
 	a.endIdleRun()
 	a.releaseIdleLease()
@@ -266,6 +267,7 @@ func (a *Actor) shut() {
 	a.watch(false)
 	a.notify.close()
 	a.callOff()
+	a.closeTakeoverCheck()
 	if a.abandoned != nil { // what comes in place of this process must not run beside its child
 		select {
 		case <-a.abandoned.gone:

@@ -141,7 +141,7 @@ func (s *System) Spawn(ctx context.Context, cmd Command, sink Sink) (Child, erro
 	}
 	if taken != nil && taken.refused() {
 		c.closeAll()
-		return nil, &SpawnError{s.refused.of(c.pid)}
+		return nil, &SpawnError{Text: s.refused.of(c.pid)}
 	}
 	return c, nil
 }

@@ -153,5 +153,5 @@ func (s *System) makeCgroup(cmd *Command) (err error) {
 	if err == nil || errors.As(err, &why) {
 		return nil
 	}
-	return &SpawnError{err.Error()}
+	return &SpawnError{Text: err.Error()}
 }

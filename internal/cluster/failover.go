@@ -1,0 +1,199 @@
+package cluster
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/rules"
+)
+
+// A process under QUORUM that should run and is FATAL moves to the next node, if its strategy is RESTART_PROCESS or its
+// takeover_check has failed. It visits each node once. After that, only the nodes that have failed the check are tried
+// again, because such a node may catch up without a user. Every node follows the failures, and the Master acts.
+
+const (
+	// stableUptime is how long a process must have been RUNNING for its earlier failures to be forgotten.
+	stableUptime = 600 * time.Second
+	// The pause between two rounds of takeover checks grows by firstCheckPause, up to longestCheckPause.
+	firstCheckPause   = 5 * time.Second
+	longestCheckPause = 30 * time.Second
+)
+
+// failover is the state of the moves of one process. Its zero value means that the process has not failed.
+type failover struct {
+	failedOn []string // the identifiers of the nodes on which it has been FATAL
+	isDue    bool     // a node has failed since the Master last planned a start
+	// isSeekingNode is true if a takeover_check has failed since the process was last RUNNING.
+	isSeekingNode bool
+	rounds        int       // how often the takeover checks have been repeated
+	since         time.Time // the last failure or planned start
+}
+
+// hasFailedHere reports whether the process is FATAL because of its node, and not because the node was lost. The
+// receiver may be nil.
+func (p *ProcessInfo) hasFailedHere() bool {
+	return p != nil && p.State == process.Fatal && p.SpawnErrKind != process.SpawnErrNodeLost && !p.Ends
+}
+
+func (p *ProcessInfo) hasFailedTakeoverCheck() bool {
+	return p.hasFailedHere() && p.SpawnErrKind == process.SpawnErrTakeoverCheck
+}
+
+// trackFailover updates the failover of a process for a change on a node. Both infos may be nil.
+func (c *Core) trackFailover(p *proc, n *node, old, info *ProcessInfo) {
+	if p.rules.Partition != rules.Quorum || info == nil || info.Job {
+		return
+	}
+	f, identifier := &p.failover, n.id.Identifier
+	wasRunning := old != nil && old.State == process.Running && info.State != process.Running
+	isRetriedByUser := old.hasFailedHere() && info.State == process.Starting && info.Origin == OriginUser
+	switch {
+	case isRetriedByUser, wasRunning && info.NowMono-old.StartMono >= seconds(stableUptime):
+		*f = failover{}
+	case info.State == process.Running:
+		f.rounds, f.isSeekingNode = 0, false
+	}
+	if info.hasFailedHere() && !old.hasFailedHere() {
+		f.failedOn, f.isDue, f.since = appendNew(f.failedOn, identifier), true, c.now
+		f.isSeekingNode = f.isSeekingNode || info.hasFailedTakeoverCheck()
+		c.failingOver = appendNew(c.failingOver, p)
+	}
+}
+
+// needsFailover reports whether a process is down after a failure, and the cluster may start it again.
+func (c *Core) needsFailover(p *proc) bool {
+	if p.rules.Partition != rules.Quorum || len(p.failover.failedOn) == 0 || p.state != process.Fatal {
+		return false
+	}
+	mayMove := p.rules.RunningFailure == rules.RunningFailureRestartProcess || p.failover.isSeekingNode
+	// A roll-out judges the failure itself, and rolls back.
+	return mayMove && c.isDesired(p) && !c.rollingOut.has(p.ns)
+}
+
+// failoverNodes returns the nodes that can take a process now, or would if it had not failed there.
+func (c *Core) failoverNodes(p *proc) []*node {
+	return matching(c.eligibleNodes(p), func(n *node) bool { return c.mayRunOn(p, n) })
+}
+
+// nextCheckRound returns when the takeover checks of a process are repeated, or the zero time if none has failed.
+func (c *Core) nextCheckRound(p *proc) time.Time {
+	if !slices.ContainsFunc(c.failoverNodes(p), func(n *node) bool { return p.infos[n].hasFailedTakeoverCheck() }) {
+		return time.Time{}
+	}
+	return p.failover.since.Add(min(time.Duration(p.failover.rounds+1)*firstCheckPause, longestCheckPause))
+}
+
+// nextFailover returns the earliest time at which the Master repeats takeover checks, or the zero time.
+func (c *Core) nextFailover() (at time.Time) {
+	for _, p := range c.failingOver {
+		if !c.isMaster() || !c.needsFailover(p) {
+			continue
+		}
+		if next := c.nextCheckRound(p); next.After(c.now) && (at.IsZero() || next.Before(at)) {
+			at = next
+		}
+	}
+	return at
+}
+
+// failOver starts the failed processes on their next nodes. Only the Master calls it.
+func (c *Core) failOver() {
+	c.failingOver = slices.DeleteFunc(c.failingOver, func(p *proc) bool {
+		return len(p.failover.failedOn) == 0 || c.find(p.ns) != p
+	})
+	for _, p := range c.failingOver {
+		if !c.needsFailover(p) || !c.canPlan(p.app) {
+			continue
+		}
+		f := &p.failover
+		hasFailed := func(n *node) bool { return slices.Contains(f.failedOn, n.id.Identifier) }
+		nextRound := c.nextCheckRound(p)
+		switch {
+		case f.isDue && len(slices.DeleteFunc(c.failoverNodes(p), hasFailed)) > 0:
+			c.log(Warn, "process %s is FATAL: it moves to the next instance", p.ns)
+			c.planFailover(p, hasFailed)
+		case !nextRound.IsZero() && !nextRound.After(c.now):
+			f.rounds++
+			c.log(Info, "process %s: its takeover_check is tried again", p.ns)
+			c.planFailover(p, func(n *node) bool { return hasFailed(n) && !p.infos[n].hasFailedTakeoverCheck() })
+		}
+	}
+}
+
+// planFailover plans the start of a process whose application has no job, on a node that is not excluded.
+func (c *Core) planFailover(p *proc, isExcluded func(*node) bool) {
+	p.failover.isDue, p.failover.since = false, c.now
+	strategy := p.app.rules.StartingStrategy
+	cmd := &command{proc: p, cause: Cause{Why: ByFailure}, strategy: strategy, args: p.args, ignoreExit: true}
+	for _, n := range matching(c.failoverNodes(p), isExcluded) {
+		cmd.failed.add(n, p.infos[n].failure())
+	}
+	planned := map[int][]*command{p.rules.StartSequence: {cmd}}
+	c.starter.plan(p.app.rules.StartSequence, &job{app: p.app, strategy: strategy, planned: planned, urgent: true})
+	c.runJobs()
+}
+
+// hasTriedTakeoverCheck reports whether a start has failed the takeover_check on one of its nodes.
+func (cmd *command) hasTriedTakeoverCheck() bool {
+	return slices.ContainsFunc(cmd.failed, func(r refusal) bool { return cmd.proc.infos[r.node].hasFailedTakeoverCheck() })
+}
+
+// untriedFilter refuses the nodes on which a start of the job has failed before the job began.
+func (j *job) untriedFilter(n *node) string {
+	for cmd := range j.commands() {
+		if why := triedFilter(cmd)(n); why != "" {
+			return why
+		}
+	}
+	return ""
+}
+
+// allowedInstances returns the nodes that are up, serve, have the process and are allowed by its identifiers rule.
+func (v *View) allowedInstances(p *ProcessView) []*InstanceView {
+	var nodes []*InstanceView
+	for _, name := range p.Identifiers {
+		nodes = append(nodes, v.Resolve(name)...)
+	}
+	if len(nodes) == 0 {
+		nodes = slices.SortedFunc(slices.Values(v.Instances), func(a, b *InstanceView) int {
+			return strings.Compare(a.Nick, b.Nick)
+		})
+	}
+	return slices.DeleteFunc(distinct(nodes), func(n *InstanceView) bool {
+		info := p.At(n.Identifier)
+		isUp := n.State == InstanceRunning || n.State == InstanceChecked
+		return !isUp || n.Standing != Serving || info == nil || info.Disabled
+	})
+}
+
+// explainFailover returns why a process under QUORUM has failed on each node that may run it. The result is empty if a
+// node is left. A node that is repeating its takeover_check does not count as left.
+func (v *View) explainFailover(p *ProcessView) string {
+	if p.Rules.Partition != rules.Quorum {
+		return ""
+	}
+	var reasons []string
+	hasFailure, hasCheckFailure, isChecking := false, false, false
+	for _, n := range v.allowedInstances(p) {
+		switch info := p.At(n.Identifier); {
+		case info.hasFailedHere():
+			hasFailure, hasCheckFailure = true, hasCheckFailure || info.hasFailedTakeoverCheck()
+			reasons = append(reasons, n.Nick+": "+info.failure())
+		case info.WaitKind == process.WaitForTakeoverCheck:
+			isChecking = true
+			reasons = append(reasons, n.Nick+": its takeover_check is running")
+		default:
+			return ""
+		}
+	}
+	if !hasFailure || isChecking && !hasCheckFailure {
+		return ""
+	}
+	text := "it has failed on every node that may run it (" + strings.Join(reasons, "; ") + ")"
+	if hasCheckFailure {
+		text += "; the cluster keeps repeating the takeover_check"
+	}
+	return text
+}

@@ -1,0 +1,97 @@
+package process
+
+import (
+	"log/slog"
+	"time"
+)
+
+// A job under QUORUM belongs to the cluster. Every node follows its schedule, but only the chosen node starts the runs.
+// With catch_up, every node also remembers the latest time that has come until the cluster has finished that run, so
+// whichever node is chosen next can make up for it.
+
+// ClusterJob is what the cluster knows of a job under QUORUM.
+type ClusterJob struct {
+	// LastDue is the scheduled time of the last finished run, in seconds since the Epoch, or 0.
+	LastDue int64
+	// Stopped is true if a user has stopped the job, on any node.
+	Stopped bool
+	// Request identifies the user's last stop or start. It is 0 if there was none.
+	Request int64
+}
+
+// followClusterJob applies to the schedule what has happened to the job on other nodes.
+func (s *step) followClusterJob() {
+	job, followed := s.ownership.Job, s.followedJob
+	s.followedJob = job
+	switch {
+	case s.plan == nil:
+	case job.Stopped && !s.m.NextRun.IsZero():
+		s.m.NextRun, s.m.RunWaits = time.Time{}, false
+		s.log(slog.LevelInfo, "the schedule of '%s' has ended in the whole cluster until it is started", s.spec.Name)
+	case !job.Stopped && job.Request != 0 && job.Request != followed.Request && !s.m.Disabled:
+		s.beginSchedule()
+	}
+	// Each daemon begins an interval at its own start, so the nodes continue from the last run instead.
+	isNewRun := job.LastDue != 0 && job.LastDue != followed.LastDue && job.LastDue != s.m.Due
+	if isNewRun && s.m.NextRun.After(s.now) && s.plan.Interval() > 0 {
+		s.m.NextRun = s.runAfter(time.Unix(min(job.LastDue, s.now.Unix()), 0))
+	}
+	if !s.ownership.Leased || s.m.NextRun.IsZero() || s.isFinished(s.m.PendingRun) {
+		s.m.PendingRun = 0
+	}
+}
+
+// runClusterJob handles a time of the schedule that has come. NextRun is already the time after now.
+func (s *step) runClusterJob(due time.Time) {
+	isLate := s.now.Round(0).Sub(due) >= time.Second
+	latest := s.latestDue(due).Unix()
+	if s.isFinished(latest) {
+		return
+	}
+	isChosen := s.ownership.RunsOn == "" && !s.ownership.Unplaced
+	if s.spec.CatchUp && (!isChosen || s.m.PID == 0) {
+		s.m.PendingRun = latest
+	}
+	switch {
+	case s.m.Phase == AwaitLease && s.m.Due != 0: // The start that waits stands for the latest time.
+		s.m.Due = latest
+		s.do(ClaimLease{})
+	case isLate && s.m.PendingRun == latest:
+		// A daemon that has just started does not know yet whether the run was missed, or which node is chosen.
+	case isChosen:
+		s.runNow(latest)
+	}
+}
+
+// isFinished reports whether the cluster has finished the run for a scheduled time, or a later one.
+func (s *step) isFinished(due int64) bool {
+	last := s.ownership.Job.LastDue
+	if last == 0 || s.plan == nil {
+		return false
+	}
+	return due < last+max(1, int64(s.plan.Interval()/time.Second))
+}
+
+// latestDue returns the last time of the schedule that has come, given an earlier or equal one. All nodes name a missed
+// run by that time, however long each of them was down.
+func (s *step) latestDue(due time.Time) time.Time {
+	if interval := s.plan.Interval(); interval > 0 {
+		return s.m.NextRun.Add(-interval)
+	}
+	now := s.now.Round(0)
+	hasCome := func(t time.Time) bool { return !t.IsZero() && !t.After(now) }
+	// The search looks back in growing steps, because millions of times may lie between due and now.
+	for back := time.Second; back < longestCatchUp && now.Add(-back).After(due); back *= 2 {
+		if next := s.plan.Next(now.Add(-back)); hasCome(next) {
+			due = next
+			break
+		}
+	}
+	for next := s.plan.Next(due); hasCome(next); next = s.plan.Next(next) {
+		due = next
+	}
+	return due
+}
+
+// longestCatchUp bounds the search of latestDue, so that its step cannot overflow.
+const longestCatchUp = 100 * 365 * 24 * time.Hour
