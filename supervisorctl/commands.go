@@ -113,6 +113,8 @@ var commands = commandTable{
 			flags: []flag{outputFlag, nodesFlag, noWaitFlag}, run: drain, most: many},
 		{name: "seize", arguments: argProcess, does: "start a process under QUORUM although there is no majority",
 			flags: []flag{yesFlag}, least: 1, most: 1, wants: "takes one process", check: statusCheck, run: seize},
+		{name: "confirm-voters", does: "put the configured voters in force after a restore or a lost majority",
+			flags: []flag{yesFlag}, wants: "takes no arguments", check: statusCheck, run: confirmVoters},
 		{name: "undrain", arguments: argNode, does: "have drained nodes take programs again",
 			flags: []flag{outputFlag, nodesFlag}, run: undrain, most: many},
 		{name: "remove-node", arguments: argNode, does: "take nodes out of the cluster for good",

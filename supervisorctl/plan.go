@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/supvisors/supvisors/rpc"
@@ -21,6 +22,10 @@ func (c *control) tellWaiting(ctx context.Context) {
 	for _, s := range steps {
 		if s.text("action") == reloadAction {
 			fmt.Fprintf(c.errOut, "%s is not applied yet: it holds after supervisorctl reload\n", visible(s.text("name")+" "+s.list("options")))
+			if slices.Contains(s.strings("options"), "core_identifiers") {
+				fmt.Fprintln(c.errOut, "the voters of QUORUM need no reload: they follow core_identifiers "+
+					"once every node has run reread")
+			}
 		}
 	}
 }

@@ -317,6 +317,9 @@ func (o *operations) remove(ctx context.Context, t target) NodeChange {
 		if _, err := o.cluster.Ask(ctx, cluster.ForgetInstance{Identifier: t.identifier}); err != nil {
 			return unchanged(t, err)
 		}
+		if err := o.retireVoter(ctx, n.Nick); err != nil {
+			return unchanged(t, err)
+		}
 		return NodeChange{Node: t.name, State: nodeRemoved, Processes: []ProcessChange{}}
 	}
 	names, err := o.beginDrain(ctx, t)
@@ -331,7 +334,10 @@ func (o *operations) remove(ctx context.Context, t target) NodeChange {
 		return change
 	}
 	if n == view.Self {
-		err = o.place.Leave(ctx)
+		err = o.retireVoter(ctx, n.Nick)
+		if err == nil {
+			err = o.place.Leave(ctx)
+		}
 	} else {
 		_, err = o.changeOn(ctx, t, "ops.remove_node")
 	}
@@ -343,6 +349,13 @@ func (o *operations) remove(ctx context.Context, t target) NodeChange {
 		change.Note = unlist
 	}
 	return change
+}
+
+func (o *operations) retireVoter(ctx context.Context, nick string) error {
+	if o.owners == nil {
+		return nil
+	}
+	return o.owners.RetireVoter(ctx, nick)
 }
 
 // unlist is how a node leaves the lists that a configuration file puts it on.

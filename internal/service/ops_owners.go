@@ -13,6 +13,10 @@ import (
 type Owners interface {
 	List() []Owner
 	Voters() []string
+	// ConfirmVoters puts the configured voters in force without a majority of the stored ones, and returns them.
+	ConfirmVoters() ([]string, error)
+	// RetireVoter takes a node that is being removed out of the voters. It fails if the majority needs that node.
+	RetireVoter(ctx context.Context, nick string) error
 	// NoMajority says that this node reaches no majority of the voters; "" if it does, or if no rule says QUORUM.
 	NoMajority() string
 	Ownership(process.Namespec) process.Ownership
@@ -57,6 +61,15 @@ func ownerMethods(owners Owners) []rpc.Method {
 					return Voting{}, nil
 				}
 				return Voting{owners.Voters(), owners.NoMajority()}, nil
+			}},
+		{Name: "ops.confirm_voters", Access: rpc.Admin,
+			Doc:    "Put the configured voters in force after a restore or the loss of the majority. Processes may run twice.",
+			Result: rpc.Result{Kind: rpc.Array, Doc: "the nicks of the voters", Type: []string(nil)},
+			Fn: func(context.Context, rpc.Args) (any, error) {
+				if owners == nil {
+					return nil, rpc.NewFault(rpc.NotApplicable, "only a cluster has voters")
+				}
+				return owners.ConfirmVoters()
 			}},
 		{Name: "ops.seize", Doc: "Start a process under QUORUM on this node although it has no majority. It may then run twice.", Access: rpc.Admin,
 			Params: []rpc.Param{{Name: "name", Kind: rpc.String, Doc: "of the process"}}, Result: always,

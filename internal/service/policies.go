@@ -36,6 +36,7 @@ var policies = map[string]policy{
 	"supvisors.forget_instance":     {affects: allNodes},
 	"supvisors.restart":             {affects: allNodes},
 	"supvisors.shutdown":            {affects: allNodes},
+	"ops.confirm_voters":            {affects: allNodes},
 	"ops.seize":                     {affects: allNodes},
 	"ops.remove_node":               {affects: allNodes},
 	"ops.revoke":                    {affects: allNodes},

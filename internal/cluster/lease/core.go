@@ -4,7 +4,7 @@
 // at which that request first reached it, and asks for the process only after a whole lease and a margin. The request fails if the lease was renewed meanwhile.
 //
 // The log is never written to a disk. A node has a new raft ID whenever it joins a group, so no disk, lost or old, can make it vote twice. If a group has
-// lost its majority for good, a majority of the voters founds a new one and leaves the old one. The new group grants nothing until the old leases are over,
+// lost its majority for good, a majority of the stored voters founds a new one and leaves the old one. The new group grants nothing until the old leases are over,
 // or until all nodes have reported theirs. They report in the log of the new group, because any other message may be out of date.
 package lease
 
@@ -17,17 +17,24 @@ import (
 // Config describes a node. Nodes are named by their nicks.
 type Config struct {
 	Self   string
-	Voters []string // sorted
+	Voters []string // sorted; the voters that the configuration asks for, or nil if they are not known
+	// First is a node that may have been the only voter, so that the first group needs it. It may be empty.
+	First string
 	// All are the nodes that may own a process; nil if that is not known.
 	All    []string
 	Lease  time.Duration
 	Random func() uint64
 }
 
-// Saved is what a node keeps on its disk. Its loss costs nothing while the clocks of the hosts are right, and all nodes have the same lease.
+// Saved is what a node keeps on its disk.
 type Saved struct {
 	Token   int64         `json:"token"`   // the greatest that the node has seen
 	Longest time.Duration `json:"longest"` // of the leases in its last group
+	Voters  VoterSet      `json:"voters,omitzero"`
+	// Restored marks a state from a backup, until the node has joined a group or an admin has confirmed the voters.
+	Restored bool `json:"restored,omitempty"`
+	// Authority is the fingerprint of the cluster that the voters belong to. Only the driver uses it.
+	Authority string `json:"authority,omitempty"`
 }
 
 // Time is the time of a node.
@@ -62,6 +69,14 @@ type Core struct {
 	able   int           // ticks for which this node could have founded a group
 	led    time.Duration // when it last heard a leader, or was one
 
+	synced   VoterSet  // what the disk is known to have
+	answer   *VoterSet // the latest voters that other nodes have sent in response to a hello; nil for none
+	sought   []string  // the voters with which this node last tried to found a group
+	obstacle Obstacle  // what has kept it from that
+
+	heardDirectly map[string]time.Duration // when a message of each node last came without a relay
+	askedForRelay map[string]time.Duration // when each node last said that it does not hear this one
+
 	nextTick time.Duration // of raft
 	resting  bool          // that tick ends a rest
 
@@ -85,6 +100,7 @@ func New(cfg Config, saved Saved, held map[string]Held, now Time) *Core {
 		wanted: map[string]int64{}, held: map[string]Held{}, asked: map[uint64]time.Duration{}}
 	c.spare, c.led = c.newID(), now.Mono-c.silence()-1
 	c.interrupted = map[string]int64{}
+	c.heardDirectly, c.askedForRelay = map[string]time.Duration{}, map[string]time.Duration{}
 	maps.Copy(c.held, held)
 	return c
 }
@@ -98,10 +114,16 @@ func over(seen, lease time.Duration) time.Duration {
 
 func (c *Core) hasMajority() bool { return c.now.Mono-c.led <= c.silence() }
 
-// SetVoters brings other voters. The leader changes its group by its own list.
-func (c *Core) SetVoters(voters []string) {
-	c.cfg.Voters = voters
-	c.stir()
+// SetVoters changes Config.Voters and Config.First. The leader changes its group by its own list.
+func (c *Core) SetVoters(voters []string, first string) {
+	c.cfg.First = first
+	if len(voters) == 0 {
+		voters = nil
+	}
+	if !slices.Equal(voters, c.cfg.Voters) {
+		c.cfg.Voters = voters
+		c.stir()
+	}
 }
 
 // Want asks for the lease of a process until Release. due is the time of a run by a schedule, which only one node gets; else 0.
@@ -153,6 +175,7 @@ func (c *Core) propose() {
 	if g.since == nil {
 		return
 	}
+	c.proposeAcknowledgement()
 	q := request{Node: c.cfg.Self, Boot: c.boot, Lease: c.cfg.Lease, Open: g.Wait > 0 && g.leads() && c.now.Mono >= over(*g.since, g.Wait)}
 	if q.Report = g.Wait > 0 && !slices.Contains(g.Reported, c.cfg.Self); q.Report {
 		q.Floor, q.Histories = c.saved.Token, c.histories.beyond(g.Histories)
@@ -218,12 +241,14 @@ func (c *Core) applyRequest(index uint64, q *request) {
 	if !q.onlyRenews() {
 		c.learnHistories(q.Histories, q.names())
 	}
+	g.acknowledge(q)
 	c.urgent = g.open(q) || c.urgent
 }
 
 // remember has the disk keep what a later group must know.
 func (c *Core) remember(token int64, longest time.Duration) {
-	if next := (Saved{max(c.saved.Token, token), longest}); next != c.saved {
-		c.saved, c.out.Save = next, &next
+	if token > c.saved.Token || longest != c.saved.Longest {
+		c.saved.Token, c.saved.Longest = max(c.saved.Token, token), longest
+		c.out.Save = new(c.saved)
 	}
 }

@@ -181,7 +181,11 @@ func (c *Core) applyEntry(e *pb.Entry) request {
 	change := new(pb.ConfChangeV2)
 	must(proto.Unmarshal(e.Data, change))
 	if g.conf = g.node.ApplyConfChange(change); len(change.Context) > 0 {
+		before := g.voters()
 		must(json.Unmarshal(change.Context, &g.Members))
+		if !slices.Equal(before, g.voters()) {
+			g.nextVersion()
+		}
 	}
 	return q
 }
@@ -205,6 +209,7 @@ func (c *Core) observe() {
 		}
 	}
 	c.remember(token, longest)
+	c.rememberVoters()
 	if first, _ := g.FirstIndex(); g.applied > first+2*keptEntries {
 		must(g.Compact(g.applied - keptEntries))
 	}

@@ -17,6 +17,11 @@ type ledger struct {
 	All      []string `json:"all,omitempty"`
 	Reported []string `json:"reported,omitempty"`
 
+	// Version and Reserved are those of the VoterSet of the group. Stored are the nodes that have it on their disks.
+	Version  uint64   `json:"version,omitempty"`
+	Reserved uint64   `json:"reserved,omitempty"`
+	Stored   []string `json:"stored,omitempty"`
+
 	Histories Histories `json:"histories,omitempty"`
 }
 
@@ -47,6 +52,9 @@ type request struct {
 	Report bool          `json:"report,omitempty"` // Steps has all leases of the node
 	Floor  int64         `json:"floor,omitempty"`  // with Report, the greatest token that it has seen
 	Steps  []step        `json:"steps,omitempty"`
+
+	Stored  uint64 `json:"stored,omitempty"`  // VoterSet.Reserved on the disk of the node
+	Reserve uint64 `json:"reserve,omitempty"` // the least version to reserve, if the ledger of the node has none
 
 	Histories Histories `json:"histories,omitempty"` // what the node knows beyond the ledger
 }

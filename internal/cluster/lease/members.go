@@ -1,7 +1,6 @@
 package lease
 
 import (
-	"cmp"
 	"encoding/binary"
 	"encoding/json"
 	"maps"
@@ -19,11 +18,15 @@ type Message struct {
 	Group uint64 `json:"group,omitempty"` // of the sender
 	Raft  []byte `json:"raft,omitempty"`
 	Hello *Hello `json:"hello,omitempty"`
+	// Answer responds to a hello with the stored voters of the sender.
+	Answer *VoterSet `json:"answer,omitempty"`
+	Relay  *Relay    `json:"relay,omitempty"`
 }
 
-// Encode returns a message without its sender and addressee: a hello as JSON, anything else as a zero, the group and the message of raft.
+// Encode returns a message without its sender and addressee: a message of raft follows a zero and the group,
+// and anything else is JSON.
 func (m Message) Encode() []byte {
-	if m.Hello == nil {
+	if m.Hello == nil && m.Answer == nil && m.Relay == nil {
 		return append(binary.BigEndian.AppendUint64([]byte{0}, m.Group), m.Raft...)
 	}
 	data, _ := json.Marshal(m) // it has only texts and numbers
@@ -46,8 +49,12 @@ type Hello struct {
 	ID      uint64        `json:"id,omitempty"` // in its group
 	Spare   uint64        `json:"spare"`
 	Voters  []string      `json:"voters"`
-	Former  []string      `json:"former,omitempty"` // the voters of its group
+	Former  []string      `json:"former,omitempty"` // the stored voters, whose version follows
 	Longest time.Duration `json:"longest"`
+
+	Version  uint64 `json:"version,omitempty"`
+	Reserved uint64 `json:"reserved,omitempty"`
+	Restored bool   `json:"restored,omitempty"`
 }
 
 type heardHello struct {
@@ -58,9 +65,24 @@ type heardHello struct {
 
 // Receive brings a message. One for the spare ID makes a node without a leader leave its group for good, and join that of the sender.
 func (c *Core) Receive(now Time, m Message) {
-	c.now = now
+	c.now, c.heardDirectly[m.From] = now, now.Mono
+	if m.Relay != nil {
+		c.receiveRelayed(m.From, m.Relay)
+		return
+	}
+	c.deliver(m)
+}
+
+func (c *Core) deliver(m Message) {
+	if m.Answer != nil {
+		if c.answer == nil || m.Answer.Version >= c.answer.Version {
+			c.answer = m.Answer
+		}
+		return
+	}
 	if m.Hello != nil {
-		c.hellos[m.From] = heardHello{*m.Hello, m.Group, now.Mono}
+		c.answerHello(m.From, m.Hello)
+		c.hellos[m.From] = heardHello{*m.Hello, m.Group, c.now.Mono}
 		if c.group != nil && c.group.leads() {
 			c.stir()
 			c.admit()
@@ -105,7 +127,7 @@ func (c *Core) sendRaft(m *pb.Message) {
 	if to := c.group.nickOf(m.GetTo()); to != "" {
 		data, err := proto.Marshal(m)
 		must(err)
-		c.out.Send = append(c.out.Send, Message{To: to, From: c.cfg.Self, Group: c.group.number, Raft: data})
+		c.send(Message{To: to, From: c.cfg.Self, Group: c.group.number, Raft: data})
 	}
 }
 
@@ -121,64 +143,80 @@ func (c *Core) admit() {
 	if g.since == nil || len(g.conf.VotersOutgoing) > 0 {
 		return
 	}
-	for _, nick := range slices.Concat(c.recentHellos(), c.cfg.Voters, slices.Sorted(maps.Keys(g.Members))) {
+	for _, nick := range slices.Concat(c.recentHellos(), c.cfg.Voters) {
 		was := g.Members[nick]
-		next := member{was.ID, slices.Contains(c.cfg.Voters, nick)}
+		next := was
 		if h, heard := c.hellos[nick]; heard && nick != c.cfg.Self && (h.group != g.number || h.ID != was.ID) {
 			next.ID = h.Spare
 		}
-		if next == was {
-			continue
+		if next.ID == 0 { // The messages to this ID wake a node that has no rule with QUORUM.
+			next.ID = c.newID()
 		}
-		next.ID = cmp.Or(next.ID, c.newID()) // see found
-		change := &pb.ConfChangeV2{Changes: []*pb.ConfChangeSingle{{Type: new(pb.ConfChangeAddLearnerNode), NodeId: &next.ID}}}
-		if next.Voter {
-			change.Changes[0].Type = new(pb.ConfChangeAddNode)
+		if next != was {
+			c.changeMember(nick, next)
+			return
 		}
-		if was.ID != 0 && was.ID != next.ID {
-			change.Changes = append(change.Changes, &pb.ConfChangeSingle{Type: new(pb.ConfChangeRemoveNode), NodeId: &was.ID})
-		}
-		if was.Voter && !next.Voter && len(g.conf.Voters) == 1 {
-			continue
-		}
-		change.Context, _ = json.Marshal(map[string]member{nick: next}) // it has only texts and numbers
-		if last, _ := g.LastIndex(); last == g.applied || c.urgent {    // raft takes one change at a time, and logs the others as empty entries
-			_ = g.node.ProposeConfChange(change)
-		}
-		return
 	}
-	g.complete = true
+	if nick := c.nextVoterChange(); nick != "" {
+		c.changeMember(nick, member{ID: g.Members[nick].ID, Voter: !g.Members[nick].Voter})
+	}
+	g.complete = c.cfg.Voters == nil || slices.Equal(g.voters(), c.cfg.Voters)
+}
+
+func (c *Core) changeMember(nick string, next member) {
+	g, was := c.group, c.group.Members[nick]
+	change := &pb.ConfChangeV2{Changes: []*pb.ConfChangeSingle{{Type: new(pb.ConfChangeAddLearnerNode), NodeId: &next.ID}}}
+	if next.Voter {
+		change.Changes[0].Type = new(pb.ConfChangeAddNode)
+	}
+	if was.ID != 0 && was.ID != next.ID {
+		change.Changes = append(change.Changes, &pb.ConfChangeSingle{Type: new(pb.ConfChangeRemoveNode), NodeId: &was.ID})
+	}
+	change.Context, _ = json.Marshal(map[string]member{nick: next}) // it has only texts and numbers
+	// Raft takes one change at a time, and logs the others as empty entries.
+	if last, _ := g.LastIndex(); last == g.applied || c.urgent {
+		_ = g.node.ProposeConfChange(change)
+	}
 }
 
 // How many ticks a voter waits before it founds a group.
 const (
 	ticksForEachBefore = 4  // for each voter with a smaller nick, which could found it
 	ticksForElection   = 30 // if a majority is in one group, which may still elect a leader
+	ticksForAnswers    = 4  // before the first group, in which an absent voter may answer that there is one
 )
 
 // seek looks for a group, and founds one if a majority of the voters has none that works.
 func (c *Core) seek() {
-	own := heardHello{Hello: Hello{Spare: c.spare, Voters: c.cfg.Voters, Longest: max(c.saved.Longest, c.cfg.Lease)}, at: c.now.Mono}
+	stored := c.saved.Voters
+	own := heardHello{at: c.now.Mono, Hello: Hello{
+		Spare: c.spare, Voters: c.cfg.Voters, Longest: max(c.saved.Longest, c.cfg.Lease),
+		Former: stored.Nicks, Version: stored.Version, Reserved: stored.Reserved, Restored: c.saved.Restored,
+	}}
 	if c.group != nil {
-		own.ID, own.group, own.Former = c.group.id, c.group.number, c.group.voters()
-	}
-	for _, voter := range c.cfg.Voters {
-		if voter != c.cfg.Self {
-			c.out.Send = append(c.out.Send, Message{To: voter, From: c.cfg.Self, Group: own.group, Hello: &own.Hello})
-		}
+		own.ID, own.group = c.group.id, c.group.number
 	}
 	c.hellos[c.cfg.Self] = own
-	present := slices.DeleteFunc(c.recentHellos(), func(nick string) bool {
-		return !slices.Contains(c.cfg.Voters, nick) || !slices.Equal(c.hellos[nick].Voters, c.cfg.Voters)
-	})
-	majority, rank := len(c.cfg.Voters)/2+1, slices.Index(present, c.cfg.Self)
-	// While the voters change, the new ones alone must not found a group beside one that still works.
-	outvoted := func(nick string) bool { return !isMajority(present, c.hellos[nick].Former) }
-	if len(present) < majority || rank < 0 || slices.ContainsFunc(present, outvoted) {
+	c.recentHellos()
+	voters := c.newestVoters()
+	isFirstGroup := voters.Nicks == nil
+	if isFirstGroup {
+		voters.Nicks = c.cfg.Voters
+	}
+	for _, nick := range without(union(voters.Nicks, stored.Nicks, c.cfg.Voters), c.cfg.Self) {
+		c.send(Message{To: nick, From: c.cfg.Self, Group: own.group, Hello: &own.Hello})
+	}
+	present, obstacle := c.founders(voters, isFirstGroup)
+	c.sought, c.obstacle = voters.Nicks, obstacle
+	majority, rank := len(voters.Nicks)/2+1, slices.Index(present, c.cfg.Self)
+	if obstacle != NoObstacle || rank < 0 {
 		c.able = 0
 		return
 	}
 	wait, groups := rank*ticksForEachBefore, map[uint64]int{}
+	if isFirstGroup && len(present) < len(voters.Nicks) {
+		wait += ticksForAnswers
+	}
 	for _, nick := range present {
 		if number := c.hellos[nick].group; number != 0 {
 			if groups[number]++; groups[number] == majority {
@@ -187,7 +225,7 @@ func (c *Core) seek() {
 		}
 	}
 	if c.able++; c.able > wait {
-		c.found(present)
+		c.found(voters, present)
 	}
 }
 
@@ -198,9 +236,13 @@ func isMajority(present, voters []string) bool {
 }
 
 // found makes a group of the spare IDs. A voter that is absent gets an ID that no node has, so that a majority of the group is one of the voters.
-func (c *Core) found(present []string) {
-	l := ledger{Members: map[string]member{}, Records: map[string]Record{}, All: c.cfg.All}
-	for _, nick := range c.cfg.Voters {
+func (c *Core) found(voters VoterSet, present []string) {
+	l := ledger{Members: map[string]member{}, Records: map[string]Record{}}
+	l.Version, l.Reserved = voters.Version, max(voters.Reserved, voters.Version+1)+1
+	if c.cfg.All != nil {
+		l.All = union(c.cfg.All, voters.Nicks)
+	}
+	for _, nick := range voters.Nicks {
 		l.Members[nick] = member{c.newID(), true}
 	}
 	for _, nick := range present {

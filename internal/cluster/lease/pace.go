@@ -111,7 +111,7 @@ func (c *Core) wake() time.Duration {
 	if g == nil {
 		return at
 	}
-	waits := g.Wait > 0
+	waits := g.Wait > 0 || c.owesAcknowledgement()
 	due := func(when time.Duration) {
 		if when > c.tried {
 			at = min(at, when)

@@ -19,7 +19,8 @@ var (
 func TestSimulation(t *testing.T) {
 	for seed := *first; seed < *first+uint64(*seeds); seed++ {
 		cryptotest.SetGlobalRandom(t, seed) // raft draws its election timeouts there
-		if w := play(seed); w.fault != "" {
+		story := [...]func(uint64) *world{play, play, playVoterChanges, playCutLink}[seed%4]
+		if w := story(seed); w.fault != "" {
 			t.Fatalf("-first %d: %s", seed, w.fault)
 		}
 	}
@@ -132,5 +133,11 @@ func TestPlanted(t *testing.T) {
 		{Fault: "a takeover does not notice a renewal", File: dir + "ledger.go", Cure: " && s.Stamp == r.Stamp", Without: "", Seeds: "20000", Violation: "runs twice"},
 		{Fault: "an owner counts from the answer", File: dir + "core.go", Cure: "asked+c.cfg.Lease)", Without: "asked-asked+c.now.Mono+c.cfg.Lease)", Seeds: "20000", Violation: "runs twice"},
 		{Fault: "tokens are forgotten with a group", File: dir + "ledger.go", Cure: "max(l.Floor, q.Floor)", Without: "0", Violation: "is not above"},
+		{Fault: "a restarted node forgets the voters", File: dir + "members.go", Violation: "runs twice", Seeds: "20000",
+			Cure: "isFirstGroup := voters.Nicks == nil", Without: "isFirstGroup := true; voters.Version = 1 << 40"},
+		{Fault: "a restored node trusts its backup", File: dir + "voters.go", Violation: "runs twice", Seeds: "20000",
+			Cure: "case c.saved.Restored && !isConfirmed:", Without: "case false && !isConfirmed:"},
+		{Fault: "no message takes a detour", File: dir + "relay.go", Violation: "one cut link",
+			Cure: "if !isDeaf && !hasAsked {", Without: "if true {"},
 	})
 }

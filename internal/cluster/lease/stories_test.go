@@ -95,7 +95,7 @@ func TestOwnerKeepsItsLease(t *testing.T) {
 		"n4 takes the place of n1": func(w *world, n2 *host) {
 			for _, voters := range [][]string{{"n1", "n2", "n3", "n4"}, {"n2", "n3", "n4"}} {
 				for _, h := range w.hosts {
-					h.core.SetVoters(voters)
+					h.core.SetVoters(voters, "")
 					w.keeps(n2, time.Second)
 				}
 			}

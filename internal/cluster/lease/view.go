@@ -15,6 +15,9 @@ type View struct {
 	Owners   map[string]Owner
 	Held     map[string]Held
 
+	Voters   []string // the voters in force; nil if they are not known
+	Obstacle Obstacle // why a node without a majority founds no group
+
 	Histories Histories // all that this node knows
 	Committed Histories // the part of Histories that a majority has
 }
@@ -31,6 +34,7 @@ type Owner struct {
 func (c *Core) View() *View {
 	v := &View{Majority: c.hasMajority(), Led: c.led, Held: maps.Clone(c.held), Owners: map[string]Owner{}}
 	v.Histories = c.histories
+	v.Voters, v.Obstacle = c.sought, c.obstacle
 	g := c.group
 	if g == nil || g.since == nil {
 		return v
@@ -38,6 +42,9 @@ func (c *Core) View() *View {
 	v.Committed = g.Histories
 	if v.Leads, v.Joined = g.leads(), true; g.Wait > 0 {
 		v.Opens = over(*g.since, g.Wait)
+	}
+	if v.Majority || v.Voters == nil {
+		v.Voters, v.Obstacle = g.voters(), NoObstacle
 	}
 	asked := map[uint64]time.Duration{} // the last request of each boot, which may not be committed here yet
 	for id, at := range g.arrived {

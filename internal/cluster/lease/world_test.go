@@ -61,6 +61,8 @@ type host struct {
 	timer  time.Duration
 	thaws  time.Duration
 	disk   Saved
+	idleAt time.Duration // when the disk has done all writes
+	isSlow bool          // the disk takes its time
 	wants  map[string]int64
 	leases map[string]Held // of the processes that run, as the watchdog knows them
 
@@ -176,7 +178,7 @@ func (w *world) event(h *host, core *Core, do func()) {
 func (w *world) carryOut(h *host) {
 	e := h.core.Effects(w.time(h))
 	if e.Save != nil {
-		h.disk = *e.Save
+		w.save(h, *e.Save)
 	}
 	if e.Wake != h.timer {
 		w.setTimer(h, e.Wake)
@@ -200,6 +202,26 @@ func (w *world) carryOut(h *host) {
 			h.leases[name] = held
 		}
 	}
+}
+
+// save writes to the disk of a host. The write is lost if the daemon ends first.
+func (w *world) save(h *host, saved Saved) {
+	core := h.core
+	if !h.isSlow {
+		h.disk = saved
+	}
+	h.idleAt = max(h.idleAt, w.now) + time.Millisecond
+	if h.isSlow {
+		h.idleAt += w.upTo(w.lease)
+	}
+	w.after(h.idleAt-w.now, func() {
+		w.event(h, core, func() {
+			if h.isSlow {
+				h.disk = saved
+			}
+			core.Synced(saved.Voters)
+		})
+	})
 }
 
 var processes = []string{"radar", "job"}

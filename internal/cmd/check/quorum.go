@@ -14,7 +14,12 @@ import (
 // voters checks that a majority can grant the leases of QUORUM.
 func (p *problems) voters(cfg *config.Config, options cluster.Config) {
 	nicks := base.Voters(cfg, options)
-	if nicks == nil && !cfg.Supvisors.Identity {
+	hasStereotype := nicks == nil && len(cfg.Supvisors.CoreIdentifiers) > 0
+	if hasStereotype && len(cfg.Supvisors.Instances) == 0 {
+		p.tell(slog.LevelError, cfg.SupvisorsProblem("core_identifiers",
+			"a stereotype names the voters of QUORUM only with supvisors_list. Name three nodes instead.").String())
+	}
+	if nicks == nil && !hasStereotype && !cfg.Supvisors.Identity {
 		p.tell(slog.LevelError, cfg.SupvisorsProblem("core_identifiers",
 			"the partition_policy QUORUM needs voters, and join or multicast_group names none. Name three nodes in core_identifiers.").String())
 	}

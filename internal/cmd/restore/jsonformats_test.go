@@ -9,4 +9,5 @@ import (
 func TestJSONFormats(t *testing.T) {
 	formattest.Check[tokenList](t, "tokens")
 	formattest.Check[joinTokenList](t, "join-tokens")
+	formattest.Check[restoredMark](t, "restored-mark")
 }

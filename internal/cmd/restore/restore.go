@@ -27,8 +27,18 @@ the old host must not come back. The backup has the configuration files of the n
 
 Tokens and nodes that were revoked in the replaced state stay revoked. The command lists the tokens of which it cannot know that.
 
+Processes under QUORUM wait until the node hears one that was not restored, or until supervisorctl confirm-voters.
+
 The status is 1 when something keeps it from that, and nothing is changed then.
 `
+
+// leasesFile holds the voters of QUORUM.
+const leasesFile = "leases.json"
+
+// restoredMark tells the daemon that the voters in leasesFile may be out of date.
+type restoredMark struct {
+	Restored bool `json:"restored"`
+}
 
 // The exit statuses.
 const (
@@ -110,7 +120,13 @@ func restore(name string, flags config.Flags, in io.Reader, out io.Writer) error
 	}
 	earlier := backup.Replaced(dir)
 	revoked := revocations{replaced: base.StateDir(cfg)}
-	m, kept, err := backup.Restore(in, backup.Target{Dir: dir, UID: uid, Outside: outside, Amend: revoked.carryOver})
+	amend := func(staged string) error {
+		if err := revoked.carryOver(staged); err != nil {
+			return err
+		}
+		return store(staged, leasesFile, restoredMark{Restored: true})
+	}
+	m, kept, err := backup.Restore(in, backup.Target{Dir: dir, UID: uid, Outside: outside, Amend: amend})
 	if err != nil {
 		return fmt.Errorf("%s: %w", name, err)
 	}

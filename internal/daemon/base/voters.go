@@ -11,10 +11,19 @@ import (
 
 // Voters returns the sorted nicks of the nodes that grant leases: core_identifiers, else supvisors_list. A node that cannot have peers is its own voter.
 // A name that options does not know stays as it is written. The result is nil if the configuration names no voters.
+// A stereotype stands for the nodes of supvisors_list that have it. The result is nil until all of those were met.
 func Voters(cfg *config.Config, options cluster.Config) (nicks []string) {
 	for _, name := range cfg.Supvisors.CoreIdentifiers {
 		if i := slices.IndexFunc(options.Instances, func(id cluster.Identity) bool { return id.Identifier == name }); i >= 0 {
 			name = options.Instances[i].Nick
+		}
+		isNick := slices.ContainsFunc(options.Instances, func(id cluster.Identity) bool { return id.Nick == name })
+		if having, isComplete := nodesOfStereotype(cfg, options.Instances, name); !isNick && len(having) > 0 {
+			if !isComplete {
+				return nil
+			}
+			nicks = append(nicks, having...)
+			continue
 		}
 		nicks = append(nicks, name)
 	}
@@ -25,6 +34,26 @@ func Voters(cfg *config.Config, options cluster.Config) (nicks []string) {
 	}
 	slices.Sort(nicks)
 	return slices.Compact(nicks)
+}
+
+// nodesOfStereotype returns the nicks of the listed nodes that have a stereotype, and whether no other can have it.
+func nodesOfStereotype(cfg *config.Config, known []cluster.Identity, name string) (nicks []string, isComplete bool) {
+	isComplete = len(cfg.Supvisors.Instances) > 0 || len(known) == 1 && cfg.Supvisors.MulticastGroup == "" &&
+		len(cfg.Supvisors.Join) == 0 && !cfg.Supvisors.Identity
+	listed := map[string]bool{}
+	for _, i := range cfg.Supvisors.Instances {
+		listed[i.Identifier()] = true
+	}
+	for _, id := range known {
+		if len(listed) > 0 && !listed[id.Identifier] {
+			continue
+		}
+		isComplete = isComplete && id.Network != nil
+		if slices.Contains(id.Stereotypes, name) {
+			nicks = append(nicks, id.Nick)
+		}
+	}
+	return nicks, isComplete
 }
 
 // VotersWarning returns the weakness of a set of voters and its cure, "" if it has none or is empty.

@@ -36,6 +36,8 @@ type Member struct {
 	Checked bool `json:"checked,omitempty"`
 	// Joined is the Unix time in milliseconds at which it joined; 0 for the first node, and for nodes that joined an earlier release.
 	Joined int64 `json:"joined,omitempty"`
+	// Removed tells that a user has removed the node from the cluster, so that it does not vote on leases.
+	Removed bool `json:"removed,omitempty"`
 }
 
 // SamePlace reports whether two nodes have one identifier and one address.
@@ -45,14 +47,15 @@ func (m Member) SamePlace(other Member) bool {
 
 // newer orders what was said of one node, so that all nodes come to know the same.
 func (m Member) newer(than Member) bool {
-	checked := func(m Member) int {
-		if m.Checked {
+	rank := func(flag bool) int {
+		if flag {
 			return 1
 		}
 		return 0
 	}
-	return cmp.Or(cmp.Compare(m.Change, than.Change), checked(m)-checked(than), cmp.Compare(m.Identifier, than.Identifier),
-		cmp.Compare(m.Address, than.Address)) > 0
+	return cmp.Or(cmp.Compare(m.Change, than.Change), rank(m.Checked)-rank(than.Checked),
+		cmp.Compare(m.Identifier, than.Identifier), cmp.Compare(m.Address, than.Address),
+		rank(m.Removed)-rank(than.Removed)) > 0
 }
 
 const (

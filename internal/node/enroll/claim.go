@@ -56,6 +56,7 @@ func (k *Keeper) claim(ctx context.Context) error {
 	err := k.update(func(s certs.Shared) (certs.Shared, error) {
 		self := k.self()
 		self.Change, self.Checked = s.Nodes[k.Node.Key()].Change+1, true
+		self.Removed = s.Nodes[k.Node.Key()].Removed
 		return s.With(k.Node.Key(), self), nil
 	})
 	k.announce()

@@ -103,6 +103,7 @@ func (k *Keeper) Begin(self certs.Member, running func(identifier string) bool, 
 	s := k.Shared()
 	known, there := s.Nodes[k.Node.Key()]
 	self.Checked, self.Joined = !there || known.Checked || k.Node.Names(self), known.Joined
+	self.Removed = known.Removed
 	k.me.Store(&self)
 	k.running, k.changed = running, changed
 	if k.Refused() == nil && !k.wasCopy() && (!there || known.SamePlace(self)) { // else see claim

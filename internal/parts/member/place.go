@@ -81,6 +81,9 @@ func (p place) Undrain(ctx context.Context) error {
 	} else if p.Cluster.View().Self.Standing >= cluster.Withdrawn {
 		return node.ErrNoMember
 	}
+	if p.Identity != nil {
+		p.Identity.SetRemoved(p.Cluster.Nick(), false)
+	}
 	p.State.Keep(placeFile, placeRecord{})
 	p.Cluster.SetDrained(nil)
 	return p.startAgain(ctx, r.Processes)

@@ -101,6 +101,12 @@ func (m *Part) changedFiles() (found []doctor.Problem) {
 			changed(doctor.Warning, "supervisorctl plan shows what update would do", "%s was changed since it was read", file)
 		}
 		for _, option := range config.Waiting(b.Config, fresh) {
+			if option.Key == "core_identifiers" {
+				changed(doctor.Warning, "supervisorctl reread on all nodes, then reload on one after the other",
+					"core_identifiers was changed: the voters of QUORUM follow it after reread, "+
+						"and the election of the Master after a restart of supervisord")
+				continue
+			}
 			changed(doctor.Warning, "supervisorctl reload", "%s of [%s] was changed, and holds after a restart of supervisord", option.Key, option.Section)
 		}
 	}

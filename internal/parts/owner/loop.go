@@ -3,20 +3,13 @@ package owner
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
-	"io/fs"
-	"maps"
 	"math/rand/v2"
 	"runtime/debug"
-	"slices"
-	"strings"
 	"time"
 
 	"github.com/supvisors/supvisors/internal/cluster/lease"
-	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/history"
-	"github.com/supvisors/supvisors/internal/node/certs"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/internal/supervisor/fence"
 )
@@ -29,6 +22,7 @@ type driver struct {
 	folders folders
 	senders senders
 	saved   lease.Saved
+	synced  lease.VoterSet   // what the disk is known to have
 	saves   chan lease.Saved // has the latest that is not on the disk
 	ended   bool             // no turn is taken any more
 	voters  []string
@@ -40,17 +34,13 @@ type driver struct {
 func (p *Part) loop(ctx context.Context) {
 	b := p.base
 	d := &driver{Part: p, folders: openFolders(b), senders: senders{Part: p, queues: map[string]chan lease.Message{}}, saves: make(chan lease.Saved, 1)}
-	if err := b.State.Load(stateFile, &d.saved); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		b.Cluster.Log.Warn("the last fencing token is not known", "error", err)
-	}
+	d.saved = p.loadSaved()
 	saved := make(chan struct{})
-	go func() { // a slow disk must not cost a lease
-		defer close(saved)
-		for s := range d.saves {
-			b.State.Keep(stateFile, s)
-		}
-	}()
 	d.turn(func() { d.begin(d.resume()) })
+	go func() {
+		defer close(saved)
+		d.writeSaves()
+	}()
 	p.driver.Store(d)
 	go func() {
 		for p.alarm.Wait() {
@@ -84,52 +74,8 @@ func (d *driver) begin(held map[string]lease.Held) {
 		}
 	}
 	d.core, d.voters = lease.New(cfg, d.saved, held, now()), nil
+	d.core.Synced(d.synced)
 	d.followVoters()
-}
-
-// followVoters gives the core the voters as they are now.
-func (d *driver) followVoters() {
-	voters := d.Voters()
-	if d.checked = fence.Now(); slices.Equal(voters, d.voters) {
-		return
-	}
-	d.core.SetVoters(voters)
-	d.voters = voters
-	log := d.base.Cluster.Log
-	if log.Info("the voters are " + strings.Join(voters, ", ")); base.VotersWarning(voters) != "" {
-		log.Warn(base.VotersWarning(voters))
-	}
-}
-
-// Voters returns those of the configuration that was read last, else the first three or five nodes that have joined.
-func (p *Part) Voters() []string {
-	b := p.base
-	cfg, options := b.Supervisor.Loaded(), b.Cluster.Options
-	if cfg.Supvisors == nil {
-		cfg = b.Config
-	}
-	options.Core, options.Instances = cfg.Supvisors.CoreIdentifiers, slices.Clone(options.Instances)
-	if len(options.Core) > 0 && options.Discovery { // they may be identifiers of nodes that no list names
-		for _, i := range b.Cluster.View().Instances {
-			options.Instances = append(options.Instances, i.Identity)
-		}
-	}
-	if voters := base.Voters(cfg, options); voters != nil || b.Identity == nil {
-		return voters
-	}
-	members := slices.SortedFunc(maps.Values(b.Identity.Shared().Nodes), func(a, b certs.Member) int {
-		return cmp.Or(cmp.Compare(a.Joined, b.Joined), cmp.Compare(a.Nick, b.Nick))
-	})
-	most := 3
-	if len(members) >= 5 {
-		most = 5
-	}
-	var voters []string
-	for _, m := range members[:min(most, len(members))] {
-		voters = append(voters, m.Nick)
-	}
-	slices.Sort(voters)
-	return voters
 }
 
 // turn gives the core an event and carries out what follows. After a fault in raft, the node goes on as a new member with the same leases.

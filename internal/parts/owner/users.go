@@ -6,9 +6,9 @@ import (
 	"maps"
 	"os"
 	"slices"
-	"strings"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/cluster/lease"
 	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/process/caller"
@@ -29,16 +29,14 @@ func (p *Part) NoMajority() string {
 		return ""
 	}
 	patience := p.lease / 2
-	if !v.Joined {
+	if !v.Joined && v.Obstacle != lease.Unconfirmed {
 		patience = majorityWait
 	}
 	if fence.Now()-v.Led < patience {
 		return ""
 	}
-	if voters := p.Voters(); len(voters) > 0 {
-		return "no majority of the voters " + strings.Join(voters, ", ") + " is in reach"
-	}
-	return "no majority, because there are no voters: set core_identifiers"
+	configured, _ := p.configuredVoters()
+	return describeObstacle(v.Obstacle, p.Voters(), configured)
 }
 
 // Refusal implements child.Leases.
@@ -127,6 +125,9 @@ func (p *Part) problems() (found []doctor.Problem) {
 	if why := p.NoMajority(); why != "" {
 		found = append(found, doctor.Problem{Severity: doctor.Error, Check: doctor.Majority, Problem: why + ", so no process under QUORUM runs here",
 			Cure: "bring the voters back; supervisorctl seize starts a process all the same"})
+	} else if v := p.view.Load(); v != nil && v.Majority {
+		configured, _ := p.configuredVoters()
+		found = voterWarnings(v.Voters, configured, p.absentVoters(v.Voters))
 	}
 	if why := base.VotersWarning(p.Voters()); why != "" {
 		found = append(found, doctor.Problem{Severity: doctor.Warning, Check: doctor.Majority, Problem: why, Cure: "name three or five voters in core_identifiers"})
