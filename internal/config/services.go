@@ -43,6 +43,7 @@ type DNS struct {
 	Host   string
 	Port   int
 	Domain string // in lower case, without a dot at either end
+	TTL    int    // in seconds
 }
 
 const dnsSection = "dns_server"
@@ -55,6 +56,7 @@ func (d *DNS) options(*section) []option {
 	return []option{
 		{name: "port", value: "127.0.0.1:8600", text: "host:port for UDP and TCP, or *:port for all addresses", field: part{setAddress, func() any { return d.Port }}},
 		row("domain", "service.supvisors", "the service web is web.DOMAIN", &d.Domain, parseDomain),
+		row("ttl", "0", "seconds for which a resolver may keep an answer", &d.TTL, parseTTL),
 	}
 }
 
@@ -65,6 +67,17 @@ func (l *loader) dns() *DNS {
 	s, d := l.section(dnsSection), new(DNS)
 	s.read(d.options(s))
 	return d
+}
+
+// maxTTL is one day, in seconds.
+const maxTTL = 86400
+
+func parseTTL(text string) (int, error) {
+	seconds, err := strconv.Atoi(text)
+	if err != nil || seconds < 0 || seconds > maxTTL {
+		return 0, fmt.Errorf("%s is no TTL: use a whole number of seconds from 0 to %d", ini.Repr(text), maxTTL)
+	}
+	return seconds, nil
 }
 
 // maxDomain leaves room for the longest name of an endpoint below it.

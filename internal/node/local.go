@@ -50,6 +50,9 @@ func (c Clock) Fact(p LocalProcess, now time.Time) cluster.ProcessInfo {
 		Waiting:   p.Info.Waiting, Needy: p.Info.Needy, Culprit: p.Info.Culprit, Returns: p.Info.ComesBack(p.Spec), Ends: p.Info.Cause.Kind == caller.ReasonDaemonEnds && !p.Info.State.IsRunning(),
 	}
 	info.Leased = p.Info.Leased
+	if p.Spec.Services != nil {
+		info.ServiceIPs = process.NewNameList(process.IPs(p.Spec.Addresses)...)
+	}
 	if ended(p.Info.State) || !p.Info.FlappingUntil.IsZero() {
 		info.Rollout = p.Info.Rollout
 	}

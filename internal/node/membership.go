@@ -196,6 +196,13 @@ func (n *Node) Versions() map[string]string {
 func (n *Node) Addresses() map[string]netip.Addr {
 	all := map[string]netip.Addr{}
 	if s := n.membership.Load(); s != nil {
+		if saved := n.cfg.Saved; saved != nil { // After an upgrade in place, the view has the peers before gossip does.
+			for _, peer := range saved.Peers {
+				if at, err := netip.ParseAddrPort(peer.Addr); err == nil {
+					all[peer.Name] = at.Addr().Unmap()
+				}
+			}
+		}
 		for _, m := range s.members.Members() {
 			if at, err := netip.ParseAddrPort(m.Addr); err == nil {
 				all[m.Name] = at.Addr().Unmap()

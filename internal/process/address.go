@@ -20,6 +20,14 @@ func (a Address) String() string {
 	return strings.TrimSuffix(fmt.Sprintf("%s/%d@%s", a.IP, a.Bits, a.Interface), "@")
 }
 
+// IPs returns the addresses without their prefix lengths and interfaces.
+func IPs(addresses []Address) (ips []string) {
+	for _, a := range addresses {
+		ips = append(ips, a.IP)
+	}
+	return ips
+}
+
 // maxInterfaceName is the limit of Linux, in bytes.
 const maxInterfaceName = 15
 

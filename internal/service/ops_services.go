@@ -33,9 +33,13 @@ func (o *operations) servicesMethod() rpc.Method {
 
 // endpoints returns those of the named services that belong to programs of the caller.
 func (o *operations) endpoints(who caller.Caller, wanted []any) ([]directory.Endpoint, error) {
-	services := o.directory.Services()
+	snapshot := o.directory.Snapshot()
+	services := snapshot.Services
 	var names []string
 	for _, name := range wanted {
+		if snapshot.IsUnknown(asText(name)) {
+			return nil, unknownEndpoints(asText(name))
+		}
 		if _, known := services[asText(name)]; !known {
 			return nil, rpc.NewFault(rpc.BadName, asText(name))
 		}
@@ -49,7 +53,15 @@ func (o *operations) endpoints(who caller.Caller, wanted []any) ([]directory.End
 	for _, name := range slices.Compact(names) {
 		found = append(found, services[name]...)
 	}
+	if len(wanted) == 0 && len(found) == 0 && (snapshot.HasStrangers || len(snapshot.Doubtful) > 0) {
+		return nil, unknownEndpoints("all services")
+	}
 	return slices.DeleteFunc(found, func(e directory.Endpoint) bool { return !who.May(e.Name) }), nil
+}
+
+func unknownEndpoints(of string) error {
+	return rpc.NewFault(rpc.BadSupvisorsState,
+		"the endpoints of "+of+" are unknown, because this node does not hear all its peers. Ask another node")
 }
 
 // scrapeTargets returns endpoints as the HTTP service discovery of Prometheus wants them.

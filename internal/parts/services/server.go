@@ -30,7 +30,8 @@ type nameServer struct {
 // open opens the port. If that fails, the programs run all the same.
 func (s *nameServer) open(b *base.Base) {
 	cfg := b.Config.DNS
-	s.zone, s.log = &zone{domain: cfg.Domain + ".", services: b.Service.Directory.Services}, b.Log.Logger
+	s.zone = &zone{domain: cfg.Domain + ".", ttl: uint32(cfg.TTL), snapshot: b.Service.Directory.Snapshot}
+	s.log = b.Log.Logger
 	ctx, address := b.Sockets.With(context.Background()), listener.Address{Host: cfg.Host, Port: cfg.Port}
 	tcp, err := address.Listen(ctx)
 	if err == nil {

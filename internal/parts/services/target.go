@@ -22,13 +22,21 @@ const checkLimit = 10 * time.Second
 
 // write gives the target of a template its text, if it has another one and the check agrees.
 func (t *templates) write(ctx context.Context, of *render.Template) error {
-	text, err := of.Text(ctx, t.base.NodeName(), t.written)
+	text, services, err := of.TextWithLookups(ctx, t.base.NodeName(), t.written)
 	if err != nil {
 		return err
 	}
 	file, err := findTarget(of.Target)
-	if err != nil || file.info != nil && bytes.Equal(file.text, text) {
+	if err != nil {
 		return err
+	}
+	isSame := file.info != nil && bytes.Equal(file.text, text)
+	if file.info != nil && !isSame && t.mustKeep(of.Target, services) {
+		return errKept
+	}
+	t.owned[of.Target] = true
+	if isSame {
+		return nil
 	}
 	defer t.base.Supervisor.HoldFiles(filepath.Dir(file.path))()
 	if of.Check == "" {

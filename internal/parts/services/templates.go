@@ -2,7 +2,7 @@ package services
 
 import (
 	"context"
-	"maps"
+	"errors"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -36,13 +36,20 @@ type templates struct {
 	stop    context.CancelFunc
 	ended   chan struct{}
 
-	list    []render.Template
-	written directory.Services // what the targets were made from
+	list      []render.Template
+	written   directory.Services  // what the targets were made from
+	snapshot  *directory.Snapshot // from which written was derived
+	owned     map[string]bool     // the targets whose text this daemon has made
+	peerTimer <-chan time.Time    // fires after peerTimeout; nil from then on
 }
 
 // open writes the files before any program starts, and has them follow from then on.
 func (t *templates) open(b *base.Base) (err error) {
 	t.base, t.changed, t.calls = b, make(chan struct{}, 1), make(chan func(context.Context))
+	t.owned = map[string]bool{}
+	if b.Cluster != nil {
+		t.peerTimer = time.After(peerTimeout)
+	}
 	b.Templates = t
 	if b.Before != "" { // the programs run, and an upgrade does not fail for a source that was edited meanwhile
 		t.reread.Store(b.Config)
@@ -56,8 +63,11 @@ func (t *templates) open(b *base.Base) (err error) {
 		t.wake()
 	})
 	b.OnChange(func(ev event.Event) {
-		if _, changed := ev.(event.StateChanged); changed && t.active.Load() {
-			t.wake()
+		switch ev.(type) {
+		case event.StateChanged, event.HealthChanged:
+			if t.active.Load() {
+				t.wake()
+			}
 		}
 	})
 	if len(t.list) > 0 {
@@ -121,6 +131,11 @@ func (t *templates) awaitWork(ctx context.Context) func(context.Context) {
 	for t.reread.Load() == nil && (len(t.list) == 0 || t.isCurrent()) {
 		select {
 		case <-views:
+		case <-t.peerTimer:
+			t.peerTimer = nil
+			if len(t.list) > 0 && !t.snapshot.IsComplete() && t.base.Supervisor.State() == supervisor.Running {
+				return func(ctx context.Context) { t.update(ctx) }
+			}
 		case <-t.changed:
 		case call := <-t.calls:
 			return call
@@ -140,7 +155,7 @@ func (t *templates) awaitWork(ctx context.Context) func(context.Context) {
 
 // isCurrent reports whether the endpoints are those in the targets. A daemon that ends leaves its files as they were while its programs ran.
 func (t *templates) isCurrent() bool {
-	return t.base.Supervisor.State() != supervisor.Running || maps.EqualFunc(t.written, t.base.Service.Directory.Services(), slices.Equal)
+	return t.base.Supervisor.State() != supervisor.Running || t.snapshot.Equal(t.base.Service.Directory.Snapshot())
 }
 
 // update takes in the templates of the last reread, and writes all targets. It returns the error of each template
@@ -159,11 +174,14 @@ func (t *templates) update(ctx context.Context) map[string]error {
 		}
 	}
 	if t.active.Store(len(t.list) > 0); len(t.list) > 0 {
-		t.written = t.base.Service.Directory.Services()
+		t.snapshot = t.base.Service.Directory.Snapshot()
+		t.written = t.snapshot.WithLastKnown(t.written)
 	}
 	for i := range t.list {
 		if err := t.write(ctx, &t.list[i]); ctx.Err() != nil {
 			return errs
+		} else if errors.Is(err, errKept) { // Doctor has a warning about the peers.
+			errs[t.list[i].Name] = err
 		} else if err != nil {
 			errs[t.list[i].Name] = err
 			failed = append(failed, t.report("template:"+t.list[i].Name+" is not applied: "+base.OneLine(err.Error())))

@@ -26,8 +26,13 @@ func serveZone(t testing.TB) string {
 	for i := range 200 {
 		all["many"] = append(all["many"], directory.Endpoint{Service: "many", Address: fmt.Sprint("10.0.1.", i), Port: 80, Name: strconv.Itoa(i), Node: "n1"})
 	}
+	return serveSnapshot(t, &directory.Snapshot{Services: all, Address: "10.0.0.9"})
+}
+
+func serveSnapshot(t testing.TB, snapshot *directory.Snapshot) string {
 	address := "127.0.0.1:" + porttest.Free(t, 1)[0]
-	s := &nameServer{zone: &zone{domain: "in.test.", services: func() directory.Services { return all }}, log: slog.Default()}
+	s := &nameServer{zone: &zone{domain: "in.test.", ttl: 7, snapshot: func() *directory.Snapshot { return snapshot }},
+		log: slog.Default()}
 	var err error
 	if s.udp, err = net.ListenPacket("udp", address); err != nil {
 		t.Fatal(err)
@@ -76,6 +81,8 @@ func TestZone(t *testing.T) {
 		{"_web._tcp.in.test.", dns.TypeA, dns.RcodeSuccess, ""},
 		{"idle.in.test.", dns.TypeSRV, dns.RcodeSuccess, ""},
 		{"in.test.", dns.TypeA, dns.RcodeSuccess, ""},
+		{"in.test.", dns.TypeNS, dns.RcodeSuccess, "ns.dns.in.test."},
+		{"ns.dns.in.test.", dns.TypeA, dns.RcodeSuccess, "10.0.0.9"},
 		{"_tcp.in.test.", dns.TypeA, dns.RcodeSuccess, ""},
 		{"x.web.in.test.", dns.TypeA, dns.RcodeNameError, ""},
 		{"a.b.web.in.test.", dns.TypeA, dns.RcodeNameError, ""},
@@ -133,5 +140,46 @@ func TestQueryWithoutQuestion(t *testing.T) {
 	}
 	if reply, err := conn.ReadMsg(); err != nil || reply.Rcode != dns.RcodeFormatError {
 		t.Errorf("%v, %v", reply, err)
+	}
+}
+
+func TestZoneWithUnheardPeer(t *testing.T) {
+	local := directory.Endpoint{Service: "web", Address: "10.0.0.50", OtherAddresses: "fd00::50", Port: 80}
+	address := serveSnapshot(t, &directory.Snapshot{
+		Services: directory.Services{"db": nil, "idle": nil, "web": {local}},
+		Unheard:  []string{"n2"},
+		Doubtful: map[string]bool{"db": true, "web": true},
+	})
+	for _, tt := range []struct {
+		name          string
+		kind          uint16
+		code, answers int
+	}{
+		{name: "db", kind: dns.TypeA, code: dns.RcodeServerFailure},
+		{name: "_db._tcp", kind: dns.TypeSRV, code: dns.RcodeServerFailure},
+		{name: "x.web", kind: dns.TypeA, code: dns.RcodeServerFailure},
+		{name: "other", kind: dns.TypeA, code: dns.RcodeServerFailure},
+		{name: "idle", kind: dns.TypeA},
+		{name: "web", kind: dns.TypeAAAA, answers: 1},
+		{name: "web", kind: dns.TypeANY, answers: 3},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			reply := exchange(t, "udp", address, new(dns.Msg).SetQuestion(tt.name+".in.test.", tt.kind))
+			if reply.Rcode != tt.code || len(reply.Answer) != tt.answers || tt.answers > 0 && reply.Answer[0].Header().Ttl != 7 {
+				t.Errorf("got\n%s\nwant %s and %d records with the TTL 7", reply, dns.RcodeToString[tt.code], tt.answers)
+			}
+		})
+	}
+}
+
+func TestMissingAdditionalRecordsAreNoTruncation(t *testing.T) {
+	all := directory.Services{}
+	for i := range 8 {
+		all["web"] = append(all["web"], directory.Endpoint{Service: "web", Address: "fd00::1", Port: 80 + i})
+	}
+	address := serveSnapshot(t, &directory.Snapshot{Services: all})
+	reply := exchange(t, "udp", address, new(dns.Msg).SetQuestion("web.in.test.", dns.TypeSRV))
+	if reply.Truncated || len(reply.Answer) != 8 || len(reply.Extra) == 8 {
+		t.Errorf("got\n%s\nwant 8 answers, fewer additional records and no TC", reply)
 	}
 }

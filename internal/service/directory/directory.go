@@ -14,13 +14,28 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/event"
 )
 
-// Endpoint is a RUNNING process that offers a service.
+// Endpoint is a healthy RUNNING process that offers a service.
 type Endpoint struct {
 	Service string `xmlrpc:"service"`
 	Address string `xmlrpc:"address"` // an IP address
 	Port    int    `xmlrpc:"port"`
 	Name    string `xmlrpc:"name"` // of the process
 	Node    string `xmlrpc:"node"` // its nick
+
+	// OtherAddresses are the further addresses of a program that has several in its option address.
+	OtherAddresses process.NameList `xmlrpc:"-"`
+}
+
+// withIPs returns the endpoint at the moving addresses of its program, if it has any.
+func (e Endpoint) withIPs(ips []string) Endpoint {
+	ips = slices.DeleteFunc(ips, func(text string) bool { // They may come from a peer.
+		_, err := netip.ParseAddr(text)
+		return err != nil
+	})
+	if len(ips) > 0 {
+		e.Address, e.OtherAddresses = ips[0], process.NewNameList(ips[1:]...)
+	}
+	return e
 }
 
 // Services has the endpoints of each service that a node has in its configuration, sorted by node and process. It is read-only.
@@ -49,7 +64,7 @@ type Directory struct {
 type answer struct {
 	changes  uint64
 	view     *cluster.View
-	services Services
+	snapshot *Snapshot
 }
 
 // New returns the Directory of a node, before its processes act. Some of them run already after an upgrade in place.
@@ -66,6 +81,8 @@ func (d *Directory) Heard(ev event.Event) {
 	switch ev := ev.(type) {
 	case event.StateChanged:
 		d.note(&ev.Info, ev.Spec)
+	case event.HealthChanged:
+		d.note(&ev.Info, ev.Spec)
 	case event.ProcessLog, event.ProcessCommunication, event.RemoteCommunication, event.Tick:
 	default: // programs may have come or gone
 		d.changes.Add(1)
@@ -76,7 +93,7 @@ func (d *Directory) note(info *process.Info, spec *process.Spec) {
 	if spec.Services == nil {
 		return
 	}
-	if info.State == process.Running {
+	if info.State == process.Running && info.Unhealthy.Reason == "" {
 		d.running.Store(info.Namespec(), true)
 	} else {
 		d.running.Delete(info.Namespec())
@@ -84,19 +101,22 @@ func (d *Directory) note(info *process.Info, spec *process.Spec) {
 	d.changes.Add(1)
 }
 
-// Services returns all services as they are now.
-func (d *Directory) Services() Services {
+// Services returns all services as far as this node knows them.
+func (d *Directory) Services() Services { return d.Snapshot().Services }
+
+// Snapshot returns what this node knows now.
+func (d *Directory) Snapshot() *Snapshot {
 	if known, current := d.known(); current {
-		return known.services
+		return known.snapshot
 	}
 	d.making.Lock()
 	defer d.making.Unlock()
 	a, current := d.known()
 	if !current {
-		a.services = d.gather(a.view)
+		a.snapshot = d.gather(a.view)
 		d.last.Store(&a)
 	}
-	return a.services
+	return a.snapshot
 }
 
 // known returns the last answer if it still holds, and else what the next one is made from.
@@ -113,17 +133,20 @@ func (d *Directory) known() (a answer, current bool) {
 // loopback is the address of a node without a cluster.
 const loopback = "127.0.0.1"
 
-func (d *Directory) gather(v *cluster.View) Services {
-	all, own := Services{}, loopback
+func (d *Directory) gather(v *cluster.View) *Snapshot {
+	all := Services{}
+	s := &Snapshot{Services: all, Address: loopback, Doubtful: map[string]bool{}}
 	if v != nil {
 		addresses := d.addresses(v)
-		own = cmp.Or(addresses[v.Self.Identifier], loopback)
-		all.addPeers(v, addresses)
+		s.Address = cmp.Or(addresses[v.Self.Identifier], loopback)
+		s.findUnheard(v)
+		s.addPeers(v, addresses)
 	}
 	for _, p := range d.own() {
 		if p.Spec.Services != nil {
 			_, up := d.running.Load(p.Info.Namespec())
-			all.add(p.Spec.Services, Endpoint{Address: own, Name: p.Info.Namespec().String(), Node: d.node}, up)
+			e := Endpoint{Address: s.Address, Name: p.Info.Namespec().String(), Node: d.node}
+			all.add(p.Spec.Services, e.withIPs(process.IPs(p.Spec.Addresses)), up)
 		}
 	}
 	for _, list := range all {
@@ -131,7 +154,7 @@ func (d *Directory) gather(v *cluster.View) Services {
 			return cmp.Or(cmp.Compare(a.Node, b.Node), cmp.Compare(a.Name, b.Name), cmp.Compare(a.Port, b.Port))
 		})
 	}
-	return all
+	return s
 }
 
 // addresses returns the address of the services of each node, by its identifier.
@@ -148,7 +171,7 @@ func (d *Directory) addresses(v *cluster.View) map[string]string {
 	return all
 }
 
-func (s Services) addPeers(v *cluster.View, addresses map[string]string) {
+func (s *Snapshot) addPeers(v *cluster.View, addresses map[string]string) {
 	for _, app := range v.Applications {
 		for _, p := range app.Processes {
 			for _, at := range p.Infos {
@@ -156,9 +179,19 @@ func (s Services) addPeers(v *cluster.View, addresses map[string]string) {
 					continue
 				}
 				offered, _ := process.ParseServices(at.Info.Services, 0) // what a peer says wrongly is no service
-				n, address := v.Instance(at.Identifier), addresses[at.Identifier]
-				there := n.State == cluster.InstanceRunning || n.State == cluster.InstanceChecked
-				s.add(offered, Endpoint{Address: address, Name: p.Namespec.String(), Node: n.Nick}, there && address != "" && at.Info.State == process.Running)
+				n := v.Instance(at.Identifier)
+				e := Endpoint{Address: addresses[at.Identifier], Name: p.Namespec.String(), Node: n.Nick}
+				e = e.withIPs(at.Info.ServiceIPs.Names())
+				serves := isHeard(n) && at.Info.State == process.Running && at.Info.Unhealthy == ""
+				s.Services.add(offered, e, serves && e.Address != "")
+				if serves && e.Address == "" { // Gossip has lost the peer a moment before the view.
+					s.markUnheard(n.Nick)
+				}
+				if slices.Contains(s.Unheard, n.Nick) {
+					for _, service := range offered {
+						s.Doubtful[service.Name] = true
+					}
+				}
 			}
 		}
 	}

@@ -8,28 +8,33 @@ import (
 	"net"
 	"slices"
 	"sync"
-	"time"
 
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// repeatAfter is the time until the second announcement, which makes up for a lost first one.
-const repeatAfter = time.Second
-
 // Keeper manages the addresses of one daemon. Its methods may be called from any goroutine. A holder is any comparable value that identifies a process.
 type Keeper struct {
-	log    *slog.Logger
-	record func([]process.Address)
+	log     *slog.Logger
+	record  func([]process.Address)
+	monitor monitor
 
-	mu      sync.Mutex        // never held during a probe
-	added   []process.Address // by the daemon, each with its interface
-	holders map[any][]process.Address
+	mu        sync.Mutex        // never held during a probe
+	added     []process.Address // by the daemon, each with its interface
+	holders   map[any][]process.Address
+	announced map[string]announcement // by IP address
 }
 
 // NewKeeper returns a Keeper that takes over the addresses that an earlier daemon or image has added. It passes each new list of added addresses to record:
 // before it adds an address, and after it has removed one.
 func NewKeeper(log *slog.Logger, added []process.Address, record func([]process.Address)) *Keeper {
-	return &Keeper{log: log, record: record, added: slices.Clone(added), holders: map[any][]process.Address{}}
+	return &Keeper{
+		log:       log,
+		record:    record,
+		monitor:   monitor{log: log},
+		added:     slices.Clone(added),
+		holders:   map[any][]process.Address{},
+		announced: map[string]announcement{},
+	}
 }
 
 // InUseError reports that another host answers for an address.
@@ -70,8 +75,7 @@ func (k *Keeper) claim(ctx context.Context, holder any, wanted []process.Address
 	}
 	for _, l := range links {
 		if l != nil {
-			k.announce(l)
-			time.AfterFunc(repeatAfter, func() { k.announce(l) })
+			k.announce(l.Address, true)
 		}
 	}
 	return nil
@@ -133,16 +137,6 @@ func (k *Keeper) setAdded(added []process.Address) {
 	k.record(added)
 }
 
-// announce tells the neighbours of an address, unless it was removed meanwhile.
-func (k *Keeper) announce(l *link) {
-	if !slices.Contains(k.Added(), l.Address) {
-		return
-	}
-	if err := l.announce(); err != nil {
-		k.log.Warn("cannot announce an address: neighbours find it when their caches expire", "address", l.String(), "error", err)
-	}
-}
-
 // Resume registers the addresses that a process had under an earlier daemon or image.
 func (k *Keeper) Resume(holder any, held []process.Address) {
 	k.mu.Lock()
@@ -182,6 +176,7 @@ func (k *Keeper) removeUnused() {
 			k.log.Error("cannot remove an address: remove it with ip address del", "address", a.String(), "error", err)
 			continue
 		}
+		delete(k.announced, a.IP)
 		k.log.Info("removed address " + a.String())
 		k.setAdded(without(k.added, a.IP))
 	}

@@ -33,14 +33,18 @@ type link struct {
 	nic net.Interface
 }
 
-// findLink chooses the interface for an address. It returns nil if the host has the address, on any interface.
+// findLink chooses the interface for an address. It returns nil if the host has the address, on any interface. In both
+// cases the error is a *LinkError if that interface does not work.
 func findLink(a process.Address) (*link, error) {
 	ip, err := netip.ParseAddr(a.IP)
 	if err != nil {
 		return nil, err
 	}
-	own, err := net.InterfaceAddrs()
-	if err != nil || slices.ContainsFunc(own, func(o net.Addr) bool { return prefixOf(o).Addr() == ip }) {
+	holder, err := findHolder(ip)
+	if holder != nil {
+		_, err = checkCarrier(*holder)
+	}
+	if holder != nil || err != nil {
 		return nil, err
 	}
 	nics, err := net.Interfaces()
@@ -48,19 +52,21 @@ func findLink(a process.Address) (*link, error) {
 		return nil, err
 	}
 	for _, nic := range nics {
-		up := nic.Flags&net.FlagUp != 0
-		if nic.Name == a.Interface && !up {
-			return nil, fmt.Errorf("the interface %s is down. Set it up, or name another one", nic.Name)
-		}
-		if nic.Name == a.Interface || a.Interface == "" && up && reaches(nic, ip) {
-			a.Interface = nic.Name
-			return &link{a, ip, nic}, nil
+		if nic.Name == a.Interface || a.Interface == "" && nic.Flags&net.FlagUp != 0 && reaches(nic, ip) {
+			_, err = checkCarrier(nic)
+			if err == nil {
+				a.Interface = nic.Name
+				return &link{Address: a, ip: ip, nic: nic}, nil
+			}
 		}
 	}
-	if a.Interface != "" {
-		return nil, fmt.Errorf("this host has no interface %s. Correct the name after the @", a.Interface)
+	switch {
+	case err != nil:
+		return nil, err
+	case a.Interface != "":
+		return nil, linkErrorf("this host has no interface %s. Correct the name after the @", a.Interface)
 	}
-	return nil, fmt.Errorf("no interface that is up has an address in the same network. Name one, as in %s@eth0", a)
+	return nil, linkErrorf("no interface that is up has an address in the same network. Name one, as in %s@eth0", a)
 }
 
 // reaches reports whether ip is in a network of the interface.
@@ -145,16 +151,26 @@ func request(kind netlink.HeaderType, flags netlink.HeaderFlags, header any, att
 	if err != nil {
 		return err
 	}
+	_, err = execute(kind, flags|netlink.Acknowledge, header, tail)
+	return err
+}
+
+// execute sends the kernel a request, and returns the messages of the response.
+func execute(kind netlink.HeaderType, flags netlink.HeaderFlags, header any, tail []byte) ([]netlink.Message, error) {
 	head, _ := binary.Append(nil, binary.NativeEndian, header) // its size is fixed
 	conn, err := netlink.Dial(unix.NETLINK_ROUTE, nil)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	defer conn.Close()
-	if err = conn.SetDeadline(time.Now().Add(kernelTime)); err == nil {
-		_, err = conn.Execute(netlink.Message{Header: netlink.Header{Type: kind, Flags: flags | netlink.Request | netlink.Acknowledge}, Data: append(head, tail...)})
+	if err := conn.SetDeadline(time.Now().Add(kernelTime)); err != nil {
+		return nil, err
 	}
-	return explain(err)
+	replies, err := conn.Execute(netlink.Message{
+		Header: netlink.Header{Type: kind, Flags: flags | netlink.Request},
+		Data:   append(head, tail...),
+	})
+	return replies, explain(err)
 }
 
 func explain(err error) error {

@@ -8,6 +8,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
+	"slices"
 	"strings"
 	"text/template"
 	"time"
@@ -70,6 +72,21 @@ func (t *Template) parse() error {
 func (t *Template) Text(ctx context.Context, node string, services directory.Services) ([]byte, error) {
 	return t.execute(ctx, node, func(name string) []directory.Endpoint { return services[name] })
 }
+
+// TextWithLookups is like Text. It also returns the names of the services that the template has looked up.
+func (t *Template) TextWithLookups(ctx context.Context, node string, services directory.Services) ([]byte, []string, error) {
+	names := map[string]bool{}
+	text, err := t.execute(ctx, node, func(name string) []directory.Endpoint {
+		if len(names) < maxLookups {
+			names[name] = true
+		}
+		return services[name]
+	})
+	return text, slices.Collect(maps.Keys(names)), err
+}
+
+// maxLookups bounds the names that TextWithLookups keeps, because a template can make up any number of them.
+const maxLookups = 1000
 
 // Probe returns the error of Text. It then runs the template with a made-up endpoint for each service that has none,
 // which finds mistakes in a loop that is empty today. It must not overlap with Text.

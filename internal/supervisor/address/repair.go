@@ -1,0 +1,68 @@
+package address
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/supvisors/supvisors/internal/process"
+)
+
+// Repair adds the claimed addresses again that the host has lost, and announces those whose link has changed. It returns
+// why one of them does not work. With a lease, it does not ask whether another host has the address.
+// If ctx is cancelled, Repair adds nothing from then on.
+func (k *Keeper) Repair(ctx context.Context, claimed []process.Address, hasLease bool) (first error) {
+	find := examine
+	if hasLease {
+		find = findLink
+	}
+	for _, a := range claimed {
+		if err := k.repair(ctx, a, find); err != nil {
+			first = cmp.Or(first, fmt.Errorf("address %s: %w", a.IP, err))
+		}
+	}
+	return first
+}
+
+func (k *Keeper) repair(ctx context.Context, a process.Address, find func(process.Address) (*link, error)) error {
+	added := k.Added()
+	i := slices.IndexFunc(added, func(other process.Address) bool { return other.IP == a.IP })
+	if i < 0 {
+		l, err := findLink(a)
+		if l != nil {
+			return errors.New("it was removed, and the daemon had not added it. Add it again, or restart the program")
+		}
+		return err
+	}
+	a = added[i] // The watchdog of a lease looks for the address on this interface only.
+	l, err := find(a)
+	if l != nil {
+		err = k.addAgain(ctx, l)
+	}
+	if err == nil && ctx.Err() == nil {
+		k.announce(a, l != nil)
+	}
+	return err
+}
+
+func (k *Keeper) addAgain(ctx context.Context, l *link) error {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	if ctx.Err() != nil || !slices.Contains(k.added, l.Address) { // It was released meanwhile.
+		return ctx.Err()
+	}
+	k.log.Warn("the host has lost an address, adding it again", "address", l.String())
+	return k.add(l)
+}
+
+// CheckLinks returns a *LinkError if one of the addresses has no working interface.
+func CheckLinks(wanted []process.Address) error {
+	for _, a := range wanted {
+		if _, err := findLink(a); err != nil {
+			return err
+		}
+	}
+	return nil
+}
