@@ -26,6 +26,10 @@ func addressesClaimed(s *step, ev Event) error {
 	if s.m.Phase != AwaitAddresses {
 		return nil
 	}
+	if missing, ok := ev.(LinkMissing); ok {
+		s.linkMissing(missing)
+		return nil
+	}
 	switch answer := ev.(AddressesClaimed); {
 	case answer.Err == "":
 		s.setMissing("", "", "")

@@ -60,3 +60,26 @@ func TestClaimAfterUpgrade(t *testing.T) {
 		t.Errorf("it does not wait: %+v", info)
 	}
 }
+
+func TestLostLink(t *testing.T) {
+	s := newStage(t, addressed)
+	want := func(state State, isUnhealthy bool, events ...any) {
+		t.Helper()
+		s.play(events...)
+		if info := s.m.Info(); info.State != state || info.Unhealthy.IsAddress != isUnhealthy {
+			t.Fatalf("after %v: got %s, %+v; want %s, unhealthy %v", events, info.State, info.Unhealthy, state, isUnhealthy)
+		}
+	}
+	short, lasting := AddressesChecked{Fault: "no carrier"}, AddressesChecked{Fault: "no carrier", IsLasting: true}
+	want(Running, false, DoStart{}, AddressesClaimed{}, ChildSpawned{PID: 12}, time.Second, TimerFired{})
+	want(Running, true, lasting) // Without a lease, the process stays.
+	want(Running, false, AddressesChecked{})
+
+	s.m.SetOwnership(Ownership{Leased: true})
+	want(Running, true, short)
+	want(Stopping, false, lasting)
+	want(Fatal, false, exit(0), LeaseChecked{}, LinkMissing{Err: "no carrier"})
+	want(Starting, false, LinkReturned{})
+	want(Fatal, false, LeaseChecked{}, LinkMissing{Err: "no carrier"})
+	want(Fatal, false, DoStop{}, LinkReturned{})
+}

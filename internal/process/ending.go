@@ -126,6 +126,9 @@ func (s *step) mayRestart() bool {
 
 // stayDown calls off the restart that a process is waiting for.
 func stayDown(s *step, _ Event) error {
+	if s.AwaitsLink() {
+		s.m.SpawnErrKind = SpawnErrOther
+	}
 	s.m.RestartAt, s.m.RetryAt, s.m.Restarts.Latest = time.Time{}, time.Time{}, [flappingRestarts]time.Time{}
 	return ErrNotRunning
 }

@@ -9,6 +9,8 @@ import (
 type Unhealthy struct {
 	Reason string    `json:"reason,omitempty"` // of the last failure
 	Since  time.Time `json:"since,omitzero"`
+	// IsAddress is true if an address of the process does not work.
+	IsAddress bool `json:"is_address,omitempty"`
 }
 
 // Sign is how a process shows that it is alive.
@@ -18,6 +20,7 @@ type Sign int
 const (
 	AliveCheck Sign = iota // it answers its alive_check
 	Watchdog               // it sends WATCHDOG=1
+	Addressed              // its addresses work
 	signs                  // how many there are
 )
 
@@ -52,12 +55,16 @@ func notAlive(s *step, ev Event) error {
 	case AliveStop:
 		return stop(s, DoStop{})
 	}
-	s.m.Unhealthy[failed.Sign] = Unhealthy{failed.Why, s.now}
+	s.m.Unhealthy[failed.Sign] = Unhealthy{Reason: failed.Why, Since: s.now}
 	s.do(HealthChanged{s.Info()})
 	return nil
 }
 
 func alive(s *step, ev Event) error {
+	if checked, ok := ev.(AddressesChecked); ok {
+		s.addressesChecked(checked)
+		return nil
+	}
 	sign := ev.(Alive).Sign
 	if !s.Lacks(sign) {
 		return nil

@@ -12,7 +12,9 @@ func TestUnhealthy(t *testing.T) {
 	s := newStage(t, func(s *Spec) { s.StartSecs, s.AliveAction = 0, AliveNone })
 	s.play(DoStart{}, ChildSpawned{12}, time.Minute)
 	begin := s.now
-	since := func(reason string, after time.Duration) Unhealthy { return Unhealthy{reason, begin.Add(after)} }
+	since := func(reason string, after time.Duration) Unhealthy {
+		return Unhealthy{Reason: reason, Since: begin.Add(after)}
+	}
 	for _, step := range []struct {
 		ev   Event
 		last string

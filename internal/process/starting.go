@@ -310,7 +310,8 @@ func failAtOnce(s *step, ev Event) error {
 
 // retryFatal starts a FATAL process again with all its retries.
 func retryFatal(s *step, ev Event) error {
-	if s.due(s.m.RetryAt) {
+	_, hasLink := ev.(LinkReturned)
+	if s.due(s.m.RetryAt) || hasLink && s.AwaitsLink() {
 		s.m.Counted, s.m.Delay = nil, 0
 		_ = begin(s, ev)
 		s.m.Counted = nil // this one does not count

@@ -105,6 +105,9 @@ func (s *Supervisor) manage(g *group, spec *process.Spec, saved *SavedProcess) (
 	if m.Actor, err = child.New(cfg); err != nil {
 		return nil, err
 	}
+	if spec.Addresses != nil {
+		m.SetHasMoved(func() bool { return s.hasMoved(spec.Namespec()) })
+	}
 	if g.pool != nil {
 		m.member = g.pool.join(spec.Name, m.Send)
 	}

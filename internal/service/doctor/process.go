@@ -44,7 +44,9 @@ func Process(i *process.Info, now time.Time) (found []Problem) {
 	case i.Culprit != "":
 		add(Needs, "it waits for "+i.Culprit+", which will not start by itself", "supervisorctl why %s", i.Culprit)
 	}
-	if i.Unhealthy.Reason != "" {
+	if i.Unhealthy.IsAddress {
+		add(Unhealthy, "it is unhealthy: "+i.Unhealthy.Reason, "repair the network of its host, or move %s to another node", name)
+	} else if i.Unhealthy.Reason != "" {
 		add(Unhealthy, "it is unhealthy: "+i.Unhealthy.Reason, "supervisorctl restart %s; with alive_action=restart the daemon does that", name)
 	}
 	return found
@@ -154,6 +156,7 @@ func Last(p *cluster.ProcessView) *cluster.ProcessAt {
 func infoOf(c *cluster.ProcessInfo) *process.Info {
 	i := &process.Info{Group: c.Group, Name: c.Name, State: c.State, Expected: c.Expected, SpawnErr: c.SpawnErr, How: c.How, Restarts: c.Restarts, Culprit: c.Culprit,
 		SpawnErrKind: c.SpawnErrKind, FlappingUntil: moment(c.FlappingUntil), NextRun: moment(c.NextRun)}
+	i.Unhealthy.IsAddress = c.AddressLost
 	i.Unhealthy.Reason, i.Rollout = c.Unhealthy, c.Rollout
 	return i
 }

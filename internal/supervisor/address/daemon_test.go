@@ -5,6 +5,8 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"github.com/supvisors/supvisors/internal/testutil/wait"
 )
 
 const v4, v6 = "10.9.9.50", "fd99::50"
@@ -23,6 +25,7 @@ func TestDaemon(t *testing.T) {
 	bin := programs(t)
 	for name, story := range map[string]func(lan, h *host){
 		"one of several fails": oneFails, "ends": ends, "upgrade": upgrade, "primary": primary, "source": source,
+		"removed by others": removedByOthers, "carrier": carrier,
 		"killed, keep": killedAndKept, "killed, stop": killedAndStopped, "killed, ignore": killedAndIgnored,
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -70,6 +73,33 @@ func upgrade(_, h *host) {
 	h.do("stop all", "web: stopped")
 	h.expect(false, v4, v6)
 	h.expect(true, "10.9.9.1")
+}
+
+func removedByOthers(_, h *host) {
+	h.boot(program("web", v4+"/24,"+v6+"/64"))
+	h.await("status web", "RUNNING")
+	pid := h.ctl("pid web")
+	h.do("upgrade", "pgraded")
+	h.ip("addr del "+v4+"/24 dev eth0", "addr del "+v6+"/64 dev eth0")
+	wait.Until(h.t, patience, "the addresses are back", func() bool {
+		all := h.ip("addr show")
+		return strings.Contains(all, v4) && strings.Contains(all, v6)
+	})
+	h.do("pid web", pid)
+	h.do("stop web", "stopped")
+	h.expect(false, v4, v6)
+}
+
+func carrier(lan, h *host) {
+	h.boot(program("web", v4+"/24") + program("late", v6+"/64", "autostart=false"))
+	h.await("status web", "RUNNING")
+	lan.ip("link set v1 down")
+	h.await("doctor", "address "+v4+": the interface eth0 has no carrier")
+	h.do("start late", "ERROR")
+	h.do("why late", "no carrier")
+	lan.ip("link set v1 up")
+	h.await("status late", "RUNNING")
+	h.await("maintail", "the addresses of web work again")
 }
 
 func primary(_, h *host) {

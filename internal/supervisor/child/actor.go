@@ -41,7 +41,8 @@ type Actor struct {
 	killErr              error                    // of the last signal, for who asked for it
 	tail                 tail                     // of the output of the last child
 	checked              *Command                 // of the Start that is being carried out
-	claiming             context.CancelFunc       // of the claim of addresses that is under way; nil for none
+	claiming             context.CancelFunc       // of the claim or the watch of addresses; nil for none
+	hasMoved             func() bool              // see SetHasMoved
 	frozen               bool                     // the next image takes over the addresses
 	counted              counters
 	clock                schedule.Clock // of a process with a schedule
@@ -64,6 +65,7 @@ func New(cfg Config) (*Actor, error) {
 		if err := a.takeUp(cfg.Saved); err != nil {
 			return nil, err
 		}
+		a.watchAddresses()
 	}
 	if cfg.StartExpected {
 		_, _ = a.machine.Step(time.Now(), process.ExpectStart{On: true}) // A setting has no effects and no error.

@@ -18,12 +18,13 @@ func (a *Actor) claimAddresses(wanted []process.Address) {
 		claim = a.cfg.Addresses.Take
 	}
 	a.employ(func() {
-		answer := process.AddressesClaimed{Err: errFault.Error()}
+		var answer process.Event = process.AddressesClaimed{Err: errFault.Error()}
 		defer a.mailbox.post(func() error {
 			if ctx.Err() != nil {
 				return nil
 			}
 			a.cancelClaim()
+			defer a.watchAddresses()
 			return a.step(answer)
 		})
 		defer a.recovered(wanted, func() {})
@@ -31,7 +32,11 @@ func (a *Actor) claimAddresses(wanted []process.Address) {
 	})
 }
 
-func answerOf(err error) (answer process.AddressesClaimed) {
+func answerOf(err error) process.Event {
+	if _, ok := errors.AsType[*address.LinkError](err); ok {
+		return process.LinkMissing{Err: err.Error()}
+	}
+	var answer process.AddressesClaimed
 	if err != nil {
 		answer.Err = err.Error()
 	}
@@ -41,6 +46,7 @@ func answerOf(err error) (answer process.AddressesClaimed) {
 	return answer
 }
 
+// cancelClaim ends the claim that is under way, or the watch that has followed it.
 func (a *Actor) cancelClaim() {
 	if a.claiming != nil {
 		a.claiming()
@@ -55,6 +61,7 @@ func (a *Actor) releaseAddresses() {
 
 // closeAddresses releases the addresses of a process that is removed while it waits for a start. A living child and the next image keep them.
 func (a *Actor) closeAddresses() {
+	a.cancelClaim()
 	if a.machine.Addresses() != nil && a.machine.PID() == 0 && !a.frozen {
 		a.releaseAddresses()
 	}

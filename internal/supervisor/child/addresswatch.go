@@ -1,0 +1,132 @@
+package child
+
+import (
+	"context"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/supervisor/address"
+)
+
+const (
+	// addressGrace is how long an address may fail before a process under QUORUM gives up its lease.
+	addressGrace = 3 * time.Second
+	// recheckPause is the time between two checks while a fault lasts. No event reports that another host has dropped an
+	// address.
+	recheckPause = time.Second
+)
+
+// addressWatch checks the addresses of a process after each change of the host's network. It belongs to the actor.
+type addressWatch struct {
+	actor      *Actor
+	ctx        context.Context // ends with the watch
+	isChecking bool
+	isStale    bool      // the network has changed during the check
+	faultSince time.Time // zero while the addresses work
+	recheck    *time.Timer
+}
+
+// SetHasMoved sets the function that reports whether the cluster has started the process elsewhere since it failed here.
+// The function must not wait. Call SetHasMoved directly after New.
+func (a *Actor) SetHasMoved(hasMoved func() bool) { a.hasMoved = hasMoved }
+
+// watchAddresses starts a watch if the process has addresses or awaits a link. The next cancelClaim ends the watch.
+func (a *Actor) watchAddresses() {
+	if a.claiming != nil || a.machine.Addresses() == nil && !a.machine.AwaitsLink() {
+		return
+	}
+	ctx, cancel := context.WithCancel(context.Background())
+	w := &addressWatch{actor: a, ctx: ctx}
+	stop := a.cfg.Addresses.Watch(w.trigger)
+	a.claiming = func() {
+		cancel()
+		stop()
+	}
+	w.trigger()
+}
+
+// trigger schedules a check. It may be called from any goroutine.
+func (w *addressWatch) trigger() {
+	w.actor.mailbox.post(func() error {
+		switch {
+		case w.ctx.Err() != nil:
+		case w.isChecking:
+			w.isStale = true
+		case w.actor.machine.Addresses() != nil:
+			w.repair()
+		case w.actor.machine.AwaitsLink():
+			w.awaitLink()
+		default:
+			w.actor.cancelClaim()
+		}
+		return nil
+	})
+}
+
+func (w *addressWatch) repair() {
+	a := w.actor
+	isLeased := a.grant != nil || a.ownership().Leased && a.machine.PID() != 0
+	if isLeased && a.machine.PID() != 0 {
+		// The watchdog may have removed the addresses because the lease has ended. The process then stops here.
+		_ = a.step(a.claimLease())
+	}
+	if a.machine.State() == process.Starting && a.machine.PID() == 0 {
+		w.scheduleRecheck() // The child is about to start.
+	}
+	if a.machine.PID() == 0 || a.machine.Ending() {
+		return
+	}
+	claimed, hasLease := a.machine.Addresses(), a.grant != nil && a.grant.Folder != ""
+	w.check(func() error { return a.cfg.Addresses.Repair(w.ctx, claimed, hasLease) }, func(err error) error {
+		if err == nil {
+			w.faultSince = time.Time{}
+			return a.step(process.AddressesChecked{})
+		}
+		if w.faultSince.IsZero() {
+			w.faultSince = time.Now()
+		}
+		w.scheduleRecheck()
+		return a.step(process.AddressesChecked{Fault: err.Error(), IsLasting: time.Since(w.faultSince) >= addressGrace})
+	})
+}
+
+func (w *addressWatch) awaitLink() {
+	a, wanted := w.actor, w.actor.machine.Spec().Addresses
+	w.check(func() error { return address.CheckLinks(wanted) }, func(err error) error {
+		if err != nil {
+			return nil
+		}
+		a.cancelClaim()
+		if a.hasMoved != nil && a.hasMoved() {
+			return nil
+		}
+		return a.step(process.LinkReturned{})
+	})
+}
+
+// check runs inspect beside the actor, because a probe takes time, and then passes its result to done in the actor.
+func (w *addressWatch) check(inspect func() error, done func(error) error) {
+	w.isChecking, w.isStale = true, false
+	w.actor.employ(func() {
+		err := errFault
+		defer w.actor.mailbox.post(func() error {
+			if w.ctx.Err() != nil {
+				return nil
+			}
+			w.isChecking = false
+			if w.isStale {
+				w.trigger()
+			}
+			return done(err)
+		})
+		defer w.actor.recovered(w, func() {})
+		err = inspect()
+	})
+}
+
+func (w *addressWatch) scheduleRecheck() {
+	if w.recheck != nil {
+		w.recheck.Stop()
+	}
+	w.recheck = time.AfterFunc(recheckPause, w.trigger)
+}
