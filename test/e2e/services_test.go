@@ -150,3 +150,29 @@ func TestServicesInCluster(t *testing.T) {
 	tells(c.Nodes[1], directory.Endpoint{Service: "only", Address: "fd00::2", Port: 7000, Name: "app:only", Node: "node2"})
 	c.Nodes[1].Stop()
 }
+
+// A node that hears no peer keeps the target of a template, also across its own restart.
+func TestTemplateKeptWithoutPeers(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t, 2)
+	front, back := c.Nodes[0].Host, c.Nodes[1].Host
+	front.Write("conf", front.Read("conf")+"[template:peers]\nsource=peers.tmpl\ntarget=peers\n")
+	front.Write("peers.tmpl", peersTemplate)
+	back.Write("conf", back.Read("conf")+"[program:web]\ncommand=@SELF@ play idle\nservice=web:8000\nstartsecs=0\n")
+	c.Start(0)
+	c.Start(1)
+	const want = "127.0.0.1:8000"
+	awaitFile(front, "peers", want)
+
+	back.KillAll()
+	front.Until("the endpoints are unknown", func() bool { return strings.Contains(diagnoseServices(front), "node2") })
+	c.Nodes[0].Stop()
+	c.Start(0)
+	defer c.Nodes[0].Stop()
+	if err := front.Call(nil, "ops.services"); err == nil {
+		t.Error("ops.services: got a list, want a fault")
+	}
+	if got := front.Read("peers"); got != want {
+		t.Errorf("target: got %q, want %q", got, want)
+	}
+}

@@ -1,0 +1,59 @@
+#!/usr/bin/env python3
+# The nodes talk on eth0 and serve on eth1. The cable of eth1 of the owner is pulled. The program must move.
+# CONTROL=1 leaves the trigger out.
+# needs: root ip
+import os
+import sys
+
+sys.path.insert(0, os.environ["CONFORMANCE"])
+import time
+
+from partition_harness import Net, Timeout, app, ip, prg, pulse, rules, wait_until
+
+CONTROL = bool(os.environ.get("CONTROL"))
+
+
+def end(good, text):
+    print(("right: " if good else "wrong: ") + " ".join(text.split())[:280])
+    sys.exit(0 if good else 1)
+
+
+def rule(nodes="n2,n3,n1", policy="QUORUM"):
+    return rules(
+        app(
+            "db",
+            [prg("db", identifiers=nodes, start_sequence=1, running_failure_strategy="RESTART_PROCESS")],
+            start_sequence=1,
+            partition_policy=policy,
+        )
+    )
+
+
+def within(seconds, test):
+    try:
+        return wait_until(test, seconds, period=0.2)
+    except Timeout:
+        return None
+
+
+def holders(C, address):
+    return [n.nick for n in C if " %s/" % address in ip("-n", n.space, "-o", "addr")]
+
+
+C = Net(programs=pulse("db", address="10.88.0.50/24"), rules=rule(), start=False)
+for i, n in enumerate(C):
+    ip(
+        "-n",
+        C.hub,
+        "-batch",
+        "-",
+        batch="link add f%d type veth peer name eth1 netns %s\nlink set f%d master b3 up\n" % (i, n.space, i),
+    )
+    ip("-n", n.space, "-batch", "-", batch="addr add 10.88.0.%d/24 dev eth1\nlink set eth1 up\n" % (i + 1))
+    n.start()
+C.wait_run("db", ["n2"], 30)
+time.sleep(2)
+if not CONTROL:
+    ip("-n", C.hub, "link", "set", "f1", "down")
+good = within(30, lambda: holders(C, "10.88.0.50") == ["n2" if CONTROL else "n3"])
+end(good, "the address is on %s; doctor on n2: %s" % (holders(C, "10.88.0.50"), C["n2"].ctl("doctor")[1]))
