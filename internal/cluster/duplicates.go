@@ -13,7 +13,8 @@ import (
 //
 // Two live copies in the records of a node are only an overlap, which proves nothing yet. In an ordinary handover the
 // start of the new owner may arrive before the stop of the old one, and an owner that is cut off stays RUNNING here
-// until gossip loses it. A node sends its ticks in order with its other changes, so a tick confirms the copy on that node.
+// until gossip loses it. A node sends its ticks in order with its other changes, so a tick confirms the copy on that
+// node.
 
 // overlapMargin is how long an overlap must have lasted before a tick counts. An earlier tick may have been sent before
 // the copy ended.

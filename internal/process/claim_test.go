@@ -67,7 +67,8 @@ func TestLostLink(t *testing.T) {
 		t.Helper()
 		s.play(events...)
 		if info := s.m.Info(); info.State != state || info.Unhealthy.IsAddress != isUnhealthy {
-			t.Fatalf("after %v: got %s, %+v; want %s, unhealthy %v", events, info.State, info.Unhealthy, state, isUnhealthy)
+			t.Fatalf("after %v: got %s, %+v; want %s, unhealthy %v",
+				events, info.State, info.Unhealthy, state, isUnhealthy)
 		}
 	}
 	short, lasting := AddressesChecked{Fault: "no carrier"}, AddressesChecked{Fault: "no carrier", IsLasting: true}

@@ -5,8 +5,8 @@ import "github.com/supvisors/supvisors/internal/process"
 // AnnounceAddresses tells the neighbours again that this host has the addresses of its programs.
 func (s *Supervisor) AnnounceAddresses() { s.addresses.AnnounceAll() }
 
-// hasMoved reports whether a managed process that is FATAL here has another state in the cluster. It then runs on another
-// node, or was stopped there.
+// hasMoved reports whether a managed process that is FATAL here has another state in the cluster. It then runs on
+// another node, or was stopped there.
 func (s *Supervisor) hasMoved(ns process.Namespec) bool {
 	if s.deps.Elsewhere == nil || !s.deps.Elsewhere.Managed(ns.Group) {
 		return false

@@ -14,7 +14,7 @@ func TestDuplicatesUnderQuorum(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, 2)
 	for _, n := range c.Nodes {
-		conf := strings.Replace(n.Read("conf"), "synchro_options=LIST\n", "synchro_options=LIST\ncore_identifiers=node1\n", 1)
+		conf := strings.Replace(n.Read("conf"), "=LIST\n", "=LIST\ncore_identifiers=node1\n", 1)
 		conf = strings.Replace(conf, "play only "+c.Shared.Dir+"/lock", "play idle", 1)
 		n.Write("conf", conf+"[notify:ops]\ncommand=/usr/bin/touch @DIR@/notified\nwhen=conflict\ngather=0\n")
 	}

@@ -28,7 +28,8 @@ func (a *announcer) open(b *base.Base) {
 			activate()
 		}
 	})
-	if slices.ContainsFunc(b.Supervisor.Processes(), func(p supervisor.Process) bool { return p.Spec.Addresses != nil }) {
+	hasAddress := func(p supervisor.Process) bool { return p.Spec.Addresses != nil }
+	if slices.ContainsFunc(b.Supervisor.Processes(), hasAddress) {
 		activate()
 	}
 }

@@ -10,8 +10,8 @@ import (
 	"github.com/supvisors/supvisors/internal/service/doctor"
 )
 
-// peerTimeout is how long a daemon waits for its peers after its start, before it prefers the endpoints that it knows to
-// a target of the previous daemon.
+// peerTimeout is how long a daemon waits for its peers after its start, before it prefers the endpoints that it knows
+// to a target of the previous daemon.
 const peerTimeout = 10 * time.Second
 
 var errKept = errors.New("its target is kept, because this node does not hear the peers that may offer its services")

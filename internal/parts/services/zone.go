@@ -182,5 +182,6 @@ func header(name string, kind uint16) dns.RR_Header {
 }
 
 func (z *zone) authority() dns.RR {
-	return &dns.SOA{Hdr: header(z.domain, dns.TypeSOA), Ns: z.serverName(), Mbox: "hostmaster." + z.domain, Serial: 1, Refresh: 3600, Retry: 600, Expire: 86400}
+	return &dns.SOA{Hdr: header(z.domain, dns.TypeSOA), Ns: z.serverName(), Mbox: "hostmaster." + z.domain,
+		Serial: 1, Refresh: 3600, Retry: 600, Expire: 86400}
 }

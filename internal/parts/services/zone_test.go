@@ -165,7 +165,8 @@ func TestZoneWithUnheardPeer(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			reply := exchange(t, "udp", address, new(dns.Msg).SetQuestion(tt.name+".in.test.", tt.kind))
-			if reply.Rcode != tt.code || len(reply.Answer) != tt.answers || tt.answers > 0 && reply.Answer[0].Header().Ttl != 7 {
+			if reply.Rcode != tt.code || len(reply.Answer) != tt.answers ||
+				tt.answers > 0 && reply.Answer[0].Header().Ttl != 7 {
 				t.Errorf("got\n%s\nwant %s and %d records with the TTL 7", reply, dns.RcodeToString[tt.code], tt.answers)
 			}
 		})

@@ -28,7 +28,9 @@ func TestSnapshot(t *testing.T) {
 		change     func(n2, n3 node, db info)
 	}{
 		{name: "running", want: "10.0.0.2", change: func(_, _ node, _ info) {}},
-		{name: "moving address", want: "10.0.0.50", change: func(_, _ node, db info) { db.ServiceIPs = "10.0.0.50 fd00::50" }},
+		{name: "moving address", want: "10.0.0.50", change: func(_, _ node, db info) {
+			db.ServiceIPs = "10.0.0.50 fd00::50"
+		}},
 		{name: "unhealthy", want: "none", change: func(_, _ node, db info) { db.Unhealthy = "no answer" }},
 		{name: "cut off", want: "unknown", change: func(n2, n3 node, _ info) { n2.State, n3.State = stopped, stopped }},
 		{name: "n3 still hears it", want: "unknown", change: func(n2, _ node, _ info) { n2.State = stopped }},

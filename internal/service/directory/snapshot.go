@@ -40,8 +40,8 @@ func (s *Snapshot) Equal(other *Snapshot) bool {
 		maps.Equal(s.Doubtful, other.Doubtful) && s.HasStrangers == other.HasStrangers
 }
 
-// WithLastKnown returns the services of the snapshot. An unknown service gets those of its earlier endpoints that are on
-// unheard peers.
+// WithLastKnown returns the services of the snapshot. An unknown service gets those of its earlier endpoints that are
+// on unheard peers.
 func (s *Snapshot) WithLastKnown(earlier Services) Services {
 	if s.IsComplete() {
 		return s.Services
@@ -97,7 +97,8 @@ func isGone(v *cluster.View, n *cluster.InstanceView, witnesses []*cluster.Insta
 	}
 	isConfirmed := false
 	for _, w := range witnesses {
-		if state := w.Modes.Instances[n.Identifier]; state == cluster.InstanceRunning || state == cluster.InstanceChecked {
+		state := w.Modes.Instances[n.Identifier]
+		if state == cluster.InstanceRunning || state == cluster.InstanceChecked {
 			return false
 		}
 		// A witness that has just started may not have heard the peer yet either.

@@ -45,7 +45,8 @@ func Process(i *process.Info, now time.Time) (found []Problem) {
 		add(Needs, "it waits for "+i.Culprit+", which will not start by itself", "supervisorctl why %s", i.Culprit)
 	}
 	if i.Unhealthy.IsAddress {
-		add(Unhealthy, "it is unhealthy: "+i.Unhealthy.Reason, "repair the network of its host, or move %s to another node", name)
+		add(Unhealthy, "it is unhealthy: "+i.Unhealthy.Reason,
+			"repair the network of its host, or move %s to another node", name)
 	} else if i.Unhealthy.Reason != "" {
 		add(Unhealthy, "it is unhealthy: "+i.Unhealthy.Reason, "supervisorctl restart %s; with alive_action=restart the daemon does that", name)
 	}

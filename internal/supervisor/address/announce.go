@@ -25,8 +25,8 @@ func (k *Keeper) AnnounceAll() {
 	}
 }
 
-// announce tells the neighbours of an address, now and after each of repeatDelays. Unless always is true, it does so only
-// if the link has changed since the last announcement.
+// announce tells the neighbours of an address, now and after each of repeatDelays. Unless always is true, it does so
+// only if the link has changed since the last announcement.
 func (k *Keeper) announce(a process.Address, always bool) {
 	l, state := k.activeLink(a)
 	if l == nil {

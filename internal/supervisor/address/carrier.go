@@ -20,7 +20,8 @@ func linkErrorf(format string, args ...any) error {
 	return &LinkError{Text: fmt.Sprintf(format, args...)}
 }
 
-// linkState identifies one connection of an interface to its network. When it changes, the neighbours need an announcement.
+// linkState identifies one connection of an interface to its network. When it changes, the neighbours need an
+// announcement.
 type linkState struct {
 	index          int
 	mac            string

@@ -31,8 +31,8 @@ type monitor struct {
 	isPending   bool // a notification is scheduled
 }
 
-// Watch calls changed shortly after each change of the host's network, until stop is called. The callback must not block,
-// and may run once more after stop.
+// Watch calls changed shortly after each change of the host's network, until stop is called. The callback must not
+// block, and may run once more after stop.
 func (k *Keeper) Watch(changed func()) (stop func()) {
 	m := &k.monitor
 	m.mu.Lock()

@@ -10,9 +10,9 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// Repair adds the claimed addresses again that the host has lost, and announces those whose link has changed. It returns
-// why one of them does not work. With a lease, it does not ask whether another host has the address.
-// If ctx is cancelled, Repair adds nothing from then on.
+// Repair adds the claimed addresses again that the host has lost, and announces those whose link has changed. It
+// returns why one of them does not work. With a lease, it does not ask whether another host has the address. If ctx is
+// cancelled, Repair adds nothing from then on.
 func (k *Keeper) Repair(ctx context.Context, claimed []process.Address, hasLease bool) (first error) {
 	find := examine
 	if hasLease {

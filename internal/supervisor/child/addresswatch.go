@@ -26,8 +26,8 @@ type addressWatch struct {
 	recheck    *time.Timer
 }
 
-// SetHasMoved sets the function that reports whether the cluster has started the process elsewhere since it failed here.
-// The function must not wait. Call SetHasMoved directly after New.
+// SetHasMoved sets the function that reports whether the cluster has started the process elsewhere since it failed
+// here. The function must not wait. Call SetHasMoved directly after New.
 func (a *Actor) SetHasMoved(hasMoved func() bool) { a.hasMoved = hasMoved }
 
 // watchAddresses starts a watch if the process has addresses or awaits a link. The next cancelClaim ends the watch.

@@ -74,7 +74,8 @@ func (t *Template) Text(ctx context.Context, node string, services directory.Ser
 }
 
 // TextWithLookups is like Text. It also returns the names of the services that the template has looked up.
-func (t *Template) TextWithLookups(ctx context.Context, node string, services directory.Services) ([]byte, []string, error) {
+func (t *Template) TextWithLookups(ctx context.Context, node string,
+	services directory.Services) ([]byte, []string, error) {
 	names := map[string]bool{}
 	text, err := t.execute(ctx, node, func(name string) []directory.Endpoint {
 		if len(names) < maxLookups {
