@@ -137,7 +137,9 @@ func (c *Core) planFailover(p *proc, isExcluded func(*node) bool) {
 
 // hasTriedTakeoverCheck reports whether a start has failed the takeover_check on one of its nodes.
 func (cmd *command) hasTriedTakeoverCheck() bool {
-	return slices.ContainsFunc(cmd.failed, func(r refusal) bool { return cmd.proc.infos[r.node].hasFailedTakeoverCheck() })
+	return slices.ContainsFunc(cmd.failed, func(r refusal) bool {
+		return cmd.proc.infos[r.node].hasFailedTakeoverCheck()
+	})
 }
 
 // untriedFilter refuses the nodes on which a start of the job has failed before the job began.

@@ -16,7 +16,9 @@ func (v *View) NodeOfJob(ns process.Namespec) *InstanceView {
 	if job == nil {
 		return nil
 	}
-	nodes := slices.DeleteFunc(v.allowedInstances(job), func(n *InstanceView) bool { return job.At(n.Identifier).NextRun == 0 })
+	nodes := slices.DeleteFunc(v.allowedInstances(job), func(n *InstanceView) bool {
+		return job.At(n.Identifier).NextRun == 0
+	})
 	if len(nodes) == 0 {
 		return nil
 	}
@@ -56,7 +58,8 @@ func (v *View) IsUnplacedJob(p *ProcessView) bool {
 	isScheduled := func(at ProcessAt) bool {
 		return at.Info.NextRun != 0 && v.Instance(at.Identifier).State == InstanceRunning
 	}
-	return p.Rules.Partition == rules.Quorum && slices.ContainsFunc(p.Infos, isScheduled) && v.NodeOfJob(p.Namespec) == nil
+	return p.Rules.Partition == rules.Quorum && slices.ContainsFunc(p.Infos, isScheduled) &&
+		v.NodeOfJob(p.Namespec) == nil
 }
 
 // IsJob reports whether the process has a schedule on any node.

@@ -322,8 +322,8 @@ func Restore(now time.Time, cfg Config, s Saved) (c *Core, err error) {
 				p.assigned, p.args, p.heard, p.overtaken = lookup(saved.Assigned), saved.Args, at(saved.Heard), saved.Overtaken
 				p.failover = failover{}
 				if f := saved.Failover; f != nil {
-					p.failover = failover{failedOn: f.FailedOn, isDue: f.IsDue, isSeekingNode: f.IsSeekingNode, rounds: f.Rounds,
-						since: at(f.Since)}
+					p.failover = failover{failedOn: f.FailedOn, isDue: f.IsDue, isSeekingNode: f.IsSeekingNode,
+						rounds: f.Rounds, since: at(f.Since)}
 					c.failingOver = appendNew(c.failingOver, p)
 				}
 				if saved.Overlap != nil && !p.overlapSince.IsZero() {

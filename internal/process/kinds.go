@@ -14,7 +14,7 @@ const (
 	SpawnErrTimeLimit     SpawnErrKind = "time_limit"     // The daemon stopped the run at its time_limit.
 	SpawnErrRestartLimit  SpawnErrKind = "restart_limit"  // The process has used up its restart_limit.
 	SpawnErrNodeLost      SpawnErrKind = "node_lost"      // The cluster lost the node on which the process ran.
-	SpawnErrRefused       SpawnErrKind = "refused"        // The node may not have the lease, for example as another node owns it.
+	SpawnErrRefused       SpawnErrKind = "refused"        // The lease was refused, for example to a second owner.
 	SpawnErrTakeoverCheck SpawnErrKind = "takeover_check" // The takeover_check has failed on this node.
 	SpawnErrOther         SpawnErrKind = "other"
 )

@@ -88,7 +88,8 @@ func ownerLines(owners Owners, ns process.Namespec) []string {
 		return nil
 	}
 	if owners.Ownership(ns).Job.Stopped {
-		return []string{"a user has stopped the job in the whole cluster: supervisorctl start " + ns.String() + " resumes it"}
+		return []string{"a user has stopped the job in the whole cluster: " +
+			"supervisorctl start " + ns.String() + " resumes it"}
 	}
 	if why := owners.NoMajority(); why != "" {
 		return []string{"it is under QUORUM, and " + why}

@@ -54,7 +54,8 @@ func (m *Part) findProblems(ctx context.Context, compareRules bool) []doctor.Pro
 	for i := range processes {
 		spec := processes[i].Spec
 		found = append(found, doctor.Protection(spec)...)
-		found = append(found, doctor.TakeoverCheck(spec, b.Leases != nil && b.Leases.Ownership(spec.Namespec()).Leased)...)
+		isUnderQuorum := b.Leases != nil && b.Leases.Ownership(spec.Namespec()).Leased
+		found = append(found, doctor.TakeoverCheck(spec, isUnderQuorum)...)
 	}
 	found = append(found, doctor.Links(b.Supervisor.Loaded())...)
 	if used, err := stats.MemoryUsed(); err == nil {

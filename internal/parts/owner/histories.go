@@ -32,7 +32,7 @@ type historyStore struct {
 func openHistoryStore(b *base.Base) *historyStore {
 	var saved savedHistories
 	if err := b.State.Load(historyFile, &saved); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		b.Cluster.Log.Warn("the last owners and runs of the processes under QUORUM are not known until other nodes send them",
+		b.Cluster.Log.Warn("the last owners and runs under QUORUM are not known until other nodes send them",
 			"error", err)
 	}
 	return &historyStore{base: b, changed: make(chan struct{}, 1), histories: saved.Processes, isSaved: true}

@@ -40,8 +40,9 @@ func quorumProblems(v *cluster.View, app *cluster.ApplicationView, p *cluster.Pr
 	}
 	if v.IsUnplacedJob(p) {
 		return []Problem{{Severity: Error, Name: p.Namespec.String(), Check: Missing,
-			Problem: "no node can run the job: those that its rules allow are down or drained, or do not have its schedule",
-			Cure:    "bring one of these nodes back, or change the identifiers of the job"}}
+			Problem: "no node can run the job: those that its rules allow are down or drained, " +
+				"or do not have its schedule",
+			Cure: "bring one of these nodes back, or change the identifiers of the job"}}
 	}
 	if m, _ := v.MissingProcess(app, p); m.Kind == cluster.MissingFailedEverywhere {
 		return missingProblems(v, app, p)
