@@ -21,6 +21,7 @@ import (
 	"github.com/supvisors/supvisors/internal/secret"
 	"github.com/supvisors/supvisors/internal/supervisor/fence"
 	"github.com/supvisors/supvisors/internal/supervisor/fork"
+	"github.com/supvisors/supvisors/internal/supervisor/leftover"
 	"github.com/supvisors/supvisors/internal/supervisor/sandbox"
 )
 
@@ -153,6 +154,7 @@ func (job *shim) run(path string, argv []string) error {
 		if err := job.Guard.Enter(os.Getpid()); err != nil {
 			return &shareError{"couldn't come under its lease: " + err.Error()}
 		}
+		_ = leftover.Mark(job.Guard.Folder.Marker()) // Without the marker, the other searches still apply.
 	}
 	if err := job.Share.take(); err != nil { // before the user is changed: only root may have more
 		return err

@@ -1,5 +1,6 @@
 // Package fence ends a process before its lease does, even if the daemon hangs or is dead. Each lease has a folder in memory. The daemon keeps the end of the
-// lease there, each child enters itself before its exec, and a watchdog kills them when the end comes near.
+// lease there, each child enters itself before its exec, and a watchdog kills them and their descendants when the end comes
+// near. If the daemon and the watchdog both die, a Tripwire has the kernel kill them.
 package fence
 
 import (
@@ -16,7 +17,6 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/supvisors/supvisors/internal/process"
-	"github.com/supvisors/supvisors/internal/supervisor/address"
 	"github.com/supvisors/supvisors/internal/supervisor/leftover"
 )
 
@@ -39,6 +39,9 @@ func (f Folder) Make() error {
 	return errors.Join(os.MkdirAll(f.path(guardedFolder), 0o700), os.Chmod(string(f), 0o755))
 }
 
+// IsIntact reports whether processes can be entered in the folder.
+func (f Folder) IsIntact() bool { return unix.Access(f.path(guardedFolder), unix.F_OK) == nil }
+
 // Extend replaces the lease file as a whole.
 func (f Folder) Extend(token int64, until time.Duration) error {
 	return replace(f.LeaseFile(), fmt.Appendf(nil, "%d %d.%03d\n", token, until/time.Second, until%time.Second/time.Millisecond))
@@ -46,7 +49,8 @@ func (f Folder) Extend(token int64, until time.Duration) error {
 
 // replace runs at each renewal. Package os would take more system calls.
 func replace(path string, data []byte) error {
-	next := filepath.Join(filepath.Dir(path), "."+filepath.Base(path))
+	// The name has the pid because a child and the daemon may both enter that child.
+	next := filepath.Join(filepath.Dir(path), "."+filepath.Base(path)+"."+strconv.Itoa(os.Getpid()))
 	fd, err := unix.Open(next, unix.O_WRONLY|unix.O_CREAT|unix.O_TRUNC|unix.O_CLOEXEC, 0o644)
 	if err == nil {
 		var n int
@@ -80,7 +84,7 @@ func (f Folder) Lease() (token int64, until time.Duration, err error) {
 type Guard struct {
 	Folder    Folder            `json:"folder"`
 	Token     int64             `json:"token"`
-	Group     bool              `json:"group,omitempty"`  // the whole process group
+	Group     bool              `json:"group,omitempty"`  // always set; watchdogs of earlier releases read it
 	Cgroup    string            `json:"cgroup,omitempty"` // all in this one
 	Addresses []process.Address `json:"addresses,omitempty"`
 	Started   uint64            `json:"started,omitempty"` // tells the process from a later one with its pid
@@ -92,7 +96,7 @@ func (g Guard) Enter(pid int) error {
 	if !lives {
 		return errors.New("the process is not in /proc")
 	}
-	g.Started = p.Started
+	g.Started, g.Group = p.Started, true
 	data, _ := json.Marshal(g) // it has only texts and numbers
 	if err := replace(filepath.Join(g.Folder.path(guardedFolder), strconv.Itoa(pid)), data); err != nil {
 		return err
@@ -129,7 +133,7 @@ func (f Folder) Prune() {
 	var gone []int
 	kept := false
 	f.guarded(func(pid int, g Guard, lives, reused bool) {
-		if lives || g.Group && !reused && unix.Kill(-pid, 0) == nil {
+		if lives || !reused && unix.Kill(-pid, 0) == nil {
 			kept = true
 		} else {
 			gone = append(gone, pid)
@@ -140,40 +144,6 @@ func (f Folder) Prune() {
 	}
 	for _, pid := range gone {
 		_ = os.Remove(filepath.Join(f.path(guardedFolder), strconv.Itoa(pid))) // else the next call does it
-	}
-}
-
-// Kill kills all that was entered, and removes its addresses.
-func (f Folder) Kill() (err error) {
-	var addresses []process.Address
-	f.guarded(func(pid int, g Guard, lives, reused bool) {
-		if lives {
-			kill(pid, g.Started)
-		}
-		if g.Group && !reused { // a group keeps its number while it has members
-			_ = unix.Kill(-pid, unix.SIGKILL) // an error means that it has none
-		}
-		if g.Cgroup != "" {
-			_ = os.WriteFile(filepath.Join(g.Cgroup, "cgroup.kill"), []byte("1"), 0) // it may be gone, or Linux is older than 5.14
-		}
-		addresses = append(addresses, g.Addresses...)
-	})
-	for _, a := range addresses {
-		err = errors.Join(err, address.Remove(a))
-	}
-	return err
-}
-
-// kill makes sure by a pidfd that the pid is still that of the process.
-func kill(pid int, started uint64) {
-	fd, err := unix.PidfdOpen(pid, 0)
-	if err != nil { // before Linux 5.3
-		_ = unix.Kill(pid, unix.SIGKILL) // an error means that it has just ended
-		return
-	}
-	defer unix.Close(fd)
-	if p, _, lives := leftover.Look(pid); lives && p.Started == started {
-		_ = unix.PidfdSendSignal(fd, unix.SIGKILL, nil, 0)
 	}
 }
 

@@ -74,7 +74,7 @@ func TestWatchdogKillsTheGroup(t *testing.T) {
 	if err := f.Extend(1, until); err != nil {
 		t.Fatal(err)
 	}
-	if status := watch(f); status != 0 || Now() < until-Margin-time.Millisecond {
+	if status := watch(f, -1); status != 0 || Now() < until-Margin-time.Millisecond {
 		t.Errorf("the watchdog ends with %d, %v before the lease", status, until-Now())
 	}
 	_, _ = io.Copy(io.Discard, out) // blocks while one of the two lives
@@ -93,7 +93,7 @@ func TestAReusedPIDIsSpared(t *testing.T) {
 	if _ = cmd.Wait(); cmd.ProcessState.Sys().(syscall.WaitStatus).Signal() != syscall.SIGTERM {
 		t.Errorf("it has ended by %v", cmd.ProcessState)
 	}
-	if f.Prune(); f.Remove() != nil || watch(f) != 0 {
+	if f.Prune(); f.Remove() != nil || watch(f, -1) != 0 {
 		t.Error("the folder or its watchdog stays")
 	}
 }

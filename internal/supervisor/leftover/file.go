@@ -66,6 +66,10 @@ type line struct {
 	PID     int    `json:"pid,omitempty"` // of the daemon, or of the child
 	Started uint64 `json:"started,omitempty"`
 	Ended   uint64 `json:"ended,omitempty"`
+
+	// These fields name a process whose post_stop has become due, or is no longer due.
+	PostStopDue  string `json:"post_stop_due,omitempty"`
+	PostStopDone string `json:"post_stop_done,omitempty"`
 }
 
 // File is the file of a daemon. Nil is none.
@@ -88,6 +92,8 @@ type File struct {
 	limit    int64
 	failed   bool // the last change was not written, which was told
 	late     bool // the disk has let somebody wait for longer than a moment, which was told
+
+	postStops map[string]bool // the processes whose post_stop is due; guarded by mu
 
 	file *os.File // of the one goroutine that writes
 }
@@ -114,6 +120,10 @@ func Open(path string, log *slog.Logger) (*File, []Child, error) {
 	mine := former.PID == f.self.PID && former.Started == f.self.Started
 	if !mine && Alive(former.PID, former.Started) {
 		return nil, nil, fmt.Errorf("%s: %w", path, ErrInUse)
+	}
+	f.postStops = map[string]bool{}
+	if former.Format != 0 { // The file is of this boot.
+		f.postStops = readPostStops(data)
 	}
 	for i := range children {
 		f.running[children[i].PID] = &children[i]
@@ -213,13 +223,14 @@ func (f *File) Gone(pid int) {
 	}
 }
 
-// Close ends the work on the file. It is removed unless it still lists a child or an address.
+// Close ends the work on the file. It is removed unless it still lists a child, an address or a due post_stop.
 func (f *File) Close() {
 	if f == nil {
 		return
 	}
 	f.mu.Lock()
 	written, empty := f.written(), len(f.running) == 0 && len(f.starting) == 0 && len(f.self.Addresses) == 0
+	empty = empty && len(f.postStops) == 0
 	f.mu.Unlock()
 	closed := make(chan struct{})
 	go func() {

@@ -20,10 +20,14 @@ const ticks = 100
 // tick is the time between two of them.
 const tick = time.Second / ticks
 
+// kernelThread is the flag PF_KTHREAD in /proc/PID/stat.
+const kernelThread = 0x00200000
+
 // stat is what /proc tells of a process.
 type stat struct {
 	zombie  bool
 	stopped bool // by a signal or a debugger
+	kernel  bool // a thread of the kernel
 	parent  int
 	group   int
 	started uint64 // in ticks since the boot
@@ -57,6 +61,8 @@ func readStat(pid int) (s stat, err error) {
 	s.stopped = fields[0][0] == 'T' || fields[0][0] == 't'
 	s.parent, _ = strconv.Atoi(string(fields[1]))
 	s.group, _ = strconv.Atoi(string(fields[2]))
+	flags, _ := strconv.ParseUint(string(fields[6]), 10, 64)
+	s.kernel = flags&kernelThread != 0
 	s.code, _ = strconv.ParseUint(string(fields[23]), 10, 64)
 	s.started, err = strconv.ParseUint(string(fields[19]), 10, 64)
 	return s, err

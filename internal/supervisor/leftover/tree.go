@@ -13,6 +13,7 @@ type Kin struct {
 	Group, Name string    // in their environment
 	Leader      int       // of their process group: the child itself
 	Parent      int       // the process that adopts them
+	Marker      string    // the name of their marker, "" for none; see Mark
 	Seen        []Process // the processes Below the child when it was told to end
 }
 
@@ -23,7 +24,7 @@ func Below(pid int) []Process {
 }
 
 // Descendants returns the live descendants: orphans, except those that unrelated reports, and all their children. A process that has left the process group
-// and hides its environment is not found, unless it was Seen.
+// and hides its environment is not found, unless it was Seen or has the Marker.
 func (k Kin) Descendants(unrelated func(pid int) bool) (all []Process) {
 	known, children := family()
 	var open []int
@@ -33,7 +34,10 @@ func (k Kin) Descendants(unrelated func(pid int) bool) (all []Process) {
 		}
 	}
 	for _, pid := range children[k.Parent] {
-		if pid != os.Getpid() && !unrelated(pid) && (known[pid].group == k.Leader || k.named(pid)) {
+		if pid == os.Getpid() || unrelated(pid) {
+			continue
+		}
+		if known[pid].group == k.Leader || k.Marker != "" && Marker(pid) == k.Marker || k.named(pid) {
 			open = append(open, pid)
 		}
 	}

@@ -105,6 +105,9 @@ func (f *File) all() []byte {
 	for _, pid := range slices.Sorted(maps.Keys(f.running)) {
 		add(line{Child: f.running[pid]})
 	}
+	for _, namespec := range slices.Sorted(maps.Keys(f.postStops)) {
+		add(line{ID: postStopID, PostStopDue: namespec})
+	}
 	return text.Bytes()
 }
 
