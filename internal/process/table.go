@@ -105,6 +105,8 @@ func set(s *step, ev Event) error {
 			s.resumeSchedule(ev.Due)
 			s.m.Planned = true
 		}
+	case EndedUnwatched:
+		s.catchUpPostStop()
 	case ClockSet:
 		s.clockSet(ev.By)
 	case ExpectStart:

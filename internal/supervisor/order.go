@@ -140,7 +140,9 @@ func (s *Supervisor) missing(m *managed, along bool) (missing needs.Missing) {
 func (s *Supervisor) shown(m *managed, before, now process.Info) {
 	replanned := (before.NextRun != now.NextRun || before.Again != now.Again || before.Leased != now.Leased) &&
 		before.State == now.State // else the change of the state tells it
-	if s.deps.Waits != nil && (before.Waiting != now.Waiting || before.Needy != now.Needy || before.Culprit != now.Culprit || replanned) {
+	waitChanged := before.Waiting != now.Waiting || before.Needy != now.Needy || before.Culprit != now.Culprit
+	// An outdated state would replace the later one that the cluster has already got, such as FATAL after BACKOFF.
+	if s.deps.Waits != nil && (waitChanged || replanned) && !m.IsOutdated(now) {
 		s.deps.Waits(now, m.spec)
 	}
 	if m.spec.CatchUp && firstOpenRun(before) != firstOpenRun(now) {

@@ -177,6 +177,7 @@ func New(cfg *config.Config, deps Deps) (*Supervisor, error) {
 		Spawner: deps.Spawner, Logger: deps.Log.Logger, Crashed: deps.Crashed, Prober: s.prober, Leases: deps.Leases, Sandbox: deps.Sandbox, Addresses: s.addresses,
 		Env: deps.Env, Inject: deps.Inject, StripANSI: s.daemon.StripANSI, Syslog: s.deps.Syslog, SyslogName: deps.SyslogName, Print: s.print, Node: deps.Node,
 		Compressor: s.compressor, Disks: logfile.NewDisks(), Marks: deps.Marks, Forwarder: s.forwarder,
+		Records: deps.Records,
 	}
 	if err == nil && deps.Saved != nil {
 		s.loaded.Store(load(deps.Loaded))

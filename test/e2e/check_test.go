@@ -114,6 +114,8 @@ func TestCheckOfQuorum(t *testing.T) {
 		{"join=192.0.2.1\n", "", "error: " + section + "the partition_policy QUORUM needs voters"},
 		{three, "stopwaitsecs=2\n", ""},
 		{three, "stopwaitsecs=3\n", "warning: conf:[0-9]+: .program:web. stopwaitsecs: 3 s do not fit .* has 2 s"},
+		{three, "pre_stop=/bin/sleep 2\n", "warning: conf:[0-9]+: .program:web. pre_stop: .* killed after 1 s"},
+		{three, "pre_stop=/bin/true\nhook_timeout=1\n", ""},
 		{three + "ownership_lease=10\n", "stopwaitsecs=4\n", ""},
 		{three + "ownership_lease=61\n", "", "error: .*ownership_lease"},
 	} {
@@ -128,7 +130,8 @@ func TestCheckOfQuorum(t *testing.T) {
 		h.Write("conf", string(conf)+test.web)
 		_, lines := runCheck(h)
 		lines = slices.DeleteFunc(lines, func(line string) bool {
-			return strings.Contains(line, "is no node") || strings.Contains(line, "synchro_options")
+			return strings.Contains(line, "is no node") || strings.Contains(line, "synchro_options") ||
+				strings.Contains(line, "get no cgroup") // That warning depends on the host.
 		})
 		if got := strings.Join(lines, "\n"); len(lines) != min(1, len(test.want)) || !regexp.MustCompile(test.want).MatchString(got) {
 			t.Errorf("%q, %q: %s", test.options, test.web, got)

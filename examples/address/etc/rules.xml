@@ -2,6 +2,7 @@
 <root>
   <application name="db">
     <start_sequence>1</start_sequence>
+    <partition_policy>QUORUM</partition_policy>
     <programs>
       <program name="db">
         <identifiers>node1,node2</identifiers>

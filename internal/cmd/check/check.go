@@ -202,6 +202,7 @@ func (p *problems) cluster(cfg *config.Config) cluster.Config {
 	if set.HasQuorum() {
 		p.voters(cfg, options)
 		p.stopTimes(cfg, set)
+		p.leaseCoverage(cfg, set)
 	}
 	if len(options.Instances) > 1 || options.Discovery {
 		p.autostarts(cfg, set)

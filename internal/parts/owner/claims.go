@@ -19,16 +19,20 @@ type claim struct {
 	answer      child.Grant   // that the process has got last
 	isWanted    bool          // the core asks for the lease
 
-	seized   bool // an admin lets it run without a lease
-	inGrace  bool // it ran before its rule became QUORUM, and has had no lease yet
-	takeover bool // a lost node had the lease
-	trouble  string
+	seized   bool   // an admin lets it run without a lease
+	inGrace  bool   // it ran before its rule became QUORUM, and has had no lease yet
+	takeover bool   // a lost node had the lease
+	trouble  string // why the folder or the watchdog does not work, "" if they do
 
 	held     lease.Held   // as the folder has it
 	folder   fence.Folder // "" without a lease
 	guarded  int          // the last pid that was entered there by the daemon
 	watchdog *watchdog
 	watched  time.Duration // when that was started
+
+	watchdogErr error           // of the last start of the watchdog
+	tripwire    *fence.Tripwire // nil without a folder
+	refreshed   time.Duration   // when the tripwire was last refreshed
 }
 
 // Claim implements child.Leases.
@@ -70,13 +74,14 @@ const lateRenewal = time.Second
 // answer says whether a process may run now.
 func (p *Part) answer(name string, c *claim) (g child.Grant) {
 	v, now := p.view.Load(), fence.Now()
-	stop := min(c.Spec.StopTime(), p.base.Config.Supvisors.LeaseStopTime()) + fence.Margin + lease.TickPeriod(p.lease)
+	g.StopTime = min(c.Spec.StopTime(), p.base.Config.Supvisors.LeaseStopTime())
+	stop := g.StopTime + fence.Margin + lease.TickPeriod(p.lease)
 	if c.Due != 0 && c.PID == 0 && p.histories.get()[name].Schedule.Stopped {
 		g.Refusal = "the job is stopped"
 		return g
 	}
 	g.LastOwner = p.lastOwner(name, c.held.Token)
-	if c.folder != "" && c.held.Until-now > stop && c.trouble == "" {
+	if c.folder != "" && c.held.Until-now > stop && (c.trouble == "" || c.PID != 0) {
 		return child.Grant{Folder: c.folder, Token: c.held.Token, Takeover: c.takeover, LastOwner: g.LastOwner}
 	}
 	if v == nil { // the leases of the daemon before are still to be found
@@ -91,7 +96,7 @@ func (p *Part) answer(name string, c *claim) (g child.Grant) {
 		g.Refusal = p.livingOwner(v, c.Spec.Namespec())
 	case c.seized, c.inGrace && now-c.since < 2*p.lease+majorityWait:
 	case c.trouble != "":
-		g.Refusal = c.trouble
+		g.Missing = "a lease that can be kept (" + c.trouble + ")"
 	case v.Majority && isRunOver(v, name, c.Due):
 		g.Refusal = "this run is over"
 	case !v.Majority || c.folder != "":
@@ -164,7 +169,7 @@ func (d *driver) ask() {
 		}
 		if c.released {
 			delete(d.claims, name)
-		} else if c.Spec != nil && c.trouble == "" {
+		} else if c.Spec != nil {
 			d.want(name, c)
 		}
 	}
@@ -187,8 +192,12 @@ func (d *driver) endLease(name string, c *claim) {
 		if err := c.folder.Kill(); err != nil {
 			d.base.Cluster.Log.Error("the addresses of "+name+" stay after the end of its lease", "error", err)
 		}
+	} else if c.folder != "" {
+		c.folder.KillProcesses() // Commands such as pre_start may have left some.
 	}
 	c.watchdog.stop()
+	c.tripwire.Close()
+	c.tripwire, c.refreshed, c.watched = nil, 0, 0
 	if err := d.folders.of(name).Remove(); err != nil {
 		d.base.Cluster.Log.Warn("the folder of the lease of "+name+" stays", "error", err)
 	}
@@ -211,10 +220,7 @@ func (d *driver) want(name string, c *claim) {
 func (d *driver) tend(v *lease.View) {
 	for name, c := range d.claims {
 		if held, has := v.Held[name]; has {
-			if err := d.keep(name, c, held); err != nil && c.trouble == "" {
-				c.trouble = "its lease cannot be kept: " + err.Error()
-				d.base.Cluster.Log.Error(name + ": " + c.trouble)
-			}
+			d.noteTrouble(name, c, d.keep(name, c, held))
 		} else if owner := v.Owners[name]; !owner.Mine {
 			c.takeover = owner.Node != "" || c.takeover && !v.Majority || v.Opens != 0
 		}
@@ -222,34 +228,4 @@ func (d *driver) tend(v *lease.View) {
 			d.base.Supervisor.CheckLease(c.Spec.Namespec())
 		}
 	}
-}
-
-// keep brings the folder of a lease up to date, and sees to its watchdog.
-func (d *driver) keep(name string, c *claim, held lease.Held) (err error) {
-	folder := c.folder
-	if folder == "" {
-		if folder, err = d.folders.make(name); err != nil {
-			return err
-		}
-		_ = os.Remove(d.folders.seizedFile(name)) // it is there only after seize
-		c.seized, c.inGrace = false, false
-	}
-	if held != c.held {
-		if err := folder.Extend(held.Token, held.Until); err != nil {
-			return err
-		}
-		if held.Until/d.lease != c.held.Until/d.lease { // once in a lease
-			folder.Prune()
-		}
-	}
-	c.folder, c.held = folder, held
-	if c.PID != 0 && c.PID != c.guarded { // it may have begun without a lease
-		c.guarded = c.PID
-		_ = fence.Guard{Folder: folder, Token: held.Token, Group: c.Spec.KillAsGroup, Addresses: c.Addresses}.Adopt(c.PID) // an error means that it has ended
-	}
-	if now := fence.Now(); c.watchdog == nil || c.watchdog.ended.Load() && now-c.watched >= lease.TickPeriod(d.lease) {
-		c.watched = now
-		c.watchdog, err = d.startWatchdog(folder)
-	}
-	return err
 }

@@ -75,6 +75,7 @@ func (p *Part) Open(b *base.Base) error {
 	b.Handle(messagesPath, base.Peer|base.Essential, http.HandlerFunc(p.receiveList))
 	b.Handle(linkPath, base.Peer|base.Essential, http.HandlerFunc(p.receiveLink))
 	b.AddProblems(p.problems)
+	b.AddProblems(p.folderProblems)
 	b.AddMetrics(voterMetrics{part: p})
 	return nil
 }

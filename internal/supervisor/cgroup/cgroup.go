@@ -52,8 +52,21 @@ func write(path, text string) error { return os.WriteFile(path, []byte(text), 0o
 // name begins the names of all cgroups of this daemon, and is that of its own.
 func (g *Groups) name() string { return fmt.Sprintf("supvisors-%d", g.pid) }
 
-// base finds the cgroup of the daemon.
+// base finds the cgroup of the daemon, and removes the empty ones that dead daemons have left there.
 func (g *Groups) base(root string) (string, error) {
+	dir, err := g.locate(root, os.Getpid())
+	if err == nil {
+		g.sweep(dir, func(pid int) bool { return pid != g.pid && errors.Is(unix.Kill(pid, 0), unix.ESRCH) })
+	}
+	return dir, err
+}
+
+// locate returns the folder in which the daemon with that pid creates cgroups.
+func (g *Groups) locate(root string, pid int) (string, error) {
+	proc := "proc/self"
+	if pid != os.Getpid() {
+		proc = fmt.Sprintf("proc/%d", pid)
+	}
 	mounts, err := os.ReadFile(filepath.Join(root, "proc/self/mounts"))
 	if err != nil {
 		return "", &Unavailable{err.Error(), "mount /proc"}
@@ -67,7 +80,7 @@ func (g *Groups) base(root string) (string, error) {
 	if mount == "" {
 		return "", &Unavailable{"version 2 is not mounted", unified}
 	}
-	own, err := os.ReadFile(filepath.Join(root, "proc/self/cgroup"))
+	own, err := os.ReadFile(filepath.Join(root, proc, "cgroup"))
 	if err != nil {
 		return "", &Unavailable{err.Error(), "mount /proc"}
 	}
@@ -90,7 +103,6 @@ func (g *Groups) base(root string) (string, error) {
 			return "", &Unavailable{fmt.Sprintf("%s cannot be written: %v", file, err), delegate + ", or mount it writable in the container"}
 		}
 	}
-	g.sweep(dir, func(pid int) bool { return pid != g.pid && errors.Is(unix.Kill(pid, 0), unix.ESRCH) })
 	return dir, nil
 }
 

@@ -44,6 +44,8 @@ type Actor struct {
 	claiming             context.CancelFunc       // of the claim or the watch of addresses; nil for none
 	hasMoved             func() bool              // see SetHasMoved
 	frozen               bool                     // the next image takes over the addresses
+	claimedPID           int                      // the child that renewClaim has seen last
+	postStopDue          bool                     // as Config.Records has it
 	counted              counters
 	clock                schedule.Clock // of a process with a schedule
 
@@ -67,6 +69,7 @@ func New(cfg Config) (*Actor, error) {
 		}
 		a.watchAddresses()
 	}
+	a.resumePostStop()
 	if cfg.StartExpected {
 		_, _ = a.machine.Step(time.Now(), process.ExpectStart{On: true}) // A setting has no effects and no error.
 	}

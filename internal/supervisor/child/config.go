@@ -8,6 +8,7 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor/address"
 	"github.com/supvisors/supvisors/internal/supervisor/latch"
+	"github.com/supvisors/supvisors/internal/supervisor/leftover"
 	"github.com/supvisors/supvisors/internal/supervisor/logfile"
 	"github.com/supvisors/supvisors/internal/supervisor/probe"
 	"github.com/supvisors/supvisors/internal/supervisor/sandbox"
@@ -24,6 +25,8 @@ type Shared struct {
 	Prober *probe.Prober
 	// Leases is nil without a cluster.
 	Leases Leases
+	// Records tells the next daemon whose post_stop is due. It may be nil.
+	Records *leftover.File
 	// Sandbox is needed for a process with Spec.Protection.
 	Sandbox *sandbox.Keeper
 	// Addresses is needed for a process with Spec.Addresses, and for a saved one that has some.

@@ -264,6 +264,11 @@ func (a *Actor) takeUpAround(saved *Saved) (err error) {
 					a.perform(process.RunHook{Hook: hook})
 					return a.step(process.TimerFired{})
 				}
+				if info := a.machine.Info(); hook == process.PostStop { // it runs after every end
+					expected := info.Expected || info.State == process.Stopped
+					a.perform(process.RunHook{Hook: hook, Status: info.ShellStatus, Expected: expected})
+					return a.step(process.TimerFired{})
+				}
 				return a.step(process.HookEnded{Hook: hook, Err: "its start was called off by an upgrade"})
 			})
 		}

@@ -16,6 +16,7 @@ type hook struct {
 	end      time.Time // when it is killed
 	timer    *time.Timer
 	late     bool // it was killed because it took too long
+	cutShort bool // its time was shortened to fit the lease
 	start    *hookStart
 	own      logs // that no one else writes to
 }
@@ -48,8 +49,6 @@ func (a *Actor) hookStarter(ctx context.Context, h *hook, run process.RunHook) f
 	guard, more := a.fence()
 	if more = append(more, a.pidVariable()...); run.Hook == process.PostStop { // it cleans up, also after the lease
 		guard = nil
-	} else if guard != nil {
-		guard.Group = true
 	}
 	if run.Hook == process.PostStop {
 		expected := 0
@@ -196,7 +195,9 @@ func (a *Actor) hookEnded(h *hook) {
 	h.own.close()
 	h.timer.Stop()
 	a.hooks[h.kind] = nil
-	if _, how := process.ExitText(h.status); h.late {
+	if _, how := process.ExitText(h.status); h.late && h.cutShort {
+		why = "it was killed to leave time for the stop signal before the lease ends"
+	} else if h.late {
 		why = fmt.Sprintf("no end within %v seconds", a.machine.Spec().HookTimeout.Seconds())
 	} else if why == "" && h.status != 0 {
 		why = how

@@ -142,6 +142,7 @@ func (l *launch) run() {
 		return
 	}
 	l.cmd.Record, l.cmd.Guard, l.cmd.Owner = &l.record, l.guard, l.spec.Namespec().String()
+	l.cmd.KillTree = l.record.Stop.KillTree
 	l.cmd.Await = l.spec.StartSecs <= 0 && l.spec.Ready.Kind == process.NoCheck // it is RUNNING at once
 	s := newSession(a, l.spec, l.logs, l.cmd.Discard)
 	if s.sockets, err = a.sockets(l.spec).acquire(l.spec, l.cmd); err != nil {

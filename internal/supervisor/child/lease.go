@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 	"strconv"
+	"time"
 
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor/fence"
@@ -33,6 +34,8 @@ type Claim struct {
 	Spec *process.Spec
 	Due  int64 // see process.Machine.Due
 	PID  int   // of the child; 0 for a start
+	// Cgroup is the folder of the cgroup of the child, "" for none.
+	Cgroup string
 	// Addresses are those that the daemon has added for the child.
 	Addresses []process.Address
 	// CheckedAfter is the last owner for which the takeover_check has passed. It is nil before that.
@@ -45,6 +48,8 @@ type Grant struct {
 	Folder   fence.Folder // "" without a lease, also for a process that was seized
 	Token    int64
 	Takeover bool // the owner before was lost, so it may still have the addresses
+	// StopTime is how long a child has to stop if the lease is missing.
+	StopTime time.Duration
 	// LastOwner is the owner before this node.
 	LastOwner LastOwner
 }
@@ -70,6 +75,7 @@ func (a *Actor) CheckLease() {
 		if a.grant == nil && (!a.ownership().Leased || a.machine.PID() == 0) {
 			return a.step(process.TimerFired{}) // its schedule may have moved to another node
 		}
+		defer a.fitStopIntoLease()
 		return a.step(a.claimLease())
 	})
 }
@@ -97,6 +103,9 @@ func (a *Actor) refuseStart() error {
 func (a *Actor) claimLease() process.LeaseChecked {
 	claim := Claim{Spec: a.machine.Spec(), Due: a.machine.Due(), PID: a.machine.PID(), Addresses: a.addedAddresses(),
 		CheckedAfter: a.takeover.passedAfter()}
+	if claim.PID != 0 {
+		claim.Cgroup = a.session.cgroup()
+	}
 	a.grant = new(a.cfg.Leases.Claim(claim))
 	a.updateTakeoverCheck(a.grant)
 	return a.grant.LeaseChecked
@@ -135,7 +144,7 @@ func (a *Actor) fence() (*fence.Guard, []string) {
 	if g == nil || g.Folder == "" {
 		return nil, nil
 	}
-	return &fence.Guard{Folder: g.Folder, Token: g.Token, Group: a.machine.Spec().KillAsGroup, Addresses: a.addedAddresses()},
+	return &fence.Guard{Folder: g.Folder, Token: g.Token, Addresses: a.addedAddresses()},
 		append(g.LastOwner.variables(), "SUPVISORS_FENCING_TOKEN="+strconv.FormatInt(g.Token, 10), leaseVariable+g.Folder.LeaseFile())
 }
 

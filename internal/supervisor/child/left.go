@@ -17,6 +17,7 @@ func (a *Actor) record(hook string) leftover.Child {
 	spec := a.machine.Spec()
 	c := leftover.Child{Group: spec.Group, Name: spec.Name, Program: spec.Program, Hook: hook, Listener: spec.Listener, Socket: spec.FastCGI,
 		UID: spec.UID, Dir: spec.Directory, Stop: spec.StopRules(), Addresses: a.machine.Addresses()}
+	c.Stop.KillTree = a.killsTree()
 	if hook != "" {
 		c.Stop, c.Addresses = killed, nil
 	} else if a.cfg.Section != nil {

@@ -124,6 +124,7 @@ type osChild struct {
 	left   *left              // nil for a child of this process
 	parent int                // pid of the process that adopts its orphans
 	cgroup string             // the folder of its own one, "" for none
+	marker string             // see leftover.Mark; "" for none
 	seen   []leftover.Process // of seeTree
 	usage  usage              // when it has ended
 }

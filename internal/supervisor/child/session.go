@@ -140,6 +140,14 @@ func (s *session) ended() (why string) {
 	return why
 }
 
+// cgroup returns the folder of the cgroup of the child, "" for none.
+func (s *session) cgroup() string {
+	if c, ok := s.child.(*osChild); ok {
+		return c.cgroup
+	}
+	return ""
+}
+
 // done reports whether nothing more can be read.
 func (s *session) done() bool {
 	return s == nil || s.outputs[Stdout] == nil && s.outputs[Stderr] == nil

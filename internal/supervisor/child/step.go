@@ -34,6 +34,8 @@ func (a *Actor) step(ev process.Event) error {
 	}
 	a.endIdleRun()
 	a.releaseIdleLease()
+	a.renewClaim()
+	a.recordPostStop()
 	a.showChanges()
 	a.tend()
 	a.publish(a.info())

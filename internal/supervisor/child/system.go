@@ -107,6 +107,9 @@ func (s *System) Spawn(ctx context.Context, cmd Command, sink Sink) (Child, erro
 	}
 	defer p.closeChild()
 	c := &osChild{system: s, sink: sink, fds: p.parent, parent: os.Getpid(), cgroup: cmd.cgroup}
+	if cmd.Guard != nil {
+		c.marker = cmd.Guard.Folder.Marker()
+	}
 	for _, stream := range []Stream{Stdout, Stderr} {
 		if err := c.watch(stream, unix.EPOLLIN); err != nil {
 			c.closeAll()
@@ -203,6 +206,7 @@ func (s *System) Go(f func()) { s.workers.do(f) }
 // Adopt implements Spawner.
 func (s *System) Adopt(saved SavedChild, sink Sink) (Child, error) {
 	c := &osChild{system: s, sink: sink, pid: saved.PID, fds: saved.FDs, parent: os.Getpid(), cgroup: saved.Cgroup}
+	c.marker = leftover.Marker(saved.PID)
 	for stream, fd := range c.fds {
 		if fd < 0 {
 			continue

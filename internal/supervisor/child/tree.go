@@ -35,7 +35,7 @@ type treeEnder interface {
 func (a *Actor) endTree(status syscall.WaitStatus) {
 	spec := a.machine.Spec()
 	c, ok := a.session.child.(treeEnder)
-	if !ok || !spec.KillTree {
+	if !ok || !a.killsTree() {
 		a.ended(status)
 		return
 	}
@@ -55,7 +55,7 @@ func (a *Actor) endTree(status syscall.WaitStatus) {
 
 // seeTree is called when the process is about to be stopped.
 func (a *Actor) seeTree() {
-	if c, ok := a.session.child.(treeEnder); ok && a.machine.Spec().KillTree {
+	if c, ok := a.session.child.(treeEnder); ok && a.killsTree() {
 		c.seeTree()
 	}
 }
@@ -80,6 +80,7 @@ func (c *osChild) seeTree() {
 // endTree implements treeEnder.
 func (c *osChild) endTree(group, name string, gone func()) {
 	t := &tree{system: c.system, cgroup: c.cgroup, kin: leftover.Kin{Group: group, Name: name, Leader: c.pid, Parent: c.parent, Seen: c.seen}}
+	t.kin.Marker = c.marker
 	t.gone = sync.OnceFunc(func() {
 		t.over.Store(true)
 		c.system.records.Gone(c.pid)

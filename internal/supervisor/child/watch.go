@@ -64,6 +64,10 @@ func (a *Actor) publish(info process.Info) {
 	}
 }
 
+// IsOutdated reports whether the process has left the state of info, which Notify tells on its own. Only Config.Shown
+// may call it.
+func (a *Actor) IsOutdated(info process.Info) bool { return info.State != a.machine.State() }
+
 // Look calls f with the process as it is now. f must not wait, call the Actor or keep the pointer.
 func (a *Actor) Look(f func(*process.Info)) {
 	a.published.mu.Lock()

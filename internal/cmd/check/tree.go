@@ -1,0 +1,69 @@
+package check
+
+import (
+	"fmt"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strconv"
+	"strings"
+
+	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/supervisor/cgroup"
+	"github.com/supvisors/supvisors/rules"
+)
+
+// delegatingCommand matches a command line that asks another daemon to run the real program.
+var delegatingCommand = regexp.MustCompile(
+	`(?:^|[\s/"';])((?:docker|podman|nerdctl)(?:[ -]compose| container)? (?:run|start|up|exec)|systemd-run)\s`)
+
+// leaseCoverage warns of programs under QUORUM whose process tree or pre_stop the lease cannot cover.
+func (p *problems) leaseCoverage(cfg *config.Config, set *rules.Set) {
+	limit, seen := cfg.Supvisors.LeaseStopTime(), map[string]bool{}
+	for _, group := range cfg.Groups {
+		for _, spec := range group.Specs {
+			if seen[spec.Program] || set.Program(group.Name, spec.Name).Partition != rules.Quorum {
+				continue
+			}
+			seen[spec.Program] = true
+			share := spec.PreStopTimeWithin(limit)
+			if spec.Hooks[process.PreStop] != "" && spec.HookTimeout > share {
+				p.warnOfOption(cfg, spec, "pre_stop", fmt.Sprintf("its hook_timeout of %g s does not fit into the "+
+					"lease. If the node cannot renew it, the command is killed after %g s. Lower hook_timeout, or "+
+					"raise ownership_lease.", spec.HookTimeout.Seconds(), share.Seconds()))
+			}
+			if match := delegatingCommand.FindStringSubmatch(spec.Command); match != nil {
+				p.warnOfOption(cfg, spec, "command", "what "+match[1]+" starts is no descendant of the program, so "+
+					"it can outlive the lease and run twice. Run the program directly, or have it check its lease.")
+			}
+		}
+	}
+	if err := cgroup.Check(daemonOrSelf(cfg)); err != nil && len(seen) > 0 {
+		p.tell(slog.LevelWarn, "programs under QUORUM get no cgroup here, so a descendant that hides from the "+
+			"daemon can outlive the lease: "+err.Error())
+	}
+}
+
+// warnOfOption warns of an option of a program, with its position if the program's own section has it.
+func (p *problems) warnOfOption(cfg *config.Config, spec *process.Spec, key, text string) {
+	doc := cfg.Document()
+	problem := config.Problem{Section: "program:" + spec.Program, Key: key, Text: text}
+	for _, section := range doc.Sections() {
+		if value, given := doc.Lookup(section, key); given && doc.Header(section) == cfg.ProgramSection(spec.Program) {
+			problem.Pos, problem.Section = value.Pos, section
+		}
+	}
+	p.tell(slog.LevelWarn, problem.String())
+}
+
+// daemonOrSelf returns the pid of the running daemon, or else of this process, which stands for a daemon started here.
+func daemonOrSelf(cfg *config.Config) int {
+	text, _ := os.ReadFile(cfg.Supervisord.Pidfile) // Without the file, no daemon runs.
+	pid, err := strconv.Atoi(strings.TrimSpace(string(text)))
+	if _, gone := os.Stat(filepath.Join("/proc", strconv.Itoa(pid))); err != nil || gone != nil {
+		return os.Getpid()
+	}
+	return pid
+}

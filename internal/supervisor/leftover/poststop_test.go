@@ -1,0 +1,28 @@
+package leftover
+
+import (
+	"log/slog"
+	"path/filepath"
+	"testing"
+)
+
+func TestPostStopStaysDue(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "children")
+	for round := range 3 { // The later rounds read what Open has rewritten.
+		f, _, err := Open(path, slog.New(slog.DiscardHandler))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if round == 0 {
+			f.SetPostStopDue("a:due", true)
+			f.SetPostStopDue("a:done", true)
+			f.SetPostStopDue("a:done", false)
+		}
+		for name, want := range map[string]bool{"a:due": true, "a:done": false} {
+			if got := f.IsPostStopDue(name); got != want {
+				t.Errorf("round %d, %s: got %v, want %v", round, name, got, want)
+			}
+		}
+		f.Close()
+	}
+}
