@@ -24,7 +24,7 @@ type group struct {
 	node       *raft.RawNode
 	conf       *pb.ConfState
 	applied    uint64
-	nicks      map[uint64]string           // of those that have sent something, for the time before the ledger has come
+	nicks      map[uint64]string           // of those that have sent something, which a ledger that lags behind may not name yet
 	since      *time.Duration              // when this node first knew that the group had a majority; nil before
 	seen       map[string]sighting         // by the name of the process
 	arrived    map[requestID]time.Duration // when the recent requests first came into the log of this node

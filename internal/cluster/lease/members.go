@@ -100,9 +100,7 @@ func (c *Core) deliver(m Message) {
 	if g == nil || g.number != m.Group || g.id != inner.GetTo() {
 		return
 	}
-	if g.since == nil {
-		g.nicks[inner.GetFrom()] = m.From
-	}
+	g.nicks[inner.GetFrom()] = m.From
 	if g.node.Step(inner) != nil {
 		return
 	}

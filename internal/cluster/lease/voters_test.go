@@ -2,8 +2,20 @@ package lease
 
 import (
 	"slices"
+	"testing"
+	"testing/cryptotest"
 	"time"
 )
+
+// TestLaggingFollowerAnswersNewLeader plays stories in which the leader joined after a follower had fallen behind.
+func TestLaggingFollowerAnswersNewLeader(t *testing.T) {
+	for _, seed := range []uint64{4806, 6574, 7778} {
+		cryptotest.SetGlobalRandom(t, seed)
+		if w := playVoterChanges(seed); w.fault != "" {
+			t.Errorf("seed %d: %s", seed, w.fault)
+		}
+	}
+}
 
 // playVoterChanges plays a cluster that grows from one node, and whose voters change amid restarts and cuts. One host
 // may get a backup of the first day.
