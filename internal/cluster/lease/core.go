@@ -76,6 +76,7 @@ type Core struct {
 
 	heardDirectly map[string]time.Duration // when a message of each node last came without a relay
 	askedForRelay map[string]time.Duration // when each node last said that it does not hear this one
+	nextRelay     map[string]int           // by target, the position in the rotation of its relays
 
 	nextTick time.Duration // of raft
 	resting  bool          // that tick ends a rest
@@ -101,6 +102,7 @@ func New(cfg Config, saved Saved, held map[string]Held, now Time) *Core {
 	c.spare, c.led = c.newID(), now.Mono-c.silence()-1
 	c.interrupted = map[string]int64{}
 	c.heardDirectly, c.askedForRelay = map[string]time.Duration{}, map[string]time.Duration{}
+	c.nextRelay = map[string]int{}
 	maps.Copy(c.held, held)
 	return c
 }

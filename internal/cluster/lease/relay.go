@@ -36,9 +36,9 @@ func (c *Core) send(m Message) {
 		count = min(1, count)
 	}
 	relay := &Relay{Origin: c.cfg.Self, Target: m.To, Deaf: isDeaf, Data: m.Encode()}
-	start := c.cfg.Random() >> 1
-	for i := range uint64(count) {
-		via := relays[(start+i)%uint64(len(relays))]
+	for range count { // The relays take turns, so that one which is down cannot get all copies.
+		c.nextRelay[m.To] = (c.nextRelay[m.To] + 1) % len(relays)
+		via := relays[c.nextRelay[m.To]]
 		c.out.Send = append(c.out.Send, Message{To: via, From: c.cfg.Self, Relay: relay})
 	}
 }

@@ -7,13 +7,22 @@ import (
 	"time"
 )
 
-// TestLaggingFollowerAnswersNewLeader plays stories in which the leader joined after a follower had fallen behind.
+// TestLaggingFollowerAnswersNewLeader replaces all Raft IDs of the voters while a follower is cut off.
 func TestLaggingFollowerAnswersNewLeader(t *testing.T) {
-	for _, seed := range []uint64{4806, 6574, 7778} {
-		cryptotest.SetGlobalRandom(t, seed)
-		if w := playVoterChanges(seed); w.fault != "" {
-			t.Errorf("seed %d: %s", seed, w.fault)
-		}
+	cryptotest.SetGlobalRandom(t, 1)
+	w := newWorld(1, 4, 3, 5*time.Second)
+	w.run(2*w.lease, nil)
+	follower := w.hosts[3]
+	w.cut(follower)
+	for _, h := range w.hosts[:3] {
+		h.core = nil
+		w.boot(h)
+		w.run(w.lease, nil)
+	}
+	w.cut()
+	w.want(follower, "radar", 0)
+	if !w.run(2*w.lease, func() bool { return w.runsOn(follower, "radar") }) {
+		t.Errorf("got no lease on n4, want one after the network has healed: %s", w.fault)
 	}
 }
 
