@@ -143,12 +143,6 @@ func (p *ProcessInfo) isUserStop() bool {
 	return p.Origin == OriginUser || p.Origin == OriginUnknown && p.By != ""
 }
 
-// isFinishedBy reports whether info shows that the process has done its work. A process outside the start sequence may
-// be a manual task, which must not run again even if it has failed.
-func (p *proc) isFinishedBy(info *ProcessInfo) bool {
-	return info.State == process.Exited && !info.Returns && !info.Ends && (info.Expected || p.rules.StartSequence <= 0)
-}
-
 // isOwed reports whether some node is about to start the process, so that its stop is only half of a restart.
 func (c *Core) isOwed(p *proc) bool {
 	isRestarted := func(r restart) bool {

@@ -160,6 +160,8 @@ type ProcessInfo struct {
 
 	Origin Origin `json:"origin,omitempty"` // who has caused its state
 
+	RunPolicy RunPolicy `json:"run_policy,omitempty"`
+
 	// Rollout is the release or set with which its failures began. It is only sent for a process that flaps or has failed.
 	Rollout process.Rollout `json:"rollout,omitzero"`
 

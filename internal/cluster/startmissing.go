@@ -9,7 +9,7 @@ import (
 
 // StartMissing starts the managed processes that should run and are not up on any node, including FATAL ones. It
 // follows the start sequence and the usual placement. It never starts a process that a user has stopped, a finished
-// wait_exit task, a scheduled job, a disabled program or a second copy.
+// wait_exit task, a manual task, a scheduled job, a disabled program or a second copy.
 //
 // The request waits until the state is OPERATION or CONCILIATION and no node has jobs for the applications in Scope.
 // The reply is a StartResult, and comes when the starts have ended. The request acts on the View of the node that
@@ -109,6 +109,9 @@ func (c *Core) planRequest(r *missingRequest, app *application) {
 	c.assignNumbered(app)
 	var missing []*proc
 	for _, p := range matching(app.procs, r.covers) {
+		if p.runsOnce() {
+			continue
+		}
 		if c.becomesDesired(p, slices.Contains(r.Also, p.ns)) {
 			c.amendRecord(p, IntentRun)
 		}
@@ -205,7 +208,7 @@ func (c *Core) answerMissingRequests() {
 
 func (c *Core) resultOf(r *missingRequest) StartResult {
 	var result StartResult
-	for _, m := range c.View().Missing() {
+	for _, m := range c.View().MissingForRollout() {
 		p := c.find(m.Process)
 		if !r.covers(p) {
 			continue

@@ -83,6 +83,7 @@ type ProcessView struct {
 
 	deferred bool // see IntentDeferred
 	blocks   bool // the later processes of the start sequence have to wait for it
+	runsOnce bool // see proc.runsOnce
 }
 
 // Explanation returns why the state to show was forced, with what is known beyond that.
@@ -167,6 +168,7 @@ func (c *Core) showProcess(p *proc) *ProcessView {
 	intent := c.intentOf(p)
 	v.Desired, v.StoppedByUser = c.isDesired(p), intent == IntentStop
 	v.deferred, v.blocks = intent == IntentDeferred, c.blocksSequence(p)
+	v.runsOnce = p.runsOnce()
 	switch ids := p.rules.Identifiers; {
 	case p.assigned != nil:
 		v.Identifiers = []string{p.assigned.id.Identifier}

@@ -49,6 +49,7 @@ func (c Clock) Fact(p LocalProcess, now time.Time) cluster.ProcessInfo {
 		HasStderr: p.Spec.Stderr.File != "" || p.Spec.Stderr.Syslog,
 		Waiting:   p.Info.Waiting, Needy: p.Info.Needy, Culprit: p.Info.Culprit, Returns: p.Info.ComesBack(p.Spec), Ends: p.Info.Cause.Kind == caller.ReasonDaemonEnds && !p.Info.State.IsRunning(),
 	}
+	info.RunPolicy = cluster.RunPolicyOf(p.Spec)
 	info.Leased, info.AddressLost = p.Info.Leased, p.Info.Unhealthy.IsAddress
 	if p.Spec.Services != nil {
 		info.ServiceIPs = process.NewNameList(process.IPs(p.Spec.Addresses)...)

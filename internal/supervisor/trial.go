@@ -20,6 +20,8 @@ type TrialConfig struct {
 	// Managed reports whether the cluster's Master decides where a process runs. The trial replaces such a process in
 	// place if it is up on this node, and never starts one that is down here.
 	Managed func(process.Namespec) bool
+	// Sequenced reports whether the rules give a managed process a start_sequence. Such a process is no manual task.
+	Sequenced func(process.Namespec) bool
 	// OneShot reports whether a process is meant to exit (the rule wait_exit).
 	OneShot func(process.Namespec) bool
 	// Drained keeps the trial from starting a process that is down, unless the process is in Ran.
@@ -56,6 +58,9 @@ func (s *Supervisor) NewTrial(ctx context.Context, cfg TrialConfig) *Trial {
 	never := func(process.Namespec) bool { return false }
 	if cfg.Managed == nil {
 		cfg.Managed = never
+	}
+	if cfg.Sequenced == nil {
+		cfg.Sequenced = never
 	}
 	if cfg.OneShot == nil {
 		cfg.OneShot = never

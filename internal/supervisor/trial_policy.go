@@ -80,7 +80,7 @@ func shouldRun(spec *process.Spec) bool {
 
 // isManualTask reports whether a process runs only when a user starts it.
 func (t *Trial) isManualTask(spec *process.Spec) bool {
-	return !shouldRun(spec) && !isJob(spec) && !t.cfg.Managed(spec.Namespec())
+	return !shouldRun(spec) && !isJob(spec) && !t.cfg.Sequenced(spec.Namespec())
 }
 
 // runsOnce reports whether a process is a manual task that must not be repeated even if it is interrupted.

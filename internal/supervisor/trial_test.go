@@ -31,6 +31,7 @@ func changeTo(t *testing.T, before, after string, f func(*testing.T, *world)) {
 // trial returns a Trial in which processes named "moved..." are managed, and "once" is a one-shot program.
 func (w *world) trial(ctx context.Context, cfg TrialConfig) *Trial {
 	cfg.Managed = func(ns process.Namespec) bool { return strings.HasPrefix(ns.Process, "moved") }
+	cfg.Sequenced = cfg.Managed
 	cfg.OneShot = func(ns process.Namespec) bool { return ns.Process == "once" }
 	trial := w.NewTrial(ctx, cfg)
 	w.t.Cleanup(trial.Close)

@@ -129,7 +129,8 @@ func (t *draft) hasWorkLeft(v *cluster.View) bool {
 		}
 	}
 	scope := newNameSet(t.Scope)
-	return v != nil && slices.ContainsFunc(v.Missing(), func(m cluster.Missing) bool { return scope.has(m.Process) })
+	isInScope := func(m cluster.Missing) bool { return scope.has(m.Process) }
+	return v != nil && slices.ContainsFunc(v.MissingForRollout(), isInScope)
 }
 
 // affectedSpecs returns the processes of this node that belong to a set or a release.

@@ -31,6 +31,9 @@ func (d *driver) newTrial(ctx context.Context, lenient bool, ran map[process.Nam
 	cfg := supervisor.TrialConfig{
 		Lenient: lenient, Ran: ran, Whole: whole, Unlocked: d.awaitUnlocked, Managed: d.isManaged,
 		Drained: v != nil && v.Self.Standing == cluster.Draining,
+		Sequenced: func(ns process.Namespec) bool {
+			return d.isManaged(ns) && d.rulesInForce().Program(ns.Group, ns.Process).StartSequence > 0
+		},
 		OneShot: func(ns process.Namespec) bool {
 			return d.isManaged(ns) && d.rulesInForce().Program(ns.Group, ns.Process).WaitExit
 		},

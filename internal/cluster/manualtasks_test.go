@@ -1,0 +1,67 @@
+package cluster
+
+import (
+	"testing"
+
+	"github.com/supvisors/supvisors/internal/process"
+)
+
+func TestStartMissingAfterFailure(t *testing.T) {
+	tests := []struct {
+		name      string
+		process   string
+		policy    RunPolicy
+		origin    Origin
+		end       process.State
+		isStarted bool
+	}{
+		{name: "FATAL task", process: "shop:tool", policy: RunOnce, origin: OriginUser, end: process.Fatal},
+		{name: "FATAL task with the default autorestart", process: "shop:tool", origin: OriginUser, end: process.Fatal},
+		{name: "interrupted task", process: "shop:tool", policy: RunOnce, origin: OriginRollout, end: process.Stopped},
+		{
+			name: "autorestart=true", process: "shop:tool", policy: RunAlways, origin: OriginUser, end: process.Fatal,
+			isStarted: true,
+		},
+		{name: "started by a roll-out", process: "shop:tool", origin: OriginRollout, end: process.Fatal, isStarted: true},
+		{
+			name: "start_sequence", process: "shop:web", policy: RunOnce, origin: OriginUser, end: process.Fatal,
+			isStarted: true,
+		},
+	}
+	for _, tt := range tests {
+		t.Run(tt.name, func(t *testing.T) {
+			l := startedShop(t)
+			l.tell(tt.process, func(p *ProcessInfo) { p.RunPolicy, p.Origin = tt.policy, tt.origin })
+			l.process("n1", tt.process, process.Starting, tt.end)
+			l.ask(StartMissing{Scope: []string{"shop:*"}, Node: "n2"})
+			if tt.isStarted {
+				l.wantOrders("start_process " + tt.process + " on n2")
+				return
+			}
+			l.wantOrders()
+			if got, want := l.answer(l.asked), "{[] []}"; got != want {
+				t.Errorf("reply: got %s, want %s", got, want)
+			}
+		})
+	}
+}
+
+// A set that changes the section of a FATAL task replaces it by a process that has never run.
+func TestReplacedTaskStaysFinished(t *testing.T) {
+	l := startedShop(t)
+	l.process("n1", "shop:tool", process.Starting, process.Backoff, process.Fatal)
+	l.info("n1", stopped("shop:tool"))
+	l.ask(StartMissing{Scope: []string{"shop:*"}})
+	l.wantOrders()
+	l.wantMissing()
+}
+
+// A rollback lists what ran before the roll-out, and that may be a task which has ended since.
+func TestRollbackDoesNotRepeatTask(t *testing.T) {
+	l := startedShop(t)
+	l.tell("shop:tool", func(p *ProcessInfo) { p.RunPolicy = RunOnce })
+	l.process("n1", "shop:tool", process.Starting, process.Running, process.Exited)
+	l.ask(StartMissing{Scope: []string{"shop:tool"}, Also: []process.Namespec{process.ParseNamespec("shop:tool")}})
+	l.wantOrders()
+	l.wantMissing()
+}
