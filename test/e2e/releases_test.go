@@ -158,3 +158,31 @@ func TestDeployAsRoot(t *testing.T) {
 		t.Errorf("%d: %s", status, answer)
 	}
 }
+
+// Going back also chooses the code that runs as root, whether it names a release or withdraws the one on trial.
+func TestBackAsRoot(t *testing.T) {
+	t.Parallel()
+	if os.Geteuid() != 0 {
+		t.Skip("needs root")
+	}
+	h := daemontest.NewHost(t)
+	makeDir(h, "srv")
+	h.Write("conf", takesSets+releasing+"[user:u]\npassword=p\nrole=admin\n[user:bob]\npassword=p\nrole=operate\n")
+	defer h.Start().Stop()
+	operator := "http://bob:p@127.0.0.1:" + h.Port
+	wantRefusal := func(number int) {
+		t.Helper()
+		err := h.CallAt(operator, nil, "ops.deploy", "web", map[string]any{"back": number})
+		has(t, fmt.Sprint("the response to back=", number), fmt.Sprint(err), "takes the role admin")
+	}
+	awaitRollout(h, deployRelease(h, "1", "soak=0"), "done")
+	awaitRollout(h, deployRelease(h, "2", "soak=0"), "done")
+	wantRefusal(0)
+	wantRefusal(1)
+	deployRelease(h, "3", "soak=600")
+	awaitVersions(h, "web", "1 2 3")
+	wantRefusal(0)
+	if err := h.CallAt(operator, nil, "ops.releases", map[string]any{"names": []any{"web"}}); err != nil {
+		t.Errorf("ops.releases of the operator: got %v, want no error", err)
+	}
+}

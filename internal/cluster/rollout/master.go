@@ -72,10 +72,11 @@ func (c *Core) Begin(o Order, epoch int, now time.Time) (Rollout, error) {
 		r.ID.Serial, r.From, r.FromID, r.Greatest = last.ID.Serial+1, last.Complete(), last.completeID(), last.Greatest
 		r.From.Author = last.AuthorOf(r.From)
 	}
+	r.To.Author = o.By
 	if o.Again {
 		r.Phase = Changing
 	} else {
-		r.To.Number, r.To.User, r.To.Since, r.To.Author = max(o.To.Number, r.Greatest+1), o.By.User, now.Unix(), o.By
+		r.To.Number, r.To.User, r.To.Since = max(o.To.Number, r.Greatest+1), o.By.User, now.Unix()
 		if o.To.Restores == 0 {
 			r.To.Replaces = r.From.Number
 		}

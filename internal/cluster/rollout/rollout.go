@@ -71,7 +71,8 @@ type Version struct {
 	// Restores is the number of the earlier set whose files this set has again. Replaces is then that of the earlier set.
 	Restores int `json:"restores,omitempty"`
 
-	// Author is the caller who brought the version, with the rights of that moment. Earlier releases do not store it.
+	// Author is the caller who brought the version or went back to it, with the rights of that moment. Earlier
+	// releases do not store it.
 	Author caller.Caller `json:"author,omitzero"`
 
 	// FileSum is the SHA-256 of the user's file, if the content is an archive that a node has made around that file.
@@ -216,7 +217,7 @@ func (r *Rollout) Complete() Version {
 // AuthorOf returns the caller who brought a version of this roll-out's subject. If an earlier release has stored the
 // version, the author is known only as long as no later roll-out has begun. Otherwise the result is the zero value.
 func (r *Rollout) AuthorOf(v Version) caller.Caller {
-	if v.Author == (caller.Caller{}) && v.Is(r.To) && !r.Again {
+	if v.Author == (caller.Caller{}) && v.Is(r.To) {
 		return r.By
 	}
 	return v.Author

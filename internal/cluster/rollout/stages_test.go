@@ -5,6 +5,8 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"github.com/supvisors/supvisors/internal/process/caller"
 )
 
 func TestFailureAfterGoodCausesRollback(t *testing.T) {
@@ -113,6 +115,21 @@ func TestFailedUndoIsRepaired(t *testing.T) {
 		s.want("n2", "failed", "n1:2 n1:1 n1:1")
 		if behind := s.host("n2").core.NodesBehind(); len(behind) > 0 {
 			t.Errorf("n2 knows of the nodes behind %q, want none", behind)
+		}
+	})
+}
+
+// A node that was down checks the author before it follows, so going back must not borrow the rights of another user.
+func TestGoingBackChangesAuthor(t *testing.T) {
+	stories(t, 1, func(s *story) {
+		kept := Version{Number: 1, Sum: "old", Author: caller.Caller{User: "admin"}}
+		order := Order{Subject: mainSet, To: kept, Again: true, Nodes: []string{"n1"}, By: caller.Caller{User: "bob"}}
+		r, err := s.host("n1").core.Begin(order, 1, time.Unix(100, 0))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := r.AuthorOf(r.To); got != order.By {
+			t.Errorf("author: got %v, want %v", got, order.By)
 		}
 	})
 }

@@ -37,7 +37,7 @@ func (r *releases) describe(who caller.Caller, s *status) {
 }
 
 // permit refuses a release that no node has, or that is not the caller's on every node. It returns the terms of all nodes together.
-func (c census) permit(ctx context.Context, name string) (all terms, err error) {
+func (c census) permit(name string) (all terms, err error) {
 	found := false
 	for _, s := range c.nodes {
 		if t, has := s.Releases[name]; has {
@@ -50,7 +50,7 @@ func (c census) permit(ctx context.Context, name string) (all terms, err error) 
 	if !found {
 		return all, rpc.NewFault(rpc.BadName, "no node has a section [release:"+name+"]")
 	}
-	return all, all.authorize(ctx, name, false)
+	return all, all.authorizeReading(name)
 }
 
 // draftRelease asks all nodes whether they are ready for a release.
@@ -86,7 +86,11 @@ func (t *draft) requireArchive() {
 // DeployBack implements service.Rollouts.
 func (p *Part) DeployBack(ctx context.Context, name string, number int, o service.RolloutOptions) (service.Rollout, error) {
 	subject, c := rollout.Of(rollout.Release, name), p.census(ctx)
-	if _, err := c.permit(ctx, name); err != nil {
+	terms, err := c.permit(name)
+	if err != nil {
+		return service.Rollout{}, err
+	}
+	if err := terms.authorize(ctx, name); err != nil {
 		return service.Rollout{}, err
 	}
 	q, err := p.draftBack(ctx, c, subject, number, o)
@@ -148,7 +152,7 @@ func (p *Part) Releases(ctx context.Context, names []string) (list service.Relea
 	}
 	slices.Sort(names)
 	for _, name := range slices.Compact(names) {
-		if _, err := c.permit(ctx, name); err != nil && named {
+		if _, err := c.permit(name); err != nil && named {
 			return list, err
 		} else if err != nil {
 			continue

@@ -41,7 +41,7 @@ func (p *Part) FollowOutput(
 	if serial == 0 {
 		serial, seen = latest(p.snapshot().Rollouts, subject).ID.Serial, 0
 	}
-	if p.authorize(caller.From(ctx), subject, true) != nil {
+	if p.authorize(caller.From(ctx), subject) != nil {
 		cursor = outputCursor{Ended: true}
 	}
 	p.awaitProgress(ctx, subject, serial, seen, cursor)

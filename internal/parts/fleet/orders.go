@@ -61,7 +61,7 @@ func (d *driver) survey(ctx context.Context, q question) survey {
 	if why := d.refusal(q.Subject); why != "" {
 		return survey{Refusal: why}
 	}
-	if err := d.authorize(caller.From(ctx), q.Subject, !q.Again); err != nil {
+	if err := d.authorize(caller.From(ctx), q.Subject); err != nil {
 		return survey{Errors: []string{rpc.AsFault(err).Text}}
 	}
 	k := d.kinds[q.Subject.Kind()]
@@ -189,6 +189,12 @@ func (d *driver) begin(ctx context.Context, q request) (rollout.Rollout, error) 
 }
 
 func (d *driver) beginHere(ctx context.Context, q request) (v verdict) {
+	// No survey precedes an abort, and a node of an earlier release passes it on with a weaker check.
+	if q.Abort && d.refusal(q.Order.Subject) == "" {
+		if err := d.authorize(caller.From(ctx), q.Order.Subject); err != nil {
+			return verdict{Fault: rpc.AsFault(err)}
+		}
+	}
 	ctx, cancel := context.WithTimeout(ctx, masterWait)
 	defer cancel()
 	d.wake()

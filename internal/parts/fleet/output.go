@@ -97,7 +97,7 @@ func (o *liveOutput) read(q outputRequest) (outputResponse, <-chan struct{}) {
 // serveOutput responds to a request for output. A caller who may not deploy the release on this node gets none, because
 // the output can have secrets.
 func (r *releases) serveOutput(ctx context.Context, q outputRequest) outputResponse {
-	if r.authorize(caller.From(ctx), q.Subject, true) != nil {
+	if r.authorize(caller.From(ctx), q.Subject) != nil {
 		return outputResponse{Next: q.After}
 	}
 	ctx, cancel := context.WithTimeout(ctx, outputWait)

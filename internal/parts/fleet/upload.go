@@ -171,14 +171,14 @@ func parseUploadQuery(values url.Values) (q uploadQuery, err error) {
 // deploy checks all that it can before it reads the archive, and begins the roll-out.
 func (p *Part) deploy(ctx context.Context, name string, q uploadQuery, body *uploadBody) (none service.Rollout, err error) {
 	subject, c := rollout.Of(rollout.Release, name), p.census(ctx)
-	terms, err := c.permit(ctx, name)
+	terms, err := c.permit(name)
 	if err != nil {
 		return none, err
 	}
 	if busy := rollout.Busy(c.rollouts, subject); busy != nil {
 		return none, asFault(busy)
 	}
-	if err := terms.authorize(ctx, name, true); err != nil {
+	if err := terms.authorize(ctx, name); err != nil {
 		return none, err
 	}
 	if body.r.ContentLength > terms.MaxBytes {
