@@ -5,6 +5,9 @@ import (
 	"strings"
 )
 
+const noScopeWarning = "warning: an earlier version of supvisors has led this roll-out, and does not start new or " +
+	"failed processes of running applications; upgrade the Master and the other nodes, then roll out again"
+
 // Lines tells users what has happened so far. No line occurs twice, so a follower prints those that it has not printed yet.
 func (r *Rollout) Lines() []string {
 	title := r.Subject.Title(r.To)
@@ -35,6 +38,9 @@ func (r *Rollout) Lines() []string {
 	}
 	switch r.Phase {
 	case Done:
+		if !r.HasScope {
+			lines = append(lines, noScopeWarning)
+		}
 		if r.Confirmed && r.Judged == 0 {
 			lines = append(lines, "warning: no node has restarted or judged a process, so "+title+" was not seen to work")
 		}

@@ -272,6 +272,9 @@ func (c *Core) awaitConfirmations(r *Rollout) {
 		} else if !c.isUp(node) {
 			const warning = "warning: the node was lost after it was good; if only its daemon ended, its programs still run"
 			r.takeOutput(node, Report{Notes: []string{warning}})
+		} else {
+			const warning = "warning: its earlier version of supvisors has not judged processes after its turn; upgrade it"
+			r.takeOutput(node, Report{Notes: []string{warning}})
 		}
 	}
 	r.Phase, r.Stage, r.Confirmed = Settling, InTurn, !c.hasLostNode(r)

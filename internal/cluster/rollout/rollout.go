@@ -166,6 +166,9 @@ type Order struct {
 	Tolerated []string `json:"tolerated,omitempty"`
 	// Autostart names the managed processes with autostart=true that the version adds. The Master starts each once.
 	Autostart []string `json:"autostart,omitempty"`
+	// HasScope is false if a node of an earlier release has planned or led the roll-out. Such a node drops the three
+	// fields above, so the Master does not know which managed processes to start.
+	HasScope bool `json:"has_scope,omitempty"`
 }
 
 // migrator returns the node that runs prepare_once.

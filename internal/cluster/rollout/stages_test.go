@@ -133,3 +133,12 @@ func TestGoingBackChangesAuthor(t *testing.T) {
 		}
 	})
 }
+
+func TestRolloutWithoutScopeWarns(t *testing.T) {
+	for _, hasScope := range []bool{false, true} {
+		r := Rollout{Order: Order{Subject: mainSet, Nodes: []string{"n1"}, HasScope: hasScope}, Phase: Done}
+		if got := slices.Contains(r.Lines(), noScopeWarning); got == hasScope {
+			t.Errorf("warning with HasScope=%t: got %t, want %t", hasScope, got, !hasScope)
+		}
+	}
+}

@@ -245,6 +245,7 @@ func (w *world) start(h *host, t Task) {
 // order plans a new version for the nodes that a node sees, and gives it to that node at once.
 func (w *world) order(h *host, subject Subject, parallel int, bad string) (Rollout, error) {
 	o := Order{Subject: subject, To: Version{Sum: fmt.Sprint("sum", len(w.bad))}, Parallel: parallel, Soak: 2 * time.Second}
+	o.HasScope = true
 	w.bad[o.To.Sum] = bad
 	for _, other := range w.nodes {
 		if other.takes && (other == h || slices.Contains(h.seen, other.name)) {

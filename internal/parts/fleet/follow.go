@@ -36,7 +36,7 @@ func (d *driver) Follow(ctx context.Context, subject rollout.Subject, serial, se
 	case err != nil && (ctx.Err() != nil || patience.Err() == nil):
 		return service.Rollout{}, err
 	case r.ID.Serial == serial || serial == 0:
-		return service.RolloutOf(r), nil
+		return service.RolloutOf(d.withMissing(ctx, r)), nil
 	case r.ID.Serial < serial: // the news is still to come
 		return service.Rollout{Serial: serial, State: rollout.Preparing.State()}, nil
 	case now.replaced[subject].ID.Serial == serial && now.replaced[subject].Phase.Ended():

@@ -64,7 +64,7 @@ func (p *Part) FollowOutput(
 			return result, err
 		}
 	default:
-		result.Rollout = service.RolloutOf(r)
+		result.Rollout = service.RolloutOf(p.withMissing(ctx, r))
 		result.Output, cursor = p.collectOutput(ctx, r, cursor)
 	}
 	text, err := json.Marshal(cursor)

@@ -197,6 +197,9 @@ func (d *driver) beginHere(ctx context.Context, q request) (v verdict) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, masterWait)
 	defer cancel()
+	if !q.Abort && !q.Order.HasScope {
+		d.completeOrder(ctx, &q.Order)
+	}
 	d.wake()
 	_, _ = d.await(ctx, func(now *snapshot) bool { return now.leads || q.Abort }) // the core says why it cannot begin
 	err := supervisor.ErrEnding

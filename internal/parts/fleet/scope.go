@@ -99,6 +99,7 @@ func setScope(o *rollout.Order, surveys map[string]survey, v *cluster.View) {
 		}
 	}
 	o.Scope, o.Tolerated, o.Autostart = scope.sorted(), tolerated.sorted(), autostart.sorted()
+	o.HasScope = true
 }
 
 // namesNotRunning returns the processes of a group that are not RUNNING anywhere. If none is RUNNING, it returns the

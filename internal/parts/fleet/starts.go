@@ -40,6 +40,9 @@ type missingProcess struct {
 	Reason string `json:"reason"`
 }
 
+// String returns the line that users see.
+func (m missingProcess) String() string { return m.Name + " does not run: " + m.Reason }
+
 // launch carries out the task Launch on the Master. A process that does not start fails the task, unless the order
 // tolerates it.
 func (d *driver) launch(ctx context.Context, r *rollout.Rollout) rollout.Outcome {
@@ -62,7 +65,7 @@ func (d *driver) launch(ctx context.Context, r *rollout.Rollout) rollout.Outcome
 		failures = append(failures, "the Master cannot start the managed processes: "+response.Error)
 	}
 	for _, m := range response.Missing {
-		text := m.Name + " does not run: " + m.Reason
+		text := m.String()
 		if tolerated.has(process.ParseNamespec(m.Name)) || len(r.Scope) == 0 {
 			outcome.Failing = append(outcome.Failing, text)
 		} else {
