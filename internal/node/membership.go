@@ -179,17 +179,18 @@ func (n *Node) Reach(ctx context.Context, identifier string) error {
 	return gossip.Reach(ctx, g, gossip.Peer{Name: identifier, Addr: identifier})
 }
 
-// Versions returns those of the nodes that are there, this one included, by their identifiers.
-func (n *Node) Versions() map[string]string {
-	all := map[string]string{n.cfg.Core.Self: n.cfg.Gossip.Meta.Version}
+// Builds returns the versions and the commits of the nodes that are there, this one included, by their identifiers.
+func (n *Node) Builds() (versions, commits map[string]string) {
+	versions = map[string]string{n.cfg.Core.Self: n.cfg.Gossip.Meta.Version}
+	commits = map[string]string{n.cfg.Core.Self: n.cfg.Gossip.Meta.Commit}
 	if s := n.membership.Load(); s != nil {
 		for _, m := range s.members.Members() {
 			if m.Joined {
-				all[m.Name] = m.Meta.Version
+				versions[m.Name], commits[m.Name] = m.Meta.Version, m.Meta.Commit
 			}
 		}
 	}
-	return all
+	return versions, commits
 }
 
 // Addresses returns the IP addresses at which the nodes are reached, this one included, by their identifiers.

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/supvisors/supvisors/internal/testutil/buildtest"
+	"github.com/supvisors/supvisors/internal/testutil/daemontest"
 )
 
 const poolConfig = `[group:pool]
@@ -45,6 +46,7 @@ func TestMixedClusterTellsTheTruth(t *testing.T) {
 	apply(0, 1, 0)
 
 	c.ctl(ctl, 1, "upgrade", daemon)
+	c.expect(ctl, 1, []string{"doctor"}, 1, "(commit 6b3611c or earlier) on node1, node3")
 	apply(1, 2, 1, "upgrade the Master", "pool:member_1 does not run")
 
 	c.ctl(ctl, 0, "upgrade", daemon)
@@ -54,14 +56,27 @@ func TestMixedClusterTellsTheTruth(t *testing.T) {
 		t.Errorf("starts after apply on the node that is not upgraded: got %v, want one of each member", starts)
 	}
 	c.expect(ctl, 0, []string{"apply", "--follow"}, 0, "node3: warning: its earlier version")
+
+	c.ctl(ctl, 2, "upgrade", daemon)
+	for i := range c.Nodes {
+		c.Until("doctor sees one build", func() bool {
+			return !strings.Contains(c.run(ctl, i, "doctor").Stdout, "different versions")
+		})
+	}
 }
 
-// expect runs a supervisorctl against the node with an index, and checks its exit status and parts of its output.
-func (c cluster) expect(binary string, index int, args []string, wantStatus int, want ...string) {
+// run runs a supervisorctl against the node with an index.
+func (c cluster) run(binary string, index int, args ...string) daemontest.Result {
 	c.T.Helper()
 	client := *c.Nodes[index].Host
 	client.Binary = binary
-	result := client.Run(append([]string{"-c", client.Path("conf")}, args...)...)
+	return client.Run(append([]string{"-c", client.Path("conf")}, args...)...)
+}
+
+// expect calls run, and checks its exit status and parts of its output.
+func (c cluster) expect(binary string, index int, args []string, wantStatus int, want ...string) {
+	c.T.Helper()
+	result := c.run(binary, index, args...)
 	output := result.Stdout + result.Stderr
 	if result.Code != wantStatus {
 		c.T.Errorf("status of %q: got %d, want %d\n%s", args, result.Code, wantStatus, output)

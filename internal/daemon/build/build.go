@@ -17,6 +17,18 @@ func Commit() string {
 	return commitOf(info)
 }
 
+// UnknownCommit stands for the commit of a build without information from version control.
+const UnknownCommit = "unknown commit"
+
+// ShortCommit returns the first 12 digits of Commit, or UnknownCommit.
+func ShortCommit() string {
+	commit := Commit()
+	if commit == "" {
+		return UnknownCommit
+	}
+	return commit[:min(len(commit), 12)]
+}
+
 func commitOf(info *debug.BuildInfo) string {
 	if info == nil {
 		return ""

@@ -9,7 +9,7 @@ import (
 	"github.com/hashicorp/memberlist"
 )
 
-// maxMetaText bounds Version and Epoch in bytes, so that a Meta always fits in memberlist's 512 bytes (more is a panic there).
+// maxMetaText bounds the texts of a Meta in bytes, so that it fits in memberlist's 512 bytes (more is a panic there).
 const maxMetaText = 64
 
 // Meta is what a node advertises about itself in the membership.
@@ -20,6 +20,9 @@ type Meta struct {
 	Seq      uint64 `json:"s,omitempty"` // number of the last entry of its log when this was sent
 	Orders   int    `json:"o,omitempty"` // how it takes orders: 2 is lists, 1 single ones as JSON, 0 the XML-RPC of the first releases
 	Addr     string `json:"a,omitempty"` // "ip:port" where it is reached, if that is not where memberlist has it
+
+	// Commit is what the program was built from. It is empty only from earlier releases.
+	Commit string `json:"c,omitempty"`
 }
 
 func (m Meta) check() error {
@@ -46,7 +49,7 @@ func (m Meta) encode() ([]byte, error) {
 // decodeMeta reads what a peer advertises. A peer of another version may send more or less; what cannot be read is left zero.
 func decodeMeta(b []byte) Meta {
 	var m Meta
-	if json.Unmarshal(b, &m) != nil || len(m.Version) > maxMetaText || len(m.Epoch) > maxMetaText {
+	if json.Unmarshal(b, &m) != nil || max(len(m.Version), len(m.Epoch), len(m.Commit)) > maxMetaText {
 		return Meta{}
 	}
 	if _, err := netip.ParseAddrPort(m.Addr); err != nil {

@@ -89,7 +89,8 @@ func (c *clusterNode) newNode() error {
 	if err != nil {
 		return err
 	}
-	g := gossip.Config{Advertise: advertise, Host: gossip.ThisHost(options.Self, port.Addr()), Meta: gossip.Meta{Version: build.Version, HTTPPort: inet.Port}, Peers: peers,
+	meta := gossip.Meta{Version: build.Version, Commit: build.ShortCommit(), HTTPPort: inet.Port}
+	g := gossip.Config{Advertise: advertise, Host: gossip.ThisHost(options.Self, port.Addr()), Meta: meta, Peers: peers,
 		Discovery: options.Discovery, Multicast: multicast, Trust: trust, Streams: port.Streams, Packets: port.Packets, TLS: client, Logger: b.Cluster.Log.Logger,
 		InactivityTicks: cfg.Supvisors.InactivityTicks}
 	if cfg.Supvisors.Identity {

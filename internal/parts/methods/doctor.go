@@ -132,7 +132,8 @@ func examineCluster(ctx context.Context, c *base.Cluster, compareRules bool) []d
 	ctx, end := context.WithTimeout(ctx, peersWait)
 	defer end()
 	v := c.View()
-	peers := doctor.Peers{Versions: c.Versions(), Rules: map[string]string{v.Self.Identifier: c.Rules.Sum()}, Reached: map[string]error{}}
+	peers := doctor.Peers{Rules: map[string]string{v.Self.Identifier: c.Rules.Sum()}, Reached: map[string]error{}}
+	peers.Versions, peers.Commits = c.Builds()
 	var all sync.WaitGroup
 	var mu sync.Mutex
 	for _, i := range v.Instances {

@@ -19,7 +19,8 @@ const clocksApart = 2 * time.Second
 
 // Peers is what was asked of the other nodes, by their identifiers. A node that has not answered is missing.
 type Peers struct {
-	Versions map[string]string // includes this node, as Rules does
+	Versions map[string]string // includes this node, as Commits and Rules do
+	Commits  map[string]string // as build.ShortCommit returns them; "" from an earlier release
 	Rules    map[string]string // what stands for the rules files
 	Reached  map[string]error  // of those that take no part: nil is an answer of a node of this cluster
 }
@@ -68,7 +69,7 @@ func Nodes(v *cluster.View, peers Peers) (found []Problem) {
 			}
 		}
 	}
-	if text, differ := several(v, peers.Versions); differ {
+	if text, differ := compareBuilds(v, peers); differ {
 		add(Warning, Versions, "", "install the new package on the older ones, then supervisorctl upgrade --nodes all", "the nodes have different versions: %s", text)
 	}
 	if text, differ := several(v, peers.Rules); differ {
