@@ -10,6 +10,14 @@ import (
 // that are up, and starts those that have failed although they should run. If first is true, there was no release
 // before, so the processes with autostart have to be good although they were not.
 func (t *Trial) Restart(wanted func(*process.Spec) bool, first bool) {
+	t.takeTurns(wanted, func(m *managed, before processState) bool {
+		return t.restartProcess(m, before, first && m.spec.Autostart)
+	})
+}
+
+// takeTurns calls restart for the wanted processes, each after those that it depends on. restart gets the state that
+// the process had before the first turn, and reports whether it has started the process.
+func (t *Trial) takeTurns(wanted func(*process.Spec) bool, restart func(m *managed, before processState) bool) {
 	before := t.s.readStates()
 	list := slices.DeleteFunc(t.s.current.Load().all(), func(m *managed) bool { return !wanted(m.spec) })
 	for _, listed := range t.s.dependenciesFirst(list) {
@@ -24,7 +32,7 @@ func (t *Trial) Restart(wanted func(*process.Spec) bool, first bool) {
 			continue
 		}
 		others := slices.DeleteFunc(t.s.restartedAlong(m), func(user *managed) bool { return wanted(user.spec) })
-		if t.restartProcess(m, before[m.namespec()], first && m.spec.Autostart) {
+		if restart(m, before[m.namespec()]) {
 			t.judgeUsers(others, before)
 		}
 	}

@@ -123,6 +123,16 @@ func (t *Trial) recordLeft(name process.Namespec, reason LeftReason) {
 	})
 }
 
+// watcherOf returns the watcher of a process, or nil.
+func (t *Trial) watcherOf(name process.Namespec) *watcher {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if i := slices.IndexFunc(t.watchers, func(w *watcher) bool { return w.name == name }); i >= 0 {
+		return t.watchers[i]
+	}
+	return nil
+}
+
 // hasHandled reports whether the trial watches a process, or has left it running the old version.
 func (t *Trial) hasHandled(name process.Namespec) bool {
 	t.mu.Lock()

@@ -32,6 +32,8 @@ type kind interface {
 	inspect(name string, v rollout.Version) finding
 	// affects returns a function that reports whether a process belongs to the set or the release of that name.
 	affects(name string) func(*process.Spec) bool
+	// targets returns the targets of the templates of the version in use.
+	targets(name string) []string
 	// writtenTargets returns the targets of the templates that the last change has written.
 	writtenTargets(name string) []string
 	// judgeTemplates writes the templates of the version in use again, and returns the first that fails.

@@ -255,6 +255,8 @@ func (r *releases) removeUnused(dir releaseDir, folders []string, found map[stri
 }
 
 // A release has no templates.
+func (r *releases) targets(string) []string { return nil }
+
 func (r *releases) writtenTargets(string) []string { return nil }
 
 func (r *releases) judgeTemplates(context.Context, string) error { return nil }

@@ -196,16 +196,23 @@ func (s *sets) change(t rollout.Task, trial *supervisor.Trial) error {
 	defer s.changing.Unlock()
 	name, sup := t.Rollout.Subject.Name(), s.base.Supervisor
 	before, former := s.configuration(), cmp.Or(s.readPointer(name, base.InUseFile), "0")
+	readers := trial.PauseReaders() // The reread alone makes the daemon write the new templates.
+	defer readers.Resume()
 	if err := s.switchTo(t, before); err != nil {
 		s.templates.Delete(name)
 		return errors.Join(err, s.restorePointer(t, former), s.withdrawStaleRules(t.Rollout))
 	}
 	after := sup.Loaded()
 	err := s.writeTemplates(t, before, after)
+	targets := s.targets(name)
+	if t.Action == rollout.Undo {
+		targets = append(targets, targetsOnlyOf(s.templatesOf(name, before), after)...)
+	}
 	if err != nil && t.Action == rollout.Try { // No program changes, and the Undo that follows restores the targets.
+		readers.Discard(targets)
 		return err
 	}
-	trial.Update(s.groupsOf(name, before, after))
+	readers.Update(targets, s.groupsOf(name, before, after))
 	return nil // After Undo and Adopt, the set is in use whatever its templates do. settle reports their errors.
 }
 

@@ -32,6 +32,13 @@ func targetsOnlyOf(templates []config.Template, other *config.Config) (targets [
 	return targets
 }
 
+func (s *sets) targets(name string) (targets []string) {
+	for _, t := range s.templatesOf(name, s.base.Supervisor.Loaded()) {
+		targets = append(targets, t.Target)
+	}
+	return targets
+}
+
 // saveTargets keeps the files that the set in use is about to write for the first time. No former template could
 // write them again in a rollback.
 func (s *sets) saveTargets(name string, before *config.Config) error {

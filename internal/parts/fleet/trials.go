@@ -120,10 +120,7 @@ func (d *driver) try(ctx context.Context, k kind, t rollout.Task) rollout.Outcom
 		d.includeStarted(k, r, trial, false)
 	}
 	if err == nil {
-		err = d.explain(trial.Soak(ctx, r.Soak))
-	}
-	if err == nil {
-		err = k.judgeTemplates(ctx, r.Subject.Name())
+		err = d.soak(ctx, k, r, trial)
 	}
 	if !stopCancelling() && err == nil {
 		err = ctx.Err()
@@ -167,8 +164,8 @@ func (d *driver) includeStarted(k kind, r *rollout.Rollout, trial *openTrial, au
 	trial.Include(wanted, newNameSet(r.Tolerated).has)
 }
 
-// confirm carries out the task Confirm: it judges the processes that have started here since the node's turn, and
-// lists those that should run and do not.
+// confirm carries out the task Confirm: it judges the processes that have started here since the node's turn, and the
+// templates with the endpoints of all nodes. It lists the processes that should run and do not.
 func (d *driver) confirm(ctx context.Context, k kind, t rollout.Task) rollout.Outcome {
 	select {
 	case <-d.base.Started:
@@ -187,8 +184,11 @@ func (d *driver) confirm(ctx context.Context, k kind, t rollout.Task) rollout.Ou
 	}
 	judgedBefore := trial.Result().Judged
 	d.includeStarted(k, r, trial, wasRestarted)
-	if err := trial.Soak(ctx, r.Soak); err != nil {
-		return rollout.Outcome{Err: d.explain(err)}
+	if len(k.targets(r.Subject.Name())) > 0 {
+		d.awaitEndpointsKnown(ctx, r)
+	}
+	if err := d.soak(ctx, k, r, trial); err != nil {
+		return rollout.Outcome{Err: err}
 	}
 	result := trial.Result()
 	outcome := rollout.Outcome{Failing: d.describeFailing(k, r.Subject, result)}
@@ -217,6 +217,8 @@ func (d *driver) revert(ctx context.Context, k kind, t rollout.Task) error {
 	err := k.change(t, trial.Trial)
 	if err != nil {
 		err = unchangedError{err}
+	} else {
+		restoreReaders(ctx, k, subject.Name(), trial.Trial)
 	}
 	err = errors.Join(err, k.settle(t))
 	if d.snapshot().ready { // a node that catches up at its start has not joined in the cluster's work yet

@@ -110,6 +110,8 @@ type Task struct {
 	looking bool
 	again   bool        // something has changed during the look
 	timer   *time.Timer // runs while changes are collected
+	pauses  int         // calls of Pause that have not ended
+	resumes uint64      // calls of Pause that have ended
 }
 
 // places are the folders in which the files of a task are (true), and the links that lead there (false). All are paths without links, as two programs may
@@ -406,6 +408,7 @@ func (t *Task) compare() {
 	t.mu.Unlock()
 	t.watcher.looks <- struct{}{}
 	_ = t.settle() // what is missing may come back
+	resumes := t.resumeCount()
 	held, before := t.holding()
 	files := t.scan()
 	_, after := t.holding()
@@ -415,7 +418,7 @@ func (t *Task) compare() {
 	if t.stopped || t.watcher.closed.Load() {
 		return
 	}
-	if held || after != before { // what it has seen may be taken back
+	if held || after != before || t.pauses > 0 || t.resumes != resumes { // what it has seen may be taken back
 		t.looked(true)
 		return
 	}
