@@ -106,6 +106,37 @@ func TestReaderFailsWithNewEndpoint(t *testing.T) {
 	wantStarts(h, "a", "none fatal none")
 }
 
+func TestChangedTargetIsReportedAndRepaired(t *testing.T) {
+	t.Parallel()
+	d := startReaderHost(t)
+	defer d.Stop()
+	files := map[string]any{"a.conf": checkedTemplate("proxy"), "proxy.tmpl": "valid 1"}
+	h := d.Host
+	applyFiles(h, files, "done")
+	for _, c := range []struct {
+		problem string
+		damage  func()
+	}{
+		{problem: "was changed after the daemon wrote it", damage: func() { h.Write("proxy", "valid 2") }},
+		{problem: "was removed", damage: func() { removeFile(h, "proxy") }},
+	} {
+		c.damage()
+		has(t, "doctor", diagnoseServices(h), "template:proxy is not applied", c.problem)
+		plan := planFiles(h, files)
+		has(t, "the plan", strings.Join(plan.Warnings, "\n"), c.problem)
+		if !plan.New {
+			t.Fatalf("the plan finds nothing to do for a target that %s", c.problem)
+		}
+		applyFiles(h, files, "done")
+		if got := h.Read("proxy"); got != "valid 1" {
+			t.Errorf("the target has %q, want %q", got, "valid 1")
+		}
+		if got := diagnoseServices(h); got != "" || planFiles(h, files).New {
+			t.Errorf("after the repair, doctor finds %q or the plan has work, want neither", got)
+		}
+	}
+}
+
 func TestTargetsInCluster(t *testing.T) {
 	t.Parallel()
 	c, _ := newFleet(t, 2, "")

@@ -11,4 +11,7 @@ type Templates interface {
 	// the targets in restore from what SaveTarget has kept in folder. The result has the error of each template that
 	// is not applied, by its name.
 	Write(ctx context.Context, restore []string, folder string) (map[string]error, error)
+	// Unapplied returns why templates are not applied, by their names: the last write has failed, or the target was
+	// edited or removed since. It changes no file.
+	Unapplied() map[string]error
 }

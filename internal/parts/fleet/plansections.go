@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/service"
 	"github.com/supvisors/supvisors/internal/service/directory/render"
 	"github.com/supvisors/supvisors/internal/supervisor"
@@ -58,6 +59,17 @@ func sectionSteps(node string, before, after sectionValues) (steps []service.Pla
 	return steps
 }
 
+// planRewrite plans to write a template again that is not applied, so that the same files are rolled out once more.
+func planRewrite(node, section string, reason error, found *survey) {
+	found.Warnings = append(found.Warnings, section+" is not applied: "+base.OneLine(reason.Error()))
+	step := service.PlanStep{
+		Node: node, Name: "[" + section + "]", Action: string(supervisor.ChangeAction), Options: []string{"target"},
+	}
+	if !slices.ContainsFunc(found.Steps, func(other service.PlanStep) bool { return other.Name == step.Name }) {
+		found.Steps = append(found.Steps, step)
+	}
+}
+
 // planSections plans the sections of a set that are no programs, and renders its templates without writing them.
 func (s *sets) planSections(ctx context.Context, set config.Set, before, after *config.Config, found *survey) error {
 	templates, err := render.Load(after)
@@ -67,10 +79,14 @@ func (s *sets) planSections(ctx context.Context, set config.Set, before, after *
 	former, _ := render.Load(before) // If a former source cannot be read any more, the templates count as new.
 	node := s.base.NodeName()
 	found.Steps = append(found.Steps, sectionSteps(node, valuesOf(before, former), valuesOf(after, templates))...)
+	unapplied := s.base.Templates.Unapplied()
 	for i := range templates {
 		t := &templates[i]
 		if filepath.Dir(t.Pos.File) != set.Dir {
 			continue
+		}
+		if err := unapplied[t.Name]; err != nil {
+			planRewrite(node, "template:"+t.Name, err, found)
 		}
 		if err := t.Probe(ctx, node, s.base.Service.Directory.Services()); err != nil {
 			problem := config.Problem{Pos: t.Pos, Section: "template:" + t.Name, Key: "source", Text: err.Error()}

@@ -21,11 +21,17 @@ import (
 const checkLimit = 10 * time.Second
 
 // write gives the target of a template its text, if it has another one and the check agrees.
-func (t *templates) write(ctx context.Context, of *render.Template) error {
+func (t *templates) write(ctx context.Context, of *render.Template) (err error) {
 	text, services, err := of.TextWithLookups(ctx, t.base.NodeName(), t.written)
+	t.applied.forget(func(name string) bool { return name == of.Name })
 	if err != nil {
 		return err
 	}
+	defer func() {
+		if err == nil {
+			t.applied.record(of.Name, of.Target, text)
+		}
+	}()
 	file, err := findTarget(of.Target)
 	if err != nil {
 		return err

@@ -36,6 +36,9 @@ type templates struct {
 	stop    context.CancelFunc
 	ended   chan struct{}
 
+	applied    appliedTargets
+	lastErrors atomic.Pointer[map[string]error] // the result of the last update; nil before the first
+
 	list      []render.Template
 	written   directory.Services  // what the targets were made from
 	snapshot  *directory.Snapshot // from which written was derived
@@ -58,6 +61,7 @@ func (t *templates) open(b *base.Base) (err error) {
 	}
 	t.failed.Store(new([]doctor.Problem))
 	b.AddProblems(func() []doctor.Problem { return *t.failed.Load() })
+	b.AddProblems(t.driftProblems)
 	b.OnReread(func(cfg *config.Config) {
 		t.reread.Store(cfg)
 		t.wake()
@@ -166,6 +170,7 @@ func (t *templates) update(ctx context.Context) map[string]error {
 	if cfg := t.reread.Swap(nil); cfg != nil {
 		if list, err := render.Load(cfg); err == nil {
 			t.list = list
+			t.applied.forget(func(string) bool { return true })
 		} else {
 			failed = append(failed, t.report(base.OneLine(err.Error())))
 			for _, section := range cfg.Templates {
@@ -188,6 +193,7 @@ func (t *templates) update(ctx context.Context) map[string]error {
 		}
 	}
 	t.failed.Store(&failed)
+	t.lastErrors.Store(&errs)
 	return errs
 }
 
