@@ -297,7 +297,12 @@ func (c *Core) revert(r *Rollout) {
 		return
 	}
 	r.Undone++
-	if report.answers(r) && report.Error != "" {
+	switch {
+	case !report.answers(r):
+		warning := "warning: the node is lost, and goes back when it returns; if only its daemon ended, its programs " +
+			"may still run " + r.Subject.Title(r.To)
+		r.takeOutput(node, Report{Notes: []string{warning}})
+	case report.Error != "":
 		r.addStuck(node, report.Error)
 	}
 }

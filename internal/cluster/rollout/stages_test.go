@@ -3,6 +3,7 @@ package rollout
 import (
 	"errors"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -141,4 +142,17 @@ func TestRolloutWithoutScopeWarns(t *testing.T) {
 			t.Errorf("warning with HasScope=%t: got %t, want %t", hasScope, got, !hasScope)
 		}
 	}
+}
+
+func TestRollbackNamesLostNode(t *testing.T) {
+	stories(t, 3, func(s *story) {
+		s.begin("n1", 1, "")
+		s.until("n2:2")
+		s.kill(s.host("n2"))
+		r := s.want("n3", "back", "n1:2 n2:2 n1:1")
+		const want = "n2: warning: the node is lost, and goes back when it returns"
+		if got := strings.Join(r.Lines(), "\n"); !strings.Contains(got, want) {
+			t.Errorf("lines: got\n%s\nwant them to contain %q", got, want)
+		}
+	})
 }

@@ -53,7 +53,7 @@ func (d *driver) launch(ctx context.Context, r *rollout.Rollout) rollout.Outcome
 	tolerated := newNameSet(r.Tolerated)
 	if r.Phase == rollout.Reverting {
 		d.awaitProcessesKnown(ctx, r.Nodes, r.Scope)
-		q = startRequest{Scope: d.managedNames(newNameSet(r.Scope), tolerated)}
+		q = startRequest{Scope: namesToRestore(d.view(), newNameSet(r.Scope), tolerated)}
 	}
 	response := d.startHere(ctx, q)
 	var outcome rollout.Outcome
@@ -82,16 +82,20 @@ func (d *driver) launch(ctx context.Context, r *rollout.Rollout) rollout.Outcome
 	return outcome
 }
 
-// managedNames returns the processes of the cluster that are in one set of names and not in another.
-func (d *driver) managedNames(in, except nameSet) []string {
-	v := d.view()
+// namesToRestore returns the processes that have to run after a rollback. It leaves out those that only lost nodes
+// have: no other node could start them, and they may belong to the withdrawn set.
+func namesToRestore(v *cluster.View, scope, tolerated nameSet) []string {
 	if v == nil {
 		return nil
+	}
+	isUp := func(at cluster.ProcessAt) bool {
+		node := v.Instance(at.Identifier)
+		return node != nil && (node.State == cluster.InstanceRunning || node.State == cluster.InstanceChecked)
 	}
 	var names []string
 	for _, application := range v.Applications {
 		for _, p := range application.Processes {
-			if in.has(p.Namespec) && !except.has(p.Namespec) {
+			if scope.has(p.Namespec) && !tolerated.has(p.Namespec) && slices.ContainsFunc(p.Infos, isUp) {
 				names = append(names, fullName(p.Namespec))
 			}
 		}

@@ -1,8 +1,10 @@
 package fleet
 
 import (
+	"slices"
 	"testing"
 
+	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/process"
 )
 
@@ -26,5 +28,19 @@ func TestKnowsProcesses(t *testing.T) {
 				t.Errorf("got %t, want %t", got, tt.want)
 			}
 		})
+	}
+}
+
+func TestRollbackSkipsProcessesOfLostNodes(t *testing.T) {
+	view := shopView(process.Stopped, process.Stopped)
+	view.Instances = []*cluster.InstanceView{
+		{Identity: cluster.Identity{Identifier: "n1"}, State: cluster.InstanceStopped},
+		{Identity: cluster.Identity{Identifier: "n2"}, State: cluster.InstanceRunning},
+	}
+	web := view.Applications[0].Processes[0]
+	web.Infos = append(web.Infos, cluster.ProcessAt{Identifier: "n2", Info: &cluster.ProcessInfo{}})
+	got, want := namesToRestore(view, nameSet{"shop:*": true}, nil), []string{"shop:web"}
+	if !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }
