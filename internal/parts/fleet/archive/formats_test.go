@@ -156,7 +156,7 @@ func TestSingleFile(t *testing.T) {
 		{"page.gz", program, "it is damaged, or no .gz"},
 		{"cut.xz", xzOf(program)[:24], "it is damaged"},
 		{"shop.tar.lz4", program, ".tar.lz4 is not read"},
-		{"empty", nil, "it has no files"},
+		{"empty", nil, "it is empty"},
 		{".gz", gzipped(program), `"" is no name`},
 		{"large.gz", gzipped(bytes.Repeat(program, 99)), ErrTooLarge.Error()},
 	} {

@@ -49,7 +49,7 @@ func IsSingleFile(ctx context.Context, file *os.File, name string) (bool, error)
 		return false, damaged(err)
 	}
 	if len(head) == 0 {
-		return false, errEmpty
+		return false, errors.New("it is empty")
 	}
 
 	ending, packing := endingOf(name), compressionOf(file)
