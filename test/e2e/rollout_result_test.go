@@ -79,3 +79,23 @@ func TestNodeOfAnotherClusterIsRefused(t *testing.T) {
 	applySet(first, versioned("web", 2))
 	awaitVersions(first, "web", "1 2")
 }
+
+// Applying the same files changes nothing, but it is no success while a program of the set fails its alive_check.
+func TestUnhealthyProgramDegradesRollout(t *testing.T) {
+	t.Parallel()
+	const worker = `[program:worker]
+command=@SELF@ play idle
+alive_check=/bin/sh -c "test -e %(here)s/healthy"
+alive_period=1
+alive_failures=1
+alive_action=none
+`
+	h := daemontest.NewHost(t)
+	h.Write("conf", takesSets)
+	h.Write("healthy", "")
+	defer h.Start().Stop()
+	applySet(h, worker)
+	removeFile(h, "healthy")
+	h.Until("the worker is unhealthy", func() bool { return hasProblem(h, doctor.Unhealthy, doctor.Error, "") })
+	has(t, "the roll-out", awaitRollout(h, beginRollout(h, worker), "degraded"), "worker is RUNNING, but it is unhealthy")
+}

@@ -81,6 +81,10 @@ func (d *driver) describeFailing(k kind, subject rollout.Subject, result supervi
 		if p.Info.State == process.Fatal && shouldRun && affects(p.Spec) && !d.isManaged(p.Info.Namespec()) {
 			add(&supervisor.NotGoodError{Info: p.Info})
 		}
+		// A trial does not watch the processes that a set leaves unchanged.
+		if reason := p.Info.Unhealthy.Reason; reason != "" && affects(p.Spec) {
+			add(&supervisor.NotGoodError{Info: p.Info, Reason: "it is unhealthy: " + reason})
+		}
 	}
 	return limitLines(lines)
 }

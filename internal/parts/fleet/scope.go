@@ -36,16 +36,17 @@ type processScope struct {
 	// Managed and Autostart become Scope and Autostart of the rollout.Order.
 	Managed   []string `json:"managed,omitempty"`
 	Autostart []string `json:"autostart,omitempty"`
-	// HasFailed is true if one of the other affected processes should run and has failed.
+	// HasFailed is true if an unmanaged process should run and has failed, or if any process is unhealthy.
 	HasFailed bool `json:"has_failed,omitempty"`
 }
 
 // scopeOf surveys the processes that a version affects on this node. The rules are those that hold with the version;
 // they are nil without a cluster.
 func (d *driver) scopeOf(specs []*process.Spec, next *rules.Set) processScope {
-	states := map[process.Namespec]process.State{}
+	states, isUnhealthy := map[process.Namespec]process.State{}, map[process.Namespec]bool{}
 	for _, p := range d.base.Supervisor.Processes() {
 		states[p.Info.Namespec()] = p.Info.State
+		isUnhealthy[p.Info.Namespec()] = p.Info.Unhealthy.Reason != ""
 	}
 	var scope processScope
 	isManaged := map[string]bool{}
@@ -54,6 +55,7 @@ func (d *driver) scopeOf(specs []*process.Spec, next *rules.Set) processScope {
 			isManaged[spec.Group] = next.Application(spec.Group, d.base.Cluster.Options.Starting).Managed
 		}
 		state, exists := states[spec.Namespec()]
+		scope.HasFailed = scope.HasFailed || isUnhealthy[spec.Namespec()]
 		if !isManaged[spec.Group] {
 			scope.HasFailed = scope.HasFailed || spec.Autostart && state == process.Fatal
 			continue
