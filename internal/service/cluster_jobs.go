@@ -16,9 +16,9 @@ func (s *supvisors) askWithJobs(ctx context.Context, r cluster.Request) (any, er
 	owners, view := s.deps.Owners, s.node.View()
 	switch r := r.(type) {
 	case cluster.StopProcesses:
-		return s.stopWithJobs(ctx, r, clusterJobs(owners, view, process.ParseNamespec(r.Namespec)))
+		return s.stopAndConfirm(ctx, r, process.ParseNamespec(r.Namespec))
 	case cluster.StopApplication:
-		return s.stopWithJobs(ctx, r, clusterJobs(owners, view, process.Namespec{Group: r.Name}))
+		return s.stopAndConfirm(ctx, r, process.Namespec{Group: r.Name})
 	case cluster.StartProcesses:
 		s.resumeJobs(clusterJobs(owners, view, process.ParseNamespec(r.Namespec)))
 	case cluster.RestartProcesses:

@@ -239,7 +239,11 @@ func (p *programs) stopProcess(ctx context.Context, a rpc.Args) (any, error) {
 	if ns.WholeGroup() {
 		return p.stopGroup(ctx, name, ns.Group, a.Bool(1))
 	}
+	doubt := p.doubtAboutStop(ns)
 	err := p.sup.StopProcess(ctx, ns, a.Bool(1))
+	if err == nil && doubt != nil {
+		return nil, doubt
+	}
 	return true, p.about(name, p.stopRunElsewhere(ctx, ns, a.Bool(1), err))
 }
 

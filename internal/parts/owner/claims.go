@@ -18,6 +18,7 @@ type claim struct {
 	released    bool          // the loop is to give it back
 	answer      child.Grant   // that the process has got last
 	isWanted    bool          // the core asks for the lease
+	cutOffUntil time.Duration // when the start last waited without a majority, 0 if it never did
 
 	seized   bool   // an admin lets it run without a lease
 	inGrace  bool   // it ran before its rule became QUORUM, and has had no lease yet
@@ -51,6 +52,9 @@ func (p *Part) Claim(wish child.Claim) child.Grant {
 	if c.released {
 		c.since = fence.Now()
 	}
+	if c.released || wish.PID != 0 {
+		c.cutOffUntil = 0
+	}
 	c.Claim, c.released, c.inGrace = wish, false, c.inGrace && wish.PID != 0
 	c.answer = p.answer(name, c)
 	p.nudge()
@@ -79,6 +83,9 @@ func (p *Part) answer(name string, c *claim) (g child.Grant) {
 	if c.Due != 0 && c.PID == 0 && p.histories.get()[name].Schedule.Stopped {
 		g.Refusal = "the job is stopped"
 		return g
+	}
+	if held, isHeldBack := p.checkRejoined(c, now); isHeldBack {
+		return held
 	}
 	g.LastOwner = p.lastOwner(name, c.held.Token)
 	if c.folder != "" && c.held.Until-now > stop && (c.trouble == "" || c.PID != 0) {
@@ -223,6 +230,9 @@ func (d *driver) tend(v *lease.View) {
 			d.noteTrouble(name, c, d.keep(name, c, held))
 		} else if owner := v.Owners[name]; !owner.Mine {
 			c.takeover = owner.Node != "" || c.takeover && !v.Majority || v.Opens != 0
+		}
+		if c.PID == 0 && d.NoMajority() != "" {
+			c.cutOffUntil = fence.Now()
 		}
 		if c.Spec != nil && d.answer(name, c) != c.answer {
 			d.base.Supervisor.CheckLease(c.Spec.Namespec())

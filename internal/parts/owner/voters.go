@@ -157,12 +157,12 @@ func (p *Part) RetireVoter(ctx context.Context, nick string) error {
 		" have no majority without it: bring the other voters back, or replace it in core_identifiers and run reread")
 }
 
-// absentVoters returns the voters that this node does not see running.
+// absentVoters returns the voters with which this node has no completed handshake.
 func (p *Part) absentVoters(voters []string) []string {
 	view := p.base.Cluster.View()
 	return slices.DeleteFunc(slices.Clone(voters), func(nick string) bool {
 		return nick == view.Self.Nick || slices.ContainsFunc(view.Instances, func(i *cluster.InstanceView) bool {
-			return i.Nick == nick && i.State == cluster.InstanceRunning
+			return i.Nick == nick && (i.State == cluster.InstanceRunning || i.State == cluster.InstanceChecked)
 		})
 	})
 }
