@@ -22,7 +22,7 @@ func TestStartMissingAfterFailure(t *testing.T) {
 			name: "autorestart=true", process: "shop:tool", policy: RunAlways, origin: OriginUser, end: process.Fatal,
 			isStarted: true,
 		},
-		{name: "started by a roll-out", process: "shop:tool", origin: OriginRollout, end: process.Fatal, isStarted: true},
+		{name: "roll-out's start", process: "shop:tool", origin: OriginRollout, end: process.Fatal, isStarted: true},
 		{
 			name: "start_sequence", process: "shop:web", policy: RunOnce, origin: OriginUser, end: process.Fatal,
 			isStarted: true,

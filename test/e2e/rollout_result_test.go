@@ -97,5 +97,6 @@ alive_action=none
 	applySet(h, worker)
 	removeFile(h, "healthy")
 	h.Until("the worker is unhealthy", func() bool { return hasProblem(h, doctor.Unhealthy, doctor.Error, "") })
-	has(t, "the roll-out", awaitRollout(h, beginRollout(h, worker), "degraded"), "worker is RUNNING, but it is unhealthy")
+	lines := awaitRollout(h, beginRollout(h, worker), "degraded")
+	has(t, "the roll-out", lines, "worker is RUNNING, but it is unhealthy")
 }

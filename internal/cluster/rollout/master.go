@@ -273,7 +273,7 @@ func (c *Core) awaitConfirmations(r *Rollout) {
 			const warning = "warning: the node was lost after it was good; if only its daemon ended, its programs still run"
 			r.takeOutput(node, Report{Notes: []string{warning}})
 		} else {
-			const warning = "warning: its earlier version of supvisors has not judged processes after its turn; upgrade it"
+			const warning = "warning: its earlier version of supvisors has judged nothing after its turn; upgrade it"
 			r.takeOutput(node, Report{Notes: []string{warning}})
 		}
 	}
