@@ -52,7 +52,10 @@ func lockLines(c *daemontest.Cluster) []string {
 
 func awaitLockLines(c *daemontest.Cluster, want ...string) {
 	c.T.Helper()
-	c.Until(fmt.Sprintf("%q has happened", want), func() bool { return len(lockLines(c)) >= len(want) })
+	c.Until(fmt.Sprintf("%q has happened", want), func() bool {
+		lines := lockLines(c)
+		return len(lines) >= len(want) && lines[0] != "" // An empty file has one empty line.
+	})
 	if got := lockLines(c); !slices.Equal(got, want) {
 		c.T.Errorf("%q has happened, wanted %q", got, want)
 	}
