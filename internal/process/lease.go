@@ -43,7 +43,7 @@ func (s *step) leaseChecked(answer LeaseChecked) error {
 		if answer.Refusal == "" {
 			why = "it has no lease: it waits for " + why
 		}
-		s.cause = Cause{Why: why, Kind: caller.ReasonOther}
+		s.cause = Cause{Why: why, Kind: caller.ReasonNoLease}
 		s.log(slog.LevelWarn, "stopping %s: %s", s.spec.Name, why)
 		s.stopChild(false, true)
 	case s.m.Phase != AwaitLease:
@@ -57,6 +57,9 @@ func (s *step) leaseChecked(answer LeaseChecked) error {
 	case why == "":
 		s.setMissing("", "", "")
 		s.m.Culprit = ""
+		if s.m.Cause.Kind == caller.ReasonNoLease { // The reason for the stop is no longer true.
+			s.m.Cause = Cause{Why: "started again after a stop for lack of a lease", Kind: caller.ReasonOther}
+		}
 		s.claimAddresses()
 	default:
 		s.setMissing(cmp.Or(answer.Kind, WaitForLease), why, "")

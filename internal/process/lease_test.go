@@ -63,3 +63,19 @@ func TestLeaseAfterUpgrade(t *testing.T) {
 		t.Errorf("the claim does not begin anew: %v", effects)
 	}
 }
+
+func TestCauseAfterLeaseReturns(t *testing.T) {
+	granted, missing := LeaseChecked{}, LeaseChecked{Missing: "the lease"}
+	s := newStage(t, nil)
+	s.m.SetOwnership(Ownership{Leased: true})
+	check := func(state State, why string) {
+		t.Helper()
+		if info := s.m.Info(); info.State != state || info.Cause.Why != why {
+			t.Errorf("got %s because %q, want %s because %q", info.State, info.Cause.Why, state, why)
+		}
+	}
+	s.play(DoStart{}, granted, ChildSpawned{PID: 12}, time.Second, TimerFired{}, missing, exit(0), missing)
+	check(Starting, "it has no lease: it waits for the lease")
+	s.play(granted, ChildSpawned{PID: 13}, time.Second, TimerFired{})
+	check(Running, "started again after a stop for lack of a lease")
+}

@@ -12,6 +12,7 @@ const (
 	ReasonDaemonEnds ReasonKind = "daemon_ends" // The daemon shuts down.
 	ReasonSchedule   ReasonKind = "schedule"    // A scheduled run is due.
 	ReasonNotAlive   ReasonKind = "not_alive"   // The alive check has failed.
+	ReasonNoLease    ReasonKind = "no_lease"    // The node has no lease for the process.
 	ReasonUpdate     ReasonKind = "update"      // The configuration of the process is replaced or removed.
 	ReasonOther      ReasonKind = "other"
 )
