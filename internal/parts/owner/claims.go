@@ -71,6 +71,17 @@ func (p *Part) Release(ns process.Namespec) {
 	}
 }
 
+// Inherited implements child.Leases. It does not depend on the loop, which may not run yet.
+func (p *Part) Inherited(ns process.Namespec) *child.Grant {
+	all, _ := locateFolders(p.base)
+	folder := all.of(ns.String())
+	token, _, err := folder.Lease()
+	if err != nil {
+		return nil
+	}
+	return &child.Grant{Folder: folder, Token: token, LastOwner: p.lastOwner(ns.String(), token)}
+}
+
 // lateRenewal is how long a renewal may be on its way. Only a later one proves that the owner lives: the Master may order a start before this node has
 // noticed the loss of the owner, and would not order it again after a refusal.
 const lateRenewal = time.Second

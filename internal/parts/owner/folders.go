@@ -26,15 +26,22 @@ type folders struct {
 	path string
 }
 
-// openFolders prefers a place in memory. The times in the folders mean nothing after a reboot, so the id of the boot is in the path.
-func openFolders(b *base.Base) folders {
+// locateFolders prefers a place in memory. The times in the folders mean nothing after a reboot, so the path is a
+// prefix for the node and the id of the boot.
+func locateFolders(b *base.Base) (f folders, prefix string) {
 	parent := cmp.Or(os.Getenv("XDG_RUNTIME_DIR"), b.State.Path(""))
 	if unix.Access("/run", unix.W_OK) == nil {
 		parent = "/run"
 	}
 	boot, _ := os.ReadFile("/proc/sys/kernel/random/boot_id") // the watchdog needs /proc, and fails without it
-	prefix := filepath.Join(parent, fmt.Sprintf("supvisors-leases-%.6x-", sha256.Sum256([]byte(b.Cluster.Options.Self+b.State.Path("")))))
-	f := folders{b, fmt.Sprintf("%s%.8s", prefix, boot)}
+	node := sha256.Sum256([]byte(b.Cluster.Options.Self + b.State.Path("")))
+	prefix = filepath.Join(parent, fmt.Sprintf("supvisors-leases-%.6x-", node))
+	return folders{base: b, path: fmt.Sprintf("%s%.8s", prefix, boot)}, prefix
+}
+
+// openFolders locates the folders, and removes those of earlier boots.
+func openFolders(b *base.Base) folders {
+	f, prefix := locateFolders(b)
 	others, _ := filepath.Glob(prefix + "*")
 	for _, path := range others {
 		if path != f.path {

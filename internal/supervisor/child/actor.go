@@ -44,6 +44,7 @@ type Actor struct {
 	claiming             context.CancelFunc       // of the claim or the watch of addresses; nil for none
 	hasMoved             func() bool              // see SetHasMoved
 	frozen               bool                     // the next image takes over the addresses
+	lease                *Grant                   // the last answer that had a lease; it stays while that lease ends
 	claimedPID           int                      // the child that renewClaim has seen last
 	postStopDue          bool                     // as Config.Records has it
 	counted              counters

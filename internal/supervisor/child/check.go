@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/supervisor/fence"
 	"github.com/supvisors/supvisors/internal/supervisor/leftover"
 	"github.com/supvisors/supvisors/internal/supervisor/probe"
 	"github.com/supvisors/supvisors/internal/supervisor/sandbox"
@@ -18,7 +19,8 @@ import (
 type asking struct {
 	check    process.Check
 	pid      int
-	alive    bool // else ready
+	token    int64 // of the lease that a command runs under
+	alive    bool  // else ready
 	task     *probe.Task
 	failures int // in a row
 }
@@ -28,7 +30,7 @@ func (a *Actor) tend() {
 	check, alive := a.machine.Question()
 	a.watch(alive)
 	if now := a.asking; now != nil {
-		if now.check == check && now.alive == alive && now.pid == a.machine.PID() {
+		if now.check == check && now.alive == alive && now.pid == a.machine.PID() && now.token == a.leaseToken() {
 			return
 		}
 		now.task.Stop()
@@ -39,7 +41,7 @@ func (a *Actor) tend() {
 		return
 	}
 	spec := a.machine.Spec()
-	asked := &asking{check: check, pid: a.machine.PID(), alive: alive}
+	asked := &asking{check: check, pid: a.machine.PID(), token: a.leaseToken(), alive: alive}
 	a.counted.silent.Store(alive && a.machine.Lacks(process.AliveCheck))
 	q := probe.Question{Check: check, Timeout: spec.AliveTimeout}
 	if alive {
@@ -103,7 +105,9 @@ func (a *Actor) alive(sign process.Sign) {
 
 // runner returns what runs the command of a check, as the program is run but for its output. The next daemon knows it by the option.
 func (a *Actor) runner(line, option string) probe.Runner {
-	c := &checkCommand{actor: a, spec: a.machine.Spec(), folders: a.run, line: line, more: a.pidVariable(), record: a.record(option)}
+	guard, more := a.fence()
+	c := &checkCommand{actor: a, spec: a.machine.Spec(), folders: a.run, line: line, guard: guard,
+		more: append(more, a.pidVariable()...), record: a.record(option)}
 	return c.run
 }
 
@@ -113,7 +117,8 @@ type checkCommand struct {
 	spec    *process.Spec
 	folders *sandbox.Run
 	line    string
-	more    []string // variables
+	guard   *fence.Guard // nil without a lease
+	more    []string     // variables
 	record  leftover.Child
 	looked  *search // for its files; nil until the first time, and after one that failed
 }
@@ -146,6 +151,7 @@ func (c *checkCommand) run(ctx context.Context, ended func(syscall.WaitStatus)) 
 		return nil, err
 	}
 	own := c.record
+	cmd.Guard = c.guard
 	cmd.Record, cmd.Stdin, cmd.Discard, cmd.MergeStderr = &own, null(), [3]bool{true, true, true}, false
 	child, err := c.actor.cfg.Spawner.Spawn(ctx, cmd, exitSink(ended))
 	if err != nil {

@@ -163,6 +163,7 @@ func (a *Actor) takeUp(saved *Saved) error {
 	spec := a.cfg.Spec
 	a.machine = process.Restore(spec, saved.Memory, time.Now())
 	a.counted.resume(saved.Counts)
+	a.inheritLease()
 	if !a.machine.State().IsStopped() || saved.Hooks != nil {
 		a.beginRun(true)
 		a.spawned = a.machine.PID() != 0 || a.machine.State() != process.Starting

@@ -47,10 +47,9 @@ func (a *Actor) runHook(run process.RunHook) {
 func (a *Actor) hookStarter(ctx context.Context, h *hook, run process.RunHook) func() {
 	spec, to, logging := a.machine.Spec(), a.logs, a.logging()
 	guard, more := a.fence()
-	if more = append(more, a.pidVariable()...); run.Hook == process.PostStop { // it cleans up, also after the lease
-		guard = nil
-	}
+	more = append(more, a.pidVariable()...)
 	if run.Hook == process.PostStop {
+		guard = nil // It cleans up, also after the lease.
 		expected := 0
 		if run.Expected {
 			expected = 1

@@ -19,6 +19,8 @@ type Leases interface {
 	// Claim asks for the lease, or whether it still lasts. It holds until Release.
 	Claim(Claim) Grant
 	Release(process.Namespec)
+	// Inherited returns the lease that an earlier daemon or image has left for a process, or nil. It reads one file.
+	Inherited(process.Namespec) *Grant
 
 	// StopJobs ends the schedules of jobs on all nodes. It waits until a majority has the stop. After an error, the stop
 	// holds on this node, and reaches the others later.
@@ -107,6 +109,7 @@ func (a *Actor) claimLease() process.LeaseChecked {
 		claim.Cgroup = a.session.cgroup()
 	}
 	a.grant = new(a.cfg.Leases.Claim(claim))
+	a.rememberLease(a.grant)
 	a.updateTakeoverCheck(a.grant)
 	return a.grant.LeaseChecked
 }
@@ -123,7 +126,7 @@ func (a *Actor) addedAddresses() []process.Address {
 
 // releaseIdleLease gives the lease back when nothing is left of the process, and no automatic restart follows.
 func (a *Actor) releaseIdleLease() {
-	if a.grant == nil || a.machine.PID() != 0 || a.rest != nil || a.hasHooks() {
+	if a.grant == nil && a.lease == nil || a.machine.PID() != 0 || a.rest != nil || a.hasHooks() {
 		return
 	}
 	if info := a.machine.Info(); info.State == process.Stopped || info.State == process.Fatal || info.State == process.Exited && !a.machine.WillRestart() {
@@ -132,6 +135,7 @@ func (a *Actor) releaseIdleLease() {
 }
 
 func (a *Actor) releaseLease() {
+	a.lease = nil
 	if a.grant != nil {
 		a.grant = nil
 		a.cfg.Leases.Release(a.machine.Spec().Namespec())
@@ -139,8 +143,12 @@ func (a *Actor) releaseLease() {
 }
 
 // fence returns the guard of a child that must end with the lease, nil for none, and the variables of all children.
+// A child that begins while the lease is ending gets that lease too. After the end, its guard keeps it from running.
 func (a *Actor) fence() (*fence.Guard, []string) {
-	g := a.grant
+	g := a.lease
+	if a.machine.PID() == 0 && !a.ownership().Leased { // The rule has ended, so a start needs no lease.
+		g = a.grant
+	}
 	if g == nil || g.Folder == "" {
 		return nil, nil
 	}

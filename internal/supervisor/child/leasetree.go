@@ -37,3 +37,43 @@ func (a *Actor) fitStopIntoLease() {
 		h.timer.Reset(limit)
 	}
 }
+
+// rememberLease keeps the lease of an answer for the commands that run while that lease ends.
+func (a *Actor) rememberLease(g *Grant) {
+	switch {
+	case g.Folder != "":
+		isNew := g.Token != a.leaseToken()
+		a.lease = g
+		if isNew {
+			a.guardHooks()
+		}
+	case g.Missing == "" && g.Refusal == "" && a.machine.PID() == 0: // The process was seized.
+		a.lease = nil
+	}
+}
+
+// leaseToken returns the token of the lease that commands run under, or 0.
+func (a *Actor) leaseToken() int64 {
+	if a.lease == nil {
+		return 0
+	}
+	return a.lease.Token
+}
+
+// inheritLease finds the lease of a process that is taken up. Its stop may begin before it has claimed the lease.
+func (a *Actor) inheritLease() {
+	if a.ownership().Leased && (a.machine.PID() != 0 || a.machine.Info().State == process.Starting) {
+		a.lease = a.cfg.Leases.Inherited(a.machine.Spec().Namespec())
+	}
+}
+
+// guardHooks has the commands end with the lease that have begun before the rule became QUORUM.
+func (a *Actor) guardHooks() {
+	guard, _ := a.fence()
+	for _, h := range a.hooks {
+		if guard != nil && h != nil && h.session != nil && h.kind != process.PostStop {
+			pid := h.pid
+			a.employ(func() { _ = guard.Adopt(pid) }) // An error means that the command or the lease has ended.
+		}
+	}
+}
