@@ -2,6 +2,7 @@ package supervisor
 
 import (
 	"slices"
+	"time"
 
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor/leftover"
@@ -19,7 +20,25 @@ func (s *Supervisor) Survivors() []leftover.Orphan {
 		if err != nil {
 			return false // its program was removed
 		}
-		info := m.Info()
-		return info.State == process.Stopping || info.PID != 0 && !o.Since.Before(info.Start)
+		p := m.process()
+		return p.Info.State == process.Stopping || isOfPresentRun(o.Since, p.Spec, &p.Info)
 	})
+}
+
+// startTimeError is how far the start time that Linux reports for a process can be off.
+const startTimeError = 20 * time.Millisecond
+
+// isOfPresentRun reports whether a descendant that began at some time belongs to a run that goes on.
+func isOfPresentRun(since time.Time, spec *process.Spec, info *process.Info) bool {
+	begin, goesOn := info.Start, info.PID != 0
+	if spec.Hooks[process.PreStart] != "" { // The run began with that command, which came after the end of the last run.
+		begin, goesOn = begin.Add(-spec.HookTimeout), goesOn || info.State == process.Starting
+		if info.Stop.After(begin) {
+			begin = info.Stop
+		}
+	}
+	if spec.Hooks[process.PreStart] != "" || spec.Hooks[process.PostStart] != "" {
+		begin = begin.Add(-startTimeError)
+	}
+	return goesOn && !since.Before(begin)
 }
