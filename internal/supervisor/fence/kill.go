@@ -84,25 +84,30 @@ func (g Guard) cgroupMembers() []int {
 	return cgroup.Processes(g.Cgroup)
 }
 
-// killOrphans kills the descendants that have lost their parent and left the process group. They are recognized by the
-// marker or by the variables of the lease. post_stop has those variables too, and may outlast the lease.
+// killOrphans kills the descendants that have lost their parent and left the process group.
 func (f Folder) killOrphans(guards map[int]Guard) {
+	if len(guards) > 0 {
+		isMarked := f.markedBy(guards)
+		leftover.KillTrees(func(p leftover.Process, _ int) bool { return isMarked(p.PID) })
+	}
+}
+
+// markedBy returns a function that recognizes a descendant of the guarded processes by the marker or by the variables
+// of the lease. post_stop has those variables too, and may outlast the lease.
+func (f Folder) markedBy(guards map[int]Guard) func(pid int) bool {
 	var tokens []string
 	for _, g := range guards {
 		tokens = append(tokens, "SUPVISORS_FENCING_TOKEN="+strconv.FormatInt(g.Token, 10))
 	}
-	if tokens == nil {
-		return
-	}
 	marker, leaseVariable := f.Marker(), "SUPVISORS_LEASE_FILE="+f.LeaseFile()
 	isToken := func(variable string) bool { return slices.Contains(tokens, variable) }
 	isOfPostStop := func(variable string) bool { return strings.HasPrefix(variable, "SUPERVISOR_EXIT_STATUS=") }
-	leftover.KillTrees(func(p leftover.Process, _ int) bool {
-		if leftover.Marker(p.PID) == marker {
+	return func(pid int) bool {
+		if leftover.Marker(pid) == marker {
 			return true
 		}
-		env := leftover.Environment(p.PID)
+		env := leftover.Environment(pid)
 		return slices.Contains(env, leaseVariable) && slices.ContainsFunc(env, isToken) &&
 			!slices.ContainsFunc(env, isOfPostStop)
-	})
+	}
 }

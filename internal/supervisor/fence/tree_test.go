@@ -78,7 +78,7 @@ func TestTripwire(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			groups := f.processGroups(nil)
+			groups := (&groupSearch{folder: f}).next()
 			if len(groups) != 2 {
 				t.Skip("needs a kernel with CONFIG_PROC_CHILDREN")
 			}

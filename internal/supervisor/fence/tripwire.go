@@ -7,8 +7,6 @@ import (
 	"sync"
 
 	"golang.org/x/sys/unix"
-
-	"github.com/supvisors/supvisors/internal/supervisor/leftover"
 )
 
 // maxGroups is the number of process groups that a Tripwire covers: one message carries at most 253 descriptors.
@@ -21,7 +19,6 @@ const maxGroups = 126
 // that the daemon and the watchdog both hold, so the kernel closes them with the last of the two. The program takes no
 // part in this, so it also works for one that is running already.
 type Tripwire struct {
-	folder  Folder
 	refresh chan struct{}
 
 	mu     sync.Mutex
@@ -37,16 +34,17 @@ func NewTripwire(folder Folder) (*Tripwire, error) {
 		return nil, os.NewSyscallError("socketpair", err)
 	}
 	t := &Tripwire{
-		folder:  folder,
 		refresh: make(chan struct{}, 1),
 		sender:  ends[0],
 		holder:  os.NewFile(uintptr(ends[1]), "tripwire"),
 	}
 	go func() {
-		var groups []int
+		search := groupSearch{folder: folder}
 		for range t.refresh {
-			groups = t.folder.processGroups(groups)
-			_ = t.cover(groups) // The earlier groups stay covered, and the next Refresh tries again.
+			if search.examined == nil { // The first search can be slow, and the program must not wait for it.
+				_ = t.cover(folder.leaders())
+			}
+			_ = t.cover(search.next()) // The earlier groups stay covered, and the next Refresh tries again.
 		}
 	}()
 	return t, nil
@@ -172,38 +170,4 @@ func closeAll(fds []int) {
 	for _, fd := range fds {
 		unix.Close(fd)
 	}
-}
-
-// processGroups returns the groups that the guarded processes and their descendants lead, the guarded ones first. A
-// previous group is kept while it has members, because they may have lost their parent.
-func (f Folder) processGroups(previous []int) []int {
-	var leaders, open []int
-	f.guarded(func(pid int, g Guard, lives, _ bool) {
-		if lives {
-			leaders = append(leaders, pid)
-			open = append(append(open, pid), g.cgroupMembers()...)
-		}
-	})
-	var others []int
-	for _, group := range previous {
-		if unix.Kill(-group, 0) == nil {
-			others = append(others, group)
-		}
-	}
-	seen := map[int]bool{}
-	for i := 0; i < len(open); i++ {
-		pid := open[i]
-		if seen[pid] {
-			continue
-		}
-		seen[pid] = true
-		open = append(open, leftover.Children(pid)...)
-		if group, err := unix.Getpgid(pid); err == nil && group == pid {
-			others = append(others, pid)
-		}
-	}
-	others = slices.DeleteFunc(others, func(group int) bool { return slices.Contains(leaders, group) })
-	slices.Sort(others)
-	groups := append(leaders, slices.Compact(others)...)
-	return groups[:min(len(groups), maxGroups)]
 }

@@ -59,6 +59,16 @@ func (p Process) Signal(sig syscall.Signal) {
 	}
 }
 
+// All returns the pids of all living processes of the host, without the threads of the kernel.
+func All() (pids []int) {
+	processes(func(pid int, s stat) {
+		if !s.kernel {
+			pids = append(pids, pid)
+		}
+	})
+	return pids
+}
+
 // Children returns the pids of the children of a process without looking at all processes of the host. It returns none
 // if the kernel was built without CONFIG_PROC_CHILDREN.
 func Children(pid int) []int {
