@@ -11,6 +11,7 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/daemon/base"
+	"github.com/supvisors/supvisors/internal/daemon/build"
 	"github.com/supvisors/supvisors/internal/service/doctor"
 	"github.com/supvisors/supvisors/internal/supervisor/stats"
 	"github.com/supvisors/supvisors/rpc"
@@ -134,6 +135,7 @@ func examineCluster(ctx context.Context, c *base.Cluster, compareRules bool) []d
 	v := c.View()
 	peers := doctor.Peers{Rules: map[string]string{v.Self.Identifier: c.Rules.Sum()}, Reached: map[string]error{}}
 	peers.Versions, peers.Commits = c.Builds()
+	peers.UnknownCommit = build.UnknownCommit
 	var all sync.WaitGroup
 	var mu sync.Mutex
 	for _, i := range v.Instances {

@@ -23,6 +23,9 @@ type Peers struct {
 	Commits  map[string]string // as build.ShortCommit returns them; "" from an earlier release
 	Rules    map[string]string // what stands for the rules files
 	Reached  map[string]error  // of those that take no part: nil is an answer of a node of this cluster
+
+	// UnknownCommit is the value in Commits for a build without information from version control.
+	UnknownCommit string
 }
 
 // Nodes looks at the cluster as this node sees it. What concerns several nodes has the same words on each.

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/supvisors/supvisors/internal/cluster"
-	"github.com/supvisors/supvisors/internal/daemon/build"
 )
 
 // compareBuilds tells which nodes have which build, and whether the builds differ. Two builds can have one version, so
@@ -18,14 +17,14 @@ func compareBuilds(v *cluster.View, peers Peers) (text string, differ bool) {
 	for identifier, commit := range peers.Commits {
 		if commit == "" {
 			commit = "commit 6b3611c or earlier"
-		} else if commit != build.UnknownCommit {
+		} else if commit != peers.UnknownCommit {
 			commit = "commit " + commit
 		}
 		builds[identifier] = peers.Versions[identifier] + " (" + commit + ")"
 	}
 	commits := slices.Compact(slices.Sorted(maps.Values(peers.Commits)))
 	if !slices.Contains(commits, "") {
-		commits = slices.DeleteFunc(commits, func(commit string) bool { return commit == build.UnknownCommit })
+		commits = slices.DeleteFunc(commits, func(commit string) bool { return commit == peers.UnknownCommit })
 	}
 	text, _ = several(v, builds)
 	return text, len(commits) > 1

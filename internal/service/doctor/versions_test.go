@@ -1,25 +1,22 @@
 package doctor
 
-import (
-	"testing"
-
-	"github.com/supvisors/supvisors/internal/daemon/build"
-)
+import "testing"
 
 func TestBuildsWithOneVersion(t *testing.T) {
 	const prefix = "warning versions: the nodes have different versions: "
+	const unknown = "unknown commit"
 	tests := []struct {
 		name, first, second string
 		want                []string
 	}{
 		{name: "the same commit", first: "abc", second: "abc"},
-		{name: "an unknown commit", first: "abc", second: build.UnknownCommit},
+		{name: "an unknown commit", first: "abc", second: unknown},
 		{
 			name: "two commits", first: "abc", second: "def",
 			want: []string{prefix + "1.0 (commit abc) on n1; 1.0 (commit def) on n2"},
 		},
 		{
-			name: "the earlier release", first: build.UnknownCommit,
+			name: "the earlier release", first: unknown,
 			want: []string{prefix + "1.0 (commit 6b3611c or earlier) on n2; 1.0 (unknown commit) on n1"},
 		},
 	}
@@ -28,6 +25,8 @@ func TestBuildsWithOneVersion(t *testing.T) {
 			peers := Peers{
 				Versions: map[string]string{"h1:61000": "1.0", "h2:61000": "1.0"},
 				Commits:  map[string]string{"h1:61000": tt.first, "h2:61000": tt.second},
+
+				UnknownCommit: unknown,
 			}
 			want(t, Nodes(nodes(), peers), tt.want...)
 		})
