@@ -133,7 +133,8 @@ func TestPlanted(t *testing.T) {
 		{Fault: "a takeover does not notice a renewal", File: dir + "ledger.go", Cure: " && s.Stamp == r.Stamp", Without: "", Seeds: "20000", Violation: "runs twice"},
 		{Fault: "an owner counts from the answer", File: dir + "core.go", Cure: "asked+c.cfg.Lease)", Without: "asked-asked+c.now.Mono+c.cfg.Lease)", Seeds: "20000", Violation: "runs twice"},
 		{Fault: "tokens are forgotten with a group", File: dir + "ledger.go", Cure: "max(l.Floor, q.Floor)", Without: "0", Violation: "is not above"},
-		{Fault: "a restarted node forgets the voters", File: dir + "core.go", Violation: "runs twice", Seeds: "20000",
+		// Earlier stories find this bug too, but as voters that never settle.
+		{Fault: "a restarted node forgets the voters", File: dir + "core.go", Violation: "runs twice", First: "63",
 			Cure: "maps.Copy(c.held, held)", Without: "maps.Copy(c.held, held); c.saved.Voters = VoterSet{}"},
 		{Fault: "a restored node trusts its backup", File: dir + "voters.go", Violation: "runs twice", Seeds: "20000",
 			Cure: "case c.saved.Restored && !isConfirmed:", Without: "case false && !isConfirmed:"},
