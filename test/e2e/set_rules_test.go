@@ -77,9 +77,10 @@ func TestLeftoverProposalIsWithdrawn(t *testing.T) {
 	h.Write("state/sets/main/proposed", "2\n")
 	c.Start(0)
 	c.AwaitAgreement(0)
-	if got := expectedLoad(h, "web"); got != 0 {
-		t.Errorf("got the load %d, want 0", got)
-	}
+	h.Until("the proposed rules are withdrawn", func() bool {
+		_, err := os.Stat(h.Path("state/sets/main/proposed"))
+		return os.IsNotExist(err) && expectedLoad(h, "web") == 0
+	})
 	c.Stop()
 }
 
