@@ -108,7 +108,7 @@ type Machine struct {
 	timer     time.Time // of the last SetTimer
 
 	startExpected bool       // see ExpectStart
-	followedJob   ClusterJob // what followClusterJob has last applied
+	followedJob   ClusterJob // the cluster's state of the job at the last call of followClusterJob
 }
 
 // NewMachine returns the machine of a process that was never started.

@@ -79,7 +79,7 @@ func (w *World) breakNetwork(rnd *rand.Rand) {
 	disturb()
 	w.Run(20 * time.Second)
 	side := pick(rnd, sides...)
-	if rnd.IntN(2) == 0 { // Only their disks tell the nodes what is frozen.
+	if rnd.IntN(2) == 0 { // After a restart, the nodes must read the frozen processes from disk.
 		for _, nick := range side {
 			w.Node(nick).Kill()
 		}

@@ -69,7 +69,7 @@ type Core struct {
 	able   int           // ticks for which this node could have founded a group
 	led    time.Duration // when it last heard a leader, or was one
 
-	synced   VoterSet  // what the disk is known to have
+	synced   VoterSet  // the voters that were last written to disk
 	answer   *VoterSet // the latest voters that other nodes have sent in response to a hello; nil for none
 	sought   []string  // the voters with which this node last tried to found a group
 	obstacle Obstacle  // what has kept it from that

@@ -36,7 +36,7 @@ type Member struct {
 	Checked bool `json:"checked,omitempty"`
 	// Joined is the Unix time in milliseconds at which it joined; 0 for the first node, and for nodes that joined an earlier release.
 	Joined int64 `json:"joined,omitempty"`
-	// Removed tells that a user has removed the node from the cluster, so that it does not vote on leases.
+	// Removed is true if a user has removed the node from the cluster. Such a node does not vote on leases.
 	Removed bool `json:"removed,omitempty"`
 }
 

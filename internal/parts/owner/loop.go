@@ -22,7 +22,7 @@ type driver struct {
 	folders folders
 	senders senders
 	saved   lease.Saved
-	synced  lease.VoterSet   // what the disk is known to have
+	synced  lease.VoterSet   // the voters that were last written to disk
 	saves   chan lease.Saved // has the latest that is not on the disk
 	ended   bool             // no turn is taken any more
 	voters  []string

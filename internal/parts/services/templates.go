@@ -40,7 +40,7 @@ type templates struct {
 	lastErrors atomic.Pointer[map[string]error] // the result of the last update; nil before the first
 
 	list      []render.Template
-	written   directory.Services  // what the targets were made from
+	written   directory.Services  // the endpoints with which the templates were last rendered
 	snapshot  *directory.Snapshot // from which written was derived
 	owned     map[string]bool     // the targets whose text this daemon has made
 	peerTimer <-chan time.Time    // fires after peerTimeout; nil from then on

@@ -16,7 +16,8 @@ type Snapshot struct {
 	Unheard []string
 	// Doubtful has the services that those peers offered when they were last heard.
 	Doubtful map[string]bool
-	// HasStrangers is true if a peer may exist that this node has never heard. Such a peer may offer any service.
+	// HasStrangers is true if there may be a peer from which this node has never received state, so that its
+	// services are unknown.
 	HasStrangers bool
 }
 
@@ -101,7 +102,7 @@ func isGone(v *cluster.View, n *cluster.InstanceView, witnesses []*cluster.Insta
 		if state == cluster.InstanceRunning || state == cluster.InstanceChecked {
 			return false
 		}
-		// A witness that has just started may not have heard the peer yet either.
+		// A node that has just started may not have been in contact with the peer yet, so its view does not count.
 		isConfirmed = isConfirmed || !n.TickAt.IsZero() || w.Modes.State > cluster.Synchronization
 	}
 	return isConfirmed
