@@ -3,6 +3,8 @@
 // A parser turns its file into settings, and a translator turns settings into the options of programs. A setting that
 // no translator has judged counts as left out, so none is lost in silence. The daemon's own configuration reader then
 // checks the result, and an option that it refuses becomes a note.
+//
+// This package recognises the files. Each source has a package below it, and draft has what they share.
 package importer
 
 import (
@@ -13,6 +15,8 @@ import (
 	"slices"
 	"text/tabwriter"
 
+	"github.com/supvisors/supvisors/internal/cmd/importer/draft"
+	"github.com/supvisors/supvisors/internal/cmd/importer/systemd"
 	"github.com/supvisors/supvisors/internal/config"
 )
 
@@ -51,13 +55,13 @@ func Main(args []string, stdout, stderr io.Writer) int {
 	}
 	t, err := translate(r.paths)
 	if err == nil {
-		err = t.write(stdout, r)
+		err = write(t, stdout, r)
 	}
 	if err != nil {
 		fmt.Fprintln(stderr, err)
 		return 2
 	}
-	if slices.ContainsFunc(t.settings, func(s *setting) bool { return s.result != same }) {
+	if slices.ContainsFunc(t.Settings, func(s *draft.Setting) bool { return s.Result != draft.Same }) {
 		return 1
 	}
 	return 0
@@ -98,37 +102,21 @@ func parseRequest(args []string) (r request, err error) {
 	return r, nil
 }
 
-// translation is the state of one run.
-type translation struct {
-	settings settings // of all files, in the order of reading
-	programs []*program
-	edited   []string         // the texts of supervisord.conf files
-	seen     map[string]bool  // absolute paths
-	units    []*unit          // systemd units, which are translated together
-	unitAt   map[string]*unit // by absolute path
-}
-
 // translate reports every path that it cannot read.
-func translate(paths []string) (*translation, error) {
-	t := &translation{seen: map[string]bool{}, unitAt: map[string]*unit{}}
+func translate(paths []string) (*draft.Translation, error) {
+	t := draft.NewTranslation()
+	r := reader{t: t, units: systemd.NewUnits(t)}
 	var errs []error
 	for _, path := range paths {
-		errs = append(errs, t.addPath(path))
+		errs = append(errs, r.addPath(path))
 	}
-	if err := errors.Join(append(errs, t.translateUnits())...); err != nil {
+	if err := errors.Join(append(errs, r.units.Translate())...); err != nil {
 		return nil, err
 	}
-	t.assignNames()
-	t.resolveDependencies()
-	for _, s := range t.settings {
-		if s.result == unjudged {
-			s.leaveOut("no option has this effect. Check whether the program needs it")
-		}
-	}
-	return t, t.removeRefused()
+	return t, t.Finish()
 }
 
-func (t *translation) write(w io.Writer, r request) error {
+func write(t *draft.Translation, w io.Writer, r request) error {
 	switch {
 	case r.json:
 		type row struct {
@@ -139,19 +127,19 @@ func (t *translation) write(w io.Writer, r request) error {
 			Text   string `json:"text"`
 		}
 		rows := []row{}
-		for _, s := range t.settings {
-			rows = append(rows, row{s.file, s.line, s.name, s.result.String(), s.text})
+		for _, s := range t.Settings {
+			rows = append(rows, row{s.File, s.Line, s.Name, s.Result.String(), s.Text})
 		}
 		encoder := json.NewEncoder(w)
 		encoder.SetIndent("", "  ")
 		return encoder.Encode(rows)
 	case r.report:
 		table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
-		for _, s := range t.settings {
-			fmt.Fprintf(table, "%s:%d\t%s\t%s\t%s\n", s.file, s.line, oneLine(s.name), s.result, s.text)
+		for _, s := range t.Settings {
+			fmt.Fprintf(table, "%s:%d\t%s\t%s\t%s\n", s.File, s.Line, draft.OneLine(s.Name), s.Result, s.Text)
 		}
 		return table.Flush()
 	}
-	_, err := io.WriteString(w, t.render())
+	_, err := io.WriteString(w, t.Render())
 	return err
 }

@@ -1,87 +1,41 @@
-package importer
+package importer_test
 
 import (
 	"encoding/json"
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 	"unicode/utf16"
+
+	"github.com/supvisors/supvisors/internal/cmd/importer/importertest"
 )
-
-type files map[string]string
-
-// run imports in a new working directory with the files. In the output, DIR stands for that directory.
-func run(t *testing.T, given files, args ...string) (stdout, stderr string, status int) {
-	t.Helper()
-	dir := t.TempDir()
-	t.Chdir(dir)
-	for name, text := range given {
-		if err := os.MkdirAll(filepath.Dir(name), 0o755); err != nil {
-			t.Fatal(err)
-		}
-		if err := os.WriteFile(name, []byte(strings.ReplaceAll(text, "DIR", dir)), 0o755); err != nil {
-			t.Fatal(err)
-		}
-	}
-	var out, err strings.Builder
-	status = Main(args, &out, &err)
-	return strings.ReplaceAll(out.String(), dir, "DIR"), err.String(), status
-}
-
-// story is an import, and what its output must have. Each line of want begins a line of the output. With a ! before
-// it, it is nowhere in the output.
-type story struct {
-	name  string
-	files files
-	args  string // "" for the folder
-	want  string
-}
-
-func check(t *testing.T, stories []story) {
-	for _, s := range stories {
-		t.Run(s.name, func(t *testing.T) {
-			if s.args == "" {
-				s.args = "."
-			}
-			out, stderr, status := run(t, s.files, strings.Fields(s.args)...)
-			if noted := strings.Contains(out, "; differs: ") || strings.Contains(out, "; left out: "); status > 1 ||
-				noted != (status == 1) {
-				t.Fatalf("status %d: %s\n%s", status, stderr, out)
-			}
-			for line := range strings.Lines(s.want) {
-				line = strings.Trim(line, "\t\n")
-				if absent, ok := strings.CutPrefix(line, "!"); ok && strings.Contains(out, absent) ||
-					!ok && !strings.Contains("\n"+out, "\n"+line) {
-					t.Errorf("want %s in\n%s", line, out)
-				}
-			}
-		})
-	}
-}
 
 func TestNames(t *testing.T) {
 	const unit = "[Service]\nExecStart=/bin/true\n"
-	check(t, []story{
-		{"two files share one", files{"a/web.service": unit, "b/web.service": unit}, "a b",
-			"[group:a]\nprograms=a-web\n[program:b-web]\nprocess_name=web"},
-		{"a group and a program share one", files{"shop.service": unit, "cron.d/shop": "@daily root /bin/true\n"},
-			"cron.d shop.service", "[program:shop]\n[group:shop-2]"},
-		{"a file counts once", files{"web.service": unit, "notes": "Call: Eve\n"}, ". web.service",
-			"[program:web]\n![group\n!Call"},
+	importertest.Check(t, []importertest.Case{
+		{Name: "two files share one", Files: importertest.Files{"a/web.service": unit, "b/web.service": unit},
+			Args: "a b",
+			Want: "[group:a]\nprograms=a-web\n[program:b-web]\nprocess_name=web"},
+		{Name: "a group and a program share one",
+			Files: importertest.Files{"shop.service": unit, "cron.d/shop": "@daily root /bin/true\n"},
+			Args:  "cron.d shop.service", Want: "[program:shop]\n[group:shop-2]"},
+		{Name: "a file counts once", Files: importertest.Files{"web.service": unit, "notes": "Call: Eve\n"},
+			Args: ". web.service",
+			Want: "[program:web]\n![group\n!Call"},
 	})
 }
 
 func TestRefusedOptions(t *testing.T) {
-	check(t, []story{
-		{"a missing user does not become root", files{"a.service": "[Service]\nExecStart=/bin/true\nUser=no-such-user\n",
-			"a.timer": "[Timer]\nOnCalendar=daily\n"}, "",
-			"user=nobody\nautostart=false\n; left out: User=no-such-user: this host has no user\n!schedule="},
-		{"wrong values", files{"a.service": "[Service]\nExecStart=/bin/true\nNice=99\nStandardOutput=file:/no/such/a\n"}, "",
-			"; left out: Nice=99: the daemon refuses\n; left out: StandardOutput="},
-		{"a cycle", files{"a.service": "[Unit]\nRequires=a2.service\n[Service]\nExecStart=/bin/true\n",
-			"a2.service": "[Unit]\nRequires=a.service\n[Service]\nExecStart=/bin/true\n"}, "",
-			"; left out: Requires=a2.service: the daemon refuses\ndepends_on=a"},
+	importertest.Check(t, []importertest.Case{
+		{Name: "a missing user does not become root",
+			Files: importertest.Files{"a.service": "[Service]\nExecStart=/bin/true\nUser=no-such-user\n",
+				"a.timer": "[Timer]\nOnCalendar=daily\n"},
+			Want: "user=nobody\nautostart=false\n; left out: User=no-such-user: this host has no user\n!schedule="},
+		{Name: "wrong values",
+			Files: importertest.Files{"a.service": "[Service]\nExecStart=/bin/true\nNice=99\nStandardOutput=file:/no/such/a\n"},
+			Want:  "; left out: Nice=99: the daemon refuses\n; left out: StandardOutput="},
+		{Name: "a cycle", Files: importertest.Files{"a.service": "[Unit]\nRequires=a2.service\n[Service]\nExecStart=/bin/true\n",
+			"a2.service": "[Unit]\nRequires=a.service\n[Service]\nExecStart=/bin/true\n"},
+			Want: "; left out: Requires=a2.service: the daemon refuses\ndepends_on=a"},
 	})
 }
 
@@ -99,7 +53,7 @@ func TestErrors(t *testing.T) {
 		"a.conf":                {"[program:a]\nnonsense\n", "a.conf:2: "},
 		"notes":                 {"Call Eve\n", "notes:1: not recognised"},
 	} {
-		out, stderr, status := run(t, files{name: c.text}, name)
+		out, stderr, status := importertest.Run(t, importertest.Files{name: c.text}, name)
 		if status != 2 || out != "" || !strings.Contains(stderr, c.want) {
 			t.Errorf("%s: status %d, %q, %q; want %q", name, status, out, stderr, c.want)
 		}
@@ -120,10 +74,12 @@ func TestEncodings(t *testing.T) {
 			little += string([]byte{byte(unit), byte(unit >> 8)})
 			big += string([]byte{byte(unit >> 8), byte(unit)})
 		}
-		want, _, _ := run(t, files{"app/" + name: text}, "app/"+name)
+		want, _, _ := importertest.Run(t, importertest.Files{"app/" + name: text}, "app/"+name)
 		for _, variant := range []string{"\ufeff" + text, little, big, strings.TrimSpace(text),
 			strings.ReplaceAll(text, "\n", "\r\n"), strings.ReplaceAll(text, "\n", "\r")} {
-			if got, stderr, _ := run(t, files{"app/" + name: variant}, "app/"+name); got != want || want == "" {
+			if got, stderr,
+				_ := importertest.Run(t, importertest.Files{"app/" + name: variant}, "app/"+name); got != want ||
+				want == "" {
 				t.Errorf("%q gives\n%s%s\nwant\n%s", variant, got, stderr, want)
 			}
 		}
@@ -131,14 +87,15 @@ func TestEncodings(t *testing.T) {
 }
 
 func TestReport(t *testing.T) {
-	given := files{"a.service": "[Service]\nExecStart=/bin/true\nRestart=on-abort\nNew=1\n"}
-	out, _, status := run(t, given, "a.service", "--report", "-o", "json")
+	given := importertest.Files{"a.service": "[Service]\nExecStart=/bin/true\nRestart=on-abort\nNew=1\n"}
+	out, _, status := importertest.Run(t, given, "a.service", "--report", "-o", "json")
 	var rows []struct{ Name, Result string }
 	if err := json.Unmarshal([]byte(out), &rows); err != nil || status != 1 || len(rows) != 3 ||
 		rows[0].Result != "same" || rows[1].Result != "differs" || rows[2].Result != "left out" {
 		t.Errorf("status %d, %v: %s", status, err, out)
 	}
-	if out, _, _ = run(t, given, "--report", "a.service"); !strings.HasPrefix(out, "a.service:2  ExecStart  same ") {
+	if out, _, _ = importertest.Run(t, given, "--report", "a.service"); !strings.HasPrefix(out,
+		"a.service:2  ExecStart  same ") {
 		t.Error(out)
 	}
 }

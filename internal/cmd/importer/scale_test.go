@@ -33,7 +33,7 @@ func writeLarge(tb testing.TB, i, n int) string {
 		fmt.Fprintf(&text, source.entry, number)
 	}
 	dir := tb.TempDir() + "/"
-	given, path := files{source.file: source.head + text.String() + source.tail}, source.file
+	given, path := map[string]string{source.file: source.head + text.String() + source.tail}, source.file
 	if path == ".env" {
 		given["Procfile"], path = "web: sleep 1\n", "Procfile"
 	}
@@ -76,7 +76,7 @@ func BenchmarkLargeSources(b *testing.B) {
 					if err != nil {
 						b.Fatal(err)
 					}
-					t.render()
+					t.Render()
 				}
 			})
 		}

@@ -1,0 +1,142 @@
+package draft
+
+import (
+	"path/filepath"
+	"strings"
+	"unicode"
+
+	"github.com/supvisors/supvisors/internal/config/ini"
+)
+
+// In the values of a program, percent begins an expansion of the daemon, while % is an ordinary character. No source
+// can contain this byte.
+const (
+	percent       = "\x00"
+	ProcessNumber = percent + "(process_num)d"
+	HostName      = percent + "(host_node_name)s"
+)
+
+const Letters = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
+const Digits = "0123456789"
+
+func ConsistsOf(text, characters string) bool {
+	return text != "" && strings.Trim(text, characters) == ""
+}
+
+func IsPlainWord(word string) bool { return ConsistsOf(word, Letters+Digits+"_@%+=:,./-") }
+
+func IsVariableName(name string) bool {
+	return ConsistsOf(name, Letters+Digits+"_") && !ConsistsOf(name[:1], Digits)
+}
+
+// Quote makes one word of a text, for the daemon and for a shell. Double quotes are only for a text in which escape
+// needs no filler.
+func Quote(word string) string {
+	switch {
+	case IsPlainWord(word):
+		return word
+	case strings.Contains(word, "'") && !strings.ContainsAny(word, "\"\\$`!;#%\n"):
+		return `"` + word + `"`
+	}
+	return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
+}
+
+func JoinWords(words ...string) string {
+	quoted := make([]string, len(words))
+	for i, word := range words {
+		quoted[i] = Quote(word)
+	}
+	return strings.Join(quoted, " ")
+}
+
+// shellWords are keywords and built-in commands. exec cannot run them, or runs a file that behaves differently.
+const shellWords = `. : alias break case cd command continue coproc declare echo eval exec exit export for hash if kill
+	let local printf pwd read readonly return set shift source test time trap type ulimit umask unset until wait while`
+
+// execLine rewrites a shell line that is one simple command, so that the command replaces the shell.
+func execLine(line string) (rewritten string, simple bool) {
+	if strings.ContainsAny(strings.ReplaceAll(line, ">&", ""), ";&|()`\n") {
+		return line, false
+	}
+	for rest := line; ; {
+		word, after, _ := strings.Cut(rest, " ")
+		if !IsPlainWord(word) || Among(word, shellWords) {
+			return line, word == "exec"
+		}
+		if !strings.Contains(word, "=") {
+			return line[:len(line)-len(rest)] + "exec " + rest, true
+		}
+		rest = after
+	}
+}
+
+// ShellCommand returns the command that runs a line as a shell does. A setup, if any, ends with a semicolon.
+func ShellCommand(shell, setup, line string) string {
+	if !Among(filepath.Base(shell), "sh bash dash ash ksh zsh") {
+		return JoinWords(shell, "-c", setup+line)
+	}
+	if words := strings.FieldsFunc(line, func(r rune) bool { return r == ' ' }); setup == "" &&
+		strings.HasPrefix(line, "/") && IsPlainWord(strings.Join(words, "")) {
+		return JoinWords(words...)
+	}
+	line, _ = execLine(line)
+	return JoinWords(shell, "-c", setup+line)
+}
+
+// ServerCommand is shellCommand for a program with kill_tree. The trap makes the shell wait for its children after
+// the stop signal. Otherwise it would end first, and the daemon would kill them in the middle of their shutdown.
+func ServerCommand(shell, setup, line string) string {
+	if _, simple := execLine(line); !simple {
+		setup = "trap exit INT TERM; " + setup
+	}
+	return ShellCommand(shell, setup, line)
+}
+
+// escape writes a value so that the daemon reads it unchanged. The reader drops " ;", " #" and the blanks at the ends
+// of lines, and has no escape for them. A filler that stands for nothing keeps them apart.
+func escape(value, filler string) string {
+	var b strings.Builder
+	last := '\n'
+	for _, r := range value {
+		blank, afterBlank := isBlank(r), isBlank(last)
+		if afterBlank && (r == ';' || r == '#' || r == '\n') || last == '\n' && blank {
+			b.WriteString(filler)
+		}
+		switch last = r; r {
+		case '%':
+			b.WriteString("%%")
+		case 0:
+			b.WriteByte('%')
+		case '\n':
+			b.WriteString("\n    ")
+		default:
+			b.WriteRune(r)
+		}
+	}
+	if value != "" && isBlank(last) {
+		b.WriteString(filler)
+	}
+	// The reader replaces %(here)s before it looks at %%.
+	return strings.ReplaceAll(b.String(), "%%(here)s", "%%"+filler+"(here)s")
+}
+
+// isBlank is Python's idea of white space, which the reader shares.
+func isBlank(r rune) bool { return unicode.IsSpace(r) || r >= 0x1c && r <= 0x1f }
+
+const (
+	commandFiller = "''"                 // ends a quotation and begins the next
+	textFiller    = "%(program_name).0s" // no character of a name
+)
+
+// pair writes a variable for the option environment, which cannot hold every name or every mix of quotes.
+func (v variable) pair() (string, bool) {
+	for _, mark := range []string{`"`, `'`} {
+		text := v.name + "=" + mark + v.value + mark
+		pairs, err := ini.Pairs(text)
+		unchanged := err == nil && len(pairs) == 1 && pairs[0] == ini.Pair{Key: v.name, Value: v.value}
+		if unchanged && !strings.Contains(v.value, mark) {
+			return text, true
+		}
+	}
+	return "", false
+}

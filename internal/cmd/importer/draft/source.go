@@ -1,0 +1,101 @@
+package draft
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"strings"
+	"unicode/utf8"
+
+	"golang.org/x/text/encoding/unicode"
+
+	"github.com/supvisors/supvisors/internal/config/ini"
+)
+
+// maxFileSize keeps a log or an archive in a folder out of the memory.
+const maxFileSize = 16 << 20
+
+// Source is a text file, in UTF-8 and without line ends.
+type Source struct {
+	Path  string // as the user wrote it
+	Lines []string
+}
+
+func (f Source) Text() string   { return strings.Join(f.Lines, "\n") + "\n" }
+func (f Source) Folder() string { return filepath.Dir(Absolute(f.Path)) }
+
+// Statements returns the lines that are neither empty nor comments, as settings without a name.
+func (f Source) Statements() (all Settings) {
+	for i, line := range f.Lines {
+		if line = strings.TrimSpace(line); line != "" && line[0] != '#' {
+			all = append(all, &Setting{File: f.Path, Line: i + 1, Value: line})
+		}
+	}
+	return all
+}
+
+// ReadSource returns the lines even if their encoding is an error, so that the caller can recognise the format.
+func ReadSource(path string) (Source, error) {
+	file, err := os.Open(path)
+	if err != nil {
+		return Source{Path: path}, ReadError(path, err)
+	}
+	defer file.Close()
+	data, err := io.ReadAll(io.LimitReader(file, maxFileSize+1))
+	if err != nil {
+		return Source{Path: path}, ReadError(path, err)
+	}
+	return decode(path, data)
+}
+
+func ReadError(path string, err error) error {
+	return fmt.Errorf("%s: cannot read it: %w", path, cmp.Or(errors.Unwrap(err), err))
+}
+
+// decode accepts UTF-8 and UTF-16. It accepts a code page only in comments, because a wrong guess changes a command.
+func decode(path string, data []byte) (f Source, err error) {
+	f.Path = path
+	if len(data) > maxFileSize {
+		return f, fmt.Errorf("%s: it has more than %d MB. Check the path", path, maxFileSize>>20)
+	}
+	text := string(data)
+	if zero := strings.IndexByte(text, 0); zero >= 0 && zero < 4 { // UTF-16, with or without a byte-order mark
+		order := unicode.Endianness(zero%2 == 1)
+		text, _ = unicode.UTF16(order, unicode.UseBOM).NewDecoder().String(text) // it marks damage as U+FFFD
+		text = strings.ReplaceAll(text, "\ufffd", "\xff")
+	}
+	text = strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(text)
+	for line := range strings.Lines(text) {
+		line = strings.TrimPrefix(strings.TrimSuffix(line, "\n"), "\ufeff")
+		f.Lines = append(f.Lines, line)
+		comment := strings.IndexAny(strings.TrimSpace(line), "#;") == 0
+		if err == nil && (!comment && !utf8.ValidString(line) || strings.Contains(line, "\x00")) {
+			err = fmt.Errorf("%s:%d: the line is not in UTF-8. Save the file as UTF-8, for example with iconv", path,
+				len(f.Lines))
+		}
+	}
+	return f, err
+}
+
+func IsFile(path string) bool {
+	info, err := os.Stat(path)
+	return err == nil && info.Mode().IsRegular()
+}
+
+func Absolute(path string) string {
+	if abs, err := filepath.Abs(path); err == nil {
+		return abs
+	}
+	return path
+}
+
+// Within resolves a path that can be relative to a folder.
+func Within(folder, path string) string {
+	if path = ini.ExpandUser(path); filepath.IsAbs(path) {
+		return path
+	}
+	return filepath.Join(folder, path)
+}

@@ -1,0 +1,188 @@
+package draft
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"go.yaml.in/yaml/v3"
+
+	"github.com/supvisors/supvisors/internal/config/ini"
+)
+
+// Nested is the value of a mapping or a list. Notes do not repeat its content, which can have secrets.
+const Nested = "…"
+
+// ParseYAML returns the document as a tree of settings, with aliases and merge keys resolved.
+func ParseYAML(f Source) (*Setting, error) {
+	var document yaml.Node
+	err := yaml.Unmarshal([]byte(strings.ToValidUTF8(f.Text(), "?")), &document) // comments can have a code page
+	if err == nil {
+		err = document.Decode(new(any)) // finds repeated keys, and aliases that contain themselves or explode
+	}
+	if err != nil {
+		reason, line := strings.TrimPrefix(OneLine(err.Error()), "yaml: "), 1
+		reason = strings.TrimPrefix(reason, "unmarshal errors: ")
+		if _, err := fmt.Sscanf(reason, "line %d:", &line); err == nil {
+			_, reason, _ = strings.Cut(reason, ": ")
+		}
+		return nil, fmt.Errorf("%s:%d: the file is not valid YAML: %s. Correct it", f.Path, line, reason)
+	}
+	root := &Setting{File: f.Path, Line: 1}
+	if len(document.Content) > 0 {
+		root.fillFromYAML(document.Content[0])
+	}
+	return root, root.checkValues()
+}
+
+func (s *Setting) fillFromYAML(node *yaml.Node) {
+	child := func(name string, line int, node *yaml.Node) *Setting {
+		c := &Setting{File: s.File, Line: line, Name: name}
+		c.fillFromYAML(node)
+		return c
+	}
+	switch node.Kind {
+	case yaml.AliasNode:
+		s.fillFromYAML(node.Alias)
+	case yaml.SequenceNode:
+		s.Value = Nested
+		for _, item := range node.Content {
+			s.Children = append(s.Children, child("", item.Line, item))
+		}
+	case yaml.MappingNode:
+		s.Value = Nested
+		var merged Settings
+		for pair := range slices.Chunk(node.Content, 2) {
+			if c := child(pair[0].Value, pair[0].Line, pair[1]); pair[0].Tag != "!!merge" {
+				s.Children = append(s.Children, c)
+			} else {
+				merged = append(Settings{c}, c.Children.Named("")...)
+			}
+		}
+		present := s.Children.LastByName()
+		for _, mapping := range merged {
+			for _, c := range mapping.Children {
+				if c.Name != "" && present[c.Name] == nil {
+					present[c.Name] = c
+					s.Children = append(s.Children, c)
+				}
+			}
+		}
+	default:
+		if node.Tag != "!!null" {
+			s.Value = node.Value
+		}
+	}
+}
+
+// ParseJSON returns the document as a tree of settings. YAML would do, but it lacks some escapes of JSON.
+func ParseJSON(f Source) (*Setting, error) {
+	text := f.Text()
+	if syntax, ok := errors.AsType[*json.SyntaxError](json.Unmarshal([]byte(text), new(json.RawMessage))); ok {
+		return nil, fmt.Errorf("%s:%d: the file is not valid JSON: %v. Correct it, and remove any comments", f.Path,
+			1+strings.Count(text[:max(syntax.Offset-1, 0)], "\n"), syntax)
+	}
+	decoder := json.NewDecoder(strings.NewReader(text))
+	decoder.UseNumber()
+	line, counted := 1, int64(0)
+	next := func() json.Token {
+		token, _ := decoder.Token() // the text is valid
+		line, counted = line+strings.Count(text[counted:decoder.InputOffset()], "\n"), decoder.InputOffset()
+		return token
+	}
+	var read func(named bool) *Setting
+	read = func(named bool) *Setting {
+		token := next()
+		s := &Setting{File: f.Path, Line: line}
+		if named {
+			s.Name, token = fmt.Sprint(token), next()
+		}
+		if bracket, opens := token.(json.Delim); opens {
+			for s.Value = Nested; decoder.More(); {
+				s.Children = append(s.Children, read(bracket == '{'))
+			}
+			next()
+		} else if token != nil {
+			s.Value = fmt.Sprint(token)
+		}
+		return s
+	}
+	root := read(false)
+	return root, root.checkValues()
+}
+
+// checkValues refuses characters that only an escape can put into a tree, and that no configuration can hold.
+func (s *Setting) checkValues() error {
+	if strings.ContainsAny(s.Name+s.Value, "\x00\r") {
+		return s.Errorf("the value has a NUL or a carriage return, which supervisord.conf cannot hold. Remove it")
+	}
+	for _, c := range s.Children {
+		if err := c.checkValues(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Items returns the children of a setting, which can be nil.
+func (s *Setting) Items() Settings {
+	if s == nil {
+		return nil
+	}
+	return s.Children
+}
+
+func (all Settings) Without(one *Setting) Settings {
+	return slices.DeleteFunc(slices.Clone(all), func(s *Setting) bool { return s == one })
+}
+
+// Flatten replaces the mappings that are in a list by their children, named PARENT.CHILD.
+func (all Settings) Flatten(parents string) (flat Settings) {
+	for _, s := range all {
+		if !Among(s.Name, parents) || s.Children == nil {
+			flat = append(flat, s)
+			continue
+		}
+		for _, c := range s.Children {
+			c.Name = s.Name + "." + c.Name
+		}
+		flat = append(flat, s.Children.Flatten(parents)...)
+	}
+	return flat
+}
+
+// Words reads a list, or a text with words.
+func (s *Setting) Words() (words []string) {
+	if s.Or("") != Nested {
+		words, err := ini.Split(s.Or(""))
+		if err != nil {
+			s.LeaveOut("%v. Write the words as a list", err)
+		}
+		return words
+	}
+	for _, item := range s.Children {
+		words = append(words, item.Value)
+	}
+	return words
+}
+
+// Number returns the value of a setting, or the default if it has none that is valid.
+func (s *Setting) Number(fallback int) int {
+	n, err := strconv.Atoi(s.Or(strconv.Itoa(fallback)))
+	if err != nil {
+		s.LeaveOut("the value is no whole number, so %d counts. Write a number", fallback)
+		return fallback
+	}
+	return n
+}
+
+// HasKey reports whether a line begins with a key of YAML at the top level.
+func (f Source) HasKey(key string) bool {
+	return slices.ContainsFunc(f.Lines, func(line string) bool {
+		before, _, _ := strings.Cut(line, "#")
+		return strings.TrimRight(before, " \t") == key+":"
+	})
+}
