@@ -2,8 +2,6 @@
 // programs that these become, and the quoting and rendering of the output.
 package draft
 
-import ()
-
 // Translation is the state of one import. Each source adds its settings and programs to it.
 type Translation struct {
 	Settings Settings // of all files, in the order of reading
