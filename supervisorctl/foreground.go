@@ -93,6 +93,9 @@ func (c *control) typeTo(ctx context.Context, name string) error {
 		err = c.call(ctx, "supervisor.sendProcessStdin", nil, name, line+"\n")
 		if fault, ok := asFault(err); ok && fault.Code != rpc.NotRunning {
 			c.say(fault)
+			if fault.Code == rpc.NoFile { // The process takes no input, so the line is lost.
+				c.exit = exitGeneric
+			}
 			return nil
 		}
 		running := false

@@ -234,6 +234,7 @@ func TestForegroundEnds(t *testing.T) {
 	}{
 		{fault(70, "NOT_RUNNING"), "Process got killed\nExiting foreground\n", 0},
 		{fault(6, "SHUTDOWN_STATE"), "ERROR: <Fault 6: 'SHUTDOWN_STATE'>\nExiting foreground\n", 0},
+		{fault(20, "NO_FILE: cat"), "ERROR: <Fault 20: 'NO_FILE: cat'>\nExiting foreground\n", 1},
 		{fault(403, "FORBIDDEN: x"), "ERROR: <Fault 403: 'FORBIDDEN: x'>\nExiting foreground\n", 1},
 		{map[string]any{"http": 500}, "error: <class 'xmlrpc.client.ProtocolError'>, <ProtocolError for 127.0.0.1/RPC2: " +
 			"500 Internal Server Error>\n", 1},

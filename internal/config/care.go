@@ -55,6 +55,8 @@ func (p *programSpec) added(s *section) []option {
 		row("env_files", "-/etc/default/web", "e.g. files with lines NAME=value; a file with a - before its path may be missing", &p.EnvFiles, envFiles(false)),
 		row("envfiles", "", "", &p.EnvFiles, envFiles(true)).insteadOf("env_files"),
 		row("secret_env", "PASSWORD:/run/secrets/web", "e.g. variables with the content of a file, which no call, page or log shows", &p.Secrets, parseSecrets),
+		row("stdin", "null", "e.g. the standard input: null, the default with schedule, or pipe, the default without",
+			&p.Stdin, process.ParseStdin),
 		row("restart_on_change", "/etc/web/*.conf", "e.g. files, patterns and FOLDER/ whose changes restart the program", &p.OnChange, p.watched(process.ParsePatterns)),
 		row("restart_file_pattern", "*", "", &p.pattern, plain),
 		row("restart_directory_monitor", "", "",
@@ -70,7 +72,7 @@ func (p *programSpec) added(s *section) []option {
 		row("schedule", "30 3 * * *", "e.g. start times: minute, hour, day, month and weekday, or @every 90s; autostart is then false by default", &p.Schedule, process.ParseSchedule),
 		row("cron", "", "", &p.Schedule, process.ParseSchedule).insteadOf("schedule"),
 		row("schedule_timezone", "UTC", "e.g. the time zone of schedule; without it, the time zone of the daemon", &p.Timezone, process.ParseTimezone).needing("schedule"),
-		row("overlap", "skip", "what to do if the program still runs at its next time: skip, wait or replace", &p.Overlap, process.ParseOverlap).needing("schedule"),
+		row("overlap", "skip", "what to do if the program still runs at its next time: skip, wait, replace or allow", &p.Overlap, process.ParseOverlap).needing("schedule"),
 		row("catch_up", "false", "run the program after the start of the daemon if it missed a time", &p.CatchUp, ini.Bool).needing("schedule"),
 		row("time_limit", "0", "seconds after which a run is stopped, also without schedule; 0 for no limit", &p.TimeLimit, process.ParseSeconds),
 		row("log_format", "raw", "raw, time, which begins each line with its time, or json, which writes an object for each line", &p.Stdout.Format, process.ParseLogFormat),
@@ -112,6 +114,9 @@ func (s section) beyond(p *programReader) *process.Spec {
 	if p.Schedule == "" {
 		p.Job = process.Job{TimeLimit: p.TimeLimit}
 	}
+	if p.Stdin == p.DefaultStdin() {
+		p.Stdin = process.StdinDefault
+	}
 	p.copyLogOptions()
 	spec := p.Spec
 	if spec.Needs != nil {
@@ -140,6 +145,13 @@ func (s *section) isScheduled() bool {
 		}
 	}
 	return false
+}
+
+// nullStdinPosition returns where the section says stdin=null, if it does.
+func (s *section) nullStdinPosition() (pos ini.Position, ok bool) {
+	v, _ := s.lookup("stdin")
+	stdin, _ := process.ParseStdin(v.Text) // The table of options reports a wrong value.
+	return v.Pos, stdin == process.StdinNull
 }
 
 // need returns an option that names what must be there before the process. Of two that say the same, the one that restarts counts.

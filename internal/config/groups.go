@@ -170,6 +170,9 @@ func (l *loader) listenerGroup(name string, env []process.EnvVar) Group {
 		s.failAt(v.Pos, "redirect_stderr", fmt.Sprintf("[%s] section sets redirect_stderr=true but this is not allowed because it "+
 			"will interfere with the eventlistener protocol", name))
 	}
+	if pos, ok := s.nullStdinPosition(); ok {
+		s.failAt(pos, "stdin", "an event listener reads its events from its standard input: remove stdin=null")
+	}
 	for _, spec := range l.specs(name, g.Name, env) {
 		spec.Listener = true
 		g.Specs = append(g.Specs, spec)
@@ -184,6 +187,9 @@ func (l *loader) fastCGIGroup(name string, env []process.EnvVar) Group {
 	g.Kind = FastCGI
 	s.vars["program_name"] = g.Name
 	g.Socket = s.fastCGISocket()
+	if pos, ok := s.nullStdinPosition(); ok {
+		s.warnAt(pos, "stdin", "it is ignored, as the standard input of a FastCGI program is its socket")
+	}
 	for _, spec := range l.specs(name, g.Name, env) {
 		spec.FastCGI = g.Socket.URL
 		g.Specs = append(g.Specs, spec)

@@ -47,7 +47,7 @@ func TestJobProblems(t *testing.T) {
 		"schedule=0 0 30 2 *":            `"0 0 30 2 *" is no schedule such as 30 3 * * *, @daily or @every 90s: that time never comes`,
 		"cron=61 * * * *":                `"61 * * * *" is no schedule such as 30 3 * * *, @daily or @every 90s: end of range (61) above maximum (59): 61`,
 		"schedule_timezone=Mars/Olympus": `"Mars/Olympus" is no time zone such as Europe/Paris or UTC`,
-		"overlap=maybe":                  `"maybe" is not one of skip, wait, replace`,
+		"overlap=maybe":                  `"maybe" is not one of skip, wait, replace, allow`,
 		"catch_up=maybe":                 `not a valid boolean value: 'maybe'`,
 		"time_limit=-1":                  `"-1" is not 0 or more seconds, such as 90 or 0.5`,
 	} {

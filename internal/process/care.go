@@ -48,6 +48,8 @@ type Care struct {
 	// TakeoverCheck is a command line that must succeed before the node asks for the lease of the process.
 	TakeoverCheck   string        `json:"TakeoverCheck,omitempty"`
 	TakeoverTimeout time.Duration `json:"TakeoverTimeout,omitempty"`
+
+	Stdin Stdin `json:"Stdin,omitempty"`
 }
 
 // TakeoverCheckOption is the name of the option that sets Care.TakeoverCheck.

@@ -23,9 +23,10 @@ const (
 	OverlapSkip    Overlap = 0
 	OverlapWait    Overlap = 1 // it follows, once however many there were
 	OverlapReplace Overlap = 2 // it follows, and the one before is stopped
+	OverlapAllow   Overlap = 3 // The new run starts at once, in parallel.
 )
 
-var overlapNames = []string{"skip", "wait", "replace"}
+var overlapNames = []string{"skip", "wait", "replace", "allow"}
 
 // String returns the value of overlap.
 func (o Overlap) String() string { return overlapNames[o] }

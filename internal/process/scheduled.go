@@ -98,7 +98,7 @@ func overlap(s *step, ev Event) error {
 	if due := ev.(DoRun).Due; s.ownership.Leased && due != 0 && due == s.m.Due {
 		return nil // The timer and the catch-up have asked for the same run.
 	}
-	if s.spec.Overlap == OverlapSkip || s.m.PID == 0 { // one that waits for its begin is as good
+	if s.spec.Overlap == OverlapSkip || s.spec.Overlap == OverlapAllow || s.m.PID == 0 { // one that waits for its begin is as good
 		s.log(slog.LevelInfo, "a run of '%s' is skipped: the one before has not ended", s.spec.Name)
 		return nil
 	}

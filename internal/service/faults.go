@@ -124,6 +124,8 @@ func asFault(err error) error {
 		return rpc.NewFault(rpc.AbnormalTermination, name+": "+waits.Error())
 	case errors.Is(err, child.ErrSilent) && errors.Is(err, supervisor.ErrAbnormalTermination):
 		return rpc.NewFault(rpc.AbnormalTermination, name+"; it does not answer: one of its files may be on a disk that stands still")
+	case errors.Is(err, child.ErrNullStdin):
+		return rpc.NewFault(rpc.NoFile, name+"; "+child.ErrNullStdin.Error())
 	case errors.Is(err, process.ErrUnknownState):
 		return rpc.NewFault(rpc.AbnormalTermination, name+"; the daemon may not signal it, and does not know whether it runs")
 	}

@@ -38,6 +38,7 @@ func TestFaults(t *testing.T) {
 		{process.ErrUnknownState, rpc.AbnormalTermination, "ABNORMAL_TERMINATION: name; the daemon may not signal it, and does not know whether it runs"},
 		{process.ErrHeld, rpc.BadName, "BAD_NAME: name"},
 		{child.ErrNoStdin, rpc.NoFile, "NO_FILE: name"},
+		{child.ErrNullStdin, rpc.NoFile, "NO_FILE: name; its standard input is /dev/null: set stdin=pipe to send it input"},
 		{child.ErrStdinFull, rpc.Failed, "FAILED: do g:p: stdin takes no more"},
 		{child.ErrClosed, rpc.BadName, "BAD_NAME: name"},
 		{&child.CommandError{Kind: child.ErrNotFound, Text: "can't find command 'x'"}, rpc.NoFile, "NO_FILE: can't find command 'x'"},

@@ -22,6 +22,9 @@ var (
 	ErrSilent    = errors.New("process does not answer") // see WithPatience
 )
 
+// ErrNullStdin refuses input for a process that reads /dev/null.
+var ErrNullStdin = errors.New("its standard input is /dev/null: set stdin=pipe to send it input")
+
 // Kinds of CommandError.
 var (
 	ErrBadCommand    = errors.New("bad command line")

@@ -142,6 +142,9 @@ func (l *launch) run() {
 		return
 	}
 	l.cmd.Record, l.cmd.Guard, l.cmd.Owner = &l.record, l.guard, l.spec.Namespec().String()
+	if l.spec.HasNullStdin() {
+		l.cmd.Stdin = null()
+	}
 	l.cmd.KillTree = l.record.Stop.KillTree
 	l.cmd.Await = l.spec.StartSecs <= 0 && l.spec.Ready.Kind == process.NoCheck // it is RUNNING at once
 	s := newSession(a, l.spec, l.logs, l.cmd.Discard)
@@ -159,6 +162,9 @@ func (l *launch) run() {
 		s.close()
 		l.failure = spawnErrText(l.spec.Name, err)
 		return
+	}
+	if l.spec.HasNullStdin() {
+		s.child.Close(Stdin) // In a chroot without /dev/null, the child has a pipe.
 	}
 	l.session, s.pid = s, s.child.PID()
 }

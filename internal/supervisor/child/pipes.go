@@ -84,7 +84,7 @@ func (p *pipes) files(cmd Command) []uintptr {
 // inodes returns those of the pipes and sockets among them, by which the child is known before it has a pid.
 func (p *pipes) inodes(cmd Command) (all [3]uint64) {
 	for stream, fd := range p.child {
-		if stream == int(Stdin) && cmd.Stdin != nil {
+		if stream == int(Stdin) && cmd.Stdin != nil && cmd.Stdin != null() {
 			fd = int(cmd.Stdin.Fd())
 		}
 		all[stream] = inode(fd)

@@ -20,6 +20,9 @@ func (a *Actor) writeStdin(data []byte) error {
 	n, err := s.child.Write(data)
 	if err != nil {
 		s.child.Close(Stdin)
+		if a.machine.Spec().HasNullStdin() {
+			return ErrNullStdin
+		}
 		return ErrNoStdin
 	}
 	s.stdin = append(s.stdin, data[n:]...)

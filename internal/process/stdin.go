@@ -1,0 +1,39 @@
+package process
+
+// Stdin is the value of the option stdin: what a program reads as its standard input.
+type Stdin int
+
+// The values of Stdin.
+const (
+	// StdinDefault is StdinNull for a job with a schedule, and StdinPipe for other programs. It is zero in both cases,
+	// so that the hashes of a configuration without the option stay the same.
+	StdinDefault Stdin = 0
+	StdinPipe    Stdin = 1 // a pipe that the daemon keeps open, for sendProcessStdin
+	StdinNull    Stdin = 2 // /dev/null
+)
+
+// ParseStdin reads a value of stdin, in any case.
+func ParseStdin(s string) (Stdin, error) {
+	i, err := parseWord[Stdin]([]string{"pipe", "null"}, s)
+	if err != nil {
+		return StdinDefault, err
+	}
+	return StdinPipe + i, nil
+}
+
+// DefaultStdin returns the standard input that the process has without the option stdin.
+func (s *Spec) DefaultStdin() Stdin {
+	if s.Schedule != "" {
+		return StdinNull
+	}
+	return StdinPipe
+}
+
+// HasNullStdin reports whether the process reads /dev/null. Event listeners and FastCGI programs never do, because
+// their standard input carries a protocol.
+func (s *Spec) HasNullStdin() bool {
+	if s.Listener || s.FastCGI != "" {
+		return false
+	}
+	return s.Stdin == StdinNull || s.Stdin == StdinDefault && s.DefaultStdin() == StdinNull
+}
