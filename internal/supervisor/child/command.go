@@ -15,6 +15,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/supvisors/supvisors/internal/config/envfile"
 	"github.com/supvisors/supvisors/internal/config/ini"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/safepath"
@@ -35,7 +36,8 @@ func (a *Actor) commandLine() string {
 func (a *Actor) commandOf(ctx context.Context, spec *process.Spec, run *sandbox.Run, line string, more ...string) (Command, error) {
 	cmd, err := a.build(spec, line)
 	if err == nil {
-		err = a.complete(ctx, &cmd, spec, run, func(string) {}, more...)
+		ignore := func(string) {} // Only a start logs warnings, because checks would repeat them every few seconds.
+		err = a.complete(ctx, &cmd, spec, run, ignore, ignore, more...)
 	}
 	return cmd, err
 }
@@ -76,8 +78,9 @@ func searchPath(env []string, own []process.EnvVar) []string {
 
 // complete gives a command its limits and its environment: that of the daemon, what Supervisor adds, that of files, the program's own, what is injected,
 // and more. No name occurs twice: the last value counts, in the first place. waitFor is told which file is read next.
-func (a *Actor) complete(ctx context.Context, cmd *Command, spec *process.Spec, run *sandbox.Run, waitFor func(string), more ...string) error {
-	files, secrets, err := fromFiles(ctx, spec, waitFor)
+// warn receives the warnings about env_files.
+func (a *Actor) complete(ctx context.Context, cmd *Command, spec *process.Spec, run *sandbox.Run, waitFor, warn func(string), more ...string) error {
+	files, secrets, err := fromFiles(ctx, spec, waitFor, warn)
 	if err != nil {
 		return err
 	}
@@ -192,11 +195,9 @@ func credential(uid int) (*syscall.Credential, error) {
 	return c, nil
 }
 
-// maxVariables bounds a file with variables, or with one value, in bytes: the kernel takes no more for a child.
-const maxVariables = 2 << 20
-
-// fromFiles returns the variables of env_files and secret_env as the files are now.
-func fromFiles(ctx context.Context, spec *process.Spec, waitFor func(string)) (files, secrets []string, err error) {
+// fromFiles returns the variables of env_files and secret_env as the files are now. It calls warn once for each file
+// with lines that it cannot read.
+func fromFiles(ctx context.Context, spec *process.Spec, waitFor, warn func(string)) (files, secrets []string, err error) {
 	for _, f := range spec.EnvFiles {
 		waitFor("env_files: " + secret.RedactIndented(f.Path))
 		text, err := readVariables(ctx, f.Path)
@@ -206,7 +207,13 @@ func fromFiles(ctx context.Context, spec *process.Spec, waitFor func(string)) (f
 		if err != nil {
 			return nil, nil, fmt.Errorf("env_files: %w", redactError(err))
 		}
-		files = append(files, parseVariables(text)...)
+		variables, warnings := envfile.Parse(text)
+		for _, v := range variables {
+			files = append(files, v.Name+"="+v.Value)
+		}
+		for _, message := range envfile.Describe(secret.RedactIndented(f.Path), warnings, 1) {
+			warn(message)
+		}
 	}
 	for _, s := range spec.Secrets {
 		waitFor("secret_env: " + secret.RedactIndented(s.Path))
@@ -226,12 +233,12 @@ func readVariables(ctx context.Context, path string) (string, error) {
 	}
 	defer f.Close()
 	defer context.AfterFunc(ctx, func() { _ = f.SetReadDeadline(time.Unix(1, 0)) })() // a regular file knows none
-	text, err := io.ReadAll(io.LimitReader(f, maxVariables+1))
+	text, err := io.ReadAll(io.LimitReader(f, envfile.MaxSize+1))
 	switch {
 	case err != nil:
 		return "", err
-	case len(text) > maxVariables:
-		return "", fmt.Errorf("%s has more than %d bytes", path, maxVariables)
+	case len(text) > envfile.MaxSize:
+		return "", fmt.Errorf("%s has more than %d bytes", path, envfile.MaxSize)
 	case bytes.IndexByte(text, 0) >= 0:
 		return "", fmt.Errorf("%s has a zero byte, which no variable can have", path)
 	}
@@ -260,25 +267,4 @@ func openReadable(ctx context.Context, path string) (*os.File, error) {
 		return nil, err
 	}
 	return f, nil
-}
-
-// parseVariables reads lines of NAME=value. Lines that are none are passed over, as by other programs that read such files.
-func parseVariables(text string) (variables []string) {
-	text = strings.TrimPrefix(text, "\ufeff")
-	for line := range strings.Lines(text) {
-		line = strings.TrimSpace(line)
-		if after, exported := strings.CutPrefix(line, "export"); exported && strings.TrimLeft(after, " \t") != after {
-			line = strings.TrimSpace(after)
-		}
-		name, value, ok := strings.Cut(line, "=")
-		name, value = strings.TrimSpace(name), strings.TrimSpace(value)
-		if !ok || name == "" || strings.HasPrefix(name, "#") {
-			continue
-		}
-		if n := len(value); n >= 2 && (value[0] == '"' || value[0] == '\'') && value[n-1] == value[0] {
-			value = value[1 : n-1]
-		}
-		variables = append(variables, name+"="+value)
-	}
-	return variables
 }

@@ -10,6 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/config/envfile"
 	"github.com/supvisors/supvisors/internal/process"
 )
 
@@ -204,7 +205,9 @@ func TestVariables(t *testing.T) {
 		EnvFiles: []process.EnvFile{{Path: one}, {Path: filepath.Join(dir, "missing"), Optional: true}, {Path: two}},
 		Secrets:  []process.Secret{{Name: "KEY", Path: secret}},
 	}}
-	files, secrets, err := fromFiles(t.Context(), spec, func(string) {})
+	var warnings []string
+	warn := func(message string) { warnings = append(warnings, message) }
+	files, secrets, err := fromFiles(t.Context(), spec, func(string) {}, warn)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -213,14 +216,17 @@ func TestVariables(t *testing.T) {
 	if !slices.Equal(got, want) {
 		t.Errorf("got  %q\nwant %q", got, want)
 	}
-	for text, want := range map[string]string{"\x00": "zero byte", strings.Repeat("x", maxVariables+1): "more than"} {
+	if len(warnings) != 1 || !strings.HasPrefix(warnings[0], one+":6: ") {
+		t.Errorf("warnings = %q, want one about line 6 of the first file", warnings)
+	}
+	for text, want := range map[string]string{"\x00": "zero byte", strings.Repeat("x", envfile.MaxSize+1): "more than"} {
 		spec.EnvFiles = []process.EnvFile{{Path: file("bad", text)}}
-		if _, _, err := fromFiles(t.Context(), spec, func(string) {}); err == nil || !strings.Contains(err.Error(), want) {
+		if _, _, err := fromFiles(t.Context(), spec, func(string) {}, warn); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("a bad file: %v", err)
 		}
 	}
 	spec.EnvFiles = []process.EnvFile{{Path: filepath.Join(dir, "missing")}}
-	if _, _, err := fromFiles(t.Context(), spec, func(string) {}); err == nil || !strings.Contains(err.Error(), "missing") {
+	if _, _, err := fromFiles(t.Context(), spec, func(string) {}, warn); err == nil || !strings.Contains(err.Error(), "missing") {
 		t.Errorf("a missing file: %v", err)
 	}
 }

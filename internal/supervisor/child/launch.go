@@ -131,7 +131,8 @@ func (l *launch) run() {
 		}
 		l.cmd = &cmd
 	}
-	err := a.complete(l.ctx, l.cmd, l.spec, l.folders, l.waitFor, l.more...)
+	warn := func(message string) { a.cfg.Logger.Warn("env_files of '" + l.spec.Name + "': " + message) }
+	err := a.complete(l.ctx, l.cmd, l.spec, l.folders, l.waitFor, warn, l.more...)
 	if err != nil {
 		l.failure = err.Error()
 		return
