@@ -132,6 +132,7 @@ def rerun_command(result: Result) -> str:
 def run_all() -> int:
     arguments, start = parse_arguments(), time.monotonic()
     if not arguments.list:
+        os.environ.pop("SUDO_UID", None)  # Otherwise "supvisors import" runs programs as the caller of sudo.
         select_programs(arguments.peer)
     paths = [path.resolve() for path in arguments.paths] or (peer_suites() if arguments.peer else [CONFORMANCE, CASES])
     jobs = find_jobs(paths, arguments.keyword)

@@ -19,6 +19,7 @@ func Run(t *testing.T, given Files, args ...string) (stdout, stderr string, stat
 	t.Helper()
 	dir := t.TempDir()
 	t.Chdir(dir)
+	t.Setenv("SUDO_UID", "") // The result must not depend on how the tests were started.
 	for name, text := range given {
 		if err := os.MkdirAll(filepath.Dir(name), 0o755); err != nil {
 			t.Fatal(err)
