@@ -16,19 +16,18 @@ import (
 // them a typed kind. The texts of earlier releases belong in a file named legacy.go.
 var allowedSearches = map[string][]string{
 	// Texts and formats of other software.
-	"internal/cmd/importer/draft/envfile.go": {"export "},
-	"internal/cmd/importer/pm2/pm2app.go":    {"node "},
-	"internal/cmd/importer/draft/tree.go":    {"unmarshal errors: "},
-	"internal/daemon/trust/key.go":           {"PUBLIC KEY", "RSA PUBLIC KEY"},
-	"internal/history/crash/oom.go":          {"Killed process "},
-	"internal/history/trail/key.go":          {"EC PRIVATE KEY"},
-	"internal/listener/first.go":             {" HTTP/1.1"},
-	"internal/node/gossip/rejoin.go":         {"reset by peer"},
-	"internal/parts/dashboard/confine.go":    {"POST "},
-	"internal/service/advice/comment.go":     {"echo "},
-	"rest/agent/trust.go":                    {"PUBLIC KEY", "RSA PUBLIC KEY"},
-	"rules/pattern.go":                       {"error parsing regexp: ", " in `"},
-	"rules/xmltree.go":                       {"invalid UTF-8"},
+	"internal/cmd/importer/pm2/pm2app.go": {"node "},
+	"internal/cmd/importer/draft/tree.go": {"unmarshal errors: "},
+	"internal/daemon/trust/key.go":        {"PUBLIC KEY", "RSA PUBLIC KEY"},
+	"internal/history/crash/oom.go":       {"Killed process "},
+	"internal/history/trail/key.go":       {"EC PRIVATE KEY"},
+	"internal/listener/first.go":          {" HTTP/1.1"},
+	"internal/node/gossip/rejoin.go":      {"reset by peer"},
+	"internal/parts/dashboard/confine.go": {"POST "},
+	"internal/service/advice/comment.go":  {"echo "},
+	"rest/agent/trust.go":                 {"PUBLIC KEY", "RSA PUBLIC KEY"},
+	"rules/pattern.go":                    {"error parsing regexp: ", " in `"},
+	"rules/xmltree.go":                    {"invalid UTF-8"},
 
 	// A marker in the tables of options; see CONTRIBUTING.md.
 	"internal/config/sample.go": {"e.g. needed"},

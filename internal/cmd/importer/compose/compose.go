@@ -52,7 +52,7 @@ func Translate(t *draft.Translation, f draft.Source) error {
 	}
 	project := root.Children.Without(processes).Flatten(composeParts)
 	t.Settings = append(t.Settings, project...)
-	dotEnv, _ := t.AddDotEnv(f)
+	dotEnv, _ := t.AddDotEnv(f, envDialect)
 	var programs []*draft.Program
 	for _, entry := range processes.Children {
 		c := composeProcess{Settings: entry.Children.Flatten(composeParts), project: project}
@@ -152,7 +152,7 @@ func (c *composeProcess) setEnvironment(folder string) {
 	if s := c.Last("env_file"); s.Or("") != "" {
 		c.p.Extend("env_files", draft.Within(directory, s.Value), s)
 		file, _ := draft.ReadEnvFile(draft.Within(directory, s.Value))
-		file.NoteOddLine(s)
+		file.NoteDifferences(s, envDialect)
 		for name := range file.Values { // the file overrides the variables of the project
 			c.p.UnsetEnv(name)
 		}

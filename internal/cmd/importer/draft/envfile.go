@@ -1,31 +1,74 @@
 package draft
 
 import (
+	"fmt"
+	"os"
 	"path/filepath"
+	"slices"
+	"strconv"
 	"strings"
+
+	"github.com/supvisors/supvisors/internal/config/envfile"
 )
 
-// EnvFile is what the translation must know of a file of variables. Its values never reach the output.
+// EnvFile is an env file as the daemon reads it. Its values never reach the output.
 type EnvFile struct {
-	Values map[string]string
-	odd    int // the first line that the daemon reads otherwise than other tools, 0 for none
+	Values    map[string]string
+	variables []envfile.Variable
+	warnings  []envfile.Warning
 }
 
+// EnvDialect describes how another manager reads env files.
+type EnvDialect struct {
+	// Agrees reports whether the manager gives a variable the same value as the daemon does.
+	Agrees func(envfile.Variable) bool
+	// Differences is a sentence that names the manager and what it does differently.
+	Differences string
+}
+
+// ReadEnvFile reads a file with the reader of the daemon.
 func ReadEnvFile(path string) (EnvFile, error) {
-	f, err := ReadSource(path)
 	file := EnvFile{Values: map[string]string{}}
-	for _, s := range f.Statements() {
-		name, value, _ := strings.Cut(strings.TrimPrefix(s.Value, "export "), "=")
-		value = strings.TrimSpace(value)
-		plain := Unquote(value)
-		unclosed := plain == value && strings.IndexAny(value, `"'`) == 0
-		escaped := strings.Contains(value, `\`) && value[0] != '\''
-		if file.odd == 0 && (unclosed || escaped) {
-			file.odd = s.Line
-		}
-		file.Values[strings.TrimSpace(name)] = plain
+	info, err := os.Stat(path)
+	if err != nil {
+		return file, ReadError(path, err)
 	}
-	return file, err
+	if !info.Mode().IsRegular() || info.Size() > envfile.MaxSize {
+		return file, fmt.Errorf("%s: it is not a regular file of at most %d MB. Check the path", path, envfile.MaxSize>>20)
+	}
+	data, err := os.ReadFile(path)
+	if err != nil {
+		return file, ReadError(path, err)
+	}
+	if slices.Contains(data, 0) {
+		file.warnings = []envfile.Warning{{Line: 1, Text: "the file has a zero byte, so each start fails: save it as UTF-8"}}
+		return file, nil
+	}
+	file.variables, file.warnings = envfile.Parse(string(data))
+	for _, v := range file.variables {
+		file.Values[v.Name] = v.Value
+	}
+	return file, nil
+}
+
+// NoteDifferences notes at a setting the lines that the daemon cannot read, or reads differently than a dialect does.
+func (file EnvFile) NoteDifferences(s *Setting, dialect EnvDialect) {
+	const maxLines = 10
+	var lines []string
+	for _, v := range file.variables {
+		if !dialect.Agrees(v) {
+			lines = append(lines, strconv.Itoa(v.Line))
+		}
+	}
+	if len(lines) > maxLines {
+		lines = append(lines[:maxLines], "and more")
+	}
+	if len(lines) > 0 {
+		s.Differ("unlike the daemon, %s. Check line %s", dialect.Differences, strings.Join(lines, ", "))
+	}
+	for _, w := range file.warnings[:min(len(file.warnings), 1)] {
+		s.Differ("line %d: %s", w.Line, w.Text)
+	}
 }
 
 // Unquote removes one pair of quotes around a text.
@@ -36,15 +79,8 @@ func Unquote(text string) string {
 	return text
 }
 
-func (file EnvFile) NoteOddLine(s *Setting) {
-	if file.odd > 0 {
-		s.Differ("the daemon reads no escapes, comments after quotes, or values of several lines. Check line %d",
-			file.odd)
-	}
-}
-
 // AddDotEnv reads the file .env of a folder. The setting is nil if there is none.
-func (t *Translation) AddDotEnv(beside Source) (*Setting, EnvFile) {
+func (t *Translation) AddDotEnv(beside Source, dialect EnvDialect) (*Setting, EnvFile) {
 	path := filepath.Join(filepath.Dir(beside.Path), ".env")
 	if !IsFile(path) {
 		return nil, EnvFile{}
@@ -53,8 +89,9 @@ func (t *Translation) AddDotEnv(beside Source) (*Setting, EnvFile) {
 	t.Settings = append(t.Settings, s)
 	s.Keep("env_files")
 	file, err := ReadEnvFile(path)
-	if file.NoteOddLine(s); err != nil {
+	if err != nil {
 		s.Differ("%v", err)
 	}
+	file.NoteDifferences(s, dialect)
 	return s, file
 }

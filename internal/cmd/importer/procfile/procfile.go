@@ -39,7 +39,7 @@ func Translate(t *draft.Translation, f draft.Source) error {
 		return err
 	}
 	t.Settings = append(t.Settings, all...)
-	dotEnv, env := t.AddDotEnv(f)
+	dotEnv, env := t.AddDotEnv(f, envDialect)
 	port, err := strconv.Atoi(env.Values["PORT"])
 	if err != nil {
 		port = firstPort

@@ -118,7 +118,7 @@ func (v *service) setEnvironment() {
 			if err != nil && assignments != nil && !(optional && errors.Is(err, fs.ErrNotExist)) {
 				s.Differ("the file cannot be read now. Remove its variables from environment, which overrides it")
 			}
-			file.NoteOddLine(s)
+			file.NoteDifferences(s, envDialect)
 			maps.Copy(v.fromFiles, file.Values)
 			if optional {
 				path = "-" + path
