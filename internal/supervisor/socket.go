@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"net"
 	"os"
+	"path/filepath"
 	"strings"
 	"sync"
 
@@ -125,6 +126,10 @@ func (s *sharedSocket) listen() (net.Listener, error) {
 	}
 	info, err := safepath.Stat(address)
 	switch {
+	case errors.Is(err, fs.ErrNotExist) && s.held:
+		if err := makeSocketFolder(filepath.Dir(address)); err != nil {
+			return nil, err
+		}
 	case errors.Is(err, fs.ErrNotExist):
 	case err != nil:
 		return nil, err
@@ -140,6 +145,26 @@ func (s *sharedSocket) listen() (net.Listener, error) {
 		}
 	}
 	return listener.Bind(context.Background(), address, fs.FileMode(s.config.Mode))
+}
+
+// makeSocketFolder creates the missing folders of a path, as systemd does for its sockets, because each boot empties
+// /run. They get the mode 0755 whatever the umask is, so that only socket_mode decides who may connect.
+func makeSocketFolder(path string) error {
+	if _, err := safepath.Stat(path); !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	if err := makeSocketFolder(filepath.Dir(path)); err != nil {
+		return err
+	}
+	if err := safepath.MkdirAll(path, 0o755); err != nil {
+		return err
+	}
+	dir, err := safepath.OpenDir(path)
+	if err != nil {
+		return err
+	}
+	defer dir.Close()
+	return dir.Chmod(0o755)
 }
 
 // prepare gives the socket the owner, mode and backlog of the configuration.

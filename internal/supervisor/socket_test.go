@@ -184,3 +184,25 @@ func listens(t *testing.T, port string) {
 	}
 	conn.Close()
 }
+
+func TestHeldSocketGetsItsFolders(t *testing.T) {
+	dir := t.TempDir()
+	defer unix.Umask(unix.Umask(0o077))
+	path := filepath.Join(dir, "a/b/s")
+	c := process.Socket{URL: "unix://" + path, Network: "unix", Address: path, Mode: 0o666, UID: -1, GID: -1}
+	s := &sharedSocket{config: c, log: slog.New(slog.DiscardHandler), held: true}
+	ln, err := s.listen()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer ln.Close()
+	for _, folder := range []string{"a", "a/b"} {
+		info, err := os.Stat(filepath.Join(dir, folder))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := info.Mode().Perm(); got != 0o755 {
+			t.Errorf("%s: got mode %o, want 755", folder, got)
+		}
+	}
+}
