@@ -54,6 +54,8 @@ func (p *programSpec) added(s *section) []option {
 			&p.TakeoverTimeout, process.ParsePeriod).needing("takeover_check"),
 		row("env_files", "-/etc/default/web", "e.g. files with lines NAME=value; a file with a - before its path may be missing", &p.EnvFiles, envFiles(false)),
 		row("envfiles", "", "", &p.EnvFiles, envFiles(true)).insteadOf("env_files"),
+		row("env_files_override", "false", "the variables of env_files override those of environment, as under systemd",
+			&p.EnvFilesOverride, ini.Bool).needing("env_files"),
 		row("secret_env", "PASSWORD:/run/secrets/web", "e.g. variables with the content of a file, which no call, page or log shows", &p.Secrets, parseSecrets),
 		row("stdin", "null", "e.g. the standard input: null, the default with schedule, or pipe, the default without",
 			&p.Stdin, process.ParseStdin),

@@ -37,6 +37,9 @@ type Care struct {
 	OnChange    []string          `json:"OnChange"`  // restart_on_change: files, and patterns of filepath.Match
 	ChangeSig   syscall.Signal    `json:"ChangeSig"` // restart_on_change_signal; 0 restarts
 
+	// EnvFilesOverride makes the variables of EnvFiles override those of Spec.Environment.
+	EnvFilesOverride bool `json:"EnvFilesOverride,omitempty"`
+
 	Sockets []Socket `json:"Sockets"` // held for the process, and handed over in this order
 
 	Services  []Service `json:"Services,omitempty"`

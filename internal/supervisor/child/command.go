@@ -9,6 +9,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -122,6 +123,9 @@ func environment(base []string, spec *process.Spec, files, more []string) []stri
 	}
 	set("SUPERVISOR_PROCESS_NAME=" + spec.Name)
 	set("SUPERVISOR_GROUP_NAME=" + spec.Group)
+	if spec.EnvFilesOverride {
+		files, more = nil, slices.Concat(files, more)
+	}
 	for _, v := range files {
 		set(v)
 	}
