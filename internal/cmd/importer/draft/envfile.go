@@ -14,7 +14,7 @@ import (
 // EnvFile is an env file as the daemon reads it. Its values never reach the output.
 type EnvFile struct {
 	Values    map[string]string
-	variables []envfile.Variable
+	Variables []envfile.Variable
 	warnings  []envfile.Warning
 }
 
@@ -44,8 +44,8 @@ func ReadEnvFile(path string) (EnvFile, error) {
 		file.warnings = []envfile.Warning{{Line: 1, Text: "the file has a zero byte, so each start fails: save it as UTF-8"}}
 		return file, nil
 	}
-	file.variables, file.warnings = envfile.Parse(string(data))
-	for _, v := range file.variables {
+	file.Variables, file.warnings = envfile.Parse(string(data))
+	for _, v := range file.Variables {
 		file.Values[v.Name] = v.Value
 	}
 	return file, nil
@@ -55,7 +55,7 @@ func ReadEnvFile(path string) (EnvFile, error) {
 func (file EnvFile) NoteDifferences(s *Setting, dialect EnvDialect) {
 	const maxLines = 10
 	var lines []string
-	for _, v := range file.variables {
+	for _, v := range file.Variables {
 		if !dialect.Agrees(v) {
 			lines = append(lines, strconv.Itoa(v.Line))
 		}

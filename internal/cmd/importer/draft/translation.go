@@ -31,3 +31,11 @@ func (t *Translation) FirstVisit(path string) bool {
 	t.seen[Absolute(path)] = true
 	return first
 }
+
+// NoteEmptyFile reports a file that yields no program, so that an import of the wrong file does not pass for a success.
+// The entry is the source's word for a program.
+func (t *Translation) NoteEmptyFile(f Source, entry string) {
+	s := &Setting{File: f.Path, Line: 1, Name: "file", Value: f.Path}
+	s.LeaveOut("the file has no %s. Check the path", entry)
+	t.Settings = append(t.Settings, s)
+}

@@ -1,0 +1,27 @@
+package draft
+
+import (
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+)
+
+// systemPath is the PATH that systemd gives the daemon.
+const systemPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
+
+// KeepCommandInPath is for managers that pass on the PATH of their caller. If the PATH of the import finds a command
+// outside the system's folders, as with nvm or rbenv, the program gets a PATH that begins with that folder. A PATH that
+// the program already has stays.
+func (p *Program) KeepCommandInPath(command string) {
+	if _, isSet := p.Getenv("PATH"); isSet || strings.Contains(command, "/") {
+		return
+	}
+	path, err := exec.LookPath(command)
+	if err != nil {
+		return
+	}
+	if folder := filepath.Dir(path); !slices.Contains(filepath.SplitList(systemPath), folder) {
+		p.SetEnv("PATH", folder+":"+systemPath, nil)
+	}
+}
