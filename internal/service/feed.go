@@ -203,7 +203,8 @@ func LocalEvents(identifier string, to Audience) func(event.Event) {
 }
 
 // events tells what has happened to a process. What an instance brings when it joins has not happened now, and what is lost with one did not happen to the
-// process: its state tells it. It reports whether the process is in another state somewhere.
+// process: its state tells it. It reports whether a process message must follow, which Supvisors sends after every
+// event except that of enabling or disabling a program.
 func (f *Feed) events(facts []cluster.Fact, is *cluster.ProcessView) (happened bool) {
 	now, mono := time.Now(), f.s.node.Clock()
 	for _, fact := range facts {
@@ -216,7 +217,9 @@ func (f *Feed) events(facts []cluster.Fact, is *cluster.ProcessView) (happened b
 			info, state := fact.Was, deletedProcess
 			if fact.Is != nil {
 				info, state = fact.Is, int(fact.Is.State)
-				happened = happened || fact.Is.State != fact.Was.State
+				// A start that fails at once leads from FATAL to FATAL, so an equal state does not rule out a change.
+				isOnlyDisability := fact.Is.State == fact.Was.State && fact.Is.Disabled != fact.Was.Disabled
+				happened = happened || !isOnlyDisability
 			}
 			pid := 0
 			switch process.State(state) {

@@ -179,6 +179,18 @@ func TestFeedOfNoResource(t *testing.T) {
 	}
 }
 
+func TestFeedOfRepeatedSpawnError(t *testing.T) {
+	f, c := newFedCluster(t)
+	for range 2 {
+		f.tick()
+		c.told = nil
+		f.set("n3", "plain", process.Fatal)
+		same(t, "events", c.take("event", "name", "state"), "plain 200")
+		same(t, "process", c.take("process", "process_name", "statename"), "plain FATAL")
+		same(t, "application", c.take("application", "application_name"), "plain")
+	}
+}
+
 // A message that nobody wants is not made.
 func TestFeedForFewEars(t *testing.T) {
 	f, c := newFedCluster(t)
