@@ -33,6 +33,10 @@ type budget struct {
 	freed    chan struct{} // closed when something is given back; nil when nobody waits
 	returned int64         // since memory went back to the system last
 	quiet    *time.Timer
+
+	// prepaid has the bytes that methods have reserved for results which the table has not weighed yet. The Done
+	// channel of its context identifies a request.
+	prepaid map[<-chan struct{}]int64
 }
 
 // try takes n bytes if they are there. If not, it returns what is closed when it is worth another try.
@@ -94,6 +98,26 @@ func (b *budget) give(n int64) {
 	} else {
 		b.quiet.Reset(quietTime)
 	}
+}
+
+// addPrepaid notes that the request of ctx has reserved n bytes for a result.
+func (b *budget) addPrepaid(ctx context.Context, n int64) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.prepaid == nil {
+		b.prepaid = map[<-chan struct{}]int64{}
+	}
+	b.prepaid[ctx.Done()] += n
+	context.AfterFunc(ctx, func() { b.takePrepaid(ctx) })
+}
+
+// takePrepaid returns the bytes that addPrepaid has noted for the request of ctx, and forgets them.
+func (b *budget) takePrepaid(ctx context.Context) int64 {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	n := b.prepaid[ctx.Done()]
+	delete(b.prepaid, ctx.Done())
+	return n
 }
 
 // trim gives memory back to the system: the garbage collector alone would keep it for minutes.

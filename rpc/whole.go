@@ -15,8 +15,10 @@ func (t *Table) whole(ctx context.Context, value any) (any, error) {
 		return t.collect(ctx, all)
 	}
 	defer closeTexts(value)
-	if err := t.Reserve(ctx, weight(value)); err != nil {
-		return nil, err
+	if t.held.takePrepaid(ctx) == 0 {
+		if err := t.Reserve(ctx, weight(value)); err != nil {
+			return nil, err
+		}
 	}
 	return readTexts(value)
 }
@@ -27,7 +29,7 @@ func (t *Table) collect(ctx context.Context, all results) (_ any, err error) {
 	for value := range all {
 		before := size
 		if size += weight(value); before <= uncounted && size > uncounted {
-			err = t.Reserve(ctx, maxResults)
+			err = t.Reserve(ctx, maxResults-t.held.takePrepaid(ctx))
 		}
 		if size > maxResults {
 			err = NewFault(Busy, fmt.Sprintf("the results of one %s may take %s: make fewer calls at once", multicall, inMiB(maxResults)))
@@ -85,7 +87,7 @@ func closeTexts(value any) {
 // Reserve waits until a request may hold n bytes more, which it has until its handler returns. The error is a BUSY fault that names the limit, or the error
 // of ctx. Only what an HTTP server does for a client is counted.
 func (t *Table) Reserve(ctx context.Context, n int64) error {
-	if n <= uncounted || ctx.Done() == nil || ctx.Value(http.ServerContextKey) == nil {
+	if !isCounted(ctx, n) {
 		return nil
 	}
 	if err := t.held.take(ctx, n); err != nil {
@@ -93,6 +95,26 @@ func (t *Table) Reserve(ctx context.Context, n int64) error {
 	}
 	context.AfterFunc(ctx, func() { t.held.give(n) })
 	return nil
+}
+
+// ReserveResult is Reserve for a method that is about to build a result of size bytes. The method thereby fails before
+// it takes the memory. The reservation includes room for the encoded result, and [Table.Call] does not repeat it.
+func (t *Table) ReserveResult(ctx context.Context, size int64) error {
+	const copies = 4 // the result, a generic form of it, and a document that grows by doubling
+	n := copies * size
+	if !isCounted(ctx, n) {
+		return nil
+	}
+	if err := t.Reserve(ctx, n); err != nil {
+		return err
+	}
+	t.held.addPrepaid(ctx, n)
+	return nil
+}
+
+// isCounted reports whether n bytes that the request of ctx holds count towards the budget.
+func isCounted(ctx context.Context, n int64) bool {
+	return n > uncounted && ctx.Done() != nil && ctx.Value(http.ServerContextKey) != nil
 }
 
 // weight estimates what a value takes, with the document that shows it.

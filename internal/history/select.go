@@ -2,7 +2,9 @@ package history
 
 import (
 	"cmp"
+	"context"
 	"iter"
+	"reflect"
 	"slices"
 	"time"
 )
@@ -16,43 +18,99 @@ type Query struct {
 	Keep  func(*Record) bool // nil keeps all
 }
 
-// Select returns records, oldest first.
+// Select returns records, oldest first. It holds all of them in memory, so a query without Most should use Backward.
 func (l *Log) Select(q Query) []Record {
-	l.writing.Try()
-	node := l.Node()
-	l.files.mu.Lock()
-	if oldest := time.Now().AddDate(0, 0, -l.files.limits.Days); q.Since.Before(oldest) {
-		q.Since = oldest
-	}
-	var cursors [partitionCount]*cursor
-	for i := range cursors {
-		cursors[i] = newCursor(l.files.partitions[i].records(q.Since))
-		defer cursors[i].stop()
-	}
-	l.files.mu.Unlock()
-	since, until := At(q.Since), ""
-	if !q.Until.IsZero() {
-		until = At(q.Until)
-	}
-	var found []Record
-	for q.Most == 0 || len(found) < q.Most {
-		newest := slices.MaxFunc(cursors[:], func(a, b *cursor) int { return cmp.Compare(a.record.ID, b.record.ID) })
-		r := newest.record
-		if r.ID <= q.After { // which is 0 at the end of all partitions
-			break
+	found := slices.Collect(l.Backward(q))
+	slices.Reverse(found)
+	return found
+}
+
+// Backward returns the records of a query, newest first. It reads the files as the caller iterates.
+func (l *Log) Backward(q Query) iter.Seq[Record] {
+	return func(yield func(Record) bool) {
+		l.writing.Try()
+		node := l.Node()
+		l.files.mu.Lock()
+		if oldest := time.Now().AddDate(0, 0, -l.files.limits.Days); q.Since.Before(oldest) {
+			q.Since = oldest
 		}
-		newest.move()
-		// a clock that was set back makes times that are out of order, so the numbers alone say where to end
-		if r.Time < since || until != "" && r.Time > until {
-			continue
+		var cursors [partitionCount]*cursor
+		for i := range cursors {
+			cursors[i] = newCursor(l.files.partitions[i].records(q.Since))
+			defer cursors[i].stop()
 		}
-		r.Node = node
-		if q.Keep == nil || q.Keep(&r) {
+		l.files.mu.Unlock()
+		since, until := At(q.Since), ""
+		if !q.Until.IsZero() {
+			until = At(q.Until)
+		}
+		for count := 0; q.Most == 0 || count < q.Most; {
+			newest := slices.MaxFunc(cursors[:], func(a, b *cursor) int { return cmp.Compare(a.record.ID, b.record.ID) })
+			r := newest.record
+			if r.ID <= q.After { // which is 0 at the end of all partitions
+				return
+			}
+			newest.move()
+			// a clock that was set back makes times that are out of order, so the numbers alone say where to end
+			if r.Time < since || until != "" && r.Time > until {
+				continue
+			}
+			r.Node = node
+			if q.Keep != nil && !q.Keep(&r) {
+				continue
+			}
+			if !yield(r) {
+				return
+			}
+			count++
+		}
+	}
+}
+
+// maxUnreserved is how many bytes of records SelectReserved collects without a reservation.
+const maxUnreserved = 256 << 10
+
+// SelectReserved is Select for a result that may be large. It measures a large result first, without holding it, and
+// passes its size in bytes to reserve. It collects the records only if reserve returns nil.
+func (l *Log) SelectReserved(ctx context.Context, q Query, reserve func(size int64) error) ([]Record, error) {
+	found := []Record{}
+	var count, newestID int
+	var size int64
+	for r := range l.Backward(q) {
+		if err := ctx.Err(); err != nil {
+			return nil, err
+		}
+		count++
+		size += r.size()
+		newestID = max(newestID, r.ID)
+		if size <= maxUnreserved {
 			found = append(found, r)
 		}
 	}
+	if len(found) < count {
+		if err := reserve(size); err != nil {
+			return nil, err
+		}
+		// Records that were added since the measurement have no reservation.
+		measured := q
+		measured.Most = count
+		measured.Keep = func(r *Record) bool { return r.ID <= newestID && (q.Keep == nil || q.Keep(r)) }
+		found = slices.AppendSeq(make([]Record, 0, count), l.Backward(measured))
+	}
 	slices.Reverse(found)
-	return found
+	return found, nil
+}
+
+// size returns how many bytes the record takes in memory, with its strings.
+func (r *Record) size() int64 {
+	size := int64(reflect.TypeFor[Record]().Size())
+	for _, text := range [...]string{
+		r.Time, string(r.Kind), r.Name, r.State, r.User, r.Address, r.Door, r.Method, r.Result, r.Text, r.Alarm,
+		string(r.Event), r.Outcome, r.Repeats,
+	} {
+		size += int64(len(text))
+	}
+	return size
 }
 
 // cursor goes through a partition from the newest record to the oldest.

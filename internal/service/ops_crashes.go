@@ -40,8 +40,9 @@ func (o *operations) reports(ctx context.Context, a rpc.Args) ([]crash.Report, e
 		return nil, err
 	}
 	who := caller.From(ctx)
-	found := o.crashes.Select(func(name string) bool { return (len(names) == 0 || names.Has(name)) && who.May(name) })
-	found = found[:min(len(found), mostReports)]
+	found := o.crashes.SelectNewest(mostReports, func(name string) bool {
+		return (len(names) == 0 || names.Has(name)) && who.May(name)
+	})
 	o.complete(ctx, found)
 	return found, nil
 }
@@ -78,20 +79,62 @@ func (o *operations) complete(ctx context.Context, reports []crash.Report) {
 	if len(reports) == 0 {
 		return
 	}
-	byTime := func(a, b history.Record) int { return strings.Compare(a.Time, b.Time) }
+	windows := make([]crashWindow, len(reports))
+	for i := range reports {
+		windows[i] = newCrashWindow(reports[i].When())
+	}
 	who := caller.From(ctx)
-	records := o.history.Select(history.Query{Keep: func(r *history.Record) bool { return who.Programs == "" || r.Name != "" && who.May(r.Name) }, Since: reports[len(reports)-1].When().Add(-aroundTime), Until: reports[0].When().Add(aroundTime)})
-	slices.SortStableFunc(records, byTime) // a clock may have been set
-	at := func(t time.Time) int {
-		i, _ := slices.BinarySearchFunc(records, history.Record{Time: history.At(t)}, byTime)
-		return i
+	q := history.Query{
+		Since: reports[len(reports)-1].When().Add(-aroundTime),
+		Until: reports[0].When().Add(aroundTime),
+		Keep:  func(r *history.Record) bool { return who.Programs == "" || r.Name != "" && who.May(r.Name) },
+	}
+	// The crashes may be days apart, so the records between them must not be collected.
+	for r := range o.history.Backward(q) {
+		for i := range windows {
+			windows[i].offer(&r)
+		}
 	}
 	for i := range reports {
-		r := &reports[i]
-		r.Node = o.history.Node()
-		moment := at(r.When())
-		from, to := max(at(r.When().Add(-aroundTime)), moment-mostAround), min(at(r.When().Add(aroundTime)), moment+mostAround)
-		r.Around = append([]history.Record{}, records[from:to]...)
-		slices.SortFunc(r.Around, func(a, b history.Record) int { return a.ID - b.ID })
+		reports[i].Node = o.history.Node()
+		reports[i].Around = windows[i].records()
 	}
+}
+
+// A crashWindow keeps the records that are nearest to a crash: up to mostAround on either side, within aroundTime.
+type crashWindow struct {
+	from, moment, to string            // in history.TimeFormat
+	before, after    []*history.Record // newest first
+}
+
+func newCrashWindow(moment time.Time) crashWindow {
+	return crashWindow{
+		from:   history.At(moment.Add(-aroundTime)),
+		moment: history.At(moment),
+		to:     history.At(moment.Add(aroundTime)),
+	}
+}
+
+// offer keeps a record if it belongs to the window. The records must be offered newest first.
+func (w *crashWindow) offer(r *history.Record) {
+	switch {
+	case r.Time < w.from || r.Time >= w.to:
+	case r.Time >= w.moment:
+		w.after = append(w.after, r)
+		if len(w.after) > mostAround {
+			w.after = slices.Delete(w.after, 0, 1)
+		}
+	case len(w.before) < mostAround:
+		w.before = append(w.before, r)
+	}
+}
+
+// records returns the records of the window, oldest first.
+func (w *crashWindow) records() []history.Record {
+	records := make([]history.Record, 0, len(w.before)+len(w.after))
+	for _, r := range slices.Concat(w.before, w.after) {
+		records = append(records, *r)
+	}
+	slices.SortFunc(records, func(a, b history.Record) int { return a.ID - b.ID })
+	return records
 }

@@ -118,10 +118,15 @@ func (o *operations) records(ctx context.Context, a rpc.Args) ([]history.Record,
 	}
 	waiting, end := context.WithTimeout(ctx, time.Duration(min(member[int](a, "wait"), maxWait))*time.Second)
 	defer end()
+	reserve := func(size int64) error { return o.table.ReserveResult(ctx, size) }
 	for {
 		last := o.history.Last()
-		if found := o.history.Select(q); len(found) > 0 || o.history.Wait(waiting, last) != nil {
-			return append([]history.Record{}, found...), ctx.Err()
+		found, err := o.history.SelectReserved(ctx, q, reserve)
+		if err != nil {
+			return nil, err
+		}
+		if len(found) > 0 || o.history.Wait(waiting, last) != nil {
+			return found, ctx.Err()
 		}
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"log/slog"
+	"math"
 	"sync"
 	"time"
 
@@ -87,6 +88,11 @@ func (s *Store) Close() {
 
 // Select returns the reports of the processes that are wanted, newest first.
 func (s *Store) Select(wanted func(name string) bool) []Report {
+	return s.SelectNewest(math.MaxInt, wanted)
+}
+
+// SelectNewest is Select for at most limit reports.
+func (s *Store) SelectNewest(limit int, wanted func(name string) bool) []Report {
 	s.writing.Try()
 	found, numbers := []Report{}, map[string]int{}
 	for line := range s.file.Backward() {
@@ -97,6 +103,9 @@ func (s *Store) Select(wanted func(name string) bool) []Report {
 		numbers[r.Name]++
 		r.Number = numbers[r.Name]
 		found = append(found, r)
+		if len(found) == limit {
+			break
+		}
 	}
 	return found
 }
