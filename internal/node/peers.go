@@ -167,10 +167,18 @@ func (n *Node) dialAddress(identifier string) string {
 // reasons are what the history has for orders that nobody has just asked for.
 var reasons = map[cluster.Why]string{
 	cluster.BySequence: "the cluster's sequence",
-	cluster.ByFailure:  "the cluster has back what has failed",
+	cluster.ByFailure:  "the cluster restarted the failed process",
 	cluster.ByConflict: "the cluster ends a conflict",
 	cluster.ByDrain:    "its node is being drained",
 	cluster.ByRollout:  "a roll-out starts what should run",
+}
+
+// orderReason returns the reason of an order for the history, or "" if a user has just asked for the order.
+func orderReason(o cluster.Order) string {
+	if o.Cause.Why == cluster.ByFailure && o.Action == cluster.StopProcess {
+		return "the cluster handles a failure in its application"
+	}
+	return reasons[o.Cause.Why]
 }
 
 // execute carries an order out on this node.
@@ -183,7 +191,7 @@ func (n *Node) execute(o cluster.Order) error {
 		by.Door = caller.Repair
 	}
 	ctx := caller.With(context.Background(), by)
-	if reason, ok := reasons[o.Cause.Why]; ok {
+	if reason := orderReason(o); reason != "" {
 		ctx = caller.Because(ctx, caller.ReasonCluster, reason)
 	}
 	if o.Moved {

@@ -34,7 +34,7 @@ func TestLostNode(t *testing.T) {
 	l.step(cluster.PeerLeft{Identifier: "n2", Reason: "it is silent"})
 	got := l.moments()
 	for _, want := range []string{"node bad: the-n2 is lost: it is silent; it held loose, shop:db",
-		"process bad: shop:db is FATAL on the-n2: Supervisor lost", "process bad: loose is FATAL on the-n2: Supervisor lost"} {
+		"process bad: shop:db is FATAL on the-n2: its node was lost", "process bad: loose is FATAL on the-n2: its node was lost"} {
 		if !slices.Contains(got, want) {
 			t.Errorf("%q lacks %q", got, want)
 		}
@@ -42,7 +42,7 @@ func TestLostNode(t *testing.T) {
 	if n := l.node("n2"); n.Missed != "it is silent" || !slices.Equal(n.Held, []string{"loose", "shop:db"}) || n.Since <= since {
 		t.Errorf("%+v", n)
 	}
-	if p := l.shown("loose"); p.State != "FATAL" || p.Why != "Supervisor lost on the-n2" || p.Where != "n2" || len(p.On) > 0 {
+	if p := l.shown("loose"); p.State != "FATAL" || p.Why != "its node the-n2 is lost" || p.Where != "n2" || len(p.On) > 0 {
 		t.Errorf("%+v", p)
 	}
 	for _, m := range l.past.moments {
@@ -152,7 +152,7 @@ func TestFailureMoments(t *testing.T) {
 		t.Errorf("%+v", p)
 	}
 	l.step(cluster.PeerLeft{Identifier: "n2"}) // what the child before ended with says nothing of this one
-	if p := l.shown("loose"); p.Why != "Supervisor lost on the-n2" || p.At[1].Error != "Supervisor lost" {
+	if p := l.shown("loose"); p.Why != "its node the-n2 is lost" || p.At[1].Error != "its node was lost" {
 		t.Errorf("%+v", p)
 	}
 }

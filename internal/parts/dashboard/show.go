@@ -112,6 +112,8 @@ func (s shower) why(p *cluster.ProcessView, last *cluster.ProcessAt) string {
 	}
 	switch {
 	case last == nil:
+	case crashed(last.Info) && last.Info.SpawnErrKind == process.SpawnErrNodeLost:
+		parts = append(parts, "its node "+s.nick(last.Identifier)+" is lost")
 	case crashed(last.Info):
 		if text := ending(last.Info); text != "" {
 			parts = append(parts, text+" on "+s.nick(last.Identifier))
@@ -147,7 +149,7 @@ func ending(info *cluster.ProcessInfo) string {
 func spawnErr(info *cluster.ProcessInfo) string {
 	switch {
 	case info.SpawnErrKind == process.SpawnErrNodeLost:
-		return "Supervisor lost"
+		return "its node was lost"
 	case info.SpawnErrKind == process.SpawnErrBadExit && info.How != "":
 		return "" // How tells it
 	case info.SpawnErrKind == process.SpawnErrTimeLimit:

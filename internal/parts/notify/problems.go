@@ -29,7 +29,7 @@ var (
 	processAlarms = []doctor.Check{doctor.Fatal, doctor.Exited, doctor.Flapping, doctor.Unhealthy}
 
 	// nodeChecks are the checks whose problems are named after a node, not a process.
-	nodeChecks = []doctor.Check{doctor.Ports, doctor.Secret, doctor.Options, doctor.Names}
+	nodeChecks = []doctor.Check{doctor.Lost, doctor.Ports, doctor.Secret, doctor.Options, doctor.Names}
 )
 
 // watchConflicts records the conflicts of the cluster in the history until ctx ends. It wakes only when the view of
@@ -155,7 +155,8 @@ func problemRecord(p doctor.Problem, event string, view *cluster.View) history.R
 	switch {
 	case slices.Contains(processAlarms, p.Check) && (view == nil || p.At == view.Self.Identifier):
 		r.Repeats = string(p.Check)
-	case p.Check == doctor.Ports && view != nil && slices.ContainsFunc(view.Instances, isLostNode):
+	case p.Check == doctor.Lost,
+		p.Check == doctor.Ports && view != nil && slices.ContainsFunc(view.Instances, isLostNode):
 		r.Repeats = config.NotifyNodeLost
 	}
 	return r

@@ -120,7 +120,8 @@ func TestWhichNodeReports(t *testing.T) {
 	}{
 		{name: "cluster", master: "n2", problem: doctor.Problem{Check: doctor.Secret, Name: "n4"}, want: "n2"},
 		{name: "no Master", problem: doctor.Problem{Check: doctor.Secret, Name: "n4"}, want: "n1"},
-		{name: "lost", master: "n2", problem: doctor.Problem{Check: doctor.Ports, Name: "n4"}, want: "n2 node_lost"},
+		{name: "lost", master: "n2", problem: doctor.Problem{Check: doctor.Lost, Name: "n4"}, want: "n2 node_lost"},
+		{name: "unheard", master: "n2", problem: doctor.Problem{Check: doctor.Ports, Name: "n4"}, want: "n2 node_lost"},
 		{name: "process", master: "n2", problem: doctor.Problem{Check: doctor.Fatal, At: "n3"}, want: "n3 fatal"},
 		{name: "on a lost node", master: "n2", problem: doctor.Problem{Check: doctor.Fatal, At: "n4"}, want: "n2"},
 		{name: "host", master: "n2", problem: doctor.Problem{Check: doctor.Disk}, want: "n1,n2,n3"},

@@ -72,7 +72,7 @@ const (
 	Page   Door = "page"
 	MCP    Door = "mcp" // an assistant, through supervisorctl
 	Signal Door = "signal"
-	Repair Door = "repair" // of the cluster itself, which has back what has failed
+	Repair Door = "repair" // the cluster itself, when it handles a failure
 )
 
 // MCPAgent is the User-Agent of the door MCP.

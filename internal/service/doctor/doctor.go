@@ -44,6 +44,7 @@ const (
 	Needs       Check = "needs"
 	Missing     Check = "missing"
 	Conflict    Check = "conflict"
+	Lost        Check = "lost"
 	Ports       Check = "ports"
 	Secret      Check = "secret"
 	Versions    Check = "versions"
@@ -69,11 +70,11 @@ const (
 
 // OfNodes reports whether a check is about the cluster, so that several nodes may tell the same.
 func OfNodes(c Check) bool {
-	return slices.Contains([]Check{Fatal, Exited, Flapping, Unhealthy, Needs, Missing, Conflict, Ports, Secret, Versions, Options, Rules, Clock, Names, Drained}, c)
+	return slices.Contains([]Check{Fatal, Exited, Flapping, Unhealthy, Needs, Missing, Conflict, Lost, Ports, Secret, Versions, Options, Rules, Clock, Names, Drained}, c)
 }
 
 // urgent are the checks that come first: programs that are down, conflicts, lost nodes, and programs that do not work.
-var urgent = [][]Check{{Fatal}, {Exited}, {Conflict}, {Identity, Ports, Secret, Names, Options}, {Missing}, {Unhealthy}}
+var urgent = [][]Check{{Fatal}, {Exited}, {Conflict}, {Identity, Lost, Ports, Secret, Names, Options}, {Missing}, {Unhealthy}}
 
 // Rank orders problems: the urgent errors first, then the others, then warnings.
 func Rank(severity Severity, check Check) int {

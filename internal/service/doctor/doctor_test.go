@@ -231,3 +231,12 @@ func TestNodes(t *testing.T) {
 	v.Self.State, v.Self.Trouble = cluster.InstanceStopped, "its name is in use at 10.0.0.7"
 	want(t, Nodes(v, Peers{}), "error names n1: n1 takes no part in its cluster: its name is in use at 10.0.0.7")
 }
+
+func TestLostNode(t *testing.T) {
+	v := nodes()
+	v.Instances[3].State, v.Instances[3].Absence.Kind = cluster.InstanceStopped, cluster.WasLost
+	want(t, Nodes(v, Peers{Reached: map[string]error{"h4:61000": syscall.ECONNREFUSED}}),
+		"error lost n4: n1 does not reach n4: connection refused")
+	want(t, Nodes(v, Peers{Reached: map[string]error{"h4:61000": gossip.ErrSignature}}),
+		"error secret n4: n4 has another secret than n1")
+}

@@ -86,6 +86,9 @@ func wall(t time.Time) float64 { return float64(t.UnixMicro()) / 1e6 }
 // silent tells why a node takes no part that is configured.
 func silent(self, i *cluster.InstanceView, err error) Problem {
 	p := Problem{Severity: Error, Name: i.Nick, Check: Ports, Cure: fmt.Sprintf("start supervisord there, and let %s connect to port %d of %s", self.Nick, i.Port, i.Host)}
+	if err != nil && i.Absence.Kind == cluster.WasLost {
+		p.Check = Lost
+	}
 	if errors.Is(err, context.DeadlineExceeded) {
 		err = errors.New("it does not answer")
 	}

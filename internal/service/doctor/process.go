@@ -64,6 +64,10 @@ func suggestRollback(problem *Problem, i *process.Info) {
 
 // Ending tells why a process could not be started, and how its last child ended.
 func Ending(i *process.Info) string {
+	if i.SpawnErrKind == process.SpawnErrNodeLost {
+		// SpawnErr has the words of Supvisors, and How is about an earlier run.
+		return "its node is lost"
+	}
 	why := i.SpawnErr
 	if i.How != "" && i.SpawnErrKind == process.SpawnErrBadExit { // which How tells
 		why = ""
@@ -152,6 +156,9 @@ func Last(p *cluster.ProcessView) *cluster.ProcessAt {
 	}
 	return last
 }
+
+// EndingAt is Ending for the copy of a process on a node of the cluster.
+func EndingAt(at *cluster.ProcessAt) string { return Ending(infoOf(at.Info)) }
 
 // infoOf returns what a node has told of a process.
 func infoOf(c *cluster.ProcessInfo) *process.Info {
