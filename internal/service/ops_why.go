@@ -63,11 +63,13 @@ func (o *operations) why(ctx context.Context, name string, here bool) (Why, erro
 	if w.State == process.Running.String() {
 		running = append(running, o.history.Node())
 	}
-	for _, answer := range o.ask(ctx, others, "ops.why", name, true) {
+	var answering []target
+	for i, answer := range o.ask(ctx, others, "ops.why", name, true) {
 		var other Why
 		if answer.Error != "" || rpc.Assign(&other, answer.Value) != nil {
 			continue // those that are there are enough
 		}
+		answering = append(answering, others[i])
 		history.FillLegacyEvents(other.Causes)
 		w.Causes = append(w.Causes, other.Causes...)
 		if other.State == process.Running.String() {
@@ -77,9 +79,14 @@ func (o *operations) why(ctx context.Context, name string, here bool) (Why, erro
 			latest, w.State, lines = at, other.State, strings.Split(first(other.Text), "\n")
 		}
 	}
+	if absent := findAbsentCopy(view, shown, answering, w.State != ""); absent != nil {
+		loss := o.findLoss(ctx, absent.node, answering)
+		w.Causes = append(w.Causes, loss...)
+		w.State, lines = shown.Shown.String(), []string{absent.headline(shown, loss, now)}
+	}
 	if shown != nil && shown.Explanation() != "" {
 		w.State = shown.Shown.String()
-		since := time.UnixMicro(int64(shown.Forced * 1e6))
+		since := fromEpoch(shown.Forced)
 		lines = []string{fmt.Sprintf("%s is %s since %s: %s", w.Name, w.State, clock(since, now), shown.Explanation())}
 	}
 	if len(running) > 0 && w.State != process.Running.String() {
