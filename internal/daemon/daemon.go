@@ -152,6 +152,9 @@ func (p *daemonProcess) sessions(cfg *config.Config) error {
 	// of Python do.
 	signal.Ignore(child.Ignored...)
 	defer p.removePIDFile()
+	if p.image.Launch == nil {
+		p.image.Launch = new(cfg.Launch())
+	}
 	var err error
 	if p.saved == nil {
 		err = p.prepare(cfg)

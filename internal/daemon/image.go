@@ -90,6 +90,9 @@ type imageInfo struct {
 	LastError string    `json:"last_error"`
 	Version   string    `json:"version"` // of the one before
 	Before    string    `json:"before"`  // path of the one before
+
+	// Launch has the options with which the process was started. It is nil in the handover of an earlier release.
+	Launch *config.Launch `json:"launch,omitempty"`
 }
 
 // firstImage is the one that the daemon is started with.

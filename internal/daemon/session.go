@@ -44,6 +44,7 @@ func (p *daemonProcess) session(cfg *config.Config) (next *config.Config, err er
 	p.governor.expectWork()
 	makeRoomForDescriptors(cfg.Groups)
 	s := &session{Base: base.Base{Config: cfg, Path: p.path, Flags: p.flags, Bus: p.bus, Programs: p.sockets}, process: p, yields: make(chan bool), tick: make(chan struct{}, 1)}
+	s.Launch = *p.image.Launch
 	var console io.Writer
 	if cfg.Supervisord.NoDaemon && !cfg.Supervisord.Silent {
 		console = p.console

@@ -34,9 +34,10 @@ import (
 // Base is what the parts of a daemon have in common. Each field is set before the parts are opened that follow the one it is of, and stays.
 type Base struct {
 	Config   *config.Config
-	Path     string       // of the configuration file
-	Flags    config.Flags // that count beside it
-	Before   string       // the version of the image that this one goes on for after an upgrade in place, "" for a daemon that begins
+	Launch   config.Launch // as applied when the process started; a reload may have put other values into Config
+	Path     string        // of the configuration file
+	Flags    config.Flags  // that count beside it
+	Before   string        // the version of the image that this one goes on for after an upgrade in place, "" for a daemon that begins
 	Log      *supervisor.ActivityLog
 	Bus      *event.Bus
 	Workers  *worker.Registry

@@ -39,8 +39,9 @@ func (m *Part) findErrors(ctx context.Context) []doctor.Problem {
 	return slices.DeleteFunc(found, func(p doctor.Problem) bool { return p.Severity != doctor.Error })
 }
 
-// findProblems looks for all that is wrong on this node, and with what it knows of the others.
-func (m *Part) findProblems(ctx context.Context, compareRules bool) []doctor.Problem {
+// findProblems looks for all that is wrong on this node, and with what it knows of the others. Without
+// withWarnings, it skips costly checks that yield only warnings.
+func (m *Part) findProblems(ctx context.Context, withWarnings bool) []doctor.Problem {
 	b := m.base
 	now, processes := time.Now(), b.Supervisor.Counted()
 	o := b.Config.Supervisord
@@ -51,7 +52,7 @@ func (m *Part) findProblems(ctx context.Context, compareRules bool) []doctor.Pro
 	slices.Sort(paths)
 	paths = slices.DeleteFunc(slices.Compact(paths), func(path string) bool { return path == "" || path[0] != '/' })
 	disks, missing := doctor.Disks(paths)
-	found := slices.Concat(doctor.Survivors(b.Supervisor.Survivors()), doctor.Silent(b.Supervisor.Silent(ctx)), doctor.Outputs(processes, missing), disks, doctor.Files(), m.unwritten(), m.changedFiles(), b.Problems())
+	found := slices.Concat(doctor.Survivors(b.Supervisor.Survivors()), doctor.Silent(b.Supervisor.Silent(ctx)), doctor.Outputs(processes, missing), disks, doctor.Files(), m.unwritten(), m.changedFiles(withWarnings), b.Problems())
 	for i := range processes {
 		spec := processes[i].Spec
 		found = append(found, doctor.Protection(spec)...)
@@ -63,7 +64,7 @@ func (m *Part) findProblems(ctx context.Context, compareRules bool) []doctor.Pro
 		found = append(found, doctor.Used(used)...)
 	}
 	if b.Cluster != nil {
-		return slices.Concat(found, doctor.Programs(b.Cluster.View(), now), examineCluster(ctx, b.Cluster, compareRules))
+		return slices.Concat(found, doctor.Programs(b.Cluster.View(), now), examineCluster(ctx, b.Cluster, withWarnings))
 	}
 	for i := range processes {
 		found = append(found, doctor.Process(&processes[i].Info, now)...)
@@ -86,7 +87,7 @@ func (m *Part) unwritten() (found []doctor.Problem) {
 }
 
 // changedFiles tells which files say something else than when they were read.
-func (m *Part) changedFiles() (found []doctor.Problem) {
+func (m *Part) changedFiles(withWarnings bool) (found []doctor.Problem) {
 	b := m.base
 	changed := func(severity doctor.Severity, cure, format string, args ...any) {
 		found = append(found, doctor.Problem{Severity: severity, Check: doctor.Changed, Problem: fmt.Sprintf(format, args...), Cure: cure})
@@ -100,16 +101,12 @@ func (m *Part) changedFiles() (found []doctor.Problem) {
 		changed(doctor.Error, "correct it: supervisord would not start again", "the configuration cannot be read: %v", err)
 	default:
 		for _, file := range config.ChangedFiles(b.Supervisor.Loaded(), fresh) {
-			changed(doctor.Warning, "supervisorctl plan shows what update would do", "%s was changed since it was read", file)
+			changed(doctor.Warning, "supervisorctl plan shows what update would do; supervisorctl update applies it",
+				"%s was changed since it was read", file)
 		}
-		for _, option := range config.Waiting(b.Config, fresh) {
-			if option.Key == "core_identifiers" {
-				changed(doctor.Warning, "supervisorctl reread on all nodes, then reload on one after the other",
-					"core_identifiers was changed: the voters of QUORUM follow it after reread, "+
-						"and the election of the Master after a restart of supervisord")
-				continue
-			}
-			changed(doctor.Warning, "supervisorctl reload", "%s of [%s] was changed, and holds after a restart of supervisord", option.Key, option.Section)
+		if withWarnings {
+			found = append(found, m.unappliedGroups(fresh)...)
+			found = append(found, doctor.UnappliedDaemonOptions(b.Launch, b.Config, fresh)...)
 		}
 	}
 	if b.Cluster == nil {
@@ -126,6 +123,24 @@ func (m *Part) changedFiles() (found []doctor.Problem) {
 		found = append(found, doctor.Problem{Severity: severity, Check: doctor.Rules, Problem: problem.String(), Cure: "correct it, then supervisorctl reread_rules"})
 	}
 	return found
+}
+
+// unappliedGroups reports the groups that run with other options than both the last reading and fresh have. That is so
+// after a reread without an update, and after an upgrade in place from a release that ignored an option. A group that
+// equals the last reading is left out: either its file is reported as changed, or a user has set its numprocs.
+func (m *Part) unappliedGroups(fresh *config.Config) []doctor.Problem {
+	sup := m.base.Supervisor
+	loaded := sup.Loaded()
+	// PlanGroups fails only for a group with mistakes, or for one that an update is removing at this moment.
+	plan, _ := sup.PlanGroups(loaded, func(group string) bool { return loaded.MistakesOf(group) == nil })
+	isUnapplied := map[string]bool{}
+	for _, step := range plan {
+		isUnapplied[step.Namespec.Group] = true
+	}
+	plan, _ = sup.PlanGroups(fresh, func(group string) bool {
+		return isUnapplied[group] && fresh.MistakesOf(group) == nil
+	})
+	return doctor.UnappliedGroups(plan)
 }
 
 // examineCluster asks the other nodes what only they know, and looks at the cluster.
