@@ -1,7 +1,9 @@
-// Package usage keeps what the programs of a node have used and when they were up: each minute for six hours, each ten minutes for a week.
+// Package usage records what the programs of a node have used, when they were up, and how busy the host was: each
+// minute for six hours, and each ten minutes for a week.
 //
-// Guarantees: telling a [Recorder] something never waits for the disk. What is new is written in one go every ten minutes and at the end, so that a
-// crash costs ten minutes at most. File and memory are bounded by the number of programs that were up, see docs/state.md. Of a damaged
+// Reporting to a [Recorder] and measuring never wait for the disk. Every minute the Recorder appends a small checkpoint,
+// so a crash loses at most one minute. Every ten minutes and at the end, it merges the new values into the blocks of the
+// file. The number of programs that were up bounds the size of the file and the memory; see docs/state.md. Of a damaged
 // file, the blocks that can be read are used.
 //
 // Nothing here has a timer. The ticks of the process manager, for which the daemon wakes up anyway, have the programs measured once a minute.

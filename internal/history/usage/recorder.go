@@ -3,7 +3,8 @@ package usage
 import (
 	"context"
 	"log/slog"
-	"math"
+	"maps"
+	"slices"
 	"sync"
 	"time"
 
@@ -18,6 +19,8 @@ const (
 	portion = 10
 	// maxPrograms is how many programs have a place in a portion. Further ones are left out.
 	maxPrograms = 10_000
+	// maxRecent is how many portions wait in memory for a disk that hangs. The oldest ones are dropped.
+	maxRecent = 36
 )
 
 // self is the name under which the daemon is up as long as it runs: of other times, nothing is known.
@@ -29,21 +32,25 @@ type Config struct {
 	Claim   func() error                         // makes the folder of the file ready; an error leaves the past in memory
 	Measure func() (map[string]stats.Use, error) // by namespec, since the last call
 	Logger  *slog.Logger
+
+	// MeasureHost is called once when Run begins, and then every minute. If it is nil, the host is not recorded.
+	MeasureHost func() (stats.HostUse, error)
 }
 
 // Recorder keeps what is told of the programs. All its methods may be called from any goroutine.
 type Recorder struct {
 	cfg    Config
 	ticked chan struct{} // holds a token when a minute has begun
-	began  time.Time
 
-	disk    sync.Mutex // held while the file is used, and before mu
+	// disk holds a token while the file is used. It guards store and refused, and is taken before mu. It is a channel
+	// so that a reader can give up when the disk hangs.
+	disk    chan struct{}
 	store   store
 	refused bool // the disk has refused what was written last, which was told
 
 	mu       sync.Mutex
 	programs map[string]*program // those that are up or missed
-	recent   map[int64]news      // what is not in the file yet, by its portions since the Epoch
+	recent   map[int64]news      // what is not merged into the file yet, by its portions since the Epoch
 }
 
 // news is what is known of the programs in one portion.
@@ -58,7 +65,7 @@ type program struct {
 // New returns a Recorder. It opens its file when there is something to write or to read.
 func New(cfg Config) *Recorder {
 	now := time.Now()
-	return &Recorder{cfg: cfg, ticked: make(chan struct{}, 1), began: now, store: store{cfg: cfg},
+	return &Recorder{cfg: cfg, ticked: make(chan struct{}, 1), disk: make(chan struct{}, 1), store: store{cfg: cfg},
 		programs: map[string]*program{self: {since: now}}, recent: map[int64]news{}}
 }
 
@@ -159,12 +166,15 @@ func (r *Recorder) note(name string, at int64, s slot) {
 	n[name][at%portion].add(s, minute)
 }
 
-// Run measures the programs each minute and writes what is new every ten, until ctx ends.
+// Run measures the programs and the host every minute and has the values written, until ctx ends. It does not wait for
+// a write that is in progress.
 func (r *Recorder) Run(ctx context.Context) {
-	r.disk.Lock()
-	r.store.settle()
-	r.disk.Unlock()
-	written := time.Now().UnixMilli() / minute / portion
+	due := make(chan struct{}, 1)
+	defer close(due)
+	go r.saveWhenDue(due)
+	if r.cfg.MeasureHost != nil {
+		_, _ = r.cfg.MeasureHost() // The first processor load is counted from here. The next call logs an error.
+	}
 	for {
 		select {
 		case <-r.ticked:
@@ -172,57 +182,60 @@ func (r *Recorder) Run(ctx context.Context) {
 			return
 		}
 		r.measure()
-		if now := time.Now().UnixMilli() / minute / portion; now != written {
-			written = now
-			r.disk.Lock()
-			r.write()
-			r.disk.Unlock()
+		select {
+		case due <- struct{}{}:
+		default: // The disk is slow, and the write that is due will include this minute.
 		}
 	}
 }
 
-// measure takes over what the programs have used in the last minute.
+// measure records what the programs and the host have used in the last minute.
 func (r *Recorder) measure() {
+	measured := map[string]slot{}
+	if r.cfg.MeasureHost != nil {
+		host, err := r.cfg.MeasureHost()
+		if err != nil {
+			r.cfg.Logger.Debug("usage of the host cannot be measured", "error", err)
+		} else {
+			measured = hostSlots(host)
+		}
+	}
 	uses, err := r.cfg.Measure()
 	if err != nil {
 		r.cfg.Logger.Debug("usage of the programs cannot be measured", "error", err)
-		return
+	}
+	for name, use := range uses {
+		measured[name] = slot{cpu: encodePercent(use.CPU), memory: uint32(min(use.Memory/1024, 1<<32-1))}
 	}
 	now := time.Now()
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	for name, p := range r.programs {
-		r.count(name, p, now)
+	for name, s := range measured {
+		r.note(name, now.Add(-time.Minute/2).UnixMilli()/minute, s)
 	}
-	for name, use := range uses {
-		r.note(name, now.Add(-time.Minute/2).UnixMilli()/minute,
-			slot{cpu: uint32(math.Round(min(use.CPU*100, 1<<30))) + 1, memory: uint32(min(use.Memory/1024, 1<<32-1))})
+	r.countAll(now)
+	for len(r.recent) > maxRecent {
+		delete(r.recent, slices.Min(slices.Collect(maps.Keys(r.recent))))
 	}
 }
 
-// write brings what is new to the file; r.disk is held. What the disk refuses is lost, as memory is bounded.
-func (r *Recorder) write() {
-	now := time.Now()
-	r.mu.Lock()
+// countAll counts the time of all programs up to now. The caller holds r.mu.
+func (r *Recorder) countAll(now time.Time) {
 	for name, p := range r.programs {
 		r.count(name, p, now)
 	}
-	recent := r.recent
-	r.recent = map[int64]news{}
-	r.mu.Unlock()
-	err := r.store.write(recent, now)
-	if err != nil && !r.refused {
-		r.cfg.Logger.Warn("usage of the programs cannot be written: it is lost until that works again", "file", r.cfg.Path, "error", err)
-	}
-	r.refused = err != nil
 }
 
-// Close writes what there is. A daemon that ran for a short time, and has no file yet, leaves none.
-func (r *Recorder) Close() error {
-	r.disk.Lock()
-	defer r.disk.Unlock()
-	if time.Since(r.began) >= portion*time.Minute || r.store.there() {
-		r.write()
+// copyRecent returns a copy of the wanted series of r.recent. The caller holds r.mu.
+func (r *Recorder) copyRecent(wanted func(name string) bool) map[int64]news {
+	all := map[int64]news{}
+	for number, programs := range r.recent {
+		all[number] = news{}
+		for name, steps := range programs {
+			if wanted(name) {
+				all[number][name] = new(*steps)
+			}
+		}
 	}
-	return r.store.close()
+	return all
 }

@@ -52,14 +52,6 @@ func (s *store) open() {
 	}
 }
 
-// settle tells that the daemon runs: the database of an earlier release is not needed any more.
-func (s *store) settle() {
-	if s.there() {
-		s.open()
-		s.file.Settle()
-	}
-}
-
 func (s *store) close() error {
 	s.closed = true
 	if s.file == nil {
@@ -79,6 +71,15 @@ func fine(number int64) place   { return place{0, number * portion / slots} }
 func coarse(number int64) place { return place{1, number / slots} }
 
 func (p place) key() string { return fmt.Sprintf("%d/%d", p.level, p.number) }
+
+// line returns the line of the file that holds the block at a place.
+func (b block) line(at place) ([]byte, error) {
+	data, err := b.encode()
+	if err != nil {
+		return nil, err
+	}
+	return lines.EntryOf(at.key(), data)
+}
 
 // fromDatabase makes lines of the blocks in the database of an earlier release.
 func fromDatabase(bucket string, key, value []byte) []byte {
@@ -143,7 +144,7 @@ func (p *past) add(recent map[int64]news) {
 	}
 }
 
-// write takes over what is new, and drops what is too old.
+// write merges recent into the blocks, and drops the checkpoints and the blocks that are too old.
 func (s *store) write(recent map[int64]news, now time.Time) error {
 	s.open()
 	touched := map[place]bool{}
@@ -154,15 +155,12 @@ func (s *store) write(recent map[int64]news, now time.Time) error {
 	p.add(recent)
 	var changed [][]byte
 	for at, programs := range p.blocks {
-		data, err := programs.encode()
+		line, err := programs.line(at)
 		if err != nil {
 			return err
 		}
-		line, err := lines.EntryOf(at.key(), data)
-		if err != nil {
-			return err
-		}
-		changed, p.packed[at] = append(changed, line), data
+		changed = append(changed, line)
+		p.packed[at] = nil // outdated counts the places.
 	}
 	for _, at := range outdated(p.packed, now) {
 		line, err := lines.EntryOf(at.key(), nil)
@@ -174,9 +172,15 @@ func (s *store) write(recent map[int64]news, now time.Time) error {
 	return s.file.Write(changed...)
 }
 
-// outdated returns what is to be dropped. The newest blocks up to now stay, as many as the past has. What is later than now was written while the clock was
+// outdated returns what is to be dropped after a merge, which includes all checkpoints.
+// The newest blocks up to now stay, as many as the past has. What is later than now was written while the clock was
 // wrong, or the clock is wrong at this moment, as on a host that starts without one: that goes only when it is more than two whole pasts.
 func outdated(blocks map[place][]byte, now time.Time) (drop []place) {
+	for at := range blocks {
+		if at.level == checkpointLevel {
+			drop = append(drop, at)
+		}
+	}
 	for level, l := range levels {
 		most := int(l.keep/time.Minute)/int(l.per)/slots + 2
 		var before, later []place
@@ -198,9 +202,10 @@ func outdated(blocks map[place][]byte, now time.Time) (drop []place) {
 	return drop
 }
 
-// read returns the steps of some programs from the first to the last one, counted since the Epoch.
+// read returns the steps of some programs and of the host from the first to the last one, counted since the Epoch.
 func (s *store) read(level int, first, last int64, names []string, recent map[int64]news) map[string][]slot {
-	p := past{wanted: func(name string) bool { return slices.Contains(names, name) }, blocks: map[place]block{}}
+	wanted := func(name string) bool { return isHostSeries(name) || slices.Contains(names, name) }
+	p := past{wanted: wanted, blocks: map[place]block{}}
 	if s.there() {
 		s.open()
 		p.packed = s.packed(func(at place) bool { return at.level == 0 || at.level == level })

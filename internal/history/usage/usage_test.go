@@ -37,7 +37,7 @@ const memory = 100 << 20 // of each program
 func start(t *testing.T, dir string) *node {
 	n := &node{t: t, work: map[string]float64{}}
 	n.Recorder = New(Config{Path: filepath.Join(dir, "usage.jsonl"), Claim: func() error { return os.MkdirAll(dir, 0o700) }, Measure: n.measured,
-		Logger: slog.New(slog.NewTextHandler(&n.log, nil))})
+		MeasureHost: measureHost, Logger: slog.New(slog.NewTextHandler(&n.log, nil))})
 	ctx, cancel := context.WithCancel(t.Context())
 	ended := make(chan struct{})
 	go func() {
@@ -46,6 +46,10 @@ func start(t *testing.T, dir string) *node {
 	}()
 	n.stop = func() { cancel(); <-ended }
 	return n
+}
+
+func measureHost() (stats.HostUse, error) {
+	return stats.HostUse{CPU: 37.5, Memory: 60, Disks: map[string]float64{"/": 80, "/var/my data": 0}}, nil
 }
 
 func (n *node) measured() (map[string]stats.Use, error) {
@@ -85,7 +89,11 @@ func (n *node) is(name string, state process.State) {
 
 func (n *node) read(during time.Duration, names ...string) History {
 	n.t.Helper()
-	return n.Read(names, during)
+	h, err := n.Read(n.t.Context(), names, during)
+	if err != nil {
+		n.t.Fatal(err)
+	}
+	return h
 }
 
 func sum(seconds []float64) (total float64) {
@@ -308,12 +316,11 @@ func TestPlace(t *testing.T) {
 		dir := filepath.Join(t.TempDir(), "state")
 		n := start(t, dir)
 		n.is("web", process.Running)
-		n.lives(9 * time.Minute)
-		if up := sum(n.read(time.Hour, "web").Programs["web"].Up); up != 540 {
+		n.lives(50 * time.Second)
+		if up := sum(n.read(time.Hour, "web").Programs["web"].Up); up != 50 {
 			t.Errorf("up for %v s", up)
 		}
 		n.stop()
-		n.store.cfg.Path = filepath.Join(dir, "usage.jsonl")
 		if err := n.Close(); err != nil {
 			t.Error(err)
 		}

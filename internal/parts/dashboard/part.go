@@ -16,10 +16,12 @@ import (
 type Part struct {
 	*Dashboard
 	recorder *usage.Recorder // nil when nothing is kept
+	base     *base.Base
 }
 
 // Open implements daemon.Part.
 func (p *Part) Open(b *base.Base) error {
+	p.base = b
 	cfg := Config{Table: b.Table, Supervisor: b.Supervisor, MainLog: b.Log.Path, Version: build.Version, Log: b.Log.Logger, Look: Look(b.Look),
 		Rules: func() *rules.Set { return nil }}
 	if c := b.Cluster; c != nil {
@@ -48,14 +50,15 @@ type audience struct{ *Dashboard }
 
 func (a audience) Listens(header string) bool { return a.Wants(header) }
 
-// record has it kept what the programs use, and when they are up, if there are pages that can show it.
+// record has it kept what the programs and the host use, and when the programs are up, if there are pages that can show it.
 func (p *Part) record(b *base.Base) *usage.Recorder {
 	if !b.Config.Supervisord.History || len(b.Config.Inet) == 0 {
 		return nil
 	}
 	meter := &stats.Meter{}
 	p.recorder = usage.New(usage.Config{Path: b.State.Path("usage.jsonl"), Claim: b.ClaimState, Logger: b.Log.Logger,
-		Measure: func() (map[string]stats.Use, error) { return meter.Measure(b.Targets()) }})
+		MeasureHost: stats.NewHostMeter().Measure,
+		Measure:     func() (map[string]stats.Use, error) { return meter.Measure(b.Targets()) }})
 	for _, known := range b.Supervisor.Processes() { // some run already after an upgrade
 		p.recorder.State(known.Info)
 	}
@@ -78,5 +81,9 @@ func (p *Part) Close() error {
 	if p.recorder == nil {
 		return nil
 	}
-	return p.recorder.Close()
+	closed := make(chan error, 1)
+	if err := p.base.InTime(func() { closed <- p.recorder.Close() }); err != nil {
+		return err
+	}
+	return <-closed
 }

@@ -2,6 +2,7 @@ package dashboard
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -18,13 +19,16 @@ import (
 // maxCompared is how many programs one request may name.
 const maxCompared = 100
 
-// Usage is what some programs of a node did. Their load is in percent of so many cores.
+// usageTimeout is how long a request waits while the file of the usage is being written.
+const usageTimeout = 5 * time.Second
+
+// Usage is what the host and some programs of a node did. The load of the programs is in percent of so many cores.
 type Usage struct {
 	usage.History
 	Cores int `json:"cores"`
 }
 
-// serveUsage answers with what the named programs of a node did in the last seconds.
+// serveUsage answers with what the host and the named programs of a node did in the last seconds.
 func (d *Dashboard) serveUsage(w http.ResponseWriter, r *http.Request) {
 	q := r.URL.Query()
 	of, ok := d.nodeOf(w, q)
@@ -50,7 +54,14 @@ func (d *Dashboard) serveUsage(w http.ResponseWriter, r *http.Request) {
 	for i, name := range names {
 		names[i] = process.ParseNamespec(name).String()
 	}
-	answer(w, http.StatusOK, d.share(d.cfg.Usage.Read(names, time.Duration(min(seconds, 1e6))*time.Second)))
+	ctx, cancel := context.WithTimeout(r.Context(), usageTimeout)
+	defer cancel()
+	h, err := d.cfg.Usage.Read(ctx, names, time.Duration(min(seconds, 1e6))*time.Second)
+	if err != nil {
+		refuse(w, http.StatusServiceUnavailable, "the usage cannot be read: the disk of the state folder does not answer")
+		return
+	}
+	answer(w, http.StatusOK, d.share(h))
 }
 
 // share turns the loads into those of all cores, unless they are to be of one (stats_irix_mode).

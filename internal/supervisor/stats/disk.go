@@ -6,6 +6,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -22,6 +23,16 @@ var unescape = strings.NewReplacer(`\040`, " ", `\011`, "\t", `\012`, "\n", `\13
 // partitions returns the mount points of the file systems that live on a device, as Supvisors shows them: no tmpfs, no cgroups,
 // no network file systems, but zfs.
 func partitions(proc procfs.FS, root string) ([]string, error) {
+	mounts, err := deviceMounts(proc, root)
+	var points []string
+	for _, m := range mounts {
+		points = append(points, unescape.Replace(m.MountPoint))
+	}
+	return points, err
+}
+
+// deviceMounts returns the mounts of the file systems that partitions describes.
+func deviceMounts(proc procfs.FS, root string) ([]*procfs.MountInfo, error) {
 	list, err := os.ReadFile(filepath.Join(root, "filesystems"))
 	if err != nil {
 		return nil, err
@@ -36,13 +47,9 @@ func partitions(proc procfs.FS, root string) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	var points []string
-	for _, m := range mounts {
-		if onDevice[m.FSType] && m.Source != "none" {
-			points = append(points, unescape.Replace(m.MountPoint))
-		}
-	}
-	return points, nil
+	return slices.DeleteFunc(mounts, func(m *procfs.MountInfo) bool {
+		return !onDevice[m.FSType] || m.Source == "none"
+	}), nil
 }
 
 // diskUsage asks each file system on a goroutine of its own, because one that does not answer holds its caller for ever. Such a

@@ -96,15 +96,9 @@ func (h *hostSampler) measure(at instant) (*hostMeasure, error) {
 	if err != nil {
 		return nil, err
 	}
-	m := &hostMeasure{at: at}
-	if m.cpu, err = h.readCPU(proc); err != nil {
-		return nil, fmt.Errorf("read processor times: %w", err)
-	}
-	if m.quota = h.container.quota(); m.quota > 0 {
-		m.work = h.container.work()
-	}
-	if m.mem, err = h.readMemory(proc); err != nil {
-		return nil, fmt.Errorf("read memory: %w", err)
+	m, err := h.measureCPUAndMemory(proc, at)
+	if err != nil {
+		return nil, err
 	}
 	if m.net, err = h.readNet(proc); err != nil {
 		return nil, fmt.Errorf("read network interfaces: %w", err)
@@ -117,6 +111,23 @@ func (h *hostSampler) measure(at instant) (*hostMeasure, error) {
 		return nil, fmt.Errorf("read mounts: %w", err)
 	}
 	m.usage = h.usage.measure(mounts)
+	return m, nil
+}
+
+func (h *hostSampler) measureCPUAndMemory(proc procfs.FS, at instant) (*hostMeasure, error) {
+	m := &hostMeasure{at: at, quota: h.container.quota()}
+	var err error
+	m.cpu, err = h.readCPU(proc)
+	if err != nil {
+		return nil, fmt.Errorf("read processor times: %w", err)
+	}
+	if m.quota > 0 {
+		m.work = h.container.work()
+	}
+	m.mem, err = h.readMemory(proc)
+	if err != nil {
+		return nil, fmt.Errorf("read memory: %w", err)
+	}
 	return m, nil
 }
 

@@ -31,18 +31,25 @@ func (p *hostPeriod) push(m *hostMeasure) (HostSample, bool) {
 		NowMonotonic: m.at.mono,
 		TargetPeriod: Float(p.period.Seconds()),
 		Period:       [2]Float{Float(p.last.at.span(p.begin)), Float(m.at.span(p.begin))},
-		CPU:          loads(p.last.cpu, m.cpu),
+		CPU:          m.loadsSince(p.last, seconds),
 		Mem:          m.mem,
 		NetIO:        rates(p.last.net, m.net, seconds),
 		DiskIO:       rates(p.last.disk, m.disk, seconds),
 		DiskUsage:    m.usage,
 	}
-	if m.quota > 0 { // the load of the processors is that of all containers
-		sample.CPU[0] = min(100, percent(max(0, m.work-p.last.work), m.quota*seconds))
-	}
 	p.last = m
 	p.samples.push(sample)
 	return sample, true
+}
+
+// loadsSince returns the loads since a measure that is so many seconds older. In a container with a quota, the average
+// is the used share of that quota.
+func (m *hostMeasure) loadsSince(before *hostMeasure, seconds float64) []Float {
+	list := loads(before.cpu, m.cpu)
+	if m.quota > 0 { // the load of the processors is that of all containers
+		list[0] = min(100, percent(max(0, m.work-before.work), m.quota*seconds))
+	}
+	return list
 }
 
 // loads returns the average and then the load of each processor that was there at both measures. The kernel's idle times may go

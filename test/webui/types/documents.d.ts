@@ -17,7 +17,8 @@ interface LogChunk { node: string; process: string; channel: string; file: strin
 interface FoundLine { file: string; offset: number; time: number; text: string; }
 interface Found { lines: FoundLine[]; file: string; offset: number; time: number; end: boolean; by_files: boolean; error: string; }
 interface Series { cpu: number[]; memory: number[]; up: number[]; missed: number[]; }
-interface Usage { step: number; from: number; known: number[]; programs: Record<string, Series>; cores: number; }
+interface HostSeries { cpu: number[]; memory: number[]; disks: Record<string, number[]>; }
+interface Usage { step: number; from: number; known: number[]; programs: Record<string, Series>; host: HostSeries; cores: number; }
 interface LogWatch { node: string; process: string; channel: string; offset: number; file: string; time: number; }
 interface Watching { stats: string[]; logs: LogWatch[]; }
 interface PlanNode { node: string; load: number; reason: string; }

@@ -1,4 +1,4 @@
-// What programs have used, and when they were up, as their nodes have kept it.
+// What programs and hosts have used, and when the programs were up, as their nodes have kept it.
 import { useEffect, useState } from './vendor/standalone.module.js';
 import { html, Act, Choice, Empty, ProcessLink, Table, megabytes, percent, span, time } from './ui.js';
 import { get, listed, view } from './router.js';
@@ -140,4 +140,31 @@ export function History({ names, query, drop = undefined, children }) {
     ${past.programs.some((p) => p.steps.some((s) => s.cpu != null)) ? html`<div class="charts"><${Chart} equal title="Processor" unit=${cpuUnit(past.cores)} names=${names} data=${data('cpu')} />
       <${Chart} equal title="Memory" unit="MB" names=${names} data=${data('memory')} /></div><${Values} past=${past} />`
     : html`<${Empty}>There are no measurements in this period. The daemon measures running processes once a minute.<//>`}`}`;
+}
+
+// HostHistory shows the recorded processor load, memory and disk space of a node's host, over a period that the reader chooses.
+export function HostHistory({ id, query }) {
+  const seconds = query.time || '3600';
+  const [{ usage, error }, set] = useState(/** @type {{ usage?: Doc.Usage, error?: string }} */ ({}));
+  useEffect(() => {
+    set({});
+    let mine = true;
+    const ask = () => get('usage', { node: id, seconds }).then((u) => mine && set({ usage: u }), (e) => mine && set({ error: e.message }));
+    ask();
+    const again = setInterval(() => document.hidden || ask(), 60000);
+    return () => { mine = false; clearInterval(again); };
+  }, [id, seconds]);
+  return html`<h2>Recorded</h2><div class="acts"><${Choice} label="Time" value=${seconds} options=${times} onChange=${(v) => view({ time: v })} /></div>
+    ${error && html`<${Empty}>${error}<//>`}${usage && html`<${HostCharts} usage=${usage} />`}`;
+}
+
+/** @param {{ usage: Doc.Usage }} props */
+function HostCharts({ usage: { host, from, step } }) {
+  if (!host) return html`<${Empty}>This node runs an earlier release, which does not record its host.<//>`;
+  if (!known(host.memory).length) return html`<${Empty}>There are no measurements in this period. The daemon measures its host once a minute.<//>`;
+  const data = (...series) => [host.memory.map((_, i) => from + i * step), ...series.map((values) => values.map((v) => (v < 0 ? null : v)))];
+  const disks = Object.keys(host.disks).sort();
+  return html`<div class="charts"><${Chart} title="Processor load" unit="% of the host" max=${100} names=${['average']} data=${data(host.cpu)} />
+    <${Chart} title="Memory in use" unit="% of the host" max=${100} names=${['used']} data=${data(host.memory)} />
+    ${disks.length > 0 && html`<${Chart} equal title="Disk space in use" unit="%" max=${100} names=${disks} data=${data(...disks.map((k) => host.disks[k]))} />`}</div>`;
 }

@@ -12,6 +12,7 @@ import { LogView } from '../log.js';
 import { hostSamples, useGauges } from '../gauges.js';
 import { AppWhy, Why } from '../ops.js';
 import { Past } from '../past.js';
+import { HostHistory } from '../usage.js';
 import { Unfinished } from './sets.js';
 import { Wrong } from './wrong.js';
 
@@ -127,7 +128,7 @@ export function NodePage({ args: [id, tab = ''], query }) {
       ${n.locks.length > 0 && html`<span class="st warn"><${Icon} name="alert" />update locks: ${n.locks.join(', ')}</span>`}${n.failure && html`<span class="st warn"><${Icon} name="alert" />a process has crashed here</span>`}<//>
     <${Tabs} label="Views of the node" tabs=${tabs.map(([name, t]) => [name, path(['nodes', n.nick, ...(t ? [t] : [])]), t === tab])} />
     ${lost(n) && html`<div class="hatch note"><${Went} n=${n} /></div>`}
-    ${tab === 'host' ? html`<${Host} key=${n.id} id=${n.id} query=${query} />`
+    ${tab === 'host' ? html`<${Host} key=${n.id} id=${n.id} query=${query} /><${HostHistory} id=${n.id} query=${query} />`
     : tab === 'config' ? html`<${NodeConfig} key=${n.id} n=${n} />`
     : tab === 'log' ? html`<${LogView} key=${n.id} node=${n.id} process="" channels=${['main']} query=${query} />` : tab === 'history' ? html`<${Past} filter=${{ node: n.nick }} />` : html`<${Here} n=${n} away=${away} />`}`;
 }
@@ -176,7 +177,7 @@ function Host({ id, query }) {
   const nets = keys(samples, 'network'), disks = keys(samples, 'disk');
   const hidden = [...nets, ...disks].filter(minor).length;
   return html`<div class="acts">${hidden > 0 && html`<${Toggle} on=${query.all} onClick=${() => view({ all: query.all ? '' : '1' })}>Show ${hidden} loop devices<//>`}
-      <span class="muted">${samples.length} samples${period ? `, one each ${span(period)}` : ''}, the latest ${span(now() - latest.time)} ago</span></div>
+      <span class="muted">${plural(samples.length, 'sample')}${period ? `, one each ${span(period)}` : ''}, the latest ${span(now() - latest.time)} ago</span></div>
     <div class="charts"><${Chart} title="Processor" unit="% of the host" max=${100} names=${['average', ...latest.cpu.slice(1).map((_, i) => `core ${i}`)]} data=${[times, ...latest.cpu.map((_, i) => samples.map((s) => s.cpu[i] ?? null))]} />
       <${Chart} title="Memory" unit="% of the host" max=${100} names=${['used']} data=${[times, samples.map((s) => s.memory)]} />
       ${some(nets).map((k) => html`<${Chart} key=${`n${k}`} title=${`Network ${k}`} unit="MB/s" names=${['received', 'sent']} data=${pair('network', k)} />`)}

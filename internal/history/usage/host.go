@@ -1,0 +1,70 @@
+package usage
+
+import (
+	"math"
+	"strings"
+
+	"github.com/supvisors/supvisors/internal/supervisor/stats"
+)
+
+// The blocks hold the series of the host as if they were programs, so earlier releases read and keep them. No process
+// has a slash in its name. Each series has its percentage in slot.cpu.
+const (
+	hostPrefix     = "/host/"
+	hostCPU        = hostPrefix + "cpu"
+	hostMemory     = hostPrefix + "memory"
+	hostDiskPrefix = hostPrefix + "disk:" // The mount point follows.
+)
+
+// HostSeries says how busy the host was in each step, in percent. A step without a measurement has -1.
+type HostSeries struct {
+	CPU    []float64            `json:"cpu"`    // mean of all processors
+	Memory []float64            `json:"memory"` // memory in use, without caches
+	Disks  map[string][]float64 `json:"disks"`  // used space, by mount point
+}
+
+func isHostSeries(name string) bool { return strings.HasPrefix(name, hostPrefix) }
+
+// hostSlots returns the slots of a measurement by the names of their series.
+func hostSlots(use stats.HostUse) map[string]slot {
+	slots := map[string]slot{hostMemory: {cpu: encodePercent(use.Memory)}}
+	if use.CPU >= 0 {
+		slots[hostCPU] = slot{cpu: encodePercent(use.CPU)}
+	}
+	for point, used := range use.Disks {
+		slots[hostDiskPrefix+point] = slot{cpu: encodePercent(used)}
+	}
+	return slots
+}
+
+// newHostSeries picks the host from series, each of which has stepCount steps.
+func newHostSeries(series map[string][]slot, stepCount int) HostSeries {
+	percentages := func(name string) []float64 {
+		values := make([]float64, stepCount)
+		for i := range values {
+			values[i] = -1
+			if steps := series[name]; steps != nil {
+				values[i] = decodePercent(steps[i].cpu)
+			}
+		}
+		return values
+	}
+	h := HostSeries{CPU: percentages(hostCPU), Memory: percentages(hostMemory), Disks: map[string][]float64{}}
+	for name := range series {
+		if point, isDisk := strings.CutPrefix(name, hostDiskPrefix); isDisk {
+			h.Disks[point] = percentages(name)
+		}
+	}
+	return h
+}
+
+// encodePercent returns a percentage as slot.cpu holds it.
+func encodePercent(percent float64) uint32 { return uint32(math.Round(min(percent*100, 1<<30))) + 1 }
+
+// decodePercent is the inverse of encodePercent. It returns -1 for a slot without a measurement.
+func decodePercent(encoded uint32) float64 {
+	if encoded == 0 {
+		return -1
+	}
+	return float64(encoded-1) / 100
+}
