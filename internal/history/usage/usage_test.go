@@ -327,7 +327,7 @@ func TestPlace(t *testing.T) {
 		if _, err := os.Stat(dir); !os.IsNotExist(err) {
 			t.Errorf("it has left %s: %v", dir, err)
 		}
-		n = start(t, "/dev/null.state")
+		n = start(t, "/dev/null/state") // Not even root can create this folder.
 		n.is("web", process.Running)
 		n.lives(130 * time.Minute)
 		if up := sum(n.read(24*time.Hour, "web").Programs["web"].Up); up != 130*60 {
