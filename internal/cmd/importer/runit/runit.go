@@ -6,7 +6,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -57,8 +56,9 @@ func readServiceFolder(folder string) (all draft.Settings, err error) {
 	return all, nil
 }
 
+// Translate adds the program of a service folder.
 func Translate(t *draft.Translation, folder string) error {
-	if !t.FirstVisit(folder) {
+	if !t.FirstVisit(resolveLinks(folder)) {
 		return nil
 	}
 	all, err := readServiceFolder(folder)
@@ -67,31 +67,29 @@ func Translate(t *draft.Translation, folder string) error {
 	}
 	t.Settings = append(t.Settings, all...)
 	p := t.NewProgram(filepath.Base(draft.Absolute(folder)), folder, all)
-	p.Remark = "the daemon sends SIGKILL after stopwaitsecs; runit and s6 wait for ever by default"
-	run := all.Last("run")
-	p.Set("command", draft.Quote(run.Value), run)
+	run, s6 := all.Last("run"), isS6(all)
+	if s6 { // s6 passes the name of the service.
+		p.Set("command", draft.JoinWords(run.Value, p.Name), run)
+	} else {
+		p.Set("command", draft.Quote(run.Value), run)
+	}
 	p.Set("directory", draft.Absolute(folder))
+	setUser(t, p, folder)
+	p.Set("stdin", "null")
+	setAutostart(t, p, folder)
 	p.Set("autorestart", "true")
 	p.Set("startsecs", "0")
+	p.Set("startretries", draft.Unlimited)
 	p.Set("restart_delay", "1")
-	p.Set("killasgroup", "true")
 	p.Copy("stopsignal", all.Last("down-signal"))
-	if down := all.Last("down"); down != nil {
-		p.Set("autostart", "false", down)
-	}
-	if finish := all.Last("finish"); finish != nil {
-		p.Set("post_stop", finishCommand(all), finish)
+	setTimeout(p, "stopwaitsecs", all.Last("timeout-kill"), 0)
+	p.Set("killasgroup", "true")
+	if all.Last("finish") != nil {
+		setFinish(p, s6)
 	}
 	if check := all.Last("check"); check != nil {
 		p.Set("ready_check", draft.Quote(check.Value), check)
-		p.Set("startretries", draft.Unlimited)
 		check.Differ("the daemon restarts the program if the check does not succeed within ready_timeout")
-	}
-	for _, timeout := range [][2]string{{"timeout-kill", "stopwaitsecs"}, {"timeout-finish", "hook_timeout"}} {
-		s := all.Last(timeout[0])
-		if n, _ := strconv.Atoi(s.Or("")); n > 0 {
-			p.SetWholeSeconds(timeout[1], time.Duration(n)*time.Millisecond, s)
-		}
 	}
 	if logger := all.Last("log/run"); logger != nil {
 		setServiceLog(p, logger, draft.Absolute(folder))
@@ -105,16 +103,49 @@ func Translate(t *draft.Translation, folder string) error {
 	return nil
 }
 
-// finishCommand passes the exit status and the signal. For the status after a signal, runit has -1 and s6 has 256.
-func finishCommand(all draft.Settings) string {
-	script, _ := draft.ReadSource(all.Last("finish").File)
-	killed := -1
-	if strings.Contains(script.Text(), "execlineb") || strings.Contains(script.Text(), "256") ||
-		len(all.Named("type", "notification-fd", "down-signal", "timeout-kill", "timeout-finish")) > 0 {
-		killed = 256
+// isS6 reports whether a service shows a sign of s6. All other services count as those of runit.
+func isS6(all draft.Settings) bool {
+	finish := scriptText(all.Last("finish"))
+	scripts := scriptText(all.Last("run")) + finish
+	return strings.Contains(scripts, "execlineb") || strings.Contains(scripts, "s6-") ||
+		strings.Contains(finish, "256") ||
+		len(all.Named("type", "notification-fd", "down-signal", "timeout-kill", "timeout-finish")) > 0
+}
+
+// scriptText returns the text of the file of a setting. It is empty if there is none or it cannot be read.
+func scriptText(s *draft.Setting) string {
+	if s == nil || !draft.IsFile(s.File) {
+		return ""
 	}
-	return draft.JoinWords("/bin/sh", "-c", fmt.Sprintf(
-		`s=$SUPERVISOR_EXIT_STATUS; [ "$s" -le 128 ] || exec ./finish %d $((s-128)); exec ./finish "$s" 0`, killed))
+	script, _ := draft.ReadSource(s.File)
+	return script.Text()
+}
+
+// setTimeout sets an option to the milliseconds of a file, or to a default. Zero means no limit.
+func setTimeout(p *draft.Program, key string, s *draft.Setting, fallback int) {
+	if n := s.Number(fallback); n > 0 {
+		p.SetWholeSeconds(key, time.Duration(n)*time.Millisecond, s)
+	} else {
+		p.Set(key, draft.Unlimited, s)
+	}
+}
+
+// setFinish passes the exit status and the signal to finish. For the status after a signal, runit has -1 and s6 has
+// 256. Only s6 passes the name of the service, and limits the time by default.
+func setFinish(p *draft.Program, s6 bool) {
+	finish := p.Settings.Last("finish")
+	killed, name, milliseconds := -1, "", 0
+	if s6 {
+		killed, name, milliseconds = 256, " "+draft.Quote(p.Name), 5000
+	}
+	script := fmt.Sprintf(`s=$SUPERVISOR_EXIT_STATUS; [ "$s" -le 128 ] || exec ./finish %d $((s-128))%s; `+
+		`exec ./finish "$s" 0%[2]s`, killed, name)
+	p.Set("post_stop", draft.JoinWords("/bin/sh", "-c", script), finish)
+	setTimeout(p, "hook_timeout", p.Settings.Last("timeout-finish"), milliseconds)
+	if text := scriptText(finish); strings.Contains(text, "125") || strings.Contains(text, "s6-permafailon") {
+		finish.Differ("s6 leaves the service down if finish ends with 125, but the daemon restarts it. Use " +
+			"restart_limit, or autorestart=unexpected with exitcodes")
+	}
 }
 
 // setServiceLog reads the last line of log/run, which starts the logger.
