@@ -28,7 +28,7 @@ func TestRefusedOptions(t *testing.T) {
 	importertest.Check(t, []importertest.Case{
 		{Name: "a missing user does not become root",
 			Files: importertest.Files{"a.service": "[Service]\nExecStart=/bin/true\nUser=no-such-user\n",
-				"a.timer": "[Timer]\nOnCalendar=daily\n"},
+				"a.timer": "[Timer]\nOnCalendar=daily\n[Install]\nWantedBy=timers.target\n"},
 			Want: "user=nobody\nautostart=false\n; left out: User=no-such-user: this host has no user\n!schedule="},
 		{Name: "wrong values",
 			Files: importertest.Files{"a.service": "[Service]\nExecStart=/bin/true\nNice=99\nStandardOutput=file:/no/such/a\n"},
@@ -87,10 +87,11 @@ func TestEncodings(t *testing.T) {
 }
 
 func TestReport(t *testing.T) {
-	given := importertest.Files{"a.service": "[Service]\nExecStart=/bin/true\nRestart=on-abort\nNew=1\n"}
+	given := importertest.Files{"a.service": "[Service]\nExecStart=/bin/true\nRestart=on-abort\nNew=1\n" +
+		"[Install]\nWantedBy=multi-user.target\n"}
 	out, _, status := importertest.Run(t, given, "a.service", "--report", "-o", "json")
 	var rows []struct{ Name, Result string }
-	if err := json.Unmarshal([]byte(out), &rows); err != nil || status != 1 || len(rows) != 3 ||
+	if err := json.Unmarshal([]byte(out), &rows); err != nil || status != 1 || len(rows) != 4 ||
 		rows[0].Result != "same" || rows[1].Result != "differs" || rows[2].Result != "left out" {
 		t.Errorf("status %d, %v: %s", status, err, out)
 	}

@@ -128,6 +128,12 @@ const (
 	textFiller    = "%(program_name).0s" // no character of a name
 )
 
+// FitsEnvironment reports whether the option environment can hold a variable. Otherwise each command sets it.
+func FitsEnvironment(name, value string) bool {
+	_, fits := variable{name: name, value: value}.pair()
+	return fits
+}
+
 // pair writes a variable for the option environment, which cannot hold every name or every mix of quotes.
 func (v variable) pair() (string, bool) {
 	for _, mark := range []string{`"`, `'`} {

@@ -23,7 +23,7 @@ func (t *Translation) Render() string {
 	var notes strings.Builder
 	file := ""
 	for _, s := range t.Settings {
-		if owned[s] || s.InPlace || s.Result == Same {
+		if owned[s] || s.InPlace || s.Covered || s.Result == Same {
 			continue
 		}
 		if s.File != file {

@@ -28,6 +28,9 @@ type Setting struct {
 	Children    Settings // of a mapping or a list in JSON or YAML; the items of a list have no name
 	InPlace     bool     // its note is part of an edited supervisord.conf
 
+	// Covered means that the note of another setting explains this one too, so it appears only in the report.
+	Covered bool
+
 	Result Result
 	Text   string
 }

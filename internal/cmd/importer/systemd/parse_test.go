@@ -41,3 +41,14 @@ func TestParseCalendar(t *testing.T) {
 		}
 	}
 }
+
+func TestManagerIsOwnerOfHomeFolder(t *testing.T) {
+	fields := findPasswdEntry(passwdName, "daemon")
+	if fields == nil {
+		t.Skip("needs the user daemon in /etc/passwd")
+	}
+	u := &unit{path: fields[passwdHome] + "/.config/systemd/user/a.service"}
+	if got := u.findManager(); got.Account.HomeDir != fields[passwdHome] || got.Account.Uid == "0" || got.Doubt != "" {
+		t.Errorf("got %+v with the doubt %q, want the user daemon", got.Account, got.Doubt)
+	}
+}

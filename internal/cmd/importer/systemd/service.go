@@ -1,10 +1,9 @@
 package systemd
 
 import (
-	"errors"
-	"io/fs"
-	"maps"
 	"os"
+	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -16,32 +15,37 @@ import (
 type service struct {
 	*unit
 	draft.Settings // of the section
-	p              *draft.Program
-	fromFiles      map[string]string // the variables of the environment files that can be read now
+
+	units              *Units
+	p                  *draft.Program
+	fromFiles          map[string]string // the variables of the environment files that can be read now
+	start, beforeStart []step            // the steps of command and of pre_start
 }
 
 // translateService sets the program of a unit, unless it cannot run.
 func (t *Units) translateService(u *unit) {
-	v := &service{unit: u, Settings: u.section("Service"), fromFiles: map[string]string{}}
-	v.p = &draft.Program{Name: u.stem(), File: u.path, Settings: u.settings,
-		OneShot: v.Last("Type").Or("") == "oneshot"}
-	v.p.Set("command", "") // it comes first, but needs the environment
-	v.setAccount()
-	v.setEnvironment()
-	if !v.setCommands() {
-		u.settings.Judge(draft.LeftOut,
-			"the unit has no ExecStart, so it becomes no program. Remove it from the import")
+	v := &service{unit: u, Settings: u.section("Service"), units: t, fromFiles: map[string]string{}}
+	if !v.hasCommand() {
+		t.leaveOutUnit(u, "the unit has no ExecStart, so it becomes no program. Remove it from the import")
 		return
 	}
+	v.p = t.NewProgram(u.stem(), u.path, u.settings)
+	v.p.OneShot = v.Last("Type").Or("") == "oneshot"
+	v.p.Set("command", "") // It comes first in the output, but needs the environment.
+	v.setAccount()
+	v.setEnvironment()
+	v.setCommands()
+	v.p.Set("stdin", "null")
 	v.setType()
+	v.setAutostart()
 	v.setRestart()
 	v.setTimeouts()
 	v.setStop()
 	v.setLogs()
 	v.setResources()
 	v.setProtection()
-	u.program = v.p
-	t.Programs = append(t.Programs, v.p)
+	v.noteHost()
+	u.service, u.program = v, v.p
 }
 
 func (v *service) setAccount() {
@@ -54,17 +58,24 @@ func (v *service) setAccount() {
 				"the protections that DynamicUser implies. Create a user for it, and add protect=true")
 		v.p.Set("user", name, dynamic)
 	}
-	if name == "" && v.isPersonal() {
-		name, _ = v.specifier('u')
-	}
-	home, _ := v.specifier('h')
 	directory, account := "/", draft.LookupUser(name)
-	if name != "" {
+	switch {
+	case name != "":
 		v.p.Set("user", name, s)
+	case v.isPersonal():
+		account = v.manager.Account
+		v.setManagerAsUser()
+	case !v.graph.usesLinks && slices.Contains(v.listedUnits("Install", "WantedBy"), "default.target"):
+		v.section("Install").Named("WantedBy").Judge(draft.Differs,
+			"the program runs as the user of the daemon. If this is a unit of systemctl --user, add user")
 	}
+	home := v.manager.Account.HomeDir
 	if account != nil {
-		v.p.SetLogin(account)
 		home = account.HomeDir
+		v.p.SetLogin(account)
+		if fields := findPasswdEntry(passwdName, account.Username); fields != nil {
+			v.p.SetEnv("SHELL", fields[passwdShell], nil)
+		}
 	}
 	if v.isPersonal() {
 		directory = home
@@ -89,45 +100,37 @@ func (v *service) setAccount() {
 		path = directory
 	}
 	v.p.Set("directory", path, s)
-	v.p.Copy("umask", v.Last("UMask"))
+	umask := v.Last("UMask")
+	v.p.Set("umask", umask.Or("022"), umask)
 }
 
-// setEnvironment keeps the precedence of systemd, where the files override Environment. Here environment overrides
-// the files, so it gets only the variables that no file has.
-func (v *service) setEnvironment() {
-	assignments := v.List("Environment")
-	for _, s := range assignments {
-		for _, word := range v.words(s) {
-			if name, value, ok := strings.Cut(word, "="); ok && draft.IsVariableName(name) {
-				v.p.SetEnv(name, value, s)
-			} else {
-				s.LeaveOut("%s is not NAME=VALUE, so systemd ignores it too. Put quotes around the whole "+
-					"assignment", word)
-			}
-		}
+// setManagerAsUser makes the program of a personal unit run as the user of its service manager.
+func (v *service) setManagerAsUser() {
+	account := v.manager.Account
+	note := v.noteDefault("user", account.Username)
+	v.p.Set("user", account.Username, note)
+	if v.manager.Doubt != "" {
+		note.Differ("%s. Change user, directory and environment if another user ran it", v.manager.Doubt)
 	}
-	for _, s := range v.List("EnvironmentFile") {
-		pattern, optional := strings.CutPrefix(v.expand(s.Value, s), "-")
-		paths := []string{pattern}
-		if strings.ContainsAny(pattern, "*?[") {
-			paths = ini.Glob(pattern)
-			s.Differ("env_files takes no patterns, so it lists the files that exist now")
-		}
-		for _, path := range paths {
-			file, err := draft.ReadEnvFile(path)
-			if err != nil && assignments != nil && !(optional && errors.Is(err, fs.ErrNotExist)) {
-				s.Differ("the file cannot be read now. Remove its variables from environment, which overrides it")
-			}
-			file.NoteDifferences(s, envDialect)
-			maps.Copy(v.fromFiles, file.Values)
-			if optional {
-				path = "-" + path
-			}
-			v.p.Extend("env_files", path, s)
-		}
+	if !draft.IsFile(filepath.Join("/var/lib/systemd/linger", account.Username)) {
+		note.Differ("the program also runs while the user is logged out. If it needs XDG_RUNTIME_DIR, call "+
+			"loginctl enable-linger %s", account.Username)
 	}
-	for name := range v.fromFiles {
-		v.p.UnsetEnv(name)
+}
+
+// noteDefault adds a row to the report for something that systemd does without a setting in the unit.
+func (v *service) noteDefault(name, value string) *draft.Setting {
+	return v.units.NoteDefault(v.p, name, value)
+}
+
+// noteHost reports the files of the host that change the unit, and that the import does not apply.
+func (v *service) noteHost() {
+	if used := v.graph.findFile(v.name); !v.graph.masked[v.name] && !isSameFile(used, findUnitFile(v.path)) {
+		v.noteDefault("unit", v.name).Differ("systemd uses %s in place of this file. Import that one", used)
+	}
+	for _, s := range managerDefaults(v.graph.folders) {
+		v.noteDefault(s.Name, draft.Nested).LeaveOut("%s:%d changes this default for all units. Add its option if "+
+			"the unit has no such setting", s.File, s.Line)
 	}
 }
 

@@ -1,6 +1,7 @@
 package systemd
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -13,7 +14,7 @@ const (
 	unitTimeout      = 90 * time.Second
 	unitRestartDelay = 100 * time.Millisecond
 	unitLimitPeriod  = 10 * time.Second
-	unitLimitBurst   = "5"
+	unitLimitBurst   = 5
 )
 
 func (v *service) setType() {
@@ -39,6 +40,10 @@ func (v *service) setRestart() {
 		v.p.Set("autorestart", "true", s)
 	case "on-failure":
 		v.p.Set("autorestart", "unexpected", s)
+		if !v.p.OneShot {
+			s.Differ("the daemon also restarts a program that SIGHUP, SIGINT, SIGTERM or SIGPIPE has killed, unless " +
+				"the daemon has stopped it")
+		}
 	case "on-abnormal", "on-abort", "on-watchdog":
 		v.p.Set("autorestart", "unexpected", s)
 		s.Differ("the daemon restarts the program after every failure. List final exit statuses in exitcodes")
@@ -57,21 +62,30 @@ func (v *service) setRestart() {
 		draft.Settings{delay, longest, burst, interval}.Judge(draft.Same, "the program does not restart")
 		return
 	}
-	if v.p.Has("ready_check") || v.p.Has("pre_start") { // only restart_limit ends the retries
-		v.p.Set("startretries", draft.Unlimited)
-	}
-	v.p.Set("restart_delay", draft.Seconds(max(delay.Span(unitRestartDelay), 0)), delay)
+	v.p.Set("startretries", draft.Unlimited) // Only restart_limit ends the retries.
+	// With restart_delay=0, the daemon would wait a second longer after each failed start.
+	pause := max(delay.Span(unitRestartDelay), time.Millisecond)
+	v.p.Set("restart_delay", draft.Seconds(pause), delay)
 	if steps := v.Last("RestartSteps"); steps != nil && longest.Span(0) > 0 {
 		v.p.Set("restart_delay_max", draft.Seconds(longest.Span(0)), longest, steps)
 		steps.Differ("the delay doubles with each restart")
 	}
+	v.setRestartLimit(burst, interval, pause)
+}
+
+// setRestartLimit translates the start limit of a service that pauses before each restart.
+func (v *service) setRestartLimit(burst, interval *draft.Setting, pause time.Duration) {
+	count := burst.Number(unitLimitBurst)
 	switch period := interval.Span(unitLimitPeriod); {
-	case period == 0 || burst.Or("") == "0":
+	case period == 0 || count == 0:
 		draft.Settings{burst, interval}.Judge(draft.Same, "no limit")
 	case period == draft.Forever:
-		v.p.Set("restart_limit", burst.Or(unitLimitBurst)+"/"+draft.Unlimited, burst, interval)
+		v.p.Set("restart_limit", fmt.Sprintf("%d/%s", count, draft.Unlimited), burst, interval)
+	case pause.Seconds()*float64(count) >= period.Seconds():
+		// The daemon shortens some delays by up to a tenth, so it could reach a limit that systemd cannot.
+		draft.Settings{burst, interval}.Judge(draft.Same, "the restarts are too slow to reach the limit")
 	default:
-		v.p.Set("restart_limit", burst.Or(unitLimitBurst)+"/"+draft.Seconds(period), burst, interval)
+		v.p.Set("restart_limit", fmt.Sprintf("%d/%s", count, draft.Seconds(period)), burst, interval)
 	}
 }
 
@@ -99,29 +113,40 @@ func (v *service) setExitCodes(policy string) {
 	}
 }
 
-func (v *service) setTimeouts() {
-	timeout := func(s *draft.Setting) time.Duration {
-		if d := s.Span(unitTimeout); d > 0 {
-			return d
-		}
-		longest, _ := draft.ParseSpan(draft.Unlimited)
-		return longest
+// timeout returns the span of a setting such as TimeoutSec. Zero and infinity become a very long time.
+func timeout(s *draft.Setting, fallback time.Duration) time.Duration {
+	if d := s.Span(fallback); d > 0 {
+		return d
 	}
-	start, stop := v.Last("TimeoutStartSec", "TimeoutSec"), v.Last("TimeoutStopSec", "TimeoutSec")
-	v.p.SetWholeSeconds("stopwaitsecs", timeout(stop), stop)
-	if v.p.Has("ready_check") {
-		v.p.Set("ready_timeout", draft.Seconds(timeout(start)), start)
+	longest, _ := draft.ParseSpan(draft.Unlimited)
+	return longest
+}
+
+// setHookTimeout gives the hooks the longest time that systemd gives to one of them.
+func (v *service) setHookTimeout() {
+	startDefault := unitTimeout
+	if v.p.OneShot {
+		startDefault = draft.Forever
 	}
-	var hooks time.Duration
+	var longest time.Duration
 	if v.p.Has("pre_start") || v.p.Has("post_start") {
-		hooks = timeout(start)
+		longest = timeout(v.Last("TimeoutStartSec", "TimeoutSec"), startDefault)
 	}
 	if v.p.Has("pre_stop") || v.p.Has("post_stop") {
-		hooks = max(hooks, timeout(stop))
+		longest = max(longest, timeout(v.Last("TimeoutStopSec", "TimeoutSec"), unitTimeout))
 	}
-	if hooks > 0 {
-		v.p.Set("hook_timeout", draft.Seconds(hooks))
+	if longest > 0 {
+		v.p.Set("hook_timeout", draft.Seconds(longest))
 	}
+}
+
+func (v *service) setTimeouts() {
+	start, stop := v.Last("TimeoutStartSec", "TimeoutSec"), v.Last("TimeoutStopSec", "TimeoutSec")
+	v.p.SetWholeSeconds("stopwaitsecs", timeout(stop, unitTimeout), stop)
+	if v.p.Has("ready_check") {
+		v.p.Set("ready_timeout", draft.Seconds(timeout(start, unitTimeout)), start)
+	}
+	v.setHookTimeout()
 	start.Keep("the start waits for nothing else")
 	limit := v.Last("RuntimeMaxSec")
 	if limit.Keep("no limit"); v.p.OneShot {

@@ -63,6 +63,10 @@ func (v *service) setProtection() {
 	v.extendWithWords("groups", v.List("SupplementaryGroups"))
 	v.extendWithWords("state_directory", v.List("StateDirectory"))
 	v.extendWithWords("runtime_directory", v.List("RuntimeDirectory"))
+	if v.isPersonal() {
+		v.Named("StateDirectory", "RuntimeDirectory").Judge(draft.Differs, "the daemon makes another folder than "+
+			"systemctl --user does. Move the files, and use STATE_DIRECTORY or RUNTIME_DIRECTORY to find them")
+	}
 	// Without root, private_tmp fails every start. Only a unit with a user proves that the daemon will have root.
 	if s := v.Last("PrivateTmp"); s.Or("") != "" && !s.IsFalse() {
 		if v.p.Has("user") && !v.isPersonal() {
@@ -138,6 +142,22 @@ func capabilityNames(all draft.Settings) (names []string, inverted bool) {
 	return names, inverted
 }
 
+// kernelTrees are the folders that ProtectSystem=strict leaves writable, unless another setting protects them.
+var kernelTrees = []struct {
+	path        string
+	protectedBy []string
+}{
+	{path: "/dev", protectedBy: []string{"PrivateDevices"}},
+	{path: "/proc", protectedBy: []string{"ProtectKernelTunables"}},
+	{path: "/sys", protectedBy: []string{"ProtectKernelTunables", "ProtectControlGroups"}},
+}
+
+// isOn reports whether a protection has a value other than no.
+func (v *service) isOn(name string) bool {
+	s := v.Last(name)
+	return s.Or("") != "" && !s.IsFalse()
+}
+
 // setWritable translates ProtectSystem=strict. The weaker levels forbid some folders, and Landlock only grants.
 func (v *service) setWritable() {
 	s, paths := v.Last("ProtectSystem"), v.List("ReadWritePaths", "ReadWriteDirectories")
@@ -164,12 +184,18 @@ func (v *service) setWritable() {
 			}
 		}
 	}
-	if private := v.Last("PrivateTmp"); private != nil && !private.IsFalse() {
+	if v.isOn("PrivateTmp") {
 		v.p.Extend("writable", "/tmp", s)
 		v.p.Extend("writable", "/var/tmp", s)
 	}
+	for _, tree := range kernelTrees {
+		if !slices.ContainsFunc(tree.protectedBy, v.isOn) {
+			v.p.Extend("writable", "-"+tree.path, s)
+		}
+	}
 	writable := v.p.Option("writable")
-	if writable.Value = strings.TrimPrefix(writable.Value, "/dev/null, "); !v.p.Has("no_new_privileges") {
+	writable.Value = strings.TrimPrefix(writable.Value, "/dev/null, ")
+	if !v.p.Has("no_new_privileges") {
 		s.Differ("writable includes no_new_privileges, so sudo and other setuid files give no rights")
 	}
 }

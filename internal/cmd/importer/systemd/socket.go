@@ -11,11 +11,9 @@ import (
 func addSocket(p *draft.Program, u *unit) {
 	p.Settings = slices.Concat(p.Settings, u.settings)
 	all := u.section("Socket")
-	prefix, files := "", false
-	if name := all.Last("FileDescriptorName"); name.Or("") != "" {
-		prefix = u.expand(name.Value, name) + "="
-		name.Keep("sockets")
-	}
+	name := all.Last("FileDescriptorName")
+	name.Keep("sockets")
+	prefix, files := u.expand(name.Or("%n"), name)+"=", false
 	for _, s := range all.List("ListenStream") {
 		address := u.expand(s.Value, s)
 		switch {
@@ -29,7 +27,11 @@ func addSocket(p *draft.Program, u *unit) {
 			continue
 		}
 		p.Extend("sockets", prefix+address, s)
-		s.Differ("the program starts with the daemon, not at the first connection")
+		if u.graph.atBoot[u.name] {
+			s.Differ("the program starts with the daemon, not at the first connection")
+		} else {
+			s.Differ("%s is not enabled, but the daemon holds the socket. A connection starts no program", u.name)
+		}
 	}
 	if p.Has("sockets") {
 		p.Copy("socket_backlog", all.Last("Backlog"))
@@ -38,6 +40,11 @@ func addSocket(p *draft.Program, u *unit) {
 	if !files {
 		draft.Settings{mode, owner, group}.Judge(draft.Same, "only a Unix socket has an owner and a mode")
 		return
+	}
+	if s := all.Last("DirectoryMode"); strings.TrimLeft(s.Or(""), "0") == "755" {
+		s.Keep("the default")
+	} else {
+		s.LeaveOut("the daemon creates a missing folder with the mode 0755. Create the folder before it starts")
 	}
 	p.Set("socket_mode", mode.Or("0666"), mode)
 	if owner != nil || group != nil {

@@ -2,7 +2,6 @@ package systemd
 
 import (
 	"errors"
-	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -14,14 +13,13 @@ import (
 // addTimer makes the program a job. If no time can be translated, the job runs only when a user starts it.
 func addTimer(p *draft.Program, u *unit) {
 	p.Settings = slices.Concat(p.Settings, u.settings)
-	for _, s := range p.Settings.Named("WantedBy") {
-		if filepath.Ext(s.File) == ".service" {
-			s.Differ("only the timer starts the job. If the service is enabled too, set autostart=true")
-		}
-	}
 	all := u.section("Timer")
-	if !p.Has("schedule") {
-		p.Set("autostart", "false")
+	if !u.graph.atBoot[u.name] || u.graph.masked[u.triggered()] {
+		leaveOutTimer(u)
+		return
+	}
+	if !p.Has("autostart") { // The service is enabled too, and is in another folder than its timer.
+		p.Set("autostart", "true")
 	}
 	const once, repeated = "OnBootSec OnStartupSec OnActiveSec", " OnCalendar OnUnitActiveSec OnUnitInactiveSec"
 	for _, s := range all.List(strings.Fields(once + repeated)...) {
@@ -45,6 +43,27 @@ func addTimer(p *draft.Program, u *unit) {
 	}
 	if s := all.Last("Persistent"); s.IsTrue() && p.Has("schedule") {
 		p.Set("catch_up", "true", s)
+	}
+	// If a time of the calendar passes during a run, systemd starts the next run as soon as that one ends.
+	deferred := all.Last("DeferReactivation")
+	deferred.Keep("overlap")
+	if p.Has("schedule") && all.List("OnCalendar") != nil && !deferred.IsTrue() {
+		p.Set("overlap", "wait")
+	}
+}
+
+// leaveOutTimer reports a timer that does not start at boot.
+func leaveOutTimer(u *unit) {
+	for _, s := range u.section("Timer") {
+		remedy := "Enable it, and import again"
+		if plan, zone, err := parseCalendar(s.Value); s.Name == "OnCalendar" && err == nil && zone == "" {
+			remedy = "To run the job, add schedule=" + plan
+		}
+		if strings.HasPrefix(s.Name, "On") {
+			s.LeaveOut("%s is not enabled or its service is masked, so it never starts the job. %s", u.name, remedy)
+		} else {
+			s.Keep("the timer is not enabled")
+		}
 	}
 }
 

@@ -1,6 +1,7 @@
 package systemd
 
 import (
+	"cmp"
 	"maps"
 	"os"
 	"path/filepath"
@@ -10,25 +11,44 @@ import (
 	"github.com/supvisors/supvisors/internal/cmd/importer/draft"
 )
 
-// unitFolders are where systemd looks for system units, the strongest first.
-const unitFolders = "/etc/systemd/system /run/systemd/system /usr/local/lib/systemd/system /usr/lib/systemd/system " +
-	"/lib/systemd/system"
-
 // unit is a systemd unit with its drop-ins.
 type unit struct {
 	path     string
-	name     string // web@blue.service
-	settings draft.Settings
-	program  *draft.Program // of a service, once it is translated
+	name     string         // web@blue.service
+	settings draft.Settings // nil if the unit is empty or masked
+	manager  draft.Owner    // the user whose systemd runs the unit
+
+	graph   *graph         // set for imported units once all files are read
+	service *service       // set for a service once it is translated
+	program *draft.Program // the program of service
 }
 
-func (u *unit) kind() string { return filepath.Ext(u.name) }
-func (u *unit) stem() string { return strings.TrimSuffix(u.name, u.kind()) }
+func (u *unit) isTemplate() bool { return strings.HasSuffix(u.stem(), "@") }
+func (u *unit) kind() string     { return filepath.Ext(u.name) }
+func (u *unit) stem() string     { return strings.TrimSuffix(u.name, u.kind()) }
 
 // section returns the settings of some sections.
 func (u *unit) section(names ...string) draft.Settings {
 	elsewhere := func(s *draft.Setting) bool { return !slices.Contains(names, s.Section) }
 	return slices.DeleteFunc(slices.Clone(u.settings), elsewhere)
+}
+
+// listedUnits returns the names in some lists of units in a section.
+func (u *unit) listedUnits(section string, keys ...string) (names []string) {
+	for _, s := range u.section(section).Named(keys...) {
+		if s.Value == "" && section == "Install" { // The lists of [Unit] cannot be emptied.
+			names = nil
+		}
+		names = append(names, u.words(s)...)
+	}
+	return names
+}
+
+// triggered returns the name of the service that a timer, a socket or a path unit starts.
+func (u *unit) triggered() string {
+	s := u.section("Timer", "Socket", "Path").Last("Unit", "Service")
+	s.Keep("it names the program")
+	return u.expand(s.Or(u.stem()+".service"), s)
 }
 
 // UnitOf returns the path of the unit that a file is, or is a drop-in of. It is "" for other files.
@@ -44,14 +64,6 @@ func UnitOf(path string) string {
 		return ""
 	}
 	return path
-}
-
-// searchFolders returns the folders with the parts of a unit. An installed unit can have parts in all of systemd's.
-func searchFolders(path string) []string {
-	if draft.Among(filepath.Dir(draft.Absolute(path)), unitFolders) {
-		return strings.Fields(unitFolders)
-	}
-	return []string{filepath.Dir(path)}
 }
 
 // templateOf returns web@.service for web@blue.service, and other names as they are.
@@ -104,26 +116,57 @@ func dropIns(path string) (files []string) {
 	return files
 }
 
-// loadUnit reads a unit once. A link with another name is an alias, so it stands for its target.
+// aliasTarget returns the file that a link with another name stands for. It is "" for all other paths.
+func aliasTarget(path string) string {
+	target, err := filepath.EvalSymlinks(path)
+	if err != nil || filepath.Ext(target) != filepath.Ext(path) ||
+		templateOf(filepath.Base(target)) == templateOf(filepath.Base(path)) {
+		return ""
+	}
+	return target
+}
+
+// isMasked reports whether a unit file is empty or a link to /dev/null. systemd then ignores its drop-ins too.
+func isMasked(file string) bool {
+	info, err := os.Stat(file)
+	return err == nil && info.Mode().IsRegular() && info.Size() == 0 || isSameFile(file, os.DevNull)
+}
+
+// loadUnit adds a unit to the import, unless it is there already.
 func (t *Units) loadUnit(path string) (*unit, error) {
-	if target, err := filepath.EvalSymlinks(path); err == nil && filepath.Ext(target) == filepath.Ext(path) &&
-		templateOf(filepath.Base(target)) != templateOf(filepath.Base(path)) {
-		path = target
+	path = cmp.Or(aliasTarget(path), path)
+	if folder := filepath.Dir(draft.Absolute(path)); isLinkFolder(folder) {
+		if beside := filepath.Join(folder, "..", filepath.Base(path)); findUnitFile(beside) != "" {
+			path = beside
+		}
 	}
-	file := findUnitFile(path)
-	if file == "" {
-		file = path
-	}
-	u := &unit{path: path, name: filepath.Base(path)}
-	key := file
-	if real, err := filepath.EvalSymlinks(file); err == nil {
+	key := cmp.Or(findUnitFile(path), path)
+	if real, err := filepath.EvalSymlinks(key); err == nil {
 		key = real
 	}
-	key = draft.Absolute(key) + " " + u.name
+	key = draft.Absolute(key) + " " + filepath.Base(path)
 	if known := t.unitAt[key]; known != nil {
 		return known, nil
 	}
-	for _, file := range append([]string{file}, dropIns(path)...) {
+	u, err := readUnit(path)
+	if err != nil {
+		return nil, err
+	}
+	t.unitAt[key] = u
+	t.units = append(t.units, u)
+	t.Settings = append(t.Settings, u.settings...)
+	return u, nil
+}
+
+// readUnit reads a unit with its drop-ins.
+func readUnit(path string) (*unit, error) {
+	u := &unit{path: path, name: filepath.Base(path)}
+	u.manager = u.findManager()
+	main := cmp.Or(findUnitFile(path), path)
+	if isMasked(main) {
+		return u, nil
+	}
+	for _, file := range append([]string{main}, dropIns(path)...) {
 		f, err := draft.ReadSource(file)
 		if err != nil {
 			return nil, err
@@ -134,9 +177,6 @@ func (t *Units) loadUnit(path string) (*unit, error) {
 		}
 		u.settings = append(u.settings, more...)
 	}
-	t.unitAt[key] = u
-	t.units = append(t.units, u)
-	t.Settings = append(t.Settings, u.settings...)
 	return u, nil
 }
 

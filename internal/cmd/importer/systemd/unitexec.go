@@ -17,6 +17,7 @@ type step struct {
 // steps reads the commands of Exec… settings, as systemd.service(5) describes them.
 func (v *service) steps(all draft.Settings) (steps []step) {
 	for _, s := range all {
+		noteManagerVariables(s)
 		for words := v.words(s); len(words) > 0; {
 			end := slices.Index(append(words, ";"), ";")
 			if end > 0 {
@@ -31,7 +32,7 @@ func (v *service) steps(all draft.Settings) (steps []step) {
 func (v *service) step(s *draft.Setting, words []string) step {
 	path := strings.TrimLeft(words[0], "-@:+!|")
 	prefixes, args := strings.TrimSuffix(words[0], path), words[1:]
-	c := step{words: []string{draft.Quote(path)}, mayFail: strings.Contains(prefixes, "-")}
+	c := step{words: []string{draft.Quote(findCommand(path))}, mayFail: strings.Contains(prefixes, "-")}
 	if strings.Contains(prefixes, "@") && len(args) > 0 {
 		s.Differ("the program gets its path as its name, not %s", args[0])
 		args = args[1:]
@@ -60,13 +61,13 @@ func (v *service) step(s *draft.Setting, words []string) step {
 
 // addSplitVariable adds $NAME, which becomes any number of words.
 func (v *service) addSplitVariable(c *step, s *draft.Setting, name string) {
-	if value, known := v.p.Getenv(name); known {
+	if value, known := v.fixedValue(name); known {
 		for _, word := range splitUnitWords(value) {
 			c.words = append(c.words, draft.Quote(word))
 		}
 		return
 	}
-	if strings.ContainsAny(v.fromFiles[name], `"'\`) {
+	if strings.ContainsAny(v.presentValue(name), `"'\`) {
 		s.Differ("the shell splits $%s at every blank and keeps its quotes. Write its words into the command", name)
 	}
 	c.words, c.variable = append(c.words, "$"+daemonVariable(name)), true
@@ -77,7 +78,7 @@ func (v *service) addArgument(c *step, arg string) {
 	word, literal := "", ""
 	for arg != "" {
 		name, rest, closed := strings.Cut(strings.TrimPrefix(arg, "${"), "}")
-		switch value, known := v.p.Getenv(name); {
+		switch value, known := v.fixedValue(name); {
 		case strings.HasPrefix(arg, "$$"):
 			literal, arg = literal+"$", arg[2:]
 		case !strings.HasPrefix(arg, "${") || !closed || !draft.IsVariableName(name):
@@ -130,21 +131,25 @@ func chain(steps []step) string {
 	return draft.JoinWords("/bin/sh", "-c", setup+strings.Join(lines, " && "))
 }
 
-// setCommands translates the Exec… settings. It reports whether the service has a command.
-func (v *service) setCommands() bool {
+func (v *service) hasCommand() bool {
+	isWord := func(word string) bool { return word != ";" }
+	return slices.ContainsFunc(v.List("ExecStart"), func(s *draft.Setting) bool {
+		return slices.ContainsFunc(v.words(s), isWord)
+	})
+}
+
+// setCommands translates the Exec… settings of a service that has a command.
+func (v *service) setCommands() {
 	start, after := v.List("ExecStart"), v.List("ExecStartPost")
 	if v.p.OneShot { // its ExecStartPost runs after the end
 		start, after = append(start, after...), nil
 	}
-	steps := v.steps(start)
-	if steps == nil {
-		return false
-	}
-	if last := &steps[len(steps)-1]; last.mayFail && !v.p.OneShot {
+	v.start = v.steps(start)
+	if last := &v.start[len(v.start)-1]; last.mayFail && !v.p.OneShot {
 		last.mayFail = false // a shell must not stand between the daemon and the program
 		start.Judge(draft.Differs, "a failure counts as one. List harmless exit statuses in exitcodes")
 	}
-	v.p.Set("command", chain(steps), start...)
+	v.p.Set("command", chain(v.start), start...)
 
 	conditions, stop, stopped := v.List("ExecCondition"), v.List("ExecStop"), v.List("ExecStopPost")
 	conditions.Judge(draft.Differs, "if the condition does not hold, the start has failed")
@@ -157,18 +162,20 @@ func (v *service) setCommands() bool {
 	} else if remains.Keep("the default"); v.p.OneShot {
 		stop, stopped = nil, append(stop, stopped...)
 	}
-	v.setHook("pre_start", append(conditions, v.List("ExecStartPre")...))
+	v.beforeStart = v.setHook("pre_start", append(conditions, v.List("ExecStartPre")...))
 	v.setHook("post_start", after)
 	v.setHook("pre_stop", stop) // not stop_command, because systemd sends the signal afterwards
 	v.setHook("post_stop", stopped)
 	if s := v.Last("PermissionsStartOnly"); s.IsTrue() {
 		s.LeaveOut("all commands have the user of the program. For folders, use runtime_directory")
 	}
-	return true
 }
 
-func (v *service) setHook(key string, all draft.Settings) {
-	if steps := v.steps(all); steps != nil {
+// setHook sets an option to the commands of some settings, and returns their steps.
+func (v *service) setHook(key string, all draft.Settings) []step {
+	steps := v.steps(all)
+	if steps != nil {
 		v.p.Set(key, chain(steps), all...)
 	}
+	return steps
 }

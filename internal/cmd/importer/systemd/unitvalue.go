@@ -1,8 +1,6 @@
 package systemd
 
 import (
-	"os"
-	"os/user"
 	"path/filepath"
 	"strconv"
 	"strings"
@@ -94,10 +92,7 @@ func (u *unit) specifier(letter byte) (string, bool) {
 		return strings.Join(splitUnitWords(strings.ReplaceAll(name, "-", "/")), " ")
 	}
 	// The specifiers of the user are those of the service manager, whatever User says.
-	manager := &user.User{Username: "root", Uid: "0", Gid: "0", HomeDir: "/root"}
-	if account := draft.LookupUser(strconv.Itoa(os.Getuid())); account != nil && u.isPersonal() {
-		manager = account
-	}
+	manager := u.manager.Account
 	values := map[byte]string{
 		'%': "%", 'n': u.name, 'N': u.stem(), 'p': prefix, 'P': unescape(prefix), 'i': instance,
 		'I': unescape(instance),
@@ -114,6 +109,3 @@ func (u *unit) specifier(letter byte) (string, bool) {
 	value, known := values[letter]
 	return value, known
 }
-
-// isPersonal reports whether the unit is one of systemctl --user.
-func (u *unit) isPersonal() bool { return strings.Contains(draft.Absolute(u.path), "/systemd/user/") }
