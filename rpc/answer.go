@@ -176,7 +176,7 @@ func (a *answer) value(value any, depth int) error {
 	}
 	list := reflect.ValueOf(value)
 	if list.Kind() != reflect.Slice || list.Type() == mapType || list.Type().Elem().Kind() == reflect.Uint8 {
-		b, err := appendValue(a.b, value, depth)
+		b, err := encoder{}.appendValue(a.b, value, depth)
 		if err != nil {
 			return err
 		}
@@ -200,7 +200,7 @@ func (a *answer) item(v reflect.Value, depth int) error {
 	if v.Kind() == reflect.Interface {
 		return a.value(v.Interface(), depth)
 	}
-	b, err := appendReflect(a.b, v, depth)
+	b, err := encoder{}.appendReflect(a.b, v, depth)
 	if err != nil {
 		return err
 	}
@@ -229,7 +229,7 @@ func (a *answer) text(from io.ReaderAt, size int64) error {
 			n -= incomplete(part[:n])
 		}
 		at += int64(n)
-		a.b = appendText(a.b, string(part[:n]))
+		a.b = encoder{}.appendText(a.b, string(part[:n]))
 		if err := a.pass(); err != nil {
 			return err
 		}

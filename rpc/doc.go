@@ -6,6 +6,7 @@
 //     definitions are refused, and no document can make a decoder panic.
 //   - What the encoder writes, every XML parser can read: text with control characters or broken UTF-8 included. Apart from
 //     these repairs the bytes are those of Python's xmlrpc.client, so line oriented scripts keep working.
+//     [EncodeLenientReply] is the one exception.
 //   - A method is found by its exact name in a map. Its function gets checked arguments; its panic becomes a fault.
 //   - Table, Handler and Client may be used by many goroutines at once.
 //

@@ -27,15 +27,21 @@ const (
 // errNil is the error for a value that XML-RPC has no form for.
 var errNil = errors.New("encode nil: it has no xml-rpc form")
 
+// encoder writes values. The zero value writes well-formed XML.
+type encoder struct {
+	keepsControls bool // control characters are written as they are, instead of U+FFFD
+}
+
 // EncodeCall writes a request.
 func EncodeCall(method string, args ...any) ([]byte, error) {
+	var e encoder
 	b := append([]byte(nil), header+"<methodCall>\n<methodName>"...)
-	b = appendText(b, method)
+	b = e.appendText(b, method)
 	b = append(b, "</methodName>\n<params>\n"...)
 	for i, arg := range args {
 		b = append(b, paramStart...)
 		var err error
-		if b, err = appendValue(b, arg, 0); err != nil {
+		if b, err = e.appendValue(b, arg, 0); err != nil {
 			return nil, fmt.Errorf("parameter %d of %s: %w", i+1, method, err)
 		}
 		b = append(b, paramEnd...)
@@ -47,9 +53,17 @@ func EncodeCall(method string, args ...any) ([]byte, error) {
 func EncodeReply(value any) ([]byte, error) { return AppendReply(nil, value) }
 
 // AppendReply appends a response with a value.
-func AppendReply(b []byte, value any) ([]byte, error) {
+func AppendReply(b []byte, value any) ([]byte, error) { return encoder{}.appendReply(b, value) }
+
+// EncodeLenientReply is like [EncodeReply], but keeps control characters, such as the colour codes of a log.
+// [DecodeReply] reads the result. Other XML parsers refuse it if it has such a character.
+func EncodeLenientReply(value any) ([]byte, error) {
+	return encoder{keepsControls: true}.appendReply(nil, value)
+}
+
+func (e encoder) appendReply(b []byte, value any) ([]byte, error) {
 	b = append(b, replyStart+"<params>\n"+paramStart...)
-	b, err := appendValue(b, value, 0)
+	b, err := e.appendValue(b, value, 0)
 	if err != nil {
 		return nil, err
 	}
@@ -59,7 +73,7 @@ func AppendReply(b []byte, value any) ([]byte, error) {
 // EncodeFault writes a response with a fault.
 func EncodeFault(f *Fault) []byte {
 	b := append([]byte(nil), replyStart+"<fault>\n"...)
-	b, _ = appendReflect(b, reflect.ValueOf(*f), 0) // an int and a string always have a form
+	b, _ = encoder{}.appendReflect(b, reflect.ValueOf(*f), 0) // an int and a string always have a form
 	return append(b, "</fault>\n"+replyEnd...)
 }
 
@@ -76,12 +90,12 @@ const (
 )
 
 // appendValue writes one <value>. The common types need no reflection.
-func appendValue(b []byte, value any, depth int) ([]byte, error) {
+func (e encoder) appendValue(b []byte, value any, depth int) ([]byte, error) {
 	switch v := value.(type) {
 	case nil:
 		return nil, errNil
 	case string:
-		return appendString(b, v), nil
+		return e.appendString(b, v), nil
 	case int:
 		return appendInt(b, int64(v)), nil
 	case bool:
@@ -93,20 +107,20 @@ func appendValue(b []byte, value any, depth int) ([]byte, error) {
 	case time.Time:
 		return appendTime(b, v)
 	case Map:
-		return appendMap(b, v, depth+1)
+		return e.appendMap(b, v, depth+1)
 	case []any:
-		return appendArray(b, len(v), depth+1, func(b []byte, i int) ([]byte, error) { return appendValue(b, v[i], depth+1) })
+		return appendArray(b, len(v), depth+1, func(b []byte, i int) ([]byte, error) { return e.appendValue(b, v[i], depth+1) })
 	case []string:
-		return appendArray(b, len(v), depth+1, func(b []byte, i int) ([]byte, error) { return appendString(b, v[i]), nil })
+		return appendArray(b, len(v), depth+1, func(b []byte, i int) ([]byte, error) { return e.appendString(b, v[i]), nil })
 	}
-	return appendReflect(b, reflect.ValueOf(value), depth)
+	return e.appendReflect(b, reflect.ValueOf(value), depth)
 }
 
 // appendReflect writes one <value> of any Go type.
-func appendReflect(b []byte, v reflect.Value, depth int) ([]byte, error) {
+func (e encoder) appendReflect(b []byte, v reflect.Value, depth int) ([]byte, error) {
 	switch v.Kind() {
 	case reflect.String:
-		return appendString(b, v.String()), nil
+		return e.appendString(b, v.String()), nil
 	case reflect.Int, reflect.Int8, reflect.Int16, reflect.Int32, reflect.Int64:
 		return appendInt(b, v.Int()), nil
 	case reflect.Bool:
@@ -126,24 +140,24 @@ func appendReflect(b []byte, v reflect.Value, depth int) ([]byte, error) {
 		if depth++; depth > 2*maxDepth {
 			return nil, errDepth
 		}
-		return appendReflect(b, v.Elem(), depth)
+		return e.appendReflect(b, v.Elem(), depth)
 	case reflect.Slice, reflect.Array:
 		if v.Type() == mapType { // a slice by its form only
-			return appendMap(b, v.Interface().(Map), depth+1)
+			return e.appendMap(b, v.Interface().(Map), depth+1)
 		}
 		if v.Type().Elem().Kind() == reflect.Uint8 {
 			return appendBase64(b, bytesOf(v)), nil
 		}
 		return appendArray(b, v.Len(), depth+1, func(b []byte, i int) ([]byte, error) {
-			return appendReflect(b, v.Index(i), depth+1)
+			return e.appendReflect(b, v.Index(i), depth+1)
 		})
 	case reflect.Map:
-		return appendGoMap(b, v, depth+1)
+		return e.appendGoMap(b, v, depth+1)
 	case reflect.Struct:
 		if v.Type() == timeType {
 			return appendTime(b, v.Interface().(time.Time))
 		}
-		return appendStruct(b, v, depth+1)
+		return e.appendStruct(b, v, depth+1)
 	}
 	return nil, fmt.Errorf("encode %s: it has no xml-rpc form", v.Type())
 }
@@ -175,15 +189,15 @@ func appendArray(b []byte, n, depth int, item func(b []byte, i int) ([]byte, err
 	return append(b, arrayEnd...), nil
 }
 
-func appendMap(b []byte, m Map, depth int) ([]byte, error) {
+func (e encoder) appendMap(b []byte, m Map, depth int) ([]byte, error) {
 	if depth > maxDepth {
 		return nil, errDepth
 	}
 	b = append(b, structStart...)
 	for _, member := range m {
-		b = appendMemberName(b, member.Name)
+		b = e.appendMemberName(b, member.Name)
 		var err error
-		if b, err = appendValue(b, member.Value, depth); err != nil {
+		if b, err = e.appendValue(b, member.Value, depth); err != nil {
 			return nil, fmt.Errorf("member %s: %w", member.Name, err)
 		}
 		b = append(b, memberEnd...)
@@ -192,7 +206,7 @@ func appendMap(b []byte, m Map, depth int) ([]byte, error) {
 }
 
 // appendGoMap writes a map with string keys as a struct, sorted so that equal maps give equal documents.
-func appendGoMap(b []byte, v reflect.Value, depth int) ([]byte, error) {
+func (e encoder) appendGoMap(b []byte, v reflect.Value, depth int) ([]byte, error) {
 	if v.Type().Key().Kind() != reflect.String {
 		return nil, fmt.Errorf("encode %s: its keys are no strings", v.Type())
 	}
@@ -202,10 +216,10 @@ func appendGoMap(b []byte, v reflect.Value, depth int) ([]byte, error) {
 	for i, key := range keys {
 		members[i] = Member{key.String(), v.MapIndex(key).Interface()}
 	}
-	return appendMap(b, members, depth)
+	return e.appendMap(b, members, depth)
 }
 
-func appendStruct(b []byte, v reflect.Value, depth int) ([]byte, error) {
+func (e encoder) appendStruct(b []byte, v reflect.Value, depth int) ([]byte, error) {
 	if depth > maxDepth {
 		return nil, errDepth
 	}
@@ -217,12 +231,12 @@ func appendStruct(b []byte, v reflect.Value, depth int) ([]byte, error) {
 		switch kind := value.Kind(); { // nearly all members are strings and ints, and their tags are most of a document
 		case f.omitEmpty && value.IsZero():
 		case kind == reflect.String:
-			b = append(appendText(append(b, f.typed...), value.String()), stringEnd+memberEnd...)
+			b = append(e.appendText(append(b, f.typed...), value.String()), stringEnd+memberEnd...)
 		case kind == reflect.Int && isShort(value.Int()):
 			b = append(strconv.AppendInt(append(b, f.typed...), value.Int(), 10), intEnd+memberEnd...)
 		default:
 			var err error
-			if b, err = appendReflect(append(b, f.start...), value, depth); err != nil {
+			if b, err = e.appendReflect(append(b, f.start...), value, depth); err != nil {
 				return nil, fmt.Errorf("member %s: %w", f.name, err)
 			}
 			b = append(b, memberEnd...)
@@ -232,15 +246,15 @@ func appendStruct(b []byte, v reflect.Value, depth int) ([]byte, error) {
 }
 
 // appendMemberName opens a member of a struct and writes its name.
-func appendMemberName(b []byte, name string) []byte {
+func (e encoder) appendMemberName(b []byte, name string) []byte {
 	b = append(b, "<member>\n<name>"...)
-	b = appendText(b, name)
+	b = e.appendText(b, name)
 	return append(b, "</name>\n"...)
 }
 
-func appendString(b []byte, s string) []byte {
+func (e encoder) appendString(b []byte, s string) []byte {
 	b = append(b, stringStart...)
-	b = appendText(b, s)
+	b = e.appendText(b, s)
 	return append(b, stringEnd...)
 }
 
@@ -313,7 +327,7 @@ func isPlain(s string) bool {
 
 // appendText writes character data. What XML cannot hold becomes U+FFFD; a carriage return is written as a reference, since
 // readers turn a bare one into a line feed.
-func appendText(b []byte, s string) []byte {
+func (e encoder) appendText(b []byte, s string) []byte {
 	start := 0
 	for i := 0; ; {
 		for ; i+8 <= len(s) && isPlain(s[i:i+8]); i += 8 {
@@ -340,7 +354,7 @@ func appendText(b []byte, s string) []byte {
 			replacement = "&gt;"
 		case c == '\r':
 			replacement = "&#13;"
-		default: // a control character
+		case !e.keepsControls: // a control character
 			replacement = "\uFFFD"
 		}
 		if replacement != "" {

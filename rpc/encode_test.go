@@ -3,6 +3,7 @@ package rpc
 import (
 	"errors"
 	"math"
+	"reflect"
 	"strings"
 	"testing"
 	"time"
@@ -216,9 +217,25 @@ func TestTextAtEachPlace(t *testing.T) {
 		one := string([]byte{byte(c)})
 		for at := range 17 {
 			before, after := strings.Repeat("a", at), strings.Repeat("~", 16-at)
-			if got, want := string(appendText(nil, before+one+after)), before+string(appendText(nil, one))+after; got != want {
+			if got, want := string(encoder{}.appendText(nil, before+one+after)), before+string(encoder{}.appendText(nil, one))+after; got != want {
 				t.Fatalf("%q, wanted %q", got, want)
 			}
 		}
+	}
+}
+
+func TestLenientReplyKeepsControlCharacters(t *testing.T) {
+	const text = "\x00\x1b[31m<red>\r\n"
+	type line struct {
+		Text string `xmlrpc:"text"`
+	}
+	reply, err := EncodeLenientReply([]any{text, line{Text: text}, map[string]string{"text": text}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	got, err := DecodeReply(reply)
+	member := Map{{Name: "text", Value: text}}
+	if want := []any{text, member, member}; err != nil || !reflect.DeepEqual(got, want) {
+		t.Errorf("got %q, %v; want %q", got, err, want)
 	}
 }

@@ -81,7 +81,7 @@ func TakeCalls(table Table) http.Handler {
 		value, err := table.Call(r.Context(), method, params)
 		var reply []byte
 		if err == nil {
-			reply, err = rpc.EncodeReply(value)
+			reply, err = rpc.EncodeLenientReply(value)
 		}
 		if err != nil {
 			reply = rpc.EncodeFault(rpc.AsFault(err))
@@ -92,7 +92,7 @@ func TakeCalls(table Table) http.Handler {
 
 // Plain returns a value as XML-RPC brings it: what a method of this node returns is then as what comes from a peer.
 func Plain(value any) (any, error) {
-	reply, err := rpc.EncodeReply(value)
+	reply, err := rpc.EncodeLenientReply(value)
 	if err != nil {
 		return nil, err
 	}
