@@ -194,6 +194,22 @@ func TestOptions(t *testing.T) {
 }
 
 // TestInheritedVariables: a program has a variable of the daemon unless the configuration sets it, be it to nothing.
+func TestImportsOfSupervisor(t *testing.T) {
+	for script, want := range map[string]bool{
+		"import time, xmlrpc.client, supervisor.xmlrpc": true,
+		"import os as system, \\\n    superlance":       true,
+		"import sys; from supervisor import childutils": true,
+		"try: import supervisor.xmlrpc":                 true,
+		"from roles import admin, supervisor":           false,
+		"import time, supervisors":                      false,
+		"import time  # see also: import supervisor":    false,
+	} {
+		if got := importsSupervisor().MatchString(script); got != want {
+			t.Errorf("%q: got %t, want %t", script, got, want)
+		}
+	}
+}
+
 func TestInheritedVariables(t *testing.T) {
 	m := machine(nil)
 	m.Environ = []string{"PATH=/usr/bin", "HOME=/root", "PYTHONUNBUFFERED=1", "PYTHONPATH=/srv/modules"}

@@ -66,7 +66,8 @@ func isPython(command string) bool {
 
 var (
 	importsSupervisor = sync.OnceValue(func() *regexp.Regexp {
-		return regexp.MustCompile(`(?m)^\s*(?:from|import)\s+(supervisor|superlance)\b`)
+		return regexp.MustCompile(`(?m)^(?:[^#\n]*[:;])?\s*(?:from\s+|import\s+(?:[\w. \t]+,[\s\\]*)*)` +
+			`(supervisor|superlance)\b`)
 	})
 	prints = sync.OnceValue(func() *regexp.Regexp {
 		return regexp.MustCompile(`(?m)^[^#\n]*(\bprint\s*\(|\bsys\.stdout\.write\s*\()`)
@@ -128,7 +129,7 @@ func (p *program) moduleFolder(run python, name string) string {
 		}
 	}
 	for _, folder := range folders {
-		if p.isDir(filepath.Join(folder, name)) || p.isFile(filepath.Join(folder, name+".py")) {
+		if p.isFile(filepath.Join(folder, name, "__init__.py")) || p.isFile(filepath.Join(folder, name+".py")) {
 			return folder
 		}
 	}
