@@ -26,10 +26,13 @@ var applyFlags = append([]flag{
 }, rolloutFlags...)
 
 func validateApply(in *invocation) *usageError {
-	if in.is("follow") && len(in.names) > 0 {
+	switch {
+	case !in.is("follow"):
+		return in.validateRolloutFlags()
+	case len(in.names) > 0:
 		return in.usageErrorf("takes a folder, or --back, or --follow")
 	}
-	return nil
+	return in.refuseWithFollow("back", "plan", "wait")
 }
 
 func applySet(ctx context.Context, c *control, in *invocation) error {

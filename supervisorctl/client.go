@@ -78,9 +78,20 @@ func answersJSON(method string, args []any) bool {
 	return strings.HasPrefix(method, "ops.") && !slices.Contains([]string{"ops.locate", "ops.updateGroup", "ops.upgrade", "ops.plan_set", "ops.apply"}, method)
 }
 
+// isGarbled reports whether a text may have lost control characters, which XML cannot carry.
+func isGarbled(text string) bool { return strings.Contains(text, "\uFFFD") }
+
+// withJSON returns a copy of the control whose calls ask for JSON, which keeps control characters. The caller must
+// escape them before they reach a terminal.
+func (c *control) withJSON() *control {
+	other := *c
+	other.wantsJSON = true
+	return &other
+}
+
 // ask makes one attempt to call a method.
 func (c *control) ask(ctx context.Context, method string, out any, args ...any) error {
-	if !answersJSON(method, args) {
+	if !c.wantsJSON && !answersJSON(method, args) {
 		return c.client.Call(ctx, method, out, args...)
 	}
 	body, err := rpc.AppendJSON(nil, append([]any{}, args...))

@@ -5,8 +5,6 @@ import (
 	"slices"
 	"strings"
 	"time"
-
-	"github.com/supvisors/supvisors/rpc"
 )
 
 // helpTimeout is how long "help" waits for the server to say whether it knows Supvisors.
@@ -45,12 +43,22 @@ func (c *control) tellFault(about string, err error) error {
 	return nil
 }
 
+// tellStartFault is tellFault for a start. The reasons that the cluster has for the failure follow as a hint.
+func (c *control) tellStartFault(ctx context.Context, name string, err error) error {
+	fault, ok := asFault(err)
+	if !ok || name == "" {
+		return c.tellFault(name, err)
+	}
+	c.failWithHint(exitGeneric, name+": ERROR ("+fault.Text+")", name, c.reasonsOf(ctx, name))
+	return nil
+}
+
 // request calls a method and prints its result after a text. A fault is told about something.
 func (c *control) request(ctx context.Context, about, text, method string, args ...any) error {
 	var result any
 	if err := c.call(ctx, method, &result, args...); err != nil {
-		if fault, ok := asFault(err); ok && strings.Contains(method, "start_") {
-			err = &rpc.Fault{Code: fault.Code, Text: fault.Text + c.reasonsOf(ctx, about)}
+		if strings.Contains(method, "start_") {
+			return c.tellStartFault(ctx, about, err)
 		}
 		return c.tellFault(about, err)
 	}

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/rpc"
 )
 
 // onProcesses calls the method of a row with the strategy and each name behind it, in the order of the names, or with every process.
@@ -85,7 +86,7 @@ const (
 	instanceRunning = 3
 )
 
-// everywhere has each running node start a process, one after the other, without waiting for it.
+// everywhere has each running node, or each of --nodes, start a process, one after the other, without waiting for it.
 func everywhere(ctx context.Context, c *control, in *invocation) error {
 	name := in.names[0]
 	args := []any{name}
@@ -96,18 +97,22 @@ func everywhere(ctx context.Context, c *control, in *invocation) error {
 	if err := c.tellFault("", err); err != nil {
 		return err
 	}
+	if nodes := in.text("nodes"); nodes != "" {
+		there, err := c.nodesThere(ctx, nodes)
+		if err != nil || len(there) == 0 {
+			return err
+		}
+		isNamed := isNode(there)
+		infos = slices.DeleteFunc(infos, func(info record) bool { return !isNamed(info) })
+	}
 	running := 0
 	for _, info := range infos {
 		if state := info.number("statecode"); state != instanceChecked && state != instanceRunning {
 			continue
 		}
 		running++
-		client, err := c.dial(c.nodeURL(info))
-		if err != nil {
-			return err
-		}
 		var result any
-		if err := client.Call(ctx, in.method, &result, append(args, false)...); err != nil {
+		if err := c.callInstance(ctx, info, in.method, &result, append(args, false)); err != nil {
 			if err := c.tellFault(name, err); err != nil {
 				return err
 			}
@@ -119,6 +124,24 @@ func everywhere(ctx context.Context, c *control, in *invocation) error {
 		c.printf("ERROR: no running Supvisors instance")
 	}
 	return nil
+}
+
+// callInstance calls a method of a node from the list of instances. Like Supvisors' client, it connects to the node's
+// port. A user of the Unix socket may have no login for that port, so the server passes the call on if it can.
+func (c *control) callInstance(ctx context.Context, node record, method string, out any, args []any) error {
+	if c.isOnSocket() {
+		err := c.on(node.text("identifier")).call(ctx, method, out, args...)
+		mayLogIn := isFault(err, rpc.Forbidden) && c.password != ""
+		if !isFault(err, rpc.UnknownMethod) && !mayLogIn {
+			return err
+		}
+	}
+	client, err := c.dial(c.nodeURL(node))
+	if err != nil {
+		return err
+	}
+	defer client.Close()
+	return client.Call(ctx, method, out, args...)
 }
 
 // nodeURL is where another node is asked: all nodes speak TLS, or none.

@@ -25,10 +25,10 @@ func sstate(ctx context.Context, c *control, in *invocation) error {
 	}
 	reasons, _ := c.records(ctx, "supvisors.get_instance_reasons") // Supvisors does not tell
 	for _, r := range reasons {
-		c.printf("%s: %s", r.text("nick_identifier"), r.text("reason"))
+		c.printHint(r.text("nick_identifier"), r.text("reason"))
 	}
 	if voting, err := c.record(ctx, "ops.voters"); err == nil && voting.text("problem") != "" { // nor has it voters
-		c.printf("%s", voting.text("problem"))
+		c.notef("%s", voting.text("problem"))
 	}
 	return nil
 }
@@ -137,13 +137,13 @@ func sstatus(ctx context.Context, c *control, in *invocation) error {
 	if in.text("output") == "wide" {
 		columns, leases = append(columns, column{title: "Owner"}, column{title: "Token"}), c.leases(ctx)
 	}
-	return c.showRecords(infos, nil, append(columns, column{"Supervisor", ragged}),
+	err = c.showRecords(infos, nil, append(columns, column{"Supervisor", ragged}),
 		func(info record) []string {
 			expected, where := "n/a", info.text("identifiers")
 			if process.State(info.number("statecode")) == process.Exited {
 				expected = info.text("expected_exit")
 			}
-			if reason := reasons[info.clusterName()]; reason != "" {
+			if reason := reasons[info.clusterName()]; reason != "" && leases != nil {
 				where += "; " + reason
 			}
 			cells := append(info.texts("application_name", "process_name", "statename"), expected)
@@ -154,6 +154,12 @@ func sstatus(ctx context.Context, c *control, in *invocation) error {
 			}
 			return append(cells, where)
 		})
+	if leases == nil { // The narrow table is that of Supvisors.
+		for _, info := range infos {
+			c.printHint(info.clusterName(), reasons[info.clusterName()])
+		}
+	}
+	return err
 }
 
 // leases returns the owner and the token of each process that has a lease.

@@ -55,6 +55,10 @@ type command struct {
 
 	// locates is set if the command must know where the managed processes run.
 	locates bool
+	// readsNodes is set if run looks at --nodes itself. Other commands of Supervisor and Supvisors run once on each node.
+	readsNodes bool
+	// isClusterWide is set if the cluster chooses the nodes on which the command acts, whichever node is asked.
+	isClusterWide bool
 	// takesModifier allows -f or -BYTES before the arguments, as Supervisor's tail does.
 	takesModifier bool
 	// refusesSurplus is set if Supervisor or Supvisors refuses surplus words itself. Its text and status are kept.

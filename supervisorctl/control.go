@@ -47,6 +47,7 @@ type control struct {
 	unknownName bool        // an error was about a name that the daemon does not know
 	unreached   bool        // the daemon did not answer the check
 	isOneOfMany bool        // the command also runs on other nodes than node
+	wantsJSON   bool        // every call asks for JSON; see withJSON
 	locations   locations   // of the managed processes when the command began; nil unless its row has locates
 
 	known     []record // processes for completion, asked once between two commands
@@ -149,11 +150,11 @@ func (c *control) tellError(err error) {
 		c.fail(exitGeneric, "error: %s", visible(text))
 		return
 	}
-	text := describe(err)
-	if errors.Is(err, syscall.EACCES) && strings.HasPrefix(c.serverURL, "unix://") {
-		text += "; use sudo, or let this user in with chown= or chmod= of [unix_http_server]"
+	hint := ""
+	if errors.Is(err, syscall.EACCES) && c.isOnSocket() {
+		hint = "use sudo, or let this user in with chown= or chmod= of [unix_http_server]"
 	}
-	c.fail(exitGeneric, "error: %s", text)
+	c.failWithHint(exitGeneric, "error: "+describe(err), c.serverURL, hint)
 }
 
 // run reads the words behind a command and does what they say.
@@ -184,7 +185,9 @@ func (c *control) dispatch(ctx context.Context, in *invocation) error {
 		other.patterns, other.run = 0, showStatus
 		in.command = &other
 		return c.execute(ctx, *in)
-	case in.text("nodes") == "", cmd.family == ours: // the daemon asks the nodes
+	case in.text("nodes") == "", cmd.family == ours, cmd.readsNodes: // the daemon or the command asks the nodes
+		return c.execute(ctx, *in)
+	case cmd.isClusterWide && in.text("nodes") == "all": // one request covers all nodes
 		return c.execute(ctx, *in)
 	case cmd.name == "tail" && in.modifier == "-f":
 		return c.followOnNodes(ctx, in.text("nodes"), in.names[0], tailChannel(in), "node-prefix")
@@ -251,6 +254,9 @@ func (c *control) connect(url string) {
 	c.serverURL = url
 	c.client, c.supvisors = nil, nil
 }
+
+// isOnSocket reports whether the commands go to a Unix socket.
+func (c *control) isOnSocket() bool { return strings.HasPrefix(c.serverURL, "unix://") }
 
 // confirm asks before something that cannot be undone; outside the shell there is no question.
 func (c *control) confirm(ctx context.Context, question string) (bool, error) {

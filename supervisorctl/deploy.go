@@ -12,6 +12,13 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
+func validateDeploy(in *invocation) *usageError {
+	if in.is("follow") && !in.is("back") { // A rollback is followed anyway.
+		return in.refuseWithFollow()
+	}
+	return in.validateRolloutFlags()
+}
+
 func deploy(ctx context.Context, c *control, in *invocation) error {
 	name, words := in.names[0], in.names[1:]
 	subject := rpc.Member{Name: "release", Value: name}

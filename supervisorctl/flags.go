@@ -231,19 +231,3 @@ func quoteWords(words []string) string {
 	}
 	return strings.Join(quoted, " ")
 }
-
-// visible shows control characters as what they are, those that turn the direction of writing too, so that text of others stays text on a terminal.
-func visible(text string) string {
-	var b strings.Builder
-	for _, r := range strings.ToValidUTF8(text, "\uFFFD") {
-		switch {
-		case unicode.Is(unicode.Bidi_Control, r):
-			fmt.Fprintf(&b, `\u%04x`, r)
-		case r != '\t' && unicode.IsControl(r):
-			fmt.Fprintf(&b, `\x%02x`, r)
-		default:
-			b.WriteRune(r)
-		}
-	}
-	return b.String()
-}

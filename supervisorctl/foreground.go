@@ -39,7 +39,7 @@ func foreground(ctx context.Context, c *control, in *invocation) error {
 	fault, ok := asFault(err)
 	switch {
 	case isFault(err, rpc.BadName):
-		c.fail(exitGeneric, "ERROR: bad process name supplied%s", c.ofGroup(ctx, name))
+		c.failWithHint(exitGeneric, "ERROR: bad process name supplied", name, groupHint(c.knownProcesses(ctx), name))
 	case ok:
 		c.say(fault)
 	case err != nil:

@@ -70,11 +70,15 @@ func (c *control) locate(ctx context.Context) (locations, error) {
 	if err != nil {
 		return nil, fmt.Errorf("cannot find out where the processes run: %w", err)
 	}
+	return newLocations(list), nil
+}
+
+func newLocations(list []location) locations {
 	all := make(locations, len(list))
 	for _, l := range list {
 		all[shortName(l.Group, l.Name)] = l
 	}
-	return all, nil
+	return all
 }
 
 // locateBySupvisors does the work of ops.locate for a server that lacks the method.

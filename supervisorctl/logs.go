@@ -47,6 +47,8 @@ func validateModifier(in *invocation) *usageError {
 		return originalError(exitGeneric, "Error: bad argument %s", in.modifier)
 	case size < 0:
 		return in.usageErrorf("option %s not recognized", in.modifier)
+	case in.modifier == "-f" && in.text("output") != "" && in.text("nodes") == "":
+		return in.usageErrorf("-f cannot print JSON; leave out -o, or use logs -f -o json for a program")
 	}
 	return nil
 }
@@ -86,15 +88,16 @@ func tail(ctx context.Context, c *control, in *invocation) error {
 	if channel == "stderr" {
 		method = "supervisor.readProcessStderrLog"
 	}
-	return c.tailLog(ctx, in.modifier, "/logtail/"+name+"/"+channel, name, method, name)
+	return c.tailLog(ctx, in.modifier, "/logtail/"+name+"/"+channel, name, channel, method, name)
 }
 
 func maintail(ctx context.Context, c *control, in *invocation) error {
-	return c.tailLog(ctx, in.modifier, "/mainlogtail", "supervisord", "supervisor.readLog")
+	return c.tailLog(ctx, in.modifier, "/mainlogtail", "supervisord", "", "supervisor.readLog")
 }
 
 // tailLog shows the end of a log: with "-f" as a stream of path, with "-N" its last N bytes, read by method.
-func (c *control) tailLog(ctx context.Context, modifier, path, owner, method string, args ...any) error {
+// channel is the stream of a process, or "" for the log of the daemon.
+func (c *control) tailLog(ctx context.Context, modifier, path, owner, channel, method string, args ...any) error {
 	if modifier == "-f" {
 		return c.tailFollow(ctx, path)
 	}
@@ -102,25 +105,50 @@ func (c *control) tailLog(ctx context.Context, modifier, path, owner, method str
 	if err != nil {
 		return err
 	}
-	var text string
-	err = c.call(ctx, method, &text, append(args, -size, 0)...)
+	text, err := c.readLog(ctx, method, append(args, -size, 0))
 	switch {
 	case isFault(err, rpc.NoFile):
-		c.fail(exitGeneric, "%s: ERROR (no log file)", owner)
+		c.failWithHint(exitGeneric, owner+": ERROR (no log file)", owner, c.syslogHint(ctx, owner, channel))
 	case isFault(err, rpc.Failed):
-		_, why, known := strings.Cut(rpc.AsFault(err).Text, "; ") // ours follows Supervisor's words
-		if known {
-			why = "; " + visible(why)
-		}
-		c.fail(exitGeneric, "%s: ERROR (unknown error reading log)%s", owner, why)
+		c.failWithHint(exitGeneric, owner+": ERROR (unknown error reading log)", owner, faultHint(rpc.AsFault(err).Text))
 	case isFault(err, rpc.BadName):
-		c.failUnknownName(exitGeneric, "%s: ERROR (no such process name)%s", owner, c.ofGroup(ctx, owner))
+		c.unknownName = true
+		hint := groupHint(c.knownProcesses(ctx), owner)
+		c.failWithHint(exitGeneric, owner+": ERROR (no such process name)", owner, hint)
 	case err != nil:
 		return err
+	case c.data:
+		return c.printJSON(text)
 	default:
-		return c.tellText(text)
+		c.printf("%s", tailText(text, c.console.terminal))
 	}
 	return nil
+}
+
+// readLog calls a method that returns a part of a log. If XML has garbled the text, readLog asks again for JSON.
+func (c *control) readLog(ctx context.Context, method string, args []any) (string, error) {
+	var text, exact string
+	if err := c.call(ctx, method, &text, args...); err != nil || !isGarbled(text) {
+		return text, err
+	}
+	if err := c.withJSON().call(ctx, method, &exact, args...); err != nil { // Supervisor has no JSON.
+		return text, ctx.Err()
+	}
+	return exact, nil
+}
+
+// syslogHint returns the hint for a stream of a process that goes only to syslog, or "". channel may be empty.
+func (c *control) syslogHint(ctx context.Context, name, channel string) string {
+	if channel == "" {
+		return ""
+	}
+	configured, _ := c.records(ctx, "supervisor.getAllConfigInfo") // The hint is only advice.
+	for _, info := range matchProcesses(configured, name) {
+		if info.truth(channel+"_syslog") && info.text(channel+"_logfile") == "none" {
+			return "its " + channel + " goes to syslog; look there, or name a file in " + channel + "_logfile"
+		}
+	}
+	return ""
 }
 
 // tailFollow copies a log as it grows until Ctrl-C, or until the server ends it.

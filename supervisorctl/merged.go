@@ -11,10 +11,8 @@ import (
 	"io"
 	"net/http"
 	"net/url"
-	"regexp"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/supvisors/supvisors/rpc"
@@ -188,30 +186,4 @@ func colour(name string) string {
 	sum := fnv.New32()
 	sum.Write([]byte(name))
 	return fmt.Sprintf("\x1b[%dm%s\x1b[0m", 31+sum.Sum32()%6, name)
-}
-
-// escapes finds what is for a terminal (ECMA-48): control sequences, of which m with numbers is the colour, strings such as titles, and short ones such as
-// ESC ( B, with which tput sgr0 begins.
-var escapes = sync.OnceValue(func() *regexp.Regexp {
-	return regexp.MustCompile("\x1b(?:\\[([0-9;:]*m)|\\[[0-?]*[ -/]*[@-~]|[]PX^_][^\x07\x1b]*(?:\x07|\x1b\\\\)|[ -/]+[0-~]|[0-Z\\\\^-~])")
-})
-
-// logText shows the text of a line. Colours in it reach a terminal. They are left out elsewhere, and all other escape sequences everywhere.
-func logText(text string, terminal bool) string {
-	if !strings.Contains(text, "\x1b") {
-		return visible(text)
-	}
-	var b strings.Builder
-	from := 0
-	for _, at := range escapes().FindAllStringSubmatchIndex(text, -1) {
-		b.WriteString(visible(text[from:at[0]]))
-		if from = at[1]; terminal && at[2] >= 0 {
-			b.WriteString(text[at[0]:at[1]])
-		}
-	}
-	b.WriteString(visible(text[from:]))
-	if terminal {
-		b.WriteString("\x1b[0m")
-	}
-	return b.String()
 }

@@ -48,18 +48,6 @@ func (c *control) only(ctx context.Context, word string) (string, error) {
 	return "", nil
 }
 
-// ofGroup is what follows the words for an unknown process if its name is that of a group.
-func ofGroup(known []record, name string) string {
-	if !slices.ContainsFunc(known, func(info record) bool { return info.text("group") == name }) {
-		return ""
-	}
-	return "; it is a group: " + name + ":*"
-}
-
-func (c *control) ofGroup(ctx context.Context, name string) string {
-	return ofGroup(c.knownProcesses(ctx), name)
-}
-
 // choose returns the names that words choose, and behind them the words that choose none. If a name that is to be left out is unknown, the selection is empty.
 func choose(names, words []string) []string {
 	var list pattern.List

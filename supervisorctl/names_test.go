@@ -130,15 +130,22 @@ func TestNameOfGroup(t *testing.T) {
 		"supervisor.getVersion": "3.0", "ops.locate": []any{}, "*": none,
 		"supervisor.getAllProcessInfo": []any{map[string]any{"group": "web", "name": "web_00", "statename": "RUNNING", "state": 20, "description": "", "pid": 7}},
 	})
-	const group = "; it is a group: web:*\n"
-	for words, want := range map[string]string{
-		"start web": "web: ERROR (no such process)" + group, "stop web": "web: ERROR (no such process)" + group, "clear web": "web: ERROR (no such process)" + group,
-		"restart web": strings.Repeat("web: ERROR (no such process)"+group, 2), "signal HUP web": "web: ERROR (no such process)" + group,
-		"pid web": "No such process web" + group, "tail web": "web: ERROR (no such process name)" + group, "fg web": "ERROR: bad process name supplied" + group,
-		"status web": "web: ERROR (no such process)" + group, "stop nope": "nope: ERROR (no such process)\n", "stop web:zz": "web:zz: ERROR (no such process)\n",
+	const unknown, hint = "web: ERROR (no such process)\n", "web: it is a group: web:*\n"
+	for words, want := range map[string]result{
+		"start web":      {out: unknown, errOut: hint, exit: 1},
+		"stop web":       {out: unknown, errOut: hint, exit: 1},
+		"clear web":      {out: unknown, errOut: hint, exit: 1},
+		"restart web":    {out: unknown + unknown, errOut: hint + hint, exit: 1},
+		"signal HUP web": {out: unknown, errOut: hint, exit: 1},
+		"status web":     {out: unknown, errOut: hint, exit: 4},
+		"pid web":        {out: "No such process web\n", errOut: hint, exit: 1},
+		"tail web":       {out: "web: ERROR (no such process name)\n", errOut: hint, exit: 1},
+		"fg web":         {out: "ERROR: bad process name supplied\n", errOut: hint, exit: 1},
+		"stop nope":      {out: "nope: ERROR (no such process)\n", exit: 1},
+		"stop web:zz":    {out: "web:zz: ERROR (no such process)\n", exit: 1},
 	} {
-		if got := runWith(t, "", append([]string{"-s", server.url}, strings.Fields(words)...)...); got.out != want {
-			t.Errorf("%s: %q, want %q", words, got.out, want)
+		if got := runWith(t, "", append([]string{"-s", server.url}, strings.Fields(words)...)...); got != want {
+			t.Errorf("%s: got %+v, want %+v", words, got, want)
 		}
 	}
 }

@@ -16,7 +16,8 @@ import (
 // errElsewhere refuses what only the node itself can do.
 var errElsewhere = errors.New("this works on the node itself only")
 
-// onNodes runs a command on other nodes, all at once. Each line stands behind its node.
+// onNodes runs a command on other nodes, all at once. Each line stands behind its node. With --rolling, the nodes take
+// turns, and the first failure ends the command.
 func (c *control) onNodes(ctx context.Context, in *invocation) error {
 	there, err := c.nodesThere(ctx, in.text("nodes"))
 	if err != nil {
@@ -30,13 +31,29 @@ func (c *control) onNodes(ctx context.Context, in *invocation) error {
 			return err
 		}
 	}
+	if !in.is("rolling") {
+		return c.runOnNodes(ctx, in, there, len(there) > 1)
+	}
+	before := c.exit
+	for _, node := range there {
+		c.exit = exitSuccess
+		if err := c.runOnNodes(ctx, in, []string{node}, len(there) > 1); err != nil || c.exit != exitSuccess {
+			return err
+		}
+	}
+	c.exit = before
+	return nil
+}
+
+// runOnNodes runs a command on nodes in parallel, and prints their output when all have finished.
+func (c *control) runOnNodes(ctx context.Context, in *invocation, there []string, isOneOfMany bool) error {
 	controls, errs := make([]*control, len(there)), make([]error, len(there))
 	outputs, complaints := make([]bytes.Buffer, len(there)), make([]bytes.Buffer, len(there))
 	var all sync.WaitGroup
 	for i, name := range there {
 		one := *c
 		one.node, one.out, one.errOut, one.exit, one.known, one.supvisors = name, &outputs[i], &complaints[i], exitSuccess, nil, nil
-		one.isOneOfMany = len(there) > 1
+		one.isOneOfMany = isOneOfMany
 		controls[i] = &one
 		all.Go(func() { errs[i] = one.execute(ctx, *in) })
 	}

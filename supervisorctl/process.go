@@ -150,8 +150,8 @@ func (c *control) actOnOne(ctx context.Context, a action, name string) error {
 	if err != nil {
 		return err
 	}
-	if result.Code == rpc.BadName {
-		result.Text += c.ofGroup(ctx, name)
+	if result.Code == rpc.BadName && faultHint(result.Text) == "" {
+		result.Text += "; " + groupHint(c.knownProcesses(ctx), name)
 	}
 	return c.printResult(a, process.ParseNamespec(name).String(), result.Code, result.Text)
 }
@@ -164,11 +164,7 @@ func (c *control) printResult(a action, name string, code int, text string) erro
 		c.printf("%s: %s", name, a.done)
 	case expected:
 		c.unknownName = c.unknownName || code == rpc.BadName
-		if _, cause, known := strings.Cut(text, "; "); known { // ours follows Supervisor's words
-			c.printf("%s: ERROR (%s); %s", name, words, cause)
-		} else {
-			c.printf("%s: ERROR (%s)", name, words)
-		}
+		c.printWithHint(name+": ERROR ("+words+")", name, faultHint(text))
 	case code == rpc.Failed && a.failureText:
 		c.printf("%s", text)
 	case code == rpc.Failed:

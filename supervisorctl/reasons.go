@@ -20,7 +20,7 @@ func (c *control) reasons(ctx context.Context) map[string]string {
 	return all
 }
 
-// reasonsOf returns what follows the fault of a start: the reason of the process, or those of the application or group, with that name. What holds for
+// reasonsOf returns the hint for the fault of a start: the reason of the process, or those of the application or group, with that name. What holds for
 // all of its processes is said once.
 func (c *control) reasonsOf(ctx context.Context, name string) string {
 	wanted, all := process.ParseNamespec(name), c.reasons(ctx)
@@ -29,7 +29,7 @@ func (c *control) reasonsOf(ctx context.Context, name string) string {
 	for _, short := range slices.Sorted(maps.Keys(all)) {
 		p, why := process.ParseNamespec(short), all[short]
 		if p == wanted {
-			return "; " + why
+			return why
 		}
 		if p.Group == wanted.Group && (wanted.WholeGroup() || !strings.Contains(name, ":")) {
 			if of[why] == nil {
@@ -39,11 +39,10 @@ func (c *control) reasonsOf(ctx context.Context, name string) string {
 		}
 	}
 	if len(reasons) == 1 && len(of[reasons[0]]) > 1 {
-		return "; " + reasons[0]
+		return reasons[0]
 	}
-	var text strings.Builder
-	for _, why := range reasons {
-		text.WriteString("; " + strings.Join(of[why], ", ") + ": " + why)
+	for i, why := range reasons {
+		reasons[i] = strings.Join(of[why], ", ") + ": " + why
 	}
-	return text.String()
+	return strings.Join(reasons, "; ")
 }

@@ -20,17 +20,21 @@ func TestReasons(t *testing.T) {
 		"supvisors.get_all_applications_info": []any{map[string]any{"application_name": "shop", "managed": true}},
 		"*":                                   map[string]any{"fault": []any{40, "ABNORMAL_TERMINATION: failed to start"}},
 	})
-	for command, want := range map[string]string{
-		"status":                          "STOPPED   Not started; " + no + "\n",
-		"sstate":                          "\nn3: n2 does not hear it\n",
-		"sstatus shop:db":                 "[]; " + no + "\n",
-		"start_process CONFIG shop:db":    "shop:db: ERROR (ABNORMAL_TERMINATION: failed to start; " + no + ")\n",
-		"start_process CONFIG shop:*":     "shop:*: ERROR (ABNORMAL_TERMINATION: failed to start; shop:db: " + no + ")\n",
-		"start_process CONFIG shop:web":   "shop:web: ERROR (ABNORMAL_TERMINATION: failed to start)\n",
-		"restart_application CONFIG shop": "shop: ERROR (ABNORMAL_TERMINATION: failed to start; shop:db: " + no + ")\n",
+	const failed = ": ERROR (ABNORMAL_TERMINATION: failed to start)\n"
+	hint := "shop:db: " + no + "\n"
+	for command, want := range map[string]result{
+		"status":                          {out: "STOPPED   Not started\n", errOut: hint},
+		"sstate":                          {errOut: "n3: n2 does not hear it\n"},
+		"sstatus shop:db":                 {out: "[]\n", errOut: hint},
+		"sstatus -o wide shop:db":         {out: "[]; " + no + "\n"},
+		"start_process CONFIG shop:db":    {out: "shop:db" + failed, errOut: hint},
+		"start_process CONFIG shop:*":     {out: "shop:*" + failed, errOut: "shop:*: " + hint},
+		"start_process CONFIG shop:web":   {out: "shop:web" + failed},
+		"restart_application CONFIG shop": {out: "shop" + failed, errOut: "shop: " + hint},
 	} {
-		if r := runWith(t, "", append([]string{"-s", server.url}, strings.Fields(command)...)...); !strings.HasSuffix(r.out, want) {
-			t.Errorf("%s: %q lacks %q", command, r.out, want)
+		got := runWith(t, "", append([]string{"-s", server.url}, strings.Fields(command)...)...)
+		if !strings.HasSuffix(got.out, want.out) || got.errOut != want.errOut {
+			t.Errorf("%s: got %+v, want an output that ends with %q, and the hint %q", command, got, want.out, want.errOut)
 		}
 	}
 }
@@ -48,16 +52,18 @@ func TestUpdateByOurServer(t *testing.T) {
 	})
 	for _, c := range []struct {
 		args, out string
+		errOut    string
 		exit      int
 		calls     []string
 	}{
-		{"update", "loose: stopped\nloose: updated process group\nshop: stopped\nshop: updated process group\nnew: added process group\n", 1,
+		{"update", "loose: stopped\nloose: updated process group\nshop: stopped\nshop: updated process group\nnew: added process group\n", "", 1,
 			[]string{`ops.updateGroup ["loose"]`, `ops.updateGroup ["shop"]`, `supervisor.addProcessGroup ["new"]`}},
-		{"update --rolling", "loose: stopped\nloose: updated process group\nshop:web: ERROR (spawn error); it is late\n", 7,
+		{"update --rolling", "loose: stopped\nloose: updated process group\nshop:web: ERROR (spawn error)\n",
+			"shop:web: it is late\n", 7,
 			[]string{`ops.updateGroup ["loose", true]`, `ops.updateGroup ["shop", true]`}},
 	} {
 		r := runWith(t, "", append([]string{"-s", server.url}, strings.Fields(c.args)...)...)
-		if want := (result{"ERROR: the rules files are not applied: rules.xml:3: no such element\n" + c.out, "", c.exit}); r != want {
+		if want := (result{"ERROR: the rules files are not applied: rules.xml:3: no such element\n" + c.out, c.errOut, c.exit}); r != want {
 			t.Errorf("%s: got %+v, want %+v", c.args, r, want)
 		}
 		calls := slices.DeleteFunc(server.takeCalls(), func(call string) bool { return !strings.Contains(call, "Group [") })

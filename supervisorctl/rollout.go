@@ -13,6 +13,9 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
+// maxSoakSeconds is the longest soak that the daemon accepts.
+const maxSoakSeconds = 24 * 60 * 60
+
 // rolloutFlags are those that apply and deploy share.
 var rolloutFlags = []flag{
 	{long: "first", kind: rpc.String, value: "NODE", about: "begin with this node"},
@@ -21,6 +24,28 @@ var rolloutFlags = []flag{
 	{long: "without-missing", kind: rpc.Boolean, about: "proceed although nodes are missing"},
 	{long: "back", kind: rpc.Boolean, mine: true, about: "roll back to the previous version, or to the given number"},
 	{long: "follow", kind: rpc.Boolean, mine: true, about: "show the running roll-out, or the last one"},
+}
+
+// refuseWithFollow refuses flags that have no effect on a roll-out that is only watched.
+func (in *invocation) refuseWithFollow(flags ...string) *usageError {
+	for _, long := range append(flags, "first", "parallel", "soak", "without-missing") {
+		if in.given[long] != nil {
+			return in.usageErrorf("--follow only shows a roll-out, so it cannot be combined with --%s", long)
+		}
+	}
+	return nil
+}
+
+// validateRolloutFlags checks the values of rolloutFlags before anything is uploaded.
+func (in *invocation) validateRolloutFlags() *usageError {
+	soak, _ := in.given["soak"].(int)
+	switch {
+	case in.given["parallel"] == 0:
+		return in.usageErrorf("--parallel must be at least 1")
+	case soak > maxSoakSeconds:
+		return in.usageErrorf("--soak must be between 0 and %d seconds", maxSoakSeconds)
+	}
+	return nil
 }
 
 // rolloutOptions returns the flags as members of a call. With --back, words has the number of the version or nothing.

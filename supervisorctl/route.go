@@ -5,7 +5,6 @@ import (
 	"context"
 	"slices"
 	"strings"
-	"sync"
 
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/rpc"
@@ -167,16 +166,7 @@ func (c *control) actOnRoutes(ctx context.Context, a action, routes []route) err
 // the processes for which there was nothing to do.
 func (c *control) actInParallel(ctx context.Context, a action, routes []route) error {
 	results, errs := make([]rpc.Fault, len(routes)), make([]error, len(routes))
-	slots := make(chan struct{}, maxParallelCalls)
-	var calls sync.WaitGroup
-	for i, r := range routes {
-		slots <- struct{}{}
-		calls.Go(func() {
-			results[i], errs[i] = c.callRoute(ctx, a, r)
-			<-slots
-		})
-	}
-	calls.Wait()
+	inParallel(len(routes), func(i int) { results[i], errs[i] = c.callRoute(ctx, a, routes[i]) })
 	for i, r := range routes {
 		if errs[i] != nil || results[i].Code == rpc.NotRunning || results[i].Code == rpc.AlreadyStarted {
 			continue

@@ -18,6 +18,11 @@ func status(ctx context.Context, c *control, in *invocation) error {
 	if err != nil {
 		return err
 	}
+	if slices.ContainsFunc(all, func(info record) bool { return isGarbled(info.namespec()) }) {
+		if exact, err := c.withJSON().allProcesses(ctx); err == nil {
+			all = exact
+		}
+	}
 	infos := all
 	if len(names) > 0 && !slices.Contains(names, "all") {
 		infos = c.selectProcesses(all, names)
@@ -53,7 +58,8 @@ func (c *control) selectProcesses(all []record, names []string) []record {
 		case spec.WholeGroup():
 			c.failUnknownName(exitStatusUnknown, "%s: ERROR (no such group)", spec.Group)
 		default:
-			c.failUnknownName(exitStatusUnknown, "%s: ERROR (no such process)%s", name, ofGroup(all, name))
+			c.unknownName = true
+			c.failWithHint(exitStatusUnknown, name+": ERROR (no such process)", name, groupHint(all, name))
 		}
 	}
 	return chosen
@@ -71,21 +77,22 @@ func matchProcesses(all []record, name string) []record {
 	return matching
 }
 
-// showStatuses prints a line for each process, which ends with the reason that the cluster has for its state.
+// showStatuses prints a line for each process. The reasons that the cluster has for their states follow as hints.
 func (c *control) showStatuses(infos []record, reasons map[string]string) {
 	width := 30
 	for _, info := range infos {
-		width = max(width, utf8.RuneCountInString(info.namespec()))
+		width = max(width, utf8.RuneCountInString(visible(info.namespec())))
 	}
 	lines := make([]string, len(infos))
 	for i, info := range infos {
-		lines[i] = pad(info.namespec(), width+3) + pad(info.text("statename"), 10) + info.text("description")
-		if reason := reasons[info.namespec()]; reason != "" {
-			lines[i] += "; " + reason
-		}
+		lines[i] = pad(visible(info.namespec()), width+3) + pad(info.text("statename"), 10) +
+			visibleLines(info.text("description"))
 	}
 	if len(lines) > 0 { // in one go: there may be thousands
 		c.printf("%s", strings.Join(lines, "\n"))
+	}
+	for _, info := range infos {
+		c.printHint(info.namespec(), reasons[info.namespec()])
 	}
 }
 
@@ -118,7 +125,7 @@ func (c *control) pidOf(ctx context.Context, name string) error {
 	info, err := c.record(ctx, "supervisor.getProcessInfo", name)
 	switch {
 	case isFault(err, rpc.BadName):
-		c.fail(exitGeneric, "No such process %s%s", name, c.ofGroup(ctx, name))
+		c.failWithHint(exitGeneric, "No such process "+name, name, groupHint(c.knownProcesses(ctx), name))
 		return nil
 	case err != nil:
 		return err
@@ -145,8 +152,7 @@ func (c *control) noteRemote(ctx context.Context, name string) {
 
 func version(ctx context.Context, c *control, in *invocation) error {
 	if in.is("client") { // there need not be a server
-		c.printf("supervisorctl %s", build.String())
-		return nil
+		return c.tellText("supervisorctl " + build.String())
 	}
 	if ok, err := upcheck(ctx, c); err != nil || !ok {
 		return err

@@ -11,6 +11,7 @@ import (
 
 	tea "charm.land/bubbletea/v2"
 
+	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -69,7 +70,27 @@ type (
 func (m *liveView) ask() topAnswer {
 	one := *m.control
 	list, err := one.records(m.ctx, "ops.status", rpc.Map{{Name: "nodes", Value: m.nodes}})
-	return topAnswer{list, err}
+	if err != nil {
+		return topAnswer{err: err}
+	}
+	managed, _ := one.locate(m.ctx) // Without the locations, the view only has more rows.
+	return topAnswer{list: withoutIdleCopies(list, managed)}
+}
+
+// withoutIdleCopies removes the STOPPED rows of processes that run on another node. The row of an unmanaged process
+// stays if its node has ever started it, because each node controls its own copy.
+func withoutIdleCopies(list []record, managed locations) []record {
+	isUp := map[string]bool{}
+	for _, p := range list {
+		if !process.State(p.number("state")).IsStopped() {
+			isUp[p.namespec()] = true
+		}
+	}
+	return slices.DeleteFunc(list, func(p record) bool {
+		name := p.namespec()
+		isElsewhere := len(managed[name].Running) > 0 || isUp[name] && p.seconds("start") == 0
+		return isElsewhere && process.State(p.number("state")) == process.Stopped
+	})
 }
 
 func (m *liveView) Init() tea.Cmd {
@@ -215,10 +236,12 @@ func (m *liveView) do(key string, p record) {
 	case "l":
 		m.act = func() tea.Msg {
 			var tail []any
-			if err := call("supervisor.tailProcessStdoutLog", &tail, name, 0, 64<<10); err != nil {
+			err := one.withJSON().call(m.ctx, "supervisor.tailProcessStdoutLog", &tail, name, 0, 64<<10)
+			if err != nil {
 				return done(err)
 			}
-			return topText(strings.Split(strings.TrimRight(fmt.Sprint(tail[0]), "\n"), "\n"))
+			text := filterEscapes(fmt.Sprint(tail[0]), false, visibleLines)
+			return topText(strings.Split(strings.TrimRight(text, "\n"), "\n"))
 		}
 	case "w":
 		m.act = func() tea.Msg {

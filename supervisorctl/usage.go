@@ -4,8 +4,10 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/supvisors/supvisors/internal/config/ini"
+	"github.com/supvisors/supvisors/internal/process/pattern"
 )
 
 // usageError is a mistake in a command line. The command does not run.
@@ -54,8 +56,25 @@ func (in *invocation) findMistake() *usageError {
 		return in.usageErrorf("option %s not recognized; see %s --help", in.unknown, in.name)
 	case hasSurplus:
 		return in.usageErrorf("unexpected argument %q; see %s --help", in.names[limit], in.name)
+	case in.isClusterWide && in.text("nodes") != "":
+		return in.validateClusterWideNodes()
 	}
 	return nil
+}
+
+// validateClusterWideNodes refuses --nodes where the cluster would act on other nodes than those named.
+func (in *invocation) validateClusterWideNodes() *usageError {
+	nodes := in.text("nodes")
+	isLocal := in.strategies != nil && in.names[0] == "LOCAL"
+	switch {
+	case isLocal && (nodes == "all" || strings.Contains(nodes, ",") || pattern.Is(nodes)):
+		return in.usageErrorf("with LOCAL, --nodes must name one node, because a process starts only once")
+	case isLocal, nodes == "all":
+		return nil
+	case in.strategies != nil:
+		return in.usageErrorf("%s chooses the node itself; use LOCAL with --nodes, or leave out --nodes", in.names[0])
+	}
+	return in.usageErrorf("--nodes cannot limit a stop in the whole cluster; use stop --nodes %s", nodes)
 }
 
 // countWords returns the number of arguments as Supervisor counts them: with the modifier.

@@ -21,6 +21,7 @@ type ProcessStatus struct {
 	Flapping   bool     `xmlrpc:"flapping"`
 	Problem    string   `xmlrpc:"problem"`    // what is wrong with it, "" for nothing
 	Protection []string `xmlrpc:"protection"` // the options in force that limit what it may touch
+	Job        bool     `xmlrpc:"job"`        // whether it has a schedule
 }
 
 func (o *operations) statusMethod() rpc.Method {
@@ -42,7 +43,7 @@ func (o *operations) status(a rpc.Args) ([]ProcessStatus, error) {
 		i := &p.Info
 		if name := i.Namespec().String(); names.Has(name) {
 			s := ProcessStatus{ProcessInfo: newProcessInfo(i, now).withCatchUp(o.catchUp), Node: o.history.Node(), Restarts: i.Restarts, Flapping: i.Flapping(now),
-				Protection: sandbox.InForce(&p.Spec.Protection)}
+				Protection: sandbox.InForce(&p.Spec.Protection), Job: p.Spec.Schedule != ""}
 			if found := doctor.Process(i, now); len(found) > 0 {
 				s.Problem = found[0].Problem
 			}
