@@ -16,7 +16,6 @@ import (
 // them a typed kind. The texts of earlier releases belong in a file named legacy.go.
 var allowedSearches = map[string][]string{
 	// Texts and formats of other software.
-	"internal/cmd/importer/pm2/pm2app.go": {"node "},
 	"internal/cmd/importer/draft/tree.go": {"unmarshal errors: "},
 	"internal/daemon/trust/key.go":        {"PUBLIC KEY", "RSA PUBLIC KEY"},
 	"internal/history/crash/oom.go":       {"Killed process "},

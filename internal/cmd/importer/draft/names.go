@@ -47,14 +47,15 @@ func (t *Translation) assignNames() {
 			p.section = sections.claim(groups.claim(name))
 		}
 	}
-	groupOf, processes := map[string]string{}, namespace{}
+	groupOf, processes := map[[2]string]string{}, namespace{}
 	for _, p := range t.Programs {
 		name := SafeName(p.Name)
 		if p.section == "" {
-			if groupOf[p.File] == "" {
-				groupOf[p.File] = groups.claim(SafeName(cmp.Or(p.Group, filepath.Base(filepath.Dir(Absolute(p.File))))))
+			key := [2]string{p.File, p.Group}
+			if groupOf[key] == "" {
+				groupOf[key] = groups.claim(SafeName(cmp.Or(p.Group, filepath.Base(filepath.Dir(Absolute(p.File))))))
 			}
-			p.Group = groupOf[p.File]
+			p.Group = groupOf[key]
 			_, name, _ = strings.Cut(processes.claim(p.Group+":"+name), ":")
 			p.section = sections.claim(p.Group + "-" + name)
 		}

@@ -82,7 +82,7 @@ func (s *Setting) fillFromYAML(node *yaml.Node) {
 func ParseJSON(f Source) (*Setting, error) {
 	text := f.Text()
 	if syntax, ok := errors.AsType[*json.SyntaxError](json.Unmarshal([]byte(text), new(json.RawMessage))); ok {
-		return nil, fmt.Errorf("%s:%d: the file is not valid JSON: %v. Correct it, and remove any comments", f.Path,
+		return nil, fmt.Errorf("%s:%d: the file is not valid JSON: %v. Correct it", f.Path,
 			1+strings.Count(text[:max(syntax.Offset-1, 0)], "\n"), syntax)
 	}
 	decoder := json.NewDecoder(strings.NewReader(text))
