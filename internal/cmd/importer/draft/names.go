@@ -68,6 +68,7 @@ func (t *Translation) assignNames() {
 	}
 }
 
+// AlsoStarts is the format of the note for a dependency that starts its target only here.
 const AlsoStarts = "the program also starts %s, and waits until that succeeds"
 
 // Dependency is an item of depends_on or restart_with. Its target has a section name only after all files are read.

@@ -13,6 +13,7 @@ import (
 // Unlimited stands for "no limit" in options that need a number.
 const Unlimited = "999999"
 
+// StayInForeground is the note for a program that puts itself into the background.
 const StayInForeground = "the daemon cannot follow a program into the background. Add the flag that keeps it in the " +
 	"foreground to command, and remove autostart=false"
 
@@ -31,6 +32,7 @@ type Program struct {
 	OneShot  bool // a systemd service whose dependents wait for its end
 }
 
+// Option is one line of a section. From lists the settings whose notes stand above it.
 type Option struct {
 	Key, Value string
 	From       Settings
@@ -42,12 +44,14 @@ type variable struct {
 	order       int // variables are written in the order in which they were last set
 }
 
+// NewProgram adds a program. The notes of its own settings appear in its section.
 func (t *Translation) NewProgram(name, file string, own Settings) *Program {
 	p := &Program{Name: name, File: file, Settings: own}
 	t.Programs = append(t.Programs, p)
 	return p
 }
 
+// Option returns the option with a key, or nil.
 func (p *Program) Option(key string) *Option {
 	if i := slices.IndexFunc(p.options, func(o *Option) bool { return o.Key == key }); i >= 0 {
 		return p.options[i]
@@ -55,6 +59,7 @@ func (p *Program) Option(key string) *Option {
 	return nil
 }
 
+// Has reports whether an option is set.
 func (p *Program) Has(key string) bool { return p.Option(key) != nil }
 
 // Set gives an option a value, and records the settings that it translates.
@@ -104,6 +109,7 @@ func (p *Program) Remove(key, reason string) {
 	}
 }
 
+// SetEnv sets a variable. The setting is nil for a default of the source.
 func (p *Program) SetEnv(name, value string, from *Setting) {
 	if p.env == nil {
 		p.env = map[string]variable{}
@@ -113,8 +119,10 @@ func (p *Program) SetEnv(name, value string, from *Setting) {
 	from.Keep("environment")
 }
 
+// UnsetEnv removes a variable.
 func (p *Program) UnsetEnv(name string) { delete(p.env, name) }
 
+// Getenv returns the value of a variable, and whether it is set.
 func (p *Program) Getenv(name string) (string, bool) {
 	v, ok := p.env[name]
 	return v.value, ok
@@ -149,6 +157,7 @@ func (p *Program) StopTree(from ...*Setting) {
 	p.Set("kill_tree", "true")
 }
 
+// Replicate sets numprocs if there is more than one process.
 func (p *Program) Replicate(count int, from *Setting) {
 	if from.Keep("numprocs"); count > 1 {
 		p.Set("numprocs", strconv.Itoa(count), from)
@@ -164,6 +173,7 @@ func (p *Program) SetWholeSeconds(key string, d time.Duration, from *Setting) {
 	}
 }
 
+// Seconds formats a duration for an option that takes a fraction.
 func Seconds(d time.Duration) string { return strconv.FormatFloat(d.Seconds(), 'f', -1, 64) }
 
 // ByteSize rewrites a size such as 1.5G, with steps of 1024, as the daemon reads it. Other text stays as it is.
@@ -184,4 +194,5 @@ func ByteSize(text string) string {
 	return fmt.Sprintf("%.0f", n)
 }
 
+// NoRandomDelay is the note for a setting that starts a job at a random time.
 const NoRandomDelay = "jobs start on time. Give each host its own minute"

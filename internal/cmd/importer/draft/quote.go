@@ -16,15 +16,21 @@ const (
 	HostName      = percent + "(host_node_name)s"
 )
 
+// Letters are the letters of ASCII.
 const Letters = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
+
+// Digits are the decimal digits, in their order.
 const Digits = "0123456789"
 
+// ConsistsOf reports whether a text is not empty and has only some characters.
 func ConsistsOf(text, characters string) bool {
 	return text != "" && strings.Trim(text, characters) == ""
 }
 
+// IsPlainWord reports whether a word needs no quotes.
 func IsPlainWord(word string) bool { return ConsistsOf(word, Letters+Digits+"_@%+=:,./-") }
 
+// IsVariableName reports whether a shell accepts a name for a variable.
 func IsVariableName(name string) bool {
 	return ConsistsOf(name, Letters+Digits+"_") && !ConsistsOf(name[:1], Digits)
 }
@@ -41,6 +47,7 @@ func Quote(word string) string {
 	return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
 }
 
+// JoinWords quotes words and joins them to a command line.
 func JoinWords(words ...string) string {
 	quoted := make([]string, len(words))
 	for i, word := range words {

@@ -47,8 +47,13 @@ func (s *Setting) judge(r Result, format string, args ...any) {
 	}
 }
 
-func (s *Setting) Keep(format string, args ...any)     { s.judge(Same, format, args...) }
-func (s *Setting) Differ(format string, args ...any)   { s.judge(Differs, format, args...) }
+// Keep records that the setting has the same effect, unless it has a worse result.
+func (s *Setting) Keep(format string, args ...any) { s.judge(Same, format, args...) }
+
+// Differ records that the translation has a similar effect, and how it differs.
+func (s *Setting) Differ(format string, args ...any) { s.judge(Differs, format, args...) }
+
+// LeaveOut records that the setting is not translated, with the reason and the remedy.
 func (s *Setting) LeaveOut(format string, args ...any) { s.judge(LeftOut, format, args...) }
 
 // Or returns the value, or a default if there is none.
@@ -59,10 +64,12 @@ func (s *Setting) Or(fallback string) string {
 	return s.Value
 }
 
+// IsTrue reports whether the value is a word for yes. A missing setting is neither true nor false.
 func (s *Setting) IsTrue() bool {
 	return slices.Contains([]string{"1", "y", "yes", "true", "on"}, strings.ToLower(s.Or("")))
 }
 
+// IsFalse reports whether the value is a word for no.
 func (s *Setting) IsFalse() bool {
 	return slices.Contains([]string{"0", "n", "no", "false", "off"}, strings.ToLower(s.Or("")))
 }
@@ -80,10 +87,12 @@ func (s *Setting) Note() string {
 	return fmt.Sprintf("; %s: %s: %s\n", s.Result, OneLine(s.Name+"="+s.Value), s.Text)
 }
 
+// OneLine makes a text fit for a comment by replacing each run of white space with a blank.
 func OneLine(text string) string {
 	return strings.Join(strings.Fields(strings.ReplaceAll(text, percent, "%")), " ")
 }
 
+// Settings is a list of settings in the order of their files.
 type Settings []*Setting
 
 // Named returns the settings that have one of the names.
@@ -117,10 +126,12 @@ func (all Settings) Last(names ...string) *Setting {
 	return last
 }
 
+// ReplacedBy records that a later setting takes the place of these.
 func (all Settings) ReplacedBy(later *Setting) {
 	all.Judge(Same, "%s:%d replaces it", later.File, later.Line)
 }
 
+// Judge gives each setting a result, unless it has a worse one.
 func (all Settings) Judge(r Result, format string, args ...any) {
 	for _, s := range all {
 		s.judge(r, format, args...)

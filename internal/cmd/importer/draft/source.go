@@ -24,7 +24,10 @@ type Source struct {
 	Lines []string
 }
 
-func (f Source) Text() string   { return strings.Join(f.Lines, "\n") + "\n" }
+// Text returns the lines, each with a line feed.
+func (f Source) Text() string { return strings.Join(f.Lines, "\n") + "\n" }
+
+// Folder returns the absolute path of the folder of the file.
 func (f Source) Folder() string { return filepath.Dir(Absolute(f.Path)) }
 
 // Statements returns the lines that are neither empty nor comments, as settings without a name.
@@ -51,6 +54,7 @@ func ReadSource(path string) (Source, error) {
 	return decode(path, data)
 }
 
+// ReadError describes why a path cannot be read, and names the path once.
 func ReadError(path string, err error) error {
 	return fmt.Errorf("%s: cannot read it: %w", path, cmp.Or(errors.Unwrap(err), err))
 }
@@ -80,11 +84,13 @@ func decode(path string, data []byte) (f Source, err error) {
 	return f, err
 }
 
+// IsFile reports whether a path leads to a regular file.
 func IsFile(path string) bool {
 	info, err := os.Stat(path)
 	return err == nil && info.Mode().IsRegular()
 }
 
+// Absolute returns the absolute path, or the path itself if the working directory is unknown.
 func Absolute(path string) string {
 	if abs, err := filepath.Abs(path); err == nil {
 		return abs

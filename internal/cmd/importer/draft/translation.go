@@ -26,6 +26,7 @@ func (t *Translation) Finish() error {
 	return t.removeRefused()
 }
 
+// FirstVisit records a path, and reports whether it is new. A file that is named twice is imported once.
 func (t *Translation) FirstVisit(path string) bool {
 	first := !t.seen[Absolute(path)]
 	t.seen[Absolute(path)] = true

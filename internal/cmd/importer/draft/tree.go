@@ -135,6 +135,7 @@ func (s *Setting) Items() Settings {
 	return s.Children
 }
 
+// Without returns a copy of the list without a setting.
 func (all Settings) Without(one *Setting) Settings {
 	return slices.DeleteFunc(slices.Clone(all), func(s *Setting) bool { return s == one })
 }

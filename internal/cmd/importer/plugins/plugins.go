@@ -14,6 +14,7 @@ import (
 	"github.com/supvisors/supvisors/internal/config/ini"
 )
 
+// Matches reports whether a file is a configuration of Supervisor.
 func Matches(f draft.Source) bool {
 	return slices.ContainsFunc(f.Lines, func(line string) bool {
 		return draft.Among(strings.TrimSpace(line), "[supervisord]* [program:* [eventlistener:* [fcgi-program:*")
@@ -31,6 +32,7 @@ type supervisorConf struct {
 	added   map[string][]*draft.Option // by section
 }
 
+// Translate adds a copy of the file in which options replace the plugins.
 func Translate(t *draft.Translation, f draft.Source) (err error) {
 	c := &supervisorConf{t: t, removed: map[int]bool{}, before: map[int]string{}, added: map[string][]*draft.Option{}}
 	if c.own, err = ini.Parse(f.Path, f.Text()); err != nil {
