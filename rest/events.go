@@ -204,7 +204,8 @@ func (s *Stream) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	defer s.listeners.Add(-1)
 	if s.listeners.Add(1) > maxListeners {
-		send(w, http.StatusServiceUnavailable, []byte(`{"message": "too many clients follow the events"}`+"\n"))
+		const refusal = `{"message": "too many clients follow the events: the limit is %d"}` + "\n"
+		send(w, http.StatusServiceUnavailable, fmt.Appendf(nil, refusal, maxListeners))
 		return
 	}
 	types := f.types
