@@ -136,7 +136,7 @@ func register(c *call) error {
 	pattern := strings.TrimPrefix(in.Pattern, c.cfg.Organization+"/") // clients may name the organization of a pattern
 	r := Registration{ID: n.ID, Pattern: pattern, Token: in.Token, HA: in.HA, Join: in.Join}
 	if in.ID != nil && *in.ID != "" {
-		r.ID = *in.ID
+		r.ID, r.Token = rejoinID(n.ID, *in.ID, in.Token)
 	}
 	if r.Name = r.ID; in.Name != nil && *in.Name != "" {
 		r.Name = *in.Name
@@ -148,6 +148,16 @@ func register(c *call) error {
 		return err
 	}
 	return c.json(http.StatusCreated, c.nodeBody(c.agent.Node()))
+}
+
+// rejoinID repairs the id and the token that "hzn register -n ID:TOKEN" sends for a node whose id has a colon, as
+// HOST:PORT does. hzn splits its argument at the first colon, so the rest of the id arrives in front of the token.
+func rejoinID(nodeID, id, token string) (string, string) {
+	first, rest, hasColon := strings.Cut(nodeID, ":")
+	if own, found := strings.CutPrefix(token, rest+":"); hasColon && id == first && found {
+		return nodeID, own
+	}
+	return id, token
 }
 
 func (c *call) checkRegistration(organization string, r Registration) error {
@@ -183,6 +193,7 @@ func setToken(c *call) error {
 		return err
 	}
 	n := c.agent.Node()
+	in.ID, in.Token = rejoinID(n.ID, in.ID, in.Token)
 	switch {
 	case !n.Registered:
 		return &NotRegistered{}

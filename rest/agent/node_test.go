@@ -122,6 +122,22 @@ func TestRegistration(t *testing.T) {
 	}
 }
 
+// hzn splits ID:TOKEN at the first colon, also if the id has one. The fake records the length of the token.
+func TestIDWithColon(t *testing.T) {
+	for body, want := range map[string]string{
+		`{"id":"host","token":"9001:a:b"`:      `Register host:9001 "host:9001" "" 3 false []; SetToken 3`,
+		`{"id":"host:9001","token":"9001:a:b"`: `Register host:9001 "host:9001" "" 8 false []; SetToken 8`,
+	} {
+		s := newSite(t, nil)
+		s.setNode(func(n *agent.Node) { *n = agent.Node{ID: "host:9001"} })
+		s.do("POST", "/node", body+`,"organization":"supvisors"}`)
+		s.do("PATCH", "/node", body+"}")
+		if got := strings.Join(s.Taken(), "; "); got != want {
+			t.Errorf("%s: got the calls %s, want %s", body, got, want)
+		}
+	}
+}
+
 // TestOpenCluster: where there is no secret, there is no token.
 func TestOpenCluster(t *testing.T) {
 	s := newSite(t, nil)
