@@ -129,13 +129,16 @@ func (p places) watched(place string) []string {
 // Files are the files of a task, by path. They can be written down as JSON, for WatchSince.
 type Files map[string]State
 
-// State is what tells one content of a file from another, without reading it. Links are followed.
+// State is what tells one content of a file from another, without reading it. Links are followed. A folder has only
+// Device and Inode: it changes when another folder takes its name, and not with its content.
 type State struct {
 	Size   int64  `json:"size"`
 	At     int64  `json:"at"` // of the last change, in nanoseconds
 	Device uint64 `json:"device"`
 	Inode  uint64 `json:"inode"`
 }
+
+func (s State) isFolder() bool { return s.At == 0 && s.Size == 0 }
 
 // Watch calls changed with a file that was written, replaced or is new, up to a second after that; changes within a second count once. It is called
 // from any goroutine; it must not wait, nor call the Watcher. The error names a folder that cannot be watched now, or whose disk does not answer; the task goes on
@@ -166,9 +169,11 @@ func (t *Task) begin() error {
 	now := t.scan()
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.known.Load() == nil {
-		t.known.Store(&now)
+	known := now
+	if before := t.Known(); before != nil {
+		known = withFolders(before, now)
 	}
+	t.known.Store(&known)
 	t.looked(t.news(now) != "")
 	return missing
 }
@@ -294,19 +299,41 @@ func (p places) follow(path string) string {
 	return real
 }
 
-// scan returns the files that there are.
+// scan returns the regular files that fit the patterns, and the folders that a pattern names without a wildcard in its
+// last element, such as the link to the current release.
 func (t *Task) scan() Files {
 	files := Files{}
 	for _, pattern := range t.patterns {
 		found, _ := filepath.Glob(pattern)
 		for _, path := range found {
-			if info, err := os.Stat(path); err == nil && info.Mode().IsRegular() {
-				stat := info.Sys().(*syscall.Stat_t)
-				files[path] = State{info.Size(), info.ModTime().UnixNano(), uint64(stat.Dev), uint64(stat.Ino)}
+			info, err := os.Stat(path)
+			if err != nil {
+				continue
+			}
+			stat := info.Sys().(*syscall.Stat_t)
+			state := State{Device: uint64(stat.Dev), Inode: uint64(stat.Ino)}
+			switch {
+			case info.Mode().IsRegular():
+				state.Size, state.At = info.Size(), info.ModTime().UnixNano()
+				files[path] = state
+			case info.IsDir() && filepath.Base(path) == filepath.Base(pattern):
+				files[path] = state
 			}
 		}
 	}
 	return files
+}
+
+// withFolders returns the known files, plus the folders of now that they lack. Earlier releases recorded no folders,
+// and an upgrade in place must not take these for new.
+func withFolders(known, now Files) Files {
+	all := maps.Clone(known)
+	for path, state := range now {
+		if _, isKnown := known[path]; !isKnown && state.isFolder() {
+			all[path] = state
+		}
+	}
+	return all
 }
 
 // Stop ends the task. It never waits.
