@@ -64,8 +64,9 @@ func (a *Actor) publish(info process.Info) {
 	}
 }
 
-// IsOutdated reports whether the process has left the state of info, which Notify tells on its own. Only Config.Shown
-// may call it.
+// IsOutdated reports whether the process is already in a later state than the one in info. The actor reports that later
+// state through Config.Notify, so the caller need not pass info on. IsOutdated reads the state machine without a lock:
+// only the Config.Shown callback, which runs on the actor's goroutine, may call it.
 func (a *Actor) IsOutdated(info process.Info) bool { return info.State != a.machine.State() }
 
 // Look calls f with the process as it is now. f must not wait, call the Actor or keep the pointer.
