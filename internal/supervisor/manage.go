@@ -88,7 +88,8 @@ func (s *Supervisor) manage(g *group, spec *process.Spec, saved *SavedProcess) (
 	}
 	listeners := g.pool // the functions must not keep g, which is about to be replaced
 	cfg := child.Config{
-		Shared: s.shared, Spec: inForce, Saved: state, Socket: g.socket, Sockets: s.sockets.hold(spec.Sockets, left, s.deps.Log.Logger),
+		Shared: s.shared, Spec: inForce, Saved: state, Socket: g.socket,
+		Sockets:    s.sockets.hold(spec, left, s.deps.Sandbox, s.deps.Log.Logger),
 		Notify:     func(c process.Change) { s.changed(listeners, m, c) },
 		Health:     func(i process.Info) { s.notify(event.HealthChanged{Info: i, Spec: m.spec}) },
 		Hooks:      s.hooks(listeners, m),

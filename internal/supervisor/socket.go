@@ -17,6 +17,7 @@ import (
 	"github.com/supvisors/supvisors/internal/listener"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/safepath"
+	"github.com/supvisors/supvisors/internal/supervisor/sandbox"
 )
 
 // sharedSocket is a listening socket that the daemon opens for its children. That of a [fcgi-program:x] exists as long as a child has it; as in
@@ -29,7 +30,8 @@ type sharedSocket struct {
 	mu    sync.Mutex
 	file  *os.File
 	users int
-	made  fs.FileInfo // the file of a Unix socket that is held
+	made  fs.FileInfo         // the file of a Unix socket that is held
+	place *sandbox.HeldSocket // makes and keeps the folder of that file; nil for other sockets
 }
 
 // Acquire implements child.Socket.
@@ -123,6 +125,9 @@ func (s *sharedSocket) listen() (net.Listener, error) {
 			address = ":" + port
 		}
 		return net.Listen(s.config.Network, address)
+	}
+	if err := s.place.MakeFolder(); err != nil {
+		return nil, err
 	}
 	info, err := safepath.Stat(address)
 	switch {

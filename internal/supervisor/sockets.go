@@ -11,6 +11,7 @@ import (
 	"github.com/supvisors/supvisors/internal/safepath"
 	"github.com/supvisors/supvisors/internal/supervisor/child"
 	"github.com/supvisors/supvisors/internal/supervisor/leftover"
+	"github.com/supvisors/supvisors/internal/supervisor/sandbox"
 )
 
 // Sockets are the listening sockets that a daemon holds for its programs (the option sockets). They are open while a program has them, in an active group
@@ -26,16 +27,16 @@ func NewSockets() *Sockets { return &Sockets{open: map[string]*sharedSocket{}} }
 
 // hold returns the sockets of a process. Those that are new are opened by openAll, or with the first child: one that is to go may have their port until then.
 // A process that was left has them already.
-func (s *Sockets) hold(wanted []process.Socket, left bool, log *slog.Logger) (all []child.Socket) {
+func (s *Sockets) hold(spec *process.Spec, left bool, keeper *sandbox.Keeper, log *slog.Logger) (all []child.Socket) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for _, socket := range wanted {
+	for _, socket := range spec.Sockets {
 		one := s.open[socket.URL]
 		if one == nil {
 			one = &sharedSocket{held: true}
 			s.open[socket.URL] = one
 		}
-		if opened, err := one.configure(socket, log); err != nil {
+		if opened, err := one.configure(socket, keeper.HoldSocket(spec, socket), log); err != nil {
 			log.Warn(err.Error())
 		} else if !opened && !slices.Contains(s.closed, one) {
 			s.closed = append(s.closed, one)
@@ -79,12 +80,14 @@ func (s *Sockets) drop(wanted func(url string) bool) {
 }
 
 // configure gives the socket what has changed of its options, and reports whether it is open.
-func (s *sharedSocket) configure(to process.Socket, log *slog.Logger) (opened bool, err error) {
+func (s *sharedSocket) configure(
+	to process.Socket, place *sandbox.HeldSocket, log *slog.Logger,
+) (opened bool, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	to.Name = ""
 	same := s.config == to
-	s.config, s.log = to, log
+	s.config, s.place, s.log = to, place, log
 	if s.file != nil && s.made == nil {
 		s.note()
 	}
@@ -127,6 +130,7 @@ func (s *sharedSocket) drop() {
 		safepath.Remove(s.config.Address) // an error means that somebody was faster
 	}
 	s.close()
+	s.place.Release()
 }
 
 // note remembers the file of a Unix socket that is held.

@@ -3,6 +3,7 @@ package e2e
 import (
 	"crypto/rand"
 	"fmt"
+	"net"
 	"os"
 	"path/filepath"
 	"strings"
@@ -115,4 +116,49 @@ func TestProtectedFiles(t *testing.T) {
 	h.Write("conf", basics+"[program:p]\ncommand=/bin/sh try\ndirectory=@DIR@\nwritable=@DIR@/own\nstdout_logfile=@DIR@/out\nstartsecs=0\n")
 	defer h.Start().Stop()
 	awaitFile(h, "out", "a\ng\ntext")
+}
+
+// A held socket in a runtime folder is open before the first run and between runs, also after an upgrade in place.
+func TestHeldSocketInRuntimeDirectory(t *testing.T) {
+	t.Parallel()
+	if !sandbox.ThisSystem().Root {
+		t.Skip("needs root")
+	}
+	h, name := daemontest.NewHost(t), "supvisors-test-"+rand.Text()
+	socket := "/run/" + name + "/web.sock"
+	h.Write("conf", basics+"[program:web]\ncommand=/bin/sh -c 'touch $RUNTIME_DIRECTORY/pid && exec sleep 1000'\n"+
+		"autostart=false\nruntime_directory="+name+"\nsockets=unix://"+socket+"\n")
+	d := h.Start()
+	wantOpen := func(when string) {
+		t.Helper()
+		conn, err := net.Dial("unix", socket)
+		if err != nil {
+			t.Fatalf("%s: %v", when, err)
+		}
+		conn.Close()
+	}
+	wantOpen("before the first run")
+	h.MustCall(nil, "supervisor.startProcess", "web")
+	h.MustCall(nil, "ops.upgrade")
+	h.AwaitLog("supervisord upgraded from", 1)
+	h.MustCall(nil, "supervisor.stopProcess", "web")
+	h.Until("the files of the run are gone", func() bool { return !anyExists("/run/" + name + "/pid") })
+	wantOpen("after the run")
+	d.Stop()
+	if anyExists("/run/" + name) {
+		t.Error("the runtime folder outlasts the daemon")
+	}
+}
+
+// The daemon opens a held socket in the host's /tmp, so its check must not look in the private one.
+func TestCheckOfHeldSocketWithPrivateTmp(t *testing.T) {
+	t.Parallel()
+	if !sandbox.ThisSystem().Mounts {
+		t.Skip("needs root that may mount")
+	}
+	h, url := daemontest.NewHost(t), "unix:///tmp/supvisors-test-"+rand.Text()
+	h.Write("conf", basics+"[program:web]\ncommand=/bin/sleep 1000\nprivate_tmp=true\n"+
+		"sockets="+url+"\nready_check="+url+"\n")
+	defer h.Start().Stop()
+	awaitRunning(h, "web")
 }

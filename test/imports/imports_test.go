@@ -32,7 +32,7 @@ var imports = []subsystem{
 	{"internal/config", []string{"internal/listener", "internal/process", "rules"}},
 	{"internal/cluster", []string{"internal/process", "rules"}},
 	{"internal/auth", []string{"internal/config", "internal/disk", "internal/listener", "internal/process", "rest", "rpc"}},
-	{"internal/supervisor", []string{"internal/config", "internal/listener", "internal/process"}},
+	{"internal/supervisor", []string{"internal/config", "internal/disk", "internal/listener", "internal/process"}},
 	{"internal/node", []string{"internal/cluster", "internal/disk", "internal/listener", "internal/process", "rpc", "rules"}},
 	{"internal/history", []string{"internal/disk", "internal/process", "internal/supervisor"}},
 	{"internal/service", []string{"internal/auth", "internal/cluster", "internal/config", "internal/history", "internal/node", "internal/process",

@@ -158,6 +158,9 @@ func (d *Device) openLocks() (err error) {
 		if err := d.locks.PrepareLegacy(); err != nil { // the rest works without these locks
 			d.log.Warn("device: there are no directories for legacy locks", "error", err)
 		}
+		if err := d.locks.Pin(); err != nil {
+			d.log.Warn("device: the host may clean the directories of locks", "error", err)
+		}
 	}
 	for _, g := range d.sup.Groups() {
 		if err == nil {
@@ -178,7 +181,10 @@ func (d *Device) Run(ctx context.Context) {
 }
 
 // Close ends the waiting of all operations and waits until they are over. It is for a Device that was not Run.
-func (d *Device) Close() { d.operations.Close() }
+func (d *Device) Close() {
+	d.operations.Close()
+	d.locks.Close()
+}
 
 // Allows implements device.Device.
 func (d *Device) Allows(what string) bool { return slices.Contains(d.options.Allow, what) }

@@ -54,6 +54,9 @@ func (a *Actor) tend() {
 		}
 		q.Run = a.runner(check.Target, hook)
 	}
+	if check.Kind == process.CheckUnix && a.run != nil && !isDaemonSocket(spec, check.Target) {
+		q.HostPath = a.run.HostPath
+	}
 	a.asking = asked
 	asked.task = a.cfg.Prober.Ask(q, func(err error) {
 		a.mailbox.post(func() error {

@@ -48,6 +48,30 @@ func connectingUnix(path string) func(*kernel) error {
 	}
 }
 
+// connectingPrivate is connectingUnix for a socket that may be in the private /tmp of a program.
+func connectingPrivate(path string, hostPath func(string) (string, bool)) func(*kernel) error {
+	direct := connectingUnix(path)
+	return func(k *kernel) error {
+		host, ok := hostPath(path)
+		switch {
+		case !ok:
+			return fmt.Errorf("%w: the private /tmp is not known yet", ErrUnasked)
+		case host == path:
+			return direct(k)
+		}
+		if refused := safepath.Check(host, safepath.Write); refused != nil {
+			return refused
+		}
+		// The path on the host may be too long for a socket address, so the connection goes through a descriptor.
+		file, err := safepath.OpenFile(host, unix.O_PATH, 0)
+		if err != nil {
+			return fmt.Errorf("%w in its private /tmp", plain(err))
+		}
+		defer file.Close()
+		return open(&unix.SockaddrUnix{Name: fmt.Sprintf("/proc/self/fd/%d", file.Fd())})
+	}
+}
+
 // open tells whether a connection to one of the addresses opens, and closes it. If none does, it is the first that counts.
 func open(addresses ...unix.Sockaddr) error {
 	var first error

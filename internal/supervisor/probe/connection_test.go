@@ -3,6 +3,7 @@ package probe
 import (
 	"errors"
 	"net"
+	"os"
 	"path/filepath"
 	"strings"
 	"syscall"
@@ -187,6 +188,27 @@ func TestUnix(t *testing.T) {
 	expectAnswer(t, "unix://"+path, "refused")
 	expectAnswer(t, "unix:///"+strings.Repeat("x", 107), "the path of a socket has 107 bytes at most, not 108")
 	expectAnswer(t, "unix:///"+strings.Repeat("x", 106), "no such file or directory")
+}
+
+func TestUnixInPrivateTmp(t *testing.T) {
+	dir := filepath.Join(t.TempDir(), strings.Repeat("x", 120)) // too long for the address of a socket
+	if err := os.Mkdir(dir, 0o755); err != nil {
+		t.Fatal(err)
+	}
+	isKnown := false
+	look := connectingPrivate("/tmp/app.sock", func(string) (string, bool) { return dir + "/app.sock", isKnown })
+	if err := look(nil); !errors.Is(err, ErrUnasked) {
+		t.Errorf("before the folder is known: got %v, want ErrUnasked", err)
+	}
+	isKnown = true
+	if err, want := look(nil), "no such file or directory in its private /tmp"; err == nil || err.Error() != want {
+		t.Errorf("without a socket: got %v, want %q", err, want)
+	}
+	t.Chdir(dir)
+	listen(t, "unix", "app.sock")
+	if err := look(nil); err != nil {
+		t.Errorf("with a socket: got %v, want no error", err)
+	}
 }
 
 // What the daemon lacks is not held against a program.

@@ -31,6 +31,10 @@ type Question struct {
 	Run     Runner        // starts the command of a CheckCommand
 	Period  time.Duration // of an alive check; 0 makes it a ready check
 	Timeout time.Duration // for one answer
+
+	// HostPath translates the path of a CheckUnix from the program's view to the daemon's. It must not wait, and
+	// returns false while it cannot tell. It is nil if both see the same file.
+	HostPath func(path string) (string, bool)
 }
 
 // Task is a question that is asked again and again.

@@ -15,6 +15,9 @@ func ways(q Question) (look func(*kernel) error, wait func(context.Context) erro
 	case process.CheckTCP:
 		return connecting(address)
 	case process.CheckUnix:
+		if q.HostPath != nil {
+			return connectingPrivate(address, q.HostPath), nil
+		}
 		return connectingUnix(address), nil
 	case process.CheckHTTP:
 		return later, getting(q.Check.Target)

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -54,6 +55,9 @@ func (f *Files) ruleset(command string) (int, error) {
 		var more []landlock.Rule
 		more, err = allow("readable", slices.Concat(f.Readable, strings.Fields(system), []string{"-" + command}), reading)
 		rules = append(rules, more...)
+		if folder := resolverFolder("/etc/resolv.conf"); folder != "" {
+			rules = append(rules, landlock.PathAccess(ll.AccessFSReadFile, folder))
+		}
 	}
 	if err != nil {
 		return -1, err
@@ -81,4 +85,25 @@ func allow(option string, paths []string, access landlock.AccessFSSet) (rules []
 		}
 	}
 	return rules, nil
+}
+
+// resolverFolder returns the folder of the file that the link resolv.conf leads to. systemd-resolved and NetworkManager
+// replace that file by a rename, which a rule for the file itself would not survive. The result is "" if there is no
+// such folder, or if it is a top-level folder such as /run, which would open too much.
+func resolverFolder(link string) string {
+	target, err := filepath.EvalSymlinks(link)
+	if err != nil { // The resolver may write its file later.
+		target, err = os.Readlink(link)
+	}
+	if err != nil {
+		return ""
+	}
+	if !filepath.IsAbs(target) {
+		target = filepath.Join(filepath.Dir(link), target)
+	}
+	folder, err := filepath.EvalSymlinks(filepath.Dir(target))
+	if err != nil || filepath.Dir(folder) == "/" {
+		return ""
+	}
+	return folder
 }

@@ -1,16 +1,10 @@
 package sandbox
 
 import (
-	"crypto/sha256"
 	"errors"
-	"fmt"
 	"log/slog"
-	"os"
-	"path/filepath"
 	"slices"
-	"strings"
 	"sync"
-	"syscall"
 	"time"
 
 	"github.com/supvisors/supvisors/internal/process"
@@ -28,16 +22,24 @@ type Config struct {
 type Keeper struct {
 	Config
 	removing sync.WaitGroup
-	changing sync.Mutex // is held while folders that several runs may share are made or removed
+	// These locks are held while folders that several runs may share are made or removed. State folders have their
+	// own, so that a disk that hangs there does not block the runtime folders.
+	changingState, changingRuntime sync.Mutex
 
 	mu      sync.Mutex // is never held while a disk is asked
 	latest  map[process.Namespec]*Run
-	runtime map[string]int // by name: how many runs have the folder
+	runtime map[string]int  // by name: how many runs have the folder
+	sockets map[string]bool // the paths of the Unix sockets that the daemon holds
 }
 
 // NewKeeper returns a Keeper without runs.
 func NewKeeper(c Config) *Keeper {
-	return &Keeper{Config: c, latest: map[process.Namespec]*Run{}, runtime: map[string]int{}}
+	return &Keeper{
+		Config:  c,
+		latest:  map[process.Namespec]*Run{},
+		runtime: map[string]int{},
+		sockets: map[string]bool{},
+	}
 }
 
 // Begin returns a new run of a process, nil if it has no protection. kept says that it runs already. It never waits.
@@ -55,6 +57,9 @@ func (k *Keeper) Begin(spec *process.Spec, kept bool) *Run {
 	for _, name := range spec.Protection.Runtime {
 		k.runtime[name]++
 	}
+	if kept {
+		go r.resumeTmp()
+	}
 	return r
 }
 
@@ -65,11 +70,12 @@ func (k *Keeper) release(r *Run) {
 	if p.Protect || p.PrivateTmp {
 		err = removeAll(k.findTmp(k.tmpPrefix(ns)))
 	}
-	k.changing.Lock()
-	defer k.changing.Unlock()
+	r.tmp.Load().unpin()
+	k.changingRuntime.Lock()
+	defer k.changingRuntime.Unlock()
 	for _, name := range k.forget(r) {
 		if parent, none := k.parent(runtimeFolders); none == nil {
-			err = errors.Join(err, removeFolder(parent, name))
+			err = errors.Join(err, removeFolder(parent, name, k.statSockets()))
 		}
 	}
 	if err != nil {
@@ -94,14 +100,6 @@ func (k *Keeper) forget(r *Run) (names []string) {
 	return names
 }
 
-func (k *Keeper) parent(kind folderKind) (string, error) {
-	if ThisSystem().Root {
-		return kind.ofRoot, nil
-	}
-	state, err := k.State()
-	return filepath.Join(state, kind.name), err
-}
-
 // Wait waits until the folders of ended runs are removed, but not longer than limit.
 func (k *Keeper) Wait(limit time.Duration) {
 	done := make(chan struct{})
@@ -113,82 +111,4 @@ func (k *Keeper) Wait(limit time.Duration) {
 	case <-done:
 	case <-time.After(limit):
 	}
-}
-
-// Sweep has the temporary folders removed that a killed daemon has left. Runs that go on must have begun. It never waits.
-func (k *Keeper) Sweep() {
-	k.removing.Go(func() {
-		found := k.findTmp(k.daemonPrefix())
-		k.mu.Lock()
-		for ns := range k.latest {
-			prefix := k.tmpPrefix(ns)
-			found = slices.DeleteFunc(found, func(path string) bool { return strings.HasPrefix(filepath.Base(path), prefix) })
-		}
-		k.mu.Unlock()
-		if err := removeAll(found); err != nil {
-			k.Log.Warn("temporary folders of an earlier daemon stay", "error", err)
-		}
-	})
-}
-
-var tmpFolders = []string{"/tmp", "/var/tmp"}
-
-func (k *Keeper) daemonPrefix() string {
-	return fmt.Sprintf("supvisors-private-%.4x-", sha256.Sum256([]byte(k.Daemon)))
-}
-
-func (k *Keeper) tmpPrefix(ns process.Namespec) string {
-	return fmt.Sprintf("%s%.8x-", k.daemonPrefix(), sha256.Sum256([]byte(ns.Group+":"+ns.Process)))
-}
-
-// findTmp returns the folders with a prefix that belong to this user. Any user can make one of such a name.
-func (k *Keeper) findTmp(prefix string) (own []string) {
-	for _, tmp := range tmpFolders {
-		paths, _ := filepath.Glob(filepath.Join(tmp, prefix+"*")) // the pattern is valid
-		for _, path := range paths {
-			var s syscall.Stat_t
-			if syscall.Lstat(path, &s) == nil && int(s.Uid) == os.Geteuid() && s.Mode == syscall.S_IFDIR|0o700 {
-				own = append(own, path)
-			}
-		}
-	}
-	return own
-}
-
-// makeTmp returns, for /tmp and /var/tmp, the folder that takes its place. It lies in one that only root can enter.
-func (k *Keeper) makeTmp(ns process.Namespec, kept bool) (map[string]string, error) {
-	mounts, found := map[string]string{}, k.findTmp(k.tmpPrefix(ns))
-	if !kept {
-		if err := removeAll(found); err != nil {
-			return nil, err
-		}
-		found = nil
-	}
-	for _, tmp := range tmpFolders {
-		if i := slices.IndexFunc(found, func(path string) bool { return filepath.Dir(path) == tmp }); i >= 0 {
-			mounts[tmp] = found[i] + "/tmp"
-			continue
-		}
-		if info, err := os.Lstat(tmp); err != nil || !info.IsDir() { // a small system has no /var/tmp, or a link to /tmp
-			continue
-		}
-		parent, err := os.MkdirTemp(tmp, k.tmpPrefix(ns))
-		if mounts[tmp] = parent + "/tmp"; err == nil {
-			err = errors.Join(os.Chmod(parent, 0o700), os.Mkdir(mounts[tmp], 0o700), os.Chmod(mounts[tmp], os.ModeSticky|0o777))
-		}
-		if err != nil {
-			return nil, err
-		}
-	}
-	if len(mounts) == 0 {
-		return nil, errors.New("/tmp and /var/tmp are no folders")
-	}
-	return mounts, nil
-}
-
-func removeAll(paths []string) (err error) {
-	for _, path := range paths {
-		err = errors.Join(err, os.RemoveAll(path))
-	}
-	return err
 }

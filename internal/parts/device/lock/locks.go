@@ -10,6 +10,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/supvisors/supvisors/internal/disk"
 	"github.com/supvisors/supvisors/internal/safepath"
 	"github.com/supvisors/supvisors/internal/supervisor/leftover"
 )
@@ -67,6 +68,7 @@ type Locks struct {
 	mu    sync.Mutex          // so that the daemon does not come across itself, and of:
 	mine  map[string]bool     // paths of the locks that are taken here
 	tried map[string]*os.File // by path, see refused
+	pins  []*os.File          // see Pin
 }
 
 // DefaultDir returns where the locks are without lock_dir: below /run for root, below the directory of temporary files for others.
@@ -147,6 +149,37 @@ func (l *Locks) PrepareLegacy() error {
 		}
 	}
 	return errors.Join(failed...)
+}
+
+// Pin keeps the host's cleaner of /tmp from removing the lock directories, which are empty most of the time, until
+// Close. Programs could not take a lock without them.
+func (l *Locks) Pin() error {
+	dirs := []string{l.cfg.Dir}
+	for _, path := range l.cfg.Legacy {
+		dirs = append(dirs, filepath.Dir(path))
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	var failed []error
+	for _, dir := range dirs {
+		pin, err := disk.Pin(dir)
+		if err != nil {
+			failed = append(failed, err)
+			continue
+		}
+		l.pins = append(l.pins, pin)
+	}
+	return errors.Join(failed...)
+}
+
+// Close undoes Pin.
+func (l *Locks) Close() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for _, pin := range l.pins {
+		pin.Close()
+	}
+	l.pins = nil
 }
 
 // makeOpen makes a directory where every user may make a file, and leaves one that is there as it is.

@@ -1,0 +1,169 @@
+package sandbox
+
+import (
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/supvisors/supvisors/internal/config/ini"
+	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/safepath"
+)
+
+// folderKind is state_directory or runtime_directory.
+type folderKind struct {
+	option       string
+	ofRoot, name string // the parent folder for a daemon that is root, and in the state folder of any other
+}
+
+var (
+	stateFolders   = folderKind{"state_directory", "/var/lib", StateFolder}
+	runtimeFolders = folderKind{"runtime_directory", "/run", RuntimeFolder}
+)
+
+// The folders of programs in the state folder of a daemon without root.
+const StateFolder, RuntimeFolder = "lib", "run"
+
+// names returns the folders of this kind that a process has.
+func (kind folderKind) names(p *process.Protection) []string {
+	if kind == runtimeFolders {
+		return p.Runtime
+	}
+	return p.State
+}
+
+// parent returns the folder that holds the folders of a kind.
+func (k *Keeper) parent(kind folderKind) (string, error) {
+	if ThisSystem().Root {
+		return kind.ofRoot, nil
+	}
+	state, err := k.State()
+	return filepath.Join(state, kind.name), err
+}
+
+// makeFolders makes folders for the user of a process, and returns their paths.
+func (k *Keeper) makeFolders(spec *process.Spec, kind folderKind, names []string) (paths []string, err error) {
+	if names == nil {
+		return nil, nil
+	}
+	uid, gid := -1, -1
+	parent, err := k.parent(kind)
+	if err == nil && ThisSystem().Root {
+		uid = max(0, spec.UID)
+		gid, err = ini.GIDOf(uid)
+	}
+	changing := &k.changingState
+	if kind == runtimeFolders {
+		changing = &k.changingRuntime
+	}
+	changing.Lock()
+	defer changing.Unlock()
+	for _, name := range names {
+		if err == nil {
+			err = makeFolder(parent, name, uid, gid)
+		}
+		paths = append(paths, filepath.Join(parent, name))
+	}
+	return paths, err
+}
+
+// makeFolder makes a folder for a user. The user may own its first element, so no link below that may lead out of it.
+func makeFolder(parent, name string, uid, gid int) error {
+	first, rest, _ := strings.Cut(name, "/")
+	top := filepath.Join(parent, first)
+	made := safepath.MkdirAll(parent, 0o755) == nil &&
+		safepath.At(top, func(dir int, name string) error { return unix.Mkdirat(dir, name, 0o755) }) == nil
+	root, err := safepath.OpenRoot(top)
+	if err != nil {
+		return err
+	}
+	defer root.Close()
+	setMode := func(dir *os.File) error { return dir.Chmod(0o755) } // whatever the umask is
+	if made {
+		err = changeFolder(root, ".", setMode)
+	}
+	path := "."
+	for element := range strings.FieldsFuncSeq(rest, func(r rune) bool { return r == '/' }) {
+		if path += "/" + element; root.Mkdir(path, 0o755) == nil {
+			err = errors.Join(err, changeFolder(root, path, setMode))
+		}
+	}
+	if refused := safepath.Check(filepath.Join(parent, name)+"/.", safepath.Write); refused != nil {
+		return refused
+	}
+	return errors.Join(err, changeFolder(root, path, func(dir *os.File) error { return dir.Chown(uid, gid) }))
+}
+
+// changeFolder calls change with an open folder, so that it cannot hit a file that a user has put in its place. It
+// leaves the target of a symbolic link as it is.
+func changeFolder(root *os.Root, path string, change func(*os.File) error) error {
+	above, err := root.OpenFile(filepath.Dir(path), os.O_RDONLY|unix.O_DIRECTORY, 0)
+	if err != nil {
+		return err
+	}
+	defer above.Close()
+	const flags = unix.O_RDONLY | unix.O_DIRECTORY | unix.O_NOFOLLOW | unix.O_CLOEXEC
+	name := filepath.Join(root.Name(), path)
+	fd, err := unix.Openat(int(above.Fd()), filepath.Base(path), flags, 0)
+	if err != nil {
+		if info, statErr := root.Lstat(path); statErr == nil && info.Mode().Type() == os.ModeSymlink {
+			return nil
+		}
+		return &os.PathError{Op: "open", Path: name, Err: err}
+	}
+	dir := os.NewFile(uintptr(fd), name)
+	defer dir.Close()
+	return change(dir)
+}
+
+// removeFolder removes a folder with its content, except for the spared files and the folders that lead to them.
+func removeFolder(parent, name string, spared []fs.FileInfo) error {
+	first, rest, nested := strings.Cut(name, "/")
+	if nested {
+		parent, name = filepath.Join(parent, first), rest
+	}
+	root, err := safepath.OpenRoot(parent)
+	if err != nil {
+		return nil // so there is nothing below it
+	}
+	defer root.Close()
+	_, err = removeExcept(root, name, spared)
+	return err
+}
+
+// removeExcept does the work of removeFolder. It reports whether name stays because it is or holds a spared file.
+func removeExcept(root *os.Root, name string, spared []fs.FileInfo) (stays bool, err error) {
+	info, err := root.Lstat(name)
+	if err != nil || len(spared) == 0 {
+		return false, root.RemoveAll(name)
+	}
+	if slices.ContainsFunc(spared, func(s fs.FileInfo) bool { return os.SameFile(s, info) }) {
+		return true, nil
+	}
+	if info.IsDir() {
+		entries, err := readNames(root, name)
+		for _, entry := range entries {
+			entryStays, entryErr := removeExcept(root, name+"/"+entry, spared)
+			stays, err = stays || entryStays, errors.Join(err, entryErr)
+		}
+		if stays {
+			return true, err
+		}
+	}
+	return false, root.RemoveAll(name)
+}
+
+// readNames lists a folder. It does not block if a user has replaced the folder with a FIFO.
+func readNames(root *os.Root, name string) ([]string, error) {
+	dir, err := root.OpenFile(name, os.O_RDONLY|unix.O_DIRECTORY, 0)
+	if err != nil {
+		return nil, err
+	}
+	defer dir.Close()
+	return dir.Readdirnames(0)
+}

@@ -1,0 +1,171 @@
+package sandbox
+
+import (
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+
+	"github.com/supvisors/supvisors/internal/disk"
+	"github.com/supvisors/supvisors/internal/process"
+)
+
+// tmpFolders are the folders that private_tmp replaces.
+var tmpFolders = []string{"/tmp", "/var/tmp"}
+
+// privateTmp is the /tmp and /var/tmp of one run. It does not change once a Run has it.
+type privateTmp struct {
+	mounts map[string]string // by the path that the program sees: the folder on the host
+	pins   []*os.File        // keep the host's cleaner away from these folders
+}
+
+// unpin releases the locks. It accepts nil.
+func (t *privateTmp) unpin() {
+	if t != nil {
+		for _, pin := range t.pins {
+			pin.Close()
+		}
+	}
+}
+
+// hasPrivateTmp reports whether the configuration gives the run its own /tmp.
+func (r *Run) hasPrivateTmp() bool {
+	return r.spec.Protection.PrivateTmp || r.spec.Protection.Protect && ThisSystem().Mounts
+}
+
+// useTmp pins the folders of a private /tmp and makes them those of the run. The caller holds r.mu.
+func (r *Run) useTmp(mounts map[string]string) {
+	tmp := &privateTmp{mounts: mounts}
+	for _, folder := range mounts {
+		pin, err := disk.Pin(filepath.Dir(folder))
+		if err != nil {
+			r.keeper.Log.Warn("the host may clean the private /tmp of '"+r.spec.Namespec().String()+"'", "error", err)
+			continue
+		}
+		tmp.pins = append(tmp.pins, pin)
+	}
+	r.tmp.Swap(tmp).unpin()
+}
+
+// resumeTmp takes over the private /tmp of a run that began under an earlier image or daemon, whose locks are gone.
+func (r *Run) resumeTmp() {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if !r.ended && r.prepared == nil && r.hasPrivateTmp() {
+		r.useTmp(mountsOf(r.keeper.findTmp(r.keeper.tmpPrefix(r.spec.Namespec()))))
+	}
+}
+
+// HostPath returns the path at which the daemon finds a file that the program names. The two differ for a file in a
+// private /tmp. ok is false until the run has made or found that folder. HostPath never waits.
+func (r *Run) HostPath(path string) (host string, ok bool) {
+	if r == nil || !IsInTmp(path) || !r.hasPrivateTmp() {
+		return path, true
+	}
+	tmp := r.tmp.Load()
+	if tmp == nil {
+		return "", false
+	}
+	for target, source := range tmp.mounts {
+		if rest, found := strings.CutPrefix(filepath.Clean(path), target+"/"); found {
+			return filepath.Join(source, rest), true
+		}
+	}
+	return path, true
+}
+
+// IsInTmp reports whether a path is below a folder that private_tmp replaces.
+func IsInTmp(path string) bool {
+	return slices.ContainsFunc(tmpFolders, func(tmp string) bool { return Contains(tmp, filepath.Dir(path)) })
+}
+
+// Sweep has the temporary folders removed that a killed daemon has left. Runs that go on must have begun. It never waits.
+func (k *Keeper) Sweep() {
+	k.removing.Go(func() {
+		found := k.findTmp(k.daemonPrefix())
+		k.mu.Lock()
+		for ns := range k.latest {
+			prefix := k.tmpPrefix(ns)
+			found = slices.DeleteFunc(found, func(path string) bool { return strings.HasPrefix(filepath.Base(path), prefix) })
+		}
+		k.mu.Unlock()
+		if err := removeAll(found); err != nil {
+			k.Log.Warn("temporary folders of an earlier daemon stay", "error", err)
+		}
+	})
+}
+
+func (k *Keeper) daemonPrefix() string {
+	return fmt.Sprintf("supvisors-private-%.4x-", sha256.Sum256([]byte(k.Daemon)))
+}
+
+func (k *Keeper) tmpPrefix(ns process.Namespec) string {
+	return fmt.Sprintf("%s%.8x-", k.daemonPrefix(), sha256.Sum256([]byte(ns.Group+":"+ns.Process)))
+}
+
+// findTmp returns the folders with a prefix that belong to this user. Any user can make one of such a name.
+func (k *Keeper) findTmp(prefix string) (own []string) {
+	for _, tmp := range tmpFolders {
+		paths, _ := filepath.Glob(filepath.Join(tmp, prefix+"*")) // the pattern is valid
+		for _, path := range paths {
+			var s syscall.Stat_t
+			if syscall.Lstat(path, &s) == nil && int(s.Uid) == os.Geteuid() && s.Mode == syscall.S_IFDIR|0o700 {
+				own = append(own, path)
+			}
+		}
+	}
+	return own
+}
+
+// mountsOf returns the mounts for the folders that findTmp has found.
+func mountsOf(found []string) map[string]string {
+	mounts := map[string]string{}
+	for _, outer := range found {
+		mounts[filepath.Dir(outer)] = outer + "/tmp"
+	}
+	return mounts
+}
+
+// makeTmp returns the folders that replace /tmp and /var/tmp. Each lies in an outer folder that only root can enter.
+// A kept run continues with the folders that it has.
+func (k *Keeper) makeTmp(ns process.Namespec, kept bool) (map[string]string, error) {
+	found := k.findTmp(k.tmpPrefix(ns))
+	if !kept {
+		if err := removeAll(found); err != nil {
+			return nil, err
+		}
+		found = nil
+	}
+	mounts := mountsOf(found)
+	for _, tmp := range tmpFolders {
+		// A small system has no /var/tmp, or a link to /tmp.
+		if info, err := os.Lstat(tmp); err != nil || !info.IsDir() || mounts[tmp] != "" {
+			continue
+		}
+		outer, err := os.MkdirTemp(tmp, k.tmpPrefix(ns))
+		if err != nil {
+			return nil, err
+		}
+		inner := outer + "/tmp"
+		err = errors.Join(os.Chmod(outer, 0o700), os.Mkdir(inner, 0o700), os.Chmod(inner, os.ModeSticky|0o777))
+		if err != nil {
+			return nil, err
+		}
+		mounts[tmp] = inner
+	}
+	if len(mounts) == 0 {
+		return nil, errors.New("/tmp and /var/tmp are no folders")
+	}
+	return mounts, nil
+}
+
+func removeAll(paths []string) (err error) {
+	for _, path := range paths {
+		err = errors.Join(err, os.RemoveAll(path))
+	}
+	return err
+}
