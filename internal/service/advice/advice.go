@@ -41,7 +41,7 @@ type Finding struct {
 
 // programChecks look at one process of a program, event listener or FastCGI program.
 var programChecks = []func(*program){checkCommand, checkDirectory, checkLogs, checkEnvironment, checkAround, checkCompanions, checkFiles, checkPython, checkHome, checkKept,
-	checkAddress, checkProtection, checkEnvFiles}
+	checkAddress, checkProtection, checkEnvFiles, checkSocketFolders}
 
 // fileChecks look at the configuration as a whole.
 var fileChecks = []func(context.Context, *source){
