@@ -218,8 +218,12 @@ func (o *operations) headlines(ctx context.Context, p *supervisor.Process, now t
 		text += ": " + strings.Join(why, ", ")
 	}
 	lines := []string{text}
-	if words := o.lastWords(ctx, i, last); words != "" {
-		lines = append(lines, words)
+	label, output := o.lastOutput(ctx, i, last)
+	if words := crash.LastLine(output); words != "" {
+		lines = append(lines, label+": "+words)
+	}
+	if hint := doctor.DenialHint(&p.Spec.Protection, slices.Concat(output, []string{i.SpawnErr})); hint != "" {
+		lines = append(lines, hint)
 	}
 	if lost := o.sup.Lost(i.Namespec()); lost != "" {
 		lines = append(lines, "its output is lost: "+lost)
@@ -291,21 +295,17 @@ func (o *operations) lastCrash(i *process.Info) *crash.Report {
 	return &reports[0]
 }
 
-// lastWords tells the last line of the run that ended. Until a process is RUNNING, that of the present run is told if none has crashed before.
-func (o *operations) lastWords(ctx context.Context, i *process.Info, last *crash.Report) string {
-	if i.PID != 0 && last != nil {
-		if words := crash.LastLine(last.Output); words != "" {
-			return "last output of the run before: " + words
-		}
+// lastOutput returns the last lines of the run that ended, and a label for them. Until a process is RUNNING, it returns
+// those of the present run if no run has crashed before.
+func (o *operations) lastOutput(ctx context.Context, i *process.Info, last *crash.Report) (string, []string) {
+	if i.PID != 0 && last != nil && crash.LastLine(last.Output) != "" {
+		return "last output of the run before", last.Output
 	}
 	if i.State == process.Running {
-		return ""
+		return "", nil
 	}
 	ctx, end := context.WithTimeout(ctx, wordsWait)
 	defer end()
 	lines, _ := o.sup.LastLines(ctx, i.Namespec()) // without an answer it is left out
-	if words := crash.LastLine(lines); words != "" {
-		return "last output: " + words
-	}
-	return ""
+	return "last output", lines
 }

@@ -56,8 +56,9 @@ func (s *Supervisor) Revision() Revision { return Revision{s.current.Load(), s.s
 type Counted struct {
 	Process
 	Counts         child.Counts
-	Resident       int64  // bytes of it and its descendants at the last look of memory_restart, 0 without one
-	MemoryRestarts uint64 // by that
+	Resident       int64             // bytes of it and its descendants at the last look of memory_restart, 0 without one
+	MemoryRestarts uint64            // by that
+	RemovedLog     *child.RemovedLog // nil for none
 }
 
 // Counted returns all processes by group and name, with what was counted of them.
@@ -65,7 +66,8 @@ func (s *Supervisor) Counted() []Counted {
 	list := s.current.Load().lexical()
 	all := make([]Counted, len(list))
 	for i, m := range list {
-		all[i] = Counted{m.process(), m.Counts(), m.resident.Load(), m.tooLarge.Load()}
+		all[i] = Counted{Process: m.process(), Counts: m.Counts(), Resident: m.resident.Load(),
+			MemoryRestarts: m.tooLarge.Load(), RemovedLog: m.RemovedLog()}
 	}
 	return all
 }

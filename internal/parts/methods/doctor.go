@@ -28,6 +28,7 @@ func (m *Part) examine(ctx context.Context) []doctor.Problem {
 		probing.Go(func() { unreachable = receivers.Probe(ctx) })
 	}
 	found := m.findProblems(ctx, true)
+	found = append(found, doctor.ReplacedFiles(m.base.Supervisor.Counted(), m.base.Config.StateDir())...)
 	probing.Wait()
 	return append(found, unreachable...)
 }
@@ -59,6 +60,7 @@ func (m *Part) findProblems(ctx context.Context, withWarnings bool) []doctor.Pro
 		isUnderQuorum := b.Leases != nil && b.Leases.Ownership(spec.Namespec()).Leased
 		found = append(found, doctor.TakeoverCheck(spec, isUnderQuorum)...)
 	}
+	found = append(found, doctor.RecreatedLogs(processes, now)...)
 	found = append(found, doctor.Links(b.Supervisor.Loaded())...)
 	if used, err := stats.MemoryUsed(); err == nil {
 		found = append(found, doctor.Used(used)...)

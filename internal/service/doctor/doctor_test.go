@@ -82,6 +82,20 @@ func TestOutputs(t *testing.T) {
 		"error log full: its output is lost: no space left on device", "warning log removed: its log /gone was removed")
 }
 
+func TestRecreatedLogs(t *testing.T) {
+	now := time.Now()
+	one := func(name string, removed *child.RemovedLog) supervisor.Counted {
+		p := supervisor.Process{Info: *info(name, process.Running, nil)}
+		return supervisor.Counted{Process: p, RemovedLog: removed}
+	}
+	all := []supervisor.Counted{
+		one("well", nil),
+		one("recent", &child.RemovedLog{Path: "/a.log", At: now}),
+		one("past", &child.RemovedLog{Path: "/b.log", At: now.Add(-removedLogNotice)}),
+	}
+	want(t, RecreatedLogs(all, now), "warning log recent: its log /a.log was removed, so its earlier output is lost")
+}
+
 // TestPrograms: all nodes say the same of the programs of their cluster.
 func TestPrograms(t *testing.T) {
 	now := time.Now()

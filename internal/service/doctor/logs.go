@@ -2,6 +2,7 @@ package doctor
 
 import (
 	"slices"
+	"time"
 
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/secret"
@@ -26,6 +27,29 @@ func Outputs(all []supervisor.Counted, missing []string) (found []Problem) {
 					Cure: "its next output begins a new one, as does supervisorctl clear " + name})
 			}
 		}
+	}
+	return found
+}
+
+// removedLogNotice is how long doctor reports a log that was removed and has been created again.
+const removedLogNotice = time.Hour
+
+// RecreatedLogs reports the log files that were recently removed under a running process, with their content.
+func RecreatedLogs(all []supervisor.Counted, now time.Time) (found []Problem) {
+	for i := range all {
+		removed, name := all[i].RemovedLog, all[i].Info.Namespec().String()
+		if removed == nil || now.Sub(removed.At) >= removedLogNotice {
+			continue
+		}
+		found = append(found, Problem{
+			Severity: Warning,
+			Check:    Log,
+			Name:     name,
+			Problem:  "its log " + secret.RedactIndented(removed.Path) + " was removed, so its earlier output is lost",
+			Cure: "new output goes to a new file. If a cleaner of /tmp removed the log, choose another " +
+				"stdout_logfile, stderr_logfile or childlogdir",
+			Until: removed.At.Add(removedLogNotice),
+		})
 	}
 	return found
 }

@@ -32,6 +32,7 @@ type counters struct {
 	starts, ups, restarts, hung atomic.Uint64
 	silent                      atomic.Bool
 	logs                        [3]traffic
+	removedLog                  atomic.Pointer[RemovedLog]
 	checks                      atomic.Pointer[[]CheckResult] // nil without an alive_check; a list is replaced, never changed
 }
 

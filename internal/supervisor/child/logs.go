@@ -28,6 +28,7 @@ type logs [3]*log
 
 // openLogs opens the logs of a process. They are open while there is a stream that can be written to them. waitFor is told which file comes next.
 func (a *Actor) openLogs(spec *process.Spec, waitFor func(string)) (all logs, err error) {
+	a.counted.removedLog.Store(nil)
 	for stream, to := range logSpecs(spec) {
 		l := &log{servers: to.Servers, format: to.Format, counted: &a.counted.logs[stream]}
 		all[stream] = l
@@ -79,6 +80,7 @@ func (a *Actor) openFile(spec *process.Spec, stream Stream, to *process.LogSpec,
 		file.Through(disk.WriteLog)
 	}
 	file.OnRotate(func() { a.counted.logs[stream].rotations.Add(1) })
+	file.OnRecreate(func() { a.counted.removedLog.Store(&RemovedLog{Path: path, At: time.Now()}) })
 	if to.Compress {
 		file.Compress(a.cfg.Compressor)
 	}
@@ -191,6 +193,7 @@ func (a *Actor) ReplaceLogs(ctx context.Context) error {
 }
 
 func (a *Actor) clearLogs() error {
+	a.counted.removedLog.Store(nil)
 	var failed []error
 	spec := a.machine.Spec()
 	for stream, to := range logSpecs(spec) {

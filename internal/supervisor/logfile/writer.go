@@ -37,6 +37,7 @@ type Writer struct {
 	disk       *disk       // of the file
 	access     Access      // of new files
 	rotated    func()      // told of each rotation, under the lock; may be nil
+	recreated  func()      // see OnRecreate; may be nil
 	compressor *Compressor // of old files; nil for none
 	write      func(*os.File, []byte) (int, error)
 }
@@ -50,6 +51,10 @@ func New(path string, maxBytes int64, backups int) (*Writer, error) {
 
 // OnRotate has f called after each rotation. It must not wait, nor call the Writer. It is set before the first Write.
 func (w *Writer) OnRotate(f func()) { w.rotated = f }
+
+// OnRecreate has f called after the Writer has created a file in place of one that was removed. It must not wait, nor
+// call the Writer. It is set before the first Write.
+func (w *Writer) OnRecreate(f func()) { w.recreated = f }
 
 // Through has something else write to regular files, such as a simulated disk. It is set before the first Write.
 func (w *Writer) Through(write func(*os.File, []byte) (int, error)) { w.write = write }
@@ -117,7 +122,11 @@ func (w *Writer) replace() error {
 	}
 	var s unix.Stat_t
 	if w.removed = nil; unix.Fstat(int(w.file.Fd()), &s) == nil && s.Nlink == 0 {
+		_, missing := os.Lstat(w.path) // logrotate and other Writers of the path leave a new file
 		w.removed = w.open()
+		if missing != nil && w.removed == nil && w.recreated != nil {
+			w.recreated()
+		}
 	}
 	w.looked = time.Now()
 	return w.removed

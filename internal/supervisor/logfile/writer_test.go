@@ -470,6 +470,19 @@ func TestNewFileIsAsPrivateAsTheOneBefore(t *testing.T) {
 	}
 }
 
+// OnRecreate reports a removal, but not a file that logrotate has replaced with a new one.
+func TestOnRecreate(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "log")
+	w, calls := newWriter(t, path, 0, 0), 0
+	w.OnRecreate(func() { calls++ })
+	if err := errors.Join(os.Remove(path), os.WriteFile(path, nil, 0o644), w.Replace()); err != nil || calls != 0 {
+		t.Errorf("after a replacement: got %d calls and the error %v, want none", calls, err)
+	}
+	if err := errors.Join(os.Remove(path), w.Replace()); err != nil || calls != 1 {
+		t.Errorf("after a removal: got %d calls and the error %v, want one call", calls, err)
+	}
+}
+
 // TestRemovedLog: a log that was removed comes back with what is written next, as soon as there is a folder for it. One that was moved does not: its owner calls Reopen.
 func TestRemovedLog(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "logs")
