@@ -58,8 +58,9 @@ func TestCompareAlone(t *testing.T) {
 	tb.until("it fits on a phone", `document.documentElement.scrollWidth <= 390 && T.seen(T.row('index').querySelector('.uptime'))`)
 	tb.picture("compare-phone")
 
-	tb.visit(h.site + "ui/nodes/" + h.name + "/host?time=86400")
+	tb.visit(h.site + "ui/nodes/supervisor/host?time=86400")
 	tb.until("the host was recorded", `T.find('.chart', 'Processor load') && T.find('.chart', 'Memory in use')`)
 	tb.until("its disks were recorded", `T.find('.chart', 'Disk space in use').innerText.includes('/var/my data')`)
+	tb.until("the host fits on a phone", `document.documentElement.scrollWidth <= 390`)
 	tb.calm()
 }

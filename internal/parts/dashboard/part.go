@@ -50,7 +50,7 @@ type audience struct{ *Dashboard }
 
 func (a audience) Listens(header string) bool { return a.Wants(header) }
 
-// record has it kept what the programs and the host use, and when the programs are up, if there are pages that can show it.
+// record starts to record the usage of the programs and the host, if there are pages that can show it.
 func (p *Part) record(b *base.Base) *usage.Recorder {
 	if !b.Config.Supervisord.History || len(b.Config.Inet) == 0 {
 		return nil

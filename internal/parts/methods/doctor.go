@@ -88,7 +88,8 @@ func (m *Part) unwritten() (found []doctor.Problem) {
 	return found
 }
 
-// changedFiles tells which files say something else than when they were read.
+// changedFiles reports the files that have changed since they were read. With withWarnings, it also reports the options
+// that are not in force.
 func (m *Part) changedFiles(withWarnings bool) (found []doctor.Problem) {
 	b := m.base
 	changed := func(severity doctor.Severity, cure, format string, args ...any) {
