@@ -127,6 +127,7 @@ func (s section) beyond(p *programReader) *process.Spec {
 	if spec.Protection.Protect {
 		s.warnOfProtect(spec.Protection)
 	}
+	s.checkParallelRuns(&spec)
 	s.sockets(&spec)
 	s.services(&spec)
 	return &spec

@@ -56,3 +56,12 @@ func TestJobProblems(t *testing.T) {
 		same(t, option, wrong, []string{"4: [program:p] " + key + ": " + want})
 	}
 }
+
+func TestParallelRunsRefuseOptionsOfOneRun(t *testing.T) {
+	const job = daemon + program + "overlap=allow\nschedule=@daily\ntime_limit=5\nstopasgroup=true\n"
+	mustLoad(t, job)
+	wrong, _ := problems(t, job+"pre_start=x\nkill_tree=true\n")
+	if len(wrong) != 1 || !strings.Contains(wrong[0], "overlap=allow does not work with pre_start, kill_tree") {
+		t.Errorf("problems: %q", wrong)
+	}
+}

@@ -23,6 +23,8 @@ type Record struct {
 	Event Event `json:"event,omitempty" xmlrpc:"event"`
 	// Outcome says how a run has ended, as in "exit status 3". It is set if a process has entered a stopped state.
 	Outcome string `json:"outcome,omitempty" xmlrpc:"outcome"`
+	// PID is the child that a record of the kind Process is about, or 0. It tells the parallel runs of a job apart.
+	PID int `json:"pid,omitempty" xmlrpc:"pid"`
 
 	// Job is set in a record of the kind Process if the process has a schedule.
 	Job bool `json:"job,omitempty" xmlrpc:"-"`
@@ -53,6 +55,8 @@ type Event string
 const (
 	EventRestart        Event = "restart"         // The daemon has started a process again by itself.
 	EventScheduledStart Event = "scheduled_start" // A run of a schedule has begun.
+	EventParallelStart  Event = "parallel_start"  // A run of a job has begun beside others, or has failed to.
+	EventSkippedRun     Event = "skipped_run"     // A job with overlap=allow has left out a run.
 	EventUnexpectedExit Event = "unexpected_exit"
 	EventUnhealthy      Event = "unhealthy"
 	EventNodeLost       Event = "node_lost"

@@ -16,7 +16,11 @@ func (i *Info) Description(now time.Time, loc *time.Location) string {
 	switch i.State {
 	case Running:
 		b := strconv.AppendInt([]byte("pid "), int64(i.PID), 10)
-		return string(appendUptime(append(b, ", uptime "...), max(0, now.Unix()-i.Start.Unix())))
+		b = appendUptime(append(b, ", uptime "...), max(0, now.Unix()-i.Start.Unix()))
+		if i.Runs > 0 {
+			b = fmt.Appendf(b, ", %d runs", i.Runs)
+		}
+		return string(b)
 	case Starting:
 		if i.Waiting != "" {
 			return "waiting for " + i.Waiting

@@ -20,7 +20,7 @@ func leave(s *step, ev Event) (pid int, how string) {
 	late := s.m.Overtime && s.m.State == Running
 	if s.m.Overtime = false; late {
 		s.m.Killing, s.m.Expected = false, false
-		s.setSpawnErr(SpawnErrTimeLimit, fmt.Sprintf("time_limit: stopped after %v seconds", s.spec.TimeLimit.Seconds()))
+		s.setSpawnErr(SpawnErrTimeLimit, s.timeLimitText())
 		if s.spec.Expects(s.m.ExitStatus) {
 			s.m.ExitStatus = -1 // that is no success
 		}

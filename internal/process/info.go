@@ -45,6 +45,9 @@ type Info struct {
 	NextRun time.Time // by its schedule; zero while that does not hold
 	RunsOn  string    // the other node that has these runs; "" for this one
 	LastRun Run       // of a process with a schedule
+	// Runs counts the runs of a job with overlap=allow if there are several, and is 0 otherwise. PID and Start then
+	// describe the oldest run.
+	Runs int
 	// PendingRun is the latest scheduled time that has come and whose run the cluster has not finished, in seconds since
 	// the Epoch. It is 0 except for a job with catch_up under QUORUM.
 	PendingRun int64

@@ -82,6 +82,8 @@ type Memory struct {
 
 	PendingRun int64 `json:"pending_run,omitempty"` // see Info.PendingRun
 
+	Parallel []ParallelRun `json:"parallel,omitempty"` // with overlap=allow, the runs beside the child, oldest first
+
 	Unhealthy [signs]Unhealthy `json:"unhealthy,omitzero"` // RUNNING, by the sign of life that is missing
 
 	Left *StopRules `json:"left,omitempty"` // of the child, if a daemon that was killed has left it
@@ -167,6 +169,10 @@ func (m *Memory) times() []*time.Time {
 	for i := range m.Counted {
 		all = append(all, &m.Counted[i])
 	}
+	m.Parallel = slices.Clone(m.Parallel)
+	for i := range m.Parallel {
+		all = append(all, &m.Parallel[i].Start, &m.Parallel[i].KillAt)
+	}
 	return all
 }
 
@@ -216,6 +222,9 @@ func (m *Machine) Info() Info {
 		info.FlappingUntil = m.m.Restarts.flappingUntil()
 	}
 	info.Leased = m.ownership.Leased && m.m.PID != 0
+	if len(m.m.Parallel) > 0 {
+		info.Runs = len(m.m.Parallel) + 1
+	}
 	info.PendingRun = m.m.PendingRun
 	info.PostStop = m.m.Commands[PostStop]
 	info.Again = m.m.Again || m.startExpected && (info.State == Stopping || info.State == Stopped)
@@ -241,6 +250,7 @@ func (m *Machine) Step(now time.Time, ev Event) ([]Effect, error) {
 	}
 	err := table[m.m.State][ev.kind()](s, ev)
 	s.keepSchedule()
+	s.superviseParallel()
 	s.releaseUnused(!m.m.RestartAt.IsZero())
 	if at := m.deadline(); !at.Equal(m.timer) {
 		m.timer = at
@@ -251,7 +261,7 @@ func (m *Machine) Step(now time.Time, ev Event) ([]Effect, error) {
 
 // deadline returns the moment at which TimerFired has something to do, zero when only other events can.
 func (m *Machine) deadline() time.Time {
-	at := m.stateEnds()
+	at := m.withParallelDeadlines(m.stateEnds())
 	if m.m.Held || m.m.Planned || at.IsZero() && m.m.NextRun.IsZero() {
 		return at
 	}

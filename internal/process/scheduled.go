@@ -1,6 +1,7 @@
 package process
 
 import (
+	"fmt"
 	"log/slog"
 	"time"
 
@@ -98,7 +99,11 @@ func overlap(s *step, ev Event) error {
 	if due := ev.(DoRun).Due; s.ownership.Leased && due != 0 && due == s.m.Due {
 		return nil // The timer and the catch-up have asked for the same run.
 	}
-	if s.spec.Overlap == OverlapSkip || s.spec.Overlap == OverlapAllow || s.m.PID == 0 { // one that waits for its begin is as good
+	if s.spec.Overlap == OverlapAllow {
+		s.runInParallel()
+		return nil
+	}
+	if s.spec.Overlap == OverlapSkip || s.m.PID == 0 { // one that waits for its begin is as good
 		s.log(slog.LevelInfo, "a run of '%s' is skipped: the one before has not ended", s.spec.Name)
 		return nil
 	}
@@ -128,6 +133,10 @@ func endSchedule(stop action) action {
 		s.log(slog.LevelInfo, "the schedule of '%s' has ended until it is started", s.spec.Name)
 		return nil
 	}
+}
+
+func (m *Machine) timeLimitText() string {
+	return fmt.Sprintf("time_limit: stopped after %v seconds", m.spec.TimeLimit.Seconds())
 }
 
 // runTimer looks at a run that takes its time.

@@ -23,7 +23,7 @@ var table = map[State][kinds]action{
 	},
 	Running: {
 		onStart: alreadyStarted, onAutoStart: nothing, onStop: endSchedule(stop), onGiveUp: nothing, onFail: nothing, onSignal: send,
-		onSpawned: stray, onNotSpawned: stray, onExited: exited, onRefused: refused, onTimer: runTimer, onSetting: set, onAddresses: nothing,
+		onSpawned: stray, onNotSpawned: stray, onExited: orPromote(exited), onRefused: refused, onTimer: runTimer, onSetting: set, onAddresses: nothing,
 		onNeeds: needsChecked, onUsers: nothing, onHook: hookEnded, onReady: nothing, onNotAlive: notAlive, onAlive: alive, onRestart: stopAndStart, onRun: overlap,
 	},
 	Backoff: {
@@ -33,7 +33,7 @@ var table = map[State][kinds]action{
 	},
 	Stopping: {
 		onStart: startAfterStop, onAutoStart: nothing, onStop: endSchedule(stayStopped), onGiveUp: nothing, onFail: nothing, onSignal: send,
-		onSpawned: stray, onNotSpawned: stray, onExited: stopped, onRefused: lost, onTimer: insist, onSetting: set, onAddresses: nothing,
+		onSpawned: stray, onNotSpawned: stray, onExited: orPromote(stopped), onRefused: lost, onTimer: insist, onSetting: set, onAddresses: nothing,
 		onNeeds: nothing, onUsers: usersStopped, onHook: hookEnded, onReady: nothing, onNotAlive: nothing, onAlive: nothing, onRestart: nothing, onRun: overlap,
 	},
 	Exited: {
@@ -48,7 +48,7 @@ var table = map[State][kinds]action{
 	},
 	Unknown: {
 		onStart: unknown, onAutoStart: nothing, onStop: endSchedule(notRunning), onGiveUp: nothing, onFail: nothing, onSignal: notRunning,
-		onSpawned: stray, onNotSpawned: stray, onExited: exitedUnknown, onRefused: nothing, onTimer: nothing, onSetting: set, onAddresses: nothing,
+		onSpawned: stray, onNotSpawned: stray, onExited: orPromote(exitedUnknown), onRefused: nothing, onTimer: nothing, onSetting: set, onAddresses: nothing,
 		onNeeds: nothing, onUsers: nothing, onHook: hookEnded, onReady: nothing, onNotAlive: nothing, onAlive: nothing, onRestart: nothing, onRun: nothing,
 	},
 }
@@ -78,6 +78,9 @@ func send(s *step, ev Event) error {
 	sig := ev.(DoSignal).Signal
 	s.log(slog.LevelDebug, "sending %s (pid %d) sig %s", s.spec.Name, s.m.PID, SignalName(sig))
 	s.do(Kill{Signal: sig})
+	for _, run := range s.m.Parallel {
+		s.do(KillParallel{PID: run.PID, Kill: Kill{Signal: sig}})
+	}
 	return nil
 }
 
@@ -105,6 +108,10 @@ func set(s *step, ev Event) error {
 			s.resumeSchedule(ev.Due)
 			s.m.Planned = true
 		}
+	case ParallelSpawned:
+		s.parallelSpawned(ev)
+	case ParallelExited:
+		s.parallelExited(ev)
 	case EndedUnwatched:
 		s.catchUpPostStop()
 	case ClockSet:

@@ -194,6 +194,9 @@ func (o *operations) headlines(ctx context.Context, p *supervisor.Process, now t
 			why = append(why, "stopped by "+by)
 		}
 	}
+	if i.Runs > 0 {
+		why = append(why, fmt.Sprintf("%d runs are in progress (overlap=allow)", i.Runs))
+	}
 	last := o.lastCrash(i)
 	if last != nil && last.Cause != "" && i.State != process.Running {
 		why = append(why, last.Cause)

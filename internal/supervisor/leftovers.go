@@ -42,7 +42,12 @@ func (s *Supervisor) findLeft() {
 
 // takeLeft returns what was left of a process, nil for nothing, and if it is kept the files of restart_on_change that it has started with.
 func (s *Supervisor) takeLeft(spec, running *process.Spec) (*child.Saved, filewatch.Files) {
-	i := slices.IndexFunc(s.left, func(c leftover.Child) bool { return c.Group == spec.Group && c.Name == spec.Name && c.Hook == "" })
+	isChild := func(c leftover.Child) bool { return c.Group == spec.Group && c.Name == spec.Name && c.Hook == "" }
+	isRun := func(c leftover.Child) bool { return spec.Overlap == process.OverlapAllow && isChild(c) && c.Ended == 0 }
+	i := slices.IndexFunc(s.left, isRun)
+	if i < 0 {
+		i = slices.IndexFunc(s.left, isChild)
+	}
 	if i < 0 {
 		return nil, nil
 	}
@@ -52,6 +57,12 @@ func (s *Supervisor) takeLeft(spec, running *process.Spec) (*child.Saved, filewa
 	keep := s.daemon.Leftovers == config.KeepLeftovers && !c.Listener && c.Section == config.Fingerprint(spec) && (wish.Run || !asked)
 	saved := child.TakeUp(c, running, keep, s.wanted(spec) && !s.disabled[spec.Program])
 	saved.Memory.Disabled = s.disabled[spec.Program]
+	for _, other := range s.left {
+		if isRun(other) {
+			saved.AddLeftRun(other)
+		}
+	}
+	s.left = slices.DeleteFunc(s.left, isRun)
 	var files filewatch.Files
 	if keep && c.Watched != nil {
 		_ = json.Unmarshal(c.Watched, &files) // without them, only later changes are seen

@@ -92,6 +92,7 @@ func (s *Supervisor) manage(g *group, spec *process.Spec, saved *SavedProcess) (
 		Sockets:    s.sockets.hold(spec, left, s.deps.Sandbox, s.deps.Log.Logger),
 		Notify:     func(c process.Change) { s.changed(listeners, m, c) },
 		Health:     func(i process.Info) { s.notify(event.HealthChanged{Info: i, Spec: m.spec}) },
+		RunChanged: func(c process.RunChanged) { s.notify(event.RunChanged{RunChanged: c, Spec: m.spec}) },
 		Hooks:      s.hooks(listeners, m),
 		Needs:      func() process.NeedsChecked { return s.needs(m) },
 		Shown:      func(before, now process.Info) { s.shown(m, before, now) },

@@ -78,7 +78,7 @@ func Main(args []string, stdout, stderr io.Writer) int {
 	} else {
 		p.warn(config.Unfit(cfg.Limits, []string{cfg.Supervisord.Identifier}))
 	}
-	p.takeoverChecks(cfg, options.Rules)
+	p.quorumOptions(cfg, options.Rules)
 	p.exposures(cfg, options)
 	if rule != "" && p.status < 2 {
 		explain(stdout, cfg, options.Rules, process.ParseNamespec(rule))

@@ -33,6 +33,7 @@ type Run struct {
 	Line   string  `json:"line"`   // its last line of output
 
 	since, until time.Time // its lines lie between them
+	pid          int       // 0 if the records do not have it
 }
 
 // serveRuns answers with the latest runs of a process on all nodes, newest first.
@@ -70,6 +71,7 @@ func (d *Dashboard) serveRuns(w http.ResponseWriter, r *http.Request) {
 func runsOf(list []records.Record) []Run {
 	runs := []Run{}
 	latest, state := map[string]int{}, map[string]string{} // by node
+	hasParallel := map[string]bool{}
 	for _, r := range list {
 		if r.Kind != records.Process {
 			continue
@@ -79,7 +81,21 @@ func runsOf(list []records.Record) []Run {
 			before = &runs[i]
 		}
 		at := r.When()
+		isOwn := func(run Run) bool { return run.Result == "running" && run.Node == r.Node && run.pid == r.PID }
+		if i := slices.IndexFunc(runs, isOwn); i >= 0 && r.PID != 0 {
+			before = &runs[i]
+		}
 		switch {
+		case r.Event == records.EventSkippedRun:
+			continue
+		case r.Event == records.EventParallelStart:
+			run := Run{Node: r.Node, Began: node.Wall(at), Result: "running", By: "its schedule", since: at, pid: r.PID}
+			if r.State == "FATAL" {
+				run.Ended, run.Result, run.How = run.Began, "failed", r.Outcome
+			}
+			runs, hasParallel[r.Node] = append(runs, run), true
+		case r.State == "RUNNING" && before.pid == 0:
+			before.pid = r.PID
 		case r.State == "STARTING" && state[r.Node] != "BACKOFF":
 			run := Run{Node: r.Node, Began: node.Wall(at), Result: "running", By: userOf(&r), since: at}
 			if r.Event == records.EventScheduledStart {
@@ -95,7 +111,11 @@ func runsOf(list []records.Record) []Run {
 				before.until = run.since.Add(-time.Microsecond)
 			}
 			latest[r.Node], runs = len(runs), append(runs, run)
+		case r.PID != 0 && before.pid != 0 && r.PID != before.pid: // The start of that run is not in the list.
 		case before.Result == "running" && runResults[r.State] != "":
+			if hasParallel[r.Node] { // Other runs write on after this one.
+				before.until = at
+			}
 			before.Ended, before.Result, before.How = node.Wall(at), runResults[r.State], r.Outcome
 			if recordLevel(&r) == "bad" {
 				before.Result = "failed"

@@ -40,6 +40,8 @@ func (l *localNode) heard(ev event.Event) {
 		n.Changed(node.LocalProcess{Info: ev.Info, Spec: ev.Spec})
 	case event.HealthChanged:
 		n.Changed(node.LocalProcess{Info: ev.Info, Spec: ev.Spec})
+	case event.RunChanged:
+		n.Changed(node.LocalProcess{Info: ev.Info, Spec: ev.Spec})
 	case event.ProcessAdded:
 		n.Changed(node.LocalProcess{Info: ev.Info, Spec: ev.Spec})
 	case event.ProcessEnabled:

@@ -59,6 +59,7 @@ func (m *Part) findProblems(ctx context.Context, withWarnings bool) []doctor.Pro
 		found = append(found, doctor.Protection(spec)...)
 		isUnderQuorum := b.Leases != nil && b.Leases.Ownership(spec.Namespec()).Leased
 		found = append(found, doctor.TakeoverCheck(spec, isUnderQuorum)...)
+		found = append(found, doctor.ParallelRuns(spec, isUnderQuorum)...)
 	}
 	found = append(found, doctor.RecreatedLogs(processes, now)...)
 	found = append(found, doctor.Links(b.Supervisor.Loaded())...)

@@ -99,9 +99,11 @@ func (h *Part) recorded(ev event.Event) {
 	case event.StateChanged:
 		i := &ev.Change.Info
 		h.base.History.Add(base.CausedBy(i.Cause.By, history.Record{Kind: history.Process, Name: i.Namespec().String(), State: i.State.String(), Text: changeText(i), Alarm: alarm(i),
-			Event: changeEvent(i), Outcome: outcome(i),
+			Event: changeEvent(i), Outcome: outcome(i), PID: ev.Change.PID,
 			Job:   !i.NextRun.IsZero(),
 			First: i.State == process.Starting && i.Cause != (process.Cause{}) && i.Cause.By.Door != caller.Repair || i.State == process.Stopping}))
+	case event.RunChanged:
+		h.base.History.Add(base.CausedBy(ev.Run.Cause.By, runRecord(&ev.RunChanged)))
 	case event.HealthChanged:
 		i := &ev.Info
 		text, what := i.Namespec().String()+" is healthy again", history.EventOther

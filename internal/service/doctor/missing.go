@@ -50,6 +50,16 @@ func quorumProblems(v *cluster.View, app *cluster.ApplicationView, p *cluster.Pr
 	return nil
 }
 
+// ParallelRuns warns of a job under QUORUM with overlap=allow.
+func ParallelRuns(spec *process.Spec, isUnderQuorum bool) []Problem {
+	if spec.Overlap != process.OverlapAllow || !isUnderQuorum {
+		return nil
+	}
+	return []Problem{{Severity: Warning, Name: spec.Namespec().String(), Check: Rules,
+		Problem: "overlap=allow does not work under QUORUM, so runs that overlap are skipped",
+		Cure:    "use overlap=wait or skip, or remove the partition_policy QUORUM"}}
+}
+
 // TakeoverCheck warns of a takeover_check that never runs, because its process is not under QUORUM.
 func TakeoverCheck(spec *process.Spec, isUnderQuorum bool) []Problem {
 	if spec.TakeoverCheck == "" || isUnderQuorum {

@@ -50,6 +50,8 @@ type Actor struct {
 	counted              counters
 	clock                schedule.Clock // of a process with a schedule
 
+	parallel parallelRuns
+
 	givenUp [process.HookKinds]chan struct{} // closed when nothing is left of a command whose start was given up; nil for none
 
 	living  atomic.Pointer[session] // the last child, for StopAside
@@ -209,7 +211,11 @@ func (a *Actor) KillSoon() {
 		}
 		spec := a.machine.Spec()
 		a.cfg.Logger.Warn(fmt.Sprintf("killing '%s' (%d) with SIGKILL", spec.Name, a.machine.PID()))
-		return a.kill(process.Kill{Signal: syscall.SIGKILL, Group: spec.KillAsGroup})
+		k := process.Kill{Signal: syscall.SIGKILL, Group: spec.KillAsGroup}
+		for _, run := range a.parallel.runs {
+			a.killParallel(run, k)
+		}
+		return a.kill(k)
 	})
 }
 

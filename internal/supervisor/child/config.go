@@ -62,7 +62,9 @@ type Config struct {
 	Notify func(process.Change)
 	// Health is told what process.HealthChanged tells, in order with Notify. It may be nil.
 	Health func(process.Info)
-	Hooks  Hooks
+	// RunChanged receives the news of parallel runs, in order with Notify. It may be nil.
+	RunChanged func(process.RunChanged)
+	Hooks      Hooks
 	// Needs tells what is missing of what the process needs. Shown is told when Info shows another state of it. Neither may wait.
 	Needs func() process.NeedsChecked
 	Shown func(before, now process.Info)

@@ -33,7 +33,11 @@ func (a *Actor) crashed(e process.Crashed) {
 		return
 	}
 	c := Crash{Info: e.Info, PID: e.PID, Status: e.Status, Dir: a.machine.Spec().Directory, Output: a.tail.lines()}
-	if child, ok := a.session.child.(measured); ok {
+	s := a.session
+	if run := a.parallel.find(e.PID); run != nil {
+		s = run.session
+	}
+	if child, ok := s.child.(measured); ok {
 		taken := child.taken()
 		c.CPU, c.Memory = taken.cpu, taken.memory
 	}

@@ -28,6 +28,7 @@ type Saved struct {
 	Lines       *[3][]byte          `json:"lines,omitempty"` // unfinished ones, of a log check that goes on
 	Begun       *[3]SavedLine       `json:"begun,omitempty"` // unfinished ones, for logs that get whole lines
 	Tail        *SavedTail          `json:"tail,omitempty"`
+	Parallel    []SavedParallel     `json:"parallel,omitempty"`
 }
 
 // SavedHook is a command that runs around the process.
@@ -61,6 +62,10 @@ func (a *Actor) Freeze(ctx context.Context) (Saved, error) {
 	var saved Saved
 	err := a.ask(ctx, func() error {
 		a.service() // what has been told already would be lost
+		for a.parallel.launch != nil {
+			a.failParallelLaunch("an upgrade has cancelled its start")
+			a.service() // The start has held exits back.
+		}
 		a.awaitHooks()
 		a.callOff() // the next image begins the start anew
 		a.cancelClaim()
@@ -87,7 +92,7 @@ func (a *Actor) Freeze(ctx context.Context) (Saved, error) {
 		if a.lines != nil {
 			saved.Lines = &a.lines.lines
 		}
-		saved.Tail = a.tail.save()
+		saved.Tail, saved.Parallel = a.tail.save(), a.freezeParallel()
 		a.session, a.rest, a.notify, a.hooks = nil, nil, nil, [process.HookKinds]*hook{} // shut must not close their pipes, nor kill
 		a.Close()
 		return nil
@@ -152,6 +157,9 @@ func (s *Saved) descriptors() (fds []int) {
 	for _, h := range s.Hooks {
 		fds = append(fds, h.Child.FDs[:]...)
 	}
+	for _, run := range s.Parallel {
+		fds = append(fds, run.Child.FDs[:]...)
+	}
 	if s.Notify != nil {
 		fds = append(fds, s.Notify.FD)
 	}
@@ -212,7 +220,7 @@ func (a *Actor) takeUp(saved *Saved) error {
 			a.mailbox.post(func() error { a.endTree(r.Status); return nil })
 		}
 	}
-	if err := a.takeUpAround(saved); err != nil {
+	if err := errors.Join(a.takeUpParallel(saved.Parallel), a.takeUpAround(saved)); err != nil {
 		return fmt.Errorf("take up %s: %w", spec.Name, err)
 	}
 	if held := a.machine.Addresses(); held != nil {

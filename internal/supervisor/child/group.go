@@ -96,23 +96,29 @@ func (r *reaper) all() map[int]bool {
 
 // watchSurvivors takes note of what the leader has left behind, if anything.
 func (a *Actor) watchSurvivors(leader int, status syscall.WaitStatus, stopping bool) {
-	a.rest = nil
+	a.rest = a.findSurvivors(leader, status, stopping)
+}
+
+// findSurvivors returns what is left of the process group of a leader, or nil. survivorsGone is called at its end.
+func (a *Actor) findSurvivors(leader int, status syscall.WaitStatus, stopping bool) *survivors {
 	keeper, ok := a.cfg.Spawner.(groupKeeper)
 	if !ok {
-		return
+		return nil
 	}
 	rest := &survivors{leader: leader, gone: make(chan struct{}), status: status, stopping: stopping}
 	if keeper.Outlived(leader, status == process.Unwatched, func() {
 		close(rest.gone)
 		a.mailbox.post(func() error { a.survivorsGone(rest); return nil })
 	}) {
-		a.rest = rest
+		return rest
 	}
+	return nil
 }
 
 // survivorsGone ends a stop that has waited for them.
 func (a *Actor) survivorsGone(rest *survivors) {
 	if a.rest != rest {
+		a.endParallelGroup(rest)
 		return
 	}
 	a.rest = nil

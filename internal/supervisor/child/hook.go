@@ -207,7 +207,7 @@ func (a *Actor) hookEnded(h *hook) {
 
 // closeIdleLogs closes the logs when nothing can be written to them any more.
 func (a *Actor) closeIdleLogs() {
-	if a.session.done() && !a.hasHooks() {
+	if a.session.done() && !a.hasHooks() && len(a.parallel.runs) == 0 && !a.mayAddRun() {
 		a.closeLogs()
 	}
 }

@@ -64,6 +64,8 @@ type launch struct {
 	more    []string // variables
 	before  *launch  // one that was given up; nil when it has ended
 
+	sharedLogs logs // of the process, for a parallel run; a launch opens its own logs otherwise
+
 	ctx    context.Context
 	cancel context.CancelFunc
 	timer  *time.Timer            // nil unless it is late
@@ -87,6 +89,7 @@ func (a *Actor) launch() {
 	}
 	a.session.close() // whoever still holds the pipes of the last child is not this process any more
 	a.session = nil
+	a.parallel.closeEnded()
 	more, err := a.listen(spec)
 	if err != nil {
 		failed(err.Error())
@@ -137,10 +140,14 @@ func (l *launch) run() {
 		l.failure = err.Error()
 		return
 	}
-	l.waitFor("log file")
-	if l.logs, err = a.openLogs(l.spec, l.waitFor); err != nil {
-		l.failure = spawnErrText(l.spec.Name, err)
-		return
+	to := l.sharedLogs
+	if to[Stdout] == nil {
+		l.waitFor("log file")
+		if l.logs, err = a.openLogs(l.spec, l.waitFor); err != nil {
+			l.failure = spawnErrText(l.spec.Name, err)
+			return
+		}
+		to = l.logs
 	}
 	l.cmd.Record, l.cmd.Guard, l.cmd.Owner = &l.record, l.guard, l.spec.Namespec().String()
 	if l.spec.HasNullStdin() {
@@ -148,7 +155,7 @@ func (l *launch) run() {
 	}
 	l.cmd.KillTree = l.record.Stop.KillTree
 	l.cmd.Await = l.spec.StartSecs <= 0 && l.spec.Ready.Kind == process.NoCheck // it is RUNNING at once
-	s := newSession(a, l.spec, l.logs, l.cmd.Discard)
+	s := newSession(a, l.spec, to, l.cmd.Discard)
 	if s.sockets, err = a.sockets(l.spec).acquire(l.spec, l.cmd); err != nil {
 		l.failure = err.Error()
 		return
@@ -206,11 +213,16 @@ func (a *Actor) callOff() {
 		return
 	}
 	a.launching, a.abandoned = nil, l
+	l.abandon()
+}
+
+// abandon cancels a start, and closes gone when nothing is left of it.
+func (l *launch) abandon() {
 	l.cancel()
 	if l.timer != nil {
 		l.timer.Stop()
 	}
-	a.employ(func() {
+	l.actor.employ(func() {
 		<-l.done
 		l.undo()
 		close(l.gone)

@@ -43,13 +43,18 @@ func TakeUp(c leftover.Child, spec *process.Spec, keep, again bool) *Saved {
 		return &Saved{Memory: memory, Autorestart: spec.Autorestart,
 			Child: &SavedChild{FDs: [3]int{-1, -1, -1}, Cgroup: c.Cgroup}, Rest: &SavedGroup{Leader: c.PID, Status: process.Unwatched, Stopping: true}}
 	}
+	return &Saved{Memory: memory, Autorestart: spec.Autorestart, Child: new(openLeft(c))}
+}
+
+// openLeft opens the pipes of a child that was left.
+func openLeft(c leftover.Child) SavedChild {
 	child := SavedChild{PID: c.PID, Started: c.Started, Cgroup: c.Cgroup, FDs: [3]int{-1, -1, -1}}
 	if !c.Listener { // its protocol cannot be taken up in the middle
 		for stream := range child.FDs {
 			child.FDs[stream] = c.Open(stream)
 		}
 	}
-	return &Saved{Memory: memory, Autorestart: spec.Autorestart, Child: &child}
+	return child
 }
 
 // left is a process that is not a child of this one: it is signalled and watched by its pidfd.

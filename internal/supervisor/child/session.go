@@ -64,9 +64,10 @@ func (s *session) post(bit uint32) {
 func (a *Actor) service() {
 	a.deliver()
 	room := a.room.Swap(0)
+	a.serviceParallel(room) // first, so that no run that has ended takes the place of the child
 	if s := a.session; s != nil {
 		s.news.Or(room)
-		ended := s.pump()
+		ended := a.pumpRun(s)
 		if a.lookForReady(); ended {
 			a.exited(s.status)
 		} else if s.gone {

@@ -32,6 +32,9 @@ func (a *Actor) step(ev process.Event) error {
 		a.callOff()
 		a.dropTakeoverCheck()
 	}
+	if a.machine.State() != process.Running {
+		a.failParallelLaunch("the job has stopped before the files of the run answered")
+	}
 	a.endIdleRun()
 	a.releaseIdleLease()
 	a.renewClaim()
@@ -104,6 +107,17 @@ func (a *Actor) perform(e process.Effect) {
 			a.showChanges()
 		}
 		a.launch()
+	case process.SpawnParallel:
+		a.launchParallel()
+	case process.KillParallel:
+		a.killParallel(a.parallel.find(e.PID), e.Kill)
+	case process.PromoteParallel:
+		a.promoteParallel(e.PID)
+	case process.RunChanged:
+		if a.cfg.RunChanged != nil {
+			e.Info = withLogs(e.Info, a.machine.Spec())
+			a.cfg.RunChanged(e)
+		}
 	case process.CheckNeeds:
 		a.follow = append(a.follow, a.checkNeeds())
 	case process.ClaimLease:
@@ -269,6 +283,7 @@ func (a *Actor) shut() {
 	a.watch(false)
 	a.notify.close()
 	a.callOff()
+	a.closeParallel()
 	a.closeTakeoverCheck()
 	if a.abandoned != nil { // what comes in place of this process must not run beside its child
 		select {

@@ -131,6 +131,12 @@ type HealthChanged struct {
 	Spec *process.Spec
 }
 
+// RunChanged is news of one of the parallel runs of a job. Like HealthChanged, it is never on a Bus.
+type RunChanged struct {
+	process.RunChanged
+	Spec *process.Spec
+}
+
 // Regrouped says that an update has put a group together anew. Its ProcessRemoved came while the group still listed those processes. Like HealthChanged, it
 // is never on a Bus.
 type Regrouped struct{}
@@ -149,6 +155,7 @@ func (ProcessRemoved) sealed()       {}
 func (ProcessEnabled) sealed()       {}
 func (ProcessDisabled) sealed()      {}
 func (HealthChanged) sealed()        {}
+func (RunChanged) sealed()           {}
 func (Regrouped) sealed()            {}
 
 // stateTypes gives the event type of each new state.
@@ -216,6 +223,9 @@ func (ProcessDisabled) Type() Type { return TypeProcessDisabled }
 
 // Type implements Event.
 func (HealthChanged) Type() Type { return TypeEvent }
+
+// Type implements Event.
+func (RunChanged) Type() Type { return TypeEvent }
 
 // Type implements Event.
 func (Regrouped) Type() Type { return TypeEvent }

@@ -68,6 +68,9 @@ func (e ProcessDisabled) Payload() string { return processTokens(e.Info) }
 func (e HealthChanged) Payload() string { return processTokens(e.Info) }
 
 // Payload implements Event.
+func (e RunChanged) Payload() string { return processTokens(e.Info) }
+
+// Payload implements Event.
 func (Regrouped) Payload() string { return "" }
 
 // processTokens is the body of the events below PROCESS; Supvisors ends it with a space.

@@ -1,0 +1,32 @@
+package check
+
+import (
+	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/rules"
+)
+
+// quorumOptions warns once for each program with an option that needs the rule QUORUM, or that the rule overrides. The
+// rules may be nil.
+func (p *problems) quorumOptions(cfg *config.Config, set *rules.Set) {
+	warned := map[string]bool{}
+	for _, group := range cfg.Groups {
+		for _, spec := range group.Specs {
+			if warned[spec.Program] || spec.TakeoverCheck == "" && spec.Overlap != process.OverlapAllow {
+				continue
+			}
+			name := spec.Namespec().String()
+			switch isUnderQuorum := set.Program(group.Name, spec.Name).Partition == rules.Quorum; {
+			case spec.TakeoverCheck != "" && !isUnderQuorum:
+				p.warnOfOption(cfg, spec, process.TakeoverCheckOption,
+					"it is ignored, because the rules do not give "+name+" the partition_policy QUORUM")
+			case spec.Overlap == process.OverlapAllow && isUnderQuorum:
+				p.warnOfOption(cfg, spec, "overlap", "allow does not work under the partition_policy QUORUM of "+name+
+					", so runs that overlap are skipped: use overlap=wait or skip, or remove the rule")
+			default:
+				continue
+			}
+			warned[spec.Program] = true
+		}
+	}
+}

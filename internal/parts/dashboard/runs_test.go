@@ -1,0 +1,31 @@
+package dashboard
+
+import (
+	"slices"
+	"testing"
+
+	records "github.com/supvisors/supvisors/internal/history"
+)
+
+func TestParallelRunsGetTheirOwnResults(t *testing.T) {
+	list := []records.Record{
+		{State: "STARTING", Event: records.EventScheduledStart},
+		{State: "RUNNING", PID: 1},
+		{State: "RUNNING", PID: 2, Event: records.EventParallelStart},
+		{State: "RUNNING", PID: 3, Event: records.EventParallelStart},
+		{Event: records.EventSkippedRun},
+		{State: "EXITED", PID: 9, Outcome: "of a run that began before these records"},
+		{State: "EXITED", PID: 2, Event: records.EventUnexpectedExit, Outcome: "exit status 2"},
+		{State: "EXITED", PID: 1, Outcome: "exit status 0"},
+	}
+	for i := range list {
+		list[i].Kind = records.Process
+	}
+	var got []string
+	for _, run := range runsOf(list) {
+		got = append(got, run.Result+": "+run.How)
+	}
+	if want := []string{"running: ", "failed: exit status 2", "succeeded: exit status 0"}; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
