@@ -1,6 +1,8 @@
 package draft
 
 import (
+	"io"
+	"os"
 	"path/filepath"
 	"strings"
 	"unicode"
@@ -77,17 +79,39 @@ func execLine(line string) (rewritten string, simple bool) {
 	}
 }
 
-// ShellCommand returns the command that runs a line as a shell does. A setup, if any, ends with a semicolon.
+// ShellCommand returns the command that runs a line as a shell does. A setup, if any, ends with a semicolon. The
+// command has no shell if the line only names an executable and plain arguments.
 func ShellCommand(shell, setup, line string) string {
-	if !Among(filepath.Base(shell), "sh bash dash ash ksh zsh") {
-		return JoinWords(shell, "-c", setup+line)
-	}
-	if words := strings.FieldsFunc(line, func(r rune) bool { return r == ' ' }); setup == "" &&
-		strings.HasPrefix(line, "/") && IsPlainWord(strings.Join(words, "")) {
+	words := strings.FieldsFunc(line, func(r rune) bool { return r == ' ' })
+	isPlain := setup == "" && strings.HasPrefix(line, "/") && IsPlainWord(strings.Join(words, ""))
+	if isPlain && isBourneShell(shell) && runsWithoutShell(words[0]) {
 		return JoinWords(words...)
 	}
-	line, _ = execLine(line)
+	return CommandInShell(shell, setup, line)
+}
+
+// CommandInShell is like ShellCommand, but always starts the shell.
+func CommandInShell(shell, setup, line string) string {
+	if isBourneShell(shell) {
+		line, _ = execLine(line)
+	}
 	return JoinWords(shell, "-c", setup+line)
+}
+
+func isBourneShell(path string) bool { return Among(filepath.Base(path), "sh bash dash ash ksh zsh") }
+
+// runsWithoutShell reports whether the kernel is known to execute a file. A script without #! needs a shell.
+func runsWithoutShell(path string) bool {
+	if !IsFile(path) {
+		return false
+	}
+	file, err := os.Open(path)
+	if err != nil {
+		return false
+	}
+	defer file.Close()
+	magic, _ := io.ReadAll(io.LimitReader(file, 4))
+	return string(magic) == "\x7fELF" || strings.HasPrefix(string(magic), "#!")
 }
 
 // ServerCommand is shellCommand for a program with kill_tree. The trap makes the shell wait for its children after
