@@ -1,7 +1,11 @@
-// Package compose imports the files of process-compose.
+// Package compose imports the files of process-compose. docs/import-defaults.md lists what process-compose does
+// without a setting.
 package compose
 
 import (
+	"cmp"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -38,6 +42,7 @@ type composeProcess struct {
 	draft.Settings
 	p       *draft.Program
 	project draft.Settings
+	dotEnv  draft.EnvFile
 	setup   string // shell code for what depends on variables, which stay in their files
 }
 
@@ -52,10 +57,15 @@ func Translate(t *draft.Translation, f draft.Source) error {
 	}
 	project := root.Children.Without(processes).Flatten(composeParts)
 	t.Settings = append(t.Settings, project...)
-	dotEnv, _ := t.AddDotEnv(f, envDialect)
+	if len(processes.Children) == 0 {
+		t.NoteEmptyFile(f, "process")
+	}
+	noteOverrideFile(t, f)
+	dotEnv, dotEnvFile := t.AddDotEnv(f, envDialect)
+	owner := f.Owner()
 	var programs []*draft.Program
 	for _, entry := range processes.Children {
-		c := composeProcess{Settings: entry.Children.Flatten(composeParts), project: project}
+		c := composeProcess{Settings: entry.Children.Flatten(composeParts), project: project, dotEnv: dotEnvFile}
 		t.Settings = append(t.Settings, c.Settings...)
 		if c.Last("command").Or("") == "" && c.Last("entrypoint").Items() == nil {
 			t.Settings = append(t.Settings, entry)
@@ -67,9 +77,10 @@ func Translate(t *draft.Translation, f draft.Source) error {
 		c.p = t.NewProgram(entry.Name, f.Path, c.Settings)
 		programs = append(programs, c.p)
 		c.p.Set("command", "") // it comes first, but needs the environment
-		if dotEnv != nil && !c.Last("is_dotenv_disabled").IsTrue() {
-			c.p.Extend("env_files", dotEnv.Value, dotEnv)
-		}
+		c.p.Remark = "unlike process-compose, the daemon passes on its own variables, not those of your shell"
+		t.RunAsOwner(c.p, owner)
+		c.p.SetLogin(owner.Account)
+		c.setDotEnv(dotEnv, f.Folder())
 		c.setEnvironment(f.Folder())
 		c.setCommand()
 		c.setAvailability()
@@ -77,17 +88,34 @@ func Translate(t *draft.Translation, f draft.Source) error {
 		c.setProbes()
 		c.setShutdown()
 	}
-	byName := draft.ProgramsByName(programs)
+	addDependencies(programs)
 	for _, p := range programs {
-		addComposeDependencies(p, byName)
 		p.Settings.JudgeRest(composeVerdicts)
 	}
 	project.JudgeRest(composeVerdicts)
 	return nil
 }
 
-// render replaces {{.NAME}} in a text of a setting by its entry in vars.
+// noteOverrideFile reports a file that process-compose merges into the imported one without being told to.
+func noteOverrideFile(t *draft.Translation, f draft.Source) {
+	if !draft.Among(filepath.Base(f.Path), "compose.yml compose.yaml process-compose.yml process-compose.yaml") {
+		return
+	}
+	for _, name := range []string{
+		"compose.override.yml", "compose.override.yaml", "process-compose.override.yml", "process-compose.override.yaml",
+	} {
+		if path := filepath.Join(filepath.Dir(f.Path), name); draft.IsFile(path) {
+			s := &draft.Setting{File: path, Line: 1, Name: "override", Value: path}
+			s.LeaveOut("process-compose merges this file into %s, and the import does not. Merge them by hand", f.Path)
+			t.Settings = append(t.Settings, s)
+			return
+		}
+	}
+}
+
+// render replaces {{.NAME}} in a text of a setting by its entry in vars. It also reports doubtful references.
 func (c *composeProcess) render(text string, s *draft.Setting) string {
+	c.noteReferences(text, s)
 	if c.Last("is_template_disabled").IsTrue() {
 		return text
 	}
@@ -135,7 +163,7 @@ func (c *composeProcess) shell() string {
 		argument.Keep("command")
 	}
 	s.Keep("command")
-	return s.Or("bash")
+	return s.Or(cmp.Or(os.Getenv("COMPOSE_SHELL"), "bash"))
 }
 
 func (c *composeProcess) setEnvironment(folder string) {
@@ -150,42 +178,26 @@ func (c *composeProcess) setEnvironment(folder string) {
 	c.p.SetEnv("PC_REPLICA_NUM", draft.ProcessNumber, nil)
 	c.addVariables(c.project.Last("environment"))
 	if s := c.Last("env_file"); s.Or("") != "" {
-		c.p.Extend("env_files", draft.Within(directory, s.Value), s)
-		file, _ := draft.ReadEnvFile(draft.Within(directory, s.Value))
-		file.NoteDifferences(s, envDialect)
-		for name := range file.Values { // the file overrides the variables of the project
-			c.p.UnsetEnv(name)
-		}
+		c.addEnvFile(s, draft.Within(directory, s.Value))
 	}
 	c.addVariables(c.Last("environment"))
 	if s := c.Last("log_location"); s.Or("") != "" && !strings.ContainsAny(s.Value, "${") {
 		c.p.Set("stdout_logfile", draft.Within(folder, s.Value), s)
 		s.Differ("the log has plain lines, not JSON")
 	}
+	c.p.Set("stdin", "null")
 	c.p.Set("redirect_stderr", "true")
-}
-
-func (c *composeProcess) addVariables(s *draft.Setting) {
-	s.Keep("environment")
-	for _, item := range s.Items() {
-		name, value := item.Name, item.Value
-		if name == "" {
-			name, value, _ = strings.Cut(value, "=")
-		}
-		switch value, variable := c.literal(c.render(value, s)); {
-		case !draft.IsVariableName(name) && (variable || !draft.ConsistsOf(name, draft.Letters+draft.Digits+"_.-")):
-			s.LeaveOut("the item in line %d is not NAME=VALUE. Correct it", item.Line)
-		case !variable:
-			c.p.SetEnv(name, value, s)
-		default:
-			c.setup += "export " + name + "=" + value + "; "
-		}
-	}
 }
 
 func (c *composeProcess) setCommand() {
 	if s := c.Last("command"); s.Or("") != "" {
-		c.p.Set("command", draft.ServerCommand(c.shell(), c.setup, c.script(s)), s)
+		line := c.script(s)
+		c.p.Set("command", draft.ServerCommand(c.shell(), c.setup, line), s)
+		first, _, _ := strings.Cut(strings.TrimPrefix(line, "exec "), " ")
+		c.p.KeepCommandInPath(first)
+		if strings.HasSuffix(line, "&") {
+			s.Differ("the daemon ends background processes when the command exits. Remove the last &")
+		}
 	} else {
 		s = c.Last("entrypoint")
 		var words []string
@@ -204,6 +216,9 @@ func (c *composeProcess) setCommand() {
 		if s.Keep("autostart"); s.IsTrue() {
 			c.p.Set("autostart", "false", s)
 		}
+	}
+	if c.Last("is_foreground").IsTrue() || c.Last("mcp") != nil { // Such a process starts only on request.
+		c.p.Set("autostart", "false")
 	}
 	if s := c.Last("is_daemon"); s.IsTrue() {
 		c.p.Set("autostart", "false", s)

@@ -73,8 +73,14 @@ func (c *composeProcess) setProbes() {
 		c.p.Copy("alive_period", c.Last("liveness_probe.period_seconds"))
 		c.p.Copy("alive_failures", c.Last("liveness_probe.failure_threshold"))
 		c.Last("liveness_probe.initial_delay_seconds").Differ("the first check comes one alive_period after the start")
+		action := "restarts"
 		if c.p.Option("autorestart").Value == "false" {
 			c.p.Set("alive_action", "stop")
+			action = "stops"
+		}
+		if !c.Last("is_daemon").IsTrue() {
+			c.p.Option("alive_check").From[0].Differ("the daemon %s the program if the check fails. process-compose "+
+				"only logs that, except with is_daemon", action)
 		}
 	}
 	timeouts, longest := c.Named("readiness_probe.timeout_seconds", "liveness_probe.timeout_seconds"), 1
@@ -125,7 +131,12 @@ func (c *composeProcess) setCheck(key, probe string) bool {
 func (c *composeProcess) setShutdown() {
 	c.p.Copy("stopsignal", c.Last("shutdown.signal"))
 	timeout := c.Last("shutdown.timeout_seconds")
-	c.p.Copy("stopwaitsecs", timeout)
+	timeout.Keep("stopwaitsecs")
+	if timeout.Number(0) > 0 {
+		c.p.Copy("stopwaitsecs", timeout)
+	} else {
+		c.p.Set("stopwaitsecs", draft.Unlimited) // Without a timeout, process-compose never sends SIGKILL.
+	}
 	if s := c.Last("shutdown.command"); s.Or("") != "" {
 		c.p.Set("stop_command", draft.ShellCommand(c.shell(), c.setup, c.script(s)), s)
 		c.p.Set("hook_timeout", timeout.Or("10"), timeout)
@@ -133,30 +144,5 @@ func (c *composeProcess) setShutdown() {
 	alone := c.Last("shutdown.parent_only")
 	if alone.Keep("stopasgroup"); !alone.IsTrue() {
 		c.p.StopTree()
-	}
-}
-
-func addComposeDependencies(p *draft.Program, programs map[string]*draft.Program) {
-	for _, s := range p.Settings {
-		name, depends := strings.CutPrefix(s.Name, "depends_on.")
-		if !depends {
-			continue
-		}
-		s.Value = s.Children.Last("condition").Or("process_started")
-		target := programs[name]
-		if target == nil {
-			s.LeaveOut("this file has no such program. Add depends_on if another file has it")
-			continue
-		}
-		exited := strings.HasPrefix(s.Value, "process_completed")
-		p.Needs = append(p.Needs, draft.Dependency{Key: "depends_on", Target: target, From: s, Exited: exited})
-		if s.Value == "process_completed" {
-			s.Differ("%s must end with one of its exitcodes", name)
-		} else if s.Value == "process_started" && target.Has("ready_check") {
-			s.Differ("the program waits until %s is ready", name)
-		}
-		if target.Has("autostart") && !p.Has("autostart") {
-			s.Differ(draft.AlsoStarts, name)
-		}
 	}
 }
