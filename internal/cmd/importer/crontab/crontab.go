@@ -1,194 +1,239 @@
-// Package crontab imports the crontabs of users and of the system.
+// Package crontab imports the crontabs of users and of the system. docs/import-defaults.md lists what cron does
+// without a setting.
 package crontab
 
 import (
 	"cmp"
+	"fmt"
+	"hash/crc32"
 	"os"
 	"os/user"
 	"path/filepath"
+	"regexp"
 	"slices"
-	"strconv"
 	"strings"
-	"time"
+	"sync"
 
 	"github.com/supvisors/supvisors/internal/cmd/importer/draft"
-	"github.com/supvisors/supvisors/internal/process/schedule"
 )
 
 const (
-	cronJob  = "cron job" // the name of its settings, which no variable has
-	cronMail = "MAILTO MAILFROM CONTENT_TYPE CONTENT_TRANSFER_ENCODING"
+	// mailVariables configure the mail that cron sends with the output of a job.
+	mailVariables = "MAILTO MAILFROM CONTENT_TYPE CONTENT_TRANSFER_ENCODING"
+	mailRemedy    = "For a mail when a job fails, add [notify:x] with when=exited"
+
+	defaultShell = "/bin/sh"
+	defaultPath  = "/usr/bin:/bin"
+
+	// preludeWords begin a command that only prepares the real one.
+	preludeWords = "cd test [ [[ . source sleep export command if"
+	// wrapperWords are programs that run the program in their arguments.
+	wrapperWords = "sh bash env exec nice ionice nohup timeout flock sudo then php* python* perl ruby node"
 )
 
-// cutFields returns the first fields of a line, and the rest as it is written.
-func cutFields(line string, count int) (fields []string, rest string) {
-	for rest = line; len(fields) < count && rest != ""; {
-		end := strings.IndexAny(rest+" ", " \t")
-		fields, rest = append(fields, rest[:end]), strings.TrimLeft(rest[end:], " \t")
-	}
-	return fields, rest
-}
-
-// cutTime splits the line of a job.
-func cutTime(line string) (when []string, rest string) {
-	if line[0] == '@' {
-		return cutFields(line, 1)
-	}
-	return cutFields(line, 5)
-}
-
-// parseCrontab returns variables and jobs. With an error, it also returns those before the mistake.
-func parseCrontab(f draft.Source) (all draft.Settings, err error) {
-	for _, s := range f.Statements() {
-		name, value, assigns := strings.Cut(s.Value, "=")
-		if name = draft.Unquote(strings.TrimSpace(name)); assigns && draft.IsVariableName(name) {
-			s.Name, s.Value = name, draft.Unquote(strings.TrimSpace(value))
-			all = append(all, s)
-			continue
-		}
-		when, rest := cutTime(s.Value)
-		if rest == "" {
-			return all, s.Errorf("the line is neither NAME=VALUE nor five time fields and a command. Correct it")
-		}
-		if err := checkCronTime(when); err != nil {
-			return all, s.Errorf("%v. Correct the time fields", err)
-		}
-		s.Name = cronJob
-		all = append(all, s)
-	}
-	return all, nil
-}
-
-// checkCronTime accepts what cron does, which is more than schedule does: cronie's random times with a tilde, and a
-// day that its month does not have, with which users turn a job off.
-func checkCronTime(when []string) error {
-	text := strings.Join(when, " ")
-	if text == "@reboot" || strings.Contains(text, "~") {
-		return nil
-	}
-	if len(when) == 5 && draft.Among(when[2], "30 31") {
-		text = strings.Join(slices.Concat(when[:2], []string{"1"}, when[3:]), " ")
-	}
-	_, err := schedule.Parse(text, time.UTC)
-	return err
-}
-
+// Matches reports whether a file with any name has the content of a crontab.
 func Matches(f draft.Source) bool {
-	all, _ := parseCrontab(f)
+	all, _ := parse(f)
 	return len(all.Named(cronJob)) > 0
 }
 
-// hasUsers reports whether the jobs name their user. A copy of a system crontab is recognised by root.
-func hasUsers(f draft.Source, jobs draft.Settings) bool {
-	return filepath.Base(f.Folder()) == "cron.d" || strings.HasSuffix(draft.Absolute(f.Path), "/etc/crontab") ||
-		slices.ContainsFunc(jobs, func(s *draft.Setting) bool {
-			_, rest := cutTime(s.Value)
-			first, command := cutFields(rest, 1)
-			return first[0] == "root" && command != ""
-		})
+// Translate adds a group with a job for each line of a crontab.
+func Translate(t *draft.Translation, f draft.Source) error { return translate(t, f, readHost("/")) }
+
+// A table is one crontab during its translation.
+type table struct {
+	t    *draft.Translation
+	file draft.Source
+	host host
+
+	hasUserField bool
+	spoolUser    string      // spoolUser is the user whose installed crontab this is, or "" if that is unknown.
+	owner        draft.Owner // owner runs the jobs if neither the lines nor the spool name a user.
+	group        string
+	ignored      string // ignored is the reason why cron does not run the file, or "".
+
+	variables draft.Settings // variables are those in force at the current line.
 }
 
-// crontabOwner returns the user of a personal crontab: its name in the spool of cron, or else the caller.
-func crontabOwner(f draft.Source) string {
-	if filepath.Base(f.Folder()) == "crontabs" || strings.HasSuffix(f.Folder(), "/spool/cron") {
-		return filepath.Base(f.Path)
-	}
-	if account, err := user.LookupId(strconv.Itoa(os.Getuid())); err == nil {
-		return account.Username
-	}
-	return ""
-}
-
-func Translate(t *draft.Translation, f draft.Source) error {
-	all, err := parseCrontab(f)
+func translate(t *draft.Translation, f draft.Source, h host) error {
+	all, err := parse(f)
 	if err != nil {
 		return err
 	}
 	t.Settings = append(t.Settings, all...)
-	system := hasUsers(f, all.Named(cronJob))
-	var variables, inForce draft.Settings
+	jobs := all.Named(cronJob)
+	if len(jobs) == 0 {
+		t.NoteEmptyFile(f, "job")
+	}
+	tab := &table{t: t, file: f, host: h, owner: f.Owner(), ignored: h.whyIgnored(f.Path)}
+	tab.spoolUser = h.findSpoolUser(f)
+	tab.hasUserField = tab.spoolUser == "" && hasUserField(f, all)
+	tab.group = tab.groupName()
 	for _, s := range all {
 		if s.Name != cronJob {
-			variables, inForce = append(variables, s), append(inForce, s)
-			continue
+			tab.setVariable(s)
+		} else if err := tab.addJob(s); err != nil {
+			return err
 		}
-		when, line := cutTime(s.Value)
-		owner := []string{crontabOwner(f)}
-		if system {
-			if owner, line = cutFields(line, 1); line == "" ||
-				!draft.ConsistsOf(owner[0], draft.Letters+draft.Digits+"._-@$") {
-				return s.Errorf("a job of a system crontab needs a user and a command. Write the user after the time")
-			}
-		}
-		p := t.NewProgram(jobName(line), f.Path, draft.Settings{s})
-		p.Group = strings.TrimSuffix(filepath.Base(f.Path), filepath.Ext(f.Path))
-		setCronCommand(p, s, line, owner[0], inForce)
-		setCronTime(p, s, when, inForce.Last("CRON_TZ"))
-		last := inForce.LastByName()
-		inForce = slices.DeleteFunc(inForce, func(v *draft.Setting) bool { return last[v.Name] != v })
 	}
-	variables.JudgeRest([]draft.Verdict{
-		{Names: cronMail, Result: draft.LeftOut,
-			Text: "the output goes to the log. For a mail when a job fails, add [notify:x] with when=exited"},
-		{Names: "RANDOM_DELAY", Result: draft.LeftOut, Text: draft.NoRandomDelay},
-		{Names: "*", Result: draft.Same, Text: "no job follows it"},
-	})
+	all.JudgeRest([]draft.Verdict{{Names: "*", Result: draft.Same, Text: "no job follows it"}})
 	return nil
 }
 
-func setCronCommand(p *draft.Program, s *draft.Setting, line, owner string, variables draft.Settings) {
-	if account := draft.LookupUser(owner); account != nil {
-		p.SetLogin(account)
+// groupName names the group after the file. A pipe has no name of its own, so a checksum keeps the groups of separate
+// imports apart.
+func (tab *table) groupName() string {
+	if !isStream(tab.file.Path) {
+		return strings.TrimSuffix(filepath.Base(tab.file.Path), filepath.Ext(tab.file.Path))
 	}
-	p.SetEnv("SHELL", "/bin/sh", nil)
-	p.SetEnv("PATH", "/usr/bin:/bin", nil)
-	for _, v := range variables {
-		switch {
-		case v.Name == "MAILTO" && v.Value == "":
-			v.Keep("the daemon sends no mail")
-		case !draft.Among(v.Name, cronMail+" RANDOM_DELAY CRON_TZ"):
-			p.SetEnv(v.Name, v.Value, v)
+	if tab.spoolUser != "" {
+		return "cron-" + tab.spoolUser
+	}
+	return fmt.Sprintf("cron-%s-%04x", tab.owner.Account.Username, uint16(crc32.ChecksumIEEE([]byte(tab.file.Text()))))
+}
+
+// isStream reports whether a path stands for an open file, as /dev/stdin does.
+func isStream(path string) bool { return draft.Among(path, "/dev/stdin /dev/fd/* /proc/self/fd/*") }
+
+func (tab *table) setVariable(s *draft.Setting) {
+	if i := slices.IndexFunc(tab.variables, func(v *draft.Setting) bool { return v.Name == s.Name }); i >= 0 {
+		tab.variables[i : i+1].ReplacedBy(s)
+		tab.variables = slices.Delete(tab.variables, i, i+1)
+	}
+	tab.variables = append(tab.variables, s)
+}
+
+func (tab *table) addJob(s *draft.Setting) error {
+	when, line := cutTime(s.Value)
+	userName := tab.spoolUser
+	if tab.hasUserField {
+		fields, rest := cutFields(line, 1)
+		if rest == "" || !isUserName(fields[0]) {
+			return s.Errorf("a job of a system crontab needs a user and a command. Write the user after the time")
 		}
+		userName, line = fields[0], rest
+	} else if userName == "" {
+		noteDoubtfulUser(s, searchPath(tab.variables))
 	}
-	shell, _ := p.Getenv("SHELL")
+
+	p := tab.t.NewProgram(jobName(line), tab.file.Path, draft.Settings{s})
+	p.Group = tab.group
+	p.Remark = "unlike cron, the daemon logs the output, passes on its own variables, and stops a run when it shuts down"
 	line, input := cutInput(line)
-	command := draft.ShellCommand(cmp.Or(shell, "/bin/sh"), "", line)
+	tab.setCommand(p, s, line, input)
+	account := tab.setUser(p, s, userName)
+	tab.setEnvironment(p, account)
+	tab.setDirectory(p)
+	tab.noteMail(p, line)
+	tab.notePAM(p, account)
+	p.Set("stdin", "null")
+	p.Set("redirect_stderr", "true")
+	p.Set("stopasgroup", "true")
+	tab.setSchedule(p, s, when)
+	return nil
+}
+
+func (tab *table) setCommand(p *draft.Program, s *draft.Setting, line, input string) {
+	command := draft.CommandInShell(tab.variables.Last("SHELL").Or(defaultShell), "", line)
 	if input != "" {
 		command = draft.JoinWords("/bin/sh", "-c", draft.JoinWords("printf", "%s", input)+" | "+command)
 	}
 	p.Set("command", command, s)
-	if owner != "" && (owner != "root" || os.Getuid() != 0) {
-		p.Set("user", owner, s)
+}
+
+// setUser makes a job run as the named user, or else as the owner of the file. It returns nil for a user that this
+// host lacks.
+func (tab *table) setUser(p *draft.Program, s *draft.Setting, name string) *user.User {
+	if name == "" {
+		tab.t.RunAsOwner(p, tab.owner)
+		return tab.owner.Account
 	}
+	if name != "root" || os.Getuid() != 0 {
+		p.Set("user", name, s)
+	}
+	return draft.LookupUser(name)
+}
+
+func (tab *table) setEnvironment(p *draft.Program, account *user.User) {
+	if account != nil {
+		p.SetLogin(account)
+	}
+	p.SetEnv("SHELL", defaultShell, nil)
+	p.SetEnv("PATH", defaultPath, nil)
+	for _, v := range tab.variables {
+		value := v.Value
+		if !tab.host.isCronie {
+			value = strings.TrimRight(value, " \t") // Debian's cron does this also within quotes.
+		}
+		if v.Name == "LOGNAME" {
+			v.Keep("cron ignores it too")
+			continue
+		}
+		p.SetEnv(v.Name, value, v)
+		switch {
+		case v.Name == "RANDOM_DELAY":
+			v.LeaveOut(draft.NoRandomDelay)
+		case draft.Among(v.Name, mailVariables) && value != "":
+			v.LeaveOut("the output goes to the log. %s", mailRemedy)
+		}
+	}
+	for _, path := range tab.host.envFiles {
+		p.Extend("env_files", "-"+path, nil)
+	}
+}
+
+// setDirectory runs a job in its home folder. Without one, Debian's cron leaves the job in its own folder.
+func (tab *table) setDirectory(p *draft.Program) {
 	home, _ := p.Getenv("HOME")
-	if info, err := os.Stat(home); err != nil || !info.IsDir() {
-		home = "/"
+	if !isDir(home) {
+		home = cmp.Or(tab.host.cronDirectory, "/")
 	}
 	p.Set("directory", home)
-	p.Set("redirect_stderr", "true")
-	p.Set("stopasgroup", "true")
 }
 
-func setCronTime(p *draft.Program, s *draft.Setting, when []string, zone *draft.Setting) {
+// redirectsAll matches a line whose end sends both outputs elsewhere.
+var redirectsAll = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`(^|[^2])>>?\s*\S+\s+2>(&1|>?\s*[^\s&]+)\s*(#.*)?$`)
+})
+
+// noteMail reports that the user does not get the output by mail. A MAILTO has its own row in the report.
+func (tab *table) noteMail(p *draft.Program, line string) {
+	if tab.host.sendsMail && tab.variables.Last("MAILTO") == nil && !redirectsAll().MatchString(line) {
+		tab.t.NoteDefault(p, "output", "mail").Differ("cron mails the output to the user, and the daemon logs it. %s",
+			mailRemedy)
+	}
+}
+
+// notePAM reports what cron's PAM session does to a job and the daemon does not.
+func (tab *table) notePAM(p *draft.Program, account *user.User) {
+	if place := tab.host.findLimit(account); place != "" {
+		tab.t.NoteDefault(p, "limits", place).LeaveOut("cron applies the limits of PAM. Add the rlimit options for them")
+	}
+	for _, difference := range tab.host.envDifferences {
+		tab.t.NoteDefault(p, "environment", difference).Differ("cron gets variables from this line through PAM, and " +
+			"the daemon does not read it in the same way. Add them to environment")
+	}
+}
+
+func (tab *table) setSchedule(p *draft.Program, s *draft.Setting, when []string) {
 	p.RunOnce()
-	if when[0] == "@reboot" {
+	switch {
+	case tab.ignored != "":
+		p.Set("autostart", "false")
+		s.LeaveOut("%s, so the job does not start by itself. To run it, add its schedule", tab.ignored)
+	case when[0] == "@reboot":
 		s.Differ("it runs at each start of the daemon")
-		return
+	default:
+		p.Set("autostart", "false")
+		p.Set("schedule", strings.Join(when, " "), s)
+		p.Set("overlap", "allow")
+		zone := tab.variables.Last("CRON_TZ")
+		p.Copy("schedule_timezone", zone)
+		if p.Has("schedule_timezone") {
+			zone.Differ("the jobs use this zone, as under cronie. The cron of Debian and Ubuntu ignores it: to keep " +
+				"those times, remove schedule_timezone")
+		}
 	}
-	p.Remark = "unlike cron, the daemon logs the output, and skips a run while the last one lasts"
-	p.Set("autostart", "false")
-	p.Set("schedule", strings.Join(when, " "), s)
-	p.Copy("schedule_timezone", zone)
-}
-
-// cutInput splits a command at its first unescaped percent sign. The rest is the standard input, with more of them
-// as line ends.
-func cutInput(line string) (command, input string) {
-	command, input, _ = strings.Cut(strings.NewReplacer(`\\`, `\\`, `\%`, "%", "%", "\n").Replace(line), "\n")
-	if input != "" && !strings.HasSuffix(input, "\n") {
-		input += "\n"
-	}
-	return command, input
 }
 
 // jobName names a job after the first program in its line that is more than a helper.
@@ -196,11 +241,10 @@ func jobName(line string) string {
 	for part := range strings.FieldsFuncSeq(line, func(r rune) bool { return strings.ContainsRune(";&|(){}", r) }) {
 		for _, word := range strings.Fields(part) {
 			name := filepath.Base(draft.Unquote(word))
-			if draft.Among(word, "cd test [ [[ . source sleep export command if") || strings.ContainsAny(word, "<>") {
+			if draft.Among(word, preludeWords) || strings.ContainsAny(word, "<>") {
 				break
 			}
-			helper := draft.Among(name, "sh bash env exec nice ionice nohup timeout flock sudo then php* python* perl "+
-				"ruby node")
+			helper := draft.Among(name, wrapperWords)
 			if !helper && draft.IsPlainWord(name) && !strings.Contains(word, "=") &&
 				draft.ConsistsOf(name[:1], draft.Letters) &&
 				filepath.Ext(name) != ".lock" {

@@ -18,6 +18,6 @@ func TestCrontab(t *testing.T) {
 		{Name: "a job that is turned off", Files: importertest.Files{"jobs": "0 0 31 2 * a\n"},
 			Want: "autostart=false\n; left out: cron job"},
 		{Name: "a copy of a system crontab", Files: importertest.Files{"jobs": "@reboot root /bin/a\n"},
-			Want: "command=/bin/a\n!schedule"},
+			Want: "command=/bin/sh -c 'exec /bin/a'\n!schedule"},
 	})
 }

@@ -1,0 +1,12 @@
+#!/bin/bash
+# A cron line names a script without #!. It should run after the import, because cron gives each line to a shell.
+. "$(dirname "$0")/../lib.bash"
+echo "touch $d/done" >"$d/backup"
+chmod +x "$d/backup"
+echo "0 3 1 1 * $d/backup" >"$d/shop"
+"$SUPERVISORD" import "$d/shop" >"$d/i.conf"
+conf <"$d/i.conf"
+up
+ctl start shop:backup
+soon 10 test -e "$d/done" || wrong "the script has not run: $(ctl status)"
+right "the script has run"

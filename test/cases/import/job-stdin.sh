@@ -1,0 +1,10 @@
+#!/bin/bash
+# A cron job reads its standard input. After the import it should still get the end of file, and not wait for ever.
+. "$(dirname "$0")/../lib.bash"
+echo "0 3 1 1 * cat; touch $d/done" >"$d/shop"
+"$SUPERVISORD" import "$d/shop" >"$d/i.conf"
+conf <"$d/i.conf"
+up
+ctl start shop:cat
+soon 10 test -e "$d/done" || wrong "the job still waits for its standard input: $(ctl status)"
+right "the job has ended"
