@@ -61,7 +61,8 @@ func TestCron(t *testing.T) {
 
 	s.Binary = s.Path("bin/supvisors")
 	s.startImported("/etc/crontab", "/etc/cron.d", personal)
-	// Jobs inherit the daemon's variables, such as the tag. The import sets USER as cronie does; Debian's cron does not.
+	// Jobs inherit the daemon's variables, such as the tag.
+	// The import sets USER as cronie does; Debian's cron does not.
 	tag, _, _ := strings.Cut(s.Tag, "=")
 	compare(t, peer, s.collect(probes), tag, "USER")
 }

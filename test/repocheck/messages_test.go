@@ -28,6 +28,10 @@ var allowedSearches = map[string][]string{
 	"rules/pattern.go":                    {"error parsing regexp: ", " in `"},
 	"rules/xmltree.go":                    {"invalid UTF-8"},
 
+	// Shell words in imported files.
+	"internal/cmd/importer/compose/compose.go": {"exec "},
+	"internal/cmd/importer/crontab/host.go":    {"export "},
+
 	// A marker in the tables of options; see CONTRIBUTING.md.
 	"internal/config/sample.go": {"e.g. needed"},
 	// This only shortens a text for a narrow column.

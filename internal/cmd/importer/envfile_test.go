@@ -11,7 +11,8 @@ import (
 func TestEnvFileDialects(t *testing.T) {
 	sources := []struct{ manager, file, text, note string }{
 		{manager: "foreman", file: "Procfile", text: "web: a\n", note: "; differs: .env="},
-		{manager: "godotenv", file: "process-compose.yml", text: "processes: {a: {command: a}}", note: "; differs: .env="},
+		{manager: "godotenv", file: "process-compose.yml", text: "processes: {a: {command: a}}",
+			note: "; differs: .env="},
 		{manager: "systemd", file: "a.service", text: "[Service]\nExecStart=/bin/a\nEnvironmentFile=DIR/.env\n",
 			note: "; differs: EnvironmentFile="},
 	}

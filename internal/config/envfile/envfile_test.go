@@ -69,7 +69,8 @@ func TestParse(t *testing.T) {
 
 func TestParseKeepsWrittenText(t *testing.T) {
 	got, _ := Parse("\nexport A = 'a\r\nb' # c\r\n")
-	want := Variable{Name: "A", Value: "a\nb", Line: 2, LastLine: 3, Statement: "export A = 'a\nb' # c", Literal: "'a\nb'"}
+	want := Variable{Name: "A", Value: "a\nb", Line: 2, LastLine: 3, Statement: "export A = 'a\nb' # c",
+		Literal: "'a\nb'"}
 	if !slices.Equal(got, []Variable{want}) {
 		t.Errorf("got %+v, want %+v", got, want)
 	}

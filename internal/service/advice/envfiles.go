@@ -38,7 +38,8 @@ func checkEnvFiles(p *program) {
 
 // findReferences returns a warning for each value with ${NAME}, which a shell and many dotenv libraries would expand.
 func findReferences(variables []envfile.Variable) []envfile.Warning {
-	const text = "the daemon does not expand variables in this value: write the result, or put the value in single quotes"
+	const text = "the daemon does not expand variables in this value: write the result, or put the value " +
+		"in single quotes"
 	var warnings []envfile.Warning
 	for _, v := range variables {
 		unescaped := strings.ReplaceAll(v.Literal, `\$`, "")

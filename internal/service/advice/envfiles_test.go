@@ -11,7 +11,8 @@ func TestCheckEnvFiles(t *testing.T) {
 		{name: "unreadable", option: "env_files", text: "A=1\nhunter2\n", level: "WARN", want: ":2: the line is not"},
 		{name: "alias", option: "envFiles", text: "A='hunter2\n", level: "WARN", want: ":1: the value has no closing"},
 		{name: "changed", option: "env_files", text: "A=hunter2 # b\n", level: "INFO", want: ":1: earlier releases"},
-		{name: "reference", option: "env_files", text: "A=${hunter2}\n", level: "INFO", want: ":1: the daemon does not"},
+		{name: "reference", option: "env_files", text: "A=${hunter2}\n", level: "INFO",
+			want: ":1: the daemon does not"},
 		{name: "UTF-16", option: "env_files", text: "A\x00=\x00", level: "WARN", want: " has a zero byte"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
@@ -23,7 +24,8 @@ func TestCheckEnvFiles(t *testing.T) {
 				}
 				return
 			}
-			if len(got) != 1 || !strings.HasPrefix(got[0], test.level) || !strings.Contains(got[0], "/srv/env"+test.want) {
+			if len(got) != 1 || !strings.HasPrefix(got[0], test.level) ||
+				!strings.Contains(got[0], "/srv/env"+test.want) {
 				t.Fatalf("findings = %q, want a %s with %q", got, test.level, test.want)
 			}
 			if strings.Contains(got[0], "hunter2") {

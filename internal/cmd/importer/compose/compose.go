@@ -102,7 +102,8 @@ func noteOverrideFile(t *draft.Translation, f draft.Source) {
 		return
 	}
 	for _, name := range []string{
-		"compose.override.yml", "compose.override.yaml", "process-compose.override.yml", "process-compose.override.yaml",
+		"compose.override.yml", "compose.override.yaml",
+		"process-compose.override.yml", "process-compose.override.yaml",
 	} {
 		if path := filepath.Join(filepath.Dir(f.Path), name); draft.IsFile(path) {
 			s := &draft.Setting{File: path, Line: 1, Name: "override", Value: path}

@@ -19,6 +19,7 @@ func TestCompose(t *testing.T) {
 			Args:  "", Want: "command=bash -c 'exec a 1'\n; left out: is_tty"},
 		{Name: "probes", Files: withDotEnv("processes:\n a:\n  command: a\n  ready_log_line: up (1)\n" +
 			"  liveness_probe: {exec: {command: /bin/b}, period_seconds: 2, http_header: x}\n"),
-			Want: "ready_check=log:up \\(1\\)\nalive_check=bash -c 'exec /bin/b'\nalive_period=2\nalive_timeout=1\n; left out: liveness_probe.http_"},
+			Want: "ready_check=log:up \\(1\\)\nalive_check=bash -c 'exec /bin/b'\n" +
+				"alive_period=2\nalive_timeout=1\n; left out: liveness_probe.http_"},
 	})
 }

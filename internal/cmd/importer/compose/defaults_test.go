@@ -44,7 +44,8 @@ func TestDefaults(t *testing.T) {
 			Files: project("a: {command: a, availability: {restart: always}}\n b: {command: b, depends_on: {a: {}}}"),
 			Want:  "depends_on=a\n!; differs"},
 		{Name: "order: a target that waits",
-			Files: project(plain + "\n b: {command: b, depends_on: {a: {condition: process_completed_successfully}}}\n" +
+			Files: project(plain +
+				"\n b: {command: b, depends_on: {a: {condition: process_completed_successfully}}}\n" +
 				" c: {command: c, depends_on: {b: {}}}"),
 			Want: "; differs: depends_on.b=process_started: the program does not start if b has ended\ndepends_on=b"},
 		{Name: "order: a target that may end during the wait",
@@ -56,7 +57,8 @@ func TestDefaults(t *testing.T) {
 		{Name: "shell", Files: project(plain), Want: "command=bash -c 'exec a'"},
 		{Name: "shell: a script without an interpreter", Files: project("a: {command: DIR/a}", "a", "true\n"),
 			Want: "command=bash -c 'exec DIR/a'"},
-		{Name: "shell: an executable", Files: project("a: {command: DIR/a}", "a", "#!/bin/sh\n"), Want: "command=DIR/a"},
+		{Name: "shell: an executable", Files: project("a: {command: DIR/a}", "a", "#!/bin/sh\n"),
+			Want: "command=DIR/a"},
 
 		{Name: "environment", Files: project(plain), Want: "env_files=-DIR/.env\n" + `environment=HOME="` + me.HomeDir +
 			`",LOGNAME="` + me.Username + `",USER="` + me.Username + `",PC_PROC_NAME="a",PC_REPLICA_NUM=`},
@@ -67,7 +69,8 @@ func TestDefaults(t *testing.T) {
 			Want:  "; differs: env_file=e: the file cannot override the project's A."},
 		{Name: "reference: to .env", Files: project("a: {command: 'a ${A} ${NOT_SET:-1} $${B}'}", ".env", "A=1"),
 			Want: "!; differs"},
-		{Name: "reference: to the shell", Files: project("a: {command: 'a ${SET_IN_SHELL:-1}'}"), Want: "; differs: command"},
+		{Name: "reference: to the shell", Files: project("a: {command: 'a ${SET_IN_SHELL:-1}'}"),
+			Want: "; differs: command"},
 		{Name: "reference: to environment", Files: project("a: {command: 'a ${A}', environment: [A=2]}", ".env", "A=1"),
 			Want: "; differs: command"},
 
@@ -77,7 +80,8 @@ func TestDefaults(t *testing.T) {
 			Want: "autorestart=unexpected\nstartretries=999999\nrestart_delay=1\n!restart_limit"},
 		{Name: "liveness", Files: project("a: {command: a, liveness_probe: {exec: {command: b}}}"),
 			Want: "; differs: liveness_probe.exec.command=b: the daemon stops"},
-		{Name: "overlap", Files: project("a: {command: a, schedule: {interval: 1m}}"), Want: "schedule=@every 1m\n!overlap"},
+		{Name: "overlap", Files: project("a: {command: a, schedule: {interval: 1m}}"),
+			Want: "schedule=@every 1m\n!overlap"},
 		{Name: "stop", Files: project(plain), Want: "stopwaitsecs=999999\nstopasgroup=true\n!stopsignal"},
 		{Name: "stop: background", Files: project("a: {command: 'a &'}"), Want: "; differs: command=a &"},
 		{Name: "output", Files: project(plain), Want: "redirect_stderr=true\n!stdout_logfile"},

@@ -8,7 +8,8 @@ import (
 	"github.com/supvisors/supvisors/internal/cmd/importer/draft"
 )
 
-// setDotEnv makes the program read .env. Without such a file, dotEnv is nil, and the program reads one that comes later.
+// setDotEnv makes the program read .env.
+// Without such a file, dotEnv is nil, and the program reads one that comes later.
 func (c *composeProcess) setDotEnv(dotEnv *draft.Setting, folder string) {
 	switch {
 	case c.Last("is_dotenv_disabled").IsTrue():
@@ -36,7 +37,8 @@ func (c *composeProcess) noteReferences(text string, s *draft.Setting) {
 		switch {
 		case draft.Among(name, "HOME USER LOGNAME PWD"):
 		case isConfigured:
-			s.Differ("${%s} has the value of environment, which process-compose does not use for it. Check the value", name)
+			s.Differ("${%s} has the value of environment, which process-compose does not use for it. Check the value",
+				name)
 		case !isInDotEnv && (isInShell || !hasDefault):
 			s.Differ("process-compose takes ${%s} from your shell, and the daemon does not. Add it to .env", name)
 		}

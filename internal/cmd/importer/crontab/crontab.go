@@ -118,7 +118,8 @@ func (tab *table) addJob(s *draft.Setting) error {
 
 	p := tab.t.NewProgram(jobName(line), tab.file.Path, draft.Settings{s})
 	p.Group = tab.group
-	p.Remark = "unlike cron, the daemon logs the output, passes on its own variables, and stops a run when it shuts down"
+	p.Remark = "unlike cron, the daemon logs the output, passes on its own variables, and stops a run " +
+		"when it shuts down"
 	line, input := cutInput(line)
 	tab.setCommand(p, s, line, input)
 	account := tab.setUser(p, s, userName)
@@ -207,7 +208,8 @@ func (tab *table) noteMail(p *draft.Program, line string) {
 // notePAM reports what cron's PAM session does to a job and the daemon does not.
 func (tab *table) notePAM(p *draft.Program, account *user.User) {
 	if place := tab.host.findLimit(account); place != "" {
-		tab.t.NoteDefault(p, "limits", place).LeaveOut("cron applies the limits of PAM. Add the rlimit options for them")
+		note := tab.t.NoteDefault(p, "limits", place)
+		note.LeaveOut("cron applies the limits of PAM. Add the rlimit options for them")
 	}
 	for _, difference := range tab.host.envDifferences {
 		tab.t.NoteDefault(p, "environment", difference).Differ("cron gets variables from this line through PAM, and " +

@@ -77,7 +77,8 @@ func TestDefaults(t *testing.T) {
 		{name: "user: of a pipe", host: files{"var/spool/cron/crontabs/nobody": "# header\n" + job},
 			path: "/dev/stdin", text: job, want: "^user=nobody\n^.group:cron-nobody.$\n!differs"},
 		{name: "user: sixth field", text: systemJob, want: "^user=nobody\n'exec /srv/a'\n!differs"},
-		{name: "user: unknown sixth field", text: "@daily no-such-user /bin/true\n", want: "^; differs: .* If it is a user"},
+		{name: "user: unknown sixth field", text: "@daily no-such-user /bin/true\n",
+			want: "^; differs: .* If it is a user"},
 		{name: "user: a command of that name", host: files{"bin/nobody": ""}, text: "PATH=ROOT/bin\n" + systemJob,
 			want: "'exec nobody /srv/a'\n^; differs: .* If it is a user"},
 		{name: "user: a command with flags", text: "@daily nobody -x\n", want: "'exec nobody -x'\n!differs"},
@@ -93,7 +94,8 @@ func TestDefaults(t *testing.T) {
 			want: "^env_files=-ROOT/etc/environment, -ROOT/etc/default/locale$\n!differs"},
 		{name: "environment: PAM's syntax", host: files{"etc/pam.d/cron": pam, "etc/environment": "A=1\nB=a#b\n"},
 			text: job, want: "^; differs: environment=ROOT/etc/environment:2:"},
-		{name: "environment: pam_env.conf", host: files{"etc/pam.d/cron": pam, "etc/security/pam_env.conf": "A DEFAULT=1"},
+		{name: "environment: pam_env.conf", host: files{"etc/pam.d/cron": pam,
+			"etc/security/pam_env.conf": "A DEFAULT=1"},
 			text: job, want: "^; differs: environment=ROOT/etc/security/pam_env.conf:1:"},
 		{name: "limits", text: systemJob, want: "^; left out: limits=ROOT/etc/security/limits.d/a.conf:2:",
 			host: files{"etc/pam.d/cron": pam, "etc/security/limits.d/a.conf": "other - nproc 9\n* - nofile 9\n"}},
@@ -105,7 +107,8 @@ func TestDefaults(t *testing.T) {
 
 		{name: "restart", text: job, want: "^autorestart=false\n^startretries=0"},
 		{name: "overlap", text: job, want: "^overlap=allow"},
-		{name: "time zone", text: "CRON_TZ=Asia/Tokyo\n" + job, want: "^; differs: CRON_TZ\n^schedule_timezone=Asia/Tokyo"},
+		{name: "time zone", text: "CRON_TZ=Asia/Tokyo\n" + job,
+			want: "^; differs: CRON_TZ\n^schedule_timezone=Asia/Tokyo"},
 		{name: "stop", text: job, want: "^; unlike cron, .* stops a run\n!time_limit\n!kill_tree"},
 
 		{name: "output: mailed", host: mailer, text: job, want: "^; differs: output=mail\n^redirect_stderr=true"},
@@ -113,7 +116,8 @@ func TestDefaults(t *testing.T) {
 		{name: "output: redirected", host: mailer, text: "@daily a >>/var/log/a 2>&1\n", want: "!differs"},
 		{name: "output: mail is off", host: mailer, text: "MAILTO=\n" + job, want: "!^; (differs|left out)"},
 		{name: "output: MAILTO", text: "MAILTO=ops\n" + job, want: "^; left out: MAILTO=ops"},
-		{name: "output: MAILTO is replaced", text: "MAILTO=ops\n" + job + "MAILTO=\n" + job, want: "^; left out: MAILTO=ops"},
+		{name: "output: MAILTO is replaced", text: "MAILTO=ops\n" + job + "MAILTO=\n" + job,
+			want: "^; left out: MAILTO=ops"},
 		{name: "created folders", text: job, want: "!_directory\n!mkdir"},
 	} {
 		t.Run(test.name, func(t *testing.T) {

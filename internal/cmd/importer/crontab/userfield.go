@@ -29,7 +29,8 @@ func noteDoubtfulUser(s *draft.Setting, path string) {
 	}
 	isProgram := filepath.IsAbs(second) && !isDir(second) || isCommand(second, path)
 	if isProgram && (!isCommand(first, path) || draft.LookupUser(first) != nil) {
-		s.Differ("the import takes %s for a command. If it is a user, import the file from a folder named cron.d", first)
+		s.Differ("the import takes %s for a command. If it is a user, import the file from a folder named cron.d",
+			first)
 	}
 }
 

@@ -34,14 +34,16 @@ func ReadEnvFile(path string) (EnvFile, error) {
 		return file, ReadError(path, err)
 	}
 	if !info.Mode().IsRegular() || info.Size() > envfile.MaxSize {
-		return file, fmt.Errorf("%s: it is not a regular file of at most %d MB. Check the path", path, envfile.MaxSize>>20)
+		return file, fmt.Errorf("%s: it is not a regular file of at most %d MB. Check the path", path,
+			envfile.MaxSize>>20)
 	}
 	data, err := os.ReadFile(path)
 	if err != nil {
 		return file, ReadError(path, err)
 	}
 	if slices.Contains(data, 0) {
-		file.warnings = []envfile.Warning{{Line: 1, Text: "the file has a zero byte, so each start fails: save it as UTF-8"}}
+		file.warnings = []envfile.Warning{{Line: 1,
+			Text: "the file has a zero byte, so each start fails: save it as UTF-8"}}
 		return file, nil
 	}
 	file.Variables, file.warnings = envfile.Parse(string(data))
