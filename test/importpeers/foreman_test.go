@@ -25,7 +25,8 @@ func TestForemanDefaults(t *testing.T) {
 
 func TestForemanOptions(t *testing.T) {
 	compareWithForeman(t, 3, map[string]string{
-		"Procfile": "console: @SERVER@ console\nweb: @SERVER@ web $PS\nworker: @SERVER@ worker '$QUEUE at $PORT' '$OTHER'\n",
+		"Procfile": "console: @SERVER@ console\nweb: @SERVER@ web $PS\n" +
+			"worker: @SERVER@ worker '$QUEUE at $PORT' '$OTHER'\n",
 		".foreman": "port: 3000\nformation: web=2,worker=1\nenv: a.env,b.env\n",
 		".env":     "UNUSED=1\n",
 		"a.env":    "QUEUE=slow\nHOME=/tmp\n",

@@ -36,7 +36,8 @@ func newPM2Site(t *testing.T) pm2Site {
 	t.Parallel()
 	s := pm2Site{site: newSite(t), pm2: pm2}
 	s.writeFiles("apps", pm2Scripts)
-	s.writeFiles("apps", map[string]string{".pm2/touch": ""}) // Without this file, PM2 reports its first use to a server.
+	// Without this file, PM2 reports its first use to a server.
+	s.writeFiles("apps", map[string]string{".pm2/touch": ""})
 	return s
 }
 

@@ -45,7 +45,8 @@ func FuzzUnit(f *testing.F) {
 
 func FuzzPM2(f *testing.F) {
 	fuzzFormat(f, "dump.pm2",
-		`{"apps":[{"script":"a.js","args":["b"],"env":{"A":"'"},"instances":2,"kill_timeout":1}]}`)
+		`{"apps":[{"script":"a.js","args":["b"],"env":{"A":"'"},"instances":2,"kill_timeout":1}]}`,
+		"// a\n[{pm_exec_path: '/a', status: 'stopped', NODE_APP_INSTANCE: 1, cron: '@daily',},]")
 }
 
 func FuzzCompose(f *testing.F) {

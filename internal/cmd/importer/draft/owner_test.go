@@ -30,8 +30,8 @@ func TestOwnerFromEvidence(t *testing.T) {
 	} {
 		got := ownerEvidence{fileUID: c.file, callerUID: c.caller, sudoUID: c.sudo}.owner()
 		if got.Account.Uid != strconv.Itoa(c.want) || (got.Doubt != "") != c.wantDoubt {
-			t.Errorf("%s: got uid %s and doubt %q, want uid %d and doubt %t", c.name, got.Account.Uid, got.Doubt, c.want,
-				c.wantDoubt)
+			t.Errorf("%s: got uid %s and doubt %q, want uid %d and doubt %t", c.name, got.Account.Uid, got.Doubt,
+				c.want, c.wantDoubt)
 		}
 	}
 }

@@ -24,7 +24,8 @@ var interpreters = map[string][]string{
 // setCommand returns the executable of the program. For a shell line, it returns the first word of the line.
 func (a app) setCommand() string {
 	script, args := findScript(a.Settings), a.Last("args")
-	given, flags := a.Last("interpreter", "exec_interpreter"), a.Last("node_args", "interpreter_args", "interpreterArgs")
+	given := a.Last("interpreter", "exec_interpreter")
+	flags := a.Last("node_args", "interpreter_args", "interpreterArgs")
 	a.Named("script").Judge(draft.Same, "command")
 	if !a.isDump && strings.Contains(script.Value, " ") {
 		a.p.Set("command", draft.ServerCommand("bash", "", script.Value), script)
@@ -71,14 +72,14 @@ func (a app) findScriptFile(script *draft.Setting) (path string, isInPath bool) 
 	if found, err := exec.LookPath(script.Value); err == nil {
 		return found, true
 	}
-	if filepath.Ext(path) == "" { // It is more likely a command that is not installed, such as npm, than a missing file.
+	if filepath.Ext(path) == "" { // It is probably a command that is not installed, such as npm.
 		return script.Value, true
 	}
 	return path, false
 }
 
-// chooseInterpreter returns the interpreter for a script that names none, or "none" to execute the script. PM2 runs each
-// text file with an unknown ending with node, whatever its first line says.
+// chooseInterpreter returns the interpreter for a script that names none, or "none" to execute the script. PM2 runs
+// each text file with an unknown ending with node, whatever its first line says.
 func chooseInterpreter(script *draft.Setting, path string, isInPath bool) string {
 	if known := interpreters[filepath.Ext(path)]; known != nil {
 		if _, err := exec.LookPath(known[0]); err != nil {
@@ -90,8 +91,8 @@ func chooseInterpreter(script *draft.Setting, path string, isInPath bool) string
 	firstLine, _, _ := bytes.Cut(head, []byte("\n"))
 	switch {
 	case !isReadable:
-		script.Differ("the import cannot read the script, so the daemon executes it. PM2 runs it with node if it is a " +
-			"text file. Import again where the script exists")
+		script.Differ("the import cannot read the script, so the daemon executes it. PM2 runs it with node if it " +
+			"is a text file. Import again where the script exists")
 		return "none"
 	case bytes.IndexByte(head, 0) >= 0:
 		return "none"

@@ -110,9 +110,9 @@ func (a app) setInstances(first, count int, isCluster bool) {
 	switch instances := a.Last("instances"); {
 	case count == 1:
 	case isCluster:
-		cmp.Or(instances, a.Last("exec_mode")).Differ("one process runs in place of %d, because processes cannot share a "+
-			"port as in the cluster mode. Add numprocs if the app has no port, or if it listens on descriptor 3 of "+
-			"sockets", count)
+		cmp.Or(instances, a.Last("exec_mode")).Differ("one process runs in place of %d, because processes cannot "+
+			"share a port as in the cluster mode. Add numprocs if the app has no port, or if it listens on "+
+			"descriptor 3 of sockets", count)
 	default:
 		a.p.Replicate(count, instances)
 		if first > 0 {

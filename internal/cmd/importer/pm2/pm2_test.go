@@ -113,7 +113,8 @@ func TestDefaultInterpreter(t *testing.T) {
 			Want: "command=npm run 'a b'\n!differs: script"},
 		{Name: "a script in PATH", Files: withApp(`"script": "gunicorn", "interpreter": "python3"`),
 			Want: "command=python3 " + tools + "/gunicorn"},
-		{Name: "nvm", Files: withApp(`"script": "a.js", "interpreter": "node@20.1.0"`), Want: "; differs: interpreter="},
+		{Name: "nvm", Files: withApp(`"script": "a.js", "interpreter": "node@20.1.0"`),
+			Want: "; differs: interpreter="},
 		{Name: "the web server of PM2", Files: withApp(`"script": "serve", "interpreter": "none"`),
 			Want: "; differs: script=serve: this is the web server"},
 	})
@@ -126,7 +127,8 @@ func TestDefaultInterpreter(t *testing.T) {
 func TestDefaultEnvironment(t *testing.T) {
 	tools := setPath(t, files{"node": ""})
 	for members, want := range map[string]string{
-		`"script": "a.py"`:                                `PWD="DIR",name="a",NODE_APP_INSTANCE="0",PYTHONUNBUFFERED="1"` + "\n",
+		`"script": "a.py"`: `PWD="DIR",name="a",NODE_APP_INSTANCE="0",PYTHONUNBUFFERED="1"` + "\n",
+
 		`"script": "a.js"`:                                `NODE_APP_INSTANCE="0",PATH="` + tools + `:/usr/local/sbin:`,
 		`"script": "a.js", "env": {"PATH": "/opt"}`:       `PATH="/opt",NODE_APP_INSTANCE="0"` + "\n",
 		`"script": "a.rb", "port": 1, "env": {"PORT": 2}`: `,PORT="1"`,
@@ -136,15 +138,17 @@ func TestDefaultEnvironment(t *testing.T) {
 		}
 	}
 	importertest.Check(t, []importertest.Case{
-		{Name: "a dump", Files: withDump(`"filter_env": [], "windir": "x", "env": {"windir": "x", "SSH_TTY": "y", "pm_id": 1}`),
-			Want: `environment=PWD="/",name="a",windir="x",NODE_APP_INSTANCE="0"` + "\n!left out"},
+		{Name: "a dump",
+			Files: withDump(`"filter_env": [], "windir": "x", "env": {"windir": "x", "SSH_TTY": "y", "pm_id": 1}`),
+			Want:  `environment=PWD="/",name="a",windir="x",NODE_APP_INSTANCE="0"` + "\n!left out"},
 	})
 }
 
 func TestDefaultWorkingFolder(t *testing.T) {
 	importertest.Check(t, []importertest.Case{
 		{Name: "that of the file", Files: withApp(`"script": "bin/www"`), Want: "directory=DIR\n!directory=DIR/"},
-		{Name: "cwd", Files: withApp(`"script": "www", "cwd": "bin"`), Want: "command=node DIR/bin/www\ndirectory=DIR/bin"},
+		{Name: "cwd", Files: withApp(`"script": "www", "cwd": "bin"`),
+			Want: "command=node DIR/bin/www\ndirectory=DIR/bin"},
 	})
 }
 
@@ -178,8 +182,9 @@ func TestDefaultStop(t *testing.T) {
 			Want: "stopsignal=INT\nstopwaitsecs=2\nstopasgroup=true\nkill_tree=true"},
 		{Name: "kill_signal", Files: withApp(`"script": "a.js", "kill_signal": "SIGTERM", "treekill": false`),
 			Want: "stopsignal=INT\n; left out: kill_signal=\n!kill_tree"},
-		{Name: "the variables of PM2", Files: withDump(`"env": {"PM2_KILL_SIGNAL": "SIGTERM", "PM2_KILL_TIMEOUT": "9000"}`),
-			Want: "stopsignal=SIGTERM\nstopwaitsecs=9"},
+		{Name: "the variables of PM2",
+			Files: withDump(`"env": {"PM2_KILL_SIGNAL": "SIGTERM", "PM2_KILL_TIMEOUT": "9000"}`),
+			Want:  "stopsignal=SIGTERM\nstopwaitsecs=9"},
 	})
 }
 
@@ -200,7 +205,8 @@ func TestDefaultInstances(t *testing.T) {
 	importertest.Check(t, []importertest.Case{
 		{Name: "node uses the cluster mode", Files: withApp(`"script": "a.js", "instances": 4`),
 			Want: "; differs: instances=4: one process runs in place of 4\n!numprocs="},
-		{Name: "fork mode", Files: withApp(`"script": "a.js", "instances": 4, "exec_mode": "fork"`), Want: "numprocs=4"},
+		{Name: "fork mode", Files: withApp(`"script": "a.js", "instances": 4, "exec_mode": "fork"`),
+			Want: "numprocs=4"},
 		{Name: "other interpreters", Files: withApp(`"script": "a.py", "instances": 4`), Want: "numprocs=4"},
 		{Name: "cluster mode in a dump", Files: withDump(`"exec_mode": "cluster_mode"`, `"exec_mode": "cluster_mode"`),
 			Want: "; differs: exec_mode=cluster_mode: one process runs in place of 2\n!numprocs=\n![group"},
@@ -214,7 +220,8 @@ func TestEntriesOfOneName(t *testing.T) {
 	const apart = "process_name=a-2\n!numprocs"
 	importertest.Check(t, []importertest.Case{
 		{Name: "instances", Files: withDump(instance(1), instance(2)),
-			Want: "command=node '/my app/a.js'\nnumprocs=2\nnumprocs_start=1\nstdout_logfile=DIR/a-%(process_num)d.log"},
+			Want: "command=node '/my app/a.js'\nnumprocs=2\nnumprocs_start=1\n" +
+				"stdout_logfile=DIR/a-%(process_num)d.log"},
 		{Name: "a gap", Files: withDump(instance(0), instance(2)), Want: apart},
 		{Name: "other arguments", Files: withDump(`"args": ["x", "y"]`, `"args": ["y", "x"]`), Want: apart},
 		{Name: "other variables", Files: withDump(`"env": {"PORT": 1}`, `"env": {"PORT": 2}`), Want: apart},
@@ -238,7 +245,8 @@ func TestSyntax(t *testing.T) {
 			Want: "; differs: wait_ready\nstartsecs=3\n; left out: env_test\n!secret"},
 		{Name: "JavaScript in a folder", Files: files{"ecosystem.config.js": "", "package.json": `{"scripts": {}}`},
 			Want: "; left out: file=ecosystem.config.js"},
-		{Name: "an empty file", Files: files{"ecosystem.json": ""}, Want: "; left out: file=ecosystem.json: the file has no"},
+		{Name: "an empty file", Files: files{"ecosystem.json": ""},
+			Want: "; left out: file=ecosystem.json: the file has no"},
 		{Name: "an empty dump", Files: files{"dump.pm2": "[]"}, Want: "; left out: file=dump.pm2: the file has no app"},
 	})
 	report, _, _ := importertest.Run(t, files{"process.json": relaxed}, "--report", "process.json")
@@ -247,7 +255,7 @@ func TestSyntax(t *testing.T) {
 	}
 	for name, c := range map[string]struct{ text, want string }{
 		"pm2.yml":  {text: "apps:\n- script: a.js\n  name: b: c\n", want: "pm2.yml:3: the file is not valid YAML"},
-		"pm2.json": {text: "// a\n{apps: [\n{script: process.env.A}]}\n", want: "pm2.json:3: the file is not valid JSON"},
+		"pm2.json": {text: "// a\n{apps: [\n{script: env.A}]}\n", want: "pm2.json:3: the file is not valid JSON"},
 	} {
 		_, stderr, status := importertest.Run(t, files{name: c.text}, name)
 		if status != 2 || !strings.HasPrefix(stderr, c.want) {

@@ -21,17 +21,20 @@ func TestDefaults(t *testing.T) {
 	t.Setenv("PATH", tools)
 	plain := files{"Procfile": "web: a\nworker: b\n"}
 	importertest.Check(t, []importertest.Case{
-		{Name: "start", Files: plain, Want: "process_name=web\nprocess_name=worker\n!autostart\n!; differs\n!; left out"},
+		{Name: "start", Files: plain,
+			Want: "process_name=web\nprocess_name=worker\n!autostart\n!; differs\n!; left out"},
 		{Name: "stdin", Files: plain, Want: "stdin=null"},
 		{Name: "stdin in development", Files: files{"Procfile.dev": "css: a --watch\n"}, Want: "!stdin"},
 		{Name: "output", Files: plain, Want: "redirect_stderr=true"},
 		{Name: "shell", Files: plain, Want: "command=/bin/sh -c 'exec a'"},
 		{Name: "ports", Files: files{"Procfile": "web: a\nworker: b\n", ".env": "HOME=/\nUSER=a\nLOGNAME=a\n"},
-			Want: "environment=PORT=\"5000\",PS=\"web.1\"\nenvironment=PORT=\"5100\",PS=\"worker.1\"\nenv_files=DIR/.env"},
+			Want: "environment=PORT=\"5000\",PS=\"web.1\"\nenvironment=PORT=\"5100\",PS=\"worker.1\"\n" +
+				"env_files=DIR/.env"},
 		{Name: "a command outside the system's PATH", Files: files{"Procfile": "web: A=1 bundle exec puma\n",
 			".env": "HOME=/\nUSER=a\nLOGNAME=a\n"},
 			Want: `environment=PORT="5000",PS="web.1",PATH="` + tools + ":/usr/local/sbin:"},
-		{Name: "PATH in .env", Files: files{"Procfile": "web: bundle exec puma\n", ".env": "PATH=/opt\n"}, Want: "!PATH="},
+		{Name: "PATH in .env", Files: files{"Procfile": "web: bundle exec puma\n", ".env": "PATH=/opt\n"},
+			Want: "!PATH="},
 		{Name: "working folder", Files: plain, Want: "directory=DIR\n"},
 		{Name: "restart", Files: plain, Want: "; the daemon restarts a program\nautorestart=true\nstartretries=999999"},
 		{Name: "stop", Files: plain, Want: "stopwaitsecs=5\nstopasgroup=true\nkill_tree=true\n!stopsignal"},
@@ -85,10 +88,12 @@ func TestSubstitution(t *testing.T) {
 	importertest.Check(t, []importertest.Case{
 		{Name: "in single quotes", Files: with(`a '$DB $OTHER'`),
 			Want: `command=/bin/sh -c 'exec a '\'''\''"$DB"'\'' $OTHER'\'''` + "\n!secret\n!differs"},
-		{Name: "an apostrophe in double quotes", Files: with(`a "it's $DB" $DB_URL "$URL"`), Want: "!\"$DB\"\n!differs"},
+		{Name: "an apostrophe in double quotes", Files: with(`a "it's $DB" $DB_URL "$URL"`),
+			Want: "!\"$DB\"\n!differs"},
 		{Name: "the beginning of a longer name", Files: with("a $DB_HOST"),
 			Want: "; differs: web=a $DB_HOST: foreman replaces $DB within $DB_HOST"},
-		{Name: "after a backslash", Files: with(`a \$PORT`), Want: `; differs: web=a \$PORT: foreman replaces $PORT even`},
+		{Name: "after a backslash", Files: with(`a \$PORT`),
+			Want: `; differs: web=a \$PORT: foreman replaces $PORT even`},
 		{Name: "shell syntax in a value", Files: with("a $URL"), Want: "; differs: web=a $URL: under foreman\n!secret"},
 	})
 }
@@ -106,7 +111,8 @@ func TestEnvFile(t *testing.T) {
 
 func TestOptions(t *testing.T) {
 	with := func(text string) files {
-		return files{"Procfile": "web: a\nworker: b\n", ".foreman": text, ".env": "PORT=4000\n", "a.env": "", "b.env": ""}
+		return files{"Procfile": "web: a\nworker: b\n", ".foreman": text, ".env": "PORT=4000\n",
+			"a.env": "", "b.env": ""}
 	}
 	importertest.Check(t, []importertest.Case{
 		{Name: "port", Files: with("port: 3000\ncolor: true\n"), Want: "!\"4000\"\n!\"5000\"\n!; differs\n!; left out"},
@@ -117,7 +123,8 @@ func TestOptions(t *testing.T) {
 		{Name: "no release", Files: files{"Procfile": "release: a\nweb: b\n", ".foreman": "formation: web=1\n"},
 			Want: "!depends_on\n!differs"},
 		{Name: "env", Files: with("env: a.env,b.env\n"), Want: "env_files=DIR/a.env, DIR/b.env\n!DIR/.env\n!4000"},
-		{Name: "a missing env file", Files: with("env: c.env\n"), Want: "; differs: .env=DIR/c.env: c.env: cannot read"},
+		{Name: "a missing env file", Files: with("env: c.env\n"),
+			Want: "; differs: .env=DIR/c.env: c.env: cannot read"},
 		{Name: "timeout", Files: with("timeout: 30\n"), Want: "stopwaitsecs=30\n!stopwaitsecs=5"},
 		{Name: "root", Files: with("root: /\nprocfile: Procfile\n"), Want: "directory=/\n!directory=DIR\n!differs"},
 		{Name: "another Procfile", Files: with("procfile: Procfile.dev\n"), Want: "; differs: procfile=Procfile.dev"},
@@ -130,7 +137,8 @@ func TestOptions(t *testing.T) {
 		}
 	}
 	for text, want := range map[string]string{"port: 1\nport: 2\n": ".foreman:2: ", "-p 3000\n": ".foreman:1: "} {
-		if _, stderr, status := importertest.Run(t, with(text), "Procfile"); status != 2 || !strings.HasPrefix(stderr, want) {
+		_, stderr, status := importertest.Run(t, with(text), "Procfile")
+		if status != 2 || !strings.HasPrefix(stderr, want) {
 			t.Errorf("%q: got status %d and %q, want 2 and %q", text, status, stderr, want)
 		}
 	}

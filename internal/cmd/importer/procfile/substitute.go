@@ -47,7 +47,8 @@ func (env environment) translateReference(line *draft.Setting, name string, quot
 	switch replaced := env.replacedPrefix(name); {
 	case replaced == "":
 	case replaced != name:
-		line.Differ("foreman replaces $%s within $%s, and the shell does not. Write ${%[1]s} or ${%[2]s}", replaced, name)
+		line.Differ("foreman replaces $%s within $%s, and the shell does not. Write ${%[1]s} or ${%[2]s}",
+			replaced, name)
 	case isEscaped:
 		line.Differ("foreman replaces $%s even after a backslash, and the shell does not. Check the command", name)
 	default:
