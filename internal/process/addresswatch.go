@@ -52,7 +52,7 @@ func (s *step) addressesChecked(ev AddressesChecked) {
 		return
 	}
 	if ev.IsLasting && s.ownership.Leased {
-		s.cause = Cause{Why: ev.Fault, Kind: caller.ReasonOther}
+		s.cause = Cause{Why: ev.Fault, Kind: caller.ReasonRestart}
 		s.log(slog.LevelWarn, "stopping %s: %s", s.spec.Name, ev.Fault)
 		s.stopChild(false, true)
 		return

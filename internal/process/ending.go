@@ -305,10 +305,10 @@ func (s *step) successor() (Event, Cause) {
 	switch {
 	case s.m.Wish != nil:
 		return *s.m.Wish, s.m.Wish.For
-	case s.m.Left != nil:
-		return DoAutoStart{}, s.m.Cause // it is the first start of this daemon
 	case s.m.Hung:
 		return NotAlive{}, s.m.Cause
+	case s.m.Left != nil && !s.m.Cause.Kind.IsAutomaticRestart():
+		return DoAutoStart{}, s.m.Cause // it is the first start of this daemon
 	}
 	return DoRestart{}, s.m.Cause
 }

@@ -41,6 +41,7 @@ type (
 		Why  string
 		Hold bool // see DoStop.Hold
 		By   caller.Caller
+		Kind caller.ReasonKind // classifies Why; the default is ReasonOther, which does not count as a restart
 	}
 	// DoGiveUp ends the attempts to start a process in BACKOFF, when the daemon shuts down.
 	DoGiveUp struct{}

@@ -8,7 +8,8 @@ const (
 	flappingPeriod   = 10 * time.Minute
 )
 
-// Restarts are the automatic starts, by autorestart or after a start that went wrong, since the last requested start.
+// Restarts are the starts that the daemon has decided on by itself since the last requested start: after an exit or a
+// failed start, and after a stop of its own, such as for memory_restart.
 type Restarts struct {
 	Count  int                         `json:"count"`
 	Latest [flappingRestarts]time.Time `json:"latest"` // oldest first, zero for none

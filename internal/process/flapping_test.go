@@ -117,3 +117,22 @@ func TestFlappingRepairs(t *testing.T) {
 	s.play(DoStop{}, exit(0), DoStart{}, ChildSpawned{12}, time.Second, TimerFired{})
 	s.expect("somebody starts it", 0, false)
 }
+
+// TestAutomaticRestartsFlap checks that restarts count if the daemon has decided on them, but not for restart_limit.
+func TestAutomaticRestartsFlap(t *testing.T) {
+	for _, kind := range []caller.ReasonKind{caller.ReasonMemory, caller.ReasonRestart} {
+		s := newStage(t, func(s *Spec) { s.RestartLimit = RestartLimit{Count: 1, Within: time.Hour} })
+		comeUp := []any{ChildSpawned{PID: 12}, time.Second, TimerFired{}}
+		s.play(DoStart{})
+		for range 3 {
+			s.play(comeUp...)
+			s.play(DoRestart{Why: "a reason", Kind: kind}, exit(0))
+		}
+		s.play(comeUp...)
+		s.expect(string(kind), 3, true)
+		s.play(DoRestart{Why: "a reason", Kind: kind})
+		s.expect("during the next stop", 3, true)
+		s.play(DoStart{}, exit(0))
+		s.expect("after a user's start", 0, false)
+	}
+}

@@ -1,6 +1,7 @@
 package process
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/supvisors/supvisors/internal/process/caller"
@@ -84,7 +85,7 @@ func causeOf(ev Event) Cause {
 		if ev.Why == "" {
 			return Cause{By: ev.By}
 		}
-		return Cause{By: ev.By, Why: ev.Why, Kind: caller.ReasonOther}
+		return Cause{By: ev.By, Why: ev.Why, Kind: cmp.Or(ev.Kind, caller.ReasonOther)}
 	case DoAutoStart:
 		return Cause{Why: Autostarted, Kind: caller.ReasonOther}
 	case DoRun:

@@ -218,7 +218,8 @@ func (m *Machine) Info() Info {
 		NextRun: m.m.NextRun, RunsOn: m.ownership.RunsOn, LastRun: m.m.LastRun, Unhealthy: m.unhealthy(),
 		Rollout: m.m.Rollout,
 	}
-	if info.State.IsRunning() || info.ComesBack(m.spec) {
+	isRestarting := m.m.Again && m.m.Wish == nil
+	if info.State.IsRunning() || isRestarting || info.ComesBack(m.spec) {
 		info.FlappingUntil = m.m.Restarts.flappingUntil()
 	}
 	info.Leased = m.ownership.Leased && m.m.PID != 0

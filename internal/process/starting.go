@@ -37,6 +37,9 @@ func begin(s *step, ev Event) error {
 	case ev.kind() == onStart || ev.kind() == onAutoStart || ev.kind() == onRun:
 		run, _ := ev.(DoRun)
 		s.m.Restarts, s.m.Counted, s.m.Delay, s.m.Due = Restarts{}, nil, 0, run.Due
+	case ev.kind() == onRestart && s.cause.Kind.IsAutomaticRestart(): // restart_limit only counts failures.
+		s.m.Asked = false
+		s.m.Restarts.add(s.now)
 	case ev.kind() == onRestart: // the process has not failed
 	default:
 		if s.m.Asked = false; !s.mayRestart() {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/process/caller"
 	"github.com/supvisors/supvisors/internal/supervisor/child"
 	"github.com/supvisors/supvisors/internal/supervisor/event"
 	"github.com/supvisors/supvisors/internal/supervisor/filewatch"
@@ -151,7 +152,7 @@ func (m *managed) fileChanged(path string) {
 	if sig := m.spec.ChangeSig; sig != 0 {
 		m.SignalSoon(sig, path+" has changed")
 	} else {
-		m.RestartSoon(path + " has changed")
+		m.RestartSoon(caller.ReasonRestart, path+" has changed")
 	}
 }
 

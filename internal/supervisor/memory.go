@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/process/caller"
 	"github.com/supvisors/supvisors/internal/supervisor/stats"
 )
 
@@ -41,7 +42,8 @@ func (s *Supervisor) lookAtMemory() {
 		has := resident[info.PID]
 		if m.resident.Store(has); has > m.spec.MemoryRestart && info.State != process.Stopping {
 			m.tooLarge.Add(1)
-			m.RestartSoon(fmt.Sprintf("memory_restart: it has %s, and may have %s", megabytes(has), megabytes(m.spec.MemoryRestart)))
+			why := fmt.Sprintf("memory_restart: it has %s, and may have %s", megabytes(has), megabytes(m.spec.MemoryRestart))
+			m.RestartSoon(caller.ReasonMemory, why)
 		}
 	}
 	s.memory.Reset(s.looking) // closeAll may have stopped it: then the next look is the last

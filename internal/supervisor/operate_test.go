@@ -12,6 +12,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/process/caller"
 	"github.com/supvisors/supvisors/internal/supervisor/child"
 	"github.com/supvisors/supvisors/internal/supervisor/event"
 )
@@ -214,7 +215,7 @@ func TestManyWithCare(t *testing.T) {
 			list, _ := start(t.Context(), true)
 			expectText(t, "start", results(list), "g:web, g:db, g:crash, g:none Exited too quickly (process log may have details), g:hung")
 			hung, _ := w.current.Load().find(ns("g:hung"))
-			hung.RestartSoon("it is not alive")
+			hung.RestartSoon(caller.ReasonRestart, "it is not alive")
 			time.Sleep(2 * time.Second)
 			list, _ = stop(t.Context(), true)
 			expectText(t, "stop", results(list), "g:web, g:db")
@@ -410,7 +411,7 @@ func TestStopTellsWhetherAStartFollows(t *testing.T) {
 		w.Start()
 		time.Sleep(2 * time.Second)
 		p := w.current.Load().lexical()[0]
-		p.RestartSoon("a file has changed")
+		p.RestartSoon(caller.ReasonRestart, "a file has changed")
 		synctest.Wait()
 		if err := p.Stop(t.Context(), false); !errors.Is(err, process.ErrNotRunning) {
 			t.Errorf("a stop during the stop: %v", err)

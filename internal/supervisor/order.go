@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/process/caller"
 	"github.com/supvisors/supvisors/internal/process/needs"
 )
 
@@ -73,7 +74,7 @@ func (s *Supervisor) CheckNeeds() {
 			m.CheckNeeds()
 			if s.deps.Elsewhere != nil && m.Info().State == process.Running {
 				if missing := s.missing(m, true); missing.String() != "" {
-					m.RestartSoon("it needs " + missing.String())
+					m.RestartSoon(restartWithKind(missing.HasEnded), "it needs "+missing.String())
 				}
 			}
 		}
@@ -154,7 +155,7 @@ func (s *Supervisor) shown(m *managed, before, now process.Info) {
 	}
 	for _, e := range p.Users(i) {
 		if e.Along && serves(before) && !serves(now) {
-			p.procs[e.To].RestartSoon(p.Name(i) + " is " + now.State.String())
+			p.procs[e.To].RestartSoon(restartWithKind(isDownUnasked(now)), p.Name(i)+" is "+now.State.String())
 		}
 		p.procs[e.To].CheckNeeds()
 	}
@@ -163,6 +164,20 @@ func (s *Supervisor) shown(m *managed, before, now process.Info) {
 			p.release(e.To)
 		}
 	}
+}
+
+// restartWithKind classifies a restart by restart_with. It counts unless a request has stopped the dependency.
+func restartWithKind(isAutomatic bool) caller.ReasonKind {
+	if isAutomatic {
+		return caller.ReasonRestart
+	}
+	return caller.ReasonOther
+}
+
+// isDownUnasked reports whether a process has left RUNNING by itself, or by a decision of the daemon.
+func isDownUnasked(info process.Info) bool {
+	kind := info.Cause.Kind
+	return info.State == process.Exited || kind == caller.ReasonNotAlive || kind.IsAutomaticRestart()
 }
 
 // serves reports whether those who need a process can go on: it is RUNNING, or will be until they have stopped.

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/daemon/build"
 	"github.com/supvisors/supvisors/internal/history"
@@ -131,6 +132,9 @@ func (h *Part) recorded(ev event.Event) {
 func alarm(i *process.Info) string {
 	if found := doctor.Process(i, time.Now()); len(found) > 0 {
 		return string(found[0].Check)
+	}
+	if i.State == process.Stopping && i.Cause.Kind == caller.ReasonMemory {
+		return config.NotifyUnhealthy
 	}
 	return ""
 }

@@ -14,8 +14,16 @@ const (
 	ReasonNotAlive   ReasonKind = "not_alive"   // The alive check has failed.
 	ReasonNoLease    ReasonKind = "no_lease"    // The node has no lease for the process.
 	ReasonUpdate     ReasonKind = "update"      // The configuration of the process is replaced or removed.
+	ReasonMemory     ReasonKind = "memory"      // The process has exceeded memory_restart.
+	ReasonRestart    ReasonKind = "restart"     // The daemon restarts the process for a reason without a kind of its own.
 	ReasonOther      ReasonKind = "other"
 )
+
+// IsAutomaticRestart reports whether the daemon has decided by itself to stop a process and start it again. Such a
+// restart counts towards flapping.
+func (k ReasonKind) IsAutomaticRestart() bool {
+	return k == ReasonMemory || k == ReasonNoLease || k == ReasonRestart
+}
 
 type reasonKey struct{}
 

@@ -126,6 +126,8 @@ type Missing struct {
 	names []string
 	// Culprit is the first, here or further down, that will not get there unless a user acts.
 	Culprit string
+	// HasEnded is true if one of the missing processes has ended by itself, and not because it was stopped.
+	HasEnded bool
 }
 
 // String returns "db (BACKOFF)", with commas between several.
@@ -146,6 +148,7 @@ func (m *Missing) Add(name string, exited bool, s Status) {
 	case culprit == name: // it waits for one that waits for it and has not heard of its start: in a circle, such news would go round and round
 		culprit = ""
 	}
+	m.HasEnded = m.HasEnded || s.State == process.Exited || s.State == process.Backoff || s.State == process.Fatal
 	m.add(name, name+" ("+s.State.String()+")", culprit)
 }
 

@@ -25,6 +25,9 @@ func Process(i *process.Info, now time.Time) (found []Problem) {
 	switch {
 	case i.State != process.Fatal && i.Flapping(now):
 		add(Flapping, "it is flapping, started again and again by itself", "supervisorctl why %s tells how it ends; restart_delay has it come back less often", name)
+		if i.Cause.Kind.IsAutomaticRestart() { // restart_delay does not apply to such a restart.
+			found[0].Cure = "remove the reason for its restarts: " + i.Cause.Why
+		}
 		found[0].Until = i.FlappingUntil
 		suggestRollback(&found[0], i)
 	case Failed(i.State, i.Expected):

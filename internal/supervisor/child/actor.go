@@ -197,8 +197,10 @@ func (a *Actor) Restart(ctx context.Context, why string, hold bool) error {
 	return a.ask(ctx, func() error { return a.signalling(process.DoRestart{Why: why, Hold: hold, By: caller.From(ctx)}) })
 }
 
-// RestartSoon is Restart for callers that must not wait.
-func (a *Actor) RestartSoon(why string) { a.post(process.DoRestart{Why: why}) }
+// RestartSoon is Restart for callers that must not wait. The kind decides whether the restart counts towards flapping.
+func (a *Actor) RestartSoon(kind caller.ReasonKind, why string) {
+	a.post(process.DoRestart{Why: why, Kind: kind})
+}
 
 // KillSoon sends SIGKILL to the child and to the commands around it, whatever time they have left. It never waits.
 func (a *Actor) KillSoon() {

@@ -10,7 +10,7 @@ import (
 type Counts struct {
 	Starts uint64 `json:"Starts"`        // attempts to spawn a child
 	Ups    uint64 `json:"Ups,omitempty"` // starts that have made it RUNNING
-	// Restarts counts automatic starts: after an exit, by autorestart, and after a failed start.
+	// Restarts counts the starts that the daemon has decided on by itself; see process.Restarts.
 	Restarts uint64 `json:"Restarts"`
 	Hung     uint64 `json:"Hung"`   // restarts because the process was not alive
 	Silent   bool   `json:"Silent"` // the last alive check was not answered as it should be
