@@ -7,10 +7,16 @@ import (
 	"time"
 )
 
+// aliveUntil returns the last moment at which the child is known to have lived. The news of an exit may come late.
+func (s *step) aliveUntil(ev Event) time.Time {
+	exit, _ := ev.(ChildExited)
+	return s.now.Add(-min(exit.Ago, s.now.Sub(s.m.Start)))
+}
+
 // leave notes that the child is gone and returns its pid and how it ended.
 func leave(s *step, ev Event) (pid int, how string) {
 	pid = s.m.PID
-	s.m.PID, s.m.Stop, s.m.Phase = 0, s.now, NoPhase
+	s.m.PID, s.m.Stop, s.m.Phase = 0, s.aliveUntil(ev), NoPhase
 	s.m.ExitStatus, how = ExitText(ev.(ChildExited).Status)
 	s.m.Expected, s.m.How = s.spec.Expects(s.m.ExitStatus), how
 	s.m.ShellStatus = shellStatus(ev.(ChildExited).Status)

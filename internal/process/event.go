@@ -53,12 +53,19 @@ type (
 
 	// ChildSpawned answers the effect Spawn: the child runs.
 	ChildSpawned struct{ PID int }
+	// ChildSpawnedLate replaces ChildSpawned if the files of the start were slow. The run counts from At.
+	ChildSpawnedLate struct {
+		PID int
+		At  time.Time
+	}
 	// ChildNotSpawned answers the effect Spawn: there is no child, for this reason (in Supervisor's words).
 	ChildNotSpawned struct{ Reason string }
 	// ChildExited tells that the child was reaped.
 	ChildExited struct {
 		Status syscall.WaitStatus
 		Why    string // it never became its program; "" when it did, or if that is unknown
+		// Ago is the time since the child was reaped.
+		Ago time.Duration
 	}
 	// SignalRefused tells that the kernel refused the signal of the effect Kill, for another reason than that the child has
 	// just gone.
@@ -153,6 +160,7 @@ func (DoGiveUp) kind() kind         { return onGiveUp }
 func (DoFail) kind() kind           { return onFail }
 func (DoSignal) kind() kind         { return onSignal }
 func (ChildSpawned) kind() kind     { return onSpawned }
+func (ChildSpawnedLate) kind() kind { return onSpawned }
 func (ChildNotSpawned) kind() kind  { return onNotSpawned }
 func (ChildExited) kind() kind      { return onExited }
 func (SignalRefused) kind() kind    { return onRefused }

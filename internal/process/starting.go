@@ -176,11 +176,16 @@ func spawned(s *step, ev Event) error {
 	if s.m.PID != 0 || s.m.Phase != NoPhase {
 		return stray(s, ev)
 	}
-	s.m.PID = ev.(ChildSpawned).PID
-	if s.now.Sub(s.m.Start) > restartPause { // a file of it was slow
-		s.m.Start = s.now
+	switch ev := ev.(type) {
+	case ChildSpawned:
+		s.m.PID = ev.PID
+	case ChildSpawnedLate:
+		s.m.PID, s.m.Start = ev.PID, ev.At
 	}
 	s.log(slog.LevelInfo, "spawned: '%s' with pid %d", s.spec.Name, s.m.PID)
+	if s.spec.StartSecs > 0 {
+		return nil // Even if the timer is due, the owner must first report an exit that it knows of.
+	}
 	return startTimer(s, ev)
 }
 
@@ -202,8 +207,8 @@ func startTimer(s *step, ev Event) error {
 }
 
 // stayedUp makes a process RUNNING that has lived for startsecs.
-func stayedUp(s *step, _ Event) error {
-	if s.now.Sub(s.m.Start) >= Seconds(s.spec.StartSecs) {
+func stayedUp(s *step, ev Event) error {
+	if s.aliveUntil(ev).Sub(s.m.Start) >= Seconds(s.spec.StartSecs) {
 		s.succeed("process has stayed up for > than %d seconds (startsecs)", s.spec.StartSecs)
 	}
 	return nil

@@ -76,6 +76,8 @@ type launch struct {
 	session *session // nil without a child
 	failure string   // why there is none
 
+	execAt time.Time // when the child became its program
+
 	gone chan struct{} // closed when nothing is left of a start that was called off
 }
 
@@ -174,8 +176,14 @@ func (l *launch) run() {
 	if l.spec.HasNullStdin() {
 		s.child.Close(Stdin) // In a chroot without /dev/null, the child has a pipe.
 	}
-	l.session, s.pid = s, s.child.PID()
+	l.session, s.pid, l.execAt = s, s.child.PID(), time.Now()
+	if c, ok := s.child.(execTimer); ok {
+		l.execAt = c.execTime()
+	}
 }
+
+// execTimer is a Child that knows when it became its program. Spawn may return much later if the daemon has stalled.
+type execTimer interface{ execTime() time.Time }
 
 // waitFor notes which file comes next.
 func (l *launch) waitFor(file string) { l.file.Store(&file) }
@@ -203,6 +211,9 @@ func (a *Actor) install(l *launch) process.Event {
 		info.PID, info.Needy, info.Waiting = l.session.pid, false, l.spec.Ready.String()
 		info.WaitKind, info.Awaited = "", ""
 	})
+	if l.execAt.Sub(a.machine.Info().Start) > moment {
+		return process.ChildSpawnedLate{PID: l.session.pid, At: l.execAt}
+	}
 	return process.ChildSpawned{PID: l.session.pid}
 }
 

@@ -127,7 +127,11 @@ type osChild struct {
 	marker string             // see leftover.Mark; "" for none
 	seen   []leftover.Process // of seeTree
 	usage  usage              // when it has ended
+	execAt time.Time          // at most execPatience before the exec; zero for an adopted child
 }
+
+// execTime implements execTimer.
+func (c *osChild) execTime() time.Time { return c.execAt }
 
 func (c *osChild) PID() int { return c.pid }
 

@@ -3,6 +3,7 @@ package child
 import (
 	"sync/atomic"
 	"syscall"
+	"time"
 
 	"github.com/supvisors/supvisors/internal/process"
 )
@@ -30,6 +31,8 @@ type session struct {
 	exited chan struct{} // closed when the child has exited
 	news   atomic.Uint32 // bits 1<<Stream and exitBit: what the actor has to look at
 	status syscall.WaitStatus
+	// exitedAt is when the child was reaped. Like status, it is set before exited is closed.
+	exitedAt time.Time
 }
 
 const exitBit = 1 << 3
@@ -50,7 +53,7 @@ func (s *session) Ready(stream Stream) { s.post(1 << stream) }
 
 // Exited implements Sink.
 func (s *session) Exited(status syscall.WaitStatus) {
-	s.status = status
+	s.status, s.exitedAt = status, time.Now()
 	close(s.exited)
 	s.post(exitBit)
 }
@@ -83,6 +86,9 @@ func (a *Actor) service() {
 		}
 	}
 }
+
+// hasUnseenExit reports whether the child has exited, and service has not handled that yet.
+func (s *session) hasUnseenExit() bool { return s != nil && s.news.Load()&exitBit != 0 }
 
 // pump takes what the child has written, and lets it know what there is for it. It reports whether the child has ended since the last time.
 func (s *session) pump() (ended bool) {

@@ -180,6 +180,9 @@ func (a *Actor) setTimer(at time.Time) {
 	var timer *time.Timer
 	timer = time.AfterFunc(time.Until(at), func() {
 		_ = a.ask(context.Background(), func() error {
+			if a.session.hasUnseenExit() { // A child that has exited neither stays up nor exceeds a time limit.
+				a.service()
+			}
 			if a.timer != timer { // it went off when it was about to be stopped
 				return nil
 			}
@@ -266,9 +269,13 @@ func withLogs(info process.Info, spec *process.Spec) process.Info {
 
 // ended tells the end of the process: what it left in its pipes comes first.
 func (a *Actor) ended(status syscall.WaitStatus) {
-	why := a.session.ended()
+	exit := process.ChildExited{Status: status, Why: a.session.ended()}
 	a.lookForReady()
-	_ = a.step(process.ChildExited{Status: status, Why: why})
+	// A stop lasts until the descendants have ended too. The time is unknown if an earlier image has reaped the child.
+	if at := a.session.exitedAt; !a.machine.Ending() && !at.IsZero() {
+		exit.Ago = time.Since(at)
+	}
+	_ = a.step(exit)
 	a.closeIdleLogs()
 }
 

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
-	"math"
 	"os"
 	"sync"
 	"sync/atomic"
@@ -134,7 +133,8 @@ func (s *System) Spawn(ctx context.Context, cmd Command, sink Sink) (Child, erro
 		cmd.Record.Files, cmd.Record.Held, cmd.Record.Cgroup = p.inodes(cmd), cmd.held(), cmd.cgroup
 	}
 	for image := range newShim(cmd).images(cmd, files) {
-		if c.pid, err = s.start(ctx, image, cmd.Record, c.exited); err == nil || ctx.Err() != nil {
+		c.pid, c.execAt, err = s.start(ctx, image, cmd.Record, c.exited)
+		if err == nil || ctx.Err() != nil {
 			break
 		}
 	}
@@ -153,9 +153,13 @@ func (s *System) Spawn(ctx context.Context, cmd Command, sink Sink) (Child, erro
 const execPatience = 100 * time.Millisecond
 
 // start forks a child and returns when it has become its program. The end of one that has not is not told. When ctx ends before, the child is killed.
-func (s *System) start(ctx context.Context, image *fork.Command, record *leftover.Child, exited exitFunc) (pid int, err error) {
+// execAt is the last time at which the exec was seen not to be over, so a stall of the daemon does not shorten the run.
+func (s *System) start(
+	ctx context.Context, image *fork.Command, record *leftover.Child, exited exitFunc,
+) (pid int, execAt time.Time, err error) {
 	var child *fork.Child
 	begin := func() (int, error) {
+		execAt = time.Now()
 		if child, err = fork.Start(image); err != nil {
 			return 0, err
 		}
@@ -170,22 +174,24 @@ func (s *System) start(ctx context.Context, image *fork.Command, record *leftove
 		begin, ended = s.writingDown(record, begin, ended)
 	}
 	if pid, err = s.reaper.fork(begin, ended); err != nil {
-		return 0, os.NewSyscallError("fork", err)
+		return 0, time.Time{}, os.NewSyscallError("fork", err)
 	}
 	if !child.Await(execPatience) {
-		over := make(chan struct{})
+		over, pendingAt := make(chan time.Time, 1), time.Now()
 		s.Go(func() {
-			child.Await(math.MaxInt64)
-			close(over)
+			for !child.Await(execPatience) {
+				pendingAt = time.Now()
+			}
+			over <- pendingAt
 		})
 		select {
-		case <-over:
+		case execAt = <-over:
 		case <-ctx.Done():
 			_ = s.reaper.kill(pid, syscall.SIGKILL, true) // an error means that it has just ended
-			return 0, fmt.Errorf("exec %s: %w", image.Path, context.Cause(ctx))
+			return 0, time.Time{}, fmt.Errorf("exec %s: %w", image.Path, context.Cause(ctx))
 		}
 	}
-	return pid, os.NewSyscallError("fork", child.Err())
+	return pid, execAt, os.NewSyscallError("fork", child.Err())
 }
 
 // writingDown returns both functions such that the child is in the records from before its fork until it was reaped.

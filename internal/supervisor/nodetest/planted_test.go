@@ -11,7 +11,7 @@ func TestPlanted(t *testing.T) {
 	planttest.Find(t, []planttest.Bug{
 		{
 			Fault: "a program that ends during pre_stop of its time_limit stays STOPPING",
-			File:  "internal/process/ending.go", Cure: "s.m.Stop, s.m.Phase = 0, s.now, NoPhase", Without: "s.m.Stop = 0, s.now",
+			File:  "internal/process/ending.go", Cure: "s.m.Stop, s.m.Phase = 0, s.aliveUntil(ev), NoPhase", Without: "s.m.Stop = 0, s.aliveUntil(ev)",
 			Violation: "is STOPPING for|has no answer to",
 		},
 		{
