@@ -73,6 +73,25 @@ func TestUpdateByOurServer(t *testing.T) {
 	}
 }
 
+// TestUpdateRemovesInOneCall checks that no process can start between the stop of a group and its removal.
+func TestUpdateRemovesInOneCall(t *testing.T) {
+	server := newFake(t, map[string]any{
+		"supervisor.getVersion":     "3.0",
+		"supervisor.reloadConfig":   []any{[]any{[]any{}, []any{}, []any{"stuck", "old"}}},
+		`ops.updateGroup ["old"]`:   []any{},
+		`ops.updateGroup ["stuck"]`: map[string]any{"fault": []any{30, "FAILED: operation not permitted"}},
+	})
+	r := runWith(t, "", "-s", server.url, "update")
+	want := "stuck: has problems; not removing\nold: stopped\nold: removed process group\n"
+	if r.out != want || r.exit != 1 || !strings.Contains(r.errOut, "operation not permitted") {
+		t.Errorf("got %+v, want the output %q, the reason and status 1", r, want)
+	}
+	calls := slices.DeleteFunc(server.takeCalls(), func(call string) bool { return !strings.Contains(call, "Group [") })
+	if want := []string{`ops.updateGroup ["stuck"]`, `ops.updateGroup ["old"]`}; !slices.Equal(calls, want) {
+		t.Errorf("got the calls %q, want %q", calls, want)
+	}
+}
+
 // TestRollingRestart has processes restarted one after the other: those that run, until one fails.
 func TestRollingRestart(t *testing.T) {
 	process := func(group, name string, state, priority int) map[string]any {

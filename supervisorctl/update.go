@@ -76,7 +76,27 @@ func (c *control) apply(ctx context.Context, found changes, rolling bool) error 
 }
 
 // retire stops and removes a group that is no longer configured, unless a process refuses to stop.
+// The daemon does both in one call, so that nothing starts a process of the group in between.
 func (c *control) retire(ctx context.Context, name string) error {
+	err := c.call(ctx, "ops.updateGroup", nil, name)
+	fault, _ := asFault(err)
+	switch {
+	case isFault(err, rpc.UnknownMethod):
+		return c.stopAndRemove(ctx, name)
+	case isFault(err, rpc.Failed):
+		c.fail(exitGeneric, "%s: has problems; not removing", name)
+		c.notef("%s", fault.Text)
+		return nil
+	case err != nil:
+		return err
+	}
+	c.printf("%s: stopped", name)
+	c.printf("%s: removed process group", name)
+	return nil
+}
+
+// stopAndRemove is retire for Supervisor, and for daemons without ops.updateGroup.
+func (c *control) stopAndRemove(ctx context.Context, name string) error {
 	results, err := c.records(ctx, "supervisor.stopProcessGroup", name)
 	if err != nil {
 		return err

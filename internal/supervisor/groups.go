@@ -27,9 +27,10 @@ type managed struct {
 	resumes       bool            // it was made with a child, and goes on with Start
 	planned       bool            // its schedule was shown by the image before, and begins with Start
 	due           atomic.Pointer[due]
-	gone          atomic.Bool // what users want of its name is for another one, see dismiss
-	stopRequested atomic.Bool // a user or the cluster has stopped it, and it has not started since
-	isService     atomic.Bool // a Trial has expected it to stay RUNNING, so even an expected exit is a failure
+	gone          atomic.Bool  // what users want of its name is for another one, see dismiss
+	stopRequested atomic.Bool  // a user or the cluster has stopped it, and it has not started since
+	isService     atomic.Bool  // a Trial has expected it to stay RUNNING, so even an expected exit is a failure
+	retiring      atomic.Int32 // how many updates are stopping it; meanwhile it is not started as a dependency
 	groupPriority int
 	obsolete      bool // to be removed from its group when it has stopped; of Supervisor.mu
 }

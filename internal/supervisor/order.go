@@ -219,6 +219,9 @@ func (s *Supervisor) prepare(ctx context.Context, m *managed) {
 	}
 	for _, needed := range p.ToStart(i, s.statuses(p)) {
 		n := p.procs[needed]
+		if n.retiring.Load() > 0 {
+			continue
+		}
 		if s.deps.Elsewhere == nil || !s.deps.Elsewhere.Managed(n.spec.Group) {
 			_ = n.StartNeeded(ctx) // a refusal means that somebody has forbidden it
 		}

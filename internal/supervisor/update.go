@@ -139,6 +139,10 @@ func (u *update) active(names []string) []*managed {
 // stopAndReplace is one try of replace. ErrStillRunning means that a process was started again.
 func (u *update) stopAndReplace(ctx context.Context, names []string) (fresh []*managed, err error) {
 	old := u.active(names)
+	for _, m := range old {
+		m.retiring.Add(1)
+		defer m.retiring.Add(-1)
+	}
 	u.releaseLeft(ctx, old)
 	if err = answering(ctx, old); err == nil {
 		err = u.stopOld(ctx, old)
@@ -160,7 +164,8 @@ func (u *update) stopAndReplace(ctx context.Context, names []string) (fresh []*m
 func (u *update) stopOld(ctx context.Context, old []*managed) error {
 	results, err := many(caller.Updating(ctx), u.usersFirst(old), canStop, u.Supervisor.stop, false, nil)
 	for _, result := range results {
-		if errors.Is(result.Err, child.ErrSilent) { // any other refusal means that it has stopped by itself
+		_, isDenied := errors.AsType[*child.SignalError](result.Err)
+		if isDenied || errors.Is(result.Err, child.ErrSilent) { // any other refusal means that it has stopped by itself
 			return result.Err
 		}
 	}

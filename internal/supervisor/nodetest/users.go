@@ -230,11 +230,7 @@ func (n *node) update(r *request) error {
 		}
 	}
 	each(removed, func(ctx context.Context, s *supervisor.Supervisor, name string) error {
-		_, err := s.StopGroup(ctx, name, true)
-		if err == nil {
-			err = s.RemoveGroup(ctx, name)
-		}
-		return err
+		return s.UpdateGroup(ctx, name, func() {})
 	})
 	each(changed, func(ctx context.Context, s *supervisor.Supervisor, name string) error {
 		if r.verb == "update" {
