@@ -77,11 +77,11 @@ func answers(ctx context.Context, list []*managed, do func(*managed, context.Con
 	return all
 }
 
-// Silent returns the processes that do not answer for a second: one of their files is on a disk that stands still.
+// Silent returns the processes whose actor or logs do not answer for a second: one of their files is on a disk that stands still.
 func (s *Supervisor) Silent(ctx context.Context) (names []process.Namespec) {
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
-	for _, err := range each(ctx, s.current.Load().all(), (*managed).Answers) {
+	for _, err := range each(ctx, s.current.Load().all(), (*managed).FlushLogs) {
 		if silent, ok := errors.AsType[*silentError](err); ok {
 			names = append(names, silent.namespec())
 		}

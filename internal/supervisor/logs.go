@@ -108,10 +108,21 @@ func (s *Supervisor) CheckLogs(ctx context.Context) error {
 				return fmt.Errorf("the log %s of %s cannot be opened again: %w", path, m.namespec(), err)
 			}
 		}
-		return m.Answers(ctx)
+		return m.FlushLogs(ctx)
 	})
 	if len(failed) > 0 {
 		return cmp.Or(errors.Unwrap(failed[0]), failed[0]) // which names the process itself
+	}
+	return s.flushLogs(ctx) // Stopped and removed processes may have output left, which the next image would lose.
+}
+
+// flushLogs waits at most visitTime until slow disks have taken the output that waits for them.
+func (s *Supervisor) flushLogs(ctx context.Context) error {
+	timeout := errors.New("output of a program waits for a disk that does not answer")
+	ctx, cancel := context.WithTimeoutCause(ctx, visitTime, timeout)
+	defer cancel()
+	if s.shared.FlushLogs(ctx) != nil {
+		return context.Cause(ctx)
 	}
 	return nil
 }

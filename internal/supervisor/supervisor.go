@@ -341,6 +341,9 @@ func (s *Supervisor) closeAll() {
 		a.Close()
 		<-a.Done()
 	}
+	if err := s.flushLogs(context.Background()); err != nil {
+		s.deps.Log.Warn(err.Error() + ", and may be lost")
+	}
 	if s.State() != Restarting {
 		s.sockets.drop(func(string) bool { return false })
 	}

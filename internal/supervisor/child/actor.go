@@ -312,11 +312,3 @@ func (a *Actor) SetSpec(ctx context.Context, spec *process.Spec) error {
 func (a *Actor) WriteStdin(ctx context.Context, data []byte) error {
 	return a.ask(ctx, func() error { return a.writeStdin(data) })
 }
-
-// ReopenLogs opens the log files anew, so that files moved away are let go.
-func (a *Actor) ReopenLogs(ctx context.Context) error { return a.ask(ctx, a.reopenLogs) }
-
-// ClearLogs empties the log files, also those of a process that does not run.
-func (a *Actor) ClearLogs(ctx context.Context) error {
-	return a.ask(ctx, a.clearLogs)
-}

@@ -8,7 +8,7 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// Answers waits until the actor has done all that came before. It fails only if ctx ends: the actor may hang on a log whose disk stands still.
+// Answers waits until the actor has done all that came before. It fails only if ctx ends: the actor may hang on a file.
 func (a *Actor) Answers(ctx context.Context) error { return a.ask(ctx, func() error { return nil }) }
 
 // StopAside stops the child of an actor that does not answer: a signal needs no file. It returns when the child has ended. It fails only if ctx ends.

@@ -3,6 +3,7 @@ package child
 import (
 	"io"
 	"log/slog"
+	"sync"
 	"sync/atomic"
 
 	"github.com/supvisors/supvisors/internal/process"
@@ -48,6 +49,8 @@ type Shared struct {
 
 	latches latch.Pool
 	changes atomic.Uint64
+	// backlogs maps each *fileQueue that waits for its disk to its channel drained.
+	backlogs sync.Map
 }
 
 // Changes counts the changes of Info of all actors. It grows before a change can be seen.

@@ -61,6 +61,12 @@ func (a *Actor) hookStarter(ctx context.Context, h *hook, run process.RunHook) f
 	return func() {
 		defer close(start.done)
 		defer a.recovered(start, func() { start.err = errFault })
+		if !logging {
+			start.err = a.awaitEarlierOutput(ctx, spec, func(string) {})
+			if start.err != nil {
+				return
+			}
+		}
 		var cmd Command
 		if cmd, start.err = a.commandOf(ctx, spec, folders, spec.Hooks[run.Hook], more...); start.err != nil {
 			return

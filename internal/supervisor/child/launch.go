@@ -127,8 +127,13 @@ func (l *launch) run() {
 		<-l.before.gone
 		l.before = nil
 	}
+	// This wait may be long, so it comes before the files with variables are read.
+	if err := a.awaitEarlierOutput(l.ctx, l.spec, l.waitFor); err != nil {
+		l.failure = err.Error()
+		return
+	}
+	l.waitFor("command")
 	if l.cmd == nil {
-		l.waitFor("command")
 		cmd, err := a.build(l.spec, l.line)
 		if err != nil {
 			l.failure = err.Error()
@@ -245,7 +250,27 @@ func (l *launch) undo() {
 	if l.session != nil {
 		_ = l.session.child.Kill(syscall.SIGKILL, true) // an error means that it has just ended
 		<-l.session.exited
+		l.awaitDescendants()
 		l.session.close()
 	}
 	l.logs.close()
+}
+
+// awaitDescendants waits a moment for the end of what a killed child has started, if its stop rules cover that. Their
+// end also removes the child's record for the next daemon.
+func (l *launch) awaitDescendants() {
+	gone := make(chan struct{})
+	onGone := func() { close(gone) }
+	tree, hasTree := l.session.child.(treeEnder)
+	keeper, hasGroups := l.actor.cfg.Spawner.(groupKeeper)
+	switch {
+	case hasTree && l.record.Stop.KillTree:
+		tree.endTree(l.spec.Group, l.spec.Name, onGone)
+	case !hasGroups || !l.record.Stop.KillAsGroup || !keeper.Outlived(l.session.pid, false, onGone):
+		return
+	}
+	select {
+	case <-gone:
+	case <-time.After(killTime):
+	}
 }

@@ -18,8 +18,6 @@ type log struct {
 	targets []*target
 	servers []string // that get whole lines, see LogSpec
 	format  process.LogFormat
-	marked  *logfile.Writer // the file that has marks; nil for none
-	marks   *logfile.MarkedLog
 	counted *traffic
 }
 
@@ -34,6 +32,7 @@ func (a *Actor) openLogs(spec *process.Spec, waitFor func(string)) (all logs, er
 		all[stream] = l
 		l.counted.lost.Store(nil)
 		add := func(t *target, waits bool) { a.addTarget(spec, stream, l, t, waits) }
+		isMarked := false
 		for _, path := range to.Files() {
 			waitFor(stream.String() + "_logfile: " + path)
 			file, err := a.openFile(spec, stream, to, path)
@@ -41,10 +40,11 @@ func (a *Actor) openLogs(spec *process.Spec, waitFor func(string)) (all logs, er
 				all.close()
 				return logs{}, err
 			}
-			if l.marked == nil && to.Format == process.FormatRaw {
-				l.marked, l.marks = file, a.cfg.Marks.Of(path)
+			t := &target{out: file, file: file, formatted: to.Format != process.FormatRaw}
+			if !isMarked && !t.formatted {
+				isMarked, t.marks = true, a.cfg.Marks.Of(path)
 			}
-			add(&target{out: file, file: file, formatted: to.Format != process.FormatRaw}, file.MayWait())
+			add(t, file.MayWait())
 		}
 		if to.Syslog {
 			name := spec.Name
@@ -59,6 +59,20 @@ func (a *Actor) openLogs(spec *process.Spec, waitFor func(string)) (all logs, er
 		}
 	}
 	return all, nil
+}
+
+// awaitEarlierOutput waits until no output of an earlier run waits for the log files of a process. It comes before
+// openLogs, because two writers would mix up the output and the rotation. It fails only if ctx ends.
+func (a *Actor) awaitEarlierOutput(ctx context.Context, spec *process.Spec, waitFor func(string)) error {
+	for stream, to := range logSpecs(spec) {
+		for _, path := range to.Files() {
+			waitFor(stream.String() + "_logfile: " + path)
+			if err := a.cfg.awaitBacklogs(ctx, writesTo(path)); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
 }
 
 // logDisk is a Spawner that writes to log files in place of the system, for simulations.
@@ -117,11 +131,14 @@ func (a *Actor) RotateLogs() {
 		for stream, to := range logSpecs(spec) {
 			if l := a.logs[stream]; l != nil {
 				for _, t := range l.files() {
-					a.rotate(spec, t.file)
+					t.withFile(func() { a.rotate(spec, t.file) })
 				}
 				continue
 			}
 			for _, path := range to.Files() {
+				if len(a.cfg.findBacklogs(writesTo(path))) > 0 {
+					continue
+				}
 				if info, err := os.Stat(path); err != nil || info.Size() == 0 {
 					continue
 				}
@@ -140,6 +157,8 @@ func (a *Actor) addTarget(spec *process.Spec, stream Stream, l *log, t *target, 
 	t.name, t.logger, t.counted = spec.Name, a.cfg.Logger, l.counted
 	if waits {
 		t.slow = &slow{out: t.write, room: func() { a.hasRoom(stream) }}
+	} else {
+		t.queue = &fileQueue{actor: a, target: t, stream: stream}
 	}
 	l.targets = append(l.targets, t)
 }
@@ -168,42 +187,86 @@ func (all logs) close() {
 	}
 }
 
-func (a *Actor) reopenLogs() error {
-	var failed []error
-	for _, l := range a.logs {
-		for _, t := range l.files() {
-			t.settle()
-			failed = append(failed, t.file.Reopen())
-		}
+// ReopenLogs opens the log files anew, so that files moved away are let go.
+func (a *Actor) ReopenLogs(ctx context.Context) error {
+	reopen := func(t *target) error {
+		t.settle()
+		return t.file.Reopen()
 	}
-	return errors.Join(failed...)
+	return a.changeLogFiles(ctx, reopen, nil)
 }
 
 // ReplaceLogs begins new files for open logs that were removed.
 func (a *Actor) ReplaceLogs(ctx context.Context) error {
-	return a.ask(ctx, func() error {
-		var failed []error
-		for _, l := range a.logs {
-			for _, t := range l.files() {
-				failed = append(failed, t.file.Replace())
-			}
-		}
-		return errors.Join(failed...)
-	})
+	return a.changeLogFiles(ctx, func(t *target) error { return t.file.Replace() }, nil)
 }
 
-func (a *Actor) clearLogs() error {
+// ClearLogs empties the log files, also those of a process that does not run. If it gives up waiting for a disk, the
+// files on that disk keep their content.
+func (a *Actor) ClearLogs(ctx context.Context) error {
+	abandoned, abandon := context.WithCancel(ctx)
+	defer abandon()
+	clearFile := func(t *target) error {
+		if err := abandoned.Err(); err != nil {
+			return err
+		}
+		return t.file.Clear()
+	}
+	return a.changeLogFiles(ctx, clearFile, a.clearClosedLogs)
+}
+
+// changeLogFiles calls change for each open log file after its pending writes, and then lets the actor call also,
+// unless that is nil. The caller waits for a disk that hangs, not the actor. See WithPatience for ErrSilent.
+func (a *Actor) changeLogFiles(ctx context.Context, change func(*target) error, also func() error) error {
+	var results []chan error
+	err := a.ask(ctx, func() error {
+		for _, l := range a.logs {
+			for _, t := range l.files() {
+				result := make(chan error, 1)
+				results = append(results, result)
+				t.withFile(func() { result <- change(t) })
+			}
+		}
+		if also != nil {
+			result := make(chan error, 1)
+			results = append(results, result)
+			result <- also()
+		}
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	var timeout <-chan time.Time
+	if longest, limited := ctx.Value(patience{}).(time.Duration); limited {
+		timeout = time.After(longest)
+	}
+	for _, result := range results {
+		select {
+		case failure := <-result:
+			err = errors.Join(err, failure)
+		case <-timeout:
+			return ErrSilent
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
+	return err
+}
+
+// clearClosedLogs empties the files of the streams that are not open.
+func (a *Actor) clearClosedLogs() error {
 	a.counted.removedLog.Store(nil)
 	var failed []error
 	spec := a.machine.Spec()
 	for stream, to := range logSpecs(spec) {
 		if a.logs[stream] != nil {
-			for _, t := range a.logs[stream].files() {
-				failed = append(failed, t.file.Clear())
-			}
 			continue
 		}
 		for _, path := range to.Files() {
+			if len(a.cfg.findBacklogs(writesTo(path))) > 0 {
+				return ErrSilent
+			}
 			file, err := a.cfg.Disks.Open(LogAccess(spec.Name, to, path, a.cfg.Logger), path, to.MaxBytes, to.Backups)
 			if err == nil {
 				err = errors.Join(file.Clear(), file.Close())
@@ -235,21 +298,14 @@ func (a *Actor) unwanted(spec *process.Spec) (streams [3]bool) {
 	return streams
 }
 
-// mark tells when, and by which process, the next piece was written.
-func (l *log) mark(pid int) {
-	if l.marks != nil {
-		l.marked.Mark(l.marks, pid)
-	}
-}
-
 // write appends a piece of output. formatted is what of it goes to files that are not raw.
-func (l *log) write(data, formatted []byte) {
+func (l *log) write(data, formatted []byte, pid int) {
 	l.counted.bytes.Add(uint64(len(data)))
 	for _, t := range l.targets {
 		if t.formatted {
-			t.take(formatted)
+			t.take(formatted, pid)
 		} else {
-			t.take(data)
+			t.take(data, pid)
 		}
 	}
 }
@@ -270,7 +326,7 @@ func (l *log) files() (files []*target) {
 // busy reports whether the log cannot take more at the moment.
 func (l *log) busy() bool {
 	for _, t := range l.targets {
-		if t.slow != nil && t.slow.busy() {
+		if t.slow != nil && t.slow.busy() || t.queue != nil && t.queue.hasBacklog() {
 			return true
 		}
 	}

@@ -82,6 +82,16 @@ func (m *mailbox) do(ctx context.Context, f func() error) error {
 	}
 }
 
+// busyFor returns how long the present job has run, or 0 if there is none.
+func (m *mailbox) busyFor() time.Duration {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if !m.busy || m.since.IsZero() {
+		return 0
+	}
+	return time.Since(m.since)
+}
+
 // post has f run soon, on another goroutine; after close it is not run. It never waits.
 func (m *mailbox) post(f func() error) {
 	m.mu.Lock()

@@ -77,7 +77,7 @@ func (o *output) endLine() {
 	if o.lines != nil {
 		o.text = nil // which may be large
 		o.lines.end()
-		o.log.write(nil, o.text)
+		o.log.write(nil, o.text, o.session.pid)
 	}
 }
 
@@ -92,8 +92,7 @@ func (o *output) write(data []byte) {
 		o.text = o.text[:0]
 		o.lines.take(data)
 	}
-	o.log.mark(o.session.pid)
-	o.log.write(data, o.text)
+	o.log.write(data, o.text, o.session.pid)
 	a := o.actor
 	if a.debugging() {
 		a.cfg.Logger.Debug(ini.Repr(a.machine.Spec().Name) + " " + o.stream.String() + " output:\n" + readable(data))

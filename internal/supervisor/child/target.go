@@ -13,10 +13,12 @@ import (
 // target is one of the places where a log goes.
 type target struct {
 	out       io.Writer
-	file      *logfile.Writer // out, if it is a file
-	print     *printed        // out, if it is that
-	formatted bool            // it gets whole lines with their times, and not the raw output
-	slow      *slow           // writes in place of the actor to what may wait; nil for a regular file
+	file      *logfile.Writer    // out, if it is a file
+	print     *printed           // out, if it is that
+	formatted bool               // it gets whole lines with their times, and not the raw output
+	slow      *slow              // writes in place of the actor to what may wait; nil for a regular file
+	queue     *fileQueue         // writes in place of the actor to a regular file; nil for other targets
+	marks     *logfile.MarkedLog // nil unless this is the file of the stream that has marks
 
 	name    string // of the process
 	logger  *slog.Logger
@@ -25,17 +27,34 @@ type target struct {
 }
 
 // take writes a piece of output. A target that cannot be written loses it; the child is not disturbed.
-func (t *target) take(data []byte) {
+func (t *target) take(data []byte, pid int) {
 	switch {
 	case len(data) == 0:
-	case t.slow == nil:
-		t.write(data)
+	case t.queue != nil:
+		t.queue.write(data, pid)
 	default:
+		t.mark(pid)
 		if t.print != nil {
 			t.print.open = data[len(data)-1] != '\n'
 		}
 		t.slow.write(data)
 	}
+}
+
+// mark records when, and by which process, the next piece of output was written.
+func (t *target) mark(pid int) {
+	if t.marks != nil {
+		t.file.Mark(t.marks, pid)
+	}
+}
+
+// withFile calls do after the writes so far. If the disk hangs, withFile returns before that call.
+func (t *target) withFile(do func()) {
+	if t.queue != nil {
+		t.queue.submit(fileOp{do: do})
+		return
+	}
+	do()
 }
 
 func (t *target) write(data []byte) {
@@ -65,12 +84,12 @@ func (t *target) settle() {
 
 func (t *target) close() {
 	if t.print != nil && t.print.open {
-		t.take([]byte{'\n'})
+		t.take([]byte{'\n'}, 0)
 		t.settle()
 	}
 	if t.file != nil {
 		t.settle()
-		t.file.Close()
+		t.withFile(func() { t.file.Close() })
 	}
 }
 

@@ -213,7 +213,7 @@ func (c *osChild) Read(s child.Stream, _ int, take func([]byte)) (bool, error) {
 	if c.proc == nil {
 		return false, io.EOF
 	}
-	if s == child.Stdout {
+	if s == child.Stdout && c.image.ctx.Err() == nil { // A daemon that was killed takes nothing from the pipe.
 		c.image.node.mu.Lock()
 		output := c.proc.output
 		c.proc.output = ""
