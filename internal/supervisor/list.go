@@ -53,7 +53,7 @@ func (s *Supervisor) StartList(ctx context.Context, list []Process) error {
 		}
 	}
 	for i, m := range begun {
-		info, err := started(ctx, steps[i])
+		info, err := s.awaitStart(ctx, m, steps[i])
 		switch {
 		case err != nil:
 			failed = append(failed, fmt.Errorf("wait for %s: %w", m.namespec(), err))

@@ -216,11 +216,11 @@ func (s *Supervisor) startMany(ctx context.Context, list []*managed, wait bool) 
 	}
 	start := func(ctx context.Context, m *managed) (rest, error) {
 		if s.leaveStart(ctx, m) {
-			return begun(steps[m]), nil
+			return s.begun(m, steps[m]), nil
 		}
 		rest, err := s.start(ctx, m)
 		if errors.Is(err, process.ErrAlreadyStarted) {
-			return begun(steps[m]), nil
+			return s.begun(m, steps[m]), nil
 		}
 		return rest, err
 	}
@@ -260,23 +260,44 @@ func (s *Supervisor) start(ctx context.Context, m *managed) (rest, error) {
 		return nil, err
 	}
 	m.due.Store(nil)
-	return begun(steps), nil
+	return s.begun(m, steps), nil
 }
 
-// started waits until a start that follows has succeeded or failed. One that waits for the end of a stop may be called off by another stop.
-func started(ctx context.Context, steps *child.Watch) (process.Info, error) {
+// awaitStart waits until a start that follows has succeeded or failed. One that waits for the end of a stop may be called off by another stop.
+// If the start has waited for a flapping dependency for too long, the result names that dependency as its Culprit.
+func (s *Supervisor) awaitStart(ctx context.Context, m *managed, steps *child.Watch) (process.Info, error) {
 	begun, again := false, false
-	return steps.Until(ctx, func(i process.Info) bool {
+	isOver := func(i process.Info) bool {
 		begun = begun || i.State == process.Starting || again && !i.Again
 		again = i.Again
 		return begun && (i.State != process.Starting || i.Culprit != "")
-	})
+	}
+	if len(m.spec.Needs) == 0 {
+		return steps.Until(ctx, isOver)
+	}
+	for {
+		period, cancel := context.WithTimeout(ctx, flappingWait)
+		info, err := steps.Until(period, isOver)
+		cancel()
+		if !errors.Is(err, context.DeadlineExceeded) || ctx.Err() != nil {
+			return info, err
+		}
+		if info.WaitKind == process.WaitForDependencies {
+			info.Culprit = s.findFlappingDependency(m)
+		}
+		if info.Culprit != "" {
+			return info, nil
+		}
+	}
 }
 
+// flappingWait is how long a client waits for a start whose dependencies flap. They may never be up at the same time.
+const flappingWait = time.Minute
+
 // begun waits for a start as its caller is told of it.
-func begun(steps *child.Watch) rest {
+func (s *Supervisor) begun(m *managed, steps *child.Watch) rest {
 	return func(ctx context.Context) error {
-		info, err := started(ctx, steps)
+		info, err := s.awaitStart(ctx, m, steps)
 		switch {
 		case err != nil:
 			return err

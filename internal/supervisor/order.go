@@ -3,6 +3,7 @@ package supervisor
 import (
 	"context"
 	"slices"
+	"time"
 
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/process/caller"
@@ -134,6 +135,28 @@ func (s *Supervisor) missing(m *managed, along bool) (missing needs.Missing) {
 		}
 	}
 	return missing
+}
+
+// findFlappingDependency returns the name of a flapping process that m needs, directly or through others, or "".
+func (s *Supervisor) findFlappingDependency(m *managed) string {
+	p, i, active := s.planned(m)
+	if !active {
+		return ""
+	}
+	seen := map[int]bool{i: true}
+	for open := []int{i}; len(open) > 0; open = open[1:] {
+		for _, e := range p.Needs(open[0]) {
+			info := p.procs[e.To].Info()
+			if info.Flapping(time.Now()) {
+				return p.Name(e.To)
+			}
+			if info.WaitKind == process.WaitForDependencies && !seen[e.To] {
+				seen[e.To] = true
+				open = append(open, e.To)
+			}
+		}
+	}
+	return ""
 }
 
 // shown is called when others can see what has become of a process: those who wait for it look again, and those who need it to run do not go on

@@ -17,7 +17,7 @@ func (s *Supervisor) RollGroup(ctx, whole context.Context, name string) ([]Resul
 		return results, err
 	}
 	err = u.roll(ctx, whole, func(m *managed, before *process.Info) bool {
-		finish := begun(m.Watch())
+		finish := s.begun(m, m.Watch())
 		s.startThose([]*managed{m}, u.starts)
 		if !u.starts(m) || m.Info().Disabled || before != nil && hasFailed(before) {
 			return true

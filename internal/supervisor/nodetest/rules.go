@@ -20,6 +20,8 @@ type heard struct {
 	failures int       // starts in a row that went wrong
 	falls    int       // how often it has ended, or was not started, without anybody's wish
 	needs    []process.Need
+	// formerNeeds has the last start with each dependency that an update has taken away. Nothing stops that dependency.
+	formerNeeds map[string]time.Time
 
 	refreshed int // the version of its file for which it was restarted
 }
@@ -75,6 +77,7 @@ func (i *image) changed(ev event.StateChanged) {
 		n.heard[ns] = h
 	}
 	last := h.state
+	h.keepFormerNeeds(ev.Spec.Needs)
 	h.state, h.since, h.needs = now, time.Now(), ev.Spec.Needs
 	if last == process.Running {
 		h.served = h.since
@@ -119,6 +122,19 @@ func (i *image) changed(ev event.StateChanged) {
 		}
 	} else if tries := ev.Spec.StartRetries + 1; failures < tries {
 		n.violate("%s is FATAL after %d of %d tries", name(ns), failures, tries)
+	}
+}
+
+// keepFormerNeeds remembers the dependencies of the last start that are not among the present ones.
+func (h *heard) keepFormerNeeds(present []process.Need) {
+	for _, need := range h.needs {
+		if slices.Contains(present, need) {
+			continue
+		}
+		if h.formerNeeds == nil {
+			h.formerNeeds = map[string]time.Time{}
+		}
+		h.formerNeeds[need.Name] = h.begun
 	}
 }
 
@@ -288,6 +304,10 @@ func (n *node) neededSince(name string, then time.Time) bool {
 		if slices.ContainsFunc(h.needs, func(need process.Need) bool { return need.Name == name }) {
 			users = append(users, ns.Group)
 			begun = begun || h.begun.After(then)
+		}
+		if at, wasNeeded := h.formerNeeds[name]; wasNeeded {
+			users = append(users, ns.Group)
+			begun = begun || at.After(then)
 		}
 	}
 	n.mu.Unlock()

@@ -1,0 +1,84 @@
+package supervisor
+
+import (
+	"errors"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/process"
+)
+
+func dependingOn(needs ...process.Need) func(*process.Spec) {
+	return func(s *process.Spec) { s.Needs = needs }
+}
+
+// TestRemovalIsNotUndoneByJob checks that a job does not start its dependency while an update removes that.
+func TestRemovalIsNotUndoneByJob(t *testing.T) {
+	report := job("report", "exit 0 0.1", "@every 2s")
+	report.Specs[0].Needs = []process.Need{{Name: "db"}}
+	old := groupOf("old", 999, member1("db", "run"), member1("slow", "linger 8"))
+	inWorld(t, []config.Group{old, report}, func(t *testing.T, w *world) {
+		w.Start()
+		time.Sleep(3 * time.Second)
+		w.spawner.take()
+		w.loaded.Store(load(&config.Config{}))
+		if err := w.UpdateGroup(t.Context(), "old", func() {}); err != nil {
+			t.Error(err)
+		}
+		calls := w.spawner.take()
+		if slices.ContainsFunc(calls, func(call string) bool { return strings.HasSuffix(call, "spawn db") }) {
+			t.Errorf("db was started during its removal: %q", calls)
+		}
+	})
+}
+
+// TestStartWithFlappingDependencies checks that a client gets an answer if the dependencies are never up together.
+func TestStartWithFlappingDependencies(t *testing.T) {
+	// Each of the two is RUNNING for a tenth of a second, and never at the same time as the other.
+	groups := []config.Group{
+		program("db", "exit 1 4.1", startSecs(4), manual),
+		program("cache", "exit 1 4.1", startSecs(4), manual),
+		program("web", "run", dependingOn(process.Need{Name: "db"}, process.Need{Name: "cache"}), manual),
+	}
+	inWorld(t, groups, func(t *testing.T, w *world) {
+		w.Start()
+		if err := w.StartProcess(t.Context(), ns("cache"), false); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(2 * time.Second)
+		result := make(chan error, 1)
+		go func() { result <- w.StartProcess(t.Context(), ns("web"), true) }()
+		select {
+		case err := <-result:
+			if waits, ok := errors.AsType[*WaitsError](err); !ok || waits.Culprit != "db" {
+				t.Errorf("got %v, want an error that names db", err)
+			}
+		case <-time.After(2 * flappingWait):
+			t.Error("the start has no answer")
+		}
+	})
+}
+
+// TestRestartWithCountsAfterFailure checks that restart_with counts as a restart unless a user has caused it.
+func TestRestartWithCountsAfterFailure(t *testing.T) {
+	web := program("web", "run", dependingOn(process.Need{Name: "db", Along: true}))
+	inWorld(t, []config.Group{program("db", "run"), web}, func(t *testing.T, w *world) {
+		expectRestarts := func(after string, err error, want int) {
+			t.Helper()
+			time.Sleep(5 * time.Second)
+			p, _ := w.Process(ns("web"))
+			if err != nil || p.Info.State != process.Running || p.Info.Restarts != want {
+				t.Errorf("after %s (%v), web is %s with %d restarts, want %d", after, err, p.Info.State, p.Info.Restarts, want)
+			}
+		}
+		w.Start()
+		expectRestarts("the start", nil, 0)
+		err := errors.Join(w.StopProcess(t.Context(), ns("db"), true), w.StartProcess(t.Context(), ns("db"), true))
+		expectRestarts("a restart of db", err, 0)
+		expectRestarts("a crash of db", w.SignalProcess(t.Context(), ns("db"), syscall.SIGKILL), 1)
+	})
+}
