@@ -35,7 +35,7 @@ func newNode(s *story, quiet bool) *node {
 		panic(err)
 	}
 	n := &node{host: h, story: s, file: slices.Clone(s.programs), heard: map[process.Namespec]*heard{},
-		users: users{wishes: map[process.Namespec]*wish{}, waiting: map[*request]bool{}, edited: map[string]bool{}, renumbered: map[string]bool{}}}
+		users: users{wishes: map[process.Namespec]*wish{}, waiting: map[*request]bool{}, edited: map[string]bool{}, renumbered: map[string]int{}}}
 	for _, name := range append(n.configured(), "new") {
 		n.write(name)
 	}

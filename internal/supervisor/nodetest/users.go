@@ -59,7 +59,7 @@ func (n *node) ask(r *request) {
 				}
 			}
 		case "numprocs":
-			n.users.renumber(r.target, true)
+			n.users.renumber(r.target)
 			var obsolete []process.Namespec
 			_, err = n.call(r, func(ctx context.Context, s *supervisor.Supervisor) ([]supervisor.Result, error) {
 				_, list, err := s.SetNumprocs(ctx, r.target, r.number)
@@ -73,7 +73,7 @@ func (n *node) ask(r *request) {
 				})
 			}
 			n.users.end(r, obsolete, func(process.Namespec) want { return either })
-			n.users.renumber(r.target, true) // an update meanwhile may have come before or after it
+			n.users.renumber(r.target) // an update meanwhile may have come before or after it
 		default:
 			_, err = n.call(r, func(ctx context.Context, s *supervisor.Supervisor) ([]supervisor.Result, error) {
 				sig := map[string]syscall.Signal{"STOP": syscall.SIGSTOP, "CONT": syscall.SIGCONT, "USR1": syscall.SIGUSR1}[strings.Fields(r.verb)[1]]
@@ -244,13 +244,17 @@ func (n *node) update(r *request) error {
 	})
 	each(added, func(ctx context.Context, s *supervisor.Supervisor, name string) error { return s.AddGroup(ctx, name) })
 	n.users.end(r, all, func(ns process.Namespec) want {
-		if err != nil || n.users.renumbered[ns.Group] { // those that there were before go on as they are
+		if err != nil || n.users.renumbered[ns.Group] > 0 { // those that there were before go on as they are
 			return either
 		}
 		return configured
 	})
 	for _, name := range changed {
-		n.users.renumber(name, err != nil)
+		if err != nil {
+			n.users.renumber(name)
+		} else {
+			n.users.restoreNumber(name, changes)
+		}
 	}
 	if err == nil {
 		n.users.mu.Lock()

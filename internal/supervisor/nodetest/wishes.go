@@ -32,7 +32,7 @@ type users struct {
 	waiting map[*request]bool // for an answer
 
 	edited     map[string]bool // programs whose section has changed since it was read
-	renumbered map[string]bool // programs that have another number of processes than the file says
+	renumbered map[string]int  // programs that have another number of processes than the file says: changes at that time
 	changes    int             // of the file and of numbers of processes
 	updated    int             // those that the last update has made up for
 }
@@ -59,13 +59,21 @@ func (u *users) wanted(ns process.Namespec) (want, time.Time) {
 	return u.of(ns).want, u.of(ns).since
 }
 
-// renumber notes that a program has another number of processes than the file says, or the same again.
-func (u *users) renumber(program string, on bool) {
+// renumber notes that a program may have another number of processes than the file says.
+func (u *users) renumber(program string) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	u.renumbered[program] = on
-	if on {
-		u.changes++
+	u.changes++
+	u.renumbered[program] = u.changes
+}
+
+// restoreNumber notes that an update which began after so many changes has given a program the file's number of
+// processes. A later change of that number may have overtaken the update, and so it still counts.
+func (u *users) restoreNumber(program string, changes int) {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	if u.renumbered[program] <= changes {
+		delete(u.renumbered, program)
 	}
 }
 
