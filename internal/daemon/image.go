@@ -29,6 +29,7 @@ import (
 	"github.com/supvisors/supvisors/internal/service"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/internal/supervisor/child"
+	"github.com/supvisors/supvisors/internal/supervisor/fork"
 	"github.com/supvisors/supvisors/internal/supervisor/signals"
 )
 
@@ -195,6 +196,9 @@ func (s *session) checkUpgrade(ctx context.Context, path string) error {
 	if err := checkBinary(path); err != nil {
 		return err
 	}
+	if err := child.CheckFeature(ctx, s.Children, child.Memfd); err != nil {
+		return fmt.Errorf("cannot pass on the state: %w", err)
+	}
 	file, err := stateFile(&savedState{Format: stateFormat, Config: s.Config.Save()})
 	if err != nil {
 		return err
@@ -304,6 +308,7 @@ func (p *daemonProcess) become(path string, s *savedState) error {
 	defer unix.Close(fd)
 	signal.Ignore(syscall.SIGHUP, syscall.SIGINT) // until the next image catches signals, these two can at least be kept from ending it
 	defer signal.Notify(p.signals, signals.All...)
+	defer fork.LowerFileLimit()() // The next image gives its programs the limit that it inherits.
 	return os.NewSyscallError("exec", syscall.Exec(path, os.Args, append(env, fmt.Sprintf("%s=%d", signals.StateVariable, fd))))
 }
 

@@ -42,7 +42,6 @@ func (p *daemonProcess) session(cfg *config.Config) (next *config.Config, err er
 	saved := p.saved
 	p.saved = nil
 	p.governor.expectWork()
-	makeRoomForDescriptors(cfg.Groups)
 	s := &session{Base: base.Base{Config: cfg, Path: p.path, Flags: p.flags, Bus: p.bus, Programs: p.sockets}, process: p, yields: make(chan bool), tick: make(chan struct{}, 1)}
 	s.Launch = *p.image.Launch
 	var console io.Writer

@@ -78,7 +78,7 @@ func (s *Supervisor) takeUpLeft(socket *sharedSocket, specs []*process.Spec) boo
 		}
 		socket.users++
 		if socket.file == nil && c.Socket == specs[0].FastCGI {
-			socket.file = child.TakeUpSocket(c)
+			socket.file = child.TakeUpSocket(s.deps.Spawner, c)
 		}
 	}
 	return socket.users > 0

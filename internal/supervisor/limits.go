@@ -10,14 +10,30 @@ import (
 
 // limits are the resources of which Supervisor demands a minimum before it starts.
 var limits = [...]struct {
-	resource     int
+	get          func() (unix.Rlimit, error) // returns the limit that programs get
+	set          func(unix.Rlimit) error
 	name, option string
 	things       string
 	refusal      string // Supervisor's first sentence when the minimum cannot be had
 }{
-	{unix.RLIMIT_NOFILE, "RLIMIT_NOFILE", "minfds", "file descriptors", "The minimum number of file descriptors required to run this process"},
-	{unix.RLIMIT_NPROC, "RLIMIT_NPROC", "minprocs", "processes", "The minimum number of available processes required to run this program"},
+	{
+		get: fork.FileLimit, set: fork.SetFileLimit,
+		name: "RLIMIT_NOFILE", option: "minfds", things: "file descriptors",
+		refusal: "The minimum number of file descriptors required to run this process",
+	},
+	{
+		get: processLimit, set: setProcessLimit,
+		name: "RLIMIT_NPROC", option: "minprocs", things: "processes",
+		refusal: "The minimum number of available processes required to run this program",
+	},
 }
+
+func processLimit() (limit unix.Rlimit, err error) {
+	err = unix.Getrlimit(unix.RLIMIT_NPROC, &limit)
+	return limit, err
+}
+
+func setProcessLimit(limit unix.Rlimit) error { return unix.Setrlimit(unix.RLIMIT_NPROC, &limit) }
 
 // LimitError says that the system does not grant the minfds or minprocs option.
 type LimitError struct {
@@ -47,21 +63,14 @@ func RaiseLimits(minfds, minprocs uint64) (notes []string, err error) {
 
 func raiseLimit(i int, min uint64) (note string, err error) {
 	l := limits[i]
-	var now unix.Rlimit
-	if err := unix.Getrlimit(l.resource, &now); err != nil {
+	now, err := l.get()
+	if err != nil {
 		return "", fmt.Errorf("read %s: %w", l.name, err)
 	}
-	have := now.Cur // RLIM_INFINITY is the largest number
-	if l.resource == unix.RLIMIT_NOFILE && now.Cur == now.Max-1 && now.Cur >= min {
-		if have, err = fork.InheritedFiles(); err != nil {
-			return fmt.Sprintf("%s is left as it was, which may be less than %d: %v", l.name, min, err), nil
-		}
-	}
-	if have >= min {
+	if now.Cur >= min { // RLIM_INFINITY is the largest number.
 		return "", nil
 	}
-	want := unix.Rlimit{Cur: min, Max: max(now.Max, min)}
-	if err := unix.Setrlimit(l.resource, &want); err != nil {
+	if err := l.set(unix.Rlimit{Cur: min, Max: max(now.Max, min)}); err != nil {
 		return "", &LimitError{Option: l.option, Min: min, Hard: now.Max, text: fmt.Sprintf(
 			"%s is %d as per the \"%s\" command-line argument or config file setting. The current environment will only allow "+
 				"you to open %d %s.  Either raise the number of usable %s in your environment (see README.rst) or lower the %s "+

@@ -8,8 +8,11 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/supvisors/supvisors/internal/supervisor/fork"
 )
 
 // withFiles sets the soft limit of open files for the test.
@@ -69,8 +72,11 @@ func TestRaiseLimits(t *testing.T) {
 func TestLimitsHiddenByTheRuntime(t *testing.T) {
 	if min, err := strconv.ParseUint(os.Getenv("MINFDS"), 10, 64); err == nil { // this is the process
 		_, err := RaiseLimits(min, 1)
-		out, _ := exec.Command("/bin/sh", "-c", "ulimit -n").Output()
-		fmt.Printf("%s%v", out, err)
+		shell := fork.Command{Path: "/bin/sh", Args: []string{"sh", "-c", "ulimit -n"}, Files: []uintptr{0, 1, 2}}
+		if c, err := fork.Start(&shell); err == nil && c.Await(time.Minute) {
+			unix.Wait4(c.PID, nil, 0, nil)
+		}
+		fmt.Print(err)
 		os.Exit(0)
 	}
 	for _, c := range []struct{ soft, min, after int }{{3000, 1500, 3000}, {1200, 1500, 1500}, {1200, 1024, 1200}, {512, 1024, 1024}} {

@@ -170,7 +170,7 @@ func (s *Sockets) takeUp(saved []SavedHeld, log *slog.Logger) {
 }
 
 // takeUpLeft goes on with the sockets that programs have which a daemon was killed beside: others that share them could not be started until all have ended.
-func (s *Sockets) takeUpLeft(left []leftover.Child, log *slog.Logger) {
+func (s *Sockets) takeUpLeft(spawner child.Spawner, left []leftover.Child, log *slog.Logger) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, c := range left {
@@ -178,7 +178,7 @@ func (s *Sockets) takeUpLeft(left []leftover.Child, log *slog.Logger) {
 			if s.open[url] != nil {
 				continue
 			}
-			if file := child.TakeUpHeld(c, url); file != nil {
+			if file := child.TakeUpHeld(spawner, c, url); file != nil {
 				log.Info("Taking up socket " + url)
 				s.open[url] = &sharedSocket{config: process.Socket{URL: url}, log: log, held: true, file: file}
 			}

@@ -190,7 +190,7 @@ func New(cfg *config.Config, deps Deps) (*Supervisor, error) {
 	}
 	if err == nil {
 		s.findLeft()
-		s.sockets.takeUpLeft(s.left, s.deps.Log.Logger)
+		s.sockets.takeUpLeft(s.deps.Spawner, s.left, s.deps.Log.Logger)
 		err = s.add(s.work, cfg.Groups...)
 	}
 	if err == nil {

@@ -21,7 +21,6 @@ import (
 	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/service/health"
-	"github.com/supvisors/supvisors/internal/supervisor/fork"
 	"github.com/supvisors/supvisors/internal/testutil/daemontest"
 	"github.com/supvisors/supvisors/internal/testutil/wait"
 )
@@ -126,7 +125,6 @@ func TestPartsThatFail(t *testing.T) {
 	h.Write("conf", strings.Replace(clustered, "[supervisord]\n", "[supervisord]\nnodaemon=true\nsilent=true\n", 1)+
 		"[rest:edge]\nport=@DIR@/edge\napis=device,agent\n[device]\nlock_dir=@DIR@/locks\n"+idle)
 	h.Write("rules.xml", "<root/>\n")
-	fork.Reserve() // for the life of a process
 	var open []string
 	var running int
 	for at := range len(app.Parts()) + 1 {

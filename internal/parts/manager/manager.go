@@ -76,9 +76,8 @@ func (m *Part) openChildren() (err error) {
 	if b.Children, err = child.NewSystem(b.Log.Logger); err != nil {
 		return err
 	}
-	if err = b.Children.Subreaper(); err != nil {
-		b.Children.Close()
-		return err
+	if err := b.Children.Subreaper(); err != nil {
+		b.Log.Warn(child.NoSubreaper, "error", err)
 	}
 	if b.Records != nil {
 		b.Children.WriteDown(b.Records)

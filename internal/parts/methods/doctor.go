@@ -29,6 +29,7 @@ func (m *Part) examine(ctx context.Context) []doctor.Problem {
 	}
 	found := m.findProblems(ctx, true)
 	found = append(found, doctor.ReplacedFiles(m.base.Supervisor.Counted(), m.base.Config.StateDir())...)
+	found = append(found, doctor.KernelFeatures(ctx, m.base.Children, m.base.Cluster != nil)...)
 	probing.Wait()
 	return append(found, unreachable...)
 }

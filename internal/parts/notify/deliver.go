@@ -54,6 +54,9 @@ func post(ctx context.Context, address secret.URL, m message) error {
 
 // run gives a message to the command of a receiver, on its standard input.
 func run(ctx context.Context, children *child.System, n config.Notify, m message) error {
+	if refusal, ok := errors.AsType[*child.FeatureError](child.CheckFeature(ctx, children, child.Memfd)); ok {
+		return refusal
+	}
 	stdin, err := memory(m.Text + "\n")
 	if err != nil {
 		return err

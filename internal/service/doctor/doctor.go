@@ -66,6 +66,7 @@ const (
 	Access      Check = "access"
 	Link        Check = "link"
 	Identity    Check = "identity"
+	Kernel      Check = "kernel"
 )
 
 // OfNodes reports whether a check is about the cluster, so that several nodes may tell the same.

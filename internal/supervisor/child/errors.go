@@ -96,10 +96,10 @@ func spawnErrText(name string, err error) string {
 	switch {
 	case forked && errno == unix.EAGAIN:
 		return explained(fmt.Sprintf("Too many processes in process table to spawn '%s'", name), resourceCause(errno))
-	case forked:
-		return explained(fmt.Sprintf("unknown error during fork for '%s': %s", name, errnoName(errno)), resourceCause(errno))
 	case errno == unix.EMFILE:
 		return explained(fmt.Sprintf("too many open files to spawn '%s'", name), resourceCause(errno))
+	case forked:
+		return explained(fmt.Sprintf("unknown error during fork for '%s': %s", name, errnoName(errno)), resourceCause(errno))
 	}
 	cause := secret.RedactIndented(logCause(err))
 	return explained(fmt.Sprintf("unknown error making dispatchers for '%s': %s", name, errnoName(errno)), cause)

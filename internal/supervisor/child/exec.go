@@ -117,6 +117,9 @@ func (j shim) image(cmd Command, files []uintptr) *fork.Command {
 // ExecShim sets what a child asks for, in Supervisor's order, and becomes the program. args are the arguments after
 // ShimCommand. It never returns: when something goes wrong it says so on stderr in Supervisor's words, tells the daemon and exits with 127.
 func ExecShim(args []string) {
+	if len(args) == 2 && args[0] == tryFeatureArgument && featureCalls[Feature(args[1])] != nil {
+		exitWithFeature(Feature(args[1]))
+	}
 	job, err := readShim(args)
 	refusalFD := firstSocket + len(job.Listen)
 	syscall.CloseOnExec(refusalFD)

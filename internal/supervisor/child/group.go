@@ -44,6 +44,7 @@ func (s *System) Outlived(leader int, left bool, gone func()) bool {
 		s.records.Gone(leader)
 		gone()
 	}
+	left = left || s.subreaperErr != nil // In both cases, the survivors are not children of this process.
 	switch {
 	case !left && s.reaper.outlived(leader, end):
 		return true

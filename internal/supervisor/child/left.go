@@ -1,6 +1,7 @@
 package child
 
 import (
+	"context"
 	"os"
 	"sync"
 	"syscall"
@@ -127,13 +128,21 @@ func (l *left) close(s *System) {
 }
 
 // TakeUpSocket returns the listening socket that a FastCGI program was left with, nil when the system does not give it.
-func TakeUpSocket(c leftover.Child) *os.File { return takeFile(c, int(Stdin), c.Socket) }
+func TakeUpSocket(spawner Spawner, c leftover.Child) *os.File {
+	return takeFile(spawner, c, int(Stdin), c.Socket)
+}
 
 // TakeUpHeld is TakeUpSocket for one of those that the daemon held for a program.
-func TakeUpHeld(c leftover.Child, url string) *os.File { return takeFile(c, c.Descriptor(url), url) }
+func TakeUpHeld(spawner Spawner, c leftover.Child, url string) *os.File {
+	return takeFile(spawner, c, c.Descriptor(url), url)
+}
 
 // takeFile returns what a process has open, nil when the system does not give it.
-func takeFile(c leftover.Child, fd int, name string) *os.File {
+func takeFile(spawner Spawner, c leftover.Child, fd int, name string) *os.File {
+	// SystemCallFilter=@system-service, which systemd recommends, kills a process that calls pidfd_getfd.
+	if CheckFeature(context.Background(), spawner, PidfdGetfd) != nil {
+		return nil
+	}
 	pidfd, err := unix.PidfdOpen(c.PID, 0)
 	if err != nil {
 		return nil

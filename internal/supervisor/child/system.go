@@ -29,6 +29,8 @@ type System struct {
 	cgroups *cgroup.Groups
 	alone   sync.Once // programs that were to have a cgroup run without
 
+	subreaperErr error // If it is not nil, orphans do not become children of this process.
+
 	leftGroups sync.Map // by the pid of their leader: what is left of process groups that are no children of this process
 	quit       chan struct{}
 	notices    sync.Once // sockets that a killed daemon has left are removed
@@ -43,8 +45,6 @@ func NewSystem(logger *slog.Logger) (*System, error) {
 	if err := KeepDescriptors(); err != nil {
 		return nil, err
 	}
-	_, _ = fork.InheritedFiles() // which waits for a child, as no one else may later; an error is told again
-	fork.Reserve()
 	poller, err := newPoller()
 	if err != nil {
 		return nil, err
@@ -61,11 +61,21 @@ func NewSystem(logger *slog.Logger) (*System, error) {
 	}, nil
 }
 
-// Subreaper makes this process the parent of all descendants that lose theirs, as pid 1 is anyway. They are reaped, with a
-// line in the log.
+// NoSubreaper tells users what is lost if Subreaper fails.
+const NoSubreaper = "supervisord cannot be a subreaper, so it may miss processes that outlive their parent"
+
+// Subreaper makes this process the parent of all descendants that lose theirs, as pid 1 is anyway. They are reaped,
+// with a line in the log. The System also works after an error. Call Subreaper before the first Spawn.
 func (s *System) Subreaper() error {
-	return os.NewSyscallError("prctl", unix.Prctl(unix.PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0))
+	err := unix.Prctl(unix.PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0)
+	if err != nil && os.Getpid() != 1 {
+		s.subreaperErr = os.NewSyscallError("prctl", err)
+	}
+	return s.subreaperErr
 }
+
+// SubreaperError returns the result of Subreaper.
+func (s *System) SubreaperError() error { return s.subreaperErr }
 
 // WriteDown has the children written down for the next daemon. It is called before the first of them is spawned or adopted.
 func (s *System) WriteDown(records *leftover.File) { s.records = records }

@@ -2,7 +2,6 @@
 
 package fork
 
-// clone makes a process that shares the memory of this one and makes the calls from the first on, until one of them replaces or ends it. It never runs any
-// code of Go, and needs no stack. The kernel sets living to 0 when the memory is not shared any more.
-// number is that of clone, or of clone3: then flags is the address of its arguments, and size their size.
-func clone(number, flags, size uintptr, living *uint32, first *call) (result uintptr)
+// clone makes the system call of that name and returns its raw result. The child makes the calls from first on, until
+// one of them replaces or ends it. The child runs no Go code and uses no stack.
+func clone(flags uintptr, first *call) (result uintptr)

@@ -1,18 +1,18 @@
 #include "textflag.h"
 
-// func clone(number, flags, size uintptr, living *uint32, first *call) (result uintptr)
-TEXT ·clone(SB), NOSPLIT, $0-48
-	MOVQ	flags+8(FP), DI
-	MOVQ	living+24(FP), R10
-	MOVQ	first+32(FP), R12
-	MOVQ	size+16(FP), SI
+// func clone(flags uintptr, first *call) (result uintptr)
+TEXT ·clone(SB), NOSPLIT, $0-24
+	MOVQ	flags+0(FP), DI
+	MOVQ	first+8(FP), R12
+	MOVQ	$0, SI
 	MOVQ	$0, DX
+	MOVQ	$0, R10
 	MOVQ	$0, R8
-	MOVQ	number+0(FP), AX
+	MOVQ	$56, AX // SYS_CLONE
 	SYSCALL
 	TESTQ	AX, AX
 	JEQ	child
-	MOVQ	AX, result+40(FP)
+	MOVQ	AX, result+16(FP)
 	RET
 child:
 	MOVQ	0(R12), AX
@@ -26,7 +26,7 @@ child:
 	JCS	next // no error
 	MOVQ	48(R12), BX
 	TESTQ	BX, BX
-	JEQ	next // a harmless one
+	JEQ	next // the call may fail
 	MOVQ	BX, R12
 	JMP	child
 next:

@@ -1,18 +1,18 @@
 #include "textflag.h"
 
-// func clone(number, flags, size uintptr, living *uint32, first *call) (result uintptr)
-TEXT ·clone(SB), NOSPLIT, $0-24
-	MOVW	flags+4(FP), R0
-	MOVW	living+12(FP), R4
-	MOVW	first+16(FP), R8
-	MOVW	size+8(FP), R1
+// func clone(flags uintptr, first *call) (result uintptr)
+TEXT ·clone(SB), NOSPLIT, $0-12
+	MOVW	flags+0(FP), R0
+	MOVW	first+4(FP), R8
+	MOVW	$0, R1
 	MOVW	$0, R2
 	MOVW	$0, R3
-	MOVW	number+0(FP), R7
+	MOVW	$0, R4
+	MOVW	$120, R7 // SYS_CLONE
 	SWI	$0
 	CMP	$0, R0
 	BEQ	child
-	MOVW	R0, result+20(FP)
+	MOVW	R0, result+8(FP)
 	RET
 child:
 	MOVW	0(R8), R7
@@ -27,7 +27,7 @@ child:
 	BCC	next // no error
 	MOVW	24(R8), R1
 	CMP	$0, R1
-	BEQ	next // a harmless one
+	BEQ	next // the call may fail
 	MOVW	R1, R8
 	B	child
 next:

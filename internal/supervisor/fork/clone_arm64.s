@@ -1,17 +1,17 @@
 #include "textflag.h"
 
-// func clone(number, flags, size uintptr, living *uint32, first *call) (result uintptr)
-TEXT ·clone(SB), NOSPLIT, $0-48
-	MOVD	flags+8(FP), R0
-	MOVD	living+24(FP), R4
-	MOVD	first+32(FP), R19
-	MOVD	size+16(FP), R1
+// func clone(flags uintptr, first *call) (result uintptr)
+TEXT ·clone(SB), NOSPLIT, $0-24
+	MOVD	flags+0(FP), R0
+	MOVD	first+8(FP), R19
+	MOVD	ZR, R1
 	MOVD	ZR, R2
 	MOVD	ZR, R3
-	MOVD	number+0(FP), R8
+	MOVD	ZR, R4
+	MOVD	$220, R8 // SYS_CLONE
 	SVC
 	CBZ	R0, child
-	MOVD	R0, result+40(FP)
+	MOVD	R0, result+16(FP)
 	RET
 child:
 	MOVD	0(R19), R8
@@ -24,7 +24,7 @@ child:
 	CMN	$4095, R0
 	BCC	next // no error
 	MOVD	48(R19), R1
-	CBZ	R1, next // a harmless one
+	CBZ	R1, next // the call may fail
 	MOVD	R1, R19
 	B	child
 next:

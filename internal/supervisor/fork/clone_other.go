@@ -4,4 +4,5 @@ package fork
 
 import "syscall"
 
-func clone(_, _, _ uintptr, _ *uint32, _ *call) (result uintptr) { return ^uintptr(syscall.ENOSYS - 1) }
+// clone fails with ENOSYS, because this architecture has no assembly for the child.
+func clone(uintptr, *call) (result uintptr) { return ^uintptr(syscall.ENOSYS - 1) }

@@ -1,11 +1,20 @@
-// Package fork starts programs, and knows their pid before their exec has ended.
+// Package fork starts child processes without waiting for their exec.
 //
-// The fork of the standard library returns after the exec, and until then neither the garbage collector nor another fork can go on: a program on a disk
-// that does not answer would stop the whole process.
+// An exec can block for minutes, for example when the program is on an NFS server that is down. syscall.ForkExec uses
+// vfork, which suspends the calling thread until the exec is over. The runtime cannot preempt that thread, so the next
+// garbage collection stops the whole daemon. The standard library offers one way around that: to exec the daemon's own
+// binary first, and the program from there. But that starts a second Go runtime, and makes each start several times as
+// expensive (see docs/development/performance.md).
+//
+// Start therefore calls clone with CLONE_VM and without CLONE_VFORK. The child shares the memory of the daemon, so it
+// must not run Go code. Instead, a few lines of assembly run a list of system calls that the parent has prepared. As in
+// the standard library, the parent learns that the exec is over when a close-on-exec pipe reaches EOF.
+//
+// On architectures without that assembly, and under emulators that refuse the clone, Start falls back on
+// syscall.ForkExec. Unsupported reports that.
 package fork
 
 import (
-	"errors"
 	"os"
 	"runtime"
 	"sync"
@@ -17,175 +26,172 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Command is a program to be started as the leader of a process group. It holds back no signal, and ignores those that this process ignores.
+// Command describes a program to start as the leader of a new process group. The program blocks no signals, and
+// ignores those that this process ignores.
 type Command struct {
 	Path      string
 	Args, Env []string
-	Dir       string              // "" stays in the directory of this process
-	User      *syscall.Credential // nil stays the user of this process
-	Files     []uintptr           // what the program gets as descriptors 0, 1, 2 …
+	Dir       string              // "" keeps the directory of this process
+	User      *syscall.Credential // nil keeps the user of this process
+	Files     []uintptr           // become the descriptors 0, 1, 2 … of the program
 }
 
-// Child is a process from its fork on.
+// Child is a process that Start has created. Its exec may still be pending.
 type Child struct {
-	PID    int
-	apart  uint32  // 0 when it has become the program or has ended; the kernel sets it
-	ledge  *ledge  // nil if the child has got a copy of all descriptors
-	script *script // the system calls of the child before its exec
-	over   sync.Once
-	err    error
+	PID int
+
+	execPipe int     // the read end, or -1 once Await has seen EOF
+	script   *script // read by the child until its exec; nil after finish, and after the fallback
+	finished sync.Once
+	err      error
 }
 
-var errUnknownCall = errors.New("the system has no such fork")
+// cloneMu is held while this process has the write end of an exec pipe open. Otherwise a second child would inherit
+// that end, and delay the EOF that the first start waits for.
+var cloneMu sync.Mutex
 
-// withoutClone3 is set when the kernel or a filter of system calls has refused it.
-var withoutClone3 atomic.Bool
+// cloneErrno is the error with which the system has refused the clone for good, or 0.
+var cloneErrno atomic.Uintptr
 
-// Start forks a child and does not wait for its exec, unless the system has no such fork. The files must stay open until Await has returned true.
+// Unsupported returns why Start has fallen back on syscall.ForkExec. It returns nil if Start has not.
+func Unsupported() error {
+	if errno := syscall.Errno(cloneErrno.Load()); errno != 0 {
+		return os.NewSyscallError("clone", errno)
+	}
+	return nil
+}
+
+// Start creates a child and returns without waiting for its exec. The caller must call Await until it returns true,
+// and must reap the child.
 func Start(cmd *Command) (*Child, error) {
+	if Unsupported() != nil {
+		return startWithForkExec(cmd)
+	}
+	child, err := startWithClone(cmd)
+	if err != nil && Unsupported() != nil {
+		return startWithForkExec(cmd)
+	}
+	return child, err
+}
+
+func startWithClone(cmd *Command) (*Child, error) {
 	limit, err := FileLimit()
 	if err != nil {
-		return startAndWait(cmd)
-	}
-	if !withoutClone3.Load() {
-		c, err := fork(cmd, &limit, true)
-		if err != errUnknownCall {
-			return c, err
-		}
-		withoutClone3.Store(true)
-	}
-	c, err := fork(cmd, &limit, false)
-	if err == errUnknownCall { // another processor, or an emulator
-		return startAndWait(cmd)
-	}
-	return c, err
-}
-
-// fork uses clone or clone3. The second ends the handling of signals by itself, which spares each start a hundred system calls.
-func fork(cmd *Command, limit *unix.Rlimit, clone3 bool) (*Child, error) {
-	c := &Child{apart: 1, ledge: takeLedge(cmd.Files), script: scripts.Get().(*script)}
-	if err := c.script.write(cmd, limit, c.ledge, !clone3); err != nil {
-		c.ledge.release()
 		return nil, err
 	}
-	flags := uintptr(unix.CLONE_VM | unix.CLONE_CHILD_CLEARTID)
-	if c.ledge != nil {
-		flags |= unix.CLONE_FILES
+	cloneMu.Lock()
+	defer cloneMu.Unlock()
+	var pipe [2]int
+	if err := unix.Pipe2(pipe[:], unix.O_CLOEXEC); err != nil {
+		return nil, os.NewSyscallError("pipe", err)
 	}
-	number, first, size := uintptr(unix.SYS_CLONE), flags|uintptr(unix.SIGCHLD), uintptr(0)
-	if clone3 {
-		args := &[8]uint64{0: uint64(flags) | unix.CLONE_CLEAR_SIGHAND, 2: uint64(address(c.script, &c.apart)), 4: uint64(unix.SIGCHLD)} // struct clone_args
-		number, first, size = unix.SYS_CLONE3, address(c.script, args), unsafe.Sizeof(*args)
+	defer unix.Close(pipe[1])
+
+	child := &Child{execPipe: pipe[0], script: scripts.Get().(*script)}
+	err = child.script.write(cmd, &limit, uintptr(pipe[1]))
+	if err == nil {
+		child.PID, err = runScript(child.script)
 	}
+	if err != nil {
+		unix.Close(pipe[0])
+		child.script.release()
+		return nil, err
+	}
+	return child, nil
+}
+
+// runScript creates a process that runs the script, and returns its pid.
+func runScript(s *script) (pid int, err error) {
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
-	all, mask := ^uint64(0), uint64(0)
-	setMask(&all, &mask) // the child must not run a handler of this process
-	result := clone(number, first, size, &c.apart, &c.script.calls[0])
-	setMask(&mask, nil)
-	if err := failure(result); err != 0 {
-		c.ledge.release()
-		if err == unix.ENOSYS || err == unix.EINVAL || err == unix.EPERM && clone3 {
-			return nil, errUnknownCall
-		}
-		return nil, err
+	all, previous := ^uint64(0), uint64(0)
+	setSignalMask(&all, &previous) // The child must not run a signal handler of this process.
+	result := clone(unix.CLONE_VM|uintptr(unix.SIGCHLD), &s.calls[0])
+	setSignalMask(&previous, nil)
+
+	errno := errnoOf(result)
+	switch errno {
+	case 0:
+		return int(result), nil
+	case unix.ENOSYS, unix.EINVAL, unix.EPERM:
+		cloneErrno.Store(uintptr(errno))
 	}
-	c.PID = int(result)
-	return c, nil
+	return 0, errno
 }
 
-func startAndWait(cmd *Command) (*Child, error) {
+// startWithForkExec is the fallback. It returns after the exec.
+func startWithForkExec(cmd *Command) (*Child, error) {
+	LowerFileLimit() // ForkExec cannot set a limit for the child alone.
 	pid, err := syscall.ForkExec(cmd.Path, cmd.Args, &syscall.ProcAttr{
-		Dir: cmd.Dir, Env: cmd.Env, Files: cmd.Files, Sys: &syscall.SysProcAttr{Setpgid: true, Credential: cmd.User},
+		Dir:   cmd.Dir,
+		Env:   cmd.Env,
+		Files: cmd.Files,
+		Sys:   &syscall.SysProcAttr{Setpgid: true, Credential: cmd.User},
 	})
 	if err != nil {
 		return nil, err
 	}
-	return &Child{PID: pid}, nil
+	return &Child{PID: pid, execPipe: -1}, nil
 }
 
-// Await waits until the child has become its program or has ended, but no longer than that. It reports whether it has.
-func (c *Child) Await(patience time.Duration) bool {
-	for end := time.Now().Add(patience); atomic.LoadUint32(&c.apart) != 0; {
-		rest := time.Until(end)
-		if rest <= 0 {
-			return false
-		}
-		wait := unix.NsecToTimespec(rest.Nanoseconds())
-		_, _, _ = unix.Syscall6(unix.SYS_FUTEX, uintptr(unsafe.Pointer(&c.apart)), futexWait, 1, uintptr(unsafe.Pointer(&wait)), 0, 0)
+// Await waits until the child has executed its program or has exited. It returns false if the timeout passes first.
+// Only one goroutine at a time may call Await.
+func (c *Child) Await(timeout time.Duration) bool {
+	if c.execPipe < 0 {
+		return true
 	}
-	c.over.Do(c.finish)
+	if !awaitEOF(c.execPipe, timeout) {
+		return false
+	}
+	unix.Close(c.execPipe)
+	c.execPipe = -1
+	c.finished.Do(c.finish)
 	return true
 }
 
-// futexWait is FUTEX_WAIT of linux/futex.h.
-const futexWait = 0
+// awaitEOF reports whether the write end of a pipe, to which no process writes, is closed within the timeout.
+func awaitEOF(pipe int, timeout time.Duration) bool {
+	fds := []unix.PollFd{{Fd: int32(pipe), Events: unix.POLLIN}}
+	for start := time.Now(); ; {
+		left := min(max(timeout-time.Since(start), 0), time.Hour)                  // A Timespec has only 32 bits on ARM.
+		n, _ := unix.Ppoll(fds, new(unix.NsecToTimespec(left.Nanoseconds())), nil) // The error is EINTR or ENOMEM.
+		if n > 0 {
+			return true
+		}
+		if time.Since(start) >= timeout {
+			return false
+		}
+	}
+}
 
-// Err returns why the child could not become the program, nil if it has, or was killed before. Await must have returned true, or the child must have ended.
+// Err returns why the child could not execute its program. It returns nil if the exec succeeded, or if the child was
+// killed before. Await must have returned true, or the child must have been reaped.
 func (c *Child) Err() error {
-	c.over.Do(c.finish)
+	c.finished.Do(c.finish)
 	return c.err
 }
 
-// finish lets go of all that the child has read, such as its environment.
+// finish collects the result of the script, which the child does not read any more, and releases the script.
 func (c *Child) finish() {
-	if c.script == nil { // the standard library has started it
+	if c.script == nil {
 		return
 	}
-	for i := range c.script.calls {
-		call := &c.script.calls[i]
-		if err := failure(atomic.LoadUintptr(&call.result)); err != 0 && call.orElse != nil && c.err == nil {
-			c.err = err
-		}
-	}
-	c.ledge.release()
+	c.err = c.script.firstError()
 	c.script.release()
-	c.script, c.ledge = nil, nil
+	c.script = nil
 }
 
-// failure returns the error that a system call has returned, 0 for none.
-func failure(result uintptr) syscall.Errno {
-	if result > ^uintptr(4095) {
+// errnoOf returns the error in the raw result of a system call, or 0.
+func errnoOf(result uintptr) syscall.Errno {
+	const maxErrno = 4095
+	if result > ^uintptr(maxErrno) {
 		return syscall.Errno(-result)
 	}
 	return 0
 }
 
-// setMask sets the signals that this thread holds back.
-func setMask(mask, before *uint64) {
-	_, _, _ = syscall.RawSyscall6(unix.SYS_RT_SIGPROCMASK, unix.SIG_SETMASK, uintptr(unsafe.Pointer(mask)), uintptr(unsafe.Pointer(before)), unsafe.Sizeof(*mask), 0, 0)
-}
-
-// InheritedFiles returns the soft limit of open files that this process was started with. The runtime of Go has raised it to one less than the hard
-// limit, and only its own fork gives the former one back. So a child is made that way, which is stopped before it runs, and asked. No other goroutine may
-// wait for children at the first call.
-var InheritedFiles = sync.OnceValues(func() (uint64, error) {
-	var limit unix.Rlimit
-	if err := unix.Getrlimit(unix.RLIMIT_NOFILE, &limit); err != nil || limit.Cur != limit.Max-1 {
-		return limit.Cur, err
-	}
-	runtime.LockOSThread() // it traces the child
-	defer runtime.UnlockOSThread()
-	// Package os would fork twice. Without Pdeathsig, the child of a daemon that is killed just then stays stopped for ever.
-	pid, err := syscall.ForkExec("/proc/self/exe", []string{os.Args[0], "-h"},
-		&syscall.ProcAttr{Env: os.Environ(), Sys: &syscall.SysProcAttr{Ptrace: true, Pdeathsig: syscall.SIGKILL}})
-	if err != nil {
-		return 0, err
-	}
-	err = unix.Prlimit(pid, unix.RLIMIT_NOFILE, nil, &limit)
-	_ = unix.Kill(pid, unix.SIGKILL) // it is a child that was not reaped
-	for status := unix.WaitStatus(0); !status.Signaled(); {
-		if _, err := unix.Wait4(pid, &status, 0, nil); err != nil && err != unix.EINTR {
-			break
-		}
-	}
-	return limit.Cur, err
-})
-
-// FileLimit returns the limit of open files that a program gets.
-func FileLimit() (limit unix.Rlimit, err error) {
-	if err = unix.Getrlimit(unix.RLIMIT_NOFILE, &limit); err == nil && limit.Cur == limit.Max-1 {
-		limit.Cur, err = InheritedFiles()
-	}
-	return limit, err
+// setSignalMask sets the signals that this thread blocks. The call cannot fail.
+func setSignalMask(mask, previous *uint64) {
+	_, _, _ = syscall.RawSyscall6(unix.SYS_RT_SIGPROCMASK, unix.SIG_SETMASK,
+		uintptr(unsafe.Pointer(mask)), uintptr(unsafe.Pointer(previous)), signalSetSize, 0, 0)
 }

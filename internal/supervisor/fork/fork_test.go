@@ -2,6 +2,7 @@ package fork
 
 import (
 	"errors"
+	"fmt"
 	"io"
 	"os"
 	"os/exec"
@@ -27,6 +28,9 @@ func run(t *testing.T, cmd Command, script string) (string, syscall.WaitStatus) 
 	cmd.Path, cmd.Args, cmd.Files = "/bin/sh", []string{"sh", "-c", script}, []uintptr{w.Fd(), w.Fd(), 2}
 	c := start(t, &cmd)
 	w.Close()
+	if !c.Await(time.Minute) {
+		t.Fatal("the exec does not end")
+	}
 	text, err := io.ReadAll(r)
 	if err != nil {
 		t.Fatal(err)
@@ -83,16 +87,6 @@ func TestProgramGetsWhatWasAsked(t *testing.T) {
 	}
 }
 
-func TestProgramGetsTheLimitThatThisProcessGot(t *testing.T) {
-	want, err := exec.Command("/bin/sh", "-c", "ulimit -Sn").Output()
-	if err != nil {
-		t.Fatal(err)
-	}
-	if got, _ := run(t, Command{}, "ulimit -Sn"); got != string(want) {
-		t.Errorf("limit of open files: %q, and with the standard library %q", got, want)
-	}
-}
-
 func TestErrTellsWhyThereIsNoProgram(t *testing.T) {
 	dir := t.TempDir()
 	for _, cmd := range []Command{
@@ -113,7 +107,9 @@ func TestErrTellsWhyThereIsNoProgram(t *testing.T) {
 	}
 }
 
-func TestSlowExecHoldsUpNothingElse(t *testing.T) {
+// slowProgram returns a program whose exec blocks until the test ends.
+func slowProgram(t *testing.T) string {
+	t.Helper()
 	slow := filepath.Join(t.TempDir(), "slow")
 	if out, err := exec.Command("cp", "/bin/sh", slow).CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
@@ -122,10 +118,15 @@ func TestSlowExecHoldsUpNothingElse(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer file.Close()
+	t.Cleanup(func() { file.Close() })
 	if _, err := unix.FcntlInt(file.Fd(), unix.F_SETLEASE, unix.F_WRLCK); err != nil { // all others wait for the file to be opened
 		t.Skip("the file system has no leases:", err)
 	}
+	return slow
+}
+
+func TestSlowExecHoldsUpNothingElse(t *testing.T) {
+	slow := slowProgram(t)
 	c := start(t, &Command{Path: slow, Args: []string{"slow"}, Files: []uintptr{0, 1, 2}})
 	if c.Await(time.Millisecond) {
 		t.Fatal("the exec did not have to wait")
@@ -145,35 +146,72 @@ func TestSlowExecHoldsUpNothingElse(t *testing.T) {
 	}
 }
 
-// TestManyFiles: with either fork, a program gets files with high numbers and no others, and this process keeps nothing of them.
-func TestManyFiles(t *testing.T) {
-	Reserve()
-	if len(ledges) == 0 {
-		t.Skip("close_range needs Linux 5.9 and must not be filtered; without it, a child copies all descriptors")
-	}
-	defer withoutClone3.Store(withoutClone3.Load())
-	signal.Ignore(syscall.SIGUSR2)
-	defer signal.Reset(syscall.SIGUSR2)
-	for _, old := range []bool{false, true} {
-		withoutClone3.Store(old)
-		r, w, err := os.Pipe()
+// A child that hangs in its exec must not keep the pipe of another program open, with or without close_range.
+func TestSlowExecHoldsNoOtherDescriptor(t *testing.T) {
+	original := hasCloseRange
+	defer func() { hasCloseRange = original }()
+	for _, useCloseRange := range []bool{original(), false} {
+		hasCloseRange = func() bool { return useCloseRange }
+		slow := slowProgram(t)
+		var pipe [2]int
+		if err := unix.Pipe2(pipe[:], unix.O_CLOEXEC); err != nil {
+			t.Fatal(err)
+		}
+		high, err := unix.FcntlInt(uintptr(pipe[1]), unix.F_DUPFD_CLOEXEC, 700)
 		if err != nil {
 			t.Fatal(err)
 		}
-		defer r.Close()
-		high, err := unix.FcntlInt(w.Fd(), unix.F_DUPFD_CLOEXEC, manyFiles)
-		if w.Close(); err != nil {
-			t.Fatal(err)
-		}
-		out := uintptr(high)
-		c := start(t, &Command{Path: "/bin/sh", Args: []string{"sh", "-c", "kill -USR2 $$; echo /proc/$$/fd/*"}, Files: []uintptr{r.Fd(), out, out}})
-		if c.ledge == nil || !c.Await(time.Minute) || c.Err() != nil || len(ledges) != cap(ledges) || c.script != nil {
-			t.Fatalf("error %v, %d ledges are free, script %p", c.Err(), len(ledges), c.script)
-		}
+		c := start(t, &Command{Path: slow, Args: []string{"slow"}, Files: []uintptr{0, 1, 2}})
+		unix.Close(pipe[1])
 		unix.Close(high)
-		text, _ := io.ReadAll(r)                                                         // it ends only if no slot has the pipe
-		if status := wait(t, c); status != 0 || len(strings.Fields(string(text))) != 4 { // one is the folder itself
-			t.Errorf("without clone3 %v: status %v, files %s", old, status, text)
+		if !awaitEOF(pipe[0], 20*time.Second) {
+			t.Errorf("close_range %v: the child keeps the pipe open", useCloseRange)
+		}
+		if c.Await(0) {
+			t.Errorf("close_range %v: the exec has ended too early", useCloseRange)
+		}
+		unix.Close(pipe[0])
+		syscall.Kill(c.PID, syscall.SIGKILL)
+		c.Await(time.Minute)
+		wait(t, c)
+	}
+}
+
+// TestFileLimit pins how readOriginalLimit finds the limit that the Go runtime has replaced. The test binary runs
+// again, with a soft limit of 300.
+func TestFileLimit(t *testing.T) {
+	if os.Getenv("FORK_TEST_LIMIT") == "" {
+		script := fmt.Sprintf(`ulimit -Sn 300; exec "$0" -test.run '^%s$'`, t.Name())
+		cmd := exec.Command("/bin/sh", "-c", script, os.Args[0])
+		cmd.Env = append(os.Environ(), "FORK_TEST_LIMIT=300")
+		if out, err := cmd.CombinedOutput(); err != nil {
+			t.Fatalf("%v: %s", err, out)
+		}
+		return
+	}
+	var raised unix.Rlimit
+	unix.Getrlimit(unix.RLIMIT_NOFILE, &raised)
+	check := func(when string, wantProgram, wantOwn uint64) {
+		t.Helper()
+		got, _ := run(t, Command{}, "ulimit -Sn")
+		var own unix.Rlimit
+		unix.Getrlimit(unix.RLIMIT_NOFILE, &own)
+		if got != fmt.Sprintln(wantProgram) || own.Cur != wantOwn {
+			t.Errorf("%s: the program has %q and this process %d, want %d and %d", when, got, own.Cur, wantProgram, wantOwn)
 		}
 	}
+	check("at first", 300, raised.Max-1)
+	undo := LowerFileLimit()
+	check("after LowerFileLimit", 300, 300)
+	undo()
+	check("after its undo", 300, raised.Max-1)
+
+	cloneErrno.Store(uintptr(unix.EINVAL))
+	check("with the fallback", 300, 300)
+	cloneErrno.Store(0)
+
+	if err := SetFileLimit(raised); err != nil {
+		t.Fatal(err)
+	}
+	check("after SetFileLimit to the value of the runtime", raised.Cur, raised.Cur)
 }

@@ -4,41 +4,42 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"unsafe"
 
 	"golang.org/x/sys/unix"
 )
 
-// call is a system call of the child. The assembly knows its layout.
+// call is a system call of the child. The assembly depends on the layout of this struct.
 type call struct {
 	number uintptr
 	args   [4]uintptr
 	result uintptr
-	orElse *call // what follows a failure; nil if that does no harm
+	orElse *call // the call that follows a failure; nil if the script continues
 }
 
-// script is what a child does until its exec.
+// script holds the system calls that a child makes up to its exec, and the memory that they read.
 type script struct {
 	calls []call
-	refer []any   // to what the calls have the addresses of
-	text  []byte  // strings as C has them
-	lists []*byte // of those strings, each ended by nil
+	refer []any   // keeps the values alive whose addresses are arguments
+	text  []byte  // NUL-terminated strings
+	lists []*byte // nil-terminated lists of pointers into text
 }
 
-// scripts are empty ones: with its environment, a script has several kB.
+// scripts is a pool of empty scripts. With its environment, a script takes several kB.
 var scripts = sync.Pool{New: func() any { return new(script) }}
 
-// release forgets a script that no child reads any more. Its environment may have secrets.
+// release returns the script to the pool. It erases the environment, which may hold secrets.
 func (s *script) release() {
 	clear(s.refer)
 	clear(s.text)
 	clear(s.lists)
-	*s = script{s.calls[:0], s.refer[:0], s.text[:0], s.lists[:0]}
+	*s = script{calls: s.calls[:0], refer: s.refer[:0], text: s.text[:0], lists: s.lists[:0]}
 	scripts.Put(s)
 }
 
-// list returns strings as C has them. If text grows, those before stay where they are.
+// list returns a nil-terminated list of C strings. Earlier lists stay valid.
 func (s *script) list(all ...string) []*byte {
 	first := len(s.lists)
 	for _, one := range all {
@@ -52,18 +53,17 @@ func (s *script) list(all ...string) []*byte {
 // exitNotStarted is the status of a child that could not become its program.
 const exitNotStarted = 127
 
-// write writes the script of a command. limit is what the program gets as its limit of open files.
-func (s *script) write(cmd *Command, limit *unix.Rlimit, via *ledge, resetSignals bool) error {
+// write fills the script for a command. limit becomes the limit of open files of the program.
+func (s *script) write(cmd *Command, limit *unix.Rlimit, execPipe uintptr) error {
 	for _, all := range [...][]string{{cmd.Path, cmd.Dir}, cmd.Args, cmd.Env} {
 		if slices.ContainsFunc(all, func(one string) bool { return strings.IndexByte(one, 0) >= 0 }) {
 			return unix.EINVAL
 		}
 	}
 	s.must(unix.SYS_SETPGID)
-	s.placeFiles(via.carry(s, cmd.Files))
-	if resetSignals {
-		s.resetSignals()
-	}
+	s.placeFiles(cmd.Files, execPipe)
+	s.closeFrom(uintptr(len(cmd.Files)) + 1)
+	s.resetSignals()
 	s.must(unix.SYS_RT_SIGPROCMASK, unix.SIG_SETMASK, address(s, new(uint64)), 0, signalSetSize)
 	if u := cmd.User; u != nil {
 		s.must(setgroups, uintptr(len(u.Groups)), address(s, unsafe.SliceData(u.Groups)))
@@ -85,13 +85,14 @@ func (s *script) write(cmd *Command, limit *unix.Rlimit, via *ledge, resetSignal
 	return nil
 }
 
-// may adds a call that may fail, must one without which there is no program.
+// may adds a call whose failure the child ignores.
 func (s *script) may(number uintptr, args ...uintptr) {
 	c := call{number: number}
 	copy(c.args[:], args)
 	s.calls = append(s.calls, c)
 }
 
+// must adds a call whose failure ends the child.
 func (s *script) must(number uintptr, args ...uintptr) {
 	s.may(number, args...)
 	s.calls[len(s.calls)-1].orElse = &unknownEnd
@@ -100,31 +101,21 @@ func (s *script) must(number uintptr, args ...uintptr) {
 // unknownEnd stands for the last call until that is known.
 var unknownEnd call
 
-// address returns that of what the child reads, and keeps it there.
+// address moves a value to the heap, keeps it alive until release, and returns its address.
 func address[T any](s *script, to *T) uintptr {
 	s.refer = append(s.refer, to)
 	return uintptr(unsafe.Pointer(to))
 }
 
-// placeFiles gives the child its descriptors, and closes all others: it must not hold a pipe of another one open if its exec takes long.
-func (s *script) placeFiles(files []uintptr) {
-	files = slices.Clone(files)
-	free := max(slices.Max(files)+1, uintptr(len(files)))
-	for i, fd := range files {
-		if int(fd) < len(files) && int(fd) != i { // it would be overwritten
-			s.must(unix.SYS_DUP3, fd, free, unix.O_CLOEXEC)
-			files[i] = free
-			free++
+// firstError returns the error of the call that has ended the script, or nil.
+func (s *script) firstError() error {
+	for i := range s.calls {
+		call := &s.calls[i]
+		if errno := errnoOf(atomic.LoadUintptr(&call.result)); errno != 0 && call.orElse != nil {
+			return errno
 		}
 	}
-	for i, fd := range files {
-		if int(fd) == i {
-			s.must(unix.SYS_FCNTL, fd, unix.F_SETFD, 0)
-		} else {
-			s.must(unix.SYS_DUP3, fd, uintptr(i), 0)
-		}
-	}
-	s.may(unix.SYS_CLOSE_RANGE, uintptr(len(files)), uintptr(^uint32(0)), 0) // else the exec closes them
+	return nil
 }
 
 const signalSetSize = unsafe.Sizeof(uint64(0))
@@ -132,13 +123,15 @@ const signalSetSize = unsafe.Sizeof(uint64(0))
 // action is struct sigaction of the kernel, whose first word is the handler everywhere.
 type action [8]uintptr
 
-// resetSignals ends the handling of signals by this process. Those that it ignores stay ignored.
+// resetSignals adds the calls that remove the signal handlers of this process. Ignored signals stay ignored.
 func (s *script) resetSignals() {
 	const ignore = 1
 	none := address(s, new(action))
 	for sig := uintptr(1); sig <= 64; sig++ {
-		now := new(action)
-		if _, _, err := syscall.RawSyscall6(unix.SYS_RT_SIGACTION, sig, 0, uintptr(unsafe.Pointer(now)), signalSetSize, 0, 0); err == 0 && now[0] > ignore {
+		var current action
+		_, _, errno := syscall.RawSyscall6(unix.SYS_RT_SIGACTION, sig, 0, uintptr(unsafe.Pointer(&current)),
+			signalSetSize, 0, 0)
+		if errno == 0 && current[0] > ignore {
 			s.may(unix.SYS_RT_SIGACTION, sig, none, 0, signalSetSize)
 		}
 	}

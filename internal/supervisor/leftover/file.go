@@ -10,7 +10,6 @@ import (
 	"os"
 	"slices"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/supvisors/supvisors/internal/process"
@@ -78,7 +77,6 @@ type File struct {
 	log  *slog.Logger
 	self line
 
-	byClock atomic.Bool // see startOf
 	latches latch.Pool
 
 	mu       sync.Mutex

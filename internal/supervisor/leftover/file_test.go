@@ -89,7 +89,7 @@ func TestLeft(t *testing.T) {
 		change func(string) string
 		found  bool
 	}{
-		{"it runs", func(f *File, c Child, _ func()) { f.began(f.begin(c), c.PID, 0) }, nil, true},
+		{"it runs", func(f *File, c Child, _ func()) { f.began(f.begin(c), c.PID) }, nil, true},
 		{"the daemon died between the fork and the pid", func(f *File, c Child, _ func()) {
 			c.PID, c.Started = 0, 0
 			f.begin(c)
@@ -97,21 +97,21 @@ func TestLeft(t *testing.T) {
 		{"it died amid the line with the pid", func(f *File, c Child, _ func()) {
 			pid := c.PID
 			c.PID, c.Started = 0, 0
-			f.began(f.begin(c), pid, 0)
+			f.began(f.begin(c), pid)
 		}, func(text string) string { return text[:len(text)-5] }, true},
 		{"it had ended", func(f *File, c Child, end func()) {
-			f.began(f.begin(c), c.PID, 0)
+			f.began(f.begin(c), c.PID)
 			end()
 		}, nil, false},
-		{"a stranger has its pid", func(f *File, c Child, _ func()) { f.began(f.begin(c), c.PID, 0) }, func(text string) string {
+		{"a stranger has its pid", func(f *File, c Child, _ func()) { f.began(f.begin(c), c.PID) }, func(text string) string {
 			i := strings.LastIndex(text, `"started":`) + len(`"started":`)
 			return text[:i] + "1" + text[i:]
 		}, false},
-		{"the host was started again", func(f *File, c Child, _ func()) { f.began(f.begin(c), c.PID, 0) },
+		{"the host was started again", func(f *File, c Child, _ func()) { f.began(f.begin(c), c.PID) },
 			func(text string) string { return strings.Replace(text, `"place":"`, `"place":"x`, 1) }, false},
-		{"a later release has written it", func(f *File, c Child, _ func()) { f.began(f.begin(c), c.PID, 0) },
+		{"a later release has written it", func(f *File, c Child, _ func()) { f.began(f.begin(c), c.PID) },
 			func(text string) string { return strings.Replace(text, `"format":1`, `"format":2`, 1) }, false},
-		{"the file is damaged", func(f *File, c Child, _ func()) { f.began(f.begin(c), c.PID, 0) },
+		{"the file is damaged", func(f *File, c Child, _ func()) { f.began(f.begin(c), c.PID) },
 			func(text string) string { return "\x00\x00" + text[10:] }, false},
 	}
 	for _, c := range cases {
@@ -137,7 +137,7 @@ func TestInUse(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "children")
 	f, _ := open(t, path)
 	child, _ := sleeper(t)
-	f.began(f.begin(child), child.PID, 0)
+	f.began(f.begin(child), child.PID)
 	if _, left := open(t, path); len(left) > 0 { // this very process, after an upgrade in place
 		t.Errorf("it has left %+v to itself", left)
 	}
@@ -164,10 +164,10 @@ func TestSize(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "children")
 	f, _ := open(t, path)
 	child, _ := sleeper(t)
-	f.began(f.begin(child), child.PID, 0)
+	f.began(f.begin(child), child.PID)
 	short, end := sleeper(t)
 	for range 5000 {
-		f.began(f.begin(short), short.PID, 0)
+		f.began(f.begin(short), short.PID)
 		f.Ended(short.PID, nil)
 	}
 	end()
@@ -193,7 +193,7 @@ func TestGroupsThatEnd(t *testing.T) {
 	child, _ := sleeper(t)
 	child.Stop.KillAsGroup = true
 	for _, outlived := range []bool{false, true, false} {
-		f.began(f.begin(child), child.PID, 0)
+		f.began(f.begin(child), child.PID)
 		f.Ended(child.PID, func() bool { return outlived })
 		if _, known := f.running[child.PID]; known != outlived {
 			t.Errorf("outlived %v, remembered %v", outlived, known)
@@ -231,12 +231,12 @@ func TestFullDisk(t *testing.T) {
 	}
 	f.file.Close()
 	child, _ := sleeper(t)
-	f.began(f.begin(child), child.PID, 0)
+	f.began(f.begin(child), child.PID)
 	if err := os.Rename(dir+".away", dir); err != nil {
 		t.Fatal(err)
 	}
 	other, _ := sleeper(t)
-	f.began(f.begin(other), other.PID, 0)
+	f.began(f.begin(other), other.PID)
 	killed(t, path, nil)
 	if _, left := open(t, path); len(left) != 2 || strings.Count(log.String(), "not written down") != 1 {
 		t.Errorf("left: %+v, log:\n%s", left, &log)
@@ -288,9 +288,9 @@ func TestDiskThatStandsStill(t *testing.T) {
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		f.began(f.begin(child), child.PID, 0)
+		f.began(f.begin(child), child.PID)
 		child.Dir = "late"
-		f.began(f.begin(child), child.PID, 0)
+		f.began(f.begin(child), child.PID)
 	}()
 	select {
 	case <-done:
@@ -310,8 +310,8 @@ func TestDiskThatStandsStill(t *testing.T) {
 	f.Close()
 }
 
-// Forks that share a tick with the clock are not looked up in /proc. The next daemon must find them there all the same.
-func TestStartByTheClock(t *testing.T) {
+// The next daemon must find every child, also if many were forked within one clock tick.
+func TestManyForksAreFound(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "children")
 	f, _ := open(t, path)
 	const n = 40
@@ -324,20 +324,19 @@ func TestStartByTheClock(t *testing.T) {
 		}
 	}
 	killed(t, path, nil)
-	if _, left := open(t, path); len(left) != n || !f.byClock.Load() {
-		t.Errorf("%d of %d children were found; by the clock: %v", len(left), n, f.byClock.Load())
+	if _, left := open(t, path); len(left) != n {
+		t.Errorf("%d of %d children were found", len(left), n)
 	}
 }
 
-// BenchmarkFork guards what the record of a child costs: two writes, and nothing in /proc.
+// BenchmarkFork guards what the record of a child costs: two writes, and one read in /proc.
 func BenchmarkFork(b *testing.B) {
 	f, _, err := Open(filepath.Join(b.TempDir(), "children"), slog.New(slog.DiscardHandler))
 	if err != nil {
 		b.Fatal(err)
 	}
 	defer f.Close()
-	f.byClock.Store(true)
-	costtest.Guard(b, costtest.Budget{Allocs: 40, Calls: 2.5}, func() {
+	costtest.Guard(b, costtest.Budget{Allocs: 40, Calls: 3.5}, func() {
 		pid, _ := f.Fork(Child{Group: "g", Name: "p"}, func() (int, error) { return os.Getpid(), nil })
 		f.Ended(pid, nil)
 	})

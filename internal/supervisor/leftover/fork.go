@@ -6,12 +6,11 @@ func (f *File) Fork(c Child, fork func() (pid int, err error)) (int, error) {
 		return fork()
 	}
 	id := f.begin(c)
-	tick := now()
 	pid, err := fork()
 	if err != nil {
 		f.failedFork(id)
 	} else {
-		f.began(id, pid, tick)
+		f.began(id, pid)
 	}
 	return pid, err
 }
@@ -27,9 +26,9 @@ func (f *File) begin(c Child) (id int) {
 	return id
 }
 
-// began adds the pid of a child that was forked in that tick or later.
-func (f *File) began(id, pid int, tick uint64) {
-	started, err := f.startOf(pid, tick)
+// began adds the pid and the start time of a child to its record.
+func (f *File) began(id, pid int) {
+	stat, err := readStat(pid)
 	if err != nil {
 		f.failedFork(id)
 		return
@@ -37,9 +36,9 @@ func (f *File) began(id, pid int, tick uint64) {
 	f.mu.Lock()
 	c := f.starting[id]
 	delete(f.starting, id)
-	c.PID, c.Started = pid, started
+	c.PID, c.Started = pid, stat.started
 	f.running[pid] = c
-	f.append(line{ID: id, PID: pid, Started: started})
+	f.append(line{ID: id, PID: pid, Started: stat.started})
 	f.unlockAndAwait()
 }
 
@@ -47,17 +46,4 @@ func (f *File) failedFork(id int) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	delete(f.starting, id)
-}
-
-// startOf returns when a child has started. Nearly always it is still the tick of before its fork. That spares the kernel the files of the child in /proc,
-// which cost as much as the fork. The first look there shows whether both count alike.
-func (f *File) startOf(pid int, tick uint64) (uint64, error) {
-	if f.byClock.Load() && now() == tick {
-		return tick, nil
-	}
-	s, err := readStat(pid)
-	if err == nil && s.started == tick {
-		f.byClock.Store(true)
-	}
-	return s.started, err
 }

@@ -16,6 +16,9 @@ import (
 // Main runs the tests of a package. It makes the test binary also the fake program that they start, with the roles of
 // package fakeprog and those in extra, which may be nil. The role "idle" exits when its Supervisor has gone.
 func Main(m *testing.M, extra map[string]fakeprog.Role) {
+	if len(os.Args) > 1 && os.Args[1] == child.ShimCommand {
+		child.ExecShim(os.Args[2:])
+	}
 	roles := map[string]fakeprog.Role{"idle": func([]string) { io.Copy(io.Discard, os.Stdin) }}
 	maps.Copy(roles, extra)
 	fakeprog.Dispatch(roles)

@@ -1,0 +1,52 @@
+package doctor
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+
+	"github.com/supvisors/supvisors/internal/supervisor/child"
+	"github.com/supvisors/supvisors/internal/supervisor/fork"
+)
+
+// features lists the system calls for which the daemon has no complete fallback.
+var features = []struct {
+	feature     child.Feature
+	loss        string
+	clusterOnly bool
+}{
+	{feature: child.Memfd, loss: "upgrades in place and notifications by command do not work"},
+	{feature: child.Inotify, loss: "logs cannot be followed, and update locks are not watched"},
+	{feature: child.Timerfd, loss: "this node takes no part in leases", clusterOnly: true},
+	{feature: child.Netlink, loss: "this node cannot see or change the addresses of its host", clusterOnly: true},
+}
+
+// KernelFeatures warns of the features that the kernel, a sandbox or a seccomp filter refuses to the daemon.
+func KernelFeatures(ctx context.Context, system *child.System, inCluster bool) (found []Problem) {
+	const allowCall = "allow the system call in SystemCallFilter= of the unit or in the seccomp profile of the " +
+		"container; or use a later kernel, sandbox or emulator"
+	warn := func(loss string, cause error, cure string) {
+		text := fmt.Sprintf("%s (%v)", loss, cause)
+		found = append(found, Problem{Severity: Warning, Check: Kernel, Problem: text, Cure: cure})
+	}
+	if err := system.SubreaperError(); err != nil {
+		warn(child.NoSubreaper, err, allowCall)
+	}
+	if err := fork.Unsupported(); err != nil {
+		warn("a program on a disk that hangs blocks supervisord, which also has only the open files of a program", err,
+			"run it without an emulator; or keep programs on local disks, and raise minfds for many programs")
+	}
+	if _, err := os.Stat("/proc/self/stat"); err != nil {
+		warn("statistics, leases, followed logs and the search for leftover processes do not work", err, "mount /proc")
+	}
+	for _, f := range features {
+		if f.clusterOnly && !inCluster {
+			continue
+		}
+		if refusal, ok := errors.AsType[*child.FeatureError](child.CheckFeature(ctx, system, f.feature)); ok {
+			warn(f.loss, refusal, allowCall)
+		}
+	}
+	return found
+}

@@ -1,0 +1,65 @@
+package fork
+
+import (
+	"fmt"
+	"math"
+	"os"
+	"slices"
+	"strings"
+	"sync"
+
+	"golang.org/x/sys/unix"
+)
+
+// placeFiles adds the calls that move the files to the descriptors 0, 1, 2 …, and the exec pipe to the next one.
+func (s *script) placeFiles(files []uintptr, execPipe uintptr) {
+	sources := append(slices.Clone(files), execPipe)
+	free := max(slices.Max(sources)+1, uintptr(len(sources)))
+	for target, fd := range sources {
+		if int(fd) < len(sources) && int(fd) != target { // Another file would overwrite it.
+			s.must(unix.SYS_DUP3, fd, free, unix.O_CLOEXEC)
+			sources[target] = free
+			free++
+		}
+	}
+	for target, fd := range sources {
+		isExecPipe := target == len(files)
+		switch {
+		case int(fd) != target && isExecPipe:
+			s.must(unix.SYS_DUP3, fd, uintptr(target), unix.O_CLOEXEC)
+		case int(fd) != target:
+			s.must(unix.SYS_DUP3, fd, uintptr(target), 0)
+		case !isExecPipe:
+			s.must(unix.SYS_FCNTL, fd, unix.F_SETFD, 0)
+		}
+	}
+}
+
+// closeFrom adds the calls that close all descriptors from first on. The exec would close them too. But a child that
+// hangs before must not keep the pipes of other programs from reaching EOF, or their sockets bound.
+func (s *script) closeFrom(first uintptr) {
+	if hasCloseRange() {
+		s.may(unix.SYS_CLOSE_RANGE, first, math.MaxUint32, 0)
+		return
+	}
+	for fd, end := first, descriptorTableSize(); fd < end; fd++ {
+		s.may(unix.SYS_CLOSE, fd)
+	}
+}
+
+// hasCloseRange reports whether close_range works. It needs Linux 5.9, and older seccomp profiles refuse it.
+var hasCloseRange = sync.OnceValue(func() bool {
+	return unix.CloseRange(math.MaxUint32, math.MaxUint32, 0) == nil
+})
+
+// descriptorTableSize returns a number above all open descriptors of this process. Without /proc, it returns a guess.
+func descriptorTableSize() uintptr {
+	const guess = 1024
+	status, _ := os.ReadFile("/proc/self/status") // An error leads to the guess.
+	_, value, _ := strings.Cut(string(status), "\nFDSize:")
+	var size uintptr
+	if _, err := fmt.Sscan(value, &size); err != nil {
+		return guess
+	}
+	return size
+}
