@@ -47,11 +47,15 @@ type Config struct {
 
 	// InactivityTicks is Supvisors' option. Above its default of 2 it makes the wait for a silent node longer in proportion.
 	InactivityTicks int
-	Timings         Timings // the zero value stands for Calm()
+	// NodeTimeout is how long a peer may be silent before it is lost. With 0, memberlist alone finds silent peers.
+	NodeTimeout time.Duration
+	Timings     Timings // the zero value stands for Calm()
 
 	// Dial and Resolve replace the network; nil stands for the real one.
 	Dial    func(ctx context.Context, network, addr string) (net.Conn, error)
 	Resolve func(ctx context.Context, host string) ([]netip.Addr, error)
+
+	known *knownNodes // nil outside a Membership
 }
 
 // Secure is how nodes with certificates gossip.
@@ -115,6 +119,7 @@ func (c *Config) prepare() error {
 	if c.Timings == (Timings{}) {
 		c.Timings = Calm()
 	}
+	c.known = newKnownNodes(c.Name, c.Peers)
 	c.fillNetwork()
 	return nil
 }
@@ -122,7 +127,9 @@ func (c *Config) prepare() error {
 // fillNetwork stands the real network for what is not replaced.
 func (c *Config) fillNetwork() {
 	if c.Dial == nil {
-		c.Dial = dialerWithin(c.patience(dialTimeout), ackTimeout)
+		c.Dial = func(ctx context.Context, network, addr string) (net.Conn, error) {
+			return dialerWithin(c.patience(dialTimeout), ackTimeout)(ctx, network, addr)
+		}
 	}
 	if c.Resolve == nil {
 		c.Resolve = lookup
@@ -142,7 +149,12 @@ func (c *Config) suspicionWindow(nodes int) time.Duration {
 }
 
 // crowding is 1 for a small cluster, and grows with the number of nodes.
-func (c *Config) crowding() int { return 1 + len(c.Peers)/Crowd }
+func (c *Config) crowding() int {
+	if c.known == nil {
+		return 1 + len(c.Peers)/Crowd
+	}
+	return 1 + c.known.count()/Crowd
+}
 
 // patience stretches the time limit of a small cluster. A request that is given up and repeated only adds to the load.
 func (c *Config) patience(limit time.Duration) time.Duration {

@@ -70,12 +70,17 @@ func (m *Membership) doubt(p *peer, at member, pause time.Duration) {
 }
 
 // answers reports whether a peer answers this node. A peer that is too busy for a ping counts too, if its stream spoke while gossip suspected it.
+// The pings go on for at least Config.NodeTimeout, so that memberlist does not cut a long timeout short.
 func (m *Membership) answers(ctx context.Context, p member, spoke *atomic.Pointer[time.Time]) bool {
 	to, err := netip.ParseAddrPort(p.addr)
 	if err != nil {
 		return false
 	}
-	for range 1 + m.cfg.suspicionMult() {
+	tries, deadline := 1+m.cfg.suspicionMult(), time.Now().Add(m.cfg.NodeTimeout)
+	for try := 0; try < tries || time.Now().Before(deadline); try++ {
+		if try >= tries {
+			wait(m.ctx, min(m.cfg.Timings.Probe, time.Until(deadline)))
+		}
 		if ctx.Err() != nil || !m.allowed(p.name) {
 			return false
 		}

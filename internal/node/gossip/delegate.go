@@ -24,6 +24,7 @@ type (
 	checkName struct{}
 	news      struct{} // for the others, from memberlist
 	resync    struct{ name string }
+	witnessed struct{ name string } // the peer has answered the ping of another node
 )
 
 // member is a node as memberlist knows it.
@@ -66,11 +67,16 @@ func (i *inbox) take() []any {
 
 // eventDelegate implements memberlist.EventDelegate.
 type eventDelegate struct {
-	self  string
-	inbox *inbox
+	self      string
+	inbox     *inbox
+	countNode func(name string) // adapts the timings to a node that has joined
 }
 
-func (d eventDelegate) NotifyJoin(n *memberlist.Node)   { d.notify(n, memberJoined{memberOf(n)}) }
+func (d eventDelegate) NotifyJoin(n *memberlist.Node) {
+	d.countNode(n.Name)
+	d.notify(n, memberJoined{memberOf(n)})
+}
+
 func (d eventDelegate) NotifyUpdate(n *memberlist.Node) { d.notify(n, memberUpdated{memberOf(n)}) }
 func (d eventDelegate) NotifyLeave(n *memberlist.Node)  { d.notify(n, memberLeft{n.Name}) }
 
@@ -80,11 +86,14 @@ func (d eventDelegate) notify(n *memberlist.Node, what any) {
 	}
 }
 
-// metaDelegate implements memberlist.Delegate: it carries the Meta and nothing else.
-type metaDelegate struct{ meta *atomic.Pointer[[]byte] }
+// metaDelegate implements memberlist.Delegate: it carries the Meta, and receives user messages.
+type metaDelegate struct {
+	meta          *atomic.Pointer[[]byte]
+	handleMessage func([]byte)
+}
 
 func (d metaDelegate) NodeMeta(int) []byte               { return *d.meta.Load() }
-func (d metaDelegate) NotifyMsg([]byte)                  {}
+func (d metaDelegate) NotifyMsg(data []byte)             { d.handleMessage(data) }
 func (d metaDelegate) GetBroadcasts(int, int) [][]byte   { return nil }
 func (d metaDelegate) LocalState(bool) []byte            { return nil }
 func (d metaDelegate) MergeRemoteState(_ []byte, _ bool) {}

@@ -18,6 +18,10 @@
 //     seen by all in a fraction of a second.
 //   - The member says that it is about to end (last line of its stream): Left, at once.
 //   - The stream answers with another epoch than the one known: the node was restarted: Left, then Joined.
+//   - With Config.NodeTimeout, the stream carries heartbeats. If they stop for that long, and no other node gets an
+//     answer to a ping of the member either: Left. Time in which this node was paused or did not read does not count.
+//     Only an open stream is timed. An upgrade in place closes its streams first, and earlier releases send no
+//     heartbeats, so memberlist judges those members.
 //   - After such a Left, the peer is Joined again when, and only when, its stream answers or memberlist reports a join after a
 //     loss. Both take a live process that holds the cluster secret and listens on the port.
 //   - memberlist's loss of a member may be no more than what another node believes, which was cut off itself. This node asks the member, and

@@ -39,6 +39,8 @@ var (
 // What a follower reports.
 type (
 	streamUp struct{ epoch string }
+	// streamWithoutHeartbeats follows streamUp if the peer has ignored the request for heartbeats.
+	streamWithoutHeartbeats struct{}
 	// streamData is a line of the stream of the run epoch.
 	streamData struct {
 		epoch string
@@ -46,7 +48,7 @@ type (
 	}
 	// streamDown ends what streamUp began, or is the first failure to begin.
 	streamDown struct{ err error }
-	// streamGone tells that the peer ended: it said so, or nobody listens on its port.
+	// streamGone tells that the peer ended: it said so, nobody listens on its port, or its heartbeats have stopped.
 	streamGone struct{ reason Reason }
 )
 
@@ -63,10 +65,11 @@ type follower struct {
 	self       string // epoch of this node
 	trust      *Trust
 	dial       func(ctx context.Context, network, addr string) (net.Conn, error)
-	client     *http.Client
+	newClient  func() *http.Client // has the timeouts for the present size of the cluster
 	scheme     string
 	out        chan<- report
 	stop       context.CancelFunc
+	monitor    *heartbeatMonitor // nil without Config.NodeTimeout
 
 	epoch string // position in the peer's log: the run,
 	next  uint64 // and the number of the next entry; epoch "" stands for a snapshot first
@@ -75,7 +78,7 @@ type follower struct {
 // newFollower prepares a follower of the peer at addr from the position on.
 func newFollower(cfg *Config, name, addr, epoch string, next uint64, out chan<- report) *follower {
 	f := &follower{name: name, addr: addr, self: cfg.Meta.Epoch, trust: cfg.Trust, dial: cfg.Dial, scheme: cfg.scheme(), out: out, epoch: epoch, next: next}
-	f.client = cfg.client(addr)
+	f.newClient = func() *http.Client { return cfg.client(addr) }
 	return f
 }
 
@@ -113,6 +116,9 @@ func (f *follower) run(ctx context.Context) {
 		if errors.Is(err, errBye) {
 			f.epoch, dead = "", true
 			f.tell(ctx, streamGone{Leaving})
+		} else if errors.Is(err, errNodeTimeout) {
+			f.epoch, dead = "", true
+			f.tell(ctx, streamGone{reason: Lost})
 		} else if !dead && f.refused(ctx) {
 			f.epoch, dead = "", true
 			f.tell(ctx, streamGone{Refused})
@@ -183,13 +189,38 @@ func (f *follower) follow(ctx context.Context) (up bool, err error) {
 		f.epoch = ""
 	}
 	f.tell(ctx, streamUp{epoch})
-	silence := time.AfterFunc(silenceTimeout, func() { cancel(errSilence) })
+	silence := time.AfterFunc(f.maxSilence(), func() { cancel(errSilence) })
 	defer silence.Stop()
-	err = f.read(ctx, resp.Body, epoch, silence)
+	err = f.read(ctx, f.monitorStream(ctx, resp, cancel), epoch, silence)
 	if cause := context.Cause(ctx); cause != nil {
 		err = cause
 	}
 	return true, err
+}
+
+// maxSilence returns how long a stream may be silent before it is opened anew. The monitor must be able to end first.
+func (f *follower) maxSilence() time.Duration {
+	if f.monitor == nil {
+		return silenceTimeout
+	}
+	return max(silenceTimeout, 2*f.monitor.timeout)
+}
+
+// monitorStream returns the reader of a stream, and cancels the stream if its heartbeats stop before ctx ends.
+func (f *follower) monitorStream(ctx context.Context, resp *http.Response, cancel context.CancelCauseFunc) io.Reader {
+	if f.monitor == nil {
+		return resp.Body
+	}
+	if resp.Header.Get(headerHeartbeat) == "" {
+		f.tell(ctx, streamWithoutHeartbeats{})
+		return resp.Body
+	}
+	go func() {
+		if f.monitor.waitForTimeout(ctx) {
+			cancel(errNodeTimeout)
+		}
+	}()
+	return monitoredReader{stream: resp.Body, monitor: f.monitor}
 }
 
 // open sends the request and checks the answer.
@@ -199,13 +230,16 @@ func (f *follower) open(ctx context.Context) (*http.Response, error) {
 		q.Set("epoch", f.epoch)
 		q.Set("from", strconv.FormatUint(f.next, 10))
 	}
+	if f.monitor != nil {
+		q.Set(heartbeatParam, formatHeartbeat(f.monitor.timeout))
+	}
 	u := url.URL{Scheme: f.scheme, Host: f.name, Path: eventsPath, RawQuery: q.Encode()}
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, u.String(), nil)
 	if err != nil {
 		return nil, err
 	}
 	f.trust.Sign(req, f.name, nil)
-	resp, err := f.client.Do(req)
+	resp, err := f.newClient().Do(req)
 	if err != nil {
 		return nil, err
 	}
@@ -234,7 +268,7 @@ func (f *follower) read(ctx context.Context, body io.Reader, epoch string, silen
 		if err != nil {
 			return err
 		}
-		silence.Reset(silenceTimeout)
+		silence.Reset(f.maxSilence())
 		if len(b) == 0 {
 			continue
 		}

@@ -10,4 +10,5 @@ func TestJSONFormats(t *testing.T) {
 	formattest.Check[line](t, "line")
 	formattest.Check[Meta](t, "meta")
 	formattest.Check[announcement](t, "announcement")
+	formattest.Check[witnessMessage](t, "witness")
 }

@@ -42,8 +42,11 @@ type loop struct {
 	doubt    func(p *peer, at member, pause time.Duration) // finds out whether a peer answers
 	name     nameClaim
 
-	peers map[string]*peer
-	view  atomic.Pointer[[]Member]
+	askWitnesses func(peer string) // asks other nodes to ping a silent peer
+
+	warned onceSet
+	peers  map[string]*peer
+	view   atomic.Pointer[[]Member]
 
 	ctx context.Context
 	wg  sync.WaitGroup // followers
@@ -124,6 +127,10 @@ func (l *loop) handle(what any) {
 	case answered:
 		if p := w.peer; l.peers[p.name] == p {
 			l.judge(p, p.Answered(w.answers), l.cfg.patience(l.cfg.Timings.Probe))
+		}
+	case witnessed:
+		if p := l.peers[w.name]; p != nil && p.follower != nil && p.follower.monitor != nil {
+			p.follower.monitor.recordSignOfLife()
 		}
 	case Moved: // connections from the old address bring nothing any more
 		for _, p := range l.peers {
@@ -212,6 +219,11 @@ func (l *loop) stream(p *peer, what any) {
 		}
 		p.up, p.complaint = true, ""
 		l.notify(StreamUp{p.name, w.epoch})
+	case streamWithoutHeartbeats:
+		if l.warned.first(p.name, p.meta.Epoch) {
+			l.log.Warn("node_timeout cannot shorten the wait for this node, because its release sends no heartbeats. "+
+				"Upgrade the node", "node", p.name)
+		}
 	case streamDown:
 		l.down(p, w.err)
 	case streamGone:
@@ -272,6 +284,9 @@ func (l *loop) follow(p *peer) {
 	ctx, stop := context.WithCancel(l.ctx)
 	f := newFollower(l.cfg, p.name, p.addr, p.epoch, p.seq+1, l.streams)
 	f.stop, p.follower = stop, f
+	if l.cfg.NodeTimeout > 0 {
+		f.monitor = newHeartbeatMonitor(l.cfg.NodeTimeout, func() { l.askWitnesses(f.name) })
+	}
 	l.wg.Go(func() { f.run(ctx) }) // p is the loop's
 }
 

@@ -32,6 +32,9 @@ const (
 	// retransmitMult is memberlist's: how often a node tells one thing, times the digits of the number of nodes. In a small cluster half
 	// of it may go back to where it came from.
 	retransmitMult = 8
+	// maxStreamTimeout is memberlist's own limit for an exchange over a stream, which cannot change later. The
+	// transport shortens it to the limit for the present size of the cluster.
+	maxStreamTimeout = 5 * time.Minute
 )
 
 // Membership is one node's part in the cluster. Its methods may be called from any goroutine.
@@ -51,6 +54,8 @@ type Membership struct {
 	metaNew   chan struct{}          // holds a token when meta was changed
 	news      chan struct{}          // holds a token when memberlist has something that cannot wait for its next tick
 
+	witnessPings chan struct{} // holds a token for each ping that is in progress for another node
+
 	ctx  context.Context // ends with Shutdown
 	stop context.CancelFunc
 	away context.CancelFunc // ends the rejoin loop
@@ -65,6 +70,7 @@ func New(cfg Config) (*Membership, error) {
 		return nil, fmt.Errorf("configure gossip: %w", err)
 	}
 	m := &Membership{cfg: cfg, allow: cfg.allowed(), metaNew: make(chan struct{}, 1), news: make(chan struct{}, 1)}
+	m.witnessPings = make(chan struct{}, maxWitnessPings)
 	m.place.at.Store(&cfg.Advertise)
 	m.place.again = make(chan struct{}, 1)
 	if err := m.setFacts(&cfg.Meta); err != nil {
@@ -88,6 +94,7 @@ func (m *Membership) Start() error {
 	}
 	m.transport.locate = m.locate
 	m.loop.lost, m.loop.hurry, m.loop.ask, m.loop.reads, m.loop.doubt = m.transport.senders.forget, m.hurry, m.exchange, m.events.reads, m.doubt
+	m.loop.askWitnesses = m.askWitnesses
 	settings := m.settings()
 	settings.Keyring, err = m.cfg.Trust.newRing()
 	var list *memberlist.Memberlist
@@ -126,13 +133,18 @@ func (m *Membership) settings() *memberlist.Config {
 	c.SuspicionMult, c.SuspicionMaxTimeoutMult = m.cfg.suspicionMult(), t.SuspicionMaxMult
 	c.RetransmitMult = max(retransmitMult/m.cfg.crowding(), 2)
 	c.GossipInterval, c.PushPullInterval = t.Gossip, t.PushPull
-	c.AwarenessMaxMultiplier, c.TCPTimeout = t.AwarenessMax, m.cfg.patience(t.Stream)
+	c.AwarenessMaxMultiplier, c.TCPTimeout = t.AwarenessMax, maxStreamTimeout
 	c.DeadNodeReclaimTime = time.Second // a node may come back at another address
 	c.EnableCompression = false         // messages are small
 	c.BindPort = int(m.cfg.Advertise.Port())
 	c.AdvertisePort = c.BindPort
-	c.Delegate = metaDelegate{&m.meta}
-	c.Events = eventDelegate{m.cfg.Name, m.loop.inbox}
+	c.Delegate = metaDelegate{meta: &m.meta, handleMessage: m.handleWitnessMessage}
+	c.Events = eventDelegate{self: m.cfg.Name, inbox: m.loop.inbox, countNode: func(name string) {
+		m.cfg.known.add(name)
+		// memberlist has no method to change the multiplier. It reads the field for each suspicion, and holds the
+		// same lock then as it does during this callback.
+		c.SuspicionMult = m.cfg.suspicionMult()
+	}}
 	c.Alive, c.Conflict = guard, guard
 	c.Logger = log.New(libraryLog{m.cfg.Logger, m.hurry}, "", 0)
 	return c
@@ -199,7 +211,10 @@ func (m *Membership) update() {
 func (m *Membership) Resync(name string) { m.loop.inbox.put(resync{name}) }
 
 // Forget stops the attempts to rejoin a peer that is not configured, until this node hears of it again.
-func (m *Membership) Forget(name string) { m.rejoiner.forget(name) }
+func (m *Membership) Forget(name string) {
+	m.rejoiner.forget(name)
+	m.cfg.known.remove(name)
+}
 
 // Members returns the peers that memberlist has, sorted by name. The slice is shared and must not be changed.
 func (m *Membership) Members() []Member { return *m.loop.view.Load() }

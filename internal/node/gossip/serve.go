@@ -2,6 +2,7 @@ package gossip
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -48,7 +49,7 @@ func newEvents(log *Log, trust *Trust, allow func(string) bool, logger *slog.Log
 
 // ServeHTTP answers GET /cluster/events?epoch=E&from=N&run=R to the run R of another node: entries from number N on if this is run E of the node and they are kept,
 // else a snapshot and what follows. A node that said goodbye answers 410. With joinCheckParam, it only answers whether the sender
-// would be let in.
+// would be let in. With heartbeatParam, an idle stream carries a blank line at that interval.
 func (e *events) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if r.Method != http.MethodGet {
 		w.Header().Set("Allow", http.MethodGet)
@@ -78,6 +79,10 @@ func (e *events) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	next, _ := strconv.ParseUint(q.Get("from"), 10, 64)
 	s := &stream{log: e.log, w: w, rc: http.NewResponseController(w), cancel: cancel}
 	s.next.Store(next)
+	s.heartbeat = parseHeartbeat(q.Get(heartbeatParam))
+	if s.heartbeat > 0 {
+		w.Header().Set(headerHeartbeat, strconv.FormatInt(s.heartbeat.Milliseconds(), 10))
+	}
 	defer e.enter(reader{from, q.Get("run")}, s)()
 	w.Header().Set("Content-Type", "application/x-ndjson")
 	w.Header().Set("Cache-Control", "no-store")
@@ -138,6 +143,8 @@ type stream struct {
 	rc     *http.ResponseController
 	cancel context.CancelCauseFunc
 	next   atomic.Uint64 // number of the entry to be written next; only the stream changes it
+
+	heartbeat time.Duration // the interval that the reader has asked for; 0 for none
 }
 
 func (s *stream) run(ctx context.Context, snapshot bool) error {
@@ -147,7 +154,8 @@ func (s *stream) run(ctx context.Context, snapshot bool) error {
 	if err := s.write(nil); err != nil { // the reader wants to know that it is connected
 		return err
 	}
-	alive := time.NewTicker(keepAlive)
+	interval := cmp.Or(s.heartbeat, keepAlive)
+	alive := time.NewTicker(interval)
 	defer alive.Stop()
 	for tries := 0; ; {
 		if snapshot {
@@ -168,7 +176,7 @@ func (s *stream) run(ctx context.Context, snapshot bool) error {
 			}
 			tries = 0
 			s.next.Add(uint64(len(p.lines)))
-			alive.Reset(keepAlive)
+			alive.Reset(interval)
 			continue
 		}
 		if p.closed {
@@ -189,12 +197,35 @@ func (s *stream) run(ctx context.Context, snapshot bool) error {
 func (s *stream) writeSnapshot(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, writeTimeout)
 	defer cancel()
+	stopHeartbeats := s.startHeartbeats()
 	whole, err := s.log.snapshots.get(ctx, s.log.Head())
+	stopHeartbeats()
 	if err != nil {
 		return err
 	}
 	s.next.Store(whole.seq + 1)
 	return s.write(whole.line)
+}
+
+// startHeartbeats sends heartbeats while the stream waits for a busy node. The caller must not write to the stream
+// until stop has returned.
+func (s *stream) startHeartbeats() (stop func()) {
+	ctx, cancel := context.WithCancel(context.Background())
+	var sender sync.WaitGroup
+	if s.heartbeat > 0 {
+		sender.Go(func() {
+			for {
+				wait(ctx, s.heartbeat)
+				if ctx.Err() != nil || s.write([]byte("\n")) != nil {
+					return
+				}
+			}
+		})
+	}
+	return func() {
+		cancel()
+		sender.Wait()
+	}
 }
 
 func (s *stream) end(bye bool) error {

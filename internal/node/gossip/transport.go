@@ -1,6 +1,7 @@
 package gossip
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -46,6 +47,7 @@ type transport struct {
 	locate   func(memberlist.Address) string // where a node is reached
 	dial     func(ctx context.Context, network, addr string) (net.Conn, error)
 	patience func(time.Duration) time.Duration
+	timeout  time.Duration // of an exchange over a stream, in a small cluster
 	trust    *Trust
 	tls      *tls.Config // nil for gossip outside of TLS
 	secure   *Secure
@@ -69,6 +71,7 @@ func newTransport(cfg *Config) (*transport, error) {
 	}
 	t := &transport{
 		home: cfg.Home, locate: func(to memberlist.Address) string { return to.Addr }, dial: cfg.Dial, patience: cfg.patience, trust: cfg.Trust, log: cfg.Logger, once: &onceSet{},
+		timeout: cmp.Or(cfg.Timings, Calm()).Stream,
 		outlets: [2]*listener.Outlet{cfg.Streams, cfg.Packets},
 		packets: make(chan *memberlist.Packet, 64), streams: make(chan net.Conn),
 	}
@@ -136,7 +139,7 @@ func (t *transport) greet(c net.Conn, kind byte) error {
 
 func (t *transport) giveStream(c net.Conn) {
 	select {
-	case t.streams <- &limitedConn{Conn: c, left: maxStreamBytes}:
+	case t.streams <- t.limitStream(c):
 	case <-t.ctx.Done():
 		c.Close()
 	}
@@ -178,13 +181,13 @@ func (t *transport) WriteToAddress(b []byte, addr memberlist.Address) (time.Time
 
 // DialTimeout opens a stream to "ip:port".
 func (t *transport) DialTimeout(addr string, timeout time.Duration) (net.Conn, error) {
-	ctx, cancel := context.WithTimeout(t.ctx, timeout)
+	ctx, cancel := context.WithTimeout(t.ctx, min(timeout, t.patience(t.timeout)))
 	defer cancel()
 	c, err := t.connect(ctx, addr, listener.StreamByte)
 	if err != nil {
 		return nil, err
 	}
-	return &limitedConn{Conn: t.own(c, func() {}), left: maxStreamBytes}, nil
+	return t.limitStream(t.own(c, func() {})), nil
 }
 
 // DialAddressTimeout opens a stream to a node.
@@ -272,10 +275,24 @@ func (c *ownedConn) Close() error {
 	return c.Conn.Close()
 }
 
+// limitStream applies the limits for the present size of the cluster to a new stream.
+func (t *transport) limitStream(c net.Conn) net.Conn {
+	return &limitedConn{Conn: c, left: maxStreamBytes, timeout: t.patience(t.timeout)}
+}
+
 // limitedConn may bring only left more bytes.
 type limitedConn struct {
 	net.Conn
-	left int
+	left    int
+	timeout time.Duration
+}
+
+// SetDeadline sets a deadline that is at most the timeout away.
+func (c *limitedConn) SetDeadline(deadline time.Time) error {
+	if latest := time.Now().Add(c.timeout); deadline.After(latest) {
+		deadline = latest
+	}
+	return c.Conn.SetDeadline(deadline)
 }
 
 func (c *limitedConn) Read(p []byte) (int, error) {

@@ -1,0 +1,72 @@
+package gossip
+
+import (
+	"errors"
+	"net"
+	"os"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+func TestDiscoveredNodesCountForTheTimings(t *testing.T) {
+	bubble(t, Crowd, func(t *testing.T, c *testCluster) {
+		c.edit = func(_ int, cfg *Config) {
+			cfg.Discovery, cfg.Peers = true, []Peer{{Addr: testName(1)}}
+		}
+		meet(c)
+		settle(30 * time.Second)
+		listed := Config{Peers: make([]Peer, Crowd), Timings: Calm()}
+		for i, n := range c.nodes {
+			if got, want := n.member.cfg.patience(time.Second), listed.patience(time.Second); got != want {
+				t.Errorf("node %d stretches a second to %v, want %v", i, got, want)
+			}
+		}
+		m := c.nodes[1].member
+		m.Forget(testName(2))
+		if got := m.cfg.patience(time.Second); got != time.Second {
+			t.Errorf("a second is still %v after a node was forgotten", got)
+		}
+	})
+}
+
+func TestSuspicionGrowsWithEachCrowdThatJoins(t *testing.T) {
+	bubble(t, 1, func(t *testing.T, c *testCluster) {
+		settings := c.start(1, "A").member.settings()
+		small := settings.SuspicionMult
+		for i := 2; i <= 2*Crowd; i++ {
+			settings.Events.(eventDelegate).countNode(testName(i))
+		}
+		if got := settings.SuspicionMult; got != small+2 {
+			t.Errorf("the multiplier of %d nodes is %d, want %d", 2*Crowd, got, small+2)
+		}
+	})
+}
+
+// After an upgrade in place, Config.Peers has the configured nodes and those of the previous image.
+func TestEachNodeCountsOnce(t *testing.T) {
+	peers := []Peer{{Name: "a"}, {Name: "b"}, {Name: "b", Addr: testName(2)}, {Addr: testName(3)}}
+	if got := newKnownNodes("a", peers).count(); got != 2 {
+		t.Errorf("counted %d nodes, want 2", got)
+	}
+}
+
+func TestStreamTimeoutFollowsTheSize(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		cfg := Config{known: newKnownNodes(testName(1), nil)}
+		tr := transport{patience: cfg.patience, timeout: Calm().Stream}
+		for i := 2; i <= Crowd; i++ {
+			cfg.known.add(testName(i))
+		}
+		near, far := net.Pipe()
+		defer far.Close()
+		stream, began := tr.limitStream(near), time.Now()
+		if err := stream.SetDeadline(began.Add(maxStreamTimeout)); err != nil {
+			t.Fatal(err)
+		}
+		_, err := stream.Read(make([]byte, 1))
+		if waited := time.Since(began); !errors.Is(err, os.ErrDeadlineExceeded) || waited != 2*tr.timeout {
+			t.Errorf("the read ended after %v with %v, want a timeout after %v", waited, err, 2*tr.timeout)
+		}
+	})
+}
