@@ -25,6 +25,8 @@ type Supvisors struct {
 
 	AutoFence       bool
 	InactivityTicks int // ticks of 5 s without news before a node is lost, 2 to 720
+	// NodeTimeout is how long a node may be silent before it is lost, from 0.5 s to an hour. It is 0 if it is not set.
+	NodeTimeout time.Duration
 
 	EventLink EventLink
 	EventPort int // 0 for the HTTP port + 1

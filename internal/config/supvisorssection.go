@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/supvisors/supvisors/internal/config/ini"
@@ -38,6 +39,7 @@ func (l *loader) supvisors(inet []InetServer) *Supvisors {
 	s.instances(v, inet)
 	s.identity(v, inet)
 	s.synchronization(v)
+	s.preferNodeTimeout(v)
 	return v
 }
 
@@ -79,7 +81,7 @@ func (v *Supvisors) options(s *section) []option {
 			&v.Conciliation, enum("conciliation_strategy", rules.ConciliationRunningFailure)),
 		row("synchro_options", "STRICT,TIMEOUT,CORE", "what ends the synchronization of a new cluster: STRICT, LIST, TIMEOUT, CORE or USER", &v.SynchroOptions, parseSynchroOptions),
 		row("synchro_timeout", "15", "seconds for TIMEOUT", &v.SynchroTimeout, seconds(limited("synchro_timeout", 15, 1200, " (seconds)"))),
-		row("inactivity_ticks", "2", "ticks of 5 seconds without news after which a node counts as lost", &v.InactivityTicks, limited("inactivity_ticks", 2, 720, "")),
+		row("inactivity_ticks", strconv.Itoa(defaultInactivityTicks), "ticks of 5 seconds without news after which a node counts as lost", &v.InactivityTicks, limited("inactivity_ticks", 2, 720, "")),
 		row("core_identifiers", "one", "e.g. the nodes that the cluster needs to begin", &v.CoreIdentifiers, parseNames),
 	}
 }
@@ -93,6 +95,8 @@ func (v *Supvisors) added(s *section) []option {
 		row("wait_exit_limit", "0", "seconds that a start sequence waits for a program with wait_exit; 0 for no limit", &v.WaitExitLimit, parseSeconds),
 		row("ownership_lease", "5", "seconds that the lease of a process with the partition_policy QUORUM lasts", &v.OwnershipLease,
 			seconds(limited("ownership_lease", 2, 60, " (seconds)"))),
+		row("node_timeout", "1", "e.g. seconds of silence after which a node counts as lost; replaces inactivity_ticks",
+			&v.NodeTimeout, parseNodeTimeout),
 		row("service_address", "192.0.2.7", "e.g. the IP address of the services of this node; without it, the one by which other nodes reach it",
 			&v.ServiceAddress, parseServiceAddress),
 		row("cluster_identity", "false", "nodes identify each other by certificates; supvisors cluster init and supvisors join set this up", &v.Identity, ini.Bool),

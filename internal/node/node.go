@@ -109,7 +109,8 @@ func New(cfg Config) (*Node, error) {
 	n.samples.all = map[chan []byte]struct{}{}
 	now := time.Now()
 	epoch := fmt.Sprintf("%x", now.UnixNano())
-	n.cfg.Core.Epoch, n.cfg.Core.InactivityTicks = epoch, cfg.Gossip.InactivityTicks
+	timeoutTicks := int((cfg.Gossip.NodeTimeout + tickPeriod - 1) / tickPeriod)
+	n.cfg.Core.Epoch, n.cfg.Core.InactivityTicks = epoch, max(cfg.Gossip.InactivityTicks, timeoutTicks)
 	n.cfg.Core.Processes = nil
 	for _, p := range cfg.Local.All() {
 		n.cfg.Core.Processes = append(n.cfg.Core.Processes, n.clock.Fact(p, now))

@@ -10,12 +10,15 @@ import (
 // TestHalted: a daemon is halted until the others run its programs too, as by the snapshot of a virtual machine. When it goes on, these copies end, though
 // the user of this cluster solves conflicts. The programs that ran all the time stay.
 func TestHalted(t *testing.T) {
-	for _, who := range []string{"Master", "other"} {
-		t.Run(who, func(t *testing.T) {
+	for _, c := range []struct{ who, option string }{
+		{who: "Master"}, {who: "other"},
+		{who: "Master", option: "node_timeout=1"}, {who: "other", option: "node_timeout=1"},
+	} {
+		t.Run(strings.TrimSpace(c.who+" "+c.option), func(t *testing.T) {
 			t.Parallel()
-			w := newWorld(t, 3, plan{options: "conciliation_strategy=USER"})
+			w := newWorld(t, 3, plan{options: "conciliation_strategy=USER\n" + c.option})
 			victim, plain, _ := w.three()
-			if who == "other" {
+			if c.who == "other" {
 				victim = plain
 			}
 			rest := w.busy(victim)

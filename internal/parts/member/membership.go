@@ -92,7 +92,7 @@ func (c *clusterNode) newNode() error {
 	meta := gossip.Meta{Version: build.Version, Commit: build.ShortCommit(), HTTPPort: inet.Port}
 	g := gossip.Config{Advertise: advertise, Host: gossip.ThisHost(options.Self, port.Addr()), Meta: meta, Peers: peers,
 		Discovery: options.Discovery, Multicast: multicast, Trust: trust, Streams: port.Streams, Packets: port.Packets, TLS: client, Logger: b.Cluster.Log.Logger,
-		InactivityTicks: cfg.Supvisors.InactivityTicks}
+		InactivityTicks: cfg.Supvisors.InactivityTicks, NodeTimeout: cfg.Supvisors.NodeTimeout}
 	if cfg.Supvisors.Identity {
 		certify(&g, b.Identity)
 	}
