@@ -10,6 +10,7 @@ import random
 import signal
 import socket
 import statistics
+import subprocess
 import sys
 import tempfile
 import threading
@@ -26,7 +27,12 @@ def extra(ap):
     ap.add_argument("--no-ns", action="store_true")
     ap.add_argument("--in-ns", action="store_true", help=argparse.SUPPRESS)
     ap.add_argument("--idle", type=float, default=0, help="seconds of the idle measure")
-    ap.add_argument("--only", default="", help="comma list of: start,idle,prop,app,node,master")
+    ap.add_argument("--only", default="", help="comma list of: start,idle,prop,app,node,master,silent,alarms")
+    ap.add_argument(
+        "--node-timeouts", default="default,1", help="comma list of the values of node_timeout for silent and alarms"
+    )
+    ap.add_argument("--alarm-secs", type=float, default=600, help="seconds for which alarms counts lost nodes")
+    ap.add_argument("--busy", type=int, default=0, help="number of busy loops that load the CPUs during alarms")
     ap.add_argument(
         "--supv-options", default="", help="more lines of the [rpcinterface:supvisors] section, ; for newline"
     )
@@ -69,7 +75,7 @@ RULES = """<?xml version="1.0" encoding="UTF-8" standalone="no"?>
 
 
 class Cluster:
-    def __init__(self, a, t, n, napp=100):
+    def __init__(self, a, t, n, napp=100, node_timeout="default"):
         self.t, self.n = t, n
         self.ids = ["n%02d" % i for i in range(1, n + 1)]
         ports = random.sample(range(22001, 22990, 3), n)
@@ -79,6 +85,8 @@ class Cluster:
         rules = os.path.join(base, "rules.xml")
         open(rules, "w").write(RULES)
         opts = a.supv_options.replace(";", "\n")
+        if node_timeout != "default":
+            opts += "\nnode_timeout=" + node_timeout
         for i, (ident, p) in enumerate(zip(self.ids, ports)):
             dd = os.path.join(base, ident)
             os.mkdir(dd)
@@ -175,6 +183,75 @@ def wait_until(f, timeout, poll=0.001):
     raise RuntimeError("timeout in wait_until")
 
 
+def start_cluster(args, target, size, node_timeout):
+    """Return a cluster in OPERATION in which ha:one runs."""
+    cluster = Cluster(args, target, size, node_timeout=node_timeout).launch()
+    cluster.wait_op(cluster.t0, 120)
+    client = cluster.nodes[0].rpc()
+    wait_until(lambda: pinfo(client, "ha:one")["statename"] == "RUNNING", 30, 0.05)
+    return cluster
+
+
+def measure_silent_failover(cluster, is_master):
+    """Freeze the daemon that runs ha:one, and return the seconds until another node executes the program."""
+    master, _ = cluster.master_node()
+    victim = master if is_master else next(d for d in cluster.nodes if d is not master)
+    master.rpc().supvisors.stop_process("ha:one", True)
+    victim.rpc().supervisor.startProcess("ha:one", True)
+    survivors = [d for d in cluster.nodes if d is not victim]
+    for client in [d.rpc() for d in survivors]:
+        wait_until(lambda c=client: pinfo(c, "ha:one")["statename"] == "RUNNING", 20, 0.02)
+    time.sleep(random.uniform(0.5, 1.3))  # any phase of the probes and heartbeats
+    frozen_at = mono_ns()
+    os.kill(victim.pid, signal.SIGSTOP)
+
+    def find_new_starts():
+        stamps = [int(x.split()[-1]) for d in survivors for x in d.stamp_lines() if x.startswith("one ")]
+        return [stamp for stamp in stamps if stamp > frozen_at]
+
+    wait_until(find_new_starts, 90, 0.02)
+    return (min(find_new_starts()) - frozen_at) / 1e9
+
+
+def count_false_alarms(cluster, seconds, busy_loops):
+    """Leave a healthy cluster alone. Return how often a node has lost another one, and the mean load average."""
+    loops = [subprocess.Popen([sys.executable, "-c", "while True: pass"]) for _ in range(busy_loops)]
+    loads = []
+    try:
+        end = mono() + seconds
+        while mono() < end:
+            time.sleep(min(5, seconds))
+            loads.append(os.getloadavg()[0])
+    finally:
+        for loop in loops:
+            loop.kill()
+            loop.wait()
+    alarms = []
+    for daemon in cluster.nodes:
+        with open(os.path.join(daemon.dir, "supervisord.log"), errors="replace") as log:
+            alarms += [line for line in log if " is lost: " in line]
+    sys.stderr.writelines("# " + line for line in alarms)
+    cluster.wait_op(mono_ns(), 60)  # a daemon that has died must not pass for a calm one
+    return len(alarms), statistics.mean(loads)
+
+
+def measure_node_timeout(args, results, target, size, only):
+    for node_timeout in args.node_timeouts.split(","):
+        label = ", node_timeout %s, %d nodes" % (node_timeout, size)
+        if "silent" in only:
+            for role in ("node", "master"):
+                cluster = start_cluster(args, target, size, node_timeout)
+                seconds = measure_silent_failover(cluster, role == "master")
+                results.add(target, "SIGSTOP %s->its process exec elsewhere%s" % (role, label), seconds, "s")
+                cluster.end()
+        if "alarms" in only:
+            cluster = start_cluster(args, target, size, node_timeout)
+            alarms, load = count_false_alarms(cluster, args.alarm_secs, args.busy)
+            results.add(target, "false alarms in %g s%s" % (args.alarm_secs, label), alarms)
+            results.add(target, "load average meanwhile" + label, load)
+            cluster.end()
+
+
 def main():
     a = parse(__doc__, extra, "env PYTHONPATH=PATH_OF_SUPVISORS_SOURCES /usr/bin/supervisord")
     if not a.no_ns and not a.in_ns:
@@ -187,6 +264,9 @@ def main():
 
     def one(t, r):
         for n in sizes:
+            measure_node_timeout(a, res, t, n, only)
+            if set(only) <= {"silent", "alarms"}:
+                continue
             L = ", %d nodes" % n
             cl = Cluster(a, t, n).launch()
             dt, m = cl.wait_op(cl.t0, 120, poll=0.1 if n > 3 else 0.03)
