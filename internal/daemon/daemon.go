@@ -58,10 +58,8 @@ func Main(args []string, stdout, stderr io.Writer, parts func() []base.Part) int
 		fmt.Fprintln(stdout, base.SupervisorVersion)
 		return 0
 	}
-	delayFirstCollection()
 	d := &daemonProcess{flags: flags, ready: ready, console: stdout, bus: event.NewBus(), signals: signals.Caught, upgrades: make(chan string, 1),
-		notify: notify, parts: parts, image: firstImage(args[0]), sockets: supervisor.NewSockets(), governor: newGovernor()}
-	defer d.governor.stop()
+		notify: notify, parts: parts, image: firstImage(args[0]), sockets: supervisor.NewSockets()}
 	if d.path, err = config.Find(flags); err != nil {
 		return fail(err)
 	}
@@ -106,7 +104,6 @@ type daemonProcess struct {
 	status   int                // that the daemon ends with
 	parts    func() []base.Part // of a session
 	sockets  *supervisor.Sockets
-	governor *governor
 	notify   *notifier // nil without a service manager that wants to know
 	mu       sync.Mutex
 	image    imageInfo   // its LastError of mu

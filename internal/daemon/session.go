@@ -41,7 +41,6 @@ type session struct {
 func (p *daemonProcess) session(cfg *config.Config) (next *config.Config, err error) {
 	saved := p.saved
 	p.saved = nil
-	p.governor.expectWork()
 	s := &session{Base: base.Base{Config: cfg, Path: p.path, Flags: p.flags, Bus: p.bus, Programs: p.sockets}, process: p, yields: make(chan bool), tick: make(chan struct{}, 1)}
 	s.Launch = *p.image.Launch
 	var console io.Writer
@@ -71,7 +70,7 @@ func (p *daemonProcess) session(cfg *config.Config) (next *config.Config, err er
 
 // open opens all parts. Nothing is started before, so that whatever keeps the daemon from running costs no program.
 func (s *session) open(saved *savedState) error {
-	s.settler = newSettler(s.process.governor)
+	s.settler = newSettler()
 	if saved == nil {
 		saved = &savedState{}
 	} else {
@@ -181,7 +180,6 @@ func (s *session) live(ctx context.Context) {
 			}
 		}
 	}
-	p.governor.expectWork()
 	s.Log.Hurry()
 	p.notify.ending(s)
 	if c := s.Cluster; c != nil {

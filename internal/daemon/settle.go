@@ -1,16 +1,10 @@
 package daemon
 
 import (
-	"bufio"
-	"fmt"
-	"os"
 	"runtime"
 	"runtime/debug"
-	"strings"
 	"sync/atomic"
 	"time"
-
-	"golang.org/x/sys/unix"
 )
 
 // A start counts as over when no process has changed for quietTime, or after startLimit: some programs never come to rest.
@@ -27,17 +21,11 @@ type settler struct {
 	limit time.Time
 }
 
-func newSettler(g *governor) *settler {
+func newSettler() *settler {
 	s := &settler{limit: time.Now().Add(startLimit)}
 	s.timer = time.AfterFunc(quietTime, func() {
 		s.over.Store(true)
-		paceCollections()   // not during the start: more garbage between its objects would keep more pages in use
-		code := codePages() // before the rest, as the search needs memory and code too
 		returnMemory()
-		// The governor and its new goroutine act now, or they would bring dropped pages back.
-		g.expectRest()
-		runtime.Gosched()
-		dropPages(code)
 	})
 	return s
 }
@@ -59,41 +47,5 @@ func (s *settler) heard() {
 func (s *settler) stop() {
 	if s != nil {
 		s.timer.Stop()
-	}
-}
-
-// mapping is a range of addresses.
-type mapping struct{ begin, end uintptr }
-
-// codePages returns where the program's file is in memory, as it is on the disk. After an error there is nothing.
-func codePages() (all []mapping) {
-	self, err := os.Readlink("/proc/self/exe")
-	if err != nil {
-		return nil
-	}
-	maps, err := os.Open("/proc/self/smaps")
-	if err != nil {
-		return nil
-	}
-	defer maps.Close()
-	var m mapping
-	readOnly := false
-	for lines := bufio.NewScanner(maps); lines.Scan(); {
-		switch fields := strings.Fields(lines.Text()); {
-		case !strings.HasSuffix(fields[0], ":"): // the next mapping
-			_, err := fmt.Sscanf(fields[0], "%x-%x", &m.begin, &m.end)
-			readOnly = err == nil && fields[1][1] == '-' && strings.HasSuffix(lines.Text(), self)
-		case fields[0] == "Anonymous:" && fields[1] == "0" && readOnly:
-			// A build with -buildmode=pie has pages that the linker has written before they became read-only: they are not in the file.
-			all = append(all, m)
-		}
-	}
-	return all
-}
-
-// dropPages lets go of pages of a file. What is needed again comes back from the cache of the kernel, at a fault each; most of it was needed once.
-func dropPages(all []mapping) {
-	for _, m := range all {
-		_, _, _ = unix.Syscall(unix.SYS_MADVISE, m.begin, m.end-m.begin, unix.MADV_DONTNEED) // an error leaves them as they are
 	}
 }
