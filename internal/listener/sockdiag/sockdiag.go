@@ -17,11 +17,8 @@ const (
 	requestSize = headerSize + 56
 	answerSize  = headerSize + 72
 	idAt        = 4 // where the addresses are in an answer, and 4 further in a request: ports, addresses, interface, cookie
-	queueAt     = 56
-	roomAt      = 60
 	userAt      = 64
 	inodeAt     = 68
-	listening   = 10 // TCP_LISTEN
 )
 
 // Conn is a connection to the kernel, for one goroutine at a time.
@@ -35,9 +32,6 @@ type Socket struct {
 	Peer  uint16 // the port that it is connected to, 0 for a listener
 	User  uint32
 	Inode uint32 // 0 when no process has it open
-
-	listens     bool
-	queue, room uint32 // of a listener: connections that wait to be accepted, and how many may
 }
 
 // Open returns a connection, for Close.
@@ -85,9 +79,5 @@ func (c *Conn) Find(at, peer netip.AddrPort) (Socket, error) {
 	case n < answerSize:
 		return Socket{}, errors.New("sock_diag: short answer")
 	}
-	return Socket{Peer: binary.BigEndian.Uint16(answer[idAt+2:]), User: native.Uint32(answer[userAt:]), Inode: native.Uint32(answer[inodeAt:]),
-		listens: answer[1] == listening, queue: native.Uint32(answer[queueAt:]), room: native.Uint32(answer[roomAt:])}, nil
+	return Socket{Peer: binary.BigEndian.Uint16(answer[idAt+2:]), User: native.Uint32(answer[userAt:]), Inode: native.Uint32(answer[inodeAt:])}, nil
 }
-
-// Accepts reports whether a socket listens that takes another connection.
-func (s Socket) Accepts() bool { return s.listens && s.queue <= s.room }

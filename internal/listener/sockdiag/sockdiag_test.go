@@ -22,7 +22,7 @@ func TestFind(t *testing.T) {
 	defer l.Close()
 	at := l.Addr().(*net.TCPAddr).AddrPort()
 	s, err := kernel.Find(at, netip.AddrPort{})
-	if err != nil || !s.Accepts() || s.Peer != 0 || s.Inode == 0 || s.User != uint32(os.Getuid()) {
+	if err != nil || s.Peer != 0 || s.Inode == 0 || s.User != uint32(os.Getuid()) {
 		t.Errorf("listener: %+v, %v", s, err)
 	}
 	conn, err := net.Dial("tcp4", at.String())
@@ -31,7 +31,7 @@ func TestFind(t *testing.T) {
 	}
 	defer conn.Close()
 	own := conn.LocalAddr().(*net.TCPAddr).AddrPort()
-	if s, err = kernel.Find(own, at); err != nil || s.Accepts() || s.Peer != at.Port() {
+	if s, err = kernel.Find(own, at); err != nil || s.Peer != at.Port() {
 		t.Errorf("connection: %+v, %v", s, err)
 	}
 	if s, err = kernel.Find(own, netip.AddrPort{}); !errors.Is(err, syscall.ENOENT) {

@@ -16,7 +16,7 @@ var ErrUnasked = errors.New("could not be asked")
 // errLater is the answer of a look that would have to wait.
 var errLater = errors.New("no answer yet")
 
-func later(*kernel) error { return errLater }
+func later() error { return errLater }
 
 // maxText is how long the text of an answer may be: servers have a say in it.
 const maxText = 150

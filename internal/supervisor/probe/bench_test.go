@@ -114,8 +114,7 @@ func benchmark(b *testing.B, checks []process.Check) {
 	for i := range programs {
 		t := &Task{question: Question{Check: checks[i%len(checks)], Period: period, Timeout: time.Second}, prober: p, ctx: p.ctx}
 		look, wait := ways(t.question)
-		_ = look(nil) // the first connection of a program that has long been asked
-		t.look = func(k *kernel) error { return count(look(k)) }
+		t.look = func() error { return count(look()) }
 		t.wait = func(ctx context.Context) error { return count(wait(ctx)) }
 		t.told = func(error) {}
 		t.due = time.Now().Add(rand.N(period)).Truncate(100 * time.Millisecond)

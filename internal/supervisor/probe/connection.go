@@ -14,10 +14,10 @@ import (
 )
 
 // connecting returns the ways to ask a HOST:PORT. Names, but for localhost, can only be waited for.
-func connecting(address string) (look func(*kernel) error, wait func(context.Context) error) {
+func connecting(address string) (look func() error, wait func(context.Context) error) {
 	look = later
 	if addresses := literal(address); addresses != nil {
-		look = (&endpoint{addresses: addresses}).check
+		look = func() error { return open(sockaddrs(addresses)...) }
 	}
 	return look, func(ctx context.Context) error { return dial(ctx, address) }
 }
@@ -34,13 +34,13 @@ func dial(ctx context.Context, address string) error {
 }
 
 // connectingUnix returns the way to ask a Unix socket, which never has to be waited for.
-func connectingUnix(path string) func(*kernel) error {
+func connectingUnix(path string) func() error {
 	if most := len(unix.RawSockaddrUnix{}.Path) - 1; len(path) > most {
-		return func(*kernel) error {
+		return func() error {
 			return fmt.Errorf("the path of a socket has %d bytes at most, not %d", most, len(path))
 		}
 	}
-	return func(*kernel) error {
+	return func() error {
 		if refused := safepath.Check(path, safepath.Write); refused != nil {
 			return refused
 		}
@@ -49,15 +49,15 @@ func connectingUnix(path string) func(*kernel) error {
 }
 
 // connectingPrivate is connectingUnix for a socket that may be in the private /tmp of a program.
-func connectingPrivate(path string, hostPath func(string) (string, bool)) func(*kernel) error {
+func connectingPrivate(path string, hostPath func(string) (string, bool)) func() error {
 	direct := connectingUnix(path)
-	return func(k *kernel) error {
+	return func() error {
 		host, ok := hostPath(path)
 		switch {
 		case !ok:
 			return fmt.Errorf("%w: the private /tmp is not known yet", ErrUnasked)
 		case host == path:
-			return direct(k)
+			return direct()
 		}
 		if refused := safepath.Check(host, safepath.Write); refused != nil {
 			return refused

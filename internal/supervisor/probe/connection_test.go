@@ -82,7 +82,7 @@ func TestTCP(t *testing.T) {
 func TestDial(t *testing.T) {
 	l := listen(t, "tcp", "127.0.0.1:0")
 	for _, address := range []string{"localhost:http", "db:5432", "[fe80::1%eth0]:80"} {
-		if look, _ := connecting(address); look(new(kernel)) != errLater {
+		if look, _ := connecting(address); look() != errLater {
 			t.Errorf("%s is looked at", address)
 		}
 	}
@@ -197,16 +197,16 @@ func TestUnixInPrivateTmp(t *testing.T) {
 	}
 	isKnown := false
 	look := connectingPrivate("/tmp/app.sock", func(string) (string, bool) { return dir + "/app.sock", isKnown })
-	if err := look(nil); !errors.Is(err, ErrUnasked) {
+	if err := look(); !errors.Is(err, ErrUnasked) {
 		t.Errorf("before the folder is known: got %v, want ErrUnasked", err)
 	}
 	isKnown = true
-	if err, want := look(nil), "no such file or directory in its private /tmp"; err == nil || err.Error() != want {
+	if err, want := look(), "no such file or directory in its private /tmp"; err == nil || err.Error() != want {
 		t.Errorf("without a socket: got %v, want %q", err, want)
 	}
 	t.Chdir(dir)
 	listen(t, "unix", "app.sock")
-	if err := look(nil); err != nil {
+	if err := look(); err != nil {
 		t.Errorf("with a socket: got %v, want no error", err)
 	}
 }
@@ -224,7 +224,7 @@ func TestUnasked(t *testing.T) {
 	if err := syscall.Setrlimit(syscall.RLIMIT_NOFILE, &syscall.Rlimit{Cur: 3, Max: limit.Max}); err != nil {
 		t.Fatal(err)
 	}
-	answers := []error{look(new(kernel)), connectingUnix("/nowhere")(nil), page()}
+	answers := []error{look(), connectingUnix("/nowhere")(), page()}
 	if err := syscall.Setrlimit(syscall.RLIMIT_NOFILE, &limit); err != nil {
 		t.Fatal(err)
 	}
@@ -233,7 +233,7 @@ func TestUnasked(t *testing.T) {
 			t.Errorf("%v", err)
 		}
 	}
-	if err := look(new(kernel)); err != nil {
+	if err := look(); err != nil {
 		t.Error(err)
 	}
 }

@@ -9,6 +9,6 @@
 //   - A task is asked one question at a time, and a command that was killed has ended before it is run again.
 //
 // A program does not notice a tcp:// check: the connection is reset before accept could return it. So no log fills up, no server counts an aborted client,
-// and no local port stays in use. To a loopback address it is opened at first, after each failure and about once a minute; otherwise the Prober asks the
-// kernel whether a process listens. That also means that the check cannot tell a program that hangs from one that listens: http:// and commands can.
+// and no local port stays in use. The kernel completes the handshake, so the check cannot tell a program that hangs
+// from one that works. An http:// check or a command can.
 package probe

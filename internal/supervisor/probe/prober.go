@@ -44,7 +44,7 @@ type Task struct {
 	prober   *Prober
 	ctx      context.Context // ends with Stop
 	end      context.CancelFunc
-	look     func(*kernel) error         // answers at once, or errLater
+	look     func() error                // answers at once, or errLater
 	wait     func(context.Context) error // answers before the context ends
 	begun    time.Time
 	spread   bool        // it was asked, and is due at its own time since

@@ -64,15 +64,13 @@ func (p *Prober) turn() {
 	p.work.Add(1)
 	p.mu.Unlock()
 	defer p.work.Done()
-	var k kernel
-	defer k.close()
 
 	for tasks := p.take(); tasks != nil; tasks = p.take() {
 		for _, t := range tasks {
 			if t.ctx.Err() != nil {
 				continue
 			}
-			if err := t.look(&k); err == errLater {
+			if err := t.look(); err == errLater {
 				p.employ(t)
 			} else {
 				t.answered(err)

@@ -9,7 +9,7 @@ import (
 )
 
 // ways returns how a check is asked: by a look, and by waiting if that says errLater.
-func ways(q Question) (look func(*kernel) error, wait func(context.Context) error) {
+func ways(q Question) (look func() error, wait func(context.Context) error) {
 	_, address, _ := strings.Cut(q.Check.Target, "://")
 	switch q.Check.Kind {
 	case process.CheckTCP:
@@ -24,5 +24,5 @@ func ways(q Question) (look func(*kernel) error, wait func(context.Context) erro
 	case process.CheckCommand:
 		return later, (&command{run: q.Run}).wait
 	}
-	return func(*kernel) error { return fmt.Errorf("%w: %s", ErrUnasked, q.Check) }, nil
+	return func() error { return fmt.Errorf("%w: %s", ErrUnasked, q.Check) }, nil
 }
