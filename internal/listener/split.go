@@ -104,7 +104,7 @@ func (s *Split) accept() {
 		c, err := s.ln.Accept()
 		if err == nil {
 			delay = 0
-			s.wg.Go(func() { s.sniff(Direct(c)) })
+			s.wg.Go(func() { s.sniff(c) })
 			continue
 		}
 		if s.ctx.Err() != nil || s.draining.Load() || errors.Is(err, net.ErrClosed) {

@@ -10,8 +10,6 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
-
-	"github.com/supvisors/supvisors/internal/listener"
 )
 
 const (
@@ -37,10 +35,7 @@ func dialerWithin(timeout, patience time.Duration) func(ctx context.Context, net
 		}
 		return err
 	}}
-	return func(ctx context.Context, network, addr string) (net.Conn, error) {
-		c, err := dialer.DialContext(ctx, network, addr)
-		return listener.Direct(c), err
-	}
+	return dialer.DialContext
 }
 
 func lookup(ctx context.Context, host string) ([]netip.Addr, error) {
