@@ -93,11 +93,9 @@ func BenchmarkDecode(b *testing.B) {
 	decode("struct", infos[0], new(processInfo))
 }
 
-// BenchmarkHandler makes calls over a connection that is kept: a small one, one for 1,000 processes, and one whose answer does not change.
+// BenchmarkHandler makes calls over a connection that is kept: a small one, and one for 1,000 processes.
 func BenchmarkHandler(b *testing.B) {
-	same := processInfos(1000)
 	table, err := NewTable(
-		Method{Name: "test.sameInfos", Result: Result{Kind: Array}, Immutable: true, Fn: func(context.Context, Args) (any, error) { return same, nil }},
 		Method{Name: "test.getPID", Result: Result{Kind: Int}, Fn: func(context.Context, Args) (any, error) { return 4711, nil }},
 		Method{Name: "test.infos", Result: Result{Kind: Array}, Fn: func(context.Context, Args) (any, error) { return processInfos(1000), nil }},
 	)
@@ -106,7 +104,7 @@ func BenchmarkHandler(b *testing.B) {
 	}
 	server := httptest.NewServer(&Handler{Table: table})
 	b.Cleanup(server.Close)
-	for _, method := range []string{"test.getPID", "test.infos", "test.sameInfos"} {
+	for _, method := range []string{"test.getPID", "test.infos"} {
 		call, err := EncodeCall(method)
 		if err != nil {
 			b.Fatal(err)

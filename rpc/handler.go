@@ -88,11 +88,7 @@ func (h *Handler) call(ctx context.Context, a *answer, method string, params []a
 	start := time.Now()
 	value, err := h.Table.call(ctx, method, params)
 	if err == nil {
-		if h.Table.rows[method].Immutable {
-			err = h.Table.sent.reply(a, value)
-		} else {
-			err = a.reply(value)
-		}
+		err = a.reply(value)
 		if err != nil && !a.begun {
 			h.Table.log().Error("result cannot be encoded", "method", method, "error", err)
 		}

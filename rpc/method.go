@@ -151,7 +151,9 @@ type Method struct {
 	// Bulk says that the answer grows with the number of processes. Few such calls are worked on at a time, so that the others need not
 	// wait for a processor. A row that waits for anything must not have it.
 	Bulk bool
-	// Immutable says that neither Fn nor a caller changes a list that Fn has returned. If Fn returns the same list again, the Handler does not encode it again.
+	// Immutable says that neither Fn nor a caller changes a list that Fn has returned.
+	//
+	// Deprecated: The field has no effect. The Handler encodes every result.
 	Immutable bool
 	// AliasOf is the name of the row whose old name this is, "" for a row of its own.
 	AliasOf string

@@ -25,7 +25,6 @@ type Table struct {
 	names []string // sorted
 	bulk  chan struct{}
 	held  budget
-	sent  repeats
 	afar  bool // another daemon has the methods
 }
 

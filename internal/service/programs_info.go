@@ -145,7 +145,7 @@ func (p *programs) infoMethods() []rpc.Method {
 	return []rpc.Method{
 		{Name: "supervisor.getProcessInfo", Doc: "Get information about a process.", Access: rpc.Read, Params: []rpc.Param{nameParam},
 			Result: rpc.Result{Kind: rpc.Struct, Doc: "information about it", Type: ProcessInfo{}}, Fn: p.getProcessInfo},
-		{Name: "supervisor.getAllProcessInfo", Doc: "Get information about all processes, sorted by group and name.", Access: rpc.Read, Bulk: true, Immutable: true,
+		{Name: "supervisor.getAllProcessInfo", Doc: "Get information about all processes, sorted by group and name.", Access: rpc.Read, Bulk: true,
 			Result: rpc.Result{Kind: rpc.Array, Doc: "information about each", Type: []ProcessInfo(nil)}, Fn: p.getAllProcessInfo},
 		{Name: "supervisor.getAllConfigInfo", Doc: "Get the configuration of all processes as it was read last, sorted by name.", Access: rpc.Read, Bulk: true,
 			Result: rpc.Result{Kind: rpc.Array, Doc: "the configuration of each", Type: []ConfigInfo(nil)}, Fn: p.getAllConfigInfo},
