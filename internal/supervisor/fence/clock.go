@@ -3,23 +3,21 @@ package fence
 import (
 	"os"
 	"time"
-	"unsafe"
 
 	"golang.org/x/sys/unix"
 )
 
-// Each renewal reads the clock and sets an alarm on all nodes. None of these calls can block, so Go's scheduler is not told: that would wake another thread.
-
 // Now returns CLOCK_MONOTONIC, which all processes of the host share.
 func Now() time.Duration {
 	var now unix.Timespec
-	_, _, _ = unix.RawSyscall(unix.SYS_CLOCK_GETTIME, unix.CLOCK_MONOTONIC, uintptr(unsafe.Pointer(&now)), 0) // this clock is always there
+	_ = unix.ClockGettime(unix.CLOCK_MONOTONIC, &now) // Every kernel has this clock.
 	return time.Duration(now.Nano())
 }
 
-// Alarm is a timer of the kernel. One of Go that is put off still wakes two threads at its former time.
+// Alarm is a timerfd. Unlike a timer of Go, it takes an absolute time of the clock that Now reads, and it does not wake
+// the process at its former time after it has been postponed.
 type Alarm struct {
-	fd   uintptr
+	fd   int
 	file *os.File
 }
 
@@ -29,23 +27,20 @@ func NewAlarm() (*Alarm, error) {
 	if err != nil {
 		return nil, os.NewSyscallError("timerfd_create", err)
 	}
-	return &Alarm{uintptr(fd), os.NewFile(uintptr(fd), "alarm")}, nil
+	return &Alarm{fd: fd, file: os.NewFile(uintptr(fd), "alarm")}, nil
 }
 
 // Set replaces the time of the alarm with one of Now. It must not be called after Close.
 func (a *Alarm) Set(at time.Duration) {
 	spec := unix.ItimerSpec{Value: unix.NsecToTimespec(max(1, at.Nanoseconds()))}
-	_, _, _ = unix.RawSyscall6(unix.SYS_TIMERFD_SETTIME, a.fd, unix.TFD_TIMER_ABSTIME, uintptr(unsafe.Pointer(&spec)), 0, 0, 0) // the arguments are valid
+	_ = unix.TimerfdSettime(a.fd, unix.TFD_TIMER_ABSTIME, &spec, nil) // The arguments are always valid.
 }
 
 // Wait returns true when the time has come, and false after Close.
 func (a *Alarm) Wait() bool {
-	raw, err := a.file.SyscallConn()
-	return err == nil && raw.Read(func(fd uintptr) bool {
-		var count uint64
-		_, _, errno := unix.RawSyscall(unix.SYS_READ, fd, uintptr(unsafe.Pointer(&count)), unsafe.Sizeof(count))
-		return errno != unix.EAGAIN
-	}) == nil
+	var expirations [8]byte
+	_, err := a.file.Read(expirations[:])
+	return err == nil
 }
 
 // Close ends Wait.
