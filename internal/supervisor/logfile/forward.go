@@ -4,6 +4,7 @@ import (
 	"context"
 	"log/slog"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -12,8 +13,9 @@ import (
 )
 
 const (
-	// maxDatagram is the longest text in one, in bytes; a longer line is several.
-	maxDatagram = 64_000
+	// maxMessage is the largest message in bytes, including its header. By default, rsyslog takes 8,096 bytes. It
+	// truncates a longer datagram, and splits a longer TCP message into parts that lack the host and the program.
+	maxMessage = 8000
 	// lastWait is how long the last lines may take when the daemon ends.
 	lastWait = time.Second
 )
@@ -48,30 +50,45 @@ func NewForwarder(log *slog.Logger, left map[string][][]byte) *Forwarder {
 	return f
 }
 
-// Send has a line sent to a server, which is udp:HOST:PORT or tcp:HOST:PORT. It never waits, and reports whether the line fits into the queue.
+// Send queues a line for a server, which is udp:HOST:PORT or tcp:HOST:PORT. A long line becomes several messages with
+// the same header. Send never waits, and reports whether the line fits into the queue.
 func (f *Forwarder) Send(to, app string, pid int, at time.Time, line []byte) bool {
-	message := func(text []byte) []byte {
-		m := make([]byte, 0, 100+len(f.host)+len(app)+len(text))
-		m = append(strconv.AppendInt(append(m, '<'), infoUser, 10), ">1 "...)
-		m = append(at.UTC().AppendFormat(m, timeLayout), ' ')
-		m = append(append(append(append(m, f.host...), ' '), syslogWord(app, 48)...), ' ')
-		m = append(strconv.AppendInt(m, int64(pid), 10), " - - "...)
-		return append(m, text...)
-	}
+	header := make([]byte, 0, 64+len(f.host)+len(app))
+	header = append(strconv.AppendInt(append(header, '<'), infoUser, 10), ">1 "...)
+	header = append(at.UTC().AppendFormat(header, timeLayout), ' ')
+	header = append(append(append(append(header, f.host...), ' '), syslogWord(app, 48)...), ' ')
+	header = append(strconv.AppendInt(header, int64(pid), 10), " - - "...)
+	parts := splitLine(line, maxMessage-len(header))
+
 	if strings.HasPrefix(to, "tcp:") {
-		return f.put(to, append(message(line), '\n'))
-	}
-	for len(line) > maxDatagram {
-		cut := maxDatagram
-		for cut > maxDatagram-utf8.UTFMax && !utf8.RuneStart(line[cut]) {
-			cut--
+		// The messages of a line share one entry of the queue, so that a full queue drops the whole line or none of it.
+		messages := make([]byte, 0, len(parts)*(len(header)+1)+len(line))
+		for _, part := range parts {
+			messages = append(append(append(messages, header...), part...), '\n')
 		}
-		if !f.put(to, message(line[:cut])) {
+		return f.put(to, messages)
+	}
+	for _, part := range parts {
+		isQueued := f.put(to, slices.Concat(header, part))
+		if !isQueued {
 			return false
 		}
+	}
+	return true
+}
+
+// splitLine splits a line between UTF-8 characters into parts of at most size bytes. An empty line has one part.
+func splitLine(line []byte, size int) [][]byte {
+	var parts [][]byte
+	for len(line) > size {
+		cut := size
+		for cut > size-utf8.UTFMax && !utf8.RuneStart(line[cut]) {
+			cut--
+		}
+		parts = append(parts, line[:cut])
 		line = line[cut:]
 	}
-	return f.put(to, message(line))
+	return append(parts, line)
 }
 
 // syslogWord makes a text a word of a header, which has printable ASCII and no blanks.

@@ -11,6 +11,7 @@ import (
 	"sync"
 	"testing"
 	"time"
+	"unicode/utf8"
 
 	"github.com/supvisors/supvisors/internal/testutil/wait"
 )
@@ -55,27 +56,79 @@ func TestForwardDatagrams(t *testing.T) {
 	server.SetReadDeadline(time.Now().Add(10 * time.Second))
 	f, _ := newForwarder(t, nil)
 	to := "udp:" + server.LocalAddr().String()
-	long := strings.Repeat("ü", maxDatagram/2) + "ü end"
 	buffer := make([]byte, 1<<16)
 	for _, tt := range []struct {
 		app, line, word string
-		texts           []string
 	}{
-		{"shop:web", "some <b> words", "shop:web", []string{"some <b> words"}},
-		{"größe x", "", "gr__e_x", []string{""}},
-		{"p", "x" + long, "p", []string{"x" + long[:maxDatagram-2], long[maxDatagram-2:]}},
+		{"shop:web", "some <b> words", "shop:web"},
+		{"größe x", "", "gr__e_x"},
 	} {
 		if !f.Send(to, tt.app, 42, began, []byte(tt.line)) {
 			t.Fatal("refused")
 		}
-		for _, text := range tt.texts {
-			n, _, err := server.ReadFrom(buffer)
-			form := regexp.MustCompile(`(?s)^<14>1 2026-12-18T10:32:07\.123456Z \S+ ` + tt.word + ` 42 - - (.*)$`)
-			if m := form.FindSubmatch(buffer[:n]); err != nil || m == nil || string(m[1]) != text {
-				t.Errorf("%.200q, %v; want %.20q", buffer[:n], err, text)
-			}
+		n, _, err := server.ReadFrom(buffer)
+		form := regexp.MustCompile(`(?s)^<14>1 2026-12-18T10:32:07\.123456Z \S+ ` + tt.word + ` 42 - - (.*)$`)
+		if m := form.FindSubmatch(buffer[:n]); err != nil || m == nil || string(m[1]) != tt.line {
+			t.Errorf("%.200q, %v; want %.20q", buffer[:n], err, tt.line)
 		}
 	}
+}
+
+// expectSplitLine reads the messages of one long line. Each must have a header, and must fit into rsyslog's buffer.
+func expectSplitLine(t *testing.T, want string, readMessage func() (string, error)) {
+	t.Helper()
+	const rsyslogLimit = 8096
+	for want != "" {
+		message, err := readMessage()
+		if err != nil {
+			t.Fatalf("%d bytes of the line are missing: %v", len(want), err)
+		}
+		if len(message) > rsyslogLimit {
+			t.Fatalf("a message has %d bytes, want at most %d", len(message), rsyslogLimit)
+		}
+		header, text, _ := strings.Cut(strings.TrimSuffix(message, "\n"), " p 42 - - ")
+		if !strings.HasPrefix(header, "<14>1 ") || text == "" || !utf8.ValidString(text) || !strings.HasPrefix(want, text) {
+			t.Fatalf("got %.100q, want a header and whole characters of %.20q", message, want)
+		}
+		want = want[len(text):]
+	}
+}
+
+func TestForwardSplitsLongLines(t *testing.T) {
+	line := strings.Repeat("€", 9000) + "end"
+	t.Run("tcp", func(t *testing.T) {
+		server, err := net.ListenTCP("tcp", &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)})
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer server.Close()
+		server.SetDeadline(time.Now().Add(waitTimeout))
+		f, _ := newForwarder(t, nil)
+		f.Send("tcp:"+server.Addr().String(), "p", 42, began, []byte(line))
+		conn, err := server.Accept()
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer conn.Close()
+		conn.SetReadDeadline(time.Now().Add(waitTimeout))
+		in := bufio.NewReader(conn)
+		expectSplitLine(t, line, func() (string, error) { return in.ReadString('\n') })
+	})
+	t.Run("udp", func(t *testing.T) {
+		server, err := net.ListenPacket("udp", "127.0.0.1:0")
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer server.Close()
+		server.SetReadDeadline(time.Now().Add(waitTimeout))
+		f, _ := newForwarder(t, nil)
+		f.Send("udp:"+server.LocalAddr().String(), "p", 42, began, []byte(line))
+		buffer := make([]byte, 1<<16)
+		expectSplitLine(t, line, func() (string, error) {
+			n, _, err := server.ReadFrom(buffer)
+			return string(buffer[:n]), err
+		})
+	})
 }
 
 // listenTCP is a server that hands over what it is sent, line by line.
@@ -95,7 +148,6 @@ func listenTCP(t *testing.T, address string) (l net.Listener, lines chan string)
 			go func() {
 				defer conn.Close()
 				in := bufio.NewScanner(conn)
-				in.Buffer(nil, 2<<20)
 				for in.Scan() {
 					_, text, _ := strings.Cut(in.Text(), " - - ")
 					if lines <- text; text == "go" {
@@ -132,7 +184,7 @@ func TestForwardOverTCP(t *testing.T) {
 			t.Fatal("refused")
 		}
 	}
-	long := strings.Repeat("x", MaxLine)
+	long := strings.Repeat("x", 7000)
 	for _, text := range []string{"one", long, "go"} {
 		send(text)
 		expect(t, lines, text)
@@ -202,9 +254,7 @@ func TestForwardToAServerThatHangs(t *testing.T) {
 	defer conn.Close()
 	in := bufio.NewReaderSize(conn, 1<<20)
 	for range sent {
-		if got, err := in.ReadString('\n'); err != nil || !strings.HasSuffix(got, " - - "+string(line)+"\n") {
-			t.Fatalf("%d bytes, %v", len(got), err)
-		}
+		expectSplitLine(t, string(line), func() (string, error) { return in.ReadString('\n') })
 	}
 	wait.Until(t, waitTimeout, "the number", func() bool { return log.count(fmt.Sprintf("takes lines again\" lost=%d", lost)) == 1 })
 }
