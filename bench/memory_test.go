@@ -26,9 +26,10 @@ numprocs=%[3]d
 process_name=%%(process_num)d
 `
 
-// BenchmarkMemory compares the private memory of this daemon and of Debian's Supervisor, which run side by side with
-// 100 programs each. A minute after the start, each daemon gets one status from its own client. Ten seconds later the
-// benchmark reads RssAnon, which leaves out the pages of files: the kernel shares those and can take them back.
+// BenchmarkMemory compares the memory of this daemon and of Debian's Supervisor, which run side by side with 100
+// programs each. A minute after the start, each daemon gets one status from its own client. Ten seconds later the
+// benchmark reads the RSS and the private memory. Private memory is RssAnon, which leaves out the pages of files: the
+// kernel shares those and can take them back.
 //
 //	make build && go test -run '^$' -bench Memory -benchtime 1x ./bench
 func BenchmarkMemory(b *testing.B) {
@@ -38,8 +39,8 @@ func BenchmarkMemory(b *testing.B) {
 		conf                   string
 		pid                    int
 	}{
-		{metric: "here-MiB", server: builtDaemon, client: "../bin/supervisorctl"},
-		{metric: "supervisor-MiB", server: "/usr/bin/supervisord", client: "/usr/bin/supervisorctl"},
+		{metric: "here", server: builtDaemon, client: "../bin/supervisorctl"},
+		{metric: "supervisor", server: "/usr/bin/supervisord", client: "/usr/bin/supervisorctl"},
 	}
 	if _, err := os.Stat(daemons[1].server); err != nil {
 		b.Skip("needs Supervisor: sudo apt-get install supervisor")
@@ -57,7 +58,8 @@ func BenchmarkMemory(b *testing.B) {
 		}
 		<-time.After(10 * time.Second)
 		for _, d := range daemons {
-			b.ReportMetric(anonymousMiB(b, d.pid), d.metric)
+			b.ReportMetric(statusMiB(b, d.pid, "RssAnon"), d.metric+"-private-MiB")
+			b.ReportMetric(statusMiB(b, d.pid, "VmRSS"), d.metric+"-RSS-MiB")
 		}
 	}
 }
@@ -71,16 +73,16 @@ func startIdleDaemon(b *testing.B, binary string, programs int) (conf string, pi
 	return h.Path("conf"), d.Cmd.Process.Pid
 }
 
-// anonymousMiB returns the RssAnon of a process.
-func anonymousMiB(b *testing.B, pid int) float64 {
+// statusMiB returns a size from /proc/PID/status.
+func statusMiB(b *testing.B, pid int, field string) float64 {
 	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
 	if err != nil {
 		b.Fatal(err)
 	}
-	_, rest, _ := strings.Cut(string(status), "RssAnon:")
+	_, rest, _ := strings.Cut(string(status), field+":")
 	var kib float64
 	if _, err := fmt.Sscan(rest, &kib); err != nil {
-		b.Fatalf("the status of process %d has no RssAnon: %v", pid, err)
+		b.Fatalf("the status of process %d has no %s: %v", pid, field, err)
 	}
 	return kib / 1024
 }

@@ -3,7 +3,6 @@
 -c CONF or, with '@URL@' in it, the server's URL put there), and of Debian's supervisorctl against every target."""
 
 import os
-import subprocess
 
 from benchlib import Daemon, Results, interleave, minfds_for, mono, parse, programs
 
@@ -22,15 +21,11 @@ def main():
             for nm, ctl in (("own ctl", t.ctl), ("Debian ctl", ["/usr/bin/supervisorctl"])):
                 if not os.path.exists(ctl[0]) and "/" in ctl[0]:
                     continue
-                url = "http://%s:%d" % (d.host, d.port)
-                cmd = [x.replace("@URL@", url).replace("@CONF@", d.conf) for x in ctl]
-                if cmd == ctl:
-                    cmd = cmd + ["-c", d.conf]
+                if nm != "own ctl" and ctl == t.ctl:
+                    continue
                 for _ in range(5):
                     b = mono()
-                    o = subprocess.run(
-                        cmd + ["status"], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=60
-                    ).stdout
+                    o = d.status(ctl)
                     dt = mono() - b
                     k = o.upper().count(b"RUNNING")
                     if k < n:

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Event listener: events/s delivered to each listener with 1 and 4 listeners (4 pools, each gets every event).
+"""Event listener: events/s delivered to each listener with 1 and 4 listeners, or --sizes (a pool each, with all events).
 Sources: `comm`: a child emits N PROCESS_COMMUNICATION messages as fast as it can; `remote`: 8 keep-alive clients
 call sendRemoteCommEvent. Listeners are C and answer at once. Buffers are big enough for all, so anything missing is
 a loss.
@@ -12,13 +12,20 @@ import time
 from benchlib import Daemon, Results, body, interleave, load_rpc, mono, parse
 
 
+def count_lines(path):
+    if not os.path.exists(path):
+        return 0
+    with open(path, "rb") as f:
+        return f.read().count(b"\n")
+
+
 def main():
     a = parse(__doc__)
     res = Results("event listener", a)
     N = 2000 if a.quick else 10000
 
     def one(t, r):
-        for nl in (1, 4):
+        for nl in a.sizes or (1, 4):
             ls = "".join(
                 "[eventlistener:el%d]\ncommand=@BC@ listener @D@/ev%d el%d 1\nevents=PROCESS_COMMUNICATION,REMOTE_COMMUNICATION\n"
                 "buffer_size=1000000\nstderr_logfile=NONE\n\n" % (i, i, i)
@@ -41,7 +48,7 @@ def main():
                     s = sum(os.path.getsize(f) if os.path.exists(f) else 0 for f in evs)
                     if s != last:
                         last, tl = s, mono()
-                    elif mono() - tl > 2.5:
+                    elif mono() - tl > 2.5 or all(count_lines(f) >= want for f in evs):
                         break
                     time.sleep(0.05)
                 out = []

@@ -1,84 +1,100 @@
 #!/usr/bin/env python3
-"""Memory (RSS, PSS from smaps_rollup, KiB->MiB) of the daemon with 0, 100, 1000 RUNNING programs; then its growth
-after activity: RPCs (getAllProcessInfo/getState mix) and restarts (stopProcess+startProcess). Growth is measured with
-the 100-program daemon: the first tenth of the activity warms it up, the rest counts."""
+"""Memory of the daemon with 0, 100 and 1000 RUNNING programs: private memory, RSS and PSS. All daemons wait side by
+side. The memory is read a minute after the start, and again 10 s after a `status` from the daemon's own client.
+Then each daemon with 100 programs shows its growth through calls and restarts: the first tenth of this activity warms
+it up, and the rest counts."""
 
 import os
 import time
 import xmlrpc.client
 
-from benchlib import Daemon, Results, body, interleave, load_rpc, mem_kb, minfds_for, mono, parse, programs
+from benchlib import Results, body, load_rpc, mem_kb, mono, parse, side_by_side
+
+
+def add_options(ap):
+    ap.add_argument("--rest", type=float, default=0, help="seconds from the start to the first reading")
+    ap.add_argument("--no-growth", action="store_true", help="only wait: make no calls and no restarts")
+    ap.add_argument("--rpcs", type=int, default=0)
+    ap.add_argument("--restarts", type=int, default=0)
+
+
+def add_memory(results, daemons, when):
+    for daemon, size in daemons:
+        memory = mem_kb(daemon.pid)
+        for key, name in (("priv", "private"), ("rss", "RSS"), ("pss", "PSS")):
+            results.add(daemon.t, "%s, %d progs, %s" % (name, size, when), memory[key] / 1024, "MiB")
+        results.add(daemon.t, "threads, %d progs, %s" % (size, when), memory["threads"])
+
+
+def run_activity(daemon, rpcs, restarts):
+    """Make calls and restart programs, and return how many of each were done in time."""
+    calls = 0
+    end = mono() + 60
+    while calls < rpcs and mono() < end:
+        calls += load_rpc(daemon.port, 8, 0.5, body("supervisor.getProcessInfo", "p0001")).result()["calls"]
+        calls += load_rpc(daemon.port, 2, 0.3, body("supervisor.getAllProcessInfo")).result()["calls"]
+    client = daemon.rpc()
+    restarted = 0
+    end = mono() + 70
+    for i in range(restarts):
+        name = "p%04d" % (i % 100)
+        try:
+            client.supervisor.stopProcess(name, False)
+            for _ in range(400):
+                if client.supervisor.getProcessInfo(name)["state"] in (0, 100, 200):
+                    break
+                time.sleep(0.002)
+            client.supervisor.startProcess(name, True)
+            restarted += 1
+        except xmlrpc.client.Fault:
+            pass
+        if mono() > end:
+            break
+    return calls, restarted
+
+
+def add_growth(results, daemon, rpcs, restarts):
+    def count_fds():
+        return len(os.listdir("/proc/%d/fd" % daemon.pid))
+
+    at_rest = mem_kb(daemon.pid)
+    run_activity(daemon, rpcs // 10, restarts // 10)
+    time.sleep(0.5)
+    warm, warm_fds = mem_kb(daemon.pid), count_fds()
+    calls, restarted = run_activity(daemon, rpcs, restarts)
+    time.sleep(1)
+    after = mem_kb(daemon.pid)
+    results.add(daemon.t, "RSS growth by warm-up", (warm["rss"] - at_rest["rss"]) / 1024, "MiB")
+    results.add(daemon.t, "RSS growth by the activity", (after["rss"] - warm["rss"]) / 1024, "MiB")
+    results.add(daemon.t, "fds growth by the activity", count_fds() - warm_fds)
+    results.add(daemon.t, "threads growth by the activity", after["threads"] - warm["threads"])
+    results.add(daemon.t, "RPCs done", calls)
+    results.add(daemon.t, "restarts done", restarted)
 
 
 def main():
-    a = parse(
-        __doc__,
-        lambda ap: (ap.add_argument("--rpcs", type=int, default=0), ap.add_argument("--restarts", type=int, default=0)),
-    )
-    sizes = a.sizes or ([0, 100] if a.quick else [0, 100, 1000])
-    res = Results("memory", a)
-    nr = a.rpcs or (2000 if a.quick else 20000)
-    ns = a.restarts or (50 if a.quick else 500)
+    args = parse(__doc__, add_options)
+    sizes = args.sizes or ([0, 100] if args.quick else [0, 100, 1000])
+    rest = args.rest or (3 if args.quick else 60)
+    rpcs = args.rpcs or (2000 if args.quick else 20000)
+    restarts = args.restarts or (50 if args.quick else 500)
+    results = Results("memory", args)
 
-    def one(t, r):
-        for n in sizes:
-            d = Daemon(t, programs(n, 0), minfds=minfds_for(n)).launch()
-            d.wait_rpc()
-            if n:
-                d.wait_stamps(n)
-                d.wait_running(n)
-            time.sleep(1.5)
-            m = mem_kb(d.pid)
-            for k in ("rss", "pss"):
-                res.add(t, "%s, %d progs" % (k.upper(), n), m[k] / 1024, "MiB")
-            res.add(t, "threads, %d progs" % n, m["threads"], "")
-            if n == 100:
+    def measure(daemons):
+        time.sleep(rest)
+        add_memory(results, daemons, "%g s after the start" % rest)
+        for daemon, size in daemons:
+            output = daemon.status()
+            if output.count(b"RUNNING") != size:
+                results.failed(daemon.t, "status does not show %d RUNNING programs: %r" % (size, output[:200]))
+        time.sleep(min(10, rest))
+        add_memory(results, daemons, "after a status")
+        for daemon, size in daemons:
+            if size == 100 and not args.no_growth:
+                add_growth(results, daemon, rpcs, restarts)
 
-                def activity(rpcs, restarts):
-                    done = 0
-                    end = mono() + 60
-                    while done < rpcs and mono() < end:
-                        j = load_rpc(d.port, 8, 0.5, body("supervisor.getProcessInfo", "p0001")).result()
-                        done += j["calls"]
-                        j = load_rpc(d.port, 2, 0.3, body("supervisor.getAllProcessInfo")).result()
-                        done += j["calls"]
-                    c = d.rpc()
-                    k = 0
-                    end = mono() + 70
-                    for i in range(restarts):
-                        nm = "p%04d" % (i % 100)
-                        try:
-                            c.supervisor.stopProcess(nm, False)
-                            for _ in range(400):
-                                if c.supervisor.getProcessInfo(nm)["state"] in (0, 100, 200):
-                                    break
-                                time.sleep(0.002)
-                            c.supervisor.startProcess(nm, True)
-                            k += 1
-                        except xmlrpc.client.Fault:
-                            pass
-                        if mono() > end:
-                            break
-                    return done, k
-
-                activity(nr // 10, ns // 10)
-                time.sleep(0.5)
-                m1 = mem_kb(d.pid)
-                f1 = len(os.listdir("/proc/%d/fd" % d.pid))
-                done, k = activity(nr, ns)
-                time.sleep(1)
-                m2 = mem_kb(d.pid)
-                f2 = len(os.listdir("/proc/%d/fd" % d.pid))
-                res.add(t, "RSS growth by warm-up", (m1["rss"] - m["rss"]) / 1024, "MiB")
-                res.add(t, "RSS growth by the activity", (m2["rss"] - m1["rss"]) / 1024, "MiB")
-                res.add(t, "fds growth by the activity", f2 - f1, "")
-                res.add(t, "threads growth by the activity", m2["threads"] - m1["threads"], "")
-                res.add(t, "RPCs done", done, "")
-                res.add(t, "restarts done", k, "")
-            d.sweep()
-
-    interleave(a, res, a.rounds or (1 if a.quick else 2), one)
-    res.report()
+    side_by_side(args, args.rounds or 1, sizes, measure)
+    results.report()
 
 
 main()

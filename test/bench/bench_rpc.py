@@ -15,7 +15,7 @@ def main():
     a = parse(__doc__)
     sizes = a.sizes or ([100] if a.quick else [100, 1000])
     res = Results("XML-RPC", a)
-    T = 0.7 if a.quick else 1.5
+    T = 0.5 if a.quick else 1.5
     seen = {}
 
     def put(t, label, j):
@@ -64,7 +64,7 @@ def main():
             for c in (1, 8) if n > 200 or a.quick else (1, 8, 64):
                 calls.append(("getAllProcessInfo(%d)" % n, body("supervisor.getAllProcessInfo"), c, 1))
             load_set(t, d.port, calls)
-            if n == sizes[0]:
+            if n == sizes[0] and not a.quick:
                 # while one client waits in a slow startProcess
                 import threading
 
@@ -84,6 +84,9 @@ def main():
                 put(t, "getState 1 ka, during startProcess(wait)", load_rpc(d.port, 1, 2, gs, 1, gap=2000).result())
                 th.join()
                 res.add(t, "startProcess(wait), startsecs=10, while polled", out["s"], "s")
+            if a.quick and n > 200:  # Supervisor needs a minute to answer 64 such calls
+                d.sweep()
+                continue
             h = load_rpc(d.port, 64, T + 1.5, body("supervisor.getAllProcessInfo"), 1)
             time.sleep(0.3)
             put(

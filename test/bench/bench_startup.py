@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """a+g. Start-up: launch of the daemon to (1) the RPC answering, (2) every child exec'ed, (3) all RUNNING,
-with N autostart programs, startsecs 0 and 1; then (g) SIGTERM to the daemon gone, and the orphans left."""
+with N autostart programs, startsecs 0 and 1 (--quick: only 0);
+then (g) SIGTERM to the daemon gone, and the orphans left."""
 
 import json
 import os
@@ -16,9 +17,7 @@ def main():
 
     def one(t, r):
         for n in sizes:
-            for ss in (0,) if n == 0 else (0, 1):
-                if a.quick and ss == 1 and r:
-                    continue
+            for ss in (0,) if n == 0 or a.quick else (0, 1):
                 d = Daemon(t, programs(n, ss), minfds=minfds_for(n)).launch()
                 res.add(t, "launch->RPC, %d progs startsecs=%d" % (n, ss), d.wait_rpc() / 1e6, "ms")
                 if n:

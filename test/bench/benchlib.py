@@ -43,8 +43,9 @@ def helper():
 
 # ---------------------------------------------------------------- targets
 class Target:
-    def __init__(self, name, cmd, ctl=None):
+    def __init__(self, name, cmd, ctl=None, max_rounds=0):
         self.name, self.cmd, self.ctl = name, shlex.split(cmd), shlex.split(ctl) if ctl else None
+        self.max_rounds = max_rounds
 
 
 def parse(doc, extra=None, default_cmd="/usr/bin/supervisord"):
@@ -64,6 +65,9 @@ def parse(doc, extra=None, default_cmd="/usr/bin/supervisord"):
     )
     ap.add_argument("--vs-name", action="append", default=[])
     ap.add_argument("--vs-ctl", action="append", default=[])
+    ap.add_argument(
+        "--vs-rounds", action="append", type=int, default=[], help="most rounds for a slow --vs target; 0 is all"
+    )
     ap.add_argument("--quick", action="store_true", help="< 60 s")
     ap.add_argument("--rounds", type=int, default=0)
     ap.add_argument("--sizes", default="", help="comma separated numbers of programs (or nodes)")
@@ -76,7 +80,7 @@ def parse(doc, extra=None, default_cmd="/usr/bin/supervisord"):
     for i, c in enumerate(a.vs):
         nm = a.vs_name[i] if i < len(a.vs_name) else chr(ord("B") + i)
         ct = a.vs_ctl[i] if i < len(a.vs_ctl) else a.ctl
-        a.targets.append(Target(nm, c, ct))
+        a.targets.append(Target(nm, c, ct, a.vs_rounds[i] if i < len(a.vs_rounds) else 0))
     a.sizes = [int(x) for x in a.sizes.split(",") if x]
     global KEEP
     KEEP = a.keep
@@ -161,7 +165,10 @@ def daemon_pids(pid):
 
 
 def mem_kb(pid):
-    """{'rss','pss','priv','nproc','threads'} of the daemon and its own helper processes, in KiB."""
+    """{'rss','pss','priv','nproc','threads'} of the daemon and its own helper processes, in KiB.
+
+    'priv' is anonymous memory, as RssAnon. It leaves out the pages of files, which the kernel can take back.
+    """
     r = {"rss": 0, "pss": 0, "priv": 0, "nproc": 0, "threads": 0}
     for p in daemon_pids(pid):
         try:
@@ -171,7 +178,7 @@ def mem_kb(pid):
                     r["rss"] += int(f[1])
                 elif f[0] == "Pss:":
                     r["pss"] += int(f[1])
-                elif f[0] in ("Private_Clean:", "Private_Dirty:"):
+                elif f[0] == "Anonymous:":
                     r["priv"] += int(f[1])
             r["nproc"] += 1
             r["threads"] += len(os.listdir("/proc/%d/task" % p))
@@ -361,6 +368,15 @@ class Daemon:
             time.sleep(min(0.5, max(0.005, 3 * (b - a))))
         raise RuntimeError("%s: %d of %d RUNNING" % (self.t.name, k, n))
 
+    def status(self, ctl=None):
+        """Run `status` with a client, by default the target's own, and return the output."""
+        ctl = ctl or self.t.ctl
+        url = "http://%s:%d" % (self.host, self.port)
+        cmd = [x.replace("@URL@", url).replace("@CONF@", self.conf) for x in ctl]
+        if cmd == ctl:
+            cmd += ["-c", self.conf]
+        return subprocess.run(cmd + ["status"], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=60).stdout
+
     def stop(self, timeout=120):
         """SIGTERM, wait; returns (seconds, orphans). What is left is killed."""
         if not self.p:
@@ -507,6 +523,8 @@ def interleave(args, res, rounds, one):
     """A B A B ...: one(target, round) adds to res; a failure is recorded, and the bench goes on."""
     for r in range(rounds):
         for t in args.targets:
+            if 0 < t.max_rounds <= r:
+                continue
             try:
                 one(t, r)
             except Exception as e:  # a peer that fails a measure is a result too
@@ -518,6 +536,22 @@ def interleave(args, res, rounds, one):
                     for d in list(_run_dirs):
                         shutil.rmtree(d, ignore_errors=True)
                         _run_dirs.remove(d)
+
+
+def side_by_side(args, rounds, sizes, measure):
+    """Start a daemon for each target and size, and call measure with all (daemon, size) pairs. For rows that only wait."""
+    for _ in range(rounds):
+        daemons = []
+        for n in sizes:
+            for t in args.targets:
+                d = Daemon(t, programs(n, 0), minfds=minfds_for(n)).launch()
+                d.wait_rpc()
+                if n:
+                    d.wait_stamps(n)
+                daemons.append((d, n))
+        measure(daemons)
+        for d, _ in daemons:
+            d.sweep()
 
 
 @atexit.register
