@@ -290,7 +290,11 @@ def main():
                 res.add(t, "idle wakeups per node" + L, statistics.mean(y - x for x, y in zip(w0, w1)) / idle, "/s")
                 res.add(t, "idle bytes per node" + L, (b1 - b0) / idle / n, "B/s")
                 res.add(t, "idle packets per node" + L, (p1 - p0) / idle / n, "/s")
+                for d in cl.nodes:
+                    d.status()
+                time.sleep(min(10, idle))
                 ms = [mem_kb(d.pid) for d in cl.nodes]
+                res.add(t, "private memory per node" + L, statistics.mean(x["priv"] for x in ms) / 1024, "MiB")
                 res.add(t, "RSS per node" + L, statistics.mean(x["rss"] for x in ms) / 1024, "MiB")
                 res.add(t, "PSS per node" + L, statistics.mean(x["pss"] for x in ms) / 1024, "MiB")
                 res.add(t, "processes per node" + L, statistics.mean(x["nproc"] for x in ms), "")
