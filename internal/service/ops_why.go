@@ -231,6 +231,9 @@ func (o *operations) headlines(ctx context.Context, p *supervisor.Process, now t
 	if lost := o.sup.Lost(i.Namespec()); lost != "" {
 		lines = append(lines, "its output is lost: "+lost)
 	}
+	for _, problem := range doctor.UnenforcedLimits(p) {
+		lines = append(lines, problem.Problem+": "+problem.Cure)
+	}
 	for _, p := range doctor.Survivors(o.sup.Survivors()) {
 		if p.Name == i.Namespec().String() {
 			lines = append(lines, p.Problem+": "+p.Cure)

@@ -58,6 +58,9 @@ func (m *Part) findProblems(ctx context.Context, withWarnings bool) []doctor.Pro
 	for i := range processes {
 		spec := processes[i].Spec
 		found = append(found, doctor.Protection(spec)...)
+		if withWarnings {
+			found = append(found, doctor.UnenforcedLimits(&processes[i].Process)...)
+		}
 		isUnderQuorum := b.Leases != nil && b.Leases.Ownership(spec.Namespec()).Leased
 		found = append(found, doctor.TakeoverCheck(spec, isUnderQuorum)...)
 		found = append(found, doctor.ParallelRuns(spec, isUnderQuorum)...)

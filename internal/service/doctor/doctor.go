@@ -56,6 +56,7 @@ const (
 	Disk        Check = "disk"
 	Descriptors Check = "descriptors"
 	Memory      Check = "memory"
+	Limits      Check = "limits"
 	Log         Check = "log"
 	Changed     Check = "changed"
 	Outlived    Check = "outlived"

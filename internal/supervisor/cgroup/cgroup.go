@@ -32,17 +32,19 @@ const Subgroup = "supervisord"
 // Groups are the cgroups of the programs of one daemon. Nothing is looked at before the first is made.
 type Groups struct {
 	pid   int
+	root  string                 // where the file system begins
 	find  func() (string, error) // the folder in which they are made
 	write func(path, text string) error
 
 	mu    sync.Mutex // of what is done to that folder, and of:
 	whole bool       // the daemon sees nothing above it: all in there are of one container
+	mount string     // the folder at which cgroup v2 is mounted
 	made  bool
 }
 
 // New returns those of this process. root is where the file system begins.
 func New(root string) *Groups {
-	g := &Groups{pid: os.Getpid(), write: write}
+	g := &Groups{pid: os.Getpid(), root: root, write: write}
 	g.find = sync.OnceValues(func() (string, error) { return g.base(root) })
 	return g
 }
@@ -87,7 +89,7 @@ func (g *Groups) locate(root string, pid int) (string, error) {
 	_, path, _ := strings.Cut("\n"+string(own), "\n0::")
 	path, _, _ = strings.Cut(path, "\n")
 	dir := filepath.Join(root, mount, path)
-	g.whole = path == "/"
+	g.whole, g.mount = path == "/", filepath.Join(root, mount)
 	if filepath.Base(dir) == g.name() { // the image before has moved there
 		dir = filepath.Dir(dir)
 	}

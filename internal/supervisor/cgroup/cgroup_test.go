@@ -199,7 +199,11 @@ func TestUnavailable(t *testing.T) {
 			h.file(t, filepath.Join(h.root, "proc/self/mounts"), "cgroup /sys/fs/cgroup/memory cgroup rw 0 0\n")
 			return h
 		}, "version 2 is not mounted: " + unified},
-		{"controllers of version 1", func(t *testing.T) *host { return newHost(t, "/", "cpu") }, "@ has no controller memory: " + unified},
+		{"controllers of version 1", func(t *testing.T) *host {
+			h := newHost(t, "/", "cpu")
+			h.file(t, filepath.Join(h.root, "proc/cgroups"), "memory 4 1 1\n")
+			return h
+		}, "@ has no controller memory: " + unified},
 		{"a unit without Delegate", func(t *testing.T) *host { return newHost(t, "/system.slice/x.service", "memory") }, "x.service belongs to systemd: " + delegate},
 		{"a shell", func(t *testing.T) *host { return newHost(t, "/user.slice/session-3.scope/y", "memory") }, "session-3.scope belongs to systemd: " + delegate},
 		{"others", func(t *testing.T) *host { return newHost(t, "/x", "memory", os.Getpid(), os.Getppid()) },

@@ -19,20 +19,17 @@ const handedOn = "cgroup.subtree_control"
 
 // enable hands on the controllers that settings need. The caller holds mu.
 func (g *Groups) enable(base string, all []setting) error {
-	there, enabled := words(base, "cgroup.controllers"), words(base, handedOn)
+	enabled := words(base, handedOn)
 	var wanted []string
 	for _, s := range all {
-		switch c := s.controller(); {
-		case s.value == none || slices.Contains(enabled, c):
-		case !slices.Contains(there, c):
-			cure := delegate
-			if unitOf(base) == "" {
-				cure = unified
-			}
-			return &Unavailable{fmt.Sprintf("%s has no controller %s", base, c), cure}
-		case !slices.Contains(wanted, "+"+c):
-			wanted = append(wanted, "+"+c)
+		c := s.controller()
+		if s.value == none || slices.Contains(enabled, c) || slices.Contains(wanted, "+"+c) {
+			continue
 		}
+		if reason := g.checkController(base, c); reason != nil {
+			return reason
+		}
+		wanted = append(wanted, "+"+c)
 	}
 	if len(enabled)+len(wanted) == 0 {
 		return nil
@@ -90,10 +87,8 @@ func (g *Groups) vacate(base string, enabled []string) (again []string, err erro
 // moveOut moves the daemon and its children from the cgroup into one below it.
 func (g *Groups) moveOut(base string) error {
 	pids := words(base, "cgroup.procs")
-	for _, text := range pids {
-		if pid, _ := strconv.Atoi(text); !g.whole && !leftover.Descends(pid, g.pid) {
-			return &Unavailable{fmt.Sprintf("%s has processes of others, such as %d", base, pid), "start the daemon as a service of its own, with Delegate=yes"}
-		}
+	if reason := g.checkAlone(base, pids); reason != nil {
+		return reason
 	}
 	own := filepath.Join(base, g.name())
 	if err := os.Mkdir(own, 0o755); err != nil && !errors.Is(err, os.ErrExist) {
@@ -102,6 +97,19 @@ func (g *Groups) moveOut(base string) error {
 	for _, pid := range pids {
 		if err := g.write(filepath.Join(own, "cgroup.procs"), pid); err != nil && !errors.Is(err, unix.ESRCH) {
 			return &Unavailable{err.Error(), delegate}
+		}
+	}
+	return nil
+}
+
+// checkAlone returns nil if the daemon may move the processes with these pids out of the cgroup in the folder base.
+func (g *Groups) checkAlone(base string, pids []string) *Unavailable {
+	for _, text := range pids {
+		if pid, _ := strconv.Atoi(text); !g.whole && !leftover.Descends(pid, g.pid) {
+			return &Unavailable{
+				Why:  fmt.Sprintf("%s has processes of others, such as %d", base, pid),
+				Cure: "start the daemon as a service of its own, with Delegate=yes",
+			}
 		}
 	}
 	return nil

@@ -3,6 +3,7 @@ package child
 import (
 	"errors"
 	"fmt"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"syscall"
@@ -137,16 +138,27 @@ func (c *osChild) leaveCgroup() {
 	}
 }
 
-// makeCgroup makes the cgroup that a command is to have. Where there can be none, it runs without; the log says so once if limits get lost by that.
+// makeCgroup makes the cgroup that a command is to have. The command runs without the limits that the system
+// cannot enforce, and the log says so once.
 func (s *System) makeCgroup(cmd *Command) (err error) {
 	if cmd.Owner == "" || cmd.Cgroup == (process.Cgroup{}) && !cmd.KillTree {
 		return nil
 	}
+	limits, unenforced := s.cgroups.SplitLimits(cmd.Cgroup)
+	var reasons []string
+	for _, u := range unenforced {
+		reasons = append(reasons, strings.Join(u.Options, " and ")+": "+u.Reason.Error())
+	}
+	if len(reasons) > 0 {
+		s.warnOfLimits(strings.Join(reasons, "; and without "))
+	}
+	if limits == (process.Cgroup{}) && !cmd.KillTree {
+		return nil
+	}
 	var why *cgroup.Unavailable
-	if cmd.cgroup, err = s.cgroups.Make(cmd.Owner, cmd.Cgroup); errors.As(err, &why) && cmd.Cgroup != (process.Cgroup{}) {
-		s.alone.Do(func() {
-			s.reaper.logger.Warn("programs run without memory_max, memory_high, cpu_max and pids_max, which need a cgroup: " + why.Error())
-		})
+	cmd.cgroup, err = s.cgroups.Make(cmd.Owner, limits)
+	if errors.As(err, &why) && limits != (process.Cgroup{}) {
+		s.warnOfLimits("memory_max, memory_high, cpu_max and pids_max, which need a cgroup: " + why.Error())
 		if cmd.KillTree {
 			cmd.cgroup, err = s.cgroups.Make(cmd.Owner, process.Cgroup{})
 		}
@@ -155,4 +167,9 @@ func (s *System) makeCgroup(cmd *Command) (err error) {
 		return nil
 	}
 	return &SpawnError{Text: err.Error()}
+}
+
+// warnOfLimits logs the first limits that a program does not get. The command doctor reports those of every program.
+func (s *System) warnOfLimits(text string) {
+	s.alone.Do(func() { s.reaper.logger.Warn("programs run without " + text) })
 }

@@ -1,0 +1,26 @@
+package doctor
+
+import (
+	"strings"
+
+	"github.com/supvisors/supvisors/internal/supervisor"
+	"github.com/supvisors/supvisors/internal/supervisor/cgroup"
+)
+
+// UnenforcedLimits reports the cgroup limits that a running process is configured with but does not have.
+func UnenforcedLimits(p *supervisor.Process) (found []Problem) {
+	if p.Info.PID == 0 {
+		return nil
+	}
+	name := p.Info.Namespec().String()
+	for _, u := range cgroup.FindUnenforced("/", name, p.Info.PID, p.Spec.Cgroup) {
+		found = append(found, Problem{
+			Severity: Warning,
+			Check:    Limits,
+			Name:     name,
+			Problem:  "it runs without " + strings.Join(u.Options, " and ") + ", because " + u.Reason.Why,
+			Cure:     u.Reason.Cure,
+		})
+	}
+	return found
+}
