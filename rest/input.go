@@ -93,8 +93,8 @@ func fromPath(p *rpc.Param, text string) (any, error) {
 	}
 	switch word := p.TypeWord(); word {
 	case "int":
-		if n, err := strconv.Atoi(text); err == nil && text[0] != '+' {
-			return n, nil
+		if n, err := strconv.ParseInt(text, 10, 64); err == nil && text[0] != '+' {
+			return rpc.Integer(n), nil
 		}
 		return nil, fmt.Errorf("%s is not an integer", text)
 	case "double":

@@ -41,6 +41,8 @@ func (r record) seconds(key string) float64 {
 	switch v := r.value(key).(type) {
 	case int:
 		return float64(v)
+	case int64: // A 32-bit build decodes large integers as this type.
+		return float64(v)
 	case float64:
 		return v
 	}

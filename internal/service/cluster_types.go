@@ -87,7 +87,7 @@ func (s *supvisors) instanceInfo(n *cluster.InstanceView) InstanceInfo {
 }
 
 // capped keeps a time within the integers of XML-RPC, as Supervisor does.
-func capped(seconds float64) int { return min(int(seconds), math.MaxInt32) }
+func capped(seconds float64) int { return int(min(seconds, math.MaxInt32)) }
 
 // NetworkInfo is the answer of get_network_info.
 type NetworkInfo struct {

@@ -73,19 +73,19 @@ type ConfigInfo struct {
 	RedirectStderr       bool   `xmlrpc:"redirect_stderr"`
 	StartRetries         int    `xmlrpc:"startretries"`
 	StartSecs            int    `xmlrpc:"startsecs"`
-	StdoutCaptureBytes   int    `xmlrpc:"stdout_capture_maxbytes"`
+	StdoutCaptureBytes   int64  `xmlrpc:"stdout_capture_maxbytes"`
 	StdoutEventsEnabled  bool   `xmlrpc:"stdout_events_enabled"`
 	StdoutLogFile        string `xmlrpc:"stdout_logfile"`
 	StdoutLogFileBackups int    `xmlrpc:"stdout_logfile_backups"`
-	StdoutLogFileBytes   int    `xmlrpc:"stdout_logfile_maxbytes"`
+	StdoutLogFileBytes   int64  `xmlrpc:"stdout_logfile_maxbytes"`
 	StdoutSyslog         bool   `xmlrpc:"stdout_syslog"`
 	StopSignal           int    `xmlrpc:"stopsignal"`
 	StopWaitSecs         int    `xmlrpc:"stopwaitsecs"`
-	StderrCaptureBytes   int    `xmlrpc:"stderr_capture_maxbytes"`
+	StderrCaptureBytes   int64  `xmlrpc:"stderr_capture_maxbytes"`
 	StderrEventsEnabled  bool   `xmlrpc:"stderr_events_enabled"`
 	StderrLogFile        string `xmlrpc:"stderr_logfile"`
 	StderrLogFileBackups int    `xmlrpc:"stderr_logfile_backups"`
-	StderrLogFileBytes   int    `xmlrpc:"stderr_logfile_maxbytes"`
+	StderrLogFileBytes   int64  `xmlrpc:"stderr_logfile_maxbytes"`
 	StderrSyslog         bool   `xmlrpc:"stderr_syslog"`
 	ServerURL            string `xmlrpc:"serverurl"`
 }
@@ -97,12 +97,12 @@ func newConfigInfo(g supervisor.Configured, s *process.Spec, active process.Info
 		Command: s.Command, ExitCodes: s.ExitCodes, Group: g.Name, GroupPriority: g.Priority, InUse: g.InUse,
 		KillAsGroup: s.KillAsGroup, Name: s.Name, Priority: s.Priority, RedirectStderr: s.RedirectStderr,
 		StartRetries: s.StartRetries, StartSecs: s.StartSecs, StopSignal: int(s.StopSignal), StopWaitSecs: s.StopWaitSecs,
-		StdoutCaptureBytes: int(s.Stdout.CaptureBytes), StdoutEventsEnabled: s.Stdout.EventsEnabled,
+		StdoutCaptureBytes: s.Stdout.CaptureBytes, StdoutEventsEnabled: s.Stdout.EventsEnabled,
 		StdoutLogFile:        logName(s.Stdout.File, active.StdoutLog),
-		StdoutLogFileBackups: s.Stdout.Backups, StdoutLogFileBytes: int(s.Stdout.MaxBytes), StdoutSyslog: s.Stdout.Syslog,
-		StderrCaptureBytes: int(s.Stderr.CaptureBytes), StderrEventsEnabled: s.Stderr.EventsEnabled,
+		StdoutLogFileBackups: s.Stdout.Backups, StdoutLogFileBytes: s.Stdout.MaxBytes, StdoutSyslog: s.Stdout.Syslog,
+		StderrCaptureBytes: s.Stderr.CaptureBytes, StderrEventsEnabled: s.Stderr.EventsEnabled,
 		StderrLogFile:        logName(s.Stderr.File, active.StderrLog),
-		StderrLogFileBackups: s.Stderr.Backups, StderrLogFileBytes: int(s.Stderr.MaxBytes), StderrSyslog: s.Stderr.Syslog,
+		StderrLogFileBackups: s.Stderr.Backups, StderrLogFileBytes: s.Stderr.MaxBytes, StderrSyslog: s.Stderr.Syslog,
 		ServerURL: "none",
 	}
 	if s.UID >= 0 {

@@ -16,11 +16,17 @@ var intText = regexp.MustCompile(`^[+-]?[0-9]+(_[0-9]+)*$`)
 
 // Int reads a whole number as Python's int does.
 func Int(s string) (int, error) {
+	n, err := parseInt(s, strconv.IntSize)
+	return int(n), err
+}
+
+// parseInt is Int for a number of the given size in bits.
+func parseInt(s string, bitSize int) (int64, error) {
 	text := strip(s)
 	if !intText.MatchString(text) {
 		return 0, &Error{Kind: KindBadInt, Subject: s, Text: "invalid literal for int() with base 10: " + Repr(s)}
 	}
-	n, err := strconv.Atoi(strings.ReplaceAll(text, "_", ""))
+	n, err := strconv.ParseInt(strings.ReplaceAll(text, "_", ""), 10, bitSize)
 	if err != nil {
 		return 0, fmt.Errorf("number out of range: %s", Repr(s))
 	}
@@ -62,12 +68,12 @@ func ByteSize(s string) (int64, error) {
 			text, unit = text[:n], u
 		}
 	}
-	n, err := Int(text)
+	n, err := parseInt(text, 64)
 	if err != nil {
 		return 0, err
 	}
-	size := int64(n) * unit
-	if size/unit != int64(n) {
+	size := n * unit
+	if size/unit != n {
 		return 0, fmt.Errorf("number out of range: %s", Repr(s))
 	}
 	return size, nil

@@ -2,6 +2,7 @@ package pages
 
 import (
 	"context"
+	"math"
 	"net/http"
 
 	"github.com/supvisors/supvisors/internal/daemon/base"
@@ -14,7 +15,7 @@ type Part struct{}
 func (Part) Open(b *base.Base) error {
 	cfg := Config{Table: b.Table, Processes: b.Supervisor.Processes, Version: b.Service.SupervisorVersion, Log: b.Log.Logger}
 	if o := b.Config.Supvisors; o != nil {
-		cfg.TailLimit = int(o.TailLimit)
+		cfg.TailLimit = int(min(o.TailLimit, math.MaxInt))
 		cfg.Look = Look{SoftwareName: o.SoftwareName, SoftwareIcon: o.SoftwareIcon, CSSFiles: o.CSSFiles}
 	}
 	b.Look.Name = cfg.Look.SoftwareName

@@ -1,6 +1,7 @@
 package child
 
 import (
+	"math"
 	"strings"
 	"time"
 	"unicode/utf8"
@@ -32,7 +33,7 @@ func newOutput(a *Actor, s *session, stream Stream, to *log, listener bool, spec
 		o.lines = &lines{emit: o.addLine}
 	}
 	if spec.CaptureBytes > 0 && !(listener && stream == Stdout) {
-		o.capture = &capture{max: int(spec.CaptureBytes), plain: o.write, captured: o.captured}
+		o.capture = &capture{max: int(min(spec.CaptureBytes, math.MaxInt)), plain: o.write, captured: o.captured}
 	}
 	if !listener && takesWideReads(to, spec) {
 		o.untilWide = widenAfter

@@ -2,6 +2,7 @@ package logfile
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/sha256"
 	"encoding/binary"
 	"encoding/hex"
@@ -271,7 +272,7 @@ func (m *Marks) Read(path string) map[uint64][]Mark {
 		all[one.File] = append(all[one.File], one)
 	}
 	for _, marks := range all {
-		slices.SortStableFunc(marks, func(a, b Mark) int { return int(a.Offset - b.Offset) })
+		slices.SortStableFunc(marks, func(a, b Mark) int { return cmp.Compare(a.Offset, b.Offset) })
 	}
 	return all
 }
