@@ -32,7 +32,7 @@ type architecture struct{ name, goarch, goarm, nfpm string }
 var architectures = []architecture{
 	{"amd64", "amd64", "", "amd64"},
 	{"arm64", "arm64", "", "arm64"},
-	{"armv7", "arm", "7", "arm7"},
+	{"armv7", "arm", "6", "arm7"}, // Raspberry Pi OS also installs armhf packages on ARMv6, such as a Pi Zero.
 }
 
 // run makes everything from the checkout at root.
