@@ -9,7 +9,7 @@ TIME ?= 1m
 RUFF ?= ruff
 MYPY ?= mypy
 
-.PHONY: go build demo test race conformance sim sim-new planted fuzz e2e upgrade-test systemd webui bench nightly
+.PHONY: go build demo test race conformance sim sim-new planted fuzz e2e upgrade-test systemd platforms webui bench nightly
 .PHONY: lint lint-go lint-scripts lint-workflows format vulncheck dist packages packages-test
 
 # The messages of an older Go do not help: before 1.21 it cannot read go.mod, and some distributions have it fetch no other version
@@ -76,6 +76,10 @@ systemd:
 	$(MAKE) packages ARCH=amd64
 	test/systemd/run bin/dist/*_amd64.deb $(filter-out %/lib.sh,$(wildcard test/systemd/*.sh))
 
+# a short suite on ARM, under gVisor and under system call filters. For root on Debian 12; make platforms ON=arm64 picks one
+platforms: go
+	GO=$(GO) test/platforms/run $(ON)
+
 # the dashboard in a real browser. Its tests are a module of their own, which lint does not reach
 webui: build
 	cd test/webui && { npm ci --ignore-scripts --no-audit --no-fund || echo 'npm ci did not succeed: axe-core and TypeScript are left out'; }
@@ -91,7 +95,7 @@ bench:
 
 # what takes too long for each change. It goes on after a failure, and takes hours
 nightly:
-	$(MAKE) --keep-going test race e2e systemd sim planted fuzz bench vulncheck SEEDS=1700; \
+	$(MAKE) --keep-going test race e2e systemd platforms sim planted fuzz bench vulncheck SEEDS=1700; \
 		status=$$?; $(MAKE) sim-new && exit $$status
 
 lint: lint-go lint-scripts lint-workflows
@@ -102,7 +106,7 @@ lint-go:
 	$(GO) tool -modfile=tools/go.mod staticcheck ./...
 
 LINTER = $(GO) tool -modfile=tools/lint/go.mod
-SCRIPTS = $(wildcard .ci/* test/cases/*.bash test/cases/*/*.sh test/systemd/*)
+SCRIPTS = $(wildcard .ci/* test/cases/*.bash test/cases/*/*.sh test/systemd/* test/platforms/run test/platforms/*.sh)
 
 lint-scripts:
 	@for tool in $(RUFF) $(MYPY) shellcheck; do \

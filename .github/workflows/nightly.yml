@@ -38,3 +38,18 @@ jobs:
         with:
           name: fuzz-corpus
           path: "**/testdata/fuzz"
+
+  # The kernels of the virtual machines are Debian's packages, and gVisor needs to create namespaces.
+  platforms:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    container:
+      image: debian:12
+      options: --privileged --init
+    steps:
+      - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates cpio git make qemu-system-arm runsc systemd
+      - uses: actions/checkout@v4
+      - uses: actions/setup-go@v5
+        with:
+          go-version-file: go.mod
+      - run: make platforms

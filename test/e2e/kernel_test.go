@@ -3,16 +3,15 @@ package e2e
 import (
 	"context"
 	"os"
-	"runtime"
 	"strconv"
 	"strings"
 	"syscall"
 	"testing"
-	"unsafe"
 
 	"golang.org/x/sys/unix"
 
 	"github.com/supvisors/supvisors/internal/testutil/daemontest"
+	"github.com/supvisors/supvisors/internal/testutil/fakeprog"
 )
 
 // young are the system calls that came after Linux 3.10: an old kernel does not know them, and the seccomp profile of an old Docker refuses them.
@@ -21,27 +20,11 @@ var young = []uint32{unix.SYS_CLOSE_RANGE, unix.SYS_PIDFD_OPEN, unix.SYS_PIDFD_S
 	unix.SYS_FACCESSAT2, unix.SYS_EPOLL_PWAIT2, unix.SYS_MEMFD_CREATE, unix.SYS_COPY_FILE_RANGE, unix.SYS_RENAMEAT2, unix.SYS_EXECVEAT,
 	unix.SYS_PREADV2, unix.SYS_PWRITEV2, unix.SYS_IO_URING_SETUP, unix.SYS_RSEQ, unix.SYS_SCHED_SETATTR, unix.SYS_SCHED_GETATTR}
 
-// refuse has the young calls answer with an error in this thread and all that it executes.
-func refuse(answer syscall.Errno) error {
-	runtime.LockOSThread()
-	if err := unix.Prctl(unix.PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0); err != nil {
-		return err
-	}
-	filter := []unix.SockFilter{{Code: unix.BPF_LD | unix.BPF_W | unix.BPF_ABS}} // the number of the call
-	for _, call := range young {
-		filter = append(filter, unix.SockFilter{Code: unix.BPF_JMP | unix.BPF_JEQ | unix.BPF_K, Jf: 1, K: call},
-			unix.SockFilter{Code: unix.BPF_RET | unix.BPF_K, K: unix.SECCOMP_RET_ERRNO | uint32(answer)})
-	}
-	filter = append(filter, unix.SockFilter{Code: unix.BPF_RET | unix.BPF_K, K: unix.SECCOMP_RET_ALLOW})
-	program := unix.SockFprog{Len: uint16(len(filter)), Filter: &filter[0]}
-	return unix.Prctl(unix.PR_SET_SECCOMP, unix.SECCOMP_MODE_FILTER, uintptr(unsafe.Pointer(&program)), 0, 0)
-}
-
 // execOnOldKernel plays the role "refused ERRNO PROGRAM ARGUMENT...". It executes a program in which the young system
 // calls fail with ERRNO.
 func execOnOldKernel(args []string) {
 	errno, _ := strconv.Atoi(args[0])
-	err := refuse(syscall.Errno(errno))
+	err := fakeprog.RefuseSystemCalls(young, unix.SECCOMP_RET_ERRNO|uint32(errno))
 	if err == nil {
 		err = syscall.Exec(args[1], args[1:], os.Environ())
 	}
