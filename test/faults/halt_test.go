@@ -5,6 +5,7 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 )
 
 // TestHalted: a daemon is halted until the others run its programs too, as by the snapshot of a virtual machine. When it goes on, these copies end, though
@@ -22,6 +23,10 @@ func TestHalted(t *testing.T) {
 				victim = plain
 			}
 			rest := w.busy(victim)
+			if c.option != "" {
+				// Copies that start within 2 s of each other count as equally old, and the user may have to choose.
+				w.calm(2 * time.Second)
+			}
 			before := w.on(victim)
 			victim.Signal(syscall.SIGSTOP)
 			w.until("the others run its programs", func() string {
