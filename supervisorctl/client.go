@@ -75,7 +75,7 @@ func answersJSON(method string, args []any) bool {
 	if method == "ops.on" {
 		method, _ = args[1].(string)
 	}
-	return strings.HasPrefix(method, "ops.") && !slices.Contains([]string{"ops.locate", "ops.updateGroup", "ops.upgrade", "ops.plan_set", "ops.apply"}, method)
+	return strings.HasPrefix(method, "ops.") && !slices.Contains([]string{"ops.locate", "ops.getJobs", "ops.resumeJob", "ops.updateGroup", "ops.upgrade", "ops.plan_set", "ops.apply"}, method)
 }
 
 // isGarbled reports whether a text may have lost control characters, which XML cannot carry.

@@ -16,8 +16,16 @@ func onProcesses(ctx context.Context, c *control, in *invocation) error {
 	if err != nil {
 		return err
 	}
+	if err := c.prepareClusterStart(ctx, in); err != nil {
+		return err
+	}
 	for _, name := range names {
-		if err := c.request(ctx, name, name+" "+in.done, in.method, in.strategy, name); err != nil {
+		if c.isUnnamedJob(name) {
+			err = c.request(ctx, name, name+": ", "ops.resumeJob", name, true)
+		} else {
+			err = c.request(ctx, name, name+" "+in.done, in.method, in.strategy, name)
+		}
+		if err != nil {
 			return err
 		}
 	}

@@ -18,6 +18,9 @@ func startProcesses(ctx context.Context, c *control, in *invocation) error {
 	if err != nil {
 		return err
 	}
+	if err := c.prepareClusterStart(ctx, in); err != nil {
+		return err
+	}
 	s := processStarter{control: c, in: in}
 	if len(names) > 1 || slices.ContainsFunc(names, isWholeGroup) {
 		s.readLocations(ctx)
@@ -76,10 +79,16 @@ func withoutDigits(name string) string {
 func (s *processStarter) startBatch(ctx context.Context, names []string) error {
 	results, errs := make([]any, len(names)), make([]error, len(names))
 	inParallel(len(names), func(i int) {
-		errs[i] = s.call(ctx, s.in.method, &results[i], s.in.strategy, names[i])
+		if s.isUnnamedJob(names[i]) {
+			errs[i] = s.call(ctx, "ops.resumeJob", &results[i], names[i], true)
+		} else {
+			errs[i] = s.call(ctx, s.in.method, &results[i], s.in.strategy, names[i])
+		}
 	})
 	for i, name := range names {
 		switch err := errs[i]; {
+		case err == nil && s.isUnnamedJob(name):
+			s.printf("%s: %s", name, pyStr(results[i]))
 		case err == nil:
 			s.printf("%s %s%s", name, s.in.done, pyStr(results[i]))
 		case isFault(err, rpc.AlreadyStarted) && isWholeGroup(name) && s.managed != nil:

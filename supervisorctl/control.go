@@ -50,6 +50,9 @@ type control struct {
 	wantsJSON   bool        // every call asks for JSON; see withJSON
 	locations   locations   // of the managed processes when the command began; nil unless its row has locates
 
+	// unnamedJobs has the jobs, by their short names, of which the command only resumes the schedule.
+	unnamedJobs map[string]bool
+
 	known     []record // processes for completion, asked once between two commands
 	supvisors *bool    // whether the server has the supvisors namespace; nil when not asked yet
 }
@@ -209,6 +212,7 @@ func (c *control) execute(ctx context.Context, in invocation) error {
 			return err
 		}
 	}
+	in.typed, c.unnamedJobs = in.names, nil
 	if in.patterns > 0 && len(in.names) >= in.patterns {
 		names, err := c.expand(ctx, in.family, in.names[in.patterns-1:])
 		if err != nil || len(names) == 0 { // none is not all

@@ -72,6 +72,7 @@ var (
 type invocation struct {
 	*command
 	names    []string       // the words that are no flags
+	typed    []string       // names before the expansion of patterns
 	given    map[string]any // the flags by their long names
 	members  rpc.Map        // those that the daemon is told
 	strategy int            // the number of the first word, if that is a strategy

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -43,6 +44,9 @@ var (
 )
 
 func start(ctx context.Context, c *control, in *invocation) error {
+	if err := c.prepareStart(ctx, in); err != nil {
+		return err
+	}
 	c.confirmLocations(ctx, in.names)
 	return c.act(ctx, startAction, in.names)
 }
@@ -53,6 +57,9 @@ func stop(ctx context.Context, c *control, in *invocation) error {
 }
 
 func restart(ctx context.Context, c *control, in *invocation) error {
+	if err := c.prepareStart(ctx, in); err != nil {
+		return err
+	}
 	c.confirmLocations(ctx, in.names)
 	if in.is("rolling") {
 		return c.restartRolling(ctx, in.names)
@@ -161,7 +168,8 @@ func (c *control) printResult(a action, name string, code int, text string) erro
 	words, expected := a.faults[code]
 	switch {
 	case code == rpc.Success:
-		c.printf("%s: %s", name, a.done)
+		_, instead, _ := strings.Cut(text, "; ") // The daemon may have done something else, such as resume a job.
+		c.printf("%s: %s", name, cmp.Or(instead, a.done))
 	case expected:
 		c.unknownName = c.unknownName || code == rpc.BadName
 		c.printWithHint(name+": ERROR ("+words+")", name, faultHint(text))

@@ -99,8 +99,9 @@ func TestRollingRestart(t *testing.T) {
 	}
 	a, b, c, d, e := process("g", "a", 20, 3), process("g", "b", 20, 2), process("g", "c", 0, 1), process("d", "d", 20, 1), process("g", "e", 30, 1)
 	server := newFake(t, map[string]any{
-		"ops.locate": []any{},
-		"*":          true, "supervisor.getVersion": "3.0", "supervisor.getAllProcessInfo": []any{d, a, b, c, e}, "supervisor.getAllConfigInfo": []any{a, b, c, d, e},
+		"ops.locate":  []any{},
+		"ops.getJobs": []any{},
+		"*":           true, "supervisor.getVersion": "3.0", "supervisor.getAllProcessInfo": []any{d, a, b, c, e}, "supervisor.getAllConfigInfo": []any{a, b, c, d, e},
 		`supervisor.getProcessInfo ["g:a"]`: a, `supervisor.getProcessInfo ["g:b"]`: b, `supervisor.getProcessInfo ["g:c"]`: c, `supervisor.getProcessInfo ["d"]`: d, `supervisor.getProcessInfo ["g:e"]`: e,
 		`supervisor.getProcessInfo ["nope"]`: map[string]any{"fault": []any{10, "BAD_NAME: nope"}}, `supervisor.stopProcess ["nope"]`: map[string]any{"fault": []any{10, "BAD_NAME: nope"}},
 		`supervisor.startProcess ["g:a"]`: map[string]any{"fault": []any{50, "SPAWN_ERROR: g:a"}},

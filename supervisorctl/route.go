@@ -76,11 +76,18 @@ func (c *control) reportRefusal(a action, r route) {
 // callRoute carries out an action on one process, and returns its result as a fault. A node that does not answer is a
 // failure of this process only, so that a restart still starts the others again.
 func (c *control) callRoute(ctx context.Context, a action, r route) (rpc.Fault, error) {
-	err := c.on(r.node).call(ctx, a.one, nil, append([]any{r.name}, a.args...)...)
+	var err error
+	success := rpc.Fault{Code: rpc.Success}
+	if a.starts && c.isUnnamedJob(r.name) {
+		err = c.on(r.node).call(ctx, "ops.resumeJob", &success.Text, r.name)
+		success.Text = "OK; " + success.Text // as in a result of startAllProcesses
+	} else {
+		err = c.on(r.node).call(ctx, a.one, nil, append([]any{r.name}, a.args...)...)
+	}
 	fault, isFault := asFault(err)
 	switch {
 	case err == nil:
-		return rpc.Fault{Code: rpc.Success}, nil
+		return success, nil
 	case isFault && fault.Code != rpc.UnknownMethod, isFault && r.node == c.node:
 		return *fault, nil
 	case isFault: // Supvisors has no ops.on

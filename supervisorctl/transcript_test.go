@@ -63,7 +63,7 @@ func splitRuns(text string) []string {
 // unrecorded are the checks of the version, and what only our daemon answers.
 var unrecorded = []string{"supervisor.getVersion []", "supvisors.get_api_version []", "supvisors.get_rules_problems []",
 	`ops.updateGroup ["changed"]`, `ops.updateGroup ["gone"]`, `ops.updateGroup ["stuck"]`,
-	"ops.locate []", "ops.plan [[{loaded true}]]", "supvisors.get_process_reasons []", "supvisors.get_instance_reasons []"}
+	"ops.locate []", "ops.getJobs []", "ops.plan [[{loaded true}]]", "supvisors.get_process_reasons []", "supvisors.get_instance_reasons []"}
 
 // transcribe makes the run that a line of a transcript asks for and writes it down.
 func transcribe(t *testing.T, server *fake, line string) string {

@@ -54,12 +54,12 @@ func (c *Core) learnDone() {
 }
 
 // toStart returns the processes that a start of the application is to bring up. Only who wants all of it to start anew has programs run again that
-// are done: a client, or the strategy RESTART_APPLICATION.
+// are done: a client, or the strategy RESTART_APPLICATION. Neither of them names the jobs, so those do not run.
 func (c *Core) toStart(app *application, cause Cause) []*proc {
 	anew := cause.Why == ByRequest || cause.Why == ByFailure && slices.ContainsFunc(c.failures.open, func(p *proc) bool {
 		return p.app == app && p.rules.RunningFailure == rules.RunningFailureRestartApplication
 	})
 	return slices.DeleteFunc(app.sequenced(), func(p *proc) bool {
-		return !anew && c.isDone(p) || cause.Why != ByRequest && c.isStoppedByUser(p)
+		return anew && p.runsOnSchedule() || !anew && c.isDone(p) || cause.Why != ByRequest && c.isStoppedByUser(p)
 	})
 }

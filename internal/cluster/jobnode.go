@@ -67,6 +67,30 @@ func (p *ProcessView) IsJob() bool {
 	return slices.ContainsFunc(p.Infos, func(at ProcessAt) bool { return at.Info.Job })
 }
 
+// RunsOnSchedule reports whether the process runs at once only if a request names it; see process.Spec.RunsOnSchedule.
+func (p *ProcessView) RunsOnSchedule() bool {
+	return slices.ContainsFunc(p.Infos, func(at ProcessAt) bool { return at.Info.runsOnSchedule() })
+}
+
+func (i *ProcessInfo) runsOnSchedule() bool { return i.Job && i.RunPolicy != RunAlways }
+
+func (p *proc) runsOnSchedule() bool {
+	for _, info := range p.infos {
+		if info.runsOnSchedule() {
+			return true
+		}
+	}
+	return false
+}
+
+// withoutUnnamedJobs returns the processes that a start of namespec runs: for a whole group, all but its jobs.
+func withoutUnnamedJobs(procs []*proc, namespec string) []*proc {
+	if !process.ParseNamespec(namespec).WholeGroup() {
+		return procs
+	}
+	return matching(procs, func(p *proc) bool { return !p.runsOnSchedule() })
+}
+
 // steadyLoads returns the load of each node without that of jobs, by identifier.
 func (v *View) steadyLoads() map[string]int {
 	loads := map[string]int{}

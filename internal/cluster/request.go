@@ -298,6 +298,10 @@ func (c *Core) askStartProcesses(r StartProcesses, cause Cause) (*pendingRequest
 	if err != nil {
 		return nil, nil, err
 	}
+	procs = withoutUnnamedJobs(procs, r.Namespec)
+	if len(procs) == 0 {
+		return nil, true, nil
+	}
 	for _, p := range procs {
 		if p.state.IsRunning() {
 			return nil, nil, fault(AlreadyStarted, "%s", p.ns)
@@ -379,6 +383,10 @@ func (c *Core) askRestartProcesses(r RestartProcesses, cause Cause) (*pendingReq
 	procs, err := c.lookupProcesses(r.Namespec)
 	if err != nil {
 		return nil, nil, err
+	}
+	procs = withoutUnnamedJobs(procs, r.Namespec)
+	if len(procs) == 0 {
+		return nil, true, nil
 	}
 	goesOn := runsOf(procs)
 	c.recordProcessRequest(procs, IntentRun, cause)

@@ -59,6 +59,10 @@ func (j Job) plan() *schedule.Schedule {
 	return plan
 }
 
+// RunsOnSchedule reports whether the process is a job that runs at once only if a request names it. A program with a
+// schedule and autorestart=true is not: it is a server that its schedule restarts.
+func (s *Spec) RunsOnSchedule() bool { return s.Schedule != "" && s.Autorestart != RestartAlways }
+
 // Run is what became of the last run of a job.
 type Run struct {
 	End    time.Time     `json:"end,omitzero"`

@@ -113,7 +113,12 @@ func (s *supvisors) startAny(ctx context.Context, a rpc.Args) (any, error) {
 		var pattern *rules.Pattern
 		if pattern, err = rules.CompilePattern(request.Regex); err == nil {
 			fits, who := pattern.Searcher(searchTime), caller.From(ctx)
-			request.Strategy, request.Match = strategy, func(name string) bool { return who.May(process.ParseNamespec(name).String()) && fits(name) }
+			view := s.node.View()
+			request.Strategy, request.Match = strategy, func(name string) bool {
+				ns := process.ParseNamespec(name)
+				p := view.Process(ns)
+				return who.May(ns.String()) && (p == nil || !p.RunsOnSchedule()) && fits(name) // A pattern names no job.
+			}
 		} else {
 			err = rpc.NewFault(rpc.IncorrectParameters, fmt.Sprintf("invalid regex=%s - %v", request.Regex, err))
 		}

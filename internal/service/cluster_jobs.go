@@ -1,6 +1,7 @@
 package service
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -13,16 +14,16 @@ import (
 
 // askWithJobs brings a request before the cluster, and stops or resumes the jobs under QUORUM that it names.
 func (s *supvisors) askWithJobs(ctx context.Context, r cluster.Request) (any, error) {
-	owners, view := s.deps.Owners, s.node.View()
+	view := s.node.View()
 	switch r := r.(type) {
 	case cluster.StopProcesses:
 		return s.stopAndConfirm(ctx, r, process.ParseNamespec(r.Namespec))
 	case cluster.StopApplication:
 		return s.stopAndConfirm(ctx, r, process.Namespec{Group: r.Name})
 	case cluster.StartProcesses:
-		s.resumeJobs(clusterJobs(owners, view, process.ParseNamespec(r.Namespec)))
+		return s.startProcessesWithJobs(ctx, r, process.ParseNamespec(r.Namespec))
 	case cluster.RestartProcesses:
-		s.resumeJobs(clusterJobs(owners, view, process.ParseNamespec(r.Namespec)))
+		return s.startProcessesWithJobs(ctx, r, process.ParseNamespec(r.Namespec))
 	case cluster.StartApplication:
 		return s.startWithJobs(ctx, r, view.Application(r.Name))
 	case cluster.RestartApplication:
@@ -48,6 +49,17 @@ func (s *supvisors) stopWithJobs(ctx context.Context, r cluster.Request, jobs []
 	return result, err
 }
 
+// startProcessesWithJobs resumes the jobs that a name of a process or a group stands for, and starts the processes.
+func (s *supvisors) startProcessesWithJobs(ctx context.Context, r cluster.Request, ns process.Namespec) (any, error) {
+	s.resumeJobs(clusterJobs(s.deps.Owners, s.node.View(), ns))
+	result, err := s.node.Ask(ctx, r)
+	if ns.WholeGroup() && (err == nil || hasReason(err, cluster.AlreadyStarted)) {
+		_, resumeErr := s.resumeJobsOf(ctx, ns.Group)
+		err = cmp.Or(err, resumeErr)
+	}
+	return result, err
+}
+
 // startWithJobs resumes the jobs of an application, which may be nil. If the application has no start sequence, that is
 // all there is to start.
 func (s *supvisors) startWithJobs(ctx context.Context, r cluster.Request, app *cluster.ApplicationView) (any, error) {
@@ -55,12 +67,17 @@ func (s *supvisors) startWithJobs(ctx context.Context, r cluster.Request, app *c
 		return s.node.Ask(ctx, r)
 	}
 	hasResumed := s.resumeJobs(clusterJobs(s.deps.Owners, s.node.View(), process.Namespec{Group: app.Name}))
-	isSequenced := func(p *cluster.ProcessView) bool { return p.Rules.StartSequence > 0 }
+	isSequenced := func(p *cluster.ProcessView) bool { return p.Rules.StartSequence > 0 && !p.RunsOnSchedule() }
 	result, err := s.node.Ask(ctx, r)
-	if hasResumed && hasReason(err, cluster.AbnormalTermination) && !slices.ContainsFunc(app.Processes, isSequenced) {
-		return true, nil
+	if hasReason(err, cluster.NotManaged) {
+		return result, err
 	}
-	return result, err
+	hasJobs, resumeErr := s.resumeJobsOf(ctx, app.Name) // The stop of a restart has ended the schedules of its runs.
+	hasStartedNothing := hasReason(err, cluster.AbnormalTermination) || hasReason(err, cluster.NotRunning)
+	if (hasResumed || hasJobs) && hasStartedNothing && !slices.ContainsFunc(app.Processes, isSequenced) {
+		result, err = true, nil
+	}
+	return result, cmp.Or(err, resumeErr)
 }
 
 // resumeJobs resumes those of the jobs that are stopped, and reports whether there were any.

@@ -128,7 +128,7 @@ func newOperations(deps Deps) *operations {
 
 // methods returns the rows.
 func (o *operations) methods() []rpc.Method {
-	return append(slices.Concat(o.historyMethods(), o.crashMethods(), o.tokenMethods()), o.statusMethod(), o.servicesMethod(), o.logsMethod(), o.doctorMethod(), o.planMethod(),
+	return append(slices.Concat(o.historyMethods(), o.crashMethods(), o.tokenMethods(), o.jobMethods()), o.statusMethod(), o.servicesMethod(), o.logsMethod(), o.doctorMethod(), o.planMethod(),
 		o.locateMethod(), rpc.Method{Name: "ops.on", Doc: "Call a method on other nodes of the cluster.", Access: rpc.Read,
 			Params: []rpc.Param{{Name: "nodes", Kind: rpc.String, Doc: "nicks of nodes with commas between them, or all"}, {Name: "method", Kind: rpc.String, Doc: "full name of the method"},
 				{Name: "params", Kind: rpc.Array, Secret: true, Optional: true, Doc: "its parameters"}},

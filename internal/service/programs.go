@@ -159,6 +159,9 @@ func (p *programs) results(name string, list []supervisor.Result, err error) (an
 	for i, r := range list {
 		ns := process.Namespec{Group: r.Group, Process: r.Name}
 		all[i] = newProcessResult(r.Group, r.Name, p.about(ns.String(), r.Err))
+		if r.Resumed != nil {
+			all[i].Description += "; " + describeResumed(r.Resumed)
+		}
 	}
 	return all, nil
 }
@@ -194,12 +197,12 @@ func (p *programs) startMethods() []rpc.Method {
 	return []rpc.Method{
 		{Name: "supervisor.startProcess", Doc: "Start a process. With group:* it does what startProcessGroup does.", Access: rpc.Act,
 			Params: []rpc.Param{manyParam, waitParam}, Result: oneOrMany, Fn: p.startProcess},
-		{Name: "supervisor.startProcessGroup", Doc: "Start all processes of a group that do not run.", Access: rpc.Act,
+		{Name: "supervisor.startProcessGroup", Doc: "Start all processes of a group that do not run. Of a job, only resume the schedule.", Access: rpc.Act,
 			Params: []rpc.Param{groupName, waitParam}, Result: results,
 			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
 				return p.startGroup(ctx, a.String(0), a.String(0), a.Bool(1))
 			}},
-		{Name: "supervisor.startAllProcesses", Doc: "Start all processes that do not run.", Access: rpc.Act,
+		{Name: "supervisor.startAllProcesses", Doc: "Start all processes that do not run. Of a job, only resume the schedule.", Access: rpc.Act,
 			Params: []rpc.Param{waitParam}, Result: results,
 			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
 				list, err := p.sup.StartAll(ctx, a.Bool(0))

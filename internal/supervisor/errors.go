@@ -17,6 +17,9 @@ var (
 	ErrEnding              = errors.New("the daemon is shutting down")
 )
 
+// ErrNoSchedule refuses to resume a process that is no job.
+var ErrNoSchedule = errors.New("it has no schedule")
+
 // NoFileError says that there is no log file to read or to clear.
 type NoFileError struct{ Path string } // "" when none is configured
 
@@ -50,4 +53,6 @@ func (e *WaitsError) Unwrap() error { return ErrAbnormalTermination }
 type Result struct {
 	Group, Name string
 	Err         error // nil when it was done
+	// Resumed is the process if it is a job of which a start has only resumed the schedule. It is nil otherwise.
+	Resumed *process.Info
 }

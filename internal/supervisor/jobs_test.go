@@ -305,3 +305,49 @@ func TestShutdownOfBusyJobs(t *testing.T) {
 		}
 	})
 }
+
+// TestUnnamedJobsDoNotRun has the ways to reach a job without naming it. Each must leave the job with its schedule.
+func TestUnnamedJobsDoNotRun(t *testing.T) {
+	for name, request := range map[string]func(context.Context, *world) error{
+		"a list": func(ctx context.Context, w *world) error {
+			return errors.Join(w.StopProcess(ctx, ns("a"), true), w.StartList(ctx, w.Processes()))
+		},
+		"restart_with": func(ctx context.Context, w *world) error {
+			return errors.Join(w.StopProcess(ctx, ns("db"), true), w.StartProcess(ctx, ns("db"), true))
+		},
+		"an upgrade in a restart of all": func(ctx context.Context, w *world) error {
+			ctx, _ = ForRestart(ctx)
+			_, err := w.StopAll(ctx, true)
+			w.upgrade(func() {})
+			w.Start()
+			return err
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			programs := section("db", "run") + section("a", "run", "schedule=@yearly", "restart_with=db")
+			inWorldOfFile(t, programs, func(t *testing.T, w *world, _ func(string)) {
+				w.Start()
+				if err := errors.Join(w.StartProcess(t.Context(), ns("a"), true), request(t.Context(), w)); err != nil {
+					t.Fatal(err)
+				}
+				time.Sleep(time.Minute)
+				expectText(t, "states", w.states(), "a STOPPED, db RUNNING")
+				if w.info("a").NextRun.IsZero() {
+					t.Error("the job has lost its schedule")
+				}
+			})
+		})
+	}
+}
+
+// A program with autorestart=true is a server that its schedule restarts, so it must come back with all others.
+func TestStartAllStartsScheduledServer(t *testing.T) {
+	server := section("a", "run", "schedule=@yearly", "overlap=replace", "autorestart=true")
+	inWorldOfFile(t, server, func(t *testing.T, w *world, _ func(string)) {
+		w.Start()
+		if _, err := w.StartAll(t.Context(), true); err != nil {
+			t.Fatal(err)
+		}
+		expectText(t, "states", w.states(), "a RUNNING")
+	})
+}

@@ -25,7 +25,7 @@ func StopTime(list []Process) (longest time.Duration) {
 }
 
 // StartList starts processes in this order and waits until each is RUNNING or has failed once, those too that others have begun to start. The error names
-// those that failed.
+// those that failed. Of a job, it only resumes the schedule, unless ctx comes from NamingJobs.
 func (s *Supervisor) StartList(ctx context.Context, list []Process) error {
 	longest := time.Duration(0)
 	for _, p := range list {
@@ -39,6 +39,11 @@ func (s *Supervisor) StartList(ctx context.Context, list []Process) error {
 	for _, p := range list {
 		m, err := s.current.Load().find(p.Spec.Namespec())
 		if err != nil {
+			failed = append(failed, err)
+			continue
+		}
+		if m.spec.RunsOnSchedule() && !namesJobs(ctx) {
+			_, err := s.ResumeJob(ctx, m.namespec())
 			failed = append(failed, err)
 			continue
 		}
@@ -82,7 +87,11 @@ func (s *Supervisor) StopList(ctx context.Context, list []Process) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, StopTime(list)+listPatience)
 	defer cancel()
-	return stopList(ctx, procs, s.wishing(false, s.stop))
+	stop := s.stopUnnamed
+	if namesJobs(ctx) {
+		stop = s.stop
+	}
+	return stopList(ctx, procs, s.wishing(false, stop))
 }
 
 // StopForHost stops all processes in the reverse order of their start, those of one priority together, as the host is about to end. No user has asked for

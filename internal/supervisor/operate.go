@@ -207,6 +207,7 @@ func canStop(m *managed) bool {
 }
 
 // startMany starts those of the list that do not run. One that was started meanwhile because another needs it is one of them.
+// Of a job, it only resumes the schedule.
 func (s *Supervisor) startMany(ctx context.Context, list []*managed, wait bool) ([]Result, error) {
 	steps := make(map[*managed]*child.Watch, len(list))
 	for _, m := range list {
@@ -214,7 +215,13 @@ func (s *Supervisor) startMany(ctx context.Context, list []*managed, wait bool) 
 			steps[m] = m.Watch()
 		}
 	}
+	resumed := map[process.Namespec]*process.Info{}
 	start := func(ctx context.Context, m *managed) (rest, error) {
+		if m.spec.RunsOnSchedule() {
+			_, err := resumeSchedule(ctx, m)
+			resumed[m.namespec()] = new(m.Info())
+			return nil, err
+		}
 		if s.leaveStart(ctx, m) {
 			return s.begun(m, steps[m]), nil
 		}
@@ -224,7 +231,7 @@ func (s *Supervisor) startMany(ctx context.Context, list []*managed, wait bool) 
 		}
 		return rest, err
 	}
-	return many(ctx, list, func(m *managed) bool { return steps[m] != nil }, start, wait, func(begun []*managed) {
+	results, err := many(ctx, list, func(m *managed) bool { return steps[m] != nil }, start, wait, func(begun []*managed) {
 		for _, m := range begun {
 			if m.spec.Schedule != "" { // a job may run for another process only
 				_ = m.Schedule(ctx, time.Time{}) // one that was removed has none
@@ -233,12 +240,18 @@ func (s *Supervisor) startMany(ctx context.Context, list []*managed, wait bool) 
 		s.wishRun(ctx, true, begun...)
 		_ = s.shareSchedules(ctx, true, begun...) // Only a stop can fail.
 	})
+	for i, r := range results {
+		if r.Err == nil {
+			results[i].Resumed = resumed[process.Namespec{Group: r.Group, Process: r.Name}]
+		}
+	}
+	return results, err
 }
 
 // stopMany stops those of the list that run. The restart of others is called off, of which no result tells.
 func (s *Supervisor) stopMany(ctx context.Context, list []*managed, wait bool) ([]Result, error) {
 	var shareErr error
-	results, err := many(ctx, s.usersFirst(list), canStop, s.stop, wait, func(begun []*managed) {
+	results, err := many(ctx, s.usersFirst(list), canStop, s.stopUnnamed, wait, func(begun []*managed) {
 		s.wishRun(ctx, false, begun...)
 		shareErr = s.shareSchedules(ctx, false, begun...)
 	})

@@ -75,7 +75,7 @@ func (s *Supervisor) CheckNeeds() {
 			m.CheckNeeds()
 			if s.deps.Elsewhere != nil && m.Info().State == process.Running {
 				if missing := s.missing(m, true); missing.String() != "" {
-					m.RestartSoon(restartWithKind(missing.HasEnded), "it needs "+missing.String())
+					m.restartWithDependency(restartWithKind(missing.HasEnded), "it needs "+missing.String())
 				}
 			}
 		}
@@ -178,7 +178,7 @@ func (s *Supervisor) shown(m *managed, before, now process.Info) {
 	}
 	for _, e := range p.Users(i) {
 		if e.Along && serves(before) && !serves(now) {
-			p.procs[e.To].RestartSoon(restartWithKind(isDownUnasked(now)), p.Name(i)+" is "+now.State.String())
+			p.procs[e.To].restartWithDependency(restartWithKind(isDownUnasked(now)), p.Name(i)+" is "+now.State.String())
 		}
 		p.procs[e.To].CheckNeeds()
 	}
@@ -186,6 +186,15 @@ func (s *Supervisor) shown(m *managed, before, now process.Info) {
 		for _, e := range p.Needs(i) {
 			p.release(e.To)
 		}
+	}
+}
+
+// restartWithDependency applies restart_with. The run of a job is stopped, and the next one comes by its schedule.
+func (m *managed) restartWithDependency(kind caller.ReasonKind, why string) {
+	if m.spec.RunsOnSchedule() {
+		m.StopRunSoon(why)
+	} else {
+		m.RestartSoon(kind, why)
 	}
 }
 
@@ -268,7 +277,9 @@ func (s *Supervisor) stopWithUsers(ctx context.Context, m *managed, stop func(ho
 		return err
 	}
 	for _, user := range slices.Backward(along) {
-		if u := p.procs[user]; u.Info().PID != 0 {
+		if u := p.procs[user]; u.spec.RunsOnSchedule() {
+			_ = u.StopRun(ctx, p.Name(i)+" is being stopped", p.usersGo(user)) // A refusal means that it has just ended.
+		} else if u.Info().PID != 0 {
 			_ = u.Restart(ctx, p.Name(i)+" is being stopped", p.usersGo(user)) // a refusal means that it has just ended
 		}
 	}

@@ -24,7 +24,7 @@ func (s *Supervisor) RollGroup(ctx, whole context.Context, name string) ([]Resul
 		}
 		err := finish(whole)
 		if whole.Err() == nil {
-			results = append(results, Result{name, m.spec.Name, err})
+			results = append(results, Result{Group: name, Name: m.spec.Name, Err: err})
 		}
 		return err == nil
 	})

@@ -33,7 +33,7 @@ var methodRules = func() map[string]methodRule {
 		"supvisors.get_all_applications_info", "supvisors.get_all_process_info", "supvisors.get_conflicts",
 		"supvisors.get_all_local_process_info", "supvisors.get_all_inner_process_info", "supvisors.get_process_reasons",
 		"ops.info", "ops.on", "ops.status", "ops.logs", "ops.history", "ops.crashes", "ops.doctor", "ops.services",
-		"ops.releases", "ops.owners", "ops.voters", "ops.locate")
+		"ops.releases", "ops.owners", "ops.voters", "ops.locate", "ops.getJobs")
 	add(methodRule{role: rpc.Read},
 		"supervisor.getProcessInfo", "supervisor.readLog", "supervisor.readMainLog", "supervisor.readProcessLog",
 		"supervisor.readProcessStdoutLog", "supervisor.readProcessStderrLog", "supervisor.tailProcessLog",
@@ -55,7 +55,7 @@ var methodRules = func() map[string]methodRule {
 		"supervisor.startProcess", "supervisor.startProcessGroup", "supervisor.stopProcess",
 		"supervisor.stopProcessGroup", "supervisor.signalProcess", "supervisor.signalProcessGroup",
 		"supervisor.clearProcessLog", "supervisor.clearProcessLogs", "supervisor.sendProcessStdin",
-		"supervisor.sendRemoteCommEvent", "supvisors.enable", "supvisors.disable")
+		"supervisor.sendRemoteCommEvent", "supvisors.enable", "supvisors.disable", "ops.resumeJob")
 	add(methodRule{role: rpc.Act, forLimitedUsers: true, reachesOtherNodes: true}, "supvisors.start_any_process")
 	add(methodRule{role: rpc.Act, reachesOtherNodes: true},
 		"supvisors.start_application", "supvisors.stop_application", "supvisors.restart_application",

@@ -115,10 +115,17 @@ func (a *Agent) resume(ctx context.Context, g supervisor.Group) {
 	}
 }
 
-// start starts processes that do not run. Trouble with one of them is told by its state.
+// start starts processes that do not run, and resumes the schedules of jobs.
+// Trouble with one of them is told by its state.
 func (a *Agent) start(ctx context.Context, list []supervisor.Process) {
 	for _, p := range list {
-		if err := a.sup.StartProcess(ctx, p.Spec.Namespec(), false); err != nil && !errors.Is(err, process.ErrAlreadyStarted) {
+		var err error
+		if p.Spec.RunsOnSchedule() {
+			_, err = a.sup.ResumeJob(ctx, p.Spec.Namespec())
+		} else {
+			err = a.sup.StartProcess(ctx, p.Spec.Namespec(), false)
+		}
+		if err != nil && !errors.Is(err, process.ErrAlreadyStarted) {
 			a.log.Warn("a process is not started", "process", p.Spec.Namespec(), "error", err)
 		}
 	}

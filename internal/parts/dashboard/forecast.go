@@ -21,6 +21,8 @@ type Forecast struct {
 	Stays  []Place `json:"stays"`  // what remains up on a node that is drained, and why
 	// whole is set when an application is started by its start_sequence, not one process after the other.
 	whole bool
+	// resumes are the jobs whose schedules the action resumes. Leaves has them too.
+	resumes []Place
 }
 
 // Place is a process on a node.
@@ -120,6 +122,21 @@ func (s scene) startApplication() Forecast {
 			f.Starts = append(f.Starts, place)
 		}
 	}
+	return s.resumingJobs(f)
+}
+
+// resumingJobs takes the jobs out of the starts of an action that does not name them.
+func (s scene) resumingJobs(f Forecast) Forecast {
+	starts := f.Starts
+	f.Starts = nil
+	for _, place := range starts {
+		if p := s.view.Process(process.ParseNamespec(place.Process)); p != nil && p.RunsOnSchedule() {
+			place.Why = "it is a job, so only its schedule is resumed"
+			f.Leaves, f.resumes = append(f.Leaves, place), append(f.resumes, place)
+		} else {
+			f.Starts = append(f.Starts, place)
+		}
+	}
 	return f
 }
 
@@ -136,20 +153,25 @@ func (s scene) restartApplication() Forecast {
 			f.Starts = append(f.Starts, s.once(ups([]*cluster.ProcessView{p}, ""))...)
 		}
 	}
-	return f
+	return s.resumingJobs(f)
 }
 
-func (s scene) startGroup() Forecast { return s.downs(s.app) }
+func (s scene) startGroup() Forecast { return s.resumingJobs(s.downs(s.app)) }
 
 func (s scene) stopGroup() Forecast { return Forecast{Stops: ups(s.app.Processes, s.here())} }
 
 func (s scene) restartGroup() Forecast {
 	f := s.stopGroup()
-	f.Starts = f.Stops
-	return f
+	f.Starts = slices.Clone(f.Stops)
+	for _, p := range s.app.Processes { // The stop of a group also ends the schedules of jobs that do not run.
+		if info := p.At(s.here()); info != nil && info.State.IsStopped() && info.NextRun != 0 && p.RunsOnSchedule() {
+			f.Starts = append(f.Starts, Place{Process: p.Namespec.String(), Node: s.here()})
+		}
+	}
+	return s.resumingJobs(f)
 }
 
-func (s scene) startNode() Forecast { return s.downs(s.view.Applications...) }
+func (s scene) startNode() Forecast { return s.resumingJobs(s.downs(s.view.Applications...)) }
 
 func (s scene) stopNode() Forecast { return Forecast{Stops: s.everything(s.here())} }
 

@@ -70,7 +70,11 @@ func (d *Dashboard) came(ctx context.Context, r order, before *cluster.View, err
 	case len(remain) > 0:
 		return "", errors.New("not everything has stopped: " + s.places(remain, func(p Place) string { return p.Process + " is " + p.Why }))
 	}
-	return cmp.Or(r.said[""], s.outcome(r)), nil
+	text := cmp.Or(r.said[""], s.outcome(r))
+	if n := len(r.resumes); n > 0 {
+		text += "; resumed " + plural(n, "schedule", "schedules")
+	}
+	return text, nil
 }
 
 func infoAt(v *cluster.View, p Place) *cluster.ProcessInfo {

@@ -22,7 +22,7 @@ func (d *Dashboard) startApplication(ctx context.Context, r order) error {
 		return d.startGroup(ctx, r)
 	case r.whole || d.current().Application(r.Target) == nil: // whose answer says that there is none
 		return d.done(ctx, "", "supvisors.start_application", d.strategy(r.JobRequest), r.Target, true)
-	case len(r.Starts) == 0:
+	case len(r.Starts) == 0 && len(r.resumes) == 0:
 		return errors.New("all that starts with it is up")
 	}
 	return d.startPlaces(ctx, r, r.Starts)
@@ -56,7 +56,7 @@ func (d *Dashboard) restartApplication(ctx context.Context, r order) error {
 
 // startGroup leaves the order to the priorities of the Supervisor, unless something is to stay down.
 func (d *Dashboard) startGroup(ctx context.Context, r order) error {
-	if len(r.Leaves) > 0 {
+	if len(r.Leaves) > len(r.resumes) {
 		return d.startPlaces(ctx, r, r.Starts)
 	}
 	return d.several(ctx, r.Node, "supervisor.startProcessGroup", r.Target, true)
@@ -76,7 +76,7 @@ func (d *Dashboard) restartGroup(ctx context.Context, r order) error {
 }
 
 func (d *Dashboard) startNode(ctx context.Context, r order) error {
-	if len(r.Leaves) > 0 {
+	if len(r.Leaves) > len(r.resumes) {
 		return d.startPlaces(ctx, r, r.Starts)
 	}
 	return d.several(ctx, r.Node, "supervisor.startAllProcesses", true)
@@ -96,6 +96,7 @@ func (d *Dashboard) several(ctx context.Context, node, method string, args ...an
 }
 
 // startPlaces starts processes where they are to be: those of one number of the start sequence together, the next ones when these are up.
+// It first resumes the jobs of the order.
 func (d *Dashboard) startPlaces(ctx context.Context, r order, places []Place) error {
 	v := d.current()
 	number := func(p Place) int {
@@ -105,7 +106,10 @@ func (d *Dashboard) startPlaces(ctx context.Context, r order, places []Place) er
 		return 0
 	}
 	places = slices.SortedStableFunc(slices.Values(places), func(a, b Place) int { return cmp.Compare(number(a), number(b)) })
-	var failed []error
+	failed := together(r.resumes, func(p Place) error {
+		_, err := d.call(ctx, p.Node, "ops.resumeJob", p.Process, p.Node == "")
+		return err
+	})
 	for len(places) > 0 {
 		n := 1
 		for n < len(places) && number(places[n]) == number(places[0]) {

@@ -181,7 +181,7 @@ func (u *updater) back(ctx context.Context, name string) error {
 	delete(u.before, name)
 	list, _ := d.here(only(g.Processes, func(p supervisor.Process) bool {
 		_, ran := before[p.Spec.Name]
-		return ran && !running(p)
+		return ran && !running(p) && !p.Spec.RunsOnSchedule() // A job has its schedule.
 	}))
 	failed := []error{d.locks.Prepare(lockOf(g))}
 	for _, p := range list {

@@ -29,7 +29,7 @@ func (d *Device) StartApp(ctx context.Context, app string) (device.Containers, e
 
 // StartService implements device.Services.
 func (d *Device) StartService(ctx context.Context, app, service string) error {
-	_, err := d.startSome(ctx, app, called(service))
+	_, err := d.startSome(supervisor.NamingJobs(ctx), app, called(service))
 	return err
 }
 
@@ -96,7 +96,7 @@ func (d *Device) RestartApp(ctx context.Context, app string, force bool) error {
 
 // RestartService implements device.Services.
 func (d *Device) RestartService(ctx context.Context, app, service string, force bool) error {
-	return d.restartSome(ctx, app, force, called(service))
+	return d.restartSome(supervisor.NamingJobs(ctx), app, force, called(service))
 }
 
 func (d *Device) restartSome(ctx context.Context, app string, force bool, wanted filter) error {

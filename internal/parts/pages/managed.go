@@ -68,11 +68,22 @@ func startAllExcept(ctx context.Context, t Table, obstacles map[process.Namespec
 	if err := rpc.Assign(&infos, value); err != nil {
 		return err
 	}
+	var jobs []service.JobName
+	if value, err = t.Call(ctx, "ops.getJobs", nil); err != nil {
+		return err
+	}
+	if err := rpc.Assign(&jobs, value); err != nil {
+		return err
+	}
 	var starts sync.WaitGroup
 	for _, info := range infos {
 		if name := (process.Namespec{Group: info.Group, Process: info.Name}); obstacles[name] == "" {
+			method := "supervisor.startProcess"
+			if slices.Contains(jobs, service.JobName{Group: info.Group, Name: info.Name}) {
+				method = "ops.resumeJob"
+			}
 			// As with startAllProcesses, the table on the page shows which starts have failed.
-			starts.Go(func() { _, _ = t.Call(ctx, "supervisor.startProcess", []any{name.String()}) })
+			starts.Go(func() { _, _ = t.Call(ctx, method, []any{name.String()}) })
 		}
 	}
 	starts.Wait()

@@ -1,6 +1,7 @@
 package schedule
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"strconv"
@@ -12,6 +13,9 @@ import (
 
 // shortest is the least time between two runs, as in a table of cron with seconds.
 const shortest = time.Second
+
+// longest bounds the days of an interval, so that they fit into a time.Duration.
+const longest = 100 * 365 * 24 * time.Hour
 
 // Parse reads five fields of cron, or six with the seconds first, a word such as @daily, or @every with a duration. A CRON_TZ= before it names another
 // time zone.
@@ -60,7 +64,17 @@ func Zone(name string) (*time.Location, error) {
 }
 
 func parseInterval(text string) (time.Duration, error) {
-	interval, err := time.ParseDuration(text)
+	var days time.Duration
+	rest := text
+	if count, after, found := strings.Cut(text, "d"); found { // time.ParseDuration knows no days.
+		hours, err := time.ParseDuration(count + "h")
+		if _, bad := strconv.ParseFloat(count, 64); err != nil || bad != nil || hours < 0 || hours > longest/24 {
+			return 0, fmt.Errorf("%q is no number of days", count)
+		}
+		days, rest = 24*hours, cmp.Or(after, "0")
+	}
+	interval, err := time.ParseDuration(rest)
+	interval += days
 	if err == nil && interval < shortest {
 		err = fmt.Errorf("%s is less than a second", text)
 	}
@@ -82,6 +96,7 @@ func (s *Schedule) parseTable(fields []string) error {
 	if last >= 4 {                        // both days must match if one of them begins with a star, be it with a step
 		s.table.Dom |= star(fields[last-2])
 		s.table.Dow |= star(fields[last])
+		s.isWild = star(fields[last-4])|star(fields[last-3]) != 0
 	}
 	if s.table.Next(time.Unix(0, 0)).IsZero() {
 		return errors.New("that time never comes")

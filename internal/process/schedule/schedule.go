@@ -11,6 +11,7 @@ type Schedule struct {
 	interval time.Duration // 0 with a table
 	table    *cron.SpecSchedule
 	zone     *time.Location
+	isWild   bool // The minute or the hour begins with a star.
 }
 
 // Interval returns the time from one run to the next, 0 when the clock tells the times.
@@ -21,6 +22,7 @@ const everyHour = 1<<24 - 1
 
 // Next returns the first time after another one, zero when there is none. What summer time does to a fixed time is cron's way: one that is skipped comes
 // right after the jump, one that comes twice counts the first time. A plan for every hour goes on by the time that passes.
+// A plan whose minute or hour begins with a star runs again in an hour that comes twice.
 func (s *Schedule) Next(after time.Time) time.Time {
 	if s.interval > 0 {
 		return after.Add(s.interval)
@@ -39,7 +41,7 @@ func (s *Schedule) Next(after time.Time) time.Time {
 				return end.In(s.zone)
 			}
 			after, period = end.Add(-time.Second), end
-		case fixed && !begin.IsZero() && next.Before(begin.Add(-jump(begin))):
+		case fixed && !s.isWild && !begin.IsZero() && next.Before(begin.Add(-jump(begin))):
 			after = begin.Add(-jump(begin) - time.Second)
 		default:
 			return next.In(s.zone)

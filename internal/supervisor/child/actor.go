@@ -202,6 +202,24 @@ func (a *Actor) RestartSoon(kind caller.ReasonKind, why string) {
 	a.post(process.DoRestart{Why: why, Kind: kind})
 }
 
+// StopRun stops the runs of a job, if it has any, and keeps its schedule. hold is as for Stop.
+func (a *Actor) StopRun(ctx context.Context, why string, hold bool) error {
+	return a.ask(ctx, func() error { return a.stopRun(caller.From(ctx), why, hold) })
+}
+
+// StopRunSoon is StopRun for callers that must not wait.
+func (a *Actor) StopRunSoon(why string) {
+	a.mailbox.post(func() error { return a.stopRun(caller.Caller{}, why, false) })
+}
+
+func (a *Actor) stopRun(by caller.Caller, why string, hold bool) error {
+	if a.machine.PID() == 0 || a.machine.State() == process.Stopping {
+		return nil
+	}
+	cause := process.Cause{By: by, Why: why, Kind: caller.ReasonOther}
+	return a.signalling(process.DoStop{Hold: hold, For: cause, KeepSchedule: true})
+}
+
 // KillSoon sends SIGKILL to the child and to the commands around it, whatever time they have left. It never waits.
 func (a *Actor) KillSoon() {
 	a.mailbox.post(func() error {
