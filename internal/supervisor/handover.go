@@ -18,6 +18,9 @@ type due struct {
 	off   atomic.Bool // it will not come
 }
 
+// isPending reports whether the start will still come. d may be nil.
+func (d *due) isPending() bool { return d != nil && !d.off.Load() }
+
 func dueFor(ctx context.Context) *due {
 	kind, why := caller.Reason(ctx)
 	return &due{cause: process.Cause{By: caller.From(ctx), Why: why, Kind: kind}}
@@ -57,7 +60,7 @@ func (s *Supervisor) leaveStart(ctx context.Context, m *managed) bool {
 // saveDue returns why the next image has to start a process, nil if it has not.
 func (m *managed) saveDue(saved *child.Saved) *process.Cause {
 	d := m.due.Load()
-	if d == nil || d.off.Load() || saved.Memory.State.IsRunning() {
+	if !d.isPending() || saved.Memory.State.IsRunning() {
 		return nil
 	}
 	return &d.cause

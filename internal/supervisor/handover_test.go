@@ -101,6 +101,51 @@ func TestUpgradeAmidRestart(t *testing.T) {
 	})
 }
 
+// TestUpgradeAmidOverlappingRestarts has a second restart find a process that the first one has stopped. The next image
+// starts that process, but not one that a user had stopped.
+func TestUpgradeAmidOverlappingRestarts(t *testing.T) {
+	inWorldOfFile(t, section("a", "run")+section("b", "run"), func(t *testing.T, w *world, _ func(string)) {
+		w.Start()
+		time.Sleep(2 * time.Second)
+		first, finishFirst := ForRestart(t.Context())
+		second, finishSecond := ForRestart(t.Context())
+		defer finishSecond()
+		if err := errors.Join(w.StopProcess(first, ns("a"), true), w.StopProcess(t.Context(), ns("b"), true)); err != nil {
+			t.Fatal(err)
+		}
+		for _, name := range []string{"a", "b"} {
+			if err := w.StopProcess(second, ns(name), true); !errors.Is(err, process.ErrNotRunning) {
+				t.Fatalf("second stop of %s: got %v, want %v", name, err, process.ErrNotRunning)
+			}
+		}
+		finishFirst()
+		w.Yield()
+		w.upgrade(func() {})
+		w.Start()
+		time.Sleep(2 * time.Second)
+		expectText(t, "states", w.states(), "a RUNNING, b STOPPED")
+	})
+}
+
+// TestRestartTakesOverAutostart stops a process for a restart before its autostart. The process stays down for the
+// restart, and the next image starts it.
+func TestRestartTakesOverAutostart(t *testing.T) {
+	inWorldOfFile(t, section("a", "run")+section("b", "run"), func(t *testing.T, w *world, _ func(string)) {
+		ctx, done := ForRestart(t.Context())
+		defer done()
+		w.spawner.spawned = func() { _ = w.StopProcess(ctx, ns("b"), false) } // The error says that b does not run.
+		w.Start()
+		time.Sleep(2 * time.Second)
+		expectText(t, "states before the upgrade", w.states(), "a RUNNING, b STOPPED")
+		w.spawner.spawned = nil
+		w.Yield()
+		w.upgrade(func() {})
+		w.Start()
+		time.Sleep(2 * time.Second)
+		expectText(t, "states", w.states(), "a RUNNING, b RUNNING")
+	})
+}
+
 // TestUpgradeAmidRestartOfJob restarts a job whose schedule had ended. The start by the next image begins the schedule again, as any start by a user.
 func TestUpgradeAmidRestartOfJob(t *testing.T) {
 	programs := section("job", "linger 5", "schedule=@every 1h", "startsecs=0") + section("user", "run", "depends_on=job", "autostart=false")

@@ -76,9 +76,10 @@ func (s *Supervisor) autostart(list []*managed) {
 
 func (s *Supervisor) startThose(list []*managed, wanted func(*managed) bool) {
 	ctx := caller.Because(s.work, caller.ReasonOther, process.Autostarted)
+	d := dueFor(ctx)
 	for _, m := range list { // each start may take its time: a stop before that calls it off, and an upgrade leaves it to the next image
 		if wanted(m) {
-			m.due.Store(dueFor(ctx))
+			m.due.Store(d)
 		}
 	}
 	var starts sync.WaitGroup
@@ -94,7 +95,7 @@ func (s *Supervisor) startThose(list []*managed, wanted func(*managed) bool) {
 		}
 		start := func() {
 			defer func() { <-free }()
-			s.startOne(ctx, m)
+			s.startOne(ctx, m, d)
 		}
 		if equals <= strictOrder {
 			start()
@@ -113,12 +114,13 @@ func (s *Supervisor) sameTurn(a, b *managed) bool {
 	return !s.ordered() && a.groupPriority == b.groupPriority && a.spec.Priority == b.spec.Priority
 }
 
-func (s *Supervisor) startOne(ctx context.Context, m *managed) {
+// startOne carries out the start d, unless a stop has called it off or a restart has taken it over.
+func (s *Supervisor) startOne(ctx context.Context, m *managed, d *due) {
 	s.schedule(m)
-	if m.due.Load() != nil {
+	if m.due.Load() == d {
 		s.prepare(ctx, m)
 	}
-	if d := m.due.Load(); d != nil {
+	if m.due.Load() == d {
 		_ = m.AutoStart(s.work)
 		m.due.CompareAndSwap(d, nil)
 	}

@@ -328,9 +328,10 @@ func (s *Supervisor) begun(m *managed, steps *child.Watch) rest {
 func (s *Supervisor) stop(ctx context.Context, m *managed) (rest, error) {
 	steps := m.Watch()
 	m.noteStop(ctx)
-	m.due.Store(restartOf(ctx))
+	// A restart takes over a start that is still due, even if it finds the process stopped.
+	wasDue := m.due.Swap(restartOf(ctx)).isPending()
 	if err := s.stopOne(ctx, m); err != nil || m.Info().State.IsStopped() {
-		if err != nil && m.Info().State != process.Stopping {
+		if err != nil && m.Info().State != process.Stopping && !wasDue {
 			m.due.Store(nil) // nothing was stopped
 		}
 		return nil, err
