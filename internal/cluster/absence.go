@@ -31,8 +31,15 @@ const (
 	IsUnheard    AbsenceKind = 7 // gossip sees it, and its Report does not come
 )
 
-var absenceTexts = [...]string{WasShutDown: "was shut down", WasRestarted: "is being restarted", TookLeave: "has left the cluster", WasRevoked: "was revoked",
-	WasLost: "is lost", WasRefused: "is refused", IsUnheard: "is not heard"}
+var absenceTexts = [...]string{
+	WasShutDown:  "was shut down",
+	WasRestarted: "is being restarted",
+	TookLeave:    "has left the cluster",
+	WasRevoked:   "was revoked",
+	WasLost:      "is lost",
+	WasRefused:   "is refused",
+	IsUnheard:    "is not heard",
+}
 
 // Missed reports whether a node is absent although no user wanted that.
 func (a Absence) Missed() bool { return a.Kind >= WasLost }
@@ -108,7 +115,11 @@ const returnLimit = 60 * time.Second
 func (c *Core) missRestarted() {
 	for _, n := range c.nodes {
 		if a := n.absence; a.Kind == WasRestarted && c.now.Sub(n.tickAt) > returnLimit {
-			c.setAbsence(n, Absence{Kind: WasLost, Reason: "it has not come back since it was restarted" + byWhom(a.By), Held: a.Held})
+			c.setAbsence(n, Absence{
+				Kind:   WasLost,
+				Reason: "it has not come back since it was restarted" + byWhom(a.By),
+				Held:   a.Held,
+			})
 		}
 	}
 }
@@ -122,9 +133,11 @@ func (c *Core) whyGone(n *node, fence bool) Absence {
 	case !n.standing.member():
 		a.Kind = TookLeave
 	case n.ending != nil && n.ending.Restart:
-		a.Kind, a.By = WasRestarted, n.ending.By
+		a.Kind = WasRestarted
+		a.By = n.ending.By
 	case n.ending != nil:
-		a.Kind, a.By = WasShutDown, n.ending.By
+		a.Kind = WasShutDown
+		a.By = n.ending.By
 	case n.ended: // it is of an earlier release, which tells no more
 		a.Kind = WasShutDown
 	case fence && n.parting != fenced:

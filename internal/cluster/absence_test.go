@@ -20,7 +20,9 @@ func TestAbsence(t *testing.T) {
 		want   string
 		missed bool
 	}{
-		{"it ends", nil, func(l *lab) { l.step(PeerLeft{"n2", "it is shutting down", true}) }, "n2 was shut down", false},
+		{"it ends", nil, func(l *lab) {
+			l.step(PeerLeft{"n2", "it is shutting down", true})
+		}, "n2 was shut down", false},
 		{"alice shuts it down", nil, func(l *lab) {
 			l.delta("n2", Delta{Ending: &Ending{By: caller.Caller{User: "alice"}}})
 			l.process("n2", "loose", process.Stopping, process.Stopped)
@@ -30,20 +32,28 @@ func TestAbsence(t *testing.T) {
 			l.delta("n2", Delta{Ending: &Ending{Restart: true, By: caller.Caller{User: "alice"}}})
 			l.step(PeerJoined{Identity: Identity{Identifier: "n2"}, Run: "n2#2"})
 		}, "n2 is being restarted by alice", false},
-		{"it is silent", nil, func(l *lab) { l.step(PeerLeft{"n2", "it does not answer", false}) }, "n2 is lost: it does not answer", true},
-		{"it is fenced out", func(cfg *Config) { cfg.AutoFence = true }, func(l *lab) { l.step(PeerLeft{"n2", "it does not answer", false}) },
+		{"it is silent", nil, func(l *lab) {
+			l.step(PeerLeft{"n2", "it does not answer", false})
+		}, "n2 is lost: it does not answer", true},
+		{"it is fenced out", func(cfg *Config) { cfg.AutoFence = true }, func(l *lab) {
+			l.step(PeerLeft{"n2", "it does not answer", false})
+		},
 			"n2 is lost: it does not answer; it is fenced out", true},
 		{"it fences this one out", nil, func(l *lab) {
 			m := l.modes(Operation, "n1")
 			m.Instances["n1"] = InstanceIsolated
 			l.peerModes("n2", m)
 		}, "n2 is lost: " + fenced, true},
-		{"another run", nil, func(l *lab) { l.step(PeerJoined{Identity: Identity{Identifier: "n2"}, Run: "n2#2"}) }, "n2 is lost: it was restarted", true},
+		{"another run", nil, func(l *lab) {
+			l.step(PeerJoined{Identity: Identity{Identifier: "n2"}, Run: "n2#2"})
+		}, "n2 is lost: it was restarted", true},
 		{"it leaves the cluster", nil, func(l *lab) {
 			l.stand("n2", Withdrawn)
 			l.step(PeerLeft{"n2", "it is shutting down", true})
 		}, "n2 has left the cluster", false},
-		{"it is revoked", nil, func(l *lab) { l.step(LocalRevoked{Nodes: []Identity{{Identifier: "n2"}}}) }, "n2 was revoked", false},
+		{"it is revoked", nil, func(l *lab) {
+			l.step(LocalRevoked{Nodes: []Identity{{Identifier: "n2"}}})
+		}, "n2 was revoked", false},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			l := operation(t, "", tt.tune, "loose")
@@ -53,7 +63,8 @@ func TestAbsence(t *testing.T) {
 			tt.leave(l)
 			v := l.c.View()
 			news := slices.DeleteFunc(slices.Clone(v.News(&read)), func(f Fact) bool { return f.Kind != PartChanged })
-			if len(news) != 1 || news[0].String() != tt.want || news[0].Absence.Missed() != tt.missed || !slices.Equal(news[0].Absence.Held, []process.Namespec{{Group: "loose", Process: "loose"}}) {
+			if len(news) != 1 || news[0].String() != tt.want || news[0].Absence.Missed() != tt.missed ||
+				!slices.Equal(news[0].Absence.Held, []process.Namespec{{Group: "loose", Process: "loose"}}) {
 				t.Errorf("facts %+v, want %q", news, tt.want)
 			}
 			if n := v.Instance("n2"); n.State != InstanceChecking && n.Absence.String() != news[0].Absence.String() {
@@ -126,9 +137,12 @@ func TestNoReturn(t *testing.T) {
 // TestAbsenceBy: the user is part of the reason.
 func TestAbsenceBy(t *testing.T) {
 	for want, a := range map[string]Absence{
-		"was shut down by alice from 10.0.0.7": {Kind: WasShutDown, By: caller.Caller{User: "alice", Address: "10.0.0.7"}},
-		"was shut down by a signal":            {Kind: WasShutDown, By: caller.Caller{Door: caller.Signal}},
-		"is being restarted by alice":          {Kind: WasRestarted, By: caller.Caller{User: "alice"}},
+		"was shut down by alice from 10.0.0.7": {
+			Kind: WasShutDown,
+			By:   caller.Caller{User: "alice", Address: "10.0.0.7"},
+		},
+		"was shut down by a signal":   {Kind: WasShutDown, By: caller.Caller{Door: caller.Signal}},
+		"is being restarted by alice": {Kind: WasRestarted, By: caller.Caller{User: "alice"}},
 	} {
 		if got := a.String(); got != want {
 			t.Errorf("got %q, want %q", got, want)
@@ -144,7 +158,10 @@ func TestAbsenceSaved(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for text, want := range map[string]string{string(data): "was shut down", strings.ReplaceAll(string(data), `"absence"`, `"unknown"`): "is lost"} {
+	for text, want := range map[string]string{
+		string(data): "was shut down",
+		strings.ReplaceAll(string(data), `"absence"`, `"unknown"`): "is lost",
+	} {
 		var saved Saved
 		if err := json.Unmarshal([]byte(text), &saved); err != nil {
 			t.Fatal(err)

@@ -19,7 +19,8 @@ func (c *Core) refreshApplication(a *application) {
 		return
 	}
 	a.state = stateOf(a.procs)
-	a.major, a.minor = false, false
+	a.major = false
+	a.minor = false
 	if a.rules.Formula != nil {
 		c.judgeByFormula(a)
 	} else {
@@ -83,7 +84,8 @@ func (c *Core) judgeByFormula(a *application) {
 	}
 	ok, err := a.rules.Formula.Eval(names, func(name string) bool {
 		p := a.find(name)
-		return p.shown().IsRunning() || p.shown() == process.Exited && p.expected || p.shown() == process.Stopped && c.isDone(p)
+		return p.shown().IsRunning() || p.shown() == process.Exited && p.expected ||
+			p.shown() == process.Stopped && c.isDone(p)
 	})
 	text := ""
 	if err != nil {

@@ -17,7 +17,8 @@ const ComparePeriod = 4
 
 // localProcesses takes over what differs. It may be on its way as an event, so that only a difference that is the same the next time is a fault.
 func (c *Core) localProcesses(ev LocalProcesses) {
-	doubts, seen := map[process.Namespec]string{}, make(map[process.Namespec]bool, len(ev.Processes))
+	doubts := map[process.Namespec]string{}
+	seen := make(map[process.Namespec]bool, len(ev.Processes))
 	wrong := func(ns process.Namespec, known, now *ProcessInfo) bool {
 		if ev.First {
 			return true
@@ -145,10 +146,12 @@ func Different[T any](before, after []*T, compare func(a, b *T) int) iter.Seq2[*
 			}
 			var was, is *T
 			if order <= 0 {
-				was, before = before[0], before[1:]
+				was = before[0]
+				before = before[1:]
 			}
 			if order >= 0 {
-				is, after = after[0], after[1:]
+				is = after[0]
+				after = after[1:]
 			}
 			if was != is && !yield(was, is) {
 				return

@@ -64,7 +64,9 @@ func (c *Core) surplus(p *proc) []*node {
 		longest = max(longest, c.uptime(p, n))
 	}
 	// what began at about the same time may be a double, of which endDouble keeps the one on the smallest identifier
-	alike := slices.DeleteFunc(slices.Clone(up), func(n *node) bool { return c.uptime(p, n) < longest-2*seconds(doubleLimit) })
+	alike := slices.DeleteFunc(slices.Clone(up), func(n *node) bool {
+		return c.uptime(p, n) < longest-2*seconds(doubleLimit)
+	})
 	stays := slices.MinFunc(alike, byIdentifier)
 	return slices.DeleteFunc(up, func(n *node) bool { return n == stays || !p.infos[n].ByCluster })
 }
@@ -79,7 +81,9 @@ func (c *Core) endSurplus(p *proc) {
 // conciliateAgain takes up conflicts that have come since, and those that did not go away, unless they are the user's matter.
 func (c *Core) conciliateAgain() {
 	again := func(p *proc) bool {
-		return !slices.Contains(c.conciliated, p) || c.now.Sub(c.conciliatedAt) >= conciliationPause && (c.cfg.Conciliation != rules.ConciliationUser || len(c.surplus(p)) > 0)
+		return !slices.Contains(c.conciliated, p) ||
+			c.now.Sub(c.conciliatedAt) >= conciliationPause &&
+				(c.cfg.Conciliation != rules.ConciliationUser || len(c.surplus(p)) > 0)
 	}
 	if slices.ContainsFunc(c.conflicts(), again) {
 		c.conciliateAll()

@@ -79,7 +79,8 @@ func (p *proc) info() *ProcessInfo {
 	var rank int
 	for n, info := range p.infos {
 		if best == nil || n.rank < rank {
-			best, rank = info, n.rank
+			best = info
+			rank = n.rank
 		}
 	}
 	return best
@@ -94,7 +95,9 @@ func (c *Core) find(ns process.Namespec) *proc {
 }
 
 func (a *application) find(name string) *proc {
-	i, ok := slices.BinarySearchFunc(a.procs, name, func(p *proc, name string) int { return cmp.Compare(p.ns.Process, name) })
+	i, ok := slices.BinarySearchFunc(a.procs, name, func(p *proc, name string) int {
+		return cmp.Compare(p.ns.Process, name)
+	})
 	if !ok {
 		return nil
 	}
@@ -130,7 +133,8 @@ func (c *Core) localRules(set *rules.Set) {
 	c.cfg.Rules = set
 	c.log(Info, "the rules files were read again")
 	for _, app := range c.apps {
-		app.rules, app.formulaError = set.Application(app.name, c.cfg.Starting), ""
+		app.rules = set.Application(app.name, c.cfg.Starting)
+		app.formulaError = ""
 		for _, p := range app.procs {
 			c.setRules(p, set.Program(app.name, p.ns.Process))
 		}
@@ -140,10 +144,12 @@ func (c *Core) localRules(set *rules.Set) {
 // setRules applies other rules to a process. An autorestart that was taken from its node stays so until its group is added anew.
 func (c *Core) setRules(p *proc, r rules.Program) {
 	c.unload(p) // by the former load
-	if was, is := p.rules.Identifiers, r.Identifiers; was.At != is.At || was.Hash != is.Hash || !slices.Equal(was.Names, is.Names) {
+	if was, is := p.rules.Identifiers, r.Identifiers; was.At != is.At || was.Hash != is.Hash ||
+		!slices.Equal(was.Names, is.Names) {
 		p.assigned = nil
 	}
-	if p.infos[c.self] != nil && c.self.standing.member() && r.RunningFailure.WholeApplication() && !p.rules.RunningFailure.WholeApplication() {
+	if p.infos[c.self] != nil && c.self.standing.member() && r.RunningFailure.WholeApplication() &&
+		!p.rules.RunningFailure.WholeApplication() {
 		c.emit(DisableAutorestart{Namespec: p.ns})
 	}
 	p.rules = r
@@ -186,7 +192,8 @@ func (c *Core) setInfo(p *proc, n *node, info *ProcessInfo) {
 // isOnlyAnotherPlace reports whether the first info of a node leaves the derived state of a known process as it is. A launch of N nodes brings
 // N such infos for each process, and refresh looks at all nodes.
 func (p *proc) isOnlyAnotherPlace(info *ProcessInfo) bool {
-	return len(p.infos) > 1 && info != nil && neverStarted(info) && info.ExtraArgs == p.args && info.Expected == p.expected
+	return len(p.infos) > 1 && info != nil && neverStarted(info) && info.ExtraArgs == p.args &&
+		info.Expected == p.expected
 }
 
 // processEvent applies a change of a process on a node, and lets jobs and strategies react to it.
@@ -241,7 +248,8 @@ func (c *Core) replaceProcesses(n *node, infos []ProcessInfo) {
 		if fresh {
 			p := c.find(info.Namespec())
 			moved := p != nil && p.infos[n] != nil && p.infos[n].State != info.State
-			if p = c.storeProcess(n, &info); moved { // a node that fell silent has gone on with what it was told
+			p = c.storeProcess(n, &info)
+			if moved { // a node that fell silent has gone on with what it was told
 				c.jobEvent(p, n)
 			}
 			p.heard = c.now
@@ -264,9 +272,11 @@ func (n *node) mono(at time.Time) float64 { return n.clock + seconds(at.Sub(n.cl
 func (n *node) setTick(t Tick, at time.Time, first bool) {
 	pause := at.Sub(n.tickAt)
 	if punctual := pause > tickPeriod/2 && pause < tickPeriod*3/2; first || punctual || t.Mono > n.mono(at) {
-		n.clock, n.clockAt = t.Mono, at
+		n.clock = t.Mono
+		n.clockAt = at
 	}
-	n.tick, n.tickAt = t, at
+	n.tick = t
+	n.tickAt = at
 }
 
 // removeProcess forgets what a node said about a process; the last one takes the process and its application away.
@@ -311,8 +321,12 @@ func (c *Core) loseProcess(p *proc, n *node) {
 	}
 	ran := p.runsOn(n) || info.restarting()
 	gone := *info
-	gone.State, gone.PID, gone.Expected, gone.Returns = process.Fatal, 0, false, false
-	gone.SpawnErr, gone.SpawnErrKind = n.lostText(), process.SpawnErrNodeLost
+	gone.State = process.Fatal
+	gone.PID = 0
+	gone.Expected = false
+	gone.Returns = false
+	gone.SpawnErr = n.lostText()
+	gone.SpawnErrKind = process.SpawnErrNodeLost
 	gone.Change = p.changes() + 1
 	p.heard = c.now
 	c.setInfo(p, n, &gone)
@@ -382,9 +396,11 @@ func (c *Core) refresh(p *proc) {
 	}
 	switch {
 	case len(p.running) > 0:
-		p.state, p.expected = c.busiest(p), true
+		p.state = c.busiest(p)
+		p.expected = true
 	case last != nil:
-		p.state, p.expected = last.State, last.Expected
+		p.state = last.State
+		p.expected = last.Expected
 	}
 	if p.state.IsRunning() {
 		for _, n := range p.running {

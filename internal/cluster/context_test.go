@@ -26,11 +26,14 @@ func TestProcessState(t *testing.T) {
 		{"stopping", []process.State{start, run, ending}, nil, ending, []string{"n1"}},
 		{"stopped here, never started there", []process.State{start, run, exit}, nil, exit, nil},
 		{"the latest end counts", []process.State{start, run, exit}, []process.State{start, fatal}, fatal, nil},
-		{"running counts more than any end", []process.State{start, run}, []process.State{start, fatal}, run, []string{"n1"}},
+		{"running counts more than any end", []process.State{start, run}, []process.State{start, fatal}, run,
+			[]string{"n1"}},
 		{"conflict: RUNNING first", []process.State{start}, []process.State{start, run}, run, []string{"n1", "n2"}},
 		{"conflict: then BACKOFF", []process.State{start}, []process.State{start, back}, back, []string{"n1", "n2"}},
-		{"conflict: then STARTING", []process.State{start, run, ending}, []process.State{start}, start, []string{"n1", "n2"}},
-		{"conflict: all on the way down", []process.State{start, run, ending}, []process.State{start, run, ending}, ending, []string{"n1", "n2"}},
+		{"conflict: then STARTING", []process.State{start, run, ending}, []process.State{start}, start,
+			[]string{"n1", "n2"}},
+		{"conflict: all on the way down", []process.State{start, run, ending}, []process.State{start, run, ending},
+			ending, []string{"n1", "n2"}},
 	} {
 		l := operation(t, "", nil, "shop:db")
 		for i, states := range [][]process.State{c.n1, c.n2} {
@@ -118,11 +121,17 @@ func TestOperationalStatus(t *testing.T) {
 		{"optional crashed", "", map[string]string{"shop:web": "crashed"}, false, true, false},
 		{"both crashed", "", map[string]string{"shop:db": "crashed", "shop:web": "crashed"}, true, false, false},
 		{"ended as planned", "", map[string]string{"shop:db": "ended", "shop:web": "ended"}, false, false, false},
-		{"required stopped, nothing runs", "", map[string]string{"shop:db": "stopped", "shop:web": "stopped", "shop:job": "ended"}, false, false, false},
+		{"required stopped, nothing runs", "", map[string]string{
+			"shop:db":  "stopped",
+			"shop:web": "stopped",
+			"shop:job": "ended",
+		}, false, false, false},
 		{"formula of a pattern", formula(`all(".*b")`), nil, false, false, false},
 		{"formula fails", formula(`"db" and "web"`), map[string]string{"shop:web": "stopped"}, true, false, false},
-		{"formula holds, another one crashed", formula(`"db" or "web"`), map[string]string{"shop:web": "crashed"}, false, true, false},
-		{"formula: an expected exit is fine", formula(`"db"`), map[string]string{"shop:db": "ended"}, false, false, false},
+		{"formula holds, another one crashed", formula(`"db" or "web"`), map[string]string{"shop:web": "crashed"},
+			false, true, false},
+		{"formula: an expected exit is fine", formula(`"db"`), map[string]string{"shop:db": "ended"}, false, false,
+			false},
 		{"formula of nothing", formula(`"zz"`), nil, true, false, true},
 	} {
 		t.Run(c.name, func(t *testing.T) {

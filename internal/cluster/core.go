@@ -126,17 +126,23 @@ func New(now time.Time, cfg Config) *Core {
 		panic(fmt.Sprintf("cluster: %s is not one of its own instances", cfg.Self))
 	}
 	c.starter = sequencer{lowFirst: true}
-	c.recalled, c.storedFrozen = slices.Clone(cfg.Frozen), cfg.Frozen
-	c.self.epoch, c.self.core = cfg.Epoch, append([]string{}, cfg.Core...)
+	c.recalled = slices.Clone(cfg.Frozen)
+	c.storedFrozen = cfg.Frozen
+	c.self.epoch = cfg.Epoch
+	c.self.core = append([]string{}, cfg.Core...)
 	m := &c.self.modes
-	m.Term, m.Discovery, m.Instances = cfg.Term, cfg.Discovery, make(map[string]InstanceState, len(c.nodes))
+	m.Term = cfg.Term
+	m.Discovery = cfg.Discovery
+	m.Instances = make(map[string]InstanceState, len(c.nodes))
 	for _, n := range c.nodes {
 		m.Instances[n.id.Identifier] = InstanceStopped
 	}
 	for i := range cfg.Processes {
 		c.storeProcess(c.self, &cfg.Processes[i])
 	}
-	c.shared, c.toldMaster, c.toldState = *m, m.Master, m.State
+	c.shared = *m
+	c.toldMaster = m.Master
+	c.toldState = m.State
 	return c
 }
 
@@ -145,7 +151,8 @@ func (c *Core) Step(now time.Time, ev Event) []Effect {
 	c.resume(now)
 	c.gathers = now.Before(c.concluded.Add(gatherTime)) && c.isRoutine(ev)
 	sights := c.sights
-	if c.apply(ev); !c.gathers && (!isTick(ev) || c.sights != sights || !c.atRest()) {
+	c.apply(ev)
+	if !c.gathers && (!isTick(ev) || c.sights != sights || !c.atRest()) {
 		c.conclude()
 	}
 	if c.ending != nil { // the peers have heard of it, and the clients have their answers
@@ -238,7 +245,8 @@ func (c *Core) apply(ev Event) {
 		c.localEnding(ev.Ending)
 	case LocalSpares:
 		if ev.On != c.self.spares || ev.Drain != c.self.drain {
-			c.self.spares, c.self.drain = ev.On, ev.Drain
+			c.self.spares = ev.On
+			c.self.drain = ev.Drain
 			c.touchNode(c.self)
 			c.share(Delta{Spares: &ev.On, Drain: ev.Drain})
 		}
@@ -297,8 +305,15 @@ func (c *Core) Deadline() (time.Time, bool) {
 
 // Report returns all that this node tells the others about itself.
 func (c *Core) Report() Report {
-	r := Report{Identity: c.self.id, Epoch: c.cfg.Epoch, Seq: c.seq, Consistent: c.consistent(), Core: c.self.core,
-		Modes: c.shared, Tick: c.self.tick}
+	r := Report{
+		Identity:   c.self.id,
+		Epoch:      c.cfg.Epoch,
+		Seq:        c.seq,
+		Consistent: c.consistent(),
+		Core:       c.self.core,
+		Modes:      c.shared,
+		Tick:       c.self.tick,
+	}
 	for _, app := range c.apps {
 		for _, p := range app.procs {
 			if info := p.infos[c.self]; info != nil {
@@ -307,14 +322,21 @@ func (c *Core) Report() Report {
 		}
 	}
 	r.Forced = append(r.Forced, c.self.forced...)
-	r.Locks, r.Standing, r.Ending, r.Spares = slices.Clone(c.self.locks), c.self.standing, c.self.ending, c.self.spares
+	r.Locks = slices.Clone(c.self.locks)
+	r.Standing = c.self.standing
+	r.Ending = c.self.ending
+	r.Spares = c.self.spares
 	r.Drain, r.Records = c.self.drain, c.records.sorted()
 	return r
 }
 
 func (c *Core) consistent() Consistent {
-	return Consistent{AutoFence: c.cfg.AutoFence, Starting: c.cfg.Starting.String(),
-		Conciliation: c.cfg.Conciliation.String(), Failure: c.cfg.Failure.String()}
+	return Consistent{
+		AutoFence:    c.cfg.AutoFence,
+		Starting:     c.cfg.Starting.String(),
+		Conciliation: c.cfg.Conciliation.String(),
+		Failure:      c.cfg.Failure.String(),
+	}
 }
 
 // share publishes a change of the own Report.
@@ -348,7 +370,8 @@ func (c *Core) log(level Level, format string, args ...any) {
 func (c *Core) localTick(t Tick) {
 	c.self.localTick = t
 	c.self.setTick(t, c.now, true)
-	c.wall, c.ticks = t.Wall, c.now
+	c.wall = t.Wall
+	c.ticks = c.now
 	c.takePart()
 	c.mute()
 	c.missRestarted()
@@ -375,7 +398,8 @@ func (c *Core) localProcess(info ProcessInfo) {
 		c.shareRecords() // The peers must know the reason first, or they would miss the process for a moment.
 	}
 	if p := c.find(info.Namespec()); p != nil {
-		if info.Change = p.changes(); !neverStarted(&info) {
+		info.Change = p.changes()
+		if !neverStarted(&info) {
 			info.Change++
 		}
 		if old := p.infos[c.self]; old != nil {

@@ -63,7 +63,9 @@ func (c *Core) resumeDeferred() {
 			continue
 		}
 		// The job defers the later processes again if it has to.
-		resumed := matching(deferred, func(p *proc) bool { return isFree(p) || slices.Contains(deferred, c.blockerOf(p)) })
+		resumed := matching(deferred, func(p *proc) bool {
+			return isFree(p) || slices.Contains(deferred, c.blockerOf(p))
+		})
 		c.log(Info, "application %s: its start sequence continues", name)
 		for _, p := range resumed {
 			c.amendRecord(p, IntentRun)

@@ -16,7 +16,8 @@ func (c *Core) intentOf(p *proc) Intent {
 	if !p.app.rules.Managed || p.isJob() {
 		return ""
 	}
-	own, app := c.records.byName[p.ns], c.records.byName[p.app.rest.ns]
+	own := c.records.byName[p.ns]
+	app := c.records.byName[p.app.rest.ns]
 	isSequenced := p.rules.StartSequence > 0
 	switch {
 	case app.Intent == IntentStop && app.Clock > own.Clock:

@@ -30,14 +30,15 @@ func (c *Core) noteDone(p *proc, last *ProcessInfo) {
 	}
 	c.notDone(p)
 	if last.State == process.Exited && last.Expected {
-		c.self.modes.Done = append(c.self.modes.Done, Done{p.ns, last.Change})
+		c.self.modes.Done = append(c.self.modes.Done, Done{Namespec: p.ns, Change: last.Change})
 	}
 }
 
 // notDone forgets that a program has ended: it runs again, or does not exist any more. The list is shared, so it is replaced.
 func (c *Core) notDone(p *proc) {
 	c.touchProcess(p)
-	c.self.modes.Done = slices.DeleteFunc(slices.Clone(c.self.modes.Done), func(d Done) bool { return d.Namespec == p.ns })
+	c.self.modes.Done = slices.DeleteFunc(slices.Clone(c.self.modes.Done),
+		func(d Done) bool { return d.Namespec == p.ns })
 }
 
 // learnDone believes what the others know to be done: this node may have been restarted.
@@ -56,9 +57,10 @@ func (c *Core) learnDone() {
 // toStart returns the processes that a start of the application is to bring up. Only who wants all of it to start anew has programs run again that
 // are done: a client, or the strategy RESTART_APPLICATION. Neither of them names the jobs, so those do not run.
 func (c *Core) toStart(app *application, cause Cause) []*proc {
-	anew := cause.Why == ByRequest || cause.Why == ByFailure && slices.ContainsFunc(c.failures.open, func(p *proc) bool {
-		return p.app == app && p.rules.RunningFailure == rules.RunningFailureRestartApplication
-	})
+	anew := cause.Why == ByRequest || cause.Why == ByFailure &&
+		slices.ContainsFunc(c.failures.open, func(p *proc) bool {
+			return p.app == app && p.rules.RunningFailure == rules.RunningFailureRestartApplication
+		})
 	return slices.DeleteFunc(app.sequenced(), func(p *proc) bool {
 		return anew && p.runsOnSchedule() || !anew && c.isDone(p) || cause.Why != ByRequest && c.isStoppedByUser(p)
 	})

@@ -28,7 +28,9 @@ func (c *Core) endDoubles() {
 	if c.cfg.Conciliation != rules.ConciliationUser {
 		return
 	}
-	c.fresh = slices.DeleteFunc(c.fresh, func(cmd *command) bool { return c.now.After(cmd.deadline) || c.endDouble(cmd) })
+	c.fresh = slices.DeleteFunc(c.fresh, func(cmd *command) bool {
+		return c.now.After(cmd.deadline) || c.endDouble(cmd)
+	})
 	for _, j := range c.starter.current {
 		for _, cmd := range matching(j.current, func(cmd *command) bool { return cmd.begun }) {
 			if c.endDouble(cmd) {
@@ -53,7 +55,8 @@ func (c *Core) endDouble(cmd *command) bool {
 	}
 	c.log(Warn, "process %s was started on %s and %s at the same time: it stays on %[2]s", cmd.proc.ns, stays, cmd.node)
 	c.stopProcess(cmd.proc, []*node{cmd.node}, true, Cause{Why: ByConflict})
-	cmd.node, cmd.own = stays, false
+	cmd.node = stays
+	cmd.own = false
 	return true
 }
 

@@ -26,7 +26,8 @@ func TestDoubles(t *testing.T) {
 		{"the other one ends", "n2", "n3", starting, 0, rules.ConciliationUser, false},
 		{"the Master ends one", "n3", "n2", starting, 0, rules.Senicide, false},
 	} {
-		text := `<application name="shop"><programs><program name="db"><identifiers>` + c.on + `</identifiers></program></programs></application>`
+		text := `<application name="shop"><programs><program name="db"><identifiers>` + c.on +
+			`</identifiers></program></programs></application>`
 		l := slave(t, text, func(cfg *Config) { cfg.Conciliation = c.strategy }, "shop:db")
 		l.ask(StartProcesses{Namespec: "shop:db", Wait: true})
 		l.wantOrders("start_process shop:db on " + c.on)
@@ -53,8 +54,11 @@ func TestDoubles(t *testing.T) {
 func TestQuickerStart(t *testing.T) {
 	l := operation(t, shopRules, nil, "shop:db")
 	l.ask(StartProcesses{Namespec: "shop:db", Wait: true})
-	l.step(OrderFailed{Order: Order{Action: StartProcess, Namespec: process.ParseNamespec("shop:db"), To: "n1"}, Reason: "shop:db: " + process.ErrAlreadyStarted.Error(),
-		AlreadyStarted: true})
+	l.step(OrderFailed{
+		Order:          Order{Action: StartProcess, Namespec: process.ParseNamespec("shop:db"), To: "n1"},
+		Reason:         "shop:db: " + process.ErrAlreadyStarted.Error(),
+		AlreadyStarted: true,
+	})
 	if p := l.proc("shop:db"); p.shown() != process.Stopped {
 		t.Errorf("shop:db is %s", p.shown())
 	}

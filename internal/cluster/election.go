@@ -90,7 +90,8 @@ func (c *Core) selectMaster() {
 		candidates = electors
 	}
 	core := c.resolve(preferred(electors))
-	if among := slices.DeleteFunc(slices.Clone(candidates), func(n *node) bool { return !slices.Contains(core, n) }); len(among) > 0 {
+	if among := slices.DeleteFunc(slices.Clone(candidates),
+		func(n *node) bool { return !slices.Contains(core, n) }); len(among) > 0 {
 		candidates = among
 	}
 	if len(candidates) == 0 {
@@ -107,7 +108,8 @@ func preferred(electors []*node) (core []string) {
 	var first *node
 	for _, n := range electors {
 		if n.core != nil && (first == nil || n.id.Nick < first.id.Nick) {
-			first, core = n, n.core
+			first = n
+			core = n.core
 		}
 	}
 	return core

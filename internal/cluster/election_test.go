@@ -242,9 +242,15 @@ func TestLateNode(t *testing.T) {
 	}{
 		{"STRICT", func(cfg *Config) {}, Operation},
 		{"USER", func(cfg *Config) { cfg.Sync = SyncOptions{rules.SyncUser: true} }, Operation},
-		{"TIMEOUT", func(cfg *Config) { cfg.Sync, cfg.SyncTimeout = SyncOptions{rules.SyncTimeout: true}, time.Minute }, Operation},
-		{"CORE", func(cfg *Config) { cfg.Sync, cfg.Core = SyncOptions{rules.SyncCore: true}, []string{"n2"} }, Operation},
-		{"CORE that is missing", func(cfg *Config) { cfg.Sync, cfg.Core = SyncOptions{rules.SyncCore: true}, []string{"n3"} }, Operation},
+		{"TIMEOUT", func(cfg *Config) {
+			cfg.Sync, cfg.SyncTimeout = SyncOptions{rules.SyncTimeout: true}, time.Minute
+		}, Operation},
+		{"CORE", func(cfg *Config) {
+			cfg.Sync, cfg.Core = SyncOptions{rules.SyncCore: true}, []string{"n2"}
+		}, Operation},
+		{"CORE that is missing", func(cfg *Config) {
+			cfg.Sync, cfg.Core = SyncOptions{rules.SyncCore: true}, []string{"n3"}
+		}, Operation},
 		{"RESYNC", func(cfg *Config) { cfg.Failure = rules.FailureResync }, Synchronization},
 		{"SHUTDOWN", func(cfg *Config) { cfg.Failure = rules.FailureShutdown }, Synchronization},
 	} {
@@ -308,7 +314,10 @@ func TestSilentNode(t *testing.T) {
 	}
 	r := l.report("n2", "shop:db")
 	r.Epoch = "n2#2"
-	for name, then := range map[string]Event{"gossip loses it": PeerLeft{Identifier: "n2"}, "it was restarted": PeerReport{Report: r}} {
+	for name, then := range map[string]Event{
+		"gossip loses it":  PeerLeft{Identifier: "n2"},
+		"it was restarted": PeerReport{Report: r},
+	} {
 		l := begin("certificate has expired")
 		l.step(then)
 		if got := l.orders(); len(got) != 1 || !strings.HasPrefix(got[0], "start_process shop:db") {

@@ -16,7 +16,9 @@ const noResource = "No resource available"
 func (c *Core) startElsewhere(j *job, cmd *command, why string) {
 	c.log(Warn, "process %s did not start on %s: %s", cmd.proc.ns, cmd.node, why)
 	if c.self.ending != nil && !c.isMaster() { // it is owed, and the nodes that stay take it over
-		cmd.node, cmd.begun, cmd.deadline = c.self, false, noDeadline
+		cmd.node = c.self
+		cmd.begun = false
+		cmd.deadline = noDeadline
 		j.current = appendNew(j.current, cmd) // an order that was refused has taken it out
 		return
 	}
@@ -26,7 +28,9 @@ func (c *Core) startElsewhere(j *job, cmd *command, why string) {
 		return
 	}
 	cmd.failed.add(cmd.node, why)
-	cmd.node, cmd.begun, cmd.deadline = nil, false, noDeadline
+	cmd.node = nil
+	cmd.begun = false
+	cmd.deadline = noDeadline
 	c.startGroup(j, []*command{cmd})
 }
 

@@ -30,7 +30,8 @@ func (c *Core) localEnding(e Ending) {
 }
 
 func (c *Core) setEnding(n *node, e *Ending) {
-	if n.holding = nil; e != nil {
+	n.holding = nil
+	if e != nil {
 		n.holding = c.held(n)
 	}
 	n.ending = e
@@ -61,7 +62,8 @@ func (c *Core) waitsForNode(p *proc) bool {
 	}
 	return slices.ContainsFunc(p.app.procs, func(q *proc) bool {
 		before := q.rules.StartSequence > 0 && q.rules.StartSequence < p.rules.StartSequence
-		return (q == p || before) && len(q.running) > 0 && !slices.ContainsFunc(q.running, func(n *node) bool { return !ends(n) })
+		return (q == p || before) && len(q.running) > 0 &&
+			!slices.ContainsFunc(q.running, func(n *node) bool { return !ends(n) })
 	})
 }
 

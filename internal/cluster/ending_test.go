@@ -48,11 +48,15 @@ func TestEndOfNode(t *testing.T) {
 
 // A start is tried on all nodes. The reason of each is told at the end.
 func TestStartElsewhere(t *testing.T) {
-	l := operation(t, `<application name="shop"><programs><program name="db"><identifiers>n2,n3,n1</identifiers><start_sequence>1</start_sequence></program>
+	l := operation(t,
+		`<application name="shop"><programs><program name="db"><identifiers>n2,n3,n1</identifiers><start_sequence>1</start_sequence></program>
 		</programs></application>`, nil, "shop:db")
 	l.ask(StartApplication{Name: "shop", Wait: true})
 	l.wantOrders("start_process shop:db on n2")
-	l.step(OrderFailed{Order: Order{To: "n2", Action: StartProcess, Namespec: process.ParseNamespec("shop:db")}, Reason: "starts are held back"})
+	l.step(OrderFailed{
+		Order:  Order{To: "n2", Action: StartProcess, Namespec: process.ParseNamespec("shop:db")},
+		Reason: "starts are held back",
+	})
 	l.wantOrders("start_process shop:db on n3")
 	l.process("n3", "shop:db", process.Starting)
 	l.step(PeerLeft{Identifier: "n3", Reason: "gone"})
@@ -64,7 +68,8 @@ func TestStartElsewhere(t *testing.T) {
 	l.info("n1", info)
 	l.wantOrders()
 	f := l.proc("shop:db").forced
-	if f == nil || f.Reason != "" || f.Detail != "n2: starts are held back; n3: the instance was lost; n1: Exited too quickly" {
+	if f == nil || f.Reason != "" ||
+		f.Detail != "n2: starts are held back; n3: the instance was lost; n1: Exited too quickly" {
 		t.Errorf("%+v", f)
 	}
 	if got := l.answer(l.asked); got != "NOT_RUNNING: shop" {
@@ -78,7 +83,8 @@ func TestLostWhileWaiting(t *testing.T) {
 	for i := range names {
 		names[i] = fmt.Sprintf("shop:work_%02d", i)
 	}
-	l := operation(t, `<application name="shop"><programs><program pattern="work_"><identifiers>n3,n1</identifiers><start_sequence>1</start_sequence>
+	l := operation(t,
+		`<application name="shop"><programs><program pattern="work_"><identifiers>n3,n1</identifiers><start_sequence>1</start_sequence>
 		<required>true</required></program></programs></application>`, nil, names...)
 	l.ask(StartApplication{Name: "shop", Wait: true})
 	if got := len(l.orders()); got != maxTurns {

@@ -454,7 +454,8 @@ const (
 	BadParameters
 )
 
-var reasonNames = []string{"BAD_SUPVISORS_STATE", "BAD_NAME", "NOT_MANAGED", "ALREADY_STARTED", "NOT_RUNNING", "STILL_RUNNING",
+var reasonNames = []string{"BAD_SUPVISORS_STATE", "BAD_NAME", "NOT_MANAGED", "ALREADY_STARTED", "NOT_RUNNING",
+	"STILL_RUNNING",
 	"ABNORMAL_TERMINATION", "FAILED", "NOT_APPLICABLE", "INCORRECT_PARAMETERS"}
 
 // String returns the name of the fault in Supervisor or Supvisors.

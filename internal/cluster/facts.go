@@ -77,7 +77,8 @@ type Modes struct {
 
 // with returns the Modes that show one instance in another state.
 func (m Modes) with(identifier string, s InstanceState) Modes {
-	if m.Instances = maps.Clone(m.Instances); m.Instances == nil {
+	m.Instances = maps.Clone(m.Instances)
+	if m.Instances == nil {
 		m.Instances = map[string]InstanceState{}
 	}
 	m.Instances[identifier] = s
@@ -314,7 +315,8 @@ func (d *Delta) ModesAfter(old Modes) (m Modes, ok bool) {
 	case d.Instance != nil:
 		return old.with(d.Instance.Identifier, d.Instance.State), true
 	case d.Paid != nil:
-		old.Owed = slices.DeleteFunc(slices.Clone(old.Owed), func(ns process.Namespec) bool { return slices.Contains(d.Paid, ns) })
+		old.Owed = slices.DeleteFunc(slices.Clone(old.Owed),
+			func(ns process.Namespec) bool { return slices.Contains(d.Paid, ns) })
 		return old, true
 	}
 	return old, false
@@ -323,7 +325,8 @@ func (d *Delta) ModesAfter(old Modes) (m Modes, ok bool) {
 // changeOfModes returns the Delta that tells that the Modes were a and are b; ok is false when they are the same.
 func changeOfModes(a, b *Modes) (d Delta, ok bool) {
 	whole := a.State != b.State || a.Degraded != b.Degraded || a.Discovery != b.Discovery || a.Master != b.Master ||
-		a.Starting != b.Starting || a.Stopping != b.Stopping || a.Term != b.Term || len(a.Instances) != len(b.Instances) ||
+		a.Starting != b.Starting || a.Stopping != b.Stopping || a.Term != b.Term ||
+		len(a.Instances) != len(b.Instances) ||
 		!slices.Equal(a.Lost, b.Lost) || !slices.Equal(a.Done, b.Done) || !slices.Equal(a.Left, b.Left) ||
 		!slices.Equal(a.Voters, b.Voters) || !slices.Equal(a.Frozen, b.Frozen) || !slices.Equal(a.Jobs, b.Jobs)
 	var seen *SeenInstance
@@ -331,7 +334,7 @@ func changeOfModes(a, b *Modes) (d Delta, ok bool) {
 		for id, s := range b.Instances {
 			if old, known := a.Instances[id]; !known || old != s {
 				whole = whole || !known || seen != nil
-				seen = &SeenInstance{id, s}
+				seen = &SeenInstance{Identifier: id, State: s}
 			}
 		}
 	}

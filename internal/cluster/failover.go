@@ -53,10 +53,13 @@ func (c *Core) trackFailover(p *proc, n *node, old, info *ProcessInfo) {
 	case isRetriedByUser, wasRunning && info.NowMono-old.StartMono >= seconds(stableUptime):
 		*f = failover{}
 	case info.State == process.Running:
-		f.rounds, f.isSeekingNode = 0, false
+		f.rounds = 0
+		f.isSeekingNode = false
 	}
 	if info.hasFailedHere() && !old.hasFailedHere() {
-		f.failedOn, f.isDue, f.since = appendNew(f.failedOn, identifier), true, c.now
+		f.failedOn = appendNew(f.failedOn, identifier)
+		f.isDue = true
+		f.since = c.now
 		f.isSeekingNode = f.isSeekingNode || info.hasFailedTakeoverCheck()
 		c.failingOver = appendNew(c.failingOver, p)
 	}
@@ -124,7 +127,8 @@ func (c *Core) failOver() {
 
 // planFailover plans the start of a process whose application has no job, on a node that is not excluded.
 func (c *Core) planFailover(p *proc, isExcluded func(*node) bool) {
-	p.failover.isDue, p.failover.since = false, c.now
+	p.failover.isDue = false
+	p.failover.since = c.now
 	strategy := p.app.rules.StartingStrategy
 	cmd := &command{proc: p, cause: Cause{Why: ByFailure}, strategy: strategy, args: p.args, ignoreExit: true}
 	for _, n := range matching(c.failoverNodes(p), isExcluded) {
@@ -177,7 +181,9 @@ func (v *View) explainFailover(p *ProcessView) string {
 		return ""
 	}
 	var reasons []string
-	hasFailure, hasCheckFailure, isChecking := false, false, false
+	hasFailure := false
+	hasCheckFailure := false
+	isChecking := false
 	for _, n := range v.allowedInstances(p) {
 		switch info := p.At(n.Identifier); {
 		case info.hasFailedHere():

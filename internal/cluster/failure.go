@@ -38,7 +38,9 @@ func (h *failureHandler) addRestart(app *application) {
 	}
 	h.restart = appendNew(h.restart, app)
 	// the restart of the application brings the processes of its start sequence back
-	h.processes = slices.DeleteFunc(h.processes, func(p *proc) bool { return p.app == app && p.rules.StartSequence > 0 })
+	h.processes = slices.DeleteFunc(h.processes, func(p *proc) bool {
+		return p.app == app && p.rules.StartSequence > 0
+	})
 }
 
 func (h *failureHandler) addProcess(p *proc) {
@@ -110,7 +112,8 @@ func (c *Core) owe(ns process.Namespec) {
 func (c *Core) keep(l loss) {
 	l.at, l.change = c.now, l.proc.changes()+2+2*uint64(len(l.proc.running))
 	if i := slices.IndexFunc(c.lost, func(old loss) bool { return old.proc == l.proc }); i >= 0 {
-		l.failed, l.owed = l.failed || c.lost[i].failed, l.owed || c.lost[i].owed
+		l.failed = l.failed || c.lost[i].failed
+		l.owed = l.owed || c.lost[i].owed
 		c.lost[i] = l
 		return
 	}
@@ -134,7 +137,8 @@ func (c *Core) relieve() {
 		return
 	}
 	c.lost = slices.DeleteFunc(c.lost, func(l loss) bool {
-		return m.tickAt.Sub(l.at) >= tickPeriod && !slices.Contains(m.modes.Lost, l.proc.ns) && !slices.Contains(m.modes.Owed, l.proc.ns)
+		return m.tickAt.Sub(l.at) >= tickPeriod && !slices.Contains(m.modes.Lost, l.proc.ns) &&
+			!slices.Contains(m.modes.Owed, l.proc.ns)
 	})
 }
 
@@ -283,7 +287,8 @@ func distinct[T comparable](list []T) []T {
 
 // conciliateAll applies the strategy of the configuration to all conflicts (Master only).
 func (c *Core) conciliateAll() {
-	c.conciliated, c.conciliatedAt = c.conflicts(), c.now
+	c.conciliated = c.conflicts()
+	c.conciliatedAt = c.now
 	c.conciliate(c.cfg.Conciliation)
 }
 

@@ -20,7 +20,8 @@ const failureRules = `
 	<program name="shutdown"><running_failure_strategy>SHUTDOWN</running_failure_strategy></program>
 	<program name="reboot"><running_failure_strategy>RESTART</running_failure_strategy></program></programs></application>`
 
-var failurePrograms = []string{"shop:stop", "shop:restart", "shop:process", "shop:single", "shop:continue", "shop:shutdown", "shop:reboot"}
+var failurePrograms = []string{"shop:stop", "shop:restart", "shop:process", "shop:single", "shop:continue",
+	"shop:shutdown", "shop:reboot"}
 
 // TestFailurePriorities: of several strategies in one application the most restricting one wins, in whatever order they come.
 func TestFailurePriorities(t *testing.T) {
@@ -140,7 +141,8 @@ func TestCrashDuringElection(t *testing.T) {
 		t.Errorf("%d are kept", len(l.c.lost))
 	}
 	l.peerModes("n2", l.modes(Election, "n1"))
-	l.wantOrders("start_process shop:continue on n1", "start_process shop:process on n1", "start_process shop:restart on n1", "start_process shop:stop on n1")
+	l.wantOrders("start_process shop:continue on n1", "start_process shop:process on n1",
+		"start_process shop:restart on n1", "start_process shop:stop on n1")
 }
 
 // TestRepair: what was lost with a node, by strategy; what came back meanwhile is left alone.
@@ -187,7 +189,11 @@ func TestRepairIsLost(t *testing.T) {
 		l.wantOrders("start_process shop:db on n2")
 		return l
 	}
-	for name, states := range map[string][]process.State{"ordered": nil, "begun": {process.Starting}, "tried again": {process.Starting, process.Backoff}} {
+	for name, states := range map[string][]process.State{
+		"ordered":     nil,
+		"begun":       {process.Starting},
+		"tried again": {process.Starting, process.Backoff},
+	} {
 		l := begin(t)
 		l.process("n2", "shop:db", states...)
 		l.step(PeerLeft{Identifier: "n2"})
@@ -357,9 +363,11 @@ func TestDoneIsDone(t *testing.T) {
 
 // TestRepairWaitsForExit: a wait_exit program that is started again holds up the repair of what comes after it, also of what is lost later.
 func TestRepairWaitsForExit(t *testing.T) {
-	l := operation(t, `<application name="shop"><running_failure_strategy>RESTART_PROCESS</running_failure_strategy><programs>
+	l := operation(t,
+		`<application name="shop"><running_failure_strategy>RESTART_PROCESS</running_failure_strategy><programs>
 		<program name="load"><start_sequence>1</start_sequence><wait_exit>true</wait_exit></program><program name="web"><start_sequence>2</start_sequence></program>
-		<program name="db"><start_sequence>1</start_sequence></program></programs></application>`, nil, "shop:load", "shop:web", "shop:db")
+		<program name="db"><start_sequence>1</start_sequence></program></programs></application>`, nil, "shop:load",
+		"shop:web", "shop:db")
 	l.process("n1", "shop:db", process.Starting, process.Running)
 	l.process("n3", "shop:load", process.Starting, process.Running)
 	l.process("n2", "shop:web", process.Starting, process.Running)
@@ -407,7 +415,8 @@ func TestConciliationStrategies(t *testing.T) {
 		}
 		l.wantState(Conciliation)
 		answer := l.ask(Conciliate{Strategy: strategy})
-		if got := l.orders(); !slices.Equal(got, want) || answer != map[bool]string{true: "false", false: "true"}[want == nil] {
+		if got := l.orders(); !slices.Equal(got, want) ||
+			answer != map[bool]string{true: "false", false: "true"}[want == nil] {
 			t.Errorf("%s: %v, answer %s", strategy, got, answer)
 		}
 		if strategy != rules.ConciliationRestart && strategy != rules.ConciliationRunningFailure {
@@ -434,7 +443,10 @@ func TestConciliationAgain(t *testing.T) {
 	l.wantOrders()
 	l.process("n3", "shop:single", process.Stopping, process.Stopped)
 	l.wantOrders("stop_process shop:process on n3")
-	l.step(OrderFailed{Order: Order{To: "n3", Action: StopProcess, Namespec: process.ParseNamespec("shop:process")}, Reason: "no"})
+	l.step(OrderFailed{
+		Order:  Order{To: "n3", Action: StopProcess, Namespec: process.ParseNamespec("shop:process")},
+		Reason: "no",
+	})
 	l.wantOrders()
 	l.wait(conciliationPause - 1)
 	l.wantOrders()

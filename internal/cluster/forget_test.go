@@ -13,7 +13,11 @@ func TestForgetInstance(t *testing.T) {
 	l.c.cfg.Discovery = true
 	l.step(PeerJoined{Identity: Identity{Identifier: "n4", Nick: "n4"}})
 	l.step(PeerReport{Report: l.report("n4", "a", "b")})
-	for name, want := range map[string]string{"n4": "FAILED: n4 is not lost, it is ", "n3": "NOT_APPLICABLE: n3 is in supvisors_list", "x": "BAD_NAME: "} {
+	for name, want := range map[string]string{
+		"n4": "FAILED: n4 is not lost, it is ",
+		"n3": "NOT_APPLICABLE: n3 is in supvisors_list",
+		"x":  "BAD_NAME: ",
+	} {
 		if got := l.ask(ForgetInstance{name}); !strings.HasPrefix(got, want) {
 			t.Errorf("%s: %s", name, got)
 		}
@@ -34,7 +38,10 @@ func TestForgetInstance(t *testing.T) {
 	}
 	l.step(PeerJoined{Identity: Identity{Identifier: "n5", Nick: "n5"}})
 	l.step(PeerLeft{Identifier: "n5", Reason: "failed"})
-	l.step(OrderReceived{ID: 1, Order: Order{From: "n2", Term: l.c.self.modes.Term, Action: ForgetLost, ExtraArgs: "n5"}})
+	l.step(OrderReceived{
+		ID:    1,
+		Order: Order{From: "n2", Term: l.c.self.modes.Term, Action: ForgetLost, ExtraArgs: "n5"},
+	})
 	if l.c.View().Instance("n5") != nil {
 		t.Error("n5 is still there")
 	}

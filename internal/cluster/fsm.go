@@ -136,7 +136,8 @@ func (c *Core) synced(o rules.SyncOption, among []*node) synced {
 	s := synced{set: true, met: len(wanted) > 0, whole: len(wanted) > 0}
 	for _, n := range wanted {
 		there := slices.Contains(among, n)
-		s.met, s.whole = s.met && (there || !c.missed(n)), s.whole && there
+		s.met = s.met && (there || !c.missed(n))
+		s.whole = s.whole && there
 	}
 	return s
 }
@@ -155,9 +156,12 @@ func (c *Core) nextSynchronization() State {
 		stable = c.electors()
 	}
 	uptime := c.now.Sub(c.start)
-	strict, list, core := c.synced(rules.SyncStrict, stable), c.synced(rules.SyncList, stable), c.synced(rules.SyncCore, stable)
+	strict := c.synced(rules.SyncStrict, stable)
+	list := c.synced(rules.SyncList, stable)
+	core := c.synced(rules.SyncCore, stable)
 	if uptime < minSynchro { // a late core gives the others their chance, to spare another distribution
-		core.met, core.whole = false, false
+		core.met = false
+		core.whole = false
 	}
 	c.degrade(strict, list, core)
 	user := false
@@ -187,7 +191,8 @@ func (c *Core) clusterInPlace() bool {
 	looked := c.now.Sub(c.start) >= tickPeriod
 	return c.stable() && slices.ContainsFunc(c.runners(), func(n *node) bool {
 		m := c.byID[n.modes.Master]
-		return n != c.self && m != nil && (m != c.self || looked) && m.state == InstanceRunning && n.modes.State.working()
+		return n != c.self && m != nil && (m != c.self || looked) && m.state == InstanceRunning &&
+			n.modes.State.working()
 	})
 }
 
@@ -195,7 +200,9 @@ func (c *Core) clusterInPlace() bool {
 // the first one of USER, CORE, STRICT, LIST decides, as in Supvisors.
 func (c *Core) afterFailure(gone []*node) (State, bool) {
 	runners := c.runners()
-	strict, list, core := c.synced(rules.SyncStrict, runners), c.synced(rules.SyncList, runners), c.synced(rules.SyncCore, runners)
+	strict := c.synced(rules.SyncStrict, runners)
+	list := c.synced(rules.SyncList, runners)
+	core := c.synced(rules.SyncCore, runners)
 	c.degrade(strict, list, core)
 	failure := false
 	switch {
@@ -263,7 +270,9 @@ func (c *Core) nextWorking(gone []*node) State {
 		return c.followMaster()
 	}
 	// another Master has its own term: two that meet after a cut would outbid each other without an end
-	if slices.ContainsFunc(c.runners(), func(n *node) bool { return n.modes.Master == c.cfg.Self && n.modes.Term > c.self.modes.Term }) {
+	if slices.ContainsFunc(c.runners(), func(n *node) bool {
+		return n.modes.Master == c.cfg.Self && n.modes.Term > c.self.modes.Term
+	}) {
 		c.newTerm() // a node that was a Master elsewhere would refuse every order
 	}
 	c.repair()
@@ -350,5 +359,7 @@ func (c *Core) nextClosing(gone []*node) State {
 // unaware reports whether a node has yet to say that it follows the Master to the end. The Master must not be gone before: who had
 // only seen it leave would elect another one and go on. A node that has other worries is not waited for long.
 func (c *Core) unaware() bool {
-	return c.now.Before(c.tellBy) && slices.ContainsFunc(c.runners(), func(n *node) bool { return n != c.self && !n.modes.State.closing() })
+	return c.now.Before(c.tellBy) && slices.ContainsFunc(c.runners(), func(n *node) bool {
+		return n != c.self && !n.modes.State.closing()
+	})
 }

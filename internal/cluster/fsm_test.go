@@ -33,7 +33,8 @@ func TestSynchronization(t *testing.T) {
 		{"LIST, all there", []rules.SyncOption{rules.SyncList}, 2, 0, true, false},
 		{"TIMEOUT, early", []rules.SyncOption{rules.SyncTimeout}, 2, 19 * time.Second, false, false},
 		{"TIMEOUT, late", []rules.SyncOption{rules.SyncTimeout}, 0, 20 * time.Second, true, false},
-		{"STRICT and TIMEOUT", []rules.SyncOption{rules.SyncStrict, rules.SyncTimeout}, 1, 20 * time.Second, true, true},
+		{"STRICT and TIMEOUT", []rules.SyncOption{rules.SyncStrict, rules.SyncTimeout}, 1, 20 * time.Second, true,
+			true},
 		{"CORE, early", []rules.SyncOption{rules.SyncCore}, 1, 14 * time.Second, false, true},
 		{"CORE, late", []rules.SyncOption{rules.SyncCore}, 1, 15 * time.Second, true, false},
 		{"CORE, missing", []rules.SyncOption{rules.SyncCore}, 0, time.Minute, false, true},
@@ -79,9 +80,12 @@ func TestFailureStrategies(t *testing.T) {
 		{"STRICT", []rules.SyncOption{rules.SyncStrict}, nil, rules.FailureResync, Synchronization, true},
 		{"LIST", []rules.SyncOption{rules.SyncList}, nil, rules.FailureResync, Synchronization, true},
 		{"CORE is there", []rules.SyncOption{rules.SyncCore}, []string{"n2"}, rules.FailureResync, Operation, false},
-		{"CORE is there, STRICT not", []rules.SyncOption{rules.SyncCore, rules.SyncStrict}, []string{"n2"}, rules.FailureResync, Operation, true},
-		{"CORE is lost", []rules.SyncOption{rules.SyncCore}, []string{"n3"}, rules.FailureResync, Synchronization, true},
-		{"USER", []rules.SyncOption{rules.SyncUser, rules.SyncCore}, []string{"n2"}, rules.FailureResync, Synchronization, true}, // CORE grants the others 15 s
+		{"CORE is there, STRICT not", []rules.SyncOption{rules.SyncCore, rules.SyncStrict}, []string{"n2"},
+			rules.FailureResync, Operation, true},
+		{"CORE is lost", []rules.SyncOption{rules.SyncCore}, []string{"n3"}, rules.FailureResync, Synchronization,
+			true},
+		{"USER", []rules.SyncOption{rules.SyncUser, rules.SyncCore}, []string{"n2"}, rules.FailureResync,
+			Synchronization, true}, // CORE grants the others 15 s
 		{"SHUTDOWN", []rules.SyncOption{rules.SyncStrict}, nil, rules.FailureShutdown, ShuttingDown, true},
 		{"TIMEOUT", []rules.SyncOption{rules.SyncTimeout}, nil, rules.FailureShutdown, Operation, false},
 	} {
@@ -201,7 +205,8 @@ func TestConciliation(t *testing.T) {
 	l.wantState(Operation) // there are jobs
 	l.process("n1", "shop:web", process.Starting, process.Running)
 	l.wantState(Conciliation)
-	if c := l.c.View().Conflicts(); len(c) != 1 || c[0].Namespec.String() != "shop:db" || !slices.Equal(c[0].Running, []string{"n2", "n3"}) {
+	if c := l.c.View().Conflicts(); len(c) != 1 || c[0].Namespec.String() != "shop:db" ||
+		!slices.Equal(c[0].Running, []string{"n2", "n3"}) {
 		t.Errorf("conflicts %+v", c)
 	}
 	l.wait(time.Minute)

@@ -22,9 +22,11 @@ func (c *choices) next(n int) int {
 	return int(b) % n
 }
 
-var fuzzPrograms = []string{"shop:db", "shop:web", "shop:tool", "base:migrate", "base:db", "work:p_00", "work:p_01", "loose"}
+var fuzzPrograms = []string{"shop:db", "shop:web", "shop:tool", "base:migrate", "base:db", "work:p_00", "work:p_01",
+	"loose"}
 
-const fuzzRules = shopRules + waitExitRules + `<application name="work"><start_sequence>1</start_sequence><distribution>SINGLE_INSTANCE</distribution>
+const fuzzRules = shopRules + waitExitRules +
+	`<application name="work"><start_sequence>1</start_sequence><distribution>SINGLE_INSTANCE</distribution>
 	<running_failure_strategy>RESTART_APPLICATION</running_failure_strategy><programs>
 	<program pattern="p_"><identifiers>#</identifiers><start_sequence>1</start_sequence><required>true</required>
 	<starting_failure_strategy>STOP</starting_failure_strategy></program></programs></application>`
@@ -34,18 +36,31 @@ func (c *choices) event(l *lab) Event {
 	nick := fmt.Sprintf("n%d", 1+c.next(4)) // n4 is unknown
 	namespec := fuzzPrograms[c.next(len(fuzzPrograms))]
 	ns := process.ParseNamespec(namespec)
-	states := []process.State{process.Stopped, process.Starting, process.Running, process.Backoff, process.Stopping, process.Exited,
+	states := []process.State{process.Stopped, process.Starting, process.Running, process.Backoff, process.Stopping,
+		process.Exited,
 		process.Fatal, process.Unknown, process.State(77)}
 	info := stopped(namespec)
 	info.State, info.Expected, info.Disabled = states[c.next(len(states))], c.next(3) > 0, c.next(9) == 0
 	info.Now += l.now.Sub(labStart).Seconds()
-	modes := Modes{State: State(c.next(12) - 1), Master: []string{"", "n1", "n2", "n3", "n9"}[c.next(5)], Term: uint64(c.next(5)),
-		Starting: c.next(4) == 0, Instances: map[string]InstanceState{}}
+	modes := Modes{
+		State:     State(c.next(12) - 1),
+		Master:    []string{"", "n1", "n2", "n3", "n9"}[c.next(5)],
+		Term:      uint64(c.next(5)),
+		Starting:  c.next(4) == 0,
+		Instances: map[string]InstanceState{},
+	}
 	for i := range 3 {
-		modes.Instances[fmt.Sprintf("n%d", i+1)] = []InstanceState{InstanceRunning, InstanceRunning, InstanceRunning, InstanceStopped,
+		modes.Instances[fmt.Sprintf("n%d", i+1)] = []InstanceState{InstanceRunning, InstanceRunning, InstanceRunning,
+			InstanceStopped,
 			InstanceChecking, InstanceIsolated, InstanceState(9)}[c.next(7)]
 	}
-	order := Order{From: nick, To: fmt.Sprintf("n%d", 1+c.next(3)), Term: uint64(c.next(5)), Action: Action(c.next(5)), Namespec: ns}
+	order := Order{
+		From:     nick,
+		To:       fmt.Sprintf("n%d", 1+c.next(3)),
+		Term:     uint64(c.next(5)),
+		Action:   Action(c.next(5)),
+		Namespec: ns,
+	}
 	switch c.next(16) {
 	case 0:
 		return LocalTick{Tick: Tick{Counter: c.next(9)}}
@@ -54,8 +69,14 @@ func (c *choices) event(l *lab) Event {
 	case 2:
 		return PeerLeft{Identifier: nick, Reason: "gone"}
 	case 3:
-		r := Report{Identity: Identity{Identifier: nick, Nick: nick}, Epoch: fmt.Sprint(nick, "#", c.next(2)), Seq: uint64(c.next(20)),
-			Consistent: l.c.consistent(), Modes: modes, Processes: []ProcessInfo{info, stopped("shop:web")}}
+		r := Report{
+			Identity:   Identity{Identifier: nick, Nick: nick},
+			Epoch:      fmt.Sprint(nick, "#", c.next(2)),
+			Seq:        uint64(c.next(20)),
+			Consistent: l.c.consistent(),
+			Modes:      modes,
+			Processes:  []ProcessInfo{info, stopped("shop:web")},
+		}
 		if c.next(8) == 0 {
 			r.Consistent.Starting = "LOCAL"
 		}
@@ -116,11 +137,20 @@ func (c *choices) request(ns process.Namespec) Request {
 	wait := c.next(2) == 0
 	namespec := []string{ns.String(), ns.Group + ":*", "nothing"}[c.next(3)]
 	return []Request{
-		StartApplication{strategy, ns.Group, wait}, StopApplication{ns.Group, wait}, RestartApplication{strategy, ns.Group, wait},
-		StartProcesses{strategy, namespec, "", wait}, StopProcesses{Namespec: namespec, Wait: wait}, RestartProcesses{strategy, namespec, "-x", wait},
+		StartApplication{strategy, ns.Group, wait},
+		StopApplication{ns.Group, wait},
+		RestartApplication{strategy, ns.Group, wait},
+		StartProcesses{strategy, namespec, "", wait},
+		StopProcesses{Namespec: namespec, Wait: wait},
+		RestartProcesses{strategy, namespec, "-x", wait},
 		StartAny{Strategy: strategy, Match: func(string) bool { return true }, Wait: wait},
-		TestStartApplication{strategy, ns.Group}, TestStartProcess{strategy, namespec}, Conciliate{rules.ConciliationStrategy(c.next(6))},
-		RestartSequence{wait}, EndSync{[]string{"", "n1", "n2", "n9"}[c.next(4)]}, Restart{}, Shutdown{},
+		TestStartApplication{strategy, ns.Group},
+		TestStartProcess{strategy, namespec},
+		Conciliate{rules.ConciliationStrategy(c.next(6))},
+		RestartSequence{wait},
+		EndSync{[]string{"", "n1", "n2", "n9"}[c.next(4)]},
+		Restart{},
+		Shutdown{},
 	}[c.next(14)]
 }
 
@@ -129,7 +159,11 @@ func (c *choices) request(ns process.Namespec) Request {
 func fuzzed(t *testing.T, data []byte) {
 	c := choices(data[:min(len(data), 4096)]) // longer ones only take longer
 	l := newLab(t, fuzzRules, func(cfg *Config) {
-		cfg.Sync = SyncOptions{rules.SyncTimeout: true, rules.SyncStrict: c.next(2) == 0, rules.SyncUser: c.next(4) == 0}
+		cfg.Sync = SyncOptions{
+			rules.SyncTimeout: true,
+			rules.SyncStrict:  c.next(2) == 0,
+			rules.SyncUser:    c.next(4) == 0,
+		}
 		cfg.SyncTimeout, cfg.WaitExitLimit = 10*time.Second, time.Minute
 		cfg.AutoFence, cfg.Discovery = c.next(3) == 0, c.next(3) == 0
 		cfg.Failure, cfg.Conciliation = rules.FailureStrategy(c.next(3)), rules.ConciliationStrategy(c.next(6))

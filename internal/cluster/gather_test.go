@@ -12,7 +12,8 @@ func largeStart(t testing.TB, count int) (l *lab, names []string) {
 	for i := range count {
 		names = append(names, fmt.Sprintf("shop:work_%04d", i))
 	}
-	l = operation(t, `<application name="shop"><programs><program pattern="work_"><identifiers>n3</identifiers><start_sequence>1</start_sequence>
+	l = operation(t,
+		`<application name="shop"><programs><program pattern="work_"><identifiers>n3</identifiers><start_sequence>1</start_sequence>
 		</program></programs></application>`, nil, names...)
 	l.ask(StartApplication{Name: "shop"})
 	return l, names
@@ -36,7 +37,8 @@ func TestGather(t *testing.T) {
 	if at, _ := l.c.Deadline(); at != l.now.Add(gatherTime) {
 		t.Errorf("the deadline is in %s", at.Sub(l.now))
 	}
-	if effects := l.wait(gatherTime); orders(effects) != 3 || l.c.View().Application("shop").State != ApplicationStarting {
+	if effects := l.wait(gatherTime); orders(effects) != 3 ||
+		l.c.View().Application("shop").State != ApplicationStarting {
 		t.Errorf("the conclusion: %v", effects)
 	}
 
@@ -78,7 +80,8 @@ func TestSightsLeaveViewsAlone(t *testing.T) {
 		t.Error("united while n2 checks n3")
 	}
 	l.delta("n2", Delta{Instance: &SeenInstance{"n3", InstanceRunning}})
-	if now := l.c.View().Instance("n2").Modes; before.Instances["n3"] != InstanceChecking || now.Instances["n3"] != InstanceRunning || !l.c.united() {
+	if now := l.c.View().Instance("n2").Modes; before.Instances["n3"] != InstanceChecking ||
+		now.Instances["n3"] != InstanceRunning || !l.c.united() {
 		t.Errorf("n2 saw %v and sees %v; united: %v", before.Instances, now.Instances, l.c.united())
 	}
 }

@@ -71,7 +71,9 @@ type node struct {
 // setModes changes the modes, and reports whether the node sees others than before.
 func (n *node) setModes(m Modes) bool {
 	same := oneMap(n.modes.Instances, m.Instances) || maps.Equal(n.modes.Instances, m.Instances)
-	if n.modes, n.ownsInstances = m, false; !same {
+	n.modes = m
+	n.ownsInstances = false
+	if !same {
 		n.count()
 	}
 	return !same
@@ -86,7 +88,8 @@ func (n *node) see(seen SeenInstance) bool {
 	if n.ownsInstances {
 		n.modes.Instances[seen.Identifier] = seen.State
 	} else {
-		n.modes, n.ownsInstances = n.modes.with(seen.Identifier, seen.State), true
+		n.modes = n.modes.with(seen.Identifier, seen.State)
+		n.ownsInstances = true
 	}
 	if known {
 		n.countState(old, -1)
@@ -99,7 +102,8 @@ func (n *node) see(seen SeenInstance) bool {
 // count counts the instances that the node sees.
 func (n *node) count() {
 	*n.sights++
-	n.running, n.wavering = 0, 0
+	n.running = 0
+	n.wavering = 0
 	for _, s := range n.modes.Instances {
 		n.countState(s, 1)
 	}
@@ -160,7 +164,10 @@ func (c *Core) setInstance(n *node, s InstanceState) {
 	c.self.setModes(c.self.modes.with(n.id.Identifier, s))
 	if n != c.self && (s == InstanceStopped || s == InstanceIsolated) {
 		n.setModes(Modes{})
-		n.epoch, n.seq, n.locks, n.standing = "", 0, nil, Serving // nothing counts until its next whole Report
+		n.epoch = ""
+		n.seq = 0
+		n.locks = nil
+		n.standing = Serving // nothing counts until its next whole Report
 		if n.forced != nil {
 			n.forced = nil
 			c.refreshForced(n)
@@ -175,7 +182,9 @@ func (c *Core) setInstance(n *node, s InstanceState) {
 		n.absence = Absence{}
 	}
 	if s == InstanceChecking {
-		n.checkBy, n.ended, n.ending = c.now.Add(checkLimit+2*c.grace()), false, nil
+		n.checkBy = c.now.Add(checkLimit + 2*c.grace())
+		n.ended = false
+		n.ending = nil
 	}
 	if s != InstanceRunning && c.self.modes.Master == n.id.Identifier {
 		c.setMaster("")
@@ -221,7 +230,8 @@ func (c *Core) peerLeft(ev PeerLeft) {
 	if n == nil || n == c.self {
 		return
 	}
-	n.alive, n.ended = false, ev.Ended
+	n.alive = false
+	n.ended = ev.Ended
 	if n.state == InstanceChecking && !ev.Ended {
 		c.ignore(n) // gossip may bring a node again and again that nobody reaches: only its Report lets it in
 	}
@@ -279,7 +289,9 @@ func (c *Core) peerReport(r *Report) {
 			c.log(Warn, "instance %s is refused: %s", n, reason)
 			c.loseProcesses(n) // it may have fallen silent before
 			c.setInstance(n, InstanceIsolated)
-			n.refused, n.fences, n.trouble = true, reason == fenced, reason
+			n.refused = true
+			n.fences = reason == fenced
+			n.trouble = reason
 			c.setAbsence(n, Absence{Kind: WasRefused, Reason: reason})
 			return
 		}
@@ -290,13 +302,19 @@ func (c *Core) peerReport(r *Report) {
 	if n.found {
 		n.id.Nick = r.Identity.Nick
 	}
-	if n.core = r.Core; n.state == InstanceChecking && r.Core != nil && !slices.Equal(r.Core, c.self.core) {
-		text := fmt.Sprintf("other core_identifiers: %q here and %q there; those of the smallest nick count", c.self.core, r.Core)
+	n.core = r.Core
+	if n.state == InstanceChecking && r.Core != nil && !slices.Equal(r.Core, c.self.core) {
+		text := fmt.Sprintf("other core_identifiers: %q here and %q there; those of the smallest nick count",
+			c.self.core, r.Core)
 		c.log(Warn, "instance %s has %s", n, text)
 		n.differs = strings.TrimPrefix(n.differs+"; "+text, "; ")
 	}
-	n.epoch, n.seq, n.muted = r.Epoch, r.Seq, ""
-	n.id.Stereotypes, n.id.Machine, n.id.Network = r.Identity.Stereotypes, r.Identity.Machine, r.Identity.Network
+	n.epoch = r.Epoch
+	n.seq = r.Seq
+	n.muted = ""
+	n.id.Stereotypes = r.Identity.Stereotypes
+	n.id.Machine = r.Identity.Machine
+	n.id.Network = r.Identity.Network
 	n.id.ServiceAddress = r.Identity.ServiceAddress
 	n.localTick = c.self.tick
 	n.setTick(r.Tick, c.now, n.state == InstanceChecking)
@@ -331,10 +349,10 @@ func (c *Core) unauthorized(r *Report) string {
 		name         string
 		mine, theirs any
 	}{
-		{"auto_fence", mine.AutoFence, theirs.AutoFence},
-		{"starting_strategy", mine.Starting, theirs.Starting},
-		{"conciliation_strategy", mine.Conciliation, theirs.Conciliation},
-		{"supvisors_failure_strategy", mine.Failure, theirs.Failure},
+		{name: "auto_fence", mine: mine.AutoFence, theirs: theirs.AutoFence},
+		{name: "starting_strategy", mine: mine.Starting, theirs: theirs.Starting},
+		{name: "conciliation_strategy", mine: mine.Conciliation, theirs: theirs.Conciliation},
+		{name: "supvisors_failure_strategy", mine: mine.Failure, theirs: theirs.Failure},
 	} {
 		if o.mine != o.theirs {
 			diff = append(diff, fmt.Sprintf("%s is %v here and %v there", o.name, o.mine, o.theirs))
@@ -400,7 +418,8 @@ func (c *Core) peerDelta(ev PeerDelta) {
 		n.locks = slices.Clone(*d.Locks)
 		c.touchNode(n)
 	case d.Spares != nil:
-		n.spares, n.drain = *d.Spares, d.Drain
+		n.spares = *d.Spares
+		n.drain = d.Drain
 		c.touchNode(n)
 	case d.Standing != nil:
 		c.setStanding(n, *d.Standing)
@@ -460,7 +479,8 @@ func (c *Core) invalidate() []*node {
 			c.setLeft(n, true)
 		}
 		forget := n.standing == Gone && n.found && !n.revoked
-		fence := n.revoked || n.modes.Instances[c.cfg.Self] == InstanceIsolated || c.cfg.AutoFence && c.state().working() && !c.hasLeft(n) && n.rival == nil
+		fence := n.revoked || n.modes.Instances[c.cfg.Self] == InstanceIsolated ||
+			c.cfg.AutoFence && c.state().working() && !c.hasLeft(n) && n.rival == nil
 		state := InstanceStopped
 		if fence {
 			state = InstanceIsolated

@@ -27,7 +27,8 @@ func (v *View) NodeOfJob(ns process.Namespec) *InstanceView {
 	if s := app.Rules.StartingStrategy; s == rules.Config || s == rules.Local {
 		return nodes[0]
 	}
-	loads, list := v.steadyLoads(), make([]candidate, len(nodes))
+	loads := v.steadyLoads()
+	list := make([]candidate, len(nodes))
 	for i, n := range nodes {
 		list[i].own = loads[n.Identifier]
 		for _, m := range v.Instances {

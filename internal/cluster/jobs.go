@@ -158,7 +158,8 @@ func (s *sequencer) pop() []*job {
 		return nil
 	}
 	stays := func(j *job) bool {
-		return len(s.current) > 0 && s.lowFirst && !j.urgent || slices.ContainsFunc(s.current, func(other *job) bool { return other.app == j.app })
+		return len(s.current) > 0 && s.lowFirst && !j.urgent ||
+			slices.ContainsFunc(s.current, func(other *job) bool { return other.app == j.app })
 	}
 	order := sortedKeys(s.planned)
 	if !s.lowFirst {
@@ -169,7 +170,8 @@ func (s *sequencer) pop() []*job {
 		if len(next) == 0 {
 			continue
 		}
-		if s.planned[seq] = slices.DeleteFunc(s.planned[seq], func(j *job) bool { return !stays(j) }); len(s.planned[seq]) == 0 {
+		s.planned[seq] = slices.DeleteFunc(s.planned[seq], func(j *job) bool { return !stays(j) })
+		if len(s.planned[seq]) == 0 {
 			delete(s.planned, seq)
 		}
 		s.current = append(s.current, next...)
@@ -181,7 +183,8 @@ func (s *sequencer) pop() []*job {
 // lingers reports whether a job only waits for the exit of programs that run, for those that others need, or for update locks.
 func (j *job) lingers() bool {
 	return !slices.ContainsFunc(j.current, func(cmd *command) bool {
-		return cmd.waits() == nil && !cmd.held && (!cmd.proc.rules.WaitExit || !cmd.begun || cmd.proc.infos[cmd.node].State != process.Running)
+		return cmd.waits() == nil && !cmd.held &&
+			(!cmd.proc.rules.WaitExit || !cmd.begun || cmd.proc.infos[cmd.node].State != process.Running)
 	})
 }
 
@@ -241,8 +244,10 @@ func (c *Core) abortJobs() {
 		r.isPlanned = false
 	}
 	c.effects = slices.DeleteFunc(c.effects, func(e Effect) bool { _, order := e.(Send); return order })
-	c.starter.planned, c.starter.current = nil, nil
-	c.stopper.planned, c.stopper.current = nil, nil
+	c.starter.planned = nil
+	c.starter.current = nil
+	c.stopper.planned = nil
+	c.stopper.current = nil
 	c.failures = failureHandler{}
 	c.afterStop = nil
 }
@@ -257,7 +262,8 @@ func (c *Core) runJobs() {
 		c.endHopeless()
 		c.endDoubles()
 		c.triggerFailures()
-		if !c.advance(&c.stopper, nil, c.stopGroup, c.stopDone) && !c.advance(&c.starter, c.placeTogether, c.startGroup, c.startDone) {
+		if !c.advance(&c.stopper, nil, c.stopGroup, c.stopDone) &&
+			!c.advance(&c.starter, c.placeTogether, c.startGroup, c.startDone) {
 			return
 		}
 	}
@@ -477,7 +483,8 @@ func (c *Core) orderReceived(ev OrderReceived) {
 		return
 	}
 	if latest := max(c.self.modes.Term, c.masterTerm()); o.Term < latest {
-		c.log(Warn, "order %s %s of %s refused: its term %d is over, term is %d", o.Action, o.Namespec, o.From, o.Term, latest)
+		c.log(Warn, "order %s %s of %s refused: its term %d is over, term is %d", o.Action, o.Namespec, o.From, o.Term,
+			latest)
 		c.emit(Refuse{ID: ev.ID, Reason: "the order belongs to a term that is over"})
 		return
 	}
@@ -536,7 +543,9 @@ func (c *Core) masterTerm() uint64 {
 
 // order has a node carry out what o says.
 func (c *Core) order(to *node, o Order) {
-	o.From, o.To, o.Term = c.cfg.Self, to.id.Identifier, c.self.modes.Term
+	o.From = c.cfg.Self
+	o.To = to.id.Identifier
+	o.Term = c.self.modes.Term
 	if o.Until == 0 {
 		o.Until = c.self.mono(c.now.Add(orderMargin))
 	}

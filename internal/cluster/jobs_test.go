@@ -30,11 +30,13 @@ func TestDeadlines(t *testing.T) {
 		shown  process.State
 	}{
 		{"no STARTING", start, nil, orderMargin, "process STARTING event not received in time", process.Fatal},
-		{"no RUNNING", start, []process.State{process.Starting}, 1*secs + orderMargin, "process RUNNING event not received in time", process.Fatal},
+		{"no RUNNING", start, []process.State{process.Starting}, 1*secs + orderMargin,
+			"process RUNNING event not received in time", process.Fatal},
 		{"no RUNNING after BACKOFF", start, []process.State{process.Starting, process.Backoff}, 1*secs + orderMargin,
 			"process RUNNING event not received in time", process.Fatal},
 		{"no STOPPING", stop, nil, orderMargin, "process STOPPING event not received in time", process.Stopped},
-		{"no STOPPED", stop, []process.State{process.Stopping}, 10*secs + orderMargin, "process STOPPED event not received in time", process.Stopped},
+		{"no STOPPED", stop, []process.State{process.Stopping}, 10*secs + orderMargin,
+			"process STOPPED event not received in time", process.Stopped},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			l := operation(t, onFirst, nil, "shop:db")
@@ -83,7 +85,8 @@ func TestNoDeadline(t *testing.T) {
 // TestDeadlinesOfSynchronization: synchro_timeout, the least time with CORE, the handshake of a node.
 func TestDeadlinesOfSynchronization(t *testing.T) {
 	l := newLab(t, "", func(cfg *Config) {
-		cfg.Sync, cfg.SyncTimeout, cfg.Core = SyncOptions{rules.SyncTimeout: true, rules.SyncCore: true}, 30*time.Second, []string{"n3"}
+		cfg.Sync, cfg.SyncTimeout, cfg.Core = SyncOptions{rules.SyncTimeout: true,
+			rules.SyncCore: true}, 30*time.Second, []string{"n3"}
 	})
 	want := func(d time.Duration) {
 		t.Helper()
@@ -118,13 +121,18 @@ func TestWaitExit(t *testing.T) {
 		busy   bool
 	}{
 		{"it runs", []process.State{process.Starting, process.Running}, true, 0, 24 * time.Hour, nil, true},
-		{"it has ended", []process.State{process.Starting, process.Running, process.Exited}, true, 0, 0, []string{"start_process base:db on n1"}, true},
-		{"it has ended badly", []process.State{process.Starting, process.Running, process.Exited}, false, 0, 0, nil, false},
-		{"it does not end", []process.State{process.Starting, process.Running}, true, time.Minute, time.Minute, nil, false},
-		{"it still may end", []process.State{process.Starting, process.Running}, true, time.Minute, time.Minute - 1, nil, true},
+		{"it has ended", []process.State{process.Starting, process.Running, process.Exited}, true, 0, 0,
+			[]string{"start_process base:db on n1"}, true},
+		{"it has ended badly", []process.State{process.Starting, process.Running, process.Exited}, false, 0, 0, nil,
+			false},
+		{"it does not end", []process.State{process.Starting, process.Running}, true, time.Minute, time.Minute, nil,
+			false},
+		{"it still may end", []process.State{process.Starting, process.Running}, true, time.Minute, time.Minute - 1,
+			nil, true},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			l := operation(t, waitExitRules, func(cfg *Config) { cfg.WaitExitLimit = c.limit }, "base:migrate", "base:db")
+			l := operation(t, waitExitRules, func(cfg *Config) { cfg.WaitExitLimit = c.limit }, "base:migrate",
+				"base:db")
 			l.ask(StartApplication{Name: "base"})
 			for _, s := range c.states {
 				info := *l.proc("base:migrate").infos[l.c.self]
@@ -168,7 +176,8 @@ func TestStartingFailures(t *testing.T) {
 		{"ABORT", "false", []string{"start_process shop:c on n1"}},
 		{"STOP", "false", []string{"start_process shop:c on n1"}},
 	} {
-		l := operation(t, strings.NewReplacer("STRATEGY", c.strategy, "REQUIRED", c.required).Replace(text), nil, "shop:a", "shop:b", "shop:c")
+		l := operation(t, strings.NewReplacer("STRATEGY", c.strategy, "REQUIRED", c.required).Replace(text), nil,
+			"shop:a", "shop:b", "shop:c")
 		l.ask(StartApplication{Name: "shop"})
 		l.process("n1", "shop:a", process.Starting, process.Running)
 		l.failStart("shop:b")
@@ -273,7 +282,8 @@ func TestLostNodeInSequence(t *testing.T) {
 func TestLostNodeBeforeStart(t *testing.T) {
 	l := operation(t, `<application name="shop"><programs>
 		<program name="a"><identifiers>n3,n2,n1</identifiers><start_sequence>1</start_sequence><required>true</required></program>
-		<program name="b"><start_sequence>2</start_sequence></program></programs></application>`, nil, "shop:a", "shop:b")
+		<program name="b"><start_sequence>2</start_sequence></program></programs></application>`, nil, "shop:a",
+		"shop:b")
 	l.ask(StartApplication{Name: "shop", Wait: true})
 	o := l.effects[slices.IndexFunc(l.effects, func(e Effect) bool { _, ok := e.(Send); return ok })].(Send).Order
 	l.step(OrderFailed{Order: o, Reason: "connection refused", Lost: true})
@@ -291,7 +301,11 @@ func TestLostNodeBeforeStart(t *testing.T) {
 	// gossip sees a node that cannot be reached: the wait has an end
 	l = operation(t, onFirst, nil, "shop:db")
 	l.ask(StartProcesses{Namespec: "shop:db", Wait: true})
-	l.step(OrderFailed{Order: Order{To: "n1", Action: StartProcess, Namespec: process.ParseNamespec("shop:db")}, Reason: "timeout", Lost: true})
+	l.step(OrderFailed{
+		Order:  Order{To: "n1", Action: StartProcess, Namespec: process.ParseNamespec("shop:db")},
+		Reason: "timeout",
+		Lost:   true,
+	})
 	l.wait(orderMargin)
 	if p := l.proc("shop:db"); p.shown() != process.Fatal || l.answer(l.asked) == "pending" {
 		t.Errorf("shop:db is %s, answer %s", p.shown(), l.answer(l.asked))
@@ -332,7 +346,8 @@ func TestOrderFailed(t *testing.T) {
 		t.Fatal("failed by an order to another node")
 	}
 	fail(l, o, "BAD_NAME: shop:db")
-	if p := l.proc("shop:db"); p.shown() != process.Fatal || p.forced.Reason != "BAD_NAME: shop:db" || l.answer(l.asked) == "pending" {
+	if p := l.proc("shop:db"); p.shown() != process.Fatal || p.forced.Reason != "BAD_NAME: shop:db" ||
+		l.answer(l.asked) == "pending" {
 		t.Errorf("shop:db is %s, answer %s", p.shown(), l.answer(l.asked))
 	}
 	fail(l, o, "once more") // too late
@@ -352,7 +367,8 @@ func TestOrderFailed(t *testing.T) {
 	l.ask(StopProcesses{Namespec: "shop:db", Wait: true})
 	o.Action = StopProcess
 	fail(l, o, "connection refused")
-	if p := l.proc("shop:db"); p.shown() != process.Running || l.answer(l.asked) != "STILL_RUNNING: processes=['shop:db']" {
+	if p := l.proc("shop:db"); p.shown() != process.Running ||
+		l.answer(l.asked) != "STILL_RUNNING: processes=['shop:db']" {
 		t.Errorf("shop:db is %s, answer %s", p.shown(), l.answer(l.asked))
 	}
 }
@@ -401,7 +417,10 @@ func TestStopping(t *testing.T) {
 		l.process("n2", "shop:web", process.Starting, process.Running, process.Stopping)
 		return l
 	}
-	for name, r := range map[string]Request{"stop": StopApplication{Name: "shop", Wait: true}, "restart": RestartApplication{Name: "shop", Wait: true}} {
+	for name, r := range map[string]Request{
+		"stop":    StopApplication{Name: "shop", Wait: true},
+		"restart": RestartApplication{Name: "shop", Wait: true},
+	} {
 		l := down(t)
 		l.ask(r)
 		l.wantOrders()
@@ -480,7 +499,14 @@ func TestOrderHasAnEnd(t *testing.T) {
 	}
 	l = slave(t, shopRules, nil, "shop:db")
 	l.delta("n2", Delta{Tick: &Tick{Mono: 5000}})
-	o = Order{From: "n2", To: "n1", Term: 7, Action: StartProcess, Namespec: process.ParseNamespec("shop:db"), Until: 5010}
+	o = Order{
+		From:     "n2",
+		To:       "n1",
+		Term:     7,
+		Action:   StartProcess,
+		Namespec: process.ParseNamespec("shop:db"),
+		Until:    5010,
+	}
 	taken := func() bool {
 		l.step(OrderReceived{ID: 1, Order: o})
 		return slices.ContainsFunc(l.effects, func(e Effect) bool { _, ok := e.(Execute); return ok })
@@ -505,7 +531,14 @@ func TestOrderHasAnEnd(t *testing.T) {
 // TestOrderAfterHalt: what has waited while this node was halted may be old. Without a tick of its sender, nothing tells.
 func TestOrderAfterHalt(t *testing.T) {
 	l := slave(t, shopRules, nil, "shop:db")
-	o := Order{From: "unheard", To: "n1", Term: 7, Action: StartProcess, Namespec: process.ParseNamespec("shop:db"), Until: 5010}
+	o := Order{
+		From:     "unheard",
+		To:       "n1",
+		Term:     7,
+		Action:   StartProcess,
+		Namespec: process.ParseNamespec("shop:db"),
+		Until:    5010,
+	}
 	for _, c := range []struct {
 		halted, since time.Duration
 		taken         bool

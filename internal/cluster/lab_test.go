@@ -61,7 +61,15 @@ func withNodes(count int) func(*Config) {
 // stopped is a process that was never started; a name like "shop:work_01" is the second process of the program work.
 func stopped(namespec string) ProcessInfo {
 	ns := process.ParseNamespec(namespec)
-	info := ProcessInfo{Group: ns.Group, Name: ns.Process, Program: ns.Process, Expected: true, StartSecs: 1, StopWaitSecs: 10, Now: 1_700_000_000}
+	info := ProcessInfo{
+		Group:        ns.Group,
+		Name:         ns.Process,
+		Program:      ns.Process,
+		Expected:     true,
+		StartSecs:    1,
+		StopWaitSecs: 10,
+		Now:          1_700_000_000,
+	}
 	if program, index, ok := strings.Cut(ns.Process, "_"); ok {
 		info.Program = program
 		fmt.Sscan(strings.TrimLeft(index, "0"), &info.Index)
@@ -98,8 +106,13 @@ func (l *lab) wait(d time.Duration) []Effect {
 // report is the whole Report of a peer that sees all three nodes RUNNING and has n1 as its Master.
 func (l *lab) report(nick string, programs ...string) Report {
 	l.seq[nick] = 10
-	r := Report{Identity: Identity{Identifier: nick, Nick: nick, Machine: "host of " + nick}, Epoch: nick + "#1", Seq: 10,
-		Consistent: l.c.consistent(), Modes: l.modes(Synchronization, "n1")}
+	r := Report{
+		Identity:   Identity{Identifier: nick, Nick: nick, Machine: "host of " + nick},
+		Epoch:      nick + "#1",
+		Seq:        10,
+		Consistent: l.c.consistent(),
+		Modes:      l.modes(Synchronization, "n1"),
+	}
 	for _, name := range programs {
 		r.Processes = append(r.Processes, stopped(name))
 	}
@@ -236,7 +249,8 @@ func (l *lab) orders() []string {
 	var list []string
 	for _, e := range l.effects {
 		if send, ok := e.(Send); ok {
-			list = append(list, strings.TrimSpace(fmt.Sprintf("%s %s on %s %s", send.Order.Action, send.Order.Namespec, send.Order.To, send.Order.ExtraArgs)))
+			list = append(list, strings.TrimSpace(fmt.Sprintf("%s %s on %s %s", send.Order.Action, send.Order.Namespec,
+				send.Order.To, send.Order.ExtraArgs)))
 		}
 	}
 	return list

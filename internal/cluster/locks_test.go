@@ -138,7 +138,8 @@ func TestMasterWaitsForLock(t *testing.T) {
 func TestLocksAreTold(t *testing.T) {
 	l := locked(t, 0)
 	l.lock("n1", "shop", "tool")
-	if s := l.shares(); len(s) != 1 || s[0].Delta.Locks == nil || !slices.Equal(*s[0].Delta.Locks, []string{"shop", "tool"}) {
+	if s := l.shares(); len(s) != 1 || s[0].Delta.Locks == nil ||
+		!slices.Equal(*s[0].Delta.Locks, []string{"shop", "tool"}) {
 		t.Errorf("shared %+v", l.shares())
 	}
 	l.lock("n1", "shop", "tool")

@@ -71,7 +71,8 @@ func TestDeltaKinds(t *testing.T) {
 	}
 	ns := process.ParseNamespec("shop:db")
 	l.delta("n2", Delta{Forced: &Forced{Namespec: ns, State: process.Fatal, Reason: "because", Since: 1}})
-	if p := l.proc("shop:db"); p.shown() != process.Fatal || p.state != process.Stopped || p.forced.Reason != "because" {
+	if p := l.proc("shop:db"); p.shown() != process.Fatal || p.state != process.Stopped ||
+		p.forced.Reason != "because" {
 		t.Errorf("shown %s, really %s", p.shown(), p.state)
 	}
 	l.delta("n2", Delta{Forced: &Forced{Namespec: ns, State: process.Unknown}})
@@ -134,7 +135,9 @@ func TestReports(t *testing.T) {
 		{"unknown node", func(r *Report) { r.Identity.Identifier = "n9" }, InstanceRunning, false, ""},
 		{"this node", func(r *Report) { r.Identity.Identifier = "n1" }, InstanceRunning, false, ""},
 		{"another run", func(r *Report) { r.Epoch = "n2#2" }, InstanceChecking, false, "it was restarted"},
-		{"isolated by n2", func(r *Report) { r.Modes = r.Modes.with("n1", InstanceIsolated) }, InstanceIsolated, true, "has isolated this one"},
+		{"isolated by n2", func(r *Report) {
+			r.Modes = r.Modes.with("n1", InstanceIsolated)
+		}, InstanceIsolated, true, "has isolated this one"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			l := newLab(t, "", nil)
@@ -155,14 +158,19 @@ func TestReports(t *testing.T) {
 
 // TestRestartSeenByGossip: a node that comes back before it was missed is lost and met again.
 func TestRestartSeenByGossip(t *testing.T) {
-	for run, want := range map[string]InstanceState{"": InstanceRunning, "n2#1": InstanceRunning, "n2#2": InstanceChecking} {
+	for run, want := range map[string]InstanceState{
+		"":     InstanceRunning,
+		"n2#1": InstanceRunning,
+		"n2#2": InstanceChecking,
+	} {
 		l := operation(t, "", nil, "shop:db")
 		l.process("n2", "shop:db", process.Starting)
 		l.step(PeerJoined{Identity: Identity{Identifier: "n2", Nick: "n2"}, Run: run})
 		if got := l.c.byID["n2"].state; got != want {
 			t.Errorf("run %q: n2 is %s", run, got)
 		}
-		if lost := l.proc("shop:db").state == process.Fatal; lost != (want == InstanceChecking) || lost != (len(l.resyncs()) == 1) {
+		if lost := l.proc("shop:db").state == process.Fatal; lost != (want == InstanceChecking) ||
+			lost != (len(l.resyncs()) == 1) {
 			t.Errorf("run %q: shop:db is %s, asks for %v", run, l.proc("shop:db").state, l.resyncs())
 		}
 	}
@@ -266,7 +274,11 @@ func TestDiscovery(t *testing.T) {
 
 // TestDiscoveredNick: a discovered node is called what its Report says, unless another one is called so.
 func TestDiscoveredNick(t *testing.T) {
-	for nick, want := range map[string]InstanceState{"radar": InstanceRunning, "n4:60000": InstanceRunning, "n2": InstanceStopped} {
+	for nick, want := range map[string]InstanceState{
+		"radar":    InstanceRunning,
+		"n4:60000": InstanceRunning,
+		"n2":       InstanceStopped,
+	} {
 		l := newLab(t, "", func(cfg *Config) { cfg.Discovery = true })
 		l.step(PeerJoined{Identity: Identity{Identifier: "n4:60000", Nick: "n4:60000"}})
 		r := l.report("n2")
@@ -305,7 +317,8 @@ func TestHandshake(t *testing.T) {
 	see()
 	l.step(PeerLeft{Identifier: "n2", Reason: "gone"})
 	see()
-	want := []InstanceState{InstanceStopped, InstanceStopped, InstanceChecking, InstanceChecking, InstanceStopped, InstanceStopped,
+	want := []InstanceState{InstanceStopped, InstanceStopped, InstanceChecking, InstanceChecking, InstanceStopped,
+		InstanceStopped,
 		InstanceRunning, InstanceStopped}
 	if !slices.Equal(states, want) {
 		t.Errorf("states %v, want %v", states, want)
@@ -324,7 +337,8 @@ func TestLostProcesses(t *testing.T) {
 	l.step(PeerLeft{Identifier: "n3", Reason: "gone"})
 	db := l.proc("shop:db")
 	info := db.infos[l.c.byID["n3"]]
-	if db.state != process.Fatal || info.SpawnErr != "Supervisor n3 lost" || info.Expected || info.PID != 0 || len(db.running) != 0 {
+	if db.state != process.Fatal || info.SpawnErr != "Supervisor n3 lost" || info.Expected || info.PID != 0 ||
+		len(db.running) != 0 {
 		t.Errorf("shop:db is %s: %+v", db.state, info)
 	}
 	if web := l.proc("shop:web"); web.state != process.Running || len(web.running) != 1 {
@@ -370,7 +384,8 @@ func TestOwnReport(t *testing.T) {
 		t.Errorf("told %+v: that it has crashed once is forgotten", d)
 	}
 	r := l.c.Report()
-	if r.Seq != l.c.seq || r.Epoch != "n1#1" || r.Identity.Identifier != "n1" || len(r.Processes) != 1 || r.Processes[0].State != process.Starting {
+	if r.Seq != l.c.seq || r.Epoch != "n1#1" || r.Identity.Identifier != "n1" || len(r.Processes) != 1 ||
+		r.Processes[0].State != process.Starting {
 		t.Errorf("%+v", r)
 	}
 	if !reflect.DeepEqual(r.Modes, l.c.shared) || r.Consistent != l.c.consistent() || r.Tick != l.c.self.tick {
@@ -403,7 +418,8 @@ func TestAutorestart(t *testing.T) {
 	if got := disabled(c.Step(labStart, LocalTick{})); !slices.Equal(got, []string{"shop:db"}) {
 		t.Errorf("at first: %v", got)
 	}
-	if got := disabled(c.Step(labStart, LocalProcess{Info: stopped("shop:web")})); !slices.Equal(got, []string{"shop:web"}) {
+	if got := disabled(c.Step(labStart, LocalProcess{Info: stopped("shop:web")})); !slices.Equal(got,
+		[]string{"shop:web"}) {
 		t.Errorf("added: %v", got)
 	}
 	if got := disabled(c.Step(labStart, LocalProcess{Info: stopped("shop:web")})); len(got) != 0 {
@@ -413,10 +429,19 @@ func TestAutorestart(t *testing.T) {
 
 // TestSharedArguments: the arguments that were used last on any other node are those of the process here, unless it is unknown here.
 func TestSharedArguments(t *testing.T) {
-	l := operation(t, `<application name="shop"><programs><program name="db"/></programs></application>`, nil, "shop:db")
+	l := operation(t, `<application name="shop"><programs><program name="db"/></programs></application>`, nil,
+		"shop:db")
 	start := func(nick, name, args string, state process.State) (used []string) {
 		l.wait(2 * time.Second)
-		info := ProcessInfo{Group: "shop", Name: name, Program: name, State: state, ExtraArgs: args, Now: l.c.wallNow(), Stop: 1}
+		info := ProcessInfo{
+			Group:     "shop",
+			Name:      name,
+			Program:   name,
+			State:     state,
+			ExtraArgs: args,
+			Now:       l.c.wallNow(),
+			Stop:      1,
+		}
 		for _, e := range l.info(nick, info) {
 			if u, ok := e.(UseArgs); ok {
 				used = append(used, u.Namespec.String()+" "+u.Args)

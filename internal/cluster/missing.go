@@ -104,7 +104,8 @@ func (p *ProcessView) latest() ProcessAt {
 
 func (v *View) explainMissing(app *ApplicationView, p *ProcessView) (MissingKind, string) {
 	at := p.latest()
-	info, nick := at.Info, v.Instance(at.Identifier).Nick
+	info := at.Info
+	nick := v.Instance(at.Identifier).Nick
 	isAbout := func(f Frozen) bool { return f.Namespec == p.Namespec }
 	if i := slices.IndexFunc(v.Self.Modes.Frozen, isAbout); i >= 0 {
 		return MissingFrozen, "it is " + v.Self.Modes.Frozen[i].reason()

@@ -49,7 +49,9 @@ func (c *Core) mayHaveNick(n *node, r *Report) bool {
 		return true
 	case configured || beganFirst(m.epoch, m.id.Identifier, r.Epoch, r.Identity.Identifier):
 		c.setInstance(n, InstanceStopped)
-		n.unheard, n.rival, n.id.Nick = true, m, n.id.Identifier
+		n.unheard = true
+		n.rival = m
+		n.id.Nick = n.id.Identifier
 		c.setTrouble(n, fmt.Sprintf("its nick %s is that of %s", r.Identity.Nick, m.id.Identifier))
 		c.setAbsence(n, Absence{Kind: WasRefused, Reason: n.trouble})
 		return false

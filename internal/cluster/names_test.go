@@ -20,7 +20,8 @@ func TestSameNick(t *testing.T) {
 		}
 		want := func(identifier string) {
 			t.Helper()
-			if v := l.c.View().Resolve("radar"); len(v) != 1 || v[0].Identifier != identifier || v[0].State != InstanceRunning {
+			if v := l.c.View().Resolve("radar"); len(v) != 1 || v[0].Identifier != identifier ||
+				v[0].State != InstanceRunning {
 				t.Errorf("%v: radar is not %s: %v", order, identifier, l.c.self.modes.Instances)
 			}
 		}

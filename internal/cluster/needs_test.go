@@ -63,7 +63,8 @@ func TestHopeless(t *testing.T) {
 	l.process("n1", "shop:db", process.Fatal)
 	l.process("n2", "shop:db", process.Starting, process.Fatal)
 	l.process("n3", "shop:db", process.Starting, process.Fatal)
-	if !l.logged("process shop:api on n1 waits for shop:db") || !l.logged("start aborted, shop:api is required") || l.c.starter.busy() || l.answer(l.asked) == "pending" {
+	if !l.logged("process shop:api on n1 waits for shop:db") || !l.logged("start aborted, shop:api is required") ||
+		l.c.starter.busy() || l.answer(l.asked) == "pending" {
 		t.Errorf("busy %v, answer %s", l.c.starter.busy(), l.answer(l.asked))
 	}
 	if p := l.proc("shop:api"); p.shown() != process.Starting {
@@ -86,7 +87,8 @@ func TestCircle(t *testing.T) {
 		t.Fatalf("%d starts are left", l.c.starter.size())
 	}
 	waits("shop:db", "other (unknown), shop:api (STARTING)")
-	if !l.logged("process shop:api on n1 waits for shop:db (STARTING), in a circle") || l.c.starter.busy() || l.answer(l.asked) == "pending" {
+	if !l.logged("process shop:api on n1 waits for shop:db (STARTING), in a circle") || l.c.starter.busy() ||
+		l.answer(l.asked) == "pending" {
 		t.Errorf("busy %v, answer %s", l.c.starter.busy(), l.answer(l.asked))
 	}
 }

@@ -94,7 +94,8 @@ const (
 // record adds to the facts. Views share the list, so no entry is ever overwritten.
 func (c *Core) record(f Fact) {
 	c.recorded++
-	f.Number, f.At = c.recorded, c.now
+	f.Number = c.recorded
+	f.At = c.now
 	c.facts = append(c.facts, f)
 }
 
@@ -136,7 +137,8 @@ func (c *Core) recordModes() {
 	if m.State != c.toldState {
 		c.record(Fact{Kind: StateChanged, Cluster: m.State, Before: c.toldState})
 	}
-	c.toldMaster, c.toldState = m.Master, m.State
+	c.toldMaster = m.Master
+	c.toldState = m.State
 }
 
 // recordConflict adds that a process has come into a conflict or out of it.

@@ -23,8 +23,10 @@ func TestNews(t *testing.T) {
 			l.process("n1", "shop:web", process.Starting, process.Running)
 			l.process("n2", "shop:web", process.Starting, process.Running)
 			l.process("n2", "shop:web", process.Stopping, process.Stopped)
-		}, []string{"shop:web is STARTING on n1", "shop:web is RUNNING on n1", "shop:web is STARTING on n2", "shop:web is up more than once: on n1 and n2",
-			"the cluster is in CONCILIATION", "shop:web is RUNNING on n2", "shop:web is STOPPING on n2", "shop:web is STOPPED on n2",
+		}, []string{"shop:web is STARTING on n1", "shop:web is RUNNING on n1", "shop:web is STARTING on n2",
+			"shop:web is up more than once: on n1 and n2",
+			"the cluster is in CONCILIATION", "shop:web is RUNNING on n2", "shop:web is STOPPING on n2",
+			"shop:web is STOPPED on n2",
 			"shop:web is not in conflict any more", "the cluster is in OPERATION"}},
 		{"a start fails everywhere", func(l *lab) {
 			l.step(LocalStanding{Standing: Draining})
@@ -35,11 +37,15 @@ func TestNews(t *testing.T) {
 		{"a program comes and goes", func(l *lab) {
 			l.delta("n2", Delta{Process: &ProcessInfo{Group: "tools", Name: "probe", State: process.Running}})
 			l.delta("n2", Delta{Removed: &process.Namespec{Group: "tools", Process: "probe"}})
-		}, []string{"tools is configured", "tools:probe is RUNNING on n2", "tools:probe is not configured on n2 any more", "tools is not configured any more"}},
-		{"the Master leaves", func(l *lab) { l.step(LocalStanding{Standing: Withdrawn}) }, []string{"n1 is WITHDRAWN", "there is no Master", "the cluster is in OFF"}},
+		}, []string{"tools is configured", "tools:probe is RUNNING on n2",
+			"tools:probe is not configured on n2 any more", "tools is not configured any more"}},
+		{"the Master leaves", func(l *lab) {
+			l.step(LocalStanding{Standing: Withdrawn})
+		}, []string{"n1 is WITHDRAWN", "there is no Master", "the cluster is in OFF"}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			l := operation(t, `<application name="shop"><programs><program name="web"/></programs></application>`, nil, "shop:web")
+			l := operation(t, `<application name="shop"><programs><program name="web"/></programs></application>`, nil,
+				"shop:web")
 			var read uint64
 			l.c.View().News(&read)
 			tt.do(l)

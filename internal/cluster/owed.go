@@ -64,7 +64,8 @@ func (c *Core) owedAfter(told []process.Namespec) []process.Namespec {
 	procs := c.owed()
 	paid := func(p *proc) bool { return p.round != c.round }
 	if len(told) > longOwed && len(told) == len(c.owing) {
-		if c.owing = slices.DeleteFunc(c.owing, paid); len(c.owing) == len(procs) {
+		c.owing = slices.DeleteFunc(c.owing, paid)
+		if len(c.owing) == len(procs) {
 			if len(procs) == len(told) {
 				return told
 			}

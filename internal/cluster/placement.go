@@ -101,7 +101,11 @@ func (c *Core) choose(nodes []*node, strategy rules.StartingStrategy, load int, 
 			continue
 		}
 		if cand.machine+load > maxLoad {
-			no = append(no, refusal{n, fmt.Sprintf("load %d+%d is over %d", cand.machine, load, maxLoad), cand.machine > cand.own})
+			no = append(no, refusal{
+				node:   n,
+				why:    fmt.Sprintf("load %d+%d is over %d", cand.machine, load, maxLoad),
+				shared: cand.machine > cand.own,
+			})
 			continue
 		}
 		list = append(list, cand)
@@ -126,7 +130,9 @@ func firstRefusal(n *node, filters []filter) string {
 // most loaded it goes to the last one.
 func best(list []candidate, strategy rules.StartingStrategy) int {
 	byOwn := func(a, b candidate) int { return cmp.Or(cmp.Compare(a.own, b.own), cmp.Compare(a.machine, b.machine)) }
-	byMachine := func(a, b candidate) int { return cmp.Or(cmp.Compare(a.machine, b.machine), cmp.Compare(a.own, b.own)) }
+	byMachine := func(a, b candidate) int {
+		return cmp.Or(cmp.Compare(a.machine, b.machine), cmp.Compare(a.own, b.own))
+	}
 	pickBest := func(better func(a, b candidate) bool) int {
 		found := 0
 		for i := range list {
@@ -165,7 +171,8 @@ func (c *Core) requestedLoads() map[*node]int {
 	sums := map[*node]int{}
 	for _, j := range c.starter.current {
 		for cmd := range j.commands() {
-			if cmd.node != nil && cmd.proc.rules.ExpectedLoad != 0 && !(cmd.proc.state.IsRunning() && cmd.proc.runsOn(cmd.node)) {
+			if cmd.node != nil && cmd.proc.rules.ExpectedLoad != 0 &&
+				!(cmd.proc.state.IsRunning() && cmd.proc.runsOn(cmd.node)) {
 				sums[cmd.node] += cmd.proc.rules.ExpectedLoad
 			}
 		}
@@ -218,9 +225,13 @@ func (c *Core) possible(p *proc) []*node {
 // place finds the node for a start. In an application that is not distributed it is reserved already, or the choice is among the nodes
 // taken for all of it.
 func (c *Core) place(j *job, cmd *command) (*node, refusals) {
-	p, strategy, nodes := cmd.proc, cmd.strategy, c.possible(cmd.proc)
+	p := cmd.proc
+	strategy := cmd.strategy
+	nodes := c.possible(cmd.proc)
 	if j.together() {
-		if strategy, nodes = j.strategy, j.among; len(nodes) == 0 {
+		strategy = j.strategy
+		nodes = j.among
+		if len(nodes) == 0 {
 			return nil, j.refused
 		}
 	}
@@ -256,11 +267,13 @@ func (c *Core) placeTogether(j *job) {
 	if !j.together() {
 		return
 	}
-	if j.among, j.refused = c.nodesTogether(j); len(j.among) == 0 {
+	j.among, j.refused = c.nodesTogether(j)
+	if len(j.among) == 0 {
 		c.log(Warn, "application %s: no instance can bear all of it (%s)", j.app.name, j.refused)
 	}
 	for cmd := range j.commands() {
-		if cmd.node = nil; !cmd.proc.state.IsRunning() { // one that runs has no room here: if it ends before its turn, it gets what is left
+		cmd.node = nil
+		if !cmd.proc.state.IsRunning() { // one that runs has no room here: if it ends before its turn, it gets what is left
 			cmd.node, _ = c.choose(j.restrict(j.among), j.strategy, cmd.proc.rules.ExpectedLoad,
 				triedFilter(cmd), c.runningFilter, knowsFilter(cmd.proc))
 		}
@@ -309,7 +322,8 @@ func (c *Core) joined(j *job, nodes []*node) []*node {
 // moveTogether has an application that was starting on a node which is gone start on another one, with what had started there already.
 func (c *Core) moveTogether(gone *node) {
 	for _, j := range c.starter.current {
-		if !j.together() || !slices.Contains(j.among, gone) || slices.ContainsFunc(j.among, func(n *node) bool { return n.state == InstanceRunning }) {
+		if !j.together() || !slices.Contains(j.among, gone) ||
+			slices.ContainsFunc(j.among, func(n *node) bool { return n.state == InstanceRunning }) {
 			continue
 		}
 		lost := slices.DeleteFunc(j.started, func(cmd *command) bool {
@@ -319,9 +333,12 @@ func (c *Core) moveTogether(gone *node) {
 			seq := cmd.proc.rules.StartSequence
 			j.planned[seq] = append(j.planned[seq], cmd)
 		}
-		j.started, j.current = nil, nil
+		j.started = nil
+		j.current = nil
 		for cmd := range j.commands() {
-			cmd.node, cmd.begun, cmd.deadline = nil, false, noDeadline
+			cmd.node = nil
+			cmd.begun = false
+			cmd.deadline = noDeadline
 		}
 		c.log(Info, "application %s starts elsewhere: %s is lost", j.app.name, gone)
 		c.placeTogether(j)
@@ -344,7 +361,9 @@ func (c *Core) wholeFilter(app *application) filter {
 func (c *Core) machineFilter(app *application, nodes []*node) filter {
 	return func(n *node) string {
 		for _, p := range app.procs {
-			if !slices.ContainsFunc(nodes, func(m *node) bool { return n.sharesMachine(m) && knowsFilter(p)(m) == "" }) {
+			if !slices.ContainsFunc(nodes, func(m *node) bool {
+				return n.sharesMachine(m) && knowsFilter(p)(m) == ""
+			}) {
 				return "its machine does not know " + p.ns.String()
 			}
 		}
@@ -405,7 +424,8 @@ func (c *Core) pickAny(match func(string) bool, strategy rules.StartingStrategy)
 			if p.state.IsRunning() || p.state == process.Stopping || !match(p.ns.String()) {
 				continue
 			}
-			if n, _ := c.choose(c.possible(p), strategy, p.rules.ExpectedLoad, c.runningFilter, knowsFilter(p)); n != nil {
+			if n, _ := c.choose(c.possible(p), strategy, p.rules.ExpectedLoad, c.runningFilter,
+				knowsFilter(p)); n != nil {
 				return p
 			}
 		}

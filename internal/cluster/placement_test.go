@@ -20,7 +20,8 @@ func TestBest(t *testing.T) {
 	}{
 		{"one", []load{{10, 10}}, [6]int{0, 0, 0, 0, 0, 0}},
 		{"all different", []load{{20, 20}, {10, 10}, {30, 30}}, [6]int{0, 1, 2, 0, 1, 2}},
-		{"all the same: the first for the least, the last for the most", []load{{5, 5}, {5, 5}, {5, 5}}, [6]int{0, 0, 2, 0, 0, 2}},
+		{"all the same: the first for the least, the last for the most", []load{{5, 5}, {5, 5}, {5, 5}},
+			[6]int{0, 0, 2, 0, 0, 2}},
 		{"same own load: the machine decides", []load{{10, 40}, {10, 20}, {10, 60}}, [6]int{0, 1, 2, 0, 1, 2}},
 		{"same machine load: the own one decides", []load{{20, 50}, {10, 50}, {30, 50}}, [6]int{0, 1, 2, 0, 1, 2}},
 		{"busy node on an idle machine", []load{{40, 40}, {10, 70}, {30, 70}}, [6]int{0, 1, 0, 0, 0, 2}},
@@ -70,7 +71,8 @@ func TestChoose(t *testing.T) {
 		{"LESS_LOADED", nil, "x:some", rules.LessLoaded, "n2"},
 		{"MOST_LOADED", nil, "x:x60", rules.MostLoaded, "n3"},
 		{"LOCAL", nil, "x:x60", rules.Local, "n1"},
-		{"LOCAL against the rule", nil, "x:some", rules.Local, "n3: it is not the local instance; n2: it is not the local instance"},
+		{"LOCAL against the rule", nil, "x:some", rules.Local,
+			"n3: it is not the local instance; n2: it is not the local instance"},
 		{"exactly 100", nil, "x:x60", rules.MostLoadedNode, "n3"},
 		{"over 100 here and there", nil, "x:x61", rules.MostLoaded, "n2"},
 		{"over 100 everywhere", func(l *lab) {
@@ -162,7 +164,8 @@ func TestRequestedLoads(t *testing.T) {
 	l := newLab(t, text, nil, names...)
 	l.join("n2", names...)
 	l.join("n3", names...)
-	l.wantOrders("start_process a:p1 on n1", "start_process a:p2 on n2", "start_process b:q on n3", "start_process c:r on n1", "start_process d:t on n2")
+	l.wantOrders("start_process a:p1 on n1", "start_process a:p2 on n2", "start_process b:q on n3",
+		"start_process c:r on n1", "start_process d:t on n2")
 }
 
 // TestGathered: an application that is not distributed goes where all of it is known and borne.
@@ -181,8 +184,12 @@ func TestGathered(t *testing.T) {
 		{"SINGLE_INSTANCE", "n3,n2", nil, []string{"n3", "n3"}},
 		{"SINGLE_INSTANCE", "#", nil, []string{"n2", "n2"}},
 		{"SINGLE_INSTANCE", "#,n3,n1", nil, []string{"n1", "n1"}},
-		{"SINGLE_INSTANCE", "*", func(l *lab) { l.process("n1", "base:w", process.Starting, process.Running) }, []string{"n2", "n2"}},
-		{"SINGLE_INSTANCE", "*", func(l *lab) { l.step(LocalRemoved{Namespec: process.ParseNamespec("app_2:extra")}) }, []string{"n2", "n2"}},
+		{"SINGLE_INSTANCE", "*", func(l *lab) {
+			l.process("n1", "base:w", process.Starting, process.Running)
+		}, []string{"n2", "n2"}},
+		{"SINGLE_INSTANCE", "*", func(l *lab) {
+			l.step(LocalRemoved{Namespec: process.ParseNamespec("app_2:extra")})
+		}, []string{"n2", "n2"}},
 		{"SINGLE_INSTANCE", "n9", nil, nil},
 		{"SINGLE_NODE", "*", nil, []string{"n1", "n1"}},
 		{"SINGLE_NODE", "n3,n2", func(l *lab) { share(l, "n2", "n3") }, []string{"n3", "n3"}},
@@ -196,7 +203,8 @@ func TestGathered(t *testing.T) {
 			l.process("n2", "base:w", process.Starting, process.Running)
 		}, []string{"n3", "n3"}},
 	} {
-		l := operation(t, strings.NewReplacer("DISTRIBUTION", c.distribution, "IDENTIFIERS", c.identifiers).Replace(text), nil,
+		l := operation(t, strings.NewReplacer("DISTRIBUTION", c.distribution, "IDENTIFIERS",
+			c.identifiers).Replace(text), nil,
 			"app_2:a", "app_2:b", "app_2:extra", "base:w")
 		if c.tune != nil {
 			c.tune(l)
@@ -245,7 +253,8 @@ func TestRulesOfJob(t *testing.T) {
 	for _, now := range []string{"ALL_INSTANCES", "SINGLE_INSTANCE"} {
 		l := operation(t, strings.ReplaceAll(text, "DISTRIBUTION", now), nil, "app:a", "app:b")
 		l.ask(StartApplication{Name: "app", Wait: true})
-		set, problems := rules.Parse("rules.xml", []byte("<root>"+strings.ReplaceAll(text, "DISTRIBUTION", "SINGLE_INSTANCE")+"</root>"))
+		set, problems := rules.Parse("rules.xml",
+			[]byte("<root>"+strings.ReplaceAll(text, "DISTRIBUTION", "SINGLE_INSTANCE")+"</root>"))
 		if len(problems) > 0 {
 			t.Fatal(problems)
 		}

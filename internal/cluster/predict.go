@@ -55,7 +55,8 @@ func (c *Core) whatIf(r WhatIf) ([]Prospect, error) {
 	}
 	if len(r.Processes) == 0 {
 		var err error
-		if app, err = c.lookupManaged(r.Application); err != nil {
+		app, err = c.lookupManaged(r.Application)
+		if err != nil {
 			return nil, err
 		}
 		procs = app.procs
@@ -67,7 +68,8 @@ func (c *Core) whatIf(r WhatIf) ([]Prospect, error) {
 			n.state = InstanceStopped
 		}
 	}
-	t.lost, t.running = nil, nil
+	t.lost = nil
+	t.running = nil
 	for _, p := range procs {
 		t.rest(t.find(p.ns))
 	}
@@ -85,7 +87,8 @@ func (c *Core) whatIf(r WhatIf) ([]Prospect, error) {
 	t.predict()
 	for i, p := range prospects {
 		if q := t.find(p.Namespec); q.forced != nil {
-			prospects[i].State, prospects[i].Reason = q.shown(), q.forced.Reason
+			prospects[i].State = q.shown()
+			prospects[i].Reason = q.forced.Reason
 		} else {
 			prospects[i].State = q.state
 		}
@@ -98,7 +101,8 @@ func (c *Core) rest(p *proc) {
 	for _, n := range c.nodes {
 		if info := p.infos[n]; info != nil && !info.State.IsStopped() {
 			stopped := *info
-			stopped.State, stopped.PID = process.Stopped, 0
+			stopped.State = process.Stopped
+			stopped.PID = 0
 			c.setInfo(p, n, &stopped)
 		}
 	}
@@ -198,8 +202,17 @@ func (c *Core) ranOn(p *proc) string {
 
 // clone copies what a prediction changes: nodes, applications and processes. It has no jobs, requests or Share effects of its own.
 func (c *Core) clone() *Core {
-	t := &Core{cfg: c.cfg, now: c.now, start: c.start, wall: c.wall, ticks: c.ticks, seq: c.seq, shared: c.shared,
-		byID: map[string]*node{}, byApp: map[string]*application{}}
+	t := &Core{
+		cfg:    c.cfg,
+		now:    c.now,
+		start:  c.start,
+		wall:   c.wall,
+		ticks:  c.ticks,
+		seq:    c.seq,
+		shared: c.shared,
+		byID:   map[string]*node{},
+		byApp:  map[string]*application{},
+	}
 	t.starter.lowFirst = true
 	t.records.byName = maps.Clone(c.records.byName)
 	nodes := map[*node]*node{}
@@ -216,7 +229,10 @@ func (c *Core) clone() *Core {
 		a.procs = nil
 		for _, p := range app.procs {
 			q := *p
-			q.app, q.assigned, q.running, q.forced = &a, nodes[p.assigned], nil, nil
+			q.app = &a
+			q.assigned = nodes[p.assigned]
+			q.running = nil
+			q.forced = nil
 			for _, n := range p.running {
 				q.running = append(q.running, nodes[n])
 			}

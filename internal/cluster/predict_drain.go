@@ -25,7 +25,8 @@ func (c *Core) whatIfDrained(r WhatIfDrained) ([]Move, error) {
 	if !r.On {
 		return t.playUndrain(n), nil
 	}
-	n.standing, n.spares = Draining, true
+	n.standing = Draining
+	n.spares = true
 	t.drain()
 	moves := t.play(nil)
 	for i, m := range moves {
@@ -38,7 +39,8 @@ func (c *Core) whatIfDrained(r WhatIfDrained) ([]Move, error) {
 
 // playUndrain starts what the Master starts when a node serves again, and then what the node starts of the processes that it held.
 func (c *Core) playUndrain(n *node) []Move {
-	n.standing, n.spares = Serving, false
+	n.standing = Serving
+	n.spares = false
 	c.startApplications()
 	moves := c.play(nil)
 	if n.drain == nil {
@@ -47,9 +49,13 @@ func (c *Core) playUndrain(n *node) []Move {
 	for _, app := range c.apps {
 		for _, p := range app.procs {
 			here := p.infos[n]
-			if p.rules.StartSequence > 0 && len(p.running) == 0 && here != nil && here.Start == 0 && slices.Contains(n.drain.Held, p.ns.String()) {
+			if p.rules.StartSequence > 0 && len(p.running) == 0 && here != nil && here.Start == 0 &&
+				slices.Contains(n.drain.Held, p.ns.String()) {
 				// An error means that it would not start.
-				_, _, _ = c.askStartProcesses(StartProcesses{Strategy: app.rules.StartingStrategy, Namespec: p.ns.String()}, Cause{Why: ByRequest})
+				_, _, _ = c.askStartProcesses(StartProcesses{
+					Strategy: app.rules.StartingStrategy,
+					Namespec: p.ns.String(),
+				}, Cause{Why: ByRequest})
 				moves = c.play(moves)
 			}
 		}

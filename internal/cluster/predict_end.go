@@ -35,12 +35,14 @@ func (c *Core) whatIfEnds(r WhatIfEnds) ([]Move, error) {
 	}
 	wasMaster := t.masterNode() == n
 	t.loseProcesses(n)
-	n.state, t.running = InstanceStopped, nil
+	n.state = InstanceStopped
+	t.running = nil
 	if others := t.runners(); len(others) > 0 && t.state().working() {
 		if t.self == n {
 			t.self = others[0]
 		}
-		t.self.modes.State, t.self.modes.Master = Operation, t.self.id.Identifier
+		t.self.modes.State = Operation
+		t.self.modes.Master = t.self.id.Identifier
 		if wasMaster { // the next one begins with a distribution
 			t.startApplications()
 		}
@@ -63,14 +65,20 @@ func (c *Core) whatIfEnds(r WhatIfEnds) ([]Move, error) {
 
 // comeBack has a node start what it starts by itself, and the Master what is missing then.
 func (c *Core) comeBack(n *node, begins []process.Namespec, moves []Move) []Move {
-	n.state, c.running, c.fresh = InstanceRunning, nil, nil // by then, a start elsewhere is no double
+	n.state = InstanceRunning
+	c.running = nil
+	c.fresh = nil // by then, a start elsewhere is no double
 	for _, app := range c.apps {
 		for _, p := range app.procs {
 			if p.infos[n] == nil {
 				continue
 			}
 			info := *p.infos[n]
-			info.State, info.Expected, info.SpawnErr, info.Start, info.Stop = process.Stopped, true, "", 0, 0
+			info.State = process.Stopped
+			info.Expected = true
+			info.SpawnErr = ""
+			info.Start = 0
+			info.Stop = 0
 			info.SpawnErrKind = ""
 			if slices.Contains(begins, p.ns) && !info.Disabled {
 				info.State = process.Running
@@ -127,7 +135,9 @@ func (c *Core) play(moves []Move) []Move {
 // arrive notes the start of a process. It belongs to an end of the same process, on the same node if there is one.
 func arrive(moves []Move, ns process.Namespec, node string) []Move {
 	open := func(from string) int {
-		return slices.IndexFunc(moves, func(m Move) bool { return m.Namespec == ns && m.To == "" && (from == "" || m.From == from) })
+		return slices.IndexFunc(moves, func(m Move) bool {
+			return m.Namespec == ns && m.To == "" && (from == "" || m.From == from)
+		})
 	}
 	i := open(node)
 	if i < 0 {

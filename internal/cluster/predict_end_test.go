@@ -33,11 +33,17 @@ func TestWhatIfEnds(t *testing.T) {
 		want    []string
 	}{
 		{"it is started elsewhere", WhatIfEnds{Node: "n2"}, "shop:db loose", []string{"loose n2>", "shop:db n2>n3"}},
-		{"its strategy leaves it", WhatIfEnds{Node: "n2"}, "shop:web", []string{"shop:web n2> its running_failure_strategy is CONTINUE"}},
-		{"no other node may run it", WhatIfEnds{Node: "n2"}, "shop:only", []string{"shop:only n2> No resource available"}},
+		{"its strategy leaves it", WhatIfEnds{Node: "n2"}, "shop:web",
+			[]string{"shop:web n2> its running_failure_strategy is CONTINUE"}},
+		{"no other node may run it", WhatIfEnds{Node: "n2"}, "shop:only",
+			[]string{"shop:only n2> No resource available"}},
 		{"its application begins anew", WhatIfEnds{Node: "n2"}, "pair:a", []string{"pair:a n2>n1", "pair:b n3>n3"}},
 		{"the node that is asked", WhatIfEnds{Node: "n1"}, "shop:db loose", nil},
-		{"it comes back", WhatIfEnds{Node: "n2", Returns: true, Begins: begins("loose", "shop:web")}, "shop:web loose", []string{"loose n2>n2", "shop:web n2>n2"}},
+		{"it comes back", WhatIfEnds{
+			Node:    "n2",
+			Returns: true,
+			Begins:  begins("loose", "shop:web"),
+		}, "shop:web loose", []string{"loose n2>n2", "shop:web n2>n2"}},
 		{"it comes back to a second copy", WhatIfEnds{Node: "n2", Returns: true, Begins: begins("shop:db")}, "shop:db",
 			[]string{"shop:db >n2 it is up on n3", "shop:db n2>n3 it also starts on n2"}},
 	} {
@@ -57,7 +63,8 @@ func TestWhatIfEnds(t *testing.T) {
 				switch e := e.(type) {
 				case Reply:
 					for _, m := range e.Result.([]Move) {
-						got = append(got, strings.TrimSpace(fmt.Sprintf("%s %s>%s %s", m.Namespec, m.From, m.To, m.Reason)))
+						got = append(got, strings.TrimSpace(fmt.Sprintf("%s %s>%s %s", m.Namespec, m.From, m.To,
+							m.Reason)))
 					}
 				case Share, Send:
 					t.Errorf("%T leaks out", e)

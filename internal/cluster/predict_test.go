@@ -25,12 +25,34 @@ func TestPredictions(t *testing.T) {
 		request Request
 		want    place
 	}{
-		{TestStartApplication{rules.Config, "shop"}, place{"migrate": "EXITED n1", "db": "RUNNING n1", "web": "RUNNING n1", "big": "FATAL No resource available"}},
-		{TestStartApplication{rules.LessLoaded, "shop"}, place{"migrate": "EXITED n1", "db": "RUNNING n1", "web": "RUNNING n2", "big": "FATAL No resource available"}},
-		{TestStartApplication{rules.MostLoaded, "shop"}, place{"migrate": "EXITED n3", "db": "RUNNING n3", "web": "RUNNING n3", "big": "RUNNING n1"}},
+		{
+			TestStartApplication{rules.Config, "shop"},
+			place{
+				"migrate": "EXITED n1",
+				"db":      "RUNNING n1",
+				"web":     "RUNNING n1",
+				"big":     "FATAL No resource available",
+			},
+		},
+		{
+			TestStartApplication{rules.LessLoaded, "shop"},
+			place{
+				"migrate": "EXITED n1",
+				"db":      "RUNNING n1",
+				"web":     "RUNNING n2",
+				"big":     "FATAL No resource available",
+			},
+		},
+		{
+			TestStartApplication{rules.MostLoaded, "shop"},
+			place{"migrate": "EXITED n3", "db": "RUNNING n3", "web": "RUNNING n3", "big": "RUNNING n1"},
+		},
 		{TestStartProcess{rules.Local, "shop:tool"}, place{"tool": "RUNNING n1"}},
-		{TestStartProcess{rules.LessLoaded, "shop:*"}, place{"tool": "RUNNING n1", "migrate": "EXITED n2", "db": "RUNNING n3", "web": "RUNNING n1",
-			"big": "FATAL No resource available"}}, // by itself, migrate is up when it runs, and counts when db is placed
+		{
+			TestStartProcess{rules.LessLoaded, "shop:*"},
+			place{"tool": "RUNNING n1", "migrate": "EXITED n2", "db": "RUNNING n3", "web": "RUNNING n1",
+				"big": "FATAL No resource available"},
+		}, // by itself, migrate is up when it runs, and counts when db is placed
 	} {
 		l := operation(t, predictRules, nil, "shop:migrate", "shop:db", "shop:web", "shop:big", "shop:tool")
 		before := l.c.View()
@@ -158,7 +180,10 @@ func TestWhatIf(t *testing.T) {
 			"2 db RUNNING n3  | n1 0 it is STOPPED | n2 0 it is STOPPED | n3 0 ",
 			"2 web RUNNING n3  | n1 0 it is STOPPED | n2 0 it is STOPPED | n3 40 ",
 			"3 big FATAL  No resource available | n1 0 it is STOPPED | n2 0 the rules do not allow it | n3 80 the rules do not allow it"}},
-		{WhatIf{Processes: []string{"shop:tool"}, Strategy: rules.LessLoaded}, []string{"0 tool RUNNING n2  | n1 40  | n2 0  | n3 0 "}},
+		{
+			WhatIf{Processes: []string{"shop:tool"}, Strategy: rules.LessLoaded},
+			[]string{"0 tool RUNNING n2  | n1 40  | n2 0  | n3 0 "},
+		},
 		{WhatIf{Application: "none"}, []string{"application=none unknown to Supvisors"}},
 	} {
 		if got := ask(c.request); !slices.Equal(got, c.want) {

@@ -31,9 +31,12 @@ func (s *Saved) Prune() []string {
 	s.Voters = keep(s.Voters, p.node)
 	s.Conciliated = keep(s.Conciliated, p.name)
 	s.Lost = keep(s.Lost, func(l savedLoss) bool { return p.name(l.Namespec) })
-	s.AfterStop = keep(s.AfterStop, func(r savedRestart) bool { return p.name(process.Namespec{Group: r.Application, Process: r.Process}) })
+	s.AfterStop = keep(s.AfterStop, func(r savedRestart) bool {
+		return p.name(process.Namespec{Group: r.Application, Process: r.Process})
+	})
 	f := &s.Failures
-	f.Stop, f.Restart, f.Processes, f.Open = keep(f.Stop, p.application), keep(f.Restart, p.application), keep(f.Processes, p.name), keep(f.Open, p.name)
+	f.Stop, f.Restart, f.Processes, f.Open = keep(f.Stop, p.application), keep(f.Restart,
+		p.application), keep(f.Processes, p.name), keep(f.Open, p.name)
 	for _, q := range []*savedSequencer{&s.Starter, &s.Stopper} {
 		q.Current = p.jobs(q.Current)
 		for seq, jobs := range q.Planned {
@@ -55,7 +58,8 @@ func (p *pruner) jobs(jobs []savedJob) []savedJob {
 	jobs = keep(jobs, func(j savedJob) bool { return p.application(j.Application) })
 	for i := range jobs {
 		j := &jobs[i]
-		j.Current, j.Started, j.Among, j.Refused = p.commands(j.Current), p.commands(j.Started), keep(j.Among, p.node), keep(j.Refused, p.refusal)
+		j.Current, j.Started, j.Among, j.Refused = p.commands(j.Current), p.commands(j.Started), keep(j.Among,
+			p.node), keep(j.Refused, p.refusal)
 		for seq, commands := range j.Planned {
 			j.Planned[seq] = p.commands(commands)
 		}

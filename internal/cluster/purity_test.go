@@ -12,7 +12,8 @@ import (
 )
 
 // allowedImports is all that the core may use: no clock, chance, goroutine, lock, file or network can come in by them.
-var allowedImports = []string{"cmp", "errors", "fmt", "hash/fnv", "iter", "maps", "reflect", "slices", "strconv", "strings", "time",
+var allowedImports = []string{"cmp", "errors", "fmt", "hash/fnv", "iter", "maps", "reflect", "slices", "strconv",
+	"strings", "time",
 	"github.com/supvisors/supvisors/internal/process/caller", "github.com/supvisors/supvisors/internal/process/needs",
 	"github.com/supvisors/supvisors/internal/process", "github.com/supvisors/supvisors/rules"}
 
@@ -109,7 +110,8 @@ func f(c chan int) {
 	for _, p := range impurities(file) {
 		got = append(got, p.text)
 	}
-	want := []string{"imports math/rand", "gives an import another name", "imports sync", "has an init function", "uses a channel",
+	want := []string{"imports math/rand", "gives an import another name", "imports sync", "has an init function",
+		"uses a channel",
 		"starts a goroutine", "uses a channel", "uses a channel", "uses time.Now", "uses fmt.Println"}
 	if !slices.Equal(got, want) {
 		t.Errorf("found %q, want %q", got, want)

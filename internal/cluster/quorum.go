@@ -25,8 +25,10 @@ func (p *proc) leadingCopy() *node {
 // followOwner has a start wait for the copy on another node, if its own copy gave way.
 func (cmd *command) followOwner() {
 	p := cmd.proc
-	if s := p.infos[cmd.node].State; p.rules.Partition == rules.Quorum && (s == process.Stopping || s == process.Stopped) && p.state.IsRunning() {
-		cmd.node, cmd.own = p.leadingCopy(), false
+	if s := p.infos[cmd.node].State; p.rules.Partition == rules.Quorum &&
+		(s == process.Stopping || s == process.Stopped) && p.state.IsRunning() {
+		cmd.node = p.leadingCopy()
+		cmd.own = false
 	}
 }
 
@@ -37,7 +39,8 @@ func (c *Core) loseWaitingCopies(n *node) {
 			if !p.waitsForLease(n) {
 				continue
 			}
-			if c.loseProcess(p, n); c.jobEvent(p, n) { // the job places the start again
+			c.loseProcess(p, n)
+			if c.jobEvent(p, n) { // the job places the start again
 				c.notLost(p)
 			}
 		}

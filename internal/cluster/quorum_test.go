@@ -79,12 +79,18 @@ func TestWaitingCopyAndLossOfOwner(t *testing.T) {
 }
 
 func TestNodeOfJob(t *testing.T) {
-	for strategy, want := range map[string]string{"CONFIG": "n1", "LOCAL": "n1", "LESS_LOADED": "n3", "MOST_LOADED": "n2"} {
+	for strategy, want := range map[string]string{
+		"CONFIG":      "n1",
+		"LOCAL":       "n1",
+		"LESS_LOADED": "n3",
+		"MOST_LOADED": "n2",
+	} {
 		program := func(name, load string) string {
 			return `<program name="` + name + `"><expected_loading>` + load + `</expected_loading></program>`
 		}
 		l := operation(t, `<application name="a"><starting_strategy>`+strategy+`</starting_strategy><programs>`+
-			program("job", "50")+program("p", "10")+program("q", "20")+`</programs></application>`, nil, "a:job", "a:p", "a:q")
+			program("job", "50")+program("p", "10")+program("q", "20")+`</programs></application>`, nil, "a:job", "a:p",
+			"a:q")
 		l.process("n1", "a:p", process.Starting, process.Running)
 		l.process("n2", "a:q", process.Starting, process.Running)
 		job := stopped("a:job")

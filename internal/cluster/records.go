@@ -121,7 +121,8 @@ func (c *Core) shareRecords() {
 	if len(s.unshared) > 0 {
 		c.share(Delta{Records: s.unshared})
 	}
-	s.changed, s.unshared = nil, nil
+	s.changed = nil
+	s.unshared = nil
 }
 
 // relayRecords passes on the records of a lost node, whose last ones may not have reached every peer.

@@ -83,7 +83,8 @@ func (c *Core) dropCommands(s *sequencer, about func(*command) bool) {
 // dropPlanned takes values out of a plan, and the numbers that have none left.
 func dropPlanned[T any](planned map[int][]T, about func(T) bool) {
 	for seq, list := range planned {
-		if planned[seq] = slices.DeleteFunc(list, about); len(planned[seq]) == 0 {
+		planned[seq] = slices.DeleteFunc(list, about)
+		if len(planned[seq]) == 0 {
 			delete(planned, seq)
 		}
 	}

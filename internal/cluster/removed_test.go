@@ -10,9 +10,12 @@ import (
 
 // An application whose turn in the sequence is still to come is removed, and so is a process that was in conflict. The core forgets both.
 func TestRemovedLeavesNoReference(t *testing.T) {
-	l := newLab(t, `<application name="first"><start_sequence>1</start_sequence><programs><program name="load"><start_sequence>1</start_sequence>
+	l := newLab(t,
+		`<application name="first"><start_sequence>1</start_sequence><programs><program name="load"><start_sequence>1</start_sequence>
 		<wait_exit>true</wait_exit></program></programs></application><application name="later"><start_sequence>2</start_sequence><programs>
-		<program name="api"><start_sequence>1</start_sequence></program></programs></application>`, func(cfg *Config) { cfg.Sync = SyncOptions{rules.SyncTimeout: true} },
+		<program name="api"><start_sequence>1</start_sequence></program></programs></application>`, func(cfg *Config) {
+			cfg.Sync = SyncOptions{rules.SyncTimeout: true}
+		},
 		"first:load", "later:api")
 	l.wait(minSynchro)
 	if !l.c.starter.busy() || l.c.starter.job(l.c.byApp["later"]) == nil {
@@ -35,7 +38,12 @@ func TestRestoreWithoutWhatIsMissing(t *testing.T) {
 	saved.Voters, saved.Conciliated, saved.Lost = []string{"n9"}, []process.Namespec{gone}, []savedLoss{{Namespec: process.Namespec{Group: "gone"}}}
 	saved.AfterStop, saved.Failures.Restart = []savedRestart{{Application: "gone"}}, []string{"gone"}
 	saved.Starter.Planned = map[int][]savedJob{1: {{Application: "gone", Current: []savedCommand{start}}}}
-	saved.Stopper.Current = []savedJob{{Application: "shop", Among: []string{"n9"}, Refused: []savedRefusal{{Node: "n9"}}, Planned: map[int][]savedCommand{1: {start}}}}
+	saved.Stopper.Current = []savedJob{{
+		Application: "shop",
+		Among:       []string{"n9"},
+		Refused:     []savedRefusal{{Node: "n9"}},
+		Planned:     map[int][]savedCommand{1: {start}},
+	}}
 	c, err := Restore(l.now, l.c.cfg, saved)
 	if err != nil {
 		t.Fatal(err)

@@ -75,7 +75,7 @@ func (c *Core) serve(r Request, by caller.Caller) (*pendingRequest, any, error) 
 	if err := checkRequest(c.state(), r); err != nil {
 		return nil, nil, err
 	}
-	cause := Cause{ByRequest, by}
+	cause := Cause{Why: ByRequest, By: by}
 	switch r := r.(type) {
 	case StartApplication:
 		return c.askStartApplication(r, cause)
@@ -181,17 +181,20 @@ func (c *Core) lookupProcesses(namespec string) ([]*proc, error) {
 
 // until returns a pendingRequest that ends when none of the applications has a job left on this node.
 func (c *Core) until(apps []*application, result func() (any, error)) *pendingRequest {
-	return &pendingRequest{result: result, done: func() bool {
-		for _, app := range apps {
-			if c.starter.job(app) != nil || c.stopper.job(app) != nil {
-				return false
+	return &pendingRequest{
+		result: result,
+		done: func() bool {
+			for _, app := range apps {
+				if c.starter.job(app) != nil || c.stopper.job(app) != nil {
+					return false
+				}
+				if slices.ContainsFunc(c.afterStop, func(r restart) bool { return r.app == app }) {
+					return false
+				}
 			}
-			if slices.ContainsFunc(c.afterStop, func(r restart) bool { return r.app == app }) {
-				return false
-			}
-		}
-		return true
-	}}
+			return true
+		},
+	}
 }
 
 // answer waits when the client wants to and there is something to wait for.
@@ -282,12 +285,12 @@ func runsOf(procs []*proc) (goesOn func(*proc) bool) {
 	before := map[place]*ProcessInfo{}
 	for _, p := range procs {
 		for _, n := range p.running {
-			before[place{p, n}] = p.infos[n]
+			before[place{p: p, n: n}] = p.infos[n]
 		}
 	}
 	return func(p *proc) bool {
 		return slices.ContainsFunc(p.running, func(n *node) bool {
-			then, now := before[place{p, n}], p.infos[n]
+			then, now := before[place{p: p, n: n}], p.infos[n]
 			return then != nil && now.StartMono == then.StartMono && now.Change <= then.Change+1 // it may have been STARTING
 		})
 	}
@@ -420,7 +423,10 @@ func (c *Core) askRestartSequence(r RestartSequence, cause Cause) (*pendingReque
 	if !r.Wait {
 		return nil, true, nil
 	}
-	return &pendingRequest{done: func() bool { return !c.starter.busy() }, result: func() (any, error) { return true, nil }}, nil, nil
+	return &pendingRequest{
+		done:   func() bool { return !c.starter.busy() },
+		result: func() (any, error) { return true, nil },
+	}, nil, nil
 }
 
 func (c *Core) endSync(master string) error {
@@ -443,7 +449,8 @@ func (c *Core) endSync(master string) error {
 		for i, n := range nodes {
 			names[i] = "'" + n.id.Identifier + "'"
 		}
-		return fault(BadParameters, "multiple identifiers=[%s] found for Supvisors master=%s", strings.Join(names, ", "), master)
+		return fault(BadParameters, "multiple identifiers=[%s] found for Supvisors master=%s",
+			strings.Join(names, ", "), master)
 	case nodes[0].state != InstanceRunning:
 		return fault(NotRunning, "Supvisors instance=%s is not RUNNING (%s)", nodes[0].id.Identifier, nodes[0].state)
 	}

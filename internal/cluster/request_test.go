@@ -78,7 +78,8 @@ func TestRequestsBeforeOperation(t *testing.T) {
 			}
 			continue
 		}
-		if !strings.HasPrefix(got, "BAD_SUPVISORS_STATE: invalid Supvisors state=SYNCHRONIZATION - state expected in [") {
+		if !strings.HasPrefix(got,
+			"BAD_SUPVISORS_STATE: invalid Supvisors state=SYNCHRONIZATION - state expected in [") {
 			t.Errorf("%T: %s", row.request, got)
 		}
 	}
@@ -161,7 +162,8 @@ func TestFaults(t *testing.T) {
 		{Restart{}, "true"},
 		{Shutdown{}, "true"},
 	} {
-		l := operation(t, shopRules+`<application name="running"><programs><program name="p"/></programs></application>`, nil,
+		l := operation(t,
+			shopRules+`<application name="running"><programs><program name="p"/></programs></application>`, nil,
 			"shop:db", "shop:web", "shop:tool", "empty:p", "nowhere:p", "running:p", "loose", "up")
 		l.process("n2", "running:p", process.Starting, process.Running)
 		l.process("n3", "up", process.Starting, process.Running)
@@ -213,7 +215,12 @@ func TestWaiting(t *testing.T) {
 	})
 	t.Run("any process", func(t *testing.T) {
 		l := newLab(t)
-		l.ask(StartAny{Strategy: rules.Local, Regex: "loose", Match: func(s string) bool { return s == "loose" }, Wait: true})
+		l.ask(StartAny{
+			Strategy: rules.Local,
+			Regex:    "loose",
+			Match:    func(s string) bool { return s == "loose" },
+			Wait:     true,
+		})
 		l.process("n1", "loose", process.Starting, process.Running)
 		if got := l.answer(1); got != "loose" {
 			t.Errorf("%s", got)
@@ -307,7 +314,8 @@ func TestWaiting(t *testing.T) {
 
 // TestRestartSequence starts what never ran or is in failure, and only when nobody has jobs.
 func TestRestartSequence(t *testing.T) {
-	auto := strings.Replace(shopRules, `<application name="shop">`, `<application name="shop"><start_sequence>1</start_sequence>`, 1)
+	auto := strings.Replace(shopRules, `<application name="shop">`,
+		`<application name="shop"><start_sequence>1</start_sequence>`, 1)
 	l := operation(t, auto, nil)
 	l.info("n2", stopped("shop:db")) // a program that was added
 	busy := l.modes(Operation, "n1")

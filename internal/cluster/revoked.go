@@ -18,7 +18,8 @@ func (c *Core) localRevoked(list []Identity) {
 			continue
 		}
 		n.revoked = true
-		if c.loseContact(n, revoked); n.state != InstanceFailed { // else settle does it
+		c.loseContact(n, revoked)
+		if n.state != InstanceFailed { // else settle does it
 			c.setInstance(n, InstanceIsolated)
 			n.trouble = revoked
 			c.setAbsence(n, Absence{Kind: WasRevoked})

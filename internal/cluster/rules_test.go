@@ -19,7 +19,8 @@ func TestRulesChange(t *testing.T) {
 	}
 	l := operation(t, `<application name="shop"><programs>
 		<program name="db"><expected_loading>30</expected_loading></program>
-		<program pattern="work_"><identifiers>#</identifiers></program></programs></application>`, nil, "shop:db", "shop:work_0", "loose")
+		<program pattern="work_"><identifiers>#</identifiers></program></programs></application>`, nil, "shop:db",
+		"shop:work_0", "loose")
 	l.process("n2", "shop:db", process.Starting, process.Running)
 	l.ask(StartProcesses{Namespec: "shop:work_0"})
 	l.wantOrders("start_process shop:work_0 on n1")

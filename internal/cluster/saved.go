@@ -213,7 +213,9 @@ func nameOf(n *node) string {
 	return n.id.Identifier
 }
 
-func saveRefusal(r refusal) savedRefusal { return savedRefusal{nameOf(r.node), r.why, r.shared} }
+func saveRefusal(r refusal) savedRefusal {
+	return savedRefusal{Node: nameOf(r.node), Why: r.why, Shared: r.shared}
+}
 
 func namespecOf(p *proc) process.Namespec   { return p.ns }
 func applicationName(a *application) string { return a.name }
@@ -228,35 +230,117 @@ func (c *Core) Save(now time.Time) Saved {
 		return &d
 	}
 	command := func(cmd *command) savedCommand {
-		return savedCommand{cmd.proc.ns, nameOf(cmd.node), cmd.cause, cmd.strategy, cmd.ignoreExit, cmd.args, cmd.begun, cmd.own, cmd.yields, cmd.held, cmd.waiting, since(cmd.deadline), each(cmd.failed, saveRefusal)}
+		return savedCommand{
+			Namespec:   cmd.proc.ns,
+			Node:       nameOf(cmd.node),
+			Cause:      cmd.cause,
+			Strategy:   cmd.strategy,
+			IgnoreExit: cmd.ignoreExit,
+			Args:       cmd.args,
+			Begun:      cmd.begun,
+			Own:        cmd.own,
+			Yields:     cmd.yields,
+			Held:       cmd.held,
+			Waiting:    cmd.waiting,
+			Deadline:   since(cmd.deadline),
+			Failed:     each(cmd.failed, saveRefusal),
+		}
 	}
 	job := func(j *job) savedJob {
-		return savedJob{j.app.name, eachOf(j.planned, command), each(j.current, command), each(j.started, command), j.strategy, j.spread, each(j.among, nameOf),
-			each(j.refused, saveRefusal), j.stopAfter, j.kept, j.urgent, j.onlyOn}
+		return savedJob{
+			Application: j.app.name,
+			Planned:     eachOf(j.planned, command),
+			Current:     each(j.current, command),
+			Started:     each(j.started, command),
+			Strategy:    j.strategy,
+			Spread:      j.spread,
+			Among:       each(j.among, nameOf),
+			Refused:     each(j.refused, saveRefusal),
+			StopAfter:   j.stopAfter,
+			Kept:        j.kept,
+			Urgent:      j.urgent,
+			OnlyOn:      j.onlyOn,
+		}
 	}
-	s := Saved{Now: since(c.now), Start: since(c.start), Thawed: since(c.thawed), Wall: c.wall, Ticks: since(c.ticks), Seq: c.seq, Shared: c.shared, Aside: c.aside, SightAt: since(c.sightAt),
-		Judged: c.judged, Voters: each(c.voters, nameOf), TellBy: since(c.tellBy), Returned: c.returned, Conciliated: each(c.conciliated, namespecOf),
+	s := Saved{
+		Now:           since(c.now),
+		Start:         since(c.start),
+		Thawed:        since(c.thawed),
+		Wall:          c.wall,
+		Ticks:         since(c.ticks),
+		Seq:           c.seq,
+		Shared:        c.shared,
+		Aside:         c.aside,
+		SightAt:       since(c.sightAt),
+		Judged:        c.judged,
+		Voters:        each(c.voters, nameOf),
+		TellBy:        since(c.tellBy),
+		Returned:      c.returned,
+		Conciliated:   each(c.conciliated, namespecOf),
 		ConciliatedAt: since(c.conciliatedAt),
-		Starter:       savedSequencer{eachOf(c.starter.planned, job), each(c.starter.current, job)},
-		Stopper:       savedSequencer{eachOf(c.stopper.planned, job), each(c.stopper.current, job)},
-		Failures: savedFailures{each(c.failures.stop, applicationName), each(c.failures.restart, applicationName), each(c.failures.processes, namespecOf),
-			each(c.failures.open, namespecOf)},
-		Lost: each(c.lost, func(l loss) savedLoss { return savedLoss{l.proc.ns, since(l.at), l.failed, l.owed, l.change} }),
+		Starter:       savedSequencer{Planned: eachOf(c.starter.planned, job), Current: each(c.starter.current, job)},
+		Stopper:       savedSequencer{Planned: eachOf(c.stopper.planned, job), Current: each(c.stopper.current, job)},
+		Failures: savedFailures{
+			Stop:      each(c.failures.stop, applicationName),
+			Restart:   each(c.failures.restart, applicationName),
+			Processes: each(c.failures.processes, namespecOf),
+			Open:      each(c.failures.open, namespecOf),
+		},
+		Lost: each(c.lost, func(l loss) savedLoss {
+			return savedLoss{Namespec: l.proc.ns, At: since(l.at), Failed: l.failed, Owed: l.owed, Change: l.change}
+		}),
 		AfterStop: each(c.afterStop, func(r restart) savedRestart {
 			name := ""
 			if r.proc != nil {
 				name = r.proc.ns.Process
 			}
-			return savedRestart{r.app.name, name, r.cause, r.strategy, r.args}
+			return savedRestart{
+				Application: r.app.name,
+				Process:     name,
+				Cause:       r.cause,
+				Strategy:    r.strategy,
+				Args:        r.args,
+			}
 		}),
 	}
 	s.Recalled = slices.Clone(c.recalled)
 	s.Records = &savedRecords{List: c.records.sorted(), Clock: c.records.clock, ReviewAt: since(c.records.reviewAt)}
 	for _, n := range c.nodes {
-		s.Nodes = append(s.Nodes, savedNode{Identity: n.id, State: n.state, Epoch: n.epoch, Seq: n.seq, Modes: n.modes, Tick: n.tick, TickAt: since(n.tickAt),
-			Clock: n.clock, ClockAt: since(n.clockAt), LocalTick: n.localTick, Forced: n.forced, Locks: n.locks, Core: n.core, Standing: n.standing, Ending: n.ending, Spares: n.spares, Drain: n.drain,
-			Found: n.found, Joined: n.joined, Alive: n.alive, Unheard: n.unheard, Silence: n.silence, Refuses: n.refuses, Listens: n.listens, Muted: n.muted,
-			Absence: new(n.absence), Trouble: n.trouble, Differs: n.differs, Rival: nameOf(n.rival), Refused: n.refused, Fences: n.fences, Revoked: n.revoked, CheckBy: since(n.checkBy)})
+		s.Nodes = append(s.Nodes, savedNode{
+			Identity:  n.id,
+			State:     n.state,
+			Epoch:     n.epoch,
+			Seq:       n.seq,
+			Modes:     n.modes,
+			Tick:      n.tick,
+			TickAt:    since(n.tickAt),
+			Clock:     n.clock,
+			ClockAt:   since(n.clockAt),
+			LocalTick: n.localTick,
+			Forced:    n.forced,
+			Locks:     n.locks,
+			Core:      n.core,
+			Standing:  n.standing,
+			Ending:    n.ending,
+			Spares:    n.spares,
+			Drain:     n.drain,
+			Found:     n.found,
+			Joined:    n.joined,
+			Alive:     n.alive,
+			Unheard:   n.unheard,
+			Silence:   n.silence,
+			Refuses:   n.refuses,
+			Listens:   n.listens,
+			Muted:     n.muted,
+			Absence:   new(n.absence),
+			Trouble:   n.trouble,
+			Differs:   n.differs,
+			Rival:     nameOf(n.rival),
+			Refused:   n.refused,
+			Fences:    n.fences,
+			Revoked:   n.revoked,
+			CheckBy:   since(n.checkBy),
+		})
 	}
 	for _, app := range c.apps {
 		one := savedApplication{Name: app.name, FormulaError: app.formulaError}
@@ -265,11 +349,22 @@ func (c *Core) Save(now time.Time) Saved {
 			for n, info := range p.infos {
 				infos[n.id.Identifier] = info
 			}
-			saved := savedProcess{Infos: infos, Assigned: nameOf(p.assigned), Args: p.args,
-				Heard: since(p.heard), Overtaken: p.overtaken, Overlap: since(p.overlapSince)}
+			saved := savedProcess{
+				Infos:     infos,
+				Assigned:  nameOf(p.assigned),
+				Args:      p.args,
+				Heard:     since(p.heard),
+				Overtaken: p.overtaken,
+				Overlap:   since(p.overlapSince),
+			}
 			if f := p.failover; f.failedOn != nil {
-				saved.Failover = &savedFailover{FailedOn: slices.Clone(f.failedOn), IsDue: f.isDue,
-					IsSeekingNode: f.isSeekingNode, Rounds: f.rounds, Since: since(f.since)}
+				saved.Failover = &savedFailover{
+					FailedOn:      slices.Clone(f.failedOn),
+					IsDue:         f.isDue,
+					IsSeekingNode: f.isSeekingNode,
+					Rounds:        f.rounds,
+					Since:         since(f.since),
+				}
 			}
 			one.Processes = append(one.Processes, saved)
 		}
@@ -299,10 +394,25 @@ func Restore(now time.Time, cfg Config, s Saved) (c *Core, err error) {
 		own := c.addNode(n.Identity)
 		own.state, own.epoch, own.seq, own.tick, own.tickAt, own.clock, own.clockAt = n.State, n.Epoch, n.Seq, n.Tick, at(n.TickAt), n.Clock, at(n.ClockAt)
 		own.setModes(n.Modes)
-		own.localTick, own.forced, own.locks, own.core, own.standing, own.spares = n.LocalTick, n.Forced, n.Locks, n.Core, n.Standing, n.Spares
+		own.localTick = n.LocalTick
+		own.forced = n.Forced
+		own.locks = n.Locks
+		own.core = n.Core
+		own.standing = n.Standing
+		own.spares = n.Spares
 		own.drain = n.Drain
-		own.found, own.joined, own.alive, own.unheard, own.silence, own.refuses = n.Found, n.Joined, n.Alive, n.Unheard, n.Silence, n.Refuses
-		own.listens, own.muted, own.trouble, own.differs, own.refused, own.fences = n.Listens, n.Muted, n.Trouble, n.Differs, n.Refused, n.Fences
+		own.found = n.Found
+		own.joined = n.Joined
+		own.alive = n.Alive
+		own.unheard = n.Unheard
+		own.silence = n.Silence
+		own.refuses = n.Refuses
+		own.listens = n.Listens
+		own.muted = n.Muted
+		own.trouble = n.Trouble
+		own.differs = n.Differs
+		own.refused = n.Refused
+		own.fences = n.Fences
 		own.revoked, own.checkBy, own.absence, own.ending = n.Revoked, at(n.CheckBy), n.absence(), n.Ending
 	}
 	c.self = c.byID[cfg.Self]
@@ -319,11 +429,17 @@ func Restore(now time.Time, cfg Config, s Saved) (c *Core, err error) {
 				}
 			}
 			if p != nil {
-				p.assigned, p.args, p.heard, p.overtaken = lookup(saved.Assigned), saved.Args, at(saved.Heard), saved.Overtaken
+				p.assigned, p.args, p.heard, p.overtaken = lookup(
+					saved.Assigned), saved.Args, at(saved.Heard), saved.Overtaken
 				p.failover = failover{}
 				if f := saved.Failover; f != nil {
-					p.failover = failover{failedOn: f.FailedOn, isDue: f.IsDue, isSeekingNode: f.IsSeekingNode,
-						rounds: f.Rounds, since: at(f.Since)}
+					p.failover = failover{
+						failedOn:      f.FailedOn,
+						isDue:         f.IsDue,
+						isSeekingNode: f.IsSeekingNode,
+						rounds:        f.Rounds,
+						since:         at(f.Since),
+					}
 					c.failingOver = appendNew(c.failingOver, p)
 				}
 				if saved.Overlap != nil && !p.overlapSince.IsZero() {
@@ -343,35 +459,72 @@ func Restore(now time.Time, cfg Config, s Saved) (c *Core, err error) {
 		return c.find(ns)
 	}
 	application := func(name string) *application { return c.byApp[name] }
-	restoreRefusal := func(r savedRefusal) refusal { return refusal{lookup(r.Node), r.Why, r.Shared} }
+	restoreRefusal := func(r savedRefusal) refusal {
+		return refusal{node: lookup(r.Node), why: r.Why, shared: r.Shared}
+	}
 	restoreCommand := func(s savedCommand) *command {
-		return &command{proc: find(s.Namespec), node: lookup(s.Node), cause: s.Cause, strategy: s.Strategy, ignoreExit: s.IgnoreExit, args: s.Args,
-			begun: s.Begun, own: s.Own, yields: s.Yields, held: s.Held, waiting: s.Waiting, deadline: at(s.Deadline), failed: each(s.Failed, restoreRefusal)}
+		return &command{
+			proc:       find(s.Namespec),
+			node:       lookup(s.Node),
+			cause:      s.Cause,
+			strategy:   s.Strategy,
+			ignoreExit: s.IgnoreExit,
+			args:       s.Args,
+			begun:      s.Begun,
+			own:        s.Own,
+			yields:     s.Yields,
+			held:       s.Held,
+			waiting:    s.Waiting,
+			deadline:   at(s.Deadline),
+			failed:     each(s.Failed, restoreRefusal),
+		}
 	}
 	restoreJob := func(s savedJob) *job {
 		app := application(s.Application)
-		return &job{app: app, planned: eachOf(s.Planned, restoreCommand), current: each(s.Current, restoreCommand), started: each(s.Started, restoreCommand),
-			strategy: s.Strategy, spread: s.Spread, among: each(s.Among, lookup),
+		return &job{
+			app:       app,
+			planned:   eachOf(s.Planned, restoreCommand),
+			current:   each(s.Current, restoreCommand),
+			started:   each(s.Started, restoreCommand),
+			strategy:  s.Strategy,
+			spread:    s.Spread,
+			among:     each(s.Among, lookup),
 			refused:   each(s.Refused, restoreRefusal),
-			stopAfter: s.StopAfter, kept: s.Kept, urgent: s.Urgent, onlyOn: s.OnlyOn}
+			stopAfter: s.StopAfter,
+			kept:      s.Kept,
+			urgent:    s.Urgent,
+			onlyOn:    s.OnlyOn,
+		}
 	}
-	c.now, c.thawed, c.start, c.wall, c.ticks, c.seq, c.shared, c.aside = at(s.Now), at(s.Thawed), at(s.Start), s.Wall, at(s.Ticks), s.Seq, s.Shared, s.Aside
-	c.sightAt, c.judged, c.voters, c.tellBy, c.returned = at(s.SightAt), s.Judged, each(s.Voters, lookup), at(s.TellBy), s.Returned
+	c.now, c.thawed, c.start, c.wall, c.ticks, c.seq, c.shared, c.aside = at(
+		s.Now), at(s.Thawed), at(s.Start), s.Wall, at(s.Ticks), s.Seq, s.Shared, s.Aside
+	c.sightAt, c.judged, c.voters, c.tellBy, c.returned = at(s.SightAt), s.Judged, each(s.Voters,
+		lookup), at(s.TellBy), s.Returned
 	c.conciliated, c.conciliatedAt = each(s.Conciliated, find), at(s.ConciliatedAt)
 	c.starter.planned, c.starter.current = eachOf(s.Starter.Planned, restoreJob), each(s.Starter.Current, restoreJob)
 	c.stopper.planned, c.stopper.current = eachOf(s.Stopper.Planned, restoreJob), each(s.Stopper.Current, restoreJob)
-	c.failures = failureHandler{each(s.Failures.Stop, application), each(s.Failures.Restart, application), each(s.Failures.Processes, find), each(s.Failures.Open, find)}
-	c.lost = each(s.Lost, func(l savedLoss) loss { return loss{find(l.Namespec), at(l.At), l.Failed, l.Owed, l.Change} })
+	c.failures = failureHandler{
+		stop:      each(s.Failures.Stop, application),
+		restart:   each(s.Failures.Restart, application),
+		processes: each(s.Failures.Processes, find),
+		open:      each(s.Failures.Open, find),
+	}
+	c.lost = each(s.Lost, func(l savedLoss) loss {
+		return loss{proc: find(l.Namespec), at: at(l.At), failed: l.Failed, owed: l.Owed, change: l.Change}
+	})
 	c.afterStop = each(s.AfterStop, func(r savedRestart) restart {
 		var p *proc
 		if r.Process != "" {
 			p = find(process.Namespec{Group: r.Application, Process: r.Process})
 		}
-		return restart{application(r.Application), p, r.Cause, r.Strategy, r.Args}
+		return restart{app: application(r.Application), proc: p, cause: r.Cause, strategy: r.Strategy, args: r.Args}
 	})
 	c.reviewFrozen()
-	c.running, c.effects, c.facts = nil, nil, nil
-	c.toldMaster, c.toldState = c.self.modes.Master, c.self.modes.State
+	c.running = nil
+	c.effects = nil
+	c.facts = nil
+	c.toldMaster = c.self.modes.Master
+	c.toldState = c.self.modes.State
 	if s.Records == nil {
 		c.catchUpOnRecords()
 		return c, nil

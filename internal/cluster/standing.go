@@ -69,7 +69,8 @@ func (c *Core) leave() {
 			c.setInstance(n, InstanceStopped)
 		}
 	}
-	c.lost, c.aside = nil, ""
+	c.lost = nil
+	c.aside = ""
 	c.setInstance(c.self, InstanceStopped)
 }
 
@@ -122,9 +123,17 @@ func (c *Core) drain() {
 			continue
 		}
 		for _, p := range app.procs {
-			from := slices.DeleteFunc(p.up(), func(n *node) bool { return n.standing != Draining || n.spares && !c.movable(p) })
+			from := slices.DeleteFunc(p.up(), func(n *node) bool {
+				return n.standing != Draining || n.spares && !c.movable(p)
+			})
 			if len(from) > 0 && p.frozen == nil {
-				c.afterStop = append(c.afterStop, restart{app: app, proc: p, cause: Cause{Why: ByDrain}, strategy: app.rules.StartingStrategy, args: p.args})
+				c.afterStop = append(c.afterStop, restart{
+					app:      app,
+					proc:     p,
+					cause:    Cause{Why: ByDrain},
+					strategy: app.rules.StartingStrategy,
+					args:     p.args,
+				})
 				c.stopProcess(p, from, true, Cause{Why: ByDrain})
 			}
 		}
@@ -138,7 +147,9 @@ func (c *Core) movable(p *proc) bool {
 		return true
 	}
 	app, requested := p.app, c.requestedLoads()
-	nodes, moved, known := c.possible(p), []*proc{p}, knowsFilter(p)
+	nodes := c.possible(p)
+	moved := []*proc{p}
+	known := knowsFilter(p)
 	if app.rules.Distribution != rules.AllInstances {
 		j := &job{app: app, spread: app.rules.Distribution}
 		nodes, moved, known = c.joined(j, c.applicationNodes(app)), app.procs, c.wholeFilter(app)

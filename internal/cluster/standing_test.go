@@ -122,7 +122,8 @@ func TestWithdraw(t *testing.T) {
 		t.Fatal(got)
 	}
 	shared := l.step(LocalStanding{Withdrawn})
-	if first, ok := shared[slices.IndexFunc(shared, func(e Effect) bool { _, ok := e.(Share); return ok })].(Share); !ok ||
+	if first, ok := shared[slices.IndexFunc(shared,
+		func(e Effect) bool { _, ok := e.(Share); return ok })].(Share); !ok ||
 		first.Delta.Standing == nil || *first.Delta.Standing != Withdrawn {
 		t.Errorf("shared first: %+v", shared)
 	}
@@ -141,7 +142,10 @@ func TestWithdraw(t *testing.T) {
 	if p := v.Application("shop").Process("web"); len(p.Running) > 0 {
 		t.Errorf("shop:web is seen on %q", p.Running)
 	}
-	l.step(OrderReceived{ID: 9, Order: Order{From: "n2", To: "n1", Term: 99, Action: StartProcess, Namespec: process.ParseNamespec("shop:web")}})
+	l.step(OrderReceived{
+		ID:    9,
+		Order: Order{From: "n2", To: "n1", Term: 99, Action: StartProcess, Namespec: process.ParseNamespec("shop:web")},
+	})
 	if len(l.effects) != 1 || l.effects[0] != (Refuse{ID: 9, Reason: "this instance has left the cluster"}) {
 		t.Errorf("an order is answered by %+v", l.effects)
 	}

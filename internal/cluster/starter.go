@@ -23,7 +23,8 @@ func (c *Core) needsDistribution(app *application) bool {
 }
 
 func (c *Core) halfStarted(app *application) bool {
-	return slices.ContainsFunc(c.lost, func(l loss) bool { return l.proc == app.rest }) && slices.ContainsFunc(app.sequenced(), (*proc).neverStarted)
+	return slices.ContainsFunc(c.lost, func(l loss) bool { return l.proc == app.rest }) &&
+		slices.ContainsFunc(app.sequenced(), (*proc).neverStarted)
 }
 
 // planStart plans the start sequence of an application.
@@ -62,7 +63,12 @@ func (c *Core) startProcess(p *proc, strategy rules.StartingStrategy, args strin
 		j.add(p.rules.StartSequence, cmd)
 		return
 	}
-	j := &job{app: p.app, strategy: strategy, planned: map[int][]*command{p.rules.StartSequence: {cmd}}, urgent: cause.Why.urgent()}
+	j := &job{
+		app:      p.app,
+		strategy: strategy,
+		planned:  map[int][]*command{p.rules.StartSequence: {cmd}},
+		urgent:   cause.Why.urgent(),
+	}
 	c.starter.plan(p.app.rules.StartSequence, j)
 }
 
@@ -101,10 +107,18 @@ func (c *Core) startGroup(j *job, group []*command) {
 			c.notStarted(j, cmd, refusals)
 			continue
 		}
-		cmd.node, cmd.own = n, true
+		cmd.node = n
+		cmd.own = true
 		j.current = append(j.current, cmd)
-		c.order(n, Order{Action: StartProcess, Namespec: p.ns, ExtraArgs: cmd.args, Until: c.self.mono(cmd.deadline), Cause: cmd.cause, Strategy: cmd.strategy,
-			Moved: p.lostWithNode()})
+		c.order(n, Order{
+			Action:    StartProcess,
+			Namespec:  p.ns,
+			ExtraArgs: cmd.args,
+			Until:     c.self.mono(cmd.deadline),
+			Cause:     cmd.cause,
+			Strategy:  cmd.strategy,
+			Moved:     p.lostWithNode(),
+		})
 	}
 }
 
@@ -112,10 +126,12 @@ func (c *Core) startGroup(j *job, group []*command) {
 func (c *Core) startEvent(j *job, cmd *command) (failed bool) {
 	cmd.followOwner()
 	info := cmd.proc.infos[cmd.node]
-	cmd.begun, cmd.waiting = true, false
+	cmd.begun = true
+	cmd.waiting = false
 	switch info.State {
 	case process.Starting, process.Backoff:
-		if cmd.deadline = c.now.Add(info.startTime() + orderMargin); info.Needy {
+		cmd.deadline = c.now.Add(info.startTime() + orderMargin)
+		if info.Needy {
 			cmd.deadline = c.exitDeadline()
 		}
 		if cmd.proc.waitsForLease(cmd.node) {

@@ -46,7 +46,12 @@ func (c *Core) askStartMissing(id uint64, r StartMissing, by caller.Caller) {
 		c.emit(Reply{ID: id, Err: fault(BadName, "unknown Supvisors identifier=%s", r.Node)})
 		return
 	}
-	request := &missingRequest{StartMissing: r, id: id, scope: parseScope(r.Scope), cause: Cause{Why: ByRollout, By: by}}
+	request := &missingRequest{
+		StartMissing: r,
+		id:           id,
+		scope:        parseScope(r.Scope),
+		cause:        Cause{Why: ByRollout, By: by},
+	}
 	c.missingRequests = append(c.missingRequests, request)
 }
 
@@ -214,7 +219,8 @@ func (c *Core) resultOf(r *missingRequest) StartResult {
 			continue
 		}
 		if r.Node != "" && p.isDown() && !c.mayRunOn(p, c.nodeByNick(r.Node)) {
-			m.Kind, m.Reason = MissingNoNode, "it cannot run on "+r.Node+"; "+m.Reason
+			m.Kind = MissingNoNode
+			m.Reason = "it cannot run on " + r.Node + "; " + m.Reason
 		}
 		result.Missing = append(result.Missing, m)
 	}

@@ -87,7 +87,12 @@ func TestNames(t *testing.T) {
 
 // TestModesOnTheWire: instance states travel by name, and an unknown one is an error instead of a surprise.
 func TestModesOnTheWire(t *testing.T) {
-	m := Modes{State: Operation, Master: "n1", Term: 3, Instances: map[string]InstanceState{"n1": InstanceRunning, "n2": InstanceIsolated}}
+	m := Modes{
+		State:     Operation,
+		Master:    "n1",
+		Term:      3,
+		Instances: map[string]InstanceState{"n1": InstanceRunning, "n2": InstanceIsolated},
+	}
 	data, err := json.Marshal(m)
 	if err != nil {
 		t.Fatal(err)

@@ -31,7 +31,8 @@ func (c *Core) stopApplication(app *application, yields bool, cause Cause) {
 	j := &job{app: app, planned: map[int][]*command{}}
 	for _, p := range app.procs {
 		for _, n := range p.running {
-			j.planned[p.rules.StopSequence] = append(j.planned[p.rules.StopSequence], &command{proc: p, node: n, cause: cause, yields: yields})
+			j.planned[p.rules.StopSequence] = append(j.planned[p.rules.StopSequence],
+				&command{proc: p, node: n, cause: cause, yields: yields})
 		}
 	}
 	if len(j.planned) > 0 {
@@ -104,7 +105,13 @@ func (c *Core) orderStop(cmd *command) {
 	again := slices.ContainsFunc(c.afterStop, func(r restart) bool {
 		return r.proc == cmd.proc || r.proc == nil && r.app == cmd.proc.app && cmd.proc.rules.StartSequence > 0
 	})
-	c.order(cmd.node, Order{Action: StopProcess, Namespec: cmd.proc.ns, Again: again, Until: c.self.mono(cmd.deadline), Cause: cmd.cause})
+	c.order(cmd.node, Order{
+		Action:   StopProcess,
+		Namespec: cmd.proc.ns,
+		Again:    again,
+		Until:    c.self.mono(cmd.deadline),
+		Cause:    cmd.cause,
+	})
 }
 
 // locked reports whether a stop has to wait until the application gives its update lock on the node back.
@@ -113,7 +120,8 @@ func (c *Core) locked(cmd *command) bool {
 }
 
 func (c *Core) hold(cmd *command) {
-	cmd.held, cmd.deadline = true, noDeadline
+	cmd.held = true
+	cmd.deadline = noDeadline
 	if c.cfg.LockLimit > 0 {
 		cmd.deadline = c.now.Add(c.cfg.LockLimit)
 	}
@@ -137,8 +145,10 @@ func (c *Core) stopEvent(cmd *command) bool {
 		return true
 	}
 	if info.State == process.Stopping {
-		cmd.held, cmd.waiting = false, false // somebody else did not wait
-		if cmd.deadline = c.now.Add(info.stopTime() + orderMargin); info.Needy {
+		cmd.held = false
+		cmd.waiting = false // somebody else did not wait
+		cmd.deadline = c.now.Add(info.stopTime() + orderMargin)
+		if info.Needy {
 			cmd.deadline = noDeadline
 		}
 	}

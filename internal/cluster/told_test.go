@@ -12,7 +12,11 @@ func TestStopIsGivenUp(t *testing.T) {
 	l := operation(t, shopRules, nil, "shop:db")
 	l.process("n1", "shop:db", process.Starting, process.Running)
 	l.ask(StopApplication{Name: "shop", Wait: true})
-	l.step(OrderFailed{Order: Order{Action: StopProcess, To: "n1", Namespec: l.proc("shop:db").ns}, Reason: "no route to host", Lost: true})
+	l.step(OrderFailed{
+		Order:  Order{Action: StopProcess, To: "n1", Namespec: l.proc("shop:db").ns},
+		Reason: "no route to host",
+		Lost:   true,
+	})
 	l.wait(orderMargin)
 	if got := l.answer(l.asked); got != "STILL_RUNNING: shop" {
 		t.Errorf("%s", got)
@@ -21,7 +25,8 @@ func TestStopIsGivenUp(t *testing.T) {
 
 // TestWhyNoNode: all nodes know why no node could take a process, after the words of Supvisors.
 func TestWhyNoNode(t *testing.T) {
-	l := operation(t, `<application name="shop"><programs><program name="db"><expected_loading>60</expected_loading></program><program name="web"><expected_loading>60</expected_loading><identifiers>n1</identifiers></program></programs></application>`, nil,
+	l := operation(t,
+		`<application name="shop"><programs><program name="db"><expected_loading>60</expected_loading></program><program name="web"><expected_loading>60</expected_loading><identifiers>n1</identifiers></program></programs></application>`, nil,
 		"shop:db", "shop:web")
 	l.process("n1", "shop:db", process.Starting, process.Running)
 	l.ask(StartProcesses{Namespec: "shop:web"})
@@ -33,7 +38,8 @@ func TestWhyNoNode(t *testing.T) {
 
 // TestNumberedApplication: the instance of a # rule is called as the rule calls it.
 func TestNumberedApplication(t *testing.T) {
-	l := newLab(t, `<application pattern="x_"><identifiers>#,second,n1</identifiers></application><application pattern="y_"><identifiers>#</identifiers></application>`,
+	l := newLab(t,
+		`<application pattern="x_"><identifiers>#,second,n1</identifiers></application><application pattern="y_"><identifiers>#</identifiers></application>`,
 		func(cfg *Config) { cfg.Instances[1].Nick = "second" }, "x_1:p", "x_2:p", "y_2:p")
 	for name, want := range map[string]string{"x_1": "second", "x_2": "n1", "y_2": "n2"} {
 		if got := l.c.View().Application(name).Identifiers; !slices.Equal(got, []string{want}) {

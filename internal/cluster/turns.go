@@ -17,7 +17,8 @@ const (
 
 // takeTurn sets the deadline of a command that is about to be ordered of a node. It returns false if the command has to wait for its turn.
 func (c *Core) takeTurn(cmd *command, n *node) bool {
-	cmd.waiting, cmd.deadline = true, noDeadline
+	cmd.waiting = true
+	cmd.deadline = noDeadline
 	ahead := c.ahead(n)
 	if ahead >= maxTurns {
 		return false
@@ -52,7 +53,8 @@ func (c *Core) giveTurns() {
 		if _, known := left[cmd.node]; !known {
 			left[cmd.node] = maxTurns - c.ahead(cmd.node)
 		}
-		if left[cmd.node]--; left[cmd.node] < 0 {
+		left[cmd.node]--
+		if left[cmd.node] < 0 {
 			full = cmd.node
 		}
 		return left[cmd.node] >= 0

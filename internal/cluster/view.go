@@ -108,8 +108,14 @@ func (c *Core) touchProcesses(a *application) {
 
 // View returns the cluster as it is after the last Step.
 func (c *Core) View() *View {
-	v := &View{Instances: make([]*InstanceView, len(c.nodes)), Applications: make([]*ApplicationView, len(c.apps)),
-		Starts: c.starter.size(), Stops: c.stopper.size(), Facts: c.facts, rollingOut: c.rollingOut}
+	v := &View{
+		Instances:    make([]*InstanceView, len(c.nodes)),
+		Applications: make([]*ApplicationView, len(c.apps)),
+		Starts:       c.starter.size(),
+		Stops:        c.stopper.size(),
+		Facts:        c.facts,
+		rollingOut:   c.rollingOut,
+	}
 	for i, n := range c.nodes {
 		if n.view == nil {
 			n.view = n.show()
@@ -132,13 +138,37 @@ func (n *node) show() *InstanceView {
 	if n.rival != nil {
 		rival = n.rival.id.Identifier
 	}
-	return &InstanceView{Identity: n.id, State: n.state, Rival: rival, Modes: n.modes, Tick: n.tick, TickAt: n.tickAt,
-		LocalTick: n.localTick, Locks: n.locks, Standing: n.standing, Ending: n.ending, Spares: n.spares, Drain: n.drain, Absence: n.absence, Trouble: n.trouble, Differs: n.differs, Load: n.load, Failure: n.state == InstanceRunning && n.crashes > 0}
+	return &InstanceView{
+		Identity:  n.id,
+		State:     n.state,
+		Rival:     rival,
+		Modes:     n.modes,
+		Tick:      n.tick,
+		TickAt:    n.tickAt,
+		LocalTick: n.localTick,
+		Locks:     n.locks,
+		Standing:  n.standing,
+		Ending:    n.ending,
+		Spares:    n.spares,
+		Drain:     n.drain,
+		Absence:   n.absence,
+		Trouble:   n.trouble,
+		Differs:   n.differs,
+		Load:      n.load,
+		Failure:   n.state == InstanceRunning && n.crashes > 0,
+	}
 }
 
 func (c *Core) showApplication(a *application) *ApplicationView {
-	v := &ApplicationView{Name: a.name, Rules: a.rules, Identifiers: a.rules.Identifiers.Names, State: a.state, Major: a.major, Minor: a.minor,
-		Processes: make([]*ProcessView, len(a.procs))}
+	v := &ApplicationView{
+		Name:        a.name,
+		Rules:       a.rules,
+		Identifiers: a.rules.Identifiers.Names,
+		State:       a.state,
+		Major:       a.major,
+		Minor:       a.minor,
+		Processes:   make([]*ProcessView, len(a.procs)),
+	}
 	switch ids := a.rules.Identifiers; {
 	case ids.Hash:
 		v.Identifiers = []string{}
@@ -162,11 +192,21 @@ func (c *Core) showApplication(a *application) *ApplicationView {
 }
 
 func (c *Core) showProcess(p *proc) *ProcessView {
-	v := &ProcessView{Namespec: p.ns, Rules: p.rules, State: p.state, Shown: p.shown(), Expected: p.expected, Heard: p.heard,
-		ExtraArgs: p.args, Running: make([]string, len(p.running)), Infos: make([]ProcessAt, 0, len(p.infos))}
+	v := &ProcessView{
+		Namespec:  p.ns,
+		Rules:     p.rules,
+		State:     p.state,
+		Shown:     p.shown(),
+		Expected:  p.expected,
+		Heard:     p.heard,
+		ExtraArgs: p.args,
+		Running:   make([]string, len(p.running)),
+		Infos:     make([]ProcessAt, 0, len(p.infos)),
+	}
 	v.Duplicates = each(p.duplicates, nameOf)
 	intent := c.intentOf(p)
-	v.Desired, v.StoppedByUser = c.isDesired(p), intent == IntentStop
+	v.Desired = c.isDesired(p)
+	v.StoppedByUser = intent == IntentStop
 	v.deferred, v.blocks = intent == IntentDeferred, c.blocksSequence(p)
 	v.runsOnce = p.runsOnce()
 	switch ids := p.rules.Identifiers; {
@@ -180,17 +220,21 @@ func (c *Core) showProcess(p *proc) *ProcessView {
 		v.Identifiers = ids.Names
 	}
 	if p.forced != nil {
-		v.Reason, v.Detail, v.Forced = p.forced.Reason, p.forced.Detail, p.forced.Since
+		v.Reason = p.forced.Reason
+		v.Detail = p.forced.Detail
+		v.Forced = p.forced.Since
 	}
 	if f := p.frozen; f != nil && f.Ran && p.state.IsStopped() {
-		v.Reason, v.Detail, v.Forced = f.reason(), "", f.Since
+		v.Reason = f.reason()
+		v.Detail = ""
+		v.Forced = f.Since
 	}
 	for i, n := range p.running {
 		v.Running[i] = n.id.Identifier
 	}
 	for _, n := range c.nodes { // which are sorted by rank
 		if info := p.infos[n]; info != nil {
-			v.Infos = append(v.Infos, ProcessAt{n.id.Identifier, info})
+			v.Infos = append(v.Infos, ProcessAt{Identifier: n.id.Identifier, Info: info})
 		}
 	}
 	return v
@@ -233,7 +277,8 @@ func (v *View) AddMissing(missing *needs.Missing, need process.Need) (known bool
 
 // Application returns an application by name, nil when it is unknown.
 func (v *View) Application(name string) *ApplicationView {
-	i, ok := slices.BinarySearchFunc(v.Applications, name, func(a *ApplicationView, name string) int { return cmp.Compare(a.Name, name) })
+	i, ok := slices.BinarySearchFunc(v.Applications, name,
+		func(a *ApplicationView, name string) int { return cmp.Compare(a.Name, name) })
 	if !ok {
 		return nil
 	}
@@ -242,7 +287,9 @@ func (v *View) Application(name string) *ApplicationView {
 
 // Process returns a process of an application by name, nil when it is unknown.
 func (a *ApplicationView) Process(name string) *ProcessView {
-	i, ok := slices.BinarySearchFunc(a.Processes, name, func(p *ProcessView, name string) int { return cmp.Compare(p.Namespec.Process, name) })
+	i, ok := slices.BinarySearchFunc(a.Processes, name, func(p *ProcessView, name string) int {
+		return cmp.Compare(p.Namespec.Process, name)
+	})
 	if !ok {
 		return nil
 	}
@@ -312,7 +359,8 @@ func (n *InstanceView) EndsFor() string {
 
 // Reasons tells why a node takes no part, or has no say in elections, and what is configured otherwise there.
 func (n *InstanceView) Reasons() []string {
-	return slices.DeleteFunc([]string{cmp.Or(n.Absence.Clause(), n.EndsFor(), n.Trouble), n.Differs}, func(reason string) bool { return reason == "" })
+	return slices.DeleteFunc([]string{cmp.Or(n.Absence.Clause(), n.EndsFor(), n.Trouble), n.Differs},
+		func(reason string) bool { return reason == "" })
 }
 
 // Master returns the Master, nil when there is none.

@@ -14,18 +14,27 @@ func TestViewShares(t *testing.T) {
 		change               func(*lab)
 		instances, processes []string // that are new
 	}{
-		"nothing":                {func(l *lab) { l.step(Timer{}) }, nil, nil},
-		"a tick of this node":    {func(l *lab) { l.step(LocalTick{Tick: Tick{Counter: 1}}) }, []string{"n1"}, nil},
-		"a tick of a peer":       {func(l *lab) { l.delta("n2", Delta{Tick: &Tick{Counter: 1}}) }, []string{"n2"}, nil},
-		"modes of a peer":        {func(l *lab) { m := l.modes(Operation, "n1"); m.Degraded = true; l.peerModes("n3", m) }, []string{"n3"}, nil},
-		"a process of this node": {func(l *lab) { l.process("n1", "shop:db", process.Starting) }, []string{"n1"}, []string{"shop:db"}},
-		"a process of a peer":    {func(l *lab) { l.process("n2", "loose", process.Starting) }, []string{"n2"}, []string{"loose"}},
-		"a peer that is lost":    {func(l *lab) { l.step(PeerLeft{Identifier: "n3"}) }, []string{"n1", "n3"}, nil},
+		"nothing":             {func(l *lab) { l.step(Timer{}) }, nil, nil},
+		"a tick of this node": {func(l *lab) { l.step(LocalTick{Tick: Tick{Counter: 1}}) }, []string{"n1"}, nil},
+		"a tick of a peer":    {func(l *lab) { l.delta("n2", Delta{Tick: &Tick{Counter: 1}}) }, []string{"n2"}, nil},
+		"modes of a peer": {func(l *lab) {
+			m := l.modes(Operation, "n1")
+			m.Degraded = true
+			l.peerModes("n3", m)
+		}, []string{"n3"}, nil},
+		"a process of this node": {func(l *lab) {
+			l.process("n1", "shop:db", process.Starting)
+		}, []string{"n1"}, []string{"shop:db"}},
+		"a process of a peer": {func(l *lab) {
+			l.process("n2", "loose", process.Starting)
+		}, []string{"n2"}, []string{"loose"}},
+		"a peer that is lost": {func(l *lab) { l.step(PeerLeft{Identifier: "n3"}) }, []string{"n1", "n3"}, nil},
 		"a forced state": {func(l *lab) {
 			l.delta("n2", Delta{Forced: &Forced{Namespec: process.ParseNamespec("shop:db"), State: process.Fatal}})
 		}, nil, []string{"shop:db"}},
-		"a process that was added": {func(l *lab) { l.info("n2", stopped("shop:new")) }, []string{"n2"}, []string{"shop:new"}},
-		"a prediction":             {func(l *lab) { l.ask(TestStartApplication{Name: "shop"}) }, nil, nil},
+		"a process that was added": {func(l *lab) { l.info("n2", stopped("shop:new")) }, []string{"n2"},
+			[]string{"shop:new"}},
+		"a prediction": {func(l *lab) { l.ask(TestStartApplication{Name: "shop"}) }, nil, nil},
 	}
 	for name, c := range changes {
 		l := operation(t, shopRules, nil, "shop:db", "shop:web", "loose")
@@ -87,7 +96,8 @@ func deepCopy(v *View) *View {
 
 // TestViewContents: a View tells what the Core knows.
 func TestViewContents(t *testing.T) {
-	l := operation(t, `<application name="shop"><programs><program name="db"><identifiers>n3,n1</identifiers><expected_loading>30</expected_loading>
+	l := operation(t,
+		`<application name="shop"><programs><program name="db"><identifiers>n3,n1</identifiers><expected_loading>30</expected_loading>
 		</program></programs></application>`, nil, "shop:db", "loose")
 	l.process("n2", "shop:db", process.Starting, process.Running)
 	l.process("n3", "loose", process.Starting, process.Fatal)
@@ -95,7 +105,8 @@ func TestViewContents(t *testing.T) {
 	l.c.byID["n2"].id.Stereotypes = []string{"blue"}
 	v := l.c.View()
 	db := v.Application("shop").Process("db")
-	if db.State != process.Running || db.Shown != process.Running || !slices.Equal(db.Running, []string{"n2"}) || db.Heard != l.now ||
+	if db.State != process.Running || db.Shown != process.Running || !slices.Equal(db.Running, []string{"n2"}) ||
+		db.Heard != l.now ||
 		!slices.Equal(db.Identifiers, []string{"n3", "n1"}) || len(db.Infos) != 3 {
 		t.Errorf("%+v", db)
 	}
@@ -105,10 +116,12 @@ func TestViewContents(t *testing.T) {
 	if got := v.Application("loose").Process("loose").Identifiers; !slices.Equal(got, []string{"*"}) {
 		t.Errorf("identifiers %v", got)
 	}
-	if v.Instance("n2").Load != 30 || v.Instance("n1").Load != 0 || !v.Instance("n3").Failure || v.Instance("n2").Failure {
+	if v.Instance("n2").Load != 30 || v.Instance("n1").Load != 0 || !v.Instance("n3").Failure ||
+		v.Instance("n2").Failure {
 		t.Errorf("%+v %+v", v.Instance("n2"), v.Instance("n3"))
 	}
-	if v.Master() != v.Self || v.Application("zz") != nil || v.Application("shop").Process("zz") != nil || v.Instance("zz") != nil {
+	if v.Master() != v.Self || v.Application("zz") != nil || v.Application("shop").Process("zz") != nil ||
+		v.Instance("zz") != nil {
 		t.Error("look-ups")
 	}
 	for name, want := range map[string]int{"n1": 1, "blue": 2, "zz": 0} {
@@ -125,7 +138,11 @@ func TestViewContents(t *testing.T) {
 // TestResolve: identifiers come before nicks, and these before stereotypes.
 func TestResolve(t *testing.T) {
 	l := newLab(t, "", func(cfg *Config) {
-		cfg.Instances = append(cfg.Instances, Identity{Identifier: "host:4", Nick: "four", Stereotypes: []string{"blue"}},
+		cfg.Instances = append(cfg.Instances, Identity{
+			Identifier:  "host:4",
+			Nick:        "four",
+			Stereotypes: []string{"blue"},
+		},
 			Identity{Identifier: "host:5", Nick: "five", Stereotypes: []string{"blue", "n1", "four"}})
 	})
 	for _, c := range []struct{ names, want []string }{

@@ -44,7 +44,7 @@ type unity struct {
 // only when something has changed.
 func (c *Core) united() bool {
 	if c.unity.sights != c.sights {
-		c.unity = unity{c.sights, c.areUnited()}
+		c.unity = unity{sights: c.sights, yes: c.areUnited()}
 	}
 	return c.unity.yes
 }
@@ -76,7 +76,9 @@ func (c *Core) stable() bool {
 // inSight notes that a node sees others than before. Who votes is to be found out anew.
 func (c *Core) inSight() {
 	c.sights++
-	c.sightAt, c.judged, c.self.modes.Voters = c.now, false, nil
+	c.sightAt = c.now
+	c.judged = false
+	c.self.modes.Voters = nil
 }
 
 // judge finds out who votes.
@@ -135,7 +137,8 @@ func (c *Core) companions() []*node {
 		}
 	}
 	slices.SortFunc(runners, func(a, b *node) int {
-		return cmp.Or(heard[b]-heard[a], cmp.Compare(b.modes.Term, a.modes.Term), cmp.Compare(a.id.Nick, b.id.Nick), cmp.Compare(a.id.Identifier, b.id.Identifier))
+		return cmp.Or(heard[b]-heard[a], cmp.Compare(b.modes.Term, a.modes.Term), cmp.Compare(a.id.Nick, b.id.Nick),
+			cmp.Compare(a.id.Identifier, b.id.Identifier))
 	})
 	voters := []*node{}
 	for _, n := range runners {
@@ -196,7 +199,9 @@ func (c *Core) peerUnheard(ev PeerUnheard) {
 	if n == nil || n == c.self || !n.alive {
 		return
 	}
-	n.silence, n.refuses, n.listens = ev.Reason, ev.Stranger, ev.Hears
+	n.silence = ev.Reason
+	n.refuses = ev.Stranger
+	n.listens = ev.Hears
 	if n.unheard {
 		c.setTrouble(n, n.silence)
 	} else if by := c.now.Add(reasonLimit + c.grace()); n.state == InstanceChecking && by.Before(n.checkBy) {
@@ -205,7 +210,11 @@ func (c *Core) peerUnheard(ev PeerUnheard) {
 }
 
 // heard forgets why the node could not be heard.
-func (n *node) heard() { n.silence, n.refuses, n.listens = "", false, false }
+func (n *node) heard() {
+	n.silence = ""
+	n.refuses = false
+	n.listens = false
+}
 
 // ignore ends the wait for the Report of a node that gossip sees. It is STOPPED until it is heard.
 func (c *Core) ignore(n *node) {

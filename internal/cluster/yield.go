@@ -14,7 +14,9 @@ func (c *Core) yield() {
 		return
 	}
 	for _, p := range c.conflicts() {
-		elsewhere := func(n *node) bool { return n != c.self && !n.hears(c.self) && p.infos[n].State == process.Running }
+		elsewhere := func(n *node) bool {
+			return n != c.self && !n.hears(c.self) && p.infos[n].State == process.Running
+		}
 		if up := p.up(); slices.Contains(up, c.self) && slices.ContainsFunc(up, elsewhere) && !c.hasJob(p.app) {
 			c.log(Warn, "process %s runs elsewhere too, where this instance is not heard: it stops here", p.ns)
 			c.stopProcess(p, []*node{c.self}, true, Cause{Why: ByConflict})
