@@ -46,20 +46,21 @@ func stateOf(procs []*proc) ApplicationState {
 	return state
 }
 
-// services returns the processes of the application without those that only their schedule starts. The run of such a
-// job says nothing about whether the application has been started.
+// services returns the processes of the application, except scheduled jobs outside the start sequence. A run of
+// such a job does not mean that the application has been started.
 func (a *application) services() []*proc {
 	return matching(a.procs, func(p *proc) bool { return p.rules.StartSequence > 0 || !p.isJob() })
 }
 
-// failed reports whether a process shows a failure, as opposed to being stopped or having ended as planned.
+// hasFailed reports whether the process is FATAL, is UNKNOWN or has exited unexpectedly.
 func (p *proc) failed() bool {
 	s := p.shown()
 	return s == process.Fatal || s == process.Unknown || s == process.Exited && !p.expected
 }
 
-// judgeByRequired is the status of an application without a formula: a required process that failed is a major failure, any other
-// one a minor failure when the application is managed. What is done is in order, also when its node has forgotten it.
+// evaluateRequired computes the status of an application without an operational_status formula. The failure of
+// a required process is major. Any other failure is minor if the application is managed. A completed wait_exit
+// program is not a failure, even if its node has restarted and reports it as STOPPED.
 func (c *Core) judgeByRequired(a *application) {
 	for _, p := range a.procs {
 		switch {
@@ -76,7 +77,8 @@ func (c *Core) judgeByRequired(a *application) {
 	}
 }
 
-// judgeByFormula evaluates operational_status. A formula that cannot be evaluated is a major failure, as in Supvisors.
+// evaluateFormula computes the status of an application from its operational_status formula. As in Supvisors, a
+// formula that cannot be evaluated counts as a major failure.
 func (c *Core) judgeByFormula(a *application) {
 	names := make([]string, len(a.procs))
 	for i, p := range a.procs {
@@ -99,7 +101,7 @@ func (c *Core) judgeByFormula(a *application) {
 	a.minor = !a.major && a.rules.Managed && slices.ContainsFunc(a.procs, (*proc).failed)
 }
 
-// up reports whether any process of the application is running, also one that is not in its sequence.
+// isUp reports whether any process of the application is running, including those outside its start sequence.
 func (a *application) up() bool {
 	return slices.ContainsFunc(a.procs, func(p *proc) bool { return p.state.IsRunning() })
 }
@@ -113,7 +115,7 @@ func (a *application) neverStarted() bool {
 	return !slices.ContainsFunc(a.services(), func(p *proc) bool { return !p.neverStarted() })
 }
 
-// sequenced returns the processes that start with the application.
+// sequencedProcs returns the processes in the start sequence of the application.
 func (a *application) sequenced() []*proc {
 	var list []*proc
 	for _, p := range a.procs {

@@ -11,7 +11,7 @@ import (
 
 const benchRules = `<application pattern="app_"><programs><program pattern="p_"><expected_loading>1</expected_loading></program></programs></application>`
 
-// benchSizes are clusters in which every node has the same programs, ten in an application.
+// benchSizes lists the cluster sizes to benchmark. Every node has the same programs, ten per application.
 var benchSizes = []struct{ nodes, programs int }{{3, 100}, {50, 20}}
 
 // eachSize runs a benchmark with a Master in OPERATION, once for each size.
@@ -32,7 +32,7 @@ func eachSize(b *testing.B, run func(b *testing.B, l *lab)) {
 	}
 }
 
-// nextEvents has a process of a peer go from one state to the next of its life, with each call.
+// nextEvents returns a function that moves a process of a peer to its next state on each call.
 func nextEvents(l *lab) func() {
 	life, n := []process.State{process.Starting, process.Running, process.Stopping, process.Stopped}, 0
 	info, seq := stopped("app_0:p_00"), l.seq["n2"]
@@ -45,7 +45,7 @@ func nextEvents(l *lab) func() {
 	}
 }
 
-// BenchmarkProcessEvent is one step: a process of a peer changes its state.
+// BenchmarkProcessEvent measures one Step in which a process of a peer changes its state.
 func BenchmarkProcessEvent(b *testing.B) {
 	eachSize(b, func(b *testing.B, l *lab) {
 		next := nextEvents(l)
@@ -55,7 +55,7 @@ func BenchmarkProcessEvent(b *testing.B) {
 	})
 }
 
-// BenchmarkTick is one step: a tick of this node, when there is nothing to do.
+// BenchmarkTick measures one local tick in an idle cluster.
 func BenchmarkTick(b *testing.B) {
 	eachSize(b, func(b *testing.B, l *lab) {
 		for n := 0; b.Loop(); n++ {
@@ -64,7 +64,7 @@ func BenchmarkTick(b *testing.B) {
 	})
 }
 
-// BenchmarkView is the same step and the View after it, which is what the driver does for each event.
+// BenchmarkView measures a process event followed by a call of View, as the daemon does for each event.
 func BenchmarkView(b *testing.B) {
 	eachSize(b, func(b *testing.B, l *lab) {
 		next := nextEvents(l)
@@ -75,7 +75,7 @@ func BenchmarkView(b *testing.B) {
 	})
 }
 
-// BenchmarkReport is the whole Report of a node, for a peer that begins to follow it.
+// BenchmarkReport measures building the full Report that a newly connected peer receives.
 func BenchmarkReport(b *testing.B) {
 	eachSize(b, func(b *testing.B, l *lab) {
 		for b.Loop() {
@@ -84,12 +84,13 @@ func BenchmarkReport(b *testing.B) {
 	})
 }
 
-// BenchmarkStartApplication is the start of 2,000 processes on a peer, from the request until the last one is RUNNING.
+// BenchmarkStartApplication measures the start of 2,000 processes on a peer, from the request until all are
+// RUNNING.
 func BenchmarkStartApplication(b *testing.B) {
 	costtest.Guard(b, costtest.Budget{Allocs: 130_000, Calls: 10}, func() {
 		l, names := largeStart(b, 2000)
 		for _, name := range names {
-			l.now = l.now.Add(300 * time.Microsecond) // as long as a fork takes
+			l.now = l.now.Add(300 * time.Microsecond) // This is roughly the duration of a fork.
 			l.process("n3", name, process.Starting, process.Running)
 		}
 		if l.wait(gatherTime); l.c.starter.busy() {
@@ -98,7 +99,8 @@ func BenchmarkStartApplication(b *testing.B) {
 	})
 }
 
-// BenchmarkLaunch is one of 50 nodes that find each other: each peer sends its Report, and then tells of each node that it has met.
+// BenchmarkLaunch measures one node during the startup of a 50-node cluster. Each peer sends its Report, and
+// then one delta for each node that it connects to.
 func BenchmarkLaunch(b *testing.B) {
 	costtest.Guard(b, costtest.Budget{Allocs: 22_000, Calls: 10}, func() {
 		l := newLab(b, "", withNodes(50), "shop:db")

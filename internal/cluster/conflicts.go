@@ -6,11 +6,11 @@ import (
 	"github.com/supvisors/supvisors/rules"
 )
 
-// A process of a managed application that is up on more than one node is a conflict, unless it has a schedule: each node runs that by itself, and each run
-// ends by itself. The lease of a process under QUORUM decides which copy stays, so the Master does not conciliate it;
-// see duplicates.go.
+// A conflict is a process of a managed application that is up on more than one node. Scheduled jobs are exempt,
+// because each node runs them independently and each run ends on its own. For a process with partition_policy
+// QUORUM, the lease decides which copy stays, so the Master does not resolve that conflict; see duplicates.go.
 
-// conflicting reports whether a process is up where it should not be.
+// isInConflict reports whether the process is up on several nodes and the Master has to resolve that.
 func (p *proc) conflicting() bool {
 	if len(p.running) < 2 || !p.app.rules.Managed || p.rules.Partition == rules.Quorum {
 		return false
@@ -50,10 +50,12 @@ func (a *ApplicationView) InConflict(p *ProcessView) bool {
 	return true
 }
 
-// A node that was halted or cut off comes back with its programs, which the cluster has started elsewhere meanwhile. No user has made that conflict, so with
-// the conciliation_strategy USER the cluster ends it as well: the process that has been up for longest stays, as it has the data.
+// A node that was suspended or partitioned may return with processes that the cluster has restarted elsewhere
+// in the meantime. No user caused such a conflict, so the cluster resolves it even with conciliation_strategy
+// USER. The copy with the longest uptime stays, because that copy has the data.
 
-// surplus returns where the cluster has started further copies of a process without a user.
+// surplusCopies returns the nodes that run a redundant copy of a process which the cluster started
+// automatically.
 func (c *Core) surplus(p *proc) []*node {
 	up := p.up()
 	if len(up) < 2 {
@@ -63,7 +65,8 @@ func (c *Core) surplus(p *proc) []*node {
 	for _, n := range up {
 		longest = max(longest, c.uptime(p, n))
 	}
-	// what began at about the same time may be a double, of which endDouble keeps the one on the smallest identifier
+	// Copies with about the same uptime may come from a double start. Like resolveDoubleStart, keep the copy on
+	// the node with the smallest identifier.
 	alike := slices.DeleteFunc(slices.Clone(up), func(n *node) bool {
 		return c.uptime(p, n) < longest-2*seconds(doubleLimit)
 	})
@@ -71,14 +74,15 @@ func (c *Core) surplus(p *proc) []*node {
 	return slices.DeleteFunc(up, func(n *node) bool { return n == stays || !p.infos[n].ByCluster })
 }
 
-// endSurplus leaves the conflicts to the user, except for copies that the cluster has started.
+// stopSurplusCopies stops the redundant copies that the cluster started. The user has to resolve all others.
 func (c *Core) endSurplus(p *proc) {
 	if on := c.surplus(p); len(on) > 0 {
 		c.stopProcess(p, on, true, Cause{Why: ByConflict})
 	}
 }
 
-// conciliateAgain takes up conflicts that have come since, and those that did not go away, unless they are the user's matter.
+// conciliateAgain repeats the conciliation if there is a new conflict, or if an old conflict has outlasted
+// conciliationPause. Old conflicts that only the user can resolve do not trigger it.
 func (c *Core) conciliateAgain() {
 	again := func(p *proc) bool {
 		return !slices.Contains(c.conciliated, p) ||
@@ -90,7 +94,8 @@ func (c *Core) conciliateAgain() {
 	}
 }
 
-// keepsStarter reports whether a fact is about the same start as the one before: by its node alone, a process may start again and again.
+// isSameStart reports whether p still belongs to the same start request as the previous info. Automatic
+// restarts by the node count as part of the original start.
 func (p *ProcessInfo) keepsStarter(before *ProcessInfo) bool {
 	return !before.State.IsStopped() || !p.State.IsRunning() || p.Restarts > 0
 }

@@ -9,107 +9,166 @@ import (
 	"github.com/supvisors/supvisors/rules"
 )
 
-// SyncOptions is a set of options.
+// SyncOptions is the set of enabled synchro_options, indexed by rules.SyncOption.
 type SyncOptions [rules.SyncUser + 1]bool
 
-// minSynchro is how long a node with the CORE option waits at least for the others (Supvisors' SYNCHRO_TIMEOUT_MIN).
+// minSynchro is the minimum time that a node with the synchro option CORE waits for other nodes. It equals
+// Supvisors' SYNCHRO_TIMEOUT_MIN.
 const minSynchro = 15 * time.Second
 
-// Config is what a Core must know of its node.
+// Config holds the settings and the initial state from which New creates a Core.
 type Config struct {
-	Self      string     // identifier of this node
-	Epoch     string     // identifies this run of the node
-	Term      uint64     // term kept on disk by the previous run
-	Instances []Identity // the nodes of supvisors_list, in its order, this one included
-	Core      []string   // core_identifiers as written: identifiers, nicks or stereotypes
+	// Self is the identifier of the local node.
+	Self string
+	// Epoch identifies this run of the local node. It changes with every restart.
+	Epoch string
+	// Term is the election term that the previous run saved on disk.
+	Term uint64
+	// Instances lists the nodes of supvisors_list in their configured order, including the local node.
+	Instances []Identity
+	// Core is the core_identifiers option as written. Its entries are identifiers, nicks or stereotypes.
+	Core []string
 
 	Sync        SyncOptions
 	SyncTimeout time.Duration
-	// InactivityTicks is how many ticks of this node may pass without a word of another one that gossip sees; 2 at least.
+	// InactivityTicks is the number of local ticks for which a peer may stay silent while gossip still sees it.
+	// Values below 2 count as 2.
 	InactivityTicks int
 	AutoFence       bool
 	Failure         rules.FailureStrategy
 	Starting        rules.StartingStrategy
 	Conciliation    rules.ConciliationStrategy
 	Discovery       bool
-	// Strict isolates a node that has other strategies; else it is only named in the log.
+	// Strict makes the Core isolate peers whose strategies differ from the local ones. Otherwise the difference
+	// is only logged.
 	Strict bool
-	// WaitExitLimit ends the wait for the exit of a wait_exit program; 0 waits for ever, as Supvisors does.
+	// WaitExitLimit is the timeout for the exit of a wait_exit program. Zero means no timeout, as in Supvisors.
 	WaitExitLimit time.Duration
-	// LockLimit ends the wait of the cluster's own jobs for an update lock; 0 waits for ever.
+	// LockLimit is how long an automatic stop waits for an application's update lock. Zero means no timeout.
 	LockLimit time.Duration
-	// Many is the number of processes in an application, and of pairs of nodes, above which their events are gathered; 0 for the default.
+	// BatchThreshold is the number of processes in an application, or of node pairs in the cluster, above which
+	// routine events are batched. Zero selects the default of 400.
 	Many      int
-	Rules     *rules.Set // nil when there is no rules file
+	Rules     *rules.Set // Rules is nil if there is no rules file.
 	Processes []ProcessInfo
-	// Frozen is the last SaveFrozen of the previous run.
+	// Frozen holds the records from the last SaveFrozen effect of the previous run.
 	Frozen []Frozen
 }
 
-// Core is the cluster as one node knows it, and what it is about to do. See the package documentation.
+// Core is the state machine of one node. It holds that node's picture of the cluster and the jobs that the node
+// is running. A Core is not safe for concurrent use: one goroutine owns it, and other goroutines read a [View].
+//
+// The following invariants hold between two calls of Step:
+//
+//   - nodes and byID contain the same nodes, including self. apps and byApp contain the same applications.
+//   - Every application has at least one process, and at least one node reports each process.
+//   - No job or loss refers to a removed process, application or node, so the state can always be saved.
+//   - Every change of the local Report is published as a Share effect with the next value of seq.
+//   - Data that has been handed out in a View, a Report or a Delta is never modified, only replaced.
+//   - Code that changes a node, process or application calls the matching touch method, which discards its
+//     cached view.
+//   - Derived state is up to date unless isBatching is true.
 type Core struct {
-	cfg    Config
-	now    time.Time
-	start  time.Time // entry in OFF, from which the synchronization is timed
-	thawed time.Time // when this node went on after it had been halted
-	wall   float64   // wall clock of the last local tick, advanced by the time since
-	ticks  time.Time // when that tick came
+	cfg Config
+	now time.Time
+	// start is when the node last entered the state OFF. Synchronization timeouts count from this time.
+	start time.Time
+	// resumedAt is when the local node last continued after being suspended.
+	thawed time.Time
+	// wall is the wall clock of the last local tick, in seconds since the Unix epoch.
+	wall float64
+	// lastTickAt is when the last local tick arrived. It is zero before the first tick.
+	ticks time.Time
 
-	distrustsPeers bool // see LocalDistrust
+	// distrustsPeers holds the value of the last LocalDistrust event.
+	distrustsPeers bool
 
-	nodes []*node // supvisors_list order, then discovery order
+	// nodes lists the nodes of supvisors_list in order, followed by the discovered nodes.
+	nodes []*node
 	byID  map[string]*node
 	self  *node
-	// running caches runners, nil when it is out of date.
+	// running caches the result of runningNodes. It is nil if it must be recomputed.
 	running []*node
-	// voters are those that elect a Master while the nodes do not all see the same; nil when they do. See judge.
-	voters  []*node
-	sightAt time.Time // when a node was last seen to see others than before
-	sights  uint64    // changes of what the nodes see of each other
-	unity   unity
-	judged  bool           // voters are up to date with it
-	aside   string         // why this node takes no part although its user wants it to, "" when it does
-	apps    []*application // sorted by name
-	byApp   map[string]*application
-	seq     uint64
-	shared  Modes   // the Modes as last shared
-	owing   []*proc // those of the list Owed
-	round   uint64  // see owed
+	// voters lists the nodes that elect the Master while the nodes disagree about which of them are running. It
+	// is nil while they agree. See updateVoters.
+	voters []*node
+	// topologyChangedAt is when any node last changed the state in which it sees another node.
+	sightAt time.Time
+	// topologyVersion increases whenever any node changes the state in which it sees another node.
+	sights uint64
+	unity  unity
+	// hasChosenVoters is true if the local node has chosen its voters since the last topology change.
+	judged bool
+	// suspendReason says why a name conflict keeps the local node out of the cluster. It is normally empty.
+	aside string
+	apps  []*application // apps is sorted by name.
+	byApp map[string]*application
+	seq   uint64
+	// sharedModes is the value of the local Modes that was last published to the peers.
+	shared Modes
+	// sharedPendingStarts lists the processes of the local Modes.PendingStarts, in the same order.
+	owing []*proc
+	// pendingRound counts the calls of collectPendingStarts, which uses it to mark the processes that it has
+	// visited.
+	round uint64
 
 	starter, stopper sequencer
-	// placed is told of each start before it is ordered; only a prediction wants to know.
-	placed        func(j *job, cmd *command, n *node, no refusals)
-	afterStop     []restart
-	fresh         []*command // starts that have just succeeded, see endDoubles
-	failures      failureHandler
-	lost          []loss
-	frozen        []Frozen // of all nodes, see reviewFrozen
-	conciliated   []*proc  // conflicts of the last automatic conciliation
+	// onPlaced, if not nil, is called with the outcome of each placement. Only predictions set it.
+	placed func(j *job, cmd *command, n *node, no refusals)
+	// afterStop lists the restarts whose start is waiting for their stop job to finish.
+	afterStop []restart
+	// recentStarts lists the starts that have just succeeded, so that resolveDoubleStarts can still check them.
+	fresh    []*command
+	failures failureHandler
+	lost     []loss
+	// frozen is the union of the Frozen records of all nodes. reviewFrozen maintains it.
+	frozen []Frozen
+	// conciliated lists the conflicts that the last automatic conciliation handled.
+	conciliated   []*proc
 	conciliatedAt time.Time
-	overlaps      []*proc // the processes with an overlapSince
-	pending       []pendingRequest
-	tellBy        time.Time // until when a Master that ends the cluster waits for the others to know
-	returned      bool      // a node serves again, and has yet to be filled
-	ending        *End      // to be carried out at the end of the Step
-	facts         []Fact    // for the Views
-	toldMaster    string    // by the facts, as is toldState
-	toldState     State
-	recorded      uint64 // facts so far
+	// overlaps lists the processes whose overlapSince field is set.
+	overlaps []*proc
+	pending  []pendingRequest
+	// followDeadline limits how long the Master waits for the other nodes to follow a cluster restart or
+	// shutdown.
+	tellBy time.Time
+	// hasNewCapacity is true if a node accepts processes again and the Master has not yet retried the missing
+	// starts.
+	returned bool
+	// pendingEnd, if not nil, is emitted as the last effect of the current Step.
+	ending *End
+	// facts is the recent history of the cluster, which Views expose as View.Facts.
+	facts []Fact
+	// recordedMaster and recordedState are the Master and the cluster state that were last recorded in facts.
+	toldMaster string
+	toldState  State
+	// factCount is the number of facts recorded in this run.
+	recorded uint64
 
-	concluded time.Time      // last
-	gathers   bool           // see Gathers
-	changed   []*application // by what was gathered
+	// reconciledAt is when reconcile last ran.
+	concluded time.Time
+	// isBatching is true while events have been applied whose reconciliation is postponed. See batch.go.
+	gathers bool
+	// staleApps lists the applications whose state must be refreshed when the current batch ends.
+	changed []*application
 
-	doubts map[process.Namespec]string // differences of the last comparison, see localProcesses
+	// mismatches holds the differences that reconcileLocalProcesses found in its previous run.
+	doubts map[process.Namespec]string
 
-	failingOver []*proc // the processes whose failover may have work for the Master
+	// failingOver lists the failed processes that the Master may have to move to another node.
+	failingOver []*proc
 
-	hasFreezeRule bool     // a process has had the partition_policy FREEZE
-	recalled      []Frozen // the records of the previous run that this node does not share; see reviewRecalled
-	storedFrozen  []Frozen // the last SaveFrozen
+	// hasFreezeRule is true once any process has had partition_policy FREEZE.
+	hasFreezeRule bool
+	// restoredFrozen holds the Frozen records from the previous run that are not shared with the peers yet.
+	recalled []Frozen
+	// storedFrozen is the list that was last written to disk with a SaveFrozen effect.
+	storedFrozen []Frozen
 
-	records         recordSet
-	rollingOut      scope // see LocalRollouts; it is replaced, never changed
+	records recordSet
+	// rollingOut is the set of processes from the last LocalRollouts event. Views share it, so it is never
+	// modified.
+	rollingOut      scope
 	missingRequests []*missingRequest
 
 	effects []Effect
@@ -146,7 +205,8 @@ func New(now time.Time, cfg Config) *Core {
 	return c
 }
 
-// Step takes one event into account and returns what must be done, in order. The slice belongs to the caller. See NeedsTimer.
+// Step applies one event and returns the effects that the caller must carry out, in order. The caller owns the
+// returned slice. If NeedsTimer(ev) is true, the caller must pass a Timer event first.
 func (c *Core) Step(now time.Time, ev Event) []Effect {
 	c.resume(now)
 	c.gathers = now.Before(c.concluded.Add(gatherTime)) && c.isRoutine(ev)
@@ -155,11 +215,13 @@ func (c *Core) Step(now time.Time, ev Event) []Effect {
 	if !c.gathers && (!isTick(ev) || c.sights != sights || !c.atRest()) {
 		c.conclude()
 	}
-	if c.ending != nil { // the peers have heard of it, and the clients have their answers
+	// End comes last, so that the updates for peers and the replies to clients are sent before the node exits.
+	if c.ending != nil {
 		c.emit(*c.ending)
 		c.ending = nil
 	}
-	effects := c.effects // those of New come with the first Step
+	// The first Step also returns the effects that New produced.
+	effects := c.effects
 	c.effects = nil
 	return effects
 }
@@ -174,15 +236,17 @@ func isTick(ev Event) bool {
 	return false
 }
 
-// atRest reports whether time alone changes nothing: the nodes see the same of each other and work, and nothing is open.
+// isIdle reports whether a tick can skip reconciliation: the cluster is working, all nodes agree on the
+// topology, and no job, failure, request or drain is pending.
 func (c *Core) atRest() bool {
 	return (c.state() == Operation || c.state() == Distribution) && c.united() && !c.jobsBusy() &&
 		len(c.lost)+len(c.fresh)+len(c.failures.open)+len(c.pending)+len(c.missingRequests) == 0 &&
 		!slices.ContainsFunc(c.runners(), func(n *node) bool { return n.standing == Draining })
 }
 
-// resume sets the time. A node steps at least at each tick; after a longer pause it was frozen, and what it waited for has had no
-// chance to be heard of: the deadlines move by as much.
+// advanceClock sets the current time. Step runs at least once per tick, so a gap of two ticks or more means
+// that the local node was suspended. Responses could not arrive during the gap, so deadlines are extended by
+// its length.
 func (c *Core) resume(now time.Time) {
 	pause := now.Sub(c.now)
 	c.now = now
@@ -276,7 +340,7 @@ func (c *Core) Deadline() (time.Time, bool) {
 	}
 	var at time.Time
 	earlier := func(t time.Time) {
-		// what is due already and did not change anything is looked at again with the next event
+		// Deadlines in the past are skipped. The next event checks them again.
 		if t.After(c.now) && (at.IsZero() || t.Before(at)) {
 			at = t
 		}
@@ -303,7 +367,7 @@ func (c *Core) Deadline() (time.Time, bool) {
 	return at, !at.IsZero()
 }
 
-// Report returns all that this node tells the others about itself.
+// Report returns the full state that the local node publishes to its peers.
 func (c *Core) Report() Report {
 	r := Report{
 		Identity:   c.self.id,
@@ -339,17 +403,20 @@ func (c *Core) consistent() Consistent {
 	}
 }
 
-// share publishes a change of the own Report.
+// share publishes a change of the local Report under the next sequence number.
 func (c *Core) share(d Delta) {
 	c.seq++
 	c.emit(Share{Seq: c.seq, Delta: d})
 }
 
-// shareModes publishes the own modes when they are not what the others know. Those that this node leaves keep what it said last: by that they take over
-// what it was about to do.
+// shareModes publishes the local Modes if they have changed. A node that has left the cluster publishes
+// nothing, so its peers keep its last Modes and take over the pending starts listed there.
 func (c *Core) shareModes() {
 	m := &c.self.modes
-	m.Starting, m.Stopping, m.Lost, m.Owed = c.starter.busy(), c.stopper.busy(), c.lostNames(), c.owedAfter(m.Owed)
+	m.Starting = c.starter.busy()
+	m.Stopping = c.stopper.busy()
+	m.Lost = c.lostNames()
+	m.Owed = c.owedAfter(m.Owed)
 	m.Jobs = c.jobNames()
 	if d, ok := changeOfModes(&c.shared, m); ok {
 		c.shared = *m
@@ -366,7 +433,8 @@ func (c *Core) log(level Level, format string, args ...any) {
 	c.emit(Log{Level: level, Message: fmt.Sprintf(format, args...)})
 }
 
-// localTick keeps the clocks of this node; the first one lets it into its own cluster.
+// handleLocalTick updates the local clocks, runs the periodic checks and publishes the tick. The first tick
+// admits the local node to the cluster.
 func (c *Core) localTick(t Tick) {
 	c.self.localTick = t
 	c.self.setTick(t, c.now, true)
@@ -384,7 +452,8 @@ func (c *Core) localTick(t Tick) {
 	c.touchNode(c.self)
 }
 
-// wallNow returns the wall clock of this node, as of its last tick plus the monotonic time since.
+// wallNow returns the local wall clock in seconds: the value of the last tick plus the monotonic time since
+// then. It returns 0 before the first tick.
 func (c *Core) wallNow() float64 {
 	if c.ticks.IsZero() {
 		return 0
@@ -395,7 +464,9 @@ func (c *Core) wallNow() float64 {
 func (c *Core) localProcess(info ProcessInfo) {
 	c.observeChange(c.self, &info)
 	if !info.State.IsRunning() {
-		c.shareRecords() // The peers must know the reason first, or they would miss the process for a moment.
+		// Peers must receive the desired state before the stop, or they would briefly report the process as
+		// missing.
+		c.shareRecords()
 	}
 	if p := c.find(info.Namespec()); p != nil {
 		info.Change = p.changes()

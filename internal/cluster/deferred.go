@@ -7,16 +7,17 @@ import (
 	"github.com/supvisors/supvisors/rules"
 )
 
-// A required process may wait for a lease, an address or a dependency for any length of time. Its job cannot wait with
-// it, because new nodes are let in only between jobs. So the job ends and leaves the rest of its sequence in records,
-// and the Master resumes the sequence when the process is ready.
+// A required process may wait indefinitely for a lease, an address or a dependency. Its job cannot wait that
+// long, because new nodes are admitted only between jobs. The job therefore ends and marks the rest of its
+// start sequence with IntentDeferred. The Master resumes the sequence when the process is ready.
 
 // holdsUpSequence reports whether the processes after p must not start without it.
 func (p *proc) holdsUpSequence() bool {
 	return p.rules.Required && p.rules.StartingFailure != rules.StartingFailureContinue
 }
 
-// deferRest ends a job before the starts that it has only planned, and leaves them to resumeDeferred.
+// deferRest removes the planned starts from a job and marks them as deferred, so that resumeDeferred runs them
+// later.
 func (c *Core) deferRest(j *job) {
 	for cmd := range inOrder(nil, j.planned) {
 		if p := cmd.proc; p.state.IsStopped() && p.app.rules.Managed && !p.isJob() && !c.isStoppedByUser(p) {
@@ -62,7 +63,8 @@ func (c *Core) resumeDeferred() {
 		if !slices.ContainsFunc(deferred, isFree) {
 			continue
 		}
-		// The job defers the later processes again if it has to.
+		// Include the processes that wait for another deferred process. The new job defers them again if
+		// necessary.
 		resumed := matching(deferred, func(p *proc) bool {
 			return isFree(p) || slices.Contains(deferred, c.blockerOf(p))
 		})

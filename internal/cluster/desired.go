@@ -10,8 +10,8 @@ import (
 // it and its application have a start_sequence. Records (see records.go) hold the exceptions. This file derives the
 // desired state from both, and writes records for what users do.
 
-// intentOf returns what is wanted of a process, or "" if nothing is. Unmanaged processes and scheduled jobs have no
-// desired state.
+// intentOf returns the desired state of a process, or "" if it has none. Unmanaged processes and scheduled jobs
+// never have a desired state.
 func (c *Core) intentOf(p *proc) Intent {
 	if !p.app.rules.Managed || p.isJob() {
 		return ""
@@ -76,7 +76,8 @@ func (c *Core) eligibleNodes(p *proc) []*node {
 	return c.allowedNodes(p.rules.Identifiers)
 }
 
-// isUser reports whether the cause is a user's own request.
+// isUser reports whether the cause is a direct request from a user, as opposed to a roll-out or an automatic
+// action.
 func (c Cause) isUser() bool { return c.Why == ByRequest && c.By.Rollout == "" }
 
 // recordProcessRequest records that a user has asked to start or stop processes.
@@ -104,8 +105,9 @@ func (c *Core) recordUnsequencedStop(app *application, cause Cause) {
 	c.recordProcessRequest(procs, IntentStop, cause)
 }
 
-// observeChange records what a change of a process on a node says about the desired state. Each node does this for its
-// own processes, and for those of earlier releases, which keep no records. The call precedes storeProcess.
+// observeChange updates the desired state when a process starts, is stopped by a user, or finishes. Each node
+// does this for its own processes, and for peers with an earlier release that keeps no records. It must be
+// called before storeProcess, because it compares info with the previous status.
 func (c *Core) observeChange(n *node, info *ProcessInfo) {
 	p := c.find(info.Namespec())
 	if p == nil || !p.app.rules.Managed || info.Job || n != c.self && info.Origin != OriginUnknown {
@@ -118,13 +120,14 @@ func (c *Core) observeChange(n *node, info *ProcessInfo) {
 	intent := c.intentOf(p)
 	switch {
 	case info.State.IsRunning():
-		// An automatic start may have crossed a user's stop. If the process stays up, reviewRecords adopts it.
+		// An automatic start may race with a user's stop, and must not overwrite the record of that stop. If
+		// the process stays up, reviewRecords corrects the record later.
 		isAutomatic := info.ByCluster || info.Origin == OriginRollout || info.Restarts > 0
 		if !before.State.IsRunning() && intent != IntentRun && (intent != IntentStop || !isAutomatic) {
 			c.writeRecord(p.ns, IntentRun)
 		}
 	case slices.ContainsFunc(p.up(), func(other *node) bool { return other != n }):
-		// Only one of several copies has ended.
+		// The process is still up on another node, so its desired state does not change.
 	case info.isUserStop():
 		if intent != IntentStop && !c.isOwed(p) {
 			c.writeRecord(p.ns, IntentStop)
@@ -144,7 +147,8 @@ func (p *ProcessInfo) isUserStop() bool {
 	return p.Origin == OriginUser || p.Origin == OriginUnknown && p.By != ""
 }
 
-// isOwed reports whether some node is about to start the process, so that its stop is only half of a restart.
+// hasPendingStart reports whether any node is about to start the process. A stop of such a process is the first
+// half of a restart.
 func (c *Core) isOwed(p *proc) bool {
 	isRestarted := func(r restart) bool {
 		return r.proc == p || r.proc == nil && r.app == p.app && p.rules.StartSequence > 0
@@ -171,7 +175,7 @@ func (c *Core) deriveRecords(n *node) {
 					c.amendRecord(p, IntentRun)
 				}
 			case len(p.up()) > 0 || info.Change < p.changes():
-				// Another node has more recent news.
+				// Another node runs the process or has reported a more recent state.
 			case info.isUserStop() && !neverStarted(info) && !c.isOwed(p):
 				c.amendRecord(p, IntentStop)
 			case p.isFinishedBy(info):
@@ -181,9 +185,9 @@ func (c *Core) deriveRecords(n *node) {
 	}
 }
 
-// reviewRecords adopts the processes that keep running on this node although the records say otherwise. That happens
-// if a stop was interrupted, or concerned the copy in another part of a split cluster. Without this, nothing would
-// repair or report the loss of such a process.
+// reviewRecords sets the desired state to IntentRun for local processes that keep running although their
+// records say otherwise. That happens if a stop was interrupted, or applied to a copy on the other side of a
+// network partition. Without the correction, the loss of such a process would be neither repaired nor reported.
 func (c *Core) reviewRecords() {
 	if at := c.records.reviewAt; at.IsZero() || c.now.Before(at) || !c.state().operating() || c.clusterBusy() {
 		return
@@ -200,8 +204,9 @@ func (c *Core) reviewRecords() {
 	c.records.reviewAt = noDeadline
 }
 
-// inferApplicationRecord treats an application as stopped once users have stopped all its processes one by one, and as
-// started once they have started its whole sequence. The record decides about new and renamed processes.
+// inferApplicationRecord records an application as stopped once users have stopped all its processes
+// individually, and as started once they have started its whole sequence. The application's record determines
+// whether new and renamed processes should run.
 func (c *Core) inferApplicationRecord(app *application) {
 	var running, stopped, sequencedDown int
 	current := c.records.byName[app.rest.ns]

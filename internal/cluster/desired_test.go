@@ -23,7 +23,7 @@ func startedShop(t *testing.T) *lab {
 	return l
 }
 
-// stopFor stops a process on a node for a reason.
+// stopFor stops a process on a node with the given origin and user.
 func (l *lab) stopFor(nick, namespec string, origin Origin, by string) {
 	l.t.Helper()
 	p := l.proc(namespec)
@@ -32,7 +32,7 @@ func (l *lab) stopFor(nick, namespec string, origin Origin, by string) {
 	l.info(nick, info)
 }
 
-// wantMissing checks the differences that the cluster is not repairing, each as "name kind".
+// wantMissing checks the missing processes that the cluster is not repairing, each written as "name kind".
 func (l *lab) wantMissing(want ...string) {
 	l.t.Helper()
 	var got []string
@@ -114,7 +114,7 @@ func TestUpgradeDerivesRecords(t *testing.T) {
 	l := startedShop(t)
 	l.stopFor("n1", "shop:web", OriginUnknown, "ops")
 	saved := l.c.Save(l.now)
-	saved.Records = nil // as an earlier release writes it
+	saved.Records = nil // Earlier releases save no records.
 	c, err := Restore(l.now, l.c.cfg, saved)
 	if err != nil {
 		t.Fatal(err)

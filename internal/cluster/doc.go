@@ -1,17 +1,94 @@
-// Package cluster decides everything that the nodes of a Supvisors cluster do together: which node is the Master, which node runs which process, in which
-// order applications start and stop, what happens when a node or a process is lost.
+// Package cluster is the state machine that makes all cluster decisions: which node is the Master, which node
+// runs which process, in which order applications start and stop, and what happens when a node or a process is
+// lost. Names, strategies, states and transitions follow Supvisors 0.19, which calls a node an "instance".
 //
-// It guarantees:
+// Start reading at [Core.Step] in core.go, and at the events and effects in event.go.
 //
-//   - a Core is a value: [Core.Step] takes one event and the time, and returns the effects to carry out, in order. It starts no
-//     goroutine, reads no clock, draws no random number and does no I/O. The same events give the same effects;
-//   - a fact has one writer: the [Report] of a node is written by that node alone and reaches the others as a snapshot followed by
-//     numbered deltas. What a lost node was running is derived by everyone from its loss;
-//   - every state of the state machine follows from facts, and every hop is checked against one table;
-//   - every request is answered exactly once and every job ends: each wait has a deadline (see [Core.Deadline]), save the one for the
-//     exit of a wait_exit program, which has one when [Config].WaitExitLimit says so.
+// # Guarantees
 //
-// A Core belongs to one goroutine (package node). Others read the immutable [View].
+//   - A [Core] is deterministic. Step takes one event and the current time, and returns the effects that the
+//     caller must carry out in order. It starts no goroutines, reads no clock, uses no randomness and does no
+//     I/O.
+//   - Only a node itself writes its [Report]. Peers receive the Report as a snapshot followed by numbered
+//     deltas. When a node is lost, each peer works out on its own which processes were lost with it.
+//   - The cluster state is derived from the Reports, and every transition is checked against one table.
+//   - Every request gets exactly one reply, unless it is canceled. Jobs wait with a deadline (see
+//     [Core.Deadline]), except for a lease, for a stop that waits for other processes, and where
+//     [Config].WaitExitLimit or LockLimit is zero.
 //
-// Names, strategies, states and transitions are those of Supvisors 0.19.
+// One goroutine in package node owns the Core. Other goroutines read the immutable [View].
+//
+// # Terms
+//
+//   - A nick is the short name of a node, and a stereotype is a label that selects nodes in rules.
+//   - An application is a process group. It is managed if a rules file mentions it.
+//   - A job starts or stops processes of one application. It has one command per process and node.
+//   - An [Order] is the message that asks a node to carry out a command.
+//   - A "scheduled job" is something else: a program that runs on a schedule.
+//   - Conciliation resolves conflicts, which are managed processes that are up on several nodes.
+//
+// # Files
+//
+// Interface and data model:
+//
+//	core.go              Core, Config and Step
+//	event.go             events, effects, orders and requests
+//	report.go            Report, Delta and the other types that nodes exchange
+//	state.go             enumerations of states, and the transition table
+//	view.go, facts.go    the immutable View, and the recent history in it
+//	request.go           handling of client requests
+//	batch.go             reconciliation after events, and batching in large clusters
+//	process.go           cluster-wide state of a process
+//	application.go       state and operational status of an application
+//	consistency.go       periodic checks for lost events
+//	removal.go           cleanup after removed processes, applications and nodes
+//	saved.go, prune.go   Save and Restore, for an upgrade of the running daemon
+//	legacy.go            data from earlier releases
+//
+// Membership and election:
+//
+//	node.go              the node type, the handshake, and Reports from peers
+//	fsm.go               transitions of the cluster state
+//	election.go          choice of the Master, and terms
+//	voters.go            elections with partial connectivity, and unresponsive peers
+//	availability.go      reserving, draining and leaving
+//	shutdown.go          orderly shutdown of one node
+//	downreason.go        why a node is down
+//	names.go             two nodes with the same name
+//	revoked.go           nodes with a revoked certificate
+//	forget.go            removal of lost nodes that were discovered
+//
+// Starting and stopping:
+//
+//	jobs.go              jobs, commands and orders
+//	starter.go           start sequences
+//	stopper.go           stop sequences and restarts
+//	placement.go         choice of a node for a start
+//	jobnode.go           choice of a node for a scheduled job
+//	retry.go             retry of a failed start on another node
+//	throttle.go          limit on the orders in flight per node
+//	pendingstarts.go     starts that the Master takes over from a lost node
+//	deferred.go          start sequences that wait for a required process
+//	done.go              completed wait_exit programs
+//	predict*.go          dry runs on a copy of the Core
+//
+// Desired state:
+//
+//	records.go           replicated records of what users requested
+//	desired.go           which processes should run
+//	manualtasks.go       processes that must not run again
+//	missing.go           processes that should run and do not
+//	startmissing.go      the StartMissing request
+//
+// Failures, conflicts and network partitions:
+//
+//	failure.go           running failure strategies and conciliation strategies
+//	conflicts.go         detection of conflicts
+//	doublestart.go       two nodes that start the same process at once
+//	unseenconflicts.go   conflicts that the Master cannot see
+//	freeze.go            partition_policy FREEZE
+//	freezestore.go       FREEZE across a restart of the node
+//	quorum.go            partition_policy QUORUM
+//	failover.go          failover under QUORUM
+//	duplicates.go        detection of several live copies under QUORUM
 package cluster

@@ -7,18 +7,20 @@ import (
 	"github.com/supvisors/supvisors/rules"
 )
 
-// Done is a wait_exit program that has ended as expected. No distribution and no repair of another process runs it again, also when its node
-// has been restarted and knows nothing of it.
+// Done records that a wait_exit program has exited as expected. Neither DISTRIBUTION nor the repair of another
+// process runs the program again, even if its node has restarted and forgotten the exit.
 type Done struct {
 	Namespec process.Namespec `json:"namespec"`
-	Change   uint64           `json:"change"` // of the process when it ended
+	// Change is the value of ProcessInfo.Change when the program exited.
+	Change uint64 `json:"change"`
 }
 
 func (c *Core) isDone(p *proc) bool {
 	return p.rules.WaitExit && slices.ContainsFunc(c.self.modes.Done, func(d Done) bool { return d.Namespec == p.ns })
 }
 
-// noteDone takes the latest word about a process into account, unless it is older than what is known.
+// updateDone updates the Done record of a process from its latest status, unless the record is at least as
+// recent.
 func (c *Core) noteDone(p *proc, last *ProcessInfo) {
 	if !p.rules.WaitExit || last == nil || neverStarted(last) {
 		return
@@ -34,14 +36,15 @@ func (c *Core) noteDone(p *proc, last *ProcessInfo) {
 	}
 }
 
-// notDone forgets that a program has ended: it runs again, or does not exist any more. The list is shared, so it is replaced.
+// clearDone removes the Done record of a process that runs again or was removed. Views and Reports share the
+// list, so the function modifies a copy.
 func (c *Core) notDone(p *proc) {
 	c.touchProcess(p)
 	c.self.modes.Done = slices.DeleteFunc(slices.Clone(c.self.modes.Done),
 		func(d Done) bool { return d.Namespec == p.ns })
 }
 
-// learnDone believes what the others know to be done: this node may have been restarted.
+// mergeDone copies the Done records of the peers, which the local node lacks after a restart.
 func (c *Core) learnDone() {
 	for _, n := range c.nodes {
 		for _, d := range n.modes.Done {
@@ -54,8 +57,10 @@ func (c *Core) learnDone() {
 	}
 }
 
-// toStart returns the processes that a start of the application is to bring up. Only who wants all of it to start anew has programs run again that
-// are done: a client, or the strategy RESTART_APPLICATION. Neither of them names the jobs, so those do not run.
+// processesToStart returns the processes that a start of the application must bring up. Completed wait_exit
+// programs run again only for a client's request or for the strategy RESTART_APPLICATION. Processes that a user
+// has stopped start only for a client's request. Neither kind of start names the scheduled jobs, so those do not
+// run.
 func (c *Core) toStart(app *application, cause Cause) []*proc {
 	anew := cause.Why == ByRequest || cause.Why == ByFailure &&
 		slices.ContainsFunc(c.failures.open, func(p *proc) bool {

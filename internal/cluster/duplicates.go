@@ -8,25 +8,26 @@ import (
 	"github.com/supvisors/supvisors/rules"
 )
 
-// A process under QUORUM must never have two live copies. If it has, every node reports a conflict. The Master does not
-// conciliate that conflict, because it cannot tell which copy has the right data.
+// A process with partition_policy QUORUM must never have two live copies. If it does, every node reports a
+// conflict. The Master does not resolve that conflict, because it cannot know which copy has the right data.
 //
-// Two live copies in the records of a node are only an overlap, which proves nothing yet. In an ordinary handover the
-// start of the new owner may arrive before the stop of the old one, and an owner that is cut off stays RUNNING here
-// until gossip loses it. A node sends its ticks in order with its other changes, so a tick confirms the copy on that
-// node.
+// Two copies that only appear to be live are called an overlap, which is not yet proof of a conflict. In a
+// normal handover, the start on the new node may be reported before the stop on the old node. A partitioned
+// lease owner also appears RUNNING until gossip loses it. A node sends its ticks in order with its other
+// changes, so a later tick confirms that the copy on that node is still live.
 
-// overlapMargin is how long an overlap must have lasted before a tick counts. An earlier tick may have been sent before
-// the copy ended.
+// overlapMargin is how long an overlap must have lasted before a tick confirms a copy. An earlier tick may have
+// been sent before the copy stopped.
 const overlapMargin = time.Second
 
-// isLive reports whether the process has a child. A copy that waits for its lease has none.
+// isLive reports whether an operating system process exists for this copy. A copy that waits for its lease is
+// not live.
 func (p *ProcessInfo) isLive() bool {
 	return p.PID != 0 && (p.State.IsRunning() || p.State == process.Stopping)
 }
 
-// overlappingCopies returns the nodes with a live copy if there are several, and if this node or one of them has the
-// rule QUORUM for the process.
+// overlappingCopies returns the nodes with a live copy of the process, or nil if there are fewer than two. It
+// considers only processes that have partition_policy QUORUM locally or on one of those nodes.
 func (p *proc) overlappingCopies() []*node {
 	if len(p.running) < 2 {
 		return nil
@@ -61,7 +62,8 @@ func (c *Core) refreshDuplicates(p *proc) {
 	}
 }
 
-// confirmOverlaps takes the tick of a peer as the confirmation of its copies.
+// confirmOverlaps is called for each tick of a peer. The tick confirms that the peer's overlapping copies are
+// still live.
 func (c *Core) confirmOverlaps(n *node) {
 	for _, p := range slices.Clone(c.overlaps) {
 		if slices.Contains(p.running, n) && !slices.Contains(p.duplicates, n) {

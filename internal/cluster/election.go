@@ -5,7 +5,8 @@ import (
 	"slices"
 )
 
-// runners returns the nodes that this one sees RUNNING, in configuration order. The slice is not to be changed.
+// runningNodes returns the nodes that the local node sees as RUNNING, in configuration order. The caller must
+// not modify the slice.
 func (c *Core) runners() []*node {
 	if c.running == nil {
 		for _, n := range c.nodes {
@@ -17,7 +18,7 @@ func (c *Core) runners() []*node {
 	return c.running
 }
 
-// masterAgreed reports whether all who vote have declared one and the same running Master, this node included.
+// isMasterAgreed reports whether the local node and all electors have declared the same running Master.
 func (c *Core) masterAgreed() bool {
 	m := c.masterNode()
 	return m != nil && m.state == InstanceRunning &&
@@ -27,7 +28,7 @@ func (c *Core) masterAgreed() bool {
 func (c *Core) masterNode() *node { return c.byID[c.self.modes.Master] }
 func (c *Core) isMaster() bool    { return c.masterNode() == c.self }
 
-// masterState is the state that the Master has published, OFF when there is no Master.
+// masterState returns the cluster state that the Master has published, or OFF if there is no Master.
 func (c *Core) masterState() State {
 	if m := c.masterNode(); m != nil {
 		return m.modes.State
@@ -35,7 +36,8 @@ func (c *Core) masterState() State {
 	return Off
 }
 
-// setMaster declares a Master. Taking office begins a new term, so that orders given before by anybody else can be told apart.
+// setMaster declares which node the local node regards as the Master. An empty identifier means that there is
+// none.
 func (c *Core) setMaster(identifier string) {
 	m := &c.self.modes
 	if m.Master == identifier {
@@ -49,13 +51,14 @@ func (c *Core) setMaster(identifier string) {
 	}
 }
 
-// newTerm begins the term of this node as a Master.
+// startNewTerm increments the election term when the local node becomes Master, so that other nodes can reject
+// orders from earlier terms.
 func (c *Core) newTerm() {
 	c.self.modes.Term = c.latestTerm() + 1
 	c.emit(SaveTerm{Term: c.self.modes.Term})
 }
 
-// latestTerm returns the greatest term that any node in touch knows.
+// latestTerm returns the highest election term that any connected node has published.
 func (c *Core) latestTerm() uint64 {
 	var latest uint64
 	for _, n := range c.nodes {
@@ -64,7 +67,7 @@ func (c *Core) latestTerm() uint64 {
 	return latest
 }
 
-// adoptTerm follows the term of the agreed Master.
+// adoptTerm raises the local election term to that of the Master.
 func (c *Core) adoptTerm() {
 	if m := c.masterNode(); m != nil && m != c.self && m.modes.Term > c.self.modes.Term {
 		c.self.modes.Term = m.modes.Term
@@ -72,8 +75,8 @@ func (c *Core) adoptTerm() {
 	}
 }
 
-// selectMaster chooses a Master as Supvisors does: a Master that is already declared and running comes first, then core
-// identifiers, then the smallest nick.
+// selectMaster chooses a Master as Supvisors does. It prefers a running node that is already declared as
+// Master, then nodes in core_identifiers, then the smallest nick.
 func (c *Core) selectMaster() {
 	var candidates []*node
 	electors := c.electors()
@@ -84,14 +87,14 @@ func (c *Core) selectMaster() {
 	}
 	if len(candidates) == 0 {
 		if !slices.Contains(electors, c.self) {
-			c.setMaster("") // it is for others to choose
+			c.setMaster("") // The local node has no vote, so it waits for the electors.
 			return
 		}
 		candidates = electors
 	}
 	core := c.resolve(preferred(electors))
-	if among := slices.DeleteFunc(slices.Clone(candidates),
-		func(n *node) bool { return !slices.Contains(core, n) }); len(among) > 0 {
+	isOutsideCore := func(n *node) bool { return !slices.Contains(core, n) }
+	if among := slices.DeleteFunc(slices.Clone(candidates), isOutsideCore); len(among) > 0 {
 		candidates = among
 	}
 	if len(candidates) == 0 {
@@ -103,7 +106,8 @@ func (c *Core) selectMaster() {
 	c.setMaster(best.id.Identifier)
 }
 
-// preferred returns the core_identifiers that count in an election. Where they differ, they are those of the smallest nick.
+// effectiveCoreIdentifiers returns the core_identifiers that apply to an election. If the electors are
+// configured differently, the list of the elector with the smallest nick applies.
 func preferred(electors []*node) (core []string) {
 	var first *node
 	for _, n := range electors {
@@ -115,7 +119,7 @@ func preferred(electors []*node) (core []string) {
 	return core
 }
 
-// acceptMaster takes over a Master that another node was told by its user (USER synchronization).
+// acceptMaster adopts the Master that a user has chosen on another node, for the synchro option USER.
 func (c *Core) acceptMaster() {
 	for _, n := range c.runners() {
 		if m := c.byID[n.modes.Master]; m != nil && m.state == InstanceRunning {

@@ -10,12 +10,13 @@ import (
 	"github.com/supvisors/supvisors/rules"
 )
 
-// TestSelectMaster: a Master that is declared and runs comes first, then core identifiers, then the smallest nick.
+// TestSelectMaster checks the order of preference: a declared running Master, core_identifiers, the smallest
+// nick.
 func TestSelectMaster(t *testing.T) {
 	for _, c := range []struct {
 		name     string
 		core     []string
-		declared map[string]string // by node
+		declared map[string]string // The key is the node that declares the Master.
 		gone     []string
 		want     string
 	}{
@@ -55,7 +56,8 @@ func TestSelectMaster(t *testing.T) {
 	}
 }
 
-// TestElectionWaits: a Master is chosen when all running nodes see the same cluster, and takes office when all have chosen it.
+// TestElectionWaits checks that a Master is chosen only when all running nodes agree on the topology, and
+// begins work only when all have declared it.
 func TestElectionWaits(t *testing.T) {
 	l := newLab(t, shopRules, nil, "shop:db")
 	l.join("n2", "shop:db")
@@ -64,7 +66,7 @@ func TestElectionWaits(t *testing.T) {
 	r := l.report("n3", "shop:db")
 	r.Modes = l.modes(Synchronization, "").with("n2", InstanceChecking)
 	l.step(PeerReport{Report: r})
-	l.wantState(Synchronization) // n3 does not see n2 yet: STRICT is not met for all
+	l.wantState(Synchronization) // STRICT is not met on all nodes, because n3 does not see n2 yet.
 
 	l.peerModes("n3", l.modes(Synchronization, ""))
 	l.wantState(Election)
@@ -72,7 +74,7 @@ func TestElectionWaits(t *testing.T) {
 		t.Errorf("Master is %q", m)
 	}
 	l.peerModes("n3", l.modes(Election, "n1"))
-	l.wantState(Operation) // n2 had declared n1 before
+	l.wantState(Operation) // n2 has already declared n1 as Master.
 	if want := []State{Distribution, Operation}; !slices.Equal(l.states(), want) {
 		t.Errorf("states %v, want %v", l.states(), want)
 	}
@@ -81,7 +83,8 @@ func TestElectionWaits(t *testing.T) {
 	}
 }
 
-// TestTerms: a Master's term is greater than any that is known, also from before a restart; the others follow and keep it.
+// TestTerms checks that a new Master's term exceeds all known terms, including one saved before a restart, and
+// that followers adopt and save it.
 func TestTerms(t *testing.T) {
 	l := newLab(t, "", func(cfg *Config) { cfg.Term = 4 })
 	l.join("n2")
@@ -108,14 +111,14 @@ func TestTerms(t *testing.T) {
 	}
 }
 
-// TestOrderTerms: orders of an older term are refused, whoever sends them.
+// TestOrderTerms checks that orders from an earlier term are rejected, regardless of the sender.
 func TestOrderTerms(t *testing.T) {
 	ns := process.ParseNamespec("shop:db")
 	for term, want := range map[uint64]string{
 		0: "the order belongs to a term that is over",
 		6: "the order belongs to a term that is over",
 		7: "",
-		8: "", // this node is a bit behind
+		8: "", // The local node has not learned of this term yet.
 	} {
 		l := slave(t, "", nil, "shop:db")
 		o := Order{From: "n3", To: "n1", Term: term, Action: StartProcess, Namespec: ns, ExtraArgs: "-x"}
@@ -133,7 +136,7 @@ func TestOrderTerms(t *testing.T) {
 			t.Errorf("term %d: %+v", term, l.effects)
 		}
 	}
-	// the term of the Master counts before this node has followed it
+	// The Master's term applies even before the local node has adopted it.
 	l := slave(t, "", nil, "shop:db")
 	m := l.modes(Operation, "n2")
 	m.Term = 7
@@ -144,7 +147,7 @@ func TestOrderTerms(t *testing.T) {
 	}
 }
 
-// TestOrdersToEnd: only the Master ends the cluster for others.
+// TestOrdersToEnd checks that only the Master accepts an order to restart or shut down the cluster.
 func TestOrdersToEnd(t *testing.T) {
 	l := slave(t, "", nil)
 	l.step(OrderReceived{ID: 1, Order: Order{From: "n3", Term: 7, Action: ShutdownCluster}})
@@ -159,7 +162,7 @@ func TestOrdersToEnd(t *testing.T) {
 	}
 }
 
-// TestFollowing: a node that is not the Master takes its states, one hop after the other.
+// TestFollowing checks that a follower reaches the Master's state through allowed transitions only.
 func TestFollowing(t *testing.T) {
 	for _, c := range []struct {
 		master State
@@ -185,7 +188,8 @@ func TestFollowing(t *testing.T) {
 		}
 		l.peerModes("n2", m)
 		got := l.states()
-		if c.master == Synchronization { // by way of the election that the loss of the Master asks for
+		// The Master has dropped its role, so the follower first passes through ELECTION.
+		if c.master == Synchronization {
 			if len(got) == 0 || got[0] != Election {
 				t.Errorf("Master in %s: states %v", c.master, got)
 			}
@@ -197,7 +201,7 @@ func TestFollowing(t *testing.T) {
 	}
 }
 
-// TestMasterLost: a node whose Master is gone asks for an election; so does one whose peer has lost it.
+// TestMasterLost checks that a node enters ELECTION if it or one of its peers loses the Master.
 func TestMasterLost(t *testing.T) {
 	l := slave(t, "", nil)
 	l.step(PeerLeft{Identifier: "n2", Reason: "gone"})
@@ -213,7 +217,7 @@ func TestMasterLost(t *testing.T) {
 	}
 }
 
-// TestNewcomers: they wait while anybody is busy, then there is an election.
+// TestNewcomers checks that new nodes wait while any node has jobs, and then trigger an election.
 func TestNewcomers(t *testing.T) {
 	l := operation(t, "", nil)
 	l.step(PeerLeft{Identifier: "n3", Reason: "gone"})
@@ -233,7 +237,8 @@ func TestNewcomers(t *testing.T) {
 	}
 }
 
-// TestLateNode joins the cluster that it finds, whatever its synchro_options, unless a failure strategy would send it back.
+// TestLateNode checks that a late node joins a running cluster regardless of its synchro_options, unless its
+// failure strategy forbids that.
 func TestLateNode(t *testing.T) {
 	for _, c := range []struct {
 		name string
@@ -265,7 +270,8 @@ func TestLateNode(t *testing.T) {
 	}
 }
 
-// TestNoVote: a node that others do not hear has no vote, and each time that it comes back it is told why.
+// TestNoVote checks that a node which others cannot reach has no vote, and shows the reason each time it
+// returns.
 func TestNoVote(t *testing.T) {
 	l := operation(t, "", nil)
 	l.peerModes("n2", l.modes(Operation, "n1").with("n3", InstanceChecked))
@@ -279,7 +285,8 @@ func TestNoVote(t *testing.T) {
 	}
 }
 
-// TestSilentNode: a node that gossip sees and that has not been heard for two ticks has no part any more; what it runs is not started elsewhere.
+// TestSilentNode checks that a node which gossip sees is dropped after two silent ticks, and that its processes
+// are not started elsewhere.
 func TestSilentNode(t *testing.T) {
 	const text = `<application name="shop"><programs><program name="db"><running_failure_strategy>RESTART_PROCESS</running_failure_strategy></program></programs></application>`
 	tick := func(l *lab, n int) {

@@ -6,41 +6,43 @@ import (
 	"github.com/supvisors/supvisors/rules"
 )
 
-// Event is something that the Core must know. The types of this file are the only ones.
+// Event is an input to [Core.Step]. All implementations are in this file.
 type Event interface{ event() }
 
-// LocalTick is the 5 s tick of this node.
+// LocalTick is the heartbeat of the local node, which occurs every 5 seconds.
 type LocalTick struct{ Tick Tick }
 
-// Timer tells that the time of [Core.Deadline] has come.
+// Timer signals that the time returned by [Core.Deadline] has been reached.
 type Timer struct{}
 
-// PeerJoined tells that gossip sees a node. Run is its epoch where gossip knows it, "" otherwise.
+// PeerJoined reports that gossip sees a node. Run is the epoch of that node, or "" if gossip does not know it.
 type PeerJoined struct {
 	Identity Identity
 	Run      string
 }
 
-// PeerLeft tells that gossip lost a node. Ended is set when the node said that it ends.
+// PeerLeft reports that gossip has lost a node. Ended is true if the node announced its exit.
 type PeerLeft struct {
 	Identifier, Reason string
 	Ended              bool
 }
 
-// PeerUnheard tells why the Report of a node that gossip sees cannot be had. Stranger is set when that node does not know this one, Hears when
-// it hears this one.
+// PeerUnresponsive reports why the Report of a peer cannot be fetched although gossip sees the peer. RejectsUs
+// is true if the peer does not know the local node. ReceivesUs is true if the peer does receive the updates of
+// the local node.
 type PeerUnheard struct {
 	Identifier, Reason string
 	Stranger, Hears    bool
 }
 
-// NameTaken tells that another node has the name of this one, and the addresses of both. There is "" when the name is free again.
+// NameTaken reports that another node uses the name of the local node. Here is the local address, and There is
+// the address of the other node. There is empty when the name is free again.
 type NameTaken struct{ Here, There string }
 
-// PeerReport brings the whole Report of a node, at the beginning of its stream or when the stream could not be resumed.
+// PeerReport delivers the full Report of a peer, when its update stream starts or could not be resumed.
 type PeerReport struct{ Report Report }
 
-// PeerDelta brings the change number Seq of a node's Report.
+// PeerDelta delivers one change of a peer's Report. Seq is the sequence number of the change.
 type PeerDelta struct {
 	Identifier string
 	Epoch      string
@@ -48,77 +50,81 @@ type PeerDelta struct {
 	Delta      Delta
 }
 
-// LocalProcess tells that a process of this node was added, changed, enabled or disabled.
+// LocalProcess reports that a local process was added, changed, enabled or disabled.
 type LocalProcess struct{ Info ProcessInfo }
 
-// LocalProcesses brings all processes of this node as its process manager has them. First is set at the start of the driver: what has changed since the
-// Config was made is news then, and no fault.
+// LocalProcesses delivers a snapshot of all local processes from the process manager. First is true for the
+// snapshot at startup, in which differences from Config.Processes are expected and are not logged as errors.
 type LocalProcesses struct {
 	Processes []ProcessInfo
 	First     bool
 }
 
-// LocalLocks tells which applications hold an update lock on this node.
+// LocalLocks lists the applications that hold an update lock on the local node.
 type LocalLocks struct{ Applications []string }
 
-// LocalStanding tells what part this node takes in its cluster from now on. It is Serving before the first one. The Share of Withdrawn or Gone
-// is the last thing that the peers hear.
+// LocalAvailability sets the availability of the local node, which is Serving initially. A change to Withdrawn
+// or Gone is the last update that the peers receive.
 type LocalStanding struct{ Standing Standing }
 
-// LocalEnding tells that this node ends. It starts nothing any more, and leaves when its last process has stopped.
+// LocalShutdown reports that the local node is shutting down. The node starts no more processes, and leaves the
+// cluster when its last process has stopped.
 type LocalEnding struct{ Ending Ending }
 
-// LocalSpares tells whether what no other node can take stays up here while this node is Draining. Else it ends, as the node is about to go.
+// LocalKeepUnmovable sets whether the local node, while Draining, keeps the processes that no other node can
+// run. Otherwise those processes are stopped, because the node is about to leave.
 type LocalSpares struct {
 	On    bool
-	Drain *Drain // nil if it is off
+	Drain *Drain // Drain is nil if On is false.
 }
 
-// LocalStereotypes tells what this node is to the rules beside its configuration. Peers hear of it when the node joins them, so it comes before.
+// LocalStereotypes gives the local node stereotypes (labels that rules can select) in addition to the
+// configured ones. Peers learn them only from a full Report, so this event must come before the node joins.
 type LocalStereotypes struct{ Beside []string }
 
-// LocalRules brings other rules than those of the Config; nil is for no rules files.
+// LocalRules replaces the rules from Config. Rules is nil if there are no rules files.
 type LocalRules struct{ Rules *rules.Set }
 
-// LocalRevoked tells which nodes were revoked, all of them: they are ISOLATED, whatever they say, until they are not in the list any more.
+// LocalRevoked delivers the complete list of revoked nodes. They stay ISOLATED until a later list omits them.
 type LocalRevoked struct{ Nodes []Identity }
 
-// LocalRefused tells why the cluster does not take this node, which has withdrawn.
+// LocalRefused reports why the cluster has rejected the local node, which has withdrawn as a result.
 type LocalRefused struct{ Reason string }
 
 // LocalDistrust sets whether any host could pose as a peer of this node. If so, the node does not follow a Master that
 // restarts or shuts down the cluster.
 type LocalDistrust struct{ On bool }
 
-// LocalRollouts names the processes that roll-outs in progress may stop and replace, as StartMissing.Scope does. While
-// they are down, View.Missing counts them as being repaired.
+// LocalRollouts lists the processes that running roll-outs may stop and replace, in the format of
+// StartMissing.Scope. While these processes are down, View.Missing reports them as being repaired.
 type LocalRollouts struct{ Scope []string }
 
-// LocalRemoved tells that a process of this node is not configured any more.
+// LocalRemoved reports that a process was removed from the local configuration.
 type LocalRemoved struct{ Namespec process.Namespec }
 
-// Ask is a request of a client. The Core answers it with exactly one Reply of the same ID, at once or when its job ends.
+// ClientRequest delivers a request from a client. The Core emits exactly one Reply with the same ID, either
+// immediately or when the job for the request ends.
 type Ask struct {
 	ID      uint64
 	Request Request
 	By      caller.Caller
 }
 
-// Cancel tells that the client of a request is gone: no Reply is wanted any more. The job goes on.
+// Cancel reports that the client of a request has disconnected. The job continues, but no Reply is emitted.
 type Cancel struct{ ID uint64 }
 
-// OrderFailed tells that an order could not be delivered, or was refused.
+// OrderFailed reports that an order could not be delivered or was rejected.
 type OrderFailed struct {
 	Order  Order
 	Reason string
-	// Lost is set when the peer could not be reached, as opposed to a peer that said no.
+	// Lost is true if the peer was unreachable, and false if the peer rejected the order.
 	Lost bool
-	// AlreadyStarted is set when the node refused a start because the process is up there.
+	// AlreadyStarted is true if the peer rejected a start because the process is already up on that peer.
 	AlreadyStarted bool
 }
 
-// OrderReceived is an order of another node to this one. The Core answers with an Execute effect, or with a Refuse effect when
-// the order comes from the past.
+// OrderReceived delivers an order that is addressed to the local node. The Core responds with an Execute
+// effect, or with a Refuse effect if the order is stale or not allowed.
 type OrderReceived struct {
 	ID    uint64
 	Order Order
@@ -150,65 +156,66 @@ func (Cancel) event()           {}
 func (OrderFailed) event()      {}
 func (OrderReceived) event()    {}
 
-// Effect is something that the shell must do. The types of this file are the only ones.
+// Effect is an action that the caller of [Core.Step] must carry out. All implementations are in this file.
 type Effect interface{ effect() }
 
-// Share publishes a change of this node's Report; Seq is its number.
+// Share publishes a change of the local Report to the peers. Seq is the sequence number of the change.
 type Share struct {
 	Seq   uint64
 	Delta Delta
 }
 
-// Resync asks for a whole Report of a peer, because a delta is missing.
+// Resync requests the full Report of a peer, for example because a delta is missing.
 type Resync struct{ Identifier string }
 
-// Send has an order carried out by a node, which may be this one. The outcome shows in the node's Report; only a failure to
-// deliver comes back, as OrderFailed.
+// Send delivers an order to a node, which may be the local node. The outcome appears in that node's Report. The
+// caller reports back only a failed delivery or a rejection, with an OrderFailed event.
 type Send struct{ Order Order }
 
-// Execute carries out an order of another node on this one and confirms it.
+// Execute carries out a received order on the local node and acknowledges it to the sender.
 type Execute struct {
 	ID    uint64
 	Order Order
 }
 
-// Refuse answers an order of another node with an error.
+// Refuse rejects a received order with an error message.
 type Refuse struct {
 	ID     uint64
 	Reason string
 }
 
-// Reply answers the request ID. Err is nil or a *RequestError.
+// Reply is the response to the client request with the same ID. Err is nil or a *RequestError.
 type Reply struct {
 	ID     uint64
 	Result any
 	Err    error
 }
 
-// Forget tells that a node has gone for good: the other nodes stop looking for it.
+// Forget reports that a node is permanently gone, so the caller can stop trying to reach it.
 type Forget struct{ Identifier string }
 
-// SaveTerm keeps the term on disk before anything that follows is done.
+// SaveTerm writes the election term to disk. The write must finish before the following effects are carried
+// out.
 type SaveTerm struct{ Term uint64 }
 
-// SaveFrozen replaces the records that the node keeps on disk for Config.Frozen of its next run.
+// SaveFrozen replaces the Frozen records on disk. The next run of the node passes them in Config.Frozen.
 type SaveFrozen struct{ Frozen []Frozen }
 
-// DisableAutorestart takes the restart of a process away from its node, because its running failure strategy concerns the whole
-// application.
+// DisableAutorestart turns off the local autorestart of a process, because the cluster handles its crashes with
+// a running failure strategy for the whole application.
 type DisableAutorestart struct{ Namespec process.Namespec }
 
-// EnableAutorestart gives it back, as the node is alone.
+// EnableAutorestart reverts DisableAutorestart when the node leaves the cluster and runs standalone.
 type EnableAutorestart struct{ Namespec process.Namespec }
 
-// UseArgs has this node start a process with these extra arguments from now on: those that were used last anywhere are those of the
-// process on all nodes (Supvisors' special functionalities).
+// UseArgs sets the extra arguments for future local starts of a process. As in Supvisors, the arguments that
+// were last used on any node apply on all nodes.
 type UseArgs struct {
 	Namespec process.Namespec
 	Args     string
 }
 
-// End restarts or shuts down this node.
+// End restarts or shuts down the local node.
 type End struct{ Restart bool }
 
 // Log is a line for the activity log of Supvisors.
@@ -217,7 +224,7 @@ type Log struct {
 	Message string
 }
 
-// Level says how much a Log line matters.
+// Level is the severity of a Log line.
 type Level int
 
 // The levels, named as Supervisor names them.
@@ -244,17 +251,17 @@ func (UseArgs) effect()            {}
 func (End) effect()                {}
 func (Log) effect()                {}
 
-// Action is what an Order wants.
+// Action is the operation that an Order requests.
 type Action int
 
-// The actions.
+// The values of Action. The numbers are part of the protocol between nodes.
 const (
 	StartProcess    Action = 0
 	StopProcess     Action = 1
-	RestartCluster  Action = 2 // the Master is asked to restart all nodes
-	ShutdownCluster Action = 3 // the Master is asked to shut all nodes down
-	ForgetLost      Action = 4 // a lost node, named by ExtraArgs, is to be forgotten
-	ReadRules       Action = 5 // the rules files are to be read again, see the node
+	RestartCluster  Action = 2 // The Master must restart all nodes.
+	ShutdownCluster Action = 3 // The Master must shut down all nodes.
+	ForgetLost      Action = 4 // The receiver must forget the lost node named in ExtraArgs.
+	ReadRules       Action = 5 // The receiver must reload its rules files; package node does that.
 )
 
 var actionNames = []string{"start_process", "stop_process", "restart", "shutdown", "forget", "read_rules"}
@@ -262,8 +269,9 @@ var actionNames = []string{"start_process", "stop_process", "restart", "shutdown
 // String returns the name of the action.
 func (a Action) String() string { return enumName(actionNames, int(a)) }
 
-// Order is what one node wants another one to do. Term is the term of the sender: a node that knows of a later election refuses
-// the order, so that a Master which was frozen cannot act on what it knew.
+// Order is a message that asks a node to perform an action, such as starting a process. Term is the election
+// term of the sender. A node that knows of a later election rejects the order, so that a former Master cannot
+// act on outdated information after being suspended.
 type Order struct {
 	From      string           `json:"from"`
 	To        string           `json:"to"`
@@ -271,21 +279,24 @@ type Order struct {
 	Action    Action           `json:"action"`
 	Namespec  process.Namespec `json:"namespec"`
 	ExtraArgs string           `json:"extra_args,omitempty"`
-	// Until is when the sender gives it up, by its monotonic clock as its ticks tell it; 0 for never. It is not to be carried out after that.
+	// Until is when the order expires, in seconds of the sender's monotonic clock (see Tick.Mono). The receiver
+	// must not carry out an expired order. Zero means that the order never expires.
 	Until float64 `json:"until,omitempty"`
-	// Again means that the stopped processes must start again. If the sender is lost, no other node may know that.
+	// Again marks a stop as the first half of a restart. The receiver remembers the pending start in case the
+	// sender is lost.
 	Again bool `json:"again,omitempty"`
-	// Moved means that the process to start was up on a node which is still lost.
+	// Moved is true if the process to start was up on a node that is still lost.
 	Moved bool `json:"moved,omitempty"`
-	// Cause and Strategy tell why, and how the node was chosen for a start. They are for the records of the node that carries it out.
+	// Cause says why the order was sent, and Strategy says how the node was chosen for a start. The receiver
+	// uses them for its history.
 	Cause    Cause                  `json:"cause"`
 	Strategy rules.StartingStrategy `json:"strategy"`
 }
 
-// Cause is why a process is to be started or stopped, and for whom.
+// Cause describes why a process is started or stopped, and which client requested that.
 type Cause struct {
 	Why Why           `json:"why"`
-	By  caller.Caller `json:"by,omitzero"` // of a request
+	By  caller.Caller `json:"by,omitzero"` // By is set only if a client made the request.
 }
 
 // String returns the reason, with the caller if there is one.
@@ -296,17 +307,23 @@ func (c Cause) String() string {
 	return c.Why.String()
 }
 
-// Why is the kind of a Cause.
+// CauseKind classifies a Cause.
 type Why int
 
-// The kinds of causes.
+// The values of CauseKind. The numbers are part of the protocol between nodes.
 const (
-	ByRequest  Why = 0 // of a client
-	BySequence Why = 1 // of DISTRIBUTION, or of the end of the cluster
-	ByFailure  Why = 2 // strategies for starting and running failures, and repair after the loss of a node
-	ByConflict Why = 3 // conciliation
-	ByDrain    Why = 4 // its node is being drained
-	ByRollout  Why = 5 // StartMissing; a node of an earlier release carries such an order out like a request
+	// ByRequest means that a client requested the action.
+	ByRequest Why = 0
+	// BySequence means the automatic start in DISTRIBUTION, or the stop sequence of a cluster shutdown.
+	BySequence Why = 1
+	// ByFailure means a starting or running failure strategy, or the repair after the loss of a node.
+	ByFailure Why = 2
+	// ByConflict means the resolution of a conflict between copies of a process.
+	ByConflict Why = 3
+	// ByDrain means that the process moves because its node is being drained.
+	ByDrain Why = 4
+	// ByRollout means a StartMissing request. Earlier releases treat this value like ByRequest.
+	ByRollout Why = 5
 )
 
 var whyNames = []string{"request", "sequence", "failure", "conciliation", "drain", "roll-out"}
@@ -314,13 +331,14 @@ var whyNames = []string{"request", "sequence", "failure", "conciliation", "drain
 // String returns the name of the kind.
 func (w Why) String() string { return enumName(whyNames, int(w)) }
 
-// ParseWhy returns the kind of that name.
+// ParseCauseKind returns the CauseKind with the given name.
 func ParseWhy(name string) (Why, error) { return parseEnum[Why]("cause", whyNames, name) }
 
-// Request is what a client asks of the cluster. The types of this file are the only ones.
+// Request is an operation that a client can submit in a ClientRequest. Only this package implements it.
 type Request interface{ request() }
 
-// Requests about applications and processes, named as the XML-RPC methods. Wait asks for the Reply when the job is done.
+// These requests are named after Supvisors' XML-RPC methods. If Wait is true, the Reply is delayed until the
+// job has finished.
 type (
 	// StartApplication starts a managed application.
 	StartApplication struct {
@@ -346,7 +364,8 @@ type (
 		ExtraArgs string
 		Wait      bool
 	}
-	// StartAny starts one of the stopped processes that match; Namespecs are the candidates in order of preference.
+	// StartAny starts the first stopped process that Match accepts and that some node can run. Regex is used
+	// only in the error message.
 	StartAny struct {
 		Strategy  rules.StartingStrategy
 		Regex     string
@@ -354,7 +373,8 @@ type (
 		ExtraArgs string
 		Wait      bool
 	}
-	// StopProcesses stops a process or a whole group wherever it runs; On restricts it to some nodes.
+	// StopProcesses stops a process or a whole group on every node where it runs, or only on the nodes listed
+	// in On.
 	StopProcesses struct {
 		Namespec string
 		On       []string
@@ -367,32 +387,36 @@ type (
 		ExtraArgs string
 		Wait      bool
 	}
-	// TestStartApplication predicts where StartApplication would start what. The result is a []Prediction.
+	// TestStartApplication predicts on which nodes StartApplication would start the processes. The result is a
+	// []Prediction.
 	TestStartApplication struct {
 		Strategy rules.StartingStrategy
 		Name     string
 	}
-	// TestStartProcess predicts where StartProcesses would start what. The result is a []Prediction.
+	// TestStartProcess predicts on which nodes StartProcesses would start the processes. The result is a
+	// []Prediction.
 	TestStartProcess struct {
 		Strategy rules.StartingStrategy
 		Namespec string
 	}
-	// WhatIf predicts what a start would do from rest: of an application, or of a process alone, while some nodes are down. The result is a
-	// []Prospect. Nothing is changed by it, and it may be asked in any state.
+	// WhatIf predicts the start of an application or of single processes, assuming that they are stopped and
+	// that the nodes in Down are down. The result is a []PredictedStart. The request changes nothing and is
+	// allowed in every state.
 	WhatIf struct {
 		Strategy    rules.StartingStrategy
-		Application string   // "" with Processes
-		Processes   []string // namespecs, none with Application
+		Application string   // Application is empty if Processes is set.
+		Processes   []string // Processes holds names of the form "group:process".
 		Down        []string
 	}
 	// Conciliate applies a conciliation strategy to the conflicts.
 	Conciliate struct{ Strategy rules.ConciliationStrategy }
-	// RestartSequence goes through DISTRIBUTION again.
+	// RestartSequence repeats the automatic start of applications that the state DISTRIBUTION performs.
 	RestartSequence struct{ Wait bool }
-	// EndSync ends the synchronization, with a Master when one is named.
+	// EndSync ends the state SYNCHRONIZATION. If Master is not empty, that node becomes the Master.
 	EndSync struct{ Master string }
-	// Restart restarts all nodes, Shutdown shuts them down, after the stop sequence.
-	Restart  struct{}
+	// Restart stops all applications in sequence and then restarts all nodes.
+	Restart struct{}
+	// Shutdown stops all applications in sequence and then shuts down all nodes.
 	Shutdown struct{}
 )
 
@@ -412,7 +436,7 @@ func (EndSync) request()              {}
 func (Restart) request()              {}
 func (Shutdown) request()             {}
 
-// Prediction is one line of a test_start answer.
+// Prediction is the predicted outcome for one process in the reply to TestStartApplication or TestStartProcess.
 type Prediction struct {
 	Namespec    process.Namespec
 	State       process.State
@@ -420,27 +444,27 @@ type Prediction struct {
 	Identifiers []string
 }
 
-// Prospect is what a WhatIf found out about one process, in the order of the starts.
+// PredictedStart is the outcome of a WhatIf request for one process. The reply lists them in start order.
 type Prospect struct {
 	Namespec process.Namespec
-	Number   int           // in the start sequence
-	State    process.State // RUNNING, EXITED or FATAL
-	Node     string        // "" for none
-	Reason   string        // of FATAL
-	Choices  []Choice      // all nodes
+	Number   int           // Number is the start_sequence of the process.
+	State    process.State // State is RUNNING, EXITED or FATAL.
+	Node     string        // Node is the chosen node, or "" if no node can run the process.
+	Reason   string        // Reason explains the state FATAL.
+	Choices  []Choice      // Choices has one entry for each node of the cluster.
 }
 
-// Choice is what speaks against a node for a start.
+// NodeChoice describes how one node was rated as a candidate for a start.
 type Choice struct {
 	Node   string
-	Load   int    // of the node before the start, in percent
-	Reason string // "" for nothing
+	Load   int    // Load is the load of the node before the start, in percent.
+	Reason string // Reason says why the node was rejected. It is empty if the node is suitable.
 }
 
-// Reason classifies why a request was refused; the doors turn it into a fault.
+// Reason classifies why a request failed. The API layers convert it into a fault code.
 type Reason int
 
-// The reasons.
+// The values of Reason.
 const (
 	BadState Reason = iota
 	BadName
@@ -461,10 +485,10 @@ var reasonNames = []string{"BAD_SUPVISORS_STATE", "BAD_NAME", "NOT_MANAGED", "AL
 // String returns the name of the fault in Supervisor or Supvisors.
 func (r Reason) String() string { return enumName(reasonNames, int(r)) }
 
-// RequestError is the refusal or the failure of a request.
+// RequestError is the error for a request that was rejected or has failed.
 type RequestError struct {
 	Reason Reason
-	Text   string // as Supvisors puts it behind the name of the fault
+	Text   string // Text is the message that Supvisors puts after the name of the fault.
 }
 
 // Error returns the text.

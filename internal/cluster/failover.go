@@ -9,9 +9,10 @@ import (
 	"github.com/supvisors/supvisors/rules"
 )
 
-// A process under QUORUM that should run and is FATAL moves to the next node, if its strategy is RESTART_PROCESS or its
-// takeover_check has failed. It visits each node once. After that, only the nodes that have failed the check are tried
-// again, because such a node may catch up without a user. Every node follows the failures, and the Master acts.
+// When a process with partition_policy QUORUM should run and is FATAL, it fails over to the next node, provided
+// that its strategy is RESTART_PROCESS or its takeover_check has failed. Each node is tried once. After that,
+// only nodes that failed the takeover_check are retried, because such a node may catch up on its own. Every
+// node tracks the failures, but only the Master acts on them.
 
 const (
 	// stableUptime is how long a process must have been RUNNING for its earlier failures to be forgotten.
@@ -21,18 +22,23 @@ const (
 	longestCheckPause = 30 * time.Second
 )
 
-// failover is the state of the moves of one process. Its zero value means that the process has not failed.
+// failover tracks the attempts to move one failed process to another node. The zero value means that the
+// process has not failed.
 type failover struct {
-	failedOn []string // the identifiers of the nodes on which it has been FATAL
-	isDue    bool     // a node has failed since the Master last planned a start
+	// failedOn lists the identifiers of the nodes on which the process has been FATAL.
+	failedOn []string
+	// isDue is true if the process has failed on a node since the Master last planned a start.
+	isDue bool
 	// isSeekingNode is true if a takeover_check has failed since the process was last RUNNING.
 	isSeekingNode bool
-	rounds        int       // how often the takeover checks have been repeated
-	since         time.Time // the last failure or planned start
+	// rounds counts how often the takeover checks have been repeated.
+	rounds int
+	// since is the time of the last failure or planned start.
+	since time.Time
 }
 
-// hasFailedHere reports whether the process is FATAL because of its node, and not because the node was lost. The
-// receiver may be nil.
+// hasFailedHere reports whether the process is FATAL for a reason other than the loss or shutdown of its node.
+// The receiver may be nil.
 func (p *ProcessInfo) hasFailedHere() bool {
 	return p != nil && p.State == process.Fatal && p.SpawnErrKind != process.SpawnErrNodeLost && !p.Ends
 }
@@ -71,11 +77,11 @@ func (c *Core) needsFailover(p *proc) bool {
 		return false
 	}
 	mayMove := p.rules.RunningFailure == rules.RunningFailureRestartProcess || p.failover.isSeekingNode
-	// A roll-out judges the failure itself, and rolls back.
+	// A roll-out handles the failures of its own processes with a rollback.
 	return mayMove && c.isDesired(p) && !c.rollingOut.has(p.ns)
 }
 
-// failoverNodes returns the nodes that can take a process now, or would if it had not failed there.
+// failoverNodes returns the nodes that may run a process now, ignoring earlier failures on them.
 func (c *Core) failoverNodes(p *proc) []*node {
 	return matching(c.eligibleNodes(p), func(n *node) bool { return c.mayRunOn(p, n) })
 }
@@ -146,7 +152,7 @@ func (cmd *command) hasTriedTakeoverCheck() bool {
 	})
 }
 
-// untriedFilter refuses the nodes on which a start of the job has failed before the job began.
+// untriedFilter rejects the nodes on which any start of the job has already failed.
 func (j *job) untriedFilter(n *node) string {
 	for cmd := range j.commands() {
 		if why := triedFilter(cmd)(n); why != "" {
@@ -156,7 +162,8 @@ func (j *job) untriedFilter(n *node) string {
 	return ""
 }
 
-// allowedInstances returns the nodes that are up, serve, have the process and are allowed by its identifiers rule.
+// allowedInstances returns the nodes that are up and Serving, have the process enabled, and match its
+// identifiers rule.
 func (v *View) allowedInstances(p *ProcessView) []*InstanceView {
 	var nodes []*InstanceView
 	for _, name := range p.Identifiers {
@@ -174,8 +181,8 @@ func (v *View) allowedInstances(p *ProcessView) []*InstanceView {
 	})
 }
 
-// explainFailover returns why a process under QUORUM has failed on each node that may run it. The result is empty if a
-// node is left. A node that is repeating its takeover_check does not count as left.
+// explainFailover describes why a process with partition_policy QUORUM has failed on each node that may run it.
+// It returns "" if an untried node remains. A node that is repeating its takeover_check counts as tried.
 func (v *View) explainFailover(p *ProcessView) string {
 	if p.Rules.Partition != rules.Quorum {
 		return ""
@@ -187,7 +194,8 @@ func (v *View) explainFailover(p *ProcessView) string {
 	for _, n := range v.allowedInstances(p) {
 		switch info := p.At(n.Identifier); {
 		case info.hasFailedHere():
-			hasFailure, hasCheckFailure = true, hasCheckFailure || info.hasFailedTakeoverCheck()
+			hasFailure = true
+			hasCheckFailure = hasCheckFailure || info.hasFailedTakeoverCheck()
 			reasons = append(reasons, n.Nick+": "+info.failure())
 		case info.WaitKind == process.WaitForTakeoverCheck:
 			isChecking = true

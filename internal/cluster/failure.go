@@ -9,18 +9,19 @@ import (
 	"github.com/supvisors/supvisors/rules"
 )
 
-// failureHandler keeps what must be done about running failures until the applications concerned have no other job. Where several
-// strategies meet in one application the most restricting one wins: stop the application, restart it, restart a process.
+// failureHandler queues the reactions to running failures until the affected application has no other job. If
+// several strategies apply to one application, the strongest wins: stopping the application, then restarting
+// the application, then restarting a single process.
 type failureHandler struct {
 	stop, restart []*application
 	processes     []*proc
-	// open are the failures that were added and whose jobs have not ended.
+	// open lists the failed processes whose repair is queued or still in progress.
 	open []*proc
 }
 
 func (h *failureHandler) busy() bool { return len(h.stop)+len(h.restart)+len(h.processes) > 0 }
 
-// waits reports whether something is to be done about an application when its jobs have ended.
+// hasWorkFor reports whether a stop or restart is queued for the application or one of its processes.
 func (h *failureHandler) waits(app *application) bool {
 	return slices.Contains(h.stop, app) || slices.Contains(h.restart, app) ||
 		slices.ContainsFunc(h.processes, func(p *proc) bool { return p.app == app })
@@ -37,7 +38,8 @@ func (h *failureHandler) addRestart(app *application) {
 		return
 	}
 	h.restart = appendNew(h.restart, app)
-	// the restart of the application brings the processes of its start sequence back
+	// Restarting the application also restarts the processes of its start sequence, so their entries are
+	// redundant.
 	h.processes = slices.DeleteFunc(h.processes, func(p *proc) bool {
 		return p.app == app && p.rules.StartSequence > 0
 	})
@@ -50,8 +52,9 @@ func (h *failureHandler) addProcess(p *proc) {
 	h.processes = appendNew(h.processes, p)
 }
 
-// add takes a failed process over, by its own strategy. When the whole application is down, restarting one process after the other
-// would ignore the start sequence: the strategy is promoted to RESTART_APPLICATION.
+// add queues the running failure strategy of a failed process. If the whole application is down,
+// RESTART_PROCESS is promoted to RESTART_APPLICATION, because restarting single processes would ignore the
+// start sequence.
 func (h *failureHandler) add(p *proc) {
 	h.open = appendNew(h.open, p)
 	switch p.rules.RunningFailure {
@@ -68,7 +71,7 @@ func (h *failureHandler) add(p *proc) {
 	}
 }
 
-// lostNames returns the failed processes that something is still to be done about.
+// lostNames returns the failed processes that still need a repair, for Modes.Lost.
 func (c *Core) lostNames() (names []process.Namespec) {
 	add := func(p *proc) {
 		if p.rules.RunningFailure != rules.RunningFailureContinue {
@@ -86,19 +89,26 @@ func (c *Core) lostNames() (names []process.Namespec) {
 	return distinct(names)
 }
 
-// loss is a process that is missing, and that no Master has taken care of yet.
+// loss is a process that is down and that no Master has handled yet. Every node keeps these entries, because
+// any node may become the next Master.
 type loss struct {
-	proc   *proc
-	at     time.Time // when this node has noticed
-	failed bool      // it was lost with its node or crashed: its strategy tells what to do
-	owed   bool      // it was about to be started
-	change uint64    // later ones than this only come when it has been started since
+	proc *proc
+	// at is when the local node noticed the loss.
+	at time.Time
+	// hasFailed is true if the process crashed or was lost with its node. Its running failure strategy then
+	// applies.
+	failed bool
+	// isPendingStart is true if some node was about to start the process.
+	owed bool
+	// obsoleteAfter is the highest ProcessInfo.Change that the process can reach without being started again.
+	change uint64
 }
 
-// lose keeps a failed process for the Master, whoever that is going to be.
+// recordLoss remembers a failed process, so that the current or the next Master repairs it.
 func (c *Core) lose(p *proc) { c.keep(loss{proc: p, failed: true}) }
 
-// owe keeps a start for the Master, of a process or an application that may be unknown by now.
+// recordPendingStart remembers that the Master must start a process, or an application if ns has no process
+// name. Unknown names are ignored.
 func (c *Core) owe(ns process.Namespec) {
 	p := c.find(ns)
 	if app := c.byApp[ns.Group]; app != nil && ns.Process == "" {
@@ -110,7 +120,8 @@ func (c *Core) owe(ns process.Namespec) {
 }
 
 func (c *Core) keep(l loss) {
-	l.at, l.change = c.now, l.proc.changes()+2+2*uint64(len(l.proc.running))
+	l.at = c.now
+	l.change = l.proc.changes() + 2 + 2*uint64(len(l.proc.running))
 	if i := slices.IndexFunc(c.lost, func(old loss) bool { return old.proc == l.proc }); i >= 0 {
 		l.failed = l.failed || c.lost[i].failed
 		l.owed = l.owed || c.lost[i].owed
@@ -124,13 +135,15 @@ func (c *Core) notLost(p *proc) {
 	c.lost = slices.DeleteFunc(c.lost, func(l loss) bool { return l.proc == p })
 }
 
-// seenTo drops what was missing of a process that has been started since, wherever that was, and perhaps stopped again.
+// clearObsoleteLoss drops the loss entry of a process that has been started on any node since the loss, even if
+// it has stopped again.
 func (c *Core) seenTo(p *proc) {
 	c.lost = slices.DeleteFunc(c.lost, func(l loss) bool { return l.proc == p && p.changes() > l.change })
 }
 
-// relieve drops the failures that the Master has dealt with: it was heard long enough after them, hears this node, and has
-// them no more among its own.
+// dropHandledLosses drops the losses that the Master has handled. A loss counts as handled if the Master sees
+// the local node, has sent a tick at least one tick period after the loss, and does not list the process as
+// lost or pending.
 func (c *Core) relieve() {
 	m := c.masterNode()
 	if len(c.lost) == 0 || m.modes.State != Operation || !c.stable() || !m.hears(c.self) {
@@ -142,7 +155,8 @@ func (c *Core) relieve() {
 	})
 }
 
-// takeOverLost makes what the others know to be lost the matter of the new Master.
+// takeOverLost copies the lost processes and pending starts of all running nodes when the local node becomes
+// Master.
 func (c *Core) takeOverLost() {
 	for _, n := range c.runners() {
 		for _, ns := range n.modes.Lost {
@@ -156,7 +170,7 @@ func (c *Core) takeOverLost() {
 	}
 }
 
-// repair hands the processes that were lost with a node, or during the election, to the failure handler (Master only).
+// repairLosses passes the recorded losses to the failure handler. Only the Master calls it.
 func (c *Core) repair() {
 	if c.endsLast() {
 		return
@@ -170,7 +184,7 @@ func (c *Core) repair() {
 			continue
 		}
 		if len(p.up()) > 0 || p == p.app.rest {
-			continue // it came back meanwhile, or is the matter of the distribution
+			continue // The process is up again, or DISTRIBUTION is responsible for starting it.
 		}
 		if l.failed {
 			if c.endOnFailure(p) {
@@ -186,7 +200,8 @@ func (c *Core) repair() {
 	c.runJobs()
 }
 
-// endOnFailure applies the strategies that concern all of Supvisors.
+// endOnFailure restarts or shuts down the whole cluster if the running failure strategy of p is RESTART or
+// SHUTDOWN. It reports whether p has one of these strategies.
 func (c *Core) endOnFailure(p *proc) bool {
 	s := p.rules.RunningFailure
 	if s != rules.RunningFailureRestart && s != rules.RunningFailureShutdown {
@@ -199,9 +214,10 @@ func (c *Core) endOnFailure(p *proc) bool {
 	return true
 }
 
-// crashEvent applies the strategies of a process that crashed on a node that lives. Restarting the process alone is Supervisor's
-// matter (autorestart). A process forced to FATAL never ran: nothing was running that could have failed. Who is not the Master keeps the
-// crash, as the Master may be gone without anybody having noticed.
+// handleCrash applies the running failure strategy of a process that crashed on a live node. Restarting a
+// single process is left to Supervisor's autorestart. A process with a forced state never ran, so it has no
+// running failure. Nodes other than the Master record the crash too, because the Master may already be gone
+// unnoticed.
 func (c *Core) crashEvent(p *proc, ran bool) {
 	switch s := p.rules.RunningFailure; {
 	case s == rules.RunningFailureContinue || s == rules.RunningFailureRestartProcess || c.state().closing():
@@ -214,7 +230,8 @@ func (c *Core) crashEvent(p *proc, ran bool) {
 	}
 }
 
-// restartAlone gives the restarts that the cluster has taken over back to this node, or takes them again.
+// setStandaloneAutorestart re-enables the local autorestart of processes whose crashes the cluster normally
+// handles, if isStandalone is true. Otherwise it disables their autorestart again.
 func (c *Core) restartAlone(alone bool) {
 	for _, app := range c.apps {
 		for _, p := range app.procs {
@@ -229,7 +246,7 @@ func (c *Core) restartAlone(alone bool) {
 	}
 }
 
-// triggerFailures plans what the failure handler holds, except for applications that still have jobs.
+// triggerFailures creates jobs for the queued failure reactions, except for applications that still have a job.
 func (c *Core) triggerFailures() {
 	idle := func(app *application) bool { return c.starter.job(app) == nil && c.stopper.job(app) == nil }
 	h := &c.failures
@@ -249,12 +266,13 @@ func (c *Core) triggerFailures() {
 	})
 	var ready []*proc
 	h.processes = slices.DeleteFunc(h.processes, func(p *proc) bool {
-		if idle(p.app) && len(p.up()) == 0 { // else a job of its application has brought it back meanwhile
+		// Skip a process that another job of its application has started in the meantime.
+		if idle(p.app) && len(p.up()) == 0 {
 			ready = append(ready, p)
 		}
 		return idle(p.app)
 	})
-	// several processes of one application go into one job
+	// Plan the restarts only after the selection, so that all processes of one application share one job.
 	for _, p := range ready {
 		c.restartProcess(p, p.app.rules.StartingStrategy, p.args, true, Cause{Why: ByFailure})
 	}
@@ -268,9 +286,10 @@ func appendNew[T comparable](list []T, v T) []T {
 	return append(list, v)
 }
 
-// distinct drops from a list, in place, what stands in it before. For long lists it is the quicker way than appendNew.
+// distinct removes duplicates from list in place, keeping the first occurrence. For long lists it is faster
+// than repeated calls of appendNew.
 func distinct[T comparable](list []T) []T {
-	if len(list) < 16 { // for which a map is the slower way
+	if len(list) < 16 { // For short lists, a linear search is faster than a map.
 		kept := list[:0]
 		for _, v := range list {
 			kept = appendNew(kept, v)
@@ -285,7 +304,7 @@ func distinct[T comparable](list []T) []T {
 	})
 }
 
-// conciliateAll applies the strategy of the configuration to all conflicts (Master only).
+// conciliateAll applies the configured conciliation_strategy to all conflicts. Only the Master calls it.
 func (c *Core) conciliateAll() {
 	c.conciliated = c.conflicts()
 	c.conciliatedAt = c.now
@@ -299,9 +318,9 @@ func (c *Core) conciliate(strategy rules.ConciliationStrategy) {
 		switch strategy {
 		case rules.ConciliationUser:
 			c.endSurplus(p)
-		case rules.Senicide: // the youngest stays
+		case rules.Senicide: // The copy with the shortest uptime stays.
 			c.keepOne(p, slices.MinFunc)
-		case rules.Infanticide: // the oldest stays
+		case rules.Infanticide: // The copy with the longest uptime stays.
 			c.keepOne(p, slices.MaxFunc)
 		case rules.ConciliationStop:
 			c.stopProcess(p, nil, true, Cause{Why: ByConflict})
@@ -315,7 +334,8 @@ func (c *Core) conciliate(strategy rules.ConciliationStrategy) {
 	c.runJobs()
 }
 
-// keepOne stops a process everywhere but on the node that choose takes by uptime. Where it is about to end it does not count.
+// keepOne stops all copies of a process except the copy that choose selects by uptime. Copies that are already
+// STOPPING are ignored.
 func (c *Core) keepOne(p *proc, choose func([]*node, func(a, b *node) int) *node) {
 	up := p.up()
 	if len(up) < 2 {
@@ -325,7 +345,7 @@ func (c *Core) keepOne(p *proc, choose func([]*node, func(a, b *node) int) *node
 	c.stopProcess(p, slices.DeleteFunc(up, func(n *node) bool { return n == keep }), true, Cause{Why: ByConflict})
 }
 
-// uptime is how long a process is up on a node now, by the node's own clock.
+// uptime returns how many seconds a process has been up on a node, measured with that node's clock.
 func (c *Core) uptime(p *proc, n *node) float64 {
 	info := *p.infos[n]
 	if !n.tickAt.IsZero() {

@@ -23,11 +23,11 @@ const failureRules = `
 var failurePrograms = []string{"shop:stop", "shop:restart", "shop:process", "shop:single", "shop:continue",
 	"shop:shutdown", "shop:reboot"}
 
-// TestFailurePriorities: of several strategies in one application the most restricting one wins, in whatever order they come.
+// TestFailurePriorities checks that the strongest of several strategies in one application wins, in any order.
 func TestFailurePriorities(t *testing.T) {
 	for _, c := range []struct {
 		failed        []string
-		running       bool // something of the application still runs
+		running       bool // running is true if a process of the application is still up.
 		stop, restart bool
 		processes     []string
 	}{
@@ -35,9 +35,11 @@ func TestFailurePriorities(t *testing.T) {
 		{[]string{"shop:process"}, true, false, false, []string{"shop:process"}},
 		{[]string{"shop:process", "shop:single"}, true, false, false, []string{"shop:process", "shop:single"}},
 		{[]string{"shop:restart", "shop:process"}, true, false, true, nil},
-		{[]string{"shop:restart", "shop:single"}, true, false, true, []string{"shop:single"}}, // not in the start sequence
+		// shop:single is not in the start sequence, so it needs its own restart.
+		{[]string{"shop:restart", "shop:single"}, true, false, true, []string{"shop:single"}},
 		{[]string{"shop:stop", "shop:restart", "shop:process", "shop:single"}, true, true, false, nil},
-		{[]string{"shop:process"}, false, false, true, nil}, // promoted
+		// RESTART_PROCESS is promoted to RESTART_APPLICATION, because the application is down.
+		{[]string{"shop:process"}, false, false, true, nil},
 		{[]string{"shop:single"}, false, false, false, []string{"shop:single"}},
 		{[]string{"shop:single", "shop:process"}, false, false, true, []string{"shop:single"}},
 		{[]string{"shop:process", "shop:process"}, true, false, false, []string{"shop:process"}},
@@ -70,7 +72,7 @@ func TestFailurePriorities(t *testing.T) {
 	}
 }
 
-// TestCrash: what the Master does about a crash, and that nobody else does it.
+// TestCrash checks how the Master reacts to a crash, and that other nodes do not react.
 func TestCrash(t *testing.T) {
 	for _, c := range []struct {
 		process string
@@ -78,7 +80,7 @@ func TestCrash(t *testing.T) {
 		orders  []string
 	}{
 		{"shop:continue", Operation, nil},
-		{"shop:process", Operation, nil}, // autorestart's matter
+		{"shop:process", Operation, nil}, // The node's autorestart handles this crash.
 		{"shop:stop", Operation, []string{"stop_process shop:single on n2"}},
 		{"shop:restart", Operation, []string{"stop_process shop:single on n2"}},
 		{"shop:shutdown", ShuttingDown, []string{"stop_process shop:single on n2"}},
@@ -100,7 +102,7 @@ func TestCrash(t *testing.T) {
 	}
 }
 
-// TestCrashOfForced: a process that was forced to FATAL had not run, so nothing that ran has failed.
+// TestCrashOfForced checks that a process forced to FATAL does not trigger a running failure strategy.
 func TestCrashOfForced(t *testing.T) {
 	l := operation(t, failureRules, nil, failurePrograms...)
 	l.process("n2", "shop:single", process.Starting, process.Running)
@@ -112,7 +114,8 @@ func TestCrashOfForced(t *testing.T) {
 	l.wantOrders()
 }
 
-// TestStartingFailureIsNoRunningFailure: a program that cannot start would keep the cluster in DISTRIBUTION for ever.
+// TestStartingFailureIsNoRunningFailure guards against a program that cannot start keeping the cluster in
+// DISTRIBUTION forever.
 func TestStartingFailureIsNoRunningFailure(t *testing.T) {
 	for _, name := range []string{"shop:stop", "shop:restart", "shop:shutdown"} {
 		l := operation(t, failureRules, nil, failurePrograms...)
@@ -125,7 +128,7 @@ func TestStartingFailureIsNoRunningFailure(t *testing.T) {
 	}
 }
 
-// TestCrashDuringElection: whoever becomes the Master takes care of it.
+// TestCrashDuringElection checks that the next Master handles a crash that happened during the election.
 func TestCrashDuringElection(t *testing.T) {
 	l := operation(t, failureRules, nil, failurePrograms...)
 	for _, name := range []string{"shop:restart", "shop:continue", "shop:process"} {
@@ -145,7 +148,8 @@ func TestCrashDuringElection(t *testing.T) {
 		"start_process shop:restart on n1", "start_process shop:stop on n1")
 }
 
-// TestRepair: what was lost with a node, by strategy; what came back meanwhile is left alone.
+// TestRepair checks the repair of a lost node's processes for each strategy. Processes that are up again are
+// skipped.
 func TestRepair(t *testing.T) {
 	for name, want := range map[string][]string{
 		"shop:continue": nil,
@@ -175,7 +179,8 @@ func TestRepair(t *testing.T) {
 	l.wantOrders()
 }
 
-// TestRepairIsLost: a failure stays one until its repair has come to an end, whatever becomes of the node that was to repair it.
+// TestRepairIsLost checks that a failure is remembered until its repair has finished, even if the repair is
+// interrupted.
 func TestRepairIsLost(t *testing.T) {
 	const text = `<application name="shop"><programs>
 		<program name="db"><identifiers>n3,n2,n1</identifiers><start_sequence>1</start_sequence><required>true</required>
@@ -202,7 +207,7 @@ func TestRepairIsLost(t *testing.T) {
 		}
 	}
 
-	// an election takes the jobs away
+	// An election drops the repair job.
 	l := begin(t)
 	l.peerModes("n2", l.modes(Election, "").with("n3", InstanceStopped))
 	l.wantState(Election)
@@ -212,7 +217,7 @@ func TestRepairIsLost(t *testing.T) {
 	l.peerModes("n2", l.modes(Election, "n1").with("n3", InstanceStopped))
 	l.wantOrders("start_process shop:db on n2")
 
-	// it has ended
+	// The repair finishes.
 	l.process("n2", "shop:db", process.Starting, process.Running)
 	l.peerModes("n2", l.modes(Election, "").with("n3", InstanceStopped))
 	l.wantState(Election)
@@ -221,7 +226,8 @@ func TestRepairIsLost(t *testing.T) {
 	}
 }
 
-// TestTakeOver: a new Master repairs what the others have seen go down, also when it was that node itself.
+// TestTakeOver checks that a new Master repairs the losses that other nodes saw, even if it was the lost node
+// itself.
 func TestTakeOver(t *testing.T) {
 	l := newLab(t, failureRules, nil, failurePrograms...)
 	l.join("n2", failurePrograms...)
@@ -231,7 +237,7 @@ func TestTakeOver(t *testing.T) {
 	l.step(PeerReport{Report: r})
 	l.wantOrders("start_process shop:single on n1")
 
-	// a follower tells of what it knows, as long as it must be known
+	// A follower publishes a loss until the Master has handled it.
 	l = slave(t, failureRules, nil, failurePrograms...)
 	l.process("n3", "shop:single", process.Starting, process.Running)
 	l.process("n3", "shop:continue", process.Starting, process.Running)
@@ -249,7 +255,8 @@ func TestTakeOver(t *testing.T) {
 	}
 }
 
-// TestCrashUnseenByMaster: who follows keeps a crash until the Master was heard of long enough after it, or somebody has started the process.
+// TestCrashUnseenByMaster checks that a follower remembers a crash until the Master has sent a sufficiently
+// late tick, or the process has been started.
 func TestCrashUnseenByMaster(t *testing.T) {
 	for _, tc := range []struct {
 		name string
@@ -283,7 +290,8 @@ func TestCrashUnseenByMaster(t *testing.T) {
 	}
 }
 
-// TestOwed: what a node was about to start when it is lost, or its jobs end with an election, is started by the Master; nobody is told that it was.
+// TestOwed checks that the Master takes over the pending starts of a job that an election or a node loss
+// interrupted, and that no client is told the job succeeded.
 func TestOwed(t *testing.T) {
 	const rules = `<application name="shop"><programs>
 		<program name="db"><start_sequence>1</start_sequence></program><program name="web"><start_sequence>2</start_sequence></program></programs></application>`
@@ -312,13 +320,13 @@ func TestOwed(t *testing.T) {
 		t.Errorf("tells of %q in the election", got)
 	}
 	l.peerModes("n2", l.modes(Election, "n1"))
-	l.wantOrders("start_process shop:web on n1") // the other one still runs
+	l.wantOrders("start_process shop:web on n1") // The other process is still running.
 	l.process("n1", "shop:web", process.Starting)
 	if got := owed(l); got != nil {
 		t.Errorf("still tells of %q", got)
 	}
 
-	// the node that had the job is lost
+	// The node that ran the job is lost.
 	l = operation(t, rules, nil, both...)
 	m := l.modes(Operation, "n1")
 	m.Owed = []process.Namespec{process.ParseNamespec("shop:db"), process.ParseNamespec("shop:gone")}
@@ -328,7 +336,8 @@ func TestOwed(t *testing.T) {
 	l.wantOrders("start_process shop:db on n1")
 }
 
-// TestDoneIsDone: a wait_exit program that has ended as expected runs again for a client or for RESTART_APPLICATION, and for nothing else.
+// TestDoneIsDone checks that a completed wait_exit program runs again only for a client or for
+// RESTART_APPLICATION.
 func TestDoneIsDone(t *testing.T) {
 	const text = `<application name="shop"><start_sequence>1</start_sequence><programs>
 		<program name="load"><start_sequence>1</start_sequence><wait_exit>true</wait_exit></program>
@@ -336,7 +345,7 @@ func TestDoneIsDone(t *testing.T) {
 	begin := func(strategy string) *lab {
 		l := newLab(t, strings.ReplaceAll(text, "STRATEGY", strategy), nil, "shop:load", "shop:db")
 		l.join("n2", "shop:load", "shop:db")
-		r := l.report("n3", "shop:load", "shop:db") // n3 knows more than the Master
+		r := l.report("n3", "shop:load", "shop:db") // Only n3 knows that shop:load is done.
 		r.Modes.Done = []Done{{process.ParseNamespec("shop:load"), 4}}
 		l.step(PeerJoined{Identity: Identity{Identifier: "n3", Nick: "n3"}})
 		l.step(PeerReport{Report: r})
@@ -361,7 +370,8 @@ func TestDoneIsDone(t *testing.T) {
 	}
 }
 
-// TestRepairWaitsForExit: a wait_exit program that is started again holds up the repair of what comes after it, also of what is lost later.
+// TestRepairWaitsForExit checks that a restarted wait_exit program delays the repair of later processes in the
+// sequence, including processes that are lost afterwards.
 func TestRepairWaitsForExit(t *testing.T) {
 	l := operation(t,
 		`<application name="shop"><running_failure_strategy>RESTART_PROCESS</running_failure_strategy><programs>
@@ -380,7 +390,7 @@ func TestRepairWaitsForExit(t *testing.T) {
 	l.wantOrders("start_process shop:web on n1")
 }
 
-// TestFailureWaitsForJobs: an application that has jobs is left alone until they are done.
+// TestFailureWaitsForJobs checks that a failure strategy waits until the jobs of the application have finished.
 func TestFailureWaitsForJobs(t *testing.T) {
 	l := operation(t, failureRules, nil, failurePrograms...)
 	l.process("n2", "shop:stop", process.Starting, process.Running)
@@ -394,7 +404,8 @@ func TestFailureWaitsForJobs(t *testing.T) {
 	l.wantOrders("stop_process shop:single on n1")
 }
 
-// TestConciliationStrategies: shop:process is up on n1 for 30 s, on n2 for 10 s and on its way down on n3.
+// TestConciliationStrategies checks each strategy on a process that has been up for 30 s on n1 and for 10 s on
+// n2, and is stopping on n3.
 func TestConciliationStrategies(t *testing.T) {
 	for strategy, want := range map[rules.ConciliationStrategy][]string{
 		rules.Senicide:                   {"stop_process shop:process on n1"},
@@ -429,7 +440,8 @@ func TestConciliationStrategies(t *testing.T) {
 	}
 }
 
-// TestConciliationAgain: the Master takes up what comes later at once, and after a while what did not go away.
+// TestConciliationAgain checks that the Master handles a new conflict at once, and retries an old one after a
+// pause.
 func TestConciliationAgain(t *testing.T) {
 	l := operation(t, failureRules, func(cfg *Config) { cfg.Conciliation = rules.Infanticide }, failurePrograms...)
 	both := func(name string) {
@@ -439,7 +451,7 @@ func TestConciliationAgain(t *testing.T) {
 	}
 	both("shop:single")
 	l.wantOrders("stop_process shop:single on n3")
-	both("shop:process") // while the first one is in progress
+	both("shop:process") // This conflict begins while the first one is being resolved.
 	l.wantOrders()
 	l.process("n3", "shop:single", process.Stopping, process.Stopped)
 	l.wantOrders("stop_process shop:process on n3")
@@ -454,7 +466,7 @@ func TestConciliationAgain(t *testing.T) {
 	l.wantOrders("stop_process shop:process on n3")
 }
 
-// TestKeptIsLost: the one that a conciliation keeps goes down with its node while the duplicate is still on its way down elsewhere.
+// TestKeptIsLost covers the loss of the copy that a conciliation kept, while the duplicate is still stopping.
 func TestKeptIsLost(t *testing.T) {
 	keepOldest := func(cfg *Config) { cfg.Conciliation = rules.Infanticide }
 	conflict := func(l *lab, kept, other string) {
@@ -468,11 +480,11 @@ func TestKeptIsLost(t *testing.T) {
 	l.process("n2", "shop:process", process.Stopping)
 	l.step(PeerLeft{Identifier: "n3"})
 	l.wantOrders()
-	l.wantState(Conciliation) // until it is up again
+	l.wantState(Conciliation) // The state lasts until the process is up again.
 	l.process("n2", "shop:process", process.Stopped)
 	l.wantOrders("start_process shop:process on n1")
 
-	// it was on the Master: the others tell the next one, whoever that is
+	// If the kept copy ran on the Master, the other nodes report the loss to the next Master.
 	l = slave(t, failureRules, keepOldest, failurePrograms...)
 	conflict(l, "n2", "n3")
 	l.process("n3", "shop:process", process.Stopping)
@@ -482,7 +494,8 @@ func TestKeptIsLost(t *testing.T) {
 	}
 }
 
-// TestAutorestartAlone: a node that is in no cluster restarts its processes itself, whatever their strategies say.
+// TestAutorestartAlone checks that a standalone node restarts its own processes, regardless of their
+// strategies.
 func TestAutorestartAlone(t *testing.T) {
 	l := operation(t, failureRules, nil, failurePrograms...)
 	list := func() (names []string) {
@@ -510,7 +523,8 @@ func TestAutorestartAlone(t *testing.T) {
 	}
 }
 
-// TestLossIsSeenTo: what was lost while this node heard nobody, and was started and stopped since, is nobody's matter any more.
+// TestLossIsSeenTo checks that a process needs no repair if it was lost, started and stopped again while the
+// local node was disconnected.
 func TestLossIsSeenTo(t *testing.T) {
 	l := slave(t, failureRules, nil, failurePrograms...)
 	l.process("n3", "shop:single", process.Starting, process.Running)
@@ -522,7 +536,8 @@ func TestLossIsSeenTo(t *testing.T) {
 	r.Modes, r.Seq = l.modes(Election, "n2"), 20
 	for i := range r.Processes {
 		if p := &r.Processes[i]; p.Name == "single" {
-			p.Stop, p.Change = 1, l.proc("shop:single").changes()+4 // STARTING, RUNNING, STOPPING, STOPPED
+			// The process went through a full start and stop.
+			p.Stop, p.Change = 1, l.proc("shop:single").changes()+4
 		}
 	}
 	l.step(PeerReport{Report: r})
@@ -531,7 +546,7 @@ func TestLossIsSeenTo(t *testing.T) {
 	}
 }
 
-// TestBroughtBack: what another job of its application has started meanwhile is not restarted for a failure before that.
+// TestBroughtBack checks that a failed process is not restarted if another job has started it in the meantime.
 func TestBroughtBack(t *testing.T) {
 	l := operation(t, failureRules, nil, failurePrograms...)
 	l.ask(StartProcesses{Namespec: "shop:single"})

@@ -5,11 +5,12 @@ import (
 	"time"
 )
 
-// ForgetInstance takes an instance that was discovered and is lost out of the lists of all instances. It is discovered again if it comes back.
+// ForgetInstance removes a discovered node that is lost from the node lists of all nodes. If the node returns,
+// it is discovered again.
 type ForgetInstance struct{ Identifier string }
 
-// ForgetOld takes the instances that were discovered, are lost and have not been heard since a time out of the list of this one. Else names
-// that are used once, as those of containers, would stay for ever.
+// ForgetOld removes the discovered nodes that are lost, and whose last tick is older than Since, from the local
+// node list. Otherwise single-use names, such as those of containers, would accumulate forever.
 type ForgetOld struct{ Since time.Time }
 
 func (ForgetInstance) request() {}
@@ -39,7 +40,7 @@ func (c *Core) askForget(identifier string) error {
 	return nil
 }
 
-// forgetLost forgets what another instance was asked to forget, unless it is known better here.
+// forgetLost handles a ForgetLost order. The node is kept if the local node still sees it or may not forget it.
 func (c *Core) forgetLost(identifier string) {
 	if n := c.byID[identifier]; n != nil && n.forgettable() {
 		c.forget(n)
@@ -48,7 +49,8 @@ func (c *Core) forgetLost(identifier string) {
 
 func (c *Core) forgetOld(since time.Time) {
 	for _, n := range slices.Clone(c.nodes) {
-		if n.forgettable() && n.state != InstanceIsolated && n.tickAt.Before(since) { // who is isolated would be discovered anew, and taken in
+		// Isolated nodes are kept, because a forgotten node would be discovered and admitted again.
+		if n.forgettable() && n.state != InstanceIsolated && n.tickAt.Before(since) {
 			c.forget(n)
 		}
 	}

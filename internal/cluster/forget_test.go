@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// TestForgetInstance: a lost node is forgotten everywhere, one that is configured or up is not.
+// TestForgetInstance checks that all nodes forget a lost node, and that a configured or running node is kept.
 func TestForgetInstance(t *testing.T) {
 	l := operation(t, "", nil, "a")
 	l.c.cfg.Discovery = true
@@ -47,13 +47,14 @@ func TestForgetInstance(t *testing.T) {
 	}
 }
 
-// TestForgetOld: who was discovered and is lost stays in the list for a time, in which it may come back; who is configured or isolated stays.
+// TestForgetOld checks that a discovered node is forgotten some time after its loss, and that configured and
+// isolated nodes are kept.
 func TestForgetOld(t *testing.T) {
 	l := operation(t, "", nil, "a")
 	l.c.cfg.Discovery = true
 	for _, nick := range []string{"n4", "n5", "n6"} {
 		l.step(PeerJoined{Identity: Identity{Identifier: nick, Nick: nick}})
-		if nick != "n4" { // which is never heard
+		if nick != "n4" { // n4 never sends a Report.
 			l.step(PeerReport{Report: l.report(nick, "a")})
 		}
 	}

@@ -7,17 +7,21 @@ import (
 	"github.com/supvisors/supvisors/rules"
 )
 
-// Under the partition_policy FREEZE, only the part of a cluster that runs a process may start it again. Every other part freezes it. If the process is
-// down when the network breaks, all parts freeze it, because a start may be under way in any of them. The nodes copy these records from each other, so
-// a Master that has not seen the loss knows them too.
+// With partition_policy FREEZE, only the side of a network partition that runs a process may restart it. All
+// other sides freeze the process, which means that they do not start it. If the process is down when the
+// partition begins, all sides freeze it, because any of them may be starting it. Nodes copy the Frozen records
+// from each other, so that a Master that missed the partition also obeys them.
 
 // Frozen records that a lost node may run a process, so the cluster must not start it.
 type Frozen struct {
 	Namespec process.Namespec `json:"namespec"`
 	Node     string           `json:"node"`
-	Nick     string           `json:"nick"`          // for peers that have never met the node
-	Ran      bool             `json:"ran,omitempty"` // the process was up there; else the node could have started it since
-	Since    float64          `json:"since"`         // seconds since the Epoch
+	// Nick is the display name of the lost node, for peers that have never been in contact with it.
+	Nick string `json:"nick"`
+	// Ran is true if the process was up on the lost node. Otherwise the node may have started it since.
+	Ran bool `json:"ran,omitempty"`
+	// Since is when the process was frozen, in seconds since the Unix epoch.
+	Since float64 `json:"since"`
 }
 
 func (f *Frozen) reason() string {
@@ -27,7 +31,8 @@ func (f *Frozen) reason() string {
 	return "frozen: " + f.Nick + " is lost, and may have started it"
 }
 
-// freeze records the processes that a node may run after its loss. It must be called before its processes are taken away.
+// freezeProcessesOf creates Frozen records for the processes that a lost node may be running. It must be called
+// before loseProcesses.
 func (c *Core) freeze(n *node) {
 	for _, app := range c.apps {
 		for _, p := range app.procs {
@@ -41,8 +46,8 @@ func (c *Core) freeze(n *node) {
 	c.reviewFrozen()
 }
 
-// frozenBy returns the record, without its time, that the loss of a node would leave for a process. It also reports
-// whether the process is under FREEZE and the node may run it.
+// frozenBy returns the Frozen record that the loss of n would create for p, without the timestamp. The result
+// mayRun is true if p has partition_policy FREEZE and n may be running it.
 func (c *Core) frozenBy(p *proc, n *node) (f Frozen, mayRun bool) {
 	if p.rules.Partition != rules.Freeze || p.infos[n] == nil {
 		return Frozen{}, false
@@ -55,7 +60,7 @@ func (c *Core) frozenBy(p *proc, n *node) (f Frozen, mayRun bool) {
 	return f, f.Ran || slices.Contains(c.allowedNodes(allowed), n)
 }
 
-// distinctFrozen drops, in place, the records that repeat an earlier one.
+// distinctFrozen removes duplicate records from list in place, ignoring their nicks and timestamps.
 func distinctFrozen(list []Frozen) []Frozen {
 	seen := map[Frozen]bool{}
 	return slices.DeleteFunc(list, func(f Frozen) bool {
@@ -66,8 +71,9 @@ func distinctFrozen(list []Frozen) []Frozen {
 	})
 }
 
-// stillFrozen reports whether a record holds. It ends when the node is back or was removed, or when a user has started the process. If the process
-// was down at the loss, any start ends it: the other parts have frozen the process too.
+// isStillFrozen reports whether a Frozen record still applies. A record ends when its node returns, leaves or
+// is revoked, or when a user starts the process. If the process was down when the node was lost, any start ends
+// the record, because the other sides of the partition have frozen the process too.
 func (c *Core) stillFrozen(f Frozen) bool {
 	heard := func(n *node) bool { return n.state == InstanceChecked || n.state == InstanceRunning }
 	if n := c.byID[f.Node]; n != nil && (n == c.self || heard(n) || n.revoked || c.hasLeft(n)) {
@@ -78,8 +84,9 @@ func (c *Core) stillFrozen(f Frozen) bool {
 		!slices.ContainsFunc(p.up(), func(n *node) bool { return heard(n) && (!f.Ran || !p.infos[n].ByCluster) })
 }
 
-// reviewFrozen merges the records of all nodes and drops those that have ended. This node obeys a record about a node that it does not know, but does not
-// pass it on: else the record would outlive the removal of that node.
+// reviewFrozen merges the Frozen records of all nodes and drops those that have ended. The local node obeys a
+// record about an unknown node but does not republish it, because the record would otherwise outlive the
+// removal of that node.
 func (c *Core) reviewFrozen() {
 	c.reviewRecalled()
 	all := slices.DeleteFunc(slices.Clone(c.self.modes.Frozen), c.ofUnknownNode)
@@ -113,13 +120,14 @@ func (c *Core) reviewFrozen() {
 
 func (c *Core) ofUnknownNode(f Frozen) bool { return c.byID[f.Node] == nil }
 
-// heldBack reports whether a start must not happen because its process is frozen. A user may start it, but not by a request from before the loss.
+// isBlockedByFreeze reports whether a start must be skipped because its process is frozen. A user's request
+// overrides the freeze, unless the request was made before the node was lost.
 func (cmd *command) heldBack() bool {
 	return cmd.proc.frozen != nil && (cmd.cause.Why != ByRequest || cmd.proc.overtaken)
 }
 
-// postpone keeps the start of a frozen process for the time when the node is back. The rest of the sequence does not start without a required
-// process, but the application is not stopped.
+// postponeFrozenStart keeps the start of a frozen process pending until the lost node returns. If the process
+// is required, the rest of the start sequence is dropped, but the application is not stopped.
 func (c *Core) postpone(j *job, p *proc) {
 	if p.frozen.Ran {
 		c.log(Warn, "process %s is %s", p.ns, p.frozen.reason())

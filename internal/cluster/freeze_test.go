@@ -15,7 +15,7 @@ func policyRules(policy string) string {
 
 const frozenByN2 = "frozen: n2 is lost, and may still run it"
 
-// loseN2 has n3, then n1 lose n2.
+// loseN2 simulates the loss of n2, which n3 notices before n1.
 func (l *lab) loseN2() {
 	l.t.Helper()
 	l.peerModes("n3", l.modes(Operation, "n1").with("n2", InstanceStopped))
@@ -29,7 +29,7 @@ func (l *lab) wantReason(want string) {
 	}
 }
 
-// frozenLab has lost n2, where a:p ran.
+// frozenLab returns a lab that has lost n2 while a:p was running on that node.
 func frozenLab(t *testing.T) *lab {
 	t.Helper()
 	l := operation(t, policyRules("FREEZE"), nil, "a:p")
@@ -74,7 +74,8 @@ func TestOrderlyEndFreezesNothing(t *testing.T) {
 	}
 }
 
-// The order may have arrived. The request is older than the loss, so it does not count as the decision of a user.
+// TestStartOnLostNodeIsNotPlacedAgain covers a start order that may have reached a node before its loss. The
+// request is older than the loss, so it does not override the freeze.
 func TestStartOnLostNodeIsNotPlacedAgain(t *testing.T) {
 	l := operation(t, policyRules("FREEZE"), nil, "a:p", "a:q")
 	l.ask(StartApplication{Name: "a"})
@@ -86,7 +87,8 @@ func TestStartOnLostNodeIsNotPlacedAgain(t *testing.T) {
 	l.wantOrders("start_process a:p on n3")
 }
 
-// A record about a node that was discovered by a peer alone holds until the peer drops it.
+// TestFrozenByUnknownNode checks that a record about a node that only a peer knows applies until that peer
+// drops it.
 func TestFrozenByUnknownNode(t *testing.T) {
 	l := operation(t, policyRules("FREEZE"), nil, "a:p")
 	m := l.modes(Operation, "n1")

@@ -7,15 +7,16 @@ import (
 	"github.com/supvisors/supvisors/rules"
 )
 
-// maxHops bounds the evaluation after one event. No sequence of facts needs more; reaching it is a bug that is logged.
+// maxTransitions limits the state transitions after one event. Reaching the limit indicates a bug and is
+// logged.
 const maxHops = 32
 
-// conciliationPause is the least time between two automatic conciliations of the same conflicts when they do not go away.
+// conciliationPause is the minimum time between two automatic attempts to resolve the same conflicts.
 const conciliationPause = 5 * time.Second
 
 func (c *Core) state() State { return c.self.modes.State }
 
-// settle hops from state to state until the facts ask for no other one.
+// runStateMachine runs jobs and performs state transitions until the cluster state stops changing.
 func (c *Core) settle() {
 	for range maxHops {
 		c.reviewFrozen()
@@ -23,7 +24,7 @@ func (c *Core) settle() {
 		before := c.state()
 		want := c.next()
 		if c.state() != before {
-			continue // a failure strategy has ended the cluster meanwhile
+			continue // A failure strategy has begun to restart or shut down the cluster.
 		}
 		if want == before {
 			return
@@ -38,7 +39,7 @@ func (c *Core) settle() {
 	c.log(Critical, "state %s does not settle", c.state())
 }
 
-// enter does what a new state begins with.
+// enterState switches to a new cluster state and runs its entry actions.
 func (c *Core) enter(to State) {
 	from := c.state()
 	c.self.modes.State = to
@@ -73,11 +74,12 @@ func (c *Core) enter(to State) {
 		c.abortJobs()
 		c.ending = &End{Restart: from == Restarting}
 	}
-	// the others must see every state, not only the last one of a chain
+	// Publish each state immediately, because peers must see every state of a chain of transitions.
 	c.shareModes()
 }
 
-// next derives the state that the facts ask for.
+// nextState returns the cluster state that the current situation calls for. It also does the work of the
+// current state, such as retiring failed nodes and repairing processes.
 func (c *Core) next() State {
 	state := c.state()
 	if state == Final {
@@ -112,14 +114,16 @@ func (c *Core) next() State {
 	return c.nextWorking(gone)
 }
 
-// synced is what has come of one of the synchro_options.
+// syncStatus is the result of checking one of the synchro_options.
 type synced struct {
-	set   bool
-	met   bool // no node that it wants is missing
-	whole bool // they are all there, also those that nobody misses
+	set bool
+	// isMet is true if none of the nodes that the option requires counts as missing.
+	met bool
+	// isComplete is true if all required nodes are present, even those that would not count as missing.
+	whole bool
 }
 
-// synced compares the nodes that an option wants with those given.
+// checkSyncOption checks whether the nodes that a synchro option requires are among the given nodes.
 func (c *Core) synced(o rules.SyncOption, among []*node) synced {
 	if !c.cfg.Sync[o] {
 		return synced{}
@@ -142,13 +146,14 @@ func (c *Core) synced(o rules.SyncOption, among []*node) synced {
 	return s
 }
 
-// degrade shows whether a node is not there that an option wants.
+// updateDegraded sets Modes.Degraded if any enabled synchro option lacks one of its nodes.
 func (c *Core) degrade(options ...synced) {
 	c.self.modes.Degraded = slices.ContainsFunc(options, func(s synced) bool { return s.set && !s.whole })
 }
 
-// nextSynchronization ends the synchronization as soon as one of the synchro_options is met, or when there is a cluster to join; but not
-// while supvisors_failure_strategy would send the cluster back at once.
+// nextSynchronization leaves SYNCHRONIZATION as soon as one of the synchro_options is met or an established
+// cluster can be joined. It stays while supvisors_failure_strategy would immediately return to SYNCHRONIZATION,
+// or while a live peer has isolated the local node.
 func (c *Core) nextSynchronization() State {
 	_, failed := c.afterFailure(nil)
 	var stable []*node
@@ -159,21 +164,25 @@ func (c *Core) nextSynchronization() State {
 	strict := c.synced(rules.SyncStrict, stable)
 	list := c.synced(rules.SyncList, stable)
 	core := c.synced(rules.SyncCore, stable)
-	if uptime < minSynchro { // a late core gives the others their chance, to spare another distribution
+	// Give the nodes outside core_identifiers time to join, which avoids a second DISTRIBUTION.
+	if uptime < minSynchro {
 		core.met = false
 		core.whole = false
 	}
 	c.degrade(strict, list, core)
 	user := false
 	if c.cfg.Sync[rules.SyncUser] {
-		if stable != nil { // else a node that has not heard of a loss yet would end the RESYNC that follows from it
+		// Wait for a stable topology. Otherwise the old Master of a peer that has not noticed a node loss yet
+		// would end the RESYNC that this loss caused.
+		if stable != nil {
 			c.acceptMaster()
 		}
 		user = c.masterNode() != nil && c.masterNode().state == InstanceRunning
 	}
 	timeout := c.cfg.Sync[rules.SyncTimeout] && uptime >= c.cfg.SyncTimeout
 	known := strict.met || list.met || core.met
-	if c.cfg.Discovery { // nobody is missing of those it knows, but it may not know anybody yet
+	// With discovery, the node list may still be incomplete, so wait for at least one tick.
+	if c.cfg.Discovery {
 		known = known && uptime >= tickPeriod
 	}
 	met := known || timeout || user || c.clusterInPlace()
@@ -184,9 +193,10 @@ func (c *Core) nextSynchronization() State {
 	return Synchronization
 }
 
-// clusterInPlace reports whether this node comes late to nodes that have a Master already: they are in ELECTION until it declares the
-// same Master, so it must not wait for anybody else. If it is this node that they have declared, it looks around first: they may not have
-// noticed that it was restarted, or hear less than others.
+// hasEstablishedCluster reports whether running peers already have a Master. They stay in ELECTION until the
+// local node declares the same Master, so the local node must not wait for further nodes. If the declared
+// Master is the local node itself, it first waits one tick: the peers may have missed its restart, or may see
+// only a part of the cluster.
 func (c *Core) clusterInPlace() bool {
 	looked := c.now.Sub(c.start) >= tickPeriod
 	return c.stable() && slices.ContainsFunc(c.runners(), func(n *node) bool {
@@ -196,8 +206,9 @@ func (c *Core) clusterInPlace() bool {
 	})
 }
 
-// afterFailure keeps the degraded mode, and applies supvisors_failure_strategy when a needed node is missing. Of several options
-// the first one of USER, CORE, STRICT, LIST decides, as in Supvisors.
+// applyFailureStrategy updates Modes.Degraded. If a required node is missing, it returns the state that
+// supvisors_failure_strategy demands, and true. As in Supvisors, the first enabled option among USER, CORE,
+// STRICT and LIST defines the required nodes.
 func (c *Core) afterFailure(gone []*node) (State, bool) {
 	runners := c.runners()
 	strict := c.synced(rules.SyncStrict, runners)
@@ -222,13 +233,13 @@ func (c *Core) afterFailure(gone []*node) (State, bool) {
 	case rules.FailureResync:
 		return Synchronization, true
 	case rules.FailureShutdown:
-		// a Master that is there stops everything in its order, and takes the others along
+		// If there is an agreed Master, it runs the stop sequence and the other nodes follow its state.
 		return ShuttingDown, c.isMaster() || !c.masterAgreed()
 	}
 	return 0, false
 }
 
-// nextElection waits until all running nodes see the same cluster and have declared the same Master.
+// nextElection stays in ELECTION until the electors agree on the topology and have declared the same Master.
 func (c *Core) nextElection() State {
 	if !c.stable() || !c.masterAgreed() && c.secluded() {
 		return Election
@@ -249,12 +260,13 @@ func (c *Core) nextElection() State {
 	return Election
 }
 
-// nextWorking is DISTRIBUTION, OPERATION and CONCILIATION: the Master decides, the others follow.
+// nextWorking handles the states DISTRIBUTION, OPERATION and CONCILIATION. The Master decides on the next
+// state, and the other nodes follow.
 func (c *Core) nextWorking(gone []*node) State {
 	if c.newcomers() && !c.clusterBusy() {
 		switch c.state() {
 		case Conciliation:
-			return Operation // no hop leads from here to the election
+			return Operation // There is no direct transition from CONCILIATION to ELECTION.
 		case Operation:
 			c.activate()
 			c.log(Info, "new instances ask for an election")
@@ -269,11 +281,11 @@ func (c *Core) nextWorking(gone []*node) State {
 		c.returned = false
 		return c.followMaster()
 	}
-	// another Master has its own term: two that meet after a cut would outbid each other without an end
-	if slices.ContainsFunc(c.runners(), func(n *node) bool {
-		return n.modes.Master == c.cfg.Self && n.modes.Term > c.self.modes.Term
-	}) {
-		c.newTerm() // a node that was a Master elsewhere would refuse every order
+	// Compare terms only with the followers of this Master. Otherwise two Masters that meet after a partition
+	// would raise their terms against each other forever.
+	isFollowerAhead := func(n *node) bool { return n.modes.Master == c.cfg.Self && n.modes.Term > c.self.modes.Term }
+	if slices.ContainsFunc(c.runners(), isFollowerAhead) {
+		c.newTerm() // A follower with a higher term would reject every order.
 	}
 	c.repair()
 	switch c.state() {
@@ -301,7 +313,7 @@ func (c *Core) nextWorking(gone []*node) State {
 			return Operation
 		}
 		c.conciliateAgain()
-		c.drain() // a conflict may last until its user comes
+		c.drain() // Draining must not wait, because a conflict may last until a user resolves it.
 		c.failOver()
 		c.resumeDeferred()
 		return Conciliation
@@ -319,12 +331,14 @@ func (c *Core) followMaster() State {
 	return c.state()
 }
 
-// followsClosing reports whether the Master's state ends the cluster, and this node must end with it.
+// followsClosing reports whether the Master is restarting or shutting down the cluster and the local node must
+// follow.
 func (c *Core) followsClosing(master State) bool {
 	return (master == Restarting || master == ShuttingDown) && !c.distrustsPeers
 }
 
-// clusterBusy reports whether any node has jobs: newcomers wait, to leave the sequences in progress alone.
+// isClusterBusy reports whether any running node has jobs. New nodes are not admitted then, so that sequences
+// in progress are not interrupted.
 func (c *Core) clusterBusy() bool {
 	if c.jobsBusy() {
 		return true
@@ -337,7 +351,8 @@ func (c *Core) clusterBusy() bool {
 	return false
 }
 
-// nextClosing is RESTARTING and SHUTTING_DOWN: nothing leads back, and the loss of the Master leads to the end.
+// nextClosing handles the states RESTARTING and SHUTTING_DOWN. Their only successor is FINAL, which also
+// follows if the Master is lost.
 func (c *Core) nextClosing(gone []*node) State {
 	if !c.masterAgreed() {
 		return Final
@@ -356,8 +371,9 @@ func (c *Core) nextClosing(gone []*node) State {
 	return Final
 }
 
-// unaware reports whether a node has yet to say that it follows the Master to the end. The Master must not be gone before: who had
-// only seen it leave would elect another one and go on. A node that has other worries is not waited for long.
+// awaitsFollowers reports whether the Master must still wait for a peer to enter the restart or shutdown. A
+// peer that only saw the Master disappear would elect a new Master and keep running. The wait ends at
+// followDeadline.
 func (c *Core) unaware() bool {
 	return c.now.Before(c.tellBy) && slices.ContainsFunc(c.runners(), func(n *node) bool {
 		return n != c.self && !n.modes.State.closing()

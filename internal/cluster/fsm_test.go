@@ -9,7 +9,8 @@ import (
 	"github.com/supvisors/supvisors/rules"
 )
 
-// TestSynchronization: each option, with one and with two of the three nodes, before and after the times that matter.
+// TestSynchronization checks each synchro option with one and two of three nodes, before and after its
+// timeouts.
 func TestSynchronization(t *testing.T) {
 	set := func(options ...rules.SyncOption) func(*Config) {
 		return func(cfg *Config) {
@@ -66,7 +67,8 @@ func TestSynchronization(t *testing.T) {
 	}
 }
 
-// TestFailureStrategies: of USER, CORE, STRICT and LIST the first one that is set decides; n3 is lost.
+// TestFailureStrategies checks that the first enabled option among USER, CORE, STRICT and LIST decides when n3
+// is lost.
 func TestFailureStrategies(t *testing.T) {
 	for _, c := range []struct {
 		name     string
@@ -85,7 +87,7 @@ func TestFailureStrategies(t *testing.T) {
 		{"CORE is lost", []rules.SyncOption{rules.SyncCore}, []string{"n3"}, rules.FailureResync, Synchronization,
 			true},
 		{"USER", []rules.SyncOption{rules.SyncUser, rules.SyncCore}, []string{"n2"}, rules.FailureResync,
-			Synchronization, true}, // CORE grants the others 15 s
+			Synchronization, true}, // With CORE, the node waits 15 s for the other nodes.
 		{"SHUTDOWN", []rules.SyncOption{rules.SyncStrict}, nil, rules.FailureShutdown, ShuttingDown, true},
 		{"TIMEOUT", []rules.SyncOption{rules.SyncTimeout}, nil, rules.FailureShutdown, Operation, false},
 	} {
@@ -110,7 +112,8 @@ func TestFailureStrategies(t *testing.T) {
 	}
 }
 
-// TestShutdownStrategyOfAFollower leaves it to the Master, which stops what runs in its order; without a Master it ends at once.
+// TestShutdownStrategyOfAFollower checks that a follower leaves the shutdown to the Master, and shuts down at
+// once if there is no Master.
 func TestShutdownStrategyOfAFollower(t *testing.T) {
 	l := slave(t, "", func(cfg *Config) { cfg.Failure = rules.FailureShutdown })
 	l.step(PeerLeft{Identifier: "n3", Reason: "gone"})
@@ -144,7 +147,8 @@ func TestDistrustedMasterCannotEndNode(t *testing.T) {
 	}
 }
 
-// TestFencing: a lost node is isolated with auto_fence while the cluster works, the Master like any other.
+// TestFencing checks that auto_fence isolates a lost node, including a lost Master, while the cluster is
+// working.
 func TestFencing(t *testing.T) {
 	for _, fence := range []bool{false, true} {
 		want := map[bool]InstanceState{false: InstanceStopped, true: InstanceIsolated}[fence]
@@ -164,8 +168,8 @@ func TestFencing(t *testing.T) {
 	}
 }
 
-// TestDistribution: applications with a start_sequence start by it, unless they were stopped on purpose; those in failure get another
-// chance.
+// TestDistribution checks that applications with a start_sequence start in that order unless a user stopped
+// them, and that failed applications are retried.
 func TestDistribution(t *testing.T) {
 	text := `
 <application name="one"><start_sequence>1</start_sequence><programs><program name="p"><start_sequence>1</start_sequence></program></programs></application>
@@ -192,17 +196,18 @@ func TestDistribution(t *testing.T) {
 	l.wantState(Operation)
 }
 
-// TestConciliation: the Master goes there when nobody is busy, and back when the conflict is over.
+// TestConciliation checks that the Master enters CONCILIATION only without jobs, and leaves it when the
+// conflict ends.
 func TestConciliation(t *testing.T) {
 	l := operation(t, shopRules, nil, "shop:db", "shop:web", "loose")
 	for _, nick := range []string{"n2", "n3"} {
 		l.process(nick, "loose", process.Starting, process.Running)
 	}
-	l.wantState(Operation) // it is not managed
+	l.wantState(Operation) // An unmanaged process causes no conflict.
 	l.ask(StartProcesses{Strategy: rules.Local, Namespec: "shop:web"})
 	l.process("n2", "shop:db", process.Starting, process.Running)
 	l.process("n3", "shop:db", process.Starting, process.Running)
-	l.wantState(Operation) // there are jobs
+	l.wantState(Operation) // The conflict waits until the jobs have finished.
 	l.process("n1", "shop:web", process.Starting, process.Running)
 	l.wantState(Conciliation)
 	if c := l.c.View().Conflicts(); len(c) != 1 || c[0].Namespec.String() != "shop:db" ||
@@ -219,7 +224,7 @@ func TestConciliation(t *testing.T) {
 	l.wantState(Operation)
 }
 
-// TestFrozen: after a pause in which it could hear nothing, a node gives what it waits for as much time again.
+// TestFrozen checks that deadlines are extended by the time for which the node was suspended.
 func TestFrozen(t *testing.T) {
 	l := operation(t, shopRules, nil, "shop:db")
 	l.ask(StartProcesses{Namespec: "shop:db", Wait: true})

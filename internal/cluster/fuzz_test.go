@@ -10,7 +10,7 @@ import (
 	"github.com/supvisors/supvisors/rules"
 )
 
-// bytes hands out the choices of a fuzzed story; when they are used up, every choice is 0.
+// choices supplies the decisions of a fuzzed scenario. Once its bytes are used up, every decision is 0.
 type choices []byte
 
 func (c *choices) next(n int) int {
@@ -31,9 +31,9 @@ const fuzzRules = shopRules + waitExitRules +
 	<program pattern="p_"><identifiers>#</identifiers><start_sequence>1</start_sequence><required>true</required>
 	<starting_failure_strategy>STOP</starting_failure_strategy></program></programs></application>`
 
-// event returns any event, sensible or not.
+// event returns an arbitrary event, which may make no sense in the current state.
 func (c *choices) event(l *lab) Event {
-	nick := fmt.Sprintf("n%d", 1+c.next(4)) // n4 is unknown
+	nick := fmt.Sprintf("n%d", 1+c.next(4)) // n4 is not a configured node.
 	namespec := fuzzPrograms[c.next(len(fuzzPrograms))]
 	ns := process.ParseNamespec(namespec)
 	states := []process.State{process.Stopped, process.Starting, process.Running, process.Backoff, process.Stopping,
@@ -154,10 +154,10 @@ func (c *choices) request(ns process.Namespec) Request {
 	}[c.next(14)]
 }
 
-// fuzzed plays a story against one Core and checks what must hold whatever comes: no panic, allowed hops, numbers without gaps, at most
-// one answer to each request and exactly one in the end, sums that follow from the parts.
+// fuzzed runs a scenario against one Core and checks its invariants: no panic, only allowed transitions,
+// sequence numbers without gaps, exactly one reply per request, and totals that match their parts.
 func fuzzed(t *testing.T, data []byte) {
-	c := choices(data[:min(len(data), 4096)]) // longer ones only take longer
+	c := choices(data[:min(len(data), 4096)]) // Longer inputs only slow the test down.
 	l := newLab(t, fuzzRules, func(cfg *Config) {
 		cfg.Sync = SyncOptions{
 			rules.SyncTimeout: true,
@@ -204,7 +204,7 @@ func fuzzed(t *testing.T, data []byte) {
 		checkLoads(t, l.c)
 		checkView(t, l.c)
 	}
-	// silence: the peers are gone, no lock is held, nothing is drained, every wait ends
+	// Remove the peers, locks and drains, so that every remaining wait must time out.
 	look(l.c.Step(l.now, LocalLocks{}))
 	look(l.c.Step(l.now, LocalStanding{Serving}))
 	for _, nick := range []string{"n2", "n3", "n4"} {
@@ -247,7 +247,7 @@ func checkLoads(t *testing.T, c *Core) {
 	}
 }
 
-// checkView: what a View shares with the one before is not out of date, nor is what is counted.
+// checkView verifies that the cached parts of a View and the counters of the Core are up to date.
 func checkView(t *testing.T, c *Core) {
 	for _, n := range c.nodes {
 		running, wavering := n.running, n.wavering

@@ -8,9 +8,13 @@ import (
 	"github.com/supvisors/supvisors/rules"
 )
 
-// NodeOfJob returns the node that is to run a job under QUORUM next, nil for none. It is up, serves and has the schedule, and the rule identifiers and the
-// starting strategy choose it. Each node asks its own View, and all must find the same. So LOCAL counts as CONFIG, and the load of jobs does not count,
-// because it changes just when they are due.
+// NodeOfJob returns the node that should do the next run of a scheduled job with partition_policy QUORUM, or
+// nil if there is none. The identifiers rule and the starting strategy choose among the nodes that are up, are
+// Serving and have the schedule.
+//
+// Every node evaluates this on its own View and must get the same result. For that reason the strategy LOCAL is
+// treated as CONFIG, and the load of scheduled jobs is ignored, since that load changes exactly when the jobs
+// are due.
 func (v *View) NodeOfJob(ns process.Namespec) *InstanceView {
 	job := v.Process(ns)
 	if job == nil {
@@ -40,8 +44,9 @@ func (v *View) NodeOfJob(ns process.Namespec) *InstanceView {
 	return nodes[best(list, app.Rules.StartingStrategy)]
 }
 
-// withoutFailedNodes leaves out the nodes on which a job is FATAL. If that is true of all, the one that has failed
-// first is left. A node of an earlier release would choose differently, so nothing is left out beside such a node.
+// withoutFailedNodes removes the nodes on which a scheduled job is FATAL. If it is FATAL on all nodes, the node
+// with the oldest failure remains. Nothing is removed if any node runs an earlier release, because that node
+// would choose differently.
 func (p *ProcessView) withoutFailedNodes(nodes []*InstanceView) []*InstanceView {
 	if slices.ContainsFunc(nodes, func(n *InstanceView) bool { return p.At(n.Identifier).Origin == OriginUnknown }) {
 		return nodes
@@ -54,7 +59,7 @@ func (p *ProcessView) withoutFailedNodes(nodes []*InstanceView) []*InstanceView 
 	})}
 }
 
-// IsUnplacedJob reports whether a process is a job under QUORUM that has a schedule and no node to run on.
+// IsUnplacedJob reports whether p is a scheduled job with partition_policy QUORUM that no node can run.
 func (v *View) IsUnplacedJob(p *ProcessView) bool {
 	isScheduled := func(at ProcessAt) bool {
 		return at.Info.NextRun != 0 && v.Instance(at.Identifier).State == InstanceRunning
@@ -68,7 +73,8 @@ func (p *ProcessView) IsJob() bool {
 	return slices.ContainsFunc(p.Infos, func(at ProcessAt) bool { return at.Info.Job })
 }
 
-// RunsOnSchedule reports whether the process runs at once only if a request names it; see process.Spec.RunsOnSchedule.
+// RunsOnSchedule reports whether the process runs at once only if a request names it. See
+// process.Spec.RunsOnSchedule.
 func (p *ProcessView) RunsOnSchedule() bool {
 	return slices.ContainsFunc(p.Infos, func(at ProcessAt) bool { return at.Info.runsOnSchedule() })
 }
@@ -92,7 +98,7 @@ func withoutUnnamedJobs(procs []*proc, namespec string) []*proc {
 	return matching(procs, func(p *proc) bool { return !p.runsOnSchedule() })
 }
 
-// steadyLoads returns the load of each node without that of jobs, by identifier.
+// steadyLoads returns the load of each node, excluding scheduled jobs, keyed by identifier.
 func (v *View) steadyLoads() map[string]int {
 	loads := map[string]int{}
 	for _, app := range v.Applications {

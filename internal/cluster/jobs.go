@@ -9,50 +9,74 @@ import (
 	"github.com/supvisors/supvisors/rules"
 )
 
-// tickPeriod is the period of Supervisor's TICK_5, in which Supvisors counts its margins.
+// tickPeriod is the interval of Supervisor's TICK_5 event. Supvisors measures its timeouts in these ticks.
 const tickPeriod = 5 * time.Second
 
-// orderMargin is how long the first event after an order may take, and what is added to startsecs and stopwaitsecs (Supvisors
-// grants two ticks).
+// orderMargin is the timeout for the first event after an order. It is also added to startsecs and
+// stopwaitsecs. Supvisors allows the same two ticks.
 const orderMargin = 2 * tickPeriod
 
 // command is the start or the stop of one process on one node.
 type command struct {
+	// proc is the process to start or stop.
 	proc *proc
-	node *node // where; nil until a start is placed
-	// cause is why it was planned; nothing depends on it.
+	// node is the target node. For a start, it is nil until the start has been placed.
+	node *node
+	// cause says why the command was planned.
 	cause Cause
-	// starts only
-	strategy   rules.StartingStrategy
-	ignoreExit bool // do not wait for the exit of a wait_exit program
+	// The fields from strategy to failedOn apply only to starts.
+	strategy rules.StartingStrategy
+	// ignoreExit is true if the start is complete at RUNNING, even for a wait_exit program.
+	ignoreExit bool
 	args       string
-	begun      bool     // the node has told of the process since the order
-	own        bool     // this node has ordered it; else it waits for a start of somebody else
-	failed     refusals // the nodes on which it came to nothing
+	// hasStarted is true once the target node has reported a state of the process for this start.
+	begun bool
+	// isOrderedHere is true if the local node sent the order. Otherwise the command waits for a start that was
+	// ordered elsewhere.
+	own bool
+	// failedOn lists the nodes on which this start has already failed.
+	failed refusals
 
-	// stops only
-	yields bool // waits while the application holds an update lock on the node: it is the cluster that wants it, not a user
-	held   bool // waits so
+	// respectsLock is true for a stop that must wait while the application holds an update lock on the node.
+	// Automatic stops and application restarts wait, but a user's stop does not.
+	yields bool
+	// waitsForLock is true while a stop is waiting for the update lock to be released.
+	held bool
 
-	waiting  bool      // for its turn, see takeTurn
-	deadline time.Time // when the next expected event is overdue
+	// isQueued is true while the command waits for a free order slot on its node. See acquireOrderSlot.
+	waiting bool
+	// deadline is when the wait for the next process event times out. Zero means no timeout.
+	deadline time.Time
 }
 
-// job is the start or the stop of processes of one application, group by group.
+// job starts or stops processes of one application. Commands with the same sequence number run in parallel as
+// one group.
 type job struct {
-	app      *application
-	planned  map[int][]*command // by sequence number
-	current  []*command
-	started  []*command // those that have succeeded
+	app *application
+	// planned holds the commands that have not begun, keyed by sequence number.
+	planned map[int][]*command
+	current []*command
+	// started lists the start commands that have succeeded.
+	started  []*command
 	strategy rules.StartingStrategy
-	spread   rules.Distribution // as it was when it began
-	// among are the nodes chosen for an application that is not distributed.
-	among     []*node
-	refused   refusals // why the others were not
-	stopAfter bool     // a required program failed with starting_failure_strategy STOP
-	kept      bool     // a process was left running, for its application did not give its update lock back
-	onlyOn    string   // the nick of the only node that may take its starts; empty for any node
-	urgent    bool     // it brings back what is missing, and does not wait for the exit of programs of other applications
+	// distribution is the application's distribution rule at the time when the job began.
+	spread rules.Distribution
+	// chosenNodes lists the nodes chosen for an application that must stay on one node or host.
+	among []*node
+	// rejected says why each node was rejected, if chosenNodes is empty.
+	refused refusals
+	// stopAfter is true if a required program with starting_failure_strategy STOP has failed, so the
+	// application must be stopped after this job.
+	stopAfter bool
+	// hitLockTimeout is true if a process was left running because its application did not release its update
+	// lock in time.
+	kept bool
+	// onlyOn is the nick of the only node on which the job may start processes. It is empty if any node is
+	// allowed.
+	onlyOn string
+	// isUrgent is true for a job that restores missing processes. Such a job does not wait for the wait_exit
+	// programs of other applications.
+	urgent bool
 }
 
 func (j *job) busy() bool { return len(j.planned) > 0 || len(j.current) > 0 }
@@ -65,10 +89,11 @@ func (j *job) size() int {
 	return n
 }
 
-// commands are those in progress, then those planned, in the order of their numbers.
+// commands yields the commands in progress, followed by the planned commands in sequence order.
 func (j *job) commands() iter.Seq[*command] { return inOrder(j.current, j.planned) }
 
-// add plans a command unless the same one is there already. What a user wants too does not yield any more.
+// add plans a command unless the job already has an equivalent command. The existing command stops waiting for
+// update locks if the new one does not wait for them.
 func (j *job) add(seq int, cmd *command) {
 	for other := range j.commands() {
 		if other.proc == cmd.proc && (cmd.node == nil || other.node == cmd.node) {
@@ -79,8 +104,8 @@ func (j *job) add(seq int, cmd *command) {
 	j.planned[seq] = append(j.planned[seq], cmd)
 }
 
-// sequencer runs jobs in the order of their applications' sequence numbers: Starter (lowest first) and Stopper (highest first) are
-// its two instances.
+// sequencer runs jobs in the order of their applications' sequence numbers. Core.starter runs the lowest number
+// first, and Core.stopper runs the highest number first.
 type sequencer struct {
 	lowFirst bool
 	planned  map[int][]*job
@@ -103,13 +128,14 @@ func (s *sequencer) size() int {
 	return n
 }
 
-// job returns the job of an application, nil when it has none.
+// jobOf returns the running or planned job of an application, or nil if it has none.
 func (s *sequencer) job(app *application) *job {
 	of := func(j *job) bool { return j.app == app }
 	if i := slices.IndexFunc(s.current, of); i >= 0 {
 		return s.current[i]
 	}
-	for _, list := range s.planned { // which have one of it at most
+	// The map order does not matter, because an application has at most one planned job.
+	for _, list := range s.planned {
 		if i := slices.IndexFunc(list, of); i >= 0 {
 			return list[i]
 		}
@@ -117,7 +143,7 @@ func (s *sequencer) job(app *application) *job {
 	return nil
 }
 
-// jobs are those in progress, then those planned, in the order of their numbers.
+// jobs yields the jobs in progress, followed by the planned jobs in ascending sequence order.
 func (s *sequencer) jobs() iter.Seq[*job] { return inOrder(s.current, s.planned) }
 
 func inOrder[T any](current []T, planned map[int][]T) iter.Seq[T] {
@@ -137,7 +163,7 @@ func inOrder[T any](current []T, planned map[int][]T) iter.Seq[T] {
 	}
 }
 
-// plan adds a job at a sequence number; a job of the same application that still waits is replaced.
+// plan adds a job under a sequence number. It replaces any planned job of the same application.
 func (s *sequencer) plan(seq int, j *job) {
 	if s.planned == nil {
 		s.planned = map[int][]*job{}
@@ -151,8 +177,9 @@ func (s *sequencer) plan(seq int, j *job) {
 	s.planned[seq] = append(s.planned[seq], j)
 }
 
-// pop takes the jobs of the next sequence number. While others only wait for the exit of their programs, the urgent ones of other applications
-// overtake them. While stops only wait for update locks, all of other applications do.
+// pop makes the jobs with the next sequence number current and returns them. It returns nil while a current job
+// is still active. If the current jobs are only waiting (see isOnlyWaiting), jobs of other applications may
+// overtake them: any stop job, but only urgent start jobs.
 func (s *sequencer) pop() []*job {
 	if slices.ContainsFunc(s.current, func(j *job) bool { return !j.lingers() }) {
 		return nil
@@ -180,15 +207,20 @@ func (s *sequencer) pop() []*job {
 	return nil
 }
 
-// lingers reports whether a job only waits for the exit of programs that run, for those that others need, or for update locks.
+// isOnlyWaiting reports whether every current command of the job waits for the exit of a wait_exit program, for
+// a dependency, or for an update lock.
 func (j *job) lingers() bool {
 	return !slices.ContainsFunc(j.current, func(cmd *command) bool {
-		return cmd.waits() == nil && !cmd.held &&
-			(!cmd.proc.rules.WaitExit || !cmd.begun || cmd.proc.infos[cmd.node].State != process.Running)
+		if cmd.waits() != nil || cmd.held {
+			return false
+		}
+		awaitsExit := cmd.proc.rules.WaitExit && cmd.begun && cmd.proc.infos[cmd.node].State == process.Running
+		return !awaitsExit
 	})
 }
 
-// matching returns what f wants of a list that may change meanwhile.
+// matching returns the elements for which f is true in a new slice, so the caller may modify list while
+// iterating over the result.
 func matching[T any](list []T, f func(T) bool) (found []T) {
 	for _, v := range list {
 		if f(v) {
@@ -228,9 +260,9 @@ func pick[V any](m map[int]V, lowest bool) int {
 
 func (c *Core) jobsBusy() bool { return c.starter.busy() || c.stopper.busy() || c.failures.busy() }
 
-// abortJobs forgets all that is planned or in progress on this node, but keeps for the next Master the failures that it was to repair, and what
-// it was about to start. What was ordered before this step goes on; orders that have not left are taken back, or whoever plans anew would give
-// them twice.
+// abortJobs drops all jobs of the local node. It keeps the unrepaired failures and the pending starts for the
+// next Master. Orders from earlier Steps remain in effect. Orders from the current Step are discarded, because
+// the next Master would send them a second time.
 func (c *Core) abortJobs() {
 	owed := c.owedNames()
 	for _, p := range c.failures.open {
@@ -252,7 +284,7 @@ func (c *Core) abortJobs() {
 	c.afterStop = nil
 }
 
-// runJobs lets deadlines pass and drives both sequencers until they wait for events.
+// runJobs handles expired deadlines, and then advances both sequencers until they have to wait for events.
 func (c *Core) runJobs() {
 	c.overdue(&c.starter)
 	c.overdue(&c.stopper)
@@ -269,8 +301,8 @@ func (c *Core) runJobs() {
 	}
 }
 
-// advance drives one sequencer as far as it goes, and reports whether a job ended (which may have planned another one). prepare, which
-// may be nil, is called once for each job, before its first group begins.
+// advance runs a sequencer as far as possible. It reports whether a job has finished, which may have planned
+// another job. If prepare is not nil, it is called once for each job before the job's first group of commands.
 func (c *Core) advance(s *sequencer, prepare func(*job), begin func(*job, []*command), done func(*job)) (ended bool) {
 	for {
 		for _, j := range slices.Clone(s.current) {
@@ -298,7 +330,7 @@ func (c *Core) advance(s *sequencer, prepare func(*job), begin func(*job, []*com
 	}
 }
 
-// overdue gives up the commands whose expected event did not come in time.
+// expireCommands ends the commands whose deadline has passed.
 func (c *Core) overdue(s *sequencer) {
 	late := func(cmd *command) bool { return !cmd.deadline.IsZero() && !cmd.deadline.After(c.now) }
 	for _, j := range slices.Clone(s.current) {
@@ -320,7 +352,7 @@ func (c *Core) overdue(s *sequencer) {
 	}
 }
 
-// expectedState is the state that the command waits for.
+// expectedState returns the process state that a command is waiting for.
 func (c *Core) expectedState(s *sequencer, cmd *command) process.State {
 	state := process.Unknown
 	if info := cmd.proc.infos[cmd.node]; info != nil {
@@ -339,7 +371,8 @@ func (c *Core) expectedState(s *sequencer, cmd *command) process.State {
 	return process.Starting
 }
 
-// underWay reports whether the node has told that the process is starting or stopping, as the command wants it to.
+// isInProgress reports whether the target node has reported that the process is starting or stopping as the
+// command requires.
 func (c *Core) underWay(s *sequencer, cmd *command) bool {
 	info := cmd.proc.infos[cmd.node]
 	if info == nil {
@@ -351,8 +384,9 @@ func (c *Core) underWay(s *sequencer, cmd *command) bool {
 	return info.State.IsRunning()
 }
 
-// failCommand ends a command without success: the process is shown in the state that the failure means, unless it runs. One that is up
-// elsewhere by now has been started by somebody else, and its start is no failure.
+// failCommand ends a command that has failed. A failed stop forces the state STOPPED. A failed start is retried
+// on another node if it never began, and otherwise forces the state FATAL unless the process is RUNNING. A
+// start does not count as failed if the process is already up on another node.
 func (c *Core) failCommand(s *sequencer, j *job, cmd *command, reason string) {
 	j.current = without(j.current, cmd)
 	if s == &c.stopper {
@@ -372,7 +406,8 @@ func (c *Core) failCommand(s *sequencer, j *job, cmd *command, reason string) {
 	c.startFailed(j, cmd.proc)
 }
 
-// jobEvent tells the jobs that something happened to a process on a node, and reports whether that was the failure of a start.
+// notifyJobs passes a change of a process on a node to the current commands. It reports whether the change made
+// a start fail.
 func (c *Core) jobEvent(p *proc, n *node) (failed bool) {
 	for _, j := range c.starter.current {
 		for _, cmd := range matching(j.current, func(cmd *command) bool { return cmd.proc == p }) {
@@ -389,8 +424,9 @@ func (c *Core) jobEvent(p *proc, n *node) (failed bool) {
 	return failed
 }
 
-// loseCommands ends the commands that wait for something that will not be heard of any more. What they were about is a starting or
-// stopping matter, not a running failure; but the failure that a start was to repair is there still.
+// loseCommands ends the commands for which isLost is true, because their node or process is gone and no event
+// will arrive. This counts as a starting failure and not as a running failure. However, if the start was
+// repairing a running failure, that failure is recorded again.
 func (c *Core) loseCommands(silent func(*command) bool) {
 	for _, s := range []*sequencer{&c.starter, &c.stopper} {
 		for _, j := range s.current {
@@ -412,7 +448,8 @@ func (c *Core) loseCommands(silent func(*command) bool) {
 	}
 }
 
-// placeAgain finds other nodes for the starts that were under way on a node which has gone. Supvisors takes them for starting failures.
+// relocateStarts retries on other nodes the starts that were in progress on a lost node. Supvisors treats them
+// as starting failures instead.
 func (c *Core) placeAgain(gone *node) {
 	for _, j := range c.starter.current {
 		for _, cmd := range slices.Clone(j.current) {
@@ -424,8 +461,9 @@ func (c *Core) placeAgain(gone *node) {
 	}
 }
 
-// loseJobs ends the commands that wait for a node that is gone, and leaves to the jobs what they are about to start anywhere, or were
-// about to stop there. The stop of a duplicate on another node says nothing about the one that was to stay.
+// loseJobs relocates or ends the commands that target lost nodes. It then drops the losses that jobs already
+// cover: processes that are about to start on any node, or that were about to stop on a lost node. A stop on
+// another node does not cover a loss, because it may concern only a duplicate.
 func (c *Core) loseJobs(gone []*node) {
 	for _, n := range gone {
 		c.moveTogether(n)
@@ -446,13 +484,14 @@ func (c *Core) loseJobs(gone []*node) {
 	}
 }
 
-// orderFailed ends the command of an order that was refused. What the node tells about the process counts for more: an order that went
-// wrong because the process is on its way already does no harm. A node that cannot be reached is left to gossip: when it is gone the start is
-// placed again, and when it is not the command has its deadline.
+// handleOrderFailed ends the command whose order was rejected, unless the process is already starting or
+// stopping as required. It ignores unreachable nodes: if gossip loses the node, the start is placed again, and
+// otherwise the command times out.
 func (c *Core) orderFailed(ev OrderFailed) {
 	o := ev.Order
 	c.log(Warn, "order %s %s to %s: %s", o.Action, o.Namespec, o.To, ev.Reason)
-	if ev.Lost || ev.AlreadyStarted { // another node was quicker, and what comes of it is yet to be heard
+	// With AlreadyStarted, another node's order arrived first, and the events of that start will follow.
+	if ev.Lost || ev.AlreadyStarted {
 		return
 	}
 	s := &c.starter
@@ -474,7 +513,8 @@ func (c *Core) orderFailed(ev OrderFailed) {
 	}
 }
 
-// orderReceived carries an order of another node out, unless it belongs to a term that is over or the node is isolated.
+// handleOrderReceived accepts or rejects an order. It rejects orders from isolated nodes, orders from an
+// earlier term, expired orders, and all orders after the local node has left the cluster.
 func (c *Core) orderReceived(ev OrderReceived) {
 	o := ev.Order
 	if n := c.byID[o.From]; n != nil && n.state == InstanceIsolated {
@@ -513,8 +553,9 @@ func (c *Core) orderReceived(ev OrderReceived) {
 	c.emit(Execute{ID: ev.ID, Order: o})
 }
 
-// expectRestart keeps the start that is to follow the stop of an order, in case the sender is lost. The Master would make that start at once. It notes
-// it for the sender instead, whose stream may be slower than the order.
+// expectRestart remembers the start that must follow a stop order, in case the sender is lost. If the Master
+// recorded that start as its own, it would run it immediately. So the Master adds it to its copy of the
+// sender's Modes, whose next update may arrive later than the order.
 func (c *Core) expectRestart(o Order) {
 	n, p := c.byID[o.From], c.find(o.Namespec)
 	switch {
@@ -525,8 +566,8 @@ func (c *Core) expectRestart(o Order) {
 	}
 }
 
-// isLate reports whether the sender has given an order up. Without a tick of the sender, this node cannot tell the age of what has waited for it while it
-// was halted.
+// isLate reports whether an order has expired. Without a tick from the sender, the age of the order is unknown.
+// The order then counts as expired only if the local node has just resumed from a suspension.
 func (c *Core) isLate(o Order) bool {
 	if n := c.byID[o.From]; n != nil && !n.tickAt.IsZero() {
 		return o.Until > 0 && n.mono(c.now) > o.Until
@@ -541,7 +582,7 @@ func (c *Core) masterTerm() uint64 {
 	return 0
 }
 
-// order has a node carry out what o says.
+// sendOrder fills in the sender, the term and the default expiry of an order, and emits it for the given node.
 func (c *Core) order(to *node, o Order) {
 	o.From = c.cfg.Self
 	o.To = to.id.Identifier

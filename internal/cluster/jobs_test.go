@@ -10,10 +10,10 @@ import (
 	"github.com/supvisors/supvisors/rules"
 )
 
-// onFirst has shop:db run on n1 only.
+// onFirst is a rule that allows shop:db only on n1.
 const onFirst = `<application name="shop"><programs><program name="db"><identifiers>n1</identifiers><start_sequence>1</start_sequence></program></programs></application>`
 
-// TestDeadlines: every wait has an end, the Core tells when, and says what did not come.
+// TestDeadlines checks that each wait has a deadline, and that the error names the event that did not arrive.
 func TestDeadlines(t *testing.T) {
 	const secs = time.Second
 	start := func(l *lab) { l.ask(StartApplication{Name: "shop", Wait: true}) }
@@ -24,8 +24,8 @@ func TestDeadlines(t *testing.T) {
 	for _, c := range []struct {
 		name   string
 		begin  func(*lab)
-		states []process.State // reported after that
-		limit  time.Duration   // from then on
+		states []process.State // The node reports these states after the request.
+		limit  time.Duration   // limit is the expected timeout after the last state.
 		reason string
 		shown  process.State
 	}{
@@ -41,7 +41,7 @@ func TestDeadlines(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			l := operation(t, onFirst, nil, "shop:db")
 			c.begin(l)
-			l.wait(2 * secs) // what comes now sets the time anew
+			l.wait(2 * secs) // The following events reset the deadline.
 			l.process("n1", "shop:db", c.states...)
 			from := l.now
 			if c.states == nil {
@@ -65,7 +65,7 @@ func TestDeadlines(t *testing.T) {
 			if _, ok := l.c.Deadline(); ok {
 				t.Error("there is still a deadline")
 			}
-			// it is heard of again
+			// A new event from the process clears the forced state.
 			l.process("n1", "shop:db", process.Starting, process.Running)
 			if p := l.proc("shop:db"); p.forced != nil || p.shown() != process.Running {
 				t.Errorf("still shown %s", p.shown())
@@ -74,7 +74,7 @@ func TestDeadlines(t *testing.T) {
 	}
 }
 
-// TestNoDeadline: a node at rest needs no Timer.
+// TestNoDeadline checks that an idle node needs no Timer event.
 func TestNoDeadline(t *testing.T) {
 	l := operation(t, shopRules, nil, "shop:db")
 	if at, ok := l.c.Deadline(); ok {
@@ -82,7 +82,8 @@ func TestNoDeadline(t *testing.T) {
 	}
 }
 
-// TestDeadlinesOfSynchronization: synchro_timeout, the least time with CORE, the handshake of a node.
+// TestDeadlinesOfSynchronization checks the deadlines for synchro_timeout, the minimum wait with CORE, and a
+// handshake.
 func TestDeadlinesOfSynchronization(t *testing.T) {
 	l := newLab(t, "", func(cfg *Config) {
 		cfg.Sync, cfg.SyncTimeout, cfg.Core = SyncOptions{rules.SyncTimeout: true,
@@ -100,7 +101,7 @@ func TestDeadlinesOfSynchronization(t *testing.T) {
 	l.wait(checkLimit)
 	want(minSynchro)
 	l.wait(minSynchro - checkLimit)
-	want(30 * time.Second) // CORE is due and has changed nothing
+	want(30 * time.Second) // The wait for CORE has expired without changing the state.
 	l.wait(15 * time.Second)
 	l.wantState(Operation)
 }
@@ -109,12 +110,12 @@ const waitExitRules = `<application name="base"><programs>
 	<program name="migrate"><start_sequence>1</start_sequence><wait_exit>true</wait_exit><required>true</required></program>
 	<program name="db"><start_sequence>2</start_sequence></program></programs></application>`
 
-// TestWaitExit: the next number waits for the exit, which must be an expected one, for as long as the limit allows.
+// TestWaitExit checks that the next sequence number waits, up to WaitExitLimit, for an expected exit.
 func TestWaitExit(t *testing.T) {
 	for _, c := range []struct {
 		name   string
 		states []process.State
-		expect bool // of the exit
+		expect bool // expect is true if the exit is an expected one.
 		limit  time.Duration
 		wait   time.Duration
 		orders []string
@@ -151,7 +152,7 @@ func TestWaitExit(t *testing.T) {
 			}
 		})
 	}
-	// asked for by itself, it need not end
+	// A start of the single process does not wait for its exit.
 	l := operation(t, waitExitRules, nil, "base:migrate", "base:db")
 	l.ask(StartProcesses{Namespec: "base:migrate", Wait: true})
 	l.process("n1", "base:migrate", process.Starting, process.Running)
@@ -160,7 +161,7 @@ func TestWaitExit(t *testing.T) {
 	}
 }
 
-// TestStartingFailures: what a process that does not start does to the rest of its application.
+// TestStartingFailures checks the effect of a failed start on the rest of the application.
 func TestStartingFailures(t *testing.T) {
 	const text = `<application name="shop"><starting_failure_strategy>STRATEGY</starting_failure_strategy><programs>
 		<program name="a"><start_sequence>1</start_sequence></program>
@@ -187,7 +188,8 @@ func TestStartingFailures(t *testing.T) {
 	}
 }
 
-// TestStartGroup: what is up already is waited for, what is on its way down is left out, and what finds no node fails.
+// TestStartGroup checks that a job waits for a process that is already up, skips one that is stopping, and
+// fails one for which no node is available.
 func TestStartGroup(t *testing.T) {
 	text := `<application name="shop"><programs>
 		<program name="up"><start_sequence>1</start_sequence></program>
@@ -208,7 +210,8 @@ func TestStartGroup(t *testing.T) {
 	l.wantOrders("start_process shop:next on n1")
 }
 
-// TestSequences: applications by their numbers, within them processes by theirs, starts upwards and stops downwards.
+// TestSequences checks that applications and their processes start in ascending and stop in descending sequence
+// order.
 func TestSequences(t *testing.T) {
 	text := `
 <application name="first"><start_sequence>1</start_sequence><programs>
@@ -255,7 +258,8 @@ func TestSequences(t *testing.T) {
 	l.wantState(Final)
 }
 
-// TestLostNodeInSequence: what was asked of a node that is lost is a starting failure, and goes on with the rest.
+// TestLostNodeInSequence checks that a start on a lost node is a starting failure, and that the sequence
+// continues.
 func TestLostNodeInSequence(t *testing.T) {
 	text := `<application name="shop"><running_failure_strategy>RESTART_PROCESS</running_failure_strategy><programs>
 		<program name="a"><identifiers>n3</identifiers><start_sequence>1</start_sequence></program>
@@ -268,7 +272,7 @@ func TestLostNodeInSequence(t *testing.T) {
 	if len(l.c.lost) != 0 || l.c.failures.busy() {
 		t.Error("the running failure strategy is applied as well")
 	}
-	// a stop is over as well
+	// A stop on a lost node ends too.
 	l = operation(t, text, nil, "shop:a", "shop:b")
 	l.process("n3", "shop:a", process.Starting, process.Running)
 	l.ask(StopProcesses{Namespec: "shop:a", Wait: true})
@@ -278,7 +282,8 @@ func TestLostNodeInSequence(t *testing.T) {
 	}
 }
 
-// TestLostNodeBeforeStart: a node that goes before it has begun with a start has not failed at it: another one does it, as often as it takes.
+// TestLostNodeBeforeStart checks that a start moves to another node, repeatedly if necessary, if its node is
+// lost before the start begins.
 func TestLostNodeBeforeStart(t *testing.T) {
 	l := operation(t, `<application name="shop"><programs>
 		<program name="a"><identifiers>n3,n2,n1</identifiers><start_sequence>1</start_sequence><required>true</required></program>
@@ -298,7 +303,7 @@ func TestLostNodeBeforeStart(t *testing.T) {
 	l.process("n1", "shop:a", process.Starting, process.Running)
 	l.wantOrders("start_process shop:b on n1")
 
-	// gossip sees a node that cannot be reached: the wait has an end
+	// The start times out if gossip still sees the unreachable node.
 	l = operation(t, onFirst, nil, "shop:db")
 	l.ask(StartProcesses{Namespec: "shop:db", Wait: true})
 	l.step(OrderFailed{
@@ -312,7 +317,7 @@ func TestLostNodeBeforeStart(t *testing.T) {
 	}
 }
 
-// TestRemovedInSequence: a program that is taken out of the configuration does not hold anything up.
+// TestRemovedInSequence checks that a program removed from the configuration does not block its sequence.
 func TestRemovedInSequence(t *testing.T) {
 	ns := process.ParseNamespec("shop:db")
 	l := operation(t, shopRules, nil, "shop:db", "shop:web")
@@ -333,7 +338,8 @@ func TestRemovedInSequence(t *testing.T) {
 	}
 }
 
-// TestOrderFailed: an order that was not carried out fails its command, unless the node tells that it is under way all the same.
+// TestOrderFailed checks that a rejected order fails its command, unless the node reports that the process is
+// changing as requested.
 func TestOrderFailed(t *testing.T) {
 	fail := func(l *lab, o Order, reason string) { l.step(OrderFailed{Order: o, Reason: reason}) }
 	l := operation(t, onFirst, nil, "shop:db")
@@ -350,7 +356,7 @@ func TestOrderFailed(t *testing.T) {
 		l.answer(l.asked) == "pending" {
 		t.Errorf("shop:db is %s, answer %s", p.shown(), l.answer(l.asked))
 	}
-	fail(l, o, "once more") // too late
+	fail(l, o, "once more") // This failure arrives after the process has begun to start.
 
 	l = operation(t, shopRules, nil, "shop:db")
 	l.ask(StartProcesses{Namespec: "shop:db", Wait: true})
@@ -373,7 +379,8 @@ func TestOrderFailed(t *testing.T) {
 	}
 }
 
-// TestStartedElsewhere: a start that comes to nothing is no failure when somebody else has started the process meanwhile.
+// TestStartedElsewhere checks that a start does not fail if the process has come up on another node in the
+// meantime.
 func TestStartedElsewhere(t *testing.T) {
 	l := operation(t, shopRules, nil, "shop:db", "shop:web")
 	l.ask(StartApplication{Name: "shop", Wait: true})
@@ -385,7 +392,8 @@ func TestStartedElsewhere(t *testing.T) {
 	l.wantOrders("start_process shop:web on n1")
 }
 
-// TestPlans: a new plan for an application replaces the one that waits, and one command is planned once.
+// TestPlans checks that a new job replaces a planned job of the same application, and that commands are not
+// duplicated.
 func TestPlans(t *testing.T) {
 	l := operation(t, shopRules, nil, "shop:db", "shop:web")
 	s := sequencer{lowFirst: true}
@@ -409,7 +417,8 @@ func TestPlans(t *testing.T) {
 	}
 }
 
-// TestStopping: what is on its way down already is waited for, without another order, by stops and restarts.
+// TestStopping checks that stops and restarts wait for a process that is already stopping, without sending an
+// order.
 func TestStopping(t *testing.T) {
 	down := func(t *testing.T) *lab {
 		l := operation(t, shopRules, nil, "shop:db", "shop:web")
@@ -443,14 +452,14 @@ func TestStopping(t *testing.T) {
 	if got := l.ask(StopProcesses{Namespec: "shop:web"}); got != "NOT_RUNNING: shop:web already stopped" {
 		t.Errorf("%s", got)
 	}
-	// it does not end: the stop goes on without it
+	// If the process never stops, the job continues without it.
 	l = down(t)
 	l.ask(StopApplication{Name: "shop", Wait: true})
 	l.wait(10*time.Second + orderMargin)
 	l.wantOrders("stop_process shop:db on n1")
 }
 
-// TestStopBeforeRestart: what waits for the stop of an application waits for all of it.
+// TestStopBeforeRestart checks that a restart waits until the whole application has stopped.
 func TestStopBeforeRestart(t *testing.T) {
 	l := operation(t, shopRules, nil, "shop:db", "shop:web")
 	l.process("n1", "shop:db", process.Starting, process.Running)
@@ -469,7 +478,7 @@ func TestStopBeforeRestart(t *testing.T) {
 	}
 }
 
-// TestOvertake: what is to be repaired does not wait for the exit of programs of other applications; what is not does.
+// TestOvertake checks that only repairs overtake the wait_exit programs of other applications.
 func TestOvertake(t *testing.T) {
 	l := operation(t, waitExitRules+`<application name="shop"><programs>
 		<program name="db"><start_sequence>1</start_sequence><running_failure_strategy>RESTART_PROCESS</running_failure_strategy></program></programs></application>
@@ -478,7 +487,7 @@ func TestOvertake(t *testing.T) {
 	l.process("n3", "shop:db", process.Starting, process.Running)
 	l.ask(StartApplication{Name: "base"})
 	l.step(PeerLeft{Identifier: "n3", Reason: "gone"})
-	l.wantOrders() // the program has yet to start
+	l.wantOrders() // The wait_exit program has not started yet.
 	l.process("n1", "base:migrate", process.Starting)
 	l.ask(StartApplication{Name: "other"})
 	l.process("n1", "base:migrate", process.Running)
@@ -489,7 +498,8 @@ func TestOvertake(t *testing.T) {
 	l.wantOrders("start_process base:db on n1")
 }
 
-// TestOrderHasAnEnd: a node that is slow carries nothing out that was given up. It knows by the clock of the sender, whatever its own one says.
+// TestOrderHasAnEnd checks that a slow node rejects expired orders, judging by the sender's clock and not by
+// its own.
 func TestOrderHasAnEnd(t *testing.T) {
 	l := operation(t, shopRules, nil, "shop:db")
 	l.ask(StartProcesses{Namespec: "shop:db"})
@@ -523,12 +533,13 @@ func TestOrderHasAnEnd(t *testing.T) {
 	if l.delta("n2", Delta{Tick: &Tick{Mono: 5005}}); taken() {
 		t.Error("taken because of a tick that is as late")
 	}
-	if o.Until = 0; !taken() { // of a node that does not tell
+	// Some releases send orders without an expiry.
+	if o.Until = 0; !taken() {
 		t.Error("refused without an end")
 	}
 }
 
-// TestOrderAfterHalt: what has waited while this node was halted may be old. Without a tick of its sender, nothing tells.
+// TestOrderAfterHalt checks that a node which was suspended rejects orders whose age it cannot determine.
 func TestOrderAfterHalt(t *testing.T) {
 	l := slave(t, shopRules, nil, "shop:db")
 	o := Order{
@@ -557,7 +568,8 @@ func TestOrderAfterHalt(t *testing.T) {
 	}
 }
 
-// TestStopToStartAgain: the node that carries out the stop of a restart knows of the start that is to follow, in case it alone has heard of it.
+// TestStopToStartAgain checks that the node which stops a process for a restart remembers the pending start,
+// because no other node may know of it.
 func TestStopToStartAgain(t *testing.T) {
 	const text = `<application name="shop"><programs><program name="db"><start_sequence>1</start_sequence></program></programs></application>`
 	l := operation(t, text, nil, "shop:db")
@@ -578,7 +590,7 @@ func TestStopToStartAgain(t *testing.T) {
 	}
 }
 
-// TestOrdersEnd: nobody waits for an order for ever, whatever it is about.
+// TestOrdersEnd checks that every kind of order has an expiry.
 func TestOrdersEnd(t *testing.T) {
 	l := slave(t, "", nil)
 	l.ask(Restart{})

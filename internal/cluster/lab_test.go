@@ -11,19 +11,20 @@ import (
 	"github.com/supvisors/supvisors/rules"
 )
 
-// lab is the Core of n1 in a cluster whose other nodes, n2 and n3, are played by the test.
+// lab is a test fixture with the real Core of node n1. The test plays the other nodes, n2 and n3.
 type lab struct {
 	t       testing.TB
 	c       *Core
 	now     time.Time
-	effects []Effect // of the last event
+	effects []Effect // effects holds the effects of the last event.
 	seq     map[string]uint64
 	asked   uint64
 }
 
 var labStart = time.Unix(1_700_000_000, 0)
 
-// newLab returns n1, which has had its first tick. rulesXML are the elements of a rules file; programs are known to n1.
+// newLab returns a lab whose node n1 has had its first tick. rulesXML holds the elements of a rules file, and
+// programs lists the processes configured on n1.
 func newLab(t testing.TB, rulesXML string, tune func(*Config), programs ...string) *lab {
 	t.Helper()
 	set, problems := rules.Parse("rules.xml", []byte("<root>"+rulesXML+"</root>"))
@@ -48,7 +49,7 @@ func newLab(t testing.TB, rulesXML string, tune func(*Config), programs ...strin
 	return l
 }
 
-// withNodes has a lab configure so many nodes, n1 and on.
+// withNodes returns an option that configures count nodes, named n1, n2 and so on.
 func withNodes(count int) func(*Config) {
 	return func(cfg *Config) {
 		for i := len(cfg.Instances) + 1; i <= count; i++ {
@@ -58,7 +59,8 @@ func withNodes(count int) func(*Config) {
 	}
 }
 
-// stopped is a process that was never started; a name like "shop:work_01" is the second process of the program work.
+// stopped returns the status of a process that was never started. A name like "shop:work_01" stands for the
+// second process of the program work.
 func stopped(namespec string) ProcessInfo {
 	ns := process.ParseNamespec(namespec)
 	info := ProcessInfo{
@@ -91,7 +93,8 @@ func (l *lab) step(ev Event) []Effect {
 	return l.effects
 }
 
-// wait lets time pass, with a step every few seconds as ticks would bring them, and gives a Timer event at its end.
+// wait advances the time by d. It steps the Core every few seconds, as ticks would, and ends with a Timer
+// event.
 func (l *lab) wait(d time.Duration) []Effect {
 	l.t.Helper()
 	for end := l.now.Add(d); ; {
@@ -103,7 +106,7 @@ func (l *lab) wait(d time.Duration) []Effect {
 	}
 }
 
-// report is the whole Report of a peer that sees all three nodes RUNNING and has n1 as its Master.
+// report returns the full Report of a peer that sees all three nodes as RUNNING and has n1 as its Master.
 func (l *lab) report(nick string, programs ...string) Report {
 	l.seq[nick] = 10
 	r := Report{
@@ -133,14 +136,14 @@ func (l *lab) join(nick string, programs ...string) {
 	l.step(PeerReport{Report: l.report(nick, programs...)})
 }
 
-// delta brings the next change of a peer.
+// delta delivers the next change of a peer's Report.
 func (l *lab) delta(nick string, d Delta) []Effect {
 	l.t.Helper()
 	l.seq[nick]++
 	return l.step(PeerDelta{Identifier: nick, Epoch: nick + "#1", Seq: l.seq[nick], Delta: d})
 }
 
-// failStart has a process fail to start on one node after the other.
+// failStart makes the start of a process fail on each node that it is tried on.
 func (l *lab) failStart(namespec string) {
 	l.t.Helper()
 	for _, nick := range []string{"n1", "n2", "n3"} {
@@ -153,7 +156,7 @@ func (l *lab) peerModes(nick string, m Modes) []Effect {
 	return l.delta(nick, Delta{Modes: &m})
 }
 
-// process brings a process of a node, n1 included, into some states, one after the other.
+// process moves a process on any node, including n1, through the given states.
 func (l *lab) process(nick, namespec string, states ...process.State) {
 	l.t.Helper()
 	for _, s := range states {
@@ -183,7 +186,7 @@ func (l *lab) info(nick string, info ProcessInfo) []Effect {
 	return l.delta(nick, Delta{Process: &info})
 }
 
-// crash ends a process in a way that nobody wanted.
+// crash makes a process exit unexpectedly.
 func (l *lab) crash(nick, namespec string) {
 	l.t.Helper()
 	info := *l.proc(namespec).infos[l.c.byID[nick]]
@@ -216,13 +219,14 @@ func (l *lab) wantState(want State) {
 	}
 }
 
-// operation returns a lab in OPERATION: n1 is the Master, all three nodes know the programs.
+// operation returns a lab in OPERATION in which n1 is the Master and all three nodes have the programs.
 func operation(t testing.TB, rulesXML string, tune func(*Config), programs ...string) *lab {
 	t.Helper()
 	l := newLab(t, rulesXML, tune, programs...)
 	l.join("n2", programs...)
 	l.join("n3", programs...)
-	if l.c.cfg.Discovery { // it looks around first
+	// With discovery, a node waits one tick for other nodes.
+	if l.c.cfg.Discovery {
 		l.wait(tickPeriod)
 	}
 	l.wantState(Operation)
@@ -263,7 +267,7 @@ func (l *lab) wantOrders(want ...string) {
 	}
 }
 
-// ask sends a request; the answer is "pending" when there is none yet.
+// ask sends a request and returns its reply, or "pending" if there is no reply yet.
 func (l *lab) ask(r Request) string {
 	l.t.Helper()
 	l.asked++

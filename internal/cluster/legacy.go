@@ -7,8 +7,8 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// fillLegacyKinds completes the information that an earlier release has sent or saved, which has only the texts. It
-// writes nothing to information that is complete.
+// fillLegacyKinds derives the machine-readable fields of a ProcessInfo from its texts, because earlier releases
+// send and save only the texts. It does not write to a ProcessInfo that is already complete.
 func (p *ProcessInfo) fillLegacyKinds() {
 	if p.SpawnErr != "" && p.SpawnErrKind == "" {
 		p.SpawnErrKind = process.LegacySpawnErrKind(p.SpawnErr)
@@ -21,7 +21,8 @@ func (p *ProcessInfo) fillLegacyKinds() {
 	}
 }
 
-// Login returns the name of the user who has drained the node, also if an earlier release has written the drain.
+// Login returns the login name of the user who drained the node. It also works for a Drain from an earlier
+// release.
 func (d *Drain) Login() string { return cmp.Or(d.ByLogin, legacyLogin(d.By)) }
 
 // legacyLogin returns the login in a text such as "alice from 10.0.0.7", which is how earlier releases name a caller.

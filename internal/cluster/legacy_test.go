@@ -38,7 +38,8 @@ func TestDrainOfEarlierReleaseGetsLogin(t *testing.T) {
 	}
 }
 
-// TestCircle has the same cycle in the texts of an earlier release.
+// TestCycleIsFoundInAnyWording checks that a dependency cycle is found regardless of the status texts.
+// TestCircle covers the texts of an earlier release.
 func TestCycleIsFoundInAnyWording(t *testing.T) {
 	l := operation(t, needyRules, nil, "shop:api", "shop:db", "shop:web")
 	l.ask(StartApplication{Name: "shop", Wait: true})

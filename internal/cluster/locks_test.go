@@ -31,7 +31,8 @@ func (l *lab) lock(nick string, applications ...string) {
 	l.delta(nick, Delta{Locks: &applications})
 }
 
-// TestRestartWaitsForLock: a restart of the application waits where its lock is held, in the order of the sequence, and goes on at once.
+// TestRestartWaitsForLock checks that an application restart waits, in sequence order, on the node that holds
+// the lock, and continues as soon as the lock is released.
 func TestRestartWaitsForLock(t *testing.T) {
 	l := locked(t, 0)
 	if got := l.c.View().Instance("n2").Locks; !slices.Equal(got, []string{"shop"}) {
@@ -40,7 +41,7 @@ func TestRestartWaitsForLock(t *testing.T) {
 	if got := l.ask(RestartApplication{Name: "shop", Wait: true}); got != "pending" {
 		t.Fatal(got)
 	}
-	l.wantOrders("stop_process shop:db on n1") // its turn comes first, and nobody holds a lock there
+	l.wantOrders("stop_process shop:db on n1") // shop:db stops first, and its node holds no lock.
 	l.process("n1", "shop:db", process.Stopping, process.Stopped)
 	l.wantOrders()
 	if !l.logged("stop of shop:web on n2 waits: application shop holds an update lock") {
@@ -56,7 +57,8 @@ func TestRestartWaitsForLock(t *testing.T) {
 	}
 }
 
-// TestLockLimit: the wait ends, the process goes on running, and the job goes on with the rest.
+// TestLockLimit checks that after LockLimit the locked process keeps running and the job continues with the
+// rest.
 func TestLockLimit(t *testing.T) {
 	l := locked(t, time.Minute)
 	l.ask(RestartApplication{Name: "shop"})
@@ -75,7 +77,8 @@ func TestLockLimit(t *testing.T) {
 	}
 }
 
-// TestUsersDoNotWait: what a user asks for by name is done at once, also when the cluster waits to do the same.
+// TestUsersDoNotWait checks that a user's stop ignores update locks, even if a cluster job is waiting for the
+// same lock.
 func TestUsersDoNotWait(t *testing.T) {
 	l := locked(t, 0)
 	l.ask(StopProcesses{Namespec: "shop:web"})
@@ -88,7 +91,7 @@ func TestUsersDoNotWait(t *testing.T) {
 	l.ask(StopProcesses{Namespec: "shop:web"})
 	l.wantOrders("stop_process shop:web on n2")
 
-	l = locked(t, 0) // or does it behind the cluster's back
+	l = locked(t, 0) // The user may also stop the process directly on its node.
 	l.ask(RestartApplication{Name: "shop"})
 	l.process("n1", "shop:db", process.Stopping, process.Stopped)
 	l.process("n2", "shop:web", process.Stopping)
@@ -101,7 +104,7 @@ func TestUsersDoNotWait(t *testing.T) {
 	}
 }
 
-// TestOthersDoNotWait: while the stops of one application wait for its lock, others can be stopped.
+// TestOthersDoNotWait checks that other applications can stop while one application waits for its lock.
 func TestOthersDoNotWait(t *testing.T) {
 	l := operation(t, lockRules, func(*Config) {}, "shop:web", "tool:tool")
 	l.process("n2", "shop:web", process.Starting, process.Running)
@@ -113,11 +116,11 @@ func TestOthersDoNotWait(t *testing.T) {
 	l.wantOrders("stop_process tool on n2")
 }
 
-// TestMasterWaitsForLock: the strategies of the Master wait as well.
+// TestMasterWaitsForLock checks that the Master's strategies also wait for update locks.
 func TestMasterWaitsForLock(t *testing.T) {
 	l := locked(t, 0)
 	l.crash("n1", "shop:db")
-	l.wantOrders() // what is left of the application is locked
+	l.wantOrders() // The remaining process of the application is locked.
 	l.lock("n2")
 	l.wantOrders("stop_process shop:web on n2")
 
@@ -134,7 +137,8 @@ func TestMasterWaitsForLock(t *testing.T) {
 	l.wantOrders("stop_process shop:web on n1")
 }
 
-// TestLocksAreTold: a change is shared once, a Report has them, and a lost node has none.
+// TestLocksAreTold checks that lock changes are published once, appear in the Report, and vanish with a lost
+// node.
 func TestLocksAreTold(t *testing.T) {
 	l := locked(t, 0)
 	l.lock("n1", "shop", "tool")

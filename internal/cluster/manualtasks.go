@@ -8,14 +8,14 @@ import (
 // A managed process without a start_sequence may be a manual task, such as a migration or an export. This file decides
 // when such a process has ended for good, so that no roll-out runs it again.
 
-// RunPolicy says how often the section of a program wants it to run.
+// RunPolicy summarizes the autostart and autorestart options of a program.
 type RunPolicy string
 
 // The values of RunPolicy.
 const (
-	RunUnspecified RunPolicy = ""       // It has neither of the other policies, or its node has an earlier release.
-	RunAlways      RunPolicy = "always" // It has autostart=true or autorestart=true.
-	RunOnce        RunPolicy = "once"   // It has autostart=false and autorestart=false.
+	RunUnspecified RunPolicy = ""       // Neither other policy applies, or the node runs an earlier release.
+	RunAlways      RunPolicy = "always" // The program has autostart=true or autorestart=true.
+	RunOnce        RunPolicy = "once"   // The program has autostart=false and autorestart=false.
 )
 
 // RunPolicyOf returns the policy of a process.
@@ -42,8 +42,9 @@ func (p *proc) runsOnce() bool {
 	return false
 }
 
-// isFinishedBy reports whether info shows that the process has done its work. A manual task must not run again even if
-// it has failed. It is FATAL if it ends before startsecs, whatever its exit status.
+// isFinishedBy reports whether info shows that the process has finished for good. A manual task must not run
+// again even if it has failed. Such a task becomes FATAL if it exits before startsecs, whatever its exit
+// status.
 func (p *proc) isFinishedBy(info *ProcessInfo) bool {
 	if info.State == process.Exited {
 		return !info.Returns && !info.Ends && (info.Expected || p.rules.StartSequence <= 0)
@@ -51,12 +52,14 @@ func (p *proc) isFinishedBy(info *ProcessInfo) bool {
 	if !info.hasFailedHere() || p.rules.StartSequence > 0 || info.RunPolicy == RunAlways {
 		return false
 	}
-	// A roll-out has to report the failure of what it has started, and a failover needs the process to stay desired.
+	// The process must stay desired if a roll-out started it and has to report the failure, or if it can still
+	// fail over.
 	failsOver := p.rules.Partition == rules.Quorum && p.rules.RunningFailure == rules.RunningFailureRestartProcess
 	return info.Origin != OriginRollout && !failsOver && !info.hasFailedTakeoverCheck()
 }
 
-// MissingForRollout returns the entries of Missing that a roll-out may start, and has to report if they stay down.
+// MissingForRollout returns the entries of Missing that a roll-out may start. The roll-out must report them if
+// they stay down.
 func (v *View) MissingForRollout() []Missing {
 	return matching(v.Missing(), func(m Missing) bool { return !v.Process(m.Process).runsOnce })
 }

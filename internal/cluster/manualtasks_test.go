@@ -46,7 +46,8 @@ func TestStartMissingAfterFailure(t *testing.T) {
 	}
 }
 
-// A set that changes the section of a FATAL task replaces it by a process that has never run.
+// TestReplacedTaskStaysFinished covers a roll-out that changes the section of a FATAL task, which replaces the
+// task with a process that has never run.
 func TestReplacedTaskStaysFinished(t *testing.T) {
 	l := startedShop(t)
 	l.process("n1", "shop:tool", process.Starting, process.Backoff, process.Fatal)
@@ -56,7 +57,8 @@ func TestReplacedTaskStaysFinished(t *testing.T) {
 	l.wantMissing()
 }
 
-// A rollback lists what ran before the roll-out, and that may be a task which has ended since.
+// TestRollbackDoesNotRepeatTask covers a rollback whose list of previously running processes includes a task
+// that has finished since.
 func TestRollbackDoesNotRepeatTask(t *testing.T) {
 	l := startedShop(t)
 	l.tell("shop:tool", func(p *ProcessInfo) { p.RunPolicy = RunOnce })

@@ -22,19 +22,20 @@ type MissingKind string
 
 // The values of MissingKind.
 const (
-	MissingNotStarted MissingKind = "not_started" // It is new, or its configuration was replaced.
-	MissingStopped    MissingKind = "stopped"     // Something other than a user has stopped it.
-	MissingFailed     MissingKind = "failed"      // It did not start, or has crashed.
-	MissingLost       MissingKind = "lost"        // It ran on a node that was lost or has ended.
-	MissingNoNode     MissingKind = "no_node"     // No node could take it.
-	MissingFrozen     MissingKind = "frozen"      // A lost node may still run it.
-	MissingWaiting    MissingKind = "waiting"     // It is STARTING, and waits for a lease, an address or a dependency.
-	MissingBlocked    MissingKind = "blocked"     // A required process before it in the start sequence is not ready.
-	// The process is under QUORUM, and has failed on every node that may run it.
+	MissingNotStarted MissingKind = "not_started" // The process is new, or its configuration was replaced.
+	MissingStopped    MissingKind = "stopped"     // The process was stopped, but not by a user.
+	MissingFailed     MissingKind = "failed"      // The process failed to start or has crashed.
+	MissingLost       MissingKind = "lost"        // The process ran on a node that was lost or shut down.
+	MissingNoNode     MissingKind = "no_node"     // No node is able to run the process.
+	MissingFrozen     MissingKind = "frozen"      // A lost node may still be running the process.
+	MissingWaiting    MissingKind = "waiting"     // The process waits for a lease, an address or a dependency.
+	MissingBlocked    MissingKind = "blocked"     // An earlier required process of the sequence is not ready.
+	// MissingFailedEverywhere means that a process with partition_policy QUORUM has failed on every node that
+	// may run it.
 	MissingFailedEverywhere MissingKind = "failed_everywhere"
 )
 
-// Missing returns the differences between the desired state and what runs, sorted by name.
+// Missing returns the processes that should run and do not, sorted by name.
 func (v *View) Missing() []Missing {
 	var list []Missing
 	for _, app := range v.Applications {
@@ -47,7 +48,7 @@ func (v *View) Missing() []Missing {
 	return list
 }
 
-// MissingProcess returns the entry of Missing for one process of an application, and whether it has one.
+// MissingProcess reports whether one process should run and does not, and returns the details if so.
 func (v *View) MissingProcess(app *ApplicationView, p *ProcessView) (Missing, bool) {
 	if !p.Desired || p.hasChild() {
 		return Missing{}, false
@@ -56,7 +57,8 @@ func (v *View) MissingProcess(app *ApplicationView, p *ProcessView) (Missing, bo
 	m.Kind, m.Reason = v.explainMissing(app, p)
 	switch m.Kind {
 	case MissingFrozen:
-	case MissingFailedEverywhere: // The cluster may be repeating a takeover_check, but a user has to know.
+	// The user must be alerted even while the cluster keeps retrying a takeover_check.
+	case MissingFailedEverywhere:
 		m.Repairing = v.rollingOut.has(p.Namespec) && v.isRepairing(p)
 	case MissingNotStarted, MissingStopped:
 		m.Repairing = v.isRepairing(p) || v.rollingOut.has(p.Namespec) || app.isChanging()
@@ -68,8 +70,9 @@ func (v *View) MissingProcess(app *ApplicationView, p *ProcessView) (Missing, bo
 	return m, true
 }
 
-// isChanging reports whether a process of the application is on its way up or down for the first time. An update stops
-// and starts the processes of a group in their order, and the cluster has no job for that.
+// isChanging reports whether a process of the application is stopping, or is starting other than by an
+// automatic restart. This detects configuration updates, which stop and start the processes of a group in order
+// without a cluster job.
 func (a *ApplicationView) isChanging() bool {
 	if a.State != ApplicationStarting && a.State != ApplicationStopping {
 		return false
@@ -152,7 +155,8 @@ func (a *ApplicationView) blockerOf(p *ProcessView) *ProcessView {
 	return nil
 }
 
-// isRepairing reports whether something is under way that may bring a process back without a user.
+// isRepairing reports whether the cluster or a node is doing something that may bring the process back without
+// user action.
 func (v *View) isRepairing(p *ProcessView) bool {
 	master := v.Master()
 	if master == nil || !v.Self.Modes.State.operating() || !master.Modes.State.operating() {
@@ -161,7 +165,8 @@ func (v *View) isRepairing(p *ProcessView) bool {
 	for _, n := range v.Instances {
 		info := p.At(n.Identifier)
 		switch {
-		case n.State == InstanceChecked: // A distribution follows.
+		// Admitting the node leads to DISTRIBUTION, which starts missing processes.
+		case n.State == InstanceChecked:
 			return true
 		case n.State != InstanceRunning:
 		case n.Modes.worksOn(p.Namespec.Group):
@@ -177,13 +182,14 @@ func (v *View) isRepairing(p *ProcessView) bool {
 	if !p.deferred {
 		return false
 	}
-	// A deferred process shares the fate of the process that it waits for.
+	// A deferred process counts as being repaired if the process that it waits for is running or being
+	// repaired.
 	blocker := v.Application(p.Namespec.Group).blockerOf(p)
 	return blocker == nil || blocker.hasChild() || blocker.Desired && v.isRepairing(blocker)
 }
 
-// waitsBriefly reports whether the process waits for something that is on its way. Another host may keep an address
-// for ever.
+// waitsBriefly reports whether the process waits for something that is expected to arrive soon. An IP address
+// does not qualify, because another host may hold it forever.
 func (p *ProcessInfo) waitsBriefly() bool {
 	return p.Needy && p.Culprit == "" && p.WaitKind != process.WaitForAddress
 }

@@ -6,7 +6,8 @@ import (
 	"slices"
 )
 
-// nameTaken has this node take no part while another one has its name: all that the others know is of that one.
+// handleNameTaken suspends the local node while another node uses its name, because the peers' data under that
+// name describes the other node.
 func (c *Core) nameTaken(ev NameTaken) {
 	reason := ""
 	if ev.There != "" {
@@ -15,7 +16,8 @@ func (c *Core) nameTaken(ev NameTaken) {
 	c.standAside(reason)
 }
 
-// standAside has this node take no part for a reason, or take part again with "". What runs here goes on.
+// setSuspended takes the local node out of the cluster for the given reason, or lets it rejoin if the reason is
+// empty. Local processes keep running.
 func (c *Core) standAside(reason string) {
 	if c.aside == reason || !c.self.standing.member() {
 		return
@@ -34,8 +36,9 @@ func (c *Core) standAside(reason string) {
 	c.setAbsence(c.self, Absence{Kind: WasRefused, Reason: reason})
 }
 
-// mayHaveNick settles who may have a nick when a node was discovered that has the one of another. One that is configured keeps it, else the one
-// that began first, so that all nodes come to the same verdict, in whatever order they meet the two. The other one is STOPPED for them.
+// resolveNickConflict reports whether the discovered node n may use the nick in its Report. If two nodes have
+// the same nick, a configured node keeps it, and otherwise the node that started first. All nodes therefore
+// reach the same result in any order of discovery. The losing node is treated as STOPPED.
 func (c *Core) mayHaveNick(n *node, r *Report) bool {
 	i := slices.IndexFunc(c.nodes, func(m *node) bool { return m != n && m.id.Nick == r.Identity.Nick })
 	if i < 0 {
@@ -66,13 +69,13 @@ func (c *Core) mayHaveNick(n *node, r *Report) bool {
 	return true
 }
 
-// beganFirst tells whether a node began before another one. Epochs are nanoseconds in hexadecimal digits; one with fewer digits is of a clock
-// that was not set yet, and counts as the later one.
+// startedFirst reports whether the first node started before the second. An epoch is a start time in
+// hexadecimal nanoseconds. A shorter epoch comes from a clock that was not set yet, and counts as later.
 func beganFirst(epoch, identifier, otherEpoch, other string) bool {
 	return cmp.Or(len(otherEpoch)-len(epoch), cmp.Compare(epoch, otherEpoch), cmp.Compare(identifier, other)) < 0
 }
 
-// freeNick lets a node in that had the nick of one that is gone.
+// releaseNick readmits the nodes that were excluded because they had the same nick as a node that is gone.
 func (c *Core) freeNick(gone *node) {
 	for _, n := range c.nodes {
 		switch {

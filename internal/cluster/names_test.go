@@ -2,10 +2,10 @@ package cluster
 
 import "testing"
 
-// TestSameNick: of two discovered nodes with one nick the one that began first stays, in whatever order they are met; when it is gone, the other one
-// has the nick.
+// TestSameNick checks that of two discovered nodes with the same nick, the node that started first keeps the
+// nick, in any order of discovery. When that node is gone, the other gets the nick.
 func TestSameNick(t *testing.T) {
-	epochs := map[string]string{"n4": "18a0", "n5": "18b0", "n6": "fff"} // the clock of n6 has not been set yet
+	epochs := map[string]string{"n4": "18a0", "n5": "18b0", "n6": "fff"} // The clock of n6 has not been set yet.
 	for _, order := range [][]string{{"n4", "n5", "n6"}, {"n6", "n5", "n4"}, {"n5", "n6", "n4"}} {
 		l := newLab(t, "", func(cfg *Config) { cfg.Discovery = true })
 		report := func(identifier string) {
@@ -13,7 +13,8 @@ func TestSameNick(t *testing.T) {
 			r.Identity, r.Epoch = Identity{Identifier: identifier, Nick: "radar"}, epochs[identifier]
 			l.step(PeerReport{Report: r})
 		}
-		hear := func(list ...string) { // and whoever is to be heard again after that
+		// hear delivers the Reports of the listed nodes, and of any nodes that the Core then asks to resync.
+		hear := func(list ...string) {
 			for ; len(list) > 0; list = append(list[1:], l.resyncs()...) {
 				report(list[0])
 			}
@@ -36,7 +37,8 @@ func TestSameNick(t *testing.T) {
 	}
 }
 
-// TestNameTaken: a node whose name is in use elsewhere is in OFF, carries out nothing and says why.
+// TestNameTaken checks that a node whose name is in use elsewhere stays in OFF, rejects orders and shows the
+// reason.
 func TestNameTaken(t *testing.T) {
 	l := operation(t, "", nil, "shop:db")
 	l.step(NameTaken{Here: "10.0.0.9:1", There: "10.0.0.1:1"})

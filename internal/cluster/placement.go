@@ -10,23 +10,24 @@ import (
 	"github.com/supvisors/supvisors/rules"
 )
 
-// maxLoad is what the programs of one machine may load it with, in percent.
+// maxLoad is the highest total expected_loading that one host may have, in percent.
 const maxLoad = 100
 
-// candidate is a node that may take a process, with its load after everything that was requested.
+// candidate is a node that can run a process. Its loads include the starts that are placed but not yet running.
 type candidate struct {
 	node         *node
 	machine, own int
-	processes    int // that are up or requested there
+	processes    int // processes counts the running and the requested processes on the node.
 }
 
-// refusals collects why nodes were not chosen, to tell the user when none is left.
+// rejections lists why nodes were not chosen, for the error message if no node is left.
 type refusals []refusal
 
 type refusal struct {
-	node   *node
-	why    string
-	shared bool // other nodes on its host take a part of the load
+	node *node
+	why  string
+	// hasSharedHost is true if other nodes on the same host contribute to the load that caused the rejection.
+	shared bool
 }
 
 func (r *refusals) add(n *node, why string) { *r = append(*r, refusal{node: n, why: why}) }
@@ -42,7 +43,8 @@ func (r refusals) String() string {
 	return strings.Join(texts, "; ")
 }
 
-// explain is String for users, who see the load of each node alone elsewhere.
+// explain is like String, but adds a note if a load includes other nodes of the host. Other output shows users
+// only the load per node.
 func (r refusals) explain() string {
 	if slices.ContainsFunc(r, func(no refusal) bool { return no.shared }) {
 		return r.String() + "; this is the load of the host, which its nodes share"
@@ -50,7 +52,7 @@ func (r refusals) explain() string {
 	return r.String()
 }
 
-// A filter tells why a node cannot take a process, "" when it can.
+// A filter returns why a node cannot run a process, or "" if it can.
 type filter func(*node) string
 
 func (c *Core) runningFilter(n *node) string {
@@ -66,7 +68,7 @@ func (c *Core) runningFilter(n *node) string {
 	return ""
 }
 
-// knowsFilter wants the process to be configured and enabled on the node.
+// configuredFilter accepts the nodes on which the process is configured and enabled.
 func knowsFilter(p *proc) filter {
 	return func(n *node) string {
 		switch info := p.infos[n]; {
@@ -79,8 +81,8 @@ func knowsFilter(p *proc) filter {
 	}
 }
 
-// choose filters the nodes, then takes the best one for the strategy. load is what will be added to it. It also tells why the others are
-// none.
+// chooseNode returns the best node for the strategy among those that pass the filters and have room for the
+// additional load, or nil. It also returns why nodes were rejected.
 func (c *Core) choose(nodes []*node, strategy rules.StartingStrategy, load int, filters ...filter) (*node, refusals) {
 	requested := c.requestedLoads()
 	var starts map[*node]int
@@ -125,9 +127,9 @@ func firstRefusal(n *node, filters []filter) string {
 	return ""
 }
 
-// best compares the candidates as the starting strategies of Supvisors do. For the least loaded, a tie goes to the node
-// with the fewest processes, so that programs without an expected_loading spread too, and then to the first one. For the
-// most loaded it goes to the last one.
+// bestCandidate returns the index of the candidate that Supvisors' starting strategy prefers. With the
+// LESS_LOADED strategies, a tie goes to the node with the fewest processes, which also spreads programs without
+// expected_loading, and then to the first node. With the MOST_LOADED strategies, a tie goes to the last node.
 func best(list []candidate, strategy rules.StartingStrategy) int {
 	byOwn := func(a, b candidate) int { return cmp.Or(cmp.Compare(a.own, b.own), cmp.Compare(a.machine, b.machine)) }
 	byMachine := func(a, b candidate) int {
@@ -155,7 +157,7 @@ func best(list []candidate, strategy rules.StartingStrategy) int {
 	return 0
 }
 
-// machineLoad is the load of all nodes that share the machine of n, with what was requested of them.
+// machineLoad returns the total load, including requested starts, of all nodes on the same host as n.
 func (c *Core) machineLoad(n *node, requested map[*node]int) int {
 	sum := 0
 	for _, m := range c.nodes {
@@ -166,7 +168,7 @@ func (c *Core) machineLoad(n *node, requested map[*node]int) int {
 	return sum
 }
 
-// requestedLoads is the load of the starts that are placed but do not show in the load of their node yet.
+// requestedLoads returns, per node, the load of the starts that are placed but not yet included in node.load.
 func (c *Core) requestedLoads() map[*node]int {
 	sums := map[*node]int{}
 	for _, j := range c.starter.current {
@@ -193,7 +195,7 @@ func (c *Core) requestedStarts() map[*node]int {
 	return counts
 }
 
-// allowedNodes are the nodes that an identifiers rule names, in its order; all nodes for "*".
+// allowedNodes returns the nodes that an identifiers rule names, in the rule's order, or all nodes for "*".
 func (c *Core) allowedNodes(ids rules.Identifiers) []*node {
 	if ids.All {
 		return c.nodes
@@ -201,8 +203,8 @@ func (c *Core) allowedNodes(ids rules.Identifiers) []*node {
 	return c.resolve(ids.Names)
 }
 
-// applicationNodes are the nodes where the rules allow an application that is not distributed. With #, the application x_N has the
-// Nth one, over and over.
+// applicationNodes returns the nodes that the rules allow for an application that stays on one node or host.
+// With # in the rule, the application x_N gets the Nth node, wrapping around at the end of the list.
 func (c *Core) applicationNodes(app *application) []*node {
 	nodes := c.allowedNodes(app.rules.Identifiers)
 	if n := app.rules.Number; app.rules.Identifiers.Hash && n > 0 && len(nodes) > 0 {
@@ -211,7 +213,7 @@ func (c *Core) applicationNodes(app *application) []*node {
 	return nodes
 }
 
-// possible are the nodes where the rules allow a process.
+// possibleNodes returns the nodes that the identifiers rule allows for a process.
 func (c *Core) possible(p *proc) []*node {
 	if p.rules.Identifiers.At || p.rules.Identifiers.Hash {
 		if p.assigned == nil {
@@ -222,8 +224,8 @@ func (c *Core) possible(p *proc) []*node {
 	return c.allowedNodes(p.rules.Identifiers)
 }
 
-// place finds the node for a start. In an application that is not distributed it is reserved already, or the choice is among the nodes
-// taken for all of it.
+// placeStart returns the node for a start, or nil and the reasons. If the application stays together, the
+// command either has a reserved node already or is placed within job.chosenNodes.
 func (c *Core) place(j *job, cmd *command) (*node, refusals) {
 	p := cmd.proc
 	strategy := cmd.strategy
@@ -247,7 +249,7 @@ func (c *Core) place(j *job, cmd *command) (*node, refusals) {
 	return c.choose(nodes, strategy, p.rules.ExpectedLoad, triedFilter(cmd), c.runningFilter, knowsFilter(p))
 }
 
-// restrict returns those of the nodes that the request of a job allows.
+// restrict filters nodes by the job's onlyOn setting.
 func (j *job) restrict(nodes []*node) []*node {
 	if j.onlyOn == "" {
 		return nodes
@@ -255,11 +257,12 @@ func (j *job) restrict(nodes []*node) []*node {
 	return matching(nodes, func(n *node) bool { return n.id.Nick == j.onlyOn })
 }
 
-// together reports whether the application may not be spread over all nodes.
+// staysTogether reports whether the job must keep its application on one node or host.
 func (j *job) together() bool { return j.spread != rules.AllInstances }
 
-// placeTogether chooses, before the first process of an application that is not distributed is started, the node (SINGLE_INSTANCE)
-// or the nodes of one machine (SINGLE_NODE) that can bear all of its start sequence, and reserves them for what is planned.
+// placeTogether runs before the first start of a job whose application stays together. It chooses the node
+// (SINGLE_INSTANCE) or the nodes of one host (SINGLE_NODE) with room for the whole start sequence, and reserves
+// a node for each planned command.
 func (c *Core) placeTogether(j *job) {
 	if j.app.rules.Managed {
 		j.spread = j.app.rules.Distribution
@@ -273,7 +276,9 @@ func (c *Core) placeTogether(j *job) {
 	}
 	for cmd := range j.commands() {
 		cmd.node = nil
-		if !cmd.proc.state.IsRunning() { // one that runs has no room here: if it ends before its turn, it gets what is left
+		// A running process gets no reservation. If it exits before its turn, it is placed in the remaining
+		// capacity.
+		if !cmd.proc.state.IsRunning() {
 			cmd.node, _ = c.choose(j.restrict(j.among), j.strategy, cmd.proc.rules.ExpectedLoad,
 				triedFilter(cmd), c.runningFilter, knowsFilter(cmd.proc))
 		}
@@ -302,7 +307,8 @@ func (c *Core) nodesTogether(j *job) ([]*node, refusals) {
 	return slices.DeleteFunc(slices.Clone(nodes), func(m *node) bool { return !n.sharesMachine(m) }), nil
 }
 
-// joined returns those of the nodes where the rest of the application runs, or that share a machine with it; all of them when nothing runs there.
+// colocatedNodes returns the given nodes on which the application already runs, or for SINGLE_NODE those on the
+// same host. If there are no such nodes, it returns all given nodes.
 func (c *Core) joined(j *job, nodes []*node) []*node {
 	var there []*node
 	for _, p := range j.app.procs {
@@ -319,7 +325,8 @@ func (c *Core) joined(j *job, nodes []*node) []*node {
 	return with
 }
 
-// moveTogether has an application that was starting on a node which is gone start on another one, with what had started there already.
+// moveTogether relocates the jobs that were starting a whole application on a lost node. The processes that had
+// already started there are started again.
 func (c *Core) moveTogether(gone *node) {
 	for _, j := range c.starter.current {
 		if !j.together() || !slices.Contains(j.among, gone) ||
@@ -345,7 +352,7 @@ func (c *Core) moveTogether(gone *node) {
 	}
 }
 
-// wholeFilter wants a node to know all processes of an application.
+// allProcessesFilter accepts the nodes on which all processes of an application are configured and enabled.
 func (c *Core) wholeFilter(app *application) filter {
 	return func(n *node) string {
 		for _, p := range app.procs {
@@ -357,7 +364,7 @@ func (c *Core) wholeFilter(app *application) filter {
 	}
 }
 
-// machineFilter wants the allowed nodes of a machine to know, between them, all processes of an application.
+// machineFilter accepts a node if the allowed nodes of its host together have all processes of an application.
 func (c *Core) machineFilter(app *application, nodes []*node) filter {
 	return func(n *node) string {
 		for _, p := range app.procs {
@@ -371,8 +378,9 @@ func (c *Core) machineFilter(app *application, nodes []*node) filter {
 	}
 }
 
-// assignNumbered gives each process of the homogeneous groups of an application its node: with @ one process to a node at most,
-// with # over and over the nodes. An assignment is final, as in Supvisors.
+// assignNumbered assigns a node to each process with @ or # in its identifiers rule. Among the processes of one
+// program, @ puts at most one process on each node, and # distributes them round-robin. As in Supvisors, an
+// assignment is final.
 func (c *Core) assignNumbered(app *application) {
 	groups := map[string][]*proc{}
 	var programs []string
@@ -417,7 +425,7 @@ func (c *Core) assignGroup(procs []*proc) {
 	}
 }
 
-// pickAny returns the first stopped process that matches and that some node can take.
+// pickAny returns the first stopped process that matches and that some node can run, or nil.
 func (c *Core) pickAny(match func(string) bool, strategy rules.StartingStrategy) *proc {
 	for _, app := range c.apps {
 		for _, p := range app.procs {

@@ -10,13 +10,15 @@ import (
 	"github.com/supvisors/supvisors/rules"
 )
 
-// TestBest: each strategy over loads of a node and of its machine, with ties.
+// TestBest checks each starting strategy against various node and host loads, including ties.
 func TestBest(t *testing.T) {
 	type load struct{ own, machine int }
 	for _, c := range []struct {
 		name  string
 		loads []load
-		want  [6]int // by strategy: CONFIG, LESS_LOADED, MOST_LOADED, LOCAL, LESS_LOADED_NODE, MOST_LOADED_NODE
+		// want is indexed by strategy: CONFIG, LESS_LOADED, MOST_LOADED, LOCAL, LESS_LOADED_NODE,
+		// MOST_LOADED_NODE.
+		want [6]int
 	}{
 		{"one", []load{{10, 10}}, [6]int{0, 0, 0, 0, 0, 0}},
 		{"all different", []load{{20, 20}, {10, 10}, {30, 30}}, [6]int{0, 1, 2, 0, 1, 2}},
@@ -49,7 +51,7 @@ const loadRules = `
 	<program name="x61"><expected_loading>61</expected_loading></program>
 	<program name="some"><identifiers>n3,n2</identifiers></program></programs></application>`
 
-// TestChoose: the filters, the limit, and the reasons.
+// TestChoose checks the node filters, the load limit and the rejection messages.
 func TestChoose(t *testing.T) {
 	names := []string{"base:w20", "base:w30", "base:w40", "x:x60", "x:x61", "x:some"}
 	loaded := func(t *testing.T) *lab {
@@ -64,7 +66,7 @@ func TestChoose(t *testing.T) {
 		tune     func(*lab)
 		process  string
 		strategy rules.StartingStrategy
-		want     string // node, or the refusals
+		want     string // want is the chosen node, or the rejection message.
 	}{
 		{"CONFIG", nil, "x:x60", rules.Config, "n1"},
 		{"CONFIG by the rule", nil, "x:some", rules.Config, "n3"},
@@ -122,7 +124,7 @@ func TestChoose(t *testing.T) {
 	}
 }
 
-// TestLoads: the load of a node is that of what is up there, whatever happened before.
+// TestLoads checks that the load of a node always equals the sum for the processes that are up on it.
 func TestLoads(t *testing.T) {
 	l := operation(t, loadRules, nil, "base:w20", "base:w30")
 	want := func(loads ...int) {
@@ -151,7 +153,8 @@ func TestLoads(t *testing.T) {
 	want(0, 0, 0)
 }
 
-// TestRequestedLoads: starts of one step count for each other, also those of other applications and those that are reserved.
+// TestRequestedLoads checks that a placement counts the other starts of the same Step, including reserved
+// starts and those of other applications.
 func TestRequestedLoads(t *testing.T) {
 	text := `
 <application name="a"><start_sequence>1</start_sequence><programs><program pattern="p"><start_sequence>1</start_sequence><expected_loading>60</expected_loading></program></programs></application>
@@ -168,7 +171,8 @@ func TestRequestedLoads(t *testing.T) {
 		"start_process c:r on n1", "start_process d:t on n2")
 }
 
-// TestGathered: an application that is not distributed goes where all of it is known and borne.
+// TestGathered checks that an application which stays together is placed on a node that has all its programs
+// and enough capacity.
 func TestGathered(t *testing.T) {
 	const text = `<application name="app_2"><distribution>DISTRIBUTION</distribution><identifiers>IDENTIFIERS</identifiers><programs>
 		<program name="a"><start_sequence>1</start_sequence><expected_loading>50</expected_loading></program>
@@ -178,7 +182,7 @@ func TestGathered(t *testing.T) {
 	for _, c := range []struct {
 		distribution, identifiers string
 		tune                      func(*lab)
-		want                      []string // nodes of a and b
+		want                      []string // want lists the expected nodes of the processes a and b.
 	}{
 		{"SINGLE_INSTANCE", "*", nil, []string{"n1", "n1"}},
 		{"SINGLE_INSTANCE", "n3,n2", nil, []string{"n3", "n3"}},
@@ -230,7 +234,7 @@ func share(l *lab, nicks ...string) {
 	}
 }
 
-// TestGatheredNodeLost: what is reserved on a node that is lost has no resource.
+// TestGatheredNodeLost checks what happens to the starts that were reserved on a node which is then lost.
 func TestGatheredNodeLost(t *testing.T) {
 	text := `<application name="app"><distribution>SINGLE_INSTANCE</distribution><identifiers>n3</identifiers><programs>
 		<program name="a"><start_sequence>1</start_sequence></program><program name="b"><start_sequence>2</start_sequence></program></programs></application>`
@@ -246,7 +250,7 @@ func TestGatheredNodeLost(t *testing.T) {
 	}
 }
 
-// TestRulesOfJob: an application whose distribution is changed while it starts goes on as it has begun.
+// TestRulesOfJob checks that a running job keeps its distribution rule when the rules change.
 func TestRulesOfJob(t *testing.T) {
 	const text = `<application name="app"><distribution>DISTRIBUTION</distribution><programs>
 		<program name="a"><start_sequence>1</start_sequence></program><program name="b"><start_sequence>2</start_sequence></program></programs></application>`
@@ -264,7 +268,8 @@ func TestRulesOfJob(t *testing.T) {
 	}
 }
 
-// TestAssignments: # goes over and over the nodes, @ takes each one once; what was assigned stays so.
+// TestAssignments checks that # assigns nodes round-robin, that @ uses each node once, and that assignments are
+// final.
 func TestAssignments(t *testing.T) {
 	const text = `<application name="work"><programs><program pattern="p_"><identifiers>IDENTIFIERS</identifiers><start_sequence>1</start_sequence></program></programs></application>`
 	for identifiers, want := range map[string]string{
@@ -276,7 +281,7 @@ func TestAssignments(t *testing.T) {
 		"@,*":     "n1 n2 n3 - -",
 	} {
 		var names []string
-		for _, i := range []int{4, 0, 2, 1, 3} { // the index counts, not the order in which they came
+		for _, i := range []int{4, 0, 2, 1, 3} { // The process index decides, and not the order of arrival.
 			names = append(names, fmt.Sprintf("work:p_%02d", i))
 		}
 		l := operation(t, strings.ReplaceAll(text, "IDENTIFIERS", identifiers), nil, names...)
@@ -300,7 +305,7 @@ func TestAssignments(t *testing.T) {
 			t.Errorf("%s: %s, want %s", identifiers, got, want)
 		}
 	}
-	// a process that is added later takes what is free, or the least used
+	// A process that is added later gets a free node, or else the least used node.
 	l := operation(t, strings.ReplaceAll(text, "IDENTIFIERS", "#"), nil, "work:p_00", "work:p_01")
 	l.ask(TestStartApplication{Name: "work"})
 	l.info("n1", stopped("work:p_02"))
@@ -309,7 +314,7 @@ func TestAssignments(t *testing.T) {
 	l.wantOrders("start_process work:p_02 on n3")
 }
 
-// TestPickAny takes the first process that matches, is stopped and finds a node.
+// TestPickAny checks that pickAny returns the first matching stopped process that some node can run.
 func TestPickAny(t *testing.T) {
 	l := operation(t, loadRules, nil, "x:x60", "x:x61", "x:some")
 	match := func(s string) bool { return strings.HasPrefix(s, "x:x") }
@@ -318,7 +323,8 @@ func TestPickAny(t *testing.T) {
 		on, want string
 	}{
 		{rules.Local, "n1", "x:x60"},
-		{rules.Local, "", `FAILED: no candidate process matching "x:x"`}, // 60+61 is too much for n1
+		// A load of 60+61 exceeds the limit on n1.
+		{rules.Local, "", `FAILED: no candidate process matching "x:x"`},
 		{rules.LessLoaded, "n2", "x:x61"},
 		{rules.LessLoaded, "", `FAILED: no candidate process matching "x:x"`},
 	} {

@@ -8,7 +8,8 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// A prediction is the Starter at work on a copy of the Core in which every start succeeds: there is no second model of it.
+// A prediction runs the real start logic on a copy of the Core and simulates the success of every start. There
+// is no separate model that could diverge from the real behavior.
 
 func (c *Core) testStartApplication(r TestStartApplication) ([]Prediction, error) {
 	app, err := c.lookupManaged(r.Name)
@@ -18,7 +19,8 @@ func (c *Core) testStartApplication(r TestStartApplication) ([]Prediction, error
 	if stateOf(app.services()) != ApplicationStopped {
 		return nil, fault(AlreadyStarted, "%s", r.Name)
 	}
-	c.assignNumbered(app) // final, as in Supvisors: the start will use what was predicted
+	// As in Supvisors, the assignment is made on the real Core, so that a later start uses the predicted nodes.
+	c.assignNumbered(app)
 	t := c.clone()
 	t.startApplication(t.byApp[r.Name], r.Strategy, Cause{Why: ByRequest})
 	return t.predict(), nil
@@ -42,7 +44,8 @@ func (c *Core) testStartProcess(r TestStartProcess) ([]Prediction, error) {
 	return t.predict(), nil
 }
 
-// whatIf starts something on a copy in which it is down, as some nodes may be.
+// whatIf simulates a start on a copy of the Core in which the processes are stopped and the nodes in r.Down are
+// down.
 func (c *Core) whatIf(r WhatIf) ([]Prospect, error) {
 	var app *application
 	var procs []*proc
@@ -96,7 +99,7 @@ func (c *Core) whatIf(r WhatIf) ([]Prospect, error) {
 	return prospects, nil
 }
 
-// rest has a process be stopped everywhere.
+// simulateStopped marks a process as STOPPED on all nodes of a copied Core.
 func (c *Core) rest(p *proc) {
 	for _, n := range c.nodes {
 		if info := p.infos[n]; info != nil && !info.State.IsStopped() {
@@ -108,7 +111,8 @@ func (c *Core) rest(p *proc) {
 	}
 }
 
-// prospect tells what was found out when a place was looked for. Where the application is held together, its nodes were chosen before.
+// describePlacement converts the outcome of one placement into a PredictedStart. If the application stays
+// together, it includes the rejections from the earlier choice of the application's nodes.
 func (c *Core) prospect(j *job, cmd *command, chosen *node, no refusals) Prospect {
 	p := cmd.proc
 	list := Prospect{Namespec: p.ns, Number: p.rules.StartSequence}
@@ -122,7 +126,7 @@ func (c *Core) prospect(j *job, cmd *command, chosen *node, no refusals) Prospec
 	}
 	requested := c.requestedLoads()
 	if cmd.node != nil {
-		requested[cmd.node] -= p.rules.ExpectedLoad // its own reservation
+		requested[cmd.node] -= p.rules.ExpectedLoad // Show the load without the command's own reservation.
 	}
 	for _, n := range c.nodes {
 		choice := Choice{Node: n.id.Identifier, Load: n.load + requested[n]}
@@ -138,7 +142,7 @@ func (c *Core) prospect(j *job, cmd *command, chosen *node, no refusals) Prospec
 	return list
 }
 
-// predict runs the planned starts to their end and tells what came of each.
+// predict simulates the planned starts to completion and returns the outcome for each process.
 func (c *Core) predict() []Prediction {
 	var procs []*proc
 	for j := range c.starter.jobs() {
@@ -175,7 +179,7 @@ func (c *Core) predict() []Prediction {
 	return list
 }
 
-// succeed plays the life of a process that starts as it should.
+// simulateStart feeds the Core the process events of a successful start.
 func (c *Core) succeed(o Order) {
 	p, n := c.find(o.Namespec), c.byID[o.To]
 	states := []process.State{process.Starting, process.Running}
@@ -184,13 +188,16 @@ func (c *Core) succeed(o Order) {
 	}
 	for _, s := range states {
 		info := *p.infos[n]
-		info.State, info.Expected, info.Now, info.Stop = s, true, c.wallNow(), 0
+		info.State = s
+		info.Expected = true
+		info.Now = c.wallNow()
+		info.Stop = 0
 		c.processEvent(n, &info)
 		c.runJobs()
 	}
 }
 
-// ranOn returns the node where a process that has exited was last up.
+// ranOn returns the identifier of the first node on which the process is EXITED, or "".
 func (c *Core) ranOn(p *proc) string {
 	for _, n := range c.nodes {
 		if info := p.infos[n]; info != nil && info.State == process.Exited {
@@ -200,7 +207,8 @@ func (c *Core) ranOn(p *proc) string {
 	return ""
 }
 
-// clone copies what a prediction changes: nodes, applications and processes. It has no jobs, requests or Share effects of its own.
+// clone returns a copy of the Core for a prediction. It copies nodes, applications, processes and records, but
+// no jobs, requests or effects.
 func (c *Core) clone() *Core {
 	t := &Core{
 		cfg:    c.cfg,
@@ -218,7 +226,7 @@ func (c *Core) clone() *Core {
 	nodes := map[*node]*node{}
 	for _, n := range c.nodes {
 		m := *n
-		m.forced = nil // what was forced lasts until the start that is predicted
+		m.forced = nil // The predicted start would clear the forced states.
 		t.nodes = append(t.nodes, &m)
 		t.byID[m.id.Identifier] = &m
 		nodes[n] = &m
@@ -238,7 +246,7 @@ func (c *Core) clone() *Core {
 			}
 			q.infos = make(map[*node]*ProcessInfo, len(p.infos))
 			for n, info := range p.infos {
-				q.infos[nodes[n]] = info // an info is never changed, only replaced
+				q.infos[nodes[n]] = info // A ProcessInfo is immutable, so it can be shared.
 			}
 			a.procs = append(a.procs, &q)
 		}

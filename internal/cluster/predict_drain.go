@@ -2,7 +2,8 @@ package cluster
 
 import "slices"
 
-// WhatIfDrained predicts what becomes of processes when a user drains a node, or ends its drain. The result is a []Move. It changes nothing.
+// WhatIfDrained predicts which processes move if a user drains a node (On is true) or ends the drain. The
+// result is a []Move. The request changes nothing.
 type WhatIfDrained struct {
 	Node string
 	On   bool
@@ -10,7 +11,7 @@ type WhatIfDrained struct {
 
 func (WhatIfDrained) request() {}
 
-// whatIfDrained plays the change on a copy of the Core that takes the part of the Master.
+// whatIfDrained simulates the change on a copy of the Core that acts as the Master.
 func (c *Core) whatIfDrained(r WhatIfDrained) ([]Move, error) {
 	t := c.clone()
 	n := t.byID[r.Node]
@@ -30,14 +31,16 @@ func (c *Core) whatIfDrained(r WhatIfDrained) ([]Move, error) {
 	t.drain()
 	moves := t.play(nil)
 	for i, m := range moves {
-		if p := t.find(m.Namespec); m.To == "" && p.forced != nil { // the others have taken the room
+		// The process could not be restarted, because other moved processes used up the free capacity.
+		if p := t.find(m.Namespec); m.To == "" && p.forced != nil {
 			moves[i].Reason = p.forced.Explanation()
 		}
 	}
 	return moves, nil
 }
 
-// playUndrain starts what the Master starts when a node serves again, and then what the node starts of the processes that it held.
+// simulateUndrain simulates the end of a drain. First the Master starts the missing applications, and then the
+// node starts the processes that it ran before the drain.
 func (c *Core) playUndrain(n *node) []Move {
 	n.standing = Serving
 	n.spares = false
@@ -51,7 +54,7 @@ func (c *Core) playUndrain(n *node) []Move {
 			here := p.infos[n]
 			if p.rules.StartSequence > 0 && len(p.running) == 0 && here != nil && here.Start == 0 &&
 				slices.Contains(n.drain.Held, p.ns.String()) {
-				// An error means that it would not start.
+				// The error can be ignored: a process that would not start simply produces no Move.
 				_, _, _ = c.askStartProcesses(StartProcesses{
 					Strategy: app.rules.StartingStrategy,
 					Namespec: p.ns.String(),

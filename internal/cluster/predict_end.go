@@ -6,23 +6,25 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// WhatIfEnds predicts what becomes of processes when a node ends. The result is a []Move. Nothing is changed by it, and it may be asked in any state.
+// WhatIfEnds predicts which processes stop or move if a node shuts down or restarts. The result is a []Move.
+// The request changes nothing and is allowed in every state.
 type WhatIfEnds struct {
 	Node    string
-	Returns bool               // it begins again
-	Begins  []process.Namespec // the processes that it then starts by itself
+	Returns bool               // Returns is true if the node restarts.
+	Begins  []process.Namespec // Autostart lists the processes that the node starts by itself after the restart.
 }
 
 func (WhatIfEnds) request() {}
 
-// Move is what becomes of one copy of a process: it ends on a node, starts on a node, or both.
+// Move is the predicted change for one copy of a process: it stops on a node, starts on a node, or both.
 type Move struct {
 	Namespec process.Namespec
-	From, To string // identifiers, "" for none
-	Reason   string // why it is not started again, or what speaks against its start; "" for none
+	From, To string // From and To are node identifiers. One of them may be empty.
+	Reason   string // Reason says why the process is not restarted, or warns of a conflict. It may be empty.
 }
 
-// whatIfEnds plays the end of a node, and its return, on a copy of the Core that takes the part of the Master.
+// whatIfEnds simulates the shutdown of a node, and optionally its return, on a copy of the Core that acts as
+// the Master.
 func (c *Core) whatIfEnds(r WhatIfEnds) ([]Move, error) {
 	t := c.clone()
 	n := t.byID[r.Node]
@@ -43,7 +45,8 @@ func (c *Core) whatIfEnds(r WhatIfEnds) ([]Move, error) {
 		}
 		t.self.modes.State = Operation
 		t.self.modes.Master = t.self.id.Identifier
-		if wasMaster { // the next one begins with a distribution
+		// A new Master begins with DISTRIBUTION.
+		if wasMaster {
 			t.startApplications()
 		}
 		t.repair()
@@ -63,11 +66,12 @@ func (c *Core) whatIfEnds(r WhatIfEnds) ([]Move, error) {
 	return moves, nil
 }
 
-// comeBack has a node start what it starts by itself, and the Master what is missing then.
+// simulateReturn simulates the return of a node: the node starts its autostart processes, and then the Master
+// starts the missing applications.
 func (c *Core) comeBack(n *node, begins []process.Namespec, moves []Move) []Move {
 	n.state = InstanceRunning
 	c.running = nil
-	c.fresh = nil // by then, a start elsewhere is no double
+	c.fresh = nil // The earlier starts are too old to count as double starts.
 	for _, app := range c.apps {
 		for _, p := range app.procs {
 			if p.infos[n] == nil {
@@ -97,7 +101,7 @@ func (c *Core) comeBack(n *node, begins []process.Namespec, moves []Move) []Move
 	return moves
 }
 
-// warn notes that a process that was started elsewhere comes up on its node too.
+// noteDuplicate adds a warning to the moves of a process that runs elsewhere and also autostarts on n.
 func warn(moves []Move, p *proc, n *node) {
 	for i, m := range moves {
 		if m.Namespec != p.ns || m.To == "" {
@@ -110,7 +114,8 @@ func warn(moves []Move, p *proc, n *node) {
 	}
 }
 
-// play carries out the orders of this node, as if each of them succeeded, and adds what they do.
+// simulateOrders simulates the success of all start and stop orders of the Core, and appends the resulting
+// moves.
 func (c *Core) play(moves []Move) []Move {
 	c.runJobs()
 	for len(c.effects) > 0 {
@@ -132,7 +137,8 @@ func (c *Core) play(moves []Move) []Move {
 	return moves
 }
 
-// arrive notes the start of a process. It belongs to an end of the same process, on the same node if there is one.
+// addArrival records the start of a process on a node. It completes an existing Move that stopped the same
+// process, preferably on the same node, or else appends a new Move.
 func arrive(moves []Move, ns process.Namespec, node string) []Move {
 	open := func(from string) int {
 		return slices.IndexFunc(moves, func(m Move) bool {
@@ -150,12 +156,14 @@ func arrive(moves []Move, ns process.Namespec, node string) []Move {
 	return moves
 }
 
-// halt plays the end of a process that stops as it should.
+// simulateStop feeds the Core the process events of a successful stop.
 func (c *Core) halt(o Order) {
 	p, n := c.find(o.Namespec), c.byID[o.To]
 	for _, s := range []process.State{process.Stopping, process.Stopped} {
 		info := *p.infos[n]
-		info.State, info.PID, info.Now = s, 0, c.wallNow()
+		info.State = s
+		info.PID = 0
+		info.Now = c.wallNow()
 		c.processEvent(n, &info)
 		c.runJobs()
 	}

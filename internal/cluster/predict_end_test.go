@@ -10,7 +10,8 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// TestWhatIfEnds: what a node held goes where the rules say, whichever node is asked, and comes back if the node starts it by itself.
+// TestWhatIfEnds checks that every node predicts the same moves for the shutdown of a node, including the
+// autostarts after its return.
 func TestWhatIfEnds(t *testing.T) {
 	const rules = `<application name="shop"><programs>
 		<program name="db"><identifiers>n2,n3</identifiers><running_failure_strategy>RESTART_PROCESS</running_failure_strategy></program>

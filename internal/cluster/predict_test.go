@@ -18,7 +18,7 @@ const predictRules = `<application name="shop"><programs>
 	<program name="big"><identifiers>n1</identifiers><start_sequence>3</start_sequence><expected_loading>70</expected_loading><required>true</required></program>
 	<program name="tool"><expected_loading>10</expected_loading></program></programs></application>`
 
-// TestPredictions: where a start would put what.
+// TestPredictions checks the predicted nodes for starts of applications and processes.
 func TestPredictions(t *testing.T) {
 	type place = map[string]string
 	for _, c := range []struct {
@@ -52,7 +52,7 @@ func TestPredictions(t *testing.T) {
 			TestStartProcess{rules.LessLoaded, "shop:*"},
 			place{"tool": "RUNNING n1", "migrate": "EXITED n2", "db": "RUNNING n3", "web": "RUNNING n1",
 				"big": "FATAL No resource available"},
-		}, // by itself, migrate is up when it runs, and counts when db is placed
+		}, // Outside its sequence, migrate stays RUNNING, so its load affects the placement of db.
 	} {
 		l := operation(t, predictRules, nil, "shop:migrate", "shop:db", "shop:web", "shop:big", "shop:tool")
 		before := l.c.View()
@@ -94,7 +94,7 @@ func TestPredictions(t *testing.T) {
 	}
 }
 
-// TestPredictionOfForced: what the last start came to does not cloud the prediction of the next one.
+// TestPredictionOfForced checks that a forced state from a failed start does not affect the next prediction.
 func TestPredictionOfForced(t *testing.T) {
 	l := operation(t, predictRules, nil, "shop:tool")
 	ns := process.ParseNamespec("shop:tool")
@@ -107,7 +107,7 @@ func TestPredictionOfForced(t *testing.T) {
 	}
 }
 
-// TestPredictionComesTrue: the start does what was predicted.
+// TestPredictionComesTrue checks that a real start matches its prediction.
 func TestPredictionComesTrue(t *testing.T) {
 	names := []string{"shop:migrate", "shop:db", "shop:web", "shop:big", "shop:tool"}
 	for strategy := rules.Config; strategy <= rules.MostLoadedNode; strategy++ {
@@ -139,7 +139,8 @@ func TestPredictionComesTrue(t *testing.T) {
 	}
 }
 
-// TestWhatIf: a start from rest, whatever runs now and with nodes away; all that speaks against a node is told, and nothing comes of it.
+// TestWhatIf checks that WhatIf ignores the running processes, honors the nodes that are assumed down, gives
+// the reason for each rejected node, and has no side effects.
 func TestWhatIf(t *testing.T) {
 	l := operation(t, predictRules, nil, "shop:migrate", "shop:db", "shop:web", "shop:big", "shop:tool")
 	l.process("n1", "shop:db", process.Starting, process.Running)

@@ -11,19 +11,21 @@ import (
 	"testing"
 )
 
-// allowedImports is all that the core may use: no clock, chance, goroutine, lock, file or network can come in by them.
+// allowedImports lists the packages that this package may import. The list keeps out clocks, randomness,
+// goroutines, locks, files and the network.
 var allowedImports = []string{"cmp", "errors", "fmt", "hash/fnv", "iter", "maps", "reflect", "slices", "strconv",
 	"strings", "time",
 	"github.com/supvisors/supvisors/internal/process/caller", "github.com/supvisors/supvisors/internal/process/needs",
 	"github.com/supvisors/supvisors/internal/process", "github.com/supvisors/supvisors/rules"}
 
-// allowedOfTime is what may be used of package time: values, not the clock.
+// allowedOfTime lists the permitted identifiers of package time. None of them reads the clock.
 var allowedOfTime = []string{"Time", "Duration", "Second"}
 
-// allowedOfFmt makes text and does not print it.
+// allowedOfFmt lists the permitted identifiers of package fmt. None of them prints.
 var allowedOfFmt = []string{"Sprintf", "Sprint", "Errorf", "Stringer"}
 
-// TestPurity: the core is a function of its events. It is read from the source, as nothing else would show it.
+// TestPurity checks that the Core depends only on its events. It inspects the source code, because no run could
+// prove that.
 func TestPurity(t *testing.T) {
 	entries, err := os.ReadDir(".")
 	if err != nil {
@@ -89,7 +91,7 @@ func impurities(file *ast.File) []impurity {
 	return found
 }
 
-// TestImpurities: the test above sees what it must see.
+// TestImpurities checks that the analysis in TestPurity detects each forbidden construct.
 func TestImpurities(t *testing.T) {
 	const source = `package p
 import ("math/rand"; clock "time"; "time"; "fmt"; "sync")

@@ -7,22 +7,25 @@ import (
 	"github.com/supvisors/supvisors/rules"
 )
 
-// Under the partition_policy QUORUM, leases decide outside this package which copy of a process runs. A further copy is STARTING and Needy while it
-// waits for the lease. It takes over when the lease expires, and becomes STOPPED when it finds that the owner is alive.
+// With partition_policy QUORUM, a lease that is managed outside this package decides which copy of a process
+// runs. Any other copy stays STARTING while it waits for the lease. That copy takes over if the lease expires,
+// and becomes STOPPED if it finds that the lease owner is alive.
 
-// waitsForLease reports whether the copy on a node has no child yet.
+// waitsForLease reports whether the copy on a node is waiting for its lease and has not been spawned yet.
 func (p *proc) waitsForLease(n *node) bool {
 	info := p.infos[n]
 	return p.rules.Partition == rules.Quorum && info != nil && info.State == process.Starting && info.Needy
 }
 
-// leadingCopy returns the node whose copy a start waits for. The process must be up.
+// leadingCopy returns the node whose copy a start command should follow, preferring a copy that is not waiting
+// for its lease. The process must be up.
 func (p *proc) leadingCopy() *node {
 	up := p.up()
 	return up[max(0, slices.IndexFunc(up, func(n *node) bool { return !p.waitsForLease(n) }))]
 }
 
-// followOwner has a start wait for the copy on another node, if its own copy gave way.
+// followOwner redirects a start command to the copy on another node if its own copy has stopped in favor of the
+// lease owner.
 func (cmd *command) followOwner() {
 	p := cmd.proc
 	if s := p.infos[cmd.node].State; p.rules.Partition == rules.Quorum &&
@@ -32,7 +35,8 @@ func (cmd *command) followOwner() {
 	}
 }
 
-// loseWaitingCopies gives up the copies that wait on a node which fell silent. They would hold up starts and repairs until gossip loses the node.
+// loseWaitingCopies treats the copies that wait for a lease on an unresponsive node as lost. Otherwise they
+// would block starts and repairs until gossip loses the node.
 func (c *Core) loseWaitingCopies(n *node) {
 	for _, app := range c.apps {
 		for _, p := range app.procs {
@@ -40,7 +44,8 @@ func (c *Core) loseWaitingCopies(n *node) {
 				continue
 			}
 			c.loseProcess(p, n)
-			if c.jobEvent(p, n) { // the job places the start again
+			// If a job was starting this copy, the job retries the start, so no repair is needed.
+			if c.jobEvent(p, n) {
 				c.notLost(p)
 			}
 		}

@@ -8,7 +8,7 @@ import (
 	"github.com/supvisors/supvisors/rules"
 )
 
-// waitForLease has the copy of a:p on a node wait.
+// waitForLease makes the copy of a:p on a node wait for its lease.
 func (l *lab) waitForLease(nick, culprit string) {
 	l.t.Helper()
 	info := stopped("a:p")
@@ -51,7 +51,7 @@ func TestLeasedProcessIsNoConflict(t *testing.T) {
 	if got := l.proc("a:p").shown(); got != process.Running {
 		t.Errorf("shown %s", got)
 	}
-	l.process("n1", "a:p", process.Starting, process.Running) // seized
+	l.process("n1", "a:p", process.Starting, process.Running) // The copy on n1 acquires the lease.
 	l.wantOrders()
 	l.wantState(Operation)
 	if got := l.c.View().Conflicts(); got != nil {
@@ -97,7 +97,7 @@ func TestNodeOfJob(t *testing.T) {
 		job.Job, job.NextRun = true, 1
 		l.info("n1", job)
 		l.info("n2", job)
-		job.State = process.Running // its own load must not move it
+		job.State = process.Running // The job's own load must not change the chosen node.
 		l.info("n3", job)
 		if got := l.c.View().NodeOfJob(process.ParseNamespec("a:job")); got == nil || got.Nick != want {
 			t.Errorf("%s: %+v, want %s", strategy, got, want)

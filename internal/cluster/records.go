@@ -21,15 +21,15 @@ type Record struct {
 	Node string `json:"node"`
 }
 
-// Intent says what is wanted of a process or an application.
+// Intent is the desired state of a process or an application.
 type Intent string
 
-// The values of Intent. An application has only the first two.
+// The values of Intent. Applications use only IntentRun and IntentStop.
 const (
-	IntentRun      Intent = "run"      // It was started, and should keep running.
-	IntentStop     Intent = "stop"     // A user has stopped it.
-	IntentFinished Intent = "finished" // It has done its work and exited.
-	IntentDeferred Intent = "deferred" // The Master starts it as soon as the processes before it are ready.
+	IntentRun      Intent = "run"      // The process was started and should keep running.
+	IntentStop     Intent = "stop"     // A user has stopped the process.
+	IntentFinished Intent = "finished" // The process has done its work and exited.
+	IntentDeferred Intent = "deferred" // The Master starts the process once its predecessors are ready.
 )
 
 func (i Intent) wantsRun() bool { return i == IntentRun || i == IntentDeferred }
@@ -44,11 +44,11 @@ const maxOrphanRecords = 10_000
 // recordSet holds the records of a node. Its zero value is empty.
 type recordSet struct {
 	byName   map[process.Namespec]Record
-	clock    int64     // the greatest Clock seen
-	unshared []Record  // what the peers have yet to be sent
-	changed  []string  // the applications whose records have changed since shareRecords
-	deferred []string  // the applications that may have records with IntentDeferred
-	reviewAt time.Time // when reviewRecords is due; zero if it is not
+	clock    int64     // clock is the highest Record.Clock seen so far.
+	unshared []Record  // unshared lists the records that have not been sent to the peers yet.
+	changed  []string  // changed names the applications with new records since shareRecords.
+	deferred []string  // deferred names the applications that may have IntentDeferred records.
+	reviewAt time.Time // reviewAt is when reviewRecords is due, or zero.
 }
 
 // sorted returns all records, ordered by name.
@@ -58,13 +58,14 @@ func (s *recordSet) sorted() []Record {
 	})
 }
 
-// writeRecord records something that happens now.
+// writeRecord publishes a record with the current time, which supersedes all records that the local node has
+// seen.
 func (c *Core) writeRecord(name process.Namespec, intent Intent) {
 	c.publishRecord(Record{Name: name, Intent: intent, Clock: max(c.records.clock+1, int64(c.wallNow()*1e6))})
 }
 
-// amendRecord records a conclusion from the current records of a process. The new record supersedes only those, so it
-// loses against a user's request that this node has not heard of yet.
+// amendRecord publishes a record that is derived from the current records of a process. Its clock is just above
+// theirs, so it loses against a later user request that the local node has not received yet.
 func (c *Core) amendRecord(p *proc, intent Intent) {
 	clock := max(c.records.byName[p.ns].Clock, c.records.byName[p.app.rest.ns].Clock)
 	c.publishRecord(Record{Name: p.ns, Intent: intent, Clock: clock + 1})
@@ -125,7 +126,8 @@ func (c *Core) shareRecords() {
 	s.unshared = nil
 }
 
-// relayRecords passes on the records of a lost node, whose last ones may not have reached every peer.
+// relayRecords resends the records that a lost node wrote, because its last records may not have reached every
+// peer.
 func (c *Core) relayRecords(lost *node) {
 	for _, r := range c.records.sorted() {
 		if r.Node == lost.id.Identifier {

@@ -14,9 +14,9 @@ import (
 // pendingRequest is a request whose client waits for the end of its job.
 type pendingRequest struct {
 	id uint64
-	// done tells whether the job has ended.
+	// done reports whether the job has finished.
 	done func() bool
-	// result judges what came of it.
+	// result returns the reply for the client, based on the current state of the processes.
 	result func() (any, error)
 }
 
@@ -24,9 +24,10 @@ func fault(reason Reason, format string, args ...any) error {
 	return &RequestError{Reason: reason, Text: fmt.Sprintf(format, args...)}
 }
 
-// ask answers a request at once, or keeps it until its job ends.
+// handleRequest replies to a request immediately, or keeps the request until its job has finished.
 func (c *Core) ask(ev Ask) {
-	c.reviewFrozen() // the jobs from before a loss may have ended in the last Step
+	// Update hasJobFromBeforeLoss first, because the last Step may have finished the jobs that it refers to.
+	c.reviewFrozen()
 	if r, ok := ev.Request.(StartMissing); ok {
 		c.askStartMissing(ev.ID, r, ev.By)
 		return
@@ -45,7 +46,7 @@ func (c *Core) cancel(id uint64) {
 	c.missingRequests = slices.DeleteFunc(c.missingRequests, func(r *missingRequest) bool { return r.id == id })
 }
 
-// answerPending replies to the requests whose jobs have ended.
+// replyToFinished replies to the pending requests whose jobs have finished.
 func (c *Core) answerPending() {
 	c.pending = slices.DeleteFunc(c.pending, func(p pendingRequest) bool {
 		if !p.done() {
@@ -57,12 +58,14 @@ func (c *Core) answerPending() {
 	})
 }
 
-// interrupt tells the clients that their jobs are given up. What was to be started is the matter of the next Master.
+// abortRequests fails the pending requests because their jobs are being dropped. The next Master takes over
+// their remaining starts.
 func (c *Core) interrupt() {
 	c.answerPending()
 	for _, p := range c.pending {
 		_, err := p.result()
-		if err == nil { // it only looks like it, as before the job
+		// The job did not finish, so an apparent success may only reflect the state from before the request.
+		if err == nil {
 			err = fault(AbnormalTermination, "interrupted by the state %s", c.state())
 		}
 		c.emit(Reply{ID: p.id, Err: err})
@@ -70,7 +73,8 @@ func (c *Core) interrupt() {
 	c.pending = nil
 }
 
-// serve carries a request out as far as it goes at once. It returns a pendingRequest when the client wants to wait.
+// dispatchRequest starts the work for a request. It returns a pendingRequest if the client waits for a job, and
+// otherwise the result.
 func (c *Core) serve(r Request, by caller.Caller) (*pendingRequest, any, error) {
 	if err := checkRequest(c.state(), r); err != nil {
 		return nil, nil, err
@@ -129,7 +133,8 @@ func (c *Core) serve(r Request, by caller.Caller) (*pendingRequest, any, error) 
 	panic(fmt.Sprintf("cluster: unknown request %T", r))
 }
 
-// checkRequest refuses a request in a state in which Supvisors refuses it.
+// checkRequest returns an error if the cluster state does not allow the request. The rules are those of
+// Supvisors.
 func checkRequest(state State, r Request) error {
 	wanted := []State{Operation}
 	switch r.(type) {
@@ -179,7 +184,8 @@ func (c *Core) lookupProcesses(namespec string) ([]*proc, error) {
 	return []*proc{p}, nil
 }
 
-// until returns a pendingRequest that ends when none of the applications has a job left on this node.
+// waitForJobs returns a pendingRequest that completes when the local node has no more jobs for the
+// applications.
 func (c *Core) until(apps []*application, result func() (any, error)) *pendingRequest {
 	return &pendingRequest{
 		result: result,
@@ -197,7 +203,8 @@ func (c *Core) until(apps []*application, result func() (any, error)) *pendingRe
 	}
 }
 
-// answer waits when the client wants to and there is something to wait for.
+// replyOrWait returns a pendingRequest for the application's jobs if wait is true, and otherwise the immediate
+// result true.
 func (c *Core) answer(wait bool, app *application, result func() (any, error)) (*pendingRequest, any, error) {
 	if wait {
 		return c.until([]*application{app}, result), nil, nil
@@ -245,7 +252,8 @@ func (c *Core) askStopApplication(r StopApplication, cause Cause) (*pendingReque
 	c.stopApplication(app, false, cause)
 	c.runJobs()
 	return c.answer(r.Wait, app, func() (any, error) {
-		if app.state != ApplicationStopped || app.up() { // a stop that was given up is shown as STOPPED
+		// Check the real states too, because a stop that timed out is displayed as STOPPED.
+		if app.state != ApplicationStopped || app.up() {
 			return nil, fault(StillRunning, "%s", r.Name)
 		}
 		return true, nil
@@ -276,7 +284,8 @@ func (c *Core) askRestartApplication(r RestartApplication, cause Cause) (*pendin
 	})
 }
 
-// runsOf notes which processes are up, and returns what tells whether one of them still is, without having stopped since.
+// snapshotRuns remembers the running copies of the processes. The returned function reports whether a process
+// still has one of those copies, which means that it has not been restarted.
 func runsOf(procs []*proc) (goesOn func(*proc) bool) {
 	type place struct {
 		p *proc
@@ -291,7 +300,8 @@ func runsOf(procs []*proc) (goesOn func(*proc) bool) {
 	return func(p *proc) bool {
 		return slices.ContainsFunc(p.running, func(n *node) bool {
 			then, now := before[place{p: p, n: n}], p.infos[n]
-			return then != nil && now.StartMono == then.StartMono && now.Change <= then.Change+1 // it may have been STARTING
+			// Allow one state change, because the process may have gone from STARTING to RUNNING.
+			return then != nil && now.StartMono == then.StartMono && now.Change <= then.Change+1
 		})
 	}
 }
@@ -317,7 +327,8 @@ func (c *Core) askStartProcesses(r StartProcesses, cause Cause) (*pendingRequest
 	return c.answerStart(procs, r.Wait, r.Namespec, true)
 }
 
-// answerStart answers a request that had processes started. There is no job when none of them can be, like one that is stopping.
+// replyToStart runs the planned starts and builds the reply. It fails if no start job remains, for example
+// because all the processes are still STOPPING.
 func (c *Core) answerStart(procs []*proc, wait bool, namespec string, value any) (*pendingRequest, any, error) {
 	c.runJobs()
 	if c.starter.job(procs[0].app) == nil {
@@ -327,12 +338,13 @@ func (c *Core) answerStart(procs []*proc, wait bool, namespec string, value any)
 	return w, value, err
 }
 
-// notUp names the processes that ought to be up and are not.
+// checkRunning returns a NotRunning error that lists the stopped processes, or nil if there are none.
 func notUp(procs []*proc) error {
 	return processErrors(NotRunning, procs, func(p *proc) bool { return p.state.IsStopped() })
 }
 
-// processErrors names the processes that are not what they should be, as Supvisors lists them.
+// processErrors returns an error in Supvisors' format that lists the processes for which bad is true, or nil if
+// there are none.
 func processErrors(reason Reason, procs []*proc, bad func(*proc) bool) error {
 	var names []string
 	for _, p := range procs {
@@ -369,7 +381,8 @@ func (c *Core) askStopProcesses(r StopProcesses, cause Cause) (*pendingRequest, 
 		return on == nil || !slices.ContainsFunc(p.up(), func(n *node) bool { return !slices.Contains(on, n) })
 	}), IntentStop, cause)
 	for _, p := range procs {
-		if p.state.IsRunning() || p.restarting() { // Supvisors leaves alone what is on its way down
+		// As in Supvisors, a process that is already stopping is skipped, unless its node would restart it.
+		if p.state.IsRunning() || p.restarting() {
 			c.stopProcess(p, on, false, cause)
 		}
 	}
@@ -458,7 +471,8 @@ func (c *Core) endSync(master string) error {
 	return nil
 }
 
-// askEnd restarts or shuts down all nodes: the Master does it, the others pass the request on to it.
+// requestEndCluster restarts or shuts down all nodes. A node that is not the Master forwards the request to the
+// Master.
 func (c *Core) askEnd(restart bool) error {
 	master := c.masterNode()
 	if master == nil {
@@ -478,7 +492,7 @@ func (c *Core) askEnd(restart bool) error {
 	return nil
 }
 
-// end begins the end of the whole cluster (Master only).
+// endCluster enters RESTARTING or SHUTTING_DOWN. It fails unless the local node is the Master.
 func (c *Core) end(restart bool) error {
 	to := ShuttingDown
 	if restart {

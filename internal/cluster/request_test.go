@@ -9,7 +9,7 @@ import (
 	"github.com/supvisors/supvisors/rules"
 )
 
-// accepted lists, for each request, the states in which Supvisors takes it.
+// accepted lists, for each request, the cluster states in which Supvisors accepts it.
 var accepted = []struct {
 	request Request
 	states  string
@@ -30,7 +30,7 @@ var accepted = []struct {
 	{Shutdown{}, "DISTRIBUTION OPERATION CONCILIATION RESTARTING SHUTTING_DOWN"},
 }
 
-// TestRequestsByState: every request in every state.
+// TestRequestsByState checks every request in every cluster state.
 func TestRequestsByState(t *testing.T) {
 	for _, row := range accepted {
 		states := strings.Fields(row.states)
@@ -55,7 +55,7 @@ func TestRequestsByState(t *testing.T) {
 	}
 }
 
-// TestCheckFromDistribution is what the getters of applications and processes ask.
+// TestCheckFromDistribution tests the state check that the query methods for applications and processes use.
 func TestCheckFromDistribution(t *testing.T) {
 	for i := range stateNames {
 		v := &View{Self: &InstanceView{Modes: Modes{State: State(i)}}}
@@ -66,7 +66,8 @@ func TestCheckFromDistribution(t *testing.T) {
 	}
 }
 
-// TestRequestsBeforeOperation: the Core itself refuses, whatever the doors have checked.
+// TestRequestsBeforeOperation checks that the Core itself rejects early requests, without relying on the API
+// layer.
 func TestRequestsBeforeOperation(t *testing.T) {
 	for _, row := range accepted {
 		l := newLab(t, shopRules, nil, "shop:db")
@@ -96,7 +97,7 @@ const shopRules = `
 <application name="empty"><programs><program name="p"/></programs></application>
 <application name="nowhere"><programs><program name="p"><identifiers>n9</identifiers><start_sequence>1</start_sequence></program></programs></application>`
 
-// TestFaults: the exact texts of Supvisors.
+// TestFaults checks that the error messages match those of Supvisors exactly.
 func TestFaults(t *testing.T) {
 	match := func(string) bool { return true }
 	never := func(string) bool { return false }
@@ -173,7 +174,7 @@ func TestFaults(t *testing.T) {
 	}
 }
 
-// TestWaiting: a waiting client is answered when the job ends, by what came of it.
+// TestWaiting checks that a waiting client gets the outcome of its job when the job ends.
 func TestWaiting(t *testing.T) {
 	newLab := func(t *testing.T) *lab {
 		return operation(t, shopRules, nil, "shop:db", "shop:web", "shop:tool", "loose")
@@ -281,7 +282,8 @@ func TestWaiting(t *testing.T) {
 			l.process("n2", "shop:web", process.Starting, process.Running)
 			l.ask(request)
 			got := l.answer(1)
-			for i := 0; i < 9 && got == "pending"; i++ { // the start of what had been down may fail, too
+			// Keep waiting, because the start of a process that was already down may time out too.
+			for i := 0; i < 9 && got == "pending"; i++ {
 				l.wait(5 * time.Second)
 				got = l.answer(1)
 			}
@@ -295,7 +297,7 @@ func TestWaiting(t *testing.T) {
 		l.ask(StartApplication{Name: "shop", Wait: true})
 		l.step(Cancel{ID: 1})
 		l.process("n1", "shop:db", process.Starting, process.Running)
-		l.wantOrders("start_process shop:web on n1") // the job goes on
+		l.wantOrders("start_process shop:web on n1") // The job continues without its client.
 		l.process("n1", "shop:web", process.Starting, process.Running)
 		if got := l.answer(1); got != "pending" {
 			t.Errorf("answered all the same: %s", got)
@@ -312,12 +314,13 @@ func TestWaiting(t *testing.T) {
 	})
 }
 
-// TestRestartSequence starts what never ran or is in failure, and only when nobody has jobs.
+// TestRestartSequence checks that the request starts new and failed applications, and only while no node has
+// jobs.
 func TestRestartSequence(t *testing.T) {
 	auto := strings.Replace(shopRules, `<application name="shop">`,
 		`<application name="shop"><start_sequence>1</start_sequence>`, 1)
 	l := operation(t, auto, nil)
-	l.info("n2", stopped("shop:db")) // a program that was added
+	l.info("n2", stopped("shop:db")) // A program is added on n2.
 	busy := l.modes(Operation, "n1")
 	busy.Starting = true
 	l.peerModes("n3", busy)
@@ -335,7 +338,7 @@ func TestRestartSequence(t *testing.T) {
 	}
 }
 
-// TestEndSync: the user ends the synchronization.
+// TestEndSync checks that a user can end the state SYNCHRONIZATION.
 func TestEndSync(t *testing.T) {
 	user := func(cfg *Config) { cfg.Sync = SyncOptions{rules.SyncUser: true} }
 	waiting := func(t *testing.T) *lab {
@@ -369,13 +372,14 @@ func TestEndSync(t *testing.T) {
 		}
 	}
 	l := waiting(t)
-	l.c.setMaster("n2") // another node was asked a moment ago
+	l.c.setMaster("n2") // Another node has just received the same request.
 	if got := l.ask(EndSync{}); got != "BAD_SUPVISORS_STATE: Supvisors synchronization ending" {
 		t.Errorf("%s", got)
 	}
 }
 
-// TestEnd: the Master ends the cluster, the others ask it to.
+// TestEnd checks that the Master restarts or shuts down the cluster, and that other nodes forward the request
+// to it.
 func TestEnd(t *testing.T) {
 	l := operation(t, shopRules, nil, "shop:db")
 	l.process("n2", "shop:db", process.Starting, process.Running)
@@ -416,7 +420,8 @@ func TestEnd(t *testing.T) {
 	}
 }
 
-// TestStartWhileStopping: what is on its way down cannot be started, and the client is told at once, even when a stop job is under way.
+// TestStartWhileStopping checks that the start of a stopping process fails immediately, even while a stop job
+// is running.
 func TestStartWhileStopping(t *testing.T) {
 	for _, stop := range []Request{StopProcesses{Namespec: "shop:db"}, nil} {
 		l := operation(t, shopRules, nil, "shop:db", "shop:web")
@@ -442,7 +447,8 @@ func TestStartWhileStopping(t *testing.T) {
 	}
 }
 
-// TestEndIsToldToAll: the Master does not go before the others know that all ends, except those that do not react.
+// TestEndIsToldToAll checks that the Master exits only after its peers have followed the shutdown, or after a
+// timeout.
 func TestEndIsToldToAll(t *testing.T) {
 	for _, c := range []struct {
 		name string

@@ -2,10 +2,10 @@ package cluster
 
 import "slices"
 
-// revoked is why a node is ISOLATED that has lost its certificate.
+// reasonRevoked is the reason shown for a node that is ISOLATED because its certificate was revoked.
 const revoked = "it was revoked"
 
-// localRevoked isolates the nodes that were revoked, and takes in again who is not in the list any more.
+// handleRevoked isolates the nodes in list, and readmits revoked nodes that are not in the list any more.
 func (c *Core) localRevoked(list []Identity) {
 	for _, id := range list {
 		n := c.byID[id.Identifier]
@@ -19,7 +19,8 @@ func (c *Core) localRevoked(list []Identity) {
 		}
 		n.revoked = true
 		c.loseContact(n, revoked)
-		if n.state != InstanceFailed { // else settle does it
+		// A FAILED node is isolated later, by retireFailedNodes.
+		if n.state != InstanceFailed {
 			c.setInstance(n, InstanceIsolated)
 			n.trouble = revoked
 			c.setAbsence(n, Absence{Kind: WasRevoked})
@@ -38,7 +39,7 @@ func (c *Core) localRevoked(list []Identity) {
 	}
 }
 
-// greet asks a node for its Report that gossip sees.
+// startHandshake requests the Report of a node, provided that gossip sees the node.
 func (c *Core) greet(n *node) {
 	if n.alive {
 		c.setInstance(n, InstanceChecking)

@@ -8,7 +8,8 @@ import (
 	"github.com/supvisors/supvisors/rules"
 )
 
-// TestRulesChange: other rules count at once, for the loads of what runs and for what is started then.
+// TestRulesChange checks that new rules apply immediately, both to the load of running processes and to later
+// starts.
 func TestRulesChange(t *testing.T) {
 	parse := func(text string) *rules.Set {
 		set, problems := rules.Parse("rules.xml", []byte("<root>"+text+"</root>"))

@@ -9,8 +9,8 @@ import (
 	"github.com/supvisors/supvisors/rules"
 )
 
-// Saved is all that a Core remembers, written down for another image of the daemon. Times are counted from the moment of the Save. What clients wait for
-// is not in it: they ask again.
+// Saved is the serializable state of a Core, which the daemon hands to its new binary during an upgrade. Times
+// are relative to the call of Save. Pending client requests are not included, so clients have to repeat them.
 type Saved struct {
 	Now           moment             `json:"now"`
 	Start         moment             `json:"start"`
@@ -34,11 +34,12 @@ type Saved struct {
 	Lost          []savedLoss        `json:"lost,omitempty"`
 	Conciliated   []process.Namespec `json:"conciliated,omitempty"`
 	ConciliatedAt moment             `json:"conciliated_at"`
-	Records       *savedRecords      `json:"records,omitempty"` // nil from an earlier release
-	Recalled      []Frozen           `json:"recalled,omitempty"`
+	// Records is nil if an earlier release saved the state.
+	Records  *savedRecords `json:"records,omitempty"`
+	Recalled []Frozen      `json:"recalled,omitempty"`
 }
 
-// moment is a time, counted from the Save; nil for the zero time.
+// relativeTime is a time as an offset from the call of Save. It is nil for the zero time.
 type moment *time.Duration
 
 type savedRecords struct {
@@ -73,14 +74,15 @@ type savedNode struct {
 	Refuses   bool          `json:"refuses,omitempty"`
 	Listens   bool          `json:"listens,omitempty"`
 	Muted     string        `json:"muted,omitempty"`
-	Absence   *Absence      `json:"absence,omitempty"` // nil from an image that did not know it
-	Trouble   string        `json:"trouble,omitempty"`
-	Differs   string        `json:"differs,omitempty"`
-	Rival     string        `json:"rival,omitempty"`
-	Refused   bool          `json:"refused,omitempty"`
-	Fences    bool          `json:"fences,omitempty"`
-	Revoked   bool          `json:"revoked,omitempty"`
-	CheckBy   moment        `json:"check_by"`
+	// Absence is nil if an earlier release saved the state.
+	Absence *Absence `json:"absence,omitempty"`
+	Trouble string   `json:"trouble,omitempty"`
+	Differs string   `json:"differs,omitempty"`
+	Rival   string   `json:"rival,omitempty"`
+	Refused bool     `json:"refused,omitempty"`
+	Fences  bool     `json:"fences,omitempty"`
+	Revoked bool     `json:"revoked,omitempty"`
+	CheckBy moment   `json:"check_by"`
 }
 
 type savedApplication struct {
@@ -165,14 +167,16 @@ type savedFailures struct {
 }
 
 type savedLoss struct {
-	Namespec process.Namespec `json:"namespec"` // without a process, it stands for those that a distribution has yet to start
+	// Namespec has no process name if the entry is for the placeholder of an application.
+	Namespec process.Namespec `json:"namespec"`
 	At       moment           `json:"at"`
 	Failed   bool             `json:"failed,omitempty"`
 	Owed     bool             `json:"owed,omitempty"`
 	Change   uint64           `json:"change,omitempty"`
 }
 
-// absence returns why the node takes no part. Without a word about it, one that was there is lost.
+// downReason returns the saved DownReason. Earlier releases saved none; an inactive node then counts as lost if
+// it was in contact before or has a problem.
 func (n *savedNode) absence() Absence {
 	switch {
 	case n.Absence != nil:
@@ -183,7 +187,7 @@ func (n *savedNode) absence() Absence {
 	return Absence{Kind: WasLost, Reason: n.Trouble}
 }
 
-// each returns what f makes of each value, nil for none.
+// mapSlice returns the results of applying f to each element. It returns nil for a nil list.
 func each[T, S any](list []T, f func(T) S) []S {
 	if list == nil {
 		return nil
@@ -220,7 +224,7 @@ func saveRefusal(r refusal) savedRefusal {
 func namespecOf(p *proc) process.Namespec   { return p.ns }
 func applicationName(a *application) string { return a.name }
 
-// Save writes the Core down. It may go on.
+// Save returns the state of the Core for Restore. The Core remains usable.
 func (c *Core) Save(now time.Time) Saved {
 	since := func(t time.Time) moment {
 		if t.IsZero() {
@@ -373,9 +377,11 @@ func (c *Core) Save(now time.Time) Saved {
 	return s
 }
 
-// Restore returns a Core that goes on where another one was saved. cfg is as for New; its processes do not count.
+// Restore returns a Core that continues from a saved state. cfg is the same as for New, except that
+// cfg.Processes is ignored.
 func Restore(now time.Time, cfg Config, s Saved) (c *Core, err error) {
-	defer func() { // a name that is missing: the state does not fit together
+	// An inconsistent state, such as one with an unknown name, causes a panic that is returned as an error.
+	defer func() {
 		if v := recover(); v != nil {
 			err = fmt.Errorf("saved cluster: %v", v)
 		}
@@ -389,10 +395,18 @@ func Restore(now time.Time, cfg Config, s Saved) (c *Core, err error) {
 	s.Prune()
 	cfg.Processes = nil
 	c = New(now, cfg)
-	c.nodes, c.byID, c.recalled = nil, map[string]*node{}, s.Recalled
+	c.nodes = nil
+	c.byID = map[string]*node{}
+	c.recalled = s.Recalled
 	for _, n := range s.Nodes {
 		own := c.addNode(n.Identity)
-		own.state, own.epoch, own.seq, own.tick, own.tickAt, own.clock, own.clockAt = n.State, n.Epoch, n.Seq, n.Tick, at(n.TickAt), n.Clock, at(n.ClockAt)
+		own.state = n.State
+		own.epoch = n.Epoch
+		own.seq = n.Seq
+		own.tick = n.Tick
+		own.tickAt = at(n.TickAt)
+		own.clock = n.Clock
+		own.clockAt = at(n.ClockAt)
 		own.setModes(n.Modes)
 		own.localTick = n.LocalTick
 		own.forced = n.Forced
@@ -413,7 +427,10 @@ func Restore(now time.Time, cfg Config, s Saved) (c *Core, err error) {
 		own.differs = n.Differs
 		own.refused = n.Refused
 		own.fences = n.Fences
-		own.revoked, own.checkBy, own.absence, own.ending = n.Revoked, at(n.CheckBy), n.absence(), n.Ending
+		own.revoked = n.Revoked
+		own.checkBy = at(n.CheckBy)
+		own.absence = n.absence()
+		own.ending = n.Ending
 	}
 	c.self = c.byID[cfg.Self]
 	lookup := func(name string) *node { return c.byID[name] }
@@ -429,8 +446,10 @@ func Restore(now time.Time, cfg Config, s Saved) (c *Core, err error) {
 				}
 			}
 			if p != nil {
-				p.assigned, p.args, p.heard, p.overtaken = lookup(
-					saved.Assigned), saved.Args, at(saved.Heard), saved.Overtaken
+				p.assigned = lookup(saved.Assigned)
+				p.args = saved.Args
+				p.heard = at(saved.Heard)
+				p.overtaken = saved.Overtaken
 				p.failover = failover{}
 				if f := saved.Failover; f != nil {
 					p.failover = failover{
@@ -496,13 +515,25 @@ func Restore(now time.Time, cfg Config, s Saved) (c *Core, err error) {
 			onlyOn:    s.OnlyOn,
 		}
 	}
-	c.now, c.thawed, c.start, c.wall, c.ticks, c.seq, c.shared, c.aside = at(
-		s.Now), at(s.Thawed), at(s.Start), s.Wall, at(s.Ticks), s.Seq, s.Shared, s.Aside
-	c.sightAt, c.judged, c.voters, c.tellBy, c.returned = at(s.SightAt), s.Judged, each(s.Voters,
-		lookup), at(s.TellBy), s.Returned
-	c.conciliated, c.conciliatedAt = each(s.Conciliated, find), at(s.ConciliatedAt)
-	c.starter.planned, c.starter.current = eachOf(s.Starter.Planned, restoreJob), each(s.Starter.Current, restoreJob)
-	c.stopper.planned, c.stopper.current = eachOf(s.Stopper.Planned, restoreJob), each(s.Stopper.Current, restoreJob)
+	c.now = at(s.Now)
+	c.thawed = at(s.Thawed)
+	c.start = at(s.Start)
+	c.wall = s.Wall
+	c.ticks = at(s.Ticks)
+	c.seq = s.Seq
+	c.shared = s.Shared
+	c.aside = s.Aside
+	c.sightAt = at(s.SightAt)
+	c.judged = s.Judged
+	c.voters = each(s.Voters, lookup)
+	c.tellBy = at(s.TellBy)
+	c.returned = s.Returned
+	c.conciliated = each(s.Conciliated, find)
+	c.conciliatedAt = at(s.ConciliatedAt)
+	c.starter.planned = eachOf(s.Starter.Planned, restoreJob)
+	c.starter.current = each(s.Starter.Current, restoreJob)
+	c.stopper.planned = eachOf(s.Stopper.Planned, restoreJob)
+	c.stopper.current = each(s.Stopper.Current, restoreJob)
 	c.failures = failureHandler{
 		stop:      each(s.Failures.Stop, application),
 		restart:   each(s.Failures.Restart, application),
@@ -530,7 +561,9 @@ func Restore(now time.Time, cfg Config, s Saved) (c *Core, err error) {
 		return c, nil
 	}
 	c.mergeRecords(s.Records.List)
-	c.records.clock, c.records.reviewAt, c.records.changed = s.Records.Clock, at(s.Records.ReviewAt), nil
+	c.records.clock = s.Records.Clock
+	c.records.reviewAt = at(s.Records.ReviewAt)
+	c.records.changed = nil
 	return c, nil
 }
 

@@ -8,8 +8,8 @@ import (
 	"github.com/supvisors/supvisors/rules"
 )
 
-// startApplications plans the applications with a start_sequence that never ran, that show a failure, or that a Master which was lost has not
-// started to the end (DISTRIBUTION).
+// startApplications plans the starts of the state DISTRIBUTION. It covers the applications with a
+// start_sequence that have never run, have a failure, or were only partly started by a lost Master.
 func (c *Core) startApplications() {
 	for _, app := range c.apps {
 		if c.needsDistribution(app) {
@@ -51,8 +51,8 @@ func (c *Core) startApplication(app *application, strategy rules.StartingStrateg
 	}
 }
 
-// startProcess plans the start of one process, in the job of its application when there is one. The wait_exit rule does not count
-// outside a start sequence.
+// startProcess plans the start of one process, and adds it to the application's job if there is one. The job
+// waits for the exit of a wait_exit program only if the cause is urgent.
 func (c *Core) startProcess(p *proc, strategy rules.StartingStrategy, args string, cause Cause) {
 	if !p.state.IsStopped() {
 		return
@@ -72,16 +72,17 @@ func (c *Core) startProcess(p *proc, strategy rules.StartingStrategy, args strin
 	c.starter.plan(p.app.rules.StartSequence, j)
 }
 
-// urgent causes are those of starts that bring back what ran.
+// isUrgent reports whether a start with this cause restores a process that was running before.
 func (w Why) urgent() bool { return w == ByFailure || w == ByConflict || w == ByDrain }
 
-// startGroup starts the processes of one sequence number. Each start counts in the load when the next one is placed, so those with
-// a reserved node come first.
+// startGroup places and starts the processes of one sequence number. Each start adds to the load that the next
+// placement sees, so commands with a reserved node go first.
 func (c *Core) startGroup(j *job, group []*command) {
 	reserved := matching(group, func(cmd *command) bool { return cmd.node != nil })
 	for _, cmd := range append(reserved, matching(group, func(cmd *command) bool { return cmd.node == nil })...) {
 		p := cmd.proc
-		if p.state.IsRunning() { // somebody else has started it: what comes next waits for it all the same
+		// The process is already up. The rest of the sequence must still wait until it is ready.
+		if p.state.IsRunning() {
 			cmd.node = p.leadingCopy()
 			j.current = append(j.current, cmd)
 			c.startEvent(j, cmd)
@@ -122,7 +123,7 @@ func (c *Core) startGroup(j *job, group []*command) {
 	}
 }
 
-// startEvent looks whether a started process has got where it should, and reports whether it has failed to.
+// updateStart advances a start command after its process has changed, and reports whether the start has failed.
 func (c *Core) startEvent(j *job, cmd *command) (failed bool) {
 	cmd.followOwner()
 	info := cmd.proc.infos[cmd.node]
@@ -146,7 +147,9 @@ func (c *Core) startEvent(j *job, cmd *command) (failed bool) {
 	case process.Exited:
 		failed = !cmd.proc.rules.WaitExit || !info.Expected
 	case process.Stopping:
-		if info.Ends { // it must not run twice
+		// The node is shutting down. Wait for STOPPED before retrying elsewhere, so that the process never runs
+		// twice.
+		if info.Ends {
 			cmd.deadline = c.now.Add(info.stopTime() + orderMargin)
 			return false
 		}
@@ -169,7 +172,7 @@ func (c *Core) startEvent(j *job, cmd *command) (failed bool) {
 	return failed
 }
 
-// exitDeadline is that of a wait for programs: for the exit of one, or for those that a start needs.
+// exitDeadline returns the deadline for a start that waits for a wait_exit program or for dependencies.
 func (c *Core) exitDeadline() time.Time {
 	if c.cfg.WaitExitLimit > 0 {
 		return c.now.Add(c.cfg.WaitExitLimit)
@@ -177,14 +180,16 @@ func (c *Core) exitDeadline() time.Time {
 	return noDeadline
 }
 
-// endHopeless ends the starts that wait for a process which will not get there by itself, unless it has just been told to start. One whose start is
-// only planned does not count: its turn may come after theirs. Those that wait for each other in a circle, which no configuration of a single node
-// shows, end too. The nodes go on to wait.
+// abortBlockedStarts ends the start commands that wait for a dependency which cannot become ready, unless that
+// dependency is being started right now. A start that is only planned does not help, because it may come after
+// the waiting command. Commands in a dependency cycle end too; such a cycle can span nodes, so no single
+// configuration reveals it. The processes themselves keep waiting on their nodes.
 func (c *Core) endHopeless() {
 	var ordered map[string]bool
 	for _, j := range c.starter.current {
 		for _, cmd := range matching(j.current, func(cmd *command) bool { return cmd.waits() != nil }) {
-			if ordered == nil { // before any of them is ended
+			// Collect the current starts once, before any command is removed.
+			if ordered == nil {
 				ordered = map[string]bool{}
 				c.starter.eachCurrent(func(cmd *command) { ordered[cmd.proc.ns.String()] = true })
 			}
@@ -197,7 +202,8 @@ func (c *Core) endHopeless() {
 	}
 }
 
-// circular reports whether a process waits for some that wait for each other. seen has those that were looked at: true if p is waited for by them.
+// hasWaitCycle reports whether p waits, directly or indirectly, for processes that wait for each other. The map
+// seen holds the visited processes, with the value true for those on the current search path.
 func (c *Core) circular(p *proc, seen map[*proc]bool) bool {
 	if above, known := seen[p]; known {
 		return above
@@ -217,7 +223,8 @@ func (c *Core) circular(p *proc, seen map[*proc]bool) bool {
 	return false
 }
 
-// waits returns what the node tells of a process that waits there for others, else nil.
+// waitingInfo returns the status of the command's process if that process is waiting for a dependency, a lease
+// or an address. Otherwise it returns nil.
 func (cmd *command) waits() *ProcessInfo {
 	if !cmd.begun {
 		return nil
@@ -228,7 +235,8 @@ func (cmd *command) waits() *ProcessInfo {
 	return nil
 }
 
-// endWait ends a start whose process goes on to wait for others. It is shown as it is.
+// endWait ends a start command whose process keeps waiting on its node. The process keeps its real state and is
+// not forced to FATAL.
 func (c *Core) endWait(j *job, cmd *command, missing string) {
 	c.log(Warn, "process %s on %s waits for %s", cmd.proc.ns, cmd.node, missing)
 	j.current = without(j.current, cmd)
@@ -245,7 +253,7 @@ func (c *Core) endWait(j *job, cmd *command, missing string) {
 	}
 }
 
-// startFailed applies the starting failure strategy of a required process to the rest of its application.
+// applyStartingFailure applies the starting_failure_strategy of a required process to the rest of its job.
 func (c *Core) startFailed(j *job, p *proc) {
 	if !p.rules.Required {
 		return
@@ -261,7 +269,7 @@ func (c *Core) startFailed(j *job, p *proc) {
 	}
 }
 
-// startDone ends a start job.
+// finishStartJob stops the application if starting_failure_strategy STOP was triggered during the job.
 func (c *Core) startDone(j *job) {
 	if j.stopAfter {
 		c.stopApplication(j.app, true, Cause{Why: ByFailure})

@@ -27,18 +27,20 @@ func (StartMissing) request() {}
 
 // StartResult is the reply to StartMissing.
 type StartResult struct {
-	Started []process.Namespec // the processes that the request has started successfully
-	Missing []Missing          // the processes in Scope that should run and still do not
+	Started []process.Namespec // Started lists the processes that the request started successfully.
+	Missing []Missing          // Missing lists the processes in Scope that should run and still do not.
 }
 
 // missingRequest is a StartMissing that has not been answered yet.
 type missingRequest struct {
 	StartMissing
-	id        uint64
-	scope     scope
-	cause     Cause
-	isPlanned bool               // its jobs exist or have ended; an election resets it
-	attempted []process.Namespec // the processes that it has planned to start
+	id    uint64
+	scope scope
+	cause Cause
+	// isPlanned is true once the jobs of the request have been created. An election resets it.
+	isPlanned bool
+	// attempted lists the processes for which the request has planned a start.
+	attempted []process.Namespec
 }
 
 func (c *Core) askStartMissing(id uint64, r StartMissing, by caller.Caller) {
@@ -128,7 +130,8 @@ func (c *Core) planRequest(r *missingRequest, app *application) {
 	c.planMissing(app, missing, r.cause, r.Node)
 }
 
-// becomesDesired reports whether a roll-out wants a process to run that has no reason to so far.
+// becomesDesired reports whether a roll-out should mark a process as desired that is not desired yet. isListed
+// is true if the process is in StartMissing.Also.
 func (c *Core) becomesDesired(p *proc, isListed bool) bool {
 	switch c.intentOf(p) {
 	case "":
@@ -160,7 +163,8 @@ func (p *proc) isDown() bool {
 	return len(p.running) == 0
 }
 
-// canPlan reports whether this node may plan starts for an application without crossing the plans of any node.
+// canPlan reports whether the local node may plan starts for an application without interfering with the jobs
+// or repairs of any node.
 func (c *Core) canPlan(app *application) bool {
 	isJoining := func(n *node) bool { return n.state == InstanceChecking || n.state == InstanceChecked }
 	isWorking := func(n *node) bool { return n != c.self && n.modes.worksOn(app.name) }
@@ -186,7 +190,7 @@ func (c *Core) planMissing(app *application, procs []*proc, cause Cause, nick st
 	for _, p := range procs {
 		add(p)
 	}
-	// The job also waits for the earlier processes of the sequence that are already on their way.
+	// The job also waits for earlier processes of the sequence that are still starting or have yet to exit.
 	last := pick(j.planned, false)
 	for _, p := range app.sequenced() {
 		isOnItsWay := p.state.IsRunning() && (p.state != process.Running || p.rules.WaitExit)
@@ -197,7 +201,7 @@ func (c *Core) planMissing(app *application, procs []*proc, cause Cause, nick st
 	c.starter.plan(app.rules.StartSequence, j)
 }
 
-// answerMissingRequests replies to the requests whose jobs have ended.
+// replyToMissingRequests replies to the StartMissing requests whose jobs have finished.
 func (c *Core) answerMissingRequests() {
 	c.missingRequests = slices.DeleteFunc(c.missingRequests, func(r *missingRequest) bool {
 		if !r.isPlanned {

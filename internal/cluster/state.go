@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// State is the state of Supvisors as one node sees it (fsm_statecode on the wires).
+// State is the cluster state as one node sees it. Supvisors' APIs call it fsm_statecode.
 type State int
 
 // The states, in the order of Supvisors' codes.
@@ -30,7 +30,7 @@ func (s State) String() string { return enumName(stateNames, int(s)) }
 // ParseState returns the state of that name.
 func ParseState(name string) (State, error) { return parseEnum[State]("state", stateNames, name) }
 
-// allowed lists the hops of the state machine, as in Supvisors 0.19.
+// transitions lists the states that may directly follow each state, as in Supvisors 0.19.
 var allowed = [...][]State{
 	Off:             {Synchronization},
 	Synchronization: {Off, Election},
@@ -43,10 +43,10 @@ var allowed = [...][]State{
 	Final:           nil,
 }
 
-// Allowed reports whether the state machine may hop from one state directly to the other.
+// Allowed reports whether the state machine has a direct transition between two states.
 func Allowed(from, to State) bool { return slices.Contains(allowed[from], to) }
 
-// detours names, for the pairs of working states that no hop connects, the state to take first.
+// detours gives the intermediate state for pairs of states that have no direct transition.
 var detours = map[[2]State]State{
 	{Operation, Distribution}:       Election,
 	{Distribution, Conciliation}:    Operation,
@@ -58,7 +58,7 @@ var detours = map[[2]State]State{
 	{Election, Restarting}:          Distribution,
 }
 
-// hop returns the next state on the way to the wanted one, and false when no way leads there.
+// nextTransition returns the next state on the path between two states, and false if there is no path.
 func hop(from, to State) (State, bool) {
 	if from == to || Allowed(from, to) {
 		return to, true
@@ -67,40 +67,42 @@ func hop(from, to State) (State, bool) {
 	return via, ok
 }
 
-// working reports whether a Master drives the cluster in this state (Supvisors' WORKING_STATES).
+// isWorking reports whether s is one of Supvisors' WORKING_STATES, in which a Master is being elected or leads
+// the cluster.
 func (s State) working() bool {
 	return s == Election || s == Distribution || s == Operation || s == Conciliation
 }
 
-// operating reports whether the distribution is over and the cluster takes requests.
+// isOperating reports whether DISTRIBUTION has finished and the cluster accepts requests.
 func (s State) operating() bool { return s == Operation || s == Conciliation }
 
-// closing reports whether the cluster is on its way to restart or shut down.
+// isClosing reports whether the cluster is restarting or shutting down.
 func (s State) closing() bool { return s == Restarting || s == ShuttingDown || s == Final }
 
-// Standing is what part a node takes in its cluster, as it says itself.
+// Availability says whether a node is a cluster member and accepts processes. Each node publishes its own
+// value.
 type Standing int
 
-// The standings.
+// The values of Availability. The numbers are part of the protocol between nodes.
 const (
-	Serving   Standing = 0 // it takes what is placed on it
-	Reserved  Standing = 1 // a member that is not chosen for any start
-	Draining  Standing = 2 // as Reserved, and its processes of managed applications move to other nodes
-	Withdrawn Standing = 3 // no member: it does its own work, in state OFF
-	Gone      Standing = 4 // withdrawn for good: the other nodes may forget it
+	Serving   Standing = 0 // The node accepts new processes.
+	Reserved  Standing = 1 // The node is a member, but is not chosen for any start.
+	Draining  Standing = 2 // The node is reserved, and its managed processes move to other nodes.
+	Withdrawn Standing = 3 // The node is not a member. It runs standalone, in the state OFF.
+	Gone      Standing = 4 // The node has withdrawn permanently, so other nodes may forget it.
 )
 
 var standingNames = []string{"SERVING", "RESERVED", "DRAINING", "WITHDRAWN", "GONE"}
 
-// String returns the name of the standing.
+// String returns the upper-case name of the availability.
 func (s Standing) String() string { return enumName(standingNames, int(s)) }
 
-// ParseStanding returns the standing of that name.
+// ParseAvailability returns the Availability with the given name.
 func ParseStanding(name string) (Standing, error) {
 	return parseEnum[Standing]("standing", standingNames, name)
 }
 
-// member reports whether a node takes part in the cluster.
+// isMember reports whether a node with this availability belongs to the cluster.
 func (s Standing) member() bool { return s < Withdrawn }
 
 // InstanceState is the state of a node as another node sees it.
@@ -135,17 +137,17 @@ func (s *InstanceState) UnmarshalText(text []byte) (err error) {
 	return err
 }
 
-// stable reports whether the state says something definite about the node.
+// isStable reports whether s is a lasting state, as opposed to a step of joining or failing.
 func (s InstanceState) stable() bool {
 	return s == InstanceStopped || s == InstanceRunning || s == InstanceIsolated
 }
 
-// active reports whether the node is in touch, or was until a moment ago.
+// isActive reports whether the node is connecting, is connected, or has only just failed.
 func (s InstanceState) active() bool {
 	return s == InstanceChecking || s == InstanceChecked || s == InstanceRunning || s == InstanceFailed
 }
 
-// ApplicationState is the synthetic state of an application.
+// ApplicationState is the state of an application, derived from the states of its processes.
 type ApplicationState int
 
 // The application states, in the order of Supvisors' codes.

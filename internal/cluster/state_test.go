@@ -9,8 +9,9 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// hops is the state machine of Supvisors 0.19: from each state (row), in the order of the codes, the direct hops are marked "x". "."
-// are the pairs that the core reaches through another state, "-" those that nothing leads to.
+// hops is the transition table of Supvisors 0.19, with one row per source state and one column per target
+// state. "x" marks a direct transition, "." a target reached through another state, and "-" an unreachable
+// target.
 var hops = map[State]string{
 	// from            OFF SYN ELE DIS OPE CON RES SHU FIN
 	Off:             "  =   x   -   -   -   -   -   -   -",
@@ -42,7 +43,7 @@ func TestHops(t *testing.T) {
 	}
 }
 
-// walk follows hop from one state to another one, as settle does.
+// walk follows nextTransition from one state to another, as runStateMachine does.
 func walk(from, to State) (path []State, reached bool) {
 	path = []State{from}
 	for range len(stateNames) {
@@ -85,7 +86,7 @@ func TestNames(t *testing.T) {
 	}
 }
 
-// TestModesOnTheWire: instance states travel by name, and an unknown one is an error instead of a surprise.
+// TestModesOnTheWire checks that instance states are encoded by name, and that an unknown name is an error.
 func TestModesOnTheWire(t *testing.T) {
 	m := Modes{
 		State:     Operation,
@@ -110,7 +111,8 @@ func TestModesOnTheWire(t *testing.T) {
 	}
 }
 
-// TestChangeOfModes: every field is told, one instance alone is told as such.
+// TestChangeOfModes checks that a change of any field produces a Delta, and that a change of one node uses the
+// short form.
 func TestChangeOfModes(t *testing.T) {
 	base := func() Modes {
 		return Modes{Instances: map[string]InstanceState{"n1": InstanceRunning, "n2": InstanceRunning}}

@@ -8,25 +8,27 @@ import (
 	"github.com/supvisors/supvisors/rules"
 )
 
-var noDeadline time.Time // the zero time: waits as long as it takes
+// noDeadline is the zero time, which as a deadline means that there is no timeout.
+var noDeadline time.Time
 
-// restart is a start that waits for the stop of the same thing.
+// restart is the start half of a restart. It waits until the stop job of its application has finished.
 type restart struct {
 	app      *application
-	proc     *proc // nil for the whole application
+	proc     *proc // proc is nil if the whole application restarts.
 	cause    Cause
 	strategy rules.StartingStrategy
 	args     string
 }
 
-// stopApplications plans the stop of everything that is up.
+// stopApplications plans the stop of all running processes in the cluster.
 func (c *Core) stopApplications() {
 	for _, app := range c.apps {
 		c.stopApplication(app, false, Cause{Why: BySequence})
 	}
 }
 
-// stopApplication plans the stop sequence of an application, wherever its processes are. With yields it waits for update locks.
+// stopApplication plans the stop sequence of an application on all nodes. If respectsLock is true, the stops
+// wait for update locks.
 func (c *Core) stopApplication(app *application, yields bool, cause Cause) {
 	j := &job{app: app, planned: map[int][]*command{}}
 	for _, p := range app.procs {
@@ -40,7 +42,8 @@ func (c *Core) stopApplication(app *application, yields bool, cause Cause) {
 	}
 }
 
-// stopProcess plans the stop of one process, on all nodes where it is up or on some of them. With yields it waits for update locks.
+// stopProcess plans the stop of one process on the given nodes, or on all nodes if on is nil. If respectsLock
+// is true, the stops wait for update locks.
 func (c *Core) stopProcess(p *proc, on []*node, yields bool, cause Cause) {
 	j := c.stopper.job(p.app)
 	for _, n := range p.running {
@@ -55,7 +58,8 @@ func (c *Core) stopProcess(p *proc, on []*node, yields bool, cause Cause) {
 	}
 }
 
-// restartApplication stops an application, which waits for update locks, and starts it when everything is down.
+// restartApplication stops an application, waiting for its update locks, and starts it again once all its
+// processes are down.
 func (c *Core) restartApplication(app *application, strategy rules.StartingStrategy, cause Cause) {
 	if !slices.ContainsFunc(app.procs, func(p *proc) bool { return len(p.running) > 0 }) {
 		c.startApplication(app, strategy, cause)
@@ -65,7 +69,8 @@ func (c *Core) restartApplication(app *application, strategy rules.StartingStrat
 	c.stopApplication(app, true, cause)
 }
 
-// restartProcess stops a process, and starts it when it is down. With yields it waits for update locks.
+// restartProcess stops a process and starts it again once it is down. If respectsLock is true, the stop waits
+// for update locks.
 func (c *Core) restartProcess(p *proc, strategy rules.StartingStrategy, args string, yields bool, cause Cause) {
 	if len(p.running) == 0 {
 		c.startProcess(p, strategy, args, cause)
@@ -75,8 +80,8 @@ func (c *Core) restartProcess(p *proc, strategy rules.StartingStrategy, args str
 	c.stopProcess(p, nil, yields, cause)
 }
 
-// stopGroup stops the processes of one sequence number. One that is on its way down already is waited for all the same, and gets an order only if its
-// node would start it again.
+// stopGroup stops the processes of one sequence number. The job also waits for a process that is already
+// STOPPING, but sends it a stop order only if its node would restart it.
 func (c *Core) stopGroup(j *job, group []*command) {
 	for _, cmd := range group {
 		info := cmd.proc.infos[cmd.node]
@@ -114,7 +119,7 @@ func (c *Core) orderStop(cmd *command) {
 	})
 }
 
-// locked reports whether a stop has to wait until the application gives its update lock on the node back.
+// isLocked reports whether a stop has to wait until the application releases its update lock on the node.
 func (c *Core) locked(cmd *command) bool {
 	return cmd.yields && slices.Contains(cmd.node.locks, cmd.proc.app.name)
 }
@@ -128,25 +133,26 @@ func (c *Core) hold(cmd *command) {
 	c.log(Info, "stop of %s on %s waits: application %s holds an update lock", cmd.proc.ns, cmd.node, cmd.proc.app.name)
 }
 
-// release goes on with a stop that has waited for an update lock, when the lock is gone or does not matter any more.
+// resumeUnlockedStop sends the order of a stop that was waiting for an update lock, once the lock is released
+// or the stop may ignore it.
 func (c *Core) release(cmd *command) {
 	if cmd.held && !c.locked(cmd) {
 		c.orderStop(cmd)
 	}
 }
 
-// stopEvent reports whether the stop of a process is complete.
+// updateStop advances a stop command after its process has changed, and reports whether the stop is complete.
 func (c *Core) stopEvent(cmd *command) bool {
 	info := cmd.proc.infos[cmd.node]
 	if info.restarting() && (cmd.held || cmd.waiting) {
-		return false // it comes back, and gets its order then
+		return false // The node will restart the process, so the stop order is still needed.
 	}
 	if info.State.IsStopped() {
 		return true
 	}
 	if info.State == process.Stopping {
 		cmd.held = false
-		cmd.waiting = false // somebody else did not wait
+		cmd.waiting = false // The process is stopping without this command's order.
 		cmd.deadline = c.now.Add(info.stopTime() + orderMargin)
 		if info.Needy {
 			cmd.deadline = noDeadline
@@ -155,7 +161,8 @@ func (c *Core) stopEvent(cmd *command) bool {
 	return false
 }
 
-// stopDone ends a stop job: what waited for it starts now, unless there is more to stop first.
+// finishStopJob plans the starts of the restarts that waited for a stop job, unless the application has another
+// stop job.
 func (c *Core) stopDone(j *job) {
 	if c.stopper.job(j.app) != nil {
 		return
@@ -171,7 +178,9 @@ func (c *Core) stopDone(j *job) {
 		switch {
 		case r.proc != nil:
 			c.startProcess(r.proc, r.strategy, r.args, r.cause)
-		case j.kept: // what was stopped is needed all the more
+		// The application is only partly stopped, so startApplication would skip it. The stopped processes must
+		// still start.
+		case j.kept:
 			c.planStart(r.app, r.strategy, r.cause)
 		default:
 			c.startApplication(r.app, r.strategy, r.cause)

@@ -11,45 +11,58 @@ import (
 	"github.com/supvisors/supvisors/rules"
 )
 
-// View is the cluster as a node sees it at one moment. It is immutable, and shares with the View before it all that did not change.
+// View is an immutable snapshot of the cluster as the local node sees it. Unchanged parts are shared with the
+// previous View.
 type View struct {
 	Self         *InstanceView
-	Instances    []*InstanceView    // in the order of supvisors_list, then of their discovery
-	Applications []*ApplicationView // sorted by name
-	Starts       int                // processes that this node is about to start, here or elsewhere, or waits for
-	Stops        int                // processes that it is about to stop, or waits for
-	Facts        []Fact             // the latest ones, oldest first; see News
+	Instances    []*InstanceView    // Instances lists the nodes of supvisors_list, then the discovered nodes.
+	Applications []*ApplicationView // Applications is sorted by name.
+	Starts       int                // Starts counts the local node's planned and running start commands.
+	Stops        int                // Stops counts the local node's planned and running stop commands.
+	Facts        []Fact             // Facts is the recent history, oldest first. See UnreadFacts.
 
 	rollingOut scope
 }
 
-// InstanceView is one node.
+// InstanceView is the state of one node in a View.
 type InstanceView struct {
 	Identity
 	State InstanceState
 	Modes Modes
-	// Tick is the last tick of the node, TickAt the time of this node when it came, LocalTick the tick of this node before that.
+	// Tick is the node's last tick, and TickAt is the local time of its arrival. LocalTick is the local node's
+	// own tick at that time.
 	Tick      Tick
 	TickAt    time.Time
 	LocalTick Tick
-	Locks     []string // applications that hold an update lock there
-	Standing  Standing
-	Ending    *Ending // how it ends or has ended, as it said itself; nil for a node that goes on, and after a loss
-	Absence   Absence
-	Spares    bool   // a user drains it, see LocalSpares
-	Drain     *Drain // nil without Spares, and from a node of an older release
-	Trouble   string // why it has no vote in elections: it is not heard, or does not hear the others
-	Rival     string // the node whose nick it has, which is why it takes no part; "" for none
-	Differs   string // what is configured otherwise there, where that is tolerated
-	Load      int    // expected load of what is up there, in percent
-	Failure   bool   // a process has ended there unexpectedly
+	// Locks lists the applications that hold an update lock on the node.
+	Locks    []string
+	Standing Standing
+	// Shutdown is the shutdown or restart that the node has announced. It is nil if the node keeps running or
+	// was lost unexpectedly.
+	Ending  *Ending
+	Absence Absence
+	// KeepUnmovable is true while a user drains the node. See LocalKeepUnmovable.
+	Spares bool
+	// Drain describes that drain. It is nil if KeepUnmovable is false or the node runs an earlier release.
+	Drain *Drain
+	// Problem says why the node has no vote in elections, for example because it cannot reach some nodes.
+	Trouble string
+	// NickOwner is the identifier of another node with the same nick, which keeps this node out of the cluster.
+	// It is normally empty.
+	Rival string
+	// ConfigMismatch describes the tolerated differences between the node's configuration and the local one.
+	Differs string
+	// Load is the sum of the expected_loading of the processes that are up on the node, in percent.
+	Load int
+	// Failure is true if a process on the node is FATAL or has exited unexpectedly.
+	Failure bool
 }
 
 // ApplicationView is one application with its processes, sorted by name.
 type ApplicationView struct {
 	Name         string
 	Rules        rules.Application
-	Identifiers  []string // the identifiers rule with # applied
+	Identifiers  []string // Identifiers is the identifiers rule, with # resolved to a node.
 	State        ApplicationState
 	Major, Minor bool
 	Processes    []*ProcessView
@@ -61,18 +74,19 @@ type ProcessView struct {
 	Rules    rules.Program
 	// Identifiers is the identifiers rule with the # and @ assignments applied.
 	Identifiers []string
-	State       process.State // the real state
-	Shown       process.State // the state to show: the forced one when there is one
-	Reason      string        // why the state is forced, in Supvisors' words, or why the process is frozen
-	Detail      string        // what is known beyond them
-	Forced      float64       // when it was, in seconds since the Epoch; 0 when it is not
+	State       process.State // State is the real state of the process.
+	Shown       process.State // Shown is the forced state if there is one, and otherwise equals State.
+	Reason      string        // Reason is Supvisors' message for a forced state, or says why the process is frozen.
+	Detail      string        // Detail adds information that Reason lacks.
+	Forced      float64       // Forced is when the state was forced, in Unix seconds, or 0.
 	Expected    bool
-	Heard       time.Time // when it was last heard of
+	Heard       time.Time // UpdatedAt is when the state was last reported or forced.
 	ExtraArgs   string
-	Running     []string // identifiers of the nodes where it is up
+	Running     []string // Running lists the identifiers of the nodes on which the process is up.
 	Infos       []ProcessAt
 
-	// Duplicates has the identifiers of the nodes with a live copy, if a process under QUORUM is known to have several.
+	// Duplicates lists the identifiers of the nodes with a live copy, if a process with partition_policy QUORUM
+	// is confirmed to have several.
 	Duplicates []string
 
 	// Desired is true if the process should run, by the rules or because it was started. It is false for unmanaged
@@ -81,21 +95,21 @@ type ProcessView struct {
 	// StoppedByUser is true if a user has stopped the managed process or its application.
 	StoppedByUser bool
 
-	deferred bool // see IntentDeferred
-	blocks   bool // the later processes of the start sequence have to wait for it
-	runsOnce bool // see proc.runsOnce
+	deferred bool // deferred is true if the desired state is IntentDeferred.
+	blocks   bool // blocks is true if later processes of the start sequence must wait for this one.
+	runsOnce bool // runsOnce is true for a manual task that no roll-out may start.
 }
 
-// Explanation returns why the state to show was forced, with what is known beyond that.
+// Explanation returns Reason and Detail as one message.
 func (p *ProcessView) Explanation() string { return explanation(p.Reason, p.Detail) }
 
-// ProcessAt is what one node says about a process.
+// ProcessAt is the status of a process on one node.
 type ProcessAt struct {
 	Identifier string
 	Info       *ProcessInfo
 }
 
-// touchNode, touchProcess and touchApplication mark what the next View must show anew.
+// touchNode, touchProcess and touchApplication discard a cached view, so that the next View rebuilds it.
 func (c *Core) touchNode(n *node)               { n.view = nil }
 func (c *Core) touchApplication(a *application) { a.view = nil }
 func (c *Core) touchProcess(p *proc)            { p.view, p.app.view = nil, nil }
@@ -174,7 +188,8 @@ func (c *Core) showApplication(a *application) *ApplicationView {
 		v.Identifiers = []string{}
 		for _, n := range c.applicationNodes(a) {
 			name := n.id.Identifier
-			if slices.Contains(ids.Names, n.id.Nick) { // Supvisors repeats what is written
+			// Like Supvisors, show the nick if the rule used the nick.
+			if slices.Contains(ids.Names, n.id.Nick) {
 				name = n.id.Nick
 			}
 			v.Identifiers = append(v.Identifiers, name)
@@ -207,7 +222,8 @@ func (c *Core) showProcess(p *proc) *ProcessView {
 	intent := c.intentOf(p)
 	v.Desired = c.isDesired(p)
 	v.StoppedByUser = intent == IntentStop
-	v.deferred, v.blocks = intent == IntentDeferred, c.blocksSequence(p)
+	v.deferred = intent == IntentDeferred
+	v.blocks = c.blocksSequence(p)
 	v.runsOnce = p.runsOnce()
 	switch ids := p.rules.Identifiers; {
 	case p.assigned != nil:
@@ -232,7 +248,8 @@ func (c *Core) showProcess(p *proc) *ProcessView {
 	for i, n := range p.running {
 		v.Running[i] = n.id.Identifier
 	}
-	for _, n := range c.nodes { // which are sorted by rank
+	// Iterate over c.nodes and not over the map, so that Infos is in configuration order.
+	for _, n := range c.nodes {
 		if info := p.infos[n]; info != nil {
 			v.Infos = append(v.Infos, ProcessAt{Identifier: n.id.Identifier, Info: info})
 		}
@@ -240,7 +257,7 @@ func (c *Core) showProcess(p *proc) *ProcessView {
 	return v
 }
 
-// At returns what a node says about the process, nil when it says nothing.
+// At returns the status of the process on the given node, or nil if that node does not have the process.
 func (p *ProcessView) At(identifier string) *ProcessInfo {
 	for _, at := range p.Infos {
 		if at.Identifier == identifier {
@@ -250,7 +267,8 @@ func (p *ProcessView) At(identifier string) *ProcessInfo {
 	return nil
 }
 
-// Status returns how others that need it see a process. One that no node can take is FATAL.
+// Status returns the status of the process as its dependents see it. A process that no node can run counts as
+// FATAL.
 func (p *ProcessView) Status() needs.Status {
 	s := needs.Status{State: p.Shown, Expected: p.Expected}
 	for _, at := range p.Infos {
@@ -262,7 +280,8 @@ func (p *ProcessView) Status() needs.Status {
 	return s
 }
 
-// AddMissing adds what is missing of those processes that a need means and this node has not; false when there are none.
+// AddMissing checks a dependency against the matching processes that exist only on other nodes, and adds the
+// unsatisfied ones to missing. It reports whether any such process exists.
 func (v *View) AddMissing(missing *needs.Missing, need process.Need) (known bool) {
 	for _, app := range v.Applications {
 		for _, p := range app.Processes {
@@ -304,7 +323,8 @@ func (v *View) Process(ns process.Namespec) *ProcessView {
 	return nil
 }
 
-// Elsewhere returns another node on which a managed process is up, "" for none. A second copy on this node would be a conflict.
+// OtherNodeRunning returns the identifier of another node on which a managed process is up, or "". Starting the
+// process locally would then cause a conflict.
 func (v *View) Elsewhere(ns process.Namespec) string {
 	p := v.Process(ns)
 	if p == nil || !v.Application(ns.Group).Rules.Managed {
@@ -327,7 +347,7 @@ func (v *View) Instance(identifier string) *InstanceView {
 	return nil
 }
 
-// Resolve returns the nodes that an identifier, a nick or a stereotype names; none when it is unknown.
+// Resolve returns the nodes that an identifier, a nick or a stereotype names, or nil if the name is unknown.
 func (v *View) Resolve(name string) []*InstanceView {
 	if n := v.Instance(name); n != nil {
 		return []*InstanceView{n}
@@ -346,7 +366,8 @@ func (v *View) Resolve(name string) []*InstanceView {
 	return list
 }
 
-// EndsFor returns "it is being shut down by alice" while the node ends, else "".
+// ShutdownText returns text such as "it is being shut down by alice" while the node shuts down or restarts, and
+// "" otherwise.
 func (n *InstanceView) EndsFor() string {
 	switch {
 	case n.Ending == nil || n.State != InstanceRunning:
@@ -357,7 +378,8 @@ func (n *InstanceView) EndsFor() string {
 	return "it is being shut down" + byWhom(n.Ending.By)
 }
 
-// Reasons tells why a node takes no part, or has no say in elections, and what is configured otherwise there.
+// Reasons returns messages for users that say why the node is down or has no vote, and how its configuration
+// differs.
 func (n *InstanceView) Reasons() []string {
 	return slices.DeleteFunc([]string{cmp.Or(n.Absence.Clause(), n.EndsFor(), n.Trouble), n.Differs},
 		func(reason string) bool { return reason == "" })
@@ -379,13 +401,14 @@ func (v *View) Conflicts() []*ProcessView {
 	return list
 }
 
-// CheckFromDistribution refuses what Supvisors refuses before applications are known.
+// CheckFromDistribution returns Supvisors' state error unless the cluster has reached DISTRIBUTION, from which
+// point the applications are known.
 func (v *View) CheckFromDistribution() error { return checkState(v.Self.Modes.State, fromDistribution) }
 
-// CheckRequest refuses a request that the cluster would refuse because of its state.
+// CheckRequest returns an error if the current cluster state does not allow the request.
 func (v *View) CheckRequest(r Request) error { return checkRequest(v.Self.Modes.State, r) }
 
-// fromDistribution are the states in which applications are known.
+// fromDistribution lists the cluster states in which the applications are known.
 var fromDistribution = []State{Distribution, Operation, Conciliation, Restarting, ShuttingDown}
 
 func checkState(state State, wanted []State) error {

@@ -8,11 +8,12 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// TestViewShares: a View has the unchanged parts of the View before it, and new ones of what changed; those before stay as they were.
+// TestViewShares checks that a View shares its unchanged parts with the previous View, and that earlier Views
+// never change.
 func TestViewShares(t *testing.T) {
 	changes := map[string]struct {
 		change               func(*lab)
-		instances, processes []string // that are new
+		instances, processes []string // These parts must have been rebuilt.
 	}{
 		"nothing":             {func(l *lab) { l.step(Timer{}) }, nil, nil},
 		"a tick of this node": {func(l *lab) { l.step(LocalTick{Tick: Tick{Counter: 1}}) }, []string{"n1"}, nil},
@@ -71,7 +72,7 @@ func TestViewShares(t *testing.T) {
 	}
 }
 
-// deepCopy copies what a View points to.
+// deepCopy returns a copy of a View that shares no data with it.
 func deepCopy(v *View) *View {
 	w := &View{Facts: slices.Clone(v.Facts)}
 	for _, n := range v.Instances {
@@ -94,7 +95,7 @@ func deepCopy(v *View) *View {
 	return w
 }
 
-// TestViewContents: a View tells what the Core knows.
+// TestViewContents checks that a View reflects the state of the Core.
 func TestViewContents(t *testing.T) {
 	l := operation(t,
 		`<application name="shop"><programs><program name="db"><identifiers>n3,n1</identifiers><expected_loading>30</expected_loading>
@@ -135,7 +136,7 @@ func TestViewContents(t *testing.T) {
 	}
 }
 
-// TestResolve: identifiers come before nicks, and these before stereotypes.
+// TestResolve checks that identifiers take precedence over nicks, and nicks over stereotypes.
 func TestResolve(t *testing.T) {
 	l := newLab(t, "", func(cfg *Config) {
 		cfg.Instances = append(cfg.Instances, Identity{
@@ -161,7 +162,7 @@ func TestResolve(t *testing.T) {
 		if !slices.Equal(got, c.want) {
 			t.Errorf("%v: %v, want %v", c.names, got, c.want)
 		}
-		for _, name := range c.names { // the View resolves alike
+		for _, name := range c.names { // View.Resolve must give the same result.
 			var one []string
 			for _, n := range l.c.View().Resolve(name) {
 				one = append(one, n.Identifier)

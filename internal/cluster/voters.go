@@ -8,23 +8,26 @@ import (
 )
 
 const (
-	// tornLimit is how long the nodes may see different ones, without a change, before those that hear each other go on alone.
+	// disagreementTimeout is how long the nodes may disagree about the topology, without any change, before a
+	// fully connected subset elects a Master on its own.
 	tornLimit = 10 * time.Second
-	// reasonLimit is how long a node that cannot be heard for a known reason is waited for.
+	// knownFailureTimeout shortens the wait for a peer's Report once fetching it has failed with a known error.
 	reasonLimit = 3 * time.Second
-	// minTicks is the least InactivityTicks, Supvisors' default.
+	// minTicks is the minimum for Config.InactivityTicks. It equals Supvisors' default.
 	minTicks = 2
 )
 
-// graceTicks is how much longer a large cluster waits for a node. To give a slow node up costs all nodes work, which makes the next one slow.
+// graceTicks returns by how many ticks a large cluster extends its timeouts. Dropping a slow node causes work
+// on all nodes, which can make further nodes time out.
 func (c *Core) graceTicks() int { return len(c.nodes) / crowd }
 
 func (c *Core) grace() time.Duration { return time.Duration(c.graceTicks()) * tickPeriod }
 
-// Whoever is RUNNING for this node votes, as long as all of them see the same nodes. Where they do not, and that lasts (a line is cut, a
-// certificate has expired, a supvisors_list is longer than others), voters are those that hear each other, and each node tells the others whom
-// it counts: a Master is elected only by nodes that count the same ones. Who is not among them follows their Master if it hears it, and does
-// nothing else; nobody waits for it.
+// Normally all RUNNING nodes vote in an election. The nodes may disagree for a long time about which of them
+// are running, for example after a broken link, an expired certificate or with different supvisors_list values.
+// The voters are then a subset in which all nodes reach each other. Each node publishes the subset that it
+// chose, and only nodes with the same subset elect a Master. Other nodes follow that Master if they can reach
+// it, and the election does not wait for them.
 
 // electors returns the nodes that must agree on a Master.
 func (c *Core) electors() []*node {
@@ -34,14 +37,14 @@ func (c *Core) electors() []*node {
 	return slices.DeleteFunc(slices.Clone(c.voters), func(n *node) bool { return n.state != InstanceRunning })
 }
 
-// unity is whether the nodes were united after so many sights.
+// agreementCache caches the result of compareTopologies for one value of Core.topologyVersion.
 type unity struct {
 	sights uint64
 	yes    bool
 }
 
-// united reports whether all running nodes see each other RUNNING and everybody else in a definite state. It is asked after each event, and looks again
-// only when something has changed.
+// isTopologyAgreed reports whether all running nodes see each other as RUNNING, and all other nodes in a stable
+// state. It is called after every event, so the result is cached.
 func (c *Core) united() bool {
 	if c.unity.sights != c.sights {
 		c.unity = unity{sights: c.sights, yes: c.areUnited()}
@@ -51,7 +54,8 @@ func (c *Core) united() bool {
 
 func (c *Core) areUnited() bool {
 	runners := c.runners()
-	for _, n := range runners { // while many nodes find each other, a look at each is all that can be afforded
+	// Check the counters first. The full comparison below is too slow to run while many nodes are connecting.
+	for _, n := range runners {
 		if n.wavering > 0 || n.running != len(runners) {
 			return false
 		}
@@ -66,14 +70,16 @@ func (c *Core) areUnited() bool {
 	return true
 }
 
-// stable reports whether the nodes that must agree on a Master see the same of each other, or have counted the same voters.
+// isStable reports whether an election can proceed: the nodes agree on the topology, or all voters have
+// published the same list of voters.
 func (c *Core) stable() bool {
 	return c.united() || c.judged && len(c.voters) > 0 && !slices.ContainsFunc(c.voters, func(n *node) bool {
 		return !slices.Equal(n.modes.Voters, c.voters[0].modes.Voters)
 	})
 }
 
-// inSight notes that a node sees others than before. Who votes is to be found out anew.
+// noteTopologyChange records that some node's view of the other nodes has changed, which invalidates the chosen
+// voters.
 func (c *Core) inSight() {
 	c.sights++
 	c.sightAt = c.now
@@ -81,7 +87,8 @@ func (c *Core) inSight() {
 	c.self.modes.Voters = nil
 }
 
-// judge finds out who votes.
+// updateVoters determines which nodes vote. It chooses a subset only after the nodes have disagreed for
+// disagreementTimeout.
 func (c *Core) judge() {
 	if c.united() {
 		c.self.modes.Voters = nil
@@ -97,7 +104,8 @@ func (c *Core) judge() {
 	}
 	list := c.self.modes.Voters
 	for _, id := range list {
-		// who counts on a node that does not count it has no vote: two Masters would come of it
+		// If one of the chosen voters excludes the local node, adopt that voter's list and give up the vote.
+		// Otherwise two Masters could be elected.
 		if theirs := c.byID[id].modes.Voters; len(theirs) > 0 && !slices.Contains(theirs, c.cfg.Self) {
 			list = theirs
 			break
@@ -125,7 +133,8 @@ func identifiers(nodes []*node) (list []string) {
 	return list
 }
 
-// companions returns nodes that all hear each other: who is heard by most comes first, then who has taken part in the latest election.
+// connectedGroup returns a set of nodes that all see each other as RUNNING. It prefers the nodes that most
+// peers can see, and then those with the highest election term.
 func (c *Core) companions() []*node {
 	runners := slices.Clone(c.runners())
 	heard := map[*node]int{}
@@ -151,7 +160,8 @@ func (c *Core) companions() []*node {
 
 func (n *node) hears(m *node) bool { return n.modes.Instances[m.id.Identifier] == InstanceRunning }
 
-// setVoters changes who votes, nil for all that run, and shows why others do not. The list also names voters that this node does not hear.
+// setVoters stores the voters, where nil means all running nodes, and records why each other node has no vote.
+// The parameter list holds the identifiers of all voters, including those that the local node cannot reach.
 func (c *Core) setVoters(voters []*node, list []string) {
 	if c.voters == nil && voters == nil {
 		return
@@ -166,7 +176,7 @@ func (c *Core) setVoters(voters []*node, list []string) {
 	}
 }
 
-// unheardOf tells which voter a node does not hear, or is not heard by.
+// explainNoVote returns why n has no vote, naming a voter with which n lacks a connection in either direction.
 func (c *Core) unheardOf(n *node, voters []string) string {
 	for _, id := range voters {
 		switch v := c.byID[id]; {
@@ -181,7 +191,7 @@ func (c *Core) unheardOf(n *node, voters []string) string {
 	return "others hear more nodes"
 }
 
-// setTrouble shows why a node has no say, "" when nothing speaks against it.
+// setProblem stores and logs why a node has no vote. An empty reason clears the problem.
 func (c *Core) setTrouble(n *node, reason string) {
 	if n.trouble == reason {
 		return
@@ -193,7 +203,8 @@ func (c *Core) setTrouble(n *node, reason string) {
 	c.touchNode(n)
 }
 
-// peerUnheard takes note of why the Report of a node cannot be had.
+// handlePeerUnresponsive stores why the Report of a peer cannot be fetched, and shortens a handshake in
+// progress.
 func (c *Core) peerUnheard(ev PeerUnheard) {
 	n := c.byID[ev.Identifier]
 	if n == nil || n == c.self || !n.alive {
@@ -209,14 +220,14 @@ func (c *Core) peerUnheard(ev PeerUnheard) {
 	}
 }
 
-// heard forgets why the node could not be heard.
+// clearSilence forgets the last connection error after data from the node has arrived.
 func (n *node) heard() {
 	n.silence = ""
 	n.refuses = false
 	n.listens = false
 }
 
-// ignore ends the wait for the Report of a node that gossip sees. It is STOPPED until it is heard.
+// markUnresponsive stops waiting for the Report of a node. The node stays STOPPED until a Report arrives.
 func (c *Core) ignore(n *node) {
 	c.setInstance(n, InstanceStopped)
 	n.unheard = true
@@ -229,13 +240,13 @@ func (c *Core) ignore(n *node) {
 	c.emit(Resync{Identifier: n.id.Identifier})
 }
 
-// mute ends the part of the nodes whose stream has broken for good although gossip sees them. What they ran goes on, as far as anybody knows, and is
-// started nowhere else until gossip loses them.
+// expireSilentPeers marks RUNNING peers as unresponsive if their ticks have stopped although gossip still sees
+// them. Their processes are assumed to keep running, and are not started elsewhere until gossip loses the peer.
 func (c *Core) mute() {
 	for _, n := range c.nodes {
 		limit := max(c.cfg.InactivityTicks, minTicks) + c.graceTicks()
 		if n.silence == "" {
-			limit++ // it may only be slow
+			limit++ // Without a known error, the peer may just be slow.
 		}
 		if n == c.self || n.state != InstanceRunning || c.self.tick.Counter-n.localTick.Counter <= limit {
 			continue
@@ -251,8 +262,10 @@ func (c *Core) mute() {
 	}
 }
 
-// secluded reports whether this node must leave the election to nodes that gossip sees and that it does not hear: they do not know it and are as
-// many as those that it hears, or it hears nobody and one of them has a smaller nick and does not hear it either.
+// mustDeferElection reports whether the local node must leave the election to unresponsive peers that gossip
+// still sees. That is the case if at least as many peers reject the local node as there are running nodes. It
+// is also the case if the local node is alone, and a peer with a smaller nick does not receive its updates
+// either.
 func (c *Core) secluded() bool {
 	refusals, first := 0, true
 	for _, n := range c.nodes {

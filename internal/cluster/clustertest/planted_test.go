@@ -21,22 +21,22 @@ func TestPlanted(t *testing.T) {
 		},
 		{
 			Fault: "a node that nobody reaches comes and goes for the others",
-			File:  "internal/cluster/instances.go", Cure: "n.state == InstanceChecking && !ev.Ended", Without: "false",
+			File:  "internal/cluster/node.go", Cure: "n.state == InstanceChecking && !ev.Ended", Without: "false",
 			Test: "TestSimulationUnreached", Violation: "does not know that nobody reaches it",
 		},
 		{
 			Fault: "a node that nobody reaches keeps what the others have started again",
-			File:  "internal/cluster/yield.go", Cure: "c.self.trouble == \"\"", Without: "true",
+			File:  "internal/cluster/unseenconflicts.go", Cure: "c.self.trouble == \"\"", Without: "true",
 			Test: "TestSimulationUnreached", Violation: "shop:db runs on",
 		},
 		{
 			Fault: "the starts of an application that was removed are remembered",
-			File:  "internal/cluster/removed.go", Cure: "dropPlanned(s.planned, about)", Without: "_ = about",
+			File:  "internal/cluster/removal.go", Cure: "dropPlanned(s.planned, about)", Without: "_ = about",
 			Violation: "still refers to",
 		},
 		{
 			Fault: "a program that its node restarts is not missed when the node is lost",
-			File:  "internal/cluster/context.go", Cure: "p.runsOn(n) || info.restarting()", Without: "p.runsOn(n)",
+			File:  "internal/cluster/process.go", Cure: "p.runsOn(n) || info.restarting()", Without: "p.runsOn(n)",
 			Violation: "was being restarted by its node",
 		},
 		{
@@ -46,7 +46,7 @@ func TestPlanted(t *testing.T) {
 		},
 		{
 			Fault: "a program that stops with its node is not missed",
-			File:  "internal/cluster/context.go", Cure: "case n.endsWithNode(before, info):", Without: "case false:",
+			File:  "internal/cluster/process.go", Cure: "case n.endsWithNode(before, info):", Without: "case false:",
 			Violation: "shop:(db|web)",
 		},
 		{
@@ -86,7 +86,7 @@ func TestPlanted(t *testing.T) {
 		},
 		{
 			Fault: "a node that was restarted does not learn the desired state",
-			File:  "internal/cluster/instances.go", Cure: "c.mergeRecords(r.Records)", Without: "",
+			File:  "internal/cluster/node.go", Cure: "c.mergeRecords(r.Records)", Without: "",
 			Test: "TestSimulationDesired", Violation: "the records differ|no user wants it to run",
 		},
 		{
@@ -116,7 +116,7 @@ func TestPlanted(t *testing.T) {
 		},
 		{
 			Fault: "orders that wait for each other have the time of a single one",
-			File:  "internal/cluster/turns.go", Cure: "orderMargin+time.Duration(ahead)*orderTurn", Without: "orderMargin",
+			File:  "internal/cluster/throttle.go", Cure: "orderMargin+time.Duration(ahead)*orderTurn", Without: "orderMargin",
 			Test: "TestManyOrders", Violation: "whose order has yet to come",
 		},
 		{
@@ -131,12 +131,12 @@ func TestPlanted(t *testing.T) {
 		},
 		{
 			Fault: "a core does not compare its facts with those of its node",
-			File:  "internal/cluster/compare.go", Cure: "c.localProcess(*info)", Without: "_ = info",
+			File:  "internal/cluster/consistency.go", Cure: "c.localProcess(*info)", Without: "_ = info",
 			Test: "TestLostEvents", Violation: "lost events",
 		},
 		{
 			Fault: "nodes do not compare the sums of their processes",
-			File:  "internal/cluster/compare.go", Cure: "if sum != 0 && sum != n.told() {", Without: "if false {",
+			File:  "internal/cluster/consistency.go", Cure: "if sum != 0 && sum != n.told() {", Without: "if false {",
 			Test: "TestLostEvents", Violation: "lost events",
 		},
 	})

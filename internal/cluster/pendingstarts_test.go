@@ -8,7 +8,8 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// TestLongOwed: a peer knows at each moment what is still to be started, and is told bytes in proportion to the number of starts.
+// TestLongOwed checks that a peer always knows the pending starts, and that the traffic is linear in the number
+// of starts.
 func TestLongOwed(t *testing.T) {
 	l, names := largeStart(t, 1000)
 	known, sent := l.c.Report().Modes, 0

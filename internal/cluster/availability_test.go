@@ -17,7 +17,7 @@ func (l *lab) stand(nick string, s Standing) {
 	l.delta(nick, Delta{Standing: &s})
 }
 
-// causes returns why the orders of the last step are given.
+// causes returns the Cause of each order from the last Step.
 func (l *lab) causes() (list []Cause) {
 	for _, e := range l.effects {
 		if send, ok := e.(Send); ok {
@@ -27,13 +27,14 @@ func (l *lab) causes() (list []Cause) {
 	return list
 }
 
-// TestDrain: what runs on a node that is draining is stopped there, in the order of the rules, and started elsewhere when it is down.
+// TestDrain checks that the processes of a draining node stop in sequence order, and start elsewhere once they
+// are down.
 func TestDrain(t *testing.T) {
 	l := operation(t, lockRules, nil, "shop:db", "shop:web", "loose")
 	l.process("n2", "shop:db", process.Starting, process.Running)
 	l.process("n2", "shop:web", process.Starting, process.Running)
 	l.process("n2", "loose", process.Starting, process.Running)
-	l.process("n3", "loose", process.Starting, process.Running) // no conflict of an unmanaged one is a matter of the Master
+	l.process("n3", "loose", process.Starting, process.Running) // The Master ignores copies of unmanaged processes.
 	l.stand("n2", Draining)
 	l.wantOrders("stop_process shop:db on n2")
 	if got := l.causes(); !slices.Equal(got, []Cause{{Why: ByDrain}}) {
@@ -50,7 +51,7 @@ func TestDrain(t *testing.T) {
 	l.wantOrders()
 }
 
-// TestDrainSpares: a node that a user drains keeps what no other node can take, until one can.
+// TestDrainSpares checks that a node drained by a user keeps each process until another node can run it.
 func TestDrainSpares(t *testing.T) {
 	const text = `<application name="shop"><programs>
 		<program name="disk"><identifiers>n2,n3</identifiers><start_sequence>1</start_sequence></program>
@@ -72,28 +73,29 @@ func TestDrainSpares(t *testing.T) {
 	l.process("n1", "shop:web", process.Starting, process.Running)
 	l.wait(time.Hour)
 	l.wantOrders()
-	l.delta("n2", Delta{Spares: new(false)}) // it is about to go
+	l.delta("n2", Delta{Spares: new(false)}) // The node is about to leave.
 	l.wantOrders("stop_process pair:a on n2", "stop_process pair:b on n2", "stop_process shop:disk on n2")
 }
 
-// TestDrainWaits: for update locks, and for what else is done with the application.
+// TestDrainWaits checks that a drain waits for update locks and for other jobs of the application.
 func TestDrainWaits(t *testing.T) {
 	l := locked(t, time.Minute)
 	l.ask(StopProcesses{Namespec: "shop:db"})
 	l.stand("n2", Draining)
 	l.wantOrders()
 	l.process("n1", "shop:db", process.Stopping, process.Stopped)
-	l.wantOrders() // shop holds its lock on n2
+	l.wantOrders() // The application shop holds its lock on n2.
 	l.wait(61 * time.Second)
-	l.wantOrders() // and is waited for again
+	l.wantOrders() // After the timeout, the drain waits for the lock again.
 	l.lock("n2")
 	l.wantOrders("stop_process shop:web on n2")
-	l.stand("n2", Serving) // the user thinks better of it
+	l.stand("n2", Serving) // The user cancels the drain.
 	l.process("n2", "shop:web", process.Stopping, process.Stopped)
-	l.wantOrders("start_process shop:web on n1") // a start that waited is given all the same; any node may take it
+	l.wantOrders("start_process shop:web on n1") // The pending start still runs, on any node.
 }
 
-// TestServesAgain: what no node could take is started when one can, as soon as nothing else is under way.
+// TestServesAgain checks that a process without a node starts once a node becomes available and no job is
+// running.
 func TestServesAgain(t *testing.T) {
 	const text = `<application name="shop"><start_sequence>1</start_sequence><programs>
 		<program name="web"><identifiers>n2</identifiers><start_sequence>1</start_sequence></program></programs></application>`
@@ -113,7 +115,8 @@ func TestServesAgain(t *testing.T) {
 	l.wantOrders("start_process shop:web on n2")
 }
 
-// TestWithdraw: a node that leaves gives up all it was about, answers who waits, takes no order, and no tick brings it back.
+// TestWithdraw checks that a node which leaves drops its jobs, replies to waiting clients, rejects orders, and
+// does not rejoin on a tick.
 func TestWithdraw(t *testing.T) {
 	l := operation(t, lockRules, nil, "shop:db", "shop:web")
 	l.process("n1", "shop:db", process.Starting, process.Running)
@@ -158,7 +161,8 @@ func TestWithdraw(t *testing.T) {
 	}
 }
 
-// TestLeftIsNotFenced: a node that has said that it goes is STOPPED in spite of auto_fence; one that just disappears is ISOLATED.
+// TestLeftIsNotFenced checks that with auto_fence, a node that announces its departure becomes STOPPED, and a
+// node that just disappears becomes ISOLATED.
 func TestLeftIsNotFenced(t *testing.T) {
 	l := operation(t, lockRules, func(cfg *Config) { cfg.AutoFence = true }, "shop:db", "shop:web")
 	l.stand("n2", Withdrawn)
@@ -172,7 +176,8 @@ func TestLeftIsNotFenced(t *testing.T) {
 	}
 }
 
-// TestWhatIfDrained: the forecast has the moves that the Master makes afterwards, and the starts after the drain.
+// TestWhatIfDrained checks that the prediction matches the Master's real moves, and includes the starts after
+// the drain.
 func TestWhatIfDrained(t *testing.T) {
 	const text = `<application name="shop"><programs>
 		<program name="disk"><identifiers>n2</identifiers><start_sequence>1</start_sequence></program>
@@ -203,7 +208,7 @@ func TestWhatIfDrained(t *testing.T) {
 	forecast(false)
 	l.process("n2", "shop:disk", process.Stopping, process.Stopped)
 	info := *l.c.find(process.ParseNamespec("shop:disk")).infos[l.c.byID["n2"]]
-	info.Start = 0 // as after a restart of its daemon
+	info.Start = 0 // This is the status after a restart of the daemon.
 	l.delta("n2", Delta{Process: &info})
 	forecast(false, Move{Namespec: process.ParseNamespec("shop:disk"), To: "n2"})
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// largeStart returns a Master that has begun to start so many processes of shop on n3.
+// largeStart returns a Master that has begun to start count processes of the application shop on n3.
 func largeStart(t testing.TB, count int) (l *lab, names []string) {
 	for i := range count {
 		names = append(names, fmt.Sprintf("shop:work_%04d", i))
@@ -48,7 +48,8 @@ func TestGather(t *testing.T) {
 	}
 }
 
-// In a large cluster that is not at rest, a conclusion from each tick would keep a node that lags behind from catching up.
+// TestGatherTicks checks that a large cluster batches ticks. A lagging node could not catch up if it reconciled
+// after each tick.
 func TestGatherTicks(t *testing.T) {
 	for many, gathered := range map[int]bool{3 * 3: false, 3*3 - 1: true} {
 		l := operation(t, "", func(c *Config) { c.Many = many })
@@ -66,12 +67,12 @@ func TestLargeClusterWaitsLongerForTicks(t *testing.T) {
 		l.now = l.now.Add(tickPeriod)
 		l.step(LocalTick{Tick: Tick{Counter: ticks + 1}})
 	}
-	if want := 4 + 2; ticks != want { // TestSilentNode has the 4
+	if want := 4 + 2; ticks != want { // The normal 4 ticks, as in TestSilentNode, plus 2 grace ticks.
 		t.Errorf("the silent node is given up at tick %d, want %d", ticks, want)
 	}
 }
 
-// A peer that tells of one instance after the other does not change the Views that were taken before.
+// TestSightsLeaveViewsAlone checks that Delta.Instance updates do not modify Views that were taken earlier.
 func TestSightsLeaveViewsAlone(t *testing.T) {
 	l := operation(t, "", nil)
 	l.delta("n2", Delta{Instance: &SeenInstance{"n3", InstanceChecking}})

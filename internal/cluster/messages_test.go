@@ -7,7 +7,7 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// TestStopIsGivenUp: an order that got lost does not make the stop of an application a success.
+// TestStopIsGivenUp checks that the stop of an application fails if one of its orders is lost.
 func TestStopIsGivenUp(t *testing.T) {
 	l := operation(t, shopRules, nil, "shop:db")
 	l.process("n1", "shop:db", process.Starting, process.Running)
@@ -23,7 +23,7 @@ func TestStopIsGivenUp(t *testing.T) {
 	}
 }
 
-// TestWhyNoNode: all nodes know why no node could take a process, after the words of Supvisors.
+// TestWhyNoNode checks that all nodes learn why no node could run a process, in addition to Supvisors' message.
 func TestWhyNoNode(t *testing.T) {
 	l := operation(t,
 		`<application name="shop"><programs><program name="db"><expected_loading>60</expected_loading></program><program name="web"><expected_loading>60</expected_loading><identifiers>n1</identifiers></program></programs></application>`, nil,
@@ -36,7 +36,7 @@ func TestWhyNoNode(t *testing.T) {
 	}
 }
 
-// TestNumberedApplication: the instance of a # rule is called as the rule calls it.
+// TestNumberedApplication checks that the node chosen by a # rule is shown under the name that the rule uses.
 func TestNumberedApplication(t *testing.T) {
 	l := newLab(t,
 		`<application pattern="x_"><identifiers>#,second,n1</identifiers></application><application pattern="y_"><identifiers>#</identifiers></application>`,

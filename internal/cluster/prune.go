@@ -6,15 +6,15 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// pruner takes out of a saved state what refers to something that is not in it.
+// pruner removes dangling references from a saved state.
 type pruner struct {
 	nodes map[string]bool
-	names map[process.Namespec]bool // of processes and, without a process, of applications
+	names map[process.Namespec]bool // A key without a process name stands for an application.
 	taken []string
 }
 
-// Prune drops the references of a saved state to nodes, processes and applications that it does not have, and returns their names. A Core leaves none;
-// releases before this one did.
+// Prune removes references to nodes, processes and applications that the saved state does not contain, and
+// returns their names. Only earlier releases leave such references.
 func (s *Saved) Prune() []string {
 	p := pruner{nodes: map[string]bool{"": true}, names: map[process.Namespec]bool{}}
 	for _, n := range s.Nodes {
@@ -35,8 +35,10 @@ func (s *Saved) Prune() []string {
 		return p.name(process.Namespec{Group: r.Application, Process: r.Process})
 	})
 	f := &s.Failures
-	f.Stop, f.Restart, f.Processes, f.Open = keep(f.Stop, p.application), keep(f.Restart,
-		p.application), keep(f.Processes, p.name), keep(f.Open, p.name)
+	f.Stop = keep(f.Stop, p.application)
+	f.Restart = keep(f.Restart, p.application)
+	f.Processes = keep(f.Processes, p.name)
+	f.Open = keep(f.Open, p.name)
 	for _, q := range []*savedSequencer{&s.Starter, &s.Stopper} {
 		q.Current = p.jobs(q.Current)
 		for seq, jobs := range q.Planned {
@@ -58,8 +60,10 @@ func (p *pruner) jobs(jobs []savedJob) []savedJob {
 	jobs = keep(jobs, func(j savedJob) bool { return p.application(j.Application) })
 	for i := range jobs {
 		j := &jobs[i]
-		j.Current, j.Started, j.Among, j.Refused = p.commands(j.Current), p.commands(j.Started), keep(j.Among,
-			p.node), keep(j.Refused, p.refusal)
+		j.Current = p.commands(j.Current)
+		j.Started = p.commands(j.Started)
+		j.Among = keep(j.Among, p.node)
+		j.Refused = keep(j.Refused, p.refusal)
 		for seq, commands := range j.Planned {
 			j.Planned[seq] = p.commands(commands)
 		}
@@ -79,7 +83,7 @@ func (p *pruner) name(ns process.Namespec) bool     { return p.note(p.names[ns],
 func (p *pruner) application(name string) bool      { return p.name(process.Namespec{Group: name}) }
 func (p *pruner) refusal(refused savedRefusal) bool { return p.node(refused.Node) }
 
-// keep drops, in place, what f does not want.
+// retain filters list in place, keeping the elements for which f is true.
 func keep[T any](list []T, f func(T) bool) []T {
 	return slices.DeleteFunc(list, func(v T) bool { return !f(v) })
 }

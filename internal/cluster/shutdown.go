@@ -6,9 +6,10 @@ import (
 	"github.com/supvisors/supvisors/internal/process/caller"
 )
 
-// Ending is the end of a node. It starts nothing any more, its processes stop one after the other, and it leaves when the last one has stopped.
+// NodeShutdown describes the orderly shutdown or restart of one node. The node starts no more processes, stops
+// its processes in sequence, and leaves the cluster when the last process has stopped.
 type Ending struct {
-	Restart bool          `json:"restart,omitempty"` // the node comes back
+	Restart bool          `json:"restart,omitempty"` // Restart is true if the node will start again.
 	By      caller.Caller `json:"by,omitzero"`
 }
 
@@ -20,7 +21,8 @@ func (e Ending) String() string {
 	return "it is shutting down"
 }
 
-// localEnding tells the others that this node ends. Nodes of earlier releases understand only the standing.
+// handleLocalShutdown announces the shutdown of the local node. It also makes the node Reserved, because
+// earlier releases ignore the announcement and understand only the availability.
 func (c *Core) localEnding(e Ending) {
 	c.share(Delta{Ending: &e})
 	c.setEnding(c.self, &e)
@@ -38,14 +40,16 @@ func (c *Core) setEnding(n *node, e *Ending) {
 	c.touchNode(n)
 }
 
-// endsWithNode reports whether a change is the end of a process by that of its node. Such a process is missing as if its node were lost.
+// endsWithNode reports whether a change means that a process went down because its node is shutting down. The
+// cluster repairs such a process as if the node had been lost.
 func (n *node) endsWithNode(before, info *ProcessInfo) bool {
 	return n.ending != nil && !info.State.IsRunning() && !info.restarting() &&
 		(before.restarting() || before.State.IsRunning() && (info.Ends || info.crashed()))
 }
 
-// tellEnd returns the Delta for a change of a process while this node ends. Nodes of earlier releases do not know what to make of it: for them the
-// process is up until the node has left, and is then repaired.
+// processDelta returns the Delta that publishes a change of a local process. Stops during a shutdown use
+// Delta.Ended, which earlier releases ignore. Those releases see the process as up until the node has left, and
+// then repair it.
 func (c *Core) tellEnd(info *ProcessInfo) Delta {
 	if c.self.ending != nil && !info.State.IsRunning() {
 		return Delta{Ended: info}
@@ -53,8 +57,9 @@ func (c *Core) tellEnd(info *ProcessInfo) Delta {
 	return Delta{Process: info}
 }
 
-// waitsForNode reports whether the repair of a process has to wait for a node that ends: the process, or one that starts before it, has yet to stop there,
-// or its application moves as a whole when the node is gone.
+// waitsForNode reports whether the repair of a process must wait for a node that is shutting down. That is the
+// case if the process, or an earlier one in the start sequence, has yet to stop on that node, or if the whole
+// application moves once the node is gone.
 func (c *Core) waitsForNode(p *proc) bool {
 	ends := func(n *node) bool { return n.ending != nil && n.state == InstanceRunning }
 	if j := c.starter.job(p.app); j != nil && j.together() && slices.ContainsFunc(j.among, ends) {
@@ -67,7 +72,8 @@ func (c *Core) waitsForNode(p *proc) bool {
 	})
 }
 
-// endsLast reports whether this node ends and no other one is there to take over what it runs.
+// isLastToShutDown reports whether the local node is shutting down and no other node remains to take over its
+// processes.
 func (c *Core) endsLast() bool {
 	return c.self.ending != nil && !slices.ContainsFunc(c.runners(), func(n *node) bool { return n.ending == nil })
 }

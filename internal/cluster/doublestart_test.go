@@ -8,13 +8,13 @@ import (
 	"github.com/supvisors/supvisors/rules"
 )
 
-// TestDoubles: what two nodes have started at the same moment stays on one of them, unless the Master sees to conflicts, or it was not at the same
-// moment.
+// TestDoubles checks that only one copy stays if two nodes start a process at the same moment. The rule does
+// not apply if the Master resolves conflicts, or if the starts were not simultaneous.
 func TestDoubles(t *testing.T) {
 	starting, running := []process.State{process.Starting}, []process.State{process.Starting, process.Running}
 	for _, c := range []struct {
 		name      string
-		on, other string // where this node has shop:db started, and somebody else
+		on, other string // The local node starts shop:db on the first node, and a peer on the second.
 		states    []process.State
 		pause     time.Duration
 		strategy  rules.ConciliationStrategy
@@ -50,7 +50,8 @@ func TestDoubles(t *testing.T) {
 	}
 }
 
-// TestQuickerStart: a start that is refused because another node has asked for it waits for what comes of that one.
+// TestQuickerStart checks that a start rejected as already started waits for the outcome of the other node's
+// start.
 func TestQuickerStart(t *testing.T) {
 	l := operation(t, shopRules, nil, "shop:db")
 	l.ask(StartProcesses{Namespec: "shop:db", Wait: true})

@@ -10,65 +10,124 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// checkLimit is how long a node may take to send its first Report after gossip has seen it. It gets twice the grace of a large cluster, as
-// all nodes may have asked for it at once.
-const checkLimit, crowd = 10 * time.Second, 20
+const (
+	// handshakeTimeout is how long a peer may take to send its first Report after gossip has seen it. Large clusters
+	// add twice the grace period, because all nodes may request that Report at the same time.
+	checkLimit = 10 * time.Second
+	// nodesPerGraceTick is the number of nodes for which timeouts on peers are extended by one tick.
+	crowd = 20
+)
 
-// node is a Supvisors instance as this one knows it. What the node tells about itself (epoch to tick) is only ever replaced by
-// what its stream brings.
+// node is one member of the cluster (a Supvisors instance) as the local node sees it. The local node has an
+// entry too.
+//
+// The following invariants hold:
+//
+//   - Only setInstance changes state, so that the local Modes.Instances stays equal to it. Restore and
+//     predictions are exceptions.
+//   - A peer's published data changes through its Report and its deltas. Deltas apply only in the states
+//     CHECKED and RUNNING, and only in sequence.
+//   - When a peer becomes STOPPED or ISOLATED, its epoch, seq, modes, locks, forced states and availability are
+//     reset.
+//   - FAILED is temporary: the next reconciliation turns it into STOPPED or ISOLATED.
+//   - seenRunning and seenUnstable summarize modes.Instances. load, processes, crashes and checksum summarize
+//     the node's entries in proc.infos.
 type node struct {
-	id    Identity
-	rank  int // place in the configuration order
+	id Identity
+	// rank is the position of the node in Core.nodes. Forgotten nodes leave gaps.
+	rank  int
 	state InstanceState
 
-	epoch             string
-	seq               uint64
-	modes             Modes
-	ownsInstances     bool    // no View or event shares the map of modes
-	sights            *uint64 // of the Core
-	running, wavering int     // of the instances in modes: seen RUNNING, in no definite state
+	// epoch identifies the run of the node that the following data came from, and seq is the number of its last
+	// applied delta.
+	epoch string
+	seq   uint64
+	modes Modes
+	// ownsInstances is true if no View or event shares the map modes.Instances, so that it may be modified in
+	// place.
+	ownsInstances bool
+	// topologyVersion points to Core.topologyVersion.
+	sights *uint64
+	// seenRunning and seenUnstable count the entries of modes.Instances that are RUNNING or in a transitional
+	// state.
+	running, wavering int
 	tick              Tick
-	tickAt            time.Time // when the tick came, in the time of this node
-	clock             float64   // its monotonic clock at clockAt, see mono
-	clockAt           time.Time
-	// localTick is the tick of this node during which the peer's last one came (local_sequence_counter and so on).
+	// tickAt is the local time at which the node's last tick arrived.
+	tickAt time.Time
+	// clock is the reading of the node's monotonic clock at the local time clockAt.
+	clock   float64
+	clockAt time.Time
+	// localTick is the local node's own tick at the time when the peer's last tick arrived. Supvisors exposes
+	// it as local_sequence_counter and related fields.
 	localTick Tick
 	forced    []Forced
-	locks     []string // applications that hold an update lock there
-	core      []string // its core_identifiers; nil when it does not tell
-	standing  Standing
-	ending    *Ending // nil while it goes on
-	spares    bool    // see LocalSpares
-	drain     *Drain
+	// locks lists the applications that hold an update lock on the node.
+	locks []string
+	// coreIdentifiers is the node's core_identifiers option, or nil if the node does not send it.
+	core     []string
+	standing Standing
+	// shutdown is nil unless the node has announced its shutdown or restart.
+	ending *Ending
+	// keepsUnmovable is true if the node, while draining, keeps the processes that no other node can run.
+	spares bool
+	drain  *Drain
 
-	found     bool               // nobody configured it: what it is called, only its Report tells
-	joined    bool               // it has been RUNNING
-	alive     bool               // gossip sees it
-	unheard   bool               // but its Report does not come; STOPPED until it does
-	silence   string             // why, as far as is known
-	refuses   bool               // it does not know this node
-	listens   bool               // it hears this node
-	muted     string             // the run in which it fell silent; what it ran then counts until gossip loses it
-	ended     bool               // it said itself that it ends
-	parting   string             // why contact with it was lost
-	absence   Absence            // why it takes no part
-	holding   []process.Namespec // what was up there when it began to end
-	trouble   string             // why it has no vote, "" when it has one or does not run
-	differs   string             // what is configured otherwise there
-	rival     *node              // that has its nick and keeps it
-	refused   bool               // ISOLATED by what it said in the handshake: its next run may say something else
-	fences    bool               // it has isolated this node
-	revoked   bool               // ISOLATED as long as it is
-	load      int                // expected load of the processes that are up there, in percent
-	processes int                // how many are up there
-	crashes   int                // processes that ended there in a way that nobody wanted
-	sum       uint64             // of what it tells of its processes
-	doubted   bool               // that was wrong, and its whole Report was asked for
-	view      *InstanceView      // nil when it is out of date
-	checkBy   time.Time          // deadline of CHECKING
+	// isDiscovered is true if the node is not in supvisors_list. Its nick is then known only from its Report.
+	found bool
+	// hasJoined is true if the node has been RUNNING since the local node joined the cluster.
+	joined bool
+	// isInGossip is true while the gossip protocol sees the node as alive.
+	alive bool
+	// isUnresponsive is true if the local node has stopped waiting for the node's Report. The node then stays
+	// STOPPED until a Report arrives, even if gossip loses it and finds it again.
+	unheard bool
+	// silenceReason is the last known error from fetching the node's Report, or "".
+	silence string
+	// refuses is true if the node rejects the local node as unknown.
+	refuses bool
+	// listens is true if the node still receives the updates of the local node.
+	listens bool
+	// silentEpoch is the epoch in which the node stopped sending updates while it was RUNNING, or "". While it
+	// is set, the node's processes are assumed to be still running.
+	muted string
+	// hasAnnouncedExit is true if the node announced its exit through gossip.
+	ended bool
+	// lossReason says why contact with the node was last lost.
+	parting string
+	// downReason says why the node does not participate in the cluster.
+	absence Absence
+	// upAtShutdown lists the processes that were up on the node when it began to shut down.
+	holding []process.Namespec
+	// problem says why the node has no vote in elections. It is empty if the node votes or is simply stopped.
+	trouble string
+	// configMismatch describes the tolerated differences between the node's configuration and the local one.
+	differs string
+	// nickOwner is the other node that has the same nick and keeps it, or nil.
+	rival *node
+	// hasFailedHandshake is true if the handshake made the node ISOLATED. That isolation ends when gossip loses
+	// the node, because its next run may be configured correctly.
+	refused bool
+	// hasIsolatedUs is true if the node has marked the local node as ISOLATED.
+	fences bool
+	// isRevoked is true while the node's certificate is revoked, which keeps the node ISOLATED.
+	revoked bool
+	// load is the sum of the expected_loading of the processes that are up on the node, in percent.
+	load int
+	// processes counts the processes that are up on the node.
+	processes int
+	// crashes counts the node's processes that are FATAL or have exited unexpectedly.
+	crashes int
+	// checksum is the sum of ProcessInfo.checksum over the node's processes.
+	sum uint64
+	// hasChecksumMismatch is true from a checksum mismatch until the requested full Report arrives.
+	doubted bool
+	// view caches the InstanceView. It is nil if it must be rebuilt.
+	view *InstanceView
+	// handshakeDeadline is when the state CHECKING times out.
+	checkBy time.Time
 }
 
-// setModes changes the modes, and reports whether the node sees others than before.
+// setModes replaces the Modes of the node, and reports whether Modes.Instances has changed.
 func (n *node) setModes(m Modes) bool {
 	same := oneMap(n.modes.Instances, m.Instances) || maps.Equal(n.modes.Instances, m.Instances)
 	n.modes = m
@@ -79,7 +138,8 @@ func (n *node) setModes(m Modes) bool {
 	return !same
 }
 
-// see changes the state in which a peer sees one instance, and reports whether that is new. Between two Views it copies the map only once.
+// setSeenState updates one entry of a peer's Modes.Instances, and reports whether the entry has changed. The
+// map is copied at most once between two Views.
 func (n *node) see(seen SeenInstance) bool {
 	old, known := n.modes.Instances[seen.Identifier]
 	if known && old == seen.State {
@@ -99,7 +159,7 @@ func (n *node) see(seen SeenInstance) bool {
 	return true
 }
 
-// count counts the instances that the node sees.
+// recountSeenStates recomputes seenRunning and seenUnstable after modes.Instances was replaced.
 func (n *node) count() {
 	*n.sights++
 	n.running = 0
@@ -125,7 +185,7 @@ func (n *node) String() string {
 	return "<" + n.id.Nick + ">" + n.id.Identifier
 }
 
-// sharesMachine reports whether two nodes are on one machine, as far as is known.
+// sharesMachine reports whether two nodes are known to run on the same host.
 func (n *node) sharesMachine(m *node) bool {
 	return m == n || n.id.sameMachine(m.id)
 }
@@ -144,7 +204,8 @@ func (c *Core) addNode(id Identity) *node {
 	return n
 }
 
-// nextRank is greater than that of any node; some may have been forgotten.
+// nextRank returns a rank above that of every current node. The node count would not do, because forgotten
+// nodes leave gaps.
 func (c *Core) nextRank() int {
 	if len(c.nodes) == 0 {
 		return 0
@@ -152,7 +213,8 @@ func (c *Core) nextRank() int {
 	return c.nodes[len(c.nodes)-1].rank + 1
 }
 
-// setInstance changes the state in which this node sees another one.
+// setInstance changes the state in which the local node sees n, and resets the data that the new state
+// invalidates.
 func (c *Core) setInstance(n *node, s InstanceState) {
 	if n.state == s {
 		return
@@ -167,7 +229,7 @@ func (c *Core) setInstance(n *node, s InstanceState) {
 		n.epoch = ""
 		n.seq = 0
 		n.locks = nil
-		n.standing = Serving // nothing counts until its next whole Report
+		n.standing = Serving // The next full Report brings the real availability.
 		if n.forced != nil {
 			n.forced = nil
 			c.refreshForced(n)
@@ -233,7 +295,9 @@ func (c *Core) peerLeft(ev PeerLeft) {
 	n.alive = false
 	n.ended = ev.Ended
 	if n.state == InstanceChecking && !ev.Ended {
-		c.ignore(n) // gossip may bring a node again and again that nobody reaches: only its Report lets it in
+		// Gossip may repeatedly announce a node that no peer can reach. From here on, only a Report from the
+		// node admits it.
+		c.ignore(n)
 	}
 	c.loseContact(n, ev.Reason)
 	n.fences = false
@@ -248,7 +312,8 @@ func (c *Core) peerLeft(ev PeerLeft) {
 	}
 }
 
-// loseContact declares a node that was in touch FAILED; settle makes it STOPPED or ISOLATED and takes its processes away.
+// loseContact marks a connected or silent node as FAILED. retireFailedNodes later makes it STOPPED or ISOLATED
+// and handles the loss of its processes.
 func (c *Core) loseContact(n *node, reason string) {
 	if (n.state.active() || n.muted != "") && n.state != InstanceFailed {
 		c.log(Warn, "instance %s is lost: %s", n, reason)
@@ -257,7 +322,8 @@ func (c *Core) loseContact(n *node, reason string) {
 	}
 }
 
-// peerReport takes a whole Report over. The first one of a node in CHECKING is the handshake.
+// handlePeerReport applies the full Report of a peer. The first Report of a node in CHECKING serves as the
+// handshake.
 func (c *Core) peerReport(r *Report) {
 	n := c.byID[r.Identity.Identifier]
 	if n == nil || n == c.self || n.state == InstanceIsolated || n.state == InstanceFailed {
@@ -287,7 +353,7 @@ func (c *Core) peerReport(r *Report) {
 		n.differs = ""
 		if reason := c.unauthorized(r); reason != "" {
 			c.log(Warn, "instance %s is refused: %s", n, reason)
-			c.loseProcesses(n) // it may have fallen silent before
+			c.loseProcesses(n) // The node may still have processes from before it became unresponsive.
 			c.setInstance(n, InstanceIsolated)
 			n.refused = true
 			n.fences = reason == fenced
@@ -321,7 +387,10 @@ func (c *Core) peerReport(r *Report) {
 	c.setModes(n, r.Modes)
 	c.tellDoubts(n, r.Processes)
 	c.replaceProcesses(n, r.Processes)
-	n.forced, n.locks, n.spares, n.drain = slices.Clone(r.Forced), slices.Clone(r.Locks), r.Spares, r.Drain
+	n.forced = slices.Clone(r.Forced)
+	n.locks = slices.Clone(r.Locks)
+	n.spares = r.Spares
+	n.drain = r.Drain
 	c.setStanding(n, r.Standing)
 	c.setEnding(n, r.Ending)
 	c.refreshForced(n)
@@ -334,10 +403,11 @@ func (c *Core) peerReport(r *Report) {
 	c.touchNode(n)
 }
 
-// fenced is why a node is refused that has lost this one. While it is there, this node must not begin a cluster of its own.
+// reasonFenced is the reason for rejecting a peer that has isolated the local node. While such a peer is alive,
+// the local node must not form a cluster of its own.
 const fenced = "it has isolated this instance"
 
-// unauthorized tells why a node must be isolated; "" when it is welcome.
+// checkHandshake returns why the sender of a Report must be isolated, or "" if it may join.
 func (c *Core) unauthorized(r *Report) string {
 	isolated := ""
 	if r.Modes.Instances[c.cfg.Self] == InstanceIsolated {
@@ -371,7 +441,8 @@ func (c *Core) unauthorized(r *Report) string {
 	return isolated
 }
 
-// peerDelta takes one change of a Report over, in order. A gap asks for the whole Report.
+// handlePeerDelta applies one change of a peer's Report. If a sequence number was skipped, it requests the full
+// Report instead.
 func (c *Core) peerDelta(ev PeerDelta) {
 	n := c.byID[ev.Identifier]
 	if n == nil || n == c.self || n.epoch != ev.Epoch || n.state != InstanceChecked && n.state != InstanceRunning {
@@ -382,7 +453,7 @@ func (c *Core) peerDelta(ev PeerDelta) {
 	}
 	if ev.Seq != n.seq+1 {
 		c.log(Warn, "instance %s: change %d is missing", n, n.seq+1)
-		n.localTick = c.self.tick // its stream works
+		n.localTick = c.self.tick // The peer is still sending, so it must not time out.
 		c.emit(Resync{Identifier: ev.Identifier})
 		return
 	}
@@ -429,10 +500,11 @@ func (c *Core) peerDelta(ev PeerDelta) {
 	}
 }
 
-// setModes takes over what a peer says.
+// setModes stores the Modes that a peer has published and reacts to the change.
 func (c *Core) setModes(n *node, m Modes) { c.modesChanged(n, n.setModes(m)) }
 
-// modesChanged draws the conclusions from the new modes of a peer.
+// handleModesChange reacts to new Modes of a peer. It marks the peer as FAILED if the peer has isolated the
+// local node.
 func (c *Core) modesChanged(n *node, seesOthers bool) {
 	if seesOthers {
 		c.inSight()
@@ -446,12 +518,12 @@ func (c *Core) modesChanged(n *node, seesOthers bool) {
 	c.touchNode(n)
 }
 
-// newcomers reports whether nodes have passed the handshake and do not take part yet.
+// hasJoiningNodes reports whether any node has passed the handshake and is waiting to be admitted.
 func (c *Core) newcomers() bool {
 	return slices.ContainsFunc(c.nodes, func(n *node) bool { return n.state == InstanceChecked })
 }
 
-// activate lets the nodes that passed the handshake take part.
+// admitCheckedNodes makes the nodes that have passed the handshake RUNNING.
 func (c *Core) activate() {
 	for _, n := range c.nodes {
 		if n.state == InstanceChecked {
@@ -460,8 +532,8 @@ func (c *Core) activate() {
 	}
 }
 
-// invalidate ends the nodes that failed, and returns them with the processes that ran nowhere else. The processes are kept for a
-// Master to take care of.
+// retireFailedNodes moves the FAILED nodes to STOPPED or ISOLATED and returns them. It records their lost
+// processes for the Master. It also ends the handshakes that have timed out.
 func (c *Core) invalidate() []*node {
 	var gone []*node
 	for _, n := range c.nodes {
@@ -474,11 +546,13 @@ func (c *Core) invalidate() []*node {
 		}
 	}
 	for _, n := range gone {
-		// Supvisors asks for the state of the Master, which is unknown when the Master is what was lost
-		if !n.standing.member() { // as it has said before
+		// A node that announced its withdrawal has left on purpose.
+		if !n.standing.member() {
 			c.setLeft(n, true)
 		}
 		forget := n.standing == Gone && n.found && !n.revoked
+		// auto_fence depends on the local cluster state. Supvisors uses the Master's state, which is unknown if
+		// the lost node was the Master.
 		fence := n.revoked || n.modes.Instances[c.cfg.Self] == InstanceIsolated ||
 			c.cfg.AutoFence && c.state().working() && !c.hasLeft(n) && n.rival == nil
 		state := InstanceStopped
@@ -506,7 +580,8 @@ func (c *Core) invalidate() []*node {
 	return gone
 }
 
-// resolve turns identifiers, nicks and stereotypes into nodes, keeping their order and leaving out what is unknown.
+// resolve returns the nodes that the given identifiers, nicks and stereotypes name, in the same order. Unknown
+// names are skipped.
 func (c *Core) resolve(names []string) []*node {
 	var nodes []*node
 	add := func(n *node) {

@@ -8,7 +8,7 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// TestProcessState: one state from what the nodes say, with Supvisors' precedence.
+// TestProcessState checks that the states reported by several nodes are combined with Supvisors' precedence.
 func TestProcessState(t *testing.T) {
 	const (
 		stop, start, run, back, ending, exit, fatal = process.Stopped, process.Starting, process.Running, process.Backoff,
@@ -16,7 +16,7 @@ func TestProcessState(t *testing.T) {
 	)
 	for _, c := range []struct {
 		name    string
-		n1, n2  []process.State // in this order of time: n1 first
+		n1, n2  []process.State // The states of n1 are reported before those of n2.
 		want    process.State
 		running []string
 	}{
@@ -53,7 +53,7 @@ func TestProcessState(t *testing.T) {
 	}
 }
 
-// TestExtraArguments are those of the newest start.
+// TestExtraArguments checks that a process has the extra arguments of its latest start.
 func TestExtraArguments(t *testing.T) {
 	l := operation(t, "", nil, "shop:db")
 	for i, args := range []string{"-a", "-b", ""} {
@@ -67,7 +67,7 @@ func TestExtraArguments(t *testing.T) {
 	}
 }
 
-// TestApplicationState: STOPPING counts more than STARTING, that more than RUNNING.
+// TestApplicationState checks that STOPPING takes precedence over STARTING, and STARTING over RUNNING.
 func TestApplicationState(t *testing.T) {
 	all := map[string][]process.State{
 		"stopped":  nil,
@@ -88,7 +88,7 @@ func TestApplicationState(t *testing.T) {
 		{[]string{"backoff", "fatal"}, ApplicationStarting},
 		{[]string{"starting", "stopping", "running"}, ApplicationStopping},
 	} {
-		for i := range c.states { // whatever the order of their names
+		for i := range c.states { // The order of the process names must not matter.
 			l := operation(t, "", nil)
 			for j, s := range append(slices.Clone(c.states[i:]), c.states[:i]...) {
 				name := "shop:p" + string(rune('a'+j))
@@ -102,7 +102,7 @@ func TestApplicationState(t *testing.T) {
 	}
 }
 
-// TestOperationalStatus: failures by the required processes, or by the formula.
+// TestOperationalStatus checks major and minor failures, both from required processes and from a formula.
 func TestOperationalStatus(t *testing.T) {
 	const text = `<application name="shop">FORMULA<programs>
 		<program name="db"><required>true</required><start_sequence>1</start_sequence></program>
@@ -163,7 +163,8 @@ func TestOperationalStatus(t *testing.T) {
 	}
 }
 
-// TestDisabledElsewhere: a crash is shown as long as no node has started or stopped the process since. Disabling it somewhere is neither.
+// TestDisabledElsewhere checks that a crash stays visible until a node starts or stops the process. Disabling
+// the process on another node does not hide the crash.
 func TestDisabledElsewhere(t *testing.T) {
 	l := operation(t, "", nil, "shop:db")
 	l.process("n2", "shop:db", process.Starting, process.Running, process.Stopping, process.Stopped)

@@ -6,7 +6,8 @@ import (
 	"github.com/supvisors/supvisors/rules"
 )
 
-// localStanding changes the part that this node takes.
+// setLocalAvailability changes and publishes the availability of the local node, which may make it leave or
+// rejoin the cluster.
 func (c *Core) localStanding(s Standing) {
 	before := c.self.standing
 	if s == before {
@@ -26,7 +27,7 @@ func (c *Core) localStanding(s Standing) {
 	}
 }
 
-// localStereotypes has this node be what its configuration says, and what these mean.
+// setLocalStereotypes sets the stereotypes of the local node to the configured ones plus extra.
 func (c *Core) localStereotypes(beside []string) {
 	i := slices.IndexFunc(c.cfg.Instances, func(id Identity) bool { return id.Identifier == c.cfg.Self })
 	all := slices.Clone(c.cfg.Instances[i].Stereotypes)
@@ -42,7 +43,8 @@ func (c *Core) localStereotypes(beside []string) {
 	}
 }
 
-// beginAnew has this node take part as after its start: who was lost before is not waited for, unless it is configured.
+// rejoin lets the local node join the cluster as if it had just started. It does not wait for discovered nodes
+// that were lost earlier.
 func (c *Core) beginAnew() {
 	c.start = c.now
 	for _, n := range c.nodes {
@@ -51,7 +53,8 @@ func (c *Core) beginAnew() {
 	c.takePart()
 }
 
-// takePart lets this node into its own cluster, from its first tick on.
+// admitSelf takes the local node through its own handshake, once it has had its first tick and is allowed to
+// participate.
 func (c *Core) takePart() {
 	if c.self.state == InstanceStopped && c.aside == "" && c.self.standing.member() && !c.ticks.IsZero() {
 		c.setInstance(c.self, InstanceChecking)
@@ -59,7 +62,8 @@ func (c *Core) takePart() {
 	}
 }
 
-// leave has this node see nobody any more, nor itself. What it was about to do for the cluster is the matter of those who stay.
+// leaveCluster marks all nodes as STOPPED, including the local node, and drops all jobs. The remaining nodes
+// take over the pending starts.
 func (c *Core) leave() {
 	c.abortJobs()
 	for _, n := range c.nodes {
@@ -74,22 +78,26 @@ func (c *Core) leave() {
 	c.setInstance(c.self, InstanceStopped)
 }
 
-// setStanding takes over what part a node takes.
+// setAvailability stores the availability of a node, and notes whether the node has become available for starts
+// again.
 func (c *Core) setStanding(n *node, s Standing) {
 	before := n.standing
 	n.standing = s
-	if s != before && n.state == InstanceRunning && n.ending == nil { // the end of a node changes it too
+	// A shutdown also changes the availability, but that is not recorded as a separate fact.
+	if s != before && n.state == InstanceRunning && n.ending == nil {
 		c.record(Fact{Kind: StandingChanged, Node: n.id, Standing: s})
 	}
 	c.touchNode(n)
 	c.returned = c.returned || s == Serving && before != Serving && n.state == InstanceRunning
 }
 
-// missed reports whether synchro_options and supvisors_failure_strategy are to mind that a node is not there: not when it took leave, nor when
-// it was discovered and is yet to be let in, or has the nick of another one.
+// countsAsMissing reports whether the absence of a node matters to synchro_options and
+// supvisors_failure_strategy. It does not matter if the node left on purpose, was discovered but never
+// admitted, or has lost a nick conflict.
 func (c *Core) missed(n *node) bool { return !c.hasLeft(n) && (n.joined || !n.found) && n.rival == nil }
 
-// hasLeft reports whether a node took leave. It is not lost, for auto_fence neither.
+// hasLeft reports whether a node has left the cluster on purpose. Such a node is not treated as lost, and
+// auto_fence does not isolate it.
 func (c *Core) hasLeft(n *node) bool { return slices.Contains(c.self.modes.Left, n.id.Identifier) }
 
 func (c *Core) setLeft(n *node, left bool) {
@@ -103,7 +111,8 @@ func (c *Core) setLeft(n *node, left bool) {
 	c.self.modes.Left = list
 }
 
-// hearLeft believes what a peer says of nodes that this one has never met.
+// mergeLeft copies the entries of a peer's Modes.Left for nodes that the local node has never been in contact
+// with.
 func (c *Core) hearLeft(m Modes) {
 	for _, id := range m.Left {
 		if n := c.byID[id]; n != nil && n != c.self && n.tickAt.IsZero() {
@@ -112,8 +121,8 @@ func (c *Core) hearLeft(m Modes) {
 	}
 }
 
-// drain moves what is managed away from the nodes that ask for it, application by application, as far as they have no other job (Master
-// only). The stops wait for update locks; one that came to nothing is tried again.
+// drainNodes moves managed processes off the Draining nodes, skipping applications that have a job. The stops
+// wait for update locks, and a stop that timed out is retried. Only the Master calls it.
 func (c *Core) drain() {
 	if !slices.ContainsFunc(c.runners(), func(n *node) bool { return n.standing == Draining }) {
 		return
@@ -141,9 +150,11 @@ func (c *Core) drain() {
 	c.runJobs()
 }
 
-// movable reports whether a node could take a process that is up on one that is Draining, with all of its application if that stays together.
+// isMovable reports whether another node could run a process that is up on a Draining node. If the application
+// stays together, that node must have room for the whole application.
 func (c *Core) movable(p *proc) bool {
-	if slices.ContainsFunc(p.up(), func(n *node) bool { return n.standing != Draining }) { // only a copy ends
+	// A copy on a node that is not draining keeps running, so nothing needs to move.
+	if slices.ContainsFunc(p.up(), func(n *node) bool { return n.standing != Draining }) {
 		return true
 	}
 	app, requested := p.app, c.requestedLoads()
@@ -152,7 +163,9 @@ func (c *Core) movable(p *proc) bool {
 	known := knowsFilter(p)
 	if app.rules.Distribution != rules.AllInstances {
 		j := &job{app: app, spread: app.rules.Distribution}
-		nodes, moved, known = c.joined(j, c.applicationNodes(app)), app.procs, c.wholeFilter(app)
+		nodes = c.joined(j, c.applicationNodes(app))
+		moved = app.procs
+		known = c.wholeFilter(app)
 		if j.spread == rules.SingleNode {
 			known = c.machineFilter(app, nodes)
 		}
@@ -173,7 +186,8 @@ func (c *Core) movable(p *proc) bool {
 	})
 }
 
-// fill starts what no node could take, now that one serves again (Master only).
+// useNewCapacity retries the start of incomplete applications after a node has become Serving again. Only the
+// Master calls it.
 func (c *Core) fill() {
 	if c.returned && !c.clusterBusy() {
 		c.returned = false

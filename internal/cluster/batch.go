@@ -7,26 +7,30 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// To conclude from an event, a Core looks at all commands of its jobs and at all nodes, and so do the readers of the View. The start of a large application
-// brings thousands of events, and so do the launch and the ticks of a large cluster. Such events are noted at once, and gathered for one conclusion.
+// Reconciling after an event visits all commands and all nodes, and so do the readers of each new View.
+// Starting a large application produces thousands of events, as do the startup and the ticks of a large
+// cluster. The Core applies such events immediately, but reconciles only once per batch.
 
 const (
-	// defaultMany is the default of Config.Many.
+	// defaultBatchThreshold is the default for Config.BatchThreshold.
 	defaultMany = 400
-	// gatherTime is the least time between two conclusions from such events.
+	// batchInterval is the minimum time between two reconciliations of batched events.
 	gatherTime = time.Second / 100
 )
 
-// Gathers reports whether the Core has yet to conclude from its last events, which it does at the next Timer. Until then it has no View and cannot be saved.
+// IsBatching reports whether the Core has applied events that it has not reconciled yet. The next Timer event
+// ends the batch. Until then, View and Save must not be called.
 func (c *Core) Gathers() bool { return c.gathers }
 
-// NeedsTimer reports whether the Core must get a Timer before that event, which cannot be gathered with those before.
+// NeedsTimer reports whether the caller must end the current batch with a Timer event before passing ev to
+// Step.
 func (c *Core) NeedsTimer(ev Event) bool {
 	_, timer := ev.(Timer)
 	return c.gathers && !timer && !c.isRoutine(ev)
 }
 
-// isRoutine reports whether an event is one of many, and tells of no failure.
+// isBatchable reports whether ev is a routine event of a large application or cluster. Failures are never
+// batched.
 func (c *Core) isRoutine(ev Event) bool {
 	switch ev := ev.(type) {
 	case LocalProcess:
@@ -42,7 +46,7 @@ func (c *Core) isRoutine(ev Event) bool {
 	return false
 }
 
-// isProgress reports whether a process of a large application starts or stops as usual.
+// isProgress reports whether info is a normal start or stop transition in a large application.
 func (c *Core) isProgress(info *ProcessInfo) bool {
 	switch info.State {
 	case process.Starting, process.Running, process.Stopping, process.Stopped:
@@ -58,7 +62,8 @@ func (c *Core) isLarge(name string) bool {
 
 func (c *Core) isMany(n int) bool { return n > cmp.Or(c.cfg.Many, defaultMany) }
 
-// conclude does all that follows from the events so far.
+// reconcile runs the state machine and the jobs for all events applied so far, publishes the resulting changes,
+// and replies to finished requests.
 func (c *Core) conclude() {
 	c.concluded = c.now
 	for _, app := range c.changed {

@@ -12,7 +12,7 @@ const endingRules = `<application name="shop"><running_failure_strategy>RESTART_
 	<program name="db"><start_sequence>1</start_sequence></program><program name="web"><start_sequence>2</start_sequence></program>
 	<program name="own"/></programs></application>`
 
-// end has a process of n2 go down, because its node ends or because a user wants it to.
+// end stops a process on n2, either because the node shuts down or at a user's request.
 func (l *lab) end(namespec string, byNode bool, states ...process.State) {
 	for _, s := range states {
 		info := *l.proc(namespec).infos[l.c.byID["n2"]]
@@ -21,7 +21,8 @@ func (l *lab) end(namespec string, byNode bool, states ...process.State) {
 	}
 }
 
-// Programs of a node that ends are started elsewhere as soon as they have stopped, in the order of their application. Nothing is started there.
+// TestEndOfNode checks that the programs of a node that shuts down are started elsewhere, in sequence order, as
+// soon as they have stopped. No program is started on that node.
 func TestEndOfNode(t *testing.T) {
 	l := operation(t, endingRules, nil, "shop:db", "shop:web", "shop:own")
 	for _, name := range []string{"shop:db", "shop:web", "shop:own"} {
@@ -29,11 +30,11 @@ func TestEndOfNode(t *testing.T) {
 	}
 	l.delta("n2", Delta{Ending: &Ending{By: caller.Caller{User: "ann"}}})
 	l.end("shop:web", true, process.Stopping, process.Stopped)
-	l.wantOrders() // db will be missing, too, and starts first
+	l.wantOrders() // The repair waits for db, which is earlier in the sequence and has yet to stop.
 	l.end("shop:own", false, process.Stopping, process.Stopped)
 	l.wantOrders()
 	l.end("shop:db", true, process.Stopping)
-	l.wantOrders() // it must not run twice
+	l.wantOrders() // The process must not run twice.
 	l.end("shop:db", true, process.Stopped)
 	l.wantOrders("start_process shop:db on n1")
 	l.process("n1", "shop:db", process.Starting, process.Running)
@@ -46,7 +47,8 @@ func TestEndOfNode(t *testing.T) {
 	}
 }
 
-// A start is tried on all nodes. The reason of each is told at the end.
+// TestStartElsewhere checks that a start is tried on all nodes, and that the final error has each node's
+// reason.
 func TestStartElsewhere(t *testing.T) {
 	l := operation(t,
 		`<application name="shop"><programs><program name="db"><identifiers>n2,n3,n1</identifiers><start_sequence>1</start_sequence></program>
@@ -77,7 +79,7 @@ func TestStartElsewhere(t *testing.T) {
 	}
 }
 
-// Starts that wait for their turn on a node are placed elsewhere when it is lost.
+// TestLostWhileWaiting checks that starts queued for a node are placed elsewhere when that node is lost.
 func TestLostWhileWaiting(t *testing.T) {
 	names := make([]string, maxTurns+8)
 	for i := range names {
@@ -99,14 +101,15 @@ func TestLostWhileWaiting(t *testing.T) {
 	}
 }
 
-// db returns what n2 tells of shop:db in a state.
+// db returns the status of shop:db in the given state, as n2 would report it.
 func (l *lab) db(s process.State, returns bool) *ProcessInfo {
 	info := *l.proc("shop:db").infos[l.c.byID["n2"]]
 	info.State, info.Returns = s, returns
 	return &info
 }
 
-// A process that its node stops to start it again is missing if the node goes in between. One that was to stay stopped is not.
+// TestLossAmidRestart checks that a process counts as lost if its node disappears during a restart of the
+// process. A process that was meant to stay stopped does not.
 func TestLossAmidRestart(t *testing.T) {
 	for name, c := range map[string]struct {
 		then   func(*lab)
@@ -140,7 +143,7 @@ func TestLossAmidRestart(t *testing.T) {
 	}
 }
 
-// A stop calls off the start that a node has in mind.
+// TestStopAmidRestart checks that a stop request cancels a restart that the node has begun.
 func TestStopAmidRestart(t *testing.T) {
 	l := operation(t, endingRules, nil, "shop:db")
 	l.process("n2", "shop:db", process.Starting, process.Running)

@@ -12,7 +12,7 @@ const needyRules = `<application name="shop"><programs>
 	<program name="api"><start_sequence>1</start_sequence><required>true</required><starting_failure_strategy>ABORT</starting_failure_strategy></program>
 	<program name="web"><start_sequence>2</start_sequence></program></programs></application>`
 
-// tell has n1 tell of one of its processes.
+// tell makes n1 report a modified status of one of its processes.
 func (l *lab) tell(namespec string, change func(*ProcessInfo)) {
 	l.t.Helper()
 	info := *l.proc(namespec).infos[l.c.self]
@@ -28,7 +28,8 @@ func (l *lab) wantDeadline(want time.Duration) {
 	}
 }
 
-// TestTimeOfOptions: a start and a stop may take as long as the options of the program say, and others that it waits for do not count.
+// TestTimeOfOptions checks that start and stop timeouts follow the program's options, and exclude the time
+// spent waiting for other processes.
 func TestTimeOfOptions(t *testing.T) {
 	l := operation(t, needyRules, nil, "shop:db")
 	l.ask(StartApplication{Name: "shop"})
@@ -47,7 +48,8 @@ func TestTimeOfOptions(t *testing.T) {
 	l.wantDeadline(40*time.Second + orderMargin)
 }
 
-// TestHopeless: a start that waits for what is about to start goes on; when that has failed, so has the start, although its node goes on to wait.
+// TestHopeless checks that a start keeps waiting while its dependency is being started, and ends when the
+// dependency fails, even though the node itself keeps waiting.
 func TestHopeless(t *testing.T) {
 	l := operation(t, needyRules, nil, "shop:api", "shop:db", "shop:web")
 	l.ask(StartApplication{Name: "shop", Wait: true})
@@ -72,12 +74,13 @@ func TestHopeless(t *testing.T) {
 	}
 }
 
-// TestCircle: processes of several nodes that wait for each other do not hold a start for ever. A single node cannot know that they do.
+// TestCircle checks that a dependency cycle across several nodes, which no single node can detect, does not
+// block a start forever.
 func TestCircle(t *testing.T) {
 	l := operation(t, needyRules, nil, "shop:api", "shop:db", "shop:web")
 	l.ask(StartApplication{Name: "shop", Wait: true})
 	waits := func(namespec, missing string) {
-		l.tell(namespec, func(p *ProcessInfo) { // as an earlier release sends it
+		l.tell(namespec, func(p *ProcessInfo) { // An earlier release sends only the text.
 			p.State, p.Needy, p.Waiting, p.WaitKind = process.Starting, true, missing, ""
 		})
 	}

@@ -5,17 +5,20 @@ import (
 	"time"
 )
 
-// A node carries the orders of another one out one after the other. If it got hundreds at once, the last ones would be given up before their turn. So it
-// gets a few at a time, and the next one when it has told of the process of a former one. The others wait without a deadline, and end with their job.
+// A node executes the orders from a peer one at a time. If it received hundreds at once, the last orders would
+// time out before their turn. Each node therefore has a limited number of order slots, and a slot becomes free
+// when the node reports a change of the process. Queued commands have no deadline, and are dropped if their job
+// ends.
 
 const (
-	// maxTurns is how many orders of this node another one has to carry out at a time.
+	// maxOrdersInFlight is the number of unconfirmed orders that the local node may have sent to one node.
 	maxTurns = 32
-	// orderTurn is how long an order may take until the next one has its turn.
+	// timePerOrder is added to the timeout of an order for each order that is ahead of it.
 	orderTurn = time.Second
 )
 
-// takeTurn sets the deadline of a command that is about to be ordered of a node. It returns false if the command has to wait for its turn.
+// acquireOrderSlot reports whether the order for cmd may be sent to n now, and sets the command's deadline if
+// so. Otherwise it marks the command as queued.
 func (c *Core) takeTurn(cmd *command, n *node) bool {
 	cmd.waiting = true
 	cmd.deadline = noDeadline
@@ -23,11 +26,12 @@ func (c *Core) takeTurn(cmd *command, n *node) bool {
 	if ahead >= maxTurns {
 		return false
 	}
-	cmd.waiting, cmd.deadline = false, c.now.Add(orderMargin+time.Duration(ahead)*orderTurn)
+	cmd.waiting = false
+	cmd.deadline = c.now.Add(orderMargin + time.Duration(ahead)*orderTurn)
 	return true
 }
 
-// ahead counts the orders of which a node has yet to tell something.
+// ordersInFlight counts the orders sent to a node for which the node has not reported a process change yet.
 func (c *Core) ahead(n *node) (count int) {
 	c.starter.eachCurrent(func(cmd *command) {
 		if cmd.node == n && !cmd.waiting && !cmd.begun {
@@ -42,10 +46,13 @@ func (c *Core) ahead(n *node) (count int) {
 	return count
 }
 
-// giveTurns goes on with the commands that wait, as far as their nodes have turns left. A start is placed anew, as things may have changed.
+// resumeQueuedCommands resumes queued commands while their nodes have free order slots. A start is placed
+// again, because the loads may have changed.
 func (c *Core) giveTurns() {
 	left := map[*node]int{}
-	var full *node // has no turn left; its commands are skipped without a look at the map
+	// full remembers the last node found without a free slot, which saves a map lookup for each of its
+	// commands.
+	var full *node
 	next := func(cmd *command) bool {
 		if !cmd.waiting || full != nil && cmd.node == full {
 			return false
@@ -70,7 +77,7 @@ func (c *Core) giveTurns() {
 	c.stopper.resume(next, c.stopGroup)
 }
 
-// resume begins again with some of the current commands.
+// resume removes the commands that next selects from each current job, and passes them to startGroup again.
 func (s *sequencer) resume(next func(*command) bool, begin func(*job, []*command)) {
 	for _, j := range s.current {
 		var group []*command

@@ -6,11 +6,12 @@ import (
 	"github.com/supvisors/supvisors/rules"
 )
 
-// A node that restarts during a cut has not seen the loss of its peers, and the cut may even begin while it is down.
-// So the node keeps on its disk the records of Frozen that hold, and those that it would write if it lost its peers
-// now. After a restart it recalls them. Meeting the peers ends them, as it ends any record.
+// A node that restarts during a network partition has not seen the loss of its peers, and a partition may even
+// begin while the node is down. The node therefore stores on disk the Frozen records that apply, plus those
+// that it would create if it lost all its peers. It restores them after a restart. Like any Frozen record, they
+// end when the peer is reachable again.
 
-// storeFrozen has the driver save the records for the next run of the node, if they have changed.
+// storeFrozen emits SaveFrozen if the records for the next run of the node have changed.
 func (c *Core) storeFrozen() {
 	if !c.hasFreezeRule && len(c.storedFrozen) == 0 {
 		return
@@ -25,7 +26,7 @@ func (c *Core) storeFrozen() {
 	}
 }
 
-// frozenIfCut returns the records that the loss of each peer would leave.
+// frozenIfPartitioned returns the Frozen records that the loss of all peers would create.
 func (c *Core) frozenIfCut() (list []Frozen) {
 	for _, app := range c.apps {
 		for _, p := range app.procs {
@@ -46,15 +47,16 @@ func (c *Core) frozenIfCut() (list []Frozen) {
 	return list
 }
 
-// reviewRecalled drops the recalled records that have ended. Once the node takes part in an election, it shares the
-// others like its own. Until then it does not, because its peers may know better what has happened meanwhile.
+// reviewRestoredFrozen drops the records from the previous run that have ended. The remaining records are
+// published once the local node reaches ELECTION. Before that they stay private, because the peers may have
+// newer information.
 func (c *Core) reviewRecalled() {
 	hasJoined := c.state().working()
 	c.recalled = slices.DeleteFunc(c.recalled, func(f Frozen) bool {
 		switch {
 		case !c.self.standing.member(), c.ofUnknownNode(f) && !c.cfg.Discovery, c.isOutdated(f):
 			return true
-		case c.find(f.Namespec) == nil: // A peer may still bring the process.
+		case c.find(f.Namespec) == nil: // A peer that has yet to connect may still report the process.
 			return hasJoined
 		}
 		return !c.stillFrozen(f)
@@ -68,8 +70,8 @@ func (c *Core) reviewRecalled() {
 	}
 }
 
-// isOutdated reports whether a peer that already has a Master misses the node of a record too, and yet freezes nothing
-// for it. The node has then ended in order, or a user has started the process.
+// isOutdated reports whether a peer with a Master also sees the record's node as down, but has not frozen the
+// process. In that case the node shut down cleanly, or a user has started the process.
 func (c *Core) isOutdated(f Frozen) bool {
 	isSame := func(other Frozen) bool { return other.Namespec == f.Namespec && other.Node == f.Node }
 	return slices.ContainsFunc(c.nodes, func(n *node) bool {

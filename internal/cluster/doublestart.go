@@ -8,14 +8,15 @@ import (
 	"github.com/supvisors/supvisors/rules"
 )
 
-// Each node starts what its own clients ask for. Two that are asked for the same thing at the same moment start it twice, before either hears of the
-// other. With the conciliation_strategy USER nobody would end that conflict, which no user has made: the starters do. With any other it is the matter
-// of the Master.
+// Each node handles the start requests of its own clients. If two nodes get the same request at the same
+// moment, both start the process before either learns of the other start. With conciliation_strategy USER, that
+// conflict would persist although no user intended it, so the nodes that ordered the starts resolve it. With
+// any other strategy, the Master resolves it.
 
-// doubleLimit is how long after the end of a start another node may tell that it has started the same.
+// doubleStartWindow is how long a finished start is still checked for a concurrent start by another node.
 const doubleLimit = time.Second
 
-// mayBeDouble keeps a start that has succeeded for as long as a double may show up.
+// watchForDoubleStart keeps a successful start in recentStarts for doubleStartWindow.
 func (c *Core) mayBeDouble(cmd *command) {
 	if c.cfg.Conciliation == rules.ConciliationUser {
 		cmd.deadline = c.now.Add(doubleLimit)
@@ -23,7 +24,7 @@ func (c *Core) mayBeDouble(cmd *command) {
 	}
 }
 
-// endDoubles stops what this node has started while others did.
+// resolveDoubleStarts stops the copies that the local node started at the same time as another node.
 func (c *Core) endDoubles() {
 	if c.cfg.Conciliation != rules.ConciliationUser {
 		return
@@ -34,13 +35,14 @@ func (c *Core) endDoubles() {
 	for _, j := range c.starter.current {
 		for _, cmd := range matching(j.current, func(cmd *command) bool { return cmd.begun }) {
 			if c.endDouble(cmd) {
-				c.startEvent(j, cmd) // the client waits for the other one
+				c.startEvent(j, cmd) // The job continues with the copy that stays.
 			}
 		}
 	}
 }
 
-// endDouble stops a process where this node has started it, if it is up elsewhere too. The one on the smallest identifier stays, which all see alike.
+// resolveDoubleStart stops the copy that cmd started if the process is also up on a node with a smaller
+// identifier, and reports whether it did. All nodes apply this rule, so they agree on the copy that stays.
 func (c *Core) endDouble(cmd *command) bool {
 	if !cmd.own || len(cmd.proc.running) < 2 {
 		return false

@@ -8,7 +8,8 @@ import (
 	"github.com/supvisors/supvisors/rules"
 )
 
-// An application whose turn in the sequence is still to come is removed, and so is a process that was in conflict. The core forgets both.
+// TestRemovedLeavesNoReference removes an application with a planned job and a process that was in conflict,
+// and checks that the Core drops all references to both.
 func TestRemovedLeavesNoReference(t *testing.T) {
 	l := newLab(t,
 		`<application name="first"><start_sequence>1</start_sequence><programs><program name="load"><start_sequence>1</start_sequence>
@@ -29,7 +30,8 @@ func TestRemovedLeavesNoReference(t *testing.T) {
 	}
 }
 
-// States that earlier releases have saved may refer to what was removed.
+// TestRestoreWithoutWhatIsMissing restores a state from an earlier release that still refers to removed
+// objects.
 func TestRestoreWithoutWhatIsMissing(t *testing.T) {
 	l := newLab(t, "", nil, "shop:db")
 	saved := l.c.Save(l.now)

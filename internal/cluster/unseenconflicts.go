@@ -7,8 +7,8 @@ import (
 	"github.com/supvisors/supvisors/rules"
 )
 
-// yield stops what this node runs and others have started again because they do not hear this node. Their Master does not see that conflict, so nobody else
-// would end it.
+// stopUnseenDuplicates stops local processes that also run on nodes which cannot reach the local node. The
+// Master does not see the local copy, so it would never resolve that conflict.
 func (c *Core) yield() {
 	if c.cfg.Conciliation == rules.ConciliationUser || c.self.trouble == "" || c.masterNode().hears(c.self) {
 		return

@@ -11,7 +11,8 @@ import (
 	"github.com/supvisors/supvisors/internal/process/caller"
 )
 
-// TestAbsence: each way to go has its reason, told once, and only what no user wanted is missed.
+// TestAbsence checks that each way of going down has its own reason, is recorded once, and counts as unplanned
+// only if no user requested it.
 func TestAbsence(t *testing.T) {
 	for _, tt := range []struct {
 		name   string
@@ -26,7 +27,8 @@ func TestAbsence(t *testing.T) {
 		{"alice shuts it down", nil, func(l *lab) {
 			l.delta("n2", Delta{Ending: &Ending{By: caller.Caller{User: "alice"}}})
 			l.process("n2", "loose", process.Stopping, process.Stopped)
-			l.step(PeerLeft{"n2", "it does not answer", false}) // the end of its host may be faster than its last words
+			// The host may disappear before its exit message arrives.
+			l.step(PeerLeft{"n2", "it does not answer", false})
 		}, "n2 was shut down by alice", false},
 		{"alice restarts it", nil, func(l *lab) {
 			l.delta("n2", Delta{Ending: &Ending{Restart: true, By: caller.Caller{User: "alice"}}})
@@ -77,7 +79,7 @@ func TestAbsence(t *testing.T) {
 	}
 }
 
-// TestRefusedHere: a node that its cluster does not take says why.
+// TestRefusedHere checks that a node which the cluster rejects shows the reason.
 func TestRefusedHere(t *testing.T) {
 	l := operation(t, "", nil, "loose")
 	l.step(LocalStanding{Standing: Withdrawn})
@@ -91,7 +93,8 @@ func TestRefusedHere(t *testing.T) {
 	}
 }
 
-// TestStaleGossip: gossip that brings a node again which was shut down, and loses it, is no loss.
+// TestStaleGossip checks that a node which was shut down does not count as lost if gossip briefly reports it
+// again.
 func TestStaleGossip(t *testing.T) {
 	l := operation(t, "", nil)
 	l.step(PeerLeft{"n2", "it is shutting down", true})
@@ -108,7 +111,7 @@ func TestStaleGossip(t *testing.T) {
 	}
 }
 
-// TestNoReturn: a node that does not come back from its restart is lost after a while, once.
+// TestNoReturn checks that a node which does not return from a restart is reported as lost exactly once.
 func TestNoReturn(t *testing.T) {
 	l := operation(t, "", nil)
 	l.delta("n2", Delta{Tick: &Tick{Counter: 1}})
@@ -134,7 +137,7 @@ func TestNoReturn(t *testing.T) {
 	}
 }
 
-// TestAbsenceBy: the user is part of the reason.
+// TestAbsenceBy checks that the reason names the user who shut the node down.
 func TestAbsenceBy(t *testing.T) {
 	for want, a := range map[string]Absence{
 		"was shut down by alice from 10.0.0.7": {
@@ -150,7 +153,8 @@ func TestAbsenceBy(t *testing.T) {
 	}
 }
 
-// TestAbsenceSaved: another image goes on with the reasons. One that was saved before there were any counts who was there as lost, as it did.
+// TestAbsenceSaved checks that down reasons survive Save and Restore. In a state from an earlier release, a
+// node that was in contact before counts as lost.
 func TestAbsenceSaved(t *testing.T) {
 	l := operation(t, "", nil)
 	l.step(PeerLeft{"n2", "it is shutting down", true})
@@ -176,7 +180,8 @@ func TestAbsenceSaved(t *testing.T) {
 	}
 }
 
-// TestNewsOfMany: the list of facts is bounded, and a reader that was away for long gets the latest ones once.
+// TestNewsOfMany checks that the list of facts is bounded, and that a reader far behind gets the latest facts
+// once.
 func TestNewsOfMany(t *testing.T) {
 	l := operation(t, "", nil)
 	first := l.c.View()

@@ -8,27 +8,31 @@ import (
 	"github.com/supvisors/supvisors/internal/process/caller"
 )
 
-// Absence is why a node takes no part. It is decided here, once: all that show or tell it read it.
+// DownReason describes why a node does not participate in the cluster. The Core derives it in one place, and
+// all status output and notifications read this value.
 type Absence struct {
-	Kind   AbsenceKind        `json:"kind,omitempty"`
-	By     caller.Caller      `json:"by,omitzero"`      // the caller that ended the node, as far as the node told
-	Reason string             `json:"reason,omitempty"` // of an unplanned absence: "it does not answer"
-	Held   []process.Namespec `json:"held,omitempty"`   // the processes that were up there
+	Kind AbsenceKind `json:"kind,omitempty"`
+	// By is the client that shut down or restarted the node, if the node reported one.
+	By caller.Caller `json:"by,omitzero"`
+	// Reason explains an unplanned outage, for example "it does not answer".
+	Reason string `json:"reason,omitempty"`
+	// WasRunning lists the processes that were up on the node when it went down.
+	Held []process.Namespec `json:"held,omitempty"`
 }
 
-// AbsenceKind is the kind of an Absence.
+// DownKind classifies a DownReason.
 type AbsenceKind int
 
-// The kinds. Present is also for a node that this one has never met.
+// The values of DownKind. Present also applies to a node that the local node has never been in contact with.
 const (
 	Present      AbsenceKind = 0
 	WasShutDown  AbsenceKind = 1
-	WasRestarted AbsenceKind = 2 // it is about to come back
-	TookLeave    AbsenceKind = 3 // it is no member any more
+	WasRestarted AbsenceKind = 2 // The node is expected to return shortly.
+	TookLeave    AbsenceKind = 3 // The node gave up its membership.
 	WasRevoked   AbsenceKind = 4
 	WasLost      AbsenceKind = 5
-	WasRefused   AbsenceKind = 6 // by the handshake, or because of its name
-	IsUnheard    AbsenceKind = 7 // gossip sees it, and its Report does not come
+	WasRefused   AbsenceKind = 6 // The node failed the handshake, or its name is in use.
+	IsUnheard    AbsenceKind = 7 // Gossip sees the node, but its Report does not arrive.
 )
 
 var absenceTexts = [...]string{
@@ -41,13 +45,14 @@ var absenceTexts = [...]string{
 	IsUnheard:    "is not heard",
 }
 
-// Missed reports whether a node is absent although no user wanted that.
+// IsUnplanned reports whether the node is down although no user requested that.
 func (a Absence) Missed() bool { return a.Kind >= WasLost }
 
-// Planned reports whether a node is absent because a user wanted that.
+// IsPlanned reports whether the node is down because a user requested that.
 func (a Absence) Planned() bool { return a.Kind != Present && !a.Missed() }
 
-// String returns the end of a sentence that begins with the node: "was shut down by alice", "is lost: it does not answer".
+// String returns text that can follow the name of the node in a sentence, such as "was shut down by alice" or
+// "is lost: it does not answer".
 func (a Absence) String() string {
 	if a.Missed() && a.Reason != "" {
 		return absenceTexts[a.Kind] + ": " + a.Reason
@@ -55,10 +60,10 @@ func (a Absence) String() string {
 	return absenceTexts[a.Kind] + byWhom(a.By)
 }
 
-// absenceLabels are the short forms of those absenceTexts that have one.
+// downLabels holds shorter wordings for some entries of downTexts.
 var absenceLabels = map[AbsenceKind]string{WasShutDown: "shut down", WasRevoked: "revoked"}
 
-// Label returns the absence as it is shown beside the name of a node: "shut down by alice".
+// Label returns the short text to display next to the name of the node, such as "shut down by alice".
 func (a Absence) Label() string {
 	if label, ok := absenceLabels[a.Kind]; ok {
 		return label + byWhom(a.By)
@@ -66,7 +71,7 @@ func (a Absence) Label() string {
 	return a.String()
 }
 
-// byWhom returns " by alice", and "" for a caller that is not known.
+// callerSuffix returns text such as " by alice", or "" if the caller is unknown.
 func byWhom(by caller.Caller) string {
 	switch name := by.String(); {
 	case name != "":
@@ -77,7 +82,8 @@ func byWhom(by caller.Caller) string {
 	return ""
 }
 
-// Clause returns the reason as a clause: "it was shut down by alice"; "" for a node that is there.
+// Clause returns the reason as a clause, such as "it was shut down by alice". It returns "" if the node is
+// present.
 func (a Absence) Clause() string {
 	if a.Kind == Present {
 		return ""
@@ -85,7 +91,8 @@ func (a Absence) Clause() string {
 	return "it " + a.String()
 }
 
-// Why is the Clause without the statement that the node is lost, for output that shows this already.
+// Explanation is like Clause, but omits the statement that the node is lost. It is for output that already
+// shows the state of the node.
 func (a Absence) Why() string {
 	if a.Missed() {
 		return a.Reason
@@ -93,14 +100,16 @@ func (a Absence) Why() string {
 	return a.Clause()
 }
 
-// setAbsence notes why a node takes no part from now on.
+// setDownReason stores why a node is down and records the change as a Fact.
 func (c *Core) setAbsence(n *node, a Absence) {
 	n.absence = a
 	c.touchNode(n)
 	c.record(c.partOf(n))
 }
 
-// depart notes why a node has gone. Gossip may bring one again that has ended, and lose it: until its Report comes, the first reason holds.
+// recordDeparture stores why a node went down, unless a better reason is already known. Gossip may briefly
+// report a stopped node as alive and then lose it again, so the first reason stays until the node sends a new
+// Report. Only a planned reason, or any reason after IsUnresponsive, replaces it.
 func (c *Core) depart(n *node, a Absence) {
 	was := n.absence.Kind
 	if a.Kind != was && (a.Planned() || was == Present || was == IsUnheard) {
@@ -108,10 +117,10 @@ func (c *Core) depart(n *node, a Absence) {
 	}
 }
 
-// returnLimit is how long a node may be away for its restart.
+// restartTimeout is how long a restarting node may be down before it counts as lost.
 const returnLimit = 60 * time.Second
 
-// missRestarted has the nodes be lost that have not come back from a restart.
+// expireRestartingNodes marks nodes as lost if they have not returned from a restart within restartTimeout.
 func (c *Core) missRestarted() {
 	for _, n := range c.nodes {
 		if a := n.absence; a.Kind == WasRestarted && c.now.Sub(n.tickAt) > returnLimit {
@@ -124,7 +133,8 @@ func (c *Core) missRestarted() {
 	}
 }
 
-// whyGone returns the reason for the absence of a node that has FAILED. It must be called before its processes are taken away.
+// deriveDownReason determines why a FAILED node went down. It must be called before loseProcesses, because it
+// lists the processes that were up on the node.
 func (c *Core) whyGone(n *node, fence bool) Absence {
 	a := Absence{Kind: WasLost, Reason: n.parting, Held: distinct(append(c.held(n), n.holding...))}
 	switch {
@@ -138,7 +148,8 @@ func (c *Core) whyGone(n *node, fence bool) Absence {
 	case n.ending != nil:
 		a.Kind = WasShutDown
 		a.By = n.ending.By
-	case n.ended: // it is of an earlier release, which tells no more
+	// Earlier releases announce their exit without further details.
+	case n.ended:
 		a.Kind = WasShutDown
 	case fence && n.parting != fenced:
 		a.Reason += "; it is fenced out"
@@ -146,7 +157,7 @@ func (c *Core) whyGone(n *node, fence bool) Absence {
 	return a
 }
 
-// held returns the processes that are up on a node.
+// processesUpOn returns the names of the processes that are up on a node.
 func (c *Core) held(n *node) (list []process.Namespec) {
 	for _, app := range c.apps {
 		for _, p := range app.procs {

@@ -6,17 +6,19 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// longOwed is the length above which the peers are told only what has left the list Owed. The whole list at each start would grow with the square of its length.
+// longPendingList is the length of Modes.PendingStarts above which peers receive only the removed entries.
+// Sending the whole list after each start would cause quadratic traffic.
 const longOwed = 2 * maxTurns
 
-// owed returns the processes that are to be started when other jobs have ended, and the applications that a distribution starts, without a
-// process. It marks them with a new round.
+// collectPendingStarts returns the processes that the local node has yet to start. An application that
+// DISTRIBUTION is starting appears as its placeholder. Each returned process is marked with a new pendingRound.
 func (c *Core) owed() (procs []*proc) {
 	c.round++
 	procs = slices.Grow(procs, len(c.owing))
 	add := func(p *proc) {
 		if p.round != c.round {
-			p.round, procs = c.round, append(procs, p)
+			p.round = c.round
+			procs = append(procs, p)
 		}
 	}
 	for _, l := range c.lost {
@@ -59,7 +61,8 @@ func namesOf(procs []*proc) (names []process.Namespec) {
 	return names
 }
 
-// owedAfter returns the list Owed of this node, which was told. A long one that has only become shorter keeps its order.
+// updatePendingStarts returns the new value of Modes.PendingStarts, given the value that was last shared. A
+// long list that has only lost entries keeps its order, so that the change can be sent as Delta.ResolvedStarts.
 func (c *Core) owedAfter(told []process.Namespec) []process.Namespec {
 	procs := c.owed()
 	paid := func(p *proc) bool { return p.round != c.round }
@@ -76,7 +79,8 @@ func (c *Core) owedAfter(told []process.Namespec) []process.Namespec {
 	return namesOf(procs)
 }
 
-// paidOf returns what has left a long list, nil if that is not all that has changed.
+// resolvedStarts returns the entries that were removed from a long list of pending starts. It returns nil if
+// the whole list should be sent: the list is short, has lost many entries, or has changed in another way.
 func paidOf(before, after []process.Namespec) (paid []process.Namespec) {
 	if len(after) <= longOwed {
 		return nil
@@ -84,7 +88,10 @@ func paidOf(before, after []process.Namespec) (paid []process.Namespec) {
 	for _, ns := range before {
 		if len(after) > 0 && after[0] == ns {
 			after = after[1:]
-		} else if paid = append(paid, ns); len(paid) > longOwed {
+			continue
+		}
+		paid = append(paid, ns)
+		if len(paid) > longOwed {
 			return nil
 		}
 	}

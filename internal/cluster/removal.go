@@ -2,8 +2,8 @@ package cluster
 
 import "slices"
 
-// What does not exist any more must leave no trace: another image of the daemon could not make sense of it. Each function of this file drops every
-// reference to one thing.
+// When a process, an application or a node is removed, no reference to it may remain, because Restore could not
+// resolve that reference after an upgrade. The functions in this file remove those references.
 
 // dropProcess forgets a process that no node has any more.
 func (c *Core) dropProcess(p *proc) {
@@ -18,7 +18,7 @@ func (c *Core) dropProcess(p *proc) {
 	c.dropCommands(&c.stopper, about)
 }
 
-// dropApplication forgets an application that has lost its last process.
+// dropApplication removes all references to an application whose last process was removed.
 func (c *Core) dropApplication(app *application) {
 	c.record(Fact{Kind: ApplicationRemoved, Process: app.rest.ns})
 	delete(c.byApp, app.name)
@@ -33,7 +33,7 @@ func (c *Core) dropApplication(app *application) {
 	}
 }
 
-// forget drops a node that was discovered and has gone for good.
+// forgetNode removes all references to a discovered node that is permanently gone.
 func (c *Core) forget(n *node) {
 	c.log(Info, "instance %s is forgotten", n)
 	c.record(Fact{Kind: NodeForgotten, Node: n.id})
@@ -47,7 +47,8 @@ func (c *Core) forget(n *node) {
 		}
 	}
 	for j := range c.starter.jobs() {
-		for _, group := range j.planned { // its place was only reserved
+		// Planned starts had only reserved the node, so they are placed again later.
+		for _, group := range j.planned {
 			for _, cmd := range group {
 				if cmd.node == n {
 					cmd.node = nil
@@ -80,7 +81,7 @@ func (c *Core) dropCommands(s *sequencer, about func(*command) bool) {
 	}
 }
 
-// dropPlanned takes values out of a plan, and the numbers that have none left.
+// dropPlanned removes the affected values from a plan, and deletes the sequence numbers that become empty.
 func dropPlanned[T any](planned map[int][]T, about func(T) bool) {
 	for seq, list := range planned {
 		planned[seq] = slices.DeleteFunc(list, about)

@@ -10,7 +10,7 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// resyncs returns the nodes whose whole Report the last event asked for.
+// resyncs returns the nodes whose full Report the Core requested after the last event.
 func (l *lab) resyncs() []string {
 	var list []string
 	for _, e := range l.effects {
@@ -21,14 +21,14 @@ func (l *lab) resyncs() []string {
 	return list
 }
 
-// TestDeltas: changes of a Report are taken in their order, once, from the run of the node that was met.
+// TestDeltas checks that deltas are applied once, in order, and only for the known epoch of the peer.
 func TestDeltas(t *testing.T) {
 	starting := stopped("shop:db")
 	starting.State = process.Starting
 	for _, c := range []struct {
 		name   string
 		ev     PeerDelta
-		state  process.State // of shop:db afterwards
+		state  process.State // state is the expected state of shop:db.
 		resync bool
 	}{
 		{"next", PeerDelta{"n2", "n2#1", 11, Delta{Process: &starting}}, process.Starting, false},
@@ -55,7 +55,7 @@ func TestDeltas(t *testing.T) {
 	}
 }
 
-// TestDeltaKinds: each kind of change arrives where it belongs.
+// TestDeltaKinds checks that each kind of Delta updates the right data.
 func TestDeltaKinds(t *testing.T) {
 	l := operation(t, "", nil, "shop:db")
 	n2 := l.c.byID["n2"]
@@ -92,11 +92,11 @@ func TestDeltaKinds(t *testing.T) {
 	if s := l.shares(); len(s) != 1 || *s[0].Delta.Removed != ns {
 		t.Errorf("shared %+v", s)
 	}
-	l.step(LocalRemoved{Namespec: ns}) // once more does no harm
+	l.step(LocalRemoved{Namespec: ns}) // A repeated removal is harmless.
 	l.delta("n2", Delta{Removed: &ns})
 }
 
-// TestForcedNewest: of the states that several nodes show, the newest one counts, and it ends with its node.
+// TestForcedNewest checks that the newest forced state wins, and that it disappears when its node is lost.
 func TestForcedNewest(t *testing.T) {
 	l := operation(t, "", nil, "shop:db")
 	ns := process.ParseNamespec("shop:db")
@@ -115,7 +115,8 @@ func TestForcedNewest(t *testing.T) {
 	}
 }
 
-// TestReports: a whole Report replaces what was known, unless it is old, of an unknown or isolated node, or of another run.
+// TestReports checks that a full Report replaces the cached data, unless it is outdated, comes from an unknown
+// or isolated node, or has another epoch.
 func TestReports(t *testing.T) {
 	report := func(l *lab, tune func(*Report)) Report {
 		r := l.report("n2", "shop:db", "shop:web")
@@ -125,8 +126,8 @@ func TestReports(t *testing.T) {
 	for _, c := range []struct {
 		name  string
 		tune  func(*Report)
-		state InstanceState // of n2 afterwards
-		known bool          // shop:web is known
+		state InstanceState // state is the expected state of n2.
+		known bool          // known is true if shop:web must exist afterwards.
 		log   string
 	}{
 		{"newer", func(r *Report) { r.Seq = 20 }, InstanceRunning, true, ""},
@@ -156,7 +157,8 @@ func TestReports(t *testing.T) {
 	}
 }
 
-// TestRestartSeenByGossip: a node that comes back before it was missed is lost and met again.
+// TestRestartSeenByGossip checks that a node which restarts before gossip misses it is treated as lost and
+// rejoins.
 func TestRestartSeenByGossip(t *testing.T) {
 	for run, want := range map[string]InstanceState{
 		"":     InstanceRunning,
@@ -176,7 +178,7 @@ func TestRestartSeenByGossip(t *testing.T) {
 	}
 }
 
-// TestResyncedReport: a Report in the place of lost changes drives the jobs as the changes would have done.
+// TestResyncedReport checks that a full Report advances jobs just as the missed deltas would have.
 func TestResyncedReport(t *testing.T) {
 	l := operation(t, shopRules, nil, "shop:db", "shop:web")
 	l.ask(StartApplication{Name: "shop", Wait: true})
@@ -199,7 +201,7 @@ func TestResyncedReport(t *testing.T) {
 	}
 }
 
-// TestIsolatedNode: nothing that comes from an isolated node counts, until it has begun anew with other options.
+// TestIsolatedNode checks that an isolated node is ignored until it restarts with other options.
 func TestIsolatedNode(t *testing.T) {
 	l := newLab(t, "", func(cfg *Config) { cfg.AutoFence = true }, "shop:db")
 	l.step(PeerJoined{Identity: Identity{Identifier: "n2", Nick: "n2"}})
@@ -234,7 +236,8 @@ func TestIsolatedNode(t *testing.T) {
 	}
 }
 
-// TestConsistency: each of the options that must be the same everywhere; strict_consistency = false makes it a warning.
+// TestConsistency checks each option that must be equal on all nodes. With strict_consistency = false, a
+// difference is only a warning.
 func TestConsistency(t *testing.T) {
 	for name, change := range map[string]func(*Consistent){
 		"auto_fence is false here and true there":                        func(o *Consistent) { o.AutoFence = true },
@@ -258,7 +261,7 @@ func TestConsistency(t *testing.T) {
 	}
 }
 
-// TestDiscovery: strangers are taken in with discovery_mode alone.
+// TestDiscovery checks that unknown nodes are admitted only with discovery_mode.
 func TestDiscovery(t *testing.T) {
 	for discovery, want := range map[bool]int{false: 3, true: 4} {
 		l := newLab(t, "", func(cfg *Config) { cfg.Discovery = discovery })
@@ -272,7 +275,8 @@ func TestDiscovery(t *testing.T) {
 	}
 }
 
-// TestDiscoveredNick: a discovered node is called what its Report says, unless another one is called so.
+// TestDiscoveredNick checks that a discovered node gets the nick from its Report, unless another node has that
+// nick.
 func TestDiscoveredNick(t *testing.T) {
 	for nick, want := range map[string]InstanceState{
 		"radar":    InstanceRunning,
@@ -294,13 +298,14 @@ func TestDiscoveredNick(t *testing.T) {
 	}
 }
 
-// TestHandshake: a node passes CHECKING, CHECKED and RUNNING; one that does not report in time is STOPPED until it does.
+// TestHandshake checks that a node goes through CHECKING, CHECKED and RUNNING. A node whose Report is late
+// stays STOPPED until the Report arrives.
 func TestHandshake(t *testing.T) {
 	l := newLab(t, "", nil)
 	n2 := l.c.byID["n2"]
 	states := []InstanceState{n2.state}
 	see := func() { states = append(states, n2.state) }
-	l.step(PeerReport{Report: l.report("n2")}) // before gossip has seen it
+	l.step(PeerReport{Report: l.report("n2")}) // This Report arrives before gossip has seen the node.
 	see()
 	l.step(PeerJoined{Identity: Identity{Identifier: "n2", Nick: "n2"}})
 	see()
@@ -328,7 +333,7 @@ func TestHandshake(t *testing.T) {
 	}
 }
 
-// TestLostProcesses: what ran on a lost node is FATAL there for everybody.
+// TestLostProcesses checks that every node marks the processes of a lost node as FATAL.
 func TestLostProcesses(t *testing.T) {
 	l := slave(t, shopRules, nil, "shop:db", "shop:web")
 	l.process("n3", "shop:db", process.Starting, process.Running)
@@ -347,7 +352,7 @@ func TestLostProcesses(t *testing.T) {
 	if len(l.c.lost) != 1 || l.c.lost[0].proc != db {
 		t.Errorf("lost: %v", l.c.lost)
 	}
-	// the Master takes care of it
+	// The Master takes over the repair.
 	m := l.modes(Operation, "n2").with("n3", InstanceStopped)
 	m.Lost, m.Term = []process.Namespec{db.ns}, 7
 	l.peerModes("n2", m)
@@ -363,7 +368,7 @@ func TestLostProcesses(t *testing.T) {
 	}
 }
 
-// TestOwnReport: what this node tells about itself, whole and by change, with numbers without a gap.
+// TestOwnReport checks the local Report and its deltas, whose sequence numbers must have no gaps.
 func TestOwnReport(t *testing.T) {
 	l := newLab(t, "", nil, "shop:db")
 	if s := l.shares(); len(s) == 0 || s[0].Seq != 1 {
@@ -397,7 +402,8 @@ func TestOwnReport(t *testing.T) {
 	}
 }
 
-// TestAutorestart: the node is told which restarts are the cluster's matter, also for programs that come later.
+// TestAutorestart checks that autorestart is disabled for programs whose crashes the cluster handles, including
+// programs that are added later.
 func TestAutorestart(t *testing.T) {
 	text := `<application name="shop"><programs>
 		<program name="db"><running_failure_strategy>RESTART_APPLICATION</running_failure_strategy></program>
@@ -427,7 +433,8 @@ func TestAutorestart(t *testing.T) {
 	}
 }
 
-// TestSharedArguments: the arguments that were used last on any other node are those of the process here, unless it is unknown here.
+// TestSharedArguments checks that extra arguments used on another node also apply locally, if the process is
+// configured locally.
 func TestSharedArguments(t *testing.T) {
 	l := operation(t, `<application name="shop"><programs><program name="db"/></programs></application>`, nil,
 		"shop:db")
@@ -460,7 +467,7 @@ func TestSharedArguments(t *testing.T) {
 		{"n2", "db", "-x 1", process.Stopped, nil},
 		{"n3", "db", "", process.Starting, []string{"shop:db "}},
 		{"n3", "db", "", process.Stopped, nil},
-		{"n1", "db", "-z", process.Starting, nil}, // which knows it already
+		{"n1", "db", "-z", process.Starting, nil}, // The local node already has these arguments.
 	} {
 		if got := start(tt.nick, tt.name, tt.args, tt.state); !slices.Equal(got, tt.want) {
 			t.Errorf("%s on %s with %q %s: %q, want %q", tt.name, tt.nick, tt.args, tt.state, got, tt.want)

@@ -7,7 +7,7 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// TestNews has one fact of each kind but PartChanged, which TestAbsence has.
+// TestNews checks one fact of each kind except ParticipationChanged, which TestAbsence covers.
 func TestNews(t *testing.T) {
 	for _, tt := range []struct {
 		name string

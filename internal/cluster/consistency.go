@@ -9,13 +9,16 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// Events are what the cluster knows of processes by. If one were lost, by a fault that nobody knows, a process would be shown in a wrong state for good.
-// So the facts are compared from time to time: those of this node with its process manager, and those of the others by a sum that comes with their ticks.
+// The Core learns about processes only through events. If a bug dropped an event, a process would show the
+// wrong state forever. As a safety net, each node periodically compares its own process list with its process
+// manager, and verifies its copy of each peer's list against a checksum in that peer's ticks.
 
-// ComparePeriod is how many ticks lie between two comparisons.
+// ComparePeriod is the number of ticks between two consistency checks of the process lists.
 const ComparePeriod = 4
 
-// localProcesses takes over what differs. It may be on its way as an event, so that only a difference that is the same the next time is a fault.
+// reconcileLocalProcesses corrects the local process list from a snapshot of the process manager. A difference
+// may just be an event that is still in flight, so it is corrected and logged only if the next snapshot shows
+// the same difference. The first snapshot is applied at once.
 func (c *Core) localProcesses(ev LocalProcesses) {
 	doubts := map[process.Namespec]string{}
 	seen := make(map[process.Namespec]bool, len(ev.Processes))
@@ -51,7 +54,7 @@ func (c *Core) localProcesses(ev LocalProcesses) {
 	c.doubts = doubts
 }
 
-// known is what a node has told of a process, nil for nothing.
+// reportedInfo returns the last status that a node reported for a process, or nil if there is none.
 func (c *Core) known(n *node, ns process.Namespec) *ProcessInfo {
 	if p := c.find(ns); p != nil {
 		return p.infos[n]
@@ -59,7 +62,7 @@ func (c *Core) known(n *node, ns process.Namespec) *ProcessInfo {
 	return nil
 }
 
-// unseen returns the processes that a node has told of, except those that were seen.
+// unlistedProcesses returns the processes that a node has reported earlier and that are not in the set seen.
 func (c *Core) unseen(n *node, seen map[process.Namespec]bool) (list []process.Namespec) {
 	for _, app := range c.apps {
 		for _, p := range app.procs {
@@ -71,12 +74,12 @@ func (c *Core) unseen(n *node, seen map[process.Namespec]bool) (list []process.N
 	return list
 }
 
-// same reports whether two facts about a process agree in what others act on.
+// sameStatus reports whether two infos agree in the fields that other nodes act on.
 func same(a, b *ProcessInfo) bool {
 	return a.State == b.State && a.PID == b.PID && a.Disabled == b.Disabled
 }
 
-// difference tells what was known of a process, and what is true.
+// describeMismatch formats the cached and the actual status of a process for the log. Either may be nil.
 func difference(known, now *ProcessInfo) string {
 	text := func(p *ProcessInfo) string {
 		if p == nil {
@@ -87,7 +90,8 @@ func difference(known, now *ProcessInfo) string {
 	return text(known) + " for the cluster, and is " + text(now)
 }
 
-// sum is a number that two equal facts have in common. All releases must come to the same.
+// checksum hashes the name of the process and the fields that sameStatus compares. The algorithm must not
+// change, because nodes of different releases compare their results.
 func (p *ProcessInfo) sum() uint64 {
 	text := make([]byte, 0, 128)
 	text = append(append(append(text, p.Group...), ':'), p.Name...)
@@ -99,10 +103,11 @@ func (p *ProcessInfo) sum() uint64 {
 	return h.Sum64()
 }
 
-// told is the sum that comes with a tick. It is never 0, which stands for a node that tells none.
+// tickChecksum returns the checksum of the node's processes as it is sent in a tick. It is never 0, because 0
+// means that a tick carries no checksum.
 func (n *node) told() uint64 { return max(n.sum, 1) }
 
-// compareSum asks for the whole Report of a node if this one shows other processes than the node has.
+// verifyChecksum requests the full Report of a peer if its checksum differs from that of the local copy.
 func (c *Core) compareSum(n *node, sum uint64) {
 	if sum != 0 && sum != n.told() {
 		n.doubted = true
@@ -110,7 +115,7 @@ func (c *Core) compareSum(n *node, sum uint64) {
 	}
 }
 
-// tellDoubts logs what the whole Report of a node puts right.
+// logMismatches logs the differences that a full Report corrects after a checksum mismatch.
 func (c *Core) tellDoubts(n *node, infos []ProcessInfo) {
 	if !n.doubted {
 		return
@@ -130,8 +135,8 @@ func (c *Core) tellDoubts(n *node, infos []ProcessInfo) {
 	}
 }
 
-// Different walks through two sorted lists and yields what is not the same in both: the old one, nil when there was none, and the
-// new one, nil when it is gone.
+// DiffSorted walks two sorted lists and yields each pair of old and new elements that are not the same pointer.
+// The old element is nil for an addition, and the new element is nil for a removal.
 func Different[T any](before, after []*T, compare func(a, b *T) int) iter.Seq2[*T, *T] {
 	return func(yield func(*T, *T) bool) {
 		for len(before) > 0 || len(after) > 0 {
@@ -141,7 +146,7 @@ func Different[T any](before, after []*T, compare func(a, b *T) int) iter.Seq2[*
 				order = 1
 			case len(after) == 0:
 				order = -1
-			case before[0] != after[0]: // nearly all are shared
+			case before[0] != after[0]: // Most pointers are equal and need no comparison.
 				order = compare(before[0], after[0])
 			}
 			var was, is *T

@@ -10,50 +10,69 @@ import (
 	"github.com/supvisors/supvisors/rules"
 )
 
-// application is a group of processes with the rules that the rules file gives it.
+// application is a group of processes together with its rules from the rules file.
 type application struct {
-	name  string
-	rules rules.Application // Managed is false when no rules file knows it
-	procs []*proc           // sorted by name
-	rest  *proc             // stands for those that a distribution has yet to start
+	name string
+	// rules.Managed is false if no rules file mentions the application.
+	rules rules.Application
+	procs []*proc // procs is sorted by name.
+	// placeholder is a pseudo-process that has only the group name. In lists of pending starts, it stands for
+	// the part of the start sequence that DISTRIBUTION has not started yet.
+	rest *proc
 
 	state        ApplicationState
 	major, minor bool
-	formulaError string           // last evaluation error, logged once
-	view         *ApplicationView // nil when it is out of date
+	// formulaError is the last error from evaluating operational_status. It is kept to log each error only
+	// once.
+	formulaError string
+	// view caches the ApplicationView. It is nil if it must be rebuilt.
+	view *ApplicationView
 }
 
-// proc is one process of the cluster: what each node says about it, and what follows from that.
+// proc is one process across the whole cluster. It holds the status that each node reports for the process, and
+// the state derived from those reports.
 type proc struct {
 	app   *application
 	ns    process.Namespec
 	rules rules.Program
 	infos map[*node]*ProcessInfo
-	// assigned is the node that a # or @ rule gave to this process, nil before it was decided or without such a rule.
+	// assigned is the node that a # or @ in the identifiers rule gave to this process. It is nil if the process
+	// has no such rule or has not been assigned yet.
 	assigned *node
-	// frozen is why the cluster must not start it, nil if it may. overtaken is set until the jobs end that its application had at the loss.
-	frozen    *Frozen
+	// frozen is set while the cluster must not start the process because a lost node may still run it.
+	frozen *Frozen
+	// hasJobFromBeforeLoss is true while the application still has a job that it had when the process was
+	// frozen.
 	overtaken bool
 	failover  failover
-	round     uint64 // the last in which it was owed
+	// pendingRound is the last value of Core.pendingRound at which the process had a pending start.
+	round uint64
 
-	// derived by refresh
+	// refreshProcess derives the following fields from infos.
 	state    process.State
 	expected bool
-	running  []*node      // where it is up, in configuration order; STOPPING counts
-	conflict bool         // as the facts tell it
-	forced   *Forced      // the state to show instead, nil for none
-	args     string       // extra arguments, as last told
-	heard    time.Time    // when it was last heard of, or forced
-	view     *ProcessView // nil when it is out of date
+	// running lists the nodes on which the process is up or STOPPING, in configuration order.
+	running []*node
+	// conflict is true between the facts ConflictBegan and ConflictEnded.
+	conflict bool
+	// forced is the state to display instead of the real state, or nil.
+	forced *Forced
+	// args holds the extra arguments that any node reported most recently.
+	args string
+	// updatedAt is when the state of the process was last reported or forced.
+	heard time.Time
+	// view caches the ProcessView. It is nil if it must be rebuilt.
+	view *ProcessView
 
-	// overlapSince is when this node first saw several live copies under QUORUM. It is zero while there is at most one.
+	// overlapSince is when the local node first saw several live copies of a process with partition_policy
+	// QUORUM. It is zero while there is at most one copy.
 	overlapSince time.Time
-	// duplicates are the nodes that have confirmed such a copy since then. It is nil unless there are at least two.
+	// duplicates lists the nodes that have confirmed a live copy since overlapSince. It is nil unless there are
+	// at least two.
 	duplicates []*node
 }
 
-// shown is the state that clients see.
+// displayState returns the state that clients see: the forced state if there is one, otherwise the real state.
 func (p *proc) shown() process.State {
 	if p.forced != nil {
 		return p.forced.State
@@ -63,17 +82,18 @@ func (p *proc) shown() process.State {
 
 func (p *proc) runsOn(n *node) bool { return p.state.IsRunning() && slices.Contains(p.running, n) }
 
-// restarting reports whether a node stops the process in order to start it again.
+// isRestarting reports whether any node is stopping the process in order to start it again.
 func (p *proc) restarting() bool {
 	return slices.ContainsFunc(p.running, func(n *node) bool { return p.infos[n].restarting() })
 }
 
-// up returns the nodes where the process is up and not about to end.
+// upNodes returns the nodes on which the process is STARTING, BACKOFF or RUNNING.
 func (p *proc) up() []*node {
 	return slices.DeleteFunc(slices.Clone(p.running), func(n *node) bool { return !p.infos[n].State.IsRunning() })
 }
 
-// program returns the program of the process as a node tells it; all nodes are supposed to agree.
+// info returns the status from the first node in configuration order that has the process. Callers use it for
+// configuration values, such as the program name, which should be equal on all nodes.
 func (p *proc) info() *ProcessInfo {
 	var best *ProcessInfo
 	var rank int
@@ -104,7 +124,8 @@ func (a *application) find(name string) *proc {
 	return a.procs[i]
 }
 
-// storeProcess keeps what a node says about a process, and creates the process and its application with their rules.
+// storeProcess stores the status that a node reports for a process. It creates the process and its application
+// if they are new.
 func (c *Core) storeProcess(n *node, info *ProcessInfo) *proc {
 	app := c.byApp[info.Group]
 	if app == nil {
@@ -128,7 +149,8 @@ func (c *Core) storeProcess(n *node, info *ProcessInfo) *proc {
 	return p
 }
 
-// localRules applies other rules to all that is known. Jobs that are under way go on with the nodes that they have chosen.
+// reloadRules applies a new rule set to all applications and processes. Jobs in progress keep the nodes that
+// they have already chosen.
 func (c *Core) localRules(set *rules.Set) {
 	c.cfg.Rules = set
 	c.log(Info, "the rules files were read again")
@@ -141,9 +163,11 @@ func (c *Core) localRules(set *rules.Set) {
 	}
 }
 
-// setRules applies other rules to a process. An autorestart that was taken from its node stays so until its group is added anew.
+// setRules applies new rules to a process. If the old rules disabled autorestart on the node, it stays disabled
+// until the group is added again.
 func (c *Core) setRules(p *proc, r rules.Program) {
-	c.unload(p) // by the former load
+	// The load must be subtracted while the old expected_loading is still in place.
+	c.unload(p)
 	if was, is := p.rules.Identifiers, r.Identifiers; was.At != is.At || was.Hash != is.Hash ||
 		!slices.Equal(was.Names, is.Names) {
 		p.assigned = nil
@@ -157,7 +181,8 @@ func (c *Core) setRules(p *proc, r rules.Program) {
 	c.refresh(p)
 }
 
-// setInfo replaces what a node says about a process, nil for nothing any more, and keeps the counts of the node.
+// setInfo replaces the status that a node reports for a process, and updates the node's checksum and crash
+// count. A nil info means that the node does not have the process any more.
 func (c *Core) setInfo(p *proc, n *node, info *ProcessInfo) {
 	if info != nil {
 		info.fillLegacyKinds()
@@ -189,14 +214,15 @@ func (c *Core) setInfo(p *proc, n *node, info *ProcessInfo) {
 	c.seenTo(p)
 }
 
-// isOnlyAnotherPlace reports whether the first info of a node leaves the derived state of a known process as it is. A launch of N nodes brings
-// N such infos for each process, and refresh looks at all nodes.
+// isUnaffectedBy reports whether the first info from a node leaves the derived state of a known process
+// unchanged. Skipping refreshProcess in that case matters at startup: N nodes send N such infos per process,
+// and each refresh visits all nodes.
 func (p *proc) isOnlyAnotherPlace(info *ProcessInfo) bool {
 	return len(p.infos) > 1 && info != nil && neverStarted(info) && info.ExtraArgs == p.args &&
 		info.Expected == p.expected
 }
 
-// processEvent applies a change of a process on a node, and lets jobs and strategies react to it.
+// handleProcessChange applies a change of a process on a node, and lets jobs and failure strategies react.
 func (c *Core) processEvent(n *node, info *ProcessInfo) {
 	p := c.find(info.Namespec())
 	known := p != nil && p.infos[n] != nil
@@ -206,7 +232,8 @@ func (c *Core) processEvent(n *node, info *ProcessInfo) {
 	}
 	p = c.storeProcess(n, info)
 	if known && before.State == info.State {
-		if before.Needy || info.Needy { // its deadline depends on that
+		// The deadline of a command depends on whether its process waits for other processes.
+		if before.Needy || info.Needy {
 			c.jobEvent(p, n)
 		}
 		if n.endsWithNode(before, info) {
@@ -217,16 +244,17 @@ func (c *Core) processEvent(n *node, info *ProcessInfo) {
 	p.heard = c.now
 	c.withdraw(p)
 	if info.State.IsRunning() && !before.State.IsRunning() {
-		c.notLost(p) // whoever has started it
+		// The process needs no repair any more, regardless of which node started it.
+		c.notLost(p)
 		c.notDone(p)
 	}
 	if c.jobEvent(p, n) {
-		return // a starting failure, which has strategies of its own
+		return // The job has already applied the starting failure strategy.
 	}
 	switch {
 	case n.endsWithNode(before, info):
 		c.loseAtEnd(p)
-	case info.hasFailedTakeoverCheck(): // Nothing has run; see failOver.
+	case info.hasFailedTakeoverCheck(): // The program never ran; failOver handles this case.
 	case info.crashed() && len(p.running) == 0:
 		c.crashEvent(p, before.State == process.Running)
 	}
@@ -238,7 +266,8 @@ func (c *Core) loseAtEnd(p *proc) {
 	}
 }
 
-// replaceProcesses makes what a node reports all there is of that node. Jobs see the changes as if each had come as an event.
+// replaceProcesses replaces all processes of a node with the list from its full Report. Jobs see each
+// difference as if it had arrived as an event.
 func (c *Core) replaceProcesses(n *node, infos []ProcessInfo) {
 	seen := make(map[process.Namespec]bool, len(infos))
 	fresh := n.state == InstanceChecking
@@ -249,12 +278,13 @@ func (c *Core) replaceProcesses(n *node, infos []ProcessInfo) {
 			p := c.find(info.Namespec())
 			moved := p != nil && p.infos[n] != nil && p.infos[n].State != info.State
 			p = c.storeProcess(n, &info)
-			if moved { // a node that fell silent has gone on with what it was told
+			// The node kept executing its orders while it was unreachable.
+			if moved {
 				c.jobEvent(p, n)
 			}
 			p.heard = c.now
 			if info.State != process.Stopped {
-				c.withdraw(p) // STOPPED is what every process begins with, and no news
+				c.withdraw(p) // STOPPED is the initial state, so it does not clear a forced state.
 			}
 			continue
 		}
@@ -265,10 +295,11 @@ func (c *Core) replaceProcesses(n *node, infos []ProcessInfo) {
 	}
 }
 
-// mono is what the monotonic clock of a node shows at a time of this one, as far as its ticks tell.
+// monotonicAt converts a local time into a reading of the node's monotonic clock, estimated from its ticks.
 func (n *node) mono(at time.Time) float64 { return n.clock + seconds(at.Sub(n.clockAt)) }
 
-// setTick takes a tick over. One that has waited for this node to go on tells nothing about the clock of its sender: it does not come at its time.
+// setTick stores a tick and updates the estimate of the node's clock. A tick that arrives off schedule may have
+// been queued while the local node was suspended, so it can only move the estimate forward.
 func (n *node) setTick(t Tick, at time.Time, first bool) {
 	pause := at.Sub(n.tickAt)
 	if punctual := pause > tickPeriod/2 && pause < tickPeriod*3/2; first || punctual || t.Mono > n.mono(at) {
@@ -279,7 +310,8 @@ func (n *node) setTick(t Tick, at time.Time, first bool) {
 	n.tickAt = at
 }
 
-// removeProcess forgets what a node said about a process; the last one takes the process and its application away.
+// removeProcess deletes the status that a node reported for a process. If no other node has the process, the
+// process is dropped, and so is its application if that becomes empty.
 func (c *Core) removeProcess(n *node, ns process.Namespec) {
 	p := c.find(ns)
 	if p == nil || p.infos[n] == nil {
@@ -300,8 +332,8 @@ func (c *Core) removeProcess(n *node, ns process.Namespec) {
 	c.refreshApplication(app)
 }
 
-// loseProcesses derives what the loss of a node does to its processes: those that were up there are FATAL there. What it was about to start
-// is left to the Master.
+// loseProcesses marks the processes that were up on a lost node as FATAL on that node. It also saves the node's
+// pending starts for the Master.
 func (c *Core) loseProcesses(n *node) {
 	n.muted = ""
 	for _, ns := range n.modes.Owed {
@@ -330,16 +362,18 @@ func (c *Core) loseProcess(p *proc, n *node) {
 	gone.Change = p.changes() + 1
 	p.heard = c.now
 	c.setInfo(p, n, &gone)
-	// where it is about to end does not count: a duplicate may be on its way down while the one to keep is lost
+	// Copies that are STOPPING do not count as survivors: a duplicate may be stopping just when the node with
+	// the remaining copy is lost.
 	if ran && len(p.up()) == 0 {
 		c.lose(p)
 	}
 }
 
-// lostText is the error of the processes that were up on a node when it was lost.
+// lostText returns the spawn error for processes that were up on the node when it was lost.
 func (n *node) lostText() string { return "Supervisor " + n.id.Identifier + " lost" }
 
-// lostWithNode reports whether a process was up on a node that is still lost. The node replaces that error when it returns.
+// lostWithNode reports whether the process was up on a node that is still lost. When the node returns, its
+// Report overwrites the error that this function looks for.
 func (p *proc) lostWithNode() bool {
 	for _, info := range p.infos {
 		if info.State == process.Fatal && info.SpawnErrKind == process.SpawnErrNodeLost {
@@ -349,7 +383,7 @@ func (p *proc) lostWithNode() bool {
 	return false
 }
 
-// changes is how often the state of a process has changed, as far as is known.
+// changeCount returns the highest state change counter that any node has reported for the process.
 func (p *proc) changes() (n uint64) {
 	for _, info := range p.infos {
 		n = max(n, info.Change)
@@ -357,7 +391,8 @@ func (p *proc) changes() (n uint64) {
 	return n
 }
 
-// later reports whether a node told of a process after another one did. What was never started is no news.
+// isNewerThan reports whether p is more recent than q. An info for a process that was never started counts as
+// older than any other.
 func (p *ProcessInfo) later(q *ProcessInfo) bool {
 	switch {
 	case neverStarted(p) != neverStarted(q):
@@ -368,7 +403,7 @@ func (p *ProcessInfo) later(q *ProcessInfo) bool {
 	return p.Now > q.Now
 }
 
-// refresh derives the state of a process from what the nodes say about it.
+// refreshProcess derives the cluster-wide state of a process from the reports of all nodes.
 func (c *Core) refresh(p *proc) {
 	if p == nil {
 		return
@@ -418,7 +453,7 @@ func (c *Core) refresh(p *proc) {
 	c.refreshApplication(p.app)
 }
 
-// unload takes a process out of the load of the nodes where it is up.
+// subtractLoad removes a process from the load of the nodes on which it is up, and clears p.running.
 func (c *Core) unload(p *proc) {
 	if p.state.IsRunning() {
 		for _, n := range p.running {
@@ -443,7 +478,8 @@ func neverStarted(info *ProcessInfo) bool {
 	return info.State == process.Stopped && info.Stop == 0
 }
 
-// busiest is the state to show for a process that is up on one or several nodes, in Supvisors' order of precedence.
+// combinedState returns the state of a process that is up on one or more nodes, using Supvisors' order of
+// precedence.
 func (c *Core) busiest(p *proc) process.State {
 	for _, s := range []process.State{process.Running, process.Backoff, process.Starting} {
 		for _, n := range p.running {
@@ -455,7 +491,8 @@ func (c *Core) busiest(p *proc) process.State {
 	return process.Stopping
 }
 
-// mergeForced puts a forced state into a list that holds at most one for each process.
+// mergeForced returns a copy of list in which f replaces any entry for the same process. If f has the state
+// UNKNOWN, the entry is only removed.
 func mergeForced(list []Forced, f Forced) []Forced {
 	list = slices.DeleteFunc(slices.Clone(list), func(g Forced) bool { return g.Namespec == f.Namespec })
 	if f.State == process.Unknown {
@@ -464,7 +501,7 @@ func mergeForced(list []Forced, f Forced) []Forced {
 	return append(list, f)
 }
 
-// findForced returns the newest forced state that any node in touch shows for a process.
+// findForced returns the newest state that any connected node has forced on a process, or nil.
 func (c *Core) findForced(p *proc) *Forced {
 	var found *Forced
 	for _, n := range c.nodes {
@@ -481,7 +518,8 @@ func (c *Core) findForced(p *proc) *Forced {
 	return &f
 }
 
-// force shows a state for a process until it is heard of again. In the reason, what we know follows Supvisors' words and "; ".
+// forceState overrides the displayed state of a process until its real state changes. The reason consists of
+// Supvisors' message, optionally followed by "; " and further details.
 func (c *Core) force(p *proc, state process.State, reason string) {
 	f := Forced{Namespec: p.ns, State: state, Since: c.wallNow()}
 	f.Reason, f.Detail, _ = strings.Cut(reason, "; ")
@@ -492,7 +530,7 @@ func (c *Core) force(p *proc, state process.State, reason string) {
 	c.refresh(p)
 }
 
-// withdraw takes back what this node forced on a process.
+// clearForcedState removes the state that the local node forced on a process, if any.
 func (c *Core) withdraw(p *proc) {
 	if !slices.ContainsFunc(c.self.forced, func(f Forced) bool { return f.Namespec == p.ns }) {
 		return
@@ -503,7 +541,7 @@ func (c *Core) withdraw(p *proc) {
 	c.refresh(p)
 }
 
-// refreshForced derives again what depends on the forced states of a node whose whole list was replaced.
+// refreshForced refreshes the affected processes after a node's list of forced states was replaced.
 func (c *Core) refreshForced(n *node) {
 	for _, app := range c.apps {
 		for _, p := range app.procs {
