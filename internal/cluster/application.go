@@ -9,8 +9,8 @@ import (
 
 // refreshApplication derives the state and the operational status of an application from its processes.
 func (c *Core) refreshApplication(a *application) {
-	if c.gathers {
-		c.changed = appendNew(c.changed, a)
+	if c.isBatching {
+		c.staleApps = appendNew(c.staleApps, a)
 		return
 	}
 	c.touchApplication(a)
@@ -22,9 +22,9 @@ func (c *Core) refreshApplication(a *application) {
 	a.major = false
 	a.minor = false
 	if a.rules.Formula != nil {
-		c.judgeByFormula(a)
+		c.evaluateFormula(a)
 	} else {
-		c.judgeByRequired(a)
+		c.evaluateRequired(a)
 	}
 }
 
@@ -32,7 +32,7 @@ func (c *Core) refreshApplication(a *application) {
 func stateOf(procs []*proc) ApplicationState {
 	state := ApplicationStopped
 	for _, p := range procs {
-		switch p.shown() {
+		switch p.displayState() {
 		case process.Stopping:
 			return ApplicationStopping
 		case process.Starting, process.Backoff:
@@ -53,22 +53,22 @@ func (a *application) services() []*proc {
 }
 
 // hasFailed reports whether the process is FATAL, is UNKNOWN or has exited unexpectedly.
-func (p *proc) failed() bool {
-	s := p.shown()
+func (p *proc) hasFailed() bool {
+	s := p.displayState()
 	return s == process.Fatal || s == process.Unknown || s == process.Exited && !p.expected
 }
 
 // evaluateRequired computes the status of an application without an operational_status formula. The failure of
 // a required process is major. Any other failure is minor if the application is managed. A completed wait_exit
 // program is not a failure, even if its node has restarted and reports it as STOPPED.
-func (c *Core) judgeByRequired(a *application) {
+func (c *Core) evaluateRequired(a *application) {
 	for _, p := range a.procs {
 		switch {
-		case p.failed() && p.rules.Required:
+		case p.hasFailed() && p.rules.Required:
 			a.major = true
-		case p.failed() && a.rules.Managed:
+		case p.hasFailed() && a.rules.Managed:
 			a.minor = true
-		case p.shown() == process.Stopped && p.rules.Required && a.state != ApplicationStopped && !c.isDone(p):
+		case p.displayState() == process.Stopped && p.rules.Required && a.state != ApplicationStopped && !c.isDone(p):
 			a.major = true
 		}
 	}
@@ -79,15 +79,15 @@ func (c *Core) judgeByRequired(a *application) {
 
 // evaluateFormula computes the status of an application from its operational_status formula. As in Supvisors, a
 // formula that cannot be evaluated counts as a major failure.
-func (c *Core) judgeByFormula(a *application) {
+func (c *Core) evaluateFormula(a *application) {
 	names := make([]string, len(a.procs))
 	for i, p := range a.procs {
 		names[i] = p.ns.Process
 	}
 	ok, err := a.rules.Formula.Eval(names, func(name string) bool {
 		p := a.find(name)
-		return p.shown().IsRunning() || p.shown() == process.Exited && p.expected ||
-			p.shown() == process.Stopped && c.isDone(p)
+		return p.displayState().IsRunning() || p.displayState() == process.Exited && p.expected ||
+			p.displayState() == process.Stopped && c.isDone(p)
 	})
 	text := ""
 	if err != nil {
@@ -98,11 +98,11 @@ func (c *Core) judgeByFormula(a *application) {
 	}
 	a.formulaError = text
 	a.major = err != nil || !ok
-	a.minor = !a.major && a.rules.Managed && slices.ContainsFunc(a.procs, (*proc).failed)
+	a.minor = !a.major && a.rules.Managed && slices.ContainsFunc(a.procs, (*proc).hasFailed)
 }
 
 // isUp reports whether any process of the application is running, including those outside its start sequence.
-func (a *application) up() bool {
+func (a *application) isUp() bool {
 	return slices.ContainsFunc(a.procs, func(p *proc) bool { return p.state.IsRunning() })
 }
 
@@ -116,7 +116,7 @@ func (a *application) neverStarted() bool {
 }
 
 // sequencedProcs returns the processes in the start sequence of the application.
-func (a *application) sequenced() []*proc {
+func (a *application) sequencedProcs() []*proc {
 	var list []*proc
 	for _, p := range a.procs {
 		if p.rules.StartSequence > 0 {

@@ -8,30 +8,30 @@ import (
 
 // setLocalAvailability changes and publishes the availability of the local node, which may make it leave or
 // rejoin the cluster.
-func (c *Core) localStanding(s Standing) {
-	before := c.self.standing
+func (c *Core) setLocalAvailability(s Standing) {
+	before := c.self.availability
 	if s == before {
 		return
 	}
 	c.log(Info, "this instance is %s", s)
 	c.share(Delta{Standing: &s})
-	c.setStanding(c.self, s)
+	c.setAvailability(c.self, s)
 	switch {
-	case !s.member():
-		c.leave()
+	case !s.isMember():
+		c.leaveCluster()
 		c.dropRecords()
-		c.restartAlone(true)
-	case !before.member():
-		c.restartAlone(false)
-		c.beginAnew()
+		c.setStandaloneAutorestart(true)
+	case !before.isMember():
+		c.setStandaloneAutorestart(false)
+		c.rejoin()
 	}
 }
 
 // setLocalStereotypes sets the stereotypes of the local node to the configured ones plus extra.
-func (c *Core) localStereotypes(beside []string) {
+func (c *Core) setLocalStereotypes(extra []string) {
 	i := slices.IndexFunc(c.cfg.Instances, func(id Identity) bool { return id.Identifier == c.cfg.Self })
 	all := slices.Clone(c.cfg.Instances[i].Stereotypes)
-	for _, name := range beside {
+	for _, name := range extra {
 		if !slices.Contains(all, name) {
 			all = append(all, name)
 		}
@@ -45,18 +45,19 @@ func (c *Core) localStereotypes(beside []string) {
 
 // rejoin lets the local node join the cluster as if it had just started. It does not wait for discovered nodes
 // that were lost earlier.
-func (c *Core) beginAnew() {
+func (c *Core) rejoin() {
 	c.start = c.now
 	for _, n := range c.nodes {
-		n.joined = n.state == InstanceRunning
+		n.hasJoined = n.state == InstanceRunning
 	}
-	c.takePart()
+	c.admitSelf()
 }
 
 // admitSelf takes the local node through its own handshake, once it has had its first tick and is allowed to
 // participate.
-func (c *Core) takePart() {
-	if c.self.state == InstanceStopped && c.aside == "" && c.self.standing.member() && !c.ticks.IsZero() {
+func (c *Core) admitSelf() {
+	if c.self.state == InstanceStopped && c.suspendReason == "" && c.self.availability.isMember() &&
+		!c.lastTickAt.IsZero() {
 		c.setInstance(c.self, InstanceChecking)
 		c.setInstance(c.self, InstanceChecked)
 	}
@@ -64,37 +65,39 @@ func (c *Core) takePart() {
 
 // leaveCluster marks all nodes as STOPPED, including the local node, and drops all jobs. The remaining nodes
 // take over the pending starts.
-func (c *Core) leave() {
+func (c *Core) leaveCluster() {
 	c.abortJobs()
 	for _, n := range c.nodes {
-		n.alive = false
-		if (n.state.active() || n.muted != "") && n != c.self {
+		n.isInGossip = false
+		if (n.state.isActive() || n.silentEpoch != "") && n != c.self {
 			c.loseProcesses(n)
 			c.setInstance(n, InstanceStopped)
 		}
 	}
 	c.lost = nil
-	c.aside = ""
+	c.suspendReason = ""
 	c.setInstance(c.self, InstanceStopped)
 }
 
 // setAvailability stores the availability of a node, and notes whether the node has become available for starts
 // again.
-func (c *Core) setStanding(n *node, s Standing) {
-	before := n.standing
-	n.standing = s
+func (c *Core) setAvailability(n *node, s Standing) {
+	before := n.availability
+	n.availability = s
 	// A shutdown also changes the availability, but that is not recorded as a separate fact.
-	if s != before && n.state == InstanceRunning && n.ending == nil {
-		c.record(Fact{Kind: StandingChanged, Node: n.id, Standing: s})
+	if s != before && n.state == InstanceRunning && n.shutdown == nil {
+		c.recordFact(Fact{Kind: StandingChanged, Node: n.id, Standing: s})
 	}
 	c.touchNode(n)
-	c.returned = c.returned || s == Serving && before != Serving && n.state == InstanceRunning
+	c.hasNewCapacity = c.hasNewCapacity || s == Serving && before != Serving && n.state == InstanceRunning
 }
 
 // countsAsMissing reports whether the absence of a node matters to synchro_options and
 // supvisors_failure_strategy. It does not matter if the node left on purpose, was discovered but never
 // admitted, or has lost a nick conflict.
-func (c *Core) missed(n *node) bool { return !c.hasLeft(n) && (n.joined || !n.found) && n.rival == nil }
+func (c *Core) countsAsMissing(n *node) bool {
+	return !c.hasLeft(n) && (n.hasJoined || !n.isDiscovered) && n.nickOwner == nil
+}
 
 // hasLeft reports whether a node has left the cluster on purpose. Such a node is not treated as lost, and
 // auto_fence does not isolate it.
@@ -113,7 +116,7 @@ func (c *Core) setLeft(n *node, left bool) {
 
 // mergeLeft copies the entries of a peer's Modes.Left for nodes that the local node has never been in contact
 // with.
-func (c *Core) hearLeft(m Modes) {
+func (c *Core) mergeLeft(m Modes) {
 	for _, id := range m.Left {
 		if n := c.byID[id]; n != nil && n != c.self && n.tickAt.IsZero() {
 			c.setLeft(n, true)
@@ -123,8 +126,8 @@ func (c *Core) hearLeft(m Modes) {
 
 // drainNodes moves managed processes off the Draining nodes, skipping applications that have a job. The stops
 // wait for update locks, and a stop that timed out is retried. Only the Master calls it.
-func (c *Core) drain() {
-	if !slices.ContainsFunc(c.runners(), func(n *node) bool { return n.standing == Draining }) {
+func (c *Core) drainNodes() {
+	if !slices.ContainsFunc(c.runningNodes(), func(n *node) bool { return n.availability == Draining }) {
 		return
 	}
 	for _, app := range c.apps {
@@ -132,8 +135,8 @@ func (c *Core) drain() {
 			continue
 		}
 		for _, p := range app.procs {
-			from := slices.DeleteFunc(p.up(), func(n *node) bool {
-				return n.standing != Draining || n.spares && !c.movable(p)
+			from := slices.DeleteFunc(p.upNodes(), func(n *node) bool {
+				return n.availability != Draining || n.keepsUnmovable && !c.isMovable(p)
 			})
 			if len(from) > 0 && p.frozen == nil {
 				c.afterStop = append(c.afterStop, restart{
@@ -152,21 +155,21 @@ func (c *Core) drain() {
 
 // isMovable reports whether another node could run a process that is up on a Draining node. If the application
 // stays together, that node must have room for the whole application.
-func (c *Core) movable(p *proc) bool {
+func (c *Core) isMovable(p *proc) bool {
 	// A copy on a node that is not draining keeps running, so nothing needs to move.
-	if slices.ContainsFunc(p.up(), func(n *node) bool { return n.standing != Draining }) {
+	if slices.ContainsFunc(p.upNodes(), func(n *node) bool { return n.availability != Draining }) {
 		return true
 	}
 	app, requested := p.app, c.requestedLoads()
-	nodes := c.possible(p)
+	nodes := c.possibleNodes(p)
 	moved := []*proc{p}
-	known := knowsFilter(p)
+	known := configuredFilter(p)
 	if app.rules.Distribution != rules.AllInstances {
-		j := &job{app: app, spread: app.rules.Distribution}
-		nodes = c.joined(j, c.applicationNodes(app))
+		j := &job{app: app, distribution: app.rules.Distribution}
+		nodes = c.colocatedNodes(j, c.applicationNodes(app))
 		moved = app.procs
-		known = c.wholeFilter(app)
-		if j.spread == rules.SingleNode {
+		known = c.allProcessesFilter(app)
+		if j.distribution == rules.SingleNode {
 			known = c.machineFilter(app, nodes)
 		}
 	}
@@ -176,21 +179,21 @@ func (c *Core) movable(p *proc) bool {
 		}
 		load := c.machineLoad(n, requested)
 		for _, q := range moved {
-			for _, from := range q.up() {
-				if from.standing == Draining && !from.sharesMachine(n) {
+			for _, from := range q.upNodes() {
+				if from.availability == Draining && !from.sharesMachine(n) {
 					load += q.rules.ExpectedLoad
 				}
 			}
 		}
-		return load <= maxLoad && firstRefusal(n, []filter{c.runningFilter, known}) == ""
+		return load <= maxLoad && firstRejection(n, []filter{c.runningFilter, known}) == ""
 	})
 }
 
 // useNewCapacity retries the start of incomplete applications after a node has become Serving again. Only the
 // Master calls it.
-func (c *Core) fill() {
-	if c.returned && !c.clusterBusy() {
-		c.returned = false
+func (c *Core) useNewCapacity() {
+	if c.hasNewCapacity && !c.isClusterBusy() {
+		c.hasNewCapacity = false
 		c.startApplications()
 		c.runJobs()
 	}

@@ -13,25 +13,25 @@ import (
 
 const (
 	// defaultBatchThreshold is the default for Config.BatchThreshold.
-	defaultMany = 400
+	defaultBatchThreshold = 400
 	// batchInterval is the minimum time between two reconciliations of batched events.
-	gatherTime = time.Second / 100
+	batchInterval = time.Second / 100
 )
 
 // IsBatching reports whether the Core has applied events that it has not reconciled yet. The next Timer event
 // ends the batch. Until then, View and Save must not be called.
-func (c *Core) Gathers() bool { return c.gathers }
+func (c *Core) Gathers() bool { return c.isBatching }
 
 // NeedsTimer reports whether the caller must end the current batch with a Timer event before passing ev to
 // Step.
 func (c *Core) NeedsTimer(ev Event) bool {
 	_, timer := ev.(Timer)
-	return c.gathers && !timer && !c.isRoutine(ev)
+	return c.isBatching && !timer && !c.isBatchable(ev)
 }
 
 // isBatchable reports whether ev is a routine event of a large application or cluster. Failures are never
 // batched.
-func (c *Core) isRoutine(ev Event) bool {
+func (c *Core) isBatchable(ev Event) bool {
 	switch ev := ev.(type) {
 	case LocalProcess:
 		return c.isProgress(&ev.Info)
@@ -39,7 +39,7 @@ func (c *Core) isRoutine(ev Event) bool {
 		return orderVerbs[ev.Order.Action] != "" && !ev.Order.Again && c.isLarge(ev.Order.Namespec.Group)
 	case PeerDelta:
 		if ev.Delta.Instance != nil || ev.Delta.Tick != nil {
-			return c.isMany(len(c.nodes) * len(c.nodes))
+			return c.exceedsBatchThreshold(len(c.nodes) * len(c.nodes))
 		}
 		return ev.Delta.Process != nil && c.isProgress(ev.Delta.Process)
 	}
@@ -57,25 +57,27 @@ func (c *Core) isProgress(info *ProcessInfo) bool {
 
 func (c *Core) isLarge(name string) bool {
 	app := c.byApp[name]
-	return app != nil && c.isMany(len(app.procs))
+	return app != nil && c.exceedsBatchThreshold(len(app.procs))
 }
 
-func (c *Core) isMany(n int) bool { return n > cmp.Or(c.cfg.Many, defaultMany) }
+func (c *Core) exceedsBatchThreshold(n int) bool {
+	return n > cmp.Or(c.cfg.Many, defaultBatchThreshold)
+}
 
 // reconcile runs the state machine and the jobs for all events applied so far, publishes the resulting changes,
 // and replies to finished requests.
-func (c *Core) conclude() {
-	c.concluded = c.now
-	for _, app := range c.changed {
+func (c *Core) reconcile() {
+	c.reconciledAt = c.now
+	for _, app := range c.staleApps {
 		c.refreshApplication(app)
 	}
-	c.changed = nil
-	c.settle()
+	c.staleApps = nil
+	c.runStateMachine()
 	c.planMissingRequests()
 	c.storeFrozen()
 	c.shareModes()
 	c.shareRecords()
 	c.recordModes()
-	c.answerPending()
-	c.answerMissingRequests()
+	c.replyToFinished()
+	c.replyToMissingRequests()
 }

@@ -23,21 +23,21 @@ func TestGather(t *testing.T) {
 	orders := func(effects []Effect) int {
 		return len(matching(effects, func(e Effect) bool { _, is := e.(Send); return is }))
 	}
-	l, names := largeStart(t, defaultMany)
+	l, names := largeStart(t, defaultBatchThreshold)
 	if l.process("n3", names[0], process.Starting); l.c.Gathers() || orders(l.effects) != 1 {
 		t.Errorf("a small application waits: %v", l.effects)
 	}
 
-	l, names = largeStart(t, defaultMany+1)
+	l, names = largeStart(t, defaultBatchThreshold+1)
 	for _, name := range names[:3] {
 		if l.process("n3", name, process.Starting); !l.c.Gathers() || len(l.effects) > 0 {
 			t.Fatalf("%s is not gathered: %v", name, l.effects)
 		}
 	}
-	if at, _ := l.c.Deadline(); at != l.now.Add(gatherTime) {
+	if at, _ := l.c.Deadline(); at != l.now.Add(batchInterval) {
 		t.Errorf("the deadline is in %s", at.Sub(l.now))
 	}
-	if effects := l.wait(gatherTime); orders(effects) != 3 ||
+	if effects := l.wait(batchInterval); orders(effects) != 3 ||
 		l.c.View().Application("shop").State != ApplicationStarting {
 		t.Errorf("the conclusion: %v", effects)
 	}
@@ -60,7 +60,7 @@ func TestGatherTicks(t *testing.T) {
 }
 
 func TestLargeClusterWaitsLongerForTicks(t *testing.T) {
-	l := newLab(t, "", withNodes(2*crowd))
+	l := newLab(t, "", withNodes(2*nodesPerGraceTick))
 	l.join("n2")
 	ticks := 0
 	for ; l.c.byID["n2"].state == InstanceRunning && ticks < 100; ticks++ {
@@ -77,12 +77,12 @@ func TestSightsLeaveViewsAlone(t *testing.T) {
 	l := operation(t, "", nil)
 	l.delta("n2", Delta{Instance: &SeenInstance{"n3", InstanceChecking}})
 	before := l.c.View().Instance("n2").Modes
-	if l.c.united() {
+	if l.c.isTopologyAgreed() {
 		t.Error("united while n2 checks n3")
 	}
 	l.delta("n2", Delta{Instance: &SeenInstance{"n3", InstanceRunning}})
 	if now := l.c.View().Instance("n2").Modes; before.Instances["n3"] != InstanceChecking ||
-		now.Instances["n3"] != InstanceRunning || !l.c.united() {
-		t.Errorf("n2 saw %v and sees %v; united: %v", before.Instances, now.Instances, l.c.united())
+		now.Instances["n3"] != InstanceRunning || !l.c.isTopologyAgreed() {
+		t.Errorf("n2 saw %v and sees %v; united: %v", before.Instances, now.Instances, l.c.isTopologyAgreed())
 	}
 }

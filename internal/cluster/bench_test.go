@@ -93,7 +93,7 @@ func BenchmarkStartApplication(b *testing.B) {
 			l.now = l.now.Add(300 * time.Microsecond) // This is roughly the duration of a fork.
 			l.process("n3", name, process.Starting, process.Running)
 		}
-		if l.wait(gatherTime); l.c.starter.busy() {
+		if l.wait(batchInterval); l.c.starter.isBusy() {
 			b.Fatal("the start has not ended")
 		}
 	})
@@ -112,7 +112,7 @@ func BenchmarkLaunch(b *testing.B) {
 				}
 			}
 		}
-		if l.wait(gatherTime); !l.c.united() {
+		if l.wait(batchInterval); !l.c.isTopologyAgreed() {
 			b.Fatal("the nodes are not united")
 		}
 	})

@@ -11,7 +11,7 @@ import (
 // QUORUM, the lease decides which copy stays, so the Master does not resolve that conflict; see duplicates.go.
 
 // isInConflict reports whether the process is up on several nodes and the Master has to resolve that.
-func (p *proc) conflicting() bool {
+func (p *proc) isInConflict() bool {
 	if len(p.running) < 2 || !p.app.rules.Managed || p.rules.Partition == rules.Quorum {
 		return false
 	}
@@ -26,7 +26,7 @@ func (p *proc) conflicting() bool {
 func (c *Core) conflicts() (list []*proc) {
 	for _, app := range c.apps {
 		for _, p := range app.procs {
-			if p.conflicting() {
+			if p.isInConflict() {
 				list = append(list, p)
 			}
 		}
@@ -56,8 +56,8 @@ func (a *ApplicationView) InConflict(p *ProcessView) bool {
 
 // surplusCopies returns the nodes that run a redundant copy of a process which the cluster started
 // automatically.
-func (c *Core) surplus(p *proc) []*node {
-	up := p.up()
+func (c *Core) surplusCopies(p *proc) []*node {
+	up := p.upNodes()
 	if len(up) < 2 {
 		return nil
 	}
@@ -68,15 +68,15 @@ func (c *Core) surplus(p *proc) []*node {
 	// Copies with about the same uptime may come from a double start. Like resolveDoubleStart, keep the copy on
 	// the node with the smallest identifier.
 	alike := slices.DeleteFunc(slices.Clone(up), func(n *node) bool {
-		return c.uptime(p, n) < longest-2*seconds(doubleLimit)
+		return c.uptime(p, n) < longest-2*seconds(doubleStartWindow)
 	})
 	stays := slices.MinFunc(alike, byIdentifier)
 	return slices.DeleteFunc(up, func(n *node) bool { return n == stays || !p.infos[n].ByCluster })
 }
 
 // stopSurplusCopies stops the redundant copies that the cluster started. The user has to resolve all others.
-func (c *Core) endSurplus(p *proc) {
-	if on := c.surplus(p); len(on) > 0 {
+func (c *Core) stopSurplusCopies(p *proc) {
+	if on := c.surplusCopies(p); len(on) > 0 {
 		c.stopProcess(p, on, true, Cause{Why: ByConflict})
 	}
 }
@@ -87,7 +87,7 @@ func (c *Core) conciliateAgain() {
 	again := func(p *proc) bool {
 		return !slices.Contains(c.conciliated, p) ||
 			c.now.Sub(c.conciliatedAt) >= conciliationPause &&
-				(c.cfg.Conciliation != rules.ConciliationUser || len(c.surplus(p)) > 0)
+				(c.cfg.Conciliation != rules.ConciliationUser || len(c.surplusCopies(p)) > 0)
 	}
 	if slices.ContainsFunc(c.conflicts(), again) {
 		c.conciliateAll()
@@ -96,6 +96,6 @@ func (c *Core) conciliateAgain() {
 
 // isSameStart reports whether p still belongs to the same start request as the previous info. Automatic
 // restarts by the node count as part of the original start.
-func (p *ProcessInfo) keepsStarter(before *ProcessInfo) bool {
+func (p *ProcessInfo) isSameStart(before *ProcessInfo) bool {
 	return !before.State.IsStopped() || !p.State.IsRunning() || p.Restarts > 0
 }

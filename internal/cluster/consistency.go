@@ -19,16 +19,16 @@ const ComparePeriod = 4
 // reconcileLocalProcesses corrects the local process list from a snapshot of the process manager. A difference
 // may just be an event that is still in flight, so it is corrected and logged only if the next snapshot shows
 // the same difference. The first snapshot is applied at once.
-func (c *Core) localProcesses(ev LocalProcesses) {
-	doubts := map[process.Namespec]string{}
+func (c *Core) reconcileLocalProcesses(ev LocalProcesses) {
+	mismatches := map[process.Namespec]string{}
 	seen := make(map[process.Namespec]bool, len(ev.Processes))
-	wrong := func(ns process.Namespec, known, now *ProcessInfo) bool {
+	shouldCorrect := func(ns process.Namespec, known, now *ProcessInfo) bool {
 		if ev.First {
 			return true
 		}
-		text := difference(known, now)
-		if c.doubts[ns] != text {
-			doubts[ns] = text
+		text := describeMismatch(known, now)
+		if c.mismatches[ns] != text {
+			mismatches[ns] = text
 			return false
 		}
 		c.log(Error, "process %s of this instance was %s", ns, text)
@@ -38,24 +38,24 @@ func (c *Core) localProcesses(ev LocalProcesses) {
 		info := &ev.Processes[i]
 		ns := info.Namespec()
 		seen[ns] = true
-		known := c.known(c.self, ns)
-		if known != nil && (same(known, info) || known.NowMono > info.NowMono) {
+		known := c.reportedInfo(c.self, ns)
+		if known != nil && (sameStatus(known, info) || known.NowMono > info.NowMono) {
 			continue
 		}
-		if wrong(ns, known, info) {
-			c.localProcess(*info)
+		if shouldCorrect(ns, known, info) {
+			c.handleLocalProcess(*info)
 		}
 	}
-	for _, ns := range c.unseen(c.self, seen) {
-		if wrong(ns, c.known(c.self, ns), nil) {
-			c.localRemoved(ns)
+	for _, ns := range c.unlistedProcesses(c.self, seen) {
+		if shouldCorrect(ns, c.reportedInfo(c.self, ns), nil) {
+			c.handleLocalRemoved(ns)
 		}
 	}
-	c.doubts = doubts
+	c.mismatches = mismatches
 }
 
 // reportedInfo returns the last status that a node reported for a process, or nil if there is none.
-func (c *Core) known(n *node, ns process.Namespec) *ProcessInfo {
+func (c *Core) reportedInfo(n *node, ns process.Namespec) *ProcessInfo {
 	if p := c.find(ns); p != nil {
 		return p.infos[n]
 	}
@@ -63,7 +63,7 @@ func (c *Core) known(n *node, ns process.Namespec) *ProcessInfo {
 }
 
 // unlistedProcesses returns the processes that a node has reported earlier and that are not in the set seen.
-func (c *Core) unseen(n *node, seen map[process.Namespec]bool) (list []process.Namespec) {
+func (c *Core) unlistedProcesses(n *node, seen map[process.Namespec]bool) (list []process.Namespec) {
 	for _, app := range c.apps {
 		for _, p := range app.procs {
 			if p.infos[n] != nil && !seen[p.ns] {
@@ -75,12 +75,12 @@ func (c *Core) unseen(n *node, seen map[process.Namespec]bool) (list []process.N
 }
 
 // sameStatus reports whether two infos agree in the fields that other nodes act on.
-func same(a, b *ProcessInfo) bool {
+func sameStatus(a, b *ProcessInfo) bool {
 	return a.State == b.State && a.PID == b.PID && a.Disabled == b.Disabled
 }
 
 // describeMismatch formats the cached and the actual status of a process for the log. Either may be nil.
-func difference(known, now *ProcessInfo) string {
+func describeMismatch(known, now *ProcessInfo) string {
 	text := func(p *ProcessInfo) string {
 		if p == nil {
 			return "unknown"
@@ -92,7 +92,7 @@ func difference(known, now *ProcessInfo) string {
 
 // checksum hashes the name of the process and the fields that sameStatus compares. The algorithm must not
 // change, because nodes of different releases compare their results.
-func (p *ProcessInfo) sum() uint64 {
+func (p *ProcessInfo) checksum() uint64 {
 	text := make([]byte, 0, 128)
 	text = append(append(append(text, p.Group...), ':'), p.Name...)
 	text = strconv.AppendInt(append(text, ' '), int64(p.State), 10)
@@ -105,33 +105,33 @@ func (p *ProcessInfo) sum() uint64 {
 
 // tickChecksum returns the checksum of the node's processes as it is sent in a tick. It is never 0, because 0
 // means that a tick carries no checksum.
-func (n *node) told() uint64 { return max(n.sum, 1) }
+func (n *node) tickChecksum() uint64 { return max(n.checksum, 1) }
 
 // verifyChecksum requests the full Report of a peer if its checksum differs from that of the local copy.
-func (c *Core) compareSum(n *node, sum uint64) {
-	if sum != 0 && sum != n.told() {
-		n.doubted = true
+func (c *Core) verifyChecksum(n *node, sum uint64) {
+	if sum != 0 && sum != n.tickChecksum() {
+		n.hasChecksumMismatch = true
 		c.emit(Resync{Identifier: n.id.Identifier})
 	}
 }
 
 // logMismatches logs the differences that a full Report corrects after a checksum mismatch.
-func (c *Core) tellDoubts(n *node, infos []ProcessInfo) {
-	if !n.doubted {
+func (c *Core) logMismatches(n *node, infos []ProcessInfo) {
+	if !n.hasChecksumMismatch {
 		return
 	}
-	n.doubted = false
+	n.hasChecksumMismatch = false
 	seen := make(map[process.Namespec]bool, len(infos))
 	for i := range infos {
 		info := &infos[i]
 		ns := info.Namespec()
 		seen[ns] = true
-		if known := c.known(n, ns); known == nil || !same(known, info) {
-			c.log(Error, "process %s of %s was %s", ns, n, difference(known, info))
+		if known := c.reportedInfo(n, ns); known == nil || !sameStatus(known, info) {
+			c.log(Error, "process %s of %s was %s", ns, n, describeMismatch(known, info))
 		}
 	}
-	for _, ns := range c.unseen(n, seen) {
-		c.log(Error, "process %s of %s was %s", ns, n, difference(c.known(n, ns), nil))
+	for _, ns := range c.unlistedProcesses(n, seen) {
+		c.log(Error, "process %s of %s was %s", ns, n, describeMismatch(c.reportedInfo(n, ns), nil))
 	}
 }
 

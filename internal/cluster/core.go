@@ -74,11 +74,11 @@ type Core struct {
 	// start is when the node last entered the state OFF. Synchronization timeouts count from this time.
 	start time.Time
 	// resumedAt is when the local node last continued after being suspended.
-	thawed time.Time
+	resumedAt time.Time
 	// wall is the wall clock of the last local tick, in seconds since the Unix epoch.
 	wall float64
 	// lastTickAt is when the last local tick arrived. It is zero before the first tick.
-	ticks time.Time
+	lastTickAt time.Time
 
 	// distrustsPeers holds the value of the last LocalDistrust event.
 	distrustsPeers bool
@@ -93,34 +93,34 @@ type Core struct {
 	// is nil while they agree. See updateVoters.
 	voters []*node
 	// topologyChangedAt is when any node last changed the state in which it sees another node.
-	sightAt time.Time
+	topologyChangedAt time.Time
 	// topologyVersion increases whenever any node changes the state in which it sees another node.
-	sights uint64
-	unity  unity
+	topologyVersion uint64
+	agreement       agreementCache
 	// hasChosenVoters is true if the local node has chosen its voters since the last topology change.
-	judged bool
+	hasChosenVoters bool
 	// suspendReason says why a name conflict keeps the local node out of the cluster. It is normally empty.
-	aside string
-	apps  []*application // apps is sorted by name.
-	byApp map[string]*application
-	seq   uint64
+	suspendReason string
+	apps          []*application // apps is sorted by name.
+	byApp         map[string]*application
+	seq           uint64
 	// sharedModes is the value of the local Modes that was last published to the peers.
-	shared Modes
+	sharedModes Modes
 	// sharedPendingStarts lists the processes of the local Modes.PendingStarts, in the same order.
-	owing []*proc
+	sharedPendingStarts []*proc
 	// pendingRound counts the calls of collectPendingStarts, which uses it to mark the processes that it has
 	// visited.
-	round uint64
+	pendingRound uint64
 
 	starter, stopper sequencer
 	// onPlaced, if not nil, is called with the outcome of each placement. Only predictions set it.
-	placed func(j *job, cmd *command, n *node, no refusals)
+	onPlaced func(j *job, cmd *command, n *node, rejected rejections)
 	// afterStop lists the restarts whose start is waiting for their stop job to finish.
 	afterStop []restart
 	// recentStarts lists the starts that have just succeeded, so that resolveDoubleStarts can still check them.
-	fresh    []*command
-	failures failureHandler
-	lost     []loss
+	recentStarts []*command
+	failures     failureHandler
+	lost         []loss
 	// frozen is the union of the Frozen records of all nodes. reviewFrozen maintains it.
 	frozen []Frozen
 	// conciliated lists the conflicts that the last automatic conciliation handled.
@@ -131,29 +131,29 @@ type Core struct {
 	pending  []pendingRequest
 	// followDeadline limits how long the Master waits for the other nodes to follow a cluster restart or
 	// shutdown.
-	tellBy time.Time
+	followDeadline time.Time
 	// hasNewCapacity is true if a node accepts processes again and the Master has not yet retried the missing
 	// starts.
-	returned bool
+	hasNewCapacity bool
 	// pendingEnd, if not nil, is emitted as the last effect of the current Step.
-	ending *End
+	pendingEnd *End
 	// facts is the recent history of the cluster, which Views expose as View.Facts.
 	facts []Fact
 	// recordedMaster and recordedState are the Master and the cluster state that were last recorded in facts.
-	toldMaster string
-	toldState  State
+	recordedMaster string
+	recordedState  State
 	// factCount is the number of facts recorded in this run.
-	recorded uint64
+	factCount uint64
 
 	// reconciledAt is when reconcile last ran.
-	concluded time.Time
+	reconciledAt time.Time
 	// isBatching is true while events have been applied whose reconciliation is postponed. See batch.go.
-	gathers bool
+	isBatching bool
 	// staleApps lists the applications whose state must be refreshed when the current batch ends.
-	changed []*application
+	staleApps []*application
 
 	// mismatches holds the differences that reconcileLocalProcesses found in its previous run.
-	doubts map[process.Namespec]string
+	mismatches map[process.Namespec]string
 
 	// failingOver lists the failed processes that the Master may have to move to another node.
 	failingOver []*proc
@@ -161,7 +161,7 @@ type Core struct {
 	// hasFreezeRule is true once any process has had partition_policy FREEZE.
 	hasFreezeRule bool
 	// restoredFrozen holds the Frozen records from the previous run that are not shared with the peers yet.
-	recalled []Frozen
+	restoredFrozen []Frozen
 	// storedFrozen is the list that was last written to disk with a SaveFrozen effect.
 	storedFrozen []Frozen
 
@@ -185,10 +185,10 @@ func New(now time.Time, cfg Config) *Core {
 		panic(fmt.Sprintf("cluster: %s is not one of its own instances", cfg.Self))
 	}
 	c.starter = sequencer{lowFirst: true}
-	c.recalled = slices.Clone(cfg.Frozen)
+	c.restoredFrozen = slices.Clone(cfg.Frozen)
 	c.storedFrozen = cfg.Frozen
 	c.self.epoch = cfg.Epoch
-	c.self.core = append([]string{}, cfg.Core...)
+	c.self.coreIdentifiers = append([]string{}, cfg.Core...)
 	m := &c.self.modes
 	m.Term = cfg.Term
 	m.Discovery = cfg.Discovery
@@ -199,26 +199,26 @@ func New(now time.Time, cfg Config) *Core {
 	for i := range cfg.Processes {
 		c.storeProcess(c.self, &cfg.Processes[i])
 	}
-	c.shared = *m
-	c.toldMaster = m.Master
-	c.toldState = m.State
+	c.sharedModes = *m
+	c.recordedMaster = m.Master
+	c.recordedState = m.State
 	return c
 }
 
 // Step applies one event and returns the effects that the caller must carry out, in order. The caller owns the
 // returned slice. If NeedsTimer(ev) is true, the caller must pass a Timer event first.
 func (c *Core) Step(now time.Time, ev Event) []Effect {
-	c.resume(now)
-	c.gathers = now.Before(c.concluded.Add(gatherTime)) && c.isRoutine(ev)
-	sights := c.sights
+	c.advanceClock(now)
+	c.isBatching = now.Before(c.reconciledAt.Add(batchInterval)) && c.isBatchable(ev)
+	version := c.topologyVersion
 	c.apply(ev)
-	if !c.gathers && (!isTick(ev) || c.sights != sights || !c.atRest()) {
-		c.conclude()
+	if !c.isBatching && (!isTick(ev) || c.topologyVersion != version || !c.isIdle()) {
+		c.reconcile()
 	}
 	// End comes last, so that the updates for peers and the replies to clients are sent before the node exits.
-	if c.ending != nil {
-		c.emit(*c.ending)
-		c.ending = nil
+	if c.pendingEnd != nil {
+		c.emit(*c.pendingEnd)
+		c.pendingEnd = nil
 	}
 	// The first Step also returns the effects that New produced.
 	effects := c.effects
@@ -238,96 +238,96 @@ func isTick(ev Event) bool {
 
 // isIdle reports whether a tick can skip reconciliation: the cluster is working, all nodes agree on the
 // topology, and no job, failure, request or drain is pending.
-func (c *Core) atRest() bool {
-	return (c.state() == Operation || c.state() == Distribution) && c.united() && !c.jobsBusy() &&
-		len(c.lost)+len(c.fresh)+len(c.failures.open)+len(c.pending)+len(c.missingRequests) == 0 &&
-		!slices.ContainsFunc(c.runners(), func(n *node) bool { return n.standing == Draining })
+func (c *Core) isIdle() bool {
+	return (c.state() == Operation || c.state() == Distribution) && c.isTopologyAgreed() && !c.hasJobs() &&
+		len(c.lost)+len(c.recentStarts)+len(c.failures.open)+len(c.pending)+len(c.missingRequests) == 0 &&
+		!slices.ContainsFunc(c.runningNodes(), func(n *node) bool { return n.availability == Draining })
 }
 
 // advanceClock sets the current time. Step runs at least once per tick, so a gap of two ticks or more means
 // that the local node was suspended. Responses could not arrive during the gap, so deadlines are extended by
 // its length.
-func (c *Core) resume(now time.Time) {
+func (c *Core) advanceClock(now time.Time) {
 	pause := now.Sub(c.now)
 	c.now = now
 	if pause < 2*tickPeriod {
 		return
 	}
 	c.log(Warn, "nothing happened for %s: deadlines are put off", pause.Round(time.Second))
-	c.thawed = now
+	c.resumedAt = now
 	later := func(cmd *command) {
 		if !cmd.deadline.IsZero() {
 			cmd.deadline = cmd.deadline.Add(pause)
 		}
 	}
-	c.sightAt = c.sightAt.Add(pause)
+	c.topologyChangedAt = c.topologyChangedAt.Add(pause)
 	c.starter.eachCurrent(later)
 	c.stopper.eachCurrent(later)
 	for _, n := range c.nodes {
-		n.checkBy = n.checkBy.Add(pause)
+		n.handshakeDeadline = n.handshakeDeadline.Add(pause)
 	}
 }
 
 func (c *Core) apply(ev Event) {
 	switch ev := ev.(type) {
 	case LocalTick:
-		c.localTick(ev.Tick)
+		c.handleLocalTick(ev.Tick)
 	case Timer:
 	case PeerJoined:
-		c.peerJoined(ev)
+		c.handlePeerJoined(ev)
 	case PeerLeft:
-		c.peerLeft(ev)
+		c.handlePeerLeft(ev)
 	case PeerUnheard:
-		c.peerUnheard(ev)
+		c.handlePeerUnresponsive(ev)
 	case NameTaken:
-		c.nameTaken(ev)
+		c.handleNameTaken(ev)
 	case PeerReport:
-		c.peerReport(&ev.Report)
+		c.handlePeerReport(&ev.Report)
 	case PeerDelta:
-		c.peerDelta(ev)
+		c.handlePeerDelta(ev)
 	case LocalProcess:
-		c.localProcess(ev.Info)
+		c.handleLocalProcess(ev.Info)
 	case LocalProcesses:
-		c.localProcesses(ev)
+		c.reconcileLocalProcesses(ev)
 	case LocalRemoved:
-		c.localRemoved(ev.Namespec)
+		c.handleLocalRemoved(ev.Namespec)
 	case LocalLocks:
-		c.localLocks(ev.Applications)
+		c.handleLocalLocks(ev.Applications)
 	case LocalRules:
-		c.localRules(ev.Rules)
+		c.reloadRules(ev.Rules)
 	case LocalRevoked:
-		c.localRevoked(ev.Nodes)
+		c.handleRevoked(ev.Nodes)
 	case LocalRefused:
-		c.setAbsence(c.self, Absence{Kind: WasRefused, Reason: ev.Reason})
+		c.setDownReason(c.self, Absence{Kind: WasRefused, Reason: ev.Reason})
 	case LocalDistrust:
 		c.distrustsPeers = ev.On
 	case LocalRollouts:
 		c.rollingOut = parseScope(ev.Scope)
 	case LocalStanding:
-		c.localStanding(ev.Standing)
+		c.setLocalAvailability(ev.Standing)
 	case LocalEnding:
-		c.localEnding(ev.Ending)
+		c.handleLocalShutdown(ev.Ending)
 	case LocalSpares:
-		if ev.On != c.self.spares || ev.Drain != c.self.drain {
-			c.self.spares = ev.On
+		if ev.On != c.self.keepsUnmovable || ev.Drain != c.self.drain {
+			c.self.keepsUnmovable = ev.On
 			c.self.drain = ev.Drain
 			c.touchNode(c.self)
 			c.share(Delta{Spares: &ev.On, Drain: ev.Drain})
 		}
 	case LocalStereotypes:
-		c.localStereotypes(ev.Beside)
+		c.setLocalStereotypes(ev.Beside)
 	case Ask:
-		c.ask(ev)
+		c.handleRequest(ev)
 	case Cancel:
-		c.cancel(ev.ID)
+		c.cancelRequest(ev.ID)
 	case OrderFailed:
-		c.orderFailed(ev)
+		c.handleOrderFailed(ev)
 	case OrderReceived:
-		if c.aside != "" {
-			c.emit(Refuse{ID: ev.ID, Reason: "this instance takes no part: " + c.aside})
+		if c.suspendReason != "" {
+			c.emit(Refuse{ID: ev.ID, Reason: "this instance takes no part: " + c.suspendReason})
 			return
 		}
-		c.orderReceived(ev)
+		c.handleOrderReceived(ev)
 	default:
 		panic(fmt.Sprintf("cluster: unknown event %T", ev))
 	}
@@ -335,8 +335,8 @@ func (c *Core) apply(ev Event) {
 
 // Deadline returns the next time at which a Timer event is needed, and false when nothing is timed.
 func (c *Core) Deadline() (time.Time, bool) {
-	if c.gathers {
-		return c.concluded.Add(gatherTime), true
+	if c.isBatching {
+		return c.reconciledAt.Add(batchInterval), true
 	}
 	var at time.Time
 	earlier := func(t time.Time) {
@@ -358,7 +358,7 @@ func (c *Core) Deadline() (time.Time, bool) {
 	}
 	for _, n := range c.nodes {
 		if n.state == InstanceChecking {
-			earlier(n.checkBy)
+			earlier(n.handshakeDeadline)
 		}
 	}
 	c.starter.eachCurrent(func(cmd *command) { earlier(cmd.deadline) })
@@ -373,9 +373,9 @@ func (c *Core) Report() Report {
 		Identity:   c.self.id,
 		Epoch:      c.cfg.Epoch,
 		Seq:        c.seq,
-		Consistent: c.consistent(),
-		Core:       c.self.core,
-		Modes:      c.shared,
+		Consistent: c.sharedOptions(),
+		Core:       c.self.coreIdentifiers,
+		Modes:      c.sharedModes,
 		Tick:       c.self.tick,
 	}
 	for _, app := range c.apps {
@@ -387,14 +387,15 @@ func (c *Core) Report() Report {
 	}
 	r.Forced = append(r.Forced, c.self.forced...)
 	r.Locks = slices.Clone(c.self.locks)
-	r.Standing = c.self.standing
-	r.Ending = c.self.ending
-	r.Spares = c.self.spares
-	r.Drain, r.Records = c.self.drain, c.records.sorted()
+	r.Standing = c.self.availability
+	r.Ending = c.self.shutdown
+	r.Spares = c.self.keepsUnmovable
+	r.Drain = c.self.drain
+	r.Records = c.records.sorted()
 	return r
 }
 
-func (c *Core) consistent() Consistent {
+func (c *Core) sharedOptions() Consistent {
 	return Consistent{
 		AutoFence:    c.cfg.AutoFence,
 		Starting:     c.cfg.Starting.String(),
@@ -413,14 +414,14 @@ func (c *Core) share(d Delta) {
 // nothing, so its peers keep its last Modes and take over the pending starts listed there.
 func (c *Core) shareModes() {
 	m := &c.self.modes
-	m.Starting = c.starter.busy()
-	m.Stopping = c.stopper.busy()
+	m.Starting = c.starter.isBusy()
+	m.Stopping = c.stopper.isBusy()
 	m.Lost = c.lostNames()
-	m.Owed = c.owedAfter(m.Owed)
+	m.Owed = c.updatePendingStarts(m.Owed)
 	m.Jobs = c.jobNames()
-	if d, ok := changeOfModes(&c.shared, m); ok {
-		c.shared = *m
-		if c.self.standing.member() {
+	if d, ok := diffModes(&c.sharedModes, m); ok {
+		c.sharedModes = *m
+		if c.self.availability.isMember() {
 			c.share(d)
 		}
 		c.touchNode(c.self)
@@ -435,18 +436,18 @@ func (c *Core) log(level Level, format string, args ...any) {
 
 // handleLocalTick updates the local clocks, runs the periodic checks and publishes the tick. The first tick
 // admits the local node to the cluster.
-func (c *Core) localTick(t Tick) {
+func (c *Core) handleLocalTick(t Tick) {
 	c.self.localTick = t
 	c.self.setTick(t, c.now, true)
 	c.wall = t.Wall
-	c.ticks = c.now
-	c.takePart()
-	c.mute()
-	c.missRestarted()
+	c.lastTickAt = c.now
+	c.admitSelf()
+	c.expireSilentPeers()
+	c.expireRestartingNodes()
 	c.dropFacts()
 	c.reviewRecords()
 	if t.Counter%ComparePeriod == 0 {
-		t.Sum = c.self.told()
+		t.Sum = c.self.tickChecksum()
 	}
 	c.share(Delta{Tick: &t})
 	c.touchNode(c.self)
@@ -455,13 +456,13 @@ func (c *Core) localTick(t Tick) {
 // wallNow returns the local wall clock in seconds: the value of the last tick plus the monotonic time since
 // then. It returns 0 before the first tick.
 func (c *Core) wallNow() float64 {
-	if c.ticks.IsZero() {
+	if c.lastTickAt.IsZero() {
 		return 0
 	}
-	return c.wall + seconds(c.now.Sub(c.ticks))
+	return c.wall + seconds(c.now.Sub(c.lastTickAt))
 }
 
-func (c *Core) localProcess(info ProcessInfo) {
+func (c *Core) handleLocalProcess(info ProcessInfo) {
 	c.observeChange(c.self, &info)
 	if !info.State.IsRunning() {
 		// Peers must receive the desired state before the stop, or they would briefly report the process as
@@ -469,12 +470,12 @@ func (c *Core) localProcess(info ProcessInfo) {
 		c.shareRecords()
 	}
 	if p := c.find(info.Namespec()); p != nil {
-		info.Change = p.changes()
+		info.Change = p.changeCount()
 		if !neverStarted(&info) {
 			info.Change++
 		}
 		if old := p.infos[c.self]; old != nil {
-			if info.keepsStarter(old) {
+			if info.isSameStart(old) {
 				info.ByCluster = old.ByCluster
 			}
 			info.HasCrashed = info.HasCrashed || old.HasCrashed
@@ -485,11 +486,11 @@ func (c *Core) localProcess(info ProcessInfo) {
 	}
 	info.HasCrashed = info.HasCrashed || info.crashed()
 	sent := info
-	c.share(c.tellEnd(&sent))
-	c.processEvent(c.self, &info)
+	c.share(c.processDelta(&sent))
+	c.handleProcessChange(c.self, &info)
 }
 
-func (c *Core) localLocks(applications []string) {
+func (c *Core) handleLocalLocks(applications []string) {
 	if slices.Equal(applications, c.self.locks) {
 		return
 	}
@@ -499,7 +500,7 @@ func (c *Core) localLocks(applications []string) {
 	c.touchNode(c.self)
 }
 
-func (c *Core) localRemoved(ns process.Namespec) {
+func (c *Core) handleLocalRemoved(ns process.Namespec) {
 	c.share(Delta{Removed: &ns})
 	c.removeProcess(c.self, ns)
 }

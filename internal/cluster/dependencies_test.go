@@ -66,11 +66,11 @@ func TestHopeless(t *testing.T) {
 	l.process("n2", "shop:db", process.Starting, process.Fatal)
 	l.process("n3", "shop:db", process.Starting, process.Fatal)
 	if !l.logged("process shop:api on n1 waits for shop:db") || !l.logged("start aborted, shop:api is required") ||
-		l.c.starter.busy() || l.answer(l.asked) == "pending" {
-		t.Errorf("busy %v, answer %s", l.c.starter.busy(), l.answer(l.asked))
+		l.c.starter.isBusy() || l.answer(l.asked) == "pending" {
+		t.Errorf("busy %v, answer %s", l.c.starter.isBusy(), l.answer(l.asked))
 	}
-	if p := l.proc("shop:api"); p.shown() != process.Starting {
-		t.Errorf("it waits and is shown %s", p.shown())
+	if p := l.proc("shop:api"); p.displayState() != process.Starting {
+		t.Errorf("it waits and is shown %s", p.displayState())
 	}
 }
 
@@ -90,8 +90,8 @@ func TestCircle(t *testing.T) {
 		t.Fatalf("%d starts are left", l.c.starter.size())
 	}
 	waits("shop:db", "other (unknown), shop:api (STARTING)")
-	if !l.logged("process shop:api on n1 waits for shop:db (STARTING), in a circle") || l.c.starter.busy() ||
+	if !l.logged("process shop:api on n1 waits for shop:db (STARTING), in a circle") || l.c.starter.isBusy() ||
 		l.answer(l.asked) == "pending" {
-		t.Errorf("busy %v, answer %s", l.c.starter.busy(), l.answer(l.asked))
+		t.Errorf("busy %v, answer %s", l.c.starter.isBusy(), l.answer(l.asked))
 	}
 }

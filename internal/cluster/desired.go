@@ -17,7 +17,7 @@ func (c *Core) intentOf(p *proc) Intent {
 		return ""
 	}
 	own := c.records.byName[p.ns]
-	app := c.records.byName[p.app.rest.ns]
+	app := c.records.byName[p.app.placeholder.ns]
 	isSequenced := p.rules.StartSequence > 0
 	switch {
 	case app.Intent == IntentStop && app.Clock > own.Clock:
@@ -41,7 +41,7 @@ func (c *Core) isStoppedByUser(p *proc) bool { return c.intentOf(p) == IntentSto
 
 // isStarted reports whether the start sequence of an application should run, apart from records of single processes.
 func (c *Core) isStarted(app *application) bool {
-	intent := c.records.byName[app.rest.ns].Intent
+	intent := c.records.byName[app.placeholder.ns].Intent
 	return intent == IntentRun || intent == "" && app.rules.StartSequence > 0
 }
 
@@ -95,7 +95,7 @@ func (c *Core) recordProcessRequest(procs []*proc, intent Intent, cause Cause) {
 // recordApplicationRequest records that a user has asked to start or stop an application.
 func (c *Core) recordApplicationRequest(app *application, intent Intent, cause Cause) {
 	if cause.isUser() && app.rules.Managed {
-		c.writeRecord(app.rest.ns, intent)
+		c.writeRecord(app.placeholder.ns, intent)
 	}
 }
 
@@ -126,10 +126,10 @@ func (c *Core) observeChange(n *node, info *ProcessInfo) {
 		if !before.State.IsRunning() && intent != IntentRun && (intent != IntentStop || !isAutomatic) {
 			c.writeRecord(p.ns, IntentRun)
 		}
-	case slices.ContainsFunc(p.up(), func(other *node) bool { return other != n }):
+	case slices.ContainsFunc(p.upNodes(), func(other *node) bool { return other != n }):
 		// The process is still up on another node, so its desired state does not change.
 	case info.isUserStop():
-		if intent != IntentStop && !c.isOwed(p) {
+		if intent != IntentStop && !c.hasPendingStart(p) {
 			c.writeRecord(p.ns, IntentStop)
 		}
 	case p.isFinishedBy(info):
@@ -149,12 +149,12 @@ func (p *ProcessInfo) isUserStop() bool {
 
 // hasPendingStart reports whether any node is about to start the process. A stop of such a process is the first
 // half of a restart.
-func (c *Core) isOwed(p *proc) bool {
+func (c *Core) hasPendingStart(p *proc) bool {
 	isRestarted := func(r restart) bool {
 		return r.proc == p || r.proc == nil && r.app == p.app && p.rules.StartSequence > 0
 	}
 	return slices.ContainsFunc(c.afterStop, isRestarted) ||
-		slices.ContainsFunc(c.lost, func(l loss) bool { return l.proc == p && l.owed }) ||
+		slices.ContainsFunc(c.lost, func(l loss) bool { return l.proc == p && l.isPendingStart }) ||
 		slices.ContainsFunc(c.nodes, func(n *node) bool { return slices.Contains(n.modes.Owed, p.ns) })
 }
 
@@ -166,7 +166,7 @@ func (c *Core) deriveRecords(n *node) {
 			if !app.rules.Managed || info == nil || info.Origin != OriginUnknown || info.Job {
 				continue
 			}
-			if c.records.byName[p.ns].Intent != "" || c.records.byName[app.rest.ns].Intent != "" {
+			if c.records.byName[p.ns].Intent != "" || c.records.byName[app.placeholder.ns].Intent != "" {
 				continue
 			}
 			switch {
@@ -174,9 +174,9 @@ func (c *Core) deriveRecords(n *node) {
 				if c.intentOf(p) != IntentRun {
 					c.amendRecord(p, IntentRun)
 				}
-			case len(p.up()) > 0 || info.Change < p.changes():
+			case len(p.upNodes()) > 0 || info.Change < p.changeCount():
 				// Another node runs the process or has reported a more recent state.
-			case info.isUserStop() && !neverStarted(info) && !c.isOwed(p):
+			case info.isUserStop() && !neverStarted(info) && !c.hasPendingStart(p):
 				c.amendRecord(p, IntentStop)
 			case p.isFinishedBy(info):
 				c.amendRecord(p, IntentFinished)
@@ -189,7 +189,7 @@ func (c *Core) deriveRecords(n *node) {
 // records say otherwise. That happens if a stop was interrupted, or applied to a copy on the other side of a
 // network partition. Without the correction, the loss of such a process would be neither repaired nor reported.
 func (c *Core) reviewRecords() {
-	if at := c.records.reviewAt; at.IsZero() || c.now.Before(at) || !c.state().operating() || c.clusterBusy() {
+	if at := c.records.reviewAt; at.IsZero() || c.now.Before(at) || !c.state().isOperating() || c.isClusterBusy() {
 		return
 	}
 	for _, app := range c.apps {
@@ -209,7 +209,7 @@ func (c *Core) reviewRecords() {
 // whether new and renamed processes should run.
 func (c *Core) inferApplicationRecord(app *application) {
 	var running, stopped, sequencedDown int
-	current := c.records.byName[app.rest.ns]
+	current := c.records.byName[app.placeholder.ns]
 	clock := current.Clock + 1
 	for _, p := range app.procs {
 		intent := c.intentOf(p)
@@ -226,8 +226,8 @@ func (c *Core) inferApplicationRecord(app *application) {
 	}
 	switch {
 	case running == 0 && stopped > 0 && current.Intent != IntentStop:
-		c.publishRecord(Record{Name: app.rest.ns, Intent: IntentStop, Clock: clock})
+		c.publishRecord(Record{Name: app.placeholder.ns, Intent: IntentStop, Clock: clock})
 	case running > 0 && sequencedDown == 0 && !c.isStarted(app):
-		c.publishRecord(Record{Name: app.rest.ns, Intent: IntentRun, Clock: clock})
+		c.publishRecord(Record{Name: app.placeholder.ns, Intent: IntentRun, Clock: clock})
 	}
 }

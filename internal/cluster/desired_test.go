@@ -28,7 +28,7 @@ func (l *lab) stopFor(nick, namespec string, origin Origin, by string) {
 	l.t.Helper()
 	p := l.proc(namespec)
 	info := *p.infos[l.c.byID[nick]]
-	info.State, info.Origin, info.By, info.Stop, info.Change = process.Stopped, origin, by, info.Now, p.changes()+1
+	info.State, info.Origin, info.By, info.Stop, info.Change = process.Stopped, origin, by, info.Now, p.changeCount()+1
 	l.info(nick, info)
 }
 

@@ -21,7 +21,7 @@ func (c *Core) isDone(p *proc) bool {
 
 // updateDone updates the Done record of a process from its latest status, unless the record is at least as
 // recent.
-func (c *Core) noteDone(p *proc, last *ProcessInfo) {
+func (c *Core) updateDone(p *proc, last *ProcessInfo) {
 	if !p.rules.WaitExit || last == nil || neverStarted(last) {
 		return
 	}
@@ -30,7 +30,7 @@ func (c *Core) noteDone(p *proc, last *ProcessInfo) {
 			return
 		}
 	}
-	c.notDone(p)
+	c.clearDone(p)
 	if last.State == process.Exited && last.Expected {
 		c.self.modes.Done = append(c.self.modes.Done, Done{Namespec: p.ns, Change: last.Change})
 	}
@@ -38,17 +38,17 @@ func (c *Core) noteDone(p *proc, last *ProcessInfo) {
 
 // clearDone removes the Done record of a process that runs again or was removed. Views and Reports share the
 // list, so the function modifies a copy.
-func (c *Core) notDone(p *proc) {
+func (c *Core) clearDone(p *proc) {
 	c.touchProcess(p)
 	c.self.modes.Done = slices.DeleteFunc(slices.Clone(c.self.modes.Done),
 		func(d Done) bool { return d.Namespec == p.ns })
 }
 
 // mergeDone copies the Done records of the peers, which the local node lacks after a restart.
-func (c *Core) learnDone() {
+func (c *Core) mergeDone() {
 	for _, n := range c.nodes {
 		for _, d := range n.modes.Done {
-			if p := c.find(d.Namespec); n.state.active() && p != nil && !c.isDone(p) && d.Change >= p.changes() {
+			if p := c.find(d.Namespec); n.state.isActive() && p != nil && !c.isDone(p) && d.Change >= p.changeCount() {
 				c.self.modes.Done = append(slices.Clone(c.self.modes.Done), d)
 				c.touchProcess(p)
 				c.refreshApplication(p.app)
@@ -59,14 +59,15 @@ func (c *Core) learnDone() {
 
 // processesToStart returns the processes that a start of the application must bring up. Completed wait_exit
 // programs run again only for a client's request or for the strategy RESTART_APPLICATION. Processes that a user
-// has stopped start only for a client's request. Neither kind of start names the scheduled jobs, so those do not
-// run.
-func (c *Core) toStart(app *application, cause Cause) []*proc {
-	anew := cause.Why == ByRequest || cause.Why == ByFailure &&
+// has stopped start only for a client's request. A restart of the application does not name its scheduled jobs, so
+// those do not run.
+func (c *Core) processesToStart(app *application, cause Cause) []*proc {
+	startsAll := cause.Why == ByRequest || cause.Why == ByFailure &&
 		slices.ContainsFunc(c.failures.open, func(p *proc) bool {
 			return p.app == app && p.rules.RunningFailure == rules.RunningFailureRestartApplication
 		})
-	return slices.DeleteFunc(app.sequenced(), func(p *proc) bool {
-		return anew && p.runsOnSchedule() || !anew && c.isDone(p) || cause.Why != ByRequest && c.isStoppedByUser(p)
+	return slices.DeleteFunc(app.sequencedProcs(), func(p *proc) bool {
+		return startsAll && p.runsOnSchedule() || !startsAll && c.isDone(p) ||
+			cause.Why != ByRequest && c.isStoppedByUser(p)
 	})
 }

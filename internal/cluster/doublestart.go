@@ -14,28 +14,28 @@ import (
 // any other strategy, the Master resolves it.
 
 // doubleStartWindow is how long a finished start is still checked for a concurrent start by another node.
-const doubleLimit = time.Second
+const doubleStartWindow = time.Second
 
 // watchForDoubleStart keeps a successful start in recentStarts for doubleStartWindow.
-func (c *Core) mayBeDouble(cmd *command) {
+func (c *Core) watchForDoubleStart(cmd *command) {
 	if c.cfg.Conciliation == rules.ConciliationUser {
-		cmd.deadline = c.now.Add(doubleLimit)
-		c.fresh = append(c.fresh, cmd)
+		cmd.deadline = c.now.Add(doubleStartWindow)
+		c.recentStarts = append(c.recentStarts, cmd)
 	}
 }
 
 // resolveDoubleStarts stops the copies that the local node started at the same time as another node.
-func (c *Core) endDoubles() {
+func (c *Core) resolveDoubleStarts() {
 	if c.cfg.Conciliation != rules.ConciliationUser {
 		return
 	}
-	c.fresh = slices.DeleteFunc(c.fresh, func(cmd *command) bool {
-		return c.now.After(cmd.deadline) || c.endDouble(cmd)
+	c.recentStarts = slices.DeleteFunc(c.recentStarts, func(cmd *command) bool {
+		return c.now.After(cmd.deadline) || c.resolveDoubleStart(cmd)
 	})
 	for _, j := range c.starter.current {
-		for _, cmd := range matching(j.current, func(cmd *command) bool { return cmd.begun }) {
-			if c.endDouble(cmd) {
-				c.startEvent(j, cmd) // The job continues with the copy that stays.
+		for _, cmd := range matching(j.current, func(cmd *command) bool { return cmd.hasStarted }) {
+			if c.resolveDoubleStart(cmd) {
+				c.updateStart(j, cmd) // The job continues with the copy that stays.
 			}
 		}
 	}
@@ -43,12 +43,12 @@ func (c *Core) endDoubles() {
 
 // resolveDoubleStart stops the copy that cmd started if the process is also up on a node with a smaller
 // identifier, and reports whether it did. All nodes apply this rule, so they agree on the copy that stays.
-func (c *Core) endDouble(cmd *command) bool {
-	if !cmd.own || len(cmd.proc.running) < 2 {
+func (c *Core) resolveDoubleStart(cmd *command) bool {
+	if !cmd.isOrderedHere || len(cmd.proc.running) < 2 {
 		return false
 	}
-	up := cmd.proc.up()
-	if len(up) < 2 || !cmd.proc.conflicting() || !slices.Contains(up, cmd.node) {
+	up := cmd.proc.upNodes()
+	if len(up) < 2 || !cmd.proc.isInConflict() || !slices.Contains(up, cmd.node) {
 		return false
 	}
 	stays := slices.MinFunc(up, byIdentifier)
@@ -58,7 +58,7 @@ func (c *Core) endDouble(cmd *command) bool {
 	c.log(Warn, "process %s was started on %s and %s at the same time: it stays on %[2]s", cmd.proc.ns, stays, cmd.node)
 	c.stopProcess(cmd.proc, []*node{cmd.node}, true, Cause{Why: ByConflict})
 	cmd.node = stays
-	cmd.own = false
+	cmd.isOrderedHere = false
 	return true
 }
 

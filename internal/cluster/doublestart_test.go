@@ -22,7 +22,7 @@ func TestDoubles(t *testing.T) {
 	}{
 		{"while it starts", "n3", "n2", starting, 0, rules.ConciliationUser, true},
 		{"when it has just started", "n3", "n2", running, 0, rules.ConciliationUser, true},
-		{"later", "n3", "n2", running, 2 * doubleLimit, rules.ConciliationUser, false},
+		{"later", "n3", "n2", running, 2 * doubleStartWindow, rules.ConciliationUser, false},
 		{"the other one ends", "n2", "n3", starting, 0, rules.ConciliationUser, false},
 		{"the Master ends one", "n3", "n2", starting, 0, rules.Senicide, false},
 	} {
@@ -44,7 +44,7 @@ func TestDoubles(t *testing.T) {
 		l.process(c.on, "shop:db", process.Stopping, process.Stopped)
 		l.wantOrders()
 		l.process(c.other, "shop:db", process.Running)
-		if l.wantOrders(); l.c.jobsBusy() {
+		if l.wantOrders(); l.c.hasJobs() {
 			t.Errorf("%s: there are jobs left", c.name)
 		}
 	}
@@ -60,8 +60,8 @@ func TestQuickerStart(t *testing.T) {
 		Reason:         "shop:db: " + process.ErrAlreadyStarted.Error(),
 		AlreadyStarted: true,
 	})
-	if p := l.proc("shop:db"); p.shown() != process.Stopped {
-		t.Errorf("shop:db is %s", p.shown())
+	if p := l.proc("shop:db"); p.displayState() != process.Stopped {
+		t.Errorf("shop:db is %s", p.displayState())
 	}
 	l.process("n1", "shop:db", process.Starting, process.Running)
 	if got := l.answer(l.asked); got != "true" {

@@ -35,7 +35,7 @@ const (
 	IsUnheard    AbsenceKind = 7 // Gossip sees the node, but its Report does not arrive.
 )
 
-var absenceTexts = [...]string{
+var downTexts = [...]string{
 	WasShutDown:  "was shut down",
 	WasRestarted: "is being restarted",
 	TookLeave:    "has left the cluster",
@@ -55,24 +55,24 @@ func (a Absence) Planned() bool { return a.Kind != Present && !a.Missed() }
 // "is lost: it does not answer".
 func (a Absence) String() string {
 	if a.Missed() && a.Reason != "" {
-		return absenceTexts[a.Kind] + ": " + a.Reason
+		return downTexts[a.Kind] + ": " + a.Reason
 	}
-	return absenceTexts[a.Kind] + byWhom(a.By)
+	return downTexts[a.Kind] + callerSuffix(a.By)
 }
 
 // downLabels holds shorter wordings for some entries of downTexts.
-var absenceLabels = map[AbsenceKind]string{WasShutDown: "shut down", WasRevoked: "revoked"}
+var downLabels = map[AbsenceKind]string{WasShutDown: "shut down", WasRevoked: "revoked"}
 
 // Label returns the short text to display next to the name of the node, such as "shut down by alice".
 func (a Absence) Label() string {
-	if label, ok := absenceLabels[a.Kind]; ok {
-		return label + byWhom(a.By)
+	if label, ok := downLabels[a.Kind]; ok {
+		return label + callerSuffix(a.By)
 	}
 	return a.String()
 }
 
 // callerSuffix returns text such as " by alice", or "" if the caller is unknown.
-func byWhom(by caller.Caller) string {
+func callerSuffix(by caller.Caller) string {
 	switch name := by.String(); {
 	case name != "":
 		return " by " + name
@@ -101,32 +101,32 @@ func (a Absence) Why() string {
 }
 
 // setDownReason stores why a node is down and records the change as a Fact.
-func (c *Core) setAbsence(n *node, a Absence) {
-	n.absence = a
+func (c *Core) setDownReason(n *node, a Absence) {
+	n.downReason = a
 	c.touchNode(n)
-	c.record(c.partOf(n))
+	c.recordFact(c.participationFact(n))
 }
 
 // recordDeparture stores why a node went down, unless a better reason is already known. Gossip may briefly
 // report a stopped node as alive and then lose it again, so the first reason stays until the node sends a new
 // Report. Only a planned reason, or any reason after IsUnresponsive, replaces it.
-func (c *Core) depart(n *node, a Absence) {
-	was := n.absence.Kind
+func (c *Core) recordDeparture(n *node, a Absence) {
+	was := n.downReason.Kind
 	if a.Kind != was && (a.Planned() || was == Present || was == IsUnheard) {
-		c.setAbsence(n, a)
+		c.setDownReason(n, a)
 	}
 }
 
 // restartTimeout is how long a restarting node may be down before it counts as lost.
-const returnLimit = 60 * time.Second
+const restartTimeout = 60 * time.Second
 
 // expireRestartingNodes marks nodes as lost if they have not returned from a restart within restartTimeout.
-func (c *Core) missRestarted() {
+func (c *Core) expireRestartingNodes() {
 	for _, n := range c.nodes {
-		if a := n.absence; a.Kind == WasRestarted && c.now.Sub(n.tickAt) > returnLimit {
-			c.setAbsence(n, Absence{
+		if a := n.downReason; a.Kind == WasRestarted && c.now.Sub(n.tickAt) > restartTimeout {
+			c.setDownReason(n, Absence{
 				Kind:   WasLost,
-				Reason: "it has not come back since it was restarted" + byWhom(a.By),
+				Reason: "it has not come back since it was restarted" + callerSuffix(a.By),
 				Held:   a.Held,
 			})
 		}
@@ -135,30 +135,30 @@ func (c *Core) missRestarted() {
 
 // deriveDownReason determines why a FAILED node went down. It must be called before loseProcesses, because it
 // lists the processes that were up on the node.
-func (c *Core) whyGone(n *node, fence bool) Absence {
-	a := Absence{Kind: WasLost, Reason: n.parting, Held: distinct(append(c.held(n), n.holding...))}
+func (c *Core) deriveDownReason(n *node, fence bool) Absence {
+	a := Absence{Kind: WasLost, Reason: n.lossReason, Held: distinct(append(c.processesUpOn(n), n.upAtShutdown...))}
 	switch {
-	case n.revoked:
+	case n.isRevoked:
 		a.Kind = WasRevoked
-	case !n.standing.member():
+	case !n.availability.isMember():
 		a.Kind = TookLeave
-	case n.ending != nil && n.ending.Restart:
+	case n.shutdown != nil && n.shutdown.Restart:
 		a.Kind = WasRestarted
-		a.By = n.ending.By
-	case n.ending != nil:
+		a.By = n.shutdown.By
+	case n.shutdown != nil:
 		a.Kind = WasShutDown
-		a.By = n.ending.By
+		a.By = n.shutdown.By
 	// Earlier releases announce their exit without further details.
-	case n.ended:
+	case n.hasAnnouncedExit:
 		a.Kind = WasShutDown
-	case fence && n.parting != fenced:
+	case fence && n.lossReason != reasonFenced:
 		a.Reason += "; it is fenced out"
 	}
 	return a
 }
 
 // processesUpOn returns the names of the processes that are up on a node.
-func (c *Core) held(n *node) (list []process.Namespec) {
+func (c *Core) processesUpOn(n *node) (list []process.Namespec) {
 	for _, app := range c.apps {
 		for _, p := range app.procs {
 			if slices.Contains(p.running, n) {

@@ -45,7 +45,7 @@ func TestAbsence(t *testing.T) {
 			m := l.modes(Operation, "n1")
 			m.Instances["n1"] = InstanceIsolated
 			l.peerModes("n2", m)
-		}, "n2 is lost: " + fenced, true},
+		}, "n2 is lost: " + reasonFenced, true},
 		{"another run", nil, func(l *lab) {
 			l.step(PeerJoined{Identity: Identity{Identifier: "n2"}, Run: "n2#2"})
 		}, "n2 is lost: it was restarted", true},
@@ -128,7 +128,7 @@ func TestNoReturn(t *testing.T) {
 				got = append(got, f.String())
 			}
 		}
-		if l.now.Sub(labStart) < returnLimit && len(got) > 0 {
+		if l.now.Sub(labStart) < restartTimeout && len(got) > 0 {
 			t.Fatalf("lost after %s", l.now.Sub(labStart))
 		}
 	}

@@ -67,7 +67,7 @@ func (c *Core) refreshDuplicates(p *proc) {
 func (c *Core) confirmOverlaps(n *node) {
 	for _, p := range slices.Clone(c.overlaps) {
 		if slices.Contains(p.running, n) && !slices.Contains(p.duplicates, n) {
-			c.refresh(p)
+			c.refreshProcess(p)
 		}
 	}
 }

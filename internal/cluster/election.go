@@ -7,7 +7,7 @@ import (
 
 // runningNodes returns the nodes that the local node sees as RUNNING, in configuration order. The caller must
 // not modify the slice.
-func (c *Core) runners() []*node {
+func (c *Core) runningNodes() []*node {
 	if c.running == nil {
 		for _, n := range c.nodes {
 			if n.state == InstanceRunning {
@@ -19,7 +19,7 @@ func (c *Core) runners() []*node {
 }
 
 // isMasterAgreed reports whether the local node and all electors have declared the same running Master.
-func (c *Core) masterAgreed() bool {
+func (c *Core) isMasterAgreed() bool {
 	m := c.masterNode()
 	return m != nil && m.state == InstanceRunning &&
 		!slices.ContainsFunc(c.electors(), func(n *node) bool { return n.modes.Master != m.id.Identifier })
@@ -53,7 +53,7 @@ func (c *Core) setMaster(identifier string) {
 
 // startNewTerm increments the election term when the local node becomes Master, so that other nodes can reject
 // orders from earlier terms.
-func (c *Core) newTerm() {
+func (c *Core) startNewTerm() {
 	c.self.modes.Term = c.latestTerm() + 1
 	c.emit(SaveTerm{Term: c.self.modes.Term})
 }
@@ -92,7 +92,7 @@ func (c *Core) selectMaster() {
 		}
 		candidates = electors
 	}
-	core := c.resolve(preferred(electors))
+	core := c.resolve(effectiveCoreIdentifiers(electors))
 	isOutsideCore := func(n *node) bool { return !slices.Contains(core, n) }
 	if among := slices.DeleteFunc(slices.Clone(candidates), isOutsideCore); len(among) > 0 {
 		candidates = among
@@ -108,12 +108,12 @@ func (c *Core) selectMaster() {
 
 // effectiveCoreIdentifiers returns the core_identifiers that apply to an election. If the electors are
 // configured differently, the list of the elector with the smallest nick applies.
-func preferred(electors []*node) (core []string) {
+func effectiveCoreIdentifiers(electors []*node) (core []string) {
 	var first *node
 	for _, n := range electors {
-		if n.core != nil && (first == nil || n.id.Nick < first.id.Nick) {
+		if n.coreIdentifiers != nil && (first == nil || n.id.Nick < first.id.Nick) {
 			first = n
-			core = n.core
+			core = n.coreIdentifiers
 		}
 	}
 	return core
@@ -121,7 +121,7 @@ func preferred(electors []*node) (core []string) {
 
 // acceptMaster adopts the Master that a user has chosen on another node, for the synchro option USER.
 func (c *Core) acceptMaster() {
-	for _, n := range c.runners() {
+	for _, n := range c.runningNodes() {
 		if m := c.byID[n.modes.Master]; m != nil && m.state == InstanceRunning {
 			c.setMaster(n.modes.Master)
 			return

@@ -97,12 +97,12 @@ func TestTerms(t *testing.T) {
 		t.Errorf("term is %d", l.c.self.modes.Term)
 	}
 	saved := slices.Index(l.effects, Effect(SaveTerm{Term: 10}))
-	told := slices.IndexFunc(l.effects, func(e Effect) bool {
+	shared := slices.IndexFunc(l.effects, func(e Effect) bool {
 		s, ok := e.(Share)
 		return ok && s.Delta.Modes != nil && s.Delta.Modes.Term == 10
 	})
-	if saved < 0 || told < saved {
-		t.Errorf("the term is saved at %d and told at %d", saved, told)
+	if saved < 0 || shared < saved {
+		t.Errorf("the term is saved at %d and told at %d", saved, shared)
 	}
 
 	l = slave(t, "", nil)
@@ -276,7 +276,7 @@ func TestNoVote(t *testing.T) {
 	l := operation(t, "", nil)
 	l.peerModes("n2", l.modes(Operation, "n1").with("n3", InstanceChecked))
 	for _, when := range []string{"at first", "after it was lost"} {
-		l.wait(tornLimit)
+		l.wait(disagreementTimeout)
 		if v := l.c.View(); v.Instance("n3").Trouble != "n2 does not hear it" || v.Instance("n2").Trouble != "" {
 			t.Errorf("%s: n3 has the trouble %q, n2 %q", when, v.Instance("n3").Trouble, v.Instance("n2").Trouble)
 		}
@@ -294,7 +294,7 @@ func TestSilentNode(t *testing.T) {
 		l.step(LocalTick{Tick: Tick{Counter: n}})
 		l.delta("n3", Delta{Tick: &Tick{Counter: n}})
 	}
-	begin := func(reason string) *lab {
+	startGroup := func(reason string) *lab {
 		l := operation(t, text, nil, "shop:db")
 		l.process("n2", "shop:db", process.Starting, process.Running)
 		if reason != "" {
@@ -305,19 +305,19 @@ func TestSilentNode(t *testing.T) {
 		}
 		return l
 	}
-	l := begin("")
+	l := startGroup("")
 	if n := l.c.byID["n2"]; n.state != InstanceRunning {
 		t.Errorf("without a reason it is %s after three ticks", n.state)
 	}
 	tick(l, 4)
 	l.wantOrders()
-	if n := l.c.byID["n2"]; n.state != InstanceStopped || n.trouble == "" {
-		t.Errorf("it is %s, %q", n.state, n.trouble)
+	if n := l.c.byID["n2"]; n.state != InstanceStopped || n.problem == "" {
+		t.Errorf("it is %s, %q", n.state, n.problem)
 	}
-	l = begin("certificate has expired")
+	l = startGroup("certificate has expired")
 	l.wantOrders()
-	if n := l.c.byID["n2"]; n.state != InstanceStopped || n.trouble != "certificate has expired" {
-		t.Errorf("it is %s, %q", n.state, n.trouble)
+	if n := l.c.byID["n2"]; n.state != InstanceStopped || n.problem != "certificate has expired" {
+		t.Errorf("it is %s, %q", n.state, n.problem)
 	}
 	r := l.report("n2", "shop:db")
 	r.Epoch = "n2#2"
@@ -325,7 +325,7 @@ func TestSilentNode(t *testing.T) {
 		"gossip loses it":  PeerLeft{Identifier: "n2"},
 		"it was restarted": PeerReport{Report: r},
 	} {
-		l := begin("certificate has expired")
+		l := startGroup("certificate has expired")
 		l.step(then)
 		if got := l.orders(); len(got) != 1 || !strings.HasPrefix(got[0], "start_process shop:db") {
 			t.Errorf("%s: orders %q", name, got)

@@ -326,13 +326,13 @@ const (
 	ByRollout Why = 5
 )
 
-var whyNames = []string{"request", "sequence", "failure", "conciliation", "drain", "roll-out"}
+var causeKindNames = []string{"request", "sequence", "failure", "conciliation", "drain", "roll-out"}
 
 // String returns the name of the kind.
-func (w Why) String() string { return enumName(whyNames, int(w)) }
+func (w Why) String() string { return enumName(causeKindNames, int(w)) }
 
 // ParseCauseKind returns the CauseKind with the given name.
-func ParseWhy(name string) (Why, error) { return parseEnum[Why]("cause", whyNames, name) }
+func ParseWhy(name string) (Why, error) { return parseEnum[Why]("cause", causeKindNames, name) }
 
 // Request is an operation that a client can submit in a ClientRequest. Only this package implements it.
 type Request interface{ request() }

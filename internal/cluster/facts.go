@@ -103,21 +103,21 @@ func (f Fact) String() string {
 // A View contains at least the latest maxFacts facts, and all facts younger than factRetention. A consumer that
 // skips some Views can therefore catch up.
 const (
-	maxFacts = 200
-	factTime = 30 * time.Second
+	maxFacts      = 200
+	factRetention = 30 * time.Second
 )
 
 // recordFact appends a fact to the history. Views share the slice, so existing entries are never overwritten.
-func (c *Core) record(f Fact) {
-	c.recorded++
-	f.Number = c.recorded
+func (c *Core) recordFact(f Fact) {
+	c.factCount++
+	f.Number = c.factCount
 	f.At = c.now
 	c.facts = append(c.facts, f)
 }
 
 // dropFacts discards old facts once the history has grown to twice maxFacts.
 func (c *Core) dropFacts() {
-	if old := len(c.facts) - maxFacts; old >= maxFacts && c.now.Sub(c.facts[old].At) > factTime {
+	if old := len(c.facts) - maxFacts; old >= maxFacts && c.now.Sub(c.facts[old].At) > factRetention {
 		c.facts = slices.Clone(c.facts[old:])
 	}
 }
@@ -128,39 +128,41 @@ func (c *Core) recordProcess(p *proc, n *node, was, is *ProcessInfo) {
 	if was == nil && is.State == process.Stopped || was != nil && is != nil && *was == *is {
 		return
 	}
-	c.record(Fact{Kind: ProcessChanged, Node: n.id, State: n.state, Process: p.ns, Was: was, Is: is})
+	c.recordFact(Fact{Kind: ProcessChanged, Node: n.id, State: n.state, Process: p.ns, Was: was, Is: is})
 }
 
 // recordForced records a ProcessForced fact if the forced state of a process is new or has a new reason.
 func (c *Core) recordForced(p *proc, was *Forced) {
 	if p.forced != nil && (was == nil || was.Since != p.forced.Since || was.Reason != p.forced.Reason) {
-		c.record(Fact{Kind: ProcessForced, Process: p.ns, Forced: p.forced})
+		c.recordFact(Fact{Kind: ProcessForced, Process: p.ns, Forced: p.forced})
 	}
 }
 
 // participationFact returns a ParticipationChanged fact with the current state of a node.
-func (c *Core) partOf(n *node) Fact { return Fact{Node: n.id, State: n.state, Absence: n.absence} }
+func (c *Core) participationFact(n *node) Fact {
+	return Fact{Node: n.id, State: n.state, Absence: n.downReason}
+}
 
 // recordModes records a fact if the Master or the cluster state has changed since the last call.
 func (c *Core) recordModes() {
 	m := &c.self.modes
-	if m.Master != c.toldMaster {
+	if m.Master != c.recordedMaster {
 		f := Fact{Kind: MasterChanged, Term: m.Term}
 		if n := c.masterNode(); n != nil {
 			f.Node = n.id
 		}
-		c.record(f)
+		c.recordFact(f)
 	}
-	if m.State != c.toldState {
-		c.record(Fact{Kind: StateChanged, Cluster: m.State, Before: c.toldState})
+	if m.State != c.recordedState {
+		c.recordFact(Fact{Kind: StateChanged, Cluster: m.State, Before: c.recordedState})
 	}
-	c.toldMaster = m.Master
-	c.toldState = m.State
+	c.recordedMaster = m.Master
+	c.recordedState = m.State
 }
 
 // recordConflict records a fact if a conflict of the process has begun or ended.
 func (c *Core) recordConflict(p *proc) {
-	is := p.conflicting() || p.duplicates != nil
+	is := p.isInConflict() || p.duplicates != nil
 	if is == p.conflict {
 		return
 	}
@@ -176,7 +178,7 @@ func (c *Core) recordConflict(p *proc) {
 			f.On = append(f.On, n.id)
 		}
 	}
-	c.record(f)
+	c.recordFact(f)
 }
 
 // UnreadFacts returns the facts with a Number above *read, oldest first, and advances *read to the last of

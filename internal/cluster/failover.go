@@ -138,16 +138,16 @@ func (c *Core) planFailover(p *proc, isExcluded func(*node) bool) {
 	strategy := p.app.rules.StartingStrategy
 	cmd := &command{proc: p, cause: Cause{Why: ByFailure}, strategy: strategy, args: p.args, ignoreExit: true}
 	for _, n := range matching(c.failoverNodes(p), isExcluded) {
-		cmd.failed.add(n, p.infos[n].failure())
+		cmd.failedOn.add(n, p.infos[n].failureReason())
 	}
 	planned := map[int][]*command{p.rules.StartSequence: {cmd}}
-	c.starter.plan(p.app.rules.StartSequence, &job{app: p.app, strategy: strategy, planned: planned, urgent: true})
+	c.starter.plan(p.app.rules.StartSequence, &job{app: p.app, strategy: strategy, planned: planned, isUrgent: true})
 	c.runJobs()
 }
 
 // hasTriedTakeoverCheck reports whether a start has failed the takeover_check on one of its nodes.
 func (cmd *command) hasTriedTakeoverCheck() bool {
-	return slices.ContainsFunc(cmd.failed, func(r refusal) bool {
+	return slices.ContainsFunc(cmd.failedOn, func(r rejection) bool {
 		return cmd.proc.infos[r.node].hasFailedTakeoverCheck()
 	})
 }
@@ -155,8 +155,8 @@ func (cmd *command) hasTriedTakeoverCheck() bool {
 // untriedFilter rejects the nodes on which any start of the job has already failed.
 func (j *job) untriedFilter(n *node) string {
 	for cmd := range j.commands() {
-		if why := triedFilter(cmd)(n); why != "" {
-			return why
+		if reason := triedFilter(cmd)(n); reason != "" {
+			return reason
 		}
 	}
 	return ""
@@ -196,7 +196,7 @@ func (v *View) explainFailover(p *ProcessView) string {
 		case info.hasFailedHere():
 			hasFailure = true
 			hasCheckFailure = hasCheckFailure || info.hasFailedTakeoverCheck()
-			reasons = append(reasons, n.Nick+": "+info.failure())
+			reasons = append(reasons, n.Nick+": "+info.failureReason())
 		case info.WaitKind == process.WaitForTakeoverCheck:
 			isChecking = true
 			reasons = append(reasons, n.Nick+": its takeover_check is running")

@@ -19,10 +19,10 @@ type failureHandler struct {
 	open []*proc
 }
 
-func (h *failureHandler) busy() bool { return len(h.stop)+len(h.restart)+len(h.processes) > 0 }
+func (h *failureHandler) isBusy() bool { return len(h.stop)+len(h.restart)+len(h.processes) > 0 }
 
 // hasWorkFor reports whether a stop or restart is queued for the application or one of its processes.
-func (h *failureHandler) waits(app *application) bool {
+func (h *failureHandler) hasWorkFor(app *application) bool {
 	return slices.Contains(h.stop, app) || slices.Contains(h.restart, app) ||
 		slices.ContainsFunc(h.processes, func(p *proc) bool { return p.app == app })
 }
@@ -79,7 +79,7 @@ func (c *Core) lostNames() (names []process.Namespec) {
 		}
 	}
 	for _, l := range c.lost {
-		if l.failed {
+		if l.hasFailed {
 			add(l.proc)
 		}
 	}
@@ -97,56 +97,56 @@ type loss struct {
 	at time.Time
 	// hasFailed is true if the process crashed or was lost with its node. Its running failure strategy then
 	// applies.
-	failed bool
+	hasFailed bool
 	// isPendingStart is true if some node was about to start the process.
-	owed bool
+	isPendingStart bool
 	// obsoleteAfter is the highest ProcessInfo.Change that the process can reach without being started again.
-	change uint64
+	obsoleteAfter uint64
 }
 
 // recordLoss remembers a failed process, so that the current or the next Master repairs it.
-func (c *Core) lose(p *proc) { c.keep(loss{proc: p, failed: true}) }
+func (c *Core) recordLoss(p *proc) { c.storeLoss(loss{proc: p, hasFailed: true}) }
 
 // recordPendingStart remembers that the Master must start a process, or an application if ns has no process
 // name. Unknown names are ignored.
-func (c *Core) owe(ns process.Namespec) {
+func (c *Core) recordPendingStart(ns process.Namespec) {
 	p := c.find(ns)
 	if app := c.byApp[ns.Group]; app != nil && ns.Process == "" {
-		p = app.rest
+		p = app.placeholder
 	}
 	if p != nil {
-		c.keep(loss{proc: p, owed: true})
+		c.storeLoss(loss{proc: p, isPendingStart: true})
 	}
 }
 
-func (c *Core) keep(l loss) {
+func (c *Core) storeLoss(l loss) {
 	l.at = c.now
-	l.change = l.proc.changes() + 2 + 2*uint64(len(l.proc.running))
+	l.obsoleteAfter = l.proc.changeCount() + 2 + 2*uint64(len(l.proc.running))
 	if i := slices.IndexFunc(c.lost, func(old loss) bool { return old.proc == l.proc }); i >= 0 {
-		l.failed = l.failed || c.lost[i].failed
-		l.owed = l.owed || c.lost[i].owed
+		l.hasFailed = l.hasFailed || c.lost[i].hasFailed
+		l.isPendingStart = l.isPendingStart || c.lost[i].isPendingStart
 		c.lost[i] = l
 		return
 	}
 	c.lost = append(c.lost, l)
 }
 
-func (c *Core) notLost(p *proc) {
+func (c *Core) clearLoss(p *proc) {
 	c.lost = slices.DeleteFunc(c.lost, func(l loss) bool { return l.proc == p })
 }
 
 // clearObsoleteLoss drops the loss entry of a process that has been started on any node since the loss, even if
 // it has stopped again.
-func (c *Core) seenTo(p *proc) {
-	c.lost = slices.DeleteFunc(c.lost, func(l loss) bool { return l.proc == p && p.changes() > l.change })
+func (c *Core) clearObsoleteLoss(p *proc) {
+	c.lost = slices.DeleteFunc(c.lost, func(l loss) bool { return l.proc == p && p.changeCount() > l.obsoleteAfter })
 }
 
 // dropHandledLosses drops the losses that the Master has handled. A loss counts as handled if the Master sees
 // the local node, has sent a tick at least one tick period after the loss, and does not list the process as
 // lost or pending.
-func (c *Core) relieve() {
+func (c *Core) dropHandledLosses() {
 	m := c.masterNode()
-	if len(c.lost) == 0 || m.modes.State != Operation || !c.stable() || !m.hears(c.self) {
+	if len(c.lost) == 0 || m.modes.State != Operation || !c.isStable() || !m.seesRunning(c.self) {
 		return
 	}
 	c.lost = slices.DeleteFunc(c.lost, func(l loss) bool {
@@ -158,21 +158,21 @@ func (c *Core) relieve() {
 // takeOverLost copies the lost processes and pending starts of all running nodes when the local node becomes
 // Master.
 func (c *Core) takeOverLost() {
-	for _, n := range c.runners() {
+	for _, n := range c.runningNodes() {
 		for _, ns := range n.modes.Lost {
 			if p := c.find(ns); p != nil {
-				c.lose(p)
+				c.recordLoss(p)
 			}
 		}
 		for _, ns := range n.modes.Owed {
-			c.owe(ns)
+			c.recordPendingStart(ns)
 		}
 	}
 }
 
 // repairLosses passes the recorded losses to the failure handler. Only the Master calls it.
-func (c *Core) repair() {
-	if c.endsLast() {
+func (c *Core) repairLosses() {
+	if c.isLastToShutDown() {
 		return
 	}
 	lost := c.lost
@@ -183,17 +183,17 @@ func (c *Core) repair() {
 			c.lost = append(c.lost, l)
 			continue
 		}
-		if len(p.up()) > 0 || p == p.app.rest {
+		if len(p.upNodes()) > 0 || p == p.app.placeholder {
 			continue // The process is up again, or DISTRIBUTION is responsible for starting it.
 		}
-		if l.failed {
+		if l.hasFailed {
 			if c.endOnFailure(p) {
 				return
 			}
 			c.log(Info, "process %s failed: %s", p.ns, p.rules.RunningFailure)
 			c.failures.add(p)
 		}
-		if l.owed {
+		if l.isPendingStart {
 			c.failures.addProcess(p)
 		}
 	}
@@ -208,7 +208,7 @@ func (c *Core) endOnFailure(p *proc) bool {
 		return false
 	}
 	c.log(Warn, "process %s failed: %s", p.ns, s)
-	if err := c.end(s == rules.RunningFailureRestart); err != nil {
+	if err := c.endCluster(s == rules.RunningFailureRestart); err != nil {
 		c.log(Warn, "process %s: %s", p.ns, err)
 	}
 	return true
@@ -218,12 +218,12 @@ func (c *Core) endOnFailure(p *proc) bool {
 // single process is left to Supervisor's autorestart. A process with a forced state never ran, so it has no
 // running failure. Nodes other than the Master record the crash too, because the Master may already be gone
 // unnoticed.
-func (c *Core) crashEvent(p *proc, ran bool) {
+func (c *Core) handleCrash(p *proc, ran bool) {
 	switch s := p.rules.RunningFailure; {
-	case s == rules.RunningFailureContinue || s == rules.RunningFailureRestartProcess || c.state().closing():
-	case !c.isMaster() || !c.state().working() || c.state() == Election:
-		if ran && c.self.standing.member() {
-			c.lose(p)
+	case s == rules.RunningFailureContinue || s == rules.RunningFailureRestartProcess || c.state().isClosing():
+	case !c.isMaster() || !c.state().isWorking() || c.state() == Election:
+		if ran && c.self.availability.isMember() {
+			c.recordLoss(p)
 		}
 	case !c.endOnFailure(p) && p.forced == nil:
 		c.failures.add(p)
@@ -232,12 +232,12 @@ func (c *Core) crashEvent(p *proc, ran bool) {
 
 // setStandaloneAutorestart re-enables the local autorestart of processes whose crashes the cluster normally
 // handles, if isStandalone is true. Otherwise it disables their autorestart again.
-func (c *Core) restartAlone(alone bool) {
+func (c *Core) setStandaloneAutorestart(isStandalone bool) {
 	for _, app := range c.apps {
 		for _, p := range app.procs {
 			switch {
 			case p.infos[c.self] == nil || !p.rules.RunningFailure.WholeApplication():
-			case alone:
+			case isStandalone:
 				c.emit(EnableAutorestart{Namespec: p.ns})
 			default:
 				c.emit(DisableAutorestart{Namespec: p.ns})
@@ -248,7 +248,7 @@ func (c *Core) restartAlone(alone bool) {
 
 // triggerFailures creates jobs for the queued failure reactions, except for applications that still have a job.
 func (c *Core) triggerFailures() {
-	idle := func(app *application) bool { return c.starter.job(app) == nil && c.stopper.job(app) == nil }
+	idle := func(app *application) bool { return c.starter.jobOf(app) == nil && c.stopper.jobOf(app) == nil }
 	h := &c.failures
 	h.stop = slices.DeleteFunc(h.stop, func(app *application) bool {
 		if idle(app) {
@@ -267,7 +267,7 @@ func (c *Core) triggerFailures() {
 	var ready []*proc
 	h.processes = slices.DeleteFunc(h.processes, func(p *proc) bool {
 		// Skip a process that another job of its application has started in the meantime.
-		if idle(p.app) && len(p.up()) == 0 {
+		if idle(p.app) && len(p.upNodes()) == 0 {
 			ready = append(ready, p)
 		}
 		return idle(p.app)
@@ -276,7 +276,7 @@ func (c *Core) triggerFailures() {
 	for _, p := range ready {
 		c.restartProcess(p, p.app.rules.StartingStrategy, p.args, true, Cause{Why: ByFailure})
 	}
-	h.open = slices.DeleteFunc(h.open, func(p *proc) bool { return idle(p.app) && !h.waits(p.app) })
+	h.open = slices.DeleteFunc(h.open, func(p *proc) bool { return idle(p.app) && !h.hasWorkFor(p.app) })
 }
 
 func appendNew[T comparable](list []T, v T) []T {
@@ -317,7 +317,7 @@ func (c *Core) conciliate(strategy rules.ConciliationStrategy) {
 		c.log(Warn, "conflict of %s: %s", p.ns, strategy)
 		switch strategy {
 		case rules.ConciliationUser:
-			c.endSurplus(p)
+			c.stopSurplusCopies(p)
 		case rules.Senicide: // The copy with the shortest uptime stays.
 			c.keepOne(p, slices.MinFunc)
 		case rules.Infanticide: // The copy with the longest uptime stays.
@@ -337,7 +337,7 @@ func (c *Core) conciliate(strategy rules.ConciliationStrategy) {
 // keepOne stops all copies of a process except the copy that choose selects by uptime. Copies that are already
 // STOPPING are ignored.
 func (c *Core) keepOne(p *proc, choose func([]*node, func(a, b *node) int) *node) {
-	up := p.up()
+	up := p.upNodes()
 	if len(up) < 2 {
 		return
 	}
@@ -349,7 +349,7 @@ func (c *Core) keepOne(p *proc, choose func([]*node, func(a, b *node) int) *node
 func (c *Core) uptime(p *proc, n *node) float64 {
 	info := *p.infos[n]
 	if !n.tickAt.IsZero() {
-		info.NowMono = max(info.NowMono, n.mono(c.now))
+		info.NowMono = max(info.NowMono, n.monotonicAt(c.now))
 	}
 	return info.Uptime()
 }

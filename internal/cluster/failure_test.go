@@ -65,8 +65,8 @@ func TestFailurePriorities(t *testing.T) {
 			if len(h.stop) == 1 != c.stop || len(h.restart) == 1 != c.restart || !slices.Equal(procs, c.processes) {
 				t.Errorf("%v: stop %v, restart %v, processes %v", failed, len(h.stop), len(h.restart), procs)
 			}
-			if want := c.stop || c.restart || len(c.processes) > 0; h.busy() != want {
-				t.Errorf("%v: busy %v", failed, h.busy())
+			if want := c.stop || c.restart || len(c.processes) > 0; h.isBusy() != want {
+				t.Errorf("%v: busy %v", failed, h.isBusy())
 			}
 		}
 	}
@@ -122,7 +122,7 @@ func TestStartingFailureIsNoRunningFailure(t *testing.T) {
 		l.process("n2", "shop:single", process.Starting, process.Running)
 		l.ask(StartProcesses{Namespec: name})
 		l.failStart(name)
-		if len(l.orders()) > 0 || l.c.jobsBusy() || l.c.state() != Operation {
+		if len(l.orders()) > 0 || l.c.hasJobs() || l.c.state() != Operation {
 			t.Errorf("%s: %v in %s", name, l.orders(), l.c.state())
 		}
 	}
@@ -174,7 +174,7 @@ func TestRepair(t *testing.T) {
 	l := operation(t, failureRules, nil, failurePrograms...)
 	l.process("n2", "shop:process", process.Starting, process.Running)
 	l.process("n3", "shop:process", process.Starting, process.Running)
-	l.c.lose(l.proc("shop:process"))
+	l.c.recordLoss(l.proc("shop:process"))
 	l.step(PeerLeft{Identifier: "n3"})
 	l.wantOrders()
 }
@@ -186,7 +186,7 @@ func TestRepairIsLost(t *testing.T) {
 		<program name="db"><identifiers>n3,n2,n1</identifiers><start_sequence>1</start_sequence><required>true</required>
 			<running_failure_strategy>RESTART_PROCESS</running_failure_strategy></program>
 		<program name="web"><start_sequence>2</start_sequence></program></programs></application>`
-	begin := func(t *testing.T) *lab {
+	startGroup := func(t *testing.T) *lab {
 		l := operation(t, text, nil, "shop:db", "shop:web")
 		l.process("n1", "shop:web", process.Starting, process.Running)
 		l.process("n3", "shop:db", process.Starting, process.Running)
@@ -199,7 +199,7 @@ func TestRepairIsLost(t *testing.T) {
 		"begun":       {process.Starting},
 		"tried again": {process.Starting, process.Backoff},
 	} {
-		l := begin(t)
+		l := startGroup(t)
 		l.process("n2", "shop:db", states...)
 		l.step(PeerLeft{Identifier: "n2"})
 		if got := l.orders(); !slices.Equal(got, []string{"start_process shop:db on n1"}) {
@@ -208,7 +208,7 @@ func TestRepairIsLost(t *testing.T) {
 	}
 
 	// An election drops the repair job.
-	l := begin(t)
+	l := startGroup(t)
 	l.peerModes("n2", l.modes(Election, "").with("n3", InstanceStopped))
 	l.wantState(Election)
 	if got := l.c.Report().Modes.Lost; len(got) != 1 {
@@ -295,7 +295,7 @@ func TestCrashUnseenByMaster(t *testing.T) {
 func TestOwed(t *testing.T) {
 	const rules = `<application name="shop"><programs>
 		<program name="db"><start_sequence>1</start_sequence></program><program name="web"><start_sequence>2</start_sequence></program></programs></application>`
-	owed := func(l *lab) (names []string) {
+	pendingStarts := func(l *lab) (names []string) {
 		for _, ns := range l.c.Report().Modes.Owed {
 			names = append(names, ns.String())
 		}
@@ -308,7 +308,7 @@ func TestOwed(t *testing.T) {
 	l.process("n2", "shop:web", process.Starting, process.Running)
 	l.ask(RestartApplication{Name: "shop", Wait: true})
 	l.process("n2", "shop:web", process.Stopping)
-	if got := owed(l); !slices.Equal(got, both) {
+	if got := pendingStarts(l); !slices.Equal(got, both) {
 		t.Errorf("tells of %q", got)
 	}
 	l.peerModes("n2", l.modes(Election, ""))
@@ -316,13 +316,13 @@ func TestOwed(t *testing.T) {
 		t.Errorf("the client hears %s", got)
 	}
 	l.process("n2", "shop:web", process.Stopped)
-	if got := owed(l); !slices.Equal(got, both) {
+	if got := pendingStarts(l); !slices.Equal(got, both) {
 		t.Errorf("tells of %q in the election", got)
 	}
 	l.peerModes("n2", l.modes(Election, "n1"))
 	l.wantOrders("start_process shop:web on n1") // The other process is still running.
 	l.process("n1", "shop:web", process.Starting)
-	if got := owed(l); got != nil {
+	if got := pendingStarts(l); got != nil {
 		t.Errorf("still tells of %q", got)
 	}
 
@@ -342,7 +342,7 @@ func TestDoneIsDone(t *testing.T) {
 	const text = `<application name="shop"><start_sequence>1</start_sequence><programs>
 		<program name="load"><start_sequence>1</start_sequence><wait_exit>true</wait_exit></program>
 		<program name="db"><start_sequence>2</start_sequence><running_failure_strategy>STRATEGY</running_failure_strategy></program></programs></application>`
-	begin := func(strategy string) *lab {
+	startGroup := func(strategy string) *lab {
 		l := newLab(t, strings.ReplaceAll(text, "STRATEGY", strategy), nil, "shop:load", "shop:db")
 		l.join("n2", "shop:load", "shop:db")
 		r := l.report("n3", "shop:load", "shop:db") // Only n3 knows that shop:load is done.
@@ -356,11 +356,11 @@ func TestDoneIsDone(t *testing.T) {
 		return l
 	}
 	for strategy, want := range map[string]string{"RESTART_PROCESS": "db", "RESTART_APPLICATION": "load"} {
-		l := begin(strategy)
+		l := startGroup(strategy)
 		l.step(PeerLeft{Identifier: "n3"})
 		l.wantOrders("start_process shop:" + want + " on n1")
 	}
-	l := begin("CONTINUE")
+	l := startGroup("CONTINUE")
 	l.process("n3", "shop:db", process.Stopping, process.Stopped)
 	l.ask(StartApplication{Name: "shop"})
 	l.wantOrders("start_process shop:load on n1")
@@ -397,7 +397,7 @@ func TestFailureWaitsForJobs(t *testing.T) {
 	l.ask(StartProcesses{Namespec: "shop:single"})
 	l.crash("n2", "shop:stop")
 	l.wantOrders()
-	if !l.c.jobsBusy() || len(l.c.failures.stop) != 1 {
+	if !l.c.hasJobs() || len(l.c.failures.stop) != 1 {
 		t.Error("the failure is forgotten")
 	}
 	l.process("n1", "shop:single", process.Starting, process.Running)
@@ -537,7 +537,7 @@ func TestLossIsSeenTo(t *testing.T) {
 	for i := range r.Processes {
 		if p := &r.Processes[i]; p.Name == "single" {
 			// The process went through a full start and stop.
-			p.Stop, p.Change = 1, l.proc("shop:single").changes()+4
+			p.Stop, p.Change = 1, l.proc("shop:single").changeCount()+4
 		}
 	}
 	l.step(PeerReport{Report: r})
@@ -553,7 +553,7 @@ func TestBroughtBack(t *testing.T) {
 	l.c.failures.addProcess(l.proc("shop:single"))
 	l.process("n1", "shop:single", process.Starting, process.Running)
 	l.wantOrders()
-	if l.c.failures.busy() {
+	if l.c.failures.isBusy() {
 		t.Error("something is still to be done")
 	}
 }

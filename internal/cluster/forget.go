@@ -16,25 +16,25 @@ type ForgetOld struct{ Since time.Time }
 func (ForgetInstance) request() {}
 func (ForgetOld) request()      {}
 
-func (c *Core) askForget(identifier string) error {
+func (c *Core) requestForget(identifier string) error {
 	nodes := c.resolve([]string{identifier})
 	switch {
 	case len(nodes) == 0:
 		return fault(BadName, "identifier=%s is unknown to Supvisors", identifier)
 	case len(nodes) > 1:
 		return fault(BadParameters, "%s names several instances", identifier)
-	case !nodes[0].found:
+	case !nodes[0].isDiscovered:
 		return fault(NotApplicable, "%s is in supvisors_list", identifier)
-	case nodes[0].revoked:
+	case nodes[0].isRevoked:
 		return fault(NotApplicable, "%s was revoked, and is in the lists so that everybody knows", identifier)
-	case !nodes[0].forgettable():
+	case !nodes[0].canBeForgotten():
 		return fault(Failed, "%s is not lost, it is %s", identifier, nodes[0].state)
 	}
 	gone := nodes[0].id.Identifier
-	c.forget(nodes[0])
-	for _, n := range slices.Clone(c.runners()) {
+	c.forgetNode(nodes[0])
+	for _, n := range slices.Clone(c.runningNodes()) {
 		if n != c.self {
-			c.order(n, Order{Action: ForgetLost, ExtraArgs: gone})
+			c.sendOrder(n, Order{Action: ForgetLost, ExtraArgs: gone})
 		}
 	}
 	return nil
@@ -42,18 +42,20 @@ func (c *Core) askForget(identifier string) error {
 
 // forgetLost handles a ForgetLost order. The node is kept if the local node still sees it or may not forget it.
 func (c *Core) forgetLost(identifier string) {
-	if n := c.byID[identifier]; n != nil && n.forgettable() {
-		c.forget(n)
+	if n := c.byID[identifier]; n != nil && n.canBeForgotten() {
+		c.forgetNode(n)
 	}
 }
 
 func (c *Core) forgetOld(since time.Time) {
 	for _, n := range slices.Clone(c.nodes) {
 		// Isolated nodes are kept, because a forgotten node would be discovered and admitted again.
-		if n.forgettable() && n.state != InstanceIsolated && n.tickAt.Before(since) {
-			c.forget(n)
+		if n.canBeForgotten() && n.state != InstanceIsolated && n.tickAt.Before(since) {
+			c.forgetNode(n)
 		}
 	}
 }
 
-func (n *node) forgettable() bool { return n.found && !n.alive && !n.revoked && !n.state.active() }
+func (n *node) canBeForgotten() bool {
+	return n.isDiscovered && !n.isInGossip && !n.isRevoked && !n.state.isActive()
+}

@@ -33,13 +33,13 @@ func (f *Frozen) reason() string {
 
 // freezeProcessesOf creates Frozen records for the processes that a lost node may be running. It must be called
 // before loseProcesses.
-func (c *Core) freeze(n *node) {
+func (c *Core) freezeProcessesOf(n *node) {
 	for _, app := range c.apps {
 		for _, p := range app.procs {
-			if f, mayRun := c.frozenBy(p, n); mayRun && c.stillFrozen(f) {
+			if f, mayRun := c.frozenBy(p, n); mayRun && c.isStillFrozen(f) {
 				f.Since = c.wallNow()
 				c.self.modes.Frozen = append(slices.Clip(c.self.modes.Frozen), f)
-				p.overtaken = c.hasJob(app)
+				p.hasJobFromBeforeLoss = c.hasJob(app)
 			}
 		}
 	}
@@ -74,23 +74,25 @@ func distinctFrozen(list []Frozen) []Frozen {
 // isStillFrozen reports whether a Frozen record still applies. A record ends when its node returns, leaves or
 // is revoked, or when a user starts the process. If the process was down when the node was lost, any start ends
 // the record, because the other sides of the partition have frozen the process too.
-func (c *Core) stillFrozen(f Frozen) bool {
-	heard := func(n *node) bool { return n.state == InstanceChecked || n.state == InstanceRunning }
-	if n := c.byID[f.Node]; n != nil && (n == c.self || heard(n) || n.revoked || c.hasLeft(n)) {
+func (c *Core) isStillFrozen(f Frozen) bool {
+	isConnected := func(n *node) bool { return n.state == InstanceChecked || n.state == InstanceRunning }
+	if n := c.byID[f.Node]; n != nil && (n == c.self || isConnected(n) || n.isRevoked || c.hasLeft(n)) {
 		return false
 	}
 	p := c.find(f.Namespec)
 	return p != nil && p.rules.Partition == rules.Freeze &&
-		!slices.ContainsFunc(p.up(), func(n *node) bool { return heard(n) && (!f.Ran || !p.infos[n].ByCluster) })
+		!slices.ContainsFunc(p.upNodes(), func(n *node) bool {
+			return isConnected(n) && (!f.Ran || !p.infos[n].ByCluster)
+		})
 }
 
 // reviewFrozen merges the Frozen records of all nodes and drops those that have ended. The local node obeys a
 // record about an unknown node but does not republish it, because the record would otherwise outlive the
 // removal of that node.
 func (c *Core) reviewFrozen() {
-	c.reviewRecalled()
-	all := slices.DeleteFunc(slices.Clone(c.self.modes.Frozen), c.ofUnknownNode)
-	all = append(all, matching(c.recalled, c.ofUnknownNode)...)
+	c.reviewRestoredFrozen()
+	all := slices.DeleteFunc(slices.Clone(c.self.modes.Frozen), c.namesUnknownNode)
+	all = append(all, matching(c.restoredFrozen, c.namesUnknownNode)...)
 	for _, n := range c.nodes {
 		if n != c.self {
 			all = append(all, n.modes.Frozen...)
@@ -99,7 +101,7 @@ func (c *Core) reviewFrozen() {
 	if len(all)+len(c.frozen) == 0 {
 		return
 	}
-	all = slices.DeleteFunc(distinctFrozen(all), func(f Frozen) bool { return !c.stillFrozen(f) })
+	all = slices.DeleteFunc(distinctFrozen(all), func(f Frozen) bool { return !c.isStillFrozen(f) })
 	if !slices.Equal(all, c.frozen) {
 		for _, f := range slices.Concat(all, c.frozen) {
 			if p := c.find(f.Namespec); p != nil {
@@ -113,28 +115,29 @@ func (c *Core) reviewFrozen() {
 		if p.frozen == nil || f.Ran && !p.frozen.Ran {
 			p.frozen = &f
 		}
-		p.overtaken = p.overtaken && c.hasJob(p.app)
+		p.hasJobFromBeforeLoss = p.hasJobFromBeforeLoss && c.hasJob(p.app)
 	}
-	c.frozen, c.self.modes.Frozen = all, slices.DeleteFunc(slices.Clone(all), c.ofUnknownNode)
+	c.frozen = all
+	c.self.modes.Frozen = slices.DeleteFunc(slices.Clone(all), c.namesUnknownNode)
 }
 
-func (c *Core) ofUnknownNode(f Frozen) bool { return c.byID[f.Node] == nil }
+func (c *Core) namesUnknownNode(f Frozen) bool { return c.byID[f.Node] == nil }
 
 // isBlockedByFreeze reports whether a start must be skipped because its process is frozen. A user's request
 // overrides the freeze, unless the request was made before the node was lost.
-func (cmd *command) heldBack() bool {
-	return cmd.proc.frozen != nil && (cmd.cause.Why != ByRequest || cmd.proc.overtaken)
+func (cmd *command) isBlockedByFreeze() bool {
+	return cmd.proc.frozen != nil && (cmd.cause.Why != ByRequest || cmd.proc.hasJobFromBeforeLoss)
 }
 
 // postponeFrozenStart keeps the start of a frozen process pending until the lost node returns. If the process
 // is required, the rest of the start sequence is dropped, but the application is not stopped.
-func (c *Core) postpone(j *job, p *proc) {
+func (c *Core) postponeFrozenStart(j *job, p *proc) {
 	if p.frozen.Ran {
 		c.log(Warn, "process %s is %s", p.ns, p.frozen.reason())
 	} else {
-		c.force(p, process.Fatal, p.frozen.reason())
+		c.forceState(p, process.Fatal, p.frozen.reason())
 	}
-	c.owe(p.ns)
+	c.recordPendingStart(p.ns)
 	if p.holdsUpSequence() {
 		j.planned = map[int][]*command{}
 	}

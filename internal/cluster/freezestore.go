@@ -17,8 +17,8 @@ func (c *Core) storeFrozen() {
 		return
 	}
 	var list []Frozen
-	if c.self.standing.member() {
-		list = distinctFrozen(slices.Concat(c.frozen, c.recalled, c.frozenIfCut()))
+	if c.self.availability.isMember() {
+		list = distinctFrozen(slices.Concat(c.frozen, c.restoredFrozen, c.frozenIfPartitioned()))
 	}
 	if !slices.Equal(list, c.storedFrozen) {
 		c.storedFrozen = list
@@ -27,15 +27,15 @@ func (c *Core) storeFrozen() {
 }
 
 // frozenIfPartitioned returns the Frozen records that the loss of all peers would create.
-func (c *Core) frozenIfCut() (list []Frozen) {
+func (c *Core) frozenIfPartitioned() (list []Frozen) {
 	for _, app := range c.apps {
 		for _, p := range app.procs {
 			if p.rules.Partition != rules.Freeze {
 				continue
 			}
-			isUp := len(p.up()) > 0
+			isUp := len(p.upNodes()) > 0
 			for _, n := range c.nodes {
-				if n == c.self || !n.state.active() && n.muted == "" {
+				if n == c.self || !n.state.isActive() && n.silentEpoch == "" {
 					continue
 				}
 				if f, mayRun := c.frozenBy(p, n); mayRun && (f.Ran || !isUp) {
@@ -50,23 +50,23 @@ func (c *Core) frozenIfCut() (list []Frozen) {
 // reviewRestoredFrozen drops the records from the previous run that have ended. The remaining records are
 // published once the local node reaches ELECTION. Before that they stay private, because the peers may have
 // newer information.
-func (c *Core) reviewRecalled() {
-	hasJoined := c.state().working()
-	c.recalled = slices.DeleteFunc(c.recalled, func(f Frozen) bool {
+func (c *Core) reviewRestoredFrozen() {
+	hasJoined := c.state().isWorking()
+	c.restoredFrozen = slices.DeleteFunc(c.restoredFrozen, func(f Frozen) bool {
 		switch {
-		case !c.self.standing.member(), c.ofUnknownNode(f) && !c.cfg.Discovery, c.isOutdated(f):
+		case !c.self.availability.isMember(), c.namesUnknownNode(f) && !c.cfg.Discovery, c.isOutdated(f):
 			return true
 		case c.find(f.Namespec) == nil: // A peer that has yet to connect may still report the process.
 			return hasJoined
 		}
-		return !c.stillFrozen(f)
+		return !c.isStillFrozen(f)
 	})
 	if !hasJoined {
 		return
 	}
-	if known := slices.DeleteFunc(slices.Clone(c.recalled), c.ofUnknownNode); len(known) > 0 {
+	if known := slices.DeleteFunc(slices.Clone(c.restoredFrozen), c.namesUnknownNode); len(known) > 0 {
 		c.self.modes.Frozen = slices.Concat(c.self.modes.Frozen, known)
-		c.recalled = matching(c.recalled, c.ofUnknownNode)
+		c.restoredFrozen = matching(c.restoredFrozen, c.namesUnknownNode)
 	}
 }
 
@@ -76,7 +76,7 @@ func (c *Core) isOutdated(f Frozen) bool {
 	isSame := func(other Frozen) bool { return other.Namespec == f.Namespec && other.Node == f.Node }
 	return slices.ContainsFunc(c.nodes, func(n *node) bool {
 		state, isKnown := n.modes.Instances[f.Node]
-		return n != c.self && n.modes.State.working() && n.modes.Master != "" && isKnown && !state.active() &&
+		return n != c.self && n.modes.State.isWorking() && n.modes.Master != "" && isKnown && !state.isActive() &&
 			!slices.ContainsFunc(n.modes.Frozen, isSame)
 	})
 }

@@ -9,7 +9,7 @@ import (
 
 // maxTransitions limits the state transitions after one event. Reaching the limit indicates a bug and is
 // logged.
-const maxHops = 32
+const maxTransitions = 32
 
 // conciliationPause is the minimum time between two automatic attempts to resolve the same conflicts.
 const conciliationPause = 5 * time.Second
@@ -17,30 +17,30 @@ const conciliationPause = 5 * time.Second
 func (c *Core) state() State { return c.self.modes.State }
 
 // runStateMachine runs jobs and performs state transitions until the cluster state stops changing.
-func (c *Core) settle() {
-	for range maxHops {
+func (c *Core) runStateMachine() {
+	for range maxTransitions {
 		c.reviewFrozen()
 		c.runJobs()
 		before := c.state()
-		want := c.next()
+		want := c.nextState()
 		if c.state() != before {
 			continue // A failure strategy has begun to restart or shut down the cluster.
 		}
 		if want == before {
 			return
 		}
-		to, ok := hop(c.state(), want)
+		to, ok := nextTransition(c.state(), want)
 		if !ok {
 			c.log(Critical, "no way from state %s to %s", c.state(), want)
 			return
 		}
-		c.enter(to)
+		c.enterState(to)
 	}
 	c.log(Critical, "state %s does not settle", c.state())
 }
 
 // enterState switches to a new cluster state and runs its entry actions.
-func (c *Core) enter(to State) {
+func (c *Core) enterState(to State) {
 	from := c.state()
 	c.self.modes.State = to
 	c.log(Warn, "Supvisors is in state %s", to)
@@ -54,9 +54,9 @@ func (c *Core) enter(to State) {
 		c.abortJobs()
 	case Distribution:
 		if c.isMaster() {
-			c.newTerm()
+			c.startNewTerm()
 			c.takeOverLost()
-			c.learnDone()
+			c.mergeDone()
 			c.startApplications()
 		}
 	case Conciliation:
@@ -66,13 +66,13 @@ func (c *Core) enter(to State) {
 	case Restarting, ShuttingDown:
 		c.abortJobs()
 		c.dropRecords()
-		c.tellBy = c.now.Add(tickPeriod)
+		c.followDeadline = c.now.Add(tickPeriod)
 		if c.isMaster() {
 			c.stopApplications()
 		}
 	case Final:
 		c.abortJobs()
-		c.ending = &End{Restart: from == Restarting}
+		c.pendingEnd = &End{Restart: from == Restarting}
 	}
 	// Publish each state immediately, because peers must see every state of a chain of transitions.
 	c.shareModes()
@@ -80,18 +80,18 @@ func (c *Core) enter(to State) {
 
 // nextState returns the cluster state that the current situation calls for. It also does the work of the
 // current state, such as retiring failed nodes and repairing processes.
-func (c *Core) next() State {
+func (c *Core) nextState() State {
 	state := c.state()
 	if state == Final {
 		return Final
 	}
-	gone := c.invalidate()
+	gone := c.retireFailedNodes()
 	if state <= Election {
-		c.activate()
+		c.admitCheckedNodes()
 	}
-	c.judge()
+	c.updateVoters()
 	if c.self.state != InstanceRunning {
-		if state.closing() {
+		if state.isClosing() {
 			return Final
 		}
 		return Off
@@ -102,10 +102,10 @@ func (c *Core) next() State {
 	case Synchronization:
 		return c.nextSynchronization()
 	}
-	if state.closing() {
+	if state.isClosing() {
 		return c.nextClosing(gone)
 	}
-	if want, ok := c.afterFailure(gone); ok {
+	if want, ok := c.applyFailureStrategy(gone); ok {
 		return want
 	}
 	if state == Election {
@@ -115,18 +115,18 @@ func (c *Core) next() State {
 }
 
 // syncStatus is the result of checking one of the synchro_options.
-type synced struct {
-	set bool
+type syncStatus struct {
+	isEnabled bool
 	// isMet is true if none of the nodes that the option requires counts as missing.
-	met bool
+	isMet bool
 	// isComplete is true if all required nodes are present, even those that would not count as missing.
-	whole bool
+	isComplete bool
 }
 
 // checkSyncOption checks whether the nodes that a synchro option requires are among the given nodes.
-func (c *Core) synced(o rules.SyncOption, among []*node) synced {
+func (c *Core) checkSyncOption(o rules.SyncOption, among []*node) syncStatus {
 	if !c.cfg.Sync[o] {
-		return synced{}
+		return syncStatus{}
 	}
 	var wanted []*node
 	switch o {
@@ -137,39 +137,40 @@ func (c *Core) synced(o rules.SyncOption, among []*node) synced {
 	case rules.SyncCore:
 		wanted = c.resolve(c.cfg.Core)
 	}
-	s := synced{set: true, met: len(wanted) > 0, whole: len(wanted) > 0}
+	s := syncStatus{isEnabled: true, isMet: len(wanted) > 0, isComplete: len(wanted) > 0}
 	for _, n := range wanted {
 		there := slices.Contains(among, n)
-		s.met = s.met && (there || !c.missed(n))
-		s.whole = s.whole && there
+		s.isMet = s.isMet && (there || !c.countsAsMissing(n))
+		s.isComplete = s.isComplete && there
 	}
 	return s
 }
 
 // updateDegraded sets Modes.Degraded if any enabled synchro option lacks one of its nodes.
-func (c *Core) degrade(options ...synced) {
-	c.self.modes.Degraded = slices.ContainsFunc(options, func(s synced) bool { return s.set && !s.whole })
+func (c *Core) updateDegraded(options ...syncStatus) {
+	c.self.modes.Degraded = slices.ContainsFunc(options,
+		func(s syncStatus) bool { return s.isEnabled && !s.isComplete })
 }
 
 // nextSynchronization leaves SYNCHRONIZATION as soon as one of the synchro_options is met or an established
 // cluster can be joined. It stays while supvisors_failure_strategy would immediately return to SYNCHRONIZATION,
 // or while a live peer has isolated the local node.
 func (c *Core) nextSynchronization() State {
-	_, failed := c.afterFailure(nil)
+	_, failed := c.applyFailureStrategy(nil)
 	var stable []*node
-	if c.stable() {
+	if c.isStable() {
 		stable = c.electors()
 	}
 	uptime := c.now.Sub(c.start)
-	strict := c.synced(rules.SyncStrict, stable)
-	list := c.synced(rules.SyncList, stable)
-	core := c.synced(rules.SyncCore, stable)
+	strict := c.checkSyncOption(rules.SyncStrict, stable)
+	list := c.checkSyncOption(rules.SyncList, stable)
+	core := c.checkSyncOption(rules.SyncCore, stable)
 	// Give the nodes outside core_identifiers time to join, which avoids a second DISTRIBUTION.
 	if uptime < minSynchro {
-		core.met = false
-		core.whole = false
+		core.isMet = false
+		core.isComplete = false
 	}
-	c.degrade(strict, list, core)
+	c.updateDegraded(strict, list, core)
 	user := false
 	if c.cfg.Sync[rules.SyncUser] {
 		// Wait for a stable topology. Otherwise the old Master of a peer that has not noticed a node loss yet
@@ -180,13 +181,13 @@ func (c *Core) nextSynchronization() State {
 		user = c.masterNode() != nil && c.masterNode().state == InstanceRunning
 	}
 	timeout := c.cfg.Sync[rules.SyncTimeout] && uptime >= c.cfg.SyncTimeout
-	known := strict.met || list.met || core.met
+	known := strict.isMet || list.isMet || core.isMet
 	// With discovery, the node list may still be incomplete, so wait for at least one tick.
 	if c.cfg.Discovery {
 		known = known && uptime >= tickPeriod
 	}
-	met := known || timeout || user || c.clusterInPlace()
-	fenced := slices.ContainsFunc(c.nodes, func(n *node) bool { return n.fences && n.alive })
+	met := known || timeout || user || c.hasEstablishedCluster()
+	fenced := slices.ContainsFunc(c.nodes, func(n *node) bool { return n.hasIsolatedUs && n.isInGossip })
 	if met && !failed && !fenced {
 		return Election
 	}
@@ -197,34 +198,34 @@ func (c *Core) nextSynchronization() State {
 // local node declares the same Master, so the local node must not wait for further nodes. If the declared
 // Master is the local node itself, it first waits one tick: the peers may have missed its restart, or may see
 // only a part of the cluster.
-func (c *Core) clusterInPlace() bool {
-	looked := c.now.Sub(c.start) >= tickPeriod
-	return c.stable() && slices.ContainsFunc(c.runners(), func(n *node) bool {
+func (c *Core) hasEstablishedCluster() bool {
+	hasWaitedOneTick := c.now.Sub(c.start) >= tickPeriod
+	return c.isStable() && slices.ContainsFunc(c.runningNodes(), func(n *node) bool {
 		m := c.byID[n.modes.Master]
-		return n != c.self && m != nil && (m != c.self || looked) && m.state == InstanceRunning &&
-			n.modes.State.working()
+		return n != c.self && m != nil && (m != c.self || hasWaitedOneTick) && m.state == InstanceRunning &&
+			n.modes.State.isWorking()
 	})
 }
 
 // applyFailureStrategy updates Modes.Degraded. If a required node is missing, it returns the state that
 // supvisors_failure_strategy demands, and true. As in Supvisors, the first enabled option among USER, CORE,
 // STRICT and LIST defines the required nodes.
-func (c *Core) afterFailure(gone []*node) (State, bool) {
-	runners := c.runners()
-	strict := c.synced(rules.SyncStrict, runners)
-	list := c.synced(rules.SyncList, runners)
-	core := c.synced(rules.SyncCore, runners)
-	c.degrade(strict, list, core)
+func (c *Core) applyFailureStrategy(gone []*node) (State, bool) {
+	running := c.runningNodes()
+	strict := c.checkSyncOption(rules.SyncStrict, running)
+	list := c.checkSyncOption(rules.SyncList, running)
+	core := c.checkSyncOption(rules.SyncCore, running)
+	c.updateDegraded(strict, list, core)
 	failure := false
 	switch {
 	case c.cfg.Sync[rules.SyncUser]:
 		failure = slices.ContainsFunc(gone, func(n *node) bool { return !c.hasLeft(n) })
-	case core.set:
-		failure = !core.met
-	case strict.set:
-		failure = !strict.met
-	case list.set:
-		failure = !list.met
+	case core.isEnabled:
+		failure = !core.isMet
+	case strict.isEnabled:
+		failure = !strict.isMet
+	case list.isEnabled:
+		failure = !list.isMet
 	}
 	if !failure {
 		return 0, false
@@ -234,26 +235,26 @@ func (c *Core) afterFailure(gone []*node) (State, bool) {
 		return Synchronization, true
 	case rules.FailureShutdown:
 		// If there is an agreed Master, it runs the stop sequence and the other nodes follow its state.
-		return ShuttingDown, c.isMaster() || !c.masterAgreed()
+		return ShuttingDown, c.isMaster() || !c.isMasterAgreed()
 	}
 	return 0, false
 }
 
 // nextElection stays in ELECTION until the electors agree on the topology and have declared the same Master.
 func (c *Core) nextElection() State {
-	if !c.stable() || !c.masterAgreed() && c.secluded() {
+	if !c.isStable() || !c.isMasterAgreed() && c.mustDeferElection() {
 		return Election
 	}
-	if !c.masterAgreed() {
+	if !c.isMasterAgreed() {
 		c.selectMaster()
 	}
-	if !c.masterAgreed() {
+	if !c.isMasterAgreed() {
 		return Election
 	}
 	if c.isMaster() {
 		return Distribution
 	}
-	if s := c.masterState(); s > Election && s.working() || c.followsClosing(s) {
+	if s := c.masterState(); s > Election && s.isWorking() || c.followsClosing(s) {
 		c.adoptTerm()
 		return s
 	}
@@ -263,57 +264,57 @@ func (c *Core) nextElection() State {
 // nextWorking handles the states DISTRIBUTION, OPERATION and CONCILIATION. The Master decides on the next
 // state, and the other nodes follow.
 func (c *Core) nextWorking(gone []*node) State {
-	if c.newcomers() && !c.clusterBusy() {
+	if c.hasJoiningNodes() && !c.isClusterBusy() {
 		switch c.state() {
 		case Conciliation:
 			return Operation // There is no direct transition from CONCILIATION to ELECTION.
 		case Operation:
-			c.activate()
+			c.admitCheckedNodes()
 			c.log(Info, "new instances ask for an election")
 			return Election
 		}
 	}
-	if !c.masterAgreed() {
+	if !c.isMasterAgreed() {
 		return Election
 	}
 	c.loseJobs(gone)
 	if !c.isMaster() {
-		c.returned = false
+		c.hasNewCapacity = false
 		return c.followMaster()
 	}
 	// Compare terms only with the followers of this Master. Otherwise two Masters that meet after a partition
 	// would raise their terms against each other forever.
 	isFollowerAhead := func(n *node) bool { return n.modes.Master == c.cfg.Self && n.modes.Term > c.self.modes.Term }
-	if slices.ContainsFunc(c.runners(), isFollowerAhead) {
-		c.newTerm() // A follower with a higher term would reject every order.
+	if slices.ContainsFunc(c.runningNodes(), isFollowerAhead) {
+		c.startNewTerm() // A follower with a higher term would reject every order.
 	}
-	c.repair()
+	c.repairLosses()
 	switch c.state() {
 	case Restarting, ShuttingDown:
 		return c.state()
 	case Distribution:
-		if c.starter.busy() {
+		if c.starter.isBusy() {
 			return Distribution
 		}
 		return Operation
 	case Operation:
-		if !c.jobsBusy() && len(c.conflicts()) > 0 {
+		if !c.hasJobs() && len(c.conflicts()) > 0 {
 			return Conciliation
 		}
-		c.drain()
-		c.fill()
+		c.drainNodes()
+		c.useNewCapacity()
 		c.failOver()
 		c.resumeDeferred()
 		return Operation
 	default:
-		if c.jobsBusy() {
+		if c.hasJobs() {
 			return Conciliation
 		}
 		if len(c.conflicts()) == 0 {
 			return Operation
 		}
 		c.conciliateAgain()
-		c.drain() // Draining must not wait, because a conflict may last until a user resolves it.
+		c.drainNodes() // Draining must not wait, because a conflict may last until a user resolves it.
 		c.failOver()
 		c.resumeDeferred()
 		return Conciliation
@@ -322,10 +323,10 @@ func (c *Core) nextWorking(gone []*node) State {
 
 func (c *Core) followMaster() State {
 	c.adoptTerm()
-	c.relieve()
-	c.yield()
+	c.dropHandledLosses()
+	c.stopUnseenDuplicates()
 	s := c.masterState()
-	if s == Synchronization || s.working() || c.followsClosing(s) {
+	if s == Synchronization || s.isWorking() || c.followsClosing(s) {
 		return s
 	}
 	return c.state()
@@ -339,11 +340,11 @@ func (c *Core) followsClosing(master State) bool {
 
 // isClusterBusy reports whether any running node has jobs. New nodes are not admitted then, so that sequences
 // in progress are not interrupted.
-func (c *Core) clusterBusy() bool {
-	if c.jobsBusy() {
+func (c *Core) isClusterBusy() bool {
+	if c.hasJobs() {
 		return true
 	}
-	for _, n := range c.runners() {
+	for _, n := range c.runningNodes() {
 		if n != c.self && (n.modes.Starting || n.modes.Stopping) {
 			return true
 		}
@@ -354,13 +355,13 @@ func (c *Core) clusterBusy() bool {
 // nextClosing handles the states RESTARTING and SHUTTING_DOWN. Their only successor is FINAL, which also
 // follows if the Master is lost.
 func (c *Core) nextClosing(gone []*node) State {
-	if !c.masterAgreed() {
+	if !c.isMasterAgreed() {
 		return Final
 	}
 	c.loseJobs(gone)
 	c.lost = nil
 	if c.isMaster() {
-		if c.stopper.busy() || c.unaware() {
+		if c.stopper.isBusy() || c.awaitsFollowers() {
 			return c.state()
 		}
 		return Final
@@ -374,8 +375,8 @@ func (c *Core) nextClosing(gone []*node) State {
 // awaitsFollowers reports whether the Master must still wait for a peer to enter the restart or shutdown. A
 // peer that only saw the Master disappear would elect a new Master and keep running. The wait ends at
 // followDeadline.
-func (c *Core) unaware() bool {
-	return c.now.Before(c.tellBy) && slices.ContainsFunc(c.runners(), func(n *node) bool {
-		return n != c.self && !n.modes.State.closing()
+func (c *Core) awaitsFollowers() bool {
+	return c.now.Before(c.followDeadline) && slices.ContainsFunc(c.runningNodes(), func(n *node) bool {
+		return n != c.self && !n.modes.State.isClosing()
 	})
 }

@@ -73,7 +73,7 @@ func (c *choices) event(l *lab) Event {
 			Identity:   Identity{Identifier: nick, Nick: nick},
 			Epoch:      fmt.Sprint(nick, "#", c.next(2)),
 			Seq:        uint64(c.next(20)),
-			Consistent: l.c.consistent(),
+			Consistent: l.c.sharedOptions(),
 			Modes:      modes,
 			Processes:  []ProcessInfo{info, stopped("shop:web")},
 		}
@@ -219,7 +219,7 @@ func fuzzed(t *testing.T, data []byte) {
 			t.Fatalf("request %d is not answered", id)
 		}
 	}
-	if l.c.state() != Final && l.c.jobsBusy() {
+	if l.c.state() != Final && l.c.hasJobs() {
 		t.Fatalf("jobs without end in %s", l.c.state())
 	}
 }
@@ -250,19 +250,19 @@ func checkLoads(t *testing.T, c *Core) {
 // checkView verifies that the cached parts of a View and the counters of the Core are up to date.
 func checkView(t *testing.T, c *Core) {
 	for _, n := range c.nodes {
-		running, wavering := n.running, n.wavering
-		if n.count(); n.running != running || n.wavering != wavering {
-			t.Fatalf("%s sees %d and %d, counted %d and %d", n, n.running, n.wavering, running, wavering)
+		running, wavering := n.seenRunning, n.seenUnstable
+		if n.recountSeenStates(); n.seenRunning != running || n.seenUnstable != wavering {
+			t.Fatalf("%s sees %d and %d, counted %d and %d", n, n.seenRunning, n.seenUnstable, running, wavering)
 		}
 	}
 	for i, shown := range c.View().Instances {
-		if fresh := c.nodes[i].show(); !reflect.DeepEqual(shown, fresh) {
+		if fresh := c.nodes[i].buildView(); !reflect.DeepEqual(shown, fresh) {
 			t.Fatalf("%s is shown as %+v, is %+v", c.nodes[i], shown, fresh)
 		}
 	}
 	for _, app := range c.apps {
 		for i, shown := range app.view.Processes {
-			if fresh := c.showProcess(app.procs[i]); !reflect.DeepEqual(shown, fresh) {
+			if fresh := c.buildProcessView(app.procs[i]); !reflect.DeepEqual(shown, fresh) {
 				t.Fatalf("%s is shown as %+v, is %+v", shown.Namespec, shown, fresh)
 			}
 		}

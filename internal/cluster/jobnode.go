@@ -34,14 +34,14 @@ func (v *View) NodeOfJob(ns process.Namespec) *InstanceView {
 	loads := v.steadyLoads()
 	list := make([]candidate, len(nodes))
 	for i, n := range nodes {
-		list[i].own = loads[n.Identifier]
+		list[i].nodeLoad = loads[n.Identifier]
 		for _, m := range v.Instances {
 			if m == n || n.sameMachine(m.Identity) {
-				list[i].machine += loads[m.Identifier]
+				list[i].hostLoad += loads[m.Identifier]
 			}
 		}
 	}
-	return nodes[best(list, app.Rules.StartingStrategy)]
+	return nodes[bestCandidate(list, app.Rules.StartingStrategy)]
 }
 
 // withoutFailedNodes removes the nodes on which a scheduled job is FATAL. If it is FATAL on all nodes, the node

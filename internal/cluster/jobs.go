@@ -30,21 +30,21 @@ type command struct {
 	ignoreExit bool
 	args       string
 	// hasStarted is true once the target node has reported a state of the process for this start.
-	begun bool
+	hasStarted bool
 	// isOrderedHere is true if the local node sent the order. Otherwise the command waits for a start that was
 	// ordered elsewhere.
-	own bool
+	isOrderedHere bool
 	// failedOn lists the nodes on which this start has already failed.
-	failed refusals
+	failedOn rejections
 
 	// respectsLock is true for a stop that must wait while the application holds an update lock on the node.
 	// Automatic stops and application restarts wait, but a user's stop does not.
-	yields bool
+	respectsLock bool
 	// waitsForLock is true while a stop is waiting for the update lock to be released.
-	held bool
+	waitsForLock bool
 
 	// isQueued is true while the command waits for a free order slot on its node. See acquireOrderSlot.
-	waiting bool
+	isQueued bool
 	// deadline is when the wait for the next process event times out. Zero means no timeout.
 	deadline time.Time
 }
@@ -60,26 +60,26 @@ type job struct {
 	started  []*command
 	strategy rules.StartingStrategy
 	// distribution is the application's distribution rule at the time when the job began.
-	spread rules.Distribution
+	distribution rules.Distribution
 	// chosenNodes lists the nodes chosen for an application that must stay on one node or host.
-	among []*node
+	chosenNodes []*node
 	// rejected says why each node was rejected, if chosenNodes is empty.
-	refused refusals
+	rejected rejections
 	// stopAfter is true if a required program with starting_failure_strategy STOP has failed, so the
 	// application must be stopped after this job.
 	stopAfter bool
 	// hitLockTimeout is true if a process was left running because its application did not release its update
 	// lock in time.
-	kept bool
+	hitLockTimeout bool
 	// onlyOn is the nick of the only node on which the job may start processes. It is empty if any node is
 	// allowed.
 	onlyOn string
 	// isUrgent is true for a job that restores missing processes. Such a job does not wait for the wait_exit
 	// programs of other applications.
-	urgent bool
+	isUrgent bool
 }
 
-func (j *job) busy() bool { return len(j.planned) > 0 || len(j.current) > 0 }
+func (j *job) isBusy() bool { return len(j.planned) > 0 || len(j.current) > 0 }
 
 func (j *job) size() int {
 	n := len(j.current)
@@ -97,7 +97,7 @@ func (j *job) commands() iter.Seq[*command] { return inOrder(j.current, j.planne
 func (j *job) add(seq int, cmd *command) {
 	for other := range j.commands() {
 		if other.proc == cmd.proc && (cmd.node == nil || other.node == cmd.node) {
-			other.yields = other.yields && cmd.yields
+			other.respectsLock = other.respectsLock && cmd.respectsLock
 			return
 		}
 	}
@@ -112,7 +112,7 @@ type sequencer struct {
 	current  []*job
 }
 
-func (s *sequencer) busy() bool { return len(s.planned) > 0 || len(s.current) > 0 }
+func (s *sequencer) isBusy() bool { return len(s.planned) > 0 || len(s.current) > 0 }
 
 // size returns how many commands are planned or in progress.
 func (s *sequencer) size() int {
@@ -129,7 +129,7 @@ func (s *sequencer) size() int {
 }
 
 // jobOf returns the running or planned job of an application, or nil if it has none.
-func (s *sequencer) job(app *application) *job {
+func (s *sequencer) jobOf(app *application) *job {
 	of := func(j *job) bool { return j.app == app }
 	if i := slices.IndexFunc(s.current, of); i >= 0 {
 		return s.current[i]
@@ -181,11 +181,11 @@ func (s *sequencer) plan(seq int, j *job) {
 // is still active. If the current jobs are only waiting (see isOnlyWaiting), jobs of other applications may
 // overtake them: any stop job, but only urgent start jobs.
 func (s *sequencer) pop() []*job {
-	if slices.ContainsFunc(s.current, func(j *job) bool { return !j.lingers() }) {
+	if slices.ContainsFunc(s.current, func(j *job) bool { return !j.isOnlyWaiting() }) {
 		return nil
 	}
 	stays := func(j *job) bool {
-		return len(s.current) > 0 && s.lowFirst && !j.urgent ||
+		return len(s.current) > 0 && s.lowFirst && !j.isUrgent ||
 			slices.ContainsFunc(s.current, func(other *job) bool { return other.app == j.app })
 	}
 	order := sortedKeys(s.planned)
@@ -209,12 +209,12 @@ func (s *sequencer) pop() []*job {
 
 // isOnlyWaiting reports whether every current command of the job waits for the exit of a wait_exit program, for
 // a dependency, or for an update lock.
-func (j *job) lingers() bool {
+func (j *job) isOnlyWaiting() bool {
 	return !slices.ContainsFunc(j.current, func(cmd *command) bool {
-		if cmd.waits() != nil || cmd.held {
+		if cmd.waitingInfo() != nil || cmd.waitsForLock {
 			return false
 		}
-		awaitsExit := cmd.proc.rules.WaitExit && cmd.begun && cmd.proc.infos[cmd.node].State == process.Running
+		awaitsExit := cmd.proc.rules.WaitExit && cmd.hasStarted && cmd.proc.infos[cmd.node].State == process.Running
 		return !awaitsExit
 	})
 }
@@ -250,7 +250,7 @@ func sortedKeys[V any](m map[int]V) []int {
 	return keys
 }
 
-func pick[V any](m map[int]V, lowest bool) int {
+func firstKey[V any](m map[int]V, lowest bool) int {
 	keys := sortedKeys(m)
 	if lowest {
 		return keys[0]
@@ -258,20 +258,20 @@ func pick[V any](m map[int]V, lowest bool) int {
 	return keys[len(keys)-1]
 }
 
-func (c *Core) jobsBusy() bool { return c.starter.busy() || c.stopper.busy() || c.failures.busy() }
+func (c *Core) hasJobs() bool { return c.starter.isBusy() || c.stopper.isBusy() || c.failures.isBusy() }
 
 // abortJobs drops all jobs of the local node. It keeps the unrepaired failures and the pending starts for the
 // next Master. Orders from earlier Steps remain in effect. Orders from the current Step are discarded, because
 // the next Master would send them a second time.
 func (c *Core) abortJobs() {
-	owed := c.owedNames()
+	pendingStarts := c.pendingStartNames()
 	for _, p := range c.failures.open {
-		c.lose(p)
+		c.recordLoss(p)
 	}
-	for _, ns := range owed {
-		c.owe(ns)
+	for _, ns := range pendingStarts {
+		c.recordPendingStart(ns)
 	}
-	c.interrupt()
+	c.abortRequests()
 	for _, r := range c.missingRequests {
 		r.isPlanned = false
 	}
@@ -286,16 +286,16 @@ func (c *Core) abortJobs() {
 
 // runJobs handles expired deadlines, and then advances both sequencers until they have to wait for events.
 func (c *Core) runJobs() {
-	c.overdue(&c.starter)
-	c.overdue(&c.stopper)
-	c.stopper.eachCurrent(c.release)
-	c.giveTurns()
-	for c.jobsBusy() || len(c.fresh)+len(c.failures.open) > 0 {
-		c.endHopeless()
-		c.endDoubles()
+	c.expireCommands(&c.starter)
+	c.expireCommands(&c.stopper)
+	c.stopper.eachCurrent(c.resumeUnlockedStop)
+	c.resumeQueuedCommands()
+	for c.hasJobs() || len(c.recentStarts)+len(c.failures.open) > 0 {
+		c.abortBlockedStarts()
+		c.resolveDoubleStarts()
 		c.triggerFailures()
-		if !c.advance(&c.stopper, nil, c.stopGroup, c.stopDone) &&
-			!c.advance(&c.starter, c.placeTogether, c.startGroup, c.startDone) {
+		if !c.advance(&c.stopper, nil, c.stopGroup, c.finishStopJob) &&
+			!c.advance(&c.starter, c.placeTogether, c.startGroup, c.finishStartJob) {
 			return
 		}
 	}
@@ -303,16 +303,18 @@ func (c *Core) runJobs() {
 
 // advance runs a sequencer as far as possible. It reports whether a job has finished, which may have planned
 // another job. If prepare is not nil, it is called once for each job before the job's first group of commands.
-func (c *Core) advance(s *sequencer, prepare func(*job), begin func(*job, []*command), done func(*job)) (ended bool) {
+func (c *Core) advance(
+	s *sequencer, prepare func(*job), startGroup func(*job, []*command), done func(*job),
+) (ended bool) {
 	for {
 		for _, j := range slices.Clone(s.current) {
 			for len(j.current) == 0 && len(j.planned) > 0 {
-				seq := pick(j.planned, s.lowFirst)
+				seq := firstKey(j.planned, s.lowFirst)
 				group := j.planned[seq]
 				delete(j.planned, seq)
-				begin(j, group)
+				startGroup(j, group)
 			}
-			if !j.busy() {
+			if !j.isBusy() {
 				s.current = slices.DeleteFunc(s.current, func(other *job) bool { return other == j })
 				done(j)
 				ended = true
@@ -331,17 +333,17 @@ func (c *Core) advance(s *sequencer, prepare func(*job), begin func(*job, []*com
 }
 
 // expireCommands ends the commands whose deadline has passed.
-func (c *Core) overdue(s *sequencer) {
+func (c *Core) expireCommands(s *sequencer) {
 	late := func(cmd *command) bool { return !cmd.deadline.IsZero() && !cmd.deadline.After(c.now) }
 	for _, j := range slices.Clone(s.current) {
 		for _, cmd := range matching(j.current, late) {
-			if cmd.held {
+			if cmd.waitsForLock {
 				c.log(Warn, "process %s on %s: its application still holds an update lock", cmd.proc.ns, cmd.node)
 				j.current = without(j.current, cmd)
-				j.kept = true
+				j.hitLockTimeout = true
 				continue
 			}
-			if info := cmd.waits(); info != nil {
+			if info := cmd.waitingInfo(); info != nil {
 				c.endWait(j, cmd, info.Waiting)
 				continue
 			}
@@ -373,7 +375,7 @@ func (c *Core) expectedState(s *sequencer, cmd *command) process.State {
 
 // isInProgress reports whether the target node has reported that the process is starting or stopping as the
 // command requires.
-func (c *Core) underWay(s *sequencer, cmd *command) bool {
+func (c *Core) isInProgress(s *sequencer, cmd *command) bool {
 	info := cmd.proc.infos[cmd.node]
 	if info == nil {
 		return false
@@ -390,35 +392,35 @@ func (c *Core) underWay(s *sequencer, cmd *command) bool {
 func (c *Core) failCommand(s *sequencer, j *job, cmd *command, reason string) {
 	j.current = without(j.current, cmd)
 	if s == &c.stopper {
-		c.force(cmd.proc, process.Stopped, reason)
+		c.forceState(cmd.proc, process.Stopped, reason)
 		return
 	}
 	if cmd.proc.state.IsRunning() && !cmd.proc.runsOn(cmd.node) {
 		return
 	}
-	if !cmd.begun {
-		c.startElsewhere(j, cmd, reason)
+	if !cmd.hasStarted {
+		c.retryOnOtherNode(j, cmd, reason)
 		return
 	}
 	if cmd.proc.state != process.Running {
-		c.force(cmd.proc, process.Fatal, reason)
+		c.forceState(cmd.proc, process.Fatal, reason)
 	}
-	c.startFailed(j, cmd.proc)
+	c.applyStartingFailure(j, cmd.proc)
 }
 
 // notifyJobs passes a change of a process on a node to the current commands. It reports whether the change made
 // a start fail.
-func (c *Core) jobEvent(p *proc, n *node) (failed bool) {
+func (c *Core) notifyJobs(p *proc, n *node) (failed bool) {
 	for _, j := range c.starter.current {
 		for _, cmd := range matching(j.current, func(cmd *command) bool { return cmd.proc == p }) {
 			if cmd.node == n {
-				failed = c.startEvent(j, cmd) || failed
+				failed = c.updateStart(j, cmd) || failed
 			}
 		}
 	}
 	for _, j := range c.stopper.current {
 		j.current = slices.DeleteFunc(j.current, func(cmd *command) bool {
-			return cmd.proc == p && cmd.node == n && c.stopEvent(cmd)
+			return cmd.proc == p && cmd.node == n && c.updateStop(cmd)
 		})
 	}
 	return failed
@@ -427,21 +429,21 @@ func (c *Core) jobEvent(p *proc, n *node) (failed bool) {
 // loseCommands ends the commands for which isLost is true, because their node or process is gone and no event
 // will arrive. This counts as a starting failure and not as a running failure. However, if the start was
 // repairing a running failure, that failure is recorded again.
-func (c *Core) loseCommands(silent func(*command) bool) {
+func (c *Core) loseCommands(isLost func(*command) bool) {
 	for _, s := range []*sequencer{&c.starter, &c.stopper} {
 		for _, j := range s.current {
 			for _, cmd := range slices.Clone(j.current) {
-				if !silent(cmd) {
+				if !isLost(cmd) {
 					continue
 				}
 				j.current = without(j.current, cmd)
-				c.notLost(cmd.proc)
+				c.clearLoss(cmd.proc)
 				switch {
 				case s == &c.stopper:
 				case cmd.cause.Why == ByFailure:
-					c.lose(cmd.proc)
+					c.recordLoss(cmd.proc)
 				default:
-					c.startFailed(j, cmd.proc)
+					c.applyStartingFailure(j, cmd.proc)
 				}
 			}
 		}
@@ -450,12 +452,12 @@ func (c *Core) loseCommands(silent func(*command) bool) {
 
 // relocateStarts retries on other nodes the starts that were in progress on a lost node. Supvisors treats them
 // as starting failures instead.
-func (c *Core) placeAgain(gone *node) {
+func (c *Core) relocateStarts(gone *node) {
 	for _, j := range c.starter.current {
 		for _, cmd := range slices.Clone(j.current) {
-			if cmd.node == gone && (cmd.own || !cmd.begun) {
-				c.notLost(cmd.proc)
-				c.startElsewhere(j, cmd, "the instance was lost")
+			if cmd.node == gone && (cmd.isOrderedHere || !cmd.hasStarted) {
+				c.clearLoss(cmd.proc)
+				c.retryOnOtherNode(j, cmd, "the instance was lost")
 			}
 		}
 	}
@@ -467,7 +469,7 @@ func (c *Core) placeAgain(gone *node) {
 func (c *Core) loseJobs(gone []*node) {
 	for _, n := range gone {
 		c.moveTogether(n)
-		c.placeAgain(n)
+		c.relocateStarts(n)
 		c.loseCommands(func(cmd *command) bool { return cmd.node == n })
 	}
 	if len(c.lost) == 0 {
@@ -477,7 +479,7 @@ func (c *Core) loseJobs(gone []*node) {
 		for j := range s.jobs() {
 			for cmd := range j.commands() {
 				if s == &c.starter || slices.Contains(gone, cmd.node) {
-					c.notLost(cmd.proc)
+					c.clearLoss(cmd.proc)
 				}
 			}
 		}
@@ -487,7 +489,7 @@ func (c *Core) loseJobs(gone []*node) {
 // handleOrderFailed ends the command whose order was rejected, unless the process is already starting or
 // stopping as required. It ignores unreachable nodes: if gossip loses the node, the start is placed again, and
 // otherwise the command times out.
-func (c *Core) orderFailed(ev OrderFailed) {
+func (c *Core) handleOrderFailed(ev OrderFailed) {
 	o := ev.Order
 	c.log(Warn, "order %s %s to %s: %s", o.Action, o.Namespec, o.To, ev.Reason)
 	// With AlreadyStarted, another node's order arrived first, and the events of that start will follow.
@@ -500,7 +502,7 @@ func (c *Core) orderFailed(ev OrderFailed) {
 	}
 	for _, j := range s.current {
 		for _, cmd := range slices.Clone(j.current) {
-			if cmd.proc.ns != o.Namespec || cmd.node.id.Identifier != o.To || cmd.waiting || c.underWay(s, cmd) {
+			if cmd.proc.ns != o.Namespec || cmd.node.id.Identifier != o.To || cmd.isQueued || c.isInProgress(s, cmd) {
 				continue
 			}
 			if o.Action == StopProcess && cmd.proc.runsOn(cmd.node) {
@@ -515,7 +517,7 @@ func (c *Core) orderFailed(ev OrderFailed) {
 
 // handleOrderReceived accepts or rejects an order. It rejects orders from isolated nodes, orders from an
 // earlier term, expired orders, and all orders after the local node has left the cluster.
-func (c *Core) orderReceived(ev OrderReceived) {
+func (c *Core) handleOrderReceived(ev OrderReceived) {
 	o := ev.Order
 	if n := c.byID[o.From]; n != nil && n.state == InstanceIsolated {
 		c.log(Warn, "order %s %s of %s refused: it is isolated", o.Action, o.Namespec, n)
@@ -533,7 +535,7 @@ func (c *Core) orderReceived(ev OrderReceived) {
 		c.emit(Refuse{ID: ev.ID, Reason: "the order came too late"})
 		return
 	}
-	if !c.self.standing.member() {
+	if !c.self.availability.isMember() {
 		c.emit(Refuse{ID: ev.ID, Reason: "this instance has left the cluster"})
 		return
 	}
@@ -545,7 +547,7 @@ func (c *Core) orderReceived(ev OrderReceived) {
 	case ForgetLost:
 		c.forgetLost(o.ExtraArgs)
 	case RestartCluster, ShutdownCluster:
-		if err := c.end(o.Action == RestartCluster); err != nil {
+		if err := c.endCluster(o.Action == RestartCluster); err != nil {
 			c.emit(Refuse{ID: ev.ID, Reason: err.Error()})
 			return
 		}
@@ -560,7 +562,7 @@ func (c *Core) expectRestart(o Order) {
 	n, p := c.byID[o.From], c.find(o.Namespec)
 	switch {
 	case !c.isMaster():
-		c.owe(o.Namespec)
+		c.recordPendingStart(o.Namespec)
 	case n != nil && n.state == InstanceRunning && p != nil && p.runsOn(c.self):
 		n.modes.Owed = appendNew(slices.Clip(n.modes.Owed), o.Namespec)
 	}
@@ -570,9 +572,9 @@ func (c *Core) expectRestart(o Order) {
 // The order then counts as expired only if the local node has just resumed from a suspension.
 func (c *Core) isLate(o Order) bool {
 	if n := c.byID[o.From]; n != nil && !n.tickAt.IsZero() {
-		return o.Until > 0 && n.mono(c.now) > o.Until
+		return o.Until > 0 && n.monotonicAt(c.now) > o.Until
 	}
-	return o.Until > 0 && c.now.Sub(c.thawed) < tickPeriod
+	return o.Until > 0 && c.now.Sub(c.resumedAt) < tickPeriod
 }
 
 func (c *Core) masterTerm() uint64 {
@@ -583,12 +585,12 @@ func (c *Core) masterTerm() uint64 {
 }
 
 // sendOrder fills in the sender, the term and the default expiry of an order, and emits it for the given node.
-func (c *Core) order(to *node, o Order) {
+func (c *Core) sendOrder(to *node, o Order) {
 	o.From = c.cfg.Self
 	o.To = to.id.Identifier
 	o.Term = c.self.modes.Term
 	if o.Until == 0 {
-		o.Until = c.self.mono(c.now.Add(orderMargin))
+		o.Until = c.self.monotonicAt(c.now.Add(orderMargin))
 	}
 	if verb := orderVerbs[o.Action]; verb != "" {
 		c.log(Info, "process %s requested to %s on %s", o.Namespec, verb, to)

@@ -56,10 +56,10 @@ func TestDeadlines(t *testing.T) {
 				t.Fatalf("given up too early: %s", p.forced.Reason)
 			}
 			l.wait(1)
-			if p := l.proc("shop:db"); p.forced == nil || p.forced.Reason != c.reason || p.shown() != c.shown {
+			if p := l.proc("shop:db"); p.forced == nil || p.forced.Reason != c.reason || p.displayState() != c.shown {
 				t.Errorf("%+v", p.forced)
 			}
-			if l.c.jobsBusy() || l.answer(l.asked) == "pending" {
+			if l.c.hasJobs() || l.answer(l.asked) == "pending" {
 				t.Error("the job goes on")
 			}
 			if _, ok := l.c.Deadline(); ok {
@@ -67,8 +67,8 @@ func TestDeadlines(t *testing.T) {
 			}
 			// A new event from the process clears the forced state.
 			l.process("n1", "shop:db", process.Starting, process.Running)
-			if p := l.proc("shop:db"); p.forced != nil || p.shown() != process.Running {
-				t.Errorf("still shown %s", p.shown())
+			if p := l.proc("shop:db"); p.forced != nil || p.displayState() != process.Running {
+				t.Errorf("still shown %s", p.displayState())
 			}
 		})
 	}
@@ -97,10 +97,10 @@ func TestDeadlinesOfSynchronization(t *testing.T) {
 	}
 	want(minSynchro)
 	l.step(PeerJoined{Identity: Identity{Identifier: "n2", Nick: "n2"}})
-	want(checkLimit)
-	l.wait(checkLimit)
+	want(handshakeTimeout)
+	l.wait(handshakeTimeout)
 	want(minSynchro)
-	l.wait(minSynchro - checkLimit)
+	l.wait(minSynchro - handshakeTimeout)
 	want(30 * time.Second) // The wait for CORE has expired without changing the state.
 	l.wait(15 * time.Second)
 	l.wantState(Operation)
@@ -144,11 +144,11 @@ func TestWaitExit(t *testing.T) {
 			if c.wait > 0 {
 				l.wait(c.wait)
 			}
-			if got := l.orders(); !slices.Equal(got, c.orders) || l.c.starter.busy() != c.busy {
-				t.Errorf("orders %v, busy %v", got, l.c.starter.busy())
+			if got := l.orders(); !slices.Equal(got, c.orders) || l.c.starter.isBusy() != c.busy {
+				t.Errorf("orders %v, busy %v", got, l.c.starter.isBusy())
 			}
-			if p := l.proc("base:migrate"); p.state == process.Running && p.shown() != process.Running {
-				t.Errorf("it runs and is shown %s", p.shown())
+			if p := l.proc("base:migrate"); p.state == process.Running && p.displayState() != process.Running {
+				t.Errorf("it runs and is shown %s", p.displayState())
 			}
 		})
 	}
@@ -203,8 +203,8 @@ func TestStartGroup(t *testing.T) {
 	l.c.planStart(l.app("shop"), rules.Config, Cause{Why: ByRequest})
 	l.step(Timer{})
 	l.wantOrders()
-	if p := l.proc("shop:lost"); p.shown() != process.Fatal || p.forced.Reason != "No resource available" {
-		t.Errorf("shop:lost is %s", p.shown())
+	if p := l.proc("shop:lost"); p.displayState() != process.Fatal || p.forced.Reason != "No resource available" {
+		t.Errorf("shop:lost is %s", p.displayState())
 	}
 	l.process("n3", "shop:up", process.Running)
 	l.wantOrders("start_process shop:next on n1")
@@ -269,7 +269,7 @@ func TestLostNodeInSequence(t *testing.T) {
 	l.process("n3", "shop:a", process.Starting)
 	l.step(PeerLeft{Identifier: "n3", Reason: "gone"})
 	l.wantOrders("start_process shop:b on n1")
-	if len(l.c.lost) != 0 || l.c.failures.busy() {
+	if len(l.c.lost) != 0 || l.c.failures.isBusy() {
 		t.Error("the running failure strategy is applied as well")
 	}
 	// A stop on a lost node ends too.
@@ -294,7 +294,7 @@ func TestLostNodeBeforeStart(t *testing.T) {
 	l.step(OrderFailed{Order: o, Reason: "connection refused", Lost: true})
 	l.wantOrders()
 	if p := l.proc("shop:a"); p.forced != nil {
-		t.Errorf("shop:a is %s before anybody misses the node", p.shown())
+		t.Errorf("shop:a is %s before anybody misses the node", p.displayState())
 	}
 	l.step(PeerLeft{Identifier: "n3", Reason: "gone"})
 	l.wantOrders("start_process shop:a on n2")
@@ -312,8 +312,8 @@ func TestLostNodeBeforeStart(t *testing.T) {
 		Lost:   true,
 	})
 	l.wait(orderMargin)
-	if p := l.proc("shop:db"); p.shown() != process.Fatal || l.answer(l.asked) == "pending" {
-		t.Errorf("shop:db is %s, answer %s", p.shown(), l.answer(l.asked))
+	if p := l.proc("shop:db"); p.displayState() != process.Fatal || l.answer(l.asked) == "pending" {
+		t.Errorf("shop:db is %s, answer %s", p.displayState(), l.answer(l.asked))
 	}
 }
 
@@ -333,7 +333,7 @@ func TestRemovedInSequence(t *testing.T) {
 	l.delta("n2", Delta{Removed: &ns})
 	l.delta("n3", Delta{Removed: &ns})
 	l.step(LocalRemoved{Namespec: ns})
-	if l.answer(l.asked) == "pending" || l.c.jobsBusy() || len(l.c.afterStop) != 0 {
+	if l.answer(l.asked) == "pending" || l.c.hasJobs() || len(l.c.afterStop) != 0 {
 		t.Errorf("something is left of it: %v", l.effects)
 	}
 }
@@ -348,13 +348,13 @@ func TestOrderFailed(t *testing.T) {
 	other := o
 	other.To = "n3"
 	fail(l, other, "not about this one")
-	if !l.c.starter.busy() {
+	if !l.c.starter.isBusy() {
 		t.Fatal("failed by an order to another node")
 	}
 	fail(l, o, "BAD_NAME: shop:db")
-	if p := l.proc("shop:db"); p.shown() != process.Fatal || p.forced.Reason != "BAD_NAME: shop:db" ||
+	if p := l.proc("shop:db"); p.displayState() != process.Fatal || p.forced.Reason != "BAD_NAME: shop:db" ||
 		l.answer(l.asked) == "pending" {
-		t.Errorf("shop:db is %s, answer %s", p.shown(), l.answer(l.asked))
+		t.Errorf("shop:db is %s, answer %s", p.displayState(), l.answer(l.asked))
 	}
 	fail(l, o, "once more") // This failure arrives after the process has begun to start.
 
@@ -362,8 +362,8 @@ func TestOrderFailed(t *testing.T) {
 	l.ask(StartProcesses{Namespec: "shop:db", Wait: true})
 	l.process("n1", "shop:db", process.Starting)
 	fail(l, o, "ALREADY_STARTED: shop:db")
-	if p := l.proc("shop:db"); p.forced != nil || !l.c.starter.busy() {
-		t.Errorf("shop:db is %s", p.shown())
+	if p := l.proc("shop:db"); p.forced != nil || !l.c.starter.isBusy() {
+		t.Errorf("shop:db is %s", p.displayState())
 	}
 	l.process("n1", "shop:db", process.Running)
 	if got := l.answer(l.asked); got != "true" {
@@ -373,9 +373,9 @@ func TestOrderFailed(t *testing.T) {
 	l.ask(StopProcesses{Namespec: "shop:db", Wait: true})
 	o.Action = StopProcess
 	fail(l, o, "connection refused")
-	if p := l.proc("shop:db"); p.shown() != process.Running ||
+	if p := l.proc("shop:db"); p.displayState() != process.Running ||
 		l.answer(l.asked) != "STILL_RUNNING: processes=['shop:db']" {
-		t.Errorf("shop:db is %s, answer %s", p.shown(), l.answer(l.asked))
+		t.Errorf("shop:db is %s, answer %s", p.displayState(), l.answer(l.asked))
 	}
 }
 
@@ -386,8 +386,8 @@ func TestStartedElsewhere(t *testing.T) {
 	l.ask(StartApplication{Name: "shop", Wait: true})
 	l.process("n3", "shop:db", process.Starting, process.Running)
 	l.wait(orderMargin)
-	if p := l.proc("shop:db"); p.shown() != process.Running {
-		t.Errorf("shop:db is %s", p.shown())
+	if p := l.proc("shop:db"); p.displayState() != process.Running {
+		t.Errorf("shop:db is %s", p.displayState())
 	}
 	l.wantOrders("start_process shop:web on n1")
 }
@@ -401,7 +401,7 @@ func TestPlans(t *testing.T) {
 	first, second := &job{app: app, planned: map[int][]*command{}}, &job{app: app, planned: map[int][]*command{}}
 	s.plan(3, first)
 	s.plan(1, second)
-	if got := slices.Collect(s.jobs()); len(got) != 1 || got[0] != second || !s.busy() {
+	if got := slices.Collect(s.jobs()); len(got) != 1 || got[0] != second || !s.isBusy() {
 		t.Errorf("%d jobs", len(got))
 	}
 	db := l.proc("shop:db")
@@ -504,7 +504,7 @@ func TestOrderHasAnEnd(t *testing.T) {
 	l := operation(t, shopRules, nil, "shop:db")
 	l.ask(StartProcesses{Namespec: "shop:db"})
 	o := l.effects[slices.IndexFunc(l.effects, func(e Effect) bool { _, ok := e.(Send); return ok })].(Send).Order
-	if want := l.c.self.mono(l.now) + orderMargin.Seconds(); o.Until != want {
+	if want := l.c.self.monotonicAt(l.now) + orderMargin.Seconds(); o.Until != want {
 		t.Errorf("it ends at %v, want %v", o.Until, want)
 	}
 	l = slave(t, shopRules, nil, "shop:db")
@@ -534,7 +534,8 @@ func TestOrderHasAnEnd(t *testing.T) {
 		t.Error("taken because of a tick that is as late")
 	}
 	// Some releases send orders without an expiry.
-	if o.Until = 0; !taken() {
+	o.Until = 0
+	if !taken() {
 		t.Error("refused without an end")
 	}
 }

@@ -113,7 +113,7 @@ func (l *lab) report(nick string, programs ...string) Report {
 		Identity:   Identity{Identifier: nick, Nick: nick, Machine: "host of " + nick},
 		Epoch:      nick + "#1",
 		Seq:        10,
-		Consistent: l.c.consistent(),
+		Consistent: l.c.sharedOptions(),
 		Modes:      l.modes(Synchronization, "n1"),
 	}
 	for _, name := range programs {
@@ -163,7 +163,7 @@ func (l *lab) process(nick, namespec string, states ...process.State) {
 		info := stopped(namespec)
 		if p := l.c.find(info.Namespec()); p != nil && p.infos[l.c.byID[nick]] != nil {
 			info = *p.infos[l.c.byID[nick]]
-			info.Change = p.changes() + 1
+			info.Change = p.changeCount() + 1
 		}
 		info.State = s
 		info.Now = 1_700_000_000 + l.now.Sub(labStart).Seconds()

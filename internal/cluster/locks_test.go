@@ -13,7 +13,8 @@ const lockRules = `<application name="shop"><programs>
 	<program name="db"><start_sequence>1</start_sequence><stop_sequence>2</stop_sequence><running_failure_strategy>RESTART_APPLICATION</running_failure_strategy></program>
 	<program name="web"><start_sequence>2</start_sequence><stop_sequence>1</stop_sequence></program></programs></application>`
 
-// locked returns a lab in OPERATION in which shop:db runs on n1 and shop:web on n2, and shop holds its update lock on n2.
+// locked returns a lab in OPERATION in which shop:db runs on n1 and shop:web on n2, and shop holds its
+// update lock on n2.
 func locked(t *testing.T, limit time.Duration) *lab {
 	l := operation(t, lockRules, func(cfg *Config) { cfg.LockLimit = limit }, "shop:db", "shop:web")
 	l.process("n1", "shop:db", process.Starting, process.Running)
@@ -69,8 +70,8 @@ func TestLockLimit(t *testing.T) {
 	if !l.logged("process shop:web on n2: its application still holds an update lock") {
 		t.Errorf("effects %v", l.effects)
 	}
-	if p := l.proc("shop:web"); p.state != process.Running || p.shown() != process.Running {
-		t.Errorf("shop:web is shown %s", p.shown())
+	if p := l.proc("shop:web"); p.state != process.Running || p.displayState() != process.Running {
+		t.Errorf("shop:web is shown %s", p.displayState())
 	}
 	if got := l.orders(); len(got) != 1 || got[0][:len("start_process shop:db")] != "start_process shop:db" {
 		t.Errorf("then %q", got)

@@ -95,7 +95,7 @@ func (p *ProcessView) hasChild() bool {
 func (p *ProcessView) latest() ProcessAt {
 	var last ProcessAt
 	for _, at := range p.Infos {
-		if at.Info.State == p.State && (last.Info == nil || at.Info.later(last.Info)) {
+		if at.Info.State == p.State && (last.Info == nil || at.Info.isNewerThan(last.Info)) {
 			last = at
 		}
 	}
@@ -132,9 +132,9 @@ func (v *View) explainMissing(app *ApplicationView, p *ProcessView) (MissingKind
 	case info.Ends:
 		return MissingLost, "it ran on " + nick + ", which was shut down"
 	case info.State == process.Fatal:
-		return MissingFailed, "it is FATAL on " + nick + ": " + info.failure()
+		return MissingFailed, "it is FATAL on " + nick + ": " + info.failureReason()
 	case info.State == process.Exited || info.State == process.Unknown:
-		return MissingFailed, "it has exited on " + nick + ": " + cmp.Or(info.How, info.failure())
+		return MissingFailed, "it has exited on " + nick + ": " + cmp.Or(info.How, info.failureReason())
 	case neverStarted(info):
 		return MissingNotStarted, "it has not been started since it was configured, or since its node started"
 	case info.Origin == OriginCluster:
@@ -159,7 +159,7 @@ func (a *ApplicationView) blockerOf(p *ProcessView) *ProcessView {
 // user action.
 func (v *View) isRepairing(p *ProcessView) bool {
 	master := v.Master()
-	if master == nil || !v.Self.Modes.State.operating() || !master.Modes.State.operating() {
+	if master == nil || !v.Self.Modes.State.isOperating() || !master.Modes.State.isOperating() {
 		return true
 	}
 	for _, n := range v.Instances {
@@ -202,7 +202,7 @@ func (m *Modes) worksOn(application string) bool {
 
 // jobNames returns the sorted names of the applications for which this node has jobs.
 func (c *Core) jobNames() []string {
-	if !c.starter.busy() && !c.stopper.busy() {
+	if !c.starter.isBusy() && !c.stopper.isBusy() {
 		return nil
 	}
 	var names []string

@@ -8,61 +8,61 @@ import (
 
 // handleNameTaken suspends the local node while another node uses its name, because the peers' data under that
 // name describes the other node.
-func (c *Core) nameTaken(ev NameTaken) {
+func (c *Core) handleNameTaken(ev NameTaken) {
 	reason := ""
 	if ev.There != "" {
 		reason = fmt.Sprintf("its name is in use at %s, and it is at %s", ev.There, ev.Here)
 	}
-	c.standAside(reason)
+	c.setSuspended(reason)
 }
 
 // setSuspended takes the local node out of the cluster for the given reason, or lets it rejoin if the reason is
 // empty. Local processes keep running.
-func (c *Core) standAside(reason string) {
-	if c.aside == reason || !c.self.standing.member() {
+func (c *Core) setSuspended(reason string) {
+	if c.suspendReason == reason || !c.self.availability.isMember() {
 		return
 	}
-	c.aside = reason
+	c.suspendReason = reason
 	if reason == "" {
 		c.log(Warn, "this instance takes part again")
-		c.beginAnew()
+		c.rejoin()
 		return
 	}
 	c.log(Warn, "this instance takes no part: %s", reason)
 	c.abortJobs()
 	c.lost = nil
 	c.setInstance(c.self, InstanceStopped)
-	c.self.trouble = reason
-	c.setAbsence(c.self, Absence{Kind: WasRefused, Reason: reason})
+	c.self.problem = reason
+	c.setDownReason(c.self, Absence{Kind: WasRefused, Reason: reason})
 }
 
 // resolveNickConflict reports whether the discovered node n may use the nick in its Report. If two nodes have
 // the same nick, a configured node keeps it, and otherwise the node that started first. All nodes therefore
 // reach the same result in any order of discovery. The losing node is treated as STOPPED.
-func (c *Core) mayHaveNick(n *node, r *Report) bool {
+func (c *Core) resolveNickConflict(n *node, r *Report) bool {
 	i := slices.IndexFunc(c.nodes, func(m *node) bool { return m != n && m.id.Nick == r.Identity.Nick })
 	if i < 0 {
 		return true
 	}
 	m := c.nodes[i]
-	configured := !m.found && (m != c.self || len(c.cfg.Instances) > 1)
+	configured := !m.isDiscovered && (m != c.self || len(c.cfg.Instances) > 1)
 	switch {
-	case m.forgettable():
-		c.forget(m)
+	case m.canBeForgotten():
+		c.forgetNode(m)
 		return true
-	case configured || beganFirst(m.epoch, m.id.Identifier, r.Epoch, r.Identity.Identifier):
+	case configured || startedFirst(m.epoch, m.id.Identifier, r.Epoch, r.Identity.Identifier):
 		c.setInstance(n, InstanceStopped)
-		n.unheard = true
-		n.rival = m
+		n.isUnresponsive = true
+		n.nickOwner = m
 		n.id.Nick = n.id.Identifier
-		c.setTrouble(n, fmt.Sprintf("its nick %s is that of %s", r.Identity.Nick, m.id.Identifier))
-		c.setAbsence(n, Absence{Kind: WasRefused, Reason: n.trouble})
+		c.setProblem(n, fmt.Sprintf("its nick %s is that of %s", r.Identity.Nick, m.id.Identifier))
+		c.setDownReason(n, Absence{Kind: WasRefused, Reason: n.problem})
 		return false
 	case m == c.self:
-		m.rival = n
-		c.standAside(fmt.Sprintf("its nick %s is that of %s", r.Identity.Nick, n.id.Identifier))
+		m.nickOwner = n
+		c.setSuspended(fmt.Sprintf("its nick %s is that of %s", r.Identity.Nick, n.id.Identifier))
 	default:
-		m.rival = n
+		m.nickOwner = n
 		c.loseContact(m, fmt.Sprintf("its nick is that of %s", n.id.Identifier))
 		m.id.Nick = m.id.Identifier
 	}
@@ -71,20 +71,20 @@ func (c *Core) mayHaveNick(n *node, r *Report) bool {
 
 // startedFirst reports whether the first node started before the second. An epoch is a start time in
 // hexadecimal nanoseconds. A shorter epoch comes from a clock that was not set yet, and counts as later.
-func beganFirst(epoch, identifier, otherEpoch, other string) bool {
+func startedFirst(epoch, identifier, otherEpoch, other string) bool {
 	return cmp.Or(len(otherEpoch)-len(epoch), cmp.Compare(epoch, otherEpoch), cmp.Compare(identifier, other)) < 0
 }
 
 // releaseNick readmits the nodes that were excluded because they had the same nick as a node that is gone.
-func (c *Core) freeNick(gone *node) {
+func (c *Core) releaseNick(gone *node) {
 	for _, n := range c.nodes {
 		switch {
-		case n.rival != gone:
+		case n.nickOwner != gone:
 		case n == c.self:
-			n.rival = nil
-			c.standAside("")
+			n.nickOwner = nil
+			c.setSuspended("")
 		default:
-			n.rival = nil
+			n.nickOwner = nil
 			c.emit(Resync{Identifier: n.id.Identifier})
 		}
 	}

@@ -13,9 +13,9 @@ import (
 const (
 	// handshakeTimeout is how long a peer may take to send its first Report after gossip has seen it. Large clusters
 	// add twice the grace period, because all nodes may request that Report at the same time.
-	checkLimit = 10 * time.Second
+	handshakeTimeout = 10 * time.Second
 	// nodesPerGraceTick is the number of nodes for which timeouts on peers are extended by one tick.
-	crowd = 20
+	nodesPerGraceTick = 20
 )
 
 // node is one member of the cluster (a Supvisors instance) as the local node sees it. The local node has an
@@ -34,7 +34,7 @@ const (
 //     the node's entries in proc.infos.
 type node struct {
 	id Identity
-	// rank is the position of the node in Core.nodes. Forgotten nodes leave gaps.
+	// rank gives the order of the nodes in Core.nodes. Forgotten nodes leave gaps in the numbers.
 	rank  int
 	state InstanceState
 
@@ -47,11 +47,11 @@ type node struct {
 	// place.
 	ownsInstances bool
 	// topologyVersion points to Core.topologyVersion.
-	sights *uint64
+	topologyVersion *uint64
 	// seenRunning and seenUnstable count the entries of modes.Instances that are RUNNING or in a transitional
 	// state.
-	running, wavering int
-	tick              Tick
+	seenRunning, seenUnstable int
+	tick                      Tick
 	// tickAt is the local time at which the node's last tick arrived.
 	tickAt time.Time
 	// clock is the reading of the node's monotonic clock at the local time clockAt.
@@ -64,53 +64,53 @@ type node struct {
 	// locks lists the applications that hold an update lock on the node.
 	locks []string
 	// coreIdentifiers is the node's core_identifiers option, or nil if the node does not send it.
-	core     []string
-	standing Standing
+	coreIdentifiers []string
+	availability    Standing
 	// shutdown is nil unless the node has announced its shutdown or restart.
-	ending *Ending
+	shutdown *Ending
 	// keepsUnmovable is true if the node, while draining, keeps the processes that no other node can run.
-	spares bool
-	drain  *Drain
+	keepsUnmovable bool
+	drain          *Drain
 
 	// isDiscovered is true if the node is not in supvisors_list. Its nick is then known only from its Report.
-	found bool
+	isDiscovered bool
 	// hasJoined is true if the node has been RUNNING since the local node joined the cluster.
-	joined bool
+	hasJoined bool
 	// isInGossip is true while the gossip protocol sees the node as alive.
-	alive bool
+	isInGossip bool
 	// isUnresponsive is true if the local node has stopped waiting for the node's Report. The node then stays
 	// STOPPED until a Report arrives, even if gossip loses it and finds it again.
-	unheard bool
+	isUnresponsive bool
 	// silenceReason is the last known error from fetching the node's Report, or "".
-	silence string
-	// refuses is true if the node rejects the local node as unknown.
-	refuses bool
-	// listens is true if the node still receives the updates of the local node.
-	listens bool
+	silenceReason string
+	// rejectsUs is true if the node rejects the local node as unknown.
+	rejectsUs bool
+	// receivesUs is true if the node still receives the updates of the local node.
+	receivesUs bool
 	// silentEpoch is the epoch in which the node stopped sending updates while it was RUNNING, or "". While it
 	// is set, the node's processes are assumed to be still running.
-	muted string
+	silentEpoch string
 	// hasAnnouncedExit is true if the node announced its exit through gossip.
-	ended bool
+	hasAnnouncedExit bool
 	// lossReason says why contact with the node was last lost.
-	parting string
+	lossReason string
 	// downReason says why the node does not participate in the cluster.
-	absence Absence
+	downReason Absence
 	// upAtShutdown lists the processes that were up on the node when it began to shut down.
-	holding []process.Namespec
+	upAtShutdown []process.Namespec
 	// problem says why the node has no vote in elections. It is empty if the node votes or is simply stopped.
-	trouble string
+	problem string
 	// configMismatch describes the tolerated differences between the node's configuration and the local one.
-	differs string
+	configMismatch string
 	// nickOwner is the other node that has the same nick and keeps it, or nil.
-	rival *node
+	nickOwner *node
 	// hasFailedHandshake is true if the handshake made the node ISOLATED. That isolation ends when gossip loses
 	// the node, because its next run may be configured correctly.
-	refused bool
+	hasFailedHandshake bool
 	// hasIsolatedUs is true if the node has marked the local node as ISOLATED.
-	fences bool
+	hasIsolatedUs bool
 	// isRevoked is true while the node's certificate is revoked, which keeps the node ISOLATED.
-	revoked bool
+	isRevoked bool
 	// load is the sum of the expected_loading of the processes that are up on the node, in percent.
 	load int
 	// processes counts the processes that are up on the node.
@@ -118,29 +118,29 @@ type node struct {
 	// crashes counts the node's processes that are FATAL or have exited unexpectedly.
 	crashes int
 	// checksum is the sum of ProcessInfo.checksum over the node's processes.
-	sum uint64
+	checksum uint64
 	// hasChecksumMismatch is true from a checksum mismatch until the requested full Report arrives.
-	doubted bool
+	hasChecksumMismatch bool
 	// view caches the InstanceView. It is nil if it must be rebuilt.
 	view *InstanceView
 	// handshakeDeadline is when the state CHECKING times out.
-	checkBy time.Time
+	handshakeDeadline time.Time
 }
 
 // setModes replaces the Modes of the node, and reports whether Modes.Instances has changed.
 func (n *node) setModes(m Modes) bool {
-	same := oneMap(n.modes.Instances, m.Instances) || maps.Equal(n.modes.Instances, m.Instances)
+	same := isSameMap(n.modes.Instances, m.Instances) || maps.Equal(n.modes.Instances, m.Instances)
 	n.modes = m
 	n.ownsInstances = false
 	if !same {
-		n.count()
+		n.recountSeenStates()
 	}
 	return !same
 }
 
 // setSeenState updates one entry of a peer's Modes.Instances, and reports whether the entry has changed. The
 // map is copied at most once between two Views.
-func (n *node) see(seen SeenInstance) bool {
+func (n *node) setSeenState(seen SeenInstance) bool {
 	old, known := n.modes.Instances[seen.Identifier]
 	if known && old == seen.State {
 		return false
@@ -155,15 +155,15 @@ func (n *node) see(seen SeenInstance) bool {
 		n.countState(old, -1)
 	}
 	n.countState(seen.State, 1)
-	*n.sights++
+	*n.topologyVersion++
 	return true
 }
 
 // recountSeenStates recomputes seenRunning and seenUnstable after modes.Instances was replaced.
-func (n *node) count() {
-	*n.sights++
-	n.running = 0
-	n.wavering = 0
+func (n *node) recountSeenStates() {
+	*n.topologyVersion++
+	n.seenRunning = 0
+	n.seenUnstable = 0
 	for _, s := range n.modes.Instances {
 		n.countState(s, 1)
 	}
@@ -172,9 +172,9 @@ func (n *node) count() {
 func (n *node) countState(s InstanceState, by int) {
 	switch {
 	case s == InstanceRunning:
-		n.running += by
-	case !s.stable():
-		n.wavering += by
+		n.seenRunning += by
+	case !s.isStable():
+		n.seenUnstable += by
 	}
 }
 
@@ -196,8 +196,8 @@ func (id Identity) sameMachine(other Identity) bool {
 }
 
 func (c *Core) addNode(id Identity) *node {
-	c.sights++
-	n := &node{id: id, rank: c.nextRank(), sights: &c.sights}
+	c.topologyVersion++
+	n := &node{id: id, rank: c.nextRank(), topologyVersion: &c.topologyVersion}
 	c.nodes = append(c.nodes, n)
 	c.byID[id.Identifier] = n
 	c.touchNode(n)
@@ -220,16 +220,16 @@ func (c *Core) setInstance(n *node, s InstanceState) {
 		return
 	}
 	n.state = s
-	n.trouble = ""
+	n.problem = ""
 	c.running = nil
-	c.inSight()
+	c.noteTopologyChange()
 	c.self.setModes(c.self.modes.with(n.id.Identifier, s))
 	if n != c.self && (s == InstanceStopped || s == InstanceIsolated) {
 		n.setModes(Modes{})
 		n.epoch = ""
 		n.seq = 0
 		n.locks = nil
-		n.standing = Serving // The next full Report brings the real availability.
+		n.availability = Serving // The next full Report brings the real availability.
 		if n.forced != nil {
 			n.forced = nil
 			c.refreshForced(n)
@@ -237,22 +237,22 @@ func (c *Core) setInstance(n *node, s InstanceState) {
 	}
 	if s == InstanceRunning {
 		c.setLeft(n, false)
-		n.joined = true
-		c.record(c.partOf(n))
+		n.hasJoined = true
+		c.recordFact(c.participationFact(n))
 	}
 	if s == InstanceChecked {
-		n.absence = Absence{}
+		n.downReason = Absence{}
 	}
 	if s == InstanceChecking {
-		n.checkBy = c.now.Add(checkLimit + 2*c.grace())
-		n.ended = false
-		n.ending = nil
+		n.handshakeDeadline = c.now.Add(handshakeTimeout + 2*c.grace())
+		n.hasAnnouncedExit = false
+		n.shutdown = nil
 	}
 	if s != InstanceRunning && c.self.modes.Master == n.id.Identifier {
 		c.setMaster("")
 	}
-	if !s.active() {
-		c.freeNick(n)
+	if !s.isActive() {
+		c.releaseNick(n)
 	}
 	level := Warn
 	if n == c.self {
@@ -262,7 +262,7 @@ func (c *Core) setInstance(n *node, s InstanceState) {
 	c.touchNode(n)
 }
 
-func (c *Core) peerJoined(ev PeerJoined) {
+func (c *Core) handlePeerJoined(ev PeerJoined) {
 	n := c.byID[ev.Identity.Identifier]
 	if n == nil {
 		if !c.cfg.Discovery {
@@ -270,16 +270,16 @@ func (c *Core) peerJoined(ev PeerJoined) {
 		}
 		ev.Identity.Nick = ev.Identity.Identifier
 		n = c.addNode(ev.Identity)
-		n.found = true
+		n.isDiscovered = true
 		c.self.setModes(c.self.modes.with(n.id.Identifier, InstanceStopped))
 		c.log(Info, "instance %s was discovered", n)
 	}
 	if n == c.self {
 		return
 	}
-	n.alive = true
+	n.isInGossip = true
 	if n.state == InstanceStopped {
-		if !n.unheard {
+		if !n.isUnresponsive {
 			c.setInstance(n, InstanceChecking)
 		}
 	} else if ev.Run != "" && n.epoch != "" && ev.Run != n.epoch {
@@ -287,61 +287,61 @@ func (c *Core) peerJoined(ev PeerJoined) {
 	}
 }
 
-func (c *Core) peerLeft(ev PeerLeft) {
+func (c *Core) handlePeerLeft(ev PeerLeft) {
 	n := c.byID[ev.Identifier]
 	if n == nil || n == c.self {
 		return
 	}
-	n.alive = false
-	n.ended = ev.Ended
+	n.isInGossip = false
+	n.hasAnnouncedExit = ev.Ended
 	if n.state == InstanceChecking && !ev.Ended {
 		// Gossip may repeatedly announce a node that no peer can reach. From here on, only a Report from the
 		// node admits it.
-		c.ignore(n)
+		c.markUnresponsive(n)
 	}
 	c.loseContact(n, ev.Reason)
-	n.fences = false
-	if n.refused {
-		n.refused = false
-		if !n.revoked {
+	n.hasIsolatedUs = false
+	if n.hasFailedHandshake {
+		n.hasFailedHandshake = false
+		if !n.isRevoked {
 			c.setInstance(n, InstanceStopped)
 		}
 	}
-	if ev.Ended && n.state != InstanceFailed && n.absence.Missed() {
-		c.setAbsence(n, Absence{Kind: WasShutDown, Held: n.absence.Held})
+	if ev.Ended && n.state != InstanceFailed && n.downReason.Missed() {
+		c.setDownReason(n, Absence{Kind: WasShutDown, Held: n.downReason.Held})
 	}
 }
 
 // loseContact marks a connected or silent node as FAILED. retireFailedNodes later makes it STOPPED or ISOLATED
 // and handles the loss of its processes.
 func (c *Core) loseContact(n *node, reason string) {
-	if (n.state.active() || n.muted != "") && n.state != InstanceFailed {
+	if (n.state.isActive() || n.silentEpoch != "") && n.state != InstanceFailed {
 		c.log(Warn, "instance %s is lost: %s", n, reason)
-		n.parting = reason
+		n.lossReason = reason
 		c.setInstance(n, InstanceFailed)
 	}
 }
 
 // handlePeerReport applies the full Report of a peer. The first Report of a node in CHECKING serves as the
 // handshake.
-func (c *Core) peerReport(r *Report) {
+func (c *Core) handlePeerReport(r *Report) {
 	n := c.byID[r.Identity.Identifier]
 	if n == nil || n == c.self || n.state == InstanceIsolated || n.state == InstanceFailed {
 		return
 	}
 	if n.state == InstanceStopped {
-		if !n.alive || !n.unheard {
+		if !n.isInGossip || !n.isUnresponsive {
 			return
 		}
-		if n.muted != "" && n.muted != r.Epoch {
-			n.unheard = false
+		if n.silentEpoch != "" && n.silentEpoch != r.Epoch {
+			n.isUnresponsive = false
 			c.loseContact(n, "it was restarted")
 			return
 		}
 		c.setInstance(n, InstanceChecking)
 	}
-	n.unheard = false
-	n.heard()
+	n.isUnresponsive = false
+	n.clearSilence()
 	if n.state != InstanceChecking && n.epoch != r.Epoch {
 		c.loseContact(n, "it was restarted")
 		return
@@ -350,34 +350,34 @@ func (c *Core) peerReport(r *Report) {
 		return
 	}
 	if n.state == InstanceChecking {
-		n.differs = ""
-		if reason := c.unauthorized(r); reason != "" {
+		n.configMismatch = ""
+		if reason := c.checkHandshake(r); reason != "" {
 			c.log(Warn, "instance %s is refused: %s", n, reason)
 			c.loseProcesses(n) // The node may still have processes from before it became unresponsive.
 			c.setInstance(n, InstanceIsolated)
-			n.refused = true
-			n.fences = reason == fenced
-			n.trouble = reason
-			c.setAbsence(n, Absence{Kind: WasRefused, Reason: reason})
+			n.hasFailedHandshake = true
+			n.hasIsolatedUs = reason == reasonFenced
+			n.problem = reason
+			c.setDownReason(n, Absence{Kind: WasRefused, Reason: reason})
 			return
 		}
-		if n.found && !c.mayHaveNick(n, r) {
+		if n.isDiscovered && !c.resolveNickConflict(n, r) {
 			return
 		}
 	}
-	if n.found {
+	if n.isDiscovered {
 		n.id.Nick = r.Identity.Nick
 	}
-	n.core = r.Core
-	if n.state == InstanceChecking && r.Core != nil && !slices.Equal(r.Core, c.self.core) {
+	n.coreIdentifiers = r.Core
+	if n.state == InstanceChecking && r.Core != nil && !slices.Equal(r.Core, c.self.coreIdentifiers) {
 		text := fmt.Sprintf("other core_identifiers: %q here and %q there; those of the smallest nick count",
-			c.self.core, r.Core)
+			c.self.coreIdentifiers, r.Core)
 		c.log(Warn, "instance %s has %s", n, text)
-		n.differs = strings.TrimPrefix(n.differs+"; "+text, "; ")
+		n.configMismatch = strings.TrimPrefix(n.configMismatch+"; "+text, "; ")
 	}
 	n.epoch = r.Epoch
 	n.seq = r.Seq
-	n.muted = ""
+	n.silentEpoch = ""
 	n.id.Stereotypes = r.Identity.Stereotypes
 	n.id.Machine = r.Identity.Machine
 	n.id.Network = r.Identity.Network
@@ -385,19 +385,19 @@ func (c *Core) peerReport(r *Report) {
 	n.localTick = c.self.tick
 	n.setTick(r.Tick, c.now, n.state == InstanceChecking)
 	c.setModes(n, r.Modes)
-	c.tellDoubts(n, r.Processes)
+	c.logMismatches(n, r.Processes)
 	c.replaceProcesses(n, r.Processes)
 	n.forced = slices.Clone(r.Forced)
 	n.locks = slices.Clone(r.Locks)
-	n.spares = r.Spares
+	n.keepsUnmovable = r.Spares
 	n.drain = r.Drain
-	c.setStanding(n, r.Standing)
-	c.setEnding(n, r.Ending)
+	c.setAvailability(n, r.Standing)
+	c.setShutdown(n, r.Ending)
 	c.refreshForced(n)
 	if n.state == InstanceChecking {
 		c.setInstance(n, InstanceChecked)
 	}
-	c.learnDone()
+	c.mergeDone()
 	c.mergeRecords(r.Records)
 	c.deriveRecords(n)
 	c.touchNode(n)
@@ -405,15 +405,15 @@ func (c *Core) peerReport(r *Report) {
 
 // reasonFenced is the reason for rejecting a peer that has isolated the local node. While such a peer is alive,
 // the local node must not form a cluster of its own.
-const fenced = "it has isolated this instance"
+const reasonFenced = "it has isolated this instance"
 
 // checkHandshake returns why the sender of a Report must be isolated, or "" if it may join.
-func (c *Core) unauthorized(r *Report) string {
+func (c *Core) checkHandshake(r *Report) string {
 	isolated := ""
 	if r.Modes.Instances[c.cfg.Self] == InstanceIsolated {
-		isolated = fenced
+		isolated = reasonFenced
 	}
-	mine, theirs := c.consistent(), r.Consistent
+	mine, theirs := c.sharedOptions(), r.Consistent
 	var diff []string
 	for _, o := range []struct {
 		name         string
@@ -436,14 +436,14 @@ func (c *Core) unauthorized(r *Report) string {
 		return text
 	}
 	n := c.byID[r.Identity.Identifier]
-	n.differs = text
+	n.configMismatch = text
 	c.log(Warn, "instance %s: %s", n, text)
 	return isolated
 }
 
 // handlePeerDelta applies one change of a peer's Report. If a sequence number was skipped, it requests the full
 // Report instead.
-func (c *Core) peerDelta(ev PeerDelta) {
+func (c *Core) handlePeerDelta(ev PeerDelta) {
 	n := c.byID[ev.Identifier]
 	if n == nil || n == c.self || n.epoch != ev.Epoch || n.state != InstanceChecked && n.state != InstanceRunning {
 		return
@@ -458,10 +458,10 @@ func (c *Core) peerDelta(ev PeerDelta) {
 		return
 	}
 	n.seq = ev.Seq
-	n.heard()
+	n.clearSilence()
 	d := &ev.Delta
 	if d.Instance != nil {
-		c.modesChanged(n, n.see(*d.Instance))
+		c.handleModesChange(n, n.setSeenState(*d.Instance))
 	} else if m, ok := d.ModesAfter(n.modes); ok {
 		c.setModes(n, m)
 	}
@@ -469,62 +469,62 @@ func (c *Core) peerDelta(ev PeerDelta) {
 	case d.Tick != nil:
 		n.localTick = c.self.tick
 		n.setTick(*d.Tick, c.now, false)
-		c.compareSum(n, d.Tick.Sum)
+		c.verifyChecksum(n, d.Tick.Sum)
 		c.confirmOverlaps(n)
 		c.touchNode(n)
 	case d.Process != nil:
 		info := *d.Process
 		c.observeChange(n, &info)
-		c.processEvent(n, &info)
+		c.handleProcessChange(n, &info)
 	case d.Ended != nil:
 		info := *d.Ended
-		c.processEvent(n, &info)
+		c.handleProcessChange(n, &info)
 	case d.Records != nil:
 		c.mergeRecords(d.Records)
 	case d.Ending != nil:
-		c.setEnding(n, d.Ending)
+		c.setShutdown(n, d.Ending)
 	case d.Removed != nil:
 		c.removeProcess(n, *d.Removed)
 	case d.Locks != nil:
 		n.locks = slices.Clone(*d.Locks)
 		c.touchNode(n)
 	case d.Spares != nil:
-		n.spares = *d.Spares
+		n.keepsUnmovable = *d.Spares
 		n.drain = d.Drain
 		c.touchNode(n)
 	case d.Standing != nil:
-		c.setStanding(n, *d.Standing)
+		c.setAvailability(n, *d.Standing)
 	case d.Forced != nil:
 		n.forced = mergeForced(n.forced, *d.Forced)
-		c.refresh(c.find(d.Forced.Namespec))
+		c.refreshProcess(c.find(d.Forced.Namespec))
 	}
 }
 
 // setModes stores the Modes that a peer has published and reacts to the change.
-func (c *Core) setModes(n *node, m Modes) { c.modesChanged(n, n.setModes(m)) }
+func (c *Core) setModes(n *node, m Modes) { c.handleModesChange(n, n.setModes(m)) }
 
 // handleModesChange reacts to new Modes of a peer. It marks the peer as FAILED if the peer has isolated the
 // local node.
-func (c *Core) modesChanged(n *node, seesOthers bool) {
-	if seesOthers {
-		c.inSight()
+func (c *Core) handleModesChange(n *node, topologyChanged bool) {
+	if topologyChanged {
+		c.noteTopologyChange()
 	}
-	c.hearLeft(n.modes)
+	c.mergeLeft(n.modes)
 	if n.modes.Instances[c.cfg.Self] == InstanceIsolated && (n.state == InstanceChecked || n.state == InstanceRunning) {
 		c.log(Warn, "instance %s has isolated this one", n)
-		n.parting = fenced
+		n.lossReason = reasonFenced
 		c.setInstance(n, InstanceFailed)
 	}
 	c.touchNode(n)
 }
 
 // hasJoiningNodes reports whether any node has passed the handshake and is waiting to be admitted.
-func (c *Core) newcomers() bool {
+func (c *Core) hasJoiningNodes() bool {
 	return slices.ContainsFunc(c.nodes, func(n *node) bool { return n.state == InstanceChecked })
 }
 
 // admitCheckedNodes makes the nodes that have passed the handshake RUNNING.
-func (c *Core) activate() {
+func (c *Core) admitCheckedNodes() {
 	for _, n := range c.nodes {
 		if n.state == InstanceChecked {
 			c.setInstance(n, InstanceRunning)
@@ -534,47 +534,47 @@ func (c *Core) activate() {
 
 // retireFailedNodes moves the FAILED nodes to STOPPED or ISOLATED and returns them. It records their lost
 // processes for the Master. It also ends the handshakes that have timed out.
-func (c *Core) invalidate() []*node {
+func (c *Core) retireFailedNodes() []*node {
 	var gone []*node
 	for _, n := range c.nodes {
 		switch {
-		case n.state == InstanceChecking && !n.checkBy.After(c.now) && n != c.self:
+		case n.state == InstanceChecking && !n.handshakeDeadline.After(c.now) && n != c.self:
 			c.log(Warn, "instance %s did not report in time", n)
-			c.ignore(n)
+			c.markUnresponsive(n)
 		case n.state == InstanceFailed:
 			gone = append(gone, n)
 		}
 	}
 	for _, n := range gone {
 		// A node that announced its withdrawal has left on purpose.
-		if !n.standing.member() {
+		if !n.availability.isMember() {
 			c.setLeft(n, true)
 		}
-		forget := n.standing == Gone && n.found && !n.revoked
+		forget := n.availability == Gone && n.isDiscovered && !n.isRevoked
 		// auto_fence depends on the local cluster state. Supvisors uses the Master's state, which is unknown if
 		// the lost node was the Master.
-		fence := n.revoked || n.modes.Instances[c.cfg.Self] == InstanceIsolated ||
-			c.cfg.AutoFence && c.state().working() && !c.hasLeft(n) && n.rival == nil
+		fence := n.isRevoked || n.modes.Instances[c.cfg.Self] == InstanceIsolated ||
+			c.cfg.AutoFence && c.state().isWorking() && !c.hasLeft(n) && n.nickOwner == nil
 		state := InstanceStopped
 		if fence {
 			state = InstanceIsolated
 		}
-		n.fences = n.modes.Instances[c.cfg.Self] == InstanceIsolated
-		absence := c.whyGone(n, fence)
+		n.hasIsolatedUs = n.modes.Instances[c.cfg.Self] == InstanceIsolated
+		absence := c.deriveDownReason(n, fence)
 		if absence.Missed() {
-			c.freeze(n)
+			c.freezeProcessesOf(n)
 		}
 		c.loseProcesses(n)
 		c.setInstance(n, state)
-		c.depart(n, absence)
+		c.recordDeparture(n, absence)
 		c.relayRecords(n)
 		switch {
 		case forget:
-			c.forget(n)
-		case n.revoked:
-			n.trouble = revoked
+			c.forgetNode(n)
+		case n.isRevoked:
+			n.problem = reasonRevoked
 		case state == InstanceStopped:
-			c.greet(n)
+			c.startHandshake(n)
 		}
 	}
 	return gone

@@ -66,18 +66,18 @@ func TestDeltaKinds(t *testing.T) {
 	m := l.modes(Operation, "n1")
 	m.Starting = true
 	l.peerModes("n2", m)
-	if !n2.modes.Starting || !l.c.clusterBusy() {
+	if !n2.modes.Starting || !l.c.isClusterBusy() {
 		t.Errorf("modes are %+v", n2.modes)
 	}
 	ns := process.ParseNamespec("shop:db")
 	l.delta("n2", Delta{Forced: &Forced{Namespec: ns, State: process.Fatal, Reason: "because", Since: 1}})
-	if p := l.proc("shop:db"); p.shown() != process.Fatal || p.state != process.Stopped ||
+	if p := l.proc("shop:db"); p.displayState() != process.Fatal || p.state != process.Stopped ||
 		p.forced.Reason != "because" {
-		t.Errorf("shown %s, really %s", p.shown(), p.state)
+		t.Errorf("shown %s, really %s", p.displayState(), p.state)
 	}
 	l.delta("n2", Delta{Forced: &Forced{Namespec: ns, State: process.Unknown}})
-	if p := l.proc("shop:db"); p.shown() != process.Stopped {
-		t.Errorf("still shown %s", p.shown())
+	if p := l.proc("shop:db"); p.displayState() != process.Stopped {
+		t.Errorf("still shown %s", p.displayState())
 	}
 	l.delta("n2", Delta{Forced: &Forced{Namespec: process.ParseNamespec("what:ever"), State: process.Fatal}})
 	l.delta("n2", Delta{Removed: &ns})
@@ -107,11 +107,11 @@ func TestForcedNewest(t *testing.T) {
 	}
 	l.step(PeerLeft{Identifier: "n3", Reason: "gone"})
 	if p := l.proc("shop:db"); p.forced == nil || p.forced.Reason != "older" {
-		t.Errorf("shown %s", p.shown())
+		t.Errorf("shown %s", p.displayState())
 	}
 	l.step(PeerLeft{Identifier: "n2", Reason: "gone"})
 	if p := l.proc("shop:db"); p.forced != nil {
-		t.Errorf("still shown %s", p.shown())
+		t.Errorf("still shown %s", p.displayState())
 	}
 }
 
@@ -309,7 +309,7 @@ func TestHandshake(t *testing.T) {
 	see()
 	l.step(PeerJoined{Identity: Identity{Identifier: "n2", Nick: "n2"}})
 	see()
-	l.wait(checkLimit - time.Second)
+	l.wait(handshakeTimeout - time.Second)
 	see()
 	l.wait(time.Second)
 	see()
@@ -393,10 +393,10 @@ func TestOwnReport(t *testing.T) {
 		r.Processes[0].State != process.Starting {
 		t.Errorf("%+v", r)
 	}
-	if !reflect.DeepEqual(r.Modes, l.c.shared) || r.Consistent != l.c.consistent() || r.Tick != l.c.self.tick {
+	if !reflect.DeepEqual(r.Modes, l.c.sharedModes) || r.Consistent != l.c.sharedOptions() || r.Tick != l.c.self.tick {
 		t.Errorf("%+v", r)
 	}
-	l.c.force(l.proc("shop:db"), process.Fatal, "because")
+	l.c.forceState(l.proc("shop:db"), process.Fatal, "because")
 	if r := l.c.Report(); len(r.Forced) != 1 || !strings.Contains(r.Forced[0].Reason, "because") {
 		t.Errorf("%+v", r.Forced)
 	}

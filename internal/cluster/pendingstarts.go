@@ -8,21 +8,21 @@ import (
 
 // longPendingList is the length of Modes.PendingStarts above which peers receive only the removed entries.
 // Sending the whole list after each start would cause quadratic traffic.
-const longOwed = 2 * maxTurns
+const longPendingList = 2 * maxOrdersInFlight
 
 // collectPendingStarts returns the processes that the local node has yet to start. An application that
 // DISTRIBUTION is starting appears as its placeholder. Each returned process is marked with a new pendingRound.
-func (c *Core) owed() (procs []*proc) {
-	c.round++
-	procs = slices.Grow(procs, len(c.owing))
+func (c *Core) collectPendingStarts() (procs []*proc) {
+	c.pendingRound++
+	procs = slices.Grow(procs, len(c.sharedPendingStarts))
 	add := func(p *proc) {
-		if p.round != c.round {
-			p.round = c.round
+		if p.pendingRound != c.pendingRound {
+			p.pendingRound = c.pendingRound
 			procs = append(procs, p)
 		}
 	}
 	for _, l := range c.lost {
-		if l.owed {
+		if l.isPendingStart {
 			add(l.proc)
 		}
 	}
@@ -31,19 +31,19 @@ func (c *Core) owed() (procs []*proc) {
 			add(r.proc)
 			continue
 		}
-		for _, p := range r.app.sequenced() {
+		for _, p := range r.app.sequencedProcs() {
 			add(p)
 		}
 	}
-	if !c.starter.busy() {
+	if !c.starter.isBusy() {
 		return procs
 	}
 	for j := range c.starter.jobs() {
 		for cmd := range j.commands() {
 			switch {
 			case cmd.cause.Why == BySequence:
-				add(j.app.rest)
-			case !cmd.begun:
+				add(j.app.placeholder)
+			case !cmd.hasStarted:
 				add(cmd.proc)
 			}
 		}
@@ -51,7 +51,7 @@ func (c *Core) owed() (procs []*proc) {
 	return procs
 }
 
-func (c *Core) owedNames() []process.Namespec { return namesOf(c.owed()) }
+func (c *Core) pendingStartNames() []process.Namespec { return namesOf(c.collectPendingStarts()) }
 
 func namesOf(procs []*proc) (names []process.Namespec) {
 	names = slices.Grow(names, len(procs))
@@ -63,26 +63,26 @@ func namesOf(procs []*proc) (names []process.Namespec) {
 
 // updatePendingStarts returns the new value of Modes.PendingStarts, given the value that was last shared. A
 // long list that has only lost entries keeps its order, so that the change can be sent as Delta.ResolvedStarts.
-func (c *Core) owedAfter(told []process.Namespec) []process.Namespec {
-	procs := c.owed()
-	paid := func(p *proc) bool { return p.round != c.round }
-	if len(told) > longOwed && len(told) == len(c.owing) {
-		c.owing = slices.DeleteFunc(c.owing, paid)
-		if len(c.owing) == len(procs) {
-			if len(procs) == len(told) {
-				return told
+func (c *Core) updatePendingStarts(shared []process.Namespec) []process.Namespec {
+	procs := c.collectPendingStarts()
+	resolved := func(p *proc) bool { return p.pendingRound != c.pendingRound }
+	if len(shared) > longPendingList && len(shared) == len(c.sharedPendingStarts) {
+		c.sharedPendingStarts = slices.DeleteFunc(c.sharedPendingStarts, resolved)
+		if len(c.sharedPendingStarts) == len(procs) {
+			if len(procs) == len(shared) {
+				return shared
 			}
-			return namesOf(c.owing)
+			return namesOf(c.sharedPendingStarts)
 		}
 	}
-	c.owing = procs
+	c.sharedPendingStarts = procs
 	return namesOf(procs)
 }
 
 // resolvedStarts returns the entries that were removed from a long list of pending starts. It returns nil if
 // the whole list should be sent: the list is short, has lost many entries, or has changed in another way.
-func paidOf(before, after []process.Namespec) (paid []process.Namespec) {
-	if len(after) <= longOwed {
+func resolvedStarts(before, after []process.Namespec) (resolved []process.Namespec) {
+	if len(after) <= longPendingList {
 		return nil
 	}
 	for _, ns := range before {
@@ -90,13 +90,13 @@ func paidOf(before, after []process.Namespec) (paid []process.Namespec) {
 			after = after[1:]
 			continue
 		}
-		paid = append(paid, ns)
-		if len(paid) > longOwed {
+		resolved = append(resolved, ns)
+		if len(resolved) > longPendingList {
 			return nil
 		}
 	}
 	if len(after) > 0 {
 		return nil
 	}
-	return paid
+	return resolved
 }

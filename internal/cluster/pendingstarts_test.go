@@ -14,7 +14,7 @@ func TestLongOwed(t *testing.T) {
 	l, names := largeStart(t, 1000)
 	known, sent := l.c.Report().Modes, 0
 	for i, name := range names {
-		l.now = l.now.Add(gatherTime)
+		l.now = l.now.Add(batchInterval)
 		l.process("n3", name, process.Starting)
 		for _, e := range l.effects {
 			if share, is := e.(Share); is {

@@ -15,38 +15,38 @@ const maxLoad = 100
 
 // candidate is a node that can run a process. Its loads include the starts that are placed but not yet running.
 type candidate struct {
-	node         *node
-	machine, own int
-	processes    int // processes counts the running and the requested processes on the node.
+	node               *node
+	hostLoad, nodeLoad int
+	processes          int // processes counts the running and the requested processes on the node.
 }
 
 // rejections lists why nodes were not chosen, for the error message if no node is left.
-type refusals []refusal
+type rejections []rejection
 
-type refusal struct {
-	node *node
-	why  string
+type rejection struct {
+	node   *node
+	reason string
 	// hasSharedHost is true if other nodes on the same host contribute to the load that caused the rejection.
-	shared bool
+	hasSharedHost bool
 }
 
-func (r *refusals) add(n *node, why string) { *r = append(*r, refusal{node: n, why: why}) }
+func (r *rejections) add(n *node, reason string) { *r = append(*r, rejection{node: n, reason: reason}) }
 
-func (r refusals) String() string {
+func (r rejections) String() string {
 	if len(r) == 0 {
 		return "no instance is allowed by the rules"
 	}
 	texts := make([]string, len(r))
-	for i, no := range r {
-		texts[i] = no.node.id.Nick + ": " + no.why
+	for i, rejected := range r {
+		texts[i] = rejected.node.id.Nick + ": " + rejected.reason
 	}
 	return strings.Join(texts, "; ")
 }
 
 // explain is like String, but adds a note if a load includes other nodes of the host. Other output shows users
 // only the load per node.
-func (r refusals) explain() string {
-	if slices.ContainsFunc(r, func(no refusal) bool { return no.shared }) {
+func (r rejections) explain() string {
+	if slices.ContainsFunc(r, func(rejected rejection) bool { return rejected.hasSharedHost }) {
 		return r.String() + "; this is the load of the host, which its nodes share"
 	}
 	return r.String()
@@ -59,17 +59,17 @@ func (c *Core) runningFilter(n *node) string {
 	if n.state != InstanceRunning {
 		return "it is " + n.state.String()
 	}
-	if n.ending != nil {
-		return n.ending.String()
+	if n.shutdown != nil {
+		return n.shutdown.String()
 	}
-	if n.standing != Serving {
-		return "it is " + n.standing.String()
+	if n.availability != Serving {
+		return "it is " + n.availability.String()
 	}
 	return ""
 }
 
 // configuredFilter accepts the nodes on which the process is configured and enabled.
-func knowsFilter(p *proc) filter {
+func configuredFilter(p *proc) filter {
 	return func(n *node) string {
 		switch info := p.infos[n]; {
 		case info == nil:
@@ -83,45 +83,47 @@ func knowsFilter(p *proc) filter {
 
 // chooseNode returns the best node for the strategy among those that pass the filters and have room for the
 // additional load, or nil. It also returns why nodes were rejected.
-func (c *Core) choose(nodes []*node, strategy rules.StartingStrategy, load int, filters ...filter) (*node, refusals) {
+func (c *Core) chooseNode(
+	nodes []*node, strategy rules.StartingStrategy, load int, filters ...filter,
+) (*node, rejections) {
 	requested := c.requestedLoads()
 	var starts map[*node]int
 	if strategy == rules.LessLoaded || strategy == rules.LessLoadedNode {
 		starts = c.requestedStarts()
 	}
-	var no refusals
+	var rejected rejections
 	var list []candidate
 	for _, n := range nodes {
-		if why := firstRefusal(n, filters); why != "" {
-			no.add(n, why)
+		if reason := firstRejection(n, filters); reason != "" {
+			rejected.add(n, reason)
 			continue
 		}
-		cand := candidate{node: n, machine: c.machineLoad(n, requested), own: n.load + requested[n]}
+		cand := candidate{node: n, hostLoad: c.machineLoad(n, requested), nodeLoad: n.load + requested[n]}
 		cand.processes = n.processes + starts[n]
 		if strategy == rules.Local && n != c.self {
-			no.add(n, "it is not the local instance")
+			rejected.add(n, "it is not the local instance")
 			continue
 		}
-		if cand.machine+load > maxLoad {
-			no = append(no, refusal{
-				node:   n,
-				why:    fmt.Sprintf("load %d+%d is over %d", cand.machine, load, maxLoad),
-				shared: cand.machine > cand.own,
+		if cand.hostLoad+load > maxLoad {
+			rejected = append(rejected, rejection{
+				node:          n,
+				reason:        fmt.Sprintf("load %d+%d is over %d", cand.hostLoad, load, maxLoad),
+				hasSharedHost: cand.hostLoad > cand.nodeLoad,
 			})
 			continue
 		}
 		list = append(list, cand)
 	}
 	if len(list) == 0 {
-		return nil, no
+		return nil, rejected
 	}
-	return list[best(list, strategy)].node, no
+	return list[bestCandidate(list, strategy)].node, rejected
 }
 
-func firstRefusal(n *node, filters []filter) string {
+func firstRejection(n *node, filters []filter) string {
 	for _, f := range filters {
-		if why := f(n); why != "" {
-			return why
+		if reason := f(n); reason != "" {
+			return reason
 		}
 	}
 	return ""
@@ -130,10 +132,12 @@ func firstRefusal(n *node, filters []filter) string {
 // bestCandidate returns the index of the candidate that Supvisors' starting strategy prefers. With the
 // LESS_LOADED strategies, a tie goes to the node with the fewest processes, which also spreads programs without
 // expected_loading, and then to the first node. With the MOST_LOADED strategies, a tie goes to the last node.
-func best(list []candidate, strategy rules.StartingStrategy) int {
-	byOwn := func(a, b candidate) int { return cmp.Or(cmp.Compare(a.own, b.own), cmp.Compare(a.machine, b.machine)) }
+func bestCandidate(list []candidate, strategy rules.StartingStrategy) int {
+	byNodeLoad := func(a, b candidate) int {
+		return cmp.Or(cmp.Compare(a.nodeLoad, b.nodeLoad), cmp.Compare(a.hostLoad, b.hostLoad))
+	}
 	byMachine := func(a, b candidate) int {
-		return cmp.Or(cmp.Compare(a.machine, b.machine), cmp.Compare(a.own, b.own))
+		return cmp.Or(cmp.Compare(a.hostLoad, b.hostLoad), cmp.Compare(a.nodeLoad, b.nodeLoad))
 	}
 	pickBest := func(better func(a, b candidate) bool) int {
 		found := 0
@@ -146,9 +150,9 @@ func best(list []candidate, strategy rules.StartingStrategy) int {
 	}
 	switch strategy {
 	case rules.LessLoaded:
-		return pickBest(func(a, b candidate) bool { return cmp.Or(byOwn(a, b), a.processes-b.processes) < 0 })
+		return pickBest(func(a, b candidate) bool { return cmp.Or(byNodeLoad(a, b), a.processes-b.processes) < 0 })
 	case rules.MostLoaded:
-		return pickBest(func(a, b candidate) bool { return byOwn(a, b) >= 0 })
+		return pickBest(func(a, b candidate) bool { return byNodeLoad(a, b) >= 0 })
 	case rules.LessLoadedNode:
 		return pickBest(func(a, b candidate) bool { return cmp.Or(byMachine(a, b), a.processes-b.processes) < 0 })
 	case rules.MostLoadedNode:
@@ -214,7 +218,7 @@ func (c *Core) applicationNodes(app *application) []*node {
 }
 
 // possibleNodes returns the nodes that the identifiers rule allows for a process.
-func (c *Core) possible(p *proc) []*node {
+func (c *Core) possibleNodes(p *proc) []*node {
 	if p.rules.Identifiers.At || p.rules.Identifiers.Hash {
 		if p.assigned == nil {
 			return nil
@@ -226,27 +230,27 @@ func (c *Core) possible(p *proc) []*node {
 
 // placeStart returns the node for a start, or nil and the reasons. If the application stays together, the
 // command either has a reserved node already or is placed within job.chosenNodes.
-func (c *Core) place(j *job, cmd *command) (*node, refusals) {
+func (c *Core) placeStart(j *job, cmd *command) (*node, rejections) {
 	p := cmd.proc
 	strategy := cmd.strategy
-	nodes := c.possible(cmd.proc)
-	if j.together() {
+	nodes := c.possibleNodes(cmd.proc)
+	if j.staysTogether() {
 		strategy = j.strategy
-		nodes = j.among
+		nodes = j.chosenNodes
 		if len(nodes) == 0 {
-			return nil, j.refused
+			return nil, j.rejected
 		}
 	}
 	if n := cmd.node; n != nil {
-		if why := firstRefusal(n, []filter{triedFilter(cmd), c.runningFilter, knowsFilter(p)}); why != "" {
-			return nil, refusals{{node: n, why: why}}
+		if reason := firstRejection(n, []filter{triedFilter(cmd), c.runningFilter, configuredFilter(p)}); reason != "" {
+			return nil, rejections{{node: n, reason: reason}}
 		}
 		return n, nil
 	}
 	if cmd.cause.Why == ByRollout {
 		nodes = j.restrict(nodes)
 	}
-	return c.choose(nodes, strategy, p.rules.ExpectedLoad, triedFilter(cmd), c.runningFilter, knowsFilter(p))
+	return c.chooseNode(nodes, strategy, p.rules.ExpectedLoad, triedFilter(cmd), c.runningFilter, configuredFilter(p))
 }
 
 // restrict filters nodes by the job's onlyOn setting.
@@ -258,50 +262,51 @@ func (j *job) restrict(nodes []*node) []*node {
 }
 
 // staysTogether reports whether the job must keep its application on one node or host.
-func (j *job) together() bool { return j.spread != rules.AllInstances }
+func (j *job) staysTogether() bool { return j.distribution != rules.AllInstances }
 
 // placeTogether runs before the first start of a job whose application stays together. It chooses the node
 // (SINGLE_INSTANCE) or the nodes of one host (SINGLE_NODE) with room for the whole start sequence, and reserves
 // a node for each planned command.
 func (c *Core) placeTogether(j *job) {
 	if j.app.rules.Managed {
-		j.spread = j.app.rules.Distribution
+		j.distribution = j.app.rules.Distribution
 	}
-	if !j.together() {
+	if !j.staysTogether() {
 		return
 	}
-	j.among, j.refused = c.nodesTogether(j)
-	if len(j.among) == 0 {
-		c.log(Warn, "application %s: no instance can bear all of it (%s)", j.app.name, j.refused)
+	j.chosenNodes, j.rejected = c.nodesTogether(j)
+	if len(j.chosenNodes) == 0 {
+		c.log(Warn, "application %s: no instance can bear all of it (%s)", j.app.name, j.rejected)
 	}
 	for cmd := range j.commands() {
 		cmd.node = nil
 		// A running process gets no reservation. If it exits before its turn, it is placed in the remaining
 		// capacity.
 		if !cmd.proc.state.IsRunning() {
-			cmd.node, _ = c.choose(j.restrict(j.among), j.strategy, cmd.proc.rules.ExpectedLoad,
-				triedFilter(cmd), c.runningFilter, knowsFilter(cmd.proc))
+			cmd.node, _ = c.chooseNode(j.restrict(j.chosenNodes), j.strategy, cmd.proc.rules.ExpectedLoad,
+				triedFilter(cmd), c.runningFilter, configuredFilter(cmd.proc))
 		}
 	}
 }
 
-func (c *Core) nodesTogether(j *job) ([]*node, refusals) {
+func (c *Core) nodesTogether(j *job) ([]*node, rejections) {
 	load := 0
-	for _, p := range j.app.sequenced() {
+	for _, p := range j.app.sequencedProcs() {
 		if !p.state.IsRunning() {
 			load += p.rules.ExpectedLoad
 		}
 	}
 	nodes := c.applicationNodes(j.app)
-	known := c.wholeFilter(j.app)
-	if j.spread == rules.SingleNode {
+	known := c.allProcessesFilter(j.app)
+	if j.distribution == rules.SingleNode {
 		known = c.machineFilter(j.app, nodes)
 	}
-	n, no := c.choose(j.restrict(c.joined(j, nodes)), j.strategy, load, j.untriedFilter, c.runningFilter, known)
+	n, rejected := c.chooseNode(j.restrict(c.colocatedNodes(j, nodes)), j.strategy, load, j.untriedFilter,
+		c.runningFilter, known)
 	if n == nil {
-		return nil, no
+		return nil, rejected
 	}
-	if j.spread == rules.SingleInstance {
+	if j.distribution == rules.SingleInstance {
 		return []*node{n}, nil
 	}
 	return slices.DeleteFunc(slices.Clone(nodes), func(m *node) bool { return !n.sharesMachine(m) }), nil
@@ -309,14 +314,14 @@ func (c *Core) nodesTogether(j *job) ([]*node, refusals) {
 
 // colocatedNodes returns the given nodes on which the application already runs, or for SINGLE_NODE those on the
 // same host. If there are no such nodes, it returns all given nodes.
-func (c *Core) joined(j *job, nodes []*node) []*node {
+func (c *Core) colocatedNodes(j *job, nodes []*node) []*node {
 	var there []*node
 	for _, p := range j.app.procs {
-		there = append(there, p.up()...)
+		there = append(there, p.upNodes()...)
 	}
 	with := slices.DeleteFunc(slices.Clone(nodes), func(n *node) bool {
 		return c.runningFilter(n) != "" || !slices.ContainsFunc(there, func(m *node) bool {
-			return m == n || j.spread == rules.SingleNode && m.sharesMachine(n)
+			return m == n || j.distribution == rules.SingleNode && m.sharesMachine(n)
 		})
 	})
 	if len(with) == 0 {
@@ -329,8 +334,8 @@ func (c *Core) joined(j *job, nodes []*node) []*node {
 // already started there are started again.
 func (c *Core) moveTogether(gone *node) {
 	for _, j := range c.starter.current {
-		if !j.together() || !slices.Contains(j.among, gone) ||
-			slices.ContainsFunc(j.among, func(n *node) bool { return n.state == InstanceRunning }) {
+		if !j.staysTogether() || !slices.Contains(j.chosenNodes, gone) ||
+			slices.ContainsFunc(j.chosenNodes, func(n *node) bool { return n.state == InstanceRunning }) {
 			continue
 		}
 		lost := slices.DeleteFunc(j.started, func(cmd *command) bool {
@@ -344,7 +349,7 @@ func (c *Core) moveTogether(gone *node) {
 		j.current = nil
 		for cmd := range j.commands() {
 			cmd.node = nil
-			cmd.begun = false
+			cmd.hasStarted = false
 			cmd.deadline = noDeadline
 		}
 		c.log(Info, "application %s starts elsewhere: %s is lost", j.app.name, gone)
@@ -353,11 +358,11 @@ func (c *Core) moveTogether(gone *node) {
 }
 
 // allProcessesFilter accepts the nodes on which all processes of an application are configured and enabled.
-func (c *Core) wholeFilter(app *application) filter {
+func (c *Core) allProcessesFilter(app *application) filter {
 	return func(n *node) string {
 		for _, p := range app.procs {
-			if why := knowsFilter(p)(n); why != "" {
-				return why
+			if reason := configuredFilter(p)(n); reason != "" {
+				return reason
 			}
 		}
 		return ""
@@ -369,7 +374,7 @@ func (c *Core) machineFilter(app *application, nodes []*node) filter {
 	return func(n *node) string {
 		for _, p := range app.procs {
 			if !slices.ContainsFunc(nodes, func(m *node) bool {
-				return n.sharesMachine(m) && knowsFilter(p)(m) == ""
+				return n.sharesMachine(m) && configuredFilter(p)(m) == ""
 			}) {
 				return "its machine does not know " + p.ns.String()
 			}
@@ -432,8 +437,8 @@ func (c *Core) pickAny(match func(string) bool, strategy rules.StartingStrategy)
 			if p.state.IsRunning() || p.state == process.Stopping || !match(p.ns.String()) {
 				continue
 			}
-			if n, _ := c.choose(c.possible(p), strategy, p.rules.ExpectedLoad, c.runningFilter,
-				knowsFilter(p)); n != nil {
+			if n, _ := c.chooseNode(c.possibleNodes(p), strategy, p.rules.ExpectedLoad, c.runningFilter,
+				configuredFilter(p)); n != nil {
 				return p
 			}
 		}

@@ -31,10 +31,10 @@ func TestBest(t *testing.T) {
 	} {
 		var list []candidate
 		for _, l := range c.loads {
-			list = append(list, candidate{own: l.own, machine: l.machine})
+			list = append(list, candidate{nodeLoad: l.own, hostLoad: l.machine})
 		}
 		for strategy, want := range c.want {
-			if got := best(list, rules.StartingStrategy(strategy)); got != want {
+			if got := bestCandidate(list, rules.StartingStrategy(strategy)); got != want {
 				t.Errorf("%s, %s: %d, want %d", c.name, rules.StartingStrategy(strategy), got, want)
 			}
 		}
@@ -109,8 +109,9 @@ func TestChoose(t *testing.T) {
 				c.tune(l)
 			}
 			p := l.proc(c.process)
-			n, no := l.c.choose(l.c.possible(p), c.strategy, p.rules.ExpectedLoad, l.c.runningFilter, knowsFilter(p))
-			got := no.String()
+			n, rejected := l.c.chooseNode(l.c.possibleNodes(p), c.strategy, p.rules.ExpectedLoad, l.c.runningFilter,
+				configuredFilter(p))
+			got := rejected.String()
 			if n != nil {
 				got = n.id.Nick
 			}
@@ -119,7 +120,7 @@ func TestChoose(t *testing.T) {
 			}
 		})
 	}
-	if got := (refusals{}).String(); got != "no instance is allowed by the rules" {
+	if got := (rejections{}).String(); got != "no instance is allowed by the rules" {
 		t.Errorf("%q", got)
 	}
 }
@@ -242,8 +243,9 @@ func TestGatheredNodeLost(t *testing.T) {
 	l.ask(StartApplication{Name: "app", Wait: true})
 	l.process("n3", "app:a", process.Starting)
 	l.step(PeerLeft{Identifier: "n3"})
-	if p := l.proc("app:b"); p.shown() != process.Fatal || !l.logged("no resource available (n3: it is STOPPED)") {
-		t.Errorf("app:b is %s", p.shown())
+	if p := l.proc("app:b"); p.displayState() != process.Fatal ||
+		!l.logged("no resource available (n3: it is STOPPED)") {
+		t.Errorf("app:b is %s", p.displayState())
 	}
 	if got := l.answer(l.asked); got != "NOT_RUNNING: app" {
 		t.Errorf("%s", got)
@@ -289,7 +291,7 @@ func TestAssignments(t *testing.T) {
 			var got []string
 			for i := range 5 {
 				p := l.proc(fmt.Sprintf("work:p_%02d", i))
-				ids := l.c.showProcess(p).Identifiers
+				ids := l.c.buildProcessView(p).Identifiers
 				if len(ids) == 0 {
 					ids = []string{"-"}
 				}

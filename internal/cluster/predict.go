@@ -74,11 +74,11 @@ func (c *Core) whatIf(r WhatIf) ([]Prospect, error) {
 	t.lost = nil
 	t.running = nil
 	for _, p := range procs {
-		t.rest(t.find(p.ns))
+		t.simulateStopped(t.find(p.ns))
 	}
-	var prospects []Prospect
-	t.placed = func(j *job, cmd *command, n *node, no refusals) {
-		prospects = append(prospects, t.prospect(j, cmd, n, no))
+	var starts []Prospect
+	t.onPlaced = func(j *job, cmd *command, n *node, rejected rejections) {
+		starts = append(starts, t.describePlacement(j, cmd, n, rejected))
 	}
 	if app != nil {
 		t.startApplication(t.byApp[app.name], r.Strategy, Cause{Why: ByRequest})
@@ -88,19 +88,19 @@ func (c *Core) whatIf(r WhatIf) ([]Prospect, error) {
 		}
 	}
 	t.predict()
-	for i, p := range prospects {
+	for i, p := range starts {
 		if q := t.find(p.Namespec); q.forced != nil {
-			prospects[i].State = q.shown()
-			prospects[i].Reason = q.forced.Reason
+			starts[i].State = q.displayState()
+			starts[i].Reason = q.forced.Reason
 		} else {
-			prospects[i].State = q.state
+			starts[i].State = q.state
 		}
 	}
-	return prospects, nil
+	return starts, nil
 }
 
 // simulateStopped marks a process as STOPPED on all nodes of a copied Core.
-func (c *Core) rest(p *proc) {
+func (c *Core) simulateStopped(p *proc) {
 	for _, n := range c.nodes {
 		if info := p.infos[n]; info != nil && !info.State.IsStopped() {
 			stopped := *info
@@ -113,16 +113,16 @@ func (c *Core) rest(p *proc) {
 
 // describePlacement converts the outcome of one placement into a PredictedStart. If the application stays
 // together, it includes the rejections from the earlier choice of the application's nodes.
-func (c *Core) prospect(j *job, cmd *command, chosen *node, no refusals) Prospect {
+func (c *Core) describePlacement(j *job, cmd *command, chosen *node, rejected rejections) Prospect {
 	p := cmd.proc
 	list := Prospect{Namespec: p.ns, Number: p.rules.StartSequence}
 	if chosen != nil {
 		list.Node = chosen.id.Identifier
 	}
-	allowed := c.possible(p)
-	if j.together() {
+	allowed := c.possibleNodes(p)
+	if j.staysTogether() {
 		allowed = c.applicationNodes(j.app)
-		no = slices.Concat(j.refused, no)
+		rejected = slices.Concat(j.rejected, rejected)
 	}
 	requested := c.requestedLoads()
 	if cmd.node != nil {
@@ -130,10 +130,10 @@ func (c *Core) prospect(j *job, cmd *command, chosen *node, no refusals) Prospec
 	}
 	for _, n := range c.nodes {
 		choice := Choice{Node: n.id.Identifier, Load: n.load + requested[n]}
-		i := slices.IndexFunc(no, func(r refusal) bool { return r.node == n })
+		i := slices.IndexFunc(rejected, func(r rejection) bool { return r.node == n })
 		switch {
 		case i >= 0:
-			choice.Reason = no[i].why
+			choice.Reason = rejected[i].reason
 		case !slices.Contains(allowed, n):
 			choice.Reason = "the rules do not allow it"
 		}
@@ -156,7 +156,7 @@ func (c *Core) predict() []Prediction {
 		c.effects = nil
 		for _, e := range effects {
 			if send, ok := e.(Send); ok && send.Order.Action == StartProcess {
-				c.succeed(send.Order)
+				c.simulateStart(send.Order)
 			}
 		}
 	}
@@ -165,7 +165,7 @@ func (c *Core) predict() []Prediction {
 	})
 	list := make([]Prediction, len(procs))
 	for i, p := range procs {
-		list[i] = Prediction{Namespec: p.ns, State: p.shown()}
+		list[i] = Prediction{Namespec: p.ns, State: p.displayState()}
 		if p.forced != nil {
 			list[i].Reason = p.forced.Reason
 		}
@@ -180,7 +180,7 @@ func (c *Core) predict() []Prediction {
 }
 
 // simulateStart feeds the Core the process events of a successful start.
-func (c *Core) succeed(o Order) {
+func (c *Core) simulateStart(o Order) {
 	p, n := c.find(o.Namespec), c.byID[o.To]
 	states := []process.State{process.Starting, process.Running}
 	if p.rules.WaitExit {
@@ -192,7 +192,7 @@ func (c *Core) succeed(o Order) {
 		info.Expected = true
 		info.Now = c.wallNow()
 		info.Stop = 0
-		c.processEvent(n, &info)
+		c.handleProcessChange(n, &info)
 		c.runJobs()
 	}
 }
@@ -211,15 +211,15 @@ func (c *Core) ranOn(p *proc) string {
 // no jobs, requests or effects.
 func (c *Core) clone() *Core {
 	t := &Core{
-		cfg:    c.cfg,
-		now:    c.now,
-		start:  c.start,
-		wall:   c.wall,
-		ticks:  c.ticks,
-		seq:    c.seq,
-		shared: c.shared,
-		byID:   map[string]*node{},
-		byApp:  map[string]*application{},
+		cfg:         c.cfg,
+		now:         c.now,
+		start:       c.start,
+		wall:        c.wall,
+		lastTickAt:  c.lastTickAt,
+		seq:         c.seq,
+		sharedModes: c.sharedModes,
+		byID:        map[string]*node{},
+		byApp:       map[string]*application{},
 	}
 	t.starter.lowFirst = true
 	t.records.byName = maps.Clone(c.records.byName)

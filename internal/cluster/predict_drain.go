@@ -19,17 +19,17 @@ func (c *Core) whatIfDrained(r WhatIfDrained) ([]Move, error) {
 		return nil, fault(BadName, "identifier=%s is unknown to Supvisors", r.Node)
 	}
 	master := t.masterNode()
-	if master == nil || !t.state().working() {
+	if master == nil || !t.state().isWorking() {
 		return nil, nil
 	}
 	t.self = master
 	if !r.On {
-		return t.playUndrain(n), nil
+		return t.simulateUndrain(n), nil
 	}
-	n.standing = Draining
-	n.spares = true
-	t.drain()
-	moves := t.play(nil)
+	n.availability = Draining
+	n.keepsUnmovable = true
+	t.drainNodes()
+	moves := t.simulateOrders(nil)
 	for i, m := range moves {
 		// The process could not be restarted, because other moved processes used up the free capacity.
 		if p := t.find(m.Namespec); m.To == "" && p.forced != nil {
@@ -41,11 +41,11 @@ func (c *Core) whatIfDrained(r WhatIfDrained) ([]Move, error) {
 
 // simulateUndrain simulates the end of a drain. First the Master starts the missing applications, and then the
 // node starts the processes that it ran before the drain.
-func (c *Core) playUndrain(n *node) []Move {
-	n.standing = Serving
-	n.spares = false
+func (c *Core) simulateUndrain(n *node) []Move {
+	n.availability = Serving
+	n.keepsUnmovable = false
 	c.startApplications()
-	moves := c.play(nil)
+	moves := c.simulateOrders(nil)
 	if n.drain == nil {
 		return moves
 	}
@@ -55,11 +55,11 @@ func (c *Core) playUndrain(n *node) []Move {
 			if p.rules.StartSequence > 0 && len(p.running) == 0 && here != nil && here.Start == 0 &&
 				slices.Contains(n.drain.Held, p.ns.String()) {
 				// The error can be ignored: a process that would not start simply produces no Move.
-				_, _, _ = c.askStartProcesses(StartProcesses{
+				_, _, _ = c.requestStartProcesses(StartProcesses{
 					Strategy: app.rules.StartingStrategy,
 					Namespec: p.ns.String(),
 				}, Cause{Why: ByRequest})
-				moves = c.play(moves)
+				moves = c.simulateOrders(moves)
 			}
 		}
 	}

@@ -32,14 +32,14 @@ func (c *Core) whatIfEnds(r WhatIfEnds) ([]Move, error) {
 		return nil, fault(BadName, "identifier=%s is unknown to Supvisors", r.Node)
 	}
 	var moves []Move
-	for _, ns := range t.held(n) {
+	for _, ns := range t.processesUpOn(n) {
 		moves = append(moves, Move{Namespec: ns, From: r.Node})
 	}
 	wasMaster := t.masterNode() == n
 	t.loseProcesses(n)
 	n.state = InstanceStopped
 	t.running = nil
-	if others := t.runners(); len(others) > 0 && t.state().working() {
+	if others := t.runningNodes(); len(others) > 0 && t.state().isWorking() {
 		if t.self == n {
 			t.self = others[0]
 		}
@@ -49,11 +49,11 @@ func (c *Core) whatIfEnds(r WhatIfEnds) ([]Move, error) {
 		if wasMaster {
 			t.startApplications()
 		}
-		t.repair()
-		moves = t.play(moves)
+		t.repairLosses()
+		moves = t.simulateOrders(moves)
 	}
 	if r.Returns {
-		moves = t.comeBack(n, r.Begins, moves)
+		moves = t.simulateReturn(n, r.Begins, moves)
 	}
 	for i, m := range moves {
 		if p := t.find(m.Namespec); m.To == "" && m.From == r.Node && p.app.rules.Managed && len(p.running) == 0 {
@@ -68,10 +68,10 @@ func (c *Core) whatIfEnds(r WhatIfEnds) ([]Move, error) {
 
 // simulateReturn simulates the return of a node: the node starts its autostart processes, and then the Master
 // starts the missing applications.
-func (c *Core) comeBack(n *node, begins []process.Namespec, moves []Move) []Move {
+func (c *Core) simulateReturn(n *node, autostart []process.Namespec, moves []Move) []Move {
 	n.state = InstanceRunning
 	c.running = nil
-	c.fresh = nil // The earlier starts are too old to count as double starts.
+	c.recentStarts = nil // The earlier starts are too old to count as double starts.
 	for _, app := range c.apps {
 		for _, p := range app.procs {
 			if p.infos[n] == nil {
@@ -84,25 +84,25 @@ func (c *Core) comeBack(n *node, begins []process.Namespec, moves []Move) []Move
 			info.Start = 0
 			info.Stop = 0
 			info.SpawnErrKind = ""
-			if slices.Contains(begins, p.ns) && !info.Disabled {
+			if slices.Contains(autostart, p.ns) && !info.Disabled {
 				info.State = process.Running
-				moves = arrive(moves, p.ns, n.id.Identifier)
+				moves = addArrival(moves, p.ns, n.id.Identifier)
 				if app.rules.Managed && len(p.running) > 0 {
-					warn(moves, p, n)
+					noteDuplicate(moves, p, n)
 				}
 			}
 			c.setInfo(p, n, &info)
 		}
 	}
-	if c.state().working() {
+	if c.state().isWorking() {
 		c.startApplications()
-		moves = c.play(moves)
+		moves = c.simulateOrders(moves)
 	}
 	return moves
 }
 
 // noteDuplicate adds a warning to the moves of a process that runs elsewhere and also autostarts on n.
-func warn(moves []Move, p *proc, n *node) {
+func noteDuplicate(moves []Move, p *proc, n *node) {
 	for i, m := range moves {
 		if m.Namespec != p.ns || m.To == "" {
 			continue
@@ -116,7 +116,7 @@ func warn(moves []Move, p *proc, n *node) {
 
 // simulateOrders simulates the success of all start and stop orders of the Core, and appends the resulting
 // moves.
-func (c *Core) play(moves []Move) []Move {
+func (c *Core) simulateOrders(moves []Move) []Move {
 	c.runJobs()
 	for len(c.effects) > 0 {
 		effects := c.effects
@@ -126,10 +126,10 @@ func (c *Core) play(moves []Move) []Move {
 			switch {
 			case !ok:
 			case send.Order.Action == StartProcess:
-				c.succeed(send.Order)
-				moves = arrive(moves, send.Order.Namespec, send.Order.To)
+				c.simulateStart(send.Order)
+				moves = addArrival(moves, send.Order.Namespec, send.Order.To)
 			case send.Order.Action == StopProcess:
-				c.halt(send.Order)
+				c.simulateStop(send.Order)
 				moves = append(moves, Move{Namespec: send.Order.Namespec, From: send.Order.To})
 			}
 		}
@@ -139,7 +139,7 @@ func (c *Core) play(moves []Move) []Move {
 
 // addArrival records the start of a process on a node. It completes an existing Move that stopped the same
 // process, preferably on the same node, or else appends a new Move.
-func arrive(moves []Move, ns process.Namespec, node string) []Move {
+func addArrival(moves []Move, ns process.Namespec, node string) []Move {
 	open := func(from string) int {
 		return slices.IndexFunc(moves, func(m Move) bool {
 			return m.Namespec == ns && m.To == "" && (from == "" || m.From == from)
@@ -157,14 +157,14 @@ func arrive(moves []Move, ns process.Namespec, node string) []Move {
 }
 
 // simulateStop feeds the Core the process events of a successful stop.
-func (c *Core) halt(o Order) {
+func (c *Core) simulateStop(o Order) {
 	p, n := c.find(o.Namespec), c.byID[o.To]
 	for _, s := range []process.State{process.Stopping, process.Stopped} {
 		info := *p.infos[n]
 		info.State = s
 		info.PID = 0
 		info.Now = c.wallNow()
-		c.processEvent(n, &info)
+		c.handleProcessChange(n, &info)
 		c.runJobs()
 	}
 }

@@ -21,7 +21,7 @@ func TestWhatIfEnds(t *testing.T) {
 		<program name="a"><start_sequence>1</start_sequence><running_failure_strategy>RESTART_APPLICATION</running_failure_strategy></program>
 		<program name="b"><identifiers>n3</identifiers><start_sequence>2</start_sequence></program></programs></application>`
 	names := []string{"shop:db", "shop:web", "shop:only", "pair:a", "pair:b", "loose"}
-	begins := func(names ...string) (list []process.Namespec) {
+	autostart := func(names ...string) (list []process.Namespec) {
 		for _, name := range names {
 			list = append(list, process.ParseNamespec(name))
 		}
@@ -43,9 +43,13 @@ func TestWhatIfEnds(t *testing.T) {
 		{"it comes back", WhatIfEnds{
 			Node:    "n2",
 			Returns: true,
-			Begins:  begins("loose", "shop:web"),
+			Begins:  autostart("loose", "shop:web"),
 		}, "shop:web loose", []string{"loose n2>n2", "shop:web n2>n2"}},
-		{"it comes back to a second copy", WhatIfEnds{Node: "n2", Returns: true, Begins: begins("shop:db")}, "shop:db",
+		{"it comes back to a second copy", WhatIfEnds{
+			Node:    "n2",
+			Returns: true,
+			Begins:  autostart("shop:db"),
+		}, "shop:db",
 			[]string{"shop:db >n2 it is up on n3", "shop:db n2>n3 it also starts on n2"}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {

@@ -88,7 +88,7 @@ func TestPredictions(t *testing.T) {
 		}) {
 			t.Errorf("%T: not sorted: %v", c.request, list)
 		}
-		if !reflect.DeepEqual(before, l.c.View()) || l.c.jobsBusy() {
+		if !reflect.DeepEqual(before, l.c.View()) || l.c.hasJobs() {
 			t.Errorf("%T has changed the cluster", c.request)
 		}
 	}
@@ -102,8 +102,8 @@ func TestPredictionOfForced(t *testing.T) {
 	if got := l.ask(TestStartProcess{rules.Local, "shop:tool"}); got != "[{shop:tool RUNNING  [n1]}]" {
 		t.Errorf("%s", got)
 	}
-	if p := l.proc("shop:tool"); p.shown() != process.Fatal {
-		t.Errorf("shop:tool is %s", p.shown())
+	if p := l.proc("shop:tool"); p.displayState() != process.Fatal {
+		t.Errorf("shop:tool is %s", p.displayState())
 	}
 }
 
@@ -129,11 +129,11 @@ func TestPredictionComesTrue(t *testing.T) {
 		}
 		for _, want := range predicted {
 			p := l.proc(want.Namespec.String())
-			if p.shown() != want.State || p.forced != nil && p.forced.Reason != want.Reason {
-				t.Errorf("%s: %s is %s, predicted %+v", strategy, p.ns, p.shown(), want)
+			if p.displayState() != want.State || p.forced != nil && p.forced.Reason != want.Reason {
+				t.Errorf("%s: %s is %s, predicted %+v", strategy, p.ns, p.displayState(), want)
 			}
-			if p.state == process.Running && !slices.Equal(l.c.showProcess(p).Running, want.Identifiers) {
-				t.Errorf("%s: %s runs on %v, predicted %+v", strategy, p.ns, l.c.showProcess(p).Running, want)
+			if p.state == process.Running && !slices.Equal(l.c.buildProcessView(p).Running, want.Identifiers) {
+				t.Errorf("%s: %s runs on %v, predicted %+v", strategy, p.ns, l.c.buildProcessView(p).Running, want)
 			}
 		}
 	}

@@ -18,7 +18,7 @@ type application struct {
 	procs []*proc // procs is sorted by name.
 	// placeholder is a pseudo-process that has only the group name. In lists of pending starts, it stands for
 	// the part of the start sequence that DISTRIBUTION has not started yet.
-	rest *proc
+	placeholder *proc
 
 	state        ApplicationState
 	major, minor bool
@@ -43,10 +43,10 @@ type proc struct {
 	frozen *Frozen
 	// hasJobFromBeforeLoss is true while the application still has a job that it had when the process was
 	// frozen.
-	overtaken bool
-	failover  failover
+	hasJobFromBeforeLoss bool
+	failover             failover
 	// pendingRound is the last value of Core.pendingRound at which the process had a pending start.
-	round uint64
+	pendingRound uint64
 
 	// refreshProcess derives the following fields from infos.
 	state    process.State
@@ -60,7 +60,7 @@ type proc struct {
 	// args holds the extra arguments that any node reported most recently.
 	args string
 	// updatedAt is when the state of the process was last reported or forced.
-	heard time.Time
+	updatedAt time.Time
 	// view caches the ProcessView. It is nil if it must be rebuilt.
 	view *ProcessView
 
@@ -73,7 +73,7 @@ type proc struct {
 }
 
 // displayState returns the state that clients see: the forced state if there is one, otherwise the real state.
-func (p *proc) shown() process.State {
+func (p *proc) displayState() process.State {
 	if p.forced != nil {
 		return p.forced.State
 	}
@@ -83,12 +83,12 @@ func (p *proc) shown() process.State {
 func (p *proc) runsOn(n *node) bool { return p.state.IsRunning() && slices.Contains(p.running, n) }
 
 // isRestarting reports whether any node is stopping the process in order to start it again.
-func (p *proc) restarting() bool {
-	return slices.ContainsFunc(p.running, func(n *node) bool { return p.infos[n].restarting() })
+func (p *proc) isRestarting() bool {
+	return slices.ContainsFunc(p.running, func(n *node) bool { return p.infos[n].isRestarting() })
 }
 
 // upNodes returns the nodes on which the process is STARTING, BACKOFF or RUNNING.
-func (p *proc) up() []*node {
+func (p *proc) upNodes() []*node {
 	return slices.DeleteFunc(slices.Clone(p.running), func(n *node) bool { return !p.infos[n].State.IsRunning() })
 }
 
@@ -130,19 +130,19 @@ func (c *Core) storeProcess(n *node, info *ProcessInfo) *proc {
 	app := c.byApp[info.Group]
 	if app == nil {
 		app = &application{name: info.Group, rules: c.cfg.Rules.Application(info.Group, c.cfg.Starting)}
-		app.rest = &proc{app: app, ns: process.Namespec{Group: app.name}}
+		app.placeholder = &proc{app: app, ns: process.Namespec{Group: app.name}}
 		c.byApp[info.Group] = app
 		c.apps = insertSorted(c.apps, app, func(a *application) string { return a.name })
-		c.record(Fact{Kind: ApplicationAdded, Process: app.rest.ns})
+		c.recordFact(Fact{Kind: ApplicationAdded, Process: app.placeholder.ns})
 	}
 	p := app.find(info.Name)
 	if p == nil {
-		p = &proc{app: app, ns: info.Namespec(), infos: map[*node]*ProcessInfo{}, expected: true, heard: c.now}
+		p = &proc{app: app, ns: info.Namespec(), infos: map[*node]*ProcessInfo{}, expected: true, updatedAt: c.now}
 		p.rules = c.cfg.Rules.Program(app.name, info.Name)
 		c.hasFreezeRule = c.hasFreezeRule || p.rules.Partition == rules.Freeze
 		app.procs = insertSorted(app.procs, p, func(p *proc) string { return p.ns.Process })
 	}
-	if n == c.self && p.infos[n] == nil && c.self.standing.member() && p.rules.RunningFailure.WholeApplication() {
+	if n == c.self && p.infos[n] == nil && c.self.availability.isMember() && p.rules.RunningFailure.WholeApplication() {
 		c.emit(DisableAutorestart{Namespec: p.ns})
 	}
 	c.setInfo(p, n, info)
@@ -151,7 +151,7 @@ func (c *Core) storeProcess(n *node, info *ProcessInfo) *proc {
 
 // reloadRules applies a new rule set to all applications and processes. Jobs in progress keep the nodes that
 // they have already chosen.
-func (c *Core) localRules(set *rules.Set) {
+func (c *Core) reloadRules(set *rules.Set) {
 	c.cfg.Rules = set
 	c.log(Info, "the rules files were read again")
 	for _, app := range c.apps {
@@ -167,18 +167,18 @@ func (c *Core) localRules(set *rules.Set) {
 // until the group is added again.
 func (c *Core) setRules(p *proc, r rules.Program) {
 	// The load must be subtracted while the old expected_loading is still in place.
-	c.unload(p)
+	c.subtractLoad(p)
 	if was, is := p.rules.Identifiers, r.Identifiers; was.At != is.At || was.Hash != is.Hash ||
 		!slices.Equal(was.Names, is.Names) {
 		p.assigned = nil
 	}
-	if p.infos[c.self] != nil && c.self.standing.member() && r.RunningFailure.WholeApplication() &&
+	if p.infos[c.self] != nil && c.self.availability.isMember() && r.RunningFailure.WholeApplication() &&
 		!p.rules.RunningFailure.WholeApplication() {
 		c.emit(DisableAutorestart{Namespec: p.ns})
 	}
 	p.rules = r
 	c.hasFreezeRule = c.hasFreezeRule || r.Partition == rules.Freeze
-	c.refresh(p)
+	c.refreshProcess(p)
 }
 
 // setInfo replaces the status that a node reports for a process, and updates the node's checksum and crash
@@ -191,7 +191,7 @@ func (c *Core) setInfo(p *proc, n *node, info *ProcessInfo) {
 	c.recordProcess(p, n, old, info)
 	c.trackFailover(p, n, old, info)
 	if old != nil {
-		n.sum -= old.sum()
+		n.checksum -= old.checksum()
 		if old.crashed() {
 			n.crashes--
 		}
@@ -200,30 +200,30 @@ func (c *Core) setInfo(p *proc, n *node, info *ProcessInfo) {
 		delete(p.infos, n)
 	} else {
 		p.infos[n] = info
-		n.sum += info.sum()
+		n.checksum += info.checksum()
 		if info.crashed() {
 			n.crashes++
 		}
 	}
 	c.touchNode(n)
-	if old == nil && p.isOnlyAnotherPlace(info) {
+	if old == nil && p.isUnaffectedBy(info) {
 		c.touchProcess(p)
 	} else {
-		c.refresh(p)
+		c.refreshProcess(p)
 	}
-	c.seenTo(p)
+	c.clearObsoleteLoss(p)
 }
 
 // isUnaffectedBy reports whether the first info from a node leaves the derived state of a known process
 // unchanged. Skipping refreshProcess in that case matters at startup: N nodes send N such infos per process,
 // and each refresh visits all nodes.
-func (p *proc) isOnlyAnotherPlace(info *ProcessInfo) bool {
+func (p *proc) isUnaffectedBy(info *ProcessInfo) bool {
 	return len(p.infos) > 1 && info != nil && neverStarted(info) && info.ExtraArgs == p.args &&
 		info.Expected == p.expected
 }
 
 // handleProcessChange applies a change of a process on a node, and lets jobs and failure strategies react.
-func (c *Core) processEvent(n *node, info *ProcessInfo) {
+func (c *Core) handleProcessChange(n *node, info *ProcessInfo) {
 	p := c.find(info.Namespec())
 	known := p != nil && p.infos[n] != nil
 	before := &ProcessInfo{}
@@ -234,35 +234,35 @@ func (c *Core) processEvent(n *node, info *ProcessInfo) {
 	if known && before.State == info.State {
 		// The deadline of a command depends on whether its process waits for other processes.
 		if before.Needy || info.Needy {
-			c.jobEvent(p, n)
+			c.notifyJobs(p, n)
 		}
 		if n.endsWithNode(before, info) {
-			c.loseAtEnd(p)
+			c.recordLossAtShutdown(p)
 		}
 		return
 	}
-	p.heard = c.now
-	c.withdraw(p)
+	p.updatedAt = c.now
+	c.clearForcedState(p)
 	if info.State.IsRunning() && !before.State.IsRunning() {
 		// The process needs no repair any more, regardless of which node started it.
-		c.notLost(p)
-		c.notDone(p)
+		c.clearLoss(p)
+		c.clearDone(p)
 	}
-	if c.jobEvent(p, n) {
+	if c.notifyJobs(p, n) {
 		return // The job has already applied the starting failure strategy.
 	}
 	switch {
 	case n.endsWithNode(before, info):
-		c.loseAtEnd(p)
+		c.recordLossAtShutdown(p)
 	case info.hasFailedTakeoverCheck(): // The program never ran; failOver handles this case.
 	case info.crashed() && len(p.running) == 0:
-		c.crashEvent(p, before.State == process.Running)
+		c.handleCrash(p, before.State == process.Running)
 	}
 }
 
-func (c *Core) loseAtEnd(p *proc) {
-	if len(p.up()) == 0 && !c.state().closing() {
-		c.lose(p)
+func (c *Core) recordLossAtShutdown(p *proc) {
+	if len(p.upNodes()) == 0 && !c.state().isClosing() {
+		c.recordLoss(p)
 	}
 }
 
@@ -280,29 +280,29 @@ func (c *Core) replaceProcesses(n *node, infos []ProcessInfo) {
 			p = c.storeProcess(n, &info)
 			// The node kept executing its orders while it was unreachable.
 			if moved {
-				c.jobEvent(p, n)
+				c.notifyJobs(p, n)
 			}
-			p.heard = c.now
+			p.updatedAt = c.now
 			if info.State != process.Stopped {
-				c.withdraw(p) // STOPPED is the initial state, so it does not clear a forced state.
+				c.clearForcedState(p) // STOPPED is the initial state, so it does not clear a forced state.
 			}
 			continue
 		}
-		c.processEvent(n, &info)
+		c.handleProcessChange(n, &info)
 	}
-	for _, ns := range c.unseen(n, seen) {
+	for _, ns := range c.unlistedProcesses(n, seen) {
 		c.removeProcess(n, ns)
 	}
 }
 
 // monotonicAt converts a local time into a reading of the node's monotonic clock, estimated from its ticks.
-func (n *node) mono(at time.Time) float64 { return n.clock + seconds(at.Sub(n.clockAt)) }
+func (n *node) monotonicAt(at time.Time) float64 { return n.clock + seconds(at.Sub(n.clockAt)) }
 
 // setTick stores a tick and updates the estimate of the node's clock. A tick that arrives off schedule may have
 // been queued while the local node was suspended, so it can only move the estimate forward.
 func (n *node) setTick(t Tick, at time.Time, first bool) {
 	pause := at.Sub(n.tickAt)
-	if punctual := pause > tickPeriod/2 && pause < tickPeriod*3/2; first || punctual || t.Mono > n.mono(at) {
+	if punctual := pause > tickPeriod/2 && pause < tickPeriod*3/2; first || punctual || t.Mono > n.monotonicAt(at) {
 		n.clock = t.Mono
 		n.clockAt = at
 	}
@@ -323,7 +323,7 @@ func (c *Core) removeProcess(n *node, ns process.Namespec) {
 		return
 	}
 	app := p.app
-	c.unload(p)
+	c.subtractLoad(p)
 	app.procs = without(app.procs, p)
 	c.dropProcess(p)
 	if len(app.procs) == 0 {
@@ -335,9 +335,9 @@ func (c *Core) removeProcess(n *node, ns process.Namespec) {
 // loseProcesses marks the processes that were up on a lost node as FATAL on that node. It also saves the node's
 // pending starts for the Master.
 func (c *Core) loseProcesses(n *node) {
-	n.muted = ""
+	n.silentEpoch = ""
 	for _, ns := range n.modes.Owed {
-		c.owe(ns)
+		c.recordPendingStart(ns)
 	}
 	for _, app := range c.apps {
 		for _, p := range app.procs {
@@ -348,10 +348,10 @@ func (c *Core) loseProcesses(n *node) {
 
 func (c *Core) loseProcess(p *proc, n *node) {
 	info := p.infos[n]
-	if info.down() {
+	if info.isDown() {
 		return
 	}
-	ran := p.runsOn(n) || info.restarting()
+	ran := p.runsOn(n) || info.isRestarting()
 	gone := *info
 	gone.State = process.Fatal
 	gone.PID = 0
@@ -359,13 +359,13 @@ func (c *Core) loseProcess(p *proc, n *node) {
 	gone.Returns = false
 	gone.SpawnErr = n.lostText()
 	gone.SpawnErrKind = process.SpawnErrNodeLost
-	gone.Change = p.changes() + 1
-	p.heard = c.now
+	gone.Change = p.changeCount() + 1
+	p.updatedAt = c.now
 	c.setInfo(p, n, &gone)
 	// Copies that are STOPPING do not count as survivors: a duplicate may be stopping just when the node with
 	// the remaining copy is lost.
-	if ran && len(p.up()) == 0 {
-		c.lose(p)
+	if ran && len(p.upNodes()) == 0 {
+		c.recordLoss(p)
 	}
 }
 
@@ -384,7 +384,7 @@ func (p *proc) lostWithNode() bool {
 }
 
 // changeCount returns the highest state change counter that any node has reported for the process.
-func (p *proc) changes() (n uint64) {
+func (p *proc) changeCount() (n uint64) {
 	for _, info := range p.infos {
 		n = max(n, info.Change)
 	}
@@ -393,7 +393,7 @@ func (p *proc) changes() (n uint64) {
 
 // isNewerThan reports whether p is more recent than q. An info for a process that was never started counts as
 // older than any other.
-func (p *ProcessInfo) later(q *ProcessInfo) bool {
+func (p *ProcessInfo) isNewerThan(q *ProcessInfo) bool {
 	switch {
 	case neverStarted(p) != neverStarted(q):
 		return neverStarted(q)
@@ -404,11 +404,11 @@ func (p *ProcessInfo) later(q *ProcessInfo) bool {
 }
 
 // refreshProcess derives the cluster-wide state of a process from the reports of all nodes.
-func (c *Core) refresh(p *proc) {
+func (c *Core) refreshProcess(p *proc) {
 	if p == nil {
 		return
 	}
-	c.unload(p)
+	c.subtractLoad(p)
 	var last *ProcessInfo
 	for _, n := range c.nodes {
 		info := p.infos[n]
@@ -418,11 +418,11 @@ func (c *Core) refresh(p *proc) {
 		if info.State.IsRunning() || info.State == process.Stopping {
 			p.running = append(p.running, n)
 		}
-		if last == nil || info.later(last) {
+		if last == nil || info.isNewerThan(last) {
 			last = info
 		}
 	}
-	c.noteDone(p, last)
+	c.updateDone(p, last)
 	if last != nil && last.ExtraArgs != p.args {
 		p.args = last.ExtraArgs
 		if own := p.infos[c.self]; own != nil && own != last {
@@ -431,7 +431,7 @@ func (c *Core) refresh(p *proc) {
 	}
 	switch {
 	case len(p.running) > 0:
-		p.state = c.busiest(p)
+		p.state = c.combinedState(p)
 		p.expected = true
 	case last != nil:
 		p.state = last.State
@@ -454,7 +454,7 @@ func (c *Core) refresh(p *proc) {
 }
 
 // subtractLoad removes a process from the load of the nodes on which it is up, and clears p.running.
-func (c *Core) unload(p *proc) {
+func (c *Core) subtractLoad(p *proc) {
 	if p.state.IsRunning() {
 		for _, n := range p.running {
 			n.load -= p.rules.ExpectedLoad
@@ -480,7 +480,7 @@ func neverStarted(info *ProcessInfo) bool {
 
 // combinedState returns the state of a process that is up on one or more nodes, using Supvisors' order of
 // precedence.
-func (c *Core) busiest(p *proc) process.State {
+func (c *Core) combinedState(p *proc) process.State {
 	for _, s := range []process.State{process.Running, process.Backoff, process.Starting} {
 		for _, n := range p.running {
 			if p.infos[n].State == s {
@@ -520,25 +520,25 @@ func (c *Core) findForced(p *proc) *Forced {
 
 // forceState overrides the displayed state of a process until its real state changes. The reason consists of
 // Supvisors' message, optionally followed by "; " and further details.
-func (c *Core) force(p *proc, state process.State, reason string) {
+func (c *Core) forceState(p *proc, state process.State, reason string) {
 	f := Forced{Namespec: p.ns, State: state, Since: c.wallNow()}
 	f.Reason, f.Detail, _ = strings.Cut(reason, "; ")
 	c.self.forced = mergeForced(c.self.forced, f)
 	c.share(Delta{Forced: &f})
-	p.heard = c.now
+	p.updatedAt = c.now
 	c.log(Info, "process %s is %s (real: %s): %s", p.ns, state, p.state, cmp.Or(f.Reason, f.Detail))
-	c.refresh(p)
+	c.refreshProcess(p)
 }
 
 // clearForcedState removes the state that the local node forced on a process, if any.
-func (c *Core) withdraw(p *proc) {
+func (c *Core) clearForcedState(p *proc) {
 	if !slices.ContainsFunc(c.self.forced, func(f Forced) bool { return f.Namespec == p.ns }) {
 		return
 	}
 	f := Forced{Namespec: p.ns, State: process.Unknown}
 	c.self.forced = mergeForced(c.self.forced, f)
 	c.share(Delta{Forced: &f})
-	c.refresh(p)
+	c.refreshProcess(p)
 }
 
 // refreshForced refreshes the affected processes after a node's list of forced states was replaced.
@@ -546,7 +546,7 @@ func (c *Core) refreshForced(n *node) {
 	for _, app := range c.apps {
 		for _, p := range app.procs {
 			if p.forced != nil || slices.ContainsFunc(n.forced, func(f Forced) bool { return f.Namespec == p.ns }) {
-				c.refresh(p)
+				c.refreshProcess(p)
 			}
 		}
 	}

@@ -61,7 +61,7 @@ func TestExtraArguments(t *testing.T) {
 		info.State, info.ExtraArgs = process.Starting, args
 		info.Now += float64(i + 1)
 		l.info([]string{"n1", "n2", "n3"}[i], info)
-		if got := l.c.showProcess(l.proc("shop:db")).ExtraArgs; got != args {
+		if got := l.c.buildProcessView(l.proc("shop:db")).ExtraArgs; got != args {
 			t.Errorf("%q, want %q", got, args)
 		}
 	}
@@ -174,7 +174,7 @@ func TestDisabledElsewhere(t *testing.T) {
 	info := *l.proc("shop:db").infos[l.c.byID["n2"]]
 	info.Disabled, info.Now = true, info.Now+3600
 	l.info("n2", info)
-	if p := l.proc("shop:db"); p.shown() != process.Exited || p.expected {
-		t.Errorf("it is shown %s, expected %v", p.shown(), p.expected)
+	if p := l.proc("shop:db"); p.displayState() != process.Exited || p.expected {
+		t.Errorf("it is shown %s, expected %v", p.displayState(), p.expected)
 	}
 }

@@ -8,9 +8,9 @@ import (
 
 // pruner removes dangling references from a saved state.
 type pruner struct {
-	nodes map[string]bool
-	names map[process.Namespec]bool // A key without a process name stands for an application.
-	taken []string
+	nodes   map[string]bool
+	names   map[process.Namespec]bool // A key without a process name stands for an application.
+	dropped []string
 }
 
 // Prune removes references to nodes, processes and applications that the saved state does not contain, and
@@ -28,62 +28,64 @@ func (s *Saved) Prune() []string {
 			}
 		}
 	}
-	s.Voters = keep(s.Voters, p.node)
-	s.Conciliated = keep(s.Conciliated, p.name)
-	s.Lost = keep(s.Lost, func(l savedLoss) bool { return p.name(l.Namespec) })
-	s.AfterStop = keep(s.AfterStop, func(r savedRestart) bool {
-		return p.name(process.Namespec{Group: r.Application, Process: r.Process})
+	s.Voters = retain(s.Voters, p.hasNode)
+	s.Conciliated = retain(s.Conciliated, p.hasName)
+	s.Lost = retain(s.Lost, func(l savedLoss) bool { return p.hasName(l.Namespec) })
+	s.AfterStop = retain(s.AfterStop, func(r savedRestart) bool {
+		return p.hasName(process.Namespec{Group: r.Application, Process: r.Process})
 	})
 	f := &s.Failures
-	f.Stop = keep(f.Stop, p.application)
-	f.Restart = keep(f.Restart, p.application)
-	f.Processes = keep(f.Processes, p.name)
-	f.Open = keep(f.Open, p.name)
+	f.Stop = retain(f.Stop, p.hasApplication)
+	f.Restart = retain(f.Restart, p.hasApplication)
+	f.Processes = retain(f.Processes, p.hasName)
+	f.Open = retain(f.Open, p.hasName)
 	for _, q := range []*savedSequencer{&s.Starter, &s.Stopper} {
-		q.Current = p.jobs(q.Current)
+		q.Current = p.pruneJobs(q.Current)
 		for seq, jobs := range q.Planned {
-			q.Planned[seq] = p.jobs(jobs)
+			q.Planned[seq] = p.pruneJobs(jobs)
 		}
 	}
-	return p.taken
+	return p.dropped
 }
 
-func (p *pruner) commands(list []savedCommand) []savedCommand {
-	list = keep(list, func(cmd savedCommand) bool { return p.name(cmd.Namespec) && p.node(cmd.Node) })
+func (p *pruner) pruneCommands(list []savedCommand) []savedCommand {
+	list = retain(list, func(cmd savedCommand) bool { return p.hasName(cmd.Namespec) && p.hasNode(cmd.Node) })
 	for i := range list {
-		list[i].Failed = keep(list[i].Failed, p.refusal)
+		list[i].Failed = retain(list[i].Failed, p.hasRejectingNode)
 	}
 	return list
 }
 
-func (p *pruner) jobs(jobs []savedJob) []savedJob {
-	jobs = keep(jobs, func(j savedJob) bool { return p.application(j.Application) })
+func (p *pruner) pruneJobs(jobs []savedJob) []savedJob {
+	jobs = retain(jobs, func(j savedJob) bool { return p.hasApplication(j.Application) })
 	for i := range jobs {
 		j := &jobs[i]
-		j.Current = p.commands(j.Current)
-		j.Started = p.commands(j.Started)
-		j.Among = keep(j.Among, p.node)
-		j.Refused = keep(j.Refused, p.refusal)
+		j.Current = p.pruneCommands(j.Current)
+		j.Started = p.pruneCommands(j.Started)
+		j.Among = retain(j.Among, p.hasNode)
+		j.Refused = retain(j.Refused, p.hasRejectingNode)
 		for seq, commands := range j.Planned {
-			j.Planned[seq] = p.commands(commands)
+			j.Planned[seq] = p.pruneCommands(commands)
 		}
 	}
 	return jobs
 }
 
-func (p *pruner) note(known bool, name string) bool {
+func (p *pruner) checkKnown(known bool, name string) bool {
 	if !known {
-		p.taken = append(p.taken, name)
+		p.dropped = append(p.dropped, name)
 	}
 	return known
 }
 
-func (p *pruner) node(identifier string) bool       { return p.note(p.nodes[identifier], identifier) }
-func (p *pruner) name(ns process.Namespec) bool     { return p.note(p.names[ns], ns.String()) }
-func (p *pruner) application(name string) bool      { return p.name(process.Namespec{Group: name}) }
-func (p *pruner) refusal(refused savedRefusal) bool { return p.node(refused.Node) }
+func (p *pruner) hasNode(identifier string) bool {
+	return p.checkKnown(p.nodes[identifier], identifier)
+}
+func (p *pruner) hasName(ns process.Namespec) bool             { return p.checkKnown(p.names[ns], ns.String()) }
+func (p *pruner) hasApplication(name string) bool              { return p.hasName(process.Namespec{Group: name}) }
+func (p *pruner) hasRejectingNode(refused savedRejection) bool { return p.hasNode(refused.Node) }
 
 // retain filters list in place, keeping the elements for which f is true.
-func keep[T any](list []T, f func(T) bool) []T {
+func retain[T any](list []T, f func(T) bool) []T {
 	return slices.DeleteFunc(list, func(v T) bool { return !f(v) })
 }

@@ -20,7 +20,7 @@ func (p *proc) waitsForLease(n *node) bool {
 // leadingCopy returns the node whose copy a start command should follow, preferring a copy that is not waiting
 // for its lease. The process must be up.
 func (p *proc) leadingCopy() *node {
-	up := p.up()
+	up := p.upNodes()
 	return up[max(0, slices.IndexFunc(up, func(n *node) bool { return !p.waitsForLease(n) }))]
 }
 
@@ -31,7 +31,7 @@ func (cmd *command) followOwner() {
 	if s := p.infos[cmd.node].State; p.rules.Partition == rules.Quorum &&
 		(s == process.Stopping || s == process.Stopped) && p.state.IsRunning() {
 		cmd.node = p.leadingCopy()
-		cmd.own = false
+		cmd.isOrderedHere = false
 	}
 }
 
@@ -45,8 +45,8 @@ func (c *Core) loseWaitingCopies(n *node) {
 			}
 			c.loseProcess(p, n)
 			// If a job was starting this copy, the job retries the start, so no repair is needed.
-			if c.jobEvent(p, n) {
-				c.notLost(p)
+			if c.notifyJobs(p, n) {
+				c.clearLoss(p)
 			}
 		}
 	}

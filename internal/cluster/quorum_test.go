@@ -39,8 +39,8 @@ func TestStartWaitsForLease(t *testing.T) {
 
 	l = start()
 	l.waitForLease("n2", "no majority")
-	if l.c.starter.busy() || l.proc("a:p").shown() != process.Starting {
-		t.Errorf("without a majority: busy %v, shown %s", l.c.starter.busy(), l.proc("a:p").shown())
+	if l.c.starter.isBusy() || l.proc("a:p").displayState() != process.Starting {
+		t.Errorf("without a majority: busy %v, shown %s", l.c.starter.isBusy(), l.proc("a:p").displayState())
 	}
 }
 
@@ -48,7 +48,7 @@ func TestLeasedProcessIsNoConflict(t *testing.T) {
 	l := operation(t, policyRules("QUORUM"), func(cfg *Config) { cfg.Conciliation = rules.Senicide }, "a:p")
 	l.process("n3", "a:p", process.Starting, process.Running)
 	l.waitForLease("n2", "")
-	if got := l.proc("a:p").shown(); got != process.Running {
+	if got := l.proc("a:p").displayState(); got != process.Running {
 		t.Errorf("shown %s", got)
 	}
 	l.process("n1", "a:p", process.Starting, process.Running) // The copy on n1 acquires the lease.
@@ -60,16 +60,16 @@ func TestLeasedProcessIsNoConflict(t *testing.T) {
 }
 
 func TestWaitingCopyAndLossOfOwner(t *testing.T) {
-	for _, silent := range []bool{false, true} {
+	for _, isLost := range []bool{false, true} {
 		l := operation(t, policyRules("QUORUM"), nil, "a:p")
 		l.process("n2", "a:p", process.Starting, process.Running)
 		l.waitForLease("n3", "")
-		if !silent {
+		if !isLost {
 			l.loseN2()
 			l.wantOrders()
 			continue
 		}
-		for tick := 1; l.c.byID["n3"].muted == ""; tick++ {
+		for tick := 1; l.c.byID["n3"].silentEpoch == ""; tick++ {
 			l.delta("n2", Delta{Tick: &Tick{Counter: tick}})
 			l.step(LocalTick{Tick: Tick{Counter: tick}})
 		}

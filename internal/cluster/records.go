@@ -67,7 +67,7 @@ func (c *Core) writeRecord(name process.Namespec, intent Intent) {
 // amendRecord publishes a record that is derived from the current records of a process. Its clock is just above
 // theirs, so it loses against a later user request that the local node has not received yet.
 func (c *Core) amendRecord(p *proc, intent Intent) {
-	clock := max(c.records.byName[p.ns].Clock, c.records.byName[p.app.rest.ns].Clock)
+	clock := max(c.records.byName[p.ns].Clock, c.records.byName[p.app.placeholder.ns].Clock)
 	c.publishRecord(Record{Name: p.ns, Intent: intent, Clock: clock + 1})
 }
 
@@ -87,7 +87,7 @@ func (c *Core) mergeRecords(list []Record) {
 // storeRecord keeps a record unless a later one is known, and reports whether it did.
 func (c *Core) storeRecord(r Record) bool {
 	s := &c.records
-	if !c.self.standing.member() || c.state().closing() || !r.supersedes(s.byName[r.Name]) {
+	if !c.self.availability.isMember() || c.state().isClosing() || !r.supersedes(s.byName[r.Name]) {
 		return false
 	}
 	if s.byName == nil {

@@ -7,36 +7,38 @@ import "slices"
 
 // dropProcess forgets a process that no node has any more.
 func (c *Core) dropProcess(p *proc) {
-	c.notDone(p)
-	c.notLost(p)
+	c.clearDone(p)
+	c.clearLoss(p)
 	c.conciliated = without(c.conciliated, p)
-	c.failures.open, c.failures.processes = without(c.failures.open, p), without(c.failures.processes, p)
+	c.failures.open = without(c.failures.open, p)
+	c.failures.processes = without(c.failures.processes, p)
 	c.afterStop = slices.DeleteFunc(c.afterStop, func(r restart) bool { return r.proc == p })
-	about := func(cmd *command) bool { return cmd.proc == p }
-	c.fresh = slices.DeleteFunc(c.fresh, about)
-	c.dropCommands(&c.starter, about)
-	c.dropCommands(&c.stopper, about)
+	isAffected := func(cmd *command) bool { return cmd.proc == p }
+	c.recentStarts = slices.DeleteFunc(c.recentStarts, isAffected)
+	c.dropCommands(&c.starter, isAffected)
+	c.dropCommands(&c.stopper, isAffected)
 }
 
 // dropApplication removes all references to an application whose last process was removed.
 func (c *Core) dropApplication(app *application) {
-	c.record(Fact{Kind: ApplicationRemoved, Process: app.rest.ns})
+	c.recordFact(Fact{Kind: ApplicationRemoved, Process: app.placeholder.ns})
 	delete(c.byApp, app.name)
 	c.apps = without(c.apps, app)
-	c.notLost(app.rest)
-	c.failures.stop, c.failures.restart = without(c.failures.stop, app), without(c.failures.restart, app)
+	c.clearLoss(app.placeholder)
+	c.failures.stop = without(c.failures.stop, app)
+	c.failures.restart = without(c.failures.restart, app)
 	c.afterStop = slices.DeleteFunc(c.afterStop, func(r restart) bool { return r.app == app })
-	about := func(j *job) bool { return j.app == app }
+	isAffected := func(j *job) bool { return j.app == app }
 	for _, s := range []*sequencer{&c.starter, &c.stopper} {
-		s.current = slices.DeleteFunc(s.current, about)
-		dropPlanned(s.planned, about)
+		s.current = slices.DeleteFunc(s.current, isAffected)
+		dropPlanned(s.planned, isAffected)
 	}
 }
 
 // forgetNode removes all references to a discovered node that is permanently gone.
-func (c *Core) forget(n *node) {
+func (c *Core) forgetNode(n *node) {
 	c.log(Info, "instance %s is forgotten", n)
-	c.record(Fact{Kind: NodeForgotten, Node: n.id})
+	c.recordFact(Fact{Kind: NodeForgotten, Node: n.id})
 	for _, app := range slices.Clone(c.apps) {
 		for _, p := range slices.Clone(app.procs) {
 			c.removeProcess(n, p.ns)
@@ -55,18 +57,19 @@ func (c *Core) forget(n *node) {
 				}
 			}
 		}
-		j.among = without(j.among, n)
-		j.refused = slices.DeleteFunc(j.refused, func(r refusal) bool { return r.node == n })
+		j.chosenNodes = without(j.chosenNodes, n)
+		j.rejected = slices.DeleteFunc(j.rejected, func(r rejection) bool { return r.node == n })
 	}
 	there := func(cmd *command) bool { return cmd.node == n }
-	c.fresh = slices.DeleteFunc(c.fresh, there)
+	c.recentStarts = slices.DeleteFunc(c.recentStarts, there)
 	c.dropCommands(&c.stopper, there)
 	for _, m := range c.nodes {
-		if m.rival == n {
-			m.rival = nil
+		if m.nickOwner == n {
+			m.nickOwner = nil
 		}
 	}
-	c.nodes, c.voters = without(c.nodes, n), without(c.voters, n)
+	c.nodes = without(c.nodes, n)
+	c.voters = without(c.voters, n)
 	delete(c.byID, n.id.Identifier)
 	c.setLeft(n, false)
 	c.running = nil
@@ -74,17 +77,18 @@ func (c *Core) forget(n *node) {
 	c.emit(Forget{Identifier: n.id.Identifier})
 }
 
-func (c *Core) dropCommands(s *sequencer, about func(*command) bool) {
+func (c *Core) dropCommands(s *sequencer, isAffected func(*command) bool) {
 	for j := range s.jobs() {
-		j.current, j.started = slices.DeleteFunc(j.current, about), slices.DeleteFunc(j.started, about)
-		dropPlanned(j.planned, about)
+		j.current = slices.DeleteFunc(j.current, isAffected)
+		j.started = slices.DeleteFunc(j.started, isAffected)
+		dropPlanned(j.planned, isAffected)
 	}
 }
 
 // dropPlanned removes the affected values from a plan, and deletes the sequence numbers that become empty.
-func dropPlanned[T any](planned map[int][]T, about func(T) bool) {
+func dropPlanned[T any](planned map[int][]T, isAffected func(T) bool) {
 	for seq, list := range planned {
-		planned[seq] = slices.DeleteFunc(list, about)
+		planned[seq] = slices.DeleteFunc(list, isAffected)
 		if len(planned[seq]) == 0 {
 			delete(planned, seq)
 		}

@@ -19,7 +19,7 @@ func TestRemovedLeavesNoReference(t *testing.T) {
 		},
 		"first:load", "later:api")
 	l.wait(minSynchro)
-	if !l.c.starter.busy() || l.c.starter.job(l.c.byApp["later"]) == nil {
+	if !l.c.starter.isBusy() || l.c.starter.jobOf(l.c.byApp["later"]) == nil {
 		t.Fatalf("the start of later does not wait: %+v", l.c.starter)
 	}
 	l.c.conciliated = []*proc{l.c.find(process.ParseNamespec("later:api"))}
@@ -43,7 +43,7 @@ func TestRestoreWithoutWhatIsMissing(t *testing.T) {
 	saved.Stopper.Current = []savedJob{{
 		Application: "shop",
 		Among:       []string{"n9"},
-		Refused:     []savedRefusal{{Node: "n9"}},
+		Refused:     []savedRejection{{Node: "n9"}},
 		Planned:     map[int][]savedCommand{1: {start}},
 	}}
 	c, err := Restore(l.now, l.c.cfg, saved)
@@ -59,4 +59,4 @@ func TestRestoreWithoutWhatIsMissing(t *testing.T) {
 	}
 }
 
-func applicationsOf(c *Core) []string { return each(c.apps, applicationName) }
+func applicationsOf(c *Core) []string { return mapSlice(c.apps, applicationName) }

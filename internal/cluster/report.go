@@ -229,13 +229,13 @@ func (p *ProcessInfo) Namespec() process.Namespec {
 }
 
 // isRestarting reports whether the node is stopping the process in order to start it again.
-func (p *ProcessInfo) restarting() bool {
+func (p *ProcessInfo) isRestarting() bool {
 	return p.Returns && (p.State == process.Stopping || p.State == process.Stopped)
 }
 
 // isDown reports whether the process is stopped and is not being restarted. It also returns true for a nil
 // receiver, which means that the node does not have the process.
-func (p *ProcessInfo) down() bool { return p == nil || p.State.IsStopped() && !p.restarting() }
+func (p *ProcessInfo) isDown() bool { return p == nil || p.State.IsStopped() && !p.isRestarting() }
 
 // Uptime returns how many seconds the process had been up when the node produced this status.
 func (p *ProcessInfo) Uptime() float64 {
@@ -246,10 +246,10 @@ func (p *ProcessInfo) Uptime() float64 {
 }
 
 // startTime and stopTime return how long the node may take to start or stop the process.
-func (p *ProcessInfo) startTime() time.Duration { return limit(p.StartTime, p.StartSecs) }
-func (p *ProcessInfo) stopTime() time.Duration  { return limit(p.StopTime, p.StopWaitSecs) }
+func (p *ProcessInfo) startTime() time.Duration { return timeoutOrDefault(p.StartTime, p.StartSecs) }
+func (p *ProcessInfo) stopTime() time.Duration  { return timeoutOrDefault(p.StopTime, p.StopWaitSecs) }
 
-func limit(own float64, supervisor int) time.Duration {
+func timeoutOrDefault(own float64, supervisor int) time.Duration {
 	if own > 0 {
 		return time.Duration(own * float64(time.Second))
 	}
@@ -277,9 +277,9 @@ type Forced struct {
 }
 
 // Explanation returns Reason and Detail as one message.
-func (f *Forced) Explanation() string { return explanation(f.Reason, f.Detail) }
+func (f *Forced) Explanation() string { return joinExplanation(f.Reason, f.Detail) }
 
-func explanation(reason, detail string) string { return strings.Trim(reason+"; "+detail, "; ") }
+func joinExplanation(reason, detail string) string { return strings.Trim(reason+"; "+detail, "; ") }
 
 // SharedOptions holds the options that should be equal on all nodes. As in Supvisors, the handshake compares
 // them.
@@ -374,14 +374,14 @@ func (d *Delta) ModesAfter(old Modes) (m Modes, ok bool) {
 }
 
 // diffModes returns the smallest Delta that turns a into b. The result ok is false if the two Modes are equal.
-func changeOfModes(a, b *Modes) (d Delta, ok bool) {
+func diffModes(a, b *Modes) (d Delta, ok bool) {
 	whole := a.State != b.State || a.Degraded != b.Degraded || a.Discovery != b.Discovery || a.Master != b.Master ||
 		a.Starting != b.Starting || a.Stopping != b.Stopping || a.Term != b.Term ||
 		len(a.Instances) != len(b.Instances) ||
 		!slices.Equal(a.Lost, b.Lost) || !slices.Equal(a.Done, b.Done) || !slices.Equal(a.Left, b.Left) ||
 		!slices.Equal(a.Voters, b.Voters) || !slices.Equal(a.Frozen, b.Frozen) || !slices.Equal(a.Jobs, b.Jobs)
 	var seen *SeenInstance
-	if !oneMap(a.Instances, b.Instances) {
+	if !isSameMap(a.Instances, b.Instances) {
 		for id, s := range b.Instances {
 			if old, known := a.Instances[id]; !known || old != s {
 				whole = whole || !known || seen != nil
@@ -390,8 +390,8 @@ func changeOfModes(a, b *Modes) (d Delta, ok bool) {
 		}
 	}
 	if !slices.Equal(a.Owed, b.Owed) {
-		if paid := paidOf(a.Owed, b.Owed); paid != nil && !whole && seen == nil {
-			return Delta{Paid: paid}, true
+		if resolved := resolvedStarts(a.Owed, b.Owed); resolved != nil && !whole && seen == nil {
+			return Delta{Paid: resolved}, true
 		}
 		whole = true
 	}
@@ -404,7 +404,7 @@ func changeOfModes(a, b *Modes) (d Delta, ok bool) {
 
 // isSameMap reports whether a and b are the same map object, which is a cheap way to know that their contents
 // are equal.
-func oneMap(a, b map[string]InstanceState) bool {
+func isSameMap(a, b map[string]InstanceState) bool {
 	return reflect.ValueOf(a).Pointer() == reflect.ValueOf(b).Pointer()
 }
 

@@ -25,14 +25,14 @@ func fault(reason Reason, format string, args ...any) error {
 }
 
 // handleRequest replies to a request immediately, or keeps the request until its job has finished.
-func (c *Core) ask(ev Ask) {
+func (c *Core) handleRequest(ev Ask) {
 	// Update hasJobFromBeforeLoss first, because the last Step may have finished the jobs that it refers to.
 	c.reviewFrozen()
 	if r, ok := ev.Request.(StartMissing); ok {
-		c.askStartMissing(ev.ID, r, ev.By)
+		c.requestStartMissing(ev.ID, r, ev.By)
 		return
 	}
-	w, result, err := c.serve(ev.Request, ev.By)
+	w, result, err := c.dispatchRequest(ev.Request, ev.By)
 	if err != nil || w == nil {
 		c.emit(Reply{ID: ev.ID, Result: result, Err: err})
 		return
@@ -41,13 +41,13 @@ func (c *Core) ask(ev Ask) {
 	c.pending = append(c.pending, *w)
 }
 
-func (c *Core) cancel(id uint64) {
+func (c *Core) cancelRequest(id uint64) {
 	c.pending = slices.DeleteFunc(c.pending, func(p pendingRequest) bool { return p.id == id })
 	c.missingRequests = slices.DeleteFunc(c.missingRequests, func(r *missingRequest) bool { return r.id == id })
 }
 
 // replyToFinished replies to the pending requests whose jobs have finished.
-func (c *Core) answerPending() {
+func (c *Core) replyToFinished() {
 	c.pending = slices.DeleteFunc(c.pending, func(p pendingRequest) bool {
 		if !p.done() {
 			return false
@@ -60,8 +60,8 @@ func (c *Core) answerPending() {
 
 // abortRequests fails the pending requests because their jobs are being dropped. The next Master takes over
 // their remaining starts.
-func (c *Core) interrupt() {
-	c.answerPending()
+func (c *Core) abortRequests() {
+	c.replyToFinished()
 	for _, p := range c.pending {
 		_, err := p.result()
 		// The job did not finish, so an apparent success may only reflect the state from before the request.
@@ -75,26 +75,26 @@ func (c *Core) interrupt() {
 
 // dispatchRequest starts the work for a request. It returns a pendingRequest if the client waits for a job, and
 // otherwise the result.
-func (c *Core) serve(r Request, by caller.Caller) (*pendingRequest, any, error) {
+func (c *Core) dispatchRequest(r Request, by caller.Caller) (*pendingRequest, any, error) {
 	if err := checkRequest(c.state(), r); err != nil {
 		return nil, nil, err
 	}
 	cause := Cause{Why: ByRequest, By: by}
 	switch r := r.(type) {
 	case StartApplication:
-		return c.askStartApplication(r, cause)
+		return c.requestStartApplication(r, cause)
 	case StopApplication:
-		return c.askStopApplication(r, cause)
+		return c.requestStopApplication(r, cause)
 	case RestartApplication:
-		return c.askRestartApplication(r, cause)
+		return c.requestRestartApplication(r, cause)
 	case StartProcesses:
-		return c.askStartProcesses(r, cause)
+		return c.requestStartProcesses(r, cause)
 	case StartAny:
-		return c.askStartAny(r, cause)
+		return c.requestStartAny(r, cause)
 	case StopProcesses:
-		return c.askStopProcesses(r, cause)
+		return c.requestStopProcesses(r, cause)
 	case RestartProcesses:
-		return c.askRestartProcesses(r, cause)
+		return c.requestRestartProcesses(r, cause)
 	case TestStartApplication:
 		result, err := c.testStartApplication(r)
 		return nil, result, err
@@ -117,18 +117,18 @@ func (c *Core) serve(r Request, by caller.Caller) (*pendingRequest, any, error) 
 		c.conciliate(r.Strategy)
 		return nil, true, nil
 	case RestartSequence:
-		return c.askRestartSequence(r, cause)
+		return c.requestRestartSequence(r, cause)
 	case EndSync:
 		return nil, true, c.endSync(r.Master)
 	case ForgetInstance:
-		return nil, true, c.askForget(r.Identifier)
+		return nil, true, c.requestForget(r.Identifier)
 	case ForgetOld:
 		c.forgetOld(r.Since)
 		return nil, true, nil
 	case Restart:
-		return nil, true, c.askEnd(true)
+		return nil, true, c.requestEndCluster(true)
 	case Shutdown:
-		return nil, true, c.askEnd(false)
+		return nil, true, c.requestEndCluster(false)
 	}
 	panic(fmt.Sprintf("cluster: unknown request %T", r))
 }
@@ -186,12 +186,12 @@ func (c *Core) lookupProcesses(namespec string) ([]*proc, error) {
 
 // waitForJobs returns a pendingRequest that completes when the local node has no more jobs for the
 // applications.
-func (c *Core) until(apps []*application, result func() (any, error)) *pendingRequest {
+func (c *Core) waitForJobs(apps []*application, result func() (any, error)) *pendingRequest {
 	return &pendingRequest{
 		result: result,
 		done: func() bool {
 			for _, app := range apps {
-				if c.starter.job(app) != nil || c.stopper.job(app) != nil {
+				if c.starter.jobOf(app) != nil || c.stopper.jobOf(app) != nil {
 					return false
 				}
 				if slices.ContainsFunc(c.afterStop, func(r restart) bool { return r.app == app }) {
@@ -205,18 +205,18 @@ func (c *Core) until(apps []*application, result func() (any, error)) *pendingRe
 
 // replyOrWait returns a pendingRequest for the application's jobs if wait is true, and otherwise the immediate
 // result true.
-func (c *Core) answer(wait bool, app *application, result func() (any, error)) (*pendingRequest, any, error) {
+func (c *Core) replyOrWait(wait bool, app *application, result func() (any, error)) (*pendingRequest, any, error) {
 	if wait {
-		return c.until([]*application{app}, result), nil, nil
+		return c.waitForJobs([]*application{app}, result), nil, nil
 	}
 	return nil, true, nil
 }
 
 func (c *Core) hasJob(app *application) bool {
-	return c.starter.job(app) != nil || c.stopper.job(app) != nil
+	return c.starter.jobOf(app) != nil || c.stopper.jobOf(app) != nil
 }
 
-func (c *Core) askStartApplication(r StartApplication, cause Cause) (*pendingRequest, any, error) {
+func (c *Core) requestStartApplication(r StartApplication, cause Cause) (*pendingRequest, any, error) {
 	app, err := c.lookupManaged(r.Name)
 	if err != nil {
 		return nil, nil, err
@@ -227,10 +227,10 @@ func (c *Core) askStartApplication(r StartApplication, cause Cause) (*pendingReq
 	c.recordApplicationRequest(app, IntentRun, cause)
 	c.startApplication(app, r.Strategy, cause)
 	c.runJobs()
-	if c.starter.job(app) == nil {
+	if c.starter.jobOf(app) == nil {
 		return nil, nil, fault(AbnormalTermination, "failed to start %s", r.Name)
 	}
-	return c.answer(r.Wait, app, func() (any, error) {
+	return c.replyOrWait(r.Wait, app, func() (any, error) {
 		if stateOf(app.services()) != ApplicationRunning {
 			return nil, fault(NotRunning, "%s", r.Name)
 		}
@@ -238,7 +238,7 @@ func (c *Core) askStartApplication(r StartApplication, cause Cause) (*pendingReq
 	})
 }
 
-func (c *Core) askStopApplication(r StopApplication, cause Cause) (*pendingRequest, any, error) {
+func (c *Core) requestStopApplication(r StopApplication, cause Cause) (*pendingRequest, any, error) {
 	app, err := c.lookupManaged(r.Name)
 	if err != nil {
 		return nil, nil, err
@@ -246,26 +246,26 @@ func (c *Core) askStopApplication(r StopApplication, cause Cause) (*pendingReque
 	// The stop is recorded even if nothing runs: that is how a user accepts that a failed application stays down.
 	c.recordUnsequencedStop(app, cause)
 	c.recordApplicationRequest(app, IntentStop, cause)
-	if !app.up() && !slices.ContainsFunc(app.procs, (*proc).restarting) {
+	if !app.isUp() && !slices.ContainsFunc(app.procs, (*proc).isRestarting) {
 		return nil, nil, fault(NotRunning, "failed to stop %s", r.Name)
 	}
 	c.stopApplication(app, false, cause)
 	c.runJobs()
-	return c.answer(r.Wait, app, func() (any, error) {
+	return c.replyOrWait(r.Wait, app, func() (any, error) {
 		// Check the real states too, because a stop that timed out is displayed as STOPPED.
-		if app.state != ApplicationStopped || app.up() {
+		if app.state != ApplicationStopped || app.isUp() {
 			return nil, fault(StillRunning, "%s", r.Name)
 		}
 		return true, nil
 	})
 }
 
-func (c *Core) askRestartApplication(r RestartApplication, cause Cause) (*pendingRequest, any, error) {
+func (c *Core) requestRestartApplication(r RestartApplication, cause Cause) (*pendingRequest, any, error) {
 	app, err := c.lookupApplication(r.Name)
 	if err != nil {
 		return nil, nil, err
 	}
-	goesOn := runsOf(app.procs)
+	isSameRun := snapshotRuns(app.procs)
 	c.recordUnsequencedStop(app, cause)
 	c.recordApplicationRequest(app, IntentRun, cause)
 	c.restartApplication(app, r.Strategy, cause)
@@ -273,8 +273,8 @@ func (c *Core) askRestartApplication(r RestartApplication, cause Cause) (*pendin
 	if !c.hasJob(app) {
 		return nil, nil, fault(AbnormalTermination, "failed to restart %s", r.Name)
 	}
-	return c.answer(r.Wait, app, func() (any, error) {
-		if err := processErrors(StillRunning, app.procs, goesOn); err != nil {
+	return c.replyOrWait(r.Wait, app, func() (any, error) {
+		if err := processErrors(StillRunning, app.procs, isSameRun); err != nil {
 			return nil, err
 		}
 		if app.state == ApplicationStopped {
@@ -286,7 +286,7 @@ func (c *Core) askRestartApplication(r RestartApplication, cause Cause) (*pendin
 
 // snapshotRuns remembers the running copies of the processes. The returned function reports whether a process
 // still has one of those copies, which means that it has not been restarted.
-func runsOf(procs []*proc) (goesOn func(*proc) bool) {
+func snapshotRuns(procs []*proc) (isSameRun func(*proc) bool) {
 	type place struct {
 		p *proc
 		n *node
@@ -306,7 +306,7 @@ func runsOf(procs []*proc) (goesOn func(*proc) bool) {
 	}
 }
 
-func (c *Core) askStartProcesses(r StartProcesses, cause Cause) (*pendingRequest, any, error) {
+func (c *Core) requestStartProcesses(r StartProcesses, cause Cause) (*pendingRequest, any, error) {
 	procs, err := c.lookupProcesses(r.Namespec)
 	if err != nil {
 		return nil, nil, err
@@ -324,22 +324,22 @@ func (c *Core) askStartProcesses(r StartProcesses, cause Cause) (*pendingRequest
 	for _, p := range procs {
 		c.startProcess(p, r.Strategy, r.ExtraArgs, cause)
 	}
-	return c.answerStart(procs, r.Wait, r.Namespec, true)
+	return c.replyToStart(procs, r.Wait, r.Namespec, true)
 }
 
 // replyToStart runs the planned starts and builds the reply. It fails if no start job remains, for example
 // because all the processes are still STOPPING.
-func (c *Core) answerStart(procs []*proc, wait bool, namespec string, value any) (*pendingRequest, any, error) {
+func (c *Core) replyToStart(procs []*proc, wait bool, namespec string, value any) (*pendingRequest, any, error) {
 	c.runJobs()
-	if c.starter.job(procs[0].app) == nil {
+	if c.starter.jobOf(procs[0].app) == nil {
 		return nil, nil, fault(AbnormalTermination, "failed to start %s", namespec)
 	}
-	w, _, err := c.answer(wait, procs[0].app, func() (any, error) { return value, notUp(procs) })
+	w, _, err := c.replyOrWait(wait, procs[0].app, func() (any, error) { return value, checkRunning(procs) })
 	return w, value, err
 }
 
 // checkRunning returns a NotRunning error that lists the stopped processes, or nil if there are none.
-func notUp(procs []*proc) error {
+func checkRunning(procs []*proc) error {
 	return processErrors(NotRunning, procs, func(p *proc) bool { return p.state.IsStopped() })
 }
 
@@ -358,17 +358,17 @@ func processErrors(reason Reason, procs []*proc, bad func(*proc) bool) error {
 	return fault(reason, "processes=[%s]", strings.Join(names, ", "))
 }
 
-func (c *Core) askStartAny(r StartAny, cause Cause) (*pendingRequest, any, error) {
+func (c *Core) requestStartAny(r StartAny, cause Cause) (*pendingRequest, any, error) {
 	p := c.pickAny(r.Match, r.Strategy)
 	if p == nil {
 		return nil, nil, fault(Failed, `no candidate process matching "%s"`, r.Regex)
 	}
 	c.recordProcessRequest([]*proc{p}, IntentRun, cause)
 	c.startProcess(p, r.Strategy, r.ExtraArgs, cause)
-	return c.answerStart([]*proc{p}, r.Wait, p.ns.String(), p.ns.String())
+	return c.replyToStart([]*proc{p}, r.Wait, p.ns.String(), p.ns.String())
 }
 
-func (c *Core) askStopProcesses(r StopProcesses, cause Cause) (*pendingRequest, any, error) {
+func (c *Core) requestStopProcesses(r StopProcesses, cause Cause) (*pendingRequest, any, error) {
 	procs, err := c.lookupProcesses(r.Namespec)
 	if err != nil {
 		return nil, nil, err
@@ -378,24 +378,24 @@ func (c *Core) askStopProcesses(r StopProcesses, cause Cause) (*pendingRequest, 
 		on = c.resolve(r.On)
 	}
 	c.recordProcessRequest(matching(procs, func(p *proc) bool {
-		return on == nil || !slices.ContainsFunc(p.up(), func(n *node) bool { return !slices.Contains(on, n) })
+		return on == nil || !slices.ContainsFunc(p.upNodes(), func(n *node) bool { return !slices.Contains(on, n) })
 	}), IntentStop, cause)
 	for _, p := range procs {
 		// As in Supvisors, a process that is already stopping is skipped, unless its node would restart it.
-		if p.state.IsRunning() || p.restarting() {
+		if p.state.IsRunning() || p.isRestarting() {
 			c.stopProcess(p, on, false, cause)
 		}
 	}
 	c.runJobs()
-	if c.stopper.job(procs[0].app) == nil {
+	if c.stopper.jobOf(procs[0].app) == nil {
 		return nil, nil, fault(NotRunning, "%s already stopped", r.Namespec)
 	}
-	return c.answer(r.Wait, procs[0].app, func() (any, error) {
+	return c.replyOrWait(r.Wait, procs[0].app, func() (any, error) {
 		return true, processErrors(StillRunning, procs, func(p *proc) bool { return on == nil && p.state.IsRunning() })
 	})
 }
 
-func (c *Core) askRestartProcesses(r RestartProcesses, cause Cause) (*pendingRequest, any, error) {
+func (c *Core) requestRestartProcesses(r RestartProcesses, cause Cause) (*pendingRequest, any, error) {
 	procs, err := c.lookupProcesses(r.Namespec)
 	if err != nil {
 		return nil, nil, err
@@ -404,7 +404,7 @@ func (c *Core) askRestartProcesses(r RestartProcesses, cause Cause) (*pendingReq
 	if len(procs) == 0 {
 		return nil, true, nil
 	}
-	goesOn := runsOf(procs)
+	isSameRun := snapshotRuns(procs)
 	c.recordProcessRequest(procs, IntentRun, cause)
 	for _, p := range procs {
 		c.restartProcess(p, r.Strategy, r.ExtraArgs, false, cause)
@@ -413,16 +413,16 @@ func (c *Core) askRestartProcesses(r RestartProcesses, cause Cause) (*pendingReq
 	if !c.hasJob(procs[0].app) {
 		return nil, nil, fault(AbnormalTermination, "failed to restart %s", r.Namespec)
 	}
-	return c.answer(r.Wait, procs[0].app, func() (any, error) {
-		if err := processErrors(StillRunning, procs, goesOn); err != nil {
+	return c.replyOrWait(r.Wait, procs[0].app, func() (any, error) {
+		if err := processErrors(StillRunning, procs, isSameRun); err != nil {
 			return nil, err
 		}
-		return true, notUp(procs)
+		return true, checkRunning(procs)
 	})
 }
 
-func (c *Core) askRestartSequence(r RestartSequence, cause Cause) (*pendingRequest, any, error) {
-	if c.clusterBusy() {
+func (c *Core) requestRestartSequence(r RestartSequence, cause Cause) (*pendingRequest, any, error) {
+	if c.isClusterBusy() {
 		return nil, nil, fault(BadState, "jobs in progress")
 	}
 	for _, app := range matching(c.apps, c.needsDistribution) {
@@ -430,14 +430,14 @@ func (c *Core) askRestartSequence(r RestartSequence, cause Cause) (*pendingReque
 	}
 	c.startApplications()
 	c.runJobs()
-	if !c.starter.busy() {
+	if !c.starter.isBusy() {
 		return nil, nil, fault(AbnormalTermination, "failed to trigger start sequence")
 	}
 	if !r.Wait {
 		return nil, true, nil
 	}
 	return &pendingRequest{
-		done:   func() bool { return !c.starter.busy() },
+		done:   func() bool { return !c.starter.isBusy() },
 		result: func() (any, error) { return true, nil },
 	}, nil, nil
 }
@@ -473,13 +473,13 @@ func (c *Core) endSync(master string) error {
 
 // requestEndCluster restarts or shuts down all nodes. A node that is not the Master forwards the request to the
 // Master.
-func (c *Core) askEnd(restart bool) error {
+func (c *Core) requestEndCluster(restart bool) error {
 	master := c.masterNode()
 	if master == nil {
 		return fault(BadState, "no Master instance to perform the Supvisors request")
 	}
 	if master == c.self {
-		if err := c.end(restart); err != nil {
+		if err := c.endCluster(restart); err != nil {
 			return fault(BadState, "%s", err)
 		}
 		return nil
@@ -488,12 +488,12 @@ func (c *Core) askEnd(restart bool) error {
 	if restart {
 		action = RestartCluster
 	}
-	c.order(master, Order{Action: action})
+	c.sendOrder(master, Order{Action: action})
 	return nil
 }
 
 // endCluster enters RESTARTING or SHUTTING_DOWN. It fails unless the local node is the Master.
-func (c *Core) end(restart bool) error {
+func (c *Core) endCluster(restart bool) error {
 	to := ShuttingDown
 	if restart {
 		to = Restarting
@@ -507,6 +507,6 @@ func (c *Core) end(restart bool) error {
 	if !Allowed(c.state(), to) {
 		return fmt.Errorf("invalid Supvisors state=%s", c.state())
 	}
-	c.enter(to)
+	c.enterState(to)
 	return nil
 }

@@ -244,8 +244,8 @@ func TestWaiting(t *testing.T) {
 		if got := l.answer(1); got != "STILL_RUNNING: processes=['loose']" {
 			t.Errorf("%s", got)
 		}
-		if p := l.proc("loose"); p.shown() != process.Stopped || p.state != process.Running {
-			t.Errorf("shown %s, really %s", p.shown(), p.state)
+		if p := l.proc("loose"); p.displayState() != process.Stopped || p.state != process.Running {
+			t.Errorf("shown %s, really %s", p.displayState(), p.state)
 		}
 	})
 	t.Run("restart of a process", func(t *testing.T) {

@@ -3,45 +3,47 @@ package cluster
 import "slices"
 
 // reasonRevoked is the reason shown for a node that is ISOLATED because its certificate was revoked.
-const revoked = "it was revoked"
+const reasonRevoked = "it was revoked"
 
 // handleRevoked isolates the nodes in list, and readmits revoked nodes that are not in the list any more.
-func (c *Core) localRevoked(list []Identity) {
+func (c *Core) handleRevoked(list []Identity) {
 	for _, id := range list {
 		n := c.byID[id.Identifier]
 		if n == nil {
 			n = c.addNode(id)
-			n.found = true
+			n.isDiscovered = true
 			c.self.setModes(c.self.modes.with(n.id.Identifier, InstanceStopped))
 		}
-		if n == c.self || n.revoked {
+		if n == c.self || n.isRevoked {
 			continue
 		}
-		n.revoked = true
-		c.loseContact(n, revoked)
+		n.isRevoked = true
+		c.loseContact(n, reasonRevoked)
 		// A FAILED node is isolated later, by retireFailedNodes.
 		if n.state != InstanceFailed {
 			c.setInstance(n, InstanceIsolated)
-			n.trouble = revoked
-			c.setAbsence(n, Absence{Kind: WasRevoked})
+			n.problem = reasonRevoked
+			c.setDownReason(n, Absence{Kind: WasRevoked})
 		}
 	}
 	for _, n := range c.nodes {
-		if !n.revoked || slices.ContainsFunc(list, func(id Identity) bool { return id.Identifier == n.id.Identifier }) {
+		if !n.isRevoked || slices.ContainsFunc(list, func(id Identity) bool {
+			return id.Identifier == n.id.Identifier
+		}) {
 			continue
 		}
-		n.revoked = false
+		n.isRevoked = false
 		if n.state == InstanceIsolated {
 			c.setInstance(n, InstanceStopped)
-			n.absence = Absence{}
-			c.greet(n)
+			n.downReason = Absence{}
+			c.startHandshake(n)
 		}
 	}
 }
 
 // startHandshake requests the Report of a node, provided that gossip sees the node.
-func (c *Core) greet(n *node) {
-	if n.alive {
+func (c *Core) startHandshake(n *node) {
+	if n.isInGossip {
 		c.setInstance(n, InstanceChecking)
 		c.emit(Resync{Identifier: n.id.Identifier})
 	}

@@ -12,18 +12,18 @@ import (
 // Saved is the serializable state of a Core, which the daemon hands to its new binary during an upgrade. Times
 // are relative to the call of Save. Pending client requests are not included, so clients have to repeat them.
 type Saved struct {
-	Now           moment             `json:"now"`
-	Start         moment             `json:"start"`
-	Thawed        moment             `json:"thawed,omitempty"`
+	Now           relativeTime       `json:"now"`
+	Start         relativeTime       `json:"start"`
+	Thawed        relativeTime       `json:"thawed,omitempty"`
 	Wall          float64            `json:"wall"`
-	Ticks         moment             `json:"ticks"`
+	Ticks         relativeTime       `json:"ticks"`
 	Seq           uint64             `json:"seq"`
 	Shared        Modes              `json:"shared"`
 	Aside         string             `json:"aside,omitempty"`
-	SightAt       moment             `json:"sight_at"`
+	SightAt       relativeTime       `json:"sight_at"`
 	Judged        bool               `json:"judged,omitempty"`
 	Voters        []string           `json:"voters,omitempty"`
-	TellBy        moment             `json:"tell_by"`
+	TellBy        relativeTime       `json:"tell_by"`
 	Returned      bool               `json:"returned,omitempty"`
 	Nodes         []savedNode        `json:"nodes"`
 	Applications  []savedApplication `json:"applications"`
@@ -33,19 +33,19 @@ type Saved struct {
 	Failures      savedFailures      `json:"failures"`
 	Lost          []savedLoss        `json:"lost,omitempty"`
 	Conciliated   []process.Namespec `json:"conciliated,omitempty"`
-	ConciliatedAt moment             `json:"conciliated_at"`
+	ConciliatedAt relativeTime       `json:"conciliated_at"`
 	// Records is nil if an earlier release saved the state.
 	Records  *savedRecords `json:"records,omitempty"`
 	Recalled []Frozen      `json:"recalled,omitempty"`
 }
 
 // relativeTime is a time as an offset from the call of Save. It is nil for the zero time.
-type moment *time.Duration
+type relativeTime *time.Duration
 
 type savedRecords struct {
-	List     []Record `json:"list,omitempty"`
-	Clock    int64    `json:"clock,omitempty"`
-	ReviewAt moment   `json:"review_at,omitempty"`
+	List     []Record     `json:"list,omitempty"`
+	Clock    int64        `json:"clock,omitempty"`
+	ReviewAt relativeTime `json:"review_at,omitempty"`
 }
 
 type savedNode struct {
@@ -55,9 +55,9 @@ type savedNode struct {
 	Seq       uint64        `json:"seq"`
 	Modes     Modes         `json:"modes"`
 	Tick      Tick          `json:"tick"`
-	TickAt    moment        `json:"tick_at"`
+	TickAt    relativeTime  `json:"tick_at"`
 	Clock     float64       `json:"clock"`
-	ClockAt   moment        `json:"clock_at"`
+	ClockAt   relativeTime  `json:"clock_at"`
 	LocalTick Tick          `json:"local_tick"`
 	Forced    []Forced      `json:"forced,omitempty"`
 	Locks     []string      `json:"locks,omitempty"`
@@ -75,14 +75,14 @@ type savedNode struct {
 	Listens   bool          `json:"listens,omitempty"`
 	Muted     string        `json:"muted,omitempty"`
 	// Absence is nil if an earlier release saved the state.
-	Absence *Absence `json:"absence,omitempty"`
-	Trouble string   `json:"trouble,omitempty"`
-	Differs string   `json:"differs,omitempty"`
-	Rival   string   `json:"rival,omitempty"`
-	Refused bool     `json:"refused,omitempty"`
-	Fences  bool     `json:"fences,omitempty"`
-	Revoked bool     `json:"revoked,omitempty"`
-	CheckBy moment   `json:"check_by"`
+	Absence *Absence     `json:"absence,omitempty"`
+	Trouble string       `json:"trouble,omitempty"`
+	Differs string       `json:"differs,omitempty"`
+	Rival   string       `json:"rival,omitempty"`
+	Refused bool         `json:"refused,omitempty"`
+	Fences  bool         `json:"fences,omitempty"`
+	Revoked bool         `json:"revoked,omitempty"`
+	CheckBy relativeTime `json:"check_by"`
 }
 
 type savedApplication struct {
@@ -95,18 +95,18 @@ type savedProcess struct {
 	Infos     map[string]*ProcessInfo `json:"infos"`
 	Assigned  string                  `json:"assigned,omitempty"`
 	Args      string                  `json:"args,omitempty"`
-	Heard     moment                  `json:"heard"`
+	Heard     relativeTime            `json:"heard"`
 	Overtaken bool                    `json:"overtaken,omitempty"`
-	Overlap   moment                  `json:"overlap,omitempty"`
+	Overlap   relativeTime            `json:"overlap,omitempty"`
 	Failover  *savedFailover          `json:"failover,omitempty"`
 }
 
 type savedFailover struct {
-	FailedOn      []string `json:"failed_on"`
-	IsDue         bool     `json:"due,omitempty"`
-	IsSeekingNode bool     `json:"seeking_node,omitempty"`
-	Rounds        int      `json:"rounds,omitempty"`
-	Since         moment   `json:"since"`
+	FailedOn      []string     `json:"failed_on"`
+	IsDue         bool         `json:"due,omitempty"`
+	IsSeekingNode bool         `json:"seeking_node,omitempty"`
+	Rounds        int          `json:"rounds,omitempty"`
+	Since         relativeTime `json:"since"`
 }
 
 type savedSequencer struct {
@@ -122,7 +122,7 @@ type savedJob struct {
 	Strategy    rules.StartingStrategy `json:"strategy"`
 	Spread      rules.Distribution     `json:"spread"`
 	Among       []string               `json:"among,omitempty"`
-	Refused     []savedRefusal         `json:"refused,omitempty"`
+	Refused     []savedRejection       `json:"refused,omitempty"`
 	StopAfter   bool                   `json:"stop_after,omitempty"`
 	Kept        bool                   `json:"kept,omitempty"`
 	Urgent      bool                   `json:"urgent,omitempty"`
@@ -137,15 +137,15 @@ type savedCommand struct {
 	IgnoreExit bool                   `json:"ignore_exit,omitempty"`
 	Args       string                 `json:"args,omitempty"`
 	Begun      bool                   `json:"begun,omitempty"`
-	Own        bool                   `json:"own,omitempty"`
+	Own        bool                   `json:"restored,omitempty"`
 	Yields     bool                   `json:"yields,omitempty"`
 	Held       bool                   `json:"held,omitempty"`
 	Waiting    bool                   `json:"waiting,omitempty"`
-	Deadline   moment                 `json:"deadline"`
-	Failed     []savedRefusal         `json:"failed,omitempty"`
+	Deadline   relativeTime           `json:"deadline"`
+	Failed     []savedRejection       `json:"failed,omitempty"`
 }
 
-type savedRefusal struct {
+type savedRejection struct {
 	Node   string `json:"node"`
 	Why    string `json:"why"`
 	Shared bool   `json:"shared,omitempty"`
@@ -169,7 +169,7 @@ type savedFailures struct {
 type savedLoss struct {
 	// Namespec has no process name if the entry is for the placeholder of an application.
 	Namespec process.Namespec `json:"namespec"`
-	At       moment           `json:"at"`
+	At       relativeTime     `json:"at"`
 	Failed   bool             `json:"failed,omitempty"`
 	Owed     bool             `json:"owed,omitempty"`
 	Change   uint64           `json:"change,omitempty"`
@@ -177,18 +177,18 @@ type savedLoss struct {
 
 // downReason returns the saved DownReason. Earlier releases saved none; an inactive node then counts as lost if
 // it was in contact before or has a problem.
-func (n *savedNode) absence() Absence {
+func (n *savedNode) downReason() Absence {
 	switch {
 	case n.Absence != nil:
 		return *n.Absence
-	case n.State.active() || n.TickAt == nil && n.Trouble == "":
+	case n.State.isActive() || n.TickAt == nil && n.Trouble == "":
 		return Absence{}
 	}
 	return Absence{Kind: WasLost, Reason: n.Trouble}
 }
 
 // mapSlice returns the results of applying f to each element. It returns nil for a nil list.
-func each[T, S any](list []T, f func(T) S) []S {
+func mapSlice[T, S any](list []T, f func(T) S) []S {
 	if list == nil {
 		return nil
 	}
@@ -199,26 +199,26 @@ func each[T, S any](list []T, f func(T) S) []S {
 	return saved
 }
 
-func eachOf[T, S any](m map[int][]T, f func(T) S) map[int][]S {
+func mapPlanned[T, S any](m map[int][]T, f func(T) S) map[int][]S {
 	if m == nil {
 		return nil
 	}
 	saved := make(map[int][]S, len(m))
 	for key, list := range m {
-		saved[key] = each(list, f)
+		saved[key] = mapSlice(list, f)
 	}
 	return saved
 }
 
-func nameOf(n *node) string {
+func identifierOf(n *node) string {
 	if n == nil {
 		return ""
 	}
 	return n.id.Identifier
 }
 
-func saveRefusal(r refusal) savedRefusal {
-	return savedRefusal{Node: nameOf(r.node), Why: r.why, Shared: r.shared}
+func saveRejection(r rejection) savedRejection {
+	return savedRejection{Node: identifierOf(r.node), Why: r.reason, Shared: r.hasSharedHost}
 }
 
 func namespecOf(p *proc) process.Namespec   { return p.ns }
@@ -226,7 +226,7 @@ func applicationName(a *application) string { return a.name }
 
 // Save returns the state of the Core for Restore. The Core remains usable.
 func (c *Core) Save(now time.Time) Saved {
-	since := func(t time.Time) moment {
+	since := func(t time.Time) relativeTime {
 		if t.IsZero() {
 			return nil
 		}
@@ -236,64 +236,76 @@ func (c *Core) Save(now time.Time) Saved {
 	command := func(cmd *command) savedCommand {
 		return savedCommand{
 			Namespec:   cmd.proc.ns,
-			Node:       nameOf(cmd.node),
+			Node:       identifierOf(cmd.node),
 			Cause:      cmd.cause,
 			Strategy:   cmd.strategy,
 			IgnoreExit: cmd.ignoreExit,
 			Args:       cmd.args,
-			Begun:      cmd.begun,
-			Own:        cmd.own,
-			Yields:     cmd.yields,
-			Held:       cmd.held,
-			Waiting:    cmd.waiting,
+			Begun:      cmd.hasStarted,
+			Own:        cmd.isOrderedHere,
+			Yields:     cmd.respectsLock,
+			Held:       cmd.waitsForLock,
+			Waiting:    cmd.isQueued,
 			Deadline:   since(cmd.deadline),
-			Failed:     each(cmd.failed, saveRefusal),
+			Failed:     mapSlice(cmd.failedOn, saveRejection),
 		}
 	}
 	job := func(j *job) savedJob {
 		return savedJob{
 			Application: j.app.name,
-			Planned:     eachOf(j.planned, command),
-			Current:     each(j.current, command),
-			Started:     each(j.started, command),
+			Planned:     mapPlanned(j.planned, command),
+			Current:     mapSlice(j.current, command),
+			Started:     mapSlice(j.started, command),
 			Strategy:    j.strategy,
-			Spread:      j.spread,
-			Among:       each(j.among, nameOf),
-			Refused:     each(j.refused, saveRefusal),
+			Spread:      j.distribution,
+			Among:       mapSlice(j.chosenNodes, identifierOf),
+			Refused:     mapSlice(j.rejected, saveRejection),
 			StopAfter:   j.stopAfter,
-			Kept:        j.kept,
-			Urgent:      j.urgent,
+			Kept:        j.hitLockTimeout,
+			Urgent:      j.isUrgent,
 			OnlyOn:      j.onlyOn,
 		}
 	}
 	s := Saved{
 		Now:           since(c.now),
 		Start:         since(c.start),
-		Thawed:        since(c.thawed),
+		Thawed:        since(c.resumedAt),
 		Wall:          c.wall,
-		Ticks:         since(c.ticks),
+		Ticks:         since(c.lastTickAt),
 		Seq:           c.seq,
-		Shared:        c.shared,
-		Aside:         c.aside,
-		SightAt:       since(c.sightAt),
-		Judged:        c.judged,
-		Voters:        each(c.voters, nameOf),
-		TellBy:        since(c.tellBy),
-		Returned:      c.returned,
-		Conciliated:   each(c.conciliated, namespecOf),
+		Shared:        c.sharedModes,
+		Aside:         c.suspendReason,
+		SightAt:       since(c.topologyChangedAt),
+		Judged:        c.hasChosenVoters,
+		Voters:        mapSlice(c.voters, identifierOf),
+		TellBy:        since(c.followDeadline),
+		Returned:      c.hasNewCapacity,
+		Conciliated:   mapSlice(c.conciliated, namespecOf),
 		ConciliatedAt: since(c.conciliatedAt),
-		Starter:       savedSequencer{Planned: eachOf(c.starter.planned, job), Current: each(c.starter.current, job)},
-		Stopper:       savedSequencer{Planned: eachOf(c.stopper.planned, job), Current: each(c.stopper.current, job)},
-		Failures: savedFailures{
-			Stop:      each(c.failures.stop, applicationName),
-			Restart:   each(c.failures.restart, applicationName),
-			Processes: each(c.failures.processes, namespecOf),
-			Open:      each(c.failures.open, namespecOf),
+		Starter: savedSequencer{
+			Planned: mapPlanned(c.starter.planned, job),
+			Current: mapSlice(c.starter.current, job),
 		},
-		Lost: each(c.lost, func(l loss) savedLoss {
-			return savedLoss{Namespec: l.proc.ns, At: since(l.at), Failed: l.failed, Owed: l.owed, Change: l.change}
+		Stopper: savedSequencer{
+			Planned: mapPlanned(c.stopper.planned, job),
+			Current: mapSlice(c.stopper.current, job),
+		},
+		Failures: savedFailures{
+			Stop:      mapSlice(c.failures.stop, applicationName),
+			Restart:   mapSlice(c.failures.restart, applicationName),
+			Processes: mapSlice(c.failures.processes, namespecOf),
+			Open:      mapSlice(c.failures.open, namespecOf),
+		},
+		Lost: mapSlice(c.lost, func(l loss) savedLoss {
+			return savedLoss{
+				Namespec: l.proc.ns,
+				At:       since(l.at),
+				Failed:   l.hasFailed,
+				Owed:     l.isPendingStart,
+				Change:   l.obsoleteAfter,
+			}
 		}),
-		AfterStop: each(c.afterStop, func(r restart) savedRestart {
+		AfterStop: mapSlice(c.afterStop, func(r restart) savedRestart {
 			name := ""
 			if r.proc != nil {
 				name = r.proc.ns.Process
@@ -307,7 +319,7 @@ func (c *Core) Save(now time.Time) Saved {
 			}
 		}),
 	}
-	s.Recalled = slices.Clone(c.recalled)
+	s.Recalled = slices.Clone(c.restoredFrozen)
 	s.Records = &savedRecords{List: c.records.sorted(), Clock: c.records.clock, ReviewAt: since(c.records.reviewAt)}
 	for _, n := range c.nodes {
 		s.Nodes = append(s.Nodes, savedNode{
@@ -323,27 +335,27 @@ func (c *Core) Save(now time.Time) Saved {
 			LocalTick: n.localTick,
 			Forced:    n.forced,
 			Locks:     n.locks,
-			Core:      n.core,
-			Standing:  n.standing,
-			Ending:    n.ending,
-			Spares:    n.spares,
+			Core:      n.coreIdentifiers,
+			Standing:  n.availability,
+			Ending:    n.shutdown,
+			Spares:    n.keepsUnmovable,
 			Drain:     n.drain,
-			Found:     n.found,
-			Joined:    n.joined,
-			Alive:     n.alive,
-			Unheard:   n.unheard,
-			Silence:   n.silence,
-			Refuses:   n.refuses,
-			Listens:   n.listens,
-			Muted:     n.muted,
-			Absence:   new(n.absence),
-			Trouble:   n.trouble,
-			Differs:   n.differs,
-			Rival:     nameOf(n.rival),
-			Refused:   n.refused,
-			Fences:    n.fences,
-			Revoked:   n.revoked,
-			CheckBy:   since(n.checkBy),
+			Found:     n.isDiscovered,
+			Joined:    n.hasJoined,
+			Alive:     n.isInGossip,
+			Unheard:   n.isUnresponsive,
+			Silence:   n.silenceReason,
+			Refuses:   n.rejectsUs,
+			Listens:   n.receivesUs,
+			Muted:     n.silentEpoch,
+			Absence:   new(n.downReason),
+			Trouble:   n.problem,
+			Differs:   n.configMismatch,
+			Rival:     identifierOf(n.nickOwner),
+			Refused:   n.hasFailedHandshake,
+			Fences:    n.hasIsolatedUs,
+			Revoked:   n.isRevoked,
+			CheckBy:   since(n.handshakeDeadline),
 		})
 	}
 	for _, app := range c.apps {
@@ -355,10 +367,10 @@ func (c *Core) Save(now time.Time) Saved {
 			}
 			saved := savedProcess{
 				Infos:     infos,
-				Assigned:  nameOf(p.assigned),
+				Assigned:  identifierOf(p.assigned),
 				Args:      p.args,
-				Heard:     since(p.heard),
-				Overtaken: p.overtaken,
+				Heard:     since(p.updatedAt),
+				Overtaken: p.hasJobFromBeforeLoss,
 				Overlap:   since(p.overlapSince),
 			}
 			if f := p.failover; f.failedOn != nil {
@@ -386,7 +398,7 @@ func Restore(now time.Time, cfg Config, s Saved) (c *Core, err error) {
 			err = fmt.Errorf("saved cluster: %v", v)
 		}
 	}()
-	at := func(m moment) time.Time {
+	at := func(m relativeTime) time.Time {
 		if m == nil {
 			return time.Time{}
 		}
@@ -397,45 +409,45 @@ func Restore(now time.Time, cfg Config, s Saved) (c *Core, err error) {
 	c = New(now, cfg)
 	c.nodes = nil
 	c.byID = map[string]*node{}
-	c.recalled = s.Recalled
+	c.restoredFrozen = s.Recalled
 	for _, n := range s.Nodes {
-		own := c.addNode(n.Identity)
-		own.state = n.State
-		own.epoch = n.Epoch
-		own.seq = n.Seq
-		own.tick = n.Tick
-		own.tickAt = at(n.TickAt)
-		own.clock = n.Clock
-		own.clockAt = at(n.ClockAt)
-		own.setModes(n.Modes)
-		own.localTick = n.LocalTick
-		own.forced = n.Forced
-		own.locks = n.Locks
-		own.core = n.Core
-		own.standing = n.Standing
-		own.spares = n.Spares
-		own.drain = n.Drain
-		own.found = n.Found
-		own.joined = n.Joined
-		own.alive = n.Alive
-		own.unheard = n.Unheard
-		own.silence = n.Silence
-		own.refuses = n.Refuses
-		own.listens = n.Listens
-		own.muted = n.Muted
-		own.trouble = n.Trouble
-		own.differs = n.Differs
-		own.refused = n.Refused
-		own.fences = n.Fences
-		own.revoked = n.Revoked
-		own.checkBy = at(n.CheckBy)
-		own.absence = n.absence()
-		own.ending = n.Ending
+		restored := c.addNode(n.Identity)
+		restored.state = n.State
+		restored.epoch = n.Epoch
+		restored.seq = n.Seq
+		restored.tick = n.Tick
+		restored.tickAt = at(n.TickAt)
+		restored.clock = n.Clock
+		restored.clockAt = at(n.ClockAt)
+		restored.setModes(n.Modes)
+		restored.localTick = n.LocalTick
+		restored.forced = n.Forced
+		restored.locks = n.Locks
+		restored.coreIdentifiers = n.Core
+		restored.availability = n.Standing
+		restored.keepsUnmovable = n.Spares
+		restored.drain = n.Drain
+		restored.isDiscovered = n.Found
+		restored.hasJoined = n.Joined
+		restored.isInGossip = n.Alive
+		restored.isUnresponsive = n.Unheard
+		restored.silenceReason = n.Silence
+		restored.rejectsUs = n.Refuses
+		restored.receivesUs = n.Listens
+		restored.silentEpoch = n.Muted
+		restored.problem = n.Trouble
+		restored.configMismatch = n.Differs
+		restored.hasFailedHandshake = n.Refused
+		restored.hasIsolatedUs = n.Fences
+		restored.isRevoked = n.Revoked
+		restored.handshakeDeadline = at(n.CheckBy)
+		restored.downReason = n.downReason()
+		restored.shutdown = n.Ending
 	}
 	c.self = c.byID[cfg.Self]
 	lookup := func(name string) *node { return c.byID[name] }
 	for _, n := range s.Nodes {
-		c.byID[n.Identity.Identifier].rival = lookup(n.Rival)
+		c.byID[n.Identity.Identifier].nickOwner = lookup(n.Rival)
 	}
 	for _, app := range s.Applications {
 		for _, saved := range app.Processes {
@@ -448,8 +460,8 @@ func Restore(now time.Time, cfg Config, s Saved) (c *Core, err error) {
 			if p != nil {
 				p.assigned = lookup(saved.Assigned)
 				p.args = saved.Args
-				p.heard = at(saved.Heard)
-				p.overtaken = saved.Overtaken
+				p.updatedAt = at(saved.Heard)
+				p.hasJobFromBeforeLoss = saved.Overtaken
 				p.failover = failover{}
 				if f := saved.Failover; f != nil {
 					p.failover = failover{
@@ -464,86 +476,92 @@ func Restore(now time.Time, cfg Config, s Saved) (c *Core, err error) {
 				if saved.Overlap != nil && !p.overlapSince.IsZero() {
 					p.overlapSince = at(saved.Overlap)
 				}
-				c.refresh(p)
+				c.refreshProcess(p)
 			}
 		}
-		if own := c.byApp[app.Name]; own != nil {
-			own.formulaError = app.FormulaError
+		if restored := c.byApp[app.Name]; restored != nil {
+			restored.formulaError = app.FormulaError
 		}
 	}
 	find := func(ns process.Namespec) *proc {
 		if ns.Process == "" {
-			return c.byApp[ns.Group].rest
+			return c.byApp[ns.Group].placeholder
 		}
 		return c.find(ns)
 	}
 	application := func(name string) *application { return c.byApp[name] }
-	restoreRefusal := func(r savedRefusal) refusal {
-		return refusal{node: lookup(r.Node), why: r.Why, shared: r.Shared}
+	restoreRejection := func(r savedRejection) rejection {
+		return rejection{node: lookup(r.Node), reason: r.Why, hasSharedHost: r.Shared}
 	}
 	restoreCommand := func(s savedCommand) *command {
 		return &command{
-			proc:       find(s.Namespec),
-			node:       lookup(s.Node),
-			cause:      s.Cause,
-			strategy:   s.Strategy,
-			ignoreExit: s.IgnoreExit,
-			args:       s.Args,
-			begun:      s.Begun,
-			own:        s.Own,
-			yields:     s.Yields,
-			held:       s.Held,
-			waiting:    s.Waiting,
-			deadline:   at(s.Deadline),
-			failed:     each(s.Failed, restoreRefusal),
+			proc:          find(s.Namespec),
+			node:          lookup(s.Node),
+			cause:         s.Cause,
+			strategy:      s.Strategy,
+			ignoreExit:    s.IgnoreExit,
+			args:          s.Args,
+			hasStarted:    s.Begun,
+			isOrderedHere: s.Own,
+			respectsLock:  s.Yields,
+			waitsForLock:  s.Held,
+			isQueued:      s.Waiting,
+			deadline:      at(s.Deadline),
+			failedOn:      mapSlice(s.Failed, restoreRejection),
 		}
 	}
 	restoreJob := func(s savedJob) *job {
 		app := application(s.Application)
 		return &job{
-			app:       app,
-			planned:   eachOf(s.Planned, restoreCommand),
-			current:   each(s.Current, restoreCommand),
-			started:   each(s.Started, restoreCommand),
-			strategy:  s.Strategy,
-			spread:    s.Spread,
-			among:     each(s.Among, lookup),
-			refused:   each(s.Refused, restoreRefusal),
-			stopAfter: s.StopAfter,
-			kept:      s.Kept,
-			urgent:    s.Urgent,
-			onlyOn:    s.OnlyOn,
+			app:            app,
+			planned:        mapPlanned(s.Planned, restoreCommand),
+			current:        mapSlice(s.Current, restoreCommand),
+			started:        mapSlice(s.Started, restoreCommand),
+			strategy:       s.Strategy,
+			distribution:   s.Spread,
+			chosenNodes:    mapSlice(s.Among, lookup),
+			rejected:       mapSlice(s.Refused, restoreRejection),
+			stopAfter:      s.StopAfter,
+			hitLockTimeout: s.Kept,
+			isUrgent:       s.Urgent,
+			onlyOn:         s.OnlyOn,
 		}
 	}
 	c.now = at(s.Now)
-	c.thawed = at(s.Thawed)
+	c.resumedAt = at(s.Thawed)
 	c.start = at(s.Start)
 	c.wall = s.Wall
-	c.ticks = at(s.Ticks)
+	c.lastTickAt = at(s.Ticks)
 	c.seq = s.Seq
-	c.shared = s.Shared
-	c.aside = s.Aside
-	c.sightAt = at(s.SightAt)
-	c.judged = s.Judged
-	c.voters = each(s.Voters, lookup)
-	c.tellBy = at(s.TellBy)
-	c.returned = s.Returned
-	c.conciliated = each(s.Conciliated, find)
+	c.sharedModes = s.Shared
+	c.suspendReason = s.Aside
+	c.topologyChangedAt = at(s.SightAt)
+	c.hasChosenVoters = s.Judged
+	c.voters = mapSlice(s.Voters, lookup)
+	c.followDeadline = at(s.TellBy)
+	c.hasNewCapacity = s.Returned
+	c.conciliated = mapSlice(s.Conciliated, find)
 	c.conciliatedAt = at(s.ConciliatedAt)
-	c.starter.planned = eachOf(s.Starter.Planned, restoreJob)
-	c.starter.current = each(s.Starter.Current, restoreJob)
-	c.stopper.planned = eachOf(s.Stopper.Planned, restoreJob)
-	c.stopper.current = each(s.Stopper.Current, restoreJob)
+	c.starter.planned = mapPlanned(s.Starter.Planned, restoreJob)
+	c.starter.current = mapSlice(s.Starter.Current, restoreJob)
+	c.stopper.planned = mapPlanned(s.Stopper.Planned, restoreJob)
+	c.stopper.current = mapSlice(s.Stopper.Current, restoreJob)
 	c.failures = failureHandler{
-		stop:      each(s.Failures.Stop, application),
-		restart:   each(s.Failures.Restart, application),
-		processes: each(s.Failures.Processes, find),
-		open:      each(s.Failures.Open, find),
+		stop:      mapSlice(s.Failures.Stop, application),
+		restart:   mapSlice(s.Failures.Restart, application),
+		processes: mapSlice(s.Failures.Processes, find),
+		open:      mapSlice(s.Failures.Open, find),
 	}
-	c.lost = each(s.Lost, func(l savedLoss) loss {
-		return loss{proc: find(l.Namespec), at: at(l.At), failed: l.Failed, owed: l.Owed, change: l.Change}
+	c.lost = mapSlice(s.Lost, func(l savedLoss) loss {
+		return loss{
+			proc:           find(l.Namespec),
+			at:             at(l.At),
+			hasFailed:      l.Failed,
+			isPendingStart: l.Owed,
+			obsoleteAfter:  l.Change,
+		}
 	})
-	c.afterStop = each(s.AfterStop, func(r savedRestart) restart {
+	c.afterStop = mapSlice(s.AfterStop, func(r savedRestart) restart {
 		var p *proc
 		if r.Process != "" {
 			p = find(process.Namespec{Group: r.Application, Process: r.Process})
@@ -554,8 +572,8 @@ func Restore(now time.Time, cfg Config, s Saved) (c *Core, err error) {
 	c.running = nil
 	c.effects = nil
 	c.facts = nil
-	c.toldMaster = c.self.modes.Master
-	c.toldState = c.self.modes.State
+	c.recordedMaster = c.self.modes.Master
+	c.recordedState = c.self.modes.State
 	if s.Records == nil {
 		c.catchUpOnRecords()
 		return c, nil
@@ -571,7 +589,7 @@ func Restore(now time.Time, cfg Config, s Saved) (c *Core, err error) {
 func (c *Core) catchUpOnRecords() {
 	for _, n := range c.nodes {
 		c.deriveRecords(n)
-		if n != c.self && n.state.active() {
+		if n != c.self && n.state.isActive() {
 			c.emit(Resync{Identifier: n.id.Identifier})
 		}
 	}

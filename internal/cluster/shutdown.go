@@ -23,35 +23,35 @@ func (e Ending) String() string {
 
 // handleLocalShutdown announces the shutdown of the local node. It also makes the node Reserved, because
 // earlier releases ignore the announcement and understand only the availability.
-func (c *Core) localEnding(e Ending) {
+func (c *Core) handleLocalShutdown(e Ending) {
 	c.share(Delta{Ending: &e})
-	c.setEnding(c.self, &e)
-	if c.self.standing == Serving {
-		c.localStanding(Reserved)
+	c.setShutdown(c.self, &e)
+	if c.self.availability == Serving {
+		c.setLocalAvailability(Reserved)
 	}
 }
 
-func (c *Core) setEnding(n *node, e *Ending) {
-	n.holding = nil
+func (c *Core) setShutdown(n *node, e *Ending) {
+	n.upAtShutdown = nil
 	if e != nil {
-		n.holding = c.held(n)
+		n.upAtShutdown = c.processesUpOn(n)
 	}
-	n.ending = e
+	n.shutdown = e
 	c.touchNode(n)
 }
 
 // endsWithNode reports whether a change means that a process went down because its node is shutting down. The
 // cluster repairs such a process as if the node had been lost.
 func (n *node) endsWithNode(before, info *ProcessInfo) bool {
-	return n.ending != nil && !info.State.IsRunning() && !info.restarting() &&
-		(before.restarting() || before.State.IsRunning() && (info.Ends || info.crashed()))
+	return n.shutdown != nil && !info.State.IsRunning() && !info.isRestarting() &&
+		(before.isRestarting() || before.State.IsRunning() && (info.Ends || info.crashed()))
 }
 
 // processDelta returns the Delta that publishes a change of a local process. Stops during a shutdown use
 // Delta.Ended, which earlier releases ignore. Those releases see the process as up until the node has left, and
 // then repair it.
-func (c *Core) tellEnd(info *ProcessInfo) Delta {
-	if c.self.ending != nil && !info.State.IsRunning() {
+func (c *Core) processDelta(info *ProcessInfo) Delta {
+	if c.self.shutdown != nil && !info.State.IsRunning() {
 		return Delta{Ended: info}
 	}
 	return Delta{Process: info}
@@ -61,8 +61,8 @@ func (c *Core) tellEnd(info *ProcessInfo) Delta {
 // case if the process, or an earlier one in the start sequence, has yet to stop on that node, or if the whole
 // application moves once the node is gone.
 func (c *Core) waitsForNode(p *proc) bool {
-	ends := func(n *node) bool { return n.ending != nil && n.state == InstanceRunning }
-	if j := c.starter.job(p.app); j != nil && j.together() && slices.ContainsFunc(j.among, ends) {
+	ends := func(n *node) bool { return n.shutdown != nil && n.state == InstanceRunning }
+	if j := c.starter.jobOf(p.app); j != nil && j.staysTogether() && slices.ContainsFunc(j.chosenNodes, ends) {
 		return true
 	}
 	return slices.ContainsFunc(p.app.procs, func(q *proc) bool {
@@ -74,6 +74,7 @@ func (c *Core) waitsForNode(p *proc) bool {
 
 // isLastToShutDown reports whether the local node is shutting down and no other node remains to take over its
 // processes.
-func (c *Core) endsLast() bool {
-	return c.self.ending != nil && !slices.ContainsFunc(c.runners(), func(n *node) bool { return n.ending == nil })
+func (c *Core) isLastToShutDown() bool {
+	return c.self.shutdown != nil && !slices.ContainsFunc(c.runningNodes(),
+		func(n *node) bool { return n.shutdown == nil })
 }

@@ -42,8 +42,8 @@ func TestEndOfNode(t *testing.T) {
 	if e := l.c.View().Instance("n2").Ending; e == nil || e.By.User != "ann" {
 		t.Errorf("n2 ends by %+v", e)
 	}
-	if p := l.proc("shop:own"); len(l.c.lost) > 0 || p.shown() != process.Stopped {
-		t.Errorf("what a user has stopped is %s, and lost are %v", p.shown(), l.c.lostNames())
+	if p := l.proc("shop:own"); len(l.c.lost) > 0 || p.displayState() != process.Stopped {
+		t.Errorf("what a user has stopped is %s, and lost are %v", p.displayState(), l.c.lostNames())
 	}
 }
 
@@ -81,7 +81,7 @@ func TestStartElsewhere(t *testing.T) {
 
 // TestLostWhileWaiting checks that starts queued for a node are placed elsewhere when that node is lost.
 func TestLostWhileWaiting(t *testing.T) {
-	names := make([]string, maxTurns+8)
+	names := make([]string, maxOrdersInFlight+8)
 	for i := range names {
 		names[i] = fmt.Sprintf("shop:work_%02d", i)
 	}
@@ -89,7 +89,7 @@ func TestLostWhileWaiting(t *testing.T) {
 		`<application name="shop"><programs><program pattern="work_"><identifiers>n3,n1</identifiers><start_sequence>1</start_sequence>
 		<required>true</required></program></programs></application>`, nil, names...)
 	l.ask(StartApplication{Name: "shop", Wait: true})
-	if got := len(l.orders()); got != maxTurns {
+	if got := len(l.orders()); got != maxOrdersInFlight {
 		t.Fatalf("%d orders", got)
 	}
 	l.step(PeerLeft{Identifier: "n3", Reason: "gone"})
@@ -151,7 +151,7 @@ func TestStopAmidRestart(t *testing.T) {
 	l.ask(StopApplication{Name: "shop"})
 	l.wantOrders("stop_process shop:db on n2")
 	l.delta("n2", Delta{Process: l.db(process.Stopping, false)})
-	if l.delta("n2", Delta{Process: l.db(process.Stopped, false)}); l.c.stopper.busy() {
+	if l.delta("n2", Delta{Process: l.db(process.Stopped, false)}); l.c.stopper.isBusy() {
 		t.Error("the stop has not ended")
 	}
 }

@@ -19,23 +19,23 @@ func (c *Core) startApplications() {
 }
 
 func (c *Core) needsDistribution(app *application) bool {
-	return app.rules.StartSequence > 0 && (app.neverStarted() || app.major || app.minor || c.halfStarted(app))
+	return app.rules.StartSequence > 0 && (app.neverStarted() || app.major || app.minor || c.isHalfStarted(app))
 }
 
-func (c *Core) halfStarted(app *application) bool {
-	return slices.ContainsFunc(c.lost, func(l loss) bool { return l.proc == app.rest }) &&
-		slices.ContainsFunc(app.sequenced(), (*proc).neverStarted)
+func (c *Core) isHalfStarted(app *application) bool {
+	return slices.ContainsFunc(c.lost, func(l loss) bool { return l.proc == app.placeholder }) &&
+		slices.ContainsFunc(app.sequencedProcs(), (*proc).neverStarted)
 }
 
 // planStart plans the start sequence of an application.
 func (c *Core) planStart(app *application, strategy rules.StartingStrategy, cause Cause) {
-	j := &job{app: app, strategy: strategy, planned: map[int][]*command{}, urgent: cause.Why.urgent()}
-	for _, p := range c.toStart(app, cause) {
+	j := &job{app: app, strategy: strategy, planned: map[int][]*command{}, isUrgent: cause.Why.isUrgent()}
+	for _, p := range c.processesToStart(app, cause) {
 		seq := p.rules.StartSequence
 		j.planned[seq] = append(j.planned[seq], &command{proc: p, cause: cause, strategy: strategy, args: p.args})
 	}
 	if len(j.planned) == 0 {
-		if len(app.sequenced()) == 0 {
+		if len(app.sequencedProcs()) == 0 {
 			c.log(Warn, "application %s has nothing in its start sequence", app.name)
 		}
 		return
@@ -58,8 +58,8 @@ func (c *Core) startProcess(p *proc, strategy rules.StartingStrategy, args strin
 		return
 	}
 	c.assignNumbered(p.app)
-	cmd := &command{proc: p, cause: cause, strategy: strategy, ignoreExit: !cause.Why.urgent(), args: args}
-	if j := c.starter.job(p.app); j != nil {
+	cmd := &command{proc: p, cause: cause, strategy: strategy, ignoreExit: !cause.Why.isUrgent(), args: args}
+	if j := c.starter.jobOf(p.app); j != nil {
 		j.add(p.rules.StartSequence, cmd)
 		return
 	}
@@ -67,13 +67,13 @@ func (c *Core) startProcess(p *proc, strategy rules.StartingStrategy, args strin
 		app:      p.app,
 		strategy: strategy,
 		planned:  map[int][]*command{p.rules.StartSequence: {cmd}},
-		urgent:   cause.Why.urgent(),
+		isUrgent: cause.Why.isUrgent(),
 	}
 	c.starter.plan(p.app.rules.StartSequence, j)
 }
 
 // isUrgent reports whether a start with this cause restores a process that was running before.
-func (w Why) urgent() bool { return w == ByFailure || w == ByConflict || w == ByDrain }
+func (w Why) isUrgent() bool { return w == ByFailure || w == ByConflict || w == ByDrain }
 
 // startGroup places and starts the processes of one sequence number. Each start adds to the load that the next
 // placement sees, so commands with a reserved node go first.
@@ -85,37 +85,37 @@ func (c *Core) startGroup(j *job, group []*command) {
 		if p.state.IsRunning() {
 			cmd.node = p.leadingCopy()
 			j.current = append(j.current, cmd)
-			c.startEvent(j, cmd)
+			c.updateStart(j, cmd)
 			continue
 		}
 		if p.state == process.Stopping || cmd.cause.Why != ByRequest && c.isStoppedByUser(p) {
 			continue
 		}
-		if cmd.heldBack() {
-			c.postpone(j, p)
+		if cmd.isBlockedByFreeze() {
+			c.postponeFrozenStart(j, p)
 			continue
 		}
-		n, refusals := c.place(j, cmd)
-		if n != nil && !c.takeTurn(cmd, n) {
+		n, rejected := c.placeStart(j, cmd)
+		if n != nil && !c.acquireOrderSlot(cmd, n) {
 			cmd.node = n
 			j.current = append(j.current, cmd)
 			continue
 		}
-		if c.placed != nil {
-			c.placed(j, cmd, n, refusals)
+		if c.onPlaced != nil {
+			c.onPlaced(j, cmd, n, rejected)
 		}
 		if n == nil {
-			c.notStarted(j, cmd, refusals)
+			c.giveUpStart(j, cmd, rejected)
 			continue
 		}
 		cmd.node = n
-		cmd.own = true
+		cmd.isOrderedHere = true
 		j.current = append(j.current, cmd)
-		c.order(n, Order{
+		c.sendOrder(n, Order{
 			Action:    StartProcess,
 			Namespec:  p.ns,
 			ExtraArgs: cmd.args,
-			Until:     c.self.mono(cmd.deadline),
+			Until:     c.self.monotonicAt(cmd.deadline),
 			Cause:     cmd.cause,
 			Strategy:  cmd.strategy,
 			Moved:     p.lostWithNode(),
@@ -124,11 +124,11 @@ func (c *Core) startGroup(j *job, group []*command) {
 }
 
 // updateStart advances a start command after its process has changed, and reports whether the start has failed.
-func (c *Core) startEvent(j *job, cmd *command) (failed bool) {
+func (c *Core) updateStart(j *job, cmd *command) (failed bool) {
 	cmd.followOwner()
 	info := cmd.proc.infos[cmd.node]
-	cmd.begun = true
-	cmd.waiting = false
+	cmd.hasStarted = true
+	cmd.isQueued = false
 	switch info.State {
 	case process.Starting, process.Backoff:
 		cmd.deadline = c.now.Add(info.startTime() + orderMargin)
@@ -156,7 +156,7 @@ func (c *Core) startEvent(j *job, cmd *command) (failed bool) {
 		failed = true
 	default:
 		if info.Ends || info.State == process.Fatal {
-			c.startElsewhere(j, cmd, info.failure())
+			c.retryOnOtherNode(j, cmd, info.failureReason())
 			return true
 		}
 		failed = true
@@ -164,10 +164,10 @@ func (c *Core) startEvent(j *job, cmd *command) (failed bool) {
 	j.current = without(j.current, cmd)
 	if failed {
 		c.log(Warn, "process %s did not start on %s: it is %s", cmd.proc.ns, cmd.node, info.State)
-		c.startFailed(j, cmd.proc)
+		c.applyStartingFailure(j, cmd.proc)
 	} else {
 		j.started = append(j.started, cmd)
-		c.mayBeDouble(cmd)
+		c.watchForDoubleStart(cmd)
 	}
 	return failed
 }
@@ -184,18 +184,18 @@ func (c *Core) exitDeadline() time.Time {
 // dependency is being started right now. A start that is only planned does not help, because it may come after
 // the waiting command. Commands in a dependency cycle end too; such a cycle can span nodes, so no single
 // configuration reveals it. The processes themselves keep waiting on their nodes.
-func (c *Core) endHopeless() {
+func (c *Core) abortBlockedStarts() {
 	var ordered map[string]bool
 	for _, j := range c.starter.current {
-		for _, cmd := range matching(j.current, func(cmd *command) bool { return cmd.waits() != nil }) {
+		for _, cmd := range matching(j.current, func(cmd *command) bool { return cmd.waitingInfo() != nil }) {
 			// Collect the current starts once, before any command is removed.
 			if ordered == nil {
 				ordered = map[string]bool{}
 				c.starter.eachCurrent(func(cmd *command) { ordered[cmd.proc.ns.String()] = true })
 			}
-			if info := cmd.waits(); info.Culprit != "" && !ordered[info.Culprit] {
+			if info := cmd.waitingInfo(); info.Culprit != "" && !ordered[info.Culprit] {
 				c.endWait(j, cmd, info.Culprit)
-			} else if c.circular(cmd.proc, map[*proc]bool{}) {
+			} else if c.hasWaitCycle(cmd.proc, map[*proc]bool{}) {
 				c.endWait(j, cmd, info.Waiting+", in a circle")
 			}
 		}
@@ -204,7 +204,7 @@ func (c *Core) endHopeless() {
 
 // hasWaitCycle reports whether p waits, directly or indirectly, for processes that wait for each other. The map
 // seen holds the visited processes, with the value true for those on the current search path.
-func (c *Core) circular(p *proc, seen map[*proc]bool) bool {
+func (c *Core) hasWaitCycle(p *proc, seen map[*proc]bool) bool {
 	if above, known := seen[p]; known {
 		return above
 	}
@@ -214,7 +214,7 @@ func (c *Core) circular(p *proc, seen map[*proc]bool) bool {
 			continue
 		}
 		for _, name := range info.Awaited.Names() {
-			if next := c.find(process.ParseNamespec(name)); next != nil && c.circular(next, seen) {
+			if next := c.find(process.ParseNamespec(name)); next != nil && c.hasWaitCycle(next, seen) {
 				return true
 			}
 		}
@@ -225,8 +225,8 @@ func (c *Core) circular(p *proc, seen map[*proc]bool) bool {
 
 // waitingInfo returns the status of the command's process if that process is waiting for a dependency, a lease
 // or an address. Otherwise it returns nil.
-func (cmd *command) waits() *ProcessInfo {
-	if !cmd.begun {
+func (cmd *command) waitingInfo() *ProcessInfo {
+	if !cmd.hasStarted {
 		return nil
 	}
 	if info := cmd.proc.infos[cmd.node]; info != nil && info.Needy {
@@ -246,7 +246,7 @@ func (c *Core) endWait(j *job, cmd *command, missing string) {
 	switch {
 	case !p.holdsUpSequence():
 	case isStopped:
-		c.startFailed(j, p)
+		c.applyStartingFailure(j, p)
 	default:
 		c.log(Warn, "application %s: start aborted, %s is required; it continues when that is ready", j.app.name, p.ns)
 		c.deferRest(j)
@@ -254,7 +254,7 @@ func (c *Core) endWait(j *job, cmd *command, missing string) {
 }
 
 // applyStartingFailure applies the starting_failure_strategy of a required process to the rest of its job.
-func (c *Core) startFailed(j *job, p *proc) {
+func (c *Core) applyStartingFailure(j *job, p *proc) {
 	if !p.rules.Required {
 		return
 	}
@@ -270,7 +270,7 @@ func (c *Core) startFailed(j *job, p *proc) {
 }
 
 // finishStartJob stops the application if starting_failure_strategy STOP was triggered during the job.
-func (c *Core) startDone(j *job) {
+func (c *Core) finishStartJob(j *job) {
 	if j.stopAfter {
 		c.stopApplication(j.app, true, Cause{Why: ByFailure})
 	}

@@ -43,7 +43,7 @@ type missingRequest struct {
 	attempted []process.Namespec
 }
 
-func (c *Core) askStartMissing(id uint64, r StartMissing, by caller.Caller) {
+func (c *Core) requestStartMissing(id uint64, r StartMissing, by caller.Caller) {
 	if r.Node != "" && c.nodeByNick(r.Node) == nil {
 		c.emit(Reply{ID: id, Err: fault(BadName, "unknown Supvisors identifier=%s", r.Node)})
 		return
@@ -93,7 +93,7 @@ func (c *Core) applicationsOf(r *missingRequest) []*application {
 // planMissingRequests plans the jobs of the requests that need not wait any longer.
 func (c *Core) planMissingRequests() {
 	for _, r := range c.missingRequests {
-		if r.isPlanned || !c.state().operating() {
+		if r.isPlanned || !c.state().isOperating() {
 			continue
 		}
 		apps := c.applicationsOf(r)
@@ -148,15 +148,15 @@ func (c *Core) becomesDesired(p *proc, isListed bool) bool {
 func (c *Core) mayRunOn(p *proc, n *node) bool {
 	nodes := c.eligibleNodes(p)
 	if p.app.staysTogether() {
-		nodes = c.joined(&job{app: p.app, spread: p.app.rules.Distribution}, nodes)
+		nodes = c.colocatedNodes(&job{app: p.app, distribution: p.app.rules.Distribution}, nodes)
 	}
-	return slices.Contains(nodes, n) && firstRefusal(n, []filter{c.runningFilter, knowsFilter(p)}) == ""
+	return slices.Contains(nodes, n) && firstRejection(n, []filter{c.runningFilter, configuredFilter(p)}) == ""
 }
 
 // isDown reports whether a process is not up anywhere, and no node is about to restart it.
 func (p *proc) isDown() bool {
 	for n, info := range p.infos {
-		if info.Returns && n.state.active() {
+		if info.Returns && n.state.isActive() {
 			return false
 		}
 	}
@@ -169,8 +169,8 @@ func (c *Core) canPlan(app *application) bool {
 	isJoining := func(n *node) bool { return n.state == InstanceChecking || n.state == InstanceChecked }
 	isWorking := func(n *node) bool { return n != c.self && n.modes.worksOn(app.name) }
 	awaitsRepair := func(l loss) bool { return l.proc.app == app && l.proc.frozen == nil }
-	return !c.hasJob(app) && !c.failures.waits(app) && !slices.ContainsFunc(c.lost, awaitsRepair) &&
-		!slices.ContainsFunc(c.nodes, isJoining) && !slices.ContainsFunc(c.runners(), isWorking)
+	return !c.hasJob(app) && !c.failures.hasWorkFor(app) && !slices.ContainsFunc(c.lost, awaitsRepair) &&
+		!slices.ContainsFunc(c.nodes, isJoining) && !slices.ContainsFunc(c.runningNodes(), isWorking)
 }
 
 // planMissing plans the start of some processes of an application that has no job. If nick is not empty, they may start
@@ -181,7 +181,7 @@ func (c *Core) planMissing(app *application, procs []*proc, cause Cause, nick st
 	}
 	c.assignNumbered(app)
 	strategy := app.rules.StartingStrategy
-	j := &job{app: app, strategy: strategy, planned: map[int][]*command{}, urgent: true, onlyOn: nick}
+	j := &job{app: app, strategy: strategy, planned: map[int][]*command{}, isUrgent: true, onlyOn: nick}
 	add := func(p *proc) {
 		seq := p.rules.StartSequence
 		cmd := &command{proc: p, cause: cause, strategy: strategy, args: p.args, ignoreExit: seq <= 0}
@@ -191,8 +191,8 @@ func (c *Core) planMissing(app *application, procs []*proc, cause Cause, nick st
 		add(p)
 	}
 	// The job also waits for earlier processes of the sequence that are still starting or have yet to exit.
-	last := pick(j.planned, false)
-	for _, p := range app.sequenced() {
+	last := firstKey(j.planned, false)
+	for _, p := range app.sequencedProcs() {
 		isOnItsWay := p.state.IsRunning() && (p.state != process.Running || p.rules.WaitExit)
 		if isOnItsWay && p.rules.StartSequence < last {
 			add(p)
@@ -202,7 +202,7 @@ func (c *Core) planMissing(app *application, procs []*proc, cause Cause, nick st
 }
 
 // replyToMissingRequests replies to the StartMissing requests whose jobs have finished.
-func (c *Core) answerMissingRequests() {
+func (c *Core) replyToMissingRequests() {
 	c.missingRequests = slices.DeleteFunc(c.missingRequests, func(r *missingRequest) bool {
 		if !r.isPlanned {
 			return false

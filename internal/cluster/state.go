@@ -31,7 +31,7 @@ func (s State) String() string { return enumName(stateNames, int(s)) }
 func ParseState(name string) (State, error) { return parseEnum[State]("state", stateNames, name) }
 
 // transitions lists the states that may directly follow each state, as in Supvisors 0.19.
-var allowed = [...][]State{
+var transitions = [...][]State{
 	Off:             {Synchronization},
 	Synchronization: {Off, Election},
 	Election:        {Off, Synchronization, Distribution, ShuttingDown},
@@ -44,7 +44,7 @@ var allowed = [...][]State{
 }
 
 // Allowed reports whether the state machine has a direct transition between two states.
-func Allowed(from, to State) bool { return slices.Contains(allowed[from], to) }
+func Allowed(from, to State) bool { return slices.Contains(transitions[from], to) }
 
 // detours gives the intermediate state for pairs of states that have no direct transition.
 var detours = map[[2]State]State{
@@ -59,7 +59,7 @@ var detours = map[[2]State]State{
 }
 
 // nextTransition returns the next state on the path between two states, and false if there is no path.
-func hop(from, to State) (State, bool) {
+func nextTransition(from, to State) (State, bool) {
 	if from == to || Allowed(from, to) {
 		return to, true
 	}
@@ -69,15 +69,15 @@ func hop(from, to State) (State, bool) {
 
 // isWorking reports whether s is one of Supvisors' WORKING_STATES, in which a Master is being elected or leads
 // the cluster.
-func (s State) working() bool {
+func (s State) isWorking() bool {
 	return s == Election || s == Distribution || s == Operation || s == Conciliation
 }
 
 // isOperating reports whether DISTRIBUTION has finished and the cluster accepts requests.
-func (s State) operating() bool { return s == Operation || s == Conciliation }
+func (s State) isOperating() bool { return s == Operation || s == Conciliation }
 
 // isClosing reports whether the cluster is restarting or shutting down.
-func (s State) closing() bool { return s == Restarting || s == ShuttingDown || s == Final }
+func (s State) isClosing() bool { return s == Restarting || s == ShuttingDown || s == Final }
 
 // Availability says whether a node is a cluster member and accepts processes. Each node publishes its own
 // value.
@@ -92,18 +92,18 @@ const (
 	Gone      Standing = 4 // The node has withdrawn permanently, so other nodes may forget it.
 )
 
-var standingNames = []string{"SERVING", "RESERVED", "DRAINING", "WITHDRAWN", "GONE"}
+var availabilityNames = []string{"SERVING", "RESERVED", "DRAINING", "WITHDRAWN", "GONE"}
 
 // String returns the upper-case name of the availability.
-func (s Standing) String() string { return enumName(standingNames, int(s)) }
+func (s Standing) String() string { return enumName(availabilityNames, int(s)) }
 
 // ParseAvailability returns the Availability with the given name.
 func ParseStanding(name string) (Standing, error) {
-	return parseEnum[Standing]("standing", standingNames, name)
+	return parseEnum[Standing]("standing", availabilityNames, name)
 }
 
 // isMember reports whether a node with this availability belongs to the cluster.
-func (s Standing) member() bool { return s < Withdrawn }
+func (s Standing) isMember() bool { return s < Withdrawn }
 
 // InstanceState is the state of a node as another node sees it.
 type InstanceState int
@@ -138,12 +138,12 @@ func (s *InstanceState) UnmarshalText(text []byte) (err error) {
 }
 
 // isStable reports whether s is a lasting state, as opposed to a step of joining or failing.
-func (s InstanceState) stable() bool {
+func (s InstanceState) isStable() bool {
 	return s == InstanceStopped || s == InstanceRunning || s == InstanceIsolated
 }
 
 // isActive reports whether the node is connecting, is connected, or has only just failed.
-func (s InstanceState) active() bool {
+func (s InstanceState) isActive() bool {
 	return s == InstanceChecking || s == InstanceChecked || s == InstanceRunning || s == InstanceFailed
 }
 

@@ -50,7 +50,7 @@ func walk(from, to State) (path []State, reached bool) {
 		if from == to {
 			return path, true
 		}
-		next, ok := hop(from, to)
+		next, ok := nextTransition(from, to)
 		if !ok || !Allowed(from, next) {
 			return path, false
 		}
@@ -135,12 +135,12 @@ func TestChangeOfModes(t *testing.T) {
 	} {
 		a, b := base(), base()
 		change(&b)
-		d, ok := changeOfModes(&a, &b)
-		after, told := d.ModesAfter(a)
-		if !ok || !told || !reflect.DeepEqual(after, b) || (d.Instance != nil) != (name == "instance") {
+		d, ok := diffModes(&a, &b)
+		after, shared := d.ModesAfter(a)
+		if !ok || !shared || !reflect.DeepEqual(after, b) || (d.Instance != nil) != (name == "instance") {
 			t.Errorf("%s: %+v makes %+v of it, want %+v", name, d, after, b)
 		}
-		if d, ok := changeOfModes(&b, &b); ok {
+		if d, ok := diffModes(&b, &b); ok {
 			t.Errorf("%s: %+v tells nothing", name, d)
 		}
 	}

@@ -29,12 +29,12 @@ func (c *Core) stopApplications() {
 
 // stopApplication plans the stop sequence of an application on all nodes. If respectsLock is true, the stops
 // wait for update locks.
-func (c *Core) stopApplication(app *application, yields bool, cause Cause) {
+func (c *Core) stopApplication(app *application, respectsLock bool, cause Cause) {
 	j := &job{app: app, planned: map[int][]*command{}}
 	for _, p := range app.procs {
 		for _, n := range p.running {
 			j.planned[p.rules.StopSequence] = append(j.planned[p.rules.StopSequence],
-				&command{proc: p, node: n, cause: cause, yields: yields})
+				&command{proc: p, node: n, cause: cause, respectsLock: respectsLock})
 		}
 	}
 	if len(j.planned) > 0 {
@@ -44,8 +44,8 @@ func (c *Core) stopApplication(app *application, yields bool, cause Cause) {
 
 // stopProcess plans the stop of one process on the given nodes, or on all nodes if on is nil. If respectsLock
 // is true, the stops wait for update locks.
-func (c *Core) stopProcess(p *proc, on []*node, yields bool, cause Cause) {
-	j := c.stopper.job(p.app)
+func (c *Core) stopProcess(p *proc, on []*node, respectsLock bool, cause Cause) {
+	j := c.stopper.jobOf(p.app)
 	for _, n := range p.running {
 		if on != nil && !slices.Contains(on, n) {
 			continue
@@ -54,7 +54,7 @@ func (c *Core) stopProcess(p *proc, on []*node, yields bool, cause Cause) {
 			j = &job{app: p.app, planned: map[int][]*command{}}
 			c.stopper.plan(p.app.rules.StopSequence, j)
 		}
-		j.add(p.rules.StopSequence, &command{proc: p, node: n, cause: cause, yields: yields})
+		j.add(p.rules.StopSequence, &command{proc: p, node: n, cause: cause, respectsLock: respectsLock})
 	}
 }
 
@@ -71,13 +71,13 @@ func (c *Core) restartApplication(app *application, strategy rules.StartingStrat
 
 // restartProcess stops a process and starts it again once it is down. If respectsLock is true, the stop waits
 // for update locks.
-func (c *Core) restartProcess(p *proc, strategy rules.StartingStrategy, args string, yields bool, cause Cause) {
+func (c *Core) restartProcess(p *proc, strategy rules.StartingStrategy, args string, respectsLock bool, cause Cause) {
 	if len(p.running) == 0 {
 		c.startProcess(p, strategy, args, cause)
 		return
 	}
 	c.afterStop = append(c.afterStop, restart{app: p.app, proc: p, cause: cause, strategy: strategy, args: args})
-	c.stopProcess(p, nil, yields, cause)
+	c.stopProcess(p, nil, respectsLock, cause)
 }
 
 // stopGroup stops the processes of one sequence number. The job also waits for a process that is already
@@ -85,47 +85,47 @@ func (c *Core) restartProcess(p *proc, strategy rules.StartingStrategy, args str
 func (c *Core) stopGroup(j *job, group []*command) {
 	for _, cmd := range group {
 		info := cmd.proc.infos[cmd.node]
-		if info.down() {
+		if info.isDown() {
 			continue
 		}
 		j.current = append(j.current, cmd)
 		switch {
-		case info.State == process.Stopping && !info.restarting():
-		case c.locked(cmd):
-			c.hold(cmd)
+		case info.State == process.Stopping && !info.isRestarting():
+		case c.isLocked(cmd):
+			c.waitForLock(cmd)
 		default:
 			c.orderStop(cmd)
 		}
 		if info.State == process.Stopping {
-			c.stopEvent(cmd)
+			c.updateStop(cmd)
 		}
 	}
 }
 
 func (c *Core) orderStop(cmd *command) {
-	cmd.held = false
-	if !c.takeTurn(cmd, cmd.node) {
+	cmd.waitsForLock = false
+	if !c.acquireOrderSlot(cmd, cmd.node) {
 		return
 	}
 	again := slices.ContainsFunc(c.afterStop, func(r restart) bool {
 		return r.proc == cmd.proc || r.proc == nil && r.app == cmd.proc.app && cmd.proc.rules.StartSequence > 0
 	})
-	c.order(cmd.node, Order{
+	c.sendOrder(cmd.node, Order{
 		Action:   StopProcess,
 		Namespec: cmd.proc.ns,
 		Again:    again,
-		Until:    c.self.mono(cmd.deadline),
+		Until:    c.self.monotonicAt(cmd.deadline),
 		Cause:    cmd.cause,
 	})
 }
 
 // isLocked reports whether a stop has to wait until the application releases its update lock on the node.
-func (c *Core) locked(cmd *command) bool {
-	return cmd.yields && slices.Contains(cmd.node.locks, cmd.proc.app.name)
+func (c *Core) isLocked(cmd *command) bool {
+	return cmd.respectsLock && slices.Contains(cmd.node.locks, cmd.proc.app.name)
 }
 
-func (c *Core) hold(cmd *command) {
-	cmd.held = true
+func (c *Core) waitForLock(cmd *command) {
+	cmd.waitsForLock = true
 	cmd.deadline = noDeadline
 	if c.cfg.LockLimit > 0 {
 		cmd.deadline = c.now.Add(c.cfg.LockLimit)
@@ -135,24 +135,24 @@ func (c *Core) hold(cmd *command) {
 
 // resumeUnlockedStop sends the order of a stop that was waiting for an update lock, once the lock is released
 // or the stop may ignore it.
-func (c *Core) release(cmd *command) {
-	if cmd.held && !c.locked(cmd) {
+func (c *Core) resumeUnlockedStop(cmd *command) {
+	if cmd.waitsForLock && !c.isLocked(cmd) {
 		c.orderStop(cmd)
 	}
 }
 
 // updateStop advances a stop command after its process has changed, and reports whether the stop is complete.
-func (c *Core) stopEvent(cmd *command) bool {
+func (c *Core) updateStop(cmd *command) bool {
 	info := cmd.proc.infos[cmd.node]
-	if info.restarting() && (cmd.held || cmd.waiting) {
+	if info.isRestarting() && (cmd.waitsForLock || cmd.isQueued) {
 		return false // The node will restart the process, so the stop order is still needed.
 	}
 	if info.State.IsStopped() {
 		return true
 	}
 	if info.State == process.Stopping {
-		cmd.held = false
-		cmd.waiting = false // The process is stopping without this command's order.
+		cmd.waitsForLock = false
+		cmd.isQueued = false // The process is stopping without this command's order.
 		cmd.deadline = c.now.Add(info.stopTime() + orderMargin)
 		if info.Needy {
 			cmd.deadline = noDeadline
@@ -163,8 +163,8 @@ func (c *Core) stopEvent(cmd *command) bool {
 
 // finishStopJob plans the starts of the restarts that waited for a stop job, unless the application has another
 // stop job.
-func (c *Core) stopDone(j *job) {
-	if c.stopper.job(j.app) != nil {
+func (c *Core) finishStopJob(j *job) {
+	if c.stopper.jobOf(j.app) != nil {
 		return
 	}
 	var waiting []restart
@@ -180,7 +180,7 @@ func (c *Core) stopDone(j *job) {
 			c.startProcess(r.proc, r.strategy, r.args, r.cause)
 		// The application is only partly stopped, so startApplication would skip it. The stopped processes must
 		// still start.
-		case j.kept:
+		case j.hitLockTimeout:
 			c.planStart(r.app, r.strategy, r.cause)
 		default:
 			c.startApplication(r.app, r.strategy, r.cause)

@@ -12,34 +12,34 @@ import (
 
 const (
 	// maxOrdersInFlight is the number of unconfirmed orders that the local node may have sent to one node.
-	maxTurns = 32
+	maxOrdersInFlight = 32
 	// timePerOrder is added to the timeout of an order for each order that is ahead of it.
-	orderTurn = time.Second
+	timePerOrder = time.Second
 )
 
 // acquireOrderSlot reports whether the order for cmd may be sent to n now, and sets the command's deadline if
 // so. Otherwise it marks the command as queued.
-func (c *Core) takeTurn(cmd *command, n *node) bool {
-	cmd.waiting = true
+func (c *Core) acquireOrderSlot(cmd *command, n *node) bool {
+	cmd.isQueued = true
 	cmd.deadline = noDeadline
-	ahead := c.ahead(n)
-	if ahead >= maxTurns {
+	inFlight := c.ordersInFlight(n)
+	if inFlight >= maxOrdersInFlight {
 		return false
 	}
-	cmd.waiting = false
-	cmd.deadline = c.now.Add(orderMargin + time.Duration(ahead)*orderTurn)
+	cmd.isQueued = false
+	cmd.deadline = c.now.Add(orderMargin + time.Duration(inFlight)*timePerOrder)
 	return true
 }
 
 // ordersInFlight counts the orders sent to a node for which the node has not reported a process change yet.
-func (c *Core) ahead(n *node) (count int) {
+func (c *Core) ordersInFlight(n *node) (count int) {
 	c.starter.eachCurrent(func(cmd *command) {
-		if cmd.node == n && !cmd.waiting && !cmd.begun {
+		if cmd.node == n && !cmd.isQueued && !cmd.hasStarted {
 			count++
 		}
 	})
 	c.stopper.eachCurrent(func(cmd *command) {
-		if cmd.node == n && !cmd.waiting && !cmd.held && cmd.proc.infos[n].State.IsRunning() {
+		if cmd.node == n && !cmd.isQueued && !cmd.waitsForLock && cmd.proc.infos[n].State.IsRunning() {
 			count++
 		}
 	})
@@ -48,27 +48,27 @@ func (c *Core) ahead(n *node) (count int) {
 
 // resumeQueuedCommands resumes queued commands while their nodes have free order slots. A start is placed
 // again, because the loads may have changed.
-func (c *Core) giveTurns() {
-	left := map[*node]int{}
+func (c *Core) resumeQueuedCommands() {
+	freeSlots := map[*node]int{}
 	// full remembers the last node found without a free slot, which saves a map lookup for each of its
 	// commands.
 	var full *node
 	next := func(cmd *command) bool {
-		if !cmd.waiting || full != nil && cmd.node == full {
+		if !cmd.isQueued || full != nil && cmd.node == full {
 			return false
 		}
-		if _, known := left[cmd.node]; !known {
-			left[cmd.node] = maxTurns - c.ahead(cmd.node)
+		if _, known := freeSlots[cmd.node]; !known {
+			freeSlots[cmd.node] = maxOrdersInFlight - c.ordersInFlight(cmd.node)
 		}
-		left[cmd.node]--
-		if left[cmd.node] < 0 {
+		freeSlots[cmd.node]--
+		if freeSlots[cmd.node] < 0 {
 			full = cmd.node
 		}
-		return left[cmd.node] >= 0
+		return freeSlots[cmd.node] >= 0
 	}
 	c.starter.resume(next, func(j *job, group []*command) {
 		for _, cmd := range group {
-			if !j.together() {
+			if !j.staysTogether() {
 				cmd.node = nil
 			}
 		}
@@ -78,7 +78,7 @@ func (c *Core) giveTurns() {
 }
 
 // resume removes the commands that next selects from each current job, and passes them to startGroup again.
-func (s *sequencer) resume(next func(*command) bool, begin func(*job, []*command)) {
+func (s *sequencer) resume(next func(*command) bool, startGroup func(*job, []*command)) {
 	for _, j := range s.current {
 		var group []*command
 		j.current = slices.DeleteFunc(j.current, func(cmd *command) bool {
@@ -88,6 +88,6 @@ func (s *sequencer) resume(next func(*command) bool, begin func(*job, []*command
 			}
 			return false
 		})
-		begin(j, group)
+		startGroup(j, group)
 	}
 }

@@ -9,15 +9,15 @@ import (
 
 // stopUnseenDuplicates stops local processes that also run on nodes which cannot reach the local node. The
 // Master does not see the local copy, so it would never resolve that conflict.
-func (c *Core) yield() {
-	if c.cfg.Conciliation == rules.ConciliationUser || c.self.trouble == "" || c.masterNode().hears(c.self) {
+func (c *Core) stopUnseenDuplicates() {
+	if c.cfg.Conciliation == rules.ConciliationUser || c.self.problem == "" || c.masterNode().seesRunning(c.self) {
 		return
 	}
 	for _, p := range c.conflicts() {
 		elsewhere := func(n *node) bool {
-			return n != c.self && !n.hears(c.self) && p.infos[n].State == process.Running
+			return n != c.self && !n.seesRunning(c.self) && p.infos[n].State == process.Running
 		}
-		if up := p.up(); slices.Contains(up, c.self) && slices.ContainsFunc(up, elsewhere) && !c.hasJob(p.app) {
+		if up := p.upNodes(); slices.Contains(up, c.self) && slices.ContainsFunc(up, elsewhere) && !c.hasJob(p.app) {
 			c.log(Warn, "process %s runs elsewhere too, where this instance is not heard: it stops here", p.ns)
 			c.stopProcess(p, []*node{c.self}, true, Cause{Why: ByConflict})
 		}

@@ -101,7 +101,7 @@ type ProcessView struct {
 }
 
 // Explanation returns Reason and Detail as one message.
-func (p *ProcessView) Explanation() string { return explanation(p.Reason, p.Detail) }
+func (p *ProcessView) Explanation() string { return joinExplanation(p.Reason, p.Detail) }
 
 // ProcessAt is the status of a process on one node.
 type ProcessAt struct {
@@ -132,25 +132,25 @@ func (c *Core) View() *View {
 	}
 	for i, n := range c.nodes {
 		if n.view == nil {
-			n.view = n.show()
+			n.view = n.buildView()
 		}
 		v.Instances[i] = n.view
 	}
 	v.Self = c.self.view
 	for i, app := range c.apps {
 		if app.view == nil {
-			app.view = c.showApplication(app)
+			app.view = c.buildApplicationView(app)
 		}
 		v.Applications[i] = app.view
 	}
 	return v
 }
 
-func (n *node) show() *InstanceView {
+func (n *node) buildView() *InstanceView {
 	n.ownsInstances = false
 	rival := ""
-	if n.rival != nil {
-		rival = n.rival.id.Identifier
+	if n.nickOwner != nil {
+		rival = n.nickOwner.id.Identifier
 	}
 	return &InstanceView{
 		Identity:  n.id,
@@ -161,19 +161,19 @@ func (n *node) show() *InstanceView {
 		TickAt:    n.tickAt,
 		LocalTick: n.localTick,
 		Locks:     n.locks,
-		Standing:  n.standing,
-		Ending:    n.ending,
-		Spares:    n.spares,
+		Standing:  n.availability,
+		Ending:    n.shutdown,
+		Spares:    n.keepsUnmovable,
 		Drain:     n.drain,
-		Absence:   n.absence,
-		Trouble:   n.trouble,
-		Differs:   n.differs,
+		Absence:   n.downReason,
+		Trouble:   n.problem,
+		Differs:   n.configMismatch,
 		Load:      n.load,
 		Failure:   n.state == InstanceRunning && n.crashes > 0,
 	}
 }
 
-func (c *Core) showApplication(a *application) *ApplicationView {
+func (c *Core) buildApplicationView(a *application) *ApplicationView {
 	v := &ApplicationView{
 		Name:        a.name,
 		Rules:       a.rules,
@@ -199,26 +199,26 @@ func (c *Core) showApplication(a *application) *ApplicationView {
 	}
 	for i, p := range a.procs {
 		if p.view == nil {
-			p.view = c.showProcess(p)
+			p.view = c.buildProcessView(p)
 		}
 		v.Processes[i] = p.view
 	}
 	return v
 }
 
-func (c *Core) showProcess(p *proc) *ProcessView {
+func (c *Core) buildProcessView(p *proc) *ProcessView {
 	v := &ProcessView{
 		Namespec:  p.ns,
 		Rules:     p.rules,
 		State:     p.state,
-		Shown:     p.shown(),
+		Shown:     p.displayState(),
 		Expected:  p.expected,
-		Heard:     p.heard,
+		Heard:     p.updatedAt,
 		ExtraArgs: p.args,
 		Running:   make([]string, len(p.running)),
 		Infos:     make([]ProcessAt, 0, len(p.infos)),
 	}
-	v.Duplicates = each(p.duplicates, nameOf)
+	v.Duplicates = mapSlice(p.duplicates, identifierOf)
 	intent := c.intentOf(p)
 	v.Desired = c.isDesired(p)
 	v.StoppedByUser = intent == IntentStop
@@ -373,9 +373,9 @@ func (n *InstanceView) EndsFor() string {
 	case n.Ending == nil || n.State != InstanceRunning:
 		return ""
 	case n.Ending.Restart:
-		return "it is being restarted" + byWhom(n.Ending.By)
+		return "it is being restarted" + callerSuffix(n.Ending.By)
 	}
-	return "it is being shut down" + byWhom(n.Ending.By)
+	return "it is being shut down" + callerSuffix(n.Ending.By)
 }
 
 // Reasons returns messages for users that say why the node is down or has no vote, and how its configuration

@@ -10,16 +10,16 @@ import (
 const (
 	// disagreementTimeout is how long the nodes may disagree about the topology, without any change, before a
 	// fully connected subset elects a Master on its own.
-	tornLimit = 10 * time.Second
+	disagreementTimeout = 10 * time.Second
 	// knownFailureTimeout shortens the wait for a peer's Report once fetching it has failed with a known error.
-	reasonLimit = 3 * time.Second
+	knownFailureTimeout = 3 * time.Second
 	// minTicks is the minimum for Config.InactivityTicks. It equals Supvisors' default.
 	minTicks = 2
 )
 
 // graceTicks returns by how many ticks a large cluster extends its timeouts. Dropping a slow node causes work
 // on all nodes, which can make further nodes time out.
-func (c *Core) graceTicks() int { return len(c.nodes) / crowd }
+func (c *Core) graceTicks() int { return len(c.nodes) / nodesPerGraceTick }
 
 func (c *Core) grace() time.Duration { return time.Duration(c.graceTicks()) * tickPeriod }
 
@@ -32,35 +32,35 @@ func (c *Core) grace() time.Duration { return time.Duration(c.graceTicks()) * ti
 // electors returns the nodes that must agree on a Master.
 func (c *Core) electors() []*node {
 	if i := slices.IndexFunc(c.voters, func(n *node) bool { return n.state == InstanceRunning }); i < 0 {
-		return c.runners()
+		return c.runningNodes()
 	}
 	return slices.DeleteFunc(slices.Clone(c.voters), func(n *node) bool { return n.state != InstanceRunning })
 }
 
 // agreementCache caches the result of compareTopologies for one value of Core.topologyVersion.
-type unity struct {
-	sights uint64
-	yes    bool
+type agreementCache struct {
+	topologyVersion uint64
+	isAgreed        bool
 }
 
 // isTopologyAgreed reports whether all running nodes see each other as RUNNING, and all other nodes in a stable
 // state. It is called after every event, so the result is cached.
-func (c *Core) united() bool {
-	if c.unity.sights != c.sights {
-		c.unity = unity{sights: c.sights, yes: c.areUnited()}
+func (c *Core) isTopologyAgreed() bool {
+	if c.agreement.topologyVersion != c.topologyVersion {
+		c.agreement = agreementCache{topologyVersion: c.topologyVersion, isAgreed: c.compareTopologies()}
 	}
-	return c.unity.yes
+	return c.agreement.isAgreed
 }
 
-func (c *Core) areUnited() bool {
-	runners := c.runners()
+func (c *Core) compareTopologies() bool {
+	running := c.runningNodes()
 	// Check the counters first. The full comparison below is too slow to run while many nodes are connecting.
-	for _, n := range runners {
-		if n.wavering > 0 || n.running != len(runners) {
+	for _, n := range running {
+		if n.seenUnstable > 0 || n.seenRunning != len(running) {
 			return false
 		}
 	}
-	for _, n := range runners {
+	for _, n := range running {
 		for id, s := range n.modes.Instances {
 			if m := c.byID[id]; s == InstanceRunning && (m == nil || m.state != InstanceRunning) {
 				return false
@@ -72,34 +72,35 @@ func (c *Core) areUnited() bool {
 
 // isStable reports whether an election can proceed: the nodes agree on the topology, or all voters have
 // published the same list of voters.
-func (c *Core) stable() bool {
-	return c.united() || c.judged && len(c.voters) > 0 && !slices.ContainsFunc(c.voters, func(n *node) bool {
-		return !slices.Equal(n.modes.Voters, c.voters[0].modes.Voters)
-	})
+func (c *Core) isStable() bool {
+	return c.isTopologyAgreed() || c.hasChosenVoters && len(c.voters) > 0 &&
+		!slices.ContainsFunc(c.voters, func(n *node) bool {
+			return !slices.Equal(n.modes.Voters, c.voters[0].modes.Voters)
+		})
 }
 
 // noteTopologyChange records that some node's view of the other nodes has changed, which invalidates the chosen
 // voters.
-func (c *Core) inSight() {
-	c.sights++
-	c.sightAt = c.now
-	c.judged = false
+func (c *Core) noteTopologyChange() {
+	c.topologyVersion++
+	c.topologyChangedAt = c.now
+	c.hasChosenVoters = false
 	c.self.modes.Voters = nil
 }
 
 // updateVoters determines which nodes vote. It chooses a subset only after the nodes have disagreed for
 // disagreementTimeout.
-func (c *Core) judge() {
-	if c.united() {
+func (c *Core) updateVoters() {
+	if c.isTopologyAgreed() {
 		c.self.modes.Voters = nil
 		c.setVoters(nil, nil)
 		return
 	}
-	if !c.judged && c.now.Sub(c.sightAt) >= tornLimit+c.grace() {
-		c.judged = true
-		c.self.modes.Voters = identifiers(c.companions())
+	if !c.hasChosenVoters && c.now.Sub(c.topologyChangedAt) >= disagreementTimeout+c.grace() {
+		c.hasChosenVoters = true
+		c.self.modes.Voters = identifiers(c.connectedGroup())
 	}
-	if !c.judged {
+	if !c.hasChosenVoters {
 		return
 	}
 	list := c.self.modes.Voters
@@ -116,7 +117,7 @@ func (c *Core) judge() {
 		listed[c.byID[id]] = true
 	}
 	voters := []*node{}
-	for _, n := range c.runners() {
+	for _, n := range c.runningNodes() {
 		if listed[n] {
 			voters = append(voters, n)
 		}
@@ -135,30 +136,32 @@ func identifiers(nodes []*node) (list []string) {
 
 // connectedGroup returns a set of nodes that all see each other as RUNNING. It prefers the nodes that most
 // peers can see, and then those with the highest election term.
-func (c *Core) companions() []*node {
-	runners := slices.Clone(c.runners())
-	heard := map[*node]int{}
-	for _, n := range runners {
-		for _, m := range runners {
-			if m.hears(n) {
-				heard[n]++
+func (c *Core) connectedGroup() []*node {
+	running := slices.Clone(c.runningNodes())
+	seenBy := map[*node]int{}
+	for _, n := range running {
+		for _, m := range running {
+			if m.seesRunning(n) {
+				seenBy[n]++
 			}
 		}
 	}
-	slices.SortFunc(runners, func(a, b *node) int {
-		return cmp.Or(heard[b]-heard[a], cmp.Compare(b.modes.Term, a.modes.Term), cmp.Compare(a.id.Nick, b.id.Nick),
+	slices.SortFunc(running, func(a, b *node) int {
+		return cmp.Or(seenBy[b]-seenBy[a], cmp.Compare(b.modes.Term, a.modes.Term), cmp.Compare(a.id.Nick, b.id.Nick),
 			cmp.Compare(a.id.Identifier, b.id.Identifier))
 	})
 	voters := []*node{}
-	for _, n := range runners {
-		if !slices.ContainsFunc(voters, func(v *node) bool { return !v.hears(n) || !n.hears(v) }) {
+	for _, n := range running {
+		if !slices.ContainsFunc(voters, func(v *node) bool { return !v.seesRunning(n) || !n.seesRunning(v) }) {
 			voters = append(voters, n)
 		}
 	}
 	return voters
 }
 
-func (n *node) hears(m *node) bool { return n.modes.Instances[m.id.Identifier] == InstanceRunning }
+func (n *node) seesRunning(m *node) bool {
+	return n.modes.Instances[m.id.Identifier] == InstanceRunning
+}
 
 // setVoters stores the voters, where nil means all running nodes, and records why each other node has no vote.
 // The parameter list holds the identifiers of all voters, including those that the local node cannot reach.
@@ -167,24 +170,24 @@ func (c *Core) setVoters(voters []*node, list []string) {
 		return
 	}
 	c.voters = voters
-	for _, n := range c.runners() {
+	for _, n := range c.runningNodes() {
 		reason := ""
 		if voters != nil && !slices.Contains(voters, n) {
-			reason = c.unheardOf(n, list)
+			reason = c.explainNoVote(n, list)
 		}
-		c.setTrouble(n, reason)
+		c.setProblem(n, reason)
 	}
 }
 
 // explainNoVote returns why n has no vote, naming a voter with which n lacks a connection in either direction.
-func (c *Core) unheardOf(n *node, voters []string) string {
+func (c *Core) explainNoVote(n *node, voters []string) string {
 	for _, id := range voters {
 		switch v := c.byID[id]; {
 		case v == nil:
 			return fmt.Sprintf("it does not know %s", id)
-		case v.state == InstanceRunning && !v.hears(n):
+		case v.state == InstanceRunning && !v.seesRunning(n):
 			return fmt.Sprintf("%s does not hear it", v)
-		case !n.hears(v):
+		case !n.seesRunning(v):
 			return fmt.Sprintf("it does not hear %s", v)
 		}
 	}
@@ -192,11 +195,11 @@ func (c *Core) unheardOf(n *node, voters []string) string {
 }
 
 // setProblem stores and logs why a node has no vote. An empty reason clears the problem.
-func (c *Core) setTrouble(n *node, reason string) {
-	if n.trouble == reason {
+func (c *Core) setProblem(n *node, reason string) {
+	if n.problem == reason {
 		return
 	}
-	n.trouble = reason
+	n.problem = reason
 	if reason != "" {
 		c.log(Warn, "instance %s has no vote: %s", n, reason)
 	}
@@ -205,47 +208,48 @@ func (c *Core) setTrouble(n *node, reason string) {
 
 // handlePeerUnresponsive stores why the Report of a peer cannot be fetched, and shortens a handshake in
 // progress.
-func (c *Core) peerUnheard(ev PeerUnheard) {
+func (c *Core) handlePeerUnresponsive(ev PeerUnheard) {
 	n := c.byID[ev.Identifier]
-	if n == nil || n == c.self || !n.alive {
+	if n == nil || n == c.self || !n.isInGossip {
 		return
 	}
-	n.silence = ev.Reason
-	n.refuses = ev.Stranger
-	n.listens = ev.Hears
-	if n.unheard {
-		c.setTrouble(n, n.silence)
-	} else if by := c.now.Add(reasonLimit + c.grace()); n.state == InstanceChecking && by.Before(n.checkBy) {
-		n.checkBy = by
+	n.silenceReason = ev.Reason
+	n.rejectsUs = ev.Stranger
+	n.receivesUs = ev.Hears
+	if n.isUnresponsive {
+		c.setProblem(n, n.silenceReason)
+	} else if by := c.now.Add(knownFailureTimeout + c.grace()); n.state == InstanceChecking &&
+		by.Before(n.handshakeDeadline) {
+		n.handshakeDeadline = by
 	}
 }
 
 // clearSilence forgets the last connection error after data from the node has arrived.
-func (n *node) heard() {
-	n.silence = ""
-	n.refuses = false
-	n.listens = false
+func (n *node) clearSilence() {
+	n.silenceReason = ""
+	n.rejectsUs = false
+	n.receivesUs = false
 }
 
 // markUnresponsive stops waiting for the Report of a node. The node stays STOPPED until a Report arrives.
-func (c *Core) ignore(n *node) {
+func (c *Core) markUnresponsive(n *node) {
 	c.setInstance(n, InstanceStopped)
-	n.unheard = true
-	c.setTrouble(n, cmp.Or(n.silence, "its report does not come"))
-	if a := (Absence{Kind: IsUnheard, Reason: n.trouble, Held: c.held(n)}); n.alive {
-		c.setAbsence(n, a)
+	n.isUnresponsive = true
+	c.setProblem(n, cmp.Or(n.silenceReason, "its report does not come"))
+	if a := (Absence{Kind: IsUnheard, Reason: n.problem, Held: c.processesUpOn(n)}); n.isInGossip {
+		c.setDownReason(n, a)
 	} else {
-		c.depart(n, a)
+		c.recordDeparture(n, a)
 	}
 	c.emit(Resync{Identifier: n.id.Identifier})
 }
 
 // expireSilentPeers marks RUNNING peers as unresponsive if their ticks have stopped although gossip still sees
 // them. Their processes are assumed to keep running, and are not started elsewhere until gossip loses the peer.
-func (c *Core) mute() {
+func (c *Core) expireSilentPeers() {
 	for _, n := range c.nodes {
 		limit := max(c.cfg.InactivityTicks, minTicks) + c.graceTicks()
-		if n.silence == "" {
+		if n.silenceReason == "" {
 			limit++ // Without a known error, the peer may just be slow.
 		}
 		if n == c.self || n.state != InstanceRunning || c.self.tick.Counter-n.localTick.Counter <= limit {
@@ -253,11 +257,11 @@ func (c *Core) mute() {
 		}
 		run := n.epoch
 		for _, ns := range n.modes.Owed {
-			c.owe(ns)
+			c.recordPendingStart(ns)
 		}
-		c.ignore(n)
-		n.muted = run
-		c.freeze(n)
+		c.markUnresponsive(n)
+		n.silentEpoch = run
+		c.freezeProcessesOf(n)
 		c.loseWaitingCopies(n)
 	}
 }
@@ -266,17 +270,17 @@ func (c *Core) mute() {
 // still sees. That is the case if at least as many peers reject the local node as there are running nodes. It
 // is also the case if the local node is alone, and a peer with a smaller nick does not receive its updates
 // either.
-func (c *Core) secluded() bool {
-	refusals, first := 0, true
+func (c *Core) mustDeferElection() bool {
+	rejecting, first := 0, true
 	for _, n := range c.nodes {
-		if !n.unheard || !n.alive {
+		if !n.isUnresponsive || !n.isInGossip {
 			continue
 		}
-		if n.refuses {
-			refusals++
+		if n.rejectsUs {
+			rejecting++
 		}
-		first = first && (n.listens || c.self.id.Nick < n.id.Nick)
+		first = first && (n.receivesUs || c.self.id.Nick < n.id.Nick)
 	}
-	heard := len(c.runners())
-	return refusals >= heard || heard == 1 && !first
+	reachable := len(c.runningNodes())
+	return rejecting >= reachable || reachable == 1 && !first
 }

@@ -6,42 +6,44 @@ import (
 	"github.com/supvisors/supvisors/internal/testutil/planttest"
 )
 
-// TestPlanted takes cures out of the core, one at a time, and expects the random stories to find that.
+// TestPlanted plants known bugs in the product code, one at a time, and expects the random simulations to detect each.
 func TestPlanted(t *testing.T) {
 	planttest.Find(t, []planttest.Bug{
 		{
-			Fault: "what others say of a node counts as a loss",
+			Fault: "rumors from other nodes count as the loss of a node",
 			File:  "internal/node/gossip/contact.go", Cure: "case !c.There:", Without: "case true:",
 			Violation: "though they have heard each other for",
 		},
 		{
-			Fault: "a node does not tell the others its new address",
+			Fault: "a node does not announce its new address",
 			File:  "internal/node/gossip/whereabouts.go", Cure: "if usable(all, now) {", Without: "if true {",
 			Violation: "has Master|views differ",
 		},
 		{
-			Fault: "a node that nobody reaches comes and goes for the others",
+			Fault: "an unreachable node repeatedly joins and is lost",
 			File:  "internal/cluster/node.go", Cure: "n.state == InstanceChecking && !ev.Ended", Without: "false",
 			Test: "TestSimulationUnreached", Violation: "does not know that nobody reaches it",
 		},
 		{
-			Fault: "a node that nobody reaches keeps what the others have started again",
-			File:  "internal/cluster/unseenconflicts.go", Cure: "c.self.trouble == \"\"", Without: "true",
+			Fault: "an unreachable node keeps processes that were restarted elsewhere",
+			File:  "internal/cluster/unseenconflicts.go", Cure: "c.self.problem == \"\"", Without: "true",
 			Test: "TestSimulationUnreached", Violation: "shop:db runs on",
 		},
 		{
 			Fault: "the starts of an application that was removed are remembered",
-			File:  "internal/cluster/removal.go", Cure: "dropPlanned(s.planned, about)", Without: "_ = about",
+			File:  "internal/cluster/removal.go", Cure: "dropPlanned(s.planned, isAffected)", Without: "_ = isAffected",
 			Violation: "still refers to",
 		},
 		{
 			Fault: "a program that its node restarts is not missed when the node is lost",
-			File:  "internal/cluster/process.go", Cure: "p.runsOn(n) || info.restarting()", Without: "p.runsOn(n)",
+			File:  "internal/cluster/process.go", Cure: "p.runsOn(n) || info.isRestarting()", Without: "p.runsOn(n)",
 			Violation: "was being restarted by its node",
 		},
 		{
-			Fault: "a stop lets the node of a program go on with its restart",
-			File:  "internal/cluster/stopper.go", Cure: "process.Stopping && !info.restarting():", Without: "process.Stopping:",
+			Fault:     "a stop lets the node of a program go on with its restart",
+			File:      "internal/cluster/stopper.go",
+			Cure:      "process.Stopping && !info.isRestarting():",
+			Without:   "process.Stopping:",
 			Violation: "was stopped during its restart",
 		},
 		{
@@ -50,8 +52,10 @@ func TestPlanted(t *testing.T) {
 			Violation: "shop:(db|web)",
 		},
 		{
-			Fault: "a node that takes leave takes back what it was about to start",
-			File:  "internal/cluster/core.go", Cure: "if c.self.standing.member() {\n\t\t\tc.share(d)", Without: "{\n\t\t\tc.share(d)",
+			Fault:     "a node that leaves withdraws its pending starts",
+			File:      "internal/cluster/core.go",
+			Cure:      "if c.self.availability.isMember() {\n\t\t\tc.share(d)",
+			Without:   "{\n\t\t\tc.share(d)",
 			Violation: "was to be started again when the Master was lost",
 		},
 		{
@@ -60,13 +64,15 @@ func TestPlanted(t *testing.T) {
 			Violation: "carries out an order of term",
 		},
 		{
-			Fault: "two Masters outbid each other's term",
-			File:  "internal/cluster/fsm.go", Cure: "n.modes.Master == c.cfg.Self && n.modes.Term > c.self.modes.Term }) {", Without: "false }) || c.latestTerm() > c.self.modes.Term {",
-			Test: "TestSimulationNeeds", Violation: "is in term",
+			Fault:   "two Masters outbid each other's term",
+			File:    "internal/cluster/fsm.go",
+			Cure:    "isFollowerAhead) {",
+			Without: "isFollowerAhead) && false || c.latestTerm() > c.self.modes.Term {",
+			Test:    "TestSimulationNeeds", Violation: "is in term",
 		},
 		{
 			Fault: "a start sequence starts a frozen process",
-			File:  "internal/cluster/starter.go", Cure: "if cmd.heldBack() {", Without: "if false {",
+			File:  "internal/cluster/starter.go", Cure: "if cmd.isBlockedByFreeze() {", Without: "if false {",
 			Test: "TestSimulationFreeze", Violation: "starts the frozen",
 		},
 		{
@@ -75,14 +81,18 @@ func TestPlanted(t *testing.T) {
 			Test: "TestSimulationFreeze", Violation: "starts the frozen",
 		},
 		{
-			Fault: "a stop on a node is not recorded",
-			File:  "internal/cluster/desired.go", Cure: "if intent != IntentStop && !c.isOwed(p) {", Without: "if false {",
-			Test: "TestSimulationDesired", Violation: "no user wants it to run|as missing: got true",
+			Fault:   "a stop on a node is not recorded",
+			File:    "internal/cluster/desired.go",
+			Cure:    "if intent != IntentStop && !c.hasPendingStart(p) {",
+			Without: "if false {",
+			Test:    "TestSimulationDesired", Violation: "no user wants it to run|as missing: got true",
 		},
 		{
-			Fault: "the stop of an update counts as a user's stop",
-			File:  "internal/cluster/desired.go", Cure: "return p.Origin == OriginUser ||", Without: "return p.Origin != OriginCluster ||",
-			Test: "TestSimulationDesired", Violation: "as missing: got false|does not run after StartMissing",
+			Fault:   "the stop of an update counts as a user's stop",
+			File:    "internal/cluster/desired.go",
+			Cure:    "return p.Origin == OriginUser ||",
+			Without: "return p.Origin != OriginCluster ||",
+			Test:    "TestSimulationDesired", Violation: "as missing: got false|does not run after StartMissing",
 		},
 		{
 			Fault: "a node that was restarted does not learn the desired state",
@@ -92,12 +102,15 @@ func TestPlanted(t *testing.T) {
 		{
 			Fault: "records are ordered by the wall clock alone",
 			File:  "internal/cluster/records.go", Cure: "max(c.records.clock+1, ", Without: "max(0, ",
-			Test: "TestSimulationDesired", Violation: "no user wants it to run|as missing|does not run after StartMissing",
+			Test:      "TestSimulationDesired",
+			Violation: "no user wants it to run|as missing|does not run after StartMissing",
 		},
 		{
-			Fault: "StartMissing starts what a user has stopped",
-			File:  "internal/cluster/startmissing.go", Cure: "if c.becomesDesired(p, ", Without: "if c.isStoppedByUser(p) || c.becomesDesired(p, ",
-			Test: "TestSimulationDesired", Violation: "for a roll-out, although no user wants it to run",
+			Fault:   "StartMissing starts what a user has stopped",
+			File:    "internal/cluster/startmissing.go",
+			Cure:    "if c.becomesDesired(p, ",
+			Without: "if c.isStoppedByUser(p) || c.becomesDesired(p, ",
+			Test:    "TestSimulationDesired", Violation: "for a roll-out, although no user wants it to run",
 		},
 		{
 			Fault: "StartMissing does not wait for the jobs of the application",
@@ -110,14 +123,18 @@ func TestPlanted(t *testing.T) {
 			Violation: "starts the disabled",
 		},
 		{
-			Fault: "update locks are ignored",
-			File:  "internal/cluster/stopper.go", Cure: "return cmd.yields && slices.Contains(", Without: "return false && slices.Contains(",
+			Fault:     "update locks are ignored",
+			File:      "internal/cluster/stopper.go",
+			Cure:      "return cmd.respectsLock && slices.Contains(",
+			Without:   "return false && slices.Contains(",
 			Violation: "holds its update lock",
 		},
 		{
-			Fault: "orders that wait for each other have the time of a single one",
-			File:  "internal/cluster/throttle.go", Cure: "orderMargin+time.Duration(ahead)*orderTurn", Without: "orderMargin",
-			Test: "TestManyOrders", Violation: "whose order has yet to come",
+			Fault:   "queued orders get only the timeout of a single order",
+			File:    "internal/cluster/throttle.go",
+			Cure:    "orderMargin + time.Duration(inFlight)*timePerOrder",
+			Without: "orderMargin",
+			Test:    "TestManyOrders", Violation: "whose order has yet to come",
 		},
 		{
 			Fault: "runs of a job on several nodes are a conflict",
@@ -125,19 +142,23 @@ func TestPlanted(t *testing.T) {
 			Violation: "ends a conflict of the job|without a conflict",
 		},
 		{
-			Fault: "copies that the cluster has made are left to the user",
-			File:  "internal/cluster/conflicts.go", Cure: "if on := c.surplus(p); len(on) > 0 {", Without: "if on := c.surplus(p); false {",
+			Fault:     "copies that the cluster has made are left to the user",
+			File:      "internal/cluster/conflicts.go",
+			Cure:      "if on := c.surplusCopies(p); len(on) > 0 {",
+			Without:   "if on := c.surplusCopies(p); false {",
 			Violation: "is in CONCILIATION",
 		},
 		{
-			Fault: "a core does not compare its facts with those of its node",
-			File:  "internal/cluster/consistency.go", Cure: "c.localProcess(*info)", Without: "_ = info",
+			Fault: "a core does not compare its processes with the process manager",
+			File:  "internal/cluster/consistency.go", Cure: "c.handleLocalProcess(*info)", Without: "_ = info",
 			Test: "TestLostEvents", Violation: "lost events",
 		},
 		{
-			Fault: "nodes do not compare the sums of their processes",
-			File:  "internal/cluster/consistency.go", Cure: "if sum != 0 && sum != n.told() {", Without: "if false {",
-			Test: "TestLostEvents", Violation: "lost events",
+			Fault:   "nodes do not compare the sums of their processes",
+			File:    "internal/cluster/consistency.go",
+			Cure:    "if sum != 0 && sum != n.tickChecksum() {",
+			Without: "if false {",
+			Test:    "TestLostEvents", Violation: "lost events",
 		},
 	})
 }

@@ -41,7 +41,7 @@ func TestPlantedRollouts(t *testing.T) {
 		},
 		{
 			Fault: "a job starts a process that has started elsewhere since the job was planned",
-			File:  "internal/cluster/starter.go", Cure: "if p.state.IsRunning() { //", Without: "if false { //",
+			File:  "internal/cluster/starter.go", Cure: "if p.state.IsRunning() {", Without: "if false {",
 			Test: test, Violation: "runs twice",
 		},
 		{
