@@ -52,7 +52,7 @@ func (c *Core) resolveNickConflict(n *node, r *Report) bool {
 		return true
 	case configured || startedFirst(m.epoch, m.id.Identifier, r.Epoch, r.Identity.Identifier):
 		c.setInstance(n, InstanceStopped)
-		n.isUnresponsive = true
+		n.contact = contactUnresponsive
 		n.nickOwner = m
 		n.id.Nick = n.id.Identifier
 		c.setProblem(n, fmt.Sprintf("its nick %s is that of %s", r.Identity.Nick, m.id.Identifier))

@@ -18,6 +18,23 @@ const (
 	nodesPerGraceTick = 20
 )
 
+// contactState is the outcome of the last attempt to get a peer's Report. It decides which event lets a STOPPED or
+// ISOLATED peer begin its next handshake.
+type contactState int
+
+const (
+	// contactNormal means that the last attempt succeeded or none has ended yet. If the peer is STOPPED, a handshake
+	// begins as soon as gossip sees the peer.
+	contactNormal contactState = iota
+	// contactUnresponsive means that the local node has stopped waiting for the peer: its Report or its ticks timed
+	// out, or another node has its nick. The peer stays STOPPED until a Report arrives, even if gossip loses the peer
+	// and finds it again.
+	contactUnresponsive
+	// contactRejected means that the peer failed the handshake and is ISOLATED. The state ends when gossip loses the
+	// peer, because its next run may be configured correctly.
+	contactRejected
+)
+
 // node is one member of the cluster (a Supvisors instance) as the local node sees it. The local node has an
 // entry too.
 //
@@ -32,6 +49,8 @@ const (
 //   - FAILED is temporary: the next reconciliation turns it into STOPPED or ISOLATED.
 //   - seenRunning and seenUnstable summarize modes.Instances. load, processes, crashes and checksum summarize
 //     the node's entries in proc.infos.
+//   - The flags about the connection are independent of contact. For example, gossip may or may not see an
+//     unresponsive peer, and a rejected peer may also be revoked.
 type node struct {
 	id Identity
 	// rank gives the order of the nodes in Core.nodes. Forgotten nodes leave gaps in the numbers.
@@ -78,9 +97,8 @@ type node struct {
 	hasJoined bool
 	// isInGossip is true while the gossip protocol sees the node as alive.
 	isInGossip bool
-	// isUnresponsive is true if the local node has stopped waiting for the node's Report. The node then stays
-	// STOPPED until a Report arrives, even if gossip loses it and finds it again.
-	isUnresponsive bool
+	// contact says whether the local node accepts the node, has stopped waiting for it, or has rejected it.
+	contact contactState
 	// silenceReason is the last known error from fetching the node's Report, or "".
 	silenceReason string
 	// rejectsUs is true if the node rejects the local node as unknown.
@@ -104,9 +122,6 @@ type node struct {
 	configMismatch string
 	// nickOwner is the other node that has the same nick and keeps it, or nil.
 	nickOwner *node
-	// hasFailedHandshake is true if the handshake made the node ISOLATED. That isolation ends when gossip loses
-	// the node, because its next run may be configured correctly.
-	hasFailedHandshake bool
 	// hasIsolatedUs is true if the node has marked the local node as ISOLATED.
 	hasIsolatedUs bool
 	// isRevoked is true while the node's certificate is revoked, which keeps the node ISOLATED.
@@ -279,7 +294,7 @@ func (c *Core) handlePeerJoined(ev PeerJoined) {
 	}
 	n.isInGossip = true
 	if n.state == InstanceStopped {
-		if !n.isUnresponsive {
+		if n.contact != contactUnresponsive {
 			c.setInstance(n, InstanceChecking)
 		}
 	} else if ev.Run != "" && n.epoch != "" && ev.Run != n.epoch {
@@ -301,8 +316,8 @@ func (c *Core) handlePeerLeft(ev PeerLeft) {
 	}
 	c.loseContact(n, ev.Reason)
 	n.hasIsolatedUs = false
-	if n.hasFailedHandshake {
-		n.hasFailedHandshake = false
+	if n.contact == contactRejected {
+		n.contact = contactNormal
 		if !n.isRevoked {
 			c.setInstance(n, InstanceStopped)
 		}
@@ -330,17 +345,17 @@ func (c *Core) handlePeerReport(r *Report) {
 		return
 	}
 	if n.state == InstanceStopped {
-		if !n.isInGossip || !n.isUnresponsive {
+		if !n.isInGossip || n.contact != contactUnresponsive {
 			return
 		}
 		if n.silentEpoch != "" && n.silentEpoch != r.Epoch {
-			n.isUnresponsive = false
+			n.contact = contactNormal
 			c.loseContact(n, "it was restarted")
 			return
 		}
 		c.setInstance(n, InstanceChecking)
 	}
-	n.isUnresponsive = false
+	n.contact = contactNormal
 	n.clearSilence()
 	if n.state != InstanceChecking && n.epoch != r.Epoch {
 		c.loseContact(n, "it was restarted")
@@ -355,7 +370,7 @@ func (c *Core) handlePeerReport(r *Report) {
 			c.log(Warn, "instance %s is refused: %s", n, reason)
 			c.loseProcesses(n) // The node may still have processes from before it became unresponsive.
 			c.setInstance(n, InstanceIsolated)
-			n.hasFailedHandshake = true
+			n.contact = contactRejected
 			n.hasIsolatedUs = reason == reasonFenced
 			n.problem = reason
 			c.setDownReason(n, Absence{Kind: WasRefused, Reason: reason})

@@ -187,6 +187,17 @@ func (n *savedNode) downReason() Absence {
 	return Absence{Kind: WasLost, Reason: n.Trouble}
 }
 
+// contact returns the contactState of the node. The saved format keeps two flags, so that earlier releases can read it.
+func (n *savedNode) contact() contactState {
+	switch {
+	case n.Unheard:
+		return contactUnresponsive
+	case n.Refused:
+		return contactRejected
+	}
+	return contactNormal
+}
+
 // mapSlice returns the results of applying f to each element. It returns nil for a nil list.
 func mapSlice[T, S any](list []T, f func(T) S) []S {
 	if list == nil {
@@ -343,7 +354,7 @@ func (c *Core) Save(now time.Time) Saved {
 			Found:     n.isDiscovered,
 			Joined:    n.hasJoined,
 			Alive:     n.isInGossip,
-			Unheard:   n.isUnresponsive,
+			Unheard:   n.contact == contactUnresponsive,
 			Silence:   n.silenceReason,
 			Refuses:   n.rejectsUs,
 			Listens:   n.receivesUs,
@@ -352,7 +363,7 @@ func (c *Core) Save(now time.Time) Saved {
 			Trouble:   n.problem,
 			Differs:   n.configMismatch,
 			Rival:     identifierOf(n.nickOwner),
-			Refused:   n.hasFailedHandshake,
+			Refused:   n.contact == contactRejected,
 			Fences:    n.hasIsolatedUs,
 			Revoked:   n.isRevoked,
 			CheckBy:   since(n.handshakeDeadline),
@@ -430,14 +441,13 @@ func Restore(now time.Time, cfg Config, s Saved) (c *Core, err error) {
 		restored.isDiscovered = n.Found
 		restored.hasJoined = n.Joined
 		restored.isInGossip = n.Alive
-		restored.isUnresponsive = n.Unheard
+		restored.contact = n.contact()
 		restored.silenceReason = n.Silence
 		restored.rejectsUs = n.Refuses
 		restored.receivesUs = n.Listens
 		restored.silentEpoch = n.Muted
 		restored.problem = n.Trouble
 		restored.configMismatch = n.Differs
-		restored.hasFailedHandshake = n.Refused
 		restored.hasIsolatedUs = n.Fences
 		restored.isRevoked = n.Revoked
 		restored.handshakeDeadline = at(n.CheckBy)

@@ -216,7 +216,7 @@ func (c *Core) handlePeerUnresponsive(ev PeerUnheard) {
 	n.silenceReason = ev.Reason
 	n.rejectsUs = ev.Stranger
 	n.receivesUs = ev.Hears
-	if n.isUnresponsive {
+	if n.contact == contactUnresponsive {
 		c.setProblem(n, n.silenceReason)
 	} else if by := c.now.Add(knownFailureTimeout + c.grace()); n.state == InstanceChecking &&
 		by.Before(n.handshakeDeadline) {
@@ -234,7 +234,7 @@ func (n *node) clearSilence() {
 // markUnresponsive stops waiting for the Report of a node. The node stays STOPPED until a Report arrives.
 func (c *Core) markUnresponsive(n *node) {
 	c.setInstance(n, InstanceStopped)
-	n.isUnresponsive = true
+	n.contact = contactUnresponsive
 	c.setProblem(n, cmp.Or(n.silenceReason, "its report does not come"))
 	if a := (Absence{Kind: IsUnheard, Reason: n.problem, Held: c.processesUpOn(n)}); n.isInGossip {
 		c.setDownReason(n, a)
@@ -273,7 +273,7 @@ func (c *Core) expireSilentPeers() {
 func (c *Core) mustDeferElection() bool {
 	rejecting, first := 0, true
 	for _, n := range c.nodes {
-		if !n.isUnresponsive || !n.isInGossip {
+		if n.contact != contactUnresponsive || !n.isInGossip {
 			continue
 		}
 		if n.rejectsUs {
