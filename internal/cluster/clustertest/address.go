@@ -47,7 +47,8 @@ func (n *Node) Move() {
 // Hide has nothing reach a node any more, though it reaches all others.
 func (n *Node) Hide(hidden bool) {
 	n.w.tell(n, "is hidden: %v", hidden)
-	if n.place.hidden = hidden; hidden {
+	n.place.hidden = hidden
+	if hidden {
 		n.isolate()
 	}
 	n.w.gossip()
@@ -91,6 +92,7 @@ func (p *plan) moves(rnd *rand.Rand) {
 		return
 	}
 	for range 1 + rnd.IntN(3) {
-		p.acts = slices.Insert(p.acts, rnd.IntN(len(p.acts)), on(pick(rnd, p.cfg.Nodes...), "another address for", (*Node).Move))
+		p.acts = slices.Insert(p.acts, rnd.IntN(len(p.acts)),
+			on(pick(rnd, p.cfg.Nodes...), "another address for", (*Node).Move))
 	}
 }

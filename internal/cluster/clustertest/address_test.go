@@ -19,15 +19,21 @@ func TestSimulationUnreached(t *testing.T) {
 		if _, err := playUnreached(t, *first+n, true); err != nil {
 			w, _ := playUnreached(t, *first+n, false)
 			lines := strings.Split(w.Transcript(), "\n")
-			t.Fatalf("-run Unreached -seeds 1 -first %d: %v\n%s", *first+n, err, strings.Join(lines[max(0, len(lines)-80):], "\n"))
+			t.Fatalf("-run Unreached -seeds 1 -first %d: %v\n%s", *first+n, err,
+				strings.Join(lines[max(0, len(lines)-80):], "\n"))
 		}
 	}
 }
 
 func playUnreached(t *testing.T, seed uint64, quiet bool) (*World, error) {
 	rnd := rand.New(rand.NewPCG(seed, 11))
-	cfg := Config{Seed: seed, Programs: oddPrograms, Core: cluster.Config{Rules: simRules(t), Strict: true, SyncTimeout: 15 * time.Second,
-		Conciliation: []rules.ConciliationStrategy{rules.Senicide, rules.Infanticide, rules.ConciliationStop}[rnd.IntN(3)]}}
+	cfg := Config{
+		Seed:     seed,
+		Programs: oddPrograms,
+		Core: cluster.Config{Rules: simRules(t), Strict: true, SyncTimeout: 15 * time.Second,
+			Conciliation: []rules.ConciliationStrategy{rules.Senicide, rules.Infanticide,
+				rules.ConciliationStop}[rnd.IntN(3)]},
+	}
 	cfg.Core.Sync[rules.SyncTimeout] = true
 	for i := range 3 + rnd.IntN(3) {
 		cfg.Nodes = append(cfg.Nodes, fmt.Sprintf("n%d", i+1))

@@ -125,7 +125,8 @@ func (n *Node) checkElection(old, chosen string) {
 		}
 	}
 	if len(candidates) == 0 {
-		candidates = slices.DeleteFunc(slices.Clone(v.Instances), func(in *cluster.InstanceView) bool { return !running(in) })
+		candidates = slices.DeleteFunc(slices.Clone(v.Instances),
+			func(in *cluster.InstanceView) bool { return !running(in) })
 	}
 	core := n.w.preferred(v, running)
 	rank := func(in *cluster.InstanceView) string {
@@ -134,7 +135,9 @@ func (n *Node) checkElection(old, chosen string) {
 		}
 		return "none " + in.Nick
 	}
-	best := slices.MinFunc(candidates, func(a, b *cluster.InstanceView) int { return strings.Compare(rank(a), rank(b)) })
+	best := slices.MinFunc(candidates, func(a, b *cluster.InstanceView) int {
+		return strings.Compare(rank(a), rank(b))
+	})
 	if best.Identifier != chosen {
 		n.w.violate("%s elects %s rather than %s", n.id.Nick, chosen, best.Nick)
 	}
@@ -152,7 +155,7 @@ func runningIn(v *cluster.View) map[place]int {
 	for _, app := range v.Applications {
 		for _, p := range app.Processes {
 			for _, id := range p.Running {
-				running[place{p.Namespec, id}] = p.At(id).PID
+				running[place{Namespec: p.Namespec, on: id}] = p.At(id).PID
 			}
 		}
 	}
@@ -181,9 +184,10 @@ func (n *Node) checkOrder(o cluster.Order) {
 			n.w.violate("%s starts %s on %s, which is %s", n.id.Nick, o.Namespec, o.To, to.Standing)
 		}
 		if n.orderedAt != n.w.now {
-			n.orderedAt, n.ordered = n.w.now, map[place]int{}
+			n.orderedAt = n.w.now
+			n.ordered = map[place]int{}
 		}
-		n.ordered[place{o.Namespec, o.To}] = own.Rules.ExpectedLoad
+		n.ordered[place{Namespec: o.Namespec, on: o.To}] = own.Rules.ExpectedLoad
 		load := to.Load + n.orderedOf(v, o.To)
 		if app.Rules.Managed && app.Rules.Distribution != rules.AllInstances {
 			load -= n.strangeOf(v, app.Name, o.To)
@@ -194,9 +198,9 @@ func (n *Node) checkOrder(o cluster.Order) {
 		if n.w.alone && !n.startedElsewhere(o) {
 			n.checkStartOrder(v, app, own)
 		}
-		n.started[place{o.Namespec, o.To}] = true
+		n.started[place{Namespec: o.Namespec, on: o.To}] = true
 	case cluster.StopProcess:
-		at := place{o.Namespec, o.To}
+		at := place{Namespec: o.Namespec, on: o.To}
 		double := o.Cause.Why == cluster.ByConflict && n.started[at] // which no update lock keeps
 		delete(n.started, at)                                        // nothing waits for that start any more
 		if m := v.Self.Modes.State; m == cluster.Restarting || m == cluster.ShuttingDown {
@@ -211,7 +215,8 @@ func (n *Node) checkOrder(o cluster.Order) {
 func (n *Node) orderedOf(v *cluster.View, identifier string) (load int) {
 	for p, l := range n.ordered {
 		shown := v.Process(p.Namespec)
-		if p.on == identifier && shown != nil && shown.At(identifier) != nil && !(shown.State.IsRunning() && slices.Contains(shown.Running, identifier)) {
+		if p.on == identifier && shown != nil && shown.At(identifier) != nil &&
+			!(shown.State.IsRunning() && slices.Contains(shown.Running, identifier)) {
 			load += l
 		}
 	}
@@ -259,7 +264,8 @@ func (n *Node) checkStartOrder(v *cluster.View, app *cluster.ApplicationView, ow
 		if seq := p.Rules.StartSequence; seq == 0 || seq >= own.Rules.StartSequence {
 			continue
 		}
-		failed := slices.ContainsFunc(p.Infos, func(at cluster.ProcessAt) bool { return at.Info.State == process.Fatal })
+		failed := slices.ContainsFunc(p.Infos,
+			func(at cluster.ProcessAt) bool { return at.Info.State == process.Fatal })
 		hopeless := slices.ContainsFunc(p.Infos, func(at cluster.ProcessAt) bool { return at.Info.Culprit != "" })
 		for _, at := range p.Infos {
 			s := at.Info.State
@@ -270,7 +276,8 @@ func (n *Node) checkStartOrder(v *cluster.View, app *cluster.ApplicationView, ow
 				continue
 			}
 			starting := s == process.Starting || s == process.Backoff || s == process.Running && p.Rules.WaitExit
-			if !n.w.startOver(p.Namespec, at) && starting && p.State == s && p.Reason == "" && n.started[place{p.Namespec, at.Identifier}] &&
+			if !n.w.startOver(p.Namespec, at) && starting && p.State == s && p.Reason == "" &&
+				n.started[place{Namespec: p.Namespec, on: at.Identifier}] &&
 				v.Instance(at.Identifier).State == cluster.InstanceRunning {
 				n.w.violate("%s starts %s before %s is up", n.id.Nick, own.Namespec, p.Namespec)
 			}
@@ -286,14 +293,16 @@ func (n *Node) checkStopOrder(v *cluster.View, app *cluster.ApplicationView, own
 		for _, p := range other.Processes {
 			up := p.Reason == "" && slices.ContainsFunc(p.Infos, func(at cluster.ProcessAt) bool {
 				s := at.Info.State
-				pid := n.ending[place{p.Namespec, at.Identifier}]
+				pid := n.ending[place{Namespec: p.Namespec, on: at.Identifier}]
 				return pid != 0 && pid == n.w.find(at.Identifier).find(p.Namespec).info.PID &&
-					(s.IsRunning() || s == process.Stopping) && v.Instance(at.Identifier).State == cluster.InstanceRunning
+					(s.IsRunning() || s == process.Stopping) &&
+					v.Instance(at.Identifier).State == cluster.InstanceRunning
 			})
 			if !up {
 				continue
 			}
-			if other.Rules.StopSequence > app.Rules.StopSequence || other == app && p.Rules.StopSequence > own.Rules.StopSequence {
+			if other.Rules.StopSequence > app.Rules.StopSequence ||
+				other == app && p.Rules.StopSequence > own.Rules.StopSequence {
 				n.w.violate("%s stops %s before %s", n.id.Nick, own.Namespec, p.Namespec)
 			}
 		}
@@ -308,9 +317,11 @@ const (
 
 func (n *Node) checkTerms() {
 	if n.w.now-n.termsFrom > termsTime {
-		n.terms, n.termsFrom = 0, n.w.now
+		n.terms = 0
+		n.termsFrom = n.w.now
 	}
-	if n.terms++; n.terms > maxTerms {
+	n.terms++
+	if n.terms > maxTerms {
 		n.w.violate("%s is in term %d, the last of %d within %s", n.id.Nick, n.term, n.terms, n.w.now-n.termsFrom)
 	}
 }
@@ -324,7 +335,8 @@ func (n *Node) checkStep() {
 		n.checkRevoked()
 	}
 	m := n.modes
-	if (m.State == cluster.Distribution || m.State == cluster.Operation || m.State == cluster.Conciliation) && m.Master == "" {
+	if (m.State == cluster.Distribution || m.State == cluster.Operation || m.State == cluster.Conciliation) &&
+		m.Master == "" {
 		n.w.violate("%s is in %s without a Master", n.id.Nick, m.State)
 	}
 }
@@ -369,7 +381,8 @@ func (w *World) CheckSettled() error {
 				continue
 			}
 			if other := b.core.View().Self.Modes; other.Master != m.Master || other.Term != m.Term {
-				return fmt.Errorf("%s has Master %s term %d, %s has %s term %d", a.id.Nick, m.Master, m.Term, b.id.Nick, other.Master, other.Term)
+				return fmt.Errorf("%s has Master %s term %d, %s has %s term %d", a.id.Nick, m.Master, m.Term, b.id.Nick,
+					other.Master, other.Term)
 			}
 			if va, vb := views[a.rank], views[b.rank]; va != vb {
 				return fmt.Errorf("the views differ:\n%s:\n%s\n%s:\n%s", a.id.Nick, va, b.id.Nick, vb)
@@ -411,7 +424,8 @@ func (n *Node) checkAlone() error {
 
 // checkSums: what a View tells of instances and processes follows from its parts.
 func checkSums(v *cluster.View) error {
-	loads, failures := map[string]int{}, map[string]bool{}
+	loads := map[string]int{}
+	failures := map[string]bool{}
 	for _, app := range v.Applications {
 		for _, p := range app.Processes {
 			if p.Shown == process.Fatal && p.State.IsRunning() {
@@ -461,7 +475,8 @@ func (w *World) checkTruth() error {
 				}
 				info := v.Application(ch.info.Group).Process(ch.info.Name).At(b.id.Identifier)
 				told := *info
-				told.HasCrashed, told.Change = ch.info.HasCrashed, ch.info.Change
+				told.HasCrashed = ch.info.HasCrashed
+				told.Change = ch.info.Change
 				if told != ch.info {
 					return fmt.Errorf("%s believes %+v of %s, which is %+v", a.id.Nick, told, b.id.Nick, ch.info)
 				}

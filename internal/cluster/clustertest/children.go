@@ -34,9 +34,12 @@ func (n *Node) execute(o cluster.Order, from *Node) error {
 	if !ch.info.State.IsStopped() {
 		return fmt.Errorf("%s: %w", o.Namespec, process.ErrAlreadyStarted)
 	}
-	ch.info.ExtraArgs, ch.info.ByCluster = o.ExtraArgs, o.Cause.Why != cluster.ByRequest
+	ch.info.ExtraArgs = o.ExtraArgs
+	ch.info.ByCluster = o.Cause.Why != cluster.ByRequest
 	ch.info.Origin = originOf(o)
-	ch.starter, ch.launched, ch.over = from, n.w.now, false
+	ch.starter = from
+	ch.launched = n.w.now
+	ch.over = false
 	n.launch(ch)
 	return nil
 }
@@ -64,7 +67,8 @@ func (n *Node) spawned(ch *child) {
 	p := ch.prog
 	up := time.Duration(p.StartSecs) * time.Second
 	if p.Ready > 0 {
-		up, ch.due = p.Ready, n.w.now+p.ReadyTimeout
+		up = p.Ready
+		ch.due = n.w.now + p.ReadyTimeout
 		if p.Ready > p.ReadyTimeout {
 			n.later(ch, p.ReadyTimeout, func() { n.notReady(ch) })
 			return
@@ -109,11 +113,15 @@ func (n *Node) stop(ch *child, origin cluster.Origin) error {
 
 // restart stops a child slowly and starts it again, as a node does when a check fails or a lease ends.
 func (n *Node) restart(ch *child) {
-	ch.info.Returns, ch.info.Origin = true, cluster.OriginNode
+	ch.info.Returns = true
+	ch.info.Origin = cluster.OriginNode
 	n.change(ch, process.Stopping)
 	n.later(ch, minLoss, func() {
-		if n.change(ch, process.Stopped); ch.info.Returns {
-			ch.info.Returns, ch.launched, ch.over = false, n.w.now, false
+		n.change(ch, process.Stopped)
+		if ch.info.Returns {
+			ch.info.Returns = false
+			ch.launched = n.w.now
+			ch.over = false
 			n.launch(ch)
 		}
 	})
@@ -133,7 +141,10 @@ func (n *Node) Crash(namespec string) {
 func (n *Node) StartLocal(namespec string) {
 	if ch := n.configured(process.ParseNamespec(namespec)); n.core != nil && ch != nil && ch.info.State.IsStopped() {
 		ch.info.Origin = cluster.OriginUser
-		ch.info.ByCluster, ch.starter, ch.launched, ch.over = false, nil, n.w.now, false
+		ch.info.ByCluster = false
+		ch.starter = nil
+		ch.launched = n.w.now
+		ch.over = false
 		n.launch(ch)
 	}
 }
@@ -205,22 +216,30 @@ func (n *Node) change(ch *child, s process.State) {
 		ch.waitFor(needs.Missing{})
 	}
 	now, mono := n.wall(), n.mono()
-	ch.info.State, ch.info.Now, ch.info.NowMono = s, now, mono
+	ch.info.State = s
+	ch.info.Now = now
+	ch.info.NowMono = mono
 	switch s {
 	case process.Starting:
-		ch.info.Start, ch.info.StartMono, ch.info.Expected, ch.info.PID = now, mono, true, 100+ch.gen
+		ch.info.Start = now
+		ch.info.StartMono = mono
+		ch.info.Expected = true
+		ch.info.PID = 100 + ch.gen
 		if ch.info.Needy {
 			ch.info.PID = 0
 		}
 		if ch.over {
-			n.w.over[start{place{ch.info.Namespec(), n.id.Identifier}, mono}] = true
+			n.w.over[start{place: place{Namespec: ch.info.Namespec(), on: n.id.Identifier}, at: mono}] = true
 		}
 	case process.Running:
 		ch.over = true
 	case process.Stopped, process.Exited:
-		ch.info.Stop, ch.info.StopMono, ch.info.PID = now, mono, 0
+		ch.info.Stop = now
+		ch.info.StopMono = mono
+		ch.info.PID = 0
 	case process.Fatal:
-		ch.info.Expected, ch.info.PID = false, 0
+		ch.info.Expected = false
+		ch.info.PID = 0
 	}
 	n.w.tell(n, "%s is %s", ch.info.Namespec(), s)
 	if n.w.lost != ch {

@@ -191,7 +191,8 @@ func (s *story) option(args []string, _ string) error {
 	cfg := &s.cfg.Core
 	if nick := args[0]; slices.Contains(s.cfg.Nodes, nick) {
 		args = args[1:]
-		if cfg = s.cfg.Own[nick]; cfg == nil {
+		cfg = s.cfg.Own[nick]
+		if cfg == nil {
 			cfg = new(s.cfg.Core)
 			s.cfg.Own[nick] = cfg
 		}

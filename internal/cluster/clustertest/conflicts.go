@@ -20,7 +20,9 @@ func (n *Node) schedule() {
 }
 
 func (n *Node) nextRun(ch *child) {
-	w, run, every := n.w, n.run, ch.prog.Every
+	w := n.w
+	run := n.run
+	every := ch.prog.Every
 	w.regularly(every-w.now%every+time.Duration(n.rank)*time.Millisecond, func() {
 		if n.core == nil || n.run != run {
 			return
@@ -75,5 +77,7 @@ func (n *Node) checkConflict() {
 }
 
 func (w *World) isJob(ns process.Namespec) bool {
-	return slices.ContainsFunc(w.cfg.Programs, func(p Program) bool { return p.Every > 0 && p.Group == ns.Group && p.Name == ns.Process })
+	return slices.ContainsFunc(w.cfg.Programs, func(p Program) bool {
+		return p.Every > 0 && p.Group == ns.Group && p.Name == ns.Process
+	})
 }

@@ -73,7 +73,8 @@ func (s Desired) Run() (*World, error) {
 
 // actAsUser starts or stops something, through the cluster or on a node, and updates the model.
 func (w *World) actAsUser(rnd *rand.Rand) {
-	n, program := pick(rnd, w.nodes...), pick(rnd, desiredPrograms...)
+	n := pick(rnd, w.nodes...)
+	program := pick(rnd, desiredPrograms...)
 	name := program.Group + ":" + program.Name
 	up := w.running(name)
 	switch choice := rnd.IntN(6); {

@@ -14,7 +14,8 @@ func TestSimulationDesired(t *testing.T) {
 			story.Quiet = false
 			w, _ := story.Run()
 			lines := strings.Split(w.Transcript(), "\n")
-			t.Fatalf("-run Desired -seeds 1 -first %d: %v\n%s", story.Seed, err, strings.Join(lines[max(0, len(lines)-80):], "\n"))
+			t.Fatalf("-run Desired -seeds 1 -first %d: %v\n%s", story.Seed, err,
+				strings.Join(lines[max(0, len(lines)-80):], "\n"))
 		}
 	}
 }

@@ -17,7 +17,8 @@ func (n *Node) End(restart bool) {
 		return
 	}
 	n.w.tell(n, "begins to end")
-	n.ends, n.returns = true, restart
+	n.ends = true
+	n.returns = restart
 	n.step(cluster.LocalEnding{Ending: cluster.Ending{Restart: restart}})
 	if n.standing == cluster.Serving {
 		n.standing = cluster.Reserved
@@ -54,7 +55,8 @@ func (p *plan) ends(rnd *rand.Rand) {
 		return
 	}
 	for range 1 + rnd.IntN(4) {
-		nick, restart := pick(rnd, p.cfg.Nodes...), rnd.IntN(2) == 0
+		nick := pick(rnd, p.cfg.Nodes...)
+		restart := rnd.IntN(2) == 0
 		a := on(nick, fmt.Sprintf("end (with a restart: %v) of", restart), func(n *Node) { n.End(restart) })
 		a.pause = time.Duration(rnd.Int64N(int64(3 * time.Second)))
 		p.acts = slices.Insert(p.acts, rnd.IntN(len(p.acts)+1), a)

@@ -27,8 +27,10 @@ func frozenRules(rnd *rand.Rand) *rules.Set {
 		element("starting_strategy", pick(rnd, rules.Config, rules.LessLoaded, rules.MostLoaded)) +
 		element("distribution", pick(rnd, rules.AllInstances, rules.AllInstances, rules.SingleInstance)) + "<programs>"
 	for _, p := range frozenPrograms {
-		text += fmt.Sprintf("<program name=%q>%s%s%s</program>", p.Name, element("start_sequence", 1+rnd.IntN(2)), element("expected_loading", 10),
-			element("running_failure_strategy", pick(rnd, rules.RunningFailureRestartProcess, rules.RunningFailureRestartApplication)))
+		text += fmt.Sprintf("<program name=%q>%s%s%s</program>", p.Name, element("start_sequence", 1+rnd.IntN(2)),
+			element("expected_loading", 10),
+			element("running_failure_strategy",
+				pick(rnd, rules.RunningFailureRestartProcess, rules.RunningFailureRestartApplication)))
 	}
 	return shopRules(text + "</programs></application>")()
 }
@@ -36,7 +38,11 @@ func frozenRules(rnd *rand.Rand) *rules.Set {
 // Run plays the story and returns the world, and what is wrong with it.
 func (s Freeze) Run() (*World, error) {
 	rnd := rand.New(rand.NewPCG(s.Seed, 11))
-	cfg := Config{Seed: s.Seed, Programs: frozenPrograms, Core: cluster.Config{Rules: frozenRules(rnd), Strict: true, SyncTimeout: 15 * time.Second}}
+	cfg := Config{
+		Seed:     s.Seed,
+		Programs: frozenPrograms,
+		Core:     cluster.Config{Rules: frozenRules(rnd), Strict: true, SyncTimeout: 15 * time.Second},
+	}
 	cfg.Core.Sync[rules.SyncTimeout] = true
 	for i := range 3 + rnd.IntN(3) {
 		cfg.Nodes = append(cfg.Nodes, fmt.Sprintf("n%d", i+1))
@@ -105,7 +111,8 @@ func (n *Node) checkFrozen(o cluster.Order) {
 		n.cfg.Rules.Program(o.Namespec.Group, o.Namespec.Process).Partition != rules.Freeze {
 		return
 	}
-	if up := n.w.running(o.Namespec.String()); slices.ContainsFunc(up, func(on string) bool { return on != n.w.find(o.To).label }) {
+	if up := n.w.running(o.Namespec.String()); slices.ContainsFunc(up,
+		func(on string) bool { return on != n.w.find(o.To).label }) {
 		n.w.violate("%s starts the frozen %s while it runs on %v", n.label, o.Namespec, up)
 	}
 }

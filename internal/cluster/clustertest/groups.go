@@ -26,7 +26,9 @@ func (n *Node) Update(group string, away time.Duration) {
 	if n.core == nil || n.frozen {
 		return
 	}
-	members := slices.DeleteFunc(slices.Clone(n.procs), func(ch *child) bool { return ch.prog.Group != group || ch.gone })
+	members := slices.DeleteFunc(slices.Clone(n.procs), func(ch *child) bool {
+		return ch.prog.Group != group || ch.gone
+	})
 	if len(members) == 0 {
 		return
 	}
@@ -67,7 +69,7 @@ func (n *Node) add(members []*child) {
 
 // forgetStart: no start waits for a process that is not configured any more, even if the order for that is still on its way.
 func (n *Node) forgetStart(on *Node, ns process.Namespec) {
-	delete(n.started, place{ns, on.id.Identifier})
+	delete(n.started, place{Namespec: ns, on: on.id.Identifier})
 }
 
 // afterwards does something later in this run of the node, or when it thaws.
@@ -90,16 +92,22 @@ func (p *plan) updates(rnd *rand.Rand) {
 		return
 	}
 	for range 1 + rnd.IntN(8) {
-		nick, group := pick(rnd, p.cfg.Nodes...), p.cfg.Programs[rnd.IntN(len(p.cfg.Programs))].Group
-		all, away := rnd.IntN(2) == 0, time.Duration(rnd.IntN(3))*time.Duration(rnd.Int64N(int64(4*time.Second)))
-		a := act{pause: time.Duration(rnd.Int64N(int64(3 * time.Second))), text: fmt.Sprintf("update of %s on %s (on all nodes: %v), which is away for %s", group, nick, all, away), do: func(w *World) error {
-			for _, n := range w.nodes {
-				if all || n.label == nick {
-					n.Update(group, away)
+		nick := pick(rnd, p.cfg.Nodes...)
+		group := p.cfg.Programs[rnd.IntN(len(p.cfg.Programs))].Group
+		all := rnd.IntN(2) == 0
+		away := time.Duration(rnd.IntN(3)) * time.Duration(rnd.Int64N(int64(4*time.Second)))
+		a := act{
+			pause: time.Duration(rnd.Int64N(int64(3 * time.Second))),
+			text:  fmt.Sprintf("update of %s on %s (on all nodes: %v), which is away for %s", group, nick, all, away),
+			do: func(w *World) error {
+				for _, n := range w.nodes {
+					if all || n.label == nick {
+						n.Update(group, away)
+					}
 				}
-			}
-			return nil
-		}}
+				return nil
+			},
+		}
 		p.acts = slices.Insert(p.acts, rnd.IntN(len(p.acts)+1), a)
 	}
 }

@@ -40,7 +40,8 @@ func (w *World) healed(n *Node, message string) {
 
 // LoseEvents has a process start or stop without its core hearing of it, or else the other nodes. Within a minute all know, and a log tells it.
 func (w *World) LoseEvents(n *Node, namespec string, core bool) error {
-	ch, kept := n.find(process.ParseNamespec(namespec)), w.heals
+	ch := n.find(process.ParseNamespec(namespec))
+	kept := w.heals
 	if core {
 		w.lost = ch
 	} else {

@@ -27,7 +27,12 @@ func needyPrograms(rnd *rand.Rand, nicks []string) []Program {
 		{Group: "store", Name: "db", StartSecs: 1, Ready: within(50), ReadyTimeout: time.Minute, StopTakes: within(5)},
 		{Group: "store", Name: "broken", StartSecs: 1, Ready: time.Hour, ReadyTimeout: within(20)},
 		{Group: "shop", Name: "api", StartSecs: 1, Needs: []string{"store:db"}},
-		{Group: "shop", Name: "web", Needs: []string{"shop:api", "store:db"}, On: []string{pick(rnd, nicks...), pick(rnd, nicks...)}},
+		{
+			Group: "shop",
+			Name:  "web",
+			Needs: []string{"shop:api", "store:db"},
+			On:    []string{pick(rnd, nicks...), pick(rnd, nicks...)},
+		},
 		{Group: "shop", Name: "report", Needs: []string{"store:broken"}},
 		{Group: "farm", Name: "barn", On: nicks[:1]},
 		{Group: "farm", Name: "field", Ready: 20 * time.Second, ReadyTimeout: time.Minute, On: nicks[1:]},
@@ -45,9 +50,11 @@ func needyRules(rnd *rand.Rand, programs []Program) *rules.Set {
 			if i > 0 {
 				text.WriteString("</programs></application>")
 			}
-			fmt.Fprintf(&text, "<application name=%q>%s%s<programs>", p.Group, element("start_sequence", 1+rnd.IntN(2)), element("starting_strategy", pick(rnd, rules.Config, rules.LessLoaded, rules.MostLoaded)))
+			fmt.Fprintf(&text, "<application name=%q>%s%s<programs>", p.Group, element("start_sequence", 1+rnd.IntN(2)),
+				element("starting_strategy", pick(rnd, rules.Config, rules.LessLoaded, rules.MostLoaded)))
 		}
-		fmt.Fprintf(&text, "<program name=%q>%s%s%s</program>", p.Name, element("start_sequence", 1+rnd.IntN(3)), element("expected_loading", rnd.IntN(10)),
+		fmt.Fprintf(&text, "<program name=%q>%s%s%s</program>", p.Name, element("start_sequence", 1+rnd.IntN(3)),
+			element("expected_loading", rnd.IntN(10)),
 			element("running_failure_strategy", rules.RunningFailureRestartProcess))
 	}
 	return shopRules(text.String() + "</programs></application>")()
@@ -57,22 +64,34 @@ func needyRules(rnd *rand.Rand, programs []Program) *rules.Set {
 func (s Needs) Faulty() Sim {
 	rnd := rand.New(rand.NewPCG(s.Seed, 6))
 	programs := needyPrograms(rnd, []string{"n1", "n2", "n3", "n4"})
-	return Sim{Nodes: 4, Seed: s.Seed, Programs: programs, Rules: needyRules(rnd, programs), Length: 2 * time.Minute, Quiet: s.Quiet}
+	return Sim{
+		Nodes:    4,
+		Seed:     s.Seed,
+		Programs: programs,
+		Rules:    needyRules(rnd, programs),
+		Length:   2 * time.Minute,
+		Quiet:    s.Quiet,
+	}
 }
 
 // hangs has programs hang amid a story.
 func (p *plan) hangs(rnd *rand.Rand) {
 	for range 4 {
-		nick, prog := pick(rnd, p.cfg.Nodes...), p.cfg.Programs[rnd.IntN(len(p.cfg.Programs))]
+		nick := pick(rnd, p.cfg.Nodes...)
+		prog := p.cfg.Programs[rnd.IntN(len(p.cfg.Programs))]
 		name := prog.Group + ":" + prog.Name
-		p.acts = slices.Insert(p.acts, rnd.IntN(len(p.acts)), on(nick, name+" hangs on", func(n *Node) { n.Hang(name) }))
+		p.acts = slices.Insert(p.acts, rnd.IntN(len(p.acts)),
+			on(nick, name+" hangs on", func(n *Node) { n.Hang(name) }))
 	}
 }
 
 // Run plays the story and returns the world, and what is wrong with it.
 func (s Needs) Run() (*World, error) {
 	rnd := rand.New(rand.NewPCG(s.Seed, 5))
-	cfg := Config{Seed: s.Seed, Core: cluster.Config{Strict: true, SyncTimeout: 15 * time.Second, Conciliation: rules.ConciliationUser}}
+	cfg := Config{
+		Seed: s.Seed,
+		Core: cluster.Config{Strict: true, SyncTimeout: 15 * time.Second, Conciliation: rules.ConciliationUser},
+	}
 	cfg.Core.Sync[rules.SyncStrict] = true
 	for i := range 3 + rnd.IntN(3) {
 		cfg.Nodes = append(cfg.Nodes, fmt.Sprintf("n%d", i+1))
@@ -83,7 +102,8 @@ func (s Needs) Run() (*World, error) {
 	if s.Quiet {
 		w.Quiet()
 	}
-	w.calm, w.once = true, true
+	w.calm = true
+	w.once = true
 	for _, n := range w.nodes {
 		w.after(time.Duration(rnd.IntN(2000))*time.Millisecond, n.Start)
 	}
@@ -102,8 +122,10 @@ func (w *World) needs(rnd *rand.Rand) error {
 			if slices.Contains(want, name) {
 				state = process.Starting
 			}
-			if up := w.running(name); len(up) != 1 || w.Node(up[0]).find(process.ParseNamespec(name)).info.State != state {
-				return fmt.Errorf("%s: %s is to be %s and is %s, on %v", when, name, state, w.nodes[0].shown(name).Shown, up)
+			if up := w.running(name); len(up) != 1 ||
+				w.Node(up[0]).find(process.ParseNamespec(name)).info.State != state {
+				return fmt.Errorf("%s: %s is to be %s and is %s, on %v", when, name, state,
+					w.nodes[0].shown(name).Shown, up)
 			}
 		}
 		return nil
@@ -122,7 +144,10 @@ func (w *World) needs(rnd *rand.Rand) error {
 	w.cfg.Programs[1].Ready = time.Second
 	w.once = false // two nodes are asked, and neither has heard of the other one
 	for range 2 {
-		pick(rnd, w.nodes...).Ask(cluster.StartProcesses{Strategy: pick(rnd, rules.LessLoaded, rules.Local), Namespec: "store:broken"})
+		pick(rnd, w.nodes...).Ask(cluster.StartProcesses{
+			Strategy: pick(rnd, rules.LessLoaded, rules.Local),
+			Namespec: "store:broken",
+		})
 	}
 	return check("after store:broken was mended")
 }

@@ -15,7 +15,8 @@ func TestSimulationNeeds(t *testing.T) {
 			story.Quiet = false
 			w, _ := story.Run()
 			lines := strings.Split(w.Transcript(), "\n")
-			t.Fatal(fmt.Sprintf("-run Needs -seeds 1 -first %d: %v\n", story.Seed, err) + strings.Join(lines[max(0, len(lines)-80):], "\n"))
+			t.Fatal(fmt.Sprintf("-run Needs -seeds 1 -first %d: %v\n", story.Seed, err) +
+				strings.Join(lines[max(0, len(lines)-80):], "\n"))
 		}
 		sim := Needs{Seed: *first + n, Quiet: true}.Faulty()
 		if _, err := sim.Run(); err != nil {

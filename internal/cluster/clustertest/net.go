@@ -171,7 +171,8 @@ func (n *Node) carryOut(e cluster.Effect) {
 				continue
 			}
 			c := &peer.contacts[n.rank]
-			if c.missed = w.happens(300) && !c.missed; c.missed { // a stream that loses two ticks in a row counts as broken, which is for Sever
+			c.missed = w.happens(300) && !c.missed
+			if c.missed { // a stream that loses two ticks in a row counts as broken, which is for Sever
 				continue
 			}
 			stream := peer.streams[n.rank]
@@ -229,9 +230,13 @@ func (n *Node) send(o cluster.Order) {
 	failed := func(err error, lost bool) {
 		w.after(w.delay(), func() {
 			if n.core != nil && n.run == run {
-				delete(n.ending, place{o.Namespec, o.To})
-				n.step(cluster.OrderFailed{Order: o, Reason: err.Error(), Lost: lost,
-					AlreadyStarted: errors.Is(err, process.ErrAlreadyStarted)})
+				delete(n.ending, place{Namespec: o.Namespec, on: o.To})
+				n.step(cluster.OrderFailed{
+					Order:          o,
+					Reason:         err.Error(),
+					Lost:           lost,
+					AlreadyStarted: errors.Is(err, process.ErrAlreadyStarted),
+				})
 			}
 		})
 	}
@@ -266,7 +271,8 @@ const clocksOff = 1
 // obey asks the core of the receiver whether an order is to be carried out, and does it.
 func (n *Node) obey(o cluster.Order, from *Node, failed func(error, bool)) {
 	received := cluster.OrderReceived{ID: 1, Order: o}
-	if n.prepare(received); n.core == nil {
+	n.prepare(received)
+	if n.core == nil {
 		failed(errors.New("connection reset"), true)
 		return
 	}
@@ -280,7 +286,8 @@ func (n *Node) obey(o cluster.Order, from *Node, failed func(error, bool)) {
 				n.w.violate("%s carries out an order of term %d in term %d", n.id.Nick, o.Term, term)
 			}
 			if late := from.mono() - o.Until; late > clocksOff {
-				n.w.violate("%s carries out %s %s, which was given up %.1f s ago", n.id.Nick, o.Action, o.Namespec, late)
+				n.w.violate("%s carries out %s %s, which was given up %.1f s ago", n.id.Nick, o.Action, o.Namespec,
+					late)
 			}
 			taken = append(taken, e.Order)
 		case cluster.Refuse:

@@ -35,8 +35,19 @@ type odd struct {
 // Run plays the story and returns the world, and what is wrong with it.
 func (s Odd) Run() (*World, error) {
 	rnd := rand.New(rand.NewPCG(s.Seed, 3))
-	cfg := Config{Seed: s.Seed, Programs: oddPrograms, Own: map[string]*cluster.Config{}, Core: cluster.Config{Rules: s.Rules, Strict: true,
-		SyncTimeout: 15 * time.Second, Conciliation: rules.Senicide, AutoFence: rnd.IntN(3) == 0, Failure: rules.FailureStrategy(rnd.IntN(3))}}
+	cfg := Config{
+		Seed:     s.Seed,
+		Programs: oddPrograms,
+		Own:      map[string]*cluster.Config{},
+		Core: cluster.Config{
+			Rules:        s.Rules,
+			Strict:       true,
+			SyncTimeout:  15 * time.Second,
+			Conciliation: rules.Senicide,
+			AutoFence:    rnd.IntN(3) == 0,
+			Failure:      rules.FailureStrategy(rnd.IntN(3)),
+		},
+	}
 	for i := range 3 + rnd.IntN(3) {
 		cfg.Nodes = append(cfg.Nodes, fmt.Sprintf("n%d", i+1))
 	}

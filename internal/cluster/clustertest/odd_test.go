@@ -15,7 +15,8 @@ func TestSimulationOdd(t *testing.T) {
 			story.Quiet = false
 			w, _ := story.Run()
 			lines := strings.Split(w.Transcript(), "\n")
-			t.Fatal(fmt.Sprintf("-run Odd -seeds 1 -first %d: %v\n", story.Seed, err) + strings.Join(lines[max(0, len(lines)-80):], "\n"))
+			t.Fatal(fmt.Sprintf("-run Odd -seeds 1 -first %d: %v\n", story.Seed, err) +
+				strings.Join(lines[max(0, len(lines)-80):], "\n"))
 		}
 	}
 }

@@ -20,7 +20,7 @@ func (n *Node) orderWay(o cluster.Order, to *Node) time.Duration {
 	}
 	at := max(n.lanes[to.rank], w.now+way) + w.between(0, w.cfg.OrderTime)
 	n.lanes[to.rank] = at
-	key := place{o.Namespec, o.To}
+	key := place{Namespec: o.Namespec, on: o.To}
 	n.waiting[key]++
 	w.after(at-w.now, func() { n.waiting[key]-- })
 	return at - w.now
@@ -41,8 +41,9 @@ func (n *Node) checkDelivered(s cluster.Share) {
 		return
 	}
 	for _, m := range n.w.nodes {
-		if n.waiting[place{f.Namespec, m.id.Identifier}] > 0 {
-			n.w.violate("%s gives %s up, whose order has yet to come to %s: %s", n.id.Nick, f.Namespec, m.id.Nick, f.Reason)
+		if n.waiting[place{Namespec: f.Namespec, on: m.id.Identifier}] > 0 {
+			n.w.violate("%s gives %s up, whose order has yet to come to %s: %s", n.id.Nick, f.Namespec, m.id.Nick,
+				f.Reason)
 		}
 	}
 }
@@ -58,23 +59,42 @@ type Crowd struct {
 // Run plays the story and returns the world, and what is wrong with it.
 func (s Crowd) Run() (*World, error) {
 	rnd := rand.New(rand.NewPCG(s.Seed, 6))
-	set, problems := rules.Parse("crowd.xml", []byte(`<root><application name="crowd"><programs><program pattern="p"/></programs></application></root>`))
+	set, problems := rules.Parse("crowd.xml",
+		[]byte(`<root><application name="crowd"><programs><program pattern="p"/></programs></application></root>`))
 	if len(problems) > 0 {
 		return nil, fmt.Errorf("%v", problems)
 	}
-	cfg := Config{Seed: s.Seed, Nodes: []string{"n1", "n2", "n3"}[:1+rnd.IntN(3)], OrderTime: time.Duration(1+rnd.IntN(600)) * time.Millisecond,
-		Core: cluster.Config{Rules: set, Strict: true, SyncTimeout: 15 * time.Second, Conciliation: rules.Senicide, Many: 100}}
+	cfg := Config{
+		Seed:      s.Seed,
+		Nodes:     []string{"n1", "n2", "n3"}[:1+rnd.IntN(3)],
+		OrderTime: time.Duration(1+rnd.IntN(600)) * time.Millisecond,
+		Core: cluster.Config{
+			Rules:        set,
+			Strict:       true,
+			SyncTimeout:  15 * time.Second,
+			Conciliation: rules.Senicide,
+			Many:         100,
+		},
+	}
 	cfg.Core.Sync[rules.SyncStrict] = true
 	count := 1 + rnd.IntN(200)
 	for i := range count {
-		p := Program{Group: "crowd", Name: fmt.Sprintf("p%03d", i), Of: "p", Index: i, StartSecs: rnd.IntN(3), StopTakes: time.Duration(rnd.IntN(3)) * time.Second}
+		p := Program{
+			Group:     "crowd",
+			Name:      fmt.Sprintf("p%03d", i),
+			Of:        "p",
+			Index:     i,
+			StartSecs: rnd.IntN(3),
+			StopTakes: time.Duration(rnd.IntN(3)) * time.Second,
+		}
 		cfg.Programs = append(cfg.Programs, p)
 	}
 	w := New(cfg)
 	if s.Quiet {
 		w.Quiet()
 	}
-	w.calm, w.upgrades = true, s.Upgrades
+	w.calm = true
+	w.upgrades = s.Upgrades
 	if err := bringUp(w, cfg.Nodes); err != nil {
 		return w, err
 	}

@@ -14,35 +14,52 @@ import (
 
 // owed draws what is done with a cluster at rest, to see whether it keeps to what its user wants.
 func (p *plan) owed(rnd *rand.Rand, known bool) act {
-	nick, name := pick(rnd, p.cfg.Nodes...), pick(rnd, survivors...)
+	nick := pick(rnd, p.cfg.Nodes...)
+	name := pick(rnd, survivors...)
 	by := time.Duration(rnd.Int64N(int64(2*time.Hour))) - time.Hour
 	if !known {
 		return act{}
 	}
 	switch rnd.IntN(6) {
 	case 0:
-		return act{text: fmt.Sprintf("%s ends on %s, whose clock is off by %s, and is stopped", name, nick, by),
-			do: func(w *World) error { return w.stopForGood(w.Node(nick), name, by) }}
+		return act{
+			text: fmt.Sprintf("%s ends on %s, whose clock is off by %s, and is stopped", name, nick, by),
+			do:   func(w *World) error { return w.stopForGood(w.Node(nick), name, by) },
+		}
 	case 1:
-		return act{text: "loss of the Master, and a crash on " + nick, do: func(w *World) error { return w.crashUnseen(w.Node(nick)) }}
+		return act{
+			text: "loss of the Master, and a crash on " + nick,
+			do:   func(w *World) error { return w.crashUnseen(w.Node(nick)) },
+		}
 	case 2, 3:
-		drain, after := rnd.IntN(2) == 0, time.Duration(rnd.Int64N(int64(2*time.Second)))
+		drain := rnd.IntN(2) == 0
+		after := time.Duration(rnd.Int64N(int64(2 * time.Second)))
 		how := departures[rnd.IntN(len(departures))]
-		return act{text: fmt.Sprintf("%s of the Master, %s after %s was to leave %s (by a drain: %v)", how.name, after, name, nick, drain),
-			do: func(w *World) error { return w.loseMasterAmid(w.Node(nick), name, drain, after, how.of) }}
+		return act{
+			text: fmt.Sprintf("%s of the Master, %s after %s was to leave %s (by a drain: %v)", how.name, after,
+				name, nick, drain),
+			do: func(w *World) error { return w.loseMasterAmid(w.Node(nick), name, drain, after, how.of) },
+		}
 	case 4:
 		switch kind := rnd.IntN(len(departures) + 3); {
 		case kind < len(departures):
-			return act{text: fmt.Sprintf("%s of %s while it restarts %s", departures[kind].name, nick, name),
-				do: func(w *World) error { return w.loseAmidRestart(w.Node(nick), name, departures[kind].of) }}
+			return act{
+				text: fmt.Sprintf("%s of %s while it restarts %s", departures[kind].name, nick, name),
+				do:   func(w *World) error { return w.loseAmidRestart(w.Node(nick), name, departures[kind].of) },
+			}
 		case kind == len(departures):
-			return act{text: fmt.Sprintf("stop of %s while %s restarts it", name, nick), do: func(w *World) error { return w.stopAmidRestart(w.Node(nick), name) }}
+			return act{
+				text: fmt.Sprintf("stop of %s while %s restarts it", name, nick),
+				do:   func(w *World) error { return w.stopAmidRestart(w.Node(nick), name) },
+			}
 		}
 		return act{text: "restart of shop:web, which is to stay where shop:db is", do: (*World).restartGathered}
 	}
 	back := rnd.IntN(2) == 0
-	return act{text: fmt.Sprintf("loss of the Master when a wait_exit program is done (back at once: %v)", back),
-		do: func(w *World) error { return w.loseMasterWhenDone(back) }}
+	return act{
+		text: fmt.Sprintf("loss of the Master when a wait_exit program is done (back at once: %v)", back),
+		do:   func(w *World) error { return w.loseMasterWhenDone(back) },
+	}
 }
 
 // shown is a process as a node sees it.
@@ -80,7 +97,9 @@ func (w *World) master() *Node { return w.find(w.nodes[0].modes.Master) }
 
 // isUp reports whether a process runs somewhere.
 func (w *World) isUp(name string) bool {
-	return slices.ContainsFunc(w.up(), func(n *Node) bool { return n.find(process.ParseNamespec(name)).info.State == process.Running })
+	return slices.ContainsFunc(w.up(), func(n *Node) bool {
+		return n.find(process.ParseNamespec(name)).info.State == process.Running
+	})
 }
 
 // shopRules returns rules that are made of one application.
@@ -165,7 +184,8 @@ func (w *World) stopAmidRestart(n *Node, name string) error {
 		return nil
 	}
 	w.nodes[0].Ask(cluster.StopProcesses{Namespec: name})
-	if w.Rest(w.quietTime / 2); w.isUp(name) {
+	w.Rest(w.quietTime / 2)
+	if w.isUp(name) {
 		return fmt.Errorf("%s was stopped during its restart, and is up again", name)
 	}
 	return w.CheckSettled()
@@ -189,9 +209,9 @@ var departures = []struct {
 	name string
 	of   func(*Node)
 }{
-	{"loss", (*Node).Kill},
-	{"withdrawal", func(n *Node) { n.Take(cluster.Withdrawn) }},
-	{"end", func(n *Node) { n.End(false) }},
+	{name: "loss", of: (*Node).Kill},
+	{name: "withdrawal", of: func(n *Node) { n.Take(cluster.Withdrawn) }},
+	{name: "end", of: func(n *Node) { n.End(false) }},
 }
 
 // loseMasterAmid has the Master go while a process is moved or restarted, or another node that was asked to restart it on the Master. It is up again after

@@ -25,7 +25,10 @@ func randomPrograms(rnd *rand.Rand, nicks []string) ([]Program, *rules.Set) {
 			}
 			p := randomProgram(rnd, nicks)
 			for k := range count {
-				p.Group, p.Name, p.Of, p.Index = group, name, name, k
+				p.Group = group
+				p.Name = name
+				p.Of = name
+				p.Index = k
 				if count > 1 {
 					p.Name = fmt.Sprintf("%s_%02d", name, k)
 				}
@@ -34,9 +37,11 @@ func randomPrograms(rnd *rand.Rand, nicks []string) ([]Program, *rules.Set) {
 			elements.WriteString(randomRules(rnd, &p, name, nicks))
 		}
 		if rnd.IntN(6) > 0 { // else it is not managed
-			fmt.Fprintf(&text, "<application name=%q>%s%s%s%s%s<programs>%s</programs></application>", group, element("start_sequence", rnd.IntN(3)),
+			fmt.Fprintf(&text, "<application name=%q>%s%s%s%s%s<programs>%s</programs></application>", group,
+				element("start_sequence", rnd.IntN(3)),
 				element("stop_sequence", rnd.IntN(3)), element("distribution", rules.Distribution(rnd.IntN(3))),
-				element("starting_strategy", rules.StartingStrategy(rnd.IntN(6))), identifiers(rnd, nicks, "*"), &elements)
+				element("starting_strategy", rules.StartingStrategy(rnd.IntN(6))), identifiers(rnd, nicks, "*"),
+				&elements)
 		}
 	}
 	programs = append(programs, Program{Group: "loose", Name: "loose"})
@@ -70,10 +75,13 @@ func randomRules(rnd *rand.Rand, p *Program, name string, nicks []string) string
 	if (p.Exits > 0 || p.FailStart) && failure != rules.RunningFailureStopApplication {
 		failure = rules.RunningFailureContinue
 	}
-	return fmt.Sprintf("<program pattern=%q>%s%s%s%s%s%s%s%s</program>", "^"+name, identifiers(rnd, nicks, pick(rnd, "*", "#", "@")),
-		element("start_sequence", rnd.IntN(4)), element("stop_sequence", rnd.IntN(4)), element("required", rnd.IntN(3) == 0),
+	return fmt.Sprintf("<program pattern=%q>%s%s%s%s%s%s%s%s</program>", "^"+name,
+		identifiers(rnd, nicks, pick(rnd, "*", "#", "@")),
+		element("start_sequence", rnd.IntN(4)), element("stop_sequence", rnd.IntN(4)),
+		element("required", rnd.IntN(3) == 0),
 		element("wait_exit", p.Exits > 0 && rnd.IntN(2) == 0), element("expected_loading", rnd.IntN(60)),
-		element("starting_failure_strategy", rules.StartingFailureStrategy(rnd.IntN(3))), element("running_failure_strategy", failure))
+		element("starting_failure_strategy", rules.StartingFailureStrategy(rnd.IntN(3))),
+		element("running_failure_strategy", failure))
 }
 
 func identifiers(rnd *rand.Rand, nicks []string, otherwise string) string {

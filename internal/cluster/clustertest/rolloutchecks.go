@@ -112,7 +112,8 @@ func (s *rolloutStory) checkRest() {
 		if !d.latest.Phase.Ended() {
 			s.violate("the roll-out does not end on %s: %+v", d.label, d.latest)
 		}
-		complete, missing := s.versions[d.latest.Complete().Sum], d.core.View().Missing()
+		complete := s.versions[d.latest.Complete().Sum]
+		missing := d.core.View().Missing()
 		for _, name := range shopNames {
 			up := s.running(name)
 			if slices.Contains(up, d.label) {

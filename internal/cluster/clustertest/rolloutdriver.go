@@ -82,7 +82,8 @@ func (d *rolloutDriver) followMembers() {
 		}
 	}
 	if master != d.master || !slices.Equal(peers, d.peers) {
-		d.master, d.peers = master, peers
+		d.master = master
+		d.peers = peers
 		d.do(func(c *rollout.Core) { c.See(master, peers) })
 	}
 }

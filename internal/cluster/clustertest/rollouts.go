@@ -42,7 +42,9 @@ func (v *version) program(name string) Program {
 	ns := process.ParseNamespec(name)
 	p := Program{Group: ns.Group, Name: ns.Process, StartSecs: 1, StopTakes: 500 * time.Millisecond}
 	if name == v.flawed {
-		p.FailStart, p.Exits, p.ExitCode = v.crashesAfter == 0, v.crashesAfter, 1
+		p.FailStart = v.crashesAfter == 0
+		p.Exits = v.crashesAfter
+		p.ExitCode = 1
 	}
 	return p
 }
@@ -94,7 +96,8 @@ func (r Rollouts) Run() (*World, error) {
 	initial := &version{names: []string{"shop:db", "shop:web"}}
 	s := &rolloutStory{World: w, choices: rnd, rolloutModel: newRolloutModel()}
 	s.versions = map[string]*version{"": initial}
-	w.quiet, w.onSpawn = r.Quiet, s.spawn
+	w.quiet = r.Quiet
+	w.onSpawn = s.spawn
 	for _, n := range w.nodes {
 		d := &rolloutDriver{Node: n, story: s, saved: []byte("{}"), inUse: initial}
 		s.drivers = append(s.drivers, d)
@@ -214,7 +217,8 @@ func (s *rolloutStory) operate(r *routine) {
 	for range 1 + s.choices.IntN(3) {
 		r.sleep(s.between(time.Second, 12*time.Second))
 		// The user never names db, so requests for single processes never amount to one for the application.
-		d, name := pick(s.choices, s.drivers...), pick(s.choices, shopNames[1:]...)
+		d := pick(s.choices, s.drivers...)
+		name := pick(s.choices, shopNames[1:]...)
 		switch s.choices.IntN(6) {
 		case 0:
 			s.request(r, d, cluster.StopApplication{Name: "shop", Wait: true}, wishStop, shopNames...)
@@ -255,7 +259,8 @@ func (s *rolloutStory) request(r *routine, d *rolloutDriver, request cluster.Req
 
 // loseNode cuts the power of a node, which may be the Master, and boots it again.
 func (s *rolloutStory) loseNode(r *routine) {
-	d, isLate := pick(s.choices, s.drivers...), s.choices.IntN(3) == 0
+	d := pick(s.choices, s.drivers...)
+	isLate := s.choices.IntN(3) == 0
 	// Some losses wait for the last stage, which is short.
 	isDue := func() bool { return isLate && d.latest.Stage == rollout.Confirming }
 	r.awaitFor(s.between(time.Second, 30*time.Second), isDue)

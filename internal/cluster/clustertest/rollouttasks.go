@@ -34,7 +34,8 @@ type watchedChild struct {
 
 func (t *trial) watch(ch *child, isTolerated bool) {
 	if !slices.ContainsFunc(t.watched, func(w watchedChild) bool { return w.child == ch }) {
-		t.watched, t.needsSoak = append(t.watched, watchedChild{child: ch, isTolerated: isTolerated}), true
+		t.watched = append(t.watched, watchedChild{child: ch, isTolerated: isTolerated})
+		t.needsSoak = true
 	}
 }
 
@@ -96,7 +97,8 @@ func (d *rolloutDriver) carryOutTask(r *routine, task rollout.Task) rollout.Outc
 
 func (d *rolloutDriver) try(r *routine, task rollout.Task) error {
 	before := d.inUse
-	d.ran, d.trial = d.runningHere(), &trial{began: d.w.now}
+	d.ran = d.runningHere()
+	d.trial = &trial{began: d.w.now}
 	d.changeVersion(r, task.Version, d.ran)
 	if !d.isInterrupted() {
 		d.startReplacements(r, before, d.ran)
@@ -117,11 +119,14 @@ func (d *rolloutDriver) confirm(r *routine, ro *rollout.Rollout) rollout.Outcome
 }
 
 func (d *rolloutDriver) revert(r *routine, task rollout.Task) error {
-	before, ran, ranInTrial := d.inUse, d.ran, d.runningHere()
+	before := d.inUse
+	ran := d.ran
+	ranInTrial := d.runningHere()
 	if ran == nil {
 		ran = ranInTrial
 	}
-	d.ran, d.trial = nil, &trial{isLenient: true}
+	d.ran = nil
+	d.trial = &trial{isLenient: true}
 	d.changeVersion(r, task.Version, ran)
 	if d.rollouts.Ready() {
 		restore := cluster.StartMissing{Node: d.label}
@@ -186,12 +191,14 @@ func (d *rolloutDriver) changeVersion(r *routine, to rollout.Version, ran map[st
 
 // replaceChild restarts a child in place, unless a request stops it meanwhile.
 func (d *rolloutDriver) replaceChild(r *routine, ch *child) {
-	ch.info.Returns, ch.info.Origin = true, cluster.OriginRollout
+	ch.info.Returns = true
+	ch.info.Origin = cluster.OriginRollout
 	d.change(ch, process.Stopping)
 	r.sleep(ch.prog.StopTakes)
 	d.change(ch, process.Stopped)
 	if ch.info.Returns {
-		ch.info.Returns, ch.launched = false, d.w.now
+		ch.info.Returns = false
+		ch.launched = d.w.now
 		d.launch(ch)
 	}
 }

@@ -78,8 +78,23 @@ type act struct {
 // plan draws everything that is not the matter of the world itself.
 func (s Sim) plan() plan {
 	rnd := rand.New(rand.NewPCG(s.Seed, 2))
-	p := plan{quietTime: quietTime, upgrades: s.Upgrades, cfg: Config{Seed: s.Seed, Programs: Programs, Own: map[string]*cluster.Config{}, Core: cluster.Config{Rules: s.Rules, Strict: true,
-		SyncTimeout: 15 * time.Second, LockLimit: s.Length + longQuietTime, WaitExitLimit: 30 * time.Second, Many: s.Many}}}
+	p := plan{
+		quietTime: quietTime,
+		upgrades:  s.Upgrades,
+		cfg: Config{
+			Seed:     s.Seed,
+			Programs: Programs,
+			Own:      map[string]*cluster.Config{},
+			Core: cluster.Config{
+				Rules:         s.Rules,
+				Strict:        true,
+				SyncTimeout:   15 * time.Second,
+				LockLimit:     s.Length + longQuietTime,
+				WaitExitLimit: 30 * time.Second,
+				Many:          s.Many,
+			},
+		},
+	}
 	core := &p.cfg.Core
 	for core.Conciliation == rules.ConciliationUser { // it leaves conflicts to the user
 		core.Conciliation = rules.ConciliationStrategy(rnd.IntN(6))
@@ -100,7 +115,9 @@ func (s Sim) plan() plan {
 	}
 	if s.Programs != nil {
 		const rounds = 4 // in which all nodes try a broken program: for two distributions, a repair, and a program that needs it
-		p.quietTime, p.cfg.Programs, core.WaitExitLimit = longQuietTime+rounds*time.Duration(s.Nodes)*tryTime, s.Programs, 0
+		p.quietTime = longQuietTime + rounds*time.Duration(s.Nodes)*tryTime
+		p.cfg.Programs = s.Programs
+		core.WaitExitLimit = 0
 	}
 	p.alone, p.faulty = rnd.IntN(2) == 0, rnd.IntN(2) == 0
 	if rnd.IntN(2) == 0 {
@@ -149,7 +166,10 @@ func (p plan) play(acts []act, quiet bool) (w *World, err error) {
 		n.drift = p.drifts[i]
 		w.after(p.boots[i], n.Start)
 	}
-	w.alone, w.faulty, w.quietTime, w.upgrades = p.alone, p.faulty, p.quietTime, p.upgrades
+	w.alone = p.alone
+	w.faulty = p.faulty
+	w.quietTime = p.quietTime
+	w.upgrades = p.upgrades
 	for _, a := range acts {
 		w.Run(a.pause)
 		if err := a.do(w); err != nil || w.Violation != "" {
@@ -210,7 +230,8 @@ func without(acts []act, from, size int) []act {
 
 // repair ends all faults and gives the cluster the time to come to rest.
 func (w *World) repair() {
-	w.faulty, w.resting = false, true
+	w.faulty = false
+	w.resting = true
 	clear(w.wiring.deaf)
 	w.Heal()
 	for _, n := range w.nodes {
@@ -292,9 +313,11 @@ func (w *World) drainOne(n *Node, movable bool) error {
 		}
 	}
 	for _, name := range ran {
-		shown := n.core.View().Application(process.ParseNamespec(name).Group).Process(process.ParseNamespec(name).Process)
+		shown := n.core.View().Application(process.ParseNamespec(name).Group).Process(
+			process.ParseNamespec(name).Process)
 		if shown.State != process.Running && shown.Reason != "No resource available" {
-			return fmt.Errorf("%s did not survive the drain of %s: it is %s %s", name, n.id.Nick, shown.Shown, shown.Reason)
+			return fmt.Errorf("%s did not survive the drain of %s: it is %s %s", name, n.id.Nick, shown.Shown,
+				shown.Reason)
 		}
 	}
 	for _, s := range []cluster.Standing{cluster.Withdrawn, cluster.Reserved, cluster.Serving} {
@@ -318,19 +341,25 @@ func (p *plan) silence(rnd *rand.Rand) {
 		return
 	}
 	nick := pick(rnd, p.cfg.Nodes...)
-	deaf := slices.DeleteFunc(slices.Clone(p.cfg.Nodes), func(other string) bool { return other == nick || rnd.IntN(4) == 0 })
-	a := act{text: fmt.Sprintf("the stream of %s breaks for %v", nick, deaf), do: func(w *World) error {
-		for _, other := range deaf {
-			w.Node(other).Sever(w.Node(nick))
-		}
-		return nil
-	}}
+	deaf := slices.DeleteFunc(slices.Clone(p.cfg.Nodes), func(other string) bool {
+		return other == nick || rnd.IntN(4) == 0
+	})
+	a := act{
+		text: fmt.Sprintf("the stream of %s breaks for %v", nick, deaf),
+		do: func(w *World) error {
+			for _, other := range deaf {
+				w.Node(other).Sever(w.Node(nick))
+			}
+			return nil
+		},
+	}
 	p.acts = slices.Insert(p.acts, rnd.IntN(len(p.acts)), a)
 }
 
 // fault draws what happens to the cluster.
 func (p *plan) fault(rnd *rand.Rand) act {
-	nick, other := pick(rnd, p.cfg.Nodes...), pick(rnd, p.cfg.Nodes...)
+	nick := pick(rnd, p.cfg.Nodes...)
+	other := pick(rnd, p.cfg.Nodes...)
 	prog := p.cfg.Programs[rnd.IntN(len(p.cfg.Programs))]
 	name := prog.Group + ":" + prog.Name
 	unless := func(alone bool, a act) act {
@@ -346,7 +375,10 @@ func (p *plan) fault(rnd *rand.Rand) act {
 		return on(nick, "start", (*Node).Start)
 	case 4:
 		sides := split(rnd, p.cfg.Nodes)
-		return act{text: fmt.Sprintf("partition %v", sides), do: func(w *World) error { w.Partition(sides...); return nil }}
+		return act{
+			text: fmt.Sprintf("partition %v", sides),
+			do:   func(w *World) error { w.Partition(sides...); return nil },
+		}
 	case 5:
 		return act{text: "heal", do: func(w *World) error { w.Heal(); return nil }}
 	case 6:
@@ -376,14 +408,18 @@ func (p *plan) fault(rnd *rand.Rand) act {
 		standing := cluster.Standing(rnd.IntN(int(cluster.Gone)))
 		return on(nick, "standing "+standing.String()+" of", func(n *Node) { n.Take(standing) })
 	case 15:
-		return act{text: "cut " + nick + " " + other, do: func(w *World) error { w.Cut(w.Node(nick), w.Node(other)); return nil }}
+		return act{
+			text: "cut " + nick + " " + other,
+			do:   func(w *World) error { w.Cut(w.Node(nick), w.Node(other)); return nil },
+		}
 	case 16:
 		by := time.Duration(rnd.Int64N(int64(2*time.Hour))) - time.Hour
 		return on(nick, "clock jump of "+by.String()+" of", func(n *Node) { n.Jump(by) })
 	case 17:
 		return on(nick, "lost disk of", (*Node).LoseDisk)
 	}
-	r, cancel := randomRequest(rnd, &p.cfg), rnd.IntN(6) == 0
+	r := randomRequest(rnd, &p.cfg)
+	cancel := rnd.IntN(6) == 0
 	return unless(p.alone, on(nick, fmt.Sprintf("%T%+v asked of", r, r), func(n *Node) {
 		n.Ask(r)
 		if cancel {
@@ -394,15 +430,22 @@ func (p *plan) fault(rnd *rand.Rand) act {
 
 // ending draws what is done with the cluster at rest. What must survive is known for the programs and rules of the package.
 func (p *plan) ending(rnd *rand.Rand, known bool) act {
-	nick, back := pick(rnd, p.cfg.Nodes...), rnd.IntN(2) == 0
+	nick := pick(rnd, p.cfg.Nodes...)
+	back := rnd.IntN(2) == 0
 	switch n := rnd.IntN(7); {
 	case n == 6 && known && len(p.cfg.Nodes) > 3:
 		order := rnd.Perm(len(p.cfg.Nodes))
-		return act{text: fmt.Sprintf("end of %s, and loss of %s meanwhile", p.cfg.Nodes[order[0]], p.cfg.Nodes[order[1]]),
-			do: func(w *World) error { return w.loseAmidEnd(w.nodes[order[0]], w.nodes[order[1]]) }}
+		return act{
+			text: fmt.Sprintf("end of %s, and loss of %s meanwhile", p.cfg.Nodes[order[0]],
+				p.cfg.Nodes[order[1]]),
+			do: func(w *World) error { return w.loseAmidEnd(w.nodes[order[0]], w.nodes[order[1]]) },
+		}
 	case n < 2 && known && len(p.cfg.Nodes) > 1:
 		blow := time.Duration(rnd.IntN(2)) * time.Millisecond << rnd.IntN(12)
-		return act{text: fmt.Sprintf("loss of %s, and a blow %s after it", nick, blow), do: func(w *World) error { return w.loseOne(w.Node(nick), back, blow) }}
+		return act{
+			text: fmt.Sprintf("loss of %s, and a blow %s after it", nick, blow),
+			do:   func(w *World) error { return w.loseOne(w.Node(nick), back, blow) },
+		}
 	case n == 2:
 		return act{text: "drain of " + nick, do: func(w *World) error { return w.drainOne(w.Node(nick), known) }}
 	case n > 2:
@@ -434,7 +477,12 @@ func randomRequest(rnd *rand.Rand, cfg *Config) cluster.Request {
 	case 6:
 		return cluster.TestStartProcess{Strategy: strategy, Namespec: proc}
 	case 7:
-		return cluster.StartAny{Strategy: strategy, Regex: "work", Match: func(name string) bool { return strings.Contains(name, "work") }, Wait: wait}
+		return cluster.StartAny{
+			Strategy: strategy,
+			Regex:    "work",
+			Match:    func(name string) bool { return strings.Contains(name, "work") },
+			Wait:     wait,
+		}
 	case 8:
 		return cluster.RestartSequence{Wait: wait}
 	case 9:

@@ -35,7 +35,9 @@ func simRules(t testing.TB) *rules.Set {
 	return set
 }
 
-var simRulesOnce = sync.OnceValues(func() (*rules.Set, []rules.Problem) { return rules.Load([]string{"testdata/sim_rules.xml"}) })
+var simRulesOnce = sync.OnceValues(func() (*rules.Set, []rules.Problem) {
+	return rules.Load([]string{"testdata/sim_rules.xml"})
+})
 
 // newSim returns a story: with the rules of sim_rules.xml on so many nodes, or with 0 all of it drawn from the seed.
 func newSim(t testing.TB, nodes int, seed uint64) Sim {
@@ -85,12 +87,14 @@ func TestSimulationAgain(t *testing.T) {
 		what string
 	}{
 		{211223, 3, "a node that does not hear the Master is halted, and gets an old order when it goes on"},
-		{214365, 0, "a client has a program started where the place is reserved for an application that stays together"},
+		{214365, 0,
+			"a client has a program started where the place is reserved for an application that stays together"},
 		{219041, 0, "a program ends elsewhere while its application, which stays together, starts"},
 		{2002677, 0, "a program still stops when a node is reserved for its application"},
 		{1028481, 3, "a node that was asked for a restart begins to end, and refuses its own order to start"},
 		{1007309, 0, "a stream loses two ticks in a row"},
-		{2000062, 3, "a node is lost when its order to stop for a restart has reached the Master, and its stream has not"},
+		{2000062, 3,
+			"a node is lost when its order to stop for a restart has reached the Master, and its stream has not"},
 	} {
 		if _, err := newSim(t, story.size, story.seed).Run(); err != nil {
 			t.Errorf("-seed %d -nodes %d: %s: %v", story.seed, story.size, story.what, err)

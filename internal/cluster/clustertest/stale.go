@@ -72,7 +72,8 @@ func (c *contact) hears(together bool, now time.Duration) {
 // meet has gossip tell a node that a peer is there.
 func (n *Node) meet(peer *Node) {
 	c := &n.contacts[peer.rank]
-	c.There, c.lost = true, false
+	c.There = true
+	c.lost = false
 	n.sees[peer.rank] = true
 	n.step(cluster.PeerJoined{Identity: peer.declared()})
 }
@@ -80,7 +81,8 @@ func (n *Node) meet(peer *Node) {
 // lose has gossip tell a node that a peer is gone.
 func (n *Node) lose(peer *Node, reason string) {
 	c := &n.contacts[peer.rank]
-	c.There, c.lost = false, true
+	c.There = false
+	c.lost = true
 	n.sees[peer.rank], n.streams[peer.rank] = false, 0
 	n.step(cluster.PeerLeft{Identifier: peer.id.Identifier, Reason: reason})
 	if !peer.reached() {
@@ -91,14 +93,16 @@ func (n *Node) lose(peer *Node, reason string) {
 // checkTogether: nodes that hear each other do not lose each other. Streams that break alone are another matter.
 func (n *Node) checkTogether(old, now cluster.Modes) {
 	w := n.w
-	if w.wiring.deaf != nil || w.wiring.lists != nil || w.revoked != nil || now.Instances[n.id.Identifier] != cluster.InstanceRunning {
+	if w.wiring.deaf != nil || w.wiring.lists != nil || w.revoked != nil ||
+		now.Instances[n.id.Identifier] != cluster.InstanceRunning {
 		return
 	}
 	for _, peer := range w.nodes {
 		c, id := n.contacts[peer.rank], peer.id.Identifier
 		lost := old.Instances[id] == cluster.InstanceRunning && now.Instances[id] != cluster.InstanceRunning
 		if heard := w.now - c.since; lost && c.together && peer.twin == nil && heard > maxLoss+maxReturn {
-			w.violate("%s takes %s for %s, though they have heard each other for %s", n.label, peer.label, now.Instances[id], heard)
+			w.violate("%s takes %s for %s, though they have heard each other for %s", n.label, peer.label,
+				now.Instances[id], heard)
 		}
 	}
 }

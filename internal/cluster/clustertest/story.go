@@ -40,8 +40,13 @@ type story struct {
 
 // Tell plays a script and returns it with its output.
 func Tell(script string) (string, error) {
-	s := &story{cfg: Config{Seed: 1, Own: map[string]*cluster.Config{}, Machines: map[string]string{}, Stereotypes: map[string][]string{},
-		Core: cluster.Config{Strict: true, SyncTimeout: 15 * time.Second, Conciliation: rules.ConciliationUser}}}
+	s := &story{cfg: Config{
+		Seed:        1,
+		Own:         map[string]*cluster.Config{},
+		Machines:    map[string]string{},
+		Stereotypes: map[string][]string{},
+		Core:        cluster.Config{Strict: true, SyncTimeout: 15 * time.Second, Conciliation: rules.ConciliationUser},
+	}}
 	var out strings.Builder
 	lines := strings.Split(strings.TrimRight(script, "\n"), "\n")
 	for i := 0; i < len(lines); i++ {
@@ -141,7 +146,7 @@ func (s *story) tellLines(lines []Line) string {
 			continue
 		}
 		latest[l.Node] = len(all)
-		all = append(all, &said{l, []string{l.Node}})
+		all = append(all, &said{Line: l, by: []string{l.Node}})
 	}
 	var b strings.Builder
 	for _, e := range all {
@@ -154,7 +159,8 @@ func (s *story) tellLines(lines []Line) string {
 // noise leaves out what happens in every story: the steps of the handshake, a node that sees itself, the way of a process to its
 // next lasting state.
 func noise(l Line) bool {
-	for _, end := range []string{" is CHECKING", " is CHECKED", " is FAILED", " is STARTING", " is STOPPING", " is BACKOFF"} {
+	for _, end := range []string{" is CHECKING", " is CHECKED", " is FAILED", " is STARTING", " is STOPPING",
+		" is BACKOFF"} {
 		if strings.HasSuffix(l.Text, end) {
 			return true
 		}

@@ -32,7 +32,8 @@ func TestStories(t *testing.T) {
 				return
 			}
 			if got != string(want) {
-				t.Errorf("%s has changed; rewrite it with go test -update and look at the difference. It is now:\n%s", file, got)
+				t.Errorf("%s has changed; rewrite it with go test -update and look at the difference. It is now:\n%s",
+					file, got)
 			}
 		})
 	}

@@ -103,5 +103,5 @@ func (w *World) regularly(d time.Duration, run func()) { w.schedule(d, true, run
 
 func (w *World) schedule(d time.Duration, tick bool, run func()) {
 	w.order++
-	w.events.push(event{w.now + d, w.order, run, tick})
+	w.events.push(event{at: w.now + d, order: w.order, run: run, tick: tick})
 }

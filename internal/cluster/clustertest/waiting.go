@@ -40,9 +40,11 @@ func (n *Node) missing(ch *child) (m needs.Missing) {
 func (ch *child) waitFor(missing needs.Missing) {
 	info := &ch.info
 	info.Waiting, info.Awaited, info.Culprit = missing.String(), missing.Names(), missing.Culprit
-	info.Needy, info.WaitKind = false, ""
+	info.Needy = false
+	info.WaitKind = ""
 	if info.Waiting != "" {
-		info.Needy, info.WaitKind = true, process.WaitForDependencies
+		info.Needy = true
+		info.WaitKind = process.WaitForDependencies
 	}
 }
 
@@ -56,13 +58,15 @@ func (n *Node) lookSoon() {
 	if slices.Equal(apps, n.looked) {
 		return
 	}
-	n.looks, n.looked = true, apps
+	n.looks = true
+	n.looked = apps
 	run := n.run
 	n.w.after(time.Millisecond, func() {
 		if n.run != run {
 			return
 		}
-		if n.looks = false; n.core == nil || n.frozen {
+		n.looks = false
+		if n.core == nil || n.frozen {
 			return
 		}
 		for _, ch := range n.procs {
@@ -101,13 +105,14 @@ type start struct {
 // startOver reports whether another node can know that no start sequence waits any more for the start of a process. A node that goes on after a halt knows
 // what was true then.
 func (w *World) startOver(ns process.Namespec, at cluster.ProcessAt) bool {
-	return w.over[start{place{ns, at.Identifier}, at.Info.StartMono}]
+	return w.over[start{place: place{Namespec: ns, on: at.Identifier}, at: at.Info.StartMono}]
 }
 
 // notReady ends a start that took too long. The third in a row is the last.
 func (n *Node) notReady(ch *child) {
 	n.change(ch, process.Backoff)
-	if ch.tries++; ch.tries < 3 {
+	ch.tries++
+	if ch.tries < 3 {
 		n.later(ch, time.Duration(ch.tries)*time.Second, func() { n.launch(ch) })
 		return
 	}
@@ -137,7 +142,9 @@ func (n *Node) checkNeeds(ch *child) {
 	w := n.w
 	for _, p := range w.cfg.Programs {
 		ns := process.Namespec{Group: p.Group, Process: p.Name}
-		needed := slices.ContainsFunc(ch.prog.Needs, func(name string) bool { return process.Need{Name: name}.Means(p.Of, ns) })
+		needed := slices.ContainsFunc(ch.prog.Needs, func(name string) bool {
+			return process.Need{Name: name}.Means(p.Of, ns)
+		})
 		if w.calm && needed && !slices.ContainsFunc(w.nodes, func(m *Node) bool {
 			ch := m.find(ns)
 			return ch != nil && (ch.info.State == process.Running || ch.left > 0 && w.now-ch.left < heardWithin)
@@ -154,7 +161,8 @@ func (n *Node) checkPatience(s cluster.Share) {
 		return
 	}
 	for _, m := range n.w.up() {
-		if ch := m.find(f.Namespec); ch != nil && ch.info.State == process.Starting && (ch.info.Needy || n.w.now < ch.due) {
+		if ch := m.find(f.Namespec); ch != nil && ch.info.State == process.Starting &&
+			(ch.info.Needy || n.w.now < ch.due) {
 			n.w.violate("%s gives %s up, which has time: %s", n.id.Nick, f.Namespec, f.Reason)
 		}
 	}

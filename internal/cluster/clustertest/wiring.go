@@ -54,8 +54,12 @@ func (n *Node) hears(peer *Node) bool {
 	default:
 		return true
 	}
-	n.step(cluster.PeerUnheard{Identifier: peer.id.Identifier, Reason: reason, Stranger: !peer.knows(n),
-		Hears: peer.core != nil && peer.streams[n.rank] != 0})
+	n.step(cluster.PeerUnheard{
+		Identifier: peer.id.Identifier,
+		Reason:     reason,
+		Stranger:   !peer.knows(n),
+		Hears:      peer.core != nil && peer.streams[n.rank] != 0,
+	})
 	return false
 }
 

@@ -178,7 +178,14 @@ func New(cfg Config) *World {
 	if cfg.MaxDelay == 0 {
 		cfg.MaxDelay = 20 * time.Millisecond
 	}
-	w := &World{cfg: cfg, rnd: rand.New(rand.NewPCG(cfg.Seed, 1)), rumours: rand.New(rand.NewPCG(cfg.Seed, 6)), cut: map[[2]int]bool{}, asked: map[uint64]*asked{}, over: map[start]bool{}}
+	w := &World{
+		cfg:     cfg,
+		rnd:     rand.New(rand.NewPCG(cfg.Seed, 1)),
+		rumours: rand.New(rand.NewPCG(cfg.Seed, 6)),
+		cut:     map[[2]int]bool{},
+		asked:   map[uint64]*asked{},
+		over:    map[start]bool{},
+	}
 	for i, label := range cfg.Nodes {
 		n := &Node{w: w, rank: i, label: label, queues: make([]time.Duration, len(cfg.Nodes))}
 		nick, clone := strings.CutSuffix(label, "'")
@@ -186,8 +193,14 @@ func New(cfg Config) *World {
 			n.twin = w.Node(nick)
 			n.twin.twin = n
 		}
-		n.id = cluster.Identity{Identifier: fmt.Sprintf("%s.test:60000", nick), Nick: nick, Host: nick + ".test", Port: 60000,
-			Machine: cmp.Or(cfg.Machines[nick], fmt.Sprintf("machine-%d", i)), Stereotypes: cfg.Stereotypes[nick]}
+		n.id = cluster.Identity{
+			Identifier:  fmt.Sprintf("%s.test:60000", nick),
+			Nick:        nick,
+			Host:        nick + ".test",
+			Port:        60000,
+			Machine:     cmp.Or(cfg.Machines[nick], fmt.Sprintf("machine-%d", i)),
+			Stereotypes: cfg.Stereotypes[nick],
+		}
 		n.place.at = netip.AddrFrom4([4]byte{10, 0, byte(i), 1})
 		n.place.told = n.place.at
 		w.nodes = append(w.nodes, n)
@@ -299,19 +312,30 @@ func (n *Node) Start() {
 	}
 	w := n.w
 	n.run++
-	n.frozen, n.ends, n.held, n.tick, n.timerAt, n.looks = false, false, nil, 0, 0, false
-	n.streams, n.sees = make([]int, len(w.nodes)), make([]bool, len(w.nodes))
-	n.lanes, n.waiting = make([]time.Duration, len(w.nodes)), map[place]int{}
+	n.frozen = false
+	n.ends = false
+	n.held = nil
+	n.tick = 0
+	n.timerAt = 0
+	n.looks = false
+	n.streams = make([]int, len(w.nodes))
+	n.sees = make([]bool, len(w.nodes))
+	n.lanes = make([]time.Duration, len(w.nodes))
+	n.waiting = map[place]int{}
 	n.epoch = fmt.Sprintf("%012d %s", w.now.Microseconds(), n.label)
-	n.contacts, n.place.told = make([]contact, len(w.nodes)), n.place.at
+	n.contacts = make([]contact, len(w.nodes))
+	n.place.told = n.place.at
 	n.claim()
 	cfg := w.cfg.Core
 	if own := w.cfg.Own[n.id.Nick]; own != nil {
 		cfg = *own
 	}
-	cfg.Self, cfg.Epoch, cfg.Term = n.id.Identifier, n.epoch, n.term
+	cfg.Self = n.id.Identifier
+	cfg.Epoch = n.epoch
+	cfg.Term = n.term
 	cfg.Frozen = n.savedFrozen
-	cfg.Instances, n.lists = nil, w.wiring.lists[n.rank]
+	cfg.Instances = nil
+	n.lists = w.wiring.lists[n.rank]
 	for _, m := range w.nodes {
 		switch {
 		case !n.knows(m) || strings.HasSuffix(m.label, "'"):
@@ -321,7 +345,10 @@ func (n *Node) Start() {
 			cfg.Instances = append(cfg.Instances, m.declared())
 		}
 	}
-	n.procs, n.locks, n.standing, cfg.Processes = nil, nil, cluster.Serving, nil
+	n.procs = nil
+	n.locks = nil
+	n.standing = cluster.Serving
+	cfg.Processes = nil
 	for i := range w.cfg.Programs {
 		if p := &w.cfg.Programs[i]; p.on(n.id.Nick) {
 			ch := &child{prog: p, info: n.unstarted(p)}
@@ -329,8 +356,10 @@ func (n *Node) Start() {
 			cfg.Processes = append(cfg.Processes, ch.info)
 		}
 	}
-	n.core, n.cfg = cluster.New(n.clock(), cfg), cfg
-	n.modes, n.started = cluster.Modes{Term: n.term}, map[place]bool{}
+	n.core = cluster.New(n.clock(), cfg)
+	n.cfg = cfg
+	n.modes = cluster.Modes{Term: n.term}
+	n.started = map[place]bool{}
 	w.tell(n, "starts")
 	n.schedule()
 	if w.revoked != nil {
@@ -343,15 +372,27 @@ func (n *Node) Start() {
 
 // unstarted is what a node tells of a process that never ran.
 func (n *Node) unstarted(p *Program) cluster.ProcessInfo {
-	return cluster.ProcessInfo{Group: p.Group, Name: p.Name, Program: cmp.Or(p.Of, p.Name), Index: p.Index, StartSecs: p.StartSecs,
-		StartTime: p.ReadyTimeout.Seconds(), StopWaitSecs: 10, Expected: true, Job: p.Every > 0, Now: n.wall(), NowMono: n.mono(),
-		Origin: cluster.OriginNode}
+	return cluster.ProcessInfo{
+		Group:        p.Group,
+		Name:         p.Name,
+		Program:      cmp.Or(p.Of, p.Name),
+		Index:        p.Index,
+		StartSecs:    p.StartSecs,
+		StartTime:    p.ReadyTimeout.Seconds(),
+		StopWaitSecs: 10,
+		Expected:     true,
+		Job:          p.Every > 0,
+		Now:          n.wall(),
+		NowMono:      n.mono(),
+		Origin:       cluster.OriginNode,
+	}
 }
 
 // declared is what the others know of a node before they meet it.
 func (n *Node) declared() cluster.Identity {
 	id := n.id
-	id.Machine, id.Stereotypes = "", nil
+	id.Machine = ""
+	id.Stereotypes = nil
 	return id
 }
 
@@ -381,7 +422,8 @@ func (n *Node) Take(s cluster.Standing) {
 	if before := n.standing; before >= cluster.Withdrawn {
 		n.claim()
 	}
-	if n.standing = s; s >= cluster.Withdrawn {
+	n.standing = s
+	if s >= cluster.Withdrawn {
 		n.modes = n.core.View().Self.Modes // nobody is told
 		n.closeStreams()
 		clear(n.streams)
@@ -395,7 +437,8 @@ func (n *Node) Take(s cluster.Standing) {
 func (n *Node) LoseDisk() {
 	if n.core == nil && n.term > 0 {
 		n.w.tell(n, "loses its disk")
-		n.term, n.savedFrozen = 0, nil
+		n.term = 0
+		n.savedFrozen = nil
 	}
 }
 
@@ -473,7 +516,8 @@ func (n *Node) step(ev cluster.Event) {
 	if n.core == nil || n.w.Violation != "" {
 		return
 	}
-	if n.w.Steps++; n.w.upgrades > 0 && n.w.Steps%n.w.upgrades == 0 && !n.core.Gathers() {
+	n.w.Steps++
+	if n.w.upgrades > 0 && n.w.Steps%n.w.upgrades == 0 && !n.core.Gathers() {
 		n.upgrade()
 	}
 	for _, e := range n.core.Step(n.clock(), ev) {

@@ -97,11 +97,20 @@ type Core struct {
 
 // New returns the core of a node that starts. held are the leases that an earlier daemon has left on this host.
 func New(cfg Config, saved Saved, held map[string]Held, now Time) *Core {
-	c := &Core{cfg: cfg, saved: saved, now: now, boot: cfg.Random(), hellos: map[string]heardHello{},
-		wanted: map[string]int64{}, held: map[string]Held{}, asked: map[uint64]time.Duration{}}
+	c := &Core{
+		cfg:    cfg,
+		saved:  saved,
+		now:    now,
+		boot:   cfg.Random(),
+		hellos: map[string]heardHello{},
+		wanted: map[string]int64{},
+		held:   map[string]Held{},
+		asked:  map[uint64]time.Duration{},
+	}
 	c.spare, c.led = c.newID(), now.Mono-c.silence()-1
 	c.interrupted = map[string]int64{}
-	c.heardDirectly, c.askedForRelay = map[string]time.Duration{}, map[string]time.Duration{}
+	c.heardDirectly = map[string]time.Duration{}
+	c.askedForRelay = map[string]time.Duration{}
 	c.nextRelay = map[string]int{}
 	maps.Copy(c.held, held)
 	return c
@@ -155,10 +164,12 @@ func (c *Core) Effects(now Time) Effects {
 	maps.DeleteFunc(c.held, func(_ string, h Held) bool { return h.Until <= now.Mono }) // it never comes back: the process has been killed
 	maps.DeleteFunc(c.asked, func(_ uint64, at time.Duration) bool { return at+c.cfg.Lease <= now.Mono })
 	for c.group != nil {
-		if c.advance(); !c.urgent {
+		c.advance()
+		if !c.urgent {
 			break
 		}
-		c.urgent, c.tried = false, now.Mono
+		c.urgent = false
+		c.tried = now.Mono
 		c.propose()
 	}
 	out := c.out
@@ -178,8 +189,14 @@ func (c *Core) propose() {
 		return
 	}
 	c.proposeAcknowledgement()
-	q := request{Node: c.cfg.Self, Boot: c.boot, Lease: c.cfg.Lease, Open: g.Wait > 0 && g.leads() && c.now.Mono >= over(*g.since, g.Wait)}
-	if q.Report = g.Wait > 0 && !slices.Contains(g.Reported, c.cfg.Self); q.Report {
+	q := request{
+		Node:  c.cfg.Self,
+		Boot:  c.boot,
+		Lease: c.cfg.Lease,
+		Open:  g.Wait > 0 && g.leads() && c.now.Mono >= over(*g.since, g.Wait),
+	}
+	q.Report = g.Wait > 0 && !slices.Contains(g.Reported, c.cfg.Self)
+	if q.Report {
 		q.Floor, q.Histories = c.saved.Token, c.histories.beyond(g.Histories)
 	} else {
 		c.proposeHistories()
@@ -230,14 +247,14 @@ func (c *Core) applyRequest(index uint64, q *request) {
 		before := g.Records[s.Name].Stamp
 		granted := g.apply(index, q, s)
 		if at, known := g.arrived[q.id()]; granted && known && g.seen[s.Name].stamp == before { // else observe takes the present time
-			g.seen[s.Name] = sighting{index, max(at, g.seen[s.Name].at)}
+			g.seen[s.Name] = sighting{stamp: index, at: max(at, g.seen[s.Name].at)}
 		}
 		if !granted || q.Boot != c.boot || !recent {
 			continue
 		}
 		h, has := c.held[s.Name]
 		if _, wanted := c.wanted[s.Name]; s.Verb == acquire && wanted && !has || h.Token == s.Token {
-			c.held[s.Name] = Held{s.Token, max(h.Until, asked+c.cfg.Lease)}
+			c.held[s.Name] = Held{Token: s.Token, Until: max(h.Until, asked+c.cfg.Lease)}
 		}
 	}
 	if !q.onlyRenews() {
@@ -250,7 +267,8 @@ func (c *Core) applyRequest(index uint64, q *request) {
 // remember has the disk keep what a later group must know.
 func (c *Core) remember(token int64, longest time.Duration) {
 	if token > c.saved.Token || longest != c.saved.Longest {
-		c.saved.Token, c.saved.Longest = max(c.saved.Token, token), longest
+		c.saved.Token = max(c.saved.Token, token)
+		c.saved.Longest = longest
 		c.out.Save = new(c.saved)
 	}
 }

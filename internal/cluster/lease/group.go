@@ -40,8 +40,17 @@ type sighting struct {
 
 // newGroup returns the group of its founder, or with an empty ledger that of a node which waits for the leader to send it.
 func newGroup(number, id uint64, founded ledger) *group {
-	g := &group{MemoryStorage: raft.NewMemoryStorage(), ledger: founded, number: number, id: id, conf: new(pb.ConfState), nicks: map[uint64]string{},
-		seen: map[string]sighting{}, arrived: map[requestID]time.Duration{}, answered: map[uint64]time.Duration{}}
+	g := &group{
+		MemoryStorage: raft.NewMemoryStorage(),
+		ledger:        founded,
+		number:        number,
+		id:            id,
+		conf:          new(pb.ConfState),
+		nicks:         map[uint64]string{},
+		seen:          map[string]sighting{},
+		arrived:       map[requestID]time.Duration{},
+		answered:      map[uint64]time.Duration{},
+	}
 	if founded.Members != nil {
 		for _, nick := range slices.Sorted(maps.Keys(founded.Members)) {
 			g.conf.Voters = append(g.conf.Voters, founded.Members[nick].ID)
@@ -51,9 +60,20 @@ func newGroup(number, id uint64, founded ledger) *group {
 		must(g.SetHardState(&pb.HardState{Term: new(uint64(1)), Commit: new(g.applied)}))
 	}
 	var err error
-	g.node, err = raft.NewRawNode(&raft.Config{ID: id, ElectionTick: electionTicks, HeartbeatTick: heartbeatTicks, Storage: g, Applied: g.applied,
-		MaxSizePerMsg: 256 << 10, MaxUncommittedEntriesSize: 4 << 20, MaxInflightMsgs: 32, CheckQuorum: true, PreVote: true, StepDownOnRemoval: true,
-		Logger: quiet{&raft.DefaultLogger{Logger: log.New(io.Discard, "", 0)}}})
+	g.node, err = raft.NewRawNode(&raft.Config{
+		ID:                        id,
+		ElectionTick:              electionTicks,
+		HeartbeatTick:             heartbeatTicks,
+		Storage:                   g,
+		Applied:                   g.applied,
+		MaxSizePerMsg:             256 << 10,
+		MaxUncommittedEntriesSize: 4 << 20,
+		MaxInflightMsgs:           32,
+		CheckQuorum:               true,
+		PreVote:                   true,
+		StepDownOnRemoval:         true,
+		Logger:                    quiet{&raft.DefaultLogger{Logger: log.New(io.Discard, "", 0)}},
+	})
 	must(err)
 	return g
 }
@@ -79,7 +99,10 @@ func (g *group) Snapshot() (*pb.Snapshot, error) {
 }
 
 func (g *group) snapshot(term uint64, data []byte) *pb.Snapshot {
-	return &pb.Snapshot{Data: data, Metadata: &pb.SnapshotMetadata{ConfState: proto.CloneOf(g.conf), Index: new(g.applied), Term: &term}}
+	return &pb.Snapshot{
+		Data:     data,
+		Metadata: &pb.SnapshotMetadata{ConfState: proto.CloneOf(g.conf), Index: new(g.applied), Term: &term},
+	}
 }
 
 func (g *group) leads() bool { return g.node.BasicStatus().RaftState == raft.StateLeader }
@@ -95,7 +118,8 @@ func (g *group) handOver() {
 	progress := g.node.Status().Progress
 	for _, id := range g.conf.Voters {
 		if id != g.id && progress[id].Match > match {
-			best, match = id, progress[id].Match
+			best = id
+			match = progress[id].Match
 		}
 	}
 	g.node.TransferLeader(best)
@@ -172,7 +196,8 @@ func (c *Core) arrive(q request) {
 // applyEntry applies what a majority has, and returns its request.
 func (c *Core) applyEntry(e *pb.Entry) request {
 	g, q := c.group, decode(e)
-	if g.applied = e.GetIndex(); e.GetType() == pb.EntryNormal {
+	g.applied = e.GetIndex()
+	if e.GetType() == pb.EntryNormal {
 		c.applyRequest(e.GetIndex(), &q)
 		return q
 	}
@@ -180,7 +205,8 @@ func (c *Core) applyEntry(e *pb.Entry) request {
 	c.stir()
 	change := new(pb.ConfChangeV2)
 	must(proto.Unmarshal(e.Data, change))
-	if g.conf = g.node.ApplyConfChange(change); len(change.Context) > 0 {
+	g.conf = g.node.ApplyConfChange(change)
+	if len(change.Context) > 0 {
 		before := g.voters()
 		must(json.Unmarshal(change.Context, &g.Members))
 		if !slices.Equal(before, g.voters()) {
@@ -200,12 +226,16 @@ func (c *Core) observe() {
 		return
 	}
 	if g.since == nil {
-		g.since, c.urgent = new(c.now.Mono), true
+		g.since = new(c.now.Mono)
+		c.urgent = true
 	}
-	token, longest := g.Floor, max(c.cfg.Lease, g.Wait)
+	token := g.Floor
+	longest := max(c.cfg.Lease, g.Wait)
 	for name, r := range g.Records {
-		if token, longest = max(token, r.Token), max(longest, r.Lease); g.seen[name].stamp != r.Stamp {
-			g.seen[name] = sighting{r.Stamp, c.now.Mono}
+		token = max(token, r.Token)
+		longest = max(longest, r.Lease)
+		if g.seen[name].stamp != r.Stamp {
+			g.seen[name] = sighting{stamp: r.Stamp, at: c.now.Mono}
 		}
 	}
 	c.remember(token, longest)

@@ -90,7 +90,12 @@ func TestHistoriesMergeInAnyOrder(t *testing.T) {
 		{Owner: Tenure{Token: 3}, LastRun: FinishedRun{Due: 100, Token: 3}},
 		{Owner: Tenure{Node: "n3", Token: 3}, Schedule: ScheduleState{Stopped: true, Clock: 7, Node: "n3"}},
 	}
-	want := History{Owner: parts[3].Owner, Previous: parts[1].Owner, LastRun: parts[2].LastRun, Schedule: parts[1].Schedule}
+	want := History{
+		Owner:    parts[3].Owner,
+		Previous: parts[1].Owner,
+		LastRun:  parts[2].LastRun,
+		Schedule: parts[1].Schedule,
+	}
 	for _, order := range [][]int{{0, 1, 2, 3}, {3, 2, 1, 0}, {2, 0, 3, 1}, {1, 3, 0, 2, 1}} {
 		var got History
 		for _, i := range order {

@@ -62,10 +62,11 @@ type request struct {
 // requestID is the same for a request and its repetitions.
 type requestID struct{ boot, serial uint64 }
 
-func (q *request) id() requestID { return requestID{q.Boot, q.Serial} }
+func (q *request) id() requestID { return requestID{boot: q.Boot, serial: q.Serial} }
 
 func (q *request) onlyRenews() bool {
-	return !q.Open && !q.Report && len(q.Steps) > 0 && !slices.ContainsFunc(q.Steps, func(s step) bool { return s.Verb != renew })
+	return !q.Open && !q.Report && len(q.Steps) > 0 &&
+		!slices.ContainsFunc(q.Steps, func(s step) bool { return s.Verb != renew })
 }
 
 type step struct {
@@ -111,13 +112,18 @@ func (l *ledger) open(q *request) bool {
 		return false
 	}
 	if q.Report && !slices.Contains(l.Reported, q.Node) {
-		l.Reported, l.Floor = append(l.Reported, q.Node), max(l.Floor, q.Floor)
+		l.Reported = append(l.Reported, q.Node)
+		l.Floor = max(l.Floor, q.Floor)
 	}
-	all := l.All != nil && !slices.ContainsFunc(l.All, func(nick string) bool { return !slices.Contains(l.Reported, nick) })
+	all := l.All != nil && !slices.ContainsFunc(l.All, func(nick string) bool {
+		return !slices.Contains(l.Reported, nick)
+	})
 	if !all && !q.Open || !isMajority(l.Reported, l.voters()) {
 		return false
 	}
-	l.Wait, l.All, l.Reported = 0, nil, nil
+	l.Wait = 0
+	l.All = nil
+	l.Reported = nil
 	return true
 }
 

@@ -82,7 +82,7 @@ func (c *Core) deliver(m Message) {
 	}
 	if m.Hello != nil {
 		c.answerHello(m.From, m.Hello)
-		c.hellos[m.From] = heardHello{*m.Hello, m.Group, c.now.Mono}
+		c.hellos[m.From] = heardHello{Hello: *m.Hello, group: m.Group, at: c.now.Mono}
 		if c.group != nil && c.group.leads() {
 			c.stir()
 			c.admit()
@@ -163,12 +163,16 @@ func (c *Core) admit() {
 
 func (c *Core) changeMember(nick string, next member) {
 	g, was := c.group, c.group.Members[nick]
-	change := &pb.ConfChangeV2{Changes: []*pb.ConfChangeSingle{{Type: new(pb.ConfChangeAddLearnerNode), NodeId: &next.ID}}}
+	change := &pb.ConfChangeV2{Changes: []*pb.ConfChangeSingle{{
+		Type:   new(pb.ConfChangeAddLearnerNode),
+		NodeId: &next.ID,
+	}}}
 	if next.Voter {
 		change.Changes[0].Type = new(pb.ConfChangeAddNode)
 	}
 	if was.ID != 0 && was.ID != next.ID {
-		change.Changes = append(change.Changes, &pb.ConfChangeSingle{Type: new(pb.ConfChangeRemoveNode), NodeId: &was.ID})
+		change.Changes = append(change.Changes,
+			&pb.ConfChangeSingle{Type: new(pb.ConfChangeRemoveNode), NodeId: &was.ID})
 	}
 	change.Context, _ = json.Marshal(map[string]member{nick: next}) // it has only texts and numbers
 	// Raft takes one change at a time, and logs the others as empty entries.
@@ -187,12 +191,16 @@ const (
 // seek looks for a group, and founds one if a majority of the voters has none that works.
 func (c *Core) seek() {
 	stored := c.saved.Voters
-	own := heardHello{at: c.now.Mono, Hello: Hello{
-		Spare: c.spare, Voters: c.cfg.Voters, Longest: max(c.saved.Longest, c.cfg.Lease),
-		Former: stored.Nicks, Version: stored.Version, Reserved: stored.Reserved, Restored: c.saved.Restored,
-	}}
+	own := heardHello{
+		at: c.now.Mono,
+		Hello: Hello{
+			Spare: c.spare, Voters: c.cfg.Voters, Longest: max(c.saved.Longest, c.cfg.Lease),
+			Former: stored.Nicks, Version: stored.Version, Reserved: stored.Reserved, Restored: c.saved.Restored,
+		},
+	}
 	if c.group != nil {
-		own.ID, own.group = c.group.id, c.group.number
+		own.ID = c.group.id
+		own.group = c.group.number
 	}
 	c.hellos[c.cfg.Self] = own
 	c.recentHellos()
@@ -205,24 +213,29 @@ func (c *Core) seek() {
 		c.send(Message{To: nick, From: c.cfg.Self, Group: own.group, Hello: &own.Hello})
 	}
 	present, obstacle := c.founders(voters, isFirstGroup)
-	c.sought, c.obstacle = voters.Nicks, obstacle
-	majority, rank := len(voters.Nicks)/2+1, slices.Index(present, c.cfg.Self)
+	c.sought = voters.Nicks
+	c.obstacle = obstacle
+	majority := len(voters.Nicks)/2 + 1
+	rank := slices.Index(present, c.cfg.Self)
 	if obstacle != NoObstacle || rank < 0 {
 		c.able = 0
 		return
 	}
-	wait, groups := rank*ticksForEachBefore, map[uint64]int{}
+	wait := rank * ticksForEachBefore
+	groups := map[uint64]int{}
 	if isFirstGroup && len(present) < len(voters.Nicks) {
 		wait += ticksForAnswers
 	}
 	for _, nick := range present {
 		if number := c.hellos[nick].group; number != 0 {
-			if groups[number]++; groups[number] == majority {
+			groups[number]++
+			if groups[number] == majority {
 				wait += ticksForElection
 			}
 		}
 	}
-	if c.able++; c.able > wait {
+	c.able++
+	if c.able > wait {
 		c.found(voters, present)
 	}
 }
@@ -241,10 +254,10 @@ func (c *Core) found(voters VoterSet, present []string) {
 		l.All = union(c.cfg.All, voters.Nicks)
 	}
 	for _, nick := range voters.Nicks {
-		l.Members[nick] = member{c.newID(), true}
+		l.Members[nick] = member{ID: c.newID(), Voter: true}
 	}
 	for _, nick := range present {
-		l.Members[nick] = member{c.hellos[nick].Spare, true}
+		l.Members[nick] = member{ID: c.hellos[nick].Spare, Voter: true}
 	}
 	for _, h := range c.hellos {
 		l.Wait = max(l.Wait, h.Longest)

@@ -32,14 +32,17 @@ func (c *Core) silence() time.Duration { return c.ticks(silentTicks) }
 
 // Tick lets time pass.
 func (c *Core) Tick(now Time) {
-	if c.now, c.urgent = now, true; now.Mono < c.nextTick {
+	c.now = now
+	c.urgent = true
+	if now.Mono < c.nextTick {
 		return
 	}
 	ticks := 1
 	if c.resting {
 		ticks = heartbeatTicks
 	}
-	c.nextTick, c.resting = now.Mono+c.ticks(1), false
+	c.nextTick = now.Mono + c.ticks(1)
+	c.resting = false
 	if g := c.group; g != nil {
 		led := g.leads()
 		if g.node.BasicStatus().RaftState == raft.StateCandidate { // the votes were split, and the owners have little time left
@@ -62,7 +65,8 @@ func (c *Core) Tick(now Time) {
 
 // heardLeader lets a follower rest. All followers hear a message at the same moment, and without a random part they would campaign at the same moment too.
 func (c *Core) heardLeader() {
-	c.led, c.able = c.now.Mono, 0
+	c.led = c.now.Mono
+	c.able = 0
 	c.rest(c.led + c.partOfTick())
 }
 
@@ -84,13 +88,15 @@ func (c *Core) heardFollower(id uint64) {
 
 func (c *Core) rest(from time.Duration) {
 	if until := from + c.ticks(restTicks); until > c.nextTick {
-		c.nextTick, c.resting = until, true
+		c.nextTick = until
+		c.resting = true
 	}
 }
 
 // stir ends a rest, because the group may have to change.
 func (c *Core) stir() {
-	c.nextTick, c.resting = min(c.nextTick, c.now.Mono+c.ticks(1)), false
+	c.nextTick = min(c.nextTick, c.now.Mono+c.ticks(1))
+	c.resting = false
 	if c.group != nil {
 		c.group.complete = false
 	}
@@ -142,5 +148,6 @@ func (g *group) needless(m *pb.Message, committed []request) bool {
 		return false
 	}
 	asked := slices.ContainsFunc(committed, func(q request) bool { return g.Members[q.Node].ID == m.GetTo() })
-	return m.GetType() == pb.MsgApp && len(m.Entries) == 0 && !asked || m.GetType() == pb.MsgAppResp && !m.GetReject() && m.GetIndex() == g.applied
+	return m.GetType() == pb.MsgApp && len(m.Entries) == 0 && !asked ||
+		m.GetType() == pb.MsgAppResp && !m.GetReject() && m.GetIndex() == g.applied
 }

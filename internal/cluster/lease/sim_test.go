@@ -61,7 +61,9 @@ func play(seed uint64) *world {
 		w.want(h, "radar", 0)
 	}
 	settled := func() bool {
-		return len(w.owners("radar")) == 1 && !slices.ContainsFunc(w.hosts, func(h *host) bool { return h.core == nil || !h.core.hasMajority() })
+		return len(w.owners("radar")) == 1 && !slices.ContainsFunc(w.hosts, func(h *host) bool {
+			return h.core == nil || !h.core.hasMajority()
+		})
 	}
 	if !w.run(10*w.lease, settled) && w.fault == "" {
 		w.violate("the cluster does not settle")
@@ -124,15 +126,60 @@ func (w *world) down(h *host, power bool) {
 func TestPlanted(t *testing.T) {
 	const dir = "internal/cluster/lease/"
 	planttest.Find(t, []planttest.Bug{
-		{Fault: "there is no margin", File: dir + "core.go", Cure: "seen + lease + lease/100 + 100*time.Millisecond", Without: "seen + lease", Seeds: "20000", Violation: "runs twice"},
-		{Fault: "a token is not checked", File: dir + "ledger.go", Cure: "own := r.Node == q.Node && r.Token == s.Token", Without: "own := known",
-			Seeds: "20000", Violation: "runs twice"},
-		{Fault: "a renewal needs no majority", File: dir + "core.go", Cure: "q.Steps = append(q.Steps, step{Verb: renew, Name: name, Token: c.held[name].Token})",
-			Without: "c.held[name] = Held{c.held[name].Token, c.now.Mono + c.cfg.Lease}", Violation: "runs twice"},
-		{Fault: "voters that have lost their memory grant at once", File: dir + "ledger.go", Cure: "!all && !q.Open || ", Without: "_ = all; ", Seeds: "20000", Violation: "runs twice"},
-		{Fault: "a takeover does not notice a renewal", File: dir + "ledger.go", Cure: " && s.Stamp == r.Stamp", Without: "", Seeds: "20000", Violation: "runs twice"},
-		{Fault: "an owner counts from the answer", File: dir + "core.go", Cure: "asked+c.cfg.Lease)", Without: "asked-asked+c.now.Mono+c.cfg.Lease)", Seeds: "20000", Violation: "runs twice"},
-		{Fault: "tokens are forgotten with a group", File: dir + "ledger.go", Cure: "max(l.Floor, q.Floor)", Without: "0", Violation: "is not above"},
+		{
+			Fault:     "there is no margin",
+			File:      dir + "core.go",
+			Cure:      "seen + lease + lease/100 + 100*time.Millisecond",
+			Without:   "seen + lease",
+			Seeds:     "20000",
+			Violation: "runs twice",
+		},
+		{
+			Fault:     "a token is not checked",
+			File:      dir + "ledger.go",
+			Cure:      "own := r.Node == q.Node && r.Token == s.Token",
+			Without:   "own := known",
+			Seeds:     "20000",
+			Violation: "runs twice",
+		},
+		{
+			Fault:     "a renewal needs no majority",
+			File:      dir + "core.go",
+			Cure:      "q.Steps = append(q.Steps, step{Verb: renew, Name: name, Token: c.held[name].Token})",
+			Without:   "c.held[name] = Held{c.held[name].Token, c.now.Mono + c.cfg.Lease}",
+			Violation: "runs twice",
+		},
+		{
+			Fault:     "voters that have lost their memory grant at once",
+			File:      dir + "ledger.go",
+			Cure:      "!all && !q.Open || ",
+			Without:   "_ = all; ",
+			Seeds:     "20000",
+			Violation: "runs twice",
+		},
+		{
+			Fault:     "a takeover does not notice a renewal",
+			File:      dir + "ledger.go",
+			Cure:      " && s.Stamp == r.Stamp",
+			Without:   "",
+			Seeds:     "20000",
+			Violation: "runs twice",
+		},
+		{
+			Fault:     "an owner counts from the answer",
+			File:      dir + "core.go",
+			Cure:      "asked+c.cfg.Lease)",
+			Without:   "asked-asked+c.now.Mono+c.cfg.Lease)",
+			Seeds:     "20000",
+			Violation: "runs twice",
+		},
+		{
+			Fault:     "tokens are forgotten with a group",
+			File:      dir + "ledger.go",
+			Cure:      "max(l.Floor, q.Floor)",
+			Without:   "0",
+			Violation: "is not above",
+		},
 		// Earlier stories find this bug too, but as voters that never settle.
 		{Fault: "a restarted node forgets the voters", File: dir + "core.go", Violation: "runs twice", First: "63",
 			Cure: "maps.Copy(c.held, held)", Without: "maps.Copy(c.held, held); c.saved.Voters = VoterSet{}"},

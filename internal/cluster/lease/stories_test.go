@@ -124,7 +124,8 @@ func TestRunOnce(t *testing.T) {
 			w.stop(ran[len(ran)-1], "job")
 		}
 		later := w.hosts[slices.IndexFunc(w.hosts, func(h *host) bool { return h != ran[0] })]
-		if w.want(later, "job", 101); len(ran) != 1 || !w.run(time.Second, func() bool { return w.runsOn(later, "job") }) {
+		if w.want(later, "job", 101); len(ran) != 1 ||
+			!w.run(time.Second, func() bool { return w.runsOn(later, "job") }) {
 			w.violate("%d nodes had the first run, and %d have the second", len(ran), len(w.owners("job")))
 		}
 	})

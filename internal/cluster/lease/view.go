@@ -34,24 +34,33 @@ type Owner struct {
 func (c *Core) View() *View {
 	v := &View{Majority: c.hasMajority(), Led: c.led, Held: maps.Clone(c.held), Owners: map[string]Owner{}}
 	v.Histories = c.histories
-	v.Voters, v.Obstacle = c.sought, c.obstacle
+	v.Voters = c.sought
+	v.Obstacle = c.obstacle
 	g := c.group
 	if g == nil || g.since == nil {
 		return v
 	}
 	v.Committed = g.Histories
-	if v.Leads, v.Joined = g.leads(), true; g.Wait > 0 {
+	v.Leads = g.leads()
+	v.Joined = true
+	if g.Wait > 0 {
 		v.Opens = over(*g.since, g.Wait)
 	}
 	if v.Majority || v.Voters == nil {
-		v.Voters, v.Obstacle = g.voters(), NoObstacle
+		v.Voters = g.voters()
+		v.Obstacle = NoObstacle
 	}
 	asked := map[uint64]time.Duration{} // the last request of each boot, which may not be committed here yet
 	for id, at := range g.arrived {
 		asked[id.boot] = max(asked[id.boot], at)
 	}
 	for name, r := range g.Records {
-		v.Owners[name] = Owner{r, r.Boot == c.boot, max(g.seen[name].at, asked[r.Boot]) + r.Lease, over(g.seen[name].at, r.Lease)}
+		v.Owners[name] = Owner{
+			Record: r,
+			Mine:   r.Boot == c.boot,
+			Until:  max(g.seen[name].at, asked[r.Boot]) + r.Lease,
+			Free:   over(g.seen[name].at, r.Lease),
+		}
 	}
 	return v
 }

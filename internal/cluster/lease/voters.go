@@ -32,7 +32,10 @@ const (
 )
 
 // Synced tells the core that the disk has these voters.
-func (c *Core) Synced(voters VoterSet) { c.synced, c.urgent = voters, true }
+func (c *Core) Synced(voters VoterSet) {
+	c.synced = voters
+	c.urgent = true
+}
 
 // ConfirmVoters replaces the stored voters by the configured ones, on the word of an admin that no other group exists.
 func (c *Core) ConfirmVoters() {
@@ -53,7 +56,8 @@ func (c *Core) rememberVoters() {
 	next := old
 	next.Reserved = max(old.Reserved, g.Reserved)
 	if g.Version >= old.Version {
-		next.Nicks, next.Version = g.voters(), g.Version
+		next.Nicks = g.voters()
+		next.Version = g.Version
 	}
 	isSame := next.Version == old.Version && next.Reserved == old.Reserved && slices.Equal(next.Nicks, old.Nicks)
 	if !isSame || c.saved.Restored {
@@ -82,11 +86,13 @@ func (c *Core) proposeAcknowledgement() {
 func (l *ledger) acknowledge(q *request) {
 	switch {
 	case q.Reserve > 0:
-		l.Reserved, l.Stored = max(l.Reserved+1, q.Reserve), nil
+		l.Reserved = max(l.Reserved+1, q.Reserve)
+		l.Stored = nil
 	case q.Stored == 0:
 		return
 	case q.Stored > l.Reserved:
-		l.Reserved, l.Stored = q.Stored, nil
+		l.Reserved = q.Stored
+		l.Stored = nil
 	}
 	if q.Stored == l.Reserved && !slices.Contains(l.Stored, q.Node) {
 		l.Stored = append(l.Stored, q.Node)
@@ -99,7 +105,9 @@ func (l *ledger) acknowledge(q *request) {
 
 func (l *ledger) nextVersion() {
 	if l.Reserved > 0 {
-		l.Version, l.Reserved, l.Stored = l.Reserved, l.Reserved+1, nil
+		l.Version = l.Reserved
+		l.Reserved += 1
+		l.Stored = nil
 	}
 }
 
@@ -146,7 +154,8 @@ func (c *Core) newestVoters() VoterSet {
 	newest := c.saved.Voters
 	consider := func(v VoterSet) {
 		if cmp.Or(cmp.Compare(v.Version, newest.Version), slices.Compare(v.Nicks, newest.Nicks)) > 0 {
-			newest.Nicks, newest.Version = v.Nicks, v.Version
+			newest.Nicks = v.Nicks
+			newest.Version = v.Version
 		}
 		newest.Reserved = max(newest.Reserved, v.Reserved)
 	}

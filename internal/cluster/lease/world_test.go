@@ -72,8 +72,14 @@ type host struct {
 func newWorld(seed uint64, size, voters int, lease time.Duration) *world {
 	w := &world{rand: rand.New(rand.NewPCG(seed, 9)), lease: lease, tokens: map[string]int64{}}
 	for i := range size {
-		w.hosts = append(w.hosts, &host{name: fmt.Sprint("n", i+1), rate: 0.995 + w.rand.Float64()/100, wall: 1_800_000_000, deaf: map[string]bool{},
-			wants: map[string]int64{}, leases: map[string]Held{}})
+		w.hosts = append(w.hosts, &host{
+			name:   fmt.Sprint("n", i+1),
+			rate:   0.995 + w.rand.Float64()/100,
+			wall:   1_800_000_000,
+			deaf:   map[string]bool{},
+			wants:  map[string]int64{},
+			leases: map[string]Held{},
+		})
 	}
 	for _, h := range w.hosts {
 		h.voters = w.names()[:voters]
@@ -140,7 +146,13 @@ func (w *world) boot(h *host) {
 			kept[name] = held
 		}
 	}
-	core := New(Config{Self: h.name, Voters: h.voters, All: w.names(), Lease: w.lease, Random: w.rand.Uint64}, h.disk, kept, w.time(h))
+	core := New(Config{
+		Self:   h.name,
+		Voters: h.voters,
+		All:    w.names(),
+		Lease:  w.lease,
+		Random: w.rand.Uint64,
+	}, h.disk, kept, w.time(h))
 	h.core, h.thaws = core, 0
 	for name, due := range h.wants {
 		core.Want(name, due)

@@ -87,10 +87,20 @@ type Core struct {
 
 // New returns the core of a node that starts.
 func New(cfg Config, saved Saved) *Core {
-	c := &Core{cfg: cfg, rollouts: map[Subject]*Rollout{}, holdings: map[Subject]Holding{}, tasks: map[Subject]Task{},
-		heard: map[string]bool{}, unable: map[string]bool{}, reports: map[string]map[Subject]Report{},
-		resumed: map[Subject]bool{}, identity: saved.Identity, run: cfg.NewID(),
-		news: map[string]News{}, foreign: map[string]bool{}}
+	c := &Core{
+		cfg:      cfg,
+		rollouts: map[Subject]*Rollout{},
+		holdings: map[Subject]Holding{},
+		tasks:    map[Subject]Task{},
+		heard:    map[string]bool{},
+		unable:   map[string]bool{},
+		reports:  map[string]map[Subject]Report{},
+		resumed:  map[Subject]bool{},
+		identity: saved.Identity,
+		run:      cfg.NewID(),
+		news:     map[string]News{},
+		foreign:  map[string]bool{},
+	}
 	for _, r := range saved.Rollouts {
 		c.merge(r)
 	}
@@ -171,8 +181,18 @@ func (c *Core) See(master string, up []string) {
 // NewsFor returns what a node has to hear now.
 func (c *Core) NewsFor(node string) News {
 	c.sent++
-	n := News{From: c.cfg.Self, Run: c.run, Seq: c.sent, Asks: !c.heard[node], Informed: c.informed, Rollouts: c.Saved().Rollouts,
-		Reports: map[Subject]Report{}, Identity: c.identity, KnowsStages: true, Behind: map[Subject]string{}}
+	n := News{
+		From:        c.cfg.Self,
+		Run:         c.run,
+		Seq:         c.sent,
+		Asks:        !c.heard[node],
+		Informed:    c.informed,
+		Rollouts:    c.Saved().Rollouts,
+		Reports:     map[Subject]Report{},
+		Identity:    c.identity,
+		KnowsStages: true,
+		Behind:      map[Subject]string{},
+	}
 	if c.hidesRolloutsFrom(node) {
 		n.Rollouts, n.OwnRollouts = nil, n.Rollouts
 	}
@@ -188,7 +208,8 @@ func (c *Core) NewsFor(node string) News {
 // Hear brings the news of another node.
 func (c *Core) Hear(n News) {
 	hid := c.hidesRolloutsFrom(n.From)
-	n.Rollouts, n.OwnRollouts = slices.Concat(n.Rollouts, n.OwnRollouts), nil
+	n.Rollouts = slices.Concat(n.Rollouts, n.OwnRollouts)
+	n.OwnRollouts = nil
 	if known := c.news[n.From]; n.Run != known.Run || n.Seq >= known.Seq { // otherwise it was overtaken
 		c.news[n.From] = n
 	}
@@ -232,7 +253,8 @@ func (c *Core) StopWaiting() { c.informed = true }
 // Effects decides what follows from the events so far.
 func (c *Core) Effects() Effects {
 	c.settleIdentity()
-	c.informed = c.informed || !c.cfg.Discovery && !slices.ContainsFunc(c.cfg.Peers, func(node string) bool { return !c.heard[node] })
+	c.informed = c.informed || !c.cfg.Discovery &&
+		!slices.ContainsFunc(c.cfg.Peers, func(node string) bool { return !c.heard[node] })
 	for moved := true; moved; {
 		c.work()
 		moved = c.lead()

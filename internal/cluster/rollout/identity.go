@@ -87,7 +87,8 @@ func (c *Core) setIdentity(id Identity) {
 	if id == c.identity {
 		return
 	}
-	c.identity, c.out.Save = id, true
+	c.identity = id
+	c.out.Save = true
 	c.spread()
 	for _, node := range slices.Sorted(maps.Keys(c.foreign)) {
 		c.tell(node)
@@ -152,10 +153,14 @@ func (c *Core) follow(n News) {
 	clear(c.rollouts)
 	clear(c.reports)
 	for subject, h := range c.holdings {
-		h.Kept, h.Report, h.Behind, h.Untidy = nil, Report{}, "", true
+		h.Kept = nil
+		h.Report = Report{}
+		h.Behind = ""
+		h.Untidy = true
 		c.holdings[subject] = h
 	}
-	c.identity, c.out.Save = Identity{ID: n.Identity.ID, Shared: n.Identity.ID != ""}, true
+	c.identity = Identity{ID: n.Identity.ID, Shared: n.Identity.ID != ""}
+	c.out.Save = true
 	c.absorb(n)
 	for _, node := range slices.Sorted(maps.Keys(c.news)) {
 		if c.foreign[node] {

@@ -42,7 +42,8 @@ func (r *Rollout) Lines() []string {
 			lines = append(lines, noScopeWarning)
 		}
 		if r.Confirmed && r.Judged == 0 {
-			lines = append(lines, "warning: no node has restarted or judged a process, so "+title+" was not seen to work")
+			lines = append(lines, "warning: no node has restarted or judged a process, so "+title+
+				" was not seen to work")
 		}
 		lines = append(lines, title+" is in use")
 		if len(r.Failing) > 0 {

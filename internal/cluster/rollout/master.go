@@ -67,7 +67,7 @@ func (c *Core) Begin(o Order, epoch int, now time.Time) (Rollout, error) {
 		}
 	}
 	c.claimIdentity()
-	r := Rollout{ID: ID{1, now.UnixMilli(), c.cfg.Self}, Order: o, Phase: Preparing}
+	r := Rollout{ID: ID{Serial: 1, Began: now.UnixMilli(), Master: c.cfg.Self}, Order: o, Phase: Preparing}
 	if last := c.rollouts[o.Subject]; last != nil {
 		r.ID.Serial, r.From, r.FromID, r.Greatest = last.ID.Serial+1, last.Complete(), last.completeID(), last.Greatest
 		r.From.Author = last.AuthorOf(r.From)
@@ -95,7 +95,8 @@ func (c *Core) Abort(subject Subject, by caller.Caller) (r Rollout, err error) {
 	if known == nil || known.Phase > Reverting {
 		return r, errors.New("the roll-out is ending or has ended; try again")
 	}
-	if r = *known; r.Phase.advances() {
+	r = *known
+	if r.Phase.advances() {
 		r.withdraw("", "--back was asked for")
 		if name := by.String(); name != "" {
 			r.Text += " by " + name
@@ -126,7 +127,8 @@ func (c *Core) lead() (moved bool) {
 	}
 	for _, subject := range c.subjects() {
 		r := *c.rollouts[subject]
-		if c.step(&r); r.compare(c.rollouts[subject]) > 0 {
+		c.step(&r)
+		if r.compare(c.rollouts[subject]) > 0 {
 			c.merge(r)
 			moved = true
 		}
@@ -149,7 +151,9 @@ func (c *Core) step(r *Rollout) {
 	case Reverting:
 		c.revert(r)
 	case Settling:
-		if !slices.ContainsFunc(r.Nodes, func(node string) bool { return c.isUp(node) && !c.reportOf(node, r.Subject).answers(r) }) {
+		if !slices.ContainsFunc(r.Nodes, func(node string) bool {
+			return c.isUp(node) && !c.reportOf(node, r.Subject).answers(r)
+		}) {
 			// Processes may have ended with a lost node, so the Master starts what is missing once more.
 			r.Phase, r.Confirmed = Launching, r.Confirmed && !c.hasLostNode(r)
 		}
@@ -157,7 +161,8 @@ func (c *Core) step(r *Rollout) {
 		if r.Confirmed {
 			r.Phase = Done
 		} else if report := c.reportOf(c.cfg.Self, r.Subject); report.answers(r) {
-			r.Phase, r.Text = Done, report.Error
+			r.Phase = Done
+			r.Text = report.Error
 			r.takeOutput(c.cfg.Self, report)
 		}
 	}
@@ -165,7 +170,11 @@ func (c *Core) step(r *Rollout) {
 
 // withdraw begins the rollback. The culprit is the node that has caused it, if any.
 func (r *Rollout) withdraw(culprit, reason string) {
-	r.Phase, r.Stage, r.Culprit, r.Text, r.Failing = Reverting, InTurn, culprit, reason, nil
+	r.Phase = Reverting
+	r.Stage = InTurn
+	r.Culprit = culprit
+	r.Text = reason
+	r.Failing = nil
 }
 
 // takeOutput adds the notes and the failing processes of a report. It leaves the former slices unchanged, because
@@ -327,7 +336,8 @@ func (c *Core) endRollback(r *Rollout) {
 			r.addStuck(c.cfg.Self, report.Error)
 		}
 	}
-	r.Phase, r.Stage = Back, InTurn
+	r.Phase = Back
+	r.Stage = InTurn
 	if r.Stuck != "" {
 		r.Phase = Failed
 	}

@@ -140,14 +140,16 @@ func (c *Core) work() {
 	for _, subject := range c.subjects() {
 		r, h := c.rollouts[subject], c.holdings[subject]
 		if task, runs := c.tasks[subject]; runs {
-			if task.Action.isCancellable() && (task.Rollout.ID != r.ID || task.Rollout.Phase != r.Phase) && !slices.Contains(c.out.Cancel, subject) {
+			if task.Action.isCancellable() && (task.Rollout.ID != r.ID || task.Rollout.Phase != r.Phase) &&
+				!slices.Contains(c.out.Cancel, subject) {
 				c.out.Cancel = append(c.out.Cancel, subject)
 			}
 			continue
 		}
 		action, version := c.catchUp(r, h)
 		if action == 0 && c.ready {
-			action, version = c.duty(r, h), r.To
+			action = c.duty(r, h)
+			version = r.To
 		}
 		switch {
 		case action != 0 && !c.paused:
@@ -221,7 +223,8 @@ func (c *Core) start(t Task) {
 	h.Unsure = t.Action == Undo || t.Action == Adopt
 	h.Untidy = h.Untidy || t.Action <= Try || t.Action == Adopt
 	c.tasks[r.Subject], c.holdings[r.Subject] = t, h
-	c.out.Start, c.out.Save = append(c.out.Start, t), true
+	c.out.Start = append(c.out.Start, t)
+	c.out.Save = true
 }
 
 // Finished says that the task of a subject has ended.
@@ -232,9 +235,11 @@ func (c *Core) Finished(subject Subject, o Outcome) {
 	h.Unsure = false
 	switch t.Action {
 	case Try:
-		h.Trial, h.Since = &Trial{Rollout: r.ID, Version: t.Version, Good: o.Err == nil}, o.Time
+		h.Trial = &Trial{Rollout: r.ID, Version: t.Version, Good: o.Err == nil}
+		h.Since = o.Time
 	case Undo:
-		h.Trial, h.Since = nil, o.Time
+		h.Trial = nil
+		h.Since = o.Time
 		if errors.Is(o.Err, ErrUnchanged) {
 			h.Repair = true
 			h.fallBehind(r.ID, o.Err)
@@ -250,7 +255,8 @@ func (c *Core) Finished(subject Subject, o Outcome) {
 		h.Since = o.Time
 		defer c.Retry() // a section may have moved from this set to one that was refused for it
 	case Tidy:
-		h.Kept, h.Untidy = o.Kept, false
+		h.Kept = o.Kept
+		h.Untidy = false
 	}
 	c.holdings[subject], c.out.Save = h, true
 	if h.Behind != wasBehind {
@@ -282,7 +288,11 @@ func (h *Holding) fallBehind(of ID, err error) {
 }
 
 func (h *Holding) settle(v Version) {
-	h.Settled, h.Trial, h.Behind, h.Repair, h.Retries = v, nil, "", false, false
+	h.Settled = v
+	h.Trial = nil
+	h.Behind = ""
+	h.Repair = false
+	h.Retries = false
 	h.Kept = slices.DeleteFunc(slices.Clone(h.Kept), func(kept Version) bool { return kept.Number == v.Number })
 	if v.Number > 0 {
 		h.Kept = append(h.Kept, v)
@@ -291,7 +301,14 @@ func (h *Holding) settle(v Version) {
 
 // report stores the result of this node's part in the present stage, and sends it to the Master.
 func (c *Core) report(r *Rollout, h Holding, o Outcome) {
-	h.Report = Report{Rollout: r.ID, Phase: r.Phase, Stage: r.Stage, Notes: o.Notes, Failing: o.Failing, Judged: o.Judged}
+	h.Report = Report{
+		Rollout: r.ID,
+		Phase:   r.Phase,
+		Stage:   r.Stage,
+		Notes:   o.Notes,
+		Failing: o.Failing,
+		Judged:  o.Judged,
+	}
 	if o.Err != nil {
 		h.Report.Error = o.Err.Error()
 	}

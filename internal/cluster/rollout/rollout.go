@@ -93,7 +93,8 @@ type ID struct {
 }
 
 func (id ID) compare(other ID) int {
-	return cmp.Or(cmp.Compare(id.Serial, other.Serial), cmp.Compare(id.Began, other.Began), cmp.Compare(id.Master, other.Master))
+	return cmp.Or(cmp.Compare(id.Serial, other.Serial), cmp.Compare(id.Began, other.Began),
+		cmp.Compare(id.Master, other.Master))
 }
 
 // Phase is how far a roll-out is. The numbers are stored. Their order settles a disagreement of two Masters: going back wins over going on, but not
@@ -252,5 +253,6 @@ func (r *Rollout) valid() bool {
 
 // reverts reports whether a node has to be back at the former version by now.
 func (r *Rollout) reverts(node string) bool {
-	return r.Phase == Back || r.Phase == Failed || r.Phase == Reverting && slices.Index(r.Nodes, node) >= r.Turn-r.Undone-1
+	return r.Phase == Back || r.Phase == Failed ||
+		r.Phase == Reverting && slices.Index(r.Nodes, node) >= r.Turn-r.Undone-1
 }

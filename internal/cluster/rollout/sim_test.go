@@ -73,13 +73,37 @@ func play(seed uint64) *world {
 func TestPlanted(t *testing.T) {
 	const master, node = "internal/cluster/rollout/master.go", "internal/cluster/rollout/node.go"
 	planttest.Find(t, []planttest.Bug{
-		{Fault: "a lost node is waited for", File: master, Cure: "case !c.isUp(node):", Without: "case false:", Test: "TestLoss", Violation: "another end"},
+		{
+			Fault:     "a lost node is waited for",
+			File:      master,
+			Cure:      "case !c.isUp(node):",
+			Without:   "case false:",
+			Test:      "TestLoss",
+			Violation: "another end",
+		},
 		{Fault: "a task that was cut short counts as good", File: node, Cure: ", Error: interrupted}", Without: "}",
 			Violation: "is complete, but was good on"},
-		{Fault: "a task that was cut short is repeated", File: node, Cure: "h.Report = Report{Rollout: r.ID, Phase: r.Phase, Error: interrupted}", Without: "_ = r",
-			Violation: "runs twice"},
-		{Fault: "late news replaces a later report", File: "internal/cluster/rollout/core.go", Cure: " && report.supersedes(c.reports[n.From][subject])",
-			Without: "", Violation: "does not end"},
-		{Fault: "a node trusts a change that was cut short", File: node, Cure: "case h.Unsure:", Without: "case false:", Seeds: "5000", Violation: "stays at"},
+		{
+			Fault:     "a task that was cut short is repeated",
+			File:      node,
+			Cure:      "h.Report = Report{Rollout: r.ID, Phase: r.Phase, Error: interrupted}",
+			Without:   "_ = r",
+			Violation: "runs twice",
+		},
+		{
+			Fault:     "late news replaces a later report",
+			File:      "internal/cluster/rollout/core.go",
+			Cure:      " && report.supersedes(c.reports[n.From][subject])",
+			Without:   "",
+			Violation: "does not end",
+		},
+		{
+			Fault:     "a node trusts a change that was cut short",
+			File:      node,
+			Cure:      "case h.Unsure:",
+			Without:   "case false:",
+			Seeds:     "5000",
+			Violation: "stays at",
+		},
 	})
 }

@@ -64,7 +64,8 @@ func TestNewestGoesBackFirst(t *testing.T) {
 	stories(t, 4, func(s *story) {
 		s.begin("n1", 1, "n3")
 		r := s.want("n4", "back", "n1:2 n2:2 n3:2 n3:1 n2:1 n1:1")
-		want := []string{"set 2 goes to n1, n2, n3, n4", "n1: changing", "n1: good", "n2: changing", "n2: good", "n3: changing", "n3: web is FATAL",
+		want := []string{"set 2 goes to n1, n2, n3, n4", "n1: changing", "n1: good", "n2: changing", "n2: good",
+			"n3: changing", "n3: web is FATAL",
 			"n3: going back", "n2: going back", "n1: going back", "set 2 is withdrawn; set 1 is in use"}
 		if !slices.Equal(r.Lines(), want) {
 			t.Errorf("lines: %q", r.Lines())
@@ -169,7 +170,8 @@ func TestTwoUsers(t *testing.T) {
 		if r := s.want("n3", "back", "n1:2 n2:2 n2:1 n1:1"); r.Text != "--back was asked for by bob" {
 			t.Error(r.Text)
 		}
-		if _, err := n1.core.Begin(Order{Subject: mainSet, Nodes: []string{"n1"}}, planned, time.Time{}); !errors.Is(err, ErrOvertaken) {
+		if _, err := n1.core.Begin(Order{Subject: mainSet, Nodes: []string{"n1"}}, planned,
+			time.Time{}); !errors.Is(err, ErrOvertaken) {
 			t.Errorf("an order with an old plan: %v", err)
 		}
 	})

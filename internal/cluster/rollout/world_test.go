@@ -56,10 +56,22 @@ type running struct {
 }
 
 func newWorld(seed uint64, size int) *world {
-	w := &world{rand: rand.New(rand.NewPCG(seed, 7)), side: map[string]bool{}, bad: map[string]string{}, tried: map[string][]string{}, migrated: map[string]bool{},
-		check: func(*host, Task) {}}
+	w := &world{
+		rand:     rand.New(rand.NewPCG(seed, 7)),
+		side:     map[string]bool{},
+		bad:      map[string]string{},
+		tried:    map[string][]string{},
+		migrated: map[string]bool{},
+		check:    func(*host, Task) {},
+	}
 	for i := range size {
-		w.nodes = append(w.nodes, &host{name: fmt.Sprint("n", i+1), takes: true, disk: []byte("{}"), uses: map[Subject]Version{}, prepared: map[string]bool{}})
+		w.nodes = append(w.nodes, &host{
+			name:     fmt.Sprint("n", i+1),
+			takes:    true,
+			disk:     []byte("{}"),
+			uses:     map[Subject]Version{},
+			prepared: map[string]bool{},
+		})
 	}
 	for _, h := range w.nodes {
 		w.boot(h)
@@ -110,7 +122,11 @@ func (w *world) boot(h *host) {
 	if err := json.Unmarshal(h.disk, &saved); err != nil {
 		panic(err)
 	}
-	cfg := Config{Self: h.name, NewID: func() string { return fmt.Sprint(w.rand.Uint64()) }, Takes: func(Subject) bool { return h.takes }}
+	cfg := Config{
+		Self:  h.name,
+		NewID: func() string { return fmt.Sprint(w.rand.Uint64()) },
+		Takes: func(Subject) bool { return h.takes },
+	}
 	cfg.IsAlone, cfg.Upgraded = func() bool { return h.isAlone }, h.isUpgraded
 	for _, other := range w.nodes {
 		if other != h {
@@ -173,7 +189,9 @@ func (w *world) carryOut(h *host) {
 		h.tasks[subject].cancel()
 	}
 	for _, r := range h.core.Saved().Rollouts {
-		if r.Phase >= Settling && slices.ContainsFunc(r.Nodes, func(node string) bool { return !slices.Contains(w.tried[r.To.Sum], node) }) {
+		if r.Phase >= Settling && slices.ContainsFunc(r.Nodes, func(node string) bool {
+			return !slices.Contains(w.tried[r.To.Sum], node)
+		}) {
 			w.violate("%s is complete, but was good on %v only", r.Subject.Title(r.To), w.tried[r.To.Sum])
 		}
 	}
@@ -244,7 +262,12 @@ func (w *world) start(h *host, t Task) {
 
 // order plans a new version for the nodes that a node sees, and gives it to that node at once.
 func (w *world) order(h *host, subject Subject, parallel int, bad string) (Rollout, error) {
-	o := Order{Subject: subject, To: Version{Sum: fmt.Sprint("sum", len(w.bad))}, Parallel: parallel, Soak: 2 * time.Second}
+	o := Order{
+		Subject:  subject,
+		To:       Version{Sum: fmt.Sprint("sum", len(w.bad))},
+		Parallel: parallel,
+		Soak:     2 * time.Second,
+	}
 	o.HasScope = true
 	w.bad[o.To.Sum] = bad
 	for _, other := range w.nodes {
