@@ -5,130 +5,146 @@ import (
 	"slices"
 )
 
-// Config describes the node of a Core.
+// Config describes the node that a Core runs on. Nodes are named by their nicknames.
 type Config struct {
 	Self string
-	// Peers are the other nodes of supvisors_list. With Discovery, there may be more.
+	// Peers lists the other nodes in supvisors_list. If Discovery is set, further nodes may join.
 	Peers     []string
 	Discovery bool
-	// Takes reports whether the node takes versions of a subject.
+	// Accepts reports whether this node is configured to receive versions of the given subject.
 	Takes func(Subject) bool
-	// IsAlone reports whether the node is outside any cluster. Nil means that it never is.
+	// IsStandalone reports whether the node runs without a cluster. A nil function means that it never does.
 	IsAlone func() bool
 	// NewID returns a new random string.
 	NewID func() string
-	// Upgraded is true after an upgrade in place. The node then repeats an interrupted Prepare or Try.
+	// Upgraded is true after an in-place upgrade of the daemon. The node then repeats a Prepare or Try task
+	// that the upgrade interrupted.
 	Upgraded bool
 }
 
-// Saved is what a node keeps on its disk.
+// Saved is the roll-out state that a node persists on disk.
 type Saved struct {
 	Rollouts []Rollout           `json:"rollouts"`
 	Holdings map[Subject]Holding `json:"holdings"`
 	Identity Identity            `json:"identity,omitzero"`
 }
 
-// News is all that a node tells another one. It replaces all earlier news, so it may be lost, repeated or late.
+// Update is the only message that nodes exchange about roll-outs. Each update carries the sender's full state
+// and replaces all earlier updates, so it is safe to lose, duplicate or delay one.
 type News struct {
-	From     string             `json:"from"`
-	Asks     bool               `json:"asks,omitempty"`     // for the news of the receiver
-	Informed bool               `json:"informed,omitempty"` // the sender has caught up with the cluster
+	From string `json:"from"`
+	// WantsReply asks the receiver to send its own update in return.
+	Asks bool `json:"asks,omitempty"`
+	// IsSynced is true if the sender has caught up with the cluster's roll-out state.
+	Informed bool               `json:"informed,omitempty"`
 	Rollouts []Rollout          `json:"rollouts,omitempty"`
 	Reports  map[Subject]Report `json:"reports,omitempty"`
 
-	// Run is a random name for one run of the sender, and Seq counts its news in that run.
+	// Run is a random ID that changes whenever the sender restarts. Seq numbers the updates within one run.
 	Run      string   `json:"run,omitempty"`
 	Seq      int      `json:"seq,omitempty"`
 	Identity Identity `json:"identity,omitzero"`
-	// OwnRollouts replaces Rollouts if the receiver may belong to another cluster. Earlier releases would merge
-	// Rollouts without looking at the identity, and they ignore this field.
+	// OwnRollouts is sent instead of Rollouts if the receiver may belong to another cluster. Older daemons
+	// would merge Rollouts without checking the cluster identity, but they ignore this field.
 	OwnRollouts []Rollout `json:"own_rollouts,omitempty"`
-	// KnowsStages is false for earlier releases, which do not answer in the stage Confirming.
+	// KnowsStages is false if the sender is an older daemon, which sends no report in the stage Confirming.
 	KnowsStages bool `json:"knows_stages,omitempty"`
-	// Behind says why the sender does not have the complete version of a subject.
+	// Behind holds, for each subject, the reason why the sender lacks the latest complete version.
 	Behind map[Subject]string `json:"behind,omitempty"`
 }
 
-// Effects is what the driver has to do, in this order.
+// Effects lists the actions that the driver must perform, in the order of the fields.
 type Effects struct {
-	Save   bool     // write Saved to the disk
-	Tell   []string // send News to these nodes, and retry while they are up
-	Start  []Task
-	Cancel []Subject // end their tasks early; Finished follows as usual
+	// Save asks the driver to write the result of Core.Saved to disk.
+	Save bool
+	// Notify lists the nodes that need an Update. The driver retries for as long as a node is up.
+	Tell  []string
+	Start []Task
+	// Cancel lists the subjects whose running task must end early. The driver still calls Finished for them.
+	Cancel []Subject
 }
 
-// Core is the part that one node has in all roll-outs. The driver calls a method for each event, and then Effects.
+// Core is the roll-out state machine of one node. The driver calls one method for each event, and then calls
+// Effects to learn what to do. A Core is not safe for concurrent use.
 type Core struct {
-	cfg      Config
-	rollouts map[Subject]*Rollout
-	holdings map[Subject]Holding
-	tasks    map[Subject]Task // that run
-	resumed  map[Subject]bool // subjects whose Try an upgrade in place has interrupted
+	cfg         Config
+	rollouts    map[Subject]*Rollout
+	inventories map[Subject]Holding
+	// tasks holds the running task of each subject.
+	tasks map[Subject]Task
+	// resumed marks the subjects whose Prepare or Try task was interrupted by an in-place upgrade.
+	resumed  map[Subject]bool
 	identity Identity
 	paused   bool
-	run      string // see News.Run
-	sent     int
+	// run is this node's value for Update.Run, and sent counts the updates that it has sent.
+	run  string
+	sent int
 
-	master   string
-	up       map[string]bool
-	heard    map[string]bool // since they came up, and since this node became the Master
-	unable   map[string]bool // their release knows no roll-outs
-	reports  map[string]map[Subject]Report
-	informed bool
-	ready    bool
+	master string
+	up     map[string]bool
+	// received marks the nodes that have sent an update since they came up and since this node became the
+	// Master.
+	received map[string]bool
+	// unsupported marks the nodes whose daemon is too old to support roll-outs.
+	unsupported map[string]bool
+	reports     map[string]map[Subject]Report
+	isSynced    bool
+	ready       bool
 
-	// news has the latest news of each node.
-	news map[string]News
-	// foreign has the nodes whose latest news was not merged, because they have another identity.
+	// updates holds the latest update from each node.
+	updates map[string]News
+	// foreign marks the nodes whose latest update was not merged because they have a different cluster
+	// identity.
 	foreign map[string]bool
 
 	out Effects
 }
 
-// New returns the core of a node that starts.
+// New returns the Core for a starting node, initialized from the state that the node saved on disk.
 func New(cfg Config, saved Saved) *Core {
 	c := &Core{
-		cfg:      cfg,
-		rollouts: map[Subject]*Rollout{},
-		holdings: map[Subject]Holding{},
-		tasks:    map[Subject]Task{},
-		heard:    map[string]bool{},
-		unable:   map[string]bool{},
-		reports:  map[string]map[Subject]Report{},
-		resumed:  map[Subject]bool{},
-		identity: saved.Identity,
-		run:      cfg.NewID(),
-		news:     map[string]News{},
-		foreign:  map[string]bool{},
+		cfg:         cfg,
+		rollouts:    map[Subject]*Rollout{},
+		inventories: map[Subject]Holding{},
+		tasks:       map[Subject]Task{},
+		received:    map[string]bool{},
+		unsupported: map[string]bool{},
+		reports:     map[string]map[Subject]Report{},
+		resumed:     map[Subject]bool{},
+		identity:    saved.Identity,
+		run:         cfg.NewID(),
+		updates:     map[string]News{},
+		foreign:     map[string]bool{},
 	}
 	for _, r := range saved.Rollouts {
 		c.merge(r)
 	}
-	for subject, h := range saved.Holdings {
-		h.Behind = ""
-		if cfg.Upgraded && h.Report.Error == interrupted && h.Report.Phase != Migrating {
-			h.Report = Report{}
+	for subject, inventory := range saved.Holdings {
+		inventory.Behind = ""
+		if cfg.Upgraded && inventory.Report.Error == interrupted && inventory.Report.Phase != Migrating {
+			inventory.Report = Report{}
 			c.resumed[subject] = true
 		}
-		c.holdings[subject] = h
+		c.inventories[subject] = inventory
 	}
 	c.out = Effects{}
 	return c
 }
 
-// Saved returns the state for the disk. It shares nothing that will change.
+// Saved returns a snapshot of the state to persist. Later calls on the Core do not modify the snapshot.
 func (c *Core) Saved() Saved {
-	s := Saved{Holdings: maps.Clone(c.holdings), Identity: c.identity}
+	s := Saved{Holdings: maps.Clone(c.inventories), Identity: c.identity}
 	for _, subject := range c.subjects() {
 		s.Rollouts = append(s.Rollouts, *c.rollouts[subject])
 	}
 	return s
 }
 
-// Ready reports whether the node has caught up since its start, so that it may start programs.
+// Ready reports whether the node has caught up with the cluster's versions since it started. The node must not
+// start programs before that.
 func (c *Core) Ready() bool { return c.ready }
 
-// Pause sets whether the node holds back new tasks. Those that run continue.
+// Pause suspends or resumes the start of new tasks. Running tasks are not affected.
 func (c *Core) Pause(paused bool) { c.paused = paused }
 
 // Running returns the tasks that have started and not finished, ordered by subject.
@@ -140,14 +156,15 @@ func (c *Core) Running() []Task {
 	return tasks
 }
 
-// NodesBehind returns, by subject and nick, why other nodes that are up do not have the complete version.
+// NodesBehind returns the reasons why live peers lack the latest complete version, keyed by subject and then by
+// node nickname.
 func (c *Core) NodesBehind() map[Subject]map[string]string {
 	behind := map[Subject]map[string]string{}
 	for node := range c.up {
 		if c.foreign[node] {
 			continue
 		}
-		for subject, reason := range c.news[node].Behind {
+		for subject, reason := range c.updates[node].Behind {
 			if behind[subject] == nil {
 				behind[subject] = map[string]string{}
 			}
@@ -157,7 +174,7 @@ func (c *Core) NodesBehind() map[Subject]map[string]string {
 	return behind
 }
 
-// See brings the Master, "" for none, and the other nodes that are up.
+// SetMembers sets the current Master ("" if there is none) and the list of other nodes that are up.
 func (c *Core) See(master string, up []string) {
 	elected := master == c.cfg.Self && c.master != master
 	before := c.up
@@ -165,28 +182,28 @@ func (c *Core) See(master string, up []string) {
 	for _, node := range up {
 		c.up[node] = true
 		if !before[node] || elected {
-			delete(c.heard, node)
-			c.tell(node)
+			delete(c.received, node)
+			c.notify(node)
 		}
 		if !before[node] {
-			c.retry(func(h Holding) bool { return h.Lacks })
+			c.retry(func(inventory Holding) bool { return inventory.Lacks })
 		}
 	}
 	if master != c.master {
 		c.master = master
-		c.tell(master)
+		c.notify(master)
 	}
 }
 
-// NewsFor returns what a node has to hear now.
+// UpdateFor builds the update to send to the given node.
 func (c *Core) NewsFor(node string) News {
 	c.sent++
 	n := News{
 		From:        c.cfg.Self,
 		Run:         c.run,
 		Seq:         c.sent,
-		Asks:        !c.heard[node],
-		Informed:    c.informed,
+		Asks:        !c.received[node],
+		Informed:    c.isSynced,
 		Rollouts:    c.Saved().Rollouts,
 		Reports:     map[Subject]Report{},
 		Identity:    c.identity,
@@ -196,40 +213,41 @@ func (c *Core) NewsFor(node string) News {
 	if c.hidesRolloutsFrom(node) {
 		n.Rollouts, n.OwnRollouts = nil, n.Rollouts
 	}
-	for subject, h := range c.holdings {
+	for subject, inventory := range c.inventories {
 		n.Reports[subject] = c.reportOf(c.cfg.Self, subject)
-		if h.Behind != "" {
-			n.Behind[subject] = h.Behind
+		if inventory.Behind != "" {
+			n.Behind[subject] = inventory.Behind
 		}
 	}
 	return n
 }
 
-// Hear brings the news of another node.
+// Receive handles an update from another node.
 func (c *Core) Hear(n News) {
-	hid := c.hidesRolloutsFrom(n.From)
+	wasHiding := c.hidesRolloutsFrom(n.From)
 	n.Rollouts = slices.Concat(n.Rollouts, n.OwnRollouts)
 	n.OwnRollouts = nil
-	if known := c.news[n.From]; n.Run != known.Run || n.Seq >= known.Seq { // otherwise it was overtaken
-		c.news[n.From] = n
+	// Ignore an update that arrives after a newer update from the same run of the sender.
+	if known := c.updates[n.From]; n.Run != known.Run || n.Seq >= known.Seq {
+		c.updates[n.From] = n
 	}
-	c.heard[n.From] = true
-	delete(c.unable, n.From)
-	c.absorb(c.news[n.From])
-	if n.Asks || hid && !c.hidesRolloutsFrom(n.From) {
-		c.tell(n.From)
+	c.received[n.From] = true
+	delete(c.unsupported, n.From)
+	c.mergeUpdate(c.updates[n.From])
+	if n.Asks || wasHiding && !c.hidesRolloutsFrom(n.From) {
+		c.notify(n.From)
 	}
 }
 
-// absorb merges the roll-outs and reports of a node, unless the node belongs to another cluster.
-func (c *Core) absorb(n News) {
-	if !c.isRelated(n) {
+// mergeUpdate merges the roll-outs and reports in an update, unless its sender belongs to another cluster.
+func (c *Core) mergeUpdate(n News) {
+	if !c.isSameCluster(n) {
 		c.foreign[n.From] = true
 		return
 	}
 	delete(c.foreign, n.From)
-	c.shareIdentity(n.Identity)
-	c.informed = c.informed || n.Informed
+	c.mergeIdentity(n.Identity)
+	c.isSynced = c.isSynced || n.Informed
 	for _, r := range n.Rollouts {
 		c.merge(r)
 	}
@@ -244,20 +262,23 @@ func (c *Core) absorb(n News) {
 	}
 }
 
-// Unable says that a node runs a release without roll-outs.
-func (c *Core) Unable(node string) { c.heard[node], c.unable[node] = true, true }
+// MarkUnsupported records that a node runs a daemon version without support for roll-outs.
+func (c *Core) Unable(node string) {
+	c.received[node] = true
+	c.unsupported[node] = true
+}
 
-// StopWaiting ends the wait for other nodes after the start.
-func (c *Core) StopWaiting() { c.informed = true }
+// StopWaiting makes a freshly started node proceed without waiting any longer for updates from its peers.
+func (c *Core) StopWaiting() { c.isSynced = true }
 
-// Effects decides what follows from the events so far.
+// Effects advances all roll-outs as far as possible and returns the pending actions for the driver.
 func (c *Core) Effects() Effects {
-	c.settleIdentity()
-	c.informed = c.informed || !c.cfg.Discovery &&
-		!slices.ContainsFunc(c.cfg.Peers, func(node string) bool { return !c.heard[node] })
+	c.reconcileIdentity()
+	c.isSynced = c.isSynced || !c.cfg.Discovery &&
+		!slices.ContainsFunc(c.cfg.Peers, func(node string) bool { return !c.received[node] })
 	for moved := true; moved; {
-		c.work()
-		moved = c.lead()
+		c.scheduleTasks()
+		moved = c.advanceRollouts()
 	}
 	out := c.out
 	c.out = Effects{}
@@ -266,31 +287,34 @@ func (c *Core) Effects() Effects {
 
 func (c *Core) subjects() []Subject { return slices.Sorted(maps.Keys(c.rollouts)) }
 
-// merge keeps the later state of a subject. The Master passes it on to all nodes, any other node to the Master.
+// merge stores r if it is valid and newer than the known roll-out state of its subject, and then propagates the
+// change to other nodes.
 func (c *Core) merge(r Rollout) {
-	if known := c.rollouts[r.Subject]; !r.valid() || known != nil && r.compare(known) <= 0 {
+	if known := c.rollouts[r.Subject]; !r.isValid() || known != nil && r.compare(known) <= 0 {
 		return
 	}
-	c.rollouts[r.Subject], c.out.Save = &r, true
-	c.spread()
+	c.rollouts[r.Subject] = &r
+	c.out.Save = true
+	c.propagate()
 }
 
-// spread passes a change on: from the Master to all nodes, and from any other node to the Master.
-func (c *Core) spread() {
+// propagate schedules updates after a state change. The Master notifies all nodes, and any other node notifies
+// the Master.
+func (c *Core) propagate() {
 	if c.master != c.cfg.Self {
-		c.tell(c.master)
+		c.notify(c.master)
 		return
 	}
-	c.tellAll()
+	c.notifyAll()
 }
 
-func (c *Core) tellAll() {
+func (c *Core) notifyAll() {
 	for _, node := range slices.Sorted(maps.Keys(c.up)) {
-		c.tell(node)
+		c.notify(node)
 	}
 }
 
-func (c *Core) tell(node string) {
+func (c *Core) notify(node string) {
 	if node != "" && node != c.cfg.Self && !slices.Contains(c.out.Tell, node) {
 		c.out.Tell = append(c.out.Tell, node)
 	}

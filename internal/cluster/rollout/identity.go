@@ -5,47 +5,50 @@ import (
 	"slices"
 )
 
-// Identity says which cluster the roll-outs of a node belong to. Nodes merge roll-outs only within one cluster, so a
-// machine that was tested elsewhere cannot overwrite the cluster that it joins.
+// Identity identifies the cluster that a node's roll-outs belong to. Nodes merge roll-outs only within one
+// cluster, so a machine that was tested elsewhere cannot overwrite the state of the cluster that it joins.
 //
-// The ID is empty on a new node, on a node with an earlier release, and after an upgrade until the Master creates one.
+// The ID is empty on a new node, on a node that runs an older daemon, and after a daemon upgrade until the
+// Master creates an ID.
 type Identity struct {
 	ID string `json:"id,omitempty"`
 	// Shared is true once another node was seen with this ID.
 	Shared bool `json:"shared,omitempty"`
-	// Alone is true if the node created the ID outside any cluster, and has not shared it since.
+	// Standalone is true if the node created the ID while it ran without a cluster, and has not shared the ID
+	// since.
 	Alone bool `json:"alone,omitempty"`
 }
 
-// Strangers returns the nicks of the nodes that are up and keep the roll-outs of another cluster, in order.
+// ForeignNodes returns the sorted nicknames of the live nodes that hold the roll-outs of another cluster.
 func (c *Core) Strangers() []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(c.foreign)), func(node string) bool {
-		return !c.up[node] || !c.isStranger(node)
+		return !c.up[node] || !c.isForeign(node)
 	})
 }
 
-// isStranger reports whether a node has another identity and is not about to give it up.
-func (c *Core) isStranger(node string) bool {
-	n := c.news[node]
+// isForeign reports whether a node has a different cluster identity and is expected to keep it.
+func (c *Core) isForeign(node string) bool {
+	n := c.updates[node]
 	isNew := len(n.Rollouts) == 0 && (!n.Identity.Shared || len(c.rollouts) == 0)
 	return c.foreign[node] && !isNew
 }
 
-// hidesRolloutsFrom reports whether the roll-outs of this node could overwrite those of another cluster on a node
-// with an earlier release.
+// hidesRolloutsFrom reports whether this node must send its roll-outs in Update.OwnRollouts. That is the case
+// if the receiver may belong to another cluster, whose state an older daemon would overwrite.
 func (c *Core) hidesRolloutsFrom(node string) bool {
-	n, isKnown := c.news[node]
-	return c.isStranger(node) || c.identity.Alone && (!isKnown || len(n.Rollouts) > 0)
+	n, isKnown := c.updates[node]
+	return c.isForeign(node) || c.identity.Alone && (!isKnown || len(n.Rollouts) > 0)
 }
 
-// isRelated reports whether the sender of some news belongs to the same cluster as this node.
-func (c *Core) isRelated(n News) bool {
+// isSameCluster reports whether the sender of an update belongs to the same cluster as this node.
+func (c *Core) isSameCluster(n News) bool {
 	mine, theirs := c.identity, n.Identity
 	switch {
 	case mine.ID != "" && mine.ID == theirs.ID:
 		return true
 	case mine.ID == "" && len(c.rollouts) == 0:
-		return theirs.ID == "" // otherwise settleIdentity decides
+		// If the sender has an ID, reconcileIdentity decides whether this new node adopts that ID.
+		return theirs.ID == ""
 	case theirs.ID == "" && len(n.Rollouts) == 0:
 		return true
 	case mine.Alone || theirs.Alone || len(c.rollouts) == 0 || len(n.Rollouts) == 0:
@@ -55,11 +58,12 @@ func (c *Core) isRelated(n News) bool {
 	case mine.ID != "" && theirs.ID != "":
 		return false
 	}
-	// One side has roll-outs from before identities existed. They count unless that side made them alone.
-	return (mine.ID != "" || !ranAlone(c.Saved().Rollouts)) && (theirs.ID != "" || !ranAlone(n.Rollouts))
+	// One side has roll-outs that predate cluster identities. They are accepted unless a single node made all
+	// of them on its own.
+	return (mine.ID != "" || !ranStandalone(c.Saved().Rollouts)) && (theirs.ID != "" || !ranStandalone(n.Rollouts))
 }
 
-// sharesRolloutWith reports whether this node and the sender of some news both know one roll-out.
+// sharesRolloutWith reports whether this node and the sender of an update have a roll-out in common.
 func (c *Core) sharesRolloutWith(n News) bool {
 	return slices.ContainsFunc(n.Rollouts, func(theirs Rollout) bool {
 		mine := c.rollouts[theirs.Subject]
@@ -68,16 +72,16 @@ func (c *Core) sharesRolloutWith(n News) bool {
 	})
 }
 
-// ranAlone reports whether the roll-outs that a node keeps involve no second node.
-func ranAlone(rollouts []Rollout) bool {
+// ranStandalone reports whether all the given roll-outs involved only one and the same node.
+func ranStandalone(rollouts []Rollout) bool {
 	return !slices.ContainsFunc(rollouts, func(r Rollout) bool {
 		return len(r.Nodes) != 1 || r.Nodes[0] != r.ID.Master || r.ID.Master != rollouts[0].ID.Master
 	})
 }
 
-// shareIdentity takes the identity of a related node into account. If an upgrade has given one cluster two IDs, the
-// smaller one wins.
-func (c *Core) shareIdentity(theirs Identity) {
+// mergeIdentity merges the identity of a node from the same cluster into the local identity. If a daemon
+// upgrade has left one cluster with two IDs, the smaller ID wins.
+func (c *Core) mergeIdentity(theirs Identity) {
 	if theirs.ID != "" && (c.identity.ID == "" || theirs.ID <= c.identity.ID) {
 		c.setIdentity(Identity{ID: theirs.ID, Shared: true})
 	}
@@ -89,31 +93,32 @@ func (c *Core) setIdentity(id Identity) {
 	}
 	c.identity = id
 	c.out.Save = true
-	c.spread()
+	c.propagate()
 	for _, node := range slices.Sorted(maps.Keys(c.foreign)) {
-		c.tell(node)
-		c.absorb(c.news[node])
+		c.notify(node)
+		c.mergeUpdate(c.updates[node])
 	}
 }
 
-// claimIdentity gives the node the identity that a new roll-out belongs to. A former member of a cluster gets a new
-// one outside it, so that the cluster does not take these roll-outs when the node returns.
-func (c *Core) claimIdentity() {
-	isAlone := c.cfg.IsAlone != nil && c.cfg.IsAlone()
-	if c.identity.ID == "" || isAlone && !c.identity.Alone {
-		c.setIdentity(Identity{ID: c.cfg.NewID(), Alone: isAlone})
+// ensureIdentity makes sure that the node has a cluster identity before it starts a roll-out. A former cluster
+// member that runs standalone gets a new identity, so that the cluster does not accept its standalone roll-outs
+// when the node returns.
+func (c *Core) ensureIdentity() {
+	isStandalone := c.cfg.IsAlone != nil && c.cfg.IsAlone()
+	if c.identity.ID == "" || isStandalone && !c.identity.Alone {
+		c.setIdentity(Identity{ID: c.cfg.NewID(), Alone: isStandalone})
 	}
 }
 
-// settleIdentity makes the node follow another cluster if it should. The Master of a cluster without an identity
-// creates one.
-func (c *Core) settleIdentity() {
+// reconcileIdentity switches this node to another cluster's identity if shouldJoin says so. If the cluster has
+// no identity yet and this node is the Master, reconcileIdentity creates one.
+func (c *Core) reconcileIdentity() {
 	if len(c.tasks) == 0 {
 		for _, node := range slices.Sorted(maps.Keys(c.foreign)) {
-			// A node without roll-outs does not watch its peers yet, so it cannot know whether they are up.
+			// A node without roll-outs does not monitor its peers yet, so it cannot know whether they are up.
 			isBlank := c.identity.ID == "" && len(c.rollouts) == 0
-			if c.foreign[node] && (c.up[node] || isBlank) && c.shouldFollow(c.news[node]) {
-				c.follow(c.news[node])
+			if c.foreign[node] && (c.up[node] || isBlank) && c.shouldJoin(c.updates[node]) {
+				c.joinCluster(c.updates[node])
 			}
 		}
 	}
@@ -122,18 +127,19 @@ func (c *Core) settleIdentity() {
 	}
 }
 
-// shouldFollow reports whether this node should give up its identity for that of an unrelated node. It does so only
-// if the other side is clearly the cluster. In all other cases both sides keep their own, and the user decides.
-func (c *Core) shouldFollow(n News) bool {
-	holders, hasCompany := 0, false
+// shouldJoin reports whether this node should give up its cluster identity and adopt that of the update's
+// sender. It returns true only if the sender's side is clearly the real cluster. Otherwise both sides keep
+// their identities, and the user must resolve the conflict.
+func (c *Core) shouldJoin(n News) bool {
+	holders, hasAllies := 0, false
 	for node := range c.up {
-		other, isKnown := c.news[node]
+		other, isKnown := c.updates[node]
 		switch {
 		case !isKnown:
 		case c.foreign[node] && other.Identity.ID == n.Identity.ID:
 			holders++
 		case !c.foreign[node] && len(other.Rollouts) > 0:
-			hasCompany = true
+			hasAllies = true
 		}
 	}
 	switch {
@@ -144,30 +150,31 @@ func (c *Core) shouldFollow(n News) bool {
 	case c.identity.Alone && !n.Identity.Alone:
 		return true
 	}
-	return !hasCompany && 2*holders > 1+max(len(c.up), len(c.cfg.Peers))
+	return !hasAllies && 2*holders > 1+max(len(c.up), len(c.cfg.Peers))
 }
 
-// follow drops the roll-outs of this node, and takes those of another cluster. The versions in use stay until the
-// node adopts the cluster's versions. The node forgets its older versions, so that no rollback can return to them.
-func (c *Core) follow(n News) {
+// joinCluster discards the local roll-outs and adopts the identity and roll-outs of the sender's cluster. The
+// versions in use keep running until the node has installed the cluster's versions. The node forgets its older
+// versions, so that no rollback can return to them.
+func (c *Core) joinCluster(n News) {
 	clear(c.rollouts)
 	clear(c.reports)
-	for subject, h := range c.holdings {
-		h.Kept = nil
-		h.Report = Report{}
-		h.Behind = ""
-		h.Untidy = true
-		c.holdings[subject] = h
+	for subject, inventory := range c.inventories {
+		inventory.Kept = nil
+		inventory.Report = Report{}
+		inventory.Behind = ""
+		inventory.Untidy = true
+		c.inventories[subject] = inventory
 	}
 	c.identity = Identity{ID: n.Identity.ID, Shared: n.Identity.ID != ""}
 	c.out.Save = true
-	c.absorb(n)
-	for _, node := range slices.Sorted(maps.Keys(c.news)) {
+	c.mergeUpdate(n)
+	for _, node := range slices.Sorted(maps.Keys(c.updates)) {
 		if c.foreign[node] {
-			c.tell(node)
+			c.notify(node)
 		}
-		c.absorb(c.news[node])
+		c.mergeUpdate(c.updates[node])
 	}
-	c.tell(n.From)
-	c.spread()
+	c.notify(n.From)
+	c.propagate()
 }

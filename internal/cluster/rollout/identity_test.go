@@ -6,8 +6,9 @@ import (
 	"testing"
 )
 
-// separate moves nodes to the other side of the network. They also forget the nodes that they have heard from.
-func (s *story) separate(nodes ...string) {
+// separate moves nodes to the other side of a network partition. It also reboots them, so that they forget
+// their peers.
+func (s *scenario) separate(nodes ...string) {
 	for _, node := range nodes {
 		s.side[node] = true
 	}
@@ -17,31 +18,32 @@ func (s *story) separate(nodes ...string) {
 	s.run()
 }
 
-// rejoin ends the separation of some nodes, and starts them again as members of the cluster.
-func (s *story) rejoin(nodes ...string) {
+// rejoin heals the partition, and restarts the given nodes as members of the cluster.
+func (s *scenario) rejoin(nodes ...string) {
 	clear(s.side)
 	s.changes = nil
 	for _, node := range nodes {
-		s.host(node).isAlone = false
+		s.host(node).isStandalone = false
 		s.reboot(node)
 	}
 	s.run()
 }
 
-func (s *story) reboot(node string) {
+func (s *scenario) reboot(node string) {
 	s.kill(s.host(node))
 	s.boot(s.host(node))
 }
 
 // wipe replaces the disks of some nodes by empty ones.
-func (s *story) wipe(nodes ...string) {
+func (s *scenario) wipe(nodes ...string) {
 	for _, node := range nodes {
 		s.host(node).disk, s.host(node).uses = []byte("{}"), map[Subject]Version{}
 	}
 }
 
-// dropIdentity makes the disks of some nodes look as if an earlier release had written them.
-func (s *story) dropIdentity(nodes ...string) {
+// dropIdentity removes the cluster identity from the disks of the given nodes, as if an older daemon had
+// written them.
+func (s *scenario) dropIdentity(nodes ...string) {
 	for _, node := range nodes {
 		saved := s.host(node).core.Saved()
 		saved.Identity = Identity{}
@@ -49,16 +51,16 @@ func (s *story) dropIdentity(nodes ...string) {
 	}
 }
 
-// rollOutThrice gives a side of the network more roll-outs than the cluster has had.
-func (s *story) rollOutThrice(master string) {
+// rollOutThrice runs three roll-outs, so that one side of a partition has more roll-outs than the other side.
+func (s *scenario) rollOutThrice(master string) {
 	for range 3 {
 		s.begin(master, 1, "")
 		s.run()
 	}
 }
 
-// wantSum checks that some nodes use the same set.
-func (s *story) wantSum(sum string, nodes ...string) {
+// wantSum checks that the given nodes use the configuration set with this hash.
+func (s *scenario) wantSum(sum string, nodes ...string) {
 	s.t.Helper()
 	for _, node := range nodes {
 		if got := s.host(node).uses[mainSet].Sum; got != sum {
@@ -81,12 +83,12 @@ func TestNewcomerFollowsTheCluster(t *testing.T) {
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
-			stories(t, 3, func(s *story) {
+			runScenarios(t, 3, func(s *scenario) {
 				production := s.host("n2").uses[mainSet].Sum
 				if test.isNew {
 					s.wipe(test.newcomer)
 				}
-				s.host(test.newcomer).isAlone = test.isAlone
+				s.host(test.newcomer).isStandalone = test.isAlone
 				s.separate(test.newcomer)
 				s.rollOutThrice(test.newcomer)
 				if test.isOlder {
@@ -100,14 +102,14 @@ func TestNewcomerFollowsTheCluster(t *testing.T) {
 				if kept := s.host(test.newcomer).core.Saved().Holdings[mainSet].Kept; len(kept) != 1 {
 					t.Errorf("the newcomer keeps %+v for a rollback, want only the cluster's set", kept)
 				}
-				s.checkRest()
+				s.checkIdle()
 			})
 		})
 	}
 }
 
 func TestTwoClustersKeepTheirOwnSets(t *testing.T) {
-	stories(t, 4, func(s *story) {
+	runScenarios(t, 4, func(s *scenario) {
 		production := s.host("n1").uses[mainSet].Sum
 		s.wipe("n3", "n4")
 		s.separate("n3", "n4")
@@ -131,27 +133,28 @@ func TestTwoClustersKeepTheirOwnSets(t *testing.T) {
 }
 
 func TestNewNodesTakeTheSetsOfASingleDaemon(t *testing.T) {
-	stories(t, 3, func(s *story) {
+	runScenarios(t, 3, func(s *scenario) {
 		s.kill(s.host("n1"))
 		s.kill(s.host("n3"))
 		s.wipe("n1", "n2", "n3")
-		s.host("n2").isAlone = true
+		s.host("n2").isStandalone = true
 		s.separate("n2")
 		s.rollOutThrice("n2")
 		want := s.host("n2").uses[mainSet].Sum
 		s.rejoin("n2", "n1", "n3")
 		s.wantSum(want, "n1", "n2", "n3")
-		s.checkRest()
+		s.checkIdle()
 	})
 }
 
 func TestUpgradeGivesAClusterOneIdentity(t *testing.T) {
-	stories(t, 3, func(s *story) {
+	runScenarios(t, 3, func(s *scenario) {
 		s.kill(s.host("n3"))
 		s.run()
 		s.rollOutThrice("n1")
 		want := s.host("n1").uses[mainSet].Sum
-		s.boot(s.host("n3")) // only to read its disk
+		// Boot n3 only so that dropIdentity can read its saved state.
+		s.boot(s.host("n3"))
 		s.dropIdentity("n1", "n2", "n3")
 		s.kill(s.host("n3"))
 		s.rejoin("n1", "n2")

@@ -6,33 +6,41 @@ import (
 	"slices"
 )
 
-// Holding is what a node has of a subject. Its slices and its Trial never change.
+// Inventory describes which versions of a subject a node has. Its slices and its Trial are never modified in
+// place, so copies may share them.
 type Holding struct {
-	Settled Version   `json:"settled"`          // the last complete version that the node has taken
-	Trial   *Trial    `json:"trial,omitempty"`  // is in use in place of Settled
-	Kept    []Version `json:"kept,omitempty"`   // complete versions on the disk, in the order of their last use
-	Since   int64     `json:"since,omitempty"`  // Unix time of the last change
-	Unsure  bool      `json:"unsure,omitempty"` // an Undo or Adopt has not ended, so either version may be in use
-	Untidy  bool      `json:"untidy,omitempty"` // the disk may have versions that are not in Kept
-	Report  Report    `json:"report"`
-	// Repair is true while the disk does not have the version that Settled names.
+	// Committed is the latest complete version that the node has installed.
+	Settled Version `json:"settled"`
+	// Trial, if not nil, is the version that the node runs instead of Committed.
+	Trial *Trial `json:"trial,omitempty"`
+	// Retained lists the complete versions on disk, from the least to the most recently used.
+	Kept []Version `json:"kept,omitempty"`
+	// Since is the Unix time at which the node last changed its version.
+	Since int64 `json:"since,omitempty"`
+	// Unsure is true while a Rollback or Adopt task is unfinished, so either version may be in use.
+	Unsure bool `json:"unsure,omitempty"`
+	// NeedsPrune is true if the disk may hold versions that are not listed in Retained.
+	Untidy bool   `json:"untidy,omitempty"`
+	Report Report `json:"report"`
+	// Repair is true while the Committed version is missing from the disk.
 	Repair bool `json:"repair,omitempty"`
-	// Retries is true if the node may try again to catch up, although Behind is set.
+	// MayRetry is true if the node may try again to catch up, although Behind is set.
 	Retries bool `json:"-"`
-	// Behind says why the node could not take the complete version of the roll-out BehindOf. Lacks means that no node could send it.
+	// Behind is the reason why the node failed to install the complete version of the roll-out BehindOf.
+	// HasNoSource is true if the reason is that no node could send the content.
 	Behind   string `json:"-"`
 	BehindOf ID     `json:"-"`
 	Lacks    bool   `json:"-"`
 }
 
-// Trial is a version that a node uses before all nodes are good.
+// Trial is a version that a node runs tentatively, until all nodes have proved healthy with it.
 type Trial struct {
 	Rollout ID      `json:"rollout"`
 	Version Version `json:"version"`
 	Good    bool    `json:"good,omitempty"`
 }
 
-// InUse returns the version that the programs of the node have.
+// InUse returns the version that the node's programs currently run.
 func (h Holding) InUse() Version {
 	if h.Trial != nil {
 		return h.Trial.Version
@@ -40,30 +48,30 @@ func (h Holding) InUse() Version {
 	return h.Settled
 }
 
-// Report says that a node has done its part in a phase.
+// Report is the result of a node's task in one phase and stage of a roll-out.
 type Report struct {
 	Rollout ID     `json:"rollout"`
 	Phase   Phase  `json:"phase"`
 	Error   string `json:"error,omitempty"`
 	Stage   Stage  `json:"stage,omitempty"`
-	// The Master adds the following fields to those of the same names in the Rollout.
+	// The Master adds Checked, Notes and Failing to the Rollout fields of the same names.
 	Judged  int      `json:"judged,omitempty"`
 	Notes   []string `json:"notes,omitempty"`
 	Failing []string `json:"failing,omitempty"`
 }
 
-// answers reports whether the report is about the present phase and stage of a roll-out.
-func (p Report) answers(r *Rollout) bool {
+// isCurrent reports whether the report belongs to the current phase and stage of the roll-out.
+func (p Report) isCurrent(r *Rollout) bool {
 	return p.Rollout == r.ID && p.Phase == r.Phase && p.Stage == r.Stage
 }
 
-// covers reports whether the report is about the present phase and stage of a roll-out, or a later one.
+// covers reports whether the report belongs to the current phase and stage of the roll-out, or to a later one.
 func (p Report) covers(r *Rollout) bool {
 	return p.Rollout == r.ID && cmp.Or(cmp.Compare(p.Phase, r.Phase), cmp.Compare(p.Stage, r.Stage)) >= 0
 }
 
-// supersedes reports whether the report replaces another one of the same node. A failure replaces a success in the
-// same stage, because a process can fail after its node was good.
+// supersedes reports whether p replaces an older report from the same node. Within one stage, a failure
+// replaces a success, because a process can still fail after its node has passed the health check.
 func (p Report) supersedes(old Report) bool {
 	order := cmp.Or(cmp.Compare(p.Phase, old.Phase), cmp.Compare(p.Stage, old.Stage))
 	return p.Rollout != old.Rollout || order > 0 || order == 0 && p.Error != "" && old.Error == ""
@@ -72,52 +80,67 @@ func (p Report) supersedes(old Report) bool {
 // Action is the kind of a task.
 type Action int
 
-// The actions. If the daemon ends during one of the first three, the node reports a failure. All others must bear
-// repetition.
+// These are the task actions. If the daemon exits during Prepare, Migrate or Try, the node reports a failure.
+// All other actions must be safe to repeat.
 const (
-	Prepare Action = iota + 1 // fetch the version and make it ready
-	Migrate                   // run what one node runs for all
-	Try                       // change to the version, and fail unless the programs stay good for Soak
-	Undo                      // change back to the settled version
-	Settle                    // put the rest of the version in force: its rules
-	Adopt                     // prepare a complete version if it is not kept, change to it and settle it
-	Tidy                      // remove old versions and withdrawn ones
-	Launch                    // start the managed processes that should run and do not; only the Master does this
-	Confirm                   // judge the processes that have started on this node since its Try
+	// Prepare downloads the version and makes it ready to use.
+	Prepare Action = iota + 1
+	// Migrate runs the prepare_once command, which a single node runs for the whole cluster.
+	Migrate
+	// Try switches to the new version, and fails unless the programs stay healthy for the soak time.
+	Try
+	// Rollback switches the node back to its committed version.
+	Undo
+	// Commit makes the trial version permanent and applies the rules that come with it.
+	Settle
+	// Adopt catches up with a complete version: it prepares the version unless it is already on disk, switches
+	// to it and commits it.
+	Adopt
+	// Prune removes old and rolled-back versions from the disk.
+	Tidy
+	// Launch starts the managed processes that should run but do not. Only the Master runs this task.
+	Launch
+	// Confirm checks the health of the processes that have started on this node since its Try task.
+	Confirm
 )
 
-// isCancellable reports whether a task is cancelled when its phase ends. A migration is not: it could leave a
-// database half changed.
+// isCancellable reports whether a task is cancelled when its phase ends. A migration is never cancelled,
+// because that could leave a database half migrated.
 func (a Action) isCancellable() bool { return a == Prepare || a == Try || a == Launch || a == Confirm }
 
-// Task is work for the driver, which calls Finished after it. Each subject has one task at a time.
+// Task is a unit of work for the driver, which calls Core.Finished when the work is done. At most one task runs
+// for each subject.
 type Task struct {
 	Action  Action
 	Version Version
 	Rollout Rollout
-	Holding Holding // before the task
+	// Inventory is the node's inventory before the task started.
+	Holding Holding
 }
 
-// Outcome is how a task has ended.
+// Outcome is the result of a task.
 type Outcome struct {
-	Err  error
-	Kept []Version // that Tidy has left on the disk
-	Time int64     // Unix time
-	// The following fields go into the node's Report.
+	Err error
+	// Retained lists the versions that a Prune task has left on disk.
+	Kept []Version
+	// Time is the Unix time at which the task ended.
+	Time int64
+	// Notes, Failing and Checked are copied into the node's Report.
 	Notes, Failing []string
 	Judged         int
 }
 
-// ErrNoSource marks the error of a task that no node could send the content for.
+// ErrNoSource is wrapped by the error of a task that failed because no node could send the version's content.
 var ErrNoSource = errors.New("no node could send it")
 
-// ErrUnchanged marks the error of an Undo that has left the withdrawn version in use.
+// ErrUnchanged is wrapped by the error of a Rollback task that failed and left the rejected version in use.
 var ErrUnchanged = errors.New("the version in use has not changed")
 
-// interrupted is the report of a task until it has ended.
+// interrupted is the error that a node saves when it starts a task. The real result overwrites it, so the error
+// is only reported if the daemon exits during the task.
 const interrupted = "the daemon ended or was upgraded in the middle of it"
 
-// reportOf returns the latest report of a node. The saved report of a task that still runs here does not count.
+// reportOf returns the latest report of a node. While a local task runs, its placeholder report is ignored.
 func (c *Core) reportOf(node string, subject Subject) Report {
 	if node != c.cfg.Self {
 		return c.reports[node][subject]
@@ -125,20 +148,20 @@ func (c *Core) reportOf(node string, subject Subject) Report {
 	if task, runs := c.tasks[subject]; runs && task.Action <= Try {
 		return Report{}
 	}
-	return c.holdings[subject].Report
+	return c.inventories[subject].Report
 }
 
-// work starts the next task of each subject, and cancels those that are of no use any more.
-func (c *Core) work() {
-	if !c.informed {
+// scheduleTasks starts the next local task of each subject, and cancels running tasks whose phase has ended.
+func (c *Core) scheduleTasks() {
+	if !c.isSynced {
 		return
 	}
 	c.ready = c.ready || !slices.ContainsFunc(c.subjects(), func(s Subject) bool {
-		action, _ := c.catchUp(c.rollouts[s], c.holdings[s])
+		action, _ := c.catchUpTask(c.rollouts[s], c.inventories[s])
 		return action != 0
 	})
 	for _, subject := range c.subjects() {
-		r, h := c.rollouts[subject], c.holdings[subject]
+		r, h := c.rollouts[subject], c.inventories[subject]
 		if task, runs := c.tasks[subject]; runs {
 			if task.Action.isCancellable() && (task.Rollout.ID != r.ID || task.Rollout.Phase != r.Phase) &&
 				!slices.Contains(c.out.Cancel, subject) {
@@ -146,22 +169,24 @@ func (c *Core) work() {
 			}
 			continue
 		}
-		action, version := c.catchUp(r, h)
+		action, version := c.catchUpTask(r, h)
 		if action == 0 && c.ready {
-			action = c.duty(r, h)
+			action = c.phaseTask(r, h)
 			version = r.To
 		}
 		switch {
 		case action != 0 && !c.paused:
-			c.start(Task{Action: action, Version: version, Rollout: *r, Holding: h})
-		case action == 0 && c.hasNothingLeft(r, h):
+			c.startTask(Task{Action: action, Version: version, Rollout: *r, Holding: h})
+		case action == 0 && c.needsIdleReport(r, h):
 			c.report(r, h, Outcome{})
 		}
 	}
 }
 
-// catchUp returns the task that brings the node to the version that it should use. Programs do not start before there is none.
-func (c *Core) catchUp(r *Rollout, h Holding) (Action, Version) {
+// catchUpTask returns the action and version that bring this node to the version it should run, or action 0 if
+// the node needs none. This is where a node decides on its own rollback. After a daemon start, programs do not
+// start until no such task remains.
+func (c *Core) catchUpTask(r *Rollout, h Holding) (Action, Version) {
 	complete := r.Complete()
 	switch t := h.Trial; {
 	case h.Unsure:
@@ -169,7 +194,10 @@ func (c *Core) catchUp(r *Rollout, h Holding) (Action, Version) {
 	case t == nil:
 	case t.Good && t.Version.Is(complete) && (t.Rollout != r.ID || r.Phase >= Settling):
 		return Settle, complete
-	case t.Rollout != r.ID, r.Phase >= Settling, r.reverts(c.cfg.Self), !t.Good && !c.ready && !c.resumed[r.Subject]:
+	// The trial version needs a rollback if it belongs to another roll-out, missed the commit, is being rolled
+	// back by the Master, or was cut short by a restart of the daemon.
+	case t.Rollout != r.ID, r.Phase >= Settling, r.isRollbackDue(c.cfg.Self),
+		!t.Good && !c.ready && !c.resumed[r.Subject]:
 		return Undo, h.Settled
 	default:
 		return 0, Version{}
@@ -182,8 +210,8 @@ func (c *Core) catchUp(r *Rollout, h Holding) (Action, Version) {
 	return Adopt, complete
 }
 
-// duty returns the task that the phase of a roll-out has for this node, 0 for none.
-func (c *Core) duty(r *Rollout, h Holding) Action {
+// phaseTask returns the action that the current phase of the roll-out requires from this node, or 0 for none.
+func (c *Core) phaseTask(r *Rollout, h Holding) Action {
 	turn := slices.Index(r.Nodes, c.cfg.Self)
 	switch {
 	case h.Untidy && h.Trial == nil && r.Phase > Reverting:
@@ -206,13 +234,14 @@ func (c *Core) duty(r *Rollout, h Holding) Action {
 	return 0
 }
 
-// hasNothingLeft reports whether the Master waits to hear that this node is idle.
-func (c *Core) hasNothingLeft(r *Rollout, h Holding) bool {
+// needsIdleReport reports whether the Master is waiting for this node to report that it has nothing left to do
+// in a rollback or commit.
+func (c *Core) needsIdleReport(r *Rollout, h Holding) bool {
 	isAwaited := (r.Phase == Reverting || r.Phase == Settling) && r.Stage == InTurn
 	return isAwaited && h.Trial == nil && !h.Report.covers(r) && slices.Contains(r.Nodes, c.cfg.Self)
 }
 
-func (c *Core) start(t Task) {
+func (c *Core) startTask(t Task) {
 	r, h := &t.Rollout, t.Holding
 	if t.Action <= Try {
 		h.Report = Report{Rollout: r.ID, Phase: r.Phase, Error: interrupted}
@@ -222,14 +251,15 @@ func (c *Core) start(t Task) {
 	}
 	h.Unsure = t.Action == Undo || t.Action == Adopt
 	h.Untidy = h.Untidy || t.Action <= Try || t.Action == Adopt
-	c.tasks[r.Subject], c.holdings[r.Subject] = t, h
+	c.tasks[r.Subject] = t
+	c.inventories[r.Subject] = h
 	c.out.Start = append(c.out.Start, t)
 	c.out.Save = true
 }
 
-// Finished says that the task of a subject has ended.
+// Finished records the outcome of the subject's running task.
 func (c *Core) Finished(subject Subject, o Outcome) {
-	t, h := c.tasks[subject], c.holdings[subject]
+	t, h := c.tasks[subject], c.inventories[subject]
 	delete(c.tasks, subject)
 	r, wasBehind := &t.Rollout, h.Behind
 	h.Unsure = false
@@ -242,52 +272,60 @@ func (c *Core) Finished(subject Subject, o Outcome) {
 		h.Since = o.Time
 		if errors.Is(o.Err, ErrUnchanged) {
 			h.Repair = true
-			h.fallBehind(r.ID, o.Err)
+			h.markBehind(r.ID, o.Err)
 		}
 	case Settle:
-		h.settle(t.Version)
+		h.commit(t.Version)
 	case Adopt:
 		if o.Err != nil {
-			h.fallBehind(r.ID, o.Err)
+			h.markBehind(r.ID, o.Err)
 			break
 		}
-		h.settle(t.Version)
+		h.commit(t.Version)
 		h.Since = o.Time
-		defer c.Retry() // a section may have moved from this set to one that was refused for it
+		// A configuration section may have moved out of this set into another set, which was rejected as a
+		// duplicate and can be installed now.
+		defer c.Retry()
 	case Tidy:
 		h.Kept = o.Kept
 		h.Untidy = false
 	}
-	c.holdings[subject], c.out.Save = h, true
+	c.inventories[subject] = h
+	c.out.Save = true
 	if h.Behind != wasBehind {
-		c.tellAll()
+		c.notifyAll()
 	}
 	switch {
 	case t.Action <= Try, t.Action == Undo && r.Phase == Reverting && r.Stage == InTurn:
 		c.report(r, h, o)
-	case (t.Action == Launch || t.Action == Confirm) && !h.Report.covers(r): // ProcessFailed may have come first
+	// Do not overwrite a failure that ProcessFailed has already reported.
+	case (t.Action == Launch || t.Action == Confirm) && !h.Report.covers(r):
 		c.report(r, h, o)
 	}
 }
 
-// ProcessFailed says that a process of this node has failed after the node was good. It causes the rollback unless
-// the trial of the version has ended.
+// ProcessFailed reports that a local process failed after this node had passed its health check. The failure
+// causes a rollback, unless the trial of the version has already ended.
 func (c *Core) ProcessFailed(subject Subject, id ID, err error) {
-	r, h := c.rollouts[subject], c.holdings[subject]
+	r, h := c.rollouts[subject], c.inventories[subject]
 	if r == nil || r.ID != id || r.Phase != Changing || h.Trial == nil || !h.Trial.Good {
 		return
 	}
-	// The last stage covers all others, so the node gets no further task in this phase.
+	// A report for the last stage covers all earlier stages, so the node gets no further task in this phase.
 	h.Report = Report{Rollout: id, Phase: Changing, Stage: Confirming, Error: err.Error()}
-	c.holdings[subject], c.out.Save = h, true
-	c.tell(c.master)
+	c.inventories[subject] = h
+	c.out.Save = true
+	c.notify(c.master)
 }
 
-func (h *Holding) fallBehind(of ID, err error) {
-	h.Behind, h.BehindOf, h.Lacks, h.Retries = err.Error(), of, errors.Is(err, ErrNoSource), false
+func (h *Holding) markBehind(of ID, err error) {
+	h.Behind = err.Error()
+	h.BehindOf = of
+	h.Lacks = errors.Is(err, ErrNoSource)
+	h.Retries = false
 }
 
-func (h *Holding) settle(v Version) {
+func (h *Holding) commit(v Version) {
 	h.Settled = v
 	h.Trial = nil
 	h.Behind = ""
@@ -299,7 +337,7 @@ func (h *Holding) settle(v Version) {
 	}
 }
 
-// report stores the result of this node's part in the present stage, and sends it to the Master.
+// report stores this node's result for the current stage, and schedules an update to the Master.
 func (c *Core) report(r *Rollout, h Holding, o Outcome) {
 	h.Report = Report{
 		Rollout: r.ID,
@@ -312,29 +350,32 @@ func (c *Core) report(r *Rollout, h Holding, o Outcome) {
 	if o.Err != nil {
 		h.Report.Error = o.Err.Error()
 	}
-	c.holdings[r.Subject], c.out.Save = h, true
-	c.tell(c.master)
+	c.inventories[r.Subject] = h
+	c.out.Save = true
+	c.notify(c.master)
 }
 
-// Repair says that the disk lacks the settled version of a subject, so that the node adopts the complete version
-// again. It has no effect while the node works on the subject, because the disk is then expected to differ.
+// Repair records that the committed version of a subject is missing from the disk, so that the node installs
+// the complete version again. It has no effect during a task or a trial of the subject, because the disk is
+// then expected to differ.
 func (c *Core) Repair(subject Subject) {
-	h, isHeld := c.holdings[subject]
+	h, isHeld := c.inventories[subject]
 	if _, isBusy := c.tasks[subject]; !isHeld || isBusy || h.Trial != nil || h.Repair {
 		return
 	}
 	h.Repair = true
-	c.holdings[subject], c.out.Save = h, true
+	c.inventories[subject] = h
+	c.out.Save = true
 }
 
-// Retry lets a node that is behind try again.
+// Retry allows the node to try again to install the versions that it failed to catch up with.
 func (c *Core) Retry() { c.retry(func(Holding) bool { return true }) }
 
 func (c *Core) retry(wanted func(Holding) bool) {
-	for subject, h := range c.holdings {
+	for subject, h := range c.inventories {
 		if h.Behind != "" && wanted(h) {
 			h.Retries = true
-			c.holdings[subject] = h
+			c.inventories[subject] = h
 		}
 	}
 }

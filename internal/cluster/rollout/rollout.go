@@ -1,8 +1,3 @@
-// Package rollout decides how a new version reaches the nodes of a cluster, one after the other, and how they go back. A version is a set of
-// configuration files or a release of a program.
-//
-// The package is pure: it has no goroutine, clock or I/O. All nodes keep one Rollout for each subject. The Master moves it on, and each node derives its
-// own task from it. Any two states of a subject are ordered and the later one wins, so nodes agree after lost messages, a new Master or a partition.
 package rollout
 
 import (
@@ -15,19 +10,19 @@ import (
 	"github.com/supvisors/supvisors/internal/process/caller"
 )
 
-// Subject is what has versions, such as "set main" or "release shop".
+// Subject names a thing that has versions and can be rolled out, such as "set main" or "release shop".
 type Subject string
 
-// The kinds of subjects.
+// A subject is either a set of configuration files or a release of a program.
 const (
 	Set     = "set"
 	Release = "release"
 )
 
-// MainSet is the set of users that name none.
+// MainSet is the name of the configuration set that is used if the user does not name one.
 const MainSet = "main"
 
-// Of returns the subject of a kind and a name.
+// NewSubject returns the subject with the given kind (Set or Release) and name.
 func Of(kind, name string) Subject { return Subject(kind + " " + name) }
 
 // Kind returns Set or Release.
@@ -42,7 +37,7 @@ func (s Subject) Name() string {
 	return name
 }
 
-// Title names a version for users: "set 12", "set 3 of shop", "release 7 of shop".
+// Title formats a version for users, for example "set 12", "set 3 of shop" or "release 7 of shop".
 func (s Subject) Title(v Version) string {
 	if v.Number == 0 {
 		return "the state before the first " + s.Kind()
@@ -54,42 +49,53 @@ func (s Subject) Title(v Version) string {
 	return title
 }
 
-// excludes reports whether two subjects cannot be rolled out at once. A set may change any program, so it is always alone.
-func (s Subject) excludes(other Subject) bool {
+// conflictsWith reports whether two subjects cannot be rolled out at the same time. A configuration set may
+// change any program, so it conflicts with every subject.
+func (s Subject) conflictsWith(other Subject) bool {
 	return s == other || s.Kind() == Set || other.Kind() == Set
 }
 
-// Version is one set or release. The zero value is what a node had before the first one.
+// Version describes one version of a configuration set or release. The zero value stands for the state of a
+// node before the first roll-out.
 type Version struct {
-	Number   int    `json:"number"`
-	Sum      string `json:"sum,omitempty"`      // SHA-256 of the content
-	Size     int64  `json:"size,omitempty"`     // of the content
-	File     string `json:"file,omitempty"`     // the name of the archive
-	User     string `json:"user,omitempty"`     // who brought it
-	Since    int64  `json:"since,omitempty"`    // Unix time of its first roll-out
-	Replaces int    `json:"replaces,omitempty"` // the number that was in use then
-	// Restores is the number of the earlier set whose files this set has again. Replaces is then that of the earlier set.
+	Number int `json:"number"`
+	// Sum is the SHA-256 hash of the content, and Size is its length in bytes.
+	Sum  string `json:"sum,omitempty"`
+	Size int64  `json:"size,omitempty"`
+	// File is the file name of the archive.
+	File string `json:"file,omitempty"`
+	// User is the name of the user who uploaded the version.
+	User string `json:"user,omitempty"`
+	// Since is the Unix time of the version's first roll-out.
+	Since int64 `json:"since,omitempty"`
+	// Replaces is the number of the version that was in use before that first roll-out.
+	Replaces int `json:"replaces,omitempty"`
+	// Restores is the number of the earlier set whose files this set restores in a manual rollback. Replaces is
+	// then copied from that earlier set.
 	Restores int `json:"restores,omitempty"`
 
-	// Author is the caller who brought the version or went back to it, with the rights of that moment. Earlier
-	// releases do not store it.
+	// Author is the caller who uploaded the version or requested a rollback to it, with the permissions that
+	// the caller had at that time. Older daemons do not store this field.
 	Author caller.Caller `json:"author,omitzero"`
 
-	// FileSum is the SHA-256 of the user's file, if the content is an archive that a node has made around that file.
+	// FileSum is the SHA-256 hash of the user's file. It is set if a node has wrapped that file in an archive.
 	FileSum string `json:"file_sum,omitempty"`
 }
 
-// UserSum returns the SHA-256 of what the user has sent.
+// UserSum returns the SHA-256 hash of the file that the user uploaded.
 func (v Version) UserSum() string { return cmp.Or(v.FileSum, v.Sum) }
 
-// Is reports whether two versions are the same. The sides of a partition may give one number to different contents.
+// Is reports whether two versions are the same. It also compares the hashes, because the two sides of a network
+// partition may assign the same number to different contents.
 func (v Version) Is(other Version) bool { return v.Number == other.Number && v.Sum == other.Sum }
 
-// ID identifies a roll-out, and orders those of one subject.
+// ID identifies a roll-out. IDs also define the order of the roll-outs of one subject.
 type ID struct {
-	Serial int    `json:"serial"`
-	Began  int64  `json:"began"`  // Unix time in milliseconds
-	Master string `json:"master"` // that began it
+	Serial int `json:"serial"`
+	// StartedAt is the Unix time in milliseconds at which the roll-out started.
+	Began int64 `json:"began"`
+	// Master is the nickname of the Master that started the roll-out.
+	Master string `json:"master"`
 }
 
 func (id ID) compare(other ID) int {
@@ -97,30 +103,39 @@ func (id ID) compare(other ID) int {
 		cmp.Compare(id.Master, other.Master))
 }
 
-// Phase is how far a roll-out is. The numbers are stored. Their order settles a disagreement of two Masters: going back wins over going on, but not
-// over the proof that all nodes were good.
+// Phase is the progress of a roll-out. The numeric values are persisted. If two Masters disagree, the greater
+// phase wins: a rollback overrides an unfinished roll-out, but not a roll-out that was healthy on all nodes.
 type Phase int
 
-// The phases.
+// These are the phases of a roll-out.
 const (
-	Preparing Phase = 1 // all nodes fetch the version and prepare it
-	Migrating Phase = 2 // the first node runs prepare_once
-	Changing  Phase = 3 // the nodes try the version, one after the other
-	Reverting Phase = 4 // the changed nodes go back, newest first
-	Back      Phase = 5 // all have gone back
-	Failed    Phase = 6 // a node could not go back
-	Settling  Phase = 7 // all nodes were good and make the version their own
-	Launching Phase = 8 // the Master starts new applications
-	Done      Phase = 9
+	// In the phase Preparing, all nodes download and prepare the version.
+	Preparing Phase = 1
+	// In the phase Migrating, one node runs the prepare_once command.
+	Migrating Phase = 2
+	// In the phase Changing, the nodes switch to the new version one after the other.
+	Changing Phase = 3
+	// In the phase RollingBack, the changed nodes perform their rollback in reverse order.
+	Reverting Phase = 4
+	// RolledBack means that the rollback has finished without errors.
+	Back Phase = 5
+	// RollbackFailed means that the rollback has failed on at least one node.
+	Failed Phase = 6
+	// In the phase Committing, all nodes have proved healthy and make the new version permanent.
+	Settling Phase = 7
+	// In the phase Launching, the Master starts the new applications.
+	Launching Phase = 8
+	// Done means that the roll-out has finished and the new version is in use.
+	Done Phase = 9
 )
 
-// Ended reports whether no node works on the roll-out any more.
+// Ended reports whether the roll-out has finished, successfully or not.
 func (p Phase) Ended() bool { return p == Back || p == Failed || p == Done }
 
-// advances reports whether the version is still on trial.
-func (p Phase) advances() bool { return p <= Changing }
+// allowsRollback reports whether the version is still on trial, so that a rollback can start.
+func (p Phase) allowsRollback() bool { return p <= Changing }
 
-// State returns the word that users see.
+// State returns the name of the phase as users see it: "running", "done", "back" or "failed".
 func (p Phase) State() string {
 	return cmp.Or(map[Phase]string{Back: "back", Failed: "failed", Done: "done"}[p], "running")
 }
@@ -128,15 +143,18 @@ func (p Phase) State() string {
 // Degraded is the state of a roll-out whose version is in use although some processes that should run do not.
 const Degraded = "degraded"
 
-// Stage divides the phases Changing and Reverting. The numbers are stored. Earlier releases ignore the stage, and
-// end these phases after InTurn.
+// Stage subdivides the phases Changing and RollingBack. The numeric values are persisted. Older daemons ignore
+// the stage, and end these phases after InTurn.
 type Stage int
 
-// The stages. Reverting has only the first two.
+// These are the stages. A rollback uses only InTurn and Starting.
 const (
-	InTurn     Stage = 0 // the nodes change one after the other
-	Starting   Stage = 1 // the Master starts the managed processes that should run and do not
-	Confirming Stage = 2 // all nodes judge the processes that have started since their turn
+	// In the stage InTurn, the nodes switch versions one after the other.
+	InTurn Stage = 0
+	// In the stage Starting, the Master starts the managed processes that should run but do not.
+	Starting Stage = 1
+	// In the stage Confirming, each node checks the processes that have started since it switched versions.
+	Confirming Stage = 2
 )
 
 // A Note is a line of output about the work of one node.
@@ -146,63 +164,79 @@ type Note struct {
 	Text  string `json:"text"`
 }
 
-// Order is what a user asks for. Nodes are named by their nicks.
+// Request describes the roll-out that a user asks for. Nodes are named by their nicknames.
 type Order struct {
-	Subject  Subject       `json:"subject"`
-	To       Version       `json:"to"`
-	Again    bool          `json:"again,omitempty"`  // the nodes have To already, so it keeps its number and is not prepared
-	Source   string        `json:"source,omitempty"` // the node that has the content first
-	Nodes    []string      `json:"nodes"`            // that take part, in their order
-	Parallel int           `json:"parallel"`         // how many change at once after the first
-	Soak     time.Duration `json:"soak"`
-	Starts   []string      `json:"starts,omitempty"` // applications that are new, in the order of their start
-	By       caller.Caller `json:"by"`
+	Subject Subject `json:"subject"`
+	To      Version `json:"to"`
+	// ReusesVersion is true if the nodes already have the version To on disk, as in a manual rollback. The
+	// version then keeps its number and is not prepared again.
+	Again bool `json:"again,omitempty"`
+	// Source is the node that initially holds the content.
+	Source string `json:"source,omitempty"`
+	// Nodes lists the participating nodes, in the order in which they switch versions.
+	Nodes []string `json:"nodes"`
+	// Parallel is the number of nodes that may switch at the same time after the first node.
+	Parallel int `json:"parallel"`
+	// Soak is how long the programs of a node must stay healthy with the new version.
+	Soak time.Duration `json:"soak"`
+	// Starts lists the applications that the version adds, in start order.
+	Starts []string      `json:"starts,omitempty"`
+	By     caller.Caller `json:"by"`
 
-	// Migrator is the node that runs prepare_once. If it is empty, the first of Nodes does.
+	// Migrator is the node that runs prepare_once. If Migrator is empty, the first entry of Nodes is used.
 	Migrator string `json:"migrator,omitempty"`
 	// Scope names the managed processes that the version affects, as "group:process" or "group:*".
 	Scope []string `json:"scope,omitempty"`
-	// Tolerated names, in the same form, the managed processes whose failure causes no rollback, because they or
-	// their whole application did not run before.
+	// Tolerated names the managed processes whose failure causes no rollback, because they or their whole
+	// application were not running before the roll-out. The format is the same as in Scope.
 	Tolerated []string `json:"tolerated,omitempty"`
 	// Autostart names the managed processes with autostart=true that the version adds. The Master starts each once.
 	Autostart []string `json:"autostart,omitempty"`
-	// HasScope is false if a node of an earlier release has planned or led the roll-out. Such a node drops the three
-	// fields above, so the Master does not know which managed processes to start.
+	// HasScope is false if an older daemon planned or led the roll-out. Such a daemon drops Scope, Tolerated
+	// and Autostart, so the Master does not know which managed processes to start.
 	HasScope bool `json:"has_scope,omitempty"`
 }
 
 // migrator returns the node that runs prepare_once.
 func (o *Order) migrator() string { return cmp.Or(o.Migrator, o.Nodes[0]) }
 
-// Rollout is the latest roll-out of a subject. Its slices never change.
+// Rollout is the replicated state of the latest roll-out of a subject. Its slices are never modified in place,
+// so copies may share them.
 type Rollout struct {
 	ID ID `json:"id"`
 	Order
-	From     Version `json:"from"`
-	FromID   ID      `json:"from_id"`  // of the roll-out that brought From
-	Greatest int     `json:"greatest"` // of all numbers that were given out
-	Phase    Phase   `json:"phase"`
-	Turn     int     `json:"turn"`              // so many of Nodes have begun to change
-	Good     int     `json:"good"`              // the first so many are good
-	Undone   int     `json:"undone"`            // the last so many of Turn have gone back
-	Culprit  string  `json:"culprit,omitempty"` // the node that was not good
-	Text     string  `json:"text,omitempty"`    // why the nodes go back, or which application did not start
-	Stuck    string  `json:"stuck,omitempty"`   // why nodes could not go back
+	From Version `json:"from"`
+	// FromID identifies the roll-out that installed the version From.
+	FromID ID `json:"from_id"`
+	// MaxNumber is the greatest version number that has been assigned for this subject.
+	Greatest int   `json:"greatest"`
+	Phase    Phase `json:"phase"`
+	// StartedNodes is the number of leading entries of Nodes that have started to switch versions.
+	Turn int `json:"turn"`
+	// HealthyNodes is the number of leading entries of Nodes that have passed their health check.
+	Good int `json:"good"`
+	// RolledBackNodes is the number of started nodes, counted from the end, whose rollback is over.
+	Undone int `json:"undone"`
+	// FailedNode is the node that caused the rollback, if any.
+	Culprit string `json:"culprit,omitempty"`
+	// Reason explains why the rollback started, or which application failed to start.
+	Text string `json:"text,omitempty"`
+	// RollbackErrors has one line for each node on which the rollback failed.
+	Stuck string `json:"stuck,omitempty"`
 
 	Stage Stage `json:"stage,omitempty"`
-	// Confirmed is true if the stage Confirming has ended. It is false if an earlier release was the Master, or if a
-	// node was lost. The Master then carries out the task Launch in the phase Launching.
+	// Confirmed is true if the stage Confirming has completed. It is false if the Master was an older daemon or
+	// if a node was lost. In that case, the Master runs the task Launch in the phase Launching.
 	Confirmed bool `json:"confirmed,omitempty"`
-	// Notes say what the nodes have restarted and judged.
+	// Notes describe which processes the nodes have restarted and checked.
 	Notes []Note `json:"notes,omitempty"`
-	// Judged counts the processes and templates that the nodes have restarted or judged.
+	// Checked counts the processes and templates that the nodes have restarted or health-checked.
 	Judged int `json:"judged,omitempty"`
 	// Failing describes the processes that should run and do not, but caused no rollback.
 	Failing []string `json:"failing,omitempty"`
 }
 
-// State returns the word that users see.
+// State returns the state of the roll-out as users see it: the result of Phase.State, or Degraded.
 func (r *Rollout) State() string {
 	if r.Phase == Done && len(r.Failing) > 0 {
 		return Degraded
@@ -210,7 +244,7 @@ func (r *Rollout) State() string {
 	return r.Phase.State()
 }
 
-// Complete returns the newest version with which all nodes were good.
+// Complete returns the newest version that has proved healthy on all participating nodes.
 func (r *Rollout) Complete() Version {
 	if r.Phase >= Settling {
 		return r.To
@@ -218,8 +252,9 @@ func (r *Rollout) Complete() Version {
 	return r.From
 }
 
-// AuthorOf returns the caller who brought a version of this roll-out's subject. If an earlier release has stored the
-// version, the author is known only as long as no later roll-out has begun. Otherwise the result is the zero value.
+// AuthorOf returns the caller who uploaded the given version of this roll-out's subject. For a version that an
+// older daemon stored, the author is only known until the next roll-out starts. After that, AuthorOf returns
+// the zero value.
 func (r *Rollout) AuthorOf(v Version) caller.Caller {
 	if v.Author == (caller.Caller{}) && v.Is(r.To) {
 		return r.By
@@ -234,25 +269,21 @@ func (r *Rollout) completeID() ID {
 	return r.FromID
 }
 
-// compare orders all states of a subject. The complete version counts first, so a failure on one side of a partition cannot undo a success on the other.
+// compare defines a total order on the roll-out states of one subject. It compares the complete versions first,
+// so a failed roll-out on one side of a partition cannot undo a successful roll-out on the other side.
 func (r *Rollout) compare(o *Rollout) int {
 	return cmp.Or(
 		r.completeID().compare(o.completeID()), r.ID.compare(o.ID), cmp.Compare(r.Phase, o.Phase),
 		cmp.Compare(r.Turn, o.Turn), cmp.Compare(r.Good, o.Good), cmp.Compare(r.Undone, o.Undone),
 		cmp.Compare(r.Culprit, o.Culprit), cmp.Compare(r.Text, o.Text), cmp.Compare(r.Stuck, o.Stuck),
-		// Earlier releases drop the fields below, so they must not decide before the others.
+		// Older daemons drop the following fields, so these fields must be compared last.
 		cmp.Compare(r.Stage, o.Stage), slices.Compare(r.Failing, o.Failing), cmp.Compare(len(r.Notes), len(o.Notes)),
 	)
 }
 
-// valid reports whether the counts fit the nodes. A peer or a damaged file may bring any numbers.
-func (r *Rollout) valid() bool {
+// isValid reports whether the phase and the node counters are in range. A peer or a corrupt file may supply
+// arbitrary values.
+func (r *Rollout) isValid() bool {
 	return len(r.Nodes) > 0 && Preparing <= r.Phase && r.Phase <= Done &&
 		0 <= r.Good && r.Good <= r.Turn && 0 <= r.Undone && r.Undone <= r.Turn && r.Turn <= len(r.Nodes)
-}
-
-// reverts reports whether a node has to be back at the former version by now.
-func (r *Rollout) reverts(node string) bool {
-	return r.Phase == Back || r.Phase == Failed ||
-		r.Phase == Reverting && slices.Index(r.Nodes, node) >= r.Turn-r.Undone-1
 }

@@ -15,7 +15,8 @@ var (
 	first = flag.Uint64("first", 1, "the seed of the first story")
 )
 
-// TestSimulation plays roll-outs while nodes die, the network breaks and several users act at once. When all is whole again, the nodes must agree.
+// TestSimulation runs roll-outs while nodes crash, the network is partitioned and several users act at once.
+// After all faults are repaired, the nodes must agree.
 func TestSimulation(t *testing.T) {
 	for seed := *first; seed < *first+uint64(*seeds); seed++ {
 		if w := play(seed); w.fault != "" {
@@ -36,7 +37,9 @@ func play(seed uint64) *world {
 			case h.core == nil:
 				w.boot(h)
 			case event < 3:
-				if w.kill(h); event == 0 { // the others do not notice
+				// In one of three cases, the node restarts so quickly that the other nodes do not notice.
+				w.kill(h)
+				if event == 0 {
 					w.boot(h)
 				}
 			case event < 5:
@@ -45,14 +48,15 @@ func play(seed uint64) *world {
 				w.regroup()
 			case event < 6:
 				h.core.Abort(subject, caller.Caller{})
-				w.carryOut(h)
+				w.applyEffects(h)
 			default:
 				bad := ""
 				if event < 10 {
 					bad = w.nodes[w.rand.IntN(len(w.nodes))].name
 				}
 				if master := w.host(cmp.Or(h.core.master, h.name)); master.core != nil {
-					_, _ = w.order(master, subject, 1+w.rand.IntN(3), bad) // a refusal is part of the story
+					// The Master may reject the request, which is a valid part of the scenario.
+					_, _ = w.order(master, subject, 1+w.rand.IntN(3), bad)
 				}
 			}
 		})
@@ -66,7 +70,7 @@ func play(seed uint64) *world {
 	}
 	w.regroup()
 	w.run()
-	w.checkRest()
+	w.checkIdle()
 	return w
 }
 

@@ -11,12 +11,12 @@ import (
 )
 
 func TestFailureAfterGoodCausesRollback(t *testing.T) {
-	stories(t, 3, func(s *story) {
+	runScenarios(t, 3, func(s *scenario) {
 		s.begin("n1", 1, "")
 		s.runUntil(func() bool { return slices.Contains(s.changes, "n3:2") })
 		n2 := s.host("n2")
 		n2.core.ProcessFailed(mainSet, n2.core.Saved().Rollouts[0].ID, errors.New("web is EXITED"))
-		s.carryOut(n2)
+		s.applyEffects(n2)
 		if r := s.want("n3", "back", "n1:2 n2:2 n3:2 n3:1 n2:1 n1:1"); r.Cause() != "n2: web is EXITED" {
 			t.Errorf("the cause is %q, want the failure on n2", r.Cause())
 		}
@@ -38,7 +38,7 @@ func TestResultsOfTheLastStages(t *testing.T) {
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
-			stories(t, 2, func(s *story) {
+			runScenarios(t, 2, func(s *scenario) {
 				s.decide = func(task Task, outcome *Outcome) {
 					if task.Action == test.action && task.Rollout.Phase == Changing {
 						*outcome = test.outcome
@@ -52,7 +52,7 @@ func TestResultsOfTheLastStages(t *testing.T) {
 }
 
 func TestRollbackFailsIfAProcessStaysDown(t *testing.T) {
-	stories(t, 2, func(s *story) {
+	runScenarios(t, 2, func(s *scenario) {
 		s.decide = func(task Task, outcome *Outcome) {
 			if task.Action == Launch {
 				outcome.Err = errors.New("shop:web does not run")
@@ -64,7 +64,7 @@ func TestRollbackFailsIfAProcessStaysDown(t *testing.T) {
 }
 
 func TestRolloutSurvivesUpgrade(t *testing.T) {
-	stories(t, 1, func(s *story) {
+	runScenarios(t, 1, func(s *scenario) {
 		s.begin("n1", 1, "")
 		s.until("n1:2")
 		s.host("n1").isUpgraded = true
@@ -74,13 +74,13 @@ func TestRolloutSurvivesUpgrade(t *testing.T) {
 }
 
 func TestRollbackWaitsForMigration(t *testing.T) {
-	stories(t, 2, func(s *story) {
+	runScenarios(t, 2, func(s *scenario) {
 		n1, n2 := s.host("n1"), s.host("n2")
 		order := Order{Subject: mainSet, To: Version{Sum: "new"}, Nodes: []string{"n1", "n2"}, Migrator: "n2"}
 		if _, err := n1.core.Begin(order, 1, time.Unix(100, 0)); err != nil {
 			t.Fatal(err)
 		}
-		s.carryOut(n1)
+		s.applyEffects(n1)
 		isMigrating := func() bool { return n2.tasks[mainSet] != nil && n2.tasks[mainSet].Action == Migrate }
 		s.runUntil(isMigrating)
 		if !isMigrating() {
@@ -90,7 +90,7 @@ func TestRollbackWaitsForMigration(t *testing.T) {
 		if _, err := n1.core.Abort(mainSet, order.By); err != nil {
 			t.Fatal(err)
 		}
-		s.carryOut(n1)
+		s.applyEffects(n1)
 		s.runUntil(func() bool { return n1.core.Saved().Rollouts[0].Phase.Ended() })
 		if isMigrating() {
 			t.Error("the roll-out has ended before the migration")
@@ -100,7 +100,7 @@ func TestRollbackWaitsForMigration(t *testing.T) {
 }
 
 func TestFailedUndoIsRepaired(t *testing.T) {
-	stories(t, 2, func(s *story) {
+	runScenarios(t, 2, func(s *scenario) {
 		s.decide = func(task Task, outcome *Outcome) {
 			if task.Action == Undo {
 				outcome.Err = ErrUnchanged
@@ -112,7 +112,7 @@ func TestFailedUndoIsRepaired(t *testing.T) {
 			t.Errorf("n2 knows of the nodes behind %q, want n1", behind)
 		}
 		s.host("n1").core.Retry()
-		s.carryOut(s.host("n1"))
+		s.applyEffects(s.host("n1"))
 		s.want("n2", "failed", "n1:2 n1:1 n1:1")
 		if behind := s.host("n2").core.NodesBehind(); len(behind) > 0 {
 			t.Errorf("n2 knows of the nodes behind %q, want none", behind)
@@ -120,9 +120,10 @@ func TestFailedUndoIsRepaired(t *testing.T) {
 	})
 }
 
-// A node that was down checks the author before it follows, so going back must not borrow the rights of another user.
+// A node that was down checks the permissions of a version's author before it installs the version. A manual
+// rollback must therefore record the requesting user as the author, not the original uploader.
 func TestGoingBackChangesAuthor(t *testing.T) {
-	stories(t, 1, func(s *story) {
+	runScenarios(t, 1, func(s *scenario) {
 		kept := Version{Number: 1, Sum: "old", Author: caller.Caller{User: "admin"}}
 		order := Order{Subject: mainSet, To: kept, Again: true, Nodes: []string{"n1"}, By: caller.Caller{User: "bob"}}
 		r, err := s.host("n1").core.Begin(order, 1, time.Unix(100, 0))
@@ -145,7 +146,7 @@ func TestRolloutWithoutScopeWarns(t *testing.T) {
 }
 
 func TestRollbackNamesLostNode(t *testing.T) {
-	stories(t, 3, func(s *story) {
+	runScenarios(t, 3, func(s *scenario) {
 		s.begin("n1", 1, "")
 		s.until("n2:2")
 		s.kill(s.host("n2"))

@@ -10,22 +10,29 @@ import (
 	"time"
 )
 
-// world is a cluster of cores under one clock, with a network that delays, repeats and loses news. Elections are modelled: each node sees changes
-// late, and takes the first node that it sees for the Master.
+// world simulates a cluster of cores with one clock and a network that delays, duplicates and loses updates.
+// Elections are simplified: each node notices membership changes after a delay, and treats the reachable node
+// with the smallest name as the Master.
 type world struct {
 	rand  *rand.Rand
 	now   time.Duration
 	queue []planned
 	nodes []*host
-	side  map[string]bool // nodes reach those with the same value
-	log   []string
-	fault string // the first violation
+	// side models a partition: two nodes reach each other if they have the same value.
+	side map[string]bool
+	log  []string
+	// fault describes the first violated invariant, or is empty.
+	fault string
 
-	bad      map[string]string   // by sum: the node on which its programs fail
-	tried    map[string][]string // by sum: the nodes whose trial was good
+	// bad maps the hash of a version to the node on which its programs fail.
+	bad map[string]string
+	// tried maps the hash of a version to the nodes on which its trial succeeded.
+	tried    map[string][]string
 	migrated map[string]bool
-	check    func(h *host, t Task) // of each task that starts
-	decide   func(Task, *Outcome)  // may change how a task ends; nil leaves it
+	// check is called for each task that starts.
+	check func(h *host, t Task)
+	// decide, if not nil, may change the outcome of a task.
+	decide func(Task, *Outcome)
 }
 
 type planned struct {
@@ -33,21 +40,25 @@ type planned struct {
 	do func()
 }
 
-// host is a node with its disk.
+// host is a simulated node with its disk.
 type host struct {
 	name  string
 	takes bool
-	core  *Core // nil while it is down
+	// core is nil while the node is down.
+	core  *Core
 	seen  []string
 	tasks map[Subject]*running
 
-	disk     []byte
-	uses     map[Subject]Version
-	prepared map[string]bool // by sum
+	disk []byte
+	uses map[Subject]Version
+	// prepared holds the hashes of the versions that the node has prepared.
+	prepared map[string]bool
 	onReady  func()
 
-	isAlone    bool // the node runs without a cluster
-	isUpgraded bool // the next start is an upgrade in place
+	// isStandalone is true if the node runs without a cluster.
+	isStandalone bool
+	// isUpgraded makes the next start of the node an in-place upgrade.
+	isUpgraded bool
 }
 
 type running struct {
@@ -84,7 +95,8 @@ func (w *world) note(format string, args ...any) {
 }
 
 func (w *world) violate(format string, args ...any) {
-	if w.note("VIOLATION: "+format, args...); w.fault == "" {
+	w.note("VIOLATION: "+format, args...)
+	if w.fault == "" {
 		w.fault = fmt.Sprintf(format, args...) + "\n" + strings.Join(w.log, "\n")
 	}
 }
@@ -96,14 +108,15 @@ func (w *world) after(d time.Duration, do func()) {
 	w.queue = slices.Insert(w.queue, i, planned{w.now + d, do})
 }
 
-// run plays until nothing is left to do, which must come.
+// run processes events until none is left. It reports a violation if the cluster never becomes idle.
 func (w *world) run() { w.runUntil(func() bool { return false }) }
 
 func (w *world) runUntil(done func() bool) {
 	for steps := 0; len(w.queue) > 0 && w.fault == "" && !done(); steps++ {
 		next := w.queue[0]
 		w.queue, w.now = w.queue[1:], next.at
-		if next.do(); steps > 100_000 {
+		next.do()
+		if steps > 100_000 {
 			w.violate("the cluster does not come to rest")
 		}
 	}
@@ -127,7 +140,7 @@ func (w *world) boot(h *host) {
 		NewID: func() string { return fmt.Sprint(w.rand.Uint64()) },
 		Takes: func(Subject) bool { return h.takes },
 	}
-	cfg.IsAlone, cfg.Upgraded = func() bool { return h.isAlone }, h.isUpgraded
+	cfg.IsAlone, cfg.Upgraded = func() bool { return h.isStandalone }, h.isUpgraded
 	for _, other := range w.nodes {
 		if other != h {
 			cfg.Peers = append(cfg.Peers, other.name)
@@ -146,7 +159,7 @@ func (w *world) kill(h *host) {
 	w.regroup()
 }
 
-// regroup lets each node find out, in its own time, which others it reaches.
+// regroup lets each node detect, after a random delay, which other nodes it can reach.
 func (w *world) regroup() {
 	for _, h := range w.nodes {
 		w.later(h, w.upTo(3*time.Second), func() {
@@ -162,18 +175,18 @@ func (w *world) regroup() {
 	}
 }
 
-// later gives a node an event, unless it ends before.
+// later delivers an event to a node after a delay, unless the node has crashed or restarted by then.
 func (w *world) later(h *host, d time.Duration, event func()) {
 	core := h.core
 	w.after(d, func() {
 		if core != nil && h.core == core {
 			event()
-			w.carryOut(h)
+			w.applyEffects(h)
 		}
 	})
 }
 
-func (w *world) carryOut(h *host) {
+func (w *world) applyEffects(h *host) {
 	ready := h.core.Ready()
 	e := h.core.Effects()
 	if e.Save {
@@ -200,7 +213,8 @@ func (w *world) carryOut(h *host) {
 	}
 }
 
-// send retries as the driver does: while the receiver is seen, and for some seconds in any case.
+// send delivers an update and retries like the real driver: for some seconds in any case, and beyond that for
+// as long as the receiver appears to be up.
 func (w *world) send(from, to *host, attempt int) {
 	if w.reaches(from, to) && w.rand.IntN(10) > 0 {
 		news := from.core.NewsFor(to.name)
@@ -233,7 +247,8 @@ func (w *world) start(h *host, t Task) {
 		if !h.prepared[t.Version.Sum] {
 			w.violate("%s tries a version that it has not prepared", h.name)
 		}
-		if h.uses[subject], takes = t.Version, takes+t.Rollout.Soak; w.bad[t.Version.Sum] == h.name {
+		h.uses[subject], takes = t.Version, takes+t.Rollout.Soak
+		if w.bad[t.Version.Sum] == h.name {
 			out.Err = errors.New("web is FATAL")
 		}
 	case Undo, Adopt:
@@ -247,7 +262,8 @@ func (w *world) start(h *host, t Task) {
 		if h.tasks[subject] != task {
 			return
 		}
-		if delete(h.tasks, subject); t.Action == Try && out.Err == nil {
+		delete(h.tasks, subject)
+		if t.Action == Try && out.Err == nil {
 			w.tried[t.Version.Sum] = append(w.tried[t.Version.Sum], h.name)
 		}
 		h.core.Finished(subject, out)
@@ -260,7 +276,7 @@ func (w *world) start(h *host, t Task) {
 	w.later(h, takes, end)
 }
 
-// order plans a new version for the nodes that a node sees, and gives it to that node at once.
+// order requests the roll-out of a new version on h, for all nodes that h can reach.
 func (w *world) order(h *host, subject Subject, parallel int, bad string) (Rollout, error) {
 	o := Order{
 		Subject:  subject,
@@ -277,12 +293,12 @@ func (w *world) order(h *host, subject Subject, parallel int, bad string) (Rollo
 	}
 	r, err := h.core.Begin(o, Epoch(h.core.Saved().Rollouts, subject), time.Unix(0, 0).Add(w.now))
 	w.note("%s is asked for %s, bad on %q: %v, %v", h.name, subject, bad, r.ID, err)
-	w.carryOut(h)
+	w.applyEffects(h)
 	return r, err
 }
 
-// checkRest checks a cluster that is whole and has nothing left to do.
-func (w *world) checkRest() {
+// checkIdle checks the invariants of a cluster that is fully connected and idle.
+func (w *world) checkIdle() {
 	want := w.nodes[0].core.Saved().Rollouts
 	for _, h := range w.nodes {
 		saved := h.core.Saved()

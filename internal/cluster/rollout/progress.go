@@ -8,7 +8,8 @@ import (
 const noScopeWarning = "warning: an earlier version of supvisors has led this roll-out, and does not start new or " +
 	"failed processes of running applications; upgrade the Master and the other nodes, then roll out again"
 
-// Lines tells users what has happened so far. No line occurs twice, so a follower prints those that it has not printed yet.
+// ProgressLines describes the progress of the roll-out for users. Every line is unique, so a client that polls
+// can print just the lines that it has not printed yet.
 func (r *Rollout) Lines() []string {
 	title := r.Subject.Title(r.To)
 	lines := []string{title + " goes to " + strings.Join(r.Nodes, ", ")}
@@ -32,7 +33,7 @@ func (r *Rollout) Lines() []string {
 		lines = append(lines, r.Cause())
 	}
 	for _, node := range slices.Backward(r.Nodes[:r.Turn]) {
-		if r.Phase < Settling && r.reverts(node) {
+		if r.Phase < Settling && r.isRollbackDue(node) {
 			lines = append(lines, node+": going back")
 		}
 	}
@@ -60,7 +61,7 @@ func (r *Rollout) Lines() []string {
 	return lines
 }
 
-// Cause returns Text with the node that it is about.
+// Cause returns Reason, prefixed with the name of the failed node if there is one.
 func (r *Rollout) Cause() string {
 	if r.Culprit == "" {
 		return r.Text
@@ -68,7 +69,7 @@ func (r *Rollout) Cause() string {
 	return r.Culprit + ": " + r.Text
 }
 
-// Node returns the node that changes now, or the one that was not good.
+// Node returns the node that is currently changing its version, or else the node that caused the rollback.
 func (r *Rollout) Node() string {
 	if r.Phase == Changing && r.Good < r.Turn {
 		return r.Nodes[r.Good]

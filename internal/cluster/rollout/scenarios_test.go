@@ -14,17 +14,18 @@ import (
 
 var mainSet = Of(Set, MainSet)
 
-// story is a cluster that has set 1, and the changes of its nodes since.
-type story struct {
+// scenario is a simulated cluster that starts with set 1 installed. It records the later version changes of its
+// nodes.
+type scenario struct {
 	*world
 	t       *testing.T
 	changes []string
 }
 
-// stories plays a story with many timings.
-func stories(t *testing.T, size int, play func(*story)) {
+// runScenarios runs a scenario with 50 different random seeds.
+func runScenarios(t *testing.T, size int, play func(*scenario)) {
 	for seed := range uint64(50) {
-		s := &story{world: newWorld(seed, size), t: t}
+		s := &scenario{world: newWorld(seed, size), t: t}
 		s.run()
 		s.begin("n1", 1, "")
 		s.run()
@@ -33,24 +34,26 @@ func stories(t *testing.T, size int, play func(*story)) {
 				s.changes = append(s.changes, fmt.Sprintf("%s:%d", h.name, task.Version.Number))
 			}
 		}
-		if play(s); t.Failed() || s.fault != "" {
+		play(s)
+		if t.Failed() || s.fault != "" {
 			t.Fatalf("-first %d: %s\n%s", seed, cmp.Or(s.fault, "the story has another end"), strings.Join(s.log, "\n"))
 		}
 	}
 }
 
-func (s *story) begin(master string, parallel int, bad string) {
+func (s *scenario) begin(master string, parallel int, bad string) {
 	if _, err := s.order(s.host(master), mainSet, parallel, bad); err != nil {
 		s.t.Error(err)
 	}
 }
 
-func (s *story) until(change string) {
+func (s *scenario) until(change string) {
 	s.runUntil(func() bool { return slices.Contains(s.changes, change) })
 }
 
-// want plays to the end, and compares the state that a node knows and the changes so far.
-func (s *story) want(node, state, changes string) Rollout {
+// want runs the simulation to its end, and then checks the roll-out state on a node and the recorded version
+// changes.
+func (s *scenario) want(node, state, changes string) Rollout {
 	s.t.Helper()
 	s.run()
 	r := s.host(node).core.Saved().Rollouts[0]
@@ -61,7 +64,7 @@ func (s *story) want(node, state, changes string) Rollout {
 }
 
 func TestNewestGoesBackFirst(t *testing.T) {
-	stories(t, 4, func(s *story) {
+	runScenarios(t, 4, func(s *scenario) {
 		s.begin("n1", 1, "n3")
 		r := s.want("n4", "back", "n1:2 n2:2 n3:2 n3:1 n2:1 n1:1")
 		want := []string{"set 2 goes to n1, n2, n3, n4", "n1: changing", "n1: good", "n2: changing", "n2: good",
@@ -72,14 +75,15 @@ func TestNewestGoesBackFirst(t *testing.T) {
 		}
 		s.changes = nil
 		s.begin("n1", 1, "")
-		s.want("n4", "done", "n1:3 n2:3 n3:3 n4:3") // the number of the bad one is not used again
-		s.checkRest()
+		// The number of the rolled-back version is not reused.
+		s.want("n4", "done", "n1:3 n2:3 n3:3 n4:3")
+		s.checkIdle()
 	})
 }
 
 func TestParallel(t *testing.T) {
-	stories(t, 6, func(s *story) {
-		most := 0
+	runScenarios(t, 6, func(s *scenario) {
+		limit := 0
 		s.check = func(_ *host, task Task) {
 			busy := 1
 			for _, h := range s.nodes {
@@ -88,21 +92,23 @@ func TestParallel(t *testing.T) {
 				}
 			}
 			if task.Action == Try {
-				if most = max(most, busy); busy > 1 && !slices.Contains(s.tried[task.Version.Sum], "n1") {
+				limit = max(limit, busy)
+				if busy > 1 && !slices.Contains(s.tried[task.Version.Sum], "n1") {
 					t.Error("the first node is not alone")
 				}
 			}
 		}
 		s.begin("n1", 3, "")
-		if s.want("n1", "done", ""); most != 3 {
-			t.Errorf("%d nodes changed at once, want 3", most)
+		s.want("n1", "done", "")
+		if limit != 3 {
+			t.Errorf("%d nodes changed at once, want 3", limit)
 		}
 	})
 }
 
 func TestLoss(t *testing.T) {
 	t.Run("of a node while it changes", func(t *testing.T) {
-		stories(t, 3, func(s *story) {
+		runScenarios(t, 3, func(s *scenario) {
 			s.begin("n1", 1, "")
 			s.until("n2:2")
 			n2 := s.host("n2")
@@ -116,18 +122,18 @@ func TestLoss(t *testing.T) {
 		})
 	})
 	t.Run("of the Master after its change", func(t *testing.T) {
-		stories(t, 3, func(s *story) {
+		runScenarios(t, 3, func(s *scenario) {
 			s.begin("n1", 1, "")
 			s.until("n2:2")
 			s.kill(s.host("n1"))
 			s.want("n3", "done", "n1:2 n2:2 n3:2")
 			s.boot(s.host("n1"))
 			s.want("n1", "done", "n1:2 n2:2 n3:2")
-			s.checkRest()
+			s.checkIdle()
 		})
 	})
 	t.Run("of the only node", func(t *testing.T) {
-		stories(t, 1, func(s *story) {
+		runScenarios(t, 1, func(s *scenario) {
 			s.begin("n1", 1, "")
 			s.until("n1:2")
 			s.kill(s.nodes[0])
@@ -140,7 +146,7 @@ func TestLoss(t *testing.T) {
 }
 
 func TestAway(t *testing.T) {
-	stories(t, 3, func(s *story) {
+	runScenarios(t, 3, func(s *scenario) {
 		n1 := s.host("n1")
 		s.kill(n1)
 		s.run()
@@ -155,7 +161,7 @@ func TestAway(t *testing.T) {
 }
 
 func TestTwoUsers(t *testing.T) {
-	stories(t, 3, func(s *story) {
+	runScenarios(t, 3, func(s *scenario) {
 		n1 := s.host("n1")
 		planned := Epoch(n1.core.Saved().Rollouts, mainSet)
 		s.begin("n1", 1, "")
@@ -166,7 +172,7 @@ func TestTwoUsers(t *testing.T) {
 			}
 		}
 		s.host("n2").core.Abort(mainSet, caller.Caller{User: "bob"})
-		s.carryOut(s.host("n2"))
+		s.applyEffects(s.host("n2"))
 		if r := s.want("n3", "back", "n1:2 n2:2 n2:1 n1:1"); r.Text != "--back was asked for by bob" {
 			t.Error(r.Text)
 		}
@@ -177,9 +183,10 @@ func TestTwoUsers(t *testing.T) {
 	})
 }
 
-// TestPartition: one side completes a set while the other tries two bad ones.
+// TestPartition lets one side of a partition complete a roll-out while the other side tries two faulty
+// versions.
 func TestPartition(t *testing.T) {
-	stories(t, 2, func(s *story) {
+	runScenarios(t, 2, func(s *scenario) {
 		s.side["n2"] = true
 		s.regroup()
 		for _, side := range [][2]string{{"n1", ""}, {"n2", "n2"}, {"n2", "n2"}} {
@@ -190,6 +197,6 @@ func TestPartition(t *testing.T) {
 		s.changes, s.side["n2"] = nil, false
 		s.regroup()
 		s.want("n2", "done", "n2:2")
-		s.checkRest()
+		s.checkIdle()
 	})
 }

@@ -1,0 +1,18 @@
+// Package rollout decides how a new version reaches the nodes of a cluster one after the other, and when a rollback
+// restores the previous version. A version is a set of configuration files or a release of a program.
+//
+// The package has no goroutines, clock or I/O. A driver (internal/parts/fleet) passes events to a [Core] and performs
+// the resulting [Effects]. Every node stores one [Rollout] for each [Subject]. The Master advances the Rollout, and
+// each node derives its own [Task] from it. The states of a subject are totally ordered and the later state wins, so
+// the nodes converge after lost messages, a change of Master or a network partition.
+//
+// Start reading in rollout.go. The files are:
+//
+//   - rollout.go defines the replicated state and its phases.
+//   - core.go defines Core and the exchange of updates between nodes.
+//   - master.go advances a roll-out on the Master, and decides which failures cause a rollback.
+//   - rollback.go starts, advances and ends a rollback on the Master.
+//   - node.go selects the tasks of each node, including its local rollback. prune.go requests disk cleanup.
+//   - identity.go prevents nodes from merging the roll-outs of different clusters.
+//   - progress.go formats the progress of a roll-out for users.
+package rollout

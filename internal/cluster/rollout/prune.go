@@ -1,0 +1,13 @@
+package rollout
+
+// RequestPrune schedules another Prune task, because the disk holds a version that the last one could not
+// remove yet.
+func (c *Core) RequestTidy(subject Subject) {
+	inventory, isHeld := c.inventories[subject]
+	if !isHeld || inventory.Untidy {
+		return
+	}
+	inventory.Untidy = true
+	c.inventories[subject] = inventory
+	c.out.Save = true
+}

@@ -1,0 +1,99 @@
+package rollout
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/supvisors/supvisors/internal/process/caller"
+)
+
+// startRollback switches the roll-out to the phase RollingBack. Every rollback starts here. failedNode is the
+// node that caused the rollback, or "" if no single node did.
+func (r *Rollout) startRollback(failedNode, reason string) {
+	r.Phase = Reverting
+	r.Stage = InTurn
+	r.Culprit = failedNode
+	r.Text = reason
+	r.Failing = nil
+}
+
+// Abort starts the rollback of the subject's current roll-out at a user's request, and returns the roll-out.
+func (c *Core) Abort(subject Subject, by caller.Caller) (r Rollout, err error) {
+	known := c.rollouts[subject]
+	if known == nil || known.Phase > Reverting {
+		return r, errors.New("the roll-out is ending or has ended; try again")
+	}
+	r = *known
+	if r.Phase.allowsRollback() {
+		r.startRollback("", "--back was asked for")
+		if name := by.String(); name != "" {
+			r.Text += " by " + name
+		}
+		c.merge(r)
+	}
+	return r, nil
+}
+
+// advanceRollback waits for the changed nodes to roll back one at a time, starting with the node that changed
+// last. A node that is down is skipped, and performs its rollback when it returns.
+func (c *Core) advanceRollback(r *Rollout) {
+	if r.Undone == r.Turn {
+		c.endRollback(r)
+		return
+	}
+	node := r.Nodes[r.Turn-r.Undone-1]
+	report := c.reportOf(node, r.Subject)
+	if !report.isCurrent(r) && c.isUp(node) {
+		return
+	}
+	r.Undone++
+	switch {
+	case !report.isCurrent(r):
+		warning := "warning: the node is lost, and goes back when it returns; if only its daemon ended, its programs " +
+			"may still run " + r.Subject.Title(r.To)
+		r.addReport(node, Report{Notes: []string{warning}})
+	case report.Error != "":
+		r.addRollbackError(node, report.Error)
+	}
+}
+
+// endRollback ends the rollback once the Master has restarted the processes that ran before the roll-out.
+func (c *Core) endRollback(r *Rollout) {
+	switch {
+	case r.Turn == 0:
+		// No node has changed its version, but a migration may still be running. Wait for it, because
+		// migrations are never cancelled.
+		if c.isUp(r.migrator()) && !c.reportOf(r.migrator(), r.Subject).isCurrent(r) {
+			return
+		}
+	case r.Stage == InTurn:
+		r.Stage = Starting
+		return
+	default:
+		report := c.reportOf(c.cfg.Self, r.Subject)
+		if !report.isCurrent(r) {
+			return
+		}
+		if report.Error != "" {
+			r.addRollbackError(c.cfg.Self, report.Error)
+		}
+	}
+	r.Phase = Back
+	r.Stage = InTurn
+	if r.Stuck != "" {
+		r.Phase = Failed
+	}
+}
+
+func (r *Rollout) addRollbackError(node, reason string) {
+	r.Stuck = strings.TrimSpace(fmt.Sprintf("%s\n%s: %s", r.Stuck, node, reason))
+}
+
+// isRollbackDue reports whether the rollback has reached the given node, so that it must run the previous
+// version.
+func (r *Rollout) isRollbackDue(node string) bool {
+	return r.Phase == Back || r.Phase == Failed ||
+		r.Phase == Reverting && slices.Index(r.Nodes, node) >= r.Turn-r.Undone-1
+}
