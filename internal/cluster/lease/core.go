@@ -1,11 +1,3 @@
-// Package lease lets one node at a time own a process, also when the network breaks. It has no goroutine, clock or I/O.
-//
-// Raft orders all grants and renewals. An owner counts its lease from the moment at which it asked for a renewal. Any other node counts from the later moment
-// at which that request first reached it, and asks for the process only after a whole lease and a margin. The request fails if the lease was renewed meanwhile.
-//
-// The log is never written to a disk. A node has a new raft ID whenever it joins a group, so no disk, lost or old, can make it vote twice. If a group has
-// lost its majority for good, a majority of the stored voters founds a new one and leaves the old one. The new group grants nothing until the old leases are over,
-// or until all nodes have reported theirs. They report in the log of the new group, because any other message may be out of date.
 package lease
 
 import (
@@ -14,118 +6,154 @@ import (
 	"time"
 )
 
-// Config describes a node. Nodes are named by their nicks.
+// Config describes the local node. Nodes are named by their nicknames.
 type Config struct {
-	Self   string
-	Voters []string // sorted; the voters that the configuration asks for, or nil if they are not known
-	// First is a node that may have been the only voter, so that the first group needs it. It may be empty.
+	Self string
+	// Voters is the sorted list of voters that the configuration specifies, or nil if it is unknown.
+	Voters []string
+	// First names a node that may previously have been the only voter. The first Raft group cannot be founded
+	// without that node. First may be empty.
 	First string
-	// All are the nodes that may own a process; nil if that is not known.
+	// All lists every node that may own a process, or is nil if the list is unknown.
 	All    []string
 	Lease  time.Duration
 	Random func() uint64
 }
 
-// Saved is what a node keeps on its disk.
+// Saved is the lease state that a node persists on disk.
 type Saved struct {
-	Token   int64         `json:"token"`   // the greatest that the node has seen
-	Longest time.Duration `json:"longest"` // of the leases in its last group
+	// Token is the greatest fencing token that the node has seen.
+	Token int64 `json:"token"`
+	// Longest is the longest lease duration in the node's most recent Raft group.
+	Longest time.Duration `json:"longest"`
 	Voters  VoterSet      `json:"voters,omitzero"`
-	// Restored marks a state from a backup, until the node has joined a group or an admin has confirmed the voters.
+	// Restored is true if the state was restored from a backup. It is cleared when the node joins a Raft group
+	// or an administrator confirms the voters.
 	Restored bool `json:"restored,omitempty"`
 	// Authority is the fingerprint of the cluster that the voters belong to. Only the driver uses it.
 	Authority string `json:"authority,omitempty"`
 }
 
-// Time is the time of a node.
+// Time is a reading of the local monotonic clock and wall clock.
 type Time struct {
-	Mono time.Duration // of a clock that is never set
+	// Mono is the time on a monotonic clock, which never jumps.
+	Mono time.Duration
 	Unix int64
 }
 
-// Held is a lease that this node has.
+// Held is a lease that this node holds, with its fencing token and its expiry on the monotonic clock.
 type Held struct {
 	Token int64
 	Until time.Duration
 }
 
-// Effects is what the driver has to do.
+// Effects lists the actions that the driver must perform.
 type Effects struct {
-	Save *Saved // nil for no change
+	// Save is the state to write to disk, or nil if the state is unchanged.
+	Save *Saved
 	Send []Message
-	Wake time.Duration // when Tick is to be called, unless another event comes first
+	// Wake is the monotonic time at which the driver must call Tick, unless another event comes first.
+	Wake time.Duration
 }
 
-// Core is the part of one node. The driver calls a method for each event, and then Effects.
+// Core is the lease state machine of one node. The driver calls one method for each event, and then calls
+// Effects to learn what to do. A Core is not safe for concurrent use.
 type Core struct {
 	cfg   Config
 	saved Saved
 	now   Time
 	boot  uint64
 
-	group  *group // nil before the first
-	spare  uint64 // the raft ID for the next group
-	hellos map[string]heardHello
-	able   int           // ticks for which this node could have founded a group
-	led    time.Duration // when it last heard a leader, or was one
+	// group is nil until the node joins its first Raft group.
+	group *group
+	// spareID is the Raft ID that this node will use in the next group that it joins.
+	spareID uint64
+	hellos  map[string]receivedHello
+	// foundingTicks counts the consecutive ticks during which this node could have founded a group.
+	foundingTicks int
+	// leaderSeenAt is the last time at which this node received a message from a leader or was the leader.
+	leaderSeenAt time.Duration
 
-	synced   VoterSet  // the voters that were last written to disk
-	answer   *VoterSet // the latest voters that other nodes have sent in response to a hello; nil for none
-	sought   []string  // the voters with which this node last tried to found a group
-	obstacle Obstacle  // what has kept it from that
+	// synced is the voter set that was last written to disk.
+	synced VoterSet
+	// peerVoters is the newest voter set that a peer has sent in response to a hello, or nil.
+	peerVoters *VoterSet
+	// soughtVoters lists the voters with which this node last tried to found a group.
+	soughtVoters []string
+	// obstacle is the reason why the last attempt to found a group failed.
+	obstacle Obstacle
 
-	heardDirectly map[string]time.Duration // when a message of each node last came without a relay
-	askedForRelay map[string]time.Duration // when each node last said that it does not hear this one
-	nextRelay     map[string]int           // by target, the position in the rotation of its relays
+	// lastDirect holds, for each peer, when a message last arrived from it without a relay.
+	lastDirect map[string]time.Duration
+	// askedForRelay holds, for each peer, when it last reported that direct messages from this node do not
+	// arrive.
+	askedForRelay map[string]time.Duration
+	// nextRelay holds, for each target node, the position in the round-robin rotation of relays.
+	nextRelay map[string]int
 
-	nextTick time.Duration // of raft
-	resting  bool          // that tick ends a rest
+	// nextTick is the time of the next tick of the Raft clock.
+	nextTick time.Duration
+	// isIdle is true if the next tick has been postponed because the group is healthy.
+	isIdle bool
 
-	wanted map[string]int64 // with the time of a run by a schedule, else 0
+	// wanted maps each process whose lease this node wants to its scheduled run time, or to 0 if the start is
+	// not scheduled.
+	wanted map[string]int64
 	held   map[string]Held
-	asked  map[uint64]time.Duration // when each request without an answer was first made, by serial
-	serial uint64
-	renews bool          // the last request has only renewals
-	tried  time.Duration // when this node last looked for something to ask
-	urgent bool          // a request is not to wait for the next tick
+	// pending maps the serial number of each uncommitted request to the time at which it was first proposed.
+	pending map[uint64]time.Duration
+	serial  uint64
+	// lastOnlyRenews is true if the latest request contained nothing but renewals.
+	lastOnlyRenews bool
+	// lastProposeAt is the last time at which this node checked whether it has something to propose.
+	lastProposeAt time.Duration
+	// proposeNow makes the next call of Effects propose pending changes without waiting for a tick.
+	proposeNow bool
 
-	histories   Histories        // includes those of the ledger
-	interrupted map[string]int64 // the token of the last lease under which a job did not finish, by name
+	// histories holds all process histories that this node knows, including those in the ledger.
+	histories Histories
+	// interrupted maps a job's name to the token of the last lease under which the job did not finish.
+	interrupted map[string]int64
 
 	out Effects
 }
 
-// New returns the core of a node that starts. held are the leases that an earlier daemon has left on this host.
+// New returns the Core for a starting node. held contains the leases inherited from the previous daemon on this
+// host.
 func New(cfg Config, saved Saved, held map[string]Held, now Time) *Core {
 	c := &Core{
-		cfg:    cfg,
-		saved:  saved,
-		now:    now,
-		boot:   cfg.Random(),
-		hellos: map[string]heardHello{},
-		wanted: map[string]int64{},
-		held:   map[string]Held{},
-		asked:  map[uint64]time.Duration{},
+		cfg:     cfg,
+		saved:   saved,
+		now:     now,
+		boot:    cfg.Random(),
+		hellos:  map[string]receivedHello{},
+		wanted:  map[string]int64{},
+		held:    map[string]Held{},
+		pending: map[uint64]time.Duration{},
 	}
-	c.spare, c.led = c.newID(), now.Mono-c.silence()-1
+	c.spareID = c.newID()
+	c.leaderSeenAt = now.Mono - c.leaderTimeout() - 1
 	c.interrupted = map[string]int64{}
-	c.heardDirectly = map[string]time.Duration{}
+	c.lastDirect = map[string]time.Duration{}
 	c.askedForRelay = map[string]time.Duration{}
 	c.nextRelay = map[string]int{}
 	maps.Copy(c.held, held)
 	return c
 }
 
-func (c *Core) newID() uint64 { return c.cfg.Random()>>2 | 1 } // raft keeps 0 and the greatest numbers for itself
+// newID returns a random Raft ID. It avoids 0 and the greatest values, which the Raft library reserves.
+func (c *Core) newID() uint64 { return c.cfg.Random()>>2 | 1 }
 
-// over returns when a lease that was seen at a moment has surely ended. The margin covers clocks whose rates differ by 1 %.
-func over(seen, lease time.Duration) time.Duration {
+// safeExpiry returns the time at which a lease that was observed at seen has certainly expired. The safety
+// margin covers clocks whose rates differ by up to 1%.
+func safeExpiry(seen, lease time.Duration) time.Duration {
 	return seen + lease + lease/100 + 100*time.Millisecond
 }
 
-func (c *Core) hasMajority() bool { return c.now.Mono-c.led <= c.silence() }
+func (c *Core) hasMajority() bool { return c.now.Mono-c.leaderSeenAt <= c.leaderTimeout() }
 
-// SetVoters changes Config.Voters and Config.First. The leader changes its group by its own list.
+// SetVoters updates Config.Voters and Config.First. Only the leader's list determines the membership of the
+// group.
 func (c *Core) SetVoters(voters []string, first string) {
 	c.cfg.First = first
 	if len(voters) == 0 {
@@ -133,56 +161,63 @@ func (c *Core) SetVoters(voters []string, first string) {
 	}
 	if !slices.Equal(voters, c.cfg.Voters) {
 		c.cfg.Voters = voters
-		c.stir()
+		c.leaveIdle()
 	}
 }
 
-// Want asks for the lease of a process until Release. due is the time of a run by a schedule, which only one node gets; else 0.
+// Acquire keeps requesting the lease of a process until Release is called. For a scheduled job, due is the Unix
+// time of the run, which only one node may perform. For any other start, due is 0.
 func (c *Core) Want(name string, due int64) {
 	if before, ok := c.wanted[name]; !ok || before != due {
-		c.wanted[name], c.urgent = due, true
+		c.wanted[name] = due
+		c.proposeNow = true
 	}
 }
 
-// Release gives a lease back, or ends the wish for it. The process must have ended.
+// Release gives up the lease of a process, or cancels the request for it. The process must already have exited.
 func (c *Core) Release(name string) {
 	delete(c.wanted, name)
 	delete(c.held, name)
-	c.urgent = true
+	c.proposeNow = true
 }
 
-// Resign lets another voter lead, before this node ends.
+// Resign transfers the Raft leadership to another voter. The driver calls it before this node shuts down.
 func (c *Core) Resign() {
-	if c.group != nil && c.group.leads() {
-		c.group.handOver()
+	if c.group != nil && c.group.isLeader() {
+		c.group.transferLeadership()
 	}
 }
 
-// Effects decides what follows from the events so far.
+// Effects processes the events so far and returns the pending actions for the driver.
 func (c *Core) Effects(now Time) Effects {
 	c.now = now
-	maps.DeleteFunc(c.held, func(_ string, h Held) bool { return h.Until <= now.Mono }) // it never comes back: the process has been killed
-	maps.DeleteFunc(c.asked, func(_ uint64, at time.Duration) bool { return at+c.cfg.Lease <= now.Mono })
+	// An expired lease is never revived, because its process has already been killed.
+	maps.DeleteFunc(c.held, func(_ string, h Held) bool { return h.Until <= now.Mono })
+	maps.DeleteFunc(c.pending, func(_ uint64, at time.Duration) bool { return at+c.cfg.Lease <= now.Mono })
 	for c.group != nil {
-		c.advance()
-		if !c.urgent {
+		c.processReady()
+		if !c.proposeNow {
 			break
 		}
-		c.urgent = false
-		c.tried = now.Mono
+		c.proposeNow = false
+		c.lastProposeAt = now.Mono
 		c.propose()
 	}
 	out := c.out
-	out.Wake = c.wake()
+	out.Wake = c.nextWakeup()
 	c.out = Effects{}
 	return out
 }
 
-// tokenEpoch makes tokens of the wall clock that fit 32 bits until 2091. They grow even if all voters lose their disks.
+// tokenEpoch is subtracted from the Unix time to derive fencing tokens that fit in 32 bits until 2091. Because
+// tokens follow the wall clock, they keep increasing even if all voters lose their disks.
 const tokenEpoch = 1_700_000_000
 
-// propose asks for all that is due. A request may be lost, so it is made again at each tick until the ledger shows it. A renewal is repeated with its serial,
-// and so counts from the first time: an owner that is heard, but hears nothing, must not keep the others waiting.
+// propose submits all due renewals, releases and acquisitions to Raft in one request. Proposals can be lost, so
+// propose repeats them at every tick until the ledger shows the result.
+//
+// A repeated renewal keeps its serial number, so its lease counts from the first attempt. Otherwise an owner
+// that can send but not receive would block the other nodes indefinitely.
 func (c *Core) propose() {
 	g := c.group
 	if g.since == nil {
@@ -193,11 +228,12 @@ func (c *Core) propose() {
 		Node:  c.cfg.Self,
 		Boot:  c.boot,
 		Lease: c.cfg.Lease,
-		Open:  g.Wait > 0 && g.leads() && c.now.Mono >= over(*g.since, g.Wait),
+		Open:  g.Wait > 0 && g.isLeader() && c.now.Mono >= safeExpiry(*g.since, g.Wait),
 	}
 	q.Report = g.Wait > 0 && !slices.Contains(g.Reported, c.cfg.Self)
 	if q.Report {
-		q.Floor, q.Histories = c.saved.Token, c.histories.beyond(g.Histories)
+		q.Floor = c.saved.Token
+		q.Histories = c.histories.newerThan(g.Histories)
 	} else {
 		c.proposeHistories()
 	}
@@ -206,7 +242,9 @@ func (c *Core) propose() {
 			q.Steps = append(q.Steps, step{Verb: renew, Name: name, Token: c.held[name].Token})
 		}
 	}
-	if q.Report { // A new group does not know which runs the leases are for.
+	// A new group does not know which scheduled runs the existing leases belong to, so the report includes
+	// them.
+	if q.Report {
 		for i, s := range q.Steps {
 			q.Steps[i].Due = c.wanted[s.Name]
 		}
@@ -219,7 +257,9 @@ func (c *Core) propose() {
 	}
 	for _, name := range slices.Sorted(maps.Keys(c.wanted)) {
 		r, due := g.Records[name], c.wanted[name]
-		free := r.Node == "" && !r.HasFinished(due) || r.Node != "" && c.now.Mono >= over(g.seen[name].at, r.Lease)
+		isUnowned := r.Node == "" && !r.HasFinished(due)
+		hasExpired := r.Node != "" && c.now.Mono >= safeExpiry(g.seen[name].at, r.Lease)
+		free := isUnowned || hasExpired
 		if _, has := c.held[name]; !has && free && g.Wait == 0 && c.mayRun(name, due) {
 			token := max(max(r.Token, g.Floor, c.histories[name].Owner.Token)+1, c.now.Unix-tokenEpoch)
 			q.Steps = append(q.Steps, step{Verb: acquire, Name: name, Token: token, Stamp: r.Stamp, Due: due})
@@ -228,25 +268,28 @@ func (c *Core) propose() {
 	if !q.Open && !q.Report && q.Steps == nil {
 		return
 	}
-	if _, waits := c.asked[c.serial]; !waits || !c.renews || !q.onlyRenews() {
+	if _, waits := c.pending[c.serial]; !waits || !c.lastOnlyRenews || !q.onlyRenews() {
 		c.serial++
-		c.asked[c.serial] = c.now.Mono
+		c.pending[c.serial] = c.now.Mono
 	}
-	q.Serial, c.renews = c.serial, q.onlyRenews()
+	q.Serial = c.serial
+	c.lastOnlyRenews = q.onlyRenews()
 	g.propose(q)
 }
 
-// applyRequest applies an entry that a majority has.
+// applyRequest applies a committed request to the ledger, and updates the leases that this node holds.
 func (c *Core) applyRequest(index uint64, q *request) {
 	g := c.group
-	asked, recent := c.asked[q.Serial]
+	requestedAt, recent := c.pending[q.Serial]
 	if q.Boot == c.boot {
-		delete(c.asked, q.Serial)
+		delete(c.pending, q.Serial)
 	}
 	for _, s := range q.Steps {
 		before := g.Records[s.Name].Stamp
 		granted := g.apply(index, q, s)
-		if at, known := g.arrived[q.id()]; granted && known && g.seen[s.Name].stamp == before { // else observe takes the present time
+		// Count the lease from the time at which the request arrived. If that time cannot be used,
+		// observeLedger falls back to the current time.
+		if at, known := g.arrived[q.id()]; granted && known && g.seen[s.Name].stamp == before {
 			g.seen[s.Name] = sighting{stamp: index, at: max(at, g.seen[s.Name].at)}
 		}
 		if !granted || q.Boot != c.boot || !recent {
@@ -254,18 +297,19 @@ func (c *Core) applyRequest(index uint64, q *request) {
 		}
 		h, has := c.held[s.Name]
 		if _, wanted := c.wanted[s.Name]; s.Verb == acquire && wanted && !has || h.Token == s.Token {
-			c.held[s.Name] = Held{Token: s.Token, Until: max(h.Until, asked+c.cfg.Lease)}
+			c.held[s.Name] = Held{Token: s.Token, Until: max(h.Until, requestedAt+c.cfg.Lease)}
 		}
 	}
 	if !q.onlyRenews() {
-		c.learnHistories(q.Histories, q.names())
+		c.mergeHistories(q.Histories, q.processNames())
 	}
 	g.acknowledge(q)
-	c.urgent = g.open(q) || c.urgent
+	c.proposeNow = g.tryEndWait(q) || c.proposeNow
 }
 
-// remember has the disk keep what a later group must know.
-func (c *Core) remember(token int64, longest time.Duration) {
+// persistLimits schedules a save of the greatest token and the longest lease duration, which a later Raft group
+// needs to know.
+func (c *Core) persistLimits(token int64, longest time.Duration) {
 	if token > c.saved.Token || longest != c.saved.Longest {
 		c.saved.Token = max(c.saved.Token, token)
 		c.saved.Longest = longest

@@ -13,32 +13,42 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// keptEntries is how many applied entries stay in the log. A node that is further behind gets the ledger.
-const keptEntries = 64
+// retainedEntries is the number of applied entries that stay in the Raft log after compaction. A node that lags
+// further behind receives a snapshot of the ledger.
+const retainedEntries = 64
 
-// group is the raft group that a node is in, with its copy of the ledger.
+// group is this node's membership in a Raft group, together with its copy of the ledger.
 type group struct {
 	*raft.MemoryStorage
 	ledger
-	number, id uint64 // of the group, and of this node in it
+	// number identifies the group, and id is this node's Raft ID in the group.
+	number, id uint64
 	node       *raft.RawNode
 	conf       *pb.ConfState
 	applied    uint64
-	nicks      map[uint64]string           // of those that have sent something, which a ledger that lags behind may not name yet
-	since      *time.Duration              // when this node first knew that the group had a majority; nil before
-	seen       map[string]sighting         // by the name of the process
-	arrived    map[requestID]time.Duration // when the recent requests first came into the log of this node
-	answered   map[uint64]time.Duration    // when each raft ID last answered this node as its leader
-	complete   bool                        // no member has to be added or changed
+	// nicks maps the Raft IDs of message senders to their nicknames. It covers members that a lagging ledger
+	// does not list yet.
+	nicks map[uint64]string
+	// since is the time at which this node first learned that the group has a majority. It is nil until then.
+	since *time.Duration
+	// seen holds, for each process name, when this node observed the latest change of its lease.
+	seen map[string]sighting
+	// arrived holds the time at which each recent request first entered this node's log.
+	arrived map[requestID]time.Duration
+	// lastResponse holds, for each Raft ID, when that member last responded to this node as the leader.
+	lastResponse map[uint64]time.Duration
+	// isStable is true if no member needs to be added or changed.
+	isStable bool
 }
 
-// sighting is a moment at which all requests up to a stamp had been made.
+// sighting records a local time by which all requests up to the log index stamp had been made.
 type sighting struct {
 	stamp uint64
 	at    time.Duration
 }
 
-// newGroup returns the group of its founder, or with an empty ledger that of a node which waits for the leader to send it.
+// newGroup creates this node's state for a Raft group. The founder passes the initial ledger. A joining node
+// passes an empty ledger, and later receives a snapshot from the leader.
 func newGroup(number, id uint64, founded ledger) *group {
 	g := &group{
 		MemoryStorage: raft.NewMemoryStorage(),
@@ -49,7 +59,7 @@ func newGroup(number, id uint64, founded ledger) *group {
 		nicks:         map[uint64]string{},
 		seen:          map[string]sighting{},
 		arrived:       map[requestID]time.Duration{},
-		answered:      map[uint64]time.Duration{},
+		lastResponse:  map[uint64]time.Duration{},
 	}
 	if founded.Members != nil {
 		for _, nick := range slices.Sorted(maps.Keys(founded.Members)) {
@@ -72,25 +82,26 @@ func newGroup(number, id uint64, founded ledger) *group {
 		CheckQuorum:               true,
 		PreVote:                   true,
 		StepDownOnRemoval:         true,
-		Logger:                    quiet{&raft.DefaultLogger{Logger: log.New(io.Discard, "", 0)}},
+		Logger:                    quietLogger{&raft.DefaultLogger{Logger: log.New(io.Discard, "", 0)}},
 	})
 	must(err)
 	return g
 }
 
-// quiet spares raft the formatting of lines that are discarded.
-type quiet struct{ raft.Logger }
+// quietLogger drops Raft's info messages without formatting them.
+type quietLogger struct{ raft.Logger }
 
-func (quiet) Infof(string, ...any) {}
+func (quietLogger) Infof(string, ...any) {}
 
-// must is for calls that fail only by a fault in this package. The driver makes a new Core after a panic.
+// must panics on errors that only a bug in this package can cause. After a panic, the driver creates a new
+// Core.
 func must(err error) {
 	if err != nil {
 		panic(err)
 	}
 }
 
-// Snapshot implements raft.Storage. It is made when a node needs it, so it has all members.
+// Snapshot implements raft.Storage. The snapshot is built on demand, so it always includes the newest members.
 func (g *group) Snapshot() (*pb.Snapshot, error) {
 	term, err := g.Term(g.applied)
 	must(err)
@@ -105,15 +116,17 @@ func (g *group) snapshot(term uint64, data []byte) *pb.Snapshot {
 	}
 }
 
-func (g *group) leads() bool { return g.node.BasicStatus().RaftState == raft.StateLeader }
+func (g *group) isLeader() bool { return g.node.BasicStatus().RaftState == raft.StateLeader }
 
 func (g *group) propose(q request) {
-	data, _ := json.Marshal(q) // it has only texts and numbers
-	_ = g.node.Propose(data)   // without a leader it is dropped
+	// Marshal cannot fail, because a request contains only strings and numbers.
+	data, _ := json.Marshal(q)
+	// Raft drops the proposal if there is no leader. The request is repeated at the next tick.
+	_ = g.node.Propose(data)
 }
 
-// handOver passes the lead to the voter that has most of the log.
-func (g *group) handOver() {
+// transferLeadership transfers the leadership to the voter with the most up-to-date log.
+func (g *group) transferLeadership() {
 	var best, match uint64
 	progress := g.node.Status().Progress
 	for _, id := range g.conf.Voters {
@@ -134,75 +147,81 @@ func (g *group) nickOf(id uint64) string {
 	return g.nicks[id]
 }
 
-// advance does all that raft has for this node.
-func (c *Core) advance() {
+// processReady handles all pending output of the Raft node: snapshots, new entries, committed entries and
+// messages.
+func (c *Core) processReady() {
 	for g := c.group; g.node.HasReady(); {
 		ready := g.node.Ready()
 		if ready.SoftState != nil {
-			c.urgent = c.urgent || ready.Lead != raft.None // requests to the former leader are lost
+			// Proposals that were sent to the previous leader are lost, so repeat them at once.
+			c.proposeNow = c.proposeNow || ready.Lead != raft.None
 			if ready.Lead == raft.None || ready.Lead == g.id {
-				c.stir()
+				c.leaveIdle()
 			}
 		}
 		if !raft.IsEmptySnap(ready.Snapshot) {
-			g.ledger, g.conf, g.applied = ledger{}, ready.Snapshot.Metadata.ConfState, ready.Snapshot.Metadata.GetIndex()
+			g.ledger = ledger{}
+			g.conf = ready.Snapshot.Metadata.ConfState
+			g.applied = ready.Snapshot.Metadata.GetIndex()
 			must(json.Unmarshal(ready.Snapshot.Data, &g.ledger))
 			must(g.ApplySnapshot(&pb.Snapshot{Metadata: ready.Snapshot.Metadata}))
-			c.learnHistories(nil, slices.Collect(maps.Keys(g.Records)))
+			c.mergeHistories(nil, slices.Collect(maps.Keys(g.Records)))
 		}
 		must(g.Append(ready.Entries))
 		for _, e := range ready.Entries {
-			c.arrive(decode(e))
+			c.recordArrival(decodeRequest(e))
 		}
 		var committed []request
 		for _, e := range ready.CommittedEntries {
 			committed = append(committed, c.applyEntry(e))
 		}
 		for _, m := range ready.Messages {
-			if len(ready.Entries) > 0 || !g.needless(m, committed) {
+			if len(ready.Entries) > 0 || !g.isRedundant(m, committed) {
 				c.sendRaft(m)
 			}
 		}
 		g.node.Advance(ready)
 		for _, m := range ready.Messages {
-			if m.GetType() == pb.MsgSnap { // if it is lost, the next heartbeat shows that
+			// Assume that the snapshot arrives. If it is lost, the next heartbeat reveals that.
+			if m.GetType() == pb.MsgSnap {
 				g.node.ReportSnapshot(m.GetTo(), raft.SnapshotFinish)
 			}
 		}
-		c.observe()
+		c.observeLedger()
 	}
 }
 
-// decode returns the request of an entry; an empty one for the entries of raft itself.
-func decode(e *pb.Entry) (q request) {
+// decodeRequest returns the request in a log entry. It returns an empty request for Raft's internal entries.
+func decodeRequest(e *pb.Entry) (q request) {
 	if e.GetType() == pb.EntryNormal && len(e.Data) > 0 {
 		must(json.Unmarshal(e.Data, &q))
 	}
 	return q
 }
 
-// arrive notes a request that has come into the log, before the leader hears of that: a majority must know each token that is granted.
-func (c *Core) arrive(q request) {
+// recordArrival records the arrival time and the tokens of a request that was appended to the local log. This
+// happens before the entry is acknowledged to the leader, so that a majority knows every granted token.
+func (c *Core) recordArrival(q request) {
 	g := c.group
 	maps.DeleteFunc(g.arrived, func(_ requestID, at time.Duration) bool { return at+c.cfg.Lease < c.now.Mono })
 	if _, repeated := g.arrived[q.id()]; !repeated && q.Boot != 0 {
 		g.arrived[q.id()] = c.now.Mono
 	}
 	for _, s := range q.Steps {
-		c.remember(s.Token, c.saved.Longest)
+		c.persistLimits(s.Token, c.saved.Longest)
 	}
 }
 
-// applyEntry applies what a majority has, and returns its request.
+// applyEntry applies a committed log entry, and returns the request that the entry contains.
 func (c *Core) applyEntry(e *pb.Entry) request {
-	g, q := c.group, decode(e)
+	g, q := c.group, decodeRequest(e)
 	g.applied = e.GetIndex()
 	if e.GetType() == pb.EntryNormal {
 		c.applyRequest(e.GetIndex(), &q)
 		return q
 	}
-	clear(g.answered)
-	c.stir()
+	clear(g.lastResponse)
+	c.leaveIdle()
 	change := new(pb.ConfChangeV2)
 	must(proto.Unmarshal(e.Data, change))
 	g.conf = g.node.ApplyConfChange(change)
@@ -216,18 +235,19 @@ func (c *Core) applyEntry(e *pb.Entry) request {
 	return q
 }
 
-// observe notes when this node has learned what the ledger says.
-func (c *Core) observe() {
+// observeLedger records the local time at which this node first saw each lease change. It also persists the
+// greatest token and the voters, and compacts the log.
+func (c *Core) observeLedger() {
 	g := c.group
-	if g.leads() {
-		c.led = c.now.Mono
+	if g.isLeader() {
+		c.leaderSeenAt = c.now.Mono
 	}
 	if g.applied <= 1 {
 		return
 	}
 	if g.since == nil {
 		g.since = new(c.now.Mono)
-		c.urgent = true
+		c.proposeNow = true
 	}
 	token := g.Floor
 	longest := max(c.cfg.Lease, g.Wait)
@@ -238,9 +258,9 @@ func (c *Core) observe() {
 			g.seen[name] = sighting{stamp: r.Stamp, at: c.now.Mono}
 		}
 	}
-	c.remember(token, longest)
-	c.rememberVoters()
-	if first, _ := g.FirstIndex(); g.applied > first+2*keptEntries {
-		must(g.Compact(g.applied - keptEntries))
+	c.persistLimits(token, longest)
+	c.persistGroupVoters()
+	if first, _ := g.FirstIndex(); g.applied > first+2*retainedEntries {
+		must(g.Compact(g.applied - retainedEntries))
 	}
 }

@@ -5,47 +5,57 @@ import (
 	"maps"
 )
 
-// A new group starts with an empty ledger, so every node keeps the histories of the processes on its disk. Histories
-// merge in any order with the same result. A node proposes whatever it knows beyond the ledger, and does so with its
-// report at the latest, so a new group has the knowledge of a majority before it grants a lease.
+// A new Raft group starts with an empty ledger, so every node keeps the process histories on its disk. Merging
+// histories gives the same result in any order. A node proposes everything that it knows and the ledger lacks,
+// at the latest together with its lease report. A new group therefore has the histories of a majority before it
+// grants a lease.
 //
-// Histories only influence what a node proposes, never how an entry is applied: earlier releases ignore them.
+// Histories influence only what a node proposes, never how an entry is applied, because older daemons ignore
+// them.
 
-// History is what the cluster remembers of a process beyond its current lease.
+// History holds the facts about a process that outlive its current lease.
 type History struct {
-	Owner    Tenure        `json:"owner,omitzero"`    // the latest owner, whose lease may have ended
-	Previous Tenure        `json:"previous,omitzero"` // the owner before Owner
+	// Owner is the most recent lease, which may have expired. Previous is the lease before it.
+	Owner    Tenure        `json:"owner,omitzero"`
+	Previous Tenure        `json:"previous,omitzero"`
 	LastRun  FinishedRun   `json:"last_run,omitzero"`
 	Schedule ScheduleState `json:"schedule,omitzero"`
 }
 
-// Tenure identifies one lease. Its zero value stands for no lease.
+// Tenure identifies one lease by its owner and fencing token. The zero value means that there is no lease.
 type Tenure struct {
-	Node  string `json:"node,omitempty"` // empty if only the token is known
+	// Node is the owner of the lease. It is empty if only the token is known.
+	Node  string `json:"node,omitempty"`
 	Token int64  `json:"token"`
 }
 
-// FinishedRun is a scheduled run of a job whose owner has given the lease back.
+// FinishedRun is a scheduled run of a job whose owner has released the lease.
 type FinishedRun struct {
-	Due   int64 `json:"due"`   // the scheduled time, in seconds since the Epoch
-	Token int64 `json:"token"` // orders the runs even if a clock was wrong
+	// Due is the scheduled time of the run, in Unix seconds.
+	Due int64 `json:"due"`
+	// Token is the fencing token of the run. It orders the runs correctly even if a clock was wrong.
+	Token int64 `json:"token"`
 }
 
 // ScheduleState records the latest request of a user to stop or resume a job.
 type ScheduleState struct {
-	Stopped bool   `json:"stopped,omitempty"`
-	Clock   int64  `json:"clock"` // microseconds since the Epoch, but more than any value that the writer has seen
-	Node    string `json:"node"`  // the writer
+	Stopped bool `json:"stopped,omitempty"`
+	// Clock orders the requests. It is the Unix time in microseconds, raised if necessary to exceed every value
+	// that the writing node has seen.
+	Clock int64 `json:"clock"`
+	// Node is the node that recorded the request.
+	Node string `json:"node"`
 }
 
 // Histories holds the histories by process name. A value of this type is never modified.
 type Histories map[string]History
 
-// maxClockError is how many seconds a finished run may lie in the future. A later run stems from a wrong clock, and
-// must not block its job until that time.
+// maxClockError is the number of seconds by which a finished run may lie in the future. A run beyond that limit
+// was recorded with a wrong clock, and must not block its job until that time.
 const maxClockError = 24 * 60 * 60
 
-// LastDue returns the scheduled time of the last finished run, or 0. Both times are in seconds since the Epoch.
+// LastDue returns the scheduled time of the last finished run, or 0. Both now and the result are in Unix
+// seconds.
 func (h History) LastDue(now int64) int64 {
 	if h.LastRun.Due > now+maxClockError {
 		return 0
@@ -92,35 +102,36 @@ func (h *History) addTenure(t Tenure) {
 	}
 }
 
-// beyond returns the histories of hs that add something to base, each merged with its counterpart there.
-func (hs Histories) beyond(base Histories) Histories {
-	var news Histories
+// newerThan returns the histories in hs that contain information missing from base, each merged with its entry
+// in base.
+func (hs Histories) newerThan(base Histories) Histories {
+	var additions Histories
 	for name, h := range hs {
 		merged := base[name].merge(h)
 		if merged == base[name] {
 			continue
 		}
-		if news == nil {
-			news = Histories{}
+		if additions == nil {
+			additions = Histories{}
 		}
-		news[name] = merged
+		additions[name] = merged
 	}
-	return news
+	return additions
 }
 
 // Merge returns the union of hs and other, and whether that differs from hs.
 func (hs Histories) Merge(other Histories) (Histories, bool) {
-	news := other.beyond(hs)
-	if news == nil {
+	additions := other.newerThan(hs)
+	if additions == nil {
 		return hs, false
 	}
-	union := make(Histories, len(hs)+len(news))
+	union := make(Histories, len(hs)+len(additions))
 	maps.Copy(union, hs)
-	maps.Copy(union, news)
+	maps.Copy(union, additions)
 	return union, true
 }
 
-// history returns what a record says about the history of its process.
+// history returns the part of a process's history that can be derived from its lease record.
 func (r Record) history() History {
 	h := History{Owner: Tenure{Node: r.Node, Token: r.Token}}
 	if r.Node == "" && r.Due != 0 && !r.Interrupted {
@@ -129,50 +140,52 @@ func (r Record) history() History {
 	return h
 }
 
-// AddHistories merges histories into those of this node, and passes on what the other nodes do not know yet.
+// AddHistories merges hs into this node's histories. Any new information is then proposed to the other nodes.
 func (c *Core) AddHistories(hs Histories) {
 	union, changed := c.histories.Merge(hs)
 	c.histories = union
-	c.urgent = c.urgent || changed
+	c.proposeNow = c.proposeNow || changed
 }
 
-// Interrupt marks the run of a job under the lease with this token as unfinished, so that a node may repeat it.
-// Release must follow.
+// Interrupt marks the job run under the lease with this token as unfinished, so that a node may repeat the run.
+// The caller must call Release afterwards.
 func (c *Core) Interrupt(name string, token int64) { c.interrupted[name] = token }
 
-// learnHistories updates the histories of the ledger and of this node from news and from the named records.
-func (c *Core) learnHistories(news Histories, names []string) {
+// mergeHistories merges the received histories, and those derived from the named lease records, into the ledger
+// and into this node's histories.
+func (c *Core) mergeHistories(additions Histories, names []string) {
 	g := c.group
 	derived := make(Histories, len(names))
 	for _, name := range names {
 		derived[name] = g.Records[name].history()
 	}
-	g.Histories, _ = g.Histories.Merge(news)
+	g.Histories, _ = g.Histories.Merge(additions)
 	g.Histories, _ = g.Histories.Merge(derived)
 	c.histories, _ = c.histories.Merge(g.Histories)
 }
 
-// proposeHistories proposes what this node knows beyond the ledger. The request names no boot, so it does not count as
-// a sign of life of an owner.
+// proposeHistories proposes the histories that this node knows and the ledger lacks. The request carries no
+// boot ID, so other nodes do not mistake it for a lease renewal.
 func (c *Core) proposeHistories() {
-	if news := c.histories.beyond(c.group.Histories); news != nil {
-		c.group.propose(request{Node: c.cfg.Self, Histories: news})
+	if additions := c.histories.newerThan(c.group.Histories); additions != nil {
+		c.group.propose(request{Node: c.cfg.Self, Histories: additions})
 	}
 }
 
-// mayRun reports whether the history of a process allows its run for a scheduled time, which is 0 for any other start.
+// mayRun reports whether the history of a process allows the run scheduled for due. If due is 0, the start is
+// not scheduled and is always allowed.
 func (c *Core) mayRun(name string, due int64) bool {
 	h := c.histories[name]
 	return due == 0 || !h.Schedule.Stopped && due > h.LastDue(c.now.Unix)
 }
 
-// HasFinished reports whether the record shows that the run for a scheduled time is over.
+// HasFinished reports whether the record shows that the run scheduled for due has finished.
 func (r Record) HasFinished(due int64) bool {
 	return r.Node == "" && due != 0 && (due < r.Due || due == r.Due && !r.Interrupted)
 }
 
-// names returns the processes that the steps of a request concern.
-func (q *request) names() []string {
+// processNames returns the name of the process in each step of the request.
+func (q *request) processNames() []string {
 	names := make([]string, len(q.Steps))
 	for i, s := range q.Steps {
 		names[i] = s.Name

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// restartAll restarts every daemon with the histories that it had. The first node comes back without any.
+// restartAll restarts every daemon with its previous histories, except for the first node, which loses them.
 func (w *world) restartAll() {
 	kept := map[*host]Histories{}
 	for _, h := range w.hosts[1:] {
@@ -22,14 +22,14 @@ func (w *world) restartAll() {
 	}
 }
 
-// runsJob has a node ask for a scheduled run, and reports whether it gets the lease.
+// runsJob makes a node request a scheduled run, and reports whether the node gets the lease.
 func (w *world) runsJob(h *host, due int64) bool {
 	w.want(h, "job", due)
 	return w.run(2*w.lease, func() bool { return w.runsOn(h, "job") })
 }
 
 func TestFinishedRunSurvivesRestartOfAllNodes(t *testing.T) {
-	stories(t, 3, 3, func(w *world, n2 *host) {
+	runScenarios(t, 3, 3, func(w *world, n2 *host) {
 		n1, due := w.hosts[0], w.time(n2).Unix
 		if !w.runsJob(n2, due) {
 			w.violate("n2 does not get the first run")
@@ -51,7 +51,7 @@ func TestFinishedRunSurvivesRestartOfAllNodes(t *testing.T) {
 }
 
 func TestInterruptedRunIsRepeated(t *testing.T) {
-	stories(t, 3, 3, func(w *world, n2 *host) {
+	runScenarios(t, 3, 3, func(w *world, n2 *host) {
 		due := w.time(n2).Unix
 		w.runsJob(n2, due)
 		n2.core.Interrupt("job", n2.leases["job"].Token)
@@ -63,7 +63,7 @@ func TestInterruptedRunIsRepeated(t *testing.T) {
 }
 
 func TestStoppedJobGetsNoLease(t *testing.T) {
-	stories(t, 3, 3, func(w *world, n2 *host) {
+	runScenarios(t, 3, 3, func(w *world, n2 *host) {
 		n1, due := w.hosts[0], w.time(n2).Unix
 		request := func(h *host, state ScheduleState) {
 			w.event(h, h.core, func() { h.core.AddHistories(Histories{"job": {Schedule: state}}) })

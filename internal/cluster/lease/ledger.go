@@ -6,18 +6,25 @@ import (
 	"time"
 )
 
-// ledger is what the nodes agree on. Each applies the same entries of the log to it, in the same order. It knows no clock.
+// ledger is the state machine that Raft replicates. Every node applies the same log entries to it in the same
+// order. The ledger never reads a clock.
 type ledger struct {
-	Members map[string]member `json:"members"` // by nick
-	Records map[string]Record `json:"records"` // by the name of the process
-	// Wait is how long leases of earlier groups may still last. Nothing is granted before it is over; then it is 0.
-	Wait  time.Duration `json:"wait,omitempty"`
-	Floor int64         `json:"floor"` // no token of an earlier group was greater
-	// All are the nodes that may have such a lease, nil if that is not known. Reported are those that have told their leases and their greatest token.
+	// Members is keyed by node nickname.
+	Members map[string]member `json:"members"`
+	// Records is keyed by process name.
+	Records map[string]Record `json:"records"`
+	// Wait is how long leases granted by earlier Raft groups may still be valid. The group grants no new lease
+	// until the wait has ended, which sets Wait to 0.
+	Wait time.Duration `json:"wait,omitempty"`
+	// Floor is an upper bound on the fencing tokens that earlier groups have granted.
+	Floor int64 `json:"floor"`
+	// All lists the nodes that may hold a lease from an earlier group, or is nil if they are unknown. Reported
+	// lists the nodes that have reported their leases and their greatest token to this group.
 	All      []string `json:"all,omitempty"`
 	Reported []string `json:"reported,omitempty"`
 
-	// Version and Reserved are those of the VoterSet of the group. Stored are the nodes that have it on their disks.
+	// Version and Reserved have the same meaning as in VoterSet. Stored lists the nodes that have written the
+	// current voter set to disk.
 	Version  uint64   `json:"version,omitempty"`
 	Reserved uint64   `json:"reserved,omitempty"`
 	Stored   []string `json:"stored,omitempty"`
@@ -30,36 +37,48 @@ type member struct {
 	Voter bool   `json:"voter,omitempty"`
 }
 
-// Record says which node owns a process. It stays when the lease is given back.
+// Record describes the lease of one process. The record stays in the ledger after the lease is released.
 type Record struct {
-	Node  string        `json:"node,omitempty"` // "" for none
-	Boot  uint64        `json:"boot,omitempty"` // tells the starts of its daemon apart
+	// Node is the owner of the lease, or "" if the lease is free.
+	Node string `json:"node,omitempty"`
+	// Boot is a random ID that changes each time the owner's daemon starts.
+	Boot  uint64        `json:"boot,omitempty"`
 	Token int64         `json:"token"`
 	Lease time.Duration `json:"lease"`
-	Stamp uint64        `json:"stamp"`         // the index of the entry that changed or renewed it last
-	Due   int64         `json:"due,omitempty"` // Unix time of the last run by a schedule
+	// Stamp is the index of the log entry that last changed or renewed the lease.
+	Stamp uint64 `json:"stamp"`
+	// Due is the Unix time of the latest scheduled run.
+	Due int64 `json:"due,omitempty"`
 
-	Interrupted bool `json:"interrupted,omitempty"` // the lease was given back before that run had finished
+	// Interrupted is true if the lease was released before the run at Due had finished.
+	Interrupted bool `json:"interrupted,omitempty"`
 }
 
-// request is an entry of the log: all that one node wants at a moment.
+// request is the payload of a Raft log entry. It batches all lease operations that one node wants at a given
+// time.
 type request struct {
 	Node   string        `json:"node"`
 	Boot   uint64        `json:"boot"`
 	Serial uint64        `json:"serial"`
 	Lease  time.Duration `json:"lease"`
-	Open   bool          `json:"open,omitempty"`   // the node has seen Wait pass
-	Report bool          `json:"report,omitempty"` // Steps has all leases of the node
-	Floor  int64         `json:"floor,omitempty"`  // with Report, the greatest token that it has seen
-	Steps  []step        `json:"steps,omitempty"`
+	// Open is true if the leader has measured that the ledger's Wait time has passed.
+	Open bool `json:"open,omitempty"`
+	// Report is true if Steps lists all leases that the node holds.
+	Report bool `json:"report,omitempty"`
+	// Floor is the greatest token that the node has seen. It is only set together with Report.
+	Floor int64  `json:"floor,omitempty"`
+	Steps []step `json:"steps,omitempty"`
 
-	Stored  uint64 `json:"stored,omitempty"`  // VoterSet.Reserved on the disk of the node
-	Reserve uint64 `json:"reserve,omitempty"` // the least version to reserve, if the ledger of the node has none
+	// Stored is the value of VoterSet.Reserved that the node has written to disk.
+	Stored uint64 `json:"stored,omitempty"`
+	// Reserve is the lowest voter set version to reserve. It is set if the ledger has no reserved version yet.
+	Reserve uint64 `json:"reserve,omitempty"`
 
-	Histories Histories `json:"histories,omitempty"` // what the node knows beyond the ledger
+	// Histories holds the process histories that the node knows and the ledger lacks.
+	Histories Histories `json:"histories,omitempty"`
 }
 
-// requestID is the same for a request and its repetitions.
+// requestID identifies a request. Retries of a request have the same ID.
 type requestID struct{ boot, serial uint64 }
 
 func (q *request) id() requestID { return requestID{boot: q.Boot, serial: q.Serial} }
@@ -73,10 +92,13 @@ type step struct {
 	Verb  verb   `json:"verb"`
 	Name  string `json:"name"`
 	Token int64  `json:"token"`
-	Stamp uint64 `json:"stamp,omitempty"` // of the record that the node has seen free, or without a renewal for a whole lease
+	// Stamp is the Record.Stamp of the lease that the node saw free or expired. An acquisition fails if the
+	// record has changed since then.
+	Stamp uint64 `json:"stamp,omitempty"`
 	Due   int64  `json:"due,omitempty"`
 
-	Interrupted bool `json:"interrupted,omitempty"` // for release; see Record
+	// Interrupted is copied to Record.Interrupted when the step releases a lease.
+	Interrupted bool `json:"interrupted,omitempty"`
 }
 
 type verb int
@@ -87,14 +109,15 @@ const (
 	release verb = 3
 )
 
-// apply carries a step out, and reports whether the node has the lease then.
+// apply executes one step of a request, and reports whether the requesting node holds the lease afterwards.
 func (l *ledger) apply(index uint64, q *request, s step) bool {
 	r, known := l.Records[s.Name]
 	own := r.Node == q.Node && r.Token == s.Token
 	switch {
 	case s.Verb == acquire && l.Wait == 0 && s.Stamp == r.Stamp && s.Token > max(r.Token, l.Floor):
 		r.Due = max(r.Due, s.Due)
-	case s.Verb == renew && (own || !known && l.Wait > 0): // the second is a lease of an earlier group
+	// While a new group is still waiting, a node may also renew a lease that an earlier group granted.
+	case s.Verb == renew && (own || !known && l.Wait > 0):
 		r.Due = max(r.Due, s.Due)
 	case s.Verb == release && own:
 		l.Records[s.Name] = Record{Token: r.Token, Stamp: index, Due: r.Due, Interrupted: s.Interrupted}
@@ -106,8 +129,10 @@ func (l *ledger) apply(index uint64, q *request, s step) bool {
 	return true
 }
 
-// open takes a report, and tells whether that or the time has ended Wait. A majority has to report in any case, because it knows each token that was granted.
-func (l *ledger) open(q *request) bool {
+// tryEndWait records a node's lease report, and returns true if the request ends the ledger's Wait. The wait
+// ends when all nodes have reported or the time has passed. In both cases a majority of the voters must have
+// reported, because only a majority is sure to know every granted token.
+func (l *ledger) tryEndWait(q *request) bool {
 	if l.Wait == 0 {
 		return false
 	}

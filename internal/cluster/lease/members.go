@@ -11,29 +11,31 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// Message goes from one node to another. It may be lost, repeated or late.
+// Message is a message between two nodes. The protocol tolerates lost, duplicated and delayed messages.
 type Message struct {
-	To    string `json:"-"`
-	From  string `json:"from"`
-	Group uint64 `json:"group,omitempty"` // of the sender
+	To   string `json:"-"`
+	From string `json:"from"`
+	// Group is the number of the sender's Raft group.
+	Group uint64 `json:"group,omitempty"`
 	Raft  []byte `json:"raft,omitempty"`
 	Hello *Hello `json:"hello,omitempty"`
-	// Answer responds to a hello with the stored voters of the sender.
+	// Response carries the sender's stored voters in response to a Hello.
 	Answer *VoterSet `json:"answer,omitempty"`
 	Relay  *Relay    `json:"relay,omitempty"`
 }
 
-// Encode returns a message without its sender and addressee: a message of raft follows a zero and the group,
-// and anything else is JSON.
+// Encode serializes a message without its recipient. A Raft message is encoded as a zero byte, the group number
+// and the Raft payload. All other messages are encoded as JSON.
 func (m Message) Encode() []byte {
 	if m.Hello == nil && m.Answer == nil && m.Relay == nil {
 		return append(binary.BigEndian.AppendUint64([]byte{0}, m.Group), m.Raft...)
 	}
-	data, _ := json.Marshal(m) // it has only texts and numbers
+	// Marshal cannot fail, because a message contains only strings, numbers and bytes.
+	data, _ := json.Marshal(m)
 	return data
 }
 
-// Decode reads what Encode has written on the node from.
+// Decode parses the output of Encode, and sets the sender of the message to from.
 func Decode(from string, data []byte) (m Message, err error) {
 	if len(data) > 8 && data[0] == 0 {
 		m = Message{Group: binary.BigEndian.Uint64(data[1:]), Raft: data[9:]}
@@ -44,12 +46,15 @@ func Decode(from string, data []byte) (m Message, err error) {
 	return m, err
 }
 
-// Hello is what a node without a leader tells the voters.
+// Hello is the message that a node without a leader sends to the voters in order to join or found a Raft group.
 type Hello struct {
-	ID      uint64        `json:"id,omitempty"` // in its group
-	Spare   uint64        `json:"spare"`
-	Voters  []string      `json:"voters"`
-	Former  []string      `json:"former,omitempty"` // the stored voters, whose version follows
+	// ID is the sender's Raft ID in its current group.
+	ID     uint64   `json:"id,omitempty"`
+	Spare  uint64   `json:"spare"`
+	Voters []string `json:"voters"`
+	// Former lists the voters that the sender has stored on disk. Version and Reserved belong to that voter
+	// set.
+	Former  []string      `json:"former,omitempty"`
 	Longest time.Duration `json:"longest"`
 
 	Version  uint64 `json:"version,omitempty"`
@@ -57,15 +62,17 @@ type Hello struct {
 	Restored bool   `json:"restored,omitempty"`
 }
 
-type heardHello struct {
+type receivedHello struct {
 	Hello
 	group uint64
 	at    time.Duration
 }
 
-// Receive brings a message. One for the spare ID makes a node without a leader leave its group for good, and join that of the sender.
+// Receive handles a message from another node. If this node has no leader and receives a Raft message addressed
+// to its spare ID, it leaves its group permanently and joins the sender's group.
 func (c *Core) Receive(now Time, m Message) {
-	c.now, c.heardDirectly[m.From] = now, now.Mono
+	c.now = now
+	c.lastDirect[m.From] = now.Mono
 	if m.Relay != nil {
 		c.receiveRelayed(m.From, m.Relay)
 		return
@@ -75,17 +82,17 @@ func (c *Core) Receive(now Time, m Message) {
 
 func (c *Core) deliver(m Message) {
 	if m.Answer != nil {
-		if c.answer == nil || m.Answer.Version >= c.answer.Version {
-			c.answer = m.Answer
+		if c.peerVoters == nil || m.Answer.Version >= c.peerVoters.Version {
+			c.peerVoters = m.Answer
 		}
 		return
 	}
 	if m.Hello != nil {
-		c.answerHello(m.From, m.Hello)
-		c.hellos[m.From] = heardHello{Hello: *m.Hello, group: m.Group, at: c.now.Mono}
-		if c.group != nil && c.group.leads() {
-			c.stir()
-			c.admit()
+		c.respondToHello(m.From, m.Hello)
+		c.hellos[m.From] = receivedHello{Hello: *m.Hello, group: m.Group, at: c.now.Mono}
+		if c.group != nil && c.group.isLeader() {
+			c.leaveIdle()
+			c.reconcileMembers()
 		}
 		return
 	}
@@ -93,8 +100,8 @@ func (c *Core) deliver(m Message) {
 	if proto.Unmarshal(m.Raft, inner) != nil {
 		return
 	}
-	if inner.GetTo() == c.spare && !c.hasMajority() {
-		c.join(m.Group, ledger{})
+	if inner.GetTo() == c.spareID && !c.hasMajority() {
+		c.joinGroup(m.Group, ledger{})
 	}
 	g := c.group
 	if g == nil || g.number != m.Group || g.id != inner.GetTo() {
@@ -107,17 +114,19 @@ func (c *Core) deliver(m Message) {
 	switch lead := g.node.BasicStatus().Lead; inner.GetType() {
 	case pb.MsgApp, pb.MsgHeartbeat, pb.MsgSnap:
 		if lead == inner.GetFrom() {
-			c.heardLeader()
+			c.onLeaderMessage()
 		}
 	case pb.MsgAppResp, pb.MsgHeartbeatResp:
 		if lead == g.id {
-			c.heardFollower(inner.GetFrom())
+			c.onFollowerResponse(inner.GetFrom())
 		}
 	}
 }
 
-func (c *Core) join(number uint64, founded ledger) {
-	c.group, c.spare, c.able = newGroup(number, c.spare, founded), c.newID(), 0
+func (c *Core) joinGroup(number uint64, founded ledger) {
+	c.group = newGroup(number, c.spareID, founded)
+	c.spareID = c.newID()
+	c.foundingTicks = 0
 	clear(c.hellos)
 }
 
@@ -129,28 +138,31 @@ func (c *Core) sendRaft(m *pb.Message) {
 	}
 }
 
-// recentHellos forgets the others, and returns the nicks.
-func (c *Core) recentHellos() []string {
-	maps.DeleteFunc(c.hellos, func(_ string, h heardHello) bool { return c.now.Mono-h.at > c.silence() })
+// pruneHellos discards outdated hellos, and returns the sorted nicknames of the senders that remain.
+func (c *Core) pruneHellos() []string {
+	maps.DeleteFunc(c.hellos, func(_ string, h receivedHello) bool { return c.now.Mono-h.at > c.leaderTimeout() })
 	return slices.Sorted(maps.Keys(c.hellos))
 }
 
-// admit makes the group what the hellos and the voters of the leader ask for, one node at a time. A node that does not vote learns the ledger.
-func (c *Core) admit() {
+// reconcileMembers changes the group's membership, one node per call, to match the received hellos and the
+// leader's configured voters. A node that is not a voter joins as a Raft learner.
+func (c *Core) reconcileMembers() {
 	g := c.group
 	if g.since == nil || len(g.conf.VotersOutgoing) > 0 {
 		return
 	}
-	for _, nick := range slices.Concat(c.recentHellos(), c.cfg.Voters) {
-		was := g.Members[nick]
-		next := was
-		if h, heard := c.hellos[nick]; heard && nick != c.cfg.Self && (h.group != g.number || h.ID != was.ID) {
+	for _, nick := range slices.Concat(c.pruneHellos(), c.cfg.Voters) {
+		current := g.Members[nick]
+		next := current
+		if h, hasHello := c.hellos[nick]; hasHello && nick != c.cfg.Self &&
+			(h.group != g.number || h.ID != current.ID) {
 			next.ID = h.Spare
 		}
-		if next.ID == 0 { // The messages to this ID wake a node that has no rule with QUORUM.
+		// Assign a placeholder ID. Messages to that ID activate a voter that has no QUORUM rule of its own.
+		if next.ID == 0 {
 			next.ID = c.newID()
 		}
-		if next != was {
+		if next != current {
 			c.changeMember(nick, next)
 			return
 		}
@@ -158,11 +170,11 @@ func (c *Core) admit() {
 	if nick := c.nextVoterChange(); nick != "" {
 		c.changeMember(nick, member{ID: g.Members[nick].ID, Voter: !g.Members[nick].Voter})
 	}
-	g.complete = c.cfg.Voters == nil || slices.Equal(g.voters(), c.cfg.Voters)
+	g.isStable = c.cfg.Voters == nil || slices.Equal(g.voters(), c.cfg.Voters)
 }
 
 func (c *Core) changeMember(nick string, next member) {
-	g, was := c.group, c.group.Members[nick]
+	g, current := c.group, c.group.Members[nick]
 	change := &pb.ConfChangeV2{Changes: []*pb.ConfChangeSingle{{
 		Type:   new(pb.ConfChangeAddLearnerNode),
 		NodeId: &next.ID,
@@ -170,61 +182,68 @@ func (c *Core) changeMember(nick string, next member) {
 	if next.Voter {
 		change.Changes[0].Type = new(pb.ConfChangeAddNode)
 	}
-	if was.ID != 0 && was.ID != next.ID {
+	if current.ID != 0 && current.ID != next.ID {
 		change.Changes = append(change.Changes,
-			&pb.ConfChangeSingle{Type: new(pb.ConfChangeRemoveNode), NodeId: &was.ID})
+			&pb.ConfChangeSingle{Type: new(pb.ConfChangeRemoveNode), NodeId: &current.ID})
 	}
-	change.Context, _ = json.Marshal(map[string]member{nick: next}) // it has only texts and numbers
-	// Raft takes one change at a time, and logs the others as empty entries.
-	if last, _ := g.LastIndex(); last == g.applied || c.urgent {
+	// Marshal cannot fail, because a member contains only a number and a boolean.
+	change.Context, _ = json.Marshal(map[string]member{nick: next})
+	// Raft accepts one membership change at a time, and turns further changes into empty log entries.
+	if last, _ := g.LastIndex(); last == g.applied || c.proposeNow {
 		_ = g.node.ProposeConfChange(change)
 	}
 }
 
-// How many ticks a voter waits before it founds a group.
+// These constants add up to the number of ticks that a voter waits before it founds a group.
 const (
-	ticksForEachBefore = 4  // for each voter with a smaller nick, which could found it
-	ticksForElection   = 30 // if a majority is in one group, which may still elect a leader
-	ticksForAnswers    = 4  // before the first group, in which an absent voter may answer that there is one
+	// ticksPerEarlierVoter is added for each voter with a smaller nickname, which gets to found the group
+	// first.
+	ticksPerEarlierVoter = 4
+	// ticksForElection is added if a majority shares an existing group, which may still elect a leader.
+	ticksForElection = 30
+	// ticksForResponses is added before the first group, so that an absent voter has time to respond that a
+	// group already exists.
+	ticksForResponses = 4
 )
 
-// seek looks for a group, and founds one if a majority of the voters has none that works.
-func (c *Core) seek() {
+// seekGroup sends hellos to find a Raft group. It founds a new group if a majority of the voters has no working
+// group.
+func (c *Core) seekGroup() {
 	stored := c.saved.Voters
-	own := heardHello{
+	local := receivedHello{
 		at: c.now.Mono,
 		Hello: Hello{
-			Spare: c.spare, Voters: c.cfg.Voters, Longest: max(c.saved.Longest, c.cfg.Lease),
+			Spare: c.spareID, Voters: c.cfg.Voters, Longest: max(c.saved.Longest, c.cfg.Lease),
 			Former: stored.Nicks, Version: stored.Version, Reserved: stored.Reserved, Restored: c.saved.Restored,
 		},
 	}
 	if c.group != nil {
-		own.ID = c.group.id
-		own.group = c.group.number
+		local.ID = c.group.id
+		local.group = c.group.number
 	}
-	c.hellos[c.cfg.Self] = own
-	c.recentHellos()
+	c.hellos[c.cfg.Self] = local
+	c.pruneHellos()
 	voters := c.newestVoters()
 	isFirstGroup := voters.Nicks == nil
 	if isFirstGroup {
 		voters.Nicks = c.cfg.Voters
 	}
 	for _, nick := range without(union(voters.Nicks, stored.Nicks, c.cfg.Voters), c.cfg.Self) {
-		c.send(Message{To: nick, From: c.cfg.Self, Group: own.group, Hello: &own.Hello})
+		c.send(Message{To: nick, From: c.cfg.Self, Group: local.group, Hello: &local.Hello})
 	}
-	present, obstacle := c.founders(voters, isFirstGroup)
-	c.sought = voters.Nicks
+	present, obstacle := c.findFounders(voters, isFirstGroup)
+	c.soughtVoters = voters.Nicks
 	c.obstacle = obstacle
 	majority := len(voters.Nicks)/2 + 1
 	rank := slices.Index(present, c.cfg.Self)
 	if obstacle != NoObstacle || rank < 0 {
-		c.able = 0
+		c.foundingTicks = 0
 		return
 	}
-	wait := rank * ticksForEachBefore
+	wait := rank * ticksPerEarlierVoter
 	groups := map[uint64]int{}
 	if isFirstGroup && len(present) < len(voters.Nicks) {
-		wait += ticksForAnswers
+		wait += ticksForResponses
 	}
 	for _, nick := range present {
 		if number := c.hellos[nick].group; number != 0 {
@@ -234,22 +253,24 @@ func (c *Core) seek() {
 			}
 		}
 	}
-	c.able++
-	if c.able > wait {
-		c.found(voters, present)
+	c.foundingTicks++
+	if c.foundingTicks > wait {
+		c.foundGroup(voters, present)
 	}
 }
 
-// isMajority reports whether more than half of the voters are present, or there are none.
+// isMajority reports whether more than half of the voters are present. It also returns true if voters is nil.
 func isMajority(present, voters []string) bool {
 	absent := slices.DeleteFunc(slices.Clone(voters), func(nick string) bool { return slices.Contains(present, nick) })
 	return voters == nil || 2*len(absent) < len(voters)
 }
 
-// found makes a group of the spare IDs. A voter that is absent gets an ID that no node has, so that a majority of the group is one of the voters.
-func (c *Core) found(voters VoterSet, present []string) {
+// foundGroup creates a Raft group from the spare IDs of the present voters. Each absent voter gets a
+// placeholder ID that no node uses, so that a majority of the group is always a majority of all voters.
+func (c *Core) foundGroup(voters VoterSet, present []string) {
 	l := ledger{Members: map[string]member{}, Records: map[string]Record{}}
-	l.Version, l.Reserved = voters.Version, max(voters.Reserved, voters.Version+1)+1
+	l.Version = voters.Version
+	l.Reserved = max(voters.Reserved, voters.Version+1) + 1
 	if c.cfg.All != nil {
 		l.All = union(c.cfg.All, voters.Nicks)
 	}
@@ -262,6 +283,6 @@ func (c *Core) found(voters VoterSet, present []string) {
 	for _, h := range c.hellos {
 		l.Wait = max(l.Wait, h.Longest)
 	}
-	c.join(c.newID(), l)
+	c.joinGroup(c.newID(), l)
 	must(c.group.node.Campaign())
 }

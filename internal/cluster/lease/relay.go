@@ -2,28 +2,31 @@ package lease
 
 import "slices"
 
-// Raft needs a link between the leader and each owner. If two nodes do not hear each other, both also send their
-// messages through other nodes, until the direct messages arrive again. A relayed message takes one hop at most.
+// Raft needs a working link between the leader and each lease owner. If direct messages between two nodes stop
+// arriving, both nodes also send their messages through other nodes until the link recovers. A relayed message
+// passes through at most one intermediate node.
 
-// maxRelays is how many nodes get a copy of a message to pass on.
+// maxRelays is the maximum number of nodes that are asked to forward a copy of one message.
 const maxRelays = 3
 
 // Relay is a message that travels through a third node.
 type Relay struct {
 	Origin string `json:"origin"`
 	Target string `json:"target"`
-	Deaf   bool   `json:"deaf,omitempty"` // Origin does not hear Target directly, and asks for relayed messages
-	Data   []byte `json:"data"`           // the encoded message
+	// WantsRelay is true if Origin receives no direct messages from Target, and asks for relayed messages.
+	Deaf bool `json:"deaf,omitempty"`
+	// Data is the output of Message.Encode for the forwarded message.
+	Data []byte `json:"data"`
 }
 
 // send sends a message directly, and also through other nodes if the link may be cut in either direction.
 func (c *Core) send(m Message) {
 	c.out.Send = append(c.out.Send, m)
-	heard, wasHeard := c.heardDirectly[m.To]
+	receivedAt, hasReceived := c.lastDirect[m.To]
 	asked, hasAsked := c.askedForRelay[m.To]
-	isDeaf := !wasHeard || c.now.Mono-heard > c.silence()
-	hasAsked = hasAsked && c.now.Mono-asked <= 2*c.silence()
-	if !isDeaf && !hasAsked {
+	isSilent := !hasReceived || c.now.Mono-receivedAt > c.leaderTimeout()
+	hasAsked = hasAsked && c.now.Mono-asked <= 2*c.leaderTimeout()
+	if !isSilent && !hasAsked {
 		return
 	}
 	voters := union(c.saved.Voters.Nicks, c.cfg.Voters)
@@ -32,18 +35,20 @@ func (c *Core) send(m Message) {
 		relays = without(union(voters, c.cfg.All, c.memberNicks()), c.cfg.Self, m.To)
 	}
 	count := min(maxRelays, len(relays))
-	if !hasAsked && !slices.Contains(voters, m.To) { // A large cluster may have many nodes that are simply down.
+	// Use a single relay for a non-voter, because a large cluster may have many nodes that are simply down.
+	if !hasAsked && !slices.Contains(voters, m.To) {
 		count = min(1, count)
 	}
-	relay := &Relay{Origin: c.cfg.Self, Target: m.To, Deaf: isDeaf, Data: m.Encode()}
-	for range count { // The relays take turns, so that one which is down cannot get all copies.
+	relay := &Relay{Origin: c.cfg.Self, Target: m.To, Deaf: isSilent, Data: m.Encode()}
+	// Rotate through the relays, so that a relay that is down cannot swallow every copy.
+	for range count {
 		c.nextRelay[m.To] = (c.nextRelay[m.To] + 1) % len(relays)
 		via := relays[c.nextRelay[m.To]]
 		c.out.Send = append(c.out.Send, Message{To: via, From: c.cfg.Self, Relay: relay})
 	}
 }
 
-// receiveRelayed passes a message on, or takes it if this node is its target.
+// receiveRelayed forwards a relayed message, or handles it if this node is the target.
 func (c *Core) receiveRelayed(from string, r *Relay) {
 	if r.Target != c.cfg.Self {
 		if from == r.Origin && slices.Contains(union(c.cfg.Voters, c.cfg.All, c.memberNicks()), r.Target) {

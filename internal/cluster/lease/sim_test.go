@@ -15,10 +15,12 @@ var (
 	first = flag.Uint64("first", 1, "the seed of the first story")
 )
 
-// TestSimulation plays stories with all kinds of faults. No process may ever run twice, and when the faults are over, one node must run it.
+// TestSimulation runs random scenarios with all kinds of faults. A process must never run on two nodes at once,
+// and one node must run it after the faults have ended.
 func TestSimulation(t *testing.T) {
 	for seed := *first; seed < *first+uint64(*seeds); seed++ {
-		cryptotest.SetGlobalRandom(t, seed) // raft draws its election timeouts there
+		// The Raft library draws its election timeouts from crypto/rand.
+		cryptotest.SetGlobalRandom(t, seed)
 		story := [...]func(uint64) *world{play, play, playVoterChanges, playCutLink}[seed%4]
 		if w := story(seed); w.fault != "" {
 			t.Fatalf("-first %d: %s", seed, w.fault)
@@ -26,7 +28,8 @@ func TestSimulation(t *testing.T) {
 	}
 }
 
-// TestSimulationAgain plays a story that has failed once: a late hello has the leader replace the only other voter, whose answers then do not count.
+// TestSimulationAgain replays a seed that once failed: a delayed hello makes the leader replace the only other
+// voter, whose responses then do not count.
 func TestSimulationAgain(t *testing.T) {
 	const seed = 10072704
 	cryptotest.SetGlobalRandom(t, seed)
@@ -40,7 +43,8 @@ func play(seed uint64) *world {
 	w := newWorld(seed, shape[0], shape[1], 5*time.Second)
 	wrongClocks, copies := w.rand.IntN(3) == 0, map[*host]Saved{}
 	for _, h := range w.hosts {
-		if h.wants["radar"] = 0; wrongClocks {
+		h.wants["radar"] = 0
+		if wrongClocks {
 			h.wall = w.rand.Int64N(2_000_000_000)
 		}
 	}
@@ -50,7 +54,7 @@ func play(seed uint64) *world {
 		if owners := w.owners("radar"); len(owners) > 0 && w.rand.IntN(3) == 0 {
 			h = owners[0]
 		}
-		w.strike(h, wrongClocks, copies)
+		w.injectFault(h, wrongClocks, copies)
 	}
 	w.run(w.upTo(8*time.Second), nil)
 	w.note("the faults are over")
@@ -71,8 +75,8 @@ func play(seed uint64) *world {
 	return w
 }
 
-// strike draws one fault for a host.
-func (w *world) strike(h *host, wrongClocks bool, copies map[*host]Saved) {
+// injectFault applies one random fault to a host.
+func (w *world) injectFault(h *host, wrongClocks bool, copies map[*host]Saved) {
 	other := w.hosts[w.rand.IntN(len(w.hosts))]
 	switch kind := w.rand.IntN(16); kind {
 	case 0, 1, 2:
@@ -97,10 +101,11 @@ func (w *world) strike(h *host, wrongClocks bool, copies map[*host]Saved) {
 	case 8:
 		w.note("all daemons are killed")
 		for _, h := range w.hosts {
-			w.down(h, w.rand.IntN(2) == 0)
+			w.crash(h, w.rand.IntN(2) == 0)
 		}
-	case 9, 10, 11, 12: // also with an empty disk, or an old one
-		w.down(h, w.rand.IntN(2) == 0)
+	// Restart the host. In half of these cases, it returns with an empty or outdated disk.
+	case 9, 10, 11, 12:
+		w.crash(h, w.rand.IntN(2) == 0)
 		if old := copies[h]; kind > 10 {
 			w.note("%s has the disk %v", h.name, old)
 			h.disk, w.untrusted = old, w.untrusted || wrongClocks || w.tokens["radar"] >= w.time(h).Unix-tokenEpoch-1
@@ -114,10 +119,11 @@ func (w *world) strike(h *host, wrongClocks bool, copies map[*host]Saved) {
 	}
 }
 
-// down kills a daemon, or with power its host, and starts it again later.
-func (w *world) down(h *host, power bool) {
+// crash kills a daemon and restarts it later. If power is true, the processes of the host die as well.
+func (w *world) crash(h *host, power bool) {
 	w.note("%s is killed, with its processes: %v", h.name, power)
-	if h.core = nil; power {
+	h.core = nil
+	if power {
 		clear(h.leases)
 	}
 	w.after(w.upTo(w.lease), func() { w.boot(h) })
@@ -168,8 +174,8 @@ func TestPlanted(t *testing.T) {
 		{
 			Fault:     "an owner counts from the answer",
 			File:      dir + "core.go",
-			Cure:      "asked+c.cfg.Lease)",
-			Without:   "asked-asked+c.now.Mono+c.cfg.Lease)",
+			Cure:      "requestedAt+c.cfg.Lease)",
+			Without:   "requestedAt-requestedAt+c.now.Mono+c.cfg.Lease)",
 			Seeds:     "20000",
 			Violation: "runs twice",
 		},
@@ -180,12 +186,12 @@ func TestPlanted(t *testing.T) {
 			Without:   "0",
 			Violation: "is not above",
 		},
-		// Earlier stories find this bug too, but as voters that never settle.
+		// Lower seeds also detect this bug, but as voters that never converge.
 		{Fault: "a restarted node forgets the voters", File: dir + "core.go", Violation: "runs twice", First: "63",
 			Cure: "maps.Copy(c.held, held)", Without: "maps.Copy(c.held, held); c.saved.Voters = VoterSet{}"},
 		{Fault: "a restored node trusts its backup", File: dir + "voters.go", Violation: "runs twice", Seeds: "20000",
 			Cure: "case c.saved.Restored && !isConfirmed:", Without: "case false && !isConfirmed:"},
 		{Fault: "no message takes a detour", File: dir + "relay.go", Violation: "one cut link",
-			Cure: "if !isDeaf && !hasAsked {", Without: "if true {"},
+			Cure: "if !isSilent && !hasAsked {", Without: "if true {"},
 	})
 }

@@ -5,61 +5,73 @@ import (
 	"time"
 )
 
-// View is what a node knows at one moment. It never changes.
+// View is an immutable snapshot of the lease state that one node knows.
 type View struct {
-	Majority bool          // the node hears a leader
-	Led      time.Duration // when it last did
-	Leads    bool
-	Joined   bool          // it has the ledger of its group
-	Opens    time.Duration // when the group will grant leases; 0 if it does
-	Owners   map[string]Owner
-	Held     map[string]Held
+	// Majority is true if the node is the leader or has recently received a message from the leader.
+	Majority bool
+	// LeaderSeenAt is the last time at which the node was the leader or received a message from the leader.
+	Led   time.Duration
+	Leads bool
+	// Joined is true once the node has received the ledger of its group.
+	Joined bool
+	// GrantsAt is the time at which a new group starts to grant leases, or 0 if the group already grants them.
+	Opens  time.Duration
+	Owners map[string]Owner
+	Held   map[string]Held
 
-	Voters   []string // the voters in force; nil if they are not known
-	Obstacle Obstacle // why a node without a majority founds no group
+	// Voters lists the effective voters, or is nil if they are unknown.
+	Voters []string
+	// Obstacle is the reason why a node without a majority cannot found a group.
+	Obstacle Obstacle
 
-	Histories Histories // all that this node knows
-	Committed Histories // the part of Histories that a majority has
+	// Histories holds all process histories that this node knows.
+	Histories Histories
+	// Committed is the part of Histories that Raft has committed.
+	Committed Histories
 }
 
-// Owner is a record with the times of this node.
+// Owner is a lease record together with its deadlines on this node's monotonic clock.
 type Owner struct {
 	Record
-	Mine  bool          // this start of the daemon has it
-	Until time.Duration // when the lease ends at the latest, if it is not renewed
-	Free  time.Duration // when another node may ask for it
+	// Mine is true if the current run of the local daemon holds the lease.
+	Mine bool
+	// Until is the latest time at which the lease expires if it is not renewed.
+	Until time.Duration
+	// Free is the time from which another node may request the lease.
+	Free time.Duration
 }
 
-// View returns the present state.
+// View returns a snapshot of the current lease state.
 func (c *Core) View() *View {
-	v := &View{Majority: c.hasMajority(), Led: c.led, Held: maps.Clone(c.held), Owners: map[string]Owner{}}
+	v := &View{Majority: c.hasMajority(), Led: c.leaderSeenAt, Held: maps.Clone(c.held), Owners: map[string]Owner{}}
 	v.Histories = c.histories
-	v.Voters = c.sought
+	v.Voters = c.soughtVoters
 	v.Obstacle = c.obstacle
 	g := c.group
 	if g == nil || g.since == nil {
 		return v
 	}
 	v.Committed = g.Histories
-	v.Leads = g.leads()
+	v.Leads = g.isLeader()
 	v.Joined = true
 	if g.Wait > 0 {
-		v.Opens = over(*g.since, g.Wait)
+		v.Opens = safeExpiry(*g.since, g.Wait)
 	}
 	if v.Majority || v.Voters == nil {
 		v.Voters = g.voters()
 		v.Obstacle = NoObstacle
 	}
-	asked := map[uint64]time.Duration{} // the last request of each boot, which may not be committed here yet
+	// Find the arrival time of each daemon's latest request, which may not be committed on this node yet.
+	lastRequest := map[uint64]time.Duration{}
 	for id, at := range g.arrived {
-		asked[id.boot] = max(asked[id.boot], at)
+		lastRequest[id.boot] = max(lastRequest[id.boot], at)
 	}
 	for name, r := range g.Records {
 		v.Owners[name] = Owner{
 			Record: r,
 			Mine:   r.Boot == c.boot,
-			Until:  max(g.seen[name].at, asked[r.Boot]) + r.Lease,
-			Free:   over(g.seen[name].at, r.Lease),
+			Until:  max(g.seen[name].at, lastRequest[r.Boot]) + r.Lease,
+			Free:   safeExpiry(g.seen[name].at, r.Lease),
 		}
 	}
 	return v

@@ -6,38 +6,47 @@ import (
 	"slices"
 )
 
-// A group is always founded with the stored voters, and then follows the configuration one voter at a time. Before each
-// step, a majority must have the present voters on disk. The majorities of two sets that differ by one node overlap. So
-// a majority of any earlier set either knows a later set, or takes the majority away from the group that still works.
+// A Raft group is always founded with the voters stored on disk, and then moves towards the configured voters
+// one node at a time. Before each step, a majority must have stored the current voters. The majorities of two
+// sets that differ by one node overlap. A majority of any earlier set therefore either knows a later set, or
+// takes the majority away from the group that still works.
 //
-// Versions order the sets. A majority stores the next version before it is used, so no two groups use the same one.
+// Voter sets are ordered by version. A majority stores the next version number before it is used, so no two
+// groups use the same version.
 
-// VoterSet is one version of the voters.
+// VoterSet is one version of the list of Raft voters.
 type VoterSet struct {
-	Nicks    []string `json:"nicks"` // sorted
-	Version  uint64   `json:"version"`
-	Reserved uint64   `json:"reserved"` // the greatest version that a group may have used
+	// Nicks holds the sorted nicknames of the voters.
+	Nicks   []string `json:"nicks"`
+	Version uint64   `json:"version"`
+	// Reserved is the greatest version number that any group may have used.
+	Reserved uint64 `json:"reserved"`
 }
 
-// Obstacle is the reason why a node founds no group.
+// Obstacle is the reason why a node cannot found a Raft group.
 type Obstacle int
 
-// The obstacles.
+// These are the possible values of Obstacle.
 const (
-	NoObstacle       Obstacle = iota
-	TooFewVoters              // no majority of the voters looks for a group
-	TooFewConfigured          // no majority of the configured voters does
-	Unconfirmed               // the node was restored from a backup, and hears no peer that was not
-	FirstNodeAbsent           // the first group needs Config.First
+	NoObstacle Obstacle = iota
+	// TooFewVoters means that no majority of the stored voters is looking for a group.
+	TooFewVoters
+	// TooFewConfigured means that no majority of the configured voters is looking for a group.
+	TooFewConfigured
+	// Unconfirmed means that this node was restored from a backup, and so were all peers that it can reach.
+	Unconfirmed
+	// FirstNodeAbsent means that the first group cannot be founded, because the node Config.First is absent.
+	FirstNodeAbsent
 )
 
-// Synced tells the core that the disk has these voters.
+// Synced notifies the core that the given voters have been written to disk.
 func (c *Core) Synced(voters VoterSet) {
 	c.synced = voters
-	c.urgent = true
+	c.proposeNow = true
 }
 
-// ConfirmVoters replaces the stored voters by the configured ones, on the word of an admin that no other group exists.
+// ConfirmVoters replaces the stored voters with the configured voters. It is only safe if an administrator has
+// confirmed that no other Raft group exists.
 func (c *Core) ConfirmVoters() {
 	version := c.newestVoters().Reserved + 1
 	c.saved.Restored = false
@@ -47,11 +56,12 @@ func (c *Core) ConfirmVoters() {
 func (c *Core) storeVoters(voters VoterSet) {
 	c.saved.Voters = voters
 	c.out.Save = new(c.saved)
-	c.spare = c.newID() // A founder must not rely on a hello with the earlier voters.
+	// Change the spare ID, so that no founder can rely on a hello that carried the previous voters.
+	c.spareID = c.newID()
 }
 
-// rememberVoters stores the voters of the group, unless the node knows later ones.
-func (c *Core) rememberVoters() {
+// persistGroupVoters saves the voters of the current group, unless the node already knows a newer voter set.
+func (c *Core) persistGroupVoters() {
 	g, old := c.group, c.saved.Voters
 	next := old
 	next.Reserved = max(old.Reserved, g.Reserved)
@@ -66,8 +76,9 @@ func (c *Core) rememberVoters() {
 	}
 }
 
-// owesAcknowledgement reports whether the disk has the voters of the group, and the ledger does not show that yet.
-func (c *Core) owesAcknowledgement() bool {
+// needsAcknowledgement reports whether this voter has stored the group's voters on disk, but the ledger does
+// not show that yet.
+func (c *Core) needsAcknowledgement() bool {
 	g := c.group
 	isSynced := c.synced.Version >= g.Version && c.synced.Reserved >= g.Reserved
 	return isSynced && g.Members[c.cfg.Self].Voter && !slices.Contains(g.Stored, c.cfg.Self)
@@ -75,14 +86,15 @@ func (c *Core) owesAcknowledgement() bool {
 
 func (c *Core) proposeAcknowledgement() {
 	switch g := c.group; {
-	case g.Reserved == 0: // The ledger comes from an earlier release, which keeps no versions.
+	// The ledger was created by an older daemon, which does not version the voters.
+	case g.Reserved == 0:
 		g.propose(request{Node: c.cfg.Self, Reserve: c.saved.Voters.Reserved + 2})
-	case c.owesAcknowledgement():
+	case c.needsAcknowledgement():
 		g.propose(request{Node: c.cfg.Self, Stored: c.synced.Reserved})
 	}
 }
 
-// acknowledge applies what a request says about the disk of its node.
+// acknowledge records in the ledger which voter set version the requesting node has stored or wants to reserve.
 func (l *ledger) acknowledge(q *request) {
 	switch {
 	case q.Reserve > 0:
@@ -97,7 +109,7 @@ func (l *ledger) acknowledge(q *request) {
 	if q.Stored == l.Reserved && !slices.Contains(l.Stored, q.Node) {
 		l.Stored = append(l.Stored, q.Node)
 	}
-	// An earlier group may have used the versions in between, so the present voters need a version above those.
+	// An earlier group may have used any version up to Reserved, so the current voters need a higher version.
 	if l.Reserved > l.Version+1 && isMajority(l.Stored, l.voters()) {
 		l.nextVersion()
 	}
@@ -119,22 +131,22 @@ func (c *Core) nextVoterChange() string {
 	if !isStored || g.Wait > 0 || c.cfg.Voters == nil {
 		return ""
 	}
-	answering := []string{c.cfg.Self}
+	responsive := []string{c.cfg.Self}
 	for nick, m := range g.Members {
-		if at, known := g.answered[m.ID]; known && c.now.Mono-at <= c.silence() {
-			answering = append(answering, nick)
+		if at, known := g.lastResponse[m.ID]; known && c.now.Mono-at <= c.leaderTimeout() {
+			responsive = append(responsive, nick)
 		}
 	}
 	missing := without(c.cfg.Voters, voters...)
 	for _, nick := range missing {
-		if slices.Contains(answering, nick) {
+		if slices.Contains(responsive, nick) {
 			return nick
 		}
 	}
 	for _, nick := range without(voters, c.cfg.Voters...) {
 		rest := without(voters, nick)
-		awaitsSuccessor := len(missing) > 0 && slices.Contains(answering, nick)
-		if !awaitsSuccessor && len(rest) > 0 && isMajority(answering, rest) {
+		awaitsSuccessor := len(missing) > 0 && slices.Contains(responsive, nick)
+		if !awaitsSuccessor && len(rest) > 0 && isMajority(responsive, rest) {
 			return nick
 		}
 	}
@@ -149,7 +161,8 @@ func union(lists ...[]string) []string {
 	return slices.Compact(slices.Sorted(slices.Values(slices.Concat(lists...))))
 }
 
-// newestVoters returns the latest voters that this node has stored or heard of. Nicks is nil if there are none.
+// newestVoters returns the newest voter set that this node has stored or received. Nicks is nil if there is
+// none.
 func (c *Core) newestVoters() VoterSet {
 	newest := c.saved.Voters
 	consider := func(v VoterSet) {
@@ -162,27 +175,29 @@ func (c *Core) newestVoters() VoterSet {
 	for _, h := range c.hellos {
 		consider(VoterSet{Nicks: h.Former, Version: h.Version, Reserved: h.Reserved})
 	}
-	if c.answer != nil {
-		consider(*c.answer)
+	if c.peerVoters != nil {
+		consider(*c.peerVoters)
 	}
 	return newest
 }
 
-// answerHello sends the stored voters to a node whose own are out of date, or may be.
-func (c *Core) answerHello(from string, h *Hello) {
-	own := c.saved.Voters
-	if own.Nicks != nil && !c.saved.Restored && (own.Version > h.Version || h.Former == nil || h.Restored) {
-		c.send(Message{To: from, From: c.cfg.Self, Answer: &own})
+// respondToHello sends the stored voters to a node whose own voter set is, or may be, out of date.
+func (c *Core) respondToHello(from string, h *Hello) {
+	local := c.saved.Voters
+	if local.Nicks != nil && !c.saved.Restored && (local.Version > h.Version || h.Former == nil || h.Restored) {
+		c.send(Message{To: from, From: c.cfg.Self, Answer: &local})
 	}
 }
 
-// founders returns the voters that look for a group, and what keeps them from founding one.
-func (c *Core) founders(voters VoterSet, isFirstGroup bool) (present []string, obstacle Obstacle) {
+// findFounders returns the voters that are looking for a group, and the obstacle, if any, that prevents them
+// from founding a group.
+func (c *Core) findFounders(voters VoterSet, isFirstGroup bool) (present []string, obstacle Obstacle) {
 	seekers := slices.Sorted(maps.Keys(c.hellos))
-	isConfirmed := c.answer != nil
+	isConfirmed := c.peerVoters != nil
 	for _, nick := range seekers {
 		h := c.hellos[nick]
-		// A node with an empty or restored disk may have forgotten a change, which its configuration may still show.
+		// A node with an empty or restored disk may have forgotten a change of the voters. Do not count such a
+		// node if its configuration lists different voters.
 		mayHaveForgotten := h.Former == nil || h.Restored
 		if mayHaveForgotten && h.Voters != nil && !slices.Equal(h.Voters, voters.Nicks) {
 			continue
@@ -192,7 +207,7 @@ func (c *Core) founders(voters VoterSet, isFirstGroup bool) (present []string, o
 			present = append(present, nick)
 		}
 	}
-	// Earlier releases send no versions, so different voters may have the same one.
+	// Older daemons send no version, so different voter sets may appear to have the same version.
 	isOutvoted := func(nick string) bool {
 		return c.hellos[nick].Version == voters.Version && !isMajority(present, c.hellos[nick].Former)
 	}

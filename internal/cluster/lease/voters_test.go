@@ -26,8 +26,8 @@ func TestLaggingFollowerAnswersNewLeader(t *testing.T) {
 	}
 }
 
-// playVoterChanges plays a cluster that grows from one node, and whose voters change amid restarts and cuts. One host
-// may get a backup of the first day.
+// playVoterChanges simulates a cluster that grows from one node, and whose voters change during restarts and
+// partitions. One host may be restored from a backup of its initial state.
 func playVoterChanges(seed uint64) *world {
 	w := newWorld(seed, 5, 1, 5*time.Second)
 	w.untrusted = true // A slow disk may lose the last token.
@@ -43,7 +43,7 @@ func playVoterChanges(seed uint64) *world {
 	w.awaitVoters(voters)
 	if w.rand.IntN(4) == 0 {
 		w.note("n1 is restored, and cut off")
-		w.down(first, true)
+		w.crash(first, true)
 		first.disk, first.voters = backup, backup.Voters.Nicks
 		w.cut(first)
 		w.run(4*w.lease, nil)
@@ -61,7 +61,8 @@ func playVoterChanges(seed uint64) *world {
 	return w
 }
 
-// disturbVoters changes the voters on some nodes, restarts those nodes, cuts them off, or does several of these.
+// disturbVoters picks some nodes, and changes their configured voters, restarts them, disconnects them, or
+// combines these faults.
 func (w *world) disturbVoters() {
 	var some []*host
 	var voters []string
@@ -81,7 +82,7 @@ func (w *world) disturbVoters() {
 	}
 	if w.rand.IntN(2) == 0 {
 		for _, h := range some {
-			w.down(h, w.rand.IntN(2) == 0)
+			w.crash(h, w.rand.IntN(2) == 0)
 		}
 	}
 }
@@ -94,7 +95,7 @@ func (w *world) configure(voters []string, hosts ...*host) {
 	}
 }
 
-// awaitVoters demands that all disks get these voters, and that the process runs.
+// awaitVoters checks that all nodes eventually store the given voters, and that the process runs.
 func (w *world) awaitVoters(voters []string) {
 	lags := func(h *host) bool {
 		return h.core == nil || !h.core.hasMajority() || !slices.Equal(h.disk.Voters.Nicks, voters)
@@ -105,8 +106,8 @@ func (w *world) awaitVoters(voters []string) {
 	}
 }
 
-// playCutLink cuts one link, in one direction or both. Like the real Master, the one of this story starts the process
-// on one node, and moves it only when that node is dead.
+// playCutLink cuts one link in one or both directions. Like the real Master, the scenario starts the process on
+// one node and moves it only if that node is dead.
 func playCutLink(seed uint64) *world {
 	shape := [][2]int{{3, 3}, {3, 3}, {4, 3}, {5, 5}, {3, 1}}[seed%5]
 	w := newWorld(seed, shape[0], shape[1], 5*time.Second)

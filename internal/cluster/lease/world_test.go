@@ -9,20 +9,26 @@ import (
 	"time"
 )
 
-// world is a cluster of cores with the real raft, under clocks that drift and a network that loses, repeats and delays. Each node runs a process for as
-// long as it has the lease. A watchdog ends the process when the lease does, also if the daemon is dead or frozen.
+// world simulates a cluster of cores that use the real Raft library. Its clocks drift, and its network loses,
+// duplicates and delays messages. Each node runs a process for as long as it holds the lease. A watchdog kills
+// the process when the lease expires, even if the daemon is dead or frozen.
 type world struct {
 	rand  *rand.Rand
 	now   time.Duration
 	queue queue
 	hosts []*host
 	lease time.Duration
-	loss  int // percent of the messages
-	log   []string
-	fault string // the first violation
+	// loss is the percentage of messages that the network drops.
+	loss int
+	log  []string
+	// fault describes the first violated invariant, or is empty.
+	fault string
 
-	tokens    map[string]int64 // the last one of each process
-	untrusted bool             // a disk was lost while the wall clocks were wrong or had not passed the last token, so a token may repeat
+	// tokens holds the latest fencing token of each process.
+	tokens map[string]int64
+	// untrusted is true if a token may legitimately repeat, because a disk was lost while the wall clocks were
+	// wrong or had not passed the last token.
+	untrusted bool
 }
 
 type planned struct {
@@ -53,18 +59,24 @@ func (q *queue) Pop() any {
 type host struct {
 	name   string
 	voters []string
-	rate   float64 // of its clock
-	wall   int64   // Unix time at the beginning
-	deaf   map[string]bool
+	// rate is the speed of the host's clock relative to real time.
+	rate float64
+	// wall is the host's Unix time at the start of the simulation.
+	wall int64
+	deaf map[string]bool
 
-	core   *Core // nil while the daemon is down
-	timer  time.Duration
-	thaws  time.Duration
-	disk   Saved
-	idleAt time.Duration // when the disk has done all writes
-	isSlow bool          // the disk takes its time
+	// core is nil while the daemon is down.
+	core  *Core
+	timer time.Duration
+	thaws time.Duration
+	disk  Saved
+	// idleAt is the time at which the disk will have completed all pending writes.
+	idleAt time.Duration
+	// isSlow makes disk writes take up to one lease duration.
+	isSlow bool
 	wants  map[string]int64
-	leases map[string]Held // of the processes that run, as the watchdog knows them
+	// leases holds the leases of the running processes, as the watchdog knows them.
+	leases map[string]Held
 
 	ticks, sent int
 }
@@ -100,7 +112,8 @@ func (w *world) note(format string, args ...any) {
 }
 
 func (w *world) violate(format string, args ...any) {
-	if w.note("VIOLATION: "+format, args...); w.fault == "" {
+	w.note("VIOLATION: "+format, args...)
+	if w.fault == "" {
 		w.fault = fmt.Sprintf(format, args...) + "\n" + strings.Join(w.log, "\n")
 	}
 }
@@ -112,7 +125,7 @@ func (w *world) after(d time.Duration, do func()) {
 	heap.Push(&w.queue, planned{w.now + d, w.queue.serial, do})
 }
 
-// run lets time pass until done, and reports whether that came within d.
+// run advances the simulation until done returns true, and reports whether that happened within d.
 func (w *world) run(d time.Duration, done func() bool) bool {
 	for end := w.now + d; w.fault == ""; {
 		if done != nil && done() {
@@ -134,7 +147,7 @@ func (w *world) time(h *host) Time {
 	return Time{time.Hour + mono, h.wall + int64(mono/time.Second)}
 }
 
-// boot starts a daemon. It keeps the processes that still run.
+// boot starts a daemon, which inherits the leases of the processes that are still running.
 func (w *world) boot(h *host) {
 	if h.core != nil {
 		return
@@ -160,7 +173,7 @@ func (w *world) boot(h *host) {
 	w.setTimer(h, w.time(h).Mono)
 }
 
-// setTimer has a daemon tick at a time of its clock, and not at the one that was set before.
+// setTimer schedules a daemon's next tick at the given time of its own clock, and replaces any earlier timer.
 func (w *world) setTimer(h *host, at time.Duration) {
 	core := h.core
 	h.timer = at
@@ -175,7 +188,7 @@ func (w *world) setTimer(h *host, at time.Duration) {
 	})
 }
 
-// event gives a daemon an event now, or when it thaws.
+// event delivers an event to a daemon. If the daemon is frozen, the event is delivered when it resumes.
 func (w *world) event(h *host, core *Core, do func()) {
 	switch {
 	case core == nil || h.core != core:
@@ -183,11 +196,11 @@ func (w *world) event(h *host, core *Core, do func()) {
 		w.after(h.thaws-w.now, func() { w.event(h, core, do) })
 	default:
 		do()
-		w.carryOut(h)
+		w.applyEffects(h)
 	}
 }
 
-func (w *world) carryOut(h *host) {
+func (w *world) applyEffects(h *host) {
 	e := h.core.Effects(w.time(h))
 	if e.Save != nil {
 		w.save(h, *e.Save)
@@ -216,7 +229,7 @@ func (w *world) carryOut(h *host) {
 	}
 }
 
-// save writes to the disk of a host. The write is lost if the daemon ends first.
+// save writes to the disk of a host. On a slow disk, the write is lost if the daemon exits first.
 func (w *world) save(h *host, saved Saved) {
 	core := h.core
 	if !h.isSlow {
@@ -245,7 +258,8 @@ func (w *world) owners(name string) []*host {
 	return slices.DeleteFunc(slices.Clone(w.hosts), func(h *host) bool { return !w.runsOn(h, name) })
 }
 
-// start checks the rules: never two, and a greater token for each new owner.
+// start checks the invariants for a starting process: it runs nowhere else, and each new owner has a greater
+// token.
 func (w *world) start(h *host, name string, token int64) {
 	w.note("%s starts %s with token %d", h.name, name, token)
 	if others := w.owners(name); len(others) > 0 {
@@ -264,7 +278,7 @@ func (w *world) want(h *host, name string, due int64) {
 	})
 }
 
-// stop ends a process in order.
+// stop stops a process gracefully and releases its lease.
 func (w *world) stop(h *host, name string) {
 	w.event(h, h.core, func() {
 		delete(h.wants, name)
@@ -273,7 +287,7 @@ func (w *world) stop(h *host, name string) {
 	})
 }
 
-// cut lets the nodes of a part hear only each other.
+// cut partitions the network, so that the given hosts can reach only each other.
 func (w *world) cut(part ...*host) {
 	for _, a := range w.hosts {
 		for _, b := range w.hosts {

@@ -7,30 +7,34 @@ import (
 	"time"
 )
 
-// stories plays a story with many timings, from the moment at which n2 runs radar.
-func stories(t *testing.T, size, voters int, story func(w *world, n2 *host)) {
+// runScenarios runs a scenario with many random seeds. Each run starts when node n2 runs the process "radar".
+func runScenarios(t *testing.T, size, voters int, story func(w *world, n2 *host)) {
 	for seed := range uint64(*seeds / 5) {
 		cryptotest.SetGlobalRandom(t, seed)
 		w := newWorld(seed, size, voters, 5*time.Second)
 		n2 := w.hosts[1]
-		if n2.wants["radar"] = 0; !w.run(3*time.Second, func() bool { return w.runsOn(n2, "radar") }) {
+		n2.wants["radar"] = 0
+		if !w.run(3*time.Second, func() bool { return w.runsOn(n2, "radar") }) {
 			w.violate("a cluster that starts as a whole waits for old leases")
 		}
 		w.run(w.upTo(time.Second)+time.Second, nil)
-		if seed%2 == 0 { // so that each node leads in some stories
+		// Move the leadership, so that each node is the leader in some runs.
+		if seed%2 == 0 {
 			for _, h := range w.hosts[:1+seed%3] {
 				w.event(h, h.core, h.core.Resign)
 				w.run(w.upTo(time.Second)+time.Second, nil)
 			}
 		}
-		if story(w, n2); w.fault != "" {
+		story(w, n2)
+		if w.fault != "" {
 			t.Fatalf("seed %d: %s", seed, w.fault)
 		}
 	}
 }
 
-// keeps demands that an owner always has the time to stop its process in order, so that it never begins to.
-func (w *world) keeps(h *host, d time.Duration) {
+// requireLeaseKept checks for the duration d that the owner's lease never gets so close to expiry that the
+// owner would have to stop its process.
+func (w *world) requireLeaseKept(h *host, d time.Duration) {
 	if w.run(d, func() bool { return h.leases["radar"].Until-w.time(h).Mono < w.lease*2/5+200*time.Millisecond }) {
 		w.violate("%s has to stop radar", h.name)
 	}
@@ -42,7 +46,7 @@ func TestOwnerIsLost(t *testing.T) {
 		"deaf":    func(_ *world, n2 *host) { n2.deaf["n1"], n2.deaf["n3"] = true, true },
 	} {
 		t.Run(name, func(t *testing.T) {
-			stories(t, 3, 3, func(w *world, n2 *host) {
+			runScenarios(t, 3, 3, func(w *world, n2 *host) {
 				lose(w, n2)
 				w.want(w.hosts[2], "radar", 0)
 				if !w.run(w.lease+time.Second, func() bool { return w.runsOn(w.hosts[2], "radar") }) {
@@ -53,10 +57,11 @@ func TestOwnerIsLost(t *testing.T) {
 	}
 }
 
-// TestRest: a renewal takes six messages and the timer of the owner, and nothing happens between two of them.
+// TestRest checks that a renewal costs only six messages and one timer of the owner, and that the group is
+// silent between renewals.
 func TestRest(t *testing.T) {
-	stories(t, 3, 3, func(w *world, n2 *host) {
-		w.keeps(n2, w.lease)
+	runScenarios(t, 3, 3, func(w *world, n2 *host) {
+		w.requireLeaseKept(n2, w.lease)
 		count := func() (ticks, sent int) {
 			for _, h := range w.hosts {
 				ticks, sent = ticks+h.ticks, sent+h.sent
@@ -64,8 +69,9 @@ func TestRest(t *testing.T) {
 			return ticks, sent
 		}
 		ticksBefore, sentBefore := count()
-		w.keeps(n2, 10*w.lease)
-		const rounds = 12 * renewals // the network repeats some messages, and these are answered
+		w.requireLeaseKept(n2, 10*w.lease)
+		// Allow some slack, because the network duplicates some messages, and the duplicates get responses too.
+		const rounds = 12 * renewalsPerLease
 		if ticks, sent := count(); float64(ticks-ticksBefore) > rounds || float64(sent-sentBefore) > 6*rounds {
 			w.violate("%d ticks and %d messages in ten leases", ticks-ticksBefore, sent-sentBefore)
 		}
@@ -82,13 +88,13 @@ func TestOwnerKeepsItsLease(t *testing.T) {
 		"each voter restarts with an empty disk": func(w *world, n2 *host) {
 			for _, h := range w.hosts {
 				restart(w, h)
-				w.keeps(n2, 3*time.Second)
+				w.requireLeaseKept(n2, 3*time.Second)
 			}
 			w.cut(w.hosts[0])
 		},
 		"both other voters restart at once": func(w *world, n2 *host) {
 			w.event(w.hosts[0], w.hosts[0].core, w.hosts[0].core.Resign)
-			w.keeps(n2, time.Second)
+			w.requireLeaseKept(n2, time.Second)
 			restart(w, w.hosts[0])
 			restart(w, w.hosts[2])
 		},
@@ -96,25 +102,25 @@ func TestOwnerKeepsItsLease(t *testing.T) {
 			for _, voters := range [][]string{{"n1", "n2", "n3", "n4"}, {"n2", "n3", "n4"}} {
 				for _, h := range w.hosts {
 					h.core.SetVoters(voters, "")
-					w.keeps(n2, time.Second)
+					w.requireLeaseKept(n2, time.Second)
 				}
 			}
-			w.keeps(n2, 2*time.Second)
+			w.requireLeaseKept(n2, 2*time.Second)
 			w.cut(w.hosts[0], w.hosts[2])
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			stories(t, 4, 3, func(w *world, n2 *host) {
+			runScenarios(t, 4, 3, func(w *world, n2 *host) {
 				story(w, n2)
-				w.keeps(n2, 2*w.lease)
+				w.requireLeaseKept(n2, 2*w.lease)
 			})
 		})
 	}
 }
 
-// TestRunOnce: all nodes ask for the same run of a job, and one gets it.
+// TestRunOnce checks that exactly one node gets the lease if all nodes request the same run of a job.
 func TestRunOnce(t *testing.T) {
-	stories(t, 3, 3, func(w *world, _ *host) {
+	runScenarios(t, 3, 3, func(w *world, _ *host) {
 		var ran []*host
 		for _, h := range w.hosts {
 			w.want(h, "job", 100)
@@ -131,7 +137,7 @@ func TestRunOnce(t *testing.T) {
 	})
 }
 
-// TestOwnerIsLostEarly: the group may still be taking its members in.
+// TestOwnerIsLostEarly loses the lease owner while the Raft group may still be adding its members.
 func TestOwnerIsLostEarly(t *testing.T) {
 	for seed := range uint64(400) {
 		cryptotest.SetGlobalRandom(t, seed)
@@ -141,7 +147,8 @@ func TestOwnerIsLostEarly(t *testing.T) {
 		w.run(w.lease, func() bool { return w.runsOn(n2, "radar") })
 		w.run(w.upTo(20*time.Millisecond), nil)
 		w.cut(n2)
-		if w.want(n3, "radar", 0); !w.run(3*w.lease, func() bool { return w.runsOn(n3, "radar") }) {
+		w.want(n3, "radar", 0)
+		if !w.run(3*w.lease, func() bool { return w.runsOn(n3, "radar") }) {
 			w.violate("n3 does not take over")
 			t.Fatalf("seed %d: %s", seed, w.fault)
 		}

@@ -1,0 +1,164 @@
+package lease
+
+import (
+	"math"
+	"slices"
+	"time"
+
+	"go.etcd.io/raft/v3"
+	pb "go.etcd.io/raft/v3/raftpb"
+)
+
+// A lease renewal proves as well as a heartbeat that the leader and its followers can communicate. After each
+// renewal, the Raft clock therefore pauses until shortly after the next renewal is due. A healthy group thus
+// sends no heartbeats, and only the timers of lease owners fire.
+//
+// An owner renews its lease after 2/15 of the lease duration, and an election ends within 2/5 of that duration.
+// The loss of a leader therefore leaves the owner enough time to stop its process gracefully.
+const (
+	electionTicks  = 5
+	heartbeatTicks = 3
+	// silentTicks is the number of ticks without a leader after which a node looks for another group.
+	silentTicks = 6
+	// idleTicks is the length of a pause of the Raft clock. Raft sees the pause as heartbeatTicks ticks.
+	idleTicks = 4.5
+	// renewalsPerLease is the number of renewals within one lease duration.
+	renewalsPerLease = 7.5
+)
+
+// TickPeriod returns the interval between calls of Tick while a node has pending work.
+func TickPeriod(lease time.Duration) time.Duration { return min(lease/30, 500*time.Millisecond) }
+
+func (c *Core) ticks(n float64) time.Duration {
+	return time.Duration(n * float64(TickPeriod(c.cfg.Lease)))
+}
+
+func (c *Core) leaderTimeout() time.Duration { return c.ticks(silentTicks) }
+
+// Tick advances the Raft clock if a tick is due, and looks for a group if this node has no leader.
+func (c *Core) Tick(now Time) {
+	c.now = now
+	c.proposeNow = true
+	if now.Mono < c.nextTick {
+		return
+	}
+	ticks := 1
+	if c.isIdle {
+		ticks = heartbeatTicks
+	}
+	c.nextTick = now.Mono + c.ticks(1)
+	c.isIdle = false
+	if g := c.group; g != nil {
+		wasLeader := g.isLeader()
+		// The vote was split. Speed up the next election, because the lease owners have little time left.
+		if g.node.BasicStatus().RaftState == raft.StateCandidate {
+			ticks = 2
+			c.nextTick = now.Mono + c.tickJitter()
+		}
+		for range ticks {
+			g.node.Tick()
+		}
+		if g.isLeader() {
+			c.leaderSeenAt = now.Mono
+			c.reconcileMembers()
+			// The leader has stepped down, because no majority responded within the election timeout.
+		} else if wasLeader {
+			c.leaderSeenAt = now.Mono - c.leaderTimeout() - 1
+		}
+	}
+	if !c.hasMajority() {
+		c.seekGroup()
+	}
+}
+
+// onLeaderMessage pauses a follower's Raft clock. The pause includes random jitter, because all followers
+// receive the leader's message at the same time and would otherwise start their elections simultaneously.
+func (c *Core) onLeaderMessage() {
+	c.leaderSeenAt = c.now.Mono
+	c.foundingTicks = 0
+	c.enterIdle(c.leaderSeenAt + c.tickJitter())
+}
+
+func (c *Core) tickJitter() time.Duration { return time.Duration(c.cfg.Random() % uint64(c.ticks(1))) }
+
+// onFollowerResponse pauses the leader's Raft clock if the membership is stable and all members have responded
+// recently.
+func (c *Core) onFollowerResponse(id uint64) {
+	g, oldest := c.group, c.now.Mono
+	g.lastResponse[id] = oldest
+	for _, m := range g.Members {
+		if m.ID != g.id {
+			oldest = min(oldest, g.lastResponse[m.ID])
+		}
+	}
+	if g.isStable {
+		c.enterIdle(oldest)
+	}
+}
+
+func (c *Core) enterIdle(from time.Duration) {
+	if until := from + c.ticks(idleTicks); until > c.nextTick {
+		c.nextTick = until
+		c.isIdle = true
+	}
+}
+
+// leaveIdle ends the pause of the Raft clock, because the group's membership may have to change.
+func (c *Core) leaveIdle() {
+	c.nextTick = min(c.nextTick, c.now.Mono+c.ticks(1))
+	c.isIdle = false
+	if c.group != nil {
+		c.group.isStable = false
+	}
+}
+
+// nextRenewal returns the time at which this node next renews its leases, all of them in one request.
+func (c *Core) nextRenewal() time.Duration {
+	at := time.Duration(math.MaxInt64)
+	for _, h := range c.held {
+		at = min(at, h.Until-c.cfg.Lease+time.Duration(float64(c.cfg.Lease)/renewalsPerLease))
+	}
+	return at
+}
+
+// nextWakeup returns the next time at which this node has work to do without an external event.
+func (c *Core) nextWakeup() time.Duration {
+	g, at := c.group, c.nextTick
+	if g == nil {
+		return at
+	}
+	hasPendingWork := g.Wait > 0 || c.needsAcknowledgement()
+	due := func(when time.Duration) {
+		if when > c.lastProposeAt {
+			at = min(at, when)
+		} else {
+			hasPendingWork = true
+		}
+	}
+	due(c.nextRenewal())
+	for name := range c.wanted {
+		if _, has := c.held[name]; !has {
+			due(safeExpiry(g.seen[name].at, g.Records[name].Lease))
+			hasPendingWork = true
+		}
+	}
+	for name, r := range g.Records {
+		hasPendingWork = hasPendingWork || r.Boot == c.boot && c.held[name].Token != r.Token
+	}
+	if hasPendingWork {
+		at = min(at, c.lastProposeAt+c.ticks(1))
+	}
+	return at
+}
+
+// isRedundant reports whether a Raft message that only announces or acknowledges committed renewals can be
+// dropped. Only the owner must learn of the commit at once. The other nodes learn of it with the next renewal,
+// and the leader needs no acknowledgement.
+func (g *group) isRedundant(m *pb.Message, committed []request) bool {
+	if len(committed) == 0 || slices.ContainsFunc(committed, func(q request) bool { return !q.onlyRenews() }) {
+		return false
+	}
+	isRequester := slices.ContainsFunc(committed, func(q request) bool { return g.Members[q.Node].ID == m.GetTo() })
+	return m.GetType() == pb.MsgApp && len(m.Entries) == 0 && !isRequester ||
+		m.GetType() == pb.MsgAppResp && !m.GetReject() && m.GetIndex() == g.applied
+}
