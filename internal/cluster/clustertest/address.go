@@ -9,90 +9,97 @@ import (
 	"github.com/supvisors/supvisors/internal/node/gossip"
 )
 
-// A node notices that its address has changed by a signal, or at its next tick.
+// A node notices a change of its own address after a delay between these limits: either through a signal or at
+// its next tick.
 const minNotice, maxNotice = 50 * time.Millisecond, 5 * time.Second
 
-// whereabouts are the addresses of a host.
-type whereabouts struct {
-	at, told netip.Addr // where it is, and where the others look for it
-	hidden   bool       // behind something that lets nothing in
+// addresses describes where a simulated host is on the network.
+type addresses struct {
+	// actual is the host's current address, and advertised is the address that its peers use.
+	actual, advertised netip.Addr
+	// hidden is true if a firewall or NAT blocks all incoming connections.
+	hidden bool
 }
 
-// reached reports whether other nodes can open connections to a node.
-func (n *Node) reached() bool { return n.place.at == n.place.told && !n.place.hidden }
+// isReachable reports whether other nodes can open connections to this node.
+func (n *Node) isReachable() bool {
+	return n.address.actual == n.address.advertised && !n.address.hidden
+}
 
-// reaches reports whether a node can open connections to another one.
-func (w *World) reaches(a, b *Node) bool { return w.linked(a, b) && b.reached() }
+// reaches reports whether node a can open connections to node b.
+func (w *World) reaches(a, b *Node) bool { return w.linked(a, b) && b.isReachable() }
 
-// Move gives the host of a node another address. Its connections end, and the others look for it at the old one until it tells them.
+// ChangeAddress gives the node's host a new IP address. Its connections break, and its peers keep using the old
+// address until the node advertises the new address.
 func (n *Node) Move() {
 	if n.core == nil {
 		return
 	}
 	w, run := n.w, n.run
-	n.place.at = n.place.at.Next()
-	w.tell(n, "has the address %s", n.place.at)
-	n.isolate()
-	w.after(w.rumour(minNotice, maxNotice), func() {
+	n.address.actual = n.address.actual.Next()
+	w.logf(n, "has the address %s", n.address.actual)
+	n.dropConnections()
+	w.after(w.gossipDelay(minNotice, maxNotice), func() {
 		if n.core == nil || n.run != run {
 			return
 		}
-		named := []netip.Addr{n.place.told} // the name server is told later
-		host := gossip.Whereabouts{Own: []netip.Addr{n.place.at}, Named: named, Route: n.place.at}
-		n.place.told = host.Choose(n.place.told, true)
+		// DNS still returns the old address at this point.
+		named := []netip.Addr{n.address.advertised}
+		host := gossip.Whereabouts{Own: []netip.Addr{n.address.actual}, Named: named, Route: n.address.actual}
+		n.address.advertised = host.Choose(n.address.advertised, true)
 		w.gossip()
 	})
 }
 
-// Hide has nothing reach a node any more, though it reaches all others.
+// Hide blocks or unblocks all incoming connections to the node. The node can still connect to its peers.
 func (n *Node) Hide(hidden bool) {
-	n.w.tell(n, "is hidden: %v", hidden)
-	n.place.hidden = hidden
+	n.w.logf(n, "is hidden: %v", hidden)
+	n.address.hidden = hidden
 	if hidden {
-		n.isolate()
+		n.dropConnections()
 	}
 	n.w.gossip()
 }
 
-// isolate ends the connections of a node, in both directions.
-func (n *Node) isolate() {
+// dropConnections closes all connections of the node, in both directions.
+func (n *Node) dropConnections() {
 	n.breakStreams()
 	for _, peer := range n.w.nodes {
-		if n.core != nil && n.streams[peer.rank] != 0 {
-			n.streams[peer.rank] = 0
+		if n.core != nil && n.streams[peer.index] != 0 {
+			n.streams[peer.index] = 0
 			n.reconnect(peer)
 		}
 	}
 	n.w.gossip()
 }
 
-// hearsay has gossip tell a node again and again that another one lives, although the node cannot reach it.
-func (w *World) hearsay(a, b *Node) {
+// gossipUnreachable makes gossip repeatedly report to node a that node b is alive, although a cannot reach b.
+func (w *World) gossipUnreachable(a, b *Node) {
 	run := a.run
 	there := func() bool {
-		return a.core != nil && a.run == run && !a.frozen && !b.frozen && w.linked(a, b) && !b.reached()
+		return a.core != nil && a.run == run && !a.frozen && !b.frozen && w.linked(a, b) && !b.isReachable()
 	}
-	w.after(w.rumour(time.Second, 5*time.Second), func() {
-		if !there() || a.sees[b.rank] {
+	w.after(w.gossipDelay(time.Second, 5*time.Second), func() {
+		if !there() || a.sees[b.index] {
 			return
 		}
-		a.meet(b)
+		a.peerJoined(b)
 		a.reconnect(b)
-		w.after(w.rumour(minLoss, maxLoss), func() {
-			if there() && a.sees[b.rank] {
-				a.lose(b, "gossip")
+		w.after(w.gossipDelay(minLoss, maxLoss), func() {
+			if there() && a.sees[b.index] {
+				a.peerLeft(b, "gossip")
 			}
 		})
 	})
 }
 
-// moves has hosts get other addresses in a quarter of the stories.
-func (p *plan) moves(rnd *rand.Rand) {
+// addAddressChanges adds changes of host addresses to a quarter of the scenarios.
+func (p *plan) addAddressChanges(rnd *rand.Rand) {
 	if rnd.IntN(4) > 0 {
 		return
 	}
 	for range 1 + rnd.IntN(3) {
 		p.acts = slices.Insert(p.acts, rnd.IntN(len(p.acts)),
-			on(pick(rnd, p.cfg.Nodes...), "another address for", (*Node).Move))
+			nodeAction(pick(rnd, p.cfg.Nodes...), "another address for", (*Node).Move))
 	}
 }

@@ -11,8 +11,9 @@ import (
 	"github.com/supvisors/supvisors/rules"
 )
 
-// TestSimulationUnreached has a node that reaches all others be reached by nobody. The others go on without it. It knows that, and leaves them what they
-// have started again.
+// TestSimulationUnreached simulates a node that can connect to its peers but accepts no connections. The peers
+// must continue without the node. The node must detect this, and give up the processes that the peers have
+// restarted.
 func TestSimulationUnreached(t *testing.T) {
 	t.Parallel()
 	for n := range uint64(*seeds) {
@@ -29,7 +30,7 @@ func playUnreached(t *testing.T, seed uint64, quiet bool) (*World, error) {
 	rnd := rand.New(rand.NewPCG(seed, 11))
 	cfg := Config{
 		Seed:     seed,
-		Programs: oddPrograms,
+		Programs: misconfiguredPrograms,
 		Core: cluster.Config{Rules: simRules(t), Strict: true, SyncTimeout: 15 * time.Second,
 			Conciliation: []rules.ConciliationStrategy{rules.Senicide, rules.Infanticide,
 				rules.ConciliationStop}[rnd.IntN(3)]},
@@ -60,7 +61,7 @@ func playUnreached(t *testing.T, seed uint64, quiet bool) (*World, error) {
 	if hidden.core.View().Self.Trouble == "" {
 		return w, fmt.Errorf("%s does not know that nobody reaches it", hidden.label)
 	}
-	if up := w.running("shop:db"); len(up) != 1 || up[0] == hidden.label {
+	if up := w.nodesRunning("shop:db"); len(up) != 1 || up[0] == hidden.label {
 		return w, fmt.Errorf("shop:db runs on %v", up)
 	}
 	hidden.Hide(false)

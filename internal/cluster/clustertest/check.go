@@ -13,29 +13,29 @@ import (
 	"github.com/supvisors/supvisors/rules"
 )
 
-// Ask sends a request of a client to a node.
-func (n *Node) Ask(r cluster.Request) { n.askWithCallback(r, nil) }
+// SendRequest sends a client request to the node.
+func (n *Node) Ask(r cluster.Request) { n.requestWithCallback(r, nil) }
 
-func (n *Node) askWithCallback(r cluster.Request, onReply func(cluster.Reply)) {
+func (n *Node) requestWithCallback(r cluster.Request, onReply func(cluster.Reply)) {
 	if n.core == nil || n.frozen {
 		return
 	}
 	w := n.w
-	w.nextAsk++
-	w.asked[w.nextAsk] = &asked{node: n, run: n.run, onReply: onReply}
-	w.tell(n, "is asked %T %+v", r, r)
-	n.step(cluster.Ask{ID: w.nextAsk, Request: r})
+	w.lastRequestID++
+	w.requests[w.lastRequestID] = &clientRequest{node: n, run: n.run, onReply: onReply}
+	w.logf(n, "is asked %T %+v", r, r)
+	n.step(cluster.Ask{ID: w.lastRequestID, Request: r})
 }
 
-// checkReply: every request is answered once.
+// checkReply checks that a reply belongs to a known request, and that no request gets two replies.
 func (n *Node) checkReply(r cluster.Reply) {
-	a := n.w.asked[r.ID]
+	a := n.w.requests[r.ID]
 	if a == nil {
 		n.w.violate("%s answers request %d, which was never made", n.id.Nick, r.ID)
 		return
 	}
 	a.replies++
-	n.w.tell(n, "%s", answer(r))
+	n.w.logf(n, "%s", formatReply(r))
 	if a.onReply != nil {
 		a.onReply(r)
 	}
@@ -44,7 +44,7 @@ func (n *Node) checkReply(r cluster.Reply) {
 	}
 }
 
-func answer(r cluster.Reply) string {
+func formatReply(r cluster.Reply) string {
 	predictions, ok := r.Result.([]cluster.Prediction)
 	var refused *cluster.RequestError
 	switch {
@@ -67,11 +67,12 @@ func answer(r cluster.Reply) string {
 	return "predicts " + strings.Join(parts, ", ")
 }
 
-// checkShare: the state machine takes no hop that is not allowed, the Master is in sight, no newcomer breaks into a distribution, and
-// the term only grows.
+// checkShare checks a state change that the node publishes: the state transition is allowed, the Master is a
+// running instance, no node is admitted during a distribution, and the term never decreases.
 func (n *Node) checkShare(s cluster.Share) {
-	if f := s.Delta.Forced; f != nil { // its stop was given up, also if later news hides that
-		maps.DeleteFunc(n.ending, func(p place, _ int) bool { return p.Namespec == f.Namespec })
+	// The cluster has given up on stopping this process, even if a later update hides that fact.
+	if f := s.Delta.Forced; f != nil {
+		maps.DeleteFunc(n.runningAtShutdown, func(p placement, _ int) bool { return p.Namespec == f.Namespec })
 	}
 	old := n.modes
 	m, ok := s.Delta.ModesAfter(old)
@@ -79,15 +80,16 @@ func (n *Node) checkShare(s cluster.Share) {
 		return
 	}
 	n.modes = m
-	n.checkTogether(old, m)
+	n.checkNoFalseLoss(old, m)
 	if m.State != old.State && !cluster.Allowed(old.State, m.State) {
 		n.w.violate("%s hops from %s to %s", n.id.Nick, old.State, m.State)
 	}
 	if m.State != old.State && m.State <= cluster.Election {
-		n.started = map[place]bool{} // the jobs are given up
+		// A new election abandons all start jobs.
+		n.started = map[placement]bool{}
 	}
 	if closing := m.State == cluster.Restarting || m.State == cluster.ShuttingDown; closing && m.State != old.State {
-		n.ending = runningIn(n.core.View())
+		n.runningAtShutdown = runningIn(n.core.View())
 	}
 	if m.Master != "" && m.Instances[m.Master] != cluster.InstanceRunning {
 		n.w.violate("%s has the Master %s, which is %s", n.id.Nick, m.Master, m.Instances[m.Master])
@@ -108,7 +110,8 @@ func (n *Node) checkShare(s cluster.Share) {
 	}
 }
 
-// checkElection: a Master that somebody has declared already comes first, then core identifiers, then the smallest nick.
+// checkElection checks the choice of a new Master. A Master that a running node has already declared has
+// priority, then the nodes in core_identifiers, then the node with the smallest nickname.
 func (n *Node) checkElection(old, chosen string) {
 	v := n.core.View()
 	running := func(in *cluster.InstanceView) bool {
@@ -128,7 +131,7 @@ func (n *Node) checkElection(old, chosen string) {
 		candidates = slices.DeleteFunc(slices.Clone(v.Instances),
 			func(in *cluster.InstanceView) bool { return !running(in) })
 	}
-	core := n.w.preferred(v, running)
+	core := n.w.preferredMasters(v, running)
 	rank := func(in *cluster.InstanceView) string {
 		if slices.Contains(core, in.Nick) {
 			return "core " + in.Nick
@@ -143,29 +146,29 @@ func (n *Node) checkElection(old, chosen string) {
 	}
 }
 
-// place is a process on a node.
-type place struct {
+// placement identifies a process on a particular node.
+type placement struct {
 	process.Namespec
 	on string
 }
 
-// runningIn returns the processes that run, with their pids, as far as the node knows.
-func runningIn(v *cluster.View) map[place]int {
-	running := map[place]int{}
+// runningIn returns the processes that run according to the view, with their PIDs.
+func runningIn(v *cluster.View) map[placement]int {
+	running := map[placement]int{}
 	for _, app := range v.Applications {
 		for _, p := range app.Processes {
 			for _, id := range p.Running {
-				running[place{Namespec: p.Namespec, on: id}] = p.At(id).PID
+				running[placement{Namespec: p.Namespec, on: id}] = p.At(id).PID
 			}
 		}
 	}
 	return running
 }
 
-// checkOrder: an order agrees with the rules, as far as the node that gives it can know.
+// checkOrder checks that a start or stop command obeys the rules, judged by the sending node's own view.
 func (n *Node) checkOrder(o cluster.Order) {
 	v := n.core.View()
-	if !n.member() && o.To != n.id.Identifier {
+	if !n.isMember() && o.To != n.id.Identifier {
 		n.w.violate("%s gives %s an order although it has left the cluster", n.id.Nick, o.To)
 	}
 	app := v.Application(o.Namespec.Group)
@@ -185,34 +188,37 @@ func (n *Node) checkOrder(o cluster.Order) {
 		}
 		if n.orderedAt != n.w.now {
 			n.orderedAt = n.w.now
-			n.ordered = map[place]int{}
+			n.ordered = map[placement]int{}
 		}
-		n.ordered[place{Namespec: o.Namespec, on: o.To}] = own.Rules.ExpectedLoad
-		load := to.Load + n.orderedOf(v, o.To)
+		n.ordered[placement{Namespec: o.Namespec, on: o.To}] = own.Rules.ExpectedLoad
+		load := to.Load + n.pendingLoad(v, o.To)
 		if app.Rules.Managed && app.Rules.Distribution != rules.AllInstances {
-			load -= n.strangeOf(v, app.Name, o.To)
+			load -= n.unplannedLoad(v, app.Name, o.To)
 		}
 		if load > 100 {
 			n.w.violate("%s starts %s on %s, which gives it load %d", n.id.Nick, o.Namespec, o.To, load)
 		}
-		if n.w.alone && !n.startedElsewhere(o) {
+		if n.w.hasNoClients && !n.startedElsewhere(o) {
 			n.checkStartOrder(v, app, own)
 		}
-		n.started[place{Namespec: o.Namespec, on: o.To}] = true
+		n.started[placement{Namespec: o.Namespec, on: o.To}] = true
 	case cluster.StopProcess:
-		at := place{Namespec: o.Namespec, on: o.To}
-		double := o.Cause.Why == cluster.ByConflict && n.started[at] // which no update lock keeps
-		delete(n.started, at)                                        // nothing waits for that start any more
+		at := placement{Namespec: o.Namespec, on: o.To}
+		// An update lock does not protect a duplicate that this node has started itself.
+		isOwnDuplicate := o.Cause.Why == cluster.ByConflict && n.started[at]
+		// After the stop, no start sequence waits for this process any more.
+		delete(n.started, at)
 		if m := v.Self.Modes.State; m == cluster.Restarting || m == cluster.ShuttingDown {
 			n.checkStopOrder(v, app, own)
-		} else if n.w.alone && !double && slices.Contains(v.Instance(o.To).Locks, app.Name) {
+		} else if n.w.hasNoClients && !isOwnDuplicate && slices.Contains(v.Instance(o.To).Locks, app.Name) {
 			n.w.violate("%s stops %s on %s, where %s holds its update lock", n.id.Nick, o.Namespec, o.To, app.Name)
 		}
 	}
 }
 
-// orderedOf is the load of the starts that were ordered of a node at this moment and do not show in its load yet.
-func (n *Node) orderedOf(v *cluster.View, identifier string) (load int) {
+// pendingLoad returns the load of the processes that this node has just commanded the given node to start, and
+// that the view does not count yet.
+func (n *Node) pendingLoad(v *cluster.View, identifier string) (load int) {
 	for p, l := range n.ordered {
 		shown := v.Process(p.Namespec)
 		if p.on == identifier && shown != nil && shown.At(identifier) != nil &&
@@ -223,13 +229,14 @@ func (n *Node) orderedOf(v *cluster.View, identifier string) (load int) {
 	return load
 }
 
-// strangeOf is the load that a node did not know of when it reserved the place for all of an application: what clients have started there behind the
-// cluster's back, and what other nodes have started there since.
-func (n *Node) strangeOf(v *cluster.View, app, identifier string) (load int) {
+// unplannedLoad returns the load on a target node that n could not know of when it reserved room there for a
+// whole application. This load comes from processes that clients started locally, or that other nodes have
+// started since the reservation.
+func (n *Node) unplannedLoad(v *cluster.View, app, identifier string) (load int) {
 	on, since := n.w.find(identifier), n.w.now
 	for _, ch := range on.procs {
 		if ch.prog.Group == app && ch.starter == n && ch.info.State.IsRunning() {
-			since = min(since, ch.launched-heardWithin)
+			since = min(since, ch.launched-propagationTime)
 		}
 	}
 	for _, app := range v.Applications {
@@ -243,7 +250,8 @@ func (n *Node) strangeOf(v *cluster.View, app, identifier string) (load int) {
 	return load
 }
 
-// startedElsewhere reports whether an order repeats a start that failed on another node. By then, a program that was up at the first try may be down.
+// startedElsewhere reports whether a command retries a start that failed on another node. Start order is not
+// checked for retries, because a program that was running at the first attempt may be down by now.
 func (n *Node) startedElsewhere(o cluster.Order) bool {
 	for p := range n.started {
 		if p.Namespec == o.Namespec && p.on != o.To {
@@ -253,9 +261,13 @@ func (n *Node) startedElsewhere(o cluster.Order) bool {
 	return false
 }
 
-// checkStartOrder: a start waits for the starts of lower numbers in its application, and for the exit of those with wait_exit, as far as
-// the same Master has ordered them and has not given up waiting. It does not wait for a program that was up and is restarted by its node.
-// Clients may interfere with a sequence on purpose, so this holds for clusters that are left alone.
+// checkStartOrder checks that a process starts only after the processes with a lower start_sequence in its
+// application have started, or have exited if they use wait_exit. This applies only to starts that the same
+// Master has commanded and still waits for. The sequence does not wait for a program that was running and is
+// being restarted by its node.
+//
+// Clients may interfere with a start sequence on purpose, so the check applies only to scenarios without
+// clients.
 func (n *Node) checkStartOrder(v *cluster.View, app *cluster.ApplicationView, own *cluster.ProcessView) {
 	if !app.Rules.Managed || own.Rules.StartSequence == 0 {
 		return
@@ -266,18 +278,21 @@ func (n *Node) checkStartOrder(v *cluster.View, app *cluster.ApplicationView, ow
 		}
 		failed := slices.ContainsFunc(p.Infos,
 			func(at cluster.ProcessAt) bool { return at.Info.State == process.Fatal })
-		hopeless := slices.ContainsFunc(p.Infos, func(at cluster.ProcessAt) bool { return at.Info.Culprit != "" })
+		isBlocked := slices.ContainsFunc(p.Infos, func(at cluster.ProcessAt) bool { return at.Info.Culprit != "" })
 		for _, at := range p.Infos {
 			s := at.Info.State
-			if hopeless && at.Info.Needy && at.Info.Culprit == "" { // a second copy waits for the same, and its node has yet to look
+			// This second copy waits for the same failed dependency, but its node has not noticed the failure
+			// yet.
+			if isBlocked && at.Info.Needy && at.Info.Culprit == "" {
 				continue
 			}
-			if failed && v.Stops > 0 { // the copy that was to stay has failed, and this one waits for its stop
+			// The copy that was meant to stay has failed, and this duplicate is waiting to be stopped.
+			if failed && v.Stops > 0 {
 				continue
 			}
 			starting := s == process.Starting || s == process.Backoff || s == process.Running && p.Rules.WaitExit
-			if !n.w.startOver(p.Namespec, at) && starting && p.State == s && p.Reason == "" &&
-				n.started[place{Namespec: p.Namespec, on: at.Identifier}] &&
+			if !n.w.isStartOver(p.Namespec, at) && starting && p.State == s && p.Reason == "" &&
+				n.started[placement{Namespec: p.Namespec, on: at.Identifier}] &&
 				v.Instance(at.Identifier).State == cluster.InstanceRunning {
 				n.w.violate("%s starts %s before %s is up", n.id.Nick, own.Namespec, p.Namespec)
 			}
@@ -285,15 +300,16 @@ func (n *Node) checkStartOrder(v *cluster.View, app *cluster.ApplicationView, ow
 	}
 }
 
-// checkStopOrder: when the cluster ends, applications and their processes stop by their numbers, the greatest first. What was on its way
-// up at that moment, is started later or cannot be reached ends with its node. What runs no more, although the node has yet to hear of it,
-// is not waited for.
+// checkStopOrder checks that a cluster shutdown stops applications and their processes in descending order of
+// stop_sequence. A process that was still starting when the shutdown began, started later or is unreachable is
+// exempt, because it ends with its node. A process that has already exited is also exempt, even if n does not
+// know that yet.
 func (n *Node) checkStopOrder(v *cluster.View, app *cluster.ApplicationView, own *cluster.ProcessView) {
 	for _, other := range v.Applications {
 		for _, p := range other.Processes {
 			up := p.Reason == "" && slices.ContainsFunc(p.Infos, func(at cluster.ProcessAt) bool {
 				s := at.Info.State
-				pid := n.ending[place{Namespec: p.Namespec, on: at.Identifier}]
+				pid := n.runningAtShutdown[placement{Namespec: p.Namespec, on: at.Identifier}]
 				return pid != 0 && pid == n.w.find(at.Identifier).find(p.Namespec).info.PID &&
 					(s.IsRunning() || s == process.Stopping) &&
 					v.Instance(at.Identifier).State == cluster.InstanceRunning
@@ -309,7 +325,8 @@ func (n *Node) checkStopOrder(v *cluster.View, app *cluster.ApplicationView, own
 	}
 }
 
-// A node writes at most so many terms to its disk in such a time, however many Masters there are.
+// A node may write at most maxTerms election terms to disk within termsTime, no matter how many Masters
+// compete.
 const (
 	maxTerms  = 20
 	termsTime = 5 * time.Second
@@ -326,7 +343,7 @@ func (n *Node) checkTerms() {
 	}
 }
 
-// checkStep holds after every step of a core.
+// checkStep checks the invariants that must hold after every step of a core.
 func (n *Node) checkStep() {
 	if n.core.Gathers() {
 		return
@@ -341,8 +358,8 @@ func (n *Node) checkStep() {
 	}
 }
 
-// up returns the nodes that run.
-func (w *World) up() []*Node {
+// liveNodes returns the nodes that are running and not frozen.
+func (w *World) liveNodes() []*Node {
 	var list []*Node
 	for _, n := range w.nodes {
 		if n.core != nil && !n.frozen {
@@ -352,20 +369,21 @@ func (w *World) up() []*Node {
 	return list
 }
 
-// CheckSettled demands what must hold when nothing has happened for a while: agreement on state and Master in each connected set,
-// equal views, no job left, every request answered, no conflict that a strategy should have ended.
+// CheckSettled checks the invariants of a cluster that has been idle for a while. Connected nodes must agree on
+// the state and the Master, and have equal views. No job may be pending, every request must have a reply, and
+// no conflict may remain that a conciliation strategy should have resolved.
 func (w *World) CheckSettled() error {
 	if w.Violation != "" {
 		return fmt.Errorf("%s", w.Violation)
 	}
 	views := make([]string, len(w.nodes))
-	for _, n := range w.up() {
-		views[n.rank] = describe(n.core.View())
+	for _, n := range w.liveNodes() {
+		views[n.index] = describeView(n.core.View())
 	}
-	for _, a := range w.up() {
+	for _, a := range w.liveNodes() {
 		m := a.core.View().Self.Modes
-		if !a.member() {
-			if err := a.checkAlone(); err != nil {
+		if !a.isMember() {
+			if err := a.checkDeparted(); err != nil {
 				return err
 			}
 			continue
@@ -376,7 +394,7 @@ func (w *World) CheckSettled() error {
 		if m.Starting || m.Stopping {
 			return fmt.Errorf("%s still has jobs", a.id.Nick)
 		}
-		for _, b := range w.up() {
+		for _, b := range w.liveNodes() {
 			if !w.linked(a, b) {
 				continue
 			}
@@ -384,18 +402,18 @@ func (w *World) CheckSettled() error {
 				return fmt.Errorf("%s has Master %s term %d, %s has %s term %d", a.id.Nick, m.Master, m.Term, b.id.Nick,
 					other.Master, other.Term)
 			}
-			if va, vb := views[a.rank], views[b.rank]; va != vb {
+			if va, vb := views[a.index], views[b.index]; va != vb {
 				return fmt.Errorf("the views differ:\n%s:\n%s\n%s:\n%s", a.id.Nick, va, b.id.Nick, vb)
 			}
 		}
 		if len(a.core.View().Conflicts()) > 0 {
-			return fmt.Errorf("%s sees conflicts:\n%s", a.id.Nick, describe(a.core.View()))
+			return fmt.Errorf("%s sees conflicts:\n%s", a.id.Nick, describeView(a.core.View()))
 		}
 		if err := checkSums(a.core.View()); err != nil {
 			return fmt.Errorf("%s: %w", a.id.Nick, err)
 		}
 	}
-	for id, q := range w.asked {
+	for id, q := range w.requests {
 		if q.replies == 0 && !q.cancelled && q.node.core != nil && q.node.run == q.run {
 			return fmt.Errorf("request %d to %s was never answered", id, q.node.id.Nick)
 		}
@@ -403,11 +421,12 @@ func (w *World) CheckSettled() error {
 	if err := w.checkDesiredState(); err != nil {
 		return err
 	}
-	return w.checkTruth()
+	return w.checkViewsMatchReality()
 }
 
-// checkAlone: who has left the cluster knows of nobody.
-func (n *Node) checkAlone() error {
+// checkDeparted checks that a node that has left the cluster is in the state OFF, has no Master and sees no
+// remote processes.
+func (n *Node) checkDeparted() error {
 	v := n.core.View()
 	if m := v.Self.Modes; m.State != cluster.Off || m.Master != "" {
 		return fmt.Errorf("%s has left the cluster and is in %s with Master %q", n.id.Nick, m.State, m.Master)
@@ -422,7 +441,8 @@ func (n *Node) checkAlone() error {
 	return nil
 }
 
-// checkSums: what a View tells of instances and processes follows from its parts.
+// checkSums checks that the summary fields of a View, such as a node's load and failure flag, match the process
+// states that they are derived from.
 func checkSums(v *cluster.View) error {
 	loads := map[string]int{}
 	failures := map[string]bool{}
@@ -455,30 +475,31 @@ func checkSums(v *cluster.View) error {
 	return nil
 }
 
-// checkTruth: what the cores say about the processes is what the children are.
-func (w *World) checkTruth() error {
-	for _, a := range w.up() {
+// checkViewsMatchReality checks that each core's view of nodes and processes matches the actual state of the
+// simulation.
+func (w *World) checkViewsMatchReality() error {
+	for _, a := range w.liveNodes() {
 		v := a.core.View()
-		for _, b := range w.up() {
+		for _, b := range w.liveNodes() {
 			if !w.linked(a, b) {
 				continue
 			}
-			if s := v.Instance(b.id.Identifier).Standing; s != b.standing {
-				return fmt.Errorf("%s believes that %s is %s, not %s", a.id.Nick, b.id.Nick, s, b.standing)
+			if s := v.Instance(b.id.Identifier).Standing; s != b.availability {
+				return fmt.Errorf("%s believes that %s is %s, not %s", a.id.Nick, b.id.Nick, s, b.availability)
 			}
 			if locks := v.Instance(b.id.Identifier).Locks; !slices.Equal(locks, b.locks) {
 				return fmt.Errorf("%s believes that %q are locked on %s, not %q", a.id.Nick, locks, b.id.Nick, b.locks)
 			}
 			for _, ch := range b.procs {
-				if ch.gone {
+				if ch.isRemoved {
 					continue
 				}
 				info := v.Application(ch.info.Group).Process(ch.info.Name).At(b.id.Identifier)
-				told := *info
-				told.HasCrashed = ch.info.HasCrashed
-				told.Change = ch.info.Change
-				if told != ch.info {
-					return fmt.Errorf("%s believes %+v of %s, which is %+v", a.id.Nick, told, b.id.Nick, ch.info)
+				reported := *info
+				reported.HasCrashed = ch.info.HasCrashed
+				reported.Change = ch.info.Change
+				if reported != ch.info {
+					return fmt.Errorf("%s believes %+v of %s, which is %+v", a.id.Nick, reported, b.id.Nick, ch.info)
 				}
 			}
 		}
@@ -486,8 +507,8 @@ func (w *World) checkTruth() error {
 	return nil
 }
 
-// describe prints what all nodes of a connected set must agree on.
-func describe(v *cluster.View) string {
+// describeView formats the parts of a view on which all connected nodes must agree.
+func describeView(v *cluster.View) string {
 	var b strings.Builder
 	for _, n := range v.Instances {
 		fmt.Fprintf(&b, "%s %s\n", n.Nick, n.State)

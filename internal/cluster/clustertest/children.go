@@ -11,24 +11,24 @@ import (
 	"github.com/supvisors/supvisors/internal/process/needs"
 )
 
-// execute starts or stops a child; it returns why it cannot.
+// execute starts or stops a simulated child process as commanded, and returns an error if that is not possible.
 func (n *Node) execute(o cluster.Order, from *Node) error {
 	if o.Action != cluster.StartProcess && o.Action != cluster.StopProcess {
 		return nil
 	}
-	ch := n.configured(o.Namespec)
+	ch := n.findConfigured(o.Namespec)
 	if ch == nil {
 		return fmt.Errorf("BAD_NAME: %s", o.Namespec)
 	}
-	if n.w.happens(100) {
-		n.w.tell(n, "forgets to %s %s", o.Action, o.Namespec)
+	if n.w.injectsFault(100) {
+		n.w.logf(n, "forgets to %s %s", o.Action, o.Namespec)
 		return nil
 	}
 	if o.Action == cluster.StopProcess {
 		return n.stop(ch, originOf(o))
 	}
 	n.checkRolloutStart(o)
-	if n.ends {
+	if n.isShuttingDown {
 		return fmt.Errorf("start %s: %w", o.Namespec, process.ErrHeld)
 	}
 	if !ch.info.State.IsStopped() {
@@ -39,28 +39,28 @@ func (n *Node) execute(o cluster.Order, from *Node) error {
 	ch.info.Origin = originOf(o)
 	ch.starter = from
 	ch.launched = n.w.now
-	ch.over = false
+	ch.isStartOver = false
 	n.launch(ch)
 	return nil
 }
 
-// launch plays the life of a child.
+// launch starts a simulated child process, or makes it wait if its dependencies are not running.
 func (n *Node) launch(ch *child) {
-	if n.ends {
+	if n.isShuttingDown {
 		return
 	}
-	missing := n.missing(ch)
-	ch.over = ch.over || missing.Culprit != ""
+	missing := n.missingDependencies(ch)
+	ch.isStartOver = ch.isStartOver || missing.Culprit != ""
 	if missing.String() != "" {
 		ch.waitFor(missing)
-		n.change(ch, process.Starting)
+		n.setState(ch, process.Starting)
 		return
 	}
-	n.change(ch, process.Starting)
-	n.spawned(ch)
+	n.setState(ch, process.Starting)
+	n.spawnChild(ch)
 }
 
-func (n *Node) spawned(ch *child) {
+func (n *Node) spawnChild(ch *child) {
 	if n.w.onSpawn != nil {
 		n.w.onSpawn(n, ch)
 	}
@@ -68,104 +68,112 @@ func (n *Node) spawned(ch *child) {
 	up := time.Duration(p.StartSecs) * time.Second
 	if p.Ready > 0 {
 		up = p.Ready
-		ch.due = n.w.now + p.ReadyTimeout
+		ch.readyDeadline = n.w.now + p.ReadyTimeout
 		if p.Ready > p.ReadyTimeout {
-			n.later(ch, p.ReadyTimeout, func() { n.notReady(ch) })
+			n.afterForChild(ch, p.ReadyTimeout, func() { n.failReadyCheck(ch) })
 			return
 		}
 	}
 	if p.FailStart {
-		n.later(ch, up/2+time.Millisecond, func() {
-			n.change(ch, process.Backoff)
-			n.later(ch, 50*time.Millisecond, func() { n.change(ch, process.Fatal) })
+		n.afterForChild(ch, up/2+time.Millisecond, func() {
+			n.setState(ch, process.Backoff)
+			n.afterForChild(ch, 50*time.Millisecond, func() { n.setState(ch, process.Fatal) })
 		})
 		return
 	}
-	n.later(ch, up+time.Millisecond, func() {
+	n.afterForChild(ch, up+time.Millisecond, func() {
 		ch.tries = 0
-		n.change(ch, process.Running)
+		n.setState(ch, process.Running)
 		if p.Exits > 0 {
-			n.later(ch, p.Exits, func() {
+			n.afterForChild(ch, p.Exits, func() {
 				ch.info.Expected = p.ExitCode == 0
-				n.change(ch, process.Exited)
+				n.setState(ch, process.Exited)
 			})
 		}
 	})
 }
 
 func (n *Node) stop(ch *child, origin cluster.Origin) error {
-	if ch.info.Returns { // the stop cancels the start that was to follow
-		ch.info.Returns, ch.info.Now, ch.info.NowMono = false, n.wall(), n.mono()
+	// The stop cancels the pending restart.
+	if ch.info.Returns {
+		ch.info.Returns = false
+		ch.info.Now = n.wall()
+		ch.info.NowMono = n.mono()
 		n.step(cluster.LocalProcess{Info: ch.info})
 	}
 	if !ch.info.State.IsRunning() {
 		return errors.New("NOT_RUNNING")
 	}
 	ch.info.Origin = origin
-	if ch.info.PID == 0 { // it has waited for others
-		n.change(ch, process.Stopped)
+	// The process was still waiting for its dependencies, so it was never spawned.
+	if ch.info.PID == 0 {
+		n.setState(ch, process.Stopped)
 		return nil
 	}
-	n.change(ch, process.Stopping)
-	n.later(ch, ch.prog.StopTakes+time.Millisecond, func() { n.change(ch, process.Stopped) })
+	n.setState(ch, process.Stopping)
+	n.afterForChild(ch, ch.prog.StopTakes+time.Millisecond, func() { n.setState(ch, process.Stopped) })
 	return nil
 }
 
-// restart stops a child slowly and starts it again, as a node does when a check fails or a lease ends.
+// restart stops a child slowly and starts it again, as a node does when a health check fails or a lease
+// expires.
 func (n *Node) restart(ch *child) {
 	ch.info.Returns = true
 	ch.info.Origin = cluster.OriginNode
-	n.change(ch, process.Stopping)
-	n.later(ch, minLoss, func() {
-		n.change(ch, process.Stopped)
+	n.setState(ch, process.Stopping)
+	n.afterForChild(ch, minLoss, func() {
+		n.setState(ch, process.Stopped)
 		if ch.info.Returns {
 			ch.info.Returns = false
 			ch.launched = n.w.now
-			ch.over = false
+			ch.isStartOver = false
 			n.launch(ch)
 		}
 	})
 }
 
-// Crash ends a child as a segmentation fault does.
+// Crash makes a running child exit unexpectedly, like a segmentation fault.
 func (n *Node) Crash(namespec string) {
-	ch := n.configured(process.ParseNamespec(namespec))
+	ch := n.findConfigured(process.ParseNamespec(namespec))
 	if n.core == nil || ch == nil || ch.info.State != process.Running {
 		return
 	}
 	ch.info.Expected = false
-	n.change(ch, process.Exited)
+	n.setState(ch, process.Exited)
 }
 
-// StartLocal starts a child behind the cluster's back, as supervisorctl on that node does.
+// StartLocal starts a child without involving the cluster, like supervisorctl on that node.
 func (n *Node) StartLocal(namespec string) {
-	if ch := n.configured(process.ParseNamespec(namespec)); n.core != nil && ch != nil && ch.info.State.IsStopped() {
+	if ch := n.findConfigured(process.ParseNamespec(namespec)); n.core != nil && ch != nil &&
+		ch.info.State.IsStopped() {
 		ch.info.Origin = cluster.OriginUser
 		ch.info.ByCluster = false
 		ch.starter = nil
 		ch.launched = n.w.now
-		ch.over = false
+		ch.isStartOver = false
 		n.launch(ch)
 	}
 }
 
-// StopLocal stops a child behind the cluster's back.
+// StopLocal stops a child without involving the cluster.
 func (n *Node) StopLocal(namespec string) {
-	if ch := n.configured(process.ParseNamespec(namespec)); n.core != nil && ch != nil {
+	if ch := n.findConfigured(process.ParseNamespec(namespec)); n.core != nil && ch != nil {
 		n.stop(ch, cluster.OriginUser)
 	}
 }
 
-// Disable forbids or allows the start of a child, as supervisorctl of Supvisors does.
+// Disable disables or re-enables a child, like the commands "disable" and "enable" of Supvisors.
 func (n *Node) Disable(namespec string, disabled bool) {
-	if ch := n.configured(process.ParseNamespec(namespec)); n.core != nil && !n.frozen && ch != nil {
-		ch.info.Disabled, ch.info.Now, ch.info.NowMono = disabled, n.wall(), n.mono()
-		n.w.tell(n, "%s: disabled %v", namespec, disabled)
+	if ch := n.findConfigured(process.ParseNamespec(namespec)); n.core != nil && !n.frozen && ch != nil {
+		ch.info.Disabled = disabled
+		ch.info.Now = n.wall()
+		ch.info.NowMono = n.mono()
+		n.w.logf(n, "%s: disabled %v", namespec, disabled)
 		n.step(cluster.LocalProcess{Info: ch.info})
 	}
 }
 
-// Lock has an application take its update lock on this node, or give it back.
+// Lock acquires or releases the update lock of an application on this node.
 func (n *Node) Lock(app string, hold bool) {
 	if n.core == nil || n.frozen || slices.Contains(n.locks, app) == hold {
 		return
@@ -175,27 +183,28 @@ func (n *Node) Lock(app string, hold bool) {
 	} else {
 		n.locks = slices.DeleteFunc(slices.Clone(n.locks), func(held string) bool { return held == app })
 	}
-	n.w.tell(n, "%s: update lock %v", app, hold)
+	n.w.logf(n, "%s: update lock %v", app, hold)
 	n.step(cluster.LocalLocks{Applications: n.locks})
 }
 
-// Cancel tells that the client of the latest request is gone.
+// Cancel notifies the core that the client of the latest request has disconnected.
 func (n *Node) Cancel() {
 	if n.core != nil && !n.frozen {
-		n.w.asked[n.w.nextAsk].cancelled = true
-		n.step(cluster.Cancel{ID: n.w.nextAsk})
+		n.w.requests[n.w.lastRequestID].cancelled = true
+		n.step(cluster.Cancel{ID: n.w.lastRequestID})
 	}
 }
 
-// later runs something about a child unless it is started or stopped before, or its node dies.
-func (n *Node) later(ch *child, d time.Duration, f func()) {
+// afterForChild calls f after the delay d, unless the child changes its state or the node goes down first.
+func (n *Node) afterForChild(ch *child, d time.Duration, f func()) {
 	gen, run := ch.gen, n.run
 	n.w.after(d, func() {
 		if n.core == nil || n.run != run || ch.gen != gen {
 			return
 		}
-		if n.frozen { // the daemon will hear of it when it goes on
-			n.held = append(n.held, func() {
+		// A frozen daemon handles the event when it resumes.
+		if n.frozen {
+			n.deferred = append(n.deferred, func() {
 				if ch.gen == gen {
 					f()
 				}
@@ -206,11 +215,11 @@ func (n *Node) later(ch *child, d time.Duration, f func()) {
 	})
 }
 
-// change puts a child into a state and tells the core.
-func (n *Node) change(ch *child, s process.State) {
+// setState moves a child to the given state and notifies the core.
+func (n *Node) setState(ch *child, s process.State) {
 	ch.gen++
 	if ch.info.State == process.Running {
-		ch.left = n.w.now
+		ch.lastRunningAt = n.w.now
 	}
 	if s != process.Starting {
 		ch.waitFor(needs.Missing{})
@@ -228,11 +237,14 @@ func (n *Node) change(ch *child, s process.State) {
 		if ch.info.Needy {
 			ch.info.PID = 0
 		}
-		if ch.over {
-			n.w.over[start{place: place{Namespec: ch.info.Namespec(), on: n.id.Identifier}, at: mono}] = true
+		if ch.isStartOver {
+			n.w.startsOver[processStart{
+				placement: placement{Namespec: ch.info.Namespec(), on: n.id.Identifier},
+				at:        mono,
+			}] = true
 		}
 	case process.Running:
-		ch.over = true
+		ch.isStartOver = true
 	case process.Stopped, process.Exited:
 		ch.info.Stop = now
 		ch.info.StopMono = mono
@@ -241,8 +253,8 @@ func (n *Node) change(ch *child, s process.State) {
 		ch.info.Expected = false
 		ch.info.PID = 0
 	}
-	n.w.tell(n, "%s is %s", ch.info.Namespec(), s)
-	if n.w.lost != ch {
+	n.w.logf(n, "%s is %s", ch.info.Namespec(), s)
+	if n.w.unreported != ch {
 		n.step(cluster.LocalProcess{Info: ch.info})
 	}
 }

@@ -13,27 +13,27 @@ import (
 	"github.com/supvisors/supvisors/rules"
 )
 
-// setups are the commands of a story that describe the cluster.
-var setups = map[string]func(s *story, args []string, body string) error{
-	"nodes": func(s *story, args []string, _ string) error {
+// setupCommands holds the script commands that configure the cluster before it starts.
+var setupCommands = map[string]func(s *scriptRunner, args []string, body string) error{
+	"nodes": func(s *scriptRunner, args []string, _ string) error {
 		s.cfg.Nodes = args
 		return nil
 	},
-	"machine": func(s *story, args []string, _ string) error {
+	"machine": func(s *scriptRunner, args []string, _ string) error {
 		for _, nick := range args[1:] {
 			s.cfg.Machines[nick] = args[0]
 		}
 		return nil
 	},
-	"stereotype": func(s *story, args []string, _ string) error {
+	"stereotype": func(s *scriptRunner, args []string, _ string) error {
 		for _, nick := range args[1:] {
 			s.cfg.Stereotypes[nick] = append(s.cfg.Stereotypes[nick], args[0])
 		}
 		return nil
 	},
-	"option":  (*story).option,
-	"program": (*story).program,
-	"rules": func(s *story, _ []string, body string) error {
+	"option":  (*scriptRunner).parseOption,
+	"program": (*scriptRunner).parseProgram,
+	"rules": func(s *scriptRunner, _ []string, body string) error {
 		set, problems := rules.Parse("rules.xml", []byte("<root>\n"+body+"\n</root>"))
 		if len(problems) > 0 {
 			return fmt.Errorf("%v", problems)
@@ -43,8 +43,9 @@ var setups = map[string]func(s *story, args []string, body string) error{
 	},
 }
 
-// actions are the commands of a story that make something happen. show is carried out apart.
-var actions = map[string]func(w *World, args []string) error{
+// actionCommands holds the script commands that act on the running cluster. The command "show" is handled
+// separately.
+var actionCommands = map[string]func(w *World, args []string) error{
 	"run": func(w *World, args []string) error {
 		d, err := time.ParseDuration(args[0])
 		w.Run(d)
@@ -108,7 +109,7 @@ var actions = map[string]func(w *World, args []string) error{
 		return nil
 	},
 	"ask": func(w *World, args []string) error {
-		r, err := request(args[1:])
+		r, err := parseRequest(args[1:])
 		if err == nil {
 			w.Node(args[0]).Ask(r)
 		}
@@ -117,7 +118,7 @@ var actions = map[string]func(w *World, args []string) error{
 	"show": nil,
 }
 
-// bringUp starts nodes and waits until they are in OPERATION. What they say is left out.
+// bringUp starts nodes and waits until they are in the state OPERATION. It discards their log output.
 func bringUp(w *World, args []string) error {
 	if err := eachNode((*Node).Start)(w, args); err != nil {
 		return err
@@ -142,8 +143,8 @@ func eachNode(f func(*Node)) func(*World, []string) error {
 	}
 }
 
-// program reads "group:name key=value …".
-func (s *story) program(args []string, _ string) error {
+// parseProgram parses the script command "program", whose arguments are "group:name key=value …".
+func (s *scriptRunner) parseProgram(args []string, _ string) error {
 	group, name, ok := strings.Cut(args[0], ":")
 	p := Program{Group: group, Name: cmp.Or(name, group)}
 	count := 0
@@ -185,9 +186,10 @@ func (s *story) program(args []string, _ string) error {
 	return nil
 }
 
-// option reads "[node] name value" with the names of [rpcinterface:supvisors]. The first option of its own gives a node a copy of the
-// common ones.
-func (s *story) option(args []string, _ string) error {
+// parseOption parses the script command "option", whose arguments are "[node] name value". The names are those
+// of [rpcinterface:supvisors]. The first option for a particular node gives that node its own copy of the
+// common options.
+func (s *scriptRunner) parseOption(args []string, _ string) error {
 	cfg := &s.cfg.Core
 	if nick := args[0]; slices.Contains(s.cfg.Nodes, nick) {
 		args = args[1:]
@@ -257,8 +259,9 @@ var options = map[string]func(cfg *cluster.Config, value string) error{
 	},
 }
 
-// request reads a request as a client of XML-RPC would put it; "wait" at its end waits for the job.
-func request(args []string) (cluster.Request, error) {
+// parseRequest parses a client request that is written as an XML-RPC method name and its arguments. A final
+// "wait" makes the request wait for its job to finish.
+func parseRequest(args []string) (cluster.Request, error) {
 	wait := args[len(args)-1] == "wait"
 	if wait {
 		args = args[:len(args)-1]

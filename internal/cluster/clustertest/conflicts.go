@@ -10,33 +10,34 @@ import (
 	"github.com/supvisors/supvisors/rules"
 )
 
-// schedule has the jobs of a node run at their times, which are the same on all nodes.
-func (n *Node) schedule() {
+// scheduleJobs schedules the periodic jobs of a node. All nodes run a job at the same times.
+func (n *Node) scheduleJobs() {
 	for _, ch := range n.procs {
 		if ch.prog.Every > 0 {
-			n.nextRun(ch)
+			n.scheduleNextRun(ch)
 		}
 	}
 }
 
-func (n *Node) nextRun(ch *child) {
+func (n *Node) scheduleNextRun(ch *child) {
 	w := n.w
 	run := n.run
 	every := ch.prog.Every
-	w.regularly(every-w.now%every+time.Duration(n.rank)*time.Millisecond, func() {
+	w.afterTick(every-w.now%every+time.Duration(n.index)*time.Millisecond, func() {
 		if n.core == nil || n.run != run {
 			return
 		}
-		if !n.frozen && !w.resting {
+		if !n.frozen && !w.jobsPaused {
 			n.StartLocal(ch.info.Namespec().String())
 		}
-		n.nextRun(ch)
+		n.scheduleNextRun(ch)
 	})
 }
 
-// schedules gives each program that ends by itself a schedule, in a third of the stories in which clients interfere.
-func (p *plan) schedules(rnd *rand.Rand) {
-	if p.alone || rnd.IntN(3) > 0 {
+// addSchedules turns each program that exits by itself into a periodic job, in a third of the scenarios with
+// clients.
+func (p *plan) addSchedules(rnd *rand.Rand) {
+	if p.hasNoClients || rnd.IntN(3) > 0 {
 		return
 	}
 	p.cfg.Programs = slices.Clone(p.cfg.Programs)
@@ -47,9 +48,10 @@ func (p *plan) schedules(rnd *rand.Rand) {
 	}
 }
 
-// leaveToUser has a third of the stories without clients leave conflicts to the user. No user makes any there, so none may be left.
-func (p *plan) leaveToUser(rnd *rand.Rand) {
-	if p.alone && rnd.IntN(3) == 0 {
+// useManualConciliation selects the conciliation strategy USER in a third of the scenarios without clients. No
+// user creates a conflict in those scenarios, so the cluster must not leave any conflict behind.
+func (p *plan) useManualConciliation(rnd *rand.Rand) {
+	if p.hasNoClients && rnd.IntN(3) == 0 {
 		p.cfg.Core.Conciliation = rules.ConciliationUser
 		for _, own := range p.cfg.Own {
 			own.Conciliation = rules.ConciliationUser
@@ -57,14 +59,15 @@ func (p *plan) leaveToUser(rnd *rand.Rand) {
 	}
 }
 
-// checkJob: no copy of a job is ended as a conflict.
+// checkJob checks that the cluster never stops a run of a periodic job to resolve a conflict.
 func (n *Node) checkJob(o cluster.Order) {
 	if o.Cause.Why == cluster.ByConflict && n.w.isJob(o.Namespec) {
 		n.w.violate("%s ends a conflict of the job %s", n.id.Nick, o.Namespec)
 	}
 }
 
-// checkConflict: a cluster is in CONCILIATION only for programs that are to run once.
+// checkConflict checks that the cluster enters CONCILIATION only if a managed process, other than a periodic
+// job, runs on several nodes.
 func (n *Node) checkConflict() {
 	for _, app := range n.core.View().Applications {
 		for _, p := range app.Processes {

@@ -11,8 +11,9 @@ import (
 	"github.com/supvisors/supvisors/rules"
 )
 
-// Desired is a story about the desired state. Users start and stop processes, while programs crash, nodes restart,
-// groups are replaced and roll-outs send StartMissing. The story keeps its own model of what the users want.
+// Desired is a scenario that tests the desired state. Users start and stop processes while programs crash,
+// nodes restart, groups are replaced and roll-outs send StartMissing. The scenario keeps its own model of which
+// processes the users want to run.
 type Desired struct {
 	Seed  uint64
 	Quiet bool
@@ -37,16 +38,18 @@ func desiredRules(rnd *rand.Rand) *rules.Set {
 		text += fmt.Sprintf("<program name=%q>%s%s%s</program>", p.Name, element("start_sequence", 1+i),
 			element("required", i == 0), element("running_failure_strategy", strategy))
 	}
-	return shopRules(text + "</programs></application>")()
+	return lazyRules(text + "</programs></application>")()
 }
 
-// Run plays the story and returns the world, and what is wrong with it.
+// Run runs the scenario, and returns the final world and the first failed check.
 func (s Desired) Run() (*World, error) {
 	rnd := rand.New(rand.NewPCG(s.Seed, 12))
 	core := cluster.Config{Rules: desiredRules(rnd), Strict: true, SyncTimeout: 15 * time.Second}
 	core.Sync[rules.SyncTimeout] = true
 	w := New(Config{Seed: s.Seed, Programs: desiredPrograms, Core: core, Nodes: []string{"n1", "n2", "n3"}})
-	w.quiet, w.quietTime, w.upgrades = s.Quiet, quietTime, pick(rnd, 0, 29)
+	w.quiet = s.Quiet
+	w.quietTime = quietTime
+	w.upgrades = pick(rnd, 0, 29)
 	w.wanted = map[string]bool{"shop:db": true, "shop:web": true, "shop:worker": true}
 	for _, n := range w.nodes {
 		n.Jump(time.Duration(rnd.IntN(3)-1) * time.Hour)
@@ -71,12 +74,13 @@ func (s Desired) Run() (*World, error) {
 	return w, nil
 }
 
-// actAsUser starts or stops something, through the cluster or on a node, and updates the model.
+// actAsUser starts or stops a random process or the whole application, through the cluster or locally on a
+// node. It updates the model of the desired state accordingly.
 func (w *World) actAsUser(rnd *rand.Rand) {
 	n := pick(rnd, w.nodes...)
 	program := pick(rnd, desiredPrograms...)
 	name := program.Group + ":" + program.Name
-	up := w.running(name)
+	up := w.nodesRunning(name)
 	switch choice := rnd.IntN(6); {
 	case choice == 0:
 		n.Ask(cluster.StopApplication{Name: "shop"})
@@ -99,15 +103,16 @@ func (w *World) actAsUser(rnd *rand.Rand) {
 	}
 }
 
-// disturbDesired takes processes down in a way that no user has asked for.
+// disturbDesired takes processes down without a user request: by a crash, a node restart or a group update.
 func (w *World) disturbDesired(rnd *rand.Rand) {
 	n := pick(rnd, w.nodes...)
 	switch rnd.IntN(3) {
 	case 0:
 		name := "shop:" + pick(rnd, desiredPrograms...).Name
-		for _, nick := range w.running(name) {
+		for _, nick := range w.nodesRunning(name) {
 			w.Node(nick).Crash(name)
-			if name == manualProgram { // It may have been a task, which must not run again.
+			// A manually started process may be a one-off task, so the cluster must not run it again.
+			if name == manualProgram {
 				delete(w.wanted, name)
 			}
 		}
@@ -120,7 +125,7 @@ func (w *World) disturbDesired(rnd *rand.Rand) {
 	}
 }
 
-// replaceGroup removes the group from all nodes, and adds it again after a while.
+// replaceGroup removes the group "shop" from all nodes, and adds it again after the given time.
 func (w *World) replaceGroup(away time.Duration) {
 	for _, n := range w.nodes {
 		n.Update("shop", away)
@@ -128,8 +133,8 @@ func (w *World) replaceGroup(away time.Duration) {
 	w.Run(5 * time.Second)
 }
 
-// rollOut sends StartMissing to the Master twice, while the cluster may still be repairing the last disturbance.
-// Once the cluster is at rest, it sends two more requests to any nodes.
+// rollOut imitates a roll-out. It sends StartMissing to the Master twice while the cluster may still be
+// repairing the last disturbance. Once the cluster is idle, it sends two more requests to random nodes.
 func (w *World) rollOut(rnd *rand.Rand) {
 	for range 2 {
 		w.Run(time.Millisecond << rnd.IntN(13))
@@ -149,7 +154,7 @@ func (w *World) rollOut(rnd *rand.Rand) {
 	}
 }
 
-// checkDesiredOrder checks that the cluster starts only what the users want.
+// checkDesiredOrder checks that the cluster starts only processes that the users want to run.
 func (n *Node) checkDesiredOrder(o cluster.Order) {
 	if n.w.wanted == nil || o.Action != cluster.StartProcess || o.Cause.Why == cluster.ByRequest {
 		return
@@ -160,21 +165,23 @@ func (n *Node) checkDesiredOrder(o cluster.Order) {
 	}
 }
 
-// checkRolloutStart checks that no node gets an order of a roll-out to start a process that is up anywhere.
+// checkRolloutStart checks that a roll-out never commands the start of a process that is already running on any
+// node.
 func (n *Node) checkRolloutStart(o cluster.Order) {
 	if o.Cause.Why != cluster.ByRollout {
 		return
 	}
-	if up := n.w.running(o.Namespec.String()); len(up) > 0 {
+	if up := n.w.nodesRunning(o.Namespec.String()); len(up) > 0 {
 		n.w.violate("%s is told to start a second copy of %s, which runs on %v", n.label, o.Namespec, up)
 	}
 }
 
-// checkWanted compares the model with the children, and with what each node lists as missing.
+// checkWanted compares the model of the desired state with the running children, and with the processes that
+// each node lists as missing.
 func (w *World) checkWanted(isRolledOut bool) error {
 	for _, program := range desiredPrograms {
 		ns := process.Namespec{Group: program.Group, Process: program.Name}
-		isMissing := w.wanted[ns.String()] && len(w.running(ns.String())) == 0
+		isMissing := w.wanted[ns.String()] && len(w.nodesRunning(ns.String())) == 0
 		if isMissing && isRolledOut {
 			return fmt.Errorf("%s does not run after StartMissing", ns)
 		}
@@ -190,11 +197,11 @@ func (w *World) checkWanted(isRolledOut bool) error {
 	return nil
 }
 
-// checkDesiredState checks, in a cluster at rest, that connected nodes agree on the desired state, and that none of
-// them claims to be repairing a process that is down.
+// checkDesiredState checks that the connected nodes of an idle cluster agree on the desired state, and that no
+// node claims to be repairing a process that is down.
 func (w *World) checkDesiredState() error {
-	for _, a := range w.up() {
-		if !a.member() {
+	for _, a := range w.liveNodes() {
+		if !a.isMember() {
 			continue
 		}
 		v := a.core.View()
@@ -203,8 +210,8 @@ func (w *World) checkDesiredState() error {
 				return fmt.Errorf("%s is at rest and claims to repair %s: %s", a.label, m.Process, m.Reason)
 			}
 		}
-		for _, b := range w.up() {
-			if !w.linked(a, b) || b.rank <= a.rank {
+		for _, b := range w.liveNodes() {
+			if !w.linked(a, b) || b.index <= a.index {
 				continue
 			}
 			if ours, theirs := a.core.Report().Records, b.core.Report().Records; !slices.Equal(ours, theirs) {

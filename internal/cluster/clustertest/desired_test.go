@@ -5,7 +5,8 @@ import (
 	"testing"
 )
 
-// TestSimulationDesired plays stories about the desired state. A failure tells how to play it again.
+// TestSimulationDesired runs the Desired scenario with many seeds. A failure message shows how to replay the
+// seed.
 func TestSimulationDesired(t *testing.T) {
 	t.Parallel()
 	for n := range uint64(*seeds) {

@@ -10,8 +10,9 @@ import (
 	"github.com/supvisors/supvisors/rules"
 )
 
-// Freeze is a story of programs under the partition_policy FREEZE. The network breaks again and again, also amid a start or a drain. Meanwhile programs
-// crash, Masters are lost, and nodes come back without their memory. No user starts anything, so no program may ever run twice.
+// Freeze is a scenario for programs with the partition_policy FREEZE. The network is partitioned repeatedly,
+// even during a start or a drain. Meanwhile programs crash, Masters are lost, and nodes return without their
+// saved state. No user starts a process, so no program may ever run twice.
 type Freeze struct {
 	Seed  uint64
 	Quiet bool
@@ -32,10 +33,10 @@ func frozenRules(rnd *rand.Rand) *rules.Set {
 			element("running_failure_strategy",
 				pick(rnd, rules.RunningFailureRestartProcess, rules.RunningFailureRestartApplication)))
 	}
-	return shopRules(text + "</programs></application>")()
+	return lazyRules(text + "</programs></application>")()
 }
 
-// Run plays the story and returns the world, and what is wrong with it.
+// Run runs the scenario, and returns the final world and the first failed check.
 func (s Freeze) Run() (*World, error) {
 	rnd := rand.New(rand.NewPCG(s.Seed, 11))
 	cfg := Config{
@@ -48,7 +49,9 @@ func (s Freeze) Run() (*World, error) {
 		cfg.Nodes = append(cfg.Nodes, fmt.Sprintf("n%d", i+1))
 	}
 	w := New(cfg)
-	w.quiet, w.quietTime, w.upgrades = s.Quiet, quietTime, pick(rnd, 0, 29)
+	w.quiet = s.Quiet
+	w.quietTime = quietTime
+	w.upgrades = pick(rnd, 0, 29)
 	w.repair()
 	for range 4 {
 		w.breakNetwork(rnd)
@@ -57,7 +60,7 @@ func (s Freeze) Run() (*World, error) {
 			return w, err
 		}
 		for _, p := range frozenPrograms {
-			if up := w.running(p.Group + ":" + p.Name); len(up) != 1 {
+			if up := w.nodesRunning(p.Group + ":" + p.Name); len(up) != 1 {
 				return w, fmt.Errorf("%s runs on %v after the network has healed", p.Name, up)
 			}
 		}
@@ -65,14 +68,14 @@ func (s Freeze) Run() (*World, error) {
 	return w, nil
 }
 
-// breakNetwork splits the cluster, and has more go wrong in its parts.
+// breakNetwork partitions the cluster, and injects further faults on each side of the partition.
 func (w *World) breakNetwork(rnd *rand.Rand) {
 	disturb := func() {
 		name := pick(rnd, "ice:db", "ice:web")
-		for _, nick := range w.running(name) {
+		for _, nick := range w.nodesRunning(name) {
 			if n := w.Node(nick); rnd.IntN(2) == 0 {
 				n.Take(cluster.Draining)
-			} else if n.shown(name).Rules.RunningFailure == rules.RunningFailureRestartApplication {
+			} else if n.processView(name).Rules.RunningFailure == rules.RunningFailureRestartApplication {
 				n.Crash(name)
 			}
 		}
@@ -94,7 +97,8 @@ func (w *World) breakNetwork(rnd *rand.Rand) {
 			w.Node(nick).Start()
 		}
 		w.Run(40 * time.Second)
-	} else if len(side) > 1 { // each node learns from the others what it has forgotten
+	} else if len(side) > 1 {
+		// Each node loses its list of frozen processes, and must learn the list from its peers.
 		for _, nick := range side {
 			w.Node(nick).Kill()
 			w.Node(nick).savedFrozen = nil
@@ -105,13 +109,14 @@ func (w *World) breakNetwork(rnd *rand.Rand) {
 	}
 }
 
-// checkFrozen: the cluster never starts a process under FREEZE by itself while it runs elsewhere.
+// checkFrozen checks that the cluster never automatically starts a process with the policy FREEZE while the
+// process runs on another node.
 func (n *Node) checkFrozen(o cluster.Order) {
 	if o.Action != cluster.StartProcess || o.Cause.Why == cluster.ByRequest ||
 		n.cfg.Rules.Program(o.Namespec.Group, o.Namespec.Process).Partition != rules.Freeze {
 		return
 	}
-	if up := n.w.running(o.Namespec.String()); slices.ContainsFunc(up,
+	if up := n.w.nodesRunning(o.Namespec.String()); slices.ContainsFunc(up,
 		func(on string) bool { return on != n.w.find(o.To).label }) {
 		n.w.violate("%s starts the frozen %s while it runs on %v", n.label, o.Namespec, up)
 	}

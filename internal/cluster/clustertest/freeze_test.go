@@ -5,7 +5,8 @@ import (
 	"testing"
 )
 
-// TestSimulationFreeze plays stories of programs under FREEZE. A failure tells how to play it again.
+// TestSimulationFreeze runs the Freeze scenario with many seeds. A failure message shows how to replay the
+// seed.
 func TestSimulationFreeze(t *testing.T) {
 	t.Parallel()
 	for n := range uint64(*seeds) {

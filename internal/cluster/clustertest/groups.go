@@ -13,26 +13,27 @@ import (
 // removeLimit is how long a node tries to stop the processes of a group that it removes.
 const removeLimit = 11 * time.Second
 
-// configured returns a process that is configured on the node at this moment, nil for none.
-func (n *Node) configured(ns process.Namespec) *child {
-	if ch := n.find(ns); ch != nil && !ch.gone {
+// findConfigured returns the child with the given name, or nil if it is not currently configured on the node.
+func (n *Node) findConfigured(ns process.Namespec) *child {
+	if ch := n.find(ns); ch != nil && !ch.isRemoved {
 		return ch
 	}
 	return nil
 }
 
-// Update removes a group of the node and adds it again, as an update of its configuration does.
+// Update removes a process group from the node and adds it again after the time away, like a configuration
+// update.
 func (n *Node) Update(group string, away time.Duration) {
 	if n.core == nil || n.frozen {
 		return
 	}
 	members := slices.DeleteFunc(slices.Clone(n.procs), func(ch *child) bool {
-		return ch.prog.Group != group || ch.gone
+		return ch.prog.Group != group || ch.isRemoved
 	})
 	if len(members) == 0 {
 		return
 	}
-	n.w.tell(n, "removes %s", group)
+	n.w.logf(n, "removes %s", group)
 	for _, ch := range members {
 		n.stop(ch, cluster.OriginNode)
 	}
@@ -40,20 +41,23 @@ func (n *Node) Update(group string, away time.Duration) {
 }
 
 func (n *Node) removeWhenStopped(members []*child, away, until time.Duration) {
-	n.afterwards(100*time.Millisecond, func() {
+	n.afterInRun(100*time.Millisecond, func() {
 		switch {
 		case !slices.ContainsFunc(members, func(ch *child) bool { return !ch.info.State.IsStopped() }):
-			members = slices.DeleteFunc(members, func(ch *child) bool { return ch.gone }) // by another update
+			// Skip the children that a concurrent update has already removed.
+			members = slices.DeleteFunc(members, func(ch *child) bool { return ch.isRemoved })
 			for _, ch := range members {
-				ch.gone = true
+				ch.isRemoved = true
 				ch.gen++
 			}
 			for _, ch := range members {
 				n.forgetStart(n, ch.info.Namespec())
 				n.step(cluster.LocalRemoved{Namespec: ch.info.Namespec()})
 			}
-			n.afterwards(away, func() { n.add(members) })
-		case n.w.now < until: // else a client has started them again
+			n.afterInRun(away, func() { n.add(members) })
+		// Keep waiting until the deadline. After the deadline, assume that a client has restarted the
+		// processes.
+		case n.w.now < until:
 			n.removeWhenStopped(members, away, until)
 		}
 	})
@@ -61,33 +65,36 @@ func (n *Node) removeWhenStopped(members []*child, away, until time.Duration) {
 
 func (n *Node) add(members []*child) {
 	for _, ch := range members {
-		n.w.tell(n, "adds %s", ch.info.Namespec())
-		*ch = child{prog: ch.prog, gen: ch.gen + 1, info: n.unstarted(ch.prog)}
+		n.w.logf(n, "adds %s", ch.info.Namespec())
+		*ch = child{prog: ch.prog, gen: ch.gen + 1, info: n.initialInfo(ch.prog)}
 		n.step(cluster.LocalProcess{Info: ch.info})
 	}
 }
 
-// forgetStart: no start waits for a process that is not configured any more, even if the order for that is still on its way.
+// forgetStart records that no start sequence waits for a removed process, even if its start command is still in
+// transit.
 func (n *Node) forgetStart(on *Node, ns process.Namespec) {
-	delete(n.started, place{Namespec: ns, on: on.id.Identifier})
+	delete(n.started, placement{Namespec: ns, on: on.id.Identifier})
 }
 
-// afterwards does something later in this run of the node, or when it thaws.
-func (n *Node) afterwards(d time.Duration, do func()) {
+// afterInRun calls do after the delay d, unless the node has gone down or restarted by then. If the node is
+// frozen, the call is postponed until it resumes.
+func (n *Node) afterInRun(d time.Duration, do func()) {
 	run := n.run
 	n.w.after(d, func() {
 		switch {
 		case n.core == nil || n.run != run:
 		case n.frozen:
-			n.held = append(n.held, do)
+			n.deferred = append(n.deferred, do)
 		default:
 			do()
 		}
 	})
 }
 
-// updates has groups updated amid half of the stories, on one node or on all.
-func (p *plan) updates(rnd *rand.Rand) {
+// addGroupUpdates adds configuration updates of process groups, on one node or on all nodes, to half of the
+// scenarios.
+func (p *plan) addGroupUpdates(rnd *rand.Rand) {
 	if rnd.IntN(2) == 0 {
 		return
 	}
@@ -96,7 +103,7 @@ func (p *plan) updates(rnd *rand.Rand) {
 		group := p.cfg.Programs[rnd.IntN(len(p.cfg.Programs))].Group
 		all := rnd.IntN(2) == 0
 		away := time.Duration(rnd.IntN(3)) * time.Duration(rnd.Int64N(int64(4*time.Second)))
-		a := act{
+		a := action{
 			pause: time.Duration(rnd.Int64N(int64(3 * time.Second))),
 			text:  fmt.Sprintf("update of %s on %s (on all nodes: %v), which is away for %s", group, nick, all, away),
 			do: func(w *World) error {
@@ -112,7 +119,8 @@ func (p *plan) updates(rnd *rand.Rand) {
 	}
 }
 
-// checkReferences: a core remembers nothing about a process, an application or a node that does not exist any more.
+// checkReferences checks that the core keeps no reference to a process, application or node that has been
+// removed.
 func (n *Node) checkReferences() {
 	saved := n.core.Save(n.clock())
 	if unknown := saved.Prune(); len(unknown) > 0 {

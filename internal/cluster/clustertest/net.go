@@ -9,34 +9,34 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// The longest and the shortest time after which gossip tells about the loss and the return of a node.
+// These are the shortest and longest delays after which gossip reports the loss or the return of a node.
 const (
 	minLoss, maxLoss     = 300 * time.Millisecond, 3500 * time.Millisecond
 	minReturn, maxReturn = 10 * time.Millisecond, time.Second
 )
 
-// gossip makes every node learn, each after its own delay, what has changed in the world.
+// gossip makes every node detect the changes in connectivity, each after its own random delay.
 func (w *World) gossip() {
 	for _, a := range w.nodes {
 		if a.core == nil {
 			continue
 		}
-		if a.second && !a.twin.member() {
-			a.inherit()
+		if a.isDuplicate && !a.twin.isMember() {
+			a.inheritName()
 		}
 		for _, b := range w.nodes {
 			if a != b {
-				w.watch(a, b)
+				w.detectPeer(a, b)
 			}
 		}
 	}
 }
 
-// watch has one node find out, after a while, whether another one is there.
-func (w *World) watch(a, b *Node) {
-	up := w.reaches(a, b) && !b.frozen && !a.frozen && a.knows(b) && !b.second && a.twin != b
-	a.contacts[b.rank].hears(up, w.now)
-	if up == a.sees[b.rank] {
+// detectPeer makes node a detect, after a random delay, whether node b has become reachable or unreachable.
+func (w *World) detectPeer(a, b *Node) {
+	up := w.reaches(a, b) && !b.frozen && !a.frozen && a.knows(b) && !b.isDuplicate && a.twin != b
+	a.contacts[b.index].setConnected(up, w.now)
+	if up == a.sees[b.index] {
 		return
 	}
 	wait := w.between(minReturn, maxReturn)
@@ -48,62 +48,65 @@ func (w *World) watch(a, b *Node) {
 		if a.core == nil || a.run != run || a.frozen {
 			return
 		}
-		now := w.reaches(a, b) && !b.frozen && !b.second
-		if now != up || now == a.sees[b.rank] {
+		now := w.reaches(a, b) && !b.frozen && !b.isDuplicate
+		if now != up || now == a.sees[b.index] {
 			return
 		}
 		if !now {
-			a.lose(b, "gossip")
+			a.peerLeft(b, "gossip")
 			return
 		}
-		w.spread(b, a)
-		a.meet(b)
-		if a.second {
+		w.spreadDeaths(b, a)
+		a.peerJoined(b)
+		if a.isDuplicate {
 			a.step(cluster.NameTaken{Here: "the second", There: "the first"})
 		}
-		a.follow(b)
+		a.openStream(b)
 	})
 }
 
-// follow connects a node to the stream of another one; the whole Report comes first.
-func (n *Node) follow(peer *Node) {
+// openStream connects the node to a peer's stream of state changes. The first message is the peer's full
+// Report.
+func (n *Node) openStream(peer *Node) {
 	w := n.w
 	if n.core == nil || !w.reaches(n, peer) {
 		return
 	}
-	if !n.hears(peer) {
+	if !n.tryStream(peer) {
 		n.reconnect(peer)
 		return
 	}
 	w.order++
 	stream := int(w.order)
-	n.streams[peer.rank] = stream
+	n.streams[peer.index] = stream
 	report := peer.core.Report()
 	report.Tick.Wall, report.Tick.Mono = peer.wall(), peer.mono()
 	n.receive(peer, stream, false, func() { n.step(cluster.PeerReport{Report: report}) })
 }
 
-// receive delivers a message of a stream, in order and only while the stream lives.
+// receive delivers a message on a peer's stream. Messages arrive in order, and only while the stream is still
+// open.
 func (n *Node) receive(peer *Node, stream int, tick bool, deliver func()) {
 	w, run := n.w, n.run
-	at := max(peer.queues[n.rank], w.now) + w.delay()
-	peer.queues[n.rank] = at
+	at := max(peer.lastMessageAt[n.index], w.now) + w.delay()
+	peer.lastMessageAt[n.index] = at
 	after := w.after
 	if tick {
-		after = w.regularly
+		after = w.afterTick
 	}
 	after(at-w.now, func() {
-		ok := func() bool { return n.core != nil && n.run == run && n.streams[peer.rank] == stream }
+		ok := func() bool { return n.core != nil && n.run == run && n.streams[peer.index] == stream }
 		if !ok() {
 			return
 		}
-		if w.cut[[2]int{peer.rank, n.rank}] {
-			n.streams[peer.rank] = 0 // the connection breaks; it comes back when gossip says so, or by a Resync
+		if w.cut[[2]int{peer.index, n.index}] {
+			// The connection breaks. It is reopened when gossip finds the peer again, or by a Resync effect.
+			n.streams[peer.index] = 0
 			n.reconnect(peer)
 			return
 		}
 		if n.frozen {
-			n.held = append(n.held, func() {
+			n.deferred = append(n.deferred, func() {
 				if ok() {
 					deliver()
 				}
@@ -114,17 +117,17 @@ func (n *Node) receive(peer *Node, stream int, tick bool, deliver func()) {
 	})
 }
 
-// reconnect tries to follow a peer again for as long as gossip sees it.
+// reconnect keeps trying to reopen the stream of a peer for as long as gossip reports that peer as alive.
 func (n *Node) reconnect(peer *Node) {
 	run := n.run
 	var try func()
 	try = func() {
 		switch {
-		case n.core == nil || n.run != run || !n.sees[peer.rank] || n.streams[peer.rank] != 0:
+		case n.core == nil || n.run != run || !n.sees[peer.index] || n.streams[peer.index] != 0:
 		case n.frozen:
-			n.held = append(n.held, try)
+			n.deferred = append(n.deferred, try)
 		case n.w.reaches(n, peer):
-			n.follow(peer)
+			n.openStream(peer)
 		default:
 			n.reconnect(peer)
 		}
@@ -132,82 +135,87 @@ func (n *Node) reconnect(peer *Node) {
 	n.w.after(n.w.between(100*time.Millisecond, time.Second), try)
 }
 
-// breakStreams cuts the connections that others have to a node that is gone.
+// breakStreams abruptly closes the streams that peers have opened to this node. Messages in transit are lost.
 func (n *Node) breakStreams() {
 	for _, peer := range n.w.nodes {
-		if peer.core != nil && peer.streams[n.rank] != 0 {
-			peer.streams[n.rank] = 0
+		if peer.core != nil && peer.streams[n.index] != 0 {
+			peer.streams[n.index] = 0
 			peer.reconnect(n)
 		}
 	}
 }
 
-// closeStreams closes these connections behind what was sent already.
+// closeStreams gracefully closes the streams that peers have opened to this node. Messages in transit still
+// arrive.
 func (n *Node) closeStreams() {
 	for _, peer := range n.w.nodes {
-		if peer.core == nil || peer == n || peer.streams[n.rank] == 0 {
+		if peer.core == nil || peer == n || peer.streams[n.index] == 0 {
 			continue
 		}
-		peer.receive(n, peer.streams[n.rank], false, func() {
-			peer.streams[n.rank] = 0
+		peer.receive(n, peer.streams[n.index], false, func() {
+			peer.streams[n.index] = 0
 			peer.reconnect(n)
 		})
 	}
 }
 
-// carryOut does what an effect of the core asks for.
-func (n *Node) carryOut(e cluster.Effect) {
+// applyEffect checks and performs one effect that the core has returned.
+func (n *Node) applyEffect(e cluster.Effect) {
 	w := n.w
 	switch e := e.(type) {
 	case cluster.Share:
 		n.checkShare(e)
-		n.checkPatience(e)
+		n.checkNoEarlyTimeout(e)
 		n.checkDelivered(e)
-		d := n.garble(e.Delta)
+		d := n.filterDelta(e.Delta)
 		tick, gone := d.Tick != nil, d.Removed
-		var ev cluster.Event = cluster.PeerDelta{Identifier: n.id.Identifier, Epoch: n.epoch, Seq: e.Seq, Delta: d} // one for all
+		// All peers share this event value, which saves an allocation for each peer.
+		var ev cluster.Event = cluster.PeerDelta{Identifier: n.id.Identifier, Epoch: n.epoch, Seq: e.Seq, Delta: d}
 		for _, peer := range w.nodes {
-			if peer == n || peer.core == nil || peer.streams[n.rank] == 0 {
+			if peer == n || peer.core == nil || peer.streams[n.index] == 0 {
 				continue
 			}
-			c := &peer.contacts[n.rank]
-			c.missed = w.happens(300) && !c.missed
-			if c.missed { // a stream that loses two ticks in a row counts as broken, which is for Sever
+			c := &peer.contacts[n.index]
+			c.missed = w.injectsFault(300) && !c.missed
+			// Never drop two messages in a row, because the stream would then count as broken. BreakStream
+			// tests that case.
+			if c.missed {
 				continue
 			}
-			stream := peer.streams[n.rank]
+			stream := peer.streams[n.index]
 			peer.receive(n, stream, tick, func() {
 				if gone != nil {
 					peer.forgetStart(n, *gone)
 				}
 				peer.step(ev)
 			})
-			if w.happens(300) {
+			if w.injectsFault(300) {
 				peer.receive(n, stream, tick, func() { peer.step(ev) })
 			}
 		}
 	case cluster.Resync:
 		for _, peer := range w.nodes {
 			if peer.id.Identifier == e.Identifier {
-				n.streams[peer.rank] = 0
+				n.streams[peer.index] = 0
 				n.reconnect(peer)
 			}
 		}
 	case cluster.Send:
 		n.checkOrder(e.Order)
-		w.checkOnce(e.Order)
+		w.checkNoDuplicate(e.Order)
 		n.checkFrozen(e.Order)
 		n.checkDesiredOrder(e.Order)
-		n.send(e.Order)
+		n.sendOrder(e.Order)
 	case cluster.Reply:
 		n.checkReply(e)
 	case cluster.SaveFrozen:
-		n.cfg.Frozen, n.savedFrozen = e.Frozen, e.Frozen
+		n.cfg.Frozen = e.Frozen
+		n.savedFrozen = e.Frozen
 	case cluster.SaveTerm:
 		n.term = e.Term
 		n.checkTerms()
 	case cluster.End:
-		w.tell(n, "%s", map[bool]string{true: "restarts", false: "shuts down"}[e.Restart])
+		w.logf(n, "%s", map[bool]string{true: "restarts", false: "shuts down"}[e.Restart])
 		n.closeStreams()
 		n.core = nil
 		w.gossip()
@@ -216,21 +224,21 @@ func (n *Node) carryOut(e cluster.Effect) {
 		}
 	case cluster.Log:
 		if e.Level == cluster.Error {
-			w.healed(n, e.Message)
+			w.recordHealing(n, e.Message)
 		}
 		if e.Level > cluster.Debug {
-			w.tell(n, "%s", e.Message)
+			w.logf(n, "%s", e.Message)
 		}
 	}
 }
 
-// send delivers an order, and tells the sender when it could not be carried out.
-func (n *Node) send(o cluster.Order) {
+// sendOrder delivers a command to its target node, and notifies the sender's core if the command fails.
+func (n *Node) sendOrder(o cluster.Order) {
 	w, run := n.w, n.run
 	failed := func(err error, lost bool) {
 		w.after(w.delay(), func() {
 			if n.core != nil && n.run == run {
-				delete(n.ending, place{Namespec: o.Namespec, on: o.To})
+				delete(n.runningAtShutdown, placement{Namespec: o.Namespec, on: o.To})
 				n.step(cluster.OrderFailed{
 					Order:          o,
 					Reason:         err.Error(),
@@ -244,34 +252,36 @@ func (n *Node) send(o cluster.Order) {
 	if o.To == n.id.Identifier {
 		to = n
 	}
-	if w.blow > 0 && o.Action == cluster.StartProcess && to != n && slices.Contains(survivors, o.Namespec.String()) {
-		w.after(w.blow, func() {
+	if w.secondLoss > 0 && o.Action == cluster.StartProcess && to != n &&
+		slices.Contains(survivors, o.Namespec.String()) {
+		w.after(w.secondLoss, func() {
 			to.Kill()
 			w.after(minLoss/2, to.Start)
 		})
-		w.blow = 0
+		w.secondLoss = 0
 	}
-	w.after(n.orderWay(o, to), func() {
+	w.after(n.orderDelay(o, to), func() {
 		if to != n && !w.reaches(n, to) || to.core == nil {
 			failed(errors.New("connection refused"), true)
 			return
 		}
-		arrive := func() { to.obey(o, n, failed) }
+		arrive := func() { to.receiveOrder(o, n, failed) }
 		if to.frozen {
-			to.held = append(to.held, arrive)
+			to.deferred = append(to.deferred, arrive)
 			return
 		}
 		arrive()
 	})
 }
 
-// clocksOff is what the clocks of nodes may be off, in seconds.
-const clocksOff = 1
+// clockTolerance is the time, in seconds, by which clock drift may make a node execute a command after its
+// deadline.
+const clockTolerance = 1
 
-// obey asks the core of the receiver whether an order is to be carried out, and does it.
-func (n *Node) obey(o cluster.Order, from *Node, failed func(error, bool)) {
+// receiveOrder passes a command to the receiving node's core, and executes the command if the core accepts it.
+func (n *Node) receiveOrder(o cluster.Order, from *Node, failed func(error, bool)) {
 	received := cluster.OrderReceived{ID: 1, Order: o}
-	n.prepare(received)
+	n.flushBatch(received)
 	if n.core == nil {
 		failed(errors.New("connection reset"), true)
 		return
@@ -285,7 +295,7 @@ func (n *Node) obey(o cluster.Order, from *Node, failed func(error, bool)) {
 			if o.Term < term {
 				n.w.violate("%s carries out an order of term %d in term %d", n.id.Nick, o.Term, term)
 			}
-			if late := from.mono() - o.Until; late > clocksOff {
+			if late := from.mono() - o.Until; late > clockTolerance {
 				n.w.violate("%s carries out %s %s, which was given up %.1f s ago", n.id.Nick, o.Action, o.Namespec,
 					late)
 			}
@@ -293,21 +303,23 @@ func (n *Node) obey(o cluster.Order, from *Node, failed func(error, bool)) {
 		case cluster.Refuse:
 			failed(errors.New(e.Reason), false)
 		default:
-			n.carryOut(e)
+			n.applyEffect(e)
 		}
 		if n.core == nil {
 			return
 		}
 	}
-	for _, o := range taken { // when the others have been told what the core has to say about it
+	// Execute the commands only now, after the core's other effects have been sent to the peers.
+	for _, o := range taken {
 		if err := n.execute(o, from); err != nil {
 			failed(err, false)
 		}
 	}
-	if n.core == nil { // that was the last to stop, and the cluster has ended
+	// The command stopped the last process, which completed the shutdown of the cluster.
+	if n.core == nil {
 		return
 	}
 	n.checkStep()
-	n.lookSoon()
-	n.arm()
+	n.scheduleDependencyCheck()
+	n.armTimer()
 }

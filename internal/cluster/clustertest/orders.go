@@ -11,22 +11,23 @@ import (
 	"github.com/supvisors/supvisors/rules"
 )
 
-// orderWay returns how long an order takes to a node. With Config.OrderTime, the orders of one node to another one arrive one after the other.
-func (n *Node) orderWay(o cluster.Order, to *Node) time.Duration {
+// orderDelay returns how long a command takes to reach its target node. If Config.OrderTime is set, the
+// commands from one node to another queue up and arrive one after the other.
+func (n *Node) orderDelay(o cluster.Order, to *Node) time.Duration {
 	w := n.w
 	way := w.delay()
 	if w.cfg.OrderTime == 0 {
 		return way
 	}
-	at := max(n.lanes[to.rank], w.now+way) + w.between(0, w.cfg.OrderTime)
-	n.lanes[to.rank] = at
-	key := place{Namespec: o.Namespec, on: o.To}
-	n.waiting[key]++
-	w.after(at-w.now, func() { n.waiting[key]-- })
+	at := max(n.lastOrderAt[to.index], w.now+way) + w.between(0, w.cfg.OrderTime)
+	n.lastOrderAt[to.index] = at
+	key := placement{Namespec: o.Namespec, on: o.To}
+	n.inTransit[key]++
+	w.after(at-w.now, func() { n.inTransit[key]-- })
 	return at - w.now
 }
 
-// drawOrderTime has the nodes of a quarter of the stories take their time.
+// drawOrderTime returns a random Config.OrderTime for a quarter of the scenarios, and 0 for the rest.
 func drawOrderTime(rnd *rand.Rand) time.Duration {
 	if rnd.IntN(4) > 0 {
 		return 0
@@ -34,29 +35,31 @@ func drawOrderTime(rnd *rand.Rand) time.Duration {
 	return time.Duration(1+rnd.IntN(300)) * time.Millisecond
 }
 
-// checkDelivered: no order is given up that was not delivered, unless nodes are lost.
+// checkDelivered checks that the cluster does not give up on a command that is still in transit. The check
+// applies only to scenarios without lost nodes.
 func (n *Node) checkDelivered(s cluster.Share) {
 	f := s.Delta.Forced
-	if !n.w.calm || f == nil || f.State == process.Unknown {
+	if !n.w.isCalm || f == nil || f.State == process.Unknown {
 		return
 	}
 	for _, m := range n.w.nodes {
-		if n.waiting[place{Namespec: f.Namespec, on: m.id.Identifier}] > 0 {
+		if n.inTransit[placement{Namespec: f.Namespec, on: m.id.Identifier}] > 0 {
 			n.w.violate("%s gives %s up, whose order has yet to come to %s: %s", n.id.Nick, f.Namespec, m.id.Nick,
 				f.Reason)
 		}
 	}
 }
 
-// Crowd is a story of an application with many processes, on nodes that take their time for each order. Nothing fails, so all processes must start, and
-// stop, whatever their number.
+// ManyProcesses is a scenario with an application of up to 200 processes, on nodes that handle each command
+// slowly. No faults occur, so all processes must start and stop, regardless of their number.
 type Crowd struct {
-	Seed     uint64
-	Quiet    bool
-	Upgrades int // as Sim.Upgrades
+	Seed  uint64
+	Quiet bool
+	// Upgrades has the same meaning as Sim.Upgrades.
+	Upgrades int
 }
 
-// Run plays the story and returns the world, and what is wrong with it.
+// Run runs the scenario, and returns the final world and the first failed check.
 func (s Crowd) Run() (*World, error) {
 	rnd := rand.New(rand.NewPCG(s.Seed, 6))
 	set, problems := rules.Parse("crowd.xml",
@@ -93,7 +96,7 @@ func (s Crowd) Run() (*World, error) {
 	if s.Quiet {
 		w.Quiet()
 	}
-	w.calm = true
+	w.isCalm = true
 	w.upgrades = s.Upgrades
 	if err := bringUp(w, cfg.Nodes); err != nil {
 		return w, err
@@ -107,18 +110,18 @@ func (s Crowd) Run() (*World, error) {
 		w.nodes[rnd.IntN(len(w.nodes))].Ask(r)
 		w.Run(2*time.Duration(count)*cfg.OrderTime + 20*time.Second)
 		_, stops := r.(cluster.StopProcesses)
-		if err := cmp.Or(w.CheckSettled(), w.checkCrowd(!stops)); err != nil {
+		if err := cmp.Or(w.CheckSettled(), w.checkAllRunning(!stops)); err != nil {
 			return w, fmt.Errorf("after %T of %d processes with %s for an order: %w", r, count, cfg.OrderTime, err)
 		}
 	}
 	return w, nil
 }
 
-// checkCrowd: each process runs once, or none does.
-func (w *World) checkCrowd(up bool) error {
+// checkAllRunning checks that each process runs exactly once if up is true, and that no process runs otherwise.
+func (w *World) checkAllRunning(up bool) error {
 	for _, p := range w.cfg.Programs {
 		name := p.Group + ":" + p.Name
-		if on := w.running(name); len(on) != map[bool]int{true: 1}[up] {
+		if on := w.nodesRunning(name); len(on) != map[bool]int{true: 1}[up] {
 			return fmt.Errorf("%s runs on %v", name, on)
 		}
 	}

@@ -2,7 +2,7 @@ package clustertest
 
 import "testing"
 
-// TestManyOrders plays Crowd stories, some of them with upgrades in between.
+// TestManyOrders runs the ManyProcesses scenario. Half of the runs include in-place upgrades.
 func TestManyOrders(t *testing.T) {
 	for n := range uint64(*seeds) / 10 {
 		s := Crowd{Seed: *first + n, Quiet: true, Upgrades: int(n%2) * 997}

@@ -9,7 +9,7 @@ import (
 	"github.com/supvisors/supvisors/rules"
 )
 
-// randomPrograms draws applications with their rules.
+// randomPrograms generates random applications and their rules.
 func randomPrograms(rnd *rand.Rand, nicks []string) ([]Program, *rules.Set) {
 	var programs []Program
 	var text strings.Builder
@@ -36,7 +36,8 @@ func randomPrograms(rnd *rand.Rand, nicks []string) ([]Program, *rules.Set) {
 			}
 			elements.WriteString(randomRules(rnd, &p, name, nicks))
 		}
-		if rnd.IntN(6) > 0 { // else it is not managed
+		// One application in six gets no rules, which makes it unmanaged.
+		if rnd.IntN(6) > 0 {
 			fmt.Fprintf(&text, "<application name=%q>%s%s%s%s%s<programs>%s</programs></application>", group,
 				element("start_sequence", rnd.IntN(3)),
 				element("stop_sequence", rnd.IntN(3)), element("distribution", rules.Distribution(rnd.IntN(3))),
@@ -61,7 +62,8 @@ func randomProgram(rnd *rand.Rand, nicks []string) Program {
 	case 0:
 		p.FailStart = true
 	case 1, 2:
-		p.Exits, p.ExitCode = time.Duration(1+rnd.IntN(10))*time.Second, rnd.IntN(2)
+		p.Exits = time.Duration(1+rnd.IntN(10)) * time.Second
+		p.ExitCode = rnd.IntN(2)
 	}
 	if rnd.IntN(5) == 0 {
 		p.On = []string{pick(rnd, nicks...), pick(rnd, nicks...)}
@@ -69,7 +71,8 @@ func randomProgram(rnd *rand.Rand, nicks []string) Program {
 	return p
 }
 
-// randomRules draws the rules of a program, but for those with which it would be restarted for ever.
+// randomRules generates random XML rules for a program. It avoids rules that would restart the program
+// endlessly.
 func randomRules(rnd *rand.Rand, p *Program, name string, nicks []string) string {
 	failure := rules.RunningFailureStrategy(rnd.IntN(4))
 	if (p.Exits > 0 || p.FailStart) && failure != rules.RunningFailureStopApplication {

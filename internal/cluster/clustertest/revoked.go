@@ -6,30 +6,32 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster"
 )
 
-// Revoke has all nodes but these know that these were revoked, in place of those before, now and when they start.
+// Revoke replaces the list of revoked nodes. All other nodes learn the list at once, or at their next start if
+// they are down.
 func (w *World) Revoke(nicks []string) {
 	w.revoked = nil
 	for _, nick := range nicks {
 		w.revoked = append(w.revoked, w.Node(nick).id)
 	}
 	for _, n := range w.nodes {
-		n.hearRevoked()
+		n.notifyRevoked()
 	}
 }
 
-func (n *Node) hearRevoked() {
-	if n.core != nil && !n.out() {
+func (n *Node) notifyRevoked() {
+	if n.core != nil && !n.isRevoked() {
 		n.step(cluster.LocalRevoked{Nodes: n.w.revoked})
 	}
 }
 
-func (n *Node) out() bool {
+func (n *Node) isRevoked() bool {
 	return slices.ContainsFunc(n.w.revoked, func(id cluster.Identity) bool { return id.Identifier == n.id.Identifier })
 }
 
-// checkRevoked: who was revoked is ISOLATED for all others, from the same step on.
+// checkRevoked checks that this node regards every revoked node as ISOLATED, starting with the step in which it
+// learns of the revocation.
 func (n *Node) checkRevoked() {
-	if n.out() {
+	if n.isRevoked() {
 		return
 	}
 	for _, id := range n.w.revoked {

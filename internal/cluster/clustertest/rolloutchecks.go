@@ -9,33 +9,38 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// newsTime is how long the news of a failure may take to reach the Master.
-const newsTime = 100 * time.Millisecond
+// reportDelay is the longest time that the report of a process failure may take to reach the Master.
+const reportDelay = 100 * time.Millisecond
 
-// wish is what the user last asked of a process. The rules want all processes to run.
-type wish int
+// desiredState is the state that the user last requested for a process. By default, the rules want every
+// process to run.
+type desiredState int
 
 const (
-	wishRun wish = iota
-	wishStop
-	wishUnknown // The request is still in progress, or has failed.
+	desiredRunning desiredState = iota
+	desiredStopped
+	// desiredUnknown means that the user's request is still in progress or has failed.
+	desiredUnknown
 )
 
-// rolloutModel is what a Rollouts story knows without asking the cores.
+// rolloutModel is the reference model of a Rollouts scenario. It is maintained independently of the cores under
+// test.
 type rolloutModel struct {
-	wishes    map[string]wish
+	desired   map[string]desiredState
 	spawnedAs map[*child]*version
 	wasUp     map[*child]bool
-	// noticedBy is when the Master can know of the latest failure of a process.
+	// noticedBy holds, for each process, the time by which the Master must know of its latest failure.
 	noticedBy map[string]time.Duration
-	// lostWith names the node whose loss has ended a process, until the process starts again.
+	// lostWith maps a process to the node whose loss ended it. The entry is removed when the process starts
+	// again.
 	lostWith map[string]string
-	ended    rollout.ID // the latest roll-out that has ended
+	// ended identifies the latest roll-out that has ended.
+	ended rollout.ID
 }
 
 func newRolloutModel() rolloutModel {
 	return rolloutModel{
-		wishes:    map[string]wish{},
+		desired:   map[string]desiredState{},
 		spawnedAs: map[*child]*version{},
 		wasUp:     map[*child]bool{},
 		lostWith:  map[string]string{},
@@ -43,51 +48,55 @@ func newRolloutModel() rolloutModel {
 	}
 }
 
-// observeChildren notes the failures of children.
-func (s *rolloutStory) observeChildren() {
+// observeChildren records newly failed children in the model.
+func (s *rolloutRun) observeChildren() {
 	for _, d := range s.drivers {
 		for _, ch := range d.procs {
 			if s.wasUp[ch] && ch.hasFailed() {
-				s.wasUp[ch], s.noticedBy[ch.name()] = false, s.now+newsTime
+				s.wasUp[ch] = false
+				s.noticedBy[ch.name()] = s.now + reportDelay
 			}
 		}
 	}
 }
 
-// checkSpawn checks that nothing runs twice, and that nothing starts which a user has stopped.
-func (s *rolloutStory) checkSpawn(n *Node, ch *child, v *version) {
-	s.spawnedAs[ch], s.wasUp[ch] = v, true
+// checkSpawn checks that no process runs twice, and that no process starts after a user has stopped it.
+func (s *rolloutRun) checkSpawn(n *Node, ch *child, v *version) {
+	s.spawnedAs[ch] = v
+	s.wasUp[ch] = true
 	delete(s.lostWith, ch.name())
-	if up := s.running(ch.name()); len(up) > 1 {
+	if up := s.nodesRunning(ch.name()); len(up) > 1 {
 		s.violate("%s runs twice, on %v", ch.name(), up)
 	}
-	if s.wishes[ch.name()] == wishStop {
+	if s.desired[ch.name()] == desiredStopped {
 		s.violate("%s starts %s, which a user has stopped", n.label, ch.name())
 	}
 }
 
-// observeRollout checks, when a roll-out ends as done, that the desired processes run the new version. The only excuse
-// is a failure that the Master cannot know yet: its news is on the way, or the loss of its node is not yet detected.
-func (s *rolloutStory) observeRollout(d *rolloutDriver) {
+// observeRollout checks, when a roll-out ends successfully, that all desired processes run the new version. It
+// tolerates only failures that the Master cannot know of yet, because the report is still in transit or the
+// loss of the node has not been detected.
+func (s *rolloutRun) observeRollout(d *rolloutDriver) {
 	r := &d.latest
 	if !r.Phase.Ended() || r.ID.Serial <= s.ended.Serial {
 		return
 	}
 	s.ended = r.ID
-	s.tell(d.Node, "ends the roll-out as %s: %q", r.State(), append([]string{r.Text, r.Stuck}, r.Failing...))
+	s.logf(d.Node, "ends the roll-out as %s: %q", r.State(), append([]string{r.Text, r.Stuck}, r.Failing...))
 	if r.State() != rollout.Done.State() {
 		return
 	}
 	s.observeChildren()
 	v := s.versions[r.To.Sum]
 	for _, name := range v.names {
-		up := s.running(name)
+		up := s.nodesRunning(name)
 		isUnnoticed := s.now <= s.noticedBy[name] || slices.Contains(d.peers, s.lostWith[name])
-		if len(up) == 0 && s.wishes[name] == wishRun && !isUnnoticed {
+		if len(up) == 0 && s.desired[name] == desiredRunning && !isUnnoticed {
 			s.violate("the roll-out of %s is done, but %s does not run", v.sum, name)
 		}
 		for _, nick := range up {
-			// A node that was down when the roll-out began takes no part in it. checkRest sees that it catches up.
+			// A node that was down when the roll-out started does not take part. checkIdle verifies later that
+			// the node catches up.
 			if slices.Contains(r.Nodes, nick) {
 				s.checkVersion(s.Node(nick), name, v)
 			}
@@ -95,15 +104,15 @@ func (s *rolloutStory) observeRollout(d *rolloutDriver) {
 	}
 }
 
-func (s *rolloutStory) checkVersion(n *Node, name string, want *version) {
+func (s *rolloutRun) checkVersion(n *Node, name string, want *version) {
 	if got := s.spawnedAs[n.find(process.ParseNamespec(name))]; got != want {
 		s.violate("%s on %s runs version %q, want %q", name, n.label, got.sum, want.sum)
 	}
 }
 
-// checkRest checks that the roll-out has ended, that only the complete version runs, and that each node lists exactly
-// the desired processes that do not run.
-func (s *rolloutStory) checkRest() {
+// checkIdle checks that the roll-out has ended, that only the complete version runs, and that each node lists
+// exactly those desired processes as missing that do not run.
+func (s *rolloutRun) checkIdle() {
 	if err := s.CheckSettled(); err != nil {
 		s.violate("%v", err)
 		return
@@ -115,15 +124,15 @@ func (s *rolloutStory) checkRest() {
 		complete := s.versions[d.latest.Complete().Sum]
 		missing := d.core.View().Missing()
 		for _, name := range shopNames {
-			up := s.running(name)
+			up := s.nodesRunning(name)
 			if slices.Contains(up, d.label) {
 				s.checkVersion(d.Node, name, complete)
 			}
-			isMissing := slices.Contains(complete.names, name) && len(up) == 0 && s.wishes[name] != wishStop
+			isMissing := slices.Contains(complete.names, name) && len(up) == 0 && s.desired[name] != desiredStopped
 			isListed := slices.ContainsFunc(missing, func(m cluster.Missing) bool {
 				return m.Process.String() == name && !m.Repairing
 			})
-			if isListed != isMissing && (isListed || s.wishes[name] != wishUnknown) {
+			if isListed != isMissing && (isListed || s.desired[name] != desiredUnknown) {
 				s.violate("%s lists %s as missing: got %t, want %t", d.label, name, isListed, isMissing)
 			}
 		}

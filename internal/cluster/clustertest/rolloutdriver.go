@@ -10,24 +10,29 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 )
 
-// rolloutDriver connects the roll-out core of a node to its cluster core and its children. It follows the driver in
-// internal/parts/fleet. The tasks are in rollouttasks.go.
+// rolloutDriver connects a node's roll-out core to its cluster core and its child processes. It imitates the
+// real driver in internal/parts/fleet. Its tasks are in rollouttasks.go.
 type rolloutDriver struct {
 	*Node
-	story *rolloutStory
+	scenario *rolloutRun
 
-	// These fields are on the node's disk.
+	// saved and inUse model the node's disk, so they survive a power cut.
 	saved []byte
 	inUse *version
 
-	rollouts    *rollout.Core // nil while the node is down
-	latest      rollout.Rollout
-	master      string
-	peers       []string // the other nodes that are up
-	task        *routine
-	isCancelled bool            // the core has cancelled the task
-	trial       *trial          // nil unless the node watches its processes
-	ran         map[string]bool // the processes that were RUNNING before the trial
+	// rollouts is nil while the node is down.
+	rollouts *rollout.Core
+	latest   rollout.Rollout
+	master   string
+	// peers lists the other nodes that are up.
+	peers []string
+	task  *routine
+	// isCancelled is true if the roll-out core has cancelled the running task.
+	isCancelled bool
+	// trial is nil unless the node is monitoring its processes after a version change.
+	trial *trial
+	// ran marks the processes that were RUNNING before the trial.
+	ran map[string]bool
 }
 
 func (d *rolloutDriver) boot() {
@@ -49,27 +54,27 @@ func (d *rolloutDriver) boot() {
 	}
 	d.rollouts = rollout.New(cfg, saved)
 	d.save()
-	d.afterwards(10*time.Second, func() { d.do((*rollout.Core).StopWaiting) })
+	d.afterInRun(10*time.Second, func() { d.dispatch((*rollout.Core).StopWaiting) })
 }
 
 func (d *rolloutDriver) powerOff() {
 	d.task.kill()
 	d.Kill()
-	*d = rolloutDriver{Node: d.Node, story: d.story, saved: d.saved, inUse: d.inUse}
+	*d = rolloutDriver{Node: d.Node, scenario: d.scenario, saved: d.saved, inUse: d.inUse}
 }
 
-// poll reacts to what the latest event of the world has changed, and reports whether the task has continued.
+// poll lets the driver react to the latest simulation event, and reports whether its task has made progress.
 func (d *rolloutDriver) poll() bool {
 	if d.rollouts == nil {
 		return false
 	}
-	d.followMembers()
+	d.syncMembers()
 	d.watchTrial()
 	return d.task.poll()
 }
 
-// followMembers tells the roll-out core about the Master and the peers that the cluster core sees.
-func (d *rolloutDriver) followMembers() {
+// syncMembers passes the Master and the live peers from the cluster core to the roll-out core.
+func (d *rolloutDriver) syncMembers() {
 	var master string
 	var peers []string
 	for _, n := range d.w.nodes {
@@ -84,19 +89,19 @@ func (d *rolloutDriver) followMembers() {
 	if master != d.master || !slices.Equal(peers, d.peers) {
 		d.master = master
 		d.peers = peers
-		d.do(func(c *rollout.Core) { c.See(master, peers) })
+		d.dispatch(func(c *rollout.Core) { c.See(master, peers) })
 	}
 }
 
-// do gives the roll-out core an event, and carries out the effects.
-func (d *rolloutDriver) do(event func(*rollout.Core)) {
+// dispatch passes an event to the roll-out core, and performs the resulting effects.
+func (d *rolloutDriver) dispatch(event func(*rollout.Core)) {
 	event(d.rollouts)
 	effects := d.rollouts.Effects()
 	if effects.Save {
 		d.save()
 	}
 	for _, nick := range effects.Tell {
-		d.sendNews(d.story.driver(nick))
+		d.sendUpdate(d.scenario.driver(nick))
 	}
 	for _, task := range effects.Start {
 		d.startTask(task)
@@ -122,28 +127,28 @@ func (d *rolloutDriver) save() {
 		affected.Scope = d.latest.Scope
 	}
 	d.step(affected)
-	d.story.observeRollout(d)
+	d.scenario.observeRollout(d)
 }
 
-// sendNews retries for as long as the receiver seems to be up.
-func (d *rolloutDriver) sendNews(to *rolloutDriver) {
+// sendUpdate sends the roll-out state to another node, and retries for as long as that node appears to be up.
+func (d *rolloutDriver) sendUpdate(to *rolloutDriver) {
 	news := d.rollouts.NewsFor(to.label)
-	d.afterwards(d.w.delay(), func() {
+	d.afterInRun(d.w.delay(), func() {
 		if to.rollouts != nil {
-			to.do(func(c *rollout.Core) { c.Hear(news) })
+			to.dispatch(func(c *rollout.Core) { c.Hear(news) })
 		} else if slices.Contains(d.peers, to.label) {
-			d.afterwards(200*time.Millisecond, func() { d.sendNews(to) })
+			d.afterInRun(200*time.Millisecond, func() { d.sendUpdate(to) })
 		}
 	})
 }
 
 func (d *rolloutDriver) startTask(task rollout.Task) {
-	d.w.tell(d.Node, "begins action %d with %s", task.Action, task.Rollout.Subject.Title(task.Version))
+	d.w.logf(d.Node, "begins action %d with %s", task.Action, task.Rollout.Subject.Title(task.Version))
 	d.isCancelled = false
 	d.task = newRoutine(d.w, func(r *routine) {
 		r.sleep(d.w.delay())
-		outcome := d.carryOutTask(r, task)
-		d.w.tell(d.Node, "ends action %d: error %v, failing %q", task.Action, outcome.Err, outcome.Failing)
-		d.do(func(c *rollout.Core) { c.Finished(task.Rollout.Subject, outcome) })
+		outcome := d.runTask(r, task)
+		d.w.logf(d.Node, "ends action %d: error %v, failing %q", task.Action, outcome.Err, outcome.Failing)
+		d.dispatch(func(c *rollout.Core) { c.Finished(task.Rollout.Subject, outcome) })
 	})
 }

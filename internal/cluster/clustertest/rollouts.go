@@ -13,9 +13,9 @@ import (
 	"github.com/supvisors/supvisors/rules"
 )
 
-// Rollouts is a story that plays the roll-out core together with the cluster core. Versions of a managed application
-// are rolled out while users stop and start its processes, programs fail, and nodes are lost and return. The
-// invariants are in rolloutchecks.go.
+// Rollouts is a scenario that runs the roll-out core together with the cluster core. Versions of a managed
+// application are rolled out while users stop and start its processes, programs fail, and nodes are lost and
+// return. The invariants are in rolloutchecks.go.
 type Rollouts struct {
 	Seed  uint64
 	Quiet bool
@@ -26,14 +26,15 @@ const (
 	rolloutSoak = 3 * time.Second
 )
 
-// shopNames are the processes of all versions. Each version has db, either web or www, and perhaps worker.
+// shopNames lists the processes of all versions. Each version has db, either web or www, and optionally worker.
 var shopNames = []string{"shop:db", "shop:web", "shop:www", "shop:worker"}
 
-// version is the content of a set.
+// version is the content of one simulated configuration set.
 type version struct {
 	sum   string
 	names []string
-	// flawed is the process that fails, if any. It crashes after crashesAfter, or fails to start if that is zero.
+	// flawed names the process that fails in this version, if any. The process crashes after crashesAfter, or
+	// fails to start if crashesAfter is zero.
 	flawed       string
 	crashesAfter time.Duration
 }
@@ -62,15 +63,17 @@ func (v *version) namesNotIn(other *version) []string {
 	return slices.DeleteFunc(slices.Clone(v.names), isInOther)
 }
 
-// rolloutStory is the state of a Rollouts story.
-type rolloutStory struct {
+// rolloutRun is the state of one run of the Rollouts scenario.
+type rolloutRun struct {
 	*World
-	choices  *rand.Rand
-	drivers  []*rolloutDriver
-	versions map[string]*version // by sum; "" is the version before the first roll-out
+	choices *rand.Rand
+	drivers []*rolloutDriver
+	// versions is keyed by hash. The key "" holds the version before the first roll-out.
+	versions map[string]*version
 	actors   []*routine
-	broken   string // a process that fails to start with any version, or ""
-	// isHealthy keeps new children from crashing, so that the cluster can come to rest.
+	// broken names a process that fails to start in every version, or is empty.
+	broken string
+	// isHealthy prevents newly spawned children from crashing, so that the cluster can become idle.
 	isHealthy bool
 	rolloutModel
 }
@@ -84,22 +87,22 @@ func rolloutRules(rnd *rand.Rand) *rules.Set {
 			element("start_sequence", 1+i), element("expected_loading", 10),
 			element("running_failure_strategy", strategy))
 	}
-	return shopRules(text + "</programs></application>")()
+	return lazyRules(text + "</programs></application>")()
 }
 
-// Run plays the story and returns the world, and what is wrong with it.
+// Run runs the scenario, and returns the final world and the first failed check.
 func (r Rollouts) Run() (*World, error) {
 	rnd := rand.New(rand.NewPCG(r.Seed, 13))
 	core := cluster.Config{Rules: rolloutRules(rnd), Strict: true, SyncTimeout: 15 * time.Second}
 	core.Sync[rules.SyncTimeout] = true
 	w := New(Config{Seed: r.Seed, Core: core, Nodes: []string{"n1", "n2", "n3", "n4"}[:2+rnd.IntN(3)]})
 	initial := &version{names: []string{"shop:db", "shop:web"}}
-	s := &rolloutStory{World: w, choices: rnd, rolloutModel: newRolloutModel()}
+	s := &rolloutRun{World: w, choices: rnd, rolloutModel: newRolloutModel()}
 	s.versions = map[string]*version{"": initial}
 	w.quiet = r.Quiet
 	w.onSpawn = s.spawn
 	for _, n := range w.nodes {
-		d := &rolloutDriver{Node: n, story: s, saved: []byte("{}"), inUse: initial}
+		d := &rolloutDriver{Node: n, scenario: s, saved: []byte("{}"), inUse: initial}
 		s.drivers = append(s.drivers, d)
 		d.boot()
 	}
@@ -114,8 +117,8 @@ func (r Rollouts) Run() (*World, error) {
 	return w, nil
 }
 
-// playRound plays one roll-out with some disturbances, and checks the cluster when it has come to rest.
-func (s *rolloutStory) playRound() {
+// playRound runs one roll-out with random disturbances, and checks the cluster once it is idle.
+func (s *rolloutRun) playRound() {
 	s.actors = []*routine{newRoutine(s.World, s.deploy)}
 	for _, actor := range []func(*routine){s.operate, s.loseNode, s.breakProcess} {
 		if s.choices.IntN(2) == 0 {
@@ -125,14 +128,14 @@ func (s *rolloutStory) playRound() {
 	s.play(2 * time.Minute)
 	s.isHealthy = true
 	s.play(quietTime)
-	s.checkRest()
+	s.checkIdle()
 	s.isHealthy = false
 }
 
-// play lets time pass. After each event of the world, the drivers and the actors react.
-func (s *rolloutStory) play(d time.Duration) {
+// play advances the simulation by d. After each event, it lets the drivers and the actors react.
+func (s *rolloutRun) play(d time.Duration) {
 	end := s.now + d
-	for s.next(end) {
+	for s.runNextEvent(end) {
 		for hasMoved := true; hasMoved && s.Violation == ""; {
 			hasMoved = slices.ContainsFunc(s.drivers, (*rolloutDriver).poll) ||
 				slices.ContainsFunc(s.actors, (*routine).poll)
@@ -142,7 +145,7 @@ func (s *rolloutStory) play(d time.Duration) {
 	s.now = end
 }
 
-func (s *rolloutStory) killRoutines() {
+func (s *rolloutRun) killRoutines() {
 	for _, d := range s.drivers {
 		d.task.kill()
 	}
@@ -151,11 +154,11 @@ func (s *rolloutStory) killRoutines() {
 	}
 }
 
-func (s *rolloutStory) driver(nick string) *rolloutDriver { return s.drivers[s.Node(nick).rank] }
+func (s *rolloutRun) driver(nick string) *rolloutDriver { return s.drivers[s.Node(nick).index] }
 
-// spawn gives a child the program of the version that its node uses.
-func (s *rolloutStory) spawn(n *Node, ch *child) {
-	v := s.drivers[n.rank].inUse
+// spawn configures a child according to the version that its node currently uses.
+func (s *rolloutRun) spawn(n *Node, ch *child) {
+	v := s.drivers[n.index].inUse
 	program := v.program(ch.name())
 	program.FailStart = program.FailStart || ch.name() == s.broken
 	if s.isHealthy {
@@ -165,8 +168,8 @@ func (s *rolloutStory) spawn(n *Node, ch *child) {
 	s.checkSpawn(n, ch, v)
 }
 
-// deploy draws a version, and orders its roll-out as soon as a Master accepts the order.
-func (s *rolloutStory) deploy(r *routine) {
+// deploy generates a random version, and requests its roll-out until a Master accepts the request.
+func (s *rolloutRun) deploy(r *routine) {
 	v := &version{sum: fmt.Sprint("v", len(s.versions))}
 	v.names = []string{"shop:db", pick(s.choices, "shop:web", "shop:www"), "shop:worker"}[:2+s.choices.IntN(2)]
 	if s.choices.IntN(2) == 0 {
@@ -175,13 +178,14 @@ func (s *rolloutStory) deploy(r *routine) {
 	}
 	s.versions[v.sum] = v
 	r.sleep(s.between(3*time.Second, 8*time.Second))
-	for !slices.ContainsFunc(s.drivers, func(d *rolloutDriver) bool { return s.begin(d, v) }) {
+	for !slices.ContainsFunc(s.drivers, func(d *rolloutDriver) bool { return s.requestRollout(d, v) }) {
 		r.sleep(time.Second)
 	}
 }
 
-// begin plans a roll-out as setScope in internal/parts/fleet does, and reports whether a node has accepted it.
-func (s *rolloutStory) begin(d *rolloutDriver, v *version) bool {
+// requestRollout plans a roll-out like setScope in internal/parts/fleet, and reports whether node d has
+// accepted it.
+func (s *rolloutRun) requestRollout(d *rolloutDriver, v *version) bool {
 	if d.rollouts == nil || !d.rollouts.Leads() {
 		return false
 	}
@@ -205,63 +209,65 @@ func (s *rolloutStory) begin(d *rolloutDriver, v *version) bool {
 		order.Tolerated = []string{wholeShop}
 	}
 	var err error
-	d.do(func(c *rollout.Core) {
+	d.dispatch(func(c *rollout.Core) {
 		_, err = c.Begin(order, rollout.Epoch(c.Saved().Rollouts, order.Subject), d.clock())
 	})
-	s.tell(d.Node, "is asked to roll out %+v on %v, tolerating %v: %v", *v, order.Nodes, order.Tolerated, err)
+	s.logf(d.Node, "is asked to roll out %+v on %v, tolerating %v: %v", *v, order.Nodes, order.Tolerated, err)
 	return err == nil
 }
 
-// operate plays a user who stops and starts the application and its processes, one request after the other.
-func (s *rolloutStory) operate(r *routine) {
+// operate simulates a user who stops and starts the application and its processes, one request at a time.
+func (s *rolloutRun) operate(r *routine) {
 	for range 1 + s.choices.IntN(3) {
 		r.sleep(s.between(time.Second, 12*time.Second))
-		// The user never names db, so requests for single processes never amount to one for the application.
+		// The user never picks shop:db, so requests for single processes never add up to a request for the
+		// whole application.
 		d := pick(s.choices, s.drivers...)
 		name := pick(s.choices, shopNames[1:]...)
 		switch s.choices.IntN(6) {
 		case 0:
-			s.request(r, d, cluster.StopApplication{Name: "shop", Wait: true}, wishStop, shopNames...)
+			s.request(r, d, cluster.StopApplication{Name: "shop", Wait: true}, desiredStopped, shopNames...)
 		case 1, 2:
-			s.request(r, d, cluster.StartApplication{Name: "shop", Wait: true}, wishRun, shopNames...)
+			s.request(r, d, cluster.StartApplication{Name: "shop", Wait: true}, desiredRunning, shopNames...)
 		case 3:
-			s.request(r, d, cluster.StopProcesses{Namespec: name, Wait: true}, wishStop, name)
+			s.request(r, d, cluster.StopProcesses{Namespec: name, Wait: true}, desiredStopped, name)
 		case 4:
-			s.request(r, d, cluster.StartProcesses{Namespec: name, Wait: true}, wishRun, name)
+			s.request(r, d, cluster.StartProcesses{Namespec: name, Wait: true}, desiredRunning, name)
 		default:
-			for _, nick := range s.running(name) {
-				s.tell(s.Node(nick), "is asked by a local user to stop %s", name)
+			for _, nick := range s.nodesRunning(name) {
+				s.logf(s.Node(nick), "is asked by a local user to stop %s", name)
 				s.Node(nick).StopLocal(name)
-				s.wishes[name] = wishStop
+				s.desired[name] = desiredStopped
 			}
 		}
 	}
 }
 
-// request sends a user's request. The wish holds from the moment at which the user has a response without an error.
-func (s *rolloutStory) request(r *routine, d *rolloutDriver, request cluster.Request, w wish, names ...string) {
+// request sends a user's request and waits for the response. The model adopts the desired state w only once the
+// user has received a successful response.
+func (s *rolloutRun) request(r *routine, d *rolloutDriver, request cluster.Request, w desiredState, names ...string) {
 	core := d.core
 	if core == nil {
 		return
 	}
 	for _, name := range names {
-		s.wishes[name] = wishUnknown
+		s.desired[name] = desiredUnknown
 	}
 	var reply *cluster.Reply
-	d.askWithCallback(request, func(got cluster.Reply) { reply = &got })
+	d.requestWithCallback(request, func(got cluster.Reply) { reply = &got })
 	r.await(func() bool { return reply != nil || d.core != core })
 	if reply != nil && reply.Err == nil {
 		for _, name := range names {
-			s.wishes[name] = w
+			s.desired[name] = w
 		}
 	}
 }
 
-// loseNode cuts the power of a node, which may be the Master, and boots it again.
-func (s *rolloutStory) loseNode(r *routine) {
+// loseNode cuts the power of a random node, which may be the Master, and boots the node again later.
+func (s *rolloutRun) loseNode(r *routine) {
 	d := pick(s.choices, s.drivers...)
 	isLate := s.choices.IntN(3) == 0
-	// Some losses wait for the last stage, which is short.
+	// Time some of the node losses to hit the stage Confirming, which is too short to be hit by chance.
 	isDue := func() bool { return isLate && d.latest.Stage == rollout.Confirming }
 	r.awaitFor(s.between(time.Second, 30*time.Second), isDue)
 	for _, ch := range d.children() {
@@ -274,12 +280,12 @@ func (s *rolloutStory) loseNode(r *routine) {
 	d.boot()
 }
 
-// breakProcess crashes a process, and keeps it from starting for a while, so that it becomes FATAL.
-func (s *rolloutStory) breakProcess(r *routine) {
+// breakProcess crashes a process, and prevents it from starting for a while, so that it becomes FATAL.
+func (s *rolloutRun) breakProcess(r *routine) {
 	r.sleep(pick(s.choices, time.Second, s.between(time.Second, 30*time.Second)))
 	s.broken = pick(s.choices, shopNames...)
-	s.tell(nil, "%s is broken", s.broken)
-	for _, nick := range s.running(s.broken) {
+	s.logf(nil, "%s is broken", s.broken)
+	for _, nick := range s.nodesRunning(s.broken) {
 		s.Node(nick).Crash(s.broken)
 	}
 	r.sleep(s.between(time.Millisecond, 30*time.Second))

@@ -7,7 +7,8 @@ import (
 	"github.com/supvisors/supvisors/internal/testutil/planttest"
 )
 
-// TestSimulationRollouts plays roll-outs together with the cluster. A failure tells how to play it again.
+// TestSimulationRollouts runs the Rollouts scenario with many seeds. A failure message shows how to replay the
+// seed.
 func TestSimulationRollouts(t *testing.T) {
 	t.Parallel()
 	for n := range uint64(*seeds) {
@@ -22,7 +23,8 @@ func TestSimulationRollouts(t *testing.T) {
 	}
 }
 
-// TestPlantedRollouts takes cures out of both cores, and expects each invariant of Rollouts to notice.
+// TestPlantedRollouts plants bugs in the roll-out and cluster cores, and expects the invariants of Rollouts to
+// detect them.
 func TestPlantedRollouts(t *testing.T) {
 	const (
 		test   = "TestSimulationRollouts"

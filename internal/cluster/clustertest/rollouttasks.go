@@ -12,19 +12,22 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// This file models tasks.go, trials.go and starts.go of internal/parts/fleet, and keeps their function names.
+// This file simulates the roll-out tasks of the real driver in internal/parts/fleet.
 
 var errCancelled = errors.New("the task was cancelled")
 
-// trial watches processes, as supervisor.Trial does.
+// trial monitors the health of processes after a version change, like the supervisor package does in the real
+// daemon.
 type trial struct {
-	began     time.Duration
+	startedAt time.Duration
 	isLenient bool
-	isOpen    bool // the task Try has ended, so a failure goes to Core.ProcessFailed
+	// isOpen is true once the task Try has succeeded. A later failure is reported through Core.ProcessFailed.
+	isOpen    bool
 	needsSoak bool
 	watched   []watchedChild
-	failing   []string // the failures of tolerated processes
-	err       error
+	// failing describes the failures of tolerated processes, which cause no rollback.
+	failing []string
+	err     error
 }
 
 type watchedChild struct {
@@ -39,8 +42,8 @@ func (t *trial) watch(ch *child, isTolerated bool) {
 	}
 }
 
-// hasVerdicts reports whether no watched process is still on its way up.
-func (t *trial) hasVerdicts() bool {
+// allRunning reports whether every watched process has reached the state RUNNING.
+func (t *trial) allRunning() bool {
 	return !slices.ContainsFunc(t.watched, func(w watchedChild) bool { return w.info.State != process.Running })
 }
 
@@ -50,7 +53,7 @@ func (ch *child) hasFailed() bool {
 	return ch.info.State == process.Fatal || ch.info.State == process.Exited
 }
 
-// watchTrial judges the watched processes. A process that a request has stopped is no longer watched.
+// watchTrial checks the watched processes for failures. It stops watching a process that a request has stopped.
 func (d *rolloutDriver) watchTrial() {
 	t := d.trial
 	if t == nil {
@@ -69,16 +72,17 @@ func (d *rolloutDriver) watchTrial() {
 	})
 	if t.isOpen && t.err != nil {
 		t.isOpen = false
-		d.do(func(c *rollout.Core) { c.ProcessFailed(d.latest.Subject, d.latest.ID, t.err) })
+		d.dispatch(func(c *rollout.Core) { c.ProcessFailed(d.latest.Subject, d.latest.ID, t.err) })
 	}
 }
 
-// isInterrupted reports whether the trial ends early.
+// isInterrupted reports whether the trial must end early, because its task was cancelled or a process has
+// failed.
 func (d *rolloutDriver) isInterrupted() bool {
 	return d.isCancelled || d.trial.err != nil && !d.trial.isLenient
 }
 
-func (d *rolloutDriver) carryOutTask(r *routine, task rollout.Task) rollout.Outcome {
+func (d *rolloutDriver) runTask(r *routine, task rollout.Task) rollout.Outcome {
 	switch task.Action {
 	case rollout.Try:
 		return rollout.Outcome{Err: d.try(r, task)}
@@ -87,7 +91,7 @@ func (d *rolloutDriver) carryOutTask(r *routine, task rollout.Task) rollout.Outc
 	case rollout.Confirm:
 		return d.confirm(r, &task.Rollout)
 	case rollout.Undo:
-		return rollout.Outcome{Err: d.revert(r, task)}
+		return rollout.Outcome{Err: d.rollBack(r, task)}
 	case rollout.Adopt:
 		d.adopt(r, task)
 	}
@@ -98,7 +102,7 @@ func (d *rolloutDriver) carryOutTask(r *routine, task rollout.Task) rollout.Outc
 func (d *rolloutDriver) try(r *routine, task rollout.Task) error {
 	before := d.inUse
 	d.ran = d.runningHere()
-	d.trial = &trial{began: d.w.now}
+	d.trial = &trial{startedAt: d.w.now}
 	d.changeVersion(r, task.Version, d.ran)
 	if !d.isInterrupted() {
 		d.startReplacements(r, before, d.ran)
@@ -110,7 +114,8 @@ func (d *rolloutDriver) try(r *routine, task rollout.Task) error {
 }
 
 func (d *rolloutDriver) confirm(r *routine, ro *rollout.Rollout) rollout.Outcome {
-	if d.trial == nil { // The node was restarted after its turn.
+	// The node was restarted after it switched versions, so it needs a new trial.
+	if d.trial == nil {
 		d.trial = &trial{isOpen: true}
 	}
 	d.includeStarted(ro)
@@ -118,7 +123,7 @@ func (d *rolloutDriver) confirm(r *routine, ro *rollout.Rollout) rollout.Outcome
 	return rollout.Outcome{Err: err, Failing: d.trial.failing}
 }
 
-func (d *rolloutDriver) revert(r *routine, task rollout.Task) error {
+func (d *rolloutDriver) rollBack(r *routine, task rollout.Task) error {
 	before := d.inUse
 	ran := d.ran
 	ranInTrial := d.runningHere()
@@ -147,7 +152,8 @@ func (d *rolloutDriver) adopt(r *routine, task rollout.Task) {
 	before, ran := d.inUse, d.runningHere()
 	d.trial = &trial{isLenient: true}
 	d.changeVersion(r, task.Version, ran)
-	_ = d.soak(r, 0) // A program that fails is no reason to stay behind.
+	// Ignore the error, because a failing program must not keep the node on an outdated version.
+	_ = d.soak(r, 0)
 	if !d.rollouts.Ready() {
 		return
 	}
@@ -161,9 +167,10 @@ func (d *rolloutDriver) adopt(r *routine, task rollout.Task) {
 	d.askMasterToStart(r, fatal)
 }
 
-// changeVersion removes, replaces and adds processes, one after the other. It never starts a process that is down.
+// changeVersion removes, replaces and adds processes one at a time to match a version. It never starts a
+// process that is down.
 func (d *rolloutDriver) changeVersion(r *routine, to rollout.Version, ran map[string]bool) {
-	next := d.story.versions[to.Sum]
+	next := d.scenario.versions[to.Sum]
 	if next == d.inUse {
 		return
 	}
@@ -177,25 +184,25 @@ func (d *rolloutDriver) changeVersion(r *routine, to rollout.Version, ran map[st
 		case ch.info.State.IsRunning():
 			d.trial.watch(ch, !ran[ch.name()])
 			d.replaceChild(r, ch)
-			r.await(func() bool { return d.trial.hasVerdicts() || d.isInterrupted() })
+			r.await(func() bool { return d.trial.allRunning() || d.isInterrupted() })
 		}
 	}
 	for _, program := range next.programs() {
-		ch := &child{prog: &program, info: d.unstarted(&program)}
-		if ns := ch.info.Namespec(); d.configured(ns) == nil {
+		ch := &child{prog: &program, info: d.initialInfo(&program)}
+		if ns := ch.info.Namespec(); d.findConfigured(ns) == nil {
 			d.procs = append(d.children(), ch)
 			d.step(cluster.LocalProcess{Info: ch.info})
 		}
 	}
 }
 
-// replaceChild restarts a child in place, unless a request stops it meanwhile.
+// replaceChild restarts a child in place, unless a request stops the child in the meantime.
 func (d *rolloutDriver) replaceChild(r *routine, ch *child) {
 	ch.info.Returns = true
 	ch.info.Origin = cluster.OriginRollout
-	d.change(ch, process.Stopping)
+	d.setState(ch, process.Stopping)
 	r.sleep(ch.prog.StopTakes)
-	d.change(ch, process.Stopped)
+	d.setState(ch, process.Stopped)
 	if ch.info.Returns {
 		ch.info.Returns = false
 		ch.launched = d.w.now
@@ -208,15 +215,16 @@ func (d *rolloutDriver) removeChild(r *routine, ch *child) {
 		_ = d.stop(ch, cluster.OriginRollout) // An error means that the child is stopping already.
 		r.await(func() bool { return ch.info.State != process.Stopping })
 	}
-	ch.gone = true
+	ch.isRemoved = true
 	ch.gen++
 	d.step(cluster.LocalRemoved{Namespec: ch.info.Namespec()})
 }
 
-// soak waits until the watched processes are RUNNING, and then for the given time if some of them are new.
+// soak waits until the watched processes are RUNNING. If some of them are newly watched, it then also waits for
+// the soak time.
 func (d *rolloutDriver) soak(r *routine, soak time.Duration) error {
 	t := d.trial
-	isJudged := func() bool { return t.hasVerdicts() || d.isInterrupted() }
+	isJudged := func() bool { return t.allRunning() || d.isInterrupted() }
 	r.await(isJudged)
 	if t.needsSoak {
 		r.awaitFor(soak, d.isInterrupted)
@@ -232,7 +240,7 @@ func (d *rolloutDriver) soak(r *routine, soak time.Duration) error {
 // includeStarted makes the trial watch the processes that have started on this node since the trial began.
 func (d *rolloutDriver) includeStarted(ro *rollout.Rollout) {
 	for _, ch := range d.children() {
-		if ch.info.State.IsRunning() && ch.launched >= d.trial.began {
+		if ch.info.State.IsRunning() && ch.launched >= d.trial.startedAt {
 			d.trial.watch(ch, isTolerated(ro, ch.name()))
 		}
 	}
@@ -242,7 +250,7 @@ func isTolerated(ro *rollout.Rollout, name string) bool {
 	return slices.Contains(ro.Tolerated, name) || slices.Contains(ro.Tolerated, wholeShop)
 }
 
-// launchMissing carries out the task Launch.
+// launchMissing performs the task Launch: it starts the managed processes that should run but do not.
 func (d *rolloutDriver) launchMissing(r *routine, ro *rollout.Rollout) rollout.Outcome {
 	request := cluster.StartMissing{Scope: ro.Scope}
 	if ro.Phase == rollout.Reverting {
@@ -264,7 +272,8 @@ func (d *rolloutDriver) launchMissing(r *routine, ro *rollout.Rollout) rollout.O
 	return outcome
 }
 
-// startReplacements asks for the start of new processes once this node has stopped the last of the removed ones.
+// startReplacements asks the Master to start the processes that a version adds, once this node has stopped the
+// last running copy of the processes that the version removes.
 func (d *rolloutDriver) startReplacements(r *routine, before *version, ran map[string]bool) {
 	hasStoppedOld := false
 	for _, name := range before.namesNotIn(d.inUse) {
@@ -281,39 +290,40 @@ func (d *rolloutDriver) startReplacements(r *routine, before *version, ran map[s
 func (d *rolloutDriver) askMasterToStart(r *routine, request cluster.StartMissing) {
 	if master := d.master; master != "" && len(request.Scope) > 0 {
 		r.sleep(d.w.delay())
-		d.startOn(r, d.story.driver(master), request, []string{d.label})
+		d.startOn(r, d.scenario.driver(master), request, []string{d.label})
 	}
 }
 
-// startOn gives a request to the cluster core of a node once that core knows the processes of the changed nodes. The
-// result is empty if the node is lost or the task is cancelled.
+// startOn sends a StartMissing request to the cluster core of a node, after waiting until that core knows the
+// processes of the changed nodes. The result is empty if the node is lost or the task is cancelled.
 func (d *rolloutDriver) startOn(
 	r *routine, on *rolloutDriver, request cluster.StartMissing, changed []string,
 ) cluster.StartResult {
 	core := on.core
 	isAborted := func() bool { return core == nil || on.core != core || d.isCancelled }
 	for _, nick := range changed {
-		r.awaitFor(5*time.Second, func() bool { return isAborted() || on.knowsProcesses(d.story.driver(nick)) })
+		r.awaitFor(5*time.Second, func() bool { return isAborted() || on.knowsProcesses(d.scenario.driver(nick)) })
 	}
 	if isAborted() {
 		return cluster.StartResult{}
 	}
 	var reply *cluster.Reply
-	on.askWithCallback(request, func(got cluster.Reply) { reply = &got })
-	id := d.w.nextAsk
+	on.requestWithCallback(request, func(got cluster.Reply) { reply = &got })
+	id := d.w.lastRequestID
 	r.await(func() bool { return reply != nil || isAborted() })
 	if reply != nil {
 		result, _ := reply.Result.(cluster.StartResult)
 		return result
 	}
-	d.w.asked[id].cancelled = true
+	d.w.requests[id].cancelled = true
 	if on.core == core {
 		on.step(cluster.Cancel{ID: id})
 	}
 	return cluster.StartResult{}
 }
 
-// knowsProcesses reports whether the cluster core knows which processes another node has, and which of them are up.
+// knowsProcesses reports whether this node's cluster core knows which processes the other node has, and which
+// of them are running.
 func (d *rolloutDriver) knowsProcesses(other *rolloutDriver) bool {
 	if other.core == nil {
 		return true
@@ -325,7 +335,7 @@ func (d *rolloutDriver) knowsProcesses(other *rolloutDriver) bool {
 		if p := view.Process(ns); p != nil {
 			info = p.At(other.id.Identifier)
 		}
-		ch := other.configured(ns)
+		ch := other.findConfigured(ns)
 		if (ch == nil) != (info == nil) || ch != nil && ch.info.State.IsRunning() != info.State.IsRunning() {
 			return false
 		}
@@ -335,7 +345,7 @@ func (d *rolloutDriver) knowsProcesses(other *rolloutDriver) bool {
 
 // children returns the processes that are configured on the node.
 func (d *rolloutDriver) children() []*child {
-	return slices.DeleteFunc(slices.Clone(d.procs), func(ch *child) bool { return ch.gone })
+	return slices.DeleteFunc(slices.Clone(d.procs), func(ch *child) bool { return ch.isRemoved })
 }
 
 func (d *rolloutDriver) runningHere() map[string]bool {

@@ -5,16 +5,17 @@ import (
 	"time"
 )
 
-// A routine is sequential code that waits in simulated time, as a goroutine of the daemon does in real time.
+// A routine is a coroutine that waits in simulated time. It stands in for a goroutine of the real daemon.
 type routine struct {
-	w          *World
-	resume     func() (func() bool, bool)
-	stop       func()
-	yield      func(func() bool) bool
-	isRunnable func() bool // nil once the routine has ended
+	w      *World
+	resume func() (func() bool, bool)
+	stop   func()
+	yield  func(func() bool) bool
+	// isRunnable reports whether the routine's wait is over. It is nil once the routine has ended.
+	isRunnable func() bool
 }
 
-// routineKilled is the panic that unwinds a routine which is killed while it waits.
+// routineKilled is the panic value that unwinds the stack of a routine that is killed while it waits.
 type routineKilled struct{}
 
 func newRoutine(w *World, body func(*routine)) *routine {
@@ -31,7 +32,7 @@ func newRoutine(w *World, body func(*routine)) *routine {
 	return r
 }
 
-// poll lets the routine continue if its wait is over, and reports whether it did. The routine may be nil.
+// poll resumes the routine if its wait is over, and reports whether it did so. The receiver may be nil.
 func (r *routine) poll() bool {
 	if r == nil || r.isRunnable == nil || !r.isRunnable() {
 		return false
@@ -40,7 +41,7 @@ func (r *routine) poll() bool {
 	return true
 }
 
-// kill ends the routine where it waits. The routine may be nil.
+// kill terminates a waiting routine. The receiver may be nil.
 func (r *routine) kill() {
 	if r != nil {
 		r.isRunnable = nil

@@ -13,31 +13,37 @@ import (
 	"github.com/supvisors/supvisors/rules"
 )
 
-// Sim is a random story: faults and requests at random moments, then healing and silence. Its seed decides everything.
+// Sim is a random scenario: faults and client requests occur at random times, then all faults are repaired and
+// the cluster must settle. The seed determines the whole run.
 type Sim struct {
 	Nodes int
 	Seed  uint64
-	// Rules are for the Programs of the package; nil has the programs and their rules drawn as well.
+	// Rules are the rules for the programs. If Rules is nil, both the programs and their rules are generated at
+	// random.
 	Rules *rules.Set
-	// Programs are others, for which the Rules are then.
+	// Programs, if not nil, replaces the package's default Programs. Rules must then describe these programs.
 	Programs []Program
-	// Length is how long faults go on; the cluster then has a minute to come to rest.
+	// Length is the duration of the fault phase. Afterwards the cluster has at least a minute to settle.
 	Length time.Duration
-	// Upgrades has every so many steps of the world a node go on with what its Core has saved; 0 none.
+	// Upgrades simulates an in-place daemon upgrade every Upgrades steps, by saving and restoring a node's
+	// Core. The value 0 disables upgrades.
 	Upgrades int
-	Many     int // as in cluster.Config
-	Quiet    bool
+	// Many is passed on as cluster.Config.Many.
+	Many  int
+	Quiet bool
 }
 
-// What a cluster is given to come to rest after the last fault. Programs that are drawn may take long, one after the other, and those that do not start
-// are tried on each node.
+// These constants determine how long a cluster may take to settle after the last fault. Random programs need
+// more time, because they may start slowly and in sequence, and a program that fails to start is tried on every
+// node.
 const (
 	quietTime     = 60 * time.Second
 	longQuietTime = 4 * time.Minute
 	tryTime       = 70 * time.Second
 )
 
-// Programs are the programs of the simulated cluster; rules for the groups shop, tools and batch go with them.
+// Programs are the default programs of a simulated cluster. Tests supply the rules for the groups shop, tools
+// and batch.
 var Programs = []Program{
 	{Group: "shop", Name: "db", StartSecs: 1, StopTakes: 300 * time.Millisecond},
 	{Group: "shop", Name: "load", Exits: 2 * time.Second},
@@ -50,32 +56,38 @@ var Programs = []Program{
 	{Group: "loose", Name: "loose"},
 }
 
-// Run plays the story and returns the world, and what is wrong with it.
+// Run runs the scenario, and returns the final world and the first failed check.
 func (s Sim) Run() (*World, error) {
 	p := s.plan()
 	return p.play(p.acts, s.Quiet)
 }
 
-// plan is a story before it is played.
+// plan holds all random choices of a Sim, which are made before the scenario runs.
 type plan struct {
-	cfg           Config
-	quietTime     time.Duration
-	alone, faulty bool
-	upgrades      int
-	drifts        []float64       // of the clocks
-	boots         []time.Duration // when the nodes start
-	acts          []act
-	last          act // with the cluster at rest; nothing when do is nil
+	cfg                  Config
+	quietTime            time.Duration
+	hasNoClients, faulty bool
+	upgrades             int
+	// drifts holds the clock drift of each node.
+	drifts []float64
+	// boots holds the start time of each node.
+	boots []time.Duration
+	acts  []action
+	// last runs after the cluster has settled. It is skipped if its function is nil.
+	last action
 }
 
-// act is something that happens in a story. What it does was drawn before, so that it stays the same when others are left out.
-type act struct {
-	pause time.Duration // since the one before
+// action is one event of a scenario. Its random parameters are chosen in advance, so it stays the same when
+// Shrink removes other actions.
+type action struct {
+	// pause is the time since the previous action.
+	pause time.Duration
 	text  string
 	do    func(*World) error
 }
 
-// plan draws everything that is not the matter of the world itself.
+// plan makes all random choices of the scenario, except for the delays and message faults that the World draws
+// itself.
 func (s Sim) plan() plan {
 	rnd := rand.New(rand.NewPCG(s.Seed, 2))
 	p := plan{
@@ -96,7 +108,8 @@ func (s Sim) plan() plan {
 		},
 	}
 	core := &p.cfg.Core
-	for core.Conciliation == rules.ConciliationUser { // it leaves conflicts to the user
+	// Pick any strategy except USER, which would leave conflicts unresolved.
+	for core.Conciliation == rules.ConciliationUser {
 		core.Conciliation = rules.ConciliationStrategy(rnd.IntN(6))
 	}
 	core.Sync[rules.SyncStrict] = rnd.IntN(2) == 0
@@ -114,45 +127,51 @@ func (s Sim) plan() plan {
 		p.cfg.Programs, core.Rules = randomPrograms(rnd, p.cfg.Nodes)
 	}
 	if s.Programs != nil {
-		const rounds = 4 // in which all nodes try a broken program: for two distributions, a repair, and a program that needs it
+		// Allow four rounds in which all nodes try a broken program: two distributions, one repair and one
+		// start of a dependent program.
+		const rounds = 4
 		p.quietTime = longQuietTime + rounds*time.Duration(s.Nodes)*tryTime
 		p.cfg.Programs = s.Programs
 		core.WaitExitLimit = 0
 	}
-	p.alone, p.faulty = rnd.IntN(2) == 0, rnd.IntN(2) == 0
+	p.hasNoClients = rnd.IntN(2) == 0
+	p.faulty = rnd.IntN(2) == 0
 	if rnd.IntN(2) == 0 {
-		for i := range p.drifts { // a bad quartz is off by a hundredth of this
+		// Clocks drift by up to 1%, which is a hundred times more than a poor quartz.
+		for i := range p.drifts {
 			p.drifts[i] = (rnd.Float64() - 0.5) / 50
 		}
 	}
-	if rnd.IntN(4) == 0 { // one node is configured otherwise
+	// Give one node a different configuration.
+	if rnd.IntN(4) == 0 {
 		own := *core
-		own.Sync[rules.SyncStrict], own.SyncTimeout = rnd.IntN(2) == 0, time.Duration(1+rnd.IntN(30))*time.Second
+		own.Sync[rules.SyncStrict] = rnd.IntN(2) == 0
+		own.SyncTimeout = time.Duration(1+rnd.IntN(30)) * time.Second
 		own.LockLimit = time.Duration(rnd.IntN(60)+1) * time.Second
 		p.cfg.Own[p.cfg.Nodes[rnd.IntN(s.Nodes)]] = &own
 	}
 	for at := time.Duration(0); at < s.Length; {
-		a := p.fault(rnd)
+		a := p.drawFault(rnd)
 		a.pause = time.Duration(rnd.Int64N(int64(12 * time.Second)))
 		at += a.pause
 		p.acts = append(p.acts, a)
 	}
-	p.last = p.ending(rnd, s.Rules != nil && s.Programs == nil)
-	p.silence(rand.New(rand.NewPCG(s.Seed, 4)))
-	p.updates(rand.New(rand.NewPCG(s.Seed, 6)))
+	p.last = p.drawFinalAction(rnd, s.Rules != nil && s.Programs == nil)
+	p.addBrokenStream(rand.New(rand.NewPCG(s.Seed, 4)))
+	p.addGroupUpdates(rand.New(rand.NewPCG(s.Seed, 6)))
 	p.cfg.OrderTime = drawOrderTime(rand.New(rand.NewPCG(s.Seed, 7)))
-	p.moves(rand.New(rand.NewPCG(s.Seed, 10)))
-	p.schedules(rand.New(rand.NewPCG(s.Seed, 8)))
-	p.leaveToUser(rand.New(rand.NewPCG(s.Seed, 9)))
-	p.ends(rand.New(rand.NewPCG(s.Seed, 10)))
+	p.addAddressChanges(rand.New(rand.NewPCG(s.Seed, 10)))
+	p.addSchedules(rand.New(rand.NewPCG(s.Seed, 8)))
+	p.useManualConciliation(rand.New(rand.NewPCG(s.Seed, 9)))
+	p.addShutdowns(rand.New(rand.NewPCG(s.Seed, 10)))
 	if s.Programs != nil {
-		p.hangs(rand.New(rand.NewPCG(s.Seed, 5)))
+		p.addHangs(rand.New(rand.NewPCG(s.Seed, 5)))
 	}
 	return p
 }
 
-// play has some of the acts happen, and judges what comes of them.
-func (p plan) play(acts []act, quiet bool) (w *World, err error) {
+// play runs the given actions in a new world, repairs all faults, and checks that the cluster settles.
+func (p plan) play(acts []action, quiet bool) (w *World, err error) {
 	w = New(p.cfg)
 	defer func() {
 		if v := recover(); v != nil {
@@ -166,7 +185,7 @@ func (p plan) play(acts []act, quiet bool) (w *World, err error) {
 		n.drift = p.drifts[i]
 		w.after(p.boots[i], n.Start)
 	}
-	w.alone = p.alone
+	w.hasNoClients = p.hasNoClients
 	w.faulty = p.faulty
 	w.quietTime = p.quietTime
 	w.upgrades = p.upgrades
@@ -184,17 +203,18 @@ func (p plan) play(acts []act, quiet bool) (w *World, err error) {
 	return w, err
 }
 
-// Shrink leaves out of a story that goes wrong what it goes wrong without, and tells what is left, with the end of the transcript.
+// Shrink reduces a failing scenario by removing the actions that are not needed for the failure. It returns the
+// remaining actions and the end of the transcript as text.
 func (s Sim) Shrink() string {
 	p := s.plan()
 	acts := p.acts
-	fails := func(list []act) bool {
+	fails := func(list []action) bool {
 		_, err := p.play(list, true)
 		return err != nil
 	}
 	for size := len(acts) / 2; size > 0; size /= 2 {
 		for from := 0; from+size <= len(acts); {
-			if less := without(acts, from, size); fails(less) {
+			if less := withoutActions(acts, from, size); fails(less) {
 				acts = less
 			} else {
 				from += size
@@ -217,8 +237,9 @@ func (s Sim) Shrink() string {
 	return b.String()
 }
 
-// without leaves out some acts; what comes after them comes when it did.
-func without(acts []act, from, size int) []act {
+// withoutActions returns a copy of acts without size actions at index from. The later actions keep their
+// original times.
+func withoutActions(acts []action, from, size int) []action {
 	less := slices.Delete(slices.Clone(acts), from, from+size)
 	if from < len(less) {
 		for _, gone := range acts[from : from+size] {
@@ -228,16 +249,16 @@ func without(acts []act, from, size int) []act {
 	return less
 }
 
-// repair ends all faults and gives the cluster the time to come to rest.
+// repair removes all faults and gives the cluster time to settle.
 func (w *World) repair() {
 	w.faulty = false
-	w.resting = true
-	clear(w.wiring.deaf)
+	w.jobsPaused = true
+	clear(w.wiring.blocked)
 	w.Heal()
 	for _, n := range w.nodes {
 		n.Thaw()
 		n.Start()
-		n.returns = true
+		n.willRestart = true
 		n.Take(cluster.Serving)
 		for _, app := range n.locks {
 			n.Lock(app, false)
@@ -251,13 +272,16 @@ func (w *World) repair() {
 	w.Rest(w.quietTime)
 }
 
-// survivors are processes that must be up again after the loss of their node: their strategies say so and any node can take them.
+// survivors lists the processes that must fail over when their node is lost. Their failure strategies require a
+// restart, and any node can run them.
 var survivors = []string{"shop:db", "shop:web"}
 
-// loseOne kills one node of a cluster at rest: what must survive is up again after a while, elsewhere or, when the node comes back before
-// anybody misses it, anywhere. With another blow, the node that is to repair the loss goes as well, so long after it was ordered to, and comes
-// back before anybody misses it.
-func (w *World) loseOne(n *Node, back bool, blow time.Duration) error {
+// loseOne kills one node of an idle cluster, and checks that its failover processes run again afterwards. If
+// returnsAtOnce is true, the node restarts before its peers notice the loss.
+//
+// If secondLoss is positive, the node that is commanded to take over a process is also killed, secondLoss after
+// the command. That node restarts before its peers notice.
+func (w *World) loseOne(n *Node, returnsAtOnce bool, secondLoss time.Duration) error {
 	var ran []string
 	for _, name := range survivors {
 		if n.find(process.ParseNamespec(name)).info.State == process.Running {
@@ -265,21 +289,22 @@ func (w *World) loseOne(n *Node, back bool, blow time.Duration) error {
 		}
 	}
 	n.Kill()
-	w.blow = blow
-	if back {
+	w.secondLoss = secondLoss
+	if returnsAtOnce {
 		w.Run(minLoss / 2)
 		n.Start()
 	}
-	if blow > 0 {
+	if secondLoss > 0 {
 		w.Rest(w.quietTime / 4)
-		n.Start() // or the other one would know less of what has ended there
+		// Restart the first node now, so that the second node can learn which processes ended there.
+		n.Start()
 	}
 	w.Rest(w.quietTime / 2)
 	if err := w.CheckSettled(); err != nil {
 		return fmt.Errorf("after the loss of %s: %w", n.id.Nick, err)
 	}
 	for _, name := range ran {
-		if !slices.ContainsFunc(w.up(), func(m *Node) bool {
+		if !slices.ContainsFunc(w.liveNodes(), func(m *Node) bool {
 			return m.find(process.ParseNamespec(name)).info.State == process.Running
 		}) {
 			return fmt.Errorf("%s did not survive the loss of %s", name, n.id.Nick)
@@ -290,8 +315,8 @@ func (w *World) loseOne(n *Node, back bool, blow time.Duration) error {
 	return w.CheckSettled()
 }
 
-// drainOne drains one node of a cluster at rest: nothing that is managed is left there when the node goes, and with movable programs it goes
-// on elsewhere.
+// drainOne drains one node of an idle cluster, and checks that no managed process remains on it. If movable is
+// true, it also checks that those processes run on other nodes.
 func (w *World) drainOne(n *Node, movable bool) error {
 	var ran []string
 	managed := func(ch *child) bool {
@@ -330,13 +355,14 @@ func (w *World) drainOne(n *Node, movable bool) error {
 	return nil
 }
 
-// on is an act on one node.
-func on(nick, text string, do func(n *Node)) act {
-	return act{text: text + " " + nick, do: func(w *World) error { do(w.Node(nick)); return nil }}
+// nodeAction returns an action that calls do on the named node.
+func nodeAction(nick, text string, do func(n *Node)) action {
+	return action{text: text + " " + nick, do: func(w *World) error { do(w.Node(nick)); return nil }}
 }
 
-// silence has the stream of one node break for good amid a quarter of the stories, for some of the others, though gossip still sees it.
-func (p *plan) silence(rnd *rand.Rand) {
+// addBrokenStream adds an action to a quarter of the scenarios that permanently breaks one node's stream to
+// some of its peers. Gossip still reports the node as alive.
+func (p *plan) addBrokenStream(rnd *rand.Rand) {
 	if rnd.IntN(4) > 0 {
 		return
 	}
@@ -344,7 +370,7 @@ func (p *plan) silence(rnd *rand.Rand) {
 	deaf := slices.DeleteFunc(slices.Clone(p.cfg.Nodes), func(other string) bool {
 		return other == nick || rnd.IntN(4) == 0
 	})
-	a := act{
+	a := action{
 		text: fmt.Sprintf("the stream of %s breaks for %v", nick, deaf),
 		do: func(w *World) error {
 			for _, other := range deaf {
@@ -356,71 +382,74 @@ func (p *plan) silence(rnd *rand.Rand) {
 	p.acts = slices.Insert(p.acts, rnd.IntN(len(p.acts)), a)
 }
 
-// fault draws what happens to the cluster.
-func (p *plan) fault(rnd *rand.Rand) act {
+// drawFault returns a random action: a fault, a repair or a client request.
+func (p *plan) drawFault(rnd *rand.Rand) action {
 	nick := pick(rnd, p.cfg.Nodes...)
 	other := pick(rnd, p.cfg.Nodes...)
 	prog := p.cfg.Programs[rnd.IntN(len(p.cfg.Programs))]
 	name := prog.Group + ":" + prog.Name
-	unless := func(alone bool, a act) act {
+	unless := func(alone bool, a action) action {
 		if alone {
-			return act{text: "nothing", do: func(*World) error { return nil }}
+			return action{text: "nothing", do: func(*World) error { return nil }}
 		}
 		return a
 	}
 	switch rnd.IntN(21) {
 	case 0, 1:
-		return on(nick, "kill", (*Node).Kill)
+		return nodeAction(nick, "kill", (*Node).Kill)
 	case 2, 3:
-		return on(nick, "start", (*Node).Start)
+		return nodeAction(nick, "start", (*Node).Start)
 	case 4:
 		sides := split(rnd, p.cfg.Nodes)
-		return act{
+		return action{
 			text: fmt.Sprintf("partition %v", sides),
 			do:   func(w *World) error { w.Partition(sides...); return nil },
 		}
 	case 5:
-		return act{text: "heal", do: func(w *World) error { w.Heal(); return nil }}
+		return action{text: "heal", do: func(w *World) error { w.Heal(); return nil }}
 	case 6:
-		return on(nick, "freeze", func(n *Node) {
+		return nodeAction(nick, "freeze", func(n *Node) {
 			if n.core != nil {
 				n.Freeze()
 			}
 		})
 	case 7:
-		return on(nick, "thaw", (*Node).Thaw)
+		return nodeAction(nick, "thaw", (*Node).Thaw)
 	case 8:
-		return on(nick, "crash of "+name+" on", func(n *Node) { n.Crash(name) })
+		return nodeAction(nick, "crash of "+name+" on", func(n *Node) { n.Crash(name) })
 	case 9:
 		disabled := rnd.IntN(2) == 0
-		return on(nick, fmt.Sprintf("disable %s %v on", name, disabled), func(n *Node) { n.Disable(name, disabled) })
+		return nodeAction(nick, fmt.Sprintf("disable %s %v on", name, disabled),
+			func(n *Node) { n.Disable(name, disabled) })
 	case 10:
-		return unless(p.alone, on(nick, "local start of "+name+" on", func(n *Node) { n.StartLocal(name) }))
+		return unless(p.hasNoClients, nodeAction(nick, "local start of "+name+" on",
+			func(n *Node) { n.StartLocal(name) }))
 	case 11:
 		if rnd.IntN(4) > 0 {
-			return unless(true, act{})
+			return unless(true, action{})
 		}
-		return on(nick, "restart of the cluster asked of", func(n *Node) { n.Ask(cluster.Restart{}) })
+		return nodeAction(nick, "restart of the cluster asked of", func(n *Node) { n.Ask(cluster.Restart{}) })
 	case 12, 13:
 		hold := rnd.IntN(3) > 0
-		return on(nick, fmt.Sprintf("lock %s %v on", prog.Group, hold), func(n *Node) { n.Lock(prog.Group, hold) })
+		return nodeAction(nick, fmt.Sprintf("lock %s %v on", prog.Group, hold),
+			func(n *Node) { n.Lock(prog.Group, hold) })
 	case 14:
 		standing := cluster.Standing(rnd.IntN(int(cluster.Gone)))
-		return on(nick, "standing "+standing.String()+" of", func(n *Node) { n.Take(standing) })
+		return nodeAction(nick, "standing "+standing.String()+" of", func(n *Node) { n.Take(standing) })
 	case 15:
-		return act{
+		return action{
 			text: "cut " + nick + " " + other,
 			do:   func(w *World) error { w.Cut(w.Node(nick), w.Node(other)); return nil },
 		}
 	case 16:
 		by := time.Duration(rnd.Int64N(int64(2*time.Hour))) - time.Hour
-		return on(nick, "clock jump of "+by.String()+" of", func(n *Node) { n.Jump(by) })
+		return nodeAction(nick, "clock jump of "+by.String()+" of", func(n *Node) { n.Jump(by) })
 	case 17:
-		return on(nick, "lost disk of", (*Node).LoseDisk)
+		return nodeAction(nick, "lost disk of", (*Node).LoseDisk)
 	}
 	r := randomRequest(rnd, &p.cfg)
 	cancel := rnd.IntN(6) == 0
-	return unless(p.alone, on(nick, fmt.Sprintf("%T%+v asked of", r, r), func(n *Node) {
+	return unless(p.hasNoClients, nodeAction(nick, fmt.Sprintf("%T%+v asked of", r, r), func(n *Node) {
 		n.Ask(r)
 		if cancel {
 			n.Cancel()
@@ -428,33 +457,34 @@ func (p *plan) fault(rnd *rand.Rand) act {
 	}))
 }
 
-// ending draws what is done with the cluster at rest. What must survive is known for the programs and rules of the package.
-func (p *plan) ending(rnd *rand.Rand, known bool) act {
+// drawFinalAction picks the action that runs after the cluster has settled. known is true if the scenario uses
+// the default programs and rules, for which the processes that must fail over are known.
+func (p *plan) drawFinalAction(rnd *rand.Rand, known bool) action {
 	nick := pick(rnd, p.cfg.Nodes...)
-	back := rnd.IntN(2) == 0
+	returnsAtOnce := rnd.IntN(2) == 0
 	switch n := rnd.IntN(7); {
 	case n == 6 && known && len(p.cfg.Nodes) > 3:
 		order := rnd.Perm(len(p.cfg.Nodes))
-		return act{
+		return action{
 			text: fmt.Sprintf("end of %s, and loss of %s meanwhile", p.cfg.Nodes[order[0]],
 				p.cfg.Nodes[order[1]]),
-			do: func(w *World) error { return w.loseAmidEnd(w.nodes[order[0]], w.nodes[order[1]]) },
+			do: func(w *World) error { return w.loseDuringShutdown(w.nodes[order[0]], w.nodes[order[1]]) },
 		}
 	case n < 2 && known && len(p.cfg.Nodes) > 1:
-		blow := time.Duration(rnd.IntN(2)) * time.Millisecond << rnd.IntN(12)
-		return act{
-			text: fmt.Sprintf("loss of %s, and a blow %s after it", nick, blow),
-			do:   func(w *World) error { return w.loseOne(w.Node(nick), back, blow) },
+		secondLoss := time.Duration(rnd.IntN(2)) * time.Millisecond << rnd.IntN(12)
+		return action{
+			text: fmt.Sprintf("loss of %s, and a blow %s after it", nick, secondLoss),
+			do:   func(w *World) error { return w.loseOne(w.Node(nick), returnsAtOnce, secondLoss) },
 		}
 	case n == 2:
-		return act{text: "drain of " + nick, do: func(w *World) error { return w.drainOne(w.Node(nick), known) }}
+		return action{text: "drain of " + nick, do: func(w *World) error { return w.drainOne(w.Node(nick), known) }}
 	case n > 2:
-		return p.owed(rnd, known)
+		return p.drawRecoveryCheck(rnd, known)
 	}
-	return act{}
+	return action{}
 }
 
-// randomRequest draws a request of a client.
+// randomRequest returns a random client request.
 func randomRequest(rnd *rand.Rand, cfg *Config) cluster.Request {
 	prog := cfg.Programs[rnd.IntN(len(cfg.Programs))]
 	app := prog.Group
@@ -491,7 +521,7 @@ func randomRequest(rnd *rand.Rand, cfg *Config) cluster.Request {
 	return cluster.RestartProcesses{Strategy: strategy, Namespec: proc, Wait: wait}
 }
 
-// split puts the nodes on two sides at random.
+// split randomly divides the nodes into the two sides of a partition. An empty side is omitted.
 func split(rnd *rand.Rand, nicks []string) [][]string {
 	var sides [2][]string
 	for _, nick := range nicks {

@@ -7,8 +7,9 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster"
 )
 
-// show writes the cluster as its nodes see it: all of it, the nodes alone, or some applications.
-func (s *story) show(args []string) (string, error) {
+// show implements the script command "show". Depending on args, it formats the nodes' view of the whole
+// cluster, of the nodes only, or of one application.
+func (s *scriptRunner) show(args []string) (string, error) {
 	var b strings.Builder
 	if len(args) == 0 || args[0] == "nodes" {
 		for _, n := range s.world.nodes {
@@ -18,10 +19,10 @@ func (s *story) show(args []string) (string, error) {
 	if len(args) == 1 && args[0] == "nodes" {
 		return s.names.Replace(b.String()), nil
 	}
-	// nodes that see the same applications speak together
+	// Nodes with identical views of the applications share one block of output.
 	var views []string
 	seenBy := map[string][]string{}
-	for _, n := range s.world.up() {
+	for _, n := range s.world.liveNodes() {
 		v := showApplications(n.core.View(), args)
 		if seenBy[v] == nil {
 			views = append(views, v)

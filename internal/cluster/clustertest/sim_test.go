@@ -20,7 +20,7 @@ var (
 	nodes = flag.Int("nodes", 5, "size of the cluster of the replayed story; 0 draws it, with programs and rules")
 )
 
-// TestMain collects garbage less often: stories make much, and keep little.
+// TestMain makes garbage collection less frequent, because the simulations allocate a lot but retain little.
 func TestMain(m *testing.M) {
 	debug.SetGCPercent(800)
 	os.Exit(m.Run())
@@ -39,7 +39,8 @@ var simRulesOnce = sync.OnceValues(func() (*rules.Set, []rules.Problem) {
 	return rules.Load([]string{"testdata/sim_rules.xml"})
 })
 
-// newSim returns a story: with the rules of sim_rules.xml on so many nodes, or with 0 all of it drawn from the seed.
+// newSim returns a scenario with the given number of nodes and the rules in sim_rules.xml. If nodes is 0, the
+// seed determines the number of nodes, the programs and the rules.
 func newSim(t testing.TB, nodes int, seed uint64) Sim {
 	s := Sim{Nodes: nodes, Seed: seed, Length: 2 * time.Minute, Quiet: true}
 	if nodes > 0 {
@@ -50,8 +51,9 @@ func newSim(t testing.TB, nodes int, seed uint64) Sim {
 	return s
 }
 
-// TestSimulation plays random stories: with 3 and with 5 nodes, and with 1 to 15 nodes and rules that are drawn as well. A failure tells
-// what of the story is needed for it; replay all of it with make sim SEED=N NODES=M.
+// TestSimulation runs random scenarios with 3 nodes, with 5 nodes, and with 1 to 15 nodes and random rules. A
+// failure message lists the actions that are needed to reproduce it. To replay the whole run, use make sim
+// SEED=N NODES=M.
 func TestSimulation(t *testing.T) {
 	for _, size := range []int{3, 5, 0} {
 		t.Run(fmt.Sprintf("%d_nodes", size), func(t *testing.T) {
@@ -66,7 +68,8 @@ func TestSimulation(t *testing.T) {
 	}
 }
 
-// TestSimulationLarge plays random stories in which the nodes take each application and each cluster for a large one.
+// TestSimulationLarge runs random scenarios in which the nodes use their code paths for large applications and
+// clusters.
 func TestSimulationLarge(t *testing.T) {
 	t.Parallel()
 	for n := range uint64(*seeds) {
@@ -79,7 +82,7 @@ func TestSimulationLarge(t *testing.T) {
 	}
 }
 
-// TestSimulationAgain plays stories that have failed once.
+// TestSimulationAgain replays seeds that once revealed a bug.
 func TestSimulationAgain(t *testing.T) {
 	for _, story := range []struct {
 		seed uint64
@@ -102,7 +105,7 @@ func TestSimulationAgain(t *testing.T) {
 	}
 }
 
-// shrink tells what of a story is needed for its failure, unless -short is set.
+// shrink returns the reduced form of a failing scenario, or "" if -short is set.
 func shrink(sim Sim) string {
 	if testing.Short() {
 		return ""
@@ -110,7 +113,7 @@ func shrink(sim Sim) string {
 	return sim.Shrink()
 }
 
-// TestReplay prints the transcript of the story given by -seed.
+// TestReplay prints the transcript of the scenario that the flag -seed selects.
 func TestReplay(t *testing.T) {
 	if *seed == 0 {
 		t.Skip("for make sim SEED=42")
@@ -124,7 +127,7 @@ func TestReplay(t *testing.T) {
 	}
 }
 
-// TestSameSeedSameTranscript plays some stories twice.
+// TestSameSeedSameTranscript checks that the simulation is deterministic, by running some seeds twice.
 func TestSameSeedSameTranscript(t *testing.T) {
 	for s := uint64(1); s <= 20; s++ {
 		sim := newSim(t, 5*int(s%2), s)
@@ -137,7 +140,8 @@ func TestSameSeedSameTranscript(t *testing.T) {
 	}
 }
 
-// TestUpgradesChangeNothing plays stories in which nodes go on, again and again, with what they have saved: nobody can tell.
+// TestUpgradesChangeNothing checks that repeatedly saving and restoring the cores does not change the
+// transcript.
 func TestUpgradesChangeNothing(t *testing.T) {
 	for s := uint64(1); s <= 50; s++ {
 		sim := newSim(t, 5*int(s%2), s)
@@ -154,7 +158,7 @@ func TestUpgradesChangeNothing(t *testing.T) {
 	}
 }
 
-// BenchmarkSimulation plays one story of five nodes.
+// BenchmarkSimulation measures one random scenario with five nodes.
 func BenchmarkSimulation(b *testing.B) {
 	steps := 0
 	for i := range b.N {

@@ -7,18 +7,20 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster"
 )
 
-// The time of a world is a queue of events.
-
+// event is an entry in the queue that drives the simulated time.
 type event struct {
 	at    time.Duration
 	order uint64
 	run   func()
-	tick  bool // it happens again and again, and changes nothing
+	// tick marks a periodic event, which does not count as activity when RunUntilIdle waits for an idle
+	// cluster.
+	tick bool
 }
 
 func (e *event) before(f *event) bool { return e.at < f.at || e.at == f.at && e.order < f.order }
 
-// eventHeap has the next event first. It is container/heap without an allocation for each event.
+// eventHeap is a min-heap of events, ordered by time. Unlike container/heap, it does not allocate for each
+// event.
 type eventHeap []event
 
 func (h *eventHeap) push(e event) {
@@ -56,39 +58,41 @@ func (h *eventHeap) pop() event {
 	}
 }
 
-// Run lets time pass.
+// Run advances the simulated time by d, and processes all events that are due.
 func (w *World) Run(d time.Duration) {
 	end := w.now + d
-	for w.next(end) {
+	for w.runNextEvent(end) {
 	}
 	w.now = end
 }
 
-// Rest lets time pass until the cluster is at rest, or until d is over.
+// RunUntilIdle advances the simulated time until the cluster is idle, but by no more than d.
 func (w *World) Rest(d time.Duration) {
 	end := w.now + d
-	w.latest = w.now
+	w.lastActivity = w.now
 	coming := func(e event) bool { return !e.tick && e.at <= end }
-	for w.now-w.latest < restTime || slices.ContainsFunc(w.events, coming) {
-		if !w.next(end) {
+	for w.now-w.lastActivity < idleTime || slices.ContainsFunc(w.events, coming) {
+		if !w.runNextEvent(end) {
 			w.now = end
 			return
 		}
 	}
 }
 
-// restTime is how long a cluster has to do nothing but tick to be at rest: time for two comparisons of processes.
-const restTime = (2*cluster.ComparePeriod + 1) * 5 * time.Second
+// idleTime is how long only periodic ticks may occur before a cluster counts as idle. It covers two of the
+// periodic comparisons of process lists.
+const idleTime = (2*cluster.ComparePeriod + 1) * 5 * time.Second
 
-// next has the next event happen, if there is one until then.
-func (w *World) next(end time.Duration) bool {
+// runNextEvent runs the next event if it is due by end and no invariant has been violated. It reports whether
+// an event ran.
+func (w *World) runNextEvent(end time.Duration) bool {
 	if len(w.events) == 0 || w.events[0].at > end || w.Violation != "" {
 		return false
 	}
 	e := w.events.pop()
 	w.now = e.at
 	if !e.tick {
-		w.latest = w.now
+		w.lastActivity = w.now
 	}
 	e.run()
 	return true
@@ -98,8 +102,8 @@ func (w *World) after(d time.Duration, run func()) {
 	w.schedule(d, false, run)
 }
 
-// regularly is after for what happens again and again.
-func (w *World) regularly(d time.Duration, run func()) { w.schedule(d, true, run) }
+// afterTick is like after, but marks the event as a periodic tick that does not count as activity.
+func (w *World) afterTick(d time.Duration, run func()) { w.schedule(d, true, run) }
 
 func (w *World) schedule(d time.Duration, tick bool, run func()) {
 	w.order++

@@ -6,13 +6,14 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster"
 )
 
-// upgrade has the node go on with a Core that was written down and read again, as when the daemon becomes another image. What clients wait for is not
-// written down, so that a node with such clients goes on as it is.
+// upgrade simulates an in-place daemon upgrade by serializing the node's Core and restoring it. Pending client
+// requests are not serialized, so upgrade does nothing while the node has any.
 func (n *Node) upgrade() {
 	if n.tick == 0 {
-		return // it has yet to begin
+		// The node has not had its first tick yet.
+		return
 	}
-	for _, a := range n.w.asked {
+	for _, a := range n.w.requests {
 		if a.node == n && a.run == n.run && a.replies == 0 && !a.cancelled {
 			return
 		}

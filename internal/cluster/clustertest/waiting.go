@@ -9,8 +9,8 @@ import (
 	"github.com/supvisors/supvisors/internal/process/needs"
 )
 
-// missing is what a child has to wait for, as its node sees it.
-func (n *Node) missing(ch *child) (m needs.Missing) {
+// missingDependencies returns the dependencies of a child that are not satisfied in this node's view.
+func (n *Node) missingDependencies(ch *child) (m needs.Missing) {
 	if len(ch.prog.Needs) == 0 {
 		return m
 	}
@@ -19,7 +19,7 @@ func (n *Node) missing(ch *child) (m needs.Missing) {
 		need := process.Need{Name: name}
 		known := v.AddMissing(&m, need)
 		for _, own := range n.procs {
-			if own.gone || !need.Means(own.info.Program, own.info.Namespec()) {
+			if own.isRemoved || !need.Means(own.info.Program, own.info.Namespec()) {
 				continue
 			}
 			known = true
@@ -39,7 +39,9 @@ func (n *Node) missing(ch *child) (m needs.Missing) {
 // waitFor records which dependencies a child waits for.
 func (ch *child) waitFor(missing needs.Missing) {
 	info := &ch.info
-	info.Waiting, info.Awaited, info.Culprit = missing.String(), missing.Names(), missing.Culprit
+	info.Waiting = missing.String()
+	info.Awaited = missing.Names()
+	info.Culprit = missing.Culprit
 	info.Needy = false
 	info.WaitKind = ""
 	if info.Waiting != "" {
@@ -48,121 +50,126 @@ func (ch *child) waitFor(missing needs.Missing) {
 	}
 }
 
-// lookSoon has the children that wait for others look again, since the node may have heard of them.
-func (n *Node) lookSoon() {
+// scheduleDependencyCheck makes the waiting children recheck their dependencies shortly, if the node's view has
+// changed.
+func (n *Node) scheduleDependencyCheck() {
 	waits := func(ch *child) bool { return ch.info.Needy }
-	if n.looks || !slices.ContainsFunc(n.procs, waits) {
+	if n.isCheckScheduled || !slices.ContainsFunc(n.procs, waits) {
 		return
 	}
 	apps := n.core.View().Applications
-	if slices.Equal(apps, n.looked) {
+	if slices.Equal(apps, n.checkedView) {
 		return
 	}
-	n.looks = true
-	n.looked = apps
+	n.isCheckScheduled = true
+	n.checkedView = apps
 	run := n.run
 	n.w.after(time.Millisecond, func() {
 		if n.run != run {
 			return
 		}
-		n.looks = false
+		n.isCheckScheduled = false
 		if n.core == nil || n.frozen {
 			return
 		}
 		for _, ch := range n.procs {
 			if waits(ch) {
-				n.look(ch)
+				n.recheckDependencies(ch)
 			}
 		}
 	})
 }
 
-func (n *Node) look(ch *child) {
-	missing := n.missing(ch)
+func (n *Node) recheckDependencies(ch *child) {
+	missing := n.missingDependencies(ch)
 	text := missing.String()
 	if text == ch.info.Waiting && missing.Culprit == ch.info.Culprit {
 		return
 	}
 	ch.waitFor(missing)
-	ch.over = ch.over || missing.Culprit != ""
+	ch.isStartOver = ch.isStartOver || missing.Culprit != ""
 	if text == "" {
-		n.checkNeeds(ch)
+		n.checkDependencies(ch)
 	} else {
-		n.w.tell(n, "%s waits for %s", ch.info.Namespec(), text)
+		n.w.logf(n, "%s waits for %s", ch.info.Namespec(), text)
 	}
-	n.change(ch, process.Starting)
+	n.setState(ch, process.Starting)
 	if text == "" && n.core != nil {
-		n.spawned(ch)
+		n.spawnChild(ch)
 	}
 }
 
-// start is the start of a process, as its node tells of it.
-type start struct {
-	place
+// processStart identifies one start of a process by its node and its monotonic start time.
+type processStart struct {
+	placement
 	at float64
 }
 
-// startOver reports whether another node can know that no start sequence waits any more for the start of a process. A node that goes on after a halt knows
-// what was true then.
-func (w *World) startOver(ns process.Namespec, at cluster.ProcessAt) bool {
-	return w.over[start{place: place{Namespec: ns, on: at.Identifier}, at: at.Info.StartMono}]
+// isStartOver reports whether start sequences have stopped waiting for the process start that at describes. The
+// result depends on that particular start rather than on the current state, because a node that resumes after a
+// freeze still has an outdated view.
+func (w *World) isStartOver(ns process.Namespec, at cluster.ProcessAt) bool {
+	return w.startsOver[processStart{placement: placement{Namespec: ns, on: at.Identifier}, at: at.Info.StartMono}]
 }
 
-// notReady ends a start that took too long. The third in a row is the last.
-func (n *Node) notReady(ch *child) {
-	n.change(ch, process.Backoff)
+// failReadyCheck fails a start that has exceeded its ready timeout. The third consecutive failure makes the
+// process FATAL.
+func (n *Node) failReadyCheck(ch *child) {
+	n.setState(ch, process.Backoff)
 	ch.tries++
 	if ch.tries < 3 {
-		n.later(ch, time.Duration(ch.tries)*time.Second, func() { n.launch(ch) })
+		n.afterForChild(ch, time.Duration(ch.tries)*time.Second, func() { n.launch(ch) })
 		return
 	}
 	ch.tries = 0
-	n.later(ch, 50*time.Millisecond, func() { n.change(ch, process.Fatal) })
+	n.afterForChild(ch, 50*time.Millisecond, func() { n.setState(ch, process.Fatal) })
 }
 
-// Hang has a process fail its alive_check: its node restarts it.
+// Hang makes a process fail its alive_check, so that its node restarts it.
 func (n *Node) Hang(namespec string) {
-	ch := n.configured(process.ParseNamespec(namespec))
+	ch := n.findConfigured(process.ParseNamespec(namespec))
 	if n.core == nil || n.frozen || ch == nil || ch.info.State != process.Running {
 		return
 	}
-	n.w.tell(n, "%s is not alive", namespec)
-	n.change(ch, process.Stopping)
-	n.later(ch, ch.prog.StopTakes+time.Millisecond, func() {
-		n.change(ch, process.Stopped)
+	n.w.logf(n, "%s is not alive", namespec)
+	n.setState(ch, process.Stopping)
+	n.afterForChild(ch, ch.prog.StopTakes+time.Millisecond, func() {
+		n.setState(ch, process.Stopped)
 		n.launch(ch)
 	})
 }
 
-// heardWithin is the time in which all nodes of a calm world hear of a change.
-const heardWithin = time.Second
+// propagationTime is the time within which all nodes learn of a change if the network has no faults.
+const propagationTime = time.Second
 
-// checkNeeds: no process is spawned before those run that it needs.
-func (n *Node) checkNeeds(ch *child) {
+// checkDependencies checks that a process is not spawned before its dependencies are running.
+func (n *Node) checkDependencies(ch *child) {
 	w := n.w
 	for _, p := range w.cfg.Programs {
 		ns := process.Namespec{Group: p.Group, Process: p.Name}
 		needed := slices.ContainsFunc(ch.prog.Needs, func(name string) bool {
 			return process.Need{Name: name}.Means(p.Of, ns)
 		})
-		if w.calm && needed && !slices.ContainsFunc(w.nodes, func(m *Node) bool {
+		if w.isCalm && needed && !slices.ContainsFunc(w.nodes, func(m *Node) bool {
 			ch := m.find(ns)
-			return ch != nil && (ch.info.State == process.Running || ch.left > 0 && w.now-ch.left < heardWithin)
+			return ch != nil && (ch.info.State == process.Running ||
+				ch.lastRunningAt > 0 && w.now-ch.lastRunningAt < propagationTime)
 		}) {
 			w.violate("%s is spawned on %s before %s runs", ch.info.Namespec(), n.id.Nick, ns)
 		}
 	}
 }
 
-// checkPatience: no start is given up in a calm world that still has time, be it by its ready_timeout or because it waits for others.
-func (n *Node) checkPatience(s cluster.Share) {
+// checkNoEarlyTimeout checks that the cluster does not abandon a start that is still within its ready_timeout
+// or is waiting for dependencies. The check applies only if the network has no faults.
+func (n *Node) checkNoEarlyTimeout(s cluster.Share) {
 	f := s.Delta.Forced
-	if !n.w.calm || f == nil || f.State != process.Fatal {
+	if !n.w.isCalm || f == nil || f.State != process.Fatal {
 		return
 	}
-	for _, m := range n.w.up() {
+	for _, m := range n.w.liveNodes() {
 		if ch := m.find(f.Namespec); ch != nil && ch.info.State == process.Starting &&
-			(ch.info.Needy || n.w.now < ch.due) {
+			(ch.info.Needy || n.w.now < ch.readyDeadline) {
 			n.w.violate("%s gives %s up, which has time: %s", n.id.Nick, f.Namespec, f.Reason)
 		}
 	}

@@ -7,47 +7,52 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster"
 )
 
-// wiring is what keeps nodes that gossip passes from hearing each other.
+// wiring holds the faults that prevent streams between nodes even though gossip works.
 type wiring struct {
-	deaf  map[[2]int]bool // who cannot open the stream of whom, by rank
-	lists map[int][]string
+	// blocked holds the pairs of node indexes in which the first node cannot open the stream of the second
+	// node.
+	blocked map[[2]int]bool
+	lists   map[int][]string
 }
 
-// Deafen has a node open no stream of another one any more, as with an expired certificate. One that is open stays.
+// BlockStream sets whether this node fails to open the stream of another node, as with an expired certificate.
+// A stream that is already open stays open.
 func (n *Node) Deafen(to *Node, deaf bool) {
-	if n.w.wiring.deaf == nil {
-		n.w.wiring.deaf = map[[2]int]bool{}
+	if n.w.wiring.blocked == nil {
+		n.w.wiring.blocked = map[[2]int]bool{}
 	}
-	n.w.wiring.deaf[[2]int{n.rank, to.rank}] = deaf
+	n.w.wiring.blocked[[2]int{n.index, to.index}] = deaf
 }
 
-// Sever breaks the stream of another node, which cannot be opened again until Deafen allows it.
+// BreakStream closes this node's stream from another node. The stream cannot be reopened until BlockStream
+// unblocks it.
 func (n *Node) Sever(from *Node) {
 	n.Deafen(from, true)
-	if n.core != nil && n.streams[from.rank] != 0 {
-		n.streams[from.rank] = 0
+	if n.core != nil && n.streams[from.index] != 0 {
+		n.streams[from.index] = 0
 		n.reconnect(from)
 	}
 }
 
-// List has supvisors_list of a node name these only, from its next start on.
+// SetNodeList sets the node's supvisors_list. The list takes effect at the node's next start.
 func (n *Node) List(nicks []string) {
 	if n.w.wiring.lists == nil {
 		n.w.wiring.lists = map[int][]string{}
 	}
-	n.w.wiring.lists[n.rank] = nicks
+	n.w.wiring.lists[n.index] = nicks
 }
 
-// knows tells whether a node would let another one in.
+// knows reports whether this node's supvisors_list admits node m.
 func (n *Node) knows(m *Node) bool {
-	return n.lists == nil || m == n || slices.Contains(n.lists, m.id.Nick)
+	return n.nodeList == nil || m == n || slices.Contains(n.nodeList, m.id.Nick)
 }
 
-// hears tells whether a node can open the stream of another one; else the node is told why not.
-func (n *Node) hears(peer *Node) bool {
+// tryStream reports whether the node can open the stream of a peer. If it cannot, tryStream reports the reason
+// to the node's core.
+func (n *Node) tryStream(peer *Node) bool {
 	reason := ""
 	switch {
-	case n.w.wiring.deaf[[2]int{n.rank, peer.rank}]:
+	case n.w.wiring.blocked[[2]int{n.index, peer.index}]:
 		reason = "certificate has expired"
 	case !peer.knows(n):
 		reason = "node is not configured here"
@@ -58,20 +63,22 @@ func (n *Node) hears(peer *Node) bool {
 		Identifier: peer.id.Identifier,
 		Reason:     reason,
 		Stranger:   !peer.knows(n),
-		Hears:      peer.core != nil && peer.streams[n.rank] != 0,
+		Hears:      peer.core != nil && peer.streams[n.index] != 0,
 	})
 	return false
 }
 
-// claim finds out whether gossip has another host with the name of a node that begins to take part.
-func (n *Node) claim() { n.second = n.twin != nil && n.twin.member() && !n.twin.second }
+// claimName runs when a node joins gossip. It marks the node as a duplicate if another host already uses its
+// name.
+func (n *Node) claimName() { n.isDuplicate = n.twin != nil && n.twin.isMember() && !n.twin.isDuplicate }
 
-// inherit has gossip take a node for the one of its name, a while after the other one has gone.
-func (n *Node) inherit() {
+// inheritName lets a duplicate node take over its host name, some time after the other host with that name has
+// left.
+func (n *Node) inheritName() {
 	run := n.run
 	n.w.after(n.w.between(maxLoss+time.Second, maxLoss+6*time.Second), func() {
-		if n.core != nil && n.run == run && n.second && !n.twin.member() {
-			n.second = false
+		if n.core != nil && n.run == run && n.isDuplicate && !n.twin.isMember() {
+			n.isDuplicate = false
 			n.step(cluster.NameTaken{})
 			n.w.gossip()
 		}
@@ -86,8 +93,9 @@ func (w *World) coreOf(nick string) []string {
 	return w.cfg.Core.Core
 }
 
-// preferred returns the core_identifiers that count: those of the smallest nick that votes.
-func (w *World) preferred(v *cluster.View, votes func(*cluster.InstanceView) bool) []string {
+// preferredMasters returns the core_identifiers that decide an election: those of the voting node with the
+// smallest nickname.
+func (w *World) preferredMasters(v *cluster.View, votes func(*cluster.InstanceView) bool) []string {
 	first := ""
 	for _, in := range v.Instances {
 		if votes(in) && (first == "" || in.Nick < first) {

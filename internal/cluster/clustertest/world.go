@@ -1,6 +1,3 @@
-// Package clustertest runs whole Supvisors clusters in one goroutine: real Cores, and a simulated world of gossip, ordered streams,
-// orders, children and a clock that is a number. A seed decides every delay and every fault; the same seed gives the same
-// transcript. After each step the world checks what must always hold, and [World.CheckSettled] what must hold once it is quiet.
 package clustertest
 
 import (
@@ -16,161 +13,229 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// Program is a simulated program, configured on all nodes unless On names some.
+// Program describes a simulated program. It is configured on all nodes, unless On lists specific nodes.
 type Program struct {
 	Group, Name string
-	Of          string        // name of the program when it is one of several processes, Name otherwise
-	Index       int           // its place among them
-	On          []string      // nicks
-	StartSecs   int           // seconds
-	Exits       time.Duration // ends by itself after that long; 0 never
-	ExitCode    int
-	FailStart   bool          // dies before startsecs, at every start
-	StopTakes   time.Duration // time to end after the stop signal
+	// ProgramName is the name of the program if the program has several processes. It defaults to Name.
+	Of string
+	// Index is the number of this process among the processes of its program.
+	Index int
+	// On lists the nicknames of the nodes that have the program. Nil means all nodes.
+	On        []string
+	StartSecs int
+	// ExitsAfter is how long the process runs before it exits by itself. Zero means that it never exits.
+	Exits    time.Duration
+	ExitCode int
+	// FailStart makes every start of the process fail before startsecs have passed.
+	FailStart bool
+	// StopDuration is how long the process takes to exit after the stop signal.
+	StopTakes time.Duration
 
-	Ready        time.Duration // how long after its spawn it is ready, in place of StartSecs; 0 for no ready_check
+	// ReadyAfter is the time from the spawn until the ready_check passes, and replaces StartSecs. Zero means
+	// that the program has no ready_check.
+	Ready        time.Duration
 	ReadyTimeout time.Duration
-	Needs        []string // namespecs of the processes that must be RUNNING before each spawn
+	// DependsOn lists the processes, as "group:name", that must be RUNNING before each spawn.
+	Needs []string
 
-	Every time.Duration // runs by itself on all nodes, each time so much has passed; 0 never
+	// Every, if not zero, makes the program a periodic job that runs on all nodes at this interval.
+	Every time.Duration
 }
 
-// Config describes a world.
+// Config describes a simulated cluster.
 type Config struct {
-	Seed     uint64
-	Nodes    []string // nicks, in the order of supvisors_list; "n1'" is another host with the name of n1
+	Seed uint64
+	// Nodes lists the nicknames in the order of supvisors_list. "n1'" denotes a second host with the same name
+	// as n1.
+	Nodes    []string
 	Programs []Program
-	// Core holds the options common to all nodes; identity, epoch, term and processes are filled in.
+	// Core holds the options that all nodes share. Each node fills in its own identity, epoch, term and
+	// processes.
 	Core cluster.Config
-	// Own holds the options of the nodes that do not have the common ones.
+	// Overrides holds, by nickname, the options of the nodes that do not use the shared options in Core.
 	Own map[string]*cluster.Config
-	// Machines names the machine of the nodes that share one.
+	// Machines maps nicknames to machine names, for nodes that share a machine.
 	Machines map[string]string
-	// Stereotypes are those of each node.
+	// Stereotypes maps each nickname to the node's Supvisors stereotypes (labels that rules can refer to).
 	Stereotypes map[string][]string
-	// MaxDelay is the longest that a message takes, 0 for 20 ms.
+	// MaxDelay is the maximum network delay of a message. Zero means 20 ms.
 	MaxDelay time.Duration
-	// OrderTime is how long a node takes at most for each order, one after the other; 0 for no time.
+	// OrderTime is the maximum time that a node needs for each command; commands are handled one at a time.
+	// Zero means that commands take no time.
 	OrderTime time.Duration
 }
 
-// Line is something that happened: a change of the world, a log line or an answer of a node.
+// Line is one entry of the transcript: a simulated event, a node's log message or a reply to a request.
 type Line struct {
-	At   time.Duration
-	Node string // nick, "" for the world
+	At time.Duration
+	// Node is the nickname of the node, or "" for an event that concerns the whole cluster.
+	Node string
 	Text string
 }
 
-// World is a simulated cluster.
+// World is a simulated cluster with its network and clock. It is deterministic, and not safe for concurrent
+// use.
 type World struct {
-	cfg     Config
-	rnd     *rand.Rand
-	rumours *rand.Rand // apart from rnd, so that other moments do not depend on them
-	now     time.Duration
-	events  eventHeap
-	order   uint64
-	latest  time.Duration // when something happened that is no tick
-	nodes   []*Node
-	cut     map[[2]int]bool // links that carry nothing, by direction
-	wiring  wiring
-	asked   map[uint64]*asked
-	nextAsk uint64
-	lines   []Line
-	// Violation is the first broken invariant, with its time; "" while all is well.
+	cfg Config
+	rnd *rand.Rand
+	// gossipRand is separate from rnd, so that gossip delays do not affect the other random choices.
+	gossipRand *rand.Rand
+	now        time.Duration
+	events     eventHeap
+	order      uint64
+	// lastActivity is the time of the last event that was not a periodic tick.
+	lastActivity time.Duration
+	nodes        []*Node
+	// cut holds the links that drop all messages, as pairs of sender and receiver index.
+	cut           map[[2]int]bool
+	wiring        wiring
+	requests      map[uint64]*clientRequest
+	lastRequestID uint64
+	lines         []Line
+	// Violation describes the first violated invariant and its time. It is empty if there is none.
 	Violation string
 	revoked   []cluster.Identity
 	// Steps counts the steps of all cores.
-	Steps    int
-	quiet    bool // no transcript
-	alone    bool // no client interferes
-	calm     bool // nothing keeps nodes from hearing of each other: see checkPatience
-	once     bool // no program is to be started where it runs already elsewhere
-	upgrades int  // as Sim.Upgrades
-	// faulty lets streams lose and repeat messages, and nodes forget orders, now and then.
-	faulty    bool
-	severed   *Node          // that no other node hears any more; nil for none
-	quietTime time.Duration  // for the cluster to come to rest
-	resting   bool           // no program runs by itself
-	lost      *child         // its changes are not passed on
-	garbled   *child         // nor told to the other nodes
-	over      map[start]bool // see child
-	heals     int            // how often a comparison has found something
-	// wanted holds the processes that the users want to run. It is nil unless the story keeps track of that.
+	Steps int
+	// quiet disables the transcript.
+	quiet bool
+	// hasNoClients is true if no client starts or stops processes during the scenario.
+	hasNoClients bool
+	// isCalm is true if no node or link fails, which enables stricter checks such as checkNoEarlyTimeout.
+	isCalm bool
+	// forbidsDuplicates makes it a violation to start a program that is already running on another node.
+	forbidsDuplicates bool
+	// upgrades has the same meaning as Sim.Upgrades.
+	upgrades int
+	// faulty makes streams occasionally drop or duplicate messages, and makes nodes occasionally ignore
+	// commands.
+	faulty bool
+	// severed is the node whose stream no other node can read, or nil.
+	severed *Node
+	// quietTime is the time that the cluster gets to settle.
+	quietTime time.Duration
+	// jobsPaused prevents periodic jobs from starting.
+	jobsPaused bool
+	// unreported is a child whose state changes are not reported to its own core, or nil.
+	unreported *child
+	// unshared is a child whose state changes are not sent to the other nodes, or nil.
+	unshared *child
+	// startsOver marks the process starts that no start sequence waits for; see child.isStartOver.
+	startsOver map[processStart]bool
+	// heals counts the discrepancies that the periodic comparisons of process lists have found.
+	heals int
+	// wanted holds the processes that the users want to run. It is nil unless the scenario tracks the desired
+	// state.
 	wanted map[string]bool
-	// blow is how long after the next order to repair a loss the node that gets it goes as well; 0 for no such thing.
-	blow time.Duration
-	// onSpawn is called before each spawn of a child, unless it is nil. It may replace the child's program.
+	// secondLoss, if not zero, kills the node that receives the next failover command, this long after the
+	// command is sent.
+	secondLoss time.Duration
+	// onSpawn, if not nil, is called before each spawn of a child. It may replace the child's program.
 	onSpawn func(*Node, *child)
 }
 
-type asked struct {
-	node    *Node
-	run     int // the run of the node that was asked
+type clientRequest struct {
+	node *Node
+	// run is the node's boot count at the time of the request.
+	run     int
 	replies int
-	// cancelled requests need no answer.
+	// cancelled is true if the client has disconnected, so that the request needs no reply.
 	cancelled bool
-	// onReply receives the reply, unless it is nil.
+	// onReply, if not nil, is called with the reply.
 	onReply func(cluster.Reply)
 }
 
 // Node is one simulated host with its daemon.
 type Node struct {
-	w           *World
-	label       string // in transcripts
-	twin        *Node  // the other host with its name, nil for none
-	second      bool   // gossip has the other one
-	rank        int
+	w *World
+	// label is the node's name in transcripts.
+	label string
+	// twin is the other host with the same name, or nil.
+	twin *Node
+	// isDuplicate is true while gossip associates this node's name with its twin.
+	isDuplicate bool
+	index       int
 	id          cluster.Identity
-	core        *cluster.Core // nil when it is down
-	cfg         cluster.Config
-	run         int
-	epoch       string
-	term        uint64           // on disk
-	savedFrozen []cluster.Frozen // on disk
-	terms       int              // how many were written there
-	termsFrom   time.Duration    // since this moment
-	drift       float64          // how much too fast its clock goes, a share of the time
-	ahead       time.Duration    // how much its time of day is ahead
-	frozen      bool
-	ends        bool     // it starts nothing any more
-	returns     bool     // when it has ended
-	held        []func() // what arrived while it was frozen
-	procs       []*child
-	looks       bool                       // its processes that wait for others are about to look again
-	looked      []*cluster.ApplicationView // what they saw
-	locks       []string                   // applications that hold their update lock here
-	standing    cluster.Standing
-	lists       []string // its supvisors_list, nil for all
-	tick        int
-	modes       cluster.Modes // as last shared
-	ordered     map[place]int // loads of the starts that were ordered at this moment
-	orderedAt   time.Duration
-	started     map[place]bool // starts that were ordered since the last election
-	ending      map[place]int  // what was up when the cluster began to end, with its pid
-	streams     []int          // number of the stream to each peer, by rank; 0 for none
-	sees        []bool         // what gossip has told of each peer
-	contacts    []contact      // how it has come to that
-	place       whereabouts
-	queues      []time.Duration // when the last message to each peer arrives
-	lanes       []time.Duration // and the last order
-	waiting     map[place]int   // orders that have not arrived yet
-	timerAt     time.Duration
+	// core is nil while the node is down.
+	core  *cluster.Core
+	cfg   cluster.Config
+	run   int
+	epoch string
+	// term and savedFrozen model the node's disk, so they survive a restart.
+	term        uint64
+	savedFrozen []cluster.Frozen
+	// terms counts the election terms that the node has written to disk since termsFrom.
+	terms     int
+	termsFrom time.Duration
+	// drift is the fraction by which the node's clock runs too fast.
+	drift float64
+	// wallOffset is the amount by which the node's wall clock is ahead.
+	wallOffset time.Duration
+	frozen     bool
+	// isShuttingDown is true during a graceful shutdown, in which the node starts no processes.
+	isShuttingDown bool
+	// willRestart makes the node boot again after its shutdown.
+	willRestart bool
+	// deferred holds the events that arrived while the node was frozen.
+	deferred []func()
+	procs    []*child
+	// isCheckScheduled is true if the waiting children are about to recheck their dependencies.
+	isCheckScheduled bool
+	// checkedView holds the applications as they were at the last dependency check.
+	checkedView []*cluster.ApplicationView
+	// locks lists the applications that hold their update lock on this node.
+	locks        []string
+	availability cluster.Standing
+	// nodeList is the node's supvisors_list. Nil means all nodes.
+	nodeList []string
+	tick     int
+	// modes is the cluster state that the node last published to its peers.
+	modes cluster.Modes
+	// ordered holds the expected load of each start that the node commanded at the time orderedAt.
+	ordered   map[placement]int
+	orderedAt time.Duration
+	// started marks the starts that the node has commanded since the last election.
+	started map[placement]bool
+	// runningAtShutdown holds the PIDs of the processes that were running when the cluster began to shut down.
+	runningAtShutdown map[placement]int
+	// streams holds the ID of the stream from each peer, by node index. Zero means that no stream is open.
+	streams []int
+	// sees records, by node index, whether gossip reports the peer as alive.
+	sees []bool
+	// contacts holds the gossip state of each peer, by node index.
+	contacts []contact
+	address  addresses
+	// lastMessageAt holds, by node index, the arrival time of the last stream message sent to each peer.
+	lastMessageAt []time.Duration
+	// lastOrderAt holds, by node index, the arrival time of the last command sent to each peer.
+	lastOrderAt []time.Duration
+	// inTransit counts the commands that have been sent but have not arrived yet.
+	inTransit map[placement]int
+	timerAt   time.Duration
 }
 
 // child is a simulated process of a node.
 type child struct {
-	prog     *Program
-	info     cluster.ProcessInfo
-	gone     bool          // it is not configured at this moment
-	gen      int           // a new start or stop makes older timers void
-	starter  *Node         // the node that has ordered its last start, nil for one behind the cluster's back
-	launched time.Duration // when that was
-	// over says that no start sequence waits for its last start any more: it was up, or has waited for something that would not get there by itself.
-	over bool
+	prog *Program
+	info cluster.ProcessInfo
+	// isRemoved is true while the process is not part of the node's configuration.
+	isRemoved bool
+	// gen increases with every state change, which invalidates the child's older timers.
+	gen int
+	// starter is the node that commanded the last start, or nil if the process was started locally.
+	starter *Node
+	// launched is the time of the last start.
+	launched time.Duration
+	// isStartOver is true if no start sequence waits for the last start any more, because the process has
+	// reached RUNNING or depends on a process that will not start by itself.
+	isStartOver bool
 
-	tries int           // starts in a row that were not ready in time
-	due   time.Duration // when it must be ready
-	left  time.Duration // when it was RUNNING last, if it is not
+	// tries counts the consecutive starts that did not become ready in time.
+	tries int
+	// readyDeadline is the time by which the current start must become ready.
+	readyDeadline time.Duration
+	// lastRunningAt is the time at which the process last left the state RUNNING.
+	lastRunningAt time.Duration
 }
 
 // New returns a world in which every node is down.
@@ -179,15 +244,15 @@ func New(cfg Config) *World {
 		cfg.MaxDelay = 20 * time.Millisecond
 	}
 	w := &World{
-		cfg:     cfg,
-		rnd:     rand.New(rand.NewPCG(cfg.Seed, 1)),
-		rumours: rand.New(rand.NewPCG(cfg.Seed, 6)),
-		cut:     map[[2]int]bool{},
-		asked:   map[uint64]*asked{},
-		over:    map[start]bool{},
+		cfg:        cfg,
+		rnd:        rand.New(rand.NewPCG(cfg.Seed, 1)),
+		gossipRand: rand.New(rand.NewPCG(cfg.Seed, 6)),
+		cut:        map[[2]int]bool{},
+		requests:   map[uint64]*clientRequest{},
+		startsOver: map[processStart]bool{},
 	}
 	for i, label := range cfg.Nodes {
-		n := &Node{w: w, rank: i, label: label, queues: make([]time.Duration, len(cfg.Nodes))}
+		n := &Node{w: w, index: i, label: label, lastMessageAt: make([]time.Duration, len(cfg.Nodes))}
 		nick, clone := strings.CutSuffix(label, "'")
 		if clone {
 			n.twin = w.Node(nick)
@@ -201,24 +266,24 @@ func New(cfg Config) *World {
 			Machine:     cmp.Or(cfg.Machines[nick], fmt.Sprintf("machine-%d", i)),
 			Stereotypes: cfg.Stereotypes[nick],
 		}
-		n.place.at = netip.AddrFrom4([4]byte{10, 0, byte(i), 1})
-		n.place.told = n.place.at
+		n.address.actual = netip.AddrFrom4([4]byte{10, 0, byte(i), 1})
+		n.address.advertised = n.address.actual
 		w.nodes = append(w.nodes, n)
 	}
 	return w
 }
 
-// Quiet switches the transcript off, for speed.
+// Quiet disables the transcript to speed up the simulation.
 func (w *World) Quiet() { w.quiet = true }
 
-// Lines returns what happened since the last call.
+// Lines returns the transcript lines that were added since the last call, and removes them from the transcript.
 func (w *World) Lines() []Line {
 	lines := w.lines
 	w.lines = nil
 	return lines
 }
 
-// Transcript returns all that happened so far as text.
+// Transcript returns the recorded transcript lines as text.
 func (w *World) Transcript() string {
 	var b strings.Builder
 	for _, l := range w.lines {
@@ -227,7 +292,7 @@ func (w *World) Transcript() string {
 	return b.String()
 }
 
-// Node returns a node as the configuration calls it.
+// Node returns the node with the given name from Config.Nodes. It panics if there is no such node.
 func (w *World) Node(nick string) *Node {
 	for _, n := range w.nodes {
 		if n.label == nick {
@@ -237,21 +302,24 @@ func (w *World) Node(nick string) *Node {
 	panic("clustertest: no node " + nick)
 }
 
-// find returns the node of that identifier, as gossip knows it.
+// find returns the node with the given identifier. Of two hosts with the same name, it returns the host that
+// gossip knows.
 func (w *World) find(identifier string) *Node {
-	return w.nodes[slices.IndexFunc(w.nodes, func(n *Node) bool { return n.id.Identifier == identifier && !n.second })]
+	return w.nodes[slices.IndexFunc(w.nodes, func(n *Node) bool {
+		return n.id.Identifier == identifier && !n.isDuplicate
+	})]
 }
 
 func (w *World) delay() time.Duration { return time.Duration(1 + w.rnd.Int64N(int64(w.cfg.MaxDelay))) }
 
-// happens draws whether a fault of that probability, one in n, happens now.
-func (w *World) happens(n int) bool { return w.faulty && w.rnd.IntN(n) == 0 }
+// injectsFault returns true with a probability of 1/n if random faults are enabled, and false otherwise.
+func (w *World) injectsFault(n int) bool { return w.faulty && w.rnd.IntN(n) == 0 }
 
 func (w *World) between(a, b time.Duration) time.Duration {
 	return a + time.Duration(w.rnd.Int64N(int64(b-a)))
 }
 
-func (w *World) tell(n *Node, format string, args ...any) {
+func (w *World) logf(n *Node, format string, args ...any) {
 	if w.quiet {
 		return
 	}
@@ -265,44 +333,45 @@ func (w *World) tell(n *Node, format string, args ...any) {
 func (w *World) violate(format string, args ...any) {
 	if w.Violation == "" {
 		w.Violation = fmt.Sprintf("at %.2f s: ", w.now.Seconds()) + fmt.Sprintf(format, args...)
-		w.tell(nil, "VIOLATION %s", w.Violation)
+		w.logf(nil, "VIOLATION %s", w.Violation)
 	}
 }
 
-// began is when the world began, by a clock that is right.
-var began = time.Unix(1_700_000_000, 0)
+// startTime is the true wall-clock time at which every simulation starts.
+var startTime = time.Unix(1_700_000_000, 0)
 
-// clock is the monotonic time that a node reads. It may go too fast or too slow.
-func (n *Node) clock() time.Time { return began.Add(n.elapsed()) }
+// clock returns the node's monotonic time, which may run too fast or too slow.
+func (n *Node) clock() time.Time { return startTime.Add(n.elapsed()) }
 
 func (n *Node) elapsed() time.Duration { return n.w.now + time.Duration(float64(n.w.now)*n.drift) }
 
 func (n *Node) mono() float64 { return n.elapsed().Seconds() }
 
-// wall is what the node takes for the time of day, seconds since the Epoch.
-func (n *Node) wall() float64 { return float64(began.Unix()) + n.mono() + n.ahead.Seconds() }
+// wall returns the node's wall-clock time in Unix seconds.
+func (n *Node) wall() float64 { return float64(startTime.Unix()) + n.mono() + n.wallOffset.Seconds() }
 
-// until is how long it takes until the clock of a node shows a time that is to come.
+// until returns the simulated time that must pass before the node's clock reaches at.
 func (n *Node) until(at time.Time) time.Duration {
-	// a nanosecond more than it takes, and one at least, or what rounding brings too early would never come
-	return max(time.Duration(float64(at.Sub(began))/(1+n.drift))+1-n.w.now, 1)
+	// Round up, and wait at least one nanosecond. Otherwise rounding could fire a timer too early again and
+	// again.
+	return max(time.Duration(float64(at.Sub(startTime))/(1+n.drift))+1-n.w.now, 1)
 }
 
-// Jump sets the clock of a node forward or back, as an administrator does.
+// JumpClock moves the node's wall clock forward or backward, as an administrator might.
 func (n *Node) Jump(d time.Duration) {
-	n.w.tell(n, "has its clock set by %s", d)
-	n.ahead += d
+	n.w.logf(n, "has its clock set by %s", d)
+	n.wallOffset += d
 }
 
-// connected tells whether messages go from one node to another.
+// connected reports whether messages can travel from one node to another.
 func (w *World) connected(from, to *Node) bool {
-	return from.member() && to.member() && !w.cut[[2]int{from.rank, to.rank}]
+	return from.isMember() && to.isMember() && !w.cut[[2]int{from.index, to.index}]
 }
 
-// member tells whether the node is up and takes part in the gossip.
-func (n *Node) member() bool { return n.core != nil && n.standing < cluster.Withdrawn }
+// isMember reports whether the node is up and takes part in gossip.
+func (n *Node) isMember() bool { return n.core != nil && n.availability < cluster.Withdrawn }
 
-// linked tells whether two nodes reach each other both ways.
+// linked reports whether messages can travel between two nodes in both directions.
 func (w *World) linked(a, b *Node) bool { return w.connected(a, b) && w.connected(b, a) }
 
 // Start boots a node.
@@ -313,19 +382,19 @@ func (n *Node) Start() {
 	w := n.w
 	n.run++
 	n.frozen = false
-	n.ends = false
-	n.held = nil
+	n.isShuttingDown = false
+	n.deferred = nil
 	n.tick = 0
 	n.timerAt = 0
-	n.looks = false
+	n.isCheckScheduled = false
 	n.streams = make([]int, len(w.nodes))
 	n.sees = make([]bool, len(w.nodes))
-	n.lanes = make([]time.Duration, len(w.nodes))
-	n.waiting = map[place]int{}
+	n.lastOrderAt = make([]time.Duration, len(w.nodes))
+	n.inTransit = map[placement]int{}
 	n.epoch = fmt.Sprintf("%012d %s", w.now.Microseconds(), n.label)
 	n.contacts = make([]contact, len(w.nodes))
-	n.place.told = n.place.at
-	n.claim()
+	n.address.advertised = n.address.actual
+	n.claimName()
 	cfg := w.cfg.Core
 	if own := w.cfg.Own[n.id.Nick]; own != nil {
 		cfg = *own
@@ -335,7 +404,7 @@ func (n *Node) Start() {
 	cfg.Term = n.term
 	cfg.Frozen = n.savedFrozen
 	cfg.Instances = nil
-	n.lists = w.wiring.lists[n.rank]
+	n.nodeList = w.wiring.lists[n.index]
 	for _, m := range w.nodes {
 		switch {
 		case !n.knows(m) || strings.HasSuffix(m.label, "'"):
@@ -347,11 +416,11 @@ func (n *Node) Start() {
 	}
 	n.procs = nil
 	n.locks = nil
-	n.standing = cluster.Serving
+	n.availability = cluster.Serving
 	cfg.Processes = nil
 	for i := range w.cfg.Programs {
-		if p := &w.cfg.Programs[i]; p.on(n.id.Nick) {
-			ch := &child{prog: p, info: n.unstarted(p)}
+		if p := &w.cfg.Programs[i]; p.isConfiguredOn(n.id.Nick) {
+			ch := &child{prog: p, info: n.initialInfo(p)}
 			n.procs = append(n.procs, ch)
 			cfg.Processes = append(cfg.Processes, ch.info)
 		}
@@ -359,19 +428,19 @@ func (n *Node) Start() {
 	n.core = cluster.New(n.clock(), cfg)
 	n.cfg = cfg
 	n.modes = cluster.Modes{Term: n.term}
-	n.started = map[place]bool{}
-	w.tell(n, "starts")
-	n.schedule()
+	n.started = map[placement]bool{}
+	w.logf(n, "starts")
+	n.scheduleJobs()
 	if w.revoked != nil {
-		n.hearRevoked()
+		n.notifyRevoked()
 	}
 	run := n.run
-	w.after(w.between(0, 200*time.Millisecond), func() { n.beat(run) })
+	w.after(w.between(0, 200*time.Millisecond), func() { n.runTick(run) })
 	w.gossip()
 }
 
-// unstarted is what a node tells of a process that never ran.
-func (n *Node) unstarted(p *Program) cluster.ProcessInfo {
+// initialInfo returns the ProcessInfo of a process that has never been started.
+func (n *Node) initialInfo(p *Program) cluster.ProcessInfo {
 	return cluster.ProcessInfo{
 		Group:        p.Group,
 		Name:         p.Name,
@@ -388,7 +457,7 @@ func (n *Node) unstarted(p *Program) cluster.ProcessInfo {
 	}
 }
 
-// declared is what the others know of a node before they meet it.
+// declared returns the part of the node's identity that its peers know from their configuration alone.
 func (n *Node) declared() cluster.Identity {
 	id := n.id
 	id.Machine = ""
@@ -396,35 +465,38 @@ func (n *Node) declared() cluster.Identity {
 	return id
 }
 
-func (p *Program) on(nick string) bool { return p.On == nil || slices.Contains(p.On, nick) }
+func (p *Program) isConfiguredOn(nick string) bool { return p.On == nil || slices.Contains(p.On, nick) }
 
-// Kill takes a node down with its children, as a power cut does.
+// Kill takes the node and its child processes down at once, like a power cut.
 func (n *Node) Kill() {
 	if n.core == nil {
 		return
 	}
-	n.w.tell(n, "is killed")
+	n.w.logf(n, "is killed")
 	n.core = nil
 	n.breakStreams()
 	n.w.gossip()
 }
 
-// Take changes the standing of a node in the cluster. A node that leaves receives no more messages.
+// SetAvailability changes the node's availability, for example to draining. A node that leaves the cluster
+// receives no further messages.
 func (n *Node) Take(s cluster.Standing) {
-	if n.core == nil || n.frozen || n.standing == s {
+	if n.core == nil || n.frozen || n.availability == s {
 		return
 	}
-	n.w.tell(n, "is to be %s", s)
+	n.w.logf(n, "is to be %s", s)
 	n.step(cluster.LocalStanding{Standing: s})
-	if n.core == nil { // that was the end of the cluster
+	// The change completed the shutdown of the cluster.
+	if n.core == nil {
 		return
 	}
-	if before := n.standing; before >= cluster.Withdrawn {
-		n.claim()
+	if before := n.availability; before >= cluster.Withdrawn {
+		n.claimName()
 	}
-	n.standing = s
+	n.availability = s
 	if s >= cluster.Withdrawn {
-		n.modes = n.core.View().Self.Modes // nobody is told
+		// A departed node publishes nothing, so read its state from its view.
+		n.modes = n.core.View().Self.Modes
 		n.closeStreams()
 		clear(n.streams)
 		clear(n.sees)
@@ -433,86 +505,87 @@ func (n *Node) Take(s cluster.Standing) {
 	n.w.gossip()
 }
 
-// LoseDisk has a node that is down forget what it kept.
+// LoseDisk erases the persisted state of a node that is down.
 func (n *Node) LoseDisk() {
 	if n.core == nil && n.term > 0 {
-		n.w.tell(n, "loses its disk")
+		n.w.logf(n, "loses its disk")
 		n.term = 0
 		n.savedFrozen = nil
 	}
 }
 
-// Freeze stops a node as SIGSTOP does: its children live, what arrives waits.
+// Freeze suspends the daemon, like SIGSTOP. Its children keep running, and incoming events are queued.
 func (n *Node) Freeze() {
-	n.w.tell(n, "freezes")
+	n.w.logf(n, "freezes")
 	n.frozen = true
 	n.w.gossip()
 }
 
-// Thaw lets a frozen node go on.
+// Thaw resumes a frozen node and delivers the queued events.
 func (n *Node) Thaw() {
 	if !n.frozen || n.core == nil {
 		return
 	}
-	n.w.tell(n, "thaws")
+	n.w.logf(n, "thaws")
 	n.frozen = false
-	held := n.held
-	n.held = nil
+	held := n.deferred
+	n.deferred = nil
 	for _, f := range held {
 		f()
 	}
 	n.w.gossip()
 }
 
-// Partition cuts the cluster into the groups given, by nick; nodes that are not named stay with the first group.
+// Partition splits the network into the given groups of nicknames. Nodes that are not listed join the first
+// group.
 func (w *World) Partition(groups ...[]string) {
 	side := map[int]int{}
 	for i, g := range groups {
 		for _, nick := range g {
-			side[w.Node(nick).rank] = i
+			side[w.Node(nick).index] = i
 		}
 	}
 	for _, a := range w.nodes {
 		for _, b := range w.nodes {
-			w.cut[[2]int{a.rank, b.rank}] = side[a.rank] != side[b.rank]
+			w.cut[[2]int{a.index, b.index}] = side[a.index] != side[b.index]
 		}
 	}
-	w.tell(nil, "partition %v", groups)
+	w.logf(nil, "partition %v", groups)
 	w.gossip()
 }
 
-// Cut lets nothing through from one node to another; what goes the other way does.
+// Cut drops all messages from one node to another. The opposite direction keeps working.
 func (w *World) Cut(from, to *Node) {
 	if from != to {
-		w.cut[[2]int{from.rank, to.rank}] = true
-		w.tell(nil, "cut from %s to %s", from.id.Nick, to.id.Nick)
+		w.cut[[2]int{from.index, to.index}] = true
+		w.logf(nil, "cut from %s to %s", from.id.Nick, to.id.Nick)
 		w.gossip()
 	}
 }
 
-// Heal joins all links again.
+// Heal restores all network links.
 func (w *World) Heal() {
 	clear(w.cut)
-	w.tell(nil, "heal")
+	w.logf(nil, "heal")
 	w.gossip()
 }
 
-// beat is the 5 s tick of a node.
-func (n *Node) beat(run int) {
+// runTick delivers the periodic tick to the node's core, and schedules the next tick 5 seconds later.
+func (n *Node) runTick(run int) {
 	if n.core == nil || n.run != run {
 		return
 	}
 	if !n.frozen {
 		n.step(cluster.LocalTick{Tick: cluster.Tick{Counter: n.tick, Wall: n.wall(), Mono: n.mono()}})
 		n.tick++
-		n.compare()
+		n.sendProcessList()
 	}
-	n.w.regularly(5*time.Second, func() { n.beat(run) })
+	n.w.afterTick(5*time.Second, func() { n.runTick(run) })
 }
 
-// step gives one event to the core and carries its effects out.
+// step passes one event to the core, performs the resulting effects and checks the invariants.
 func (n *Node) step(ev cluster.Event) {
-	n.prepare(ev)
+	n.flushBatch(ev)
 	if n.core == nil || n.w.Violation != "" {
 		return
 	}
@@ -521,7 +594,7 @@ func (n *Node) step(ev cluster.Event) {
 		n.upgrade()
 	}
 	for _, e := range n.core.Step(n.clock(), ev) {
-		n.carryOut(e)
+		n.applyEffect(e)
 		if n.core == nil {
 			return
 		}
@@ -531,20 +604,20 @@ func (n *Node) step(ev cluster.Event) {
 		n.checkReferences()
 	}
 	if d, ok := ev.(cluster.PeerDelta); !ok || d.Delta.Tick == nil {
-		n.lookSoon()
+		n.scheduleDependencyCheck()
 	}
-	n.arm()
+	n.armTimer()
 }
 
-// prepare has the core conclude from what it has gathered, if the next event asks for that.
-func (n *Node) prepare(next cluster.Event) {
+// flushBatch sends a Timer event if the core must process its batched events before it handles next.
+func (n *Node) flushBatch(next cluster.Event) {
 	if n.core != nil && n.core.NeedsTimer(next) {
 		n.step(cluster.Timer{})
 	}
 }
 
-// arm schedules the next Timer event.
-func (n *Node) arm() {
+// armTimer schedules a Timer event for the core's next deadline.
+func (n *Node) armTimer() {
 	at, ok := n.core.Deadline()
 	if !ok {
 		return

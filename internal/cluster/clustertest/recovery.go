@@ -12,64 +12,69 @@ import (
 	"github.com/supvisors/supvisors/rules"
 )
 
-// owed draws what is done with a cluster at rest, to see whether it keeps to what its user wants.
-func (p *plan) owed(rnd *rand.Rand, known bool) act {
+// drawRecoveryCheck picks a random final action for an idle cluster. The action tests that the cluster still
+// honors the user's requests after a fault.
+func (p *plan) drawRecoveryCheck(rnd *rand.Rand, known bool) action {
 	nick := pick(rnd, p.cfg.Nodes...)
 	name := pick(rnd, survivors...)
 	by := time.Duration(rnd.Int64N(int64(2*time.Hour))) - time.Hour
 	if !known {
-		return act{}
+		return action{}
 	}
 	switch rnd.IntN(6) {
 	case 0:
-		return act{
+		return action{
 			text: fmt.Sprintf("%s ends on %s, whose clock is off by %s, and is stopped", name, nick, by),
-			do:   func(w *World) error { return w.stopForGood(w.Node(nick), name, by) },
+			do:   func(w *World) error { return w.stopAfterSkewedCrash(w.Node(nick), name, by) },
 		}
 	case 1:
-		return act{
+		return action{
 			text: "loss of the Master, and a crash on " + nick,
-			do:   func(w *World) error { return w.crashUnseen(w.Node(nick)) },
+			do:   func(w *World) error { return w.crashWithoutMaster(w.Node(nick)) },
 		}
 	case 2, 3:
 		drain := rnd.IntN(2) == 0
 		after := time.Duration(rnd.Int64N(int64(2 * time.Second)))
 		how := departures[rnd.IntN(len(departures))]
-		return act{
+		return action{
 			text: fmt.Sprintf("%s of the Master, %s after %s was to leave %s (by a drain: %v)", how.name, after,
 				name, nick, drain),
-			do: func(w *World) error { return w.loseMasterAmid(w.Node(nick), name, drain, after, how.of) },
+			do: func(w *World) error { return w.loseMasterDuringMove(w.Node(nick), name, drain, after, how.of) },
 		}
 	case 4:
 		switch kind := rnd.IntN(len(departures) + 3); {
 		case kind < len(departures):
-			return act{
+			return action{
 				text: fmt.Sprintf("%s of %s while it restarts %s", departures[kind].name, nick, name),
-				do:   func(w *World) error { return w.loseAmidRestart(w.Node(nick), name, departures[kind].of) },
+				do:   func(w *World) error { return w.loseDuringRestart(w.Node(nick), name, departures[kind].of) },
 			}
 		case kind == len(departures):
-			return act{
+			return action{
 				text: fmt.Sprintf("stop of %s while %s restarts it", name, nick),
-				do:   func(w *World) error { return w.stopAmidRestart(w.Node(nick), name) },
+				do:   func(w *World) error { return w.stopDuringRestart(w.Node(nick), name) },
 			}
 		}
-		return act{text: "restart of shop:web, which is to stay where shop:db is", do: (*World).restartGathered}
+		return action{
+			text: "restart of shop:web, which is to stay where shop:db is",
+			do:   (*World).restartSingleInstance,
+		}
 	}
-	back := rnd.IntN(2) == 0
-	return act{
-		text: fmt.Sprintf("loss of the Master when a wait_exit program is done (back at once: %v)", back),
-		do:   func(w *World) error { return w.loseMasterWhenDone(back) },
+	returnsAtOnce := rnd.IntN(2) == 0
+	return action{
+		text: fmt.Sprintf("loss of the Master when a wait_exit program is done (back at once: %v)", returnsAtOnce),
+		do:   func(w *World) error { return w.loseMasterAfterWaitExit(returnsAtOnce) },
 	}
 }
 
-// shown is a process as a node sees it.
-func (n *Node) shown(name string) *cluster.ProcessView {
+// processView returns this node's view of the named process.
+func (n *Node) processView(name string) *cluster.ProcessView {
 	ns := process.ParseNamespec(name)
 	return n.core.View().Application(ns.Group).Process(ns.Process)
 }
 
-// stopForGood has a process crash on a node whose clock is wrong. When its user starts and stops it later, that is what counts.
-func (w *World) stopForGood(n *Node, name string, by time.Duration) error {
+// stopAfterSkewedCrash crashes a process on a node whose clock is wrong. It checks that a later start and stop
+// by the user take precedence over the crash, despite its timestamp.
+func (w *World) stopAfterSkewedCrash(n *Node, name string, by time.Duration) error {
 	n.Jump(by)
 	stop := func() {
 		w.nodes[0].Ask(cluster.StopProcesses{Namespec: name})
@@ -82,28 +87,29 @@ func (w *World) stopForGood(n *Node, name string, by time.Duration) error {
 	w.Rest(w.quietTime / 4)
 	w.nodes[0].Ask(cluster.StartProcesses{Namespec: name})
 	w.Rest(w.quietTime / 4)
-	if w.nodes[0].shown(name).State != process.Running {
-		return w.CheckSettled() // no node can take it
+	if w.nodes[0].processView(name).State != process.Running {
+		// No node can run the process, so there is nothing more to test.
+		return w.CheckSettled()
 	}
 	stop()
-	if s := w.nodes[0].shown(name).State; s != process.Stopped {
+	if s := w.nodes[0].processView(name).State; s != process.Stopped {
 		return fmt.Errorf("%s was stopped and is %s", name, s)
 	}
 	return w.CheckSettled()
 }
 
-// master is the node that all follow.
+// master returns the node that the first node regards as the Master.
 func (w *World) master() *Node { return w.find(w.nodes[0].modes.Master) }
 
-// isUp reports whether a process runs somewhere.
+// isUp reports whether the named process is RUNNING on any live node.
 func (w *World) isUp(name string) bool {
-	return slices.ContainsFunc(w.up(), func(n *Node) bool {
+	return slices.ContainsFunc(w.liveNodes(), func(n *Node) bool {
 		return n.find(process.ParseNamespec(name)).info.State == process.Running
 	})
 }
 
-// shopRules returns rules that are made of one application.
-func shopRules(text string) func() *rules.Set {
+// lazyRules returns a function that parses the given XML rules on its first call and caches the result.
+func lazyRules(text string) func() *rules.Set {
 	return sync.OnceValue(func() *rules.Set {
 		set, problems := rules.Parse("shop.xml", []byte("<root>"+text+"</root>"))
 		if len(problems) > 0 {
@@ -114,24 +120,25 @@ func shopRules(text string) func() *rules.Set {
 }
 
 var (
-	// onDemand are rules with which no distribution starts anything: what is down stays down unless somebody owes its start.
-	onDemand = shopRules(`<application name="shop"><programs>
+	// onDemandRules make the initial distribution start nothing, so a stopped process only starts again if the
+	// cluster remembers a pending start for it.
+	onDemandRules = lazyRules(`<application name="shop"><programs>
 		<program name="db"><start_sequence>1</start_sequence><running_failure_strategy>RESTART_PROCESS</running_failure_strategy></program>
 		<program name="web"><start_sequence>2</start_sequence><running_failure_strategy>RESTART_APPLICATION</running_failure_strategy></program>
 	</programs></application>`)
-	// loadedFirst are rules with a program that is to run once before the others.
-	loadedFirst = shopRules(`<application name="shop"><start_sequence>1</start_sequence><programs>
+	// waitExitRules define a program that must run to completion before the next program starts.
+	waitExitRules = lazyRules(`<application name="shop"><start_sequence>1</start_sequence><programs>
 		<program name="load"><start_sequence>1</start_sequence><wait_exit>true</wait_exit></program>
 		<program name="db"><start_sequence>2</start_sequence></program>
 	</programs></application>`)
-	// gathered are rules with an application that runs on one node.
-	gathered = shopRules(`<application name="shop"><distribution>SINGLE_INSTANCE</distribution><programs>
+	// singleInstanceRules define an application whose processes must all run on the same node.
+	singleInstanceRules = lazyRules(`<application name="shop"><distribution>SINGLE_INSTANCE</distribution><programs>
 		<program name="db"><start_sequence>1</start_sequence><expected_loading>30</expected_loading></program>
 		<program name="web"><start_sequence>2</start_sequence><expected_loading>30</expected_loading></program>
 	</programs></application>`)
 )
 
-// useRules has nodes use other rules until they are restarted.
+// useRules makes the nodes use the given rules until they are restarted.
 func useRules(set *rules.Set, nodes ...*Node) {
 	for _, n := range nodes {
 		n.cfg.Rules = set
@@ -139,23 +146,24 @@ func useRules(set *rules.Set, nodes ...*Node) {
 	}
 }
 
-// restOn gives all nodes the rules onDemand, and has the process run on one of them.
-func (w *World) restOn(n *Node, name string) {
-	useRules(onDemand(), w.nodes...)
+// runOnlyOn gives all nodes the onDemandRules, and moves the named process to node n.
+func (w *World) runOnlyOn(n *Node, name string) {
+	useRules(onDemandRules(), w.nodes...)
 	n.Ask(cluster.StopProcesses{Namespec: name})
 	w.Rest(w.quietTime / 4)
 	n.StartLocal(name)
 	w.Rest(w.quietTime / 4)
 }
 
-// crashUnseen has a process crash when the Master is gone and nobody has noticed. It is up again when they have.
-func (w *World) crashUnseen(n *Node) error {
+// crashWithoutMaster crashes a process after the Master has died, but before the other nodes have noticed. It
+// checks that the cluster restarts the process later.
+func (w *World) crashWithoutMaster(n *Node) error {
 	const name = "shop:web"
 	m := w.master()
 	if m == n {
 		return nil
 	}
-	w.restOn(n, name)
+	w.runOnlyOn(n, name)
 	m.Kill()
 	w.Run(minLoss / 2)
 	n.Crash(name)
@@ -166,10 +174,11 @@ func (w *World) crashUnseen(n *Node) error {
 	return w.CheckSettled()
 }
 
-// amidRestart has a node tell of the stop of a process, but not yet of its new start. It reports whether the process could run there.
-func (w *World) amidRestart(n *Node, name string) bool {
-	w.restOn(n, name)
-	ch := n.configured(process.ParseNamespec(name))
+// beginRestart makes a node start to restart a process, and returns while the process is still stopping. It
+// returns false if the process could not run on that node.
+func (w *World) beginRestart(n *Node, name string) bool {
+	w.runOnlyOn(n, name)
+	ch := n.findConfigured(process.ParseNamespec(name))
 	if ch.info.State != process.Running {
 		return false
 	}
@@ -178,9 +187,9 @@ func (w *World) amidRestart(n *Node, name string) bool {
 	return true
 }
 
-// stopAmidRestart stops a process that its node is restarting. It must stay down.
-func (w *World) stopAmidRestart(n *Node, name string) error {
-	if !w.amidRestart(n, name) {
+// stopDuringRestart stops a process while its node is restarting it, and checks that the process stays down.
+func (w *World) stopDuringRestart(n *Node, name string) error {
+	if !w.beginRestart(n, name) {
 		return nil
 	}
 	w.nodes[0].Ask(cluster.StopProcesses{Namespec: name})
@@ -191,9 +200,10 @@ func (w *World) stopAmidRestart(n *Node, name string) error {
 	return w.CheckSettled()
 }
 
-// loseAmidRestart takes a node away that is restarting a process. The process must not stay down.
-func (w *World) loseAmidRestart(n *Node, name string, depart func(*Node)) error {
-	if len(w.nodes) == 1 || !w.amidRestart(n, name) {
+// loseDuringRestart removes a node while it is restarting a process, and checks that the process runs again on
+// another node.
+func (w *World) loseDuringRestart(n *Node, name string, depart func(*Node)) error {
+	if len(w.nodes) == 1 || !w.beginRestart(n, name) {
 		return nil
 	}
 	depart(n)
@@ -204,7 +214,7 @@ func (w *World) loseAmidRestart(n *Node, name string, depart func(*Node)) error 
 	return w.CheckSettled()
 }
 
-// departures are the ways in which a node goes.
+// departures lists the ways in which a node can leave the cluster.
 var departures = []struct {
 	name string
 	of   func(*Node)
@@ -214,17 +224,18 @@ var departures = []struct {
 	{name: "end", of: func(n *Node) { n.End(false) }},
 }
 
-// loseMasterAmid has the Master go while a process is moved or restarted, or another node that was asked to restart it on the Master. It is up again after
-// that.
-func (w *World) loseMasterAmid(n *Node, name string, drain bool, after time.Duration, depart func(*Node)) error {
+// loseMasterDuringMove removes the Master while it is moving or restarting a process that runs on n. If n is
+// the Master, another node gets the restart request and is removed instead. The process must run again
+// afterwards.
+func (w *World) loseMasterDuringMove(n *Node, name string, drain bool, after time.Duration, depart func(*Node)) error {
 	m := w.master()
 	if m == n {
 		if drain {
 			return nil
 		}
-		m = w.nodes[(n.rank+1)%len(w.nodes)]
+		m = w.nodes[(n.index+1)%len(w.nodes)]
 	}
-	w.restOn(n, name)
+	w.runOnlyOn(n, name)
 	if drain {
 		n.Take(cluster.Draining)
 	} else {
@@ -239,17 +250,19 @@ func (w *World) loseMasterAmid(n *Node, name string, drain bool, after time.Dura
 	return w.CheckSettled()
 }
 
-// loseMasterWhenDone loses the Master with all that it ran, when a wait_exit program has ended as expected. It does not run again.
-func (w *World) loseMasterWhenDone(back bool) error {
+// loseMasterAfterWaitExit kills the Master and its processes after a wait_exit program has exited as expected.
+// It checks that the program does not run again.
+func (w *World) loseMasterAfterWaitExit(returnsAtOnce bool) error {
 	const name = "shop:load"
-	useRules(loadedFirst(), w.nodes...)
+	useRules(waitExitRules(), w.nodes...)
 	m := w.master()
 	m.Ask(cluster.StopProcesses{Namespec: "shop:*"})
 	w.Rest(w.quietTime / 4)
 	m.Ask(cluster.StartApplication{Name: "shop"})
 	w.Rest(w.quietTime / 4)
-	if w.nodes[0].shown(name).Shown != process.Exited {
-		return w.CheckSettled() // no node can take it
+	if w.nodes[0].processView(name).Shown != process.Exited {
+		// No node can run the process, so there is nothing more to test.
+		return w.CheckSettled()
 	}
 	starts := func() (list []float64) {
 		for _, n := range w.nodes {
@@ -260,11 +273,11 @@ func (w *World) loseMasterWhenDone(back bool) error {
 	before := starts()
 	m.Kill()
 	w.Run(minLoss / 2)
-	if !back {
+	if !returnsAtOnce {
 		w.Rest(w.quietTime / 4)
 	}
 	m.Start()
-	useRules(loadedFirst(), m)
+	useRules(waitExitRules(), m)
 	w.Rest(w.quietTime / 2)
 	for i, at := range starts() {
 		if at != 0 && at != before[i] {
@@ -274,9 +287,10 @@ func (w *World) loseMasterWhenDone(back bool) error {
 	return w.CheckSettled()
 }
 
-// restartGathered restarts one program of an application that runs on one node. It stays together.
-func (w *World) restartGathered() error {
-	useRules(gathered(), w.nodes...)
+// restartSingleInstance restarts one program of a SINGLE_INSTANCE application, and checks that the
+// application's programs stay on the same node.
+func (w *World) restartSingleInstance() error {
+	useRules(singleInstanceRules(), w.nodes...)
 	m := w.master()
 	for _, r := range []cluster.Request{
 		cluster.StopProcesses{Namespec: "shop:*"},
@@ -286,7 +300,7 @@ func (w *World) restartGathered() error {
 		m.Ask(r)
 		w.Rest(w.quietTime / 4)
 	}
-	if db, web := m.shown("shop:db").Running, m.shown("shop:web").Running; !slices.Equal(db, web) {
+	if db, web := m.processView("shop:db").Running, m.processView("shop:web").Running; !slices.Equal(db, web) {
 		return fmt.Errorf("shop:db runs on %q and shop:web on %q", db, web)
 	}
 	return w.CheckSettled()

@@ -9,17 +9,19 @@ import (
 	"github.com/supvisors/supvisors/rules"
 )
 
-// TestLostEvents: what a core or a node has not heard of heals by itself.
+// TestLostEvents checks that the cluster recovers by itself after a core or its peers have missed process
+// events.
 func TestLostEvents(t *testing.T) {
 	for n := range uint64(*seeds) / 4 {
 		s := newSim(t, 2+int(n%3), *first+n)
 		p, rnd := s.plan(), rand.New(rand.NewPCG(s.Seed, 9))
 		nick, core := pick(rnd, p.cfg.Nodes...), rnd.IntN(2) == 0
 		name := pick(rnd, "shop:db", "shop:web", "loose:loose")
-		for _, cfg := range append(slices.Collect(maps.Values(p.cfg.Own)), &p.cfg.Core) { // a start that nobody hears of may make a conflict
+		// An unreported start may create a conflict, so every node needs an automatic conciliation strategy.
+		for _, cfg := range append(slices.Collect(maps.Values(p.cfg.Own)), &p.cfg.Core) {
 			cfg.Conciliation = rules.Senicide
 		}
-		p.last = act{do: func(w *World) error {
+		p.last = action{do: func(w *World) error {
 			return w.LoseEvents(w.Node(nick), name, core)
 		}}
 		if _, err := p.play(nil, true); err != nil {

@@ -8,7 +8,8 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster"
 )
 
-// TestRestLasts: where Rest has ended a story before its time, nothing more would have happened.
+// TestRestLasts checks that RunUntilIdle does not return too early: nothing may happen if the simulation
+// continues.
 func TestRestLasts(t *testing.T) {
 	for s := uint64(1); s <= 40; s++ {
 		sim := newSim(t, 5*int(s%2), s)
@@ -16,17 +17,17 @@ func TestRestLasts(t *testing.T) {
 			sim = Needs{Seed: s, Quiet: true}.Faulty()
 		}
 		p := sim.plan()
-		p.last = act{}
+		p.last = action{}
 		w, err := p.play(p.acts, true)
 		if err != nil {
 			t.Fatal(err)
 		}
 		var before [][]*cluster.ApplicationView
-		for _, n := range w.up() {
+		for _, n := range w.liveNodes() {
 			before = append(before, n.core.View().Applications)
 		}
 		w.Run(5 * time.Minute)
-		for i, n := range w.up() {
+		for i, n := range w.liveNodes() {
 			if !slices.Equal(before[i], n.core.View().Applications) {
 				t.Errorf("seed %d: %s went on after it was at rest", s, n.label)
 			}

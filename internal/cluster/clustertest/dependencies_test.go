@@ -6,7 +6,8 @@ import (
 	"testing"
 )
 
-// TestSimulationNeeds plays stories of programs that wait for each other. A failure tells how to play it again.
+// TestSimulationNeeds runs the Dependencies scenario with many seeds. A failure message shows how to replay the
+// seed.
 func TestSimulationNeeds(t *testing.T) {
 	t.Parallel()
 	for n := range uint64(*seeds) {
@@ -25,7 +26,7 @@ func TestSimulationNeeds(t *testing.T) {
 	}
 }
 
-// TestNeedsAgain plays stories that have failed once.
+// TestNeedsAgain replays seeds that once revealed a bug.
 func TestNeedsAgain(t *testing.T) {
 	for seed, what := range map[uint64]string{
 		5026:      "two Masters meet again after a cut, each amid a long distribution: they do not outbid each other's term until it is over",

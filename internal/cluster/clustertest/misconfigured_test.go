@@ -6,7 +6,8 @@ import (
 	"testing"
 )
 
-// TestSimulationOdd plays stories of clusters that are configured and wired in odd ways. A failure tells how to play it again.
+// TestSimulationOdd runs the Misconfigured scenario with many seeds. A failure message shows how to replay the
+// seed.
 func TestSimulationOdd(t *testing.T) {
 	t.Parallel()
 	for n := range uint64(*seeds) {
@@ -21,7 +22,8 @@ func TestSimulationOdd(t *testing.T) {
 	}
 }
 
-// TestOddAgain: the Master is no longer heard, and repairs a loss half a second before the last node notices that.
+// TestOddAgain replays a seed in which the Master's stream breaks, and the Master fails a process over half a
+// second before the last node notices the broken stream.
 func TestOddAgain(t *testing.T) {
 	if _, err := (Odd{Seed: 3055207, Rules: simRules(t), Quiet: true}).Run(); err != nil {
 		t.Error(err)

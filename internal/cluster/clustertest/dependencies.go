@@ -12,16 +12,18 @@ import (
 	"github.com/supvisors/supvisors/rules"
 )
 
-// Needs is a story of programs that take their time to be ready, hang, and wait for others that may run on other nodes, in a cluster whose rules
-// start them in any order. Little else happens, so more can be demanded: no start is given up that has time, none comes too early, and all that can
-// run does.
+// Dependencies is a scenario with programs that become ready slowly, hang, and depend on programs on other
+// nodes. The rules start the programs in a random order. Few other faults occur, so the checks are stricter: no
+// start is abandoned before its timeout, no program starts before its dependencies, and every program that can
+// run does run.
 type Needs struct {
 	Seed  uint64
 	Quiet bool
 }
 
-// needyPrograms draws the programs. store:broken is never ready in time, and ring:hen and ring:egg wait for each other.
-func needyPrograms(rnd *rand.Rand, nicks []string) []Program {
+// dependentPrograms returns programs with dependencies and random timings. store:broken never becomes ready in
+// time, and ring:hen and ring:egg depend on each other.
+func dependentPrograms(rnd *rand.Rand, nicks []string) []Program {
 	within := func(most int) time.Duration { return time.Duration(1+rnd.IntN(most)) * time.Second }
 	return []Program{
 		{Group: "store", Name: "db", StartSecs: 1, Ready: within(50), ReadyTimeout: time.Minute, StopTakes: within(5)},
@@ -42,8 +44,8 @@ func needyPrograms(rnd *rand.Rand, nicks []string) []Program {
 	}
 }
 
-// needyRules draws in which order the programs are started.
-func needyRules(rnd *rand.Rand, programs []Program) *rules.Set {
+// dependentRules returns rules that start the programs in a random order.
+func dependentRules(rnd *rand.Rand, programs []Program) *rules.Set {
 	var text strings.Builder
 	for i, p := range programs {
 		if i == 0 || p.Group != programs[i-1].Group {
@@ -57,35 +59,35 @@ func needyRules(rnd *rand.Rand, programs []Program) *rules.Set {
 			element("expected_loading", rnd.IntN(10)),
 			element("running_failure_strategy", rules.RunningFailureRestartProcess))
 	}
-	return shopRules(text.String() + "</programs></application>")()
+	return lazyRules(text.String() + "</programs></application>")()
 }
 
-// Faulty returns a story with such programs in which all happens that can.
+// Faulty returns a Sim that subjects the programs of this scenario to all kinds of faults.
 func (s Needs) Faulty() Sim {
 	rnd := rand.New(rand.NewPCG(s.Seed, 6))
-	programs := needyPrograms(rnd, []string{"n1", "n2", "n3", "n4"})
+	programs := dependentPrograms(rnd, []string{"n1", "n2", "n3", "n4"})
 	return Sim{
 		Nodes:    4,
 		Seed:     s.Seed,
 		Programs: programs,
-		Rules:    needyRules(rnd, programs),
+		Rules:    dependentRules(rnd, programs),
 		Length:   2 * time.Minute,
 		Quiet:    s.Quiet,
 	}
 }
 
-// hangs has programs hang amid a story.
-func (p *plan) hangs(rnd *rand.Rand) {
+// addHangs adds four events to the scenario in which a program hangs.
+func (p *plan) addHangs(rnd *rand.Rand) {
 	for range 4 {
 		nick := pick(rnd, p.cfg.Nodes...)
 		prog := p.cfg.Programs[rnd.IntN(len(p.cfg.Programs))]
 		name := prog.Group + ":" + prog.Name
 		p.acts = slices.Insert(p.acts, rnd.IntN(len(p.acts)),
-			on(nick, name+" hangs on", func(n *Node) { n.Hang(name) }))
+			nodeAction(nick, name+" hangs on", func(n *Node) { n.Hang(name) }))
 	}
 }
 
-// Run plays the story and returns the world, and what is wrong with it.
+// Run runs the scenario, and returns the final world and the first failed check.
 func (s Needs) Run() (*World, error) {
 	rnd := rand.New(rand.NewPCG(s.Seed, 5))
 	cfg := Config{
@@ -96,22 +98,23 @@ func (s Needs) Run() (*World, error) {
 	for i := range 3 + rnd.IntN(3) {
 		cfg.Nodes = append(cfg.Nodes, fmt.Sprintf("n%d", i+1))
 	}
-	cfg.Programs = needyPrograms(rnd, cfg.Nodes)
-	cfg.Core.Rules = needyRules(rnd, cfg.Programs)
+	cfg.Programs = dependentPrograms(rnd, cfg.Nodes)
+	cfg.Core.Rules = dependentRules(rnd, cfg.Programs)
 	w := New(cfg)
 	if s.Quiet {
 		w.Quiet()
 	}
-	w.calm = true
-	w.once = true
+	w.isCalm = true
+	w.forbidsDuplicates = true
 	for _, n := range w.nodes {
 		w.after(time.Duration(rnd.IntN(2000))*time.Millisecond, n.Start)
 	}
-	return w, w.needs(rnd)
+	return w, w.playDependencies(rnd)
 }
 
-func (w *World) needs(rnd *rand.Rand) error {
-	long := longQuietTime + time.Duration(len(w.nodes))*tryTime // for several starts, one after the other
+func (w *World) playDependencies(rnd *rand.Rand) error {
+	// Allow enough time for several consecutive start attempts.
+	long := longQuietTime + time.Duration(len(w.nodes))*tryTime
 	check := func(when string, want ...string) error {
 		w.Rest(long)
 		if err := w.CheckSettled(); err != nil {
@@ -122,10 +125,10 @@ func (w *World) needs(rnd *rand.Rand) error {
 			if slices.Contains(want, name) {
 				state = process.Starting
 			}
-			if up := w.running(name); len(up) != 1 ||
+			if up := w.nodesRunning(name); len(up) != 1 ||
 				w.Node(up[0]).find(process.ParseNamespec(name)).info.State != state {
 				return fmt.Errorf("%s: %s is to be %s and is %s, on %v", when, name, state,
-					w.nodes[0].shown(name).Shown, up)
+					w.nodes[0].processView(name).Shown, up)
 			}
 		}
 		return nil
@@ -133,16 +136,17 @@ func (w *World) needs(rnd *rand.Rand) error {
 	if err := check("at rest", "shop:report"); err != nil {
 		return err
 	}
-	at := w.running("store:db")[0]
+	at := w.nodesRunning("store:db")[0]
 	w.Node(at).Hang("store:db")
 	if err := check("after store:db was not alive", "shop:report"); err != nil {
 		return err
 	}
-	if on := w.running("store:db")[0]; on != at {
+	if on := w.nodesRunning("store:db")[0]; on != at {
 		return fmt.Errorf("store:db was restarted by %s and runs on %s", at, on)
 	}
 	w.cfg.Programs[1].Ready = time.Second
-	w.once = false // two nodes are asked, and neither has heard of the other one
+	// Two nodes may get the same request before they learn of each other's start, so a duplicate is acceptable.
+	w.forbidsDuplicates = false
 	for range 2 {
 		pick(rnd, w.nodes...).Ask(cluster.StartProcesses{
 			Strategy: pick(rnd, rules.LessLoaded, rules.Local),

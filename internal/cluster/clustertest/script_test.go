@@ -9,7 +9,7 @@ import (
 
 var update = flag.Bool("update", false, "rewrite the output of the stories")
 
-// TestStories plays the scripts of testdata and compares what comes of each command.
+// TestStories runs the scripts in testdata, and compares the output of each command with the recorded output.
 func TestStories(t *testing.T) {
 	files, err := filepath.Glob("testdata/*.txt")
 	if err != nil || len(files) == 0 {

@@ -1,0 +1,20 @@
+// Package clustertest simulates whole clusters in a single goroutine. It runs the real cluster cores against simulated
+// gossip, streams, commands, child processes and time. A seed determines every delay and every fault, so the same seed
+// always produces the same transcript. The [World] checks its invariants after each step, and [World.CheckSettled]
+// checks the further invariants of an idle cluster.
+//
+// Start reading in world.go and scenario.go. These files simulate the environment:
+//
+//   - world.go, time.go, routine.go and upgrade.go simulate nodes, the event queue, goroutines and daemon upgrades.
+//   - net.go, gossip.go, address.go, wiring.go and revoked.go simulate the network and the cluster membership.
+//   - children.go, waiting.go and groups.go simulate child processes, their dependencies and configuration updates.
+//   - check.go holds the general invariants.
+//
+// These files define scenarios:
+//
+//   - scenario.go defines [Sim], the general random scenario. random.go, conflicts.go, shutdown.go, recovery.go and
+//     lostevents.go contribute programs, faults and checks to it.
+//   - dependencies.go, desired.go, freeze.go, misconfigured.go and orders.go each define a specialized scenario.
+//   - rollouts.go and the other rollout*.go files test roll-outs together with the cluster core.
+//   - script.go, commands.go and show.go run the handwritten scripts in testdata.
+package clustertest
