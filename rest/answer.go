@@ -48,7 +48,10 @@ func (g *Gateway) failed(w http.ResponseWriter, name string, err error) {
 	}
 	if _, known := g.cfg.Table.Lookup(name); known && fault.Code == rpc.UnknownMethod {
 		w.Header().Set(headerFault, rpc.FaultName(fault.Code))
-		g.answer(w, http.StatusNotImplemented, failure{Message: "UNKNOWN_METHOD: the daemon has no " + name, Code: fault.Code})
+		g.answer(w, http.StatusNotImplemented, failure{
+			Message: "UNKNOWN_METHOD: the daemon has no " + name,
+			Code:    fault.Code,
+		})
 		return
 	}
 	g.fail(w, fault)
@@ -103,7 +106,8 @@ func (g *Gateway) document(status int, value any) (int, []byte) {
 	data, err := rpc.AppendJSON(nil, value)
 	if err != nil {
 		g.cfg.Log.Error("value has no json form", "error", err)
-		status, data = http.StatusInternalServerError, []byte(`{"message": "the value has no JSON form", "code": 30}`)
+		status = http.StatusInternalServerError
+		data = []byte(`{"message": "the value has no JSON form", "code": 30}`)
 	}
 	return status, append(data, '\n')
 }

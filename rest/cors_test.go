@@ -11,7 +11,8 @@ import (
 // Browsers are told what the pages of one other site may do, before they have logged in too. Those of all others get no such answer.
 func TestCORS(t *testing.T) {
 	const ops = "https://ops.example.com"
-	site := doortest.Serve(t, rest.CORS([]string{ops}, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { rest.Unauthorized(w) })))
+	site := doortest.Serve(t, rest.CORS([]string{ops},
+		http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { rest.Unauthorized(w) })))
 	for _, tt := range []struct {
 		verb, origin, method, headers string // of the request
 		status                        int
@@ -26,7 +27,11 @@ func TestCORS(t *testing.T) {
 		{"GET", "", "", "", 401, "", "", ""},
 	} {
 		var headers []string
-		for name, value := range map[string]string{"Origin": tt.origin, "Access-Control-Request-Method": tt.method, "Access-Control-Request-Headers": tt.headers} {
+		for name, value := range map[string]string{
+			"Origin":                         tt.origin,
+			"Access-Control-Request-Method":  tt.method,
+			"Access-Control-Request-Headers": tt.headers,
+		} {
 			if value != "" {
 				headers = append(headers, name, value)
 			}
@@ -37,8 +42,10 @@ func TestCORS(t *testing.T) {
 			with = "true"
 		}
 		h := got.Header
-		if got.StatusCode != tt.status || h.Get("Access-Control-Allow-Origin") != tt.allowed || h.Get("Access-Control-Allow-Credentials") != with ||
-			h.Get("Access-Control-Allow-Methods") != tt.methods || h.Get("Access-Control-Allow-Headers") != tt.with || h.Get("Vary") == "" {
+		if got.StatusCode != tt.status || h.Get("Access-Control-Allow-Origin") != tt.allowed ||
+			h.Get("Access-Control-Allow-Credentials") != with ||
+			h.Get("Access-Control-Allow-Methods") != tt.methods || h.Get("Access-Control-Allow-Headers") != tt.with ||
+			h.Get("Vary") == "" {
 			t.Errorf("%s by %q for %s: %s %s", tt.verb, tt.origin, tt.method, got.Status, h)
 		}
 	}

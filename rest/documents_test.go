@@ -42,7 +42,8 @@ func TestOpenAPI(t *testing.T) {
 	if start == nil || start.OperationID != "post_supvisors_start_process" || len(start.Parameters) != 4 {
 		t.Fatalf("start_process: %+v", start)
 	}
-	if p := start.Parameters.GetByInAndName("path", "strategy"); p == nil || len(p.Schema.Value.Enum) != 6 || !p.Required {
+	if p := start.Parameters.GetByInAndName("path", "strategy"); p == nil || len(p.Schema.Value.Enum) != 6 ||
+		!p.Required {
 		t.Errorf("strategy: %+v", p)
 	}
 	if p := start.Parameters.GetByInAndName("query", "wait"); p == nil || p.Schema.Value.Default != true || p.Required {
@@ -131,7 +132,8 @@ func TestDocumentsAreComplete(t *testing.T) {
 func TestSwaggerUI(t *testing.T) {
 	s := newSite(t, nil)
 	page := s.do("GET", "/swagger/", "")
-	if page.StatusCode != 200 || !strings.Contains(page.Header.Get("Content-Type"), "text/html") || !strings.Contains(page.Text, "../openapi.json") {
+	if page.StatusCode != 200 || !strings.Contains(page.Header.Get("Content-Type"), "text/html") ||
+		!strings.Contains(page.Text, "../openapi.json") {
 		t.Fatalf("%s %s", page.Status, page.Text)
 	}
 	for part := range strings.SplitSeq(page.Text, `"`) {
@@ -142,7 +144,9 @@ func TestSwaggerUI(t *testing.T) {
 			name, relative := strings.CutPrefix(part, "./")
 			for _, accepted := range []string{"gzip", "gzip;q=0"} {
 				got := s.do("GET", "/swagger/"+name, "", "Accept-Encoding", accepted)
-				if !relative || got.StatusCode != 200 || (got.Header.Get("Content-Encoding") == "gzip") != (accepted == "gzip") || got.Header.Get("Vary") != "Accept-Encoding" {
+				if !relative || got.StatusCode != 200 ||
+					(got.Header.Get("Content-Encoding") == "gzip") != (accepted == "gzip") ||
+					got.Header.Get("Vary") != "Accept-Encoding" {
 					t.Errorf("%s, %s: %s %s", part, accepted, got.Status, got.Header)
 				}
 			}

@@ -90,8 +90,13 @@ type facts struct {
 // NewStream returns a stream without events.
 func NewStream() *Stream {
 	now := time.Now()
-	s := &Stream{epoch: strconv.FormatInt(now.UnixNano(), 36), began: now, wanted: map[string]*demand{}, changed: make(chan struct{}, 1),
-		more: make(chan struct{})}
+	s := &Stream{
+		epoch:   strconv.FormatInt(now.UnixNano(), 36),
+		began:   now,
+		wanted:  map[string]*demand{},
+		changed: make(chan struct{}, 1),
+		more:    make(chan struct{}),
+	}
 	for _, header := range headers {
 		s.wanted[header] = &demand{}
 	}
@@ -219,7 +224,8 @@ func (s *Stream) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	out.rc.SetReadDeadline(time.Time{})
 	next, known := s.position(cmp.Or(r.Header.Get("Last-Event-ID"), r.URL.Query().Get("last_event_id")), types)
 	// The id is for a client that is cut off before there is an event.
-	if r.Method == http.MethodHead || out.flush(fmt.Appendf(nil, "retry: %d\nid: %s-%d\n\n", retry, s.epoch, next)) != nil {
+	if r.Method == http.MethodHead || out.flush(fmt.Appendf(nil, "retry: %d\nid: %s-%d\n\n", retry, s.epoch,
+		next)) != nil {
 		return
 	}
 	if !known && out.flush([]byte("event: reset\ndata: {}\n\n")) != nil {
@@ -308,7 +314,8 @@ func newFilter(q url.Values) (*filter, error) {
 	for _, word := range list("type") {
 		others, isWord := words[word]
 		if !isWord && !slices.Contains(headers, word) {
-			return nil, fmt.Errorf("INCORRECT_PARAMETERS: type: %s is none of %s, state, statistics, all", word, strings.Join(headers, ", "))
+			return nil, fmt.Errorf("INCORRECT_PARAMETERS: type: %s is none of %s, state, statistics, all", word,
+				strings.Join(headers, ", "))
 		}
 		f.types = append(append(f.types, word), others...)
 	}
@@ -327,14 +334,20 @@ func (f *filter) takes(e *event) bool {
 	}
 	e.parse.Do(func() { _ = json.Unmarshal(e.body, &e.facts) }) // what cannot be read has no facts
 	is := &e.facts
-	application, process, named := cmp.Or(is.Application, is.Group), cmp.Or(is.Process, is.Name), is.Namespec
+	application := cmp.Or(is.Application, is.Group)
+	process := cmp.Or(is.Process, is.Name)
+	named := is.Namespec
 	if group, name, ok := strings.Cut(is.Namespec, ":"); ok {
-		application, process = group, name
+		application = group
+		process = name
 	} else if named != "" {
-		application, process = named, named
+		application = named
+		process = named
 	}
 	fits := func(wanted []string, values ...string) bool {
-		return wanted == nil || slices.ContainsFunc(values, func(v string) bool { return v != "" && slices.Contains(wanted, v) })
+		return wanted == nil || slices.ContainsFunc(values, func(v string) bool {
+			return v != "" && slices.Contains(wanted, v)
+		})
 	}
 	return fits(f.applications, application) && fits(f.processes, process, application+":"+process) &&
 		fits(f.identifiers, append(is.Identifiers, is.Identifier, is.Nick)...)
@@ -344,14 +357,24 @@ func (f *filter) takes(e *event) bool {
 func (s *Stream) describe() rpc.Map {
 	var parameters []any
 	for _, p := range []struct{ name, doc, example string }{
-		{"type", "kinds of events: " + strings.Join(headers, ", ") + ", state, statistics or all; several with commas", "process"},
-		{"application", "names of applications", "shop"}, {"process", "names or namespecs of processes", "shop:cart"},
-		{"identifier", "identifiers or nicks of instances", "node_a"},
+		{
+			name: "type",
+			doc: "kinds of events: " + strings.Join(headers, ", ") +
+				", state, statistics or all; several with commas",
+			example: "process",
+		},
+		{name: "application", doc: "names of applications", example: "shop"},
+		{name: "process", doc: "names or namespecs of processes", example: "shop:cart"},
+		{name: "identifier", doc: "identifiers or nicks of instances", example: "node_a"},
 	} {
-		parameters = append(parameters, object("name", p.name, "in", "query", "description", p.doc, "schema", object("type", "string"), "example", p.example))
+		parameters = append(parameters, object("name", p.name, "in", "query", "description", p.doc, "schema",
+			object("type", "string"), "example", p.example))
 	}
-	return object("tags", []any{"supvisors"}, "operationId", "get_events", "summary", "Follow what happens, as server-sent events.",
-		"parameters", append(parameters, object("name", "Last-Event-ID", "in", "header", "description", "id of the last event that was seen",
+	return object("tags", []any{"supvisors"}, "operationId", "get_events", "summary",
+		"Follow what happens, as server-sent events.",
+		"parameters", append(parameters, object("name", "Last-Event-ID", "in", "header", "description",
+			"id of the last event that was seen",
 			"schema", object("type", "string"))),
-		"responses", object("200", object("description", "the events", "content", object("text/event-stream", object("schema", object("type", "string"))))))
+		"responses", object("200", object("description", "the events", "content",
+			object("text/event-stream", object("schema", object("type", "string"))))))
 }

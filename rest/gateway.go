@@ -70,7 +70,8 @@ func (g *Gateway) newRouter() (http.Handler, error) {
 	router := mux.NewRouter().UseEncodedPath().SkipClean(true)
 	router.NotFoundHandler = http.HandlerFunc(g.notFound)
 	for _, r := range g.routes {
-		router.Path(r.path).Handler(g.only(r.verb, func(w http.ResponseWriter, req *http.Request) { g.call(w, req, r) }))
+		router.Path(r.path).Handler(g.only(r.verb,
+			func(w http.ResponseWriter, req *http.Request) { g.call(w, req, r) }))
 	}
 	router.Path("/rpc/{method}").Handler(g.only(http.MethodPost, g.raw))
 	if g.cfg.Events != nil {
@@ -81,7 +82,8 @@ func (g *Gateway) newRouter() (http.Handler, error) {
 
 // Roots returns the first segments of all paths of the gateway.
 func Roots() []string {
-	return []string{"system", "supervisor", "supvisors", "ops", "rpc", "events", "openapi.json", "swagger.json", "swagger"}
+	return []string{"system", "supervisor", "supvisors", "ops", "rpc", "events", "openapi.json", "swagger.json",
+		"swagger"}
 }
 
 // Owns reports whether a path is one of the gateway.
@@ -150,7 +152,9 @@ func (g *Gateway) call(w http.ResponseWriter, req *http.Request, r *route) {
 
 // judge makes a call with the parameters that a request has. When something is wrong with them, read has answered that. A client that may not make the call is told
 // so, whatever else is wrong.
-func (g *Gateway) judge(w http.ResponseWriter, req *http.Request, name string, read func(http.ResponseWriter) (params []any, ok bool)) {
+func (g *Gateway) judge(
+	w http.ResponseWriter, req *http.Request, name string, read func(http.ResponseWriter) (params []any, ok bool),
+) {
 	row, known := g.cfg.Table.Lookup(name)
 	refused := known && rpc.Permit(req.Context(), row.Access) != nil
 	answer := w
@@ -199,11 +203,15 @@ func (g *Gateway) params(w http.ResponseWriter, req *http.Request, r *route) (pa
 				value, err = fromPath(p, text)
 			}
 			if err != nil {
-				g.answer(w, http.StatusNotFound, failure{Message: s.name + ": " + err.Error(), Code: rpc.IncorrectParameters})
+				g.answer(w, http.StatusNotFound, failure{
+					Message: s.name + ": " + err.Error(),
+					Code:    rpc.IncorrectParameters,
+				})
 				return nil, false
 			}
 		case inField:
-			if value, err = in.field(p); err != nil {
+			value, err = in.field(p)
+			if err != nil {
 				g.answer(w, http.StatusBadRequest, rpc.Map{
 					{Name: "errors", Value: rpc.Map{{Name: p.Name, Value: p.Doc + " " + err.Error()}}},
 					{Name: "message", Value: "Input payload validation failed"}})

@@ -66,7 +66,11 @@ func TestServerEnds(t *testing.T) {
 	for _, c := range []struct {
 		err, cause error
 		status     int // 0 for none
-	}{{nil, errors.New("it ends"), 200}, {context.Canceled, errors.New("it ends"), 0}, {context.Canceled, rpc.ErrTryAgain, 503}} {
+	}{
+		{nil, errors.New("it ends"), 200},
+		{context.Canceled, errors.New("it ends"), 0},
+		{context.Canceled, rpc.ErrTryAgain, 503},
+	} {
 		table, err := service.Remote(func(context.Context, string, rpc.Args) (any, error) { return true, c.err })
 		if err != nil {
 			t.Fatal(err)
@@ -216,21 +220,25 @@ func TestRoutes(t *testing.T) {
 			}
 			continue
 		}
-		if !slices.Equal(s.calls, []string{want}) || got.StatusCode != 200 || got.Text != "true\n" || got.Header.Get("Content-Type") != "application/json" {
+		if !slices.Equal(s.calls, []string{want}) || got.StatusCode != 200 || got.Text != "true\n" ||
+			got.Header.Get("Content-Type") != "application/json" {
 			t.Errorf("%s: %s %q, calls %q, wanted %s", target, got.Status, got.Text, s.calls, want)
 		}
 		other := map[string]string{"GET": "POST", "POST": "GET"}[verb]
 		wrong := s.do(other, path, "")
-		if wrong.StatusCode != 405 || !strings.Contains(wrong.Header.Get("Allow"), verb) || wrong.Text != `{"message": "The method is not allowed for the requested URL."}`+"\n" {
+		if wrong.StatusCode != 405 || !strings.Contains(wrong.Header.Get("Allow"), verb) ||
+			wrong.Text != `{"message": "The method is not allowed for the requested URL."}`+"\n" {
 			t.Errorf("%s %s: %s %q", other, path, wrong.Status, wrong.Text)
 		}
 		if head := s.do("HEAD", path, ""); (head.StatusCode == 200) != (verb == "GET") || head.Text != "" {
 			t.Errorf("HEAD %s: %s", path, head.Status)
 		}
-		if options := s.do("OPTIONS", path, ""); options.StatusCode != 200 || options.Text != "" || options.Header.Get("Allow") != wrong.Header.Get("Allow") {
+		if options := s.do("OPTIONS", path, ""); options.StatusCode != 200 || options.Text != "" ||
+			options.Header.Get("Allow") != wrong.Header.Get("Allow") {
 			t.Errorf("OPTIONS %s: %s %q", path, options.Status, options.Header)
 		}
-		if short := s.do(verb, path[:strings.LastIndex(path, "/")], ""); strings.Count(path, "/") > 2 && !strings.Contains(path, "/send") && short.StatusCode != 404 && !strings.Contains(path, "end_sync") {
+		if short := s.do(verb, path[:strings.LastIndex(path, "/")], ""); strings.Count(path, "/") > 2 &&
+			!strings.Contains(path, "/send") && short.StatusCode != 404 && !strings.Contains(path, "end_sync") {
 			t.Errorf("%s without its end: %s", target, short.Status)
 		}
 	}
@@ -244,8 +252,10 @@ func TestBodies(t *testing.T) {
 	s := newSite(t, nil)
 	const jsonType, form = "application/json", "application/x-www-form-urlencoded"
 	for _, tt := range []struct{ path, kind, body, want string }{
-		{"/supvisors/start_args/p?wait=true&extra_args=q", jsonType, `{"wait": false, "extra_args": "b"}`, `supvisors.start_args["p", "b", false]`},
-		{"/supvisors/start_args/p", jsonType + "; charset=utf-8", `{"wait": "off"}`, "400 Invalid literal for boolean(): off"},
+		{"/supvisors/start_args/p?wait=true&extra_args=q", jsonType, `{"wait": false, "extra_args": "b"}`,
+			`supvisors.start_args["p", "b", false]`},
+		{"/supvisors/start_args/p", jsonType + "; charset=utf-8", `{"wait": "off"}`,
+			"400 Invalid literal for boolean(): off"},
 		{"/supvisors/start_args/p", jsonType, `{"wait": "0"}`, `supvisors.start_args["p", "", false]`},
 		{"/supvisors/start_args/p", jsonType, `{"wait": 1}`, `supvisors.start_args["p", "", true]`},
 		{"/supvisors/start_args/p", jsonType, `{"extra_args": ["x"]}`, "400 is not a string"},
@@ -253,7 +263,8 @@ func TestBodies(t *testing.T) {
 		{"/supvisors/start_args/p", "text/plain", `{"wait": false}`, `supvisors.start_args["p", "", true]`},
 		{"/supvisors/start_args/p", form, `extra_args=a+b&wait=`, `supvisors.start_args["p", "a b", false]`},
 		{"/supvisors/start_args/p?extra_args=%zz", "", "", "400 the query cannot be read"},
-		{"/supervisor/sendProcessStdin/p", "text/plain", "two\nlines/", `supervisor.sendProcessStdin["p", "two\nlines/"]`},
+		{"/supervisor/sendProcessStdin/p", "text/plain", "two\nlines/",
+			`supervisor.sendProcessStdin["p", "two\nlines/"]`},
 		{"/supervisor/sendRemoteCommEvent/t", "", "", `supervisor.sendRemoteCommEvent["t", ""]`},
 		{"/system/multicall", jsonType, `[{"methodName": "m", "params": [1, 2.5, "x", true, [], {"b": 1, "a": 2}]}]`,
 			`system.multicall[[{"methodName": "m", "params": [1, 2.5, "x", true, [], {"b": 1, "a": 2}]}]]`},
@@ -283,7 +294,8 @@ func TestBodies(t *testing.T) {
 			if !slices.Equal(s.calls, []string{tt.want}) || got.StatusCode != 200 {
 				t.Errorf("%s %.40s: %s %q, calls %q", tt.path, tt.body, got.Status, got.Text, s.calls)
 			}
-		} else if !failed || fmt.Sprint(got.StatusCode) != status || !strings.Contains(got.Text, part) || s.calls != nil {
+		} else if !failed || fmt.Sprint(got.StatusCode) != status || !strings.Contains(got.Text, part) ||
+			s.calls != nil {
 			t.Errorf("%s %.40s: %s %q, calls %q; wanted %s", tt.path, tt.body, got.Status, got.Text, s.calls, tt.want)
 		}
 	}
@@ -310,24 +322,31 @@ func TestBadInput(t *testing.T) {
 		{"GET", "/", 404, "there is no /", nil, nil},
 		{"POST", "/supvisors/start_process/config/p", 404, "strategy: config is none of " + strategies, 2., nil},
 		{"POST", "/supvisors/start_process/0/p", 404, "strategy: 0 is none of " + strategies, 2., nil},
-		{"POST", "/supvisors/conciliate/CONFIG", 404, "strategy: CONFIG is none of SENICIDE, INFANTICIDE, USER, STOP, RESTART, RUNNING_FAILURE", 2., nil},
-		{"POST", "/supvisors/change_log_level/DEBUG", 404, "log_level: DEBUG is none of critical, error, warn, info, debug, trace, blather", 2., nil},
+		{"POST", "/supvisors/conciliate/CONFIG", 404,
+			"strategy: CONFIG is none of SENICIDE, INFANTICIDE, USER, STOP, RESTART, RUNNING_FAILURE", 2., nil},
+		{"POST", "/supvisors/change_log_level/DEBUG", 404,
+			"log_level: DEBUG is none of critical, error, warn, info, debug, trace, blather", 2., nil},
 		{"GET", "/supervisor/readLog/x/0", 404, "offset: x is not an integer", 2., nil},
 		{"GET", "/supervisor/readLog/+1/0", 404, "offset: +1 is not an integer", 2., nil},
 		{"GET", "/supervisor/readLog/1.5/0", 404, "offset: 1.5 is not an integer", 2., nil},
-		{"GET", "/supervisor/readLog/99999999999999999999/0", 404, "offset: 99999999999999999999 is not an integer", 2., nil},
+		{"GET", "/supervisor/readLog/99999999999999999999/0", 404, "offset: 99999999999999999999 is not an integer", 2.,
+			nil},
 		{"POST", "/supvisors/update_numprocs/conv/many", 404, "numprocs: many is not an integer", 2., nil},
 		{"POST", "/supvisors/update_collecting_period/nan", 404, "period: nan is not a number", 2., nil},
 		{"POST", "/supvisors/update_collecting_period/1e3", 404, "period: 1e3 is not a number", 2., nil},
 		{"PUT", "/supervisor/clearLog", 405, "The method is not allowed for the requested URL.", nil, nil},
-		{"POST", "/supervisor/stopAllProcesses", 403, "a page of another site must not do this", nil, []string{"Sec-Fetch-Site", "cross-site"}},
-		{"POST", "/supervisor/stopAllProcesses", 403, "a page of another site must not do this", nil, []string{"Origin", "http://evil.example"}},
-		{"POST", "/supervisor/stopAllProcesses", 403, "a page of another site must not do this", nil, []string{"Origin", "null"}},
+		{"POST", "/supervisor/stopAllProcesses", 403, "a page of another site must not do this", nil,
+			[]string{"Sec-Fetch-Site", "cross-site"}},
+		{"POST", "/supervisor/stopAllProcesses", 403, "a page of another site must not do this", nil,
+			[]string{"Origin", "http://evil.example"}},
+		{"POST", "/supervisor/stopAllProcesses", 403, "a page of another site must not do this", nil,
+			[]string{"Origin", "null"}},
 	} {
 		s.calls = nil
 		got := s.do(tt.verb, tt.path, "", tt.headers...)
 		var body map[string]any
-		if err := json.Unmarshal([]byte(got.Text), &body); err != nil || got.StatusCode != tt.status || body["message"] != tt.message || body["code"] != tt.code || s.calls != nil {
+		if err := json.Unmarshal([]byte(got.Text), &body); err != nil || got.StatusCode != tt.status ||
+			body["message"] != tt.message || body["code"] != tt.code || s.calls != nil {
 			t.Errorf("%s %s: %s %s %v", tt.verb, tt.path, got.Status, got.Text, s.calls)
 		}
 		if got.Header.Get("Content-Type") != "application/json" {
@@ -338,7 +357,8 @@ func TestBadInput(t *testing.T) {
 	if want := `{"errors": {"wait": "whether to answer when all is done Invalid literal for boolean(): maybe"}, "message": "Input payload validation failed"}` + "\n"; bad.StatusCode != 400 || bad.Text != want {
 		t.Errorf("%s %s", bad.Status, bad.Text)
 	}
-	for _, path := range []string{"/supervisor/getProcessInfo/%", "/supervisor/getProcessInfo/%zz", "/supervisor/getProcessInfo/%2"} {
+	for _, path := range []string{"/supervisor/getProcessInfo/%", "/supervisor/getProcessInfo/%zz",
+		"/supervisor/getProcessInfo/%2"} {
 		if got := s.do("GET", path, ""); got.StatusCode != 400 || s.calls != nil { // net/http itself refuses these
 			t.Errorf("%s: %s %v", path, got.Status, s.calls)
 		}
@@ -360,25 +380,39 @@ func TestTrustedOrigin(t *testing.T) {
 func TestFaults(t *testing.T) {
 	plain, rich := newSite(t, nil), newSite(t, func(c *rest.Config) { c.Rich = true })
 	for code, status := range map[int]int{
-		rpc.BadName: 404, rpc.AlreadyStarted: 409, rpc.AlreadyAdded: 409, rpc.NotRunning: 409, rpc.StillRunning: 409, rpc.Disabled: 409,
-		rpc.NotManaged: 409, rpc.NotApplicable: 409, rpc.BadSupvisorsState: 503, rpc.ShutdownState: 503, rpc.NotInstalled: 501,
-		rpc.Failed: 400, rpc.IncorrectParameters: 400, rpc.SpawnError: 400,
+		rpc.BadName:             404,
+		rpc.AlreadyStarted:      409,
+		rpc.AlreadyAdded:        409,
+		rpc.NotRunning:          409,
+		rpc.StillRunning:        409,
+		rpc.Disabled:            409,
+		rpc.NotManaged:          409,
+		rpc.NotApplicable:       409,
+		rpc.BadSupvisorsState:   503,
+		rpc.ShutdownState:       503,
+		rpc.NotInstalled:        501,
+		rpc.Failed:              400,
+		rpc.IncorrectParameters: 400,
+		rpc.SpawnError:          400,
 	} {
 		for s, want := range map[*site]int{plain: 400, rich: status} {
 			s.err = fmt.Errorf("wrapped: %w", rpc.NewFault(code, "<x>"))
 			got := s.do("GET", "/supervisor/getState", "")
 			text := fmt.Sprintf(`{"message": "%s: <x>", "code": %d}`+"\n", rpc.FaultName(code), code)
-			if got.StatusCode != want || got.Text != text || got.Header.Get("X-Supvisors-Fault") != rpc.FaultName(code) {
+			if got.StatusCode != want || got.Text != text ||
+				got.Header.Get("X-Supvisors-Fault") != rpc.FaultName(code) {
 				t.Errorf("%d: %s %s", code, got.Status, got.Text)
 			}
 		}
 	}
 	plain.err = errors.New("connection refused")
-	if got := plain.do("GET", "/supervisor/getState", ""); got.StatusCode != 500 || got.Text != `{"message": "connection refused", "code": 30}`+"\n" {
+	if got := plain.do("GET", "/supervisor/getState", ""); got.StatusCode != 500 ||
+		got.Text != `{"message": "connection refused", "code": 30}`+"\n" {
 		t.Errorf("%s %s", got.Status, got.Text)
 	}
 	plain.err = rpc.NewFault(rpc.UnknownMethod)
-	if got := plain.do("GET", "/supervisor/getState", ""); got.StatusCode != 501 || !strings.Contains(got.Text, "supervisor.getState") {
+	if got := plain.do("GET", "/supervisor/getState", ""); got.StatusCode != 501 ||
+		!strings.Contains(got.Text, "supervisor.getState") {
 		t.Errorf("%s %s", got.Status, got.Text)
 	}
 }
@@ -386,8 +420,13 @@ func TestFaults(t *testing.T) {
 // Values are written as they are.
 func TestValues(t *testing.T) {
 	s := newSite(t, nil)
-	s.value = rpc.Map{{Name: "text", Value: "<a>&\x00\xff"}, {Name: "float", Value: 5.0}, {Name: "list", Value: []string{}}}
-	if got := s.do("GET", "/supervisor/getState", ""); got.Text != `{"text": "<a>&\u0000`+"\ufffd"+`", "float": 5.0, "list": []}`+"\n" {
+	s.value = rpc.Map{
+		{Name: "text", Value: "<a>&\x00\xff"},
+		{Name: "float", Value: 5.0},
+		{Name: "list", Value: []string{}},
+	}
+	if got := s.do("GET", "/supervisor/getState", ""); got.Text != `{"text": "<a>&\u0000`+"\ufffd"+
+		`", "float": 5.0, "list": []}`+"\n" {
 		t.Error(got.Text)
 	}
 	s.value = func() {}
@@ -408,7 +447,11 @@ func TestSlowClients(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	g, err := rest.New(rest.Config{Table: table, BodyTimeout: 50 * time.Millisecond, Log: slog.New(slog.DiscardHandler)})
+	g, err := rest.New(rest.Config{
+		Table:       table,
+		BodyTimeout: 50 * time.Millisecond,
+		Log:         slog.New(slog.DiscardHandler),
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -416,7 +459,8 @@ func TestSlowClients(t *testing.T) {
 	const head = "POST /supvisors/start_args/p HTTP/1.1\r\nHost: h\r\n"
 	slow := doortest.Dial(t, url, head+"Content-Length: 10\r\n\r\n{")
 	reply, err := io.ReadAll(slow)
-	if err != nil || !strings.HasPrefix(string(reply), "HTTP/1.1 408") || !strings.Contains(string(reply), `{"message": "Request Timeout"}`) {
+	if err != nil || !strings.HasPrefix(string(reply), "HTTP/1.1 408") ||
+		!strings.Contains(string(reply), `{"message": "Request Timeout"}`) {
 		t.Errorf("%s, %v", reply, err)
 	}
 	leaver := doortest.Dial(t, url, head+"Content-Length: 0\r\n\r\n")
@@ -441,7 +485,8 @@ func FuzzRequest(f *testing.F) {
 	f.Add(true, "/supvisors/start_args/p", "application/x-www-form-urlencoded", `wait=on&extra_args=%41`)
 	f.Add(true, "/system/multicall", "application/json", `[{"methodName": "m", "params": [1, 2.5, [], {"b": 1e400}]}]`)
 	f.Add(true, "/rpc/supervisor.readLog", "x/y+json", `[0, -10]`)
-	table, err := service.Remote(func(_ context.Context, method string, args rpc.Args) (any, error) { return []any(args), nil })
+	table, err := service.Remote(
+		func(_ context.Context, method string, args rpc.Args) (any, error) { return []any(args), nil })
 	if err != nil {
 		f.Fatal(err)
 	}
@@ -451,7 +496,8 @@ func FuzzRequest(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, post bool, target, media, body string) {
 		u, err := url.ParseRequestURI(target)
-		if err != nil || !strings.HasPrefix(target, "/") || strings.HasPrefix(u.Path, "/rest") || strings.HasPrefix(u.Path, "/swagger") {
+		if err != nil || !strings.HasPrefix(target, "/") || strings.HasPrefix(u.Path, "/rest") ||
+			strings.HasPrefix(u.Path, "/swagger") {
 			t.Skip("no path of a method")
 		}
 		r := httptest.NewRequest("GET", "/", strings.NewReader(body))

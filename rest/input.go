@@ -53,7 +53,8 @@ func (in *input) field(p *rpc.Param) (any, error) {
 func (g *Gateway) readInput(w http.ResponseWriter, r *http.Request, kind bodyKind) (in *input, ok bool) {
 	in = &input{}
 	var err error
-	if in.query, err = url.ParseQuery(r.URL.RawQuery); err != nil {
+	in.query, err = url.ParseQuery(r.URL.RawQuery)
+	if err != nil {
 		g.refuse(w, http.StatusBadRequest, "the query cannot be read: "+err.Error())
 		return nil, false
 	}
@@ -71,8 +72,12 @@ func (g *Gateway) readInput(w http.ResponseWriter, r *http.Request, kind bodyKin
 	case kind == textBody:
 		in.whole = string(data)
 	case kind == jsonBody:
-		if in.whole, err = rpc.ParseJSON(data); err != nil {
-			g.answer(w, http.StatusBadRequest, failure{Message: "INCORRECT_PARAMETERS: the body is not JSON: " + err.Error(), Code: rpc.IncorrectParameters})
+		in.whole, err = rpc.ParseJSON(data)
+		if err != nil {
+			g.answer(w, http.StatusBadRequest, failure{
+				Message: "INCORRECT_PARAMETERS: the body is not JSON: " + err.Error(),
+				Code:    rpc.IncorrectParameters,
+			})
 			return nil, false
 		}
 	case isJSON:

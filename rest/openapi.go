@@ -34,7 +34,8 @@ func (g *Gateway) documents(router *mux.Router) error {
 			return err
 		}
 		data = append(data, '\n')
-		router.Path(path).Handler(g.only(http.MethodGet, func(w http.ResponseWriter, _ *http.Request) { send(w, http.StatusOK, data) }))
+		router.Path(path).Handler(g.only(http.MethodGet,
+			func(w http.ResponseWriter, _ *http.Request) { send(w, http.StatusOK, data) }))
 	}
 	router.Path("/swagger").Handler(g.only(http.MethodGet, func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Location", "swagger/")
@@ -55,7 +56,8 @@ func (g *Gateway) openAPI() rpc.Map {
 		}
 		var parameters []any
 		for _, p := range r.documented() {
-			parameters = append(parameters, object("name", p.name, "in", p.where, "required", p.where == "path", "description", p.Doc,
+			parameters = append(parameters, object("name", p.name, "in", p.where, "required", p.where == "path",
+				"description", p.Doc,
 				"schema", parameter(p.Param), "example", example(p.Param, p.name)))
 		}
 		operation := r.head()
@@ -63,30 +65,43 @@ func (g *Gateway) openAPI() rpc.Map {
 			operation = append(operation, rpc.Member{Name: "parameters", Value: parameters})
 		}
 		if r.body == jsonBody {
-			operation = append(operation, rpc.Member{Name: "requestBody", Value: object("required", true, "content", object("application/json", object(
-				"schema", object("type", "array", "items", s.named(callType)),
-				"example", []any{object("methodName", "supervisor.getState", "params", []any{})})))})
+			operation = append(operation, rpc.Member{
+				Name: "requestBody",
+				Value: object("required", true, "content", object("application/json", object(
+					"schema", object("type", "array", "items", s.named(callType)),
+					"example", []any{object("methodName", "supervisor.getState", "params", []any{})}))),
+			})
 		}
 		failed := func(text string) rpc.Map { return object("description", text, "content", json(s.of(failureType))) }
-		operation = append(operation, rpc.Member{Name: "responses", Value: object(
-			"200", object("description", r.row.Result.Doc, "content", json(s.result(r.row.Result))),
-			"400", failed("the fault of the call"),
-			"404", failed("a path that leads nowhere"),
-			"500", failed("the daemon cannot be reached"))})
+		operation = append(operation, rpc.Member{
+			Name: "responses",
+			Value: object(
+				"200", object("description", r.row.Result.Doc, "content", json(s.result(r.row.Result))),
+				"400", failed("the fault of the call"),
+				"404", failed("a path that leads nowhere"),
+				"500", failed("the daemon cannot be reached")),
+		})
 		paths = append(paths, rpc.Member{Name: r.path, Value: object(verbWord(r.verb), operation)})
 	}
-	paths = append(paths, rpc.Member{Name: "/rpc/{method}", Value: object("post", object(
-		"tags", []any{"system"}, "operationId", "post_rpc", "summary", "Call any method with an array of its parameters.",
-		"parameters", []any{object("name", "method", "in", "path", "required", true, "description", "full name of the method",
-			"schema", object("type", "string"), "example", "supervisor.getState")},
-		"requestBody", object("content", object("application/json", object("schema", object("type", "array", "items", rpc.Map{}), "example", []any{}))),
-		"responses", object("200", object("description", "what the method returns", "content", json(rpc.Map{})),
-			"400", object("description", "the fault of the call", "content", json(s.of(failureType))))))})
+	paths = append(paths, rpc.Member{
+		Name: "/rpc/{method}",
+		Value: object("post", object(
+			"tags", []any{"system"}, "operationId", "post_rpc", "summary",
+			"Call any method with an array of its parameters.",
+			"parameters", []any{object("name", "method", "in", "path", "required", true, "description",
+				"full name of the method",
+				"schema", object("type", "string"), "example", "supervisor.getState")},
+			"requestBody", object("content", object("application/json",
+				object("schema", object("type", "array", "items", rpc.Map{}), "example", []any{}))),
+			"responses", object("200", object("description", "what the method returns", "content", json(rpc.Map{})),
+				"400", object("description", "the fault of the call", "content", json(s.of(failureType)))))),
+	})
 	if g.cfg.Events != nil {
 		paths = append(paths, rpc.Member{Name: "/events", Value: object("get", g.cfg.Events.describe())})
 	}
 	return object("openapi", "3.1.0",
-		"info", object("title", title, "version", g.cfg.Version, "description", "The methods of Supervisor and Supvisors over HTTP."),
+		"info", object("title", title, "version", g.cfg.Version, "description",
+			"The methods of Supervisor and Supvisors over HTTP."),
 		"tags", tags, "servers", []any{object("url", ".")}, "paths", paths,
 		"security", []any{rpc.Map{}, object("basic", []any{}), object("bearer", []any{})},
 		"components", object("schemas", s.definitions, "securitySchemes", object(
@@ -105,7 +120,8 @@ func (g *Gateway) swagger() rpc.Map {
 		}
 		parameters := []any{}
 		for _, p := range r.documented() {
-			parameters = append(parameters, append(object("name", p.name, "in", p.where, "required", p.where == "path", "description", p.Doc),
+			parameters = append(parameters, append(object("name", p.name, "in", p.where, "required", p.where == "path",
+				"description", p.Doc),
 				parameter(p.Param)...))
 		}
 		if r.body == jsonBody {
@@ -116,11 +132,16 @@ func (g *Gateway) swagger() rpc.Map {
 		if r.row.Result.Or != nil {
 			result = rpc.Map{} // Swagger 2.0 has no words for one or the other
 		}
-		paths = append(paths, rpc.Member{Name: r.path, Value: object(verbWord(r.verb), append(r.head(), object(
-			"parameters", parameters,
-			"responses", object("200", object("description", r.row.Result.Doc, "schema", result),
-				"400", object("description", "the fault of the call", "schema", s.of(failureType))))...))})
+		paths = append(paths, rpc.Member{
+			Name: r.path,
+			Value: object(verbWord(r.verb), append(r.head(), object(
+				"parameters", parameters,
+				"responses", object("200", object("description", r.row.Result.Doc, "schema", result),
+					"400", object("description", "the fault of the call", "schema", s.of(failureType))))...)),
+		})
 	}
-	return object("swagger", "2.0", "basePath", cmp.Or(g.cfg.Prefix, "/"), "info", object("title", title, "version", g.cfg.Version),
-		"produces", []any{"application/json"}, "consumes", []any{"application/json"}, "tags", tags, "paths", paths, "definitions", s.definitions)
+	return object("swagger", "2.0", "basePath", cmp.Or(g.cfg.Prefix, "/"), "info",
+		object("title", title, "version", g.cfg.Version),
+		"produces", []any{"application/json"}, "consumes", []any{"application/json"}, "tags", tags, "paths", paths,
+		"definitions", s.definitions)
 }

@@ -65,12 +65,19 @@ var variants = map[string][]variant{
 	"ops.on":                         {{body: "params", kind: jsonBody, hidden: true}}, // what it calls may act
 	"supervisor.sendProcessStdin":    {{}, {body: "chars", kind: textBody, hidden: true}},
 	"supervisor.sendRemoteCommEvent": {{}, {body: "data", kind: textBody, hidden: true}},
-	"supvisors.end_sync":             {{}, {path: []string{"master"}, rename: map[string]string{"master": "identifier"}}},
-	"supvisors.update_numprocs":      {{}, {name: "lazy_update_numprocs", fixed: map[string]any{"lazy": true}}},
-	"supvisors.enable_host_statistics": {{fixed: map[string]any{"enable_host": true}},
-		{name: "disable_host_statistics", fixed: map[string]any{"enable_host": false}}},
-	"supvisors.enable_process_statistics": {{fixed: map[string]any{"enable_process": true}},
-		{name: "disable_process_statistics", fixed: map[string]any{"enable_process": false}}},
+	"supvisors.end_sync": {
+		{},
+		{path: []string{"master"}, rename: map[string]string{"master": "identifier"}},
+	},
+	"supvisors.update_numprocs": {{}, {name: "lazy_update_numprocs", fixed: map[string]any{"lazy": true}}},
+	"supvisors.enable_host_statistics": {
+		{fixed: map[string]any{"enable_host": true}},
+		{name: "disable_host_statistics", fixed: map[string]any{"enable_host": false}},
+	},
+	"supvisors.enable_process_statistics": {
+		{fixed: map[string]any{"enable_process": true}},
+		{name: "disable_process_statistics", fixed: map[string]any{"enable_process": false}},
+	},
 	"supvisors.change_log_level":         {{rename: map[string]string{"level_param": "log_level"}}},
 	"supvisors.update_collecting_period": {{rename: map[string]string{"collecting_period": "period"}}},
 }
@@ -109,8 +116,14 @@ func newRoute(row *rpc.Method, v variant) *route {
 	if v.name != "" {
 		name = v.name
 	}
-	r := &route{verb: verb, path: "/" + namespace + "/" + name, row: row, body: v.kind, hidden: v.hidden,
-		id: strings.ToLower(verb) + "_" + namespace + "_" + name}
+	r := &route{
+		verb:   verb,
+		path:   "/" + namespace + "/" + name,
+		row:    row,
+		body:   v.kind,
+		hidden: v.hidden,
+		id:     strings.ToLower(verb) + "_" + namespace + "_" + name,
+	}
 	for _, p := range row.Params {
 		s := source{name: p.Name}
 		if other, ok := v.rename[p.Name]; ok {
@@ -119,7 +132,8 @@ func newRoute(row *rpc.Method, v variant) *route {
 		value, isFixed := v.fixed[p.Name]
 		switch {
 		case isFixed:
-			s.from, s.value = given, value
+			s.from = given
+			s.value = value
 		case p.Name == v.body:
 			s.from = inBody
 		case p.Members != nil:
@@ -156,12 +170,12 @@ func (r *route) documented() (all []documented) {
 		p := &r.row.Params[i]
 		switch src.from {
 		case inPath:
-			all = append(all, documented{p, src.name, "path"})
+			all = append(all, documented{Param: p, name: src.name, where: "path"})
 		case inField:
-			all = append(all, documented{p, src.name, "query"})
+			all = append(all, documented{Param: p, name: src.name, where: "query"})
 		case inQuery:
 			for i := range p.Members {
-				all = append(all, documented{&p.Members[i], p.Members[i].Name, "query"})
+				all = append(all, documented{Param: &p.Members[i], name: p.Members[i].Name, where: "query"})
 			}
 		}
 	}

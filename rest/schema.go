@@ -44,7 +44,8 @@ func (s *schemas) of(t reflect.Type) rpc.Map {
 		return object("type", "boolean")
 	case reflect.String:
 		return object("type", "string")
-	case reflect.Int, reflect.Int8, reflect.Int16, reflect.Int32, reflect.Int64, reflect.Uint, reflect.Uint8, reflect.Uint16, reflect.Uint32, reflect.Uint64:
+	case reflect.Int, reflect.Int8, reflect.Int16, reflect.Int32, reflect.Int64, reflect.Uint, reflect.Uint8,
+		reflect.Uint16, reflect.Uint32, reflect.Uint64:
 		return object("type", "integer")
 	case reflect.Float32, reflect.Float64:
 		return object("type", "number")
@@ -91,7 +92,13 @@ func hasDefault(p *rpc.Param) bool { return p.Default != nil && (p.Kind != rpc.A
 
 // parameter describes what a parameter of a row may be.
 func parameter(p *rpc.Param) rpc.Map {
-	types := map[string]string{"int": "integer", "double": "number", "boolean": "boolean", "array": "array", "struct": "object"}
+	types := map[string]string{
+		"int":     "integer",
+		"double":  "number",
+		"boolean": "boolean",
+		"array":   "array",
+		"struct":  "object",
+	}
 	kind, ok := types[p.TypeWord()]
 	if !ok {
 		kind = "string"
@@ -121,8 +128,16 @@ func example(p *rpc.Param, name string) any {
 	case p.TypeWord() == "double":
 		return 5.0
 	}
-	examples := map[string]string{"namespec": "shop:cart", "name": "shop:cart", "application_name": "shop", "identifier": "node_a",
-		"program_name": "cart", "regex": "cart", "signal": "HUP", "type": "kind"}
+	examples := map[string]string{
+		"namespec":         "shop:cart",
+		"name":             "shop:cart",
+		"application_name": "shop",
+		"identifier":       "node_a",
+		"program_name":     "cart",
+		"regex":            "cart",
+		"signal":           "HUP",
+		"type":             "kind",
+	}
 	if text, ok := examples[name]; ok {
 		return text
 	}

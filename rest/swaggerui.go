@@ -24,7 +24,8 @@ var swaggerPage []byte
 // serveUI serves Swagger UI: the page, and the files of swgui, most of which are packed.
 func serveUI(w http.ResponseWriter, r *http.Request) {
 	h := w.Header()
-	h.Set("Content-Security-Policy", "default-src 'self'; style-src 'self' 'unsafe-inline'; script-src 'self' 'unsafe-inline'; img-src 'self' data:")
+	h.Set("Content-Security-Policy",
+		"default-src 'self'; style-src 'self' 'unsafe-inline'; script-src 'self' 'unsafe-inline'; img-src 'self' data:")
 	h.Set("X-Frame-Options", "DENY")
 	name := strings.TrimPrefix(r.URL.Path, uiPath)
 	if name == "" {
@@ -34,7 +35,8 @@ func serveUI(w http.ResponseWriter, r *http.Request) {
 	}
 	data, err := static.FS.ReadFile(name)
 	if err != nil {
-		if data, err = static.FS.ReadFile(name + ".gz"); err != nil {
+		data, err = static.FS.ReadFile(name + ".gz")
+		if err != nil {
 			http.NotFound(w, r)
 			return
 		}

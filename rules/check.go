@@ -44,10 +44,13 @@ func (l *loader) checkApplication(a *application) {
 		l.checkReference(p)
 		chain := l.set.chain(p)
 		if slices.ContainsFunc(chain, func(m *program) bool { return m.wrong }) && !a.wrong {
-			a.wrong = l.alone("the application is not managed", func() { l.wrong(p.element, "the model %s is wrong", p.reference) })
+			a.wrong = l.alone("the application is not managed", func() {
+				l.wrong(p.element, "the model %s is wrong", p.reference)
+			})
 		}
 		if last := chain[len(chain)-1]; len(chain) == maxReferences && l.set.models[last.reference] != nil {
-			l.warn(p.element, "the model %s is not read: references end after %d models", last.reference, maxReferences-1)
+			l.warn(p.element, "the model %s is not read: references end after %d models", last.reference,
+				maxReferences-1)
 		}
 		if p.unreachable() {
 			continue

@@ -64,8 +64,10 @@ func (t *translation) add(token string) (err error) {
 		t.open()
 	case token == ")":
 		if last := len(t.groups) - 1; last >= 0 { // else the engines refuse it
-			t.atom, t.groups = t.groups[last], t.groups[:last]
-			t.ascii, t.scopes = t.scopes[last], t.scopes[:last]
+			t.atom = t.groups[last]
+			t.groups = t.groups[:last]
+			t.ascii = t.scopes[last]
+			t.scopes = t.scopes[:last]
 		}
 		t.text.WriteString(token)
 		return nil
@@ -89,7 +91,8 @@ func (t *translation) add(token string) (err error) {
 }
 
 func (t *translation) open() {
-	t.groups, t.scopes = append(t.groups, t.text.Len()), append(t.scopes, t.ascii)
+	t.groups = append(t.groups, t.text.Len())
+	t.scopes = append(t.scopes, t.ascii)
 	t.atom = -1
 }
 

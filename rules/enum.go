@@ -19,7 +19,8 @@ const (
 	MostLoadedNode StartingStrategy = 5 // the most loaded instance of the most loaded machine
 )
 
-var startingStrategies = []string{"CONFIG", "LESS_LOADED", "MOST_LOADED", "LOCAL", "LESS_LOADED_NODE", "MOST_LOADED_NODE"}
+var startingStrategies = []string{"CONFIG", "LESS_LOADED", "MOST_LOADED", "LOCAL", "LESS_LOADED_NODE",
+	"MOST_LOADED_NODE"}
 
 // String returns the name used in files and on wires.
 func (s StartingStrategy) String() string { return nameOf(startingStrategies, s) }
@@ -85,7 +86,8 @@ const (
 	RunningFailureRestart                                          // restart the cluster
 )
 
-var runningFailureStrategies = []string{"CONTINUE", "RESTART_PROCESS", "STOP_APPLICATION", "RESTART_APPLICATION", "SHUTDOWN", "RESTART"}
+var runningFailureStrategies = []string{"CONTINUE", "RESTART_PROCESS", "STOP_APPLICATION", "RESTART_APPLICATION",
+	"SHUTDOWN", "RESTART"}
 
 // String returns the name used in files and on wires.
 func (s RunningFailureStrategy) String() string { return nameOf(runningFailureStrategies, s) }

@@ -7,10 +7,12 @@ import (
 
 // The numbers are part of Supvisors' XML-RPC, where strategies may be given as integers.
 func TestEnumNumbersAndNames(t *testing.T) {
-	check(t, ParseStartingStrategy, "CONFIG", "LESS_LOADED", "MOST_LOADED", "LOCAL", "LESS_LOADED_NODE", "MOST_LOADED_NODE")
+	check(t, ParseStartingStrategy, "CONFIG", "LESS_LOADED", "MOST_LOADED", "LOCAL", "LESS_LOADED_NODE",
+		"MOST_LOADED_NODE")
 	check(t, ParseConciliationStrategy, "SENICIDE", "INFANTICIDE", "USER", "STOP", "RESTART", "RUNNING_FAILURE")
 	check(t, ParseStartingFailureStrategy, "ABORT", "STOP", "CONTINUE")
-	check(t, ParseRunningFailureStrategy, "CONTINUE", "RESTART_PROCESS", "STOP_APPLICATION", "RESTART_APPLICATION", "SHUTDOWN", "RESTART")
+	check(t, ParseRunningFailureStrategy, "CONTINUE", "RESTART_PROCESS", "STOP_APPLICATION", "RESTART_APPLICATION",
+		"SHUTDOWN", "RESTART")
 	check(t, ParseSyncOption, "STRICT", "LIST", "TIMEOUT", "CORE", "USER")
 	check(t, ParseFailureStrategy, "CONTINUE", "RESYNC", "SHUTDOWN")
 	check(t, ParseDistribution, "ALL_INSTANCES", "SINGLE_INSTANCE", "SINGLE_NODE")

@@ -45,12 +45,14 @@ func (s *Set) Explain(applicationName, processName string, starting StartingStra
 	app := s.Application(applicationName, starting)
 	var set []setting[Application]
 	if elt := s.findApplication(applicationName); elt != nil {
-		e.Application, set = elt.source(), elt.set
+		e.Application = elt.source()
+		set = elt.set
 	}
 	for _, f := range applicationFields {
 		d := Decision{Rule: f.name, Value: f.show(app), By: byDefault}
 		if last := lastSetting(set, f.name); last != nil {
-			d.Source, d.By = last.source(f.name), e.Application.Name
+			d.Source = last.source(f.name)
+			d.By = e.Application.Name
 		} else if f.name == "starting_strategy" {
 			d.By = "the configuration"
 		} else if f.name == "stop_sequence" {
@@ -63,7 +65,8 @@ func (s *Set) Explain(applicationName, processName string, starting StartingStra
 	}
 	if s.fallsBackForProgram(applicationName, processName) {
 		former := s.fallback.Explain(applicationName, processName, starting)
-		e.Program, e.ProgramRules = former.Program, former.ProgramRules
+		e.Program = former.Program
+		e.ProgramRules = former.ProgramRules
 	} else {
 		s.explainProgram(&e, applicationName, processName, s.ownApplication(applicationName, starting))
 	}
@@ -84,18 +87,24 @@ func (s *Set) explainProgram(e *Explanation, applicationName, processName string
 	for _, f := range programFields {
 		d := Decision{Rule: f.name, Value: f.show(p), By: byDefault}
 		if i := slices.IndexFunc(chain, func(p *program) bool { return lastSetting(p.set, f.name) != nil }); i >= 0 {
-			d.Source, d.By = lastSetting(chain[i].set, f.name).source(f.name), e.Program[i].Name
+			d.Source = lastSetting(chain[i].set, f.name).source(f.name)
+			d.By = e.Program[i].Name
 		} else if f.name == "stop_sequence" {
 			d.By = "as start_sequence"
 		} else if of := decisionOf(e.ApplicationRules, f.name); inherited[f.name] && of.By != byDefault {
-			d.Source, d.By = of.Source, of.By
+			d.Source = of.Source
+			d.By = of.By
 		}
 		e.ProgramRules = append(e.ProgramRules, d)
 	}
 }
 
 // inherited are the rules that a program has of its application.
-var inherited = map[string]bool{"starting_failure_strategy": true, "running_failure_strategy": true, "partition_policy": true}
+var inherited = map[string]bool{
+	"starting_failure_strategy": true,
+	"running_failure_strategy":  true,
+	"partition_policy":          true,
+}
 
 func decisionOf(decisions []Decision, rule string) Decision {
 	i := slices.IndexFunc(decisions, func(d Decision) bool { return d.Rule == rule })
@@ -115,7 +124,9 @@ func lastSetting[T any](set []setting[T], name string) *element {
 	return nil
 }
 
-func (e *element) source(name string) Source { return Source{e.file, e.line, e.column, name} }
+func (e *element) source(name string) Source {
+	return Source{File: e.file, Line: e.line, Column: e.column, Name: name}
+}
 
 // source says what the element is and how it is found.
 func (k *key) source() Source {

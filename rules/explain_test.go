@@ -105,7 +105,8 @@ func TestExplain(t *testing.T) {
 			append(failure, "required needs a start_sequence: required is ignored")...)},
 		{"other", append([]string{
 			"  identifiers=* by default", "  start_sequence=0 by default", "  stop_sequence=0 by as start_sequence",
-			"  required=false by default", "  wait_exit=false by default", "  expected_loading=0 by default"}, failure...)},
+			"  required=false by default", "  wait_exit=false by default", "  expected_loading=0 by default"},
+			failure...)},
 	}
 	for _, tt := range tests {
 		want := append(slices.Clone(application), tt.want...)
@@ -168,8 +169,10 @@ func TestUnused(t *testing.T) {
 
 // An element that another one replaces is told of when it is read, and not again.
 func TestUnusedIsNotReplaced(t *testing.T) {
-	set := parse(t, `<application pattern="a"/>`, `<application name="b"><programs><program name="p"/><program name="p"/>`,
-		`<program pattern="q"/><program pattern="q"/></programs></application>`, `<application name="b"/>`, `<application pattern="a"/>`)
+	set := parse(t, `<application pattern="a"/>`,
+		`<application name="b"><programs><program name="p"/><program name="p"/>`,
+		`<program pattern="q"/><program pattern="q"/></programs></application>`, `<application name="b"/>`,
+		`<application pattern="a"/>`)
 	if got := texts(set.Unused(map[string][]string{"xa": nil, "b": {"p", "q"}})); got != nil {
 		t.Errorf("%q", got)
 	}
@@ -201,8 +204,13 @@ func TestUnknownNames(t *testing.T) {
 }
 
 func TestIdentifiersString(t *testing.T) {
-	for want, ids := range map[string]Identifiers{"": {}, "*": {All: true}, "#": {All: true, Hash: true}, "@,n1": {At: true, Names: []string{"n1"}},
-		"@,#,n1,n2": {At: true, Hash: true, Names: []string{"n1", "n2"}}} {
+	for want, ids := range map[string]Identifiers{
+		"":          {},
+		"*":         {All: true},
+		"#":         {All: true, Hash: true},
+		"@,n1":      {At: true, Names: []string{"n1"}},
+		"@,#,n1,n2": {At: true, Hash: true, Names: []string{"n1", "n2"}},
+	} {
 		if got := ids.String(); got != want {
 			t.Errorf("%+v gives %q, want %q", []any{ids}, got, want)
 		}

@@ -65,7 +65,8 @@ func TestFormulasAsSupvisors(t *testing.T) {
 		}
 		same := got.Value == wanted && (want.Refused == "" || got.Refused != "")
 		if _, other := otherFormulas[want.Formula]; same == other {
-			t.Errorf("%q, which may differ: %v\ngot       %+v\nsupvisors %q %q %s", want.Formula, other, got, want.Refused, want.Fails, wanted)
+			t.Errorf("%q, which may differ: %v\ngot       %+v\nsupvisors %q %q %s", want.Formula, other, got,
+				want.Refused, want.Fails, wanted)
 		}
 	}
 }

@@ -7,7 +7,8 @@ import (
 )
 
 // Processes in capital letters are down.
-var formulaProcesses = []string{"web", "db", "LOG", "movie_1", "movie_2", "MOVIE_3", "disk_1", "disk_2", "OFF_1", "OFF_2", "a+"}
+var formulaProcesses = []string{"web", "db", "LOG", "movie_1", "movie_2", "MOVIE_3", "disk_1", "disk_2", "OFF_1",
+	"OFF_2", "a+"}
 
 func evalFormula(t *testing.T, text string) (bool, error) {
 	t.Helper()
@@ -148,7 +149,8 @@ func TestParseFormulaNesting(t *testing.T) {
 		t.Errorf("%v, error %v", got, err)
 	}
 	for _, open := range []string{"(", "not ", "any("} {
-		if _, err := ParseFormula(strings.Repeat(open, 1_000_000)); err == nil || !strings.Contains(err.Error(), "nested too deeply") {
+		if _, err := ParseFormula(strings.Repeat(open, 1_000_000)); err == nil ||
+			!strings.Contains(err.Error(), "nested too deeply") {
 			t.Errorf("%s without end: %v", open, err)
 		}
 	}
@@ -164,7 +166,8 @@ func TestFormulaString(t *testing.T) {
 
 // FuzzParseFormula checks that no text crashes the parser or an evaluation, and that a formula survives being printed.
 func FuzzParseFormula(f *testing.F) {
-	for _, seed := range []string{"any('x') and not \"y\"", "all(('.*'))", `'\x41' r"\d" or 'b'`, "'a'#c\n", "not not (", "'[a'", "'\\"} {
+	for _, seed := range []string{"any('x') and not \"y\"", "all(('.*'))", `'\x41' r"\d" or 'b'`, "'a'#c\n",
+		"not not (", "'[a'", "'\\"} {
 		f.Add(seed)
 	}
 	f.Fuzz(func(t *testing.T, text string) {

@@ -72,7 +72,8 @@ func (p *formulaParser) junction(operator string, operand func() (expr, error)) 
 }
 
 func (p *formulaParser) negation() (expr, error) {
-	if p.depth++; p.depth > maxNesting {
+	p.depth++
+	if p.depth > maxNesting {
 		return nil, p.fail(p.token.at, "nested too deeply")
 	}
 	defer func() { p.depth-- }()
@@ -135,7 +136,7 @@ func (p *formulaParser) operand() (expr, error) {
 	if err != nil {
 		return nil, p.fail(at, "%q is no regular expression: %w", text.String(), err)
 	}
-	return operand{text.String(), pattern}, nil
+	return operand{text: text.String(), pattern: pattern}, nil
 }
 
 func (p *formulaParser) isWord(w string) bool { return p.token.kind == word && p.token.text == w }
@@ -160,14 +161,17 @@ func (p *formulaParser) next() {
 	p.skipSpace()
 	t := token{kind: symbol, at: p.pos}
 	rest := p.text[p.pos:]
-	switch letters := strings.IndexFunc(rest+" ", func(r rune) bool { return r != '_' && !unicode.IsLetter(r) && !unicode.IsDigit(r) }); {
+	switch letters := strings.IndexFunc(rest+" ", func(r rune) bool {
+		return r != '_' && !unicode.IsLetter(r) && !unicode.IsDigit(r)
+	}); {
 	case rest == "":
 		t.kind = end
 	case stringStart().MatchString(rest):
 		t.kind = literal
 		t.text, t.err = p.literal()
 	case letters > 0:
-		t.kind, t.text = word, rest[:letters]
+		t.kind = word
+		t.text = rest[:letters]
 		p.pos += letters
 	default:
 		_, size := utf8.DecodeRuneInString(rest)

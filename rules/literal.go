@@ -44,8 +44,19 @@ func (p *formulaParser) literal() (string, error) {
 	return "", p.fail(start, "the string is never closed")
 }
 
-var simpleEscapes = map[byte]string{'\n': "", '\\': "\\", '\'': "'", '"': "\"", 'a': "\a", 'b': "\b", 'f': "\f", 'n': "\n",
-	'r': "\r", 't': "\t", 'v': "\v"}
+var simpleEscapes = map[byte]string{
+	'\n': "",
+	'\\': "\\",
+	'\'': "'",
+	'"':  "\"",
+	'a':  "\a",
+	'b':  "\b",
+	'f':  "\f",
+	'n':  "\n",
+	'r':  "\r",
+	't':  "\t",
+	'v':  "\v",
+}
 
 var hexDigits = map[byte]int{'x': 2, 'u': 4, 'U': 8}
 
@@ -61,7 +72,9 @@ func (p *formulaParser) escape(value *strings.Builder) error {
 	n := 0
 	if want, ok := hexDigits[c]; ok {
 		p.pos++
-		digits, base, n = digits[1:], 16, want
+		digits = digits[1:]
+		base = 16
+		n = want
 	} else {
 		for n < min(3, len(digits)) && '0' <= digits[n] && digits[n] <= '7' {
 			n++

@@ -81,7 +81,9 @@ func (l *loader) read(file string, data []byte) {
 		case e.space == "" && e.name == "application":
 			l.readApplication(e)
 		default:
-			l.alone("the element is not used", func() { l.wrong(e, "unknown element, expected alias, model or application") })
+			l.alone("the element is not used", func() {
+				l.wrong(e, "unknown element, expected alias, model or application")
+			})
 		}
 	}
 }
@@ -212,7 +214,8 @@ func (l *loader) readKey(e *element) key {
 	if err != nil {
 		l.wrong(e, "the pattern is no regular expression: %v", err)
 	}
-	k.pattern, k.match = text, match
+	k.pattern = text
+	k.match = match
 	return k
 }
 
@@ -232,7 +235,7 @@ func readField[T any](l *loader, e *element, fields []field[T], set []setting[T]
 	case err != nil:
 		l.wrong(e, "%v", err)
 	default:
-		set = append(set, setting[T]{e, setter})
+		set = append(set, setting[T]{element: e, apply: setter})
 	}
 	return set
 }
@@ -272,7 +275,8 @@ func (l *loader) checkAttributes(e *element, allowed ...string) {
 		switch {
 		case slices.Contains(seen, a.Name):
 			l.wrong(e, "the attribute %s is given twice", a.Name.Local)
-		case declaration || slices.Contains(schemaHints, a.Name) || a.Name.Space == "" && slices.Contains(allowed, a.Name.Local):
+		case declaration || slices.Contains(schemaHints, a.Name) ||
+			a.Name.Space == "" && slices.Contains(allowed, a.Name.Local):
 		default:
 			l.wrong(e, "unknown attribute %s", a.Name.Local)
 		}
@@ -324,6 +328,12 @@ func (l *loader) wrong(e *element, format string, args ...any) { l.add(e, false,
 func (l *loader) warn(e *element, format string, args ...any) { l.add(e, true, format, args...) }
 
 func (l *loader) add(e *element, warning bool, format string, args ...any) {
-	l.problems = append(l.problems, Problem{File: e.file, Line: e.line, Column: e.column, Element: e.path(),
-		Text: fmt.Sprintf(format, args...), Warning: warning})
+	l.problems = append(l.problems, Problem{
+		File:    e.file,
+		Line:    e.line,
+		Column:  e.column,
+		Element: e.path(),
+		Text:    fmt.Sprintf(format, args...),
+		Warning: warning,
+	})
 }

@@ -46,31 +46,39 @@ func TestParseErrors(t *testing.T) {
 		{"empty", lines(""), []string{"r.xml:1:1: malformed XML: no root element"}},
 		{"only a comment", lines("<!-- x -->", ""), []string{"r.xml:2:1: malformed XML: no root element"}},
 		{"no XML", lines("root"), []string{"r.xml:1:1: malformed XML: text outside of the root element"}},
-		{"never closed", lines("<root>", ` <application name="a">`), []string{"r.xml:2:24: malformed XML: unexpected EOF"}},
+		{"never closed", lines("<root>", ` <application name="a">`),
+			[]string{"r.xml:2:24: malformed XML: unexpected EOF"}},
 		{"wrongly closed", lines("<root>", "<model name='m'></root>"),
 			[]string{"r.xml:2:24: malformed XML: element <model> closed by </root>"}},
-		{"closed too often", lines("<root/>", "</root>"), []string{"r.xml:2:8: malformed XML: unexpected end element </root>"}},
+		{"closed too often", lines("<root/>", "</root>"),
+			[]string{"r.xml:2:8: malformed XML: unexpected end element </root>"}},
 		{"two roots", lines("<root/>", "<root/>"), []string{"r.xml:2:1: malformed XML: second root element <root>"}},
-		{"text after the root", lines("<root/>", "x"), []string{"r.xml:1:8: malformed XML: text outside of the root element"}},
+		{"text after the root", lines("<root/>", "x"),
+			[]string{"r.xml:1:8: malformed XML: text outside of the root element"}},
 		{"late declaration", lines("", "<?xml version='1.0'?>", "<root/>"),
 			[]string{"r.xml:2:1: malformed XML: the XML declaration is not at the start of the file"}},
-		{"unknown entity", lines("<root>", "&x;</root>"), []string{"r.xml:2:4: malformed XML: invalid character entity &x;"}},
+		{"unknown entity", lines("<root>", "&x;</root>"),
+			[]string{"r.xml:2:4: malformed XML: invalid character entity &x;"}},
 		{"encoding", lines("<?xml version='1.0' encoding='EBCDIC'?><root/>"),
 			[]string{`r.xml:1:1: malformed XML: xml: opening charset "EBCDIC": encoding "EBCDIC" is not supported: save the file as UTF-8 and declare that`}},
 		{"root", lines("<rules/>"), []string{"r.xml:1:1: /rules: the root element is called root"}},
-		{"namespace of the root", lines("<root xmlns='urn:x'/>"), []string{"r.xml:1:1: /root: the root element is called root"}},
+		{"namespace of the root", lines("<root xmlns='urn:x'/>"),
+			[]string{"r.xml:1:1: /root: the root element is called root"}},
 		{"unknown element", lines("<root>", "", `  <program name="p"/>`, "</root>"),
 			[]string{`r.xml:3:3: /root/program[@name="p"]: unknown element, expected alias, model or application`}},
 		{"unknown element in a namespace", lines("<root>", "<x:alias xmlns:x='u' name='a'>n1</x:alias></root>"),
 			[]string{`r.xml:2:1: /root/alias[@name="a"]: unknown element, expected alias, model or application`}},
-		{"unknown rules", lines("<root>", "<application name='a'>", "<required>true</required>", "<colour/></application>",
+		{"unknown rules", lines("<root>", "<application name='a'>", "<required>true</required>",
+			"<colour/></application>",
 			"<model name='m'>", "\t<distribution>ALL_INSTANCES</distribution></model></root>"),
 			[]string{`r.xml:3:1: /root/application[@name="a"]/required: unknown element`,
 				`r.xml:4:1: /root/application[@name="a"]/colour: unknown element`,
 				`r.xml:6:2: /root/model[@name="m"]/distribution: unknown element`}},
-		{"unknown element beside programs", lines("<root><application pattern='a'><programs>", "<model/></programs></application></root>"),
+		{"unknown element beside programs", lines("<root><application pattern='a'><programs>",
+			"<model/></programs></application></root>"),
 			[]string{`r.xml:2:1: /root/application[@pattern="a"]/programs/model: unknown element, expected program`}},
-		{"attributes", lines("<root version='1'>", "<alias nam='x'>n1</alias>", "<application name='a' name='b'>", "<programs n='1'/>",
+		{"attributes", lines("<root version='1'>", "<alias nam='x'>n1</alias>", "<application name='a' name='b'>",
+			"<programs n='1'/>",
 			"<identifiers xml:lang='en'>n1</identifiers></application></root>"),
 			[]string{"r.xml:1:1: /root: unknown attribute version",
 				"r.xml:2:1: /root/alias: unknown attribute nam",
@@ -82,7 +90,8 @@ func TestParseErrors(t *testing.T) {
 			[]string{"r.xml:1:1: /root: text between the elements",
 				`r.xml:2:1: /root/application[@name="a"]: text between the elements`,
 				`r.xml:3:1: /root/application[@name="a"]/programs: text between the elements`}},
-		{"elements in values", lines("<root><alias name='a'>", "<b/>n1</alias><model name='m'>", "<reference><x/></reference>",
+		{"elements in values", lines("<root><alias name='a'>", "<b/>n1</alias><model name='m'>",
+			"<reference><x/></reference>",
 			"<identifiers>n1<n2/></identifiers></model></root>"),
 			[]string{`r.xml:2:1: /root/alias[@name="a"]/b: no element is allowed here`,
 				`r.xml:3:12: /root/model[@name="m"]/reference/x: no element is allowed here`,
@@ -127,7 +136,8 @@ func TestParseValues(t *testing.T) {
 		{"expected_loading", "-1", `"-1" is not an integer from 0 to 100`},
 		{"expected_loading", "much", `"much" is not an integer from 0 to 100`},
 		{"expected_loading", "100", ""},
-		{"starting_failure_strategy", "RESYNC", `unknown starting failure strategy "RESYNC", expected one of ABORT, STOP, CONTINUE`},
+		{"starting_failure_strategy", "RESYNC",
+			`unknown starting failure strategy "RESYNC", expected one of ABORT, STOP, CONTINUE`},
 		{"starting_failure_strategy", "STOP", ""},
 		{"running_failure_strategy", "ABORT", `unknown running failure strategy "ABORT", expected one of ` +
 			"CONTINUE, RESTART_PROCESS, STOP_APPLICATION, RESTART_APPLICATION, SHUTDOWN, RESTART"},
@@ -139,7 +149,8 @@ func TestParseValues(t *testing.T) {
 		{"reference", "nothing", ""}, // a warning of its own, see TestWarnings
 	}
 	for _, tt := range tests {
-		file := lines("<root>", "<model name='m'>", "  <"+tt.element+">"+tt.value+"</"+tt.element+">", "</model></root>")
+		file := lines("<root>", "<model name='m'>", "  <"+tt.element+">"+tt.value+"</"+tt.element+">",
+			"</model></root>")
 		_, problems := Parse("r.xml", file)
 		if tt.element == "reference" {
 			problems = nil
@@ -156,20 +167,24 @@ func TestParseValues(t *testing.T) {
 
 func TestParseApplicationValues(t *testing.T) {
 	tests := []struct{ element, value, want string }{
-		{"distribution", "NOPE", `unknown distribution "NOPE", expected one of ALL_INSTANCES, SINGLE_INSTANCE, SINGLE_NODE`},
+		{"distribution", "NOPE",
+			`unknown distribution "NOPE", expected one of ALL_INSTANCES, SINGLE_INSTANCE, SINGLE_NODE`},
 		{"starting_strategy", "", `unknown starting strategy "", expected one of ` +
 			"CONFIG, LESS_LOADED, MOST_LOADED, LOCAL, LESS_LOADED_NODE, MOST_LOADED_NODE"},
-		{"operational_status", "any(", "warning: column 5: unexpected end, expected a name between quotes, any, all, not or (" +
-			", the value is ignored"},
+		{"operational_status", "any(",
+			"warning: column 5: unexpected end, expected a name between quotes, any, all, not or (" +
+				", the value is ignored"},
 		{"operational_status", "", "warning: an empty formula, the value is ignored"},
 		{"operational_status", "any('x')", ""},
 	}
 	for _, tt := range tests {
-		file := lines("<root>", `<application name="a"><`+tt.element+">"+tt.value+"</"+tt.element+"></application>", "</root>")
+		file := lines("<root>", `<application name="a"><`+tt.element+">"+tt.value+"</"+tt.element+"></application>",
+			"</root>")
 		_, problems := Parse("r.xml", file)
 		var want []string
 		if text, warning := strings.CutPrefix(tt.want, "warning: "); tt.want != "" {
-			want = []string{Problem{"r.xml", 2, 23, `/root/application[@name="a"]/` + tt.element, text, warning}.String()}
+			want = []string{Problem{"r.xml", 2, 23, `/root/application[@name="a"]/` + tt.element, text,
+				warning}.String()}
 		}
 		if got := texts(problems); !slices.Equal(got, want) {
 			t.Errorf("%s %q: got %q, want %q", tt.element, tt.value, got, want)
@@ -256,10 +271,12 @@ func TestLoadFiles(t *testing.T) {
 		}
 		return path
 	}
-	first := file("1.xml", `<root><alias name="all">n1,later</alias><model name="m"><start_sequence>1</start_sequence></model>
+	first := file("1.xml",
+		`<root><alias name="all">n1,later</alias><model name="m"><start_sequence>1</start_sequence></model>
 		<application name="a"><stop_sequence>1</stop_sequence><programs><program name="p"><reference>m</reference></program></programs>
 		</application><application pattern="x_"><stop_sequence>1</stop_sequence></application></root>`)
-	second := file("2.xml", `<root><alias name="later">n3</alias><model name="m"><start_sequence>2</start_sequence></model>
+	second := file("2.xml",
+		`<root><alias name="later">n3</alias><model name="m"><start_sequence>2</start_sequence></model>
 		<application name="a"><stop_sequence>2</stop_sequence></application>
 		<application name="b"><programs><program name="p"><identifiers>all</identifiers></program></programs></application>
 		<application pattern="x_"><stop_sequence>2</stop_sequence></application></root>`)
@@ -270,7 +287,8 @@ func TestLoadFiles(t *testing.T) {
 	if set == nil || len(problems) != 3 {
 		t.Fatal(texts(problems))
 	}
-	if want := second + `:1:37: warning: /root/model[@name="m"]: replaces the model at ` + first + ":1:41"; problems[0].String() != want {
+	if want := second + `:1:37: warning: /root/model[@name="m"]: replaces the model at ` + first +
+		":1:41"; problems[0].String() != want {
 		t.Errorf("%s, want %s", problems[0], want)
 	}
 	if got := set.Application("a", Config).StopSequence; got != 1 {
@@ -287,7 +305,8 @@ func TestLoadFiles(t *testing.T) {
 	}
 
 	set, problems = Load([]string{wrong, first, gone})
-	want := []string{wrong + ":1:15: malformed XML: unexpected EOF", gone + ": open " + gone + ": no such file or directory"}
+	want := []string{wrong + ":1:15: malformed XML: unexpected EOF",
+		gone + ": open " + gone + ": no such file or directory"}
 	if got := texts(problems); set != nil || !slices.Equal(got, want) {
 		t.Errorf("set %v, problems %q, want %q", set, got, want)
 	}
@@ -310,7 +329,8 @@ func TestOtherReader(t *testing.T) {
 		t.Errorf("got %q", texts(problems))
 	}
 	set, problems := LoadWith([]string{"b", "c"}, read)
-	if set != nil || !slices.Equal(texts(problems), []string{"b: b: not signed"}) || !slices.Equal(seen, []string{"a", "b", "c"}) {
+	if set != nil || !slices.Equal(texts(problems), []string{"b: b: not signed"}) ||
+		!slices.Equal(seen, []string{"a", "b", "c"}) {
 		t.Errorf("got %q of %q", texts(problems), seen)
 	}
 }
@@ -324,12 +344,15 @@ func TestMistakeCostsOneApplication(t *testing.T) {
 			`r.xml:1:164: /root/application[@name="b"]/start_sequence: "first" is not an integer from 0 to 127; the application is not managed`},
 		{`<application name="c"><programs><program name="p"><required>perhaps</required></program></programs></application>`, "a b",
 			`r.xml:1:192: /root/application[@name="c"]/programs/program[@name="p"]/required: "perhaps" is not a boolean, expected true or false; the application is not managed`},
-		{`<application pattern="bb"><colour/></application>`, "a b", `r.xml:1:168: /root/application[@pattern="bb"]/colour: unknown element; the application is not managed`},
+		{`<application pattern="bb"><colour/></application>`, "a b",
+			`r.xml:1:168: /root/application[@pattern="bb"]/colour: unknown element; the application is not managed`},
 		{`<model name="m"><required>2</required></model>`, "b",
 			`r.xml:1:158: /root/model[@name="m"]/required: "2" is not a boolean, expected true or false; the applications that refer to the model are not managed` + "\n" +
+
 				`r.xml:1:39: /root/application[@name="a"]/programs/program[@name="p"]: the model m is wrong; the application is not managed`},
 		{`<alias>x</alias>`, "a b", `r.xml:1:142: /root/alias: the attribute name is missing; the alias is not used`},
-		{`<aplication name="a"/>`, "a b", `r.xml:1:142: /root/aplication[@name="a"]: unknown element, expected alias, model or application; the element is not used`},
+		{`<aplication name="a"/>`, "a b",
+			`r.xml:1:142: /root/aplication[@name="a"]: unknown element, expected alias, model or application; the element is not used`},
 		{`<application`, "", `r.xml:1:154: malformed XML: expected attribute name in element`},
 	} {
 		set, problems := parsePartly("<root>" + good + tt.rest + "</root>")

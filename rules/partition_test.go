@@ -31,13 +31,15 @@ func TestPartitionPolicy(t *testing.T) {
 	} {
 		set, problems := Parse("r.xml", lines("<root>",
 			`<application name="a">`+element(tt.application),
-			`<programs><program name="p"><reference>m</reference>`+element(tt.program)+"</program></programs></application>",
+			`<programs><program name="p"><reference>m</reference>`+element(tt.program)+
+				"</program></programs></application>",
 			`<model name="m">`+element(tt.model)+"</model></root>"))
 		if set.HasQuorum() != tt.quorum {
 			t.Errorf("%+v: HasQuorum is %v", tt, !tt.quorum)
 		}
 		if set == nil {
-			if got := fmt.Sprint(problems[0]); !strings.HasPrefix(got, tt.by) || !strings.Contains(got, "KEEP, QUORUM, FREEZE") {
+			if got := fmt.Sprint(problems[0]); !strings.HasPrefix(got, tt.by) ||
+				!strings.Contains(got, "KEEP, QUORUM, FREEZE") {
 				t.Errorf("%+v: %s", tt, got)
 			}
 			continue

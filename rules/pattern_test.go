@@ -75,7 +75,8 @@ func TestPatternFind(t *testing.T) {
 }
 
 func TestPatternRefused(t *testing.T) {
-	for _, text := range []string{"(", ")", "[a", "*a", "a**", `\`, "(?P<n", `(?P=n)`, "a{2,1}", "(?z)", "(?au)a", "(?L)a", "(?-a:a)", "(++a)", "(?)"} {
+	for _, text := range []string{"(", ")", "[a", "*a", "a**", `\`, "(?P<n", `(?P=n)`, "a{2,1}", "(?z)", "(?au)a",
+		"(?L)a", "(?-a:a)", "(++a)", "(?)"} {
 		if _, err := CompilePattern(text); err == nil {
 			t.Errorf("%q was accepted", text)
 		}

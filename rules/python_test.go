@@ -61,7 +61,8 @@ func TestPatternsAsPython(t *testing.T) {
 		}
 		same := (err != nil) == (want.Error != "") && maps.Equal(matches, want.Matches)
 		if _, unlike := unlikePython[want.Pattern]; same == unlike {
-			t.Errorf("%q, which may differ: %v\ngot    %v %v\npython %v %v", want.Pattern, unlike, matches, err, want.Matches, want.Error)
+			t.Errorf("%q, which may differ: %v\ngot    %v %v\npython %v %v", want.Pattern, unlike, matches, err,
+				want.Matches, want.Error)
 		}
 	}
 }

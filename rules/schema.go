@@ -22,7 +22,8 @@ var applicationFields = []field[Application]{
 	value("identifiers", parseIdentifiers, func(a *Application) *Identifiers { return &a.Identifiers }),
 	value("start_sequence", parseSequence, func(a *Application) *int { return &a.StartSequence }),
 	value("stop_sequence", parseSequence, func(a *Application) *int { return &a.StopSequence }),
-	value("starting_strategy", ParseStartingStrategy, func(a *Application) *StartingStrategy { return &a.StartingStrategy }),
+	value("starting_strategy", ParseStartingStrategy,
+		func(a *Application) *StartingStrategy { return &a.StartingStrategy }),
 	value("starting_failure_strategy", ParseStartingFailureStrategy,
 		func(a *Application) *StartingFailureStrategy { return &a.StartingFailure }),
 	value("running_failure_strategy", ParseRunningFailureStrategy,
@@ -55,7 +56,7 @@ func value[T, V any](name string, parse func(string) (V, error), at func(*T) *V)
 		}
 		return func(t *T) { *at(t) = v }, nil
 	}
-	return field[T]{name, read, func(t T) string { return fmt.Sprint(*at(&t)) }}
+	return field[T]{name: name, read: read, show: func(t T) string { return fmt.Sprint(*at(&t)) }}
 }
 
 // xmlSpace is the white space that a schema strips from numbers and booleans.

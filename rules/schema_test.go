@@ -56,12 +56,14 @@ func fragments() []string {
 		}
 		list = append(list, fmt.Sprintf("<%s a='1'>%s</%s>", name, texts[0], name), "<"+name+"/><"+name+"/>")
 	}
-	return append(list, "", "text", "<!-- c -->", "&#32;", "&x;", "<![CDATA[x]]>", "<", "<required>1</required><wait_exit>1</wait_exit>")
+	return append(list, "", "text", "<!-- c -->", "&#32;", "&x;", "<![CDATA[x]]>", "<",
+		"<required>1</required><wait_exit>1</wait_exit>")
 }
 
 func TestVerdictsOfTheSchema(t *testing.T) {
 	python := pythonWithLXML(t)
-	documents := []string{"", "<root/>", "<Root/>", "<root/><root/>", "<root>", "<root xmlns='urn:x'/>", "<root a='1'/>"}
+	documents := []string{"", "<root/>", "<Root/>", "<root/><root/>", "<root>", "<root xmlns='urn:x'/>",
+		"<root a='1'/>"}
 	frames := []string{"<root>%s</root>", "<root><alias name='a'>%s</alias></root>", "<root><alias>n1</alias>%s</root>",
 		"<root><model>%s</model></root>", "<root><application name='a' pattern='b'>%s</application></root>",
 		"<root><application><programs><program pattern='p'>%s</program></programs></application></root>"}

@@ -144,8 +144,13 @@ func applied[T any](settings []setting[T]) (rule T) {
 
 // program returns the rules of an element and what contradicted in them.
 func (s *Set) program(app Application, elt *program, byPattern bool) (Program, []string) {
-	p := Program{Identifiers: Identifiers{Names: []string{"*"}}, StopSequence: -1,
-		StartingFailure: app.StartingFailure, RunningFailure: app.RunningFailure, Partition: app.Partition}
+	p := Program{
+		Identifiers:     Identifiers{Names: []string{"*"}},
+		StopSequence:    -1,
+		StartingFailure: app.StartingFailure,
+		RunningFailure:  app.RunningFailure,
+		Partition:       app.Partition,
+	}
 	for _, e := range slices.Backward(s.chain(elt)) {
 		for _, set := range e.set {
 			set.apply(&p)
@@ -207,7 +212,9 @@ func (a *Application) settle(name string) {
 			a.Number, _ = strconv.Atoi(m[1])
 		}
 		if a.Number < 1 {
-			a.Number, a.StartSequence, a.Identifiers = 0, 0, Identifiers{}
+			a.Number = 0
+			a.StartSequence = 0
+			a.Identifiers = Identifiers{}
 			a.Warning = "# needs an application name that ends with - or _ and a number above 0: no identifier is allowed"
 		}
 	case at:
@@ -227,7 +234,11 @@ func (s *Set) resolve(written Identifiers) Identifiers {
 			}
 		}
 	}
-	ids := Identifiers{Hash: slices.Contains(names, "#"), At: slices.Contains(names, "@"), All: slices.Contains(names, "*")}
+	ids := Identifiers{
+		Hash: slices.Contains(names, "#"),
+		At:   slices.Contains(names, "@"),
+		All:  slices.Contains(names, "*"),
+	}
 	for _, name := range names {
 		if name != "" && name != "#" && name != "@" && !ids.All && !slices.Contains(ids.Names, name) {
 			ids.Names = append(ids.Names, name)
@@ -283,7 +294,8 @@ func longestMatch[E finder](elements []E, name string) E {
 	longest := -1
 	for _, e := range elements {
 		if n, ok := e.find(name); ok && n > longest {
-			best, longest = e, n
+			best = e
+			longest = n
 		}
 	}
 	return best

@@ -39,22 +39,39 @@ func TestEveryRule(t *testing.T) {
 	app := set.Application("full", LessLoaded)
 	formula := app.Formula
 	app.Formula = nil
-	if want := (Application{Managed: true, Distribution: SingleNode, Identifiers: Identifiers{Names: []string{"n2", "n1"}},
-		StartSequence: 3, StopSequence: 6, StartingStrategy: MostLoadedNode, StartingFailure: StartingFailureStop,
-		RunningFailure: RunningFailureRestartProcess}); !reflect.DeepEqual(app, want) {
+	if want := (Application{
+		Managed:          true,
+		Distribution:     SingleNode,
+		Identifiers:      Identifiers{Names: []string{"n2", "n1"}},
+		StartSequence:    3,
+		StopSequence:     6,
+		StartingStrategy: MostLoadedNode,
+		StartingFailure:  StartingFailureStop,
+		RunningFailure:   RunningFailureRestartProcess,
+	}); !reflect.DeepEqual(app, want) {
 		t.Errorf("got  %+v\nwant %+v", app, want)
 	}
 	if formula == nil || formula.String() != "any('full') or 'other'" {
 		t.Errorf("formula %v", formula)
 	}
-	if got, want := set.Program("full", "full"), (Program{Identifiers: Identifiers{Names: []string{"n1", "n3"}}, StartSequence: 2,
-		StopSequence: 5, Required: true, WaitExit: true, ExpectedLoad: 33, StartingFailure: StartingFailureContinue,
-		RunningFailure: RunningFailureRestartApplication}); !reflect.DeepEqual(got, want) {
+	if got, want := set.Program("full", "full"), (Program{
+		Identifiers:     Identifiers{Names: []string{"n1", "n3"}},
+		StartSequence:   2,
+		StopSequence:    5,
+		Required:        true,
+		WaitExit:        true,
+		ExpectedLoad:    33,
+		StartingFailure: StartingFailureContinue,
+		RunningFailure:  RunningFailureRestartApplication,
+	}); !reflect.DeepEqual(got, want) {
 		t.Errorf("got  %+v\nwant %+v", got, want)
 	}
 	// a program without rules takes the strategies of its application
-	if got, want := set.Program("full", "other"), (Program{Identifiers: Identifiers{All: true},
-		StartingFailure: StartingFailureStop, RunningFailure: RunningFailureRestartProcess}); !reflect.DeepEqual(got, want) {
+	if got, want := set.Program("full", "other"), (Program{
+		Identifiers:     Identifiers{All: true},
+		StartingFailure: StartingFailureStop,
+		RunningFailure:  RunningFailureRestartProcess,
+	}); !reflect.DeepEqual(got, want) {
 		t.Errorf("got  %+v\nwant %+v", got, want)
 	}
 }
@@ -65,12 +82,17 @@ func TestDefaults(t *testing.T) {
 		if got := set.Application("a", LessLoaded); !reflect.DeepEqual(got, want) {
 			t.Errorf("%s: got %+v, want %+v", name, got, want)
 		}
-		if got, want := set.Program("a", "p"), (Program{Identifiers: Identifiers{All: true}}); !reflect.DeepEqual(got, want) {
+		if got, want := set.Program("a", "p"), (Program{Identifiers: Identifiers{All: true}}); !reflect.DeepEqual(got,
+			want) {
 			t.Errorf("%s: got %+v, want %+v", name, got, want)
 		}
 	}
 	managed := parse(t, "<application name='a'/>").Application("a", Local)
-	if want := (Application{Managed: true, Identifiers: Identifiers{All: true}, StartingStrategy: Local}); !reflect.DeepEqual(managed, want) {
+	if want := (Application{
+		Managed:          true,
+		Identifiers:      Identifiers{All: true},
+		StartingStrategy: Local,
+	}); !reflect.DeepEqual(managed, want) {
 		t.Errorf("got %+v, want %+v", managed, want)
 	}
 }
@@ -110,7 +132,15 @@ func TestLookup(t *testing.T) {
 			t.Errorf("%s:%s: load %d, want %d", tt.application, tt.process, got, tt.load)
 		}
 	}
-	for name, stop := range map[string]int{"user_1": 2, "my_user_12x": 2, "user_7": 3, "user_x": -1, "both": 4, "either_one": 4, "neither": -1} {
+	for name, stop := range map[string]int{
+		"user_1":      2,
+		"my_user_12x": 2,
+		"user_7":      3,
+		"user_x":      -1,
+		"both":        4,
+		"either_one":  4,
+		"neither":     -1,
+	} {
 		a := set.Application(name, Config)
 		if a.Managed != (stop >= 0) || a.StopSequence != max(stop, 0) {
 			t.Errorf("%s: managed %v, stop_sequence %d, want %d", name, a.Managed, a.StopSequence, stop)
@@ -136,7 +166,14 @@ func TestModels(t *testing.T) {
 	n2, all := Identifiers{Names: []string{"n2"}}, Identifiers{All: true}
 	tests := map[string]Program{
 		"p1": {Identifiers: n2, StartSequence: 4, StopSequence: 4, ExpectedLoad: 7, Required: true},
-		"p2": {Identifiers: n2, StartSequence: 1, StopSequence: 1, ExpectedLoad: 8, Required: true, RunningFailure: RunningFailureRestartProcess},
+		"p2": {
+			Identifiers:    n2,
+			StartSequence:  1,
+			StopSequence:   1,
+			ExpectedLoad:   8,
+			Required:       true,
+			RunningFailure: RunningFailureRestartProcess,
+		},
 		"p3": {Identifiers: all, ExpectedLoad: 8, WaitExit: true, RunningFailure: RunningFailureRestartProcess}, // top is too far
 		"p4": {Identifiers: all, ExpectedLoad: 4},
 		"p5": {Identifiers: all, ExpectedLoad: 5},
@@ -173,7 +210,8 @@ func TestIdentifiers(t *testing.T) {
 		{"@,#,n3", Identifiers{At: true, Names: []string{"n3"}}, Identifiers{All: true}},
 	}
 	for _, tt := range tests {
-		set := parse(t, `<alias name="outer">inner,n1</alias>`, `<alias name="inner">n3</alias>`, `<alias name="late">outer</alias>`,
+		set := parse(t, `<alias name="outer">inner,n1</alias>`, `<alias name="inner">n3</alias>`,
+			`<alias name="late">outer</alias>`,
 			`<alias name="signed">#,n5,n4</alias>`, `<application name="a"><programs>`,
 			`<program name="same"><identifiers>`+tt.text+`</identifiers></program>`,
 			`<program pattern="pat"><identifiers>`+tt.text+`</identifiers></program></programs></application>`)
@@ -207,13 +245,21 @@ func TestNumberedApplications(t *testing.T) {
 		want              Application
 	}{
 		{"user_01", "#", Application{Number: 1, StartSequence: 5, Identifiers: Identifiers{Hash: true, All: true}}},
-		{"user-12", "#,n2,n3", Application{Number: 12, StartSequence: 5, Identifiers: Identifiers{Hash: true, Names: []string{"n2", "n3"}}}},
+		{"user-12", "#,n2,n3", Application{
+			Number:        12,
+			StartSequence: 5,
+			Identifiers:   Identifiers{Hash: true, Names: []string{"n2", "n3"}},
+		}},
 		{"user_2-3", "#,@", Application{Number: 3, StartSequence: 5, Identifiers: Identifiers{Hash: true, All: true}}},
 		{"user_0", "#", Application{Warning: hash}},
 		{"user1", "#", Application{Warning: hash}},
 		{"user_", "#", Application{Warning: hash}},
 		{"user_1x", "#", Application{Warning: hash}},
-		{"user_99999999999999999999", "#", Application{Number: math.MaxInt, StartSequence: 5, Identifiers: Identifiers{Hash: true, All: true}}},
+		{"user_99999999999999999999", "#", Application{
+			Number:        math.MaxInt,
+			StartSequence: 5,
+			Identifiers:   Identifiers{Hash: true, All: true},
+		}},
 		{"user_1", "@", Application{StartSequence: 5, Warning: at}},
 		{"user_1", "n1", Application{StartSequence: 5, Identifiers: Identifiers{Names: []string{"n1"}}}},
 	}
@@ -233,14 +279,17 @@ func TestConsistency(t *testing.T) {
 		want  Program
 	}{
 		{`<required>1</required>`, Program{}},
-		{`<required>1</required><start_sequence>1</start_sequence>`, Program{Required: true, StartSequence: 1, StopSequence: 1}},
+		{`<required>1</required><start_sequence>1</start_sequence>`,
+			Program{Required: true, StartSequence: 1, StopSequence: 1}},
 		{`<required>1</required><start_sequence>0</start_sequence>`, Program{}},
 		{`<start_sequence>3</start_sequence><stop_sequence>0</stop_sequence>`, Program{StartSequence: 3}},
-		{`<start_sequence>3</start_sequence><stop_sequence>-5</stop_sequence>`, Program{StartSequence: 3, StopSequence: 3}},
+		{`<start_sequence>3</start_sequence><stop_sequence>-5</stop_sequence>`,
+			Program{StartSequence: 3, StopSequence: 3}},
 		{`<start_sequence>-3</start_sequence><stop_sequence>2</stop_sequence>`, Program{StopSequence: 2}},
 	}
 	for _, tt := range tests {
-		set := parse(t, `<application name="a"><programs><program name="p">`+tt.rules+`</program></programs></application>`)
+		set := parse(t, `<application name="a"><programs><program name="p">`+tt.rules+
+			`</program></programs></application>`)
 		tt.want.Identifiers.All = true
 		if got := set.Program("a", "p"); !reflect.DeepEqual(got, tt.want) {
 			t.Errorf("%s: got %+v, want %+v", tt.rules, got, tt.want)
@@ -259,7 +308,8 @@ func TestSetIsImmutable(t *testing.T) {
 
 // A pattern that backtracks without end counts as not matching and the next one is found.
 func TestLookupWithEvilPattern(t *testing.T) {
-	set := parse(t, `<application pattern="^(?=a)(a+)+$"/><application pattern="a"><stop_sequence>2</stop_sequence></application>`)
+	set := parse(t,
+		`<application pattern="^(?=a)(a+)+$"/><application pattern="a"><stop_sequence>2</stop_sequence></application>`)
 	if got := set.Application(strings.Repeat("a", 60)+"b", Config).StopSequence; got != 2 {
 		t.Errorf("stop_sequence %d", got)
 	}
@@ -284,6 +334,7 @@ func FuzzParse(f *testing.F) {
 	for _, seed := range []string{
 		`<root><alias name="a">n1,b</alias><alias name="b">#,a</alias><model name="m"><reference>m</reference></model></root>`,
 		`<root><application pattern="x_\d"><identifiers>#</identifiers><operational_status>all('.*')</operational_status><programs>` +
+
 			`<program pattern="p"><identifiers>@,n1</identifiers><required>1</required><start_sequence>-1</start_sequence></program>` +
 			`</programs></application></root>`,
 		`<root><application name="x_1"><expected_loading>150</expected_loading></application></root>`,
@@ -302,7 +353,8 @@ func FuzzParse(f *testing.F) {
 			t.Errorf("set %v with problems %q", set, texts(problems))
 		}
 		app, prg := set.Application("x_1", Config), set.Program("x_1", "p_1")
-		if app.StartSequence < 0 || app.StopSequence < 0 || prg.StartSequence < 0 || prg.StopSequence < 0 || prg.ExpectedLoad > 100 {
+		if app.StartSequence < 0 || app.StopSequence < 0 || prg.StartSequence < 0 || prg.StopSequence < 0 ||
+			prg.ExpectedLoad > 100 {
 			t.Errorf("out of range: %+v %+v", app, prg)
 		}
 		if app.Identifiers.At || prg.Identifiers.At && prg.Identifiers.Hash {

@@ -21,11 +21,27 @@ type verdict struct {
 	Log          []string // warnings and errors
 }
 
-var applicationDefaults = map[string]any{"distribution": "ALL_INSTANCES", "identifiers": []string{"*"}, "start_sequence": 0, "stop_sequence": 0,
-	"starting_strategy": "LOCAL", "starting_failure_strategy": "ABORT", "running_failure_strategy": "CONTINUE", "status_formula": ""}
+var applicationDefaults = map[string]any{
+	"distribution":              "ALL_INSTANCES",
+	"identifiers":               []string{"*"},
+	"start_sequence":            0,
+	"stop_sequence":             0,
+	"starting_strategy":         "LOCAL",
+	"starting_failure_strategy": "ABORT",
+	"running_failure_strategy":  "CONTINUE",
+	"status_formula":            "",
+}
 
-var programDefaults = map[string]any{"identifiers": []string{"*"}, "start_sequence": 0, "stop_sequence": 0, "required": false,
-	"wait_exit": false, "expected_loading": 0, "starting_failure_strategy": "ABORT", "running_failure_strategy": "CONTINUE"}
+var programDefaults = map[string]any{
+	"identifiers":               []string{"*"},
+	"start_sequence":            0,
+	"stop_sequence":             0,
+	"required":                  false,
+	"wait_exit":                 false,
+	"expected_loading":          0,
+	"starting_failure_strategy": "ABORT",
+	"running_failure_strategy":  "CONTINUE",
+}
 
 // changed takes the defaults out and gives the values the types of JSON.
 func changed(t *testing.T, values, defaults map[string]any) map[string]any {
@@ -66,16 +82,30 @@ func applicationAsSupvisors(t *testing.T, a Application) map[string]any {
 	if a.Formula != nil {
 		formula = a.Formula.String()
 	}
-	return changed(t, map[string]any{"managed": true, "distribution": a.Distribution.String(), "identifiers": ids,
-		"start_sequence": a.StartSequence, "stop_sequence": a.StopSequence, "starting_strategy": a.StartingStrategy.String(),
-		"starting_failure_strategy": a.StartingFailure.String(), "running_failure_strategy": a.RunningFailure.String(),
-		"status_formula": formula}, applicationDefaults)
+	return changed(t, map[string]any{
+		"managed":                   true,
+		"distribution":              a.Distribution.String(),
+		"identifiers":               ids,
+		"start_sequence":            a.StartSequence,
+		"stop_sequence":             a.StopSequence,
+		"starting_strategy":         a.StartingStrategy.String(),
+		"starting_failure_strategy": a.StartingFailure.String(),
+		"running_failure_strategy":  a.RunningFailure.String(),
+		"status_formula":            formula,
+	}, applicationDefaults)
 }
 
 func programAsSupvisors(t *testing.T, p Program) map[string]any {
-	values := map[string]any{"identifiers": names(p.Identifiers), "start_sequence": p.StartSequence, "stop_sequence": p.StopSequence,
-		"required": p.Required, "wait_exit": p.WaitExit, "expected_loading": p.ExpectedLoad,
-		"starting_failure_strategy": p.StartingFailure.String(), "running_failure_strategy": p.RunningFailure.String()}
+	values := map[string]any{
+		"identifiers":               names(p.Identifiers),
+		"start_sequence":            p.StartSequence,
+		"stop_sequence":             p.StopSequence,
+		"required":                  p.Required,
+		"wait_exit":                 p.WaitExit,
+		"expected_loading":          p.ExpectedLoad,
+		"starting_failure_strategy": p.StartingFailure.String(),
+		"running_failure_strategy":  p.RunningFailure.String(),
+	}
 	if p.Identifiers.At {
 		values["at"], values["identifiers"] = values["identifiers"], []string{}
 	}
@@ -116,7 +146,8 @@ func verdictOf(t *testing.T, want verdict) verdict {
 		}
 		got.Programs[p] = programAsSupvisors(t, set.Program(application, process))
 	}
-	if got.Log = want.Log; want.Log != nil && !slices.ContainsFunc(problems, func(p Problem) bool { return p.Warning }) {
+	if got.Log = want.Log; want.Log != nil &&
+		!slices.ContainsFunc(problems, func(p Problem) bool { return p.Warning }) {
 		got.Log = nil // Supvisors says something here, and this package does not
 	}
 	return got
@@ -131,13 +162,15 @@ var unlikeSupvisors = []struct{ part, reason string }{
 	{">\ttrue\n<", "likewise"},
 	{"<reference> top <", "nor around the name of a model"},
 	{"<reference>\ntop\n<", "likewise"},
-	{"1<!-- c -->2", "a comment takes nothing away from a text: Supvisors with lxml reads no further, without lxml it does"},
+	{"1<!-- c -->2",
+		"a comment takes nothing away from a text: Supvisors with lxml reads no further, without lxml it does"},
 	{"tr<!-- c -->ue", "likewise"},
 	{"<identifiers><!-- c -->n1", "likewise"},
 	{"n1<!-- c -->,n2</identifiers>", "likewise"},
 	{"<identifiers>comment<", "likewise"},
 	{"<reference><!-- c -->top", "likewise"},
-	{"<application name=\"a\"><operational_status>x<", "a formula that can never be evaluated is ignored: Supvisors takes it, and the application is in major failure for ever"},
+	{"<application name=\"a\"><operational_status>x<",
+		"a formula that can never be evaluated is ignored: Supvisors takes it, and the application is in major failure for ever"},
 	{"'p' &amp; 'q'", "likewise"},
 	{"none('p')", "likewise"},
 	{"'p' == 'q'", "likewise"},
@@ -145,7 +178,8 @@ var unlikeSupvisors = []struct{ part, reason string }{
 	{"all('(')", "likewise; Supvisors fails when it evaluates the formula"},
 	{">  'p'<", "white space in a formula does not count: Supvisors takes it for Python's indentation"},
 	{"'p' or\n'q'</", "likewise"},
-	{"<reference>sign</reference><identifiers>n3<", "identifiers replace those of the model whole: in Supvisors a sign of the model stays behind"},
+	{"<reference>sign</reference><identifiers>n3<",
+		"identifiers replace those of the model whole: in Supvisors a sign of the model stays behind"},
 	{"<reference>atsign</reference><identifiers>", "likewise"},
 	{`<model name="">`, "a model without a name is not referred to by an empty reference"},
 	{`version="1.1"`, "XML 1.1 is refused"},

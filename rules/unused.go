@@ -115,7 +115,8 @@ func (s *Set) UnknownNames(known func(name string) bool) []Problem {
 		for _, name := range names {
 			if !ok(name) && !slices.Contains(seen, name) {
 				seen = append(seen, name)
-				found = append(found, e.problem(fmt.Sprintf("%s is no alias, and no node or stereotype that is known here", name)))
+				found = append(found,
+					e.problem(fmt.Sprintf("%s is no alias, and no node or stereotype that is known here", name)))
 			}
 		}
 	}

@@ -68,8 +68,15 @@ func parseTree(file string, data []byte) (*element, *Problem) {
 		if err == nil {
 			switch tok := tok.(type) {
 			case xml.StartElement:
-				e := &element{file: file, line: line, column: column, parent: current, space: tok.Name.Space,
-					name: tok.Name.Local, attrs: tok.Copy().Attr}
+				e := &element{
+					file:   file,
+					line:   line,
+					column: column,
+					parent: current,
+					space:  tok.Name.Space,
+					name:   tok.Name.Local,
+					attrs:  tok.Copy().Attr,
+				}
 				switch {
 				case current != nil:
 					current.children = append(current.children, e)
@@ -147,7 +154,9 @@ func malformed(file string, line, column int, decoder *xml.Decoder, err error) *
 		column = max(column, 1) // it is below 1 when the decoder has put a line feed back
 		err = errors.New(syntax.Msg)
 		if syntax.Msg == "invalid UTF-8" {
-			err = errors.New(syntax.Msg + `: save the file as UTF-8, or declare its encoding, as in <?xml version="1.0" encoding="windows-1252"?>`)
+			err = errors.New(syntax.Msg +
+
+				`: save the file as UTF-8, or declare its encoding, as in <?xml version="1.0" encoding="windows-1252"?>`)
 		}
 	}
 	return &Problem{File: file, Line: line, Column: column, Text: "malformed XML: " + err.Error()}

@@ -39,7 +39,16 @@ type fake struct {
 
 func newFake() *fake {
 	return &fake{
-		node: agent.Node{ID: "sup01", Registered: true, State: agent.Configured, Updated: 1000, Name: "one", Pattern: "rack", TokenValid: true, TokenValidated: 900},
+		node: agent.Node{
+			ID:             "sup01",
+			Registered:     true,
+			State:          agent.Configured,
+			Updated:        1000,
+			Name:           "one",
+			Pattern:        "rack",
+			TokenValid:     true,
+			TokenValidated: 900,
+		},
 		applications: []agent.Application{
 			{Name: "speed", URL: "https://host/services/netspeed", Organization: "supvisors", Version: "1.2.0"},
 			{Name: "web", Organization: "supvisors", Version: "1.0.0"},
@@ -60,16 +69,30 @@ func (f *fake) inputs() []string {
 
 func (f *fake) Status(context.Context) (agent.Status, error) {
 	return agent.Status{
-		Exchange: "http://sup01:9001/RPC2", ExchangeVersion: "1.1", OldestVersion: "1.0", Version: "1.2", Connectivity: map[string]bool{"sup02": true},
-		Identifier: "10.0.0.1:9001", Nick: "sup01", FSMState: "OPERATION", Master: "10.0.0.1:9001", Uptime: 90500 * time.Millisecond,
+		Exchange:        "http://sup01:9001/RPC2",
+		ExchangeVersion: "1.1",
+		OldestVersion:   "1.0",
+		Version:         "1.2",
+		Connectivity:    map[string]bool{"sup02": true},
+		Identifier:      "10.0.0.1:9001",
+		Nick:            "sup01",
+		FSMState:        "OPERATION",
+		Master:          "10.0.0.1:9001",
+		Uptime:          90500 * time.Millisecond,
 	}, f.Err
 }
 
 func (f *fake) Workers(context.Context) (agent.Workers, error) {
 	at := time.Date(2018, 5, 2, 19, 25, 2, 0, time.Local)
 	return agent.Workers{
-		Workers: []agent.Worker{{Name: "Gossip", Status: "initialized", Subs: map[string]string{"Sync": "started"}}, {Name: "FSM", Status: "terminated"}},
-		Log: slices.Concat([]agent.WorkerEvent{{Time: at, Worker: "Gossip", Status: "started"}, {Time: at.Add(time.Second), Worker: "Gossip", Sub: "Sync", Status: "started"}},
+		Workers: []agent.Worker{
+			{Name: "Gossip", Status: "initialized", Subs: map[string]string{"Sync": "started"}},
+			{Name: "FSM", Status: "terminated"},
+		},
+		Log: slices.Concat([]agent.WorkerEvent{
+			{Time: at, Worker: "Gossip", Status: "started"},
+			{Time: at.Add(time.Second), Worker: "Gossip", Sub: "Sync", Status: "started"},
+		},
 			f.workerLog),
 	}, f.Err
 }
@@ -93,7 +116,15 @@ func (f *fake) Register(_ context.Context, r agent.Registration) error {
 		return err
 	}
 	f.setNode(func(n *agent.Node) {
-		*n = agent.Node{ID: r.ID, Registered: true, State: agent.Configuring, Updated: 2000, Name: r.Name, Pattern: r.Pattern, HA: r.HA}
+		*n = agent.Node{
+			ID:         r.ID,
+			Registered: true,
+			State:      agent.Configuring,
+			Updated:    2000,
+			Name:       r.Name,
+			Pattern:    r.Pattern,
+			HA:         r.HA,
+		}
 	})
 	return nil
 }
@@ -144,7 +175,12 @@ func (f *fake) Suspend(_ context.Context, names []string, suspended bool) error 
 
 func (f *fake) Policies(context.Context) ([]agent.Policy, error) {
 	rules := rpc.Map{{Name: "application", Value: rpc.Map{{Name: "starting_strategy", Value: "CONFIG"}}}}
-	return []agent.Policy{{Application: f.applications[1], Exclusive: true, Properties: []agent.NodeProperty{{Name: "cpus", Value: 4}}, Rules: rules}}, f.Err
+	return []agent.Policy{{
+		Application: f.applications[1],
+		Exclusive:   true,
+		Properties:  []agent.NodeProperty{{Name: "cpus", Value: 4}},
+		Rules:       rules,
+	}}, f.Err
 }
 
 func (f *fake) Agreements(context.Context) ([]agent.Agreement, error) { return f.agreements, f.Err }
@@ -254,7 +290,8 @@ func newSite(t *testing.T, change func(*agent.Config)) *site {
 // do sends a request, without an Authorization with the global key. Headers are names and values in turn.
 func (s *site) do(verb, target, body string, headers ...string) doortest.Answer {
 	s.t.Helper()
-	return doortest.Do(s.t, verb, s.url, target, body, append([]string{"Authorization", "Bearer global"}, headers...)...)
+	return doortest.Do(s.t, verb, s.url, target, body,
+		append([]string{"Authorization", "Bearer global"}, headers...)...)
 }
 
 type example doortest.Example
@@ -266,7 +303,8 @@ func (s *site) try(examples []example) {
 		verb, target, _ := strings.Cut(e.Request, " ")
 		got := s.do(verb, target, e.Body)
 		doortest.Example(e).Check(s.t, got, s.Taken())
-		if got.Header.Get("Cache-Control") != "no-cache, no-store, must-revalidate" || got.Header.Get("Pragma") != "no-cache, no-store" {
+		if got.Header.Get("Cache-Control") != "no-cache, no-store, must-revalidate" ||
+			got.Header.Get("Pragma") != "no-cache, no-store" {
 			s.t.Errorf("%s: %v", e.Request, got.Header)
 		}
 	}

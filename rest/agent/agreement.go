@@ -103,11 +103,28 @@ func (a *Agreement) archived() bool { return a.Archived || a.Terminated != 0 }
 
 func (a *Agreement) body(c clearance) agreementBody {
 	b := agreementBody{
-		Name: a.Name, Dependents: listed(a.Dependents), Archived: a.Archived, ID: a.ID, Consumer: a.Consumer, Counterparty: a.Counterparty,
-		Created: a.Created, Accepted: a.Accepted, Finalized: a.Finalized, Terminated: a.Terminated, ForceTerminated: a.ForceTerminated,
-		Started: a.Started, DataReceived: a.DataReceived, Deployment: map[string]deployedBody{}, Proposal: jsonText(a.Proposal),
-		Protocol: "Basic", ProtocolVersion: 1, Reason: a.Reason, ReasonDescription: a.ReasonDescription, ProtocolEnded: a.ProtocolEnded,
-		WorkloadEnded: a.WorkloadEnded, Workload: a.Workload,
+		Name:              a.Name,
+		Dependents:        listed(a.Dependents),
+		Archived:          a.Archived,
+		ID:                a.ID,
+		Consumer:          a.Consumer,
+		Counterparty:      a.Counterparty,
+		Created:           a.Created,
+		Accepted:          a.Accepted,
+		Finalized:         a.Finalized,
+		Terminated:        a.Terminated,
+		ForceTerminated:   a.ForceTerminated,
+		Started:           a.Started,
+		DataReceived:      a.DataReceived,
+		Deployment:        map[string]deployedBody{},
+		Proposal:          jsonText(a.Proposal),
+		Protocol:          "Basic",
+		ProtocolVersion:   1,
+		Reason:            a.Reason,
+		ReasonDescription: a.ReasonDescription,
+		ProtocolEnded:     a.ProtocolEnded,
+		WorkloadEnded:     a.WorkloadEnded,
+		Workload:          a.Workload,
 	}
 	for name, d := range a.Deployment {
 		labels := d.Labels
@@ -145,7 +162,7 @@ func agreement(c *call) error {
 	}
 	i := slices.IndexFunc(all, func(a Agreement) bool { return a.ID == id })
 	if i < 0 {
-		return &NotFound{"agreement", "there is no such agreement"}
+		return &NotFound{Input: "agreement", Text: "there is no such agreement"}
 	}
 	return c.sendAgreements(all[i : i+1])
 }
@@ -155,7 +172,8 @@ func (c *call) sendAgreements(all []Agreement) error {
 	for i := range all {
 		body.Agreements.add(all[i].body(c.clearance()), all[i].archived())
 	}
-	active, archived := body.Agreements.Active, body.Agreements.Archived
+	active := body.Agreements.Active
+	archived := body.Agreements.Archived
 	sort.Slice(active, func(i, j int) bool {
 		a, b := &active[i], &active[j]
 		return cmp.Or(cmp.Compare(a.Created, b.Created), strings.Compare(a.ID, b.ID)) < 0

@@ -17,7 +17,10 @@ type refusal struct {
 func (e *refusal) Error() string { return e.text }
 
 var (
-	errReader      = &refusal{status: http.StatusUnauthorized, text: "Unauthorized: this key may only look; the file global.key in the state directory has one that may do all"}
+	errReader = &refusal{
+		status: http.StatusUnauthorized,
+		text:   "Unauthorized: this key may only look; the file global.key in the state directory has one that may do all",
+	}
 	errOrigin      = &refusal{status: http.StatusForbidden, text: "a page of another site must not do this"}
 	errNoPath      = &refusal{status: http.StatusNotFound, text: "there is no such path", input: "url"}
 	errNoVerb      = &refusal{status: http.StatusMethodNotAllowed, text: "the path does not take this verb"}
@@ -39,32 +42,32 @@ type problem struct {
 func (r *route) judge(err error) problem {
 	text := err.Error()
 	if e, ok := errors.AsType[*refusal](err); ok {
-		return problem{e.status, e.text == "", text, e.input}
+		return problem{status: e.status, plain: e.text == "", text: text, input: e.input}
 	}
 	if e, ok := errors.AsType[*BadInput](err); ok {
-		return problem{http.StatusBadRequest, false, e.Text, e.Input}
+		return problem{status: http.StatusBadRequest, plain: false, text: e.Text, input: e.Input}
 	}
 	if e, ok := errors.AsType[*NotFound](err); ok {
-		return problem{http.StatusNotFound, false, e.Text, e.Input}
+		return problem{status: http.StatusNotFound, plain: false, text: e.Text, input: e.Input}
 	}
 	if e, ok := errors.AsType[*Forbidden](err); ok {
-		return problem{http.StatusForbidden, false, e.Text, e.Input}
+		return problem{status: http.StatusForbidden, plain: false, text: e.Text, input: e.Input}
 	}
 	switch {
 	case respond.Is[*WrongToken](err):
-		return problem{r.failure, false, text, "device.token"}
+		return problem{status: r.failure, plain: false, text: text, input: "device.token"}
 	case respond.Is[*BadSelection](err):
-		return problem{http.StatusBadRequest, false, text, "selection"}
+		return problem{status: http.StatusBadRequest, plain: false, text: text, input: "selection"}
 	case respond.Is[*NotRegistered](err) && r.registered:
-		return problem{http.StatusFailedDependency, false, text, "node"}
+		return problem{status: http.StatusFailedDependency, plain: false, text: text, input: "node"}
 	case respond.Is[*NotRegistered](err):
-		return problem{http.StatusNotFound, false, text, "node"}
+		return problem{status: http.StatusNotFound, plain: false, text: text, input: "node"}
 	case respond.Is[*WrongState](err):
-		return problem{http.StatusBadRequest, true, text, ""}
+		return problem{status: http.StatusBadRequest, plain: true, text: text, input: ""}
 	case respond.Is[*Conflict](err):
-		return problem{http.StatusConflict, true, text, ""}
+		return problem{status: http.StatusConflict, plain: true, text: text, input: ""}
 	}
-	return problem{r.failure, true, text, ""}
+	return problem{status: r.failure, plain: true, text: text, input: ""}
 }
 
 type errorBody struct {
@@ -89,7 +92,7 @@ func (c *call) fail(err error) {
 func (p problem) send(w http.ResponseWriter) {
 	switch {
 	case !p.plain:
-		respond.SendJSON(w, p.status, errorBody{p.text, p.input})
+		respond.SendJSON(w, p.status, errorBody{Error: p.text, Input: p.input})
 	case p.text == "":
 		respond.Send(w, p.status, "", nil)
 	default:

@@ -56,7 +56,13 @@ func (m *Mappings) UnmarshalJSON(data []byte) error {
 
 // ArchitectureAttribute returns the one that every node has from its start, for an architecture in the words of Go.
 func ArchitectureAttribute(id, arch string) Attribute {
-	return Attribute{ID: id, Type: Architecture, Label: "Architecture", Publishable: true, Mappings: Mappings{"architecture": arch}}
+	return Attribute{
+		ID:          id,
+		Type:        Architecture,
+		Label:       "Architecture",
+		Publishable: true,
+		Mappings:    Mappings{"architecture": arch},
+	}
 }
 
 // appliesTo reports whether the attribute is one of an application; special tells one that names it from one for all.
@@ -70,7 +76,8 @@ func (a *Attribute) appliesTo(app *Application) (applies, special bool) {
 
 // same reports whether two attributes say the same of the same.
 func (a *Attribute) same(b *Attribute) bool {
-	return a.Type == b.Type && a.Label == b.Label && slices.Equal(a.ServiceSpecs, b.ServiceSpecs) && reflect.DeepEqual(a.Mappings, b.Mappings)
+	return a.Type == b.Type && a.Label == b.Label && slices.Equal(a.ServiceSpecs, b.ServiceSpecs) &&
+		reflect.DeepEqual(a.Mappings, b.Mappings)
 }
 
 // shown returns the attribute as this caller may see it: the applications as they are called here, no passwords.
@@ -95,7 +102,7 @@ func (a Attribute) storage() map[string]any {
 	} else {
 		maps.Copy(object, a.Mappings)
 	}
-	object["meta"] = metaBody{a.ID, a.Type, a.Label, a.HostOnly, a.Publishable}
+	object["meta"] = metaBody{ID: a.ID, Type: a.Type, Label: a.Label, HostOnly: a.HostOnly, Publishable: a.Publishable}
 	object["service_specs"] = a.ServiceSpecs
 	return object
 }
@@ -126,11 +133,11 @@ func (c *call) attribute(in *attributeInput) (Attribute, error) {
 	}
 	switch {
 	case in.Label == nil:
-		return a, &BadInput{"label", "a label is needed"}
+		return a, &BadInput{Input: "label", Text: "a label is needed"}
 	case in.Publishable == nil:
-		return a, &BadInput{"publishable", "publishable must be true or false"}
+		return a, &BadInput{Input: "publishable", Text: "publishable must be true or false"}
 	case in.Mappings == nil:
-		return a, &BadInput{"mappings", "mappings are needed"}
+		return a, &BadInput{Input: "mappings", Text: "mappings are needed"}
 	}
 	a.Label, a.Publishable, a.HostOnly = *in.Label, *in.Publishable, in.HostOnly
 	if err := checkName("label", a.Label); err != nil {
@@ -142,13 +149,14 @@ func (c *call) attribute(in *attributeInput) (Attribute, error) {
 // partOf checks what every attribute of a client must have, and what it has of specs and mappings.
 func (c *call) partOf(in *attributeInput) (a Attribute, err error) {
 	if in.Type == nil || *in.Type == "" {
-		return a, &BadInput{"type", "a type is needed"}
+		return a, &BadInput{Input: "type", Text: "a type is needed"}
 	}
-	if a.Type, err = ParseAttributeType(*in.Type); err != nil {
-		return a, &BadInput{"mappings", err.Error()}
+	a.Type, err = ParseAttributeType(*in.Type)
+	if err != nil {
+		return a, &BadInput{Input: "mappings", Text: err.Error()}
 	}
 	if a.Type == Architecture {
-		return a, &BadInput{"type", "the architecture of a node cannot be changed"}
+		return a, &BadInput{Input: "type", Text: "the architecture of a node cannot be changed"}
 	}
 	a.ServiceSpecs, err = c.specs(in.ServiceSpecs)
 	a.Mappings = in.Mappings
@@ -160,9 +168,10 @@ func (c *call) specs(given []ServiceSpec) ([]ServiceSpec, error) {
 	specs := make([]ServiceSpec, 0, len(given))
 	for _, spec := range given {
 		if spec.URL == "" {
-			return nil, &BadInput{"service_specs.url", "a service is needed"}
+			return nil, &BadInput{Input: "service_specs.url", Text: "a service is needed"}
 		}
-		if err := errors.Join(checkName("service_specs.url", spec.URL), checkName("service_specs.organization", spec.Organization)); err != nil {
+		if err := errors.Join(checkName("service_specs.url", spec.URL),
+			checkName("service_specs.organization", spec.Organization)); err != nil {
 			return nil, err
 		}
 		spec.Organization = cmp.Or(spec.Organization, c.cfg.Organization)
@@ -182,7 +191,7 @@ const (
 // checkSize refuses an attribute that is too large to be kept.
 func checkSize(a *Attribute) error {
 	if data, err := json.Marshal(a); err != nil || len(data) > maxAttribute {
-		return &BadInput{"mappings", "the attribute is too large"}
+		return &BadInput{Input: "mappings", Text: "the attribute is too large"}
 	}
 	return nil
 }
@@ -190,7 +199,7 @@ func checkSize(a *Attribute) error {
 // add keeps one more attribute.
 func (s *Settings) add(a Attribute) error {
 	if len(s.Attributes) >= maxAttributes {
-		return &BadInput{"attribute", "there are too many attributes"}
+		return &BadInput{Input: "attribute", Text: "there are too many attributes"}
 	}
 	s.Attributes = append(s.Attributes, a)
 	return nil

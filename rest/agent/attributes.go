@@ -28,7 +28,8 @@ func getAttribute(c *call) error {
 }
 
 func (c *call) sendAttributes(all []Attribute) error {
-	body, apps := attributesBody{[]Attribute{}}, c.agent.Applications()
+	body := attributesBody{[]Attribute{}}
+	apps := c.agent.Applications()
 	for _, a := range all {
 		body.Attributes = append(body.Attributes, c.shown(a, apps))
 	}
@@ -84,7 +85,7 @@ func putAttribute(c *call) error {
 	}
 	return c.editAttribute(func(s *Settings, i int) (Attribute, error) {
 		if s.Attributes[i].Type == Architecture {
-			return a, &BadInput{"type", "the architecture of a node cannot be changed"}
+			return a, &BadInput{Input: "type", Text: "the architecture of a node cannot be changed"}
 		}
 		a.ID = s.Attributes[i].ID
 		s.Attributes[i] = a
@@ -102,10 +103,11 @@ func patchAttribute(c *call) error {
 		return err
 	}
 	if !attributeTypes[part.Type].patchable {
-		return &BadInput{"type", part.Type.String() + " can only be replaced"}
+		return &BadInput{Input: "type", Text: part.Type.String() + " can only be replaced"}
 	}
 	return c.editAttribute(func(s *Settings, i int) (merged Attribute, err error) {
-		if merged, err = c.merge(s.Attributes[i], part); err == nil {
+		merged, err = c.merge(s.Attributes[i], part)
+		if err == nil {
 			s.Attributes[i] = merged
 		}
 		return merged, err
@@ -135,7 +137,7 @@ func (c *call) editAttribute(change func(s *Settings, i int) (Attribute, error))
 // merge returns an attribute with the mappings and specs of part over its own.
 func (c *call) merge(a, part Attribute) (Attribute, error) {
 	if a.Type != part.Type {
-		return a, &BadInput{"type", "the attribute has another type"}
+		return a, &BadInput{Input: "type", Text: "the attribute has another type"}
 	}
 	a.ServiceSpecs = slices.Clone(a.ServiceSpecs)
 	for _, spec := range part.ServiceSpecs {
@@ -154,7 +156,7 @@ func deleteAttribute(c *call) error {
 	err := c.editAttribute(func(s *Settings, i int) (Attribute, error) {
 		deleted := s.Attributes[i]
 		if deleted.Type == Architecture {
-			return deleted, &BadInput{"type", "the architecture of a node cannot be removed"}
+			return deleted, &BadInput{Input: "type", Text: "the architecture of a node cannot be removed"}
 		}
 		s.Attributes = slices.Delete(s.Attributes, i, i+1)
 		return deleted, nil

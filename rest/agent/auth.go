@@ -18,5 +18,6 @@ func (h *Handler) client(r *http.Request) (client, error) {
 		scope := h.cfg.Agent.Scope(key)
 		return client{scope: scope}, scope != Nothing
 	}
-	return door.Caller(h.authenticator, r, open, client{scope: Global}, client{scope: Read}, client{scope: Global, keyless: true})
+	return door.Caller(h.authenticator, r, open, client{scope: Global}, client{scope: Read},
+		client{scope: Global, keyless: true})
 }

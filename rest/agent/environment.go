@@ -12,7 +12,9 @@ import (
 // of others the HZN_ variables if inject is set. A later attribute counts more than an earlier one, one that names the application more than
 // one for all, and an input of a user more than a variable of its name. Attributes that are host_only add nothing.
 func Environment(attributes []Attribute, app Application, inject bool) map[string]string {
-	variables, general, special := map[string]string{}, map[string]string{}, map[string]string{}
+	variables := map[string]string{}
+	general := map[string]string{}
+	special := map[string]string{}
 	for i := range attributes {
 		a := &attributes[i]
 		applies, named := a.appliesTo(&app)
@@ -78,12 +80,19 @@ var refusedNames = []string{"SUPERVISOR_", "SUPVISORS_", "RESIN_", "BALENA_", "L
 // checkInputs refuses mappings that cannot be, or must not become, variables of a process.
 func (c *call) checkInputs(m Mappings) error {
 	for _, key := range slices.Sorted(maps.Keys(m)) {
-		refused := key == "PATH" || slices.ContainsFunc(refusedNames, func(start string) bool { return strings.HasPrefix(key, start) })
+		refused := key == "PATH" || slices.ContainsFunc(refusedNames,
+			func(start string) bool { return strings.HasPrefix(key, start) })
 		if refused && !slices.Contains(c.cfg.InputNames, key) {
-			return &BadInput{mapping(key), "this variable is not for users; input_names in [agent] may allow it"}
+			return &BadInput{
+				Input: mapping(key),
+				Text:  "this variable is not for users; input_names in [agent] may allow it",
+			}
 		}
 		if _, ok := inputText(m[key]); !ok {
-			return &BadInput{mapping(key), "the value must be true, false, a text, a number or a list of texts"}
+			return &BadInput{
+				Input: mapping(key),
+				Text:  "the value must be true, false, a text, a number or a list of texts",
+			}
 		}
 	}
 	return nil

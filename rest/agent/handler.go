@@ -106,7 +106,8 @@ type call struct {
 
 // do checks what the caller may do, and does it.
 func (c *call) do(h *Handler) (err error) {
-	if c.client, err = h.client(c.r); err != nil {
+	c.client, err = h.client(c.r)
+	if err != nil {
 		return &refusal{status: http.StatusUnauthorized, text: "Unauthorized: " + err.Error()}
 	}
 	if c.scope < c.needs() {

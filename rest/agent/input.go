@@ -22,7 +22,7 @@ func (c *call) body() ([]byte, error) {
 	case http.StatusRequestTimeout:
 		return nil, errTooSlow
 	}
-	return nil, &BadInput{"body", "the body cannot be read"}
+	return nil, &BadInput{Input: "body", Text: "the body cannot be read"}
 }
 
 // decode reads a body, JSON whatever it is called, into a struct or a list of them. Fields may be written in any letter case, those that are not known
@@ -34,14 +34,18 @@ func (c *call) decode(what string, into any) error {
 	}
 	prefix := what + "."
 	if what == "" {
-		what, prefix = "body", ""
+		what = "body"
+		prefix = ""
 	}
-	begin, form, object := byte('{'), "object", reflect.TypeOf(into).Elem()
+	begin := byte('{')
+	form := "object"
+	object := reflect.TypeOf(into).Elem()
 	if object.Kind() == reflect.Slice {
 		begin, form, object = '[', "list", object.Elem()
 	}
-	if data = bytes.TrimSpace(data); len(data) == 0 || data[0] != begin {
-		return &BadInput{what, "the body must be a JSON " + form}
+	data = bytes.TrimSpace(data)
+	if len(data) == 0 || data[0] != begin {
+		return &BadInput{Input: what, Text: "the body must be a JSON " + form}
 	}
 	d := json.NewDecoder(bytes.NewReader(data))
 	d.UseNumber()
@@ -51,13 +55,13 @@ func (c *call) decode(what string, into any) error {
 		if outer, inner, _ := strings.Cut(field, "."); embeds(object, outer) { // which clients do not know of
 			field = inner
 		}
-		return &BadInput{prefix + field, field + " must be " + formOf(e.Type)}
+		return &BadInput{Input: prefix + field, Text: field + " must be " + formOf(e.Type)}
 	}
 	if err != nil {
-		return &BadInput{what, "the body is not JSON: " + err.Error()}
+		return &BadInput{Input: what, Text: "the body is not JSON: " + err.Error()}
 	}
 	if _, err := d.Token(); err != io.EOF {
-		return &BadInput{what, "the body is not JSON: something follows the " + form}
+		return &BadInput{Input: what, Text: "the body is not JSON: something follows the " + form}
 	}
 	return nil
 }
@@ -85,7 +89,7 @@ func formOf(t reflect.Type) string {
 func (c *call) flag(name string, otherwise bool) (bool, error) {
 	query, err := url.ParseQuery(c.r.URL.RawQuery)
 	if err != nil {
-		return false, &BadInput{"url", "the query cannot be read"} // which may hold a key
+		return false, &BadInput{Input: "url", Text: "the query cannot be read"} // which may hold a key
 	}
 	switch values := query[name]; {
 	case len(values) == 0:
@@ -95,14 +99,14 @@ func (c *call) flag(name string, otherwise bool) (bool, error) {
 	case len(values) == 1 && values[0] == "false":
 		return false, nil
 	}
-	return false, &BadInput{"url." + name, name + " must be true or false"}
+	return false, &BadInput{Input: "url." + name, Text: name + " must be true or false"}
 }
 
 // param reads a segment of the path.
 func (c *call) param(name string) (string, error) {
 	value, err := url.PathUnescape(c.params[name])
 	if err != nil || strings.Contains(value, "\x00") {
-		return "", &BadInput{name, "the path cannot be read"}
+		return "", &BadInput{Input: name, Text: "the path cannot be read"}
 	}
 	return value, nil
 }

@@ -90,11 +90,26 @@ type containerBody struct {
 func (i *Instance) body(c clearance) instanceBody {
 	app := &i.Application
 	b := instanceBody{
-		RefURL: app.url(), Organization: app.Organization, Version: app.Version, Arch: runtime.GOARCH, ID: i.ID, Archived: i.Archived,
-		Created: i.Created, Started: i.Started, FailureCode: uint8(i.FailureCode), FailureText: i.FailureText, Ending: i.Ending,
-		Agreements: listed(i.Agreements), Definition: i.Definition, Path: [][]pathBody{{{app.url(), app.Organization, app.Version}}},
-		AgreementLess: !i.Managed, StartRetries: i.StartRetries, Retries: i.Retries, RetryStarted: i.RetryStarted, StaleEnv: i.StaleEnv,
-		Containers: []containerBody{},
+		RefURL:        app.url(),
+		Organization:  app.Organization,
+		Version:       app.Version,
+		Arch:          runtime.GOARCH,
+		ID:            i.ID,
+		Archived:      i.Archived,
+		Created:       i.Created,
+		Started:       i.Started,
+		FailureCode:   uint8(i.FailureCode),
+		FailureText:   i.FailureText,
+		Ending:        i.Ending,
+		Agreements:    listed(i.Agreements),
+		Definition:    i.Definition,
+		Path:          [][]pathBody{{{URL: app.url(), Organization: app.Organization, Version: app.Version}}},
+		AgreementLess: !i.Managed,
+		StartRetries:  i.StartRetries,
+		Retries:       i.Retries,
+		RetryStarted:  i.RetryStarted,
+		StaleEnv:      i.StaleEnv,
+		Containers:    []containerBody{},
 	}
 	for j := range i.Containers {
 		b.Containers = append(b.Containers, i.Containers[j].body(app, c))

@@ -46,31 +46,81 @@ type field struct {
 }
 
 var attributeTypes = [...]typeSpec{
-	UserInput:    {name: "UserInputAttributes", free: true, patchable: true},
-	Architecture: {name: "ArchitectureAttributes", fields: []field{{"architecture", true, isText, "a text"}}},
-	Location: {name: "LocationAttributes", fields: []field{
-		{"lat", true, isWithin(-90, 90), "a number from -90 to 90"},
-		{"lon", true, isWithin(-180, 180), "a number from -180 to 180"},
-		{"location_accuracy_km", false, isWithin(0, math.MaxFloat64), "a number from 0 on"},
-		{"use_gps", false, isBool, "true or false"},
-	}},
-	Compute: {name: "ComputeAttributes", fields: []field{
-		{"cpus", true, isCount, "a whole number from 0 on"}, {"ram", true, isCount, "a whole number from 0 on"},
-	}},
-	HA:                   {name: "HAAttributes", fields: []field{{"partnerID", true, isTexts, "a list of texts"}}},
-	Property:             {name: "PropertyAttributes", free: true},
-	CounterPartyProperty: {name: "CounterPartyPropertyAttributes", fields: []field{{"expression", true, isObject, "an object"}}},
-	Metering: {name: "MeteringAttributes", fields: []field{
-		{"tokens", false, isCount, "a whole number from 0 on"}, {"perTimeUnit", false, isText, "a text"},
-		{"notificationInterval", false, isCount, "a whole number from 0 on"},
-	}},
-	AgreementProtocol: {name: "AgreementProtocolAttributes", fields: []field{{"protocols", true, isProtocols, "a list of protocols, of which there is only Basic"}}},
-	HTTPSBasicAuth: {name: "HTTPSBasicAuthAttributes", patchable: true, secret: "password", fields: []field{
-		{"url", true, isText, "a text"}, {"username", true, isText, "a text"}, {"password", true, isText, "a text"},
-	}},
-	DockerRegistryAuth: {name: "DockerRegistryAuthAttributes", patchable: true, secret: "auths", fields: []field{
-		{"auths", true, isAuths, "a list of objects with registry, token and perhaps username"},
-	}},
+	UserInput: {name: "UserInputAttributes", free: true, patchable: true},
+	Architecture: {
+		name:   "ArchitectureAttributes",
+		fields: []field{{name: "architecture", needed: true, fits: isText, form: "a text"}},
+	},
+	Location: {
+		name: "LocationAttributes",
+		fields: []field{
+			{name: "lat", needed: true, fits: isWithin(-90, 90), form: "a number from -90 to 90"},
+			{name: "lon", needed: true, fits: isWithin(-180, 180), form: "a number from -180 to 180"},
+			{
+				name:   "location_accuracy_km",
+				needed: false,
+				fits:   isWithin(0, math.MaxFloat64),
+				form:   "a number from 0 on",
+			},
+			{name: "use_gps", needed: false, fits: isBool, form: "true or false"},
+		},
+	},
+	Compute: {
+		name: "ComputeAttributes",
+		fields: []field{
+			{name: "cpus", needed: true, fits: isCount, form: "a whole number from 0 on"},
+			{name: "ram", needed: true, fits: isCount, form: "a whole number from 0 on"},
+		},
+	},
+	HA: {
+		name:   "HAAttributes",
+		fields: []field{{name: "partnerID", needed: true, fits: isTexts, form: "a list of texts"}},
+	},
+	Property: {name: "PropertyAttributes", free: true},
+	CounterPartyProperty: {
+		name:   "CounterPartyPropertyAttributes",
+		fields: []field{{name: "expression", needed: true, fits: isObject, form: "an object"}},
+	},
+	Metering: {
+		name: "MeteringAttributes",
+		fields: []field{
+			{name: "tokens", needed: false, fits: isCount, form: "a whole number from 0 on"},
+			{name: "perTimeUnit", needed: false, fits: isText, form: "a text"},
+			{name: "notificationInterval", needed: false, fits: isCount, form: "a whole number from 0 on"},
+		},
+	},
+	AgreementProtocol: {
+		name: "AgreementProtocolAttributes",
+		fields: []field{{
+			name:   "protocols",
+			needed: true,
+			fits:   isProtocols,
+			form:   "a list of protocols, of which there is only Basic",
+		}},
+	},
+	HTTPSBasicAuth: {
+		name:      "HTTPSBasicAuthAttributes",
+		patchable: true,
+		secret:    "password",
+		fields: []field{
+			{name: "url", needed: true, fits: isText, form: "a text"},
+			{name: "username", needed: true, fits: isText, form: "a text"},
+			{name: "password", needed: true, fits: isText, form: "a text"},
+		},
+	},
+	DockerRegistryAuth: {
+		name:      "DockerRegistryAuthAttributes",
+		patchable: true,
+		secret:    "auths",
+		fields: []field{
+			{
+				name:   "auths",
+				needed: true,
+				fits:   isAuths,
+				form:   "a list of objects with registry, token and perhaps username",
+			},
+		},
+	},
 }
 
 // String returns the name of the type for clients.
@@ -108,22 +158,22 @@ func (c *call) checkMappings(a *Attribute) error {
 		}
 		value := a.Mappings[key]
 		if isMasked(t, key, value) {
-			return &BadInput{mapping(key), "the value is masked; the true one is needed"}
+			return &BadInput{Input: mapping(key), Text: "the value is masked; the true one is needed"}
 		}
 		if t.free {
 			continue
 		}
 		i := slices.IndexFunc(t.fields, func(f field) bool { return f.name == key })
 		if i < 0 {
-			return &BadInput{mapping(key), t.name + " has no such mapping"}
+			return &BadInput{Input: mapping(key), Text: t.name + " has no such mapping"}
 		}
 		if !t.fields[i].fits(value) {
-			return &BadInput{mapping(key), key + " must be " + t.fields[i].form}
+			return &BadInput{Input: mapping(key), Text: key + " must be " + t.fields[i].form}
 		}
 	}
 	for _, f := range t.fields {
 		if _, given := a.Mappings[f.name]; f.needed && !given {
-			return &BadInput{mapping(f.name), f.name + " is needed: " + f.form}
+			return &BadInput{Input: mapping(f.name), Text: f.name + " is needed: " + f.form}
 		}
 	}
 	switch a.Type {
@@ -145,7 +195,7 @@ func mapping(key string) string { return "mappings." + key[:min(len(key), maxKey
 
 func checkKey(key string) error {
 	if key == "" {
-		return &BadInput{mapping(key), "a mapping needs a name"}
+		return &BadInput{Input: mapping(key), Text: "a mapping needs a name"}
 	}
 	return checkName(mapping(key), key)
 }
@@ -224,7 +274,8 @@ func isAuths(v any) bool {
 	list, ok := v.([]any)
 	for _, one := range list {
 		auth, isObject := one.(map[string]any)
-		ok = ok && isObject && isText(auth["registry"]) && isText(auth["token"]) && (auth["username"] == nil || isText(auth["username"]))
+		ok = ok && isObject && isText(auth["registry"]) && isText(auth["token"]) &&
+			(auth["username"] == nil || isText(auth["username"]))
 		for key := range auth {
 			ok = ok && slices.Contains([]string{"registry", "token", "username"}, key)
 		}

@@ -95,11 +95,19 @@ type stateBody struct {
 
 func (c *call) nodeBody(n Node) nodeBody {
 	if !n.Registered {
-		return nodeBody{ID: n.ID, State: stateBody{n.State.String(), new(Seconds(0))}}
+		return nodeBody{ID: n.ID, State: stateBody{State: n.State.String(), Updated: new(Seconds(0))}}
 	}
 	return nodeBody{
-		ID: n.ID, Organization: &c.cfg.Organization, Pattern: &n.Pattern, Name: &n.Name, Type: "device", TokenValid: &n.TokenValid,
-		TokenValidated: &n.TokenValidated, HA: &n.HA, HAGroup: new(string), State: stateBody{n.State.String(), &n.Updated},
+		ID:             n.ID,
+		Organization:   &c.cfg.Organization,
+		Pattern:        &n.Pattern,
+		Name:           &n.Name,
+		Type:           "device",
+		TokenValid:     &n.TokenValid,
+		TokenValidated: &n.TokenValidated,
+		HA:             &n.HA,
+		HAGroup:        new(string),
+		State:          stateBody{State: n.State.String(), Updated: &n.Updated},
 	}
 }
 
@@ -129,7 +137,7 @@ func register(c *call) error {
 	n := c.agent.Node()
 	switch {
 	case n.State == Unconfiguring:
-		return &BadInput{"node", "the node is being unregistered"}
+		return &BadInput{Input: "node", Text: "the node is being unregistered"}
 	case n.Registered:
 		return &Conflict{"the node is already registered"}
 	}
@@ -138,7 +146,8 @@ func register(c *call) error {
 	if in.ID != nil && *in.ID != "" {
 		r.ID, r.Token = rejoinID(n.ID, *in.ID, in.Token)
 	}
-	if r.Name = r.ID; in.Name != nil && *in.Name != "" {
+	r.Name = r.ID
+	if in.Name != nil && *in.Name != "" {
 		r.Name = *in.Name
 	}
 	if err := c.checkRegistration(in.Organization, r); err != nil {
@@ -167,16 +176,17 @@ func (c *call) checkRegistration(organization string, r Registration) error {
 	}
 	switch {
 	case r.Token == "" && !c.agent.Node().Open:
-		return &BadInput{"device.token", "a token is needed"}
+		return &BadInput{Input: "device.token", Text: "a token is needed"}
 	case organization != c.cfg.Organization:
-		return &BadInput{"device.organization", "this is not the organization of the node"}
+		return &BadInput{Input: "device.organization", Text: "this is not the organization of the node"}
 	case r.Pattern != "" && !c.agent.HasPattern(r.Pattern):
-		return &BadInput{"device.pattern", "no rule mentions this pattern"}
+		return &BadInput{Input: "device.pattern", Text: "no rule mentions this pattern"}
 	}
 	for _, peer := range r.Join {
 		host, port, err := net.SplitHostPort(peer)
-		if n, bad := strconv.ParseUint(port, 10, 16); err != nil || bad != nil || n == 0 || checkName("", host) != nil || host == "" {
-			return &BadInput{"device.join", "join takes a list of host:port"}
+		if n, bad := strconv.ParseUint(port, 10, 16); err != nil || bad != nil || n == 0 ||
+			checkName("", host) != nil || host == "" {
+			return &BadInput{Input: "device.join", Text: "join takes a list of host:port"}
 		}
 	}
 	return nil
@@ -200,9 +210,9 @@ func setToken(c *call) error {
 	case n.State != Configuring:
 		return &WrongState{"the token can only be changed while the node is configuring; it is " + n.State.String()}
 	case in.ID != "" && in.ID != n.ID:
-		return &BadInput{"device.id", "this is not the id of the node"}
+		return &BadInput{Input: "device.id", Text: "this is not the id of the node"}
 	case in.Token == "" && !n.Open:
-		return &BadInput{"device.token", "a token is needed"}
+		return &BadInput{Input: "device.token", Text: "a token is needed"}
 	}
 	if err := c.agent.SetToken(c.r.Context(), in.Token); err != nil {
 		return err
@@ -215,9 +225,15 @@ func unregister(c *call) error {
 	for _, flag := range []struct {
 		name  string
 		value *bool
-	}{{"block", &u.Block}, {"removeNode", &u.RemoveNode}, {"deepClean", &u.DeepClean}, {"stopAll", &u.StopAll}} {
+	}{
+		{name: "block", value: &u.Block},
+		{name: "removeNode", value: &u.RemoveNode},
+		{name: "deepClean", value: &u.DeepClean},
+		{name: "stopAll", value: &u.StopAll},
+	} {
 		var err error
-		if *flag.value, err = c.flag(flag.name, *flag.value); err != nil {
+		*flag.value, err = c.flag(flag.name, *flag.value)
+		if err != nil {
 			return err
 		}
 	}
@@ -238,7 +254,7 @@ func (n Node) stateBody() stateBody {
 	if !n.Registered {
 		return stateBody{State: n.State.String()}
 	}
-	return stateBody{n.State.String(), &n.Updated}
+	return stateBody{State: n.State.String(), Updated: &n.Updated}
 }
 
 func getState(c *call) error { return c.json(http.StatusOK, c.agent.Node().stateBody()) }
@@ -257,13 +273,13 @@ func setState(c *call) error {
 	wanted, err := ParseState(in.State)
 	switch {
 	case err != nil || wanted != Configuring && wanted != Configured:
-		return &BadInput{"configstate.state", "Supported state values are configuring and configured"}
+		return &BadInput{Input: "configstate.state", Text: "Supported state values are configuring and configured"}
 	case n.State == Unconfiguring:
 		return &WrongState{"the node is being unregistered"}
 	case wanted == n.State:
 		return c.json(http.StatusCreated, n.stateBody())
 	case wanted == Configuring:
-		return &BadInput{"configstate.state", "a node that is configured cannot be configuring again"}
+		return &BadInput{Input: "configstate.state", Text: "a node that is configured cannot be configuring again"}
 	}
 	if err := c.agent.SetState(c.r.Context(), wanted); err != nil {
 		return err

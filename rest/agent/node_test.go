@@ -27,8 +27,10 @@ func TestStatus(t *testing.T) {
 			t.Errorf("%s lacks %s", got, part)
 		}
 	}
-	s.try([]example{{"GET /status/workers", "", 200, "json", `{"workers":{"FSM":{"name":"FSM","status":"terminated","subworker_status":{}},"Gossip":{"name":"Gossip","status":"initialized","subworker_status":{"Sync":"started"}}},` +
-		`"worker_status_log":["2018-05-02 19:25:02 Worker Gossip: started.","2018-05-02 19:25:03 Worker Gossip: subworker Sync started."]}`, ""}})
+	s.try([]example{{"GET /status/workers", "", 200, "json",
+		`{"workers":{"FSM":{"name":"FSM","status":"terminated","subworker_status":{}},"Gossip":{"name":"Gossip","status":"initialized","subworker_status":{"Sync":"started"}}},` +
+
+			`"worker_status_log":["2018-05-02 19:25:02 Worker Gossip: started.","2018-05-02 19:25:03 Worker Gossip: subworker Sync started."]}`, ""}})
 }
 
 // TestNode goes through the life of a node, as the examples of the specification do.
@@ -39,19 +41,27 @@ func TestNode(t *testing.T) {
 		{"HEAD /node", "", 200, "json", "", ""},
 		{"GET /node/configstate", "", 200, "json", `{"state":"configured","last_update_time":1000}`, ""},
 		{"POST /node", post, 409, "text", "the node is already registered", ""},
-		{"PATCH /node", `{"id":"sup01","token":"x"}`, 400, "text", "the token can only be changed while the node is configuring; it is configured", ""},
-		{"PUT /node/configstate", `{"state":"configured"}`, 201, "json", `{"state":"configured","last_update_time":1000}`, ""},
-		{"PUT /node/configstate", `{"state":"configuring"}`, 400, "json", refusal("a node that is configured cannot be configuring again", "configstate.state"), ""},
-		{"PUT /node/configstate", `{"state":"unconfigured"}`, 400, "json", refusal("Supported state values are configuring and configured", "configstate.state"), ""},
+		{"PATCH /node", `{"id":"sup01","token":"x"}`, 400, "text",
+			"the token can only be changed while the node is configuring; it is configured", ""},
+		{"PUT /node/configstate", `{"state":"configured"}`, 201, "json",
+			`{"state":"configured","last_update_time":1000}`, ""},
+		{"PUT /node/configstate", `{"state":"configuring"}`, 400, "json",
+			refusal("a node that is configured cannot be configuring again", "configstate.state"), ""},
+		{"PUT /node/configstate", `{"state":"unconfigured"}`, 400, "json",
+			refusal("Supported state values are configuring and configured", "configstate.state"), ""},
 		{"DELETE /node?block=maybe", "", 400, "json", refusal("block must be true or false", "url.block"), ""},
-		{"DELETE /node?removeNode=", "", 400, "json", refusal("removeNode must be true or false", "url.removeNode"), ""},
-		{"DELETE /node?deepClean=TRUE", "", 400, "json", refusal("deepClean must be true or false", "url.deepClean"), ""},
+		{"DELETE /node?removeNode=", "", 400, "json", refusal("removeNode must be true or false", "url.removeNode"),
+			""},
+		{"DELETE /node?deepClean=TRUE", "", 400, "json", refusal("deepClean must be true or false", "url.deepClean"),
+			""},
 		{"DELETE /node?stopAll=1", "", 400, "json", refusal("stopAll must be true or false", "url.stopAll"), ""},
-		{"DELETE /node?block=true&block=false", "", 400, "json", refusal("block must be true or false", "url.block"), ""},
+		{"DELETE /node?block=true&block=false", "", 400, "json", refusal("block must be true or false", "url.block"),
+			""},
 		{"DELETE /node?a;b", "", 400, "json", refusal("the query cannot be read", "url"), ""},
 		{"DELETE /node?block=true", "", 204, "", "", "Unregister true false false false"},
 		{"DELETE /node", "", 204, "", "", "Unregister true false false false"},
-		{"DELETE /node?block=false&removeNode=true&deepClean=true&stopAll=true", "", 204, "", "", "Unregister false true true true"},
+		{"DELETE /node?block=false&removeNode=true&deepClean=true&stopAll=true", "", 204, "", "",
+			"Unregister false true true true"},
 	})
 	s.setNode(func(n *agent.Node) { n.State = agent.Unconfiguring })
 	s.try([]example{
@@ -61,10 +71,12 @@ func TestNode(t *testing.T) {
 		{"DELETE /node", "", 400, "text", "the node cannot be unregistered while it is unconfiguring", ""},
 	})
 	s.setNode(func(n *agent.Node) { *n = agent.Node{ID: "sup01", State: agent.Unconfiguring} })
-	s.try([]example{{"GET /node", "", 200, "json", `{"id":"sup01","organization":null,"pattern":null,"configstate":{"state":"unconfiguring","last_update_time":0}}`, ""}})
+	s.try([]example{{"GET /node", "", 200, "json",
+		`{"id":"sup01","organization":null,"pattern":null,"configstate":{"state":"unconfiguring","last_update_time":0}}`, ""}})
 	s.setNode(func(n *agent.Node) { n.State = agent.Unconfigured })
 	s.try([]example{
-		{"GET /node", "", 200, "json", `{"id":"sup01","organization":null,"pattern":null,"configstate":{"state":"unconfigured","last_update_time":0}}`, ""},
+		{"GET /node", "", 200, "json",
+			`{"id":"sup01","organization":null,"pattern":null,"configstate":{"state":"unconfigured","last_update_time":0}}`, ""},
 		{"GET /node/configstate", "", 200, "json", `{"state":"unconfigured"}`, ""},
 		{"PATCH /node", `{"id":"sup01","token":"x"}`, 404, "json", gone, ""},
 		{"DELETE /node", "", 404, "json", gone, ""},
@@ -72,10 +84,13 @@ func TestNode(t *testing.T) {
 		{"POST /node", post, 201, "json", registered, `Register sup01 "sup01" "" 6 false []`},
 		{"POST /node", post, 409, "text", "the node is already registered", ""},
 		{"PATCH /node", `{"ID":"sup01","Token":"other"}`, 200, "json", registered, "SetToken 5"},
-		{"PATCH /node", `{"id":"sup02","token":"other"}`, 400, "json", refusal("this is not the id of the node", "device.id"), ""},
+		{"PATCH /node", `{"id":"sup02","token":"other"}`, 400, "json",
+			refusal("this is not the id of the node", "device.id"), ""},
 		{"PATCH /node", `{"id":"sup01"}`, 400, "json", refusal("a token is needed", "device.token"), ""},
-		{"PUT /node/configstate", `{"STATE":"configuring"}`, 201, "json", `{"state":"configuring","last_update_time":2000}`, ""},
-		{"PUT /node/configstate", `{"state":"configured"}`, 201, "json", `{"state":"configured","last_update_time":3000}`, "SetState configured"},
+		{"PUT /node/configstate", `{"STATE":"configuring"}`, 201, "json",
+			`{"state":"configuring","last_update_time":2000}`, ""},
+		{"PUT /node/configstate", `{"state":"configured"}`, 201, "json",
+			`{"state":"configured","last_update_time":3000}`, "SetState configured"},
 	})
 }
 
@@ -83,9 +98,11 @@ func TestNode(t *testing.T) {
 func TestRegistration(t *testing.T) {
 	for _, tt := range []struct{ body, want string }{
 		{`{"organization":"supvisors","token":"t"}`, `Register sup01 "sup01" "" 1 false []`},
-		{`{"ID":"n-1","Organization":"supvisors","TOKEN":"t","Pattern":"rack","NAME":"my (node)","HA":true}`, `Register n-1 "my (node)" "rack" 1 true []`},
+		{`{"ID":"n-1","Organization":"supvisors","TOKEN":"t","Pattern":"rack","NAME":"my (node)","HA":true}`,
+			`Register n-1 "my (node)" "rack" 1 true []`},
 		{`{"id":"","name":null,"organization":"supvisors","token":"ü \"","join":["10.0.0.2:60000","[fe80::1]:1"],"extra":{}}`, `Register sup01 "sup01" "" 4 false [10.0.0.2:60000 [fe80::1]:1]`},
-		{`{"organization":"supvisors","token":"t","pattern":"supvisors/rack"}`, `Register sup01 "sup01" "rack" 1 false []`},
+		{`{"organization":"supvisors","token":"t","pattern":"supvisors/rack"}`,
+			`Register sup01 "sup01" "rack" 1 false []`},
 		{`{"organization":"supvisors","token":"t","pattern":"acme/rack"}`, "device.pattern"},
 		{`{"id":"a;b","organization":"supvisors","token":"t"}`, "device.id"},
 		{`{"name":"a\nb","organization":"supvisors","token":"t"}`, "device.name"},
@@ -104,16 +121,24 @@ func TestRegistration(t *testing.T) {
 		{`{"organization":"supvisors","token":"t","join":["a:0"]}`, "device.join"},
 		{`{"organization":"supvisors","token":"t","join":["a:65536"]}`, "device.join"},
 		{`{"organization":"supvisors","token":"t","join":["a<:1"]}`, "device.join"},
-		{``, "device"}, {`null`, "device"}, {`[]`, "device"}, {`{`, "device"}, {`{} {}`, "device"}, {`{"id":1e}`, "device"}, {`id=sup01`, "device"},
+		{``, "device"},
+		{`null`, "device"},
+		{`[]`, "device"},
+		{`{`, "device"},
+		{`{} {}`, "device"},
+		{`{"id":1e}`, "device"},
+		{`id=sup01`, "device"},
 	} {
 		s := newSite(t, nil)
 		s.setNode(func(n *agent.Node) { *n = agent.Node{ID: "sup01"} })
-		got, calls, inputs := s.do("POST", "/node", tt.body), strings.Join(s.Taken(), "; "), strings.Join(s.inputs(), "; ")
+		got, calls, inputs := s.do("POST", "/node", tt.body), strings.Join(s.Taken(), "; "), strings.Join(s.inputs(),
+			"; ")
 		if strings.HasPrefix(tt.want, "Register") {
 			if got.StatusCode != 201 || calls != tt.want || inputs != "" {
 				t.Errorf("%s: %s %s [%s] [%s]", tt.body, got.Status, got.Text, calls, inputs)
 			}
-		} else if got.StatusCode != 400 || !strings.HasSuffix(got.Text, `","input":"`+tt.want+`"}`) || calls != "" || inputs != tt.want {
+		} else if got.StatusCode != 400 || !strings.HasSuffix(got.Text, `","input":"`+tt.want+`"}`) || calls != "" ||
+			inputs != tt.want {
 			t.Errorf("%s: %s %s [%s] [%s]", tt.body, got.Status, got.Text, calls, inputs)
 		}
 		if strings.Contains(got.Text, "token\":") || strings.Contains(s.log.String(), "organization") {
@@ -154,9 +179,14 @@ func TestNodeGone(t *testing.T) {
 	s.setNode(func(n *agent.Node) { *n = agent.Node{ID: "sup01"} })
 	s.try([]example{
 		{"GET /node", "", 404, "json", gone, ""},
-		{"GET /attribute", "", 424, "json", gone, ""}, {"POST /attribute", "{}", 424, "json", gone, ""}, {"DELETE /attribute/a", "", 424, "json", gone, ""},
-		{"GET /service", "", 424, "json", gone, ""}, {"GET /service/policy", "", 424, "json", gone, ""}, {"POST /service/configstate", "{}", 424, "json", gone, ""},
-		{"GET /agreement", "", 200, "json", `{"agreements":{"active":[],"archived":[]}}`, ""}, {"GET /trust", "", 200, "json", `{"pem":[]}`, ""},
+		{"GET /attribute", "", 424, "json", gone, ""},
+		{"POST /attribute", "{}", 424, "json", gone, ""},
+		{"DELETE /attribute/a", "", 424, "json", gone, ""},
+		{"GET /service", "", 424, "json", gone, ""},
+		{"GET /service/policy", "", 424, "json", gone, ""},
+		{"POST /service/configstate", "{}", 424, "json", gone, ""},
+		{"GET /agreement", "", 200, "json", `{"agreements":{"active":[],"archived":[]}}`, ""},
+		{"GET /trust", "", 200, "json", `{"pem":[]}`, ""},
 		{"GET /eventlog/all", "", 200, "json", "[]", "Events  true"},
 	})
 }
@@ -198,7 +228,8 @@ func TestWorkerLog(t *testing.T) {
 	if err := json.Unmarshal([]byte(s.do("GET", "/status/workers", "").Text), &body); err != nil {
 		t.Fatal(err)
 	}
-	if len(body.Log) != 1000 || !strings.HasSuffix(body.Log[0], " Worker w500: .") || !strings.HasSuffix(body.Log[999], " Worker w1499: .") {
+	if len(body.Log) != 1000 || !strings.HasSuffix(body.Log[0], " Worker w500: .") ||
+		!strings.HasSuffix(body.Log[999], " Worker w1499: .") {
 		t.Error(len(body.Log), body.Log[0])
 	}
 }

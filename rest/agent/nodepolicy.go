@@ -95,14 +95,14 @@ func (c *call) editPolicy(change func(*NodePolicy)) error {
 func (p *NodePolicy) check() error {
 	for _, one := range slices.Concat(p.Properties, p.Deployment.Properties, p.Management.Properties) {
 		if one.Name == "" {
-			return &BadInput{"policy.properties", "a property needs a name"}
+			return &BadInput{Input: "policy.properties", Text: "a property needs a name"}
 		}
 		if err := checkName("policy.properties", one.Name); err != nil {
 			return err
 		}
 	}
 	if data, err := json.Marshal(p); err != nil || len(data) > maxAttribute {
-		return &BadInput{"policy", "the policy is too large"}
+		return &BadInput{Input: "policy", Text: "the policy is too large"}
 	}
 	return nil
 }

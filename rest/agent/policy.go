@@ -76,9 +76,13 @@ func policies(c *call) error {
 		app := &p.Application
 		name := "Policy for " + app.Organization + "_" + app.Name
 		body[name] = policyBody{
-			Header: headerBody{name, "2.0"},
+			Header: headerBody{Name: name, Version: "2.0"},
 			APISpec: []apiSpecBody{{
-				SpecRef: app.url(), Organization: app.Organization, Version: app.Version, Exclusive: p.Exclusive, Arch: runtime.GOARCH,
+				SpecRef:      app.url(),
+				Organization: app.Organization,
+				Version:      app.Version,
+				Exclusive:    p.Exclusive,
+				Arch:         runtime.GOARCH,
 			}},
 			AgreementProtocols: []protocolBody{{"Basic"}}, MaxAgreements: 1,
 			Properties: slices.Concat([]NodeProperty{}, p.Properties, advertised), Rules: json.RawMessage(rules),
@@ -92,7 +96,7 @@ func (c *call) advertised() (properties []NodeProperty) {
 	settings := c.agent.Settings()
 	if p := settings.Policy; p != nil {
 		for _, one := range slices.Concat(p.Properties, p.Deployment.Properties) {
-			properties = append(properties, NodeProperty{one.Name, one.Value})
+			properties = append(properties, NodeProperty{Name: one.Name, Value: one.Value})
 		}
 	}
 	for _, a := range settings.Attributes {
@@ -101,7 +105,7 @@ func (c *call) advertised() (properties []NodeProperty) {
 		}
 		shown := mask(a.Type, a.Mappings, c.clearance())
 		for _, name := range slices.Sorted(maps.Keys(shown)) {
-			properties = append(properties, NodeProperty{name, shown[name]})
+			properties = append(properties, NodeProperty{Name: name, Value: shown[name]})
 		}
 	}
 	return properties

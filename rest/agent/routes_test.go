@@ -20,14 +20,28 @@ import (
 
 // paths are all there are, with their verbs, and a body that each but GET takes.
 var paths = []struct{ verbs, path, body string }{
-	{"GET", "/status", ""}, {"GET", "/status/workers", ""},
-	{"DELETE GET PATCH POST", "/node", post}, {"GET PUT", "/node/configstate", `{"state":"configured"}`},
-	{"DELETE GET PATCH POST PUT", "/node/userinput", `[{"serviceUrl":"web","inputs":[{"name":"A","value":1}]}]`}, {"DELETE GET PATCH POST PUT", "/node/policy", `{"properties":[]}`},
-	{"GET POST", "/attribute", input(`{"A":1}`)}, {"DELETE GET PATCH POST PUT", "/attribute/a", input(`{"A":1}`)},
-	{"GET", "/service", ""}, {"GET POST", "/service/config", `{"url":"web"}`}, {"GET POST", "/service/configstate", `{"configState":"active"}`}, {"GET", "/service/policy", ""},
-	{"GET", "/agreement", ""}, {"DELETE GET", "/agreement/a", ""},
-	{"GET", "/trust", ""}, {"DELETE GET PUT", "/trust/a.pem", ""}, {"GET", "/publickey", ""}, {"DELETE GET PUT", "/publickey/a.pem", ""},
-	{"DELETE GET", "/eventlog", ""}, {"GET", "/eventlog/all", ""}, {"GET", "/eventlog/surface", ""}, {"DELETE", "/eventlog/prune", ""},
+	{"GET", "/status", ""},
+	{"GET", "/status/workers", ""},
+	{"DELETE GET PATCH POST", "/node", post},
+	{"GET PUT", "/node/configstate", `{"state":"configured"}`},
+	{"DELETE GET PATCH POST PUT", "/node/userinput", `[{"serviceUrl":"web","inputs":[{"name":"A","value":1}]}]`},
+	{"DELETE GET PATCH POST PUT", "/node/policy", `{"properties":[]}`},
+	{"GET POST", "/attribute", input(`{"A":1}`)},
+	{"DELETE GET PATCH POST PUT", "/attribute/a", input(`{"A":1}`)},
+	{"GET", "/service", ""},
+	{"GET POST", "/service/config", `{"url":"web"}`},
+	{"GET POST", "/service/configstate", `{"configState":"active"}`},
+	{"GET", "/service/policy", ""},
+	{"GET", "/agreement", ""},
+	{"DELETE GET", "/agreement/a", ""},
+	{"GET", "/trust", ""},
+	{"DELETE GET PUT", "/trust/a.pem", ""},
+	{"GET", "/publickey", ""},
+	{"DELETE GET PUT", "/publickey/a.pem", ""},
+	{"DELETE GET", "/eventlog", ""},
+	{"GET", "/eventlog/all", ""},
+	{"GET", "/eventlog/surface", ""},
+	{"DELETE", "/eventlog/prune", ""},
 }
 
 const unauthorized = `{"error":"Unauthorized"}`
@@ -55,7 +69,9 @@ func TestVerbs(t *testing.T) {
 			for _, key := range []string{"", "wrong", "read", "global"} {
 				s := newFull(t, nil)
 				got := s.do(verb, p.path, p.body, "Authorization", strings.TrimSpace("ApiKey "+key))
-				acted := slices.ContainsFunc(s.Taken(), func(call string) bool { return !strings.HasPrefix(call, "Events") })
+				acted := slices.ContainsFunc(s.Taken(), func(call string) bool {
+					return !strings.HasPrefix(call, "Events")
+				})
 				looks := verb == "GET" || verb == "HEAD"
 				switch what := fmt.Sprintf("%s %s with %q: %s %s", verb, p.path, key, got.Status, got.Text); {
 				case verb == "OPTIONS":
@@ -63,19 +79,25 @@ func TestVerbs(t *testing.T) {
 						t.Error(what, got.Header)
 					}
 				case !slices.Contains(allow, verb):
-					if got.StatusCode != 405 || got.Text != `{"error":"the path does not take this verb"}` && verb != "HEAD" || got.Header.Get("Allow") != strings.Join(allow, ", ") {
+					if got.StatusCode != 405 ||
+						got.Text != `{"error":"the path does not take this verb"}` && verb != "HEAD" ||
+						got.Header.Get("Allow") != strings.Join(allow, ", ") {
 						t.Error(what, got.Header)
 					}
 				case key == "global" || key == "read" && looks:
-					if got.StatusCode == 401 || looks && acted || verb == "HEAD" && (got.Text != "" || got.ContentLength <= 0) {
+					if got.StatusCode == 401 || looks && acted ||
+						verb == "HEAD" && (got.Text != "" || got.ContentLength <= 0) {
 						t.Error(what)
 					}
 				default:
-					if got.StatusCode != 401 || got.Text != unauthorized && verb != "HEAD" || got.Header.Get("WWW-Authenticate") == "" || acted {
+					if got.StatusCode != 401 || got.Text != unauthorized && verb != "HEAD" ||
+						got.Header.Get("WWW-Authenticate") == "" || acted {
 						t.Error(what)
 					}
 				}
-				if got.Header.Get("Cache-Control") != "no-cache, no-store, must-revalidate" || got.Header.Get("Pragma") != "no-cache, no-store" || got.Header.Get("Access-Control-Allow-Origin") != "" {
+				if got.Header.Get("Cache-Control") != "no-cache, no-store, must-revalidate" ||
+					got.Header.Get("Pragma") != "no-cache, no-store" ||
+					got.Header.Get("Access-Control-Allow-Origin") != "" {
 					t.Errorf("%s %s: %v", verb, p.path, got.Header)
 				}
 			}
@@ -106,10 +128,14 @@ func TestFailures(t *testing.T) {
 		{fmt.Errorf("wrapped: %w", &agent.NotFound{Input: "i", Text: "t"}), 404, "json", refusal("t", "i")},
 	} {
 		for _, request := range []string{
-			"GET /status", "GET /status/workers", "POST /node " + post, `PATCH /node {"token":"t"}`, "DELETE /node", `PUT /node/configstate {"state":"configured"}`,
-			"POST /attribute " + input(`{"A":1}`), "PUT /attribute/a " + input(`{"A":1}`), `PATCH /attribute/a {"type":"UserInputAttributes"}`, "DELETE /attribute/a",
-			"GET /service", `POST /service/config {"url":"web"}`, `POST /service/configstate {"configState":"active"}`, "GET /service/policy",
-			"GET /agreement", "GET /agreement/a", "DELETE /agreement/a", "GET /trust", "GET /trust/a.pem", "DELETE /trust/a.pem", "GET /publickey",
+			"GET /status", "GET /status/workers", "POST /node " + post, `PATCH /node {"token":"t"}`, "DELETE /node",
+			`PUT /node/configstate {"state":"configured"}`,
+			"POST /attribute " + input(`{"A":1}`), "PUT /attribute/a " + input(`{"A":1}`),
+			`PATCH /attribute/a {"type":"UserInputAttributes"}`, "DELETE /attribute/a",
+			"GET /service", `POST /service/config {"url":"web"}`, `POST /service/configstate {"configState":"active"}`,
+			"GET /service/policy",
+			"GET /agreement", "GET /agreement/a", "DELETE /agreement/a", "GET /trust", "GET /trust/a.pem",
+			"DELETE /trust/a.pem", "GET /publickey",
 			"GET /eventlog", "GET /eventlog/all", "DELETE /eventlog", "DELETE /eventlog/prune",
 		} {
 			s := newFull(t, nil)
@@ -145,7 +171,8 @@ func TestPaths(t *testing.T) {
 	s := newFull(t, nil)
 	s.settings.Attributes[0].ID = "a/b c%"
 	none := refusal("there is no such path", "url")
-	for _, path := range []string{"/", "/nodes", "/node/", "/Node", "/node/configState", "/status/workers/x", "/attribute/", "/attribute/a/b", "/service/", "/service/x", "/agreement/a/b", "/trust/", "/eventlog/x"} {
+	for _, path := range []string{"/", "/nodes", "/node/", "/Node", "/node/configState", "/status/workers/x",
+		"/attribute/", "/attribute/a/b", "/service/", "/service/x", "/agreement/a/b", "/trust/", "/eventlog/x"} {
 		s.try([]example{{"GET " + path, "", 404, "json", none, ""}})
 	}
 	s.try([]example{
@@ -154,9 +181,38 @@ func TestPaths(t *testing.T) {
 		{"DELETE /attribute/..%2F..%2Fx", "", 200, "", "", ""},
 	})
 	for path, owns := range map[string]bool{
-		"/status": true, "/status/workers": true, "/node": true, "/node/x": true, "/attribute": true, "/attribute/x": true, "/service": true, "/service/config": true, "/agreement/x": true,
-		"/trust": true, "/trust/x": true, "/publickey": true, "/eventlog": true, "/eventlog/all": true, "/": false, "": false, "status": false, "/nodes": false, "/services": false, "/statusx": false,
-		"/supervisor": false, "/supervisor/getState": false, "/supvisors/x": false, "/v1": false, "/v1/node": false, "/system/listMethods": false, "/rpc/node": false, "/metrics": false, "/events": false, "/event": false, "/ping": false, "//node": false,
+		"/status":              true,
+		"/status/workers":      true,
+		"/node":                true,
+		"/node/x":              true,
+		"/attribute":           true,
+		"/attribute/x":         true,
+		"/service":             true,
+		"/service/config":      true,
+		"/agreement/x":         true,
+		"/trust":               true,
+		"/trust/x":             true,
+		"/publickey":           true,
+		"/eventlog":            true,
+		"/eventlog/all":        true,
+		"/":                    false,
+		"":                     false,
+		"status":               false,
+		"/nodes":               false,
+		"/services":            false,
+		"/statusx":             false,
+		"/supervisor":          false,
+		"/supervisor/getState": false,
+		"/supvisors/x":         false,
+		"/v1":                  false,
+		"/v1/node":             false,
+		"/system/listMethods":  false,
+		"/rpc/node":            false,
+		"/metrics":             false,
+		"/events":              false,
+		"/event":               false,
+		"/ping":                false,
+		"//node":               false,
 	} {
 		if agent.Owns(path) != owns {
 			t.Errorf("owns %s: %t", path, !owns)
@@ -174,22 +230,26 @@ func TestBodies(t *testing.T) {
 	cert, _, _ := certificate(t)
 	large := refusal("the body is too large", "body")
 	s := newFull(t, nil)
-	for _, p := range []string{"POST /attribute", "PUT /attribute/a", "PATCH /attribute/a", "PATCH /node", "POST /node", "PUT /node/configstate", "POST /service/config", "POST /service/configstate"} {
+	for _, p := range []string{"POST /attribute", "PUT /attribute/a", "PATCH /attribute/a", "PATCH /node", "POST /node",
+		"PUT /node/configstate", "POST /service/config", "POST /service/configstate"} {
 		s.try([]example{{p, strings.Repeat(" ", 1<<20) + "{}", 413, "json", large, ""}})
 	}
 	s.try([]example{
 		{"PUT /trust/a.pem", strings.Repeat("x\n", 1<<20) + cert, 200, "", "", "WriteTrusted a.pem"},
 		{"PUT /trust/a.pem", strings.Repeat("x\n", 5<<20) + cert, 413, "json", large, ""},
 	})
-	for _, kind := range []string{"application/json", "text/plain", "application/json; charset=utf-8", "", "nonsense;;"} {
-		if got := s.do("POST", "/service/configstate", ` {"configState":"active"} `, "Content-Type", kind); got.StatusCode != 200 {
+	for _, kind := range []string{"application/json", "text/plain", "application/json; charset=utf-8", "",
+		"nonsense;;"} {
+		if got := s.do("POST", "/service/configstate", ` {"configState":"active"} `, "Content-Type",
+			kind); got.StatusCode != 200 {
 			t.Errorf("%q: %s %s", kind, got.Status, got.Text)
 		}
 	}
 	s.Taken()
 	s.try([]example{
 		{"POST /service/configstate", "{\"configState\":\"act\xffive\"}", 400, "json", `{"error":"Supported…`, ""},
-		{"POST /service/configstate", `{"configState":` + strings.Repeat("[", 20000), 400, "json", `{"error":"the body is not JSON: …`, ""},
+		{"POST /service/configstate", `{"configState":` + strings.Repeat("[", 20000), 400, "json",
+			`{"error":"the body is not JSON: …`, ""},
 	})
 }
 
@@ -200,9 +260,11 @@ func TestDocument(t *testing.T) {
 		t.Fatal(err)
 	}
 	var told, known []string
-	for _, row := range regexp.MustCompile("(?m)^\\| `([A-Z]+ /[^`]*)` \\|.* \\| `\\$C .*\\$A(/[a-z/]+).*` \\|$").FindAllStringSubmatch(string(data), -1) {
+	for _, row := range regexp.MustCompile(
+		"(?m)^\\| `([A-Z]+ /[^`]*)` \\|.* \\| `\\$C .*\\$A(/[a-z/]+).*` \\|$").FindAllStringSubmatch(string(data), -1) {
 		told = append(told, row[1])
-		if path := strings.TrimRight(strings.TrimRight(row[1], "ABCDEFGHIJKLMNOPQRSTUVWXYZ"), "/"); !strings.HasPrefix(row[2], path[strings.Index(path, "/"):]) {
+		if path := strings.TrimRight(strings.TrimRight(row[1], "ABCDEFGHIJKLMNOPQRSTUVWXYZ"),
+			"/"); !strings.HasPrefix(row[2], path[strings.Index(path, "/"):]) {
 			t.Errorf("%s is shown with %s", row[1], row[2])
 		}
 	}
@@ -227,19 +289,24 @@ func TestDocument(t *testing.T) {
 // TestSlowBodies: a client that is too slow is told so; one without a key is not waited for.
 func TestSlowBodies(t *testing.T) {
 	s := newSite(t, func(c *agent.Config) { c.BodyTimeout = 50 * time.Millisecond })
-	slow := doortest.Dial(t, s.url, "PUT /node/configstate?apikey=global HTTP/1.1\r\nHost: h\r\nContent-Length: 20\r\n\r\n{\"state\":")
+	slow := doortest.Dial(t, s.url,
+		"PUT /node/configstate?apikey=global HTTP/1.1\r\nHost: h\r\nContent-Length: 20\r\n\r\n{\"state\":")
 	data, err := io.ReadAll(slow) // the server ends it
-	if got := string(data); err != nil || !strings.HasPrefix(got, "HTTP/1.1 408 ") || !strings.Contains(got, "Connection: close") || !strings.HasSuffix(got, refusal("the body takes too long", "body")) {
+	if got := string(data); err != nil || !strings.HasPrefix(got, "HTTP/1.1 408 ") ||
+		!strings.Contains(got, "Connection: close") ||
+		!strings.HasSuffix(got, refusal("the body takes too long", "body")) {
 		t.Errorf("%q %v", got, err)
 	}
 	for _, key := range []string{"", "?apikey=read"} {
-		stranger := doortest.Dial(t, s.url, "PUT /node/configstate"+key+" HTTP/1.1\r\nHost: h\r\nContent-Length: 999999999\r\n\r\n{")
+		stranger := doortest.Dial(t, s.url, "PUT /node/configstate"+key+
+			" HTTP/1.1\r\nHost: h\r\nContent-Length: 999999999\r\n\r\n{")
 		line := make([]byte, len("HTTP/1.1 401"))
 		if _, err := io.ReadFull(stranger, line); err != nil || string(line) != "HTTP/1.1 401" {
 			t.Errorf("%q %v", line, err)
 		}
 	}
-	cut := doortest.Dial(t, s.url, "PUT /node/configstate?apikey=global HTTP/1.1\r\nHost: h\r\nTransfer-Encoding: chunked\r\n\r\nnonsense\r\n")
+	cut := doortest.Dial(t, s.url,
+		"PUT /node/configstate?apikey=global HTTP/1.1\r\nHost: h\r\nTransfer-Encoding: chunked\r\n\r\nnonsense\r\n")
 	line := make([]byte, len("HTTP/1.1 400"))
 	if _, err := io.ReadFull(cut, line); err != nil || string(line) != "HTTP/1.1 400" || s.Taken() != nil {
 		t.Errorf("%q %v", line, err)
@@ -258,13 +325,30 @@ func TestCallers(t *testing.T) {
 		header, content     string
 		status              int
 	}{
-		{nil, "?apikey=global", "", "", "Authorization", "ApiKey wrong", 200}, {nil, "?apikey=wrong", "", "", "Authorization", "ApiKey global", 401}, {nil, "?apikey=", "", "", "Authorization", "Bearer global", 200},
-		{nil, "?apikey=", "", "", "", "", 401}, {nil, "", "", "", "Authorization", "apikey global", 200}, {nil, "", "", "", "Authorization", "global", 401}, {nil, "", "", "", "Authorization", "Basic dTpw", 401},
-		{with, "", "", "", "Authorization", "Basic dTpw", 200}, {with, "", "", "", "Authorization", "Basic dTp4", 401}, {with, "", "", "", "Authorization", "Basic !", 401}, {with, "", "127.0.0.1", "localhost", "", "", 401},
-		{trust, "", "127.0.0.1", "127.0.0.1:8510", "", "", 200}, {trust, "", "::1", "[::1]:8510", "", "", 200}, {trust, "", "127.0.0.1:1", "localhost", "", "", 401}, {trust, "", "127.0.0.1", "Node1.:8510", "", "", 200},
-		{trust, "", "127.0.0.1", "evil.example", "", "", 401}, {trust, "", "10.0.0.1:1", "127.0.0.1", "", "", 401}, {trust, "", "127.0.0.1", "localhost", "X-Forwarded-For", "10.0.0.1", 401},
-		{trust, "", "127.0.0.1", "localhost", "Forwarded", "for=10.0.0.1", 401}, {trust, "", "127.0.0.1", "localhost", "Authorization", "Bearer wrong", 401}, {trust, "", "127.0.0.1", "localhost", "Authorization", "Token x", 401},
-		{trust, "", "127.0.0.1", "localhost", "Origin", "http://evil.example", 403}, {trust, "", "127.0.0.1", "localhost:1", "Origin", "http://localhost:1", 200}, {trust, "", "127.0.0.1", "localhost", "Sec-Fetch-Site", "cross-site", 403},
+		{nil, "?apikey=global", "", "", "Authorization", "ApiKey wrong", 200},
+		{nil, "?apikey=wrong", "", "", "Authorization", "ApiKey global", 401},
+		{nil, "?apikey=", "", "", "Authorization", "Bearer global", 200},
+		{nil, "?apikey=", "", "", "", "", 401},
+		{nil, "", "", "", "Authorization", "apikey global", 200},
+		{nil, "", "", "", "Authorization", "global", 401},
+		{nil, "", "", "", "Authorization", "Basic dTpw", 401},
+		{with, "", "", "", "Authorization", "Basic dTpw", 200},
+		{with, "", "", "", "Authorization", "Basic dTp4", 401},
+		{with, "", "", "", "Authorization", "Basic !", 401},
+		{with, "", "127.0.0.1", "localhost", "", "", 401},
+		{trust, "", "127.0.0.1", "127.0.0.1:8510", "", "", 200},
+		{trust, "", "::1", "[::1]:8510", "", "", 200},
+		{trust, "", "127.0.0.1:1", "localhost", "", "", 401},
+		{trust, "", "127.0.0.1", "Node1.:8510", "", "", 200},
+		{trust, "", "127.0.0.1", "evil.example", "", "", 401},
+		{trust, "", "10.0.0.1:1", "127.0.0.1", "", "", 401},
+		{trust, "", "127.0.0.1", "localhost", "X-Forwarded-For", "10.0.0.1", 401},
+		{trust, "", "127.0.0.1", "localhost", "Forwarded", "for=10.0.0.1", 401},
+		{trust, "", "127.0.0.1", "localhost", "Authorization", "Bearer wrong", 401},
+		{trust, "", "127.0.0.1", "localhost", "Authorization", "Token x", 401},
+		{trust, "", "127.0.0.1", "localhost", "Origin", "http://evil.example", 403},
+		{trust, "", "127.0.0.1", "localhost:1", "Origin", "http://localhost:1", 200},
+		{trust, "", "127.0.0.1", "localhost", "Sec-Fetch-Site", "cross-site", 403},
 	} {
 		s := newFull(t, tt.change)
 		r := httptest.NewRequest("DELETE", "/agreement/a"+tt.query, nil)
@@ -280,7 +364,8 @@ func TestCallers(t *testing.T) {
 		if w.Code != tt.status || (s.Taken() != nil) != (tt.status == 200) {
 			t.Errorf("%+v: %d %s", tt, w.Code, w.Body)
 		}
-		if log := s.log.String(); strings.Contains(log, "apikey") || strings.Contains(log, "dTp") || strings.Contains(log, "evil") != (tt.status == 403 && tt.header == "Origin") {
+		if log := s.log.String(); strings.Contains(log, "apikey") || strings.Contains(log, "dTp") ||
+			strings.Contains(log, "evil") != (tt.status == 403 && tt.header == "Origin") {
 			t.Error(log)
 		}
 	}
@@ -294,10 +379,14 @@ func TestOrigins(t *testing.T) {
 		verb, origin string
 		status       int
 	}{
-		{"DELETE", "http://evil.example", 403}, {"DELETE", "null", 403}, {"DELETE", "https://ops.example.com", 200}, {"GET", "http://evil.example", 200},
+		{"DELETE", "http://evil.example", 403},
+		{"DELETE", "null", 403},
+		{"DELETE", "https://ops.example.com", 200},
+		{"GET", "http://evil.example", 200},
 	} {
 		got := s.do(tt.verb, "/agreement/a", "", "Origin", tt.origin)
-		if got.StatusCode != tt.status || (got.Text == refused) != (tt.status == 403) || got.Header.Get("Access-Control-Allow-Origin") != "" {
+		if got.StatusCode != tt.status || (got.Text == refused) != (tt.status == 403) ||
+			got.Header.Get("Access-Control-Allow-Origin") != "" {
 			t.Errorf("%s by %s: %s %s", tt.verb, tt.origin, got.Status, got.Text)
 		}
 	}
@@ -316,7 +405,8 @@ func TestUnixSocket(t *testing.T) {
 	}
 	defer resp.Body.Close()
 	data, err := io.ReadAll(resp.Body)
-	if text := string(data); err != nil || resp.StatusCode != 200 || strings.Contains(text, "<secret>") || !strings.Contains(text, `"TOKEN":"********"`) {
+	if text := string(data); err != nil || resp.StatusCode != 200 || strings.Contains(text, "<secret>") ||
+		!strings.Contains(text, `"TOKEN":"********"`) {
 		t.Errorf("%s %s %v", resp.Status, text, err)
 	}
 }

@@ -55,7 +55,7 @@ type archiveBody[T any] struct {
 	Archived []T `json:"archived"`
 }
 
-func newArchive[T any]() archiveBody[T] { return archiveBody[T]{[]T{}, []T{}} }
+func newArchive[T any]() archiveBody[T] { return archiveBody[T]{Active: []T{}, Archived: []T{}} }
 
 func (b *archiveBody[T]) add(one T, archived bool) {
 	if archived {
@@ -70,7 +70,11 @@ func services(c *call) error {
 	if err != nil {
 		return err
 	}
-	body := servicesBody{c.configs(), newArchive[definition](), newArchive[instanceBody]()}
+	body := servicesBody{
+		Config:      c.configs(),
+		Definitions: newArchive[definition](),
+		Instances:   newArchive[instanceBody](),
+	}
 	for i := range body.Config {
 		body.Config[i].Attributes = []map[string]any{} // hzn cannot read any; /service/config has them
 	}
@@ -142,22 +146,44 @@ type processBody struct {
 func (d *Definition) body(c clearance) definition {
 	app := &d.Application
 	b := definition{
-		RecordID: d.RecordID, Owner: "local", Label: d.Label, Description: d.Description, SpecRef: app.url(), Organization: app.Organization,
-		Version: app.Version, Arch: runtime.GOARCH, Sharable: "singleton", Public: true, RequiredServices: listed(d.Requires),
-		DeploymentSignature: d.Signature, LastUpdated: time.Unix(int64(d.Updated), 0).UTC().Format(time.RFC3339), Archived: d.Archived, Name: app.Name, RequestedArch: runtime.GOARCH,
-		UpgradeVersionRange: anyVersion, AutoUpgrade: true, MetadataHash: base64.StdEncoding.EncodeToString(d.Hash),
+		RecordID:            d.RecordID,
+		Owner:               "local",
+		Label:               d.Label,
+		Description:         d.Description,
+		SpecRef:             app.url(),
+		Organization:        app.Organization,
+		Version:             app.Version,
+		Arch:                runtime.GOARCH,
+		Sharable:            "singleton",
+		Public:              true,
+		RequiredServices:    listed(d.Requires),
+		DeploymentSignature: d.Signature,
+		LastUpdated:         time.Unix(int64(d.Updated), 0).UTC().Format(time.RFC3339),
+		Archived:            d.Archived,
+		Name:                app.Name,
+		RequestedArch:       runtime.GOARCH,
+		UpgradeVersionRange: anyVersion,
+		AutoUpgrade:         true,
+		MetadataHash:        base64.StdEncoding.EncodeToString(d.Hash),
 	}
-	inputs, deployed := map[string]string{}, map[string]processBody{}
+	inputs := map[string]string{}
+	deployed := map[string]processBody{}
 	for _, p := range d.Processes {
 		env := c.redactEnvironment(p.Environment)
 		args := c.redactArgs(p.Arguments)
 		maps.Copy(inputs, env)
 		dir := secret.RedactIndented(p.Directory)
-		deployed[p.Name] = processBody{listed(args), assignments(env), dir, p.User, p.Autostart}
+		deployed[p.Name] = processBody{
+			Command:     listed(args),
+			Environment: assignments(env),
+			Directory:   dir,
+			User:        p.User,
+			Autostart:   p.Autostart,
+		}
 	}
 	b.UserInput = []userInputBody{}
 	for _, name := range slices.Sorted(maps.Keys(inputs)) {
-		b.UserInput = append(b.UserInput, userInputBody{name, name, "string", inputs[name]})
+		b.UserInput = append(b.UserInput, userInputBody{Name: name, Label: name, Type: "string", Default: inputs[name]})
 	}
 	b.Deployment = jsonText(map[string]any{"services": deployed})
 	return b

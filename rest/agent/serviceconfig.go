@@ -34,14 +34,23 @@ func serviceConfigs(c *call) error {
 
 // configs are those of all applications.
 func (c *call) configs() []configBody {
-	configs, apps, settings := []configBody{}, c.agent.Applications(), c.agent.Settings()
+	configs := []configBody{}
+	apps := c.agent.Applications()
+	settings := c.agent.Settings()
 	for i := range apps {
 		app := &apps[i]
 		said := ServiceConfig{VersionRange: anyVersion, AutoUpgrade: true}
 		if j := settings.service(app.Name); j >= 0 {
 			said = settings.Services[j]
 		}
-		b := configBody{app.url(), app.Organization, said.VersionRange, said.AutoUpgrade, said.ActiveUpgrade, []map[string]any{}}
+		b := configBody{
+			URL:           app.url(),
+			Organization:  app.Organization,
+			VersionRange:  said.VersionRange,
+			AutoUpgrade:   said.AutoUpgrade,
+			ActiveUpgrade: said.ActiveUpgrade,
+			Attributes:    []map[string]any{},
+		}
 		for j := range settings.Attributes {
 			if applies, _ := settings.Attributes[j].appliesTo(app); applies {
 				b.Attributes = append(b.Attributes, c.shown(settings.Attributes[j], apps).storage())
@@ -93,7 +102,12 @@ func configureService(c *call) error {
 	if err != nil {
 		return err
 	}
-	said := ServiceConfig{app.Name, in.VersionRange, in.AutoUpgrade == nil || *in.AutoUpgrade, in.ActiveUpgrade}
+	said := ServiceConfig{
+		Application:   app.Name,
+		VersionRange:  in.VersionRange,
+		AutoUpgrade:   in.AutoUpgrade == nil || *in.AutoUpgrade,
+		ActiveUpgrade: in.ActiveUpgrade,
+	}
 	err = c.agent.Edit(c.r.Context(), func(s *Settings) error {
 		if i := s.service(app.Name); i >= 0 {
 			s.Services[i] = said
@@ -110,7 +124,16 @@ func configureService(c *call) error {
 	if err != nil {
 		return err
 	}
-	body := serviceBody{app.url(), app.Organization, in.Name, in.Arch, said.VersionRange, said.AutoUpgrade, said.ActiveUpgrade, []Attribute{}}
+	body := serviceBody{
+		URL:           app.url(),
+		Organization:  app.Organization,
+		Name:          in.Name,
+		Arch:          in.Arch,
+		VersionRange:  said.VersionRange,
+		AutoUpgrade:   said.AutoUpgrade,
+		ActiveUpgrade: said.ActiveUpgrade,
+		Attributes:    []Attribute{},
+	}
 	for _, a := range attributes {
 		body.Attributes = append(body.Attributes, c.shown(a, []Application{*app}))
 	}
@@ -119,26 +142,32 @@ func configureService(c *call) error {
 
 // serviceOf checks what is said about a service, completes it, and returns the application.
 func (c *call) serviceOf(in *serviceInput) (*Application, error) {
-	if err := errors.Join(checkName("service.url", in.URL), checkName("service.organization", in.Organization), checkName("service.name", in.Name)); err != nil {
+	if err := errors.Join(checkName("service.url", in.URL), checkName("service.organization", in.Organization),
+		checkName("service.name", in.Name)); err != nil {
 		return nil, err
 	}
 	apps := c.agent.Applications()
-	i := slices.IndexFunc(apps, func(app Application) bool { return app.is(ServiceSpec{in.URL, in.Organization}) })
+	i := slices.IndexFunc(apps, func(app Application) bool {
+		return app.is(ServiceSpec{URL: in.URL, Organization: in.Organization})
+	})
 	switch {
 	case in.URL == "":
-		return nil, &BadInput{"service.url", "a url is needed: the name of the application, its alias or a URL that ends in the name"}
+		return nil, &BadInput{
+			Input: "service.url",
+			Text:  "a url is needed: the name of the application, its alias or a URL that ends in the name",
+		}
 	case i < 0:
-		return nil, &BadInput{"service", "there is no such service on this node"}
+		return nil, &BadInput{Input: "service", Text: "there is no such service on this node"}
 	}
 	if in.Arch != "" && !isOurArch(in.Arch) {
-		return nil, &BadInput{"service.arch", "this is not the architecture of the node"}
+		return nil, &BadInput{Input: "service.arch", Text: "this is not the architecture of the node"}
 	}
 	in.Arch = apps[i].Workload().Arch
 	if in.VersionRange == "" {
 		in.VersionRange = anyVersion
 	}
 	if !isVersionRange(in.VersionRange) {
-		return nil, &BadInput{"service.versionRange", "a range is like [1.0,2) or [1.0.0,INFINITY)"}
+		return nil, &BadInput{Input: "service.versionRange", Text: "a range is like [1.0,2) or [1.0.0,INFINITY)"}
 	}
 	if in.Name == "" {
 		in.Name = apps[i].Name
@@ -156,9 +185,9 @@ func (c *call) ofService(app *Application, given []attributeInput) ([]Attribute,
 			return nil, err
 		}
 		if slices.ContainsFunc(attributes, func(b Attribute) bool { return a.Type == b.Type }) {
-			return nil, &BadInput{"service.attributes", "there are two attributes of one type"}
+			return nil, &BadInput{Input: "service.attributes", Text: "there are two attributes of one type"}
 		}
-		a.ServiceSpecs = []ServiceSpec{{app.Name, app.Organization}}
+		a.ServiceSpecs = []ServiceSpec{{URL: app.Name, Organization: app.Organization}}
 		attributes = append(attributes, a)
 	}
 	return attributes, nil
@@ -202,7 +231,12 @@ func serviceStates(c *call) error {
 		if app.Suspended {
 			state = suspended
 		}
-		body.States = append(body.States, serviceStateBody{app.url(), app.Organization, app.Version, state})
+		body.States = append(body.States, serviceStateBody{
+			URL:          app.url(),
+			Organization: app.Organization,
+			Version:      app.Version,
+			State:        state,
+		})
 	}
 	return c.json(http.StatusOK, body)
 }
@@ -217,24 +251,26 @@ func setServiceStates(c *call) error {
 	if err := c.decode("", &in); err != nil {
 		return err
 	}
-	if err := errors.Join(checkName("url", in.URL), checkName("org", in.Organization), checkName("version", in.Version)); err != nil {
+	if err := errors.Join(checkName("url", in.URL), checkName("org", in.Organization),
+		checkName("version", in.Version)); err != nil {
 		return err
 	}
 	switch {
 	case in.URL != "" && in.Organization == "":
-		return &BadInput{"org", "the organization of the service is needed"}
+		return &BadInput{Input: "org", Text: "the organization of the service is needed"}
 	case in.State != active && in.State != suspended:
-		return &BadInput{"configState", "Supported state values are active and suspended"}
+		return &BadInput{Input: "configState", Text: "Supported state values are active and suspended"}
 	}
 	var names []string
 	for _, app := range c.agent.Applications() {
-		matches := in.URL == "" && (in.Organization == "" || in.Organization == app.Organization) || app.is(ServiceSpec{in.URL, in.Organization})
+		matches := in.URL == "" && (in.Organization == "" || in.Organization == app.Organization) ||
+			app.is(ServiceSpec{URL: in.URL, Organization: in.Organization})
 		if matches && (in.Version == "" || in.Version == app.Version) {
 			names = append(names, app.Name)
 		}
 	}
 	if names == nil {
-		return &BadInput{"url, org", "there is no such service on this node"}
+		return &BadInput{Input: "url, org", Text: "there is no such service on this node"}
 	}
 	if err := c.agent.Suspend(c.r.Context(), names, in.State == suspended); err != nil {
 		return err

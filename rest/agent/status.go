@@ -84,8 +84,12 @@ func status(c *call) error {
 	}
 	return c.json(http.StatusOK, statusBody{
 		Configuration: configurationBody{
-			Exchange: s.Exchange, ExchangeVersion: s.ExchangeVersion, OldestVersion: s.OldestVersion, PreferredVersion: s.Version,
-			Architecture: runtime.GOARCH, Version: s.Version,
+			Exchange:         s.Exchange,
+			ExchangeVersion:  s.ExchangeVersion,
+			OldestVersion:    s.OldestVersion,
+			PreferredVersion: s.Version,
+			Architecture:     runtime.GOARCH,
+			Version:          s.Version,
 		},
 		Connectivity: connectivity, Identifier: s.Identifier, Nick: s.Nick, FSMState: s.FSMState, Master: s.Master,
 		Uptime: uint64(max(0, s.Uptime) / time.Second),
@@ -117,7 +121,7 @@ func workers(c *call) error {
 		if subs == nil {
 			subs = map[string]string{}
 		}
-		body.Workers[w.Name] = workerBody{w.Name, w.Status, subs}
+		body.Workers[w.Name] = workerBody{Name: w.Name, Status: w.Status, Subs: subs}
 	}
 	for _, e := range all.Log[max(0, len(all.Log)-maxWorkerLog):] {
 		body.Log = append(body.Log, e.String())

@@ -13,8 +13,13 @@ import (
 // surfaces tells of the codes of events whether they are an error of an application that users should see, or the start that takes such an error
 // back.
 var surfaces = map[string]bool{
-	"error_start_container": true, "error_start_service": true, "error_service_configuration": true, "cancel_agreement_execution_timeout": true,
-	"cancel_agreement_service_suspended": true, "agreement_reached": false, "start_service": false,
+	"error_start_container":              true,
+	"error_start_service":                true,
+	"error_service_configuration":        true,
+	"cancel_agreement_execution_timeout": true,
+	"cancel_agreement_service_suspended": true,
+	"agreement_reached":                  false,
+	"start_service":                      false,
 }
 
 // loggedEvent is what is read of an event. Its source is an agreement, which has a workload, or a service.
@@ -34,7 +39,7 @@ type loggedEvent struct {
 
 func (e *loggedEvent) workload() Workload {
 	if s := &e.Source; s.URL != "" {
-		return Workload{s.URL, s.Organization, s.Version, s.Arch}
+		return Workload{URL: s.URL, Organization: s.Organization, Version: s.Version, Arch: s.Arch}
 	}
 	return e.Source.Workload
 }
@@ -70,7 +75,14 @@ func surfacedErrors(c *call) error {
 		work := e.workload()
 		open = slices.DeleteFunc(open, func(o surfacedBody) bool { return o.Workload == work })
 		if bad {
-			open = append(open, surfacedBody{e.ID, e.Message, e.Code, false, work, time.Unix(e.Time, 0).String()})
+			open = append(open, surfacedBody{
+				ID:       e.ID,
+				Message:  e.Message,
+				Code:     e.Code,
+				Hidden:   false,
+				Workload: work,
+				Time:     time.Unix(e.Time, 0).String(),
+			})
 		}
 	}
 	return c.json(http.StatusOK, open)

@@ -47,7 +47,8 @@ func trusted(c *call) error {
 	if err != nil {
 		return err
 	}
-	files, certificates := trustedBody{[]string{}}, certificatesBody{[]certificateBody{}}
+	files := trustedBody{[]string{}}
+	certificates := certificatesBody{[]certificateBody{}}
 	for _, name := range names {
 		data, err := c.agent.ReadTrusted(c.r.Context(), name)
 		if respond.Is[*NotFound](err) {
@@ -72,8 +73,14 @@ func trusted(c *call) error {
 
 func newCertificateBody(name string, x *x509.Certificate, data []byte) certificateBody {
 	return certificateBody{
-		ID: name, Type: "KeyPairSimple", Serial: colons(x.SerialNumber.Bytes()), Subject: subjectNames(&x.Subject), NotBefore: x.NotBefore,
-		NotAfter: x.NotAfter, PublicKey: string(pem.EncodeToMemory(&pem.Block{Type: "PUBLIC KEY", Bytes: x.RawSubjectPublicKeyInfo})), Raw: string(data),
+		ID:        name,
+		Type:      "KeyPairSimple",
+		Serial:    colons(x.SerialNumber.Bytes()),
+		Subject:   subjectNames(&x.Subject),
+		NotBefore: x.NotBefore,
+		NotAfter:  x.NotAfter,
+		PublicKey: string(pem.EncodeToMemory(&pem.Block{Type: "PUBLIC KEY", Bytes: x.RawSubjectPublicKeyInfo})),
+		Raw:       string(data),
 	}
 }
 
@@ -98,7 +105,8 @@ func colons(data []byte) string {
 func parsePEM(data []byte) (certificate *x509.Certificate, ok bool) {
 	for {
 		var block *pem.Block
-		if block, data = pem.Decode(data); block == nil {
+		block, data = pem.Decode(data)
+		if block == nil {
 			return certificate, ok
 		}
 		switch block.Type {
@@ -132,8 +140,13 @@ func (c *call) fileName() (string, error) {
 		return "", err
 	}
 	stem, isPEM := strings.CutSuffix(name, ".pem")
-	if !isPEM || stem == "" || len(stem) > 128 || strings.ContainsFunc(stem, func(r rune) bool { return !isNameRune(r) || strings.ContainsRune(` *+()?&!@,:/\`, r) }) {
-		return "", &BadInput{"filename", "a file name has letters, digits, dots, hyphens and underscores, and ends in .pem"}
+	if !isPEM || stem == "" || len(stem) > 128 || strings.ContainsFunc(stem, func(r rune) bool {
+		return !isNameRune(r) || strings.ContainsRune(` *+()?&!@,:/\`, r)
+	}) {
+		return "", &BadInput{
+			Input: "filename",
+			Text:  "a file name has letters, digits, dots, hyphens and underscores, and ends in .pem",
+		}
 	}
 	return name, nil
 }
@@ -142,7 +155,7 @@ func (c *call) fileName() (string, error) {
 func (c *call) knownFile() (string, error) {
 	name, err := c.fileName()
 	if respond.Is[*BadInput](err) {
-		err = &NotFound{"filename", "there is no such file"}
+		err = &NotFound{Input: "filename", Text: "there is no such file"}
 	}
 	return name, err
 }
@@ -171,14 +184,17 @@ func writeTrusted(c *call) error {
 		return err
 	}
 	if _, ok := parsePEM(data); !ok {
-		return &BadInput{"trusted cert file", "the file must hold a certificate or a public key in PEM form, and no private key"}
+		return &BadInput{
+			Input: "trusted cert file",
+			Text:  "the file must hold a certificate or a public key in PEM form, and no private key",
+		}
 	}
 	names, err := c.agent.Trusted(c.r.Context())
 	if err != nil {
 		return err
 	}
 	if len(names) >= maxTrusted && !slices.Contains(names, name) {
-		return &BadInput{"trusted cert file", "there are too many files"}
+		return &BadInput{Input: "trusted cert file", Text: "there are too many files"}
 	}
 	if err := c.agent.WriteTrusted(c.r.Context(), name, data); err != nil {
 		return err

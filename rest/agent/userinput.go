@@ -34,7 +34,11 @@ func (i *Input) UnmarshalJSON(data []byte) error {
 
 // attribute returns the input as the attribute that would do the same.
 func (in *ServiceInput) attribute() Attribute {
-	a := Attribute{Type: UserInput, ServiceSpecs: []ServiceSpec{{in.URL, in.Organization}}, Mappings: Mappings{}}
+	a := Attribute{
+		Type:         UserInput,
+		ServiceSpecs: []ServiceSpec{{URL: in.URL, Organization: in.Organization}},
+		Mappings:     Mappings{},
+	}
 	for _, one := range in.Inputs {
 		a.Mappings[one.Name] = one.Value
 	}
@@ -76,21 +80,25 @@ func (c *call) inputs() (all []ServiceInput, err error) {
 		return nil, err
 	}
 	if len(all) > maxAttributes {
-		return nil, &BadInput{"userinput", "there are too many services"}
+		return nil, &BadInput{Input: "userinput", Text: "there are too many services"}
 	}
 	for i := range all {
 		in := &all[i]
 		in.Organization = cmp.Or(in.Organization, c.cfg.Organization)
-		if err := errors.Join(checkName("userinput.serviceUrl", in.URL), checkName("userinput.serviceOrgid", in.Organization)); err != nil {
+		if err := errors.Join(checkName("userinput.serviceUrl", in.URL),
+			checkName("userinput.serviceOrgid", in.Organization)); err != nil {
 			return nil, err
 		}
 		switch {
 		case in.URL == "":
-			return nil, &BadInput{"userinput.serviceUrl", "a service is needed"}
+			return nil, &BadInput{Input: "userinput.serviceUrl", Text: "a service is needed"}
 		case in.Arch != "" && !isOurArch(in.Arch):
-			return nil, &BadInput{"userinput.serviceArch", "this is not the architecture of the node"}
+			return nil, &BadInput{Input: "userinput.serviceArch", Text: "this is not the architecture of the node"}
 		case in.VersionRange != "" && !isVersionRange(in.VersionRange):
-			return nil, &BadInput{"userinput.serviceVersionRange", "a range is like [1.0,2) or [1.0.0,INFINITY)"}
+			return nil, &BadInput{
+				Input: "userinput.serviceVersionRange",
+				Text:  "a range is like [1.0,2) or [1.0.0,INFINITY)",
+			}
 		}
 		a := in.attribute()
 		if err := c.checkMappings(&a); err != nil {
@@ -113,8 +121,9 @@ func (c *call) editInputs(change func(old, given []ServiceInput) []ServiceInput)
 		return err
 	}
 	err = c.agent.Edit(c.r.Context(), func(s *Settings) error {
-		if s.Inputs = change(s.Inputs, given); len(s.Inputs) > maxAttributes {
-			return &BadInput{"userinput", "there are too many services"}
+		s.Inputs = change(s.Inputs, given)
+		if len(s.Inputs) > maxAttributes {
+			return &BadInput{Input: "userinput", Text: "there are too many services"}
 		}
 		return nil
 	})
@@ -127,7 +136,9 @@ func (c *call) editInputs(change func(old, given []ServiceInput) []ServiceInput)
 func mergeInputs(old, given []ServiceInput) []ServiceInput {
 	all := slices.Clone(old)
 	for _, in := range given {
-		i := slices.IndexFunc(all, func(o ServiceInput) bool { return o.URL == in.URL && o.Organization == in.Organization })
+		i := slices.IndexFunc(all, func(o ServiceInput) bool {
+			return o.URL == in.URL && o.Organization == in.Organization
+		})
 		if i < 0 {
 			all = append(all, in)
 			continue

@@ -30,14 +30,78 @@ type shape struct {
 }
 
 var (
-	common    = &shape{inText, inText, inStatus, inStatus, inStatus, http.StatusServiceUnavailable, 0}
-	restarts  = &shape{inStatus, inText, inStatus, inStatus, inStatus, http.StatusServiceUnavailable, 0}
-	purges    = &shape{inStatus, inText, inData, inBoth, inStatus, http.StatusServiceUnavailable, 0}
-	ends      = &shape{inText, inData, inData, inData, inData, http.StatusInternalServerError, 0}
-	ofHost    = &shape{inText, inText, inText, inText, inText, http.StatusServiceUnavailable, 0}
-	overFleet = &shape{inText, inData, inData, inData, inData, http.StatusServiceUnavailable, 0}
-	second    = &shape{inStatus, inText, inStatus, inText, inStatus, http.StatusServiceUnavailable, http.StatusNotFound}
-	ofApp     = &shape{inStatus, inStatus, inStatus, inStatus, inStatus, http.StatusInternalServerError, http.StatusConflict}
+	common = &shape{
+		foreign: inText,
+		bad:     inText,
+		refused: inStatus,
+		missing: inStatus,
+		failed:  inStatus,
+		failure: http.StatusServiceUnavailable,
+		unknown: 0,
+	}
+	restarts = &shape{
+		foreign: inStatus,
+		bad:     inText,
+		refused: inStatus,
+		missing: inStatus,
+		failed:  inStatus,
+		failure: http.StatusServiceUnavailable,
+		unknown: 0,
+	}
+	purges = &shape{
+		foreign: inStatus,
+		bad:     inText,
+		refused: inData,
+		missing: inBoth,
+		failed:  inStatus,
+		failure: http.StatusServiceUnavailable,
+		unknown: 0,
+	}
+	ends = &shape{
+		foreign: inText,
+		bad:     inData,
+		refused: inData,
+		missing: inData,
+		failed:  inData,
+		failure: http.StatusInternalServerError,
+		unknown: 0,
+	}
+	ofHost = &shape{
+		foreign: inText,
+		bad:     inText,
+		refused: inText,
+		missing: inText,
+		failed:  inText,
+		failure: http.StatusServiceUnavailable,
+		unknown: 0,
+	}
+	overFleet = &shape{
+		foreign: inText,
+		bad:     inData,
+		refused: inData,
+		missing: inData,
+		failed:  inData,
+		failure: http.StatusServiceUnavailable,
+		unknown: 0,
+	}
+	second = &shape{
+		foreign: inStatus,
+		bad:     inText,
+		refused: inStatus,
+		missing: inText,
+		failed:  inStatus,
+		failure: http.StatusServiceUnavailable,
+		unknown: http.StatusNotFound,
+	}
+	ofApp = &shape{
+		foreign: inStatus,
+		bad:     inStatus,
+		refused: inStatus,
+		missing: inStatus,
+		failed:  inStatus,
+		failure: http.StatusInternalServerError,
+		unknown: http.StatusConflict,
+	}
 )
 
 // refusal is the answer to a request that gets no further than this package.
@@ -57,8 +121,14 @@ type unauthorized struct {
 func (e *unauthorized) Error() string { return "Unauthorized: " + e.why }
 
 var (
-	errForeign = &unauthorized{"this key opens another application or may only look; the global key opens all", true}
-	errKeyless = &unauthorized{"this call has no key to replace. The file global.key in the state directory has one", false}
+	errForeign = &unauthorized{
+		why:     "this key opens another application or may only look; the global key opens all",
+		foreign: true,
+	}
+	errKeyless = &unauthorized{
+		why:     "this call has no key to replace. The file global.key in the state directory has one",
+		foreign: false,
+	}
 )
 
 // judge returns the answer to an error.
@@ -120,11 +190,11 @@ type dataBody struct {
 func reply(w http.ResponseWriter, f form, status int, text string) {
 	switch f {
 	case inStatus:
-		respond.SendJSON(w, status, failedBody{"failed", text})
+		respond.SendJSON(w, status, failedBody{Status: "failed", Message: text})
 	case inData:
-		respond.SendJSON(w, status, dataBody{"", text})
+		respond.SendJSON(w, status, dataBody{Data: "", Error: text})
 	case inBoth:
-		respond.SendJSON(w, status, dataBody{"Error", text})
+		respond.SendJSON(w, status, dataBody{Data: "Error", Error: text})
 	default:
 		respond.Send(w, status, respond.Text, []byte(text))
 	}

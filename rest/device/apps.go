@@ -29,13 +29,24 @@ func app(c *call) error {
 	if err != nil {
 		return err
 	}
-	body := appBody{appState: appState(a.AppState), Commit: a.Commit, Env: map[string]string{}, Services: map[string]serviceBody{}}
+	body := appBody{
+		appState: appState(a.AppState),
+		Commit:   a.Commit,
+		Env:      map[string]string{},
+		Services: map[string]serviceBody{},
+	}
 	for _, s := range a.Services {
-		body.Services[s.Name] = serviceBody{s.Status, s.ContainerID, s.PID, s.ImageID}
+		body.Services[s.Name] = serviceBody{
+			Status:      s.Status,
+			ContainerID: s.ContainerID,
+			PID:         s.PID,
+			ImageID:     s.ImageID,
+		}
 	}
 	if len(a.Services) > 0 {
 		first := a.Services[0]
-		body.ImageID, body.ContainerID = first.ImageID, first.ContainerID
+		body.ImageID = first.ImageID
+		body.ContainerID = first.ContainerID
 		if first.Env != nil {
 			body.Env = first.Env
 		}

@@ -38,5 +38,6 @@ func (s Scope) secrets(app string) bool { return !s.Keyless && (s.Global || app 
 
 // caller returns the scope of the sender of a request. The error tells why it has none.
 func (h *Handler) caller(r *http.Request) (Scope, error) {
-	return door.Caller(h.authenticator, r, h.cfg.Device.Scope, Scope{Global: true}, Scope{Read: true}, Scope{Global: true, Keyless: true})
+	return door.Caller(h.authenticator, r, h.cfg.Device.Scope, Scope{Global: true}, Scope{Read: true},
+		Scope{Global: true, Keyless: true})
 }

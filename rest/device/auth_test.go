@@ -47,7 +47,12 @@ func TestKeys(t *testing.T) {
 	} {
 		for i, key := range keys {
 			verb, target, _ := strings.Cut(tt.request, " ")
-			for _, headers := range [][]string{{"Authorization", "ApiKey " + key}, {"Authorization", "bearer  " + key}, {"Query", key}, {"Authorization", "APIKEY " + key, "Query", ""}} {
+			for _, headers := range [][]string{
+				{"Authorization", "ApiKey " + key},
+				{"Authorization", "bearer  " + key},
+				{"Query", key},
+				{"Authorization", "APIKEY " + key, "Query", ""},
+			} {
 				if key == "" && headers[0] == "Authorization" {
 					headers = nil
 				}
@@ -60,9 +65,11 @@ func TestKeys(t *testing.T) {
 				got := s.do(verb, path, tt.body, headers...)
 				acted := s.Taken() != nil
 				if got.StatusCode != tt.statuses[i] || got.StatusCode == 401 && acted {
-					t.Errorf("%s with %q by %v: %s %q, wanted %d", tt.request, key, headers, got.Status, got.Text, tt.statuses[i])
+					t.Errorf("%s with %q by %v: %s %q, wanted %d", tt.request, key, headers, got.Status, got.Text,
+						tt.statuses[i])
 				}
-				if want := http.StatusText(http.StatusUnauthorized); got.StatusCode == 401 && (!strings.Contains(got.Text, want) || got.Header.Get("WWW-Authenticate") == "") {
+				if want := http.StatusText(http.StatusUnauthorized); got.StatusCode == 401 &&
+					(!strings.Contains(got.Text, want) || got.Header.Get("WWW-Authenticate") == "") {
 					t.Errorf("%s with %q: %q %v", tt.request, key, got.Text, got.Header)
 				}
 			}
@@ -73,21 +80,36 @@ func TestKeys(t *testing.T) {
 // Only the global key and that of the application see what is secret.
 func TestSecrets(t *testing.T) {
 	s := newSite(t, func(c *device.Config) { c.TrustLoopback = true })
-	s.proxy = &device.Proxy{Type: "socks5", IP: "10.0.0.9", Port: 8123, Login: "me", Password: "<secret>", NoProxy: []string{"10.0.0.0/8"}}
+	s.proxy = &device.Proxy{
+		Type:     "socks5",
+		IP:       "10.0.0.9",
+		Port:     8123,
+		Login:    "me",
+		Password: "<secret>",
+		NoProxy:  []string{"10.0.0.0/8"},
+	}
 	for _, tt := range []struct {
 		target, key string
 		shown       bool
 	}{
-		{"/v1/apps/web", "?apikey=global", true}, {"/v1/apps/web", "?apikey=web", true}, {"/v1/apps/web", "?apikey=read", false}, {"/v1/apps/web", "", false},
-		{"/v1/device/host-config", "?apikey=global", true}, {"/v1/device/host-config", "?apikey=read", false}, {"/v1/device/host-config", "?apikey=web", false}, {"/v1/device/host-config", "", false},
+		{"/v1/apps/web", "?apikey=global", true},
+		{"/v1/apps/web", "?apikey=web", true},
+		{"/v1/apps/web", "?apikey=read", false},
+		{"/v1/apps/web", "", false},
+		{"/v1/device/host-config", "?apikey=global", true},
+		{"/v1/device/host-config", "?apikey=read", false},
+		{"/v1/device/host-config", "?apikey=web", false},
+		{"/v1/device/host-config", "", false},
 	} {
 		got := s.do("GET", tt.target+tt.key, "")
-		if got.StatusCode != 200 || strings.Contains(got.Text, "<secret>") != tt.shown || strings.Contains(got.Text, "****") == tt.shown {
+		if got.StatusCode != 200 || strings.Contains(got.Text, "<secret>") != tt.shown ||
+			strings.Contains(got.Text, "****") == tt.shown {
 			t.Errorf("%s%s: %s %s", tt.target, tt.key, got.Status, got.Text)
 		}
 	}
 	login := newSite(t, func(c *device.Config) { c.Login = func(string, string) bool { return true } })
-	if got := login.do("GET", "/v1/apps/web", "", "Authorization", "Basic dTpw"); !strings.Contains(got.Text, "<secret>") {
+	if got := login.do("GET", "/v1/apps/web", "", "Authorization", "Basic dTpw"); !strings.Contains(got.Text,
+		"<secret>") {
 		t.Errorf("with a password: %s %s", got.Status, got.Text)
 	}
 	want := `{"network":{"proxy":{"type":"socks5","ip":"10.0.0.9","port":"8123","login":"me","password":"<secret>","noProxy":["10.0.0.0/8"]},"hostname":"h1"}}`
@@ -174,7 +196,9 @@ func TestLoopback(t *testing.T) {
 		}
 		w := httptest.NewRecorder()
 		s.h.ServeHTTP(w, r)
-		if w.Code != tt.status || (s.Taken() != nil) != (tt.status == 204) || w.Code == 401 && (w.Body.String() != "Unauthorized" || !strings.Contains(w.Header().Get("WWW-Authenticate"), ` error_description="`)) {
+		if w.Code != tt.status || (s.Taken() != nil) != (tt.status == 204) ||
+			w.Code == 401 && (w.Body.String() != "Unauthorized" ||
+				!strings.Contains(w.Header().Get("WWW-Authenticate"), ` error_description="`)) {
 			t.Errorf("%s to %q, %s %s: %d %s", tt.remote, tt.host, tt.header, tt.content, w.Code, w.Body)
 		}
 	}
@@ -225,10 +249,14 @@ func TestOrigins(t *testing.T) {
 	s.Err = fmt.Errorf("broken")
 	s.do("GET", "/v1/device?apikey=global", "")
 	s.do("POST", "/supervisor/v1/device?apikey=global", `{"uuid":"u"}`)
-	if text := log.String(); !strings.Contains(text, "evil.example") || !strings.Contains(text, "broken") || strings.Contains(text, "global") || strings.Contains(text, "apikey") {
+	if text := log.String(); !strings.Contains(text, "evil.example") || !strings.Contains(text, "broken") ||
+		strings.Contains(text, "global") || strings.Contains(text, "apikey") {
 		t.Error(text)
 	}
-	if _, err := device.New(device.Config{Device: s.fake, Door: device.Door{Origins: []string{"nonsense"}}}); err == nil {
+	if _, err := device.New(device.Config{
+		Device: s.fake,
+		Door:   device.Door{Origins: []string{"nonsense"}},
+	}); err == nil {
 		t.Error("an origin that is none is taken")
 	}
 }

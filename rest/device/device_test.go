@@ -47,9 +47,23 @@ func (f *fake) Health() device.Health { return f.health }
 
 func (f *fake) State(context.Context) (device.State, error) {
 	return device.State{
-		APIPort: 48484, IPAddresses: []string{"10.0.0.1", "10.0.1.1"}, MACAddresses: []string{"02:00:00:00:00:01"}, Commit: "c0", Status: "Idle",
-		OSVersion: "Debian", Version: "1.2.3", UpdatePending: true, UUID: "u1", DeviceID: 11, Name: "n1", Identifier: "10.0.0.1:9001", FSMState: "OPERATION",
-		Apps: []device.AppState{{ID: 1002, Name: "web", Status: "RUNNING"}}, Arch: "aarch64", Type: "generic-aarch64", Probing: true,
+		APIPort:       48484,
+		IPAddresses:   []string{"10.0.0.1", "10.0.1.1"},
+		MACAddresses:  []string{"02:00:00:00:00:01"},
+		Commit:        "c0",
+		Status:        "Idle",
+		OSVersion:     "Debian",
+		Version:       "1.2.3",
+		UpdatePending: true,
+		UUID:          "u1",
+		DeviceID:      11,
+		Name:          "n1",
+		Identifier:    "10.0.0.1:9001",
+		FSMState:      "OPERATION",
+		Apps:          []device.AppState{{ID: 1002, Name: "web", Status: "RUNNING"}},
+		Arch:          "aarch64",
+		Type:          "generic-aarch64",
+		Probing:       true,
 	}, f.Note("State")
 }
 
@@ -58,10 +72,24 @@ func (f *fake) App(_ context.Context, app string, secrets bool) (device.App, err
 	if secrets {
 		password = "<secret>"
 	}
-	one := device.Service{Name: "p1", Status: "RUNNING", ContainerID: "id1", ImageID: "/bin/p1", PID: 41, Env: map[string]string{"FOO": "bar", "PASSWORD": password},
-		ID: 71, Started: time.Unix(0, 0).UTC()}
+	one := device.Service{
+		Name:        "p1",
+		Status:      "RUNNING",
+		ContainerID: "id1",
+		ImageID:     "/bin/p1",
+		PID:         41,
+		Env:         map[string]string{"FOO": "bar", "PASSWORD": password},
+		ID:          71,
+		Started:     time.Unix(0, 0).UTC(),
+	}
 	two := device.Service{Name: "p2", Status: "STOPPED", ContainerID: "id2", ImageID: "/bin/p2", ID: 72}
-	return device.App{AppState: device.AppState{ID: 1002, Name: app, Status: "RUNNING"}, Commit: "c1", Services: []device.Service{one, two}, UUID: "a1", Release: 5}, f.Note("App %s", app)
+	return device.App{
+		AppState: device.AppState{ID: 1002, Name: app, Status: "RUNNING"},
+		Commit:   "c1",
+		Services: []device.Service{one, two},
+		UUID:     "a1",
+		Release:  5,
+	}, f.Note("App %s", app)
 }
 
 func (f *fake) AppName(app string) (string, error) {
@@ -81,11 +109,18 @@ func (f *fake) AppName(app string) (string, error) {
 func (f *fake) Allows(what string) bool { return slices.Contains(f.allowed, what) }
 
 func (f *fake) StartApp(_ context.Context, app string) (device.Containers, error) {
-	return device.Containers{First: "id1", IDs: map[string]string{"p1": "id1"}, Elsewhere: map[string]string{"p2": "n2"}}, f.Note("StartApp %s", app)
+	return device.Containers{
+		First:     "id1",
+		IDs:       map[string]string{"p1": "id1"},
+		Elsewhere: map[string]string{"p2": "n2"},
+	}, f.Note("StartApp %s", app)
 }
 
 func (f *fake) StopApp(_ context.Context, app string, force bool) (device.Containers, error) {
-	return device.Containers{First: "id1", IDs: map[string]string{"p1": "id1", "p2": "id2"}}, f.Note("StopApp %s %s", app, forced(force))
+	return device.Containers{
+		First: "id1",
+		IDs:   map[string]string{"p1": "id1", "p2": "id2"},
+	}, f.Note("StopApp %s %s", app, forced(force))
 }
 
 func (f *fake) RestartApp(_ context.Context, app string, force bool) error {
@@ -168,7 +203,8 @@ func (f *fake) RegenerateKey(_ context.Context, scope device.Scope) (string, err
 func (f *fake) Resolve(to device.Target) ([]device.Node, error) {
 	var found []device.Node
 	for _, n := range f.nodes {
-		if (to.UUID == "" || to.UUID == n.UUID) && (to.DeviceID == 0 || to.DeviceID == n.DeviceID) && (to.Identifier == "" || to.Identifier == n.Identifier) {
+		if (to.UUID == "" || to.UUID == n.UUID) && (to.DeviceID == 0 || to.DeviceID == n.DeviceID) &&
+			(to.Identifier == "" || to.Identifier == n.Identifier) {
 			found = append(found, n)
 		}
 	}
@@ -183,7 +219,9 @@ func (f *fake) Resolve(to device.Target) ([]device.Node, error) {
 	return found, nil
 }
 
-func (f *fake) Forward(ctx context.Context, node device.Node, scope device.Scope, r device.Request) (device.Answer, error) {
+func (f *fake) Forward(
+	ctx context.Context, node device.Node, scope device.Scope, r device.Request,
+) (device.Answer, error) {
 	f.Note("Forward %s %s %s?%s %s", node.UUID, r.Method, r.Path, r.Query, r.Body)
 	return f.forward(ctx, node, scope, r)
 }
@@ -234,7 +272,11 @@ func checks(ok ...bool) device.Health {
 	names := []string{"loop", "update", "report", "collector", "store"}
 	h := device.Health{}
 	for i, name := range names {
-		h.Checks = append(h.Checks, device.Check{Name: name, OK: len(ok) <= i || ok[i], Age: time.Duration(i) * 500 * time.Millisecond})
+		h.Checks = append(h.Checks, device.Check{
+			Name: name,
+			OK:   len(ok) <= i || ok[i],
+			Age:  time.Duration(i) * 500 * time.Millisecond,
+		})
 	}
 	return h
 }

@@ -53,7 +53,8 @@ func fleet(c *call) error {
 		return err
 	}
 	if !single {
-		if nodes, request, err = c.place(nodes, request); err != nil {
+		nodes, request, err = c.place(nodes, request)
+		if err != nil {
 			return err
 		}
 		return c.askAll(nodes, request)
@@ -75,7 +76,8 @@ func fleet(c *call) error {
 // target reads whom a request is for.
 func (f fields) target() (to Target, err error) {
 	for name, field := range map[string]*string{"uuid": &to.UUID, "identifier": &to.Identifier, "appId": &to.App} {
-		if *field, err = f.text(name); err != nil {
+		*field, err = f.text(name)
+		if err != nil {
 			return to, err
 		}
 	}
@@ -85,7 +87,8 @@ func (f fields) target() (to Target, err error) {
 	}
 	if id != "" {
 		n, ok := integer(id)
-		if to.DeviceID = int(n); !ok || n <= 0 || int64(to.DeviceID) != n {
+		to.DeviceID = int(n)
+		if !ok || n <= 0 || int64(to.DeviceID) != n {
 			return to, &BadRequest{Text: "deviceId must be a positive number"}
 		}
 	}
@@ -97,10 +100,15 @@ func (f fields) target() (to Target, err error) {
 
 // forwardable makes the request that is passed on.
 func (c *call) forwardable(f fields) (Request, error) {
-	request := Request{Method: http.MethodPost, Path: "/" + strings.TrimPrefix(c.params["url"], "/"), Query: withoutKey(c.r.URL.RawQuery)}
+	request := Request{
+		Method: http.MethodPost,
+		Path:   "/" + strings.TrimPrefix(c.params["url"], "/"),
+		Query:  withoutKey(c.r.URL.RawQuery),
+	}
 	if value, given := f["method"]; given && value != nil {
 		method, _ := value.(string)
-		if request.Method = strings.ToUpper(method); !slices.Contains(forwarded, request.Method) {
+		request.Method = strings.ToUpper(method)
+		if !slices.Contains(forwarded, request.Method) {
 			return request, &BadRequest{Text: "method must be one of " + strings.Join(forwarded, ", ")}
 		}
 	}
@@ -188,11 +196,14 @@ func (c *call) outcome(node Node, request Request) nodeBody {
 	answer, err := c.ask(node, request)
 	if err != nil {
 		status, _, text := c.shape.judge(err)
-		body.Status, body.Body = status, dataBody{"", text}
+		body.Status = status
+		body.Body = dataBody{"", text}
 		return body
 	}
-	body.Status, body.Body = answer.Status, string(answer.Body)
-	if kind, _, _ := mime.ParseMediaType(answer.Header.Get("Content-Type")); kind == respond.JSON && json.Valid(answer.Body) {
+	body.Status = answer.Status
+	body.Body = string(answer.Body)
+	if kind, _, _ := mime.ParseMediaType(answer.Header.Get("Content-Type")); kind == respond.JSON &&
+		json.Valid(answer.Body) {
 		body.Body = json.RawMessage(answer.Body)
 	}
 	return body
@@ -214,8 +225,12 @@ func (c *call) ask(node Node, request Request) (answer Answer, err error) {
 		answer, err = c.h.cfg.Device.Forward(ctx, node, c.scope, request)
 	}
 	switch {
-	case errors.Is(ctx.Err(), context.DeadlineExceeded) && (err != nil || answer.Status >= http.StatusInternalServerError):
-		return answer, &Unreachable{Text: fmt.Sprintf("%s has not answered within %s", node.Identifier, forwardTimeout), Timeout: true}
+	case errors.Is(ctx.Err(), context.DeadlineExceeded) &&
+		(err != nil || answer.Status >= http.StatusInternalServerError):
+		return answer, &Unreachable{
+			Text:    fmt.Sprintf("%s has not answered within %s", node.Identifier, forwardTimeout),
+			Timeout: true,
+		}
 	case err == nil && (answer.Status < http.StatusOK || answer.Status >= 600):
 		return answer, &Unreachable{Text: fmt.Sprintf("%s has answered with status %d", node.Identifier, answer.Status)}
 	}

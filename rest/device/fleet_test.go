@@ -26,7 +26,11 @@ func newFleet(t *testing.T) []*site {
 	var nodes []device.Node
 	for i := range 3 {
 		sites = append(sites, newSite(t, nil))
-		nodes = append(nodes, device.Node{UUID: fmt.Sprintf("u%d", i+1), DeviceID: 11 * (i + 1), Identifier: fmt.Sprintf("n%d", i+1)})
+		nodes = append(nodes, device.Node{
+			UUID:       fmt.Sprintf("u%d", i+1),
+			DeviceID:   11 * (i + 1),
+			Identifier: fmt.Sprintf("n%d", i+1),
+		})
 	}
 	for i, s := range sites {
 		s.nodes = slices.Clone(nodes)
@@ -39,7 +43,8 @@ func newFleet(t *testing.T) []*site {
 			in := httptest.NewRequestWithContext(ctx, r.Method, target, strings.NewReader(string(r.Body)))
 			in.Header.Set("Content-Type", "application/json")
 			w := httptest.NewRecorder()
-			sites[slices.IndexFunc(nodes, func(n device.Node) bool { return n.UUID == node.UUID })].h.ServeForwarded(w, in, scope)
+			sites[slices.IndexFunc(nodes, func(n device.Node) bool { return n.UUID == node.UUID })].h.ServeForwarded(w,
+				in, scope)
 			return device.Answer{Status: w.Code, Header: w.Header(), Body: w.Body.Bytes()}, nil
 		}
 	}
@@ -51,23 +56,33 @@ func TestFleetOne(t *testing.T) {
 	all := newFleet(t)
 	s := all[0]
 	s.try([]example{
-		{"POST /supervisor/v1/device{}", `{"uuid":"u2","method":"GET"}`, 200, "json", `{"api_port":48484,…`, `Forward u2 GET /v1/device?`},
-		{"POST /supervisor/v1/restart{}", `{"deviceId":22,"data":{"appId":"web","force":true}}`, 200, "text", "OK", `Forward u2 POST /v1/restart? {"appId":"web","force":true}`},
-		{"POST /supervisor/v1/update{}", `{"identifier":"n3","data":{}}`, 204, "", "", `Forward u3 POST /v1/update? {}`},
-		{"POST /supervisor/v1/restart{}", `{"uuid":"u2"}`, 400, "text", "Missing app id", `Forward u2 POST /v1/restart?`},
-		{"POST /supervisor/v1/apps/a%2Fb%20c%25/stop?x=%20&apikey=global&y", `{"uuid":"u2"}`, 200, "json", contents, `Forward u2 POST /v1/apps/a%2Fb%20c%25/stop?x=%20&y`},
-		{"POST /supervisor/v1/tcp-ping?%61pikey=global", `{"deviceId":"22","method":"delete"}`, 204, "", "", `Forward u2 DELETE /v1/tcp-ping?`},
+		{"POST /supervisor/v1/device{}", `{"uuid":"u2","method":"GET"}`, 200, "json", `{"api_port":48484,…`,
+			`Forward u2 GET /v1/device?`},
+		{"POST /supervisor/v1/restart{}", `{"deviceId":22,"data":{"appId":"web","force":true}}`, 200, "text", "OK",
+			`Forward u2 POST /v1/restart? {"appId":"web","force":true}`},
+		{"POST /supervisor/v1/update{}", `{"identifier":"n3","data":{}}`, 204, "", "",
+			`Forward u3 POST /v1/update? {}`},
+		{"POST /supervisor/v1/restart{}", `{"uuid":"u2"}`, 400, "text", "Missing app id",
+			`Forward u2 POST /v1/restart?`},
+		{"POST /supervisor/v1/apps/a%2Fb%20c%25/stop?x=%20&apikey=global&y", `{"uuid":"u2"}`, 200, "json", contents,
+			`Forward u2 POST /v1/apps/a%2Fb%20c%25/stop?x=%20&y`},
+		{"POST /supervisor/v1/tcp-ping?%61pikey=global", `{"deviceId":"22","method":"delete"}`, 204, "", "",
+			`Forward u2 DELETE /v1/tcp-ping?`},
 		{"POST /supervisor/v1/tcp-ping{}", `uuid=u2&method=DELETE`, 204, "", "", `Forward u2 DELETE /v1/tcp-ping?`},
-		{"POST /supervisor/v1/update{}", `uuid=u2&data={"force":1}`, 204, "", "", `Forward u2 POST /v1/update? {"force":1}`},
-		{"POST /supervisor/ping{}", `{"uuid":"u2","method":"GET","data":{"a":1}}`, 200, "text", "OK", `Forward u2 GET /ping?`},
+		{"POST /supervisor/v1/update{}", `uuid=u2&data={"force":1}`, 204, "", "",
+			`Forward u2 POST /v1/update? {"force":1}`},
+		{"POST /supervisor/ping{}", `{"uuid":"u2","method":"GET","data":{"a":1}}`, 200, "text", "OK",
+			`Forward u2 GET /ping?`},
 		{"POST /supervisor/v1/nothing{}", `{"uuid":"u2"}`, 404, "json", notFound, `Forward u2 POST /v1/nothing?`},
-		{"POST /supervisor/v1/device/host-config{}", `{"uuid":"u2","method":"PATCH","data":{"network":{"hostname":"h2"}}}`, 200, "text", "OK",
+		{"POST /supervisor/v1/device/host-config{}",
+			`{"uuid":"u2","method":"PATCH","data":{"network":{"hostname":"h2"}}}`, 200, "text", "OK",
 			`Forward u2 PATCH /v1/device/host-config? {"network":{"hostname":"h2"}}`},
 		{"POST /supervisor/v1/reboot{}", `{"uuid":"u2"}`, 202, "json", done, `Forward u2 POST /v1/reboot?`},
 		{"POST /supervisor/v1/reboot{}", `{"uuid":"u1","appId":"web"}`, 202, "json", done, `Reboot`}, // this node itself
 		{"POST /supervisor/v1/apps/web{}", `{"uuid":"u1","method":"GET"}`, 200, "json", `{"appId":1002,…`, `App web`},
 	})
-	want := []string{"State", "RestartApp web force", "StopApp a/b c%", "SetProbe false", "SetProbe false", "Update true false", `SetHostConfig "h2"`, "Reboot"}
+	want := []string{"State", "RestartApp web force", "StopApp a/b c%", "SetProbe false", "SetProbe false",
+		"Update true false", `SetHostConfig "h2"`, "Reboot"}
 	if calls := all[1].Taken(); !slices.Equal(calls, want) {
 		t.Errorf("%q", calls)
 	}
@@ -81,12 +96,17 @@ func TestFleetOne(t *testing.T) {
 func TestFleetRegenerates(t *testing.T) {
 	all := newFleet(t)
 	all[0].try([]example{
-		{"POST /supervisor/v1/regenerate-api-key{}", `{"uuid":"u2","appId":7}`, 200, "text", "new-grp", `Forward u2 POST /v1/regenerate-api-key? {"appId":7}`},
-		{"POST /supervisor/v1/regenerate-api-key{}", `{"deviceId":11,"data":{"appId":"grp"}}`, 200, "text", "new-grp", "RegenerateKey false grp"},
-		{"POST /supervisor/v1/regenerate-api-key{}", `{"uuid":"u1"}`, 200, "text", "new-web", "State; RegenerateKey false web"}, // there is but one
-		{"POST /supervisor/v1/regenerate-api-key{}", `{"uuid":"u1","appId":"nope","data":{"appId":"nope"}}`, 404, "json", `{"Data":"","Error":"no such…`, ""},
+		{"POST /supervisor/v1/regenerate-api-key{}", `{"uuid":"u2","appId":7}`, 200, "text", "new-grp",
+			`Forward u2 POST /v1/regenerate-api-key? {"appId":7}`},
+		{"POST /supervisor/v1/regenerate-api-key{}", `{"deviceId":11,"data":{"appId":"grp"}}`, 200, "text", "new-grp",
+			"RegenerateKey false grp"},
+		{"POST /supervisor/v1/regenerate-api-key{}", `{"uuid":"u1"}`, 200, "text", "new-web",
+			"State; RegenerateKey false web"}, // there is but one
+		{"POST /supervisor/v1/regenerate-api-key{}", `{"uuid":"u1","appId":"nope","data":{"appId":"nope"}}`, 404,
+			"json", `{"Data":"","Error":"no such…`, ""},
 	})
-	if got := all[0].do("POST", "/supervisor/v1/regenerate-api-key?apikey=global", `{"appId":"web"}`); got.StatusCode != 200 || strings.Count(got.Text, `"status":200,"body":"new-`) != 3 {
+	if got := all[0].do("POST", "/supervisor/v1/regenerate-api-key?apikey=global",
+		`{"appId":"web"}`); got.StatusCode != 200 || strings.Count(got.Text, `"status":200,"body":"new-`) != 3 {
 		t.Errorf("%s %s", got.Status, got.Text)
 	}
 }
@@ -117,7 +137,8 @@ func TestFleetBadRequests(t *testing.T) {
 	} {
 		got := s.do("POST", "/supervisor/v1/device?apikey=global", body)
 		var text struct{ Data, Error string }
-		if err := json.Unmarshal([]byte(got.Text), &text); err != nil || fmt.Sprintf("%d %s", got.StatusCode, text.Error) != want || text.Data != "" {
+		if err := json.Unmarshal([]byte(got.Text), &text); err != nil ||
+			fmt.Sprintf("%d %s", got.StatusCode, text.Error) != want || text.Data != "" {
 			t.Errorf("%s: %s %s", body, got.Status, got.Text)
 		}
 	}
@@ -131,10 +152,14 @@ func TestFleetEnds(t *testing.T) {
 	all := newFleet(t)
 	s := all[0]
 	s.try([]example{
-		{"POST /supervisor/v1/reboot{}", `{"appId":"web"}`, 400, "json", `{"Data":"","Error":"/v1/reboot for all nodes of an application needs \"all\": true"}`, ""},
-		{"POST /supervisor/v1/shutdown{}", `{"appId":"web","all":false}`, 400, "json", `{"Data":"","Error":"/v1/shutdown for all…`, ""},
-		{"POST /supervisor/v1/%72eboot{}", `{"appId":"web"}`, 400, "json", `{"Data":"","Error":"/v1/%72eboot for all…`, ""},
-		{"POST /supervisor/v1/shutdown{}", `{"appId":"web","data":{"all":true}}`, 400, "json", `{"Data":"","Error":"/v1/shutdown for all…`, ""},
+		{"POST /supervisor/v1/reboot{}", `{"appId":"web"}`, 400, "json",
+			`{"Data":"","Error":"/v1/reboot for all nodes of an application needs \"all\": true"}`, ""},
+		{"POST /supervisor/v1/shutdown{}", `{"appId":"web","all":false}`, 400, "json",
+			`{"Data":"","Error":"/v1/shutdown for all…`, ""},
+		{"POST /supervisor/v1/%72eboot{}", `{"appId":"web"}`, 400, "json", `{"Data":"","Error":"/v1/%72eboot for all…`,
+			""},
+		{"POST /supervisor/v1/shutdown{}", `{"appId":"web","data":{"all":true}}`, 400, "json",
+			`{"Data":"","Error":"/v1/shutdown for all…`, ""},
 	})
 	got := s.do("POST", "/supervisor/v1/reboot?apikey=global", `{"appId":"web","all":true,"data":{"force":true}}`)
 	if got.StatusCode != 200 || strings.Count(got.Text, `"status":202,"body":{"Data":"OK","Error":""}`) != 3 {
@@ -157,7 +182,9 @@ func TestFleetAll(t *testing.T) {
 	if got.StatusCode != 200 || got.Kind() != "json" || got.Text != want {
 		t.Errorf("%s %s", got.Status, got.Text)
 	}
-	if got := s.do("POST", "/supervisor/v1/update?apikey=global", `{"appId":"web","data":{"force":true}}`); got.StatusCode != 200 || strings.Count(got.Text, `"status":204,"body":""`) != 3 {
+	if got := s.do("POST", "/supervisor/v1/update?apikey=global",
+		`{"appId":"web","data":{"force":true}}`); got.StatusCode != 200 ||
+		strings.Count(got.Text, `"status":204,"body":""`) != 3 {
 		t.Errorf("%s %s", got.Status, got.Text)
 	}
 	all[1].Err = &device.Locked{Text: "web"}
@@ -170,7 +197,9 @@ func TestFleetAll(t *testing.T) {
 	}
 	got = s.do("POST", "/supervisor/v1/apps/web/stop?apikey=global", `{"appId":"web"}`)
 	want = `{"Data":[{"uuid":"u1","deviceId":11,"identifier":"n1","status":200,"body":` + contents + `},` +
+
 		`{"uuid":"u2","deviceId":22,"identifier":"n2","status":423,"body":{"status":"failed","message":"Updates are locked: web"}},` +
+
 		`{"uuid":"u3","deviceId":33,"identifier":"n3","status":503,"body":{"Data":"","Error":"n3 is STOPPED"}}],"Error":""}`
 	if got.StatusCode != 207 || got.Text != want {
 		t.Errorf("%s %s", got.Status, got.Text)
@@ -197,19 +226,26 @@ func TestFleetFailures(t *testing.T) {
 			return tt.answer, tt.err
 		}
 		got := s.do("POST", "/supervisor/v1/blink?apikey=global", `{"uuid":"u2"}`)
-		if want := fmt.Sprintf(`{"Data":"","Error":%q}`, tt.text); got.StatusCode != tt.status || got.Text != want || got.Kind() != "json" {
+		if want := fmt.Sprintf(`{"Data":"","Error":%q}`, tt.text); got.StatusCode != tt.status || got.Text != want ||
+			got.Kind() != "json" {
 			t.Errorf("%v: %s %s", tt, got.Status, got.Text)
 		}
 	}
 	s.forward = func(context.Context, device.Node, device.Scope, device.Request) (device.Answer, error) { panic("bug") }
-	if got := s.do("POST", "/supervisor/v1/blink?apikey=global", `{"appId":"web"}`); got.StatusCode != 207 || strings.Count(got.Text, `"status":503,"body":{"Data":"","Error":"internal error"}`) != 2 {
+	if got := s.do("POST", "/supervisor/v1/blink?apikey=global", `{"appId":"web"}`); got.StatusCode != 207 ||
+		strings.Count(got.Text, `"status":503,"body":{"Data":"","Error":"internal error"}`) != 2 {
 		t.Errorf("%s %s", got.Status, got.Text)
 	}
 	// a body that says it is JSON and is none stays a text
 	s.forward = func(context.Context, device.Node, device.Scope, device.Request) (device.Answer, error) {
-		return device.Answer{Status: 200, Header: http.Header{"Content-Type": {"application/json"}}, Body: []byte("{\xff")}, nil
+		return device.Answer{
+			Status: 200,
+			Header: http.Header{"Content-Type": {"application/json"}},
+			Body:   []byte("{\xff"),
+		}, nil
 	}
-	if got := s.do("POST", "/supervisor/v1/blink?apikey=global", `{"appId":"web"}`); got.StatusCode != 200 || !json.Valid([]byte(got.Text)) {
+	if got := s.do("POST", "/supervisor/v1/blink?apikey=global", `{"appId":"web"}`); got.StatusCode != 200 ||
+		!json.Valid([]byte(got.Text)) {
 		t.Errorf("%s %s", got.Status, got.Text)
 	}
 }
@@ -237,7 +273,8 @@ func TestForwarded(t *testing.T) {
 		{"POST", "/v1/blink", "", device.Scope{}, 401, foreign},
 		{"POST", "/v1/blink?apikey=global", "", device.Scope{}, 401, foreign},
 		{"POST", "/v1/apps/grp/stop", "", device.Scope{App: "web"}, 401, foreign},
-		{"POST", "/v1/reboot", "", everything, 403, `{"Data":"","Error":"reboot is disabled on this node; add it to allow in [device]"}`},
+		{"POST", "/v1/reboot", "", everything, 403,
+			`{"Data":"","Error":"reboot is disabled on this node; add it to allow in [device]"}`},
 		{"POST", "/v1/regenerate-api-key", "", device.Scope{Global: true, Keyless: true}, 401, "Unauthorized"},
 	} {
 		if status, text := serve(tt.verb, tt.target, tt.body, tt.scope); status != tt.status || text != tt.text {
@@ -254,7 +291,11 @@ func TestFleetScope(t *testing.T) {
 	s := newFleet(t)[0]
 	for _, remote := range []bool{true, false} {
 		for _, key := range []string{"global", ""} {
-			h, err := device.New(device.Config{Device: s.fake, Door: device.Door{TrustLoopback: true}, Log: slog.New(slog.DiscardHandler)})
+			h, err := device.New(device.Config{
+				Device: s.fake,
+				Door:   device.Door{TrustLoopback: true},
+				Log:    slog.New(slog.DiscardHandler),
+			})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -311,10 +352,12 @@ func TestFleetLimits(t *testing.T) {
 		w := httptest.NewRecorder()
 		start := time.Now()
 		h.ServeHTTP(w, r)
-		if d := time.Since(start); w.Code != 207 || most != 8 || d != time.Minute || strings.Count(w.Body.String(), `"status":204`) != 19 {
+		if d := time.Since(start); w.Code != 207 || most != 8 || d != time.Minute ||
+			strings.Count(w.Body.String(), `"status":204`) != 19 {
 			t.Errorf("%d, %d at once, %s: %s", w.Code, most, d, w.Body)
 		}
-		if !strings.Contains(w.Body.String(), `"status":504,"body":{"Data":"","Error":"n3 has not answered within 1m0s"}`) {
+		if !strings.Contains(w.Body.String(),
+			`"status":504,"body":{"Data":"","Error":"n3 has not answered within 1m0s"}`) {
 			t.Error(w.Body)
 		}
 	})
@@ -330,7 +373,8 @@ func TestFleetLocalLimit(t *testing.T) {
 			t.Fatal(err)
 		}
 		w := httptest.NewRecorder()
-		h.ServeHTTP(w, httptest.NewRequest("POST", "/supervisor/v1/restart?apikey=global", strings.NewReader(`{"uuid":"u1","data":{"appId":"web"}}`)))
+		h.ServeHTTP(w, httptest.NewRequest("POST", "/supervisor/v1/restart?apikey=global",
+			strings.NewReader(`{"uuid":"u1","data":{"appId":"web"}}`)))
 		if w.Code != 504 || w.Body.String() != `{"Data":"","Error":"n1 has not answered within 1m0s"}` {
 			t.Errorf("%d %s", w.Code, w.Body)
 		}

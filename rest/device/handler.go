@@ -51,7 +51,8 @@ func Roots() []string {
 // Deprecated: give a router the paths below Roots.
 func Owns(path string) bool {
 	path = strings.TrimPrefix(path, "/supervisor")
-	return path == "/ping" || path == "/v1" || path == "/v2" || strings.HasPrefix(path, "/v1/") || strings.HasPrefix(path, "/v2/")
+	return path == "/ping" || path == "/v1" || path == "/v2" || strings.HasPrefix(path, "/v1/") ||
+		strings.HasPrefix(path, "/v2/")
 }
 
 // ServeHTTP implements http.Handler.
@@ -70,7 +71,9 @@ func (h *Handler) ServeForwarded(w http.ResponseWriter, r *http.Request, scope S
 }
 
 // serve answers a request of the caller that identify finds.
-func (h *Handler) serve(w http.ResponseWriter, r *http.Request, identify func(*http.Request) (Scope, error), forwarded bool) {
+func (h *Handler) serve(
+	w http.ResponseWriter, r *http.Request, identify func(*http.Request) (Scope, error), forwarded bool,
+) {
 	w.Header().Set("X-Content-Type-Options", "nosniff")
 	w.Header().Set("Cache-Control", "no-store")
 	match := h.find(r)
@@ -95,7 +98,8 @@ func (h *Handler) find(r *http.Request) door.Match[route] {
 	match := h.routes.Find(r)
 	if path, slash := strings.CutSuffix(r.URL.EscapedPath(), "/"); match.Path == "" && slash {
 		r = r.Clone(r.Context())
-		r.URL.Path, r.URL.RawPath = strings.TrimSuffix(r.URL.Path, "/"), path
+		r.URL.Path = strings.TrimSuffix(r.URL.Path, "/")
+		r.URL.RawPath = path
 		match = h.routes.Find(r)
 	}
 	return match
@@ -121,7 +125,8 @@ type call struct {
 // do checks what the caller may do, and does it.
 func (c *call) do(identify func(*http.Request) (Scope, error)) (err error) {
 	if c.access != open {
-		if c.scope, err = identify(c.r); err != nil {
+		c.scope, err = identify(c.r)
+		if err != nil {
 			return &unauthorized{why: err.Error()}
 		}
 		if !c.scope.may(c.access, c.looks()) {

@@ -36,7 +36,14 @@ func hostConfig(c *call) error {
 	}
 	body := hostBody{networkBody{Hostname: now.Hostname}}
 	if p := now.Proxy; p != nil {
-		body.Network.Proxy = &proxyBody{p.Type, p.IP, strconv.Itoa(p.Port), p.Login, p.Password, p.NoProxy}
+		body.Network.Proxy = &proxyBody{
+			Type:     p.Type,
+			IP:       p.IP,
+			Port:     strconv.Itoa(p.Port),
+			Login:    p.Login,
+			Password: p.Password,
+			NoProxy:  p.NoProxy,
+		}
 	}
 	return c.json(http.StatusOK, body)
 }
@@ -108,7 +115,12 @@ func (c *call) mergeProxy(ctx context.Context, given fields) (*Proxy, error) {
 			delete(given, "password")
 		}
 	}
-	for name, field := range map[string]*string{"type": &p.Type, "ip": &p.IP, "login": &p.Login, "password": &p.Password} {
+	for name, field := range map[string]*string{
+		"type":     &p.Type,
+		"ip":       &p.IP,
+		"login":    &p.Login,
+		"password": &p.Password,
+	} {
 		value, there := given[name]
 		text, ok := value.(string)
 		if there && value != nil && !ok {
@@ -122,12 +134,15 @@ func (c *call) mergeProxy(ctx context.Context, given fields) (*Proxy, error) {
 		p.Port = portOf(port)
 	}
 	if list, there := given["noProxy"]; there {
-		if p.NoProxy, err = noProxy(list); err != nil {
+		p.NoProxy, err = noProxy(list)
+		if err != nil {
 			return nil, err
 		}
 	}
-	if _, there := given["password"]; !there && c.scope.App != "" && p.Password != "" && (p.IP != now.Proxy.IP || p.Port != now.Proxy.Port) {
-		return nil, &BadRequest{Text: "password of the proxy must be given again for another ip or port: only the global key takes it along"}
+	if _, there := given["password"]; !there && c.scope.App != "" && p.Password != "" &&
+		(p.IP != now.Proxy.IP || p.Port != now.Proxy.Port) {
+		return nil,
+			&BadRequest{Text: "password of the proxy must be given again for another ip or port: only the global key takes it along"}
 	}
 	return p, p.Check()
 }
@@ -139,7 +154,8 @@ var proxyTypes = []string{"socks4", "socks5", "http-connect", "http-relay"}
 func (p *Proxy) Check() error {
 	for _, text := range [][2]string{{"ip", p.IP}, {"login", p.Login}, {"password", p.Password}} {
 		if strings.ContainsFunc(text[1], breaksOut) {
-			return &BadRequest{Text: text[0] + " of the proxy must be without control characters, quotes and backslashes"}
+			return &BadRequest{Text: text[0] +
+				" of the proxy must be without control characters, quotes and backslashes"}
 		}
 	}
 	for _, host := range p.NoProxy {
@@ -200,9 +216,10 @@ func IsHostName(name string) bool {
 		return false
 	}
 	for label := range strings.SplitSeq(name, ".") {
-		if label == "" || len(label) > 63 || label[0] == '-' || label[len(label)-1] == '-' || strings.ContainsFunc(label, func(r rune) bool {
-			return r != '-' && (r < '0' || r > '9') && (r < 'a' || r > 'z') && (r < 'A' || r > 'Z')
-		}) {
+		if label == "" || len(label) > 63 || label[0] == '-' || label[len(label)-1] == '-' ||
+			strings.ContainsFunc(label, func(r rune) bool {
+				return r != '-' && (r < '0' || r > '9') && (r < 'a' || r > 'z') && (r < 'A' || r > 'Z')
+			}) {
 			return false
 		}
 	}

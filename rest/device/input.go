@@ -29,7 +29,7 @@ func (c *call) fields() (fields, error) {
 	case http.StatusBadRequest:
 		return nil, &BadRequest{Text: "the body cannot be read"}
 	}
-	return nil, &refusal{status, http.StatusText(status)}
+	return nil, &refusal{status: status, text: http.StatusText(status)}
 }
 
 // parseFields reads a body: a JSON object or a form, nothing being an empty object. JSON is taken for what it is even when it is called

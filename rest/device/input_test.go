@@ -79,7 +79,8 @@ func TestBodies(t *testing.T) {
 			if got.StatusCode != 200 || calls != tt.want {
 				t.Errorf("%s %.60s: %s %q [%s]", tt.kind, tt.body, got.Status, got.Text, calls)
 			}
-		} else if fmt.Sprint(got.StatusCode) != status || !strings.HasPrefix(got.Text, text) || got.Kind() != "text" || calls != "" {
+		} else if fmt.Sprint(got.StatusCode) != status || !strings.HasPrefix(got.Text, text) || got.Kind() != "text" ||
+			calls != "" {
 			t.Errorf("%s %.60s: %s %s %.80q [%s]", tt.kind, tt.body, got.Status, got.Kind(), got.Text, calls)
 		}
 	}
@@ -93,16 +94,26 @@ func TestBrokenBodies(t *testing.T) {
 		status  int
 		kind    string
 	}{
-		{"POST /v1/update", 400, "text"}, {"POST /v1/restart", 400, "text"}, {"POST /v1/purge", 400, "text"}, {"POST /v1/apps/web/stop", 400, "text"},
-		{"PATCH /v1/device/host-config", 400, "text"}, {"POST /v1/reboot", 400, "json"}, {"POST /v1/shutdown", 400, "json"}, {"POST /supervisor/ping", 400, "json"},
-		{"POST /v1/blink", 200, "text"}, {"POST /v1/apps/web/start", 200, "json"}, {"DELETE /v1/tcp-ping", 204, ""},
+		{"POST /v1/update", 400, "text"},
+		{"POST /v1/restart", 400, "text"},
+		{"POST /v1/purge", 400, "text"},
+		{"POST /v1/apps/web/stop", 400, "text"},
+		{"PATCH /v1/device/host-config", 400, "text"},
+		{"POST /v1/reboot", 400, "json"},
+		{"POST /v1/shutdown", 400, "json"},
+		{"POST /supervisor/ping", 400, "json"},
+		{"POST /v1/blink", 200, "text"},
+		{"POST /v1/apps/web/start", 200, "json"},
+		{"DELETE /v1/tcp-ping", 204, ""},
 	} {
 		verb, target, _ := strings.Cut(tt.request, " ")
 		got := s.do(verb, target+"?apikey=global", "{", "Content-Type", jsonKind)
-		if calls := s.Taken(); got.StatusCode != tt.status || got.Kind() != tt.kind || (calls == nil) != (tt.status == 400) {
+		if calls := s.Taken(); got.StatusCode != tt.status || got.Kind() != tt.kind ||
+			(calls == nil) != (tt.status == 400) {
 			t.Errorf("%s: %s %s %q %q", tt.request, got.Status, got.Kind(), got.Text, calls)
 		}
-		if tt.kind == "json" && tt.status == 400 && !strings.HasPrefix(got.Text, `{"Data":"","Error":"the body is not JSON: `) {
+		if tt.kind == "json" && tt.status == 400 &&
+			!strings.HasPrefix(got.Text, `{"Data":"","Error":"the body is not JSON: `) {
 			t.Errorf("%s: %s", tt.request, got.Text)
 		}
 	}
@@ -123,58 +134,105 @@ func TestHostConfigChanges(t *testing.T) {
 		{`{"proxy":false}`, `SetHostConfig {  0   []}`},
 		{`{"proxy":{` + full + `}}`, `SetHostConfig {socks5 10.0.0.9 8123 me old [10.0.0.0/8]}`},
 		{`{"proxy":{"port":"80"}}`, `SetHostConfig {http-relay 10.0.0.1 80 me old [10.0.0.0/8]}`},
-		{`{"proxy":{"login":null,"password":"p;w #1"}}`, `SetHostConfig {http-relay 10.0.0.1 3128  p;w #1 [10.0.0.0/8]}`},
+		{`{"proxy":{"login":null,"password":"p;w #1"}}`,
+			`SetHostConfig {http-relay 10.0.0.1 3128  p;w #1 [10.0.0.0/8]}`},
 		{`{"proxy":{"ip":"fe80::1","noProxy":[]}}`, `SetHostConfig {http-relay fe80::1 3128 me old []}`},
-		{`{"proxy":{"ip":"proxy.example","noProxy":["a","10.1.0.0/16"]}}`, `SetHostConfig {http-relay proxy.example 3128 me old [a 10.1.0.0/16]}`},
+		{`{"proxy":{"ip":"proxy.example","noProxy":["a","10.1.0.0/16"]}}`,
+			`SetHostConfig {http-relay proxy.example 3128 me old [a 10.1.0.0/16]}`},
 		{`{"proxy":{"noProxy":null}}`, `SetHostConfig {http-relay 10.0.0.1 3128 me old []}`},
-		{`null`, "network"}, {`[]`, "network"}, {`"x"`, "network"},
-		{`{"hostname":"bad name!"}`, "hostname"}, {`{"hostname":"a..b"}`, "hostname"}, {`{"hostname":"-a"}`, "hostname"}, {`{"hostname":"a-"}`, "hostname"},
-		{`{"hostname":"a_b"}`, "hostname"}, {`{"hostname":"` + long + `b"}`, "hostname"}, {`{"hostname":"é"}`, "hostname"}, {`{"hostname":"a\n"}`, "hostname"},
-		{`{"hostname":"` + strings.Repeat("a.", 127) + `"}`, "hostname"}, {`{"hostname":5}`, "hostname"}, {`{"hostname":["a"]}`, "hostname"}, {`{"hostname":{"a":1}}`, "hostname"},
-		{`{"proxy":"socks5"}`, "proxy"}, {`{"proxy":[]}`, "proxy"}, {`{"proxy":true}`, "proxy"},
-		{`{"proxy":{"type":"ftp"}}`, "type"}, {`{"proxy":{"type":null}}`, "type"}, {`{"proxy":{"type":5}}`, "type"},
-		{`{"proxy":{"ip":"10.0.0.9\";"}}`, "ip"}, {`{"proxy":{"ip":"a b"}}`, "ip"}, {`{"proxy":{"ip":""}}`, "ip"},
-		{`{"proxy":{"port":0}}`, "port"}, {`{"proxy":{"port":65536}}`, "port"}, {`{"proxy":{"port":-1}}`, "port"}, {`{"proxy":{"port":1.5}}`, "port"},
-		{`{"proxy":{"port":"x"}}`, "port"}, {`{"proxy":{"port":true}}`, "port"}, {`{"proxy":{"port":null}}`, "port"},
-		{`{"proxy":{"login":"a\"; }"}}`, "login"}, {`{"proxy":{"login":"a\\"}}`, "login"}, {`{"proxy":{"password":"a\nb"}}`, "password"}, {`{"proxy":{"password":"\u2028"}}`, "password"},
-		{`{"proxy":{"password":7}}`, "password"}, {`{"proxy":{"noProxy":"a"}}`, "noProxy"}, {`{"proxy":{"noProxy":["a b"]}}`, "noProxy"},
-		{`{"proxy":{"noProxy":["a\n10.0.0.0/8"]}}`, "noProxy"}, {`{"proxy":{"noProxy":[""]}}`, "noProxy"}, {`{"proxy":{"noProxy":[1]}}`, "noProxy"},
+		{`null`, "network"},
+		{`[]`, "network"},
+		{`"x"`, "network"},
+		{`{"hostname":"bad name!"}`, "hostname"},
+		{`{"hostname":"a..b"}`, "hostname"},
+		{`{"hostname":"-a"}`, "hostname"},
+		{`{"hostname":"a-"}`, "hostname"},
+		{`{"hostname":"a_b"}`, "hostname"},
+		{`{"hostname":"` + long + `b"}`, "hostname"},
+		{`{"hostname":"é"}`, "hostname"},
+		{`{"hostname":"a\n"}`, "hostname"},
+		{`{"hostname":"` + strings.Repeat("a.", 127) + `"}`, "hostname"},
+		{`{"hostname":5}`, "hostname"},
+		{`{"hostname":["a"]}`, "hostname"},
+		{`{"hostname":{"a":1}}`, "hostname"},
+		{`{"proxy":"socks5"}`, "proxy"},
+		{`{"proxy":[]}`, "proxy"},
+		{`{"proxy":true}`, "proxy"},
+		{`{"proxy":{"type":"ftp"}}`, "type"},
+		{`{"proxy":{"type":null}}`, "type"},
+		{`{"proxy":{"type":5}}`, "type"},
+		{`{"proxy":{"ip":"10.0.0.9\";"}}`, "ip"},
+		{`{"proxy":{"ip":"a b"}}`, "ip"},
+		{`{"proxy":{"ip":""}}`, "ip"},
+		{`{"proxy":{"port":0}}`, "port"},
+		{`{"proxy":{"port":65536}}`, "port"},
+		{`{"proxy":{"port":-1}}`, "port"},
+		{`{"proxy":{"port":1.5}}`, "port"},
+		{`{"proxy":{"port":"x"}}`, "port"},
+		{`{"proxy":{"port":true}}`, "port"},
+		{`{"proxy":{"port":null}}`, "port"},
+		{`{"proxy":{"login":"a\"; }"}}`, "login"},
+		{`{"proxy":{"login":"a\\"}}`, "login"},
+		{`{"proxy":{"password":"a\nb"}}`, "password"},
+		{`{"proxy":{"password":"\u2028"}}`, "password"},
+		{`{"proxy":{"password":7}}`, "password"},
+		{`{"proxy":{"noProxy":"a"}}`, "noProxy"},
+		{`{"proxy":{"noProxy":["a b"]}}`, "noProxy"},
+		{`{"proxy":{"noProxy":["a\n10.0.0.0/8"]}}`, "noProxy"},
+		{`{"proxy":{"noProxy":[""]}}`, "noProxy"},
+		{`{"proxy":{"noProxy":[1]}}`, "noProxy"},
 	} {
 		s := newSite(t, nil)
-		s.proxy = &device.Proxy{Type: "http-relay", IP: "10.0.0.1", Port: 3128, Login: "me", Password: "old", NoProxy: []string{"10.0.0.0/8"}}
+		s.proxy = &device.Proxy{
+			Type:     "http-relay",
+			IP:       "10.0.0.1",
+			Port:     3128,
+			Login:    "me",
+			Password: "old",
+			NoProxy:  []string{"10.0.0.0/8"},
+		}
 		got := s.do("PATCH", "/v1/device/host-config?apikey=global", `{"network":`+tt.network+`}`)
 		calls := strings.Join(s.Taken(), "; ")
 		if strings.HasPrefix(tt.want, "Set") {
 			if got.StatusCode != 200 || got.Text != "OK" || calls != tt.want {
 				t.Errorf("%s: %s %q [%s]", tt.network, got.Status, got.Text, calls)
 			}
-		} else if got.StatusCode != 400 || !strings.HasPrefix(got.Text, tt.want) || got.Kind() != "text" || calls != "" {
+		} else if got.StatusCode != 400 || !strings.HasPrefix(got.Text, tt.want) || got.Kind() != "text" ||
+			calls != "" {
 			t.Errorf("%s: %s %q [%s]", tt.network, got.Status, got.Text, calls)
 		}
 	}
 	s := newSite(t, nil)
 	s.try([]example{
-		{"PATCH /v1/device/host-config{}", `{"network":{"hostname":"n2"},"force":"on"}`, 200, "text", "OK", `SetHostConfig "n2" force`},
-		{"PATCH /v1/device/host-config{}", `{"network":{"proxy":{"port":1}}}`, 400, "text", "type of the proxy must be one of socks4, socks5, http-connect, http-relay", ""},
+		{"PATCH /v1/device/host-config{}", `{"network":{"hostname":"n2"},"force":"on"}`, 200, "text", "OK",
+			`SetHostConfig "n2" force`},
+		{"PATCH /v1/device/host-config{}", `{"network":{"proxy":{"port":1}}}`, 400, "text",
+			"type of the proxy must be one of socks4, socks5, http-connect, http-relay", ""},
 		{"PATCH /v1/device/host-config{}", `{}`, 400, "text", "network must be an object", ""},
 		{"PATCH /v1/device/host-config{}", `network=x`, 400, "text", "network must be an object", ""},
 	})
 	// an application may send back what it was shown, and does not get at the password by another proxy
 	s.proxy = &device.Proxy{Type: "socks5", IP: "10.0.0.1", Port: 3128, Password: "old"}
 	s.try([]example{
-		{"PATCH /v1/device/host-config?apikey=web", `{"network":{"proxy":{"type":"socks4","password":"****"}}}`, 200, "text", "OK", "SetHostConfig {socks4 10.0.0.1 3128  old []}"},
-		{"PATCH /v1/device/host-config?apikey=web", `{"network":{"proxy":{"ip":"10.0.0.9"}}}`, 400, "text", "password of the proxy must be given again…", ""},
-		{"PATCH /v1/device/host-config?apikey=web", `{"network":{"proxy":{"port":1,"password":"****"}}}`, 400, "text", "password of the proxy must be given again…", ""},
-		{"PATCH /v1/device/host-config?apikey=web", `{"network":{"proxy":{"ip":"10.0.0.9","password":""}}}`, 200, "text", "OK", "SetHostConfig {socks5 10.0.0.9 3128   []}"},
+		{"PATCH /v1/device/host-config?apikey=web", `{"network":{"proxy":{"type":"socks4","password":"****"}}}`, 200,
+			"text", "OK", "SetHostConfig {socks4 10.0.0.1 3128  old []}"},
+		{"PATCH /v1/device/host-config?apikey=web", `{"network":{"proxy":{"ip":"10.0.0.9"}}}`, 400, "text",
+			"password of the proxy must be given again…", ""},
+		{"PATCH /v1/device/host-config?apikey=web", `{"network":{"proxy":{"port":1,"password":"****"}}}`, 400, "text",
+			"password of the proxy must be given again…", ""},
+		{"PATCH /v1/device/host-config?apikey=web", `{"network":{"proxy":{"ip":"10.0.0.9","password":""}}}`, 200,
+			"text", "OK", "SetHostConfig {socks5 10.0.0.9 3128   []}"},
 	})
 }
 
 // A client that is too slow with its body is told so; one without a key is not waited for.
 func TestSlowBodies(t *testing.T) {
 	s := newSite(t, func(c *device.Config) { c.BodyTimeout = 50 * time.Millisecond })
-	slow := doortest.Dial(t, s.url, "POST /v1/restart?apikey=global HTTP/1.1\r\nHost: h\r\nContent-Length: 20\r\n\r\n{\"appId\":")
+	slow := doortest.Dial(t, s.url,
+		"POST /v1/restart?apikey=global HTTP/1.1\r\nHost: h\r\nContent-Length: 20\r\n\r\n{\"appId\":")
 	data, err := io.ReadAll(slow) // the server ends it
-	if got := string(data); err != nil || !strings.HasPrefix(got, "HTTP/1.1 408 ") || !strings.Contains(got, "Connection: close") || !strings.HasSuffix(got, "\r\n\r\nRequest Timeout") {
+	if got := string(data); err != nil || !strings.HasPrefix(got, "HTTP/1.1 408 ") ||
+		!strings.Contains(got, "Connection: close") || !strings.HasSuffix(got, "\r\n\r\nRequest Timeout") {
 		t.Errorf("%q %v", got, err)
 	}
 	stranger := doortest.Dial(t, s.url, "POST /v1/restart HTTP/1.1\r\nHost: h\r\nContent-Length: 999999999\r\n\r\n{")
@@ -205,9 +263,15 @@ func TestLeavingClients(t *testing.T) {
 // Whatever a body says: no panic, a status that a client can understand, and calls for applications alone that exist.
 func FuzzBody(f *testing.F) {
 	for _, seed := range []struct{ kind, body string }{
-		{jsonKind, `{"appId":1002,"force":true}`}, {formKind, "appId=web&force=on"}, {jsonKind, `{"appId":1e3,"data":{"a":[1,null]},"uuid":"u1"}`},
-		{jsonKind, `{"network":{"hostname":"n2","proxy":{"type":"socks5","ip":"10.0.0.9","port":"8123","login":"a","noProxy":["b"]}}}`},
-		{formKind, `uuid=u1&data={"force":true}&method=get`}, {jsonKind, `{"deviceId":"11","appId":"grp","all":1}`}, {"", "\xff{}"}, {formKind, "%zz"},
+		{jsonKind, `{"appId":1002,"force":true}`},
+		{formKind, "appId=web&force=on"},
+		{jsonKind, `{"appId":1e3,"data":{"a":[1,null]},"uuid":"u1"}`},
+		{jsonKind,
+			`{"network":{"hostname":"n2","proxy":{"type":"socks5","ip":"10.0.0.9","port":"8123","login":"a","noProxy":["b"]}}}`},
+		{formKind, `uuid=u1&data={"force":true}&method=get`},
+		{jsonKind, `{"deviceId":"11","appId":"grp","all":1}`},
+		{"", "\xff{}"},
+		{formKind, "%zz"},
 	} {
 		f.Add(seed.kind, seed.body, "web")
 		f.Add(seed.kind, seed.body, "a%2Fb%20c%25")
@@ -219,7 +283,8 @@ func FuzzBody(f *testing.F) {
 		f.Fatal(err)
 	}
 	f.Fuzz(func(t *testing.T, kind, body, app string) {
-		for _, request := range []string{"POST /v1/restart", "POST /v1/purge", "POST /v1/update", "PATCH /v1/device/host-config", "POST /supervisor/v1/update",
+		for _, request := range []string{"POST /v1/restart", "POST /v1/purge", "POST /v1/update",
+			"PATCH /v1/device/host-config", "POST /supervisor/v1/update",
 			"POST /v1/apps/" + app + "/stop", "GET /v1/apps/" + app} {
 			verb, target, _ := strings.Cut(request, " ")
 			r, err := http.NewRequest(verb, target, strings.NewReader(body))

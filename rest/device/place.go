@@ -39,13 +39,18 @@ func (c *call) place(nodes []Node, request Request) ([]Node, Request, error) {
 		return nodes, request, nil
 	}
 	if restarts && len(on) > 0 {
-		return slices.DeleteFunc(slices.Clone(nodes), func(n Node) bool { return !slices.Contains(on, n.Identifier) }), request, nil
+		return slices.DeleteFunc(slices.Clone(nodes), func(n Node) bool {
+			return !slices.Contains(on, n.Identifier)
+		}), request, nil
 	}
 	ctx, cancel := context.WithTimeout(c.r.Context(), forwardTimeout)
 	defer cancel()
 	err = placer.Place(ctx, app, service)
 	if errors.Is(err, context.DeadlineExceeded) {
-		err = &Unreachable{Text: fmt.Sprintf("the cluster has not started %s within %s", app, forwardTimeout), Timeout: true}
+		err = &Unreachable{
+			Text:    fmt.Sprintf("the cluster has not started %s within %s", app, forwardTimeout),
+			Timeout: true,
+		}
 	}
 	return nodes, Request{Method: http.MethodGet, Path: "/v1/apps/" + url.PathEscape(app)}, err
 }
@@ -56,7 +61,8 @@ func (c *call) about(r Request, params map[string]string) (app, service string, 
 	if err != nil {
 		return "", "", err
 	}
-	if app, err = f.text("appId"); params["appId"] != "" {
+	app, err = f.text("appId")
+	if params["appId"] != "" {
 		app, err = url.PathUnescape(params["appId"])
 	}
 	if err == nil && (f["serviceName"] != nil || f["imageId"] != nil) {

@@ -49,14 +49,22 @@ func TestFleetPlaces(t *testing.T) {
 		status        int
 		calls         []string // sorted
 	}{
-		{"apps/1002/start", `{"appId":1002}`, nil, nil, 200, []string{"App web", "Forward u2 GET /v1/apps/1002?", "Forward u3 GET /v1/apps/1002?", "Place 1002"}},
-		{"restart", `{"appId":"web"}`, nil, nil, 200, []string{"App web", "Forward u2 GET /v1/apps/web?", "Forward u3 GET /v1/apps/web?", "Place web"}},
-		{"restart", `{"appId":"web"}`, []string{"n2"}, nil, 200, []string{`Forward u2 POST /v1/restart? {"appId":"web"}`}},
+		{"apps/1002/start", `{"appId":1002}`, nil, nil, 200,
+			[]string{"App web", "Forward u2 GET /v1/apps/1002?", "Forward u3 GET /v1/apps/1002?", "Place 1002"}},
+		{"restart", `{"appId":"web"}`, nil, nil, 200,
+			[]string{"App web", "Forward u2 GET /v1/apps/web?", "Forward u3 GET /v1/apps/web?", "Place web"}},
+		{"restart", `{"appId":"web"}`, []string{"n2"}, nil, 200,
+			[]string{`Forward u2 POST /v1/restart? {"appId":"web"}`}},
 		{"apps/web/start", `{"appId":"web"}`, nil, errors.New("no resource"), 503, []string{"Place web"}},
-		{"apps/web/start", `{"appId":"web"}`, nil, fmt.Errorf("wait: %w", context.DeadlineExceeded), 504, []string{"Place web"}},
+		{"apps/web/start", `{"appId":"web"}`, nil, fmt.Errorf("wait: %w", context.DeadlineExceeded), 504,
+			[]string{"Place web"}},
 		{"apps/web/start", `{"uuid":"u1"}`, nil, nil, 200, []string{"StartApp web"}}, // one node is one node
-		{"apps/grp/start", `{"appId":"grp"}`, nil, nil, 200, []string{`Forward u2 POST /v1/apps/grp/start? {"appId":"grp"}`, `Forward u3 POST /v1/apps/grp/start? {"appId":"grp"}`, "StartApp grp"}},
-		{"update", `{"appId":"web"}`, nil, nil, 200, []string{`Forward u2 POST /v1/update? {"appId":"web"}`, `Forward u3 POST /v1/update? {"appId":"web"}`, "Update false false"}},
+		{"apps/grp/start", `{"appId":"grp"}`, nil, nil, 200,
+			[]string{`Forward u2 POST /v1/apps/grp/start? {"appId":"grp"}`,
+				`Forward u3 POST /v1/apps/grp/start? {"appId":"grp"}`, "StartApp grp"}},
+		{"update", `{"appId":"web"}`, nil, nil, 200,
+			[]string{`Forward u2 POST /v1/update? {"appId":"web"}`, `Forward u3 POST /v1/update? {"appId":"web"}`,
+				"Update false false"}},
 	} {
 		p.on, p.err = tt.on, tt.err
 		got := doortest.Do(t, "POST", url, "/supervisor/v1/"+tt.request+"?apikey=global", tt.body)

@@ -22,39 +22,102 @@ const fleetPath = "/supervisor/{url:/?ping|v[12]/.+}"
 
 // routes are all there are.
 var routes = []route{
-	{"GET", "/ping", open, "", common, ping},
-	{"GET", "/v1/healthy", open, "", common, healthy},
-	{"POST", "/v1/blink", anyKey | operate, "", common, blink},
-	{"POST", "/v1/update", anyKey, "", common, update},
-	{"POST", "/v1/reboot", anyKey, "reboot", ends, ending(Device.Reboot)},
-	{"POST", "/v1/shutdown", anyKey, "shutdown", ends, ending(Device.Shutdown)},
-	{"POST", "/v1/purge", ownApp, "purge", purges, purge},
-	{"POST", "/v1/restart", ownApp | operate, "", restarts, restart},
-	{"POST", "/v1/tcp-ping", anyKey, "", common, probing(true)},
-	{"DELETE", "/v1/tcp-ping", anyKey, "", common, probing(false)},
-	{"POST", "/v1/regenerate-api-key", anyKey, "", common, regenerate},
-	{"GET", "/v1/device", anyKey, "", common, state},
-	{"GET", "/v1/device/host-config", anyKey, "", ofHost, hostConfig},
-	{"PATCH", "/v1/device/host-config", anyKey, "host-config", ofHost, setHostConfig},
-	{"GET", "/v1/apps/{appId}", ownApp, "", restarts, app},
-	{"POST", "/v1/apps/{appId}/start", ownApp | operate, "", common, start},
-	{"POST", "/v1/apps/{appId}/stop", ownApp | operate, "", common, stop},
-	{"GET", "/v2/version", anyKey, "", second, look("version", version)},
-	{"GET", "/v2/containerId", anyKey, "", second, containerIDs},
-	{"GET", "/v2/state/status", anyKey, "", second, stateStatus},
-	{"GET", "/v2/applications/state", anyKey, "", second, appStates},
-	{"GET", "/v2/applications/{appId}/state", ownApp, "", ofApp, appStateOf},
-	{"POST", "/v2/applications/{appId}/restart", ownApp | operate, "", second, restart},
-	{"POST", "/v2/applications/{appId}/purge", ownApp, "purge", second, purgeApp},
-	{"POST", "/v2/applications/{appId}/start-service", ownApp | operate, "", second, onService(startService)},
-	{"POST", "/v2/applications/{appId}/stop-service", ownApp | operate, "", second, onService(Services.StopService)},
-	{"POST", "/v2/applications/{appId}/restart-service", ownApp | operate, "", second, onService(Services.RestartService)},
-	{"GET", "/v2/device/name", anyKey, "", second, look("deviceName", deviceName)},
-	{"GET", "/v2/device/tags", anyKey, "", second, look("tags", deviceTags)},
-	{"GET", "/v2/device/vpn", anyKey, "", second, look("vpn", connection)},
-	{"GET", "/v2/local/device-info", anyKey, "", second, look("info", deviceInfo)},
-	{"GET", "/v2/local/target-state", anyKey, "", second, look("state", targetState)},
-	{"POST", fleetPath, global, "fleet", overFleet, fleet},
+	{verb: "GET", path: "/ping", access: open, danger: "", shape: common, run: ping},
+	{verb: "GET", path: "/v1/healthy", access: open, danger: "", shape: common, run: healthy},
+	{verb: "POST", path: "/v1/blink", access: anyKey | operate, danger: "", shape: common, run: blink},
+	{verb: "POST", path: "/v1/update", access: anyKey, danger: "", shape: common, run: update},
+	{verb: "POST", path: "/v1/reboot", access: anyKey, danger: "reboot", shape: ends, run: ending(Device.Reboot)},
+	{verb: "POST", path: "/v1/shutdown", access: anyKey, danger: "shutdown", shape: ends, run: ending(Device.Shutdown)},
+	{verb: "POST", path: "/v1/purge", access: ownApp, danger: "purge", shape: purges, run: purge},
+	{verb: "POST", path: "/v1/restart", access: ownApp | operate, danger: "", shape: restarts, run: restart},
+	{verb: "POST", path: "/v1/tcp-ping", access: anyKey, danger: "", shape: common, run: probing(true)},
+	{verb: "DELETE", path: "/v1/tcp-ping", access: anyKey, danger: "", shape: common, run: probing(false)},
+	{verb: "POST", path: "/v1/regenerate-api-key", access: anyKey, danger: "", shape: common, run: regenerate},
+	{verb: "GET", path: "/v1/device", access: anyKey, danger: "", shape: common, run: state},
+	{verb: "GET", path: "/v1/device/host-config", access: anyKey, danger: "", shape: ofHost, run: hostConfig},
+	{
+		verb:   "PATCH",
+		path:   "/v1/device/host-config",
+		access: anyKey,
+		danger: "host-config",
+		shape:  ofHost,
+		run:    setHostConfig,
+	},
+	{verb: "GET", path: "/v1/apps/{appId}", access: ownApp, danger: "", shape: restarts, run: app},
+	{verb: "POST", path: "/v1/apps/{appId}/start", access: ownApp | operate, danger: "", shape: common, run: start},
+	{verb: "POST", path: "/v1/apps/{appId}/stop", access: ownApp | operate, danger: "", shape: common, run: stop},
+	{verb: "GET", path: "/v2/version", access: anyKey, danger: "", shape: second, run: look("version", version)},
+	{verb: "GET", path: "/v2/containerId", access: anyKey, danger: "", shape: second, run: containerIDs},
+	{verb: "GET", path: "/v2/state/status", access: anyKey, danger: "", shape: second, run: stateStatus},
+	{verb: "GET", path: "/v2/applications/state", access: anyKey, danger: "", shape: second, run: appStates},
+	{verb: "GET", path: "/v2/applications/{appId}/state", access: ownApp, danger: "", shape: ofApp, run: appStateOf},
+	{
+		verb:   "POST",
+		path:   "/v2/applications/{appId}/restart",
+		access: ownApp | operate,
+		danger: "",
+		shape:  second,
+		run:    restart,
+	},
+	{
+		verb:   "POST",
+		path:   "/v2/applications/{appId}/purge",
+		access: ownApp,
+		danger: "purge",
+		shape:  second,
+		run:    purgeApp,
+	},
+	{
+		verb:   "POST",
+		path:   "/v2/applications/{appId}/start-service",
+		access: ownApp | operate,
+		danger: "",
+		shape:  second,
+		run:    onService(startService),
+	},
+	{
+		verb:   "POST",
+		path:   "/v2/applications/{appId}/stop-service",
+		access: ownApp | operate,
+		danger: "",
+		shape:  second,
+		run:    onService(Services.StopService),
+	},
+	{
+		verb:   "POST",
+		path:   "/v2/applications/{appId}/restart-service",
+		access: ownApp | operate,
+		danger: "",
+		shape:  second,
+		run:    onService(Services.RestartService),
+	},
+	{
+		verb:   "GET",
+		path:   "/v2/device/name",
+		access: anyKey,
+		danger: "",
+		shape:  second,
+		run:    look("deviceName", deviceName),
+	},
+	{verb: "GET", path: "/v2/device/tags", access: anyKey, danger: "", shape: second, run: look("tags", deviceTags)},
+	{verb: "GET", path: "/v2/device/vpn", access: anyKey, danger: "", shape: second, run: look("vpn", connection)},
+	{
+		verb:   "GET",
+		path:   "/v2/local/device-info",
+		access: anyKey,
+		danger: "",
+		shape:  second,
+		run:    look("info", deviceInfo),
+	},
+	{
+		verb:   "GET",
+		path:   "/v2/local/target-state",
+		access: anyKey,
+		danger: "",
+		shape:  second,
+		run:    look("state", targetState),
+	},
+	{verb: "POST", path: fleetPath, access: global, danger: "fleet", shape: overFleet, run: fleet},
 }
 
 func ping(c *call) error { return c.text("OK") }
@@ -75,7 +138,8 @@ func healthy(c *call) error {
 	health := c.h.cfg.Device.Health()
 	status, text := http.StatusOK, ""
 	if !health.Healthy() {
-		status, text = http.StatusInternalServerError, "Unhealthy"
+		status = http.StatusInternalServerError
+		text = "Unhealthy"
 	}
 	if !isOn(c.r.URL.Query().Get("verbose")) {
 		respond.Send(c.w, status, respond.Text, []byte(text))
@@ -83,7 +147,12 @@ func healthy(c *call) error {
 	}
 	body := healthBody{Healthy: status == http.StatusOK, Checks: []checkBody{}}
 	for _, check := range health.Checks {
-		body.Checks = append(body.Checks, checkBody{check.Name, check.OK, check.Detail, check.Age.Seconds()})
+		body.Checks = append(body.Checks, checkBody{
+			Name:   check.Name,
+			OK:     check.OK,
+			Detail: check.Detail,
+			Age:    check.Age.Seconds(),
+		})
 	}
 	return c.json(status, body)
 }
@@ -208,10 +277,22 @@ func state(c *call) error {
 		return err
 	}
 	body := stateBody{
-		APIPort: s.APIPort, IPAddress: strings.Join(s.IPAddresses, " "), MACAddress: strings.Join(s.MACAddresses, " "),
-		Commit: s.Commit, Status: s.Status, OSVersion: s.OSVersion, Version: s.Version,
-		UpdatePending: s.UpdatePending, UpdateDownloaded: s.UpdateDownloaded, UpdateFailed: s.UpdateFailed,
-		UUID: s.UUID, DeviceID: s.DeviceID, Name: s.Name, Identifier: s.Identifier, FSMState: s.FSMState, Apps: []appState{},
+		APIPort:          s.APIPort,
+		IPAddress:        strings.Join(s.IPAddresses, " "),
+		MACAddress:       strings.Join(s.MACAddresses, " "),
+		Commit:           s.Commit,
+		Status:           s.Status,
+		OSVersion:        s.OSVersion,
+		Version:          s.Version,
+		UpdatePending:    s.UpdatePending,
+		UpdateDownloaded: s.UpdateDownloaded,
+		UpdateFailed:     s.UpdateFailed,
+		UUID:             s.UUID,
+		DeviceID:         s.DeviceID,
+		Name:             s.Name,
+		Identifier:       s.Identifier,
+		FSMState:         s.FSMState,
+		Apps:             []appState{},
 	}
 	for _, a := range s.Apps {
 		body.Apps = append(body.Apps, appState(a))

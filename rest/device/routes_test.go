@@ -32,7 +32,8 @@ func TestExamples(t *testing.T) {
 		{"HEAD /ping", "", 200, "text", "", ""},
 		{"POST /ping", "", 405, "json", notAllowed, ""},
 		{"GET /v1/healthy", "", 200, "text", "", ""},
-		{"GET /v1/healthy?verbose=true", "", 200, "json", `{"healthy":true,"checks":[{"name":"loop","ok":true,"detail":"","age_s":0},{"name":"update","ok":true,"detail":"","age_s":0.5},…`, ""},
+		{"GET /v1/healthy?verbose=true", "", 200, "json",
+			`{"healthy":true,"checks":[{"name":"loop","ok":true,"detail":"","age_s":0},{"name":"update","ok":true,"detail":"","age_s":0.5},…`, ""},
 		{"POST /v1/blink{}", "", 200, "text", "", "Blink"},
 		{"POST /v1/blink", "", 401, "text", "Unauthorized", ""},
 		{"POST /v1/update{}", "", 204, "", "", "Update false false"},
@@ -46,29 +47,38 @@ func TestExamples(t *testing.T) {
 		{"POST /v1/purge{}", `{"appId":"7","force":"on"}`, 200, "json", done, "Purge grp force"},
 		{"POST /v1/purge{}", `{}`, 400, "text", "Missing app id", ""},
 		{"POST /v1/purge{}", `{"appId":"nope"}`, 400, "text", "App not found", ""},
-		{"POST /v1/purge?apikey=grp", `{"appId":1002}`, 401, "json", `{"status":"failed","message":"` + foreign + `"}`, ""},
+		{"POST /v1/purge?apikey=grp", `{"appId":1002}`, 401, "json", `{"status":"failed","message":"` + foreign + `"}`,
+			""},
 		{"POST /v1/restart{}", `{"appId":"web"}`, 200, "text", "OK", "RestartApp web"},
 		{"POST /v1/restart{}", `appId=1002&force=1`, 200, "text", "OK", "RestartApp web force"},
 		{"POST /v1/restart{}", "", 400, "text", "Missing app id", ""},
 		{"POST /v1/restart{}", `{"appId":"fails"}`, 503, "json", `{"status":"failed","message":"no node"}`, ""},
-		{"POST /v1/restart?apikey=grp", `{"appId":1002}`, 401, "json", `{"status":"failed","message":"` + foreign + `"}`, ""},
+		{"POST /v1/restart?apikey=grp", `{"appId":1002}`, 401, "json",
+			`{"status":"failed","message":"` + foreign + `"}`, ""},
 		{"DELETE /v1/tcp-ping{}", "", 204, "", "", "SetProbe false"},
 		{"POST /v1/tcp-ping{}", "", 204, "", "", "SetProbe true"},
 		{"GET /v1/tcp-ping", "", 405, "json", notAllowed, ""},
-		{"GET /v1/device{}", "", 200, "json", `{"api_port":48484,"ip_address":"10.0.0.1 10.0.1.1","mac_address":"02:00:00:00:00:01","commit":"c0","status":"Idle",` +
-			`"download_progress":null,"os_version":"Debian","supervisor_version":"1.2.3","update_pending":true,"update_downloaded":false,"update_failed":false,` +
-			`"uuid":"u1","deviceId":11,"device_name":"n1","identifier":"10.0.0.1:9001","fsm_state":"OPERATION","apps":[{"appId":1002,"appName":"web","status":"RUNNING"}]}`, "State"},
+		{"GET /v1/device{}", "", 200, "json",
+			`{"api_port":48484,"ip_address":"10.0.0.1 10.0.1.1","mac_address":"02:00:00:00:00:01","commit":"c0","status":"Idle",` +
+
+				`"download_progress":null,"os_version":"Debian","supervisor_version":"1.2.3","update_pending":true,"update_downloaded":false,"update_failed":false,` +
+
+				`"uuid":"u1","deviceId":11,"device_name":"n1","identifier":"10.0.0.1:9001","fsm_state":"OPERATION","apps":[{"appId":1002,"appName":"web","status":"RUNNING"}]}`, "State"},
 		{"POST /v1/apps/1002/stop{}", "", 200, "json", contents, "StopApp web"},
 		{"POST /v1/apps/web/stop{}", `{"force":true}`, 200, "json", contents, "StopApp web force"},
 		{"POST /v1/apps/nope/stop{}", "", 400, "text", "App not found", ""},
-		{"POST /v1/apps/web/start{}", "", 200, "json", `{"containerId":"id1","containers":{"p1":"id1"},"elsewhere":{"p2":"n2"}}`, "StartApp web"},
-		{"GET /v1/apps/1002{}", "", 200, "json", `{"appId":1002,"appName":"web","status":"RUNNING","commit":"c1","imageId":"/bin/p1","containerId":"id1",` +
-			`"env":{"FOO":"bar","PASSWORD":"<secret>"},"services":{"p1":{"status":"RUNNING","containerId":"id1","pid":41,"imageId":"/bin/p1"},` +
-			`"p2":{"status":"STOPPED","containerId":"id2","pid":0,"imageId":"/bin/p2"}}}`, "App web"},
+		{"POST /v1/apps/web/start{}", "", 200, "json",
+			`{"containerId":"id1","containers":{"p1":"id1"},"elsewhere":{"p2":"n2"}}`, "StartApp web"},
+		{"GET /v1/apps/1002{}", "", 200, "json",
+			`{"appId":1002,"appName":"web","status":"RUNNING","commit":"c1","imageId":"/bin/p1","containerId":"id1",` +
+
+				`"env":{"FOO":"bar","PASSWORD":"<secret>"},"services":{"p1":{"status":"RUNNING","containerId":"id1","pid":41,"imageId":"/bin/p1"},` +
+				`"p2":{"status":"STOPPED","containerId":"id2","pid":0,"imageId":"/bin/p2"}}}`, "App web"},
 		{"GET /v1/apps/nope{}", "", 400, "text", "App not found", ""},
 		{"GET /v1/device/host-config{}", "", 200, "json", `{"network":{"hostname":"h1"}}`, ""},
 		{"PATCH /v1/device/host-config{}", `{"network":{"hostname":"n2"}}`, 200, "text", "OK", `SetHostConfig "n2"`},
-		{"PATCH /v1/device/host-config{}", `{"network":{"hostname":"bad name!"}}`, 400, "text", "hostname must be a host name: letters, digits, hyphens and dots", ""},
+		{"PATCH /v1/device/host-config{}", `{"network":{"hostname":"bad name!"}}`, 400, "text",
+			"hostname must be a host name: letters, digits, hyphens and dots", ""},
 		{"POST /supervisor/getState{}", `{"uuid":"u2"}`, 404, "json", notFound, ""},
 		{"POST /v1/regenerate-api-key{}", "", 200, "text", "new-global", "RegenerateKey true"},
 		{"GET /v1/device{}", "", 401, "text", "Unauthorized", ""},
@@ -95,7 +105,8 @@ func TestOffByDefault(t *testing.T) {
 		{"POST /v1/reboot{}", "", 403, "json", off("reboot"), ""},
 		{"POST /v1/shutdown{}", `{"force":true}`, 403, "json", off("shutdown"), ""},
 		{"POST /supervisor/v1/device{}", `{"uuid":"u1","method":"GET"}`, 403, "json", off("fleet"), ""},
-		{"PATCH /v1/device/host-config{}", `{"network":{}}`, 403, "text", "host-config is disabled on this node; add it to allow in [device]", ""},
+		{"PATCH /v1/device/host-config{}", `{"network":{}}`, 403, "text",
+			"host-config is disabled on this node; add it to allow in [device]", ""},
 		{"GET /v1/device/host-config{}", "", 200, "json", `{"network":{"hostname":"h1"}}`, ""},
 		{"POST /v1/restart{}", `{"appId":"web"}`, 200, "text", "OK", "RestartApp web"},
 	})
@@ -114,8 +125,10 @@ func TestFailures(t *testing.T) {
 	type form = func(string) string
 	locked, odd := &device.Locked{Text: "web by pid 1"}, errors.New("p1 did not <start>")
 	forms := map[string]struct{ bad, refused, missing, failed form }{
-		"common": {plain, status, status, status}, "data": {data, data, data, data}, "text": {plain, plain, plain, plain},
-		"purge": {plain, data, func(s string) string { return strings.Replace(data(s), `""`, `"Error"`, 1) }, status},
+		"common": {plain, status, status, status},
+		"data":   {data, data, data, data},
+		"text":   {plain, plain, plain, plain},
+		"purge":  {plain, data, func(s string) string { return strings.Replace(data(s), `""`, `"Error"`, 1) }, status},
 	}
 	for _, tt := range []struct {
 		request, body, forms string
@@ -141,7 +154,8 @@ func TestFailures(t *testing.T) {
 		}{
 			{locked, 423, f.refused("Updates are locked: web by pid 1")},
 			{fmt.Errorf("stop web: %w", locked), 423, f.refused("stop web: Updates are locked: web by pid 1")},
-			{&device.NotPossible{Text: "no data directory declared for web"}, 501, f.refused("no data directory declared for web")},
+			{&device.NotPossible{Text: "no data directory declared for web"}, 501,
+				f.refused("no data directory declared for web")},
 			{&device.NotFound{Text: "/srv/web is missing"}, 404, f.missing("/srv/web is missing")},
 			{&device.BadRequest{Text: "web runs on n2"}, 400, f.bad("web runs on n2")},
 			{&device.UnknownApp{App: "web"}, 400, f.bad("App not found")},
@@ -151,8 +165,10 @@ func TestFailures(t *testing.T) {
 			s.Err = e.err
 			verb, target, _ := strings.Cut(strings.Replace(tt.request, "{}", "?apikey=global", 1), " ")
 			got := s.do(verb, target, tt.body)
-			if kind := map[bool]string{true: "json", false: "text"}[e.text[0] == '{']; got.StatusCode != e.status || got.Text != e.text || got.Kind() != kind {
-				t.Errorf("%s, %v: %s %s %q, wanted %d %q", tt.request, e.err, got.Status, got.Kind(), got.Text, e.status, e.text)
+			if kind := map[bool]string{true: "json", false: "text"}[e.text[0] == '{']; got.StatusCode != e.status ||
+				got.Text != e.text || got.Kind() != kind {
+				t.Errorf("%s, %v: %s %s %q, wanted %d %q", tt.request, e.err, got.Status, got.Kind(), got.Text,
+					e.status, e.text)
 			}
 		}
 	}
@@ -182,12 +198,17 @@ func TestUnknown(t *testing.T) {
 		{"GET /supervisor/v1/device{}", "", 405, "json", notAllowed, ""},
 	})
 	for path, want := range map[string]string{
-		"/ping": "GET, OPTIONS, HEAD", "/v1/tcp-ping": "DELETE, POST, OPTIONS", "/v1/device/host-config": "GET, PATCH, OPTIONS, HEAD",
-		"/v1/apps/x/start": "POST, OPTIONS", "/supervisor/ping": "POST, OPTIONS",
+		"/ping":                  "GET, OPTIONS, HEAD",
+		"/v1/tcp-ping":           "DELETE, POST, OPTIONS",
+		"/v1/device/host-config": "GET, PATCH, OPTIONS, HEAD",
+		"/v1/apps/x/start":       "POST, OPTIONS",
+		"/supervisor/ping":       "POST, OPTIONS",
 	} {
 		wrong, options := s.do("PUT", path, ""), s.do("OPTIONS", path, "")
-		if wrong.StatusCode != 405 || wrong.Header.Get("Allow") != want || options.StatusCode != 200 || options.Header.Get("Allow") != want || options.Text != "" {
-			t.Errorf("%s: %s %q, %s %q", path, wrong.Status, wrong.Header.Get("Allow"), options.Status, options.Header.Get("Allow"))
+		if wrong.StatusCode != 405 || wrong.Header.Get("Allow") != want || options.StatusCode != 200 ||
+			options.Header.Get("Allow") != want || options.Text != "" {
+			t.Errorf("%s: %s %q, %s %q", path, wrong.Status, wrong.Header.Get("Allow"), options.Status,
+				options.Header.Get("Allow"))
 		}
 	}
 	if calls := s.Taken(); calls != nil {
@@ -210,9 +231,27 @@ func TestEncodedNames(t *testing.T) {
 // The dispatcher gives /supervisor/… to Supervisor's methods, but for the two of the fleet.
 func TestOwns(t *testing.T) {
 	for path, want := range map[string]bool{
-		"/ping": true, "/v1": true, "/v1/": true, "/v1/device": true, "/v1/x/y": true, "/supervisor/ping": true, "/supervisor/v1/device": true,
-		"/supervisor/v1": true, "/": false, "": false, "/pingx": false, "/ping/": false, "/v1x": false, "/v2/x": true, "/v3/x": false, "/supervisor": false, "/supervisor/": false,
-		"/supervisor/getState": false, "/supervisorx/ping": false, "/supvisors/ping": false, "ping": false,
+		"/ping":                 true,
+		"/v1":                   true,
+		"/v1/":                  true,
+		"/v1/device":            true,
+		"/v1/x/y":               true,
+		"/supervisor/ping":      true,
+		"/supervisor/v1/device": true,
+		"/supervisor/v1":        true,
+		"/":                     false,
+		"":                      false,
+		"/pingx":                false,
+		"/ping/":                false,
+		"/v1x":                  false,
+		"/v2/x":                 true,
+		"/v3/x":                 false,
+		"/supervisor":           false,
+		"/supervisor/":          false,
+		"/supervisor/getState":  false,
+		"/supervisorx/ping":     false,
+		"/supvisors/ping":       false,
+		"ping":                  false,
 	} {
 		if device.Owns(path) != want {
 			t.Errorf("%q: %t", path, !want)
@@ -242,7 +281,12 @@ func TestDocument(t *testing.T) {
 	}
 	for _, row := range rows {
 		verb, path, key := row[1], strings.NewReplacer("ID", "web", "URL", "ping").Replace(row[2]), row[3]
-		open := map[string][]int{"–": {200, 200, 200}, "any": {401, 200, 200}, "app": {401, 200, 200}, "global": {401, 401, 200}}[key]
+		open := map[string][]int{
+			"–":      {200, 200, 200},
+			"any":    {401, 200, 200},
+			"app":    {401, 200, 200},
+			"global": {401, 401, 200},
+		}[key]
 		for i, key := range []string{"", "?apikey=web", "?apikey=global"} {
 			got := s.do(verb, path+key, "").StatusCode
 			if denied := got == 401; got == 404 || got == 405 || open == nil || denied != (open[i] == 401) {
@@ -258,10 +302,12 @@ func TestDocument(t *testing.T) {
 // Every answer says what it is, and that nobody is to keep it.
 func TestHeaders(t *testing.T) {
 	s := newSite(t, nil)
-	for _, request := range []string{"GET /ping", "POST /v1/blink", "GET /v1/x", "PUT /ping", "GET /v1/device?apikey=global", "DELETE /v1/tcp-ping?apikey=global"} {
+	for _, request := range []string{"GET /ping", "POST /v1/blink", "GET /v1/x", "PUT /ping",
+		"GET /v1/device?apikey=global", "DELETE /v1/tcp-ping?apikey=global"} {
 		verb, target, _ := strings.Cut(request, " ")
 		got := s.do(verb, target, "")
-		if got.Header.Get("Cache-Control") != "no-store" || got.Header.Get("X-Content-Type-Options") != "nosniff" || got.Header.Get("Access-Control-Allow-Origin") != "" {
+		if got.Header.Get("Cache-Control") != "no-store" || got.Header.Get("X-Content-Type-Options") != "nosniff" ||
+			got.Header.Get("Access-Control-Allow-Origin") != "" {
 			t.Errorf("%s: %v", request, got.Header)
 		}
 		if got.Kind() == "json" && !json.Valid([]byte(got.Text)) {

@@ -14,7 +14,9 @@ func restart(c *call) error {
 }
 
 func purgeApp(c *call) error {
-	return c.onApp(func(app string, f fields) error { return c.h.cfg.Device.Purge(c.r.Context(), app, f.flag("force")) })
+	return c.onApp(func(app string, f fields) error {
+		return c.h.cfg.Device.Purge(c.r.Context(), app, f.flag("force"))
+	})
 }
 
 // onApp does something with the application of a request and the fields of its body.

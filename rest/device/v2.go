@@ -13,7 +13,8 @@ import (
 
 // succeeded answers with a member beside the status that most of these routes tell.
 func (c *call) succeeded(name string, value any) error {
-	respond.Send(c.w, http.StatusOK, respond.JSON, fmt.Appendf(nil, `{"status":"success",%q:%s}`, name, respond.Compact(value)))
+	respond.Send(c.w, http.StatusOK, respond.JSON,
+		fmt.Appendf(nil, `{"status":"success",%q:%s}`, name, respond.Compact(value)))
 	return nil
 }
 
@@ -40,14 +41,14 @@ func connection(s State) any {
 	return struct {
 		Enabled   bool `json:"enabled"`
 		Connected bool `json:"connected"`
-	}{s.Probing, s.Connected}
+	}{Enabled: s.Probing, Connected: s.Connected}
 }
 
 func deviceInfo(s State) any {
 	return struct {
 		Arch string `json:"arch"`
 		Type string `json:"deviceType"`
-	}{s.Arch, s.Type}
+	}{Arch: s.Arch, Type: s.Type}
 }
 
 // targetState is what developers send to a device in local mode, which no node is in.
@@ -158,12 +159,27 @@ func stateStatus(c *call) error {
 			body.Release = a.Commit
 		}
 		for _, s := range a.Services {
-			container := containerBody{s.shown(), s.Name, a.ID, s.ID, s.ID, s.ContainerID, nil}
+			container := containerBody{
+				Status:      s.shown(),
+				ServiceName: s.Name,
+				AppID:       a.ID,
+				ImageID:     s.ID,
+				ServiceID:   s.ID,
+				ContainerID: s.ContainerID,
+				CreatedAt:   nil,
+			}
 			if !s.Started.IsZero() {
 				container.CreatedAt = &s.Started
 			}
 			body.Containers = append(body.Containers, container)
-			body.Images = append(body.Images, imageBody{s.ImageID, a.ID, s.Name, s.ID, "Downloaded", nil})
+			body.Images = append(body.Images, imageBody{
+				Name:        s.ImageID,
+				AppID:       a.ID,
+				ServiceName: s.Name,
+				ImageID:     s.ID,
+				Status:      "Downloaded",
+				Progress:    nil,
+			})
 		}
 	}
 	return c.json(http.StatusOK, body)
@@ -196,9 +212,15 @@ func appStates(c *call) error {
 	}
 	body := map[string]appStateBody{}
 	for _, a := range apps {
-		one := appStateBody{a.ID, a.UUID, a.Commit, update, map[string]releaseBody{}}
+		one := appStateBody{
+			ID:           a.ID,
+			UUID:         a.UUID,
+			Commit:       a.Commit,
+			UpdateStatus: update,
+			Services:     map[string]releaseBody{},
+		}
 		for _, s := range a.Services {
-			one.Services[s.Name] = releaseBody{s.shown(), s.ImageID, a.Release, nil}
+			one.Services[s.Name] = releaseBody{Status: s.shown(), Image: s.ImageID, Release: a.Release, Progress: nil}
 		}
 		body[a.Name] = one
 	}
@@ -225,10 +247,10 @@ func appStateOf(c *call) error {
 	}
 	services := map[int]service{}
 	for _, s := range a.Services {
-		services[s.ID] = service{s.shown(), a.Release, nil}
+		services[s.ID] = service{Status: s.shown(), Release: a.Release, Progress: nil}
 	}
 	return c.json(http.StatusOK, struct {
 		Local  map[int]app `json:"local"`
 		Commit string      `json:"commit"`
-	}{map[int]app{a.ID: {services}}, a.Commit})
+	}{Local: map[int]app{a.ID: {services}}, Commit: a.Commit})
 }

@@ -58,7 +58,8 @@ const KeyParam = "apikey"
 // keyOf returns the key of a request, from the query or the header: "?apikey=KEY", "Authorization: ApiKey KEY", "Authorization: Bearer KEY",
 // or whether it has other credentials. An empty key is none: scripts send it where the variable that they take it from is not set.
 func keyOf(r *http.Request) (key string, others bool) {
-	if key = r.URL.Query().Get(KeyParam); key != "" {
+	key = r.URL.Query().Get(KeyParam)
+	if key != "" {
 		return key, false
 	}
 	header := strings.TrimSpace(r.Header.Get("Authorization"))
@@ -71,7 +72,9 @@ func keyOf(r *http.Request) (key string, others bool) {
 
 // Caller returns the permissions of the client: those of its key, all for a right password, reader for a known user that may only read, local for a trusted
 // address. The error names the cause and the cure. Wrong credentials are refused even where none are needed.
-func Caller[S any](a *Authenticator, r *http.Request, open func(key string) (S, bool), all, reader, local S) (who S, err error) {
+func Caller[S any](
+	a *Authenticator, r *http.Request, open func(key string) (S, bool), all, reader, local S,
+) (who S, err error) {
 	if a.door.Known != nil {
 		switch known, looks := a.door.Known(r); {
 		case known && looks:
@@ -110,7 +113,8 @@ func (a *Authenticator) distrust(r *http.Request) string {
 	if local, ok := r.Context().Value(http.LocalAddrContextKey).(net.Addr); !ok || local.Network() != "unix" {
 		remote, err := netip.ParseAddrPort(r.RemoteAddr)
 		switch {
-		case !a.door.TrustLoopback || a.door.Asks != nil && a.door.Asks() || err != nil || !remote.Addr().Unmap().IsLoopback():
+		case !a.door.TrustLoopback || a.door.Asks != nil && a.door.Asks() || err != nil ||
+			!remote.Addr().Unmap().IsLoopback():
 			return "."
 		case !isOurs(r.Host, a.door.Hosts):
 			return ". Without one, the host must be called by its address, localhost or one of allowed_hosts."
@@ -131,7 +135,8 @@ func (a *Authenticator) distrust(r *http.Request) string {
 }
 
 // forwarding are headers by which a proxy tells for whom it asks, beside X-Forwarded-….
-var forwarding = []string{"Forwarded", "Via", "X-Real-Ip", "X-Client-Ip", "X-Cluster-Client-Ip", "X-Original-Forwarded-For", "X-Original-Host",
+var forwarding = []string{"Forwarded", "Via", "X-Real-Ip", "X-Client-Ip", "X-Cluster-Client-Ip",
+	"X-Original-Forwarded-For", "X-Original-Host",
 	"X-Envoy-External-Address", "X-Proxyuser-Ip", "Client-Ip", "True-Client-Ip", "Cf-Connecting-Ip", "Fastly-Client-Ip"}
 
 // Forwarded reports whether a request tells that it came through a proxy.

@@ -49,7 +49,8 @@ func (t *Table[R]) Find(r *http.Request) Match[R] {
 	if verb == http.MethodHead {
 		verb = http.MethodGet
 	}
-	if m.Route = verbs[verb]; m.Route == nil {
+	m.Route = verbs[verb]
+	if m.Route == nil {
 		m.Allow = allow(verbs)
 	}
 	return m

@@ -82,7 +82,8 @@ const (
 
 // Send writes a document that is complete.
 func Send(w http.ResponseWriter, status int, kind string, data []byte) {
-	if w.Header().Set("Content-Type", kind); kind == "" {
+	w.Header().Set("Content-Type", kind)
+	if kind == "" {
 		w.Header()["Content-Type"] = nil // net/http would find one
 	}
 	w.Header().Set("Content-Length", strconv.Itoa(len(data)))

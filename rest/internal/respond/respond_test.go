@@ -42,7 +42,8 @@ func TestBodyTimeout(t *testing.T) {
 				t.Fatal(err)
 			}
 			answer, err := io.ReadAll(client) // the server ends it
-			if head, text, _ := strings.Cut(string(answer), "\r\n\r\n"); err != nil || strings.Fields(head)[1]+" "+text != tt.want {
+			if head, text, _ := strings.Cut(string(answer), "\r\n\r\n"); err != nil ||
+				strings.Fields(head)[1]+" "+text != tt.want {
 				t.Errorf("%s, %v", answer, err)
 			}
 		})
