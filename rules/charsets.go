@@ -12,8 +12,9 @@ import (
 	"golang.org/x/text/encoding/unicode"
 )
 
-// charsets are the encodings that browsers know, with all their names: the index of https://encoding.spec.whatwg.org. That of
-// golang.org/x/text/encoding/htmlindex brings the languages of the world along, a hundred kilobytes. Big5 is not here, whose tables have two hundred.
+// charsets lists the encodings of https://encoding.spec.whatwg.org with all their labels. It replaces
+// golang.org/x/text/encoding/htmlindex, whose language tables would add 100 kB to the binary. Big5 is omitted,
+// because its tables take 200 kB.
 var charsets = []struct {
 	page  encoding.Encoding
 	names string
@@ -37,16 +38,19 @@ var charsets = []struct {
 		names: "csisolatincyrillic cyrillic iso-8859-5 iso-ir-144 iso8859-5 iso88595 iso_8859-5 iso_8859-5:1988",
 	},
 	{
-		page:  charmap.ISO8859_6,
-		names: "arabic asmo-708 csiso88596e csiso88596i csisolatinarabic ecma-114 iso-8859-6 iso-8859-6-e iso-8859-6-i iso-ir-127 iso8859-6 iso88596 iso_8859-6 iso_8859-6:1987",
+		page: charmap.ISO8859_6,
+		names: "arabic asmo-708 csiso88596e csiso88596i csisolatinarabic ecma-114 iso-8859-6 iso-8859-6-e " +
+			"iso-8859-6-i iso-ir-127 iso8859-6 iso88596 iso_8859-6 iso_8859-6:1987",
 	},
 	{
-		page:  charmap.ISO8859_7,
-		names: "csisolatingreek ecma-118 elot_928 greek greek8 iso-8859-7 iso-ir-126 iso8859-7 iso88597 iso_8859-7 iso_8859-7:1987 sun_eu_greek",
+		page: charmap.ISO8859_7,
+		names: "csisolatingreek ecma-118 elot_928 greek greek8 iso-8859-7 iso-ir-126 iso8859-7 iso88597 " +
+			"iso_8859-7 iso_8859-7:1987 sun_eu_greek",
 	},
 	{
-		page:  charmap.ISO8859_8,
-		names: "csiso88598e csisolatinhebrew hebrew iso-8859-8 iso-8859-8-e iso-ir-138 iso8859-8 iso88598 iso_8859-8 iso_8859-8:1988 visual",
+		page: charmap.ISO8859_8,
+		names: "csiso88598e csisolatinhebrew hebrew iso-8859-8 iso-8859-8-e iso-ir-138 iso8859-8 iso88598 " +
+			"iso_8859-8 iso_8859-8:1988 visual",
 	},
 	{page: charmap.ISO8859_8I, names: "csiso88598i iso-8859-8-i logical"},
 	{page: charmap.ISO8859_10, names: "csisolatin6 iso-8859-10 iso-ir-157 iso8859-10 iso885910 l6 latin6"},
@@ -61,13 +65,15 @@ var charsets = []struct {
 	{page: charmap.Windows1250, names: "cp1250 windows-1250 x-cp1250"},
 	{page: charmap.Windows1251, names: "cp1251 windows-1251 x-cp1251"},
 	{
-		page:  charmap.Windows1252,
-		names: "ansi_x3.4-1968 ascii cp1252 cp819 csisolatin1 ibm819 iso-8859-1 iso-ir-100 iso8859-1 iso88591 iso_8859-1 iso_8859-1:1987 l1 latin1 us-ascii windows-1252 x-cp1252",
+		page: charmap.Windows1252,
+		names: "ansi_x3.4-1968 ascii cp1252 cp819 csisolatin1 ibm819 iso-8859-1 iso-ir-100 iso8859-1 iso88591 " +
+			"iso_8859-1 iso_8859-1:1987 l1 latin1 us-ascii windows-1252 x-cp1252",
 	},
 	{page: charmap.Windows1253, names: "cp1253 windows-1253 x-cp1253"},
 	{
-		page:  charmap.Windows1254,
-		names: "cp1254 csisolatin5 iso-8859-9 iso-ir-148 iso8859-9 iso88599 iso_8859-9 iso_8859-9:1989 l5 latin5 windows-1254 x-cp1254",
+		page: charmap.Windows1254,
+		names: "cp1254 csisolatin5 iso-8859-9 iso-ir-148 iso8859-9 iso88599 iso_8859-9 iso_8859-9:1989 l5 " +
+			"latin5 windows-1254 x-cp1254",
 	},
 	{page: charmap.Windows1255, names: "cp1255 windows-1255 x-cp1255"},
 	{page: charmap.Windows1256, names: "cp1256 windows-1256 x-cp1256"},
@@ -83,8 +89,9 @@ var charsets = []struct {
 	{page: japanese.ISO2022JP, names: "csiso2022jp iso-2022-jp"},
 	{page: japanese.ShiftJIS, names: "csshiftjis ms932 ms_kanji shift-jis shift_jis sjis windows-31j x-sjis"},
 	{
-		page:  korean.EUCKR,
-		names: "cseuckr csksc56011987 euc-kr iso-ir-149 korean ks_c_5601-1987 ks_c_5601-1989 ksc5601 ksc_5601 windows-949",
+		page: korean.EUCKR,
+		names: "cseuckr csksc56011987 euc-kr iso-ir-149 korean ks_c_5601-1987 ks_c_5601-1989 ksc5601 " +
+			"ksc_5601 windows-949",
 	},
 	{page: encoding.Replacement, names: "csiso2022kr hz-gb-2312 iso-2022-cn iso-2022-cn-ext iso-2022-kr replacement"},
 	{page: unicode.UTF16(unicode.BigEndian, unicode.IgnoreBOM), names: "unicodefffe utf-16be"},
@@ -95,8 +102,8 @@ var charsets = []struct {
 	{page: charmap.XUserDefined, names: "x-user-defined"},
 }
 
-// charset returns the encoding of that name, in lower case; nil for none.
-func charset(name string) encoding.Encoding {
+// lookupCharset returns the encoding with the given lower-case label, or nil if the label is unknown.
+func lookupCharset(name string) encoding.Encoding {
 	for _, c := range charsets {
 		if slices.Contains(strings.Fields(c.names), name) {
 			return c.page

@@ -7,21 +7,21 @@ import (
 	"golang.org/x/text/encoding/htmlindex"
 )
 
-// The names mean what they mean to browsers.
+// TestCharsets checks that each encoding label selects the same encoding as in browsers.
 func TestCharsets(t *testing.T) {
 	names := 0
 	for _, c := range charsets {
 		for _, name := range strings.Fields(c.names) {
 			names++
-			if want, err := htmlindex.Get(name); err != nil || charset(name) != want {
-				t.Errorf("%s is %v, not %v, %v", name, charset(name), want, err)
+			if want, err := htmlindex.Get(name); err != nil || lookupCharset(name) != want {
+				t.Errorf("%s is %v, not %v, %v", name, lookupCharset(name), want, err)
 			}
 		}
 	}
 	if names != 223 {
 		t.Errorf("%d names", names)
 	}
-	if charset("ebcdic") != nil || charset("") != nil {
+	if lookupCharset("ebcdic") != nil || lookupCharset("") != nil {
 		t.Error("there are more")
 	}
 }

@@ -1,8 +1,14 @@
-// Package rules reads the rules files of Supvisors: XML that says how applications and programs are started, stopped, placed
-// and judged. The format is described in the documentation of Supvisors ("Supvisors' Rules File").
+// Package rules reads Supvisors rules files. These XML files define in which order and on which nodes
+// applications and programs start and stop, and how failures are handled. The Supvisors documentation describes
+// the format under "Supvisors' Rules File".
 //
-// It guarantees that every file is validated as Supvisors does with its XML schema, and that each Problem names file, line, column and
-// element. One wrong file keeps all of them from being applied, as in Supvisors, unless it is read with LoadPartly. A Set is
-// immutable and may be shared. Nothing here knows which nodes exist: names of nodes, stereotypes and unknown names stay as
-// written, with aliases replaced.
+// Start with [Load] or [Parse], which return a [Set]. Then look up rules with [Set.Application] and
+// [Set.Program], or trace their origin with [Set.Explain]. A Set is immutable and safe for concurrent use.
+//
+// Every file is validated as Supvisors validates it against its XML schema, and each [Problem] reports the
+// file, line, column and element. As in Supvisors, one invalid file rejects all files, unless they are read
+// with [LoadPartly].
+//
+// The package does not know which nodes exist. It expands aliases, and returns node names, stereotypes (labels
+// for groups of nodes) and unknown names as written.
 package rules

@@ -6,182 +6,186 @@ import (
 	"strings"
 )
 
-// StartingStrategy says how the node for a process is chosen. The numbers are those of Supvisors' XML-RPC.
+// StartingStrategy selects the node on which a process starts. The numeric values match Supvisors' XML-RPC API.
 type StartingStrategy int
 
 // The starting strategies.
 const (
-	Config         StartingStrategy = 0 // the first node of the identifiers rule
-	LessLoaded     StartingStrategy = 1 // the node with the least load
-	MostLoaded     StartingStrategy = 2 // the node with the greatest load that can bear the process
-	Local          StartingStrategy = 3 // the node that was asked
-	LessLoadedNode StartingStrategy = 4 // the least loaded instance of the least loaded machine
-	MostLoadedNode StartingStrategy = 5 // the most loaded instance of the most loaded machine
+	Config         StartingStrategy = 0 // Config picks the first eligible node in the identifiers rule.
+	LessLoaded     StartingStrategy = 1 // LessLoaded picks the node with the lowest load.
+	MostLoaded     StartingStrategy = 2 // MostLoaded picks the busiest node that has room for the process.
+	Local          StartingStrategy = 3 // Local picks the node that received the request.
+	LessLoadedNode StartingStrategy = 4 // LessLoadedNode picks the least loaded host's least loaded instance.
+	MostLoadedNode StartingStrategy = 5 // MostLoadedNode picks the most loaded host's most loaded instance.
 )
 
 var startingStrategies = []string{"CONFIG", "LESS_LOADED", "MOST_LOADED", "LOCAL", "LESS_LOADED_NODE",
 	"MOST_LOADED_NODE"}
 
-// String returns the name used in files and on wires.
+// String returns the strategy's name as used in rules files and APIs.
 func (s StartingStrategy) String() string { return nameOf(startingStrategies, s) }
 
-// ParseStartingStrategy returns the strategy of that exact name.
+// ParseStartingStrategy returns the strategy with the given case-sensitive name.
 func ParseStartingStrategy(s string) (StartingStrategy, error) {
 	return parseEnum[StartingStrategy]("starting strategy", startingStrategies, s)
 }
 
-// ConciliationStrategy says what is done with processes that run on several nodes. The numbers are those of Supvisors' XML-RPC.
+// ConciliationStrategy selects how to resolve a conflict in which a process runs on several nodes. The numeric
+// values match Supvisors' XML-RPC API.
 type ConciliationStrategy int
 
 // The conciliation strategies.
 const (
-	Senicide                   ConciliationStrategy = iota // stop all but the one started last
-	Infanticide                                            // stop all but the one started first
-	ConciliationUser                                       // leave it to the user
-	ConciliationStop                                       // stop all
-	ConciliationRestart                                    // stop all, then start one
-	ConciliationRunningFailure                             // stop all, then apply the running failure strategy
+	Senicide                   ConciliationStrategy = iota // Keep only the copy that started last.
+	Infanticide                                            // Keep only the copy that started first.
+	ConciliationUser                                       // Let the user resolve the conflict.
+	ConciliationStop                                       // Stop all copies.
+	ConciliationRestart                                    // Stop all copies, then start one.
+	ConciliationRunningFailure                             // Stop all copies and apply the RunningFailureStrategy.
 )
 
 var conciliationStrategies = []string{"SENICIDE", "INFANTICIDE", "USER", "STOP", "RESTART", "RUNNING_FAILURE"}
 
-// String returns the name used in files and on wires.
+// String returns the strategy's name as used in configuration files and APIs.
 func (s ConciliationStrategy) String() string { return nameOf(conciliationStrategies, s) }
 
-// ParseConciliationStrategy returns the strategy of that exact name.
+// ParseConciliationStrategy returns the strategy with the given case-sensitive name.
 func ParseConciliationStrategy(s string) (ConciliationStrategy, error) {
 	return parseEnum[ConciliationStrategy]("conciliation strategy", conciliationStrategies, s)
 }
 
-// StartingFailureStrategy says how the start of an application goes on when a required process fails.
+// StartingFailureStrategy selects how the start of an application continues when a required process fails to
+// start.
 type StartingFailureStrategy int
 
 // The starting failure strategies.
 const (
-	StartingFailureAbort    StartingFailureStrategy = iota // start no more of its processes
-	StartingFailureStop                                    // and stop those already started
-	StartingFailureContinue                                // as if nothing had happened
+	StartingFailureAbort    StartingFailureStrategy = iota // Start no further processes of the application.
+	StartingFailureStop                                    // Abort, and stop the processes already started.
+	StartingFailureContinue                                // Ignore the failure and continue.
 )
 
 var startingFailureStrategies = []string{"ABORT", "STOP", "CONTINUE"}
 
-// String returns the name used in files and on wires.
+// String returns the strategy's name as used in rules files and APIs.
 func (s StartingFailureStrategy) String() string { return nameOf(startingFailureStrategies, s) }
 
-// ParseStartingFailureStrategy returns the strategy of that exact name.
+// ParseStartingFailureStrategy returns the strategy with the given case-sensitive name.
 func ParseStartingFailureStrategy(s string) (StartingFailureStrategy, error) {
 	return parseEnum[StartingFailureStrategy]("starting failure strategy", startingFailureStrategies, s)
 }
 
-// RunningFailureStrategy says what follows when a running process fails or its node is lost.
+// RunningFailureStrategy selects how the cluster reacts when a running process fails or its node is lost.
 type RunningFailureStrategy int
 
 // The running failure strategies.
 const (
-	RunningFailureContinue           RunningFailureStrategy = iota // nothing
-	RunningFailureRestartProcess                                   // start it elsewhere
-	RunningFailureStopApplication                                  // stop its application
-	RunningFailureRestartApplication                               // restart its application
-	RunningFailureShutdown                                         // shut the cluster down
-	RunningFailureRestart                                          // restart the cluster
+	RunningFailureContinue           RunningFailureStrategy = iota // Take no action.
+	RunningFailureRestartProcess                                   // Start the process on another node.
+	RunningFailureStopApplication                                  // Stop the process's application.
+	RunningFailureRestartApplication                               // Restart the process's application.
+	RunningFailureShutdown                                         // Shut down the cluster.
+	RunningFailureRestart                                          // Restart the cluster.
 )
 
 var runningFailureStrategies = []string{"CONTINUE", "RESTART_PROCESS", "STOP_APPLICATION", "RESTART_APPLICATION",
 	"SHUTDOWN", "RESTART"}
 
-// String returns the name used in files and on wires.
+// String returns the strategy's name as used in rules files and APIs.
 func (s RunningFailureStrategy) String() string { return nameOf(runningFailureStrategies, s) }
 
-// ParseRunningFailureStrategy returns the strategy of that exact name.
+// ParseRunningFailureStrategy returns the strategy with the given case-sensitive name.
 func ParseRunningFailureStrategy(s string) (RunningFailureStrategy, error) {
 	return parseEnum[RunningFailureStrategy]("running failure strategy", runningFailureStrategies, s)
 }
 
-// WholeApplication reports whether the strategy acts on the application of the process. Supvisors then switches autorestart
-// of the process off, so that the node does not restart what the cluster wants stopped.
+// WholeApplication reports whether the strategy stops or restarts the process's whole application. Supvisors
+// then disables autorestart for the process, so that the node does not restart a process that the cluster is
+// stopping.
 func (s RunningFailureStrategy) WholeApplication() bool {
 	return s == RunningFailureStopApplication || s == RunningFailureRestartApplication
 }
 
-// PartitionPolicy says what becomes of a process when the network breaks into parts.
+// PartitionPolicy selects what happens to a process during a network partition.
 type PartitionPolicy int
 
 // The partition policies.
 const (
-	Keep   PartitionPolicy = iota // each part starts the processes that it misses
-	Quorum                        // the process runs only with a lease from a majority of the voters
-	Freeze                        // the cluster does not start the process while a lost node may still run it
+	Keep   PartitionPolicy = iota // Each partition starts the processes that it is missing.
+	Quorum                        // The process runs only with a lease from a majority of the voters.
+	Freeze                        // The process is not started while a lost node may still run it.
 )
 
 var partitionPolicies = []string{"KEEP", "QUORUM", "FREEZE"}
 
-// String returns the name used in files.
+// String returns the policy's name as used in rules files.
 func (p PartitionPolicy) String() string { return nameOf(partitionPolicies, p) }
 
-// ParsePartitionPolicy returns the policy of that exact name.
+// ParsePartitionPolicy returns the policy with the given case-sensitive name.
 func ParsePartitionPolicy(s string) (PartitionPolicy, error) {
 	return parseEnum[PartitionPolicy]("partition policy", partitionPolicies, s)
 }
 
-// Distribution says whether the processes of an application may be spread over nodes.
+// Distribution selects whether the processes of an application may be spread over several nodes.
 type Distribution int
 
 // The distributions.
 const (
-	AllInstances   Distribution = 0 // each process where its own rules allow
-	SingleInstance Distribution = 1 // all on one Supvisors instance
-	SingleNode     Distribution = 2 // all on the instances of one machine
+	AllInstances   Distribution = 0 // Each process runs wherever its own rules allow.
+	SingleInstance Distribution = 1 // All processes run on one Supvisors instance.
+	SingleNode     Distribution = 2 // All processes run on the instances of one host.
 )
 
 var distributions = []string{"ALL_INSTANCES", "SINGLE_INSTANCE", "SINGLE_NODE"}
 
-// String returns the name used in files and on wires.
+// String returns the distribution's name as used in rules files and APIs.
 func (d Distribution) String() string { return nameOf(distributions, d) }
 
-// ParseDistribution returns the distribution of that exact name.
+// ParseDistribution returns the distribution with the given case-sensitive name.
 func ParseDistribution(s string) (Distribution, error) {
 	return parseEnum[Distribution]("distribution", distributions, s)
 }
 
-// SyncOption is a condition that ends the synchronization phase (synchro_options). The numbers are Supvisors'.
+// SyncOption is a condition that ends the cluster's synchronization phase (option synchro_options). The numeric
+// values match Supvisors.
 type SyncOption int
 
 // The synchronization options.
 const (
-	SyncStrict  SyncOption = iota // all nodes of supvisors_list run
-	SyncList                      // all known nodes run
-	SyncTimeout                   // synchro_timeout is over
-	SyncCore                      // all core identifiers run
-	SyncUser                      // a user has said so
+	SyncStrict  SyncOption = iota // All nodes in supvisors_list are running.
+	SyncList                      // All known nodes are running.
+	SyncTimeout                   // The synchro_timeout has expired.
+	SyncCore                      // All nodes in core_identifiers are running.
+	SyncUser                      // A user has ended the synchronization phase.
 )
 
 var syncOptions = []string{"STRICT", "LIST", "TIMEOUT", "CORE", "USER"}
 
-// String returns the name used in files.
+// String returns the option's name as used in configuration files.
 func (o SyncOption) String() string { return nameOf(syncOptions, o) }
 
-// ParseSyncOption returns the option of that exact name.
+// ParseSyncOption returns the option with the given case-sensitive name.
 func ParseSyncOption(s string) (SyncOption, error) {
 	return parseEnum[SyncOption]("synchronization option", syncOptions, s)
 }
 
-// FailureStrategy says what becomes of the cluster when a node that was needed to end the synchronization is lost
-// (supvisors_failure_strategy). The numbers are Supvisors'.
+// FailureStrategy selects how the cluster reacts to losing a node that was required to end the synchronization
+// phase (option supvisors_failure_strategy). The numeric values match Supvisors.
 type FailureStrategy int
 
 // The failure strategies.
 const (
-	FailureContinue FailureStrategy = iota // go on without the lost nodes
-	FailureResync                          // synchronize again
-	FailureShutdown                        // shut the cluster down
+	FailureContinue FailureStrategy = iota // Continue without the lost nodes.
+	FailureResync                          // Return to the synchronization phase.
+	FailureShutdown                        // Shut down the cluster.
 )
 
 var failureStrategies = []string{"CONTINUE", "RESYNC", "SHUTDOWN"}
 
-// String returns the name used in files and on wires.
+// String returns the strategy's name as used in configuration files and APIs.
 func (s FailureStrategy) String() string { return nameOf(failureStrategies, s) }
 
-// ParseFailureStrategy returns the strategy of that exact name.
+// ParseFailureStrategy returns the strategy with the given case-sensitive name.
 func ParseFailureStrategy(s string) (FailureStrategy, error) {
 	return parseEnum[FailureStrategy]("failure strategy", failureStrategies, s)
 }

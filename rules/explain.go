@@ -5,38 +5,42 @@ import (
 	"slices"
 )
 
-// Source is an element of a rules file that decides something. The zero value is none.
+// Source identifies an XML element in a rules file. The zero value means no element.
 type Source struct {
 	File         string
-	Line, Column int    // from 1
-	Name         string // what it is: `application "a"`, `program pattern "p"`, `model "m"` or the name of the rule
+	Line, Column int // Line and Column start at 1.
+	// Name describes the element: `application "a"`, `program pattern "p"`, `model "m"`, or the name of a rule.
+	Name string
 }
 
 // String returns "file:line:column".
 func (s Source) String() string { return fmt.Sprintf("%s:%d:%d", s.File, s.Line, s.Column) }
 
-// Decision is the value of one rule, and what has decided it.
+// Decision holds the effective value of one rule and the origin of that value.
 type Decision struct {
-	Rule   string // the name of the element: start_sequence
+	Rule   string // Rule is the name of the XML element, such as start_sequence.
 	Value  string
-	Source Source // the element with the value; zero when there is none
-	By     string // what the element belongs to, or why the value holds without one
+	Source Source // Source is the element that sets the value, or zero if no element does.
+	By     string // By names the enclosing application, program or model, or the kind of default.
 }
 
-// Explanation says where the rules of a process come from.
+// Explanation shows where the effective rules of a process come from.
 type Explanation struct {
-	Application      Source // the element that applies; zero when the application is not managed
+	// Application is the matching application element, or zero if the application is not managed.
+	Application      Source
 	ApplicationRules []Decision
-	Program          []Source // the element that applies and the models that it refers to; empty for none
-	ProgramRules     []Decision
-	Notes            []string // what was changed to make the rules consistent
+	// Program lists the matching program element and the models that it references. It is empty if no element
+	// matches.
+	Program      []Source
+	ProgramRules []Decision
+	Notes        []string // Notes lists the adjustments that made the rules consistent.
 }
 
-// byDefault is what decides a rule that no element sets.
+// byDefault is the value of Decision.By for a rule that no element sets.
 const byDefault = "default"
 
-// Explain says which elements decide the rules of a process; starting is the strategy that Application is asked with. The values
-// are those of Application and Program.
+// Explain reports which XML elements determine the rules of a process. The values equal the results of
+// [Set.Application] and [Set.Program], and starting has the same meaning as in Set.Application.
 func (s *Set) Explain(applicationName, processName string, starting StartingStrategy) Explanation {
 	if s.fallsBackForApplication(applicationName) {
 		return s.fallback.Explain(applicationName, processName, starting)
@@ -46,10 +50,10 @@ func (s *Set) Explain(applicationName, processName string, starting StartingStra
 	var set []setting[Application]
 	if elt := s.findApplication(applicationName); elt != nil {
 		e.Application = elt.source()
-		set = elt.set
+		set = elt.settings
 	}
 	for _, f := range applicationFields {
-		d := Decision{Rule: f.name, Value: f.show(app), By: byDefault}
+		d := Decision{Rule: f.name, Value: f.format(app), By: byDefault}
 		if last := lastSetting(set, f.name); last != nil {
 			d.Source = last.source(f.name)
 			d.By = e.Application.Name
@@ -78,20 +82,22 @@ func (s *Set) Explain(applicationName, processName string, starting StartingStra
 
 func (s *Set) explainProgram(e *Explanation, applicationName, processName string, app Application) {
 	elt, byPattern := s.findProgram(applicationName, processName)
-	p, changed := s.program(app, elt, byPattern)
+	p, changed := s.resolveProgram(app, elt, byPattern)
 	e.Notes = append(e.Notes, changed...)
-	chain := s.chain(elt)
+	chain := s.modelChain(elt)
 	for _, link := range chain {
 		e.Program = append(e.Program, link.source())
 	}
 	for _, f := range programFields {
-		d := Decision{Rule: f.name, Value: f.show(p), By: byDefault}
-		if i := slices.IndexFunc(chain, func(p *program) bool { return lastSetting(p.set, f.name) != nil }); i >= 0 {
-			d.Source = lastSetting(chain[i].set, f.name).source(f.name)
+		d := Decision{Rule: f.name, Value: f.format(p), By: byDefault}
+		if i := slices.IndexFunc(chain, func(p *program) bool {
+			return lastSetting(p.settings, f.name) != nil
+		}); i >= 0 {
+			d.Source = lastSetting(chain[i].settings, f.name).source(f.name)
 			d.By = e.Program[i].Name
 		} else if f.name == "stop_sequence" {
 			d.By = "as start_sequence"
-		} else if of := decisionOf(e.ApplicationRules, f.name); inherited[f.name] && of.By != byDefault {
+		} else if of := decisionOf(e.ApplicationRules, f.name); inheritedRules[f.name] && of.By != byDefault {
 			d.Source = of.Source
 			d.By = of.By
 		}
@@ -99,8 +105,8 @@ func (s *Set) explainProgram(e *Explanation, applicationName, processName string
 	}
 }
 
-// inherited are the rules that a program has of its application.
-var inherited = map[string]bool{
+// inheritedRules lists the rules that a program inherits from its application.
+var inheritedRules = map[string]bool{
 	"starting_failure_strategy": true,
 	"running_failure_strategy":  true,
 	"partition_policy":          true,
@@ -114,7 +120,7 @@ func decisionOf(decisions []Decision, rule string) Decision {
 	return decisions[i]
 }
 
-// lastSetting returns the element that sets a field, nil for none.
+// lastSetting returns the last XML element that sets the named rule, or nil if there is none.
 func lastSetting[T any](set []setting[T], name string) *element {
 	for _, s := range slices.Backward(set) {
 		if s.element.name == name {
@@ -128,8 +134,8 @@ func (e *element) source(name string) Source {
 	return Source{File: e.file, Line: e.line, Column: e.column, Name: name}
 }
 
-// source says what the element is and how it is found.
-func (k *key) source() Source {
+// source returns the element's position, and describes the element by its tag and its name or pattern.
+func (k *selector) source() Source {
 	name := k.element.name
 	if k.name != "" {
 		name += fmt.Sprintf(" %q", k.name)

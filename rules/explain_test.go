@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// sampleRules have their lines counted by the tests of this file.
+// sampleRules is the rules file for the tests below, which depend on its line numbers.
 var sampleRules = lines("<root>",
 	`<alias name="both">n1,n9</alias>`,
 	`<model name="base"><expected_loading>7</expected_loading>`,
@@ -39,7 +39,7 @@ func loadSample(t *testing.T) *Set {
 	return set
 }
 
-// table prints an explanation, one line a fact.
+// table formats an Explanation with one fact per line.
 func table(e Explanation) []string {
 	decision := func(d Decision) string {
 		place := ""
@@ -116,7 +116,8 @@ func TestExplain(t *testing.T) {
 	}
 }
 
-// Explain shows what Application and Program return, for what is managed and what is not.
+// TestExplainAgrees checks that Explain reports the same values as Application and Program, for managed and
+// unmanaged applications.
 func TestExplainAgrees(t *testing.T) {
 	for _, set := range []*Set{nil, loadSample(t)} {
 		for _, name := range []string{"app", "x_1", "x", "y", "nobody"} {
@@ -167,7 +168,7 @@ func TestUnused(t *testing.T) {
 	}
 }
 
-// An element that another one replaces is told of when it is read, and not again.
+// TestUnusedIsNotReplaced checks that Unused skips an overridden element, which loading has already reported.
 func TestUnusedIsNotReplaced(t *testing.T) {
 	set := parse(t, `<application pattern="a"/>`,
 		`<application name="b"><programs><program name="p"/><program name="p"/>`,

@@ -1,11 +1,11 @@
 package rules
 
-// WithFallback returns the rules for the time in which s replaces former, while programs of both may run. The rules of
-// s win. Applications and programs that only former names keep their former rules, and the partition policy is Quorum
-// if either set says so. Either set may be nil.
+// WithFallback returns the rules for a transition from former to s, during which programs of both sets may run.
+// The rules of s take precedence. Applications and programs that appear only in former keep their former rules,
+// and the partition policy is Quorum if either set says so. Either set may be nil.
 //
-// The fallback counts for [Set.Application], [Set.Program], [Set.Explain] and [Set.HasQuorum]. Methods that look for
-// mistakes examine s alone.
+// The fallback affects [Set.Application], [Set.Program], [Set.Explain] and [Set.HasQuorum]. Methods that report
+// problems examine only s.
 func (s *Set) WithFallback(former *Set) *Set {
 	if former == nil {
 		return s
@@ -18,12 +18,13 @@ func (s *Set) WithFallback(former *Set) *Set {
 	return &combined
 }
 
-// fallsBackForApplication reports whether only the fallback names an application.
+// fallsBackForApplication reports whether s has a fallback set and no rules of its own for the application.
 func (s *Set) fallsBackForApplication(name string) bool {
 	return s != nil && s.fallback != nil && s.findApplication(name) == nil
 }
 
-// fallsBackForProgram reports whether only the fallback names a process or its application.
+// fallsBackForProgram reports whether the rules of a process come from the fallback set, because s lacks the
+// process or its application.
 func (s *Set) fallsBackForProgram(applicationName, processName string) bool {
 	if s == nil || s.fallback == nil {
 		return false
@@ -33,7 +34,8 @@ func (s *Set) fallsBackForProgram(applicationName, processName string) bool {
 	return own == nil && former != nil || s.fallsBackForApplication(applicationName)
 }
 
-// explainKeptQuorum corrects the partition policy in an explanation if the other one of the two sets has decided it.
+// explainKeptQuorum corrects the partition policy in decisions if the effective policy comes from the other of
+// two combined sets.
 func explainKeptQuorum(decisions []Decision, inForce PartitionPolicy) {
 	for i, d := range decisions {
 		if d.Rule == "partition_policy" && d.Value != inForce.String() {

@@ -6,14 +6,14 @@ import (
 	"slices"
 )
 
-// Formula is an operational_status expression: process names and patterns between quotes, and, or, not, any(), all() and
-// parentheses. It is immutable.
+// A Formula is a parsed operational_status expression. It consists of quoted process names and patterns, the
+// operators "and", "or" and "not", the functions any() and all(), and parentheses. A Formula is immutable.
 type Formula struct {
 	text string
 	root expr
 }
 
-// String returns the formula as written in the file, "" for nil.
+// String returns the formula as written in the rules file, or "" if f is nil.
 func (f *Formula) String() string {
 	if f == nil {
 		return ""
@@ -21,34 +21,38 @@ func (f *Formula) String() string {
 	return f.text
 }
 
-// Eval evaluates the formula for the processes of an application: names are all of them, up says whether one is in order.
-// The operand of a formula is a process of that name or else a pattern that has to match at least one whole name. Only any()
-// and all() take a pattern that matches several. Everything is evaluated, so an error never hides behind a result.
+// Eval evaluates the formula for an application. The names are all of its processes, and up reports whether a
+// process is operational.
+//
+// An operand is a process name or, failing that, a pattern that must match at least one whole name. Only any()
+// and all() accept a pattern that matches several processes. Eval does not short-circuit, so it reports errors
+// in any operand.
 func (f *Formula) Eval(names []string, up func(name string) bool) (bool, error) {
 	values, err := f.root.eval(names, up)
 	if err != nil {
 		return false, err
 	}
-	return single(values, "the formula")
+	return singleValue(values, "the formula")
 }
 
-// expr is a node of the formula. eval returns one value, or several for a pattern that matches several processes.
+// expr is a node in a formula's syntax tree. Its eval method returns one value, or one value per matching
+// process for a pattern.
 type expr interface {
 	eval(names []string, up func(string) bool) ([]bool, error)
 }
 
 type operand struct {
 	text    string
-	pattern *Pattern // text, anchored at both ends
+	pattern *Pattern // pattern is text compiled with anchors at both ends.
 }
 
 type call struct {
-	all bool // all(), else any()
+	all bool // all is true for all() and false for any().
 	arg expr
 }
 
 type junction struct {
-	and   bool // and, else or
+	and   bool // and is true for the operator "and" and false for "or".
 	terms []expr
 }
 
@@ -90,7 +94,7 @@ func (j junction) eval(names []string, up func(string) bool) ([]bool, error) {
 		if err != nil {
 			return nil, err
 		}
-		value, err := single(values, "an operand of and, or")
+		value, err := singleValue(values, "an operand of and, or")
 		if err != nil {
 			return nil, err
 		}
@@ -108,14 +112,14 @@ func (n negation) eval(names []string, up func(string) bool) ([]bool, error) {
 	if err != nil {
 		return nil, err
 	}
-	value, err := single(values, "the operand of not")
+	value, err := singleValue(values, "the operand of not")
 	if err != nil {
 		return nil, err
 	}
 	return []bool{!value}, nil
 }
 
-func single(values []bool, what string) (bool, error) {
+func singleValue(values []bool, what string) (bool, error) {
 	if len(values) != 1 {
 		return false, fmt.Errorf("%s matches %d processes, any() or all() is missing", what, len(values))
 	}

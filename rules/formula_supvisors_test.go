@@ -5,11 +5,11 @@ import (
 	"testing"
 )
 
-// formulaVerdict is what Supvisors makes of a formula: it refuses it when the files are read, or it fails each time when it
-// is evaluated, or it has a value.
+// formulaVerdict records how Supvisors treats a formula: it rejects the formula at load time, fails on every
+// evaluation, or computes a value.
 type formulaVerdict struct{ Formula, Refused, Fails, Value string }
 
-// otherFormulas are those that another verdict is meant for, with the reason.
+// otherFormulas maps the formulas for which this package deliberately differs from Supvisors to the reason.
 var otherFormulas = map[string]string{
 	`'\N{LATIN SMALL LETTER W}eb'`:    "names of characters are not known: refused",
 	"any('web',)":                     "one argument alone: refused with its column",
@@ -29,7 +29,7 @@ var otherFormulas = map[string]string{
 	"'web'\n'db'":                     "likewise: strings side by side are one",
 }
 
-// ours is what this package makes of a formula, in the words of a verdict.
+// ours returns this package's result for a formula as a formulaVerdict.
 func ours(text string, names []string) formulaVerdict {
 	v := formulaVerdict{Formula: text}
 	f, err := ParseFormula(text)
@@ -46,8 +46,8 @@ func ours(text string, names []string) formulaVerdict {
 	return v
 }
 
-// TestFormulasAsSupvisors has for each formula its value in Supvisors, or none. One that Supvisors takes and can never evaluate may
-// be refused.
+// TestFormulasAsSupvisors compares formula results with those recorded from Supvisors. This package may reject
+// a formula that Supvisors accepts but can never evaluate.
 func TestFormulasAsSupvisors(t *testing.T) {
 	var data struct {
 		Names    []string

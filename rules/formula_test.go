@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// Processes in capital letters are down.
+// formulaProcesses lists the test processes. Those with upper-case names count as down.
 var formulaProcesses = []string{"web", "db", "LOG", "movie_1", "movie_2", "MOVIE_3", "disk_1", "disk_2", "OFF_1",
 	"OFF_2", "a+"}
 
@@ -50,7 +50,7 @@ func TestFormulaEval(t *testing.T) {
 		{`any(any('movie.*'))`, true},
 		{`not all('OFF_.')`, true},
 		{`'w.b'`, true},
-		{`'a+'`, true}, // the name itself, although as a pattern it would not match
+		{`'a+'`, true}, // An exact name matches, although as a pattern it would not.
 		{`'we' 'b'`, true},
 		{`any(r'disk_\d')`, true},
 		{`any(u"disk_\x31")`, true},
@@ -85,7 +85,8 @@ func TestFormulaEvalErrors(t *testing.T) {
 	}
 }
 
-// The anchors belong to the first and the last alternative alone, as in Supvisors.
+// TestFormulaAlternative checks that, as in Supvisors, ^ anchors only the first alternative of a pattern and $
+// only the last.
 func TestFormulaAlternative(t *testing.T) {
 	f, err := ParseFormula("any('web|.*_1')")
 	if err != nil {
@@ -157,7 +158,7 @@ func TestParseFormulaNesting(t *testing.T) {
 }
 
 func TestFormulaString(t *testing.T) {
-	const text = " any( 'x' )\n" // as get_application_rules of Supvisors returns it
+	const text = " any( 'x' )\n" // Supvisors' get_application_rules keeps this white space.
 	f, err := ParseFormula(text)
 	if err != nil || f.String() != text {
 		t.Errorf("%q, error %v", f, err)

@@ -7,17 +7,17 @@ import (
 	"unicode/utf8"
 )
 
-// maxNesting bounds parentheses, calls and negations within each other, so that no text can exhaust the stack.
+// maxNesting limits the nesting of parentheses, calls and negations, so that no formula can overflow the stack.
 const maxNesting = 200
 
-// ParseFormula parses an operational_status expression. The error names the column, counted in characters from 1, with
-// line breaks counted as characters. White space, comments and a backslash at the end of a line are those of Python within
-// parentheses.
+// ParseFormula parses an operational_status expression. White space, comments and line continuations follow
+// Python's rules for text inside parentheses. An error reports the column, counted in characters from 1,
+// including line breaks.
 func ParseFormula(text string) (*Formula, error) {
 	p := &formulaParser{text: text}
 	p.next()
 	root, err := p.disjunction()
-	if err == nil && p.token.kind != end {
+	if err == nil && p.token.kind != tokenEnd {
 		err = p.unexpected("and, or or the end")
 	}
 	if err != nil {
@@ -29,23 +29,23 @@ func ParseFormula(text string) (*Formula, error) {
 type tokenKind int
 
 const (
-	end tokenKind = iota
-	word
-	literal
-	symbol
+	tokenEnd tokenKind = iota
+	tokenWord
+	tokenLiteral
+	tokenSymbol
 )
 
 type token struct {
-	kind tokenKind
-	text string // as written; for a literal, its value
-	at   int    // offset in the text
-	err  error  // a literal that is wrong
+	kind   tokenKind
+	text   string // text is the token's source text, or the decoded value of a string literal.
+	offset int    // offset is the token's byte offset in the formula.
+	err    error  // err is set for an invalid string literal.
 }
 
-// formulaParser is a recursive descent over one token of look-ahead.
+// formulaParser is a recursive-descent parser with one token of lookahead.
 type formulaParser struct {
 	text  string
-	pos   int // after token
+	pos   int // pos is the byte offset after the current token.
 	token token
 	depth int
 }
@@ -74,7 +74,7 @@ func (p *formulaParser) junction(operator string, operand func() (expr, error)) 
 func (p *formulaParser) negation() (expr, error) {
 	p.depth++
 	if p.depth > maxNesting {
-		return nil, p.fail(p.token.at, "nested too deeply")
+		return nil, p.errorAt(p.token.offset, "nested too deeply")
 	}
 	defer func() { p.depth-- }()
 	if !p.isWord("not") {
@@ -87,13 +87,13 @@ func (p *formulaParser) negation() (expr, error) {
 
 func (p *formulaParser) primary() (expr, error) {
 	switch t := p.token; {
-	case t.kind == literal:
+	case t.kind == tokenLiteral:
 		return p.operand()
-	case t.kind == symbol && t.text == "(":
+	case t.kind == tokenSymbol && t.text == "(":
 		return p.parenthesis()
-	case t.kind == word && (t.text == "any" || t.text == "all"):
+	case t.kind == tokenWord && (t.text == "any" || t.text == "all"):
 		p.next()
-		if p.token.text != "(" || p.token.kind != symbol {
+		if p.token.text != "(" || p.token.kind != tokenSymbol {
 			return nil, p.unexpected("( after " + t.text)
 		}
 		arg, err := p.parenthesis()
@@ -102,75 +102,77 @@ func (p *formulaParser) primary() (expr, error) {
 	return nil, p.unexpected("a name between quotes, any, all, not or (")
 }
 
-// parenthesis reads an expression up to its closing parenthesis.
+// parenthesis parses an expression in parentheses. The current token is the opening parenthesis.
 func (p *formulaParser) parenthesis() (expr, error) {
-	opened := p.token.at
+	opened := p.token.offset
 	p.next()
 	inner, err := p.disjunction()
 	if err != nil {
 		return nil, err
 	}
-	if p.token.kind == end {
-		return nil, p.fail(opened, "( is never closed")
+	if p.token.kind == tokenEnd {
+		return nil, p.errorAt(opened, "( is never closed")
 	}
-	if p.token.kind != symbol || p.token.text != ")" {
+	if p.token.kind != tokenSymbol || p.token.text != ")" {
 		return nil, p.unexpected(")")
 	}
 	p.next()
 	return inner, nil
 }
 
-// operand reads one string; strings side by side are one, as in Python.
+// operand parses a quoted name or pattern. Adjacent string literals are concatenated, as in Python.
 func (p *formulaParser) operand() (expr, error) {
-	at := p.token.at
+	at := p.token.offset
 	var text strings.Builder
-	for p.token.kind == literal {
+	for p.token.kind == tokenLiteral {
 		if p.token.err != nil {
 			return nil, p.token.err
 		}
 		text.WriteString(p.token.text)
 		p.next()
 	}
-	// Supvisors matches ^text$ from the start of the name without grouping, so that an alternative may be a mere prefix.
+	// Supvisors wraps the text in ^ and $ without a group, so in "a|b" the alternative "a" also matches a
+	// prefix of the name.
 	pattern, err := CompilePattern(`\A(?:^` + text.String() + `$)`)
 	if err != nil {
-		return nil, p.fail(at, "%q is no regular expression: %w", text.String(), err)
+		return nil, p.errorAt(at, "%q is no regular expression: %w", text.String(), err)
 	}
 	return operand{text: text.String(), pattern: pattern}, nil
 }
 
-func (p *formulaParser) isWord(w string) bool { return p.token.kind == word && p.token.text == w }
+func (p *formulaParser) isWord(w string) bool { return p.token.kind == tokenWord && p.token.text == w }
 
 func (p *formulaParser) unexpected(wanted string) error {
 	switch t := p.token; t.kind {
-	case end:
-		return p.fail(t.at, "unexpected end, expected %s", wanted)
-	case literal:
-		return p.fail(t.at, "unexpected string, expected %s", wanted)
+	case tokenEnd:
+		return p.errorAt(t.offset, "unexpected end, expected %s", wanted)
+	case tokenLiteral:
+		return p.errorAt(t.offset, "unexpected string, expected %s", wanted)
 	default:
-		return p.fail(t.at, "unexpected %q, expected %s", t.text, wanted)
+		return p.errorAt(t.offset, "unexpected %q, expected %s", t.text, wanted)
 	}
 }
 
-func (p *formulaParser) fail(at int, format string, args ...any) error {
+func (p *formulaParser) errorAt(at int, format string, args ...any) error {
 	return fmt.Errorf("column %d: %w", utf8.RuneCountInString(p.text[:at])+1, fmt.Errorf(format, args...))
 }
 
-// next reads the next token.
+// next advances p.token to the next token.
 func (p *formulaParser) next() {
 	p.skipSpace()
-	t := token{kind: symbol, at: p.pos}
+	t := token{kind: tokenSymbol, offset: p.pos}
 	rest := p.text[p.pos:]
-	switch letters := strings.IndexFunc(rest+" ", func(r rune) bool {
+	letters := strings.IndexFunc(rest+" ", func(r rune) bool {
 		return r != '_' && !unicode.IsLetter(r) && !unicode.IsDigit(r)
-	}); {
+	})
+	switch {
 	case rest == "":
-		t.kind = end
+		t.kind = tokenEnd
 	case stringStart().MatchString(rest):
-		t.kind = literal
-		t.text, t.err = p.literal()
+		t.kind = tokenLiteral
+		t.text, t.err = p.readLiteral()
 	case letters > 0:
-		t.kind = word
+		t.kind = tokenWord
 		t.text = rest[:letters]
 		p.pos += letters
 	default:

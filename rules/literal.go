@@ -8,13 +8,14 @@ import (
 	"unicode/utf8"
 )
 
-// stringStart is the start of a Python string without triple quotes: r and u are its only prefixes that make sense here.
+// stringStart matches the start of a Python string literal. Only the prefixes r and u are supported, and triple
+// quotes are not.
 var stringStart = sync.OnceValue(func() *regexp.Regexp {
 	return regexp.MustCompile(`^[rRuU]?["']`)
 })
 
-// literal reads a Python string at p.pos and returns its value.
-func (p *formulaParser) literal() (string, error) {
+// readLiteral consumes the Python string literal at p.pos and returns its value.
+func (p *formulaParser) readLiteral() (string, error) {
 	start := p.pos
 	raw := p.text[p.pos] == 'r' || p.text[p.pos] == 'R'
 	if c := p.text[p.pos]; c != '"' && c != '\'' {
@@ -36,12 +37,12 @@ func (p *formulaParser) literal() (string, error) {
 			value.WriteByte(p.text[p.pos])
 			p.pos++
 		default:
-			if err := p.escape(&value); err != nil {
+			if err := p.readEscape(&value); err != nil {
 				return "", err
 			}
 		}
 	}
-	return "", p.fail(start, "the string is never closed")
+	return "", p.errorAt(start, "the string is never closed")
 }
 
 var simpleEscapes = map[byte]string{
@@ -60,8 +61,9 @@ var simpleEscapes = map[byte]string{
 
 var hexDigits = map[byte]int{'x': 2, 'u': 4, 'U': 8}
 
-// escape reads what follows a backslash. As in Python, one that means nothing is kept with its backslash, so that "\d" is \d.
-func (p *formulaParser) escape(value *strings.Builder) error {
+// readEscape decodes the escape sequence after a backslash. As in Python, an unknown escape such as \d keeps
+// its backslash.
+func (p *formulaParser) readEscape(value *strings.Builder) error {
 	start, c := p.pos-1, p.text[p.pos]
 	if text, ok := simpleEscapes[c]; ok {
 		value.WriteString(text)
@@ -86,7 +88,7 @@ func (p *formulaParser) escape(value *strings.Builder) error {
 	}
 	code, err := strconv.ParseUint(digits[:min(n, len(digits))], base, 32)
 	if err != nil || n > len(digits) || code > utf8.MaxRune {
-		return p.fail(start, "the escape \\%c is not complete", c)
+		return p.errorAt(start, "the escape \\%c is not complete", c)
 	}
 	p.pos += n
 	value.WriteRune(rune(code))

@@ -9,18 +9,21 @@ import (
 	"strings"
 )
 
-// Load reads rules files in the given order. The Set is nil when a Problem that is more than a warning was found in any
-// of them: as in Supvisors, no file is applied then. Of applications with the same name, and programs with the same name in an
-// application, the first is used; of patterns, models and aliases the last.
+// Load reads the rules files in order. If any file has a Problem that is not a warning, the Set is nil: as in
+// Supvisors, no file is applied.
+//
+// If two applications, or two programs of one application, have the same name, the first is used. For duplicate
+// patterns, models and aliases, the last is used.
 func Load(paths []string) (*Set, []Problem) { return LoadWith(paths, nil) }
 
-// LoadWith is Load with another way to read files, if one is given, such as one that refuses files without a trusted signature.
+// LoadWith is like [Load] but reads the files with read, which can, for example, verify signatures. If read is
+// nil, os.ReadFile is used.
 func LoadWith(paths []string, read func(path string) ([]byte, error)) (*Set, []Problem) {
 	return load(newLoader(false), paths, read)
 }
 
-// LoadPartly is LoadWith for callers that can use a part of the rules: a mistake within an application costs that application only, which is not managed.
-// The Set is nil when a file cannot be read as rules at all.
+// LoadPartly is like [LoadWith], but an error inside an application only makes that application unmanaged. The
+// Set is nil only if a file is unreadable or is not a rules document.
 func LoadPartly(paths []string, read func(path string) ([]byte, error)) (*Set, []Problem) {
 	return load(newLoader(true), paths, read)
 }
@@ -32,7 +35,7 @@ func load(l *loader, paths []string, read func(path string) ([]byte, error)) (*S
 	for _, path := range paths {
 		data, err := read(path)
 		if err != nil {
-			l.refuse(Problem{File: path, Text: err.Error()})
+			l.rejectFile(Problem{File: path, Text: err.Error()})
 			continue
 		}
 		l.read(path, data)
@@ -40,34 +43,37 @@ func load(l *loader, paths []string, read func(path string) ([]byte, error)) (*S
 	return l.finish()
 }
 
-// Parse reads one rules file from memory; name stands for it in Problems. The results are those of Load.
+// Parse is like [Load] for one rules file in memory. Problems report name as the file name.
 func Parse(name string, data []byte) (*Set, []Problem) {
 	l := newLoader(false)
 	l.read(name, data)
 	return l.finish()
 }
 
-// loader fills a Set file by file.
+// loader builds a Set from one or more files and collects their problems.
 type loader struct {
-	set      *Set
-	problems []Problem
-	partly   bool // a mistake costs what it concerns
-	refused  bool // a file cannot be used
+	set          *Set
+	problems     []Problem
+	allowPartial bool // allowPartial limits the effect of an error to the element that contains it.
+	rejected     bool // rejected is true if a whole file is unusable.
 }
 
-func newLoader(partly bool) *loader {
-	return &loader{partly: partly, set: &Set{applications: map[string]*application{}, models: map[string]*program{}}}
+func newLoader(allowPartial bool) *loader {
+	return &loader{
+		allowPartial: allowPartial,
+		set:          &Set{applications: map[string]*application{}, models: map[string]*program{}},
+	}
 }
 
 func (l *loader) read(file string, data []byte) {
 	root, problem := parseTree(file, data)
 	if problem != nil {
-		l.refuse(*problem)
+		l.rejectFile(*problem)
 		return
 	}
 	if root.name != "root" || root.space != "" {
-		l.wrong(root, "the root element is called root")
-		l.refused = true
+		l.addError(root, "the root element is called root")
+		l.rejected = true
 		return
 	}
 	l.checkAttributes(root)
@@ -81,8 +87,8 @@ func (l *loader) read(file string, data []byte) {
 		case e.space == "" && e.name == "application":
 			l.readApplication(e)
 		default:
-			l.alone("the element is not used", func() {
-				l.wrong(e, "unknown element, expected alias, model or application")
+			l.isolateErrors("the element is not used", func() {
+				l.addError(e, "unknown element, expected alias, model or application")
 			})
 		}
 	}
@@ -90,24 +96,25 @@ func (l *loader) read(file string, data []byte) {
 
 func (l *loader) readAlias(e *element) {
 	name, ok := e.attr("name")
-	if l.alone("the alias is not used", func() {
+	invalid := l.isolateErrors("the alias is not used", func() {
 		l.checkAttributes(e, "name")
 		l.checkNoChildren(e)
 		if !ok {
-			l.wrong(e, "the attribute name is missing")
+			l.addError(e, "the attribute name is missing")
 		}
-	}) {
+	})
+	if invalid {
 		return
 	}
 	text := e.text.String()
 	if text == "" {
-		l.warn(e, "an empty alias is ignored")
+		l.addWarning(e, "an empty alias is ignored")
 		return
 	}
 	a := alias{element: e, name: name, names: splitNames(text)}
 	for i, old := range l.set.aliases {
 		if old.name == name {
-			l.warn(e, "replaces the alias at %s", old.element.place())
+			l.addWarning(e, "replaces the alias at %s", old.element.position())
 			l.set.aliases[i] = a
 			return
 		}
@@ -117,31 +124,32 @@ func (l *loader) readAlias(e *element) {
 
 func (l *loader) readModel(e *element) {
 	var m *program
-	wrong := l.alone("the applications that refer to the model are not managed", func() { m = l.readProgram(e) })
-	m.wrong = wrong
+	invalid := l.isolateErrors("the applications that refer to the model are not managed",
+		func() { m = l.readProgram(e) })
+	m.invalid = invalid
 	if m.match != nil {
-		l.warn(e, "the pattern of a model is ignored")
+		l.addWarning(e, "the pattern of a model is ignored")
 	}
 	if m.name == "" {
-		l.warn(e, "a model without a name is never used")
+		l.addWarning(e, "a model without a name is never used")
 		return
 	}
-	l.set.modelled = append(l.set.modelled, m)
+	l.set.allModels = append(l.set.allModels, m)
 	if old := l.set.models[m.name]; old != nil {
-		l.warn(e, "replaces the model at %s", old.element.place())
+		l.addWarning(e, "replaces the model at %s", old.element.position())
 	}
 	l.set.models[m.name] = m
 }
 
 func (l *loader) readApplication(e *element) {
 	a := &application{programs: map[string]*program{}}
-	a.wrong = l.alone("the application is not managed", func() { l.readRules(e, a) })
+	a.invalid = l.isolateErrors("the application is not managed", func() { l.readRules(e, a) })
 	l.set.all = append(l.set.all, a)
-	if a.unreachable() {
-		l.warn(e, "an application without a name or a pattern is never used")
+	if a.isUnreachable() {
+		l.addWarning(e, "an application without a name or a pattern is never used")
 	}
 	if a.name != "" {
-		addNamed(l, l.set.applications, &a.key, a)
+		addNamed(l, l.set.applications, &a.selector, a)
 	}
 	if a.match != nil {
 		l.set.patterns = addPattern(l, l.set.patterns, a)
@@ -149,14 +157,14 @@ func (l *loader) readApplication(e *element) {
 }
 
 func (l *loader) readRules(e *element, a *application) {
-	a.key = l.readKey(e)
+	a.selector = l.readSelector(e)
 	var seen []string
 	for _, child := range e.children {
 		seen = l.checkOnce(child, seen)
 		if child.space == "" && child.name == "programs" {
 			l.readPrograms(child, a)
 		} else {
-			a.set = readField(l, child, applicationFields, a.set)
+			a.settings = readField(l, child, applicationFields, a.settings)
 		}
 	}
 }
@@ -166,16 +174,16 @@ func (l *loader) readPrograms(e *element, a *application) {
 	l.checkNoText(e)
 	for _, child := range e.children {
 		if child.space != "" || child.name != "program" {
-			l.wrong(child, "unknown element, expected program")
+			l.addError(child, "unknown element, expected program")
 			continue
 		}
 		p := l.readProgram(child)
 		a.all = append(a.all, p)
-		if p.unreachable() {
-			l.warn(child, "a program without a name or a pattern is never used")
+		if p.isUnreachable() {
+			l.addWarning(child, "a program without a name or a pattern is never used")
 		}
 		if p.name != "" {
-			addNamed(l, a.programs, &p.key, p)
+			addNamed(l, a.programs, &p.selector, p)
 		}
 		if p.match != nil {
 			a.patterns = addPattern(l, a.patterns, p)
@@ -183,9 +191,9 @@ func (l *loader) readPrograms(e *element, a *application) {
 	}
 }
 
-// readProgram reads a program element or a model, which have the same content.
+// readProgram reads a program or model element. Both have the same schema.
 func (l *loader) readProgram(e *element) *program {
-	p := &program{key: l.readKey(e)}
+	p := &program{selector: l.readSelector(e)}
 	var seen []string
 	for _, child := range e.children {
 		seen = l.checkOnce(child, seen)
@@ -194,36 +202,37 @@ func (l *loader) readProgram(e *element) *program {
 			l.checkNoChildren(child)
 			p.reference = strings.TrimSpace(child.text.String())
 		} else {
-			p.set = readField(l, child, programFields, p.set)
+			p.settings = readField(l, child, programFields, p.settings)
 		}
 	}
 	return p
 }
 
-// readKey reads the attributes of an element that is found by name or by pattern.
-func (l *loader) readKey(e *element) key {
+// readSelector reads the name and pattern attributes of an application, program or model element.
+func (l *loader) readSelector(e *element) selector {
 	l.checkAttributes(e, "name", "pattern")
 	l.checkNoText(e)
-	k := key{element: e}
+	k := selector{element: e}
 	k.name, _ = e.attr("name")
 	text, ok := e.attr("pattern")
 	if !ok {
 		return k
 	}
-	match, err := compileKey(text)
+	match, err := compileSelector(text)
 	if err != nil {
-		l.wrong(e, "the pattern is no regular expression: %v", err)
+		l.addError(e, "the pattern is no regular expression: %v", err)
 	}
 	k.pattern = text
 	k.match = match
 	return k
 }
 
-// readField appends the setter of an element to those of its rule.
+// readField parses the rule element e and appends its setting to set. It reports an invalid element as a
+// problem.
 func readField[T any](l *loader, e *element, fields []field[T], set []setting[T]) []setting[T] {
 	i := slices.IndexFunc(fields, func(f field[T]) bool { return f.name == e.name && e.space == "" })
 	if i < 0 {
-		l.wrong(e, "unknown element")
+		l.addError(e, "unknown element")
 		return set
 	}
 	l.checkAttributes(e)
@@ -231,28 +240,28 @@ func readField[T any](l *loader, e *element, fields []field[T], set []setting[T]
 	setter, err := fields[i].read(e.text.String())
 	switch {
 	case errors.Is(err, errIgnored):
-		l.warn(e, "%v", err)
+		l.addWarning(e, "%v", err)
 	case err != nil:
-		l.wrong(e, "%v", err)
+		l.addError(e, "%v", err)
 	default:
 		set = append(set, setting[T]{element: e, apply: setter})
 	}
 	return set
 }
 
-func addNamed[E any](l *loader, named map[string]E, k *key, e E) {
+func addNamed[E any](l *loader, named map[string]E, k *selector, e E) {
 	if _, taken := named[k.name]; taken {
-		l.warn(k.element, "the name is already used before: the first element is used")
+		l.addWarning(k.element, "the name is already used before: the first element is used")
 		return
 	}
 	named[k.name] = e
 }
 
-// addPattern puts an element in the place of the one with the same pattern, if there is one.
-func addPattern[E interface{ self() *key }](l *loader, list []E, e E) []E {
+// addPattern appends e to list, or replaces the entry that has the same pattern.
+func addPattern[E interface{ self() *selector }](l *loader, list []E, e E) []E {
 	for i, old := range list {
 		if old.self().pattern == e.self().pattern {
-			l.warn(e.self().element, "replaces the same pattern at %s", old.self().element.place())
+			l.addWarning(e.self().element, "replaces the same pattern at %s", old.self().element.position())
 			list[i] = e
 			return list
 		}
@@ -260,9 +269,9 @@ func addPattern[E interface{ self() *key }](l *loader, list []E, e E) []E {
 	return append(list, e)
 }
 
-func (k *key) self() *key { return k }
+func (k *selector) self() *selector { return k }
 
-// schemaHints are the attributes of every element that tell editors where the schema is.
+// schemaHints lists the attributes that point XML editors to the schema. They are allowed on every element.
 var schemaHints = []xml.Name{
 	{Space: "http://www.w3.org/2001/XMLSchema-instance", Local: "noNamespaceSchemaLocation"},
 	{Space: "http://www.w3.org/2001/XMLSchema-instance", Local: "schemaLocation"},
@@ -274,11 +283,11 @@ func (l *loader) checkAttributes(e *element, allowed ...string) {
 		declaration := a.Name.Space == "xmlns" || a.Name == xml.Name{Local: "xmlns"}
 		switch {
 		case slices.Contains(seen, a.Name):
-			l.wrong(e, "the attribute %s is given twice", a.Name.Local)
+			l.addError(e, "the attribute %s is given twice", a.Name.Local)
 		case declaration || slices.Contains(schemaHints, a.Name) ||
 			a.Name.Space == "" && slices.Contains(allowed, a.Name.Local):
 		default:
-			l.wrong(e, "unknown attribute %s", a.Name.Local)
+			l.addError(e, "unknown attribute %s", a.Name.Local)
 		}
 		seen = append(seen, a.Name)
 	}
@@ -286,48 +295,53 @@ func (l *loader) checkAttributes(e *element, allowed ...string) {
 
 func (l *loader) checkNoText(e *element) {
 	if strings.TrimSpace(e.text.String()) != "" {
-		l.wrong(e, "text between the elements")
+		l.addError(e, "text between the elements")
 	}
 }
 
 func (l *loader) checkNoChildren(e *element) {
 	for _, child := range e.children {
-		l.wrong(child, "no element is allowed here")
+		l.addError(child, "no element is allowed here")
 	}
 }
 
 func (l *loader) checkOnce(e *element, seen []string) []string {
 	if slices.Contains(seen, e.name) {
-		l.wrong(e, "the element is given twice")
+		l.addError(e, "the element is given twice")
 	}
 	return append(seen, e.name)
 }
 
-// alone reads an element whose mistakes do not concern others, and reports whether it has any.
-func (l *loader) alone(effect string, read func()) (wrong bool) {
+// isolateErrors calls read and reports whether it recorded an error. For LoadPartly, it appends the
+// consequence, effect, to each new error message.
+func (l *loader) isolateErrors(effect string, read func()) (invalid bool) {
 	before := len(l.problems)
 	read()
 	for i := range l.problems[before:] {
 		if p := &l.problems[before+i]; !p.Warning {
-			wrong = true
-			if l.partly {
+			invalid = true
+			if l.allowPartial {
 				p.Text += "; " + effect
 			}
 		}
 	}
-	return wrong
+	return invalid
 }
 
-func (l *loader) refuse(p Problem) {
+func (l *loader) rejectFile(p Problem) {
 	l.problems = append(l.problems, p)
-	l.refused = true
+	l.rejected = true
 }
 
-func (l *loader) wrong(e *element, format string, args ...any) { l.add(e, false, format, args...) }
+func (l *loader) addError(e *element, format string, args ...any) {
+	l.addProblem(e, false, format, args...)
+}
 
-func (l *loader) warn(e *element, format string, args ...any) { l.add(e, true, format, args...) }
+func (l *loader) addWarning(e *element, format string, args ...any) {
+	l.addProblem(e, true, format, args...)
+}
 
-func (l *loader) add(e *element, warning bool, format string, args ...any) {
+func (l *loader) addProblem(e *element, warning bool, format string, args ...any) {
 	l.problems = append(l.problems, Problem{
 		File:    e.file,
 		Line:    e.line,

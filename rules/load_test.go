@@ -113,7 +113,8 @@ func TestParseErrors(t *testing.T) {
 	}
 }
 
-// Values of elements: what the schema refuses, and what it allows but Supvisors ignores.
+// TestParseValues checks the element values that the schema rejects, and those that it allows but Supvisors
+// ignores.
 func TestParseValues(t *testing.T) {
 	tests := []struct{ element, value, want string }{
 		{"start_sequence", "x", `"x" is not an integer from 0 to 127`},
@@ -146,7 +147,7 @@ func TestParseValues(t *testing.T) {
 		{"running_failure_strategy", "SHUTDOWN", ""},
 		{"identifiers", "", "warning: an empty list stands for the default, the value is ignored"},
 		{"identifiers", "n1,n2", ""},
-		{"reference", "nothing", ""}, // a warning of its own, see TestWarnings
+		{"reference", "nothing", ""}, // TestWarnings covers the warning for an unknown model.
 	}
 	for _, tt := range tests {
 		file := lines("<root>", "<model name='m'>", "  <"+tt.element+">"+tt.value+"</"+tt.element+">",
@@ -315,7 +316,7 @@ func TestLoadFiles(t *testing.T) {
 	}
 }
 
-// TestOtherReader has a reader that refuses a file.
+// TestOtherReader uses a custom read function that rejects a file.
 func TestOtherReader(t *testing.T) {
 	var seen []string
 	read := func(path string) ([]byte, error) {
@@ -335,7 +336,7 @@ func TestOtherReader(t *testing.T) {
 	}
 }
 
-// TestMistakeCostsOneApplication has mistakes, and which applications are managed all the same.
+// TestMistakeCostsOneApplication checks which applications LoadPartly still manages if a file has errors.
 func TestMistakeCostsOneApplication(t *testing.T) {
 	const good = `<application name="a"><programs><program name="p"><reference>m</reference></program></programs></application><application pattern="b"/>`
 	for _, tt := range []struct{ rest, managed, want string }{
@@ -383,7 +384,7 @@ func TestMistakeCostsOneApplication(t *testing.T) {
 	}
 }
 
-// TestEncodings has one file as people save it.
+// TestEncodings loads the same file in several common character encodings.
 func TestEncodings(t *testing.T) {
 	const file = "<?xml version='1.0' encoding='%s'?>\r\n<root>\r\n<application name='%s'/></root>"
 	for _, tt := range []struct {

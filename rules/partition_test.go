@@ -16,7 +16,7 @@ func TestPartitionPolicy(t *testing.T) {
 	for _, tt := range []struct {
 		application, model, program string
 		want                        PartitionPolicy
-		by                          string // or the place of the mistake
+		by                          string // by is the origin of the policy, or the position of the error.
 		quorum                      bool
 	}{
 		{"", "", "", Keep, "default", false},

@@ -11,33 +11,35 @@ import (
 	"github.com/dlclark/regexp2"
 )
 
-// matchTimeout ends a backtracking match that would take for ever; the pattern then counts as not matching.
+// matchTimeout limits the time of a backtracking match. After a timeout, the pattern counts as not matching.
 const matchTimeout = 100 * time.Millisecond
 
-// Pattern is a regular expression in Python's dialect. Go's engine runs in linear time and is preferred; regexp2 steps in for
-// what it lacks (look-around, back-references) and for names beyond ASCII, where \w and its like mean more in Python. A search
-// takes 100 ms at most. A Pattern is immutable and may be shared.
+// A Pattern is a regular expression in Python's syntax. It is immutable and safe for concurrent use.
+//
+// Where possible, a Pattern uses Go's linear-time regexp package. It falls back to regexp2 for lookaround and
+// backreferences, and for non-ASCII text, where Python's classes such as \w match more characters. A regexp2
+// search times out after 100 ms.
 type Pattern struct {
 	source string
-	ascii  *regexp.Regexp // nil when Go cannot express the pattern
+	ascii  *regexp.Regexp // ascii is nil if Go's regexp package cannot express the pattern.
 	full   *regexp2.Regexp
 }
 
-// CompilePattern makes a Pattern of what Python's re.compile takes. The error says what is wrong with the text, without
-// repeating it.
+// CompilePattern compiles a regular expression in the syntax of Python's re.compile. The error describes the
+// mistake without quoting the whole pattern.
 func CompilePattern(source string) (*Pattern, error) {
 	text, err := fromPython(source, true)
 	if err != nil {
 		return nil, err
 	}
-	full, err := regexp2.Compile(negationsLast(text), regexp2.None)
+	full, err := regexp2.Compile(moveNegationsLast(text), regexp2.None)
 	if err != nil {
 		reason, _, _ := strings.Cut(strings.TrimPrefix(err.Error(), "error parsing regexp: "), " in `")
 		return nil, errors.New(reason)
 	}
 	full.MatchTimeout = matchTimeout
 	p := &Pattern{source: source, full: full}
-	text, _ = fromPython(source, false) // which was right above
+	text, _ = fromPython(source, false) // The same source was translated without an error above.
 	p.ascii, _ = regexp.Compile(text)
 	return p, nil
 }
@@ -45,15 +47,16 @@ func CompilePattern(source string) (*Pattern, error) {
 // String returns the pattern as written.
 func (p *Pattern) String() string { return p.source }
 
-// Search reports whether the pattern is found anywhere in the text, as Python's re.search. A search that takes too long finds
-// nothing.
+// Search reports whether the pattern matches anywhere in text, like Python's re.search. It returns false on a
+// timeout.
 func (p *Pattern) Search(text string) bool {
 	_, ok := p.find(text)
 	return ok
 }
 
-// Searcher returns a Search for a pattern that a client has sent: all its calls together take no longer than limit and one search,
-// after which it finds nothing. It is for one goroutine.
+// Searcher returns a function like [Pattern.Search] with a total time budget, for untrusted patterns. Once its
+// calls have used up limit, the function always returns false, so the total time is at most limit plus one
+// search. The function is not safe for concurrent use.
 func (p *Pattern) Searcher(limit time.Duration) func(text string) bool {
 	return func(text string) bool {
 		if limit <= 0 {
@@ -65,9 +68,9 @@ func (p *Pattern) Searcher(limit time.Duration) func(text string) bool {
 	}
 }
 
-// find returns the number of characters of the leftmost match.
+// find returns the length of the leftmost match in characters, and whether there is a match.
 func (p *Pattern) find(text string) (length int, ok bool) {
-	if p.ascii != nil && plainASCII(text) {
+	if p.ascii != nil && isPlainASCII(text) {
 		loc := p.ascii.FindStringIndex(text)
 		if loc == nil {
 			return 0, false
@@ -81,8 +84,9 @@ func (p *Pattern) find(text string) (length int, ok bool) {
 	return m.Length, true
 }
 
-// plainASCII reports whether both engines agree on the text: Go's does not see a $ before a line feed at the end.
-func plainASCII(s string) bool {
+// isPlainASCII reports whether s is ASCII without newlines, so that Go's regexp behaves like Python's. Unlike
+// Python, Go does not match $ before a final newline.
+func isPlainASCII(s string) bool {
 	for i := 0; i < len(s); i++ {
 		if s[i] >= utf8.RuneSelf || s[i] == '\n' {
 			return false
@@ -91,9 +95,9 @@ func plainASCII(s string) bool {
 	return true
 }
 
-// compileKey compiles the pattern of an element. Supvisors puts it in a group of its own, so that references to groups count
-// from 2.
-func compileKey(source string) (*Pattern, error) {
+// compileSelector compiles the pattern attribute of an element. Supvisors wraps the pattern in a capturing
+// group, so backreferences start at \2.
+func compileSelector(source string) (*Pattern, error) {
 	if slices.Contains(pythonToken().FindAllString(source, -1), `\1`) {
 		return nil, errors.New(`\1 is the whole pattern, the first group is \2`)
 	}

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// What Python's re.search finds, with the number of characters matched; -1 for no match.
+// TestPatternFind compares match lengths with those of Python's re.search. A length of -1 means no match.
 func TestPatternFind(t *testing.T) {
 	tests := []struct {
 		pattern, name string
@@ -83,7 +83,8 @@ func TestPatternRefused(t *testing.T) {
 	}
 }
 
-// A pattern that would backtrack for ever is given up; the bound is generous because the machine may be busy.
+// TestPatternTimeout checks that catastrophic backtracking times out. The limit is generous, because the
+// machine may be busy.
 func TestPatternTimeout(t *testing.T) {
 	p, err := CompilePattern(`^(?=a)(a+)+$`)
 	if err != nil {

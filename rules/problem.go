@@ -2,14 +2,14 @@ package rules
 
 import "fmt"
 
-// Problem is something wrong in a rules file.
+// A Problem is an error or a warning about a rules file.
 type Problem struct {
 	File         string
-	Line, Column int    // from 1, of the element; 0 when the file cannot be read
-	Element      string // where it is, as an XPath; "" when the file is not XML
+	Line, Column int    // Line and Column start at 1. They are 0 if the file cannot be read.
+	Element      string // Element is the XPath of the element, or "" if the file is not valid XML.
 	Text         string
-	// Warning marks what Supvisors only logs: the value is ignored and the file is used. Any other problem refuses all files, or costs an
-	// application its rules (see LoadPartly).
+	// Warning marks a problem that Supvisors only logs: the value is ignored, and the file is still used. Any
+	// other problem rejects all files or, with LoadPartly, the affected application.
 	Warning bool
 }
 

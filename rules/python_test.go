@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// readData reads a file of testdata: the answers of Python 3.11 and Supvisors 0.19, whose verdicts those of this package are.
+// readData decodes a testdata file with reference results from Python 3.11 and Supvisors 0.19.
 func readData(t *testing.T, name string, into any) {
 	t.Helper()
 	text, err := os.ReadFile(filepath.Join("testdata", name))
@@ -22,7 +22,7 @@ func readData(t *testing.T, name string, into any) {
 	}
 }
 
-// unlikePython are the patterns that another verdict is meant for, with the reason.
+// unlikePython maps the patterns for which this package deliberately differs from Python to the reason.
 var unlikePython = map[string]string{
 	`(?i)ab`:                   "global flags in the group around a pattern are an error since Python 3.11, and good before",
 	`(?i)(?s)a`:                "likewise",
@@ -37,7 +37,8 @@ var unlikePython = map[string]string{
 	`(?i:ſ)`:                   "the long s has no other case here",
 }
 
-// TestPatternsAsPython has for each pattern what Python finds in each name: the length of the match.
+// TestPatternsAsPython compares the match length for each pattern and name with the result recorded from
+// Python.
 func TestPatternsAsPython(t *testing.T) {
 	var data struct {
 		Names    []string
@@ -50,7 +51,7 @@ func TestPatternsAsPython(t *testing.T) {
 	readData(t, "patterns.json", &data)
 	for _, want := range data.Patterns {
 		matches := map[string]int{}
-		p, err := compileKey(want.Pattern)
+		p, err := compileSelector(want.Pattern)
 		for _, name := range data.Names {
 			if err != nil {
 				break
@@ -67,7 +68,8 @@ func TestPatternsAsPython(t *testing.T) {
 	}
 }
 
-// TestSearcher checks that a pattern which backtracks without end takes the time of the limit and one search, not that of all.
+// TestSearcher checks that all searches with a catastrophically backtracking pattern together take at most the
+// limit plus one search.
 func TestSearcher(t *testing.T) {
 	const evil = `^(?=a)(a+)+$`
 	p, err := CompilePattern(evil)

@@ -2,16 +2,17 @@ package rules
 
 import "strings"
 
-// Identifiers is what an identifiers element asks for: where something may run. Names are nodes, stereotypes or unknown names,
-// in the order of the file, with aliases replaced and duplicates removed. The zero value allows no node at all.
+// Identifiers lists the nodes on which a process or application may run, as set by an identifiers element.
+// Names holds node names, stereotypes and unknown names in file order, with aliases expanded and duplicates
+// removed. The zero value allows no node.
 type Identifiers struct {
-	All   bool     // "*", or a sign without names: every node
-	Hash  bool     // "#": the Nth process goes to the Nth node, starting again after the last
-	At    bool     // "@": the Nth process goes to the Nth node, those in excess go nowhere
-	Names []string // empty when All is set
+	All   bool     // All allows every node. It is set by "*", or by "#" or "@" without names.
+	Hash  bool     // Hash ("#") assigns the Nth process to the Nth node, wrapping around.
+	At    bool     // At ("@") assigns the Nth process to the Nth node, and extra processes to none.
+	Names []string // Names is empty if All is set.
 }
 
-// String returns the list as it may be written, "" for no node at all.
+// String returns the list in the syntax of a rules file, or "" if no node is allowed.
 func (ids Identifiers) String() string {
 	var all []string
 	if ids.At {
@@ -26,35 +27,39 @@ func (ids Identifiers) String() string {
 	return strings.Join(append(all, ids.Names...), ",")
 }
 
-// Application is what the rules say about one application.
+// Application holds the effective rules of one application.
 type Application struct {
-	Managed bool // a rules file knows the application; when false, the other fields are defaults
+	Managed bool // Managed reports whether an element matches. If not, the other fields hold defaults.
 
 	Distribution Distribution
-	Identifiers  Identifiers // Hash: the node number Number; At never
-	// Number is the N of an application called x-N or x_N, counted from 1, when Identifiers.Hash is set.
+	// Identifiers lists the allowed nodes. If Identifiers.Hash is set, Number selects the node. Identifiers.At
+	// is never set.
+	Identifiers Identifiers
+	// Number is the N in an application name such as x-N or x_N, starting at 1. It is set only with
+	// Identifiers.Hash.
 	Number int
 
-	StartSequence    int // rank when all applications are started, 0 for not at all
-	StopSequence     int // rank when all applications are stopped, the greatest first
+	StartSequence    int // StartSequence orders the start of applications; 0 means no automatic start.
+	StopSequence     int // StopSequence orders the stop of applications; the highest stops first.
 	StartingStrategy StartingStrategy
-	StartingFailure  StartingFailureStrategy // default of its processes
-	RunningFailure   RunningFailureStrategy  // default of its processes
-	Partition        PartitionPolicy         // default of its processes
-	Formula          *Formula                // operational_status, nil when there is none
+	StartingFailure  StartingFailureStrategy // StartingFailure is the default for its processes.
+	RunningFailure   RunningFailureStrategy  // RunningFailure is the default for its processes.
+	Partition        PartitionPolicy         // Partition is the default for its processes.
+	Formula          *Formula                // Formula is the operational_status rule, or nil.
 
-	// Warning says what could not be applied because of the application's name, "" when all is well.
+	// Warning explains why "#" or "@" in the identifiers rule cannot apply to this application. It is normally
+	// empty.
 	Warning string
 }
 
-// Program is what the rules say about one process, with the defaults of its application.
+// Program holds the effective rules of one process, including the defaults from its application.
 type Program struct {
 	Identifiers     Identifiers
-	StartSequence   int // rank in the start of its application, 0 for not at all
-	StopSequence    int // rank in the stop of its application, the greatest first
+	StartSequence   int // StartSequence orders starts in the application; 0 means no automatic start.
+	StopSequence    int // StopSequence orders stops in the application; the highest stops first.
 	Required        bool
-	WaitExit        bool // the sequence goes on only when the process has exited
-	ExpectedLoad    int  // percent, 0 to 100
+	WaitExit        bool // WaitExit pauses the start sequence until the process has exited.
+	ExpectedLoad    int  // ExpectedLoad is a percentage from 0 to 100.
 	StartingFailure StartingFailureStrategy
 	RunningFailure  RunningFailureStrategy
 	Partition       PartitionPolicy

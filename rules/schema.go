@@ -7,48 +7,50 @@ import (
 	"strings"
 )
 
-// field is an element that sets one field of a rule.
+// field describes an XML element that sets one field of T, which is Application or Program.
 type field[T any] struct {
-	name string
-	read func(text string) (func(*T), error) // turns its text into the setter
-	show func(T) string                      // the value that a rule has
+	name   string
+	read   func(text string) (func(*T), error) // read parses the element's text and returns a setter.
+	format func(T) string                      // format returns the field's current value as text.
 }
 
-// errIgnored marks a value that the schema allows but that Supvisors does not use: a warning, and the default stays.
+// errIgnored marks a value that the XML schema allows but Supvisors ignores. It causes a warning, and the
+// default applies.
 var errIgnored = errors.New("the value is ignored")
 
 var applicationFields = []field[Application]{
-	value("distribution", ParseDistribution, func(a *Application) *Distribution { return &a.Distribution }),
-	value("identifiers", parseIdentifiers, func(a *Application) *Identifiers { return &a.Identifiers }),
-	value("start_sequence", parseSequence, func(a *Application) *int { return &a.StartSequence }),
-	value("stop_sequence", parseSequence, func(a *Application) *int { return &a.StopSequence }),
-	value("starting_strategy", ParseStartingStrategy,
+	newField("distribution", ParseDistribution, func(a *Application) *Distribution { return &a.Distribution }),
+	newField("identifiers", parseIdentifiers, func(a *Application) *Identifiers { return &a.Identifiers }),
+	newField("start_sequence", parseSequence, func(a *Application) *int { return &a.StartSequence }),
+	newField("stop_sequence", parseSequence, func(a *Application) *int { return &a.StopSequence }),
+	newField("starting_strategy", ParseStartingStrategy,
 		func(a *Application) *StartingStrategy { return &a.StartingStrategy }),
-	value("starting_failure_strategy", ParseStartingFailureStrategy,
+	newField("starting_failure_strategy", ParseStartingFailureStrategy,
 		func(a *Application) *StartingFailureStrategy { return &a.StartingFailure }),
-	value("running_failure_strategy", ParseRunningFailureStrategy,
+	newField("running_failure_strategy", ParseRunningFailureStrategy,
 		func(a *Application) *RunningFailureStrategy { return &a.RunningFailure }),
-	value("partition_policy", ParsePartitionPolicy, func(a *Application) *PartitionPolicy { return &a.Partition }),
-	value("operational_status", parseStatus, func(a *Application) **Formula { return &a.Formula }),
+	newField("partition_policy", ParsePartitionPolicy, func(a *Application) *PartitionPolicy { return &a.Partition }),
+	newField("operational_status", parseStatus, func(a *Application) **Formula { return &a.Formula }),
 }
 
-// programFields belong to programs and to models.
+// programFields lists the rule elements that are allowed in program and model elements.
 var programFields = []field[Program]{
-	value("identifiers", parseIdentifiers, func(p *Program) *Identifiers { return &p.Identifiers }),
-	value("start_sequence", parseSequence, func(p *Program) *int { return &p.StartSequence }),
-	value("stop_sequence", parseSequence, func(p *Program) *int { return &p.StopSequence }),
-	value("required", parseBoolean, func(p *Program) *bool { return &p.Required }),
-	value("wait_exit", parseBoolean, func(p *Program) *bool { return &p.WaitExit }),
-	value("expected_loading", parseLoading, func(p *Program) *int { return &p.ExpectedLoad }),
-	value("starting_failure_strategy", ParseStartingFailureStrategy,
+	newField("identifiers", parseIdentifiers, func(p *Program) *Identifiers { return &p.Identifiers }),
+	newField("start_sequence", parseSequence, func(p *Program) *int { return &p.StartSequence }),
+	newField("stop_sequence", parseSequence, func(p *Program) *int { return &p.StopSequence }),
+	newField("required", parseBoolean, func(p *Program) *bool { return &p.Required }),
+	newField("wait_exit", parseBoolean, func(p *Program) *bool { return &p.WaitExit }),
+	newField("expected_loading", parseLoading, func(p *Program) *int { return &p.ExpectedLoad }),
+	newField("starting_failure_strategy", ParseStartingFailureStrategy,
 		func(p *Program) *StartingFailureStrategy { return &p.StartingFailure }),
-	value("running_failure_strategy", ParseRunningFailureStrategy,
+	newField("running_failure_strategy", ParseRunningFailureStrategy,
 		func(p *Program) *RunningFailureStrategy { return &p.RunningFailure }),
-	value("partition_policy", ParsePartitionPolicy, func(p *Program) *PartitionPolicy { return &p.Partition }),
+	newField("partition_policy", ParsePartitionPolicy, func(p *Program) *PartitionPolicy { return &p.Partition }),
 }
 
-// value makes a field out of a parser and the place of its result.
-func value[T, V any](name string, parse func(string) (V, error), at func(*T) *V) field[T] {
+// newField builds a field from a parser and a function that returns the address at which to store the parsed
+// value.
+func newField[T, V any](name string, parse func(string) (V, error), at func(*T) *V) field[T] {
 	read := func(text string) (func(*T), error) {
 		v, err := parse(text)
 		if err != nil {
@@ -56,13 +58,13 @@ func value[T, V any](name string, parse func(string) (V, error), at func(*T) *V)
 		}
 		return func(t *T) { *at(t) = v }, nil
 	}
-	return field[T]{name: name, read: read, show: func(t T) string { return fmt.Sprint(*at(&t)) }}
+	return field[T]{name: name, read: read, format: func(t T) string { return fmt.Sprint(*at(&t)) }}
 }
 
-// xmlSpace is the white space that a schema strips from numbers and booleans.
+// xmlSpace lists the white space characters that XML Schema strips from numbers and booleans.
 const xmlSpace = " \t\r\n"
 
-// parseSequence reads an xs:byte. Supvisors ignores a negative one.
+// parseSequence parses a start or stop sequence, which is an xs:byte. Supvisors ignores negative values.
 func parseSequence(text string) (int, error) {
 	n, err := strconv.ParseInt(strings.Trim(text, xmlSpace), 10, 8)
 	if err != nil {
@@ -82,7 +84,8 @@ func parseLoading(text string) (int, error) {
 	return n, nil
 }
 
-// parseBoolean reads an xs:boolean, and the other words that Supvisors takes without the schema.
+// parseBoolean parses an xs:boolean, and the other spellings that Supvisors accepts when it runs without schema
+// validation.
 func parseBoolean(text string) (bool, error) {
 	switch strings.ToLower(strings.Trim(text, xmlSpace)) {
 	case "true", "yes", "on", "1":
@@ -93,7 +96,8 @@ func parseBoolean(text string) (bool, error) {
 	return false, fmt.Errorf("%q is not a boolean, expected true or false", text)
 }
 
-// parseIdentifiers keeps the names as written; aliases and signs are resolved when all files are read.
+// parseIdentifiers splits a list of node names. Set.resolveIdentifiers interprets aliases, "*", "#" and "@"
+// after all files are read.
 func parseIdentifiers(text string) (Identifiers, error) {
 	if text == "" {
 		return Identifiers{}, fmt.Errorf("an empty list stands for the default, %w", errIgnored)

@@ -8,7 +8,8 @@ import (
 	"testing"
 )
 
-// judge reads a list of documents as JSON and answers for each whether it is well-formed and valid.
+// judge is a Python script that reads a JSON list of XML documents and reports whether each is well-formed and
+// valid.
 const judge = `
 import json, sys
 from lxml import etree
@@ -32,8 +33,8 @@ func pythonWithLXML(t *testing.T) string {
 	return ""
 }
 
-// fragments are contents of elements, valid and invalid. White space around xs:byte is left out: libxml2 refuses it against
-// the standard, here it is accepted; so are Python's words for booleans.
+// fragments returns valid and invalid element contents. It omits two cases that only this package accepts:
+// white space around an xs:byte, which libxml2 wrongly rejects, and Python's spellings of booleans.
 func fragments() []string {
 	values := map[string][]string{
 		"distribution":              {"ALL_INSTANCES", "SINGLE_NODE", "single_node", ""},

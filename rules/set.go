@@ -7,55 +7,57 @@ import (
 	"sync"
 )
 
-// maxReferences is how many rules a program is made of: its own, those of its model and those of the model's model.
+// maxReferences limits a chain of model references to three elements: the program, its model, and that model's
+// model.
 const maxReferences = 3
 
-// Set is the content of all rules files. A nil Set has no rules. A Set is immutable and may be shared.
+// A Set holds the rules from one or more files. A nil *Set is valid and has no rules. A Set is immutable and
+// safe for concurrent use.
 type Set struct {
 	applications map[string]*application
-	patterns     []*application // those with a pattern, in the order in which the patterns first appear
+	patterns     []*application // patterns lists the applications with a pattern, in order of first appearance.
 	models       map[string]*program
-	aliases      []alias // in the order in which the names first appear
+	aliases      []alias // aliases is in the order in which the alias names first appear.
 
-	all      []*application // every application element, also one that another replaces
-	modelled []*program     // every model element with a name
+	all       []*application // all lists every application element, including overridden ones.
+	allModels []*program     // allModels lists every named model element, including overridden ones.
 
-	fallback *Set // nil unless WithFallback has made the Set
+	fallback *Set // fallback is nil unless WithFallback created the Set.
 }
 
-// key is how an application, program or model element is found.
-type key struct {
+// selector holds the name and the pattern by which an application, program or model element is looked up.
+type selector struct {
 	element *element
-	name    string   // "" for none
-	pattern string   // as written
-	match   *Pattern // nil for none
-	wrong   bool     // it has a mistake
+	name    string   // name is empty if the element has no name.
+	pattern string   // pattern is the source text of match.
+	match   *Pattern // match is nil if the element has no valid pattern.
+	invalid bool     // invalid is true if the element contains an error.
 }
 
-// unreachable reports whether the element can never be found.
-func (k *key) unreachable() bool {
+// isUnreachable reports whether the element has neither a name nor a pattern, so that no lookup can find it.
+func (k *selector) isUnreachable() bool {
 	_, ok := k.element.attr("pattern")
 	return k.name == "" && !ok
 }
 
-// setting is what an element says about one field of a rule.
+// setting pairs a parsed rule element with the function that stores its value in a T.
 type setting[T any] struct {
 	element *element
 	apply   func(*T)
 }
 
 type application struct {
-	key
-	set      []setting[Application]
+	selector
+	settings []setting[Application]
 	programs map[string]*program
-	patterns []*program // as those of Set
-	all      []*program // every program element, also one that another replaces
+	patterns []*program // patterns lists the programs with a pattern, in order of first appearance.
+	all      []*program // all lists every program element, including overridden ones.
 }
 
-// program is a program element or a model.
+// program is a parsed program or model element.
 type program struct {
-	key
-	set       []setting[Program]
+	selector
+	settings  []setting[Program]
 	reference string
 }
 
@@ -65,9 +67,9 @@ type alias struct {
 	names   []string
 }
 
-// Application returns the rules of an application: those of the element with its name, else of the pattern with the
-// longest match. The starting strategy is the one of the configuration ([rpcinterface:supvisors]) unless a rule says
-// otherwise.
+// Application returns the rules of the named application. It uses the element with that name or, failing that,
+// the element whose pattern has the longest match. The starting strategy, normally from the
+// [rpcinterface:supvisors] section, applies unless a rule overrides it.
 func (s *Set) Application(name string, starting StartingStrategy) Application {
 	if s.fallsBackForApplication(name) {
 		return s.fallback.Application(name, starting)
@@ -79,23 +81,23 @@ func (s *Set) Application(name string, starting StartingStrategy) Application {
 	return app
 }
 
-// ownApplication is Application without the fallback.
+// ownApplication is like Application but ignores the fallback set.
 func (s *Set) ownApplication(name string, starting StartingStrategy) Application {
 	a := Application{Identifiers: Identifiers{Names: []string{"*"}}, StopSequence: -1, StartingStrategy: starting}
 	if elt := s.findApplication(name); elt != nil {
 		a.Managed = true
-		for _, set := range elt.set {
+		for _, set := range elt.settings {
 			set.apply(&a)
 		}
 	}
-	a.Identifiers = s.resolve(a.Identifiers)
-	a.settle(name)
+	a.Identifiers = s.resolveIdentifiers(a.Identifiers)
+	a.normalize(name)
 	return a
 }
 
-// Program returns the rules of a process of an application: the failure strategies and the partition policy of the
-// application, then the models that its program element refers to, then the element itself; each supersedes what is
-// set before. The element is the one with the name of the process, else the one whose pattern has the longest match.
+// Program returns the rules of a process. It uses the program element with the process's name or, failing that,
+// the element whose pattern has the longest match. The element overrides the models that it references, which
+// override the application's failure strategies and partition policy.
 func (s *Set) Program(applicationName, processName string) Program {
 	own := s.ownProgram(applicationName, processName)
 	if s == nil || s.fallback == nil {
@@ -112,11 +114,11 @@ func (s *Set) Program(applicationName, processName string) Program {
 	return chosen
 }
 
-// ownProgram is Program without the fallback.
+// ownProgram is like Program but ignores the fallback set.
 func (s *Set) ownProgram(applicationName, processName string) Program {
 	elt, byPattern := s.findProgram(applicationName, processName)
 	app := s.ownApplication(applicationName, Config)
-	p, _ := s.program(app, elt, byPattern)
+	p, _ := s.resolveProgram(app, elt, byPattern)
 	return p
 }
 
@@ -128,22 +130,23 @@ func (s *Set) HasQuorum() bool {
 	if s.fallback.HasQuorum() {
 		return true
 	}
-	quorum := func(p *program) bool { return applied(p.set).Partition == Quorum }
-	return slices.ContainsFunc(s.modelled, quorum) || slices.ContainsFunc(s.all, func(a *application) bool {
-		return applied(a.set).Partition == Quorum || slices.ContainsFunc(a.all, quorum)
+	quorum := func(p *program) bool { return applySettings(p.settings).Partition == Quorum }
+	return slices.ContainsFunc(s.allModels, quorum) || slices.ContainsFunc(s.all, func(a *application) bool {
+		return applySettings(a.settings).Partition == Quorum || slices.ContainsFunc(a.all, quorum)
 	})
 }
 
-// applied returns the values that one element sets, without any defaults.
-func applied[T any](settings []setting[T]) (rule T) {
+// applySettings returns a zero T with the given settings applied, and without any defaults.
+func applySettings[T any](settings []setting[T]) (rule T) {
 	for _, set := range settings {
 		set.apply(&rule)
 	}
 	return rule
 }
 
-// program returns the rules of an element and what contradicted in them.
-func (s *Set) program(app Application, elt *program, byPattern bool) (Program, []string) {
+// resolveProgram returns the effective rules of a program element, and a message for each contradiction that it
+// corrected.
+func (s *Set) resolveProgram(app Application, elt *program, byPattern bool) (Program, []string) {
 	p := Program{
 		Identifiers:     Identifiers{Names: []string{"*"}},
 		StopSequence:    -1,
@@ -151,17 +154,19 @@ func (s *Set) program(app Application, elt *program, byPattern bool) (Program, [
 		RunningFailure:  app.RunningFailure,
 		Partition:       app.Partition,
 	}
-	for _, e := range slices.Backward(s.chain(elt)) {
-		for _, set := range e.set {
+	for _, e := range slices.Backward(s.modelChain(elt)) {
+		for _, set := range e.settings {
 			set.apply(&p)
 		}
 	}
-	p.Identifiers = s.resolve(p.Identifiers)
-	return p, p.settle(byPattern)
+	p.Identifiers = s.resolveIdentifiers(p.Identifiers)
+	changed := p.normalize(byPattern)
+	return p, changed
 }
 
-// chain returns an element and the models it refers to, directly and indirectly, as far as they are read.
-func (s *Set) chain(elt *program) []*program {
+// modelChain returns elt followed by the models that it references directly or indirectly, up to maxReferences
+// elements.
+func (s *Set) modelChain(elt *program) []*program {
 	var chain []*program
 	for elt != nil && len(chain) < maxReferences {
 		chain = append(chain, elt)
@@ -170,10 +175,10 @@ func (s *Set) chain(elt *program) []*program {
 	return chain
 }
 
-// settle makes the rules of a program consistent, as Supvisors does after reading them, and says what it changed:
-// signs need a program pattern, "@" wins over "#", a program out of the start sequence is not required, and without
-// a stop_sequence the start_sequence is used for it.
-func (p *Program) settle(byPattern bool) (changed []string) {
+// normalize makes a program's rules consistent, as Supvisors does, and returns a message for each correction.
+// "#" and "@" require a program pattern, and "@" overrides "#". A program outside the start sequence cannot be
+// required. The stop_sequence defaults to the start_sequence.
+func (p *Program) normalize(byPattern bool) (changed []string) {
 	if (p.Identifiers.Hash || p.Identifiers.At) && !byPattern {
 		p.Identifiers = Identifiers{All: true}
 		changed = append(changed, "# and @ need a program pattern: all identifiers are allowed")
@@ -192,15 +197,16 @@ func (p *Program) settle(byPattern bool) (changed []string) {
 	return changed
 }
 
-// numbered is the convention for applications that share out nodes with "#".
-var numbered = sync.OnceValue(func() *regexp.Regexp {
+// numberSuffix matches the number at the end of an application name, which selects the node for the "#"
+// identifier.
+var numberSuffix = sync.OnceValue(func() *regexp.Regexp {
 	return regexp.MustCompile(`[-_](\d+)$`)
 })
 
-// settle makes the rules of an application consistent, as Supvisors does after reading them: without a stop_sequence the
-// start_sequence is used for it, "#" needs a name that ends with a number above 0, and "@" is for programs alone. An
-// application with a wrong sign can be placed nowhere; with a wrong number it is not started automatically either.
-func (a *Application) settle(name string) {
+// normalize makes an application's rules consistent, as Supvisors does. The stop_sequence defaults to the
+// start_sequence. "#" requires a name that ends with a positive number, and "@" is valid only for programs. An
+// application that misuses either may run on no node. If it misuses "#", it is also not started automatically.
+func (a *Application) normalize(name string) {
 	if a.StopSequence < 0 {
 		a.StopSequence = a.StartSequence
 	}
@@ -208,14 +214,15 @@ func (a *Application) settle(name string) {
 	a.Identifiers.At = false
 	switch {
 	case a.Identifiers.Hash:
-		if m := numbered().FindStringSubmatch(name); m != nil {
+		if m := numberSuffix().FindStringSubmatch(name); m != nil {
 			a.Number, _ = strconv.Atoi(m[1])
 		}
 		if a.Number < 1 {
 			a.Number = 0
 			a.StartSequence = 0
 			a.Identifiers = Identifiers{}
-			a.Warning = "# needs an application name that ends with - or _ and a number above 0: no identifier is allowed"
+			a.Warning = "# needs an application name that ends with - or _ and a number above 0: " +
+				"no identifier is allowed"
 		}
 	case at:
 		a.Identifiers = Identifiers{}
@@ -223,9 +230,9 @@ func (a *Application) settle(name string) {
 	}
 }
 
-// resolve replaces aliases and takes the signs out of a list as written. Aliases are replaced in the order of their definition,
-// so one may name those defined after it.
-func (s *Set) resolve(written Identifiers) Identifiers {
+// resolveIdentifiers expands aliases and converts "*", "#" and "@" to flags. Aliases are expanded in the order
+// of their definition, so an alias may refer to later aliases.
+func (s *Set) resolveIdentifiers(written Identifiers) Identifiers {
 	names := slices.Clone(written.Names)
 	if s != nil {
 		for _, a := range s.aliases {
@@ -250,7 +257,8 @@ func (s *Set) resolve(written Identifiers) Identifiers {
 	return ids
 }
 
-// findApplication returns the element that applies, nil for none or for one with a mistake.
+// findApplication returns the element that matches an application name. It returns nil if there is none, or if
+// that element is invalid.
 func (s *Set) findApplication(name string) *application {
 	if s == nil {
 		return nil
@@ -259,7 +267,7 @@ func (s *Set) findApplication(name string) *application {
 	if a == nil {
 		a = longestMatch(s.patterns, name)
 	}
-	if a == nil || a.wrong {
+	if a == nil || a.invalid {
 		return nil
 	}
 	return a
@@ -280,16 +288,17 @@ func (a *application) findProgram(processName string) (elt *program, byPattern b
 	return longestMatch(a.patterns, processName), true
 }
 
-// finder is an element that may carry a pattern.
-type finder interface {
+// matcher is an application or program element with a pattern.
+type matcher interface {
 	comparable
 	find(name string) (length int, ok bool)
 }
 
-func (k *key) find(name string) (length int, ok bool) { return k.match.find(name) }
+func (k *selector) find(name string) (length int, ok bool) { return k.match.find(name) }
 
-// longestMatch returns the element whose pattern covers the most characters, the first of several that cover as many.
-func longestMatch[E finder](elements []E, name string) E {
+// longestMatch returns the element whose pattern matches the most characters of name. In a tie, the first
+// element wins.
+func longestMatch[E matcher](elements []E, name string) E {
 	var best E
 	longest := -1
 	for _, e := range elements {

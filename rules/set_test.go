@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// parse reads the content of a rules file that must not be refused.
+// parse parses the content of a rules file and fails the test if the file is rejected.
 func parse(t testing.TB, content ...string) *Set {
 	t.Helper()
 	set, problems := Parse("r.xml", []byte("<root>"+strings.Join(content, "\n")+"</root>"))
@@ -66,7 +66,7 @@ func TestEveryRule(t *testing.T) {
 	}); !reflect.DeepEqual(got, want) {
 		t.Errorf("got  %+v\nwant %+v", got, want)
 	}
-	// a program without rules takes the strategies of its application
+	// A program without rules inherits the strategies of its application.
 	if got, want := set.Program("full", "other"), (Program{
 		Identifiers:     Identifiers{All: true},
 		StartingFailure: StartingFailureStop,
@@ -117,14 +117,15 @@ func TestLookup(t *testing.T) {
 		{"pat", "prg", 1},
 		{"pat", "prg_2", 2},
 		{"pat", "dummy_prg_2", 2},
-		{"pat", "prg_1", 4},     // a name goes before a pattern
-		{"pat", "a_00", 3},      // three characters
-		{"pat", "prg_00", 2},    // four characters of prg_ against three of _00
-		{"pat", "prg00_00", 1},  // three against three: the first
-		{"pat", "my_grp_ok", 5}, // the leftmost match counts, not the longest of the pattern
+		{"pat", "prg_1", 4},     // An exact name takes precedence over a pattern.
+		{"pat", "a_00", 3},      // The pattern matches three characters.
+		{"pat", "prg_00", 2},    // The match "prg_" is longer than the match "_00".
+		{"pat", "prg00_00", 1},  // Both matches have three characters, so the first pattern wins.
+		{"pat", "my_grp_ok", 5}, // A pattern's leftmost match counts, not its longest match.
 		{"pat", "other", 0},
 		{"user_1", "x", 6},
-		{"user_7", "x", 0}, // the element of the name, not the pattern, which has the program
+		// The application element with the exact name wins, although only the pattern element has the program.
+		{"user_7", "x", 0},
 		{"nobody", "prg", 0},
 	}
 	for _, tt := range programs {
@@ -174,7 +175,8 @@ func TestModels(t *testing.T) {
 			Required:       true,
 			RunningFailure: RunningFailureRestartProcess,
 		},
-		"p3": {Identifiers: all, ExpectedLoad: 8, WaitExit: true, RunningFailure: RunningFailureRestartProcess}, // top is too far
+		// The model "top" is beyond the limit of the reference chain.
+		"p3": {Identifiers: all, ExpectedLoad: 8, WaitExit: true, RunningFailure: RunningFailureRestartProcess},
 		"p4": {Identifiers: all, ExpectedLoad: 4},
 		"p5": {Identifiers: all, ExpectedLoad: 5},
 	}
@@ -224,7 +226,7 @@ func TestIdentifiers(t *testing.T) {
 	}
 }
 
-// Identifiers of a program supersede those of its model altogether, signs included.
+// A program's identifiers completely replace those of its model, including "#" and "@".
 func TestIdentifiersSupersedeThoseOfTheModel(t *testing.T) {
 	set := parse(t, `<model name="m"><identifiers>#</identifiers></model>`, `<application name="a"><programs>`,
 		`<program pattern="p"><reference>m</reference><identifiers>n1</identifiers></program>`,
@@ -297,7 +299,7 @@ func TestConsistency(t *testing.T) {
 	}
 }
 
-// What a Set hands out is the caller's: changing it changes no later answer.
+// TestSetIsImmutable checks that modifying a result does not affect later lookups.
 func TestSetIsImmutable(t *testing.T) {
 	set := parse(t, `<application name="a"><identifiers>n1,n2</identifiers></application>`)
 	set.Application("a", Config).Identifiers.Names[0] = "changed"
@@ -306,7 +308,8 @@ func TestSetIsImmutable(t *testing.T) {
 	}
 }
 
-// A pattern that backtracks without end counts as not matching and the next one is found.
+// TestLookupWithEvilPattern checks that a pattern that times out counts as not matching, so that the next
+// pattern is used.
 func TestLookupWithEvilPattern(t *testing.T) {
 	set := parse(t,
 		`<application pattern="^(?=a)(a+)+$"/><application pattern="a"><stop_sequence>2</stop_sequence></application>`)
@@ -329,7 +332,7 @@ func BenchmarkProgram(b *testing.B) {
 	}
 }
 
-// FuzzParse checks that no file crashes the reader or a lookup, and that every problem has its place.
+// FuzzParse checks that no file crashes the parser or a lookup, and that every problem has a position.
 func FuzzParse(f *testing.F) {
 	for _, seed := range []string{
 		`<root><alias name="a">n1,b</alias><alias name="b">#,a</alias><model name="m"><reference>m</reference></model></root>`,

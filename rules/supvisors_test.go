@@ -10,15 +10,16 @@ import (
 	"testing"
 )
 
-// verdict is what Supvisors makes of rules files, with the starting strategy LOCAL and the nodes n1, n2, n3.
+// verdict records Supvisors' results for a set of rules files, with the starting strategy LOCAL and the nodes
+// n1, n2 and n3.
 type verdict struct {
 	Files        []string
-	Refused      string                    // the error that keeps the files from being used
-	Fails        string                    // the error of a lookup, for which Supvisors has no answer
-	Plain        bool                      // another verdict without lxml, and so without the schema
-	Applications map[string]map[string]any // what is not the default
+	Refused      string                    // Refused is the error with which Supvisors rejects the files.
+	Fails        string                    // Fails is the error that a lookup raises in Supvisors.
+	Plain        bool                      // Plain is true if the result differs without schema validation.
+	Applications map[string]map[string]any // Applications holds the values that differ from the defaults.
 	Programs     map[string]map[string]any
-	Log          []string // warnings and errors
+	Log          []string // Log holds the logged warnings and errors.
 }
 
 var applicationDefaults = map[string]any{
@@ -43,7 +44,7 @@ var programDefaults = map[string]any{
 	"running_failure_strategy":  "CONTINUE",
 }
 
-// changed takes the defaults out and gives the values the types of JSON.
+// changed returns the values that differ from the defaults, converted to JSON types.
 func changed(t *testing.T, values, defaults map[string]any) map[string]any {
 	t.Helper()
 	maps.DeleteFunc(values, func(k string, v any) bool { return reflect.DeepEqual(v, defaults[k]) })
@@ -58,7 +59,7 @@ func changed(t *testing.T, values, defaults map[string]any) map[string]any {
 	return plain
 }
 
-// names is a list as Supvisors keeps it.
+// names converts ids to the list format that Supvisors uses.
 func names(ids Identifiers) []string {
 	if ids.All {
 		return []string{"*"}
@@ -115,7 +116,7 @@ func programAsSupvisors(t *testing.T, p Program) map[string]any {
 	return changed(t, values, programDefaults)
 }
 
-// verdictOf is what this package makes of the files of a verdict.
+// verdictOf returns this package's results for the files of want.
 func verdictOf(t *testing.T, want verdict) verdict {
 	l := newLoader(false)
 	for i, text := range want.Files {
@@ -148,12 +149,13 @@ func verdictOf(t *testing.T, want verdict) verdict {
 	}
 	if got.Log = want.Log; want.Log != nil &&
 		!slices.ContainsFunc(problems, func(p Problem) bool { return p.Warning }) {
-		got.Log = nil // Supvisors says something here, and this package does not
+		got.Log = nil // Supvisors logs a message here, but this package does not.
 	}
 	return got
 }
 
-// unlikeSupvisors are parts of files that another verdict is meant for, with the reason.
+// unlikeSupvisors lists the file fragments for which this package deliberately differs from Supvisors, with the
+// reason.
 var unlikeSupvisors = []struct{ part, reason string }{
 	{"> 5 <", "white space around a number does not count, as XML Schema says and libxml2 does not"},
 	{">\n7\n<", "likewise"},
@@ -190,7 +192,8 @@ var unlikeSupvisors = []struct{ part, reason string }{
 	{">on<", "likewise"},
 }
 
-// TestAsSupvisors has for each set of files what Supvisors makes of it, with lxml and the schema.
+// TestAsSupvisors compares this package's results with those recorded from Supvisors with lxml schema
+// validation.
 func TestAsSupvisors(t *testing.T) {
 	var data []verdict
 	readData(t, "documents.json", &data)

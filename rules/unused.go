@@ -6,8 +6,8 @@ import (
 	"slices"
 )
 
-// Unused returns a warning for each element that applies to none of the processes, given by application. Other nodes may have
-// processes that it applies to.
+// Unused returns a warning for each element that applies to none of the given processes. The map holds process
+// names by application name. A reported element may still apply to processes on other nodes.
 func (s *Set) Unused(processes map[string][]string) []Problem {
 	var problems []Problem
 	for _, e := range s.unusedElements(processes) {
@@ -16,8 +16,8 @@ func (s *Set) Unused(processes map[string][]string) []Problem {
 	return problems
 }
 
-// UnmatchedPatterns returns those warnings of [Set.Unused] that are about a pattern which matches nothing. Such a
-// pattern may be meant for programs that are added later.
+// UnmatchedPatterns returns the subset of the warnings of [Set.Unused] that concern a pattern without any
+// match. Such a pattern may be meant for programs that are added later.
 func (s *Set) UnmatchedPatterns(processes map[string][]string) []Problem {
 	var problems []Problem
 	for _, e := range s.unusedElements(processes) {
@@ -28,17 +28,18 @@ func (s *Set) UnmatchedPatterns(processes map[string][]string) []Problem {
 	return problems
 }
 
-// unusedElement is an element that applies to nothing.
+// unusedElement describes an application or program element that applies to no process.
 type unusedElement struct {
 	problem   Problem
-	unmatched bool // It has a pattern that matches nothing.
+	unmatched bool // unmatched is true if the element has only a pattern, which matches nothing.
 }
 
 func (s *Set) unusedElements(processes map[string][]string) []unusedElement {
 	if s == nil {
 		return nil
 	}
-	applications := map[*application][]string{} // the names that an element applies to
+	// applications maps each element to the application names that it applies to.
+	applications := map[*application][]string{}
 	for _, name := range slices.Sorted(maps.Keys(processes)) {
 		if a := s.findApplication(name); a != nil {
 			applications[a] = append(applications[a], name)
@@ -48,10 +49,10 @@ func (s *Set) unusedElements(processes map[string][]string) []unusedElement {
 	for _, a := range s.all {
 		names := applications[a]
 		switch {
-		case !s.reachable(a), a.wrong:
+		case !s.isReachable(a), a.invalid:
 		case len(names) == 0:
 			matched := a.match != nil && slices.ContainsFunc(slices.Collect(maps.Keys(processes)), a.match.Search)
-			found = append(found, a.unused("group", matched))
+			found = append(found, a.unusedWarning("group", matched))
 		default:
 			var all []string
 			for _, name := range names {
@@ -63,12 +64,13 @@ func (s *Set) unusedElements(processes map[string][]string) []unusedElement {
 	return found
 }
 
-// reachable reports whether look-ups can find the element: another one may have its name or its pattern.
-func (s *Set) reachable(a *application) bool {
+// isReachable reports whether a lookup can find a. It cannot if other elements override its name and its
+// pattern.
+func (s *Set) isReachable(a *application) bool {
 	return a.name != "" && s.applications[a.name] == a || slices.Contains(s.patterns, a)
 }
 
-// unusedPrograms is Unused for the programs of an element.
+// unusedPrograms returns the program elements of a that apply to none of the given processes.
 func (a *application) unusedPrograms(processes []string) []unusedElement {
 	used := map[*program]bool{}
 	for _, name := range processes {
@@ -81,14 +83,15 @@ func (a *application) unusedPrograms(processes []string) []unusedElement {
 		reachable := p.name != "" && a.programs[p.name] == p || slices.Contains(a.patterns, p)
 		if reachable && !used[p] {
 			matched := p.match != nil && slices.ContainsFunc(processes, p.match.Search)
-			found = append(found, p.unused("process of the group", matched))
+			found = append(found, p.unusedWarning("process of the group", matched))
 		}
 	}
 	return found
 }
 
-// unused is the warning for an element that applies to nothing; matched says that its pattern would.
-func (k *key) unused(what string, matched bool) unusedElement {
+// unusedWarning builds the warning for an unused element. If matched is true, the pattern does match, but other
+// elements take precedence.
+func (k *selector) unusedWarning(what string, matched bool) unusedElement {
 	text := fmt.Sprintf("no %s is called %s here", what, k.name)
 	switch {
 	case matched:
@@ -96,11 +99,11 @@ func (k *key) unused(what string, matched bool) unusedElement {
 	case k.name == "":
 		text = fmt.Sprintf("the pattern matches no %s here", what)
 	}
-	return unusedElement{problem: k.element.problem(text), unmatched: !matched && k.name == ""}
+	return unusedElement{problem: k.element.warning(text), unmatched: !matched && k.name == ""}
 }
 
-// UnknownNames returns a warning for each place where identifiers or an alias have a name that is no alias and that is not known,
-// as a node or a stereotype.
+// UnknownNames returns a warning for each unknown name in an identifiers or alias element. A name is unknown if
+// it is not an alias and known does not report it as a node or a stereotype.
 func (s *Set) UnknownNames(known func(name string) bool) []Problem {
 	if s == nil {
 		return nil
@@ -116,20 +119,20 @@ func (s *Set) UnknownNames(known func(name string) bool) []Problem {
 			if !ok(name) && !slices.Contains(seen, name) {
 				seen = append(seen, name)
 				found = append(found,
-					e.problem(fmt.Sprintf("%s is no alias, and no node or stereotype that is known here", name)))
+					e.warning(fmt.Sprintf("%s is no alias, and no node or stereotype that is known here", name)))
 			}
 		}
 	}
 	for _, a := range s.aliases {
 		check(a.element, a.names)
 	}
-	for _, m := range s.modelled {
-		checkIdentifiers(m.set, check)
+	for _, m := range s.allModels {
+		checkIdentifiers(m.settings, check)
 	}
 	for _, a := range s.all {
-		checkIdentifiers(a.set, check)
+		checkIdentifiers(a.settings, check)
 		for _, p := range a.all {
-			checkIdentifiers(p.set, check)
+			checkIdentifiers(p.settings, check)
 		}
 	}
 	return found
@@ -141,7 +144,7 @@ func checkIdentifiers[T any](set []setting[T], check func(e *element, names []st
 	}
 }
 
-// problem is a warning about the element.
-func (e *element) problem(text string) Problem {
+// warning returns a Problem of warning level at the element's position.
+func (e *element) warning(text string) Problem {
 	return Problem{File: e.file, Line: e.line, Column: e.column, Element: e.path(), Text: text, Warning: true}
 }

@@ -15,14 +15,14 @@ import (
 	"golang.org/x/text/transform"
 )
 
-// element is an XML element with its place in the file.
+// element is an XML element with its position in the file.
 type element struct {
 	file         string
 	line, column int
-	parent       *element // nil for the root
+	parent       *element // parent is nil for the root element.
 	space, name  string
 	attrs        []xml.Attr
-	text         strings.Builder // of the element itself, comments left out
+	text         strings.Builder // text is the element's own character data, without comments.
 	children     []*element
 }
 
@@ -41,7 +41,7 @@ func (e *element) path() string {
 	return e.parent.path() + step
 }
 
-// attr returns the value of an attribute and whether it is there.
+// attr returns the value of the named attribute and whether the attribute is present.
 func (e *element) attr(name string) (string, bool) {
 	for _, a := range e.attrs {
 		if a.Name.Space == "" && a.Name.Local == name {
@@ -51,14 +51,14 @@ func (e *element) attr(name string) (string, bool) {
 	return "", false
 }
 
-func (e *element) place() string { return fmt.Sprintf("%s:%d:%d", e.file, e.line, e.column) }
+func (e *element) position() string { return fmt.Sprintf("%s:%d:%d", e.file, e.line, e.column) }
 
-// parseTree reads a whole XML document. The Problem is nil when it is well-formed.
+// parseTree parses an XML document into a tree. The Problem is nil if the document is well-formed.
 func parseTree(file string, data []byte) (*element, *Problem) {
-	text, marked := unmark(data)
+	text, marked := decodeBOM(data)
 	decoder := xml.NewDecoder(bytes.NewReader(text))
 	decoder.CharsetReader = charsetReader
-	if marked { // which says more than the declaration
+	if marked { // A byte order mark overrides the encoding in the XML declaration.
 		decoder.CharsetReader = func(_ string, input io.Reader) (io.Reader, error) { return input, nil }
 	}
 	var root, current *element
@@ -96,7 +96,7 @@ func parseTree(file string, data []byte) (*element, *Problem) {
 					err = errors.New("text outside of the root element")
 				}
 			case xml.Directive:
-				decoder.Entity = entities(tok)
+				decoder.Entity = parseEntities(tok)
 			case xml.ProcInst:
 				if tok.Target == "xml" && (line != 1 || column != 1) {
 					err = errors.New("the XML declaration is not at the start of the file")
@@ -107,13 +107,14 @@ func parseTree(file string, data []byte) (*element, *Problem) {
 			return root, nil
 		}
 		if err != nil {
-			return nil, malformed(file, line, column, decoder, err)
+			return nil, malformedProblem(file, line, column, decoder, err)
 		}
 	}
 }
 
-// unmark returns the text of a file that has a byte-order mark in UTF-8, without the mark, and any other as it is. UTF-16 may come without a mark.
-func unmark(data []byte) (text []byte, marked bool) {
+// decodeBOM converts data with a byte order mark to UTF-8 without the mark, and reports whether it did so. It
+// also detects UTF-16 without a mark. Other data is returned unchanged.
+func decodeBOM(data []byte) (text []byte, marked bool) {
 	switch {
 	case bytes.HasPrefix(data, []byte("<\x00")):
 		data = append([]byte("\xff\xfe"), data...)
@@ -121,19 +122,19 @@ func unmark(data []byte) (text []byte, marked bool) {
 		data = append([]byte("\xfe\xff"), data...)
 	}
 	text, _, err := transform.Bytes(unicode.BOMOverride(transform.Nop), data)
-	if err != nil { // half a character
+	if err != nil { // The data ends in the middle of a character.
 		return data, false
 	}
 	return text, !bytes.Equal(text, data)
 }
 
-// entityText finds the entities of a document type that stand for plain text.
+// entityText matches the DOCTYPE entity declarations whose value is plain text.
 var entityText = sync.OnceValue(func() *regexp.Regexp {
 	return regexp.MustCompile(`<!ENTITY\s+([\pL_][\pL\pN_.-]*)\s+(?:"([^"&%<]*)"|'([^'&%<]*)')\s*>`)
 })
 
-// entities returns the entities that a document type declares. One for anything but plain text stays unknown.
-func entities(doctype []byte) map[string]string {
+// parseEntities returns the plain-text entities that a DOCTYPE declares. Other entities remain undefined.
+func parseEntities(doctype []byte) map[string]string {
 	known := map[string]string{}
 	for _, m := range entityText().FindAllSubmatch(doctype, -1) {
 		if _, first := known[string(m[1])]; !first {
@@ -143,37 +144,38 @@ func entities(doctype []byte) map[string]string {
 	return known
 }
 
-// malformed describes a file that is not XML; line and column are where the last token began.
-func malformed(file string, line, column int, decoder *xml.Decoder, err error) *Problem {
+// malformedProblem returns the Problem for a file that is not well-formed XML. The line and column are the
+// start of the last token.
+func malformedProblem(file string, line, column int, decoder *xml.Decoder, err error) *Problem {
 	var syntax *xml.SyntaxError
 	switch {
 	case err == io.EOF:
 		err = errors.New("no root element")
 	case errors.As(err, &syntax):
 		line, column = decoder.InputPos()
-		column = max(column, 1) // it is below 1 when the decoder has put a line feed back
+		column = max(column, 1) // The column is below 1 after the decoder has unread a newline.
 		err = errors.New(syntax.Msg)
 		if syntax.Msg == "invalid UTF-8" {
-			err = errors.New(syntax.Msg +
-
-				`: save the file as UTF-8, or declare its encoding, as in <?xml version="1.0" encoding="windows-1252"?>`)
+			err = errors.New(syntax.Msg + `: save the file as UTF-8, or declare its encoding, ` +
+				`as in <?xml version="1.0" encoding="windows-1252"?>`)
 		}
 	}
 	return &Problem{File: file, Line: line, Column: column, Text: "malformed XML: " + err.Error()}
 }
 
-// charsetReader reads the encodings that files declare beside UTF-8.
+// charsetReader converts input from the encoding in the XML declaration to UTF-8.
 func charsetReader(name string, input io.Reader) (io.Reader, error) {
 	label := strings.ToLower(strings.TrimSpace(name))
-	if label == "us-ascii" || label == "ascii" || label == "utf-16" { // without a mark it is none
+	// decodeBOM has already converted real UTF-16, so a file that still declares it is read as UTF-8.
+	if label == "us-ascii" || label == "ascii" || label == "utf-16" {
 		return input, nil
 	}
-	page := charset(strings.Replace(label, "latin-", "latin", 1))
+	page := lookupCharset(strings.Replace(label, "latin-", "latin", 1))
 	if page == nil {
 		return nil, fmt.Errorf("encoding %q is not supported: save the file as UTF-8 and declare that", name)
 	}
 	data, err := io.ReadAll(page.NewDecoder().Reader(input))
-	if before, _, wrong := bytes.Cut(data, []byte(string(utf8.RuneError))); wrong {
+	if before, _, invalid := bytes.Cut(data, []byte(string(utf8.RuneError))); invalid {
 		return nil, fmt.Errorf("line %d is not in this encoding", 1+bytes.Count(before, []byte("\n")))
 	}
 	return bytes.NewReader(data), err

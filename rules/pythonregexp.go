@@ -11,32 +11,35 @@ import (
 	"unicode/utf8"
 )
 
-// pythonToken finds what a pattern consists of: escapes, character classes, beginnings and ends of groups, quantifiers, and single characters.
+// pythonToken splits a Python regular expression into tokens: escapes, character classes, group delimiters,
+// quantifiers and single characters.
 var pythonToken = sync.OnceValue(func() *regexp.Regexp {
-	return regexp.MustCompile(`(?s)\\\d+|\\U[[:xdigit:]]{8}|\\.|\[\^?\]?(?:\\.|[^\]\\])*\]|\(\?#[^)]*\)|\(\?P<|\(\?P=\w+\)|\(\?<[^=!]|\(\?'|` +
+	return regexp.MustCompile(`(?s)\\\d+|\\U[[:xdigit:]]{8}|\\.|\[\^?\]?(?:\\.|[^\]\\])*\]|` +
+		`\(\?#[^)]*\)|\(\?P<|\(\?P=\w+\)|\(\?<[^=!]|\(\?'|` +
 		`\(\?[a-zA-Z]*(?:-[a-zA-Z]*)?[:)]|\(|(?:[*+?]|\{(?:\d+(?:,\d*)?|,\d*)\})[+?]?|.`)
 })
 
-// classToken finds in a character class what pythonToken finds outside, and the brackets: plain characters for Python, for
-// others the start of a POSIX class or of a subtraction.
+// classToken matches the escapes and opening brackets inside a character class. Python reads such a bracket
+// literally, but the Go engines read it as the start of a POSIX class or a subtraction.
 var classToken = sync.OnceValue(func() *regexp.Regexp {
 	return regexp.MustCompile(`(?s)\\U[[:xdigit:]]{8}|\\.|\[`)
 })
 
-// pythonLetters are the letters that Python knows after a backslash.
+// pythonLetters lists the letters that Python accepts after a backslash in a regular expression.
 const pythonLetters = "AbBdDsSwWZafnrtvxuUN"
 
-// translation is a pattern on its way from Python's spelling to one that both engines know.
+// translation holds the state for rewriting a Python regular expression in the syntax of regexp and regexp2.
 type translation struct {
 	text    strings.Builder
-	unicode bool  // names may be beyond ASCII: what is for ASCII alone has to say so
-	ascii   bool  // \w and its like are for ASCII alone, by (?a)
-	atom    int   // where that begins which a quantifier is for, -1 for nothing
-	groups  []int // where the groups begin that are open
-	scopes  []bool
+	unicode bool   // unicode is true if the output must handle non-ASCII text.
+	ascii   bool   // ascii is true while the (?a) flag restricts classes such as \w to ASCII.
+	atom    int    // atom is the offset in text of the item that a quantifier would repeat, or -1.
+	groups  []int  // groups holds the offsets in text of the open groups.
+	scopes  []bool // scopes holds the value of ascii to restore when each open group closes.
 }
 
-// fromPython rewrites a pattern for names in ASCII, or for all with unicode set.
+// fromPython translates a Python regular expression. Unless unicode is true, the result is valid only for ASCII
+// text.
 func fromPython(source string, unicode bool) (string, error) {
 	t := &translation{unicode: unicode, atom: -1}
 	for _, token := range pythonToken().FindAllString(source, -1) {
@@ -52,18 +55,18 @@ func (t *translation) add(token string) (err error) {
 	case strings.HasPrefix(token, "(?P="):
 		token = `\k<` + token[len("(?P="):len(token)-1] + ">"
 	case token == "(?P<":
-		t.open()
+		t.openGroup()
 		token = "(?<"
 	case strings.HasPrefix(token, "(?#"):
 		return nil
 	case strings.HasPrefix(token, "(?<"), strings.HasPrefix(token, "(?'"):
 		return fmt.Errorf("unknown extension %s", token[1:])
 	case strings.HasPrefix(token, "(?") && len(token) > 2:
-		return t.flags(token)
+		return t.addFlags(token)
 	case token == "(":
-		t.open()
+		t.openGroup()
 	case token == ")":
-		if last := len(t.groups) - 1; last >= 0 { // else the engines refuse it
+		if last := len(t.groups) - 1; last >= 0 { // An unmatched ")" is left for the regexp compiler to reject.
 			t.atom = t.groups[last]
 			t.groups = t.groups[:last]
 			t.ascii = t.scopes[last]
@@ -72,14 +75,14 @@ func (t *translation) add(token string) (err error) {
 		t.text.WriteString(token)
 		return nil
 	case strings.ContainsRune("*+?", rune(token[0])), token[0] == '{' && len(token) > 1:
-		t.quantify(token)
+		t.addQuantifier(token)
 		return nil
 	case token[0] == '\\':
-		token, err = t.escape(token, false)
+		token, err = t.translateEscape(token, false)
 	case token[0] == '[' && len(token) > 1:
 		token = "[" + classToken().ReplaceAllStringFunc(token[1:], func(part string) string {
-			text, wrong := t.escape(part, true)
-			err = cmp.Or(err, wrong)
+			text, escapeErr := t.translateEscape(part, true)
+			err = cmp.Or(err, escapeErr)
 			return text
 		})
 	}
@@ -90,14 +93,14 @@ func (t *translation) add(token string) (err error) {
 	return err
 }
 
-func (t *translation) open() {
+func (t *translation) openGroup() {
 	t.groups = append(t.groups, t.text.Len())
 	t.scopes = append(t.scopes, t.ascii)
 	t.atom = -1
 }
 
-// quantify adds a quantifier. One with a + behind it gives nothing back of what it has matched, which is a group for the engines.
-func (t *translation) quantify(token string) {
+// addQuantifier appends a quantifier. It rewrites a possessive quantifier such as *+ as an atomic group.
+func (t *translation) addQuantifier(token string) {
 	if strings.HasPrefix(token, "{,") {
 		token = "{0" + token[1:]
 	}
@@ -110,8 +113,9 @@ func (t *translation) quantify(token string) {
 	t.text.WriteString(text[:t.atom] + "(?>" + text[t.atom:] + token[:len(token)-1] + ")")
 }
 
-// flags adds flags for the pattern, (?ai), or the beginning of a group with some, (?i-s:. The engines do not know a and u.
-func (t *translation) flags(token string) error {
+// addFlags appends inline flags such as (?ai), or the start of a group with flags such as "(?i-s:". It removes
+// the flags a and u, which regexp and regexp2 do not support.
+func (t *translation) addFlags(token string) error {
 	on, off, _ := strings.Cut(token[2:len(token)-1], "-")
 	switch {
 	case token == "(?)":
@@ -123,7 +127,7 @@ func (t *translation) flags(token string) error {
 	}
 	group := strings.HasSuffix(token, ":")
 	if group {
-		t.open()
+		t.openGroup()
 	}
 	t.ascii = strings.Contains(on, "a") || t.ascii && !strings.Contains(on, "u")
 	bare := strings.NewReplacer("a", "", "u", "").Replace(token)
@@ -133,14 +137,15 @@ func (t *translation) flags(token string) error {
 	return nil
 }
 
-// asciiClasses are the escapes that stand for classes of characters, as they are in ASCII.
+// asciiClasses maps class escapes such as \d to their ASCII-only character ranges.
 var asciiClasses = map[string]string{
 	`\d`: `0-9`, `\w`: `0-9A-Z_a-z`, `\s`: ` \t-\r`,
 	`\D`: "\x00-/:-\U0010FFFF", `\W`: "\x00-/:-@\\[-\\^`{-\U0010FFFF", `\S`: "\x00-\x08\x0e-\x1f!-\U0010FFFF",
 }
 
-// escape rewrites an escape, or a bracket in a class.
-func (t *translation) escape(token string, inClass bool) (string, error) {
+// translateEscape translates an escape sequence, or a bracket inside a character class, and honors the (?a)
+// flag.
+func (t *translation) translateEscape(token string, inClass bool) (string, error) {
 	if t.ascii && t.unicode {
 		switch class := asciiClasses[token]; {
 		case class != "" && inClass:
@@ -156,7 +161,7 @@ func (t *translation) escape(token string, inClass bool) (string, error) {
 	return escapeFromPython(token)
 }
 
-// escapeFromPython rewrites an escape, or a bracket in a class.
+// escapeFromPython translates an escape sequence, or a bracket inside a character class, regardless of flags.
 func escapeFromPython(token string) (string, error) {
 	switch c, size := utf8.DecodeRuneInString(token[1:]); {
 	case token == "[":
@@ -177,7 +182,7 @@ func escapeFromPython(token string) (string, error) {
 	return token, nil
 }
 
-// anyClass finds escapes and character classes.
+// anyClass matches escape sequences and character classes.
 var anyClass = sync.OnceValue(func() *regexp.Regexp {
 	return regexp.MustCompile(`(?s)\\.|\[\^?\]?(?:\\.|[^\]\\])*\]`)
 })
@@ -186,12 +191,13 @@ var anyEscape = sync.OnceValue(func() *regexp.Regexp {
 	return regexp.MustCompile(`(?s)\\.`)
 })
 
-// negations are the escapes that stand for what is not in a class.
+// negations maps the negated class escapes to equivalent bracket expressions.
 var negations = map[string]string{`\D`: `[^\d]`, `\S`: `[^\s]`, `\W`: `[^\w]`}
 
-// negationsLast writes [^\W\d] as [^\d\W], and \W alone as [^\w]: within a class, and where it puts the classes together that a
-// text may begin with, regexp2 looks at nothing that follows a negation.
-func negationsLast(text string) string {
+// moveNegationsLast rewrites [^\W\d] as [^\d\W], and a lone \W as [^\w]. This works around a bug in regexp2,
+// which ignores whatever follows a negated escape, both inside a class and when it computes the possible first
+// characters of a match.
+func moveNegationsLast(text string) string {
 	return anyClass().ReplaceAllStringFunc(text, func(token string) string {
 		if token[0] != '[' {
 			return cmp.Or(negations[token], token)
