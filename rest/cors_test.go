@@ -8,19 +8,19 @@ import (
 	"github.com/supvisors/supvisors/rest"
 )
 
-// Browsers are told what the pages of one other site may do, before they have logged in too. Those of all others get no such answer.
+// TestCORS checks that only a trusted origin gets CORS headers, even before the client has logged in.
 func TestCORS(t *testing.T) {
 	const ops = "https://ops.example.com"
 	site := doortest.Serve(t, rest.CORS([]string{ops},
 		http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { rest.Unauthorized(w) })))
 	for _, tt := range []struct {
-		verb, origin, method, headers string // of the request
+		verb, origin, method, headers string // These fields describe the request.
 		status                        int
-		allowed, methods, with        string // of the answer
+		allowed, methods, with        string // These fields are the expected response headers.
 	}{
 		{"OPTIONS", ops, "POST", "authorization,content-type", 204, ops, "POST", "authorization,content-type"},
 		{"OPTIONS", ops, "DELETE", "", 204, ops, "DELETE", ""},
-		{"OPTIONS", ops, "", "", 401, ops, "", ""}, // no preflight
+		{"OPTIONS", ops, "", "", 401, ops, "", ""}, // This request is not a preflight.
 		{"POST", ops, "", "", 401, ops, "", ""},
 		{"OPTIONS", "https://evil.example", "POST", "authorization", 401, "", "", ""},
 		{"OPTIONS", "null", "POST", "", 401, "", "", ""},

@@ -1,11 +1,24 @@
-// Package rest serves the methods of an rpc.Table over HTTP with JSON, under the paths, verbs and parameters that Supvisors' own
-// gateway (supvisorsflask) gave them, and describes them as OpenAPI documents.
+// Package rest serves the methods of an [rpc.Table] over HTTP with JSON, and describes them in OpenAPI and
+// Swagger documents. Paths, HTTP methods and parameters are compatible with Supvisors' own gateway,
+// supvisorsflask. Start with [New]. A [Stream] adds server-sent events.
 //
-// Everything comes from the rows of the table: a row of the namespace supvisors has a route of its name without get_, one that only
-// looks is a GET, required parameters are segments of the path, wait and extra_args are fields of the query or of the body. What does
-// not follow from its row stands in one table, variants.
+// # Routes
 //
-// Guarantees: a value is the body, without an envelope; every other answer is a JSON object with a message, and the code of the fault
-// where there is one. A path is taken apart before its segments are decoded, so that a name may contain %2F. A client that leaves ends
-// the context of its call. The package asks for no password; it refuses what a page of another site makes a browser send.
+// The routes are derived from the method table. A method's path is /namespace/name, and methods in the
+// supvisors namespace drop their get_ prefix. Read-only methods use GET, and the others use POST. Required
+// parameters are path segments, while wait, extra_args and a few others come from the query or the body. The
+// variants table in route.go lists the exceptions.
+//
+// A path is split before its segments are decoded, so a name may contain %2F.
+//
+// # Responses
+//
+// A successful response has the method's result as its body, without an envelope. An error response is a JSON
+// object with a message and, for an RPC fault, the fault code. When a client disconnects, the context of its
+// call is canceled.
+//
+// # Security
+//
+// The package does not authenticate clients. It does reject cross-origin browser requests that could change
+// state, unless their origin is trusted.
 package rest

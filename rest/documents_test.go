@@ -12,7 +12,7 @@ import (
 	"github.com/supvisors/supvisors/rest"
 )
 
-// The OpenAPI document is valid, and describes the routes that are served with all that a client needs.
+// TestOpenAPI checks that the OpenAPI document is valid and fully describes the routes.
 func TestOpenAPI(t *testing.T) {
 	s := newSite(t, func(c *rest.Config) { c.Events = rest.NewStream() })
 	got := s.do("GET", "/openapi.json", "")
@@ -88,10 +88,12 @@ func TestSwaggerParameterTypes(t *testing.T) {
 	}
 }
 
-// Each route that answers is in both documents, and nothing else is.
+// TestDocumentsAreComplete checks that the OpenAPI and Swagger documents list exactly the routes that are
+// served.
 func TestDocumentsAreComplete(t *testing.T) {
 	s := newSite(t, nil)
-	for path, extra := range map[string]int{"/openapi.json": 2, "/swagger.json": 1} { // multicall, and rpc
+	// The extra routes are multicall and, in OpenAPI only, /rpc/{method}.
+	for path, extra := range map[string]int{"/openapi.json": 2, "/swagger.json": 1} {
 		var doc struct {
 			Swagger  string
 			BasePath string
@@ -102,7 +104,7 @@ func TestDocumentsAreComplete(t *testing.T) {
 		}
 		described, ids := map[string]bool{}, map[string]bool{}
 		for route, verbs := range doc.Paths {
-			if strings.HasPrefix(route, "/ops/") { // which Supvisors' gateway does not have
+			if strings.HasPrefix(route, "/ops/") { // Supvisors' gateway has no /ops/ routes.
 				continue
 			}
 			for verb, operation := range verbs {
@@ -128,7 +130,7 @@ func TestDocumentsAreComplete(t *testing.T) {
 	}
 }
 
-// The pages need nothing from elsewhere, and are at home below any prefix.
+// TestSwaggerUI checks that Swagger UI loads no external resources and works under any path prefix.
 func TestSwaggerUI(t *testing.T) {
 	s := newSite(t, nil)
 	page := s.do("GET", "/swagger/", "")

@@ -18,65 +18,77 @@ import (
 )
 
 const (
-	// ringSize is how many events are kept for clients that come back, or are slow.
+	// ringSize is the number of events that are buffered for slow or reconnecting clients.
 	ringSize = 8192
-	// keepTime is how long events are kept without a listener: a client that lost its connection comes back within seconds.
-	keepTime = 2 * time.Minute
-	// keepAlive is how often a stream without events carries a comment.
+	// retentionTime is how long events are still buffered after the last listener disconnects. A client that
+	// lost its connection normally reconnects within seconds.
+	retentionTime = 2 * time.Minute
+	// keepAlive is the interval at which a stream sends a comment line to keep an idle connection open.
 	keepAlive = 15 * time.Second
-	// eventTimeout is how long a client may take to accept what it is sent.
+	// eventTimeout is the deadline for each write to a client.
 	eventTimeout = 30 * time.Second
-	// retry is how long a client waits before it comes back, in milliseconds.
-	retry = 2000
-	// maxListeners bounds the streams at one time.
+	// retryMillis is the reconnection delay that the stream announces to clients, in milliseconds.
+	retryMillis = 2000
+	// maxListeners limits the number of clients that are connected at the same time.
 	maxListeners = 256
 )
 
-// headers are the kinds of events: those of Supvisors' event interface.
-var headers = []string{"supvisors", "instance", "application", "process", "event", "hstats", "pstats"}
+// eventTypes lists the event types. They equal the message headers of Supvisors' event interface.
+var eventTypes = []string{"supvisors", "instance", "application", "process", "event", "hstats", "pstats"}
 
-// words are other names for kinds of events.
-var words = map[string][]string{"all": headers, "state": {"supvisors"}, "statistics": {"hstats", "pstats"}}
+// typeAliases maps the extra names that the type filter accepts to the event types that they select.
+var typeAliases = map[string][]string{"all": eventTypes, "state": {"supvisors"}, "statistics": {"hstats", "pstats"}}
 
-// Stream serves events as server-sent events. Any goroutine may publish; publishing never waits for a client.
+// A Stream delivers events to HTTP clients as server-sent events. It is safe for concurrent use, and publishing
+// never waits for a client. Create a Stream with [NewStream].
 type Stream struct {
-	// Visible returns the filter of events for the sender of a request. nil, or a nil filter, shows all.
+	// Visible returns a function that reports whether the client of r may see an event. If Visible is nil or
+	// returns nil, the client sees all events.
 	Visible func(r *http.Request) func(body []byte) bool
 
-	epoch string    // of the ids: those of another run of the daemon mean nothing here
-	began time.Time // times are counted from here: the clock of the host may jump
+	// epoch is the prefix of all event IDs. It distinguishes them from the IDs of an earlier run of the daemon.
+	epoch string
+	// started is the base for monotonic time measurements, because the wall clock may jump.
+	started time.Time
 
 	listeners atomic.Int32
-	wanted    map[string]*demand // by header
-	changed   chan struct{}      // holds a token when Listening has changed
+	// demands holds the listener count of each event type. The map does not change after NewStream.
+	demands map[string]*demand
+	// changed holds a value when the result of Listening has changed for some event type.
+	changed chan struct{}
 
-	mu   sync.Mutex
-	next uint64 // number of the next event, which is the id of the one before
+	// mu guards the fields below.
+	mu sync.Mutex
+	// next is the sequence number of the next event. It is also the number in the ID of the latest event.
+	next uint64
 	ring []*event
-	more chan struct{} // closed when there is another event
+	more chan struct{} // more is closed and replaced when an event is appended.
 }
 
-// demand counts the listeners to one kind of events.
+// demand tracks whether clients are interested in one event type.
 type demand struct {
 	listeners atomic.Int32
-	keptUntil atomic.Int64 // time since Stream.began until which they are kept without a listener
-	since     uint64       // number of the event from which on all are kept; guarded by Stream.mu
+	// retainUntil is the time until which events are buffered without a listener, relative to Stream.started.
+	retainUntil atomic.Int64
+	// since is the sequence number from which all events of this type were buffered. Stream.mu guards it.
+	since uint64
 }
 
-func (s *Stream) keeps(d *demand) bool {
-	return d.listeners.Load() > 0 || int64(time.Since(s.began)) < d.keptUntil.Load()
+// isBuffering reports whether events of d's type have a listener, or had one within retentionTime.
+func (s *Stream) isBuffering(d *demand) bool {
+	return d.listeners.Load() > 0 || int64(time.Since(s.started)) < d.retainUntil.Load()
 }
 
-// event is one message. One without a header is sent to no client.
+// event is one message in the ring buffer. An event with an empty header marks a gap and is never sent.
 type event struct {
-	header string
-	body   []byte
-	parse  sync.Once // of the facts, which filters look at
-	facts  facts
+	header  string
+	body    []byte
+	parse   sync.Once // parse decodes subject from body when a filter first needs it.
+	subject eventSubject
 }
 
-// facts is what filters compare.
-type facts struct {
+// eventSubject holds the fields of an event body that filters match against.
+type eventSubject struct {
 	Application string   `json:"application_name"`
 	Group       string   `json:"group"`
 	Process     string   `json:"process_name"`
@@ -87,46 +99,48 @@ type facts struct {
 	Identifiers []string `json:"identifiers"`
 }
 
-// NewStream returns a stream without events.
+// NewStream returns an empty Stream.
 func NewStream() *Stream {
 	now := time.Now()
 	s := &Stream{
 		epoch:   strconv.FormatInt(now.UnixNano(), 36),
-		began:   now,
-		wanted:  map[string]*demand{},
+		started: now,
+		demands: map[string]*demand{},
 		changed: make(chan struct{}, 1),
 		more:    make(chan struct{}),
 	}
-	for _, header := range headers {
-		s.wanted[header] = &demand{}
+	for _, header := range eventTypes {
+		s.demands[header] = &demand{}
 	}
 	return s
 }
 
-// Wants reports whether events of this kind are sent or kept. Other messages need not be made.
+// Wants reports whether events of the given type are currently sent or buffered. If not, the publisher can skip
+// building the message.
 func (s *Stream) Wants(header string) bool {
-	d := s.wanted[header]
-	return d != nil && s.keeps(d)
+	d := s.demands[header]
+	return d != nil && s.isBuffering(d)
 }
 
-// Listening reports whether a client listens to events of this kind.
+// Listening reports whether a connected client subscribes to events of the given type.
 func (s *Stream) Listening(header string) bool {
-	d := s.wanted[header]
+	d := s.demands[header]
 	return d != nil && d.listeners.Load() > 0
 }
 
-// Demand returns the channel that receives a value after the answer of Listening has changed for some kind. Changes that are still pending merge into one
-// value. There is one channel, so it is for one receiver.
+// Demand returns a channel that receives a value after the result of [Stream.Listening] has changed for any
+// event type. Pending notifications are merged. Every call returns the same channel, so only one goroutine
+// should receive from it.
 func (s *Stream) Demand() <-chan struct{} { return s.changed }
 
-// enter counts a client in that listens to these kinds.
-func (s *Stream) enter(types []string) (leave func()) {
+// subscribe registers a listener for the given event types, and returns a function that unregisters it.
+func (s *Stream) subscribe(types []string) (leave func()) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	var lapsed []*demand
 	for _, header := range types {
-		if d := s.wanted[header]; d != nil {
-			if !s.keeps(d) {
+		if d := s.demands[header]; d != nil {
+			if !s.isBuffering(d) {
 				lapsed = append(lapsed, d)
 			}
 			if d.listeners.Add(1) == 1 {
@@ -135,16 +149,17 @@ func (s *Stream) enter(types []string) (leave func()) {
 		}
 	}
 	if lapsed != nil {
-		s.append(&event{}) // some events were not kept: ids from before are invalid from now on
+		// Some events were not buffered. The gap marker invalidates earlier event IDs for those types.
+		s.append(&event{})
 		for _, d := range lapsed {
 			d.since = s.next
 		}
 	}
 	return func() {
-		until := int64(time.Since(s.began) + keepTime)
+		until := int64(time.Since(s.started) + retentionTime)
 		for _, header := range types {
-			if d := s.wanted[header]; d != nil {
-				d.keptUntil.Store(until)
+			if d := s.demands[header]; d != nil {
+				d.retainUntil.Store(until)
 				if d.listeners.Add(-1) == 0 {
 					s.signalDemand()
 				}
@@ -160,7 +175,8 @@ func (s *Stream) signalDemand() {
 	}
 }
 
-// Publish sends a message to the clients; the body is a JSON object on one line, which the caller may use again.
+// Publish sends an event to all subscribed clients. The header is the event type, and body must be a JSON
+// object on a single line. Publish copies body, so the caller may reuse it.
 func (s *Stream) Publish(header string, body []byte) {
 	if !s.Wants(header) {
 		return
@@ -171,7 +187,7 @@ func (s *Stream) Publish(header string, body []byte) {
 	s.append(e)
 }
 
-// append numbers an event and wakes the clients up; s.mu is held.
+// append adds e to the ring buffer and wakes all clients. The caller must hold s.mu.
 func (s *Stream) append(e *event) {
 	if len(s.ring) < ringSize {
 		s.ring = append(s.ring, e)
@@ -183,8 +199,9 @@ func (s *Stream) append(e *event) {
 	s.more = make(chan struct{})
 }
 
-// read returns the events from number n on that are kept, the number of the first of them, and a channel that tells of the next.
-func (s *Stream) read(n uint64) (list []*event, first uint64, more <-chan struct{}) {
+// eventsFrom returns the buffered events from sequence number n on, the number of the first returned event, and
+// a channel that is closed when another event arrives.
+func (s *Stream) eventsFrom(n uint64) (list []*event, first uint64, more <-chan struct{}) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	first = min(max(n, s.next-uint64(len(s.ring))), s.next)
@@ -194,14 +211,17 @@ func (s *Stream) read(n uint64) (list []*event, first uint64, more <-chan struct
 	return list, first, s.more
 }
 
-// ServeHTTP streams events to a client until it leaves: from the one after Last-Event-ID on, if that is still kept, else from now on.
-// The query filters: type, application, process and identifier, each possibly several times or with commas. When events are missing,
-// an event named reset tells it.
+// ServeHTTP streams events until the client disconnects. The stream resumes after Last-Event-ID if the events
+// since then are still buffered, and otherwise starts with the next event. An event named "reset" signals that
+// the client has missed events.
+//
+// The query parameters type, application, process and identifier filter the events. Each may be repeated or
+// hold a comma-separated list.
 func (s *Stream) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	f, err := newFilter(r.URL.Query())
 	if err != nil {
 		data, _ := rpc.AppendJSON(nil, failure{Message: err.Error(), Code: rpc.IncorrectParameters})
-		send(w, http.StatusBadRequest, append(data, '\n'))
+		sendJSON(w, http.StatusBadRequest, append(data, '\n'))
 		return
 	}
 	if s.Visible != nil {
@@ -210,33 +230,36 @@ func (s *Stream) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	defer s.listeners.Add(-1)
 	if s.listeners.Add(1) > maxListeners {
 		const refusal = `{"message": "too many clients follow the events: the limit is %d"}` + "\n"
-		send(w, http.StatusServiceUnavailable, fmt.Appendf(nil, refusal, maxListeners))
+		sendJSON(w, http.StatusServiceUnavailable, fmt.Appendf(nil, refusal, maxListeners))
 		return
 	}
 	types := f.types
 	if types == nil {
-		types = headers
+		types = eventTypes
 	}
-	defer s.enter(types)()
-	out := writer{w: w, rc: http.NewResponseController(w)}
+	defer s.subscribe(types)()
+	out := flushWriter{w: w, rc: http.NewResponseController(w)}
 	w.Header().Set("Content-Type", "text/event-stream")
-	w.Header().Set("X-Accel-Buffering", "no") // a proxy in front must not hold events back
+	w.Header().Set("X-Accel-Buffering", "no") // This header stops a reverse proxy from buffering events.
 	out.rc.SetReadDeadline(time.Time{})
-	next, known := s.position(cmp.Or(r.Header.Get("Last-Event-ID"), r.URL.Query().Get("last_event_id")), types)
-	// The id is for a client that is cut off before there is an event.
-	if r.Method == http.MethodHead || out.flush(fmt.Appendf(nil, "retry: %d\nid: %s-%d\n\n", retry, s.epoch,
-		next)) != nil {
+	next, known := s.resumePosition(cmp.Or(r.Header.Get("Last-Event-ID"), r.URL.Query().Get("last_event_id")), types)
+	if r.Method == http.MethodHead {
+		return
+	}
+	// The initial ID lets a client resume even if it is disconnected before the first event.
+	preamble := fmt.Appendf(nil, "retry: %d\nid: %s-%d\n\n", retryMillis, s.epoch, next)
+	if out.flush(preamble) != nil {
 		return
 	}
 	if !known && out.flush([]byte("event: reset\ndata: {}\n\n")) != nil {
 		return
 	}
-	s.follow(r.Context(), out, f, next)
+	s.sendEvents(r.Context(), out, f, next)
 }
 
-// position returns the number of the event that follows the last one a client has seen; "" stands for a client that has seen none. It is not
-// known when events of these kinds may be missing since.
-func (s *Stream) position(last string, types []string) (next uint64, known bool) {
+// resumePosition returns the sequence number of the event after the one with the ID last. An empty ID means a
+// new client. The result known is false if the client may have missed events of the given types.
+func (s *Stream) resumePosition(last string, types []string) (next uint64, known bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	epoch, number, _ := strings.Cut(last, "-")
@@ -245,25 +268,25 @@ func (s *Stream) position(last string, types []string) (next uint64, known bool)
 		return s.next, last == ""
 	}
 	for _, header := range types {
-		if d := s.wanted[header]; d != nil && next < d.since {
+		if d := s.demands[header]; d != nil && next < d.since {
 			return s.next, false
 		}
 	}
 	return next, true
 }
 
-// follow sends what fits the filter from number next on.
-func (s *Stream) follow(ctx context.Context, out writer, f *filter, next uint64) {
+// sendEvents sends the events that match f, starting at sequence number next, until ctx ends or a write fails.
+func (s *Stream) sendEvents(ctx context.Context, out flushWriter, f *filter, next uint64) {
 	alive := time.NewTicker(keepAlive)
 	defer alive.Stop()
 	for {
-		list, first, more := s.read(next)
+		list, first, more := s.eventsFrom(next)
 		var b []byte
 		if first > next {
 			b = append(b, "event: reset\ndata: {}\n\n"...)
 		}
 		for i, e := range list {
-			if f.takes(e) {
+			if f.matches(e) {
 				b = fmt.Appendf(b, "id: %s-%d\nevent: %s\ndata: %s\n\n", s.epoch, first+uint64(i)+1, e.header, e.body)
 			}
 		}
@@ -283,24 +306,25 @@ func (s *Stream) follow(ctx context.Context, out writer, f *filter, next uint64)
 	}
 }
 
-// writer sends pieces of a stream at once.
-type writer struct {
+// flushWriter writes to an HTTP response and flushes after each write.
+type flushWriter struct {
 	w  http.ResponseWriter
 	rc *http.ResponseController
 }
 
-func (o writer) flush(b []byte) error {
-	o.rc.SetWriteDeadline(time.Now().Add(eventTimeout)) // a writer that knows no deadlines has none to set
+func (o flushWriter) flush(b []byte) error {
+	// The error is ignored because some ResponseWriters do not support deadlines.
+	o.rc.SetWriteDeadline(time.Now().Add(eventTimeout))
 	if _, err := o.w.Write(b); err != nil {
 		return err
 	}
 	return o.rc.Flush()
 }
 
-// filter is what a client wants to hear; nil stands for all.
+// filter selects the events that one client receives. A nil field does not restrict the selection.
 type filter struct {
 	types, applications, processes, identifiers []string
-	visible                                     func(body []byte) bool // nil for all
+	visible                                     func(body []byte) bool
 }
 
 func newFilter(q url.Values) (*filter, error) {
@@ -312,17 +336,17 @@ func newFilter(q url.Values) (*filter, error) {
 	}
 	f := &filter{applications: list("application"), processes: list("process"), identifiers: list("identifier")}
 	for _, word := range list("type") {
-		others, isWord := words[word]
-		if !isWord && !slices.Contains(headers, word) {
+		aliased, isAlias := typeAliases[word]
+		if !isAlias && !slices.Contains(eventTypes, word) {
 			return nil, fmt.Errorf("INCORRECT_PARAMETERS: type: %s is none of %s, state, statistics, all", word,
-				strings.Join(headers, ", "))
+				strings.Join(eventTypes, ", "))
 		}
-		f.types = append(append(f.types, word), others...)
+		f.types = append(append(f.types, word), aliased...)
 	}
 	return f, nil
 }
 
-func (f *filter) takes(e *event) bool {
+func (f *filter) matches(e *event) bool {
 	if e.header == "" || f.types != nil && !slices.Contains(f.types, e.header) {
 		return false
 	}
@@ -332,34 +356,34 @@ func (f *filter) takes(e *event) bool {
 	if f.applications == nil && f.processes == nil && f.identifiers == nil {
 		return true
 	}
-	e.parse.Do(func() { _ = json.Unmarshal(e.body, &e.facts) }) // what cannot be read has no facts
-	is := &e.facts
-	application := cmp.Or(is.Application, is.Group)
-	process := cmp.Or(is.Process, is.Name)
-	named := is.Namespec
-	if group, name, ok := strings.Cut(is.Namespec, ":"); ok {
+	e.parse.Do(func() { _ = json.Unmarshal(e.body, &e.subject) }) // An invalid body leaves all fields empty.
+	subject := &e.subject
+	application := cmp.Or(subject.Application, subject.Group)
+	process := cmp.Or(subject.Process, subject.Name)
+	named := subject.Namespec
+	if group, name, ok := strings.Cut(subject.Namespec, ":"); ok {
 		application = group
 		process = name
 	} else if named != "" {
 		application = named
 		process = named
 	}
-	fits := func(wanted []string, values ...string) bool {
+	matchesAny := func(wanted []string, values ...string) bool {
 		return wanted == nil || slices.ContainsFunc(values, func(v string) bool {
 			return v != "" && slices.Contains(wanted, v)
 		})
 	}
-	return fits(f.applications, application) && fits(f.processes, process, application+":"+process) &&
-		fits(f.identifiers, append(is.Identifiers, is.Identifier, is.Nick)...)
+	return matchesAny(f.applications, application) && matchesAny(f.processes, process, application+":"+process) &&
+		matchesAny(f.identifiers, append(subject.Identifiers, subject.Identifier, subject.Nick)...)
 }
 
-// describe is the operation of the stream in the OpenAPI document.
-func (s *Stream) describe() rpc.Map {
+// openAPIOperation returns the description of GET /events for the OpenAPI document.
+func (s *Stream) openAPIOperation() rpc.Map {
 	var parameters []any
 	for _, p := range []struct{ name, doc, example string }{
 		{
 			name: "type",
-			doc: "kinds of events: " + strings.Join(headers, ", ") +
+			doc: "kinds of events: " + strings.Join(eventTypes, ", ") +
 				", state, statistics or all; several with commas",
 			example: "process",
 		},

@@ -14,7 +14,7 @@ import (
 	"github.com/supvisors/supvisors/internal/testutil/wait"
 )
 
-// listener reads a stream.
+// listener is a test client that reads server-sent events.
 type listener struct {
 	t    *testing.T
 	resp *http.Response
@@ -57,7 +57,7 @@ func (l *listener) line() string {
 	return l.in.Text()
 }
 
-// next returns the next event: its id, then "name data".
+// next returns the ID of the next event, and the event as "name data".
 func (l *listener) next() (id, text string) {
 	l.t.Helper()
 	for {
@@ -73,7 +73,7 @@ func (l *listener) next() (id, text string) {
 	}
 }
 
-// want reads as many events and compares them.
+// want reads one event for each of texts and checks that they are equal.
 func (l *listener) want(texts ...string) (last string) {
 	l.t.Helper()
 	for _, want := range texts {
@@ -116,7 +116,7 @@ func TestStreamIsFollowed(t *testing.T) {
 	last := b.want(messages[:2]...)
 	b.stop()
 	publishAll(s, `process {"n": 4}`)
-	// who comes back gets what it has missed, and nothing twice
+	// A reconnecting client receives the events that it missed, without duplicates.
 	b = listen(t, target, last)
 	b.want(`hstats {"n": 3}`, `process {"n": 4}`)
 	c := listen(t, target+"?last_event_id="+last, "")
@@ -124,7 +124,8 @@ func TestStreamIsFollowed(t *testing.T) {
 	a.want(`process {"n": 4}`)
 }
 
-// A client that was away too long, or with another daemon, is told that it has missed something.
+// TestStreamBeginsAnew checks that a client gets a reset event if its last event ID is too old or comes from
+// another daemon run.
 func TestStreamBeginsAnew(t *testing.T) {
 	s, target := serveStream(t)
 	for _, last := range []string{"other-5", "nonsense", s.epoch + "-99", s.epoch + "-x"} {
@@ -144,7 +145,8 @@ func TestStreamBeginsAnew(t *testing.T) {
 	back.want("reset {}", `process {"i": 10}`, `process {"i": 11}`)
 }
 
-// Nobody keeps events when nobody has listened for long: who comes back then is told, whatever is kept of other kinds.
+// TestStreamLapses checks that an event type without listeners stops being buffered, and that a client that
+// reconnects later gets a reset event, even if other types are still buffered.
 func TestStreamLapses(t *testing.T) {
 	s, target := serveStream(t)
 	l := listen(t, target+"?type=process,event", "")
@@ -152,7 +154,7 @@ func TestStreamLapses(t *testing.T) {
 	last := l.want(`process {"n": 1}`)
 	l.stop()
 	waitFor(t, s, 0)
-	s.wanted["process"].keptUntil.Store(0) // the two minutes are over
+	s.demands["process"].retainUntil.Store(0) // Simulate the end of the retention time.
 	publishAll(s, `process {"n": 2}`, `event {"n": 3}`)
 	for _, tt := range []struct {
 		query string
@@ -160,9 +162,9 @@ func TestStreamLapses(t *testing.T) {
 	}{
 		{"?type=event", []string{`event {"n": 3}`, `event {"n": 4}`}},
 		{"?type=process", []string{"reset {}"}},
-		{"?type=process", []string{"reset {}"}}, // the same for the next one
+		{"?type=process", []string{"reset {}"}}, // The next client also gets a reset.
 		{"?type=process,event", []string{"reset {}"}},
-		{"?type=instance", []string{"reset {}"}}, // nobody has ever listened to it
+		{"?type=instance", []string{"reset {}"}}, // This event type has never had a listener.
 		{"", []string{"reset {}"}},
 	} {
 		back := listen(t, target+tt.query, last)
@@ -172,7 +174,8 @@ func TestStreamLapses(t *testing.T) {
 	}
 }
 
-// A client that is cut off before its first event misses nothing either.
+// TestStreamHasAnIDFromTheBeginning checks that a client misses nothing if it is disconnected before its first
+// event.
 func TestStreamHasAnIDFromTheBeginning(t *testing.T) {
 	s, target := serveStream(t)
 	resp, err := http.Get(target)
@@ -220,7 +223,7 @@ func TestStreamFilters(t *testing.T) {
 	} {
 		l := listen(t, target+"?"+query, "")
 		publishAll(s, messages...)
-		publishAll(s, `process {"end": "of all"}`) // fits some
+		publishAll(s, `process {"end": "of all"}`) // This event matches some of the filters.
 		for _, i := range want {
 			l.want(messages[i])
 		}
@@ -233,13 +236,13 @@ func TestStreamFilters(t *testing.T) {
 	}
 }
 
-// waitFor waits until there are only so many listeners.
+// waitFor waits until the stream has n listeners.
 func waitFor(t *testing.T, s *Stream, n int32) {
 	t.Helper()
 	wait.Until(t, 20*time.Second, "the clients that left are gone", func() bool { return s.listeners.Load() <= n })
 }
 
-// A client too many is told so; when one leaves there is room again.
+// TestStreamIsFull checks that clients beyond the limit are rejected until another client disconnects.
 func TestStreamIsFull(t *testing.T) {
 	s, target := serveStream(t)
 	first := listen(t, target, "")
@@ -254,14 +257,14 @@ func TestStreamIsFull(t *testing.T) {
 	}
 }
 
-// A filter takes no longer for what a daemon would never send.
+// FuzzFilter checks that filters cope with arbitrary queries and event bodies.
 func FuzzFilter(f *testing.F) {
 	f.Add("type=process&application=a", `{"application_name": "a"}`)
 	f.Add("identifier=x,y", `{"identifiers": ["x"], "namespec": ":"}`)
 	f.Fuzz(func(t *testing.T, query, body string) {
 		values, _ := url.ParseQuery(query)
 		if filter, err := newFilter(values); err == nil {
-			filter.takes(&event{header: "process", body: []byte(body)})
+			filter.matches(&event{header: "process", body: []byte(body)})
 		}
 	})
 }

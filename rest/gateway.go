@@ -17,40 +17,43 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// maxBody bounds the body of a request, in bytes.
+// maxBody is the size limit of a request body, in bytes.
 const maxBody = 1 << 20
 
-// Config is what a Gateway serves. Only Table is needed.
+// Config configures a [Gateway]. Only Table is required.
 type Config struct {
 	Table   *rpc.Table
-	Version string // of the program, for the documents
-	// Rich gives faults statuses of their own (fault_status = rich); else each is 400, as with Supvisors' gateway.
+	Version string // Version is the program version that the OpenAPI and Swagger documents report.
+	// Rich maps RPC faults to specific HTTP statuses, such as 404 and 409 (fault_status = rich). Otherwise
+	// faults get status 400, as in Supvisors' gateway.
 	Rich bool
-	// Origins are those of other sites whose pages may send more than GET and HEAD, such as https://ops.example.com (cors_origins). CORS does
-	// the rest for them.
+	// Origins lists the other web origins that may send state-changing requests, such as
+	// https://ops.example.com (option cors_origins). Wrap the gateway with [CORS] to let their pages read the
+	// responses.
 	Origins []string
-	// Prefix is what clients have before all paths, such as /api; a request comes without it.
+	// Prefix is the path prefix under which clients reach the gateway, such as /api. The caller must strip it
+	// from requests.
 	Prefix string
-	// Events is the stream at /events; nil for none.
+	// Events is served at /events. If it is nil, that path does not exist.
 	Events *Stream
-	// Observe, if set, is told each call when it is over: the method, empty for one that does not exist, how long it took,
-	// and the code of its fault, 0 for none.
+	// Observe, if not nil, is called after each RPC call with the method name, the duration and the fault code.
+	// The name is empty for an unknown method, and the code is 0 on success.
 	Observe func(method string, d time.Duration, fault int)
-	// BodyTimeout is for the whole body of a request, longer is 408; 0 is 30 s.
+	// BodyTimeout limits the time to read a request body. Slower clients get status 408. Zero means 30 seconds.
 	BodyTimeout time.Duration
-	Log         *slog.Logger // nil is slog.Default()
+	Log         *slog.Logger // If Log is nil, slog.Default() is used.
 }
 
-// Gateway is an http.Handler.
+// A Gateway is an [http.Handler] that translates REST requests into RPC calls.
 type Gateway struct {
 	cfg    Config
 	reader *respond.Reader
 	routes []*route
-	// router is made for the first request: most daemons have no REST clients, and all have to start.
+	// router builds the routes on the first request, so that daemons without REST clients start faster.
 	router func() (http.Handler, error)
 }
 
-// New returns the gateway of a table. The error is an origin that is none.
+// New returns a Gateway for cfg.Table. It returns an error if cfg.Origins contains an invalid origin.
 func New(cfg Config) (*Gateway, error) {
 	if cfg.Log == nil {
 		cfg.Log = slog.Default()
@@ -64,31 +67,32 @@ func New(cfg Config) (*Gateway, error) {
 	return g, nil
 }
 
-// newRouter lays out all paths. The routes know their verbs themselves: the router has no words for what is missing.
+// newRouter registers all paths. Each handler checks the HTTP method itself, because the router cannot report
+// which methods a path allows.
 func (g *Gateway) newRouter() (http.Handler, error) {
-	g.routes = routesOf(g.cfg.Table)
+	g.routes = buildRoutes(g.cfg.Table)
 	router := mux.NewRouter().UseEncodedPath().SkipClean(true)
 	router.NotFoundHandler = http.HandlerFunc(g.notFound)
 	for _, r := range g.routes {
-		router.Path(r.path).Handler(g.only(r.verb,
-			func(w http.ResponseWriter, req *http.Request) { g.call(w, req, r) }))
+		router.Path(r.path).Handler(g.requireVerb(r.verb,
+			func(w http.ResponseWriter, req *http.Request) { g.serveRoute(w, req, r) }))
 	}
-	router.Path("/rpc/{method}").Handler(g.only(http.MethodPost, g.raw))
+	router.Path("/rpc/{method}").Handler(g.requireVerb(http.MethodPost, g.serveRPC))
 	if g.cfg.Events != nil {
-		router.Path("/events").Handler(g.only(http.MethodGet, g.cfg.Events.ServeHTTP))
+		router.Path("/events").Handler(g.requireVerb(http.MethodGet, g.cfg.Events.ServeHTTP))
 	}
-	return router, g.documents(router)
+	return router, g.registerDocuments(router)
 }
 
-// Roots returns the first segments of all paths of the gateway.
+// Roots returns the first segment of every path that a Gateway serves.
 func Roots() []string {
 	return []string{"system", "supervisor", "supvisors", "ops", "rpc", "events", "openapi.json", "swagger.json",
 		"swagger"}
 }
 
-// Owns reports whether a path is one of the gateway.
+// Owns reports whether a Gateway serves the given path.
 //
-// Deprecated: give a router the paths below Roots.
+// Deprecated: Register the paths from [Roots] with a router instead.
 func Owns(path string) bool {
 	if rest, ok := strings.CutPrefix(path, "/"); ok {
 		first, _, _ := strings.Cut(rest, "/")
@@ -97,7 +101,7 @@ func Owns(path string) bool {
 	return false
 }
 
-// ServeHTTP implements http.Handler.
+// ServeHTTP implements [http.Handler].
 func (g *Gateway) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("X-Content-Type-Options", "nosniff")
 	w.Header().Set("Cache-Control", "no-store")
@@ -110,28 +114,29 @@ func (g *Gateway) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		}
 		escaped = g.cfg.Prefix + escaped
 		w.Header().Set("Location", escaped)
-		g.refuse(w, http.StatusPermanentRedirect, "the path is "+escaped)
+		g.writeError(w, http.StatusPermanentRedirect, "the path is "+escaped)
 		return
 	}
 	if g.reader.Refuses(r) {
-		g.refuse(w, http.StatusForbidden, "a page of another site must not do this")
+		g.writeError(w, http.StatusForbidden, "a page of another site must not do this")
 		return
 	}
 	router, err := g.router()
 	if err != nil {
 		g.cfg.Log.Error("there is no REST", "error", err)
-		g.refuse(w, http.StatusInternalServerError, err.Error())
+		g.writeError(w, http.StatusInternalServerError, err.Error())
 		return
 	}
 	router.ServeHTTP(w, r)
 }
 
 func (g *Gateway) notFound(w http.ResponseWriter, r *http.Request) {
-	g.refuse(w, http.StatusNotFound, "there is no "+r.URL.EscapedPath())
+	g.writeError(w, http.StatusNotFound, "there is no "+r.URL.EscapedPath())
 }
 
-// only accepts one verb, and HEAD with GET. It answers OPTIONS with that verb.
-func (g *Gateway) only(verb string, h http.HandlerFunc) http.Handler {
+// requireVerb restricts h to one HTTP method, where GET also allows HEAD. It answers OPTIONS with the allowed
+// methods.
+func (g *Gateway) requireVerb(verb string, h http.HandlerFunc) http.Handler {
 	allow := verb + ", OPTIONS"
 	if verb == http.MethodGet {
 		allow = "GET, HEAD, OPTIONS"
@@ -140,57 +145,62 @@ func (g *Gateway) only(verb string, h http.HandlerFunc) http.Handler {
 		if r.Method == verb || verb == http.MethodGet && r.Method == http.MethodHead {
 			h(w, r)
 		} else if !respond.Options(w, r, allow) {
-			g.refuse(w, http.StatusMethodNotAllowed, "The method is not allowed for the requested URL.")
+			g.writeError(w, http.StatusMethodNotAllowed, "The method is not allowed for the requested URL.")
 		}
 	})
 }
 
-// call makes the call that a route stands for.
-func (g *Gateway) call(w http.ResponseWriter, req *http.Request, r *route) {
-	g.judge(w, req, r.row.Name, func(w http.ResponseWriter) ([]any, bool) { return g.params(w, req, r) })
+// serveRoute handles a request by calling the RPC method of route r.
+func (g *Gateway) serveRoute(w http.ResponseWriter, req *http.Request, r *route) {
+	g.parseAndInvoke(w, req, r.method.Name, func(w http.ResponseWriter) ([]any, bool) {
+		return g.readParams(w, req, r)
+	})
 }
 
-// judge makes a call with the parameters that a request has. When something is wrong with them, read has answered that. A client that may not make the call is told
-// so, whatever else is wrong.
-func (g *Gateway) judge(
+// parseAndInvoke reads the parameters with read and calls the named RPC method. If the parameters are invalid,
+// read writes the error response. A client without permission always gets the permission error, even if its
+// parameters are also invalid.
+func (g *Gateway) parseAndInvoke(
 	w http.ResponseWriter, req *http.Request, name string, read func(http.ResponseWriter) (params []any, ok bool),
 ) {
-	row, known := g.cfg.Table.Lookup(name)
-	refused := known && rpc.Permit(req.Context(), row.Access) != nil
-	answer := w
-	if refused {
-		answer = unheard{w}
+	method, known := g.cfg.Table.Lookup(name)
+	forbidden := known && rpc.Permit(req.Context(), method.Access) != nil
+	errorWriter := w
+	if forbidden {
+		errorWriter = discardWriter{w}
 	}
-	if params, ok := read(answer); ok || refused {
-		g.do(w, req, name, params)
+	params, ok := read(errorWriter)
+	if ok || forbidden {
+		g.invoke(w, req, name, params)
 	}
 }
 
-// unheard is a ResponseWriter that drops the answer.
-type unheard struct{ http.ResponseWriter }
+// discardWriter is a ResponseWriter that discards the response.
+type discardWriter struct{ http.ResponseWriter }
 
-func (unheard) Header() http.Header           { return http.Header{} }
-func (unheard) WriteHeader(int)               {}
-func (unheard) Write(b []byte) (int, error)   { return len(b), nil }
-func (u unheard) Unwrap() http.ResponseWriter { return u.ResponseWriter }
+func (discardWriter) Header() http.Header           { return http.Header{} }
+func (discardWriter) WriteHeader(int)               {}
+func (discardWriter) Write(b []byte) (int, error)   { return len(b), nil }
+func (u discardWriter) Unwrap() http.ResponseWriter { return u.ResponseWriter }
 
-// params returns the parameters that a request has for a route. When something is wrong with them, that is answered.
-func (g *Gateway) params(w http.ResponseWriter, req *http.Request, r *route) (params []any, ok bool) {
+// readParams extracts the RPC parameters of route r from a request. If one is invalid, it writes the error
+// response and returns false.
+func (g *Gateway) readParams(w http.ResponseWriter, req *http.Request, r *route) (params []any, ok bool) {
 	in, ok := g.readInput(w, req, r.body)
 	if !ok {
 		return nil, false
 	}
 	segments := mux.Vars(req)
-	params = make([]any, 0, len(r.fill))
-	for i, s := range r.fill {
-		p := &r.row.Params[i]
+	params = make([]any, 0, len(r.sources))
+	for i, s := range r.sources {
+		p := &r.method.Params[i]
 		value := p.Default
 		var err error
 		switch s.from {
-		case given:
+		case fixedValue:
 			value = s.value
 		case inBody:
-			value = in.whole
+			value = in.body
 		case inQuery:
 			members := rpc.Map{}
 			for name, given := range in.query {
@@ -200,10 +210,10 @@ func (g *Gateway) params(w http.ResponseWriter, req *http.Request, r *route) (pa
 		case inPath:
 			text, err := url.PathUnescape(segments[s.name])
 			if err == nil {
-				value, err = fromPath(p, text)
+				value, err = parseSegment(p, text)
 			}
 			if err != nil {
-				g.answer(w, http.StatusNotFound, failure{
+				g.writeJSON(w, http.StatusNotFound, failure{
 					Message: s.name + ": " + err.Error(),
 					Code:    rpc.IncorrectParameters,
 				})
@@ -212,7 +222,7 @@ func (g *Gateway) params(w http.ResponseWriter, req *http.Request, r *route) (pa
 		case inField:
 			value, err = in.field(p)
 			if err != nil {
-				g.answer(w, http.StatusBadRequest, rpc.Map{
+				g.writeJSON(w, http.StatusBadRequest, rpc.Map{
 					{Name: "errors", Value: rpc.Map{{Name: p.Name, Value: p.Doc + " " + err.Error()}}},
 					{Name: "message", Value: "Input payload validation failed"}})
 				return nil, false
@@ -223,30 +233,30 @@ func (g *Gateway) params(w http.ResponseWriter, req *http.Request, r *route) (pa
 	return params, true
 }
 
-// raw calls a method by its name, with an array of its parameters.
-func (g *Gateway) raw(w http.ResponseWriter, req *http.Request) {
+// serveRPC handles POST /rpc/{method}, which calls any method by name with a JSON array of parameters.
+func (g *Gateway) serveRPC(w http.ResponseWriter, req *http.Request) {
 	name, err := url.PathUnescape(mux.Vars(req)["method"])
 	if err != nil {
 		g.notFound(w, req)
 		return
 	}
-	g.judge(w, req, name, func(w http.ResponseWriter) ([]any, bool) {
+	g.parseAndInvoke(w, req, name, func(w http.ResponseWriter) ([]any, bool) {
 		in, ok := g.readInput(w, req, jsonBody)
 		if !ok {
 			return nil, false
 		}
-		params, isList := in.whole.([]any)
-		if in.whole != nil && !isList {
-			g.fail(w, rpc.NewFault(rpc.IncorrectParameters, "the body is not an array of parameters"))
+		params, isList := in.body.([]any)
+		if in.body != nil && !isList {
+			g.writeFault(w, rpc.NewFault(rpc.IncorrectParameters, "the body is not an array of parameters"))
 			return nil, false
 		}
 		return params, true
 	})
 }
 
-// do makes a call and answers with what it gives.
-func (g *Gateway) do(w http.ResponseWriter, req *http.Request, name string, params []any) {
-	end, err := g.cfg.Table.Turn(req.Context(), name)
+// invoke calls an RPC method and writes its result or error as the response.
+func (g *Gateway) invoke(w http.ResponseWriter, req *http.Request, name string, params []any) {
+	release, err := g.cfg.Table.Turn(req.Context(), name)
 	if err != nil {
 		panic(http.ErrAbortHandler)
 	}
@@ -254,18 +264,20 @@ func (g *Gateway) do(w http.ResponseWriter, req *http.Request, name string, para
 	value, err := g.cfg.Table.Call(req.Context(), name, params)
 	status, data := http.StatusOK, []byte(nil)
 	if err == nil {
-		status, data = g.document(status, value)
+		status, data = g.encodeJSON(status, value)
 	}
-	end()
+	release()
 	g.observe(name, start, err)
 	if err != nil && !errors.Is(err, rpc.ErrTryAgain) && context.Cause(req.Context()) != nil {
-		panic(http.ErrAbortHandler) // if it is the server that ends, a client that waits must not take silence for an answer
+		// The server may be shutting down. Abort the connection, so that a waiting client does not mistake an
+		// empty response for success.
+		panic(http.ErrAbortHandler)
 	}
 	if err != nil {
-		g.failed(w, name, err)
+		g.writeCallError(w, name, err)
 		return
 	}
-	send(w, status, data)
+	sendJSON(w, status, data)
 }
 
 func (g *Gateway) observe(name string, start time.Time, err error) {
@@ -277,7 +289,8 @@ func (g *Gateway) observe(name string, start time.Time, err error) {
 		code = rpc.AsFault(err).Code
 	}
 	if _, known := g.cfg.Table.Lookup(name); !known {
-		name = "" // names that clients invent must not fill the memory
+		// Unknown method names are dropped, so that clients cannot create unlimited metric labels.
+		name = ""
 	}
 	g.cfg.Observe(name, time.Since(start), code)
 }

@@ -20,13 +20,13 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// site is a gateway over the real rows, whose calls are only noted.
+// site is a test gateway with the real method table. It records RPC calls instead of running them.
 type site struct {
 	t     *testing.T
 	url   string
 	calls []string
-	value any   // what each call returns
-	err   error // or fails with
+	value any   // value is the result of every call.
+	err   error // err is the error of every call.
 }
 
 func newSite(t *testing.T, change func(*rest.Config)) *site {
@@ -55,17 +55,18 @@ func newSite(t *testing.T, change func(*rest.Config)) *site {
 	return s
 }
 
-// do sends a request; headers are names and values in turn.
+// do sends a request. Header names and values alternate in headers.
 func (s *site) do(verb, target, body string, headers ...string) doortest.Answer {
 	s.t.Helper()
 	return doortest.Do(s.t, verb, s.url, target, body, headers...)
 }
 
-// TestServerEnds: a call that the end of the server cuts short has no answer, or the one to ask again. What is done is told.
+// TestServerEnds checks that a call interrupted by server shutdown gets no response or a request to retry, and
+// that a completed call still gets its result.
 func TestServerEnds(t *testing.T) {
 	for _, c := range []struct {
 		err, cause error
-		status     int // 0 for none
+		status     int // A status of 0 means that no response is expected.
 	}{
 		{nil, errors.New("it ends"), 200},
 		{context.Canceled, errors.New("it ends"), 0},
@@ -96,7 +97,8 @@ func TestServerEnds(t *testing.T) {
 	}
 }
 
-// routes are the 82 of Supvisors' gateway and what is beside them, with the call that each stands for.
+// routes lists the 82 routes of Supvisors' gateway and the additional routes, each with the RPC call that it
+// makes.
 const routes = `
 GET /system/listMethods  system.listMethods[]
 GET /system/methodHelp/supervisor.getState  system.methodHelp["supervisor.getState"]
@@ -194,7 +196,7 @@ GET /supvisors/core_identifiers  supvisors.get_core_identifiers[]
 GET /supvisors/logger_levels  supvisors.get_logger_levels[]
 `
 
-// templates are the paths of Supvisors' gateway, 82 of them.
+// templates returns the path templates of the routes, including the 82 of Supvisors' gateway.
 func templates() map[string]bool {
 	found := map[string]bool{}
 	for line := range strings.Lines(strings.TrimSpace(routes)) {
@@ -242,12 +244,15 @@ func TestRoutes(t *testing.T) {
 			t.Errorf("%s without its end: %s", target, short.Status)
 		}
 	}
-	if n := len(templates()); n != 82+8 { // core_identifiers, forget_instance, logger_levels, instance_reasons, process_reasons, reloadGroup, reread_rules, rules_problems
+	// The eight additions are core_identifiers, forget_instance, logger_levels, instance_reasons,
+	// process_reasons, reloadGroup, reread_rules and rules_problems.
+	if n := len(templates()); n != 82+8 {
 		t.Errorf("%d routes are tried", n)
 	}
 }
 
-// Fields come from a JSON body first, then from the query or a form; the whole body of some routes is a parameter.
+// TestBodies checks that fields in a JSON body take precedence over the query and a form, and that some routes
+// take the whole body as a parameter.
 func TestBodies(t *testing.T) {
 	s := newSite(t, nil)
 	const jsonType, form = "application/json", "application/x-www-form-urlencoded"
@@ -301,7 +306,8 @@ func TestBodies(t *testing.T) {
 	}
 }
 
-// What leads nowhere and what is wrong: status, body, and that nothing was called.
+// TestBadInput checks the status and body for unknown paths and invalid input, and that no RPC method is
+// called.
 func TestBadInput(t *testing.T) {
 	s := newSite(t, nil)
 	strategies := "CONFIG, LESS_LOADED, MOST_LOADED, LOCAL, LESS_LOADED_NODE, MOST_LOADED_NODE"
@@ -359,13 +365,14 @@ func TestBadInput(t *testing.T) {
 	}
 	for _, path := range []string{"/supervisor/getProcessInfo/%", "/supervisor/getProcessInfo/%zz",
 		"/supervisor/getProcessInfo/%2"} {
-		if got := s.do("GET", path, ""); got.StatusCode != 400 || s.calls != nil { // net/http itself refuses these
+		// net/http rejects these paths before the gateway sees them.
+		if got := s.do("GET", path, ""); got.StatusCode != 400 || s.calls != nil {
 			t.Errorf("%s: %s %v", path, got.Status, s.calls)
 		}
 	}
 }
 
-// Another site that is trusted may do what its pages do.
+// TestTrustedOrigin checks that pages from a trusted origin may send state-changing requests.
 func TestTrustedOrigin(t *testing.T) {
 	s := newSite(t, func(c *rest.Config) { c.Origins = []string{"https://ops.example.com"} })
 	if got := s.do("POST", "/supervisor/clearLog", "", "Origin", "https://ops.example.com"); got.StatusCode != 200 {
@@ -376,7 +383,8 @@ func TestTrustedOrigin(t *testing.T) {
 	}
 }
 
-// A fault is 400, or what fault_status = rich makes of it; a daemon that cannot be asked is 500, one that lacks the method 501.
+// TestFaults checks the HTTP statuses: 400 for a fault unless fault_status = rich, 500 for an unreachable
+// daemon, and 501 for a method that the daemon lacks.
 func TestFaults(t *testing.T) {
 	plain, rich := newSite(t, nil), newSite(t, func(c *rest.Config) { c.Rich = true })
 	for code, status := range map[int]int{
@@ -417,7 +425,7 @@ func TestFaults(t *testing.T) {
 	}
 }
 
-// Values are written as they are.
+// TestValues checks that results are encoded as JSON without an envelope.
 func TestValues(t *testing.T) {
 	s := newSite(t, nil)
 	s.value = rpc.Map{
@@ -435,7 +443,8 @@ func TestValues(t *testing.T) {
 	}
 }
 
-// A client that is too slow with its body is told so, and one that leaves amid a call ends its waiting.
+// TestSlowClients checks that a slow request body gets a timeout response, and that a disconnect cancels the
+// call in progress.
 func TestSlowClients(t *testing.T) {
 	waiting, left := make(chan struct{}), make(chan error, 1)
 	table, err := service.Remote(func(ctx context.Context, _ string, _ rpc.Args) (any, error) {
@@ -473,8 +482,8 @@ func TestSlowClients(t *testing.T) {
 	}
 }
 
-// FuzzRequest: whatever path, query and body come, the answer is JSON with a status that says what it is, and a row is only called with
-// arguments of its types.
+// FuzzRequest checks that any path, query and body yield a JSON response with a fitting status, and that RPC
+// methods receive only correctly typed arguments.
 func FuzzRequest(f *testing.F) {
 	for line := range strings.Lines(routes) {
 		if fields := strings.Fields(line); len(fields) > 1 {

@@ -13,16 +13,16 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// input is what a request brings besides its path.
+// input holds the query and the parsed body of a request.
 type input struct {
-	whole  any            // the body as a value; nil without one
-	object map[string]any // of a JSON body
+	body   any            // body is the whole request body as one parameter value, or nil.
+	object map[string]any // object holds the fields of a JSON object body.
 	query  url.Values
 	form   url.Values
 }
 
-// field returns a parameter from the JSON body, the query or the form, in this order, or its default. The error is that of a value
-// which does not fit.
+// field looks up parameter p in the JSON body, the query and the form, in that order, and falls back to its
+// default. It returns an error if the value has the wrong type.
 func (in *input) field(p *rpc.Param) (any, error) {
 	var value any
 	switch given, ok := in.object[p.Name]; {
@@ -34,7 +34,8 @@ func (in *input) field(p *rpc.Param) (any, error) {
 		value = in.form.Get(p.Name)
 	case p.Optional:
 		return p.Default, nil
-	default: // the fields are optional here, whatever the row says
+	default:
+		// Query and body fields are optional in REST, even if the RPC method requires the parameter.
 		value = ""
 	}
 	if p.Kind != rpc.Boolean {
@@ -49,13 +50,14 @@ func (in *input) field(p *rpc.Param) (any, error) {
 	return parseBool(fmt.Sprint(value))
 }
 
-// readInput reads the body as the route wants it. When it cannot be had, the answer is given and ok is false.
+// readInput parses the query, and the body according to kind. On failure it writes the error response and
+// returns false.
 func (g *Gateway) readInput(w http.ResponseWriter, r *http.Request, kind bodyKind) (in *input, ok bool) {
 	in = &input{}
 	var err error
 	in.query, err = url.ParseQuery(r.URL.RawQuery)
 	if err != nil {
-		g.refuse(w, http.StatusBadRequest, "the query cannot be read: "+err.Error())
+		g.writeError(w, http.StatusBadRequest, "the query cannot be read: "+err.Error())
 		return nil, false
 	}
 	if r.Method == http.MethodGet || r.Method == http.MethodHead {
@@ -63,33 +65,35 @@ func (g *Gateway) readInput(w http.ResponseWriter, r *http.Request, kind bodyKin
 	}
 	data, status := g.reader.Body(w, r, maxBody)
 	if status != 0 {
-		g.refuse(w, status, http.StatusText(status))
+		g.writeError(w, status, http.StatusText(status))
 		return nil, false
 	}
-	media, _, _ := mime.ParseMediaType(r.Header.Get("Content-Type")) // what has none, or a wrong one, is neither
+	// A missing or malformed Content-Type counts as neither JSON nor a form.
+	media, _, _ := mime.ParseMediaType(r.Header.Get("Content-Type"))
 	isJSON := media == "application/json" || strings.HasSuffix(media, "+json")
 	switch {
 	case kind == textBody:
-		in.whole = string(data)
+		in.body = string(data)
 	case kind == jsonBody:
-		in.whole, err = rpc.ParseJSON(data)
+		in.body, err = rpc.ParseJSON(data)
 		if err != nil {
-			g.answer(w, http.StatusBadRequest, failure{
+			g.writeJSON(w, http.StatusBadRequest, failure{
 				Message: "INCORRECT_PARAMETERS: the body is not JSON: " + err.Error(),
 				Code:    rpc.IncorrectParameters,
 			})
 			return nil, false
 		}
 	case isJSON:
-		_ = json.Unmarshal(data, &in.object) // as with Supvisors' gateway, a broken body is none
+		_ = json.Unmarshal(data, &in.object) // Supvisors' gateway also treats invalid JSON as an empty body.
 	case media == "application/x-www-form-urlencoded":
 		in.form, _ = url.ParseQuery(string(data))
 	}
 	return in, true
 }
 
-// fromPath reads a segment of a path as a parameter of a row. The error says what is expected; such a path leads nowhere.
-func fromPath(p *rpc.Param, text string) (any, error) {
+// parseSegment converts a path segment to the type of parameter p. The error describes the expected value, and
+// the caller reports it with status 404.
+func parseSegment(p *rpc.Param, text string) (any, error) {
 	if p.Values != nil {
 		if slices.Contains(p.Values, text) {
 			return text, nil
@@ -113,7 +117,7 @@ func fromPath(p *rpc.Param, text string) (any, error) {
 	return text, nil
 }
 
-// parseBool reads a boolean as Supvisors' gateway does.
+// parseBool accepts the same boolean spellings as Supvisors' gateway.
 func parseBool(text string) (bool, error) {
 	switch strings.ToLower(text) {
 	case "true", "1", "on":
@@ -121,5 +125,6 @@ func parseBool(text string) (bool, error) {
 	case "false", "0", "":
 		return false, nil
 	}
-	return false, fmt.Errorf("Invalid literal for boolean(): %s", text) //nolint:staticcheck // the words of Supvisors' gateway
+	//nolint:staticcheck // The capitalized message is the one that Supvisors' gateway sends.
+	return false, fmt.Errorf("Invalid literal for boolean(): %s", text)
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// Where the documents are.
+// These are the URL paths of the OpenAPI document, the Swagger document and Swagger UI.
 const (
 	openAPIPath = "/openapi.json"
 	swaggerPath = "/swagger.json"
@@ -18,7 +18,7 @@ const (
 
 const title = "Supvisors"
 
-// tags are the namespaces with their meaning.
+// tags describes the RPC namespaces, by which the API documents group their operations.
 var tags = []any{
 	object("name", "system", "description", "What the methods are"),
 	object("name", "supervisor", "description", "The processes of this node, as Supervisor has them"),
@@ -26,28 +26,29 @@ var tags = []any{
 	object("name", "ops", "description", "What has happened, why, and what to do about it"),
 }
 
-// documents serves the descriptions of the routes, and the pages that show them. They are written once.
-func (g *Gateway) documents(router *mux.Router) error {
+// registerDocuments adds the routes for the OpenAPI and Swagger documents and for Swagger UI. The documents are
+// encoded only once.
+func (g *Gateway) registerDocuments(router *mux.Router) error {
 	for path, document := range map[string]rpc.Map{openAPIPath: g.openAPI(), swaggerPath: g.swagger()} {
 		data, err := rpc.AppendJSON(nil, document)
 		if err != nil {
 			return err
 		}
 		data = append(data, '\n')
-		router.Path(path).Handler(g.only(http.MethodGet,
-			func(w http.ResponseWriter, _ *http.Request) { send(w, http.StatusOK, data) }))
+		router.Path(path).Handler(g.requireVerb(http.MethodGet,
+			func(w http.ResponseWriter, _ *http.Request) { sendJSON(w, http.StatusOK, data) }))
 	}
-	router.Path("/swagger").Handler(g.only(http.MethodGet, func(w http.ResponseWriter, _ *http.Request) {
+	router.Path("/swagger").Handler(g.requireVerb(http.MethodGet, func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Location", "swagger/")
 		w.WriteHeader(http.StatusMovedPermanently)
 	}))
-	router.PathPrefix(uiPath).Handler(g.only(http.MethodGet, serveUI))
+	router.PathPrefix(uiPath).Handler(g.requireVerb(http.MethodGet, serveUI))
 	return nil
 }
 
-// openAPI describes the routes as OpenAPI 3.1.
+// openAPI returns the OpenAPI 3.1 document for the routes.
 func (g *Gateway) openAPI() rpc.Map {
-	s := &schemas{prefix: "#/components/schemas/", definitions: map[string]any{}}
+	s := &schemaBuilder{prefix: "#/components/schemas/", definitions: map[string]any{}}
 	json := func(schema any) rpc.Map { return object("application/json", object("schema", schema)) }
 	paths := rpc.Map{}
 	for _, r := range g.routes {
@@ -55,12 +56,12 @@ func (g *Gateway) openAPI() rpc.Map {
 			continue
 		}
 		var parameters []any
-		for _, p := range r.documented() {
+		for _, p := range r.documentedParams() {
 			parameters = append(parameters, object("name", p.name, "in", p.where, "required", p.where == "path",
 				"description", p.Doc,
-				"schema", parameter(p.Param), "example", example(p.Param, p.name)))
+				"schema", paramSchema(p.Param), "example", exampleValue(p.Param, p.name)))
 		}
-		operation := r.head()
+		operation := r.operationHeader()
 		if parameters != nil {
 			operation = append(operation, rpc.Member{Name: "parameters", Value: parameters})
 		}
@@ -68,20 +69,22 @@ func (g *Gateway) openAPI() rpc.Map {
 			operation = append(operation, rpc.Member{
 				Name: "requestBody",
 				Value: object("required", true, "content", object("application/json", object(
-					"schema", object("type", "array", "items", s.named(callType)),
+					"schema", object("type", "array", "items", s.structRef(callType)),
 					"example", []any{object("methodName", "supervisor.getState", "params", []any{})}))),
 			})
 		}
-		failed := func(text string) rpc.Map { return object("description", text, "content", json(s.of(failureType))) }
+		failed := func(text string) rpc.Map {
+			return object("description", text, "content", json(s.typeSchema(failureType)))
+		}
 		operation = append(operation, rpc.Member{
 			Name: "responses",
 			Value: object(
-				"200", object("description", r.row.Result.Doc, "content", json(s.result(r.row.Result))),
+				"200", object("description", r.method.Result.Doc, "content", json(s.resultSchema(r.method.Result))),
 				"400", failed("the fault of the call"),
 				"404", failed("a path that leads nowhere"),
 				"500", failed("the daemon cannot be reached")),
 		})
-		paths = append(paths, rpc.Member{Name: r.path, Value: object(verbWord(r.verb), operation)})
+		paths = append(paths, rpc.Member{Name: r.path, Value: object(lowerVerb(r.verb), operation)})
 	}
 	paths = append(paths, rpc.Member{
 		Name: "/rpc/{method}",
@@ -94,10 +97,10 @@ func (g *Gateway) openAPI() rpc.Map {
 			"requestBody", object("content", object("application/json",
 				object("schema", object("type", "array", "items", rpc.Map{}), "example", []any{}))),
 			"responses", object("200", object("description", "what the method returns", "content", json(rpc.Map{})),
-				"400", object("description", "the fault of the call", "content", json(s.of(failureType)))))),
+				"400", object("description", "the fault of the call", "content", json(s.typeSchema(failureType)))))),
 	})
 	if g.cfg.Events != nil {
-		paths = append(paths, rpc.Member{Name: "/events", Value: object("get", g.cfg.Events.describe())})
+		paths = append(paths, rpc.Member{Name: "/events", Value: object("get", g.cfg.Events.openAPIOperation())})
 	}
 	return object("openapi", "3.1.0",
 		"info", object("title", title, "version", g.cfg.Version, "description",
@@ -110,34 +113,34 @@ func (g *Gateway) openAPI() rpc.Map {
 				"description", "A token from `supervisorctl token create`."))))
 }
 
-// swagger describes the routes as Supvisors' gateway does, in Swagger 2.0.
+// swagger returns the Swagger 2.0 document for the routes. Supvisors' gateway publishes the same format.
 func (g *Gateway) swagger() rpc.Map {
-	s := &schemas{prefix: "#/definitions/", definitions: map[string]any{}}
+	s := &schemaBuilder{prefix: "#/definitions/", definitions: map[string]any{}}
 	paths := rpc.Map{}
 	for _, r := range g.routes {
 		if r.hidden {
 			continue
 		}
 		parameters := []any{}
-		for _, p := range r.documented() {
+		for _, p := range r.documentedParams() {
 			parameters = append(parameters, append(object("name", p.name, "in", p.where, "required", p.where == "path",
 				"description", p.Doc),
-				parameter(p.Param)...))
+				paramSchema(p.Param)...))
 		}
 		if r.body == jsonBody {
 			parameters = append(parameters, object("name", "calls", "in", "body", "required", true,
-				"schema", object("type", "array", "items", s.named(callType))))
+				"schema", object("type", "array", "items", s.structRef(callType))))
 		}
-		result := s.result(r.row.Result)
-		if r.row.Result.Or != nil {
-			result = rpc.Map{} // Swagger 2.0 has no words for one or the other
+		result := s.resultSchema(r.method.Result)
+		if r.method.Result.Or != nil {
+			result = rpc.Map{} // Swagger 2.0 cannot express alternative result types.
 		}
 		paths = append(paths, rpc.Member{
 			Name: r.path,
-			Value: object(verbWord(r.verb), append(r.head(), object(
+			Value: object(lowerVerb(r.verb), append(r.operationHeader(), object(
 				"parameters", parameters,
-				"responses", object("200", object("description", r.row.Result.Doc, "schema", result),
-					"400", object("description", "the fault of the call", "schema", s.of(failureType))))...)),
+				"responses", object("200", object("description", r.method.Result.Doc, "schema", result),
+					"400", object("description", "the fault of the call", "schema", s.typeSchema(failureType))))...)),
 		})
 	}
 	return object("swagger", "2.0", "basePath", cmp.Or(g.cfg.Prefix, "/"), "info",

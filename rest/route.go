@@ -9,60 +9,62 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// route is one path of the gateway and the call that it stands for.
+// route maps one HTTP method and path to an RPC method.
 type route struct {
-	verb   string
-	path   string // template: segments in braces are parameters
-	row    *rpc.Method
-	fill   []source // where each parameter of the row comes from
-	body   bodyKind
-	id     string // operation id, as Supvisors' gateway names it
-	hidden bool   // a second way, left out of the documents
+	verb    string
+	path    string // path is a template in which segments in braces are parameters.
+	method  *rpc.Method
+	sources []source // sources has one entry for each parameter of the RPC method.
+	body    bodyKind
+	id      string // id is the OpenAPI operation ID, named as in Supvisors' gateway.
+	hidden  bool   // hidden omits the route from the API documents.
 }
 
-// source is where a parameter of a row comes from.
+// source describes where in a request the value of an RPC parameter comes from.
 type source struct {
-	from  origin
-	name  string // of the path parameter or the field
-	value any    // when it is fixed
+	from  sourceKind
+	name  string // name is the name of the path parameter or field.
+	value any    // value is used if from is fixedValue.
 }
 
-type origin int
+type sourceKind int
 
 const (
-	nowhere origin = iota // the default of the row
-	inPath                // a segment
-	inField               // the query or the body
-	inBody                // the body as a whole
-	inQuery               // a struct whose members are the query
-	given                 // it is fixed
+	defaultValue sourceKind = iota // The parameter has its default value.
+	inPath                         // The parameter is a path segment.
+	inField                        // The parameter is a field of the query or the body.
+	inBody                         // The parameter is the whole request body.
+	inQuery                        // The parameter is a struct built from all query fields.
+	fixedValue                     // The route supplies a constant value.
 )
 
-// bodyKind is what the body of a request is.
+// bodyKind selects how a route parses the request body.
 type bodyKind int
 
 const (
-	fieldsBody bodyKind = iota // a JSON object or a form with the fields
+	fieldsBody bodyKind = iota // The body is a JSON object or a form with named fields.
 	textBody
 	jsonBody
 )
 
-// variant is one route of a row that has others than its own, or differs from it.
+// variant describes how a route differs from the default route of its RPC method.
 type variant struct {
-	name   string         // last word of the path; "" for that of the row
-	fixed  map[string]any // parameters that do not vary
-	path   []string       // optional parameters that are in the path here
+	name   string         // name replaces the method name in the path, unless it is empty.
+	fixed  map[string]any // fixed holds the parameters that have a constant value.
+	path   []string       // path lists the optional parameters that become path segments.
 	rename map[string]string
-	body   string // the parameter that is the body
+	body   string // body names the parameter that receives the whole request body.
 	kind   bodyKind
 	hidden bool
 }
 
-// variants are the routes that do not follow from their rows, by the names of the rows. They are those of Supvisors' gateway, and two
-// that take a text which is too long, or too private, for a path.
+// variants lists, by RPC method name, the routes that cannot be derived from the method table. Most exist for
+// compatibility with Supvisors' gateway. Two take a text body, because the text is too long or too private for
+// a path.
 var variants = map[string][]variant{
-	"system.multicall":               {{body: "calls", kind: jsonBody}},
-	"ops.on":                         {{body: "params", kind: jsonBody, hidden: true}}, // what it calls may act
+	"system.multicall": {{body: "calls", kind: jsonBody}},
+	// ops.on uses POST, because the method that it forwards may change state.
+	"ops.on":                         {{body: "params", kind: jsonBody, hidden: true}},
 	"supervisor.sendProcessStdin":    {{}, {body: "chars", kind: textBody, hidden: true}},
 	"supervisor.sendRemoteCommEvent": {{}, {body: "data", kind: textBody, hidden: true}},
 	"supvisors.end_sync": {
@@ -82,15 +84,15 @@ var variants = map[string][]variant{
 	"supvisors.update_collecting_period": {{rename: map[string]string{"collecting_period": "period"}}},
 }
 
-// queryFields are the parameters that are never in the path.
+// queryFields lists the parameters that come from the query or the body, and never from the path.
 var queryFields = []string{"wait", "extra_args", "path", "n", "version", "text"}
 
-// routesOf derives the routes of all rows, in the order of their names. Old names of rows have none.
-func routesOf(table *rpc.Table) []*route {
+// buildRoutes derives the routes of all RPC methods, sorted by method name. Method aliases get no route.
+func buildRoutes(table *rpc.Table) []*route {
 	var all []*route
 	for _, name := range table.Names() {
-		row, _ := table.Lookup(name)
-		if row.AliasOf != "" {
+		method, _ := table.Lookup(name)
+		if method.AliasOf != "" {
 			continue
 		}
 		list, special := variants[name]
@@ -98,16 +100,16 @@ func routesOf(table *rpc.Table) []*route {
 			list = []variant{{}}
 		}
 		for _, v := range list {
-			all = append(all, newRoute(row, v))
+			all = append(all, newRoute(method, v))
 		}
 	}
 	return all
 }
 
-func newRoute(row *rpc.Method, v variant) *route {
-	namespace, name, _ := strings.Cut(row.Name, ".")
+func newRoute(method *rpc.Method, v variant) *route {
+	namespace, name, _ := strings.Cut(method.Name, ".")
 	verb := http.MethodGet
-	if row.Access != rpc.Read || strings.HasPrefix(name, "test_") || v.kind != fieldsBody {
+	if method.Access != rpc.Read || strings.HasPrefix(name, "test_") || v.kind != fieldsBody {
 		verb = http.MethodPost
 	}
 	if namespace == "supvisors" {
@@ -119,12 +121,12 @@ func newRoute(row *rpc.Method, v variant) *route {
 	r := &route{
 		verb:   verb,
 		path:   "/" + namespace + "/" + name,
-		row:    row,
+		method: method,
 		body:   v.kind,
 		hidden: v.hidden,
 		id:     strings.ToLower(verb) + "_" + namespace + "_" + name,
 	}
-	for _, p := range row.Params {
+	for _, p := range method.Params {
 		s := source{name: p.Name}
 		if other, ok := v.rename[p.Name]; ok {
 			s.name = other
@@ -132,7 +134,7 @@ func newRoute(row *rpc.Method, v variant) *route {
 		value, isFixed := v.fixed[p.Name]
 		switch {
 		case isFixed:
-			s.from = given
+			s.from = fixedValue
 			s.value = value
 		case p.Name == v.body:
 			s.from = inBody
@@ -147,44 +149,44 @@ func newRoute(row *rpc.Method, v variant) *route {
 				r.id += "_" + s.name
 			}
 		}
-		r.fill = append(r.fill, s)
+		r.sources = append(r.sources, s)
 	}
 	return r
 }
 
-// head is what both documents say of a route first.
-func (r *route) head() rpc.Map {
-	namespace, _, _ := strings.Cut(r.row.Name, ".")
-	return object("tags", []any{namespace}, "operationId", r.id, "summary", r.row.Doc)
+// operationHeader returns the tags, ID and summary of the route, which OpenAPI and Swagger have in common.
+func (r *route) operationHeader() rpc.Map {
+	namespace, _, _ := strings.Cut(r.method.Name, ".")
+	return object("tags", []any{namespace}, "operationId", r.id, "summary", r.method.Doc)
 }
 
-// documented is a parameter as the documents have it.
-type documented struct {
+// documentedParam is a parameter with its name and location ("path" or "query") in the API documents.
+type documentedParam struct {
 	*rpc.Param
 	name, where string
 }
 
-// documented returns the parameters that have a place in the path or the query.
-func (r *route) documented() (all []documented) {
-	for i, src := range r.fill {
-		p := &r.row.Params[i]
+// documentedParams returns the route's path and query parameters.
+func (r *route) documentedParams() (all []documentedParam) {
+	for i, src := range r.sources {
+		p := &r.method.Params[i]
 		switch src.from {
 		case inPath:
-			all = append(all, documented{Param: p, name: src.name, where: "path"})
+			all = append(all, documentedParam{Param: p, name: src.name, where: "path"})
 		case inField:
-			all = append(all, documented{Param: p, name: src.name, where: "query"})
+			all = append(all, documentedParam{Param: p, name: src.name, where: "query"})
 		case inQuery:
 			for i := range p.Members {
-				all = append(all, documented{Param: &p.Members[i], name: p.Members[i].Name, where: "query"})
+				all = append(all, documentedParam{Param: &p.Members[i], name: p.Members[i].Name, where: "query"})
 			}
 		}
 	}
 	return all
 }
 
-func verbWord(verb string) string { return strings.ToLower(verb) }
+func lowerVerb(verb string) string { return strings.ToLower(verb) }
 
-// call is one call of a multicall, for the documents.
+// call describes one entry of a system.multicall request. The type name appears in the API documents.
 type call struct {
 	MethodName string `xmlrpc:"methodName"`
 	Params     []any  `xmlrpc:"params,omitempty"`

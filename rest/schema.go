@@ -9,10 +9,11 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// object makes a JSON object of names and values in turn.
+// object builds a JSON object from alternating names and values. It is not inlined, because the API documents
+// call it hundreds of times.
 //
 //go:noinline
-func object(pairs ...any) rpc.Map { // the documents have hundreds of calls
+func object(pairs ...any) rpc.Map {
 	m := make(rpc.Map, 0, len(pairs)/2)
 	for i := 0; i < len(pairs); i += 2 {
 		m = append(m, rpc.Member{Name: pairs[i].(string), Value: pairs[i+1]})
@@ -20,22 +21,22 @@ func object(pairs ...any) rpc.Map { // the documents have hundreds of calls
 	return m
 }
 
-// schemas describes Go types. Structs get a definition of their own, by the name of their type.
-type schemas struct {
-	prefix      string // of references
+// schemaBuilder builds JSON schemas for Go types. Each struct type gets a definition under its Go name.
+type schemaBuilder struct {
+	prefix      string // prefix precedes the type name in a $ref value.
 	definitions map[string]any
 }
 
-// result describes what a method returns.
-func (s *schemas) result(r rpc.Result) rpc.Map {
-	schema := s.of(reflect.TypeOf(r.Type))
+// resultSchema returns the schema of an RPC method's result.
+func (s *schemaBuilder) resultSchema(r rpc.Result) rpc.Map {
+	schema := s.typeSchema(reflect.TypeOf(r.Type))
 	if r.Or != nil {
-		return object("anyOf", []any{schema, s.of(reflect.TypeOf(r.Or))})
+		return object("anyOf", []any{schema, s.typeSchema(reflect.TypeOf(r.Or))})
 	}
 	return schema
 }
 
-func (s *schemas) of(t reflect.Type) rpc.Map {
+func (s *schemaBuilder) typeSchema(t reflect.Type) rpc.Map {
 	if t == nil {
 		return rpc.Map{}
 	}
@@ -50,7 +51,7 @@ func (s *schemas) of(t reflect.Type) rpc.Map {
 	case reflect.Float32, reflect.Float64:
 		return object("type", "number")
 	case reflect.Pointer:
-		return s.of(t.Elem())
+		return s.typeSchema(t.Elem())
 	case reflect.Slice, reflect.Array:
 		if t == reflect.TypeFor[rpc.Map]() {
 			return object("type", "object")
@@ -58,26 +59,26 @@ func (s *schemas) of(t reflect.Type) rpc.Map {
 		if t.Elem().Kind() == reflect.Uint8 {
 			return object("type", "string", "format", "byte")
 		}
-		return object("type", "array", "items", s.of(t.Elem()))
+		return object("type", "array", "items", s.typeSchema(t.Elem()))
 	case reflect.Map:
-		return object("type", "object", "additionalProperties", s.of(t.Elem()))
+		return object("type", "object", "additionalProperties", s.typeSchema(t.Elem()))
 	case reflect.Struct:
 		if t == reflect.TypeFor[time.Time]() {
 			return object("type", "string")
 		}
-		return s.named(t)
+		return s.structRef(t)
 	}
 	return rpc.Map{}
 }
 
-// named refers to the definition of a struct, and writes it when it is the first to do so.
-func (s *schemas) named(t reflect.Type) rpc.Map {
+// structRef returns a reference to the definition of struct type t, and adds the definition on first use.
+func (s *schemaBuilder) structRef(t reflect.Type) rpc.Map {
 	name := t.Name()
 	if _, known := s.definitions[name]; !known {
-		s.definitions[name] = nil // a type may refer to itself
+		s.definitions[name] = nil // The placeholder stops the recursion if the type refers to itself.
 		properties, required := rpc.Map{}, []string{}
 		for _, f := range rpc.Fields(t) {
-			properties = append(properties, rpc.Member{Name: f.Name, Value: s.of(f.Type)})
+			properties = append(properties, rpc.Member{Name: f.Name, Value: s.typeSchema(f.Type)})
 			if !f.OmitEmpty {
 				required = append(required, f.Name)
 			}
@@ -87,11 +88,12 @@ func (s *schemas) named(t reflect.Type) rpc.Map {
 	return object("$ref", s.prefix+name)
 }
 
-// hasDefault reports whether a parameter has a default of its type: where that is told apart from all values, it is none to be shown.
+// hasDefault reports whether p has a default worth documenting. For a parameter of kind Any, the empty string
+// only marks an omitted value.
 func hasDefault(p *rpc.Param) bool { return p.Default != nil && (p.Kind != rpc.Any || p.Default != "") }
 
-// parameter describes what a parameter of a row may be.
-func parameter(p *rpc.Param) rpc.Map {
+// paramSchema returns the JSON schema of an RPC parameter.
+func paramSchema(p *rpc.Param) rpc.Map {
 	types := map[string]string{
 		"int":     "integer",
 		"double":  "number",
@@ -116,8 +118,8 @@ func parameter(p *rpc.Param) rpc.Map {
 	return schema
 }
 
-// example is a value for a parameter, as a reader would write it.
-func example(p *rpc.Param, name string) any {
+// exampleValue returns a realistic value of parameter p for the API documents.
+func exampleValue(p *rpc.Param, name string) any {
 	switch {
 	case p.Values != nil:
 		return p.Values[0]

@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"compress/gzip"
 	"crypto/sha256"
-	_ "embed" // of the page
+	_ "embed" // The go:embed directive below requires this import.
 	"encoding/hex"
 	"io"
 	"net/http"
@@ -16,12 +16,13 @@ import (
 	"github.com/supvisors/supvisors/internal/listener/accept"
 )
 
-// swaggerPage shows the documents. The page of swgui would bring html/template into the binary.
+// swaggerPage is the HTML page of Swagger UI. The swgui module's own page would link html/template into the
+// binary.
 //
 //go:embed swagger.html
 var swaggerPage []byte
 
-// serveUI serves Swagger UI: the page, and the files of swgui, most of which are packed.
+// serveUI serves the Swagger UI page and its static files, most of which are stored gzip-compressed.
 func serveUI(w http.ResponseWriter, r *http.Request) {
 	h := w.Header()
 	h.Set("Content-Security-Policy",
@@ -30,7 +31,7 @@ func serveUI(w http.ResponseWriter, r *http.Request) {
 	name := strings.TrimPrefix(r.URL.Path, uiPath)
 	if name == "" {
 		h.Set("Content-Type", "text/html; charset=utf-8")
-		w.Write(swaggerPage) // an error means that the browser has gone
+		w.Write(swaggerPage) // A write error only means that the browser disconnected.
 		return
 	}
 	data, err := static.FS.ReadFile(name)
@@ -43,9 +44,12 @@ func serveUI(w http.ResponseWriter, r *http.Request) {
 		h.Set("Vary", "Accept-Encoding")
 		if accept.Gzip(r.Header) {
 			h.Set("Content-Encoding", "gzip")
-		} else if data, err = unpack(data); err != nil {
-			http.Error(w, http.StatusText(http.StatusInternalServerError), http.StatusInternalServerError)
-			return
+		} else {
+			data, err = gunzip(data)
+			if err != nil {
+				http.Error(w, http.StatusText(http.StatusInternalServerError), http.StatusInternalServerError)
+				return
+			}
 		}
 	}
 	sum := sha256.Sum256(data)
@@ -53,7 +57,7 @@ func serveUI(w http.ResponseWriter, r *http.Request) {
 	http.ServeContent(w, r, name, time.Time{}, bytes.NewReader(data))
 }
 
-func unpack(data []byte) ([]byte, error) {
+func gunzip(data []byte) ([]byte, error) {
 	unpacked, err := gzip.NewReader(bytes.NewReader(data))
 	if err != nil {
 		return nil, err

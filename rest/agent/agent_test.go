@@ -19,7 +19,8 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// fake is a configured node with the applications web and speed, whose operations are only noted.
+// fake is an Agent for a configured node with the applications web and speed. It records the calls that it
+// receives.
 type fake struct {
 	doortest.Notes
 
@@ -27,12 +28,12 @@ type fake struct {
 	node         agent.Node
 	applications []agent.Application
 	settings     agent.Settings
-	workerLog    []agent.WorkerEvent // after the first two
+	workerLog    []agent.WorkerEvent // workerLog follows the two built-in log entries.
 	services     agent.Services
 	agreements   []agent.Agreement
 	trusted      map[string]string
-	events       []string // JSON
-	eventsError  error    // after the last one
+	events       []string // Each event is a JSON document.
+	eventsError  error    // eventsError is returned after the last event.
 	keys         map[string]agent.Scope
 	refused      []string
 }
@@ -58,7 +59,7 @@ func newFake() *fake {
 	}
 }
 
-// inputs returns the refused inputs since the last time.
+// inputs returns the names of the inputs that were rejected since the last call.
 func (f *fake) inputs() []string {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -263,13 +264,13 @@ func (f *fake) Scope(key string) agent.Scope {
 	return f.keys[key]
 }
 
-// site is the API over a fake node.
+// site is a test server that serves the agent API for a fake node.
 type site struct {
 	*fake
 	t   *testing.T
 	h   *agent.Handler
 	url string
-	log *bytes.Buffer // read it only when no request is under way
+	log *bytes.Buffer // Read log only while no request is in progress.
 }
 
 func newSite(t *testing.T, change func(*agent.Config)) *site {
@@ -287,7 +288,8 @@ func newSite(t *testing.T, change func(*agent.Config)) *site {
 	return s
 }
 
-// do sends a request, without an Authorization with the global key. Headers are names and values in turn.
+// do sends a request, with the global key unless headers has an Authorization. Header names and values
+// alternate.
 func (s *site) do(verb, target, body string, headers ...string) doortest.Answer {
 	s.t.Helper()
 	return doortest.Do(s.t, verb, s.url, target, body,
@@ -296,7 +298,7 @@ func (s *site) do(verb, target, body string, headers ...string) doortest.Answer 
 
 type example doortest.Example
 
-// try makes the requests in turn.
+// try sends the example requests in order and checks the responses.
 func (s *site) try(examples []example) {
 	s.t.Helper()
 	for _, e := range examples {
@@ -310,5 +312,5 @@ func (s *site) try(examples []example) {
 	}
 }
 
-// refusal is the body of an error that names an input.
-func refusal(text, input string) string { return `{"error":"` + text + `","input":"` + input + `"}` }
+// httpError returns the expected JSON body of an error about an input field.
+func httpError(text, input string) string { return `{"error":"` + text + `","input":"` + input + `"}` }

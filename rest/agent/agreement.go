@@ -8,44 +8,56 @@ import (
 	"strings"
 )
 
-// Agreement is a decision of the Master that processes of an application run on this node. The rest of its JSON says that there are no
-// blockchains and no metering.
+// An Agreement records the cluster Master's decision to run processes of an application on this node. In API
+// responses, Open Horizon's blockchain and metering fields are always empty.
 type Agreement struct {
-	Name         string `json:"Name"`
-	ID           string `json:"ID"`           // 64 hex digits
-	Consumer     string `json:"Consumer"`     // organization/nick name of the Master; "local" without one
-	Counterparty string `json:"Counterparty"` // its identifier
+	Name string `json:"Name"`
+	ID   string `json:"ID"` // ID has 64 hex digits.
+	// Consumer is "organization/nickname" of the Master, or "local" if there is no Master.
+	Consumer     string `json:"Consumer"`
+	Counterparty string `json:"Counterparty"` // Counterparty is the Master's identifier.
 
-	Created           Seconds `json:"Created"`         // the request has come
-	Accepted          Seconds `json:"Accepted"`        // and can be met
-	Started           Seconds `json:"Started"`         // the first process is spawned
-	DataReceived      Seconds `json:"DataReceived"`    // the first process is RUNNING
-	Finalized         Seconds `json:"Finalized"`       // all are, or have exited as they should
-	Terminated        Seconds `json:"Terminated"`      // it was decided to end it
-	WorkloadEnded     Seconds `json:"WorkloadEnded"`   // the last process has stopped
-	ProtocolEnded     Seconds `json:"ProtocolEnded"`   // the Master was told
-	ForceTerminated   Seconds `json:"ForceTerminated"` // found open when the daemon started
-	Reason            int     `json:"Reason"`          // why it ended; 0 before
-	ReasonDescription string  `json:"ReasonDescription"`
+	// Created is when the start request arrived.
+	Created Seconds `json:"Created"`
+	// Accepted is when the node found that it can meet the request.
+	Accepted Seconds `json:"Accepted"`
+	// Started is when the first process was spawned.
+	Started Seconds `json:"Started"`
+	// DataReceived is when the first process reached the RUNNING state.
+	DataReceived Seconds `json:"DataReceived"`
+	// Finalized is when all processes were running or had exited as expected.
+	Finalized Seconds `json:"Finalized"`
+	// Terminated is when the decision to end the agreement was made.
+	Terminated Seconds `json:"Terminated"`
+	// WorkloadEnded is when the last process stopped.
+	WorkloadEnded Seconds `json:"WorkloadEnded"`
+	// ProtocolEnded is when the Master was notified of the end.
+	ProtocolEnded Seconds `json:"ProtocolEnded"`
+	// ForceTerminated is when a starting daemon found the agreement still open and ended it.
+	ForceTerminated Seconds `json:"ForceTerminated"`
+	// Reason is the code for why the agreement ended, or 0 while it is active.
+	Reason            int    `json:"Reason"`
+	ReasonDescription string `json:"ReasonDescription"`
 
 	Proposal   Proposal            `json:"Proposal"`
-	Deployment map[string]Deployed `json:"Deployment"` // by the name of the process
+	Deployment map[string]Deployed `json:"Deployment"` // Deployment is keyed by process name.
 	Workload   Workload            `json:"Workload"`
 	Dependents []ServiceDependency `json:"Dependents"`
 	Archived   bool                `json:"Archived"`
 }
 
-// Proposal is how the Master has decided.
+// Proposal records how the Master chose the node for an [Agreement].
 type Proposal struct {
 	Strategy   string   `json:"strategy"`
-	Load       int      `json:"load"` // by the rules, percent
+	Load       int      `json:"load"` // Load is the expected load from the rules, in percent.
 	Candidates []string `json:"candidates"`
 	Chosen     string   `json:"chosen"`
-	Trigger    string   `json:"trigger"` // start_application, restart_sequence, failure, conciliation or re-place
-	Processes  []string `json:"processes"`
+	// Trigger is the cause: start_application, restart_sequence, failure, conciliation or re-place.
+	Trigger   string   `json:"trigger"`
+	Processes []string `json:"processes"`
 }
 
-// Deployed is what a process of an agreement was started as.
+// Deployed records the command, environment and labels with which a process of an [Agreement] was started.
 type Deployed struct {
 	Command     []string          `json:"Command"`
 	Program     string            `json:"Program"`
@@ -98,13 +110,13 @@ type deployedConfig struct {
 	Labels map[string]string `json:"Labels"`
 }
 
-// archived reports whether an agreement is told with those that have ended.
-func (a *Agreement) archived() bool { return a.Archived || a.Terminated != 0 }
+// isArchived reports whether the API lists the agreement among the ended agreements.
+func (a *Agreement) isArchived() bool { return a.Archived || a.Terminated != 0 }
 
 func (a *Agreement) body(c clearance) agreementBody {
 	b := agreementBody{
 		Name:              a.Name,
-		Dependents:        listed(a.Dependents),
+		Dependents:        nonNil(a.Dependents),
 		Archived:          a.Archived,
 		ID:                a.ID,
 		Consumer:          a.Consumer,
@@ -132,7 +144,7 @@ func (a *Agreement) body(c clearance) agreementBody {
 			labels = map[string]string{}
 		}
 		b.Deployment[name] = deployedBody{Config: deployedConfig{
-			Env: assignments(c.redactEnvironment(d.Environment)), Cmd: listed(c.redactArgs(d.Command)),
+			Env: sortedEnvList(c.redactEnvironment(d.Environment)), Cmd: nonNil(c.redactArgs(d.Command)),
 			Image: d.Program, Labels: labels,
 		}}
 	}
@@ -143,7 +155,7 @@ type agreementsBody struct {
 	Agreements archiveBody[agreementBody] `json:"agreements"`
 }
 
-func agreements(c *call) error {
+func listAgreements(c *call) error {
 	all, err := c.agent.Agreements(c.r.Context())
 	if err != nil {
 		return err
@@ -151,8 +163,8 @@ func agreements(c *call) error {
 	return c.sendAgreements(all)
 }
 
-func agreement(c *call) error {
-	id, err := c.param("id")
+func getAgreement(c *call) error {
+	id, err := c.pathParam("id")
 	if err != nil {
 		return err
 	}
@@ -170,7 +182,7 @@ func agreement(c *call) error {
 func (c *call) sendAgreements(all []Agreement) error {
 	body := agreementsBody{newArchive[agreementBody]()}
 	for i := range all {
-		body.Agreements.add(all[i].body(c.clearance()), all[i].archived())
+		body.Agreements.add(all[i].body(c.clearance()), all[i].isArchived())
 	}
 	active := body.Agreements.Active
 	archived := body.Agreements.Archived
@@ -182,20 +194,20 @@ func (c *call) sendAgreements(all []Agreement) error {
 		a, b := &archived[i], &archived[j]
 		return cmp.Or(cmp.Compare(a.Terminated, b.Terminated), strings.Compare(a.ID, b.ID)) < 0
 	})
-	return c.json(http.StatusOK, body)
+	return c.writeJSON(http.StatusOK, body)
 }
 
 func cancelAgreement(c *call) error {
-	id, err := c.param("id")
+	id, err := c.pathParam("id")
 	if err != nil {
 		return err
 	}
-	avoid, err := c.flag("avoid", false)
+	avoid, err := c.queryFlag("avoid", false)
 	if err != nil {
 		return err
 	}
 	if err := c.agent.Cancel(c.r.Context(), id, avoid); err != nil {
 		return err
 	}
-	return c.empty()
+	return c.writeEmpty()
 }

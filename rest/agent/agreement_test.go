@@ -19,7 +19,7 @@ import (
 	"github.com/supvisors/supvisors/rest/agent"
 )
 
-// TestAgreements: what is and what has been, in the order of time.
+// TestAgreements checks that active and archived agreements are listed in chronological order.
 func TestAgreements(t *testing.T) {
 	s := newSite(t, nil)
 	web := agent.Workload{URL: "web", Organization: "supvisors", Version: "1.0.0", Arch: "arm64"}
@@ -66,12 +66,13 @@ func TestAgreements(t *testing.T) {
 		`"workload_to_run":{"url":"web","org":"supvisors","version":"1.0.0","arch":"arm64"},"agreement_timeout":0,"blockchain_type":"","blockchain_name":"","blockchain_org":"","failed_verification_attempts":0}`
 	s.try([]example{
 		{"GET /agreement/first", "", 200, "json", `{"agreements":{"active":[` + first + `],"archived":[]}}`, ""},
-		{"GET /agreement/nope", "", 404, "json", refusal("there is no such agreement", "agreement"), ""},
+		{"GET /agreement/nope", "", 404, "json", httpError("there is no such agreement", "agreement"), ""},
 		{"GET /agreement", "", 200, "json", `{"agreements":{"active":[` + first + `,{"name":"",…`, ""},
 		{"DELETE /agreement/first", "", 200, "", "", "Cancel first false"},
 		{"DELETE /agreement/first?avoid=true", "", 200, "", "", "Cancel first true"},
-		{"DELETE /agreement/first?avoid=yes", "", 400, "json", refusal("avoid must be true or false", "url.avoid"), ""},
-		{"DELETE /agreement/ffff", "", 404, "json", refusal("there is no such agreement", "agreement"), ""},
+		{"DELETE /agreement/first?avoid=yes", "", 400, "json", httpError("avoid must be true or false", "url.avoid"),
+			""},
+		{"DELETE /agreement/ffff", "", 404, "json", httpError("there is no such agreement", "agreement"), ""},
 	})
 	var order []string
 	for part := range strings.SplitSeq(s.do("GET", "/agreement", "").Text, `"current_agreement_id":"`) {
@@ -83,7 +84,7 @@ func TestAgreements(t *testing.T) {
 	}
 }
 
-// certificate returns one, its public key, and its private key, as PEM.
+// certificate returns a new certificate, its public key and its private key, all PEM-encoded.
 func certificate(t *testing.T) (cert, public, private string) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
@@ -113,13 +114,13 @@ func certificate(t *testing.T) (cert, public, private string) {
 	return text("CERTIFICATE", der), text("PUBLIC KEY", spki), text("PRIVATE KEY", pkcs8)
 }
 
-// TestTrust: certificates and keys come in, are told and go, by either of the two names of the store.
+// TestTrust uploads, lists and deletes certificates and keys through both /trust and /publickey.
 func TestTrust(t *testing.T) {
 	cert, public, private := certificate(t)
-	bad := refusal("the file must hold a certificate or a public key in PEM form, and no private key",
+	bad := httpError("the file must hold a certificate or a public key in PEM form, and no private key",
 		"trusted cert file")
-	name := refusal("a file name has letters, digits, dots, hyphens and underscores, and ends in .pem", "filename")
-	missing := refusal("there is no such file", "filename")
+	name := httpError("a file name has letters, digits, dots, hyphens and underscores, and ends in .pem", "filename")
+	missing := httpError("there is no such file", "filename")
 	for _, root := range []string{"/trust", "/publickey"} {
 		s := newSite(t, nil)
 		s.trusted["damaged.pem"] = "nothing"
@@ -129,7 +130,8 @@ func TestTrust(t *testing.T) {
 			{"PUT " + root + "/a.b_c.pem", cert, 200, "", "", "WriteTrusted a.b_c.pem"},
 			{"PUT " + root + "/both.pem", "a comment\n" + cert + public, 200, "", "", "WriteTrusted both.pem"},
 			{"GET " + root, "", 200, "json", `{"pem":["Org-public.pem","a.b_c.pem","both.pem"]}`, ""},
-			{"GET " + root + "?verbose=maybe", "", 400, "json", refusal("verbose must be true or false", "url.verbose"),
+			{"GET " + root + "?verbose=maybe", "", 400, "json",
+				httpError("verbose must be true or false", "url.verbose"),
 				""},
 			{"PUT " + root + "/x.pem", "sup01\n", 400, "json", bad, ""},
 			{"PUT " + root + "/x.pem", "", 400, "json", bad, ""},
@@ -143,7 +145,7 @@ func TestTrust(t *testing.T) {
 			{"PUT " + root + "/..%2Fx.pem", cert, 400, "json", name, ""},
 			{"PUT " + root + "/a%20b.pem", cert, 400, "json", name, ""},
 			{"PUT " + root + "/" + strings.Repeat("a", 129) + ".pem", cert, 400, "json", name, ""},
-			{"PUT " + root + "/x.pem%00", cert, 400, "json", refusal("the path cannot be read", "filename"), ""},
+			{"PUT " + root + "/x.pem%00", cert, 400, "json", httpError("the path cannot be read", "filename"), ""},
 			{"GET " + root + "/nope.pem", "", 404, "json", missing, ""},
 			{"GET " + root + "/..%2Fpasswd", "", 404, "json", missing, ""},
 			{"GET " + root + "/Org-public.pem", "", 200, "application/x-pem-file", public, ""},
@@ -167,14 +169,14 @@ func TestTrust(t *testing.T) {
 			s.trusted[fmt.Sprint(i, ".pem")] = cert
 		}
 		s.try([]example{
-			{"PUT " + root + "/more.pem", cert, 400, "json", refusal("there are too many files", "trusted cert file"),
+			{"PUT " + root + "/more.pem", cert, 400, "json", httpError("there are too many files", "trusted cert file"),
 				""},
 			{"PUT " + root + "/both.pem", cert, 200, "", "", "WriteTrusted both.pem"},
 		})
 	}
 }
 
-// TestEvents: the query is the selection, but for the key of the caller.
+// TestEvents checks that the query, without the API key, is passed on as the event selection.
 func TestEvents(t *testing.T) {
 	s := newSite(t, nil)
 	s.try([]example{
@@ -190,26 +192,27 @@ func TestEvents(t *testing.T) {
 			"Events message=~a&message=~b&severity=%21info true"},
 		{"GET /eventlog?record_id=>10&a!=b", "", 200, "json", `[{…`, "Events a%21=b&record_id=%3E10 false"},
 		{"HEAD /eventlog", "", 200, "json", "", "Events  false"},
-		{"GET /eventlog?a;b", "", 400, "json", refusal("the query cannot be read", "selection"), ""},
-		{"GET /eventlog?a=%zz", "", 400, "json", refusal("the query cannot be read", "selection"), ""},
+		{"GET /eventlog?a;b", "", 400, "json", httpError("the query cannot be read", "selection"), ""},
+		{"GET /eventlog?a=%zz", "", 400, "json", httpError("the query cannot be read", "selection"), ""},
 		{"DELETE /eventlog?severity=info", "", 200, "json", `"2"`, "DeleteEvents severity=info"},
-		{"DELETE /eventlog?a;b", "", 400, "json", refusal("the query cannot be read", "selection"), ""},
+		{"DELETE /eventlog?a;b", "", 400, "json", httpError("the query cannot be read", "selection"), ""},
 		{"DELETE /eventlog/prune", "", 200, "json", `"2"`, "PruneEvents"},
 		{"DELETE /eventlog/all", "", 405, "json", `{"error":"the path does not take this verb"}`, ""},
 	})
 	s.eventsError = errors.New("damaged")
 	s.try([]example{{"GET /eventlog", "", 500, "text", "damaged", "Events  false"}})
 	s.Err = &agent.BadSelection{Text: "limit takes a number"}
-	s.try([]example{{"GET /eventlog?limit=x", "", 400, "json", refusal("limit takes a number", "selection"),
+	s.try([]example{{"GET /eventlog?limit=x", "", 400, "json", httpError("limit takes a number", "selection"),
 		"Events limit=x false"}})
 }
 
-// TestManyEvents: a long log is sent in parts, and one that breaks off cannot be taken for a whole one.
+// TestManyEvents checks that a long event log is streamed, and that a truncated response cannot be mistaken for
+// a complete response.
 func TestManyEvents(t *testing.T) {
 	s := newSite(t, nil)
-	one := `{"message":"` + strings.Repeat("x", 1000) + `"}`
+	item := `{"message":"` + strings.Repeat("x", 1000) + `"}`
 	for range 1000 {
-		s.events = append(s.events, one)
+		s.events = append(s.events, item)
 	}
 	got := s.do("GET", "/eventlog", "")
 	if want := "[" + strings.Join(s.events, ",") + "]"; got.StatusCode != 200 || got.Kind() != "json" ||

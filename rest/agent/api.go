@@ -8,87 +8,101 @@ import (
 	"time"
 )
 
-// Agent is a node as this API needs it. Every method may be called from any goroutine; those with a context may wait, the others answer
-// with what the node has published. When the context of an operation ends, its caller waits no longer, and the operation goes on to its
-// end. What is returned is not changed afterwards, by either side.
+// Agent is the node that a [Handler] serves. Its methods must be safe for concurrent use. Methods that take a
+// context may block, and the others return the node's latest published state. If the context is canceled, the
+// method returns, but an operation that has started runs to completion. Neither side may modify a returned
+// value.
 //
-// The errors of this file tell what is to be answered; any other error is a failure of the node. Nil lists stand for empty ones.
+// The error types of this package select the HTTP response. Any other error counts as a failure of the node. A
+// nil slice is equivalent to an empty slice.
 type Agent interface {
-	// Status is what GET /status shows.
+	// Status returns the data for GET /status.
 	Status(ctx context.Context) (Status, error)
-	// Workers is what GET /status/workers shows.
+	// Workers returns the data for GET /status/workers.
 	Workers(ctx context.Context) (Workers, error)
 
-	// Node is what GET /node shows.
+	// Node returns the data for GET /node.
 	Node() Node
-	// HasPattern reports whether a rule mentions the stereotype.
+	// HasPattern reports whether any rule mentions pattern as a stereotype, which is a label for a group of
+	// nodes.
 	HasPattern(pattern string) bool
-	// Register makes the node a member of the cluster, in state Configuring. The error is *Conflict when it is registered, *BadInput when
-	// another node is named, *Forbidden for peers that it must not join, *WrongToken for the token of another cluster. Any leaves it as it was.
+	// Register makes the node a cluster member in state Configuring. It returns *Conflict if the node is
+	// already registered, *BadInput if r names another node, *Forbidden for peers that the node must not join,
+	// and *WrongToken for another cluster's token. After an error, the node is unchanged.
 	Register(ctx context.Context, r Registration) error
-	// SetToken makes another token the one of this node, which is in state Configuring, else the error is *WrongState. *WrongToken is as above.
+	// SetToken replaces the node's cluster token. It returns *WrongState unless the node is Configuring, and
+	// *WrongToken for another cluster's token.
 	SetToken(ctx context.Context, token string) error
-	// SetState takes a registered node from Configuring to Configured. The error is *WrongState in any other state but that one.
+	// SetState moves a registered node from Configuring to Configured. It returns *WrongState if the node is in
+	// neither state.
 	SetState(ctx context.Context, state State) error
-	// Unregister drains the node and has it leave. The error is *WrongState when it is neither Configuring nor Configured.
+	// Unregister drains the node and removes it from the cluster. It returns *WrongState unless the node is
+	// Configuring or Configured.
 	Unregister(ctx context.Context, u Unregistration) error
 
-	// Applications are those of the configuration of this node, by name.
+	// Applications returns the applications that are configured on this node, sorted by name.
 	Applications() []Application
-	// Settings are the stored attributes and service configurations.
+	// Settings returns the stored attributes and service configurations.
 	Settings() Settings
-	// Edit has change work on a copy of the settings and stores the result before it returns, unless change fails, whose error it returns.
-	// No two run at the same time. What differs afterwards concerns the processes whose environment it makes (see Environment).
+	// Edit calls change with a copy of the settings and stores the result before it returns. If change fails,
+	// Edit stores nothing and returns that error. Calls are serialized. The changes affect the processes whose
+	// environment depends on them (see Environment).
 	Edit(ctx context.Context, change func(*Settings) error) error
-	// Services is what GET /service shows.
+	// Services returns the data for GET /service.
 	Services(ctx context.Context) (Services, error)
-	// Suspend disables all programs of the applications here and stops them, or enables them and has them started. Applications that are so
-	// already stay as they are. The error is *BadInput when a program is in another application as well.
+	// Suspend disables and stops all programs of the applications on this node or, if suspended is false,
+	// enables and starts them. Applications that are already in that state are unchanged. It returns *BadInput
+	// if a program also belongs to another application.
 	Suspend(ctx context.Context, applications []string, suspended bool) error
-	// Policies is what GET /service/policy shows.
+	// Policies returns the data for GET /service/policy.
 	Policies(ctx context.Context) ([]Policy, error)
 
-	// Agreements are all that are remembered, in any order.
+	// Agreements returns all stored agreements, in any order.
 	Agreements(ctx context.Context) ([]Agreement, error)
-	// Cancel begins to end an agreement and does not wait; avoid keeps the Master from choosing this node for what follows. The error is
-	// *NotFound when there is no such agreement or it is archived, *Conflict when the cluster is not in OPERATION.
+	// Cancel starts to end an agreement and does not wait. If avoid is true, the Master does not choose this
+	// node for the replacement. It returns *NotFound if the agreement is unknown or archived, and *Conflict if
+	// the cluster is not in state OPERATION.
 	Cancel(ctx context.Context, id string, avoid bool) error
 
-	// Trusted are the names of the files in the trust store, sorted. Names have letters, digits, dots, hyphens and underscores, and end in .pem.
+	// Trusted returns the sorted file names in the trust store. A name consists of letters, digits, dots,
+	// hyphens and underscores, and ends in .pem.
 	Trusted(ctx context.Context) ([]string, error)
-	// ReadTrusted, WriteTrusted and RemoveTrusted are for one file; the error is *NotFound when it is not there. What is written is a
-	// certificate or a public key.
+	// ReadTrusted, WriteTrusted and RemoveTrusted access one file in the trust store. Reading or removing a
+	// missing file returns *NotFound. The data to write is a certificate or a public key.
 	ReadTrusted(ctx context.Context, name string) ([]byte, error)
 	WriteTrusted(ctx context.Context, name string, data []byte) error
 	RemoveTrusted(ctx context.Context, name string) error
 
-	// Events are the selected entries of the event log in the order of their numbers, of those since the last unregistration or of all.
-	// The error is *BadSelection when the selection cannot be understood.
+	// Events returns the event log entries that match selection, ordered by record number. Unless all is true,
+	// it omits the entries from before the last unregistration. It returns *BadSelection if selection is
+	// invalid.
 	Events(ctx context.Context, selection url.Values, all bool) (iter.Seq2[json.Marshaler, error], error)
-	// DeleteEvents and PruneEvents remove the selected entries, or those before the last unregistration, and return how many those were.
+	// DeleteEvents removes the entries that match selection, and PruneEvents removes the entries from before
+	// the last unregistration. Both return the number of removed entries.
 	DeleteEvents(ctx context.Context, selection url.Values) (int, error)
 	PruneEvents(ctx context.Context) (int, error)
-	// InputRefused is told which field or parameter of a request was wrong (api_user_input_error). It does not wait.
+	// InputRefused receives the name of an invalid request field or parameter, for the api_user_input_error
+	// event. It must not block.
 	InputRefused(input string)
 
-	// Scope returns what a key opens. It takes as long for any key.
+	// Scope returns the permission level of an API key. It must run in constant time.
 	Scope(key string) Scope
 }
 
-// Scope is what a caller may do.
+// Scope is a caller's permission level.
 type Scope int
 
-// A scope opens what those before it open.
+// Each scope includes the permissions of the scopes before it.
 const (
-	Nothing Scope = iota // not this API
-	Read                 // all that only looks
-	Global               // everything
+	Nothing Scope = iota // Nothing grants no access to this API.
+	Read                 // Read grants read-only access.
+	Global               // Global grants full access.
 )
 
-// Seconds are a time as this API tells it: seconds since 1970, 0 for never.
+// Seconds is a Unix time in seconds. Zero means that the event has not happened.
 type Seconds uint64
 
-// At converts a time; the zero one is never.
+// At converts t to Seconds. The zero time becomes 0.
 func At(t time.Time) Seconds {
 	if t.IsZero() {
 		return 0
@@ -96,53 +110,54 @@ func At(t time.Time) Seconds {
 	return Seconds(max(0, t.Unix()))
 }
 
-// BadInput tells which field of a body, or which parameter of the query, does not fit. Text holds no value that may be secret.
+// BadInput is the error for an invalid body field or query parameter, which Input names. Text must not contain
+// values that may be secret.
 type BadInput struct{ Input, Text string }
 
-// Error returns the text.
+// Error returns e.Text.
 func (e *BadInput) Error() string { return e.Text }
 
-// BadSelection tells that the events cannot be selected so.
+// BadSelection is the error for an invalid event log query.
 type BadSelection struct{ Text string }
 
-// Error returns the text.
+// Error returns e.Text.
 func (e *BadSelection) Error() string { return e.Text }
 
-// NotFound tells that what a request is about does not exist; Input is its kind.
+// NotFound is the error for a requested resource that does not exist. Input names the kind of resource.
 type NotFound struct{ Input, Text string }
 
-// Error returns the text.
+// Error returns e.Text.
 func (e *NotFound) Error() string { return e.Text }
 
-// NotRegistered tells that the node has to be registered first.
+// NotRegistered is the error for an operation that requires a registered node.
 type NotRegistered struct{}
 
-// Error returns the text for clients.
+// Error returns the message that clients receive.
 func (*NotRegistered) Error() string { return "the node is not registered" }
 
-// WrongState tells that the node is not in the state that an operation needs.
+// WrongState is the error for an operation that the node's current state does not allow.
 type WrongState struct{ Text string }
 
-// Error returns the text.
+// Error returns e.Text.
 func (e *WrongState) Error() string { return e.Text }
 
-// WrongToken tells that the cluster does not take a token, and why.
+// WrongToken is the error for a token that the cluster rejects. Err gives the reason.
 type WrongToken struct{ Err error }
 
-// Error returns the text of Err.
+// Error returns the message of e.Err.
 func (e *WrongToken) Error() string { return e.Err.Error() }
 
 // Unwrap returns Err.
 func (e *WrongToken) Unwrap() error { return e.Err }
 
-// Conflict tells that what is asked for is there already, or is not possible now.
+// Conflict is the error for a resource that already exists, or for an operation that is currently impossible.
 type Conflict struct{ Text string }
 
-// Error returns the text.
+// Error returns e.Text.
 func (e *Conflict) Error() string { return e.Text }
 
-// Forbidden tells that the options of the node rule something out.
+// Forbidden is the error for an operation that the node's configuration prohibits.
 type Forbidden struct{ Input, Text string }
 
-// Error returns the text.
+// Error returns e.Text.
 func (e *Forbidden) Error() string { return e.Text }

@@ -5,16 +5,17 @@ import (
 	"strings"
 )
 
-// Application is an application of this node; it has the architecture of the daemon.
+// Application describes an application on this node. The API reports the daemon's CPU architecture for every
+// application.
 type Application struct {
-	Name         string `json:"Name"` // of its group
-	URL          string `json:"URL"`  // its alias (service_urls); "" without one
+	Name         string `json:"Name"` // Name is the name of the process group.
+	URL          string `json:"URL"`  // URL is the alias from the service_urls option, or "".
 	Organization string `json:"Organization"`
 	Version      string `json:"Version"`
-	Suspended    bool   `json:"Suspended"` // all its programs are disabled here
+	Suspended    bool   `json:"Suspended"` // Suspended is true if all its programs are disabled on this node.
 }
 
-// url returns what clients call the application.
+// url returns the name by which clients know the application: its alias if it has one, and otherwise its name.
 func (a *Application) url() string {
 	if a.URL != "" {
 		return a.URL
@@ -22,20 +23,21 @@ func (a *Application) url() string {
 	return a.Name
 }
 
-// is reports whether a client means this application: by its name, its alias, or a URL whose last segment is the name.
-func (a *Application) is(spec ServiceSpec) bool {
+// matches reports whether spec refers to this application by its name, its alias, or a URL whose last segment
+// is its name.
+func (a *Application) matches(spec ServiceSpec) bool {
 	if spec.Organization != "" && spec.Organization != a.Organization || spec.URL == "" {
 		return false
 	}
 	return spec.URL == a.Name || spec.URL == a.URL || strings.HasSuffix(spec.URL, "/"+a.Name)
 }
 
-// Workload returns the application as agreements and events name it.
+// Workload returns the reference to the application that agreements and events use.
 func (a *Application) Workload() Workload {
 	return Workload{URL: a.url(), Organization: a.Organization, Version: a.Version, Arch: runtime.GOARCH}
 }
 
-// Workload is an application in an agreement.
+// Workload identifies an application in an agreement or an event.
 type Workload struct {
 	URL          string `json:"url"`
 	Organization string `json:"org"`
@@ -43,7 +45,7 @@ type Workload struct {
 	Arch         string `json:"arch"`
 }
 
-// ServiceDependency is an application that another one needs.
+// ServiceDependency identifies an application that another application depends on.
 type ServiceDependency struct {
 	URL          string `json:"url"`
 	Organization string `json:"org"`
@@ -51,26 +53,26 @@ type ServiceDependency struct {
 	Arch         string `json:"arch"`
 }
 
-// Dependency returns the application as another one names it that needs it.
+// Dependency returns a ServiceDependency on any version of the application.
 func (a *Application) Dependency() ServiceDependency {
 	return ServiceDependency{URL: a.url(), Organization: a.Organization, VersionRange: anyVersion, Arch: runtime.GOARCH}
 }
 
-// archNames are the words of others for what Go calls an architecture.
+// archNames maps other common names of CPU architectures to Go's names.
 var archNames = map[string]string{"x86_64": "amd64", "aarch64": "arm64", "armhf": "arm"}
 
-// isOurArch reports whether a word stands for the architecture of this node.
-func isOurArch(arch string) bool {
+// isLocalArch reports whether arch names this node's CPU architecture.
+func isLocalArch(arch string) bool {
 	if name, known := archNames[arch]; known {
 		arch = name
 	}
 	return arch == runtime.GOARCH
 }
 
-// anyVersion is the range of all versions.
+// anyVersion is the version range that includes all versions.
 const anyVersion = "[0.0.0,INFINITY)"
 
-// isVersionRange reports whether a text is a version, or a range of them such as [1.0,2) or (1.2.3,INFINITY).
+// isVersionRange reports whether text is a version, or a version range such as [1.0,2) or (1.2.3,INFINITY).
 func isVersionRange(text string) bool {
 	if isVersion(text) {
 		return true
@@ -82,7 +84,7 @@ func isVersionRange(text string) bool {
 	return two && isVersion(from) && (to == "INFINITY" || isVersion(to))
 }
 
-// isVersion reports whether a text is of one to three numbers.
+// isVersion reports whether text consists of one to three numbers separated by dots.
 func isVersion(text string) bool {
 	parts := strings.Split(text, ".")
 	for _, part := range parts {

@@ -10,41 +10,45 @@ import (
 	"slices"
 )
 
-// Settings are what a node keeps for this API.
+// Settings holds the data that a node stores for the clients of this API.
 type Settings struct {
-	Attributes []Attribute     `json:"attributes"` // oldest first
+	Attributes []Attribute     `json:"attributes"` // Attributes is ordered from oldest to newest.
 	Services   []ServiceConfig `json:"services"`
 	Inputs     []ServiceInput  `json:"inputs,omitempty"`
-	Policy     *NodePolicy     `json:"policy,omitempty"` // nil for none
+	Policy     *NodePolicy     `json:"policy,omitempty"` // Policy is nil if no node policy is set.
 }
 
-// Clone returns a copy whose lists are its own. What is in them is never changed in place.
+// Clone returns a copy of s with its own slices. The copy is shallow, because the maps and slices inside the
+// elements are never modified in place.
 func (s Settings) Clone() Settings {
-	s.Attributes, s.Services, s.Inputs = slices.Clone(s.Attributes), slices.Clone(s.Services), slices.Clone(s.Inputs)
+	s.Attributes = slices.Clone(s.Attributes)
+	s.Services = slices.Clone(s.Services)
+	s.Inputs = slices.Clone(s.Inputs)
 	return s
 }
 
-// Attribute is a setting of the node, or of some of its applications. It has the same JSON as /attribute, with nothing masked.
+// An Attribute is a setting for the node or for some of its applications. Its JSON form is the one that
+// /attribute uses, but without masking.
 type Attribute struct {
-	ID           string        `json:"id"` // a UUID
+	ID           string        `json:"id"` // ID is a UUID.
 	Type         AttributeType `json:"type"`
 	Label        string        `json:"label"`
 	Publishable  bool          `json:"publishable"`
-	HostOnly     bool          `json:"host_only"`     // nothing for processes
-	ServiceSpecs []ServiceSpec `json:"service_specs"` // of all applications when empty
+	HostOnly     bool          `json:"host_only"`     // HostOnly hides the attribute from processes.
+	ServiceSpecs []ServiceSpec `json:"service_specs"` // An empty list means all applications.
 	Mappings     Mappings      `json:"mappings"`
 }
 
-// ServiceSpec names an application.
+// ServiceSpec identifies an application by its URL and organization.
 type ServiceSpec struct {
 	URL          string `json:"url"`
 	Organization string `json:"organization"`
 }
 
-// Mappings are the values of an attribute: those of JSON, with numbers as they were written.
+// Mappings holds an attribute's values as decoded JSON, with numbers as json.Number.
 type Mappings map[string]any
 
-// UnmarshalJSON reads an object; numbers are json.Number.
+// UnmarshalJSON decodes a JSON object and keeps numbers as json.Number.
 func (m *Mappings) UnmarshalJSON(data []byte) error {
 	d := json.NewDecoder(bytes.NewReader(data))
 	d.UseNumber()
@@ -54,7 +58,8 @@ func (m *Mappings) UnmarshalJSON(data []byte) error {
 	return err
 }
 
-// ArchitectureAttribute returns the one that every node has from its start, for an architecture in the words of Go.
+// ArchitectureAttribute returns the built-in attribute that reports a node's CPU architecture. The arch
+// argument is a GOARCH value.
 func ArchitectureAttribute(id, arch string) Attribute {
 	return Attribute{
 		ID:          id,
@@ -65,39 +70,41 @@ func ArchitectureAttribute(id, arch string) Attribute {
 	}
 }
 
-// appliesTo reports whether the attribute is one of an application; special tells one that names it from one for all.
-func (a *Attribute) appliesTo(app *Application) (applies, special bool) {
+// appliesTo reports whether the attribute applies to app, and whether it names app explicitly.
+func (a *Attribute) appliesTo(app *Application) (applies, explicit bool) {
 	if len(a.ServiceSpecs) == 0 {
 		return true, false
 	}
-	special = slices.ContainsFunc(a.ServiceSpecs, app.is)
-	return special, special
+	explicit = slices.ContainsFunc(a.ServiceSpecs, app.matches)
+	return explicit, explicit
 }
 
-// same reports whether two attributes say the same of the same.
-func (a *Attribute) same(b *Attribute) bool {
+// isDuplicateOf reports whether two attributes have the same type, label, applications and mappings.
+func (a *Attribute) isDuplicateOf(b *Attribute) bool {
 	return a.Type == b.Type && a.Label == b.Label && slices.Equal(a.ServiceSpecs, b.ServiceSpecs) &&
 		reflect.DeepEqual(a.Mappings, b.Mappings)
 }
 
-// shown returns the attribute as this caller may see it: the applications as they are called here, no passwords.
-func (c *call) shown(a Attribute, apps []Application) Attribute {
+// attributeView returns the attribute as the client may see it, with secrets masked and applications named by
+// their local URL.
+func (c *call) attributeView(a Attribute, apps []Application) Attribute {
 	specs := make([]ServiceSpec, 0, len(a.ServiceSpecs))
 	for _, spec := range a.ServiceSpecs {
-		if i := slices.IndexFunc(apps, func(app Application) bool { return app.is(spec) }); i >= 0 {
+		if i := slices.IndexFunc(apps, func(app Application) bool { return app.matches(spec) }); i >= 0 {
 			spec.URL = apps[i].url()
 		}
 		specs = append(specs, spec)
 	}
 	a.ServiceSpecs = specs
-	a.Mappings = mask(a.Type, a.Mappings, c.clearance())
+	a.Mappings = maskMappings(a.Type, a.Mappings, c.clearance())
 	return a
 }
 
-// storage returns the other form of an attribute, with the fields of its type beside its meta data.
-func (a Attribute) storage() map[string]any {
+// storageForm returns the attribute in the format of /service/config, where the type-specific fields are next
+// to a "meta" object.
+func (a Attribute) storageForm() map[string]any {
 	object := map[string]any{}
-	if attributeTypes[a.Type].free {
+	if attributeTypes[a.Type].freeForm {
 		object["mappings"] = a.Mappings
 	} else {
 		maps.Copy(object, a.Mappings)
@@ -115,7 +122,7 @@ type metaBody struct {
 	Publishable bool          `json:"publishable"`
 }
 
-// attributeInput is an attribute of a client; nil is what was not given. Its id is ignored.
+// attributeInput is an attribute in a request body. A nil field was absent, and any ID is ignored.
 type attributeInput struct {
 	Type         *string       `json:"type"`
 	Label        *string       `json:"label"`
@@ -125,9 +132,9 @@ type attributeInput struct {
 	Mappings     Mappings      `json:"mappings"`
 }
 
-// attribute checks one that has to be complete.
-func (c *call) attribute(in *attributeInput) (Attribute, error) {
-	a, err := c.partOf(in)
+// parseAttribute validates a complete attribute from a request.
+func (c *call) parseAttribute(in *attributeInput) (Attribute, error) {
+	a, err := c.parsePartialAttribute(in)
 	if err != nil {
 		return a, err
 	}
@@ -139,15 +146,18 @@ func (c *call) attribute(in *attributeInput) (Attribute, error) {
 	case in.Mappings == nil:
 		return a, &BadInput{Input: "mappings", Text: "mappings are needed"}
 	}
-	a.Label, a.Publishable, a.HostOnly = *in.Label, *in.Publishable, in.HostOnly
+	a.Label = *in.Label
+	a.Publishable = *in.Publishable
+	a.HostOnly = in.HostOnly
 	if err := checkName("label", a.Label); err != nil {
 		return a, err
 	}
 	return a, c.checkMappings(&a)
 }
 
-// partOf checks what every attribute of a client must have, and what it has of specs and mappings.
-func (c *call) partOf(in *attributeInput) (a Attribute, err error) {
+// parsePartialAttribute validates the type and the service specs of an attribute, which is all that PATCH
+// requires. It copies the mappings unchecked.
+func (c *call) parsePartialAttribute(in *attributeInput) (a Attribute, err error) {
 	if in.Type == nil || *in.Type == "" {
 		return a, &BadInput{Input: "type", Text: "a type is needed"}
 	}
@@ -158,13 +168,14 @@ func (c *call) partOf(in *attributeInput) (a Attribute, err error) {
 	if a.Type == Architecture {
 		return a, &BadInput{Input: "type", Text: "the architecture of a node cannot be changed"}
 	}
-	a.ServiceSpecs, err = c.specs(in.ServiceSpecs)
+	a.ServiceSpecs, err = c.parseSpecs(in.ServiceSpecs)
 	a.Mappings = in.Mappings
 	return a, err
 }
 
-// specs checks what applications an attribute names; they need not exist yet.
-func (c *call) specs(given []ServiceSpec) ([]ServiceSpec, error) {
+// parseSpecs validates the applications that an attribute names and removes duplicates. The applications need
+// not exist yet.
+func (c *call) parseSpecs(given []ServiceSpec) ([]ServiceSpec, error) {
 	specs := make([]ServiceSpec, 0, len(given))
 	for _, spec := range given {
 		if spec.URL == "" {
@@ -182,22 +193,22 @@ func (c *call) specs(given []ServiceSpec) ([]ServiceSpec, error) {
 	return specs, nil
 }
 
-// The bounds of what a node keeps for its clients.
+// These constants limit how much data clients can store on a node.
 const (
-	maxAttributes = 1000
-	maxAttribute  = 64 << 10 // bytes of JSON
+	maxAttributes    = 1000
+	maxAttributeSize = 64 << 10 // The size is measured in bytes of JSON.
 )
 
-// checkSize refuses an attribute that is too large to be kept.
+// checkSize returns an error if an attribute is too large to store.
 func checkSize(a *Attribute) error {
-	if data, err := json.Marshal(a); err != nil || len(data) > maxAttribute {
+	if data, err := json.Marshal(a); err != nil || len(data) > maxAttributeSize {
 		return &BadInput{Input: "mappings", Text: "the attribute is too large"}
 	}
 	return nil
 }
 
-// add keeps one more attribute.
-func (s *Settings) add(a Attribute) error {
+// addAttribute appends an attribute, or returns an error if there are already maxAttributes.
+func (s *Settings) addAttribute(a Attribute) error {
 	if len(s.Attributes) >= maxAttributes {
 		return &BadInput{Input: "attribute", Text: "there are too many attributes"}
 	}
@@ -205,7 +216,7 @@ func (s *Settings) add(a Attribute) error {
 	return nil
 }
 
-// find returns the place of an attribute, -1 for none.
-func (s *Settings) find(id string) int {
+// attributeIndex returns the index of the attribute with the given ID, or -1.
+func (s *Settings) attributeIndex(id string) int {
 	return slices.IndexFunc(s.Attributes, func(a Attribute) bool { return a.ID == id })
 }

@@ -14,14 +14,14 @@ import (
 	"github.com/supvisors/supvisors/rest/agent"
 )
 
-// input is a UserInput with these mappings.
+// input returns the JSON of a UserInput attribute with the given mappings.
 func input(mappings string) string {
 	return `{"type":"UserInputAttributes","label":"in","publishable":false,"mappings":` + mappings + `}`
 }
 
 var uuid = regexp.MustCompile(`"id":"([0-9a-f]{8}-[0-9a-f]{4}-4[0-9a-f]{3}-[89ab][0-9a-f]{3}-[0-9a-f]{12})"`)
 
-// created makes an attribute and returns its id.
+// created creates an attribute and returns its ID.
 func (s *site) created(body string) string {
 	s.t.Helper()
 	got := s.do("POST", "/attribute", body)
@@ -33,38 +33,39 @@ func (s *site) created(body string) string {
 	return id[1]
 }
 
-// TestAttributes goes through the life of attributes, as the examples of the specification do.
+// TestAttributes creates, changes and deletes attributes, following the examples in the specification.
 func TestAttributes(t *testing.T) {
 	s := newSite(t, nil)
 	body := `{"id":"mine","type":"UserInputAttributes","label":"in","publishable":false,"host_only":false,"service_specs":[{"url":"web","organization":"supvisors"}],"mappings":{"FOO":"bar","N":5.50,"L":["a","b"]}}`
 	id := s.created(body)
-	one := func(mappings, specs string) string {
+	item := func(mappings, specs string) string {
 		return `{"id":"` + id +
 			`","type":"UserInputAttributes","label":"in","publishable":false,"host_only":false,"service_specs":[` +
 			specs + `],"mappings":` + mappings + `}`
 	}
 	web, speed := `{"url":"web","organization":"supvisors"}`, `{"url":"https://host/services/netspeed","organization":"supvisors"}`
 	s.try([]example{
-		{"GET /attribute", "", 200, "json", `{"attributes":[` + one(`{"FOO":"bar","L":["a","b"],"N":5.50}`, web) + `]}`,
+		{"GET /attribute", "", 200, "json", `{"attributes":[` + item(`{"FOO":"bar","L":["a","b"],"N":5.50}`, web) +
+			`]}`,
 			""},
 		{"GET /attribute/" + id, "", 200, "json",
-			`{"attributes":[` + one(`{"FOO":"bar","L":["a","b"],"N":5.50}`, web) + `]}`, ""},
+			`{"attributes":[` + item(`{"FOO":"bar","L":["a","b"],"N":5.50}`, web) + `]}`, ""},
 		{"GET /attribute/nope", "", 200, "json", `{"attributes":[]}`, ""},
 		{"POST /attribute", body, 409, "", "", ""},
 		{"POST /attribute", strings.Replace(body, `"web","organization":"supvisors"`, `"web"`, 1), 409, "", "", ""},
 		{"POST /attribute/" + id, body, 400, "text", "an attribute is created without an id in the path", ""},
 		{"PATCH /attribute/" + id, `{"TYPE":"UserInputAttributes","Mappings":{"FOO":"x"}}`, 200, "json",
-			one(`{"FOO":"x","L":["a","b"],"N":5.50}`, web), "Edit"},
+			item(`{"FOO":"x","L":["a","b"],"N":5.50}`, web), "Edit"},
 		{"PATCH /attribute/" + id, `{"type":"UserInputAttributes","service_specs":[{"url":"speed"},{"url":"web"}]}`,
-			200, "json", one(`{"FOO":"x","L":["a","b"],"N":5.50}`, web+","+speed), "Edit"},
-		{"PATCH /attribute/" + id, `{"mappings":{"FOO":"x"}}`, 400, "json", refusal("a type is needed", "type"), ""},
+			200, "json", item(`{"FOO":"x","L":["a","b"],"N":5.50}`, web+","+speed), "Edit"},
+		{"PATCH /attribute/" + id, `{"mappings":{"FOO":"x"}}`, 400, "json", httpError("a type is needed", "type"), ""},
 		{"PATCH /attribute/" + id, `{"type":"HTTPSBasicAuthAttributes","mappings":{}}`, 400, "json",
-			refusal("the attribute has another type", "type"), ""},
+			httpError("the attribute has another type", "type"), ""},
 		{"PATCH /attribute/" + id, `{"type":"LocationAttributes","mappings":{}}`, 400, "json",
-			refusal("LocationAttributes can only be replaced", "type"), ""},
+			httpError("LocationAttributes can only be replaced", "type"), ""},
 		{"PATCH /attribute/nope", `{"type":"UserInputAttributes"}`, 404, "", "", ""},
 		{"PUT /attribute/nope", body, 404, "", "", ""},
-		{"PUT /attribute/" + id, input(`{"A":true}`), 200, "json", one(`{"A":true}`, ""), "Edit"},
+		{"PUT /attribute/" + id, input(`{"A":true}`), 200, "json", item(`{"A":true}`, ""), "Edit"},
 		{"PUT /attribute/" + id,
 			`{"type":"ComputeAttributes","label":"c","publishable":true,"mappings":{"cpus":4,"ram":1024}}`, 200, "json",
 			`{"id":"` + id + `","type":"ComputeAttributes",…`, "Edit"},
@@ -79,7 +80,7 @@ func TestAttributes(t *testing.T) {
 	}
 }
 
-// TestAttributeTypes: what each type takes, and which input is named when it does not.
+// TestAttributeTypes checks which mappings each attribute type accepts, and which field an error names.
 func TestAttributeTypes(t *testing.T) {
 	for _, tt := range []struct{ kind, mappings, want string }{
 		{"UserInput", `{}`, ""},
@@ -163,7 +164,7 @@ func TestAttributeTypes(t *testing.T) {
 	}
 }
 
-// TestAttributeFields: all but the mappings.
+// TestAttributeFields checks the validation of all attribute fields except the mappings.
 func TestAttributeFields(t *testing.T) {
 	for _, tt := range []struct{ body, want string }{
 		{`{"label":"l","publishable":true,"mappings":{}}`, "type"},
@@ -194,28 +195,30 @@ func TestAttributeFields(t *testing.T) {
 	}
 }
 
-// TestArchitecture: the one attribute that is not the user's.
+// TestArchitecture checks that users cannot change the built-in architecture attribute.
 func TestArchitecture(t *testing.T) {
 	s := newSite(t, nil)
 	s.settings.Attributes = []agent.Attribute{agent.ArchitectureAttribute("a", "arm64")}
-	shown := `{"id":"a","type":"ArchitectureAttributes","label":"Architecture","publishable":true,"host_only":false,"service_specs":[],"mappings":{"architecture":"arm64"}}`
+	view := `{"id":"a","type":"ArchitectureAttributes","label":"Architecture","publishable":true,"host_only":false,"service_specs":[],"mappings":{"architecture":"arm64"}}`
 	s.try([]example{
-		{"GET /attribute", "", 200, "json", `{"attributes":[` + shown + `]}`, ""},
-		{"PUT /attribute/a", input("{}"), 400, "json", refusal("the architecture of a node cannot be changed", "type"),
+		{"GET /attribute", "", 200, "json", `{"attributes":[` + view + `]}`, ""},
+		{"PUT /attribute/a", input("{}"), 400, "json",
+			httpError("the architecture of a node cannot be changed", "type"),
 			""},
-		{"DELETE /attribute/a", "", 400, "json", refusal("the architecture of a node cannot be removed", "type"), ""},
+		{"DELETE /attribute/a", "", 400, "json", httpError("the architecture of a node cannot be removed", "type"), ""},
 	})
 }
 
-// TestAttributeLimit: nobody fills the node with attributes.
+// TestAttributeLimit checks that the number of stored attributes is limited.
 func TestAttributeLimit(t *testing.T) {
 	s := newSite(t, nil)
 	s.settings.Attributes = make([]agent.Attribute, 1000)
 	s.try([]example{{"POST /attribute", input(`{"A":1}`), 400, "json",
-		refusal("there are too many attributes", "attribute"), ""}})
+		httpError("there are too many attributes", "attribute"), ""}})
 }
 
-// TestSecrets: passwords are in no answer, values that are called like a secret only for who may do everything, and none is in the log.
+// TestSecrets checks that no response contains a password, that only clients with full access see values with
+// secret-looking names, and that neither is logged.
 func TestSecrets(t *testing.T) {
 	s := newSite(t, func(c *agent.Config) {
 		c.TrustLoopback, c.Login = true, func(string, string) bool { return true }
@@ -271,7 +274,7 @@ func TestSecrets(t *testing.T) {
 	}
 }
 
-// TestEnvironment: what attributes add to the processes of an application, and which counts more.
+// TestEnvironment checks the environment variables that attributes add, and their precedence.
 func TestEnvironment(t *testing.T) {
 	var stored []agent.Attribute
 	err := json.Unmarshal([]byte(`[
@@ -334,7 +337,7 @@ func TestEnvironment(t *testing.T) {
 	}
 }
 
-// fuzzed sends a body, and fails for what no body may do.
+// fuzzed sends a request body and checks the invariants that must hold for any body.
 func fuzzed(t *testing.T, h *agent.Handler, node *fake, verb, target, body string) *httptest.ResponseRecorder {
 	r := httptest.NewRequest(verb, target, strings.NewReader(body))
 	r.Header.Set("Authorization", "Bearer global")
@@ -359,7 +362,8 @@ func fuzzHandler(f *testing.F) (*agent.Handler, *fake) {
 	return h, node
 }
 
-// FuzzAttribute: whatever a body says, no panic, and what is kept is an attribute that can be shown, kept and given to a process.
+// FuzzAttribute checks that no body causes a panic, and that every accepted attribute can be displayed, stored
+// and passed to a process.
 func FuzzAttribute(f *testing.F) {
 	for _, seed := range []string{
 		input(`{"FOO":"bar","N":5,"L":["a"],"T":true}`),
@@ -401,7 +405,7 @@ func FuzzAttribute(f *testing.F) {
 	})
 }
 
-// FuzzNode: whatever a body says, no panic, and nothing is registered but with names that are allowed.
+// FuzzNode checks that no body causes a panic, and that a node is registered only with valid names.
 func FuzzNode(f *testing.F) {
 	f.Add(post)
 	f.Add(`{"id":"a","organization":"supvisors","token":"t","pattern":"rack","ha":true,"join":["a:1"]}`)

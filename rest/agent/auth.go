@@ -3,21 +3,21 @@ package agent
 import (
 	"net/http"
 
-	"github.com/supvisors/supvisors/rest/internal/door"
+	"github.com/supvisors/supvisors/rest/internal/ingress"
 )
 
 // client holds the permissions of the sender of a request.
 type client struct {
 	scope   Scope
-	keyless bool // trusted for where it calls from: nothing secret is told to it
+	keyless bool // keyless marks a local client that is trusted without a key. It never receives secrets.
 }
 
-// client returns the permissions of the sender of a request. The error tells why it has none.
-func (h *Handler) client(r *http.Request) (client, error) {
+// authenticate returns the permissions of the request's client, or an error that explains the rejection.
+func (h *Handler) authenticate(r *http.Request) (client, error) {
 	open := func(key string) (client, bool) {
 		scope := h.cfg.Agent.Scope(key)
 		return client{scope: scope}, scope != Nothing
 	}
-	return door.Caller(h.authenticator, r, open, client{scope: Global}, client{scope: Read},
+	return ingress.Caller(h.authenticator, r, open, client{scope: Global}, client{scope: Read},
 		client{scope: Global, keyless: true})
 }

@@ -1,8 +1,16 @@
-// Package agent serves the agent API: the HTTP interface of an Open Horizon agent over a node. Its paths, bodies and statuses are those
-// that clients of such agents know; what they mean on a node is up to the Agent behind it.
+// Package agent serves the agent API, which is compatible with the HTTP API of an Open Horizon agent. Paths,
+// bodies and statuses are those that clients such as hzn expect. An [Agent] implements the operations, and
+// [New] returns the handler. The route table is in routes.go, and the other files are named after the resources
+// that they serve.
 //
-// Guarantees: a client does no more than its key allows, a body is only read of a client with a key, and only the global key changes
-// anything. The handler checks what it hands to the Agent: names, states, attributes with their mappings, certificates. Passwords of
-// attributes are in no answer. Values of variables that are called like a secret are shown to the global key alone, and neither is in a log. A path is taken apart before its segments are decoded, so that a name may contain %2F. A client that leaves ends the context of
-// its call.
+// The handler guarantees the following:
+//
+//   - A client can do only what its key allows, and the body is read only after authentication. Only the global
+//     key can change anything.
+//   - Names, states, attributes with their mappings, and certificates are validated before they reach the
+//     Agent.
+//   - No response contains an attribute's password. Values of variables whose names suggest a secret are shown
+//     only to the global key. Neither is logged.
+//   - A path is split before its segments are decoded, so a name may contain %2F.
+//   - When a client disconnects, the context of its call is canceled.
 package agent

@@ -8,9 +8,12 @@ import (
 	"strings"
 )
 
-// Environment returns what attributes, oldest first, add to the environment of the processes of an application: of UserInput the mappings,
-// of others the HZN_ variables if inject is set. A later attribute counts more than an earlier one, one that names the application more than
-// one for all, and an input of a user more than a variable of its name. Attributes that are host_only add nothing.
+// Environment returns the environment variables that attributes add to the processes of app. The attributes
+// must be ordered from oldest to newest. UserInput attributes add their mappings, and other types add HZN_
+// variables if inject is true. HostOnly attributes add nothing.
+//
+// A newer attribute overrides an older one. A user input that names the application overrides a user input for
+// all applications, and both override an HZN_ variable.
 func Environment(attributes []Attribute, app Application, inject bool) map[string]string {
 	variables := map[string]string{}
 	general := map[string]string{}
@@ -22,12 +25,12 @@ func Environment(attributes []Attribute, app Application, inject bool) map[strin
 		case !applies || a.HostOnly:
 		case a.Type != UserInput:
 			if inject {
-				maps.Copy(variables, a.variables())
+				maps.Copy(variables, a.horizonVariables())
 			}
 		case named:
-			maps.Copy(special, a.inputs())
+			maps.Copy(special, a.inputVariables())
 		default:
-			maps.Copy(general, a.inputs())
+			maps.Copy(general, a.inputVariables())
 		}
 	}
 	maps.Copy(variables, general)
@@ -35,8 +38,8 @@ func Environment(attributes []Attribute, app Application, inject bool) map[strin
 	return variables
 }
 
-// inputs are the mappings of a UserInput as a process sees them.
-func (a *Attribute) inputs() map[string]string {
+// inputVariables converts the mappings of a UserInput attribute to environment variables.
+func (a *Attribute) inputVariables() map[string]string {
 	values := map[string]string{}
 	for key, value := range a.Mappings {
 		if text, ok := inputText(value); ok {
@@ -46,7 +49,8 @@ func (a *Attribute) inputs() map[string]string {
 	return values
 }
 
-// inputText returns a value as a process sees it, false when there is no way to.
+// inputText converts a JSON value to the value of an environment variable. It returns false if that is
+// impossible.
 func inputText(value any) (text string, ok bool) {
 	switch v := value.(type) {
 	case bool:
@@ -56,41 +60,42 @@ func inputText(value any) (text string, ok bool) {
 	case json.Number:
 		text = v.String()
 	case []any:
-		text = joined(v, " ")
+		text = joinStrings(v, " ")
 	default:
 		return "", false
 	}
-	return text, !strings.Contains(text, "\x00") // an environment cannot hold it
+	return text, !strings.Contains(text, "\x00") // Environment variables cannot contain NUL bytes.
 }
 
-// joined returns the texts of a list.
-func joined(list []any, separator string) string {
+// joinStrings joins the strings in list and skips elements of other types.
+func joinStrings(list []any, separator string) string {
 	var texts []string
-	for _, one := range list {
-		if text, ok := one.(string); ok {
+	for _, item := range list {
+		if text, ok := item.(string); ok {
 			texts = append(texts, text)
 		}
 	}
 	return strings.Join(texts, separator)
 }
 
-// refusedNames begin the names of variables that are the daemon's own, or change what a program is.
-var refusedNames = []string{"SUPERVISOR_", "SUPVISORS_", "RESIN_", "BALENA_", "LD_"}
+// reservedPrefixes lists the prefixes of environment variables that the daemon sets, or that change which code
+// a program loads.
+var reservedPrefixes = []string{"SUPERVISOR_", "SUPVISORS_", "RESIN_", "BALENA_", "LD_"}
 
-// checkInputs refuses mappings that cannot be, or must not become, variables of a process.
+// checkInputs rejects mappings that have a reserved name, or a value that an environment variable cannot hold.
 func (c *call) checkInputs(m Mappings) error {
 	for _, key := range slices.Sorted(maps.Keys(m)) {
-		refused := key == "PATH" || slices.ContainsFunc(refusedNames,
+		refused := key == "PATH" || slices.ContainsFunc(reservedPrefixes,
 			func(start string) bool { return strings.HasPrefix(key, start) })
 		if refused && !slices.Contains(c.cfg.InputNames, key) {
 			return &BadInput{
-				Input: mapping(key),
+				Input: mappingPath(key),
 				Text:  "this variable is not for users; input_names in [agent] may allow it",
 			}
 		}
 		if _, ok := inputText(m[key]); !ok {
 			return &BadInput{
-				Input: mapping(key),
+				Input: mappingPath(key),
 				Text:  "the value must be true, false, a text, a number or a list of texts",
 			}
 		}
@@ -98,8 +103,8 @@ func (c *call) checkInputs(m Mappings) error {
 	return nil
 }
 
-// variables are the HZN_ variables that an attribute stands for.
-func (a *Attribute) variables() map[string]string {
+// horizonVariables returns the HZN_ environment variables that an attribute defines.
+func (a *Attribute) horizonVariables() map[string]string {
 	values := map[string]string{}
 	set := func(name, key string, text func(any) (string, bool)) {
 		if value, given := a.Mappings[key]; given {
@@ -110,9 +115,9 @@ func (a *Attribute) variables() map[string]string {
 	}
 	switch a.Type {
 	case Location:
-		set("HZN_LAT", "lat", rounded(6))
-		set("HZN_LON", "lon", rounded(6))
-		set("HZN_LOCATION_ACCURACY_KM", "location_accuracy_km", rounded(2))
+		set("HZN_LAT", "lat", decimalFormatter(6))
+		set("HZN_LON", "lon", decimalFormatter(6))
+		set("HZN_LOCATION_ACCURACY_KM", "location_accuracy_km", decimalFormatter(2))
 		set("HZN_USE_GPS", "use_gps", inputText)
 	case Architecture:
 		set("HZN_ARCH", "architecture", inputText)
@@ -122,16 +127,16 @@ func (a *Attribute) variables() map[string]string {
 	case HA:
 		set("HZN_HA_PARTNERS", "partnerID", func(v any) (string, bool) {
 			partners, ok := v.([]any)
-			return joined(partners, ","), ok
+			return joinStrings(partners, ","), ok
 		})
 	}
 	return values
 }
 
-// rounded returns numbers with that many decimals.
-func rounded(decimals int) func(any) (string, bool) {
+// decimalFormatter returns a function that formats a JSON number with the given number of decimals.
+func decimalFormatter(decimals int) func(any) (string, bool) {
 	return func(v any) (string, bool) {
-		x, ok := number(v)
+		x, ok := asFloat(v)
 		return strconv.FormatFloat(x, 'f', decimals, 64), ok
 	}
 }

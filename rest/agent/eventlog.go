@@ -6,31 +6,32 @@ import (
 	"net/url"
 	"strconv"
 
-	"github.com/supvisors/supvisors/rest/internal/door"
+	"github.com/supvisors/supvisors/rest/internal/ingress"
 	"github.com/supvisors/supvisors/rest/internal/respond"
 )
 
-// selection returns the query without what is the key of the caller.
-func (c *call) selection() (url.Values, error) {
+// eventSelection returns the request's query without the API key.
+func (c *call) eventSelection() (url.Values, error) {
 	query, err := url.ParseQuery(c.r.URL.RawQuery)
 	if err != nil {
-		return nil, &BadSelection{"the query cannot be read"} // which may hold a key
+		// The parse error is omitted, because it may contain the key.
+		return nil, &BadSelection{"the query cannot be read"}
 	}
-	query.Del(door.KeyParam)
+	query.Del(ingress.KeyParam)
 	return query, nil
 }
 
-func newEvents(c *call) error { return c.events(false) }
+func newEvents(c *call) error { return c.sendEvents(false) }
 
-func allEvents(c *call) error { return c.events(true) }
+func allEvents(c *call) error { return c.sendEvents(true) }
 
-// chunk is how much of a long answer is in memory, in bytes.
-const chunk = 64 << 10
+// chunkSize is the number of bytes of a long response that are buffered before they are sent.
+const chunkSize = 64 << 10
 
-// events tells the selected events. What is short comes with its length; what is long is sent as it is read, and broken off if it cannot be
-// read to its end.
-func (c *call) events(all bool) error {
-	selection, err := c.selection()
+// sendEvents responds with the selected event log entries. A short response has a Content-Length. A long
+// response is streamed, and the connection is aborted if reading the log fails midway.
+func (c *call) sendEvents(all bool) error {
+	selection, err := c.eventSelection()
 	if err != nil {
 		return err
 	}
@@ -40,11 +41,11 @@ func (c *call) events(all bool) error {
 	}
 	var b bytes.Buffer
 	b.WriteByte('[')
-	begun, separator := false, ""
+	streaming, separator := false, ""
 	for event, err := range selected {
-		if err != nil && begun {
+		if err != nil && streaming {
 			c.cfg.Log.Warn("events cannot be read to their end", "error", err)
-			panic(http.ErrAbortHandler) // the client must not take this for all
+			panic(http.ErrAbortHandler) // The client must not mistake a partial list for a complete list.
 		}
 		if err != nil {
 			return err
@@ -52,22 +53,22 @@ func (c *call) events(all bool) error {
 		b.WriteString(separator)
 		b.Write(respond.Compact(event))
 		separator = ","
-		if b.Len() < chunk {
+		if b.Len() < chunkSize {
 			continue
 		}
-		if !begun {
-			begun = true
+		if !streaming {
+			streaming = true
 			c.w.Header().Set("Content-Type", respond.JSON)
 			c.w.WriteHeader(http.StatusOK)
 		}
 		if err := respond.Write(c.w, b.Bytes()); err != nil {
-			return nil // the client has gone
+			return nil // The client has disconnected.
 		}
 		b.Reset()
 	}
 	b.WriteByte(']')
-	if begun {
-		respond.Write(c.w, b.Bytes()) // an error means that the client has gone
+	if streaming {
+		respond.Write(c.w, b.Bytes()) // A write error only means that the client disconnected.
 		return nil
 	}
 	respond.Send(c.w, http.StatusOK, respond.JSON, b.Bytes())
@@ -75,26 +76,27 @@ func (c *call) events(all bool) error {
 }
 
 func deleteEvents(c *call) error {
-	selection, err := c.selection()
+	selection, err := c.eventSelection()
 	if err != nil {
 		return err
 	}
 	n, err := c.agent.DeleteEvents(c.r.Context(), selection)
-	return c.removed(n, err)
+	return c.sendRemovedCount(n, err)
 }
 
 func pruneEvents(c *call) error {
 	n, err := c.agent.PruneEvents(c.r.Context())
-	return c.removed(n, err)
+	return c.sendRemovedCount(n, err)
 }
 
-// removed answers with how many events are gone, as a text.
-func (c *call) removed(n int, err error) error {
+// sendRemovedCount responds with the number of removed events as a JSON string, or with status 204 if there
+// were none.
+func (c *call) sendRemovedCount(n int, err error) error {
 	switch {
 	case err != nil:
 		return err
 	case n == 0:
-		return c.nothing()
+		return c.writeNoContent()
 	}
-	return c.json(http.StatusOK, strconv.Itoa(n))
+	return c.writeJSON(http.StatusOK, strconv.Itoa(n))
 }

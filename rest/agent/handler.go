@@ -7,111 +7,114 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/supvisors/supvisors/rest/internal/door"
+	"github.com/supvisors/supvisors/rest/internal/ingress"
 	"github.com/supvisors/supvisors/rest/internal/respond"
 )
 
-// Config is what a Handler serves, and to whom. Only Agent is needed.
+// Config configures a [Handler]. Only Agent is required.
 type Config struct {
 	Agent Agent
-	// Organization is the organization of the node and of all its applications; "" is supvisors.
+	// Organization is the Open Horizon organization of the node and its applications. The default is
+	// "supvisors".
 	Organization string
-	// InputNames are variables that users may set although they are refused to them (input_names).
+	// InputNames lists reserved environment variables, such as PATH, that users may set anyway (option
+	// input_names).
 	InputNames []string
-	// NodeGone404 has GET /node answer 404 when the node is not registered (node_gone_404).
+	// NodeGone404 makes GET /node respond with status 404 while the node is not registered (option
+	// node_gone_404).
 	NodeGone404 bool
 
 	Door
-	Log *slog.Logger // nil is slog.Default()
+	Log *slog.Logger // If Log is nil, slog.Default() is used.
 }
 
-// Door admits clients without a key (Login, TrustLoopback and Hosts, Origins), and limits how long a body may take (BodyTimeout).
-type Door = door.Door
+// Door is the authentication policy. It can admit clients without a key (Login, Known, TrustLoopback and
+// Hosts), trust other web origins (Origins), and limit the time to read a request body (BodyTimeout). The zero
+// value admits clients with a valid key and, on a Unix socket, root and the user that runs this process.
+type Door = ingress.Door
 
-// Handler is an http.Handler.
+// A Handler is an [http.Handler] that serves the agent API.
 type Handler struct {
 	cfg           Config
-	authenticator *door.Authenticator
-	routes        *door.Table[route]
+	authenticator *ingress.Authenticator
+	routes        *ingress.Table[route]
 }
 
-// New returns the agent API of a node. The error is an origin that is none.
+// New returns a Handler for cfg.Agent. It returns an error if cfg.Origins contains an invalid origin.
 func New(cfg Config) (*Handler, error) {
 	cfg.Organization = cmp.Or(cfg.Organization, "supvisors")
 	cfg.Log = cmp.Or(cfg.Log, slog.Default())
-	authenticator, err := door.New(cfg.Door, cfg.Log)
+	authenticator, err := ingress.New(cfg.Door, cfg.Log)
 	if err != nil {
 		return nil, err
 	}
-	h := &Handler{cfg: cfg, authenticator: authenticator, routes: door.NewTable[route]()}
-	for i := range routes {
-		h.routes.Add(routes[i].path, routes[i].verb, &routes[i])
-	}
-	return h, nil
+	table := ingress.NewTable(routes, func(r *route) (path, verb string) { return r.path, r.verb })
+	return &Handler{cfg: cfg, authenticator: authenticator, routes: table}, nil
 }
 
-// Roots returns the first segments of all paths of this API.
+// Roots returns the first segment of every path of this API.
 func Roots() []string {
 	return []string{"status", "node", "attribute", "service", "agreement", "trust", "publickey", "eventlog"}
 }
 
-// Owns reports whether a path is one of this API.
+// Owns reports whether a path belongs to this API.
 //
-// Deprecated: give a router the paths below Roots.
+// Deprecated: Register the paths from [Roots] with a router instead.
 func Owns(path string) bool {
 	path, rooted := strings.CutPrefix(path, "/")
 	root, _, _ := strings.Cut(path, "/")
 	return rooted && slices.Contains(Roots(), root)
 }
 
-// ServeHTTP implements http.Handler.
+// ServeHTTP implements [http.Handler].
 func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("X-Content-Type-Options", "nosniff")
 	w.Header().Set("Cache-Control", "no-cache, no-store, must-revalidate")
 	w.Header().Set("Pragma", "no-cache, no-store")
-	c := &call{w: w, r: r, cfg: &h.cfg, authenticator: h.authenticator, agent: h.cfg.Agent, route: &none}
+	c := &call{w: w, r: r, cfg: &h.cfg, authenticator: h.authenticator, agent: h.cfg.Agent, route: &noRoute}
 	if h.authenticator.Refuses(r) {
-		c.fail(errOrigin)
+		c.writeError(errOrigin)
 		return
 	}
 	match := h.routes.Find(r)
 	if match.Path == "" {
-		c.fail(errNoPath)
+		c.writeError(errNoPath)
 		return
 	}
 	c.params = match.Params
 	if match.Route != nil {
 		c.route = match.Route
-		if err := c.do(h); err != nil {
-			c.fail(err)
+		if err := c.authorizeAndRun(h); err != nil {
+			c.writeError(err)
 		}
 		return
 	}
 	if !respond.Options(w, r, match.Allow) {
-		c.fail(errNoVerb)
+		c.writeError(errNoVerb)
 	}
 }
 
-// call is one request on its way.
+// call holds the state of one HTTP request while it is handled.
 type call struct {
 	w             http.ResponseWriter
 	r             *http.Request
 	cfg           *Config
-	authenticator *door.Authenticator
+	authenticator *ingress.Authenticator
 	agent         Agent
 	*route
-	params map[string]string // of the path, escaped
+	params map[string]string // params holds the path parameters, still URL-escaped.
 	client
 }
 
-// do checks what the caller may do, and does it.
-func (c *call) do(h *Handler) (err error) {
-	c.client, err = h.client(c.r)
+// authorizeAndRun checks the client's permissions and the node's registration, and then runs the route's
+// handler.
+func (c *call) authorizeAndRun(h *Handler) (err error) {
+	c.client, err = h.authenticate(c.r)
 	if err != nil {
-		return &refusal{status: http.StatusUnauthorized, text: "Unauthorized: " + err.Error()}
+		return &httpError{status: http.StatusUnauthorized, text: "Unauthorized: " + err.Error()}
 	}
-	if c.scope < c.needs() {
-		return errReader
+	if c.scope < c.requiredScope() {
+		return errReadOnly
 	}
 	if c.registered && !c.agent.Node().Registered {
 		return &NotRegistered{}

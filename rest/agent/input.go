@@ -2,6 +2,7 @@ package agent
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"io"
@@ -11,9 +12,9 @@ import (
 	"strings"
 )
 
-// body reads what was sent.
-func (c *call) body() ([]byte, error) {
-	data, status := c.authenticator.Body(c.w, c.r, c.limit)
+// readBody reads the request body, up to the route's size limit.
+func (c *call) readBody() ([]byte, error) {
+	data, status := c.authenticator.Body(c.w, c.r, cmp.Or(c.bodyLimit, maxBody))
 	switch status {
 	case 0:
 		return data, nil
@@ -25,55 +26,59 @@ func (c *call) body() ([]byte, error) {
 	return nil, &BadInput{Input: "body", Text: "the body cannot be read"}
 }
 
-// decode reads a body, JSON whatever it is called, into a struct or a list of them. Fields may be written in any letter case, those that are not known
-// are passed over, and numbers stay as they are. what is the name of the object in errors; without one it is the body.
-func (c *call) decode(what string, into any) error {
-	data, err := c.body()
+// decode parses the request body as JSON, regardless of its content type, into a struct or a slice of structs.
+// Field names are case-insensitive, unknown fields are ignored, and numbers stay json.Number. Errors refer to
+// the object as objectName, or as "body" if objectName is empty.
+func (c *call) decode(objectName string, into any) error {
+	data, err := c.readBody()
 	if err != nil {
 		return err
 	}
-	prefix := what + "."
-	if what == "" {
-		what = "body"
+	prefix := objectName + "."
+	if objectName == "" {
+		objectName = "body"
 		prefix = ""
 	}
-	begin := byte('{')
+	firstByte := byte('{')
 	form := "object"
 	object := reflect.TypeOf(into).Elem()
 	if object.Kind() == reflect.Slice {
-		begin, form, object = '[', "list", object.Elem()
+		firstByte = '['
+		form = "list"
+		object = object.Elem()
 	}
 	data = bytes.TrimSpace(data)
-	if len(data) == 0 || data[0] != begin {
-		return &BadInput{Input: what, Text: "the body must be a JSON " + form}
+	if len(data) == 0 || data[0] != firstByte {
+		return &BadInput{Input: objectName, Text: "the body must be a JSON " + form}
 	}
 	d := json.NewDecoder(bytes.NewReader(data))
 	d.UseNumber()
 	err = d.Decode(into)
 	if e, ok := errors.AsType[*json.UnmarshalTypeError](err); ok && e.Field != "" {
 		field := e.Field
-		if outer, inner, _ := strings.Cut(field, "."); embeds(object, outer) { // which clients do not know of
+		// Remove the Go name of an embedded struct from the field path, because clients do not know it.
+		if outer, inner, _ := strings.Cut(field, "."); embeds(object, outer) {
 			field = inner
 		}
-		return &BadInput{Input: prefix + field, Text: field + " must be " + formOf(e.Type)}
+		return &BadInput{Input: prefix + field, Text: field + " must be " + describeType(e.Type)}
 	}
 	if err != nil {
-		return &BadInput{Input: what, Text: "the body is not JSON: " + err.Error()}
+		return &BadInput{Input: objectName, Text: "the body is not JSON: " + err.Error()}
 	}
 	if _, err := d.Token(); err != io.EOF {
-		return &BadInput{Input: what, Text: "the body is not JSON: something follows the " + form}
+		return &BadInput{Input: objectName, Text: "the body is not JSON: something follows the " + form}
 	}
 	return nil
 }
 
-// embeds reports whether a struct has an embedded one of that name.
+// embeds reports whether struct type t has an embedded field with the given name.
 func embeds(t reflect.Type, name string) bool {
 	f, ok := t.FieldByName(name)
 	return ok && f.Anonymous
 }
 
-// formOf tells clients what a field takes.
-func formOf(t reflect.Type) string {
+// describeType describes the JSON value that a field of type t accepts, for an error message.
+func describeType(t reflect.Type) string {
 	switch t.Kind() {
 	case reflect.Bool:
 		return "true or false"
@@ -85,15 +90,17 @@ func formOf(t reflect.Type) string {
 	return "an object"
 }
 
-// flag reads a parameter of the query that is true or false.
-func (c *call) flag(name string, otherwise bool) (bool, error) {
+// queryFlag parses a query parameter that must be "true" or "false". It returns fallback if the parameter is
+// absent.
+func (c *call) queryFlag(name string, fallback bool) (bool, error) {
 	query, err := url.ParseQuery(c.r.URL.RawQuery)
 	if err != nil {
-		return false, &BadInput{Input: "url", Text: "the query cannot be read"} // which may hold a key
+		// The parse error is omitted, because it may contain the API key.
+		return false, &BadInput{Input: "url", Text: "the query cannot be read"}
 	}
 	switch values := query[name]; {
 	case len(values) == 0:
-		return otherwise, nil
+		return fallback, nil
 	case len(values) == 1 && values[0] == "true":
 		return true, nil
 	case len(values) == 1 && values[0] == "false":
@@ -102,8 +109,8 @@ func (c *call) flag(name string, otherwise bool) (bool, error) {
 	return false, &BadInput{Input: "url." + name, Text: name + " must be true or false"}
 }
 
-// param reads a segment of the path.
-func (c *call) param(name string) (string, error) {
+// pathParam returns the unescaped value of a path parameter.
+func (c *call) pathParam(name string) (string, error) {
 	value, err := url.PathUnescape(c.params[name])
 	if err != nil || strings.Contains(value, "\x00") {
 		return "", &BadInput{Input: name, Text: "the path cannot be read"}

@@ -6,42 +6,46 @@ import (
 	"time"
 )
 
-// Instance is a run of an application on this node: from its first process started to its last one ended.
+// An Instance is one run of an application on this node, from the start of its first process to the exit of its
+// last.
 type Instance struct {
-	ID           string      `json:"ID"`
-	Application  Application `json:"Application"`
-	Created      Seconds     `json:"Created"`
-	Started      Seconds     `json:"Started"`     // its first process
-	FailureCode  int         `json:"FailureCode"` // 0, the exit status of a process, or 200 for one that is FATAL
-	FailureText  string      `json:"FailureText"` // the spawn error
-	Ending       Seconds     `json:"Ending"`      // when it began to be stopped
-	Archived     bool        `json:"Archived"`    // it has ended
+	ID          string      `json:"ID"`
+	Application Application `json:"Application"`
+	Created     Seconds     `json:"Created"`
+	Started     Seconds     `json:"Started"` // Started is when the first process started.
+	// FailureCode is 0, the exit status of a failed process, or 200 for a process in state FATAL.
+	FailureCode  int         `json:"FailureCode"`
+	FailureText  string      `json:"FailureText"` // FailureText is the spawn error, if any.
+	Ending       Seconds     `json:"Ending"`      // Ending is when the instance began to stop.
+	Archived     bool        `json:"Archived"`    // Archived is true once the instance has ended.
 	Agreements   []string    `json:"Agreements"`
-	Definition   string      `json:"Definition"` // RecordID of its configuration
+	Definition   string      `json:"Definition"` // Definition is the RecordID of the instance's Definition.
 	Managed      bool        `json:"Managed"`
-	StartRetries int         `json:"StartRetries"` // allowed
-	Retries      int         `json:"Retries"`      // done
-	RetryStarted Seconds     `json:"RetryStarted"` // the present one
-	StaleEnv     bool        `json:"StaleEnv"`     // its environment has changed since it was started
+	StartRetries int         `json:"StartRetries"` // StartRetries is the maximum number of start retries.
+	Retries      int         `json:"Retries"`      // Retries is the number of start retries so far.
+	RetryStarted Seconds     `json:"RetryStarted"` // RetryStarted is when the current retry began.
+	StaleEnv     bool        `json:"StaleEnv"`     // StaleEnv is true if the environment has changed since the start.
 	Containers   []Container `json:"Containers"`
 }
 
-// Container is a process that was started.
+// Container describes one process of an [Instance]. Clients see it as a Docker container.
 type Container struct {
-	ID      string    `json:"ID"`      // as in the device API
-	Program string    `json:"Program"` // its path
-	Command string    `json:"Command"`
-	Created Seconds   `json:"Created"`
-	State   string    `json:"State"` // of Supervisor: STARTING, RUNNING and so on; "" when it was never started
-	Since   time.Time `json:"Since"` // when it was started, or has ended; monotonic
-	// ExitStatus is what a shell reports: 128 plus the signal number for a process that was killed.
+	ID      string  `json:"ID"`      // ID equals the container ID in the device API.
+	Program string  `json:"Program"` // Program is the path of the executable.
+	Command string  `json:"Command"`
+	Created Seconds `json:"Created"`
+	// State is the Supervisor process state, such as RUNNING, or "" if the process was never started.
+	State string `json:"State"`
+	// Since is when the process started or exited. It should carry a monotonic clock reading.
+	Since time.Time `json:"Since"`
+	// ExitStatus follows the shell convention: it is 128 plus the signal number for a killed process.
 	ExitStatus int    `json:"ExitStatus"`
 	Namespec   string `json:"Namespec"`
 	PID        int    `json:"PID"`
-	Agreement  string `json:"Agreement"` // id of the agreement it runs for; "" without one
+	Agreement  string `json:"Agreement"` // Agreement is the ID of the process's agreement, or "".
 }
 
-// instanceBody is an Instance for clients.
+// instanceBody is the JSON form of an Instance in API responses.
 type instanceBody struct {
 	RefURL        string          `json:"ref_url"`
 	Organization  string          `json:"organization"`
@@ -51,7 +55,7 @@ type instanceBody struct {
 	Archived      bool            `json:"archived"`
 	Created       Seconds         `json:"instance_creation_time"`
 	Started       Seconds         `json:"execution_start_time"`
-	FailureCode   uint8           `json:"execution_failure_code"` // 255 for a process that was killed
+	FailureCode   uint8           `json:"execution_failure_code"` // FailureCode is 255 for a killed process.
 	FailureText   string          `json:"execution_failure_desc"`
 	Ending        Seconds         `json:"cleanup_start_time"`
 	Agreements    []string        `json:"associated_agreements"`
@@ -101,7 +105,7 @@ func (i *Instance) body(c clearance) instanceBody {
 		FailureCode:   uint8(i.FailureCode),
 		FailureText:   i.FailureText,
 		Ending:        i.Ending,
-		Agreements:    listed(i.Agreements),
+		Agreements:    nonNil(i.Agreements),
 		Definition:    i.Definition,
 		Path:          [][]pathBody{{{URL: app.url(), Organization: app.Organization, Version: app.Version}}},
 		AgreementLess: !i.Managed,
@@ -130,9 +134,9 @@ func (p *Container) body(app *Application, c clearance) containerBody {
 	}
 }
 
-// dockerState returns the state of a process as Docker calls it, and its line in docker ps.
+// dockerState returns the Docker state name for the process, and the status text that docker ps would show.
 func (p *Container) dockerState() (state, status string) {
-	ago := roughly(time.Since(p.Since))
+	ago := humanDuration(time.Since(p.Since))
 	switch p.State {
 	case "STARTING", "BACKOFF":
 		return "restarting", fmt.Sprintf("Restarting (%d) %s ago", p.ExitStatus, ago)
@@ -144,8 +148,8 @@ func (p *Container) dockerState() (state, status string) {
 	return "created", "Created"
 }
 
-// roughly returns a duration as Docker tells it: in its largest unit.
-func roughly(d time.Duration) string {
+// humanDuration formats d in its largest unit, as Docker does.
+func humanDuration(d time.Duration) string {
 	const day = 24 * time.Hour
 	switch {
 	case d < time.Second:

@@ -11,10 +11,10 @@ import (
 	"github.com/supvisors/supvisors/internal/secret"
 )
 
-// AttributeType is what an attribute is about.
+// AttributeType is the kind of an [Attribute]. It determines which mappings are valid.
 type AttributeType int
 
-// The types of attributes.
+// These are the attribute types of Open Horizon.
 const (
 	UserInput AttributeType = iota
 	Location
@@ -29,73 +29,74 @@ const (
 	DockerRegistryAuth
 )
 
-// typeSpec is what the mappings of a type must be.
+// typeSpec describes the valid mappings of one attribute type.
 type typeSpec struct {
 	name      string
-	free      bool // any mappings; else those that are listed
+	freeForm  bool // freeForm allows any mappings, not only those in fields.
 	patchable bool
 	fields    []field
-	secret    string // the mapping with a password, or the list whose elements have one as token
+	// secret names the mapping that holds a password, or a list of objects with a secret "token".
+	secret string
 }
 
 type field struct {
-	name   string
-	needed bool
-	fits   func(any) bool
-	form   string // for clients
+	name     string
+	required bool
+	isValid  func(any) bool
+	expected string // expected describes the valid values in error messages.
 }
 
 var attributeTypes = [...]typeSpec{
-	UserInput: {name: "UserInputAttributes", free: true, patchable: true},
+	UserInput: {name: "UserInputAttributes", freeForm: true, patchable: true},
 	Architecture: {
 		name:   "ArchitectureAttributes",
-		fields: []field{{name: "architecture", needed: true, fits: isText, form: "a text"}},
+		fields: []field{{name: "architecture", required: true, isValid: isString, expected: "a text"}},
 	},
 	Location: {
 		name: "LocationAttributes",
 		fields: []field{
-			{name: "lat", needed: true, fits: isWithin(-90, 90), form: "a number from -90 to 90"},
-			{name: "lon", needed: true, fits: isWithin(-180, 180), form: "a number from -180 to 180"},
+			{name: "lat", required: true, isValid: isWithin(-90, 90), expected: "a number from -90 to 90"},
+			{name: "lon", required: true, isValid: isWithin(-180, 180), expected: "a number from -180 to 180"},
 			{
-				name:   "location_accuracy_km",
-				needed: false,
-				fits:   isWithin(0, math.MaxFloat64),
-				form:   "a number from 0 on",
+				name:     "location_accuracy_km",
+				required: false,
+				isValid:  isWithin(0, math.MaxFloat64),
+				expected: "a number from 0 on",
 			},
-			{name: "use_gps", needed: false, fits: isBool, form: "true or false"},
+			{name: "use_gps", required: false, isValid: isBool, expected: "true or false"},
 		},
 	},
 	Compute: {
 		name: "ComputeAttributes",
 		fields: []field{
-			{name: "cpus", needed: true, fits: isCount, form: "a whole number from 0 on"},
-			{name: "ram", needed: true, fits: isCount, form: "a whole number from 0 on"},
+			{name: "cpus", required: true, isValid: isCount, expected: "a whole number from 0 on"},
+			{name: "ram", required: true, isValid: isCount, expected: "a whole number from 0 on"},
 		},
 	},
 	HA: {
 		name:   "HAAttributes",
-		fields: []field{{name: "partnerID", needed: true, fits: isTexts, form: "a list of texts"}},
+		fields: []field{{name: "partnerID", required: true, isValid: isStringList, expected: "a list of texts"}},
 	},
-	Property: {name: "PropertyAttributes", free: true},
+	Property: {name: "PropertyAttributes", freeForm: true},
 	CounterPartyProperty: {
 		name:   "CounterPartyPropertyAttributes",
-		fields: []field{{name: "expression", needed: true, fits: isObject, form: "an object"}},
+		fields: []field{{name: "expression", required: true, isValid: isObject, expected: "an object"}},
 	},
 	Metering: {
 		name: "MeteringAttributes",
 		fields: []field{
-			{name: "tokens", needed: false, fits: isCount, form: "a whole number from 0 on"},
-			{name: "perTimeUnit", needed: false, fits: isText, form: "a text"},
-			{name: "notificationInterval", needed: false, fits: isCount, form: "a whole number from 0 on"},
+			{name: "tokens", required: false, isValid: isCount, expected: "a whole number from 0 on"},
+			{name: "perTimeUnit", required: false, isValid: isString, expected: "a text"},
+			{name: "notificationInterval", required: false, isValid: isCount, expected: "a whole number from 0 on"},
 		},
 	},
 	AgreementProtocol: {
 		name: "AgreementProtocolAttributes",
 		fields: []field{{
-			name:   "protocols",
-			needed: true,
-			fits:   isProtocols,
-			form:   "a list of protocols, of which there is only Basic",
+			name:     "protocols",
+			required: true,
+			isValid:  isProtocols,
+			expected: "a list of protocols, of which there is only Basic",
 		}},
 	},
 	HTTPSBasicAuth: {
@@ -103,9 +104,9 @@ var attributeTypes = [...]typeSpec{
 		patchable: true,
 		secret:    "password",
 		fields: []field{
-			{name: "url", needed: true, fits: isText, form: "a text"},
-			{name: "username", needed: true, fits: isText, form: "a text"},
-			{name: "password", needed: true, fits: isText, form: "a text"},
+			{name: "url", required: true, isValid: isString, expected: "a text"},
+			{name: "username", required: true, isValid: isString, expected: "a text"},
+			{name: "password", required: true, isValid: isString, expected: "a text"},
 		},
 	},
 	DockerRegistryAuth: {
@@ -114,16 +115,16 @@ var attributeTypes = [...]typeSpec{
 		secret:    "auths",
 		fields: []field{
 			{
-				name:   "auths",
-				needed: true,
-				fits:   isAuths,
-				form:   "a list of objects with registry, token and perhaps username",
+				name:     "auths",
+				required: true,
+				isValid:  isAuths,
+				expected: "a list of objects with registry, token and perhaps username",
 			},
 		},
 	},
 }
 
-// String returns the name of the type for clients.
+// String returns the type's name in the API, such as "UserInputAttributes".
 func (t AttributeType) String() string {
 	if t < 0 || int(t) >= len(attributeTypes) {
 		return "AttributeType(" + strconv.Itoa(int(t)) + ")"
@@ -131,7 +132,7 @@ func (t AttributeType) String() string {
 	return attributeTypes[t].name
 }
 
-// ParseAttributeType is the opposite of String.
+// ParseAttributeType returns the type with the given API name. It is the inverse of [AttributeType.String].
 func ParseAttributeType(name string) (AttributeType, error) {
 	i := slices.IndexFunc(attributeTypes[:], func(t typeSpec) bool { return t.name == name })
 	if i < 0 {
@@ -140,16 +141,16 @@ func ParseAttributeType(name string) (AttributeType, error) {
 	return AttributeType(i), nil
 }
 
-// MarshalText and UnmarshalText make JSON of the name.
+// MarshalText encodes the type as its API name.
 func (t AttributeType) MarshalText() ([]byte, error) { return []byte(t.String()), nil }
 
-// UnmarshalText is the opposite of MarshalText.
+// UnmarshalText decodes a type from its API name.
 func (t *AttributeType) UnmarshalText(text []byte) (err error) {
 	*t, err = ParseAttributeType(string(text))
 	return err
 }
 
-// checkMappings refuses mappings that do not fit the type of their attribute, and completes them.
+// checkMappings validates an attribute's mappings against its type, and fills in defaults.
 func (c *call) checkMappings(a *Attribute) error {
 	t := &attributeTypes[a.Type]
 	for _, key := range slices.Sorted(maps.Keys(a.Mappings)) {
@@ -158,22 +159,22 @@ func (c *call) checkMappings(a *Attribute) error {
 		}
 		value := a.Mappings[key]
 		if isMasked(t, key, value) {
-			return &BadInput{Input: mapping(key), Text: "the value is masked; the true one is needed"}
+			return &BadInput{Input: mappingPath(key), Text: "the value is masked; the true one is needed"}
 		}
-		if t.free {
+		if t.freeForm {
 			continue
 		}
 		i := slices.IndexFunc(t.fields, func(f field) bool { return f.name == key })
 		if i < 0 {
-			return &BadInput{Input: mapping(key), Text: t.name + " has no such mapping"}
+			return &BadInput{Input: mappingPath(key), Text: t.name + " has no such mapping"}
 		}
-		if !t.fields[i].fits(value) {
-			return &BadInput{Input: mapping(key), Text: key + " must be " + t.fields[i].form}
+		if !t.fields[i].isValid(value) {
+			return &BadInput{Input: mappingPath(key), Text: key + " must be " + t.fields[i].expected}
 		}
 	}
 	for _, f := range t.fields {
-		if _, given := a.Mappings[f.name]; f.needed && !given {
-			return &BadInput{Input: mapping(f.name), Text: f.name + " is needed: " + f.form}
+		if _, given := a.Mappings[f.name]; f.required && !given {
+			return &BadInput{Input: mappingPath(f.name), Text: f.name + " is needed: " + f.expected}
 		}
 	}
 	switch a.Type {
@@ -182,29 +183,30 @@ func (c *call) checkMappings(a *Attribute) error {
 			return err
 		}
 	case DockerRegistryAuth:
-		a.Mappings = withUsers(a.Mappings)
+		a.Mappings = withDefaultUsers(a.Mappings)
 	}
 	return checkSize(a)
 }
 
-// maxKeyShown is how much of a key of a client is repeated to it.
+// maxKeyShown limits how many bytes of a mapping key an error message quotes.
 const maxKeyShown = 100
 
-// mapping returns the name of a mapping in an error.
-func mapping(key string) string { return "mappings." + key[:min(len(key), maxKeyShown)] }
+// mappingPath returns the field path by which an error message refers to a mapping.
+func mappingPath(key string) string { return "mappings." + key[:min(len(key), maxKeyShown)] }
 
 func checkKey(key string) error {
 	if key == "" {
-		return &BadInput{Input: mapping(key), Text: "a mapping needs a name"}
+		return &BadInput{Input: mappingPath(key), Text: "a mapping needs a name"}
 	}
-	return checkName(mapping(key), key)
+	return checkName(mappingPath(key), key)
 }
 
-// withUsers returns the mappings of a DockerRegistryAuth with the user that is meant when none is given.
-func withUsers(m Mappings) Mappings {
+// withDefaultUsers returns the mappings of a DockerRegistryAuth attribute with each missing user name set to
+// "token".
+func withDefaultUsers(m Mappings) Mappings {
 	auths := []any{}
-	for _, one := range m["auths"].([]any) {
-		auth := maps.Clone(one.(map[string]any))
+	for _, item := range m["auths"].([]any) {
+		auth := maps.Clone(item.(map[string]any))
 		if auth["username"] == nil || auth["username"] == "" {
 			auth["username"] = "token"
 		}
@@ -213,7 +215,7 @@ func withUsers(m Mappings) Mappings {
 	return Mappings{"auths": auths}
 }
 
-func isText(v any) bool {
+func isString(v any) bool {
 	_, ok := v.(string)
 	return ok
 }
@@ -228,13 +230,13 @@ func isObject(v any) bool {
 	return ok
 }
 
-func isTexts(v any) bool {
+func isStringList(v any) bool {
 	list, ok := v.([]any)
-	return ok && !slices.ContainsFunc(list, func(v any) bool { return !isText(v) })
+	return ok && !slices.ContainsFunc(list, func(v any) bool { return !isString(v) })
 }
 
-// number reads a number; not one too large for a float.
-func number(v any) (float64, bool) {
+// asFloat converts a json.Number to a float64. It returns false for other types and for values out of range.
+func asFloat(v any) (float64, bool) {
 	n, ok := v.(json.Number)
 	if !ok {
 		return 0, false
@@ -245,7 +247,7 @@ func number(v any) (float64, bool) {
 
 func isWithin(from, to float64) func(any) bool {
 	return func(v any) bool {
-		x, ok := number(v)
+		x, ok := asFloat(v)
 		return ok && x >= from && x <= to
 	}
 }
@@ -259,23 +261,24 @@ func isCount(v any) bool {
 	return err == nil
 }
 
-// isProtocols takes names, and objects with the name as the key, as the original has them.
+// isProtocols reports whether v is a list of the Basic protocol. As in Open Horizon, an entry is either the
+// name or an object with the name as its only key.
 func isProtocols(v any) bool {
 	list, ok := v.([]any)
-	for _, one := range list {
-		object, isObject := one.(map[string]any)
+	for _, item := range list {
+		object, isObject := item.(map[string]any)
 		_, basic := object["Basic"]
-		ok = ok && (one == "Basic" || isObject && basic && len(object) == 1)
+		ok = ok && (item == "Basic" || isObject && basic && len(object) == 1)
 	}
 	return ok
 }
 
 func isAuths(v any) bool {
 	list, ok := v.([]any)
-	for _, one := range list {
-		auth, isObject := one.(map[string]any)
-		ok = ok && isObject && isText(auth["registry"]) && isText(auth["token"]) &&
-			(auth["username"] == nil || isText(auth["username"]))
+	for _, item := range list {
+		auth, isObject := item.(map[string]any)
+		ok = ok && isObject && isString(auth["registry"]) && isString(auth["token"]) &&
+			(auth["username"] == nil || isString(auth["username"]))
 		for key := range auth {
 			ok = ok && slices.Contains([]string{"registry", "token", "username"}, key)
 		}
@@ -283,40 +286,42 @@ func isAuths(v any) bool {
 	return ok
 }
 
-// mask returns mappings as they may be shown: passwords never, other secrets to some.
-func mask(kind AttributeType, m Mappings, c clearance) Mappings {
-	shown := Mappings{}
+// maskMappings returns a copy of m for display. Passwords are always masked, and other secrets depend on the
+// client's clearance.
+func maskMappings(kind AttributeType, m Mappings, c clearance) Mappings {
+	view := Mappings{}
 	for key, value := range m {
 		switch t := &attributeTypes[kind]; {
 		case t.secret == key && kind == DockerRegistryAuth:
 			value = maskTokens(value)
-		case t.secret == key, t.free && c.hidesProperty(key), kind == UserInput && c.hidesVariable(key):
+		case t.secret == key, t.freeForm && c.hidesProperty(key), kind == UserInput && c.hidesVariable(key):
 			value = masked
 		}
-		shown[key] = value
+		view[key] = value
 	}
-	return shown
+	return view
 }
 
 func maskTokens(auths any) []any {
-	shown := []any{}
+	view := []any{}
 	list, _ := auths.([]any)
-	for _, one := range list {
-		auth, _ := one.(map[string]any)
+	for _, item := range list {
+		auth, _ := item.(map[string]any)
 		auth = maps.Clone(auth)
 		auth["token"] = masked
-		shown = append(shown, auth)
+		view = append(view, auth)
 	}
-	return shown
+	return view
 }
 
-// isMasked reports whether a value is one that was read here, and would be lost if it were taken back.
+// isMasked reports whether a client has sent back the mask in place of a secret. Storing it would overwrite the
+// real secret.
 func isMasked(t *typeSpec, key string, value any) bool {
 	if list, ok := value.([]any); ok && t.secret == key {
-		return slices.ContainsFunc(list, func(one any) bool {
-			auth, _ := one.(map[string]any)
+		return slices.ContainsFunc(list, func(item any) bool {
+			auth, _ := item.(map[string]any)
 			return auth["token"] == masked
 		})
 	}
-	return value == masked && (t.secret == key || t.free && secret.IsSuspectName(key))
+	return value == masked && (t.secret == key || t.freeForm && secret.IsSuspectName(key))
 }

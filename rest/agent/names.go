@@ -2,13 +2,14 @@ package agent
 
 import "strings"
 
-// isNameRune reports whether a name may hold a character.
+// isNameRune reports whether r is allowed in a name.
 func isNameRune(r rune) bool {
 	return r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' ||
 		strings.ContainsRune(` -*+()?&!_.@,:/\`, r)
 }
 
-// checkName refuses a name that holds anything else; input says what it is the name of.
+// checkName returns an error if name contains a forbidden character. The error refers to the request field
+// named by input.
 func checkName(input, name string) error {
 	if strings.ContainsFunc(name, func(r rune) bool { return !isNameRune(r) }) {
 		return &BadInput{

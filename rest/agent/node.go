@@ -9,20 +9,20 @@ import (
 	"strings"
 )
 
-// State is how far a node is a member of its cluster.
+// State is the stage of a node's registration in its cluster.
 type State int
 
-// The states, in the order in which they follow one another.
+// A node passes through these states in order.
 const (
-	Unconfigured  State = iota // stand-alone: no gossip, no placements
-	Configuring                // member of the gossip, never chosen for a placement
-	Configured                 // full member
-	Unconfiguring              // no new placements; what is managed is being stopped
+	Unconfigured  State = iota // The node is standalone: it has no peers and gets no placements.
+	Configuring                // The node has joined the gossip but gets no placements yet.
+	Configured                 // The node is a full cluster member.
+	Unconfiguring              // The node gets no new placements and is stopping managed processes.
 )
 
 var stateNames = [...]string{"unconfigured", "configuring", "configured", "unconfiguring"}
 
-// String returns the name of the state for clients.
+// String returns the state's name in the API, such as "configured".
 func (s State) String() string {
 	if s < 0 || int(s) >= len(stateNames) {
 		return "State(" + strconv.Itoa(int(s)) + ")"
@@ -30,7 +30,7 @@ func (s State) String() string {
 	return stateNames[s]
 }
 
-// ParseState is the opposite of String.
+// ParseState returns the state with the given API name. It is the inverse of [State.String].
 func ParseState(name string) (State, error) {
 	for s, n := range stateNames {
 		if n == name {
@@ -40,41 +40,42 @@ func ParseState(name string) (State, error) {
 	return Unconfigured, fmt.Errorf("unknown state %.40q", name)
 }
 
-// Node is this node.
+// Node describes this node and its registration.
 type Node struct {
-	ID         string // the nick name
-	Registered bool   // false when Unconfigured, and when Unconfiguring has nothing left to do but the rest
+	ID string // ID is the node's nickname.
+	// Registered is false in state Unconfigured, and in state Unconfiguring once only cleanup remains.
+	Registered bool
 	State      State
-	Updated    Seconds // when State changed
-	Open       bool    // its cluster has no secret: no token is needed
+	Updated    Seconds // Updated is when State last changed.
+	Open       bool    // Open is true if the cluster has no secret, so that no token is needed.
 
-	// of a registered one
+	// The remaining fields are set only for a registered node.
 	Name           string
-	Pattern        string // "" without one
+	Pattern        string // Pattern is empty if the node was registered without a pattern.
 	TokenValid     bool
-	TokenValidated Seconds // when it was last known to be valid
+	TokenValidated Seconds // TokenValidated is when the token was last known to be valid.
 	HA             bool
 }
 
-// Registration is what POST /node asks for.
+// Registration holds the parameters of POST /node.
 type Registration struct {
 	ID      string
 	Name    string
 	Pattern string
-	Token   string // empty for a node that is Open only
+	Token   string // Token may be empty only if Node.Open is true.
 	HA      bool
-	Join    []string // host:port of peers beside those of the configuration
+	Join    []string // Join lists peers, as host:port, in addition to the configured peers.
 }
 
-// Unregistration is how DELETE /node is to be done.
+// Unregistration holds the options of DELETE /node.
 type Unregistration struct {
-	Block      bool // wait until the node is Unconfigured, within the time that the node allows
-	RemoveNode bool // have the peers forget the node
-	DeepClean  bool // remove the files of the agent
-	StopAll    bool // stop programs that are not managed as well
+	Block      bool // Block waits until the node is Unconfigured, up to the node's time limit.
+	RemoveNode bool // RemoveNode makes the peers forget this node.
+	DeepClean  bool // DeepClean removes the agent's stored files.
+	StopAll    bool // StopAll also stops the programs that the cluster does not manage.
 }
 
-// nodeBody is a node; the pointers of one that is not registered are nil.
+// nodeBody is the JSON form of a Node. Its pointer fields are nil if the node is not registered.
 type nodeBody struct {
 	ID             string    `json:"id"`
 	Organization   *string   `json:"organization"`
@@ -116,7 +117,7 @@ func getNode(c *call) error {
 	if !n.Registered && c.cfg.NodeGone404 {
 		return &NotRegistered{}
 	}
-	return c.json(http.StatusOK, c.nodeBody(n))
+	return c.writeJSON(http.StatusOK, c.nodeBody(n))
 }
 
 type registrationInput struct {
@@ -141,7 +142,8 @@ func register(c *call) error {
 	case n.Registered:
 		return &Conflict{"the node is already registered"}
 	}
-	pattern := strings.TrimPrefix(in.Pattern, c.cfg.Organization+"/") // clients may name the organization of a pattern
+	// Clients may prefix the pattern with the organization.
+	pattern := strings.TrimPrefix(in.Pattern, c.cfg.Organization+"/")
 	r := Registration{ID: n.ID, Pattern: pattern, Token: in.Token, HA: in.HA, Join: in.Join}
 	if in.ID != nil && *in.ID != "" {
 		r.ID, r.Token = rejoinID(n.ID, *in.ID, in.Token)
@@ -156,7 +158,7 @@ func register(c *call) error {
 	if err := c.agent.Register(c.r.Context(), r); err != nil {
 		return err
 	}
-	return c.json(http.StatusCreated, c.nodeBody(c.agent.Node()))
+	return c.writeJSON(http.StatusCreated, c.nodeBody(c.agent.Node()))
 }
 
 // rejoinID repairs the id and the token that "hzn register -n ID:TOKEN" sends for a node whose id has a colon, as
@@ -217,7 +219,7 @@ func setToken(c *call) error {
 	if err := c.agent.SetToken(c.r.Context(), in.Token); err != nil {
 		return err
 	}
-	return c.json(http.StatusOK, c.nodeBody(c.agent.Node()))
+	return c.writeJSON(http.StatusOK, c.nodeBody(c.agent.Node()))
 }
 
 func unregister(c *call) error {
@@ -232,7 +234,7 @@ func unregister(c *call) error {
 		{name: "stopAll", value: &u.StopAll},
 	} {
 		var err error
-		*flag.value, err = c.flag(flag.name, *flag.value)
+		*flag.value, err = c.queryFlag(flag.name, *flag.value)
 		if err != nil {
 			return err
 		}
@@ -247,7 +249,7 @@ func unregister(c *call) error {
 	if err := c.agent.Unregister(c.r.Context(), u); err != nil {
 		return err
 	}
-	return c.nothing()
+	return c.writeNoContent()
 }
 
 func (n Node) stateBody() stateBody {
@@ -257,7 +259,7 @@ func (n Node) stateBody() stateBody {
 	return stateBody{State: n.State.String(), Updated: &n.Updated}
 }
 
-func getState(c *call) error { return c.json(http.StatusOK, c.agent.Node().stateBody()) }
+func getState(c *call) error { return c.writeJSON(http.StatusOK, c.agent.Node().stateBody()) }
 
 func setState(c *call) error {
 	var in struct {
@@ -277,12 +279,12 @@ func setState(c *call) error {
 	case n.State == Unconfiguring:
 		return &WrongState{"the node is being unregistered"}
 	case wanted == n.State:
-		return c.json(http.StatusCreated, n.stateBody())
+		return c.writeJSON(http.StatusCreated, n.stateBody())
 	case wanted == Configuring:
 		return &BadInput{Input: "configstate.state", Text: "a node that is configured cannot be configuring again"}
 	}
 	if err := c.agent.SetState(c.r.Context(), wanted); err != nil {
 		return err
 	}
-	return c.json(http.StatusCreated, c.agent.Node().stateBody())
+	return c.writeJSON(http.StatusCreated, c.agent.Node().stateBody())
 }

@@ -17,7 +17,7 @@ const (
 	post       = `{"id":"sup01","organization":"supvisors","token":"s3cret","name":"sup01"}`
 )
 
-// TestStatus: what the node is, and what works in it.
+// TestStatus checks the responses for the node's status and its workers.
 func TestStatus(t *testing.T) {
 	s := newSite(t, nil)
 	got := s.do("GET", "/status", "").Text
@@ -33,7 +33,7 @@ func TestStatus(t *testing.T) {
 			`"worker_status_log":["2018-05-02 19:25:02 Worker Gossip: started.","2018-05-02 19:25:03 Worker Gossip: subworker Sync started."]}`, ""}})
 }
 
-// TestNode goes through the life of a node, as the examples of the specification do.
+// TestNode registers, configures and unregisters a node, following the examples in the specification.
 func TestNode(t *testing.T) {
 	s := newSite(t, nil)
 	s.try([]example{
@@ -46,18 +46,18 @@ func TestNode(t *testing.T) {
 		{"PUT /node/configstate", `{"state":"configured"}`, 201, "json",
 			`{"state":"configured","last_update_time":1000}`, ""},
 		{"PUT /node/configstate", `{"state":"configuring"}`, 400, "json",
-			refusal("a node that is configured cannot be configuring again", "configstate.state"), ""},
+			httpError("a node that is configured cannot be configuring again", "configstate.state"), ""},
 		{"PUT /node/configstate", `{"state":"unconfigured"}`, 400, "json",
-			refusal("Supported state values are configuring and configured", "configstate.state"), ""},
-		{"DELETE /node?block=maybe", "", 400, "json", refusal("block must be true or false", "url.block"), ""},
-		{"DELETE /node?removeNode=", "", 400, "json", refusal("removeNode must be true or false", "url.removeNode"),
+			httpError("Supported state values are configuring and configured", "configstate.state"), ""},
+		{"DELETE /node?block=maybe", "", 400, "json", httpError("block must be true or false", "url.block"), ""},
+		{"DELETE /node?removeNode=", "", 400, "json", httpError("removeNode must be true or false", "url.removeNode"),
 			""},
-		{"DELETE /node?deepClean=TRUE", "", 400, "json", refusal("deepClean must be true or false", "url.deepClean"),
+		{"DELETE /node?deepClean=TRUE", "", 400, "json", httpError("deepClean must be true or false", "url.deepClean"),
 			""},
-		{"DELETE /node?stopAll=1", "", 400, "json", refusal("stopAll must be true or false", "url.stopAll"), ""},
-		{"DELETE /node?block=true&block=false", "", 400, "json", refusal("block must be true or false", "url.block"),
+		{"DELETE /node?stopAll=1", "", 400, "json", httpError("stopAll must be true or false", "url.stopAll"), ""},
+		{"DELETE /node?block=true&block=false", "", 400, "json", httpError("block must be true or false", "url.block"),
 			""},
-		{"DELETE /node?a;b", "", 400, "json", refusal("the query cannot be read", "url"), ""},
+		{"DELETE /node?a;b", "", 400, "json", httpError("the query cannot be read", "url"), ""},
 		{"DELETE /node?block=true", "", 204, "", "", "Unregister true false false false"},
 		{"DELETE /node", "", 204, "", "", "Unregister true false false false"},
 		{"DELETE /node?block=false&removeNode=true&deepClean=true&stopAll=true", "", 204, "", "",
@@ -66,7 +66,7 @@ func TestNode(t *testing.T) {
 	s.setNode(func(n *agent.Node) { n.State = agent.Unconfiguring })
 	s.try([]example{
 		{"GET /node/configstate", "", 200, "json", `{"state":"unconfiguring","last_update_time":1000}`, ""},
-		{"POST /node", post, 400, "json", refusal("the node is being unregistered", "node"), ""},
+		{"POST /node", post, 400, "json", httpError("the node is being unregistered", "node"), ""},
 		{"PUT /node/configstate", `{"state":"configured"}`, 400, "text", "the node is being unregistered", ""},
 		{"DELETE /node", "", 400, "text", "the node cannot be unregistered while it is unconfiguring", ""},
 	})
@@ -85,8 +85,8 @@ func TestNode(t *testing.T) {
 		{"POST /node", post, 409, "text", "the node is already registered", ""},
 		{"PATCH /node", `{"ID":"sup01","Token":"other"}`, 200, "json", registered, "SetToken 5"},
 		{"PATCH /node", `{"id":"sup02","token":"other"}`, 400, "json",
-			refusal("this is not the id of the node", "device.id"), ""},
-		{"PATCH /node", `{"id":"sup01"}`, 400, "json", refusal("a token is needed", "device.token"), ""},
+			httpError("this is not the id of the node", "device.id"), ""},
+		{"PATCH /node", `{"id":"sup01"}`, 400, "json", httpError("a token is needed", "device.token"), ""},
 		{"PUT /node/configstate", `{"STATE":"configuring"}`, 201, "json",
 			`{"state":"configuring","last_update_time":2000}`, ""},
 		{"PUT /node/configstate", `{"state":"configured"}`, 201, "json",
@@ -94,7 +94,7 @@ func TestNode(t *testing.T) {
 	})
 }
 
-// TestRegistration: what POST /node takes.
+// TestRegistration checks which bodies POST /node accepts.
 func TestRegistration(t *testing.T) {
 	for _, tt := range []struct{ body, want string }{
 		{`{"organization":"supvisors","token":"t"}`, `Register sup01 "sup01" "" 1 false []`},
@@ -163,7 +163,7 @@ func TestIDWithColon(t *testing.T) {
 	}
 }
 
-// TestOpenCluster: where there is no secret, there is no token.
+// TestOpenCluster checks that a cluster without a secret requires no token.
 func TestOpenCluster(t *testing.T) {
 	s := newSite(t, nil)
 	s.setNode(func(n *agent.Node) { *n = agent.Node{ID: "sup01", Open: true} })
@@ -172,7 +172,8 @@ func TestOpenCluster(t *testing.T) {
 	}
 }
 
-// TestNodeGone: scripts written from the document wait for 404.
+// TestNodeGone checks the 404 for an unregistered node, which scripts based on Open Horizon's documentation
+// wait for.
 func TestNodeGone(t *testing.T) {
 	s := newSite(t, func(c *agent.Config) { c.NodeGone404, c.Organization = true, "acme" })
 	s.try([]example{{"GET /node", "", 200, "json", strings.Replace(here, "supvisors", "acme", 1), ""}})
@@ -191,7 +192,7 @@ func TestNodeGone(t *testing.T) {
 	})
 }
 
-// TestStates: each has one name.
+// TestStates checks the names of the node states.
 func TestStates(t *testing.T) {
 	for s := agent.Unconfigured; s <= agent.Unconfiguring; s++ {
 		if got, err := agent.ParseState(s.String()); got != s || err != nil {
@@ -203,7 +204,7 @@ func TestStates(t *testing.T) {
 	}
 }
 
-// TestSeconds: times as clients know them.
+// TestSeconds checks the conversion of times to Unix seconds.
 func TestSeconds(t *testing.T) {
 	for _, tt := range []struct {
 		at   time.Time
@@ -215,7 +216,7 @@ func TestSeconds(t *testing.T) {
 	}
 }
 
-// TestWorkerLog: the last thousand lines are told.
+// TestWorkerLog checks that the response has only the last 1,000 log lines.
 func TestWorkerLog(t *testing.T) {
 	s := newSite(t, nil)
 	s.workerLog = make([]agent.WorkerEvent, 1500)

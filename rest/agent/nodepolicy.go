@@ -6,8 +6,8 @@ import (
 	"slices"
 )
 
-// NodePolicy is what a user says about the node by /node/policy. Its properties are shown with those of the node. Where applications run is up to
-// the rules.
+// NodePolicy is the policy that a user sets through /node/policy. Its properties are reported together with the
+// node's own properties. It does not affect placement, which only the rules files control.
 type NodePolicy struct {
 	Label       string `json:"label,omitempty"`
 	Description string `json:"description,omitempty"`
@@ -16,13 +16,13 @@ type NodePolicy struct {
 	Management PolicyTerms `json:"management"`
 }
 
-// PolicyTerms are properties of the node, and what it demands of others.
+// PolicyTerms holds the properties that a node advertises and the constraints that it declares.
 type PolicyTerms struct {
 	Properties  []PolicyProperty `json:"properties"`
 	Constraints []string         `json:"constraints"`
 }
 
-// PolicyProperty is a named value.
+// PolicyProperty is a named JSON value in a [NodePolicy].
 type PolicyProperty struct {
 	Name  string          `json:"name"`
 	Value json.RawMessage `json:"value"`
@@ -38,9 +38,10 @@ func getPolicy(c *call) error {
 
 func (c *call) sendPolicy(status int, p NodePolicy) error {
 	for _, t := range []*PolicyTerms{&p.PolicyTerms, &p.Deployment, &p.Management} {
-		t.Properties, t.Constraints = listed(t.Properties), listed(t.Constraints)
+		t.Properties = nonNil(t.Properties)
+		t.Constraints = nonNil(t.Constraints)
 	}
-	return c.json(status, p)
+	return c.writeJSON(status, p)
 }
 
 func putPolicy(c *call) error {
@@ -51,7 +52,8 @@ func putPolicy(c *call) error {
 	return c.editPolicy(func(p *NodePolicy) { *p = given })
 }
 
-// patchPolicy replaces what is given, and of the properties those of the same name.
+// patchPolicy replaces the parts of the node policy that the request contains. Top-level properties are merged
+// by name.
 func patchPolicy(c *call) error {
 	var given struct {
 		Properties  []PolicyProperty `json:"Properties"`
@@ -63,7 +65,7 @@ func patchPolicy(c *call) error {
 		return err
 	}
 	return c.editPolicy(func(p *NodePolicy) {
-		p.Properties = replaced(p.Properties, given.Properties, func(p PolicyProperty) string { return p.Name })
+		p.Properties = replaceByName(p.Properties, given.Properties, func(p PolicyProperty) string { return p.Name })
 		if given.Constraints != nil {
 			p.Constraints = given.Constraints
 		}
@@ -76,7 +78,7 @@ func patchPolicy(c *call) error {
 	})
 }
 
-// editPolicy has change work on a copy of the policy, and answers with the result.
+// editPolicy applies change to a copy of the node policy, stores the result and sends it as the response.
 func (c *call) editPolicy(change func(*NodePolicy)) error {
 	var p NodePolicy
 	if err := c.agent.Edit(c.r.Context(), func(s *Settings) error {
@@ -93,15 +95,15 @@ func (c *call) editPolicy(change func(*NodePolicy)) error {
 }
 
 func (p *NodePolicy) check() error {
-	for _, one := range slices.Concat(p.Properties, p.Deployment.Properties, p.Management.Properties) {
-		if one.Name == "" {
+	for _, item := range slices.Concat(p.Properties, p.Deployment.Properties, p.Management.Properties) {
+		if item.Name == "" {
 			return &BadInput{Input: "policy.properties", Text: "a property needs a name"}
 		}
-		if err := checkName("policy.properties", one.Name); err != nil {
+		if err := checkName("policy.properties", item.Name); err != nil {
 			return err
 		}
 	}
-	if data, err := json.Marshal(p); err != nil || len(data) > maxAttribute {
+	if data, err := json.Marshal(p); err != nil || len(data) > maxAttributeSize {
 		return &BadInput{Input: "policy", Text: "the policy is too large"}
 	}
 	return nil
@@ -111,5 +113,5 @@ func deletePolicy(c *call) error {
 	if err := c.agent.Edit(c.r.Context(), func(s *Settings) error { s.Policy = nil; return nil }); err != nil {
 		return err
 	}
-	return c.nothing()
+	return c.writeNoContent()
 }

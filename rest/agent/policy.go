@@ -10,15 +10,19 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// Policy is what the Master goes by when it places an application on this node.
+// Policy holds the rules and properties that the cluster Master uses to place an application on this node.
 type Policy struct {
 	Application Application
-	Exclusive   bool           // one process at most in the cluster: its distribution is not ALL_INSTANCES
-	Properties  []NodeProperty // of the node: cpus, ram, stereotypes
-	Rules       any            // a value of the RPC interface: the rules of the application and of its processes
+	// Exclusive is reported as exclusiveAccess. It is true if the application's distribution is not
+	// ALL_INSTANCES.
+	Exclusive bool
+	// Properties describes the node: its CPUs, RAM and stereotypes.
+	Properties []NodeProperty
+	// Rules holds the rules of the application and its processes, as a value that rpc.AppendJSON can encode.
+	Rules any
 }
 
-// NodeProperty is a named value; one of JSON.
+// NodeProperty is a named property of a node. Value must be encodable as JSON.
 type NodeProperty struct {
 	Name  string `json:"name"`
 	Value any    `json:"value"`
@@ -60,12 +64,12 @@ type meteringBody struct {
 	Metering struct{} `json:"metering"`
 }
 
-func policies(c *call) error {
+func listPolicies(c *call) error {
 	all, err := c.agent.Policies(c.r.Context())
 	if err != nil {
 		return err
 	}
-	advertised := c.advertised()
+	advertised := c.advertisedProperties()
 	body := map[string]policyBody{}
 	for i := range all {
 		p := &all[i]
@@ -88,24 +92,25 @@ func policies(c *call) error {
 			Properties: slices.Concat([]NodeProperty{}, p.Properties, advertised), Rules: json.RawMessage(rules),
 		}
 	}
-	return c.json(http.StatusOK, body)
+	return c.writeJSON(http.StatusOK, body)
 }
 
-// advertised are the properties that clients have given the node.
-func (c *call) advertised() (properties []NodeProperty) {
+// advertisedProperties returns the node properties that clients have set through the node policy or publishable
+// attributes.
+func (c *call) advertisedProperties() (properties []NodeProperty) {
 	settings := c.agent.Settings()
 	if p := settings.Policy; p != nil {
-		for _, one := range slices.Concat(p.Properties, p.Deployment.Properties) {
-			properties = append(properties, NodeProperty{Name: one.Name, Value: one.Value})
+		for _, item := range slices.Concat(p.Properties, p.Deployment.Properties) {
+			properties = append(properties, NodeProperty{Name: item.Name, Value: item.Value})
 		}
 	}
 	for _, a := range settings.Attributes {
 		if a.Type != Property || !a.Publishable {
 			continue
 		}
-		shown := mask(a.Type, a.Mappings, c.clearance())
-		for _, name := range slices.Sorted(maps.Keys(shown)) {
-			properties = append(properties, NodeProperty{Name: name, Value: shown[name]})
+		view := maskMappings(a.Type, a.Mappings, c.clearance())
+		for _, name := range slices.Sorted(maps.Keys(view)) {
+			properties = append(properties, NodeProperty{Name: name, Value: view[name]})
 		}
 	}
 	return properties

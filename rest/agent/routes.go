@@ -2,107 +2,85 @@ package agent
 
 import "net/http"
 
-// route is one verb of one path.
+// route describes the handler for one HTTP method and path.
 type route struct {
-	verb, path string
-	registered bool  // needs a node that is
-	failure    int   // the status when the node could not do it
-	limit      int64 // of the body, in bytes
-	run        func(*call) error
+	verb, path    string
+	registered    bool  // registered is true if the route requires a registered node.
+	failureStatus int   // failureStatus is the HTTP status for a failure of the node; 0 means 500.
+	bodyLimit     int64 // bodyLimit is the size limit of the request body in bytes; 0 means maxBody.
+	run           func(*call) error
 }
 
-// needs returns the scope that a caller must have: to read, Read is enough.
-func (r *route) needs() Scope {
+// requiredScope returns Read for a GET route and Global for all other routes.
+func (r *route) requiredScope() Scope {
 	if r.verb == http.MethodGet {
 		return Read
 	}
 	return Global
 }
 
+// These are the size limits, in bytes, of a JSON request body and of a file for the trust store.
 const (
 	maxBody = 1 << 20
 	maxFile = 10 << 20
-
-	broken = http.StatusInternalServerError
 )
 
-// none is the route of what is none.
-var none = route{failure: broken}
+// noRoute is the placeholder for a request that matches no route.
+var noRoute = route{}
 
-// routes are all there are.
+// routes lists all routes of the agent API.
 var routes = []route{
-	{verb: "GET", path: "/status", registered: false, failure: broken, limit: maxBody, run: status},
-	{verb: "GET", path: "/status/workers", registered: false, failure: broken, limit: maxBody, run: workers},
+	{verb: "GET", path: "/status", run: getStatus},
+	{verb: "GET", path: "/status/workers", run: getWorkers},
 
-	{verb: "GET", path: "/node", registered: false, failure: broken, limit: maxBody, run: getNode},
-	{verb: "POST", path: "/node", registered: false, failure: broken, limit: maxBody, run: register},
-	{verb: "PATCH", path: "/node", registered: false, failure: broken, limit: maxBody, run: setToken},
-	{
-		verb:       "DELETE",
-		path:       "/node",
-		registered: false,
-		failure:    http.StatusServiceUnavailable,
-		limit:      maxBody,
-		run:        unregister,
-	},
-	{verb: "GET", path: "/node/configstate", registered: false, failure: broken, limit: maxBody, run: getState},
-	{verb: "PUT", path: "/node/configstate", registered: false, failure: broken, limit: maxBody, run: setState},
-	{verb: "GET", path: "/node/userinput", registered: false, failure: broken, limit: maxBody, run: getInputs},
-	{verb: "POST", path: "/node/userinput", registered: false, failure: broken, limit: maxBody, run: putInputs},
-	{verb: "PUT", path: "/node/userinput", registered: false, failure: broken, limit: maxBody, run: putInputs},
-	{verb: "PATCH", path: "/node/userinput", registered: false, failure: broken, limit: maxBody, run: patchInputs},
-	{verb: "DELETE", path: "/node/userinput", registered: false, failure: broken, limit: maxBody, run: deleteInputs},
-	{verb: "GET", path: "/node/policy", registered: false, failure: broken, limit: maxBody, run: getPolicy},
-	{verb: "POST", path: "/node/policy", registered: false, failure: broken, limit: maxBody, run: putPolicy},
-	{verb: "PUT", path: "/node/policy", registered: false, failure: broken, limit: maxBody, run: putPolicy},
-	{verb: "PATCH", path: "/node/policy", registered: false, failure: broken, limit: maxBody, run: patchPolicy},
-	{verb: "DELETE", path: "/node/policy", registered: false, failure: broken, limit: maxBody, run: deletePolicy},
+	{verb: "GET", path: "/node", run: getNode},
+	{verb: "POST", path: "/node", run: register},
+	{verb: "PATCH", path: "/node", run: setToken},
+	{verb: "DELETE", path: "/node", failureStatus: http.StatusServiceUnavailable, run: unregister},
+	{verb: "GET", path: "/node/configstate", run: getState},
+	{verb: "PUT", path: "/node/configstate", run: setState},
+	{verb: "GET", path: "/node/userinput", run: getInputs},
+	{verb: "POST", path: "/node/userinput", run: putInputs},
+	{verb: "PUT", path: "/node/userinput", run: putInputs},
+	{verb: "PATCH", path: "/node/userinput", run: patchInputs},
+	{verb: "DELETE", path: "/node/userinput", run: deleteInputs},
+	{verb: "GET", path: "/node/policy", run: getPolicy},
+	{verb: "POST", path: "/node/policy", run: putPolicy},
+	{verb: "PUT", path: "/node/policy", run: putPolicy},
+	{verb: "PATCH", path: "/node/policy", run: patchPolicy},
+	{verb: "DELETE", path: "/node/policy", run: deletePolicy},
 
-	{verb: "GET", path: "/attribute", registered: true, failure: broken, limit: maxBody, run: listAttributes},
-	{verb: "POST", path: "/attribute", registered: true, failure: broken, limit: maxBody, run: postAttribute},
-	{verb: "GET", path: "/attribute/{id}", registered: true, failure: broken, limit: maxBody, run: getAttribute},
-	{verb: "POST", path: "/attribute/{id}", registered: true, failure: broken, limit: maxBody, run: postWithID},
-	{verb: "PUT", path: "/attribute/{id}", registered: true, failure: broken, limit: maxBody, run: putAttribute},
-	{verb: "PATCH", path: "/attribute/{id}", registered: true, failure: broken, limit: maxBody, run: patchAttribute},
-	{verb: "DELETE", path: "/attribute/{id}", registered: true, failure: broken, limit: maxBody, run: deleteAttribute},
+	{verb: "GET", path: "/attribute", registered: true, run: listAttributes},
+	{verb: "POST", path: "/attribute", registered: true, run: postAttribute},
+	{verb: "GET", path: "/attribute/{id}", registered: true, run: getAttribute},
+	{verb: "POST", path: "/attribute/{id}", registered: true, run: postWithID},
+	{verb: "PUT", path: "/attribute/{id}", registered: true, run: putAttribute},
+	{verb: "PATCH", path: "/attribute/{id}", registered: true, run: patchAttribute},
+	{verb: "DELETE", path: "/attribute/{id}", registered: true, run: deleteAttribute},
 
-	{verb: "GET", path: "/service", registered: true, failure: broken, limit: maxBody, run: services},
-	{verb: "GET", path: "/service/config", registered: true, failure: broken, limit: maxBody, run: serviceConfigs},
-	{verb: "POST", path: "/service/config", registered: true, failure: broken, limit: maxBody, run: configureService},
-	{verb: "GET", path: "/service/configstate", registered: true, failure: broken, limit: maxBody, run: serviceStates},
-	{
-		verb:       "POST",
-		path:       "/service/configstate",
-		registered: true,
-		failure:    broken,
-		limit:      maxBody,
-		run:        setServiceStates,
-	},
-	{verb: "GET", path: "/service/policy", registered: true, failure: broken, limit: maxBody, run: policies},
+	{verb: "GET", path: "/service", registered: true, run: listServices},
+	{verb: "GET", path: "/service/config", registered: true, run: serviceConfigs},
+	{verb: "POST", path: "/service/config", registered: true, run: configureService},
+	{verb: "GET", path: "/service/configstate", registered: true, run: serviceStates},
+	{verb: "POST", path: "/service/configstate", registered: true, run: setServiceStates},
+	{verb: "GET", path: "/service/policy", registered: true, run: listPolicies},
 
-	{verb: "GET", path: "/agreement", registered: false, failure: broken, limit: maxBody, run: agreements},
-	{verb: "GET", path: "/agreement/{id}", registered: false, failure: broken, limit: maxBody, run: agreement},
-	{verb: "DELETE", path: "/agreement/{id}", registered: false, failure: broken, limit: maxBody, run: cancelAgreement},
+	{verb: "GET", path: "/agreement", run: listAgreements},
+	{verb: "GET", path: "/agreement/{id}", run: getAgreement},
+	{verb: "DELETE", path: "/agreement/{id}", run: cancelAgreement},
 
-	{verb: "GET", path: "/trust", registered: false, failure: broken, limit: maxFile, run: trusted},
-	{verb: "GET", path: "/trust/{filename}", registered: false, failure: broken, limit: maxFile, run: readTrusted},
-	{verb: "PUT", path: "/trust/{filename}", registered: false, failure: broken, limit: maxFile, run: writeTrusted},
-	{verb: "DELETE", path: "/trust/{filename}", registered: false, failure: broken, limit: maxFile, run: removeTrusted},
-	{verb: "GET", path: "/publickey", registered: false, failure: broken, limit: maxFile, run: trusted},
-	{verb: "GET", path: "/publickey/{filename}", registered: false, failure: broken, limit: maxFile, run: readTrusted},
-	{verb: "PUT", path: "/publickey/{filename}", registered: false, failure: broken, limit: maxFile, run: writeTrusted},
-	{
-		verb:       "DELETE",
-		path:       "/publickey/{filename}",
-		registered: false,
-		failure:    broken,
-		limit:      maxFile,
-		run:        removeTrusted,
-	},
+	{verb: "GET", path: "/trust", bodyLimit: maxFile, run: listTrusted},
+	{verb: "GET", path: "/trust/{filename}", bodyLimit: maxFile, run: readTrusted},
+	{verb: "PUT", path: "/trust/{filename}", bodyLimit: maxFile, run: writeTrusted},
+	{verb: "DELETE", path: "/trust/{filename}", bodyLimit: maxFile, run: removeTrusted},
+	{verb: "GET", path: "/publickey", bodyLimit: maxFile, run: listTrusted},
+	{verb: "GET", path: "/publickey/{filename}", bodyLimit: maxFile, run: readTrusted},
+	{verb: "PUT", path: "/publickey/{filename}", bodyLimit: maxFile, run: writeTrusted},
+	{verb: "DELETE", path: "/publickey/{filename}", bodyLimit: maxFile, run: removeTrusted},
 
-	{verb: "GET", path: "/eventlog", registered: false, failure: broken, limit: maxBody, run: newEvents},
-	{verb: "DELETE", path: "/eventlog", registered: false, failure: broken, limit: maxBody, run: deleteEvents},
-	{verb: "GET", path: "/eventlog/all", registered: false, failure: broken, limit: maxBody, run: allEvents},
-	{verb: "GET", path: "/eventlog/surface", registered: false, failure: broken, limit: maxBody, run: surfacedErrors},
-	{verb: "DELETE", path: "/eventlog/prune", registered: false, failure: broken, limit: maxBody, run: pruneEvents},
+	{verb: "GET", path: "/eventlog", run: newEvents},
+	{verb: "DELETE", path: "/eventlog", run: deleteEvents},
+	{verb: "GET", path: "/eventlog/all", run: allEvents},
+	{verb: "GET", path: "/eventlog/surface", run: surfacedErrors},
+	{verb: "DELETE", path: "/eventlog/prune", run: pruneEvents},
 }

@@ -18,7 +18,7 @@ import (
 	"github.com/supvisors/supvisors/rest/agent"
 )
 
-// paths are all there are, with their verbs, and a body that each but GET takes.
+// paths lists every path with its HTTP methods, and a valid body for the methods other than GET.
 var paths = []struct{ verbs, path, body string }{
 	{"GET", "/status", ""},
 	{"GET", "/status/workers", ""},
@@ -46,7 +46,7 @@ var paths = []struct{ verbs, path, body string }{
 
 const unauthorized = `{"error":"Unauthorized"}`
 
-// newFull returns a site where every path finds something.
+// newFull returns a test server on which every path refers to an existing resource.
 func newFull(t *testing.T, change func(*agent.Config)) *site {
 	s := newSite(t, change)
 	s.settings.Attributes = []agent.Attribute{{ID: "a", Type: agent.UserInput}}
@@ -55,7 +55,7 @@ func newFull(t *testing.T, change func(*agent.Config)) *site {
 	return s
 }
 
-// TestVerbs: every path with every verb; who may only read gets no further than to look.
+// TestVerbs tries every HTTP method on every path, and checks that a read-only key cannot change anything.
 func TestVerbs(t *testing.T) {
 	count := 0
 	for _, p := range paths {
@@ -103,12 +103,14 @@ func TestVerbs(t *testing.T) {
 			}
 		}
 	}
-	if count != 28+11+3+4+1 { // what hzn wants beside the specification, the extras, the other name of the trust store, and POST with an id
+	// The terms count the routes of the specification, further routes that hzn needs, extensions, the
+	// /publickey aliases, and POST /attribute/{id}.
+	if count != 28+11+3+4+1 {
 		t.Errorf("%d routes", count)
 	}
 }
 
-// TestFailures: every kind of error through every route that asks the node for something that can fail.
+// TestFailures checks the response to each error type on every route whose Agent call can fail.
 func TestFailures(t *testing.T) {
 	broken := errors.New("disk full")
 	for _, tt := range []struct {
@@ -116,16 +118,16 @@ func TestFailures(t *testing.T) {
 		status     int
 		kind, text string
 	}{
-		{&agent.BadInput{Input: "i", Text: "<t>"}, 400, "json", refusal("<t>", "i")},
-		{&agent.BadSelection{Text: "t"}, 400, "json", refusal("t", "selection")},
-		{&agent.NotFound{Input: "i", Text: "t"}, 404, "json", refusal("t", "i")},
-		{&agent.Forbidden{Input: "i", Text: "t"}, 403, "json", refusal("t", "i")},
+		{&agent.BadInput{Input: "i", Text: "<t>"}, 400, "json", httpError("<t>", "i")},
+		{&agent.BadSelection{Text: "t"}, 400, "json", httpError("t", "selection")},
+		{&agent.NotFound{Input: "i", Text: "t"}, 404, "json", httpError("t", "i")},
+		{&agent.Forbidden{Input: "i", Text: "t"}, 403, "json", httpError("t", "i")},
 		{&agent.WrongState{Text: "t"}, 400, "text", "t"},
 		{&agent.Conflict{Text: "t"}, 409, "text", "t"},
-		{&agent.WrongToken{Err: broken}, 500, "json", refusal("disk full", "device.token")},
+		{&agent.WrongToken{Err: broken}, 500, "json", httpError("disk full", "device.token")},
 		{&agent.NotRegistered{}, 0, "json", gone},
 		{fmt.Errorf("store: %w", broken), 500, "text", "store: disk full"},
-		{fmt.Errorf("wrapped: %w", &agent.NotFound{Input: "i", Text: "t"}), 404, "json", refusal("t", "i")},
+		{fmt.Errorf("wrapped: %w", &agent.NotFound{Input: "i", Text: "t"}), 404, "json", httpError("t", "i")},
 	} {
 		for _, request := range []string{
 			"GET /status", "GET /status/workers", "POST /node " + post, `PATCH /node {"token":"t"}`, "DELETE /node",
@@ -166,18 +168,18 @@ func TestFailures(t *testing.T) {
 	}
 }
 
-// TestPaths: what is no path of this API, and segments that are written with escapes.
+// TestPaths checks unknown paths and percent-encoded path segments.
 func TestPaths(t *testing.T) {
 	s := newFull(t, nil)
 	s.settings.Attributes[0].ID = "a/b c%"
-	none := refusal("there is no such path", "url")
+	none := httpError("there is no such path", "url")
 	for _, path := range []string{"/", "/nodes", "/node/", "/Node", "/node/configState", "/status/workers/x",
 		"/attribute/", "/attribute/a/b", "/service/", "/service/x", "/agreement/a/b", "/trust/", "/eventlog/x"} {
 		s.try([]example{{"GET " + path, "", 404, "json", none, ""}})
 	}
 	s.try([]example{
 		{"GET /attribute/a%2Fb%20c%25", "", 200, "json", `{"attributes":[{"id":"a/b c%",…`, ""},
-		{"GET /attribute/a%00", "", 400, "json", refusal("the path cannot be read", "id"), ""},
+		{"GET /attribute/a%00", "", 400, "json", httpError("the path cannot be read", "id"), ""},
 		{"DELETE /attribute/..%2F..%2Fx", "", 200, "", "", ""},
 	})
 	for path, owns := range map[string]bool{
@@ -225,10 +227,10 @@ func TestPaths(t *testing.T) {
 	}
 }
 
-// TestBodies: what is too long, too slow or called by a wrong name.
+// TestBodies checks the handling of oversized, slow and mislabeled request bodies.
 func TestBodies(t *testing.T) {
 	cert, _, _ := certificate(t)
-	large := refusal("the body is too large", "body")
+	large := httpError("the body is too large", "body")
 	s := newFull(t, nil)
 	for _, p := range []string{"POST /attribute", "PUT /attribute/a", "PATCH /attribute/a", "PATCH /node", "POST /node",
 		"PUT /node/configstate", "POST /service/config", "POST /service/configstate"} {
@@ -253,7 +255,7 @@ func TestBodies(t *testing.T) {
 	})
 }
 
-// TestDocument: every route is in the document, and nothing else.
+// TestDocument checks that the API document lists exactly the routes that exist.
 func TestDocument(t *testing.T) {
 	data, err := os.ReadFile("../../docs/agent-api.md")
 	if err != nil {
@@ -270,7 +272,7 @@ func TestDocument(t *testing.T) {
 	}
 	for _, p := range paths {
 		path := strings.Replace(p.path, "/a.pem", "/FILE", 1)
-		if base, one := strings.CutSuffix(path, "/a"); one {
+		if base, item := strings.CutSuffix(path, "/a"); item {
 			path = base + "/ID"
 		}
 		for verb := range strings.FieldsSeq(p.verbs) {
@@ -286,15 +288,16 @@ func TestDocument(t *testing.T) {
 	}
 }
 
-// TestSlowBodies: a client that is too slow is told so; one without a key is not waited for.
+// TestSlowBodies checks that a slow client gets a timeout response, and that the server does not wait for the
+// body of a client without a key.
 func TestSlowBodies(t *testing.T) {
 	s := newSite(t, func(c *agent.Config) { c.BodyTimeout = 50 * time.Millisecond })
 	slow := doortest.Dial(t, s.url,
 		"PUT /node/configstate?apikey=global HTTP/1.1\r\nHost: h\r\nContent-Length: 20\r\n\r\n{\"state\":")
-	data, err := io.ReadAll(slow) // the server ends it
+	data, err := io.ReadAll(slow) // ReadAll returns when the server closes the connection.
 	if got := string(data); err != nil || !strings.HasPrefix(got, "HTTP/1.1 408 ") ||
 		!strings.Contains(got, "Connection: close") ||
-		!strings.HasSuffix(got, refusal("the body takes too long", "body")) {
+		!strings.HasSuffix(got, httpError("the body takes too long", "body")) {
 		t.Errorf("%q %v", got, err)
 	}
 	for _, key := range []string{"", "?apikey=read"} {
@@ -313,7 +316,7 @@ func TestSlowBodies(t *testing.T) {
 	}
 }
 
-// TestCallers: keys, passwords, and who needs none.
+// TestCallers checks authentication by key and by password, and which clients need neither.
 func TestCallers(t *testing.T) {
 	with := func(c *agent.Config) {
 		c.Login = func(user, password string) bool { return user == "u" && password == "p" }
@@ -371,7 +374,7 @@ func TestCallers(t *testing.T) {
 	}
 }
 
-// TestOrigins: pages of other sites may look and not act, unless they are trusted.
+// TestOrigins checks that pages from untrusted origins can read but cannot change state.
 func TestOrigins(t *testing.T) {
 	s := newFull(t, func(c *agent.Config) { c.Origins = []string{"https://ops.example.com"} })
 	refused := `{"error":"a page of another site must not do this"}`
@@ -395,7 +398,7 @@ func TestOrigins(t *testing.T) {
 	}
 }
 
-// TestUnixSocket: who may open the socket of the daemon needs no key, and is told no secret.
+// TestUnixSocket checks that a client on the daemon's Unix socket needs no key and receives no secrets.
 func TestUnixSocket(t *testing.T) {
 	s := newFull(t, nil)
 	s.settings.Attributes[0].Mappings = agent.Mappings{"TOKEN": "<secret>"}
@@ -411,7 +414,7 @@ func TestUnixSocket(t *testing.T) {
 	}
 }
 
-// waiting is a node whose unregistration ends with its context.
+// waiting is a fake node whose Unregister blocks until its context is canceled.
 type waiting struct {
 	*fake
 	doortest.Wait
@@ -419,7 +422,7 @@ type waiting struct {
 
 func (w waiting) Unregister(ctx context.Context, _ agent.Unregistration) error { return w.For(ctx) }
 
-// TestLeavingClients: a client that leaves ends the waiting of its call.
+// TestLeavingClients checks that a client's disconnect cancels the context of its call.
 func TestLeavingClients(t *testing.T) {
 	node := waiting{newFake(), doortest.NewWait()}
 	s := newSite(t, func(c *agent.Config) { c.Agent = node })

@@ -5,11 +5,11 @@ import "github.com/supvisors/supvisors/internal/secret"
 // masked replaces a value that the client may not see.
 const masked = "********"
 
-// clearance says which confidential values a client may see.
+// clearance determines which confidential values a client may see.
 type clearance int
 
 const (
-	// seesNoValues is for readers. They see the names of environment variables, but no values.
+	// seesNoValues is for read-only clients. They see the names of environment variables, but no values.
 	seesNoValues clearance = iota
 	// seesPlainValues is for local callers without a key. They see the values that do not look like secrets.
 	seesPlainValues
@@ -17,7 +17,7 @@ const (
 	seesAllValues
 )
 
-// clearance returns what the client may see.
+// clearance returns the client's level of access to confidential values.
 func (c client) clearance() clearance {
 	switch {
 	case c.scope != Global:
@@ -38,14 +38,14 @@ func (c clearance) hidesVariable(name string) bool { return c == seesNoValues ||
 
 // redactEnvironment returns a copy of the environment of a process as the client may see it.
 func (c clearance) redactEnvironment(env map[string]string) map[string]string {
-	shown := map[string]string{}
+	view := map[string]string{}
 	for name, value := range env {
 		if c.hidesVariable(name) || c != seesAllValues && secret.HasURLPassword(value) {
 			value = masked
 		}
-		shown[name] = value
+		view[name] = value
 	}
-	return shown
+	return view
 }
 
 // redactCommand returns a command line as the client may see it.

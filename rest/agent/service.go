@@ -12,13 +12,13 @@ import (
 	"github.com/supvisors/supvisors/rest/internal/respond"
 )
 
-// Services are the configurations and runs of the applications of a node.
+// Services holds the configurations and the runs of a node's applications.
 type Services struct {
 	Definitions []Definition
 	Instances   []Instance
 }
 
-// Definition is the configuration of an application, a former one if Archived.
+// Definition is the configuration of an application. If Archived is true, it is a former configuration.
 type Definition struct {
 	RecordID    string
 	Application Application
@@ -26,17 +26,17 @@ type Definition struct {
 	Description string
 	Requires    []ServiceDependency
 	Processes   []Process
-	Signature   string // of the configuration, base64; "" without one
+	Signature   string // Signature is the configuration's signature in base64, or "".
 	Updated     Seconds
 	Archived    bool
-	Hash        []byte // SHA-256 of the effective configuration
+	Hash        []byte // Hash is the SHA-256 hash of the effective configuration.
 }
 
-// Process is what an application has a process do.
+// Process is the configuration of one process in a [Definition].
 type Process struct {
 	Name        string            `json:"Name"`
 	Command     string            `json:"Command"`
-	Arguments   []string          `json:"-"` // the words of Command
+	Arguments   []string          `json:"-"` // Arguments is Command split into words.
 	Environment map[string]string `json:"Environment"`
 	Directory   string            `json:"Directory"`
 	User        string            `json:"User"`
@@ -44,12 +44,12 @@ type Process struct {
 }
 
 type servicesBody struct {
-	Config      []configBody              `json:"config"`
-	Definitions archiveBody[definition]   `json:"definitions"`
-	Instances   archiveBody[instanceBody] `json:"instances"`
+	Config      []configBody                `json:"config"`
+	Definitions archiveBody[definitionBody] `json:"definitions"`
+	Instances   archiveBody[instanceBody]   `json:"instances"`
 }
 
-// archiveBody has what is, and what has been.
+// archiveBody splits a list in a response into active and archived entries.
 type archiveBody[T any] struct {
 	Active   []T `json:"active"`
 	Archived []T `json:"archived"`
@@ -57,26 +57,27 @@ type archiveBody[T any] struct {
 
 func newArchive[T any]() archiveBody[T] { return archiveBody[T]{Active: []T{}, Archived: []T{}} }
 
-func (b *archiveBody[T]) add(one T, archived bool) {
+func (b *archiveBody[T]) add(item T, archived bool) {
 	if archived {
-		b.Archived = append(b.Archived, one)
+		b.Archived = append(b.Archived, item)
 	} else {
-		b.Active = append(b.Active, one)
+		b.Active = append(b.Active, item)
 	}
 }
 
-func services(c *call) error {
+func listServices(c *call) error {
 	all, err := c.agent.Services(c.r.Context())
 	if err != nil {
 		return err
 	}
 	body := servicesBody{
-		Config:      c.configs(),
-		Definitions: newArchive[definition](),
+		Config:      c.configBodies(),
+		Definitions: newArchive[definitionBody](),
 		Instances:   newArchive[instanceBody](),
 	}
 	for i := range body.Config {
-		body.Config[i].Attributes = []map[string]any{} // hzn cannot read any; /service/config has them
+		// The hzn client cannot parse attributes here. They are available from /service/config.
+		body.Config[i].Attributes = []map[string]any{}
 	}
 	for i := range all.Definitions {
 		d := &all.Definitions[i]
@@ -85,11 +86,12 @@ func services(c *call) error {
 	for i := range all.Instances {
 		body.Instances.add(all.Instances[i].body(c.clearance()), all.Instances[i].Archived)
 	}
-	return c.json(http.StatusOK, body)
+	return c.writeJSON(http.StatusOK, body)
 }
 
-// definition is a Definition for clients. What is about upgrades and images says that there are none.
-type definition struct {
+// definitionBody is the JSON form of a Definition. The upgrade and image fields are placeholders, because nodes
+// have neither feature.
+type definitionBody struct {
 	RecordID            string              `json:"record_id"`
 	Owner               string              `json:"owner"`
 	Label               string              `json:"label"`
@@ -134,18 +136,18 @@ type userInputBody struct {
 	Default string `json:"defaultValue"`
 }
 
-// processBody has the fields of a container, and some of a program.
+// processBody describes a process with the fields of a container plus some Supervisor program options.
 type processBody struct {
 	Command     []string `json:"command"`
-	Environment []string `json:"environment"` // NAME=value
+	Environment []string `json:"environment"` // Each entry has the form NAME=value.
 	Directory   string   `json:"directory"`
 	User        string   `json:"user"`
 	Autostart   bool     `json:"autostart"`
 }
 
-func (d *Definition) body(c clearance) definition {
+func (d *Definition) body(c clearance) definitionBody {
 	app := &d.Application
-	b := definition{
+	b := definitionBody{
 		RecordID:            d.RecordID,
 		Owner:               "local",
 		Label:               d.Label,
@@ -156,7 +158,7 @@ func (d *Definition) body(c clearance) definition {
 		Arch:                runtime.GOARCH,
 		Sharable:            "singleton",
 		Public:              true,
-		RequiredServices:    listed(d.Requires),
+		RequiredServices:    nonNil(d.Requires),
 		DeploymentSignature: d.Signature,
 		LastUpdated:         time.Unix(int64(d.Updated), 0).UTC().Format(time.RFC3339),
 		Archived:            d.Archived,
@@ -174,8 +176,8 @@ func (d *Definition) body(c clearance) definition {
 		maps.Copy(inputs, env)
 		dir := secret.RedactIndented(p.Directory)
 		deployed[p.Name] = processBody{
-			Command:     listed(args),
-			Environment: assignments(env),
+			Command:     nonNil(args),
+			Environment: sortedEnvList(env),
 			Directory:   dir,
 			User:        p.User,
 			Autostart:   p.Autostart,
@@ -189,8 +191,8 @@ func (d *Definition) body(c clearance) definition {
 	return b
 }
 
-// assignments returns an environment as NAME=value, sorted.
-func assignments(env map[string]string) []string {
+// sortedEnvList converts env to a sorted list of NAME=value strings.
+func sortedEnvList(env map[string]string) []string {
 	list := []string{}
 	for name, value := range env {
 		list = append(list, name+"="+value)
@@ -199,13 +201,13 @@ func assignments(env map[string]string) []string {
 	return list
 }
 
-// listed returns a list that is one in JSON as well.
-func listed[T any](list []T) []T {
+// nonNil returns list, or an empty slice if list is nil, so that JSON shows [] instead of null.
+func nonNil[T any](list []T) []T {
 	if list == nil {
 		return []T{}
 	}
 	return list
 }
 
-// jsonText returns JSON as a text, which is itself a value of a document.
+// jsonText encodes value as JSON, for response fields that hold JSON inside a string.
 func jsonText(value any) string { return string(respond.Compact(value)) }

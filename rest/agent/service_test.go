@@ -11,7 +11,8 @@ import (
 	"github.com/supvisors/supvisors/rest/agent"
 )
 
-// TestServices: configurations, runs, and the processes of a run as Docker tells them.
+// TestServices checks the definitions and instances in GET /service, and that processes appear as Docker
+// containers.
 func TestServices(t *testing.T) {
 	s := newSite(t, nil)
 	s.try([]example{{"GET /service", "", 200, "json",
@@ -107,7 +108,7 @@ func TestServices(t *testing.T) {
 	}
 }
 
-// TestContainers: the states of Supervisor in the words of Docker, and times as it tells them.
+// TestContainers checks the translation of Supervisor states and durations to Docker's wording.
 func TestContainers(t *testing.T) {
 	const day = 24 * time.Hour
 	for _, tt := range []struct {
@@ -142,7 +143,8 @@ func TestContainers(t *testing.T) {
 	}
 }
 
-// TestServiceConfig: what a client says of a service replaces what it said before; attributes are shown as they are stored.
+// TestServiceConfig checks that a new service configuration replaces the previous one, and that attributes
+// appear in their storage format.
 func TestServiceConfig(t *testing.T) {
 	s := newSite(t, nil)
 	s.created(`{"type":"LocationAttributes","label":"here","publishable":true,"mappings":{"lat":1,"lon":2}}`)
@@ -165,27 +167,27 @@ func TestServiceConfig(t *testing.T) {
 
 				`","type":"UserInputAttributes","label":"in","publishable":false,"host_only":false,"service_specs":[{"url":"web","organization":"supvisors"}],"mappings":{"FOO":"b2"}}]}`, "Edit"},
 		{"POST /service/config", `{"url":"http://elsewhere/netspeed"}`, 400, "json",
-			refusal("there is no such service on this node", "service"), ""},
+			httpError("there is no such service on this node", "service"), ""},
 		{"POST /service/config", `{"url":"http://elsewhere/speed"}`, 201, "json",
 			`{"url":"https://host/services/netspeed","organization":"supvisors","name":"speed",` + arch +
 				`,"versionRange":"[0.0.0,INFINITY)","auto_upgrade":true,"active_upgrade":false,"attributes":[]}`,
 			"Edit"},
 		{"POST /service/config", `{"url":"nope"}`, 400, "json",
-			refusal("there is no such service on this node", "service"), ""},
+			httpError("there is no such service on this node", "service"), ""},
 		{"POST /service/config", `{"url":"web","organization":"acme"}`, 400, "json",
-			refusal("there is no such service on this node", "service"), ""},
+			httpError("there is no such service on this node", "service"), ""},
 		{"POST /service/config", `{}`, 400, "json", `{"error":"a url is needed: …`, ""},
 		{"POST /service/config", `{"url":"web","arch":"s390x"}`, 400, "json",
-			refusal("this is not the architecture of the node", "service.arch"), ""},
+			httpError("this is not the architecture of the node", "service.arch"), ""},
 		{"POST /service/config", `{"url":"web","name":"\u00e9"}`, 400, "json",
 			`{"error":"only letters, digits, spaces and - * + ( ) ? & ! _ . @ , : / \\ are allowed here","input":"service.name"}`, ""},
 		{"POST /service/config", `{"url":"web","auto_upgrade":"no"}`, 400, "json",
-			refusal("auto_upgrade must be true or false", "service.auto_upgrade"), ""},
-		{"POST /service/config", `{"url":"web","attributes":[{}]}`, 400, "json", refusal("a type is needed", "type"),
+			httpError("auto_upgrade must be true or false", "service.auto_upgrade"), ""},
+		{"POST /service/config", `{"url":"web","attributes":[{}]}`, 400, "json", httpError("a type is needed", "type"),
 			""},
 		{"POST /service/config", `{"url":"web","attributes":[` + input("{}") + "," + input("{}") + `]}`, 400, "json",
-			refusal("there are two attributes of one type", "service.attributes"), ""},
-		{"POST /service/config", `[]`, 400, "json", refusal("the body must be a JSON object", "service"), ""},
+			httpError("there are two attributes of one type", "service.attributes"), ""},
+		{"POST /service/config", `[]`, 400, "json", httpError("the body must be a JSON object", "service"), ""},
 	})
 	got := s.do("GET", "/service/config", "").Text
 	for _, part := range []string{stored, `{"mappings":{"FOO":"b2"},"meta":{"id":"` + id[1] +
@@ -200,7 +202,7 @@ func TestServiceConfig(t *testing.T) {
 	}
 }
 
-// TestVersionRanges: what may be said, for it is kept.
+// TestVersionRanges checks which version ranges are accepted for storage.
 func TestVersionRanges(t *testing.T) {
 	s := newSite(t, nil)
 	for text, ok := range map[string]bool{
@@ -231,7 +233,7 @@ func TestVersionRanges(t *testing.T) {
 	}
 }
 
-// TestServiceStates: which applications a request is about.
+// TestServiceStates checks which applications a suspend or resume request selects.
 func TestServiceStates(t *testing.T) {
 	s := newSite(t, nil)
 	s.applications[0].Suspended = true
@@ -255,28 +257,28 @@ func TestServiceStates(t *testing.T) {
 		{"POST /service/configstate", `{"url":"","org":"supvisors","configState":"active"}`, 200, "", "",
 			"Suspend speed,web false"},
 		{"POST /service/configstate", `{"url":"web","configState":"active"}`, 400, "json",
-			refusal("the organization of the service is needed", "org"), ""},
+			httpError("the organization of the service is needed", "org"), ""},
 		{"POST /service/configstate", `{"url":"web","org":"supvisors","configState":"stopped"}`, 400, "json",
-			refusal(states, "configState"), ""},
-		{"POST /service/configstate", `{"url":"web","org":"supvisors"}`, 400, "json", refusal(states, "configState"),
+			httpError(states, "configState"), ""},
+		{"POST /service/configstate", `{"url":"web","org":"supvisors"}`, 400, "json", httpError(states, "configState"),
 			""},
 		{"POST /service/configstate", `{"url":"web","org":"acme","configState":"active"}`, 400, "json",
-			refusal("there is no such service on this node", "url, org"), ""},
+			httpError("there is no such service on this node", "url, org"), ""},
 		{"POST /service/configstate", `{"url":"web","org":"supvisors","version":"9","configState":"active"}`, 400,
-			"json", refusal("there is no such service on this node", "url, org"), ""},
+			"json", httpError("there is no such service on this node", "url, org"), ""},
 		{"POST /service/configstate", `{"org":"nobody","configState":"active"}`, 400, "json",
-			refusal("there is no such service on this node", "url, org"), ""},
-		{"POST /service/configstate", `{"url":5}`, 400, "json", refusal("url must be a text", "url"), ""},
+			httpError("there is no such service on this node", "url, org"), ""},
+		{"POST /service/configstate", `{"url":5}`, 400, "json", httpError("url must be a text", "url"), ""},
 		{"POST /service/configstate", `{"url":"<","org":"supvisors","configState":"active"}`, 400, "json",
 			`{"error":"only letters…`, ""},
-		{"POST /service/configstate", ``, 400, "json", refusal("the body must be a JSON object", "body"), ""},
+		{"POST /service/configstate", ``, 400, "json", httpError("the body must be a JSON object", "body"), ""},
 	})
 	s.Err = &agent.BadInput{Input: "url", Text: "p is in a and b"}
 	s.try([]example{{"POST /service/configstate", `{"url":"web","org":"supvisors","configState":"suspended"}`, 400,
-		"json", refusal("p is in a and b", "url"), "Suspend web true"}})
+		"json", httpError("p is in a and b", "url"), "Suspend web true"}})
 }
 
-// TestPolicies: the rules of an application and the properties of the node.
+// TestPolicies checks that a service policy has the application's rules and the node's properties.
 func TestPolicies(t *testing.T) {
 	s := newSite(t, nil)
 	s.created(`{"type":"PropertyAttributes","label":"p","publishable":true,"mappings":{"rack":7,"b":[true]}}`)

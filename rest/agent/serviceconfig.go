@@ -6,9 +6,10 @@ import (
 	"slices"
 )
 
-// ServiceConfig is what a client has said about an application, beside its attributes. Nothing is done with it but to keep it.
+// ServiceConfig holds the options, other than attributes, that a client has posted for an application. They are
+// stored and reported, but have no effect.
 type ServiceConfig struct {
-	Application   string `json:"application"` // the name of its group
+	Application   string `json:"application"` // Application is the name of the process group.
 	VersionRange  string `json:"version_range"`
 	AutoUpgrade   bool   `json:"auto_upgrade"`
 	ActiveUpgrade bool   `json:"active_upgrade"`
@@ -18,7 +19,7 @@ type configsBody struct {
 	Config []configBody `json:"config"`
 }
 
-// configBody is an application with the attributes that concern it, in their storage form.
+// configBody describes an application and the attributes that apply to it in a /service/config response.
 type configBody struct {
 	URL           string           `json:"sensor_url"`
 	Organization  string           `json:"sensor_org"`
@@ -29,31 +30,31 @@ type configBody struct {
 }
 
 func serviceConfigs(c *call) error {
-	return c.json(http.StatusOK, configsBody{c.configs()})
+	return c.writeJSON(http.StatusOK, configsBody{c.configBodies()})
 }
 
-// configs are those of all applications.
-func (c *call) configs() []configBody {
+// configBodies returns the service configuration of every application.
+func (c *call) configBodies() []configBody {
 	configs := []configBody{}
 	apps := c.agent.Applications()
 	settings := c.agent.Settings()
 	for i := range apps {
 		app := &apps[i]
-		said := ServiceConfig{VersionRange: anyVersion, AutoUpgrade: true}
-		if j := settings.service(app.Name); j >= 0 {
-			said = settings.Services[j]
+		config := ServiceConfig{VersionRange: anyVersion, AutoUpgrade: true}
+		if j := settings.serviceIndex(app.Name); j >= 0 {
+			config = settings.Services[j]
 		}
 		b := configBody{
 			URL:           app.url(),
 			Organization:  app.Organization,
-			VersionRange:  said.VersionRange,
-			AutoUpgrade:   said.AutoUpgrade,
-			ActiveUpgrade: said.ActiveUpgrade,
+			VersionRange:  config.VersionRange,
+			AutoUpgrade:   config.AutoUpgrade,
+			ActiveUpgrade: config.ActiveUpgrade,
 			Attributes:    []map[string]any{},
 		}
 		for j := range settings.Attributes {
 			if applies, _ := settings.Attributes[j].appliesTo(app); applies {
-				b.Attributes = append(b.Attributes, c.shown(settings.Attributes[j], apps).storage())
+				b.Attributes = append(b.Attributes, c.attributeView(settings.Attributes[j], apps).storageForm())
 			}
 		}
 		configs = append(configs, b)
@@ -61,9 +62,9 @@ func (c *call) configs() []configBody {
 	return configs
 }
 
-// service returns the place of what was said about an application, -1 for none.
-func (s *Settings) service(app string) int {
-	return slices.IndexFunc(s.Services, func(said ServiceConfig) bool { return said.Application == app })
+// serviceIndex returns the index of an application's entry in s.Services, or -1.
+func (s *Settings) serviceIndex(app string) int {
+	return slices.IndexFunc(s.Services, func(config ServiceConfig) bool { return config.Application == app })
 }
 
 type serviceInput struct {
@@ -77,7 +78,7 @@ type serviceInput struct {
 	Attributes    []attributeInput `json:"attributes"`
 }
 
-// serviceBody is a service as a client has configured it.
+// serviceBody is the response to POST /service/config.
 type serviceBody struct {
 	URL           string      `json:"url"`
 	Organization  string      `json:"organization"`
@@ -94,25 +95,25 @@ func configureService(c *call) error {
 	if err := c.decode("service", &in); err != nil {
 		return err
 	}
-	app, err := c.serviceOf(&in)
+	app, err := c.validateService(&in)
 	if err != nil {
 		return err
 	}
-	attributes, err := c.ofService(app, in.Attributes)
+	attributes, err := c.parseServiceAttributes(app, in.Attributes)
 	if err != nil {
 		return err
 	}
-	said := ServiceConfig{
+	config := ServiceConfig{
 		Application:   app.Name,
 		VersionRange:  in.VersionRange,
 		AutoUpgrade:   in.AutoUpgrade == nil || *in.AutoUpgrade,
 		ActiveUpgrade: in.ActiveUpgrade,
 	}
 	err = c.agent.Edit(c.r.Context(), func(s *Settings) error {
-		if i := s.service(app.Name); i >= 0 {
-			s.Services[i] = said
+		if i := s.serviceIndex(app.Name); i >= 0 {
+			s.Services[i] = config
 		} else {
-			s.Services = append(s.Services, said)
+			s.Services = append(s.Services, config)
 		}
 		for i := range attributes {
 			if err := s.upsert(&attributes[i], app); err != nil {
@@ -129,26 +130,27 @@ func configureService(c *call) error {
 		Organization:  app.Organization,
 		Name:          in.Name,
 		Arch:          in.Arch,
-		VersionRange:  said.VersionRange,
-		AutoUpgrade:   said.AutoUpgrade,
-		ActiveUpgrade: said.ActiveUpgrade,
+		VersionRange:  config.VersionRange,
+		AutoUpgrade:   config.AutoUpgrade,
+		ActiveUpgrade: config.ActiveUpgrade,
 		Attributes:    []Attribute{},
 	}
 	for _, a := range attributes {
-		body.Attributes = append(body.Attributes, c.shown(a, []Application{*app}))
+		body.Attributes = append(body.Attributes, c.attributeView(a, []Application{*app}))
 	}
-	return c.json(http.StatusCreated, body)
+	return c.writeJSON(http.StatusCreated, body)
 }
 
-// serviceOf checks what is said about a service, completes it, and returns the application.
-func (c *call) serviceOf(in *serviceInput) (*Application, error) {
+// validateService validates a service configuration, fills in its defaults, and returns the application that it
+// names.
+func (c *call) validateService(in *serviceInput) (*Application, error) {
 	if err := errors.Join(checkName("service.url", in.URL), checkName("service.organization", in.Organization),
 		checkName("service.name", in.Name)); err != nil {
 		return nil, err
 	}
 	apps := c.agent.Applications()
 	i := slices.IndexFunc(apps, func(app Application) bool {
-		return app.is(ServiceSpec{URL: in.URL, Organization: in.Organization})
+		return app.matches(ServiceSpec{URL: in.URL, Organization: in.Organization})
 	})
 	switch {
 	case in.URL == "":
@@ -159,7 +161,7 @@ func (c *call) serviceOf(in *serviceInput) (*Application, error) {
 	case i < 0:
 		return nil, &BadInput{Input: "service", Text: "there is no such service on this node"}
 	}
-	if in.Arch != "" && !isOurArch(in.Arch) {
+	if in.Arch != "" && !isLocalArch(in.Arch) {
 		return nil, &BadInput{Input: "service.arch", Text: "this is not the architecture of the node"}
 	}
 	in.Arch = apps[i].Workload().Arch
@@ -175,12 +177,13 @@ func (c *call) serviceOf(in *serviceInput) (*Application, error) {
 	return &apps[i], nil
 }
 
-// ofService checks the attributes of a service, one of a type at most.
-func (c *call) ofService(app *Application, given []attributeInput) ([]Attribute, error) {
+// parseServiceAttributes validates the attributes in a service configuration. Each attribute type may occur
+// only once.
+func (c *call) parseServiceAttributes(app *Application, given []attributeInput) ([]Attribute, error) {
 	var attributes []Attribute
 	for i := range given {
-		given[i].ServiceSpecs = nil // they are for this service
-		a, err := c.attribute(&given[i])
+		given[i].ServiceSpecs = nil // The attribute applies only to this service, whatever the client sent.
+		a, err := c.parseAttribute(&given[i])
 		if err != nil {
 			return nil, err
 		}
@@ -193,14 +196,15 @@ func (c *call) ofService(app *Application, given []attributeInput) ([]Attribute,
 	return attributes, nil
 }
 
-// upsert keeps an attribute in place of the one of this type that an application has for itself. It gets the id it is kept under.
+// upsert stores a, replacing the attribute of the same type that applies only to app. It sets a.ID to the
+// stored ID.
 func (s *Settings) upsert(a *Attribute, app *Application) error {
 	i := slices.IndexFunc(s.Attributes, func(b Attribute) bool {
-		return b.Type == a.Type && len(b.ServiceSpecs) == 1 && app.is(b.ServiceSpecs[0])
+		return b.Type == a.Type && len(b.ServiceSpecs) == 1 && app.matches(b.ServiceSpecs[0])
 	})
 	if i < 0 {
 		a.ID = newID()
-		return s.add(*a)
+		return s.addAttribute(*a)
 	}
 	a.ID = s.Attributes[i].ID
 	s.Attributes[i] = *a
@@ -218,7 +222,7 @@ type serviceStateBody struct {
 	State        string `json:"configState"`
 }
 
-// The states of a service.
+// These are the values of configState in /service/configstate.
 const (
 	active    = "active"
 	suspended = "suspended"
@@ -238,7 +242,7 @@ func serviceStates(c *call) error {
 			State:        state,
 		})
 	}
-	return c.json(http.StatusOK, body)
+	return c.writeJSON(http.StatusOK, body)
 }
 
 func setServiceStates(c *call) error {
@@ -264,7 +268,7 @@ func setServiceStates(c *call) error {
 	var names []string
 	for _, app := range c.agent.Applications() {
 		matches := in.URL == "" && (in.Organization == "" || in.Organization == app.Organization) ||
-			app.is(ServiceSpec{URL: in.URL, Organization: in.Organization})
+			app.matches(ServiceSpec{URL: in.URL, Organization: in.Organization})
 		if matches && (in.Version == "" || in.Version == app.Version) {
 			names = append(names, app.Name)
 		}
@@ -275,5 +279,5 @@ func setServiceStates(c *call) error {
 	if err := c.agent.Suspend(c.r.Context(), names, in.State == suspended); err != nil {
 		return err
 	}
-	return c.empty()
+	return c.writeEmpty()
 }

@@ -7,43 +7,45 @@ import (
 	"time"
 )
 
-// Status is the node in its cluster.
+// Status describes the node and its connection to the cluster.
 type Status struct {
-	Exchange        string          // URL of the RPC interface of the Master; "" without one
-	ExchangeVersion string          // its version
-	OldestVersion   string          // of the node protocol that this node understands
-	Version         string          // of the node protocol that this node speaks, and of its software
-	Connectivity    map[string]bool // by the nick name of the peer: could be reached at the last probe
+	Exchange        string          // Exchange is the URL of the Master's RPC interface, or "".
+	ExchangeVersion string          // ExchangeVersion is the version of the Master.
+	OldestVersion   string          // OldestVersion is the oldest node protocol version that is supported.
+	Version         string          // Version is this node's protocol and software version.
+	Connectivity    map[string]bool // Connectivity maps peer nicknames to the result of the last probe.
 	Identifier      string
 	Nick            string
-	FSMState        string // "" without a cluster
-	Master          string // identifier; "" without one
+	FSMState        string // FSMState is the Supvisors cluster state, or "" without a cluster.
+	Master          string // Master is the identifier of the cluster Master, or "".
 	Uptime          time.Duration
 }
 
-// Workers are the long-lived parts of the daemon.
+// Workers describes the daemon's long-running components.
 type Workers struct {
 	Workers []Worker
-	// Log is what became of them, oldest first. The last 1,000 entries are shown.
+	// Log lists the status changes of the workers, oldest first. The API shows the last 1,000 entries.
 	Log []WorkerEvent
 }
 
-// Worker is one part.
+// Worker describes one long-running component of the daemon.
 type Worker struct {
-	Name   string
-	Status string            // added, started, initialized, "initialization failed", terminating, terminated or none
-	Subs   map[string]string // status of each of its own parts, by name
+	Name string
+	// Status is added, started, initialized, "initialization failed", terminating, terminated or none.
+	Status string
+	// Subs maps the name of each subworker to its status.
+	Subs map[string]string
 }
 
-// WorkerEvent is a change of a worker, or of its part Sub.
+// WorkerEvent records a status change of a worker or, if Sub is set, of that subworker.
 type WorkerEvent struct {
-	Time   time.Time // shown as local
+	Time   time.Time // Time is displayed in the local time zone.
 	Worker string
 	Sub    string
 	Status string
 }
 
-// String returns the line for clients.
+// String formats the event as a line of the worker status log.
 func (e WorkerEvent) String() string {
 	at := e.Time.Local().Format(time.DateTime)
 	if e.Sub != "" {
@@ -59,7 +61,7 @@ type statusBody struct {
 	Nick          string            `json:"nick_identifier"`
 	FSMState      string            `json:"fsm_statename"`
 	Master        string            `json:"master_identifier"`
-	Uptime        uint64            `json:"uptime"` // seconds
+	Uptime        uint64            `json:"uptime"` // Uptime is in seconds.
 }
 
 type configurationBody struct {
@@ -67,13 +69,13 @@ type configurationBody struct {
 	ExchangeVersion  string `json:"exchange_version"`
 	OldestVersion    string `json:"required_minimum_exchange_version"`
 	PreferredVersion string `json:"preferred_exchange_version"`
-	MMS              string `json:"mms_api"`   // there is none
-	Agbot            string `json:"agbot_api"` // there is none
+	MMS              string `json:"mms_api"`   // MMS is always empty: there is no model management service.
+	Agbot            string `json:"agbot_api"` // Agbot is always empty: there is no agreement bot.
 	Architecture     string `json:"architecture"`
 	Version          string `json:"horizon_version"`
 }
 
-func status(c *call) error {
+func getStatus(c *call) error {
 	s, err := c.agent.Status(c.r.Context())
 	if err != nil {
 		return err
@@ -82,7 +84,7 @@ func status(c *call) error {
 	if connectivity == nil {
 		connectivity = map[string]bool{}
 	}
-	return c.json(http.StatusOK, statusBody{
+	return c.writeJSON(http.StatusOK, statusBody{
 		Configuration: configurationBody{
 			Exchange:         s.Exchange,
 			ExchangeVersion:  s.ExchangeVersion,
@@ -96,7 +98,7 @@ func status(c *call) error {
 	})
 }
 
-// maxWorkerLog is how many entries of the log of the workers are shown.
+// maxWorkerLog limits the number of worker status log entries in a response.
 const maxWorkerLog = 1000
 
 type workersBody struct {
@@ -110,7 +112,7 @@ type workerBody struct {
 	Subs   map[string]string `json:"subworker_status"`
 }
 
-func workers(c *call) error {
+func getWorkers(c *call) error {
 	all, err := c.agent.Workers(c.r.Context())
 	if err != nil {
 		return err
@@ -126,5 +128,5 @@ func workers(c *call) error {
 	for _, e := range all.Log[max(0, len(all.Log)-maxWorkerLog):] {
 		body.Log = append(body.Log, e.String())
 	}
-	return c.json(http.StatusOK, body)
+	return c.writeJSON(http.StatusOK, body)
 }

@@ -14,7 +14,7 @@ import (
 	"github.com/supvisors/supvisors/rest/internal/respond"
 )
 
-// maxTrusted is how many files are kept.
+// maxTrusted limits the number of files in the trust store.
 const maxTrusted = 256
 
 type trustedBody struct {
@@ -26,20 +26,21 @@ type certificatesBody struct {
 }
 
 type certificateBody struct {
-	ID             string            `json:"id"` // the name of the file
+	ID             string            `json:"id"` // ID is the file name.
 	Type           string            `json:"type"`
 	Serial         string            `json:"serial_number"`
 	Subject        map[string]string `json:"subject_names"`
 	HavePrivateKey bool              `json:"have_private_key"`
 	NotBefore      time.Time         `json:"not_valid_before"`
 	NotAfter       time.Time         `json:"not_valid_after"`
-	PublicKey      string            `json:"public_key"` // PEM
-	Raw            string            `json:"raw"`        // what is in the file
+	PublicKey      string            `json:"public_key"` // PublicKey is PEM-encoded.
+	Raw            string            `json:"raw"`        // Raw is the content of the file.
 }
 
-// trusted lists the files that hold what they should; verbose, only certificates.
-func trusted(c *call) error {
-	verbose, err := c.flag("verbose", false)
+// listTrusted responds with the names of the valid files in the trust store. With verbose=true, it responds
+// with the details of the certificates instead.
+func listTrusted(c *call) error {
+	verbose, err := c.queryFlag("verbose", false)
 	if err != nil {
 		return err
 	}
@@ -52,7 +53,7 @@ func trusted(c *call) error {
 	for _, name := range names {
 		data, err := c.agent.ReadTrusted(c.r.Context(), name)
 		if respond.Is[*NotFound](err) {
-			continue // removed just now
+			continue // The file was removed after it was listed.
 		}
 		if err != nil {
 			return err
@@ -66,16 +67,16 @@ func trusted(c *call) error {
 		}
 	}
 	if verbose {
-		return c.json(http.StatusOK, certificates)
+		return c.writeJSON(http.StatusOK, certificates)
 	}
-	return c.json(http.StatusOK, files)
+	return c.writeJSON(http.StatusOK, files)
 }
 
 func newCertificateBody(name string, x *x509.Certificate, data []byte) certificateBody {
 	return certificateBody{
 		ID:        name,
 		Type:      "KeyPairSimple",
-		Serial:    colons(x.SerialNumber.Bytes()),
+		Serial:    colonHex(x.SerialNumber.Bytes()),
 		Subject:   subjectNames(&x.Subject),
 		NotBefore: x.NotBefore,
 		NotAfter:  x.NotAfter,
@@ -92,8 +93,8 @@ func subjectNames(subject *pkix.Name) map[string]string {
 	return names
 }
 
-// colons returns bytes as pairs of hex digits.
-func colons(data []byte) string {
+// colonHex formats data as hex bytes separated by colons.
+func colonHex(data []byte) string {
 	var pairs []string
 	for _, b := range data {
 		pairs = append(pairs, hex.EncodeToString([]byte{b}))
@@ -101,7 +102,8 @@ func colons(data []byte) string {
 	return strings.Join(pairs, ":")
 }
 
-// parsePEM reports whether a file holds a certificate or a public key, and nothing else, and returns the first if it is a certificate.
+// parsePEM reports whether data has at least one PEM block, and only certificates and public keys. If the first
+// block is a certificate, parsePEM returns it.
 func parsePEM(data []byte) (certificate *x509.Certificate, ok bool) {
 	for {
 		var block *pem.Block
@@ -133,9 +135,10 @@ func parsePEM(data []byte) (certificate *x509.Certificate, ok bool) {
 	}
 }
 
-// fileName returns the file that the path names. No other name can be that of one.
+// fileName returns the file name from the request path, or an error if the name is not valid in the trust
+// store.
 func (c *call) fileName() (string, error) {
-	name, err := c.param("filename")
+	name, err := c.pathParam("filename")
 	if err != nil {
 		return "", err
 	}
@@ -151,8 +154,8 @@ func (c *call) fileName() (string, error) {
 	return name, nil
 }
 
-// knownFile is fileName for what must be there already.
-func (c *call) knownFile() (string, error) {
+// existingFileName is like fileName, but reports an invalid name as *NotFound, because no such file can exist.
+func (c *call) existingFileName() (string, error) {
 	name, err := c.fileName()
 	if respond.Is[*BadInput](err) {
 		err = &NotFound{Input: "filename", Text: "there is no such file"}
@@ -161,7 +164,7 @@ func (c *call) knownFile() (string, error) {
 }
 
 func readTrusted(c *call) error {
-	name, err := c.knownFile()
+	name, err := c.existingFileName()
 	if err != nil {
 		return err
 	}
@@ -179,7 +182,7 @@ func writeTrusted(c *call) error {
 	if err != nil {
 		return err
 	}
-	data, err := c.body()
+	data, err := c.readBody()
 	if err != nil {
 		return err
 	}
@@ -199,16 +202,16 @@ func writeTrusted(c *call) error {
 	if err := c.agent.WriteTrusted(c.r.Context(), name, data); err != nil {
 		return err
 	}
-	return c.empty()
+	return c.writeEmpty()
 }
 
 func removeTrusted(c *call) error {
-	name, err := c.knownFile()
+	name, err := c.existingFileName()
 	if err != nil {
 		return err
 	}
 	if err := c.agent.RemoveTrusted(c.r.Context(), name); err != nil {
 		return err
 	}
-	return c.nothing()
+	return c.writeNoContent()
 }

@@ -9,22 +9,22 @@ import (
 	"slices"
 )
 
-// ServiceInput is what a user has set for one application by /node/userinput.
+// ServiceInput holds the variables that a user has set for one application through /node/userinput.
 type ServiceInput struct {
 	Organization string  `json:"serviceOrgid"`
 	URL          string  `json:"serviceUrl"`
 	Arch         string  `json:"serviceArch,omitempty"`
-	VersionRange string  `json:"serviceVersionRange,omitempty"` // is kept and has no effect
+	VersionRange string  `json:"serviceVersionRange,omitempty"` // VersionRange is stored but has no effect.
 	Inputs       []Input `json:"inputs"`
 }
 
-// Input is one variable. Its value is one of JSON, with numbers as they were written.
+// Input is one user-defined variable. Value is decoded JSON, with numbers as json.Number.
 type Input struct {
 	Name  string `json:"name"`
 	Value any    `json:"value"`
 }
 
-// UnmarshalJSON reads an object; numbers are json.Number.
+// UnmarshalJSON decodes a JSON object and keeps numbers as json.Number.
 func (i *Input) UnmarshalJSON(data []byte) error {
 	type plain Input
 	d := json.NewDecoder(bytes.NewReader(data))
@@ -32,50 +32,50 @@ func (i *Input) UnmarshalJSON(data []byte) error {
 	return d.Decode((*plain)(i))
 }
 
-// attribute returns the input as the attribute that would do the same.
-func (in *ServiceInput) attribute() Attribute {
+// toAttribute converts the input to the equivalent UserInput attribute.
+func (in *ServiceInput) toAttribute() Attribute {
 	a := Attribute{
 		Type:         UserInput,
 		ServiceSpecs: []ServiceSpec{{URL: in.URL, Organization: in.Organization}},
 		Mappings:     Mappings{},
 	}
-	for _, one := range in.Inputs {
-		a.Mappings[one.Name] = one.Value
+	for _, item := range in.Inputs {
+		a.Mappings[item.Name] = item.Value
 	}
 	return a
 }
 
-// Environment returns what the settings add to the environment of the processes of an application. See [Environment]; what was set by
-// /node/userinput counts more than attributes.
+// Environment returns the environment variables that the settings add to the processes of app. It works like
+// the function [Environment], and values from /node/userinput override attributes.
 func (s *Settings) Environment(app Application, inject bool) map[string]string {
 	all := slices.Clone(s.Attributes)
 	for i := range s.Inputs {
-		all = append(all, s.Inputs[i].attribute())
+		all = append(all, s.Inputs[i].toAttribute())
 	}
 	return Environment(all, app, inject)
 }
 
 func getInputs(c *call) error { return c.sendInputs(http.StatusOK, c.agent.Settings().Inputs) }
 
-// sendInputs answers with inputs as this caller may see them.
+// sendInputs responds with the user inputs, masking the values that the client may not see.
 func (c *call) sendInputs(status int, all []ServiceInput) error {
-	shown := []ServiceInput{}
+	view := []ServiceInput{}
 	for _, in := range all {
 		inputs := []Input{}
-		for _, one := range in.Inputs {
-			if c.clearance().hidesVariable(one.Name) {
-				one.Value = masked
+		for _, item := range in.Inputs {
+			if c.clearance().hidesVariable(item.Name) {
+				item.Value = masked
 			}
-			inputs = append(inputs, one)
+			inputs = append(inputs, item)
 		}
 		in.Inputs = inputs
-		shown = append(shown, in)
+		view = append(view, in)
 	}
-	return c.json(status, shown)
+	return c.writeJSON(status, view)
 }
 
-// inputs reads and checks the inputs of a client. The applications need not exist yet.
-func (c *call) inputs() (all []ServiceInput, err error) {
+// readInputs parses and validates the user inputs in the request body. The applications need not exist yet.
+func (c *call) readInputs() (all []ServiceInput, err error) {
 	if err := c.decode("userinput", &all); err != nil {
 		return nil, err
 	}
@@ -92,7 +92,7 @@ func (c *call) inputs() (all []ServiceInput, err error) {
 		switch {
 		case in.URL == "":
 			return nil, &BadInput{Input: "userinput.serviceUrl", Text: "a service is needed"}
-		case in.Arch != "" && !isOurArch(in.Arch):
+		case in.Arch != "" && !isLocalArch(in.Arch):
 			return nil, &BadInput{Input: "userinput.serviceArch", Text: "this is not the architecture of the node"}
 		case in.VersionRange != "" && !isVersionRange(in.VersionRange):
 			return nil, &BadInput{
@@ -100,7 +100,7 @@ func (c *call) inputs() (all []ServiceInput, err error) {
 				Text:  "a range is like [1.0,2) or [1.0.0,INFINITY)",
 			}
 		}
-		a := in.attribute()
+		a := in.toAttribute()
 		if err := c.checkMappings(&a); err != nil {
 			return nil, err
 		}
@@ -108,7 +108,8 @@ func (c *call) inputs() (all []ServiceInput, err error) {
 	return all, nil
 }
 
-// putInputs replaces all inputs, and patchInputs those of the same name for the same service.
+// putInputs replaces all user inputs. In contrast, patchInputs replaces only the inputs with the same service
+// and name.
 func putInputs(c *call) error {
 	return c.editInputs(func(_, given []ServiceInput) []ServiceInput { return given })
 }
@@ -116,7 +117,7 @@ func putInputs(c *call) error {
 func patchInputs(c *call) error { return c.editInputs(mergeInputs) }
 
 func (c *call) editInputs(change func(old, given []ServiceInput) []ServiceInput) error {
-	given, err := c.inputs()
+	given, err := c.readInputs()
 	if err != nil {
 		return err
 	}
@@ -143,13 +144,13 @@ func mergeInputs(old, given []ServiceInput) []ServiceInput {
 			all = append(all, in)
 			continue
 		}
-		all[i].Inputs = replaced(all[i].Inputs, in.Inputs, func(i Input) string { return i.Name })
+		all[i].Inputs = replaceByName(all[i].Inputs, in.Inputs, func(i Input) string { return i.Name })
 	}
 	return all
 }
 
-// replaced returns a list with what is given at its end, instead of what had the same name.
-func replaced[T any](old, given []T, name func(T) string) []T {
+// replaceByName returns old without the elements whose names occur in given, followed by given.
+func replaceByName[T any](old, given []T, name func(T) string) []T {
 	kept := slices.DeleteFunc(slices.Clone(old), func(o T) bool {
 		return slices.ContainsFunc(given, func(n T) bool { return name(n) == name(o) })
 	})
@@ -160,5 +161,5 @@ func deleteInputs(c *call) error {
 	if err := c.agent.Edit(c.r.Context(), func(s *Settings) error { s.Inputs = nil; return nil }); err != nil {
 		return err
 	}
-	return c.nothing()
+	return c.writeNoContent()
 }

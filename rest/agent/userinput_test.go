@@ -9,37 +9,37 @@ import (
 	"github.com/supvisors/supvisors/rest/agent"
 )
 
-// TestNodeInputs: what users set for services by /node/userinput, and what processes see of it.
+// TestNodeInputs sets variables through /node/userinput and checks the resulting process environment.
 func TestNodeInputs(t *testing.T) {
 	s := newSite(t, nil)
-	one := `[{"serviceOrgid":"supvisors","serviceUrl":"web","serviceArch":"` + runtime.GOARCH +
+	item := `[{"serviceOrgid":"supvisors","serviceUrl":"web","serviceArch":"` + runtime.GOARCH +
 		`","serviceVersionRange":"[1.0,2)","inputs":[{"name":"FOO","value":"bar"},{"name":"N","value":5.10}]}]`
 	patch := `[{"serviceOrgid":"supvisors","serviceUrl":"web","inputs":[{"name":"FOO","value":["a","b"]}]},{"serviceOrgid":"supvisors","serviceUrl":"later","inputs":[]}]`
 	s.try([]example{
 		{"GET /node/userinput", "", 200, "json", "[]", ""},
-		{"POST /node/userinput", one, 201, "json", one, "Edit"},
-		{"PUT /node/userinput", strings.Replace(one, `"serviceOrgid":"supvisors",`, "", 1), 201, "json", one, "Edit"},
-		{"GET /node/userinput", "", 200, "json", one, ""},
+		{"POST /node/userinput", item, 201, "json", item, "Edit"},
+		{"PUT /node/userinput", strings.Replace(item, `"serviceOrgid":"supvisors",`, "", 1), 201, "json", item, "Edit"},
+		{"GET /node/userinput", "", 200, "json", item, ""},
 		{"PATCH /node/userinput", patch, 201, "json", patch, "Edit"},
 		{"GET /node/userinput", "", 200, "json",
 			`[{"serviceOrgid":"supvisors","serviceUrl":"web","serviceArch":"` + runtime.GOARCH +
 				`","serviceVersionRange":"[1.0,2)",` +
 
 				`"inputs":[{"name":"N","value":5.10},{"name":"FOO","value":["a","b"]}]},{"serviceOrgid":"supvisors","serviceUrl":"later","inputs":[]}]`, ""},
-		{"POST /node/userinput", `{}`, 400, "json", refusal("the body must be a JSON list", "userinput"), ""},
+		{"POST /node/userinput", `{}`, 400, "json", httpError("the body must be a JSON list", "userinput"), ""},
 		{"POST /node/userinput", `[{"serviceUrl":5}]`, 400, "json",
-			refusal("serviceUrl must be a text", "userinput.serviceUrl"), ""},
-		{"POST /node/userinput", `[{}]`, 400, "json", refusal("a service is needed", "userinput.serviceUrl"), ""},
+			httpError("serviceUrl must be a text", "userinput.serviceUrl"), ""},
+		{"POST /node/userinput", `[{}]`, 400, "json", httpError("a service is needed", "userinput.serviceUrl"), ""},
 		{"POST /node/userinput", `[{"serviceUrl":"web","serviceArch":"s390x"}]`, 400, "json",
-			refusal("this is not the architecture of the node", "userinput.serviceArch"), ""},
+			httpError("this is not the architecture of the node", "userinput.serviceArch"), ""},
 		{"POST /node/userinput", `[{"serviceUrl":"web","serviceVersionRange":"new"}]`, 400, "json",
-			refusal("a range is like [1.0,2) or [1.0.0,INFINITY)", "userinput.serviceVersionRange"), ""},
+			httpError("a range is like [1.0,2) or [1.0.0,INFINITY)", "userinput.serviceVersionRange"), ""},
 		{"POST /node/userinput", `[{"serviceUrl":"web","inputs":[{"name":"PATH","value":"/"}]}]`, 400, "json",
-			refusal("this variable is not for users; input_names in [agent] may allow it", "mappings.PATH"), ""},
+			httpError("this variable is not for users; input_names in [agent] may allow it", "mappings.PATH"), ""},
 		{"POST /node/userinput", `[{"serviceUrl":"web","inputs":[{"name":"A","value":null}]}]`, 400, "json",
-			refusal("the value must be true, false, a text, a number or a list of texts", "mappings.A"), ""},
+			httpError("the value must be true, false, a text, a number or a list of texts", "mappings.A"), ""},
 	})
-	data, err := json.Marshal(s.settings) // as it is kept
+	data, err := json.Marshal(s.settings) // The settings are persisted as JSON.
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -72,7 +72,8 @@ func TestNodeInputs(t *testing.T) {
 	}
 }
 
-// TestNodePolicy: it is kept, and its properties are those of the node.
+// TestNodePolicy checks that the node policy is stored, and that its properties are reported as node
+// properties.
 func TestNodePolicy(t *testing.T) {
 	s := newSite(t, nil)
 	const none = `"deployment":{"properties":[],"constraints":[]},"management":{"properties":[],"constraints":[]}}`
@@ -87,13 +88,13 @@ func TestNodePolicy(t *testing.T) {
 			`{"label":"l","properties":[{"name":"openhorizon.memory","value":1.50,"type":"float"},{"name":"room","value":["a"]}],"constraints":["a == b"],` +
 
 				`"deployment":{"properties":[{"name":"x","value":1}],"constraints":[]},"management":{"properties":[],"constraints":[]}}`, "Edit"},
-		{"POST /node/policy", `[]`, 400, "json", refusal("the body must be a JSON object", "policy"), ""},
+		{"POST /node/policy", `[]`, 400, "json", httpError("the body must be a JSON object", "policy"), ""},
 		{"POST /node/policy", `{"properties":[{"value":1}]}`, 400, "json",
-			refusal("a property needs a name", "policy.properties"), ""},
+			httpError("a property needs a name", "policy.properties"), ""},
 		{"POST /node/policy", `{"constraints":"a == b"}`, 400, "json",
-			refusal("constraints must be a list", "policy.constraints"), ""},
+			httpError("constraints must be a list", "policy.constraints"), ""},
 		{"POST /node/policy", `{"label":"` + strings.Repeat("x", 70000) + `"}`, 400, "json",
-			refusal("the policy is too large", "policy"), ""},
+			httpError("the policy is too large", "policy"), ""},
 	})
 	if got := s.do("GET", "/service/policy", "").Text; !strings.Contains(got,
 		`{"name":"room","value":["a"]},{"name":"x","value":1}]`) {
@@ -113,7 +114,7 @@ func TestNodePolicy(t *testing.T) {
 	})
 }
 
-// TestSurfacedErrors: an error is shown until its application is started again.
+// TestSurfacedErrors checks that an error is listed until its application starts again.
 func TestSurfacedErrors(t *testing.T) {
 	s := newSite(t, nil)
 	event := func(id, code, source string) string {

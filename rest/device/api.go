@@ -6,101 +6,112 @@ import (
 	"time"
 )
 
-// Device is a node as this API needs it. Every method may be called from any goroutine; those with a context may wait. When the context
-// of an operation ends, its caller waits no longer, and the operation goes on to its end.
+// Device is the node that a [Handler] serves. Its methods must be safe for concurrent use, and those that take
+// a context may block. If the context is canceled, the method returns, but an operation that has started runs
+// to completion.
 //
-// An application is named as clients name it: by its number, by that number as text, or by the name of its group. The errors of this
-// file tell what is to be answered; any other error is a failure of the node.
+// An app argument identifies an application by its numeric ID in decimal or by its group name. The error types
+// of this package select the HTTP response. Any other error counts as a failure of the node.
 type Device interface {
-	// Health reads what the node has published about itself. It never waits.
+	// Health returns the latest results of the node's health checks. It never blocks.
 	Health() Health
-	// State is what GET /v1/device shows.
+	// State returns the data for GET /v1/device.
 	State(ctx context.Context) (State, error)
-	// App is what GET /v1/apps/:appId shows; secrets tells whether values that look secret may be shown.
+	// App returns the data for GET /v1/apps/:appId. Values that look like secrets are included only if secrets
+	// is true.
 	App(ctx context.Context, app string, secrets bool) (App, error)
-	// AppName returns the name of the group that app stands for, or an *UnknownApp.
+	// AppName returns the group name of app. It returns an *UnknownApp error if there is no such application.
 	AppName(app string) (string, error)
-	// Allows reports whether the option allow of [device] names what is off without it: purge, reboot, shutdown, host-config or fleet.
-	// The operations themselves are only called when it does.
+	// Allows reports whether the allow option of [device] enables an operation: purge, reboot, shutdown,
+	// host-config or fleet. The Handler performs these operations only if they are enabled.
 	Allows(what string) bool
 
-	// StartApp starts what is stopped of an application here and waits until it runs.
+	// StartApp starts the application's stopped processes on this node and waits until they run.
 	StartApp(ctx context.Context, app string) (Containers, error)
-	// StopApp stops what runs of an application here, under its lock.
+	// StopApp stops the application's processes on this node while holding its update lock.
 	StopApp(ctx context.Context, app string, force bool) (Containers, error)
-	// RestartApp stops and starts what runs of an application here, under its lock.
+	// RestartApp restarts the application's running processes on this node while holding its update lock.
 	RestartApp(ctx context.Context, app string, force bool) error
-	// Purge empties the data directory of an application, under its lock, while its processes are stopped. The error is *NotPossible when
-	// none is declared, *NotFound when it does not exist.
+	// Purge empties the application's data directory while its processes are stopped and its update lock is
+	// held. It returns *NotPossible if no directory is configured, and *NotFound if the directory does not
+	// exist.
 	Purge(ctx context.Context, app string, force bool) error
-	// Update asks for the configuration to be read again and applied; it does not wait. cancel ends a run that is under way after its
-	// current group.
+	// Update requests a reload of the configuration and does not wait for it. If cancel is true, an update in
+	// progress stops after its current group.
 	Update(force, cancel bool)
-	// Reboot and Shutdown stop all applications under their locks; what follows happens after they have returned.
+	// Reboot and Shutdown stop all applications while holding their update locks. The reboot or shutdown itself
+	// happens after the method returns.
 	Reboot(ctx context.Context, force bool) error
 	Shutdown(ctx context.Context, force bool) error
 
-	// Blink has the node show itself for 15 s.
+	// Blink makes the node identify itself for 15 seconds.
 	Blink()
-	// SetProbe switches the reachability probe until the daemon ends.
+	// SetProbe turns the reachability probe on or off. The setting lasts until the daemon exits.
 	SetProbe(on bool)
-	// HostConfig is the network of the host; secrets tells whether the password of the proxy may be shown.
+	// HostConfig returns the host's network settings. The proxy password is revealed only if secrets is true.
 	HostConfig(ctx context.Context, secrets bool) (HostConfig, error)
-	// SetHostConfig changes what is not nil. The values have the form that HostConfigChange describes.
+	// SetHostConfig applies the non-nil fields of change. The Handler has validated them as HostConfigChange
+	// describes.
 	SetHostConfig(ctx context.Context, change HostConfigChange, force bool) error
 
-	// Scope returns what a key opens, false when it opens nothing. It takes as long for any key.
+	// Scope returns the permissions of an API key, or false if the key is invalid. It must run in constant
+	// time.
 	Scope(key string) (Scope, bool)
-	// RegenerateKey invalidates the key of this scope (the global key or the key of an application) and returns the new one.
+	// RegenerateKey replaces the key of the given scope (the global key or an application's key) and returns
+	// the new key.
 	RegenerateKey(ctx context.Context, scope Scope) (key string, err error)
 
-	// Resolve returns the nodes that a request to the fleet is for, at least one, and exactly one when the target names one. The error is
-	// *NotFound when there is none, *BadRequest when a name stands for several.
+	// Resolve returns the nodes that a fleet request addresses: at least one, and exactly one if the target
+	// names a node. It returns *NotFound if no node matches, and *BadRequest if a name is ambiguous.
 	Resolve(to Target) ([]Node, error)
-	// Forward has another node answer a request of the device API: there it goes to Handler.ServeForwarded with the same scope. The error
-	// is *Unreachable when the node is not RUNNING or does not answer.
+	// Forward sends a device API request to another node, which passes it to Handler.ServeForwarded with the
+	// same scope. It returns *Unreachable if the node is not RUNNING or does not respond.
 	Forward(ctx context.Context, node Node, scope Scope, r Request) (Answer, error)
 }
 
-// Services is a Device whose processes can be acted on one by one. Without it, the routes that do so answer 501.
+// Services is an optional interface for a [Device] that can control single processes. If the Device does not
+// implement it, the per-service routes respond with status 501.
 type Services interface {
-	// StartService starts one process of an application here and waits until it runs.
+	// StartService starts one process of an application on this node and waits until it runs.
 	StartService(ctx context.Context, app, service string) error
-	// StopService and RestartService stop it, under the lock of the application.
+	// StopService and RestartService stop or restart one process while holding the application's update lock.
 	StopService(ctx context.Context, app, service string, force bool) error
 	RestartService(ctx context.Context, app, service string, force bool) error
 }
 
-// Placer is a Device in a cluster that places the processes of some applications: each of them runs on one node.
+// Placer is an optional interface for a [Device] in a cluster that chooses one node for each process of a
+// managed application.
 type Placer interface {
-	// Placed returns the identifiers of the nodes where an application, or one service of it, runs. managed is false when every node runs its
-	// own.
+	// Placed returns the identifiers of the nodes that run an application, or one of its services. The result
+	// managed is false if every node runs its own copy of the application.
 	Placed(app, service string) (on []string, managed bool)
-	// Place has the cluster start what runs nowhere of a managed application, or one service of it, and waits until it runs.
+	// Place asks the cluster to start those processes of a managed application, or the one service, that are
+	// not running on any node. It waits until they run.
 	Place(ctx context.Context, app, service string) error
 }
 
-// Scope is what a caller may do: everything, everything that only looks, or what concerns one application.
+// Scope holds a caller's permissions: full access, read-only access, or access to one application.
 type Scope struct {
 	Global bool   `json:"Global"`
 	Read   bool   `json:"Read"`
-	App    string `json:"App"` // name of the group whose key it is; "" with the others
-	// Keyless marks a caller that is trusted because of where it calls from (trust_loopback, a Unix socket). It gets no secrets.
+	App    string `json:"App"` // App is the group name for an application key, and otherwise empty.
+	// Keyless marks a local caller that is trusted without a key (trust_loopback or a Unix socket). Such a
+	// caller never receives secrets.
 	Keyless bool `json:"Keyless"`
 }
 
-// Health is the state of the five checks.
+// Health holds the results of the node's five health checks.
 type Health struct{ Checks []Check }
 
-// Check is one of them.
+// Check is the result of one health check.
 type Check struct {
-	Name   string // loop, update, report, collector, store
+	Name   string // Name is loop, update, report, collector or store.
 	OK     bool
 	Detail string
-	Age    time.Duration // of what it looked at
+	Age    time.Duration // Age is the age of the data that the check examined.
 }
 
-// Healthy reports whether all checks are fine.
+// Healthy reports whether all checks passed.
 func (h Health) Healthy() bool {
 	for _, c := range h.Checks {
 		if !c.OK {
@@ -110,74 +121,75 @@ func (h Health) Healthy() bool {
 	return true
 }
 
-// State is the device.
+// State describes the node and its applications.
 type State struct {
 	APIPort          int
-	IPAddresses      []string // IPv4, without loopback
+	IPAddresses      []string // IPAddresses lists the IPv4 addresses, without loopback.
 	MACAddresses     []string
-	Commit           string // 40 hex: hash of the effective configuration
-	Status           string // Idle, Starting, Stopping or Installing
+	Commit           string // Commit is a hash of the effective configuration, as 40 hex digits.
+	Status           string // Status is Idle, Starting, Stopping or Installing.
 	OSVersion        string
-	Version          string // of the daemon
+	Version          string // Version is the daemon's version.
 	UpdatePending    bool
 	UpdateDownloaded bool
 	UpdateFailed     bool
-	UUID             string // 32 hex
+	UUID             string // UUID identifies the node with 32 hex digits.
 	DeviceID         int
 	Name             string
 	Identifier       string
-	FSMState         string // "" without a cluster
+	FSMState         string // FSMState is the Supvisors cluster state, or "" without a cluster.
 	Apps             []AppState
-	Arch             string // in the words of balena: amd64, aarch64, armv7hf, i386
-	Type             string // of the hardware
-	Probing          bool   // the reachability probe is on
-	Connected        bool   // it has reached a peer in its last round
+	Arch             string // Arch is balena's architecture name: amd64, aarch64, armv7hf or i386.
+	Type             string // Type is the hardware type.
+	Probing          bool   // Probing reports whether the reachability probe is on.
+	Connected        bool   // Connected reports whether the last probe reached a peer.
 }
 
-// AppState is one application in the State.
+// AppState summarizes one application in a [State].
 type AppState struct {
 	ID     int
 	Name   string
 	Status string
 }
 
-// App is an application on this node.
+// App describes an application on this node.
 type App struct {
 	AppState
 	Commit   string
-	Services []Service // in the order of their priority
-	UUID     string    // 32 hex, the same on all nodes
-	Release  int       // number that stands for the commit
+	Services []Service // Services is sorted by process priority.
+	UUID     string    // UUID has 32 hex digits and is the same on all nodes.
+	Release  int       // Release is a numeric ID for Commit.
 }
 
-// Service is one process of an application.
+// Service describes one process of an application.
 type Service struct {
 	Name        string
 	Status      string
-	ContainerID string // 64 hex, another one after each start
-	ImageID     string // absolute path of the program
+	ContainerID string // ContainerID has 64 hex digits and changes with each start of the process.
+	ImageID     string // ImageID is the absolute path of the executable.
 	PID         int
-	Env         map[string]string // configured and injected, without private names
-	ID          int               // number that stands for it in its application, the same on all nodes
-	Started     time.Time         // zero before its first start
+	Env         map[string]string // Env holds the configured and injected variables, except private ones.
+	ID          int               // ID identifies the service within its application on all nodes.
+	Started     time.Time         // Started is zero if the process was never started.
 }
 
-// Containers are the processes that an operation was about.
+// Containers lists the processes that a start or stop operation affected.
 type Containers struct {
-	First     string            // container id of the first by priority
-	IDs       map[string]string // by the name of the process
-	Elsewhere map[string]string // processes that were left alone since they run on another node: its identifier
+	First string            // First is the container ID of the first process in priority order.
+	IDs   map[string]string // IDs maps process names to container IDs.
+	// Elsewhere maps each process that was skipped, because it runs on another node, to that node's identifier.
+	Elsewhere map[string]string
 }
 
-// HostConfig is the network of the host.
+// HostConfig holds the host's network settings.
 type HostConfig struct {
 	Hostname string
-	Proxy    *Proxy // nil without one
+	Proxy    *Proxy // Proxy is nil if no proxy is configured.
 }
 
-// Proxy is how the host reaches the network.
+// Proxy holds the settings of the host's outbound network proxy.
 type Proxy struct {
-	Type     string // socks4, socks5, http-connect or http-relay
+	Type     string // Type is socks4, socks5, http-connect or http-relay.
 	IP       string
 	Port     int
 	Login    string
@@ -185,89 +197,94 @@ type Proxy struct {
 	NoProxy  []string
 }
 
-// HostConfigChange is what a PATCH asks for; nil leaves it. An empty host name, or a Proxy without a type, is the default again. Any other
-// host name is one of RFC 1123; any other Proxy is complete, of a known type, its IP an address or a host name; no text of it has control
-// characters, quotes or backslashes, and no entry of NoProxy has spaces.
+// HostConfigChange is the change that PATCH /v1/device/host-config requests. A nil field leaves the setting
+// unchanged. An empty Hostname, or a Proxy without a Type, restores the default.
+//
+// Any other Hostname is valid according to RFC 1123. Any other Proxy is complete, has a known Type, and has an
+// address or host name as its IP. Its strings contain no control characters, quotes or backslashes, and its
+// NoProxy entries contain no spaces.
 type HostConfigChange struct {
 	Hostname *string
 	Proxy    *Proxy
 }
 
-// Target is whom a request to the fleet is for: the node that fits all of the first three that are set, which must have the application
-// if one is set as well, or all nodes that have the application.
+// Target selects the nodes for a fleet request. If UUID, DeviceID or Identifier is set, the target is the one
+// node that matches all of those set, and that node must have App if App is set too. Otherwise the target is
+// every node that has App.
 type Target struct {
 	UUID       string
-	DeviceID   int    // 0 for none
-	Identifier string // or nick
+	DeviceID   int    // DeviceID is 0 if it is not set.
+	Identifier string // Identifier is a node's identifier or nickname.
 	App        string
 }
 
-// Node is one node of the fleet.
+// Node identifies one node of the fleet.
 type Node struct {
 	UUID       string
 	DeviceID   int
 	Identifier string
-	Local      bool // it is this node: Forward is not called for it
+	Local      bool // Local marks this node, for which Device.Forward is not called.
 }
 
-// Request is a request of this API for another node.
+// Request is a device API request that is forwarded to another node.
 type Request struct {
 	Method string
-	Path   string // "/v1/…" or "/ping", escaped as in a URL
-	Query  string // without a key
-	Body   []byte // JSON; nil for none
+	Path   string // Path is the URL-escaped path, such as "/v1/device" or "/ping".
+	Query  string // Query is the raw query with the API key removed.
+	Body   []byte // Body is JSON, or nil if the request has no body.
 }
 
-// Answer is what a node answered.
+// Answer is a node's HTTP response to a forwarded [Request].
 type Answer struct {
 	Status int
 	Header http.Header
 	Body   []byte
 }
 
-// Locked tells that an application holds its update lock.
+// Locked is the error for an operation that is blocked because an application holds its update lock.
 type Locked struct{ Text string }
 
-// Error returns "Updates are locked: " and the text.
+// Error returns e.Text with the prefix "Updates are locked: ".
 func (e *Locked) Error() string { return "Updates are locked: " + e.Text }
 
-// UnknownApp tells that there is no such application here.
+// UnknownApp is the error for an application that does not exist on this node.
 type UnknownApp struct{ App string }
 
-// Error returns the text for clients.
+// Error returns a message that names the application.
 func (e *UnknownApp) Error() string { return "App not found: " + e.App }
 
-// NotFound tells that what a request is about does not exist.
+// NotFound is the error for a requested resource that does not exist.
 type NotFound struct{ Text string }
 
-// Error returns the text.
+// Error returns e.Text.
 func (e *NotFound) Error() string { return e.Text }
 
-// NotAllowed tells that an operation is off; What is its word in the option allow of [device].
+// NotAllowed is the error for a disabled operation. Its field names the operation as in the allow option of
+// [device].
 type NotAllowed struct{ What string }
 
-// Error returns the text for clients.
+// Error returns a message that explains how to enable the operation.
 func (e *NotAllowed) Error() string {
 	return e.What + " is disabled on this node; add it to allow in [device]"
 }
 
-// NotPossible tells that an operation is allowed and that this node cannot do it.
+// NotPossible is the error for an operation that is allowed but that this node cannot perform.
 type NotPossible struct{ Text string }
 
-// Error returns the text.
+// Error returns e.Text.
 func (e *NotPossible) Error() string { return e.Text }
 
-// BadRequest tells that what a client asks for makes no sense.
+// BadRequest is the error for an invalid request.
 type BadRequest struct{ Text string }
 
-// Error returns the text.
+// Error returns e.Text.
 func (e *BadRequest) Error() string { return e.Text }
 
-// Unreachable tells that a node of the fleet does not answer, or not in time.
+// Unreachable is the error for a node of the fleet that does not respond, or does not respond in time.
 type Unreachable struct {
 	Text    string
 	Timeout bool
 }
 
-// Error returns the text.
+// Error returns e.Text.
 func (e *Unreachable) Error() string { return e.Text }

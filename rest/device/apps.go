@@ -5,7 +5,7 @@ import "net/http"
 type appBody struct {
 	appState
 	Commit string `json:"commit"`
-	// of the first process
+	// ImageID, ContainerID and Env describe the application's first process.
 	ImageID     string            `json:"imageId"`
 	ContainerID string            `json:"containerId"`
 	Env         map[string]string `json:"env"`
@@ -20,12 +20,12 @@ type serviceBody struct {
 	ImageID     string `json:"imageId"`
 }
 
-func app(c *call) error {
+func getApp(c *call) error {
 	name, err := c.pathApp()
 	if err != nil {
 		return err
 	}
-	a, err := c.h.cfg.Device.App(c.r.Context(), name, c.scope.secrets(name))
+	a, err := c.h.cfg.Device.App(c.r.Context(), name, c.scope.canSeeSecrets(name))
 	if err != nil {
 		return err
 	}
@@ -51,13 +51,14 @@ func app(c *call) error {
 			body.Env = first.Env
 		}
 	}
-	if c.scope.Read && !c.scope.secrets(name) {
+	if c.scope.Read && !c.scope.canSeeSecrets(name) {
 		body.Env = maskValues(body.Env)
 	}
-	return c.json(http.StatusOK, body)
+	return c.writeJSON(http.StatusOK, body)
 }
 
-// maskValues returns the names of env with masked values. Readers see no value, because any of them may be a secret.
+// maskValues returns a copy of env with all values masked. Read-only callers see no values, because any value
+// may be a secret.
 func maskValues(env map[string]string) map[string]string {
 	masked := make(map[string]string, len(env))
 	for name := range env {
@@ -72,7 +73,7 @@ type containersBody struct {
 	Elsewhere map[string]string `json:"elsewhere,omitempty"`
 }
 
-func start(c *call) error {
+func startApp(c *call) error {
 	name, err := c.pathApp()
 	if err != nil {
 		return err
@@ -81,11 +82,11 @@ func start(c *call) error {
 	if err != nil {
 		return err
 	}
-	return c.json(http.StatusOK, containersBody(containers))
+	return c.writeJSON(http.StatusOK, containersBody(containers))
 }
 
-func stop(c *call) error {
-	name, f, err := c.subject()
+func stopApp(c *call) error {
+	name, f, err := c.readAppAndFields()
 	if err != nil {
 		return err
 	}
@@ -93,5 +94,5 @@ func stop(c *call) error {
 	if err != nil {
 		return err
 	}
-	return c.json(http.StatusOK, containersBody(containers))
+	return c.writeJSON(http.StatusOK, containersBody(containers))
 }

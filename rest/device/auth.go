@@ -3,26 +3,27 @@ package device
 import (
 	"net/http"
 
-	"github.com/supvisors/supvisors/rest/internal/door"
+	"github.com/supvisors/supvisors/rest/internal/ingress"
 )
 
-// access is what a caller needs for a route.
+// access is the permission level that a route requires.
 type access int
 
 const (
-	open   access = iota // nothing
-	anyKey               // a key, whatever it opens
-	ownApp               // the key of the application that the request is about
-	global               // the global key
+	public access = iota // The route needs no credentials.
+	anyKey               // The route accepts any valid key.
+	ownApp               // The route needs a key that covers the requested application.
+	global               // The route needs the global key.
 
-	// operate marks a route that acts and that users with this role may use: anyKey | operate.
+	// operate is a flag for state-changing routes that users with the operate role may call, as in anyKey |
+	// operate.
 	operate access = 1 << 4
 )
 
-// may reports whether the scope is enough, as far as the application is not known yet.
-func (s Scope) may(a access, look bool) bool {
+// permits reports whether the scope satisfies a route's access level. coversApp checks the application later.
+func (s Scope) permits(a access, readOnly bool) bool {
 	switch {
-	case a == open || s.Global || s.Read && look:
+	case a == public || s.Global || s.Read && readOnly:
 		return true
 	case a == global:
 		return false
@@ -30,14 +31,19 @@ func (s Scope) may(a access, look bool) bool {
 	return s.App != ""
 }
 
-// covers reports whether the scope reaches an application.
-func (s Scope) covers(app string, look bool) bool { return s.Global || s.App == app || s.Read && look }
+// coversApp reports whether the scope grants access to an application.
+func (s Scope) coversApp(app string, readOnly bool) bool {
+	return s.Global || s.App == app || s.Read && readOnly
+}
 
-// secrets reports whether the scope may see the secrets of an application; those of "" are the node's.
-func (s Scope) secrets(app string) bool { return !s.Keyless && (s.Global || app != "" && s.App == app) }
+// canSeeSecrets reports whether the scope may see an application's secrets. An empty app means the node's
+// secrets.
+func (s Scope) canSeeSecrets(app string) bool {
+	return !s.Keyless && (s.Global || app != "" && s.App == app)
+}
 
-// caller returns the scope of the sender of a request. The error tells why it has none.
-func (h *Handler) caller(r *http.Request) (Scope, error) {
-	return door.Caller(h.authenticator, r, h.cfg.Device.Scope, Scope{Global: true}, Scope{Read: true},
+// authenticate returns the scope of the request's client, or an error that explains the rejection.
+func (h *Handler) authenticate(r *http.Request) (Scope, error) {
+	return ingress.Caller(h.authenticator, r, h.cfg.Device.Scope, Scope{Global: true}, Scope{Read: true},
 		Scope{Global: true, Keyless: true})
 }

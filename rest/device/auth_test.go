@@ -14,7 +14,8 @@ import (
 	"github.com/supvisors/supvisors/rest/device"
 )
 
-// Who may what: each route with each kind of key, in the order none, wrong, global, read, its own, another's.
+// TestKeys tries each route with no key, a wrong key, the global key, the read-only key, the application's key
+// and another application's key, in that order.
 func TestKeys(t *testing.T) {
 	keys := []string{"", "wrong", "global", "read", "web", "grp"}
 	for _, tt := range []struct {
@@ -56,7 +57,7 @@ func TestKeys(t *testing.T) {
 				if key == "" && headers[0] == "Authorization" {
 					headers = nil
 				}
-				s := newSite(t, nil) // a key that is regenerated is gone
+				s := newSite(t, nil) // Use a new server, because regenerating a key invalidates it.
 				s.nodes = []device.Node{{UUID: "u1", Local: true}}
 				path := target
 				if len(headers) > 0 && headers[len(headers)-2] == "Query" {
@@ -77,7 +78,7 @@ func TestKeys(t *testing.T) {
 	}
 }
 
-// Only the global key and that of the application see what is secret.
+// TestSecrets checks that only the global key and the application's own key reveal secrets.
 func TestSecrets(t *testing.T) {
 	s := newSite(t, func(c *device.Config) { c.TrustLoopback = true })
 	s.proxy = &device.Proxy{
@@ -118,7 +119,8 @@ func TestSecrets(t *testing.T) {
 	}
 }
 
-// A key in the query comes first, an empty one is none, and what is no key opens nothing.
+// TestCredentials checks that a key in the query takes precedence, that an empty key counts as no key, and that
+// invalid credentials are rejected.
 func TestCredentials(t *testing.T) {
 	s := newSite(t, func(c *device.Config) {
 		c.Login = func(user, password string) bool { return user == "u" && password == "p" }
@@ -137,7 +139,7 @@ func TestCredentials(t *testing.T) {
 		{"", "Token global", 401},
 		{"", "ApiKey", 401},
 		{"", " ApiKey global ", 200},
-		{"", "Basic dTpw", 200}, // u:p
+		{"", "Basic dTpw", 200}, // This is "u:p" in base64.
 		{"", "basic dTpw", 200},
 		{"", "Basic dTp4", 401},
 		{"", "Basic !", 401},
@@ -151,7 +153,8 @@ func TestCredentials(t *testing.T) {
 	}
 }
 
-// Who calls from this machine may do without a key where it is trusted, unless a stranger may be behind it.
+// TestLoopback checks that a trusted local client needs no key, unless the request may originate from a third
+// party.
 func TestLoopback(t *testing.T) {
 	trust := func(c *device.Config) { c.TrustLoopback, c.Hosts = true, []string{"node1"} }
 	asks := func(c *device.Config) { trust(c); c.Asks = func() bool { return true } }
@@ -168,7 +171,7 @@ func TestLoopback(t *testing.T) {
 		{asks, "127.0.0.1", "localhost", "", "", 401},
 		{trust, "127.0.0.1", "Node1.:48484", "", "", 204},
 		{trust, "127.0.0.1", "", "", "", 204},
-		{trust, "127.0.0.1:1", "127.0.0.1:48484", "", "", 401}, // nobody is there
+		{trust, "127.0.0.1:1", "127.0.0.1:48484", "", "", 401}, // No real connection has this address.
 		{trust, "[::ffff:127.0.0.1]:1", "localhost", "", "", 401},
 		{trust, "127.0.0.1", "evil.example", "", "", 401},
 		{trust, "127.0.0.1", "node1.evil.example", "", "", 401},
@@ -180,7 +183,8 @@ func TestLoopback(t *testing.T) {
 		{trust, "127.0.0.1", "localhost", "X-Forwarded-Proto", "https", 401},
 		{trust, "127.0.0.1", "localhost", "Via", "1.1 proxy", 401},
 		{trust, "127.0.0.1", "localhost", "Authorization", "ApiKey wrong", 401},
-		{trust, "127.0.0.1", "localhost", "Authorization", "Bearer", 204}, // what a script sends without its variable
+		// A script sends this header if its key variable is unset.
+		{trust, "127.0.0.1", "localhost", "Authorization", "Bearer", 204},
 		{trust, "127.0.0.1", "localhost", "Authorization", "Token x", 401},
 		{trust, "127.0.0.1", "localhost", "Origin", "http://evil.example", 403},
 		{trust, "127.0.0.1", "localhost:1", "Origin", "http://localhost:1", 204},
@@ -211,7 +215,7 @@ func TestLoopback(t *testing.T) {
 	}
 }
 
-// Who may open the socket of the daemon needs no key.
+// TestUnixSocket checks that a client on the daemon's Unix socket needs no key.
 func TestUnixSocket(t *testing.T) {
 	s := newSite(t, nil)
 	resp, err := doortest.ServeUnix(t, s.h).Post("http://x/v1/blink", "", nil)
@@ -224,7 +228,8 @@ func TestUnixSocket(t *testing.T) {
 	}
 }
 
-// Pages of other sites may look and not act, unless they are trusted; the log knows of them, and of no key.
+// TestOrigins checks that pages from untrusted origins can read but cannot change state, and that rejections
+// are logged without the key.
 func TestOrigins(t *testing.T) {
 	var log bytes.Buffer
 	s := newSite(t, func(c *device.Config) {

@@ -14,12 +14,12 @@ import (
 	"github.com/supvisors/supvisors/rest/device"
 )
 
-// fake is a node with the applications web (1002) and grp (7), whose operations are only noted.
+// fake is a Device with the applications web (ID 1002) and grp (ID 7). It records the calls that it receives.
 type fake struct {
 	doortest.Notes
 
-	mu      sync.Mutex // of the keys
-	allowed []string   // the words of allow
+	mu      sync.Mutex // mu guards the keys.
+	allowed []string   // allowed holds the values of the allow option.
 	health  device.Health
 	proxy   *device.Proxy
 	nodes   []device.Node
@@ -183,7 +183,7 @@ func (f *fake) Scope(key string) (device.Scope, bool) {
 	return scope, ok
 }
 
-// RegenerateKey makes new-KEY of KEY.
+// RegenerateKey replaces the key KEY with new-KEY.
 func (f *fake) RegenerateKey(_ context.Context, scope device.Scope) (string, error) {
 	if err := f.Note("RegenerateKey %t %s", scope.Global, scope.App); err != nil {
 		return "", err
@@ -226,7 +226,7 @@ func (f *fake) Forward(
 	return f.forward(ctx, node, scope, r)
 }
 
-// site is the API over a fake node.
+// site is a test server that serves the device API for a fake node.
 type site struct {
 	*fake
 	t   *testing.T
@@ -249,16 +249,16 @@ func newSite(t *testing.T, change func(*device.Config)) *site {
 	return s
 }
 
-// do sends a request; headers are names and values in turn.
+// do sends a request. Header names and values alternate in headers.
 func (s *site) do(verb, target, body string, headers ...string) doortest.Answer {
 	s.t.Helper()
 	return doortest.Do(s.t, verb, s.url, target, body, headers...)
 }
 
-// example is one with {} in its target for the query with the global key.
+// example is a request with its expected response. In the target, {} stands for a query with the global key.
 type example doortest.Example
 
-// try makes the requests in turn.
+// try sends the example requests in order and checks the responses.
 func (s *site) try(examples []example) {
 	s.t.Helper()
 	for _, e := range examples {

@@ -1,8 +1,14 @@
-// Package device serves the device API: the HTTP interface of a Resin (balena) supervisor over a node. Its paths, bodies and statuses are
-// those that clients of such devices know; what they mean on a node is up to the Device behind it.
+// Package device serves the device API, which is compatible with the HTTP API of the balena (formerly Resin)
+// supervisor. Paths, bodies and statuses are those that balena clients expect. A [Device] implements the
+// operations, and [New] returns the handler. The route table is in routes.go.
 //
-// Guarantees: a client does no more than its key allows, and a body is only read of a client with a key. /ping and /v1/healthy need no key
-// and never wait. What can do harm (purge, reboot, shutdown, host-config, fleet) is refused before anything is asked of the Device, unless
-// the node allows it. Keys are never logged, never passed on, and a caller without one is told no secret. A path is taken apart before its
-// segments are decoded, so that a name may contain %2F. A client that leaves ends the context of its call.
+// The handler guarantees the following:
+//
+//   - A client can do only what its key allows, and the body is read only after authentication.
+//   - /ping and /v1/healthy need no key and never block.
+//   - Dangerous operations (purge, reboot, shutdown, host-config, fleet) are rejected before they reach the
+//     Device, unless [Device.Allows] enables them.
+//   - Keys are never logged or forwarded, and a caller without a key never receives secrets.
+//   - A path is split before its segments are decoded, so a name may contain %2F.
+//   - When a client disconnects, the context of its call is canceled.
 package device

@@ -14,35 +14,37 @@ import (
 	"sync"
 	"time"
 
-	"github.com/supvisors/supvisors/rest/internal/door"
+	"github.com/supvisors/supvisors/rest/internal/ingress"
 	"github.com/supvisors/supvisors/rest/internal/respond"
 )
 
-// How many nodes are asked at once, and how long each may take.
+// A fleet request goes to at most maxForwards nodes at a time, and each node must respond within
+// forwardTimeout.
 const (
 	maxForwards    = 8
 	forwardTimeout = 60 * time.Second
 )
 
-// forwarded are the verbs that may be passed on.
-var forwarded = []string{http.MethodGet, http.MethodPost, http.MethodPatch, http.MethodDelete}
+// forwardableVerbs lists the HTTP methods that a fleet request may forward.
+var forwardableVerbs = []string{http.MethodGet, http.MethodPost, http.MethodPatch, http.MethodDelete}
 
-// fleet passes a request on: to one node, whose answer is the answer, or to all that have an application.
-func fleet(c *call) error {
-	f, err := c.fields()
+// serveFleet forwards a request either to one node, whose response it relays, or to all nodes that have an
+// application.
+func serveFleet(c *call) error {
+	f, err := c.readFields()
 	if err != nil {
 		return err
 	}
-	to, err := f.target()
+	to, err := f.parseTarget()
 	if err != nil {
 		return err
 	}
-	request, err := c.forwardable(f)
+	request, err := c.buildForwardRequest(f)
 	if err != nil {
 		return err
 	}
 	single := to.UUID != "" || to.DeviceID != 0 || to.Identifier != ""
-	if !single && request.ends() && !f.flag("all") {
+	if !single && request.stopsHost() && !f.flag("all") {
 		return &BadRequest{Text: request.Path + ` for all nodes of an application needs "all": true`}
 	}
 	nodes, err := c.h.cfg.Device.Resolve(to)
@@ -53,28 +55,28 @@ func fleet(c *call) error {
 		return err
 	}
 	if !single {
-		nodes, request, err = c.place(nodes, request)
+		nodes, request, err = c.applyPlacement(nodes, request)
 		if err != nil {
 			return err
 		}
-		return c.askAll(nodes, request)
+		return c.forwardToAll(nodes, request)
 	}
-	answer, err := c.ask(nodes[0], request)
+	response, err := c.forwardTo(nodes[0], request)
 	if err != nil {
 		return err
 	}
 	for _, name := range []string{"Allow", "Content-Type"} {
-		if value := answer.Header.Get(name); value != "" {
+		if value := response.Header.Get(name); value != "" {
 			c.w.Header().Set(name, value)
 		}
 	}
-	c.w.WriteHeader(answer.Status)
-	c.w.Write(answer.Body) // an error means that the client has gone
+	c.w.WriteHeader(response.Status)
+	c.w.Write(response.Body) // A write error only means that the client disconnected.
 	return nil
 }
 
-// target reads whom a request is for.
-func (f fields) target() (to Target, err error) {
+// parseTarget reads the fields that select the nodes for a fleet request.
+func (f fields) parseTarget() (to Target, err error) {
 	for name, field := range map[string]*string{"uuid": &to.UUID, "identifier": &to.Identifier, "appId": &to.App} {
 		*field, err = f.text(name)
 		if err != nil {
@@ -86,7 +88,7 @@ func (f fields) target() (to Target, err error) {
 		return to, err
 	}
 	if id != "" {
-		n, ok := integer(id)
+		n, ok := parseInteger(id)
 		to.DeviceID = int(n)
 		if !ok || n <= 0 || int64(to.DeviceID) != n {
 			return to, &BadRequest{Text: "deviceId must be a positive number"}
@@ -98,8 +100,8 @@ func (f fields) target() (to Target, err error) {
 	return to, nil
 }
 
-// forwardable makes the request that is passed on.
-func (c *call) forwardable(f fields) (Request, error) {
+// buildForwardRequest builds the request that is sent to the target nodes.
+func (c *call) buildForwardRequest(f fields) (Request, error) {
 	request := Request{
 		Method: http.MethodPost,
 		Path:   "/" + strings.TrimPrefix(c.params["url"], "/"),
@@ -108,18 +110,19 @@ func (c *call) forwardable(f fields) (Request, error) {
 	if value, given := f["method"]; given && value != nil {
 		method, _ := value.(string)
 		request.Method = strings.ToUpper(method)
-		if !slices.Contains(forwarded, request.Method) {
-			return request, &BadRequest{Text: "method must be one of " + strings.Join(forwarded, ", ")}
+		if !slices.Contains(forwardableVerbs, request.Method) {
+			return request, &BadRequest{Text: "method must be one of " + strings.Join(forwardableVerbs, ", ")}
 		}
 	}
 	if request.Method == http.MethodGet {
 		return request, nil
 	}
-	data, err := f.data()
+	data, err := f.forwardedBody()
 	if err != nil {
 		return request, err
 	}
-	if app, named := f["appId"]; named && data["appId"] == nil { // what the request is for is what it is about
+	if app, named := f["appId"]; named && data["appId"] == nil {
+		// The application that selects the nodes is also the default appId of the forwarded request.
 		if data == nil {
 			data = fields{}
 		}
@@ -131,14 +134,15 @@ func (c *call) forwardable(f fields) (Request, error) {
 	return request, err
 }
 
-// data reads the body for the node, nil without one.
-func (f fields) data() (fields, error) {
+// forwardedBody returns the "data" field, which becomes the body of the forwarded request. It returns nil if
+// the field is absent.
+func (f fields) forwardedBody() (fields, error) {
 	switch data := f["data"].(type) {
 	case nil:
 		return nil, nil
 	case map[string]any:
 		return data, nil
-	case string: // all that a form can say
+	case string: // A form can carry the object only as a JSON string.
 		if inner, err := parseFields(respond.JSON, []byte(data)); err == nil {
 			return inner, nil
 		}
@@ -146,18 +150,19 @@ func (f fields) data() (fields, error) {
 	return nil, &BadRequest{Text: "data must be an object"}
 }
 
-// withoutKey takes the key out of a query and leaves the rest as it is.
+// withoutKey removes the API key from a raw query and leaves the rest unchanged.
 func withoutKey(query string) string {
 	parts := slices.DeleteFunc(strings.Split(query, "&"), func(part string) bool {
 		name, _, _ := strings.Cut(part, "=")
 		name, err := url.QueryUnescape(name)
-		return err == nil && name == door.KeyParam
+		return err == nil && name == ingress.KeyParam
 	})
 	return strings.Join(parts, "&")
 }
 
-// ends reports whether a request is one that ends a host.
-func (r Request) ends() bool {
+// stopsHost reports whether r reboots or shuts down a host. To be safe, it also returns true for an undecodable
+// path.
+func (r Request) stopsHost() bool {
 	path, err := url.PathUnescape(r.Path)
 	return err != nil || path == "/v1/reboot" || path == "/v1/shutdown"
 }
@@ -170,86 +175,89 @@ type nodeBody struct {
 	Body       any    `json:"body"`
 }
 
-// askAll asks all nodes, several at a time, and answers with what they answered, in their order.
-func (c *call) askAll(nodes []Node, request Request) error {
+// forwardToAll sends request to all nodes concurrently and writes their responses in node order. The status is
+// 207 if any node failed.
+func (c *call) forwardToAll(nodes []Node, request Request) error {
 	all := make([]nodeBody, len(nodes))
 	slots := make(chan struct{}, maxForwards)
-	var asked sync.WaitGroup
+	var wg sync.WaitGroup
 	for i, node := range nodes {
 		slots <- struct{}{}
-		asked.Go(func() {
+		wg.Go(func() {
 			defer func() { <-slots }()
-			all[i] = c.outcome(node, request)
+			all[i] = c.nodeResult(node, request)
 		})
 	}
-	asked.Wait()
+	wg.Wait()
 	status := http.StatusOK
 	if slices.ContainsFunc(all, func(n nodeBody) bool { return n.Status >= http.StatusBadRequest }) {
 		status = http.StatusMultiStatus
 	}
-	return c.json(status, dataBody{Data: all})
+	return c.writeJSON(status, dataBody{Data: all})
 }
 
-// outcome asks a node and tells what came of it.
-func (c *call) outcome(node Node, request Request) nodeBody {
+// nodeResult forwards request to one node and returns that node's entry for the combined response.
+func (c *call) nodeResult(node Node, request Request) nodeBody {
 	body := nodeBody{UUID: node.UUID, DeviceID: node.DeviceID, Identifier: node.Identifier}
-	answer, err := c.ask(node, request)
+	response, err := c.forwardTo(node, request)
 	if err != nil {
-		status, _, text := c.shape.judge(err)
+		status, _, text := c.errorStyle.classify(err)
 		body.Status = status
-		body.Body = dataBody{"", text}
+		body.Body = dataBody{Data: "", Error: text}
 		return body
 	}
-	body.Status = answer.Status
-	body.Body = string(answer.Body)
-	if kind, _, _ := mime.ParseMediaType(answer.Header.Get("Content-Type")); kind == respond.JSON &&
-		json.Valid(answer.Body) {
-		body.Body = json.RawMessage(answer.Body)
+	body.Status = response.Status
+	body.Body = string(response.Body)
+	if kind, _, _ := mime.ParseMediaType(response.Header.Get("Content-Type")); kind == respond.JSON &&
+		json.Valid(response.Body) {
+		body.Body = json.RawMessage(response.Body)
 	}
 	return body
 }
 
-// ask has a node answer a request, this one among them.
-func (c *call) ask(node Node, request Request) (answer Answer, err error) {
+// forwardTo sends request to one node, which may be the local node, and returns its response.
+func (c *call) forwardTo(node Node, request Request) (response Answer, err error) {
 	ctx, cancel := context.WithTimeout(c.r.Context(), forwardTimeout)
 	defer cancel()
-	defer func() { // several nodes are asked in goroutines, where a panic would end the daemon
+	// forwardToAll calls this method in separate goroutines, where an unrecovered panic would crash the daemon.
+	defer func() {
 		if cause := recover(); cause != nil {
 			c.h.cfg.Log.Error("device call panicked", "path", request.Path, "cause", cause)
 			err = errors.New("internal error")
 		}
 	}()
 	if node.Local {
-		answer, err = c.h.local(ctx, c.scope, request)
+		response, err = c.h.serveLocally(ctx, c.scope, request)
 	} else {
-		answer, err = c.h.cfg.Device.Forward(ctx, node, c.scope, request)
+		response, err = c.h.cfg.Device.Forward(ctx, node, c.scope, request)
 	}
 	switch {
 	case errors.Is(ctx.Err(), context.DeadlineExceeded) &&
-		(err != nil || answer.Status >= http.StatusInternalServerError):
-		return answer, &Unreachable{
+		(err != nil || response.Status >= http.StatusInternalServerError):
+		return response, &Unreachable{
 			Text:    fmt.Sprintf("%s has not answered within %s", node.Identifier, forwardTimeout),
 			Timeout: true,
 		}
-	case err == nil && (answer.Status < http.StatusOK || answer.Status >= 600):
-		return answer, &Unreachable{Text: fmt.Sprintf("%s has answered with status %d", node.Identifier, answer.Status)}
+	case err == nil && (response.Status < http.StatusOK || response.Status >= 600):
+		return response, &Unreachable{Text: fmt.Sprintf("%s has answered with status %d", node.Identifier,
+			response.Status)}
 	}
-	return answer, err
+	return response, err
 }
 
-// local answers a request of the fleet that is for this node.
-func (h *Handler) local(ctx context.Context, scope Scope, request Request) (Answer, error) {
-	r, err := request.http(ctx)
+// serveLocally handles a fleet request that targets this node, without using the network.
+func (h *Handler) serveLocally(ctx context.Context, scope Scope, request Request) (Answer, error) {
+	r, err := request.toHTTP(ctx)
 	if err != nil {
 		return Answer{}, err
 	}
-	w := &memory{Answer: Answer{Header: http.Header{}}}
+	w := &responseRecorder{Answer: Answer{Header: http.Header{}}}
 	h.ServeForwarded(w, r, scope)
 	return w.Answer, nil
 }
 
-// http returns the request as a node gets it.
-func (r Request) http(ctx context.Context) (*http.Request, error) {
+// toHTTP converts r to the http.Request that the target node handles.
+func (r Request) toHTTP(ctx context.Context) (*http.Request, error) {
 	target := r.Path
 	if r.Query != "" {
 		target += "?" + r.Query
@@ -262,14 +270,14 @@ func (r Request) http(ctx context.Context) (*http.Request, error) {
 	return in, nil
 }
 
-// memory is a ResponseWriter for an answer that goes nowhere else.
-type memory struct{ Answer }
+// responseRecorder is a ResponseWriter that stores the response in memory.
+type responseRecorder struct{ Answer }
 
-func (m *memory) Header() http.Header { return m.Answer.Header }
+func (m *responseRecorder) Header() http.Header { return m.Answer.Header }
 
-func (m *memory) WriteHeader(status int) { m.Status = status }
+func (m *responseRecorder) WriteHeader(status int) { m.Status = status }
 
-func (m *memory) Write(data []byte) (int, error) {
+func (m *responseRecorder) Write(data []byte) (int, error) {
 	m.Body = append(m.Body, data...)
 	return len(data), nil
 }

@@ -19,7 +19,7 @@ import (
 	"github.com/supvisors/supvisors/rest/device"
 )
 
-// newFleet returns three nodes that reach each other as nodes do: by requests of their own, which carry the scope of the caller.
+// newFleet returns three nodes that forward requests to each other, together with the caller's scope.
 func newFleet(t *testing.T) []*site {
 	t.Helper()
 	var sites []*site
@@ -51,7 +51,7 @@ func newFleet(t *testing.T) []*site {
 	return sites
 }
 
-// One node, named in any way: its answer is the answer.
+// TestFleetOne checks each way to address a single node, and that the node's response is relayed.
 func TestFleetOne(t *testing.T) {
 	all := newFleet(t)
 	s := all[0]
@@ -77,8 +77,9 @@ func TestFleetOne(t *testing.T) {
 		{"POST /supervisor/v1/device/host-config{}",
 			`{"uuid":"u2","method":"PATCH","data":{"network":{"hostname":"h2"}}}`, 200, "text", "OK",
 			`Forward u2 PATCH /v1/device/host-config? {"network":{"hostname":"h2"}}`},
-		{"POST /supervisor/v1/reboot{}", `{"uuid":"u2"}`, 202, "json", done, `Forward u2 POST /v1/reboot?`},
-		{"POST /supervisor/v1/reboot{}", `{"uuid":"u1","appId":"web"}`, 202, "json", done, `Reboot`}, // this node itself
+		{"POST /supervisor/v1/reboot{}", `{"uuid":"u2"}`, 202, "json", okBody, `Forward u2 POST /v1/reboot?`},
+		// The target is the local node.
+		{"POST /supervisor/v1/reboot{}", `{"uuid":"u1","appId":"web"}`, 202, "json", okBody, `Reboot`},
 		{"POST /supervisor/v1/apps/web{}", `{"uuid":"u1","method":"GET"}`, 200, "json", `{"appId":1002,…`, `App web`},
 	})
 	want := []string{"State", "RestartApp web force", "StopApp a/b c%", "SetProbe false", "SetProbe false",
@@ -92,7 +93,7 @@ func TestFleetOne(t *testing.T) {
 	}
 }
 
-// The fleet renews the keys of applications: that of the operator, which opens the fleet, stays.
+// TestFleetRegenerates checks that a fleet request replaces application keys but never the global key.
 func TestFleetRegenerates(t *testing.T) {
 	all := newFleet(t)
 	all[0].try([]example{
@@ -101,7 +102,7 @@ func TestFleetRegenerates(t *testing.T) {
 		{"POST /supervisor/v1/regenerate-api-key{}", `{"deviceId":11,"data":{"appId":"grp"}}`, 200, "text", "new-grp",
 			"RegenerateKey false grp"},
 		{"POST /supervisor/v1/regenerate-api-key{}", `{"uuid":"u1"}`, 200, "text", "new-web",
-			"State; RegenerateKey false web"}, // there is but one
+			"State; RegenerateKey false web"}, // The node has only one application.
 		{"POST /supervisor/v1/regenerate-api-key{}", `{"uuid":"u1","appId":"nope","data":{"appId":"nope"}}`, 404,
 			"json", `{"Data":"","Error":"no such…`, ""},
 	})
@@ -111,7 +112,7 @@ func TestFleetRegenerates(t *testing.T) {
 	}
 }
 
-// What is no request to the fleet is asked of nobody.
+// TestFleetBadRequests checks that an invalid fleet request reaches no node.
 func TestFleetBadRequests(t *testing.T) {
 	s := newFleet(t)[0]
 	for body, want := range map[string]string{
@@ -147,7 +148,7 @@ func TestFleetBadRequests(t *testing.T) {
 	}
 }
 
-// Nobody reboots a fleet by mistake, however the path is written.
+// TestFleetEnds checks that rebooting all nodes needs explicit confirmation, however the path is encoded.
 func TestFleetEnds(t *testing.T) {
 	all := newFleet(t)
 	s := all[0]
@@ -172,7 +173,7 @@ func TestFleetEnds(t *testing.T) {
 	}
 }
 
-// All nodes of an application: each answer in its place, 207 when one is none.
+// TestFleetAll checks that the responses of all nodes are listed in order, with status 207 if any node fails.
 func TestFleetAll(t *testing.T) {
 	all := newFleet(t)
 	s := all[0]
@@ -206,7 +207,8 @@ func TestFleetAll(t *testing.T) {
 	}
 }
 
-// A node that does not answer, answers nonsense, or breaks: the caller is told, and nothing else happens.
+// TestFleetFailures checks that the caller gets an error if a node times out, sends an invalid response or
+// panics.
 func TestFleetFailures(t *testing.T) {
 	s := newFleet(t)[0]
 	for _, tt := range []struct {
@@ -236,7 +238,7 @@ func TestFleetFailures(t *testing.T) {
 		strings.Count(got.Text, `"status":503,"body":{"Data":"","Error":"internal error"}`) != 2 {
 		t.Errorf("%s %s", got.Status, got.Text)
 	}
-	// a body that says it is JSON and is none stays a text
+	// A body that is labeled as JSON but is invalid is relayed as a string.
 	s.forward = func(context.Context, device.Node, device.Scope, device.Request) (device.Answer, error) {
 		return device.Answer{
 			Status: 200,
@@ -250,7 +252,8 @@ func TestFleetFailures(t *testing.T) {
 	}
 }
 
-// What was forwarded goes no further, and reaches no further than its caller's scope and the target's own allow.
+// TestForwarded checks that a forwarded request is not forwarded again, and is limited by the caller's scope
+// and the target's allow option.
 func TestForwarded(t *testing.T) {
 	s := newFleet(t)[0]
 	serve := func(verb, target, body string, scope device.Scope) (int, string) {
@@ -286,7 +289,8 @@ func TestForwarded(t *testing.T) {
 	}
 }
 
-// The scope of the caller travels: who is trusted without a key is told no secret by another node either.
+// TestFleetScope checks that the caller's scope is forwarded, so that a keyless caller gets no secrets from
+// other nodes.
 func TestFleetScope(t *testing.T) {
 	s := newFleet(t)[0]
 	for _, remote := range []bool{true, false} {
@@ -318,7 +322,7 @@ func TestFleetScope(t *testing.T) {
 	}
 }
 
-// Eight nodes at most are asked at once, and each has 60 s.
+// TestFleetLimits checks that at most eight nodes are contacted at once, each with a timeout of 60 seconds.
 func TestFleetLimits(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		node := newFake()
@@ -363,7 +367,7 @@ func TestFleetLimits(t *testing.T) {
 	})
 }
 
-// This node has no more time than the others.
+// TestFleetLocalLimit checks that the timeout also applies to the local node.
 func TestFleetLocalLimit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		node := waiting{newFake(), doortest.NewWait()}

@@ -6,95 +6,96 @@ import (
 	"net/http"
 	"strings"
 
-	"github.com/supvisors/supvisors/rest/internal/door"
+	"github.com/supvisors/supvisors/rest/internal/ingress"
 	"github.com/supvisors/supvisors/rest/internal/respond"
 )
 
-// Config is what a Handler serves, and to whom. Only Device is needed.
+// Config configures a [Handler]. Only Device is required.
 type Config struct {
 	Device Device
 	Door
-	Log *slog.Logger // nil is slog.Default()
+	Log *slog.Logger // If Log is nil, slog.Default() is used.
 }
 
-// Door admits clients without a key (Login, TrustLoopback and Hosts, Origins), and limits how long a body may take (BodyTimeout).
-type Door = door.Door
+// Door is the authentication policy. It can admit clients without a key (Login, Known, TrustLoopback and
+// Hosts), trust other web origins (Origins), and limit the time to read a request body (BodyTimeout). The zero
+// value admits clients with a valid key and, on a Unix socket, root and the user that runs this process.
+type Door = ingress.Door
 
-// Handler is an http.Handler.
+// A Handler is an [http.Handler] that serves the device API.
 type Handler struct {
 	cfg           Config
-	authenticator *door.Authenticator
-	routes        *door.Table[route]
+	authenticator *ingress.Authenticator
+	routes        *ingress.Table[route]
 }
 
-// New returns the device API of a node. The error is an origin that is none.
+// New returns a Handler for cfg.Device. It returns an error if cfg.Origins contains an invalid origin.
 func New(cfg Config) (*Handler, error) {
 	cfg.Log = cmp.Or(cfg.Log, slog.Default())
-	authenticator, err := door.New(cfg.Door, cfg.Log)
+	authenticator, err := ingress.New(cfg.Door, cfg.Log)
 	if err != nil {
 		return nil, err
 	}
-	h := &Handler{cfg: cfg, authenticator: authenticator, routes: door.NewTable[route]()}
-	for i := range routes {
-		h.routes.Add(routes[i].path, routes[i].verb, &routes[i])
-	}
-	return h, nil
+	table := ingress.NewTable(routes, func(r *route) (path, verb string) { return r.path, r.verb })
+	return &Handler{cfg: cfg, authenticator: authenticator, routes: table}, nil
 }
 
-// Roots returns what all paths of this API begin with, behind a slash. Of /supervisor/… those are of the fleet; the others are methods of Supervisor.
+// Roots returns the prefixes of all paths of this API, without the leading slash. Under /supervisor/, only the
+// fleet paths belong to this API. The other paths there are Supervisor's RPC methods.
 func Roots() []string {
 	return []string{"ping", "v1", "v2", "supervisor/ping", "supervisor//ping", "supervisor/v1", "supervisor/v2"}
 }
 
-// Owns reports whether a path is one of this API. Of /supervisor/… that are those of the fleet; the others are methods of Supervisor.
+// Owns reports whether a path belongs to this API. Under /supervisor/, only the fleet paths do.
 //
-// Deprecated: give a router the paths below Roots.
+// Deprecated: Register the paths from [Roots] with a router instead.
 func Owns(path string) bool {
 	path = strings.TrimPrefix(path, "/supervisor")
 	return path == "/ping" || path == "/v1" || path == "/v2" || strings.HasPrefix(path, "/v1/") ||
 		strings.HasPrefix(path, "/v2/")
 }
 
-// ServeHTTP implements http.Handler.
+// ServeHTTP implements [http.Handler].
 func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if h.authenticator.Refuses(r) {
-		reply(w, inStatus, http.StatusForbidden, "a page of another site must not do this")
+		writeMessage(w, statusFormat, http.StatusForbidden, "a page of another site must not do this")
 		return
 	}
-	h.serve(w, r, h.caller, false)
+	h.serve(w, r, h.authenticate, false)
 }
 
-// ServeForwarded answers a request that another node of the cluster has forwarded for a caller with this scope. The calling code must have verified that
-// the request came from that node. Such a request goes no further: the paths of the fleet do not exist for it.
+// ServeForwarded serves a request that another cluster node forwarded for a client with the given scope. The
+// caller must have verified that the request came from that node. The request cannot be forwarded again: fleet
+// paths respond with status 404.
 func (h *Handler) ServeForwarded(w http.ResponseWriter, r *http.Request, scope Scope) {
 	h.serve(w, r, func(*http.Request) (Scope, error) { return scope, nil }, true)
 }
 
-// serve answers a request of the caller that identify finds.
+// serve routes and handles a request. It calls identify to authenticate the client.
 func (h *Handler) serve(
 	w http.ResponseWriter, r *http.Request, identify func(*http.Request) (Scope, error), forwarded bool,
 ) {
 	w.Header().Set("X-Content-Type-Options", "nosniff")
 	w.Header().Set("Cache-Control", "no-store")
-	match := h.find(r)
+	match := h.findRoute(r)
 	if match.Path == "" || forwarded && match.Path == fleetPath {
-		reply(w, inStatus, http.StatusNotFound, "Not found")
+		writeMessage(w, statusFormat, http.StatusNotFound, "Not found")
 		return
 	}
 	if match.Route == nil {
 		if !respond.Options(w, r, match.Allow) {
-			reply(w, inStatus, http.StatusMethodNotAllowed, "Method not allowed")
+			writeMessage(w, statusFormat, http.StatusMethodNotAllowed, "Method not allowed")
 		}
 		return
 	}
 	c := &call{h: h, w: w, r: r, route: match.Route, params: match.Params, forwarded: forwarded}
-	if err := c.do(identify); err != nil {
-		c.fail(err)
+	if err := c.authorizeAndRun(identify); err != nil {
+		c.writeError(err)
 	}
 }
 
-// find returns the route of a request, whose path may end in a slash.
-func (h *Handler) find(r *http.Request) door.Match[route] {
+// findRoute looks up the route for a request, and tolerates a trailing slash in the path.
+func (h *Handler) findRoute(r *http.Request) ingress.Match[route] {
 	match := h.routes.Find(r)
 	if path, slash := strings.CutSuffix(r.URL.EscapedPath(), "/"); match.Path == "" && slash {
 		r = r.Clone(r.Context())
@@ -105,39 +106,39 @@ func (h *Handler) find(r *http.Request) door.Match[route] {
 	return match
 }
 
-// Operates reports whether a user with the role operate may send a request although it acts.
+// Operates reports whether r is a state-changing request that users with the operate role may send.
 func (h *Handler) Operates(r *http.Request) bool {
-	route := h.find(r).Route
+	route := h.findRoute(r).Route
 	return route != nil && route.access&operate != 0
 }
 
-// call is one request on its way.
+// call holds the state of one HTTP request while it is handled.
 type call struct {
 	h *Handler
 	w http.ResponseWriter
 	r *http.Request
 	*route
-	params    map[string]string // of the path, escaped
+	params    map[string]string // params holds the path parameters, still URL-escaped.
 	scope     Scope
-	forwarded bool // by the fleet
+	forwarded bool // forwarded is true if the request arrived through a fleet request.
 }
 
-// do checks what the caller may do, and does it.
-func (c *call) do(identify func(*http.Request) (Scope, error)) (err error) {
-	if c.access != open {
+// authorizeAndRun checks the client's permissions and then runs the route's handler.
+func (c *call) authorizeAndRun(identify func(*http.Request) (Scope, error)) (err error) {
+	if c.access != public {
 		c.scope, err = identify(c.r)
 		if err != nil {
-			return &unauthorized{why: err.Error()}
+			return &authError{reason: err.Error()}
 		}
-		if !c.scope.may(c.access, c.looks()) {
-			return errForeign
+		if !c.scope.permits(c.access, c.isReadOnly()) {
+			return errWrongScope
 		}
 	}
-	if c.danger != "" && !c.h.cfg.Device.Allows(c.danger) {
-		return &NotAllowed{What: c.danger}
+	if c.allowName != "" && !c.h.cfg.Device.Allows(c.allowName) {
+		return &NotAllowed{What: c.allowName}
 	}
 	return c.run(c)
 }
 
-// looks tells a request that only looks from one that acts.
-func (c *call) looks() bool { return c.verb == http.MethodGet }
+// isReadOnly reports whether the route only reads state.
+func (c *call) isReadOnly() bool { return c.verb == http.MethodGet }

@@ -23,19 +23,19 @@ type networkBody struct {
 type proxyBody struct {
 	Type     string   `json:"type"`
 	IP       string   `json:"ip"`
-	Port     string   `json:"port"` // a text, as the original has it
+	Port     string   `json:"port"` // The balena supervisor sends the port as a string.
 	Login    string   `json:"login,omitempty"`
 	Password string   `json:"password,omitempty"`
 	NoProxy  []string `json:"noProxy,omitempty"`
 }
 
 func hostConfig(c *call) error {
-	now, err := c.h.cfg.Device.HostConfig(c.r.Context(), c.scope.secrets(""))
+	current, err := c.h.cfg.Device.HostConfig(c.r.Context(), c.scope.canSeeSecrets(""))
 	if err != nil {
 		return err
 	}
-	body := hostBody{networkBody{Hostname: now.Hostname}}
-	if p := now.Proxy; p != nil {
+	body := hostBody{networkBody{Hostname: current.Hostname}}
+	if p := current.Proxy; p != nil {
 		body.Network.Proxy = &proxyBody{
 			Type:     p.Type,
 			IP:       p.IP,
@@ -45,26 +45,26 @@ func hostConfig(c *call) error {
 			NoProxy:  p.NoProxy,
 		}
 	}
-	return c.json(http.StatusOK, body)
+	return c.writeJSON(http.StatusOK, body)
 }
 
 func setHostConfig(c *call) error {
-	f, err := c.fields()
+	f, err := c.readFields()
 	if err != nil {
 		return err
 	}
-	change, err := c.hostChange(f)
+	change, err := c.parseHostChange(f)
 	if err != nil {
 		return err
 	}
 	if err := c.h.cfg.Device.SetHostConfig(c.r.Context(), change, f.flag("force")); err != nil {
 		return err
 	}
-	return c.text("OK")
+	return c.writeText("OK")
 }
 
-// hostChange reads what a PATCH asks for.
-func (c *call) hostChange(f fields) (change HostConfigChange, err error) {
+// parseHostChange parses and validates the body of PATCH /v1/device/host-config.
+func (c *call) parseHostChange(f fields) (change HostConfigChange, err error) {
 	network, ok := f["network"].(map[string]any)
 	if !ok {
 		return change, &BadRequest{Text: "network must be an object"}
@@ -92,26 +92,27 @@ func (c *call) hostChange(f fields) (change HostConfigChange, err error) {
 	return change, err
 }
 
-// isDefault reports whether a value asks for what would be without it.
+// isDefault reports whether a JSON value (null, "", false or {}) requests a reset to the default.
 func isDefault(value any) bool {
 	object, isObject := value.(map[string]any)
 	return value == nil || value == "" || value == false || isObject && len(object) == 0
 }
 
-// mergeProxy puts what is given over the present proxy: what is not given stays.
+// mergeProxy returns the current proxy settings, overridden by the given fields.
 func (c *call) mergeProxy(ctx context.Context, given fields) (*Proxy, error) {
-	now, err := c.h.cfg.Device.HostConfig(ctx, true)
+	current, err := c.h.cfg.Device.HostConfig(ctx, true)
 	if err != nil {
 		return nil, err
 	}
 	p := &Proxy{}
-	if now.Proxy != nil {
-		*p = *now.Proxy
-		shown, err := c.h.cfg.Device.HostConfig(ctx, c.scope.secrets(""))
+	if current.Proxy != nil {
+		*p = *current.Proxy
+		visible, err := c.h.cfg.Device.HostConfig(ctx, c.scope.canSeeSecrets(""))
 		if err != nil {
 			return nil, err
 		}
-		if shown.Proxy != nil && given["password"] == shown.Proxy.Password { // masked, perhaps, and sent back with the rest
+		// A client may send back the masked password that it received. That must not replace the real password.
+		if visible.Proxy != nil && given["password"] == visible.Proxy.Password {
 			delete(given, "password")
 		}
 	}
@@ -121,45 +122,48 @@ func (c *call) mergeProxy(ctx context.Context, given fields) (*Proxy, error) {
 		"login":    &p.Login,
 		"password": &p.Password,
 	} {
-		value, there := given[name]
+		value, present := given[name]
 		text, ok := value.(string)
-		if there && value != nil && !ok {
+		if present && value != nil && !ok {
 			return nil, &BadRequest{Text: name + " of the proxy must be a text"}
 		}
-		if there {
+		if present {
 			*field = text
 		}
 	}
-	if port, there := given["port"]; there {
-		p.Port = portOf(port)
+	if port, present := given["port"]; present {
+		p.Port = parsePort(port)
 	}
-	if list, there := given["noProxy"]; there {
-		p.NoProxy, err = noProxy(list)
+	if list, present := given["noProxy"]; present {
+		p.NoProxy, err = parseNoProxy(list)
 		if err != nil {
 			return nil, err
 		}
 	}
-	if _, there := given["password"]; !there && c.scope.App != "" && p.Password != "" &&
-		(p.IP != now.Proxy.IP || p.Port != now.Proxy.Port) {
-		return nil,
-			&BadRequest{Text: "password of the proxy must be given again for another ip or port: only the global key takes it along"}
+	if _, present := given["password"]; !present && c.scope.App != "" && p.Password != "" &&
+		(p.IP != current.Proxy.IP || p.Port != current.Proxy.Port) {
+		return nil, &BadRequest{Text: "password of the proxy must be given again for another ip or port: " +
+			"only the global key takes it along"}
 	}
 	return p, p.Check()
 }
 
-// proxyTypes are those of redsocks.
+// proxyTypes lists the proxy types that redsocks supports.
 var proxyTypes = []string{"socks4", "socks5", "http-connect", "http-relay"}
 
-// Check returns why this is no complete proxy, or what of it could break out of its place in a file.
+// Check returns an error if the proxy settings are incomplete or invalid, or contain characters that could
+// inject text into a configuration file.
 func (p *Proxy) Check() error {
 	for _, text := range [][2]string{{"ip", p.IP}, {"login", p.Login}, {"password", p.Password}} {
-		if strings.ContainsFunc(text[1], breaksOut) {
+		if strings.ContainsFunc(text[1], isUnsafeRune) {
 			return &BadRequest{Text: text[0] +
 				" of the proxy must be without control characters, quotes and backslashes"}
 		}
 	}
 	for _, host := range p.NoProxy {
-		if host == "" || strings.ContainsFunc(host, func(r rune) bool { return unicode.IsSpace(r) || breaksOut(r) }) {
+		if host == "" || strings.ContainsFunc(host, func(r rune) bool {
+			return unicode.IsSpace(r) || isUnsafeRune(r)
+		}) {
 			return &BadRequest{Text: "noProxy must have addresses, networks and names"}
 		}
 	}
@@ -175,8 +179,8 @@ func (p *Proxy) Check() error {
 	return nil
 }
 
-// portOf reads a number, or a text with one; 0 is none.
-func portOf(value any) int {
+// parsePort converts a JSON number or string to a port number. It returns 0 if the value is invalid.
+func parsePort(value any) int {
 	text := ""
 	switch v := value.(type) {
 	case json.Number:
@@ -191,26 +195,26 @@ func portOf(value any) int {
 	return int(port)
 }
 
-// noProxy reads the list of what is reached without the proxy.
-func noProxy(value any) ([]string, error) {
+// parseNoProxy parses the list of hosts that bypass the proxy.
+func parseNoProxy(value any) ([]string, error) {
 	list, ok := value.([]any)
 	if !ok && value != nil {
 		return nil, &BadRequest{Text: "noProxy must be a list"}
 	}
 	hosts := make([]string, 0, len(list))
 	for _, item := range list {
-		host, _ := item.(string) // "" is refused with the rest
+		host, _ := item.(string) // A non-string becomes "", which Proxy.Check rejects.
 		hosts = append(hosts, host)
 	}
 	return hosts, nil
 }
 
-// breaksOut reports whether a character could end a quoted text, or a line, of the files that the values are written to.
-func breaksOut(r rune) bool {
+// isUnsafeRune reports whether r could end a quoted string or a line in a generated configuration file.
+func isUnsafeRune(r rune) bool {
 	return unicode.IsControl(r) || strings.ContainsRune("\"'`\\\u2028\u2029", r)
 }
 
-// IsHostName reports whether a text is a host name of RFC 1123.
+// IsHostName reports whether name is a valid host name according to RFC 1123.
 func IsHostName(name string) bool {
 	if len(name) > 253 {
 		return false

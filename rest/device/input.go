@@ -12,16 +12,16 @@ import (
 	"strings"
 )
 
-// maxBody is how large the body of a request may be, in bytes.
+// maxBody is the size limit of a request body, in bytes.
 const maxBody = 1 << 20
 
 const formType = "application/x-www-form-urlencoded"
 
-// fields are what the body of a request says: values of JSON with numbers as they were written, or the texts of a form.
+// fields holds a parsed request body: JSON values with numbers as json.Number, or the strings of a form.
 type fields map[string]any
 
-// fields reads the body.
-func (c *call) fields() (fields, error) {
+// readFields reads and parses the request body.
+func (c *call) readFields() (fields, error) {
 	data, status := c.h.authenticator.Body(c.w, c.r, maxBody)
 	switch status {
 	case 0:
@@ -29,11 +29,11 @@ func (c *call) fields() (fields, error) {
 	case http.StatusBadRequest:
 		return nil, &BadRequest{Text: "the body cannot be read"}
 	}
-	return nil, &refusal{status: status, text: http.StatusText(status)}
+	return nil, &httpError{status: status, text: http.StatusText(status)}
 }
 
-// parseFields reads a body: a JSON object or a form, nothing being an empty object. JSON is taken for what it is even when it is called
-// a form, as curl -d calls everything.
+// parseFields parses a body that is empty, a JSON object or a form. It recognizes JSON regardless of the
+// content type, because curl -d labels every body as a form.
 func parseFields(kind string, data []byte) (fields, error) {
 	data = bytes.TrimSpace(data)
 	if len(data) == 0 {
@@ -51,7 +51,7 @@ func parseFields(kind string, data []byte) (fields, error) {
 		}
 		return f, nil
 	}
-	if media, _, _ := mime.ParseMediaType(kind); media != formType { // what has no type, or a wrong one, is no form
+	if media, _, _ := mime.ParseMediaType(kind); media != formType {
 		return nil, &BadRequest{Text: "the body is neither a JSON object nor a form"}
 	}
 	values, err := url.ParseQuery(string(data))
@@ -65,7 +65,8 @@ func parseFields(kind string, data []byte) (fields, error) {
 	return f, nil
 }
 
-// flag reads force, cancel and the like: true, 1, "1", "true" and "on" are true in any letter case, all else is false.
+// flag returns a boolean field such as force. The values true, 1, "1", "true" and "on" are true, in any letter
+// case. All other values are false.
 func (f fields) flag(name string) bool {
 	switch v := f[name].(type) {
 	case bool:
@@ -79,11 +80,11 @@ func (f fields) flag(name string) bool {
 }
 
 func isOn(text string) bool {
-	text = strings.ToLower(text) // Python writes True
+	text = strings.ToLower(text) // Python clients send "True".
 	return text == "1" || text == "true" || text == "on"
 }
 
-// text reads a name, or a number that stands for one, as text; "" when it is not there.
+// text returns a string or integer field as a string, or "" if the field is absent.
 func (f fields) text(name string) (string, error) {
 	switch v := f[name].(type) {
 	case nil:
@@ -91,19 +92,19 @@ func (f fields) text(name string) (string, error) {
 	case string:
 		return v, nil
 	case json.Number:
-		if n, ok := integer(string(v)); ok {
+		if n, ok := parseInteger(string(v)); ok {
 			return strconv.FormatInt(n, 10), nil
 		}
 	}
 	return "", &BadRequest{Text: name + " must be a number or a name"}
 }
 
-// integer reads a number that is whole, however it is written.
-func integer(text string) (int64, bool) {
+// parseInteger parses a whole number in any notation, such as 1000, 1000.0 or 1e3.
+func parseInteger(text string) (int64, bool) {
 	if n, err := strconv.ParseInt(text, 10, 64); err == nil {
 		return n, true
 	}
-	const exact = 1 << 53 // below it, floats count by one
+	const exact = 1 << 53 // A float64 represents all integers below this limit exactly.
 	x, err := strconv.ParseFloat(text, 64)
 	if err != nil || x != math.Trunc(x) || math.Abs(x) >= exact {
 		return 0, false
@@ -111,8 +112,8 @@ func integer(text string) (int64, bool) {
 	return int64(x), true
 }
 
-// app reads the application that the body names and returns the name of its group, if the caller may have to do with it.
-func (c *call) app(f fields) (string, error) {
+// bodyApp returns the group name of the application in the body's appId field, if the client may access it.
+func (c *call) bodyApp(f fields) (string, error) {
 	given, err := f.text("appId")
 	if err != nil {
 		return "", err
@@ -120,41 +121,42 @@ func (c *call) app(f fields) (string, error) {
 	if given == "" {
 		return "", &BadRequest{Text: "Missing app id"}
 	}
-	return c.reach(given)
+	return c.resolveApp(given)
 }
 
-// pathApp is app for the routes that name it in their path.
+// pathApp returns the group name of the application in the path, if the client may access it.
 func (c *call) pathApp() (string, error) {
 	given, err := url.PathUnescape(c.params["appId"])
 	if err != nil {
 		return "", &BadRequest{Text: "Invalid app id"}
 	}
-	return c.reach(given)
+	return c.resolveApp(given)
 }
 
-// subject reads the body, and returns the application that the path names, or else the body.
-func (c *call) subject() (app string, f fields, err error) {
+// readAppAndFields reads the body and returns the application from the path or, if the path has none, from the
+// body.
+func (c *call) readAppAndFields() (app string, f fields, err error) {
 	inPath := c.params["appId"] != ""
 	if inPath {
 		app, err = c.pathApp()
 	}
 	if err == nil {
-		f, err = c.fields()
+		f, err = c.readFields()
 	}
 	if err == nil && !inPath {
-		app, err = c.app(f)
+		app, err = c.bodyApp(f)
 	}
 	return app, f, err
 }
 
-// reach returns the name of the group that an application stands for, if the caller may have to do with it.
-func (c *call) reach(given string) (string, error) {
+// resolveApp converts an application ID or name to its group name, and checks that the client may access it.
+func (c *call) resolveApp(given string) (string, error) {
 	name, err := c.h.cfg.Device.AppName(given)
 	if err != nil {
 		return "", err
 	}
-	if !c.scope.covers(name, c.looks()) {
-		return "", errForeign
+	if !c.scope.coversApp(name, c.isReadOnly()) {
+		return "", errWrongScope
 	}
 	return name, nil
 }

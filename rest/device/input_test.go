@@ -16,7 +16,7 @@ import (
 
 const formKind, jsonKind = "application/x-www-form-urlencoded", "application/json"
 
-// What bodies say: JSON or a form, with the forms that flags and numbers have.
+// TestBodies checks the parsing of JSON and form bodies, including the spellings of flags and numbers.
 func TestBodies(t *testing.T) {
 	for _, tt := range []struct{ kind, body, want string }{
 		{jsonKind, `{"appId":1002,"force":true}`, "RestartApp web force"},
@@ -86,7 +86,8 @@ func TestBodies(t *testing.T) {
 	}
 }
 
-// A broken body stops each route that reads one, in its own shape; the others do not look.
+// TestBrokenBodies checks that each route that reads a body rejects an invalid body in its own error format,
+// and that the other routes ignore it.
 func TestBrokenBodies(t *testing.T) {
 	s := newSite(t, nil)
 	for _, tt := range []struct {
@@ -119,7 +120,8 @@ func TestBrokenBodies(t *testing.T) {
 	}
 }
 
-// Host names and proxies: what is absent stays, what is empty is the default again, and nothing breaks out of a file.
+// TestHostConfigChanges checks that absent settings are kept, that empty settings are reset, and that
+// characters that could inject text into a file are rejected.
 func TestHostConfigChanges(t *testing.T) {
 	full := `"type":"socks5","ip":"10.0.0.9","port":8123`
 	long := strings.Repeat("a", 63)
@@ -211,7 +213,8 @@ func TestHostConfigChanges(t *testing.T) {
 		{"PATCH /v1/device/host-config{}", `{}`, 400, "text", "network must be an object", ""},
 		{"PATCH /v1/device/host-config{}", `network=x`, 400, "text", "network must be an object", ""},
 	})
-	// an application may send back what it was shown, and does not get at the password by another proxy
+	// An application may send back the masked password, but cannot obtain the real password by changing the
+	// proxy address.
 	s.proxy = &device.Proxy{Type: "socks5", IP: "10.0.0.1", Port: 3128, Password: "old"}
 	s.try([]example{
 		{"PATCH /v1/device/host-config?apikey=web", `{"network":{"proxy":{"type":"socks4","password":"****"}}}`, 200,
@@ -225,12 +228,13 @@ func TestHostConfigChanges(t *testing.T) {
 	})
 }
 
-// A client that is too slow with its body is told so; one without a key is not waited for.
+// TestSlowBodies checks that a slow client gets a timeout response, and that the server does not wait for the
+// body of a client without a key.
 func TestSlowBodies(t *testing.T) {
 	s := newSite(t, func(c *device.Config) { c.BodyTimeout = 50 * time.Millisecond })
 	slow := doortest.Dial(t, s.url,
 		"POST /v1/restart?apikey=global HTTP/1.1\r\nHost: h\r\nContent-Length: 20\r\n\r\n{\"appId\":")
-	data, err := io.ReadAll(slow) // the server ends it
+	data, err := io.ReadAll(slow) // ReadAll returns when the server closes the connection.
 	if got := string(data); err != nil || !strings.HasPrefix(got, "HTTP/1.1 408 ") ||
 		!strings.Contains(got, "Connection: close") || !strings.HasSuffix(got, "\r\n\r\nRequest Timeout") {
 		t.Errorf("%q %v", got, err)
@@ -245,7 +249,7 @@ func TestSlowBodies(t *testing.T) {
 	}
 }
 
-// waiting is a node whose restarts end with their context.
+// waiting is a fake node whose restarts block until their context is canceled.
 type waiting struct {
 	*fake
 	doortest.Wait
@@ -253,14 +257,14 @@ type waiting struct {
 
 func (w waiting) RestartApp(ctx context.Context, _ string, _ bool) error { return w.For(ctx) }
 
-// A client that leaves ends the waiting of its call.
+// TestLeavingClients checks that a client's disconnect cancels the context of its call.
 func TestLeavingClients(t *testing.T) {
 	node := waiting{newFake(), doortest.NewWait()}
 	s := newSite(t, func(c *device.Config) { c.Device = node })
 	node.Leave(t, "POST", s.url+"/v1/restart?apikey=global", `{"appId":7}`)
 }
 
-// Whatever a body says: no panic, a status that a client can understand, and calls for applications alone that exist.
+// FuzzBody checks that no body causes a panic, an unexpected status, or a call for an unknown application.
 func FuzzBody(f *testing.F) {
 	for _, seed := range []struct{ kind, body string }{
 		{jsonKind, `{"appId":1002,"force":true}`},
@@ -289,7 +293,7 @@ func FuzzBody(f *testing.F) {
 			verb, target, _ := strings.Cut(request, " ")
 			r, err := http.NewRequest(verb, target, strings.NewReader(body))
 			if err != nil {
-				continue // net/http refuses such a path before us
+				continue // net/http rejects such a path before the handler runs.
 			}
 			r.Header.Set("Authorization", "ApiKey global")
 			r.Header.Set("Content-Type", kind)

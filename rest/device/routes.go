@@ -8,119 +8,127 @@ import (
 	"github.com/supvisors/supvisors/rest/internal/respond"
 )
 
-// route is one verb of one path.
+// route describes the handler for one HTTP method and path.
 type route struct {
 	verb, path string
 	access     access
-	danger     string // the word that allow must have; "" for none
-	*shape
-	run func(*call) error // answers, or fails
+	allowName  string // allowName, if set, must be listed in the allow option of [device].
+	*errorStyle
+	run func(*call) error // run writes the response or returns an error.
 }
 
-// fleetPath are the paths that are passed on to other nodes. The SDK of balena for Python writes two slashes before ping.
+// fleetPath matches the paths that are forwarded to other nodes. It accepts two slashes before "ping", because
+// balena's Python SDK sends them.
 const fleetPath = "/supervisor/{url:/?ping|v[12]/.+}"
 
-// routes are all there are.
+// routes lists all routes of the device API.
 var routes = []route{
-	{verb: "GET", path: "/ping", access: open, danger: "", shape: common, run: ping},
-	{verb: "GET", path: "/v1/healthy", access: open, danger: "", shape: common, run: healthy},
-	{verb: "POST", path: "/v1/blink", access: anyKey | operate, danger: "", shape: common, run: blink},
-	{verb: "POST", path: "/v1/update", access: anyKey, danger: "", shape: common, run: update},
-	{verb: "POST", path: "/v1/reboot", access: anyKey, danger: "reboot", shape: ends, run: ending(Device.Reboot)},
-	{verb: "POST", path: "/v1/shutdown", access: anyKey, danger: "shutdown", shape: ends, run: ending(Device.Shutdown)},
-	{verb: "POST", path: "/v1/purge", access: ownApp, danger: "purge", shape: purges, run: purge},
-	{verb: "POST", path: "/v1/restart", access: ownApp | operate, danger: "", shape: restarts, run: restart},
-	{verb: "POST", path: "/v1/tcp-ping", access: anyKey, danger: "", shape: common, run: probing(true)},
-	{verb: "DELETE", path: "/v1/tcp-ping", access: anyKey, danger: "", shape: common, run: probing(false)},
-	{verb: "POST", path: "/v1/regenerate-api-key", access: anyKey, danger: "", shape: common, run: regenerate},
-	{verb: "GET", path: "/v1/device", access: anyKey, danger: "", shape: common, run: state},
-	{verb: "GET", path: "/v1/device/host-config", access: anyKey, danger: "", shape: ofHost, run: hostConfig},
+	{verb: "GET", path: "/ping", access: public, errorStyle: v1Style, run: ping},
+	{verb: "GET", path: "/v1/healthy", access: public, errorStyle: v1Style, run: healthy},
+	{verb: "POST", path: "/v1/blink", access: anyKey | operate, errorStyle: v1Style, run: blink},
+	{verb: "POST", path: "/v1/update", access: anyKey, errorStyle: v1Style, run: update},
 	{
-		verb:   "PATCH",
-		path:   "/v1/device/host-config",
-		access: anyKey,
-		danger: "host-config",
-		shape:  ofHost,
-		run:    setHostConfig,
-	},
-	{verb: "GET", path: "/v1/apps/{appId}", access: ownApp, danger: "", shape: restarts, run: app},
-	{verb: "POST", path: "/v1/apps/{appId}/start", access: ownApp | operate, danger: "", shape: common, run: start},
-	{verb: "POST", path: "/v1/apps/{appId}/stop", access: ownApp | operate, danger: "", shape: common, run: stop},
-	{verb: "GET", path: "/v2/version", access: anyKey, danger: "", shape: second, run: look("version", version)},
-	{verb: "GET", path: "/v2/containerId", access: anyKey, danger: "", shape: second, run: containerIDs},
-	{verb: "GET", path: "/v2/state/status", access: anyKey, danger: "", shape: second, run: stateStatus},
-	{verb: "GET", path: "/v2/applications/state", access: anyKey, danger: "", shape: second, run: appStates},
-	{verb: "GET", path: "/v2/applications/{appId}/state", access: ownApp, danger: "", shape: ofApp, run: appStateOf},
-	{
-		verb:   "POST",
-		path:   "/v2/applications/{appId}/restart",
-		access: ownApp | operate,
-		danger: "",
-		shape:  second,
-		run:    restart,
+		verb:       "POST",
+		path:       "/v1/reboot",
+		access:     anyKey,
+		allowName:  "reboot",
+		errorStyle: powerStyle,
+		run:        stopHostHandler(Device.Reboot),
 	},
 	{
-		verb:   "POST",
-		path:   "/v2/applications/{appId}/purge",
-		access: ownApp,
-		danger: "purge",
-		shape:  second,
-		run:    purgeApp,
+		verb:       "POST",
+		path:       "/v1/shutdown",
+		access:     anyKey,
+		allowName:  "shutdown",
+		errorStyle: powerStyle,
+		run:        stopHostHandler(Device.Shutdown),
+	},
+	{verb: "POST", path: "/v1/purge", access: ownApp, allowName: "purge", errorStyle: purgeStyle, run: purge},
+	{verb: "POST", path: "/v1/restart", access: ownApp | operate, errorStyle: restartStyle, run: restart},
+	{verb: "POST", path: "/v1/tcp-ping", access: anyKey, errorStyle: v1Style, run: setProbeHandler(true)},
+	{verb: "DELETE", path: "/v1/tcp-ping", access: anyKey, errorStyle: v1Style, run: setProbeHandler(false)},
+	{verb: "POST", path: "/v1/regenerate-api-key", access: anyKey, errorStyle: v1Style, run: regenerateKey},
+	{verb: "GET", path: "/v1/device", access: anyKey, errorStyle: v1Style, run: getDeviceState},
+	{verb: "GET", path: "/v1/device/host-config", access: anyKey, errorStyle: hostStyle, run: hostConfig},
+	{
+		verb:       "PATCH",
+		path:       "/v1/device/host-config",
+		access:     anyKey,
+		allowName:  "host-config",
+		errorStyle: hostStyle,
+		run:        setHostConfig,
+	},
+	{verb: "GET", path: "/v1/apps/{appId}", access: ownApp, errorStyle: restartStyle, run: getApp},
+	{verb: "POST", path: "/v1/apps/{appId}/start", access: ownApp | operate, errorStyle: v1Style, run: startApp},
+	{verb: "POST", path: "/v1/apps/{appId}/stop", access: ownApp | operate, errorStyle: v1Style, run: stopApp},
+	{verb: "GET", path: "/v2/version", access: anyKey, errorStyle: v2Style, run: stateHandler("version", version)},
+	{verb: "GET", path: "/v2/containerId", access: anyKey, errorStyle: v2Style, run: containerIDs},
+	{verb: "GET", path: "/v2/state/status", access: anyKey, errorStyle: v2Style, run: stateStatus},
+	{verb: "GET", path: "/v2/applications/state", access: anyKey, errorStyle: v2Style, run: appStates},
+	{verb: "GET", path: "/v2/applications/{appId}/state", access: ownApp, errorStyle: appStyle, run: appStateOf},
+	{
+		verb:       "POST",
+		path:       "/v2/applications/{appId}/restart",
+		access:     ownApp | operate,
+		errorStyle: v2Style,
+		run:        restart,
 	},
 	{
-		verb:   "POST",
-		path:   "/v2/applications/{appId}/start-service",
-		access: ownApp | operate,
-		danger: "",
-		shape:  second,
-		run:    onService(startService),
+		verb:       "POST",
+		path:       "/v2/applications/{appId}/purge",
+		access:     ownApp,
+		allowName:  "purge",
+		errorStyle: v2Style,
+		run:        purgeApp,
 	},
 	{
-		verb:   "POST",
-		path:   "/v2/applications/{appId}/stop-service",
-		access: ownApp | operate,
-		danger: "",
-		shape:  second,
-		run:    onService(Services.StopService),
+		verb:       "POST",
+		path:       "/v2/applications/{appId}/start-service",
+		access:     ownApp | operate,
+		errorStyle: v2Style,
+		run:        serviceHandler(startService),
 	},
 	{
-		verb:   "POST",
-		path:   "/v2/applications/{appId}/restart-service",
-		access: ownApp | operate,
-		danger: "",
-		shape:  second,
-		run:    onService(Services.RestartService),
+		verb:       "POST",
+		path:       "/v2/applications/{appId}/stop-service",
+		access:     ownApp | operate,
+		errorStyle: v2Style,
+		run:        serviceHandler(Services.StopService),
 	},
 	{
-		verb:   "GET",
-		path:   "/v2/device/name",
-		access: anyKey,
-		danger: "",
-		shape:  second,
-		run:    look("deviceName", deviceName),
-	},
-	{verb: "GET", path: "/v2/device/tags", access: anyKey, danger: "", shape: second, run: look("tags", deviceTags)},
-	{verb: "GET", path: "/v2/device/vpn", access: anyKey, danger: "", shape: second, run: look("vpn", connection)},
-	{
-		verb:   "GET",
-		path:   "/v2/local/device-info",
-		access: anyKey,
-		danger: "",
-		shape:  second,
-		run:    look("info", deviceInfo),
+		verb:       "POST",
+		path:       "/v2/applications/{appId}/restart-service",
+		access:     ownApp | operate,
+		errorStyle: v2Style,
+		run:        serviceHandler(Services.RestartService),
 	},
 	{
-		verb:   "GET",
-		path:   "/v2/local/target-state",
-		access: anyKey,
-		danger: "",
-		shape:  second,
-		run:    look("state", targetState),
+		verb:       "GET",
+		path:       "/v2/device/name",
+		access:     anyKey,
+		errorStyle: v2Style,
+		run:        stateHandler("deviceName", deviceName),
 	},
-	{verb: "POST", path: fleetPath, access: global, danger: "fleet", shape: overFleet, run: fleet},
+	{verb: "GET", path: "/v2/device/tags", access: anyKey, errorStyle: v2Style, run: stateHandler("tags", deviceTags)},
+	{verb: "GET", path: "/v2/device/vpn", access: anyKey, errorStyle: v2Style, run: stateHandler("vpn", vpnStatus)},
+	{
+		verb:       "GET",
+		path:       "/v2/local/device-info",
+		access:     anyKey,
+		errorStyle: v2Style,
+		run:        stateHandler("info", deviceInfo),
+	},
+	{
+		verb:       "GET",
+		path:       "/v2/local/target-state",
+		access:     anyKey,
+		errorStyle: v2Style,
+		run:        stateHandler("state", targetState),
+	},
+	{verb: "POST", path: fleetPath, access: global, allowName: "fleet", errorStyle: fleetStyle, run: serveFleet},
 }
 
-func ping(c *call) error { return c.text("OK") }
+func ping(c *call) error { return c.writeText("OK") }
 
 type healthBody struct {
 	Healthy bool        `json:"healthy"`
@@ -154,67 +162,70 @@ func healthy(c *call) error {
 			Age:    check.Age.Seconds(),
 		})
 	}
-	return c.json(status, body)
+	return c.writeJSON(status, body)
 }
 
 func blink(c *call) error {
 	c.h.cfg.Device.Blink()
-	return c.text("")
+	return c.writeText("")
 }
 
 func update(c *call) error {
-	f, err := c.fields()
+	f, err := c.readFields()
 	if err != nil {
 		return err
 	}
 	c.h.cfg.Device.Update(f.flag("force"), f.flag("cancel"))
-	return c.nothing()
+	return c.writeNoContent()
 }
 
-// done is the body of what went well.
-var done = dataBody{Data: "OK"}
+// okBody is the response body of a successful reboot, shutdown or purge.
+var okBody = dataBody{Data: "OK"}
 
-// ending has the host end.
-func ending(end func(Device, context.Context, bool) error) func(*call) error {
+// stopHostHandler returns a handler that reboots or shuts down the host by calling end.
+func stopHostHandler(end func(Device, context.Context, bool) error) func(*call) error {
 	return func(c *call) error {
-		f, err := c.fields()
+		f, err := c.readFields()
 		if err != nil {
 			return err
 		}
 		if err := end(c.h.cfg.Device, c.r.Context(), f.flag("force")); err != nil {
 			return err
 		}
-		return c.json(http.StatusAccepted, done)
+		return c.writeJSON(http.StatusAccepted, okBody)
 	}
 }
 
 func purge(c *call) error {
-	name, f, err := c.subject()
+	name, f, err := c.readAppAndFields()
 	if err != nil {
 		return err
 	}
 	if err := c.h.cfg.Device.Purge(c.r.Context(), name, f.flag("force")); err != nil {
 		return err
 	}
-	return c.json(http.StatusOK, done)
+	return c.writeJSON(http.StatusOK, okBody)
 }
 
-// probing switches the reachability probe.
-func probing(on bool) func(*call) error {
+// setProbeHandler returns a handler that turns the reachability probe on or off.
+func setProbeHandler(on bool) func(*call) error {
 	return func(c *call) error {
 		c.h.cfg.Device.SetProbe(on)
-		return c.nothing()
+		return c.writeNoContent()
 	}
 }
 
-// regenerate answers with a new key. A client that is trusted for its address alone gets none.
-func regenerate(c *call) error {
+// regenerateKey replaces the client's API key and responds with the new key. It rejects clients that are
+// trusted without a key.
+func regenerateKey(c *call) error {
 	if c.scope.Keyless {
 		return errKeyless
 	}
 	scope := c.scope
-	if c.forwarded && scope.Global { // the key of the operator opens the fleet: it is not for one node to replace
-		app, err := c.onlyApp()
+	// The global key is valid for the whole fleet, so one node must not replace it. A forwarded request
+	// replaces an application's key instead.
+	if c.forwarded && scope.Global {
+		app, err := c.namedOrOnlyApp()
 		if err != nil {
 			return err
 		}
@@ -224,12 +235,12 @@ func regenerate(c *call) error {
 	if err != nil {
 		return err
 	}
-	return c.text(key)
+	return c.writeText(key)
 }
 
-// onlyApp returns the application that the body names, or the only one that there is.
-func (c *call) onlyApp() (string, error) {
-	f, err := c.fields()
+// namedOrOnlyApp returns the application that the body names or, if it names none, the node's only application.
+func (c *call) namedOrOnlyApp() (string, error) {
+	f, err := c.readFields()
 	if err != nil {
 		return "", err
 	}
@@ -242,16 +253,17 @@ func (c *call) onlyApp() (string, error) {
 			return s.Apps[0].Name, nil
 		}
 	}
-	return c.app(f)
+	return c.bodyApp(f)
 }
 
 type stateBody struct {
-	APIPort          int        `json:"api_port"`
-	IPAddress        string     `json:"ip_address"`
-	MACAddress       string     `json:"mac_address"`
-	Commit           string     `json:"commit"`
-	Status           string     `json:"status"`
-	DownloadProgress *int       `json:"download_progress"` // nothing is ever downloaded
+	APIPort    int    `json:"api_port"`
+	IPAddress  string `json:"ip_address"`
+	MACAddress string `json:"mac_address"`
+	Commit     string `json:"commit"`
+	Status     string `json:"status"`
+	// DownloadProgress is always null: nodes download nothing.
+	DownloadProgress *int       `json:"download_progress"`
 	OSVersion        string     `json:"os_version"`
 	Version          string     `json:"supervisor_version"`
 	UpdatePending    bool       `json:"update_pending"`
@@ -271,7 +283,7 @@ type appState struct {
 	Status string `json:"status"`
 }
 
-func state(c *call) error {
+func getDeviceState(c *call) error {
 	s, err := c.h.cfg.Device.State(c.r.Context())
 	if err != nil {
 		return err
@@ -297,5 +309,5 @@ func state(c *call) error {
 	for _, a := range s.Apps {
 		body.Apps = append(body.Apps, appState(a))
 	}
-	return c.json(http.StatusOK, body)
+	return c.writeJSON(http.StatusOK, body)
 }

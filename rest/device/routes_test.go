@@ -19,11 +19,11 @@ const (
 	notFound   = `{"status":"failed","message":"Not found"}`
 	notAllowed = `{"status":"failed","message":"Method not allowed"}`
 	foreign    = "Unauthorized"
-	done       = `{"Data":"OK","Error":""}`
+	okBody     = `{"Data":"OK","Error":""}`
 	contents   = `{"containerId":"id1","containers":{"p1":"id1","p2":"id2"}}`
 )
 
-// The examples of the specification, and what stands between them.
+// TestExamples runs the examples from the specification, and some related cases.
 func TestExamples(t *testing.T) {
 	s := newSite(t, nil)
 	s.health = checks()
@@ -39,12 +39,12 @@ func TestExamples(t *testing.T) {
 		{"POST /v1/update{}", "", 204, "", "", "Update false false"},
 		{"POST /v1/update{}", `{"force":true}`, 204, "", "", "Update true false"},
 		{"POST /v1/update{}", `cancel=on`, 204, "", "", "Update false true"},
-		{"POST /v1/reboot{}", "", 202, "json", done, "Reboot"},
-		{"POST /v1/reboot{}", `{"force":1}`, 202, "json", done, "Reboot force"},
-		{"POST /v1/shutdown{}", "", 202, "json", done, "Shutdown"},
-		{"POST /v1/shutdown{}", "force=true", 202, "json", done, "Shutdown force"},
-		{"POST /v1/purge{}", `{"appId":1002}`, 200, "json", done, "Purge web"},
-		{"POST /v1/purge{}", `{"appId":"7","force":"on"}`, 200, "json", done, "Purge grp force"},
+		{"POST /v1/reboot{}", "", 202, "json", okBody, "Reboot"},
+		{"POST /v1/reboot{}", `{"force":1}`, 202, "json", okBody, "Reboot force"},
+		{"POST /v1/shutdown{}", "", 202, "json", okBody, "Shutdown"},
+		{"POST /v1/shutdown{}", "force=true", 202, "json", okBody, "Shutdown force"},
+		{"POST /v1/purge{}", `{"appId":1002}`, 200, "json", okBody, "Purge web"},
+		{"POST /v1/purge{}", `{"appId":"7","force":"on"}`, 200, "json", okBody, "Purge grp force"},
 		{"POST /v1/purge{}", `{}`, 400, "text", "Missing app id", ""},
 		{"POST /v1/purge{}", `{"appId":"nope"}`, 400, "text", "App not found", ""},
 		{"POST /v1/purge?apikey=grp", `{"appId":1002}`, 401, "json", `{"status":"failed","message":"` + foreign + `"}`,
@@ -92,7 +92,8 @@ func TestExamples(t *testing.T) {
 	})
 }
 
-// What is off by default is refused before its body is read; whatever is not a danger goes on.
+// TestOffByDefault checks that disabled operations are rejected before the body is read, and that harmless
+// operations still work.
 func TestOffByDefault(t *testing.T) {
 	s := newSite(t, nil)
 	s.allowed = nil
@@ -112,12 +113,13 @@ func TestOffByDefault(t *testing.T) {
 	})
 	s.allowed = []string{"reboot"}
 	s.try([]example{
-		{"POST /v1/reboot{}", "", 202, "json", done, "Reboot"},
+		{"POST /v1/reboot{}", "", 202, "json", okBody, "Reboot"},
 		{"POST /v1/shutdown{}", "", 403, "json", off("shutdown"), ""},
 	})
 }
 
-// Each route tells each failure of the node in the words that its clients know.
+// TestFailures checks that each route reports each error of the Device in the format that balena clients
+// expect.
 func TestFailures(t *testing.T) {
 	status := func(text string) string { return fmt.Sprintf(`{"status":"failed","message":%q}`, text) }
 	data := func(text string) string { return fmt.Sprintf(`{"Data":"","Error":%q}`, text) }
@@ -174,7 +176,7 @@ func TestFailures(t *testing.T) {
 	}
 }
 
-// What is not there, and verbs that are not.
+// TestUnknown checks unknown paths and unsupported HTTP methods.
 func TestUnknown(t *testing.T) {
 	s := newSite(t, nil)
 	s.try([]example{
@@ -216,7 +218,7 @@ func TestUnknown(t *testing.T) {
 	}
 }
 
-// A name may have any characters, once they are encoded.
+// TestEncodedNames checks that a name may contain any character if it is percent-encoded.
 func TestEncodedNames(t *testing.T) {
 	s := newSite(t, nil)
 	s.try([]example{
@@ -228,7 +230,7 @@ func TestEncodedNames(t *testing.T) {
 	})
 }
 
-// The dispatcher gives /supervisor/… to Supervisor's methods, but for the two of the fleet.
+// TestOwns checks that, under /supervisor/, only the fleet paths belong to this API.
 func TestOwns(t *testing.T) {
 	for path, want := range map[string]bool{
 		"/ping":                 true,
@@ -268,7 +270,7 @@ func TestOwns(t *testing.T) {
 	}
 }
 
-// The routes in the document are those that there are.
+// TestDocument checks that the API document lists exactly the routes that exist.
 func TestDocument(t *testing.T) {
 	text, err := os.ReadFile("../../docs/device-api.md")
 	if err != nil {
@@ -299,7 +301,7 @@ func TestDocument(t *testing.T) {
 	}
 }
 
-// Every answer says what it is, and that nobody is to keep it.
+// TestHeaders checks that every response declares its content type and forbids caching.
 func TestHeaders(t *testing.T) {
 	s := newSite(t, nil)
 	for _, request := range []string{"GET /ping", "POST /v1/blink", "GET /v1/x", "PUT /ping",

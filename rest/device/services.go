@@ -5,46 +5,47 @@ import (
 	"strconv"
 )
 
-// The routes that act on applications and answer with OK.
+// This file has the handlers that act on an application or a service and respond with the text "OK".
 
 func restart(c *call) error {
-	return c.onApp(func(app string, f fields) error {
+	return c.runOnApp(func(app string, f fields) error {
 		return c.h.cfg.Device.RestartApp(c.r.Context(), app, f.flag("force"))
 	})
 }
 
 func purgeApp(c *call) error {
-	return c.onApp(func(app string, f fields) error {
+	return c.runOnApp(func(app string, f fields) error {
 		return c.h.cfg.Device.Purge(c.r.Context(), app, f.flag("force"))
 	})
 }
 
-// onApp does something with the application of a request and the fields of its body.
-func (c *call) onApp(do func(app string, f fields) error) error {
-	app, f, err := c.subject()
+// runOnApp calls do with the request's application and body fields, and responds with "OK" on success.
+func (c *call) runOnApp(do func(app string, f fields) error) error {
+	app, f, err := c.readAppAndFields()
 	if err == nil {
 		err = do(app, f)
 	}
 	if err != nil {
 		return err
 	}
-	return c.text("OK")
+	return c.writeText("OK")
 }
 
-// startService starts one. A start needs no lock.
+// startService adapts Services.StartService for serviceHandler. It ignores force, because a start takes no
+// update lock.
 func startService(s Services, ctx context.Context, app, service string, _ bool) error {
 	return s.StartService(ctx, app, service)
 }
 
-// onService does something with the service that the body names.
-func onService(do func(s Services, ctx context.Context, app, service string, force bool) error) func(*call) error {
+// serviceHandler returns a handler that calls do for the service that the request body names.
+func serviceHandler(do func(s Services, ctx context.Context, app, service string, force bool) error) func(*call) error {
 	return func(c *call) error {
-		return c.onApp(func(app string, f fields) error {
+		return c.runOnApp(func(app string, f fields) error {
 			services, ok := c.h.cfg.Device.(Services)
 			if !ok {
 				return &NotPossible{Text: "the services of this node are started and stopped together"}
 			}
-			name, err := c.service(app, f)
+			name, err := c.resolveService(app, f)
 			if err != nil {
 				return err
 			}
@@ -53,8 +54,8 @@ func onService(do func(s Services, ctx context.Context, app, service string, for
 	}
 }
 
-// service returns the name of the service that a body names, by it or by its number.
-func (c *call) service(app string, f fields) (string, error) {
+// resolveService returns the name of the service that the body selects by serviceName or imageId.
+func (c *call) resolveService(app string, f fields) (string, error) {
 	name, err := f.text("serviceName")
 	if err != nil {
 		return "", err

@@ -9,23 +9,24 @@ import (
 	"github.com/supvisors/supvisors/rest/internal/respond"
 )
 
-// The routes below /v2 that only look. There are neither images nor downloads: what is said of them is what a device says that has all.
+// This file has the read-only routes under /v2. Nodes have no container images, so the responses describe a
+// device that has finished all downloads.
 
-// succeeded answers with a member beside the status that most of these routes tell.
-func (c *call) succeeded(name string, value any) error {
+// writeSuccess writes the usual /v2 response, {"status": "success"}, with one additional member.
+func (c *call) writeSuccess(name string, value any) error {
 	respond.Send(c.w, http.StatusOK, respond.JSON,
 		fmt.Appendf(nil, `{"status":"success",%q:%s}`, name, respond.Compact(value)))
 	return nil
 }
 
-// look answers with a member that is made of the state of the device.
-func look(name string, show func(State) any) func(*call) error {
+// stateHandler returns a handler that responds with one member, which show derives from the device state.
+func stateHandler(name string, show func(State) any) func(*call) error {
 	return func(c *call) error {
 		s, err := c.h.cfg.Device.State(c.r.Context())
 		if err != nil {
 			return err
 		}
-		return c.succeeded(name, show(s))
+		return c.writeSuccess(name, show(s))
 	}
 }
 
@@ -33,11 +34,11 @@ func version(s State) any { return s.Version }
 
 func deviceName(s State) any { return s.Name }
 
-// deviceTags are those that the cloud of balena keeps.
+// deviceTags returns an empty list, because tags exist only in balena's cloud.
 func deviceTags(State) any { return []any{} }
 
-// connection is that to the other nodes.
-func connection(s State) any {
+// vpnStatus reports the connection to the other nodes in place of balena's VPN status.
+func vpnStatus(s State) any {
 	return struct {
 		Enabled   bool `json:"enabled"`
 		Connected bool `json:"connected"`
@@ -51,7 +52,8 @@ func deviceInfo(s State) any {
 	}{Arch: s.Arch, Type: s.Type}
 }
 
-// targetState is what developers send to a device in local mode, which no node is in.
+// targetState returns an empty target state. Only balena's local mode uses target states, and nodes do not
+// support it.
 func targetState(s State) any {
 	type local struct {
 		Name   string   `json:"name"`
@@ -63,12 +65,12 @@ func targetState(s State) any {
 	}{local{Name: s.Name}}
 }
 
-// apps returns the applications that the caller may see.
-func (c *call) apps() (State, []App, error) {
+// visibleApps returns the device state and the applications that the client may see.
+func (c *call) visibleApps() (State, []App, error) {
 	s, err := c.h.cfg.Device.State(c.r.Context())
 	var all []App
 	for _, state := range s.Apps {
-		if err == nil && c.scope.covers(state.Name, true) {
+		if err == nil && c.scope.coversApp(state.Name, true) {
 			var a App
 			a, err = c.h.cfg.Device.App(c.r.Context(), state.Name, false)
 			all = append(all, a)
@@ -77,9 +79,9 @@ func (c *call) apps() (State, []App, error) {
 	return s, all, err
 }
 
-// containerIDs answers with the container of each service, or of the one that the query names.
+// containerIDs responds with the container ID of every service, or of the service that the query names.
 func containerIDs(c *call) error {
-	_, apps, err := c.apps()
+	_, apps, err := c.visibleApps()
 	if err != nil {
 		return err
 	}
@@ -98,13 +100,13 @@ func containerIDs(c *call) error {
 		if !ok {
 			return errors.New("Could not find service with that name")
 		}
-		return c.succeeded("containerId", id)
+		return c.writeSuccess("containerId", id)
 	}
-	return c.succeeded("services", ids)
+	return c.writeSuccess("services", ids)
 }
 
-// shown returns the state of a process in the words that there are for containers.
-func (s Service) shown() string {
+// containerStatus translates the Supervisor process state to balena's container status.
+func (s Service) containerStatus() string {
 	switch s.Status {
 	case "RUNNING":
 		return "Running"
@@ -125,7 +127,7 @@ type containerBody struct {
 	ImageID     int        `json:"imageId"`
 	ServiceID   int        `json:"serviceId"`
 	ContainerID string     `json:"containerId"`
-	CreatedAt   *time.Time `json:"createdAt"` // null before its first start
+	CreatedAt   *time.Time `json:"createdAt"` // CreatedAt is null if the process was never started.
 }
 
 type imageBody struct {
@@ -137,9 +139,9 @@ type imageBody struct {
 	Progress    *int   `json:"downloadProgress"`
 }
 
-// stateStatus answers with all services, and whether what the configuration says is applied to them.
+// stateStatus responds with all services, and with whether the configuration has been applied to them.
 func stateStatus(c *call) error {
-	state, apps, err := c.apps()
+	state, apps, err := c.visibleApps()
 	if err != nil {
 		return err
 	}
@@ -160,7 +162,7 @@ func stateStatus(c *call) error {
 		}
 		for _, s := range a.Services {
 			container := containerBody{
-				Status:      s.shown(),
+				Status:      s.containerStatus(),
 				ServiceName: s.Name,
 				AppID:       a.ID,
 				ImageID:     s.ID,
@@ -182,7 +184,7 @@ func stateStatus(c *call) error {
 			})
 		}
 	}
-	return c.json(http.StatusOK, body)
+	return c.writeJSON(http.StatusOK, body)
 }
 
 type releaseBody struct {
@@ -200,9 +202,9 @@ type appStateBody struct {
 	Services     map[string]releaseBody `json:"services"`
 }
 
-// appStates answers with the applications by name.
+// appStates responds with the state of all visible applications, keyed by name.
 func appStates(c *call) error {
-	state, apps, err := c.apps()
+	state, apps, err := c.visibleApps()
 	if err != nil {
 		return err
 	}
@@ -220,14 +222,19 @@ func appStates(c *call) error {
 			Services:     map[string]releaseBody{},
 		}
 		for _, s := range a.Services {
-			one.Services[s.Name] = releaseBody{Status: s.shown(), Image: s.ImageID, Release: a.Release, Progress: nil}
+			one.Services[s.Name] = releaseBody{
+				Status:   s.containerStatus(),
+				Image:    s.ImageID,
+				Release:  a.Release,
+				Progress: nil,
+			}
 		}
 		body[a.Name] = one
 	}
-	return c.json(http.StatusOK, body)
+	return c.writeJSON(http.StatusOK, body)
 }
 
-// appStateOf answers with one application, its services by number.
+// appStateOf responds with the state of one application, with its services keyed by ID.
 func appStateOf(c *call) error {
 	name, err := c.pathApp()
 	if err != nil {
@@ -247,9 +254,9 @@ func appStateOf(c *call) error {
 	}
 	services := map[int]service{}
 	for _, s := range a.Services {
-		services[s.ID] = service{Status: s.shown(), Release: a.Release, Progress: nil}
+		services[s.ID] = service{Status: s.containerStatus(), Release: a.Release, Progress: nil}
 	}
-	return c.json(http.StatusOK, struct {
+	return c.writeJSON(http.StatusOK, struct {
 		Local  map[int]app `json:"local"`
 		Commit string      `json:"commit"`
 	}{Local: map[int]app{a.ID: {services}}, Commit: a.Commit})

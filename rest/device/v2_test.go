@@ -15,7 +15,7 @@ const (
 	succeeded = `{"status":"success"`
 )
 
-// The routes of devices with several services, as their clients call them.
+// TestServices calls the /v2 routes for multi-service devices as balena clients do.
 func TestServices(t *testing.T) {
 	s := newSite(t, nil)
 	s.try([]example{
@@ -83,7 +83,8 @@ func TestSecondVersion(t *testing.T) {
 				`"72":{"status":"exited","releaseId":5,"download_progress":null}}}},"commit":"c1"}`, "App web"},
 		{"GET /v2/applications/5/state{}", "", 409, "json", `{"status":"failed","message":"App not found"}`, ""},
 		{"GET /v1/apps/web/{}", "", 200, "json", `{"appId":1002,…`, "App web"},
-		{"GET /v2/containerId?apikey=grp", "", 200, "json", succeeded + `,"services":{}}`, "State"}, // nothing of others
+		// An application's key reveals nothing about other applications.
+		{"GET /v2/containerId?apikey=grp", "", 200, "json", succeeded + `,"services":{}}`, "State"},
 		{"POST /supervisor//ping{}", `{"appId":"web","method":"GET"}`, 404, "json", `{"Data":"",…`, ""},
 	})
 	s.Err = errors.New("no state")
@@ -92,7 +93,7 @@ func TestSecondVersion(t *testing.T) {
 	}
 }
 
-// TestWithoutServices has a Device that can only act on whole applications.
+// TestWithoutServices uses a Device that does not implement Services.
 func TestWithoutServices(t *testing.T) {
 	h, err := device.New(device.Config{Device: struct{ device.Device }{newFake()}, Log: slog.New(slog.DiscardHandler)})
 	if err != nil {

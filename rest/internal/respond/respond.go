@@ -1,4 +1,3 @@
-// Package respond is how the REST interfaces read requests and write answers.
 package respond
 
 import (
@@ -18,22 +17,24 @@ import (
 	"github.com/supvisors/supvisors/internal/listener/loglimit"
 )
 
-// bodyTimeout is how long the body of a request may take when a Reader does not say.
+// bodyTimeout is the default time limit for reading a request body.
 const bodyTimeout = 30 * time.Second
 
-// timeout is how long a client may take to read an answer, or a chunk of a long one: it lies in memory until then.
-const timeout = 5 * time.Minute
+// writeTimeout limits how long a client may take to receive a response, or one chunk of a long response. The
+// data stays in memory for that time.
+const writeTimeout = 5 * time.Minute
 
-// Reader reads requests, and refuses those that a page of another site must not send.
+// A Reader reads request bodies within limits, and protects against cross-site request forgery.
 type Reader struct {
 	guard   *http.CrossOriginProtection
-	timeout time.Duration // for a whole body
+	timeout time.Duration // timeout limits the time to read a whole body.
 	log     *slog.Logger
 
 	warnings loglimit.Limiter
 }
 
-// NewReader returns a Reader that trusts the pages of some origins. A timeout of 0 is 30 s. The error is an origin that is none.
+// NewReader returns a Reader that trusts the given web origins. A zero timeout means 30 seconds. NewReader
+// returns an error if an origin is invalid.
 func NewReader(origins []string, timeout time.Duration, log *slog.Logger) (*Reader, error) {
 	guard := http.NewCrossOriginProtection()
 	for _, origin := range origins {
@@ -44,7 +45,7 @@ func NewReader(origins []string, timeout time.Duration, log *slog.Logger) (*Read
 	return &Reader{guard: guard, timeout: cmp.Or(timeout, bodyTimeout), log: log}, nil
 }
 
-// Refuses reports whether a page of another site sends what it must not, and logs it.
+// Refuses reports whether r is a state-changing request from an untrusted web origin, and logs a warning if so.
 func (in *Reader) Refuses(r *http.Request) bool {
 	if in.guard.Check(r) == nil {
 		return false
@@ -54,16 +55,17 @@ func (in *Reader) Refuses(r *http.Request) bool {
 	return true
 }
 
-// Body reads a body of up to limit bytes, or returns the HTTP status that refuses it: 413, 408, or 400 when it cannot be read.
+// Body reads a request body of up to limit bytes. The status is 0 on success, 413 if the body is too large, 408
+// on a timeout, and 400 for any other read error.
 func (in *Reader) Body(w http.ResponseWriter, r *http.Request, limit int64) (data []byte, status int) {
-	// a writer that knows no deadlines has none to set: a request that lies in memory
+	// Deadline errors are ignored, because in-memory ResponseWriters do not support deadlines.
 	deadline := http.NewResponseController(w)
 	deadline.SetReadDeadline(time.Now().Add(in.timeout))
 	data, err := io.ReadAll(http.MaxBytesReader(w, r.Body, limit))
 	_, tooLarge := errors.AsType[*http.MaxBytesError](err)
 	switch {
 	case err == nil:
-		deadline.SetReadDeadline(time.Time{}) // the operation may take its time
+		deadline.SetReadDeadline(time.Time{}) // The timeout must not cancel the operation that follows.
 		return data, 0
 	case tooLarge:
 		return nil, http.StatusRequestEntityTooLarge
@@ -74,27 +76,29 @@ func (in *Reader) Body(w http.ResponseWriter, r *http.Request, limit int64) (dat
 	return nil, http.StatusBadRequest
 }
 
-// The media types of answers.
+// These are the media types of responses.
 const (
 	Text = "text/plain; charset=utf-8"
 	JSON = "application/json"
 )
 
-// Send writes a document that is complete.
-func Send(w http.ResponseWriter, status int, kind string, data []byte) {
-	w.Header().Set("Content-Type", kind)
-	if kind == "" {
-		w.Header()["Content-Type"] = nil // net/http would find one
+// Send writes a complete response with the given status, media type and body. An empty media type omits the
+// Content-Type header.
+func Send(w http.ResponseWriter, status int, mediaType string, data []byte) {
+	w.Header().Set("Content-Type", mediaType)
+	if mediaType == "" {
+		w.Header()["Content-Type"] = nil // A nil value stops net/http from guessing the type.
 	}
 	w.Header().Set("Content-Length", strconv.Itoa(len(data)))
-	deadline := http.NewResponseController(w) // one that lies in memory knows none
-	deadline.SetWriteDeadline(time.Now().Add(timeout))
+	// Deadline errors are ignored, because in-memory ResponseWriters do not support deadlines.
+	deadline := http.NewResponseController(w)
+	deadline.SetWriteDeadline(time.Now().Add(writeTimeout))
 	w.WriteHeader(status)
-	w.Write(data) // an error means that the client has gone
+	w.Write(data) // A write error only means that the client disconnected.
 	deadline.SetWriteDeadline(time.Time{})
 }
 
-// Options tells which verbs a path takes, and reports whether that is all the answer: OPTIONS asks for it.
+// Options sets the Allow header. For an OPTIONS request, it also completes the response and returns true.
 func Options(w http.ResponseWriter, r *http.Request, allow string) bool {
 	w.Header().Set("Allow", allow)
 	if r.Method != http.MethodOptions {
@@ -104,38 +108,40 @@ func Options(w http.ResponseWriter, r *http.Request, allow string) bool {
 	return true
 }
 
-// SendJSON writes a value as Compact does.
+// SendJSON writes a response with value encoded by [Compact].
 func SendJSON(w http.ResponseWriter, status int, value any) { Send(w, status, JSON, Compact(value)) }
 
-// Write sends a part of an answer that has begun.
+// Write sends one chunk of a streamed response, with a write deadline.
 func Write(w http.ResponseWriter, data []byte) error {
 	deadline := http.NewResponseController(w)
-	deadline.SetWriteDeadline(time.Now().Add(timeout))
+	deadline.SetWriteDeadline(time.Now().Add(writeTimeout))
 	_, err := w.Write(data)
 	deadline.SetWriteDeadline(time.Time{})
 	return err
 }
 
-// Compact returns the JSON of a value that has one. Texts stay as they are: nothing here is read as HTML.
+// Compact encodes value as JSON, without HTML escaping or a final newline. It panics if value cannot be
+// encoded.
 func Compact(value any) []byte {
 	var b bytes.Buffer
 	e := json.NewEncoder(&b)
 	e.SetEscapeHTML(false)
 	if err := e.Encode(value); err != nil {
-		panic(err) // net/http ends the connection
+		panic(err) // net/http recovers and closes the connection.
 	}
 	return bytes.TrimSuffix(b.Bytes(), []byte("\n"))
 }
 
-// Challenge tells a client without a valid key why, in the header of RFC 6750. It returns the text of the answer: the word before the colon, which scripts
-// compare.
+// Challenge sets the WWW-Authenticate header (RFC 6750) for a client without a valid key. The text has the form
+// "word: reason". The reason goes into the header. The word is returned for use as the response body, which
+// scripts compare.
 func Challenge(w http.ResponseWriter, realm, text string) string {
-	word, why, _ := strings.Cut(text, ": ")
-	w.Header().Set("WWW-Authenticate", fmt.Sprintf(`Bearer realm=%q, error_description=%+q`, realm, why))
+	word, reason, _ := strings.Cut(text, ": ")
+	w.Header().Set("WWW-Authenticate", fmt.Sprintf(`Bearer realm=%q, error_description=%+q`, realm, reason))
 	return word
 }
 
-// Is reports whether an error is of a type.
+// Is reports whether err or an error that it wraps has type E.
 func Is[E error](err error) bool {
 	_, ok := errors.AsType[E](err)
 	return ok

@@ -12,7 +12,8 @@ import (
 	"time"
 )
 
-// TestBodyTimeout: a body has 30 s, and what is done with it has more.
+// TestBodyTimeout checks that the 30-second timeout covers reading the body, but not the operation that
+// follows.
 func TestBodyTimeout(t *testing.T) {
 	for _, tt := range []struct{ sent, want string }{
 		{"Content-Length: 2\r\n\r\n{}", "200 \"{}\" 0 after 1h0m0s"},
@@ -30,7 +31,7 @@ func TestBodyTimeout(t *testing.T) {
 				data, status := reader.Body(w, r, 10)
 				if status == 0 {
 					select {
-					case <-r.Context().Done(): // what net/http does when reading fails
+					case <-r.Context().Done(): // net/http cancels the context when a read fails.
 					case <-time.After(time.Hour):
 					}
 				}
@@ -41,7 +42,7 @@ func TestBodyTimeout(t *testing.T) {
 			if _, err := io.WriteString(client, "POST / HTTP/1.0\r\n"+tt.sent); err != nil {
 				t.Fatal(err)
 			}
-			answer, err := io.ReadAll(client) // the server ends it
+			answer, err := io.ReadAll(client) // ReadAll returns when the server closes the connection.
 			if head, text, _ := strings.Cut(string(answer), "\r\n\r\n"); err != nil ||
 				strings.Fields(head)[1]+" "+text != tt.want {
 				t.Errorf("%s, %v", answer, err)
@@ -50,7 +51,7 @@ func TestBodyTimeout(t *testing.T) {
 	}
 }
 
-// single is a listener with one connection.
+// single is a net.Listener that accepts exactly one connection.
 type single struct {
 	conn   net.Conn
 	closed chan struct{}

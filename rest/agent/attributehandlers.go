@@ -16,12 +16,12 @@ type attributesBody struct {
 func listAttributes(c *call) error { return c.sendAttributes(c.agent.Settings().Attributes) }
 
 func getAttribute(c *call) error {
-	id, err := c.param("id")
+	id, err := c.pathParam("id")
 	if err != nil {
 		return err
 	}
 	all := c.agent.Settings()
-	if i := all.find(id); i >= 0 {
+	if i := all.attributeIndex(id); i >= 0 {
 		return c.sendAttributes(all.Attributes[i : i+1])
 	}
 	return c.sendAttributes(nil)
@@ -31,33 +31,40 @@ func (c *call) sendAttributes(all []Attribute) error {
 	body := attributesBody{[]Attribute{}}
 	apps := c.agent.Applications()
 	for _, a := range all {
-		body.Attributes = append(body.Attributes, c.shown(a, apps))
+		body.Attributes = append(body.Attributes, c.attributeView(a, apps))
 	}
-	return c.json(http.StatusOK, body)
+	return c.writeJSON(http.StatusOK, body)
 }
 
-// sendAttribute answers with one.
+// sendAttribute responds with one attribute, with its secrets masked.
 func (c *call) sendAttribute(status int, a Attribute) error {
-	return c.json(status, c.shown(a, c.agent.Applications()))
+	return c.writeJSON(status, c.attributeView(a, c.agent.Applications()))
+}
+
+// readAttribute parses and validates the complete attribute in the request body.
+func (c *call) readAttribute() (Attribute, error) {
+	var in attributeInput
+	if err := c.decode("", &in); err != nil {
+		return Attribute{}, err
+	}
+	return c.parseAttribute(&in)
 }
 
 func postAttribute(c *call) error {
-	var in attributeInput
-	if err := c.decode("", &in); err != nil {
-		return err
-	}
-	a, err := c.attribute(&in)
+	a, err := c.readAttribute()
 	if err != nil {
 		return err
 	}
 	a.ID = newID()
-	again := c.agent.Node().State == Configuring // a client that registers the node again sends the attributes that are kept
+	// A client that registers the node again resends the stored attributes, so duplicates are accepted while
+	// the node is configuring.
+	allowDuplicate := c.agent.Node().State == Configuring
 	err = c.agent.Edit(c.r.Context(), func(s *Settings) error {
-		i := slices.IndexFunc(s.Attributes, func(b Attribute) bool { return a.same(&b) })
+		i := slices.IndexFunc(s.Attributes, func(b Attribute) bool { return a.isDuplicateOf(&b) })
 		switch {
 		case i < 0:
-			return s.add(a)
-		case !again:
+			return s.addAttribute(a)
+		case !allowDuplicate:
 			return errDuplicate
 		}
 		a = s.Attributes[i]
@@ -69,17 +76,13 @@ func postAttribute(c *call) error {
 	return c.sendAttribute(http.StatusCreated, a)
 }
 
-// postWithID answers to what the original has no meaning for.
+// postWithID rejects POST /attribute/{id}, which has no meaning in Open Horizon either.
 func postWithID(*call) error {
 	return &WrongState{"an attribute is created without an id in the path"}
 }
 
 func putAttribute(c *call) error {
-	var in attributeInput
-	if err := c.decode("", &in); err != nil {
-		return err
-	}
-	a, err := c.attribute(&in)
+	a, err := c.readAttribute()
 	if err != nil {
 		return err
 	}
@@ -98,7 +101,7 @@ func patchAttribute(c *call) error {
 	if err := c.decode("", &in); err != nil {
 		return err
 	}
-	part, err := c.partOf(&in)
+	part, err := c.parsePartialAttribute(&in)
 	if err != nil {
 		return err
 	}
@@ -106,7 +109,7 @@ func patchAttribute(c *call) error {
 		return &BadInput{Input: "type", Text: part.Type.String() + " can only be replaced"}
 	}
 	return c.editAttribute(func(s *Settings, i int) (merged Attribute, err error) {
-		merged, err = c.merge(s.Attributes[i], part)
+		merged, err = c.mergeAttribute(s.Attributes[i], part)
 		if err == nil {
 			s.Attributes[i] = merged
 		}
@@ -114,15 +117,16 @@ func patchAttribute(c *call) error {
 	})
 }
 
-// editAttribute has change work on the attribute that the path names, and answers with what it returns.
+// editAttribute applies change to the attribute whose ID is in the path, and responds with the attribute that
+// change returns.
 func (c *call) editAttribute(change func(s *Settings, i int) (Attribute, error)) error {
-	id, err := c.param("id")
+	id, err := c.pathParam("id")
 	if err != nil {
 		return err
 	}
 	var changed Attribute
 	if err := c.agent.Edit(c.r.Context(), func(s *Settings) (err error) {
-		i := s.find(id)
+		i := s.attributeIndex(id)
 		if i < 0 {
 			return errNoAttribute
 		}
@@ -134,8 +138,9 @@ func (c *call) editAttribute(change func(s *Settings, i int) (Attribute, error))
 	return c.sendAttribute(http.StatusOK, changed)
 }
 
-// merge returns an attribute with the mappings and specs of part over its own.
-func (c *call) merge(a, part Attribute) (Attribute, error) {
+// mergeAttribute returns a with the service specs and mappings of part added. The mappings of part take
+// precedence.
+func (c *call) mergeAttribute(a, part Attribute) (Attribute, error) {
 	if a.Type != part.Type {
 		return a, &BadInput{Input: "type", Text: "the attribute has another type"}
 	}
@@ -162,7 +167,7 @@ func deleteAttribute(c *call) error {
 		return deleted, nil
 	})
 	if errors.Is(err, errNoAttribute) {
-		return c.empty() // gone is gone
+		return c.writeEmpty() // Deleting a missing attribute counts as success.
 	}
 	return err
 }
@@ -170,7 +175,8 @@ func deleteAttribute(c *call) error {
 // newID returns a random UUID (version 4 of RFC 9562).
 func newID() string {
 	var b [16]byte
-	rand.Read(b[:]) // never fails
-	b[6], b[8] = b[6]&0x0f|0x40, b[8]&0x3f|0x80
+	rand.Read(b[:])         // rand.Read never returns an error.
+	b[6] = b[6]&0x0f | 0x40 // Set the version to 4.
+	b[8] = b[8]&0x3f | 0x80 // Set the RFC 9562 variant.
 	return fmt.Sprintf("%x-%x-%x-%x-%x", b[:4], b[4:6], b[6:8], b[8:10], b[10:])
 }

@@ -13,10 +13,10 @@ import (
 	"github.com/supvisors/supvisors/rest/device"
 )
 
-// placer is a node of a cluster that manages web.
+// placer is a fake node in a cluster that manages the application web.
 type placer struct {
 	*fake
-	on  []string // where web runs
+	on  []string // on lists the nodes that run web.
 	err error
 }
 
@@ -33,7 +33,8 @@ func (p *placer) Place(_ context.Context, app, service string) error {
 	return p.err
 }
 
-// TestFleetPlaces: an application that the cluster manages is started by the cluster, once, and restarted where it runs.
+// TestFleetPlaces checks that a managed application is started once by the cluster, and restarted only on the
+// nodes that run it.
 func TestFleetPlaces(t *testing.T) {
 	all := newFleet(t)
 	p := &placer{fake: all[0].fake}
@@ -47,7 +48,7 @@ func TestFleetPlaces(t *testing.T) {
 		on            []string
 		err           error
 		status        int
-		calls         []string // sorted
+		calls         []string // calls lists the expected calls in sorted order.
 	}{
 		{"apps/1002/start", `{"appId":1002}`, nil, nil, 200,
 			[]string{"App web", "Forward u2 GET /v1/apps/1002?", "Forward u3 GET /v1/apps/1002?", "Place 1002"}},
@@ -58,7 +59,8 @@ func TestFleetPlaces(t *testing.T) {
 		{"apps/web/start", `{"appId":"web"}`, nil, errors.New("no resource"), 503, []string{"Place web"}},
 		{"apps/web/start", `{"appId":"web"}`, nil, fmt.Errorf("wait: %w", context.DeadlineExceeded), 504,
 			[]string{"Place web"}},
-		{"apps/web/start", `{"uuid":"u1"}`, nil, nil, 200, []string{"StartApp web"}}, // one node is one node
+		// A request for a single node bypasses placement.
+		{"apps/web/start", `{"uuid":"u1"}`, nil, nil, 200, []string{"StartApp web"}},
 		{"apps/grp/start", `{"appId":"grp"}`, nil, nil, 200,
 			[]string{`Forward u2 POST /v1/apps/grp/start? {"appId":"grp"}`,
 				`Forward u3 POST /v1/apps/grp/start? {"appId":"grp"}`, "StartApp grp"}},

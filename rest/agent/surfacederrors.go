@@ -10,9 +10,9 @@ import (
 	"github.com/supvisors/supvisors/rest/internal/respond"
 )
 
-// surfaces tells of the codes of events whether they are an error of an application that users should see, or the start that takes such an error
-// back.
-var surfaces = map[string]bool{
+// surfacedCodes lists the event codes that /eventlog/surface considers. True marks an application error to show
+// to users, and false marks a successful start, which clears the error.
+var surfacedCodes = map[string]bool{
 	"error_start_container":              true,
 	"error_start_service":                true,
 	"error_service_configuration":        true,
@@ -22,7 +22,8 @@ var surfaces = map[string]bool{
 	"start_service":                      false,
 }
 
-// loggedEvent is what is read of an event. Its source is an agreement, which has a workload, or a service.
+// loggedEvent holds the fields of an event log entry that surfacedErrors needs. The source is either an
+// agreement, which has a workload, or a service.
 type loggedEvent struct {
 	ID      string `json:"record_id"`
 	Time    int64  `json:"timestamp"`
@@ -53,13 +54,14 @@ type surfacedBody struct {
 	Time     string   `json:"timestamp"`
 }
 
-// surfacedErrors tells the last error of each application that was not started since, oldest first.
+// surfacedErrors responds with the latest error of each application that has not started successfully since,
+// oldest first.
 func surfacedErrors(c *call) error {
 	events, err := c.agent.Events(c.r.Context(), url.Values{}, false)
 	if err != nil {
 		return err
 	}
-	open := []surfacedBody{}
+	unresolved := []surfacedBody{}
 	for event, err := range events {
 		if err != nil {
 			return err
@@ -68,14 +70,14 @@ func surfacedErrors(c *call) error {
 		if err := json.Unmarshal(respond.Compact(event), &e); err != nil {
 			return err
 		}
-		bad, known := surfaces[e.Code]
+		isError, known := surfacedCodes[e.Code]
 		if !known {
 			continue
 		}
 		work := e.workload()
-		open = slices.DeleteFunc(open, func(o surfacedBody) bool { return o.Workload == work })
-		if bad {
-			open = append(open, surfacedBody{
+		unresolved = slices.DeleteFunc(unresolved, func(o surfacedBody) bool { return o.Workload == work })
+		if isError {
+			unresolved = append(unresolved, surfacedBody{
 				ID:       e.ID,
 				Message:  e.Message,
 				Code:     e.Code,
@@ -85,5 +87,5 @@ func surfacedErrors(c *call) error {
 			})
 		}
 	}
-	return c.json(http.StatusOK, open)
+	return c.writeJSON(http.StatusOK, unresolved)
 }

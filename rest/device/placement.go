@@ -11,26 +11,29 @@ import (
 	"github.com/supvisors/supvisors/rest/internal/respond"
 )
 
-// starting are the routes that start what does not run on a node. Those with true restart where something runs.
-var starting = map[string]bool{
+// startRoutes lists the paths that start processes. The value is true for the paths that restart running
+// processes.
+var startRoutes = map[string]bool{
 	"/v1/apps/{appId}/start": false, "/v2/applications/{appId}/start-service": false,
 	"/v1/restart": true, "/v2/applications/{appId}/restart": true, "/v2/applications/{appId}/restart-service": true,
 }
 
-// place keeps the nodes from starting a copy each of what the cluster manages. It returns the nodes to ask, and the request for them. A restart goes to the
-// nodes where the application runs. For a start, the cluster chooses the nodes, and all nodes are asked what they run.
-func (c *call) place(nodes []Node, request Request) ([]Node, Request, error) {
+// applyPlacement prevents a fleet request from starting a copy of a cluster-managed application on every node.
+// It returns the nodes to contact and the request to send. A restart goes only to the nodes that run the
+// application. For a start, the cluster chooses the nodes, and the returned request only queries each node's
+// state.
+func (c *call) applyPlacement(nodes []Node, request Request) ([]Node, Request, error) {
 	placer, ok := c.h.cfg.Device.(Placer)
-	r, err := request.http(c.r.Context())
+	r, err := request.toHTTP(c.r.Context())
 	if err != nil || !ok {
 		return nodes, request, err
 	}
-	match := c.h.find(r)
-	restarts, starts := starting[match.Path]
+	match := c.h.findRoute(r)
+	restarts, starts := startRoutes[match.Path]
 	if match.Route == nil || !starts {
 		return nodes, request, nil
 	}
-	app, service, err := c.about(request, match.Params)
+	app, service, err := c.requestedService(request, match.Params)
 	if err != nil {
 		return nodes, request, err
 	}
@@ -55,8 +58,9 @@ func (c *call) place(nodes []Node, request Request) ([]Node, Request, error) {
 	return nodes, Request{Method: http.MethodGet, Path: "/v1/apps/" + url.PathEscape(app)}, err
 }
 
-// about returns the application that a request is about, as its path or its body names it, and the service; "" is all of them.
-func (c *call) about(r Request, params map[string]string) (app, service string, err error) {
+// requestedService returns the application and the service that a request names in its path or body. An empty
+// service means all services.
+func (c *call) requestedService(r Request, params map[string]string) (app, service string, err error) {
 	f, err := parseFields(respond.JSON, r.Body)
 	if err != nil {
 		return "", "", err
@@ -66,7 +70,7 @@ func (c *call) about(r Request, params map[string]string) (app, service string, 
 		app, err = url.PathUnescape(params["appId"])
 	}
 	if err == nil && (f["serviceName"] != nil || f["imageId"] != nil) {
-		service, err = c.service(app, f)
+		service, err = c.resolveService(app, f)
 	}
 	return app, service, err
 }
