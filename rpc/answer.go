@@ -31,13 +31,15 @@ const maxWhole = 4 << 20
 func Write(w http.ResponseWriter, data []byte) error {
 	out := http.NewResponseController(w)
 	for size := pieceSize; len(data) > 0; {
-		piece, begin := data[:min(len(data), size)], time.Now()
+		piece := data[:min(len(data), size)]
+		begin := time.Now()
 		data = data[len(piece):]
 		_ = out.SetWriteDeadline(begin.Add(stall)) // a writer that knows no deadlines has none to set: the recorder of a test
 		if _, err := w.Write(piece); err != nil {
 			return err
 		}
-		if size = min(4*size, maxPiece); time.Since(begin) > promptly {
+		size = min(4*size, maxPiece)
+		if time.Since(begin) > promptly {
 			size = pieceSize
 		}
 	}
@@ -183,7 +185,8 @@ func (a *answer) value(value any, depth int) error {
 		a.b = b
 		return a.pass()
 	}
-	if depth++; depth > maxDepth {
+	depth++
+	if depth > maxDepth {
 		return errDepth
 	}
 	a.add(arrayStart)

@@ -32,11 +32,18 @@ func longTable(t *testing.T, text string) (table *Table, open *atomic.Int32) {
 	open = new(atomic.Int32)
 	newText := func() any { open.Add(1); return fileText{strings.NewReader(text), open} }
 	return mustTable(t,
-		Method{Name: "test.infos", Params: []Param{{Name: "n", Kind: Int}}, Fn: func(_ context.Context, args Args) (any, error) {
-			return processInfos(args.Int(0)), nil
-		}},
+		Method{
+			Name:   "test.infos",
+			Params: []Param{{Name: "n", Kind: Int}},
+			Fn: func(_ context.Context, args Args) (any, error) {
+				return processInfos(args.Int(0)), nil
+			},
+		},
 		Method{Name: "test.log", Fn: func(context.Context, Args) (any, error) { return newText(), nil }},
-		Method{Name: "test.tail", Fn: func(context.Context, Args) (any, error) { return []any{newText(), 5, true}, nil }},
+		Method{
+			Name: "test.tail",
+			Fn:   func(context.Context, Args) (any, error) { return []any{newText(), 5, true}, nil },
+		},
 		Method{Name: "test.string", Fn: func(context.Context, Args) (any, error) { return text, nil }},
 	), open
 }
@@ -61,7 +68,8 @@ func TestLongAnswers(t *testing.T) {
 		{"test.string", nil, text, false},
 		{"test.tail", nil, []any{text, 5, true}, false},
 		{"system.multicall", []any{[]any{infos(1000), infos(3)}}, []any{processInfos(1000), processInfos(3)}, true},
-		{"system.multicall", []any{[]any{infos(6000), log, infos(3)}}, []any{processInfos(6000), text, processInfos(3)}, false},
+		{"system.multicall", []any{[]any{infos(6000), log, infos(3)}}, []any{processInfos(6000), text, processInfos(3)},
+			false},
 	} {
 		want, err := EncodeReply(c.want)
 		if err != nil {
@@ -75,7 +83,8 @@ func TestLongAnswers(t *testing.T) {
 		if err != nil || !bytes.Equal(got, want) {
 			t.Errorf("%s: %d bytes, want %d, %v", c.method, len(got), len(want), err)
 		}
-		if whole := response.ContentLength == int64(len(want)); whole != c.whole || response.Header.Get("Content-Type") != "text/xml" {
+		if whole := response.ContentLength == int64(len(want)); whole != c.whole ||
+			response.Header.Get("Content-Type") != "text/xml" {
 			t.Errorf("%s: %d bytes, headers %v", c.method, len(want), response.Header)
 		}
 		value, err := table.Call(t.Context(), c.method, c.args)
@@ -165,7 +174,8 @@ func TestClientStandsStill(t *testing.T) {
 		for range 6 {
 			calls = append(calls, Map{{"methodName", "test.look"}})
 		}
-		calls = append(calls, Map{{"methodName", "test.change"}}, Map{{"methodName", "test.look"}}, Map{{"methodName", "test.change"}})
+		calls = append(calls, Map{{"methodName", "test.change"}}, Map{{"methodName", "test.look"}},
+			Map{{"methodName", "test.change"}})
 		l := make(oneConn, 1)
 		client, conn := net.Pipe()
 		l <- conn
@@ -211,7 +221,8 @@ func TestReserve(t *testing.T) {
 		if err := table.Reserve(second, 64<<20); err != nil || time.Since(start) != time.Second {
 			t.Errorf("got %v after %v", err, time.Since(start))
 		}
-		if err := table.Reserve(second, 200<<20); AsFault(err).Code != Busy || !strings.Contains(err.Error(), "144 MiB") {
+		if err := table.Reserve(second, 200<<20); AsFault(err).Code != Busy ||
+			!strings.Contains(err.Error(), "144 MiB") {
 			t.Errorf("more than there is: got %v", err)
 		}
 		leave()

@@ -32,12 +32,14 @@ func (m *Method) bind(params []any) (Args, error) {
 			continue
 		}
 		var ok bool
-		if args[i], ok = p.Kind.coerce(value); !ok {
+		args[i], ok = p.Kind.coerce(value)
+		if !ok {
 			return nil, p.wrong()
 		}
 		if p.Members != nil {
 			var err error
-			if args[i], err = p.bindMembers(args[i].(Map)); err != nil {
+			args[i], err = p.bindMembers(args[i].(Map))
+			if err != nil {
 				return nil, err
 			}
 		}
@@ -61,7 +63,7 @@ func (p *Param) bindMembers(given Map) (Map, error) {
 		known := &p.Members[i]
 		value, ok := given.Get(known.Name)
 		if !ok {
-			all[i] = Member{known.Name, known.Default}
+			all[i] = Member{Name: known.Name, Value: known.Default}
 			continue
 		}
 		if text, isText := value.(string); isText && known.Kind == Array {
@@ -71,7 +73,7 @@ func (p *Param) bindMembers(given Map) (Map, error) {
 		if _, wide := value.(int64); !ok || wide && known.Kind == Int { // which rows read as an int
 			return nil, known.wrong()
 		}
-		all[i] = Member{known.Name, value}
+		all[i] = Member{Name: known.Name, Value: value}
 	}
 	return all, nil
 }
@@ -80,7 +82,8 @@ func (p *Param) bindMembers(given Map) (Map, error) {
 func words(text string) []any {
 	list := []any{}
 	for _, word := range SplitList(text) {
-		if word = strings.TrimSpace(word); word != "" {
+		word = strings.TrimSpace(word)
+		if word != "" {
 			list = append(list, word)
 		}
 	}

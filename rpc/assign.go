@@ -47,15 +47,18 @@ func assign(dst reflect.Value, value any) error {
 	case reflect.String:
 		ok = setString(dst, value)
 	case reflect.Bool:
-		if ok = src.Kind() == reflect.Bool; ok {
+		ok = src.Kind() == reflect.Bool
+		if ok {
 			dst.SetBool(src.Bool())
 		}
 	case reflect.Int, reflect.Int8, reflect.Int16, reflect.Int32, reflect.Int64:
-		if ok = src.CanInt() && !dst.OverflowInt(src.Int()); ok {
+		ok = src.CanInt() && !dst.OverflowInt(src.Int())
+		if ok {
 			dst.SetInt(src.Int())
 		}
 	case reflect.Uint, reflect.Uint8, reflect.Uint16, reflect.Uint32, reflect.Uint64:
-		if ok = src.CanInt() && src.Int() >= 0 && !dst.OverflowUint(uint64(src.Int())); ok {
+		ok = src.CanInt() && src.Int() >= 0 && !dst.OverflowUint(uint64(src.Int()))
+		if ok {
 			dst.SetUint(uint64(src.Int()))
 		}
 	case reflect.Float32, reflect.Float64:

@@ -35,7 +35,11 @@ func TestAssign(t *testing.T) {
 		{Map{{"a", 1}}, new(map[state2]any), map[state2]any{"a": 1}},
 		{Map{{"faultCode", 1}, {"new", 2}, {"faultString", "x"}}, new(Fault), Fault{1, "x"}},
 		{Map{{"faultCode", 1}}, &Fault{2, "stays"}, Fault{1, "stays"}},
-		{Map{{"name", "n"}, {"group", "g"}, {"shadowed", "o"}}, new(everything), everything{base: base{Name: "n"}, Shared: Shared{"g"}, Outer: "o"}},
+		{
+			Map{{"name", "n"}, {"group", "g"}, {"shadowed", "o"}},
+			new(everything),
+			everything{base: base{Name: "n"}, Shared: Shared{"g"}, Outer: "o"},
+		},
 		{nil, &[]string{"x"}, []string(nil)},
 		{Map{{"a", nil}}, new(map[string]int), map[string]int{"a": 0}},
 		{"x", new(any), "x"},
@@ -80,7 +84,11 @@ func TestAssignRefuses(t *testing.T) {
 		{[]any{}, new(Map), "decode: a value of type []interface {} does not fit rpc.Map"},
 		{Map{{"a", "x"}}, new(map[string]int), "member a: decode: a value of type string does not fit int"},
 		{Map{}, new(map[int]int), "decode: a value of type rpc.Map does not fit map[int]int"},
-		{[]any{Map{{"faultCode", "x"}}}, new([]Fault), "item 0: member faultCode: decode: a value of type string does not fit int"},
+		{
+			[]any{Map{{"faultCode", "x"}}},
+			new([]Fault),
+			"item 0: member faultCode: decode: a value of type string does not fit int",
+		},
 		{1, new(Fault), "decode: a value of type int does not fit rpc.Fault"},
 	} {
 		err := Assign(c.target, c.value)

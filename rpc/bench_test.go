@@ -96,8 +96,16 @@ func BenchmarkDecode(b *testing.B) {
 // BenchmarkHandler makes calls over a connection that is kept: a small one, and one for 1,000 processes.
 func BenchmarkHandler(b *testing.B) {
 	table, err := NewTable(
-		Method{Name: "test.getPID", Result: Result{Kind: Int}, Fn: func(context.Context, Args) (any, error) { return 4711, nil }},
-		Method{Name: "test.infos", Result: Result{Kind: Array}, Fn: func(context.Context, Args) (any, error) { return processInfos(1000), nil }},
+		Method{
+			Name:   "test.getPID",
+			Result: Result{Kind: Int},
+			Fn:     func(context.Context, Args) (any, error) { return 4711, nil },
+		},
+		Method{
+			Name:   "test.infos",
+			Result: Result{Kind: Array},
+			Fn:     func(context.Context, Args) (any, error) { return processInfos(1000), nil },
+		},
 	)
 	if err != nil {
 		b.Fatal(err)

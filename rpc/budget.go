@@ -60,7 +60,8 @@ func (b *budget) try(n int64) (ok bool, freed <-chan struct{}) {
 // take takes n bytes, and waits for them if need be.
 func (b *budget) take(ctx context.Context, n int64) error {
 	if n > largeHeld {
-		return NewFault(Busy, fmt.Sprintf("this takes %s of memory, and one request may take %s: ask for less at once", inMiB(n), inMiB(largeHeld)))
+		return NewFault(Busy, fmt.Sprintf("this takes %s of memory, and one request may take %s: ask for less at once",
+			inMiB(n), inMiB(largeHeld)))
 	}
 	ok, freed := b.try(n)
 	if ok {
@@ -75,7 +76,9 @@ func (b *budget) take(ctx context.Context, n int64) error {
 		case <-ctx.Done():
 			return ctx.Err()
 		case <-late.C:
-			return NewFault(Busy, fmt.Sprintf("the requests in progress hold the %s of memory that they may: try again later", inMiB(maxHeld)))
+			return NewFault(Busy,
+				fmt.Sprintf("the requests in progress hold the %s of memory that they may: try again later",
+					inMiB(maxHeld)))
 		}
 	}
 	return nil
@@ -90,7 +93,8 @@ func (b *budget) give(n int64) {
 		close(b.freed)
 		b.freed = nil
 	}
-	if b.returned += n; b.returned < burst {
+	b.returned += n
+	if b.returned < burst {
 		return
 	}
 	if b.quiet == nil {

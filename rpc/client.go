@@ -116,12 +116,14 @@ func splitURL(text string) (address *url.URL, socket string, err error) {
 		// the path is taken byte for byte, as Supervisor does; only a user and password before it have escapes
 		credentials := ""
 		if at := strings.Index(rest, "@/"); at >= 0 && rest[0] != '/' {
-			credentials, rest = rest[:at+1], rest[at+1:]
+			credentials = rest[:at+1]
+			rest = rest[at+1:]
 		}
 		if rest == "" || rest == "/" {
 			return nil, "", errors.New("unix:// needs the path of a socket")
 		}
-		socket, text = rest, "http://"+credentials+"localhost"
+		socket = rest
+		text = "http://" + credentials + "localhost"
 	}
 	address, err = url.Parse(text)
 	if err != nil {

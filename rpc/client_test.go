@@ -77,14 +77,16 @@ func TestClientURLs(t *testing.T) {
 		config.Password, config.URL = "wrong", strings.Replace(config.URL, "joe:", "jim:", 1)
 		err := mustClient(t, config).Call(t.Context(), "test.getPID", nil)
 		var status *StatusError
-		if !errors.As(err, &status) || status.Code != 401 || err.Error() != "call test.getPID: http status 401 Unauthorized" {
+		if !errors.As(err, &status) || status.Code != 401 ||
+			err.Error() != "call test.getPID: http status 401 Unauthorized" {
 			t.Errorf("%s: got %v, want 401", config.URL, err)
 		}
 	}
 }
 
 func TestNewClientRefuses(t *testing.T) {
-	for _, url := range []string{"", "localhost:9001", "ftp://x", "http://", "http:///RPC2", "http://[::1", "unix://", "unix:///", "unix://joe:%zz@/x", "unix:/x"} {
+	for _, url := range []string{"", "localhost:9001", "ftp://x", "http://", "http:///RPC2", "http://[::1", "unix://",
+		"unix:///", "unix://joe:%zz@/x", "unix:/x"} {
 		if c, err := NewClient(ClientConfig{URL: url}); err == nil {
 			t.Errorf("%q is taken as %s", url, c.url)
 		}
@@ -104,11 +106,13 @@ func TestClientValues(t *testing.T) {
 			t.Errorf("any: %#v, %v", got, err)
 		}
 		var infos []processInfo
-		if err := c.Call(t.Context(), "test.infos", &infos, 100); err != nil || !reflect.DeepEqual(infos, processInfos(100)) {
+		if err := c.Call(t.Context(), "test.infos", &infos, 100); err != nil ||
+			!reflect.DeepEqual(infos, processInfos(100)) {
 			t.Errorf("%d infos, %v", len(infos), err)
 		}
 		var fault *Fault
-		if err := c.Call(t.Context(), "test.fault", nil); !errors.As(err, &fault) || *fault != (Fault{10, "BAD_NAME: é<"}) {
+		if err := c.Call(t.Context(), "test.fault", nil); !errors.As(err, &fault) ||
+			*fault != (Fault{10, "BAD_NAME: é<"}) {
 			t.Errorf("fault: %v", err)
 		}
 		var text string
@@ -127,11 +131,13 @@ func TestClientWithoutServer(t *testing.T) {
 		t.Fatal(err)
 	}
 	listener.Close()
-	if err := mustClient(t, ClientConfig{URL: "http://" + listener.Addr().String()}).Call(t.Context(), "a.b", nil); !errors.Is(err, syscall.ECONNREFUSED) {
+	if err := mustClient(t, ClientConfig{URL: "http://" + listener.Addr().String()}).Call(t.Context(), "a.b",
+		nil); !errors.Is(err, syscall.ECONNREFUSED) {
 		t.Errorf("port: %v", err)
 	}
 	missing := filepath.Join(t.TempDir(), "no.sock")
-	if err := mustClient(t, ClientConfig{URL: "unix://" + missing}).Call(t.Context(), "a.b", nil); !errors.Is(err, fs.ErrNotExist) {
+	if err := mustClient(t, ClientConfig{URL: "unix://" + missing}).Call(t.Context(), "a.b", nil); !errors.Is(err,
+		fs.ErrNotExist) {
 		t.Errorf("socket: %v", err)
 	}
 }
@@ -267,7 +273,8 @@ func TestClientPrepare(t *testing.T) {
 	}))
 	config := ClientConfig{URL: "http://" + address}
 	var status *StatusError
-	if err := mustClient(t, config).Call(t.Context(), "test.getPID", nil); !errors.As(err, &status) || status.Code != 403 {
+	if err := mustClient(t, config).Call(t.Context(), "test.getPID", nil); !errors.As(err, &status) ||
+		status.Code != 403 {
 		t.Errorf("unprepared: %v", err)
 	}
 	config.Prepare = func(r *http.Request, body []byte) error {
@@ -297,7 +304,8 @@ func TestClientTLS(t *testing.T) {
 		t.Errorf("got %d, %v", pid, err)
 	}
 	var unknown x509.UnknownAuthorityError
-	if err := mustClient(t, ClientConfig{URL: server.URL}).Call(t.Context(), "test.getPID", nil); !errors.As(err, &unknown) {
+	if err := mustClient(t, ClientConfig{URL: server.URL}).Call(t.Context(), "test.getPID", nil); !errors.As(err,
+		&unknown) {
 		t.Errorf("an unknown certificate: %v", err)
 	}
 }

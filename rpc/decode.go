@@ -38,7 +38,8 @@ func DecodeCall(body []byte) (method string, params []any, err error) {
 			}
 			method = string(bytes.TrimSpace(text))
 		case t.is("params") && params == nil:
-			if params, err = s.params(t); err != nil {
+			params, err = s.params(t)
+			if err != nil {
 				return "", nil, err
 			}
 		case t.kind == closeTag && string(t.name) == "methodCall":
@@ -84,7 +85,8 @@ func DecodeReply(body []byte) (any, error) {
 			value = params[0]
 		}
 	case t.is("fault") && t.kind == openTag:
-		if value, err = s.element("fault", 0); err != nil {
+		value, err = s.element("fault", 0)
+		if err != nil {
 			return nil, err
 		}
 	default:
@@ -188,7 +190,8 @@ func (s *scanner) value(t tag, depth int) (any, error) {
 	if len(bytes.TrimSpace(text)) > 0 {
 		return nil, s.fail("text beside a typed value")
 	}
-	if t, err = s.tag(); err != nil {
+	t, err = s.tag()
+	if err != nil {
 		return nil, err
 	}
 	value, err := s.typed(t, depth)
@@ -292,7 +295,8 @@ func (s *scanner) members(t tag, depth int) (any, error) {
 		if !t.is("member") || t.kind == emptyTag {
 			return nil, s.fail("<member> expected")
 		}
-		if t, err = s.tag(); err != nil {
+		t, err = s.tag()
+		if err != nil {
 			return nil, err
 		}
 		if !t.is("name") {
@@ -307,7 +311,7 @@ func (s *scanner) members(t tag, depth int) (any, error) {
 		if err != nil {
 			return nil, err
 		}
-		members = append(members, Member{name, value})
+		members = append(members, Member{Name: name, Value: value})
 	}
 }
 
@@ -386,7 +390,8 @@ func dropSpace(r rune) rune {
 
 // timeLayouts are the forms of a dateTime.iso8601. The first is the one of the XML-RPC specification and the one written here.
 var timeLayouts = []string{
-	"20060102T15:04:05", "20060102T15:04:05Z07:00", "2006-01-02T15:04:05", "2006-01-02T15:04:05Z07:00", "20060102T150405",
+	"20060102T15:04:05", "20060102T15:04:05Z07:00", "2006-01-02T15:04:05", "2006-01-02T15:04:05Z07:00",
+	"20060102T150405",
 }
 
 func parseTime(text string) (time.Time, error) {

@@ -15,7 +15,8 @@ import (
 
 // request wraps the content of one <value>.
 func request(value string) []byte {
-	return []byte("<methodCall><methodName>m.n</methodName><params><param><value>" + value + "</value></param></params></methodCall>")
+	return []byte("<methodCall><methodName>m.n</methodName><params><param><value>" + value +
+		"</value></param></params></methodCall>")
 }
 
 func TestDecodeValues(t *testing.T) {
@@ -78,6 +79,7 @@ func TestDecodeCalls(t *testing.T) {
 		"<methodCall><methodName>a.b</methodName><params/></methodCall>":                              "a.b []",
 		"<methodCall><params><param><value/></param></params><methodName>x</methodName></methodCall>": "x []",
 		"\uFEFF<?xml version='1.0' encoding='UTF-8'?>\n<!-- c -->\n<methodCall>\n <methodName> a.b </methodName>\n" +
+
 			"<params>\n<param>\n<value><int>1</int></value>\n</param>\n<param><value>z</value></param></params>\n</methodCall>\n<!-- end -->": "a.b [1 z]",
 	} {
 		method, params, err := DecodeCall([]byte(text))
@@ -236,7 +238,8 @@ func TestDecodeReply(t *testing.T) {
 	}
 	fault := func(code, text string) string {
 		return reply("<fault><value><struct><member><name>faultCode</name><value>" + code +
-			"</value></member><member><name>faultString</name><value>" + text + "</value></member></struct></value></fault>")
+			"</value></member><member><name>faultString</name><value>" + text +
+			"</value></member></struct></value></fault>")
 	}
 	_, err := DecodeReply([]byte(fault("<int>10</int>", "BAD_NAME: x")))
 	var f *Fault
@@ -244,7 +247,8 @@ func TestDecodeReply(t *testing.T) {
 		t.Errorf("got %v, want a fault", err)
 	}
 	for _, text := range []string{
-		reply(""), reply("<other/>"), reply("<fault/>"), reply("<fault><value>x</value></fault>"), "<methodResponse/>", "<html></html>",
+		reply(""), reply("<other/>"), reply("<fault/>"), reply("<fault><value>x</value></fault>"), "<methodResponse/>",
+		"<html></html>",
 		fault("10", "x"), fault("<int>1</int>", "<int>2</int>"), fault("<int>1</int>", "x") + "y",
 		reply("<params><param><value/></param><param><value/></param></params>"), reply("<params/><params/>"), "",
 	} {

@@ -41,7 +41,8 @@ func EncodeCall(method string, args ...any) ([]byte, error) {
 	for i, arg := range args {
 		b = append(b, paramStart...)
 		var err error
-		if b, err = e.appendValue(b, arg, 0); err != nil {
+		b, err = e.appendValue(b, arg, 0)
+		if err != nil {
 			return nil, fmt.Errorf("parameter %d of %s: %w", i+1, method, err)
 		}
 		b = append(b, paramEnd...)
@@ -109,9 +110,12 @@ func (e encoder) appendValue(b []byte, value any, depth int) ([]byte, error) {
 	case Map:
 		return e.appendMap(b, v, depth+1)
 	case []any:
-		return appendArray(b, len(v), depth+1, func(b []byte, i int) ([]byte, error) { return e.appendValue(b, v[i], depth+1) })
+		return appendArray(b, len(v), depth+1, func(b []byte, i int) ([]byte, error) {
+			return e.appendValue(b, v[i], depth+1)
+		})
 	case []string:
-		return appendArray(b, len(v), depth+1, func(b []byte, i int) ([]byte, error) { return e.appendString(b, v[i]), nil })
+		return appendArray(b, len(v), depth+1,
+			func(b []byte, i int) ([]byte, error) { return e.appendString(b, v[i]), nil })
 	}
 	return e.appendReflect(b, reflect.ValueOf(value), depth)
 }
@@ -137,7 +141,8 @@ func (e encoder) appendReflect(b []byte, v reflect.Value, depth int) ([]byte, er
 			return nil, errNil
 		}
 		// a pointer is a level too: a ring of pointers must end
-		if depth++; depth > 2*maxDepth {
+		depth++
+		if depth > 2*maxDepth {
 			return nil, errDepth
 		}
 		return e.appendReflect(b, v.Elem(), depth)
@@ -182,7 +187,8 @@ func appendArray(b []byte, n, depth int, item func(b []byte, i int) ([]byte, err
 	b = append(b, arrayStart...)
 	for i := range n {
 		var err error
-		if b, err = item(b, i); err != nil {
+		b, err = item(b, i)
+		if err != nil {
 			return nil, err
 		}
 	}
@@ -197,7 +203,8 @@ func (e encoder) appendMap(b []byte, m Map, depth int) ([]byte, error) {
 	for _, member := range m {
 		b = e.appendMemberName(b, member.Name)
 		var err error
-		if b, err = e.appendValue(b, member.Value, depth); err != nil {
+		b, err = e.appendValue(b, member.Value, depth)
+		if err != nil {
 			return nil, fmt.Errorf("member %s: %w", member.Name, err)
 		}
 		b = append(b, memberEnd...)
@@ -214,7 +221,7 @@ func (e encoder) appendGoMap(b []byte, v reflect.Value, depth int) ([]byte, erro
 	slices.SortFunc(keys, func(a, b reflect.Value) int { return strings.Compare(a.String(), b.String()) })
 	members := make(Map, len(keys))
 	for i, key := range keys {
-		members[i] = Member{key.String(), v.MapIndex(key).Interface()}
+		members[i] = Member{Name: key.String(), Value: v.MapIndex(key).Interface()}
 	}
 	return e.appendMap(b, members, depth)
 }
@@ -236,7 +243,8 @@ func (e encoder) appendStruct(b []byte, v reflect.Value, depth int) ([]byte, err
 			b = append(strconv.AppendInt(append(b, f.typed...), value.Int(), 10), intEnd+memberEnd...)
 		default:
 			var err error
-			if b, err = e.appendReflect(append(b, f.start...), value, depth); err != nil {
+			b, err = e.appendReflect(append(b, f.start...), value, depth)
+			if err != nil {
 				return nil, fmt.Errorf("member %s: %w", f.name, err)
 			}
 			b = append(b, memberEnd...)

@@ -83,17 +83,21 @@ func TestEncodeValues(t *testing.T) {
 		"<base64>Y2F0</base64>":                 []byte("cat"),
 		"<base64>AQI=</base64>":                 [2]byte{1, 2},
 		"<base64></base64>":                     []byte(nil),
-		"<dateTime.iso8601>20260304T05:06:07</dateTime.iso8601>":                                         time.Date(2026, 3, 4, 5, 6, 7, 8, time.FixedZone("", 3600)),
-		"<array><data></data></array>":                                                                   []string(nil),
-		"<array><data><value><string>a</string></value><value><string>b</string></value></data></array>": []string{"a", "b"},
-		"<array><data><value><int>1</int></value></data></array>":                                        [1]int{1},
+		"<dateTime.iso8601>20260304T05:06:07</dateTime.iso8601>": time.Date(
+			2026, 3, 4, 5, 6, 7, 8, time.FixedZone("", 3600)),
+		"<array><data></data></array>": []string(nil),
+		"<array><data><value><string>a</string></value><value><string>b</string></value></data></array>": []string{"a",
+			"b"},
+		"<array><data><value><int>1</int></value></data></array>": [1]int{1},
 		"<struct></struct>": Map(nil),
 		"<struct><member><name>b&amp;</name><value><int>1</int></value></member>" +
 			"<member><name>a</name><value><int>2</int></value></member></struct>": Map{{"b&", 1}, {"a", 2}},
 		"<struct><member><name>a</name><value><int>2</int></value></member>" +
 			"<member><name>b</name><value><int>1</int></value></member></struct>": map[state2]int{"b": 1, "a": 2},
 		"<struct><member><name>faultCode</name><value><int>10</int></value></member>" +
-			"<member><name>faultString</name><value><string>BAD_NAME: </string></value></member></struct>": NewFault(BadName, ""),
+
+			"<member><name>faultString</name><value><string>BAD_NAME: </string></value></member></struct>": NewFault(
+			BadName, ""),
 	} {
 		doc, err := EncodeReply(value)
 		if err != nil {
@@ -108,8 +112,17 @@ type state2 string
 
 func TestEncodeStruct(t *testing.T) {
 	doc, err := EncodeReply(everything{
-		base: base{"n", 1}, Shared: Shared{"g"}, Outer: "o", State: 20, Codes: []int{0}, Pair: [2]uint16{1, 2}, Ratio: 0.25,
-		Extra: map[string]any{"k": true}, Skipped: "s", hidden: 3, At: time.Unix(0, 0).UTC(),
+		base:    base{"n", 1},
+		Shared:  Shared{"g"},
+		Outer:   "o",
+		State:   20,
+		Codes:   []int{0},
+		Pair:    [2]uint16{1, 2},
+		Ratio:   0.25,
+		Extra:   map[string]any{"k": true},
+		Skipped: "s",
+		hidden:  3,
+		At:      time.Unix(0, 0).UTC(),
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -174,7 +187,8 @@ func TestEncodeRefuses(t *testing.T) {
 		}
 	}
 	_, err := EncodeCall("a.b", 1, Map{{"x", []any{nil}}})
-	if err == nil || err.Error() != "parameter 2 of a.b: member x: encode nil: it has no xml-rpc form" || !errors.Is(err, errNil) {
+	if err == nil || err.Error() != "parameter 2 of a.b: member x: encode nil: it has no xml-rpc form" ||
+		!errors.Is(err, errNil) {
 		t.Errorf("the error does not say where the nil is: %v", err)
 	}
 }
@@ -217,7 +231,8 @@ func TestTextAtEachPlace(t *testing.T) {
 		one := string([]byte{byte(c)})
 		for at := range 17 {
 			before, after := strings.Repeat("a", at), strings.Repeat("~", 16-at)
-			if got, want := string(encoder{}.appendText(nil, before+one+after)), before+string(encoder{}.appendText(nil, one))+after; got != want {
+			if got, want := string(encoder{}.appendText(nil, before+one+after)), before+
+				string(encoder{}.appendText(nil, one))+after; got != want {
 				t.Fatalf("%q, wanted %q", got, want)
 			}
 		}

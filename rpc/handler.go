@@ -102,7 +102,8 @@ func (h *Handler) call(ctx context.Context, a *answer, method string, params []a
 		fault := AsFault(err)
 		code = fault.Code
 		if !a.begun {
-			a.b, err = append(a.b[:0], EncodeFault(fault)...), nil
+			a.b = append(a.b[:0], EncodeFault(fault)...)
+			err = nil
 		}
 	}
 	if h.Observe != nil {
@@ -119,7 +120,8 @@ func (h *Handler) refuse(w http.ResponseWriter, r *http.Request, err error) {
 	h.Table.log().Warn("invalid xml-rpc request", "remote", r.RemoteAddr, "error", err)
 	fault, limit := errors.AsType[*Fault](err)
 	if syntax, ok := errors.AsType[*SyntaxError](err); ok && syntax.Reason == tooDeep {
-		fault, limit = NewFault(IncorrectParameters, tooDeep), true
+		fault = NewFault(IncorrectParameters, tooDeep)
+		limit = true
 	}
 	if !limit {
 		http.Error(w, http.StatusText(http.StatusBadRequest), http.StatusBadRequest)
@@ -131,7 +133,8 @@ func (h *Handler) refuse(w http.ResponseWriter, r *http.Request, err error) {
 
 // readBody returns the body of a request, the HTTP status that refuses it, or the fault of a limit.
 func (h *Handler) readBody(w http.ResponseWriter, r *http.Request) (body []byte, status int, err error) {
-	if r.Method == http.MethodPost && r.ProtoMajor < 2 && r.Header.Get("Content-Length") == "" && len(r.TransferEncoding) == 0 {
+	if r.Method == http.MethodPost && r.ProtoMajor < 2 && r.Header.Get("Content-Length") == "" &&
+		len(r.TransferEncoding) == 0 {
 		return nil, http.StatusLengthRequired, nil
 	}
 	// a writer that knows no deadlines has none to set: the recorder of a test

@@ -22,14 +22,28 @@ import (
 func testTable(t *testing.T) *Table {
 	return mustTable(t,
 		echo("test.echo", Param{Name: "value", Kind: Any}),
-		Method{Name: "test.getPID", Result: Result{Kind: Int}, Fn: func(context.Context, Args) (any, error) { return 4711, nil }},
-		Method{Name: "test.fault", Fn: func(context.Context, Args) (any, error) { return nil, NewFault(BadName, "é<") }},
-		Method{Name: "test.error", Fn: func(context.Context, Args) (any, error) { return nil, errors.New("disk is full") }},
+		Method{
+			Name:   "test.getPID",
+			Result: Result{Kind: Int},
+			Fn:     func(context.Context, Args) (any, error) { return 4711, nil },
+		},
+		Method{
+			Name: "test.fault",
+			Fn:   func(context.Context, Args) (any, error) { return nil, NewFault(BadName, "é<") },
+		},
+		Method{
+			Name: "test.error",
+			Fn:   func(context.Context, Args) (any, error) { return nil, errors.New("disk is full") },
+		},
 		Method{Name: "test.panic", Fn: func(context.Context, Args) (any, error) { panic("oh") }},
 		Method{Name: "test.nil", Fn: func(context.Context, Args) (any, error) { return nil, nil }},
-		Method{Name: "test.infos", Params: []Param{{Name: "n", Kind: Int}}, Fn: func(_ context.Context, args Args) (any, error) {
-			return processInfos(args.Int(0)), nil
-		}},
+		Method{
+			Name:   "test.infos",
+			Params: []Param{{Name: "n", Kind: Int}},
+			Fn: func(_ context.Context, args Args) (any, error) {
+				return processInfos(args.Int(0)), nil
+			},
+		},
 		Method{Name: "test.wait", Fn: func(ctx context.Context, _ Args) (any, error) {
 			<-ctx.Done()
 			return nil, ctx.Err()
@@ -82,7 +96,8 @@ func TestHandlerAnswers(t *testing.T) {
 		{"test.invented", nil, *NewFault(UnknownMethod), seen{"", 1}},
 	} {
 		w := post(h, mustCall(t, c.method, c.args...))
-		if w.Code != 200 || w.Header().Get("Content-Type") != "text/xml" || w.Header().Get("Content-Length") != strconv.Itoa(w.Body.Len()) {
+		if w.Code != 200 || w.Header().Get("Content-Type") != "text/xml" ||
+			w.Header().Get("Content-Length") != strconv.Itoa(w.Body.Len()) {
 			t.Errorf("%s: status %d, headers %v", c.method, w.Code, w.Header())
 		}
 		value, err := DecodeReply(w.Body.Bytes())
@@ -136,8 +151,10 @@ func TestHandlerNamesLimits(t *testing.T) {
 	deep := strings.Repeat("<value><array><data>", maxDepth+1) + strings.Repeat("</data></array></value>", maxDepth+1)
 	for body, want := range map[string]string{
 		strings.Repeat("x", 1<<20+1): "INCORRECT_PARAMETERS: the call is too large, 1 MiB are the most",
-		"<methodCall><methodName>test.echo</methodName><params><param>" + deep + "</param></params></methodCall>": "INCORRECT_PARAMETERS: values are nested deeper than 100",
-		string(mustCall(t, "system.multicall", make([]bool, maxCalls+1))):                                         "INCORRECT_PARAMETERS: one system.multicall may have 10000 calls",
+		"<methodCall><methodName>test.echo</methodName><params><param>" + deep +
+			"</param></params></methodCall>": "INCORRECT_PARAMETERS: values are nested deeper than 100",
+		string(mustCall(t, "system.multicall",
+			make([]bool, maxCalls+1))): "INCORRECT_PARAMETERS: one system.multicall may have 10000 calls",
 	} {
 		w := post(&Handler{Table: testTable(t), MaxBody: 1 << 20}, []byte(body))
 		_, err := DecodeReply(w.Body.Bytes())
@@ -169,7 +186,8 @@ func TestHandlerOverHTTP10(t *testing.T) {
 		conn.Write([]byte{b})
 	}
 	answer, err := io.ReadAll(conn) // the server closes
-	if err != nil || !bytes.Contains(answer, []byte("<int>4711</int>")) || !bytes.Contains(answer, []byte("Content-Length: ")) {
+	if err != nil || !bytes.Contains(answer, []byte("<int>4711</int>")) ||
+		!bytes.Contains(answer, []byte("Content-Length: ")) {
 		t.Errorf("got %s, %v", answer, err)
 	}
 }
@@ -217,7 +235,10 @@ func TestHandlerOverHTTP2(t *testing.T) {
 	server.EnableHTTP2 = true
 	server.StartTLS()
 	t.Cleanup(server.Close)
-	for padding, want := range map[string]string{"": "<int>4711</int>", strings.Repeat(" ", 1000): "1000 bytes are the most"} {
+	for padding, want := range map[string]string{
+		"":                        "<int>4711</int>",
+		strings.Repeat(" ", 1000): "1000 bytes are the most",
+	} {
 		body := io.MultiReader(bytes.NewReader(mustCall(t, "test.getPID")), strings.NewReader(padding))
 		response, err := server.Client().Post(server.URL, "text/xml", body)
 		if err != nil {
@@ -256,12 +277,16 @@ func TestHalfABody(t *testing.T) {
 // The deadline for the body does not limit the call, and a caller that leaves ends it.
 func TestCallerLeaves(t *testing.T) {
 	over := make(chan int, 1)
-	h := &Handler{Table: testTable(t), BodyTimeout: 10 * time.Millisecond, Observe: func(_ string, d time.Duration, fault int) {
-		if d < 40*time.Millisecond {
-			t.Errorf("the call ended after %v, before its caller left", d)
-		}
-		over <- fault
-	}}
+	h := &Handler{
+		Table:       testTable(t),
+		BodyTimeout: 10 * time.Millisecond,
+		Observe: func(_ string, d time.Duration, fault int) {
+			if d < 40*time.Millisecond {
+				t.Errorf("the call ended after %v, before its caller left", d)
+			}
+			over <- fault
+		},
+	}
 	conn := rawConn(t, h)
 	body := mustCall(t, "test.wait")
 	fmt.Fprintf(conn, "POST /RPC2 HTTP/1.1\r\nHost: x\r\nContent-Length: %d\r\n\r\n%s", len(body), body)

@@ -52,7 +52,9 @@ func appendJSON(b []byte, v reflect.Value, depth int) ([]byte, error) {
 		}
 		keys := v.MapKeys()
 		slices.SortFunc(keys, func(a, b reflect.Value) int { return strings.Compare(a.String(), b.String()) })
-		return appendObject(b, len(keys), depth, func(i int) (string, reflect.Value) { return keys[i].String(), v.MapIndex(keys[i]) })
+		return appendObject(b, len(keys), depth, func(i int) (string, reflect.Value) {
+			return keys[i].String(), v.MapIndex(keys[i])
+		})
 	case reflect.Struct:
 		if v.Type() == timeType {
 			return appendQuoted(b, v.Interface().(time.Time).Format(timeLayouts[0])), nil
@@ -66,7 +68,9 @@ func appendJSONList(b []byte, v reflect.Value, depth int) ([]byte, error) {
 	switch {
 	case v.Type() == mapType:
 		m := v.Interface().(Map)
-		return appendObject(b, len(m), depth, func(i int) (string, reflect.Value) { return m[i].Name, reflect.ValueOf(m[i].Value) })
+		return appendObject(b, len(m), depth, func(i int) (string, reflect.Value) {
+			return m[i].Name, reflect.ValueOf(m[i].Value)
+		})
 	case v.Type().Elem().Kind() == reflect.Uint8:
 		return appendQuoted(b, base64.StdEncoding.EncodeToString(bytesOf(v))), nil
 	}
@@ -76,7 +80,8 @@ func appendJSONList(b []byte, v reflect.Value, depth int) ([]byte, error) {
 			b = append(b, ", "...)
 		}
 		var err error
-		if b, err = appendJSON(b, v.Index(i), depth+1); err != nil {
+		b, err = appendJSON(b, v.Index(i), depth+1)
+		if err != nil {
 			return nil, err
 		}
 	}
@@ -91,7 +96,9 @@ func appendJSONStruct(b []byte, v reflect.Value, depth int) ([]byte, error) {
 			shown = append(shown, f)
 		}
 	}
-	return appendObject(b, len(shown), depth, func(i int) (string, reflect.Value) { return shown[i].name, v.FieldByIndex(shown[i].index) })
+	return appendObject(b, len(shown), depth, func(i int) (string, reflect.Value) {
+		return shown[i].name, v.FieldByIndex(shown[i].index)
+	})
 }
 
 // appendObject writes n members.
@@ -104,7 +111,8 @@ func appendObject(b []byte, n, depth int, member func(i int) (string, reflect.Va
 		name, value := member(i)
 		b = append(appendQuoted(b, name), ": "...)
 		var err error
-		if b, err = appendJSON(b, value, depth+1); err != nil {
+		b, err = appendJSON(b, value, depth+1)
+		if err != nil {
 			return nil, fmt.Errorf("member %s: %w", name, err)
 		}
 	}
@@ -120,7 +128,8 @@ func appendQuoted(b []byte, s string) []byte {
 		switch c := s[i]; {
 		case c >= utf8.RuneSelf:
 			var r rune
-			if r, size = utf8.DecodeRuneInString(s[i:]); r == utf8.RuneError && size == 1 {
+			r, size = utf8.DecodeRuneInString(s[i:])
+			if r == utf8.RuneError && size == 1 {
 				escape = "\uFFFD"
 			}
 		case c == '"':

@@ -61,7 +61,8 @@ func FuzzAppendJSONString(f *testing.F) {
 		}
 		want, _ := json.Marshal(s)
 		var a, b string
-		if json.Unmarshal(got, &a) != nil || json.Unmarshal(want, &b) != nil || a != b || bytes.ContainsAny(got, "\n\x00") {
+		if json.Unmarshal(got, &a) != nil || json.Unmarshal(want, &b) != nil || a != b ||
+			bytes.ContainsAny(got, "\n\x00") {
 			t.Errorf("%q became %s", s, got)
 		}
 	})

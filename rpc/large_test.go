@@ -10,18 +10,24 @@ import (
 // An offset in a log may be larger than an int is in a 32-bit build: GOARCH=386 go test ./rpc -run Large.
 func TestLargeIntegers(t *testing.T) {
 	const large = int64(3) << 30
-	table, err := NewTable(Method{Name: "log.read", Doc: "Read.", Access: Read,
-		Params: []Param{{Name: "offset", Kind: Int, Doc: "offset"}}, Result: Result{Kind: Int, Doc: "the same", Type: 0},
+	table, err := NewTable(Method{
+		Name:   "log.read",
+		Doc:    "Read.",
+		Access: Read,
+		Params: []Param{{Name: "offset", Kind: Int, Doc: "offset"}},
+		Result: Result{Kind: Int, Doc: "the same", Type: 0},
 		Fn: func(_ context.Context, a Args) (any, error) {
 			if a.Int(0) <= 1<<30 {
 				t.Errorf("as an int it is %d", a.Int(0))
 			}
 			return Integer(a.Int64(0)), nil
-		}})
+		},
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, xml, err := DecodeCall([]byte("<methodCall><methodName>x</methodName><params><param><value><i8>3221225472</i8></value></param></params></methodCall>"))
+	_, xml, err := DecodeCall([]byte(
+		"<methodCall><methodName>x</methodName><params><param><value><i8>3221225472</i8></value></param></params></methodCall>"))
 	if err != nil {
 		t.Fatal(err)
 	}

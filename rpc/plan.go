@@ -68,7 +68,12 @@ func (p *plan) add(t reflect.Type, index []int) {
 		case name == "":
 			name = f.Name
 		}
-		member := field{name: name, start: string(encoder{}.appendMemberName(nil, name)), index: at, omitEmpty: option == "omitempty"}
+		member := field{
+			name:      name,
+			start:     string(encoder{}.appendMemberName(nil, name)),
+			index:     at,
+			omitEmpty: option == "omitempty",
+		}
 		switch f.Type.Kind() {
 		case reflect.String:
 			member.typed = member.start + stringStart

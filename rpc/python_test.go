@@ -142,7 +142,8 @@ func TestPythonReadsRepairedText(t *testing.T) {
 	}
 }
 
-var randomTexts = []string{"", " ", "plain", " kept ", "a&b<c>\"'", "]]>", "line\nend\r\n\r", "é€中😀", "\t", "<value/>", "&amp;"}
+var randomTexts = []string{"", " ", "plain", " kept ", "a&b<c>\"'", "]]>", "line\nend\r\n\r", "é€中😀", "\t", "<value/>",
+	"&amp;"}
 
 // randomValue makes a value that is the same after a round trip.
 func randomValue(rnd *rand.Rand, depth int) any {

@@ -99,7 +99,8 @@ func askXMLRPC(t *testing.T) []byte {
 	p := startPython(t)
 	var lines []string
 	for seed := 0; len(lines) < recordedResponses; seed++ {
-		if line := string(p.ask(t, fmt.Sprint("record ", seed))); len(line) <= longestResponse && !slices.Contains(lines, line) {
+		if line := string(p.ask(t, fmt.Sprint("record ", seed))); len(line) <= longestResponse &&
+			!slices.Contains(lines, line) {
 			lines = append(lines, line)
 		}
 	}

@@ -51,7 +51,14 @@ func TestBothDecodersAgree(t *testing.T) {
 	rnd := rand.New(rand.NewPCG(3, 4))
 	for range 300 {
 		text := func() string { return randomTexts[rnd.IntN(len(randomTexts))] }
-		want := flat{S: text(), I: int(int32(rnd.Uint32())), L: rnd.Int64(), B: rnd.IntN(2) == 0, F: rnd.NormFloat64(), O: text()}
+		want := flat{
+			S: text(),
+			I: int(int32(rnd.Uint32())),
+			L: rnd.Int64(),
+			B: rnd.IntN(2) == 0,
+			F: rnd.NormFloat64(),
+			O: text(),
+		}
 		doc, err := EncodeReply(want)
 		if err != nil {
 			t.Fatal(err)
@@ -97,7 +104,8 @@ func TestDecodeIntoFaults(t *testing.T) {
 	doc := EncodeFault(NewFault(BadName, "a&b"))
 	for _, out := range []any{new(flat), new(any), new(string), new([]flat), nil} {
 		var fault *Fault
-		if err := decodeInto(out, doc); !errors.As(err, &fault) || !reflect.DeepEqual(*fault, Fault{10, "BAD_NAME: a&b"}) {
+		if err := decodeInto(out, doc); !errors.As(err, &fault) ||
+			!reflect.DeepEqual(*fault, Fault{10, "BAD_NAME: a&b"}) {
 			t.Errorf("%T: got %v", out, err)
 		}
 	}

@@ -196,7 +196,8 @@ var entities = map[string]rune{"lt": '<', "gt": '>', "amp": '&', "apos": '\'', "
 func (s *scanner) character(digits string) (rune, bool) {
 	base := 10
 	if digits[0] == 'x' {
-		base, digits = 16, digits[1:]
+		base = 16
+		digits = digits[1:]
 	}
 	n, err := strconv.ParseUint(digits, base, 21)
 	if err != nil || n == 0 || !utf8.ValidRune(rune(n)) {
@@ -219,7 +220,8 @@ func (s *scanner) tag() (tag, error) {
 	rest := s.buf[s.pos+1:] // blank stops at '<' only
 	kind := openTag
 	if len(rest) > 0 && rest[0] == '/' {
-		kind, rest = closeTag, rest[1:]
+		kind = closeTag
+		rest = rest[1:]
 	}
 	n := 0
 	for n < len(rest) && nameBytes[rest[n]] {
@@ -235,9 +237,9 @@ func (s *scanner) tag() (tag, error) {
 	}
 	if n < len(rest) && rest[n] == '>' { // nearly always
 		s.pos++
-		return tag{kind, name}, nil
+		return tag{kind: kind, name: name}, nil
 	}
-	return s.attributes(tag{kind, name})
+	return s.attributes(tag{kind: kind, name: name})
 }
 
 // blank passes over what means nothing between tags and stops at the next tag or at the end.
@@ -293,7 +295,8 @@ func (s *scanner) attributes(t tag) (tag, error) {
 // closing takes the closing tag of the named element.
 func (s *scanner) closing(name string) error {
 	s.space()
-	if end := s.pos + len("</>") + len(name); end <= len(s.buf) && s.buf[end-1] == '>' && string(s.buf[s.pos+2:end-1]) == name && s.has("</") {
+	if end := s.pos + len("</>") + len(name); end <= len(s.buf) && s.buf[end-1] == '>' &&
+		string(s.buf[s.pos+2:end-1]) == name && s.has("</") {
 		s.pos = end // nearly always
 		return nil
 	}

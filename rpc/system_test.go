@@ -15,7 +15,9 @@ func supervisorTable(t *testing.T) *Table {
 	return mustTable(t,
 		Method{
 			Name: "supervisor.getState", Doc: "Tells the state.", Result: Result{Kind: Struct, Doc: "The state."},
-			Fn: func(context.Context, Args) (any, error) { return Map{{"statecode", 1}, {"statename", "RUNNING"}}, nil },
+			Fn: func(context.Context, Args) (any, error) {
+				return Map{{"statecode", 1}, {"statename", "RUNNING"}}, nil
+			},
 		},
 		Method{
 			Name: "supervisor.startProcess", Doc: "Starts a process.",
@@ -34,7 +36,10 @@ func supervisorTable(t *testing.T) *Table {
 		},
 		Method{
 			Name: "supervisor.signalProcess", Doc: "Signals a process.",
-			Params: []Param{{Name: "name", Kind: String, Doc: "Process name."}, {Name: "signal", Kind: Any, Word: "string", Doc: "Name or number."}},
+			Params: []Param{
+				{Name: "name", Kind: String, Doc: "Process name."},
+				{Name: "signal", Kind: Any, Word: "string", Doc: "Name or number."},
+			},
 			Result: Result{Kind: Boolean, Doc: "Always true."},
 			Fn:     func(context.Context, Args) (any, error) { return nil, errors.New("disk is full") },
 		},
@@ -107,7 +112,8 @@ func TestMulticall(t *testing.T) {
 		{"none", []any{}, []any{}},
 		{
 			"values and faults",
-			[]any{call("supervisor.getState"), call("supervisor.nope"), Map{{"methodName", "supervisor.getState"}}, call("supervisor.signalProcess", "x", 9)},
+			[]any{call("supervisor.getState"), call("supervisor.nope"), Map{{"methodName", "supervisor.getState"}},
+				call("supervisor.signalProcess", "x", 9)},
 			[]any{
 				Map{{"statecode", 1}, {"statename", "RUNNING"}}, fault(1, "UNKNOWN_METHOD"),
 				Map{{"statecode", 1}, {"statename", "RUNNING"}}, fault(30, "FAILED: disk is full"),
@@ -115,7 +121,8 @@ func TestMulticall(t *testing.T) {
 		},
 		{
 			"in order",
-			[]any{call("supervisor.startProcess", "p"), call("supervisor.startProcess", "p", false), call("supervisor.startProcess", "q")},
+			[]any{call("supervisor.startProcess", "p"), call("supervisor.startProcess", "p", false),
+				call("supervisor.startProcess", "q")},
 			[]any{true, fault(60, "ALREADY_STARTED: p"), true},
 		},
 		{"no name", []any{Map{{"params", []any{}}}}, []any{fault(2, "INCORRECT_PARAMETERS: No methodName")}},
@@ -133,12 +140,14 @@ func TestMulticall(t *testing.T) {
 		}},
 		{"wrong count", []any{call("supervisor.getState", 1)}, []any{fault(2, "INCORRECT_PARAMETERS")}},
 	} {
-		if got := onTheWire(t, supervisorTable(t), "system.multicall", []any{c.calls}); !reflect.DeepEqual(got, any(c.want)) {
+		if got := onTheWire(t, supervisorTable(t), "system.multicall", []any{c.calls}); !reflect.DeepEqual(got,
+			any(c.want)) {
 			t.Errorf("%s: got %#v, want %#v", c.name, got, c.want)
 		}
 	}
 	for _, params := range [][]any{nil, {"x"}, {make([]any, maxCalls+1)}} {
-		if got, ok := onTheWire(t, supervisorTable(t), "system.multicall", params).(Fault); !ok || got.Code != IncorrectParameters {
+		if got, ok := onTheWire(t, supervisorTable(t), "system.multicall", params).(Fault); !ok ||
+			got.Code != IncorrectParameters {
 			t.Errorf("%d parameters: got %v", len(params), got)
 		}
 	}

@@ -58,7 +58,8 @@ func (m *Method) prepare() error {
 		if optional && !p.Optional {
 			return fmt.Errorf("parameter %s: must be optional like those before it", p.Name)
 		}
-		if optional = p.Optional; !optional {
+		optional = p.Optional
+		if !optional {
 			continue
 		}
 		if err := p.prepare(); err != nil {
@@ -85,7 +86,8 @@ func (p *Param) prepare() error {
 		return nil
 	}
 	var ok bool
-	if p.Default, ok = p.Kind.coerce(p.Default); !ok {
+	p.Default, ok = p.Kind.coerce(p.Default)
+	if !ok {
 		return fmt.Errorf("parameter %s: its default is not of type %s", p.Name, p.Kind)
 	}
 	return nil
@@ -158,7 +160,8 @@ func (t *Table) call(ctx context.Context, name string, params []any) (value any,
 			return nil, err
 		}
 	}
-	if value, err = m.Fn(ctx, args); err != nil && context.Cause(ctx) == ErrTryAgain {
+	value, err = m.Fn(ctx, args)
+	if err != nil && context.Cause(ctx) == ErrTryAgain {
 		return nil, ErrTryAgain
 	}
 	return value, err

@@ -13,7 +13,11 @@ import (
 
 // echo is a method that returns its arguments.
 func echo(name string, params ...Param) Method {
-	return Method{Name: name, Params: params, Fn: func(_ context.Context, args Args) (any, error) { return []any(args), nil }}
+	return Method{
+		Name:   name,
+		Params: params,
+		Fn:     func(_ context.Context, args Args) (any, error) { return []any(args), nil },
+	}
 }
 
 func mustTable(t *testing.T, methods ...Method) *Table {
@@ -28,15 +32,18 @@ func mustTable(t *testing.T, methods ...Method) *Table {
 
 func TestNewTableRefuses(t *testing.T) {
 	for want, methods := range map[string][]Method{
-		"method a.b: is in the table already":                            {echo("a.b"), echo("a.c"), echo("a.b")},
-		"method system.listMethods: is in the table already":             {echo("system.listMethods")},
-		"method : needs a name with a namespace, and a function":         {echo("")},
-		"method a: needs a name with a namespace, and a function":        {echo("a")},
-		"method a.: needs a name with a namespace, and a function":       {echo("a.")},
-		"method a.b: needs a name with a namespace, and a function":      {{Name: "a.b"}},
-		"method a.b: parameter q: must be optional like those before it": {echo("a.b", Param{Name: "p", Optional: true}, Param{Name: "q"})},
-		"method a.b: parameter p: its default is not of type int":        {echo("a.b", Param{Name: "p", Kind: Int, Optional: true, Default: "x"})},
-		"method a.b: parameter p: its default is not of type array":      {echo("a.b", Param{Name: "p", Kind: Array, Optional: true, Default: Map{}})},
+		"method a.b: is in the table already":                       {echo("a.b"), echo("a.c"), echo("a.b")},
+		"method system.listMethods: is in the table already":        {echo("system.listMethods")},
+		"method : needs a name with a namespace, and a function":    {echo("")},
+		"method a: needs a name with a namespace, and a function":   {echo("a")},
+		"method a.: needs a name with a namespace, and a function":  {echo("a.")},
+		"method a.b: needs a name with a namespace, and a function": {{Name: "a.b"}},
+		"method a.b: parameter q: must be optional like those before it": {echo("a.b", Param{Name: "p", Optional: true},
+			Param{Name: "q"})},
+		"method a.b: parameter p: its default is not of type int": {echo("a.b",
+			Param{Name: "p", Kind: Int, Optional: true, Default: "x"})},
+		"method a.b: parameter p: its default is not of type array": {echo("a.b",
+			Param{Name: "p", Kind: Array, Optional: true, Default: Map{}})},
 	} {
 		if _, err := NewTable(methods...); err == nil || err.Error() != want {
 			t.Errorf("got %v, want %s", err, want)
@@ -46,7 +53,8 @@ func TestNewTableRefuses(t *testing.T) {
 
 func TestTableNames(t *testing.T) {
 	table := mustTable(t, echo("z.a"), echo("a.z"))
-	want := []string{"a.z", "system.listMethods", "system.methodHelp", "system.methodSignature", "system.multicall", "z.a"}
+	want := []string{"a.z", "system.listMethods", "system.methodHelp", "system.methodSignature", "system.multicall",
+		"z.a"}
 	got := table.Names()
 	if !reflect.DeepEqual(got, want) {
 		t.Errorf("names %v, want %v", got, want)
@@ -152,7 +160,8 @@ func TestOptionalWithoutDefault(t *testing.T) {
 	for kind, want := range map[Kind]any{
 		Boolean: false, Int: 0, Double: 0.0, String: "", Array: []any{}, Struct: Map{}, Any: nil,
 	} {
-		value, err := mustTable(t, echo("a.b", Param{Name: "p", Kind: kind, Optional: true})).Call(t.Context(), "a.b", nil)
+		value, err := mustTable(t, echo("a.b", Param{Name: "p", Kind: kind, Optional: true})).Call(t.Context(), "a.b",
+			nil)
 		if err != nil || !reflect.DeepEqual(value, []any{want}) {
 			t.Errorf("%s: %#v, %v", kind, value, err)
 		}
@@ -270,11 +279,32 @@ func TestFaults(t *testing.T) {
 	}
 	// the codes that clients know by number, from Supervisor's and Supvisors' sources
 	for code, name := range map[int]string{
-		1: "UNKNOWN_METHOD", 2: "INCORRECT_PARAMETERS", 3: "BAD_ARGUMENTS", 4: "SIGNATURE_UNSUPPORTED", 6: "SHUTDOWN_STATE",
-		10: "BAD_NAME", 11: "BAD_SIGNAL", 20: "NO_FILE", 21: "NOT_EXECUTABLE", 30: "FAILED", 40: "ABNORMAL_TERMINATION",
-		50: "SPAWN_ERROR", 60: "ALREADY_STARTED", 70: "NOT_RUNNING", 80: "SUCCESS", 90: "ALREADY_ADDED", 91: "STILL_RUNNING",
-		92: "CANT_REREAD", 100: "SUPVISORS_CONF_ERROR", 101: "BAD_SUPVISORS_STATE", 102: "NOT_MANAGED", 103: "DISABLED",
-		104: "NOT_APPLICABLE", 105: "NOT_INSTALLED", 5: "UNKNOWN", 106: "UNKNOWN",
+		1:   "UNKNOWN_METHOD",
+		2:   "INCORRECT_PARAMETERS",
+		3:   "BAD_ARGUMENTS",
+		4:   "SIGNATURE_UNSUPPORTED",
+		6:   "SHUTDOWN_STATE",
+		10:  "BAD_NAME",
+		11:  "BAD_SIGNAL",
+		20:  "NO_FILE",
+		21:  "NOT_EXECUTABLE",
+		30:  "FAILED",
+		40:  "ABNORMAL_TERMINATION",
+		50:  "SPAWN_ERROR",
+		60:  "ALREADY_STARTED",
+		70:  "NOT_RUNNING",
+		80:  "SUCCESS",
+		90:  "ALREADY_ADDED",
+		91:  "STILL_RUNNING",
+		92:  "CANT_REREAD",
+		100: "SUPVISORS_CONF_ERROR",
+		101: "BAD_SUPVISORS_STATE",
+		102: "NOT_MANAGED",
+		103: "DISABLED",
+		104: "NOT_APPLICABLE",
+		105: "NOT_INSTALLED",
+		5:   "UNKNOWN",
+		106: "UNKNOWN",
 	} {
 		if got := FaultName(code); got != name {
 			t.Errorf("%d is %s, want %s", code, got, name)

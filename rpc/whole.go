@@ -28,11 +28,13 @@ func (t *Table) collect(ctx context.Context, all results) (_ any, err error) {
 	list, size := []any{}, int64(0)
 	for value := range all {
 		before := size
-		if size += weight(value); before <= uncounted && size > uncounted {
+		size += weight(value)
+		if before <= uncounted && size > uncounted {
 			err = t.Reserve(ctx, maxResults-t.held.takePrepaid(ctx))
 		}
 		if size > maxResults {
-			err = NewFault(Busy, fmt.Sprintf("the results of one %s may take %s: make fewer calls at once", multicall, inMiB(maxResults)))
+			err = NewFault(Busy, fmt.Sprintf("the results of one %s may take %s: make fewer calls at once", multicall,
+				inMiB(maxResults)))
 		}
 		if err == nil {
 			value, err = readTexts(value)

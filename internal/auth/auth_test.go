@@ -62,7 +62,8 @@ func TestOneLogin(t *testing.T) {
 func TestLoginOfREST(t *testing.T) {
 	for json, want := range map[bool]string{true: `{"message": "Unauthorized"}` + "\n", false: "Unauthorized\n"} {
 		w := httptest.NewRecorder()
-		require(http.NotFoundHandler(), config.Login{Username: "u", Password: "p"}, json).ServeHTTP(w, httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/", nil))
+		require(http.NotFoundHandler(), config.Login{Username: "u", Password: "p"}, json).ServeHTTP(w,
+			httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/", nil))
 		if w.Code != http.StatusUnauthorized || w.Body.String() != want || w.Header().Get("WWW-Authenticate") == "" {
 			t.Errorf("%v: %d %q", json, w.Code, w.Body)
 		}
@@ -71,14 +72,20 @@ func TestLoginOfREST(t *testing.T) {
 
 // require is what a listener with one login does.
 func require(h http.Handler, l config.Login, json bool) http.Handler {
-	return (&Authenticator{Gate: NewGate(func(context.Context, string, string, bool) {}), Login: l}).Protect(h, Route{JSON: json, Judges: true})
+	return (&Authenticator{
+		Gate:  NewGate(func(context.Context, string, string, bool) {}),
+		Login: l,
+	}).Protect(h, Route{JSON: json, Judges: true})
 }
 
 // TestRefusedLogin: who tries a login that is wrong is told of, and who gives none is not.
 func TestRefusedLogin(t *testing.T) {
 	var told []string
 	gate := NewGate(func(ctx context.Context, _, _ string, _ bool) { told = append(told, caller.From(ctx).String()) })
-	h := (&Authenticator{Gate: gate, Login: config.Login{Username: "u", Password: "p"}}).Protect(http.NotFoundHandler(), Route{})
+	h := (&Authenticator{
+		Gate:  gate,
+		Login: config.Login{Username: "u", Password: "p"},
+	}).Protect(http.NotFoundHandler(), Route{})
 	for _, login := range [][]string{nil, {"", ""}, {"mallory", "p"}, {"u", "p"}} {
 		r := httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/", nil)
 		if login != nil {

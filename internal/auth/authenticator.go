@@ -62,7 +62,8 @@ func (a *Authenticator) Protect(h http.Handler, route Route) http.Handler {
 			refused.answer(w)
 			return
 		}
-		ctx, stop := Limited(caller.Noting(r.Context(), who)), func() bool { return true }
+		ctx := Limited(caller.Noting(r.Context(), who))
+		stop := func() bool { return true }
 		if !a.verifies(login) {
 			request := r
 			ctx = caller.WithVerifier(ctx, func() bool { return isFromOwner(request) })
@@ -81,7 +82,8 @@ func (a *Authenticator) Protect(h http.Handler, route Route) http.Handler {
 			r.Host = host
 		}
 		out := &answer{ResponseWriter: w, status: http.StatusOK}
-		if refused = route.forbids(r, h, sites); refused != nil {
+		refused = route.forbids(r, h, sites)
+		if refused != nil {
 			refused.answer(out)
 		} else {
 			if route.Wait != nil {
@@ -99,7 +101,8 @@ func (a *Authenticator) Protect(h http.Handler, route Route) http.Handler {
 // settle returns the caller of a request, or why the request is refused. login is nil if the caller has not logged in.
 func (a *Authenticator) settle(r *http.Request, route *Route) (who caller.Caller, login *member, refused *refusal) {
 	who = a.peerOf(r)
-	if who.Door = route.Door; r.UserAgent() == caller.MCPAgent {
+	who.Door = route.Door
+	if r.UserAgent() == caller.MCPAgent {
 		who.Door = caller.MCP
 	}
 	name, password := credentials(r)
@@ -116,12 +119,18 @@ func (a *Authenticator) settle(r *http.Request, route *Route) (who caller.Caller
 	m, locked := a.logIn(caller.With(r.Context(), who), a.Login, users, password)
 	switch {
 	case locked > 0:
-		refused = &refusal{status: http.StatusTooManyRequests, why: "Too Many Requests: too many wrong passwords", wait: locked, json: route.JSON}
+		refused = &refusal{
+			status: http.StatusTooManyRequests,
+			why:    "Too Many Requests: too many wrong passwords",
+			wait:   locked,
+			json:   route.JSON,
+		}
 	case m != nil && a.isStaleToken(m):
 		why := "Unauthorized: this node has left its cluster, so it no longer accepts the cluster's tokens"
 		refused = &refusal{status: http.StatusUnauthorized, why: why, json: route.JSON}
 	case m != nil:
-		who.User, who.Role = m.Name, m.Role
+		who.User = m.Name
+		who.Role = m.Role
 		who.Programs, who.Nodes = strings.Join(m.Programs, ","), strings.Join(m.Nodes, ",")
 		if route.Keys && who.Role == "" { // the handler is to know that this caller needs no key
 			who.Role = rpc.Admin.Role()
@@ -250,7 +259,8 @@ func looks(r *http.Request) bool {
 
 // recordRequest has the history know of a request that acted or was refused. Calls of the method table are there already.
 func (g *Gate) recordRequest(r *http.Request, route *Route, status int, refused *refusal) {
-	forbidden, result := status == http.StatusUnauthorized || status == http.StatusForbidden, "ok"
+	forbidden := status == http.StatusUnauthorized || status == http.StatusForbidden
+	result := "ok"
 	switch {
 	case !route.Keys && (status != http.StatusForbidden || caller.Note(r.Context())),
 		looks(r) && !forbidden,

@@ -14,12 +14,17 @@ import (
 
 // BenchmarkCall is a short call of XML-RPC from the authenticator to its answer, without a socket.
 func BenchmarkCall(b *testing.B) {
-	table, err := rpc.NewTable(rpc.Method{Name: "test.getPID", Result: rpc.Result{Kind: rpc.Int}, Fn: func(context.Context, rpc.Args) (any, error) { return 7, nil }})
+	table, err := rpc.NewTable(rpc.Method{
+		Name:   "test.getPID",
+		Result: rpc.Result{Kind: rpc.Int},
+		Fn:     func(context.Context, rpc.Args) (any, error) { return 7, nil },
+	})
 	if err != nil {
 		b.Fatal(err)
 	}
 	call, _ := rpc.EncodeCall("test.getPID")
-	h := (&Authenticator{Gate: NewGate(nil)}).Protect(&rpc.Handler{Table: table}, Route{Door: caller.XMLRPC, SameSite: true, Judges: true})
+	h := (&Authenticator{Gate: NewGate(nil)}).Protect(&rpc.Handler{Table: table},
+		Route{Door: caller.XMLRPC, SameSite: true, Judges: true})
 	body := bytes.NewReader(call)
 	r := httptest.NewRequest(http.MethodPost, rpc.Path, body)
 	r.Header.Set("Content-Length", "1")

@@ -22,7 +22,12 @@ func TestBy(t *testing.T) {
 		who := caller.From(r.Context())
 		fmt.Fprintf(w, "%s by %s", who, who.Door)
 	})
-	open, closed := config.Login{}, config.Login{Username: "ops", Password: "p", ReadOnlyUsername: "eve", ReadOnlyPassword: "q"}
+	open, closed := config.Login{}, config.Login{
+		Username:         "ops",
+		Password:         "p",
+		ReadOnlyUsername: "eve",
+		ReadOnlyPassword: "q",
+	}
 	for _, tt := range []struct {
 		login                config.Login
 		unix                 bool

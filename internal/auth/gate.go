@@ -58,7 +58,9 @@ func NewGate(record func(ctx context.Context, what, result string, refused bool)
 
 // Use replaces the users of a node. If a user was removed or has another role, the open streams of this user end.
 func (g *Gate) Use(all []config.User, node string) {
-	before, now, elsewhere := g.users.Load().byName, map[string]*member{}, map[string]bool{}
+	before := g.users.Load().byName
+	now := map[string]*member{}
+	elsewhere := map[string]bool{}
 	for _, u := range all {
 		if !u.AppliesTo(node) {
 			elsewhere[u.Name] = true
@@ -83,16 +85,20 @@ func (g *Gate) Asks() bool { return len(g.users.Load().byName) > 0 }
 
 // logIn returns the user with this name and password, nil for none, or for how long the name is locked. It counts wrong passwords; tokens are too long to be
 // guessed. A name that gets locked while its password is compared is locked for that too: the answer does not tell whether it was right.
-func (g *Gate) logIn(ctx context.Context, own config.Login, users map[string]*member, password string) (m *member, locked time.Duration) {
+func (g *Gate) logIn(
+	ctx context.Context, own config.Login, users map[string]*member, password string,
+) (m *member, locked time.Duration) {
 	who := caller.From(ctx)
 	attempt := attemptOf(who)
-	if locked = g.locks.locked(attempt, time.Now()); locked > 0 || who.User+password == "" { // a caller without a login learns nothing by the time that it takes
+	locked = g.locks.locked(attempt, time.Now())
+	if locked > 0 || who.User+password == "" { // a caller without a login learns nothing by the time that it takes
 		return nil, locked
 	}
 	m = g.find(own, users, who.User, password)
 	last := false
 	if who.User != config.TokenUser {
-		if last, locked = g.locks.tried(attempt, m != nil, time.Now()); locked > 0 {
+		last, locked = g.locks.tried(attempt, m != nil, time.Now())
+		if locked > 0 {
 			return nil, locked
 		}
 	}

@@ -21,7 +21,12 @@ import (
 var users = []config.User{
 	{Name: "rita", Password: "pw-rita", Role: "read"},
 	{Name: "otto", Password: "pw-otto", Role: "operate", Programs: []string{"shop:*", "cat"}},
-	{Name: "bea", Password: "$2b$10$kQ9vTzLr3nW8yXc5Jd2Mhe9WigQYUhmwtEOdi4DYjfKjahadgckDW", Role: "admin", Nodes: []string{"one"}},
+	{
+		Name:     "bea",
+		Password: "$2b$10$kQ9vTzLr3nW8yXc5Jd2Mhe9WigQYUhmwtEOdi4DYjfKjahadgckDW",
+		Role:     "admin",
+		Nodes:    []string{"one"},
+	},
 	{Name: "two", Password: "x", Role: "admin", Nodes: []string{"two"}},
 	{Name: "dollar", Password: "$20 a month", Role: "read"},
 }
@@ -88,7 +93,8 @@ func TestEntrances(t *testing.T) {
 		{"a wrong password", g, Authenticator{}, "rita:pw-otto", 401, "Unauthorized"},
 		{"one who has some programs", g, Authenticator{}, "otto:pw-otto", 200, "otto less than admin shop:*,cat"},
 		{"an admin", g, Authenticator{}, "bea:pw-bea", 200, "bea all"},
-		{"a password that only begins as a hash does", g, Authenticator{}, "dollar:$20 a month", 200, "dollar less than operate"},
+		{"a password that only begins as a hash does", g, Authenticator{}, "dollar:$20 a month", 200,
+			"dollar less than operate"},
 		{"her hash", g, Authenticator{}, "bea:" + users[2].Password.Reveal(), 401, "Unauthorized"},
 		{"a user of another node", g, Authenticator{}, "two:x", 401, "Unauthorized"},
 		{"the old pair", g, Authenticator{Login: old}, "ops:p", 200, "ops all"},
@@ -102,11 +108,13 @@ func TestEntrances(t *testing.T) {
 		{"a socket", g, Authenticator{Unix: true}, "", 200, "all"},
 		{"a user at a socket", g, Authenticator{Unix: true}, "rita:pw-rita", 200, "rita less than operate"},
 		{"with a wrong password", g, Authenticator{Unix: true}, "rita:x", 401, "Unauthorized"},
-		{"a login that is nobody's, which supervisorctl may have for another server", g, Authenticator{Unix: true}, "ops:p", 200, "all"},
+		{"a login that is nobody's, which supervisorctl may have for another server", g, Authenticator{Unix: true},
+			"ops:p", 200, "all"},
 		{"a socket with a login", g, Authenticator{Unix: true, Login: old}, "", 401, "Unauthorized"},
 	} {
 		tt.at.Gate = tt.gate
-		if code, text, _ := ask(t, tt.at.Protect(whoami, Route{Judges: true}), tt.login); code != tt.code || text != tt.text {
+		if code, text, _ := ask(t, tt.at.Protect(whoami, Route{Judges: true}), tt.login); code != tt.code ||
+			text != tt.text {
 			t.Errorf("%s: %d %q, want %d %q", tt.name, code, text, tt.code, tt.text)
 		}
 	}
@@ -138,7 +146,8 @@ func TestGuesses(t *testing.T) {
 		if code != 429 || head.Get("Retry-After") != "60" || status("otto:pw-otto") != 200 {
 			t.Errorf("%d, Retry-After %s", code, head.Get("Retry-After"))
 		}
-		if _, text, _ := ask(t, (&Authenticator{Gate: g}).Protect(whoami, Route{JSON: true}), "rita:pw-rita"); text != `{"message": "Too Many Requests: too many wrong passwords"}` {
+		if _, text, _ := ask(t, (&Authenticator{Gate: g}).Protect(whoami, Route{JSON: true}),
+			"rita:pw-rita"); text != `{"message": "Too Many Requests: too many wrong passwords"}` {
 			t.Errorf("a program gets %s", text)
 		}
 		if n := len(*refused); n != 9+1+maxWrong+1 || !strings.Contains((*refused)[n-1], "locked") {
@@ -254,21 +263,24 @@ func TestGone(t *testing.T) {
 		to   []config.User
 		ends bool
 	}{
-		{"removed", users[1:], true}, {"another role", append([]config.User{{Name: "rita", Password: "pw-rita", Role: "admin"}}, users[1:]...), true}, {"others change", users[:1], false},
+		{"removed", users[1:], true},
+		{"another role", append([]config.User{{Name: "rita", Password: "pw-rita", Role: "admin"}}, users[1:]...), true},
+		{"others change", users[:1], false},
 	} {
 		t.Run(change.name, func(t *testing.T) {
 			g, _ := gateOf(users)
 			open := make(chan struct{})
-			server := httptest.NewServer((&Authenticator{Gate: g}).Protect(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-				if r.URL.Path == "/change" {
-					g.Use(change.to, "one")
-					io.WriteString(w, "done")
-					return
-				}
-				http.NewResponseController(w).Flush()
-				close(open)
-				<-r.Context().Done()
-			}), Route{Judges: true}))
+			server := httptest.NewServer(
+				(&Authenticator{Gate: g}).Protect(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+					if r.URL.Path == "/change" {
+						g.Use(change.to, "one")
+						io.WriteString(w, "done")
+						return
+					}
+					http.NewResponseController(w).Flush()
+					close(open)
+					<-r.Context().Done()
+				}), Route{Judges: true}))
 			defer server.Close()
 			ctx, cancel := context.WithCancel(t.Context())
 			defer cancel()
@@ -322,18 +334,29 @@ func (keyed) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 func TestKeyAPIs(t *testing.T) {
 	all := append([]config.User{{Name: "paul", Password: "x", Role: "operate"}}, users...)
 	g, _ := gateOf(all)
-	h := (&Authenticator{Gate: g, Login: config.Login{Username: "ops", Password: "p"}}).Protect(keyed{}, Route{JSON: true, Keys: true})
+	h := (&Authenticator{
+		Gate:  g,
+		Login: config.Login{Username: "ops", Password: "p"},
+	}).Protect(keyed{}, Route{JSON: true, Keys: true})
 	for _, tt := range []struct {
 		login, verb, path string
 		code              int
 		text              string
 	}{
-		{"ops:p", "GET", "/v1/device", 200, "ops true false"}, {"ops:p", "POST", "/v1/reboot", 200, "ops true false"}, {"ops:x", "GET", "/v1/device", 401, ""},
-		{"", "GET", "/v1/device", 200, " false"}, {"key:x", "POST", "/v1/reboot", 200, " false"}, // the API asks for the key
-		{"rita:pw-rita", "GET", "/v1/device", 200, "rita true true"}, {"rita:pw-rita", "POST", "/v1/blink", 403, "operate"}, {"rita:x", "GET", "/v1/device", 401, ""},
-		{"paul:x", "GET", "/v1/device", 200, "paul true true"}, {"paul:x", "POST", "/v1/blink", 200, "paul true false"},
-		{"paul:x", "POST", "/v1/reboot", 403, "admin"}, {"paul:x", "PUT", "/node", 403, "admin"},
-		{"otto:pw-otto", "GET", "/v1/device", 403, "some programs"}, {"bea:pw-bea", "POST", "/v1/reboot", 200, "bea true false"},
+		{"ops:p", "GET", "/v1/device", 200, "ops true false"},
+		{"ops:p", "POST", "/v1/reboot", 200, "ops true false"},
+		{"ops:x", "GET", "/v1/device", 401, ""},
+		{"", "GET", "/v1/device", 200, " false"},
+		{"key:x", "POST", "/v1/reboot", 200, " false"}, // the API asks for the key
+		{"rita:pw-rita", "GET", "/v1/device", 200, "rita true true"},
+		{"rita:pw-rita", "POST", "/v1/blink", 403, "operate"},
+		{"rita:x", "GET", "/v1/device", 401, ""},
+		{"paul:x", "GET", "/v1/device", 200, "paul true true"},
+		{"paul:x", "POST", "/v1/blink", 200, "paul true false"},
+		{"paul:x", "POST", "/v1/reboot", 403, "admin"},
+		{"paul:x", "PUT", "/node", 403, "admin"},
+		{"otto:pw-otto", "GET", "/v1/device", 403, "some programs"},
+		{"bea:pw-bea", "POST", "/v1/reboot", 200, "bea true false"},
 	} {
 		r := httptest.NewRequestWithContext(t.Context(), tt.verb, tt.path, nil)
 		if user, password, ok := strings.Cut(tt.login, ":"); ok {
@@ -355,7 +378,11 @@ func TestWhole(t *testing.T) {
 		login, verb string
 		code        int
 	}{
-		{"", "POST", 200}, {"rita:pw-rita", "GET", 200}, {"rita:pw-rita", "POST", 403}, {"bea:pw-bea", "DELETE", 200}, {"otto:pw-otto", "GET", 403},
+		{"", "POST", 200},
+		{"rita:pw-rita", "GET", 200},
+		{"rita:pw-rita", "POST", 403},
+		{"bea:pw-bea", "DELETE", 200},
+		{"otto:pw-otto", "GET", 403},
 	} {
 		r := httptest.NewRequestWithContext(t.Context(), tt.verb, "/", nil)
 		if user, password, ok := strings.Cut(tt.login, ":"); ok {

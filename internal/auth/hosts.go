@@ -55,8 +55,11 @@ func (k *KnownHosts) refuse(r *http.Request) *refusal {
 		return nil
 	}
 	k.warnings.Warn(k.Log, "browser refused: the host is not a name of this node", "host", host, "remote", r.RemoteAddr)
-	return &refusal{status: http.StatusForbidden, why: "the host " + host + " is not known to be this one: give this port a username and a password, or add " +
-		"the name to allowed_hosts in its [inet_http_server] section"}
+	return &refusal{
+		status: http.StatusForbidden,
+		why: "the host " + host + " is not known to be this one: give this port a username and a password, or add " +
+			"the name to allowed_hosts in its [inet_http_server] section",
+	}
 }
 
 func hostOnly(hostport string) string {
@@ -69,7 +72,8 @@ func hostOnly(hostport string) string {
 
 // knows accepts what no other site can be called, the names of this node and its peers, and allowed_hosts.
 func (k *KnownHosts) knows(host string) bool {
-	if net.ParseIP(host) != nil || !strings.Contains(host, ".") || strings.HasSuffix(host, ".localhost") || slices.Contains(k.Names, host) {
+	if net.ParseIP(host) != nil || !strings.Contains(host, ".") || strings.HasSuffix(host, ".localhost") ||
+		slices.Contains(k.Names, host) {
 		return true
 	}
 	for _, allowed := range k.Allowed {

@@ -32,7 +32,8 @@ func passwordFits(given, configured string) bool {
 
 // equal takes as long for any two texts.
 func equal(a, b string) bool {
-	x, y := sha256.Sum256([]byte(a)), sha256.Sum256([]byte(b))
+	x := sha256.Sum256([]byte(a))
+	y := sha256.Sum256([]byte(b))
 	return subtle.ConstantTimeCompare(x[:], y[:]) == 1
 }
 
@@ -94,7 +95,7 @@ type attempt struct{ user, address string }
 const maxAttempt = 128
 
 func attemptOf(who caller.Caller) attempt {
-	return attempt{strings.Clone(who.User[:min(len(who.User), maxAttempt)]), who.Address}
+	return attempt{user: strings.Clone(who.User[:min(len(who.User), maxAttempt)]), address: who.Address}
 }
 
 type count struct {

@@ -42,7 +42,8 @@ func Batches(all []Token) (batches [][]Token) {
 	for _, one := range all {
 		n := one.encodedSize()
 		if len(batches) == 0 || size+n > maxBatchBytes {
-			batches, size = append(batches, nil), 0
+			batches = append(batches, nil)
+			size = 0
 		}
 		last := len(batches) - 1
 		batches[last], size = append(batches[last], one), size+n

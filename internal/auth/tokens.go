@@ -50,7 +50,8 @@ func (t *Token) Valid(now time.Time) bool { return !t.over(now) }
 
 // Revoked returns the entry that takes the place of a token when it is revoked.
 func (t Token) Revoked() Token {
-	t.Sum, t.Programs = "", nil
+	t.Sum = ""
+	t.Programs = nil
 	return t
 }
 
@@ -166,7 +167,10 @@ func (t *Tokens) forgetOld(now time.Time) {
 
 // admit lets in the holder of a token; the caller holds mu.
 func (t *Tokens) admit(one Token, now time.Time) {
-	h := holder{Token: one, member: newMember(config.User{Name: config.TokenUser + ":" + one.Name, Role: one.Role, Programs: one.Programs})}
+	h := holder{
+		Token:  one,
+		member: newMember(config.User{Name: config.TokenUser + ":" + one.Name, Role: one.Role, Programs: one.Programs}),
+	}
 	if !one.Expires.IsZero() {
 		timer := time.AfterFunc(one.Expires.Sub(now), h.end)
 		context.AfterFunc(h.ctx, func() { timer.Stop() })
@@ -272,7 +276,8 @@ func (t *Tokens) replace(name string, f func(known Token, there bool) (Token, er
 	if err != nil {
 		return err
 	}
-	if one.Changed = now; !now.After(known.Changed) { // a clock that was set back
+	one.Changed = now
+	if !now.After(known.Changed) { // a clock that was set back
 		one.Changed = known.Changed.Add(time.Microsecond)
 	}
 	t.merge([]Token{one})

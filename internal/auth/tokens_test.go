@@ -19,7 +19,8 @@ func TestTokensAreKept(t *testing.T) {
 	if err != nil || err2 != nil || tokens.Revoke("gone") != nil {
 		t.Fatal(err, err2)
 	}
-	if strings.Contains(string(file), kept[len(tokenPrefix):]) || strings.Contains(string(file), gone[len(tokenPrefix):]) {
+	if strings.Contains(string(file), kept[len(tokenPrefix):]) ||
+		strings.Contains(string(file), gone[len(tokenPrefix):]) {
 		t.Errorf("a token is in %s", file)
 	}
 	var again []Token

@@ -37,7 +37,8 @@ func ParseAddress(s string) (Address, error) {
 	host, port := "", s
 	i := strings.LastIndexByte(s, ':')
 	if i >= 0 {
-		host, port = strings.ToLower(strings.TrimSpace(s[:i])), s[i+1:]
+		host = strings.ToLower(strings.TrimSpace(s[:i]))
+		port = s[i+1:]
 	}
 	n, err := ParsePort(port)
 	if err != nil && i < 0 {
@@ -117,7 +118,10 @@ func (a Address) ListenPacket(ctx context.Context) (net.PacketConn, error) {
 	return conn, nil
 }
 
-func open[T any](ctx context.Context, a Address, protocol string, listen func(ctx context.Context, network, address string) (T, error)) (T, error) {
+func open[T any](
+	ctx context.Context, a Address, protocol string,
+	listen func(ctx context.Context, network, address string) (T, error),
+) (T, error) {
 	address := net.JoinHostPort(a.Host, strconv.Itoa(a.Port))
 	network := protocol + "4" // as Supervisor: another program may have the port for IPv6
 	if a.IPv6 || strings.Contains(a.Host, ":") {

@@ -98,8 +98,18 @@ func TestListenOn(t *testing.T) {
 	} else {
 		ln.Close()
 	}
-	for text, want := range map[string][]bool{"*:1": {true, false}, "1": {true, false}, ":1": {true, false}, "0.0.0.0:1": {true, false}, "localhost:1": {true, false},
-		"127.0.0.1:1": {true, false}, "[::1]:1": {false, true}, "::1:1": {false, true}, "[::]:1": {true, true}, "ipv6:1": {true, true}} {
+	for text, want := range map[string][]bool{
+		"*:1":         {true, false},
+		"1":           {true, false},
+		":1":          {true, false},
+		"0.0.0.0:1":   {true, false},
+		"localhost:1": {true, false},
+		"127.0.0.1:1": {true, false},
+		"[::1]:1":     {false, true},
+		"::1:1":       {false, true},
+		"[::]:1":      {true, true},
+		"ipv6:1":      {true, true},
+	} {
 		a, err := ParseAddress(text)
 		if err != nil {
 			t.Fatal(err)
@@ -138,15 +148,25 @@ func TestListenTCPErrors(t *testing.T) {
 		errno error
 		text  string
 	}{
-		{taken, syscall.EADDRINUSE, "Another program is already listening on a port that one of our HTTP servers is configured to use.  " +
-			"Shut this program down first before starting supervisord. (" + taken.String() + ")"},
-		{Address{Host: "192.0.2.1", Port: 9001}, syscall.EADDRNOTAVAIL, "Cannot open an HTTP server: socket.error reported errno.EADDRNOTAVAIL (99) " +
-			"(192.0.2.1:9001: cannot assign requested address)"},
-		{Address{Host: "no host of this name", Port: 9001}, nil, "Cannot open an HTTP server: no host of this name:9001: "},
+		{taken, syscall.EADDRINUSE,
+			"Another program is already listening on a port that one of our HTTP servers is configured to use.  " +
+				"Shut this program down first before starting supervisord. (" + taken.String() + ")"},
+		{
+			Address{Host: "192.0.2.1", Port: 9001},
+			syscall.EADDRNOTAVAIL,
+			"Cannot open an HTTP server: socket.error reported errno.EADDRNOTAVAIL (99) " +
+				"(192.0.2.1:9001: cannot assign requested address)",
+		},
+		{
+			Address{Host: "no host of this name", Port: 9001},
+			nil,
+			"Cannot open an HTTP server: no host of this name:9001: ",
+		},
 	} {
 		_, err := c.a.Listen(t.Context())
 		var open *OpenError
-		if !errors.As(err, &open) || !strings.HasPrefix(err.Error(), c.text) || c.errno != nil && !errors.Is(err, c.errno) {
+		if !errors.As(err, &open) || !strings.HasPrefix(err.Error(), c.text) ||
+			c.errno != nil && !errors.Is(err, c.errno) {
 			t.Errorf("%s: %v", c.a, err)
 		}
 	}

@@ -24,7 +24,8 @@ func (e *OpenError) Error() string {
 	const help = "Cannot open an HTTP server: "
 	var errno syscall.Errno
 	if errors.As(e.Err, &errno) {
-		return fmt.Sprintf(help+"socket.error reported errno.%s (%d) (%s: %s)", unix.ErrnoName(errno), errno, e.Address, errno)
+		return fmt.Sprintf(help+"socket.error reported errno.%s (%d) (%s: %s)", unix.ErrnoName(errno), errno, e.Address,
+			errno)
 	}
 	return fmt.Sprintf(help+"%s: %s", e.Address, e.Err)
 }

@@ -33,7 +33,8 @@ func TestWithHost(t *testing.T) {
 		{"with", "GET /b HTTP/1.1\r\nHost: there\r\n\r\n", 1, 200, "there /b "},
 		{"lower case", "GET /b HTTP/1.1\r\nhost: there\r\n\r\n", 3, 200, "there /b "},
 		{"old protocol", "GET /c HTTP/1.0\r\n\r\n", 1, 200, " /c "},
-		{"in the body only", "POST /d HTTP/1.1\r\nContent-Length: 9\r\n\r\nHost: x\r\n", 1, 200, "localhost /d Host: x\r\n"},
+		{"in the body only", "POST /d HTTP/1.1\r\nContent-Length: 9\r\n\r\nHost: x\r\n", 1, 200,
+			"localhost /d Host: x\r\n"},
 		{"garbage", "\x16\x03\x01\r\n\r\n", 1, 400, "400 Bad Request"},
 		{"bare line feeds", "GET /e HTTP/1.1\n\n", 1, 200, "localhost /e "},
 	} {

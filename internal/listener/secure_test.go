@@ -29,7 +29,10 @@ func TestSecureSplit(t *testing.T) {
 		}
 		return refuse
 	}
-	s := NewSecureSplit(ln, &Secure{TLS: &tls.Config{Certificates: []tls.Certificate{cert}, NextProtos: []string{"h2", "http/1.1", "s", "p"}},
+	s := NewSecureSplit(ln, &Secure{TLS: &tls.Config{
+		Certificates: []tls.Certificate{cert},
+		NextProtos:   []string{"h2", "http/1.1", "s", "p"},
+	},
 		Streams: "s", Packets: "p", Peer: peer}, Silence, discard())
 	srv := NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.TLS != nil {
@@ -47,7 +50,10 @@ func TestSecureSplit(t *testing.T) {
 	if got := get(t, addr); got != "plain" {
 		t.Errorf("plain HTTP: %q", got)
 	}
-	client := http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}, ForceAttemptHTTP2: true}}
+	client := http.Client{Transport: &http.Transport{
+		TLSClientConfig:   &tls.Config{InsecureSkipVerify: true},
+		ForceAttemptHTTP2: true,
+	}}
 	defer client.CloseIdleConnections()
 	resp, err := client.Get("https://" + addr)
 	if err != nil {
@@ -59,7 +65,11 @@ func TestSecureSplit(t *testing.T) {
 		t.Errorf("HTTP over TLS: %q, %v", body, err)
 	}
 	for protocol, outlet := range map[string]*Outlet{"s": s.Streams, "p": s.Packets} {
-		c, err := tls.Dial("tcp", addr, &tls.Config{InsecureSkipVerify: true, ServerName: "friend", NextProtos: []string{protocol}})
+		c, err := tls.Dial("tcp", addr, &tls.Config{
+			InsecureSkipVerify: true,
+			ServerName:         "friend",
+			NextProtos:         []string{protocol},
+		})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -76,7 +86,11 @@ func TestSecureSplit(t *testing.T) {
 		c.Close()
 		in.Close()
 	}
-	stranger, err := tls.Dial("tcp", addr, &tls.Config{InsecureSkipVerify: true, ServerName: "stranger", NextProtos: []string{"s"}})
+	stranger, err := tls.Dial("tcp", addr, &tls.Config{
+		InsecureSkipVerify: true,
+		ServerName:         "stranger",
+		NextProtos:         []string{"s"},
+	})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -47,7 +47,15 @@ func NewSplit(ln net.Listener, silence time.Duration, logger *slog.Logger) *Spli
 
 // NewSecureSplit returns a Split of a port that speaks TLS with clients that begin a handshake. Gossip must use TLS. nil is for a port that does not.
 func NewSecureSplit(ln net.Listener, secure *Secure, silence time.Duration, logger *slog.Logger) *Split {
-	s := &Split{ln: ln, secure: secure, silence: silence, log: logger, HTTP: newOutlet(ln.Addr()), Streams: newOutlet(ln.Addr()), Packets: newOutlet(ln.Addr())}
+	s := &Split{
+		ln:      ln,
+		secure:  secure,
+		silence: silence,
+		log:     logger,
+		HTTP:    newOutlet(ln.Addr()),
+		Streams: newOutlet(ln.Addr()),
+		Packets: newOutlet(ln.Addr()),
+	}
 	s.ctx, s.stop = context.WithCancel(context.Background())
 	s.wg.Go(s.accept)
 	return s

@@ -26,7 +26,8 @@ func start(t *testing.T, silence time.Duration) (*Split, string) {
 		t.Fatal(err)
 	}
 	s := NewSplit(ln, silence, discard())
-	srv := NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { io.WriteString(w, "hello") }), discard())
+	srv := NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { io.WriteString(w, "hello") }),
+		discard())
 	go srv.Serve(s.HTTP)
 	t.Cleanup(func() {
 		srv.Close()
@@ -248,7 +249,8 @@ func TestOutletIsOpenedAgain(t *testing.T) {
 		}
 		for _, first := range []byte{StreamByte, PacketByte} {
 			began := time.Now()
-			if n, err := say(first).Read(make([]byte, 1)); n != 0 || errors.Is(err, os.ErrDeadlineExceeded) || time.Since(began) > 2*time.Second {
+			if n, err := say(first).Read(make([]byte, 1)); n != 0 || errors.Is(err, os.ErrDeadlineExceeded) ||
+				time.Since(began) > 2*time.Second {
 				t.Errorf("byte %#x: read %d after %v: %v", first, n, time.Since(began), err)
 			}
 		}
@@ -324,7 +326,8 @@ func TestPeekedReadsTheFirstByteAgain(t *testing.T) {
 func TestServerLimits(t *testing.T) {
 	_, addr := start(t, Silence)
 	big := dial(t, addr)
-	go io.Copy(big, io.MultiReader(bytes.NewReader([]byte("GET / HTTP/1.1\r\nX: ")), bytes.NewReader(bytes.Repeat([]byte("x"), 200<<10))))
+	go io.Copy(big, io.MultiReader(bytes.NewReader([]byte("GET / HTTP/1.1\r\nX: ")),
+		bytes.NewReader(bytes.Repeat([]byte("x"), 200<<10))))
 	line := make([]byte, 12)
 	if _, err := io.ReadFull(big, line); err != nil || string(line) != "HTTP/1.1 431" {
 		t.Errorf("huge header: %q %v", line, err)

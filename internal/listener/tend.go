@@ -91,7 +91,9 @@ func (l *unixListener) tend() {
 		l.mu.Lock()
 		defer l.mu.Unlock()
 		if !l.closed {
-			former, l.socket, l.file = l.socket, socket, now
+			former = l.socket
+			l.socket = socket
+			l.file = now
 		}
 	})
 	former.Close()

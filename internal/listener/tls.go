@@ -24,10 +24,14 @@ func (f TLSFiles) Server() (*tls.Config, error) {
 	if err != nil {
 		return nil, err
 	}
-	c := &tls.Config{Certificates: []tls.Certificate{cert}, MinVersion: tls.VersionTLS12,
-		NextProtos: []string{"h2", "http/1.1"}} // HTTP/2 lets a browser have more than six requests under way, of which streams are some
+	c := &tls.Config{
+		Certificates: []tls.Certificate{cert},
+		MinVersion:   tls.VersionTLS12,
+		NextProtos:   []string{"h2", "http/1.1"},
+	} // HTTP/2 lets a browser have more than six requests under way, of which streams are some
 	if pool != nil {
-		c.ClientCAs, c.ClientAuth = pool, tls.VerifyClientCertIfGiven
+		c.ClientCAs = pool
+		c.ClientAuth = tls.VerifyClientCertIfGiven
 	}
 	return c, nil
 }

@@ -31,7 +31,11 @@ type authority struct {
 func newAuthority(t *testing.T) *authority {
 	t.Helper()
 	a := &authority{t: t, dir: t.TempDir()}
-	a.cert, a.key = a.issue("ca", &x509.Certificate{IsCA: true, BasicConstraintsValid: true, KeyUsage: x509.KeyUsageCertSign})
+	a.cert, a.key = a.issue("ca", &x509.Certificate{
+		IsCA:                  true,
+		BasicConstraintsValid: true,
+		KeyUsage:              x509.KeyUsageCertSign,
+	})
 	return a
 }
 
@@ -70,8 +74,11 @@ func (a *authority) path(name string) string { return filepath.Join(a.dir, name)
 
 // node issues a certificate of a node.
 func (a *authority) node(name string) TLSFiles {
-	a.issue(name, &x509.Certificate{IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1)}, KeyUsage: x509.KeyUsageDigitalSignature,
-		ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth}})
+	a.issue(name, &x509.Certificate{
+		IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1)},
+		KeyUsage:    x509.KeyUsageDigitalSignature,
+		ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth},
+	})
 	return TLSFiles{Cert: a.path(name + ".crt"), Key: a.path(name + ".key"), CA: a.path("ca.crt")}
 }
 
@@ -112,8 +119,16 @@ func TestTLSOnTheSplitPort(t *testing.T) {
 		name string
 		conf *tls.Config
 		want string // "" for a failure
-	}{{"node", node, "b"}, {"browser", browser, "nobody"}, {"foreign node", foreign, ""}, {"distrustful browser", &tls.Config{}, ""}} {
-		client := http.Client{Transport: &http.Transport{TLSClientConfig: c.conf, DisableKeepAlives: true}, Timeout: 10 * time.Second}
+	}{
+		{"node", node, "b"},
+		{"browser", browser, "nobody"},
+		{"foreign node", foreign, ""},
+		{"distrustful browser", &tls.Config{}, ""},
+	} {
+		client := http.Client{
+			Transport: &http.Transport{TLSClientConfig: c.conf, DisableKeepAlives: true},
+			Timeout:   10 * time.Second,
+		}
 		resp, err := client.Get("https://" + s.Addr().String())
 		if err != nil {
 			if c.want != "" {
@@ -127,7 +142,10 @@ func TestTLSOnTheSplitPort(t *testing.T) {
 			t.Errorf("%s: %q", c.name, b)
 		}
 	}
-	modern := http.Client{Transport: &http.Transport{TLSClientConfig: browser, ForceAttemptHTTP2: true, DisableKeepAlives: true}, Timeout: 10 * time.Second}
+	modern := http.Client{
+		Transport: &http.Transport{TLSClientConfig: browser, ForceAttemptHTTP2: true, DisableKeepAlives: true},
+		Timeout:   10 * time.Second,
+	}
 	if resp, err := modern.Get("https://" + s.Addr().String()); err != nil {
 		t.Error(err)
 	} else if resp.Body.Close(); resp.ProtoMajor != 2 {

@@ -55,7 +55,8 @@ func (u Unix) Listen(ctx context.Context, logger *slog.Logger) (net.Listener, er
 		l.socket, err = u.make(ctx, logger)
 	}
 	if err == nil {
-		if l.file, err = os.Lstat(u.Path); err == nil {
+		l.file, err = os.Lstat(u.Path)
+		if err == nil {
 			sockets.add(u.Path, l)
 			return l, nil
 		}

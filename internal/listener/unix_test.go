@@ -144,7 +144,8 @@ func TestOtherFilesAreLeftAlone(t *testing.T) {
 func TestUnixErrors(t *testing.T) {
 	dir := t.TempDir()
 	for _, c := range []struct{ path, text string }{
-		{filepath.Join(dir, "none", "s"), "Cannot open an HTTP server: socket.error reported errno.ENOENT (2) (" + filepath.Join(dir, "none", "s")},
+		{filepath.Join(dir, "none", "s"), "Cannot open an HTTP server: socket.error reported errno.ENOENT (2) (" +
+			filepath.Join(dir, "none", "s")},
 		{filepath.Join(dir, strings.Repeat("x", 120)), "the path needs"},
 	} {
 		_, err := Unix{Path: c.path, Mode: 0o700, UID: -1, GID: -1}.Listen(t.Context(), discard())

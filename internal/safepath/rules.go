@@ -136,7 +136,8 @@ func (a account) may(access Access, file *unix.Stat_t, path string) bool {
 	if file.Uid == a.uid {
 		return true
 	}
-	group, others := Access(file.Mode>>3)&access == access, Access(file.Mode)&access == access
+	group := Access(file.Mode>>3)&access == access
+	others := Access(file.Mode)&access == access
 	switch {
 	case !group && !others:
 		return false

@@ -55,7 +55,8 @@ func OpenFile(path string, flag int, perm fs.FileMode) (*os.File, error) {
 func open(path string, flag int, perm fs.FileMode) (fd int, err error) {
 	const tries = 5
 	for range tries {
-		if fd, err = openOnce(path, flag, perm); err != errReplaced {
+		fd, err = openOnce(path, flag, perm)
+		if err != errReplaced {
 			break
 		}
 	}

@@ -23,7 +23,8 @@ func NewHider(values []String) Hider {
 			texts = append(texts, text)
 		}
 		for line := range strings.Lines(value.Reveal()) {
-			if line = strings.TrimSpace(line); len(line) >= minLineLength {
+			line = strings.TrimSpace(line)
+			if len(line) >= minLineLength {
 				texts = append(texts, line)
 			}
 		}

@@ -21,7 +21,11 @@ func TestValuesRedactThemselves(t *testing.T) {
 		Values   map[string]String
 	}
 	webhook := URL("https://u:" + marker + "@example.com/" + marker + "?token=" + marker + "#" + marker)
-	values := []any{String(marker), webhook, holder{Password: marker, Webhook: &webhook, Values: map[string]String{"a": marker}}}
+	values := []any{String(marker), webhook, holder{
+		Password: marker,
+		Webhook:  &webhook,
+		Values:   map[string]String{"a": marker},
+	}}
 	for _, value := range values {
 		t.Run(fmt.Sprintf("%T", value), func(t *testing.T) {
 			var out bytes.Buffer

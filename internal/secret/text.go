@@ -149,7 +149,8 @@ func (r *argRedactor) redact(word string) string {
 
 // takesPassword reports whether word is a flag whose value is a password in the next word.
 func (r *argRedactor) takesPassword(word string) bool {
-	return strings.HasPrefix(word, "-") && !strings.Contains(word, "=") && (word == r.passwordFlag || IsPasswordName(word))
+	return strings.HasPrefix(word, "-") && !strings.Contains(word, "=") &&
+		(word == r.passwordFlag || IsPasswordName(word))
 }
 
 // isLogin reports whether a flag and its value have the form of curl's -u user:password.

@@ -95,7 +95,8 @@ func Open(folder Folder, dir string) (*Keys, error) {
 	if k.generations == nil {
 		k.generations = map[Scope]int{}
 	}
-	if k.secret, err = s.secret(); err != nil {
+	k.secret, err = s.secret()
+	if err != nil {
 		k.secret = make([]byte, sha256.Size)
 		rand.Read(k.secret) // never fails
 		if err := k.save(k.generations); err != nil {
@@ -106,7 +107,7 @@ func Open(folder Folder, dir string) (*Keys, error) {
 }
 
 func (k *Keys) save(generations map[Scope]int) error {
-	if err := k.folder.Save(file, saved{hex.EncodeToString(k.secret), generations}); err != nil {
+	if err := k.folder.Save(file, saved{Secret: hex.EncodeToString(k.secret), Generations: generations}); err != nil {
 		return fmt.Errorf("keys: %w", err)
 	}
 	return nil
@@ -152,7 +153,8 @@ func (k *Keys) Find(key string, groups []string) (found Scope, ok bool) {
 	defer k.mu.Unlock()
 	try := func(s Scope) {
 		if subtle.ConstantTimeCompare([]byte(key), []byte(k.get(s))) == 1 {
-			found, ok = s, true
+			found = s
+			ok = true
 		}
 	}
 	try(Global)
@@ -168,7 +170,8 @@ func (k *Keys) show(s Scope) error {
 	if k.dir == "" || s != Global && s != Read {
 		return nil
 	}
-	path, text := filepath.Join(k.dir, string(s)+".key"), k.get(s)+"\n"
+	path := filepath.Join(k.dir, string(s)+".key")
+	text := k.get(s) + "\n"
 	if there, err := os.ReadFile(path); err == nil && string(there) == text {
 		return nil // a full disk need not take it again
 	}

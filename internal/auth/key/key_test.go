@@ -55,11 +55,13 @@ func TestKeys(t *testing.T) {
 		t.Errorf("keys are the same: %v", all)
 	}
 	for key, scope := range all {
-		if got, ok := k.Find(key, groups); got != scope || !ok || !regexp.MustCompile(`^[0-9a-f]{64}$`).MatchString(key) {
+		if got, ok := k.Find(key, groups); got != scope || !ok ||
+			!regexp.MustCompile(`^[0-9a-f]{64}$`).MatchString(key) {
 			t.Errorf("%s opens %q, want %q", key, got, scope)
 		}
 	}
-	for _, key := range []string{"", "x", strings.Repeat("0", 64), strings.ToUpper(k.Key(Global)), k.Key(Global) + "0", k.Key(Of("gone"))} {
+	for _, key := range []string{"", "x", strings.Repeat("0", 64), strings.ToUpper(k.Key(Global)), k.Key(Global) + "0",
+		k.Key(Of("gone"))} {
 		if scope, ok := k.Find(key, groups); ok || scope != "" {
 			t.Errorf("%q opens %q", key, scope)
 		}
@@ -121,7 +123,8 @@ func TestFiles(t *testing.T) {
 	if files, _ := os.ReadDir(dir); len(files) != 2 {
 		t.Errorf("there are %v", files)
 	}
-	if _, err := Open(newMemory(), filepath.Join(dir, "gone")); err == nil || !strings.Contains(err.Error(), "write the global key") {
+	if _, err := Open(newMemory(), filepath.Join(dir, "gone")); err == nil ||
+		!strings.Contains(err.Error(), "write the global key") {
 		t.Errorf("no place for the files: %v", err)
 	}
 }

@@ -50,7 +50,8 @@ func (l *Limiter) reserveLine() (suppressed int, ok bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if now := time.Now(); !now.Before(l.periodEnd) {
-		l.periodEnd, l.written = now.Add(period), 0
+		l.periodEnd = now.Add(period)
+		l.written = 0
 	}
 	if l.written == maxLines {
 		l.suppressed++

@@ -28,7 +28,10 @@ func (l listener) Accept() (net.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	return conn{c, &address{c.LocalAddr(), c, sync.OnceValues(func() (int, error) { return userOf(c) })}}, nil
+	return conn{
+		Conn:  c,
+		local: &address{Addr: c.LocalAddr(), conn: c, user: sync.OnceValues(func() (int, error) { return userOf(c) })},
+	}, nil
 }
 
 // conn has the user in its local address: that is what net/http tells handlers of a connection, whatever is wrapped around it.
@@ -97,7 +100,9 @@ func credentials(u *net.UnixConn) (cred *unix.Ucred, err error) {
 	if err != nil {
 		return nil, err
 	}
-	if failed := raw.Control(func(fd uintptr) { cred, err = unix.GetsockoptUcred(int(fd), unix.SOL_SOCKET, unix.SO_PEERCRED) }); failed != nil {
+	if failed := raw.Control(func(fd uintptr) {
+		cred, err = unix.GetsockoptUcred(int(fd), unix.SOL_SOCKET, unix.SO_PEERCRED)
+	}); failed != nil {
 		err = failed
 	}
 	return cred, err
@@ -110,7 +115,8 @@ func owner(remote, local netip.AddrPort) (int, error) {
 	uid, err := askKernel(remote, local)
 	if err != nil {
 		var other error // a kernel without the module, a unit that may not use netlink
-		if uid, other = readProc(remote, local); other != nil {
+		uid, other = readProc(remote, local)
+		if other != nil {
 			return 0, fmt.Errorf("user of the connection from %s: %w; %w", remote, err, other)
 		}
 	}

@@ -54,7 +54,11 @@ func listen(t *testing.T, network, address string) net.Listener {
 func TestUser(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "s")
 	for _, tt := range []struct{ network, address, dial string }{
-		{"tcp4", "127.0.0.1:0", "127.0.0.1"}, {"tcp", ":0", "127.0.0.1"}, {"tcp6", "[::1]:0", "::1"}, {"tcp", ":0", "::1"}, {"unix", path, ""},
+		{"tcp4", "127.0.0.1:0", "127.0.0.1"},
+		{"tcp", ":0", "127.0.0.1"},
+		{"tcp6", "[::1]:0", "::1"},
+		{"tcp", ":0", "::1"},
+		{"unix", path, ""},
 	} {
 		for _, remembers := range []bool{false, true} {
 			if tt.network == "unix" && !remembers {
@@ -129,7 +133,10 @@ func pair(t *testing.T, uid int, mapped bool) (client *os.File, server net.Conn)
 	as(t, uid, func() error {
 		family, to := syscall.AF_INET, syscall.Sockaddr(&syscall.SockaddrInet4{Port: port, Addr: [4]byte{127, 0, 0, 1}})
 		if mapped {
-			family, to = syscall.AF_INET6, &syscall.SockaddrInet6{Port: port, Addr: [16]byte{10: 0xff, 11: 0xff, 12: 127, 15: 1}}
+			family, to = syscall.AF_INET6, &syscall.SockaddrInet6{
+				Port: port,
+				Addr: [16]byte{10: 0xff, 11: 0xff, 12: 127, 15: 1},
+			}
 		}
 		fd, err := syscall.Socket(family, syscall.SOCK_STREAM|syscall.SOCK_CLOEXEC, 0)
 		if err != nil {
@@ -148,7 +155,8 @@ func pair(t *testing.T, uid int, mapped bool) (client *os.File, server net.Conn)
 
 // Both sources know the same, and neither takes a client that has gone, whose socket is root's then, for root.
 func TestSources(t *testing.T) {
-	for name, find := range map[string]func(remote, local netip.AddrPort) (uint32, error){"sock_diag": askKernel, "proc": readProc} {
+	for name, find := range map[string]func(remote, local netip.AddrPort) (uint32, error){"sock_diag": askKernel,
+		"proc": readProc} {
 		for _, mapped := range []bool{false, true} {
 			client, server := pair(t, stranger, mapped)
 			remote, local := server.RemoteAddr().(*net.TCPAddr).AddrPort(), server.LocalAddr().(*net.TCPAddr).AddrPort()
@@ -197,7 +205,8 @@ func BenchmarkOwner(b *testing.B) {
 	}
 	defer c.Close()
 	for b.Loop() {
-		if _, err := owner(c.LocalAddr().(*net.TCPAddr).AddrPort(), c.RemoteAddr().(*net.TCPAddr).AddrPort()); err != nil {
+		if _, err := owner(c.LocalAddr().(*net.TCPAddr).AddrPort(),
+			c.RemoteAddr().(*net.TCPAddr).AddrPort()); err != nil {
 			b.Fatal(err)
 		}
 	}
@@ -210,7 +219,8 @@ func TestProcess(t *testing.T) {
 		if network == "unix" {
 			address = filepath.Join(t.TempDir(), "s")
 		}
-		server := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { fmt.Fprint(w, Process(r)) }))
+		server := httptest.NewUnstartedServer(
+			http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { fmt.Fprint(w, Process(r)) }))
 		server.Listener.Close()
 		server.Listener = Listener(listen(t, network, address))
 		server.Start()

@@ -36,7 +36,8 @@ func askKernel(remote, local netip.AddrPort) (uid uint32, err error) {
 // readProc finds the same socket in the lists of all connections. An IPv6 socket may be connected by IPv4.
 func readProc(remote, local netip.AddrPort) (uid uint32, err error) {
 	if remote.Addr().Is4() {
-		if uid, err = readList("/proc/net/tcp", remote, local, false); err == nil {
+		uid, err = readList("/proc/net/tcp", remote, local, false)
+		if err == nil {
 			return uid, nil
 		}
 	}
@@ -45,7 +46,8 @@ func readProc(remote, local netip.AddrPort) (uid uint32, err error) {
 
 func readList(file string, remote, local netip.AddrPort, wide bool) (uid uint32, err error) {
 	pair := " " + procAddress(remote, wide) + " " + procAddress(local, wide) + " "
-	if uid, err = findLine(file, pair); err == nil {
+	uid, err = findLine(file, pair)
+	if err == nil {
 		// Who closed meanwhile may have been read as root. Who still has the connection was himself before.
 		_, err = findLine(file, pair)
 	}

@@ -36,7 +36,8 @@ type Socket struct {
 
 // Open returns a connection, for Close.
 func Open() (*Conn, error) {
-	fd, err := unix.Socket(unix.AF_NETLINK, unix.SOCK_DGRAM|unix.SOCK_CLOEXEC|unix.SOCK_NONBLOCK, unix.NETLINK_SOCK_DIAG)
+	fd, err := unix.Socket(unix.AF_NETLINK, unix.SOCK_DGRAM|unix.SOCK_CLOEXEC|unix.SOCK_NONBLOCK,
+		unix.NETLINK_SOCK_DIAG)
 	if err != nil {
 		return nil, fmt.Errorf("sock_diag: %w", err)
 	}
@@ -79,5 +80,9 @@ func (c *Conn) Find(at, peer netip.AddrPort) (Socket, error) {
 	case n < answerSize:
 		return Socket{}, errors.New("sock_diag: short answer")
 	}
-	return Socket{Peer: binary.BigEndian.Uint16(answer[idAt+2:]), User: native.Uint32(answer[userAt:]), Inode: native.Uint32(answer[inodeAt:])}, nil
+	return Socket{
+		Peer:  binary.BigEndian.Uint16(answer[idAt+2:]),
+		User:  native.Uint32(answer[userAt:]),
+		Inode: native.Uint32(answer[inodeAt:]),
+	}, nil
 }
