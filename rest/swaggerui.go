@@ -13,7 +13,7 @@ import (
 
 	"github.com/swaggest/swgui/v5/static"
 
-	"github.com/supvisors/supvisors/internal/listener/accept"
+	"github.com/supvisors/supvisors/internal/listener/acceptencoding"
 )
 
 // swaggerPage is the HTML page of Swagger UI. The swgui module's own page would link html/template into the
@@ -42,7 +42,7 @@ func serveUI(w http.ResponseWriter, r *http.Request) {
 			return
 		}
 		h.Set("Vary", "Accept-Encoding")
-		if accept.Gzip(r.Header) {
+		if acceptencoding.Gzip(r.Header) {
 			h.Set("Content-Encoding", "gzip")
 		} else {
 			data, err = gunzip(data)

@@ -16,7 +16,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/supvisors/supvisors/internal/listener/accept"
+	"github.com/supvisors/supvisors/internal/listener/acceptencoding"
 	"github.com/supvisors/supvisors/internal/parts/markup"
 	"github.com/supvisors/supvisors/rpc"
 )
@@ -117,7 +117,7 @@ func (d *Dashboard) serveFile(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	data := file.data
-	if accept.Gzip(r.Header) && len(file.gzip) < len(data) {
+	if acceptencoding.Gzip(r.Header) && len(file.gzip) < len(data) {
 		h.Set("Content-Encoding", "gzip")
 		data = file.gzip
 	}

@@ -1,5 +1,4 @@
-// Package accept reads what a client accepts.
-package accept
+package acceptencoding
 
 import (
 	"net/http"
@@ -7,23 +6,24 @@ import (
 	"strings"
 )
 
-// Gzip reports whether a client takes gzip (RFC 9110): it names it, or "*", and not with a weight of 0.
+// Gzip reports whether the Accept-Encoding header allows gzip (RFC 9110): it must list gzip or "*" with a
+// weight above 0.
 func Gzip(h http.Header) bool {
 	accepts := false
 	for coding := range strings.SplitSeq(strings.Join(h.Values("Accept-Encoding"), ","), ",") {
-		name, weight, weighs := strings.Cut(coding, ";")
+		name, weight, hasWeight := strings.Cut(coding, ";")
 		name = strings.ToLower(strings.TrimSpace(name))
 		if name != "gzip" && name != "x-gzip" && name != "*" {
 			continue
 		}
 		accepts = true
-		if weighs {
+		if hasWeight {
 			_, value, _ := strings.Cut(weight, "=")
 			q, err := strconv.ParseFloat(strings.TrimSpace(value), 64)
 			accepts = err == nil && q > 0
 		}
 		if name != "*" {
-			break // it counts more than "*"
+			break // An explicit entry for gzip takes precedence over "*".
 		}
 	}
 	return accepts

@@ -1,4 +1,4 @@
-package accept
+package acceptencoding
 
 import (
 	"net/http"

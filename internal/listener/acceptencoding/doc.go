@@ -1,0 +1,2 @@
+// Package acceptencoding parses the Accept-Encoding header of HTTP requests.
+package acceptencoding
