@@ -8,11 +8,12 @@ import (
 	"strings"
 )
 
-// Bind checks the parameters of a call that comes by another way than the table, and fills in what is left out.
+// Bind validates params against the method's parameters and fills in the defaults of omitted ones. It is for
+// callers that invoke a method without [Table.Call], which does this itself.
 func (m *Method) Bind(params ...any) (Args, error) { return m.bind(params) }
 
-// bind checks the actual parameters against the formal ones and fills in what is left out. The faults are Supervisor's:
-// INCORRECT_PARAMETERS, with the name of the parameter when a value is of no use for it.
+// bind implements Bind. Like Supervisor, it returns an INCORRECT_PARAMETERS fault for invalid arguments. The
+// fault names the parameter if a value has the wrong type.
 func (m *Method) bind(params []any) (Args, error) {
 	if len(params) > len(m.Params) {
 		return nil, NewFault(IncorrectParameters)
@@ -28,13 +29,13 @@ func (m *Method) bind(params []any) (Args, error) {
 			return nil, NewFault(IncorrectParameters)
 		}
 		if value == nil && p.Optional {
-			args[i] = p.Default // NewTable has made it a value of the kind
+			args[i] = p.Default // NewTable has already converted the default to the parameter's kind.
 			continue
 		}
 		var ok bool
 		args[i], ok = p.Kind.coerce(value)
 		if !ok {
-			return nil, p.wrong()
+			return nil, p.typeFault()
 		}
 		if p.Members != nil {
 			var err error
@@ -47,11 +48,12 @@ func (m *Method) bind(params []any) (Args, error) {
 	return args, nil
 }
 
-func (p *Param) wrong() error {
+func (p *Param) typeFault() error {
 	return NewFault(IncorrectParameters, fmt.Sprintf("%s is not of type %s", p.Name, p.TypeWord()))
 }
 
-// bindMembers returns all members that the parameter may have, in their order.
+// bindMembers validates the members of a struct argument. It returns every declared member in the order of
+// p.Members, with defaults for the omitted ones.
 func (p *Param) bindMembers(given Map) (Map, error) {
 	for _, m := range given {
 		if !slices.ContainsFunc(p.Members, func(known Param) bool { return known.Name == m.Name }) {
@@ -67,19 +69,21 @@ func (p *Param) bindMembers(given Map) (Map, error) {
 			continue
 		}
 		if text, isText := value.(string); isText && known.Kind == Array {
-			value = words(text)
+			value = splitWords(text)
 		}
 		value, ok = known.Kind.coerce(value)
-		if _, wide := value.(int64); !ok || wide && known.Kind == Int { // which rows read as an int
-			return nil, known.wrong()
+		// Methods read an Int member as an int, so a value that needs an int64 is rejected.
+		_, isInt64 := value.(int64)
+		if !ok || isInt64 && known.Kind == Int {
+			return nil, known.typeFault()
 		}
 		all[i] = Member{Name: known.Name, Value: value}
 	}
 	return all, nil
 }
 
-// words returns what stands between commas.
-func words(text string) []any {
+// splitWords splits a comma-separated list, trims white space from the elements, and drops the empty ones.
+func splitWords(text string) []any {
 	list := []any{}
 	for _, word := range SplitList(text) {
 		word = strings.TrimSpace(word)
@@ -90,7 +94,7 @@ func words(text string) []any {
 	return list
 }
 
-// SplitList returns the parts of a text in which commas divide names. A comma within a name has a backslash before it.
+// SplitList splits a comma-separated list of names. A comma that is preceded by a backslash is part of a name.
 func SplitList(text string) []string {
 	var list []string
 	for part := range strings.SplitSeq(text, ",") {
@@ -103,7 +107,7 @@ func SplitList(text string) []string {
 	return list
 }
 
-// JoinList makes a text that SplitList divides again.
+// JoinList joins names with commas and escapes the commas within them. It is the inverse of [SplitList].
 func JoinList(list []string) string {
 	parts := make([]string, len(list))
 	for i, name := range list {
@@ -112,8 +116,9 @@ func JoinList(list []string) string {
 	return strings.Join(parts, ",")
 }
 
-// coerce makes value one of the kind, as far as Python would use it without a word: numbers and booleans stand for each
-// other, base64 is text. A boolean may also be written as a word or digit.
+// coerce converts value to the kind k, and reports whether that is possible. It allows the conversions that
+// Python makes implicitly: numbers and booleans are interchangeable, and base64 data counts as a string. A
+// boolean may also be one of the strings "true", "false", "1" and "0".
 func (k Kind) coerce(value any) (any, bool) {
 	if data, ok := value.([]byte); ok {
 		value = string(data)
@@ -153,7 +158,8 @@ func toBool(value any) (any, bool) {
 	return nil, false
 }
 
-// Integer returns a number as decoded documents have it: an int, or an int64 if it is too large for one in a 32-bit build.
+// Integer returns n with the type that the decoder uses for it: int, or int64 if n overflows the int of a
+// 32-bit platform.
 func Integer(n int64) any {
 	if small := int(n); int64(small) == n {
 		return small
@@ -171,10 +177,10 @@ func toInt(value any) (any, bool) {
 		}
 		return 0, true
 	case float64:
-		// a JSON client has no other numbers; 2^53 is where they stop being exact
+		// JSON clients may send integers as floats, which are exact up to 2^53.
 		return Integer(int64(v)), v == math.Trunc(v) && math.Abs(v) <= 1<<53
 	case string:
-		// Supervisor's rows call int() on what they get
+		// Supervisor's methods call int() on their arguments, so they accept numeric strings.
 		n, err := strconv.ParseInt(strings.TrimSpace(v), 10, 64)
 		return Integer(n), err == nil
 	}
@@ -193,8 +199,8 @@ func toFloat(value any) (any, bool) {
 	return nil, false
 }
 
-// zero is the value of an optional parameter without default.
-func (k Kind) zero() any {
+// zeroValue returns the value of an omitted optional parameter that has no default.
+func (k Kind) zeroValue() any {
 	switch k {
 	case Boolean:
 		return false

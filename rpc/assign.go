@@ -12,11 +12,14 @@ var (
 	mapType  = reflect.TypeFor[Map]()
 )
 
-// errTarget is the error of the programmer who passes something that cannot be written to.
-var errTarget = errors.New("decode: the target is no pointer")
+// errNotPointer reports that the target of Assign is not a pointer, or is a nil pointer.
+var errNotPointer = errors.New("decode: the target must be a non-nil pointer")
 
-// Assign stores a decoded value in the variable that target points to, of any type that the encoder takes. Members without a
-// field are passed over, fields without a member stay as they are; an int fits a float and whatever fits the variable's type.
+// Assign stores a decoded value in the variable that target points to. The variable may have any type that the
+// encoder supports.
+//
+// Struct members without a matching field are ignored, and fields without a matching member keep their values.
+// An integer can be stored in a float, and in any integer type that is large enough for it.
 func Assign(target, value any) error {
 	if p, ok := target.(*any); ok {
 		*p = value
@@ -24,7 +27,7 @@ func Assign(target, value any) error {
 	}
 	v := reflect.ValueOf(target)
 	if v.Kind() != reflect.Pointer || v.IsNil() {
-		return errTarget
+		return errNotPointer
 	}
 	return assign(v.Elem(), value)
 }
@@ -71,12 +74,12 @@ func assign(dst reflect.Value, value any) error {
 		return assignStruct(dst, value)
 	}
 	if !ok {
-		return mismatch(dst, value)
+		return mismatchError(dst, value)
 	}
 	return nil
 }
 
-func mismatch(dst reflect.Value, value any) error {
+func mismatchError(dst reflect.Value, value any) error {
 	return fmt.Errorf("decode: a value of type %T does not fit %s", value, dst.Type())
 }
 
@@ -112,8 +115,8 @@ func assignSlice(dst reflect.Value, value any) error {
 		return nil
 	}
 	values, ok := value.([]any)
-	if !ok || dst.Type() == mapType { // a Map is a slice by its form only
-		return mismatch(dst, value)
+	if !ok || dst.Type() == mapType { // A Map is a Go slice, but represents an XML-RPC struct.
+		return mismatchError(dst, value)
 	}
 	dst.Set(reflect.MakeSlice(dst.Type(), len(values), len(values)))
 	for i, item := range values {
@@ -127,7 +130,7 @@ func assignSlice(dst reflect.Value, value any) error {
 func assignMap(dst reflect.Value, value any) error {
 	members, ok := value.(Map)
 	if !ok || dst.Type().Key().Kind() != reflect.String {
-		return mismatch(dst, value)
+		return mismatchError(dst, value)
 	}
 	dst.Set(reflect.MakeMapWithSize(dst.Type(), len(members)))
 	for _, m := range members {
@@ -143,9 +146,9 @@ func assignMap(dst reflect.Value, value any) error {
 func assignStruct(dst reflect.Value, value any) error {
 	members, ok := value.(Map)
 	if !ok {
-		return mismatch(dst, value)
+		return mismatchError(dst, value)
 	}
-	p := planOf(dst.Type())
+	p := layoutOf(dst.Type())
 	for _, m := range members {
 		i, known := p.byName[m.Name]
 		if !known {

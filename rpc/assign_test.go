@@ -11,7 +11,7 @@ func TestAssign(t *testing.T) {
 	at := time.Unix(5, 0).UTC()
 	for _, c := range []struct {
 		value  any
-		target any // pointer to the variable, filled with something that must vanish
+		target any // target points to the variable. Assign must overwrite any initial value.
 		want   any
 	}{
 		{"x", new(string), "x"},
@@ -65,9 +65,9 @@ func TestAssignRefuses(t *testing.T) {
 		value, target any
 		want          string
 	}{
-		{1, nil, errTarget.Error()},
-		{1, 5, errTarget.Error()},
-		{1, none, errTarget.Error()},
+		{1, nil, errNotPointer.Error()},
+		{1, 5, errNotPointer.Error()},
+		{1, none, errNotPointer.Error()},
 		{1, new(string), "decode: a value of type int does not fit string"},
 		{"1", new(int), "decode: a value of type string does not fit int"},
 		{1.0, new(int), "decode: a value of type float64 does not fit int"},
@@ -98,7 +98,7 @@ func TestAssignRefuses(t *testing.T) {
 	}
 }
 
-// Structs that came from a service's own types read back into the same types.
+// Encoded structs decode into the same Go type without loss.
 func TestStructsComeBack(t *testing.T) {
 	infos := processInfos(3)
 	doc, err := EncodeReply(infos)

@@ -10,7 +10,7 @@ import (
 	"testing"
 )
 
-// processInfo is what getAllProcessInfo tells of a process.
+// processInfo is one element of the result of getAllProcessInfo.
 type processInfo struct {
 	Name          string `xmlrpc:"name"`
 	Group         string `xmlrpc:"group"`
@@ -43,7 +43,7 @@ func processInfos(n int) []processInfo {
 	return infos
 }
 
-// BenchmarkEncode writes one answer of getAllProcessInfo with 1,000 processes, from structs as the daemon has them, and from maps.
+// BenchmarkEncode encodes a getAllProcessInfo response with 1,000 processes, both from structs and from Maps.
 func BenchmarkEncode(b *testing.B) {
 	infos := processInfos(1000)
 	reply, err := EncodeReply(infos)
@@ -70,7 +70,8 @@ func BenchmarkEncode(b *testing.B) {
 	encode("maps", generic)
 }
 
-// BenchmarkDecode reads one answer: of getAllProcessInfo with 1,000 processes, as any and as structs, and of getProcessInfo.
+// BenchmarkDecode decodes a getAllProcessInfo response with 1,000 processes, both into any and into structs. It
+// also decodes a getProcessInfo response.
 func BenchmarkDecode(b *testing.B) {
 	decode := func(name string, value, out any) {
 		reply, err := EncodeReply(value)
@@ -93,7 +94,7 @@ func BenchmarkDecode(b *testing.B) {
 	decode("struct", infos[0], new(processInfo))
 }
 
-// BenchmarkHandler makes calls over a connection that is kept: a small one, and one for 1,000 processes.
+// BenchmarkHandler measures a small call and a call for 1,000 processes over a reused connection.
 func BenchmarkHandler(b *testing.B) {
 	table, err := NewTable(
 		Method{

@@ -8,47 +8,59 @@ import (
 	"time"
 )
 
-// The limits of what the requests in progress hold, in bytes.
+// These constants limit the memory that requests in progress may use. All values are in bytes.
 const (
-	maxHeld    = 192 << 20 // all together
-	largeHeld  = 144 << 20 // what all hold when one that is larger than smallSize gets its part: there is always room for the others
-	smallSize  = 4 << 20
-	maxResults = 96 << 20  // the results of one multicall, where they are not written one after the other
-	uncounted  = 512 << 10 // less is not worth counting: the number of connections limits it
+	// maxReserved limits the sum of all reservations.
+	maxReserved = 192 << 20
+	// maxReservedForLarge replaces maxReserved when a reservation is larger than maxSmallReservation. Large
+	// requests therefore always leave room for small ones.
+	maxReservedForLarge = 144 << 20
+	maxSmallReservation = 4 << 20
+	// maxResults limits the results of one multicall if they are collected in memory instead of streamed.
+	maxResults = 96 << 20
+	// Allocations of up to maxUncounted bytes are not counted, because the limit on connections bounds their
+	// sum.
+	maxUncounted = 512 << 10
 )
 
-// patience is how long a request waits for others to give their part back.
-const patience = 30 * time.Second
+// reserveTimeout is how long a request waits for other requests to release memory.
+const reserveTimeout = 30 * time.Second
 
-// Memory goes back to the system quietTime after the last of those requests that held together at least burst bytes.
+// Once requests have released trimThreshold bytes in total, free memory is returned to the operating system.
+// This happens when no request has released memory for trimDelay.
 const (
-	burst     = 32 << 20
-	quietTime = 2 * time.Second
+	trimThreshold = 32 << 20
+	trimDelay     = 2 * time.Second
 )
 
-// budget bounds the memory of the requests in progress. The zero value is ready for use.
+// A budget limits the memory of the requests in progress. It is safe for concurrent use: mu guards all other
+// fields. The zero value is ready to use.
 type budget struct {
 	mu       sync.Mutex
-	held     int64
-	freed    chan struct{} // closed when something is given back; nil when nobody waits
-	returned int64         // since memory went back to the system last
-	quiet    *time.Timer
+	reserved int64
+	// freed is closed when memory is released. It is nil while no request is waiting.
+	freed chan struct{}
+	// releasedSinceTrim counts the bytes that were released since memory was last returned to the operating
+	// system.
+	releasedSinceTrim int64
+	trimTimer         *time.Timer
 
-	// prepaid has the bytes that methods have reserved for results which the table has not weighed yet. The Done
-	// channel of its context identifies a request.
+	// prepaid holds the bytes that ReserveResult has reserved for each request, so that Table.Call does not
+	// reserve them again. The key is the Done channel of the request's context.
 	prepaid map[<-chan struct{}]int64
 }
 
-// try takes n bytes if they are there. If not, it returns what is closed when it is worth another try.
-func (b *budget) try(n int64) (ok bool, freed <-chan struct{}) {
+// tryReserve reserves n bytes if they are available. Otherwise it returns a channel that is closed the next
+// time memory is released.
+func (b *budget) tryReserve(n int64) (ok bool, freed <-chan struct{}) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	limit := int64(maxHeld)
-	if n > smallSize {
-		limit = largeHeld
+	limit := int64(maxReserved)
+	if n > maxSmallReservation {
+		limit = maxReservedForLarge
 	}
-	if b.held+n <= limit {
-		b.held += n
+	if b.reserved+n <= limit {
+		b.reserved += n
 		return true, nil
 	}
 	if b.freed == nil {
@@ -57,54 +69,55 @@ func (b *budget) try(n int64) (ok bool, freed <-chan struct{}) {
 	return false, b.freed
 }
 
-// take takes n bytes, and waits for them if need be.
-func (b *budget) take(ctx context.Context, n int64) error {
-	if n > largeHeld {
+// reserve reserves n bytes, waiting up to reserveTimeout for them. It returns a BUSY fault if they are not
+// available.
+func (b *budget) reserve(ctx context.Context, n int64) error {
+	if n > maxReservedForLarge {
 		return NewFault(Busy, fmt.Sprintf("this takes %s of memory, and one request may take %s: ask for less at once",
-			inMiB(n), inMiB(largeHeld)))
+			formatSize(n), formatSize(maxReservedForLarge)))
 	}
-	ok, freed := b.try(n)
+	ok, freed := b.tryReserve(n)
 	if ok {
 		return nil
 	}
-	late := time.NewTimer(patience)
-	defer late.Stop()
+	timeout := time.NewTimer(reserveTimeout)
+	defer timeout.Stop()
 	for !ok {
 		select {
 		case <-freed:
-			ok, freed = b.try(n)
+			ok, freed = b.tryReserve(n)
 		case <-ctx.Done():
 			return ctx.Err()
-		case <-late.C:
+		case <-timeout.C:
 			return NewFault(Busy,
 				fmt.Sprintf("the requests in progress hold the %s of memory that they may: try again later",
-					inMiB(maxHeld)))
+					formatSize(maxReserved)))
 		}
 	}
 	return nil
 }
 
-// give gives n bytes back.
-func (b *budget) give(n int64) {
+// release returns n bytes to the budget and wakes the waiting requests.
+func (b *budget) release(n int64) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.held -= n
+	b.reserved -= n
 	if b.freed != nil {
 		close(b.freed)
 		b.freed = nil
 	}
-	b.returned += n
-	if b.returned < burst {
+	b.releasedSinceTrim += n
+	if b.releasedSinceTrim < trimThreshold {
 		return
 	}
-	if b.quiet == nil {
-		b.quiet = time.AfterFunc(quietTime, b.trim)
+	if b.trimTimer == nil {
+		b.trimTimer = time.AfterFunc(trimDelay, b.trim)
 	} else {
-		b.quiet.Reset(quietTime)
+		b.trimTimer.Reset(trimDelay)
 	}
 }
 
-// addPrepaid notes that the request of ctx has reserved n bytes for a result.
+// addPrepaid records that the request of ctx has reserved n bytes for a result.
 func (b *budget) addPrepaid(ctx context.Context, n int64) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -115,7 +128,7 @@ func (b *budget) addPrepaid(ctx context.Context, n int64) {
 	context.AfterFunc(ctx, func() { b.takePrepaid(ctx) })
 }
 
-// takePrepaid returns the bytes that addPrepaid has noted for the request of ctx, and forgets them.
+// takePrepaid returns the bytes that addPrepaid has recorded for the request of ctx, and deletes the record.
 func (b *budget) takePrepaid(ctx context.Context) int64 {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -124,16 +137,16 @@ func (b *budget) takePrepaid(ctx context.Context) int64 {
 	return n
 }
 
-// trim gives memory back to the system: the garbage collector alone would keep it for minutes.
+// trim returns free memory to the operating system. The Go runtime alone would keep it for minutes.
 func (b *budget) trim() {
 	b.mu.Lock()
-	b.returned = 0
+	b.releasedSinceTrim = 0
 	b.mu.Unlock()
 	debug.FreeOSMemory()
 }
 
-// inMiB writes a number of bytes for people.
-func inMiB(n int64) string {
+// formatSize formats a size for a message: in bytes below 1 MiB, and otherwise in MiB, rounded up.
+func formatSize(n int64) string {
 	if n < 1<<20 {
 		return fmt.Sprintf("%d bytes", n)
 	}

@@ -15,66 +15,80 @@ import (
 	"time"
 )
 
-// DefaultMaxReply limits the replies of a client that sets no limit, in bytes.
+// DefaultMaxReply is the default of ClientConfig.MaxReply, in bytes.
 const DefaultMaxReply = 256 << 20
 
-// believedLength is how long a reply may be announced, in bytes, for the room to be made at once.
-const believedLength = 4 << 20
+// maxPreallocation limits the bytes that are allocated in advance on the basis of a response's Content-Length.
+const maxPreallocation = 4 << 20
 
-// dialTimeout limits how long a client waits for a connection when its context allows more.
+// dialTimeout limits the time to connect, and separately the time for the TLS handshake.
 const dialTimeout = 10 * time.Second
 
-// ErrReplyTooLarge is the error for a reply beyond ClientConfig.MaxReply.
+// ErrReplyTooLarge is wrapped by the error of a call whose response is larger than ClientConfig.MaxReply.
 var ErrReplyTooLarge = errors.New("reply is too large")
 
-// StatusError is the error for a server that answers an HTTP status other than 200.
+// A StatusError reports that the server responded with an HTTP status other than 200.
 type StatusError struct {
-	Code   int
-	Status string // as the server words it, such as "401 Unauthorized"
-	// Message is the first line of the response if that is plain text, and "" otherwise.
+	// Code is the HTTP status code.
+	Code int
+	// Status is the status as the server sent it, such as "401 Unauthorized".
+	Status string
+	// Message is the first line of the response body if the body is plain text, and "" otherwise.
 	Message string
 }
 
 // maxStatusMessage limits StatusError.Message, in bytes.
 const maxStatusMessage = 512
 
-// statusMessage reads the explanation of a refusal from a response.
-func statusMessage(response *http.Response) string {
+// readStatusMessage returns the first line of a plain-text error response, or "" for other content types.
+func readStatusMessage(response *http.Response) string {
 	if !strings.HasPrefix(response.Header.Get("Content-Type"), "text/plain") {
 		return ""
 	}
-	line, _ := bufio.NewReader(io.LimitReader(response.Body, maxStatusMessage)).ReadString('\n') // a part is of use too
+	// The error is ignored because an incomplete line is still useful.
+	line, _ := bufio.NewReader(io.LimitReader(response.Body, maxStatusMessage)).ReadString('\n')
 	return strings.TrimSpace(line)
 }
 
 // Error implements error.
 func (e *StatusError) Error() string { return "http status " + e.Status }
 
-// ClientConfig says whom a client calls, and how.
+// ClientConfig holds the address, the credentials and the options of a [Client]. Only URL is required.
 type ClientConfig struct {
-	// URL is http://host:port, https://host:port or unix:///path/of/the.sock, as serverurl in supervisord.conf. It may hold
-	// user:password@ before the host or socket. The path is Path unless an http URL has one.
-	URL      string
-	User     string // of basic authentication, if not in the URL
+	// URL is the server's address, written like serverurl in supervisord.conf: http://host:port,
+	// https://host:port or unix:///path/of/the.sock. It may contain user:password@ before the host or the
+	// socket path. Requests go to [Path] unless an http or https URL has its own path.
+	URL string
+	// User and Password are sent with HTTP basic authentication. Credentials in the URL take precedence.
+	User     string
 	Password string
-	TLS      *tls.Config // for https; nil is Go's default
-	MaxReply int64       // bytes; 0 is DefaultMaxReply
-	// Reserve, if set, is asked for the memory of a long reply before that is read, in bytes: a caller that acts for other clients can use Table.Reserve.
+	// TLS configures https connections. If it is nil, Go's default configuration is used.
+	TLS *tls.Config
+	// MaxReply limits the size of a response, in bytes. Zero means [DefaultMaxReply].
+	MaxReply int64
+	// Reserve, if not nil, is called with the memory in bytes that a large response will need, before the
+	// response is read. If it returns an error, the call fails. A proxy can set it to [Table.Reserve].
 	Reserve func(ctx context.Context, n int64) error
-	// Prepare, if set, may add headers to a request before it is sent, such as a signature of its body.
+	// Prepare, if not nil, is called before each request is sent. It may add headers, such as a signature of
+	// the body.
 	Prepare func(r *http.Request, body []byte) error
-	// Dial, if set, connects to an http or https server in place of a net.Dialer.
+	// Dial, if not nil, opens the connections to an http or https server instead of a [net.Dialer].
 	Dial func(ctx context.Context, network, address string) (net.Conn, error)
 }
 
-// Client calls the methods of one server. Calls run side by side, over connections that are kept for the next.
+// A Client calls the XML-RPC methods of one server. [Client.Call] calls any method by name, and methods such as
+// [Client.GetProcessInfo] wrap the common calls with typed results.
+//
+// A Client is safe for concurrent use, and reuses its connections.
 type Client struct {
 	config ClientConfig
-	url    string // as net/http understands it
-	http   *http.Client
+	// url is the http or https URL of the requests, without credentials. For a Unix socket its host is
+	// localhost.
+	url  string
+	http *http.Client
 }
 
-// NewClient makes a client. Nothing is connected before the first call.
+// NewClient returns a client for the server at config.URL. It does not connect until the first call.
 func NewClient(config ClientConfig) (*Client, error) {
 	dialer := &net.Dialer{Timeout: dialTimeout}
 	transport := &http.Transport{
@@ -110,10 +124,11 @@ func NewClient(config ClientConfig) (*Client, error) {
 	return c, nil
 }
 
-// splitURL returns the URL to call and, if the server listens on a unix socket, the path of that.
+// splitURL returns the HTTP URL for requests and, for a unix:// URL, the path of the socket.
 func splitURL(text string) (address *url.URL, socket string, err error) {
 	if rest, ok := strings.CutPrefix(text, "unix://"); ok {
-		// the path is taken byte for byte, as Supervisor does; only a user and password before it have escapes
+		// As in Supervisor, the socket path is used literally. Only the user and the password are
+		// percent-decoded.
 		credentials := ""
 		if at := strings.Index(rest, "@/"); at >= 0 && rest[0] != '/' {
 			credentials = rest[:at+1]
@@ -127,7 +142,7 @@ func splitURL(text string) (address *url.URL, socket string, err error) {
 	}
 	address, err = url.Parse(text)
 	if err != nil {
-		return nil, "", errors.New("is malformed") // the cause would show the password
+		return nil, "", errors.New("is malformed") // The parser's error would reveal the password.
 	}
 	if (address.Scheme != "http" && address.Scheme != "https") || address.Host == "" {
 		return nil, "", fmt.Errorf("%s is none of http://host, https://host, unix:///path", address.Redacted())
@@ -138,11 +153,15 @@ func splitURL(text string) (address *url.URL, socket string, err error) {
 	return address, socket, nil
 }
 
-// noRedirect makes a redirection an answer like any other: a call is not repeated elsewhere.
+// noRedirect keeps the HTTP client from following redirects, so that a call is never repeated at another
+// address.
 func noRedirect(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
 
-// Call calls a method and stores its value in the variable that out points to (nil: the value is of no interest); see Assign.
-// A fault is a *Fault, an HTTP status other than 200 a *StatusError. The call ends with ctx.
+// Call calls the named method with args, and stores the result in the variable that out points to, as [Assign]
+// does. If out is nil, the result is discarded. The call is abandoned when ctx is canceled.
+//
+// If the server returns a fault, the error wraps a [*Fault]. If the HTTP status is not 200, the error wraps a
+// [*StatusError].
 func (c *Client) Call(ctx context.Context, method string, out any, args ...any) error {
 	body, err := EncodeCall(method, args...)
 	if err != nil {
@@ -158,7 +177,7 @@ func (c *Client) Call(ctx context.Context, method string, out any, args ...any) 
 	return nil
 }
 
-// post sends one request and returns the body of the reply.
+// post sends one request and returns the body of the response.
 func (c *Client) post(ctx context.Context, body []byte) ([]byte, error) {
 	r, err := http.NewRequestWithContext(ctx, http.MethodPost, c.url, bytes.NewReader(body))
 	if err != nil {
@@ -180,26 +199,31 @@ func (c *Client) post(ctx context.Context, body []byte) ([]byte, error) {
 	}
 	defer response.Body.Close()
 	if response.StatusCode != http.StatusOK {
-		return nil, &StatusError{Code: response.StatusCode, Status: response.Status, Message: statusMessage(response)}
+		return nil, &StatusError{
+			Code:    response.StatusCode,
+			Status:  response.Status,
+			Message: readStatusMessage(response),
+		}
 	}
-	if n := response.ContentLength; c.config.Reserve != nil && (n < 0 || n > uncounted) {
-		if n < 0 || 2*n > largeHeld { // reply and value
-			n = largeHeld / 2
+	if n := response.ContentLength; c.config.Reserve != nil && (n < 0 || n > maxUncounted) {
+		// Twice the length is reserved: once for the response body and once for the decoded value.
+		if n < 0 || 2*n > maxReservedForLarge {
+			n = maxReservedForLarge / 2
 		}
 		if err := c.config.Reserve(ctx, 2*n); err != nil {
 			return nil, err
 		}
 	}
 	var reply bytes.Buffer
-	reply.Grow(int(min(max(response.ContentLength, 0), believedLength)) + bytes.MinRead)
+	reply.Grow(int(min(max(response.ContentLength, 0), maxPreallocation)) + bytes.MinRead)
 	if _, err := reply.ReadFrom(io.LimitReader(response.Body, c.config.MaxReply+1)); err != nil {
 		return nil, err
 	}
 	if int64(reply.Len()) > c.config.MaxReply {
-		return nil, fmt.Errorf("%w: %s are the most", ErrReplyTooLarge, inMiB(c.config.MaxReply))
+		return nil, fmt.Errorf("%w: %s are the most", ErrReplyTooLarge, formatSize(c.config.MaxReply))
 	}
 	return reply.Bytes(), nil
 }
 
-// Close closes the connections that are kept. Calls under way end undisturbed.
+// Close closes the client's idle connections. It does not interrupt calls in progress.
 func (c *Client) Close() { c.http.CloseIdleConnections() }

@@ -32,7 +32,7 @@ func mustClient(t *testing.T, config ClientConfig) *Client {
 	return c
 }
 
-// guarded asks for a name and a password, as the listeners of a daemon do.
+// guarded wraps h with basic authentication, as the daemon's listeners do.
 func guarded(h http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if user, password, _ := r.BasicAuth(); user != "joe" || password != "pa:ss w@/" || r.URL.Path != Path {
@@ -185,7 +185,7 @@ func TestClientReplies(t *testing.T) {
 	}
 }
 
-// The memory of a long reply is asked for before it is read.
+// The client reserves memory for a long response before it reads the body.
 func TestClientReserves(t *testing.T) {
 	table, _ := longTable(t, strings.Repeat("x", 5<<20))
 	address, _ := serve(t, &Handler{Table: table})
@@ -221,7 +221,7 @@ func TestClientContext(t *testing.T) {
 	}
 }
 
-// Calls one after the other share a connection; calls at the same time do not wait for each other.
+// Sequential calls share a connection, and concurrent calls do not wait for each other.
 func TestClientConnections(t *testing.T) {
 	var opened atomic.Int32
 	const together = 4
@@ -293,7 +293,7 @@ func TestClientPrepare(t *testing.T) {
 
 func TestClientTLS(t *testing.T) {
 	server := httptest.NewUnstartedServer(&Handler{Table: testTable(t)})
-	server.Config.ErrorLog = log.New(io.Discard, "", 0) // of the handshake that fails
+	server.Config.ErrorLog = log.New(io.Discard, "", 0) // Discard the log line of the failing handshake.
 	server.StartTLS()
 	defer server.Close()
 	roots := x509.NewCertPool()

@@ -10,109 +10,114 @@ import (
 	"unicode/utf8"
 )
 
-// maxDepth is how deep arrays and structs may lie in each other, in both directions.
+// maxDepth limits the nesting of arrays and structs, for both encoding and decoding.
 const maxDepth = 100
 
-// tooDeep is the reason of a *SyntaxError that is none but the limit.
-var tooDeep = fmt.Sprintf("values are nested deeper than %d", maxDepth)
+// reasonTooDeep is the Reason of the SyntaxError for a document that exceeds maxDepth.
+var reasonTooDeep = fmt.Sprintf("values are nested deeper than %d", maxDepth)
 
-// DecodeCall reads a request. It is as strict as Supervisor's parser: an unreadable document and a missing or empty method
-// name are errors (a *SyntaxError), missing <params> are no parameters.
+// DecodeCall parses an XML-RPC request. It is as strict as Supervisor's parser: it returns a [*SyntaxError] if
+// the document is malformed or the method name is missing or empty. A request without <params> has no
+// parameters.
 func DecodeCall(body []byte) (method string, params []any, err error) {
 	if !utf8.Valid(body) {
 		return "", nil, &SyntaxError{Reason: "not UTF-8"}
 	}
 	s := newScanner(body)
-	if err := s.root("methodCall"); err != nil {
+	if err := s.expectRoot("methodCall"); err != nil {
 		return "", nil, err
 	}
 	for {
-		t, err := s.tag()
+		t, err := s.readTag()
 		switch {
 		case err != nil:
 			return "", nil, err
-		case t.is("methodName") && method == "":
-			text, err := s.scalar(t)
+		case t.opens("methodName") && method == "":
+			text, err := s.readScalar(t)
 			if err != nil {
 				return "", nil, err
 			}
 			method = string(bytes.TrimSpace(text))
-		case t.is("params") && params == nil:
-			params, err = s.params(t)
+		case t.opens("params") && params == nil:
+			params, err = s.readParams(t)
 			if err != nil {
 				return "", nil, err
 			}
 		case t.kind == closeTag && string(t.name) == "methodCall":
 			if method == "" {
-				return "", nil, s.fail("no method name")
+				return "", nil, s.syntaxError("no method name")
 			}
-			if params == nil { // a call without <params> is one with none in it
+			if params == nil { // A missing <params> element is the same as an empty one.
 				params = []any{}
 			}
-			return method, params, s.end()
+			return method, params, s.expectEnd()
 		default:
-			return "", nil, s.fail("unexpected <" + string(t.name) + ">")
+			return "", nil, s.syntaxError("unexpected <" + string(t.name) + ">")
 		}
 	}
 }
 
-// DecodeReply reads a response. A fault comes back as a *Fault error. Replies may hold what only a broken server sends,
-// control characters and invalid UTF-8: the first are kept, the second becomes U+FFFD. A reply without value is nil.
+// DecodeReply parses an XML-RPC response and returns its value, or nil if it has none. If the response is a
+// fault, the error is a [*Fault].
+//
+// DecodeReply tolerates two defects of servers: it keeps control characters, and replaces invalid UTF-8 with
+// U+FFFD.
 func DecodeReply(body []byte) (any, error) {
 	if !utf8.Valid(body) {
 		body = bytes.ToValidUTF8(body, []byte("\uFFFD"))
 	}
 	s := newScanner(body)
 	s.lenient = true
-	if err := s.root("methodResponse"); err != nil {
+	if err := s.expectRoot("methodResponse"); err != nil {
 		return nil, err
 	}
-	t, err := s.tag()
+	t, err := s.readTag()
 	if err != nil {
 		return nil, err
 	}
 	var value any
 	switch {
-	case t.is("params"):
-		params, err := s.params(t)
+	case t.opens("params"):
+		params, err := s.readParams(t)
 		if err != nil {
 			return nil, err
 		}
 		if len(params) > 1 {
-			return nil, s.fail("more than one value")
+			return nil, s.syntaxError("more than one value")
 		}
 		if len(params) == 1 {
 			value = params[0]
 		}
-	case t.is("fault") && t.kind == openTag:
-		value, err = s.element("fault", 0)
+	case t.opens("fault") && t.kind == openTag:
+		value, err = s.readWrappedValue("fault", 0)
 		if err != nil {
 			return nil, err
 		}
 	default:
-		return nil, s.fail("<params> or <fault> expected")
+		return nil, s.syntaxError("<params> or <fault> expected")
 	}
-	if err := s.closing("methodResponse"); err != nil {
+	if err := s.expectClose("methodResponse"); err != nil {
 		return nil, err
 	}
-	if err := s.end(); err != nil {
+	if err := s.expectEnd(); err != nil {
 		return nil, err
 	}
-	if t.is("fault") {
-		return nil, s.fault(value)
+	if t.opens("fault") {
+		return nil, s.toFault(value)
 	}
 	return value, nil
 }
 
-// fault turns the value of a <fault> into the error that it stands for.
-func (s *scanner) fault(value any) error {
+// toFault converts the value of a <fault> element to a *Fault. It returns a syntax error if a member is
+// missing.
+func (s *scanner) toFault(value any) error {
 	members, _ := value.(Map)
 	code, _ := members.Get("faultCode")
 	text, _ := members.Get("faultString")
 	n, isInt := code.(int)
 	str, isString := text.(string)
 	if !isInt || !isString {
-		return s.fail("fault without code or text")
+		return s.syntaxError("fault without code or text")
 	}
 	return &Fault{Code: n, Text: str}
 }
@@ -121,36 +126,36 @@ func newScanner(body []byte) *scanner {
 	return &scanner{buf: bytes.TrimPrefix(body, []byte("\uFEFF")), names: map[string]string{}}
 }
 
-// root takes the opening tag of the document.
-func (s *scanner) root(name string) error {
-	t, err := s.tag()
+// expectRoot consumes the opening tag of the root element, which must have the given name.
+func (s *scanner) expectRoot(name string) error {
+	t, err := s.readTag()
 	if err != nil {
 		return err
 	}
-	if !t.is(name) || t.kind == emptyTag {
-		return s.fail("<" + name + "> expected")
+	if !t.opens(name) || t.kind == emptyTag {
+		return s.syntaxError("<" + name + "> expected")
 	}
 	return nil
 }
 
-// params reads the values in <params>; the result is not nil.
-func (s *scanner) params(t tag) ([]any, error) {
+// readParams reads the values in a <params> element. On success the slice is never nil.
+func (s *scanner) readParams(t tag) ([]any, error) {
 	params := []any{}
 	if t.kind == emptyTag {
 		return params, nil
 	}
 	for {
-		t, err := s.tag()
+		t, err := s.readTag()
 		if err != nil {
 			return nil, err
 		}
 		if t.kind == closeTag && string(t.name) == "params" {
 			return params, nil
 		}
-		if !t.is("param") || t.kind == emptyTag {
-			return nil, s.fail("<param> with a value expected")
+		if !t.opens("param") || t.kind == emptyTag {
+			return nil, s.syntaxError("<param> with a value expected")
 		}
-		value, err := s.element("param", 0)
+		value, err := s.readWrappedValue("param", 0)
 		if err != nil {
 			return nil, err
 		}
@@ -158,156 +163,158 @@ func (s *scanner) params(t tag) ([]any, error) {
 	}
 }
 
-// element reads the one <value> in an element whose opening tag is taken, and its closing tag.
-func (s *scanner) element(name string, depth int) (any, error) {
-	t, err := s.tag()
+// readWrappedValue reads the single <value> in the named element, and then the element's closing tag. The
+// caller has consumed the opening tag.
+func (s *scanner) readWrappedValue(name string, depth int) (any, error) {
+	t, err := s.readTag()
 	if err != nil {
 		return nil, err
 	}
-	if !t.is("value") {
-		return nil, s.fail("<value> expected")
+	if !t.opens("value") {
+		return nil, s.syntaxError("<value> expected")
 	}
-	value, err := s.value(t, depth)
+	value, err := s.readValue(t, depth)
 	if err != nil {
 		return nil, err
 	}
-	return value, s.closing(name)
+	return value, s.expectClose(name)
 }
 
-// value reads what stands in <value>: one typed element, or text that is a string as it stands.
-func (s *scanner) value(t tag, depth int) (any, error) {
+// readValue reads the content of a <value> element: either one typed element, or plain text, which is a string.
+func (s *scanner) readValue(t tag, depth int) (any, error) {
 	if t.kind == emptyTag {
 		return "", nil
 	}
-	text, err := s.text()
+	text, err := s.readText()
 	if err != nil {
 		return nil, err
 	}
-	if s.has("</") {
+	if s.hasPrefix("</") {
 		str := string(text)
-		return str, s.closing("value")
+		return str, s.expectClose("value")
 	}
 	if len(bytes.TrimSpace(text)) > 0 {
-		return nil, s.fail("text beside a typed value")
+		return nil, s.syntaxError("text beside a typed value")
 	}
-	t, err = s.tag()
+	t, err = s.readTag()
 	if err != nil {
 		return nil, err
 	}
-	value, err := s.typed(t, depth)
+	value, err := s.readTyped(t, depth)
 	if err != nil {
 		return nil, err
 	}
-	return value, s.closing("value")
+	return value, s.expectClose("value")
 }
 
-// typed reads one typed element whose opening tag is t.
-func (s *scanner) typed(t tag, depth int) (any, error) {
+// readTyped reads a typed element, such as <int> or <array>, whose opening tag is t.
+func (s *scanner) readTyped(t tag, depth int) (any, error) {
 	switch string(t.name) {
 	case "array":
-		return s.array(t, depth+1)
+		return s.readArray(t, depth+1)
 	case "struct":
-		return s.members(t, depth+1)
+		return s.readStruct(t, depth+1)
 	}
-	text, err := s.scalar(t)
+	text, err := s.readScalar(t)
 	if err != nil {
 		return nil, err
 	}
 	if string(t.name) == "string" {
 		return string(text), nil
 	}
-	value, err := convert(string(t.name), string(text))
+	value, err := parseScalar(string(t.name), string(text))
 	if err != nil {
-		return nil, s.fail(err.Error())
+		return nil, s.syntaxError(err.Error())
 	}
 	return value, nil
 }
 
-// scalar reads the text of an element without children. It is valid until the next text.
-func (s *scanner) scalar(t tag) ([]byte, error) {
+// readScalar returns the text of an element without children. The slice is valid until the next call of
+// readText.
+func (s *scanner) readScalar(t tag) ([]byte, error) {
 	if t.kind == emptyTag {
 		return nil, nil
 	}
-	text, err := s.text()
+	text, err := s.readText()
 	if err != nil {
 		return nil, err
 	}
-	return text, s.closing(string(t.name))
+	return text, s.expectClose(string(t.name))
 }
 
-// array reads <array>: its one <data> may be missing.
-func (s *scanner) array(t tag, depth int) (any, error) {
+// readArray reads an <array> element. An array without a <data> element is empty.
+func (s *scanner) readArray(t tag, depth int) (any, error) {
 	values := []any{}
 	if depth > maxDepth {
-		return nil, s.fail(tooDeep)
+		return nil, s.syntaxError(reasonTooDeep)
 	}
 	if t.kind == emptyTag {
 		return values, nil
 	}
-	t, err := s.tag()
+	t, err := s.readTag()
 	if err != nil {
 		return nil, err
 	}
 	if t.kind == closeTag && string(t.name) == "array" {
 		return values, nil
 	}
-	if !t.is("data") {
-		return nil, s.fail("<data> expected")
+	if !t.opens("data") {
+		return nil, s.syntaxError("<data> expected")
 	}
-	for t.kind == openTag { // an empty <data/> has no values
-		v, err := s.tag()
+	for t.kind == openTag { // The loop is skipped for <data/>, which has no values.
+		v, err := s.readTag()
 		if err != nil {
 			return nil, err
 		}
 		if v.kind == closeTag && string(v.name) == "data" {
 			break
 		}
-		if !v.is("value") {
-			return nil, s.fail("<value> expected")
+		if !v.opens("value") {
+			return nil, s.syntaxError("<value> expected")
 		}
-		value, err := s.value(v, depth)
+		value, err := s.readValue(v, depth)
 		if err != nil {
 			return nil, err
 		}
 		values = append(values, value)
 	}
-	return values, s.closing("array")
+	return values, s.expectClose("array")
 }
 
-// members reads <struct>.
-func (s *scanner) members(t tag, depth int) (any, error) {
-	members := make(Map, 0, min(len(s.last), maxWidth))
+// readStruct reads a <struct> element and returns it as a Map.
+func (s *scanner) readStruct(t tag, depth int) (any, error) {
+	members := make(Map, 0, min(len(s.lastStruct), maxPreallocatedMembers))
 	if depth > maxDepth {
-		return nil, s.fail(tooDeep)
+		return nil, s.syntaxError(reasonTooDeep)
 	}
 	if t.kind == emptyTag {
 		return members, nil
 	}
 	for {
-		t, err := s.tag()
+		t, err := s.readTag()
 		if err != nil {
 			return nil, err
 		}
 		if t.kind == closeTag && string(t.name) == "struct" {
-			s.last = members
+			s.lastStruct = members
 			return members, nil
 		}
-		if !t.is("member") || t.kind == emptyTag {
-			return nil, s.fail("<member> expected")
+		if !t.opens("member") || t.kind == emptyTag {
+			return nil, s.syntaxError("<member> expected")
 		}
-		t, err = s.tag()
+		t, err = s.readTag()
 		if err != nil {
 			return nil, err
 		}
-		if !t.is("name") {
-			return nil, s.fail("<name> expected")
+		if !t.opens("name") {
+			return nil, s.syntaxError("<name> expected")
 		}
-		text, err := s.scalar(t)
+		text, err := s.readScalar(t)
 		if err != nil {
 			return nil, err
 		}
 		name := s.intern(text, len(members))
-		value, err := s.element("member", depth)
+		value, err := s.readWrappedValue("member", depth)
 		if err != nil {
 			return nil, err
 		}
@@ -315,16 +322,19 @@ func (s *scanner) members(t tag, depth int) (any, error) {
 	}
 }
 
-// maxWidth limits the room that is made for members before they are there: whoever writes one large struct must not get it many times.
-const maxWidth = 64
+// maxPreallocatedMembers limits the initial capacity of a decoded struct, which is guessed from the previous
+// struct. Without the limit, one large struct followed by many small ones would allocate a lot of memory.
+const maxPreallocatedMembers = 64
 
-// maxNames limits what is remembered of the member names of a document.
+// maxNames limits how many distinct member names of a document are interned.
 const maxNames = 256
 
-// intern returns the name of the member at an index as a string, one string for all members of the same name.
+// intern returns the name of the struct member at the given index as a string. Members with the same name share
+// one string, which saves allocations.
 func (s *scanner) intern(text []byte, at int) string {
-	if at < len(s.last) && s.last[at].Name == string(text) { // nearly always
-		return s.last[at].Name
+	// Fast path: the previous struct has the same name at this index.
+	if at < len(s.lastStruct) && s.lastStruct[at].Name == string(text) {
+		return s.lastStruct[at].Name
 	}
 	if name, ok := s.names[string(text)]; ok {
 		return name
@@ -336,13 +346,13 @@ func (s *scanner) intern(text []byte, at int) string {
 	return name
 }
 
-// conversionError tells that a text is not of its type.
+// A conversionError reports that the text of an element is not valid for the element's type.
 type conversionError struct{ typeName string }
 
 func (e conversionError) Error() string { return "bad <" + e.typeName + ">" }
 
-// convert makes the value of a scalar element other than a string from its text. White space around numbers means nothing.
-func convert(typeName, text string) (any, error) {
+// parseScalar converts the text of a scalar element other than <string>. It ignores white space around numbers.
+func parseScalar(typeName, text string) (any, error) {
 	var value any
 	var err error
 	switch typeName {
@@ -388,7 +398,8 @@ func dropSpace(r rune) rune {
 	return r
 }
 
-// timeLayouts are the forms of a dateTime.iso8601. The first is the one of the XML-RPC specification and the one written here.
+// timeLayouts are the accepted formats of dateTime.iso8601. The encoder writes the first, which is the format
+// of the XML-RPC specification.
 var timeLayouts = []string{
 	"20060102T15:04:05", "20060102T15:04:05Z07:00", "2006-01-02T15:04:05", "2006-01-02T15:04:05Z07:00",
 	"20060102T150405",

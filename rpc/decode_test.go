@@ -13,7 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// request wraps the content of one <value>.
+// request returns a call with one parameter, whose <value> element has the given content.
 func request(value string) []byte {
 	return []byte("<methodCall><methodName>m.n</methodName><params><param><value>" + value +
 		"</value></param></params></methodCall>")
@@ -89,7 +89,7 @@ func TestDecodeCalls(t *testing.T) {
 	}
 }
 
-// refusedCalls are documents that are no requests, by what is wrong with them.
+// refusedCalls returns invalid requests, keyed by a description of the defect.
 func refusedCalls() map[string]string {
 	call := func(inside string) string {
 		return "<methodCall><methodName>a.b</methodName>" + inside + "</methodCall>"
@@ -187,7 +187,7 @@ func TestDecodeCallRefuses(t *testing.T) {
 	}
 }
 
-// motley is a request with a bit of everything.
+// motley is a request that uses many XML features: nesting, an entity, CDATA, a carriage return and a comment.
 var motley = string(request("<struct><member><name>a&amp;</name><value><array><data><value><![CDATA[x]]>\r</value>" +
 	"</data></array></value></member></struct><!-- c -->"))
 
@@ -259,7 +259,7 @@ func TestDecodeReply(t *testing.T) {
 	}
 }
 
-// used returns the time for which this thread has had a processor.
+// used returns the CPU time that the current thread has consumed.
 func used(t *testing.T) time.Duration {
 	t.Helper()
 	var now unix.Timespec
@@ -269,7 +269,7 @@ func used(t *testing.T) time.Duration {
 	return time.Duration(now.Nano())
 }
 
-// A document twice as long takes about twice as long: what looks for the end of something never starts over.
+// Decoding time is linear in the length of the document, because the scanner never rescans its input.
 func TestDecodeTimeIsLinear(t *testing.T) {
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
@@ -293,7 +293,7 @@ func TestDecodeTimeIsLinear(t *testing.T) {
 			}
 			return best
 		}
-		// quadratic behaviour would make this 64 times as long
+		// With quadratic behaviour, the large document would take 64 times as long as the small one.
 		if small, large := cost(20_000), cost(160_000); large > 30*small+20*time.Millisecond {
 			t.Errorf("%s: 8 times the length takes %v instead of %v", name, large, small)
 		}
@@ -367,7 +367,7 @@ func FuzzText(f *testing.F) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		_, params, err := DecodeCall(call) // the strict reader
+		_, params, err := DecodeCall(call) // DecodeCall is the strict parser.
 		if err != nil || params[0] != got {
 			t.Fatalf("%q read as %q and %q, %v", text, got, params, err)
 		}

@@ -14,7 +14,7 @@ import (
 	"unicode/utf8"
 )
 
-// The documents have the line breaks of Python's xmlrpc.client.
+// These XML fragments have line breaks in the same places as the output of Python's xmlrpc.client.
 const (
 	header     = "<?xml version='1.0'?>\n"
 	replyStart = header + "<methodResponse>\n"
@@ -24,15 +24,16 @@ const (
 	valueEnd   = "</value>\n"
 )
 
-// errNil is the error for a value that XML-RPC has no form for.
+// errNil reports an attempt to encode nil, which XML-RPC cannot represent.
 var errNil = errors.New("encode nil: it has no xml-rpc form")
 
-// encoder writes values. The zero value writes well-formed XML.
+// An encoder appends values to a buffer as XML. The zero value writes well-formed XML.
 type encoder struct {
-	keepsControls bool // control characters are written as they are, instead of U+FFFD
+	// keepsControls makes the encoder write control characters unchanged instead of replacing them with U+FFFD.
+	keepsControls bool
 }
 
-// EncodeCall writes a request.
+// EncodeCall returns the XML-RPC request that calls method with args.
 func EncodeCall(method string, args ...any) ([]byte, error) {
 	var e encoder
 	b := append([]byte(nil), header+"<methodCall>\n<methodName>"...)
@@ -50,14 +51,14 @@ func EncodeCall(method string, args ...any) ([]byte, error) {
 	return append(b, "</params>\n</methodCall>\n"...), nil
 }
 
-// EncodeReply writes a response with a value.
+// EncodeReply returns the XML-RPC response that contains value.
 func EncodeReply(value any) ([]byte, error) { return AppendReply(nil, value) }
 
-// AppendReply appends a response with a value.
+// AppendReply is like [EncodeReply], but appends the response to b and returns the extended buffer.
 func AppendReply(b []byte, value any) ([]byte, error) { return encoder{}.appendReply(b, value) }
 
 // EncodeLenientReply is like [EncodeReply], but keeps control characters, such as the colour codes of a log.
-// [DecodeReply] reads the result. Other XML parsers refuse it if it has such a character.
+// [DecodeReply] can read the result. Other XML parsers reject it if it contains such a character.
 func EncodeLenientReply(value any) ([]byte, error) {
 	return encoder{keepsControls: true}.appendReply(nil, value)
 }
@@ -71,10 +72,10 @@ func (e encoder) appendReply(b []byte, value any) ([]byte, error) {
 	return append(b, paramEnd+"</params>\n"+replyEnd...), nil
 }
 
-// EncodeFault writes a response with a fault.
+// EncodeFault returns the XML-RPC response that reports the fault f.
 func EncodeFault(f *Fault) []byte {
 	b := append([]byte(nil), replyStart+"<fault>\n"...)
-	b, _ = encoder{}.appendReflect(b, reflect.ValueOf(*f), 0) // an int and a string always have a form
+	b, _ = encoder{}.appendReflect(b, reflect.ValueOf(*f), 0) // Encoding an int and a string cannot fail.
 	return append(b, "</fault>\n"+replyEnd...)
 }
 
@@ -90,7 +91,7 @@ const (
 	arrayEnd    = "</data></array>" + valueEnd
 )
 
-// appendValue writes one <value>. The common types need no reflection.
+// appendValue appends one <value> element. It handles the common types without reflection.
 func (e encoder) appendValue(b []byte, value any, depth int) ([]byte, error) {
 	switch v := value.(type) {
 	case nil:
@@ -120,7 +121,7 @@ func (e encoder) appendValue(b []byte, value any, depth int) ([]byte, error) {
 	return e.appendReflect(b, reflect.ValueOf(value), depth)
 }
 
-// appendReflect writes one <value> of any Go type.
+// appendReflect appends one <value> element for a Go value of any supported type.
 func (e encoder) appendReflect(b []byte, v reflect.Value, depth int) ([]byte, error) {
 	switch v.Kind() {
 	case reflect.String:
@@ -140,14 +141,14 @@ func (e encoder) appendReflect(b []byte, v reflect.Value, depth int) ([]byte, er
 		if v.IsNil() {
 			return nil, errNil
 		}
-		// a pointer is a level too: a ring of pointers must end
+		// A pointer counts as a level of nesting, so that a cycle of pointers ends with an error.
 		depth++
 		if depth > 2*maxDepth {
 			return nil, errDepth
 		}
 		return e.appendReflect(b, v.Elem(), depth)
 	case reflect.Slice, reflect.Array:
-		if v.Type() == mapType { // a slice by its form only
+		if v.Type() == mapType { // A Map is a Go slice, but represents an XML-RPC struct.
 			return e.appendMap(b, v.Interface().(Map), depth+1)
 		}
 		if v.Type().Elem().Kind() == reflect.Uint8 {
@@ -167,7 +168,7 @@ func (e encoder) appendReflect(b []byte, v reflect.Value, depth int) ([]byte, er
 	return nil, fmt.Errorf("encode %s: it has no xml-rpc form", v.Type())
 }
 
-// errDepth is the error for values nested deeper than a reader would take.
+// errDepth reports a value that is nested more deeply than the decoder would accept.
 var errDepth = fmt.Errorf("encode: nested deeper than %d", maxDepth)
 
 func bytesOf(v reflect.Value) []byte {
@@ -179,7 +180,7 @@ func bytesOf(v reflect.Value) []byte {
 	return data
 }
 
-// appendArray writes an array of n values.
+// appendArray appends an array of n elements. It calls item to append each element.
 func appendArray(b []byte, n, depth int, item func(b []byte, i int) ([]byte, error)) ([]byte, error) {
 	if depth > maxDepth {
 		return nil, errDepth
@@ -212,10 +213,11 @@ func (e encoder) appendMap(b []byte, m Map, depth int) ([]byte, error) {
 	return append(b, structEnd...), nil
 }
 
-// appendGoMap writes a map with string keys as a struct, sorted so that equal maps give equal documents.
+// appendGoMap appends a map with string keys as a struct. It sorts the keys, so that the output is
+// deterministic.
 func (e encoder) appendGoMap(b []byte, v reflect.Value, depth int) ([]byte, error) {
 	if v.Type().Key().Kind() != reflect.String {
-		return nil, fmt.Errorf("encode %s: its keys are no strings", v.Type())
+		return nil, fmt.Errorf("encode %s: map keys must be strings", v.Type())
 	}
 	keys := v.MapKeys()
 	slices.SortFunc(keys, func(a, b reflect.Value) int { return strings.Compare(a.String(), b.String()) })
@@ -231,19 +233,21 @@ func (e encoder) appendStruct(b []byte, v reflect.Value, depth int) ([]byte, err
 		return nil, errDepth
 	}
 	b = append(b, structStart...)
-	fields := planOf(v.Type()).fields
+	fields := layoutOf(v.Type()).fields
 	for i := range fields {
 		f := &fields[i]
 		value := v.FieldByIndex(f.index)
-		switch kind := value.Kind(); { // nearly all members are strings and ints, and their tags are most of a document
+		// Strings and ints have fast paths with precomputed XML tags, because nearly all members have these
+		// types.
+		switch kind := value.Kind(); {
 		case f.omitEmpty && value.IsZero():
 		case kind == reflect.String:
-			b = append(e.appendText(append(b, f.typed...), value.String()), stringEnd+memberEnd...)
-		case kind == reflect.Int && isShort(value.Int()):
-			b = append(strconv.AppendInt(append(b, f.typed...), value.Int(), 10), intEnd+memberEnd...)
+			b = append(e.appendText(append(b, f.typedPrefix...), value.String()), stringEnd+memberEnd...)
+		case kind == reflect.Int && fitsInt32(value.Int()):
+			b = append(strconv.AppendInt(append(b, f.typedPrefix...), value.Int(), 10), intEnd+memberEnd...)
 		default:
 			var err error
-			b, err = e.appendReflect(append(b, f.start...), value, depth)
+			b, err = e.appendReflect(append(b, f.memberPrefix...), value, depth)
 			if err != nil {
 				return nil, fmt.Errorf("member %s: %w", f.name, err)
 			}
@@ -253,7 +257,7 @@ func (e encoder) appendStruct(b []byte, v reflect.Value, depth int) ([]byte, err
 	return append(b, structEnd...), nil
 }
 
-// appendMemberName opens a member of a struct and writes its name.
+// appendMemberName appends the opening <member> tag and the <name> element of a struct member.
 func (e encoder) appendMemberName(b []byte, name string) []byte {
 	b = append(b, "<member>\n<name>"...)
 	b = e.appendText(b, name)
@@ -266,9 +270,9 @@ func (e encoder) appendString(b []byte, s string) []byte {
 	return append(b, stringEnd...)
 }
 
-// appendInt writes integers beyond 32 bit as i8, which the readers of Python take too.
+// appendInt appends an integer. A value that needs more than 32 bits is written as <i8>, which Python can read.
 func appendInt(b []byte, n int64) []byte {
-	if !isShort(n) {
+	if !fitsInt32(n) {
 		b = append(b, "<value><i8>"...)
 		b = strconv.AppendInt(b, n, 10)
 		return append(b, "</i8>"+valueEnd...)
@@ -278,7 +282,7 @@ func appendInt(b []byte, n int64) []byte {
 	return append(b, intEnd...)
 }
 
-func isShort(n int64) bool { return int64(int32(n)) == n }
+func fitsInt32(n int64) bool { return int64(int32(n)) == n }
 
 func appendBool(b []byte, v bool) []byte {
 	if v {
@@ -293,17 +297,17 @@ func appendFloat(b []byte, v float64) []byte {
 	return append(b, "</double>"+valueEnd...)
 }
 
-// appendTime writes the time of day that t shows: the type has no room for a zone.
+// appendTime appends t in its own time zone, because dateTime.iso8601 has no field for the zone.
 func appendTime(b []byte, t time.Time) ([]byte, error) {
 	if t.Year() < 0 || t.Year() > 9999 {
-		return nil, fmt.Errorf("encode %s: the year has no four digits", t)
+		return nil, fmt.Errorf("encode %s: the year must be from 0 to 9999", t)
 	}
 	b = append(b, "<value><dateTime.iso8601>"...)
 	b = t.AppendFormat(b, timeLayouts[0])
 	return append(b, "</dateTime.iso8601>"+valueEnd...), nil
 }
 
-// base64Line is how many bytes Python writes on one line of base64: 76 characters.
+// base64Line is the number of bytes that Python encodes on one line of base64, which has 76 characters.
 const base64Line = 57
 
 func appendBase64(b, data []byte) []byte {
@@ -317,30 +321,36 @@ func appendBase64(b, data []byte) []byte {
 	return append(b, "</base64>"+valueEnd...)
 }
 
-// marked are the bytes that are not just written, or may not be.
-var marked = func() (bytes [256]bool) {
+// mayNeedEscape is true for the bytes that appendText must examine before it copies them.
+var mayNeedEscape = func() (bytes [256]bool) {
 	for c := range bytes {
 		bytes[c] = c >= utf8.RuneSelf || textClasses[c] != plainByte || c == '>'
 	}
 	return bytes
 }()
 
-// isPlain reports whether eight bytes are printable ASCII without <, > and &. It looks at all of them at once.
+// isPlain reports whether the first eight bytes of s are ASCII from the space upwards, other than <, > and &.
+// It tests all eight bytes at once.
 func isPlain(s string) bool {
 	const each, high = 0x0101010101010101, 0x8080808080808080
 	w := binary.LittleEndian.Uint64([]byte(s))
-	// A byte gets its high bit if it has it, or if it is below what is subtracted. < and > differ only in the bit 2.
-	return (w|(w-' '*each)|((w^'&'*each)-each)|(((w|2*each)^'>'*each)-each))&high == 0
+	// Each term has the high bit of some byte set if w contains the kind of byte that the term is named after.
+	// Subtracting from a smaller byte sets that bit. The characters < and > differ only in the bit with value 2.
+	nonASCII := w
+	control := w - ' '*each
+	ampersand := (w ^ '&'*each) - each
+	angleBracket := ((w | 2*each) ^ '>'*each) - each
+	return (nonASCII|control|ampersand|angleBracket)&high == 0
 }
 
-// appendText writes character data. What XML cannot hold becomes U+FFFD; a carriage return is written as a reference, since
-// readers turn a bare one into a line feed.
+// appendText appends s as escaped character data. Characters that XML forbids become U+FFFD. A carriage return
+// is written as a character reference, because XML parsers turn a literal one into a line feed.
 func (e encoder) appendText(b []byte, s string) []byte {
 	start := 0
 	for i := 0; ; {
 		for ; i+8 <= len(s) && isPlain(s[i:i+8]); i += 8 {
 		}
-		for i < len(s) && !marked[s[i]] {
+		for i < len(s) && !mayNeedEscape[s[i]] {
 			i++
 		}
 		if i == len(s) {
@@ -362,7 +372,7 @@ func (e encoder) appendText(b []byte, s string) []byte {
 			replacement = "&gt;"
 		case c == '\r':
 			replacement = "&#13;"
-		case !e.keepsControls: // a control character
+		case !e.keepsControls: // Only control characters reach this case.
 			replacement = "\uFFFD"
 		}
 		if replacement != "" {

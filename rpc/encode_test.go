@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// inner returns what a reply has in its <value>, without line breaks.
+// inner returns the content of a response's <value> element, without line breaks.
 func inner(t *testing.T, doc []byte) string {
 	t.Helper()
 	text := strings.ReplaceAll(string(doc), "\n", "")
@@ -135,7 +135,7 @@ func TestEncodeStruct(t *testing.T) {
 	for _, m := range value.(Map) {
 		names = append(names, m.Name)
 	}
-	// the outer field takes the place that the embedded one had
+	// The outer field takes the position of the embedded field that it hides.
 	want := "name shadowed group state codes pair ratio extra Untagged at"
 	if got := strings.Join(names, " "); got != want {
 		t.Errorf("members %s, want %s", got, want)
@@ -225,7 +225,7 @@ func TestEncodeDocuments(t *testing.T) {
 	}
 }
 
-// Text is searched eight bytes at a time: each byte, at each place, is written as it is alone.
+// The encoder scans text eight bytes at a time. Every byte must be encoded the same way at every position.
 func TestTextAtEachPlace(t *testing.T) {
 	for c := range 256 {
 		one := string([]byte{byte(c)})

@@ -6,7 +6,9 @@ import (
 	"strings"
 )
 
-// The fault codes of Supervisor, from SupvisorsConfError on those that Supvisors adds, and two of our own.
+// These are the values of Fault.Code. The codes below 100 are Supervisor's, and the codes from
+// SupvisorsConfError to NotInstalled are those of Supvisors. Forbidden and Busy are specific to this
+// implementation.
 const (
 	UnknownMethod        = 1
 	IncorrectParameters  = 2
@@ -22,7 +24,7 @@ const (
 	SpawnError           = 50
 	AlreadyStarted       = 60
 	NotRunning           = 70
-	Success              = 80 // no fault: the status of a process in the results of group calls
+	Success              = 80 // Success is not an error, but a status in the results of group calls.
 	AlreadyAdded         = 90
 	StillRunning         = 91
 	CantReread           = 92
@@ -34,8 +36,8 @@ const (
 	NotApplicable      = 104
 	NotInstalled       = 105
 
-	Forbidden = 403 // ours: the caller may only look
-	Busy      = 503 // ours: the requests in progress hold all the memory that they may
+	Forbidden = 403 // The caller's role does not permit the call.
+	Busy      = 503 // The server's memory limit for requests does not permit the call.
 )
 
 var faultNames = map[int]string{
@@ -67,7 +69,7 @@ var faultNames = map[int]string{
 	Busy:                 "BUSY",
 }
 
-// FaultName returns Supervisor's name of a fault code, "UNKNOWN" for a code that has none.
+// FaultName returns the name of a fault code, such as "BAD_NAME". It returns "UNKNOWN" for an unknown code.
 func FaultName(code int) string {
 	if name, ok := faultNames[code]; ok {
 		return name
@@ -75,15 +77,15 @@ func FaultName(code int) string {
 	return "UNKNOWN"
 }
 
-// Fault is the error that a server answers instead of a value. Encoded as a value, it is the struct that stands for a
-// failed call among the results of system.multicall.
+// A Fault is an error that an XML-RPC server returns instead of a result. When a Fault is encoded as a value,
+// it becomes the struct that represents a failed call in the results of system.multicall.
 type Fault struct {
 	Code int    `json:"Code" xmlrpc:"faultCode"`
 	Text string `json:"Text" xmlrpc:"faultString"`
 }
 
-// NewFault returns a fault with Supervisor's text: the name of the code, and ": detail" when a detail is given, even an
-// empty one.
+// NewFault returns a fault whose text has Supervisor's format: the name of the code, followed by ": " and each
+// detail. An empty detail still adds the separator.
 func NewFault(code int, detail ...string) *Fault {
 	text := FaultName(code)
 	for _, d := range detail {
@@ -92,14 +94,16 @@ func NewFault(code int, detail ...string) *Fault {
 	return &Fault{Code: code, Text: text}
 }
 
-// unknownNodeDetail begins the detail of the BAD_NAME fault for a node. XML-RPC gives a fault only a code and a text,
-// and clients of all releases tell nodes from processes by these words. They are part of the protocol.
+// unknownNodeDetail begins the detail of the BAD_NAME fault for a node. An XML-RPC fault has only a code and a
+// text, so clients of all releases use these words to distinguish an unknown node from an unknown process. The
+// words are part of the protocol.
 const unknownNodeDetail = "no node has the name "
 
 // NewUnknownNodeFault returns the BAD_NAME fault for a node that does not exist. A hint may follow the name.
 func NewUnknownNodeFault(name string) *Fault { return NewFault(BadName, unknownNodeDetail+name) }
 
-// UnknownNode reports whether f is a fault of NewUnknownNodeFault, and returns the argument of that call.
+// UnknownNode reports whether f was created by [NewUnknownNodeFault], and returns the name that was passed to
+// it.
 func (f *Fault) UnknownNode() (name string, ok bool) {
 	name, ok = strings.CutPrefix(f.Text, NewUnknownNodeFault("").Text)
 	if !ok || f.Code != BadName {
@@ -108,8 +112,8 @@ func (f *Fault) UnknownNode() (name string, ok bool) {
 	return name, true
 }
 
-// AsFault returns the fault in err's chain; any other error becomes a FAILED fault that tells it. It is what every door
-// answers for the error of Table.Call.
+// AsFault returns the first [*Fault] in err's chain. If there is none, it returns a FAILED fault with the text
+// of err. Servers use it to convert an error of [Table.Call] for the client.
 func AsFault(err error) *Fault {
 	var f *Fault
 	if errors.As(err, &f) {

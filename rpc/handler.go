@@ -12,27 +12,35 @@ import (
 	"time"
 )
 
-// Path is where Supervisor serves XML-RPC, and where every client calls.
+// Path is the URL path at which Supervisor serves XML-RPC.
 const Path = "/RPC2"
 
-// The limits of a Handler that sets none.
+// These are the defaults of Handler.MaxBody, in bytes, and of Handler.BodyTimeout.
 const (
 	DefaultMaxBody     = 16 << 20
 	DefaultBodyTimeout = 30 * time.Second
 )
 
-// maxDrain is how much of a body that is too large is read, in bytes: most clients hear the answer only when they have sent all.
+// maxDrain limits how many bytes of a rejected request body are read and discarded. The body must be drained
+// because most clients read the response only after they have sent the whole request.
 const maxDrain = 256 << 20
 
-// Handler serves the methods of a table. The answers to what is no call are those of Supervisor: 400 for anything but a POST with a readable document, 411
-// without a length. A caller that goes away ends the context of its call. A call that passes a limit is answered with a fault that names it. The handler
-// checks neither passwords nor paths.
+// A Handler serves the methods of a [Table] over HTTP. It checks neither credentials nor the URL path.
+//
+// Like Supervisor, it responds with status 400 to anything but a POST with a valid XML-RPC call, and with 411
+// if the length of the body is missing. A call that exceeds a limit gets a fault that names the limit. The
+// context of a call is canceled when the client disconnects.
 type Handler struct {
-	Table       *Table
-	MaxBody     int64         // bytes of a request; 0 is DefaultMaxBody
-	BodyTimeout time.Duration // for the whole body, longer is 408; 0 is DefaultBodyTimeout
-	// Observe, if set, is told each call when it is over: the method, empty for one that does not exist, how long it took without the
-	// waiting for its caller, and the code of its fault, 0 for none.
+	// Table holds the methods to serve. It must not be nil.
+	Table *Table
+	// MaxBody limits the size of a request body, in bytes. Zero means [DefaultMaxBody].
+	MaxBody int64
+	// BodyTimeout limits the time to read a request body. A slower client gets status 408. Zero means
+	// [DefaultBodyTimeout].
+	BodyTimeout time.Duration
+	// Observe, if not nil, is called after each call, for example to record metrics. The method is "" if it
+	// does not exist, d excludes the time spent waiting for the client, and fault is the fault code, or 0 on
+	// success.
 	Observe func(method string, d time.Duration, fault int)
 }
 
@@ -50,46 +58,48 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		method, params, err = DecodeCall(body)
 	}
 	if err != nil {
-		h.refuse(w, r, err)
+		h.rejectRequest(w, r, err)
 		return
 	}
 	end, err := h.Table.Turn(r.Context(), method)
 	if err != nil {
 		return
 	}
-	room := replies.Get().(*[]byte)
-	a := answer{w: w, held: &h.Table.held, b: (*room)[:0], turn: end}
-	*room = nil
-	err = h.call(r.Context(), &a, method, params)
-	a.endTurn()
+	pooled := responseBuffers.Get().(*[]byte)
+	response := responseEncoder{w: w, budget: &h.Table.budget, buf: (*pooled)[:0], releaseSlot: end}
+	*pooled = nil
+	err = h.call(r.Context(), &response, method, params)
+	response.releaseSlotOnce()
 	if errors.Is(err, ErrTryAgain) {
 		w.Header().Set("Retry-After", "1")
 		http.Error(w, err.Error(), http.StatusServiceUnavailable)
 		return
 	}
 	if err == nil {
-		_ = a.finish() // an error means that the caller has gone: nobody is left to be told
+		_ = response.finish() // An error means that the client has disconnected, so it cannot be reported.
 	}
-	a.release()
-	if cap(a.b) <= maxWhole {
-		*room = a.b
-		replies.Put(room)
+	response.releaseMemory()
+	if cap(response.buf) <= maxUnstreamedSize {
+		*pooled = response.buf
+		responseBuffers.Put(pooled)
 	}
 	if err != nil {
-		panic(http.ErrAbortHandler) // the caller sees that the document is not complete
+		panic(http.ErrAbortHandler) // Aborting shows the client that the response is incomplete.
 	}
 }
 
-// replies are buffers to write documents to: one that has to grow to a megabyte costs more than what is written.
-var replies = sync.Pool{New: func() any { return new([]byte) }}
+// responseBuffers pools the buffers for responses. Growing a new buffer to a megabyte costs more than the
+// encoding.
+var responseBuffers = sync.Pool{New: func() any { return new([]byte) }}
 
-// call makes one call and writes the document that answers it. The error is that of a document whose beginning has been sent.
-func (h *Handler) call(ctx context.Context, a *answer, method string, params []any) error {
+// call calls a method and encodes its result or fault. It returns an error only if no fault can be sent: either
+// a part of the response has been sent already, or the error is ErrTryAgain.
+func (h *Handler) call(ctx context.Context, response *responseEncoder, method string, params []any) error {
 	start := time.Now()
 	value, err := h.Table.call(ctx, method, params)
 	if err == nil {
-		err = a.reply(value)
-		if err != nil && !a.begun {
+		err = response.writeResponse(value)
+		if err != nil && !response.isStreaming {
 			h.Table.log().Error("result cannot be encoded", "method", method, "error", err)
 		}
 		closeTexts(value)
@@ -101,56 +111,63 @@ func (h *Handler) call(ctx context.Context, a *answer, method string, params []a
 	if err != nil {
 		fault := AsFault(err)
 		code = fault.Code
-		if !a.begun {
-			a.b = append(a.b[:0], EncodeFault(fault)...)
+		if !response.isStreaming {
+			response.buf = append(response.buf[:0], EncodeFault(fault)...)
 			err = nil
 		}
 	}
 	if h.Observe != nil {
 		if _, known := h.Table.Lookup(method); !known {
-			method = "" // names that callers invent must not fill anybody's memory
+			// Clients can invent any number of names, which must not fill the observer's memory.
+			method = ""
 		}
-		h.Observe(method, time.Since(start)-a.waited, code)
+		h.Observe(method, time.Since(start)-response.writeTime, code)
 	}
 	return err
 }
 
-// refuse answers a document that is no call, or passes a limit.
-func (h *Handler) refuse(w http.ResponseWriter, r *http.Request, err error) {
+// rejectRequest responds to an invalid request: with a fault if it exceeds a limit, and otherwise with status
+// 400.
+func (h *Handler) rejectRequest(w http.ResponseWriter, r *http.Request, err error) {
 	h.Table.log().Warn("invalid xml-rpc request", "remote", r.RemoteAddr, "error", err)
-	fault, limit := errors.AsType[*Fault](err)
-	if syntax, ok := errors.AsType[*SyntaxError](err); ok && syntax.Reason == tooDeep {
-		fault = NewFault(IncorrectParameters, tooDeep)
-		limit = true
+	fault, exceedsLimit := errors.AsType[*Fault](err)
+	if syntax, ok := errors.AsType[*SyntaxError](err); ok && syntax.Reason == reasonTooDeep {
+		fault = NewFault(IncorrectParameters, reasonTooDeep)
+		exceedsLimit = true
 	}
-	if !limit {
+	if !exceedsLimit {
 		http.Error(w, http.StatusText(http.StatusBadRequest), http.StatusBadRequest)
 		return
 	}
-	a := answer{w: w, b: EncodeFault(fault)}
-	_ = a.finish() // as above
+	response := responseEncoder{w: w, buf: EncodeFault(fault)}
+	_ = response.finish() // An error means that the client has disconnected, so it cannot be reported.
 }
 
-// readBody returns the body of a request, the HTTP status that refuses it, or the fault of a limit.
+// readBody reads the request body. If it rejects the request, it returns either a non-zero HTTP status, or the
+// fault for an exceeded limit.
 func (h *Handler) readBody(w http.ResponseWriter, r *http.Request) (body []byte, status int, err error) {
 	if r.Method == http.MethodPost && r.ProtoMajor < 2 && r.Header.Get("Content-Length") == "" &&
 		len(r.TransferEncoding) == 0 {
 		return nil, http.StatusLengthRequired, nil
 	}
-	// a writer that knows no deadlines has none to set: the recorder of a test
-	deadline := http.NewResponseController(w)
-	expect := func() { deadline.SetReadDeadline(time.Now().Add(cmp.Or(h.BodyTimeout, DefaultBodyTimeout))) }
-	expect()
+	// Errors from setting deadlines are ignored, because some writers, such as a test's recorder, have no
+	// deadlines.
+	controller := http.NewResponseController(w)
+	resetDeadline := func() { controller.SetReadDeadline(time.Now().Add(cmp.Or(h.BodyTimeout, DefaultBodyTimeout))) }
+	resetDeadline()
 	if r.Method != http.MethodPost {
 		return nil, http.StatusBadRequest, nil
 	}
 	limit := cmp.Or(h.MaxBody, DefaultMaxBody)
 	if r.ContentLength <= limit {
-		body, err = io.ReadAll(io.LimitReader(r.Body, min(limit, uncounted)+1))
+		body, err = io.ReadAll(io.LimitReader(r.Body, min(limit, maxUncounted)+1))
 	}
-	if err == nil && len(body) > uncounted { // the values take as much again, and more when they are many
-		if err = h.Table.Reserve(r.Context(), 3*cmp.Or(max(r.ContentLength, 0), limit)); err == nil {
-			expect()
+	if err == nil && len(body) > maxUncounted {
+		// Reserve three times the length, because the decoded values take at least as much memory as the body.
+		expectedLength := cmp.Or(max(r.ContentLength, 0), limit)
+		err = h.Table.Reserve(r.Context(), 3*expectedLength)
+		if err == nil {
+			resetDeadline()
 			all := bytes.NewBuffer(body)
 			all.Grow(int(max(r.ContentLength-int64(len(body)), 0)) + bytes.MinRead)
 			_, err = all.ReadFrom(io.LimitReader(r.Body, limit+1-int64(len(body))))
@@ -158,15 +175,17 @@ func (h *Handler) readBody(w http.ResponseWriter, r *http.Request) (body []byte,
 		}
 	}
 	if err == nil && max(r.ContentLength, int64(len(body))) > limit {
-		err = NewFault(IncorrectParameters, "the call is too large, "+inMiB(limit)+" are the most")
+		err = NewFault(IncorrectParameters, "the call is too large, "+formatSize(limit)+" are the most")
 	}
-	_, refused := errors.AsType[*Fault](err)
+	_, isFault := errors.AsType[*Fault](err)
 	switch {
-	case refused:
-		_, _ = io.CopyN(io.Discard, r.Body, maxDrain) // who does not send all in time loses the connection
+	case isFault:
+		// A client that does not send the rest of the body before the deadline loses its connection.
+		_, _ = io.CopyN(io.Discard, r.Body, maxDrain)
 		return nil, 0, err
 	case err == nil:
-		deadline.SetReadDeadline(time.Time{}) // the call may take its time; what is refused has none left
+		// The method may run for any length of time. Only rejected requests keep the deadline.
+		controller.SetReadDeadline(time.Time{})
 		return body, 0, nil
 	case errors.Is(err, os.ErrDeadlineExceeded):
 		w.Header().Set("Connection", "close")

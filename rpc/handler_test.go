@@ -18,7 +18,7 @@ import (
 	"time"
 )
 
-// testTable has one method for each thing that may happen to a call.
+// testTable returns a table with one method for each possible outcome of a call.
 func testTable(t *testing.T) *Table {
 	return mustTable(t,
 		echo("test.echo", Param{Name: "value", Kind: Any}),
@@ -146,7 +146,7 @@ func TestHandlerRefuses(t *testing.T) {
 	}
 }
 
-// A call that passes a limit is told which, in the one way that all clients show.
+// A call that exceeds a limit gets a fault that names the limit, because all clients display faults.
 func TestHandlerNamesLimits(t *testing.T) {
 	deep := strings.Repeat("<value><array><data>", maxDepth+1) + strings.Repeat("</data></array></value>", maxDepth+1)
 	for body, want := range map[string]string{
@@ -164,7 +164,7 @@ func TestHandlerNamesLimits(t *testing.T) {
 	}
 }
 
-// rawConn connects to a server of h.
+// rawConn starts a server for h and returns a TCP connection to it.
 func rawConn(t *testing.T, h http.Handler) net.Conn {
 	t.Helper()
 	server := httptest.NewServer(h)
@@ -182,10 +182,10 @@ func TestHandlerOverHTTP10(t *testing.T) {
 	conn := rawConn(t, &Handler{Table: testTable(t)})
 	body := mustCall(t, "test.getPID")
 	fmt.Fprintf(conn, "POST /RPC2 HTTP/1.0\r\nContent-Length: %d\r\n\r\n", len(body))
-	for _, b := range body { // in the smallest pieces
+	for _, b := range body { // Send the body one byte at a time.
 		conn.Write([]byte{b})
 	}
-	answer, err := io.ReadAll(conn) // the server closes
+	answer, err := io.ReadAll(conn) // The server closes an HTTP/1.0 connection after the response.
 	if err != nil || !bytes.Contains(answer, []byte("<int>4711</int>")) ||
 		!bytes.Contains(answer, []byte("Content-Length: ")) {
 		t.Errorf("got %s, %v", answer, err)
@@ -229,7 +229,7 @@ func TestHandlerTakesChunks(t *testing.T) {
 	}
 }
 
-// HTTP/2 needs no length.
+// An HTTP/2 request needs no Content-Length header.
 func TestHandlerOverHTTP2(t *testing.T) {
 	server := httptest.NewUnstartedServer(&Handler{Table: testTable(t), MaxBody: 1000})
 	server.EnableHTTP2 = true
@@ -252,12 +252,12 @@ func TestHandlerOverHTTP2(t *testing.T) {
 	}
 }
 
-// Who is slow with a body loses the connection, be the body wanted or not.
+// A client that sends its body too slowly is disconnected, whether or not the request is valid.
 func TestSlowBody(t *testing.T) {
 	for method, status := range map[string]string{"POST": "408", "GET": "400"} {
 		conn := rawConn(t, &Handler{Table: testTable(t), BodyTimeout: 50 * time.Millisecond})
 		fmt.Fprintf(conn, "%s /RPC2 HTTP/1.1\r\nHost: x\r\nContent-Length: 100\r\n\r\n<methodCall>", method)
-		answer, err := io.ReadAll(conn) // until the server hangs up
+		answer, err := io.ReadAll(conn) // ReadAll returns when the server closes the connection.
 		if err != nil || !bytes.HasPrefix(answer, []byte("HTTP/1.1 "+status+" ")) {
 			t.Errorf("%s: got %s, %v", method, answer, err)
 		}
@@ -274,7 +274,7 @@ func TestHalfABody(t *testing.T) {
 	}
 }
 
-// The deadline for the body does not limit the call, and a caller that leaves ends it.
+// The timeout for the body does not limit the call, but a client that disconnects cancels the call.
 func TestCallerLeaves(t *testing.T) {
 	over := make(chan int, 1)
 	h := &Handler{

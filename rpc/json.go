@@ -12,12 +12,15 @@ import (
 	"unicode/utf8"
 )
 
-// AppendJSON writes a value that has an XML-RPC form as JSON, as Python would write what its client got: members in the same order
-// under the same names, a float with a point or an exponent. What JSON has no form for is written as well as it can: bytes in base64,
-// a time as in XML-RPC, a float that is no number as null.
+// AppendJSON appends the JSON encoding of an XML-RPC value to b. The output is what Python would write for the
+// value that its XML-RPC client received: members keep their names and order, and a float always has a decimal
+// point or an exponent.
+//
+// Bytes are written as a base64 string, a time in the format of XML-RPC, and NaN and infinities as null.
 func AppendJSON(b []byte, value any) ([]byte, error) {
-	if text, ok := value.(string); ok && len(text) > pieceSize {
-		b = slices.Grow(b, len(text)+len(text)/8) // a buffer that grows with a log takes several times as much
+	if text, ok := value.(string); ok && len(text) > chunkSize {
+		// Growing the buffer step by step would allocate several times the size of a long log.
+		b = slices.Grow(b, len(text)+len(text)/8)
 	}
 	return appendJSON(b, reflect.ValueOf(value), 0)
 }
@@ -48,7 +51,7 @@ func appendJSON(b []byte, v reflect.Value, depth int) ([]byte, error) {
 		return appendJSONList(b, v, depth)
 	case reflect.Map:
 		if v.Type().Key().Kind() != reflect.String {
-			return nil, fmt.Errorf("encode %s: its keys are no strings", v.Type())
+			return nil, fmt.Errorf("encode %s: map keys must be strings", v.Type())
 		}
 		keys := v.MapKeys()
 		slices.SortFunc(keys, func(a, b reflect.Value) int { return strings.Compare(a.String(), b.String()) })
@@ -89,19 +92,19 @@ func appendJSONList(b []byte, v reflect.Value, depth int) ([]byte, error) {
 }
 
 func appendJSONStruct(b []byte, v reflect.Value, depth int) ([]byte, error) {
-	var shown []*field
-	fields := planOf(v.Type()).fields
+	var included []*field
+	fields := layoutOf(v.Type()).fields
 	for i := range fields {
 		if f := &fields[i]; !f.omitEmpty || !v.FieldByIndex(f.index).IsZero() {
-			shown = append(shown, f)
+			included = append(included, f)
 		}
 	}
-	return appendObject(b, len(shown), depth, func(i int) (string, reflect.Value) {
-		return shown[i].name, v.FieldByIndex(shown[i].index)
+	return appendObject(b, len(included), depth, func(i int) (string, reflect.Value) {
+		return included[i].name, v.FieldByIndex(included[i].index)
 	})
 }
 
-// appendObject writes n members.
+// appendObject appends a JSON object with n members. It calls member for the name and the value of each.
 func appendObject(b []byte, n, depth int, member func(i int) (string, reflect.Value)) ([]byte, error) {
 	b = append(b, '{')
 	for i := range n {
@@ -119,7 +122,7 @@ func appendObject(b []byte, n, depth int, member func(i int) (string, reflect.Va
 	return append(b, '}'), nil
 }
 
-// appendQuoted writes a string; bytes that are no UTF-8 become U+FFFD. Nothing is escaped for the sake of HTML: this is data.
+// appendQuoted appends s as a JSON string. Invalid UTF-8 becomes U+FFFD. HTML characters are not escaped.
 func appendQuoted(b []byte, s string) []byte {
 	b = append(b, '"')
 	start := 0
@@ -161,8 +164,8 @@ func hexByte(c byte) string {
 	return string([]byte{digits[c>>4], digits[c&15]})
 }
 
-// appendNumber writes a number as Python's repr does: the shortest that reads back, with an exponent only when it is very
-// large or very small.
+// appendNumber formats a float like Python's repr. It uses the fewest digits that identify the value, and an
+// exponent only for very large or very small values.
 func appendNumber(b []byte, v float64) []byte {
 	switch size := math.Abs(v); {
 	case math.IsNaN(v):

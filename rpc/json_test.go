@@ -50,7 +50,7 @@ func TestAppendJSON(t *testing.T) {
 	}
 }
 
-// Any string comes back as encoding/json would bring it back.
+// Every string must decode to the same value as after a round trip through encoding/json.
 func FuzzAppendJSONString(f *testing.F) {
 	f.Add("plain")
 	f.Add("\u2028<&>\x7f")

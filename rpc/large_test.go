@@ -7,7 +7,8 @@ import (
 	"testing"
 )
 
-// An offset in a log may be larger than an int is in a 32-bit build: GOARCH=386 go test ./rpc -run Large.
+// An offset in a log may overflow the int of a 32-bit platform. To test that, run GOARCH=386 go test ./rpc -run
+// Large.
 func TestLargeIntegers(t *testing.T) {
 	const large = int64(3) << 30
 	table, err := NewTable(Method{

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// TestMapInStruct: a Map is a struct on the wire wherever it stands, also when it is empty.
+// A Map is encoded as an XML-RPC struct wherever it is nested, even if it is empty.
 func TestMapInStruct(t *testing.T) {
 	type outer struct {
 		Inner Map   `xmlrpc:"inner"`

@@ -6,10 +6,10 @@ import (
 	"math"
 )
 
-// Kind is the XML-RPC type of a parameter or a result, named as methodSignature names it.
+// Kind is the XML-RPC type of a parameter or a result.
 type Kind int
 
-// The kinds.
+// These are the kinds of parameters and results.
 const (
 	Boolean Kind = iota
 	Int
@@ -17,14 +17,14 @@ const (
 	String
 	Array
 	Struct
-	Any // no check: the row looks at the value itself
+	Any // Any accepts every value. The method must validate the value itself.
 )
 
 var kindNames = [...]string{
 	Boolean: "boolean", Int: "int", Double: "double", String: "string", Array: "array", Struct: "struct", Any: "any",
 }
 
-// String returns the word that signatures and help texts use.
+// String returns the name of the kind as system.methodSignature and system.methodHelp show it.
 func (k Kind) String() string {
 	if k < 0 || int(k) >= len(kindNames) {
 		return fmt.Sprintf("Kind(%d)", int(k))
@@ -32,7 +32,7 @@ func (k Kind) String() string {
 	return kindNames[k]
 }
 
-// ParseKind is the inverse of Kind.String.
+// ParseKind is the inverse of [Kind.String].
 func ParseKind(word string) (Kind, error) {
 	for k, name := range kindNames {
 		if name == word {
@@ -42,19 +42,19 @@ func ParseKind(word string) (Kind, error) {
 	return 0, fmt.Errorf("unknown kind %q", word)
 }
 
-// Access is what a caller must be allowed to do to use a method.
+// Access is the level of permission that a caller needs for a method.
 type Access int
 
-// The levels of access.
+// These are the access levels. Each level includes the ones before it.
 const (
-	Read  Access = iota // looks only
-	Act                 // starts, stops, signals
-	Admin               // changes the daemon or the cluster as a whole
+	Read  Access = iota // Read permits reading state and logs.
+	Act                 // Act permits starting, stopping and signalling processes.
+	Admin               // Admin permits changing the daemon or the cluster as a whole.
 )
 
 var accessNames = [...]string{Read: "read", Act: "act", Admin: "admin"}
 
-// String returns the word for the level.
+// String returns "read", "act" or "admin".
 func (a Access) String() string {
 	if a < Read || int(a) >= len(accessNames) {
 		return fmt.Sprintf("Access(%d)", int(a))
@@ -62,7 +62,7 @@ func (a Access) String() string {
 	return accessNames[a]
 }
 
-// Role returns the role that may use a method of this level: read, operate or admin.
+// Role returns the name of the lowest user role that has this access level: "read", "operate" or "admin".
 func (a Access) Role() string {
 	if a == Act {
 		return "operate"
@@ -70,7 +70,7 @@ func (a Access) Role() string {
 	return a.String()
 }
 
-// ParseAccess is the inverse of Access.String.
+// ParseAccess is the inverse of [Access.String].
 func ParseAccess(word string) (Access, error) {
 	for a := Read; a <= Admin; a++ {
 		if accessNames[a] == word {
@@ -80,7 +80,7 @@ func ParseAccess(word string) (Access, error) {
 	return 0, fmt.Errorf("unknown access level %q", word)
 }
 
-// AccessOf is the inverse of Access.Role. An unknown role may only read.
+// AccessOf is the inverse of [Access.Role]. It returns [Read] for an unknown role.
 func AccessOf(role string) Access {
 	for a := Admin; a > Read; a-- {
 		if a.Role() == role {
@@ -92,12 +92,13 @@ func AccessOf(role string) Access {
 
 type accessKey struct{}
 
-// WithAccess limits what the calls of a context may do.
+// WithAccess returns a copy of ctx that permits only methods up to the given access level; see [Permit].
 func WithAccess(ctx context.Context, limit Access) context.Context {
 	return context.WithValue(ctx, accessKey{}, limit)
 }
 
-// Permit returns nil when the calls of a context may do what needs that access, else a FORBIDDEN fault. Without WithAccess they may do anything.
+// Permit returns nil if ctx permits the access level need, and a FORBIDDEN fault otherwise. A context that was
+// not limited by [WithAccess] permits everything.
 func Permit(ctx context.Context, need Access) *Fault {
 	if limit, limited := ctx.Value(accessKey{}).(Access); limited && limit < need {
 		return NewFault(Forbidden, "this user may only "+limit.Role()+", it takes the role "+need.Role())
@@ -105,23 +106,30 @@ func Permit(ctx context.Context, need Access) *Fault {
 	return nil
 }
 
-// Param is a formal parameter of a method.
+// A Param describes one parameter of a method.
 type Param struct {
-	Name     string
-	Kind     Kind
-	Word     string // the type in signatures and help texts, where it is not Kind's: an Any that is called "string"
-	Optional bool   // the caller may leave it out, with all optional ones after it
-	Default  any    // used when it is left out; nil is the zero value of the kind
-	Secret   bool   // the value may be confidential, so it is never recorded
-	// Values are the words that are accepted, nil for any. The row refuses others; the doors tell them.
+	Name string
+	Kind Kind
+	// Word, if not empty, replaces the name of Kind in signatures and help texts. For example, a parameter of
+	// kind Any can be documented as "string".
+	Word string
+	// Optional allows the caller to omit the parameter. All later parameters must be optional too.
+	Optional bool
+	// Default is the value of an omitted parameter. Nil means the zero value of the kind.
+	Default any
+	// Secret marks a parameter whose value may be confidential and must never be recorded.
+	Secret bool
+	// Values lists the accepted strings for documentation and schemas. Nil means any value. The table does not
+	// enforce the list: the method must reject other values itself.
 	Values []string
-	// Members are those that a Struct may have, all of them optional; nil is any. The row gets them all: what was left out has its default. A text
-	// stands for an Array of words with commas between them. REST has them in the query.
+	// Members lists the members that a Struct parameter may have. Nil allows any members. Each member is
+	// optional, and the method receives all of them, with defaults for the omitted ones. An Array member also
+	// accepts a comma-separated string. The REST API takes the members as query parameters.
 	Members []Param
 	Doc     string
 }
 
-// TypeWord is the type of the parameter as methodSignature names it.
+// TypeWord returns the name of the parameter's type as system.methodSignature shows it.
 func (p *Param) TypeWord() string {
 	if p.Word != "" {
 		return p.Word
@@ -133,45 +141,50 @@ func (p *Param) TypeWord() string {
 type Result struct {
 	Kind Kind
 	Doc  string
-	// Type is a zero value of the Go type that Fn returns (for example []ProcessInfo(nil)); the doors derive schemas from it.
+	// Type is a zero value of the Go type that the method returns, such as []string(nil). API schemas are
+	// derived from it.
 	Type any
-	// Or is a zero value of another type that Fn may return; nil for none.
+	// Or is a zero value of a second type that the method may return, or nil if there is only one type.
 	Or any
 }
 
-// Method is one row of the method table: XML-RPC, REST, help texts and schemas all come from it.
+// A Method describes and implements one method of a [Table]. The XML-RPC and REST APIs, the help texts and the
+// schemas are all derived from it.
 type Method struct {
-	Name   string // full name with its namespace, such as "supervisor.getState"
+	// Name is the full name including the namespace, such as "supervisor.getState".
+	Name   string
 	Doc    string
 	Params []Param
 	Result Result
 	Access Access
-	// Looks says that the method changes nothing, though it takes more than Read.
+	// Looks marks a method that changes nothing, although it needs a higher access level than Read.
 	Looks bool
-	// Bulk says that the answer grows with the number of processes. Few such calls are worked on at a time, so that the others need not
-	// wait for a processor. A row that waits for anything must not have it.
+	// Bulk marks a method whose result grows with the number of processes. Only a few bulk calls run at a time,
+	// so that other calls need not wait for a CPU; see [Table.Turn]. A method that may block must not set Bulk.
 	Bulk bool
-	// Immutable says that neither Fn nor a caller changes a list that Fn has returned.
+	// Immutable promises that neither Fn nor a caller modifies a list that Fn has returned.
 	//
 	// Deprecated: The field has no effect. The Handler encodes every result.
 	Immutable bool
-	// AliasOf is the name of the row whose old name this is, "" for a row of its own.
+	// AliasOf is set if Name is an old name for another method. It holds the current name of that method.
 	AliasOf string
-	// Fn does the work. args holds one checked value for each of Params. It may block (wait=true) until ctx ends.
+	// Fn implements the method. args holds one validated value for each element of Params. Fn may block until
+	// ctx is canceled, for example to wait for a process to start.
 	Fn func(ctx context.Context, args Args) (any, error)
 }
 
-// Args are the checked actual parameters of a call, one for each of Method.Params. Asking for another type than the one of
-// the parameter's kind is a mistake of the row and panics.
+// Args holds the validated arguments of a call, one for each element of Method.Params. Its accessors panic if
+// the parameter at index i has a different kind.
 type Args []any
 
-// String returns a String parameter.
+// String returns argument i, which must be of kind String.
 func (a Args) String(i int) string { return a[i].(string) }
 
-// Int returns an Int parameter.
+// Int returns argument i, which must be of kind Int. The value is clamped to the range of int.
 func (a Args) Int(i int) int { return int(min(max(a.Int64(i), math.MinInt), math.MaxInt)) }
 
-// Int64 returns an Int parameter that may be larger than an int is in a 32-bit build, such as an offset in a log.
+// Int64 is like [Args.Int], for values that may overflow the int of a 32-bit platform, such as an offset in a
+// log.
 func (a Args) Int64(i int) int64 {
 	if wide, ok := a[i].(int64); ok {
 		return wide
@@ -179,17 +192,18 @@ func (a Args) Int64(i int) int64 {
 	return int64(a[i].(int))
 }
 
-// Bool returns a Boolean parameter.
+// Bool returns argument i, which must be of kind Boolean.
 func (a Args) Bool(i int) bool { return a[i].(bool) }
 
-// Float returns a Double parameter.
+// Float returns argument i, which must be of kind Double.
 func (a Args) Float(i int) float64 { return a[i].(float64) }
 
-// Array returns an Array parameter.
+// Array returns argument i, which must be of kind Array.
 func (a Args) Array(i int) []any { return a[i].([]any) }
 
-// Struct returns a Struct parameter.
+// Struct returns argument i, which must be of kind Struct.
 func (a Args) Struct(i int) Map { return a[i].(Map) }
 
-// Value returns any parameter as it is: of an Any parameter the value as the caller sent it, but base64 as text.
+// Value returns argument i, whatever its kind. An argument of kind Any is the value that the caller sent,
+// except that base64 data is converted to a string.
 func (a Args) Value(i int) any { return a[i] }

@@ -8,17 +8,18 @@ import (
 	"io"
 )
 
-// maxNesting bounds how deep arrays and objects of a document may be within each other.
-const maxNesting = 64
+// maxJSONDepth limits the nesting of arrays and objects in a JSON document.
+const maxJSONDepth = 64
 
-// ParseJSON reads a document as a value of XML-RPC: integers stay integers, objects keep the order of their members. Nothing is nil.
+// ParseJSON parses a JSON document into the types that the XML-RPC decoder returns. Integers stay integers, and
+// an object becomes a [Map] with its members in order. Empty input returns nil, and a JSON null is an error.
 func ParseJSON(data []byte) (any, error) {
 	if len(bytes.TrimSpace(data)) == 0 {
 		return nil, nil
 	}
 	d := json.NewDecoder(bytes.NewReader(data))
 	d.UseNumber()
-	value, err := decodeValue(d, 0)
+	value, err := decodeJSONValue(d, 0)
 	if err != nil {
 		return nil, err
 	}
@@ -28,9 +29,9 @@ func ParseJSON(data []byte) (any, error) {
 	return value, nil
 }
 
-func decodeValue(d *json.Decoder, depth int) (any, error) {
-	if depth > maxNesting {
-		return nil, fmt.Errorf("it is nested deeper than %d", maxNesting)
+func decodeJSONValue(d *json.Decoder, depth int) (any, error) {
+	if depth > maxJSONDepth {
+		return nil, fmt.Errorf("it is nested deeper than %d", maxJSONDepth)
 	}
 	token, err := d.Token()
 	if err == io.EOF {
@@ -49,7 +50,7 @@ func decodeValue(d *json.Decoder, depth int) (any, error) {
 		if t == '[' {
 			list := []any{}
 			for d.More() {
-				item, err := decodeValue(d, depth+1)
+				item, err := decodeJSONValue(d, depth+1)
 				if err != nil {
 					return nil, err
 				}
@@ -64,7 +65,7 @@ func decodeValue(d *json.Decoder, depth int) (any, error) {
 			if err != nil {
 				return nil, err
 			}
-			value, err := decodeValue(d, depth+1)
+			value, err := decodeJSONValue(d, depth+1)
 			if err != nil {
 				return nil, err
 			}

@@ -14,7 +14,7 @@ import (
 	"time"
 )
 
-// python is a process of testdata/peer.py.
+// python is a child process that runs testdata/peer.py.
 type python struct {
 	in  io.WriteCloser
 	out *bufio.Reader
@@ -45,7 +45,7 @@ func startPython(t *testing.T) *python {
 	return &python{in, bufio.NewReader(out)}
 }
 
-// ask sends one line and returns the document of the answer.
+// ask sends one command line to Python, and returns the document that Python responds with.
 func (p *python) ask(t *testing.T, line string) []byte {
 	t.Helper()
 	if _, err := fmt.Fprintln(p.in, line); err != nil {
@@ -62,18 +62,18 @@ func (p *python) ask(t *testing.T, line string) []byte {
 	return doc
 }
 
-// echo has Python read and write a document.
+// echo makes Python decode a document and encode it again.
 func (p *python) echo(t *testing.T, doc []byte) []byte {
 	t.Helper()
 	return p.ask(t, base64.StdEncoding.EncodeToString(doc))
 }
 
-// i8AsInt writes large integers as Python would.
+// i8AsInt replaces <i8> with <int>, which Python writes for large integers.
 var i8AsInt = strings.NewReplacer("<i8>", "<int>", "</i8>", "</int>")
 
 const randomValues = 1500
 
-// Python reads what is encoded here, and writes the same bytes.
+// Python decodes this package's output, and encodes the value to the same bytes.
 func TestPythonReadsOurs(t *testing.T) {
 	p := startPython(t)
 	rnd := rand.New(rand.NewPCG(1, 2))
@@ -94,7 +94,7 @@ func TestPythonReadsOurs(t *testing.T) {
 	}
 }
 
-// What Python encodes is read here, and written as the same bytes.
+// This package decodes Python's output, and encodes the value to the same bytes.
 func TestWeReadPythons(t *testing.T) {
 	p := startPython(t)
 	for seed := range randomValues {
@@ -103,7 +103,7 @@ func TestWeReadPythons(t *testing.T) {
 	}
 }
 
-// readPythons reads a response of Python and checks that the same bytes are written here.
+// readPythons decodes a response from Python, and checks that encoding the value gives the same bytes.
 func readPythons(t *testing.T, name string, theirs []byte) any {
 	t.Helper()
 	value, err := DecodeReply(theirs)
@@ -120,7 +120,7 @@ func readPythons(t *testing.T, name string, theirs []byte) any {
 	return value
 }
 
-// What XML cannot hold does not make a document that Python cannot read.
+// Python can parse the response even if a string has characters that XML forbids.
 func TestPythonReadsRepairedText(t *testing.T) {
 	p := startPython(t)
 	for raw, want := range map[string]string{
@@ -145,7 +145,7 @@ func TestPythonReadsRepairedText(t *testing.T) {
 var randomTexts = []string{"", " ", "plain", " kept ", "a&b<c>\"'", "]]>", "line\nend\r\n\r", "é€中😀", "\t", "<value/>",
 	"&amp;"}
 
-// randomValue makes a value that is the same after a round trip.
+// randomValue returns a random value that is unchanged by encoding and decoding.
 func randomValue(rnd *rand.Rand, depth int) any {
 	text := func() string {
 		return randomTexts[rnd.IntN(len(randomTexts))] + randomTexts[rnd.IntN(len(randomTexts))]

@@ -15,12 +15,12 @@ import (
 	"unicode/utf8"
 )
 
-// record has the test write testdata/xmlrpc.json anew with what the xmlrpc.client of this machine's python3 says:
+// record makes the test regenerate testdata/xmlrpc.json with the xmlrpc.client of the local python3:
 //
 //	go test ./rpc -run Recorded -record
 var record = flag.Bool("record", false, "rewrite testdata with the results of python3")
 
-// recordedDocument is a response of Python with its value, or a request that Python refuses.
+// recordedDocument is either a response from Python with its value, or a request that Python rejects.
 type recordedDocument struct {
 	Document string `json:"document"`
 	Value    tagged `json:"value"`
@@ -90,10 +90,11 @@ func as[T any](raw json.RawMessage) (any, error) {
 
 const (
 	recordedResponses = 150
-	longestResponse   = 2500 // bytes of its line, so that the file stays small
+	longestResponse   = 2500 // This limit on the bytes of one line keeps the file small.
 )
 
-// askXMLRPC returns the text of the file: a JSON array with one document a line.
+// askXMLRPC uses Python to generate the content of testdata/xmlrpc.json: a JSON array with one document per
+// line.
 func askXMLRPC(t *testing.T) []byte {
 	t.Helper()
 	p := startPython(t)
@@ -114,9 +115,9 @@ func askXMLRPC(t *testing.T) []byte {
 	}
 	for _, request := range requests {
 		if !utf8.ValidString(request) {
-			continue // JSON cannot hold it
+			continue // JSON cannot represent invalid UTF-8.
 		}
-		// Python takes some of them: it is no standard for what it passes over
+		// Python accepts some invalid requests. Only the requests that it rejects are recorded.
 		if line := string(p.ask(t, "refuse "+base64.StdEncoding.EncodeToString([]byte(request)))); len(line) > 0 {
 			lines = append(lines, line)
 		}
@@ -124,7 +125,7 @@ func askXMLRPC(t *testing.T) []byte {
 	return []byte("[\n" + strings.Join(lines, ",\n") + "\n]\n")
 }
 
-// What Python has written and refused is read and refused here, without a Python.
+// This package agrees with the recorded behaviour of Python. The test does not need Python to be installed.
 func TestRecordedDocuments(t *testing.T) {
 	const path = "testdata/xmlrpc.json"
 	if *record {

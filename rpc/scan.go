@@ -7,9 +7,9 @@ import (
 	"unicode/utf8"
 )
 
-// SyntaxError tells why a document cannot be read, and where.
+// A SyntaxError reports why an XML-RPC document cannot be parsed, and where.
 type SyntaxError struct {
-	Offset int // in bytes
+	Offset int // Offset is the position of the error in the document, in bytes.
 	Reason string
 }
 
@@ -18,42 +18,45 @@ func (e *SyntaxError) Error() string {
 	return fmt.Sprintf("xml-rpc document, byte %d: %s", e.Offset, e.Reason)
 }
 
-// tagKind tells the forms of a tag apart.
+// tagKind distinguishes opening, self-closing and closing XML tags.
 type tagKind int
 
 const (
-	openTag  tagKind = iota // <a>
-	emptyTag                // <a/>
-	closeTag                // </a>
+	openTag  tagKind = iota // An opening tag looks like <a>.
+	emptyTag                // A self-closing tag looks like <a/>.
+	closeTag                // A closing tag looks like </a>.
 )
 
-// tag is one tag of the document. Its name is without namespace prefix and belongs to the document's bytes.
+// A tag is one XML tag. Its name has no namespace prefix, and points into the document's buffer.
 type tag struct {
 	kind tagKind
 	name []byte
 }
 
-// is tells whether the tag opens an element of that name, with or without content.
-func (t tag) is(name string) bool { return t.kind != closeTag && string(t.name) == name }
+// opens reports whether t is an opening or self-closing tag with the given name.
+func (t tag) opens(name string) bool { return t.kind != closeTag && string(t.name) == name }
 
-// scanner walks through the bytes of one document: character data, then a tag, then character data and so on.
-// It knows the parts of XML that XML-RPC needs and passes over comments, processing instructions and attributes.
+// A scanner parses one XML document, alternating between character data and tags. It supports the subset of XML
+// that XML-RPC needs, and skips comments, processing instructions and attributes.
 type scanner struct {
-	buf     []byte
-	pos     int
-	lenient bool   // control characters are kept instead of refused
-	scratch []byte // text that could not be taken from buf as it is
+	buf []byte
+	pos int
+	// lenient makes the scanner keep control characters instead of rejecting them.
+	lenient bool
+	// scratch holds text that had to be unescaped, and so cannot be returned as a slice of buf.
+	scratch []byte
 	names   map[string]string
-	last    Map // the last struct: the next one has probably as many members, of the same names
+	// lastStruct is the most recently decoded struct. The next struct probably has the same member names.
+	lastStruct Map
 }
 
-// textClass tells which bytes of character data need a look.
+// textClass classifies a byte of character data by the special handling that it needs.
 type textClass uint8
 
 const (
 	plainByte textClass = iota
 	controlByte
-	markupByte // < & and carriage return
+	markupByte // The markup bytes are <, & and the carriage return.
 )
 
 var textClasses = func() (classes [256]textClass) {
@@ -65,16 +68,16 @@ var textClasses = func() (classes [256]textClass) {
 	return classes
 }()
 
-func (s *scanner) fail(reason string) error {
+func (s *scanner) syntaxError(reason string) error {
 	return &SyntaxError{Offset: s.pos, Reason: reason}
 }
 
-func (s *scanner) has(prefix string) bool {
+func (s *scanner) hasPrefix(prefix string) bool {
 	return len(s.buf)-s.pos >= len(prefix) && string(s.buf[s.pos:s.pos+len(prefix)]) == prefix
 }
 
-// text returns the character data up to the next tag. The slice is valid until the next call.
-func (s *scanner) text() ([]byte, error) {
+// readText returns the unescaped character data up to the next tag. The slice is valid until the next call.
+func (s *scanner) readText() ([]byte, error) {
 	start := s.pos
 	for s.pos < len(s.buf) && textClasses[s.buf[s.pos]] == plainByte {
 		s.pos++
@@ -85,12 +88,12 @@ func (s *scanner) text() ([]byte, error) {
 	s.scratch = append(s.scratch[:0], s.buf[start:s.pos]...)
 	for {
 		if s.pos >= len(s.buf) {
-			return nil, s.fail("unexpected end")
+			return nil, s.syntaxError("unexpected end")
 		}
 		c := s.buf[s.pos]
 		switch {
 		case c == '<':
-			inside, err := s.markup()
+			inside, err := s.consumeMarkup()
 			if err != nil {
 				return nil, err
 			}
@@ -98,16 +101,16 @@ func (s *scanner) text() ([]byte, error) {
 				return s.scratch, nil
 			}
 		case c == '&':
-			if err := s.reference(); err != nil {
+			if err := s.readReference(); err != nil {
 				return nil, err
 			}
 		case c == '\r':
 			s.pos++
-			if !s.has("\n") {
+			if !s.hasPrefix("\n") {
 				s.scratch = append(s.scratch, '\n')
 			}
 		case textClasses[c] == controlByte && !s.lenient:
-			return nil, s.fail("control character")
+			return nil, s.syntaxError("control character")
 		default:
 			s.scratch = append(s.scratch, c)
 			s.pos++
@@ -115,32 +118,33 @@ func (s *scanner) text() ([]byte, error) {
 	}
 }
 
-// markup handles what may stand at a '<' inside character data: it passes over a comment or processing instruction, takes
-// the text of a CDATA section, and returns false, without moving, at a tag.
-func (s *scanner) markup() (bool, error) {
+// consumeMarkup handles a '<' in character data. It skips a comment or a processing instruction, or appends the
+// text of a CDATA section to scratch, and returns true. At a tag it returns false and does not advance.
+func (s *scanner) consumeMarkup() (bool, error) {
 	switch {
-	case s.pos+1 < len(s.buf) && s.buf[s.pos+1] != '!' && s.buf[s.pos+1] != '?': // nearly always
+	// Fast path: this is an ordinary tag.
+	case s.pos+1 < len(s.buf) && s.buf[s.pos+1] != '!' && s.buf[s.pos+1] != '?':
 		return false, nil
-	case s.has("<!--"):
-		_, err := s.until("<!--", "-->")
+	case s.hasPrefix("<!--"):
+		_, err := s.readDelimited("<!--", "-->")
 		return true, err
-	case s.has("<![CDATA["):
-		data, err := s.until("<![CDATA[", "]]>")
+	case s.hasPrefix("<![CDATA["):
+		data, err := s.readDelimited("<![CDATA[", "]]>")
 		if err != nil {
 			return true, err
 		}
-		return true, s.takeRaw(data)
-	case s.has("<?"):
-		_, err := s.until("<?", "?>")
+		return true, s.appendCDATA(data)
+	case s.hasPrefix("<?"):
+		_, err := s.readDelimited("<?", "?>")
 		return true, err
-	case s.has("<!"):
-		return true, s.fail("document type definitions are refused")
+	case s.hasPrefix("<!"):
+		return true, s.syntaxError("document type definitions are refused")
 	}
 	return false, nil
 }
 
-// takeRaw adds text that has no markup in it.
-func (s *scanner) takeRaw(data []byte) error {
+// appendCDATA appends the content of a CDATA section to scratch, and normalizes its line endings.
+func (s *scanner) appendCDATA(data []byte) error {
 	for i, c := range data {
 		switch {
 		case c == '\r':
@@ -149,41 +153,42 @@ func (s *scanner) takeRaw(data []byte) error {
 			}
 			c = '\n'
 		case textClasses[c] == controlByte && !s.lenient:
-			return s.fail("control character")
+			return s.syntaxError("control character")
 		}
 		s.scratch = append(s.scratch, c)
 	}
 	return nil
 }
 
-// until passes over opening and everything up to closing, and returns what is between.
-func (s *scanner) until(opening, closing string) ([]byte, error) {
+// readDelimited advances past the next closing delimiter, and returns the bytes between the two delimiters.
+func (s *scanner) readDelimited(opening, closing string) ([]byte, error) {
 	rest := s.buf[s.pos+len(opening):]
 	n := bytes.Index(rest, []byte(closing))
 	if n < 0 {
-		return nil, s.fail("unclosed " + opening)
+		return nil, s.syntaxError("unclosed " + opening)
 	}
 	s.pos += len(opening) + n + len(closing)
 	return rest[:n], nil
 }
 
-// longestReference is enough for every reference to a character, with some leading zeros.
+// longestReference limits the length of a character reference in bytes. It leaves room for some leading zeros.
 const longestReference = 16
 
-// reference takes one character or entity reference.
-func (s *scanner) reference() error {
+// readReference consumes one character or entity reference, such as &amp;, and appends the character to
+// scratch.
+func (s *scanner) readReference() error {
 	window := s.buf[s.pos+1 : min(len(s.buf), s.pos+longestReference)]
 	n := bytes.IndexByte(window, ';')
 	if n < 0 {
-		return s.fail("unclosed reference")
+		return s.syntaxError("unclosed reference")
 	}
 	name := string(window[:n])
 	r, ok := entities[name]
 	if !ok && len(name) > 1 && name[0] == '#' {
-		r, ok = s.character(name[1:])
+		r, ok = s.parseCharacterCode(name[1:])
 	}
 	if !ok {
-		return s.fail("unknown reference")
+		return s.syntaxError("unknown reference")
 	}
 	s.scratch = utf8.AppendRune(s.scratch, r)
 	s.pos += n + 2
@@ -192,8 +197,8 @@ func (s *scanner) reference() error {
 
 var entities = map[string]rune{"lt": '<', "gt": '>', "amp": '&', "apos": '\'', "quot": '"'}
 
-// character decodes the number of a character reference.
-func (s *scanner) character(digits string) (rune, bool) {
+// parseCharacterCode parses the decimal or hexadecimal number in a character reference such as &#13;.
+func (s *scanner) parseCharacterCode(digits string) (rune, bool) {
 	base := 10
 	if digits[0] == 'x' {
 		base = 16
@@ -209,15 +214,15 @@ func (s *scanner) character(digits string) (rune, bool) {
 	return rune(n), true
 }
 
-// tag returns the next tag. Only white space, comments and processing instructions may stand before it.
-func (s *scanner) tag() (tag, error) {
-	if err := s.blank(); err != nil {
+// readTag returns the next tag. Only white space, comments and processing instructions may precede the tag.
+func (s *scanner) readTag() (tag, error) {
+	if err := s.skipToTag(); err != nil {
 		return tag{}, err
 	}
 	if s.pos >= len(s.buf) {
-		return tag{}, s.fail("unexpected end")
+		return tag{}, s.syntaxError("unexpected end")
 	}
-	rest := s.buf[s.pos+1:] // blank stops at '<' only
+	rest := s.buf[s.pos+1:] // skipToTag has stopped at a '<'.
 	kind := openTag
 	if len(rest) > 0 && rest[0] == '/' {
 		kind = closeTag
@@ -230,100 +235,102 @@ func (s *scanner) tag() (tag, error) {
 	name := rest[:n]
 	s.pos = len(s.buf) - len(rest) + n
 	if n == 0 {
-		return tag{}, s.fail("tag without name")
+		return tag{}, s.syntaxError("tag without name")
 	}
 	if prefix := bytes.IndexByte(name, ':'); prefix >= 0 {
 		name = name[prefix+1:]
 	}
-	if n < len(rest) && rest[n] == '>' { // nearly always
+	if n < len(rest) && rest[n] == '>' { // Fast path: the tag has no attributes.
 		s.pos++
 		return tag{kind: kind, name: name}, nil
 	}
-	return s.attributes(tag{kind: kind, name: name})
+	return s.skipAttributes(tag{kind: kind, name: name})
 }
 
-// blank passes over what means nothing between tags and stops at the next tag or at the end.
-func (s *scanner) blank() error {
-	for s.space() {
-		if s.buf[s.pos] != '<' || s.has("<![") {
-			return s.fail("text where a tag should be")
+// skipToTag skips white space, comments and processing instructions, up to the next tag or the end of the
+// input.
+func (s *scanner) skipToTag() error {
+	for s.skipSpace() {
+		if s.buf[s.pos] != '<' || s.hasPrefix("<![") {
+			return s.syntaxError("text where a tag should be")
 		}
-		if passed, err := s.markup(); err != nil || !passed {
+		if passed, err := s.consumeMarkup(); err != nil || !passed {
 			return err
 		}
 	}
 	return nil
 }
 
-// space passes over white space, and returns whether anything is left.
-func (s *scanner) space() bool {
+// skipSpace skips white space, and reports whether any input remains.
+func (s *scanner) skipSpace() bool {
 	for s.pos < len(s.buf) && isSpace(s.buf[s.pos]) {
 		s.pos++
 	}
 	return s.pos < len(s.buf)
 }
 
-// attributes passes over the rest of a tag behind its name.
-func (s *scanner) attributes(t tag) (tag, error) {
+// skipAttributes consumes the rest of a tag after its name. It marks the tag as self-closing if it ends with
+// "/>".
+func (s *scanner) skipAttributes(t tag) (tag, error) {
 	for {
-		s.space()
+		s.skipSpace()
 		switch {
-		case s.has(">"):
+		case s.hasPrefix(">"):
 			s.pos++
 			return t, nil
-		case t.kind == openTag && s.has("/>"):
+		case t.kind == openTag && s.hasPrefix("/>"):
 			s.pos += 2
 			t.kind = emptyTag
 			return t, nil
 		case t.kind == closeTag:
-			return t, s.fail("unclosed tag")
+			return t, s.syntaxError("unclosed tag")
 		}
 		for s.pos < len(s.buf) && nameBytes[s.buf[s.pos]] && s.buf[s.pos] != '=' {
 			s.pos++
 		}
-		if !s.has(`="`) && !s.has(`='`) {
-			return t, s.fail("attribute without value")
+		if !s.hasPrefix(`="`) && !s.hasPrefix(`='`) {
+			return t, s.syntaxError("attribute without value")
 		}
 		n := bytes.IndexByte(s.buf[s.pos+2:], s.buf[s.pos+1])
 		if n < 0 {
-			return t, s.fail("unclosed attribute")
+			return t, s.syntaxError("unclosed attribute")
 		}
 		s.pos += n + 3
 	}
 }
 
-// closing takes the closing tag of the named element.
-func (s *scanner) closing(name string) error {
-	s.space()
+// expectClose consumes the closing tag of the named element.
+func (s *scanner) expectClose(name string) error {
+	s.skipSpace()
 	if end := s.pos + len("</>") + len(name); end <= len(s.buf) && s.buf[end-1] == '>' &&
-		string(s.buf[s.pos+2:end-1]) == name && s.has("</") {
-		s.pos = end // nearly always
+		string(s.buf[s.pos+2:end-1]) == name && s.hasPrefix("</") {
+		s.pos = end // Fast path: the tag is exactly </name>.
 		return nil
 	}
-	t, err := s.tag()
+	t, err := s.readTag()
 	if err != nil {
 		return err
 	}
 	if t.kind != closeTag || string(t.name) != name {
-		return s.fail("</" + name + "> expected")
+		return s.syntaxError("</" + name + "> expected")
 	}
 	return nil
 }
 
-// end checks that nothing but white space is left.
-func (s *scanner) end() error {
-	if err := s.blank(); err != nil {
+// expectEnd checks that only white space, comments and processing instructions follow the root element.
+func (s *scanner) expectEnd() error {
+	if err := s.skipToTag(); err != nil {
 		return err
 	}
 	if s.pos < len(s.buf) {
-		return s.fail("text behind the document")
+		return s.syntaxError("text behind the document")
 	}
 	return nil
 }
 
 func isSpace(c byte) bool { return c == ' ' || c == '\n' || c == '\t' || c == '\r' }
 
-// nameBytes tells which bytes a name may consist of: all but those that end it.
+// nameBytes is true for the bytes that may appear in the name of a tag or an attribute.
 var nameBytes = func() (in [256]bool) {
 	for c := ' ' + 1; c < 256; c++ {
 		in[c] = c != '>' && c != '/' && c != '<'

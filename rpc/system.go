@@ -6,13 +6,14 @@ import (
 	"strings"
 )
 
-// multicall is the one method that may not be called by itself.
+// multicall is the name of the method that makes several calls in one request. It may not be called
+// recursively.
 const multicall = "system.multicall"
 
-// maxCalls limits the calls of one multicall.
+// maxCalls limits the number of calls in one multicall.
 const maxCalls = 10_000
 
-// systemMethods are the methods that describe the table, as Supervisor has them.
+// systemMethods returns the system.* methods for introspection and multicall, which Supervisor also provides.
 func systemMethods(t *Table) []Method {
 	name := []Param{{Name: "name", Kind: String, Doc: "The name of the method."}}
 	return []Method{
@@ -66,8 +67,8 @@ func systemMethods(t *Table) []Method {
 	}
 }
 
-// Help is the text of system.methodHelp: the description, then the lines "@param type name text" and "@return type result
-// text" that tools look for.
+// Help returns the text that system.methodHelp shows for the method. The description is followed by lines of
+// the form "@param type name text" and "@return type result text", which tools parse.
 func (m *Method) Help() string {
 	var b strings.Builder
 	b.WriteString(m.Doc + "\n\n")
@@ -79,7 +80,8 @@ func (m *Method) Help() string {
 	return b.String()
 }
 
-// Signature is what system.methodSignature tells: the type of the result, then those of the parameters.
+// Signature returns the result of system.methodSignature: the type of the result, then the types of the
+// parameters.
 func (m *Method) Signature() []string {
 	words := []string{m.Result.Kind.String()}
 	for i := range m.Params {
@@ -88,13 +90,14 @@ func (m *Method) Signature() []string {
 	return words
 }
 
-// multicall makes the calls in order, each when the result before it is on its way. Once nobody waits for them any more, what only looks is left
-// out; what changes something is done, so that nothing is left half done.
+// multicall makes the calls in order, each after the previous result has been consumed. If the client
+// disconnects, the remaining read-only calls are skipped. The other calls still run, so that no change is left
+// half done.
 func (t *Table) multicall(ctx context.Context, calls []any) (any, error) {
 	if len(calls) > maxCalls {
 		return nil, NewFault(IncorrectParameters, fmt.Sprintf("one %s may have %d calls", multicall, maxCalls))
 	}
-	return results(func(yield func(any) bool) {
+	return lazyResults(func(yield func(any) bool) {
 		wanted := true
 		for _, call := range calls {
 			wanted = wanted && ctx.Err() == nil
@@ -108,7 +111,8 @@ func (t *Table) multicall(ctx context.Context, calls []any) (any, error) {
 	}), nil
 }
 
-// callOne makes one call of a multicall from its struct. One that only looks is not made when its result is not wanted.
+// callOne makes the call that one element of a multicall describes. It skips a read-only call if wanted is
+// false.
 func (t *Table) callOne(ctx context.Context, call any, wanted bool) (any, error) {
 	members, ok := call.(Map)
 	if !ok {
@@ -130,10 +134,11 @@ func (t *Table) callOne(ctx context.Context, call any, wanted bool) (any, error)
 	if given && !ok {
 		return nil, NewFault(IncorrectParameters, "params is not of type array")
 	}
-	switch m := t.rows[method]; {
+	switch m := t.methods[method]; {
 	case m == nil:
 	case m.Access != Read:
-		ctx = context.WithoutCancel(ctx) // the next change may build on this one
+		// A change must complete even if the client disconnects, because the next call may depend on it.
+		ctx = context.WithoutCancel(ctx)
 	case !wanted:
 		return nil, nil
 	}

@@ -85,7 +85,7 @@ func TestSystemMethods(t *testing.T) {
 	}
 }
 
-// onTheWire returns the value of a call as a client reads it, or the Fault.
+// onTheWire calls a method, and returns the result or the Fault as a client would decode it.
 func onTheWire(t *testing.T, table *Table, method string, params []any) any {
 	t.Helper()
 	value, err := table.Call(t.Context(), method, params)
@@ -153,7 +153,7 @@ func TestMulticall(t *testing.T) {
 	}
 }
 
-// A caller that goes away cancels what only looks.
+// A multicall skips its remaining read-only calls when the client disconnects.
 func TestMulticallStopsWithItsCaller(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()

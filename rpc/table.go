@@ -11,41 +11,48 @@ import (
 	"strings"
 )
 
-// Table is the set of methods that a daemon offers, with the system.* methods that describe them. It does not change once
-// its doors are open: set the fields before.
+// A Table is the set of methods that a server offers, including the system.* methods that describe them. Create
+// it with [NewTable]. Set its fields before the first call, and do not change them afterwards.
 type Table struct {
-	// Guard is asked before each call, those inside system.multicall included; its error is the answer. nil lets all pass.
+	// Guard, if not nil, is called before each method, including those inside system.multicall. If it returns
+	// an error, the method is not called and the caller receives that error.
 	Guard func(ctx context.Context, m *Method) error
-	// Done, if set, is told of each call that is made or not permitted, with its error. args is nil for wrong ones. It must not wait.
+	// Done, if not nil, is called with the outcome of each call that has valid arguments or is denied by
+	// [Permit]. args is nil if a denied call had invalid arguments. Done must not block.
 	Done func(ctx context.Context, m *Method, args Args, err error)
-	// Log gets the stack of a method that panics. nil is slog.Default().
+	// Log receives invalid requests, encoding errors and the stack of a method that panics. Nil means
+	// [slog.Default].
 	Log *slog.Logger
 
-	rows  map[string]*Method
-	names []string // sorted
-	bulk  chan struct{}
-	held  budget
-	afar  bool // another daemon has the methods
+	methods map[string]*Method
+	names   []string // names is sorted.
+	// bulkSlots is a semaphore that limits the number of concurrent Bulk calls.
+	bulkSlots chan struct{}
+	budget    budget
+	// isForwarding is true if another daemon executes the methods; see Forward.
+	isForwarding bool
 }
 
-// NewTable makes a table of these methods and adds the four system.* methods. An error tells the row that cannot be used.
+// NewTable returns a table with the given methods and the four system.* methods. It returns an error that names
+// the method if a definition is invalid or a name is used twice.
 func NewTable(methods ...Method) (*Table, error) {
-	t := &Table{rows: map[string]*Method{}, bulk: make(chan struct{}, max(1, runtime.GOMAXPROCS(0)-1))}
+	t := &Table{methods: map[string]*Method{}, bulkSlots: make(chan struct{}, max(1, runtime.GOMAXPROCS(0)-1))}
 	for _, m := range slices.Concat(methods, systemMethods(t)) {
 		if err := m.prepare(); err != nil {
 			return nil, fmt.Errorf("method %s: %w", m.Name, err)
 		}
-		if _, known := t.rows[m.Name]; known {
+		if _, known := t.methods[m.Name]; known {
 			return nil, fmt.Errorf("method %s: is in the table already", m.Name)
 		}
-		t.rows[m.Name] = &m
+		t.methods[m.Name] = &m
 		t.names = append(t.names, m.Name)
 	}
 	slices.Sort(t.names)
 	return t, nil
 }
 
-// prepare checks a row and gives each optional parameter a default of its kind.
+// prepare validates the definition of a method, and converts the default of each optional parameter to its
+// kind.
 func (m *Method) prepare() error {
 	namespace, name, _ := strings.Cut(m.Name, ".")
 	if namespace == "" || name == "" || m.Fn == nil {
@@ -69,7 +76,8 @@ func (m *Method) prepare() error {
 	return nil
 }
 
-// prepare gives an optional parameter a default of its kind.
+// prepare converts the default of an optional parameter to its kind, or sets the zero value if there is no
+// default.
 func (p *Param) prepare() error {
 	p.Members = slices.Clone(p.Members)
 	for i := range p.Members {
@@ -79,10 +87,10 @@ func (p *Param) prepare() error {
 	}
 	switch {
 	case p.Members != nil:
-		p.Default, _ = p.bindMembers(nil) // with nothing in it, nothing is wrong
+		p.Default, _ = p.bindMembers(nil) // Binding an empty struct cannot fail.
 		return nil
 	case p.Default == nil:
-		p.Default = p.Kind.zero()
+		p.Default = p.Kind.zeroValue()
 		return nil
 	}
 	var ok bool
@@ -93,48 +101,53 @@ func (p *Param) prepare() error {
 	return nil
 }
 
-// Lookup returns the method of exactly that name.
+// Lookup returns the method with exactly the given name, and reports whether it exists.
 func (t *Table) Lookup(name string) (*Method, bool) {
-	m, ok := t.rows[name]
+	m, ok := t.methods[name]
 	return m, ok
 }
 
 // Names returns the names of all methods, sorted.
 func (t *Table) Names() []string { return slices.Clone(t.names) }
 
-// Turn waits until a call of the method may be worked on, which is at once except for Bulk methods. The caller must call end after it has encoded the
-// answer. If the client leaves first, Turn returns the error of ctx.
+// Turn acquires a concurrency slot for a call of the named method. Only Bulk methods have to wait for a slot.
+// The caller must call end after it has encoded the response. If ctx is canceled first, Turn returns ctx's
+// error.
 func (t *Table) Turn(ctx context.Context, name string) (end func(), err error) {
-	if m := t.rows[name]; m == nil || !m.Bulk {
+	if m := t.methods[name]; m == nil || !m.Bulk {
 		return func() {}, nil
 	}
 	select {
-	case t.bulk <- struct{}{}:
-		return func() { <-t.bulk }, nil
+	case t.bulkSlots <- struct{}{}:
+		return func() { <-t.bulkSlots }, nil
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
 }
 
-// Call calls a method: its value, or the error of the method as it is. AsFault makes of it what a caller gets to see.
-// UNKNOWN_METHOD and INCORRECT_PARAMETERS come from here, as do FAILED for a method that panics, and BUSY for a value that would take more memory
-// than there is for requests; see [Table.Reserve].
+// Call calls the named method and returns its result or its unchanged error. Use [AsFault] to convert the error
+// for a client.
+//
+// Call itself returns the faults UNKNOWN_METHOD, INCORRECT_PARAMETERS and FORBIDDEN. It returns FAILED if the
+// method panics, and BUSY if the result exceeds the memory that is available for requests; see [Table.Reserve].
 func (t *Table) Call(ctx context.Context, name string, params []any) (any, error) {
 	value, err := t.call(ctx, name, params)
-	if err != nil || t.afar {
+	if err != nil || t.isForwarding {
 		return value, err
 	}
-	return t.whole(ctx, value)
+	return t.materialize(ctx, value)
 }
 
-// call is Call for who writes the value as it comes: there may be results and Texts in it.
+// call is like Call, for callers that stream the result. The result may be a lazyResults or contain Text
+// values.
 func (t *Table) call(ctx context.Context, name string, params []any) (value any, err error) {
-	m, ok := t.rows[name]
+	m, ok := t.methods[name]
 	if !ok {
 		return nil, NewFault(UnknownMethod)
 	}
 	args, err := m.bind(params)
-	if fault := Permit(ctx, m.Access); fault != nil { // before any complaint about arguments
+	// A permission error takes precedence over an error in the arguments.
+	if fault := Permit(ctx, m.Access); fault != nil {
 		if err != nil {
 			args = nil
 		}
@@ -167,26 +180,28 @@ func (t *Table) call(ctx context.Context, name string, params []any) (value any,
 	return value, err
 }
 
-// ReasonHeader is the header that tells why a log cannot be followed.
+// ReasonHeader is the HTTP response header that explains why a log cannot be followed.
 const ReasonHeader = "Supvisors-Reason"
 
-// ResumeTrailer is the trailer of a log that is followed, when the server changes: what to put behind ?from= (?resume= for /ops/logs) for the next one to
-// go on.
+// ResumeTrailer is the HTTP trailer that ends a log stream when the server is being replaced, as in an upgrade.
+// To continue the stream, the client passes its value as ?from= in the next request, or as ?resume= for
+// /ops/logs.
 const ResumeTrailer = "Supvisors-Resume"
 
-// ErrTryAgain is the cause with which a server ends the contexts of calls that another one goes on with: their callers are told to ask again, by status
-// 503 and Retry-After.
+// ErrTryAgain is the cause with which a server cancels the contexts of its calls when it hands over to a
+// successor. The [Handler] then asks the clients to retry, with status 503 and a Retry-After header.
 var ErrTryAgain = errors.New("the server changes, ask again")
 
-// Whole returns a context for a change of several steps. The caller does not end it by going away, but ErrTryAgain does.
+// Whole returns a context for a change that has several steps and must not stop halfway. The context survives
+// the cancellation of ctx, as when the client disconnects, unless the cause is [ErrTryAgain].
 func Whole(ctx context.Context) context.Context {
-	all, end := context.WithCancelCause(context.WithoutCancel(ctx))
+	detached, cancel := context.WithCancelCause(context.WithoutCancel(ctx))
 	context.AfterFunc(ctx, func() {
 		if cause := context.Cause(ctx); cause == ErrTryAgain {
-			end(cause)
+			cancel(cause)
 		}
 	})
-	return all
+	return detached
 }
 
 func (t *Table) log() *slog.Logger {
@@ -196,11 +211,12 @@ func (t *Table) log() *slog.Logger {
 	return slog.Default()
 }
 
-// Forward has all methods, system.* too, done by call, which stands for another daemon: the rows only describe them. args has the
-// defaults of what was left out. The memory of the values is up to call; see ClientConfig.Reserve.
+// Forward turns the table into a proxy for another daemon: call executes every method, including the system.*
+// methods. The table still validates the arguments and fills in defaults. It does not reserve memory for the
+// results, so call must do that; see ClientConfig.Reserve.
 func (t *Table) Forward(call func(ctx context.Context, name string, args Args) (any, error)) {
-	t.afar = true
-	for name, m := range t.rows {
+	t.isForwarding = true
+	for name, m := range t.methods {
 		m.Fn = func(ctx context.Context, args Args) (any, error) { return call(ctx, name, args) }
 	}
 }

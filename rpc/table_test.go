@@ -88,7 +88,7 @@ func TestArguments(t *testing.T) {
 	for i, c := range []struct {
 		params []Param
 		args   []any
-		want   string // as %#v of the values, or a fault's text
+		want   string // want is the arguments formatted with %#v, or the text of a fault.
 	}{
 		{one(Boolean), []any{true}, "true"},
 		{one(Boolean), []any{0}, "false"},
@@ -277,7 +277,7 @@ func TestFaults(t *testing.T) {
 			t.Errorf("got %v, want %s", c.got, c.full)
 		}
 	}
-	// the codes that clients know by number, from Supervisor's and Supvisors' sources
+	// Clients depend on these numbers, which come from the source code of Supervisor and Supvisors.
 	for code, name := range map[int]string{
 		1:   "UNKNOWN_METHOD",
 		2:   "INCORRECT_PARAMETERS",
@@ -312,7 +312,7 @@ func TestFaults(t *testing.T) {
 	}
 }
 
-// Bulk calls wait for each other, nothing waits for them, and who does not wait any more leaves the queue.
+// Bulk calls wait for each other but do not delay other calls. A canceled call stops waiting.
 func TestTurn(t *testing.T) {
 	row := func(name string, bulk bool) Method {
 		return Method{Name: name, Bulk: bulk, Fn: func(context.Context, Args) (any, error) { return true, nil }}
@@ -322,7 +322,7 @@ func TestTurn(t *testing.T) {
 		t.Fatal(err)
 	}
 	var ends []func()
-	for range cap(table.bulk) {
+	for range cap(table.bulkSlots) {
 		end, err := table.Turn(t.Context(), "a.bulk")
 		if err != nil {
 			t.Fatal(err)

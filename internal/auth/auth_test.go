@@ -15,11 +15,12 @@ import (
 )
 
 func TestOneLogin(t *testing.T) {
-	const sha = "{SHA}82ab876d1387bfafe46cc1c8a2ef074eae50cb1d" // thepassword, as Supervisor's documentation has it
+	// This is the digest of "thepassword", from Supervisor's documentation.
+	const sha = "{SHA}82ab876d1387bfafe46cc1c8a2ef074eae50cb1d"
 	tests := []struct {
 		name               string
-		username, password string // configured
-		user, pass         string // given; none when both are empty
+		username, password string // These credentials are configured.
+		user, pass         string // The client sends these credentials, unless both are empty.
 		want               int
 	}{
 		{"no login needed", "", "", "", "", 200},
@@ -58,7 +59,7 @@ func TestOneLogin(t *testing.T) {
 	}
 }
 
-// REST clients are told in JSON that they must log in.
+// A REST client without credentials gets the 401 response in JSON.
 func TestLoginOfREST(t *testing.T) {
 	for json, want := range map[bool]string{true: `{"message": "Unauthorized"}` + "\n", false: "Unauthorized\n"} {
 		w := httptest.NewRecorder()
@@ -70,7 +71,7 @@ func TestLoginOfREST(t *testing.T) {
 	}
 }
 
-// require is what a listener with one login does.
+// require protects h like a listener that has only the login l.
 func require(h http.Handler, l config.Login, json bool) http.Handler {
 	return (&Authenticator{
 		Gate:  NewGate(func(context.Context, string, string, bool) {}),
@@ -78,7 +79,7 @@ func require(h http.Handler, l config.Login, json bool) http.Handler {
 	}).Protect(h, Route{JSON: json, Judges: true})
 }
 
-// TestRefusedLogin: who tries a login that is wrong is told of, and who gives none is not.
+// A wrong login is recorded in the audit log, but a request without credentials is not.
 func TestRefusedLogin(t *testing.T) {
 	var told []string
 	gate := NewGate(func(ctx context.Context, _, _ string, _ bool) { told = append(told, caller.From(ctx).String()) })

@@ -1,5 +1,3 @@
-// Package auth identifies the client of a request and its permissions: by a login, a token or the owner of the other end of a Unix socket. A port without a
-// login asks browsers to call it by a name that no page of another site can have.
 package auth
 
 import (
@@ -22,49 +20,63 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// Authenticator settles the callers of one port or socket, each request once.
+// An Authenticator authenticates the requests that arrive on one TCP port or Unix socket.
 type Authenticator struct {
 	*Gate
 	config.Login
-	Unix     bool        // a Unix socket: its mode decides which users may open it
-	Guarded  bool        // it asks for a login even without users
-	Optional bool        // its own login is right, but not asked for
-	Hosts    *KnownHosts // by which browsers may call it while it asks for no login; nil for any
+	// Unix is true for a Unix socket, where the file mode decides which users may connect.
+	Unix bool
+	// AlwaysRequiresLogin makes a TCP port require a login even if the node has no users.
+	Guarded bool
+	// IsLoginOptional lets clients omit the username and password that are configured for this listener.
+	Optional bool
+	// Hosts lists the host names that browsers may use while no login is required. Nil allows all names.
+	Hosts *KnownHosts
 }
 
-// Route is what a route says about its callers.
+// A Route describes how the requests for one HTTP handler are authenticated and authorized.
 type Route struct {
-	Door     caller.Door // the interface that it belongs to
-	JSON     bool        // its clients are programs, which are refused in JSON
-	SameSite bool        // pages of other sites may only look; without it, the handler sees to them
-	Judges   bool        // the handler looks at the role and the programs of its caller; without it, only admins may act, and users of some programs are refused
-	Keys     bool        // the handler has keys of its own: it decides about requests without the login of a user
-	// Verified is true for a route that only verified callers may use; see [RequireVerified].
+	// API is the interface that the route belongs to, such as REST or XML-RPC.
+	Door caller.Door
+	// JSON makes rejections use a JSON body, for clients that are programs.
+	JSON bool
+	// SameSite rejects cross-origin browser requests unless they are read-only. If it is false, the handler
+	// must protect itself against cross-site request forgery.
+	SameSite bool
+	// AuthorizesItself is true if the handler checks the caller's role and programs. Otherwise changes need the
+	// admin role (see [Operable]), and users who are limited to some programs are rejected.
+	Judges bool
+	// HasAPIKeys is true if the handler has its own API keys, and authenticates the requests that have no
+	// login.
+	Keys bool
+	// NeedsVerifiedCaller restricts the route to verified callers; see [RequireVerified].
 	Verified bool
-	// Origins are the other sites whose pages may act despite SameSite (cors_origins).
+	// Origins lists the origins that are exempt from SameSite. It comes from the option cors_origins.
 	Origins []string
-	// Wait, if set, has the request wait before the handler gets it.
+	// Wait, if not nil, is called before the handler and may block to delay the request.
 	Wait func(context.Context)
 }
 
-// Operable is a handler with routes that act and need only the role operate.
+// Operable is implemented by handlers that allow some changes with the role operate instead of admin. Operates
+// reports whether r is such a request.
 type Operable interface{ Operates(r *http.Request) bool }
 
-// Protect has h serve the requests whose callers may send them. h finds the caller in the context.
+// Protect returns a handler that authenticates and authorizes each request before it calls h. The request's
+// context holds the caller, and is canceled when the caller's user or token is changed or revoked.
 func (a *Authenticator) Protect(h http.Handler, route Route) http.Handler {
 	sites := http.NewCrossOriginProtection()
 	for _, origin := range route.Origins {
 		_ = sites.AddTrustedOrigin(origin) // The REST gateway reports a malformed origin.
 	}
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		who, login, refused := a.settle(r, &route)
-		if refused != nil {
-			refused.answer(w)
+		client, login, rejected := a.authenticate(r, &route)
+		if rejected != nil {
+			rejected.write(w)
 			return
 		}
-		ctx := Limited(caller.Noting(r.Context(), who))
+		ctx := Limited(caller.Noting(r.Context(), client))
 		stop := func() bool { return true }
-		if !a.verifies(login) {
+		if !a.isVerifiedLogin(login) {
 			request := r
 			ctx = caller.WithVerifier(ctx, func() bool { return isFromOwner(request) })
 		}
@@ -73,78 +85,85 @@ func (a *Authenticator) Protect(h http.Handler, route Route) http.Handler {
 			ctx, cancel = context.WithCancel(ctx)
 			defer cancel()
 			stop = context.AfterFunc(login.ctx, cancel)
-			if login.isToken() && looks(r) {
+			if login.isToken() && isReadOnlyRequest(r) {
 				defer context.AfterFunc(a.untilDetached(), cancel)()
 			}
 		}
 		r = r.WithContext(ctx)
-		if host := outerHost(r.Header); host != "" {
+		if host := forwardedHost(r.Header); host != "" {
 			r.Host = host
 		}
-		out := &answer{ResponseWriter: w, status: http.StatusOK}
-		refused = route.forbids(r, h, sites)
-		if refused != nil {
-			refused.answer(out)
+		out := &statusRecorder{ResponseWriter: w, status: http.StatusOK}
+		rejected = route.authorize(r, h, sites)
+		if rejected != nil {
+			rejected.write(out)
 		} else {
 			if route.Wait != nil {
 				route.Wait(ctx)
 			}
 			h.ServeHTTP(out, r)
 		}
-		a.recordRequest(r, &route, out.status, refused)
-		if !stop() && out.flushed {
-			panic(http.ErrAbortHandler) // a stream ends with its connection
+		a.recordRequest(r, &route, out.status, rejected)
+		isLoginRevoked := !stop()
+		if isLoginRevoked && out.flushed {
+			// Abort the connection, so that the client does not take the stream for complete.
+			panic(http.ErrAbortHandler)
 		}
 	})
 }
 
-// settle returns the caller of a request, or why the request is refused. login is nil if the caller has not logged in.
-func (a *Authenticator) settle(r *http.Request, route *Route) (who caller.Caller, login *member, refused *refusal) {
-	who = a.peerOf(r)
-	who.Door = route.Door
+// authenticate returns the caller of a request, or the reason to reject the request. login is nil if the caller
+// has not logged in.
+func (a *Authenticator) authenticate(
+	r *http.Request, route *Route,
+) (client caller.Caller, login *principal, rejected *rejection) {
+	client = a.identifyPeer(r)
+	client.Door = route.Door
 	if r.UserAgent() == caller.MCPAgent {
-		who.Door = caller.MCP
+		client.Door = caller.MCP
 	}
-	name, password := credentials(r)
+	name, password := parseCredentials(r)
 	users := a.users.Load().byName
-	if !a.asks(users, name, password, route.Keys) {
-		if a.Hosts != nil && !route.Keys && isBrowser(r) { // no page can make other programs call it
-			refused = a.Hosts.refuse(r)
+	if !a.requiresLogin(users, name, password, route.Keys) {
+		// Only browsers are checked, because DNS rebinding cannot make other programs send requests.
+		if a.Hosts != nil && !route.Keys && isBrowser(r) {
+			rejected = a.Hosts.checkHost(r)
 		}
-		who.Anonymous = !a.Unix && !route.Keys
-		return who, nil, refused
+		client.Anonymous = !a.Unix && !route.Keys
+		return client, nil, rejected
 	}
-	account := who.User
-	who.User = name
-	m, locked := a.logIn(caller.With(r.Context(), who), a.Login, users, password)
+	account := client.User
+	client.User = name
+	m, locked := a.logIn(caller.With(r.Context(), client), a.Login, users, password)
 	switch {
 	case locked > 0:
-		refused = &refusal{
-			status: http.StatusTooManyRequests,
-			why:    "Too Many Requests: too many wrong passwords",
-			wait:   locked,
-			json:   route.JSON,
+		rejected = &rejection{
+			status:     http.StatusTooManyRequests,
+			reason:     "Too Many Requests: too many wrong passwords",
+			retryAfter: locked,
+			asJSON:     route.JSON,
 		}
 	case m != nil && a.isStaleToken(m):
-		why := "Unauthorized: this node has left its cluster, so it no longer accepts the cluster's tokens"
-		refused = &refusal{status: http.StatusUnauthorized, why: why, json: route.JSON}
+		reason := "Unauthorized: this node has left its cluster, so it no longer accepts the cluster's tokens"
+		rejected = &rejection{status: http.StatusUnauthorized, reason: reason, asJSON: route.JSON}
 	case m != nil:
-		who.User = m.Name
-		who.Role = m.Role
-		who.Programs, who.Nodes = strings.Join(m.Programs, ","), strings.Join(m.Nodes, ",")
-		if route.Keys && who.Role == "" { // the handler is to know that this caller needs no key
-			who.Role = rpc.Admin.Role()
+		client.User = m.Name
+		client.Role = m.Role
+		client.Programs, client.Nodes = strings.Join(m.Programs, ","), strings.Join(m.Nodes, ",")
+		// A non-empty role shows the handler that this caller has logged in and needs no API key.
+		if route.Keys && client.Role == "" {
+			client.Role = rpc.Admin.Role()
 		}
 	case route.Keys && len(users) == 0:
-		who.User = account // the handler refuses the login in its own words
+		client.User = account // The handler rejects the credentials with its own error message.
 	default:
-		refused = &refusal{status: http.StatusUnauthorized, why: "Unauthorized", json: route.JSON}
+		rejected = &rejection{status: http.StatusUnauthorized, reason: "Unauthorized", asJSON: route.JSON}
 	}
-	return who, m, refused
+	return client, m, rejected
 }
 
-// peerOf returns what is known of the other end of a connection, whatever the request says.
-func (a *Authenticator) peerOf(r *http.Request) caller.Caller {
+// identifyPeer identifies the client from its connection alone, ignoring any credentials in the request.
+func (a *Authenticator) identifyPeer(r *http.Request) caller.Caller {
 	if !a.Unix {
 		host, _, err := net.SplitHostPort(r.RemoteAddr)
 		if err != nil {
@@ -152,34 +171,35 @@ func (a *Authenticator) peerOf(r *http.Request) caller.Caller {
 		}
 		return caller.Caller{Address: host}
 	}
-	who := caller.Caller{Address: caller.Unix}
+	client := caller.Caller{Address: caller.Unix}
 	if uid, err := peercred.User(r); err == nil {
-		who.User = accountOf(uid)
+		client.User = lookUpAccountName(uid)
 	}
 	if a.ProgramOf != nil {
-		who.Program = a.ProgramOf(peercred.Process(r))
+		client.Program = a.ProgramOf(peercred.Process(r))
 	}
-	return who
+	return client
 }
 
-// accounts are the names of users by their numbers, as they were when first needed.
-var accounts sync.Map
+// accountNames caches the names of system users by UID. Entries are never refreshed.
+var accountNames sync.Map
 
-// accountOf returns the name of a user, or his number if he has none.
-func accountOf(uid int) string {
-	if name, known := accounts.Load(uid); known {
+// lookUpAccountName returns the name of a system user, or the UID in decimal if the user has no name.
+func lookUpAccountName(uid int) string {
+	if name, known := accountNames.Load(uid); known {
 		return name.(string)
 	}
 	name := strconv.Itoa(uid)
 	if account, err := user.LookupId(name); err == nil {
 		name = account.Username
 	}
-	accounts.Store(uid, name)
+	accountNames.Store(uid, name)
 	return name
 }
 
-// credentials returns the login of a request: a token is the password of the user token.
-func credentials(r *http.Request) (name, password string) {
+// parseCredentials returns the user name and password of a request. A bearer token is returned as the password
+// of the user config.TokenUser.
+func parseCredentials(r *http.Request) (name, password string) {
 	if scheme, secret, _ := strings.Cut(r.Header.Get("Authorization"), " "); strings.EqualFold(scheme, "Bearer") {
 		return config.TokenUser, strings.TrimSpace(secret)
 	}
@@ -187,52 +207,58 @@ func credentials(r *http.Request) (name, password string) {
 	return name, password
 }
 
-// asks reports whether a request needs a right login. Where none is needed, one that is given does not count, unless its name is that of a user.
-func (a *Authenticator) asks(users map[string]*member, name, password string, keys bool) bool {
+// requiresLogin reports whether a request must have valid credentials. A request that names a configured user
+// always must. If no login is required, any credentials in the request are ignored.
+func (a *Authenticator) requiresLogin(users map[string]*principal, name, password string, keys bool) bool {
 	switch {
 	case users[name] != nil:
 		return true
 	case keys:
 		return name != "" && name == a.Username || name == config.TokenUser && strings.HasPrefix(password, tokenPrefix)
-	case a.Username+a.Password.Reveal() != "" && !a.Optional, name == config.TokenUser && !a.Tokens.none():
+	case a.Username+a.Password.Reveal() != "" && !a.Optional, name == config.TokenUser && !a.Tokens.isEmpty():
 		return true
 	}
 	return !a.Unix && (a.Guarded || len(users) > 0)
 }
 
-// forbids returns why a known caller must not send a request to h; nil if he may.
-func (route *Route) forbids(r *http.Request, h http.Handler, sites *http.CrossOriginProtection) *refusal {
+// authorize returns the reason why the authenticated caller may not send r to h, or nil if the request is
+// allowed.
+func (route *Route) authorize(r *http.Request, h http.Handler, sites *http.CrossOriginProtection) *rejection {
 	if route.SameSite {
 		if err := sites.Check(r); err != nil && route.Door == caller.REST {
-			return &refusal{status: http.StatusForbidden, why: "a page of another site must not do this", json: true}
+			return &rejection{
+				status: http.StatusForbidden,
+				reason: "a page of another site must not do this",
+				asJSON: true,
+			}
 		} else if err != nil {
-			return &refusal{status: http.StatusForbidden, why: err.Error()}
+			return &rejection{status: http.StatusForbidden, reason: err.Error()}
 		}
 	}
 	if route.Judges {
 		return nil
 	}
 	if caller.From(r.Context()).Programs != "" {
-		return &refusal{status: http.StatusForbidden, why: "this user has only some programs", json: true}
+		return &rejection{status: http.StatusForbidden, reason: "this user has only some programs", asJSON: true}
 	}
 	need := rpc.Admin
-	if looks(r) {
+	if isReadOnlyRequest(r) {
 		need = rpc.Read
 	} else if api, ok := h.(Operable); ok && api.Operates(r) {
 		need = rpc.Act
 	}
 	if fault := rpc.Permit(r.Context(), need); fault != nil {
-		return &refusal{status: http.StatusForbidden, why: reasonOf(fault), json: true}
+		return &rejection{status: http.StatusForbidden, reason: reasonOf(fault), asJSON: true}
 	}
 	if route.Verified {
 		if err := RequireVerified(r.Context()); err != nil {
-			return &refusal{status: http.StatusForbidden, why: reasonOf(err), json: true}
+			return &rejection{status: http.StatusForbidden, reason: reasonOf(err), asJSON: true}
 		}
 	}
 	return nil
 }
 
-// isBrowser looks for what browsers send with every request and a page cannot keep them from sending.
+// isBrowser reports whether r has one of the headers that browsers send and that a web page cannot suppress.
 func isBrowser(r *http.Request) bool {
 	return strings.HasPrefix(r.UserAgent(), "Mozilla/") ||
 		slices.ContainsFunc([]string{"Accept-Language", "Origin", "Referer", "Sec-Fetch-Site"}, func(name string) bool {
@@ -240,9 +266,10 @@ func isBrowser(r *http.Request) bool {
 		})
 }
 
-// outerHost returns the host by which a browser has called the first proxy, which is that of the Origin of its pages: from Forwarded (RFC 7239) or
-// X-Forwarded-Host, "" when none tells it. No page can make a browser send such headers to another site.
-func outerHost(h http.Header) string {
+// forwardedHost returns the host that the browser used to reach the first proxy, which is also the host in its
+// Origin header. It reads Forwarded (RFC 7239) or X-Forwarded-Host, and returns "" if neither names a host. A
+// web page cannot make a browser send these headers to another site.
+func forwardedHost(h http.Header) string {
 	first, _, _ := strings.Cut(h.Get("Forwarded"), ",")
 	for pair := range strings.SplitSeq(first, ";") {
 		if name, value, _ := strings.Cut(strings.TrimSpace(pair), "="); strings.EqualFold(name, "host") {
@@ -253,30 +280,33 @@ func outerHost(h http.Header) string {
 	return strings.TrimSpace(first)
 }
 
-func looks(r *http.Request) bool {
+func isReadOnlyRequest(r *http.Request) bool {
 	return r.Method == http.MethodGet || r.Method == http.MethodHead || r.Method == http.MethodOptions
 }
 
-// recordRequest has the history know of a request that acted or was refused. Calls of the method table are there already.
-func (g *Gate) recordRequest(r *http.Request, route *Route, status int, refused *refusal) {
+// recordRequest writes an audit record for a request that changed something or was rejected. It skips RPC
+// calls, which the method table has already recorded.
+func (g *Gate) recordRequest(r *http.Request, route *Route, status int, rejected *rejection) {
 	forbidden := status == http.StatusUnauthorized || status == http.StatusForbidden
+	lacksCredentials := status == http.StatusUnauthorized && r.Header.Get("Authorization") == "" &&
+		r.URL.Query().Get("apikey") == ""
 	result := "ok"
 	switch {
 	case !route.Keys && (status != http.StatusForbidden || caller.Note(r.Context())),
-		looks(r) && !forbidden,
+		isReadOnlyRequest(r) && !forbidden,
 		caller.From(r.Context()).Role == "" && precedesKeyCheck(status),
-		status == http.StatusUnauthorized && r.Header.Get("Authorization") == "" && r.URL.Query().Get("apikey") == "": // without credentials
+		lacksCredentials:
 		return
-	case route.Keys && refused != nil:
-		result = "FORBIDDEN: " + refused.why
+	case route.Keys && rejected != nil:
+		result = "FORBIDDEN: " + rejected.reason
 	case status >= http.StatusBadRequest:
 		result = fmt.Sprintf("%d %s", status, http.StatusText(status))
 	}
 	g.Record(r.Context(), r.Method+" "+r.URL.Path, result, forbidden)
 }
 
-// precedesKeyCheck reports whether a handler with keys of its own may send the status before it has checked a key.
-// Such a request changes nothing, and recording it would let any stranger fill the history.
+// precedesKeyCheck reports whether a handler with its own API keys may send the status before it has checked a
+// key. Such a request changes nothing, and recording it would let unauthenticated clients fill the audit log.
 func precedesKeyCheck(status int) bool {
 	switch status {
 	case http.StatusBadRequest, http.StatusNotFound, http.StatusMethodNotAllowed, http.StatusGone:
@@ -285,13 +315,15 @@ func precedesKeyCheck(status int) bool {
 	return false
 }
 
-// Known tells a handler with keys of its own whether the caller has logged in, and whether he may only look.
-func Known(r *http.Request) (known, onlyLooks bool) {
+// LoginStatus is for handlers that have their own API keys. It reports whether the caller has logged in, and
+// whether r is a read-only request of a caller who is not an admin.
+func Known(r *http.Request) (known, readOnly bool) {
 	role := caller.From(r.Context()).Role
-	return role != "", looks(r) && role != rpc.Admin.Role()
+	return role != "", isReadOnlyRequest(r) && role != rpc.Admin.Role()
 }
 
-// Limited returns a context in which nothing can be done that the role of its caller does not allow.
+// WithRoleLimit returns a context that permits only the RPC methods that the caller's role allows. It returns
+// ctx unchanged if the caller has no role.
 func Limited(ctx context.Context) context.Context {
 	if role := caller.From(ctx).Role; role != "" {
 		return rpc.WithAccess(ctx, rpc.AccessOf(role))
@@ -299,50 +331,52 @@ func Limited(ctx context.Context) context.Context {
 	return ctx
 }
 
-// answer knows its status, and whether it was sent piece by piece. One that was not is whole, even if the request has ended the right to make it.
-type answer struct {
+// A statusRecorder records the status of a response, and whether the handler has flushed it. Only a flushed
+// response is treated as a stream. Any other response is delivered even if the request has revoked its own
+// login.
+type statusRecorder struct {
 	http.ResponseWriter
 	status  int
 	flushed bool
 }
 
-func (a *answer) Unwrap() http.ResponseWriter { return a.ResponseWriter }
+func (a *statusRecorder) Unwrap() http.ResponseWriter { return a.ResponseWriter }
 
-func (a *answer) WriteHeader(status int) {
+func (a *statusRecorder) WriteHeader(status int) {
 	a.status = status
 	a.ResponseWriter.WriteHeader(status)
 }
 
-func (a *answer) Flush() { _ = a.FlushError() } // the next write has the error
+func (a *statusRecorder) Flush() { _ = a.FlushError() } // The next write reports the error.
 
-func (a *answer) FlushError() error {
+func (a *statusRecorder) FlushError() error {
 	a.flushed = true
 	return http.NewResponseController(a.ResponseWriter).Flush()
 }
 
-// refusal is why a request is not served.
-type refusal struct {
-	status int
-	why    string
-	wait   time.Duration // before the next request
-	json   bool
+// A rejection describes the HTTP error response for a request that is not served.
+type rejection struct {
+	status     int
+	reason     string
+	retryAfter time.Duration // retryAfter is sent as the Retry-After header if it is positive.
+	asJSON     bool
 }
 
-func (e *refusal) answer(w http.ResponseWriter) {
-	if e.wait > 0 {
-		w.Header().Set("Retry-After", fmt.Sprint(math.Ceil(e.wait.Seconds())))
+func (e *rejection) write(w http.ResponseWriter) {
+	if e.retryAfter > 0 {
+		w.Header().Set("Retry-After", fmt.Sprint(math.Ceil(e.retryAfter.Seconds())))
 	}
 	switch {
-	case e.status == http.StatusForbidden && e.json:
-		rest.Forbidden(w, e.why)
-	case e.status == http.StatusTooManyRequests && e.json:
-		rest.TooManyRequests(w, e.why)
-	case e.json:
+	case e.status == http.StatusForbidden && e.asJSON:
+		rest.Forbidden(w, e.reason)
+	case e.status == http.StatusTooManyRequests && e.asJSON:
+		rest.TooManyRequests(w, e.reason)
+	case e.asJSON:
 		rest.Unauthorized(w)
 	default:
 		if e.status == http.StatusUnauthorized {
 			w.Header().Set("WWW-Authenticate", `Basic realm="default"`)
 		}
-		http.Error(w, e.why, e.status)
+		http.Error(w, e.reason, e.status)
 	}
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// BenchmarkCall is a short call of XML-RPC from the authenticator to its answer, without a socket.
+// BenchmarkCall measures a small XML-RPC call from authentication to the response, without a socket.
 func BenchmarkCall(b *testing.B) {
 	table, err := rpc.NewTable(rpc.Method{
 		Name:   "test.getPID",

@@ -12,15 +12,15 @@ import (
 	"github.com/supvisors/supvisors/internal/testutil/doortest"
 )
 
-// TestBy: a handler knows who calls, by every way in.
+// The handler can identify its caller for every kind of listener and login.
 func TestBy(t *testing.T) {
 	me, err := user.Current()
 	if err != nil {
 		t.Fatal(err)
 	}
 	h := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		who := caller.From(r.Context())
-		fmt.Fprintf(w, "%s by %s", who, who.Door)
+		client := caller.From(r.Context())
+		fmt.Fprintf(w, "%s by %s", client, client.Door)
 	})
 	open, closed := config.Login{}, config.Login{
 		Username:         "ops",
@@ -34,7 +34,7 @@ func TestBy(t *testing.T) {
 		user, password, want string
 	}{
 		{open, false, "", "", "127.0.0.1 by rest"},
-		{open, false, "mallory", "x", "127.0.0.1 by rest"}, // nobody has looked at that
+		{open, false, "mallory", "x", "127.0.0.1 by rest"}, // The unchecked user name is ignored.
 		{open, true, "", "", me.Username + " from unix by rest"},
 		{closed, false, "ops", "p", "ops from 127.0.0.1 by rest"},
 		{closed, false, "eve", "q", "eve from 127.0.0.1 by rest"},
@@ -64,7 +64,7 @@ func TestBy(t *testing.T) {
 			t.Errorf("%+v: %q, %v", tt, got, err)
 		}
 	}
-	if got := accountOf(4242424); got != "4242424" {
+	if got := lookUpAccountName(4242424); got != "4242424" {
 		t.Errorf("a user without a name is %q", got)
 	}
 	for c, want := range map[caller.Caller]string{{}: "", {User: "ops"}: "ops", {Address: "::1"}: "::1"} {

@@ -10,17 +10,19 @@ import (
 	"github.com/supvisors/supvisors/internal/config"
 )
 
-// attachment tracks whether the node still belongs to its cluster. A node that was removed or revoked no longer
-// hears when a token is revoked, so it must not accept the tokens of the cluster. The zero value is attached.
+// attachment tracks whether the node still belongs to its cluster. A node that was removed or revoked does not
+// learn when a token is revoked, so it must not accept the cluster's tokens. The zero value means attached.
 type attachment struct {
-	mu         sync.Mutex
-	detachedAt time.Time       // zero while the node is attached
-	streams    context.Context // ends at the next Detach; nil until a stream needs it
+	mu sync.Mutex
+	// detachedAt is the time when the node left the cluster. It is zero while the node is attached.
+	detachedAt time.Time
+	// streams is canceled by the next Detach. It is nil until a stream needs it.
+	streams    context.Context
 	endStreams context.CancelFunc
 }
 
-// Detach records that the node has been out of its cluster since the given time. It refuses the tokens that were
-// created before, and ends the open streams of token holders.
+// Detach records that the node left its cluster at the given time. The Gate then rejects the tokens that were
+// created before that time, and closes the open streams of clients that logged in with a token.
 func (g *Gate) Detach(since time.Time) {
 	a := &g.attachment
 	a.mu.Lock()
@@ -32,14 +34,14 @@ func (g *Gate) Detach(since time.Time) {
 	}
 }
 
-// Attach undoes Detach, for a node that is back in its cluster.
+// Attach undoes Detach when the node has rejoined its cluster.
 func (g *Gate) Attach() {
 	g.attachment.mu.Lock()
 	defer g.attachment.mu.Unlock()
 	g.attachment.detachedAt = time.Time{}
 }
 
-// untilDetached returns a context that ends at the next Detach.
+// untilDetached returns a context that the next Detach cancels.
 func (g *Gate) untilDetached() context.Context {
 	a := &g.attachment
 	a.mu.Lock()
@@ -53,10 +55,10 @@ func (g *Gate) untilDetached() context.Context {
 // tokenUserPrefix begins the user name of a caller who has logged in with a token.
 const tokenUserPrefix = config.TokenUser + ":"
 
-func (m *member) isToken() bool { return strings.HasPrefix(m.Name, tokenUserPrefix) }
+func (m *principal) isToken() bool { return strings.HasPrefix(m.Name, tokenUserPrefix) }
 
 // isStaleToken reports whether a login uses a token of a cluster that the node has left.
-func (g *Gate) isStaleToken(login *member) bool {
+func (g *Gate) isStaleToken(login *principal) bool {
 	if !login.isToken() {
 		return false
 	}

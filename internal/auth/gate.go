@@ -11,93 +11,109 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// Gate knows the users and tokens of a node. They may change at any time.
+// A Gate holds the users and tokens of a node, and checks logins against them. All listeners of the node share
+// one Gate. Users and tokens may change while requests are served, but the exported fields must be set before.
 type Gate struct {
-	Tokens *Tokens // nil without any
-	// Record puts into the history what the caller of a context has tried, "login" or a request, and what came of it.
-	Record func(ctx context.Context, what, result string, refused bool)
-	// ProgramOf returns the name of the program to which a process belongs, "" for none of this node. nil knows none.
+	// Tokens holds the cluster's access tokens. It may be nil.
+	Tokens *Tokens
+	// Record writes an audit record for the caller in ctx. The action is "login", or the method and path of a
+	// request.
+	Record func(ctx context.Context, action, result string, rejected bool)
+	// ProgramOf returns the name of the local program that a process belongs to, or "" if there is none. The
+	// field may be nil.
 	ProgramOf func(pid int) string
-	// HasOpenPort is true if a TCP port of the node has no login of its own.
+	// HasOpenPort is true if the node has a TCP port without a configured username and password.
 	HasOpenPort bool
 	// HasSecret reports whether the cluster has a secret or certificates. It is nil for a standalone node.
 	HasSecret func() bool
 
 	users      atomic.Pointer[userTable]
 	attachment attachment
-	locks      locks
-	hashing    *hashing
+	lockouts   lockoutTable
+	passwords  *passwordChecker
 }
 
-// userTable holds the [user:] sections of a node. It does not change once it is published.
+// A userTable holds the users from the [user:NAME] sections of the configuration. It is immutable once
+// published.
 type userTable struct {
-	node      string             // the nick of the node
-	byName    map[string]*member // the users whose sections apply to the node
-	elsewhere map[string]bool    // the names of the users whose sections apply only to other nodes
+	// node is the nickname of the local node.
+	node string
+	// byName holds the users whose sections apply to the local node.
+	byName map[string]*principal
+	// onOtherNodes holds the names of the users whose sections apply only to other nodes.
+	onOtherNodes map[string]bool
 }
 
-// member is somebody who has a name, by a section or by a token.
-type member struct {
+// A principal is an identity that a client can log in as: a configured user, a listener's login or a token.
+type principal struct {
 	config.User
-	ctx context.Context // ends when he may not come in any more, or as somebody else
-	end context.CancelFunc
+	// ctx is canceled when the user or token is removed, changes or expires. That ends the principal's open
+	// requests.
+	ctx    context.Context
+	cancel context.CancelFunc
 }
 
-func newMember(u config.User) *member {
-	m := &member{User: u}
-	m.ctx, m.end = context.WithCancel(context.Background())
+func newPrincipal(u config.User) *principal {
+	m := &principal{User: u}
+	m.ctx, m.cancel = context.WithCancel(context.Background())
 	return m
 }
 
 // NewGate returns a Gate without users.
-func NewGate(record func(ctx context.Context, what, result string, refused bool)) *Gate {
-	g := &Gate{Record: record, hashing: newHashing()}
+func NewGate(record func(ctx context.Context, action, result string, rejected bool)) *Gate {
+	g := &Gate{Record: record, passwords: newPasswordChecker()}
 	g.users.Store(&userTable{})
 	return g
 }
 
-// Use replaces the users of a node. If a user was removed or has another role, the open streams of this user end.
+// SetUsers replaces the configured users. It cancels the open requests of each user that was removed or
+// changed. node is the nickname of the local node.
 func (g *Gate) Use(all []config.User, node string) {
 	before := g.users.Load().byName
-	now := map[string]*member{}
-	elsewhere := map[string]bool{}
+	updated := map[string]*principal{}
+	onOtherNodes := map[string]bool{}
 	for _, u := range all {
 		if !u.AppliesTo(node) {
-			elsewhere[u.Name] = true
+			onOtherNodes[u.Name] = true
 			continue
 		}
 		if m := before[u.Name]; m != nil && reflect.DeepEqual(m.User, u) {
-			now[u.Name] = m
+			updated[u.Name] = m
 			continue
 		}
-		now[u.Name] = newMember(u)
+		updated[u.Name] = newPrincipal(u)
 	}
-	g.users.Store(&userTable{node: node, byName: now, elsewhere: elsewhere})
+	g.users.Store(&userTable{node: node, byName: updated, onOtherNodes: onOtherNodes})
 	for name, m := range before {
-		if now[name] != m {
-			m.end()
+		if updated[name] != m {
+			m.cancel()
 		}
 	}
 }
 
-// Asks reports whether the node has users. Then each port asks for a login.
+// HasUsers reports whether any [user:NAME] section applies to the node. If so, every TCP port requires a login.
 func (g *Gate) Asks() bool { return len(g.users.Load().byName) > 0 }
 
-// logIn returns the user with this name and password, nil for none, or for how long the name is locked. It counts wrong passwords; tokens are too long to be
-// guessed. A name that gets locked while its password is compared is locked for that too: the answer does not tell whether it was right.
+// logIn checks the password of the caller in ctx. It returns the principal, or nil if the login fails. If the
+// user name is locked out, it also returns the remaining time.
+//
+// Wrong passwords count towards a lockout. Wrong tokens do not, because tokens are too long to guess. A lockout
+// that begins during the comparison also applies to this attempt, so the response does not reveal whether the
+// password was correct.
 func (g *Gate) logIn(
-	ctx context.Context, own config.Login, users map[string]*member, password string,
-) (m *member, locked time.Duration) {
-	who := caller.From(ctx)
-	attempt := attemptOf(who)
-	locked = g.locks.locked(attempt, time.Now())
-	if locked > 0 || who.User+password == "" { // a caller without a login learns nothing by the time that it takes
+	ctx context.Context, listenerLogin config.Login, users map[string]*principal, password string,
+) (m *principal, locked time.Duration) {
+	client := caller.From(ctx)
+	key := lockoutKeyOf(client)
+	locked = g.lockouts.remainingLockout(key, time.Now())
+	// Returning early for empty credentials is safe, because its timing reveals nothing about users.
+	if locked > 0 || client.User+password == "" {
 		return nil, locked
 	}
-	m = g.find(own, users, who.User, password)
-	last := false
-	if who.User != config.TokenUser {
-		last, locked = g.locks.tried(attempt, m != nil, time.Now())
+	m = g.checkCredentials(listenerLogin, users, client.User, password)
+	causedLockout := false
+	if client.User != config.TokenUser {
+		causedLockout, locked = g.lockouts.recordAttempt(key, m != nil, time.Now())
 		if locked > 0 {
 			return nil, locked
 		}
@@ -105,27 +121,32 @@ func (g *Gate) logIn(
 	if m == nil {
 		g.Record(ctx, "login", "wrong user or password", true)
 	}
-	if last {
+	if causedLockout {
 		g.Record(ctx, "login", "too many wrong passwords: locked for a minute", true)
 	}
 	return m, 0
 }
 
-// find returns the user with this name and password; nil for none. The one login of a listener has no role, and may do everything.
-func (g *Gate) find(own config.Login, users map[string]*member, name, password string) *member {
+// checkCredentials returns the principal with this name and password, or nil. The main login of a listener has
+// no role, which means that it may do everything.
+func (g *Gate) checkCredentials(
+	listenerLogin config.Login, users map[string]*principal, name, password string,
+) *principal {
 	switch {
-	case own.Username+own.Password.Reveal() != "" && fits(name, password, own.Username, own.Password.Reveal()):
-		return &member{User: config.User{Name: name}, ctx: context.Background()}
-	case own.ReadOnlyUsername != "" && fits(name, password, own.ReadOnlyUsername, own.ReadOnlyPassword.Reveal()):
-		return &member{User: config.User{Name: name, Role: rpc.Read.Role()}, ctx: context.Background()}
+	case listenerLogin.Username+listenerLogin.Password.Reveal() != "" &&
+		matchesLogin(name, password, listenerLogin.Username, listenerLogin.Password.Reveal()):
+		return &principal{User: config.User{Name: name}, ctx: context.Background()}
+	case listenerLogin.ReadOnlyUsername != "" &&
+		matchesLogin(name, password, listenerLogin.ReadOnlyUsername, listenerLogin.ReadOnlyPassword.Reveal()):
+		return &principal{User: config.User{Name: name, Role: rpc.Read.Role()}, ctx: context.Background()}
 	case name == config.TokenUser:
 		return g.Tokens.find(password)
 	}
 	m := users[name]
 	if m == nil && len(users) > 0 {
-		g.hashing.fits(password, nobodys)
+		g.passwords.matches(password, dummyHash)
 	}
-	if m == nil || !g.hashing.fits(password, m.Password.Reveal()) {
+	if m == nil || !g.passwords.matches(password, m.Password.Reveal()) {
 		return nil
 	}
 	return m

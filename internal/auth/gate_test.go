@@ -31,30 +31,31 @@ var users = []config.User{
 	{Name: "dollar", Password: "$20 a month", Role: "read"},
 }
 
-func gateOf(all []config.User) (g *Gate, refused *[]string) {
-	refused = &[]string{}
-	g = NewGate(func(ctx context.Context, what, why string, _ bool) {
-		if what == "login" {
-			*refused = append(*refused, caller.From(ctx).User+": "+why)
+func gateOf(all []config.User) (g *Gate, rejected *[]string) {
+	rejected = &[]string{}
+	g = NewGate(func(ctx context.Context, action, reason string, _ bool) {
+		if action == "login" {
+			*rejected = append(*rejected, caller.From(ctx).User+": "+reason)
 		}
 	})
 	g.Tokens = NewTokens(nil, func([]Token) error { return nil })
 	g.Use(all, "one")
-	return g, refused
+	return g, rejected
 }
 
-// whoami tells who has come in.
+// whoami responds with the caller's user name, role and programs.
 var whoami = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-	who, role := caller.From(r.Context()), "all"
+	client, role := caller.From(r.Context()), "all"
 	for _, need := range []rpc.Access{rpc.Admin, rpc.Act, rpc.Read} {
 		if rpc.Permit(r.Context(), need) != nil {
 			role = "less than " + need.Role()
 		}
 	}
-	fmt.Fprintf(w, "%s %s %s", who.User, role, who.Programs)
+	fmt.Fprintf(w, "%s %s %s", client.User, role, client.Programs)
 })
 
-// ask returns the status and the text of an answer to user:password, "Bearer …", or nobody.
+// ask sends a request and returns the status, body and header of the response. login is "user:password",
+// "Bearer …", or empty for no credentials.
 func ask(t *testing.T, h http.Handler, login string) (int, string, http.Header) {
 	t.Helper()
 	r := httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/", nil)
@@ -120,10 +121,10 @@ func TestEntrances(t *testing.T) {
 	}
 }
 
-// TestGuesses: the tenth wrong password within a minute locks a name for who has guessed, for a minute.
+// The tenth wrong password within a minute locks the user name for that client address, for one minute.
 func TestGuesses(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		g, refused := gateOf(users)
+		g, rejected := gateOf(users)
 		h := (&Authenticator{Gate: g}).Protect(whoami, Route{Judges: true})
 		status := func(login string) int { code, _, _ := ask(t, h, login); return code }
 		for i := range 9 {
@@ -131,14 +132,14 @@ func TestGuesses(t *testing.T) {
 				t.Fatal(i, got)
 			}
 		}
-		time.Sleep(lockWindow) // they are forgotten
+		time.Sleep(lockWindow) // The earlier failures expire.
 		status("rita:x")
 		time.Sleep(lockWindow - time.Second)
-		for i := range maxWrong { // any minute counts, not only the one that began with the first
+		for i := range maxFailures { // The window slides: it does not start with the first failure.
 			if got := status("rita:x"); got != 401 {
 				t.Fatal(i, got)
 			}
-			if i == maxWrong/2 {
+			if i == maxFailures/2 {
 				time.Sleep(2 * time.Second)
 			}
 		}
@@ -150,14 +151,14 @@ func TestGuesses(t *testing.T) {
 			"rita:pw-rita"); text != `{"message": "Too Many Requests: too many wrong passwords"}` {
 			t.Errorf("a program gets %s", text)
 		}
-		if n := len(*refused); n != 9+1+maxWrong+1 || !strings.Contains((*refused)[n-1], "locked") {
-			t.Errorf("%d were told, the last one is %s", n, (*refused)[n-1])
+		if n := len(*rejected); n != 9+1+maxFailures+1 || !strings.Contains((*rejected)[n-1], "locked") {
+			t.Errorf("%d were told, the last one is %s", n, (*rejected)[n-1])
 		}
 		time.Sleep(lockWindow)
 		if got := status("rita:pw-rita"); got != 200 {
 			t.Errorf("after a minute: %d", got)
 		}
-		for range 3 * maxWrong {
+		for range 3 * maxFailures {
 			if got := status("token:svt_x"); got != 401 {
 				t.Fatalf("a wrong token: %d", got)
 			}
@@ -165,33 +166,33 @@ func TestGuesses(t *testing.T) {
 	})
 }
 
-// TestGuessesAtOnce: many guesses at a time are no more than ten, and a right one among them tells nothing once the name is locked.
+// Concurrent guesses also count towards the limit of ten, and a correct guess is not revealed during a lockout.
 func TestGuessesAtOnce(t *testing.T) {
-	g, refused := gateOf(users)
+	g, rejected := gateOf(users)
 	var telling sync.Mutex
-	g.Record = func(_ context.Context, _, why string, _ bool) {
+	g.Record = func(_ context.Context, _, reason string, _ bool) {
 		telling.Lock()
 		defer telling.Unlock()
-		*refused = append(*refused, why)
+		*rejected = append(*rejected, reason)
 	}
 	h := (&Authenticator{Gate: g}).Protect(whoami, Route{Judges: true})
-	var codes [maxWrong + 3]int
+	var codes [maxFailures + 3]int
 	var guessing sync.WaitGroup
 	for i := range codes {
 		guessing.Go(func() { codes[i], _, _ = ask(t, h, "bea:x") })
 	}
 	guessing.Wait()
 	slices.Sort(codes[:])
-	if codes[maxWrong-1] != 401 || codes[maxWrong] != 429 || len(*refused) != maxWrong+1 {
-		t.Errorf("%d, and %q", codes, *refused)
+	if codes[maxFailures-1] != 401 || codes[maxFailures] != 429 || len(*rejected) != maxFailures+1 {
+		t.Errorf("%d, and %q", codes, *rejected)
 	}
 }
 
-// TestGuessesOfTheOneLogin: without users, the logins of a port are locked as those of users, at whichever API they are guessed.
+// A port's own logins are locked out like those of users, whichever API receives the guesses.
 func TestGuessesOfTheOneLogin(t *testing.T) {
 	login := config.Login{Username: "ops", Password: "p", ReadOnlyUsername: "look", ReadOnlyPassword: "l"}
 	refuses := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if user, password, _ := r.BasicAuth(); !fits(user, password, "ops", "p") {
+		if user, password, _ := r.BasicAuth(); !matchesLogin(user, password, "ops", "p") {
 			http.Error(w, "in the words of the device API", http.StatusUnauthorized)
 		}
 	})
@@ -214,17 +215,17 @@ func TestGuessesOfTheOneLogin(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				g, refused := gateOf(nil)
+				g, rejected := gateOf(nil)
 				h := tt.at(g)
 				right := tt.user + ":" + tt.right
-				for range maxWrong {
+				for range maxFailures {
 					code, text, _ := ask(t, h, tt.user+":x")
 					if code != 401 || name == "device API" && !strings.Contains(text, "in the words of") {
 						t.Fatal(code, text)
 					}
 				}
-				if code, _, _ := ask(t, h, right); code != 429 || len(*refused) != maxWrong+1 {
-					t.Errorf("the right password gets %d, and %d were reported", code, len(*refused))
+				if code, _, _ := ask(t, h, right); code != 429 || len(*rejected) != maxFailures+1 {
+					t.Errorf("the right password gets %d, and %d were reported", code, len(*rejected))
 				}
 				time.Sleep(lockWindow)
 				if code, _, _ := ask(t, h, right); code != 200 {
@@ -235,7 +236,7 @@ func TestGuessesOfTheOneLogin(t *testing.T) {
 	}
 }
 
-// TestUnknownUser: a name that does not exist takes a comparison with a hash, as one that does.
+// A login with an unknown name takes as long as one with a known name, because both compare a bcrypt hash.
 func TestUnknownUser(t *testing.T) {
 	g, _ := gateOf(users)
 	h := (&Authenticator{Gate: g}).Protect(whoami, Route{Judges: true})
@@ -256,7 +257,8 @@ func TestUnknownUser(t *testing.T) {
 	}
 }
 
-// TestGone: who may not come in any more loses what is open; who has ended his own rights gets the whole answer.
+// Removing or changing a user ends that user's open streams. A request that revokes its own login still gets
+// its complete response.
 func TestGone(t *testing.T) {
 	for _, change := range []struct {
 		name string
@@ -320,7 +322,7 @@ func TestGone(t *testing.T) {
 	}
 }
 
-// keyed is an API with keys that users with the role operate may have blink.
+// keyed is a handler with its own API keys. Its route /v1/blink needs only the role operate.
 type keyed struct{}
 
 func (keyed) Operates(r *http.Request) bool { return r.URL.Path == "/v1/blink" }
@@ -330,7 +332,7 @@ func (keyed) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	fmt.Fprint(w, caller.From(r.Context()).User, " ", known, " ", looks)
 }
 
-// TestKeyAPIs: users at an API that has keys of its own, by the route.
+// At a handler with its own API keys, the role that a user needs depends on the route.
 func TestKeyAPIs(t *testing.T) {
 	all := append([]config.User{{Name: "paul", Password: "x", Role: "operate"}}, users...)
 	g, _ := gateOf(all)
@@ -347,7 +349,7 @@ func TestKeyAPIs(t *testing.T) {
 		{"ops:p", "POST", "/v1/reboot", 200, "ops true false"},
 		{"ops:x", "GET", "/v1/device", 401, ""},
 		{"", "GET", "/v1/device", 200, " false"},
-		{"key:x", "POST", "/v1/reboot", 200, " false"}, // the API asks for the key
+		{"key:x", "POST", "/v1/reboot", 200, " false"}, // The handler checks the key itself.
 		{"rita:pw-rita", "GET", "/v1/device", 200, "rita true true"},
 		{"rita:pw-rita", "POST", "/v1/blink", 403, "operate"},
 		{"rita:x", "GET", "/v1/device", 401, ""},
@@ -370,7 +372,7 @@ func TestKeyAPIs(t *testing.T) {
 	}
 }
 
-// TestWhole: a route that declares nothing.
+// TestWhole checks the default permissions of a route that does not authorize its callers itself.
 func TestWhole(t *testing.T) {
 	g, _ := gateOf(users)
 	h := (&Authenticator{Gate: g, Unix: true}).Protect(whoami, Route{JSON: true})

@@ -15,20 +15,23 @@ import (
 	"github.com/supvisors/supvisors/internal/listener/loglimit"
 )
 
-// fqdnTimeout bounds the look-up of this host's full name.
+// fqdnTimeout limits the DNS lookup of this host's fully qualified name.
 const fqdnTimeout = 2 * time.Second
 
-// KnownHosts are the names by which a browser may call a port that asks for no login. A page of another site can have its own name
-// point to this machine (DNS rebinding): for the browser it is then the same site, and nothing but the Host of its requests shows it.
+// KnownHosts lists the host names that a browser may use for a port that requires no login. It prevents DNS
+// rebinding, in which an attacker's site points its own name at this machine. The browser then treats the
+// requests as same-origin, and only their Host header reveals the attack.
 type KnownHosts struct {
-	Names   []string // of this node and its peers, in lower case
-	Allowed []string // allowed_hosts
+	// Names holds the host names of this node and its peers, in lower case.
+	Names []string
+	// Allowed holds the names from the option allowed_hosts. A leading "*" matches any prefix.
+	Allowed []string
 	Log     *slog.Logger
 
 	warnings loglimit.Limiter
 }
 
-// HostsOf returns the names that the configuration gives to this node and its peers.
+// HostsOf returns the names of this host and the host names of all configured nodes, in lower case.
 func HostsOf(cfg *config.Config) []string {
 	names := HostNames()
 	if cfg.Supvisors != nil {
@@ -39,7 +42,7 @@ func HostsOf(cfg *config.Config) []string {
 	return names
 }
 
-// HostNames returns the names of this host.
+// HostNames returns "localhost" and the system's host name, in lower case.
 func HostNames() []string {
 	names := []string{"localhost"}
 	if name, err := os.Hostname(); err == nil {
@@ -48,16 +51,16 @@ func HostNames() []string {
 	return names
 }
 
-// refuse refuses a browser that calls the port by another name.
-func (k *KnownHosts) refuse(r *http.Request) *refusal {
+// checkHost returns a rejection if the Host header of r is not an allowed name, and nil otherwise.
+func (k *KnownHosts) checkHost(r *http.Request) *rejection {
 	host := hostOnly(r.Host)
-	if k.knows(host) {
+	if k.isAllowed(host) {
 		return nil
 	}
 	k.warnings.Warn(k.Log, "browser refused: the host is not a name of this node", "host", host, "remote", r.RemoteAddr)
-	return &refusal{
+	return &rejection{
 		status: http.StatusForbidden,
-		why: "the host " + host + " is not known to be this one: give this port a username and a password, or add " +
+		reason: "the host " + host + " is not known to be this one: give this port a username and a password, or add " +
 			"the name to allowed_hosts in its [inet_http_server] section",
 	}
 }
@@ -70,22 +73,25 @@ func hostOnly(hostport string) string {
 	return strings.ToLower(strings.TrimSuffix(host, "."))
 }
 
-// knows accepts what no other site can be called, the names of this node and its peers, and allowed_hosts.
-func (k *KnownHosts) knows(host string) bool {
+// isAllowed reports whether a browser may use the host name. It accepts the names of this node and its peers,
+// the names in allowed_hosts, and names that an attacker cannot register: IP addresses, names without a dot,
+// and subdomains of localhost.
+func (k *KnownHosts) isAllowed(host string) bool {
 	if net.ParseIP(host) != nil || !strings.Contains(host, ".") || strings.HasSuffix(host, ".localhost") ||
 		slices.Contains(k.Names, host) {
 		return true
 	}
 	for _, allowed := range k.Allowed {
-		below, all := strings.CutPrefix(allowed, "*")
-		if host == allowed || all && strings.HasSuffix(host, below) {
+		suffix, isWildcard := strings.CutPrefix(allowed, "*")
+		if host == allowed || isWildcard && strings.HasSuffix(host, suffix) {
 			return true
 		}
 	}
 	return host == fqdn()
 }
 
-// fqdn is the full name of this host, looked up when it is first needed; "" when it cannot be known.
+// fqdn returns the fully qualified name of this host, or "" if the lookup fails. It looks the name up only
+// once.
 var fqdn = sync.OnceValue(func() string {
 	name, err := os.Hostname()
 	if err != nil {

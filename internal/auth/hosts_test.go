@@ -10,7 +10,7 @@ import (
 	"testing"
 )
 
-// Which names a browser may use, and that nothing but a browser is asked.
+// Browsers may use only known host names, and other clients may use any name.
 func TestKnownHosts(t *testing.T) {
 	self, err := os.Hostname()
 	if err != nil {
@@ -68,9 +68,9 @@ func TestKnownHosts(t *testing.T) {
 			r.Header.Set(header, value)
 			w := httptest.NewRecorder()
 			h.ServeHTTP(w, r)
-			refused := strings.Contains(w.Body.String(), "allowed_hosts") &&
+			rejected := strings.Contains(w.Body.String(), "allowed_hosts") &&
 				strings.Contains(log.String(), "browser refused")
-			if w.Code != tt.want || refused != (tt.want == 403) || (w.Body.String() == "in") != (tt.want == 200) {
+			if w.Code != tt.want || rejected != (tt.want == 403) || (w.Body.String() == "in") != (tt.want == 200) {
 				t.Errorf("%s with %s: %d %q, log %q", tt.host, header, w.Code, w.Body, log.String())
 			}
 		}

@@ -16,50 +16,56 @@ import (
 	"github.com/supvisors/supvisors/internal/process/caller"
 )
 
-// fits compares what was given with a user that is configured.
-func fits(user, password, username, configured string) bool {
-	return equal(user, username) && passwordFits(password, configured)
+// matchesLogin reports whether a client's user name and password match the configured ones.
+func matchesLogin(user, password, username, configured string) bool {
+	return constantTimeEqual(user, username) && matchesPassword(password, configured)
 }
 
-// passwordFits compares with a password that is written as it is, or as {SHA} and its SHA-1 in hexadecimal.
-func passwordFits(given, configured string) bool {
+// matchesPassword reports whether the given password matches the configured one, which is either plain text or
+// "{SHA}" followed by a hexadecimal SHA-1 digest.
+func matchesPassword(given, configured string) bool {
 	if digest, ok := strings.CutPrefix(configured, "{SHA}"); ok {
 		sum := sha1.Sum([]byte(given))
-		return equal(hex.EncodeToString(sum[:]), strings.ToLower(digest))
+		return constantTimeEqual(hex.EncodeToString(sum[:]), strings.ToLower(digest))
 	}
-	return equal(given, configured)
+	return constantTimeEqual(given, configured)
 }
 
-// equal takes as long for any two texts.
-func equal(a, b string) bool {
+// constantTimeEqual reports whether a and b are equal. Its timing does not reveal where they differ.
+func constantTimeEqual(a, b string) bool {
 	x := sha256.Sum256([]byte(a))
 	y := sha256.Sum256([]byte(b))
 	return subtle.ConstantTimeCompare(x[:], y[:]) == 1
 }
 
-// nobodys is the hash of a password that nobody has. It is compared with for names that there are not, which must not be told by the time that it takes.
-const nobodys = "$2b$10$kQ9vTzLr3nW8yXc5Jd2Mhe9WigQYUhmwtEOdi4DYjfKjahadgckDW"
+// dummyHash is a bcrypt hash that is compared for unknown users, so that timing does not reveal which names
+// exist.
+const dummyHash = "$2b$10$kQ9vTzLr3nW8yXc5Jd2Mhe9WigQYUhmwtEOdi4DYjfKjahadgckDW"
 
-// hashing compares with hashes of bcrypt, which are slow by design: one at a time, and a right password only once.
-type hashing struct {
-	mu     sync.Mutex // of one comparison
-	known  sync.Map   // sum of a right password, by its hash
-	secret [32]byte
+// A passwordChecker verifies passwords against bcrypt hashes. Because bcrypt is slow by design, the checker
+// runs one comparison at a time and caches correct passwords.
+type passwordChecker struct {
+	// mu is held during each bcrypt comparison.
+	mu sync.Mutex
+	// verified maps a bcrypt hash to the salted SHA-256 digest of the password that matched it.
+	verified sync.Map
+	salt     [32]byte
 }
 
-func newHashing() *hashing {
-	h := &hashing{}
-	_, _ = rand.Read(h.secret[:]) // which never fails
+func newPasswordChecker() *passwordChecker {
+	h := &passwordChecker{}
+	_, _ = rand.Read(h.salt[:]) // rand.Read never fails.
 	return h
 }
 
-// fits compares a password with one as it is configured.
-func (h *hashing) fits(given, configured string) bool {
+// matches reports whether the given password matches the configured one, which may be plain text, SHA-1 or
+// bcrypt.
+func (h *passwordChecker) matches(given, configured string) bool {
 	if !config.IsBcrypt(configured) {
-		return passwordFits(given, configured)
+		return matchesPassword(given, configured)
 	}
-	sum := sha256.Sum256(append(h.secret[:], given...))
-	if known, ok := h.known.Load(configured); ok {
+	sum := sha256.Sum256(append(h.salt[:], given...))
+	if known, ok := h.verified.Load(configured); ok {
 		right := known.([32]byte)
 		if subtle.ConstantTimeCompare(right[:], sum[:]) == 1 {
 			return true
@@ -70,77 +76,87 @@ func (h *hashing) fits(given, configured string) bool {
 	if bcrypt.CompareHashAndPassword([]byte(configured), []byte(given)) != nil {
 		return false
 	}
-	h.known.Store(configured, sum)
+	h.verified.Store(configured, sum)
 	return true
 }
 
 const (
-	// maxWrong wrong passwords within lockWindow lock a name for who comes from that address, for as long.
-	maxWrong   = 10
-	lockWindow = time.Minute
-	// maxWatched is how many pairs of a name and an address are watched at a time. The oldest are forgotten.
-	maxWatched = 10_000
+	// After maxFailures wrong passwords within lockWindow, a user name is locked out for that client address.
+	// The lockout also lasts for lockWindow.
+	maxFailures = 10
+	lockWindow  = time.Minute
+	// maxTrackedKeys limits how many pairs of user name and address are tracked. The oldest pair is evicted
+	// first.
+	maxTrackedKeys = 10_000
 )
 
-// locks count wrong passwords. The zero value is ready.
-type locks struct {
+// A lockoutTable counts failed logins to slow down password guessing. The zero value is ready to use.
+type lockoutTable struct {
 	mu     sync.Mutex
-	counts map[attempt]*count
-	order  []attempt
+	counts map[lockoutKey]*failureCount
+	order  []lockoutKey
 }
 
-type attempt struct{ user, address string }
+type lockoutKey struct{ user, address string }
 
-// maxAttempt is how much of a name counts, in bytes: nobody has a longer one, and it is kept for a while.
-const maxAttempt = 128
+// maxKeyNameLength truncates the user name in a lockoutKey, in bytes. Real names are shorter, and the limit
+// keeps clients from filling the table's memory with long names.
+const maxKeyNameLength = 128
 
-func attemptOf(who caller.Caller) attempt {
-	return attempt{user: strings.Clone(who.User[:min(len(who.User), maxAttempt)]), address: who.Address}
+func lockoutKeyOf(client caller.Caller) lockoutKey {
+	return lockoutKey{
+		user:    strings.Clone(client.User[:min(len(client.User), maxKeyNameLength)]),
+		address: client.Address,
+	}
 }
 
-type count struct {
-	wrong  [maxWrong]time.Time // when the newest were given, in turns
-	next   int                 // in wrong: the oldest one
-	locked time.Time           // until then
+type failureCount struct {
+	// times is a ring buffer with the times of the latest failed logins.
+	times [maxFailures]time.Time
+	// next is the index of the oldest entry in times, which is overwritten next.
+	next        int
+	lockedUntil time.Time
 }
 
-// locked returns for how long a name is still locked, 0 if it is not.
-func (l *locks) locked(a attempt, now time.Time) time.Duration {
+// remainingLockout returns how long the user name stays locked out for the address, or 0 if it is not locked
+// out.
+func (l *lockoutTable) remainingLockout(a lockoutKey, now time.Time) time.Duration {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if c := l.counts[a]; c != nil && now.Before(c.locked) {
-		return c.locked.Sub(now)
+	if c := l.counts[a]; c != nil && now.Before(c.lockedUntil) {
+		return c.lockedUntil.Sub(now)
 	}
 	return 0
 }
 
-// tried counts a password that was compared, if it was wrong. last tells that the name is locked by it, wait for how long it is so by others.
-func (l *locks) tried(a attempt, right bool, now time.Time) (last bool, wait time.Duration) {
+// recordAttempt records the outcome of a password check. causedLockout reports whether this failure started a
+// lockout. wait is the remaining time of a lockout that other attempts have already started.
+func (l *lockoutTable) recordAttempt(a lockoutKey, right bool, now time.Time) (causedLockout bool, wait time.Duration) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	c := l.counts[a]
 	switch {
-	case c != nil && now.Before(c.locked):
-		return false, c.locked.Sub(now)
+	case c != nil && now.Before(c.lockedUntil):
+		return false, c.lockedUntil.Sub(now)
 	case right:
 		return false, 0
 	case c == nil:
 		if l.counts == nil {
-			l.counts = map[attempt]*count{}
+			l.counts = map[lockoutKey]*failureCount{}
 		}
-		if len(l.order) >= maxWatched {
+		if len(l.order) >= maxTrackedKeys {
 			delete(l.counts, l.order[0])
 			l.order = l.order[1:]
 		}
-		c = &count{}
+		c = &failureCount{}
 		l.counts[a] = c
 		l.order = append(l.order, a)
 	}
-	c.wrong[c.next] = now
-	c.next = (c.next + 1) % maxWrong
-	if oldest := c.wrong[c.next]; oldest.IsZero() || now.Sub(oldest) >= lockWindow {
+	c.times[c.next] = now
+	c.next = (c.next + 1) % maxFailures
+	if oldest := c.times[c.next]; oldest.IsZero() || now.Sub(oldest) >= lockWindow {
 		return false, 0
 	}
-	*c = count{locked: now.Add(lockWindow)}
+	*c = failureCount{lockedUntil: now.Add(lockWindow)}
 	return true, 0
 }

@@ -11,7 +11,8 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// peersAreAuthenticated reports whether a request of a peer proves that it comes from a member of the cluster.
+// peersAreAuthenticated reports whether requests from other nodes must prove that they come from a cluster
+// member.
 func (g *Gate) peersAreAuthenticated() bool { return g.HasSecret == nil || g.HasSecret() }
 
 // DistrustsPeers reports whether the node has users while its cluster has no secret. Any host can then pose as a
@@ -23,43 +24,44 @@ func (g *Gate) RequireTrustedPeers() error {
 	if !g.DistrustsPeers() {
 		return nil
 	}
-	return forbidden("%s has users, but the cluster has no secret, so it refuses requests of other nodes. "+
+	return forbiddenFault("%s has users, but the cluster has no secret, so it refuses requests of other nodes. "+
 		"Set the same cluster_secret on all nodes; supervisorctl doctor says how", g.users.Load().node)
 }
 
-// Admit decides what a caller who has entered the cluster at any node may do on this one. It returns the caller with
-// the rights that hold here, or a FORBIDDEN fault.
+// Admit decides what a caller who was authenticated by any node of the cluster may do on this node. It returns
+// the caller with the permissions that apply here, or a FORBIDDEN fault.
 //
-// A caller keeps the rights of the login, unless this node is stricter: its own section for the same user can lower
-// them, and a node that asks for a login on all its ports refuses anonymous callers.
-func (g *Gate) Admit(who caller.Caller) (caller.Caller, error) {
+// The caller keeps the permissions of the login unless this node is stricter. A local section for the same user
+// can lower them, and a node that requires a login on all its ports rejects anonymous callers.
+func (g *Gate) Admit(client caller.Caller) (caller.Caller, error) {
 	users := g.users.Load()
-	if who.Anonymous && (len(users.byName) > 0 || !g.HasOpenPort) {
-		return who, forbidden("%s asks for a login, and this request came to a port without one", users.node)
+	if client.Anonymous && (len(users.byName) > 0 || !g.HasOpenPort) {
+		return client, forbiddenFault("%s asks for a login, and this request came to a port without one", users.node)
 	}
-	// Without a role, the name is that of a system account or of a port's own login, and not that of a section.
-	isUser := who.Role != ""
-	if !who.MayUseNode(users.node) || isUser && users.elsewhere[who.User] {
-		return who, forbidden("this user has no access to the node %s", users.node)
+	// A caller without a role is a system account or a listener's own login, so no [user:NAME] section applies.
+	isUser := client.Role != ""
+	if !client.MayUseNode(users.node) || isUser && users.onOtherNodes[client.User] {
+		return client, forbiddenFault("this user has no access to the node %s", users.node)
 	}
-	local := users.byName[who.User]
+	local := users.byName[client.User]
 	if !isUser || local == nil {
-		return who, nil
+		return client, nil
 	}
-	who.Role = min(rpc.AccessOf(who.Role), rpc.AccessOf(local.Role)).Role()
+	client.Role = min(rpc.AccessOf(client.Role), rpc.AccessOf(local.Role)).Role()
 	if local.Programs != nil {
-		who.Programs = strings.Join(local.Programs, ",")
+		client.Programs = strings.Join(local.Programs, ",")
 	}
-	return who, nil
+	return client, nil
 }
 
-// AdmitContext is like Admit for the caller of a context. The returned context allows only the admitted rights.
+// AdmitContext calls Admit for the caller in ctx. The returned context has only the permissions that Admit
+// grants.
 func (g *Gate) AdmitContext(ctx context.Context) (context.Context, error) {
-	who, err := g.Admit(caller.From(ctx))
+	client, err := g.Admit(caller.From(ctx))
 	if err != nil {
 		return nil, err
 	}
-	return Limited(caller.With(ctx, who)), nil
+	return Limited(caller.With(ctx, client)), nil
 }
 
 // ProtectPeer authorizes the requests of peers, whose signatures have been checked already. An essential route is
@@ -71,21 +73,24 @@ func (g *Gate) ProtectPeer(h http.Handler, isEssential bool) http.Handler {
 			err = distrust
 		}
 		if err != nil {
-			if caller.From(r.Context()) != (caller.Caller{}) { // Peers repeat their own requests without end.
+			// A node's own requests have no caller. They are not recorded, because the node retries them
+			// forever.
+			if caller.From(r.Context()) != (caller.Caller{}) {
 				g.Record(r.Context(), r.Method+" "+r.URL.Path, rpc.AsFault(err).Text, true)
 			}
 			rest.Forbidden(w, reasonOf(err))
 			return
 		}
 		if !g.peersAreAuthenticated() {
-			// The peer's word that its client is verified counts only if the peer itself is.
+			// An unauthenticated peer's claim that its client is verified counts only if the peer runs on this
+			// host, as root or as the daemon's user.
 			ctx = caller.WithVerifier(ctx, func() bool { return caller.IsVerified(r.Context()) && isFromOwner(r) })
 		}
 		h.ServeHTTP(w, r.WithContext(ctx))
 	})
 }
 
-func forbidden(format string, args ...any) error {
+func forbiddenFault(format string, args ...any) error {
 	return rpc.NewFault(rpc.Forbidden, fmt.Sprintf(format, args...))
 }
 

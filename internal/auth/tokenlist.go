@@ -13,40 +13,43 @@ const (
 	maxBatchBytes = 1 << 20
 )
 
-// encodedSize returns the bytes that the token takes in a JSON list.
+// encodedSize returns the number of bytes that the token takes in a JSON list.
 func (t *Token) encodedSize() int {
 	data, _ := json.Marshal(t) // Only a year above 9999 has no JSON form, and no time.Duration reaches that.
 	return len(data) + len(",")
 }
 
-// fitsInList reports whether a new token may join the list. A token that takes over the name of a revoked or expired
-// token gets some slack, so that a full list always has this remedy.
+// fitsInList reports whether the token list stays within its size limit if fresh is added. A token that reuses
+// the name of a revoked or expired token may exceed the limit by a quarter, so that reusing a name works on a
+// full list.
 func fitsInList(fresh Token, all []Token) bool {
 	const slack = maxListBytes / 4
 	size, limit := fresh.encodedSize(), maxListBytes
-	for _, one := range all {
-		if one.Name == fresh.Name {
+	for _, token := range all {
+		if token.Name == fresh.Name {
 			limit += slack
 			continue
 		}
-		size += one.encodedSize()
+		size += token.encodedSize()
 	}
 	return size <= limit
 }
 
-// Batches splits a list of tokens into parts that a peer accepts, with the latest changes first. The list can pass its
-// limit if an earlier release made it, or if separated nodes have filled it; revocations must spread then, too.
+// Batches splits a list of tokens into batches that each fit in a request to a peer, with the latest changes
+// first. The list can exceed its size limit if an earlier release created it, or if nodes filled it during a
+// network partition. Revocations must reach all nodes even then.
 func Batches(all []Token) (batches [][]Token) {
 	all = slices.SortedFunc(slices.Values(all), func(a, b Token) int { return b.Changed.Compare(a.Changed) })
 	size := 0
-	for _, one := range all {
-		n := one.encodedSize()
+	for _, token := range all {
+		n := token.encodedSize()
 		if len(batches) == 0 || size+n > maxBatchBytes {
 			batches = append(batches, nil)
 			size = 0
 		}
 		last := len(batches) - 1
-		batches[last], size = append(batches[last], one), size+n
+		batches[last] = append(batches[last], token)
+		size += n
 	}
 	return batches
 }

@@ -31,7 +31,7 @@ func TestFullTokenList(t *testing.T) {
 		if _, err := tokens.Create(Token{Name: "old7"}); err != nil {
 			t.Errorf("the name of an expired token: got %v, want no error", err)
 		}
-		time.Sleep(buriedFor)
+		time.Sleep(tombstoneRetention)
 		if _, err := tokens.Create(Token{Name: "new"}); err != nil {
 			t.Errorf("after 90 days: got %v, want no error", err)
 		}
@@ -82,9 +82,9 @@ func TestNodeOfTokenInMixedCluster(t *testing.T) {
 
 // TestOldRevocationStillCounts covers a revocation that arrives when it is due to be forgotten.
 func TestOldRevocationStillCounts(t *testing.T) {
-	token := Token{Name: "ci", Sum: "1", Changed: time.Now().Add(-3 * buriedFor)}
+	token := Token{Name: "ci", Sum: "1", Changed: time.Now().Add(-3 * tombstoneRetention)}
 	revoked := token.Revoked()
-	revoked.Changed = token.Changed.Add(buriedFor)
+	revoked.Changed = token.Changed.Add(tombstoneRetention)
 	tokens := NewTokens([]Token{token}, saveNowhere)
 	if err := tokens.Merge([]Token{revoked}); err != nil || len(tokens.List()) != 0 {
 		t.Errorf("got %v, %v; want no valid token", tokens.List(), err)

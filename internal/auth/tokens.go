@@ -16,55 +16,62 @@ import (
 	"github.com/supvisors/supvisors/internal/config"
 )
 
-// tokenPrefix begins each token, so that it is known for what it is wherever it turns up.
+// tokenPrefix begins every token, so that tokens can be recognized in any text.
 const tokenPrefix = "svt_"
 
-var tokenText = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(tokenPrefix + `[A-Za-z0-9_-]{20,}`) })
+var tokenPattern = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(tokenPrefix + `[A-Za-z0-9_-]{20,}`)
+})
 
-// Hide blanks the tokens in a text: people take one for a name, of a user or of the token itself.
+// RedactTokens replaces each token in text with "***". Users sometimes enter a token where a user name or the
+// token's name is expected.
 func Hide(text string) string {
 	if !strings.Contains(text, tokenPrefix) {
 		return text
 	}
-	return tokenText().ReplaceAllLiteralString(text, "***")
+	return tokenPattern().ReplaceAllLiteralString(text, "***")
 }
 
-// buriedFor is how long a token that is gone is remembered, for nodes that were away.
-const buriedFor = 90 * 24 * time.Hour
+// tombstoneRetention is how long a revoked or expired token stays in the list after its last change, so that
+// nodes that were offline still learn of the revocation.
+const tombstoneRetention = 90 * 24 * time.Hour
 
-// Token is what is kept of a token: not the token.
+// A Token is the stored record of an access token. It holds a hash of the secret, never the secret itself.
 type Token struct {
-	Name     string    `json:"name"`
-	Sum      string    `json:"sum"` // SHA-256 in hexadecimal digits; "" for one that was revoked
+	Name string `json:"name"`
+	// Sum is the hexadecimal SHA-256 digest of the secret. It is empty if the token was revoked.
+	Sum      string    `json:"sum"`
 	Role     string    `json:"role"`
 	Programs []string  `json:"programs,omitempty"`
 	Expires  time.Time `json:"expires,omitzero"`
 	Created  time.Time `json:"created"`
 	By       string    `json:"by,omitempty"`
-	Node     string    `json:"node,omitempty"` // the node that made it; "" if an earlier release made it or passed it on
-	Changed  time.Time `json:"changed"`        // of two nodes, the one with the later change is right
+	// Node is the node that created the token. It is empty if an earlier release created or relayed the token.
+	Node string `json:"node,omitempty"`
+	// Changed is the time of the last change. If two nodes disagree about a token, the later change wins.
+	Changed time.Time `json:"changed"`
 }
 
 // Valid reports whether the token is neither revoked nor expired.
-func (t *Token) Valid(now time.Time) bool { return !t.over(now) }
+func (t *Token) Valid(now time.Time) bool { return !t.isRevokedOrExpired(now) }
 
-// Revoked returns the entry that takes the place of a token when it is revoked.
+// Revoked returns the tombstone that replaces the token's record when the token is revoked.
 func (t Token) Revoked() Token {
 	t.Sum = ""
 	t.Programs = nil
 	return t
 }
 
-// isForgotten reports whether a revoked or expired token has been remembered for long enough.
+// isForgotten reports whether the token is revoked or expired, and older than tombstoneRetention.
 func (t *Token) isForgotten(now time.Time) bool {
-	return t.over(now) && now.Sub(t.Changed) >= buriedFor
+	return t.isRevokedOrExpired(now) && now.Sub(t.Changed) >= tombstoneRetention
 }
 
-func (t *Token) over(now time.Time) bool {
+func (t *Token) isRevokedOrExpired(now time.Time) bool {
 	return t.Sum == "" || !t.Expires.IsZero() && !now.Before(t.Expires)
 }
 
-// The errors of Tokens.
+// These errors are returned by [Tokens.Create] and [Tokens.Revoke].
 var (
 	ErrTokenExists   = errors.New("there is a token of that name")
 	ErrNoToken       = errors.New("there is no token of that name")
@@ -72,49 +79,53 @@ var (
 		"reuse the name of a revoked or expired token, which stays in the list for 90 days")
 )
 
-// Tokens are those of a cluster. Each node has all of them.
+// Tokens is a node's replica of all access tokens of the cluster. It is safe for concurrent use.
 type Tokens struct {
 	save func([]Token) error
-	// Share tells the other nodes; nil without any.
+	// Share sends the token list to the other nodes after a local change. It is nil on a standalone node.
 	Share func([]Token)
 
-	changing sync.Mutex // while one is made or revoked, with its file
-	mu       sync.Mutex // never held while anything waits
-	all      map[string]Token
-	holders  map[string]holder // by sum
+	// changeMu serializes changes, including saving them to disk. It is locked before mu.
+	changeMu sync.Mutex
+	// mu guards all and active. It is never held during I/O.
+	mu  sync.Mutex
+	all map[string]Token
+	// active holds the tokens that clients can log in with, by Token.Sum.
+	active map[string]activeToken
 }
 
-// holder is who has a token.
-type holder struct {
+// An activeToken pairs a token's record with the principal that its clients log in as.
+type activeToken struct {
 	Token
-	*member
-	timer *time.Timer // ends a token that expires
+	*principal
+	// timer cancels the principal's context when the token expires. It is nil if the token never expires.
+	timer *time.Timer
 }
 
-// NewTokens returns those that were kept. save keeps them.
-func NewTokens(kept []Token, save func([]Token) error) *Tokens {
-	t := &Tokens{save: save, all: map[string]Token{}, holders: map[string]holder{}}
-	t.merge(kept)
+// NewTokens returns a token store that starts with the persisted tokens. It calls save after each change.
+func NewTokens(persisted []Token, save func([]Token) error) *Tokens {
+	t := &Tokens{save: save, all: map[string]Token{}, active: map[string]activeToken{}}
+	t.merge(persisted)
 	return t
 }
 
-// find returns who has a token; nil for nobody.
-func (t *Tokens) find(secret string) *member {
+// find returns the principal for a token's secret, or nil if the token is unknown, revoked or expired.
+func (t *Tokens) find(secret string) *principal {
 	if t == nil || !strings.HasPrefix(secret, tokenPrefix) {
 		return nil
 	}
 	sum := sha256.Sum256([]byte(secret))
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	h := t.holders[hex.EncodeToString(sum[:])]
-	if h.member == nil || h.over(time.Now()) {
+	h := t.active[hex.EncodeToString(sum[:])]
+	if h.principal == nil || h.isRevokedOrExpired(time.Now()) {
 		return nil
 	}
-	return h.member
+	return h.principal
 }
 
-// none reports whether there has been no token for long.
-func (t *Tokens) none() bool {
+// isEmpty reports whether the store has no tokens, not even revoked or expired ones.
+func (t *Tokens) isEmpty() bool {
 	if t == nil {
 		return true
 	}
@@ -123,168 +134,178 @@ func (t *Tokens) none() bool {
 	return len(t.all) == 0
 }
 
-// merge takes what is newer, and reports whether there was anything.
+// merge applies the records that are newer than the local ones, and reports whether anything changed.
 func (t *Tokens) merge(others []Token) (changed bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	now := time.Now()
 	for _, o := range others {
-		known, there := t.all[o.Name]
-		if there && known.Node == "" && o.Node != "" && o.Changed.Equal(known.Changed) {
+		known, exists := t.all[o.Name]
+		if exists && known.Node == "" && o.Node != "" && o.Changed.Equal(known.Changed) {
 			known.Node = o.Node // A node of an earlier release has passed the token on without this field.
-			t.all[o.Name], changed = known, true
+			t.all[o.Name] = known
+			changed = true
 		}
-		if there && !o.Changed.After(known.Changed) || !there && o.isForgotten(now) {
+		if exists && !o.Changed.After(known.Changed) || !exists && o.isForgotten(now) {
 			continue
 		}
 		changed = true
-		if h := t.holders[known.Sum]; there && h.member != nil {
-			h.end()
-			delete(t.holders, known.Sum)
+		if h := t.active[known.Sum]; exists && h.principal != nil {
+			h.cancel()
+			delete(t.active, known.Sum)
 		}
 		t.all[o.Name] = o
-		if !o.over(now) {
-			t.admit(o, now)
+		if !o.isRevokedOrExpired(now) {
+			t.activate(o, now)
 		}
 	}
 	t.forgetOld(now)
 	return changed
 }
 
-// forgetOld frees the memory of tokens that need not be remembered any more. The caller holds mu.
+// forgetOld deletes the revoked and expired tokens that are older than tombstoneRetention. The caller holds
+// t.mu.
 func (t *Tokens) forgetOld(now time.Time) {
-	for name, one := range t.all {
-		if !one.isForgotten(now) {
+	for name, token := range t.all {
+		if !token.isForgotten(now) {
 			continue
 		}
-		if h := t.holders[one.Sum]; h.member != nil {
-			h.end()
+		if h := t.active[token.Sum]; h.principal != nil {
+			h.cancel()
 		}
-		delete(t.holders, one.Sum)
+		delete(t.active, token.Sum)
 		delete(t.all, name)
 	}
 }
 
-// admit lets in the holder of a token; the caller holds mu.
-func (t *Tokens) admit(one Token, now time.Time) {
-	h := holder{
-		Token:  one,
-		member: newMember(config.User{Name: config.TokenUser + ":" + one.Name, Role: one.Role, Programs: one.Programs}),
+// activate allows logins with a token until it expires. The caller holds t.mu.
+func (t *Tokens) activate(token Token, now time.Time) {
+	h := activeToken{
+		Token: token,
+		principal: newPrincipal(config.User{
+			Name:     config.TokenUser + ":" + token.Name,
+			Role:     token.Role,
+			Programs: token.Programs,
+		}),
 	}
-	if !one.Expires.IsZero() {
-		timer := time.AfterFunc(one.Expires.Sub(now), h.end)
+	if !token.Expires.IsZero() {
+		timer := time.AfterFunc(token.Expires.Sub(now), h.cancel)
 		context.AfterFunc(h.ctx, func() { timer.Stop() })
 		h.timer = timer
 	}
-	t.holders[one.Sum] = h
+	t.active[token.Sum] = h
 }
 
-// ClockSet applies a wall clock that was set: it may have passed the end of a token, or gone back to before it.
+// HandleClockChange updates the expiry timers after the system clock was set. The clock may have jumped past
+// the expiry of a token, or back to a time when an expired token was valid.
 func (t *Tokens) ClockSet() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	now := time.Now()
-	for _, one := range t.all {
-		h := t.holders[one.Sum]
+	for _, token := range t.all {
+		h := t.active[token.Sum]
 		switch {
-		case one.Expires.IsZero():
-		case h.member != nil && h.ctx.Err() == nil:
-			h.timer.Reset(one.Expires.Sub(now))
-		case !one.over(now):
-			t.admit(one, now)
+		case token.Expires.IsZero():
+		case h.principal != nil && h.ctx.Err() == nil:
+			h.timer.Reset(token.Expires.Sub(now))
+		case !token.isRevokedOrExpired(now):
+			t.activate(token, now)
 		}
 	}
 }
 
-// Merge takes what another node knows.
+// Merge applies the token records of another node, and saves the list if it changed.
 func (t *Tokens) Merge(others []Token) error {
-	t.changing.Lock()
-	defer t.changing.Unlock()
+	t.changeMu.Lock()
+	defer t.changeMu.Unlock()
 	if !t.merge(others) {
 		return nil
 	}
 	return t.save(t.All())
 }
 
-// All returns what the other nodes are to know, by name.
+// All returns the records to replicate to other nodes, including revoked and expired tokens, sorted by name.
 func (t *Tokens) All() []Token {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	all := []Token{}
-	for _, one := range t.all {
-		if !one.isForgotten(time.Now()) {
-			all = append(all, one)
+	for _, token := range t.all {
+		if !token.isForgotten(time.Now()) {
+			all = append(all, token)
 		}
 	}
 	slices.SortFunc(all, func(a, b Token) int { return strings.Compare(a.Name, b.Name) })
 	return all
 }
 
-// List returns the tokens that are good, by name.
+// List returns the valid tokens, sorted by name.
 func (t *Tokens) List() []Token {
-	return slices.DeleteFunc(t.All(), func(one Token) bool { return one.over(time.Now()) })
+	return slices.DeleteFunc(t.All(), func(token Token) bool { return token.isRevokedOrExpired(time.Now()) })
 }
 
-// Create makes a token, and returns it: it is kept nowhere.
-func (t *Tokens) Create(one Token) (secret string, err error) {
+// Create adds a token and returns its secret. The secret is not stored, so it cannot be retrieved later.
+func (t *Tokens) Create(token Token) (secret string, err error) {
 	random := make([]byte, 32)
-	_, _ = rand.Read(random) // which never fails
+	_, _ = rand.Read(random) // rand.Read never fails.
 	secret = tokenPrefix + base64.RawURLEncoding.EncodeToString(random)
 	sum := sha256.Sum256([]byte(secret))
-	one.Sum = hex.EncodeToString(sum[:])
-	if err := t.change(one.Name, func(_ Token, there bool) (Token, error) {
-		if there {
-			return one, ErrTokenExists
+	token.Sum = hex.EncodeToString(sum[:])
+	if err := t.updateAndShare(token.Name, func(_ Token, exists bool) (Token, error) {
+		if exists {
+			return token, ErrTokenExists
 		}
-		if !fitsInList(one, t.All()) {
-			return one, ErrTooManyTokens
+		if !fitsInList(token, t.All()) {
+			return token, ErrTooManyTokens
 		}
-		return one, nil
+		return token, nil
 	}); err != nil {
 		return "", err
 	}
 	return secret, nil
 }
 
-// Revoke has a token be good for nothing any more, even if that cannot be kept.
+// Revoke invalidates the named token. The revocation takes effect even if saving it fails.
 func (t *Tokens) Revoke(name string) error {
-	return t.change(name, func(known Token, there bool) (Token, error) {
-		if !there {
+	return t.updateAndShare(name, func(known Token, exists bool) (Token, error) {
+		if !exists {
 			return known, ErrNoToken
 		}
 		return known.Revoked(), nil
 	})
 }
 
-// change replaces a token, and tells the others.
-func (t *Tokens) change(name string, f func(known Token, there bool) (Token, error)) error {
-	err := t.replace(name, f)
+// updateAndShare replaces the named token with the result of f, and sends the new list to the other nodes.
+func (t *Tokens) updateAndShare(name string, f func(known Token, exists bool) (Token, error)) error {
+	err := t.update(name, f)
 	if t.Share != nil && err != ErrTokenExists && err != ErrNoToken && err != ErrTooManyTokens {
 		t.Share(t.All())
 	}
 	return err
 }
 
-func (t *Tokens) replace(name string, f func(known Token, there bool) (Token, error)) error {
-	t.changing.Lock()
-	defer t.changing.Unlock()
+func (t *Tokens) update(name string, f func(known Token, exists bool) (Token, error)) error {
+	t.changeMu.Lock()
+	defer t.changeMu.Unlock()
 	t.mu.Lock()
-	known, there := t.all[name]
+	known, exists := t.all[name]
 	t.mu.Unlock()
 	now := time.Now().Round(0)
-	one, err := f(known, there && !known.over(now))
+	token, err := f(known, exists && !known.isRevokedOrExpired(now))
 	if err != nil {
 		return err
 	}
-	one.Changed = now
-	if !now.After(known.Changed) { // a clock that was set back
-		one.Changed = known.Changed.Add(time.Microsecond)
+	token.Changed = now
+	// The new record must be later than the old one, even if the clock was set back.
+	if !now.After(known.Changed) {
+		token.Changed = known.Changed.Add(time.Microsecond)
 	}
-	t.merge([]Token{one})
+	t.merge([]Token{token})
 	if err := t.save(t.All()); err != nil {
-		if one.Sum != "" { // nobody gets to know it
-			one.Sum, one.Changed = "", one.Changed.Add(time.Microsecond)
-			t.merge([]Token{one})
+		if token.Sum != "" {
+			// Revoke the new token, because Create will not return its secret.
+			token.Sum = ""
+			token.Changed = token.Changed.Add(time.Microsecond)
+			t.merge([]Token{token})
 		}
 		return err
 	}

@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// TestTokensAreKept: what is kept opens nothing, and the tokens are good again after a restart.
+// The saved file contains no usable secret, and the tokens are still valid after a restart.
 func TestTokensAreKept(t *testing.T) {
 	var file []byte
 	save := func(all []Token) (err error) { file, err = json.Marshal(all); return err }
@@ -39,7 +39,7 @@ func TestTokensAreKept(t *testing.T) {
 	}
 }
 
-// TestTokenThatIsNotKept: without a place for it there is no token, and one that is revoked is good for nothing all the same.
+// If saving fails, Create adds no token, but Revoke still invalidates the token.
 func TestTokenThatIsNotKept(t *testing.T) {
 	var full error
 	tokens := NewTokens(nil, func([]Token) error { return full })
@@ -83,7 +83,7 @@ func TestTokensExpire(t *testing.T) {
 	})
 }
 
-// TestClockSet: tokens expire by the wall clock, in whatever way it was set.
+// Tokens expire by the wall clock, whether the clock is set forward or back.
 func TestClockSet(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		tokens := NewTokens(nil, func([]Token) error { return nil })
@@ -91,12 +91,13 @@ func TestClockSet(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		set := func(by time.Duration) { // the other way round
+		// set simulates a clock change by moving the token's expiry in the opposite direction.
+		set := func(by time.Duration) {
 			one := tokens.all["a"]
 			one.Expires = one.Expires.Add(-by)
-			h := tokens.holders[one.Sum]
+			h := tokens.active[one.Sum]
 			h.Token = one
-			tokens.all["a"], tokens.holders[one.Sum] = one, h
+			tokens.all["a"], tokens.active[one.Sum] = one, h
 			tokens.ClockSet()
 			synctest.Wait()
 		}
@@ -118,7 +119,7 @@ func TestClockSet(t *testing.T) {
 	})
 }
 
-// TestTokensOfNodes: what was changed last holds on all nodes, in whatever order they hear of it.
+// The latest change of a token wins on all nodes, in whatever order they receive the changes.
 func TestTokensOfNodes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var nodes [3]*Tokens
@@ -135,7 +136,7 @@ func TestTokensOfNodes(t *testing.T) {
 				t.Fatal(err, "it is not known everywhere")
 			}
 		}
-		if err := nodes[1].Revoke("a"); err != nil { // at the same moment by the clock
+		if err := nodes[1].Revoke("a"); err != nil { // The fake clock has not advanced since Create.
 			t.Fatal(err)
 		}
 		for _, all := range [][]Token{nodes[1].All(), made} {
@@ -150,7 +151,7 @@ func TestTokensOfNodes(t *testing.T) {
 				t.Errorf("node %d takes it still", i)
 			}
 		}
-		time.Sleep(buriedFor + 1)
+		time.Sleep(tombstoneRetention + 1)
 		if nodes[0].merge(made); nodes[0].find(secret) != nil {
 			t.Error("it has come back")
 		}

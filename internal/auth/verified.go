@@ -18,23 +18,24 @@ func RequireVerified(ctx context.Context) error {
 	if caller.IsVerified(ctx) {
 		return nil
 	}
-	return forbidden("this call needs a login, or a caller on the daemon's host that is root or the daemon's user. " +
+	return forbiddenFault("this call needs a login, or a caller on the daemon's host that is root or the daemon's user. " +
 		"Run it there with sudo, or add a section [user:NAME] and log in")
 }
 
-// verifies reports whether a login makes its caller verified. login is nil for a caller without one. A token does not
-// count while the node accepts tokens from unauthenticated peers, because any host could have added it.
-func (g *Gate) verifies(login *member) bool {
+// isVerifiedLogin reports whether a login makes its caller verified. login is nil if the caller has not logged
+// in. A token does not count while the node accepts tokens from unauthenticated peers, because any host could
+// have added it.
+func (g *Gate) isVerifiedLogin(login *principal) bool {
 	if login == nil {
 		return false
 	}
 	return !login.isToken() || g.peersAreAuthenticated() || g.DistrustsPeers()
 }
 
-// proxyHeaders show that the other end of a connection only relays the request.
+// proxyHeaders are the HTTP headers that show that a request was relayed by a proxy.
 var proxyHeaders = []string{"Forwarded", "X-Forwarded-For", "X-Forwarded-Host", "X-Real-Ip", "Via"}
 
-// isFromOwner reports whether a process of root or of the daemon's user on this host has sent the request itself.
+// isFromOwner reports whether the request comes directly from a local process of root or of the daemon's user.
 func isFromOwner(r *http.Request) bool {
 	if slices.ContainsFunc(proxyHeaders, func(name string) bool { return r.Header.Get(name) != "" }) {
 		return false

@@ -1,5 +1,3 @@
-// Package disk writes files that survive a crash and a power loss: they have the old content or the new one, and never a part of it.
-// It follows links as package safepath does.
 package disk
 
 import (
@@ -12,13 +10,15 @@ import (
 	"github.com/supvisors/supvisors/internal/safepath"
 )
 
-// Replace gives a file new content and this mode, whatever the umask is. A reader finds the old content or the new one. Replace writes over what an interrupted
-// call has left. Two calls for one path must not overlap.
+// Replace atomically replaces the content of a file and sets its mode, regardless of the umask. Readers see
+// either the old or the new content. Replace overwrites the temporary file that an interrupted call has left.
+// Calls for the same path must not run concurrently.
 func Replace(path string, data []byte, mode fs.FileMode) error {
 	return replace(path, data, mode, -1, -1)
 }
 
-// Rewrite is Replace for a file that keeps its owner and its mode, of which info tells.
+// Rewrite is like [Replace], but gives the file the owner and the mode in info, which describes the existing
+// file.
 func Rewrite(path string, data []byte, info fs.FileInfo) error {
 	owner := info.Sys().(*syscall.Stat_t)
 	return replace(path, data, info.Mode().Perm(), int(owner.Uid), int(owner.Gid))
@@ -31,15 +31,17 @@ func replace(path string, data []byte, mode fs.FileMode, uid, gid int) error {
 		err = safepath.Rename(temp, path)
 	}
 	if err != nil {
-		_ = Remove(temp) // it may hold the last room of a full disk
+		_ = Remove(temp) // The temporary file may occupy the last free space of the disk.
 		return err
 	}
 	return SyncDir(filepath.Dir(path))
 }
 
-// Write makes a new file, in the place of one that may be there. -1 leaves the owner or the group as it is.
+// Write removes any file at path, and then creates and syncs a new one. It is not atomic. A uid or gid of -1
+// leaves that ID unchanged.
 func Write(path string, data []byte, mode fs.FileMode, uid, gid int) error {
-	if err := Remove(path); err != nil { // what is there may be anything, of any mode
+	// An existing file is not reused, because it may have any type or mode.
+	if err := Remove(path); err != nil {
 		return err
 	}
 	f, err := safepath.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, mode)
@@ -50,13 +52,15 @@ func Write(path string, data []byte, mode fs.FileMode, uid, gid int) error {
 	if uid != -1 || gid != -1 {
 		err = errors.Join(err, f.Chown(uid, gid))
 	}
-	if mode&0o077 != 0 { // the umask may have taken some of it; a file system without modes has the others
+	// Restore the group and other bits that the umask may have cleared. Private files skip the chmod, so that
+	// they can also be written on file systems without modes.
+	if mode&0o077 != 0 {
 		err = errors.Join(err, f.Chmod(mode))
 	}
 	return errors.Join(err, f.Sync(), f.Close())
 }
 
-// Remove removes a file that may be there.
+// Remove removes a file. It returns nil if the file does not exist.
 func Remove(path string) error {
 	if err := safepath.Remove(path); !errors.Is(err, fs.ErrNotExist) {
 		return err
@@ -64,7 +68,7 @@ func Remove(path string) error {
 	return nil
 }
 
-// SyncDir makes the names in a directory survive a power loss.
+// SyncDir flushes a directory to disk, so that created, renamed and removed names survive a power loss.
 func SyncDir(dir string) error {
 	d, err := safepath.OpenFile(dir, os.O_RDONLY|syscall.O_DIRECTORY, 0)
 	if err != nil {

@@ -18,7 +18,7 @@ func TestReplace(t *testing.T) {
 			t.Errorf("%q, %v, %v; want %q, %o", data, info, err, text, mode)
 		}
 	}
-	if err := os.Symlink("nowhere", path+".tmp"); err != nil { // left by somebody
+	if err := os.Symlink("nowhere", path+".tmp"); err != nil { // Replace must not follow a leftover link.
 		t.Fatal(err)
 	}
 	if err := Replace(path, []byte("one"), 0o644); err != nil {
@@ -33,7 +33,7 @@ func TestReplace(t *testing.T) {
 		t.Fatal(err)
 	}
 	has("two", 0o644)
-	if err := os.MkdirAll(path+".tmp/full", 0o700); err != nil { // nothing can be written there
+	if err := os.MkdirAll(path+".tmp/full", 0o700); err != nil { // This directory blocks the temporary file.
 		t.Fatal(err)
 	}
 	if err := Replace(path, []byte("three"), 0o600); err == nil {

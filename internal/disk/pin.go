@@ -9,7 +9,7 @@ import (
 	"github.com/supvisors/supvisors/internal/safepath"
 )
 
-// A cleaner holds an exclusive lock while it examines a directory. Pin retries for pinTimeout.
+// systemd-tmpfiles holds an exclusive lock while it examines a directory, so Pin retries for up to pinTimeout.
 const (
 	pinTimeout = time.Second
 	pinRetry   = 10 * time.Millisecond

@@ -10,14 +10,15 @@ import (
 	"strings"
 )
 
-// Address is a TCP address as [inet_http_server] names it. An empty Host stands for all IPv4 interfaces, as in Supervisor, and "::" for all interfaces.
+// An Address is a TCP address from the [inet_http_server] section. As in Supervisor, an empty Host means all
+// IPv4 interfaces. The Host "::" means all interfaces.
 type Address struct {
-	Host string // an IPv6 address has no brackets
-	Port int    // 0 has the system choose one
-	IPv6 bool   // an empty Host stands for all interfaces
+	Host string // Host has no brackets, even if it is an IPv6 address.
+	Port int    // Port 0 lets the system choose a free port.
+	IPv6 bool   // IPv6 makes an empty Host include the IPv6 interfaces.
 }
 
-// AddressError reports a text that does not have the form of an address.
+// An AddressError reports a malformed address.
 type AddressError struct{ Text string }
 
 // Error implements error.
@@ -31,8 +32,9 @@ func (e *PortSyntaxError) Error() string {
 	return fmt.Sprintf("invalid literal for int() with base 10: '%s'", e.Port)
 }
 
-// ParseAddress reads "host:port", "*:port", ":port", "port" or "[address]:port", as Supervisor's inet_address does, which lacks the last form. The port is
-// what follows the last colon, also in "::1:9001". A port is 1 to 65535. The texts of errors are Supervisor's.
+// ParseAddress parses "host:port", "*:port", ":port" and "port" like Supervisor's inet_address, and also
+// accepts "[address]:port". The port follows the last colon, even in "::1:9001", and must be from 1 to 65535.
+// The error messages are Supervisor's.
 func ParseAddress(s string) (Address, error) {
 	host, port := "", s
 	i := strings.LastIndexByte(s, ':')
@@ -46,10 +48,10 @@ func ParseAddress(s string) (Address, error) {
 	}
 	if inner, ok := strings.CutPrefix(host, "["); ok {
 		host, ok = strings.CutSuffix(inner, "]")
-		if address, bad := netip.ParseAddr(host); !ok || bad != nil || !address.Is6() {
+		if address, parseErr := netip.ParseAddr(host); !ok || parseErr != nil || !address.Is6() {
 			err = &AddressError{Text: fmt.Sprintf("not a valid address: '%s'", s)}
 		}
-	} else if _, bad := netip.ParseAddr(host); strings.ContainsAny(host, ":/") && bad != nil {
+	} else if _, parseErr := netip.ParseAddr(host); strings.ContainsAny(host, ":/") && parseErr != nil {
 		err = &AddressError{Text: fmt.Sprintf("not a valid address: '%s'", s)}
 	}
 	if err != nil {
@@ -61,7 +63,7 @@ func ParseAddress(s string) (Address, error) {
 	return Address{Host: host, Port: n}, nil
 }
 
-// ParsePort reads a port number, 1 to 65535. The texts of its errors are Supervisor's.
+// ParsePort parses a port number from 1 to 65535. The error messages are Supervisor's.
 func ParsePort(s string) (int, error) {
 	n, err := strconv.Atoi(strings.TrimSpace(s))
 	switch {
@@ -79,7 +81,7 @@ func ParsePort(s string) (int, error) {
 	return n, nil
 }
 
-// String returns the address as net.Dial takes it, and with "*" for all interfaces.
+// String returns the address as host:port, with "*" for an empty host.
 func (a Address) String() string {
 	host := a.Host
 	if host == "" {
@@ -88,13 +90,15 @@ func (a Address) String() string {
 	return net.JoinHostPort(host, strconv.Itoa(a.Port))
 }
 
-// Listen opens the address, or goes on with it; see [Sockets]. A failure is an [*OpenError].
+// Listen opens a TCP listener on the address, or reuses an inherited socket; see [Sockets]. Errors have the
+// type [*OpenError].
 func (a Address) Listen(ctx context.Context) (net.Listener, error) {
-	sockets := socketsOf(ctx)
-	ln, err := sockets.take(a.String())
+	sockets := socketsFromContext(ctx)
+	ln, err := sockets.inheritListener(a.String())
 	if err == nil && ln == nil {
 		var plain net.ListenConfig
-		plain.SetMultipathTCP(false) // no client asks for it, and each connection would pass through its layer
+		// No client uses Multipath TCP, and it would add overhead to every connection.
+		plain.SetMultipathTCP(false)
 		ln, err = open(ctx, a, "tcp", plain.Listen)
 	}
 	if err != nil {
@@ -104,10 +108,10 @@ func (a Address) Listen(ctx context.Context) (net.Listener, error) {
 	return ln, nil
 }
 
-// ListenPacket is Listen for UDP.
+// ListenPacket is like Listen, but opens a UDP socket.
 func (a Address) ListenPacket(ctx context.Context) (net.PacketConn, error) {
-	sockets, name := socketsOf(ctx), "udp "+a.String()
-	conn, err := takeAs(sockets, name, net.FilePacketConn)
+	sockets, name := socketsFromContext(ctx), "udp "+a.String()
+	conn, err := inheritSocket(sockets, name, net.FilePacketConn)
 	if err == nil && conn == nil {
 		conn, err = open(ctx, a, "udp", new(net.ListenConfig).ListenPacket)
 	}
@@ -123,12 +127,14 @@ func open[T any](
 	listen func(ctx context.Context, network, address string) (T, error),
 ) (T, error) {
 	address := net.JoinHostPort(a.Host, strconv.Itoa(a.Port))
-	network := protocol + "4" // as Supervisor: another program may have the port for IPv6
+	// Like Supervisor, listen only on IPv4 by default, because another program may use the port for IPv6.
+	network := protocol + "4"
 	if a.IPv6 || strings.Contains(a.Host, ":") {
 		network = protocol
 	}
 	socket, err := listen(ctx, network, address)
-	if unsuitable := (*net.AddrError)(nil); errors.As(err, &unsuitable) { // a name that has no IPv4 address
+	// Retry with both IP versions if the host name has no IPv4 address.
+	if unsuitable := (*net.AddrError)(nil); errors.As(err, &unsuitable) {
 		return listen(ctx, protocol, address)
 	}
 	return socket, err

@@ -26,7 +26,7 @@ func TestParseAddress(t *testing.T) {
 		{"::1:9001", "[::1]:9001", "::1"},
 		{":::9001", "[::]:9001", "::"},
 		{"[FE80::1%eth0]:9001", "[fe80::1%eth0]:9001", "fe80::1%eth0"},
-		// Supervisor's words
+		// The following error messages are Supervisor's.
 		{"", "!not a valid port number: ''", ""},
 		{"abc", "!not a valid port number: 'abc'", ""},
 		{"70000", "!not a valid port number: '70000' ", ""},
@@ -91,7 +91,7 @@ func TestListenTCP(t *testing.T) {
 	}
 }
 
-// TestListenOn has the families that an address is open for. Supervisor knows IPv4 only.
+// TestListenOn checks which IP versions each address listens on. Supervisor supports only IPv4.
 func TestListenOn(t *testing.T) {
 	if ln, err := net.Listen("tcp6", "[::1]:0"); err != nil {
 		t.Skip("no IPv6 here")
@@ -114,7 +114,8 @@ func TestListenOn(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if a.Port = 0; a.Host == "ipv6" { // which an option says
+		a.Port = 0
+		if a.Host == "ipv6" { // This host name is a placeholder for setting the field IPv6.
 			a = Address{IPv6: true}
 		}
 		ln, err := a.Listen(t.Context())

@@ -1,10 +1,16 @@
-// Package listener opens the sockets on which a node serves, and shares the one TCP port between HTTP and gossip.
+// Package listener opens the sockets that a node serves on, and shares one TCP port between HTTP and gossip, the
+// protocol by which nodes track cluster membership.
 //
-// Guarantees:
-//   - A Unix domain socket appears at its path complete: with its mode and owner, and accepting connections. A socket that a dead
-//     daemon left behind is replaced; one that is served, or a file that is no socket, is left alone.
-//   - A [Split] looks at the first byte of each connection and at nothing else. A connection that stays silent costs one small goroutine until its deadline
-//     and delays no other connection. The connections of a kind that is not wanted ([Outlet]) are closed at once. After Close no goroutine of the Split is
-//     left.
-//   - Errors name the address; where Supervisor has a text for them, it is that text ([OpenError]).
+// Start with [Address.Listen] and [Unix.Listen], which open TCP and Unix sockets. [Sockets] passes the open sockets
+// to the next binary during an upgrade. [Split] routes the connections of a port by protocol, and [NewServer] returns
+// an HTTP server with suitable limits.
+//
+// The package guarantees the following:
+//
+//   - A Unix socket appears at its path only when it has its mode and owner and accepts connections. A stale socket
+//     of a dead daemon is replaced. A socket that is in use, or a file that is not a socket, is left alone.
+//   - A [Split] routes a plain connection by its first byte alone. A silent connection costs one small goroutine until
+//     its deadline, and delays no other connection. Connections for a closed [Outlet] are closed at once. No goroutine
+//     of a Split outlives its Close method.
+//   - Errors name the address, and use Supervisor's wording where Supervisor has the same error; see [OpenError].
 package listener

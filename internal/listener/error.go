@@ -8,14 +8,14 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// OpenError tells why the socket at Address could not be opened. Its text is what supervisord prints after "Error: ", followed by
-// the address, which supervisord leaves the user to guess.
+// An OpenError reports why a socket could not be opened. Its message is the one that Supervisor prints after
+// "Error: ", followed by the address, which Supervisor omits.
 type OpenError struct {
-	Address string // as configured: a path or host:port
+	Address string // Address is the configured socket path or host:port.
 	Err     error
 }
 
-// Error returns Supervisor's text (options.openhttpservers) and the address.
+// Error returns the message of Supervisor's options.openhttpservers, followed by the address.
 func (e *OpenError) Error() string {
 	if errors.Is(e.Err, syscall.EADDRINUSE) {
 		return fmt.Sprintf("Another program is already listening on a port that one of our HTTP servers is configured to use.  "+
@@ -30,5 +30,5 @@ func (e *OpenError) Error() string {
 	return fmt.Sprintf(help+"%s: %s", e.Address, e.Err)
 }
 
-// Unwrap gives the cause, for instance a syscall.Errno.
+// Unwrap returns the underlying error, such as a [syscall.Errno].
 func (e *OpenError) Unwrap() error { return e.Err }

@@ -6,8 +6,9 @@ import (
 	"time"
 )
 
-// The limits of the HTTP servers of a node. There is no limit for a whole request or reply: logs are followed and events streamed
-// for days; handlers set deadlines where they read a body or write a stream.
+// These limits apply to all HTTP servers of a node. A whole request or response has no timeout, because logs
+// and events may be streamed for days. Handlers set their own deadlines when they read a body or write a
+// stream.
 const (
 	headerTimeout  = 10 * time.Second
 	idleTimeout    = 2 * time.Minute
@@ -15,18 +16,19 @@ const (
 )
 
 const (
-	// RestClients bounds the connections of a listener for REST alone.
+	// MaxRESTClients limits the number of connections to a listener that serves only the REST API.
 	RestClients = 256
-	// Goodbye is how long the answers that are under way at the end may take, for instance the one to supervisor.shutdown.
+	// ShutdownTimeout is how long a stopping server waits for responses in progress, such as the response to
+	// supervisor.shutdown.
 	Goodbye = 500 * time.Millisecond
 )
 
-// NewServer returns a server for h that silent, slow and talkative clients cannot hurt. What goes wrong on a single connection
-// is logged at debug level.
+// NewServer returns an HTTP server for h with limits against idle clients, slow clients and oversized headers.
+// The server logs errors of individual connections at debug level.
 func NewServer(h http.Handler, logger *slog.Logger) *http.Server {
 	return &http.Server{
 		Handler:           h,
-		ReadHeaderTimeout: headerTimeout, // also bounds a TLS handshake
+		ReadHeaderTimeout: headerTimeout, // This timeout also limits the TLS handshake.
 		IdleTimeout:       idleTimeout,
 		MaxHeaderBytes:    maxHeaderBytes,
 		ErrorLog:          slog.NewLogLogger(logger.Handler(), slog.LevelDebug),

@@ -10,80 +10,87 @@ import (
 	"time"
 )
 
-// The first byte of a gossip connection. Neither HTTP (a letter) nor TLS (0x16) begins like this.
+// A gossip connection begins with one of these bytes. They cannot be confused with HTTP, which begins with a
+// letter, or with TLS, which begins with 0x16.
 const (
-	StreamByte byte = 0xFE // a gossip stream
-	PacketByte byte = 0xFD // framed gossip packets
+	StreamByte byte = 0xFE // StreamByte begins a gossip stream.
+	PacketByte byte = 0xFD // PacketByte begins a connection that carries framed gossip packets.
 )
 
-// Silence is how long a connection may take to send its first byte.
+// FirstByteTimeout is how long a new connection may take to send its first byte.
 const Silence = 10 * time.Second
 
-// maxAcceptDelay bounds the pause after a failed Accept; such failures are a lack of descriptors or memory.
+// maxAcceptDelay limits the backoff after a failed Accept. Accept fails when file descriptors or memory run
+// out.
 const maxAcceptDelay = time.Second
 
-// Split shares one listener between HTTP (or TLS, to be wrapped by the caller) and gossip. Each outlet is a net.Listener of its own; closing an outlet
-// refuses the connections of its kind and leaves the others alone, and it can be opened again. The Split removes the first byte of a gossip connection. An
-// HTTP connection keeps its first byte.
+// A Split shares one listener between HTTP and gossip. It routes each connection by its first byte to an
+// [Outlet], which is a separate net.Listener. The first byte is removed from a gossip connection, but not from
+// an HTTP connection. Without [TLSOptions], TLS connections go to the HTTP outlet, and the caller must wrap
+// them.
+//
+// Closing an outlet rejects its connections until it is reopened, and does not affect the other outlets.
 type Split struct {
 	HTTP, Streams, Packets *Outlet
 
-	ln      net.Listener
-	secure  *Secure // nil for a port without
-	silence time.Duration
-	log     *slog.Logger
+	ln               net.Listener
+	secure           *Secure // secure is nil if the Split does not handle TLS.
+	firstByteTimeout time.Duration
+	log              *slog.Logger
 
-	ctx  context.Context // ends with Close
+	ctx  context.Context // Close cancels ctx.
 	stop context.CancelFunc
 	wg   sync.WaitGroup
 
 	draining atomic.Bool
 }
 
-// NewSplit takes ln over and starts to accept on it. silence is how long a connection may say nothing; see [Silence].
-func NewSplit(ln net.Listener, silence time.Duration, logger *slog.Logger) *Split {
-	return NewSecureSplit(ln, nil, silence, logger)
+// NewSplit takes ownership of ln and starts accepting connections. A connection that sends nothing within
+// firstByteTimeout is closed; see [FirstByteTimeout].
+func NewSplit(ln net.Listener, firstByteTimeout time.Duration, logger *slog.Logger) *Split {
+	return NewSecureSplit(ln, nil, firstByteTimeout, logger)
 }
 
-// NewSecureSplit returns a Split of a port that speaks TLS with clients that begin a handshake. Gossip must use TLS. nil is for a port that does not.
-func NewSecureSplit(ln net.Listener, secure *Secure, silence time.Duration, logger *slog.Logger) *Split {
+// NewSecureSplit is like NewSplit, but also serves TLS to clients that begin a handshake, and requires TLS for
+// gossip. If secure is nil, it is the same as NewSplit.
+func NewSecureSplit(ln net.Listener, secure *Secure, firstByteTimeout time.Duration, logger *slog.Logger) *Split {
 	s := &Split{
-		ln:      ln,
-		secure:  secure,
-		silence: silence,
-		log:     logger,
-		HTTP:    newOutlet(ln.Addr()),
-		Streams: newOutlet(ln.Addr()),
-		Packets: newOutlet(ln.Addr()),
+		ln:               ln,
+		secure:           secure,
+		firstByteTimeout: firstByteTimeout,
+		log:              logger,
+		HTTP:             newOutlet(ln.Addr()),
+		Streams:          newOutlet(ln.Addr()),
+		Packets:          newOutlet(ln.Addr()),
 	}
 	s.ctx, s.stop = context.WithCancel(context.Background())
-	s.wg.Go(s.accept)
+	s.wg.Go(s.acceptLoop)
 	return s
 }
 
-// Addr is the address of the port.
+// Addr returns the address of the shared listener.
 func (s *Split) Addr() net.Addr { return s.ln.Addr() }
 
-// Drain accepts nothing more, and returns when the connections that have been accepted are given away, except for those that have been silent for too long.
-// Others wait at the port.
-func (s *Split) Drain(patience time.Duration) {
+// Drain stops accepting connections, and waits up to the timeout until all accepted connections have been
+// delivered to their outlets. New clients wait in the listen backlog.
+func (s *Split) Drain(timeout time.Duration) {
 	s.draining.Store(true)
 	if port, ok := s.ln.(interface{ SetDeadline(time.Time) error }); ok {
-		_ = port.SetDeadline(time.Now()) // an error means that it is closed
+		_ = port.SetDeadline(time.Now()) // An error means that the listener is already closed.
 	}
-	given := make(chan struct{})
+	delivered := make(chan struct{})
 	go func() {
 		s.wg.Wait()
-		close(given)
+		close(delivered)
 	}()
 	select {
-	case <-given:
-	case <-time.After(patience):
+	case <-delivered:
+	case <-time.After(timeout):
 	}
 }
 
-// Close closes the port, the outlets and the connections that no outlet has given away yet. It returns when all goroutines of the
-// Split have ended. It may be called more than once.
+// Close closes the listener, the outlets, and the connections that have not been accepted from an outlet yet.
+// It returns when all goroutines of the Split have ended. It may be called more than once.
 func (s *Split) Close() error {
 	s.stop()
 	err := s.ln.Close()
@@ -97,14 +104,14 @@ func (s *Split) Close() error {
 
 func (s *Split) closeOutlets() {
 	for _, o := range []*Outlet{s.HTTP, s.Streams, s.Packets} {
-		o.end()
+		o.closePermanently()
 	}
 }
 
-func (s *Split) accept() {
+func (s *Split) acceptLoop() {
 	defer func() {
 		if !s.draining.Load() {
-			s.closeOutlets() // so that nobody waits for a port that is no more
+			s.closeOutlets() // This unblocks the Accept calls on the outlets.
 		}
 	}()
 	var delay time.Duration
@@ -112,7 +119,7 @@ func (s *Split) accept() {
 		c, err := s.ln.Accept()
 		if err == nil {
 			delay = 0
-			s.wg.Go(func() { s.sniff(c) })
+			s.wg.Go(func() { s.routeConn(c) })
 			continue
 		}
 		if s.ctx.Err() != nil || s.draining.Load() || errors.Is(err, net.ErrClosed) {
@@ -130,12 +137,12 @@ func (s *Split) accept() {
 	}
 }
 
-// sniff waits for the first byte and hands the connection to the outlet it belongs to.
-func (s *Split) sniff(c net.Conn) {
+// routeConn waits for the first byte of a connection, and delivers the connection to the matching outlet.
+func (s *Split) routeConn(c net.Conn) {
 	release := context.AfterFunc(s.ctx, func() { c.Close() })
 	var first [1]byte
 	n := 0
-	err := c.SetReadDeadline(time.Now().Add(s.silence))
+	err := c.SetReadDeadline(time.Now().Add(s.firstByteTimeout))
 	for err == nil && n == 0 {
 		n, err = c.Read(first[:])
 	}
@@ -147,36 +154,39 @@ func (s *Split) sniff(c net.Conn) {
 		return
 	}
 	switch {
-	case s.secure != nil && first[0] == tlsByte:
-		s.shake(&peeked{Conn: c, first: first[0], unread: true})
+	case s.secure != nil && first[0] == tlsHandshakeByte:
+		s.handshake(&peekedConn{Conn: c, first: first[0], unread: true})
 	case s.secure != nil && (first[0] == StreamByte || first[0] == PacketByte):
 		c.Close()
 	case first[0] == StreamByte:
-		s.Streams.give(c)
+		s.Streams.deliver(c)
 	case first[0] == PacketByte:
-		s.Packets.give(c)
+		s.Packets.deliver(c)
 	default:
-		s.HTTP.give(&peeked{Conn: c, first: first[0], unread: true})
+		s.HTTP.deliver(&peekedConn{Conn: c, first: first[0], unread: true})
 	}
 }
 
-// Outlet is a listener for one kind of the connections of a [Split]. It may be closed and opened any number of times, as long as the
-// Split is open.
+// An Outlet is the listener for one protocol of a [Split]. It may be closed and reopened any number of times
+// while the Split is open.
 type Outlet struct {
-	addr  net.Addr
-	conns chan net.Conn // unbuffered: a connection is either taken or still with the giver
+	addr net.Addr
+	// conns is unbuffered, so that a connection always belongs either to deliver or to the caller of Accept.
+	conns chan net.Conn
 
-	mu     sync.Mutex
-	closed chan struct{} // closed with the outlet; each opening makes a new one
-	ended  bool          // the Split is closed
+	mu sync.Mutex
+	// closed is closed by Close. Open replaces it with a new channel.
+	closed        chan struct{}
+	isSplitClosed bool
 }
 
 func newOutlet(addr net.Addr) *Outlet {
 	return &Outlet{addr: addr, conns: make(chan net.Conn), closed: make(chan struct{})}
 }
 
-// give waits until the connection is accepted, and closes it when the outlet is closed.
-func (o *Outlet) give(c net.Conn) {
+// deliver blocks until Accept takes the connection. If the outlet is closed first, deliver closes the
+// connection.
+func (o *Outlet) deliver(c net.Conn) {
 	select {
 	case o.conns <- c:
 	case <-o.done():
@@ -184,7 +194,7 @@ func (o *Outlet) give(c net.Conn) {
 	}
 }
 
-// done is closed when the outlet is.
+// done returns a channel that is closed when the outlet is closed.
 func (o *Outlet) done() <-chan struct{} {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -207,21 +217,21 @@ func (o *Outlet) Accept() (net.Conn, error) {
 	}
 }
 
-// Close refuses connections until the next Open. A waiting Accept returns an error.
+// Close makes the outlet reject connections until the next Open. A blocked Accept returns an error.
 func (o *Outlet) Close() error {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	o.close()
+	o.closeLocked()
 	return nil
 }
 
-func (o *Outlet) close() {
-	if o.open() {
+func (o *Outlet) closeLocked() {
+	if o.isOpen() {
 		close(o.closed)
 	}
 }
 
-func (o *Outlet) open() bool {
+func (o *Outlet) isOpen() bool {
 	select {
 	case <-o.closed:
 		return false
@@ -230,38 +240,39 @@ func (o *Outlet) open() bool {
 	}
 }
 
-// Open takes connections again; an outlet that is open stays so. The error is net.ErrClosed when the Split is closed.
+// Open reopens a closed outlet, and does nothing if the outlet is open. It returns net.ErrClosed if the Split
+// is closed.
 func (o *Outlet) Open() error {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if o.ended {
+	if o.isSplitClosed {
 		return net.ErrClosed
 	}
-	if !o.open() {
+	if !o.isOpen() {
 		o.closed = make(chan struct{})
 	}
 	return nil
 }
 
-// end closes the outlet for good.
-func (o *Outlet) end() {
+// closePermanently closes the outlet so that Open cannot reopen it.
+func (o *Outlet) closePermanently() {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	o.ended = true
-	o.close()
+	o.isSplitClosed = true
+	o.closeLocked()
 }
 
-// Addr is the address of the port.
+// Addr returns the address of the shared listener.
 func (o *Outlet) Addr() net.Addr { return o.addr }
 
-// peeked is a connection whose first byte was read and is to be read again.
-type peeked struct {
+// A peekedConn is a connection whose first byte was already consumed. Its first Read returns that byte again.
+type peekedConn struct {
 	net.Conn
 	first  byte
 	unread bool
 }
 
-func (c *peeked) Read(p []byte) (int, error) {
+func (c *peekedConn) Read(p []byte) (int, error) {
 	if !c.unread || len(p) == 0 {
 		return c.Conn.Read(p)
 	}
@@ -270,8 +281,8 @@ func (c *peeked) Read(p []byte) (int, error) {
 	return 1, nil
 }
 
-// CloseWrite lets http.Server say goodbye without losing what it wrote last.
-func (c *peeked) CloseWrite() error {
+// CloseWrite lets http.Server half-close the connection, so that the client receives the last response.
+func (c *peekedConn) CloseWrite() error {
 	if cw, ok := c.Conn.(interface{ CloseWrite() error }); ok {
 		return cw.CloseWrite()
 	}

@@ -19,13 +19,13 @@ import (
 )
 
 // start opens a split port and serves "hello" over HTTP on it.
-func start(t *testing.T, silence time.Duration) (*Split, string) {
+func start(t *testing.T, firstByteTimeout time.Duration) (*Split, string) {
 	t.Helper()
 	ln, err := Address{Host: "127.0.0.1"}.Listen(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := NewSplit(ln, silence, discard())
+	s := NewSplit(ln, firstByteTimeout, discard())
 	srv := NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { io.WriteString(w, "hello") }),
 		discard())
 	go srv.Serve(s.HTTP)
@@ -84,7 +84,7 @@ func TestSplitByFirstByte(t *testing.T) {
 	if got := get(t, addr); got != "hello" {
 		t.Errorf("HTTP: %q", got)
 	}
-	// what is neither is for the HTTP server to refuse
+	// An unknown protocol goes to the HTTP server, which rejects it.
 	junk := dial(t, addr)
 	fmt.Fprintf(junk, "\x00\x01\x02\r\n\r\n")
 	if b, _ := io.ReadAll(junk); !bytes.HasPrefix(b, []byte("HTTP/1.1 400")) {
@@ -126,7 +126,7 @@ func TestSilentConnectionIsClosed(t *testing.T) {
 		if _, err := near.Read(make([]byte, 1)); err != io.EOF || time.Since(began) != Silence {
 			t.Errorf("after %v: %v", time.Since(began), err)
 		}
-		// the deadline is for the first byte only: what comes after it is for the owner of the connection to limit
+		// The deadline applies only to the first byte. The owner of the connection sets any later deadline.
 		near, far = net.Pipe()
 		ln.results <- far
 		near.Write([]byte{StreamByte})
@@ -142,7 +142,7 @@ func TestSilentConnectionIsClosed(t *testing.T) {
 	})
 }
 
-// pipeListener gives connections and errors by hand.
+// pipeListener is a fake listener whose Accept returns the connections and errors that the test queues.
 type pipeListener struct {
 	results chan any
 	done    chan struct{}
@@ -167,13 +167,14 @@ func (l *pipeListener) Accept() (net.Conn, error) {
 func (l *pipeListener) Close() error   { l.once.Do(func() { close(l.done) }); return nil }
 func (l *pipeListener) Addr() net.Addr { return &net.TCPAddr{} }
 
-// In a bubble, a goroutine that is left behind fails the test.
+// synctest fails this test if Close leaves a goroutine behind.
 func TestCloseLeavesNothing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ln := newPipeListener()
 		s := NewSplit(ln, Silence, discard())
 		var ends []net.Conn
-		for _, first := range []string{"", "\xfe", "\xfd", "G"} { // silent, and three that nobody accepts
+		// One connection stays silent, and the other three are never accepted from their outlets.
+		for _, first := range []string{"", "\xfe", "\xfd", "G"} {
 			near, far := net.Pipe()
 			ends = append(ends, near)
 			ln.results <- far
@@ -221,7 +222,7 @@ func TestClosedOutletRefusesItsKindOnly(t *testing.T) {
 	})
 }
 
-// The gossip side of a port comes and goes; its HTTP side does not notice.
+// Closing and reopening the gossip outlets does not affect HTTP on the same port.
 func TestOutletIsOpenedAgain(t *testing.T) {
 	s, addr := start(t, Silence)
 	say := func(first byte) net.Conn {
@@ -278,7 +279,7 @@ func TestOutletIsOpenedAgain(t *testing.T) {
 	}
 }
 
-// A lack of descriptors is waited for, with growing pauses, and ends when there are some again.
+// When file descriptors run out, the Split retries Accept with exponential backoff until it succeeds.
 func TestAcceptErrors(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ln := newPipeListener()
@@ -296,7 +297,7 @@ func TestAcceptErrors(t *testing.T) {
 			t.Fatal(err)
 		}
 		c.Close()
-		// 5+10+20+…+640 ms is 1.275 s, and four times a second
+		// The expected delays are 5+10+20+…+640 ms, which is 1.275 s, followed by four delays of one second.
 		if d := time.Since(began); d != 5275*time.Millisecond {
 			t.Errorf("waited %v", d)
 		}
@@ -310,7 +311,7 @@ func TestPeekedReadsTheFirstByteAgain(t *testing.T) {
 		far.Write([]byte("ET /"))
 		far.Close()
 	}()
-	c := &peeked{Conn: near, first: 'G', unread: true}
+	c := &peekedConn{Conn: near, first: 'G', unread: true}
 	if n, err := c.Read(nil); n != 0 || err != nil {
 		t.Errorf("empty read: %d %v", n, err)
 	}

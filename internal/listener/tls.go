@@ -11,14 +11,16 @@ import (
 // TLSFiles names the PEM files of [inet_http_server]: certfile, keyfile and ca_certs.
 type TLSFiles struct {
 	Cert, Key string
-	CA        string // optional: what the certificates of nodes (and of clients that have one) are checked against
+	// CA is optional. It names the CA certificates that verify the certificates of nodes and clients.
+	CA string
 }
 
-// Enabled reports whether the port is to speak TLS.
+// Enabled reports whether a certificate or a key is configured, so that the port must serve TLS.
 func (f TLSFiles) Enabled() bool { return f.Cert != "" || f.Key != "" }
 
-// Server returns the settings of the port. With a CA, a client that shows a certificate must show a good one; that it shows one is
-// demanded only of nodes, where their requests are checked, as browsers have none.
+// Server returns the TLS configuration for the port. If a CA is set, a client certificate is verified but
+// optional, because browsers have none. The handlers for requests from other nodes require the certificate
+// themselves.
 func (f TLSFiles) Server() (*tls.Config, error) {
 	cert, pool, err := f.load()
 	if err != nil {
@@ -27,8 +29,10 @@ func (f TLSFiles) Server() (*tls.Config, error) {
 	c := &tls.Config{
 		Certificates: []tls.Certificate{cert},
 		MinVersion:   tls.VersionTLS12,
-		NextProtos:   []string{"h2", "http/1.1"},
-	} // HTTP/2 lets a browser have more than six requests under way, of which streams are some
+		// Without HTTP/2, a browser makes at most six concurrent requests, and long-lived streams use some of
+		// them.
+		NextProtos: []string{"h2", "http/1.1"},
+	}
 	if pool != nil {
 		c.ClientCAs = pool
 		c.ClientAuth = tls.VerifyClientCertIfGiven
@@ -36,8 +40,8 @@ func (f TLSFiles) Server() (*tls.Config, error) {
 	return c, nil
 }
 
-// Client returns the settings for calls to other nodes: this node shows its certificate and checks theirs against the CA, or
-// against the system's when there is none.
+// Client returns the TLS configuration for connections to other nodes. The node presents its certificate, and
+// verifies the peer's certificate against the CA, or against the system's roots if no CA is set.
 func (f TLSFiles) Client() (*tls.Config, error) {
 	cert, pool, err := f.load()
 	if err != nil {

@@ -20,7 +20,7 @@ import (
 	"time"
 )
 
-// authority makes certificates for 127.0.0.1 in a directory of its own.
+// authority is a test CA that writes certificates for 127.0.0.1 to its own directory.
 type authority struct {
 	t    *testing.T
 	dir  string
@@ -82,7 +82,8 @@ func (a *authority) node(name string) TLSFiles {
 	return TLSFiles{Cert: a.path(name + ".crt"), Key: a.path(name + ".key"), CA: a.path("ca.crt")}
 }
 
-// The whole port speaks TLS, but for gossip, which is told apart before; certificates are checked if there are any.
+// The Split separates gossip before the HTTP outlet is wrapped in TLS. A client certificate is verified if
+// present.
 func TestTLSOnTheSplitPort(t *testing.T) {
 	ca, other := newAuthority(t), newAuthority(t)
 	server, err := ca.node("a").Server()
@@ -118,7 +119,7 @@ func TestTLSOnTheSplitPort(t *testing.T) {
 	for _, c := range []struct {
 		name string
 		conf *tls.Config
-		want string // "" for a failure
+		want string // want is empty if the request must fail.
 	}{
 		{"node", node, "b"},
 		{"browser", browser, "nobody"},

@@ -19,40 +19,44 @@ import (
 	"github.com/supvisors/supvisors/internal/safepath"
 )
 
-// MaxUnixPath is the longest path that the kernel takes for a socket, in bytes.
+// MaxUnixPath is the longest socket path that the kernel accepts, in bytes.
 const MaxUnixPath = 107
 
-// staleTries bounds how often a stale socket is replaced when other programs put it back meanwhile.
-const staleTries = 5
+// maxStaleRetries limits the attempts to replace a stale socket if another program keeps recreating the file.
+const maxStaleRetries = 5
 
-// probeTimeout bounds the wait for a program that is behind an existing socket.
+// probeTimeout limits the connection attempt that checks whether an existing socket is in use.
 const probeTimeout = 2 * time.Second
 
-// Unix is a Unix domain socket as [unix_http_server] describes it.
+// Unix holds the settings of a Unix domain socket from the [unix_http_server] section.
 type Unix struct {
 	Path     string
-	Mode     fs.FileMode // permission bits (chmod)
-	UID, GID int         // owner (chown); -1 leaves it as it is
+	Mode     fs.FileMode // Mode holds the permission bits from the option chmod.
+	UID, GID int         // UID and GID come from the option chown. A value of -1 leaves the ID unchanged.
 }
 
-// Listen opens the socket. It is made under a temporary name in the same directory and linked to Path when it is complete. When Path exists and a
-// connection to it works, the error is EADDRINUSE; when nothing answers, the file is a stale socket and replaced. A failure is an [*OpenError], except for
-// a chown that is not permitted, which has Supervisor's own text.
+// Listen opens the socket, or reuses an inherited one; see [Sockets]. It creates the socket under a temporary
+// name in the same directory, and links it to Path once it is ready. If a socket at Path accepts connections,
+// the error wraps EADDRINUSE. Otherwise that socket is stale, and Listen replaces it.
+//
+// Errors have the type [*OpenError], except when the chown is not permitted, for which Supervisor has its own
+// message.
 //
 // Closing the listener removes Path, unless another program has replaced it meanwhile.
 func (u Unix) Listen(ctx context.Context, logger *slog.Logger) (net.Listener, error) {
-	sockets := socketsOf(ctx)
-	kept, err := sockets.take(u.Path)
-	if _, gone := os.Lstat(u.Path); kept != nil && gone != nil { // who cleans up has removed it
-		kept.Close()
-		kept = nil
+	sockets := socketsFromContext(ctx)
+	inherited, err := sockets.inheritListener(u.Path)
+	// An inherited socket is useless if its file was removed, for example by a program that cleans /tmp.
+	if _, statErr := os.Lstat(u.Path); inherited != nil && statErr != nil {
+		inherited.Close()
+		inherited = nil
 	}
 	l := &unixListener{Unix: u, logger: logger, sockets: sockets}
-	if kept != nil {
-		l.socket = kept.(*net.UnixListener)
+	if inherited != nil {
+		l.socket = inherited.(*net.UnixListener)
 		l.socket.SetUnlinkOnClose(false)
 	} else if err == nil {
-		l.socket, err = u.make(ctx, logger)
+		l.socket, err = u.createAtPath(ctx, logger)
 	}
 	if err == nil {
 		l.file, err = os.Lstat(u.Path)
@@ -69,18 +73,18 @@ func (u Unix) Listen(ctx context.Context, logger *slog.Logger) (net.Listener, er
 	return nil, &OpenError{Address: u.Path, Err: err}
 }
 
-// make opens the socket at its path.
-func (u Unix) make(ctx context.Context, logger *slog.Logger) (*net.UnixListener, error) {
+// createAtPath creates a new listening socket at u.Path, and replaces a stale socket there.
+func (u Unix) createAtPath(ctx context.Context, logger *slog.Logger) (*net.UnixListener, error) {
 	temp := filepath.Join(filepath.Dir(u.Path), "."+strconv.Itoa(os.Getpid())+".sock")
 	if n := max(len(temp), len(u.Path)); n > MaxUnixPath {
 		return nil, fmt.Errorf("the path needs %d bytes and the system takes %d", n, MaxUnixPath)
 	}
-	ln, err := u.create(ctx, temp)
+	ln, err := u.createTemporary(ctx, temp)
 	if err != nil {
 		return nil, err
 	}
 	defer safepath.Remove(temp)
-	for range staleTries {
+	for range maxStaleRetries {
 		if err = safepath.Link(temp, u.Path); err == nil {
 			return ln, nil
 		}
@@ -95,9 +99,9 @@ func (u Unix) make(ctx context.Context, logger *slog.Logger) (*net.UnixListener,
 	return nil, err
 }
 
-// create makes the complete socket at the path temp. The mode is set before the file exists, so that there is no moment in which
-// others may connect.
-func (u Unix) create(ctx context.Context, temp string) (*net.UnixListener, error) {
+// createTemporary creates a listening socket with its final mode and owner at the path temp. The mode is set
+// before the file exists, so that unauthorized users can never connect.
+func (u Unix) createTemporary(ctx context.Context, temp string) (*net.UnixListener, error) {
 	if err := safepath.Remove(temp); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
 	}
@@ -151,7 +155,8 @@ func Bind(ctx context.Context, path string, mode fs.FileMode) (*net.UnixListener
 	return ln, nil
 }
 
-// RemoveStale removes the file at the path if it is a socket without a listener. If a process listens there, the error is EADDRINUSE.
+// RemoveStale removes the file at u.Path if it is a socket without a listener. If a process listens there, the error
+// wraps EADDRINUSE.
 func (u Unix) RemoveStale(ctx context.Context, logger *slog.Logger) error {
 	info, err := os.Lstat(u.Path)
 	switch {
@@ -169,7 +174,7 @@ func (u Unix) RemoveStale(ctx context.Context, logger *slog.Logger) error {
 		return syscall.EADDRINUSE
 	}
 	if !errors.Is(err, syscall.ECONNREFUSED) && !errors.Is(err, fs.ErrNotExist) {
-		// a full backlog, say: somebody is there, though not well
+		// Another error, such as a full backlog, means that a process still listens on the socket.
 		return fmt.Errorf("%w: %w", syscall.EADDRINUSE, err)
 	}
 	logger.Warn("unlinking stale socket", "path", u.Path)
@@ -179,7 +184,7 @@ func (u Unix) RemoveStale(ctx context.Context, logger *slog.Logger) error {
 	return err
 }
 
-// chownError is Supervisor's answer to a sockchown that the current user may not do.
+// A chownError reports, in Supervisor's words, that the current user may not change the owner of the socket.
 type chownError struct{ u Unix }
 
 func (e *chownError) Error() string {

@@ -16,7 +16,7 @@ import (
 
 func discard() *slog.Logger { return slog.New(slog.DiscardHandler) }
 
-// names returns what is in a directory.
+// names returns the names of the entries in a directory.
 func names(t *testing.T, dir string) (list []string) {
 	t.Helper()
 	entries, err := os.ReadDir(dir)
@@ -56,7 +56,7 @@ func TestUnixSocketIsComplete(t *testing.T) {
 			}
 			answered <- err
 		}()
-		if err := os.Chmod(u.Path, 0o700); err != nil { // with mode 0 only root can connect
+		if err := os.Chmod(u.Path, 0o700); err != nil { // With mode 0, only root could connect.
 			t.Fatal(err)
 		}
 		c, err := net.Dial("unix", u.Path)
@@ -120,7 +120,7 @@ func TestStaleUnixSocketIsReplaced(t *testing.T) {
 	c.Close()
 }
 
-// A path that is not a socket belongs to somebody: Supervisor would delete it.
+// Listen does not remove a file that is not a socket, although Supervisor would.
 func TestOtherFilesAreLeftAlone(t *testing.T) {
 	dir := t.TempDir()
 	file, sub := filepath.Join(dir, "file"), filepath.Join(dir, "sub")
@@ -183,7 +183,7 @@ func TestUnixChown(t *testing.T) {
 	}
 }
 
-// The socket of a successor must survive the end of a daemon that had the path before.
+// Closing a listener must not remove the socket that another daemon has since created at the same path.
 func TestCloseLeavesTheSocketOfAnother(t *testing.T) {
 	u := Unix{Path: filepath.Join(t.TempDir(), "s"), Mode: 0o700, UID: -1, GID: -1}
 	first, err := u.Listen(t.Context(), discard())
@@ -206,15 +206,16 @@ func TestCloseLeavesTheSocketOfAnother(t *testing.T) {
 	c.Close()
 }
 
-// Of many that find no socket at the path, exactly one gets it.
+// If several daemons race to create a socket at the same path, exactly one succeeds.
 func TestUnixRace(t *testing.T) {
 	dir := t.TempDir()
 	u := Unix{Path: filepath.Join(dir, "s"), Mode: 0o700, UID: -1, GID: -1}
 	var wg sync.WaitGroup
 	results := make(chan net.Listener, 8)
 	for i := range cap(results) {
-		wg.Go(func() { // as listen does, each under a temporary name of its own, as other processes have
-			ln, err := u.create(t.Context(), filepath.Join(dir, string(rune('a'+i))))
+		// Each goroutine imitates Listen in a separate process, with its own temporary name.
+		wg.Go(func() {
+			ln, err := u.createTemporary(t.Context(), filepath.Join(dir, string(rune('a'+i))))
 			if err != nil {
 				t.Error(err)
 				return

@@ -11,9 +11,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// At calls change with a descriptor of the directory that holds the last component of a path, and with that component.
-// The function may create, rename or remove the name. It must not follow it if it is a link. At calls it again if it
-// returns EINTR.
+// At calls change with a descriptor of the path's parent directory and with the last component of the path. The
+// callback may create, rename or remove that name, but must not follow a symbolic link there. At repeats the
+// callback if it returns EINTR.
 func At(path string, change func(dir int, name string) error) error {
 	w, err := walk(path, false)
 	if err != nil {
@@ -76,7 +76,7 @@ func MkdirAll(path string, perm fs.FileMode) error {
 	}
 	err = At(path, func(dir int, name string) error { return unix.Mkdirat(dir, name, uint32(perm.Perm())) })
 	if info, statErr := Stat(path); statErr == nil && info.IsDir() {
-		return nil // Another process may have been faster.
+		return nil // Another process may have created the directory first.
 	}
 	return pathError("mkdir", path, err)
 }
@@ -94,7 +94,7 @@ func Touch(path string, t time.Time) error {
 
 var errNotOurSocket = errors.New("the socket was replaced by another file, or has a second name: remove it")
 
-// ChownSocket changes the owner of the file of a Unix socket. An ID of -1 stays as it is.
+// ChownSocket changes the owner of a Unix socket's file. A uid or gid of -1 leaves that ID unchanged.
 func ChownSocket(path string, uid, gid int) error {
 	return pathError("chown", path, atSocket(path, func(fd int, _ *unix.Stat_t) error {
 		return unix.Fchownat(fd, "", uid, gid, unix.AT_EMPTY_PATH)
@@ -110,14 +110,16 @@ func ChmodSocket(path string, perm fs.FileMode) error {
 		}
 		// fchmod does not take an O_PATH descriptor.
 		err := unix.Chmod("/proc/self/fd/"+strconv.Itoa(fd), mode)
-		if err == unix.ENOENT { // /proc is not mounted. The other way needs Linux 6.6.
+		// ENOENT means that /proc is not mounted. The fallback, Fchmodat with an empty path, needs Linux 6.6.
+		if err == unix.ENOENT {
 			err = unix.Fchmodat(fd, "", mode, unix.AT_EMPTY_PATH)
 		}
 		return err
 	}))
 }
 
-// atSocket calls change with an O_PATH descriptor of a socket file that is no link of either kind.
+// atSocket calls change with an O_PATH descriptor of a socket file. It fails if the path is a symbolic link, or
+// if the file has several hard links.
 func atSocket(path string, change func(fd int, st *unix.Stat_t) error) error {
 	fd, err := open(path, unix.O_PATH|unix.O_NOFOLLOW|os.O_WRONLY, 0)
 	if err != nil {

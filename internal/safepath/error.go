@@ -8,9 +8,9 @@ import (
 
 // A RefusedError reports a link that was not followed because another user may have planted it.
 type RefusedError struct {
-	Link string // the path of the link
-	User string // the owner of a symbolic link
-	Hard bool   // it is a hard link
+	Link string // Link is the path of the link.
+	User string // User is the owner of the link, if it is a symbolic link.
+	Hard bool   // Hard is true for a hard link.
 }
 
 func (e *RefusedError) Error() string { return e.Reason() + "; " + e.Remedy() }
@@ -18,7 +18,7 @@ func (e *RefusedError) Error() string { return e.Reason() + "; " + e.Remedy() }
 // Is reports whether target is [fs.ErrPermission].
 func (e *RefusedError) Is(target error) bool { return target == fs.ErrPermission }
 
-// Reason says what is wrong.
+// Reason returns the part of the error message that explains why the link was refused.
 func (e *RefusedError) Reason() string {
 	if e.Hard {
 		return fmt.Sprintf("the hard link %s is refused, because users who may not open the file can write its folder",
@@ -28,7 +28,7 @@ func (e *RefusedError) Reason() string {
 		"its target", e.Link, e.User)
 }
 
-// Remedy says what to do.
+// Hint returns the part of the error message that explains how to fix the problem.
 func (e *RefusedError) Remedy() string {
 	if e.Hard {
 		return "remove it, or replace it by a copy if it is intended"
@@ -36,7 +36,7 @@ func (e *RefusedError) Remedy() string {
 	return "remove the link, or if it is intended, run chown -h root " + e.Link
 }
 
-// Refusal returns the [*RefusedError] that err wraps, or nil.
+// AsRefused returns the [*RefusedError] that err wraps, or nil.
 func Refusal(err error) *RefusedError {
 	refused, _ := errors.AsType[*RefusedError](err)
 	return refused

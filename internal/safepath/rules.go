@@ -9,22 +9,24 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// isTrusted reports whether a user can gain nothing from what this process does.
+// isTrusted reports whether uid is root or the effective user. Neither can gain privileges through this
+// process.
 func isTrusted(uid uint32) bool { return uid == 0 || int(uid) == os.Geteuid() }
 
-// checkDir decides whether names in the current directory may be created, renamed and removed.
+// checkDir returns an error unless names in the walker's directory may be created, renamed and removed.
 func (w *walker) checkDir() error { return w.checkSymlinks(nil, 0) }
 
-// checkName decides whether the file that has the current name may be opened, or created if there is none.
+// checkName returns an error unless the file at the walker's position may be opened, or created if it is
+// missing.
 func (w *walker) checkName(access Access) error {
 	st, err := w.statName()
 	if err != nil {
-		return w.checkDir() // The open reports the error, unless it creates the file.
+		return w.checkDir() // The later open call reports the error, unless it creates the file.
 	}
 	return w.checkFile(&st, access)
 }
 
-// checkOpened decides whether a file that was opened by the current name may be used.
+// checkOpened repeats the link checks for the file that was actually opened, which st describes.
 func (w *walker) checkOpened(st *unix.Stat_t, access Access) error {
 	if err := w.checkFile(st, access); err != nil || w.procLink {
 		return err
@@ -49,10 +51,10 @@ func (w *walker) checkFile(st *unix.Stat_t, access Access) error {
 	return w.checkHardLink(st, access)
 }
 
-// checkSymlinks refuses the first foreign link that gives its owner something new. file is nil if there is none, or if
-// the directory is to be changed.
+// checkSymlinks refuses the first symbolic link of another user that would give its owner additional access.
+// file is nil if the target does not exist, or if the caller will change the directory.
 func (w *walker) checkSymlinks(file *unix.Stat_t, access Access) error {
-	if len(w.foreign) == 0 || file != nil && isSink(file, access) {
+	if len(w.foreign) == 0 || file != nil && isOutputSink(file, access) {
 		return nil
 	}
 	dir, err := w.statDir()
@@ -60,31 +62,32 @@ func (w *walker) checkSymlinks(file *unix.Stat_t, access Access) error {
 		return err
 	}
 	for _, link := range w.foreign {
-		if w.inProc || !w.allows(link, &dir, file, access) {
+		if w.inProc || !w.allowsLink(link, &dir, file, access) {
 			return w.refuse(link)
 		}
 	}
 	return nil
 }
 
-func (w *walker) allows(link foreignLink, dir, file *unix.Stat_t, access Access) bool {
+func (w *walker) allowsLink(link foreignLink, dir, file *unix.Stat_t, access Access) bool {
 	owner := link.owner
 	switch {
 	case dir.Uid == owner.uid, file != nil && file.Uid == owner.uid:
 		return true
 	case link.blocked:
 		return false
-	case dir.Mode&unix.S_ISVTX == 0 && owner.may(Write, dir, w.dirPath):
+	case dir.Mode&unix.S_ISVTX == 0 && owner.canAccess(Write, dir, w.dirPath):
 		return true
 	case file == nil, fileType(file) == unix.S_IFCHR, fileType(file) == unix.S_IFBLK:
-		return false // A driver may give root more than the permissions of the device tell.
+		return false // A device driver may allow root more than the permission bits show.
 	}
-	return owner.may(access, file, w.path())
+	return owner.canAccess(access, file, w.path())
 }
 
-// isSink reports whether a file is /dev/null, or the pipe or terminal of this process's output and only written to.
-// Images of containers link logs to these, and chown -R gives the links to the user of the program.
-func isSink(file *unix.Stat_t, access Access) bool {
+// isOutputSink reports whether a file is /dev/null, or is this process's stdout or stderr pipe or terminal and
+// is only written to. Container images often link log files to these, and chown -R makes the program's user the
+// owner of the links.
+func isOutputSink(file *unix.Stat_t, access Access) bool {
 	if fileType(file) == unix.S_IFCHR && uint64(file.Rdev) == unix.Mkdev(1, 3) {
 		return true
 	}
@@ -97,8 +100,8 @@ func isSink(file *unix.Stat_t, access Access) bool {
 	})
 }
 
-// checkHardLink refuses a file with several names if somebody who may not open it can have made the current one. A hard
-// link has no owner of its own, so everybody who can write the directory counts.
+// checkHardLink refuses a file with several hard links if a user who may not open the file could have created
+// this link. A hard link has no owner of its own, so every user who can write the directory is considered.
 func (w *walker) checkHardLink(file *unix.Stat_t, access Access) error {
 	if file.Nlink < 2 || fileType(file) == unix.S_IFDIR || w.procLink {
 		return nil
@@ -113,8 +116,9 @@ func (w *walker) checkHardLink(file *unix.Stat_t, access Access) error {
 	}
 	everybodyMay := Access(perm.Mode)&access == access
 	groupMay := everybodyMay || perm.Gid == dir.Gid && Access(perm.Mode>>3)&access == access
-	ownerMay := isTrusted(dir.Uid) || account{uid: dir.Uid}.may(access, &perm, w.path())
-	// The owner of a directory decides who else may write it, and so who may link that owner's files.
+	ownerMay := isTrusted(dir.Uid) || account{uid: dir.Uid}.canAccess(access, &perm, w.path())
+	// The owner of a directory controls who else may write to it, so links to that owner's own files are
+	// allowed.
 	ownFile := !isTrusted(dir.Uid) && file.Uid == dir.Uid
 	if ownFile || ownerMay && (groupMay || dir.Mode&unix.S_IWGRP == 0) && (everybodyMay || dir.Mode&unix.S_IWOTH == 0) {
 		return nil
@@ -131,8 +135,9 @@ func sameFile(a, b *unix.Stat_t) bool { return a.Dev == b.Dev && a.Ino == b.Ino 
 // An account is a user other than the one of this process.
 type account struct{ uid uint32 }
 
-// may reports whether the user is certain to have an access to a file. An owner can always change the permissions.
-func (a account) may(access Access, file *unix.Stat_t, path string) bool {
+// canAccess reports whether the user certainly has the given access to a file. The file's owner always has,
+// because an owner can change the permissions.
+func (a account) canAccess(access Access, file *unix.Stat_t, path string) bool {
 	if file.Uid == a.uid {
 		return true
 	}
@@ -141,7 +146,8 @@ func (a account) may(access Access, file *unix.Stat_t, path string) bool {
 	switch {
 	case !group && !others:
 		return false
-	case hasACL(path): // The group bits are only a mask then, and an entry may shut this user out.
+	// With an ACL, the group bits are only a mask, and an ACL entry may deny this user.
+	case hasACL(path):
 		return false
 	case group == others:
 		return true
@@ -161,7 +167,7 @@ func (a account) inGroup(gid uint32) bool {
 	if err != nil {
 		return false
 	}
-	groups, _ := u.GroupIds() // After an error, the user is in no further group.
+	groups, _ := u.GroupIds() // If the lookup fails, only the primary group counts.
 	return u.Gid == formatID(gid) || slices.Contains(groups, formatID(gid))
 }
 

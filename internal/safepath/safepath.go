@@ -1,17 +1,3 @@
-// Package safepath opens and changes files by path without following a link that another user has planted.
-//
-// A daemon that runs as root works in directories of less privileged users: it writes their logs and reads their
-// variables. Such a user can replace any name there by a link to a file of root. The functions of this package resolve
-// a path one component at a time, with a descriptor for each directory, and apply these rules:
-//
-//   - A symbolic link of root or of the effective user is followed.
-//   - A symbolic link of another user is followed only if it gives that user nothing new. The user must own the
-//     target, be allowed to open it, or be allowed to replace the files of the directory that holds it.
-//   - A file with several hard links, in a directory that other users can write, is used only if those users may
-//     open it themselves.
-//
-// Otherwise the error wraps a [*RefusedError], and nothing was changed. The package holds no lock and no cache, so a
-// file system that hangs blocks only the calls that use it. It needs Linux 3.12.
 package safepath
 
 import (
@@ -22,10 +8,10 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Access is what a caller wants to do with a file. The values are those of the permission bits.
+// Access is the kind of access that a caller needs to a file. The values equal the Unix permission bits.
 type Access uint32
 
-// The kinds of access.
+// These are the kinds of access. They can be combined with |.
 const (
 	Read   Access = 4
 	Write  Access = 2
@@ -51,7 +37,8 @@ func OpenFile(path string, flag int, perm fs.FileMode) (*os.File, error) {
 	return os.NewFile(uintptr(fd), path), nil
 }
 
-// open tries again if the file is replaced meanwhile, as happens when a log is rotated.
+// open opens a file and returns its descriptor. It retries if the file is replaced meanwhile, as in a log
+// rotation.
 func open(path string, flag int, perm fs.FileMode) (fd int, err error) {
 	const tries = 5
 	for range tries {
@@ -71,7 +58,7 @@ func openOnce(path string, flag int, perm fs.FileMode) (int, error) {
 		return -1, err
 	}
 	defer w.close()
-	// The first check keeps the open from having an effect: it may create a file or wake a device.
+	// Check before opening, because opening has side effects: it may create a file or activate a device.
 	if flag&exclusive == exclusive {
 		err = w.checkDir()
 	} else {
@@ -88,7 +75,7 @@ func openOnce(path string, flag int, perm fs.FileMode) (int, error) {
 	if err != nil {
 		return -1, err
 	}
-	// The second check is the one that counts, because the name may stand for another file by now.
+	// Check again on the open descriptor, because the name may have been replaced since the first check.
 	var st unix.Stat_t
 	if err = fstat(fd, &st); err == nil {
 		err = w.checkOpened(&st, access)
@@ -123,7 +110,7 @@ func OpenRegular(path string) (*os.File, fs.FileInfo, error) {
 	return file, info, nil
 }
 
-// Stat is like [os.Stat]. It refuses what [OpenFile] would refuse to read.
+// Stat is like [os.Stat], but refuses the paths that [OpenFile] would refuse to open for reading.
 func Stat(path string) (fs.FileInfo, error) {
 	file, err := OpenFile(path, unix.O_PATH, 0)
 	if err != nil {
@@ -133,8 +120,8 @@ func Stat(path string) (fs.FileInfo, error) {
 	return file.Stat()
 }
 
-// Resolve returns the path without symbolic links at which a file is or would be created, if the access is allowed.
-// The result is safe to use only with the functions of this package.
+// Resolve checks that the access is allowed, and returns the path with all symbolic links resolved. The file
+// need not exist. The result is safe to use only with the functions of this package.
 func Resolve(path string, access Access) (string, error) {
 	w, err := walk(path, true)
 	if err == nil {
@@ -147,8 +134,8 @@ func Resolve(path string, access Access) (string, error) {
 	return w.path(), nil
 }
 
-// Check returns the reason for which an access to a path would be refused now, or nil. It opens no file, and ignores
-// all other errors.
+// Check returns the reason why the access to path would be refused now, or nil. It does not open the file, and
+// ignores all other errors.
 func Check(path string, access Access) *RefusedError {
 	_, err := Resolve(path, access)
 	return Refusal(err)

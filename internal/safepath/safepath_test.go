@@ -16,7 +16,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// The users of the tests. They need no entry in /etc/passwd.
+// These are the UIDs of the test users. They need no entry in /etc/passwd.
 const ann, bob = 54321, 54322
 
 const secret = "only for root"
@@ -207,7 +207,7 @@ func TestSocketWasReplaced(t *testing.T) {
 	}
 }
 
-// A user who swaps a directory and a link all the time never gets a file of root opened.
+// A user who keeps swapping a directory with a link can never make OpenFile open a private file of root.
 func TestSwappedWhileOpening(t *testing.T) {
 	for _, tc := range []struct{ name, swapped, target string }{
 		{"directory", "ann/dir", "../private"},
@@ -247,7 +247,7 @@ func TestSwappedWhileOpening(t *testing.T) {
 	}
 }
 
-// Without links of other users, a path means what it means to the kernel.
+// Without links of other users, a path resolves exactly as in the kernel.
 func TestAgreesWithKernel(t *testing.T) {
 	dir := t.TempDir()
 	t.Chdir(dir)

@@ -9,29 +9,32 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// maxLinks is how many symbolic links one path may have, as in the kernel.
+// maxLinks limits the number of symbolic links in one path. The kernel has the same limit.
 const maxLinks = 40
 
 var errReplaced = errors.New("the file was replaced while it was being opened")
 
-// A walker is a position in the resolution of a path: a name in an open directory.
+// A walker resolves a path one component at a time. Its position is a name in an open directory.
 type walker struct {
-	dir      int    // an O_PATH descriptor, or AT_FDCWD
-	dirPath  string // the path of dir without symbolic links
+	dir      int    // dir is an O_PATH descriptor of the current directory, or AT_FDCWD.
+	dirPath  string // dirPath is the path of dir with symbolic links resolved.
 	name     string
-	procLink bool // name is a link in /proc, which only the kernel can follow
+	procLink bool // procLink is true if name is a link in /proc, which only the kernel can follow.
 
-	links   int           // how many symbolic links were followed
-	foreign []foreignLink // those of them that belong to other users
-	inProc  bool          // a foreign link has led into /proc
+	links   int           // links counts the symbolic links that were followed.
+	foreign []foreignLink // foreign holds the followed links that belong to untrusted users.
+	inProc  bool          // inProc is true if a link of an untrusted user has led into /proc.
 }
 
 // A foreignLink is a symbolic link of a user who is neither root nor the effective user.
 type foreignLink struct {
-	path    string
-	owner   account
-	after   int  // the length of the part of the path that follows the link, or -1 if the link is its end
-	blocked bool // the walk has since passed a directory that the owner may not search
+	path  string
+	owner account
+	// suffixLen is the length of the part of the path that follows the link, or -1 if the link is the last
+	// component.
+	suffixLen int
+	// blocked is true if the walk has passed a directory after the link that the link's owner may not search.
+	blocked bool
 }
 
 // walk resolves a path up to its last component, which need not exist. If follow is set and the last component is a
@@ -45,7 +48,8 @@ func walk(path string, follow bool) (*walker, error) {
 	}
 	w := &walker{dir: unix.AT_FDCWD}
 	if err := w.resolve(path, follow); err != nil {
-		// The error must not tell a user what exists in a directory that is closed to them.
+		// The error must not reveal to a link's owner which files exist in a directory that the owner cannot
+		// search.
 		for _, link := range w.foreign {
 			if link.blocked || w.inProc {
 				err = w.refuse(link)
@@ -66,7 +70,7 @@ func (w *walker) resolve(rest string, follow bool) error {
 			}
 			w.dirPath, rest = "/", strings.TrimLeft(rest, "/")
 		}
-		if err := w.reviewForeign(rest); err != nil {
+		if err := w.updateForeignLinks(rest); err != nil {
 			return err
 		}
 		name, after, isDir := strings.Cut(rest, "/")
@@ -110,7 +114,7 @@ func (w *walker) resolve(rest string, follow bool) error {
 	}
 }
 
-// enter makes a directory the current one.
+// enter opens the named directory and makes it the walker's current directory.
 func (w *walker) enter(name string, flag int) error {
 	fd, err := openat(w.dir, name, unix.O_PATH|unix.O_DIRECTORY|flag, 0)
 	if err != nil {
@@ -121,8 +125,9 @@ func (w *walker) enter(name string, flag int) error {
 	return nil
 }
 
-// reviewForeign updates the foreign links before the rest of a path is looked up in the current directory.
-func (w *walker) reviewForeign(rest string) error {
+// updateForeignLinks checks the followed links of untrusted users against the current directory. It runs before
+// each component of the remaining path is looked up.
+func (w *walker) updateForeignLinks(rest string) error {
 	if len(w.foreign) == 0 {
 		return nil
 	}
@@ -130,30 +135,33 @@ func (w *walker) reviewForeign(rest string) error {
 	if err != nil {
 		return err
 	}
-	// What a file in /proc shows and does depends on who opens it, whatever its owner and permissions are.
+	// The content and the effects of a file in /proc depend on the process that opens it, whatever its
+	// permissions.
 	w.inProc = w.inProc || isProc(w.dir)
 	for i := range w.foreign {
 		link := &w.foreign[i]
-		link.blocked = link.blocked || !link.owner.may(search, &dir, w.dirPath)
+		link.blocked = link.blocked || !link.owner.canAccess(search, &dir, w.dirPath)
 	}
 	if w.inProc || slices.Contains(strings.Split(rest, "/"), "..") {
 		return nil
 	}
-	// A link that has ended in a directory of its owner is as good as that directory, whoever owns what is below.
+	// A link that resolves to a directory of the link's owner grants no additional access, so it needs no more
+	// checks.
 	w.foreign = slices.DeleteFunc(w.foreign, func(link foreignLink) bool {
-		return len(rest) <= link.after && dir.Uid == link.owner.uid
+		return len(rest) <= link.suffixLen && dir.Uid == link.owner.uid
 	})
 	return nil
 }
 
-// The results of readLink for a name that has no target to continue with.
+// readLink returns these errors for a name that has no link target to follow.
 var (
 	errNotLink  = errors.New("not a symbolic link")
 	errProcLink = errors.New("a link in /proc")
 )
 
-// readLink returns the target of the current name, and records the link if it is foreign. It takes the owner and the
-// target from one descriptor, so they belong to the same link.
+// readLink returns the target of the symbolic link at the walker's position, and records the link if an
+// untrusted user owns it. It reads the owner and the target from one descriptor, so both belong to the same
+// link.
 func (w *walker) readLink(after int) (string, error) {
 	fd, err := openat(w.dir, w.name, unix.O_PATH|unix.O_NOFOLLOW, 0)
 	if err != nil {
@@ -174,7 +182,7 @@ func (w *walker) readLink(after int) (string, error) {
 	case isProc(fd):
 		return "", errProcLink
 	case !isTrusted(st.Uid):
-		w.foreign = append(w.foreign, foreignLink{path: w.path(), owner: account{uid: st.Uid}, after: after})
+		w.foreign = append(w.foreign, foreignLink{path: w.path(), owner: account{uid: st.Uid}, suffixLen: after})
 	default:
 		if err := w.checkHardLink(&st, Write); err != nil {
 			return "", err
@@ -192,7 +200,7 @@ func (w *walker) readLink(after int) (string, error) {
 	return string(target[:n]), nil
 }
 
-// path returns the path of the current name.
+// path returns the full path of the walker's position.
 func (w *walker) path() string { return filepath.Join(w.dirPath, w.name) }
 
 func (w *walker) statDir() (st unix.Stat_t, err error) {

@@ -6,7 +6,8 @@ import (
 	"strings"
 )
 
-// minLineLength is the length from which a single line of a longer secret is masked, so that "}" is not.
+// minLineLength is the minimum length at which one line of a multi-line secret is masked on its own. Shorter
+// lines, such as "}", are too common in ordinary output.
 const minLineLength = 8
 
 // Hider masks known secrets in text that another program has written. The zero value masks nothing.

@@ -6,8 +6,9 @@ import (
 	"sync"
 )
 
-// indentedOption matches a line break, as it is or quoted as \n, and the beginning of an option behind it. A colon
-// without a space counts only after the names of secrets, because arguments such as app:main look the same.
+// indentedOption matches a line break, literal or escaped as \n, followed by the start of a configuration
+// option. A colon without a space counts only after "environment" and "password", because arguments such as
+// app:main look the same.
 var indentedOption = sync.OnceValue(func() *regexp.Regexp {
 	return regexp.MustCompile(`(?i)(?:\n|\\n)[ \t]*(?:[a-z_]+[ \t]*(?:=|: )|(?:environment|password)[ \t]*:)`)
 })

@@ -24,7 +24,7 @@ var (
 	bareLogin = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`[^'"=@]*:.*@`) })
 	// bareQuery matches the query of an address that lacks its scheme. The first group is the part before it.
 	bareQuery = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`(\w/[^?]*\?)[\w.-]+=[^'"]*`) })
-	// nonSpace matches a text between white space.
+	// nonSpace matches a run of characters other than white space.
 	nonSpace = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`\S+`) })
 	// webPath matches a web address. The first group is the part before the path.
 	webPath = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`(?i)(https?://[^/\s'"]+/)[^\s'"]+`) })
@@ -36,7 +36,7 @@ var (
 	shellWord = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`(?:"[^"]*"|'[^']*'|\\.|\S)+`) })
 )
 
-// passwordFlags maps common programs to the short flag by which they take a password.
+// passwordFlags maps common programs to the short flag that passes them a password.
 var passwordFlags = map[string]string{
 	"mariadb": "-p", "mariadb-admin": "-p", "mongosh": "-p", "mysql": "-p", "mysqladmin": "-p", "mysqldump": "-p",
 	"redis-cli": "-a", "sshpass": "-p", "valkey-cli": "-a",
@@ -112,9 +112,12 @@ func RedactArgs(args []string) []string {
 
 // argRedactor redacts the words of one command, in their order.
 type argRedactor struct {
-	previous     string // the word before the current one
-	passwordFlag string // the entry of passwordFlags for the program that was named last
-	inVariables  bool   // an earlier word began the option environment, which was indented by mistake
+	previous string // previous is the word before the current one.
+	// passwordFlag is the password flag of the most recent program in the command that passwordFlags lists.
+	passwordFlag string
+	// inVariables is true after the start of an environment option that was indented by mistake, and so became
+	// part of the command. All remaining words are masked.
+	inVariables bool
 }
 
 func (r *argRedactor) redact(word string) string {
@@ -158,7 +161,8 @@ func isLogin(flag, value string) bool {
 	return (flag == "-u" || flag == "--user") && strings.Contains(value, ":") && !strings.Contains(value, "://")
 }
 
-// redactScript redacts a word with white space in it, such as the script of sh -c, as a command of its own.
+// redactScript redacts a word that contains white space, such as the script of sh -c, as a separate command
+// line.
 func redactScript(word string) string {
 	if quote := word[:1]; (quote == `"` || quote == "'") && strings.HasSuffix(word[1:], quote) {
 		return quote + RedactCommand(word[1:len(word)-1]) + quote

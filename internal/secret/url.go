@@ -8,8 +8,8 @@ import (
 	"strings"
 )
 
-// URL is an address that grants access to whoever knows it, such as a webhook. Only its scheme, host and port are
-// printed: the login, the path, the query and the fragment may each hold the credential.
+// URL is an address that is itself a credential, such as a webhook. Only its scheme, host and port are printed,
+// because the login, the path, the query and the fragment may each hold the secret.
 type URL string
 
 // Reveal returns the whole address.
@@ -51,9 +51,9 @@ func (u URL) LogValue() slog.Value { return slog.StringValue(u.String()) }
 // MarshalText implements [encoding.TextMarshaler]. It returns the redacted address.
 func (u URL) MarshalText() ([]byte, error) { return []byte(u.String()), nil }
 
-// StripURL returns the cause of the [*url.Error] in err, which lacks the address that packages net/http and net/url
-// put into their errors. Call it before wrapping the error, because the text of outer errors is dropped too.
-// StripURL returns any other error, and nil, unchanged.
+// StripURL returns the cause of the [*url.Error] in err, and so drops the URL that net/http and net/url put
+// into their error messages. Call it before wrapping the error, because the messages of outer errors are
+// dropped too. StripURL returns any other error, and nil, unchanged.
 func StripURL(err error) error {
 	for {
 		urlErr, ok := errors.AsType[*url.Error](err)

@@ -20,7 +20,7 @@ var allowedSearches = map[string][]string{
 	"internal/daemon/trust/key.go":        {"PUBLIC KEY", "RSA PUBLIC KEY"},
 	"internal/history/crash/oom.go":       {"Killed process "},
 	"internal/history/trail/key.go":       {"EC PRIVATE KEY"},
-	"internal/listener/first.go":          {" HTTP/1.1"},
+	"internal/listener/hostheader.go":     {" HTTP/1.1"},
 	"internal/node/gossip/rejoin.go":      {"reset by peer"},
 	"internal/parts/dashboard/confine.go": {"POST "},
 	"internal/service/advice/comment.go":  {"echo "},

@@ -7,5 +7,5 @@ import (
 )
 
 func TestJSONFormats(t *testing.T) {
-	formattest.Check[saved](t, "keys")
+	formattest.Check[keyState](t, "keys")
 }

@@ -1,5 +1,3 @@
-// Package key makes and knows the keys that open the HTTP APIs of a node. Keys are kept nowhere but in the files for the operator: what they
-// are made of is, so that they stay the same over restarts. Any goroutine may call it.
 package key
 
 import (
@@ -21,58 +19,62 @@ import (
 	"github.com/supvisors/supvisors/internal/disk"
 )
 
-// Scope is what a key opens. There is one key for each.
+// A Scope is the set of operations that an API key permits. Each scope has exactly one key.
 type Scope string
 
-// The scopes of the operator. Their keys are in files, <scope>.key, mode 0600.
+// These scopes are for the operator. Their keys are written to the files <scope>.key, with mode 0600.
 const (
-	Global Scope = "global" // everything
-	Read   Scope = "read"   // all that only looks
+	Global Scope = "global" // Global permits all operations.
+	Read   Scope = "read"   // Read permits all read-only operations.
 )
 
-// Of is the scope of what concerns one application.
-func Of(group string) Scope { return app + Scope(group) }
+// AppScope returns the scope for the operations on one application, that is, one process group.
+func Of(group string) Scope { return appPrefix + Scope(group) }
 
-const app = "app:"
+const appPrefix = "app:"
 
-// Group returns the application of a scope, "" when it is one of the operator.
+// Group returns the name of the scope's application, or "" for Global and Read.
 func (s Scope) Group() string {
-	group, ok := strings.CutPrefix(string(s), app)
+	group, ok := strings.CutPrefix(string(s), appPrefix)
 	if !ok {
 		return ""
 	}
 	return group
 }
 
-// Folder keeps JSON objects over restarts: *journal.Folder. A file that does not exist is an error that is fs.ErrNotExist.
+// A Folder persists JSON objects across restarts. The daemon's state directory implements it. If a file does
+// not exist, Load returns an error that matches [fs.ErrNotExist].
 type Folder interface {
 	Load(name string, into any) error
 	Save(name string, from any) error
 }
 
-// file keeps what the keys are made of.
-const file = "keys.json"
+// stateFile is the name of the file that stores the secret and the generations from which the keys are derived.
+const stateFile = "keys.json"
 
-type saved struct {
-	Secret      string        `json:"secret"`      // of the node, hex
-	Generations map[Scope]int `json:"generations"` // 0 is not written
+type keyState struct {
+	// Secret is the node's random secret, in hexadecimal.
+	Secret string `json:"secret"`
+	// Generations counts how often the key of each scope was regenerated. Scopes with a count of 0 are omitted.
+	Generations map[Scope]int `json:"generations"`
 }
 
-// Check tells the folder what is damaged although it can be read.
-func (s *saved) Check() error {
+// Check reports an invalid secret. The Folder calls it to detect a file that is valid JSON but damaged.
+func (s *keyState) Check() error {
 	_, err := s.secret()
 	return err
 }
 
-func (s *saved) secret() ([]byte, error) {
+func (s *keyState) secret() ([]byte, error) {
 	secret, err := hex.DecodeString(s.Secret)
 	if err == nil && len(secret) != sha256.Size {
-		err = fmt.Errorf("a secret of %d bytes", len(secret))
+		err = fmt.Errorf("the secret has %d bytes instead of %d", len(secret), sha256.Size)
 	}
 	return secret, err
 }
 
-// Keys are those of a node. A key is the HMAC-SHA-256 of its scope and generation under the secret of the node, in hexadecimal.
+// Keys holds the API keys of a node. A key is the hexadecimal HMAC-SHA-256 of its scope and generation, keyed
+// with the node's secret. Keys is safe for concurrent use.
 type Keys struct {
 	folder Folder
 	dir    string
@@ -80,34 +82,37 @@ type Keys struct {
 
 	mu          sync.Mutex
 	generations map[Scope]int
-	made        map[Scope]string
+	cache       map[Scope]string
 }
 
-// Open reads the secret of the node, or makes one, and writes the files for the operator into a directory; "" is for none. When only those
-// cannot be written, the keys are returned with the error, and are good.
+// Open loads the node's secret, or creates one, and writes the operator's key files to dir unless dir is empty.
+// If only writing the key files fails, Open returns usable keys together with the error.
 func Open(folder Folder, dir string) (*Keys, error) {
-	var s saved
-	err := folder.Load(file, &s)
+	var s keyState
+	err := folder.Load(stateFile, &s)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("keys: %w", err)
 	}
-	k := &Keys{folder: folder, dir: dir, generations: s.Generations, made: map[Scope]string{}}
+	k := &Keys{folder: folder, dir: dir, generations: s.Generations, cache: map[Scope]string{}}
 	if k.generations == nil {
 		k.generations = map[Scope]int{}
 	}
 	k.secret, err = s.secret()
 	if err != nil {
 		k.secret = make([]byte, sha256.Size)
-		rand.Read(k.secret) // never fails
+		rand.Read(k.secret) // rand.Read never fails.
 		if err := k.save(k.generations); err != nil {
 			return nil, err
 		}
 	}
-	return k, errors.Join(k.show(Global), k.show(Read))
+	return k, errors.Join(k.writeKeyFile(Global), k.writeKeyFile(Read))
 }
 
 func (k *Keys) save(generations map[Scope]int) error {
-	if err := k.folder.Save(file, saved{Secret: hex.EncodeToString(k.secret), Generations: generations}); err != nil {
+	if err := k.folder.Save(stateFile, keyState{
+		Secret:      hex.EncodeToString(k.secret),
+		Generations: generations,
+	}); err != nil {
 		return fmt.Errorf("keys: %w", err)
 	}
 	return nil
@@ -117,22 +122,22 @@ func (k *Keys) save(generations map[Scope]int) error {
 func (k *Keys) Key(s Scope) string {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	return k.get(s)
+	return k.deriveKey(s)
 }
 
-// get does it; the caller holds mu.
-func (k *Keys) get(s Scope) string {
-	key, ok := k.made[s]
+// deriveKey computes the key of a scope, or returns it from the cache. The caller holds k.mu.
+func (k *Keys) deriveKey(s Scope) string {
+	key, ok := k.cache[s]
 	if !ok {
 		mac := hmac.New(sha256.New, k.secret)
 		mac.Write([]byte(string(s) + "\x00" + strconv.Itoa(k.generations[s])))
 		key = hex.EncodeToString(mac.Sum(nil))
-		k.made[s] = key
+		k.cache[s] = key
 	}
 	return key
 }
 
-// Regenerate makes the key of a scope invalid and returns the next one.
+// Regenerate invalidates the key of a scope and returns its replacement.
 func (k *Keys) Regenerate(s Scope) (string, error) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -142,17 +147,17 @@ func (k *Keys) Regenerate(s Scope) (string, error) {
 		return "", err
 	}
 	k.generations = next
-	delete(k.made, s)
-	return k.get(s), k.show(s)
+	delete(k.cache, s)
+	return k.deriveKey(s), k.writeKeyFile(s)
 }
 
-// Find returns the scope of a key among those of the operator and some groups, false when there is none. It compares with all of them,
-// whichever fits.
+// Find returns the scope that key belongs to, among Global, Read and the scopes of the given groups. It always
+// compares key with all of them, so that timing does not reveal which one matches.
 func (k *Keys) Find(key string, groups []string) (found Scope, ok bool) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	try := func(s Scope) {
-		if subtle.ConstantTimeCompare([]byte(key), []byte(k.get(s))) == 1 {
+		if subtle.ConstantTimeCompare([]byte(key), []byte(k.deriveKey(s))) == 1 {
 			found = s
 			ok = true
 		}
@@ -165,15 +170,15 @@ func (k *Keys) Find(key string, groups []string) (found Scope, ok bool) {
 	return found, ok
 }
 
-// show writes the key of the operator into its file; the caller holds mu or is alone.
-func (k *Keys) show(s Scope) error {
+// writeKeyFile writes the key to its file if the scope is Global or Read. The caller holds k.mu or is Open.
+func (k *Keys) writeKeyFile(s Scope) error {
 	if k.dir == "" || s != Global && s != Read {
 		return nil
 	}
 	path := filepath.Join(k.dir, string(s)+".key")
-	text := k.get(s) + "\n"
-	if there, err := os.ReadFile(path); err == nil && string(there) == text {
-		return nil // a full disk need not take it again
+	text := k.deriveKey(s) + "\n"
+	if existing, err := os.ReadFile(path); err == nil && string(existing) == text {
+		return nil // Skipping the write lets the daemon start on a full disk.
 	}
 	if err := disk.Replace(path, []byte(text), 0o600); err != nil {
 		return fmt.Errorf("write the %s key: %w", s, err)

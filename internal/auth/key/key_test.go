@@ -11,7 +11,7 @@ import (
 	"testing"
 )
 
-// memory is a Folder.
+// memory is an in-memory Folder.
 type memory struct {
 	files map[string][]byte
 	fail  error
@@ -81,7 +81,7 @@ func TestKeys(t *testing.T) {
 	}
 }
 
-// TestRegenerate: the old key opens nothing, also after a restart, and the others stay.
+// After Regenerate, the old key is invalid even after a restart, and the keys of other scopes are unchanged.
 func TestRegenerate(t *testing.T) {
 	folder := newMemory()
 	k, groups := open(t, folder, ""), []string{"web"}
@@ -103,7 +103,7 @@ func TestRegenerate(t *testing.T) {
 	}
 }
 
-// TestFiles: the operator reads the keys from files that nobody else can read, and that follow them.
+// The operator's key files are private, and are updated when a key is regenerated.
 func TestFiles(t *testing.T) {
 	dir := t.TempDir()
 	k := open(t, newMemory(), dir)
@@ -143,7 +143,7 @@ func TestNothingIsHalfDone(t *testing.T) {
 	if _, err := Open(&memory{files: map[string][]byte{}, fail: errors.New("disk full")}, ""); err == nil {
 		t.Error("a secret that was not kept")
 	}
-	if _, err := Open(&memory{files: map[string][]byte{file: []byte("{")}}, ""); err == nil {
+	if _, err := Open(&memory{files: map[string][]byte{stateFile: []byte("{")}}, ""); err == nil {
 		t.Error("a damaged file")
 	}
 }

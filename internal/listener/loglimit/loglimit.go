@@ -1,5 +1,3 @@
-// Package loglimit limits the log lines that a client can cause, so that refused requests cannot rotate the rest of the
-// daemon's log away.
 package loglimit
 
 import (
@@ -13,7 +11,7 @@ const (
 	// A Limiter writes at most maxLines lines in each period.
 	period   = time.Hour
 	maxLines = 100
-	// maxValue bounds each string in a line, in bytes.
+	// maxValue limits the length of each string attribute in a log line, in bytes.
 	maxValue = 300
 )
 

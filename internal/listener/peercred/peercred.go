@@ -1,7 +1,3 @@
-// Package peercred tells which user of this machine is at the other end of a connection. The kernel knows it, whatever a request says.
-//
-// A user is only told when it is certain: the other end is a socket in the same network namespace, some process has it open at this
-// moment, and its owner has a number here. All else is an error.
 package peercred
 
 import (
@@ -17,8 +13,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Listener returns a listener whose connections remember their user, so that it is looked up once for each, and at all for those of a
-// Unix socket. It must be wrapped around the listener of the system itself.
+// Listener wraps ln so that each connection looks up its user at most once. [User] needs this wrapper for Unix
+// sockets. ln must be the operating system's listener, not another wrapper.
 func Listener(ln net.Listener) net.Listener { return listener{ln} }
 
 type listener struct{ net.Listener }
@@ -29,12 +25,17 @@ func (l listener) Accept() (net.Conn, error) {
 		return nil, err
 	}
 	return conn{
-		Conn:  c,
-		local: &address{Addr: c.LocalAddr(), conn: c, user: sync.OnceValues(func() (int, error) { return userOf(c) })},
+		Conn: c,
+		local: &address{
+			Addr: c.LocalAddr(),
+			conn: c,
+			user: sync.OnceValues(func() (int, error) { return lookUpUser(c) }),
+		},
 	}, nil
 }
 
-// conn has the user in its local address: that is what net/http tells handlers of a connection, whatever is wrapped around it.
+// A conn carries the peer's user in its local address. net/http passes the local address to handlers, however
+// many wrappers surround the connection.
 type conn struct {
 	net.Conn
 	local *address
@@ -50,7 +51,8 @@ type address struct {
 
 var errUnknown = errors.New("the server cannot identify the user at the other end")
 
-// User returns the user that opened the connection of a request. Without a Listener, the user is known only for TCP.
+// User returns the UID of the user who opened the request's connection. Without [Listener], it works only for
+// TCP.
 func User(r *http.Request) (int, error) {
 	switch local := r.Context().Value(http.LocalAddrContextKey).(type) {
 	case *address:
@@ -60,42 +62,43 @@ func User(r *http.Request) (int, error) {
 		if err != nil {
 			return 0, errUnknown
 		}
-		return owner(remote, local.AddrPort())
+		return lookUpTCPOwner(remote, local.AddrPort())
 	}
 	return 0, errUnknown
 }
 
-// Process returns the process that has opened the connection of a request; 0 unless that came by the Unix socket of a Listener.
+// Process returns the PID of the process that opened the request's connection. It returns 0 unless the request
+// arrived on a Unix socket that is wrapped by [Listener].
 func Process(r *http.Request) int {
 	local, ours := r.Context().Value(http.LocalAddrContextKey).(*address)
 	if !ours {
 		return 0
 	}
 	if u, ok := local.conn.(*net.UnixConn); ok {
-		if cred, err := credentials(u); err == nil {
+		if cred, err := peerCredentials(u); err == nil {
 			return int(cred.Pid)
 		}
 	}
 	return 0
 }
 
-func userOf(c net.Conn) (int, error) {
+func lookUpUser(c net.Conn) (int, error) {
 	if remote, ok := c.RemoteAddr().(*net.TCPAddr); ok {
-		return owner(remote.AddrPort(), c.LocalAddr().(*net.TCPAddr).AddrPort())
+		return lookUpTCPOwner(remote.AddrPort(), c.LocalAddr().(*net.TCPAddr).AddrPort())
 	}
 	u, ok := c.(*net.UnixConn)
 	if !ok {
 		return 0, errUnknown
 	}
-	cred, err := credentials(u)
+	cred, err := peerCredentials(u)
 	if err != nil {
 		return 0, fmt.Errorf("user of a connection: %w", err)
 	}
-	return known(cred.Uid)
+	return validateUID(cred.Uid)
 }
 
-// credentials returns what the kernel knows of the other end.
-func credentials(u *net.UnixConn) (cred *unix.Ucred, err error) {
+// peerCredentials returns the PID, UID and GID of the peer of a Unix socket, from SO_PEERCRED.
+func peerCredentials(u *net.UnixConn) (cred *unix.Ucred, err error) {
 	raw, err := u.SyscallConn()
 	if err != nil {
 		return nil, err
@@ -108,33 +111,37 @@ func credentials(u *net.UnixConn) (cred *unix.Ucred, err error) {
 	return cred, err
 }
 
-// owner returns the user whose socket is at remote and connected to local.
-func owner(remote, local netip.AddrPort) (int, error) {
+// lookUpTCPOwner returns the UID that owns the client's socket, which is bound to remote and connected to
+// local.
+func lookUpTCPOwner(remote, local netip.AddrPort) (int, error) {
 	remote = netip.AddrPortFrom(remote.Addr().Unmap(), remote.Port())
 	local = netip.AddrPortFrom(local.Addr().Unmap(), local.Port())
-	uid, err := askKernel(remote, local)
+	uid, err := querySockDiag(remote, local)
 	if err != nil {
-		var other error // a kernel without the module, a unit that may not use netlink
+		// Fall back to /proc, because the kernel may lack sock_diag, or a systemd unit may forbid netlink.
+		var other error
 		uid, other = readProc(remote, local)
 		if other != nil {
 			return 0, fmt.Errorf("user of the connection from %s: %w; %w", remote, err, other)
 		}
 	}
-	return known(uid)
+	return validateUID(uid)
 }
 
-// nobody stands for all users who have no number in the user namespace of this process, and for the one who is called so.
-const nobody = 65534
+// overflowUID is the UID that the kernel reports for users who are not mapped into this process's user
+// namespace. It is also the UID of the account "nobody".
+const overflowUID = 65534
 
-func known(uid uint32) (int, error) {
-	if uid == nobody && !allMapped() {
-		return 0, errors.New("the user of the connection is not one of this container")
+func validateUID(uid uint32) (int, error) {
+	if uid == overflowUID && !areAllUIDsMapped() {
+		return 0, errors.New("the user of the connection is not mapped into this user namespace")
 	}
 	return int(uid), nil
 }
 
-// allMapped reports whether every user has a number here: then nobody is himself.
-var allMapped = sync.OnceValue(func() bool {
+// areAllUIDsMapped reports whether this process's user namespace maps every UID. Only then does overflowUID
+// identify a single account.
+var areAllUIDsMapped = sync.OnceValue(func() bool {
 	data, err := os.ReadFile("/proc/self/uid_map")
 	return err == nil && strings.Join(strings.Fields(string(data)), " ") == "0 0 4294967295"
 })

@@ -20,7 +20,7 @@ import (
 
 const stranger = 33
 
-// as runs f on a thread that belongs to another user.
+// as runs f on a thread whose effective user is uid.
 func as(t *testing.T, uid int, f func() error) {
 	t.Helper()
 	if uid != os.Geteuid() && os.Geteuid() != 0 {
@@ -28,7 +28,7 @@ func as(t *testing.T, uid int, f func() error) {
 	}
 	failed := make(chan error)
 	go func() {
-		runtime.LockOSThread() // and it ends with the goroutine
+		runtime.LockOSThread() // The thread is never unlocked, so it exits with the goroutine.
 		const same = ^uintptr(0)
 		if _, _, errno := syscall.RawSyscall(syscall.SYS_SETRESUID, same, uintptr(uid), same); errno != 0 {
 			failed <- errno
@@ -50,7 +50,7 @@ func listen(t *testing.T, network, address string) net.Listener {
 	return ln
 }
 
-// Each way to a server tells the true user, over the wrappers that a listener may have.
+// User returns the client's UID for every kind of socket, even if the listener is wrapped further.
 func TestUser(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "s")
 	for _, tt := range []struct{ network, address, dial string }{
@@ -124,7 +124,7 @@ func ask(t *testing.T, c net.Conn) string {
 	return body
 }
 
-// pair is a connection of a client whose socket may be of IPv6 though it speaks IPv4.
+// pair returns both ends of an IPv4 connection. If mapped is true, the client uses an IPv6 socket.
 func pair(t *testing.T, uid int, mapped bool) (client *os.File, server net.Conn) {
 	t.Helper()
 	ln := listen(t, "tcp4", "127.0.0.1:0")
@@ -153,9 +153,9 @@ func pair(t *testing.T, uid int, mapped bool) (client *os.File, server net.Conn)
 	return client, server
 }
 
-// Both sources know the same, and neither takes a client that has gone, whose socket is root's then, for root.
+// sock_diag and /proc report the same owner. Neither reports root for a socket that the client has closed.
 func TestSources(t *testing.T) {
-	for name, find := range map[string]func(remote, local netip.AddrPort) (uint32, error){"sock_diag": askKernel,
+	for name, find := range map[string]func(remote, local netip.AddrPort) (uint32, error){"sock_diag": querySockDiag,
 		"proc": readProc} {
 		for _, mapped := range []bool{false, true} {
 			client, server := pair(t, stranger, mapped)
@@ -183,12 +183,12 @@ func TestSources(t *testing.T) {
 	}
 }
 
-// A listener at the address of a client that has gone is not the client.
+// A listening socket at the address of a disconnected client must not be mistaken for that client.
 func TestNotAListener(t *testing.T) {
 	ln := listen(t, "tcp4", "127.0.0.1:0")
 	defer ln.Close()
 	at := ln.Addr().(*net.TCPAddr).AddrPort()
-	if uid, err := owner(at, netip.MustParseAddrPort("127.0.0.1:9")); err == nil {
+	if uid, err := lookUpTCPOwner(at, netip.MustParseAddrPort("127.0.0.1:9")); err == nil {
 		t.Errorf("user %d", uid)
 	}
 }
@@ -205,14 +205,14 @@ func BenchmarkOwner(b *testing.B) {
 	}
 	defer c.Close()
 	for b.Loop() {
-		if _, err := owner(c.LocalAddr().(*net.TCPAddr).AddrPort(),
+		if _, err := lookUpTCPOwner(c.LocalAddr().(*net.TCPAddr).AddrPort(),
 			c.RemoteAddr().(*net.TCPAddr).AddrPort()); err != nil {
 			b.Fatal(err)
 		}
 	}
 }
 
-// TestProcess: a Unix socket tells the process at its other end, a port none.
+// Process returns the peer's PID for a Unix socket, and 0 for TCP.
 func TestProcess(t *testing.T) {
 	for network, want := range map[string]int{"unix": os.Getpid(), "tcp": 0} {
 		address := "127.0.0.1:0"

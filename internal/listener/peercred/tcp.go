@@ -13,11 +13,13 @@ import (
 	"github.com/supvisors/supvisors/internal/listener/sockdiag"
 )
 
-// errClosed is about a client that has gone: its socket belongs to nobody any more, for which the kernel says root.
+// errClosed reports that the client has closed its socket. The kernel shows root as the owner of such a socket,
+// so the owner must not be trusted.
 var errClosed = syscall.ENOTCONN
 
-// askKernel finds the socket at remote that is connected to local by sock_diag, which takes as long for any number of connections.
-func askKernel(remote, local netip.AddrPort) (uid uint32, err error) {
+// querySockDiag returns the owner of the socket at remote that is connected to local. It uses sock_diag, whose
+// cost does not depend on the number of connections.
+func querySockDiag(remote, local netip.AddrPort) (uid uint32, err error) {
 	kernel, err := sockdiag.Open()
 	if err != nil {
 		return 0, err
@@ -27,37 +29,41 @@ func askKernel(remote, local netip.AddrPort) (uid uint32, err error) {
 	switch {
 	case err != nil:
 		return 0, err
-	case found.Peer != local.Port() || found.Inode == 0: // a listener at the address of the client; the kernel has read the inode after the user
+	case found.Peer != local.Port() || found.Inode == 0:
+		// A different peer port means that Find matched a listening socket. Inode 0 means that the socket is closed.
+		// The kernel reads the inode after the user, so a non-zero inode proves that the user is valid.
 		return 0, errClosed
 	}
 	return found.User, nil
 }
 
-// readProc finds the same socket in the lists of all connections. An IPv6 socket may be connected by IPv4.
+// readProc is like querySockDiag, but scans /proc/net/tcp and /proc/net/tcp6. An IPv4 connection may be listed
+// in either file, because an IPv6 socket can connect over IPv4.
 func readProc(remote, local netip.AddrPort) (uid uint32, err error) {
 	if remote.Addr().Is4() {
-		uid, err = readList("/proc/net/tcp", remote, local, false)
+		uid, err = readProcTable("/proc/net/tcp", remote, local, false)
 		if err == nil {
 			return uid, nil
 		}
 	}
-	return readList("/proc/net/tcp6", remote, local, true)
+	return readProcTable("/proc/net/tcp6", remote, local, true)
 }
 
-func readList(file string, remote, local netip.AddrPort, wide bool) (uid uint32, err error) {
-	pair := " " + procAddress(remote, wide) + " " + procAddress(local, wide) + " "
-	uid, err = findLine(file, pair)
+func readProcTable(file string, remote, local netip.AddrPort, asIPv6 bool) (uid uint32, err error) {
+	pair := " " + formatProcAddress(remote, asIPv6) + " " + formatProcAddress(local, asIPv6) + " "
+	uid, err = findOwnerInTable(file, pair)
 	if err == nil {
-		// Who closed meanwhile may have been read as root. Who still has the connection was himself before.
-		_, err = findLine(file, pair)
+		// A socket that was closed during the first read may have shown root as its owner. If the socket is
+		// still open in a second read, the first result was correct.
+		_, err = findOwnerInTable(file, pair)
 	}
 	return uid, err
 }
 
-// procAddress writes an address as the kernel does there: words of 32 bits in the order of the machine.
-func procAddress(a netip.AddrPort, wide bool) string {
+// formatProcAddress formats an address as in /proc/net/tcp: as hexadecimal 32-bit words in native byte order.
+func formatProcAddress(a netip.AddrPort, asIPv6 bool) string {
 	ip := a.Addr().AsSlice()
-	if wide {
+	if asIPv6 {
 		whole := a.Addr().As16()
 		ip = whole[:]
 	}
@@ -69,8 +75,9 @@ func procAddress(a netip.AddrPort, wide bool) string {
 	return b.String()
 }
 
-// findLine returns the user in the line with this pair of addresses, whose socket some process has open.
-func findLine(file, pair string) (uid uint32, err error) {
+// findOwnerInTable returns the UID from the line of file that has this pair of addresses. It ignores sockets
+// that no process has open.
+func findOwnerInTable(file, pair string) (uid uint32, err error) {
 	f, err := os.Open(file)
 	if err != nil {
 		return 0, err

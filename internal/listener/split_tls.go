@@ -6,20 +6,22 @@ import (
 	"net"
 )
 
-// tlsByte begins a connection that speaks TLS.
-const tlsByte = 0x16
+// tlsHandshakeByte is the first byte of every TLS connection.
+const tlsHandshakeByte = 0x16
 
-// Secure is how a port speaks TLS beside plain HTTP.
+// TLSOptions configures a port that accepts TLS in addition to plain HTTP.
 type Secure struct {
 	TLS *tls.Config
-	// Streams and Packets are the protocols (ALPN) of gossip. Only connections that Peer accepts may use them.
+	// Streams and Packets are the ALPN protocol names for gossip. Only connections that pass VerifyPeer may use
+	// them.
 	Streams, Packets string
 	Peer             func(tls.ConnectionState) error
 }
 
-// shake speaks TLS with a new connection, and hands it to the outlet of its protocol. Its HTTP is for a server that knows a *tls.Conn.
-func (s *Split) shake(c net.Conn) {
-	ctx, cancel := context.WithTimeout(s.ctx, s.silence)
+// handshake performs the TLS handshake, and delivers the connection to the outlet for the negotiated protocol.
+// The HTTP outlet receives a *tls.Conn, which http.Server recognizes.
+func (s *Split) handshake(c net.Conn) {
+	ctx, cancel := context.WithTimeout(s.ctx, s.firstByteTimeout)
 	defer cancel()
 	conn := tls.Server(c, s.secure.TLS)
 	if err := conn.HandshakeContext(ctx); err != nil {
@@ -42,5 +44,5 @@ func (s *Split) shake(c net.Conn) {
 			return
 		}
 	}
-	outlet.give(conn)
+	outlet.deliver(conn)
 }

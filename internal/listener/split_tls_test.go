@@ -10,7 +10,7 @@ import (
 	"testing"
 )
 
-// TestSecureSplit: a port that speaks both shares TLS between HTTP and gossip by the protocol, and has no gossip outside of it.
+// A port with TLS routes HTTP and gossip by the ALPN protocol, and rejects gossip without TLS.
 func TestSecureSplit(t *testing.T) {
 	a := newAuthority(t)
 	a.issue("node", &x509.Certificate{})

@@ -10,7 +10,7 @@ import (
 	"testing"
 )
 
-// TestWithHost: a first request without Host is served like any other; everything else is as without WithHost.
+// A first request without a Host header is served normally. WithHost changes no other request.
 func TestWithHost(t *testing.T) {
 	ln, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {

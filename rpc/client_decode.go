@@ -7,11 +7,12 @@ import (
 	"github.com/kolo/xmlrpc"
 )
 
-// decodeInto reads a reply into the variable that out points to.
+// decodeInto decodes a response into the variable that out points to.
 //
-// One flat struct, what most calls between nodes answer, is decoded by kolo/xmlrpc. All else is decoded here: dynamic values,
-// which kolo gets wrong (an empty string becomes nil, an untyped one is an error), long lists of structs, where kolo takes
-// seven times as long, and what kolo refuses, such as a log with control characters from Python's Supervisor.
+// The library kolo/xmlrpc decodes a single flat struct, which is the result of most calls between nodes. This
+// package decodes everything else. The library gets dynamic values wrong (an empty string becomes nil, and an
+// untyped string is an error), takes seven times as long for long lists of structs, and rejects some responses,
+// such as a log with control characters from Supervisor.
 func decodeInto(out any, reply []byte) error {
 	if isFlatStruct(out) {
 		err := decodeFlat(out, reply)
@@ -27,7 +28,8 @@ func decodeInto(out any, reply []byte) error {
 	return Assign(out, value)
 }
 
-// decodeFlat is the decoder of kolo/xmlrpc. Its error need not be the last word.
+// decodeFlat decodes a response with kolo/xmlrpc. After an error other than a fault, the caller tries
+// DecodeReply.
 func decodeFlat(out any, reply []byte) error {
 	response := xmlrpc.Response(reply)
 	err := response.Err()
@@ -41,7 +43,8 @@ func decodeFlat(out any, reply []byte) error {
 	return response.Unmarshal(out)
 }
 
-// isFlatStruct tells whether target points to a struct of nothing but strings, integers, floats and booleans.
+// isFlatStruct reports whether target points to a struct that has only strings, signed integers, floats and
+// booleans.
 func isFlatStruct(target any) bool {
 	t := reflect.TypeOf(target)
 	if t == nil || t.Kind() != reflect.Pointer || t.Elem().Kind() != reflect.Struct || reflect.ValueOf(target).IsNil() {

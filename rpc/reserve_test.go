@@ -27,17 +27,18 @@ func TestReserveResult(t *testing.T) {
 		ctx, endRequest := context.WithCancel(context.WithValue(t.Context(), http.ServerContextKey, &http.Server{}))
 		defer endRequest()
 
-		if _, err := table.Call(ctx, "list.make", []any{largeHeld}); err == nil || AsFault(err).Code != Busy {
+		if _, err := table.Call(ctx, "list.make", []any{maxReservedForLarge}); err == nil || AsFault(err).Code != Busy {
 			t.Errorf("a result above the limit: got %v, want BUSY", err)
 		}
-		// This result takes all that one request may have, so a second reservation would fail.
-		if _, err := table.Call(ctx, "list.make", []any{largeHeld / 4}); err != nil {
+		// This result needs the maximum reservation of one request, so reserving it twice would fail.
+		if _, err := table.Call(ctx, "list.make", []any{maxReservedForLarge / 4}); err != nil {
 			t.Errorf("a result at the limit: %v", err)
 		}
 		endRequest()
 		synctest.Wait()
-		if table.held.held != 0 || len(table.held.prepaid) != 0 {
-			t.Errorf("after the request, %d bytes are held and %v are prepaid", table.held.held, table.held.prepaid)
+		if table.budget.reserved != 0 || len(table.budget.prepaid) != 0 {
+			t.Errorf("after the request, %d bytes are held and %v are prepaid", table.budget.reserved,
+				table.budget.prepaid)
 		}
 	})
 }

@@ -9,7 +9,8 @@ import (
 	"time"
 )
 
-// TestSocketIsTended has a program that cleans up /tmp. Clients find the socket again, and one Accept serves them all.
+// TestSocketIsTended simulates a program that cleans /tmp. The socket is recreated, and the same listener
+// serves it.
 func TestSocketIsTended(t *testing.T) {
 	u := Unix{Path: filepath.Join(t.TempDir(), "s"), Mode: 0o640, UID: -1, GID: -1}
 	sockets := NewSockets(nil)
@@ -75,7 +76,8 @@ func TestSocketIsTended(t *testing.T) {
 	}
 }
 
-// TestFrozenSocketIsNotTended: the next image has the descriptor of the old socket, and makes a new one.
+// A frozen socket is not recreated. The next binary inherits the old descriptor and creates a new socket
+// itself.
 func TestFrozenSocketIsNotTended(t *testing.T) {
 	u := Unix{Path: filepath.Join(t.TempDir(), "s"), Mode: 0o700, UID: -1, GID: -1}
 	sockets := NewSockets(nil)

@@ -19,7 +19,7 @@ import (
 	"time"
 )
 
-// fileText is a text in a file, as a row may return it.
+// fileText is a Text that stands in for an open log file.
 type fileText struct {
 	*strings.Reader
 	open *atomic.Int32
@@ -27,7 +27,8 @@ type fileText struct {
 
 func (f fileText) Close() error { f.open.Add(-1); return nil }
 
-// longTable has rows with long answers. open counts the texts that are not closed.
+// longTable returns a table whose methods have long results. open counts the Text values that are not closed
+// yet.
 func longTable(t *testing.T, text string) (table *Table, open *atomic.Int32) {
 	open = new(atomic.Int32)
 	newText := func() any { open.Add(1); return fileText{strings.NewReader(text), open} }
@@ -48,9 +49,10 @@ func longTable(t *testing.T, text string) (table *Table, open *atomic.Int32) {
 	), open
 }
 
-// What is sent in pieces is the document that would be sent as a whole, and what REST gets is the same value.
+// A streamed response must equal the response that is encoded at once, and Table.Call must return the same
+// value.
 func TestLongAnswers(t *testing.T) {
-	text := strings.Repeat("a line <é> 日本 \xff\n", 400_000) // no part ends where a character does
+	text := strings.Repeat("a line <é> 日本 \xff\n", 400_000) // Chunk boundaries fall inside characters.
 	table, open := longTable(t, text)
 	server := httptest.NewServer(&Handler{Table: table})
 	t.Cleanup(server.Close)
@@ -98,12 +100,12 @@ func TestLongAnswers(t *testing.T) {
 			t.Errorf("%s: %d texts are open", c.method, n)
 		}
 	}
-	if table.held.held != 0 {
-		t.Errorf("%d bytes are held", table.held.held)
+	if table.budget.reserved != 0 {
+		t.Errorf("%d bytes are held", table.budget.reserved)
 	}
 }
 
-// Many long answers at once take little memory, however slowly they are read.
+// Many concurrent long responses use little memory, however slowly the clients read them.
 func TestLongAnswersTakeLittle(t *testing.T) {
 	table, _ := longTable(t, strings.Repeat("a line of a log\n", 1<<20))
 	server := httptest.NewServer(&Handler{Table: table})
@@ -121,7 +123,8 @@ func TestLongAnswersTakeLittle(t *testing.T) {
 		if i%2 == 0 {
 			call = mustCall(t, "system.multicall", calls)
 		}
-		response, err := http.Post(server.URL, "text/xml", bytes.NewReader(call)) // returns with the first piece
+		// Post returns as soon as the first chunk arrives.
+		response, err := http.Post(server.URL, "text/xml", bytes.NewReader(call))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -149,7 +152,8 @@ func (l oneConn) Accept() (net.Conn, error) {
 func (l oneConn) Close() error   { return nil }
 func (l oneConn) Addr() net.Addr { return &net.TCPAddr{} }
 
-// A client that takes nothing for a minute is given up. What its multicall was to change is changed all the same, and what only looks is left out.
+// A client that reads nothing for a minute is disconnected. The changing calls of its multicall still run, and
+// the read-only calls are skipped.
 func TestClientStandsStill(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var mu sync.Mutex
@@ -196,7 +200,8 @@ func TestClientStandsStill(t *testing.T) {
 	})
 }
 
-// When the bound is reached, what is large waits for its part and is then refused by name; what is small passes.
+// When the memory budget is exhausted, a large reservation waits and then fails with a fault that names the
+// limit. A small reservation succeeds.
 func TestReserve(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		table := testTable(t)
@@ -213,7 +218,8 @@ func TestReserve(t *testing.T) {
 			t.Errorf("small: %v after %v", err, time.Since(start))
 		}
 		err := table.Reserve(second, 64<<20)
-		if AsFault(err).Code != Busy || !strings.Contains(err.Error(), "192 MiB") || time.Since(start) != patience {
+		if AsFault(err).Code != Busy || !strings.Contains(err.Error(), "192 MiB") ||
+			time.Since(start) != reserveTimeout {
 			t.Errorf("got %v after %v", err, time.Since(start))
 		}
 		time.AfterFunc(time.Second, end)
@@ -227,16 +233,16 @@ func TestReserve(t *testing.T) {
 		}
 		leave()
 		synctest.Wait()
-		if table.held.held != 0 {
-			t.Errorf("%d bytes are held", table.held.held)
+		if table.budget.reserved != 0 {
+			t.Errorf("%d bytes are held", table.budget.reserved)
 		}
 	})
 }
 
-// paced is a client that takes some time for each piece, and notes their sizes in KiB.
+// paced simulates a slow client, and records the size of each chunk in KiB.
 type paced struct {
 	http.ResponseWriter
-	pauses []time.Duration // for the first pieces
+	pauses []time.Duration // pauses holds the delay for each of the first chunks.
 	sizes  []int
 }
 

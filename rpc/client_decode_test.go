@@ -35,7 +35,7 @@ func TestIsFlatStruct(t *testing.T) {
 	}
 }
 
-// flat has a field of each sort that kolo decodes here.
+// flat has a field of each type that is decoded with kolo/xmlrpc.
 type flat struct {
 	S string  `xmlrpc:"s"`
 	I int     `xmlrpc:"i"`
@@ -46,7 +46,7 @@ type flat struct {
 	X string  `xmlrpc:"-"`
 }
 
-// kolo's decoder and the own one agree on all that this package and Supervisor write into flat structs.
+// kolo/xmlrpc and this package's decoder give the same results for flat structs.
 func TestBothDecodersAgree(t *testing.T) {
 	rnd := rand.New(rand.NewPCG(3, 4))
 	for range 300 {
@@ -77,7 +77,7 @@ func TestBothDecodersAgree(t *testing.T) {
 	}
 }
 
-// What kolo refuses is decoded all the same.
+// If kolo/xmlrpc rejects a response, decodeInto falls back to this package's decoder.
 func TestKoloIsNotTheLastWord(t *testing.T) {
 	good, err := EncodeReply(flat{S: "@", I: 1})
 	if err != nil {

@@ -1,0 +1,73 @@
+package listener
+
+import (
+	"context"
+	"net"
+	"net/http"
+	"sync"
+	"time"
+)
+
+// PendingConns tracks the connections of an HTTP server whose first request has not reached a handler yet.
+// [http.Server.Shutdown] drops such requests. To serve them all, close the listener, call Wait, and then shut
+// the server down.
+type Arrivals struct {
+	mu      sync.Mutex
+	pending map[net.Conn]struct{}
+	// drained is closed when the last pending connection is removed. It is nil unless Wait has been called.
+	drained chan struct{}
+}
+
+type arrivalKey struct{}
+
+// TrackPendingConns starts tracking the connections of server, which must not be serving yet. It sets the
+// server's ConnContext and ConnState, and wraps its Handler.
+func Track(server *http.Server) *Arrivals {
+	a := &Arrivals{pending: map[net.Conn]struct{}{}}
+	server.ConnContext = func(ctx context.Context, c net.Conn) context.Context {
+		a.mu.Lock()
+		defer a.mu.Unlock()
+		a.pending[c] = struct{}{}
+		return context.WithValue(ctx, arrivalKey{}, c)
+	}
+	server.ConnState = func(c net.Conn, state http.ConnState) {
+		if state == http.StateClosed || state == http.StateHijacked {
+			a.remove(c)
+		}
+	}
+	h := server.Handler
+	server.Handler = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if c, ok := r.Context().Value(arrivalKey{}).(net.Conn); ok {
+			a.remove(c)
+		}
+		h.ServeHTTP(w, r)
+	})
+	return a
+}
+
+func (a *Arrivals) remove(c net.Conn) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	delete(a.pending, c)
+	if a.drained != nil && len(a.pending) == 0 {
+		close(a.drained)
+		a.drained = nil
+	}
+}
+
+// Wait blocks until no connection is pending or the timeout expires. A client that is silent for that long is
+// assumed to have no request. Wait must be called only once.
+func (a *Arrivals) Wait(timeout time.Duration) {
+	a.mu.Lock()
+	if len(a.pending) == 0 {
+		a.mu.Unlock()
+		return
+	}
+	drained := make(chan struct{})
+	a.drained = drained
+	a.mu.Unlock()
+	select {
+	case <-drained:
+	case <-time.After(timeout):
+	}
+}
