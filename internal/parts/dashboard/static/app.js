@@ -1,9 +1,10 @@
-// Boot, frame and the choice of the page.
+// This module is the entry point. It draws the header and the sidebar, and selects the page for the URL.
 import { html, render, useLayoutEffect } from './vendor/standalone.module.js';
-import { Act, Icon, State, Since, Search, plural } from './ui.js';
+import { Button, Icon, State, Since, Search, plural } from './ui.js';
 import { listen, start, state, useStore, nick } from './store.js';
-import { useRoute, here, go, path, root } from './router.js';
-import { admin, counts, lost, me, nodeWord, readOnly, serves, trouble } from './facts.js';
+import { useRoute, currentRoute, navigate, pagePath, root } from './router.js';
+import { isAdmin, countStates, isLost, currentUser, nodeDisplayState, readOnly, isServing,
+  appProblem } from './facts.js';
 import { Dialogs } from './dialog.js';
 import { Toasts } from './jobs.js';
 import { Reasons } from './ops.js';
@@ -17,105 +18,155 @@ import { HistoryPage } from './pages/history.js';
 import { ConflictsPage, RulesPage } from './pages/rules.js';
 import { SetsPage } from './pages/sets.js';
 import { TokensPage } from './pages/tokens.js';
-import { HelpPage, Palette, apply, beep, isDark, palette, set, settings } from './pages/help.js';
+import { HelpPage, Palette, applyTheme, beep, isDark, togglePalette, saveSetting, settings } from './pages/help.js';
 
 const pages = {
-  '': [MapPage, 'Map'], processes: [ProcessesPage, 'Processes'], nodes: [NodePage, 'Node'], apps: [ApplicationPage, 'Application'], conflicts: [ConflictsPage, 'Conflicts'],
-  logs: [LogsPage, 'Logs'], compare: [ComparePage, 'Compare'], events: [HistoryPage, 'History'], history: [HistoryPage, 'History'], rules: [RulesPage, 'Rules'], whatif: [RulesPage, 'What if'], sets: [SetsPage, 'Sets'], tokens: [TokensPage, 'Tokens'], help: [HelpPage, 'Help'],
+  '': [MapPage, 'Map'], processes: [ProcessesPage, 'Processes'], nodes: [NodePage, 'Node'],
+  apps: [ApplicationPage, 'Application'], conflicts: [ConflictsPage, 'Conflicts'],
+  logs: [LogsPage, 'Logs'], compare: [ComparePage, 'Compare'], events: [HistoryPage, 'History'],
+  history: [HistoryPage, 'History'], rules: [RulesPage, 'Rules'], whatif: [RulesPage, 'What if'],
+  sets: [SetsPage, 'Sets'], tokens: [TokensPage, 'Tokens'], help: [HelpPage, 'Help'],
 };
 
 function Page() {
   const route = useRoute();
   const [View] = route.page === 'processes' && route.args.length ? [ProcessPage] : pages[route.page] || pages[''];
-  useLayoutEffect(alarm);
-  return html`<${Elsewhere} /><${Minority} /><${View} key=${[route.page, ...route.args.slice(0, 2)].join('/')} ...${route} />`;
+  useLayoutEffect(updateAlarm);
+  return html`<${DisconnectedBanner} /><${NoMajorityBanner} /><${View} key=${[route.page, ...route.args.slice(0, 2)]
+    .join('/')} ...${route} />`;
 }
 
-// alarm puts failures into the title and the icon, where they are seen while another tab is in front, and has each new one heard.
-let drawn = '';
-let worst = Infinity; // what was there when the page came is not new
-function alarm() {
-  const { page, args } = here();
-  const c = counts();
+let iconColour = '';
+let lastFailureCount = Infinity; // The initial value keeps failures that exist at page load from causing a beep.
+// updateAlarm shows the number of failures in the title and the favicon, where they are visible from other
+// tabs. It beeps when the number grows.
+function updateAlarm() {
+  const { page, args } = currentRoute();
+  const c = countStates();
   const bad = c.failed + c.flapping + c.unhealthy + c.lost + c.conflicts;
-  if (bad > worst) beep();
-  worst = bad;
-  const what = page === 'processes' && args.length ? args.filter((x, i) => x !== args[i - 1]).join(':') : args[0] || pages[page]?.[1] || 'Map';
+  if (bad > lastFailureCount) beep();
+  lastFailureCount = bad;
+  const subject = page === 'processes' && args.length ? args.filter((x, i) => x !== args[i - 1]).join(':')
+    : args[0] || pages[page]?.[1] || 'Map';
   const tab = page === 'nodes' && args[1] ? ` ${args[1]}` : '';
-  document.title = `${bad ? `(${bad}!) ` : ''}${what}${tab} · ${state.cluster.name || 'Supvisors'}`;
-  const colour = state.lamp === 'lost' ? '%23888' : bad ? '%23c62828' : '%232e7d32';
-  if (drawn === colour) return;
-  drawn = colour;
+  document.title = `${bad ? `(${bad}!) ` : ''}${subject}${tab} · ${state.cluster.name || 'Supvisors'}`;
+  const colour = state.connection === 'lost' ? '%23888' : bad ? '%23c62828' : '%232e7d32';
+  if (iconColour === colour) return;
+  iconColour = colour;
   let link = /** @type {HTMLLinkElement} */ (document.querySelector('link[rel~=icon]'));
   if (!link) document.head.append(link = Object.assign(document.createElement('link'), { rel: 'icon' }));
   link.type = 'image/svg+xml';
   link.href = `data:image/svg+xml,<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 16 16"><circle cx="8" cy="8" r="7" fill="${colour}"/>${bad ? '<path d="M8 3v6M8 11v2" stroke="white" stroke-width="2"/>' : ''}</svg>`;
 }
 
-// Elsewhere: when the node that serves the page is gone, the others are not.
-function Elsewhere() {
-  useStore('lamp');
-  if (state.lamp !== 'lost') return null;
-  const others = state.nodes.filter((n) => n.id !== state.cluster.self && serves(n) && n.port);
-  return html`<div class="note bad" role="alert"><p><b>${nick(state.cluster.self) || 'The node'} does not answer.</b> The page shows the state of <${Since} t=${state.heard / 1000 + state.skew} /> ago.</p>
-    ${others.length > 0 && html`<p>Continue on another node: ${others.map((n) => html`<a class="b" href=${`${location.protocol}//${n.host}:${n.port}/${location.href.slice(root.length)}`}>${n.nick}</a> `)}</p>`}</div>`;
+// DisconnectedBanner appears when the node that serves the page is unreachable. It links to the other nodes.
+function DisconnectedBanner() {
+  useStore('connection');
+  if (state.connection !== 'lost') return null;
+  const others = state.nodes.filter((n) => n.id !== state.cluster.self && isServing(n) && n.port);
+  return html`<div class="note bad" role="alert"><p><b>${nick(state.cluster.self)
+    || 'The node'} does not answer.</b> The page shows the state of <${Since}
+      t=${state.lastContact / 1000 + state.skew} /> ago.</p>
+    ${others.length > 0
+      && html`<p>Continue on another node: ${others.map((n) =>
+        html`<a class="b" href=${`${location.protocol}//${n.host}:${n.port}/${location.href.slice(root.length)}`}>
+          ${n.nick}</a> `)}</p>`}</div>`;
 }
 
-function Minority() {
+function NoMajorityBanner() {
   useStore('cluster');
-  return state.cluster.no_majority ? html`<p class="note bad" role="alert">Nothing under QUORUM runs here: ${state.cluster.no_majority}.</p>` : null;
+  return state.cluster.no_majority
+    ? html`<p class="note bad" role="alert">Nothing under QUORUM runs here: ${state.cluster.no_majority}.</p>` : null;
 }
 
-const lamps = { live: ['dot', 'good', 'live'], connecting: ['half', 'busy', 'connecting'], polling: ['half', 'warn', 'every 5 s'], lost: ['cross', 'bad', 'stale for'] };
-
-const skip = (e, what) => {
-  e.preventDefault();
-  (document.querySelector(what) || document.querySelector('main h1'))?.focus();
+const connectionStyles = {
+  live: ['dot', 'good', 'live'],
+  connecting: ['half', 'busy', 'connecting'],
+  polling: ['half', 'warn', 'every 5 s'],
+  lost: ['cross', 'bad', 'stale for'],
 };
-const menu = (open) => document.documentElement.classList.toggle('menu', open);
 
-function Top() {
-  useStore('cluster', 'lamp', 'settings');
+const skipTo = (e, selector) => {
+  e.preventDefault();
+  (document.querySelector(selector) || document.querySelector('main h1'))?.focus();
+};
+const toggleMenu = (open) => document.documentElement.classList.toggle('menu', open);
+
+function Header() {
+  useStore('cluster', 'connection', 'settings');
   const { page, args } = useRoute();
   const { cluster } = state;
-  const c = counts();
+  const c = countStates();
   const count = (n, text, href, colour) => n > 0 && html`<a class="count ${colour}" href=${href}>${text}</a>`;
-  return html`<a class="skip" href="#main" onClick=${(e) => skip(e, 'main h1')}>Skip to the content</a><a class="skip" href="#main" onClick=${(e) => skip(e, 'main .acts :is(a,button,input,select), main .tools :is(a,button)')}>Skip to the actions</a>
-    <button type="button" class="b bare burger" aria-label="Menu" onClick=${() => menu()}><${Icon} name="menu" /></button>
-    <a class="name" href="ui/">${cluster.icon && html`<img src=${cluster.icon} alt="" height="22" />`}<b class="cut">${cluster.name || 'Supvisors'}</b></a>
-    <span class="pill"><${State} word=${cluster.state} /></span>${cluster.clustered && html`<span class="master"><${Icon} name="star" />${cluster.master ? html`<span class="sr">Master </span>${nick(cluster.master)}` : 'no Master'}</span>`}
-    <div class="counts">${count(c.failed, `${c.failed} failed`, 'ui/processes?state=failed', 'bad')}${count(c.flapping, `${c.flapping} flapping`, 'ui/processes?state=FLAPPING', 'warn')}${count(c.unhealthy, `${c.unhealthy} unhealthy`, 'ui/processes?state=UNHEALTHY', 'warn')}${count(c.starting, `${c.starting} starting`, 'ui/processes?state=starting', 'busy')}
-      ${count(c.lost, `${plural(c.lost, 'node')} lost`, 'ui/?view=nodes', 'bad')}${count(c.conflicts, plural(c.conflicts, 'conflict'), 'ui/conflicts', 'warn')}</div>
-    ${(page !== 'processes' || args.length > 0) && html`<form role="search" onSubmit=${(e) => { e.preventDefault(); go(path(['processes'], { q: e.target.elements[0].value })); }}><${Search} label="Find a process" value="" onInput=${() => {}} /></form>`}
-    ${readOnly && html`<span class="pill">read only</span>`}<span class="lamp" role="status"><${State} word="" kind=${lamps[state.lamp]} as=${lamps[state.lamp][2]} />${state.lamp === 'lost' && html` <${Since} t=${state.heard / 1000 + state.skew} />`}</span>
-    <${Act} bare icon="search" label="Commands (Ctrl-K)" onClick=${palette} /><${Act} bare icon=${settings.sound === 'on' ? 'loud' : 'mute'} label=${settings.sound === 'on' ? 'Mute the alarm' : 'Let failures be heard'} onClick=${() => set('sound', settings.sound === 'on' ? 'off' : 'on')} />
-    <${Act} bare icon="theme" label=${isDark() ? 'Light theme' : 'Dark theme'} onClick=${() => set('theme', isDark() ? 'light' : 'dark')} />`;
+  return html`<a class="skip" href="#main" onClick=${(e) => skipTo(e, 'main h1')}>Skip to the content</a>
+    <a class="skip" href="#main" onClick=${(e) =>
+      skipTo(e, 'main .acts :is(a,button,input,select), main .tools :is(a,button)')}>Skip to the actions</a>
+    <button type="button" class="b bare burger" aria-label="Menu" onClick=${() => toggleMenu()}><${Icon}
+      name="menu" /></button>
+    <a class="name" href="ui/">${cluster.icon && html`<img src=${cluster.icon} alt="" height="22" />`}
+    <b class="cut">${cluster.name || 'Supvisors'}</b></a>
+    <span class="pill"><${State} word=${cluster.state} /></span>
+    ${cluster.clustered && html`<span class="master"><${Icon} name="star" />
+      ${cluster.master ? html`<span class="sr">Master </span>${nick(cluster.master)}` : 'no Master'}</span>`}
+    <div class="counts">${count(c.failed, `${c.failed} failed`, 'ui/processes?state=failed', 'bad')}
+    ${count(c.flapping, `${c.flapping} flapping`, 'ui/processes?state=FLAPPING', 'warn')}
+    ${count(c.unhealthy, `${c.unhealthy} unhealthy`, 'ui/processes?state=UNHEALTHY', 'warn')}
+    ${count(c.starting, `${c.starting} starting`, 'ui/processes?state=starting', 'busy')}
+      ${count(c.lost, `${plural(c.lost, 'node')} lost`, 'ui/?view=nodes', 'bad')}
+      ${count(c.conflicts, plural(c.conflicts, 'conflict'), 'ui/conflicts', 'warn')}</div>
+    ${(page !== 'processes'
+      || args.length > 0)
+      && html`<form role="search"
+        onSubmit=${(e) => { e.preventDefault(); navigate(pagePath(['processes'],
+          { q: e.target.elements[0].value })); }}><${Search} label="Find a process" value=""
+          onInput=${() => {}} /></form>`}
+    ${readOnly && html`<span class="pill">read only</span>`}<span class="lamp" role="status"><${State} word=""
+      kind=${connectionStyles[state.connection]} as=${connectionStyles[state.connection][2]} />
+      ${state.connection === 'lost' && html` <${Since} t=${state.lastContact / 1000 + state.skew} />`}</span>
+    <${Button} bare icon="search" label="Commands (Ctrl-K)" onClick=${togglePalette} />
+    <${Button} bare icon=${settings.sound === 'on' ? 'loud' : 'mute'} label=${settings.sound === 'on' ? 'Mute the alarm'
+      : 'Let failures be heard'} onClick=${() => saveSetting('sound', settings.sound === 'on' ? 'off' : 'on')} />
+    <${Button} bare icon="theme" label=${isDark() ? 'Light theme' : 'Dark theme'} onClick=${() =>
+      saveSetting('theme', isDark() ? 'light' : 'dark')} />`;
 }
 
-function Side() {
+function Sidebar() {
   useStore('cluster', 'sets');
   const { page, args } = useRoute();
-  const c = counts();
+  const c = countStates();
   /** @type {(href: string, name: string, on: boolean, more?: unknown) => unknown} */
-  const item = (href, name, on, more) => html`<li key=${href}><a href=${href} aria-current=${on ? 'page' : null} onClick=${() => menu(false)}><span class="cut grow" title=${name}>${name}</span>${more}</a></li>`;
+  const item = (href, name, on, more) => html`<li key=${href}><a href=${href} aria-current=${on ? 'page' : null}
+    onClick=${() => toggleMenu(false)}><span class="cut grow" title=${name}>${name}</span>${more}</a></li>`;
   /** @type {[string, string, number?][]} */
-  const places = [['', 'Map'], ['processes', 'Processes', c.all], ['logs', 'Logs'], ['compare', 'Compare'], ['history', 'History'], ['conflicts', 'Conflicts', c.conflicts], ['rules', 'Rules'], ['whatif', 'What if'], ['sets', 'Sets'], ['tokens', 'Tokens'], ['help', 'Help and settings']];
-  const shown = places.filter(([p]) => (p === 'tokens' ? admin : p === 'sets' ? state.sets.size > 0 : state.cluster.clustered || !['conflicts', 'rules', 'whatif'].includes(p)));
-  return html`<ul>${shown.map(([p, name, n]) => item(p ? `ui/${p}` : 'ui/', name, (page === 'events' ? 'history' : page) === p && !args.length, n > 0 && html`<span class="n muted">${n}</span>`))}</ul>
-    <h2>Nodes</h2><ul>${state.nodes.map((n) => item(path(['nodes', n.nick]), n.nick, page === 'nodes' && (args[0] === n.nick || args[0] === n.id),
-      html`${n.id === state.cluster.master && html`<${Icon} name="star" />`}<${State} word=${nodeWord(n)} kind=${lost(n) ? ['cross', 'bad'] : null} />${n.planned && html`<small class="by">${n.planned}</small>`}`))}</ul>
-    <h2>Applications</h2><ul>${state.apps.map((a) => item(path(['apps', a.name]), a.name, page === 'apps' && args[0] === a.name, html`<${State} word=${a.state} kind=${trouble(a)} as=${trouble(a)?.[2]} />`))}</ul>
-    ${me.user && html`<h2>You</h2><ul><li class="me"><span class="cut grow" title=${`${me.user}: ${me.may}`}>${me.user}: ${me.may}</span></li><li><a href="ui/api/signout">Sign out</a></li></ul>`}`;
+  const links = [['', 'Map'], ['processes', 'Processes', c.all], ['logs', 'Logs'], ['compare', 'Compare'],
+    ['history', 'History'], ['conflicts', 'Conflicts', c.conflicts], ['rules', 'Rules'], ['whatif', 'What if'],
+    ['sets', 'Sets'], ['tokens', 'Tokens'], ['help', 'Help and settings']];
+  const shown = links.filter(([p]) => (p === 'tokens' ? isAdmin : p === 'sets' ? state.sets.size > 0
+    : state.cluster.clustered || !['conflicts', 'rules', 'whatif'].includes(p)));
+  return html`<ul>${shown.map(([p, name, n]) => item(p ? `ui/${p}` : 'ui/', name, (page === 'events' ? 'history'
+    : page) === p && !args.length, n > 0 && html`<span class="n muted">${n}</span>`))}</ul>
+    <h2>Nodes</h2>
+    <ul>${state.nodes.map((n) => item(pagePath(['nodes', n.nick]), n.nick, page === 'nodes' && (args[0] === n.nick
+      || args[0] === n.id),
+      html`${n.id === state.cluster.master && html`<${Icon} name="star" />`}
+        <${State} word=${nodeDisplayState(n)} kind=${isLost(n) ? ['cross', 'bad'] : null} />
+        ${n.planned && html`<small class="by">${n.planned}</small>`}`))}</ul>
+    <h2>Applications</h2>
+    <ul>${state.apps.map((a) => item(pagePath(['apps', a.name]), a.name, page === 'apps' && args[0] === a.name,
+      html`<${State} word=${a.state} kind=${appProblem(a)} as=${appProblem(a)?.[2]} />`))}</ul>
+    ${currentUser.user && html`<h2>You</h2><ul><li class="me"><span class="cut grow"
+      title=${`${currentUser.user}: ${currentUser.may}`}>${currentUser.user}: ${currentUser.may}</span></li>
+      <li><a href="ui/api/signout">Sign out</a></li></ul>`}`;
 }
 
 function Root() {
-  useStore('cluster', 'lamp');
+  useStore('cluster', 'connection');
   if (!state.ready) return null;
   return html`<${Page} />`;
 }
 
-// place is an element of the shell, made where the shell has none.
-function place(tag, id) {
+// mountPoint returns the emptied element with the given id. It creates the element if the page lacks it.
+function mountPoint(tag, id) {
   let e = document.getElementById(id);
   if (!e) {
     e = Object.assign(document.createElement(tag), { id });
@@ -125,14 +176,14 @@ function place(tag, id) {
   return e;
 }
 
-apply();
+applyTheme();
 start();
-const started = listen(['cluster'], () => {
-  started();
-  document.querySelector('body > .skip')?.remove(); // the frame has its own
-  render(html`<${Top} />`, place('header', 'top'));
-  render(html`<${Side} />`, place('nav', 'nav'));
-  render(html`<${Root} />`, place('main', 'main'));
-  render(html`<${Toasts} />`, place('div', 'toasts'));
-  render(html`<${Dialogs} /><${Palette} /><${Reasons} />`, place('div', 'dialogs'));
+const unsubscribe = listen(['cluster'], () => {
+  unsubscribe();
+  document.querySelector('body > .skip')?.remove(); // Header draws its own skip links.
+  render(html`<${Header} />`, mountPoint('header', 'top'));
+  render(html`<${Sidebar} />`, mountPoint('nav', 'nav'));
+  render(html`<${Root} />`, mountPoint('main', 'main'));
+  render(html`<${Toasts} />`, mountPoint('div', 'toasts'));
+  render(html`<${Dialogs} /><${Palette} /><${Reasons} />`, mountPoint('div', 'dialogs'));
 });

@@ -1,51 +1,64 @@
-// The configuration of programs: each section as its file has it, and the editor.
+// This module shows the configuration sections of programs as they are written in their files, and edits them.
 import { useLayoutEffect, useRef, useState } from './vendor/standalone.module.js';
-import { html, Act, Empty, Table, Where, time, useFetch } from './ui.js';
-import { get, go, here, path, post, view } from './router.js';
+import { html, Button, Empty, Table, NodeChoice, formatTime, useFetch } from './ui.js';
+import { get, navigate, currentRoute, pagePath, post, updateQuery } from './router.js';
 import { nick } from './store.js';
 import { copyAt } from './facts.js';
-import { act } from './jobs.js';
+import { runAction } from './jobs.js';
 
-export const Rules = ({ rules, of }) => html`<${Table} label=${`Rules of ${of}`} heads=${['Rule', 'Value', 'Given by']}>${rules.map((r) => html`<tr><th scope="row">${r.rule}</th><td>${String(r.value)}</td><td>${r.by}</td></tr>`)}<//>`;
+export const Rules = ({ rules, of }) => html`<${Table} label=${`Rules of ${of}`} heads=${['Rule', 'Value', 'Given by']}>
+  ${rules.map((r) => html`<tr><th scope="row">${r.rule}</th><td>${String(r.value)}</td><td>${r.by}</td></tr>`)}<//>`;
 
 const call = (node, method, ...args) => post(`config/${method}`, { node, args });
-const sentence = (text) => (text === 'UNKNOWN_METHOD' ? 'This node runs an earlier release, which does not show its files.' : text.replace(/^[A-Z_]+: /, ''));
-const lines = (text) => (text ? text.replace(/\n$/, '').split('\n') : []);
-const nodePath = (id, program) => path(['nodes', nick(id), 'config'], { program });
+const errorSentence = (text) => (text === 'UNKNOWN_METHOD'
+  ? 'This node runs an earlier release, which does not show its files.' : text.replace(/^[A-Z_]+: /, ''));
+const splitLines = (text) => (text ? text.replace(/\n$/, '').split('\n') : []);
+const nodePath = (id, program) => pagePath(['nodes', nick(id), 'config'], { program });
 
-// Source shows rows of [mark, text, class].
-const Source = ({ rows }) => html`<pre class="source">${rows.map(([mark, text, kind]) => html`<span class=${kind}><i>${mark}</i><span>${text}</span></span>`)}</pre>`;
+// Source shows source lines. Each row is [gutter text, line text, CSS class].
+const Source = ({ rows }) =>
+  html`<pre class="source">${rows.map(([mark, text, kind]) => html`<span class=${kind}><i>${mark}</i>
+    <span>${text}</span></span>`)}</pre>`;
 
-// difference marks the lines that only one of two texts has.
-function difference({ before, after, line }) {
-  const a = lines(before), b = lines(after), rows = [];
+// diffLines compares two texts and returns rows for Source, with added and removed lines marked.
+function diffLines({ before, after, line }) {
+  const a = splitLines(before), b = splitLines(after), rows = [];
   while (a.length || b.length) {
-    if (a[0] === b[0]) rows.push([`${line++}  `, (b.shift(), a.shift())]);
-    else if (a.length && (!b.includes(a[0]) || a.includes(b[0]) && b.indexOf(a[0]) > a.indexOf(b[0]))) rows.push(['−', a.shift(), 'minus']);
-    else rows.push([`${line++} +`, b.shift(), 'plus']);
+    if (a[0] === b[0]) {
+      rows.push([`${line++}  `, (b.shift(), a.shift())]);
+    } else if (a.length && (!b.includes(a[0]) || a.includes(b[0]) && b.indexOf(a[0]) > a.indexOf(b[0]))) {
+      rows.push(['−', a.shift(), 'minus']);
+    } else {
+      rows.push([`${line++} +`, b.shift(), 'plus']);
+    }
   }
   return rows;
 }
 
-function step({ action, running, starts, options }) {
-  const what = action === 'add' ? `is added${starts ? ' and starts' : ''}` : action === 'remove' ? `${running ? 'stops and ' : ''}is removed`
-    : starts ? (running ? 'restarts' : 'changes and starts') : running ? 'stops, and does not start again without autostart' : 'changes';
+function describeStep({ action, running, starts, options }) {
+  const what = action === 'add' ? `is added${starts ? ' and starts' : ''}`
+    : action === 'remove' ? `${running ? 'stops and ' : ''}is removed`
+    : starts ? (running ? 'restarts' : 'changes and starts')
+    : running ? 'stops, and does not start again without autostart' : 'changes';
   return options.length ? `${what} (${options.join(', ')})` : what;
 }
 
-// Editor leads through one change: { action, program, version, text }. It calls done with the program after Apply, and without it after Cancel.
+// Editor guides the user through one change: { action, program, version, text }. It calls done with the program
+// name after Apply, and without arguments after Cancel.
 function Editor({ id, change, done }) {
   const [text, setText] = useState(change.text || '');
-  const [{ preview, error, busy }, set] = useState(/** @type {{ preview?: any, error?: string, busy?: string }} */ ({}));
+  const [{ preview, error, busy },
+    set] = useState(/** @type {{ preview?: any, error?: string, busy?: string }} */ ({}));
   const ref = useRef();
   const writes = change.action === 'write';
   const program = change.program || text.match(/^\s*\[[a-z-]+:(.*)\]/)?.[1] || 'NAME';
-  const attempt = async (doing, work) => {
+  const attempt = async (label, work) => {
     if (busy) return;
-    set({ preview, busy: doing });
-    try { await work(); } catch (e) { set({ error: sentence(e.message) }); }
+    set({ preview, busy: label });
+    try { await work(); } catch (e) { set({ error: errorSentence(e.message) }); }
   };
-  const check = () => attempt('Checking…', async () => set({ preview: await call(id, 'check', program, change.action, change.version, text) }));
+  const check = () => attempt('Checking…',
+    async () => set({ preview: await call(id, 'check', program, change.action, change.version, text) }));
   const apply = () => attempt('Applying…', async () => {
     const page = location.pathname;
     await call(id, change.action, program, change.version, ...(writes ? [text] : []));
@@ -53,40 +66,66 @@ function Editor({ id, change, done }) {
   });
   useLayoutEffect(() => { if (!writes) check(); }, []);
   useLayoutEffect(() => { ref.current.querySelector(preview || !writes ? 'h2' : 'textarea').focus(); }, [preview]);
-  const title = `${{ write: change.program ? 'Edit' : 'Add', remove: 'Remove', undo: 'Undo the last change of' }[change.action]} ${change.program || 'a program'} on ${nick(id)}`;
+  const title = `${{ write: change.program ? 'Edit' : 'Add', remove: 'Remove',
+    undo: 'Undo the last change of' }[change.action]} ${change.program || 'a program'} on ${nick(id)}`;
   return html`<section class="editor" ref=${ref} aria-label=${title}><h2 tabindex="-1">${title}</h2>
-    ${preview && html`<p class="acts"><code>${preview.file}</code></p><${Source} rows=${difference(preview)} />`}
-    ${writes && !preview?.valid && html`<textarea aria-label="Section of the program" rows=${Math.min(30, lines(text).length + 4)} spellcheck=${false} autocapitalize="off" readonly=${!!busy}
+    ${preview && html`<p class="acts"><code>${preview.file}</code></p><${Source} rows=${diffLines(preview)} />`}
+    ${writes && !preview?.valid && html`<textarea aria-label="Section of the program" rows=${Math.min(30,
+      splitLines(text).length + 4)} spellcheck=${false} autocapitalize="off" readonly=${!!busy}
       value=${text} onInput=${(e) => setText(e.target.value)} />`}
     <div role="status">${error && html`<p class="note bad">${error}</p>`}
-      ${preview && html`<h2>Check</h2>${preview.findings.map((f) => html`<p class="note ${{ error: 'bad', warning: 'warn' }[f.level] || ''}"><b>${f.level}:</b> ${f.text}</p>`)}
+      ${preview && html`<h2>Check</h2>
+        ${preview.findings.map((f) => html`<p class="note ${{ error: 'bad', warning: 'warn' }[f.level]
+          || ''}"><b>${f.level}:</b> ${f.text}</p>`)}
         ${preview.findings.length === 0 && html`<p>No problems.</p>`}`}
-      ${preview?.valid && html`<h2>Plan</h2>${preview.steps.length ? html`<ul>${preview.steps.map((s) => html`<li><b>${s.name}</b> ${step(s)}</li>`)}</ul>` : html`<p>No process changes.</p>`}`}
+      ${preview?.valid && html`<h2>Plan</h2>
+        ${preview.steps.length
+          ? html`<ul>${preview.steps.map((s) => html`<li><b>${s.name}</b> ${describeStep(s)}</li>`)}</ul>`
+          : html`<p>No process changes.</p>`}`}
       ${busy && html`<p class="muted">${busy}</p>`}</div>
-    <p class="acts">${preview?.valid ? html`<${Act} key="apply" primary label="Apply" why=${busy} onClick=${apply} />${writes && html`<${Act} label="Back to the text" why=${busy} onClick=${() => set({})} />`}`
-    : writes && html`<${Act} key="check" primary label="Check" why=${busy} onClick=${check} />`}<${Act} label="Cancel" why=${busy} onClick=${() => done()} /></p></section>`;
+    <p class="acts">${preview?.valid ? html`<${Button} key="apply" primary label="Apply" disabledBy=${busy}
+      onClick=${apply} />
+      ${writes && html`<${Button} label="Back to the text" disabledBy=${busy} onClick=${() => set({})} />`}`
+    : writes && html`<${Button} key="check" primary label="Check" disabledBy=${busy} onClick=${check} />`}
+    <${Button} label="Cancel" disabledBy=${busy} onClick=${() => done()} /></p></section>`;
 }
 
-// useEditor returns a number that grows after each change, the open editor, and the function that opens one.
+// useEditor returns a counter that grows whenever the editor closes, the open editor, and a function that opens
+// an editor.
 function useEditor(id, after) {
   const [{ n, change }, set] = useState({ n: 0, change: null });
-  const done = (program, gone) => { set({ n: n + 1, change: null }); if (program) after(program, gone); };
-  return /** @type {const} */ ([n, change && html`<${Editor} id=${id} change=${change} done=${done} />`, (c) => set({ n, change: c })]);
+  const done = (program, removed) => { set({ n: n + 1, change: null }); if (program) after(program, removed); };
+  return /** @type {const} */ ([n, change && html`<${Editor} id=${id} change=${change} done=${done} />`,
+    (c) => set({ n, change: c })]);
 }
 
-const Undos = ({ list, open }) => html`<div role="status">${list.map((u) => html`<p class="note acts"><span>${u.user || 'A user'} ${u.action} <b>${u.program}</b> at ${time(Date.parse(u.time) / 1000)}.</span>
-  <${Act} label="Undo" onClick=${() => open({ action: 'undo', program: u.program, version: u.version })} /></p>`)}</div>`;
+const Undos = ({ list, open }) =>
+  html`<div role="status">${list.map((u) => html`<p class="note acts"><span>${u.user || 'A user'} ${u.action} <b>
+    ${u.program}</b> at ${formatTime(Date.parse(u.time) / 1000)}.</span>
+  <${Button} label="Undo" onClick=${() => open({ action: 'undo', program: u.program, version: u.version })} /></p>`)}
+  </div>`;
 
-// Section is a program as written. After its removal, the page of the node offers Undo.
+// Section shows the configuration section of a program. After a removal it goes to the node page, which offers
+// Undo.
 function Section({ id, program, changed = () => {} }) {
-  const [n, editor, open] = useEditor(id, (_, gone) => (gone ? go(nodePath(id)) : changed()));
-  useLayoutEffect(() => { if (editor && here().page === 'processes') view({ node: nick(id) }); }, [!editor]); // else the page follows the process to another node
+  const [n, editor, open] = useEditor(id, (_, removed) => (removed ? navigate(nodePath(id)) : changed()));
+  // Pin the node in the URL while the editor is open. Otherwise the page would follow a process that moves.
+  useLayoutEffect(() => {
+    if (editor && currentRoute().page === 'processes') updateQuery({ node: nick(id) });
+  }, [!editor]);
   const { value, error } = useFetch(() => call(id, 'section', program), [n]);
-  if (error || !value) return html`<${Empty}>${error ? sentence(error) : 'One moment…'}<//>`;
-  const begin = (action) => open({ action, program, version: value.version, text: action === 'write' ? value.parts[0].text : '' });
+  if (error || !value) return html`<${Empty}>${error ? errorSentence(error) : 'One moment…'}<//>`;
+  const openEditor = (action) => open({
+    action,
+    program,
+    version: value.version,
+    text: action === 'write' ? value.parts[0].text : '',
+  });
   return editor || html`<${Undos} list=${value.undo} open=${open} />
-    ${value.parts.map((part) => html`<p class="acts"><code>${part.file}:${part.line}</code>${!value.locked && html`<${Act} label="Edit" onClick=${() => begin('write')} /><${Act} danger label="Remove" onClick=${() => begin('remove')} />`}</p>
-      <${Source} rows=${lines(part.text).map((text, i) => [part.line + i, text])} />`)}
+    ${value.parts.map((part) => html`<p class="acts"><code>${part.file}:${part.line}</code>
+      ${!value.locked && html`<${Button} label="Edit" onClick=${() => openEditor('write')} />
+        <${Button} danger label="Remove" onClick=${() => openEditor('remove')} />`}</p>
+      <${Source} rows=${splitLines(part.text).map((text, i) => [part.line + i, text])} />`)}
     ${value.locked && html`<p class="note">${value.locked}</p>`}`;
 }
 
@@ -94,25 +133,35 @@ export function Config({ p, id }) {
   const [n, count] = useState(0);
   const { value, error } = useFetch(() => get('config', { node: id, process: p.name }), [id, p.name, n]);
   const off = copyAt(p, id)?.disabled;
-  return html`<div class="acts"><${Where} p=${p} id=${id} /><${Act} does label=${off ? 'Enable the program' : 'Disable the program'} danger=${!off} onClick=${() => act({ action: off ? 'enable' : 'disable', target: p.program, node: id })} /></div>
-    ${value?.notes.map((note) => html`<p class="note">${note}</p>`)}<${Section} key=${`${id} ${p.program}`} id=${id} program=${p.program} changed=${() => count(n + 1)} />
+  return html`<div class="acts"><${NodeChoice} p=${p} id=${id} /><${Button} mutates label=${off ? 'Enable the program'
+    : 'Disable the program'} danger=${!off} onClick=${() =>
+      runAction({ action: off ? 'enable' : 'disable', target: p.program, node: id })} /></div>
+    ${value?.notes.map((note) => html`<p class="note">${note}</p>`)}<${Section} key=${`${id} ${p.program}`} id=${id}
+      program=${p.program} changed=${() => count(n + 1)} />
     ${error && html`<${Empty}>${error}<//>`}${value && html`<details><summary>Effective values, with defaults</summary>
-      <${Table} label="Program" heads=${['Option', 'Value']}>${value.program.map(([k, v]) => html`<tr><th scope="row">${k}</th><td><code>${v}</code></td></tr>`)}<//></details>
+      <${Table} label="Program" heads=${['Option', 'Value']}>
+      ${value.program.map(([k, v]) => html`<tr><th scope="row">${k}</th><td><code>${v}</code></td></tr>`)}<//></details>
     ${value.rules.length > 0 && html`<h2>Rules</h2><${Rules} of=${p.name} rules=${value.rules} />`}`}`;
 }
 
 function Files({ id }) {
-  const [n, editor, open] = useEditor(id, (program, gone) => gone || go(nodePath(id, program)));
+  const [n, editor, open] = useEditor(id, (program, removed) => removed || navigate(nodePath(id, program)));
   const { value, error } = useFetch(() => call(id, 'files'), [n]);
-  if (error || !value) return html`<${Empty}>${error ? sentence(error) : 'One moment…'}<//>`;
+  if (error || !value) return html`<${Empty}>${error ? errorSentence(error) : 'One moment…'}<//>`;
   return editor || html`<${Undos} list=${value.undo} open=${open} />
-    ${value.locked ? html`<p class="note">${value.locked}</p>` : html`<p class="acts"><${Act} primary label="Add a program" onClick=${() => open({ action: 'write', version: '', text: '[program:NAME]\ncommand=\n' })} /></p>`}
-    <${Table} label="Configuration files" heads=${['File', 'Programs']}>${value.files.map((f) => html`<tr><th scope="row"><code>${f.file}</code>${f.set && html` <span class="badge n">set ${f.set}</span>`}</th>
-      <td><span class="programs">${f.problem}${f.programs.map((x) => html`<a href=${nodePath(id, x.name)} title=${`line ${x.line}`}>${x.name}</a>`)}</span></td></tr>`)}<//>`;
+    ${value.locked ? html`<p class="note">${value.locked}</p>`
+      : html`<p class="acts"><${Button} primary label="Add a program" onClick=${() =>
+        open({ action: 'write', version: '', text: '[program:NAME]\ncommand=\n' })} /></p>`}
+    <${Table} label="Configuration files" heads=${['File', 'Programs']}>${value.files.map((f) =>
+      html`<tr><th scope="row"><code>${f.file}</code>${f.set && html` <span class="badge n">set ${f.set}</span>`}</th>
+      <td><span class="programs">${f.problem}
+      ${f.programs.map((x) => html`<a href=${nodePath(id, x.name)} title=${`line ${x.line}`}>${x.name}</a>`)}</span>
+        </td></tr>`)}<//>`;
 }
 
-// NodeConfig lists the files of a node, or shows the program that the address names.
+// NodeConfig lists the configuration files of a node, or shows the program that the URL names.
 export function NodeConfig({ n }) {
-  const { program } = here().query;
-  return program ? html`<p class="acts"><a href=${nodePath(n.id)}>All files</a></p><${Section} key=${program} id=${n.id} program=${program} />` : html`<${Files} id=${n.id} />`;
+  const { program } = currentRoute().query;
+  return program ? html`<p class="acts"><a href=${nodePath(n.id)}>All files</a></p>
+    <${Section} key=${program} id=${n.id} program=${program} />` : html`<${Files} id=${n.id} />`;
 }

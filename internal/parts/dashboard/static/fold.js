@@ -1,38 +1,40 @@
-// Folds the repeats in a history, so that a restart loop does not push everything else off the page.
+// This module collapses repeated history entries, so that a restart loop does not fill the page.
 
-const least = 3; // repeats that make a fold
-const pause = 600; // seconds without a repeat that end a fold
+const minRepeats = 3; // A series is collapsed if it has at least this many repeats.
+const maxGap = 600; // A series ends after this many seconds without a repeat.
 
 /**
- * fold returns the rows for entries that come newest first. A row is a list: one entry, or the repeats that came before the row above it.
- * Repeats are the changes of a process that no user has caused, and refusals with the same text.
+ * foldRepeats groups entries, given newest first, into rows. A row holds either one entry or the earlier repeats
+ * of the row above it. Repeats are process changes that no user caused, and rejected calls with the same text.
  * @param {Doc.Entry[]} list
  */
-export function fold(list) {
+export function foldRepeats(list) {
   /** @type {Map<string, Doc.Entry[]>} */
   const open = new Map();
-  const series = new Map(); // of each entry
+  const series = new Map(); // This maps each entry to its series.
   for (const e of list) {
     const key = `${e.node} ${e.kind === 'refused' ? e.text : e.process}`;
     if (e.kind !== 'refused' && (e.kind !== 'process' || e.user)) {
       open.delete(key);
       continue;
     }
-    if (!open.has(key) || open.get(key).at(-1).time - e.time > pause) open.set(key, []);
+    if (!open.has(key) || open.get(key).at(-1).time - e.time > maxGap) open.set(key, []);
     open.get(key).push(e);
     series.set(e, open.get(key));
   }
-  const folded = new Set([...new Set(series.values())].filter((s) => times(s.slice(1)) >= least));
+  const folded = new Set([...new Set(series.values())].filter((s) => countRepeats(s.slice(1)) >= minRepeats));
   return list.flatMap((e) => {
     const s = series.get(e);
     return !folded.has(s) ? [[e]] : e === s[0] ? [[e], s.slice(1)] : [];
   });
 }
 
-// times counts the starts among repeats, or else the most frequent text: a filter may leave no starts.
+// countRepeats returns the number of starts among the repeats. If a filter has removed all starts, it counts
+// the most frequent text instead.
 /** @param {Doc.Entry[]} repeats */
-export function times(repeats) {
-  return starts(repeats) || Math.max(0, ...[...Map.groupBy(repeats, (e) => e.text).values()].map((same) => same.length));
+export function countRepeats(repeats) {
+  return countStarts(repeats) || Math.max(0, ...[...Map.groupBy(repeats, (e) => e.text).values()]
+    .map((same) => same.length));
 }
 
-export const starts = (repeats) => repeats.filter((e) => e.state === 'STARTING').length;
+export const countStarts = (repeats) => repeats.filter((e) => e.state === 'STARTING').length;

@@ -1,25 +1,30 @@
-// Everything that acts: a question where something may be lost, then a job, then what came of it, as the daemon tells it.
+// This module runs user actions. It asks for confirmation if something may be lost, submits a job to the
+// daemon, and shows the result in a toast.
 import { html, useEffect } from './vendor/standalone.module.js';
-import { state, enlist, nick, node, process, touch, useStore } from './store.js';
+import { state, addJob, nick, findNode, findProcess, notify, useStore } from './store.js';
 import { post } from './router.js';
-import { blocked, conciliations, readOnly, strategies, whyNot, whyNotApp } from './facts.js';
-import { erased, fates, loss, on, sum } from './forecast.js';
-import { ask } from './dialog.js';
-import { Act, Icon, State, plural, processPath } from './ui.js';
+import { startBlocker, conciliations, readOnly, strategies, disabledReason, appDisabledReason } from './facts.js';
+import { describeClear, describeOutcomes, failureWarnings, onNode, summarizeOutcomes } from './forecast.js';
+import { showDialog } from './dialog.js';
+import { Button, Icon, State, plural, processPath } from './ui.js';
 
 const verbs = {
-  start: 'Start', stop: 'Stop', restart: 'Restart', signal: 'Signal', clear: 'Clear the logs of', enable: 'Enable', disable: 'Disable',
-  start_application: 'Start application', stop_application: 'Stop application', restart_application: 'Restart application',
+  start: 'Start', stop: 'Stop', restart: 'Restart', signal: 'Signal', clear: 'Clear the logs of', enable: 'Enable',
+  disable: 'Disable',
+  start_application: 'Start application', stop_application: 'Stop application',
+  restart_application: 'Restart application',
   start_group: 'Start group', stop_group: 'Stop group', restart_group: 'Restart group',
-  start_all: 'Start all on', stop_all: 'Stop all on', restart_node: 'Restart node', shutdown_node: 'Shut down node', update: 'Update',
+  start_all: 'Start all on', stop_all: 'Stop all on', restart_node: 'Restart node', shutdown_node: 'Shut down node',
+  update: 'Update',
   drain: 'Drain', undrain: 'Let in again',
   conciliate: 'Conciliate', keep: 'Keep', stop_copy: 'Stop',
-  restart_sequence: 'Restart the start sequence', restart_cluster: 'Restart the cluster', shutdown_cluster: 'Shut down the cluster',
+  restart_sequence: 'Restart the start sequence', restart_cluster: 'Restart the cluster',
+  shutdown_cluster: 'Shut down the cluster',
   end_sync: 'End the synchronization',
 };
 
-// title says what a request is, "Start shop:web on node_b".
-function title(r) {
+// requestTitle describes a request, for example "Start shop:web on node_b".
+function requestTitle(r) {
   const verb = r.action === 'signal' ? `Send ${r.signal} to` : verbs[r.action] || r.action;
   const node = r.node ? nick(r.node) : '';
   if (r.action === 'undrain') return `Let ${node} in again`;
@@ -27,69 +32,89 @@ function title(r) {
   return [verb, r.target || node, r.target && node ? `on ${node}` : ''].filter(Boolean).join(' ') + strategy;
 }
 
-const typed = new Set(['drain', 'restart_node', 'shutdown_node', 'restart_cluster', 'shutdown_cluster']);
+// For these actions, the user must type the name of the node or cluster to confirm.
+const needsTypedName = new Set(['drain', 'restart_node', 'shutdown_node', 'restart_cluster', 'shutdown_cluster']);
 const effects = {
   disable: 'The program is not started again until a user enables it.',
   drain: 'The cluster moves the managed processes to other nodes. It starts nothing on this node until a user lets it in again.',
   undrain: 'The cluster starts processes on this node again. Processes that have moved stay where they are.',
 };
-const silent = new Set(['enable', 'signal', 'end_sync']); // ends nothing that could be missed
+// These actions need no confirmation.
+const needsNoConfirmation = new Set(['enable', 'signal', 'end_sync']);
 
-// act asks when more than one process is concerned, when something ends or is lost, or stays down all the same. Then it does it.
-export async function act(...requests) {
+// runAction submits the requests. It first asks for confirmation if several processes are affected, if
+// something stops or is lost, or if a process would stay down.
+export async function runAction(...requests) {
   requests = requests.map((r) => ({ target: '', node: '', strategy: '', args: '', signal: '', ...r }));
   const [first] = requests;
   if (!first) return;
   const one = requests.length === 1;
-  if (one && (silent.has(first.action) || (first.action === 'start' && !first.node))) { send(requests); return; }
-  let f;
-  try { f = await post('forecast', requests); } catch (e) { fail(requests, e.message); return; }
-  const list = fates(f);
-  const word = typed.has(first.action) && ((first.node && nick(first.node)) || state.cluster.name || 'cluster');
-  const wipes = first.action === 'clear';
-  if (word || wipes || effects[first.action] || !one || f.stops.length || list.length > 1 || f.leaves.length || f.starts.some((p) => p.why)) {
-    const name = one ? title(first) : `${verbs[first.action]} ${plural(requests.length, 'process', 'processes')}`;
-    const say = loss(f.stops);
-    if (first.action === 'conciliate') say.unshift(`${first.strategy}: ${conciliations[first.strategy]}.`);
-    if (first.action.endsWith('_node') && first.node === state.cluster.self) say.push('This node serves this page.');
-    if (effects[first.action]) say.unshift(effects[first.action]);
-    if (wipes) say.push('These logs are erased for good:');
-    if (list.length) say.push(`${sum(list)}:`);
-    if (!await ask({ title: `${name}?`, say, list: wipes ? requests.map(erased) : list.map(([, s]) => s), typed: word, danger: wipes || f.stops.length > 0, verb: one && (word || first.action === 'undrain') ? verbs[first.action] : verbs[first.action].split(' ')[0] })) return;
+  if (one && (needsNoConfirmation.has(first.action) || (first.action === 'start' && !first.node))) {
+    send(requests);
+    return;
   }
-  send(requests, f.starts);
+  let forecast;
+  try { forecast = await post('forecast', requests); } catch (e) { showFailure(requests, e.message); return; }
+  const list = describeOutcomes(forecast);
+  const word = needsTypedName.has(first.action) && ((first.node && nick(first.node)) || state.cluster.name
+    || 'cluster');
+  const wipes = first.action === 'clear';
+  if (word || wipes || effects[first.action] || !one || forecast.stops.length || list.length > 1
+    || forecast.leaves.length || forecast.starts.some((p) => p.why)) {
+    const name = one ? requestTitle(first)
+      : `${verbs[first.action]} ${plural(requests.length, 'process', 'processes')}`;
+    const paragraphs = failureWarnings(forecast.stops);
+    if (first.action === 'conciliate') paragraphs.unshift(`${first.strategy}: ${conciliations[first.strategy]}.`);
+    if (first.action.endsWith('_node') && first.node === state.cluster.self) {
+      paragraphs.push('This node serves this page.');
+    }
+    if (effects[first.action]) paragraphs.unshift(effects[first.action]);
+    if (wipes) paragraphs.push('These logs are erased for good:');
+    if (list.length) paragraphs.push(`${summarizeOutcomes(list)}:`);
+    const confirmed = await showDialog({
+      title: `${name}?`,
+      say: paragraphs,
+      list: wipes ? requests.map(describeClear) : list.map(([, s]) => s),
+      typed: word,
+      danger: wipes || forecast.stops.length > 0,
+      verb: one && (word || first.action === 'undrain') ? verbs[first.action] : verbs[first.action].split(' ')[0],
+    });
+    if (!confirmed) return;
+  }
+  send(requests, forecast.starts);
 }
 
 let toasts = [];
-let number = 0;
+let lastToastKey = 0;
 
-function notice(requests, starts = []) {
-  const toast = { key: ++number, requests, starts, ids: new Map(), errors: new Map() };
+function addToast(requests, starts = []) {
+  const toast = { key: ++lastToastKey, requests, starts, ids: new Map(), errors: new Map() };
   toasts = [...toasts, toast];
-  touch('jobs');
+  notify('jobs');
   return toast;
 }
 
-function fail(requests, why) {
-  const toast = notice(requests);
-  for (const r of requests) toast.errors.set(r, why);
+function showFailure(requests, reason) {
+  const toast = addToast(requests);
+  for (const r of requests) toast.errors.set(r, reason);
 }
 
-async function send(requests, starts = requests.filter((r) => r.action === 'start').map((r) => ({ process: r.target }))) {
-  const toast = notice(requests, starts);
+async function send(requests, starts = requests.filter((r) => r.action === 'start')
+  .map((r) => ({ process: r.target }))) {
+  const toast = addToast(requests, starts);
   for (const r of requests) {
     try {
       const job = await post('jobs', r);
       toast.ids.set(r, job.id);
-      if (!state.jobs.has(job.id)) enlist(job); // its events may have been faster
+      if (!state.jobs.has(job.id)) addJob(job); // Events about the job may have arrived before the response.
     } catch (e) {
       toast.errors.set(r, e.message);
     }
-    touch('jobs');
+    notify('jobs');
   }
 }
 
-const dismiss = (t) => { toasts = toasts.filter((o) => o !== t); touch('jobs'); };
+const dismiss = (t) => { toasts = toasts.filter((o) => o !== t); notify('jobs'); };
 
 function result(t, r) {
   if (t.errors.has(r)) return { ...r, state: 'failed', text: t.errors.get(r), tail: '' };
@@ -105,96 +130,129 @@ function Toast({ t }) {
   const results = t.requests.map((r) => result(t, r));
   const bad = results.filter((r) => r.state === 'failed');
   const open = results.filter((r) => r.state === 'running' || r.state === 'asked');
-  // What is on its way up can be stopped, as by its own button.
-  const starts = open.length ? t.starts.filter((s) => ['STARTING', 'BACKOFF'].includes(process(s.process)?.state)).map((s) => ({ action: 'stop', target: s.process })) : [];
-  const all = open.length ? (results.length > 1 || open[0].state === 'running' ? 'running' : 'asked') : bad.length ? 'failed' : 'done';
+  // The toast offers to stop the processes that are still starting.
+  const starts = open.length ? t.starts.filter((s) => ['STARTING', 'BACKOFF'].includes(findProcess(s.process)?.state))
+    .map((s) => ({ action: 'stop', target: s.process })) : [];
+  const all = open.length ? (results.length > 1 || open[0].state === 'running' ? 'running' : 'asked')
+    : bad.length ? 'failed' : 'done';
   useEffect(() => {
     if (all !== 'done') return undefined;
     const timer = setTimeout(() => dismiss(t), 6000);
     return () => clearTimeout(timer);
   }, [all]);
   const one = results.length === 1;
-  const head = one ? title(results[0]) : `${verbs[t.requests[0].action]}: ${results.length - open.length - bad.length} of ${results.length} done`;
+  const head = one ? requestTitle(results[0])
+    : `${verbs[t.requests[0].action]}: ${results.length - open.length - bad.length} of ${results.length} done`;
   return html`<section class="toast ${all}">
     <div class="row"><${State} word=${all} /><b class="grow">${head}</b>
-      <button type="button" class="b bare" aria-label=${`Dismiss: ${head}`} onClick=${() => dismiss(t)}><${Icon} name="cross" /></button></div>
-    ${one ? html`<${Outcome} job=${results[0]} />` : bad.slice(0, 5).map((r) => html`<p><b>${r.target}</b></p><${Outcome} job=${r} />`)}
+      <button type="button" class="b bare" aria-label=${`Dismiss: ${head}`} onClick=${() => dismiss(t)}><${Icon}
+      name="cross" /></button></div>
+    ${one ? html`<${Outcome} job=${results[0]} />`
+      : bad.slice(0, 5).map((r) => html`<p><b>${r.target}</b></p><${Outcome} job=${r} />`)}
     ${bad.length > 5 && !one && html`<p>and ${bad.length - 5} more</p>`}
-    ${starts.length > 0 && html`<${Act} does label=${`Cancel: stop ${starts.length > 1 ? plural(starts.length, 'process', 'processes') : starts[0].target}`} onClick=${() => act(...starts)} />`}</section>`;
+    ${starts.length > 0 && html`<${Button} mutates label=${`Cancel: stop ${starts.length > 1 ? plural(starts.length,
+      'process', 'processes') : starts[0].target}`} onClick=${() => runAction(...starts)} />`}</section>`;
 }
 
-// Outcome is what came of a job, with the end of stderr when a start failed.
+// Outcome shows the result of a job, with the end of stderr if a start failed.
 function Outcome({ job }) {
-  const p = process(job.target);
+  const p = findProcess(job.target);
   const href = p && job.state === 'failed' && processPath(p.name, { tab: 'log', node: job.node || p.where });
-  return html`${job.text && html`<p>${job.text}</p>`}${job.tail && html`<pre class="tail" tabindex="0">${job.tail}</pre>`}
+  return html`${job.text && html`<p>${job.text}</p>`}
+    ${job.tail && html`<pre class="tail" tabindex="0">${job.tail}</pre>`}
     ${href && html`<p><a href=${href}>Open the log of ${p.name}</a></p>`}`;
 }
 
-// Requests that need to know more.
+// The following actions ask the user for parameters.
 const signals = ['HUP', 'USR1', 'USR2', 'TERM', 'INT', 'QUIT', 'CONT', 'STOP', 'KILL'];
 
-export async function signal(targets, id = '') {
-  const got = await ask({
-    title: targets.length === 1 ? `Signal to ${targets[0]}` : `Signal to ${plural(targets.length, 'process', 'processes')}`,
-    list: targets.length > 1 ? targets : [], fields: [{ name: 'signal', label: 'Signal', options: signals.map((s) => [s]) }], verb: 'Send',
+export async function promptSignal(targets, id = '') {
+  const got = await showDialog({
+    title: targets.length === 1 ? `Signal to ${targets[0]}`
+      : `Signal to ${plural(targets.length, 'process', 'processes')}`,
+    list: targets.length > 1 ? targets : [],
+    fields: [{ name: 'signal', label: 'Signal', options: signals.map((s) => [s]) }], verb: 'Send',
   });
-  if (got) send(targets.map((target) => ({ action: 'signal', target, node: id, strategy: '', args: '', signal: got.signal })));
+  if (got) send(targets.map((target) => ({
+    action: 'signal',
+    target,
+    node: id,
+    strategy: '',
+    args: '',
+    signal: got.signal,
+  })));
 }
 
-export async function startWith(p, preset) {
-  const here = p.at.filter((c) => node(c.node)?.state === 'RUNNING' && !c.disabled);
-  const got = await ask({
+export async function promptStart(p, preset) {
+  const here = p.at.filter((c) => findNode(c.node)?.state === 'RUNNING' && !c.disabled);
+  const got = await showDialog({
     title: `Start ${p.name} with…`, verb: 'Start', fields: [
-      { name: 'node', label: 'Where', options: [['', 'where the rules say'], ...here.map((c) => [c.node, `on ${nick(c.node)}`])],
+      { name: 'node', label: 'Where', options: [['', 'where the rules say'],
+        ...here.map((c) => [c.node, `on ${nick(c.node)}`])],
         hint: 'On a node that you choose the rules do not apply.' },
-      state.cluster.clustered && { name: 'strategy', label: 'Strategy', value: preset, options: Object.entries(strategies).map(([k, v]) => [k, `${k}: ${v}`]) },
+      state.cluster.clustered && {
+        name: 'strategy',
+        label: 'Strategy',
+        value: preset,
+        options: Object.entries(strategies).map(([k, v]) => [k, `${k}: ${v}`]),
+      },
       { name: 'args', label: 'Extra arguments', value: p.args, hint: 'Appended to the command of the program.' },
     ].filter(Boolean),
   });
   if (got) send([{ action: 'start', target: p.name, signal: '', strategy: '', ...got }]);
 }
 
-// The buttons of a process and of an application.
 
-// What conflicts keep from being started leads to them.
-const toConflicts = (label, icon, bare, name) => !readOnly && html`<a class=${bare ? 'b bare' : 'b'} data-do=${name} href="ui/conflicts" title=${`${label}: there are conflicts to solve first`}
-  aria-label=${`${label}: there are conflicts to solve first`}><${Icon} name=${icon} />${bare ? '' : html`<span>${label}</span>`}</a>`;
+// conflictsLink replaces a button that conflicts block with a link to the conflicts page.
+const conflictsLink = (label, icon, bare, name) => !readOnly && html`<a class=${bare ? 'b bare' : 'b'} data-do=${name}
+  href="ui/conflicts" title=${`${label}: there are conflicts to solve first`}
+  aria-label=${`${label}: there are conflicts to solve first`}><${Icon} name=${icon} />
+  ${bare ? '' : html`<span>${label}</span>`}</a>`;
 
-const stuck = (why) => why && why === blocked() && state.cluster.state === 'CONCILIATION';
+const isBlockedByConflicts = (reason) => reason && reason === startBlocker() && state.cluster.state === 'CONCILIATION';
 
-const kinds = {
-  start: ['Start', 'start'], stop: ['Stop', 'stop'], restart: ['Restart', 'redo'], signal: ['Signal', 'right'], clear: ['Clear logs', 'square'],
+const buttonStyles = {
+  start: ['Start', 'start'], stop: ['Stop', 'stop'], restart: ['Restart', 'redo'], signal: ['Signal', 'right'],
+  clear: ['Clear logs', 'square'],
 };
 
-// place tells where a start would put a process now.
-export async function place(p, strategy = '') {
+// describePlacement returns a phrase that says where a process would start now, or why it would not start.
+export async function describePlacement(p, strategy = '') {
   const f = await post('forecast', [{ action: 'start', target: p.name, strategy }]).catch(() => null);
-  return !f ? '' : f.starts.length ? on(f.starts[0].node) : `: ${f.leaves[0]?.why}`;
+  return !f ? '' : f.starts.length ? onNode(f.starts[0].node) : `: ${f.leaves[0]?.why}`;
 }
 
-// Deed is one action on a process; with a node id, on the copy there.
-export function Deed({ action, p, id = '', bare, strategy = '', as }) {
-  const [word, icon] = kinds[action];
-  const label = bare ? title({ action, target: p.name, node: id }) : as || word;
-  const why = whyNot(action, p, id);
-  if (stuck(why)) return toConflicts(label, icon, bare, action);
-  const run = () => (action === 'signal' ? signal([p.name], id) : act({ action, target: p.name, node: id, strategy: action === 'start' ? strategy : '' }));
-  const hint = action === 'start' && !id && !why && state.cluster.clustered && (async (e) => { const b = e.currentTarget; b.title = `${title({ action, target: p.name })}${await place(p, strategy)}`; });
-  return html`<${Act} does icon=${icon} label=${label} bare=${bare} why=${why} name=${action} onClick=${run} hint=${hint} />`;
+// ActionButton is the button for one action on a process. With a node id, it acts on the copy on that node.
+export function ActionButton({ action, p, id = '', bare, strategy = '', as }) {
+  const [word, icon] = buttonStyles[action];
+  const label = bare ? requestTitle({ action, target: p.name, node: id }) : as || word;
+  const reason = disabledReason(action, p, id);
+  if (isBlockedByConflicts(reason)) return conflictsLink(label, icon, bare, action);
+  const run = () => (action === 'signal' ? promptSignal([p.name], id) : runAction({
+    action,
+    target: p.name,
+    node: id,
+    strategy: action === 'start' ? strategy : '',
+  }));
+  const hint = action === 'start' && !id && !reason && state.cluster.clustered && (async (e) => {
+    const b = e.currentTarget;
+    b.title = `${requestTitle({ action, target: p.name })}${await describePlacement(p, strategy)}`;
+  });
+  return html`<${Button} mutates icon=${icon} label=${label} bare=${bare} disabledBy=${reason} name=${action}
+    onClick=${run} hint=${hint} />`;
 }
 
-export const Deeds = ({ p, id, actions = ['start', 'stop', 'restart'], ...rest }) => actions.map((action) =>
-  html`<${Deed} key=${action} action=${action} p=${p} id=${id} ...${rest} />`);
+export const ActionButtons = ({ p, id, actions = ['start', 'stop', 'restart'], ...rest }) => actions.map((action) =>
+  html`<${ActionButton} key=${action} action=${action} p=${p} id=${id} ...${rest} />`);
 
-export function AppDeeds({ a, strategy = '', bare }) {
+export function AppButtons({ a, strategy = '', bare }) {
   return !a.partial && ['start', 'stop', 'restart'].map((k) => {
     const action = `${k}_application`;
-    const [word, icon] = kinds[k];
+    const [word, icon] = buttonStyles[k];
     const label = bare ? `${word} application ${a.name}` : word;
-    const why = whyNotApp(action, a);
-    if (stuck(why)) return toConflicts(label, icon, bare, k);
-    return html`<${Act} does key=${k} icon=${icon} label=${label} bare=${bare} why=${why} name=${k}
-      onClick=${() => act({ action, target: a.name, strategy: k === 'stop' ? '' : strategy })} />`;
+    const reason = appDisabledReason(action, a);
+    if (isBlockedByConflicts(reason)) return conflictsLink(label, icon, bare, k);
+    return html`<${Button} mutates key=${k} icon=${icon} label=${label} bare=${bare} disabledBy=${reason} name=${k}
+      onClick=${() => runAction({ action, target: a.name, strategy: k === 'stop' ? '' : strategy })} />`;
   });
 }

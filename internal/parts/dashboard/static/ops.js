@@ -1,78 +1,102 @@
-// What operators ask where something is wrong: the reason for a state, and the crashes of a process.
+// This module shows diagnostics: the reason for a state, and the crash reports of a process.
 import { useLayoutEffect, useRef } from './vendor/standalone.module.js';
-import { html, Act, AppLink, Empty, Failure, NodeLink, ProcessLink, State, megabytes, span, time, useFetch } from './ui.js';
-import { app, nick, node, process, touch, useStore } from './store.js';
-import { get, listed, path } from './router.js';
-import { health, tone, trouble, word as wordOf } from './facts.js';
-import { plain } from './ansi.js';
+import { html, Button, AppLink, Empty, Failure, NodeLink, ProcessLink, State, megabytes, formatDuration, formatTime,
+  useFetch } from './ui.js';
+import { findApp, nick, findNode, findProcess, notify, useStore } from './store.js';
+import { get, joinNames, pagePath } from './router.js';
+import { appHealth, stateStyle, appProblem, displayState } from './facts.js';
+import { stripAnsi } from './ansi.js';
 
 /**
- * @typedef {{ id: number, time: string, node: string, kind: string, name: string, state: string, user: string, address: string, method: string, result: string, text: string }} Entry
- * @typedef {{ number: number, time: string, node: string, uptime: number, cpu: number, memory: number, core: string, output: string[], around: Entry[], text: string }} Crash
+ * @typedef {{ id: number, time: string, node: string, kind: string, name: string, state: string,
+ *   user: string, address: string, method: string, result: string, text: string }} Entry
+ * @typedef {{ number: number, time: string, node: string, uptime: number, cpu: number, memory: number,
+ *   core: string, output: string[], around: Entry[], text: string }} Crash
  */
 
-// shown has control characters, and those that turn the direction of a text, be seen.
-export const shown = (/** @type {string} */ text) => text.replace(/[\0-\x08\x0b-\x1f\x7f-\x9f\u200e\u200f\u202a-\u202e\u2066-\u2069]/g, (c) => `\\x${c.charCodeAt(0).toString(16).padStart(2, '0')}`);
+// sanitize replaces control characters and bidirectional text marks with visible escapes.
+export const sanitize = (/** @type {string} */ text) =>
+  text.replace(/[\0-\x08\x0b-\x1f\x7f-\x9f\u200e\u200f\u202a-\u202e\u2066-\u2069]/g,
+    (c) => `\\x${c.charCodeAt(0).toString(16).padStart(2, '0')}`);
 
-const at = (/** @type {{ time: string }} */ r) => Date.parse(r.time) / 1000;
-const historyPath = (query) => path(['history'], query);
+const unixTime = (/** @type {{ time: string }} */ r) => Date.parse(r.time) / 1000;
+const historyPath = (query) => pagePath(['history'], query);
 export const UserLink = ({ user }) => html`<a href=${historyPath({ by: user })}>${user}</a>`;
 
-// Line is one entry of a history.
+// HistoryEntry shows one entry of the history.
 /** @param {{ e: Partial<Doc.Entry> }} props */
-export const Line = ({ e }) => html`<li class="moment"><span class="n when">${time(e.time)}</span>
-  <${State} word=${e.state || e.level} as=${e.state || (e.kind === 'job' ? 'action' : e.kind)} kind=${['bad', 'warn'].includes(e.level) && e.state !== 'BACKOFF' ? tone(e.level) : null} />
-  <span class="grow">${shown(e.text)}${e.user && !e.text.includes(e.login || e.user) && html` <span class="muted">by ${e.user}</span>`}</span>
-  <span class="links">${process(e.process) ? html`<${ProcessLink} name=${e.process} />` : app(e.app) && html`<${AppLink} name=${e.app} />`} ${e.login && html`<${UserLink} user=${e.login} />`} ${node(e.node) && html`<${NodeLink} id=${e.node} />`}</span></li>`;
+export const HistoryEntry = ({ e }) => html`<li class="moment"><span class="n when">${formatTime(e.time)}</span>
+  <${State} word=${e.state || e.level} as=${e.state || (e.kind === 'job' ? 'action' : e.kind)}
+    kind=${['bad', 'warn'].includes(e.level) && e.state !== 'BACKOFF' ? stateStyle(e.level) : null} />
+  <span class="grow">${sanitize(e.text)}
+  ${e.user && !e.text.includes(e.login || e.user) && html` <span class="muted">by ${e.user}</span>`}</span>
+  <span class="links">${findProcess(e.process) ? html`<${ProcessLink} name=${e.process} />`
+    : findApp(e.app) && html`<${AppLink} name=${e.app} />`} ${e.login
+      && html`<${UserLink} user=${e.login} />`} ${findNode(e.node) && html`<${NodeLink} id=${e.node} />`}</span></li>`;
 
 // legacyEvent derives the event of a record that a node of an earlier release has sent. The text is a frozen copy.
 const legacyEvent = (r) => (r.state === 'EXITED' && r.text.includes('not expected') ? 'unexpected_exit' : 'other');
 const eventOf = (r) => r.event || legacyEvent(r);
 
-// Entries are the records that come with a reason or a crash.
-const Entries = ({ list }) => html`<ol class="moments">${list.map((r) => html`<${Line} key=${`${r.node} ${r.id} ${r.time}`}
-  e=${{ ...r, time: at(r), process: r.name, login: r.user, level: r.kind === 'refused' ? 'warn' : eventOf(r) === 'unexpected_exit' ? 'bad' : 'info' }} />`)}</ol>`;
+// Entries lists the history records that accompany an explanation or a crash report.
+const Entries = ({ list }) =>
+  html`<ol class="moments">${list.map((r) => html`<${HistoryEntry} key=${`${r.node} ${r.id} ${r.time}`}
+  e=${{ ...r, time: unixTime(r), process: r.name, login: r.user, level: r.kind === 'refused' ? 'warn'
+    : eventOf(r) === 'unexpected_exit' ? 'bad' : 'info' }} />`)}</ol>`;
 
-// Why stands beside a state, and opens the reason for it, unless all is well. The state may be that on one node.
-export const Why = ({ name, word, colour = tone(word)[1], full = false }) => colour !== 'good' && html`<${Act} bare=${!full} icon="what" name="why" label=${full ? 'Why?' : `Why is ${name} ${word}?`}
-  onClick=${() => { asked = { name, word }; touch('why'); }} />`;
+// WhyButton opens a dialog that explains a state. The button is hidden if the state is healthy.
+export const WhyButton = ({ name, word, colour = stateStyle(word)[1], full = false }) => colour !== 'good'
+  && html`<${Button} bare=${!full} icon="what" name="why" label=${full ? 'Why?' : `Why is ${name} ${word}?`}
+  onClick=${() => { subject = { name, word }; notify('why'); }} />`;
 
-export const AppWhy = ({ a }) => html`<${Why} name=${a.name} word=${a.state + (trouble(a) ? ` (${trouble(a)[2]})` : '')} colour=${health(a)[1]} />`;
+export const AppWhyButton = ({ a }) => html`<${WhyButton} name=${a.name} word=${a.state + (appProblem(a)
+  ? ` (${appProblem(a)[2]})` : '')} colour=${appHealth(a)[1]} />`;
 
 /** @type {{ name: string, word: string } | null} */
-let asked = null;
+let subject = null;
 
 export function Reasons() {
   useStore('why');
-  return asked && html`<${Reason} key=${asked} ...${asked} />`;
+  return subject && html`<${Reason} key=${subject} ...${subject} />`;
 }
 
-const most = 5; // processes of an application that are told of
+// The dialog explains at most this many processes of an application.
+const maxExplained = 5;
 
 function Reason({ name, word }) {
   const ref = useRef();
   useLayoutEffect(() => { ref.current.showModal(); }, []);
-  const a = !process(name) && !node(name) && app(name);
-  const wrong = a ? a.processes.filter((p) => tone(wordOf(p))[1] !== 'good') : [];
-  const past = process(name) ? { name } : a ? { app: name } : { node: name };
-  return html`<dialog class="why" ref=${ref} aria-labelledby="why" onClose=${() => { asked = null; touch('why'); }} onClick=${(e) => e.target.closest('a') && ref.current.close()}>
-    <h2 id="why">Why is ${name} ${word}?</h2>${a ? html`${a.verdict && html`<p>${a.verdict}</p>`}${wrong.slice(0, most).map((p) => html`<${Causes} key=${p.name} name=${p.name} />`)}
-      ${wrong.length > most && html`<p>and ${wrong.length - most} more</p>`}` : html`<${Causes} name=${name} />`}
-    <p class="answers"><a class="b" href=${historyPath(past)}>All of its history</a><button type="button" class="b primary" autofocus onClick=${() => ref.current.close()}>Close</button></p></dialog>`;
+  const a = !findProcess(name) && !findNode(name) && findApp(name);
+  const unhealthy = a ? a.processes.filter((p) => stateStyle(displayState(p))[1] !== 'good') : [];
+  const past = findProcess(name) ? { name } : a ? { app: name } : { node: name };
+  return html`<dialog class="why" ref=${ref} aria-labelledby="why" onClose=${() => { subject = null; notify('why'); }}
+    onClick=${(e) => e.target.closest('a') && ref.current.close()}>
+    <h2 id="why">Why is ${name} ${word}?</h2>${a ? html`${a.verdict && html`<p>${a.verdict}</p>`}
+      ${unhealthy.slice(0, maxExplained).map((p) => html`<${Causes} key=${p.name} name=${p.name} />`)}
+      ${unhealthy.length > maxExplained && html`<p>and ${unhealthy.length - maxExplained} more</p>`}`
+      : html`<${Causes} name=${name} />`}
+    <p class="answers"><a class="b" href=${historyPath(past)}>All of its history</a>
+    <button type="button" class="b primary" autofocus onClick=${() => ref.current.close()}>Close</button></p></dialog>`;
 }
 
 function Causes({ name }) {
-  const { value, error, again } = useFetch(() => get('ops/why', { name }), [name]);
-  if (error) return html`<${Failure} error=${error} again=${again} />`;
-  return value ? html`<p class="sentence">${shown(value.text.split('\n\n')[0])}</p>${value.causes.length > 0 && html`<${Entries} list=${value.causes} />`}` : html`<p>One moment…</p>`;
+  const { value, error, reload } = useFetch(() => get('ops/why', { name }), [name]);
+  if (error) return html`<${Failure} error=${error} reload=${reload} />`;
+  return value ? html`<p class="sentence">${sanitize(value.text.split('\n\n')[0])}</p>
+    ${value.causes.length > 0 && html`<${Entries} list=${value.causes} />`}` : html`<p>One moment…</p>`;
 }
 
-// useCrashes asks for the reports of the unexpected ends of a process.
-export const useCrashes = (p) => useFetch(() => get('ops/crashes', { names: listed([p.name]), nodes: 'all' }), [p.name, p.at.map((c) => `${c.stopped} ${c.restarts}`).join()]);
+// useCrashes fetches the crash reports of a process.
+export const useCrashes = (p) => useFetch(() => get('ops/crashes', { names: joinNames([p.name]), nodes: 'all' }),
+  [p.name, p.at.map((c) => `${c.stopped} ${c.restarts}`).join()]);
 
-// Crashes opens one report at a time.
+// Crashes lists crash reports, of which only one can be expanded at a time.
 /** @param {{ list: Crash[] }} props */
-export const Crashes = ({ list }) => (list.length ? list.map((r) => html`<details class="lanes crash" name="crash" key=${`${r.node} ${r.time}`}><summary>${time(at(r))} ${shown(r.text)}</summary>
-    <p>${[nick(r.node), `up for ${span(r.uptime)}`, `${r.cpu.toFixed(1)} s of processor time`, `${megabytes(r.memory / 2 ** 20)} at most`, r.core && `core in ${r.core}`].filter(Boolean).join(', ')}</p>
-    ${r.output.length > 0 && html`<pre class="tail" tabindex="0">${r.output.map(plain).map(shown).join('\n')}</pre>`}${r.around.length > 0 && html`<${Entries} list=${r.around} />`}</details>`)
+export const Crashes = ({ list }) =>
+  (list.length ? list.map((r) => html`<details class="lanes crash" name="crash" key=${`${r.node} ${r.time}`}><summary>
+    ${formatTime(unixTime(r))} ${sanitize(r.text)}</summary>
+    <p>${[nick(r.node), `up for ${formatDuration(r.uptime)}`, `${r.cpu.toFixed(1)} s of processor time`,
+      `${megabytes(r.memory / 2 ** 20)} at most`, r.core && `core in ${r.core}`].filter(Boolean).join(', ')}</p>
+    ${r.output.length > 0 && html`<pre class="tail" tabindex="0">${r.output.map(stripAnsi).map(sanitize)
+      .join('\n')}</pre>`}${r.around.length > 0 && html`<${Entries} list=${r.around} />`}</details>`)
   : html`<${Empty}>No crash is recorded.<//>`);

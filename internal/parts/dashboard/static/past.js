@@ -1,58 +1,76 @@
-// The history as a list, newest first. The daemon applies the filter.
+// This module shows the history as a list, newest first. The daemon applies the filter.
 import { useEffect, useMemo, useRef, useState } from './vendor/standalone.module.js';
-import { html, Act, Empty, Failure, State, Still, plural, time } from './ui.js';
-import { keepLoading, nick, node, process, state, useStore } from './store.js';
+import { html, Button, Empty, Failure, State, Memo, plural, formatTime } from './ui.js';
+import { keepLoading, nick, findNode, findProcess, state, useStore } from './store.js';
 import { get } from './router.js';
-import { isJob, serves } from './facts.js';
-import { fold, starts } from './fold.js';
-import { Line, shown } from './ops.js';
+import { isJob, isServing } from './facts.js';
+import { foldRepeats, countStarts } from './fold.js';
+import { HistoryEntry, sanitize } from './ops.js';
 
-const portion = 300;
-const overlap = 60; // seconds that are read again with each update: the clocks of nodes differ
-const fewRows = 25, manyEntries = 3000; // older entries are loaded by themselves until one of these is reached
+const pageSize = 300;
+// Each update reads this many seconds again, because the clocks of the nodes differ.
+const overlap = 60;
+// Older entries load automatically until one of these limits is reached.
+const minRows = 25, maxEntries = 3000;
 const levels = ['info', 'good', 'warn', 'bad'];
 const iso = (t) => new Date(t * 1000).toISOString();
 
-// useEntries loads the entries that pass a filter, and the new ones unless it is paused. Its requests run one after the other.
+// useEntries loads the entries that match a filter, and keeps loading new ones unless paused. It sends one
+// request at a time.
 function useEntries(filter, paused) {
   const [got, set] = useState(/** @type {{ list?: Doc.Entry[], end?: boolean, error?: string }} */ ({}));
-  const key = JSON.stringify([filter, state.nodes.map(serves)]);
+  const key = JSON.stringify([filter, state.nodes.map(isServing)]);
   const current = useRef(null);
   const load = useMemo(() => {
     let list = [], end = false, queue = Promise.resolve();
     const step = async (older) => {
       const since = !older && list.length ? Math.floor(list[0].time - overlap) : 0;
-      const range = older ? { until: iso(list.at(-1).time + 0.001) } : since ? { since: iso(Math.max(since, list.at(-1).time - 0.001)) } : {};
-      const fresh = (await get('moments', { ...filter, ...range, limit: portion })).moments.reverse();
-      const known = new Set(list.map((e) => e.key)), whole = fresh.length < portion;
-      if (older) [list, end] = [[...list, ...fresh.filter((e) => !known.has(e.key))], whole || fresh.every((e) => known.has(e.key))];
-      else if (since && whole) list = [...fresh, ...list.filter((e) => e.time < since)];
-      else [list, end] = [fresh, whole];
+      const range = older ? { until: iso(list.at(-1).time + 0.001) }
+        : since ? { since: iso(Math.max(since, list.at(-1).time - 0.001)) } : {};
+      const fresh = (await get('moments', { ...filter, ...range, limit: pageSize })).moments.reverse();
+      const known = new Set(list.map((e) => e.key)), isComplete = fresh.length < pageSize;
+      if (older) {
+        [list, end] = [[...list, ...fresh.filter((e) => !known.has(e.key))],
+          isComplete || fresh.every((e) => known.has(e.key))];
+      } else if (since && isComplete) {
+        list = [...fresh, ...list.filter((e) => e.time < since)];
+      } else {
+        [list, end] = [fresh, isComplete];
+      }
     };
     const next = (older = false) => {
-      queue = queue.then(() => current.current === next && step(older && list.length > 0)).then(() => '', (e) => e.message).then((error) => { if (current.current === next) set({ list, end, error }); });
+      queue = queue.then(() => current.current === next && step(older && list.length > 0))
+        .then(() => '', (e) => e.message).then((error) => {
+        if (current.current === next) set({ list, end, error });
+      });
       return queue;
     };
     return next;
   }, [key]);
   current.current = load;
-  useEffect(() => keepLoading(paused ? [] : ['moments'], load, got.list ? 300 : 0), [load, paused]); // the user may still be typing
+  // A changed filter loads after a delay, because the user may still be typing.
+  useEffect(() => keepLoading(paused ? [] : ['moments'], load, got.list ? 300 : 0), [load, paused]);
   return { ...got, load };
 }
 
 /** @param {{ list: Doc.Entry[] }} props */
 function Repeats({ list }) {
   const [open, set] = useState(false);
-  const [e] = list, n = starts(list), failures = list.filter((x) => x.level === 'bad' || x.state === 'BACKOFF').length;
-  const job = process(e.process) && isJob(process(e.process));
-  const what = !n ? (e.kind === 'refused' ? `${shown(e.text)}: ${list.length} more times` : `${e.process} changed ${list.length} times`)
-    : job ? `${e.process} ran ${n} times${failures ? ` with ${plural(failures, 'failure')}` : ''}` : `${e.process} restarted ${n} times`;
-  return html`<li class="fold"><details onToggle=${(x) => set(x.target.open)}><summary><${State} word="" kind=${['redo', failures || !job ? 'warn' : 'idle']}
-    as=${`${what}${state.cluster.clustered && e.node ? ` on ${nick(e.node)}` : ''}, ${time(list.at(-1).time)} to ${time(e.time)}`} /></summary>
-    ${open && html`<ol>${list.map((x) => html`<${Line} key=${x.key} e=${x} />`)}</ol>`}</details></li>`;
+  const [e] = list, n = countStarts(list),
+    failures = list.filter((x) => x.level === 'bad' || x.state === 'BACKOFF').length;
+  const job = findProcess(e.process) && isJob(findProcess(e.process));
+  const what = !n ? (e.kind === 'refused' ? `${sanitize(e.text)}: ${list.length} more times`
+    : `${e.process} changed ${list.length} times`)
+    : job ? `${e.process} ran ${n} times${failures ? ` with ${plural(failures, 'failure')}` : ''}`
+    : `${e.process} restarted ${n} times`;
+  return html`<li class="fold"><details onToggle=${(x) => set(x.target.open)}><summary><${State} word=""
+    kind=${['redo', failures || !job ? 'warn' : 'idle']}
+    as=${`${what}${state.cluster.clustered && e.node ? ` on ${nick(e.node)}`
+      : ''}, ${formatTime(list.at(-1).time)} to ${formatTime(e.time)}`} /></summary>
+    ${open && html`<ol>${list.map((x) => html`<${HistoryEntry} key=${x.key} e=${x} />`)}</ol>`}</details></li>`;
 }
 
-// Density shows how much has happened when, with the worst on top.
+// Density draws a histogram of the entries over time, with the most severe level on top.
 function Density({ list }) {
   const from = list.at(-1).time, width = Math.max(1, list[0].time - from);
   const bins = Array.from({ length: 80 }, () => [0, 0, 0, 0]);
@@ -66,19 +84,27 @@ function Density({ list }) {
       return n > 0 && html`<rect class=${`r${r}`} x=${i * 10} y=${y} width="8" height=${h} />`;
     });
   };
-  return html`<div class="density"><svg viewBox="0 0 800 30" preserveAspectRatio="none" role="img" aria-label=${`${plural(list.length, 'event')} from ${time(from)} to ${time(list[0].time)}`}>${bins.map(bar)}</svg>
-    <div class="row small muted"><span class="grow n">${time(from)}</span><span class="n">${time(list[0].time)}</span></div></div>`;
+  return html`<div class="density"><svg viewBox="0 0 800 30" preserveAspectRatio="none" role="img"
+    aria-label=${`${plural(list.length, 'event')} from ${formatTime(from)} to ${formatTime(list[0].time)}`}>
+    ${bins.map(bar)}</svg>
+    <div class="row small muted"><span class="grow n">${formatTime(from)}</span>
+    <span class="n">${formatTime(list[0].time)}</span></div></div>`;
 }
 
-export function Past({ filter, density = false, paused = false }) {
+export function HistoryList({ filter, density = false, paused = false }) {
   useStore('cluster');
   const { list, end, error, load } = useEntries(filter, paused);
-  const rows = useMemo(() => fold(list || []), [list]);
+  const rows = useMemo(() => foldRepeats(list || []), [list]);
   const more = !end && !error && rows.length > 0;
-  useEffect(() => { if (more && rows.length < fewRows && list.length < manyEntries) load(true); }, [list]);
-  return html`${node(filter.node) && !serves(node(filter.node)) && html`<p class="note">${nick(filter.node)} is down. This is what the other nodes know of it.</p>`}
-    <${Failure} error=${error} again=${() => load()} />${density && rows.length > 1 && html`<${Density} list=${list} />`}
-    ${rows.length ? html`<ol class="moments">${rows.map((row) => (row.length > 1 ? html`<${Repeats} key=${`fold ${row.at(-1).key}`} list=${row} />` : html`<${Still} key=${row[0].key} draw=${Line} e=${row[0]} />`))}</ol>`
+  useEffect(() => { if (more && rows.length < minRows && list.length < maxEntries) load(true); }, [list]);
+  return html`${findNode(filter.node) && !isServing(findNode(filter.node))
+    && html`<p class="note">${nick(filter.node)} is down. This is what the other nodes know of it.</p>`}
+    <${Failure} error=${error} reload=${() => load()} />
+    ${density && rows.length > 1 && html`<${Density} list=${list} />`}
+    ${rows.length ? html`<ol class="moments">
+      ${rows.map((row) => (row.length > 1 ? html`<${Repeats} key=${`fold ${row.at(-1).key}`} list=${row} />`
+        : html`<${Memo} key=${row[0].key} draw=${HistoryEntry} e=${row[0]} />`))}</ol>`
     : list && !error && html`<${Empty}>No entry matches the filter.<//>`}
-    ${more ? html`<${Act} label="Load older entries" onClick=${() => load(true)} />` : end && html`<p class="muted">There are no older entries.</p>`}`;
+    ${more ? html`<${Button} label="Load older entries" onClick=${() => load(true)} />`
+      : end && html`<p class="muted">There are no older entries.</p>`}`;
 }

@@ -1,19 +1,23 @@
-// The runs of a process with a schedule.
-import { html, Empty, Failure, NodeLink, State, Table, plural, span, time, useFetch } from './ui.js';
+// This module shows the past runs of a scheduled process.
+import { html, Empty, Failure, NodeLink, State, Table, plural, formatDuration, formatTime, useFetch } from './ui.js';
 import { get } from './router.js';
 import { state } from './store.js';
-import { tone } from './facts.js';
-import { plain } from './ansi.js';
-import { shown } from './ops.js';
+import { stateStyle } from './facts.js';
+import { stripAnsi } from './ansi.js';
+import { sanitize } from './ops.js';
 import { Strip } from './strip.js';
 
 /** @type {(p: Doc.Process, lines?: number) => { value?: Doc.Run[], error?: string }} */
-const useRuns = (p, lines) => useFetch(() => get('runs', { process: p.name, lines }), [p.name, p.at.map((c) => `${c.state} ${c.started}`).join()]);
+const useRuns = (p, lines) => useFetch(() => get('runs', { process: p.name, lines }),
+  [p.name, p.at.map((c) => `${c.state} ${c.started}`).join()]);
 
-const took = (r) => (!r.ended ? '' : r.ended - r.began < 10 ? `${(r.ended - r.began).toFixed(1)} s` : span(r.ended - r.began));
+const formatRunTime = (r) => (!r.ended ? '' : r.ended - r.began < 10 ? `${(r.ended - r.began).toFixed(1)} s`
+  : formatDuration(r.ended - r.began));
 
-const Results = ({ runs }) => html`<div class="strip"><${Strip} label="Results of the runs" results=${runs.map((r) => [tone(r.result)[1], `${time(r.began)} ${r.result}`]).reverse()} />
-  <span class="muted">${runs.filter((r) => r.result === 'failed').length} of ${plural(runs.length, 'run')} failed</span></div>`;
+const Results = ({ runs }) => html`<div class="strip"><${Strip} label="Results of the runs"
+  results=${runs.map((r) => [stateStyle(r.result)[1], `${formatTime(r.began)} ${r.result}`]).reverse()} />
+  <span class="muted">${runs.filter((r) => r.result === 'failed').length} of ${plural(runs.length,
+    'run')} failed</span></div>`;
 
 export function RunStrip({ p }) {
   const { value } = useRuns(p);
@@ -25,7 +29,10 @@ export function Runs({ p }) {
   if (!runs) return html`<${Failure} ...${got} />`;
   if (!runs.length) return html`<${Empty}>The history has no run of this job.<//>`;
   return html`<div class="acts"><${Results} runs=${runs} /></div>
-    <${Table} label="Runs" kind="runs" heads=${['Time', 'Result', 'Duration', 'Started by', ...(clustered ? ['Node'] : []), 'Last line']}>${runs.map((r) => html`<tr key=${`${r.node} ${r.began}`}>
-      <th scope="row" class="n">${time(r.began)}</th><td><${State} word=${r.result} />${r.result !== 'succeeded' && html` <span class="muted">${r.how}</span>`}</td><td class="n">${took(r)}</td><td>${r.by}</td>
-      ${clustered && html`<td><${NodeLink} id=${r.node} /></td>`}<td>${r.line && html`<code>${shown(plain(r.line)).slice(0, 300)}</code>`}</td></tr>`)}<//>`;
+    <${Table} label="Runs" kind="runs" heads=${['Time', 'Result', 'Duration', 'Started by',
+      ...(clustered ? ['Node'] : []), 'Last line']}>${runs.map((r) => html`<tr key=${`${r.node} ${r.began}`}>
+      <th scope="row" class="n">${formatTime(r.began)}</th><td><${State} word=${r.result} />${r.result !== 'succeeded'
+        && html` <span class="muted">${r.how}</span>`}</td><td class="n">${formatRunTime(r)}</td><td>${r.by}</td>
+      ${clustered && html`<td><${NodeLink} id=${r.node} /></td>`}
+      <td>${r.line && html`<code>${sanitize(stripAnsi(r.line)).slice(0, 300)}</code>`}</td></tr>`)}<//>`;
 }

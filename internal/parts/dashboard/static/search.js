@@ -1,59 +1,65 @@
-// A search in a whole log. The node that has it reads it, from its end back to its beginning, and tells what it finds piece by piece.
-import { address } from './router.js';
-import { byTime } from './text.js';
+// This module searches a whole log. The node reads the log backwards from its end and streams the matches.
+import { apiURL } from './router.js';
+import { sortByTime } from './text.js';
 
 /** @import { Line } from './text.js' */
 
-// A node ends each request after some seconds or some hundred lines. So many follow each other before the reader is asked to go on.
-const requests = 6, most = 2000;
+// A node ends each request after a few seconds or a few hundred lines. The search pauses for the user after
+// this many requests or matches.
+const maxRequests = 6, maxMatches = 2000;
 
-export class Found {
+export class LogSearch {
   /** @type {Line[]} */
-  lines = []; // in the order of the log
-  places = new Set();
+  lines = []; // The matches are kept in log order.
+  seenKeys = new Set();
   busy = false;
   error = '';
-  since = 0; // all that is later was searched; 0 where lines have no times
-  files = false; // whole files were taken by their times, as their lines have none
+  // The log has been searched back to this time. It is 0 if the lines have no timestamps.
+  since = 0;
+  // byFileTimes is true if the lines have no timestamps, so that the node selected whole files by their times.
+  byFileTimes = false;
 
-  // where is a node and a process, want what is searched for; tell is called after each change.
-  constructor(where, channels, want, tell) {
-    this.rest = channels.map((channel) => ({ ...where, ...want, channel }));
-    this.tell = tell;
-    this.go();
+  // source names the node and the process, criteria says what to find, and onChange is called after each
+  // change.
+  constructor(source, channels, criteria, onChange) {
+    this.pending = channels.map((channel) => ({ ...source, ...criteria, channel }));
+    this.onChange = onChange;
+    this.run();
   }
 
-  stop() { this.leaving.abort(); }
+  stop() { this.aborter.abort(); }
 
-  async go() {
-    const enough = this.lines.length + most;
-    this.leaving = new AbortController();
+  async run() {
+    const enough = this.lines.length + maxMatches;
+    this.aborter = new AbortController();
     this.busy = true;
-    this.tell();
+    this.onChange();
     try {
-      for (let n = 0; this.rest.length && n < requests && this.lines.length < enough; n++) await this.ask(this.rest[0]);
+      for (let n = 0; this.pending.length && n < maxRequests && this.lines.length < enough; n++) {
+        await this.fetchMatches(this.pending[0]);
+      }
     } catch (e) {
       if (e.name === 'AbortError') return;
       this.error = e.message;
-      this.rest = [];
+      this.pending = [];
     }
     this.busy = false;
-    this.tell();
+    this.onChange();
   }
 
-  async ask(query) {
-    const r = await fetch(address('log/search', query), { cache: 'no-store', signal: this.leaving.signal });
+  async fetchMatches(query) {
+    const r = await fetch(apiURL('log/search', query), { cache: 'no-store', signal: this.aborter.signal });
     if (!r.ok) throw new Error((await r.json().catch(() => ({}))).message || `The node answered ${r.status}`);
     const text = r.body.pipeThrough(new TextDecoderStream()).getReader();
     let rest = '', last;
     for (let got; !(got = await text.read()).done;) {
       const pieces = (rest + got.value).split('\n');
       rest = pieces.pop();
-      for (const piece of pieces) this.take(query.channel, last = JSON.parse(piece));
-      this.tell();
+      for (const piece of pieces) this.addResult(query.channel, last = JSON.parse(piece));
+      this.onChange();
     }
     if (!last) throw new Error('The node has ended the search');
-    if (last.end || last.error) this.rest.shift();
+    if (last.end || last.error) this.pending.shift();
     else Object.assign(query, { file: last.file, before: last.offset });
   }
 
@@ -61,17 +67,18 @@ export class Found {
    * @param {string} channel
    * @param {Doc.Found} piece
    */
-  take(channel, piece) {
+  addResult(channel, piece) {
     this.add(piece.lines.reverse().map((l) => ({ channel, file: l.file, at: l.offset, text: l.text })), true);
     this.since = piece.time;
-    this.files ||= piece.by_files;
+    this.byFileTimes ||= piece.by_files;
     if (piece.error) this.error = `${channel}: ${piece.error}`;
   }
 
-  // add takes lines that match, older ones or new ones.
+  // add merges matching lines into the result and skips duplicates. If older is set, they go in front.
   add(lines, older) {
-    const fresh = lines.map((l) => ({ ...l, key: `${l.channel}/${l.file}/${l.at}` })).filter((l) => !this.places.has(l.key));
-    for (const l of fresh) this.places.add(l.key);
-    if (fresh.length) this.lines = byTime(older ? [...fresh, ...this.lines] : [...this.lines, ...fresh]);
+    const fresh = lines.map((l) => ({ ...l, key: `${l.channel}/${l.file}/${l.at}` }))
+      .filter((l) => !this.seenKeys.has(l.key));
+    for (const l of fresh) this.seenKeys.add(l.key);
+    if (fresh.length) this.lines = sortByTime(older ? [...fresh, ...this.lines] : [...this.lines, ...fresh]);
   }
 }

@@ -1,40 +1,43 @@
-// What the page knows: the snapshot, kept true by one stream per tab. Everything is replaced as whole objects, so that what is
-// unchanged stays identical and is not drawn again.
+// This module holds the state of the page: a snapshot that one event stream per tab keeps up to date. Changed
+// objects are replaced as a whole, so unchanged objects keep their identity and are not redrawn.
 import { useLayoutEffect, useReducer, useEffect } from './vendor/standalone.module.js';
-import { address, get, post } from './router.js';
+import { apiURL, get, post } from './router.js';
 
 /**
- * @type {{ ready: boolean, cluster: Doc.Cluster, nodes: Doc.Node[], apps: Doc.Application[], processes: Map<string, Doc.Process>, jobs: Map<number, Doc.Job>,
- *   moments: Doc.Moment[], sequences: Map<string, Doc.Sequence[]>, samples: Map<string, Doc.Stats[]>, sets: Map<string, Doc.Rollout>, lamp: string, heard: number, skew: number }}
+ * @type {{ ready: boolean, cluster: Doc.Cluster, nodes: Doc.Node[], apps: Doc.Application[],
+ *   processes: Map<string, Doc.Process>, jobs: Map<number, Doc.Job>, moments: Doc.Moment[],
+ *   sequences: Map<string, Doc.Sequence[]>, samples: Map<string, Doc.Stats[]>, sets: Map<string, Doc.Rollout>,
+ *   connection: string, lastContact: number, skew: number }}
  */
 export const state = {
-  ready: false, cluster: /** @type {Doc.Cluster} */ ({}), nodes: [], apps: [], processes: new Map(), jobs: new Map(), moments: [], sequences: new Map(),
-  samples: new Map(), // by node, the latest ones
-  sets: new Map(), // by name, the latest roll-out
-  lamp: 'connecting', // live, connecting, polling or lost
-  heard: Date.now(),
-  skew: 0, // seconds from the clock of this machine to that of the daemon
+  ready: false, cluster: /** @type {Doc.Cluster} */ ({}), nodes: [], apps: [], processes: new Map(), jobs: new Map(),
+  moments: [], sequences: new Map(),
+  samples: new Map(), // This holds the latest samples of each node.
+  sets: new Map(), // This holds the latest roll-out of each set, by name.
+  connection: 'connecting', // The status is live, connecting, polling or lost.
+  lastContact: Date.now(),
+  skew: 0, // This is the daemon's clock minus the browser's clock, in seconds.
 };
 
-const keepMoments = 3000;
-const keepSamples = 60;
+const maxMoments = 3000;
+const maxSamples = 60;
 const listeners = new Map();
 const dirty = new Set();
-let due = 0;
-let flushed = 0;
+let flushTimer = 0;
+let lastFlush = 0;
 
-// touch has those drawn again who look at the topics, ten times a second at most.
-export function touch(...topics) {
+// notify marks topics as changed. Their listeners are called at most ten times a second.
+export function notify(...topics) {
   for (const t of topics) dirty.add(t);
-  due ||= setTimeout(flush, Math.max(0, flushed + 100 - performance.now()));
+  flushTimer ||= setTimeout(flush, Math.max(0, lastFlush + 100 - performance.now()));
 }
 
 function flush() {
-  due = 0;
-  flushed = performance.now();
+  flushTimer = 0;
+  lastFlush = performance.now();
   const now = [...dirty];
   dirty.clear();
-  for (const [again, topics] of listeners) if (now.some((t) => topics.includes(t))) again();
+  for (const [redraw, topics] of listeners) if (now.some((t) => topics.includes(t))) redraw();
 }
 
 export function listen(topics, f) {
@@ -42,7 +45,8 @@ export function listen(topics, f) {
   return () => listeners.delete(f);
 }
 
-// keepLoading calls load after first ms, and again when the topics change: one call at a time, with pauses. It returns the function that ends this.
+// keepLoading calls load after first ms, and again whenever one of the topics changes. The calls are throttled
+// and never overlap. It returns a function that stops the loading.
 export function keepLoading(topics, load, first = 0) {
   let timer, busy = false, more = false;
   const soon = (wait = 300) => {
@@ -57,38 +61,41 @@ export function keepLoading(topics, load, first = 0) {
 }
 
 export function useStore(...topics) {
-  const [, again] = useReducer((n) => n + 1, 0);
-  useLayoutEffect(() => listen(topics, again), []);
+  const [, redraw] = useReducer((n) => n + 1, 0);
+  useLayoutEffect(() => listen(topics, redraw), []);
   return state;
 }
 
-setInterval(() => touch('clock'), 1000);
+setInterval(() => notify('clock'), 1000);
 export const now = () => Date.now() / 1000 + state.skew;
 
-// Look-ups. A node is found by its identifier and by its nick.
-export const node = (id) => state.nodes.find((n) => n.id === id) || state.nodes.find((n) => n.nick === id);
-export const nick = (id) => node(id)?.nick || id;
-export const app = (name) => state.apps.find((a) => a.name === name);
-export const process = (name) => state.processes.get(name);
-export const sample = (id) => state.samples.get(id)?.at(-1);
+// findNode finds a node by its identifier or its nickname.
+export const findNode = (id) => state.nodes.find((n) => n.id === id) || state.nodes.find((n) => n.nick === id);
+export const nick = (id) => findNode(id)?.nick || id;
+export const findApp = (name) => state.apps.find((a) => a.name === name);
+export const findProcess = (name) => state.processes.get(name);
+export const latestSample = (id) => state.samples.get(id)?.at(-1);
 
-const key = (j) => j.app + '\n' + j.began;
+const sequenceKey = (j) => j.app + '\n' + j.began;
 
-let calm = 0;
+let flapTimer = 0;
 
-// index also has all drawn anew when the next process does not flap any more, as nobody tells that.
-function index() {
+// indexProcesses rebuilds state.processes. It also schedules a redraw for the next time that a process stops
+// flapping, because the daemon sends no event for that.
+function indexProcesses() {
   state.processes = new Map();
   for (const a of state.apps) for (const p of a.processes) state.processes.set(p.name, p);
   const ends = [...state.processes.values()].flatMap((p) => p.at.map((c) => c.flapping_until)).filter((t) => t > now());
-  clearTimeout(calm);
-  if (ends.length) calm = setTimeout(() => { touch('cluster'); index(); }, (Math.min(...ends) - now()) * 1000 + 100);
+  clearTimeout(flapTimer);
+  if (ends.length) {
+    flapTimer = setTimeout(() => { notify('cluster'); indexProcesses(); }, (Math.min(...ends) - now()) * 1000 + 100);
+  }
 }
 
-// settle keeps the old objects of what has not changed.
+// reuseUnchanged keeps the existing objects of unchanged processes, so that they are not redrawn.
 /** @param {Doc.Application} a */
-function settle(a) {
-  const old = app(a.name);
+function reuseUnchanged(a) {
+  const old = findApp(a.name);
   if (!old) return a;
   const before = new Map(old.processes.map((p) => [p.name, p]));
   a.processes = a.processes.map((p) => {
@@ -99,21 +106,21 @@ function settle(a) {
 }
 
 /** @param {Doc.Snapshot} s */
-function take(s) {
+function applySnapshot(s) {
   state.ready = true;
   state.skew = s.now - Date.now() / 1000;
   state.cluster = s.cluster;
   state.nodes = s.nodes;
-  state.apps = s.applications.map(settle);
+  state.apps = s.applications.map(reuseUnchanged);
   state.jobs = new Map(s.jobs.map((j) => [j.id, j]));
   state.moments = [];
-  s.moments.forEach(remember);
-  index();
-  touch('cluster', 'jobs', 'moments');
+  s.moments.forEach(addMoment);
+  indexProcesses();
+  notify('cluster', 'jobs', 'moments');
 }
 
 /** @param {Doc.Change} c */
-function change(c) {
+function applyChange(c) {
   state.skew = c.now - Date.now() / 1000;
   if (c.cluster) state.cluster = c.cluster;
   if (c.nodes) {
@@ -122,153 +129,162 @@ function change(c) {
     state.nodes.push(...c.nodes.filter((n) => !state.nodes.includes(n)));
   }
   if (c.applications || c.gone) {
-    const fresh = new Map((c.applications || []).map((a) => [a.name, settle(a)]));
+    const fresh = new Map((c.applications || []).map((a) => [a.name, reuseUnchanged(a)]));
     state.apps = [...state.apps.filter((a) => !fresh.has(a.name) && !c.gone?.includes(a.name)), ...fresh.values()]
       .sort((a, b) => (a.name < b.name ? -1 : 1));
-    index();
+    indexProcesses();
   }
-  touch('cluster');
+  notify('cluster');
 }
 
-// remember adds a moment; what a replay brings twice counts once.
-function remember(m) {
+// addMoment appends a timeline event. It ignores duplicates, which a replay of the stream can deliver.
+function addMoment(m) {
   if (m.id <= (state.moments.at(-1)?.id ?? -1)) return;
   state.moments.push(m);
-  if (state.moments.length > keepMoments) state.moments.splice(0, keepMoments / 10);
-  touch('moments');
+  if (state.moments.length > maxMoments) state.moments.splice(0, maxMoments / 10);
+  notify('moments');
 }
 
-export function enlist(j) { state.jobs.set(j.id, j); touch('jobs'); }
+export function addJob(j) { state.jobs.set(j.id, j); notify('jobs'); }
 
-export function sequence(q) {
-  const list = (state.sequences.get(q.app) || []).filter((o) => key(o) !== key(q));
+export function addSequence(q) {
+  const list = (state.sequences.get(q.app) || []).filter((o) => sequenceKey(o) !== sequenceKey(q));
   list.push(q);
   state.sequences.set(q.app, list.sort((a, b) => a.began - b.began).slice(-10));
-  touch('sequences');
+  notify('sequences');
 }
 
-// Each process has its own times, so that a message has only some of them: the latest of each is kept.
-function measure(s) {
+// addSample stores a statistics sample. A sample covers only some processes, so the others keep their previous
+// values.
+function addSample(s) {
   for (const f of onStats) f(s);
   const list = state.samples.get(s.node) || [];
-  state.samples.set(s.node, [...list.slice(1 - keepSamples), { ...s, processes: { ...list.at(-1)?.processes, ...s.processes } }]);
-  touch('stats');
+  state.samples.set(s.node, [...list.slice(1 - maxSamples),
+    { ...s, processes: { ...list.at(-1)?.processes, ...s.processes } }]);
+  notify('stats');
 }
 
 const onStats = new Set();
 const onLog = new Set();
 
-// Watching. Each user says what it wants with a function, as the offsets of logs move on while the stream may be made anew.
-const wishes = new Set();
+// Subscriptions to statistics and logs are functions rather than values, because log offsets advance and a new
+// stream needs the current ones.
+const subscriptions = new Set();
 let conn = '';
-const nothing = '{"stats":[],"logs":[]}';
-let told = nothing; // to this stream
-let telling = 0;
+const noSubscription = '{"stats":[],"logs":[]}';
+let lastSent = noSubscription; // The current stream was last sent this subscription.
+let sendTimer = 0;
 
-export function watching() { telling ||= setTimeout(tell, 30); }
+export function syncSubscriptions() { sendTimer ||= setTimeout(sendSubscriptions, 30); }
 
-async function tell() {
-  telling = 0;
-  const all = [...wishes].map((w) => w());
+async function sendSubscriptions() {
+  sendTimer = 0;
+  const all = [...subscriptions].map((w) => w());
   const nodes = new Set(all.flatMap((w) => w.stats || []));
   const body = { stats: nodes.has('*') ? ['*'] : [...nodes], logs: all.flatMap((w) => w.logs || []) };
   const text = JSON.stringify(body);
-  if (!conn || text === told) return;
-  told = text;
+  if (!conn || text === lastSent) return;
+  lastSent = text;
   await post('stream/' + conn, body).catch((e) => { if (e.status === 404) reconnect(); });
 }
 
 /**
- * @param {() => { stats?: string[], logs?: Doc.LogWatch[] }} wish
- * @param {{ stats?: (s: Doc.Stats) => void, log?: (c: Doc.LogChunk) => void }} [hear]
+ * @param {() => { stats?: string[], logs?: Doc.LogWatch[] }} subscription
+ * @param {{ stats?: (s: Doc.Stats) => void, log?: (c: Doc.LogChunk) => void }} [handlers]
  * @param {unknown[]} [deps]
  */
-export function useWatch(wish, { stats, log } = {}, deps = []) {
+export function useWatch(subscription, { stats, log } = {}, deps = []) {
   useEffect(() => {
-    wishes.add(wish);
+    subscriptions.add(subscription);
     if (stats) onStats.add(stats);
     if (log) onLog.add(log);
-    watching();
-    return () => { wishes.delete(wish); onStats.delete(stats); onLog.delete(log); watching(); };
+    syncSubscriptions();
+    return () => { subscriptions.delete(subscription); onStats.delete(stats); onLog.delete(log); syncSubscriptions(); };
   }, deps);
 }
 
-// The stream. With HTTP/1.1, browsers have six connections for each server: of five tabs with a stream, the one that took it first
-// gives it back and asks every five seconds, until it has the focus again.
+// With HTTP/1.1, a browser opens at most six connections per server. When a fifth tab opens an event stream,
+// the tab with the oldest stream closes it and polls every five seconds until it regains the focus.
 let stream = null;
-let hidden = 0;
-let last = ''; // id of the last event: a new stream begins behind it
+let hiddenTimer = 0;
+let lastEventId = ''; // A new stream resumes after this event.
 const tabs = new BroadcastChannel('streams');
-const me = Math.random();
-const newer = new Set();
-tabs.onmessage = (e) => { if (newer.add(e.data).size > 3 && /** @type {PerformanceResourceTiming} */ (performance.getEntriesByType('navigation')[0])?.nextHopProtocol === 'http/1.1') close(); };
+const tabId = Math.random();
+const newerTabs = new Set();
+tabs.onmessage = (e) => {
+  if (newerTabs.add(e.data).size > 3
+    && /** @type {PerformanceResourceTiming} */ (performance.getEntriesByType('navigation')[0])?.nextHopProtocol === 'http/1.1') {
+    close();
+  }
+};
 
-function lamp(l) {
-  if (l === 'live') state.heard = Date.now();
-  if (state.lamp === l) return;
-  state.lamp = l;
-  touch('lamp');
+function setConnection(l) {
+  if (l === 'live') state.lastContact = Date.now();
+  if (state.connection === l) return;
+  state.connection = l;
+  notify('connection');
 }
 
-function hear(kind, f) {
+function onEvent(kind, f) {
   stream.addEventListener(kind, (e) => {
-    last = e.lastEventId;
-    lamp('live');
+    lastEventId = e.lastEventId;
+    setConnection('live');
     f(JSON.parse(e.data));
   });
 }
 
 function connect() {
   close();
-  newer.clear();
-  tabs.postMessage(me);
-  stream = new EventSource(address('stream', { last }));
-  hear('hello', (h) => {
+  newerTabs.clear();
+  tabs.postMessage(tabId);
+  stream = new EventSource(apiURL('stream', { last: lastEventId }));
+  onEvent('hello', (h) => {
     conn = h.conn;
-    told = nothing;
-    if (h.snapshot) take(h.snapshot);
-    watching();
+    lastSent = noSubscription;
+    if (h.snapshot) applySnapshot(h.snapshot);
+    syncSubscriptions();
   });
-  hear('change', change);
-  hear('moment', remember);
-  hear('job', enlist);
-  hear('sequence', sequence);
-  hear('set', (r) => { state.sets.set(r.name, r); touch('sets'); });
-  hear('stats', measure);
-  hear('log', (c) => { for (const f of onLog) f(c); });
-  hear('resync', () => { last = ''; reconnect(); });
-  stream.onerror = () => { conn = ''; if (state.lamp === 'live') lamp('connecting'); };
+  onEvent('change', applyChange);
+  onEvent('moment', addMoment);
+  onEvent('job', addJob);
+  onEvent('sequence', addSequence);
+  onEvent('set', (r) => { state.sets.set(r.name, r); notify('sets'); });
+  onEvent('stats', addSample);
+  onEvent('log', (c) => { for (const f of onLog) f(c); });
+  onEvent('resync', () => { lastEventId = ''; reconnect(); });
+  stream.onerror = () => { conn = ''; if (state.connection === 'live') setConnection('connecting'); };
 }
 
 function close() { stream?.close(); stream = null; conn = ''; }
-function reconnect() { lamp('connecting'); connect(); }
+function reconnect() { setConnection('connecting'); connect(); }
 const resume = () => stream || reconnect();
 
-// Every five seconds: a stream that is broken is replaced by the snapshot, one that is silent is checked with it, because the
-// comments that keep it open are not seen here. A tab in the background asks every minute, for the sake of its title.
-async function check() {
-  const silent = Date.now() - state.heard;
-  if (stream ? state.lamp === 'live' && silent < 30000 : document.hidden && silent < 60000) return;
+// checkConnection runs every five seconds. It fetches a snapshot in place of a broken stream. It also does so
+// to test a silent stream, because EventSource hides keep-alive comments. A background tab polls once a minute
+// to keep its title current.
+async function checkConnection() {
+  const silent = Date.now() - state.lastContact;
+  if (stream ? state.connection === 'live' && silent < 30000 : document.hidden && silent < 60000) return;
   const broken = stream?.readyState !== EventSource.OPEN;
   try {
     const s = await get('snapshot');
-    if (broken || state.lamp !== 'live') take(s);
-    state.heard = Date.now();
-    if (broken) lamp('polling');
+    if (broken || state.connection !== 'live') applySnapshot(s);
+    state.lastContact = Date.now();
+    if (broken) setConnection('polling');
     if (stream?.readyState === EventSource.CLOSED) connect();
   } catch {
-    lamp('lost');
+    setConnection('lost');
     if (stream && stream.readyState !== EventSource.CONNECTING) connect();
   }
 }
 
 export function start() {
   connect();
-  setInterval(check, 5000);
+  setInterval(checkConnection, 5000);
   document.addEventListener('visibilitychange', () => {
-    clearTimeout(hidden);
-    // A tab in the background gives its connection back: browsers have six for each server.
-    if (document.hidden) hidden = setTimeout(close, 30000);
+    clearTimeout(hiddenTimer);
+    // A background tab closes its stream, because browsers allow only six connections per server.
+    if (document.hidden) hiddenTimer = setTimeout(close, 30000);
     else resume();
   });
   addEventListener('focus', resume);

@@ -1,164 +1,259 @@
-// The nodes: the cluster map, with what should run and does not and what became of a lost node; then what one node is, its processes without
-// the rules, its machine, its log.
+// This module has two pages. The cluster map shows where processes run, which are missing, and what happened to
+// lost nodes. The node page shows the processes, host statistics and log of one node.
 import { useLayoutEffect, useState } from '../vendor/standalone.module.js';
-import { html, Act, Head, Nothing, State, Icon, Bar, Spark, Since, Table, Tabs, Toggle, NodeLink, AppLink, ProcessLink, Choice, Empty, processPath, names, time, span, plural, percent, useMedia } from '../ui.js';
-import { useStore, useWatch, node, now, process, state } from '../store.js';
-import { get, path, view } from '../router.js';
-import { admin, confined, copyAt, copyLook, copyWord, counts, failed, health, hostLoad, isUp, look, lost, missing, nodeWord, planned, readOnly, serves, tone, trouble } from '../facts.js';
-import { AppDeeds, Deeds, act } from '../jobs.js';
+import { html, Button, Head, NotFound, State, Icon, Bar, Spark, Since, Table, Tabs, Toggle, NodeLink, AppLink,
+  ProcessLink, Choice, Empty, processPath, nodeNames, formatTime, formatDuration, plural, percent,
+  useMedia } from '../ui.js';
+import { useStore, useWatch, findNode, now, findProcess, state } from '../store.js';
+import { get, pagePath, updateQuery } from '../router.js';
+import { isAdmin, isRestricted, copyAt, copyStyle, copyDisplayState, countStates, isFailed, appHealth, hostLoad, isUp,
+  processStyle, isLost, isMissing, nodeDisplayState, plannedNode, readOnly, isServing, stateStyle,
+  appProblem } from '../facts.js';
+import { AppButtons, ActionButtons, runAction } from '../jobs.js';
 import { Chart } from '../chart.js';
 import { NodeConfig } from '../config.js';
 import { LogView } from '../log.js';
 import { hostSamples, useGauges } from '../gauges.js';
-import { AppWhy, Why } from '../ops.js';
-import { Past } from '../past.js';
+import { AppWhyButton, WhyButton } from '../ops.js';
+import { HistoryList } from '../past.js';
 import { HostHistory } from '../usage.js';
-import { Unfinished } from './sets.js';
-import { Wrong } from './wrong.js';
+import { UnfinishedRollouts } from './sets.js';
+import { Problems } from './wrong.js';
 
-const most = 30; // chips of an application in one place
+const maxChips = 30; // The map shows at most this many processes per application and node.
 
 function chips(a, n) {
   const list = [];
   for (const p of a.processes) {
     const c = copyAt(p, n.id);
-    if (serves(n) && c && (isUp(c.state) || c.state === 'STOPPING')) list.push([p, copyWord(c), p.conflict ? 'conflict' : '']);
-    else if (!p.on.length && planned(p) === n.id && (missing(p, a) || failed(p))) list.push([p, p.state, 'hollow']);
+    if (isServing(n) && c && (isUp(c.state) || c.state === 'STOPPING')) {
+      list.push([p, copyDisplayState(c), p.conflict ? 'conflict' : '']);
+    } else if (!p.on.length && plannedNode(p) === n.id && (isMissing(p, a) || isFailed(p))) {
+      list.push([p, p.state, 'hollow']);
+    }
   }
   return list;
 }
 
 function Chips({ a, n }) {
   const list = chips(a, n);
-  return html`<ul class="chips">${list.slice(0, most).map(([p, s, kind]) => {
-    const [icon, colour] = kind === 'conflict' ? ['alert', 'warn'] : look(p) || tone(s);
+  return html`<ul class="chips">${list.slice(0, maxChips).map(([p, s, kind]) => {
+    const [icon, colour] = kind === 'conflict' ? ['alert', 'warn'] : processStyle(p) || stateStyle(s);
     return html`<li key=${p.name}><a class="chip ${colour} ${kind}" href=${processPath(p.name, { node: n.nick })}
-      title=${`${p.name}: ${kind === 'conflict' ? 'conflict, ' : ''}${s}${p.why ? `. ${p.why}` : ''}`}><${Icon} name=${icon} /><span>${p.process}</span><span class="sr"> ${s}${kind ? ` ${kind === 'hollow' ? 'should run here' : kind}` : ''}</span></a></li>`;
-  })}${list.length > most && html`<li><a href=${path(['processes'], { app: a.name, node: n.nick })}>and ${list.length - most} more</a></li>`}</ul>`;
+      title=${`${p.name}: ${kind === 'conflict' ? 'conflict, ' : ''}${s}${p.why ? `. ${p.why}` : ''}`}><${Icon}
+        name=${icon} /><span>${p.process}</span><span class="sr"> ${s}
+        ${kind ? ` ${kind === 'hollow' ? 'should run here' : kind}` : ''}</span></a></li>`;
+  })}${list.length > maxChips && html`<li><a href=${pagePath(['processes'], { app: a.name,
+    node: n.nick })}>and ${list.length - maxChips} more</a></li>`}</ul>`;
 }
 
-// Went is what a lost node held, and where each process is now.
-const Went = ({ n }) => html`<div class="went">
-  <p><b>Lost ${n.since > 0 && html`at ${time(n.since)}, `}<${Since} t=${n.since} /> ago</b></p>${n.missed && html`<p>${n.missed}</p>`}
-  ${n.held.length === 0 ? html`<p>It held nothing.</p>` : html`<p>It held ${plural(n.held.length, 'process', 'processes')}:</p><ul>${n.held.map((name) => {
-    const p = process(name);
-    return html`<li key=${name}><${ProcessLink} name=${name} /> ${!p ? 'is not configured any more' : p.on.length ? html`is up on ${names(p.on)}`
-      : html`<${State} word=${p.state} kind=${look(p)} />, its running_failure_strategy is ${p.running_failure_strategy}`}</li>`;
+// LostNode lists the processes that ran on a lost node, and where each of them is now.
+const LostNode = ({ n }) => html`<div class="went">
+  <p><b>Lost ${n.since > 0 && html`at ${formatTime(n.since)}, `}<${Since} t=${n.since} /> ago</b></p>
+  ${n.missed && html`<p>${n.missed}</p>`}
+  ${n.held.length === 0 ? html`<p>It held nothing.</p>`
+    : html`<p>It held ${plural(n.held.length, 'process', 'processes')}:</p><ul>${n.held.map((name) => {
+    const p = findProcess(name);
+    return html`<li key=${name}><${ProcessLink} name=${name} /> ${!p ? 'is not configured any more'
+      : p.on.length ? html`is up on ${nodeNames(p.on)}`
+      : html`<${State} word=${p.state}
+        kind=${processStyle(p)} />, its running_failure_strategy is ${p.running_failure_strategy}`}</li>`;
   })}</ul>`}</div>`;
 
-// Meter is a share with its name; one that can be full is red before it is.
-const Meter = ({ name, value, full, title, children }) => html`<div class="row small meter" title=${title}><span>${name}</span><${Bar} value=${value} label=${name} kind=${full && value > 90 ? 'bad' : ''} />${children}<span class="n">${Math.round(value)}%</span></div>`;
+// Meter shows a labelled percentage. If full is set, the bar turns red above 90%.
+const Meter = ({ name, value, full, title, children }) =>
+  html`<div class="row small meter" title=${title}><span>${name}</span><${Bar} value=${value} label=${name}
+    kind=${full && value > 90 ? 'bad' : ''} />${children}<span class="n">${Math.round(value)}%</span></div>`;
 
-// remark names the user that has drained or ended a node, or else an unusual standing.
-const remark = (n) => n.planned || (n.standing === 'SERVING' ? '' : n.standing);
+// nodeRemark names the user who drained or stopped a node. Otherwise it returns the node's availability, unless
+// that is SERVING.
+const nodeRemark = (n) => n.planned || (n.standing === 'SERVING' ? '' : n.standing);
 
 function NodeHead({ n }) {
   const s = hostSamples(n.id).at(-1);
   const cpu = hostSamples(n.id).map((x) => x.cpu[0]);
-  return html`<div class="nodehead"><div class="row">${n.id === state.cluster.master && html`<span title="Master"><${Icon} name="star" /><span class="sr">Master</span></span>`}
-    <b class="grow cut" title=${n.nick}><${NodeLink} id=${n.id} /></b><${State} word=${nodeWord(n)} /><${Why} name=${n.nick} word=${nodeWord(n)} /></div>
-    ${remark(n) && html`<span class="badge">${remark(n)}</span>`}
-    ${serves(n) && html`${s && html`<${Meter} name="CPU" value=${s.cpu[0]} full><${Spark} values=${cpu} max=${100} label="Processor load of the last minutes" /><//>
-      <${Meter} name="Memory" value=${s.memory} full />`}${state.cluster.clustered && html`<${Meter} name="Expected load" value=${n.load} title="The sum of expected_loading of its running processes, as the rules give it" />`}
-      ${hostLoad(n) != null && html`<${Meter} name="On its host" value=${hostLoad(n)} full title="The expected load of all nodes on this host. A start that would take it over 100% is refused" />`}`}</div>`;
+  return html`<div class="nodehead"><div class="row">${n.id === state.cluster.master
+    && html`<span title="Master"><${Icon} name="star" /><span class="sr">Master</span></span>`}
+    <b class="grow cut" title=${n.nick}><${NodeLink} id=${n.id} /></b><${State} word=${nodeDisplayState(n)} />
+    <${WhyButton} name=${n.nick} word=${nodeDisplayState(n)} /></div>
+    ${nodeRemark(n) && html`<span class="badge">${nodeRemark(n)}</span>`}
+    ${isServing(n) && html`${s && html`<${Meter} name="CPU" value=${s.cpu[0]} full><${Spark} values=${cpu} max=${100}
+      label="Processor load of the last minutes" /><//>
+      <${Meter} name="Memory" value=${s.memory} full />`}
+      ${state.cluster.clustered && html`<${Meter} name="Expected load" value=${n.load}
+        title="The sum of expected_loading of its running processes, as the rules give it" />`}
+      ${hostLoad(n) != null && html`<${Meter} name="On its host" value=${hostLoad(n)} full
+        title="The expected load of all nodes on this host. A start that would take it over 100% is refused" />`}`}
+    </div>`;
 }
 
-const AppHead = ({ a }) => html`<b class="cut"><${AppLink} name=${a.name} /></b><br /><${State} word=${a.state} /><${AppWhy} a=${a} />
-  ${trouble(a) && html`<br /><${State} word="" kind=${trouble(a)} as=${trouble(a)[2]} />`}`;
+const AppHead = ({ a }) => html`<b class="cut"><${AppLink} name=${a.name} /></b><br /><${State} word=${a.state} />
+  <${AppWhyButton} a=${a} />
+  ${appProblem(a) && html`<br /><${State} word="" kind=${appProblem(a)} as=${appProblem(a)[2]} />`}`;
 
-const column = 160; // the width of a node
+const columnWidth = 160; // This is the width of a node's column in pixels.
 
-const Matrix = ({ nodes, apps }) => html`<div class="wide" tabindex="0" role="region" aria-label="Applications by nodes"><table class="map" style=${{ minWidth: `${150 + nodes.length * column}px` }}>
-  <thead><tr><th scope="col">Application</th>${nodes.map((n) => html`<th scope="col" key=${n.id}><${NodeHead} n=${n} /></th>`)}</tr></thead>
-  <tbody>${apps.map((a, i) => html`<tr key=${a.name}><th scope="row"><${AppHead} a=${a} /></th>${nodes.map((n) => (!lost(n)
-    ? html`<td key=${n.id}><${Chips} a=${a} n=${n} /></td>` : i === 0 && html`<td key=${n.id} rowspan=${apps.length} class="hatch"><${Went} n=${n} /></td>`))}</tr>`)}</tbody></table></div>`;
+const Matrix = ({ nodes, apps }) => html`<div class="wide" tabindex="0" role="region"
+  aria-label="Applications by nodes"><table class="map" style=${{ minWidth: `${150 + nodes.length * columnWidth}px` }}>
+  <thead><tr><th scope="col">Application</th>
+  ${nodes.map((n) => html`<th scope="col" key=${n.id}><${NodeHead} n=${n} /></th>`)}</tr></thead>
+  <tbody>${apps.map((a, i) => html`<tr key=${a.name}><th scope="row"><${AppHead} a=${a} /></th>
+    ${nodes.map((n) => (!isLost(n)
+    ? html`<td key=${n.id}><${Chips} a=${a} n=${n} /></td>`
+    : i === 0 && html`<td key=${n.id} rowspan=${apps.length} class="hatch"><${LostNode} n=${n} /></td>`))}</tr>`)}
+    </tbody></table></div>`;
 
-const Cards = ({ nodes, apps }) => html`<div class="cards">${nodes.map((n) => html`<section class="card" key=${n.id} aria-label=${n.nick}><${NodeHead} n=${n} />
-  ${lost(n) ? html`<div class="hatch"><${Went} n=${n} /></div>` : html`<dl>${apps.filter((a) => chips(a, n).length).map((a) =>
-    html`<dt key=${a.name}><${AppLink} name=${a.name} /></dt><dd><${Chips} a=${a} n=${n} /></dd>`)}</dl>`}</section>`)}</div>`;
+const Cards = ({ nodes, apps }) =>
+  html`<div class="cards">
+    ${nodes.map((n) => html`<section class="card" key=${n.id} aria-label=${n.nick}><${NodeHead} n=${n} />
+  ${isLost(n) ? html`<div class="hatch"><${LostNode} n=${n} /></div>`
+    : html`<dl>${apps.filter((a) => chips(a, n).length).map((a) =>
+    html`<dt key=${a.name}><${AppLink} name=${a.name} /></dt><dd><${Chips} a=${a} n=${n} /></dd>`)}</dl>`}</section>`)}
+    </div>`;
 
 function NodeTable({ nodes }) {
   const up = (n, test) => [...state.processes.values()].filter((p) => test(p, copyAt(p, n.id))).length;
-  return html`<${Table} label="Nodes" heads=${['Node', 'State', 'Since', 'Address', 'Expected load', 'CPU', 'Memory', 'Up', 'Failed', 'Notes']}>${nodes.map((n) => html`<tr key=${n.id} data-row><th scope="row"><${NodeLink} id=${n.id} />${n.id === state.cluster.master ? ' (Master)' : ''}</th><td><${State} word=${nodeWord(n)} /><${Why} name=${n.nick} word=${nodeWord(n)} /></td>
-      <td><${Since} t=${n.since} /></td><td>${n.host}:${n.port}</td><td class="n">${n.load}%${hostLoad(n) != null && `, host ${hostLoad(n)}%`}</td><td class="n">${percent(hostSamples(n.id).at(-1)?.cpu[0])}</td><td class="n">${percent(hostSamples(n.id).at(-1)?.memory)}</td>
-      <td class="n">${up(n, (p) => p.on.includes(n.id))}</td><td class="n">${up(n, (p) => failed(p) && p.where === n.id)}</td>
-      <td>${[remark(n), (n.drained || !n.planned) && n.missed, n.starting && 'starts in progress', n.stopping && 'stops in progress',
+  return html`<${Table} label="Nodes" heads=${['Node', 'State', 'Since', 'Address', 'Expected load', 'CPU', 'Memory',
+    'Up', 'Failed',
+    'Notes']}>${nodes.map((n) => html`<tr key=${n.id} data-row><th scope="row"><${NodeLink} id=${n.id} />
+      ${n.id === state.cluster.master ? ' (Master)' : ''}</th><td><${State} word=${nodeDisplayState(n)} />
+      <${WhyButton} name=${n.nick} word=${nodeDisplayState(n)} /></td>
+      <td><${Since} t=${n.since} /></td><td>${n.host}:${n.port}</td><td class="n">${n.load}%${hostLoad(n) != null
+        && `, host ${hostLoad(n)}%`}</td><td class="n">${percent(hostSamples(n.id).at(-1)?.cpu[0])}</td>
+        <td class="n">${percent(hostSamples(n.id).at(-1)?.memory)}</td>
+      <td class="n">${up(n, (p) => p.on.includes(n.id))}</td>
+      <td class="n">${up(n, (p) => isFailed(p) && p.where === n.id)}</td>
+      <td>${[nodeRemark(n), (n.drained || !n.planned) && n.missed, n.starting && 'starts in progress',
+        n.stopping && 'stops in progress',
         n.locks.length > 0 && `update locks: ${n.locks.join(', ')}`].filter(Boolean).join('; ')}</td></tr>`)}<//>`;
 }
 
-const AppTable = ({ apps }) => html`<${Table} label="Applications" heads=${['Application', 'State', 'Status', 'Up', 'Actions']}>${apps.map((a) => html`<tr key=${a.name} data-row><th scope="row"><${AppLink} name=${a.name} /></th><td><${State} word=${a.state} /><${AppWhy} a=${a} /></td>
-    <td>${health(a)[2] && html`<${State} word="" kind=${health(a)} as=${health(a)[2]} />`} ${a.verdict}</td><td class="n">${a.processes.filter((p) => p.state === 'RUNNING').length} of ${a.processes.length}</td>
-    <td class="tools"><${AppDeeds} a=${a} bare /></td></tr>`)}<//>`;
+const AppTable = ({ apps }) => html`<${Table} label="Applications" heads=${['Application', 'State', 'Status', 'Up',
+  'Actions']}>${apps.map((a) => html`<tr key=${a.name} data-row><th scope="row"><${AppLink} name=${a.name} /></th>
+    <td><${State} word=${a.state} /><${AppWhyButton} a=${a} /></td>
+    <td>${appHealth(a)[2] && html`<${State} word="" kind=${appHealth(a)} as=${appHealth(a)[2]} />`} ${a.verdict}</td>
+    <td class="n">${a.processes.filter((p) => p.state === 'RUNNING').length} of ${a.processes.length}</td>
+    <td class="tools"><${AppButtons} a=${a} bare /></td></tr>`)}<//>`;
 
-const views = [['', 'Automatic'], ['map', 'Map'], ['cards', 'Nodes as cards'], ['nodes', 'Table of nodes'], ['apps', 'Table of applications']];
+const views = [['', 'Automatic'], ['map', 'Map'], ['cards', 'Nodes as cards'], ['nodes', 'Table of nodes'],
+  ['apps', 'Table of applications']];
 
 export function MapPage({ query }) {
   useStore('cluster', 'stats');
   useGauges();
   const { nodes, apps, cluster } = state;
-  const roomy = useMedia(`(min-width: ${420 + nodes.length * column}px)`);
-  const v = query.view || (roomy ? 'map' : 'cards');
-  const c = counts();
+  const isWide = useMedia(`(min-width: ${420 + nodes.length * columnWidth}px)`);
+  const v = query.view || (isWide ? 'map' : 'cards');
+  const c = countStates();
   return html`<${Head} title=${cluster.clustered ? 'Cluster map' : 'Overview'}>
-      <span>${plural(nodes.filter(serves).length, 'node')} of ${nodes.length} up, ${c.up} of ${plural(c.all, 'process', 'processes')} running</span>
-      <${Choice} label="Show" value=${query.view || ''} options=${views} onChange=${(x) => view({ view: x })} /><//><${Unfinished} />
-    ${apps.length === 0 ? html`<${Empty}>No program is configured. Add a [program:x] section to the configuration of a node, then choose Update on the page of the node.<//>`
-    : html`<${Wrong} />${v === 'nodes' ? html`<${NodeTable} nodes=${nodes} />` : v === 'apps' ? html`<${AppTable} apps=${apps} />`
-    : v === 'cards' ? html`<${Cards} nodes=${nodes} apps=${apps} />` : html`<${Matrix} nodes=${nodes} apps=${apps} />`}`}
-    ${(v === 'map' || v === 'cards') && html`<p class="legend">A dashed process should run but is down. The map shows it on its last node, or on the first node of its rules.</p>`}`;
+      <span>${plural(nodes.filter(isServing).length, 'node')} of ${nodes.length} up, ${c.up} of ${plural(c.all,
+        'process', 'processes')} running</span>
+      <${Choice} label="Show" value=${query.view || ''} options=${views} onChange=${(x) =>
+        updateQuery({ view: x })} /><//><${UnfinishedRollouts} />
+    ${apps.length === 0
+      ? html`<${Empty}>
+        No program is configured. Add a [program:x] section to the configuration of a node, then choose Update on the page of the node.<//>`
+    : html`<${Problems} />${v === 'nodes' ? html`<${NodeTable} nodes=${nodes} />`
+      : v === 'apps' ? html`<${AppTable} apps=${apps} />`
+    : v === 'cards' ? html`<${Cards} nodes=${nodes} apps=${apps} />`
+      : html`<${Matrix} nodes=${nodes} apps=${apps} />`}`}
+    ${(v === 'map' || v === 'cards')
+      && html`<p class="legend">
+        A dashed process should run but is down. The map shows it on its last node, or on the first node of its rules.
+        </p>`}`;
 }
 
-// whyNotHere is the reason for which a node has nothing to start, stop or restart, "" when it has.
-const whyNotHere = (action, list, id) => (list.some((p) => isUp(copyAt(p, id).state) !== (action === 'start')) ? '' : action === 'start' ? 'All of it is up' : 'Nothing of it is up');
+// nodeDisabledReason returns the reason why a node has nothing to start, stop or restart, or "" if it has.
+const nodeDisabledReason = (action, list, id) => (list.some((p) => isUp(copyAt(p, id).state) !== (action === 'start'))
+  ? '' : action === 'start' ? 'All of it is up' : 'Nothing of it is up');
 
 export function NodePage({ args: [id, tab = ''], query }) {
   useStore('cluster');
-  const n = node(id);
-  if (!n) return html`<${Nothing} what="node" name=${id} />`;
-  const away = serves(n) ? '' : `${n.nick} is down`;
+  const n = findNode(id);
+  if (!n) return html`<${NotFound} what="node" name=${id} />`;
+  const downReason = isServing(n) ? '' : `${n.nick} is down`;
   const here = [...state.processes.values()].filter((p) => copyAt(p, n.id));
-  const deed = (action, label, danger, why) => html`<${Act} does label=${label} danger=${danger} why=${away || why} onClick=${() => act({ action, node: n.id })} />`;
-  const tabs = [['Processes', ''], ['Host', 'host'], ...(confined ? [] : [['Log', 'log']]), ['History', 'history'], ['Configuration', 'config']];
-  const drain = state.cluster.clustered && (n.drained ? deed('undrain', 'Let in again') : deed('drain', 'Drain', true));
-  return html`<${Head} title=${n.nick} acts=${html`${admin && deed('update', 'Update')}${deed('start_all', 'Start all', false, whyNotHere('start', here, n.id))}${deed('stop_all', 'Stop all', true, whyNotHere('stop', here, n.id))}${admin && [drain, deed('restart_node', 'Restart', true), deed('shutdown_node', 'Shut down', true)]}<a class="b" href=${path(['logs'], { node: n.nick })}>Logs of its programs</a>`}>
-      <${State} word=${nodeWord(n)} /><${Why} name=${n.nick} word=${nodeWord(n)} full />${!n.drained && html`<span>for <${Since} t=${n.since} /></span>`}${n.id === state.cluster.master && html`<span>Master</span>`}${remark(n) && html`<span class="badge">${remark(n)}</span>`}
-      ${!lost(n) && (n.drained || !n.planned) && n.missed && html`<span>${n.missed}</span>`}<span>${n.host}:${n.port}</span>${n.id !== n.nick && n.id !== `${n.host}:${n.port}` && html`<span>${n.id}</span>`}${state.cluster.clustered && html`<span>expected load ${n.load}%${hostLoad(n) != null && `, with the other nodes of its host ${hostLoad(n)}%`}</span>`}
-      ${n.core && html`<span>core</span>`}${n.stereotypes.length > 0 && html`<span>stereotypes: ${n.stereotypes.join(', ')}</span>`}
-      ${serves(n) && n.tick > 0 && html`<span>clock ${time(n.tick)}</span>`}
-      ${n.locks.length > 0 && html`<span class="st warn"><${Icon} name="alert" />update locks: ${n.locks.join(', ')}</span>`}${n.failure && html`<span class="st warn"><${Icon} name="alert" />a process has crashed here</span>`}<//>
-    <${Tabs} label="Views of the node" tabs=${tabs.map(([name, t]) => [name, path(['nodes', n.nick, ...(t ? [t] : [])]), t === tab])} />
-    ${lost(n) && html`<div class="hatch note"><${Went} n=${n} /></div>`}
-    ${tab === 'host' ? html`<${Host} key=${n.id} id=${n.id} query=${query} /><${HostHistory} id=${n.id} query=${query} />`
+  const button = (action, label, danger, reason) => html`<${Button} mutates label=${label} danger=${danger}
+    disabledBy=${downReason || reason} onClick=${() => runAction({ action, node: n.id })} />`;
+  const tabs = [['Processes', ''], ['Host', 'host'], ...(isRestricted ? [] : [['Log', 'log']]), ['History', 'history'],
+    ['Configuration', 'config']];
+  const drain = state.cluster.clustered && (n.drained ? button('undrain', 'Let in again')
+    : button('drain', 'Drain', true));
+  return html`<${Head} title=${n.nick} acts=${html`${isAdmin && button('update', 'Update')}
+    ${button('start_all', 'Start all', false, nodeDisabledReason('start', here, n.id))}
+    ${button('stop_all', 'Stop all', true, nodeDisabledReason('stop', here, n.id))}
+    ${isAdmin && [drain, button('restart_node', 'Restart', true), button('shutdown_node', 'Shut down', true)]}
+    <a class="b" href=${pagePath(['logs'], { node: n.nick })}>Logs of its programs</a>`}>
+      <${State} word=${nodeDisplayState(n)} /><${WhyButton} name=${n.nick} word=${nodeDisplayState(n)} full />
+      ${!n.drained && html`<span>for <${Since} t=${n.since} /></span>`}${n.id === state.cluster.master
+        && html`<span>Master</span>`}${nodeRemark(n) && html`<span class="badge">${nodeRemark(n)}</span>`}
+      ${!isLost(n) && (n.drained || !n.planned) && n.missed && html`<span>${n.missed}</span>`}
+      <span>${n.host}:${n.port}</span>${n.id !== n.nick && n.id !== `${n.host}:${n.port}` && html`<span>${n.id}</span>`}
+      ${state.cluster.clustered && html`<span>expected load ${n.load}%${hostLoad(n) != null
+        && `, with the other nodes of its host ${hostLoad(n)}%`}</span>`}
+      ${n.core && html`<span>core</span>`}
+      ${n.stereotypes.length > 0 && html`<span>stereotypes: ${n.stereotypes.join(', ')}</span>`}
+      ${isServing(n) && n.tick > 0 && html`<span>clock ${formatTime(n.tick)}</span>`}
+      ${n.locks.length > 0 && html`<span class="st warn"><${Icon} name="alert" />update locks: ${n.locks.join(', ')}
+        </span>`}
+    ${n.failure && html`<span class="st warn"><${Icon} name="alert" />a process has crashed here</span>`}<//>
+    <${Tabs} label="Views of the node"
+      tabs=${tabs.map(([name, t]) => [name, pagePath(['nodes', n.nick, ...(t ? [t] : [])]), t === tab])} />
+    ${isLost(n) && html`<div class="hatch note"><${LostNode} n=${n} /></div>`}
+    ${tab === 'host' ? html`<${Host} key=${n.id} id=${n.id} query=${query} />
+      <${HostHistory} id=${n.id} query=${query} />`
     : tab === 'config' ? html`<${NodeConfig} key=${n.id} n=${n} />`
-    : tab === 'log' ? html`<${LogView} key=${n.id} node=${n.id} process="" channels=${['main']} query=${query} />` : tab === 'history' ? html`<${Past} filter=${{ node: n.nick }} />` : html`<${Here} n=${n} away=${away} />`}`;
+    : tab === 'log' ? html`<${LogView} key=${n.id} node=${n.id} process="" channels=${['main']} query=${query} />`
+      : tab === 'history' ? html`<${HistoryList} filter=${{ node: n.nick }} />`
+      : html`<${NodeProcesses} n=${n} away=${downReason} />`}`;
 }
 
-function Here({ n, away }) {
-  const apps = state.apps.map((a) => /** @type {const} */ ([a, a.processes.filter((p) => copyAt(p, n.id))])).filter(([, list]) => list.length);
-  if (!apps.length) return html`<${Empty}>No program is configured here. Add one to its configuration, then choose Update.<//>`;
-  const group = (a, list, k, label, icon) => html`<${Act} does bare icon=${icon} label=${`${label} group ${a.name} on ${n.nick}`} why=${away || whyNotHere(k, list, n.id)} onClick=${() => act({ action: `${k}_group`, target: a.name, node: n.id })} />`;
-  return html`${state.cluster.clustered && !readOnly && html`<p class="note">The Supvisors rules do not apply here: the buttons of this page start and stop processes on ${n.nick}.</p>`}
-    <${Table} label=${`Processes of ${n.nick}`} heads=${['Process', 'State', 'PID', 'Uptime', 'Remark', 'Actions']}>${apps.flatMap(([a, list]) => [
-      html`<tr class="group" key=${a.name}><th scope="rowgroup" colspan="5"><${AppLink} name=${a.name} /> <span class="muted">${list.filter((p) => isUp(copyAt(p, n.id).state)).length} of ${list.length} up</span></th>
-        <td class="tools">${group(a, list, 'start', 'Start', 'start')}${group(a, list, 'stop', 'Stop', 'stop')}${group(a, list, 'restart', 'Restart', 'redo')}</td></tr>`,
+function NodeProcesses({ n, away: downReason }) {
+  const apps = state.apps.map((a) => /** @type {const} */ ([a, a.processes.filter((p) => copyAt(p, n.id))]))
+    .filter(([, list]) => list.length);
+  if (!apps.length) {
+    return html`<${Empty}>No program is configured here. Add one to its configuration, then choose Update.<//>`;
+  }
+  const group = (a, list, k, label, icon) =>
+    html`<${Button} mutates bare icon=${icon} label=${`${label} group ${a.name} on ${n.nick}`} disabledBy=${downReason
+      || nodeDisabledReason(k, list, n.id)} onClick=${() => runAction({ action: `${k}_group`, target: a.name,
+        node: n.id })} />`;
+  return html`${state.cluster.clustered
+    && !readOnly && html`<p
+      class="note">The Supvisors rules do not apply here: the buttons of this page start and stop processes on ${n.nick}
+      .</p>`}
+    <${Table} label=${`Processes of ${n.nick}`} heads=${['Process', 'State', 'PID', 'Uptime', 'Remark', 'Actions']}>
+    ${apps.flatMap(([a, list]) => [
+      html`<tr class="group" key=${a.name}><th scope="rowgroup" colspan="5"><${AppLink} name=${a.name} /> <span
+        class="muted">${list.filter((p) => isUp(copyAt(p, n.id).state)).length} of ${list.length} up</span></th>
+        <td class="tools">${group(a, list, 'start', 'Start', 'start')}${group(a, list, 'stop', 'Stop', 'stop')}
+        ${group(a, list, 'restart', 'Restart', 'redo')}</td></tr>`,
       ...list.map((p) => {
         const c = copyAt(p, n.id);
-        return html`<tr key=${p.name} data-row><th scope="row"><${ProcessLink} name=${p.name} as=${p.process} query=${{ node: n.nick }} /></th><td><${State} word=${copyWord(c)} kind=${copyLook(c)} /><${Why} name=${p.name} word=${`${copyWord(c)} on ${n.nick}`} colour=${(copyLook(c) || tone(copyWord(c)))[1]} /></td><td class="n">${c.pid || ''}</td>
-          <td><${Since} t=${isUp(c.state) ? c.started : 0} /></td><td>${[c.error, c.how, c.restarts > 0 && `restarted by itself ${plural(c.restarts, 'time')}`, c.disabled && 'disabled', p.conflict && isUp(c.state) && 'conflict'].filter(Boolean).join(', ')}</td>
-          <td class="tools"><${Deeds} p=${p} id=${n.id} bare /></td></tr>`;
+        return html`<tr key=${p.name} data-row><th scope="row"><${ProcessLink} name=${p.name} as=${p.process}
+          query=${{ node: n.nick }} /></th><td><${State} word=${copyDisplayState(c)} kind=${copyStyle(c)} />
+          <${WhyButton} name=${p.name} word=${`${copyDisplayState(c)} on ${n.nick}`} colour=${(copyStyle(c)
+            || stateStyle(copyDisplayState(c)))[1]} /></td><td class="n">${c.pid || ''}</td>
+          <td><${Since} t=${isUp(c.state) ? c.started : 0} /></td>
+          <td>${[c.error, c.how, c.restarts > 0 && `restarted by itself ${plural(c.restarts, 'time')}`,
+            c.disabled && 'disabled', p.conflict && isUp(c.state) && 'conflict'].filter(Boolean).join(', ')}</td>
+          <td class="tools"><${ActionButtons} p=${p} id=${n.id} bare /></td></tr>`;
       })])}<//>`;
 }
 
-// useHistory is what the node has kept, and what comes after it.
-export function useHistory(id, process = '') {
-  const [got, set] = useState(/** @type {{ samples: Doc.Stats[], period?: number, mb?: number, cores?: number, error?: string }} */ ({ samples: [] }));
+// useSamples returns the statistics samples that a node has stored, and appends new ones as they arrive.
+export function useSamples(id, process = '') {
+  const [got, set] = useState(/** @type {{ samples: Doc.Stats[], period?: number, mb?: number, cores?: number,
+    error?: string }} */ ({ samples: [] }));
   useLayoutEffect(() => {
-    let mine = true;
-    get('stats', { node: id, process }).then((h) => mine && set(h), (e) => mine && set({ samples: [], error: e.message }));
-    return () => { mine = false; };
+    let isCurrent = true;
+    get('stats', { node: id, process }).then((h) => isCurrent && set(h),
+      (e) => isCurrent && set({ samples: [], error: e.message }));
+    return () => { isCurrent = false; };
   }, [id, process]);
   useWatch(() => ({ stats: [id] }), {
-    stats: (s) => s.node === id && set((h) => (h.error ? h : { ...h, samples: [...h.samples.filter((o) => o.time < s.time).slice(-1499), s] })),
+    stats: (s) => s.node === id
+      && set((h) => (h.error ? h : { ...h, samples: [...h.samples.filter((o) => o.time < s.time).slice(-1499), s] })),
   }, [id]);
   return got;
 }
@@ -166,21 +261,33 @@ export function useHistory(id, process = '') {
 const keys = (samples, field) => [...new Set(samples.slice(-5).flatMap((s) => Object.keys(s[field] || {})))].sort();
 
 function Host({ id, query }) {
-  const { samples, error, period } = useHistory(id);
+  const { samples, error, period } = useSamples(id);
   if (error) return html`<${Empty}>${error}. Statistics come with stats_enabled in [rpcinterface:supvisors].<//>`;
   if (!samples.length) return html`<${Empty}>Waiting for the first sample…<//>`;
   const times = samples.map((s) => s.time);
   const latest = samples.at(-1);
-  const pair = (field, k) => [times, ...[0, 1].map((i) => samples.map((s) => (s[field]?.[k] ? s[field][k][i] / 8192 : null)))]; // from Kibit/s
+  // Dividing by 8192 converts Kibit/s to MB/s.
+  const pair = (field, k) =>
+    [times, ...[0, 1].map((i) => samples.map((s) => (s[field]?.[k] ? s[field][k][i] / 8192 : null)))];
   const minor = (k) => /^(loop|ram|lo$|zram)/.test(k);
   const some = (list) => list.filter((k) => query.all || !minor(k));
   const nets = keys(samples, 'network'), disks = keys(samples, 'disk');
   const hidden = [...nets, ...disks].filter(minor).length;
-  return html`<div class="acts">${hidden > 0 && html`<${Toggle} on=${query.all} onClick=${() => view({ all: query.all ? '' : '1' })}>Show ${hidden} loop devices<//>`}
-      <span class="muted">${plural(samples.length, 'sample')}${period ? `, one each ${span(period)}` : ''}, the latest ${span(now() - latest.time)} ago</span></div>
-    <div class="charts"><${Chart} title="Processor" unit="% of the host" max=${100} names=${['average', ...latest.cpu.slice(1).map((_, i) => `core ${i}`)]} data=${[times, ...latest.cpu.map((_, i) => samples.map((s) => s.cpu[i] ?? null))]} />
-      <${Chart} title="Memory" unit="% of the host" max=${100} names=${['used']} data=${[times, samples.map((s) => s.memory)]} />
-      ${some(nets).map((k) => html`<${Chart} key=${`n${k}`} title=${`Network ${k}`} unit="MB/s" names=${['received', 'sent']} data=${pair('network', k)} />`)}
-      ${some(disks).map((k) => html`<${Chart} key=${`d${k}`} title=${`Disk ${k}`} unit="MB/s" names=${['read', 'written']} data=${pair('disk', k)} />`)}</div>
-    ${keys(samples, 'usage').length > 0 && html`<h2>File systems</h2><ul class="usage">${Object.entries(latest.usage).sort().map(([k, v]) => html`<li><span class="cut">${k}</span><${Bar} value=${v} label=${k} kind=${v > 90 ? 'bad' : ''} /><span class="n">${Math.round(v)}%</span></li>`)}</ul>`}`;
+  return html`<div class="acts">${hidden > 0 && html`<${Toggle} on=${query.all} onClick=${() =>
+    updateQuery({ all: query.all ? '' : '1' })}>Show ${hidden} loop devices<//>`}
+      <span class="muted">${plural(samples.length, 'sample')}${period ? `, one each ${formatDuration(period)}`
+        : ''}, the latest ${formatDuration(now() - latest.time)} ago</span></div>
+    <div class="charts"><${Chart} title="Processor" unit="% of the host" max=${100} names=${['average',
+      ...latest.cpu.slice(1).map((_, i) => `core ${i}`)]} data=${[times,
+        ...latest.cpu.map((_, i) => samples.map((s) => s.cpu[i] ?? null))]} />
+      <${Chart} title="Memory" unit="% of the host" max=${100} names=${['used']}
+      data=${[times, samples.map((s) => s.memory)]} />
+      ${some(nets).map((k) => html`<${Chart} key=${`n${k}`} title=${`Network ${k}`} unit="MB/s"
+        names=${['received', 'sent']} data=${pair('network', k)} />`)}
+      ${some(disks).map((k) => html`<${Chart} key=${`d${k}`} title=${`Disk ${k}`} unit="MB/s"
+        names=${['read', 'written']} data=${pair('disk', k)} />`)}</div>
+    ${keys(samples, 'usage').length > 0 && html`<h2>File systems</h2>
+      <ul class="usage">${Object.entries(latest.usage).sort()
+        .map(([k, v]) => html`<li><span class="cut">${k}</span><${Bar} value=${v} label=${k} kind=${v > 90 ? 'bad'
+          : ''} /><span class="n">${Math.round(v)}%</span></li>`)}</ul>`}`;
 }

@@ -1,52 +1,81 @@
-// The rules as they were understood, and where they would have an application start: nothing is changed by looking. Then conflicts, where more
-// is up than the rules want: copies side by side, and what each strategy would do to them.
-import { html, Act, Choice, Empty, Failure, Head, State, Strategy, Since, Table, Toggle, AppLink, NodeLink, ProcessLink, names, percent, plural, time, useFetch } from '../ui.js';
-import { useStore, app, nick, node, sample, state } from '../store.js';
-import { memory, useGauges } from '../gauges.js';
-import { get, go, path, view } from '../router.js';
-import { conciliations, confined, copyAt, readOnly, serves } from '../facts.js';
-import { act } from '../jobs.js';
+// This module has two pages. The rules page shows the effective rules and previews where an application would
+// start. The conflicts page shows the copies of a process and what each strategy would do to them.
+import { html, Button, Choice, Empty, Failure, Head, State, Strategy, Since, Table, Toggle, AppLink, NodeLink,
+  ProcessLink, nodeNames, percent, plural, formatTime, useFetch } from '../ui.js';
+import { useStore, findApp, nick, findNode, latestSample, state } from '../store.js';
+import { formatMemory, useGauges } from '../gauges.js';
+import { get, navigate, pagePath, updateQuery } from '../router.js';
+import { conciliations, isRestricted, copyAt, readOnly, isServing } from '../facts.js';
+import { runAction } from '../jobs.js';
 import { LastLines } from '../log.js';
 import { Rules } from '../config.js';
 
-// Those of its application come first, as far as they are told apart.
-const rulesOf = (p) => p.rules || [...p.application.map((r) => ({ ...r, rule: `application: ${r.rule}` })), ...p.program];
+// rulesOf lists the rules of the application first, if the response separates them from those of the program.
+const rulesOf = (p) => p.rules || [...p.application.map((r) => ({ ...r, rule: `application: ${r.rule}` })),
+  ...p.program];
 
 export function RulesPage({ page, query }) {
   useStore('cluster');
-  const { value, error, again } = useFetch(() => get('rules'), []);
+  const { value, error, reload } = useFetch(() => get('rules'), []);
   const name = query.app || (page === 'whatif' ? state.apps.find((a) => a.managed)?.name : '') || '';
   const programs = (value?.programs || []).filter((p) => !query.app || p.app === query.app);
-  return html`<${Head} title=${page === 'whatif' ? 'What if' : 'Rules'} acts=${html`<${Choice} label="Application" value=${name} options=${[['', 'all'], ...state.apps.filter((a) => a.managed).map((a) => [a.name])]} onChange=${(v) => view({ app: v })} />
-      ${page === 'whatif' ? html`<a class="b" href=${path(['rules'], { app: name })}>Rules</a>` : html`<a class="b primary" href=${path(['whatif'], { app: name })}>What if…</a>`}`}><span>Nothing is changed by looking.</span><//>
-    ${page === 'whatif' ? html`<${WhatIf} name=${name} query=${query} />` : error ? html`<${Failure} error=${error} again=${again} />` : value && html`
-    ${value.files.length > 0 && html`<p>Read from ${value.files.map((f, i) => html`${i > 0 && ', '}<code>${f}</code>`)}</p>`}
+  return html`<${Head} title=${page === 'whatif' ? 'What if' : 'Rules'} acts=${html`<${Choice} label="Application"
+    value=${name} options=${[['', 'all'], ...state.apps.filter((a) => a.managed).map((a) => [a.name])]}
+      onChange=${(v) => updateQuery({ app: v })} />
+      ${page === 'whatif' ? html`<a class="b" href=${pagePath(['rules'], { app: name })}>Rules</a>`
+        : html`<a class="b primary" href=${pagePath(['whatif'], { app: name })}>What if…</a>`}`}>
+    <span>Nothing is changed by looking.</span><//>
+    ${page === 'whatif' ? html`<${WhatIf} name=${name} query=${query} />`
+      : error ? html`<${Failure} error=${error} reload=${reload} />` : value && html`
+    ${value.files.length > 0
+      && html`<p>Read from ${value.files.map((f, i) => html`${i > 0 && ', '}<code>${f}</code>`)}</p>`}
     ${value.problems.map((p) => html`<p class="note warn">${p}</p>`)}
-    ${programs.map((p) => html`<details key=${p.process} open=${programs.length < 6}><summary>${p.process} <span class="muted">${(p.program || p.rules).filter((r) => r.by && !/^default/.test(r.by)).map((r) => `${r.rule}=${r.value}`).join(', ')}</span></summary>${(p.notes || []).map((n) => html`<p class="note">${n}</p>`)}<${Rules} of=${p.process} rules=${rulesOf(p)} /></details>`)}
-    ${programs.length === 0 && html`<${Empty}>The rules know no program${query.app ? ' of this application' : ': rules_files in [rpcinterface:supvisors] names their files'}.<//>`}`}`;
+    ${programs.map((p) => html`<details key=${p.process} open=${programs.length < 6}><summary>${p.process} <span
+      class="muted">${(p.program || p.rules).filter((r) => r.by && !/^default/.test(r.by))
+        .map((r) => `${r.rule}=${r.value}`).join(', ')}</span></summary>
+        ${(p.notes || []).map((n) => html`<p class="note">${n}</p>`)}
+        <${Rules} of=${p.process} rules=${rulesOf(p)} /></details>`)}
+    ${programs.length === 0 && html`<${Empty}>The rules know no program${query.app ? ' of this application'
+      : ': rules_files in [rpcinterface:supvisors] names their files'}.<//>`}`}`;
 }
 
 function WhatIf({ name, query }) {
-  const a = app(name);
+  const a = findApp(name);
   const strategy = query.strategy || a?.strategy || '';
   const down = (query.down || '').split(',').filter(Boolean);
-  const { value, error } = useFetch(() => (a ? get('plan', { app: name, strategy, down: down.map((d) => state.nodes.find((n) => n.nick === d)?.id || d).join() }) : Promise.resolve(null)), [name, strategy, query.down]);
+  const { value, error } = useFetch(() => (a ? get('plan', {
+    app: name,
+    strategy,
+    down: down.map((d) => state.nodes.find((n) => n.nick === d)?.id || d).join(),
+  }) : Promise.resolve(null)), [name, strategy, query.down]);
   if (!a) return html`<${Empty}>Choose an application to see where its processes would start.<//>`;
-  const flip = (n) => view({ down: (down.includes(n) ? down.filter((d) => d !== n) : [...down, n]).join() });
-  return html`<div class="acts"><${Strategy} value=${strategy} own=${a.strategy} onChange=${(v) => view({ strategy: v })} /></div>
-    <div class="acts"><span>Were these nodes down:</span>${state.nodes.map((n) => html`<${Toggle} on=${down.includes(n.nick) || !serves(n)} onClick=${() => flip(n.nick)}>${n.nick}<//>`)}
-      <${Act} label="Start like this" primary why=${down.length ? 'These nodes are not down' : ''} onClick=${() => go(path(['apps', name], { strategy }))} /></div>
-    ${error ? html`<p class="note bad">${error}</p>` : value && (value.steps.length ? html`<${Table} label="Plan" heads=${['No.', 'Process', 'Node', 'Outcome', 'Why here, why not there']}>${value.steps.map((s) => html`<tr key=${s.process}>
-      <td class="n">${s.number}</td><th scope="row"><${ProcessLink} name=${s.process} /></th><td>${s.node ? html`<b>${nick(s.node)}</b>` : 'none'}</td><td><${State} word=${s.state} /> ${s.reason}</td>
-      <td><ul class="plain">${s.scores.map((x) => html`<li>${x.node === s.node ? html`<b>${nick(x.node)}</b>` : nick(x.node)}: load ${x.load}%${x.reason ? `, ${x.reason}` : x.node === s.node ? ', chosen' : ', could be'}</li>`)}</ul></td></tr>`)}<//>` : html`<${Empty}>Nothing would be started: all of <${AppLink} name=${name} /> is up, or no process has a start_sequence.<//>`)}`;
+  const flip = (n) => updateQuery({ down: (down.includes(n) ? down.filter((d) => d !== n) : [...down, n]).join() });
+  return html`<div class="acts"><${Strategy} value=${strategy} own=${a.strategy} onChange=${(v) =>
+    updateQuery({ strategy: v })} /></div>
+    <div class="acts"><span>Were these nodes down:</span>
+    ${state.nodes.map((n) => html`<${Toggle} on=${down.includes(n.nick) || !isServing(n)} onClick=${() => flip(n.nick)}>
+      ${n.nick}<//>`)}
+      <${Button} label="Start like this" primary disabledBy=${down.length ? 'These nodes are not down'
+        : ''} onClick=${() => navigate(pagePath(['apps', name], { strategy }))} /></div>
+    ${error ? html`<p class="note bad">${error}</p>`
+      : value && (value.steps.length ? html`<${Table} label="Plan" heads=${['No.', 'Process', 'Node', 'Outcome',
+        'Why here, why not there']}>${value.steps.map((s) => html`<tr key=${s.process}>
+      <td class="n">${s.number}</td><th scope="row"><${ProcessLink} name=${s.process} /></th>
+      <td>${s.node ? html`<b>${nick(s.node)}</b>` : 'none'}</td><td><${State} word=${s.state} /> ${s.reason}</td>
+      <td><ul class="plain">${s.scores.map((x) => html`<li>${x.node === s.node ? html`<b>${nick(x.node)}</b>`
+        : nick(x.node)}: load ${x.load}%${x.reason ? `, ${x.reason}` : x.node === s.node ? ', chosen'
+          : ', could be'}</li>`)}</ul></td></tr>`)}<//>` : html`<${Empty}>Nothing would be started: all of <${AppLink}
+            name=${name} /> is up, or no process has a start_sequence.<//>`)}`;
 }
 
-// Asked names the user that started a copy, if that was asked for on a page of the node that answers: no node tells how else a start came.
+// StartedBy names the user who started a copy. That is known only for starts that were requested through the
+// dashboard of the node that serves this page.
 /** @param {{ name: string, c: Doc.Copy }} copy */
-function Asked({ name, c }) {
+function StartedBy({ name, c }) {
   useStore('moments');
-  const m = state.moments.findLast((x) => x.process === name && x.asked === 'start' && (!x.node || x.node === c.node) && Math.abs(x.time - c.started) < 5);
-  return m ? html`<p>${m.text}, at ${time(m.time)}</p>` : null;
+  const m = state.moments.findLast((x) => x.process === name && x.asked === 'start' && (!x.node || x.node === c.node)
+    && Math.abs(x.time - c.started) < 5);
+  return m ? html`<p>${m.text}, at ${formatTime(m.time)}</p>` : null;
 }
 
 export function ConflictsPage() {
@@ -57,23 +86,40 @@ export function ConflictsPage() {
   const preview = (p, s) => value?.previews.find((v) => v.process === p.name && v.strategy === s);
   const others = Object.keys(conciliations).filter((s) => s !== 'USER');
   const { conciliation_strategy: own, state: phase } = state.cluster;
-  return html`<${Head} title="Conflicts" acts=${list.length > 0 && phase === 'CONCILIATION' && !readOnly && !confined && html`<span>Solve all by</span>${others.map((s) => html`<${Act} does label=${s} danger onClick=${() => act({ action: 'conciliate', strategy: s })} />`)}`}>
-      <span>${list.length ? plural(list.length, 'conflict') : 'none'}</span>${own && html`<span>conciliation_strategy is ${own}: ${conciliations[own]}</span>`}<//>
-    ${phase === 'CONCILIATION' && html`<p class="note warn">While there are conflicts, Supvisors starts nothing by itself and refuses to start what you ask for.</p>`}
-    ${list.length === 0 ? html`<${Empty}>No process of a managed application runs more than once. Were there a conflict, its copies would stand here side by side, with what each strategy would do.<//>`
-    : list.map((p) => html`<section class="card conflict" key=${p.name} aria-label=${`Conflict of ${p.name}`}><h2><${ProcessLink} name=${p.name} /></h2>
+  return html`<${Head} title="Conflicts" acts=${list.length > 0 && phase === 'CONCILIATION' && !readOnly
+    && !isRestricted && html`<span>Solve all by</span>
+      ${others.map((s) => html`<${Button} mutates label=${s} danger onClick=${() =>
+        runAction({ action: 'conciliate', strategy: s })} />`)}`}>
+      <span>${list.length ? plural(list.length, 'conflict') : 'none'}</span>
+      ${own && html`<span>conciliation_strategy is ${own}: ${conciliations[own]}</span>`}<//>
+    ${phase === 'CONCILIATION'
+      && html`<p class="note warn">
+        While there are conflicts, Supvisors starts nothing by itself and refuses to start what you ask for.</p>`}
+    ${list.length === 0
+      ? html`<${Empty}>
+        No process of a managed application runs more than once. Were there a conflict, its copies would stand here side by side, with what each strategy would do.<//>`
+    : list.map((p) => html`<section class="card conflict" key=${p.name} aria-label=${`Conflict of ${p.name}`}><h2>
+      <${ProcessLink} name=${p.name} /></h2>
       <div class="copies">${p.on.map((id) => {
         const c = copyAt(p, id);
-        const use = sample(id)?.processes[p.name];
-        return html`<div class="copy" key=${id}><b><${NodeLink} id=${id} /></b> <${State} word=${c.state} /><p>pid ${c.pid}, up for <${Since} t=${c.started} />, since ${time(c.started)}</p><p class="n">CPU ${percent(use?.[0])}, memory ${memory(id, use?.[1])}</p>
-          <${Asked} name=${p.name} c=${c} />
+        const use = latestSample(id)?.processes[p.name];
+        return html`<div class="copy" key=${id}><b><${NodeLink} id=${id} /></b> <${State} word=${c.state} />
+          <p>pid ${c.pid}, up for <${Since} t=${c.started} />, since ${formatTime(c.started)}</p>
+          <p class="n">CPU ${percent(use?.[0])}, memory ${formatMemory(id, use?.[1])}</p>
+          <${StartedBy} name=${p.name} c=${c} />
           <p><${ProcessLink} name=${p.name} as="Log of this copy" query=${{ node: id, tab: 'log' }} /></p>
-          <div class="acts"><${Act} does label="Keep" primary onClick=${() => act({ action: 'keep', target: p.name, node: id })} /><${Act} does label="Stop" danger onClick=${() => act({ action: 'stop_copy', target: p.name, node: id })} /></div>
-          <div class="last">${serves(node(id)) && html`<${LastLines} key=${c.started} node=${id} process=${p.name} channels=${['stdout', 'stderr'].filter((k) => c[k])} count=${5} />`}</div></div>`;
+          <div class="acts"><${Button} mutates label="Keep" primary onClick=${() =>
+            runAction({ action: 'keep', target: p.name, node: id })} /><${Button} mutates label="Stop" danger
+            onClick=${() => runAction({ action: 'stop_copy', target: p.name, node: id })} /></div>
+          <div class="last">${isServing(findNode(id)) && html`<${LastLines} key=${c.started} node=${id}
+            process=${p.name} channels=${['stdout', 'stderr'].filter((k) => c[k])} count=${5} />`}</div></div>`;
       })}</div>
       <ul class="ways">${others.map((s) => {
         const v = preview(p, s);
-        const will = v && [v.stops.length && `stops ${names(v.stops)}`, v.keeps.length && `keeps ${names(v.keeps)}`, v.then].filter(Boolean).join(', ');
-        return html`<li key=${s}>${readOnly || confined ? html`<b>${s}</b>` : html`<${Act} label=${s} onClick=${() => act({ action: 'conciliate', target: p.name, strategy: s })} />`}<span>${conciliations[s]}.${will && html` <b>Here: ${will}.</b>`}</span></li>`;
+        const will = v && [v.stops.length && `stops ${nodeNames(v.stops)}`,
+          v.keeps.length && `keeps ${nodeNames(v.keeps)}`, v.then].filter(Boolean).join(', ');
+        return html`<li key=${s}>${readOnly || isRestricted ? html`<b>${s}</b>`
+          : html`<${Button} label=${s} onClick=${() => runAction({ action: 'conciliate', target: p.name,
+            strategy: s })} />`}<span>${conciliations[s]}.${will && html` <b>Here: ${will}.</b>`}</span></li>`;
       })}</ul></section>`)}`;
 }

@@ -1,41 +1,54 @@
-// The sets of supervisorctl apply: which node has which, and their roll-outs.
+// This page shows the configuration sets of supervisorctl apply: the set of each node, and the roll-outs.
 import { useEffect, useState } from '../vendor/standalone.module.js';
-import { html, Empty, Failure, Head, NodeLink, State, Table, time } from '../ui.js';
+import { html, Empty, Failure, Head, NodeLink, State, Table, formatTime } from '../ui.js';
 import { keepLoading, state, useStore } from '../store.js';
 import { get } from '../router.js';
-import { confined } from '../facts.js';
-import { UserLink, shown } from '../ops.js';
+import { isRestricted } from '../facts.js';
+import { UserLink, sanitize } from '../ops.js';
 import { Rollout, RolloutFacts } from '../rollout.js';
 
-const title = (/** @type {Doc.Rollout} */ r) => `Roll-out of set ${r.number}${r.name === 'main' ? '' : ` of ${r.name}`}`;
+const title = (/** @type {Doc.Rollout} */ r) => `Roll-out of set ${r.number}${r.name === 'main' ? ''
+  : ` of ${r.name}`}`;
 
-// Unfinished names the roll-outs that run, or that have left nodes with different sets. Only the stream tells of their end.
-export function Unfinished() {
-  useStore('sets', 'lamp');
-  return state.lamp === 'live' && [...state.sets.values()].filter((r) => ['running', 'failed'].includes(r.state))
-    .map((r) => html`<div class="note" key=${r.name}><${RolloutFacts} r=${r} title=${html`<a href="ui/sets">${title(r)}</a>`} /></div>`);
+// UnfinishedRollouts lists the roll-outs that are running or have left nodes with different sets. It needs a
+// live event stream, because only the stream reports their end.
+export function UnfinishedRollouts() {
+  useStore('sets', 'connection');
+  return state.connection === 'live' && [...state.sets.values()].filter((r) => ['running', 'failed'].includes(r.state))
+    .map((r) => html`<div class="note" key=${r.name}><${RolloutFacts} r=${r}
+      title=${html`<a href="ui/sets">${title(r)}</a>`} /></div>`);
 }
 
 /** @param {{ name: string, rows: Doc.NodeSet[] }} props */
-const Nodes = ({ name, rows }) => html`<${Table} label=${`Nodes of the set ${name}`} heads=${['Node', 'Set', 'Sum', 'Since', 'By', 'Differs']}>${rows.map((n) => html`<tr key=${n.node} data-row class=${n.differs && 'iswarn'}>
-  <th scope="row"><${NodeLink} id=${n.node} /></th><td class="n">${n.set || '–'}</td><td>${n.sum && html`<code class="n" title=${n.sum}>${n.sum.slice(0, 8)}</code>`}</td>
-  <td class="n">${n.set > 0 && time(n.since)}</td><td>${n.user && html`<${UserLink} user=${n.user} />`}</td><td>${shown(n.differs)}</td></tr>`)}<//>`;
+const Nodes = ({ name, rows }) => html`<${Table} label=${`Nodes of the set ${name}`} heads=${['Node', 'Set', 'Sum',
+  'Since', 'By', 'Differs']}>${rows.map((n) => html`<tr key=${n.node} data-row class=${n.differs && 'iswarn'}>
+  <th scope="row"><${NodeLink} id=${n.node} /></th><td class="n">${n.set || '–'}</td>
+  <td>${n.sum && html`<code class="n" title=${n.sum}>${n.sum.slice(0, 8)}</code>`}</td>
+  <td class="n">${n.set > 0 && formatTime(n.since)}</td><td>${n.user && html`<${UserLink} user=${n.user} />`}</td>
+  <td>${sanitize(n.differs)}</td></tr>`)}<//>`;
 
 export function SetsPage() {
-  useStore('sets', 'lamp');
+  useStore('sets', 'connection');
   const [{ fleet, error }, set] = useState(/** @type {{ fleet?: Doc.FleetStatus, error?: string }} */ ({}));
-  const load = () => get('ops/fleet').then((f) => set({ fleet: f }), (e) => set((was) => ({ ...was, error: e.message })));
-  useEffect(() => (confined ? undefined : keepLoading(['sets', 'moments'], load)), []);
-  // The stream has the lines at once, also while ops.fleet waits for a node. A tab without a stream has only ops.fleet.
+  const load = () => get('ops/fleet').then((f) => set({ fleet: f }),
+    (e) => set((was) => ({ ...was, error: e.message })));
+  useEffect(() => (isRestricted ? undefined : keepLoading(['sets', 'moments'], load)), []);
+  // Prefer the event stream, which delivers lines even while ops.fleet waits for a node. A tab without a stream
+  // falls back to ops.fleet.
   const rollouts = new Map(state.sets), last = fleet?.rollout;
-  if (last?.serial && (state.lamp !== 'live' || !rollouts.has(last.name))) rollouts.set(last.name, last);
+  if (last?.serial && (state.connection !== 'live' || !rollouts.has(last.name))) rollouts.set(last.name, last);
   const rows = fleet?.nodes || [];
   const names = [...new Set([...rollouts.keys(), ...rows.filter((n) => n.set).map((n) => n.name)])].sort();
-  return html`<${Head} title="Sets" /><${Failure} error=${error} again=${load} />
+  return html`<${Head} title="Sets" /><${Failure} error=${error} reload=${load} />
     ${names.map((name) => {
-    const r = rollouts.get(name), own = rows.filter((n) => n.name === name), differing = own.filter((n) => n.differs).length;
-    return html`<section key=${name} aria-label=${`Set ${name}`}><h2>${name} ${differing > 0 && html`<small><${State} word="warn" as=${`differs on ${differing} of ${own.length}`} /></small>`}</h2>
-      ${r && html`<${Rollout} r=${r} title=${title(r)} />`}${own.length > 0 && html`<${Nodes} name=${name} rows=${own} />`}</section>`;
+    const r = rollouts.get(name), own = rows.filter((n) => n.name === name),
+      differing = own.filter((n) => n.differs).length;
+    return html`<section key=${name} aria-label=${`Set ${name}`}><h2>${name} ${differing > 0
+      && html`<small><${State} word="warn" as=${`differs on ${differing} of ${own.length}`} /></small>`}</h2>
+      ${r && html`<${Rollout} r=${r} title=${title(r)} />`}
+      ${own.length > 0 && html`<${Nodes} name=${name} rows=${own} />`}</section>`;
   })}
-    ${names.length === 0 && !error && html`<${Empty}>${confined ? 'Sets are shown to users that have all programs.' : fleet ? 'No set was applied. supervisorctl apply brings a folder of configuration files to all nodes.' : 'One moment…'}<//>`}`;
+    ${names.length === 0 && !error && html`<${Empty}>${isRestricted ? 'Sets are shown to users that have all programs.'
+      : fleet ? 'No set was applied. supervisorctl apply brings a folder of configuration files to all nodes.'
+      : 'One moment…'}<//>`}`;
 }
