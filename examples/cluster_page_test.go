@@ -20,7 +20,8 @@ type host struct {
 // do runs commands of the page as the user of this host does.
 func (h host) do(t *testing.T, commands string) string {
 	t.Helper()
-	commands = strings.NewReplacer("sudo ", "", "/etc/supervisor", h.Path(h.name), "%(host_node_name)s", h.name, h.Port("9001"), h.port).Replace(commands)
+	commands = strings.NewReplacer("sudo ", "", "/etc/supervisor", h.Path(h.name), "%(host_node_name)s", h.name,
+		h.Port("9001"), h.port).Replace(commands)
 	const service = `systemctl() { supervisorctl shutdown; while [ -e supervisord.pid ]; do sleep 0.1; done; supvisors; }` + "\n"
 	out, err := h.Run("cd " + h.name + "\n" + service + commands)
 	if err != nil {
@@ -41,7 +42,9 @@ func TestCluster(t *testing.T) {
 	var hosts []host
 	for i, port := range porttest.Free(t, 3) {
 		h := host{s, fmt.Sprint("host", i+1), port}
-		write(t, s.Path(h.name+"/supervisord.conf"), regexp.MustCompile(`/(var/run|var/log/supervisor|etc/supervisor)`).ReplaceAllString(string(packaged), s.Path(h.name)))
+		write(t, s.Path(h.name+"/supervisord.conf"),
+			regexp.MustCompile(`/(var/run|var/log/supervisor|etc/supervisor)`).ReplaceAllString(string(packaged),
+				s.Path(h.name)))
 		write(t, s.Path(h.name+"/conf.d/README"), "")
 		h.do(t, steps[0]+steps[1])
 		hosts = append(hosts, h)

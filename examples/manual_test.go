@@ -42,7 +42,8 @@ func TestCommandsOfManual(t *testing.T) {
 			t.Errorf("docs/commands.md lacks supvisors %s", c.Name)
 		}
 	}
-	for _, row := range regexp.MustCompile("(?m)^\\| `([a-z_-]+)` \\|").FindAllStringSubmatch(pages["../docs/commands.md"], -1) {
+	for _, row := range regexp.MustCompile("(?m)^\\| `([a-z_-]+)` \\|").FindAllStringSubmatch(
+		pages["../docs/commands.md"], -1) {
 		names["supervisorctl"] = append(names["supervisorctl"], row[1])
 	}
 	code := regexp.MustCompile("(?ms)^```.*?^```|^    [^\n]*|`[^`\n]+`")

@@ -48,7 +48,8 @@ func TestAgentAPI(t *testing.T) {
 		out, err := s.Run("supervisorctl update")
 		return err == nil && out == ""
 	})
-	if out, _ := s.Run("echo '<!-- not signed -->' >> rules.xml; supervisorctl update"); !strings.Contains(out, "not signed") {
+	if out, _ := s.Run("echo '<!-- not signed -->' >> rules.xml; supervisorctl update"); !strings.Contains(out,
+		"not signed") {
 		t.Errorf("other rules than the signed ones: %s", out)
 	}
 	if out, err := s.Run("supervisorctl shutdown"); err != nil {
@@ -65,7 +66,8 @@ func TestMetrics(t *testing.T) {
 		t.Skip("needs Prometheus: sudo apt-get install prometheus")
 	}
 	page := s.Read("metrics.md")
-	write(t, s.Path("rules.yml"), "groups:\n- name: page\n  rules:\n  - record: page\n    expr: "+blocks(page, "promql")[0])
+	write(t, s.Path("rules.yml"), "groups:\n- name: page\n  rules:\n  - record: page\n    expr: "+
+		blocks(page, "promql")[0])
 	relabel := strings.ReplaceAll("\n"+blocks(page, "yaml")[0], "\n", "\n  ")
 	write(t, s.Path("prometheus.yml"), "scrape_configs:\n- job_name: page"+relabel)
 	if out, err := s.Run("promtool check rules rules.yml && promtool check config prometheus.yml"); err != nil {
@@ -76,7 +78,8 @@ func TestMetrics(t *testing.T) {
 // tried returns the commands in the table of routes of a page.
 func tried(t *testing.T, s *story.Story, page string, want int) (commands []string) {
 	t.Helper()
-	for _, row := range regexp.MustCompile("(?m)^\\| `[A-Z]+ /.* \\| `(.*)` \\|$").FindAllStringSubmatch(s.Read(page), -1) {
+	for _, row := range regexp.MustCompile("(?m)^\\| `[A-Z]+ /.* \\| `(.*)` \\|$").FindAllStringSubmatch(s.Read(page),
+		-1) {
 		commands = append(commands, row[1])
 	}
 	if len(commands) != want {

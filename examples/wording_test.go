@@ -9,7 +9,9 @@ import (
 var (
 	unclear = regexp.MustCompile(`(?i)\b(who|whoever|that\s+of|but\s+for|nobody|somebody|anybody|likewise)\b`)
 	// permitted matches "who" after the noun that it refers to, and the Unix user nobody.
-	permitted = regexp.MustCompile(`(?i)\b(user|admin|operator|reader|developer|client|caller|attacker)s?\s+who\b|(\buser[ =]|owner=|chown=|` + "`)nobody\\b")
+	permitted = regexp.MustCompile(
+		`(?i)\b(user|admin|operator|reader|developer|client|caller|attacker)s?\s+who\b|(\buser[ =]|owner=|chown=|` +
+			"`)nobody\\b")
 )
 
 // unclearWords returns the words of a text that hide the actor or the object of a sentence.

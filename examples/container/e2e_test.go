@@ -57,7 +57,8 @@ func enter(root, user string, entrypoint []string) error {
 	if err := errors.Join(err1, err2, syscall.Setgroups(nil), syscall.Setgid(g), syscall.Setuid(u)); err != nil {
 		return err
 	}
-	return syscall.Exec(entrypoint[0], entrypoint, []string{"PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"})
+	return syscall.Exec(entrypoint[0], entrypoint,
+		[]string{"PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"})
 }
 
 func bringLoopbackUp() error {
@@ -97,7 +98,8 @@ func image(t *testing.T, recipe, root string) (user string, entrypoint []string)
 			for _, file := range files[:len(files)-1] {
 				if name, built := strings.CutPrefix(file, "bin/"); built {
 					buildtest.Programs(t, to, strings.Replace(name, "shop", "examples/shop", 1))
-				} else if out, err := exec.Command("cp", filepath.Join("../..", file), to).CombinedOutput(); err != nil {
+				} else if out, err := exec.Command("cp", filepath.Join("../..", file),
+					to).CombinedOutput(); err != nil {
 					t.Fatalf("%v: %s", err, out)
 				}
 			}
@@ -117,7 +119,10 @@ func TestImage(t *testing.T) {
 	if err := errors.Join(os.Chmod(root, 0o755), os.Mkdir(root+"/dev", 0o755)); err != nil {
 		t.Fatal(err)
 	}
-	spaces := &syscall.SysProcAttr{Cloneflags: syscall.CLONE_NEWPID | syscall.CLONE_NEWNS | syscall.CLONE_NEWNET, Pdeathsig: syscall.SIGKILL}
+	spaces := &syscall.SysProcAttr{
+		Cloneflags: syscall.CLONE_NEWPID | syscall.CLONE_NEWNS | syscall.CLONE_NEWNET,
+		Pdeathsig:  syscall.SIGKILL,
+	}
 	probe := exec.Command("/bin/true")
 	probe.SysProcAttr = spaces
 	if err := probe.Run(); errors.Is(err, syscall.EPERM) {
@@ -160,11 +165,13 @@ func TestImage(t *testing.T) {
 			return "its output is:\n" + string(text)
 		})
 	}
-	for _, pattern := range []string{"INFO supervisord started with pid 1$", `^db \| 0 orders, 0 done$`, `^loader \| 200 orders loaded$`, `^worker:1 \| order \d+ done true$`,
+	for _, pattern := range []string{"INFO supervisord started with pid 1$", `^db \| 0 orders, 0 done$`,
+		`^loader \| 200 orders loaded$`, `^worker:1 \| order \d+ done true$`,
 		`^web \| listening on :8080$`, "INFO success: web entered RUNNING state"} {
 		says(pattern)
 	}
-	status := exec.Command("nsenter", "-t", strconv.Itoa(cmd.Process.Pid), "-m", "-p", "-r", "/supervisorctl", "status", "web")
+	status := exec.Command("nsenter", "-t", strconv.Itoa(cmd.Process.Pid), "-m", "-p", "-r", "/supervisorctl", "status",
+		"web")
 	if text, err := status.CombinedOutput(); err != nil || !bytes.Contains(text, []byte("RUNNING")) {
 		t.Errorf("supervisorctl in the container: %v: %s", err, text)
 	}

@@ -25,7 +25,11 @@ func TestReadme(t *testing.T) {
 		return at
 	}
 	all := when("success: front").Sub(when("spawned: 'db'"))
-	for _, step := range [][2]string{{"success: db", "spawned: 'migrate'"}, {"exited: migrate", "spawned: 'api'"}, {"success: api", "spawned: 'front'"}} {
+	for _, step := range [][2]string{
+		{"success: db", "spawned: 'migrate'"},
+		{"exited: migrate", "spawned: 'api'"},
+		{"success: api", "spawned: 'front'"},
+	} {
 		if idle := when(step[1]).Sub(when(step[0])); idle > all/10 {
 			t.Errorf("%s comes %v after %s, of %v for all", step[1], idle, step[0], all)
 		}

@@ -70,7 +70,8 @@ func (p prometheus) query(t *testing.T, expr string) []sample {
 func documented(t *testing.T) map[string]bool {
 	t.Helper()
 	names := map[string]bool{}
-	for _, row := range regexp.MustCompile("(?m)^\\| `(supvisors_\\w+)` \\| (\\w+)").FindAllStringSubmatch(text(t, "../../docs/metrics.md"), -1) {
+	for _, row := range regexp.MustCompile("(?m)^\\| `(supvisors_\\w+)` \\| (\\w+)").FindAllStringSubmatch(text(t,
+		"../../docs/metrics.md"), -1) {
 		names[row[1]] = true
 		if row[2] == "histogram" {
 			for _, part := range []string{"_bucket", "_sum", "_count"} {
@@ -148,7 +149,11 @@ func TestAlerts(t *testing.T) {
 			t.Errorf("%s is not tested", name[1])
 		}
 	}
-	for _, args := range [][]string{{"check", "rules", "alerts.yml"}, {"test", "rules", "alerts_test.yml"}, {"check", "config", "prometheus.yml"}} {
+	for _, args := range [][]string{
+		{"check", "rules", "alerts.yml"},
+		{"test", "rules", "alerts_test.yml"},
+		{"check", "config", "prometheus.yml"},
+	} {
 		if out, err := exec.Command("promtool", args...).CombinedOutput(); err != nil {
 			t.Errorf("promtool %v: %v\n%s", args, err, out)
 		}
@@ -180,7 +185,8 @@ func TestReadme(t *testing.T) {
 	p.get(t, "alerts", nil, &data)
 	firing := slices.DeleteFunc(data.Alerts, func(a alert) bool { return a.State != "firing" })
 	want := "fragile:fragile is FATAL on 127.0.0.1:" + s.Port("61402")
-	if len(firing) != 1 || firing[0].Labels["alertname"] != "SupvisorsProcessFatal" || firing[0].Annotations["summary"] != want {
+	if len(firing) != 1 || firing[0].Labels["alertname"] != "SupvisorsProcessFatal" ||
+		firing[0].Annotations["summary"] != want {
 		t.Errorf("firing: %+v", firing)
 	}
 	statesAreShown(t, s, p)
@@ -240,7 +246,8 @@ func namesAreDocumented(t *testing.T, p prometheus) {
 }
 
 // quiet are the panels that have nothing to show while all is well.
-var quiet = []string{"Restarts in 5 minutes", "Down against all wishes", "Faults", "Events that wait for listeners, and lost ones", "Trouble"}
+var quiet = []string{"Restarts in 5 minutes", "Down against all wishes", "Faults",
+	"Events that wait for listeners, and lost ones", "Trouble"}
 
 // dashboardShows evaluates what the panels ask for.
 func dashboardShows(t *testing.T, s *story.Story, p prometheus) {

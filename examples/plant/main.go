@@ -30,9 +30,16 @@ const pause = 50 * time.Millisecond
 func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, syscall.SIGINT)
 	defer stop()
-	commands := map[string]func(context.Context, []string) error{"work": work, "bus": bus, "check": check, "wait": wait,
-		"web": web, "visit": visit}
-	if len(os.Args) < 2 || commands[os.Args[1]] == nil || os.Args[1] != "work" && os.Args[1] != "web" && len(os.Args) < 3 {
+	commands := map[string]func(context.Context, []string) error{
+		"work":  work,
+		"bus":   bus,
+		"check": check,
+		"wait":  wait,
+		"web":   web,
+		"visit": visit,
+	}
+	if len(os.Args) < 2 || commands[os.Args[1]] == nil ||
+		os.Args[1] != "work" && os.Args[1] != "web" && len(os.Args) < 3 {
 		fmt.Fprintln(os.Stderr, usage)
 		os.Exit(2)
 	}
@@ -53,7 +60,8 @@ func note(what string) error {
 	if err != nil {
 		return err
 	}
-	_, err = fmt.Fprintf(f, "%s:%s %s\n", os.Getenv("SUPERVISOR_GROUP_NAME"), os.Getenv("SUPERVISOR_PROCESS_NAME"), what)
+	_, err = fmt.Fprintf(f, "%s:%s %s\n", os.Getenv("SUPERVISOR_GROUP_NAME"), os.Getenv("SUPERVISOR_PROCESS_NAME"),
+		what)
 	return errors.Join(err, f.Close())
 }
 
@@ -76,7 +84,8 @@ func bus(ctx context.Context, args []string) error {
 	var delay time.Duration
 	if len(args) > 1 {
 		var err error
-		if delay, err = time.ParseDuration(args[1]); err != nil {
+		delay, err = time.ParseDuration(args[1])
+		if err != nil {
 			return err
 		}
 	}

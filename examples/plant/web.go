@@ -77,7 +77,8 @@ func visit(ctx context.Context, args []string) error {
 		})
 	}
 	cmd := exec.CommandContext(ctx, args[2], args[3:]...)
-	cmd.Stdout, cmd.Stderr = os.Stdout, os.Stderr
+	cmd.Stdout = os.Stdout
+	cmd.Stderr = os.Stderr
 	err := cmd.Run()
 	stop()
 	visitors.Wait()

@@ -28,7 +28,8 @@ func TestReadme(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if n := strings.Count(string(log), "database system is shut down"); n != 2 || strings.Contains(string(log), "was interrupted") {
+	if n := strings.Count(string(log), "database system is shut down"); n != 2 ||
+		strings.Contains(string(log), "was interrupted") {
 		t.Errorf("%d clean ends, want 2:\n%s", n, log)
 	}
 }

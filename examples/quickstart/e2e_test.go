@@ -43,12 +43,14 @@ func copyExample(t *testing.T) (root string, urls []string) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		text := regexp.MustCompile(`610[01]\d`).ReplaceAllStringFunc(string(data), func(p string) string { return ports[p] })
+		text := regexp.MustCompile(`610[01]\d`).ReplaceAllStringFunc(string(data),
+			func(p string) string { return ports[p] })
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o644); err != nil {
 			t.Fatal(err)
 		}
 	}
-	buildtest.Programs(t, filepath.Join(root, "bin"), "supvisors", "supervisorctl", "examples/shop", "examples/quickstart/demo")
+	buildtest.Programs(t, filepath.Join(root, "bin"), "supvisors", "supervisorctl", "examples/shop",
+		"examples/quickstart/demo")
 	for _, p := range []string{"61001", "61002", "61003"} {
 		urls = append(urls, "http://127.0.0.1:"+ports[p])
 	}
@@ -206,7 +208,8 @@ func TestDemo(t *testing.T) {
 		}
 	})
 	t.Run("supervisorctl", func(t *testing.T) {
-		out, err := exec.Command(filepath.Join(d.root, "bin", "supervisorctl"), "-s", survivor, "sstate").CombinedOutput()
+		out, err := exec.Command(filepath.Join(d.root, "bin", "supervisorctl"), "-s", survivor,
+			"sstate").CombinedOutput()
 		if err != nil || !strings.Contains(string(out), "OPERATION") {
 			t.Fatalf("supervisorctl sstate: %v\n%s", err, out)
 		}
@@ -221,7 +224,8 @@ func TestDemo(t *testing.T) {
 	}
 	wait.Until(t, 30*time.Second, "another Master, and the shop runs without the lost node", func() bool {
 		var s state
-		return call(t, survivor, "supvisors.get_supvisors_state", &s) == nil && s.Name == "OPERATION" && s.Master != "" &&
+		return call(t, survivor, "supvisors.get_supvisors_state", &s) == nil && s.Name == "OPERATION" &&
+			s.Master != "" &&
 			s.Master != before.Master && allRunning(t, survivor, before.Master)
 	})
 

@@ -13,9 +13,15 @@ import (
 
 // home is the node of each program, by its port.
 var home = map[string]string{
-	"scen1_hci": "61101", "scen1_config_manager": "61101", "scen1_data_processing": "61101", "scen1_external_interface": "61101",
-	"scen1_data_recorder": "61101", "scen1_sensor_acquisition_1": "61102", "scen1_sensor_processing_1": "61102",
-	"scen1_sensor_acquisition_2": "61103", "scen1_sensor_processing_2": "61103",
+	"scen1_hci":                  "61101",
+	"scen1_config_manager":       "61101",
+	"scen1_data_processing":      "61101",
+	"scen1_external_interface":   "61101",
+	"scen1_data_recorder":        "61101",
+	"scen1_sensor_acquisition_1": "61102",
+	"scen1_sensor_processing_1":  "61102",
+	"scen1_sensor_acquisition_2": "61103",
+	"scen1_sensor_processing_2":  "61103",
 }
 
 // atHome checks that all programs of the application run, each on its node, and that those that waited for the disk have ended as

@@ -38,7 +38,8 @@ func services(t *testing.T, s *story.Story, since int, application string) {
 
 // sequence is what a server does, one after the other, when it starts the services.
 var sequence = []string{
-	"scen2_internal_data_bus is STARTING", "scen2_check_internal_data_bus is STARTING", "scen2_check_internal_data_bus is EXITED",
+	"scen2_internal_data_bus is STARTING", "scen2_check_internal_data_bus is STARTING",
+	"scen2_check_internal_data_bus is EXITED",
 	"scen2_config_manager is STARTING", "scen2_config_manager is RUNNING", "scen2_check_common_data_bus is STARTING",
 	"scen2_check_common_data_bus is EXITED", "scen2_common_bus_interface is STARTING",
 }
@@ -70,7 +71,11 @@ func TestReadme(t *testing.T) {
 
 	s.Play(t, "Start servers and consoles")
 	s.Settled(t, "61201")
-	for application, port := range map[string]string{"scen2_srv_01": "61201", "scen2_srv_02": "61202", "scen2_srv_03": "61203"} {
+	for application, port := range map[string]string{
+		"scen2_srv_01": "61201",
+		"scen2_srv_02": "61202",
+		"scen2_srv_03": "61203",
+	} {
 		alone(t, s, application, port)
 		services(t, s, 0, application)
 		followsSequence(t, s, port)

@@ -21,7 +21,8 @@ func staged(t *testing.T, s *story.Story) {
 		s.InOrder(t, "run/journal", 0, fmt.Sprintf(found, "common"), "scen3_srv:scen3_common_bus_interface works")
 		windows := fmt.Sprintf("scen3_hci_%02d:", i+1)
 		for _, window := range []string{"scen3_item_control", "scen3_chart_view"} {
-			s.InOrder(t, "run/journal", 0, windows+"scen3_check_internal_data_bus found the bus", windows+window+" works")
+			s.InOrder(t, "run/journal", 0, windows+"scen3_check_internal_data_bus found the bus",
+				windows+window+" works")
 		}
 	}
 	running := s.When(t, "server_1", "success: scen3_common_bus_interface entered RUNNING")
@@ -55,7 +56,8 @@ func TestReadme(t *testing.T) {
 			if other == port {
 				continue
 			}
-			if err := s.Call(t, other, "supervisor.startProcessGroup", nil, name); err == nil || !strings.Contains(err.Error(), "BAD_NAME") {
+			if err := s.Call(t, other, "supervisor.startProcessGroup", nil, name); err == nil ||
+				!strings.Contains(err.Error(), "BAD_NAME") {
 				t.Errorf("start of %s on %s: %v", name, other, err)
 			}
 		}

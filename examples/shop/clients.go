@@ -112,6 +112,6 @@ func runWeb(ctx context.Context, args []string) error {
 		page.Execute(w, struct {
 			T     totals
 			Error error
-		}{t, err})
+		}{T: t, Error: err})
 	}))
 }

@@ -12,7 +12,12 @@ import (
 )
 
 func main() {
-	commands := map[string]func(context.Context, []string) error{"db": runDB, "load": runLoad, "work": runWork, "web": runWeb}
+	commands := map[string]func(context.Context, []string) error{
+		"db":   runDB,
+		"load": runLoad,
+		"work": runWork,
+		"web":  runWeb,
+	}
 	if len(os.Args) < 2 || commands[os.Args[1]] == nil {
 		fmt.Fprintln(os.Stderr, "usage: shop db|load|work|web [flags]")
 		os.Exit(2)

@@ -35,9 +35,16 @@ func writeArchive(name, top, tree string) (err error) {
 		if err != nil {
 			return err
 		}
-		header := &tar.Header{Name: path.Join(top, name), Mode: int64(info.Mode().Perm()), ModTime: info.ModTime(), Uname: "root", Gname: "root"}
+		header := &tar.Header{
+			Name:    path.Join(top, name),
+			Mode:    int64(info.Mode().Perm()),
+			ModTime: info.ModTime(),
+			Uname:   "root",
+			Gname:   "root",
+		}
 		if entry.IsDir() {
-			header.Typeflag, header.Name = tar.TypeDir, header.Name+"/"
+			header.Typeflag = tar.TypeDir
+			header.Name += "/"
 			return pack.WriteHeader(header)
 		}
 		header.Typeflag, header.Size = tar.TypeReg, info.Size()

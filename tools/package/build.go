@@ -13,7 +13,8 @@ import (
 )
 
 // programs are the two that users install, and those that the examples run.
-var programs = []string{"./supvisors", "./supervisorctl", "./examples/shop", "./examples/plant", "./examples/quickstart/demo"}
+var programs = []string{"./supvisors", "./supervisorctl", "./examples/shop", "./examples/plant",
+	"./examples/quickstart/demo"}
 
 // compile puts the programs into the tree's bin. Everybody gets the stamp of the commit, whatever GOFLAGS says.
 func compile(root, tree string, arch architecture) error {
@@ -71,8 +72,10 @@ func identify(root, tree string) (release, error) {
 		settings[s.Key] = s.Value
 	}
 	r := release{version: words[1]}
-	if r.time, err = time.Parse(time.RFC3339, settings["vcs.time"]); err != nil {
-		return release{}, errors.New("the build has no stamp of a commit: it must be made in a git clone, which a linked worktree is not for Go")
+	r.time, err = time.Parse(time.RFC3339, settings["vcs.time"])
+	if err != nil {
+		return release{},
+			errors.New("the build has no stamp of a commit: it must be made in a git clone, which a linked worktree is not for Go")
 	}
 	if info.Main.Version != "v"+r.version {
 		r.version += r.time.UTC().Format("-20060102150405.") + settings["vcs.revision"][:12]

@@ -28,7 +28,10 @@ func TestInstall(t *testing.T) {
 	// The first process of a namespace inherits the daemons, and must wait for them: a shell does.
 	inside := exec.Command("/bin/sh", "-c", `"$@"; exit $?`, "sh", os.Args[0], "-test.run=^TestInside$", "-test.v")
 	inside.Env = append(os.Environ(), "INSIDE="+t.TempDir(), "OURS="+debianPackage(t), "DEBIANS="+debiansPackage(t))
-	inside.SysProcAttr = &syscall.SysProcAttr{Cloneflags: syscall.CLONE_NEWNS | syscall.CLONE_NEWPID | syscall.CLONE_NEWNET, Pdeathsig: syscall.SIGKILL}
+	inside.SysProcAttr = &syscall.SysProcAttr{
+		Cloneflags: syscall.CLONE_NEWNS | syscall.CLONE_NEWPID | syscall.CLONE_NEWNET,
+		Pdeathsig:  syscall.SIGKILL,
+	}
 	said, err := inside.CombinedOutput()
 	t.Logf("%s", said)
 	if err != nil || !bytes.Contains(said, []byte("--- PASS: TestInside")) {
@@ -62,7 +65,8 @@ func addListener(t *testing.T) {
 	t.Helper()
 	const script = "#!/usr/bin/python3\nfrom supervisor import childutils\nimport supervisor.xmlrpc\nchildutils.listener.wait()\n"
 	const section = "[eventlistener:listener]\ncommand=/usr/local/bin/listener\nevents=TICK_3600\n"
-	err := errors.Join(os.WriteFile("/usr/local/bin/listener", []byte(script), 0o755), os.WriteFile("/etc/supervisor/conf.d/listener.conf", []byte(section), 0o644))
+	err := errors.Join(os.WriteFile("/usr/local/bin/listener", []byte(script), 0o755),
+		os.WriteFile("/etc/supervisor/conf.d/listener.conf", []byte(section), 0o644))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -172,14 +176,16 @@ func alone(t *testing.T, page string) {
 	do(t, "dpkg", "--purge", "supervisor")
 
 	addListener(t)
-	if said := install(t, ours); !strings.Contains(said, "/usr/local/bin/listener imports the Python module supervisor") {
+	if said := install(t, ours); !strings.Contains(said,
+		"/usr/local/bin/listener imports the Python module supervisor") {
 		t.Error("the installation does not name a script whose module is missing")
 	}
 	if err := os.RemoveAll("/etc/supervisor/conf.d"); err != nil {
 		t.Fatal(err)
 	}
 	do(t, "dpkg", "--purge", "supvisors")
-	for _, name := range append(owned, "/etc/supervisor", "/etc/systemd/system/multi-user.target.wants/supervisor.service") {
+	for _, name := range append(owned, "/etc/supervisor",
+		"/etc/systemd/system/multi-user.target.wants/supervisor.service") {
 		if _, err := os.Lstat(name); err == nil {
 			t.Errorf("%s is left after a purge", name)
 		}

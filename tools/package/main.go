@@ -15,7 +15,8 @@ func main() {
 	packages := flag.Bool("packages", false, "make a .deb and an .rpm too")
 	only := flag.String("arch", "", "make it for one architecture alone: amd64, arm64 or armv7")
 	flag.Parse()
-	archs := slices.DeleteFunc(slices.Clone(architectures), func(a architecture) bool { return *only != "" && a.name != *only })
+	archs := slices.DeleteFunc(slices.Clone(architectures),
+		func(a architecture) bool { return *only != "" && a.name != *only })
 	if len(archs) == 0 {
 		fmt.Fprintf(os.Stderr, "package: there is no architecture %s\n", *only)
 		os.Exit(2)
@@ -30,9 +31,9 @@ func main() {
 type architecture struct{ name, goarch, goarm, nfpm string }
 
 var architectures = []architecture{
-	{"amd64", "amd64", "", "amd64"},
-	{"arm64", "arm64", "", "arm64"},
-	{"armv7", "arm", "6", "arm7"}, // Raspberry Pi OS also installs armhf packages on ARMv6, such as a Pi Zero.
+	{name: "amd64", goarch: "amd64", goarm: "", nfpm: "amd64"},
+	{name: "arm64", goarch: "arm64", goarm: "", nfpm: "arm64"},
+	{name: "armv7", goarch: "arm", goarm: "6", nfpm: "arm7"}, // Raspberry Pi OS also installs armhf packages on ARMv6, such as a Pi Zero.
 }
 
 // run makes everything from the checkout at root.
@@ -63,7 +64,8 @@ func run(root, out string, archs []architecture, packages bool) error {
 			return fmt.Errorf("build for %s: %w", arch.name, err)
 		}
 		if r.version == "" {
-			if r, err = identify(root, tree); err != nil {
+			r, err = identify(root, tree)
+			if err != nil {
 				return err
 			}
 		}

@@ -39,7 +39,8 @@ func writePackages(out, stage, tree string, arch architecture, r release) error 
 	if err != nil {
 		return err
 	}
-	config, err := nfpm.Parse(strings.NewReader(os.Expand(string(text), func(name string) string { return values[name] })))
+	config, err := nfpm.Parse(strings.NewReader(os.Expand(string(text),
+		func(name string) string { return values[name] })))
 	if err != nil {
 		return err
 	}

@@ -61,7 +61,8 @@ var licence = regexp.MustCompile(`(?i)^(licen[sc]e|copying|copyright|notice|pate
 
 // copyLicences collects the licence texts of every module that a program contains: those of its packages' folders and of the folders above.
 func copyLicences(root, to string) error {
-	list, err := goTool(root, []string{"GOOS=linux"}, append([]string{"list", "-deps", "-json=Dir,Standard,Module"}, programs...)...)
+	list, err := goTool(root, []string{"GOOS=linux"},
+		append([]string{"list", "-deps", "-json=Dir,Standard,Module"}, programs...)...)
 	if err != nil {
 		return err
 	}
@@ -69,7 +70,8 @@ func copyLicences(root, to string) error {
 	if err != nil {
 		return err
 	}
-	if err := copyFile(filepath.Join(strings.TrimSpace(string(goroot)), "LICENSE"), filepath.Join(to, "go", "LICENSE")); err != nil {
+	if err := copyFile(filepath.Join(strings.TrimSpace(string(goroot)), "LICENSE"),
+		filepath.Join(to, "go", "LICENSE")); err != nil {
 		return err
 	}
 	seen := map[string]bool{}

@@ -23,7 +23,8 @@ func TestFirstSteps(t *testing.T) {
 	if err := os.CopyFS(filepath.Join(dir, "dist"), os.DirFS(mustMake(t)[0])); err != nil {
 		t.Fatal(err)
 	}
-	unpack := exec.Command("/bin/sh", "-ec", strings.ReplaceAll(commands(t, readPage(t), "Archives"), "amd64", runtime.GOARCH)+"pwd")
+	unpack := exec.Command("/bin/sh", "-ec", strings.ReplaceAll(commands(t, readPage(t), "Archives"), "amd64",
+		runtime.GOARCH)+"pwd")
 	unpack.Dir = filepath.Join(dir, "dist")
 	said, err := output(unpack)
 	if err != nil {
@@ -31,7 +32,10 @@ func TestFirstSteps(t *testing.T) {
 	}
 	lines := strings.Fields(string(said))
 	archive := lines[len(lines)-1]
-	for name, bin := range map[string]string{"archive": filepath.Join(archive, "bin"), "go install": goInstall(t, clone, dir)} {
+	for name, bin := range map[string]string{
+		"archive":    filepath.Join(archive, "bin"),
+		"go install": goInstall(t, clone, dir),
+	} {
 		t.Run(name, func(t *testing.T) {
 			play := exec.Command(player, "-test.v", "-test.run=^(TestReadme|TestGettingStarted)$")
 			play.Dir = filepath.Join(archive, "examples") // the pages are those of the archive
@@ -83,9 +87,12 @@ func goInstall(t *testing.T, clone, dir string) string {
 	bin := filepath.Join(dir, "gobin")
 	install := exec.Command("/bin/sh", "-ec", commands(t, readPage(t), "go install"))
 	install.Dir = dir
-	install.Env = append(os.Environ(), "GOBIN="+bin, "GOMODCACHE="+filepath.Join(dir, "modules"), "GOFLAGS=-modcacherw -trimpath", "GOWORK=off",
-		"GOPROXY=file://"+strings.TrimSpace(string(cache))+"/cache/download", "GOSUMDB=off", "GOPRIVATE=github.com/supvisors",
-		"GIT_CONFIG_COUNT=1", "GIT_CONFIG_KEY_0=url.file://"+clone+".insteadOf", "GIT_CONFIG_VALUE_0=https://github.com/supvisors/supvisors")
+	install.Env = append(os.Environ(), "GOBIN="+bin, "GOMODCACHE="+filepath.Join(dir, "modules"),
+		"GOFLAGS=-modcacherw -trimpath", "GOWORK=off",
+		"GOPROXY=file://"+strings.TrimSpace(string(cache))+"/cache/download", "GOSUMDB=off",
+		"GOPRIVATE=github.com/supvisors",
+		"GIT_CONFIG_COUNT=1", "GIT_CONFIG_KEY_0=url.file://"+clone+".insteadOf",
+		"GIT_CONFIG_VALUE_0=https://github.com/supvisors/supvisors")
 	if _, err := output(install); err != nil {
 		t.Fatal(err)
 	}
@@ -103,7 +110,8 @@ func goInstall(t *testing.T, clone, dir string) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if version, err := output(exec.Command(filepath.Join(bin, "supvisors"), "version")); err != nil || !strings.Contains(string(version), strings.TrimSpace(string(head))) {
+	if version, err := output(exec.Command(filepath.Join(bin, "supvisors"), "version")); err != nil ||
+		!strings.Contains(string(version), strings.TrimSpace(string(head))) {
 		t.Errorf("version: %s %v, want commit %s", version, err, head)
 	}
 	return bin

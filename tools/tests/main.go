@@ -50,7 +50,8 @@ func main() {
 	start := time.Now()
 	signal.Notify(make(chan os.Signal, 1), os.Interrupt) // Ctrl-C ends go test, whose results are still printed
 	cmd := exec.Command("go", slices.Concat([]string{"test", "-json"}, flag.Args(), selection)...)
-	cmd.Dir, cmd.Stderr = "..", os.Stderr
+	cmd.Dir = ".."
+	cmd.Stderr = os.Stderr
 	out, err := cmd.StdoutPipe()
 	if err == nil {
 		err = cmd.Start()

@@ -30,10 +30,11 @@ func newReport(to io.Writer) *report {
 }
 
 // progress finds the lines that tell only how far a test is.
-var progress = regexp.MustCompile(`^=== (RUN|PAUSE|CONT|NAME) |^(ok|\?) .*\[no test(s to run| files)\]|^(PASS|FAIL|exit status \d+)\n`)
+var progress = regexp.MustCompile(
+	`^=== (RUN|PAUSE|CONT|NAME) |^(ok|\?) .*\[no test(s to run| files)\]|^(PASS|FAIL|exit status \d+)\n`)
 
 func (r *report) add(e event) {
-	t := test{strings.TrimPrefix(e.Package, module), e.Test}
+	t := test{pkg: strings.TrimPrefix(e.Package, module), name: e.Test}
 	switch e.Action {
 	case "build-output":
 		fmt.Fprint(r.to, e.Output)

@@ -13,7 +13,8 @@ func selectTests(tests []test) (pattern string, folders []string) {
 	var names []string
 	for _, t := range tests {
 		name, _, _ := strings.Cut(t.name, "/")
-		names, folders = append(names, name), append(folders, "./"+t.pkg)
+		names = append(names, name)
+		folders = append(folders, "./"+t.pkg)
 	}
 	slices.Sort(names)
 	slices.Sort(folders)

@@ -49,7 +49,8 @@ func (s *Story) Settled(t *testing.T, port string) {
 			Stopping []string `xmlrpc:"stopping_jobs"`
 		}
 		err := s.Call(t, port, "supvisors.get_supvisors_state", &state)
-		return err == nil && state.Name == "OPERATION" && state.Master != "" && len(state.Starting)+len(state.Stopping) == 0
+		return err == nil && state.Name == "OPERATION" && state.Master != "" &&
+			len(state.Starting)+len(state.Stopping) == 0
 	})
 }
 

@@ -30,7 +30,9 @@ func parse(readme string) ([]section, error) {
 		info, isFence := strings.CutPrefix(line, "```")
 		switch {
 		case isFence && !open:
-			open, fence, block = true, info, nil
+			open = true
+			fence = info
+			block = nil
 		case isFence:
 			open = false
 			if err := take(&sections, title, fence, strings.Join(block, "\n")); err != nil {

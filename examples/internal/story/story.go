@@ -107,7 +107,9 @@ git -c core.compression=0 add -A; git -c user.name=test -c user.email=test@local
 func open(t *testing.T, home string, texts map[string]string, readme string, programs ...string) *Story {
 	t.Helper()
 	s := prepare(t, home, texts, readme)
-	s.sections = slices.DeleteFunc(s.sections, func(s section) bool { return s.title == "Build" || s.title == "Install" })
+	s.sections = slices.DeleteFunc(s.sections, func(s section) bool {
+		return s.title == "Build" || s.title == "Install"
+	})
 	buildtest.Programs(t, filepath.Join(s.root, "bin"), append(programs, "supvisors", "supervisorctl")...)
 	return s
 }
@@ -119,7 +121,8 @@ func prepare(t *testing.T, home string, texts map[string]string, readme string) 
 		t.Fatal(err)
 	}
 	var err error
-	if s.sections, err = parse(s.Read(readme)); err != nil {
+	s.sections, err = parse(s.Read(readme))
+	if err != nil {
 		t.Fatalf("%s: %v", readme, err)
 	}
 	t.Cleanup(s.showLogs)
@@ -178,7 +181,8 @@ func (s *Story) lay(texts map[string]string) error {
 		if strings.HasPrefix(text, "#!") {
 			mode = 0o755
 		}
-		err = errors.Join(err, os.MkdirAll(filepath.Dir(s.Path(path)), 0o755), os.WriteFile(s.Path(path), []byte(text), mode))
+		err = errors.Join(err, os.MkdirAll(filepath.Dir(s.Path(path)), 0o755),
+			os.WriteFile(s.Path(path), []byte(text), mode))
 	}
 	return err
 }
@@ -263,7 +267,8 @@ func (s *Story) check(t *testing.T, commands string) {
 	for _, node := range starting.FindAllStringSubmatch(commands, -1) {
 		out, _ := s.Run(node[1] + " check" + cmp.Or(node[2], " -c supervisord.conf")) // the exit status tells less than the output
 		for line := range strings.Lines(out) {
-			if !strings.HasPrefix(line, "note: ") && !(strings.HasPrefix(line, "warning: ") && strings.HasSuffix(line, " here\n")) {
+			if !strings.HasPrefix(line, "note: ") &&
+				!(strings.HasPrefix(line, "warning: ") && strings.HasSuffix(line, " here\n")) {
 				t.Errorf("%s check%s: %s", node[1], node[2], line)
 			}
 		}
@@ -288,7 +293,9 @@ func (s *Story) Run(commands string) (string, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), 5*patience) // the first build takes minutes
 	defer cancel()
 	cmd := exec.CommandContext(ctx, "/bin/sh", "-c", s.shell+commands)
-	cmd.Dir, cmd.Stdout, cmd.Stderr = s.root, out, out
+	cmd.Dir = s.root
+	cmd.Stdout = out
+	cmd.Stderr = out
 	cmd.SysProcAttr = &syscall.SysProcAttr{Credential: s.reader}
 	cmd.Env = append(os.Environ(), s.tag, "PATH="+filepath.Join(s.root, "bin")+":/usr/bin:"+os.Getenv("PATH"))
 	failure := cmd.Run()

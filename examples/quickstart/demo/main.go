@@ -84,7 +84,8 @@ func start(bin, dir string, i int) (*demoNode, error) {
 	}
 	n.url = string(match[1])
 	n.cmd = exec.Command(filepath.Join(bin, "supvisors"), "-n", "-s", "-c", conf)
-	n.cmd.Stdout, n.cmd.Stderr = os.Stdout, os.Stderr
+	n.cmd.Stdout = os.Stdout
+	n.cmd.Stderr = os.Stderr
 	n.cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // Ctrl-C is ours to pass on
 	if err := n.cmd.Start(); err != nil {
 		return nil, err

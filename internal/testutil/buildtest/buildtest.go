@@ -20,7 +20,8 @@ func Programs(t testing.TB, dir string, folders ...string) {
 	for _, folder := range folders {
 		file := filepath.Join(built, filepath.Base(folder))
 		os.Stat(file) // so that go test runs the test again when the program has changed
-		build, files = append(build, module+folder), append(files, file)
+		build = append(build, module+folder)
+		files = append(files, file)
 	}
 	args := build
 	if built != "" {

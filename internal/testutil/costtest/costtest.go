@@ -30,7 +30,8 @@ func Guard(b *testing.B, most Budget, operation func()) {
 	calls = max(0, countCalls()-calls-ownCalls) / float64(b.N)
 	b.ReportMetric(calls, "calls/op")
 	if allocs > most.Allocs || calls > most.Calls {
-		b.Errorf("an operation takes %.1f allocations and %.1f reads and writes; its budget is %v and %v", allocs, calls, most.Allocs, most.Calls)
+		b.Errorf("an operation takes %.1f allocations and %.1f reads and writes; its budget is %v and %v", allocs,
+			calls, most.Allocs, most.Calls)
 	}
 }
 

@@ -128,7 +128,9 @@ func (h *Host) Until(description string, done func() bool) {
 // AwaitLog waits until the daemon's log contains text at least n times.
 func (h *Host) AwaitLog(text string, n int) {
 	h.T.Helper()
-	h.Until(fmt.Sprintf("%q is logged %d times", text, n), func() bool { return strings.Count(h.Read("log"), text) >= n })
+	h.Until(fmt.Sprintf("%q is logged %d times", text, n), func() bool {
+		return strings.Count(h.Read("log"), text) >= n
+	})
 }
 
 // Call calls an XML-RPC method through the daemon's Unix socket, and decodes the result into out unless out is nil.

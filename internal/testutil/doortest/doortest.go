@@ -93,7 +93,8 @@ func Do(t *testing.T, verb, site, target, body string, headers ...string) Answer
 	}
 	path, query, _ := strings.Cut(target, "?")
 	r.URL.RawQuery = query
-	if r.URL.Path, err = url.PathUnescape(path); err != nil {
+	r.URL.Path, err = url.PathUnescape(path)
+	if err != nil {
 		r.URL.Opaque = path
 	} else {
 		r.URL.RawPath = path
@@ -113,7 +114,7 @@ func Do(t *testing.T, verb, site, target, body string, headers ...string) Answer
 	if err != nil {
 		t.Fatal(err)
 	}
-	return Answer{resp, string(data)}
+	return Answer{Response: resp, Text: string(data)}
 }
 
 // Dial sends a text as it is.
@@ -146,8 +147,10 @@ func (e Example) Check(t *testing.T, got Answer, taken []string) {
 	t.Helper()
 	calls := strings.Join(taken, "; ")
 	start, open := strings.CutSuffix(e.Text, "…")
-	if got.StatusCode != e.Status || got.Kind() != e.Kind || calls != e.Calls || got.Text != e.Text && !(open && strings.HasPrefix(got.Text, start)) {
-		t.Errorf("%s %.60s\n   got %d %s %q [%s]\nwanted %d %s %q [%s]", e.Request, e.Body, got.StatusCode, got.Kind(), got.Text, calls,
+	if got.StatusCode != e.Status || got.Kind() != e.Kind || calls != e.Calls ||
+		got.Text != e.Text && !(open && strings.HasPrefix(got.Text, start)) {
+		t.Errorf("%s %.60s\n   got %d %s %q [%s]\nwanted %d %s %q [%s]", e.Request, e.Body, got.StatusCode, got.Kind(),
+			got.Text, calls,
 			e.Status, e.Kind, e.Text, e.Calls)
 	}
 }

@@ -42,7 +42,7 @@ type Wait struct {
 }
 
 // NewWait returns a call that has not begun.
-func NewWait() Wait { return Wait{make(chan struct{}), make(chan error, 1)} }
+func NewWait() Wait { return Wait{began: make(chan struct{}), ended: make(chan error, 1)} }
 
 // For is the call, which may be made once.
 func (w Wait) For(ctx context.Context) error {

@@ -70,7 +70,8 @@ func fill(v reflect.Value, name string, outer []reflect.Type) {
 			fill(v.Index(i), fmt.Sprint(name, i), outer)
 		}
 	case kind == reflect.Map:
-		key, element := reflect.New(v.Type().Key()).Elem(), reflect.New(v.Type().Elem()).Elem()
+		key := reflect.New(v.Type().Key()).Elem()
+		element := reflect.New(v.Type().Elem()).Elem()
 		fill(key, "key", outer)
 		fill(element, name, outer)
 		v.Set(reflect.MakeMap(v.Type()))

@@ -15,7 +15,8 @@ func Folder(path string) (release func(), err error) {
 		return nil, fmt.Errorf("needs root, and a kernel that asks before a file is opened: %w", err)
 	}
 	release = sync.OnceFunc(func() { unix.Close(gate) }) // that is a yes
-	if err := unix.FanotifyMark(gate, unix.FAN_MARK_ADD, unix.FAN_OPEN_PERM|unix.FAN_ONDIR|unix.FAN_EVENT_ON_CHILD, unix.AT_FDCWD, path); err != nil {
+	if err := unix.FanotifyMark(gate, unix.FAN_MARK_ADD, unix.FAN_OPEN_PERM|unix.FAN_ONDIR|unix.FAN_EVENT_ON_CHILD,
+		unix.AT_FDCWD, path); err != nil {
 		release()
 		return nil, fmt.Errorf("needs a file system whose files can be held: %w", err)
 	}

@@ -62,7 +62,8 @@ func Find(t *testing.T, bugs []Bug) {
 
 func (b Bug) find(t *testing.T, root string) {
 	args := []string{"test", "-count=1", "-vet=off", "-timeout=30m", "-overlay", b.plant(t, root),
-		"-run", "^" + or(b.Test, "TestSimulation") + "$", "-short", "-first", or(b.First, "1"), "-seeds", or(b.Seeds, "1000")}
+		"-run", "^" + or(b.Test, "TestSimulation") + "$", "-short", "-first", or(b.First, "1"), "-seeds",
+		or(b.Seeds, "1000")}
 	out, err := exec.Command("go", args...).CombinedOutput()
 	switch found := report.FindSubmatch(out); {
 	case err == nil:
@@ -86,7 +87,8 @@ func (b Bug) without(root string) ([]byte, error) {
 		return nil, err
 	}
 	if n := strings.Count(string(text), b.Cure); n != 1 {
-		return nil, fmt.Errorf("%s has this cure %d times, not once. Copy it from the code as it is now:\n%s", b.File, n, b.Cure)
+		return nil, fmt.Errorf("%s has this cure %d times, not once. Copy it from the code as it is now:\n%s", b.File,
+			n, b.Cure)
 	}
 	return []byte(strings.Replace(string(text), b.Cure, b.Without, 1)), nil
 }
@@ -97,7 +99,8 @@ func (b Bug) plant(t *testing.T, root string) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	changed, overlay := filepath.Join(t.TempDir(), filepath.Base(b.File)), filepath.Join(t.TempDir(), "overlay.json")
+	changed := filepath.Join(t.TempDir(), filepath.Base(b.File))
+	overlay := filepath.Join(t.TempDir(), "overlay.json")
 	list, err := json.Marshal(map[string]any{"Replace": map[string]string{filepath.Join(root, b.File): changed}})
 	if err == nil {
 		err = os.WriteFile(changed, text, 0o600)

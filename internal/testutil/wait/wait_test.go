@@ -23,7 +23,12 @@ func TestUntil(t *testing.T) {
 	}{
 		{name: "at once without any time"},
 		{name: "in time", timeout: time.Second, holdsAfter: time.Second / 2},
-		{name: "late", timeout: time.Second, holdsAfter: time.Minute, want: "timed out after 1s waiting until it holds"},
+		{
+			name:       "late",
+			timeout:    time.Second,
+			holdsAfter: time.Minute,
+			want:       "timed out after 1s waiting until it holds",
+		},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
