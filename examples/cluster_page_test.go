@@ -11,18 +11,19 @@ import (
 	"github.com/supvisors/supvisors/internal/testutil/porttest"
 )
 
-// host is a host of docs/cluster.md: a folder that stands for its /etc/supervisor, and a port.
+// host simulates one host of docs/cluster.md with a port and a folder that replaces /etc/supervisor.
 type host struct {
 	*story.Story
 	name, port string
 }
 
-// do runs commands of the page as the user of this host does.
+// do runs commands from the page, adapted to this simulated host.
 func (h host) do(t *testing.T, commands string) string {
 	t.Helper()
 	commands = strings.NewReplacer("sudo ", "", "/etc/supervisor", h.Path(h.name), "%(host_node_name)s", h.name,
 		h.Port("9001"), h.port).Replace(commands)
-	const service = `systemctl() { supervisorctl shutdown; while [ -e supervisord.pid ]; do sleep 0.1; done; supvisors; }` + "\n"
+	const service = `systemctl() { supervisorctl shutdown; ` +
+		`while [ -e supervisord.pid ]; do sleep 0.1; done; supvisors; }` + "\n"
 	out, err := h.Run("cd " + h.name + "\n" + service + commands)
 	if err != nil {
 		t.Fatalf("%s: %v\n%s", h.name, err, out)
@@ -30,7 +31,8 @@ func (h host) do(t *testing.T, commands string) string {
 	return out
 }
 
-// TestCluster plays "The first day" of docs/cluster.md on three hosts, and loses the first.
+// TestCluster runs "The first day" of docs/cluster.md on three hosts, and then simulates the loss of the first
+// host.
 func TestCluster(t *testing.T) {
 	s := story.OpenPage(t, "../docs/cluster.md")
 	defer s.KillAll()

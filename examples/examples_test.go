@@ -1,4 +1,4 @@
-// Package examples holds the test that the example configurations can be used as they are.
+// Package examples tests that the example configurations and the commands in the manual work as written.
 package examples
 
 import (
@@ -17,7 +17,7 @@ func TestConfigurations(t *testing.T) {
 	loaded := 0
 	for _, file := range files {
 		if filepath.Base(file) == "programs.conf" {
-			continue // it is included
+			continue // Other files include this one, so it is not a complete configuration.
 		}
 		cfg, err := config.Load(file, config.Flags{})
 		if err != nil {

@@ -31,8 +31,8 @@ func manual(t *testing.T) map[string]string {
 	return pages
 }
 
-// TestCommandsOfManual: the page of commands has all of supvisors, and no page names one that does not exist. A test of supervisorctl
-// compares its part of that page.
+// TestCommandsOfManual checks that docs/commands.md lists every subcommand of supvisors, and that no page names
+// a subcommand that does not exist. A test in supervisorctl checks the rest of that page.
 func TestCommandsOfManual(t *testing.T) {
 	pages := manual(t)
 	names := map[string][]string{}

@@ -9,7 +9,7 @@ import (
 	"github.com/supvisors/supvisors/examples/internal/story"
 )
 
-// The commands of the pages about REST, the APIs and the metrics can be copied: they do what the pages show.
+// These tests run the commands in the pages about REST, the APIs and the metrics, and check the output shown.
 
 func TestREST(t *testing.T) {
 	s := story.OpenPage(t, "../docs/rest.md")
@@ -25,7 +25,7 @@ func TestDeviceAPI(t *testing.T) {
 	}
 	s := story.OpenPage(t, "../docs/device-api.md")
 	s.Play(t, "Try it")
-	inOneShell(t, s, tried(t, s, "device-api.md", 33))
+	runInOneShell(t, s, routeCommands(t, s, "device-api.md", 33))
 	s.Await(t, "web runs again after the dry runs", func() bool {
 		_, err := s.Run("supervisorctl status web")
 		return err == nil
@@ -40,8 +40,8 @@ func TestAgentAPI(t *testing.T) {
 	s := story.OpenPage(t, "../docs/agent-api.md")
 	s.Play(t, "Try it")
 	s.Play(t, "Routes")
-	for _, command := range tried(t, s, "agent-api.md", 42) {
-		try(t, s, command)
+	for _, command := range routeCommands(t, s, "agent-api.md", 42) {
+		runUntilSuccess(t, s, command)
 	}
 	s.Play(t, "Signed files")
 	s.Await(t, "the signed rules are read", func() bool {
@@ -75,8 +75,8 @@ func TestMetrics(t *testing.T) {
 	}
 }
 
-// tried returns the commands in the table of routes of a page.
-func tried(t *testing.T, s *story.Story, page string, want int) (commands []string) {
+// routeCommands returns the example commands from a page's table of routes.
+func routeCommands(t *testing.T, s *story.Story, page string, want int) (commands []string) {
 	t.Helper()
 	for _, row := range regexp.MustCompile("(?m)^\\| `[A-Z]+ /.* \\| `(.*)` \\|$").FindAllStringSubmatch(s.Read(page),
 		-1) {
@@ -88,11 +88,11 @@ func tried(t *testing.T, s *story.Story, page string, want int) (commands []stri
 	return commands
 }
 
-// inOneShell runs the commands of a table from top to bottom, as a reader does who copies them: each answer must be a success.
-func inOneShell(t *testing.T, s *story.Story, commands []string) {
+// runInOneShell runs the commands in order in a single shell, and checks that each HTTP response is a success.
+func runInOneShell(t *testing.T, s *story.Story, commands []string) {
 	t.Helper()
-	const tell = `curl() { command curl -s -w "%{stderr}\nstatus %{http_code}\n" "$@"; }` + "\n"
-	out, _ := s.Run(tell + strings.Join(commands, "\n"))
+	const printStatus = `curl() { command curl -s -w "%{stderr}\nstatus %{http_code}\n" "$@"; }` + "\n"
+	out, _ := s.Run(printStatus + strings.Join(commands, "\n"))
 	statuses := regexp.MustCompile(`(?m)^status (\d+)$`).FindAllStringSubmatch(out, -1)
 	if len(statuses) != len(commands) {
 		t.Fatalf("%d of %d commands have an answer:\n%s", len(statuses), len(commands), out)
@@ -104,9 +104,9 @@ func inOneShell(t *testing.T, s *story.Story, commands []string) {
 	}
 }
 
-// try runs a command of a table: the answer must be a success. What has to wait for the command before
-// (not there yet, not possible now, locked) is tried again.
-func try(t *testing.T, s *story.Story, command string) {
+// runUntilSuccess runs a curl command and checks that the response is a success. It retries on status 404, 409
+// and 423, because the previous command may not have taken effect yet.
+func runUntilSuccess(t *testing.T, s *story.Story, command string) {
 	t.Helper()
 	var out, status string
 	s.Await(t, command+" is possible", func() bool {

@@ -15,14 +15,14 @@ import (
 	"github.com/supvisors/supvisors/rules"
 )
 
-// The README and the pages of the documentation can be followed: their commands do what they show.
+// TestReadme checks that the commands in the README print what it shows.
 func TestReadme(t *testing.T) {
 	s := story.OpenPage(t, "../README.md")
 	s.Play(t, "Run a program")
 	s.End(t)
 }
 
-// The first block of the README leads from nothing to the demo, and the next one to a program that answers.
+// TestClone follows the README from a fresh clone to the demo, and then to a running program.
 func TestClone(t *testing.T) {
 	for _, tool := range []string{"git", "make"} {
 		if _, err := exec.LookPath(tool); err != nil {
@@ -85,7 +85,7 @@ func TestBlocks(t *testing.T) {
 	}
 }
 
-// blocks returns the blocks of a page in a language.
+// blocks returns the code blocks of a page that are in the given language.
 func blocks(page, language string) (found []string) {
 	for _, m := range regexp.MustCompile("(?ms)^```"+language+"\n(.*?)^```").FindAllStringSubmatch(page, -1) {
 		found = append(found, m[1])
@@ -123,7 +123,7 @@ func TestLinks(t *testing.T) {
 	}
 }
 
-// anchors returns those of the headings of a page, as GitHub makes them.
+// anchors returns the link anchors that GitHub generates for the headings of a page.
 func anchors(page string) (all []string) {
 	for _, m := range regexp.MustCompile(`(?m)^#+ (.*)$`).FindAllStringSubmatch(page, -1) {
 		kept := regexp.MustCompile(`[^\p{L}\p{N} _-]`).ReplaceAllString(strings.ToLower(m[1]), "")

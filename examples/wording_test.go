@@ -19,7 +19,8 @@ func unclearWords(text string) []string {
 	return unclear.FindAllString(permitted.ReplaceAllString(text, "_"), -1)
 }
 
-// TestWording: the README and the manual name the actor and the object.
+// TestWording checks that the README and the manual avoid words that hide the actor or the object of a
+// sentence.
 func TestWording(t *testing.T) {
 	for path, page := range manual(t) {
 		for paragraph := range strings.SplitSeq(page, "\n\n") {

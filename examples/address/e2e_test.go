@@ -9,7 +9,8 @@ import (
 	"github.com/supvisors/supvisors/examples/internal/story"
 )
 
-// TestReadme plays the example. The second node has the address before the server starts, and until it has ended.
+// TestReadme runs the example. It checks that the second node adds the IP address before it starts the
+// database, and removes the address again when the database stops.
 func TestReadme(t *testing.T) {
 	if servers, _ := filepath.Glob("/usr/lib/postgresql/*/bin/postgres"); len(servers) == 0 {
 		t.Skip("needs PostgreSQL: sudo apt-get install postgresql")
@@ -21,7 +22,8 @@ func TestReadme(t *testing.T) {
 		t.Skip("needs root")
 	}
 	s := story.Open(t)
-	if err := os.Chmod(filepath.Dir(t.TempDir()), 0o755); err != nil { // for the user postgres
+	// The user postgres needs access to the temporary directory.
+	if err := os.Chmod(filepath.Dir(t.TempDir()), 0o755); err != nil {
 		t.Fatal(err)
 	}
 	for _, section := range []string{"Make a network", "Start", "Lose a host", "End"} {

@@ -7,7 +7,7 @@ import (
 	"github.com/supvisors/supvisors/examples/internal/story"
 )
 
-// TestReadme plays the README with Python's own clients and curl.
+// TestReadme runs the README's commands with real Python clients and curl.
 func TestReadme(t *testing.T) {
 	for _, needed := range [][]string{{"/usr/bin/python3", "-c", "import zmq, websockets"}, {"curl", "--version"}} {
 		if err := exec.Command(needed[0], needed[1:]...).Run(); err != nil {

@@ -1,5 +1,5 @@
-// Package container tests the image of the example without a container engine: in namespaces of its own, with a read-only root that holds what
-// the recipe copies there, and /dev.
+// Package container tests the example's image without a container engine. The image runs in new namespaces,
+// with a read-only root that holds only /dev and the files that the Containerfile copies.
 package container
 
 import (
@@ -23,19 +23,20 @@ import (
 	"github.com/supvisors/supvisors/internal/testutil/wait"
 )
 
-const patience = 60 * time.Second
+const timeout = 60 * time.Second
 
-// TestMain makes the test binary also what a container engine is: "engine ROOT UID:GID ENTRYPOINT…".
+// TestMain lets the test binary act as a container engine when it is run as "engine ROOT UID:GID ENTRYPOINT…".
 func TestMain(m *testing.M) {
 	if len(os.Args) > 1 && os.Args[1] == "engine" {
-		fmt.Fprintln(os.Stderr, "engine:", enter(os.Args[2], os.Args[3], os.Args[4:]))
+		fmt.Fprintln(os.Stderr, "engine:", enterContainer(os.Args[2], os.Args[3], os.Args[4:]))
 		os.Exit(125)
 	}
 	os.Exit(m.Run())
 }
 
-// enter makes ROOT the root of this process, in namespaces that are its own already, and becomes the entrypoint.
-func enter(root, user string, entrypoint []string) error {
+// enterContainer changes the root directory and executes the entrypoint. The process must already be in new
+// namespaces.
+func enterContainer(root, user string, entrypoint []string) error {
 	dev := filepath.Join(root, "dev")
 	err := errors.Join(
 		unix.Mount("", "/", "", unix.MS_REC|unix.MS_PRIVATE, ""),
@@ -75,8 +76,8 @@ func bringLoopbackUp() error {
 	return unix.IoctlIfreq(fd, unix.SIOCSIFFLAGS, lo)
 }
 
-// image does what the last stage of a recipe says, as far as it is a copy, and returns its user and its entrypoint.
-func image(t *testing.T, recipe, root string) (user string, entrypoint []string) {
+// buildImage performs the COPY steps of a Containerfile's last stage, and returns its user and entrypoint.
+func buildImage(t *testing.T, recipe, root string) (user string, entrypoint []string) {
 	t.Helper()
 	text, err := os.ReadFile(recipe)
 	if err != nil {
@@ -130,7 +131,7 @@ func TestImage(t *testing.T) {
 	} else if err != nil {
 		t.Fatal(err)
 	}
-	user, entrypoint := image(t, "Containerfile", root)
+	user, entrypoint := buildImage(t, "Containerfile", root)
 	cmd := exec.Command(os.Args[0], append([]string{"engine", root, user}, entrypoint...)...)
 	cmd.SysProcAttr = spaces
 	output := filepath.Join(t.TempDir(), "output")
@@ -149,7 +150,7 @@ func TestImage(t *testing.T) {
 
 	says := func(pattern string) {
 		t.Helper()
-		wait.UntilNoProblem(t, patience, "it says "+pattern, func() string {
+		wait.UntilNoProblem(t, timeout, "it says "+pattern, func() string {
 			text, err := os.ReadFile(output)
 			if err != nil {
 				t.Fatal(err)
@@ -181,7 +182,7 @@ func TestImage(t *testing.T) {
 		if err != nil {
 			t.Errorf("after SIGTERM: %v", err)
 		}
-	case <-time.After(patience):
+	case <-time.After(timeout):
 		t.Error("does not end")
 	}
 }

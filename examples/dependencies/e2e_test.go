@@ -8,7 +8,7 @@ import (
 	"github.com/supvisors/supvisors/examples/internal/story"
 )
 
-// TestReadme plays the example, and looks whether programs start as soon as they can.
+// TestReadme runs the example, and checks that each program starts as soon as its dependencies allow.
 func TestReadme(t *testing.T) {
 	s := story.Open(t)
 	s.Play(t, "Start")

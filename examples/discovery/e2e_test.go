@@ -7,7 +7,7 @@ import (
 	"github.com/supvisors/supvisors/examples/internal/story"
 )
 
-// TestReadme plays the example with the real proxies.
+// TestReadme runs the example with real nginx and HAProxy servers.
 func TestReadme(t *testing.T) {
 	for _, program := range []string{"/usr/sbin/nginx", "/usr/sbin/haproxy", "/usr/bin/curl"} {
 		if _, err := os.Stat(program); err != nil {

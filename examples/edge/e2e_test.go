@@ -6,7 +6,7 @@ import (
 	"github.com/supvisors/supvisors/examples/internal/story"
 )
 
-// TestReadme plays the example: the camera is restarted, but not while it records.
+// TestReadme runs the example, in which the camera is restarted only while it is not recording.
 func TestReadme(t *testing.T) {
 	s := story.Open(t)
 	for _, title := range []string{"Start the box", "Restart the camera", "Record, and be left alone",

@@ -7,7 +7,7 @@ import (
 	"github.com/supvisors/supvisors/examples/internal/story"
 )
 
-// TestReadme plays the example, and checks that the bad change has restarted nothing on the web nodes.
+// TestReadme runs the example, and checks that the faulty change restarts nothing on the web nodes.
 func TestReadme(t *testing.T) {
 	s := story.Open(t)
 	for _, title := range []string{"Start", "A merge request", "The merge", "A bad change"} {

@@ -8,7 +8,7 @@ import (
 	"github.com/supvisors/supvisors/examples/internal/story"
 )
 
-// TestReadme plays the example.
+// TestReadme runs the commands of the example's README.
 func TestReadme(t *testing.T) {
 	s := story.Open(t)
 	s.Play(t, "ochinchina/supervisord")

@@ -6,7 +6,7 @@ import (
 	"github.com/supvisors/supvisors/examples/internal/story"
 )
 
-// TestReadme plays the example.
+// TestReadme runs the commands of the example's README.
 func TestReadme(t *testing.T) {
 	s := story.Open(t)
 	for _, section := range []string{"Start", "Run a job by day", "A run that hangs", "Stop a schedule", "End"} {

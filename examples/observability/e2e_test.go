@@ -15,8 +15,8 @@ import (
 	"github.com/supvisors/supvisors/examples/internal/story"
 )
 
-// tools skips a test where Prometheus is not installed.
-func tools(t *testing.T) {
+// requirePrometheus skips the test if Prometheus is not installed.
+func requirePrometheus(t *testing.T) {
 	t.Helper()
 	for _, tool := range []string{"prometheus", "promtool"} {
 		if _, err := exec.LookPath(tool); err != nil {
@@ -25,23 +25,23 @@ func tools(t *testing.T) {
 	}
 }
 
-// prometheus asks the one of the story.
+// prometheus is a client for the Prometheus server that the example starts.
 type prometheus struct{ url string }
 
-// sample is one series at one moment.
+// sample is the value of one time series at one moment.
 type sample struct {
 	Metric map[string]string `json:"metric"`
-	Value  [2]any            `json:"value"` // time, and the value as a text
+	Value  [2]any            `json:"value"` // Value holds the timestamp and the value as a string.
 }
 
-// alert is one that was raised, or is about to be.
+// alert is a firing or pending Prometheus alert.
 type alert struct {
 	Labels      map[string]string `json:"labels"`
 	Annotations map[string]string `json:"annotations"`
 	State       string            `json:"state"`
 }
 
-// get reads what the API has at a path.
+// get requests a path of the Prometheus API and decodes the response data into out.
 func (p prometheus) get(t *testing.T, path string, query url.Values, out any) {
 	t.Helper()
 	resp, err := http.Get(p.url + "/api/v1/" + path + "?" + query.Encode())
@@ -58,7 +58,7 @@ func (p prometheus) get(t *testing.T, path string, query url.Values, out any) {
 	}
 }
 
-// query evaluates an expression.
+// query evaluates a PromQL expression.
 func (p prometheus) query(t *testing.T, expr string) []sample {
 	t.Helper()
 	var data struct{ Result []sample }
@@ -66,8 +66,8 @@ func (p prometheus) query(t *testing.T, expr string) []sample {
 	return data.Result
 }
 
-// documented are the names of all series that docs/metrics.md lists.
-func documented(t *testing.T) map[string]bool {
+// documentedSeries returns the names of all series that docs/metrics.md lists.
+func documentedSeries(t *testing.T) map[string]bool {
 	t.Helper()
 	names := map[string]bool{}
 	for _, row := range regexp.MustCompile("(?m)^\\| `(supvisors_\\w+)` \\| (\\w+)").FindAllStringSubmatch(text(t,
@@ -94,7 +94,7 @@ func text(t *testing.T, file string) string {
 	return string(data)
 }
 
-// panel is one of the dashboard.
+// panel is one panel of the Grafana dashboard.
 type panel struct {
 	ID      int
 	Type    string
@@ -112,9 +112,9 @@ func panels(t *testing.T) []panel {
 	return dashboard.Panels
 }
 
-// Alerts and panels are about series that there are.
+// TestNames checks that the alerts and panels use only documented metrics.
 func TestNames(t *testing.T) {
-	known := documented(t)
+	known := documentedSeries(t)
 	for _, file := range []string{"alerts.yml", "alerts_test.yml", "grafana-dashboard.json", "README.md"} {
 		for _, name := range regexp.MustCompile(`\bsupvisors_\w+`).FindAllString(text(t, file), -1) {
 			if !known[name] {
@@ -124,7 +124,7 @@ func TestNames(t *testing.T) {
 	}
 }
 
-// Grafana wants panels with names of their own that do not lie on each other.
+// TestDashboard checks that the Grafana panels have unique identities and do not overlap.
 func TestDashboard(t *testing.T) {
 	all := panels(t)
 	for i, p := range all {
@@ -140,9 +140,9 @@ func TestDashboard(t *testing.T) {
 	}
 }
 
-// Each alert has its proof, and promtool accepts it.
+// TestAlerts checks that each alert has a test, and that promtool accepts the alerts and their tests.
 func TestAlerts(t *testing.T) {
-	tools(t)
+	requirePrometheus(t)
 	proofs := text(t, "alerts_test.yml")
 	for _, name := range regexp.MustCompile(`- alert: (\w+)`).FindAllStringSubmatch(text(t, "alerts.yml"), -1) {
 		if !strings.Contains(proofs, `alertname="`+name[1]+`"`) {
@@ -160,9 +160,9 @@ func TestAlerts(t *testing.T) {
 	}
 }
 
-// TestReadme lets the real Prometheus watch three nodes, one of which loses a program.
+// TestReadme monitors three nodes with a real Prometheus, and lets a program fail on one of them.
 func TestReadme(t *testing.T) {
-	tools(t)
+	requirePrometheus(t)
 	s := story.Open(t)
 	config := strings.ReplaceAll(s.Read("prometheus.yml"), "_interval: 5s", "_interval: 1s")
 	if err := os.WriteFile(s.Path("prometheus.yml"), []byte(config), 0o644); err != nil {
@@ -176,9 +176,9 @@ func TestReadme(t *testing.T) {
 	if up := p.query(t, `up{job="supvisors"} == 1`); len(up) != 3 {
 		t.Errorf("up: %v", up)
 	}
-	statesAreShown(t, s, p)
-	namesAreDocumented(t, p)
-	dashboardShows(t, s, p)
+	awaitProcessStates(t, s, p)
+	checkNamesDocumented(t, p)
+	checkPanelQueries(t, s, p)
 
 	s.Play(t, "Break a program")
 	var data struct{ Alerts []alert }
@@ -189,14 +189,14 @@ func TestReadme(t *testing.T) {
 		firing[0].Annotations["summary"] != want {
 		t.Errorf("firing: %+v", firing)
 	}
-	statesAreShown(t, s, p)
+	awaitProcessStates(t, s, p)
 	s.Play(t, "Repair it")
 	s.Play(t, "Stop everything")
 	s.End(t)
 }
 
-// statesAreShown waits until Prometheus has the state of each process as its node tells it.
-func statesAreShown(t *testing.T, s *story.Story, p prometheus) {
+// awaitProcessStates waits until Prometheus shows the same state for each process as its node reports.
+func awaitProcessStates(t *testing.T, s *story.Story, p prometheus) {
 	t.Helper()
 	want := map[[2]string]string{}
 	for _, port := range []string{"61401", "61402", "61403"} {
@@ -225,10 +225,10 @@ func statesAreShown(t *testing.T, s *story.Story, p prometheus) {
 	})
 }
 
-// namesAreDocumented checks the names of all series that the nodes have shown.
-func namesAreDocumented(t *testing.T, p prometheus) {
+// checkNamesDocumented checks that every series that the nodes export is documented.
+func checkNamesDocumented(t *testing.T, p prometheus) {
 	t.Helper()
-	known := documented(t)
+	known := documentedSeries(t)
 	var names []string
 	p.get(t, "label/__name__/values", nil, &names)
 	ours := 0
@@ -245,20 +245,20 @@ func namesAreDocumented(t *testing.T, p prometheus) {
 	}
 }
 
-// quiet are the panels that have nothing to show while all is well.
-var quiet = []string{"Restarts in 5 minutes", "Down against all wishes", "Faults",
+// mayBeEmpty lists the panels that have no data while the cluster is healthy.
+var mayBeEmpty = []string{"Restarts in 5 minutes", "Down against all wishes", "Faults",
 	"Events that wait for listeners, and lost ones", "Trouble"}
 
-// dashboardShows evaluates what the panels ask for.
-func dashboardShows(t *testing.T, s *story.Story, p prometheus) {
+// checkPanelQueries checks that the queries of the Grafana panels return data.
+func checkPanelQueries(t *testing.T, s *story.Story, p prometheus) {
 	t.Helper()
 	variables := strings.NewReplacer("$job", "supvisors", "$instance", ".+", "$__rate_interval", "1m")
 	for _, panel := range panels(t) {
 		for _, target := range panel.Targets {
 			expr := variables.Replace(target.Expr)
 			shown := func() bool { return len(p.query(t, expr)) > 0 }
-			if slices.Contains(quiet, panel.Title) {
-				shown() // it must be an expression at least
+			if slices.Contains(mayBeEmpty, panel.Title) {
+				shown() // The query must at least be valid.
 				continue
 			}
 			s.Await(t, panel.Title+" shows "+expr, shown)

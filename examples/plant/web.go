@@ -15,9 +15,10 @@ import (
 	"time"
 )
 
-// web answers with its pid, on the first socket that it was handed. It ends when it has answered everybody whose connection it has accepted; the others
-// wait for the next process. http.Server.Shutdown would drop who has not sent his request yet.
-func web(ctx context.Context, _ []string) error {
+// runWeb serves its pid over HTTP on the first inherited socket. On shutdown it finishes all accepted
+// connections, while new ones wait in the backlog for the next process. It avoids http.Server.Shutdown, which
+// would drop clients that have not sent their request yet.
+func runWeb(ctx context.Context, _ []string) error {
 	if os.Getenv("LISTEN_PID") != strconv.Itoa(os.Getpid()) {
 		return errors.New("there is no socket for this process")
 	}
@@ -43,20 +44,20 @@ func web(ctx context.Context, _ []string) error {
 	if err := server.Serve(ln); ctx.Err() == nil {
 		return err
 	}
-	server.SetKeepAlivesEnabled(false) // which closes the idle ones
+	server.SetKeepAlivesEnabled(false) // This closes the idle connections.
 	open.Wait()
 	return nil
 }
 
-// visits is what became of the requests of all visitors.
-type visits struct {
+// requestStats counts the outcomes of the requests of all clients.
+type requestStats struct {
 	sync.Mutex
 	answered, refused, reset, failed int
 	longest                          time.Duration
 	last                             error
 }
 
-func visit(ctx context.Context, args []string) error {
+func runClients(ctx context.Context, args []string) error {
 	n := 0
 	if len(args) > 2 {
 		n, _ = strconv.Atoi(args[1])
@@ -67,12 +68,12 @@ func visit(ctx context.Context, args []string) error {
 	client := http.Client{Transport: &http.Transport{DisableKeepAlives: true}, Timeout: time.Minute}
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
-	var all visits
+	var all requestStats
 	var visitors sync.WaitGroup
 	for range n {
 		visitors.Go(func() {
 			for ctx.Err() == nil {
-				all.note(ask(&client, args[0]))
+				all.record(timeRequest(&client, args[0]))
 			}
 		})
 	}
@@ -87,18 +88,18 @@ func visit(ctx context.Context, args []string) error {
 	return errors.Join(err, all.last)
 }
 
-// ask returns how long an answer took.
-func ask(client *http.Client, url string) (time.Duration, error) {
-	begin := time.Now()
+// timeRequest sends a GET request and returns how long the response took.
+func timeRequest(client *http.Client, url string) (time.Duration, error) {
+	start := time.Now()
 	response, err := client.Get(url)
 	if err == nil {
 		_, err = io.Copy(io.Discard, response.Body)
 		response.Body.Close()
 	}
-	return time.Since(begin), err
+	return time.Since(start), err
 }
 
-func (v *visits) note(took time.Duration, err error) {
+func (v *requestStats) record(took time.Duration, err error) {
 	v.Lock()
 	defer v.Unlock()
 	v.longest = max(v.longest, took)

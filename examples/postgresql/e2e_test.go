@@ -9,7 +9,8 @@ import (
 	"github.com/supvisors/supvisors/examples/internal/story"
 )
 
-// TestReadme plays the example. Nobody asks the server before it takes queries, and each of its ends is a clean one.
+// TestReadme runs the example. It checks that no client connects before the server accepts queries, and that
+// the server always shuts down cleanly.
 func TestReadme(t *testing.T) {
 	if servers, _ := filepath.Glob("/usr/lib/postgresql/*/bin/postgres"); len(servers) == 0 {
 		t.Skip("needs PostgreSQL: sudo apt-get install postgresql")

@@ -24,8 +24,8 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// copyExample lays the quickstart out in a directory of its own, with free ports in place of its own ones, and builds its programs
-// beside it. It returns that directory and the URLs of the nodes.
+// copyExample copies the quickstart to a temporary directory, replaces its ports with free ones, and builds its
+// programs. It returns the directory and the URLs of the nodes.
 func copyExample(t *testing.T) (root string, urls []string) {
 	t.Helper()
 	root = t.TempDir()
@@ -96,8 +96,8 @@ func startDemo(t *testing.T) *demo {
 	return d
 }
 
-// until reads what the demo prints up to a line that matches, and returns what the pattern's groups found.
-func (d *demo) until(t *testing.T, pattern string) []string {
+// readUntil reads the demo's output up to a line that matches pattern, and returns the submatches.
+func (d *demo) readUntil(t *testing.T, pattern string) []string {
 	t.Helper()
 	re := regexp.MustCompile(pattern)
 	for d.out.Scan() {
@@ -134,7 +134,7 @@ func call(t *testing.T, url, method string, out any, args ...any) error {
 	return client.Call(ctx, method, out, args...)
 }
 
-// allRunning tells whether the shop is complete, and that nothing of it runs on a node.
+// allRunning reports whether all programs of the shop are running, none of them on the node given as without.
 func allRunning(t *testing.T, url, without string) bool {
 	var procs []processInfo
 	if err := call(t, url, "supvisors.get_all_process_info", &procs); err != nil {
@@ -163,8 +163,8 @@ print(node.supervisor.getState()['statename'])
 // checkReadme checks that the README names the dashboard and the node to kill that the demo prints.
 func checkReadme(t *testing.T, d *demo) {
 	t.Helper()
-	dashboard := d.until(t, `The dashboard of (node\d) is at (\S+)/ui/`)
-	victim := d.until(t, `kill -9 \d+ +kill (node\d)`)[1]
+	dashboard := d.readUntil(t, `The dashboard of (node\d) is at (\S+)/ui/`)
+	victim := d.readUntil(t, `kill -9 \d+ +kill (node\d)`)[1]
 	readme, err := os.ReadFile("../../README.md")
 	if err != nil {
 		t.Fatal(err)
@@ -180,12 +180,13 @@ func checkReadme(t *testing.T, d *demo) {
 	}
 }
 
-// TestDemo is the promise of the README: three nodes become a cluster, a Python script talks to it, the Master is killed, another
-// one takes over, and what was lost runs elsewhere. Ctrl-C leaves nothing behind.
+// TestDemo checks the demo as the README describes it. Three nodes form a cluster, and a Python script queries
+// it. When the Master is killed, another node takes over and the lost programs restart elsewhere. Ctrl-C leaves
+// no process behind.
 func TestDemo(t *testing.T) {
 	d := startDemo(t)
-	d.until(t, `three nodes are in OPERATION after`)
-	m := d.until(t, `Master: (node\d) \(pid (\d+)\)`)
+	d.readUntil(t, `three nodes are in OPERATION after`)
+	m := d.readUntil(t, `Master: (node\d) \(pid (\d+)\)`)
 	checkReadme(t, d)
 	pid, err := strconv.Atoi(m[2])
 	if err != nil {

@@ -7,7 +7,7 @@ import (
 	"github.com/supvisors/supvisors/examples/internal/story"
 )
 
-// TestReadme plays the example, and restarts the server ten times more in a row.
+// TestReadme runs the example, and then checks that ten more rolling restarts lose no request.
 func TestReadme(t *testing.T) {
 	s := story.Open(t)
 	s.Play(t, "Start")

@@ -8,17 +8,17 @@ import (
 	"github.com/supvisors/supvisors/examples/internal/story"
 )
 
-// alone checks that an application runs on one node, the one on this port.
-func alone(t *testing.T, s *story.Story, application, port string) {
+// checkRunsOnlyOn checks that an application runs only on the node with the given port.
+func checkRunsOnlyOn(t *testing.T, s *story.Story, application, port string) {
 	t.Helper()
 	if where := s.Where(t, "61201", application); !slices.Equal(where, []string{port}) {
 		t.Errorf("%s runs on %q, wanted %s", application, where, port)
 	}
 }
 
-// staged checks the start sequence of an application that has started since the journal had that length: nothing works before the bus
-// was found.
-func staged(t *testing.T, s *story.Story, since int, application string, programs ...string) {
+// checkStartOrder checks that the programs of an application start only after its data bus is operational. It
+// reads the journal from the offset since.
+func checkStartOrder(t *testing.T, s *story.Story, since int, application string, programs ...string) {
 	t.Helper()
 	for _, program := range programs {
 		s.InOrder(t, "run/journal", since, application+":scen2_internal_data_bus starts",
@@ -28,24 +28,27 @@ func staged(t *testing.T, s *story.Story, since int, application string, program
 	}
 }
 
-// services checks the start sequence of the services, which ends with the common data bus.
-func services(t *testing.T, s *story.Story, since int, application string) {
+// checkServiceOrder checks the start order of the services, which ends with the interface to the common data
+// bus.
+func checkServiceOrder(t *testing.T, s *story.Story, since int, application string) {
 	t.Helper()
-	staged(t, s, since, application, "scen2_config_manager", "scen2_data_processing", "scen2_sensor_acquisition")
+	checkStartOrder(t, s, since, application, "scen2_config_manager", "scen2_data_processing",
+		"scen2_sensor_acquisition")
 	s.InOrder(t, "run/journal", since, application+":scen2_check_common_data_bus found the bus",
 		application+":scen2_common_bus_interface works")
 }
 
-// sequence is what a server does, one after the other, when it starts the services.
-var sequence = []string{
+// startSequence lists the state changes, in order, with which a server starts the services.
+var startSequence = []string{
 	"scen2_internal_data_bus is STARTING", "scen2_check_internal_data_bus is STARTING",
 	"scen2_check_internal_data_bus is EXITED",
 	"scen2_config_manager is STARTING", "scen2_config_manager is RUNNING", "scen2_check_common_data_bus is STARTING",
 	"scen2_check_common_data_bus is EXITED", "scen2_common_bus_interface is STARTING",
 }
 
-// followsSequence reads the history of a server. Its log would not do: a line there may come after the start that it has caused.
-func followsSequence(t *testing.T, s *story.Story, port string) {
+// checkHistoryOrder checks the start sequence in a server's history. The log is not suitable, because a log
+// line may be written after the start that its event triggered.
+func checkHistoryOrder(t *testing.T, s *story.Story, port string) {
 	t.Helper()
 	var records []struct {
 		Text string `xmlrpc:"text"`
@@ -53,7 +56,7 @@ func followsSequence(t *testing.T, s *story.Story, port string) {
 	if err := s.Call(t, port, "ops.history", &records, map[string]any{"n": 1000}); err != nil {
 		t.Fatal(err)
 	}
-	missing := sequence
+	missing := startSequence
 	for _, r := range records {
 		if len(missing) > 0 && strings.Contains(r.Text, missing[0]) {
 			missing = missing[1:]
@@ -64,7 +67,8 @@ func followsSequence(t *testing.T, s *story.Story, port string) {
 	}
 }
 
-// TestReadme plays the scenario: windows that open and do not, conflicts, crashes, lost servers and consoles.
+// TestReadme runs the scenario: successful and refused starts of user interfaces, conflicts, crashes, and the
+// loss of servers and consoles.
 func TestReadme(t *testing.T) {
 	s := story.Open(t)
 	length := func() int { return len(s.Read("run/journal")) }
@@ -76,9 +80,9 @@ func TestReadme(t *testing.T) {
 		"scen2_srv_02": "61202",
 		"scen2_srv_03": "61203",
 	} {
-		alone(t, s, application, port)
-		services(t, s, 0, application)
-		followsSequence(t, s, port)
+		checkRunsOnlyOn(t, s, application, port)
+		checkServiceOrder(t, s, 0, application)
+		checkHistoryOrder(t, s, port)
 	}
 	s.InOrder(t, "run/journal", 0, "common_data_bus:common_data_bus is operational",
 		"scen2_srv_01:scen2_check_common_data_bus found the bus")
@@ -88,8 +92,8 @@ func TestReadme(t *testing.T) {
 
 	s.Play(t, "Read the operational status")
 	s.Play(t, "Open windows")
-	alone(t, s, "scen2_hci_02", "61206")
-	staged(t, s, 0, "scen2_hci_02", "scen2_sensor_control", "scen2_sensor_view", "scen2_chart_view")
+	checkRunsOnlyOn(t, s, "scen2_hci_02", "61206")
+	checkStartOrder(t, s, 0, "scen2_hci_02", "scen2_sensor_control", "scen2_sensor_view", "scen2_chart_view")
 	if strings.Contains(s.Read("run/journal"), "scen2_hci_03") {
 		t.Errorf("windows have opened on a server:\n%s", s.Read("run/journal"))
 	}
@@ -104,30 +108,30 @@ func TestReadme(t *testing.T) {
 
 	s.Play(t, "Run out of resources")
 	s.Play(t, "Go behind its back")
-	alone(t, s, "scen2_hci_02", "61206")
+	checkRunsOnlyOn(t, s, "scen2_hci_02", "61206")
 
 	since := length()
 	s.Play(t, "Crash a bus")
 	s.Settled(t, "61201")
-	alone(t, s, "scen2_srv_01", "61201")
-	services(t, s, since, "scen2_srv_01")
+	checkRunsOnlyOn(t, s, "scen2_srv_01", "61201")
+	checkServiceOrder(t, s, since, "scen2_srv_01")
 
 	since = length()
 	s.Play(t, "Start services without their configuration")
 	s.Settled(t, "61201")
 	s.InOrder(t, "run/journal", since, "scen2_srv_03:scen2_internal_data_bus is operational",
 		"scen2_srv_03:scen2_internal_data_bus stops", "scen2_srv_03:scen2_config_manager works")
-	alone(t, s, "scen2_srv_03", "61203")
-	services(t, s, since, "scen2_srv_03")
+	checkRunsOnlyOn(t, s, "scen2_srv_03", "61203")
+	checkServiceOrder(t, s, since, "scen2_srv_03")
 
 	since = length()
 	s.Play(t, "Lose servers")
 	s.Settled(t, "61201")
-	alone(t, s, "scen2_srv_01", "61201")
-	alone(t, s, "scen2_srv_02", "61203")
-	alone(t, s, "scen2_srv_03", "61201")
-	services(t, s, since, "scen2_srv_02")
-	// what was shut down in good order ended before it started elsewhere
+	checkRunsOnlyOn(t, s, "scen2_srv_01", "61201")
+	checkRunsOnlyOn(t, s, "scen2_srv_02", "61203")
+	checkRunsOnlyOn(t, s, "scen2_srv_03", "61201")
+	checkServiceOrder(t, s, since, "scen2_srv_02")
+	// After an orderly shutdown, the application must have stopped before it starts on another node.
 	s.InOrder(t, "run/journal", since, "scen2_srv_03:scen2_common_bus_interface stops",
 		"scen2_srv_03:scen2_internal_data_bus starts")
 

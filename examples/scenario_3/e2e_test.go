@@ -9,9 +9,9 @@ import (
 	"github.com/supvisors/supvisors/examples/internal/story"
 )
 
-// staged checks the start sequences: the services wait until the bus of each server is operational, their interface for the common
-// bus, and the windows for all services.
-func staged(t *testing.T, s *story.Story) {
+// checkStartOrder checks the start sequences. The services wait for the data bus of each server, their
+// interface waits for the common bus, and the user interfaces wait for all services.
+func checkStartOrder(t *testing.T, s *story.Story) {
 	t.Helper()
 	for i := range 3 {
 		found := fmt.Sprintf("scen3_srv:scen3_check_%%s_data_bus_%d found the bus", i+1)
@@ -37,12 +37,13 @@ func staged(t *testing.T, s *story.Story) {
 	}
 }
 
-// TestReadme plays the scenario: a start that goes on although something fails, a Master, a server and a console that are lost.
+// TestReadme runs the scenario: a start that continues despite a failure, and the loss of a Master, a server
+// and a console.
 func TestReadme(t *testing.T) {
 	s := story.Open(t)
 	s.Play(t, "Start servers and consoles")
 	s.Settled(t, "61301")
-	staged(t, s)
+	checkStartOrder(t, s)
 	if journal := s.Read("run/journal"); strings.Contains(journal, "stops") {
 		t.Errorf("something has ended:\n%s", journal)
 	}
@@ -65,10 +66,10 @@ func TestReadme(t *testing.T) {
 	s.Play(t, "Read the operational status")
 	s.Play(t, "Start although something fails")
 
-	before := windows(s)
+	before := windowEvents(s)
 	s.Play(t, "Lose servers")
 	s.Settled(t, "61301")
-	if after := windows(s); !slices.Equal(after, before) {
+	if after := windowEvents(s); !slices.Equal(after, before) {
 		t.Errorf("a lost server has touched the windows: %q, before %q", after, before)
 	}
 
@@ -86,8 +87,8 @@ func TestReadme(t *testing.T) {
 	s.End(t)
 }
 
-// windows returns what has happened to the windows.
-func windows(s *story.Story) []string {
+// windowEvents returns the journal lines of the user interface programs.
+func windowEvents(s *story.Story) []string {
 	return slices.DeleteFunc(strings.Split(s.Read("run/journal"), "\n"), func(line string) bool {
 		return !strings.HasPrefix(line, "scen3_hci_")
 	})

@@ -13,7 +13,7 @@ import (
 	"time"
 )
 
-// database is the client side of the database.
+// database is an HTTP client for the shop's database.
 type database struct{ addr string }
 
 func (d database) post(ctx context.Context, path string, form url.Values) (status int, body string, err error) {
@@ -44,11 +44,11 @@ func (d database) totals(ctx context.Context) (t totals, err error) {
 	return t, json.NewDecoder(resp.Body).Decode(&t)
 }
 
-// runLoad puts orders into the database and exits: the one-shot of the start sequence.
+// runLoad puts orders into the database and exits. It is the one-shot step of the start sequence.
 func runLoad(ctx context.Context, args []string) error {
 	var db database
 	var orders int
-	flags("load", args, func(f *flag.FlagSet) {
+	parseFlags("load", args, func(f *flag.FlagSet) {
 		f.StringVar(&db.addr, "db", "127.0.0.1:61010", "address of the database")
 		f.IntVar(&orders, "orders", 200, "number of orders to load")
 	})
@@ -61,18 +61,18 @@ func runLoad(ctx context.Context, args []string) error {
 	return nil
 }
 
-// runWork processes one order after the other; a database that is away is waited for.
+// runWork processes orders one at a time. While the database is unreachable, it retries every second.
 func runWork(ctx context.Context, args []string) error {
 	var db database
 	var name string
-	flags("work", args, func(f *flag.FlagSet) {
+	parseFlags("work", args, func(f *flag.FlagSet) {
 		f.StringVar(&db.addr, "db", "127.0.0.1:61010", "address of the database")
 		f.StringVar(&name, "name", "worker", "name to work under")
 	})
 	for {
 		status, order, err := db.post(ctx, "/take", nil)
 		if err == nil && status == http.StatusOK {
-			pause(ctx, 200*time.Millisecond) // the work
+			pause(ctx, 200*time.Millisecond) // This simulates the work.
 			_, _, err = db.post(ctx, "/done", url.Values{"worker": {name}})
 			fmt.Println("order", order, "done", err == nil)
 		} else {
@@ -100,7 +100,7 @@ var page = template.Must(template.New("").Parse(`<!doctype html><title>shop</tit
 func runWeb(ctx context.Context, args []string) error {
 	var db database
 	var addr string
-	flags("web", args, func(f *flag.FlagSet) {
+	parseFlags("web", args, func(f *flag.FlagSet) {
 		f.StringVar(&addr, "addr", "127.0.0.1:61011", "address to listen on")
 		f.StringVar(&db.addr, "db", "127.0.0.1:61010", "address of the database")
 	})

@@ -12,16 +12,16 @@ import (
 	"time"
 )
 
-// totals is what the database keeps: how many orders came in, were handed out and were done.
+// totals is the content of the database: the numbers of orders loaded, handed to workers, and completed.
 type totals struct {
 	Loaded int            `json:"loaded"`
 	Taken  int            `json:"taken"`
 	Done   int            `json:"done"`
-	By     map[string]int `json:"by"` // orders done, by worker
+	By     map[string]int `json:"by"` // By counts the completed orders of each worker.
 }
 
-// store serves the totals over HTTP and writes each change to a file, so that the database finds its orders again wherever it
-// is started next.
+// store serves the totals over HTTP. It saves them to a file, so that the database keeps its orders when it is
+// restarted on another node.
 type store struct {
 	file string
 	mu   sync.Mutex
@@ -31,7 +31,7 @@ type store struct {
 func runDB(ctx context.Context, args []string) error {
 	var addr string
 	s := &store{}
-	flags("db", args, func(f *flag.FlagSet) {
+	parseFlags("db", args, func(f *flag.FlagSet) {
 		f.StringVar(&addr, "addr", "127.0.0.1:61010", "address to listen on")
 		f.StringVar(&s.file, "file", "shop.json", "file to keep the orders in")
 	})
@@ -39,7 +39,7 @@ func runDB(ctx context.Context, args []string) error {
 		if err := json.Unmarshal(data, &s.t); err != nil {
 			return fmt.Errorf("read %s: %w", s.file, err)
 		}
-		s.t.Taken = s.t.Done // who took the others is gone
+		s.t.Taken = s.t.Done // Orders that were in progress before the restart are handed out again.
 	}
 	if s.t.By == nil {
 		s.t.By = map[string]int{}
@@ -53,7 +53,7 @@ func runDB(ctx context.Context, args []string) error {
 	return serve(ctx, addr, mux)
 }
 
-func (s *store) load(w http.ResponseWriter, _ *http.Request) { s.change(w, func() { s.t.Loaded++ }) }
+func (s *store) load(w http.ResponseWriter, _ *http.Request) { s.update(w, func() { s.t.Loaded++ }) }
 
 func (s *store) take(w http.ResponseWriter, _ *http.Request) {
 	s.mu.Lock()
@@ -67,14 +67,14 @@ func (s *store) take(w http.ResponseWriter, _ *http.Request) {
 }
 
 func (s *store) done(w http.ResponseWriter, r *http.Request) {
-	s.change(w, func() {
+	s.update(w, func() {
 		s.t.Done++
 		s.t.By[r.FormValue("worker")]++
 	})
 }
 
-// change makes a change last before it is confirmed.
-func (s *store) change(w http.ResponseWriter, f func()) {
+// update calls f under the lock, and saves the totals before the request is confirmed.
+func (s *store) update(w http.ResponseWriter, f func()) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	f()
@@ -96,7 +96,7 @@ func (s *store) show(w http.ResponseWriter, _ *http.Request) {
 	json.NewEncoder(w).Encode(s.t)
 }
 
-// serve runs a web server until ctx ends.
+// serve runs a web server until ctx is canceled.
 func serve(ctx context.Context, addr string, h http.Handler) error {
 	ln, err := net.Listen("tcp", addr)
 	if err != nil {

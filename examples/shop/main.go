@@ -1,5 +1,3 @@
-// Command shop is the little application of the quickstart example: a database that keeps orders, a loader that fills it once,
-// workers that process the orders, and a web page that shows how far they are. Each is a program of its own for Supvisors.
 package main
 
 import (
@@ -30,8 +28,8 @@ func main() {
 	}
 }
 
-func flags(name string, args []string, define func(*flag.FlagSet)) {
+func parseFlags(name string, args []string, define func(*flag.FlagSet)) {
 	set := flag.NewFlagSet("shop "+name, flag.ExitOnError)
 	define(set)
-	set.Parse(args) // exits on error
+	set.Parse(args) // Parse exits on an error.
 }

@@ -7,23 +7,23 @@ import (
 	"strings"
 )
 
-// section is a part of a README.
+// section holds the steps below one "## " heading of a README.
 type section struct {
 	title string
 	steps []step
 }
 
-// step is a block of commands and what the README shows of their output.
+// step is a block of shell commands and the output that the README shows for them.
 type step struct {
-	commands string
-	look     bool // nothing is changed by them
-	shown    string
+	commands   string
+	isReadOnly bool // A read-only step changes nothing, so it can be retried.
+	wantOutput string
 }
 
-// parse reads the sections that hold commands.
+// parse returns the sections of a README that contain commands.
 func parse(readme string) ([]section, error) {
 	var sections []section
-	var title, fence string // fence is the info string of the block that is open
+	var title, fence string // fence is the info string of the current code block, such as "sh".
 	var block []string
 	open := false
 	for i, line := range strings.Split(readme, "\n") {
@@ -35,7 +35,7 @@ func parse(readme string) ([]section, error) {
 			block = nil
 		case isFence:
 			open = false
-			if err := take(&sections, title, fence, strings.Join(block, "\n")); err != nil {
+			if err := addBlock(&sections, title, fence, strings.Join(block, "\n")); err != nil {
 				return nil, fmt.Errorf("line %d: %w", i+1, err)
 			}
 		case open:
@@ -50,8 +50,9 @@ func parse(readme string) ([]section, error) {
 	return sections, nil
 }
 
-// take adds a block to its section. Blocks in another language, such as a piece of a configuration, are not for us.
-func take(sections *[]section, title, fence, text string) error {
+// addBlock adds a code block to its section, as commands or as expected output. It ignores blocks in other
+// languages, such as configuration snippets.
+func addBlock(sections *[]section, title, fence, text string) error {
 	all := *sections
 	switch fence {
 	case "sh", "sh look":
@@ -59,14 +60,14 @@ func take(sections *[]section, title, fence, text string) error {
 			all = append(all, section{title: title})
 		}
 		last := &all[len(all)-1]
-		last.steps = append(last.steps, step{commands: text, look: fence == "sh look"})
+		last.steps = append(last.steps, step{commands: text, isReadOnly: fence == "sh look"})
 	case "text":
 		if len(all) == 0 || all[len(all)-1].title != title {
 			return errors.New("output without commands")
 		}
 		steps := all[len(all)-1].steps
-		if last := &steps[len(steps)-1]; last.shown == "" {
-			last.shown = text
+		if last := &steps[len(steps)-1]; last.wantOutput == "" {
+			last.wantOutput = text
 		} else {
 			return errors.New("a second output of the same commands")
 		}
@@ -75,13 +76,14 @@ func take(sections *[]section, title, fence, text string) error {
 	return nil
 }
 
-// varying is what no two runs have in common.
-var varying = regexp.MustCompile(`pid \d+, uptime \d+:\d\d:\d\d|[A-Z][a-z]{2} \d\d \d\d:\d\d [AP]M`)
+// volatilePattern matches output that differs between runs: pids, uptimes and dates.
+var volatilePattern = regexp.MustCompile(`pid \d+, uptime \d+:\d\d:\d\d|[A-Z][a-z]{2} \d\d \d\d:\d\d [AP]M`)
 
-// alike compares outputs. A line … stands for any lines, and what varies from run to run is not looked at.
-func alike(shown, printed string) bool {
+// outputMatches reports whether the printed output matches the output shown in the README. A line "…" matches
+// any number of lines, and pids, uptimes and dates are ignored.
+func outputMatches(shown, printed string) bool {
 	clean := func(text string) string {
-		lines := strings.Split(strings.TrimSpace(varying.ReplaceAllString(text, "?")), "\n")
+		lines := strings.Split(strings.TrimSpace(volatilePattern.ReplaceAllString(text, "?")), "\n")
 		for i, line := range lines {
 			lines[i] = strings.TrimRight(line, " ")
 		}

@@ -71,7 +71,7 @@ func TestAlike(t *testing.T) {
 		{"a\n…\nd", "a\nd\n", true},
 		{"a\n…\nd", "a\nb\n", false},
 	} {
-		if got := alike(c.shown, c.printed); got != c.want {
+		if got := outputMatches(c.shown, c.printed); got != c.want {
 			t.Errorf("%q shown, %q printed: %v", c.shown, c.printed, got)
 		}
 	}

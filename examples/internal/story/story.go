@@ -1,10 +1,3 @@
-// Package story plays the README of an example in a test: the commands are run as a reader would copy them, against the real
-// binaries, and what they print must be what the README shows.
-//
-// A README is a list of sections (## Title) with blocks of commands (```sh), each of which may be followed by a block with what they
-// print (```text). Commands that only look, not act, are marked ```sh look: they are run again until they print what is shown, for the
-// reader looks when things have settled. The section "Build" or "Install" is done by Open; the test plays all others in their order and
-// checks between them what the README does not show. A page of the documentation is played in the same way.
 package story
 
 import (
@@ -29,43 +22,48 @@ import (
 	"github.com/supvisors/supvisors/internal/testutil/wait"
 )
 
-// patience is how long anything may take on a busy machine.
-const patience = 60 * time.Second
+// defaultTimeout bounds each wait. It is generous, so that tests pass on a busy machine.
+const defaultTimeout = 60 * time.Second
 
-// Story is a README that is being played, in a directory of its own and on free ports.
+// Story is one run of a README, in a temporary directory and on free ports.
 type Story struct {
-	t        *testing.T
-	root     string // what the reader would have as the root of the repository
-	home     string // of the example, below root
-	tag      string // an environment variable that marks all processes of this story
-	ports    map[string]string
-	sections []section
-	shell    string // the variables that commands have set for those after them
-	reader   *syscall.Credential
+	t          *testing.T
+	root       string            // root is the temporary directory that stands in for the repository root.
+	exampleDir string            // exampleDir is the directory of the example, relative to root.
+	tag        string            // tag is an environment variable that marks all processes of this story.
+	ports      map[string]string // ports maps each port in the README to the free port that replaces it.
+	sections   []section
+	// shellPrelude runs before each step. It repeats the assignments of earlier steps, since each step gets a
+	// new shell.
+	shellPrelude string
+	// credential is the user that runs the commands, or nil for the current user.
+	credential *syscall.Credential
 }
 
-// assignments finds the lines that only set variables of the reader's shell, make a function or enter a folder.
+// assignments matches lines that only set shell variables, define a function or change the directory.
 var assignments = regexp.MustCompile(`(?m)^(?:[A-Z]\w*=(?:"[^"]*"|\$\([^)]*\)|[^\s"])+ ?)+$|^\w+\(\) \{.*$|^cd \S+$`)
 
-// portPattern finds the ports of the scenarios and pages in their texts.
+// portPattern matches the port numbers that the examples and the manual use.
 var portPattern = regexp.MustCompile(`\b(61[1-9]\d\d|8510|9001|48484)\b`)
 
-// Open lays out the example in the working directory below a root of its own and builds the binaries that it needs. A process
-// that outlives the test fails it and is killed. The logs of a failed story are shown.
+// Open copies the example in the working directory to a temporary directory, and builds the binaries that it
+// needs. A process that outlives the test fails the test and is killed. If the test fails, the logs are
+// printed.
 func Open(t *testing.T) *Story {
 	t.Helper()
 	dir, err := os.Getwd()
 	if err != nil {
 		t.Fatal(err)
 	}
-	texts, err := readTexts()
+	texts, err := readExampleFiles()
 	if err != nil {
 		t.Fatal(err)
 	}
 	return open(t, filepath.Join("examples", filepath.Base(dir)), texts, "README.md", "examples/plant")
 }
 
-// OpenPage does the same for a page of the documentation, which needs nothing but the binaries. Its reader is in an empty directory.
+// OpenPage is like Open for a page of the manual. Its commands run in a directory that has only the page and
+// the binaries.
 func OpenPage(t *testing.T, path string) *Story {
 	t.Helper()
 	text, err := os.ReadFile(path)
@@ -75,7 +73,8 @@ func OpenPage(t *testing.T, path string) *Story {
 	return open(t, ".", map[string]string{filepath.Base(path): string(text)}, filepath.Base(path))
 }
 
-// endDemo has "make demo" end when it has told what to try. Make passes the signal on.
+// endDemo is a shell wrapper for make. It stops "make demo" once the demo has printed its instructions, by
+// sending a signal that make forwards.
 const endDemo = `make() {
 	command make "$@" > demo.out & demo=$!
 	until grep 'Ctrl-C ends' demo.out; do kill -0 $demo || { cat demo.out; return 1; }; sleep 0.1; done
@@ -83,8 +82,8 @@ const endDemo = `make() {
 }
 `
 
-// OpenClone plays the README of this repository as a new user does: no section is left out, and what its commands clone from GitHub is the working copy
-// that the test runs in.
+// OpenClone prepares to run the repository's README as a new user would, including the installation. Commands
+// that clone from GitHub get a copy of the current working tree instead.
 func OpenClone(t *testing.T) *Story {
 	t.Helper()
 	text, err := os.ReadFile("../README.md")
@@ -99,14 +98,14 @@ git -c core.compression=0 add -A; git -c user.name=test -c user.email=test@local
 	if out, err := publish.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
-	s.shell = "export GIT_CONFIG_COUNT=1 GIT_CONFIG_KEY_0=url." + upstream +
+	s.shellPrelude = "export GIT_CONFIG_COUNT=1 GIT_CONFIG_KEY_0=url." + upstream +
 		".insteadOf GIT_CONFIG_VALUE_0=https://github.com/supvisors/supvisors\nunset MAKEFLAGS\n" + endDemo
 	return s
 }
 
-func open(t *testing.T, home string, texts map[string]string, readme string, programs ...string) *Story {
+func open(t *testing.T, exampleDir string, texts map[string]string, readme string, programs ...string) *Story {
 	t.Helper()
-	s := prepare(t, home, texts, readme)
+	s := prepare(t, exampleDir, texts, readme)
 	s.sections = slices.DeleteFunc(s.sections, func(s section) bool {
 		return s.title == "Build" || s.title == "Install"
 	})
@@ -114,10 +113,10 @@ func open(t *testing.T, home string, texts map[string]string, readme string, pro
 	return s
 }
 
-func prepare(t *testing.T, home string, texts map[string]string, readme string) *Story {
+func prepare(t *testing.T, exampleDir string, texts map[string]string, readme string) *Story {
 	t.Helper()
-	s := &Story{t: t, root: t.TempDir(), home: home, tag: tagtest.New(t), ports: map[string]string{}}
-	if err := s.lay(texts); err != nil {
+	s := &Story{t: t, root: t.TempDir(), exampleDir: exampleDir, tag: tagtest.New(t), ports: map[string]string{}}
+	if err := s.writeFiles(texts); err != nil {
 		t.Fatal(err)
 	}
 	var err error
@@ -127,7 +126,7 @@ func prepare(t *testing.T, home string, texts map[string]string, readme string) 
 	}
 	t.Cleanup(s.showLogs)
 	// The shutdown command returns before the daemon has ended. Package tagtest reports what is left after this wait.
-	t.Cleanup(func() { wait.Poll(patience, func() bool { return t.Failed() || t.Skipped() || s.Quiet() }) })
+	t.Cleanup(func() { wait.Poll(defaultTimeout, func() bool { return t.Failed() || t.Skipped() || s.Quiet() }) })
 	return s
 }
 
@@ -138,7 +137,7 @@ func (s *Story) NotRoot(t *testing.T) {
 		return
 	}
 	const nobody = 65534
-	s.reader = &syscall.Credential{Uid: nobody, Gid: nobody}
+	s.credential = &syscall.Credential{Uid: nobody, Gid: nobody}
 	err := filepath.WalkDir(s.root, func(path string, _ os.DirEntry, err error) error {
 		return errors.Join(err, os.Lchown(path, nobody, nobody))
 	})
@@ -147,11 +146,12 @@ func (s *Story) NotRoot(t *testing.T) {
 	}
 }
 
-// readTexts reads what belongs to the example in the working directory.
-func readTexts() (map[string]string, error) {
+// readExampleFiles returns the contents of the example's files in the working directory, by path.
+func readExampleFiles() (map[string]string, error) {
 	texts := map[string]string{}
 	err := filepath.WalkDir(".", func(path string, entry os.DirEntry, err error) error {
-		if err != nil || entry.IsDir() || filepath.Ext(path) == ".go" || strings.HasPrefix(path, "run/") { // the latter was left behind by a reader
+		// Files below run/ are left over from running the example by hand.
+		if err != nil || entry.IsDir() || filepath.Ext(path) == ".go" || strings.HasPrefix(path, "run/") {
 			return err
 		}
 		data, err := os.ReadFile(path)
@@ -161,15 +161,15 @@ func readTexts() (map[string]string, error) {
 	return texts, err
 }
 
-// lay writes the files, with free ports in place of their own ones.
-func (s *Story) lay(texts map[string]string) error {
+// writeFiles writes the example's files to the temporary directory, and replaces their ports with free ones.
+func (s *Story) writeFiles(texts map[string]string) error {
 	used := map[string]bool{}
 	for _, text := range texts {
 		for _, port := range portPattern.FindAllString(text, -1) {
 			used[port] = true
 		}
 	}
-	// what is sorted in the README is sorted here
+	// The replacement ports keep the order of the originals, so that sorted output still matches the README.
 	free := porttest.Free(s.t, len(used))
 	for i, port := range slices.Sorted(maps.Keys(used)) {
 		s.ports[port] = free[i]
@@ -187,19 +187,19 @@ func (s *Story) lay(texts map[string]string) error {
 	return err
 }
 
-// Path is where a file of the example is.
-func (s *Story) Path(path string) string { return filepath.Join(s.root, s.home, path) }
+// Path returns the absolute path of a file of the example.
+func (s *Story) Path(path string) string { return filepath.Join(s.root, s.exampleDir, path) }
 
-// Read returns the text of a file of the example, "" while there is none.
+// Read returns the contents of a file of the example, or "" if the file does not exist.
 func (s *Story) Read(path string) string {
 	data, _ := os.ReadFile(s.Path(path))
 	return string(data)
 }
 
-// Port is what stands for a port of the README.
+// Port returns the actual port that replaces a port of the README.
 func (s *Story) Port(port string) string { return s.ports[port] }
 
-// Play plays the next section, which has this title. Nothing goes on after a step that failed.
+// Play runs the next section of the README, which must have the given title. A failed step ends the test.
 func (s *Story) Play(t *testing.T, title string) {
 	t.Helper()
 	if len(s.sections) == 0 || s.sections[0].title != title {
@@ -208,64 +208,67 @@ func (s *Story) Play(t *testing.T, title string) {
 	steps := s.sections[0].steps
 	s.sections = s.sections[1:]
 	for _, step := range steps {
-		if !t.Run(title, func(t *testing.T) { s.play(t, step) }) {
+		if !t.Run(title, func(t *testing.T) { s.runStep(t, step) }) {
 			t.FailNow()
 		}
 	}
 }
 
-// End checks that the README was told to its end, and that its last section left no process behind.
+// End checks that all sections of the README were run, and that no process is left.
 func (s *Story) End(t *testing.T) {
 	t.Helper()
-	for _, left := range s.sections {
-		t.Errorf("the section %q of the README is not played", left.title)
+	for _, section := range s.sections {
+		t.Errorf("the section %q of the README is not played", section.title)
 	}
 	s.Await(t, "all processes have ended", s.Quiet)
 }
 
-// Quiet reports whether no process of the story is left.
+// AllExited reports whether all processes of the story have exited.
 func (s *Story) Quiet() bool { return len(tagtest.Find(s.tag)) == 0 }
 
-// play runs the commands of one step.
-func (s *Story) play(t *testing.T, step step) {
+// runStep runs the commands of one step and checks their output.
+func (s *Story) runStep(t *testing.T, step step) {
 	if strings.Contains(step.commands, "python3") && !Python() {
 		t.Skip("needs python3: sudo apt-get install python3")
 	}
 	commands := step.commands
-	if step.shown == "" {
-		commands = "set -e\n" + commands // there is no telling from the output that one of them failed
+	if step.wantOutput == "" {
+		// With no expected output, only the exit status can reveal a failed command.
+		commands = "set -e\n" + commands
 	}
 	var got string
 	try := func() bool {
 		out, err := s.Run(commands)
 		got = fmt.Sprintf("%s[%v]", out, err)
-		if step.shown == "" {
+		if step.wantOutput == "" {
 			return err == nil
 		}
-		return alike(step.shown, out)
+		return outputMatches(step.wantOutput, out)
 	}
-	var timeout time.Duration // A command that acts runs only once.
-	if step.look {
-		timeout = patience
+	var timeout time.Duration // A step that changes something runs only once.
+	if step.isReadOnly {
+		timeout = defaultTimeout
 	}
 	if !wait.Poll(timeout, try) {
-		t.Fatalf("%s\nprints\n%s\nwanted\n%s", step.commands, got, step.shown)
+		t.Fatalf("%s\nprints\n%s\nwanted\n%s", step.commands, got, step.wantOutput)
 	}
 	for _, line := range assignments.FindAllString(step.commands, -1) {
-		s.shell += line + "\n"
+		s.shellPrelude += line + "\n"
 	}
-	s.check(t, step.commands)
+	s.checkConfigs(t, step.commands)
 }
 
-// starting finds the commands that start a node.
-var starting = regexp.MustCompile(`(?m)^((?:\w+=\S+ )*(?:bin/)?supvisors)( -c .*)?$`)
+// startCommandPattern matches the commands that start a node.
+var startCommandPattern = regexp.MustCompile(`(?m)^((?:\w+=\S+ )*(?:bin/)?supvisors)( -c .*)?$`)
 
-// check checks the configurations of the nodes that commands start. All nodes share the rules, so there may be notes about some that
-// match nothing on one; a developer's node is alone, and warned of them.
-func (s *Story) check(t *testing.T, commands string) {
+// checkConfigs runs "supvisors check" for each node that the commands start, and fails on any finding except
+// two kinds. Notes are allowed, because the shared rules may match no program on one node. A standalone node
+// reports the same as a warning that ends in "here".
+func (s *Story) checkConfigs(t *testing.T, commands string) {
 	t.Helper()
-	for _, node := range starting.FindAllStringSubmatch(commands, -1) {
-		out, _ := s.Run(node[1] + " check" + cmp.Or(node[2], " -c supervisord.conf")) // the exit status tells less than the output
+	for _, node := range startCommandPattern.FindAllStringSubmatch(commands, -1) {
+		// The exit status is ignored, because the output is checked line by line.
+		out, _ := s.Run(node[1] + " check" + cmp.Or(node[2], " -c supervisord.conf"))
 		for line := range strings.Lines(out) {
 			if !strings.HasPrefix(line, "note: ") &&
 				!(strings.HasPrefix(line, "warning: ") && strings.HasSuffix(line, " here\n")) {
@@ -275,28 +278,28 @@ func (s *Story) check(t *testing.T, commands string) {
 	}
 }
 
-// Python reports whether the steps with Python are played.
+// HasPython reports whether Python is installed. Steps that need it are skipped otherwise.
 func Python() bool {
 	_, err := os.Stat("/usr/bin/python3")
 	return err == nil
 }
 
-// Run runs commands as a reader would and returns what they print.
+// Run runs shell commands in the story's directory and returns their combined output.
 func (s *Story) Run(commands string) (string, error) {
-	// a file takes the output, not a pipe: a daemon that keeps it open would hold us
+	// The output goes to a file. With a pipe, cmd.Run would block for as long as a daemon keeps it open.
 	out, err := os.CreateTemp(s.root, "out")
 	if err != nil {
 		return "", err
 	}
 	defer os.Remove(out.Name())
 	defer out.Close()
-	ctx, cancel := context.WithTimeout(context.Background(), 5*patience) // the first build takes minutes
+	ctx, cancel := context.WithTimeout(context.Background(), 5*defaultTimeout) // The first build can take minutes.
 	defer cancel()
-	cmd := exec.CommandContext(ctx, "/bin/sh", "-c", s.shell+commands)
+	cmd := exec.CommandContext(ctx, "/bin/sh", "-c", s.shellPrelude+commands)
 	cmd.Dir = s.root
 	cmd.Stdout = out
 	cmd.Stderr = out
-	cmd.SysProcAttr = &syscall.SysProcAttr{Credential: s.reader}
+	cmd.SysProcAttr = &syscall.SysProcAttr{Credential: s.credential}
 	cmd.Env = append(os.Environ(), s.tag, "PATH="+filepath.Join(s.root, "bin")+":/usr/bin:"+os.Getenv("PATH"))
 	failure := cmd.Run()
 	text, err := os.ReadFile(out.Name())
@@ -307,9 +310,9 @@ func (s *Story) Run(commands string) (string, error) {
 }
 
 // KillAll kills all processes of the story. It is for a page that leaves its daemons running.
-func (s *Story) KillAll() { tagtest.Kill(s.t, s.tag, patience) }
+func (s *Story) KillAll() { tagtest.Kill(s.t, s.tag, defaultTimeout) }
 
-// showLogs prints the logs of a story that has failed.
+// showLogs prints the daemons' logs if the test has failed.
 func (s *Story) showLogs() {
 	if !s.t.Failed() {
 		return

@@ -1,5 +1,3 @@
-// Command demo starts the three nodes of the quickstart example in the foreground, waits until they are one cluster in OPERATION,
-// and tells what to try. Ctrl-C, or the end of all nodes, ends it; no process is left behind.
 package main
 
 import (
@@ -40,8 +38,8 @@ type demoNode struct {
 }
 
 func run(bin, dir string) error {
-	// what a killed node leaves behind becomes a child of this program, which ends it: a node that loses its power loses its
-	// programs, too
+	// As a subreaper, the demo inherits the programs of a killed node and can kill them too. That simulates a
+	// host that loses power.
 	if err := unix.Prctl(unix.PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0); err != nil {
 		return fmt.Errorf("become the reaper of the nodes: %w", err)
 	}
@@ -49,9 +47,9 @@ func run(bin, dir string) error {
 	defer stop()
 	started := time.Now()
 	var nodes []*demoNode
-	defer func() { end(nodes) }()
+	defer func() { stopNodes(nodes) }()
 	for i := 1; i <= 3; i++ {
-		n, err := start(bin, dir, i)
+		n, err := startNode(bin, dir, i)
 		if err != nil {
 			return err
 		}
@@ -61,17 +59,17 @@ func run(bin, dir string) error {
 		return err
 	}
 	fmt.Printf("three nodes are in OPERATION after %.1f s\n\n", time.Since(started).Seconds())
-	if err := tell(ctx, bin, nodes); err != nil {
+	if err := printInstructions(ctx, bin, nodes); err != nil {
 		return err
 	}
-	watch(ctx, nodes)
+	watchNodes(ctx, nodes)
 	return nil
 }
 
-// serverURL finds where a node serves.
+// serverURL extracts the URL of a node from its configuration file.
 var serverURL = regexp.MustCompile(`(?m)^serverurl=(\S+)$`)
 
-func start(bin, dir string, i int) (*demoNode, error) {
+func startNode(bin, dir string, i int) (*demoNode, error) {
 	n := &demoNode{name: fmt.Sprintf("node%d", i), exited: make(chan struct{})}
 	conf := filepath.Join(dir, n.name+".conf")
 	text, err := os.ReadFile(conf)
@@ -86,19 +84,20 @@ func start(bin, dir string, i int) (*demoNode, error) {
 	n.cmd = exec.Command(filepath.Join(bin, "supvisors"), "-n", "-s", "-c", conf)
 	n.cmd.Stdout = os.Stdout
 	n.cmd.Stderr = os.Stderr
-	n.cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // Ctrl-C is ours to pass on
+	// A separate process group keeps Ctrl-C from reaching the node. The demo stops the nodes itself.
+	n.cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	if err := n.cmd.Start(); err != nil {
 		return nil, err
 	}
 	fmt.Printf("%s: pid %d, %s\n", n.name, n.cmd.Process.Pid, n.url)
 	go func() {
-		n.cmd.Wait() // how it ended shows in its log
+		n.cmd.Wait() // The node's log shows why it exited.
 		close(n.exited)
 	}()
 	return n, nil
 }
 
-// clusterState is what the demo reads of get_supvisors_state.
+// clusterState holds the fields of the get_supvisors_state response that the demo needs.
 type clusterState struct {
 	State  string `xmlrpc:"fsm_statename"`
 	Master string `xmlrpc:"master_identifier"`
@@ -122,7 +121,7 @@ func (n *demoNode) call(ctx context.Context, method string, out any, args ...any
 	return client.Call(ctx, method, out, args...)
 }
 
-// waitOperation asks until every node says OPERATION. A node that ends before cannot get there.
+// waitOperation polls until every node is in the state OPERATION. It fails if a node exits or 60 seconds pass.
 func waitOperation(ctx context.Context, nodes []*demoNode) error {
 	ctx, cancel := context.WithTimeout(ctx, 60*time.Second)
 	defer cancel()
@@ -144,8 +143,8 @@ func waitOperation(ctx context.Context, nodes []*demoNode) error {
 	return nil
 }
 
-// tell prints the Master, where each program runs, and what to try.
-func tell(ctx context.Context, bin string, nodes []*demoNode) error {
+// printInstructions prints the Master, the node of each program, and commands to try.
+func printInstructions(ctx context.Context, bin string, nodes []*demoNode) error {
 	var s clusterState
 	if err := nodes[0].call(ctx, "supvisors.get_supvisors_state", &s); err != nil {
 		return err
@@ -188,8 +187,9 @@ Ctrl-C ends the demo.
 	return nil
 }
 
-// watch waits for Ctrl-C. The programs of a node that was killed are ended when they arrive here.
-func watch(ctx context.Context, nodes []*demoNode) {
+// watchNodes waits for Ctrl-C or for all nodes to exit. When a node exits, it kills that node's orphaned
+// programs.
+func watchNodes(ctx context.Context, nodes []*demoNode) {
 	gone := make(chan *demoNode)
 	for _, n := range nodes {
 		go func() {
@@ -211,10 +211,10 @@ func watch(ctx context.Context, nodes []*demoNode) {
 	}
 }
 
-// end stops the nodes in an orderly way, and whatever is left by force.
-func end(nodes []*demoNode) {
+// stopNodes shuts the nodes down with SIGTERM. It kills nodes that take more than 15 seconds, and any orphans.
+func stopNodes(nodes []*demoNode) {
 	for _, n := range nodes {
-		n.cmd.Process.Signal(syscall.SIGTERM) // an error means that it is gone
+		n.cmd.Process.Signal(syscall.SIGTERM) // An error means that the node has already exited.
 	}
 	limit := time.After(15 * time.Second)
 	for _, n := range nodes {
@@ -254,10 +254,10 @@ func isNode(nodes []*demoNode, pid int) bool {
 // children returns the pids of the children of this process.
 func children() []int {
 	var pids []int
-	files, _ := filepath.Glob("/proc/self/task/*/children") // the pattern is valid
+	files, _ := filepath.Glob("/proc/self/task/*/children") // Glob fails only for an invalid pattern.
 	for _, f := range files {
 		data, err := os.ReadFile(f)
-		if err != nil {
+		if err != nil { // The thread has exited.
 			continue // the thread is gone
 		}
 		for _, field := range strings.Fields(string(data)) {

@@ -10,16 +10,16 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// Process is what a node knows of a process of the cluster.
+// Process is a node's view of one process in the cluster.
 type Process struct {
 	Application string   `xmlrpc:"application_name"`
 	Name        string   `xmlrpc:"process_name"`
 	State       string   `xmlrpc:"statename"`
 	Expected    bool     `xmlrpc:"expected_exit"`
-	Identifiers []string `xmlrpc:"identifiers"` // where it runs
+	Identifiers []string `xmlrpc:"identifiers"` // Identifiers lists the nodes on which the process runs.
 }
 
-// Call calls a method of the node on a port of the README.
+// Call calls an XML-RPC method on a node. The port is given as it is written in the README.
 func (s *Story) Call(t *testing.T, port, method string, out any, args ...any) error {
 	t.Helper()
 	client, err := rpc.NewClient(rpc.ClientConfig{URL: "http://127.0.0.1:" + s.Port(port)})
@@ -27,18 +27,19 @@ func (s *Story) Call(t *testing.T, port, method string, out any, args ...any) er
 		t.Fatal(err)
 	}
 	defer client.Close()
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	ctx, cancel := context.WithTimeout(t.Context(), defaultTimeout)
 	defer cancel()
 	return client.Call(ctx, method, out, args...)
 }
 
-// Await asks until a condition holds.
-func (s *Story) Await(t *testing.T, what string, holds func() bool) {
+// Await polls a condition until it holds, and fails the test after a timeout.
+func (s *Story) Await(t *testing.T, description string, holds func() bool) {
 	t.Helper()
-	wait.Until(t, patience, what, holds)
+	wait.Until(t, defaultTimeout, description, holds)
 }
 
-// Settled waits until the cluster of the node on a port of the README is in OPERATION under a Master and has nothing more to do.
+// AwaitOperation waits until the cluster is in the state OPERATION, has a Master, and has no start or stop in
+// progress. The port selects the node to query, as it is written in the README.
 func (s *Story) Settled(t *testing.T, port string) {
 	t.Helper()
 	s.Await(t, "the cluster is in OPERATION, with nothing to do", func() bool {
@@ -54,7 +55,7 @@ func (s *Story) Settled(t *testing.T, port string) {
 	})
 }
 
-// Processes returns the processes of an application by their names, as the node on a port of the README sees them.
+// Processes returns the processes of an application by name, as seen by the node with the given README port.
 func (s *Story) Processes(t *testing.T, port, application string) map[string]Process {
 	t.Helper()
 	var all []Process
@@ -68,13 +69,13 @@ func (s *Story) Processes(t *testing.T, port, application string) map[string]Pro
 	return found
 }
 
-// Where returns the ports of the README of the nodes that the running processes of an application are on, sorted.
+// RunningPorts returns the sorted README ports of the nodes on which processes of an application run.
 func (s *Story) Where(t *testing.T, port, application string) []string {
 	t.Helper()
 	ports := map[string]bool{}
 	for _, p := range s.Processes(t, port, application) {
 		for _, identifier := range p.Identifiers {
-			ports[s.told(identifier)] = true
+			ports[s.readmePort(identifier)] = true
 		}
 	}
 	var sorted []string
@@ -85,8 +86,8 @@ func (s *Story) Where(t *testing.T, port, application string) []string {
 	return sorted
 }
 
-// told is the port of the README that a node stands for.
-func (s *Story) told(identifier string) string {
+// readmePort returns the port that the README uses for the node with the given identifier.
+func (s *Story) readmePort(identifier string) string {
 	_, actual, _ := strings.Cut(identifier, ":")
 	for port, a := range s.ports {
 		if a == actual {
@@ -96,7 +97,8 @@ func (s *Story) told(identifier string) string {
 	return identifier
 }
 
-// InOrder waits until a file of the example has, from an offset on, these texts one after the other, with others between them or not.
+// AwaitInOrder waits until a file of the example contains the texts in this order, starting at offset. Other
+// text may come between them.
 func (s *Story) InOrder(t *testing.T, path string, offset int, texts ...string) {
 	t.Helper()
 	missing := ""
@@ -111,12 +113,13 @@ func (s *Story) InOrder(t *testing.T, path string, offset int, texts ...string) 
 		}
 		return true
 	}
-	if !wait.Poll(patience, found) {
-		t.Fatalf("%q does not come in its turn in %s:\n%s", missing, path, s.Read(path)[offset:])
+	if !wait.Poll(defaultTimeout, found) {
+		t.Fatalf("%q is missing or out of order in %s:\n%s", missing, path, s.Read(path)[offset:])
 	}
 }
 
-// When returns when a node logged a text for the first time. Moments can be compared: all nodes have the clock of this host.
+// LogTime returns the timestamp of the first line in a node's log that contains text. Timestamps of different
+// nodes can be compared, because all nodes run on this host.
 func (s *Story) When(t *testing.T, node, text string) string {
 	t.Helper()
 	for line := range strings.Lines(s.Read("run/" + node + ".log")) {
