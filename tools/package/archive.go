@@ -14,7 +14,7 @@ import (
 	"strings"
 )
 
-// writeArchive packs the tree below the folder top, in the order of names.
+// writeArchive writes tree to a .tar.gz file, sorted by name and below a top-level folder named top.
 func writeArchive(name, top, tree string) (err error) {
 	file, err := os.Create(name)
 	if err != nil {
@@ -47,7 +47,8 @@ func writeArchive(name, top, tree string) (err error) {
 			header.Name += "/"
 			return pack.WriteHeader(header)
 		}
-		header.Typeflag, header.Size = tar.TypeReg, info.Size()
+		header.Typeflag = tar.TypeReg
+		header.Size = info.Size()
 		if err := pack.WriteHeader(header); err != nil {
 			return err
 		}
@@ -68,7 +69,7 @@ func writeArchive(name, top, tree string) (err error) {
 	return zip.Close()
 }
 
-// writeSums writes what sha256sum -c reads.
+// writeSums writes SHA256SUMS for all files in out, in the format that "sha256sum -c" reads.
 func writeSums(out string) error {
 	entries, err := os.ReadDir(out)
 	if err != nil {

@@ -12,11 +12,11 @@ import (
 	"time"
 )
 
-// programs are the two that users install, and those that the examples run.
+// programs lists the two commands that users install, followed by the programs that the examples run.
 var programs = []string{"./supvisors", "./supervisorctl", "./examples/shop", "./examples/plant",
 	"./examples/quickstart/demo"}
 
-// compile puts the programs into the tree's bin. Everybody gets the stamp of the commit, whatever GOFLAGS says.
+// compile builds the programs into the bin folder of tree. It always embeds the commit, regardless of GOFLAGS.
 func compile(root, tree string, arch architecture) error {
 	bin, err := filepath.Abs(filepath.Join(tree, "bin"))
 	if err != nil {
@@ -27,17 +27,17 @@ func compile(root, tree string, arch architecture) error {
 	return err
 }
 
-// goTool runs the go command in the checkout and returns what it prints.
+// goTool runs the go command in the checkout and returns its standard output.
 func goTool(root string, env []string, args ...string) ([]byte, error) {
 	cmd := exec.Command("go", args...)
 	cmd.Dir = root
-	// The checkout has a module of its own, whatever holds for the one that this program belongs to.
+	// GOWORK=off builds the checkout as its own module, even if this tool runs in a Go workspace.
 	cmd.Env = append(append(os.Environ(), "CGO_ENABLED=0", "GOWORK=off"), env...)
-	return output(cmd)
+	return runCommand(cmd)
 }
 
-// output runs a command. Its error has what the command said.
-func output(cmd *exec.Cmd) ([]byte, error) {
+// runCommand runs cmd and returns its standard output. On failure, the error includes all of its output.
+func runCommand(cmd *exec.Cmd) ([]byte, error) {
 	var stderr bytes.Buffer
 	cmd.Stderr = &stderr
 	out, err := cmd.Output()
@@ -47,15 +47,19 @@ func output(cmd *exec.Cmd) ([]byte, error) {
 	return out, nil
 }
 
-// release tells what is being made.
+// release identifies the version that is being packaged.
 type release struct {
-	version string    // 0.1.0, and for a commit that is not tagged as such 0.1.0-20261223122625.b605269a1b2c, which every system sorts before it
-	time    time.Time // of the commit
+	// version is "0.1.0" for a tagged commit. Other commits get a suffix, as in
+	// "0.1.0-20261223122625.b605269a1b2c", which all package managers sort before the release.
+	version string
+	time    time.Time // time is the time of the commit.
 }
 
-// identify asks the program for its version, and its build information for the commit.
-func identify(root, tree string) (release, error) {
-	out, err := goTool(root, nil, "run", "-trimpath", "./supvisors", "version") // that in the tree may be for another machine
+// identifyRelease gets the version from "supvisors version", and the commit from the binary's build
+// information.
+func identifyRelease(root, tree string) (release, error) {
+	// Use "go run", because the binary in the tree may be built for another architecture.
+	out, err := goTool(root, nil, "run", "-trimpath", "./supvisors", "version")
 	if err != nil {
 		return release{}, err
 	}
@@ -74,8 +78,8 @@ func identify(root, tree string) (release, error) {
 	r := release{version: words[1]}
 	r.time, err = time.Parse(time.RFC3339, settings["vcs.time"])
 	if err != nil {
-		return release{},
-			errors.New("the build has no stamp of a commit: it must be made in a git clone, which a linked worktree is not for Go")
+		return release{}, errors.New("the binary has no commit information: " +
+			"build in a git clone, because Go does not recognize a linked worktree")
 	}
 	if info.Main.Version != "v"+r.version {
 		r.version += r.time.UTC().Format("-20060102150405.") + settings["vcs.revision"][:12]

@@ -16,8 +16,8 @@ import (
 	"time"
 )
 
-// TestInstall replaces Debian's supervisor by the package, and gives it back, in a copy of this machine that is gone afterwards: a mount
-// namespace with an overlay, and processes and a network of its own.
+// TestInstall replaces Debian's supervisor package with ours, and then reverts that. It runs in a disposable
+// copy of this machine: an overlay file system in new mount, PID and network namespaces.
 func TestInstall(t *testing.T) {
 	if os.Getuid() != 0 {
 		t.Skip("needs root")
@@ -25,22 +25,23 @@ func TestInstall(t *testing.T) {
 	if _, err := exec.LookPath("dpkg"); err != nil {
 		t.Skip("this is no Debian")
 	}
-	// The first process of a namespace inherits the daemons, and must wait for them: a shell does.
+	// The first process of a PID namespace must reap the orphaned daemons, so a shell takes that role.
 	inside := exec.Command("/bin/sh", "-c", `"$@"; exit $?`, "sh", os.Args[0], "-test.run=^TestInside$", "-test.v")
-	inside.Env = append(os.Environ(), "INSIDE="+t.TempDir(), "OURS="+debianPackage(t), "DEBIANS="+debiansPackage(t))
+	inside.Env = append(os.Environ(), "INSIDE="+t.TempDir(), "OURS="+debianPackage(t),
+		"DEBIANS="+findUpstreamPackage(t))
 	inside.SysProcAttr = &syscall.SysProcAttr{
 		Cloneflags: syscall.CLONE_NEWNS | syscall.CLONE_NEWPID | syscall.CLONE_NEWNET,
 		Pdeathsig:  syscall.SIGKILL,
 	}
-	said, err := inside.CombinedOutput()
-	t.Logf("%s", said)
-	if err != nil || !bytes.Contains(said, []byte("--- PASS: TestInside")) {
+	printed, err := inside.CombinedOutput()
+	t.Logf("%s", printed)
+	if err != nil || !bytes.Contains(printed, []byte("--- PASS: TestInside")) {
 		t.Error(err)
 	}
 }
 
-// debiansPackage is that of Debian's supervisor: from apt's cache, or else downloaded.
-func debiansPackage(t *testing.T) string {
+// findUpstreamPackage returns the path of Debian's supervisor package, from apt's cache or freshly downloaded.
+func findUpstreamPackage(t *testing.T) string {
 	t.Helper()
 	dir := t.TempDir()
 	for _, pattern := range []string{"/var/cache/apt/archives/supervisor_*.deb", dir + "/supervisor_*.deb"} {
@@ -49,7 +50,7 @@ func debiansPackage(t *testing.T) string {
 		}
 		download := exec.Command("apt-get", "download", "supervisor")
 		download.Dir = dir
-		if _, err := output(download); err != nil {
+		if _, err := runCommand(download); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -57,13 +58,14 @@ func debiansPackage(t *testing.T) string {
 	return ""
 }
 
-// clock is a program of the administrator, in a file of its own.
+// clock is a program section that the administrator adds in a separate file.
 const clock = "[program:clock]\ncommand=/bin/sleep 100000\nstartsecs=0\n"
 
-// addListener adds an event listener as Supervisor's documentation has it, with the Python module of Debian's package.
+// addListener adds an event listener that imports the Python module of Debian's supervisor package.
 func addListener(t *testing.T) {
 	t.Helper()
-	const script = "#!/usr/bin/python3\nfrom supervisor import childutils\nimport supervisor.xmlrpc\nchildutils.listener.wait()\n"
+	const script = "#!/usr/bin/python3\nfrom supervisor import childutils\n" +
+		"import supervisor.xmlrpc\nchildutils.listener.wait()\n"
 	const section = "[eventlistener:listener]\ncommand=/usr/local/bin/listener\nevents=TICK_3600\n"
 	err := errors.Join(os.WriteFile("/usr/local/bin/listener", []byte(script), 0o755),
 		os.WriteFile("/etc/supervisor/conf.d/listener.conf", []byte(section), 0o644))
@@ -89,74 +91,76 @@ func TestInside(t *testing.T) {
 			edit(t, "/etc/init.d/supervisor", "Starting", "Now starting")
 		}},
 	} {
-		t.Run(c.name, func(t *testing.T) { thereAndBack(t, page, c.change) })
+		t.Run(c.name, func(t *testing.T) { checkReplaceAndRevert(t, page, c.change) })
 	}
-	t.Run("alone", func(t *testing.T) { alone(t, page) })
+	t.Run("alone", func(t *testing.T) { checkFreshInstall(t, page) })
 }
 
-// thereAndBack replaces Debian's package, whose files the administrator may have changed, and installs it again.
-func thereAndBack(t *testing.T, page string, change func()) {
-	do(t, "dpkg", "--purge", "supervisor", "supvisors")
+// checkReplaceAndRevert replaces Debian's package with ours, and then reinstalls Debian's. The function change
+// first edits the configuration files, as an administrator might.
+func checkReplaceAndRevert(t *testing.T, page string, change func()) {
+	mustRun(t, "dpkg", "--purge", "supervisor", "supvisors")
 	install(t, debians)
 	change()
 	addClock(t)
 	addListener(t)
-	do(t, "supervisorctl", "reload")
+	mustRun(t, "supervisorctl", "reload")
 	wantRunning(t)
-	before := configuration(t)
+	before := readConfigFiles(t)
 
-	follow(t, page, "Switch from Debian's supervisor")
+	runSection(t, page, "Switch from Debian's supervisor")
 	wantSame(t, "Debian's was replaced", before)
 	wantRunning(t, "clock", "listener")
 	wantService(t)
-	do(t, "/etc/init.d/supervisor", "status")
-	do(t, "/etc/init.d/supervisor", "stop")
-	do(t, "/bin/sh", "-c", "for i in $(seq 100); do [ -e /var/run/supervisord.pid ] || break; sleep 0.1; done") // Debian's script does not wait for the end
-	do(t, "/etc/init.d/supervisor", "start")
+	mustRun(t, "/etc/init.d/supervisor", "status")
+	mustRun(t, "/etc/init.d/supervisor", "stop")
+	// Debian's init script does not wait for the daemon to exit.
+	mustRun(t, "/bin/sh", "-c", "for i in $(seq 100); do [ -e /var/run/supervisord.pid ] || break; sleep 0.1; done")
+	mustRun(t, "/etc/init.d/supervisor", "start")
 	wantRunning(t)
-	old := do(t, "supervisorctl", "pid")
-	install(t, ours) // again, as an upgrade does
+	old := mustRun(t, "supervisorctl", "pid")
+	install(t, ours) // Installing the package again simulates an upgrade.
 	wantRunning(t)
-	if now := do(t, "supervisorctl", "pid"); now != old {
+	if now := mustRun(t, "supervisorctl", "pid"); now != old {
 		t.Errorf("the daemon had pid %s and has %s", old, now)
 	}
-	if image := do(t, "readlink", "/proc/"+strings.TrimSpace(old)+"/exe"); strings.Contains(image, "deleted") {
+	if image := mustRun(t, "readlink", "/proc/"+strings.TrimSpace(old)+"/exe"); strings.Contains(image, "deleted") {
 		t.Errorf("the daemon is still that of the old package: %s", image)
 	}
 
-	follow(t, page, "Go back")
+	runSection(t, page, "Go back")
 	wantSame(t, "Debian's is back", before)
-	do(t, "/etc/init.d/supervisor", "start")
+	mustRun(t, "/etc/init.d/supervisor", "start")
 	wantRunning(t, "clock", "listener")
-	do(t, "/bin/sh", "-c", "rm -r /usr/local/lib/python3*/dist-packages/supervisor")
-	do(t, "dpkg", "--purge", "supvisors")
+	mustRun(t, "/bin/sh", "-c", "rm -r /usr/local/lib/python3*/dist-packages/supervisor")
+	mustRun(t, "dpkg", "--purge", "supvisors")
 	wantSame(t, "the package was purged", before)
 	wantService(t)
 
 	install(t, ours)
-	follow(t, page, "Purge what is left of Debian's package")
+	runSection(t, page, "Purge what is left of Debian's package")
 	wantSame(t, "what was left of Debian's was purged", before)
 	wantService(t)
 }
 
-// alone installs the package on a machine that has never had Debian's.
-func alone(t *testing.T, page string) {
-	do(t, "dpkg", "--purge", "supervisor", "supvisors")
-	for _, name := range append(owned, "/etc/supervisor") {
+// checkFreshInstall installs our package on a machine that has never had Debian's.
+func checkFreshInstall(t *testing.T, page string) {
+	mustRun(t, "dpkg", "--purge", "supervisor", "supvisors")
+	for _, name := range append(sharedConfigFiles, "/etc/supervisor") {
 		if err := os.RemoveAll(name); err != nil {
 			t.Fatal(err)
 		}
 	}
-	follow(t, page, "Debian and Ubuntu")
+	runSection(t, page, "Debian and Ubuntu")
 	addClock(t)
-	do(t, "supervisorctl", "update")
+	mustRun(t, "supervisorctl", "update")
 	wantRunning(t)
 	wantService(t)
 	for _, title := range []string{"Hardening", "Without systemd", "Use supervisorctl without sudo", "Logs"} {
-		follow(t, page, title)
+		runSection(t, page, title)
 	}
 	for _, action := range []string{"status", "restart", "force-reload", "stop", "start"} {
-		do(t, "/etc/init.d/supervisor", action)
+		mustRun(t, "/etc/init.d/supervisor", action)
 		if action != "stop" {
 			wantRunning(t)
 		}
@@ -164,44 +168,46 @@ func alone(t *testing.T, page string) {
 	if socket, err := os.Stat("/run/supervisor.sock"); err != nil || socket.Mode().Perm() != 0o770 {
 		t.Errorf("the socket is not for the group: %v %v", socket, err)
 	}
-	do(t, "/etc/init.d/supervisor", "stop")
-	if said, err := output(exec.Command("/etc/init.d/supervisor", "status")); err == nil {
-		t.Errorf("status after stop: %s", said)
+	mustRun(t, "/etc/init.d/supervisor", "stop")
+	if printed, err := runCommand(exec.Command("/etc/init.d/supervisor", "status")); err == nil {
+		t.Errorf("status after stop: %s", printed)
 	}
 	runUnit(t)
 	install(t, ours)
-	do(t, "dpkg", "--remove", "supvisors")
-	install(t, debians) // without a question about files that only the package has written
+	mustRun(t, "dpkg", "--remove", "supvisors")
+	// dpkg must not prompt about configuration files that only our package has written.
+	install(t, debians)
 	wantRunning(t)
-	do(t, "dpkg", "--purge", "supervisor")
+	mustRun(t, "dpkg", "--purge", "supervisor")
 
 	addListener(t)
-	if said := install(t, ours); !strings.Contains(said,
+	if printed := install(t, ours); !strings.Contains(printed,
 		"/usr/local/bin/listener imports the Python module supervisor") {
 		t.Error("the installation does not name a script whose module is missing")
 	}
 	if err := os.RemoveAll("/etc/supervisor/conf.d"); err != nil {
 		t.Fatal(err)
 	}
-	do(t, "dpkg", "--purge", "supvisors")
-	for _, name := range append(owned, "/etc/supervisor",
+	mustRun(t, "dpkg", "--purge", "supvisors")
+	for _, name := range append(sharedConfigFiles, "/etc/supervisor",
 		"/etc/systemd/system/multi-user.target.wants/supervisor.service") {
 		if _, err := os.Lstat(name); err == nil {
 			t.Errorf("%s is left after a purge", name)
 		}
 	}
-	if said := do(t, "dpkg-divert", "--list", "supvisors"); said != "" {
-		t.Errorf("left after a purge: %s", said)
+	if printed := mustRun(t, "dpkg-divert", "--list", "supvisors"); printed != "" {
+		t.Errorf("left after a purge: %s", printed)
 	}
 }
 
-// follow does what a section of the page says, as root and without anybody to answer questions.
-func follow(t *testing.T, page, title string) {
+// runSection runs the commands in one section of the page, as root and non-interactively.
+func runSection(t *testing.T, page, title string) {
 	t.Helper()
-	do(t, "/bin/sh", "-ec", "sudo() { \"$@\"; }\nUSER=root\n"+commands(t, page, title))
+	mustRun(t, "/bin/sh", "-ec", "sudo() { \"$@\"; }\nUSER=root\n"+sectionCommands(t, page, title))
 }
 
-// The packages in the copy: ours has a name as on the page, and apt finds Debian's.
+// These are the paths of the packages in the copy of the machine. Our package is named as on the installation
+// page.
 const (
 	ours    = "/supvisors_0_amd64.deb"
 	debians = "/debians.deb"
@@ -211,8 +217,9 @@ const aptConfiguration = `APT::Get::Assume-Yes "true";
 Binary::apt::APT::Keep-Downloaded-Packages "true";
 `
 
-// owned are the files that both packages have below /etc.
-var owned = []string{"/etc/supervisor/supervisord.conf", "/etc/default/supervisor", "/etc/init.d/supervisor"}
+// sharedConfigFiles lists the files below /etc that both packages own.
+var sharedConfigFiles = []string{"/etc/supervisor/supervisord.conf", "/etc/default/supervisor",
+	"/etc/init.d/supervisor"}
 
 func addClock(t *testing.T) {
 	t.Helper()
@@ -221,7 +228,7 @@ func addClock(t *testing.T) {
 	}
 }
 
-// enterCopy makes a copy of the machine's file system below dir, which costs nothing, and enters it.
+// enterCopy mounts a copy-on-write overlay of the machine's file system below dir, and makes it the root.
 func enterCopy(t *testing.T, dir string) {
 	t.Helper()
 	must := func(err error) {
@@ -246,21 +253,25 @@ func enterCopy(t *testing.T, dir string) {
 	}
 	must(syscall.Chroot(root))
 	must(os.Chdir("/"))
-	os.Remove("/usr/sbin/policy-rc.d") // a container's, which keeps packages from starting daemons
+	// In a container, this policy script keeps packages from starting daemons.
+	os.Remove("/usr/sbin/policy-rc.d")
 	os.Remove("/sbin/runlevel")
-	must(os.WriteFile("/sbin/runlevel", []byte("#!/bin/sh\necho N 2\n"), 0o755)) // else nothing is started either
-	os.Remove("/etc/apt/apt.conf.d/docker-clean")                                // a container's too: it deletes the packages that apt has
-	os.Remove("/var/lib/man-db/auto-update")                                     // else each installation takes seconds to index all manual pages
+	// Packages also start no daemons unless there is a runlevel.
+	must(os.WriteFile("/sbin/runlevel", []byte("#!/bin/sh\necho N 2\n"), 0o755))
+	// In a container, this setting deletes the packages in apt's cache.
+	os.Remove("/etc/apt/apt.conf.d/docker-clean")
+	// With this file, each installation spends seconds on indexing the man pages.
+	os.Remove("/var/lib/man-db/auto-update")
 	must(os.WriteFile("/etc/apt/apt.conf.d/zz-test", []byte(aptConfiguration), 0o644))
 	must(copyFile(debians, filepath.Join("/var/cache/apt/archives", filepath.Base(os.Getenv("DEBIANS")))))
 	must(os.Setenv("PATH", "/usr/sbin:/usr/bin:/sbin:/bin"))
 }
 
-// do runs a command that must succeed, with nobody to ask.
-func do(t *testing.T, command ...string) string {
+// mustRun runs a command without input and returns its output. The test fails if the command does.
+func mustRun(t *testing.T, command ...string) string {
 	t.Helper()
 	cmd := exec.Command(command[0], command[1:]...)
-	// a daemon that goes into the background must not keep a pipe open
+	// The output goes to a file, because a daemon in the background would keep a pipe open.
 	log, err := os.CreateTemp("", "")
 	if err != nil {
 		t.Fatal(err)
@@ -268,18 +279,18 @@ func do(t *testing.T, command ...string) string {
 	defer log.Close()
 	cmd.Stdout, cmd.Stderr = log, log
 	err = cmd.Run()
-	said, _ := os.ReadFile(log.Name())
-	t.Logf("%s\n%s", strings.Join(command, " "), said)
+	printed, _ := os.ReadFile(log.Name())
+	t.Logf("%s\n%s", strings.Join(command, " "), printed)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return string(said)
+	return string(printed)
 }
 
-// install fails if dpkg has a question about a file that was changed.
+// install installs a package file. It fails if dpkg prompts about a modified configuration file.
 func install(t *testing.T, file string) string {
 	t.Helper()
-	return do(t, "dpkg", "--no-force-confold", "--no-force-confnew", "--no-force-confdef", "--install", file)
+	return mustRun(t, "dpkg", "--no-force-confold", "--no-force-confnew", "--no-force-confdef", "--install", file)
 }
 
 func edit(t *testing.T, name, from, to string) {
@@ -293,11 +304,11 @@ func edit(t *testing.T, name, from, to string) {
 	}
 }
 
-// configuration is what must stay: everything that an administrator writes.
-func configuration(t *testing.T) map[string]string {
+// readConfigFiles returns the contents of the administrator's configuration files, which must be preserved.
+func readConfigFiles(t *testing.T) map[string]string {
 	t.Helper()
 	files := map[string]string{}
-	for _, root := range append(owned, "/etc/supervisor/conf.d") {
+	for _, root := range append(sharedConfigFiles, "/etc/supervisor/conf.d") {
 		err := filepath.WalkDir(root, func(name string, entry fs.DirEntry, err error) error {
 			if err != nil || entry.IsDir() {
 				return err
@@ -315,31 +326,31 @@ func configuration(t *testing.T) map[string]string {
 
 func wantSame(t *testing.T, when string, before map[string]string) {
 	t.Helper()
-	if now := configuration(t); !maps.Equal(now, before) {
+	if now := readConfigFiles(t); !maps.Equal(now, before) {
 		t.Errorf("when %s, the configuration is %q, want %q", when, now, before)
 	}
 }
 
-// wantRunning waits for the daemon, and for programs that the administrator has configured: clock, or others.
+// wantRunning waits until the named programs are RUNNING. The default is the program clock.
 func wantRunning(t *testing.T, names ...string) {
 	t.Helper()
 	if names == nil {
 		names = []string{"clock"}
 	}
 	for deadline := time.After(20 * time.Second); ; {
-		said, _ := exec.Command("supervisorctl", "status").CombinedOutput()
-		if len(regexp.MustCompile(`(?m)^(`+strings.Join(names, "|")+`) +RUNNING`).FindAll(said, -1)) == len(names) {
+		printed, _ := exec.Command("supervisorctl", "status").CombinedOutput()
+		if len(regexp.MustCompile(`(?m)^(`+strings.Join(names, "|")+`) +RUNNING`).FindAll(printed, -1)) == len(names) {
 			return
 		}
 		select {
 		case <-deadline:
-			t.Fatalf("status: %s", said)
+			t.Fatalf("status: %s", printed)
 		case <-time.After(50 * time.Millisecond):
 		}
 	}
 }
 
-// wantService checks that the service is there and starts at boot.
+// wantService checks that the service is enabled at boot, for both systemd and SysV init.
 func wantService(t *testing.T) {
 	t.Helper()
 	if _, err := os.Stat("/etc/systemd/system/multi-user.target.wants/supervisor.service"); err != nil {
@@ -350,7 +361,8 @@ func wantService(t *testing.T) {
 	}
 }
 
-// runUnit does what systemd does with the unit: start until the daemon says that it is ready, reload, stop.
+// runUnit runs the systemd unit as systemd would: it starts the daemon, waits for readiness, reloads and stops
+// it.
 func runUnit(t *testing.T) {
 	t.Helper()
 	manager, err := net.ListenUnixgram("unixgram", &net.UnixAddr{Name: "/run/notify", Net: "unixgram"})
@@ -385,15 +397,15 @@ func runUnit(t *testing.T) {
 		message = string(buffer[:n])
 	}
 	wantRunning(t)
-	old := do(t, "supervisorctl", "pid", "clock")
-	do(t, command("ExecReload")...)
+	old := mustRun(t, "supervisorctl", "pid", "clock")
+	mustRun(t, command("ExecReload")...)
 	deadline := time.Now().Add(20 * time.Second)
 	for now := old; now == old; {
 		if time.Now().After(deadline) {
 			t.Fatal("ExecReload has not started the program again")
 		}
 		wantRunning(t)
-		now = do(t, "supervisorctl", "pid", "clock")
+		now = mustRun(t, "supervisorctl", "pid", "clock")
 	}
 	if err := daemon.Process.Signal(syscall.SIGTERM); err != nil {
 		t.Fatal(err)

@@ -1,5 +1,3 @@
-// Command package makes what is handed to users: for each architecture an archive and, with -packages, a .deb and an .rpm; a bill of materials
-// (CycloneDX), and the sums of all. One commit and one Go release always give the same bytes.
 package main
 
 import (
@@ -27,16 +25,17 @@ func main() {
 	}
 }
 
-// architecture is one that is built for, by the names of Go and of nfpm.
+// architecture is a build target, with its names in file names, in Go and in nfpm.
 type architecture struct{ name, goarch, goarm, nfpm string }
 
 var architectures = []architecture{
 	{name: "amd64", goarch: "amd64", goarm: "", nfpm: "amd64"},
 	{name: "arm64", goarch: "arm64", goarm: "", nfpm: "arm64"},
-	{name: "armv7", goarch: "arm", goarm: "6", nfpm: "arm7"}, // Raspberry Pi OS also installs armhf packages on ARMv6, such as a Pi Zero.
+	// The build targets ARMv6, because Raspberry Pi OS also installs armhf packages on it, as on a Pi Zero.
+	{name: "armv7", goarch: "arm", goarm: "6", nfpm: "arm7"},
 }
 
-// run makes everything from the checkout at root.
+// run builds all release files from the checkout at root.
 func run(root, out string, archs []architecture, packages bool) error {
 	stage, err := os.MkdirTemp("", "supvisors-dist-")
 	if err != nil {
@@ -50,29 +49,29 @@ func run(root, out string, archs []architecture, packages bool) error {
 		return err
 	}
 	tree := filepath.Join(stage, "tree")
-	if err := layOut(root, tree); err != nil {
+	if err := writeCommonFiles(root, tree); err != nil {
 		return err
 	}
 	if err := preparePackages(root, stage, tree); err != nil {
 		return err
 	}
-	materials := bill{}
-	materials.library("npm", "htm", "3.1.1") // the dashboard's, with Preact in it
+	materials := sbom{}
+	materials.addLibrary("npm", "htm", "3.1.1") // The dashboard bundles htm, which includes Preact.
 	var r release
 	for _, arch := range archs {
 		if err := compile(root, tree, arch); err != nil {
 			return fmt.Errorf("build for %s: %w", arch.name, err)
 		}
 		if r.version == "" {
-			r, err = identify(root, tree)
+			r, err = identifyRelease(root, tree)
 			if err != nil {
 				return err
 			}
 		}
-		if err := materials.add(tree); err != nil {
+		if err := materials.addBinaries(tree); err != nil {
 			return err
 		}
-		if err := settle(stage, r.time); err != nil {
+		if err := normalizeMetadata(stage, r.time); err != nil {
 			return err
 		}
 		name := fmt.Sprintf("supvisors-%s-linux-%s", r.version, arch.name)

@@ -14,19 +14,20 @@ import (
 	"testing"
 )
 
-// made is what two clones of the last commit give, in different folders and with different permissions of their files.
-var made = sync.OnceValues(func() ([2]string, error) {
+// buildTwice builds the release from two clones of the last commit, which differ in their paths and file
+// permissions. It returns the two output folders.
+var buildTwice = sync.OnceValues(func() ([2]string, error) {
 	var out [2]string
 	dir, err := os.MkdirTemp("", "supvisors-package-test-")
 	if err != nil {
 		return out, err
 	}
-	temporary = dir
+	buildDir = dir
 	i := slices.IndexFunc(architectures, func(a architecture) bool { return a.goarch == runtime.GOARCH })
 	for n, umask := range []int{0o022, 0o077} {
 		defer syscall.Umask(syscall.Umask(umask))
 		clone := filepath.Join(dir, strings.Repeat("clone", n+1))
-		if _, err := output(exec.Command("git", "clone", "--quiet", "../..", clone)); err != nil {
+		if _, err := runCommand(exec.Command("git", "clone", "--quiet", "../..", clone)); err != nil {
 			return out, err
 		}
 		out[n] = filepath.Join(clone, "bin", "dist")
@@ -37,19 +38,19 @@ var made = sync.OnceValues(func() ([2]string, error) {
 	return out, nil
 })
 
-var temporary string // of made
+var buildDir string // buildDir holds the files of buildTwice, and is removed by TestMain.
 
 func TestMain(m *testing.M) {
 	status := m.Run()
-	if temporary != "" {
-		os.RemoveAll(temporary)
+	if buildDir != "" {
+		os.RemoveAll(buildDir)
 	}
 	os.Exit(status)
 }
 
 func mustMake(t *testing.T) [2]string {
 	t.Helper()
-	out, err := made()
+	out, err := buildTwice()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -80,7 +81,7 @@ func TestReproducible(t *testing.T) {
 	}
 	check := exec.Command("sha256sum", "--check", "--quiet", "SHA256SUMS")
 	check.Dir = out[0]
-	if _, err := output(check); err != nil {
+	if _, err := runCommand(check); err != nil {
 		t.Error(err)
 	}
 }
@@ -89,9 +90,9 @@ func TestLintian(t *testing.T) {
 	if _, err := exec.LookPath("lintian"); err != nil {
 		t.Skip("lintian is not installed")
 	}
-	said, err := output(exec.Command("lintian", "--allow-root", "--fail-on", "error,warning", debianPackage(t)))
+	printed, err := runCommand(exec.Command("lintian", "--allow-root", "--fail-on", "error,warning", debianPackage(t)))
 	if err != nil {
-		t.Errorf("%v\n%s", err, said)
+		t.Errorf("%v\n%s", err, printed)
 	}
 }
 
@@ -104,7 +105,7 @@ func debianPackage(t *testing.T) string {
 	return found[0]
 }
 
-// TestManualPages compares the options that the pages tell with those that the programs do.
+// TestManualPages compares the options in the man pages with those that the programs print for --help.
 func TestManualPages(t *testing.T) {
 	for page, program := range map[string]string{"supervisord.1": "./supvisors", "supervisorctl.1": "./supervisorctl"} {
 		help, err := goTool("../..", nil, "run", "-trimpath", program, "--help")

@@ -15,9 +15,9 @@ import (
 	_ "github.com/goreleaser/nfpm/v2/rpm"
 )
 
-// preparePackages puts into the stage what is only in packages.
+// preparePackages copies the files that only the .deb and .rpm packages need into the staging directory.
 func preparePackages(root, stage, tree string) error {
-	if err := os.CopyFS(filepath.Join(stage, "package"), os.DirFS(here(root))); err != nil {
+	if err := os.CopyFS(filepath.Join(stage, "package"), os.DirFS(sourceDir(root))); err != nil {
 		return err
 	}
 	pages, err := filepath.Glob(filepath.Join(tree, "man", "man1", "*"))
@@ -25,28 +25,29 @@ func preparePackages(root, stage, tree string) error {
 		return err
 	}
 	for _, page := range pages {
-		if err := compress(page, filepath.Join(stage, "man", filepath.Base(page)+".gz")); err != nil {
+		if err := gzipFile(page, filepath.Join(stage, "man", filepath.Base(page)+".gz")); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// writePackages makes the packages that nfpm.yaml describes, of the programs in the tree.
+// writePackages builds the .deb and the .rpm that nfpm.yaml describes from the files in tree.
 func writePackages(out, stage, tree string, arch architecture, r release) error {
 	values := map[string]string{"ARCH": arch.nfpm, "VERSION": r.version, "TREE": tree, "STAGE": stage}
 	text, err := os.ReadFile(filepath.Join(stage, "package", "nfpm.yaml"))
 	if err != nil {
 		return err
 	}
-	config, err := nfpm.Parse(strings.NewReader(os.Expand(string(text),
-		func(name string) string { return values[name] })))
+	expanded := os.Expand(string(text), func(name string) string { return values[name] })
+	config, err := nfpm.Parse(strings.NewReader(expanded))
 	if err != nil {
 		return err
 	}
 	config.MTime = r.time
 	config.Changelog = filepath.Join(stage, "changelog.yaml")
-	entry := fmt.Sprintf("- {semver: %q, date: %s, packager: %q, deb: {urgency: medium, distributions: [unstable]}, changes: [{note: New version.}]}\n",
+	entry := fmt.Sprintf("- {semver: %q, date: %s, packager: %q, "+
+		"deb: {urgency: medium, distributions: [unstable]}, changes: [{note: New version.}]}\n",
 		r.version, r.time.UTC().Format(time.RFC3339), config.Maintainer)
 	if err := writeFile(config.Changelog, []byte(entry)); err != nil {
 		return err
@@ -76,8 +77,8 @@ func writePackage(out, format string, config *nfpm.Config) error {
 	return errors.Join(packager.Package(info, file), file.Close())
 }
 
-// compress makes a man page as package managers want it.
-func compress(from, to string) error {
+// gzipFile writes a compressed copy of a file. Distributions require man pages to be compressed.
+func gzipFile(from, to string) error {
 	data, err := os.ReadFile(from)
 	if err != nil {
 		return err

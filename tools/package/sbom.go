@@ -11,7 +11,7 @@ import (
 	"time"
 )
 
-// component is one of CycloneDX, https://cyclonedx.org/docs/1.5/json/.
+// component is an entry in a CycloneDX document. See https://cyclonedx.org/docs/1.5/json/.
 type component struct {
 	Type    string `json:"type"`
 	Ref     string `json:"bom-ref,omitempty"`
@@ -20,11 +20,11 @@ type component struct {
 	PURL    string `json:"purl,omitempty"`
 }
 
-// bill has the components of all programs, by their package URLs.
-type bill map[string]component
+// sbom is a software bill of materials. It holds the components of all programs by package URL.
+type sbom map[string]component
 
-// add takes what the programs of the tree were linked from, as the Go toolchain has noted it in them.
-func (b bill) add(tree string) error {
+// addBinaries adds the modules that are listed in the build information of the binaries in tree.
+func (b sbom) addBinaries(tree string) error {
 	names, err := filepath.Glob(filepath.Join(tree, "bin", "*"))
 	if err != nil {
 		return err
@@ -34,20 +34,20 @@ func (b bill) add(tree string) error {
 		if err != nil {
 			return err
 		}
-		b.library("golang", "std", strings.TrimPrefix(info.GoVersion, "go"))
+		b.addLibrary("golang", "std", strings.TrimPrefix(info.GoVersion, "go"))
 		for _, m := range info.Deps {
-			b.library("golang", m.Path, m.Version)
+			b.addLibrary("golang", m.Path, m.Version)
 		}
 	}
 	return nil
 }
 
-func (b bill) library(kind, name, version string) {
+func (b sbom) addLibrary(kind, name, version string) {
 	purl := "pkg:" + kind + "/" + name + "@" + version
 	b[purl] = component{Type: "library", Ref: purl, Name: name, Version: version, PURL: purl}
 }
 
-func (b bill) write(name string, r release) error {
+func (b sbom) write(name string, r release) error {
 	var components []component
 	for _, purl := range slices.Sorted(maps.Keys(b)) {
 		components = append(components, b[purl])

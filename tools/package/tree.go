@@ -13,16 +13,16 @@ import (
 	"time"
 )
 
-// completions are the names under which shells look for the completion of a command.
+// completions maps each shell to the file name under which it looks for the completion script.
 var completions = map[string]string{"bash": "supervisorctl.bash", "zsh": "_supervisorctl", "fish": "supervisorctl.fish"}
 
-// here is the folder of this program.
-func here(root string) string { return filepath.Join(root, "tools", "package") }
+// sourceDir returns the folder of this tool in the checkout at root.
+func sourceDir(root string) string { return filepath.Join(root, "tools", "package") }
 
-// layOut makes the part of the tree that is the same for all architectures. Paths are those of the checkout, so that what the pages and
-// examples say holds in both.
-func layOut(root, tree string) error {
-	list, err := output(exec.Command("git", "-C", root, "ls-files", "-z", "--", "LICENSE", "README.md",
+// writeCommonFiles fills tree with the files that are the same for all architectures. They keep their paths
+// from the checkout, so that paths in the manual and the examples are valid in both places.
+func writeCommonFiles(root, tree string) error {
+	list, err := runCommand(exec.Command("git", "-C", root, "ls-files", "-z", "--", "LICENSE", "README.md",
 		"ARCHITECTURE.md", "CONTRIBUTING.md", "SECURITY.md", "docs", "examples"))
 	if err != nil {
 		return err
@@ -35,11 +35,13 @@ func layOut(root, tree string) error {
 			return err
 		}
 	}
-	if err := os.CopyFS(filepath.Join(tree, "man", "man1"), os.DirFS(filepath.Join(here(root), "man"))); err != nil {
+	if err := os.CopyFS(filepath.Join(tree, "man", "man1"),
+		os.DirFS(filepath.Join(sourceDir(root), "man"))); err != nil {
 		return err
 	}
-	// what runs in browsers is in no Go module of its own
-	if err := os.CopyFS(filepath.Join(tree, "licences"), os.DirFS(filepath.Join(here(root), "licences"))); err != nil {
+	// The JavaScript libraries are not Go modules, so their licences are kept in this repository.
+	if err := os.CopyFS(filepath.Join(tree, "licences"),
+		os.DirFS(filepath.Join(sourceDir(root), "licences"))); err != nil {
 		return err
 	}
 	if err := copyLicences(root, filepath.Join(tree, "licences")); err != nil {
@@ -57,9 +59,10 @@ func layOut(root, tree string) error {
 	return nil
 }
 
-var licence = regexp.MustCompile(`(?i)^(licen[sc]e|copying|copyright|notice|patents|authors)`)
+var licenceFilePattern = regexp.MustCompile(`(?i)^(licen[sc]e|copying|copyright|notice|patents|authors)`)
 
-// copyLicences collects the licence texts of every module that a program contains: those of its packages' folders and of the folders above.
+// copyLicences collects the licence files of every module that is linked into a program. It searches the folder
+// of each package and its parents up to the module root.
 func copyLicences(root, to string) error {
 	list, err := goTool(root, []string{"GOOS=linux"},
 		append([]string{"list", "-deps", "-json=Dir,Standard,Module"}, programs...)...)
@@ -95,7 +98,7 @@ func copyLicences(root, to string) error {
 		for dir := p.Dir; !seen[dir]; dir = filepath.Dir(dir) {
 			seen[dir] = true
 			below := strings.TrimPrefix(dir, p.Module.Dir)
-			if err := copyTexts(dir, filepath.Join(to, p.Module.Path, below)); err != nil {
+			if err := copyLicenceFiles(dir, filepath.Join(to, p.Module.Path, below)); err != nil {
 				return err
 			}
 			if below == "" {
@@ -105,14 +108,14 @@ func copyLicences(root, to string) error {
 	}
 }
 
-// copyTexts copies the licence texts of one folder.
-func copyTexts(from, to string) error {
+// copyLicenceFiles copies the licence files of one folder.
+func copyLicenceFiles(from, to string) error {
 	entries, err := os.ReadDir(from)
 	if err != nil {
 		return err
 	}
 	for _, e := range entries {
-		if e.Type().IsRegular() && licence.MatchString(e.Name()) && !strings.HasSuffix(e.Name(), ".go") {
+		if e.Type().IsRegular() && licenceFilePattern.MatchString(e.Name()) && !strings.HasSuffix(e.Name(), ".go") {
 			if err := copyFile(filepath.Join(from, e.Name()), filepath.Join(to, e.Name())); err != nil {
 				return err
 			}
@@ -143,8 +146,9 @@ func writeFile(name string, data []byte) error {
 	return os.WriteFile(name, data, 0o644)
 }
 
-// settle gives everything below dir the time of the commit, and the same permissions whatever umask the checkout was made with.
-func settle(dir string, commit time.Time) error {
+// normalizeMetadata makes the files below dir reproducible. It sets their times to that of the commit, and
+// their permissions to 0644 or 0755 regardless of the checkout's umask.
+func normalizeMetadata(dir string, commit time.Time) error {
 	return filepath.WalkDir(dir, func(name string, entry fs.DirEntry, err error) error {
 		if err != nil {
 			return err

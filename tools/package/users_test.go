@@ -12,25 +12,26 @@ import (
 	"testing"
 )
 
-// TestFirstSteps follows the pages for newcomers as an ordinary user, with the programs of the archive and with those of go install.
+// TestFirstSteps follows the introductory pages as an unprivileged user, once with the binaries from the
+// archive and once with those from "go install".
 func TestFirstSteps(t *testing.T) {
 	clone := filepath.Dir(filepath.Dir(mustMake(t)[0]))
 	dir := userDir(t)
-	player := filepath.Join(dir, "player") // the test that plays the pages
+	player := filepath.Join(dir, "player") // This test binary runs the commands in the pages.
 	if _, err := goTool(clone, nil, "test", "-trimpath", "-c", "-o", player, "./examples"); err != nil {
 		t.Fatal(err)
 	}
 	if err := os.CopyFS(filepath.Join(dir, "dist"), os.DirFS(mustMake(t)[0])); err != nil {
 		t.Fatal(err)
 	}
-	unpack := exec.Command("/bin/sh", "-ec", strings.ReplaceAll(commands(t, readPage(t), "Archives"), "amd64",
+	unpack := exec.Command("/bin/sh", "-ec", strings.ReplaceAll(sectionCommands(t, readPage(t), "Archives"), "amd64",
 		runtime.GOARCH)+"pwd")
 	unpack.Dir = filepath.Join(dir, "dist")
-	said, err := output(unpack)
+	printed, err := runCommand(unpack)
 	if err != nil {
 		t.Fatal(err)
 	}
-	lines := strings.Fields(string(said))
+	lines := strings.Fields(string(printed))
 	archive := lines[len(lines)-1]
 	for name, bin := range map[string]string{
 		"archive":    filepath.Join(archive, "bin"),
@@ -38,23 +39,23 @@ func TestFirstSteps(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			play := exec.Command(player, "-test.v", "-test.run=^(TestReadme|TestGettingStarted)$")
-			play.Dir = filepath.Join(archive, "examples") // the pages are those of the archive
+			play.Dir = filepath.Join(archive, "examples") // Use the pages that the archive contains.
 			play.Env = append(os.Environ(), "PROGRAMS="+bin, "HOME="+dir, "TMPDIR="+filepath.Join(dir, "tmp"))
 			if os.Getuid() == 0 {
-				play.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: user, Gid: user}}
+				play.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: userID, Gid: userID}}
 			}
-			said, err := output(play)
-			if err != nil || strings.Count(string(said), "\n--- PASS") != 2 {
-				t.Errorf("%v\n%s", err, said)
+			printed, err := runCommand(play)
+			if err != nil || strings.Count(string(printed), "\n--- PASS") != 2 {
+				t.Errorf("%v\n%s", err, printed)
 			}
 		})
 	}
 }
 
-// user is the number of an ordinary user, who need not be in /etc/passwd.
-const user = 61234
+// userID is the ID of an unprivileged user. It need not be in /etc/passwd.
+const userID = 61234
 
-// userDir makes a folder for the ordinary user, which t.TempDir is not: only its owner may enter that.
+// userDir creates a folder that the unprivileged user can access. Only the owner may enter a t.TempDir.
 func userDir(t *testing.T) string {
 	t.Helper()
 	dir, err := os.MkdirTemp("", "supvisors-user-")
@@ -69,15 +70,15 @@ func userDir(t *testing.T) string {
 		t.Fatal(err)
 	}
 	if os.Getuid() == 0 {
-		if err := os.Chown(filepath.Join(dir, "tmp"), user, user); err != nil {
+		if err := os.Chown(filepath.Join(dir, "tmp"), userID, userID); err != nil {
 			t.Fatal(err)
 		}
 	}
 	return dir
 }
 
-// goInstall runs the command of the page about installation. Git takes the clone for the public repository, and Go the modules that were
-// downloaded before.
+// goInstall runs the "go install" command from the installation page without network access. The local clone
+// replaces the public repository, and the module cache provides the dependencies.
 func goInstall(t *testing.T, clone, dir string) string {
 	t.Helper()
 	cache, err := goTool(clone, nil, "env", "GOMODCACHE")
@@ -85,7 +86,7 @@ func goInstall(t *testing.T, clone, dir string) string {
 		t.Fatal(err)
 	}
 	bin := filepath.Join(dir, "gobin")
-	install := exec.Command("/bin/sh", "-ec", commands(t, readPage(t), "go install"))
+	install := exec.Command("/bin/sh", "-ec", sectionCommands(t, readPage(t), "go install"))
 	install.Dir = dir
 	install.Env = append(os.Environ(), "GOBIN="+bin, "GOMODCACHE="+filepath.Join(dir, "modules"),
 		"GOFLAGS=-modcacherw -trimpath", "GOWORK=off",
@@ -93,7 +94,7 @@ func goInstall(t *testing.T, clone, dir string) string {
 		"GOPRIVATE=github.com/supvisors",
 		"GIT_CONFIG_COUNT=1", "GIT_CONFIG_KEY_0=url.file://"+clone+".insteadOf",
 		"GIT_CONFIG_VALUE_0=https://github.com/supvisors/supvisors")
-	if _, err := output(install); err != nil {
+	if _, err := runCommand(install); err != nil {
 		t.Fatal(err)
 	}
 	for _, program := range []string{"supvisors", "supervisorctl"} {
@@ -106,18 +107,18 @@ func goInstall(t *testing.T, clone, dir string) string {
 			t.Errorf("%s is not static", program)
 		}
 	}
-	head, err := output(exec.Command("git", "-C", clone, "rev-parse", "--short=12", "HEAD"))
+	head, err := runCommand(exec.Command("git", "-C", clone, "rev-parse", "--short=12", "HEAD"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	if version, err := output(exec.Command(filepath.Join(bin, "supvisors"), "version")); err != nil ||
+	if version, err := runCommand(exec.Command(filepath.Join(bin, "supvisors"), "version")); err != nil ||
 		!strings.Contains(string(version), strings.TrimSpace(string(head))) {
 		t.Errorf("version: %s %v, want commit %s", version, err, head)
 	}
 	return bin
 }
 
-// readPage returns the page about installation.
+// readPage returns the text of docs/install.md.
 func readPage(t *testing.T) string {
 	t.Helper()
 	page, err := os.ReadFile("../../docs/install.md")
@@ -127,8 +128,8 @@ func readPage(t *testing.T) string {
 	return string(page)
 }
 
-// commands returns those of one section of a page.
-func commands(t *testing.T, page, title string) string {
+// sectionCommands returns the shell commands in one section of a page.
+func sectionCommands(t *testing.T, page, title string) string {
 	t.Helper()
 	_, section, _ := strings.Cut(page, "# "+title+"\n")
 	section, _, _ = strings.Cut(section, "\n## ")

@@ -1,17 +1,3 @@
-// Command tests runs "go test" on all packages of the module in the folder above.
-//
-//	tests [-save-skipped FILE] [-only FILE] [-- flags of go test]
-//
-// It prints the result of each package and the output of failed tests. Then it names the tests that were skipped, each
-// with the command that runs it, because go test mentions them only with -v. The last line counts the tests.
-//
-// The reason that a test gives to t.Skip decides the command:
-//
-//	needs root                                          the test is run with sudo
-//	needs promtool: sudo apt-get install prometheus     the test is run after this command
-//	for make e2e                                        this command runs the test
-//
-// Any other reason is a limit of this machine, and printed as it is.
 package main
 
 import (
@@ -48,7 +34,8 @@ func main() {
 	}
 
 	start := time.Now()
-	signal.Notify(make(chan os.Signal, 1), os.Interrupt) // Ctrl-C ends go test, whose results are still printed
+	// Survive Ctrl-C, which also reaches go test, so that the results so far are still printed.
+	signal.Notify(make(chan os.Signal, 1), os.Interrupt)
 	cmd := exec.Command("go", slices.Concat([]string{"test", "-json"}, flag.Args(), selection)...)
 	cmd.Dir = ".."
 	cmd.Stderr = os.Stderr
@@ -60,12 +47,13 @@ func main() {
 		log.Fatal(err)
 	}
 	r := newReport(os.Stdout)
-	read := r.read(out)
-	var exit *exec.ExitError
-	if err := cmd.Wait(); err != nil && !errors.As(err, &exit) || read != nil {
-		log.Fatal(errors.Join(read, err))
+	readErr := r.read(out)
+	waitErr := cmd.Wait()
+	_, exitedNonzero := errors.AsType[*exec.ExitError](waitErr)
+	if waitErr != nil && !exitedNonzero || readErr != nil {
+		log.Fatal(errors.Join(readErr, waitErr))
 	}
-	r.end(time.Since(start))
+	r.printSummary(time.Since(start))
 	if *saveSkipped != "" {
 		if err := writeTests(*saveSkipped, r.allSkipped()); err != nil {
 			log.Fatal(err)
@@ -74,11 +62,11 @@ func main() {
 	os.Exit(cmd.ProcessState.ExitCode())
 }
 
-// event is a line of go test -json, see "go doc test2json".
+// event is one line of the output of "go test -json". See "go doc test2json".
 type event struct {
 	Action     string
 	Package    string
-	ImportPath string // of a package that is built
+	ImportPath string // ImportPath is set in build events.
 	Test       string
 	Output     string
 }

@@ -12,25 +12,25 @@ import (
 
 const module = "github.com/supvisors/supvisors/"
 
-// test names a test; that of a package is "".
+// test identifies a test. An empty name stands for the package as a whole.
 type test struct{ pkg, name string }
 
-// report collects what tests print until it is known how they end.
+// report buffers the output of each test until its result is known, and collects the results.
 type report struct {
 	to      io.Writer
 	printed map[test]string
 	passed  int
 	failed  []test
-	broken  []string          // packages that failed although none of their tests did
-	skipped map[string][]test // by reason
+	broken  []string          // broken lists the packages that failed although none of their tests did.
+	skipped map[string][]test // skipped groups the skipped tests by the reason given to t.Skip.
 }
 
 func newReport(to io.Writer) *report {
 	return &report{to: to, printed: map[test]string{}, skipped: map[string][]test{}}
 }
 
-// progress finds the lines that tell only how far a test is.
-var progress = regexp.MustCompile(
+// progressPattern matches the status lines of go test, which the report leaves out.
+var progressPattern = regexp.MustCompile(
 	`^=== (RUN|PAUSE|CONT|NAME) |^(ok|\?) .*\[no test(s to run| files)\]|^(PASS|FAIL|exit status \d+)\n`)
 
 func (r *report) add(e event) {
@@ -39,11 +39,11 @@ func (r *report) add(e event) {
 	case "build-output":
 		fmt.Fprint(r.to, e.Output)
 	case "output":
-		if !progress.MatchString(e.Output) {
+		if !progressPattern.MatchString(e.Output) {
 			r.printed[t] += e.Output
 		}
 	case "skip":
-		if reason := reasonOf(r.printed[t]); t.name != "" {
+		if reason := skipReason(r.printed[t]); t.name != "" {
 			r.skipped[reason] = append(r.skipped[reason], t)
 		}
 		delete(r.printed, t)
@@ -58,18 +58,18 @@ func (r *report) add(e event) {
 		if t.name != "" {
 			r.failed = append(r.failed, t)
 		} else {
-			r.unfinished(t.pkg)
+			r.printUnfinished(t.pkg)
 			if !slices.ContainsFunc(r.failed, func(failed test) bool { return failed.pkg == t.pkg }) {
 				r.broken = append(r.broken, t.pkg)
 			}
 		}
-		fmt.Fprint(r.to, titled(r.printed[t]))
+		fmt.Fprint(r.to, moveTitleFirst(r.printed[t]))
 		delete(r.printed, t)
 	}
 }
 
-// titled moves the line with the name of a failed test before its output.
-func titled(printed string) string {
+// moveTitleFirst moves the "--- FAIL" line of a test in front of the test's output.
+func moveTitleFirst(printed string) string {
 	at := strings.LastIndex("\n"+printed, "\n--- FAIL: ")
 	if at < 0 {
 		return printed
@@ -78,8 +78,8 @@ func titled(printed string) string {
 	return title + "\n" + printed[:at] + after
 }
 
-// unfinished prints the tests that a panic or the time limit has cut short.
-func (r *report) unfinished(pkg string) {
+// printUnfinished prints the output of the tests that a panic or a timeout interrupted.
+func (r *report) printUnfinished(pkg string) {
 	for t, printed := range r.printed {
 		if t.pkg == pkg && t.name != "" {
 			fmt.Fprint(r.to, printed)
@@ -88,27 +88,27 @@ func (r *report) unfinished(pkg string) {
 	}
 }
 
-// logged finds the last text that a test has logged. It may have several lines.
-var logged = regexp.MustCompile(`(?s)^.*\n? +\w+\.go:\d+: (.*?)\n *--- SKIP`)
+// skipMessagePattern captures the last message that a skipped test logged, which may span several lines.
+var skipMessagePattern = regexp.MustCompile(`(?s)^.*\n? +\w+\.go:\d+: (.*?)\n *--- SKIP`)
 
-// reasonOf returns the text that a test gave to t.Skip.
-func reasonOf(printed string) string {
-	if found := logged.FindStringSubmatch(printed); found != nil {
+// skipReason returns the message that a test passed to t.Skip.
+func skipReason(printed string) string {
+	if found := skipMessagePattern.FindStringSubmatch(printed); found != nil {
 		return strings.Join(strings.Fields(found[1]), " ")
 	}
 	return "no reason given"
 }
 
-// end prints the commands for the tests that have failed or were skipped, and then a summary.
-func (r *report) end(elapsed time.Duration) {
+// printSummary prints the commands that rerun the failed and the skipped tests, followed by the totals.
+func (r *report) printSummary(elapsed time.Duration) {
 	if len(r.failed) > 0 {
-		fmt.Fprintf(r.to, "\nfailed:\n  %s\n", command("", r.failed))
+		fmt.Fprintf(r.to, "\nfailed:\n  %s\n", rerunCommand("", r.failed))
 	}
 	if len(r.skipped) > 0 {
 		fmt.Fprintln(r.to, "\nskipped:")
 	}
 	for _, reason := range slices.Sorted(maps.Keys(r.skipped)) {
-		fmt.Fprintf(r.to, "  %s\n    %s\n", reason, cure(reason, r.skipped[reason]))
+		fmt.Fprintf(r.to, "  %s\n    %s\n", reason, commandForSkipped(reason, r.skipped[reason]))
 	}
 	fmt.Fprintf(r.to, "\n%d passed, %d failed, %d skipped in %v\n",
 		r.passed, len(r.failed), len(r.allSkipped()), elapsed.Round(time.Second))
@@ -121,25 +121,25 @@ func (r *report) allSkipped() []test {
 	return slices.Concat(slices.Collect(maps.Values(r.skipped))...)
 }
 
-// install finds the command that installs what a test needs.
-var install = regexp.MustCompile(`^needs .*: ((?:sudo|pip) .*)$`)
+// installPattern captures the installation command in a skip reason.
+var installPattern = regexp.MustCompile(`^needs .*: ((?:sudo|pip) .*)$`)
 
-// cure is the command that runs tests in spite of the reason why they were skipped.
-func cure(reason string, tests []test) string {
+// commandForSkipped returns a shell command that removes the cause of a skip and runs the tests.
+func commandForSkipped(reason string, tests []test) string {
 	if reason == "needs root" {
-		return command(` -exec "sudo env PATH=$PATH"`, tests)
+		return rerunCommand(` -exec "sudo env PATH=$PATH"`, tests)
 	}
 	if special, found := strings.CutPrefix(reason, "for "); found {
 		return special
 	}
-	if found := install.FindStringSubmatch(reason); found != nil {
-		return found[1] + " && " + command("", tests)
+	if found := installPattern.FindStringSubmatch(reason); found != nil {
+		return found[1] + " && " + rerunCommand("", tests)
 	}
-	return command("", tests)
+	return rerunCommand("", tests)
 }
 
-// command runs tests again, whatever go test remembers of them.
-func command(flags string, tests []test) string {
+// rerunCommand returns a go test command that runs the tests again, bypassing the test cache.
+func rerunCommand(flags string, tests []test) string {
 	pattern, folders := selectTests(tests)
 	return fmt.Sprintf("go test -count=1%s -run '%s' %s", flags, pattern, strings.Join(folders, " "))
 }

@@ -57,11 +57,11 @@ func TestReport(t *testing.T) {
 	r := newReport(&got)
 	cmd := exec.Command("go", "test", "-json")
 	cmd.Dir = dir
-	out, _ := cmd.Output() // a test fails
+	out, _ := cmd.Output() // The error is expected, because one of the tests fails on purpose.
 	if err := r.read(strings.NewReader(string(out))); err != nil {
 		t.Fatal(err)
 	}
-	r.end(90 * time.Second)
+	r.printSummary(90 * time.Second)
 	text := regexp.MustCompile(`(?s) \[recovered.*?(\nFAIL\tprobe)\t\S+`).ReplaceAllString(got.String(), "$1")
 	if text != wanted {
 		t.Errorf("got\n%s\nwanted\n%s", text, wanted)
@@ -72,7 +72,7 @@ func TestSummaryNamesBrokenPackage(t *testing.T) {
 	var got strings.Builder
 	r := newReport(&got)
 	r.add(event{Action: "fail", Package: module + "rpc"})
-	r.end(time.Second)
+	r.printSummary(time.Second)
 	want := "\n0 passed, 0 failed, 0 skipped in 1s\nFAIL: these packages did not build or did not finish: rpc\n"
 	if got.String() != want {
 		t.Errorf("got %q, want %q", got.String(), want)
