@@ -1,4 +1,3 @@
-// Package buildtest gives tests the programs of this project, built as users get them.
 package buildtest
 
 import (
@@ -10,8 +9,9 @@ import (
 
 const module = "github.com/supvisors/supvisors/"
 
-// Programs puts the programs of these folders of the repository into dir. It copies those of the folder PROGRAMS, which make test has
-// built for all tests, and else builds them.
+// Programs puts the binaries of the given repository folders into dir. If the environment variable PROGRAMS
+// names a directory of prebuilt binaries, as it does under "make test", they are copied from there. Otherwise
+// they are built.
 func Programs(t testing.TB, dir string, folders ...string) {
 	t.Helper()
 	built := os.Getenv("PROGRAMS")
@@ -19,7 +19,8 @@ func Programs(t testing.TB, dir string, folders ...string) {
 	files := []string{"cp", "-t", dir}
 	for _, folder := range folders {
 		file := filepath.Join(built, filepath.Base(folder))
-		os.Stat(file) // so that go test runs the test again when the program has changed
+		// The go command caches test results. Calling Stat makes the result depend on the binary.
+		os.Stat(file)
 		build = append(build, module+folder)
 		files = append(files, file)
 	}

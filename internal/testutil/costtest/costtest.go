@@ -1,5 +1,3 @@
-// Package costtest has a benchmark fail when a hot path has become more expensive. It counts allocations and system calls, which do not depend on the
-// machine as times do.
 package costtest
 
 import (
@@ -11,14 +9,15 @@ import (
 	"testing"
 )
 
-// Budget is what one operation may cost the whole process.
+// Budget is the maximum cost of one operation, measured across the whole process.
 type Budget struct {
 	Allocs float64
-	Calls  float64 // system calls that read or write; Linux counts no others
+	Calls  float64 // Calls counts read and write system calls, the only ones that Linux counts.
 }
 
-// Guard is the loop of a benchmark. The first operation is not counted, as it fills caches.
-func Guard(b *testing.B, most Budget, operation func()) {
+// Guard runs operation as the benchmark loop, and fails the benchmark if the average cost exceeds the budget. A
+// first call warms up caches and is not counted.
+func Guard(b *testing.B, budget Budget, operation func()) {
 	b.Helper()
 	operation()
 	calls := countCalls()
@@ -27,16 +26,16 @@ func Guard(b *testing.B, most Budget, operation func()) {
 		operation()
 	}
 	allocs = (countAllocs() - allocs) / float64(b.N)
-	calls = max(0, countCalls()-calls-ownCalls) / float64(b.N)
+	calls = max(0, countCalls()-calls-overheadCalls) / float64(b.N)
 	b.ReportMetric(calls, "calls/op")
-	if allocs > most.Allocs || calls > most.Calls {
+	if allocs > budget.Allocs || calls > budget.Calls {
 		b.Errorf("an operation takes %.1f allocations and %.1f reads and writes; its budget is %v and %v", allocs,
-			calls, most.Allocs, most.Calls)
+			calls, budget.Allocs, budget.Calls)
 	}
 }
 
-// ownCalls is what the counting and the benchmark itself may read.
-const ownCalls = 50
+// overheadCalls is the allowance for system calls made by the measurement and by package testing.
+const overheadCalls = 50
 
 func countAllocs() float64 {
 	var m runtime.MemStats
@@ -44,7 +43,8 @@ func countAllocs() float64 {
 	return float64(m.Mallocs)
 }
 
-// countCalls adds up the threads: the file of the process also counts the children that it has reaped. A kernel without the files counts nothing.
+// countCalls returns the number of read and write system calls so far, or 0 if the kernel does not report it.
+// It sums over the threads, because the counters of the process also include reaped children.
 func countCalls() (sum float64) {
 	threads, _ := filepath.Glob("/proc/self/task/*/io")
 	for _, path := range threads {

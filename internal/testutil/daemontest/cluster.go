@@ -11,9 +11,11 @@ import (
 
 // A Cluster is a set of hosts on the loopback interface. The test writes the configuration of each node.
 type Cluster struct {
-	T      testing.TB
-	Nodes  []*Daemon // Nodes holds the latest daemon of each host.
-	Shared *Host     // Shared runs no daemon. It holds files that all nodes use, and its Timeout bounds the waits below.
+	T     testing.TB
+	Nodes []*Daemon // Nodes holds the latest daemon of each host.
+	// Shared runs no daemon. It holds files that all nodes use, and its Timeout bounds the waits of the
+	// cluster.
+	Shared *Host
 }
 
 // NewCluster returns a cluster of n nodes that have no configuration and are not started. Their ports, and so

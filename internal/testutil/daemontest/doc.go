@@ -1,7 +1,7 @@
 // Package daemontest starts real daemons for tests and benchmarks, and makes sure that they leave no process behind.
 //
-// A [Host] is a private directory with a free port. A [Daemon] is one run of a daemon on a host. A [Cluster] is a set of
-// hosts. A typical test looks like this:
+// A [Host] is a private directory with a free port. A [Daemon] is one run of a daemon on a host. A [Cluster] is
+// a set of hosts. A typical test looks like this:
 //
 //	h := daemontest.NewHost(t)
 //	h.Write("conf", daemontest.BaseConfig+"[program:web]\ncommand=@SELF@ play idle\n")
@@ -20,8 +20,8 @@
 //
 // # Cleanup
 //
-// Each process of a host inherits a tag from package tagtest. If such a process outlives a test, the test fails. The
-// process is killed in any case, even if the test binary panics, times out or is killed. A test that does not care how
-// its daemons end registers [Host.KillAll] as a cleanup function after it has started them. A failed test prints the end
-// of each host's log.
+// Each process of a host inherits a tag from package tagtest. If such a process outlives a test, the test
+// fails. The process is killed in any case, even if the test binary panics, times out or is killed. A test that
+// does not care how its daemons end registers [Host.KillAll] as a cleanup function after it has started them. A
+// failed test prints the end of each host's log.
 package daemontest

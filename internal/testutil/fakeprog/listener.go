@@ -15,7 +15,8 @@ type event struct {
 	payload []byte
 }
 
-// listen speaks the protocol of an event listener until its input ends. It acknowledges each event after handle returns.
+// listen speaks the protocol of an event listener until its input ends. It acknowledges each event after handle
+// returns.
 func listen(handle func(event)) {
 	in := bufio.NewReader(os.Stdin)
 	for {

@@ -36,7 +36,8 @@ func closeInput([]string) {
 	Idle()
 }
 
-// say plays "say STDOUT STDERR [STATUS]". It prints the two texts. Then it exits with STATUS, or idles if there is none.
+// say plays "say STDOUT STDERR [STATUS]". It prints the two texts. Then it exits with STATUS, or idles if there
+// is none.
 func say(args []string) {
 	fmt.Fprint(os.Stdout, args[0])
 	fmt.Fprint(os.Stderr, args[1])

@@ -1,14 +1,3 @@
-// Package planttest proves that a simulation finds bugs. It takes one cure out of the product's code for a single build, plays stories with that
-// build, and expects the violation that belongs to the bug. The files of the repository stay as they are.
-//
-// Each simulation has a table of bugs in its planted_test.go. To add a row:
-//
-//  1. Copy the cure from the code, with as much around it as makes it unique. Write what stands there without it.
-//  2. Leave Violation empty, and run the row: PLANTED=1 go test -run 'TestPlanted/part_of_the_fault' -v ./internal/supervisor/nodetest
-//  3. The test fails with what the simulation has found, and the seed. Write down the part of the violation that tells the bug from others.
-//     Set Seeds if the bug needs more stories than the default, or First if it is found late.
-//
-// When the code changes, the test of a row may fail because the cure is not there any more. Then copy it again, or remove the row with the cure.
 package planttest
 
 import (
@@ -22,19 +11,20 @@ import (
 	"testing"
 )
 
-// Bug is a bug that was cured, and that a simulation must find when the cure is taken out.
+// Bug describes a fixed bug that a simulation must find when the fix is removed.
 type Bug struct {
-	Fault     string // what the product does without the cure, in one sentence
-	File      string // of the cure, from the root of the repository
-	Cure      string // its text, which is there once
-	Without   string // what stands there instead
-	Test      string // plays the stories; TestSimulation if empty
-	First     string // seed; 1 if empty
-	Seeds     string // how many stories are played at most; 1000 if empty
-	Violation string // a regular expression for what the simulation reports
+	Fault     string // Fault says in one sentence how the product misbehaves without the fix.
+	File      string // File is the path of the fixed file, relative to the repository root.
+	Cure      string // Fix is the source text of the fix. It must occur exactly once in File.
+	Without   string // Without is the source text that replaces the fix.
+	Test      string // Test names the simulation test. The default is TestSimulation.
+	First     string // First is the first random seed to try. The default is 1.
+	Seeds     string // Seeds is the maximum number of seeds to try. The default is 1000.
+	Violation string // Violation is a regular expression that the simulation's report must match.
 }
 
-// Find has the simulation in the package of the test find each bug. This takes minutes, so it is for make planted alone; other runs see that each cure is there.
+// Find checks that the simulation of the calling package finds each bug. That takes minutes, so it happens only
+// if PLANTED is set, as under "make planted". Otherwise Find only checks that each fix is still in the code.
 func Find(t *testing.T, bugs []Bug) {
 	mod, err := exec.Command("go", "env", "GOMOD").Output()
 	if err != nil {
@@ -43,7 +33,7 @@ func Find(t *testing.T, bugs []Bug) {
 	root := filepath.Dir(string(mod))
 	if os.Getenv("PLANTED") == "" {
 		for _, bug := range bugs {
-			if _, err := bug.without(root); err != nil {
+			if _, err := bug.sourceWithoutFix(root); err != nil {
 				t.Error(err)
 			}
 		}
@@ -55,17 +45,17 @@ func Find(t *testing.T, bugs []Bug) {
 	for _, bug := range bugs {
 		t.Run(bug.Fault, func(t *testing.T) {
 			t.Parallel()
-			bug.find(t, root)
+			bug.runSimulation(t, root)
 		})
 	}
 }
 
-func (b Bug) find(t *testing.T, root string) {
-	args := []string{"test", "-count=1", "-vet=off", "-timeout=30m", "-overlay", b.plant(t, root),
-		"-run", "^" + or(b.Test, "TestSimulation") + "$", "-short", "-first", or(b.First, "1"), "-seeds",
-		or(b.Seeds, "1000")}
+func (b Bug) runSimulation(t *testing.T, root string) {
+	args := []string{"test", "-count=1", "-vet=off", "-timeout=30m", "-overlay", b.writeOverlay(t, root),
+		"-run", "^" + orDefault(b.Test, "TestSimulation") + "$", "-short", "-first", orDefault(b.First, "1"), "-seeds",
+		orDefault(b.Seeds, "1000")}
 	out, err := exec.Command("go", args...).CombinedOutput()
-	switch found := report.FindSubmatch(out); {
+	switch found := violationPattern.FindSubmatch(out); {
 	case err == nil:
 		t.Errorf("not found by: go %s", strings.Join(args[1:], " "))
 	case found == nil:
@@ -77,25 +67,25 @@ func (b Bug) find(t *testing.T, root string) {
 	}
 }
 
-// report is how a simulation tells what it has found.
-var report = regexp.MustCompile(`(?m)-(?:seed|first) (\d+)[^:]*: (.*)$`)
+// violationPattern extracts the seed and the violation from the output of a failed simulation.
+var violationPattern = regexp.MustCompile(`(?m)-(?:seed|first) (\d+)[^:]*: (.*)$`)
 
-// without returns the text of the file in which the cure is missing.
-func (b Bug) without(root string) ([]byte, error) {
+// sourceWithoutFix returns the contents of b.File with the fix removed.
+func (b Bug) sourceWithoutFix(root string) ([]byte, error) {
 	text, err := os.ReadFile(filepath.Join(root, b.File))
 	if err != nil {
 		return nil, err
 	}
 	if n := strings.Count(string(text), b.Cure); n != 1 {
-		return nil, fmt.Errorf("%s has this cure %d times, not once. Copy it from the code as it is now:\n%s", b.File,
-			n, b.Cure)
+		return nil, fmt.Errorf("%s contains this fix %d times, not once. Copy it again from the current code:\n%s",
+			b.File, n, b.Cure)
 	}
 	return []byte(strings.Replace(string(text), b.Cure, b.Without, 1)), nil
 }
 
-// plant returns the overlay in which the cure is missing.
-func (b Bug) plant(t *testing.T, root string) string {
-	text, err := b.without(root)
+// writeOverlay writes a file for "go test -overlay" that removes the fix, and returns its path.
+func (b Bug) writeOverlay(t *testing.T, root string) string {
+	text, err := b.sourceWithoutFix(root)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -114,7 +104,7 @@ func (b Bug) plant(t *testing.T, root string) string {
 	return overlay
 }
 
-func or(value, otherwise string) string {
+func orDefault(value, otherwise string) string {
 	if value == "" {
 		return otherwise
 	}

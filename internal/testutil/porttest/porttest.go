@@ -1,5 +1,3 @@
-// Package porttest gives the tests ports for the daemons that they start. A port that the kernel chose and a test closed again may belong to any connection
-// when the daemon comes to open it; these lie below the ones that connections take for themselves, and no test that runs at the same time gets the same.
 package porttest
 
 import (
@@ -12,13 +10,13 @@ import (
 	"testing"
 )
 
-// Ports of five digits, below what net.ipv4.ip_local_port_range begins with where nobody changed it.
+// The ports have five digits and lie below the default net.ipv4.ip_local_port_range.
 const (
-	lowest  = 10081 // browsers refuse 10080
+	lowest  = 10081 // Browsers refuse to connect to port 10080.
 	highest = 32767
 )
 
-// Free returns n different unused ports, sorted. They are the test process's until it ends.
+// Free returns n different unused ports in ascending order. They stay reserved until the test process exits.
 func Free(t testing.TB, n int) []string {
 	t.Helper()
 	var ports []string
@@ -27,7 +25,7 @@ func Free(t testing.TB, n int) []string {
 			t.Fatalf("only %d of %d ports are free", len(ports), n)
 		}
 		port := strconv.Itoa(lowest + rand.IntN(highest-lowest+1))
-		if claim(port) && free(port) {
+		if reservePort(port) && isUnused(port) {
 			ports = append(ports, port)
 		}
 	}
@@ -35,9 +33,9 @@ func Free(t testing.TB, n int) []string {
 	return ports
 }
 
-// claim takes the name of a port among all processes that test. It is a socket without a file, which the kernel takes back when the
-// process ends, however it ends; nothing else closes it.
-func claim(port string) bool {
+// reservePort claims a port among all test processes, and reports whether it succeeded. The claim is an
+// abstract Unix socket that is never closed, so the kernel releases it when the process exits in any way.
+func reservePort(port string) bool {
 	fd, err := syscall.Socket(syscall.AF_UNIX, syscall.SOCK_STREAM|syscall.SOCK_CLOEXEC, 0)
 	if err != nil {
 		return false
@@ -49,8 +47,8 @@ func claim(port string) bool {
 	return true
 }
 
-// free reports whether nobody has the port, for streams or for packets, at any address.
-func free(port string) bool {
+// isUnused reports whether the port is free for both TCP and UDP on all addresses.
+func isUnused(port string) bool {
 	stream, err := net.Listen("tcp", ":"+port)
 	if err != nil {
 		return false

@@ -12,7 +12,7 @@ func TestFree(t *testing.T) {
 			t.Errorf("%s twice", port)
 		}
 		seen[port] = true
-		if claim(port) {
+		if reservePort(port) {
 			t.Errorf("%s can be claimed again", port)
 		}
 	}
@@ -22,7 +22,7 @@ func TestFree(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer ln.Close()
-	if free(port) {
+	if isUnused(port) {
 		t.Errorf("%s is free while somebody listens at it", port)
 	}
 }

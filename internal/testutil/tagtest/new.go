@@ -54,8 +54,8 @@ func commandLine(pid int) string {
 	return strings.TrimSpace(strings.ReplaceAll(string(data), "\x00", " "))
 }
 
-// startJanitor starts a copy of the test binary, which init turns into the janitor. A shell starts it in the background,
-// so that it is not a child of this process: code under test may wait for all children.
+// startJanitor starts a copy of the test binary, which init turns into the janitor. A shell starts it in the
+// background, so that it is not a child of this process: code under test may wait for all children.
 var startJanitor = sync.OnceValue(func() error {
 	self, err := os.Executable()
 	if err != nil {

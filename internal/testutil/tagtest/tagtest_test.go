@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// A process is found by its own mark or that of its parent, not by one that begins like it.
+// TestKill checks that a process is found by its own or inherited tag, but not by a tag with the same prefix.
 func TestKill(t *testing.T) {
 	const tag = "TAGTEST=one"
 	sleep := func(tag string) *exec.Cmd {
@@ -24,7 +24,7 @@ func TestKill(t *testing.T) {
 	if found := Find(tag); !slices.Contains(found, mine.Process.Pid) || slices.Contains(found, other.Process.Pid) {
 		t.Errorf("found %v, not %d alone", found, mine.Process.Pid)
 	}
-	go mine.Wait() // a zombie has no environment any more
+	go mine.Wait() // Reap the child in the background. A zombie has no environment, so Kill ignores it.
 	Kill(t, tag, 10*time.Second)
 	if left := Find(tag); len(left) > 0 {
 		t.Errorf("left are %v", left)

@@ -1,5 +1,3 @@
-// Package doortest has what the tests of the APIs and pages over HTTP share: servers, requests as clients send them, and what is noted of
-// them behind the door.
 package doortest
 
 import (
@@ -17,14 +15,15 @@ import (
 	"github.com/supvisors/supvisors/internal/listener/peercred"
 )
 
-// Serve serves on TCP until the test ends, and returns the URL.
+// Serve serves h on a TCP port until the test ends, and returns the URL.
 func Serve(t *testing.T, h http.Handler) string {
 	server := httptest.NewServer(h)
 	t.Cleanup(server.Close)
 	return server.URL
 }
 
-// ServeUnix serves on a Unix socket until the test ends, and returns a client to which every URL is one of that.
+// ServeUnix serves h on a Unix socket until the test ends. It returns a client that connects to this socket for
+// every URL.
 func ServeUnix(t *testing.T, h http.Handler) *http.Client {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "s")
@@ -37,14 +36,16 @@ func ServeUnix(t *testing.T, h http.Handler) *http.Client {
 	server.Listener = peercred.Listener(ln)
 	server.Start()
 	t.Cleanup(server.Close)
-	client := &http.Client{Transport: &http.Transport{DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
+	dial := func(ctx context.Context, _, _ string) (net.Conn, error) {
 		return (&net.Dialer{}).DialContext(ctx, "unix", path)
-	}}}
+	}
+	client := &http.Client{Transport: &http.Transport{DialContext: dial}}
 	t.Cleanup(client.CloseIdleConnections)
 	return client
 }
 
-// Within makes a request one that comes over a connection within this machine, from an address of its own.
+// FromLocalHost returns r with the addresses of a real TCP connection to host, which must be an address of this
+// machine. It skips the test if it cannot listen on host.
 func Within(t *testing.T, r *http.Request, host string) *http.Request {
 	t.Helper()
 	ln, err := net.Listen("tcp", net.JoinHostPort(host, "0"))
@@ -65,13 +66,13 @@ func Within(t *testing.T, r *http.Request, host string) *http.Request {
 	return r.WithContext(context.WithValue(r.Context(), http.LocalAddrContextKey, server.LocalAddr()))
 }
 
-// Answer is what came back, read to its end.
+// Reply is an HTTP response together with its complete body.
 type Answer struct {
 	*http.Response
 	Text string
 }
 
-// Kind is the media type of the answer, in a word.
+// Kind returns "json" or "text" for these media types, and otherwise the Content-Type header.
 func (a Answer) Kind() string {
 	switch kind := a.Header.Get("Content-Type"); kind {
 	case "application/json":
@@ -83,11 +84,11 @@ func (a Answer) Kind() string {
 	}
 }
 
-// Do sends a request as curl does: a body without a type is called a form, no redirection is followed, and a target that cannot be read
-// goes out as it is. Headers are names and values in turn.
-func Do(t *testing.T, verb, site, target, body string, headers ...string) Answer {
+// Do sends a request the way curl does. A body is labelled as a form by default, redirects are not followed,
+// and a target with invalid escapes is sent unchanged. The headers are alternating names and values.
+func Do(t *testing.T, method, site, target, body string, headers ...string) Answer {
 	t.Helper()
-	r, err := http.NewRequestWithContext(t.Context(), verb, site, strings.NewReader(body))
+	r, err := http.NewRequestWithContext(t.Context(), method, site, strings.NewReader(body))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -117,7 +118,7 @@ func Do(t *testing.T, verb, site, target, body string, headers ...string) Answer
 	return Answer{Response: resp, Text: string(data)}
 }
 
-// Dial sends a text as it is.
+// Dial connects to site, sends text unchanged, and returns the connection with a deadline of 10 seconds.
 func Dial(t *testing.T, site, text string) net.Conn {
 	t.Helper()
 	conn, err := net.Dial("tcp", strings.TrimPrefix(site, "http://"))
@@ -132,25 +133,25 @@ func Dial(t *testing.T, site, text string) net.Conn {
 	return conn
 }
 
-// Example is a request with what it must do.
+// Example is a test case: a request, the expected response, and the expected calls to the backend.
 type Example struct {
-	Request string // verb and target
+	Request string // Request is the method and the target, such as "GET /path".
 	Body    string
 	Status  int
-	Kind    string // of the answer: text, json or nothing
-	Text    string // of one that ends in … only the beginning counts
-	Calls   string // that are noted, joined by "; "
+	Kind    string // Kind is the expected kind of response: "text", "json" or "".
+	Text    string // Text is the expected body. If it ends in "…", it is only a prefix.
+	Calls   string // Calls lists the expected backend calls, joined by "; ".
 }
 
-// Check compares an example with what came of it.
-func (e Example) Check(t *testing.T, got Answer, taken []string) {
+// Check fails the test unless the response and the recorded calls match the example.
+func (e Example) Check(t *testing.T, got Answer, recorded []string) {
 	t.Helper()
-	calls := strings.Join(taken, "; ")
+	calls := strings.Join(recorded, "; ")
 	start, open := strings.CutSuffix(e.Text, "…")
 	if got.StatusCode != e.Status || got.Kind() != e.Kind || calls != e.Calls ||
 		got.Text != e.Text && !(open && strings.HasPrefix(got.Text, start)) {
-		t.Errorf("%s %.60s\n   got %d %s %q [%s]\nwanted %d %s %q [%s]", e.Request, e.Body, got.StatusCode, got.Kind(),
-			got.Text, calls,
+		t.Errorf("%s %.60s\n   got %d %s %q [%s]\nwanted %d %s %q [%s]", e.Request, e.Body,
+			got.StatusCode, got.Kind(), got.Text, calls,
 			e.Status, e.Kind, e.Text, e.Calls)
 	}
 }
