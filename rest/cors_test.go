@@ -4,14 +4,14 @@ import (
 	"net/http"
 	"testing"
 
-	"github.com/supvisors/supvisors/internal/testutil/doortest"
+	"github.com/supvisors/supvisors/internal/testutil/handlertest"
 	"github.com/supvisors/supvisors/rest"
 )
 
 // TestCORS checks that only a trusted origin gets CORS headers, even before the client has logged in.
 func TestCORS(t *testing.T) {
 	const ops = "https://ops.example.com"
-	site := doortest.Serve(t, rest.CORS([]string{ops},
+	site := handlertest.Serve(t, rest.CORS([]string{ops},
 		http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { rest.Unauthorized(w) })))
 	for _, tt := range []struct {
 		verb, origin, method, headers string // These fields describe the request.
@@ -36,7 +36,7 @@ func TestCORS(t *testing.T) {
 				headers = append(headers, name, value)
 			}
 		}
-		got := doortest.Do(t, tt.verb, site, "/", "", headers...)
+		got := handlertest.Do(t, tt.verb, site, "/", "", headers...)
 		with := ""
 		if tt.allowed != "" {
 			with = "true"

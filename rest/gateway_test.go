@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/service"
-	"github.com/supvisors/supvisors/internal/testutil/doortest"
+	"github.com/supvisors/supvisors/internal/testutil/handlertest"
 	"github.com/supvisors/supvisors/rest"
 	"github.com/supvisors/supvisors/rpc"
 )
@@ -51,14 +51,14 @@ func newSite(t *testing.T, change func(*rest.Config)) *site {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s.url = doortest.Serve(t, g)
+	s.url = handlertest.Serve(t, g)
 	return s
 }
 
 // do sends a request. Header names and values alternate in headers.
-func (s *site) do(verb, target, body string, headers ...string) doortest.Answer {
+func (s *site) do(verb, target, body string, headers ...string) handlertest.Answer {
 	s.t.Helper()
-	return doortest.Do(s.t, verb, s.url, target, body, headers...)
+	return handlertest.Do(s.t, verb, s.url, target, body, headers...)
 }
 
 // TestServerEnds checks that a call interrupted by server shutdown gets no response or a request to retry, and
@@ -464,15 +464,15 @@ func TestSlowClients(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	url := doortest.Serve(t, g)
+	url := handlertest.Serve(t, g)
 	const head = "POST /supvisors/start_args/p HTTP/1.1\r\nHost: h\r\n"
-	slow := doortest.Dial(t, url, head+"Content-Length: 10\r\n\r\n{")
+	slow := handlertest.Dial(t, url, head+"Content-Length: 10\r\n\r\n{")
 	reply, err := io.ReadAll(slow)
 	if err != nil || !strings.HasPrefix(string(reply), "HTTP/1.1 408") ||
 		!strings.Contains(string(reply), `{"message": "Request Timeout"}`) {
 		t.Errorf("%s, %v", reply, err)
 	}
-	leaver := doortest.Dial(t, url, head+"Content-Length: 0\r\n\r\n")
+	leaver := handlertest.Dial(t, url, head+"Content-Length: 0\r\n\r\n")
 	<-waiting
 	leaver.Close()
 	select {

@@ -9,7 +9,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/process/caller"
-	"github.com/supvisors/supvisors/internal/testutil/doortest"
+	"github.com/supvisors/supvisors/internal/testutil/handlertest"
 )
 
 // The handler can identify its caller for every kind of listener and login.
@@ -43,9 +43,9 @@ func TestBy(t *testing.T) {
 		client, site := http.DefaultClient, "http://localhost"
 		h := (&Authenticator{Gate: NewGate(nil), Login: tt.login, Unix: tt.unix}).Protect(h, Route{Door: caller.REST})
 		if tt.unix {
-			client = doortest.ServeUnix(t, h)
+			client = handlertest.ServeUnix(t, h)
 		} else {
-			site = doortest.Serve(t, h)
+			site = handlertest.Serve(t, h)
 		}
 		r, err := http.NewRequestWithContext(t.Context(), http.MethodGet, site, nil)
 		if err != nil {

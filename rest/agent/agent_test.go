@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/testutil/doortest"
+	"github.com/supvisors/supvisors/internal/testutil/handlertest"
 	"github.com/supvisors/supvisors/rest/agent"
 	"github.com/supvisors/supvisors/rpc"
 )
@@ -22,7 +22,7 @@ import (
 // fake is an Agent for a configured node with the applications web and speed. It records the calls that it
 // receives.
 type fake struct {
-	doortest.Notes
+	handlertest.Notes
 
 	mu           sync.Mutex
 	node         agent.Node
@@ -284,19 +284,19 @@ func newSite(t *testing.T, change func(*agent.Config)) *site {
 	if s.h, err = agent.New(cfg); err != nil {
 		t.Fatal(err)
 	}
-	s.url = doortest.Serve(t, s.h)
+	s.url = handlertest.Serve(t, s.h)
 	return s
 }
 
 // do sends a request, with the global key unless headers has an Authorization. Header names and values
 // alternate.
-func (s *site) do(verb, target, body string, headers ...string) doortest.Answer {
+func (s *site) do(verb, target, body string, headers ...string) handlertest.Answer {
 	s.t.Helper()
-	return doortest.Do(s.t, verb, s.url, target, body,
+	return handlertest.Do(s.t, verb, s.url, target, body,
 		append([]string{"Authorization", "Bearer global"}, headers...)...)
 }
 
-type example doortest.Example
+type example handlertest.Example
 
 // try sends the example requests in order and checks the responses.
 func (s *site) try(examples []example) {
@@ -304,7 +304,7 @@ func (s *site) try(examples []example) {
 	for _, e := range examples {
 		verb, target, _ := strings.Cut(e.Request, " ")
 		got := s.do(verb, target, e.Body)
-		doortest.Example(e).Check(s.t, got, s.Taken())
+		handlertest.Example(e).Check(s.t, got, s.Taken())
 		if got.Header.Get("Cache-Control") != "no-cache, no-store, must-revalidate" ||
 			got.Header.Get("Pragma") != "no-cache, no-store" {
 			s.t.Errorf("%s: %v", e.Request, got.Header)

@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/testutil/doortest"
+	"github.com/supvisors/supvisors/internal/testutil/handlertest"
 	"github.com/supvisors/supvisors/rest/agent"
 )
 
@@ -292,7 +292,7 @@ func TestDocument(t *testing.T) {
 // body of a client without a key.
 func TestSlowBodies(t *testing.T) {
 	s := newSite(t, func(c *agent.Config) { c.BodyTimeout = 50 * time.Millisecond })
-	slow := doortest.Dial(t, s.url,
+	slow := handlertest.Dial(t, s.url,
 		"PUT /node/configstate?apikey=global HTTP/1.1\r\nHost: h\r\nContent-Length: 20\r\n\r\n{\"state\":")
 	data, err := io.ReadAll(slow) // ReadAll returns when the server closes the connection.
 	if got := string(data); err != nil || !strings.HasPrefix(got, "HTTP/1.1 408 ") ||
@@ -301,14 +301,14 @@ func TestSlowBodies(t *testing.T) {
 		t.Errorf("%q %v", got, err)
 	}
 	for _, key := range []string{"", "?apikey=read"} {
-		stranger := doortest.Dial(t, s.url, "PUT /node/configstate"+key+
+		stranger := handlertest.Dial(t, s.url, "PUT /node/configstate"+key+
 			" HTTP/1.1\r\nHost: h\r\nContent-Length: 999999999\r\n\r\n{")
 		line := make([]byte, len("HTTP/1.1 401"))
 		if _, err := io.ReadFull(stranger, line); err != nil || string(line) != "HTTP/1.1 401" {
 			t.Errorf("%q %v", line, err)
 		}
 	}
-	cut := doortest.Dial(t, s.url,
+	cut := handlertest.Dial(t, s.url,
 		"PUT /node/configstate?apikey=global HTTP/1.1\r\nHost: h\r\nTransfer-Encoding: chunked\r\n\r\nnonsense\r\n")
 	line := make([]byte, len("HTTP/1.1 400"))
 	if _, err := io.ReadFull(cut, line); err != nil || string(line) != "HTTP/1.1 400" || s.Taken() != nil {
@@ -360,7 +360,7 @@ func TestCallers(t *testing.T) {
 			r.Header.Set(tt.header, tt.content)
 		}
 		if net.ParseIP(tt.remote) != nil {
-			r = doortest.Within(t, r, tt.remote)
+			r = handlertest.Within(t, r, tt.remote)
 		}
 		w := httptest.NewRecorder()
 		s.h.ServeHTTP(w, r)
@@ -402,7 +402,7 @@ func TestOrigins(t *testing.T) {
 func TestUnixSocket(t *testing.T) {
 	s := newFull(t, nil)
 	s.settings.Attributes[0].Mappings = agent.Mappings{"TOKEN": "<secret>"}
-	resp, err := doortest.ServeUnix(t, s.h).Get("http://x/attribute")
+	resp, err := handlertest.ServeUnix(t, s.h).Get("http://x/attribute")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -417,14 +417,14 @@ func TestUnixSocket(t *testing.T) {
 // waiting is a fake node whose Unregister blocks until its context is canceled.
 type waiting struct {
 	*fake
-	doortest.Wait
+	handlertest.Wait
 }
 
 func (w waiting) Unregister(ctx context.Context, _ agent.Unregistration) error { return w.For(ctx) }
 
 // TestLeavingClients checks that a client's disconnect cancels the context of its call.
 func TestLeavingClients(t *testing.T) {
-	node := waiting{newFake(), doortest.NewWait()}
+	node := waiting{newFake(), handlertest.NewWait()}
 	s := newSite(t, func(c *agent.Config) { c.Agent = node })
 	node.Leave(t, "DELETE", s.url+"/node?apikey=global", "")
 }

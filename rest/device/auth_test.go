@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/supvisors/supvisors/internal/testutil/doortest"
+	"github.com/supvisors/supvisors/internal/testutil/handlertest"
 	"github.com/supvisors/supvisors/rest/device"
 )
 
@@ -196,7 +196,7 @@ func TestLoopback(t *testing.T) {
 			r.Header.Set(tt.header, tt.content)
 		}
 		if net.ParseIP(tt.remote) != nil {
-			r = doortest.Within(t, r, tt.remote)
+			r = handlertest.Within(t, r, tt.remote)
 		}
 		w := httptest.NewRecorder()
 		s.h.ServeHTTP(w, r)
@@ -218,7 +218,7 @@ func TestLoopback(t *testing.T) {
 // TestUnixSocket checks that a client on the daemon's Unix socket needs no key.
 func TestUnixSocket(t *testing.T) {
 	s := newSite(t, nil)
-	resp, err := doortest.ServeUnix(t, s.h).Post("http://x/v1/blink", "", nil)
+	resp, err := handlertest.ServeUnix(t, s.h).Post("http://x/v1/blink", "", nil)
 	if err != nil {
 		t.Fatal(err)
 	}

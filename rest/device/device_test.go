@@ -10,13 +10,13 @@ import (
 	"testing"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/testutil/doortest"
+	"github.com/supvisors/supvisors/internal/testutil/handlertest"
 	"github.com/supvisors/supvisors/rest/device"
 )
 
 // fake is a Device with the applications web (ID 1002) and grp (ID 7). It records the calls that it receives.
 type fake struct {
-	doortest.Notes
+	handlertest.Notes
 
 	mu      sync.Mutex // mu guards the keys.
 	allowed []string   // allowed holds the values of the allow option.
@@ -245,18 +245,18 @@ func newSite(t *testing.T, change func(*device.Config)) *site {
 	if s.h, err = device.New(cfg); err != nil {
 		t.Fatal(err)
 	}
-	s.url = doortest.Serve(t, s.h)
+	s.url = handlertest.Serve(t, s.h)
 	return s
 }
 
 // do sends a request. Header names and values alternate in headers.
-func (s *site) do(verb, target, body string, headers ...string) doortest.Answer {
+func (s *site) do(verb, target, body string, headers ...string) handlertest.Answer {
 	s.t.Helper()
-	return doortest.Do(s.t, verb, s.url, target, body, headers...)
+	return handlertest.Do(s.t, verb, s.url, target, body, headers...)
 }
 
 // example is a request with its expected response. In the target, {} stands for a query with the global key.
-type example doortest.Example
+type example handlertest.Example
 
 // try sends the example requests in order and checks the responses.
 func (s *site) try(examples []example) {
@@ -264,7 +264,7 @@ func (s *site) try(examples []example) {
 	for _, e := range examples {
 		verb, target, _ := strings.Cut(e.Request, " ")
 		got := s.do(verb, strings.Replace(target, "{}", "?apikey=global", 1), e.Body)
-		doortest.Example(e).Check(s.t, got, s.Taken())
+		handlertest.Example(e).Check(s.t, got, s.Taken())
 	}
 }
 

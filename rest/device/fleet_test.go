@@ -15,7 +15,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/testutil/doortest"
+	"github.com/supvisors/supvisors/internal/testutil/handlertest"
 	"github.com/supvisors/supvisors/rest/device"
 )
 
@@ -309,7 +309,7 @@ func TestFleetScope(t *testing.T) {
 			}
 			r := httptest.NewRequest("POST", "/supervisor/v1/apps/web", strings.NewReader(body))
 			r.Host = "localhost"
-			r = doortest.Within(t, r, "127.0.0.1")
+			r = handlertest.Within(t, r, "127.0.0.1")
 			if key != "" {
 				r.Header.Set("Authorization", "Bearer "+key)
 			}
@@ -370,7 +370,7 @@ func TestFleetLimits(t *testing.T) {
 // TestFleetLocalLimit checks that the timeout also applies to the local node.
 func TestFleetLocalLimit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		node := waiting{newFake(), doortest.NewWait()}
+		node := waiting{newFake(), handlertest.NewWait()}
 		node.nodes = []device.Node{{UUID: "u1", Identifier: "n1", Local: true}}
 		h, err := device.New(device.Config{Device: node, Log: slog.New(slog.DiscardHandler)})
 		if err != nil {

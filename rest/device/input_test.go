@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/testutil/doortest"
+	"github.com/supvisors/supvisors/internal/testutil/handlertest"
 	"github.com/supvisors/supvisors/rest/device"
 )
 
@@ -232,14 +232,14 @@ func TestHostConfigChanges(t *testing.T) {
 // body of a client without a key.
 func TestSlowBodies(t *testing.T) {
 	s := newSite(t, func(c *device.Config) { c.BodyTimeout = 50 * time.Millisecond })
-	slow := doortest.Dial(t, s.url,
+	slow := handlertest.Dial(t, s.url,
 		"POST /v1/restart?apikey=global HTTP/1.1\r\nHost: h\r\nContent-Length: 20\r\n\r\n{\"appId\":")
 	data, err := io.ReadAll(slow) // ReadAll returns when the server closes the connection.
 	if got := string(data); err != nil || !strings.HasPrefix(got, "HTTP/1.1 408 ") ||
 		!strings.Contains(got, "Connection: close") || !strings.HasSuffix(got, "\r\n\r\nRequest Timeout") {
 		t.Errorf("%q %v", got, err)
 	}
-	stranger := doortest.Dial(t, s.url, "POST /v1/restart HTTP/1.1\r\nHost: h\r\nContent-Length: 999999999\r\n\r\n{")
+	stranger := handlertest.Dial(t, s.url, "POST /v1/restart HTTP/1.1\r\nHost: h\r\nContent-Length: 999999999\r\n\r\n{")
 	line := make([]byte, len("HTTP/1.1 401"))
 	if _, err := io.ReadFull(stranger, line); err != nil || string(line) != "HTTP/1.1 401" {
 		t.Errorf("%q %v", line, err)
@@ -252,14 +252,14 @@ func TestSlowBodies(t *testing.T) {
 // waiting is a fake node whose restarts block until their context is canceled.
 type waiting struct {
 	*fake
-	doortest.Wait
+	handlertest.Wait
 }
 
 func (w waiting) RestartApp(ctx context.Context, _ string, _ bool) error { return w.For(ctx) }
 
 // TestLeavingClients checks that a client's disconnect cancels the context of its call.
 func TestLeavingClients(t *testing.T) {
-	node := waiting{newFake(), doortest.NewWait()}
+	node := waiting{newFake(), handlertest.NewWait()}
 	s := newSite(t, func(c *device.Config) { c.Device = node })
 	node.Leave(t, "POST", s.url+"/v1/restart?apikey=global", `{"appId":7}`)
 }

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/supvisors/supvisors/internal/testutil/doortest"
+	"github.com/supvisors/supvisors/internal/testutil/handlertest"
 	"github.com/supvisors/supvisors/rest/device"
 )
 
@@ -42,7 +42,7 @@ func TestFleetPlaces(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	url := doortest.Serve(t, h)
+	url := handlertest.Serve(t, h)
 	for _, tt := range []struct {
 		request, body string
 		on            []string
@@ -69,7 +69,7 @@ func TestFleetPlaces(t *testing.T) {
 				"Update false false"}},
 	} {
 		p.on, p.err = tt.on, tt.err
-		got := doortest.Do(t, "POST", url, "/supervisor/v1/"+tt.request+"?apikey=global", tt.body)
+		got := handlertest.Do(t, "POST", url, "/supervisor/v1/"+tt.request+"?apikey=global", tt.body)
 		calls := p.Taken()
 		slices.Sort(calls)
 		if got.StatusCode != tt.status || !slices.Equal(calls, tt.calls) {

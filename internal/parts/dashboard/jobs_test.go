@@ -13,7 +13,7 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/process/caller"
 	"github.com/supvisors/supvisors/internal/supervisor/supervisortest"
-	"github.com/supvisors/supvisors/internal/testutil/doortest"
+	"github.com/supvisors/supvisors/internal/testutil/handlertest"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -139,7 +139,7 @@ func TestActions(t *testing.T) {
 		}
 	}
 	for _, kind := range []string{"application/x-www-form-urlencoded", "text/plain", "multipart/form-data", "", "application/json2"} {
-		if a := doortest.Do(t, "POST", nodes[0].site, "/ui/api/jobs", `{"action":"stop_all"}`, "Content-Type", kind); a.StatusCode != 415 {
+		if a := handlertest.Do(t, "POST", nodes[0].site, "/ui/api/jobs", `{"action":"stop_all"}`, "Content-Type", kind); a.StatusCode != 415 {
 			t.Errorf("%q: %d %s", kind, a.StatusCode, a.Text)
 		}
 	}

@@ -13,7 +13,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/supvisors/supvisors/internal/supervisor/supervisortest"
-	"github.com/supvisors/supvisors/internal/testutil/doortest"
+	"github.com/supvisors/supvisors/internal/testutil/handlertest"
 )
 
 const talker = `[program:talk]
@@ -347,7 +347,7 @@ func TestLogFile(t *testing.T) {
 	if got := attachment("a:b/c\\\"\n", "stdout"); got != "a_b_c___-stdout.log" {
 		t.Error(got)
 	}
-	a = doortest.Do(t, "GET", d.site, "/ui/api/log/file?process="+url.QueryEscape("x\r\nSet-Cookie: a=b")+"&channel=stdout", "")
+	a = handlertest.Do(t, "GET", d.site, "/ui/api/log/file?process="+url.QueryEscape("x\r\nSet-Cookie: a=b")+"&channel=stdout", "")
 	if a.StatusCode != 404 || a.Header.Get("Set-Cookie") != "" {
 		t.Errorf("%d %v", a.StatusCode, a.Header)
 	}

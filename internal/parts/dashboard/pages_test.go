@@ -11,7 +11,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/process"
-	"github.com/supvisors/supvisors/internal/testutil/doortest"
+	"github.com/supvisors/supvisors/internal/testutil/handlertest"
 	"github.com/supvisors/supvisors/rules"
 )
 
@@ -20,7 +20,7 @@ func TestPages(t *testing.T) {
 	l := newLab(t, shop, "shop:db", "loose")
 	l.process("n2", "shop:db", process.Starting)
 	l.fails("n2", "shop:db", process.Fatal, "Exited too quickly", "exit status 3")
-	site := doortest.Serve(t, l)
+	site := handlertest.Serve(t, l)
 	for _, tt := range []struct {
 		path        string
 		status      int
@@ -50,7 +50,7 @@ func TestPages(t *testing.T) {
 		{"nonsense", 404, "No such page", "./../"},
 		{"a/b/c/d", 404, "No such page", "./../../../../"},
 	} {
-		a := doortest.Do(t, "GET", site, "/ui/"+tt.path, "")
+		a := handlertest.Do(t, "GET", site, "/ui/"+tt.path, "")
 		for _, want := range []string{"<title>(1!) " + tt.title + " – Supvisors</title>", `<base href="` + tt.base + `">`, `<main id="main"`, `src="ui/static/app.js"`} {
 			if !strings.Contains(a.Text, want) {
 				t.Errorf("%s lacks %q: %.400s", tt.path, want, a.Text)
@@ -68,28 +68,28 @@ func TestPages(t *testing.T) {
 		if a.Header.Get("X-Frame-Options") != "DENY" || a.Header.Get("X-Content-Type-Options") != "nosniff" || a.Header.Get("Referrer-Policy") == "" {
 			t.Errorf("%s: %v", tt.path, a.Header)
 		}
-		if head := doortest.Do(t, "HEAD", site, "/ui/"+tt.path, ""); head.StatusCode != tt.status || head.Text != "" {
+		if head := handlertest.Do(t, "HEAD", site, "/ui/"+tt.path, ""); head.StatusCode != tt.status || head.Text != "" {
 			t.Errorf("HEAD %s: %d %q", tt.path, head.StatusCode, head.Text)
 		}
-		if post := doortest.Do(t, "POST", site, "/ui/"+tt.path, "x=1"); post.StatusCode != 405 || post.Header.Get("Allow") != "GET, HEAD" {
+		if post := handlertest.Do(t, "POST", site, "/ui/"+tt.path, "x=1"); post.StatusCode != 405 || post.Header.Get("Allow") != "GET, HEAD" {
 			t.Errorf("POST %s: %d", tt.path, post.StatusCode)
 		}
 	}
-	page := doortest.Do(t, "GET", site, "/ui/", "").Text
+	page := handlertest.Do(t, "GET", site, "/ui/", "").Text
 	for _, want := range []string{">shop:db</a>", "<td>FATAL</td>", "Exited too quickly; exit status 3 after 0.25 s on the-n2", ">the-n3</a>", "State OPERATION, Master the-n1", "<td>the-n2</td>"} {
 		if !strings.Contains(page, want) {
 			t.Errorf("the page lacks %q: %s", want, page)
 		}
 	}
-	if text := doortest.Do(t, "GET", site, "/ui/apps/shop", "").Text; strings.Contains(text, ">loose</a>") || !strings.Contains(text, ">shop:db</a>") {
+	if text := handlertest.Do(t, "GET", site, "/ui/apps/shop", "").Text; strings.Contains(text, ">loose</a>") || !strings.Contains(text, ">shop:db</a>") {
 		t.Error(text)
 	}
-	if a := doortest.Do(t, "GET", site, "/ui", ""); a.StatusCode != 302 || a.Header.Get("Location") != "ui/" {
+	if a := handlertest.Do(t, "GET", site, "/ui", ""); a.StatusCode != 302 || a.Header.Get("Location") != "ui/" {
 		t.Errorf("%d %v", a.StatusCode, a.Header)
 	}
 	for request, want := range map[string]string{"GET /ui/api/zz": "there is no GET /ui/api/zz", "POST /ui/api/snapshot": "there is no POST /ui/api/snapshot"} {
 		verb, path, _ := strings.Cut(request, " ")
-		if a := doortest.Do(t, verb, site, path, ""); a.StatusCode != 404 || !strings.Contains(a.Text, want) || a.Kind() != "json" {
+		if a := handlertest.Do(t, verb, site, path, ""); a.StatusCode != 404 || !strings.Contains(a.Text, want) || a.Kind() != "json" {
 			t.Errorf("%s: %d %s", request, a.StatusCode, a.Text)
 		}
 	}
@@ -104,9 +104,9 @@ func TestHostileNames(t *testing.T) {
 	l.process("n1", "loose", process.Starting)
 	l.fails("n1", "loose", process.Fatal, "</td>"+evil, "</main>")
 	l.cfg.Look.Name, l.cfg.Look.Styles = "</title>"+evil, []string{`x" onload="` + evil}
-	site := doortest.Serve(t, l)
+	site := handlertest.Serve(t, l)
 	for _, path := range []string{"", "nodes/%22%3E%3Cscript%3E", "apps/%22%3E%3Cscript%3Ealert(1)%3C%2Fscript%3E", "%3Cscript%3E", "processes/%3Cscript%3E/y"} {
-		text := doortest.Do(t, "GET", site, "/ui/"+path, "").Text
+		text := handlertest.Do(t, "GET", site, "/ui/"+path, "").Text
 		if scripts := strings.Count(text, "<script"); scripts != 1 || strings.Contains(text, `href="javascript`) || strings.Contains(text, `" onload`) ||
 			strings.Count(text, "</title>") != 1 || strings.Count(text, "</main>") != 1 {
 			t.Errorf("%s: %d scripts: %s", path, scripts, text)
@@ -117,8 +117,8 @@ func TestHostileNames(t *testing.T) {
 // Everything that the shell and the scripts name is there, with its type; it is sent once, and packed to whom understands that.
 func TestAssets(t *testing.T) {
 	l := newLab(t, "")
-	site := doortest.Serve(t, l)
-	page := doortest.Do(t, "GET", site, "/ui/", "").Text
+	site := handlertest.Serve(t, l)
+	page := handlertest.Do(t, "GET", site, "/ui/", "").Text
 	named := regexp.MustCompile(`"ui/static/([^"]+)"`).FindAllStringSubmatch(page, -1)
 	if len(named) < 3 {
 		t.Fatalf("the shell names %q", named)
@@ -136,7 +136,7 @@ func TestAssets(t *testing.T) {
 			t.Fatal(err)
 		}
 		path := "/ui/static/" + name
-		a := doortest.Do(t, "GET", site, path, "", "Accept-Encoding", "identity")
+		a := handlertest.Do(t, "GET", site, path, "", "Accept-Encoding", "identity")
 		tag := a.Header.Get("ETag")
 		if a.StatusCode != 200 || a.Text != string(file.data) || tag == "" || a.Header.Get("Vary") != "Accept-Encoding" || a.ContentLength != int64(len(a.Text)) {
 			t.Errorf("%s: %d %v", name, a.StatusCode, a.Header)
@@ -144,10 +144,10 @@ func TestAssets(t *testing.T) {
 		if kind := a.Header.Get("Content-Type"); strings.HasSuffix(name, ".js") && kind != "text/javascript; charset=utf-8" || kind == "" {
 			t.Errorf("%s is %q", name, kind)
 		}
-		if a := doortest.Do(t, "GET", site, path, "", "If-None-Match", tag); a.StatusCode != 304 || a.Text != "" {
+		if a := handlertest.Do(t, "GET", site, path, "", "If-None-Match", tag); a.StatusCode != 304 || a.Text != "" {
 			t.Errorf("%s, unchanged: %d", name, a.StatusCode)
 		}
-		if a := doortest.Do(t, "GET", site, path, "", "If-None-Match", `"other"`, "Accept-Encoding", "br, gzip"); a.StatusCode == 200 && a.Header.Get("Content-Encoding") == "gzip" {
+		if a := handlertest.Do(t, "GET", site, path, "", "If-None-Match", `"other"`, "Accept-Encoding", "br, gzip"); a.StatusCode == 200 && a.Header.Get("Content-Encoding") == "gzip" {
 			unpacked, err := gzip.NewReader(strings.NewReader(a.Text))
 			if err != nil {
 				t.Fatal(err)
@@ -176,7 +176,7 @@ func TestAssets(t *testing.T) {
 		t.Errorf("the files have %d bytes, %d packed", raw, packed)
 	}
 	for _, name := range []string{"zz.js", "../pages.go", "pages", "", "%2e%2e/model.go"} {
-		if a := doortest.Do(t, "GET", site, "/ui/static/"+name, ""); a.StatusCode == 200 {
+		if a := handlertest.Do(t, "GET", site, "/ui/static/"+name, ""); a.StatusCode == 200 {
 			t.Errorf("%q: %s", name, a.Text)
 		}
 	}
@@ -243,7 +243,7 @@ func TestMoments(t *testing.T) {
 		l.past.moments[i].recorded = false
 	}
 	l.note(Moment{Kind: "job", Level: "info", Text: "somebody asked, \"please\"", User: "=some+body"})
-	d := &desk{Dashboard: l.Dashboard, t: t, site: doortest.Serve(t, l)}
+	d := &desk{Dashboard: l.Dashboard, t: t, site: handlertest.Serve(t, l)}
 	total := len(l.past.moments)
 	last := l.past.moments[total-1].ID
 	for query, want := range map[string]int{"": total, "limit=2": 2, "kind=job": 1, "node=n3&kind=process": 1, "node=the-n3&kind=process": 1, "app=shop": 1,

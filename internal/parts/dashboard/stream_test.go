@@ -19,7 +19,7 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor/supervisortest"
-	"github.com/supvisors/supvisors/internal/testutil/doortest"
+	"github.com/supvisors/supvisors/internal/testutil/handlertest"
 )
 
 // told is an event of the stream as a page gets it.
@@ -390,7 +390,7 @@ func TestUnwanted(t *testing.T) {
 // A node that the cluster has forgotten makes all pages begin anew: no change tells it.
 func TestForgottenNode(t *testing.T) {
 	l := newLab(t, "")
-	site := doortest.Serve(t, l)
+	site := handlertest.Serve(t, l)
 	p := open(t, site, "")
 	v := *l.view
 	v.Instances = v.Instances[:2]
@@ -446,14 +446,14 @@ func TestSlowClient(t *testing.T) {
 // The stream over HTTP: everything at first, then changes, moments and comments; the statistics and logs that a page wants; its end.
 func TestStream(t *testing.T) {
 	l := newLab(t, "", "loose")
-	site := doortest.Serve(t, l)
+	site := handlertest.Serve(t, l)
 	p := open(t, site, "")
 	if p.first == nil || len(p.first.Nodes) != 3 || len(p.first.Applications) != 1 || p.first.Jobs == nil || p.first.Moments == nil {
 		t.Fatalf("%+v", p.first)
 	}
 	other := open(t, site, "")
 	watch := func(conn, body string) int {
-		return doortest.Do(t, "POST", site, "/ui/api/stream/"+conn, body, "Content-Type", "application/json").StatusCode
+		return handlertest.Do(t, "POST", site, "/ui/api/stream/"+conn, body, "Content-Type", "application/json").StatusCode
 	}
 	for body, want := range map[string]int{`{"stats":["n2"],"logs":[]}`: 204, `{"stats":null}`: 204, `{"wrong":1}`: 400, `{`: 400, `{} {}`: 400,
 		`{"logs":[` + strings.Repeat(`{},`, maxLogs) + `{}]}`: 400} {

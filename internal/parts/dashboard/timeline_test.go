@@ -9,7 +9,7 @@ import (
 
 	records "github.com/supvisors/supvisors/internal/history"
 	"github.com/supvisors/supvisors/internal/process"
-	"github.com/supvisors/supvisors/internal/testutil/doortest"
+	"github.com/supvisors/supvisors/internal/testutil/handlertest"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -38,7 +38,7 @@ func TestTimeline(t *testing.T) {
 		list := slices.DeleteFunc(slices.Clone(all), func(r records.Record) bool { return bounded && r.Time > until.(string) })
 		return list[max(0, len(list)-n.(int)):], nil
 	})
-	d := &desk{Dashboard: l.Dashboard, t: t, site: doortest.Serve(t, l)}
+	d := &desk{Dashboard: l.Dashboard, t: t, site: handlertest.Serve(t, l)}
 	for query, want := range map[string]int{"kind=process": many + 1, "limit=7": 7, "limit=5&q=exited+JOB": 1, "q=alice+status": 1, "by=alice": 1, "level=bad": 1,
 		"kind=process&node=the-n2": 1, "name=jo&level=warn": 1, "app=other": 0} {
 		var got struct{ Moments []Entry }

@@ -22,7 +22,7 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/internal/supervisor/event"
 	"github.com/supvisors/supvisors/internal/supervisor/supervisortest"
-	"github.com/supvisors/supvisors/internal/testutil/doortest"
+	"github.com/supvisors/supvisors/internal/testutil/handlertest"
 	"github.com/supvisors/supvisors/rules"
 )
 
@@ -33,8 +33,8 @@ type desk struct {
 	sup   *supervisortest.Supervisor
 	local *local
 	site  string
-	calls doortest.Notes
-	notes *doortest.Notes // where calls are noted
+	calls handlertest.Notes
+	notes *handlertest.Notes // where calls are noted
 	nick  string
 	fake  atomic.Bool // the rows are only noted
 	table Table
@@ -116,7 +116,7 @@ func newUnvisited(t *testing.T, programs string) *desk {
 	})
 	d.begin(Config{}, service.Deps{})
 	board.Store(d.Dashboard)
-	d.site = doortest.Serve(t, d)
+	d.site = handlertest.Serve(t, d)
 	return d
 }
 
@@ -261,12 +261,12 @@ func (d *desk) shows(name, state string) {
 }
 
 // do sends a request; one with a body is of JSON.
-func (d *desk) do(verb, path, body string) doortest.Answer {
+func (d *desk) do(verb, path, body string) handlertest.Answer {
 	d.t.Helper()
 	if body == "" {
-		return doortest.Do(d.t, verb, d.site, path, "")
+		return handlertest.Do(d.t, verb, d.site, path, "")
 	}
-	return doortest.Do(d.t, verb, d.site, path, body, "Content-Type", "application/json")
+	return handlertest.Do(d.t, verb, d.site, path, body, "Content-Type", "application/json")
 }
 
 // get reads a document; status is that of the answer.

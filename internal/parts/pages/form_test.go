@@ -16,7 +16,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor"
-	"github.com/supvisors/supvisors/internal/testutil/doortest"
+	"github.com/supvisors/supvisors/internal/testutil/handlertest"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -243,7 +243,7 @@ func TestClientGoes(t *testing.T) {
 	} {
 		w := httptest.NewRecorder()
 		s.handler.ServeHTTP(w, httptest.NewRequestWithContext(gone, http.MethodGet, "/?"+query, nil))
-		message := answer{doortest.Answer{Response: w.Result()}}.message(t)
+		message := answer{handlertest.Answer{Response: w.Result()}}.message(t)
 		if got := strings.Join(s.taken(), ","); got != want || strings.Contains(message, "fault") != (query == "action=stopall") {
 			t.Errorf("%s: %s, %s", query, got, message)
 		}
@@ -260,7 +260,7 @@ func TestBrokenMethod(t *testing.T) {
 	table.Log = slog.New(slog.DiscardHandler)
 	w := httptest.NewRecorder()
 	New(Config{Table: table}).ServeHTTP(w, httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/?action=stopall", nil))
-	if got := (answer{doortest.Answer{Response: w.Result()}}).message(t); got != "unexpected rpc fault [30] FAILED: internal error" {
+	if got := (answer{handlertest.Answer{Response: w.Result()}}).message(t); got != "unexpected rpc fault [30] FAILED: internal error" {
 		t.Error(got)
 	}
 }

@@ -19,7 +19,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor"
-	"github.com/supvisors/supvisors/internal/testutil/doortest"
+	"github.com/supvisors/supvisors/internal/testutil/handlertest"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -52,7 +52,7 @@ func newSite(t *testing.T, list ...process.Info) *site {
 		return all
 	}
 	s.handler = New(Config{Table: table, Processes: processes, Version: "9.8.7", Log: slog.New(slog.NewTextHandler(&s.log, nil))})
-	s.url = doortest.Serve(t, s.handler)
+	s.url = handlertest.Serve(t, s.handler)
 	return s
 }
 
@@ -117,12 +117,12 @@ func namespec(i process.Info) process.Namespec {
 }
 
 // answer is what came back.
-type answer struct{ doortest.Answer }
+type answer struct{ handlertest.Answer }
 
 // do sends a request; headers are names and values in turn.
 func (s *site) do(method, path, body string, headers ...string) answer {
 	s.t.Helper()
-	return answer{doortest.Do(s.t, method, s.url, path, body, append([]string{"User-Agent", "curl/8"}, headers...)...)}
+	return answer{handlertest.Do(s.t, method, s.url, path, body, append([]string{"User-Agent", "curl/8"}, headers...)...)}
 }
 
 func (s *site) get(path string) answer {
