@@ -9,8 +9,8 @@ import (
 	"github.com/supvisors/supvisors/examples/internal/story"
 )
 
-// TestReadme runs the example. It checks that no client connects before the server accepts queries, and that
-// the server always shuts down cleanly.
+// TestReadme runs the example, in which clients start only once the server accepts queries. It checks that the
+// server shuts down cleanly each time.
 func TestReadme(t *testing.T) {
 	if servers, _ := filepath.Glob("/usr/lib/postgresql/*/bin/postgres"); len(servers) == 0 {
 		t.Skip("needs PostgreSQL: sudo apt-get install postgresql")
