@@ -11,15 +11,15 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// AuthorizePath is where a node says whether it would let a caller carry out an action.
+// AuthorizePath is the URL path at which a node reports whether it would allow a caller to perform an action.
 const AuthorizePath = "/cluster/authorize"
 
 // authorizeTimeout bounds the wait for a peer's decision. A frozen peer delays a request by this much.
 const authorizeTimeout = time.Second
 
-// Authorize asks a peer whether the caller of ctx may carry out an action there. It returns the peer's FORBIDDEN
-// fault if the peer refuses. It returns nil also if the peer does not respond or runs a release without this route:
-// a peer that is down must not keep users from acting, and a peer checks each order again when it arrives.
+// Authorize asks a peer whether the caller in ctx may perform an action there. It returns the peer's FORBIDDEN
+// fault if the peer refuses. It returns nil if the peer does not respond or runs a release without this route:
+// a peer that is down must not block users, and a peer checks each order again when it arrives.
 func (n *Node) Authorize(ctx context.Context, identifier string, action any) error {
 	body, err := json.Marshal(action)
 	if err != nil {
@@ -31,7 +31,7 @@ func (n *Node) Authorize(ctx context.Context, identifier string, action any) err
 	}
 	ctx, cancel := context.WithTimeout(ctx, authorizeTimeout)
 	defer cancel()
-	resp, err := n.ask(ctx, n.orderClient, http.MethodPost, identifier, path, body)
+	resp, err := n.sendSigned(ctx, n.orderClient, http.MethodPost, identifier, path, body)
 	if err != nil {
 		return nil
 	}

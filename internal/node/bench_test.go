@@ -12,22 +12,44 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// benchProcess is a process that has just been started, as its node tells it.
+// benchProcess returns the published description of a process that has just started.
 func benchProcess(i int) cluster.ProcessInfo {
-	spec := process.Spec{Program: "worker", Index: i, StartSecs: 1, StopWaitSecs: 10, Stdout: process.LogSpec{File: "out"}, Stderr: process.LogSpec{File: "err"}}
+	spec := process.Spec{
+		Program:      "worker",
+		Index:        i,
+		StartSecs:    1,
+		StopWaitSecs: 10,
+		Stdout:       process.LogSpec{File: "out"},
+		Stderr:       process.LogSpec{File: "err"},
+	}
 	now := time.Unix(1_700_000_000, 123_456_789)
-	info := process.Info{Group: "workers", Name: fmt.Sprintf("worker_%04d", i), State: process.Running, PID: 4000 + i, Start: now, Expected: true}
+	info := process.Info{
+		Group:    "workers",
+		Name:     fmt.Sprintf("worker_%04d", i),
+		State:    process.Running,
+		PID:      4000 + i,
+		Start:    now,
+		Expected: true,
+	}
 	return NewClock().Fact(LocalProcess{Info: info, Spec: &spec}, now.Add(time.Second))
 }
 
-// payloads are what nodes tell each other: a change of a process, a tick, and all about a node with 1,000 processes.
+// payloads returns typical messages between nodes: a process change, a tick, and the full report of a node with
+// 1,000 processes.
 func payloads() []struct {
 	name  string
 	value any
 } {
 	info := benchProcess(0)
-	report := cluster.Report{Identity: cluster.Identity{Identifier: "10.0.0.1:9001", Nick: "one", Host: "10.0.0.1", Port: 9001}, Epoch: "17979cfe362a0000",
-		Modes: cluster.Modes{State: cluster.Operation, Master: "10.0.0.1:9001", Instances: map[string]cluster.InstanceState{"10.0.0.1:9001": cluster.InstanceRunning}}}
+	report := cluster.Report{
+		Identity: cluster.Identity{Identifier: "10.0.0.1:9001", Nick: "one", Host: "10.0.0.1", Port: 9001},
+		Epoch:    "17979cfe362a0000",
+		Modes: cluster.Modes{
+			State:     cluster.Operation,
+			Master:    "10.0.0.1:9001",
+			Instances: map[string]cluster.InstanceState{"10.0.0.1:9001": cluster.InstanceRunning},
+		},
+	}
 	for i := range 1000 {
 		report.Processes = append(report.Processes, benchProcess(i))
 	}
@@ -41,7 +63,7 @@ func payloads() []struct {
 	}
 }
 
-// BenchmarkEncode writes one message to the peers.
+// BenchmarkEncode measures the encoding of one message for the peers.
 func BenchmarkEncode(b *testing.B) {
 	for _, p := range payloads() {
 		b.Run(p.name, func(b *testing.B) {
@@ -56,7 +78,7 @@ func BenchmarkEncode(b *testing.B) {
 	}
 }
 
-// BenchmarkDecode reads one message of a peer into the inbox of the core.
+// BenchmarkDecode measures decoding one message from a peer and queuing it for the core.
 func BenchmarkDecode(b *testing.B) {
 	n := &Node{cfg: Config{Logger: slog.New(slog.DiscardHandler)}, inbox: newInbox()}
 	for _, p := range payloads() {
@@ -71,8 +93,8 @@ func BenchmarkDecode(b *testing.B) {
 		b.Run(p.name, func(b *testing.B) {
 			b.SetBytes(int64(len(data)))
 			for b.Loop() {
-				n.heard(nil, ev)
-				if len(n.inbox.take()) != 1 {
+				n.handleGossipEvent(nil, ev)
+				if len(n.inbox.drain()) != 1 {
 					b.Fatal("the message was not understood")
 				}
 			}

@@ -11,24 +11,26 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// CallPath is where a node takes calls of the method table from its peers. Earlier releases have only their dashboards call there.
+// CallPath is the URL path at which a node accepts XML-RPC calls from its peers. In earlier releases only the
+// dashboard used it, which explains the name.
 const CallPath = "/cluster/dashboard/call"
 
-// callPatience is how long a peer may take to begin its answer.
-const callPatience = 5 * time.Second
+// callHeaderTimeout is how long a peer may take to send the response headers of a call.
+const callHeaderTimeout = 5 * time.Second
 
 const (
-	// maxCall and maxCallAnswer bound a call of a peer and its answer, in bytes.
-	maxCall       = 1 << 20
-	maxCallAnswer = 64 << 20
+	// maxCall and maxCallResponse limit the size in bytes of a call between nodes and of its response.
+	maxCall         = 1 << 20
+	maxCallResponse = 64 << 20
 )
 
-// A Table calls methods by their names: an *rpc.Table.
+// A Table calls RPC methods by name. *rpc.Table implements it.
 type Table interface {
 	Call(ctx context.Context, name string, params []any) (any, error)
 }
 
-// Call calls a method on a peer, for the caller of ctx. A fault is an error as it is.
+// Call calls an RPC method on a peer, on behalf of the caller in ctx. A fault from the peer is returned
+// unchanged.
 func (n *Node) Call(ctx context.Context, identifier, method string, args ...any) (any, error) {
 	body, err := rpc.EncodeCall(method, args...)
 	if err != nil {
@@ -36,9 +38,9 @@ func (n *Node) Call(ctx context.Context, identifier, method string, args ...any)
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	slow := time.AfterFunc(callPatience, cancel)
+	timeout := time.AfterFunc(callHeaderTimeout, cancel)
 	resp, err := n.Request(ctx, http.MethodPost, identifier, CallPath, body)
-	if !slow.Stop() {
+	if !timeout.Stop() {
 		err = errors.New("it does not answer")
 	}
 	if err != nil {
@@ -51,14 +53,15 @@ func (n *Node) Call(ctx context.Context, identifier, method string, args ...any)
 	if resp.StatusCode != http.StatusOK {
 		return nil, fmt.Errorf("it answers %s", resp.Status)
 	}
-	answer, err := io.ReadAll(io.LimitReader(resp.Body, maxCallAnswer))
+	response, err := io.ReadAll(io.LimitReader(resp.Body, maxCallResponse))
 	if err != nil {
 		return nil, err
 	}
-	return rpc.DecodeReply(answer)
+	return rpc.DecodeReply(response)
 }
 
-// TakeCalls answers the calls of peers. The head of an answer goes ahead: the call may take its time.
+// CallHandler returns the handler for RPC calls from peers. It sends the response headers before it calls the
+// method, so that a slow method does not run into the peer's header timeout.
 func TakeCalls(table Table) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxCall))
@@ -72,7 +75,8 @@ func TakeCalls(table Table) http.Handler {
 			return
 		}
 		rc := http.NewResponseController(w)
-		rc.SetReadDeadline(time.Time{}) // an error means that there is none
+		// Errors are ignored: they mean that the connection has no deadlines to clear.
+		rc.SetReadDeadline(time.Time{})
 		rc.SetWriteDeadline(time.Time{})
 		w.Header().Set("Content-Type", "text/xml")
 		if rc.Flush() != nil {
@@ -86,11 +90,13 @@ func TakeCalls(table Table) http.Handler {
 		if err != nil {
 			reply = rpc.EncodeFault(rpc.AsFault(err))
 		}
-		w.Write(reply) // an error means that nobody waits any more
+		// A write error means that the peer has stopped waiting.
+		w.Write(reply)
 	})
 }
 
-// Plain returns a value as XML-RPC brings it: what a method of this node returns is then as what comes from a peer.
+// NormalizeValue encodes a value as XML-RPC and decodes it again, so that the result of a local method has the
+// same Go types as a result received from a peer.
 func Plain(value any) (any, error) {
 	reply, err := rpc.EncodeLenientReply(value)
 	if err != nil {

@@ -9,8 +9,8 @@ import (
 	"github.com/supvisors/supvisors/internal/node/gossip"
 )
 
-// TestClone: a copy of the machine of n2 is switched on. It says where its name is in use, takes no part and starts nothing; the others do not
-// notice. When n2 is gone, it takes its place.
+// TestClone starts a clone of the host n2. The clone reports the name conflict, stays out of the cluster and
+// starts no process, and the other nodes are unaffected. When n2 stops, the clone replaces it.
 func TestClone(t *testing.T) {
 	members := newClusterOf(t, 3, sameSecret, func(i int, cfg *Config) {
 		cfg.Core.Instances, cfg.Gossip.Peers = cfg.Core.Instances[:2], cfg.Gossip.Peers[:2]
@@ -21,12 +21,15 @@ func TestClone(t *testing.T) {
 	})
 	first, clone := members[1], members[2]
 	runAll(t, members[:2])
-	await(t, "two on n2", members[0], func(v *cluster.View) bool { return slices.Equal(runningOn(v, "two"), []string{"n2"}) })
+	await(t, "two on n2", members[0], func(v *cluster.View) bool {
+		return slices.Equal(runningOn(v, "two"), []string{"n2"})
+	})
 	seen := members[0].Watch(1000)
 	defer seen.Close()
 	clone.run(t)
 	await(t, "the clone takes no part", clone, func(v *cluster.View) bool {
-		return v.Self.Modes.State == cluster.Off && strings.Contains(v.Self.Trouble, first.cfg.Gossip.Advertise.String()) &&
+		return v.Self.Modes.State == cluster.Off &&
+			strings.Contains(v.Self.Trouble, first.cfg.Gossip.Advertise.String()) &&
 			strings.Contains(v.Self.Trouble, clone.cfg.Gossip.Advertise.String())
 	})
 	for _, p := range clone.local.All() {
@@ -34,7 +37,8 @@ func TestClone(t *testing.T) {
 			t.Errorf("the clone runs %s", p.Info.Name)
 		}
 	}
-	if states := history(t, seen, first.cfg.Core.Self, func(*cluster.View) bool { return len(seen.C) == 0 }); len(states) != 1 {
+	if states := history(t, seen, first.cfg.Core.Self,
+		func(*cluster.View) bool { return len(seen.C) == 0 }); len(states) != 1 {
 		t.Errorf("n1 saw n2 %v", states)
 	}
 	first.kill()

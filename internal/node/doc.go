@@ -1,9 +1,24 @@
-// Package node drives the cluster core of one node: it brings the core what happens (ticks, peers, processes, requests), one event
-// after the other, publishes the View that results, and has the effects carried out, in that order.
+// Package node drives the cluster state machine (cluster.Core) of one node. It feeds events (ticks, peer
+// changes, process changes and client requests) to the core one at a time, publishes the resulting
+// cluster.View, and then performs the effects that the core returns.
 //
-// It guarantees: one goroutine touches the core; readers take the [View] without a lock and without disturbing it; a caller that brings an event never
-// waits for the cluster, except by [Node.Ask]; a peer that does not answer delays the orders to that peer only.
+// Only one goroutine, called the driver, accesses the core. Readers get the current view without locking.
+// Submitting an event never blocks; only [Node.Ask] waits for the cluster's reply. An order is a command from
+// one node to another, such as "start this process". An unresponsive peer delays only the orders addressed to
+// it.
 //
-// A node may leave its cluster and come back, or join another one, while its own work goes on ([Node.Withdraw], [Node.Join]). Nothing
-// that was said in one membership is heard in the next, and orders that were under way when a membership ended are refused or given up.
+// A node can leave its cluster and later rejoin it or join another cluster, while its local processes keep
+// running ([Node.Withdraw], [Node.Join]). No message from one membership is delivered in the next. Orders that
+// are in flight when a membership ends are rejected or abandoned.
+//
+// # Files
+//
+//   - node.go defines Node, and driver.go its main loop. Start reading there.
+//   - membership.go joins and leaves the cluster. availability.go, localdrain.go and drain.go handle draining.
+//   - ordersender.go queues outgoing orders. orders.go, orderlists.go and refusal.go define their HTTP
+//     protocol, and oldorders.go and legacy.go support earlier releases.
+//   - peerhttp.go, calls.go, authorize.go, link.go, samples.go and rules.go make other requests to peers.
+//   - local.go connects the local process manager, and self.go identifies this host.
+//   - saved.go preserves the state across an in-place upgrade of the daemon.
+//   - watch.go delivers views to subscribers.
 package node

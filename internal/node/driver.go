@@ -12,15 +12,18 @@ import (
 )
 
 const (
-	// leaveTimeout bounds the goodbye to the peers.
+	// leaveTimeout limits the time spent announcing to the peers that this node leaves.
 	leaveTimeout = 500 * time.Millisecond
-	// sightDelay is how long a sight waits for others, for each gossip.Crowd of nodes.
-	sightDelay = 400 * time.Millisecond
-	// A node that was discovered and then lost is forgotten after a day; it is looked for every so many ticks.
+	// instanceDeltaDelay is how long a change in this node's view of a peer may be delayed for batching, per
+	// gossip.NodesPerScaleStep nodes in the cluster.
+	instanceDeltaDelay = 400 * time.Millisecond
+	// A discovered node is forgotten when it has been down for forgetAfter. The driver checks that every
+	// forgetTicks ticks.
 	forgetAfter, forgetTicks = 24 * time.Hour, 720
 )
 
-// Start makes the node a member of its cluster, unless it begins withdrawn; the port must be open. Run must follow.
+// Start joins the cluster, unless the node is configured as withdrawn. The daemon's port must be open. The
+// caller must call Run afterwards.
 func (n *Node) Start() error {
 	if s := n.membership.Load(); s != nil {
 		return s.members.Start()
@@ -28,11 +31,12 @@ func (n *Node) Start() error {
 	return nil
 }
 
-// Run drives the core until ctx ends, then takes leave of the peers. After Freeze, it ends without.
+// Run is the driver: it feeds events to the core until ctx ends, and then announces to the peers that this node
+// leaves. After Freeze, Run returns without that announcement.
 func (n *Node) Run(ctx context.Context) {
 	defer close(n.done)
-	work, stop := context.WithCancel(context.Background())
-	defer n.endPeers(true)
+	driverCtx, stop := context.WithCancel(context.Background())
+	defer n.closeSenders(true)
 	defer stop()
 	ticker := time.NewTicker(tickPeriod)
 	defer ticker.Stop()
@@ -42,25 +46,29 @@ func (n *Node) Run(ctx context.Context) {
 		n.ticks++
 		n.cfg.Logger.Debug("tick", "counter", n.ticks)
 		now := time.Now()
-		n.step(work, cluster.LocalTick{Tick: cluster.Tick{Counter: n.ticks, Wall: Wall(now), Mono: n.clock.Mono(now)}})
-		n.ticked.Store(&now)
+		n.step(driverCtx, cluster.LocalTick{Tick: cluster.Tick{
+			Counter: n.ticks,
+			Wall:    Wall(now),
+			Mono:    n.clock.Mono(now),
+		}})
+		n.lastTick.Store(&now)
 		if n.ticks%cluster.ComparePeriod == 0 {
-			n.compare(work, false)
+			n.syncLocalProcesses(driverCtx, false)
 		}
 		if s := n.membership.Load(); s != nil {
 			s.members.Tick()
 		}
-		if n.ticks == n.meetBy {
-			n.missUnmet(work)
+		if n.ticks == n.rejoinDeadlineTick {
+			n.reportMissingPeers(driverCtx)
 		}
 		if n.ticks%forgetTicks == 0 {
-			n.step(work, cluster.Ask{Request: cluster.ForgetOld{Since: now.Add(-forgetAfter)}})
+			n.step(driverCtx, cluster.Ask{Request: cluster.ForgetOld{Since: now.Add(-forgetAfter)}})
 		}
 	}
 	tick()
-	n.compare(work, true)
-	for _, o := range n.takeHeld() {
-		n.send(work, o)
+	n.syncLocalProcesses(driverCtx, true)
+	for _, o := range n.takeHeldOrders() {
+		n.sendOrder(driverCtx, o)
 	}
 	for {
 		if at, ok := n.core.Deadline(); ok {
@@ -68,20 +76,20 @@ func (n *Node) Run(ctx context.Context) {
 		}
 		select {
 		case <-n.inbox.wake:
-			n.takeIn(work)
+			n.processInbox(driverCtx)
 		case f := <-n.calls:
-			n.catchUp(work)
-			f(work)
-			if n.frozen {
+			n.flushEvents(driverCtx)
+			f(driverCtx)
+			if n.isFrozen {
 				return
 			}
 		case <-ticker.C:
 			tick()
 		case <-timer.C:
-			n.step(work, cluster.Timer{})
+			n.step(driverCtx, cluster.Timer{})
 		case <-ctx.Done():
-			if s := n.part(); s != nil {
-				n.farewell(s)
+			if s := n.detachMembership(); s != nil {
+				n.shutDownMembership(s)
 			}
 			n.leaving.Wait()
 			return
@@ -89,45 +97,50 @@ func (n *Node) Run(ctx context.Context) {
 	}
 }
 
-// takeIn lets the core take into account what has come so far. What a cluster said that the node has left is of no interest any more.
-func (n *Node) takeIn(work context.Context) {
-	for _, ev := range n.inbox.take() {
-		if n.membership.Load() != nil || !needsMember(ev) {
-			n.step(work, ev)
+// processInbox passes all queued events to the core. While the node is not a cluster member, it drops the
+// events that require membership.
+func (n *Node) processInbox(driverCtx context.Context) {
+	for _, ev := range n.inbox.drain() {
+		if n.membership.Load() != nil || !requiresMembership(ev) {
+			n.step(driverCtx, ev)
 		}
 	}
 }
 
-// catchUp is takeIn, after which the core has concluded from all events.
-func (n *Node) catchUp(work context.Context) {
-	if n.takeIn(work); n.core.Gathers() {
-		n.step(work, cluster.Timer{})
+// flushEvents is like processInbox, but also makes the core act on the events that it is batching.
+func (n *Node) flushEvents(driverCtx context.Context) {
+	n.processInbox(driverCtx)
+	if n.core.Gathers() {
+		n.step(driverCtx, cluster.Timer{})
 	}
 }
 
-// step lets the core take one event into account, publishes what it sees then, and has the effects carried out.
+// step passes one event to the core, publishes the resulting view, and performs the resulting effects.
 func (n *Node) step(ctx context.Context, ev cluster.Event) {
 	if n.core.NeedsTimer(ev) {
 		n.step(ctx, cluster.Timer{})
 	}
 	effects := n.core.Step(time.Now(), ev)
 	if !n.core.Gathers() {
-		n.show(n.core.View())
+		n.publishView(n.core.View())
 	}
 	for _, e := range effects {
-		n.carryOut(ctx, e)
+		n.applyEffect(ctx, e)
 	}
 }
 
 var logLevels = map[cluster.Level]slog.Level{
-	cluster.Debug: slog.LevelDebug, cluster.Info: slog.LevelInfo, cluster.Warn: slog.LevelWarn, cluster.Error: slog.LevelError,
+	cluster.Debug:    slog.LevelDebug,
+	cluster.Info:     slog.LevelInfo,
+	cluster.Warn:     slog.LevelWarn,
+	cluster.Error:    slog.LevelError,
 	cluster.Critical: slog.LevelError + 4,
 }
 
-func (n *Node) carryOut(ctx context.Context, e cluster.Effect) {
+func (n *Node) applyEffect(ctx context.Context, e cluster.Effect) {
 	switch e := e.(type) {
 	case cluster.Share:
-		n.share(e)
+		n.publishDelta(e)
 	case cluster.Resync:
 		if s := n.membership.Load(); s != nil {
 			s.members.Resync(e.Identifier)
@@ -140,16 +153,16 @@ func (n *Node) carryOut(ctx context.Context, e cluster.Effect) {
 		if n.cfg.Sent != nil {
 			n.cfg.Sent(e.Order)
 		}
-		n.send(ctx, e.Order)
+		n.sendOrder(ctx, e.Order)
 	case cluster.Execute:
-		n.judged(e.ID, orderAnswer{order: e.Order})
+		n.deliverDecision(e.ID, orderDecision{order: e.Order})
 	case cluster.Refuse:
-		n.judged(e.ID, orderAnswer{refused: e.Reason})
+		n.deliverDecision(e.ID, orderDecision{refused: e.Reason})
 	case cluster.Reply:
-		n.reply(e)
+		n.deliverReply(e)
 	case cluster.SaveTerm:
 		if err := n.cfg.SaveTerm(e.Term); err != nil {
-			n.cfg.Logger.Error("term is not kept", "term", e.Term, "error", err)
+			n.cfg.Logger.Error("cannot save the election term", "term", e.Term, "error", err)
 		}
 	case cluster.SaveFrozen:
 		if n.cfg.SaveFrozen != nil {
@@ -168,7 +181,7 @@ func (n *Node) carryOut(ctx context.Context, e cluster.Effect) {
 	}
 }
 
-func (n *Node) share(e cluster.Share) {
+func (n *Node) publishDelta(e cluster.Share) {
 	if e.Delta.Forced != nil && n.cfg.Forced != nil {
 		n.cfg.Forced(*e.Delta.Forced)
 	}
@@ -178,35 +191,39 @@ func (n *Node) share(e cluster.Share) {
 	}
 	data, err := json.Marshal(e.Delta)
 	if err == nil {
-		err = s.log.AppendWithin(n.delayOf(e.Delta), e.Seq, data)
+		err = s.log.AppendWithin(n.publishDelay(e.Delta), e.Seq, data)
 	}
-	if err != nil { // the followers will find the number missing and ask for everything
-		n.cfg.Logger.Error("change is not published", "seq", e.Seq, "error", err)
+	// On an error, the peers will notice the gap in the entry numbers and request a snapshot.
+	if err != nil {
+		n.cfg.Logger.Error("cannot publish a change to the peers", "seq", e.Seq, "error", err)
 	}
 }
 
-// delayOf returns how long a change may wait for others. When many nodes find each other, a write for each sight would wake each peer twice for each node.
-func (n *Node) delayOf(d cluster.Delta) time.Duration {
+// publishDelay returns how long a change may be delayed for batching. Only changes in this node's view of a
+// peer are delayed: when many nodes start together, one write per change would wake each peer twice for every
+// node.
+func (n *Node) publishDelay(d cluster.Delta) time.Duration {
 	if d.Instance == nil {
 		return 0
 	}
-	return time.Duration(len(n.View().Instances)/gossip.Crowd) * sightDelay
+	return time.Duration(len(n.View().Instances)/gossip.Crowd) * instanceDeltaDelay
 }
 
-func (n *Node) reply(r cluster.Reply) {
+func (n *Node) deliverReply(r cluster.Reply) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if c := n.waiting[r.ID]; c != nil {
-		c <- r // has room for the one reply
+	if c := n.pendingReplies[r.ID]; c != nil {
+		// The send never blocks, because the channel has room for the single reply.
+		c <- r
 	}
 }
 
-// inbox is the ordered queue in front of the core. Putting never waits, so that no callback of a child or of gossip can be held up
-// by the cluster.
+// inbox is the unbounded FIFO queue of events for the core. Its put method never blocks, so the cluster cannot
+// delay the callbacks of child processes or of gossip.
 type inbox struct {
 	mu     sync.Mutex
 	events []cluster.Event
-	wake   chan struct{} // holds a token while there are events
+	wake   chan struct{} // wake holds a token while events are queued.
 }
 
 func newInbox() *inbox { return &inbox{wake: make(chan struct{}, 1)} }
@@ -221,8 +238,8 @@ func (b *inbox) put(ev cluster.Event) {
 	}
 }
 
-// take returns all that has come so far.
-func (b *inbox) take() []cluster.Event {
+// drain removes and returns all queued events.
+func (b *inbox) drain() []cluster.Event {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	events := b.events

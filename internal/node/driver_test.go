@@ -9,21 +9,26 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster"
 )
 
-// TestOldNamesAreForgotten: a node that was discovered and lost is in the list for a day.
+// TestOldNamesAreForgotten checks that a discovered node stays listed for one day after it goes down.
 func TestOldNamesAreForgotten(t *testing.T) {
-	m := newClusterOf(t, 1, sameSecret, func(_ int, cfg *Config) { cfg.Core.Discovery, cfg.Core.Strict, cfg.Withdrawn = true, false, true })[0]
+	m := newClusterOf(t, 1, sameSecret, func(_ int, cfg *Config) {
+		cfg.Core.Discovery, cfg.Core.Strict, cfg.Withdrawn = true, false, true
+	})[0]
 	synctest.Test(t, func(t *testing.T) {
-		// the driver alone is in the bubble
+		// Only the driver runs inside the synctest bubble.
 		n, err := New(m.cfg)
 		if err != nil {
 			t.Fatal(err)
 		}
 		ctx, stop := context.WithCancel(t.Context())
 		go n.Run(ctx)
-		if err := n.call(ctx, func(work context.Context) {
-			n.step(work, cluster.PeerJoined{Identity: cluster.Identity{Identifier: "c1", Nick: "c1"}})
-			n.step(work, cluster.PeerReport{Report: cluster.Report{Identity: cluster.Identity{Identifier: "c1", Nick: "c1"}, Epoch: "1"}})
-			n.step(work, cluster.PeerLeft{Identifier: "c1"})
+		if err := n.runOnDriver(ctx, func(driverCtx context.Context) {
+			n.step(driverCtx, cluster.PeerJoined{Identity: cluster.Identity{Identifier: "c1", Nick: "c1"}})
+			n.step(driverCtx, cluster.PeerReport{Report: cluster.Report{
+				Identity: cluster.Identity{Identifier: "c1", Nick: "c1"},
+				Epoch:    "1",
+			}})
+			n.step(driverCtx, cluster.PeerLeft{Identifier: "c1"})
 		}); err != nil {
 			t.Fatal(err)
 		}

@@ -9,27 +9,30 @@ import (
 	"github.com/supvisors/supvisors/internal/node/gossip"
 )
 
-// OpenLink opens a link to a path of a peer. It breaks when the peer has not taken a message in time, so that none waits for TCP to try again.
-func (n *Node) OpenLink(identifier, path string, patience time.Duration) (*gossip.Link, error) {
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
+// OpenLink opens a one-way message link to a URL path on a peer. The link fails if the peer does not
+// acknowledge a message within timeout, so that messages do not wait for slow TCP retransmissions.
+func (n *Node) OpenLink(identifier, path string, timeout time.Duration) (*gossip.Link, error) {
+	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
-	transport := &http.Transport{TLSClientConfig: n.cfg.TLS.Clone(), DialContext: func(ctx context.Context, network, _ string) (net.Conn, error) {
-		return gossip.Dialer(patience)(ctx, network, n.dialAddress(identifier))
-	}}
+	dial := func(ctx context.Context, network, _ string) (net.Conn, error) {
+		return gossip.Dialer(timeout)(ctx, network, n.dialAddress(identifier))
+	}
+	transport := &http.Transport{TLSClientConfig: n.cfg.TLS.Clone(), DialContext: dial}
 	defer transport.CloseIdleConnections()
-	resp, err := n.ask(ctx, &http.Client{Transport: upgrader{transport}, CheckRedirect: noRedirect}, http.MethodGet, identifier, path, nil)
+	client := &http.Client{Transport: upgrader{transport}, CheckRedirect: noRedirect}
+	resp, err := n.sendSigned(ctx, client, http.MethodGet, identifier, path, nil)
 	if err != nil {
 		return nil, err
 	}
 	return n.cfg.Gossip.Trust.OpenLink(resp)
 }
 
-// AcceptLink takes the link for which a verified request asks.
+// AcceptLink returns the receiving end of a link, given an upgrade request that has passed [Node.Verified].
 func (n *Node) AcceptLink(w http.ResponseWriter, r *http.Request) (*gossip.Link, error) {
 	return n.cfg.Gossip.Trust.AcceptLink(w, r)
 }
 
-// upgrader has each request ask for a link.
+// upgrader is an http.RoundTripper that adds the headers that request an upgrade to a link.
 type upgrader struct{ *http.Transport }
 
 func (u upgrader) RoundTrip(r *http.Request) (*http.Response, error) {

@@ -11,50 +11,81 @@ import (
 	"github.com/supvisors/supvisors/internal/process/caller"
 )
 
-// Local is the process manager of this node, as far as the cluster needs it. Its methods may be called from any goroutine.
+// Local is the part of this node's process manager that the cluster uses. Its methods must be safe for
+// concurrent use.
 type Local interface {
 	// All returns every process with its configuration.
 	All() []LocalProcess
-	// Start starts a process with extra arguments and returns when the spawn was tried. ctx has the caller, as for Stop.
+	// Start starts a process with extra arguments, and returns after the attempt to spawn it. For Start and
+	// Stop, ctx carries the caller.
 	Start(ctx context.Context, ns process.Namespec, extraArgs string) error
 	// Stop begins to stop a process.
 	Stop(ctx context.Context, ns process.Namespec) error
 	// UseArgs sets the extra arguments of a process for its next start.
 	UseArgs(ns process.Namespec, extraArgs string)
-	// DisableAutorestart leaves the restarts of a process to the cluster.
+	// DisableAutorestart turns off the local autorestart of a process, because the cluster handles its
+	// restarts.
 	DisableAutorestart(ns process.Namespec)
-	// EnableAutorestart gives them back.
+	// EnableAutorestart undoes DisableAutorestart.
 	EnableAutorestart(ns process.Namespec)
 }
 
-// LocalProcess is a process of this node.
+// LocalProcess holds the state and the configuration of a process on this node.
 type LocalProcess struct {
 	Info process.Info
 	Spec *process.Spec
 }
 
-// Fact turns a process of this node into what the cluster is told about it.
+// ProcessInfo converts a local process to the description that is published to the cluster.
 func (c Clock) Fact(p LocalProcess, now time.Time) cluster.ProcessInfo {
 	info := cluster.ProcessInfo{
-		Group: p.Info.Group, Name: p.Info.Name, Program: p.Spec.Program, Index: p.Spec.Index,
-		State: p.Info.State, PID: p.Info.PID,
-		Start: Wall(p.Info.Start), Stop: Wall(p.Info.Stop), Now: Wall(now),
-		StartMono: c.Mono(p.Info.Start), StopMono: c.Mono(p.Info.Stop), NowMono: c.Mono(now),
-		Expected: p.Info.Expected || !ended(p.Info.State), SpawnErr: p.Info.SpawnErr, How: p.Info.How, By: p.Info.Cause.By.String(), ExtraArgs: p.Info.ExtraArgs, Disabled: p.Info.Disabled,
-		ByCluster: p.Info.Cause.Kind == caller.ReasonCluster, ByLogin: p.Info.Cause.By.User, Origin: originOf(p.Info.Cause),
-		SpawnErrKind: p.Info.SpawnErrKind, WaitKind: p.Info.WaitKind, Awaited: p.Info.Awaited,
-		Unhealthy: p.Info.Unhealthy.Reason, Restarts: p.Info.Restarts, FlappingUntil: Wall(p.Info.FlappingUntil), NextRun: Wall(p.Info.NextRun), Job: p.Spec.Schedule != "",
-		StartSecs: p.Spec.StartSecs, StopWaitSecs: p.Spec.StopWaitSecs, Services: process.JoinServices(p.Spec.Services),
-		HasStdout: p.Spec.Stdout.File != "" || p.Spec.Stdout.Syslog,
-		HasStderr: p.Spec.Stderr.File != "" || p.Spec.Stderr.Syslog,
-		Waiting:   p.Info.Waiting, Needy: p.Info.Needy, Culprit: p.Info.Culprit, Returns: p.Info.ComesBack(p.Spec), Ends: p.Info.Cause.Kind == caller.ReasonDaemonEnds && !p.Info.State.IsRunning(),
+		Group:         p.Info.Group,
+		Name:          p.Info.Name,
+		Program:       p.Spec.Program,
+		Index:         p.Spec.Index,
+		State:         p.Info.State,
+		PID:           p.Info.PID,
+		Start:         Wall(p.Info.Start),
+		Stop:          Wall(p.Info.Stop),
+		Now:           Wall(now),
+		StartMono:     c.Mono(p.Info.Start),
+		StopMono:      c.Mono(p.Info.Stop),
+		NowMono:       c.Mono(now),
+		Expected:      p.Info.Expected || !hasExited(p.Info.State),
+		SpawnErr:      p.Info.SpawnErr,
+		How:           p.Info.How,
+		By:            p.Info.Cause.By.String(),
+		ExtraArgs:     p.Info.ExtraArgs,
+		Disabled:      p.Info.Disabled,
+		ByCluster:     p.Info.Cause.Kind == caller.ReasonCluster,
+		ByLogin:       p.Info.Cause.By.User,
+		Origin:        originOf(p.Info.Cause),
+		SpawnErrKind:  p.Info.SpawnErrKind,
+		WaitKind:      p.Info.WaitKind,
+		Awaited:       p.Info.Awaited,
+		Unhealthy:     p.Info.Unhealthy.Reason,
+		Restarts:      p.Info.Restarts,
+		FlappingUntil: Wall(p.Info.FlappingUntil),
+		NextRun:       Wall(p.Info.NextRun),
+		Job:           p.Spec.Schedule != "",
+		StartSecs:     p.Spec.StartSecs,
+		StopWaitSecs:  p.Spec.StopWaitSecs,
+		Services:      process.JoinServices(p.Spec.Services),
+		HasStdout:     p.Spec.Stdout.File != "" || p.Spec.Stdout.Syslog,
+		HasStderr:     p.Spec.Stderr.File != "" || p.Spec.Stderr.Syslog,
+		Waiting:       p.Info.Waiting,
+		Needy:         p.Info.Needy,
+		Culprit:       p.Info.Culprit,
+		Returns:       p.Info.ComesBack(p.Spec),
+		Ends:          p.Info.Cause.Kind == caller.ReasonDaemonEnds && !p.Info.State.IsRunning(),
 	}
 	info.RunPolicy = cluster.RunPolicyOf(p.Spec)
-	info.Leased, info.AddressLost = p.Info.Leased, p.Info.Unhealthy.IsAddress
+	info.Leased = p.Info.Leased
+	info.AddressLost = p.Info.Unhealthy.IsAddress
 	if p.Spec.Services != nil {
 		info.ServiceIPs = process.NewNameList(process.IPs(p.Spec.Addresses)...)
 	}
-	if ended(p.Info.State) || !p.Info.FlappingUntil.IsZero() {
+	if hasExited(p.Info.State) || !p.Info.FlappingUntil.IsZero() {
 		info.Rollout = p.Info.Rollout
 	}
 	d := p.Spec.StartTime()
@@ -82,28 +113,31 @@ func originOf(cause process.Cause) cluster.Origin {
 	return cluster.OriginNode
 }
 
-// ended reports whether a process is in a state of which it can be said whether it was expected.
-func ended(s process.State) bool {
+// hasExited reports whether s is a final state, for which the process's Expected flag is meaningful.
+func hasExited(s process.State) bool {
 	return s == process.Exited || s == process.Fatal || s == process.Unknown
 }
 
-// compare lets the core compare what it knows of the processes of this node with what they are.
-func (n *Node) compare(work context.Context, first bool) {
-	now := time.Now() // before they are looked at: what comes later counts for more
+// syncLocalProcesses sends the actual state of all local processes to the core, which compares it with its own
+// records.
+func (n *Node) syncLocalProcesses(driverCtx context.Context, first bool) {
+	// The time is taken before the processes are read, so that any later event takes precedence over this list.
+	now := time.Now()
 	ev := cluster.LocalProcesses{First: first}
 	for _, p := range n.cfg.Local.All() {
 		ev.Processes = append(ev.Processes, n.clock.Fact(p, now))
 	}
-	n.step(work, ev)
+	n.step(driverCtx, ev)
 }
 
-// Clock turns times into the two numbers that Supvisors' wires carry. It follows the monotonic clock from the moment it was made.
+// Clock converts times to the monotonic timestamps that Supvisors' protocol sends beside wall-clock times. It
+// is based on one reading of the system's monotonic clock.
 type Clock struct {
 	at   time.Time
 	mono float64
 }
 
-// NewClock reads the clocks of the system.
+// NewClock returns a Clock that is based on the current reading of the system clocks.
 func NewClock() Clock {
 	var ts unix.Timespec
 	if err := unix.ClockGettime(unix.CLOCK_MONOTONIC, &ts); err != nil {
@@ -112,7 +146,8 @@ func NewClock() Clock {
 	return Clock{at: time.Now(), mono: float64(ts.Sec) + float64(ts.Nsec)/1e9}
 }
 
-// Mono returns the seconds of the system's monotonic clock at t (CLOCK_MONOTONIC, Python's time.monotonic); 0 for the zero time.
+// Mono returns the value in seconds of the system's monotonic clock at t (CLOCK_MONOTONIC, as in Python's
+// time.monotonic). It returns 0 for the zero time.
 func (c Clock) Mono(t time.Time) float64 {
 	if t.IsZero() {
 		return 0
@@ -120,7 +155,7 @@ func (c Clock) Mono(t time.Time) float64 {
 	return c.mono + t.Sub(c.at).Seconds()
 }
 
-// Wall returns the seconds since the Epoch; 0 for the zero time.
+// Wall returns t in seconds since the Unix epoch. It returns 0 for the zero time.
 func Wall(t time.Time) float64 {
 	if t.IsZero() {
 		return 0

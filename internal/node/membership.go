@@ -13,7 +13,7 @@ import (
 	"github.com/supvisors/supvisors/internal/node/gossip"
 )
 
-// The reasons why a node cannot join or withdraw.
+// These errors explain why a node cannot join or leave a cluster.
 var (
 	ErrMember   = errors.New("the node is a member of its cluster already")
 	ErrNoMember = errors.New("the node is not a member of a cluster")
@@ -22,63 +22,74 @@ var (
 	ErrUnproven = errors.New("no member of the cluster answers that knows the secret")
 )
 
-// Joining says how a node becomes a member of a cluster.
+// JoinOptions holds the parameters of [Node.Join].
 type Joining struct {
-	Secret      string        // of the cluster
-	Peers       []gossip.Peer // to be looked for, beside those of the configuration
-	Standing    cluster.Standing
-	Stereotypes []string // of this node, beside those of the configuration
-	// Proven tells that the secret needs no member of the cluster that knows it: without one, the node is the first.
+	Secret string // Secret is the shared secret of the cluster.
+	// Peers lists nodes to contact in addition to the configured nodes.
+	Peers    []gossip.Peer
+	Standing cluster.Standing
+	// Stereotypes lists stereotypes (Supvisors' node labels) that this node has in addition to the configured
+	// ones.
+	Stereotypes []string
+	// IsSecretVerified is true if no existing member has to confirm the secret. If no member responds, this
+	// node then becomes the first member of the cluster.
 	Proven bool
 }
 
-// membership is the time from joining a cluster to leaving it.
+// membership holds the state that lasts from joining a cluster until leaving it.
 type membership struct {
 	members *gossip.Membership
 	log     *gossip.Log
-	orders  sync.WaitGroup // deliveries to the other nodes
+	// orders counts the goroutines that deliver orders to peers.
+	orders sync.WaitGroup
 
-	ctx  context.Context // ends when the node leaves
+	ctx  context.Context // ctx is canceled when the node leaves the cluster.
 	stop context.CancelFunc
 
-	met     chan struct{} // closed when the first peer was met
-	meeting sync.Once
+	firstPeerJoined chan struct{} // firstPeerJoined is closed when the first peer joins.
+	firstPeerOnce   sync.Once
 }
 
-// newMembership prepares a membership in which the number of the first change is seq+1.
-func (n *Node) newMembership(seq uint64, beside []gossip.Peer) (*membership, error) {
-	s := &membership{log: gossip.NewLog(n.cfg.Core.Epoch, seq, n.snapshot), met: make(chan struct{})}
+// newMembership prepares a membership whose first log entry will have the number seq+1.
+func (n *Node) newMembership(seq uint64, extraPeers []gossip.Peer) (*membership, error) {
+	s := &membership{log: gossip.NewLog(n.cfg.Core.Epoch, seq, n.snapshot), firstPeerJoined: make(chan struct{})}
 	g := n.cfg.Gossip
-	g.Name, g.Meta.Epoch, g.Meta.Orders, g.Log = n.cfg.Core.Self, n.cfg.Core.Epoch, listsOfOrders, s.log
-	g.Peers = slices.Concat(g.Peers, beside)
-	g.Notify = func(ev gossip.Event) { n.heard(s, ev) }
+	g.Name = n.cfg.Core.Self
+	g.Meta.Epoch = n.cfg.Core.Epoch
+	g.Meta.Orders = listsOfOrders
+	g.Log = s.log
+	g.Peers = slices.Concat(g.Peers, extraPeers)
+	g.Notify = func(ev gossip.Event) { n.handleGossipEvent(s, ev) }
 	var err error
-	if s.members, err = gossip.New(g); err != nil {
+	s.members, err = gossip.New(g)
+	if err != nil {
 		return nil, fmt.Errorf("gossip: %w", err)
 	}
-	if out := n.out.Load(); out != nil {
+	if out := n.revoked.Load(); out != nil {
 		s.members.ShutOut(*out)
 	}
 	s.ctx, s.stop = context.WithCancel(context.Background())
 	return s, nil
 }
 
-// meet waits until the node has met a peer. An image that goes on does not know before where they are.
-func (s *membership) meet() {
+// waitForFirstPeer waits at most orderTimeout for a peer to join. After an in-place upgrade, the daemon does
+// not know the addresses of its peers until then.
+func (s *membership) waitForFirstPeer() {
 	select {
-	case <-s.met:
+	case <-s.firstPeerJoined:
 	case <-s.ctx.Done():
 	case <-time.After(orderTimeout):
 	}
 }
 
-// ShutOut isolates the nodes that were revoked, and ends what they are asking. The next list counts in place of this one.
+// SetRevoked isolates the revoked nodes and cancels their active requests. Each call replaces the previous
+// list.
 func (n *Node) ShutOut(revoked []cluster.Identity) {
 	names := map[string]bool{}
 	for _, id := range revoked {
 		names[id.Identifier] = true
 	}
-	n.out.Store(&names)
+	n.revoked.Store(&names)
 	if s := n.membership.Load(); s != nil {
 		s.members.ShutOut(names)
 	}
@@ -86,18 +97,22 @@ func (n *Node) ShutOut(revoked []cluster.Identity) {
 	n.inbox.put(cluster.LocalRevoked{Nodes: revoked})
 }
 
-// Refuse has the node say why its cluster does not take it. It withdraws first.
+// Refuse records the reason why the cluster rejects this node, so that the node can report it. The caller
+// withdraws the node first.
 func (n *Node) Refuse(reason string) { n.inbox.put(cluster.LocalRefused{Reason: reason}) }
 
-// Join makes a node that is no member one. It returns when a peer was met, or at once when no member of the cluster answers: then this node is its first
-// one, if the secret is proven. After an error, the node is no member: ErrSecret and ErrStranger when the others refuse it, ErrUnproven when there are
-// none, ErrMember when it had joined before, the error of ctx when no peer was met in time. While the node joins or withdraws, other calls to join or
-// withdraw wait.
+// Join makes this node a member of a cluster, and returns when the first peer has joined. If no member responds
+// and j.IsSecretVerified is set, Join returns immediately and this node is the first member. Calls of Join and
+// Withdraw run one at a time.
+//
+// Join returns ErrMember if the node is already a member. After any other error, the node is not a member:
+// ErrSecret or ErrNotConfigured if the peers reject it, ErrSecretUnverified if no peer responds, and the error
+// of ctx if no peer joined in time.
 func (n *Node) Join(ctx context.Context, j Joining) error {
 	if j.Standing < cluster.Serving || j.Standing >= cluster.Withdrawn {
-		return fmt.Errorf("join as %s: not the standing of a member", j.Standing)
+		return fmt.Errorf("join as %s: not a valid availability for a member", j.Standing)
 	}
-	release, err := n.move(ctx)
+	release, err := n.lockMembership(ctx)
 	if err != nil {
 		return err
 	}
@@ -106,53 +121,54 @@ func (n *Node) Join(ctx context.Context, j Joining) error {
 		return ErrMember
 	}
 	err = n.checkJoin(ctx, j)
-	alone := errors.Is(err, gossip.ErrAlone)
+	hasNoPeers := errors.Is(err, gossip.ErrAlone)
 	switch {
-	case alone && !j.Proven:
+	case hasNoPeers && !j.Proven:
 		return ErrUnproven
-	case err != nil && !alone:
+	case err != nil && !hasNoPeers:
 		return err
 	}
-	s, err := n.enter(ctx, j)
-	if err != nil || alone {
+	s, err := n.startMembership(ctx, j)
+	if err != nil || hasNoPeers {
 		return err
 	}
 	select {
-	case <-s.met:
+	case <-s.firstPeerJoined:
 		return nil
 	case <-s.ctx.Done():
 		return ErrEnded
 	case <-ctx.Done():
-		err := fmt.Errorf("join: no peer was met: %w", ctx.Err())
-		return errors.Join(err, n.depart(context.WithoutCancel(ctx), cluster.Withdrawn))
+		err := fmt.Errorf("join: no peer joined: %w", ctx.Err())
+		return errors.Join(err, n.leaveCluster(context.WithoutCancel(ctx), cluster.Withdrawn))
 	}
 }
 
-// Withdraw takes the node out of its cluster and returns when the peers were told; its own work goes on. With forget, they are told that it
-// does not come back. The error is ErrNoMember when it is no member.
+// Withdraw takes this node out of its cluster, and returns when the peers have been notified. The local
+// processes keep running. If forget is true, the peers learn that the node will not return. The error is
+// ErrNoMember if the node is not a member.
 func (n *Node) Withdraw(ctx context.Context, forget bool) error {
-	release, err := n.move(ctx)
+	release, err := n.lockMembership(ctx)
 	if err != nil {
 		return err
 	}
 	defer release()
 	if forget {
-		return n.depart(ctx, cluster.Gone)
+		return n.leaveCluster(ctx, cluster.Gone)
 	}
-	return n.depart(ctx, cluster.Withdrawn)
+	return n.leaveCluster(ctx, cluster.Withdrawn)
 }
 
-// move lets one goroutine at a time have the node join or withdraw.
-func (n *Node) move(ctx context.Context) (release func(), err error) {
+// lockMembership acquires the lock that serializes Join and Withdraw. It fails if ctx ends first.
+func (n *Node) lockMembership(ctx context.Context) (release func(), err error) {
 	select {
-	case n.moving <- struct{}{}:
-		return func() { <-n.moving }, nil
+	case n.membershipLock <- struct{}{}:
+		return func() { <-n.membershipLock }, nil
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
 }
 
-// checkJoin asks the peers whether they would take this node. Nothing is changed by it, neither here nor there.
+// checkJoin asks the peers whether they would accept this node. It changes no state on any node.
 func (n *Node) checkJoin(ctx context.Context, j Joining) error {
 	g := n.cfg.Gossip
 	g.Name, g.Peers = n.cfg.Core.Self, slices.Concat(g.Peers, j.Peers)
@@ -171,15 +187,16 @@ func (n *Node) checkJoin(ctx context.Context, j Joining) error {
 	return err
 }
 
-// Reach asks a node that is configured whether it would take this one, whatever is known of it. nil is the answer of a node of this cluster; else the error
-// comes from [gossip.CheckJoin], or from the network.
+// CheckPeer asks a configured node whether it would accept this node, regardless of the current membership
+// state. A nil result shows that the node belongs to this cluster. Otherwise the error is a network error or
+// one of the errors of [gossip.CheckJoin].
 func (n *Node) Reach(ctx context.Context, identifier string) error {
 	g := n.cfg.Gossip
 	g.Name = n.cfg.Core.Self
 	return gossip.Reach(ctx, g, gossip.Peer{Name: identifier, Addr: identifier})
 }
 
-// Builds returns the versions and the commits of the nodes that are there, this one included, by their identifiers.
+// Builds returns the version and the Git commit of this node and of each joined peer, keyed by identifier.
 func (n *Node) Builds() (versions, commits map[string]string) {
 	versions = map[string]string{n.cfg.Core.Self: n.cfg.Gossip.Meta.Version}
 	commits = map[string]string{n.cfg.Core.Self: n.cfg.Gossip.Meta.Commit}
@@ -193,11 +210,13 @@ func (n *Node) Builds() (versions, commits map[string]string) {
 	return versions, commits
 }
 
-// Addresses returns the IP addresses at which the nodes are reached, this one included, by their identifiers.
+// Addresses returns the IP addresses of this node and its peers, keyed by identifier.
 func (n *Node) Addresses() map[string]netip.Addr {
 	all := map[string]netip.Addr{}
 	if s := n.membership.Load(); s != nil {
-		if saved := n.cfg.Saved; saved != nil { // After an upgrade in place, the view has the peers before gossip does.
+		// After an in-place upgrade, the view lists the peers before gossip has found them, so the saved
+		// addresses fill the gap.
+		if saved := n.cfg.Saved; saved != nil {
 			for _, peer := range saved.Peers {
 				if at, err := netip.ParseAddrPort(peer.Addr); err == nil {
 					all[peer.Name] = at.Addr().Unmap()
@@ -209,21 +228,22 @@ func (n *Node) Addresses() map[string]netip.Addr {
 				all[m.Name] = at.Addr().Unmap()
 			}
 		}
-		if own := s.members.Place(); own.IsValid() {
-			all[n.cfg.Core.Self] = own.Addr().Unmap()
+		if local := s.members.Place(); local.IsValid() {
+			all[n.cfg.Core.Self] = local.Addr().Unmap()
 		}
 	}
 	return all
 }
 
-// enter begins a membership.
-func (n *Node) enter(ctx context.Context, j Joining) (s *membership, err error) {
-	if cerr := n.call(ctx, func(work context.Context) {
+// startMembership creates and starts a new membership on the driver goroutine.
+func (n *Node) startMembership(ctx context.Context, j Joining) (s *membership, err error) {
+	if cerr := n.runOnDriver(ctx, func(driverCtx context.Context) {
 		if n.cfg.Gossip.Secure == nil {
 			n.cfg.Gossip.Trust.SetSecret(j.Secret)
 			n.hasSecret.Store(j.Secret != "")
 		}
-		if s, err = n.newMembership(n.core.Report().Seq, j.Peers); err != nil {
+		s, err = n.newMembership(n.core.Report().Seq, j.Peers)
+		if err != nil {
 			return
 		}
 		if err = s.members.Start(); err != nil {
@@ -231,22 +251,23 @@ func (n *Node) enter(ctx context.Context, j Joining) (s *membership, err error) 
 			return
 		}
 		n.membership.Store(s)
-		n.step(work, cluster.LocalStereotypes{Beside: j.Stereotypes})
-		n.step(work, cluster.LocalStanding{Standing: n.stand(j.Standing)})
+		n.step(driverCtx, cluster.LocalStereotypes{Beside: j.Stereotypes})
+		n.step(driverCtx, cluster.LocalStanding{Standing: n.setWantedAvailability(j.Standing)})
 	}); cerr != nil {
 		return nil, cerr
 	}
 	return s, err
 }
 
-// depart ends the membership as a node of that standing, which is the last that the peers hear of it.
-func (n *Node) depart(ctx context.Context, standing cluster.Standing) error {
+// leaveCluster publishes final as this node's last availability, and then ends the membership.
+func (n *Node) leaveCluster(ctx context.Context, final cluster.Standing) error {
 	var s *membership
-	if err := n.call(ctx, func(work context.Context) {
-		if s = n.membership.Load(); s != nil {
-			n.step(work, cluster.LocalStanding{Standing: n.stand(standing)})
-			n.part()
-			n.step(work, cluster.LocalStereotypes{})
+	if err := n.runOnDriver(ctx, func(driverCtx context.Context) {
+		s = n.membership.Load()
+		if s != nil {
+			n.step(driverCtx, cluster.LocalStanding{Standing: n.setWantedAvailability(final)})
+			n.detachMembership()
+			n.step(driverCtx, cluster.LocalStereotypes{})
 		}
 	}); err != nil {
 		return err
@@ -254,13 +275,14 @@ func (n *Node) depart(ctx context.Context, standing cluster.Standing) error {
 	if s == nil {
 		return ErrNoMember
 	}
-	n.farewell(s)
+	n.shutDownMembership(s)
 	return nil
 }
 
-// part ends the membership as far as the driver is concerned, which alone calls it. What gossip still says is not heard, and orders that were not
-// delivered are given up. The farewell must follow.
-func (n *Node) part() *membership {
+// detachMembership disconnects the driver from the current membership: later gossip events are dropped, and
+// undelivered orders are abandoned. Only the driver may call it. If the result is not nil, the caller must pass
+// it to shutDownMembership.
+func (n *Node) detachMembership() *membership {
 	s := n.membership.Load()
 	if s == nil {
 		return nil
@@ -269,15 +291,16 @@ func (n *Node) part() *membership {
 	s.log.Bye()
 	n.membership.Store(nil)
 	s.stop()
-	n.endPeers(false)
+	n.closeSenders(false)
 	return s
 }
 
-// farewell tells the peers that this node leaves, so that they need not find out, and ends the gossip.
-func (n *Node) farewell(s *membership) {
+// shutDownMembership announces to the peers that this node leaves, so that they need no timeout to notice, and
+// then stops gossip.
+func (n *Node) shutDownMembership(s *membership) {
 	defer n.leaving.Done()
 	if err := s.members.Leave(leaveTimeout); err != nil {
-		n.cfg.Logger.Debug("peers were not told of the leave", "error", err)
+		n.cfg.Logger.Debug("cannot notify the peers that this node leaves", "error", err)
 	}
 	s.orders.Wait()
 	n.orderClient.CloseIdleConnections()
@@ -286,10 +309,11 @@ func (n *Node) farewell(s *membership) {
 	}
 }
 
-// needsMember tells the events that are for members only.
-func needsMember(ev cluster.Event) bool {
+// requiresMembership reports whether an event is relevant only while this node is a cluster member.
+func requiresMembership(ev cluster.Event) bool {
 	switch ev.(type) {
-	case cluster.PeerJoined, cluster.PeerLeft, cluster.PeerUnheard, cluster.NameTaken, cluster.PeerReport, cluster.PeerDelta, cluster.LocalStanding:
+	case cluster.PeerJoined, cluster.PeerLeft, cluster.PeerUnheard, cluster.NameTaken, cluster.PeerReport,
+		cluster.PeerDelta, cluster.LocalStanding:
 		return true
 	}
 	return false

@@ -21,13 +21,13 @@ import (
 	"github.com/supvisors/supvisors/rules"
 )
 
-// soon bounds what a node does without waiting for a suspicion or a peer that is not there.
+// soon is the time limit for operations that must not wait for failure detection or for a missing peer.
 const soon = time.Second
 
-// joining is how a node comes back to the cluster of newCluster.
+// joining returns the options with which a node rejoins a cluster made by newCluster.
 func joining(secret string) Joining { return Joining{Secret: secret, Proven: true} }
 
-// within returns a context for one call, which must not take long.
+// within returns a context that times out after d.
 func within(t *testing.T, d time.Duration) context.Context {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), d)
@@ -41,11 +41,13 @@ func runAll(t *testing.T, members []*member) {
 		m.run(t)
 	}
 	for _, m := range members {
-		await(t, "OPERATION of all", m, func(v *cluster.View) bool { return inOperation(v) && sees(v, cluster.InstanceRunning, members...) })
+		await(t, "OPERATION of all", m, func(v *cluster.View) bool {
+			return inOperation(v) && sees(v, cluster.InstanceRunning, members...)
+		})
 	}
 }
 
-// sees reports whether these nodes are in a state.
+// sees reports whether the view shows all the given nodes in the given state.
 func sees(v *cluster.View, state cluster.InstanceState, members ...*member) bool {
 	return !slices.ContainsFunc(members, func(m *member) bool {
 		i := v.Instance(m.cfg.Core.Self)
@@ -53,8 +55,11 @@ func sees(v *cluster.View, state cluster.InstanceState, members ...*member) bool
 	})
 }
 
-// history collects the states in which a node sees another one, each change once, up to the View that satisfies until.
-func history(t *testing.T, w *Watch, identifier string, until func(*cluster.View) bool) (states []cluster.InstanceState) {
+// history returns the successive states of a node in the watched views, up to the first view that satisfies
+// until.
+func history(
+	t *testing.T, w *Watch, identifier string, until func(*cluster.View) bool,
+) (states []cluster.InstanceState) {
 	t.Helper()
 	deadline := time.After(20 * time.Second)
 	for {
@@ -72,7 +77,8 @@ func history(t *testing.T, w *Watch, identifier string, until func(*cluster.View
 	}
 }
 
-// TestWithdrawAndJoin: the others see at once that a node has left, and take it back as if it had never been away.
+// TestWithdrawAndJoin checks that peers notice a withdrawal immediately, and accept the node again when it
+// rejoins.
 func TestWithdrawAndJoin(t *testing.T) {
 	members := newCluster(t, 3, sameSecret)
 	runAll(t, members)
@@ -96,7 +102,8 @@ func TestWithdrawAndJoin(t *testing.T) {
 		t.Errorf("n1 saw %v", gone)
 	}
 	v := n3.View()
-	if !sees(v, cluster.InstanceStopped, members...) || v.Self.Modes.State != cluster.Off || v.Self.Standing != cluster.Withdrawn {
+	if !sees(v, cluster.InstanceStopped, members...) || v.Self.Modes.State != cluster.Off ||
+		v.Self.Standing != cluster.Withdrawn {
 		t.Errorf("n3 is %s in %s and sees %v", v.Self.Standing, v.Self.Modes.State, v.Self.Modes.Instances)
 	}
 	if got := runningOn(v, "two"); !slices.Equal(got, []string{"n3"}) {
@@ -118,7 +125,9 @@ func TestWithdrawAndJoin(t *testing.T) {
 			t.Errorf("%s: %s", path, resp.Status)
 		}
 	}
-	await(t, "two moves to n2", n1, func(v *cluster.View) bool { return inOperation(v) && slices.Equal(runningOn(v, "two"), []string{"n2"}) })
+	await(t, "two moves to n2", n1, func(v *cluster.View) bool {
+		return inOperation(v) && slices.Equal(runningOn(v, "two"), []string{"n2"})
+	})
 
 	began = time.Now()
 	if err := n3.Join(within(t, 10*time.Second), joining("s3cret")); err != nil {
@@ -133,13 +142,16 @@ func TestWithdrawAndJoin(t *testing.T) {
 			t.Errorf("Master is %+v, want n1", master)
 		}
 	}
-	if got := history(t, seen, id, func(v *cluster.View) bool { return sees(v, cluster.InstanceRunning, n3) }); !slices.Equal(got,
+	if got := history(t, seen, id, func(v *cluster.View) bool {
+		return sees(v, cluster.InstanceRunning, n3)
+	}); !slices.Equal(got,
 		[]cluster.InstanceState{cluster.InstanceStopped, cluster.InstanceChecking, cluster.InstanceRunning}) {
 		t.Errorf("n1 saw %v", got)
 	}
 }
 
-// TestMasterWithdraws: the others elect another Master, which is still the Master when the first one is back.
+// TestMasterWithdraws checks that the remaining nodes elect a new Master, which keeps its role when the old
+// Master rejoins.
 func TestMasterWithdraws(t *testing.T) {
 	members := newCluster(t, 3, sameSecret)
 	runAll(t, members)
@@ -150,7 +162,8 @@ func TestMasterWithdraws(t *testing.T) {
 	others := members[1:]
 	for _, m := range others {
 		await(t, "another Master", m, func(v *cluster.View) bool {
-			return inOperation(v) && v.Master() != nil && v.Master().Nick == "n2" && slices.Equal(runningOn(v, "one"), []string{"n2"})
+			return inOperation(v) && v.Master() != nil && v.Master().Nick == "n2" &&
+				slices.Equal(runningOn(v, "one"), []string{"n2"})
 		})
 	}
 	if err := n1.Join(within(t, 10*time.Second), joining("s3cret")); err != nil {
@@ -158,12 +171,14 @@ func TestMasterWithdraws(t *testing.T) {
 	}
 	for _, m := range members {
 		await(t, "n2 is Master of all", m, func(v *cluster.View) bool {
-			return inOperation(v) && sees(v, cluster.InstanceRunning, members...) && v.Master() != nil && v.Master().Nick == "n2"
+			return inOperation(v) && sees(v, cluster.InstanceRunning, members...) && v.Master() != nil &&
+				v.Master().Nick == "n2"
 		})
 	}
 }
 
-// TestJoinWithWrongSecret: it is told why, nothing has changed, and the right secret helps.
+// TestJoinWithWrongSecret checks that a join with the wrong secret fails with ErrSecret and changes nothing,
+// and that a later join with the right secret succeeds.
 func TestJoinWithWrongSecret(t *testing.T) {
 	members := newCluster(t, 2, sameSecret)
 	runAll(t, members)
@@ -182,15 +197,19 @@ func TestJoinWithWrongSecret(t *testing.T) {
 		}
 	}
 	two := process.Namespec{Group: "app", Process: "two"}
-	for _, work := range []struct {
+	for _, driverCtx := range []struct {
 		do   func() error
 		want []string
-	}{{func() error { return n2.local.Start(t.Context(), two, "") }, []string{"n2"}}, {func() error { return n2.local.Stop(t.Context(), two) }, nil}} {
-		if err := work.do(); err != nil {
+	}{
+		{func() error { return n2.local.Start(t.Context(), two, "") }, []string{"n2"}},
+		{func() error { return n2.local.Stop(t.Context(), two) }, nil},
+	} {
+		if err := driverCtx.do(); err != nil {
 			t.Fatal(err)
 		}
 		await(t, "work of n2 alone", n2, func(v *cluster.View) bool {
-			return slices.Equal(runningOn(v, "two"), work.want) && v.Self.Modes.State == cluster.Off && sees(v, cluster.InstanceStopped, members...)
+			return slices.Equal(runningOn(v, "two"), driverCtx.want) && v.Self.Modes.State == cluster.Off &&
+				sees(v, cluster.InstanceStopped, members...)
 		})
 	}
 	if err := n2.Join(within(t, 10*time.Second), joining("s3cret")); err != nil {
@@ -201,7 +220,7 @@ func TestJoinWithWrongSecret(t *testing.T) {
 	}
 }
 
-// TestChangeOfCluster: a node takes the secret of another cluster.
+// TestChangeOfCluster checks that a node can join a cluster that has a different secret.
 func TestChangeOfCluster(t *testing.T) {
 	members := newCluster(t, 2, func(i int) string { return []string{"here", "there"}[i] })
 	for _, m := range members {
@@ -214,11 +233,13 @@ func TestChangeOfCluster(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, m := range members {
-		await(t, "both", m, func(v *cluster.View) bool { return inOperation(v) && sees(v, cluster.InstanceRunning, members...) })
+		await(t, "both", m, func(v *cluster.View) bool {
+			return inOperation(v) && sees(v, cluster.InstanceRunning, members...)
+		})
 	}
 }
 
-// TestStrangerMayNotJoin: who is not configured on the other side is told so.
+// TestStrangerMayNotJoin checks the error that a node gets if its peers do not have it in their configuration.
 func TestStrangerMayNotJoin(t *testing.T) {
 	members := newClusterOf(t, 2, sameSecret, func(i int, cfg *Config) {
 		if i == 0 {
@@ -235,7 +256,7 @@ func TestStrangerMayNotJoin(t *testing.T) {
 	}
 }
 
-// TestBeginWithdrawn: no gossip before the first Join.
+// TestBeginWithdrawn checks that a node that starts withdrawn does not gossip before its first Join.
 func TestBeginWithdrawn(t *testing.T) {
 	members := newClusterOf(t, 2, sameSecret, func(i int, cfg *Config) { cfg.Withdrawn = i == 1 })
 	n1, n2 := members[0], members[1]
@@ -264,7 +285,8 @@ func TestBeginWithdrawn(t *testing.T) {
 	if v := n2.View(); v.Self.Modes.State != cluster.Off || !sees(v, cluster.InstanceStopped, members...) {
 		t.Errorf("it is in %s and sees %v", v.Self.Modes.State, v.Self.Modes.Instances)
 	}
-	n2.SetStanding(cluster.Serving) // does not make a member
+	// Setting the availability does not make the node a member.
+	n2.SetStanding(cluster.Serving)
 	if err := n2.Join(within(t, 10*time.Second), Joining{Secret: "s3cret", Standing: cluster.Withdrawn}); err == nil {
 		t.Error("joined as no member")
 	}
@@ -281,16 +303,21 @@ func TestBeginWithdrawn(t *testing.T) {
 	}
 }
 
-// TestJoinAlone: a node whose peers are not there is the first one.
+// TestJoinAlone checks that a node whose peers are all down becomes the first member of the cluster.
 func TestJoinAlone(t *testing.T) {
 	members := newClusterOf(t, 2, sameSecret, func(_ int, cfg *Config) { cfg.Withdrawn = true })
 	n1, n2 := members[0], members[1]
 	n2.port.Close()
 	n1.run(t)
-	if err := n1.Join(within(t, 10*time.Second), Joining{Secret: "s3cret"}); !errors.Is(err, ErrUnproven) || n1.View().Self.Standing != cluster.Withdrawn {
+	if err := n1.Join(within(t, 10*time.Second), Joining{Secret: "s3cret"}); !errors.Is(err, ErrUnproven) ||
+		n1.View().Self.Standing != cluster.Withdrawn {
 		t.Errorf("join with a secret that nobody knows: %v, and it is %s", err, n1.View().Self.Standing)
 	}
-	if err := n1.Join(within(t, 10*time.Second), Joining{Secret: "s3cret", Proven: true, Stereotypes: []string{"edge"}}); err != nil {
+	if err := n1.Join(within(t, 10*time.Second), Joining{
+		Secret:      "s3cret",
+		Proven:      true,
+		Stereotypes: []string{"edge"},
+	}); err != nil {
 		t.Fatal(err)
 	}
 	if got := n1.View().Self.Stereotypes; !slices.Equal(got, []string{"edge"}) {
@@ -304,7 +331,8 @@ func TestJoinAlone(t *testing.T) {
 	}
 }
 
-// TestJoinTogether: nodes that join at the same time may not see each other yet when they ask; they meet all the same.
+// TestJoinTogether checks that nodes that join simultaneously find each other, even if their join checks found
+// no peer.
 func TestJoinTogether(t *testing.T) {
 	members := newClusterOf(t, 3, sameSecret, func(_ int, cfg *Config) { cfg.Withdrawn = true })
 	var joined sync.WaitGroup
@@ -318,17 +346,21 @@ func TestJoinTogether(t *testing.T) {
 	}
 	joined.Wait()
 	for _, m := range members {
-		await(t, "all of them", m, func(v *cluster.View) bool { return inOperation(v) && sees(v, cluster.InstanceRunning, members...) })
+		await(t, "all of them", m, func(v *cluster.View) bool {
+			return inOperation(v) && sees(v, cluster.InstanceRunning, members...)
+		})
 	}
 }
 
-// TestJoinInVain: a peer that would take the node is never met. After the time that it was given, the node is what it was.
+// TestJoinInVain checks that Join times out and leaves the node withdrawn if a peer accepts the join check but
+// never gossips.
 func TestJoinInVain(t *testing.T) {
 	members := newClusterOf(t, 2, sameSecret, func(i int, cfg *Config) {
 		cfg.Withdrawn = i == 1
 	})
 	n1, n2 := members[0], members[1]
-	go n1.http.Serve(n1.port.HTTP) // it answers, but takes no part in gossip
+	// n1 serves HTTP, but does not take part in gossip.
+	go n1.http.Serve(n1.port.HTTP)
 	t.Cleanup(func() {
 		n1.port.Close()
 		n1.http.Close()
@@ -345,7 +377,8 @@ func TestJoinInVain(t *testing.T) {
 	}
 }
 
-// TestForgottenNode: a discovered node that leaves for good leaves nothing behind, and may come back as a new one.
+// TestForgottenNode checks that peers forget a discovered node that leaves permanently, and that the node can
+// join again.
 func TestForgottenNode(t *testing.T) {
 	members := newClusterOf(t, 2, sameSecret, func(i int, cfg *Config) {
 		cfg.Core.Discovery, cfg.Gossip.Discovery = true, true
@@ -375,7 +408,7 @@ func TestForgottenNode(t *testing.T) {
 	}
 }
 
-// TestEndOfNoMember: the driver of a node that has left ends like any other, also while the node is leaving.
+// TestEndOfNoMember checks that the driver stops normally after a withdrawal and during a withdrawal.
 func TestEndOfNoMember(t *testing.T) {
 	members := newCluster(t, 3, sameSecret)
 	runAll(t, members)
@@ -402,7 +435,7 @@ func TestEndOfNoMember(t *testing.T) {
 	leaving.Wait()
 }
 
-// TestOrdersToNobody: what waits for delivery when a node leaves has come to nothing, and is not counted any more.
+// TestOrdersToNobody checks that queued orders fail and are no longer counted when the node leaves its cluster.
 func TestOrdersToNobody(t *testing.T) {
 	silent, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -412,14 +445,19 @@ func TestOrdersToNobody(t *testing.T) {
 	members := newCluster(t, 2, sameSecret)
 	runAll(t, members)
 	n := members[0]
-	if err := n.call(t.Context(), func(work context.Context) {
+	if err := n.runOnDriver(t.Context(), func(driverCtx context.Context) {
 		for range 10 {
-			n.send(work, cluster.Order{From: n.cfg.Core.Self, To: silent.Addr().String(), Action: cluster.StopProcess})
+			n.sendOrder(driverCtx, cluster.Order{
+				From:   n.cfg.Core.Self,
+				To:     silent.Addr().String(),
+				Action: cluster.StopProcess,
+			})
 		}
 	}); err != nil {
 		t.Fatal(err)
 	}
-	if h := n.Health(); h.Orders < 10 { // the cluster may have one of its own on its way
+	// The count may be higher, because the cluster may have issued an order of its own.
+	if h := n.Health(); h.Orders < 10 {
 		t.Errorf("%d orders are on their way", h.Orders)
 	}
 	began := time.Now()
@@ -434,7 +472,8 @@ func TestOrdersToNobody(t *testing.T) {
 	}
 }
 
-// TestWithdrawAndJoinForEver: no round leaves anything behind, and whoever reads meanwhile is not disturbed.
+// TestWithdrawAndJoinForEver checks that repeated withdrawals and joins leak nothing and do not disturb
+// concurrent readers.
 func TestWithdrawAndJoinForEver(t *testing.T) {
 	members := newCluster(t, 2, sameSecret)
 	runAll(t, members)
@@ -482,13 +521,14 @@ func TestWithdrawAndJoinForEver(t *testing.T) {
 	readers.Wait()
 	deadline, tick := time.After(30*time.Second), time.NewTicker(10*time.Millisecond)
 	defer tick.Stop()
-	// connections for orders come and go, but no round leaves one behind
+	// The number of open connections for orders varies, but it must not grow with each round.
 	for runtime.NumGoroutine() > goroutines+rounds/2 || openFiles(t) > files+rounds/2 {
 		select {
 		case <-tick.C:
 		case <-deadline:
 			buf := make([]byte, 1<<20)
-			t.Fatalf("%d goroutines and %d files at first, %d and %d now\n%s", goroutines, files, runtime.NumGoroutine(), openFiles(t),
+			t.Fatalf("%d goroutines and %d files at first, %d and %d now\n%s", goroutines, files,
+				runtime.NumGoroutine(), openFiles(t),
 				buf[:runtime.Stack(buf, true)])
 		}
 	}
@@ -503,7 +543,7 @@ func openFiles(t *testing.T) int {
 	return len(list)
 }
 
-// TestOrdered: a node is told why it starts and stops what it does.
+// TestOrdered checks that a node receives the cause of each order to start or stop a process.
 func TestOrdered(t *testing.T) {
 	orders := make(chan cluster.Order, 100)
 	members := newClusterOf(t, 2, sameSecret, func(i int, cfg *Config) {
@@ -517,7 +557,8 @@ func TestOrdered(t *testing.T) {
 		case <-time.After(20 * time.Second):
 			t.Fatalf("%s of %s was not told", action, name)
 		}
-		if o.To != members[node].cfg.Core.Self || o.Namespec.Process != name || o.Action != action || o.Cause.Why != why {
+		if o.To != members[node].cfg.Core.Self || o.Namespec.Process != name || o.Action != action ||
+			o.Cause.Why != why {
 			t.Errorf("told of %+v, expected %s of %s on n%d because of a %s", o, action, name, node+1, why)
 		}
 		return o
@@ -525,15 +566,22 @@ func TestOrdered(t *testing.T) {
 	expect(0, "one", cluster.StartProcess, cluster.BySequence)
 	expect(1, "two", cluster.StartProcess, cluster.BySequence)
 	ops := caller.Caller{User: "ops", Address: "10.0.0.7", Door: caller.REST}
-	for node, name := range []string{"one", "two"} { // here, and on another node
-		if _, err := members[0].Ask(caller.With(t.Context(), ops), cluster.StopProcesses{Namespec: "app:" + name, Wait: true}); err != nil {
+	// The first process runs on the local node, and the second on a peer.
+	for node, name := range []string{"one", "two"} {
+		if _, err := members[0].Ask(caller.With(t.Context(), ops),
+			cluster.StopProcesses{Namespec: "app:" + name, Wait: true}); err != nil {
 			t.Fatal(err)
 		}
-		if o := expect(node, name, cluster.StopProcess, cluster.ByRequest); o.Cause.By != ops || o.Cause.String() != "request of ops from 10.0.0.7" {
+		if o := expect(node, name, cluster.StopProcess, cluster.ByRequest); o.Cause.By != ops ||
+			o.Cause.String() != "request of ops from 10.0.0.7" {
 			t.Errorf("stop of %s: %+v", name, o)
 		}
 	}
-	if _, err := members[0].Ask(t.Context(), cluster.StartProcesses{Strategy: rules.LessLoaded, Namespec: "app:one", Wait: true}); err != nil {
+	if _, err := members[0].Ask(t.Context(), cluster.StartProcesses{
+		Strategy: rules.LessLoaded,
+		Namespec: "app:one",
+		Wait:     true,
+	}); err != nil {
 		t.Fatal(err)
 	}
 	o := <-orders
@@ -542,34 +590,46 @@ func TestOrdered(t *testing.T) {
 	}
 }
 
-// TestOldOrders: a node takes the orders of nodes that only know XML-RPC, and gives them to such nodes.
+// TestOldOrders checks that a node exchanges orders with peers that support only XML-RPC.
 func TestOldOrders(t *testing.T) {
 	members := newCluster(t, 3, sameSecret)
 	runAll(t, members)
 	n1, n3 := members[0], members[2]
-	await(t, "two on n3", n1, func(v *cluster.View) bool { return inOperation(v) && slices.Equal(runningOn(v, "two"), []string{"n3"}) })
+	await(t, "two on n3", n1, func(v *cluster.View) bool {
+		return inOperation(v) && slices.Equal(runningOn(v, "two"), []string{"n3"})
+	})
 	if n1.member(n3.cfg.Core.Self).Meta.Orders != listsOfOrders || n1.member("n4:1").Meta.Orders != 0 {
 		t.Error("n1 does not know how its peers take orders")
 	}
 	self := n1.View().Self
 	o := cluster.Order{From: self.Identifier, To: n3.cfg.Core.Self, Term: self.Modes.Term, Action: cluster.StopProcess,
 		Namespec: process.Namespec{Group: "app", Process: "two"}, Again: true}
-	if err := n1.carryOld(t.Context(), o); err != nil {
+	if err := n1.deliverOldOrder(t.Context(), o); err != nil {
 		t.Error(err)
 	}
 	await(t, "two has stopped", n1, func(v *cluster.View) bool { return len(runningOn(v, "two")) == 0 })
 	o.Term = 0
-	for form, carry := range map[string]func(context.Context, cluster.Order) error{"XML-RPC": n1.carryOld, "JSON": n1.carry} {
-		if err := carry(t.Context(), o); !errors.As(err, new(refusal)) || !strings.Contains(err.Error(), "term") {
+	for form, deliver := range map[string]func(context.Context, cluster.Order) error{"XML-RPC": n1.deliverOldOrder,
+		"JSON": n1.deliverOrder} {
+		if err := deliver(t.Context(), o); !errors.As(err, new(refusal)) || !strings.Contains(err.Error(), "term") {
 			t.Errorf("an order of an old term by %s: %v", form, err)
 		}
 	}
 }
 
-// TestOldOrder: cause and strategy arrive; a node that knows none or other ones is understood all the same.
+// TestOrderOnTheWire checks that XML-RPC orders preserve the cause and the strategy, and tolerate missing or
+// unknown values.
 func TestOrderOnTheWire(t *testing.T) {
-	o := cluster.Order{From: "a:1", To: "b:1", Term: 7, Action: cluster.StopProcess, Namespec: process.Namespec{Group: "g", Process: "p"},
-		ExtraArgs: "-x", Cause: cluster.Cause{Why: cluster.ByConflict}, Strategy: rules.MostLoaded}
+	o := cluster.Order{
+		From:      "a:1",
+		To:        "b:1",
+		Term:      7,
+		Action:    cluster.StopProcess,
+		Namespec:  process.Namespec{Group: "g", Process: "p"},
+		ExtraArgs: "-x",
+		Cause:     cluster.Cause{Why: cluster.ByConflict},
+		Strategy:  rules.MostLoaded,
+	}
 	plain := o
 	plain.Cause, plain.Strategy = cluster.Cause{}, rules.Config
 	for name, test := range map[string]struct {

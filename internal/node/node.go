@@ -22,114 +22,149 @@ import (
 // tickPeriod is the period of the tick that clients see in get_instance_info (Supervisor's TICK_5).
 const tickPeriod = 5 * time.Second
 
-// ErrEnded answers requests to a node that is ending.
+// ErrShuttingDown is returned for requests to a node whose driver has stopped.
 var ErrEnded = errors.New("the node is shutting down")
 
-// Config is what a Node is made of.
+// Config configures a [Node].
 type Config struct {
-	// Core is the configuration of the cluster core; Epoch and Processes are filled in.
+	// Core configures the cluster core. New fills in Epoch, InactivityTicks and Processes.
 	Core cluster.Config
-	// Gossip is the configuration of the membership; Name, Meta.Epoch, Meta.Orders, Log and Notify are filled in.
+	// Gossip configures the membership. The Node fills in Name, Meta.Epoch, Meta.Orders, Log and Notify.
 	Gossip gossip.Config
-	// Withdrawn has the node begin as no member of its cluster; see Join.
-	Withdrawn   bool
-	Saved       *Saved   // what the node goes on with, nil for one that begins
-	Stereotypes []string // of the beginning, beside those of Core
+	// Withdrawn makes the node start outside of any cluster; see [Node.Join].
+	Withdrawn bool
+	// Saved is the state from before an in-place upgrade. It is nil for a fresh start.
+	Saved *Saved
+	// Stereotypes lists the node's initial stereotypes (Supvisors' node labels) in addition to those in Core.
+	Stereotypes []string
 	Local       Local
-	// TLS is for the orders to peers; nil when the ports speak plain HTTP.
+	// TLS configures HTTP requests to peers. It is nil if the nodes use plain HTTP.
 	TLS *tls.Config
-	// Token is what Join takes for the secret of the cluster where the nodes have certificates, by which the true one comes: see gossip.Secure.
+	// Token is the value that Join expects as the secret if the nodes have certificates. The real gossip secret
+	// is then exchanged over TLS; see gossip.Secure.
 	Token string
 	// HasSecret is true if the node starts with a secret or a certificate by which peers recognize each other.
 	HasSecret bool
-	// AuthorizeOrder returns why this node refuses an order of a peer. If it is nil, all orders are authorized.
+	// AuthorizeOrder returns an error if this node must reject an order from a peer. If it is nil, all orders
+	// are allowed.
 	AuthorizeOrder func(cluster.Order) error
-	// SaveTerm keeps the term on disk.
+	// SaveTerm persists the election term.
 	SaveTerm func(term uint64) error
-	// SaveFrozen keeps the records on disk that the next run gets in Core.Frozen. It may be nil.
+	// SaveFrozen persists the records that the next run of the daemon receives in Core.Frozen. It may be nil.
 	SaveFrozen func([]cluster.Frozen)
-	// Moved is called with each new "ip:port" of this node. It may be nil. It must not wait.
+	// OnAddressChange is called with each new "ip:port" of this node. It may be nil, and must not block.
 	Moved func(address string)
-	// End restarts or shuts down this node. It must not wait for the Node.
+	// Shutdown shuts down or restarts the daemon. It must not wait for the Node.
 	End func(restart bool)
-	// Ordered is called with each order to start or stop a process, just before it is carried out on this node. It may be nil. It is called from several
-	// goroutines, and the order waits for it.
+	// BeforeOrder is called just before this node executes an order to start or stop a process, and the order
+	// waits for it. It may be nil, and must be safe for concurrent use.
 	Ordered func(cluster.Order)
-	// Sent is called with each order that this node gives, and Forced with each process that it could not have started or stopped. Both may be nil. The
-	// driver calls them: they must not wait.
+	// OnOrderSent is called with each order that this node issues. OnForced is called for each process that
+	// this node failed to get started or stopped. Both may be nil. They run on the driver goroutine and must
+	// not block.
 	Sent   func(cluster.Order)
 	Forced func(cluster.Forced)
-	// SamplesAsked is called when a peer begins to follow the statistics of this node. It may be nil. It must not wait.
+	// OnSamplesRequested is called when a peer subscribes to the statistics of this node. It may be nil, and
+	// must not block.
 	SamplesAsked func()
-	// ReadRules reads the rules files of this node again and applies them; nil when it has none. The error says why the old rules stay in force.
+	// ReadRules reloads and applies the rules files of this node. It is nil if the node has no rules files. If
+	// it returns an error, the old rules stay in effect.
 	ReadRules func() error
 	Logger    *slog.Logger
 }
 
-// Node is one node of a cluster. Its methods may be called from any goroutine.
+// Node connects the cluster core to the network and to the local process manager. Its methods are safe for
+// concurrent use. The driver is the goroutine that executes [Node.Run].
 type Node struct {
-	cfg         Config
-	clock       Clock
-	core        *cluster.Core // driver only
-	inbox       *inbox
-	view        atomic.Pointer[cluster.View]
-	watchers    watchers
-	samples     samples
-	streams     *http.Client               // for requests to peers
-	orderClient *http.Client               // for the orders: it keeps the connections
-	membership  atomic.Pointer[membership] // nil while the node is no member; only the driver changes it
-	peers       map[string]*peer           // driver only
-	ticks       int                        // driver only
-	meetBy      int                        // the tick by which the peers must be met that were known before an upgrade
-	frozen      bool                       // driver only
-	calls       chan func(context.Context) // to be run by the driver
-	done        chan struct{}              // closed when the driver has ended
-	moving      chan struct{}              // holds a token while the node joins or withdraws
-	leaving     sync.WaitGroup             // memberships that are over and not yet cleaned up; only the driver waits
-	orders      atomic.Int64               // that are on their way to their nodes
-	holding     atomic.Bool                // orders that have not begun are for the next image
-	ticked      atomic.Pointer[time.Time]
-	out         atomic.Pointer[map[string]bool] // see ShutOut
-	standing    standing
-	hasSecret   atomic.Bool
+	cfg      Config
+	clock    Clock
+	core     *cluster.Core // Only the driver accesses core.
+	inbox    *inbox
+	view     atomic.Pointer[cluster.View]
+	watchers watchers
+	samples  samples
+	// requestClient opens a new connection for each request to a peer.
+	requestClient *http.Client
+	// orderClient keeps its connections to peers open between orders.
+	orderClient *http.Client
+	// membership is nil while the node is not a cluster member. Only the driver changes it.
+	membership atomic.Pointer[membership]
+	// senders holds the order queue of each node, by identifier. Only the driver accesses senders and ticks.
+	senders map[string]*orderSender
+	ticks   int
+	// rejoinDeadlineTick is the tick by which the peers known before an in-place upgrade must have joined
+	// again.
+	rejoinDeadlineTick int
+	// isFrozen is set by Freeze. Only the driver accesses it.
+	isFrozen bool
+	// calls carries functions that must run on the driver goroutine.
+	calls chan func(context.Context)
+	// done is closed when the driver has returned.
+	done chan struct{}
+	// membershipLock holds a token while the node joins or leaves a cluster.
+	membershipLock chan struct{}
+	// leaving counts the memberships that have ended but are not yet shut down. Only the driver waits for it.
+	leaving sync.WaitGroup
+	// pendingOrders counts the orders that are queued or being delivered.
+	pendingOrders atomic.Int64
+	// isHoldingOrders is true while queued orders are set aside for the new binary during an in-place upgrade.
+	isHoldingOrders atomic.Bool
+	lastTick        atomic.Pointer[time.Time]
+	revoked         atomic.Pointer[map[string]bool] // See SetRevoked.
+	availability    availability
+	hasSecret       atomic.Bool
 
-	mu      sync.Mutex
-	nextAsk uint64
-	waiting map[uint64]chan cluster.Reply
-	judging map[uint64]chan orderAnswer
-	held    []cluster.Order // for the next image, or from the one before
+	// mu guards the fields below.
+	mu               sync.Mutex
+	lastRequestID    uint64
+	pendingReplies   map[uint64]chan cluster.Reply
+	pendingDecisions map[uint64]chan orderDecision
+	// heldOrders holds the orders that are handed from the old binary to the new binary in an in-place upgrade.
+	heldOrders []cluster.Order
 }
 
 // New returns a Node that is not running yet.
 func New(cfg Config) (*Node, error) {
-	n := &Node{cfg: cfg, clock: NewClock(), inbox: newInbox(), peers: map[string]*peer{}, calls: make(chan func(context.Context)),
-		done: make(chan struct{}), moving: make(chan struct{}, 1), waiting: map[uint64]chan cluster.Reply{}, judging: map[uint64]chan orderAnswer{}}
-	n.streams, n.orderClient = n.newPeerClient(false), n.newPeerClient(true)
+	n := &Node{
+		cfg:              cfg,
+		clock:            NewClock(),
+		inbox:            newInbox(),
+		senders:          map[string]*orderSender{},
+		calls:            make(chan func(context.Context)),
+		done:             make(chan struct{}),
+		membershipLock:   make(chan struct{}, 1),
+		pendingReplies:   map[uint64]chan cluster.Reply{},
+		pendingDecisions: map[uint64]chan orderDecision{},
+	}
+	n.requestClient, n.orderClient = n.newPeerClient(false), n.newPeerClient(true)
 	n.hasSecret.Store(cfg.HasSecret)
 	n.samples.all = map[chan []byte]struct{}{}
 	now := time.Now()
 	epoch := fmt.Sprintf("%x", now.UnixNano())
 	timeoutTicks := int((cfg.Gossip.NodeTimeout + tickPeriod - 1) / tickPeriod)
-	n.cfg.Core.Epoch, n.cfg.Core.InactivityTicks = epoch, max(cfg.Gossip.InactivityTicks, timeoutTicks)
+	n.cfg.Core.Epoch = epoch
+	n.cfg.Core.InactivityTicks = max(cfg.Gossip.InactivityTicks, timeoutTicks)
 	n.cfg.Core.Processes = nil
 	for _, p := range cfg.Local.All() {
 		n.cfg.Core.Processes = append(n.cfg.Core.Processes, n.clock.Fact(p, now))
 	}
-	seq, beside := uint64(0), []gossip.Peer(nil)
+	seq, extraPeers := uint64(0), []gossip.Peer(nil)
 	if cfg.Saved == nil {
 		n.core = cluster.New(now, n.cfg.Core)
-	} else if err := n.goOn(now, cfg.Saved); err != nil {
+	} else if err := n.restore(now, cfg.Saved); err != nil {
 		return nil, err
 	} else {
-		seq, beside, n.cfg.Gossip.Home = n.core.Report().Seq, cfg.Saved.Peers, cfg.Saved.Home
+		seq = n.core.Report().Seq
+		extraPeers = cfg.Saved.Peers
+		n.cfg.Gossip.Home = cfg.Saved.Home
 	}
 	n.view.Store(n.core.View())
 	n.inbox.put(cluster.LocalStereotypes{Beside: cfg.Stereotypes})
 	if cfg.Withdrawn {
-		n.step(context.Background(), cluster.LocalStanding{Standing: n.stand(cluster.Withdrawn)})
+		n.step(context.Background(), cluster.LocalStanding{Standing: n.setWantedAvailability(cluster.Withdrawn)})
 		return n, errors.Join(cfg.Gossip.Streams.Close(), cfg.Gossip.Packets.Close())
 	}
-	s, err := n.newMembership(seq, beside)
+	s, err := n.newMembership(seq, extraPeers)
 	if err != nil {
 		return nil, err
 	}
@@ -143,71 +178,74 @@ func (n *Node) HasSecret() bool { return n.hasSecret.Load() }
 // SetDistrust sets whether the node distrusts its peers; see [cluster.LocalDistrust].
 func (n *Node) SetDistrust(on bool) { n.inbox.put(cluster.LocalDistrust{On: on}) }
 
-// Clock returns the clock by which the node measures.
+// Clock returns the clock that the node uses for its timestamps.
 func (n *Node) Clock() Clock { return n.clock }
 
-// View returns the cluster as it is after the last event. It is never nil.
+// View returns the most recently published view of the cluster. It is never nil.
 func (n *Node) View() *cluster.View { return n.view.Load() }
 
 // Health describes the connections of the node to its peers, for monitoring.
 type Health struct {
 	gossip.Health
-	Orders int // that wait for delivery to their nodes, or are being delivered
+	Orders int // Orders is the number of orders that are queued or being delivered.
 }
 
-// Health returns how well the node stands with its peers. It never blocks.
+// Health returns monitoring data about the connections to the peers. It never blocks.
 func (n *Node) Health() Health {
-	h := Health{Orders: int(n.orders.Load())}
+	h := Health{Orders: int(n.pendingOrders.Load())}
 	if s := n.membership.Load(); s != nil {
 		h.Health = s.members.Health()
 	}
 	return h
 }
 
-// Ticked returns when the driver last handled its tick, or zero before the first one. It is for health checks and never blocks.
+// LastTick returns when the driver last handled a tick, or the zero time before the first tick. Health checks
+// use it. It never blocks.
 func (n *Node) Ticked() time.Time {
-	if at := n.ticked.Load(); at != nil {
+	if at := n.lastTick.Load(); at != nil {
 		return *at
 	}
 	return time.Time{}
 }
 
-// Changed tells the cluster that a process of this node was added, changed, enabled or disabled.
+// Changed notifies the cluster that a local process was added, changed, enabled or disabled.
 func (n *Node) Changed(p LocalProcess) {
 	n.inbox.put(cluster.LocalProcess{Info: n.clock.Fact(p, time.Now())})
 }
 
-// Removed tells the cluster that a process of this node is not configured any more.
+// Removed notifies the cluster that a local process was removed from the configuration.
 func (n *Node) Removed(ns process.Namespec) { n.inbox.put(cluster.LocalRemoved{Namespec: ns}) }
 
-// Ends tells the cluster that this node ends: it starts nothing any more, and its processes are about to stop.
+// AnnounceShutdown notifies the cluster that this node is shutting down or restarting. The node starts no more
+// processes, and its running processes are about to stop.
 func (n *Node) Ends(restart bool, by caller.Caller) {
 	n.inbox.put(cluster.LocalEnding{Ending: cluster.Ending{Restart: restart, By: by}})
 }
 
-// Locked tells the cluster which applications hold an update lock on this node.
+// Locked notifies the cluster of the applications that hold an update lock on this node.
 func (n *Node) Locked(applications []string) {
 	n.inbox.put(cluster.LocalLocks{Applications: applications})
 }
 
-// SetRules has the cluster go by other rules, as far as this node is concerned; nil is for no rules files.
+// SetRules replaces the rules that the cluster core of this node uses. A nil set means that there are no rules
+// files.
 func (n *Node) SetRules(set *rules.Set) { n.inbox.put(cluster.LocalRules{Rules: set}) }
 
-// SetRollouts tells the cluster which processes the roll-outs in progress affect; see [cluster.LocalRollouts].
+// SetRollouts notifies the cluster of the processes that active roll-outs affect; see [cluster.LocalRollouts].
 func (n *Node) SetRollouts(scope []string) { n.inbox.put(cluster.LocalRollouts{Scope: scope}) }
 
-// Ask brings a request of a client before the cluster and waits for the answer, as long as ctx allows. The error is a
-// *cluster.RequestError when the cluster refused the request or could not fulfil it.
+// Ask submits a client request to the cluster and waits for the reply, or until ctx ends. The error is a
+// *cluster.RequestError if the cluster rejected the request or could not fulfill it.
 func (n *Node) Ask(ctx context.Context, r cluster.Request) (any, error) {
 	reply := make(chan cluster.Reply, 1)
 	n.mu.Lock()
-	n.nextAsk++
-	id := n.nextAsk
-	n.waiting[id] = reply
+	n.lastRequestID++
+	id := n.lastRequestID
+	n.pendingReplies[id] = reply
 	n.mu.Unlock()
 	defer func() {
 		n.mu.Lock()
-		delete(n.waiting, id)
+		delete(n.pendingReplies, id)
 		n.mu.Unlock()
 	}()
 	n.inbox.put(cluster.Ask{ID: id, Request: r, By: caller.From(ctx)})
@@ -222,23 +260,25 @@ func (n *Node) Ask(ctx context.Context, r cluster.Request) (any, error) {
 	}
 }
 
-// snapshot returns the own Report for a peer that follows this node.
+// snapshot returns this node's encoded Report for a peer that follows its log. It is the gossip.SnapshotFunc.
 func (n *Node) snapshot(ctx context.Context) (uint64, json.RawMessage, error) {
 	var report cluster.Report
-	if err := n.call(ctx, func(context.Context) { report = n.core.Report() }); err != nil {
+	if err := n.runOnDriver(ctx, func(context.Context) { report = n.core.Report() }); err != nil {
 		return 0, nil, err
 	}
-	now := time.Now() // the last tick may be old: the node may have been halted
+	// The report gets the current time, because the last tick may be old if the daemon was suspended.
+	now := time.Now()
 	report.Tick.Wall, report.Tick.Mono = Wall(now), n.clock.Mono(now)
 	data, err := json.Marshal(report)
 	return report.Seq, data, err
 }
 
-// call runs f on the driver, after the events that came before, and waits for it. f gets the context of what the driver begins.
-func (n *Node) call(ctx context.Context, f func(work context.Context)) error {
+// runOnDriver runs f on the driver goroutine after all events queued so far, and waits for f to return. The
+// context passed to f ends when the driver stops.
+func (n *Node) runOnDriver(ctx context.Context, f func(driverCtx context.Context)) error {
 	ran := make(chan struct{})
 	select {
-	case n.calls <- func(work context.Context) { f(work); close(ran) }:
+	case n.calls <- func(driverCtx context.Context) { f(driverCtx); close(ran) }:
 	case <-ctx.Done():
 		return ctx.Err()
 	case <-n.done:
@@ -248,17 +288,27 @@ func (n *Node) call(ctx context.Context, f func(work context.Context)) error {
 	return nil
 }
 
-// heard translates what gossip tells during a membership.
-func (n *Node) heard(s *membership, ev gossip.Event) {
+// handleGossipEvent translates an event of the membership s into an event for the core.
+func (n *Node) handleGossipEvent(s *membership, ev gossip.Event) {
 	switch ev := ev.(type) {
 	case gossip.Joined:
-		s.meeting.Do(func() { close(s.met) })
+		s.firstPeerOnce.Do(func() { close(s.firstPeerJoined) })
 		n.inbox.put(cluster.PeerJoined{Identity: n.identity(ev), Run: ev.Meta.Epoch})
 	case gossip.Left:
-		n.inbox.put(cluster.PeerLeft{Identifier: ev.Name, Reason: ev.Reason.String(), Ended: ev.Reason == gossip.Leaving})
+		n.inbox.put(cluster.PeerLeft{
+			Identifier: ev.Name,
+			Reason:     ev.Reason.String(),
+			Ended:      ev.Reason == gossip.Leaving,
+		})
 	case gossip.StreamFailed:
-		n.inbox.put(cluster.PeerUnheard{Identifier: ev.Name, Reason: ev.Err.Error(), Stranger: errors.Is(ev.Err, gossip.ErrStranger), Hears: ev.Reads})
-	case gossip.Updated: // orders on a connection to an old address would be lost
+		n.inbox.put(cluster.PeerUnheard{
+			Identifier: ev.Name,
+			Reason:     ev.Err.Error(),
+			Stranger:   errors.Is(ev.Err, gossip.ErrStranger),
+			Hears:      ev.Reads,
+		})
+	case gossip.Updated:
+		// The peer may have a new address, and orders sent on a connection to the old address would be lost.
 		n.orderClient.CloseIdleConnections()
 	case gossip.Moved:
 		n.orderClient.CloseIdleConnections()
@@ -276,7 +326,8 @@ func (n *Node) heard(s *membership, ev gossip.Event) {
 			return
 		}
 		if report.Identity.Identifier != ev.Name {
-			n.cfg.Logger.Error("report of a peer is about another one", "peer", ev.Name, "about", report.Identity.Identifier)
+			n.cfg.Logger.Error("report of a peer names a different node", "peer", ev.Name, "about",
+				report.Identity.Identifier)
 			return
 		}
 		n.inbox.put(cluster.PeerReport{Report: report})
@@ -291,7 +342,8 @@ func (n *Node) heard(s *membership, ev gossip.Event) {
 	}
 }
 
-// identity returns who a peer is: what supvisors_list says, or what a discovered peer advertises.
+// identity returns the identity of a peer from supvisors_list, or builds one from the data that a discovered
+// peer advertises.
 func (n *Node) identity(ev gossip.Joined) cluster.Identity {
 	for _, id := range n.cfg.Core.Instances {
 		if id.Identifier == ev.Name {
@@ -301,7 +353,7 @@ func (n *Node) identity(ev gossip.Joined) cluster.Identity {
 	return cluster.Identity{Identifier: ev.Name, Nick: ev.Name, Host: hostOf(ev.Name), Port: ev.Meta.HTTPPort}
 }
 
-// LocalGroup returns the processes of a group of this node, as the cluster knows them.
+// LocalGroup returns the processes of the named group that exist on this node, according to the cluster view.
 func (n *Node) LocalGroup(name string) []process.Namespec {
 	v := n.View()
 	var list []process.Namespec

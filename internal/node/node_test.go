@@ -41,7 +41,7 @@ func (f *fakeLocal) EnableAutorestart(process.Namespec) {}
 
 func (f *fakeLocal) UseArgs(process.Namespec, string) {}
 
-// change puts a process into the states given, one after the other.
+// change moves a process through the given states in order.
 func (f *fakeLocal) change(ns process.Namespec, args string, states ...process.State) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -70,7 +70,7 @@ func (f *fakeLocal) Stop(_ context.Context, ns process.Namespec) error {
 	return f.change(ns, "", process.Stopping, process.Stopped)
 }
 
-// member is one node of a test cluster, on a port of its own.
+// member is one node of a test cluster, with its own port.
 type member struct {
 	*Node
 	local *fakeLocal
@@ -86,13 +86,13 @@ const appRules = `<root><application name="app"><start_sequence>1</start_sequenc
 <program name="two"><start_sequence>2</start_sequence><identifiers>n3,n2</identifiers></program>
 </programs></application></root>`
 
-// newCluster opens the ports of a cluster and makes its nodes; none runs yet.
+// newCluster opens the ports of a test cluster and creates its nodes, without starting them.
 func newCluster(t *testing.T, size int, secret func(i int) string) []*member {
 	t.Helper()
 	return newClusterOf(t, size, secret, func(int, *Config) {})
 }
 
-// newClusterOf is newCluster with nodes that edit changes.
+// newClusterOf is like newCluster, but lets edit modify the configuration of each node.
 func newClusterOf(t *testing.T, size int, secret func(i int) string, edit func(i int, cfg *Config)) []*member {
 	t.Helper()
 	set, problems := rules.Parse("rules.xml", []byte(appRules))
@@ -108,7 +108,12 @@ func newClusterOf(t *testing.T, size int, secret func(i int) string, edit func(i
 		}
 		port := ln.Addr().(*net.TCPAddr).Port
 		ports = append(ports, ln)
-		ids = append(ids, cluster.Identity{Identifier: ln.Addr().String(), Nick: fmt.Sprintf("n%d", i+1), Host: "127.0.0.1", Port: port})
+		ids = append(ids, cluster.Identity{
+			Identifier: ln.Addr().String(),
+			Nick:       fmt.Sprintf("n%d", i+1),
+			Host:       "127.0.0.1",
+			Port:       port,
+		})
 	}
 	var peers []gossip.Peer
 	for _, id := range ids {
@@ -124,7 +129,13 @@ func newClusterOf(t *testing.T, size int, secret func(i int) string, edit func(i
 				Info: process.Info{Group: "app", Name: name, Expected: true},
 				Spec: &process.Spec{Program: name, Group: "app", Name: name, StopWaitSecs: 10}})
 		}
-		core := cluster.Config{Self: ids[i].Identifier, Instances: ids, Rules: set, Strict: true, SyncTimeout: 15 * time.Second}
+		core := cluster.Config{
+			Self:        ids[i].Identifier,
+			Instances:   ids,
+			Rules:       set,
+			Strict:      true,
+			SyncTimeout: 15 * time.Second,
+		}
 		core.Sync[rules.SyncStrict] = true
 		cfg := Config{Core: core, Local: m.local, Logger: logger, SaveTerm: func(uint64) error { return nil },
 			End: func(bool) { m.stop() },
@@ -169,7 +180,7 @@ func (m *member) run(t *testing.T) {
 	t.Cleanup(m.kill)
 }
 
-// kill closes everything of a node at once.
+// kill closes the port and the server of a node and stops its driver.
 func (m *member) kill() {
 	m.port.Close()
 	m.http.Close()
@@ -190,7 +201,8 @@ func await(t *testing.T, what string, m *member, cond func(*cluster.View) bool) 
 			}
 		case <-deadline:
 			v := m.View()
-			t.Fatalf("%s: not reached; %s is in %s, Master %q, sees %v", what, v.Self.Nick, v.Self.Modes.State, v.Self.Modes.Master,
+			t.Fatalf("%s: not reached; %s is in %s, Master %q, sees %v", what, v.Self.Nick, v.Self.Modes.State,
+				v.Self.Modes.Master,
 				v.Self.Modes.Instances)
 		}
 	}
@@ -208,7 +220,7 @@ func runningOn(v *cluster.View, name string) []string {
 
 func sameSecret(int) string { return "s3cret" }
 
-// TestClusterStartsAndSurvivesItsMaster is the main job with real gossip, streams and orders.
+// TestClusterStartsAndSurvivesItsMaster tests startup and Master failover with real gossip, streams and orders.
 func TestClusterStartsAndSurvivesItsMaster(t *testing.T) {
 	members := newCluster(t, 3, sameSecret)
 	for _, m := range members {
@@ -220,18 +232,20 @@ func TestClusterStartsAndSurvivesItsMaster(t *testing.T) {
 			t.Fatalf("Master is %+v, want n1", master)
 		}
 		await(t, "one on n1, two on n3", m, func(v *cluster.View) bool {
-			return slices.Equal(runningOn(v, "one"), []string{"n1"}) && slices.Equal(runningOn(v, "two"), []string{"n3"})
+			return slices.Equal(runningOn(v, "one"), []string{"n1"}) &&
+				slices.Equal(runningOn(v, "two"), []string{"n3"})
 		})
 	}
 	members[0].kill()
 	for _, m := range members[1:] {
 		await(t, "OPERATION with another Master", m, func(v *cluster.View) bool {
-			return inOperation(v) && v.Master() != nil && v.Master().Nick == "n2" && slices.Equal(runningOn(v, "one"), []string{"n2"})
+			return inOperation(v) && v.Master() != nil && v.Master().Nick == "n2" &&
+				slices.Equal(runningOn(v, "one"), []string{"n2"})
 		})
 	}
 }
 
-// TestRequests asks a node that is not the Master for things.
+// TestRequests sends client requests to a node that is not the Master.
 func TestRequests(t *testing.T) {
 	members := newCluster(t, 2, sameSecret)
 	for _, m := range members {
@@ -242,8 +256,15 @@ func TestRequests(t *testing.T) {
 	if _, err := n2.Ask(t.Context(), cluster.StopApplication{Name: "app", Wait: true}); err != nil {
 		t.Fatal(err)
 	}
-	await(t, "all stopped", members[0], func(v *cluster.View) bool { return v.Application("app").State == cluster.ApplicationStopped })
-	if _, err := n2.Ask(t.Context(), cluster.StartProcesses{Strategy: rules.Local, Namespec: "app:one", ExtraArgs: "-x", Wait: true}); err != nil {
+	await(t, "all stopped", members[0], func(v *cluster.View) bool {
+		return v.Application("app").State == cluster.ApplicationStopped
+	})
+	if _, err := n2.Ask(t.Context(), cluster.StartProcesses{
+		Strategy:  rules.Local,
+		Namespec:  "app:one",
+		ExtraArgs: "-x",
+		Wait:      true,
+	}); err != nil {
 		t.Fatal(err)
 	}
 	if on := runningOn(n2.View(), "one"); !slices.Equal(on, []string{"n2"}) {
@@ -256,21 +277,24 @@ func TestRequests(t *testing.T) {
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	if _, err := n2.Ask(ctx, cluster.RestartApplication{Name: "app", Wait: true}); err != nil && !errors.Is(err, context.Canceled) {
+	if _, err := n2.Ask(ctx, cluster.RestartApplication{Name: "app", Wait: true}); err != nil &&
+		!errors.Is(err, context.Canceled) {
 		t.Fatalf("request of a client that is gone: %v", err)
 	}
 }
 
-// TestOtherSecret: a node that does not know the secret stays alone.
+// TestOtherSecret checks that a node with a different secret cannot join the cluster.
 func TestOtherSecret(t *testing.T) {
 	members := newCluster(t, 2, func(i int) string { return fmt.Sprint("secret", i) })
 	for _, m := range members {
 		m.run(t)
 	}
-	await(t, "SYNCHRONIZATION", members[0], func(v *cluster.View) bool { return v.Self.Modes.State == cluster.Synchronization })
+	await(t, "SYNCHRONIZATION", members[0], func(v *cluster.View) bool {
+		return v.Self.Modes.State == cluster.Synchronization
+	})
 	o := cluster.Order{From: members[1].cfg.Core.Self, To: members[0].cfg.Core.Self, Action: cluster.StartProcess,
 		Namespec: process.Namespec{Group: "app", Process: "one"}}
-	if err := members[1].carry(t.Context(), o); !errors.Is(err, gossip.ErrSignature) {
+	if err := members[1].deliverOrder(t.Context(), o); !errors.Is(err, gossip.ErrSignature) {
 		t.Fatalf("order of a stranger: %v", err)
 	}
 	if s := members[0].View().Instances[1].State; s != cluster.InstanceStopped {
@@ -278,7 +302,7 @@ func TestOtherSecret(t *testing.T) {
 	}
 }
 
-// TestShutdownOfTheCluster ends all nodes from one that is not the Master.
+// TestShutdownOfTheCluster shuts down all nodes through a node that is not the Master.
 func TestShutdownOfTheCluster(t *testing.T) {
 	members := newCluster(t, 3, sameSecret)
 	for _, m := range members {
@@ -299,7 +323,7 @@ func TestShutdownOfTheCluster(t *testing.T) {
 	}
 }
 
-// TestHealth: nodes that work have nothing to deliver and are not behind.
+// TestHealth checks that healthy nodes report no pending orders and no lagging readers.
 func TestHealth(t *testing.T) {
 	members := newCluster(t, 2, sameSecret)
 	if h := members[0].Health(); h.Orders != 0 || len(h.Members) != 0 || len(h.Readers) != 0 {
@@ -326,16 +350,16 @@ func TestHealth(t *testing.T) {
 	}
 }
 
-// TestOrdersAreCounted: an order counts until it was delivered, one that finds no room does not.
+// TestOrdersAreCounted checks that an order counts as pending until it is delivered, unless the queue was full.
 func TestOrdersAreCounted(t *testing.T) {
 	n := &Node{inbox: newInbox()}
-	p := &peer{node: n, queue: make(chan cluster.Order, 2), done: make(chan struct{})}
+	p := &orderSender{node: n, queue: make(chan cluster.Order, 2), done: make(chan struct{})}
 	var seen []int64
 	done := make(chan struct{})
-	p.carry = func(_ context.Context, orders []cluster.Order, ended func(cluster.Order, error)) {
+	p.deliverBatch = func(_ context.Context, orders []cluster.Order, onResult func(cluster.Order, error)) {
 		for _, o := range orders {
-			seen = append(seen, n.orders.Load())
-			ended(o, nil)
+			seen = append(seen, n.pendingOrders.Load())
+			onResult(o, nil)
 		}
 		if len(seen) == 2 {
 			close(done)
@@ -344,14 +368,14 @@ func TestOrdersAreCounted(t *testing.T) {
 	for range 4 {
 		p.send(cluster.Order{To: "other"})
 	}
-	if orders, failed := n.orders.Load(), len(n.inbox.take()); orders != 2 || failed != 2 {
+	if orders, failed := n.pendingOrders.Load(), len(n.inbox.drain()); orders != 2 || failed != 2 {
 		t.Errorf("%d orders wait, %d failed", orders, failed)
 	}
 	go p.run(t.Context())
 	<-done
 	close(p.queue)
 	<-p.done
-	if seen = append(seen, n.orders.Load()); !slices.Equal(seen, []int64{2, 1, 0}) {
+	if seen = append(seen, n.pendingOrders.Load()); !slices.Equal(seen, []int64{2, 1, 0}) {
 		t.Errorf("%v orders wait", seen)
 	}
 }

@@ -14,18 +14,20 @@ import (
 	"github.com/supvisors/supvisors/rules"
 )
 
-// Nodes of releases that do not tell their Orders (gossip.Meta) take orders by XML-RPC, and send them so. This file is for them alone.
+// This file supports peers of earlier releases, which do not advertise gossip.Meta.Orders. Those peers send and
+// accept orders by XML-RPC.
 
 const (
 	oldOrdersPath = "/cluster/rpc"
 	orderMethod   = "cluster.order"
-	maxOldAnswer  = 64 << 10 // bytes
+	maxOldAnswer  = 64 << 10 // The limit is in bytes.
 )
 
-// oldOrder is an Order as XML-RPC carries it.
+// oldOrder is the XML-RPC encoding of a cluster.Order.
 type oldOrder struct {
-	From      string  `xmlrpc:"from"`
-	Term      string  `xmlrpc:"term"` // decimal: XML-RPC integers have 32 bits
+	From string `xmlrpc:"from"`
+	// Term is a decimal string, because XML-RPC integers have only 32 bits.
+	Term      string  `xmlrpc:"term"`
 	Action    int     `xmlrpc:"action"`
 	Namespec  string  `xmlrpc:"namespec"`
 	ExtraArgs string  `xmlrpc:"extra_args"`
@@ -36,11 +38,20 @@ type oldOrder struct {
 }
 
 func toOld(o cluster.Order) oldOrder {
-	return oldOrder{From: o.From, Term: strconv.FormatUint(o.Term, 10), Action: int(o.Action), Namespec: o.Namespec.Group + ":" + o.Namespec.Process,
-		ExtraArgs: o.ExtraArgs, Until: o.Until, Again: o.Again, Cause: o.Cause.Why.String(), Strategy: o.Strategy.String()}
+	return oldOrder{
+		From:      o.From,
+		Term:      strconv.FormatUint(o.Term, 10),
+		Action:    int(o.Action),
+		Namespec:  o.Namespec.Group + ":" + o.Namespec.Process,
+		ExtraArgs: o.ExtraArgs,
+		Until:     o.Until,
+		Again:     o.Again,
+		Cause:     o.Cause.Why.String(),
+		Strategy:  o.Strategy.String(),
+	}
 }
 
-// order reads an order for this node.
+// order converts w to a cluster.Order that is addressed to the node self.
 func (w oldOrder) order(self string) (cluster.Order, error) {
 	term, err := strconv.ParseUint(w.Term, 10, 64)
 	if err != nil {
@@ -52,17 +63,29 @@ func (w oldOrder) order(self string) (cluster.Order, error) {
 	}
 	why, err := cluster.ParseWhy(w.Cause)
 	if err != nil {
-		why = cluster.ByRequest // of an older node; it is for the records only, as is the strategy
+		// Older nodes may send no known cause. The cause and the strategy are only recorded, so defaults are
+		// safe.
+		why = cluster.ByRequest
 	}
 	strategy, err := rules.ParseStartingStrategy(w.Strategy)
 	if err != nil {
 		strategy = rules.Config
 	}
-	return cluster.Order{From: w.From, To: self, Term: term, Action: action, Namespec: process.ParseNamespec(w.Namespec),
-		ExtraArgs: w.ExtraArgs, Until: w.Until, Again: w.Again, Cause: cluster.Cause{Why: why}, Strategy: strategy}, nil
+	return cluster.Order{
+		From:      w.From,
+		To:        self,
+		Term:      term,
+		Action:    action,
+		Namespec:  process.ParseNamespec(w.Namespec),
+		ExtraArgs: w.ExtraArgs,
+		Until:     w.Until,
+		Again:     w.Again,
+		Cause:     cluster.Cause{Why: why},
+		Strategy:  strategy,
+	}, nil
 }
 
-// oldOrders takes the orders of such nodes.
+// oldOrders returns the handler for XML-RPC orders from peers of earlier releases.
 func (n *Node) oldOrders() http.Handler {
 	table, err := rpc.NewTable(rpc.Method{
 		Name: orderMethod, Doc: "Carry out an order of another node.", Access: rpc.Admin,
@@ -77,7 +100,7 @@ func (n *Node) oldOrders() http.Handler {
 			if err != nil {
 				return nil, rpc.NewFault(rpc.IncorrectParameters, err.Error())
 			}
-			err = n.takeOrder(o)
+			err = n.handleOrder(o)
 			if refused, ok := errors.AsType[refusal](err); ok {
 				return nil, rpc.NewFault(rpc.BadSupvisorsState, refused.Text)
 			}
@@ -85,18 +108,19 @@ func (n *Node) oldOrders() http.Handler {
 		},
 	})
 	if err != nil {
-		panic(err) // the row is a constant
+		// The method definition is constant, so an error is a programming mistake.
+		panic(err)
 	}
 	return &rpc.Handler{Table: table}
 }
 
-// carryOld has such a node carry an order out.
-func (n *Node) carryOld(ctx context.Context, o cluster.Order) error {
+// deliverOldOrder sends an order by XML-RPC to a peer of an earlier release, and returns the result.
+func (n *Node) deliverOldOrder(ctx context.Context, o cluster.Order) error {
 	body, err := rpc.EncodeCall(orderMethod, toOld(o))
 	if err != nil {
 		return err
 	}
-	resp, err := n.ask(ctx, n.orderClient, http.MethodPost, o.To, oldOrdersPath, body)
+	resp, err := n.sendSigned(ctx, n.orderClient, http.MethodPost, o.To, oldOrdersPath, body)
 	if err != nil {
 		return err
 	}

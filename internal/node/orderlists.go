@@ -13,16 +13,19 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster"
 )
 
-// One request carries several orders, or a cluster on slow lines would need a round trip for each. The peer answers each as it has tried it.
+// This file sends several orders in one request, which saves a round trip per order on slow networks. The peer
+// streams the result of each order as soon as it has attempted that order.
 
 const (
-	// orderListPath is where a node takes lists of orders.
+	// orderListPath is the URL path at which a node accepts lists of orders.
 	orderListPath = "/cluster/orders/list"
-	// singleOrders and listsOfOrders are what gossip tells of how a node takes orders; see gossip.Meta.
+	// singleOrders and listsOfOrders are the values of gossip.Meta.Orders, which names the order protocol of a
+	// node.
 	singleOrders, listsOfOrders = 1, 2
 )
 
-// serveOrders writes the result of each order. If the daemon becomes another image meanwhile, it leaves the rest to that.
+// serveOrders executes a list of orders and writes the result of each. If an in-place upgrade interrupts it,
+// the response ends early and the sender resends the remaining orders to the new binary.
 func (n *Node) serveOrders(w http.ResponseWriter, r *http.Request) {
 	var orders []cluster.Order
 	err := json.NewDecoder(r.Body).Decode(&orders)
@@ -33,18 +36,19 @@ func (n *Node) serveOrders(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, err.Error(), http.StatusBadRequest)
 		return
 	}
-	rc, answers := http.NewResponseController(w), json.NewEncoder(w)
+	rc := http.NewResponseController(w)
+	results := json.NewEncoder(w)
 	typed := r.URL.Query().Has(typedRefusalsParam)
 	for i, o := range orders {
 		if i > 0 && r.Context().Err() != nil {
 			return
 		}
 		o.To = n.cfg.Core.Self
-		err := n.takeOrder(o)
+		err := n.handleOrder(o)
 		if errors.Is(err, ErrEnded) {
 			return
 		}
-		if answers.Encode(encodeOrderResult(err, typed)) != nil || rc.Flush() != nil {
+		if results.Encode(encodeOrderResult(err, typed)) != nil || rc.Flush() != nil {
 			return
 		}
 	}
@@ -57,32 +61,36 @@ func checkAction(o cluster.Order) error {
 	return nil
 }
 
-// carryAll has a peer carry orders out, by as few requests as it allows.
-func (n *Node) carryAll(ctx context.Context, orders []cluster.Order, ended func(cluster.Order, error)) {
+// deliverOrders sends orders to one peer, in as few requests as the peer's protocol allows. It calls onResult
+// once for each order.
+func (n *Node) deliverOrders(ctx context.Context, orders []cluster.Order, onResult func(cluster.Order, error)) {
 	for len(orders) > 0 {
 		if n.member(orders[0].To).Meta.Orders < listsOfOrders {
-			ended(orders[0], n.carry(ctx, orders[0]))
+			onResult(orders[0], n.deliverOrder(ctx, orders[0]))
 			orders = orders[1:]
 			continue
 		}
-		answered, err := n.carryList(ctx, orders, ended)
+		answered, err := n.deliverOrderList(ctx, orders, onResult)
 		orders = orders[answered:]
 		if err != nil {
 			for _, o := range orders {
-				ended(o, err)
+				onResult(o, err)
 			}
 			return
 		}
 	}
 }
 
-// carryList has a peer carry orders out by one request, and returns how many it has answered. Without an error, the others can be sent again.
-func (n *Node) carryList(ctx context.Context, orders []cluster.Order, ended func(cluster.Order, error)) (answered int, err error) {
+// deliverOrderList sends orders to a peer in one request, and returns the number of orders for which it
+// received a result. If the error is nil, the remaining orders can safely be sent again.
+func (n *Node) deliverOrderList(
+	ctx context.Context, orders []cluster.Order, onResult func(cluster.Order, error),
+) (answered int, err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	patience := time.AfterFunc(orderTimeout, cancel)
+	timeout := time.AfterFunc(orderTimeout, cancel)
 	defer func() {
-		if !patience.Stop() {
+		if !timeout.Stop() {
 			err = errors.New("it does not answer")
 		}
 	}()
@@ -90,46 +98,48 @@ func (n *Node) carryList(ctx context.Context, orders []cluster.Order, ended func
 	if err != nil {
 		return 0, err
 	}
-	resp, err := n.ask(ctx, n.orderClient, http.MethodPost, orders[0].To, orderListPath+"?"+typedRefusalsParam, body)
+	resp, err := n.sendSigned(ctx, n.orderClient, http.MethodPost, orders[0].To, orderListPath+"?"+typedRefusalsParam,
+		body)
 	if err != nil {
 		return 0, err
 	}
 	defer resp.Body.Close()
 	if resp.StatusCode != http.StatusOK {
-		text, _ := io.ReadAll(io.LimitReader(resp.Body, maxReason)) // the status tells enough
+		// A read error is ignored, because the status alone is enough for the error message.
+		text, _ := io.ReadAll(io.LimitReader(resp.Body, maxReason))
 		return 0, errors.New(resp.Status + ": " + strings.TrimSpace(string(text)))
 	}
-	answers := json.NewDecoder(io.LimitReader(resp.Body, int64(len(orders)*maxReason)))
+	results := json.NewDecoder(io.LimitReader(resp.Body, int64(len(orders)*maxReason)))
 	for i, o := range orders {
 		var refused refusal
-		if err := answers.Decode(&refused); err == io.EOF && i > 0 {
+		if err := results.Decode(&refused); err == io.EOF && i > 0 {
 			return i, nil
 		} else if err != nil {
 			return i, err
 		}
-		patience.Reset(orderTimeout)
+		timeout.Reset(orderTimeout)
 		if refused.Text == "" {
-			ended(o, nil)
+			onResult(o, nil)
 		} else {
-			ended(o, refused)
+			onResult(o, refused)
 		}
 	}
 	return len(orders), nil
 }
 
-// hold keeps an order for the next image of the daemon.
-func (n *Node) hold(o cluster.Order) {
+// holdOrder sets an order aside for the new binary during an in-place upgrade.
+func (n *Node) holdOrder(o cluster.Order) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.held = append(n.held, o)
-	n.orders.Add(-1)
+	n.heldOrders = append(n.heldOrders, o)
+	n.pendingOrders.Add(-1)
 }
 
-// takeHeld returns the orders that the image before has left.
-func (n *Node) takeHeld() []cluster.Order {
+// takeHeldOrders removes and returns the orders that were set aside for an in-place upgrade.
+func (n *Node) takeHeldOrders() []cluster.Order {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	orders := n.held
-	n.held = nil
+	orders := n.heldOrders
+	n.heldOrders = nil
 	return orders
 }

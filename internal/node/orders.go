@@ -13,19 +13,21 @@ import (
 )
 
 const (
-	// ordersPath is where a node takes the orders of its peers, as JSON.
+	// ordersPath is the URL path at which a node accepts single JSON orders from its peers.
 	ordersPath = "/cluster/orders"
-	// maxReason bounds the text of a refusal, in bytes.
+	// maxReason is the maximum length in bytes of the text with which a peer rejects a request.
 	maxReason = 4096
 )
 
-// orderAnswer is what the driver decides about an order of a peer.
-type orderAnswer struct {
-	refused string // why, "" when it is to be carried out
+// orderDecision is the core's decision about an order from a peer.
+type orderDecision struct {
+	// refused is the reason for rejecting the order, or "" if the order must be executed.
+	refused string
 	order   cluster.Order
 }
 
-// Handler serves what peers want of this node: the stream of its changes, and the orders. It is for requests that [Node.Verified] lets through.
+// Handler returns the handler for requests from peers: this node's log stream, its statistics, and orders. It
+// must be wrapped in [Node.Verified].
 func (n *Node) Handler() http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("/cluster/events", func(w http.ResponseWriter, r *http.Request) {
@@ -33,7 +35,7 @@ func (n *Node) Handler() http.Handler {
 			s.members.Handler().ServeHTTP(w, r)
 			return
 		}
-		noMember(w)
+		respondNotMember(w)
 	})
 	mux.HandleFunc(SamplesPath, n.serveSamples)
 	mux.HandleFunc("POST "+ordersPath, n.serveOrder)
@@ -42,7 +44,8 @@ func (n *Node) Handler() http.Handler {
 	return mux
 }
 
-// serveOrder answers when an order has been tried: 204, or 409 with the reason why it came to nothing.
+// serveOrder executes a single order. It responds with 204 on success, or with 409 and the reason if the order
+// was rejected or failed.
 func (n *Node) serveOrder(w http.ResponseWriter, r *http.Request) {
 	var o cluster.Order
 	err := json.NewDecoder(r.Body).Decode(&o)
@@ -54,8 +57,9 @@ func (n *Node) serveOrder(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	o.To = n.cfg.Core.Self
-	switch err := n.takeOrder(o); {
-	case errors.Is(err, ErrEnded): // it has not come to that
+	switch err := n.handleOrder(o); {
+	case errors.Is(err, ErrEnded):
+		// The node stopped before it attempted the order.
 		http.Error(w, err.Error(), http.StatusServiceUnavailable)
 	case err != nil:
 		http.Error(w, err.Error(), http.StatusConflict)
@@ -64,22 +68,22 @@ func (n *Node) serveOrder(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// takeOrder lets the core judge an order of a peer, then carries it out.
-func (n *Node) takeOrder(o cluster.Order) error {
+// handleOrder asks the core whether to accept an order from a peer, and executes the order if so.
+func (n *Node) handleOrder(o cluster.Order) error {
 	if n.cfg.AuthorizeOrder != nil {
 		if err := n.cfg.AuthorizeOrder(o); err != nil {
 			return refusal{Text: rpc.AsFault(err).Text, Kind: refusedOther}
 		}
 	}
-	answer := make(chan orderAnswer, 1)
+	decision := make(chan orderDecision, 1)
 	n.mu.Lock()
-	n.nextAsk++
-	id := n.nextAsk
-	n.judging[id] = answer
+	n.lastRequestID++
+	id := n.lastRequestID
+	n.pendingDecisions[id] = decision
 	n.mu.Unlock()
 	n.inbox.put(cluster.OrderReceived{ID: id, Order: o})
 	select {
-	case a := <-answer:
+	case a := <-decision:
 		if a.refused != "" {
 			return refusal{Text: a.refused, Kind: refusedOther}
 		}
@@ -89,28 +93,29 @@ func (n *Node) takeOrder(o cluster.Order) error {
 	}
 }
 
-// judged passes the core's decision about an order on to the goroutine that serves the peer.
-func (n *Node) judged(id uint64, a orderAnswer) {
+// deliverDecision passes the core's decision about an order to the goroutine that serves the peer's request.
+func (n *Node) deliverDecision(id uint64, a orderDecision) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if c := n.judging[id]; c != nil {
-		delete(n.judging, id)
+	if c := n.pendingDecisions[id]; c != nil {
+		delete(n.pendingDecisions, id)
 		c <- a
 	}
 }
 
-// carry has a peer carry an order out. The error is a refusal when it could not, or did not want to.
-func (n *Node) carry(ctx context.Context, o cluster.Order) error {
+// deliverOrder sends one order to a peer and waits for the result. The error is a refusal if the peer rejected
+// the order or failed to execute it.
+func (n *Node) deliverOrder(ctx context.Context, o cluster.Order) error {
 	ctx, cancel := context.WithTimeout(ctx, orderTimeout)
 	defer cancel()
 	if n.member(o.To).Meta.Orders < singleOrders {
-		return n.carryOld(ctx, o)
+		return n.deliverOldOrder(ctx, o)
 	}
 	body, err := json.Marshal(o)
 	if err != nil {
 		return err
 	}
-	resp, err := n.ask(ctx, n.orderClient, http.MethodPost, o.To, ordersPath, body)
+	resp, err := n.sendSigned(ctx, n.orderClient, http.MethodPost, o.To, ordersPath, body)
 	if err != nil {
 		return err
 	}

@@ -15,25 +15,29 @@ import (
 )
 
 const (
-	// headTimeout is how long a peer may take to begin its answer, unless the context allows less.
-	headTimeout = 10 * time.Second
-	// callerParam tells a peer for whom a request is made. It is signed as the whole query is.
+	// headerTimeout is how long a peer may take to send the response headers, unless the context ends sooner.
+	headerTimeout = 10 * time.Second
+	// callerParam is the query parameter that names the user on whose behalf a request is made. The request's
+	// signature covers it.
 	callerParam = "for"
 )
 
-// Request sends a signed request to the port of a peer and returns its answer, which is known to come from that peer. The path begins with /cluster/; it
-// may have a query. The peer learns the caller that ctx carries. The caller of Request closes the body.
+// Request sends a signed request to a peer and returns the response, after verifying that it comes from that
+// peer. The path must begin with /cluster/ and may include a query. The caller identity in ctx is forwarded to
+// the peer. The response body must be closed.
 func (n *Node) Request(ctx context.Context, method, identifier, path string, body []byte) (*http.Response, error) {
 	path, err := withCaller(ctx, path)
 	if err != nil {
 		return nil, err
 	}
-	resp, err := n.ask(ctx, n.streams, method, identifier, path, body)
+	resp, err := n.sendSigned(ctx, n.requestClient, method, identifier, path, body)
 	if err != nil {
 		return nil, err
 	}
 	if s := n.membership.Load(); s != nil {
-		resp.Body = closeWith(s.ctx, resp.Body) // A node that leaves the cluster loses its streams from the others.
+		// The response body is closed when this node leaves the cluster, which ends long-lived streams from
+		// peers.
+		resp.Body = closeWith(s.ctx, resp.Body)
 	}
 	return resp, nil
 }
@@ -77,27 +81,32 @@ func withCaller(ctx context.Context, path string) (string, error) {
 	return path + separator + callerParam + "=" + url.QueryEscape(string(text)), nil
 }
 
-// Post sends a signed request over a connection that is kept, and leaves the answer unread.
+// Post sends a signed POST request to a peer over a persistent connection, and discards the response.
 func (n *Node) Post(ctx context.Context, identifier, path string, body []byte) error {
-	resp, err := n.ask(ctx, n.orderClient, http.MethodPost, identifier, path, body)
+	resp, err := n.sendSigned(ctx, n.orderClient, http.MethodPost, identifier, path, body)
 	if err != nil {
 		return err
 	}
 	return resp.Body.Close()
 }
 
-// ask sends a request. A peer whose clock was set refuses it by its time, and is asked again.
-func (n *Node) ask(ctx context.Context, client *http.Client, method, identifier, path string, body []byte) (*http.Response, error) {
-	resp, err := n.askOnce(ctx, client, method, identifier, path, body)
+// sendSigned sends a signed request. It retries once after status 401, because a peer whose clock has jumped
+// rejects the timestamp, and its response reveals the new clock skew.
+func (n *Node) sendSigned(
+	ctx context.Context, client *http.Client, method, identifier, path string, body []byte,
+) (*http.Response, error) {
+	resp, err := n.sendSignedOnce(ctx, client, method, identifier, path, body)
 	if err != nil || resp.StatusCode != http.StatusUnauthorized {
 		return resp, err
 	}
 	resp.Body.Close()
-	return n.askOnce(ctx, client, method, identifier, path, body)
+	return n.sendSignedOnce(ctx, client, method, identifier, path, body)
 }
 
-// askOnce learns from the answer by which time the next request to that peer is to be signed.
-func (n *Node) askOnce(ctx context.Context, client *http.Client, method, identifier, path string, body []byte) (*http.Response, error) {
+// sendSignedOnce sends a signed request and verifies the response, which also records the peer's clock skew.
+func (n *Node) sendSignedOnce(
+	ctx context.Context, client *http.Client, method, identifier, path string, body []byte,
+) (*http.Response, error) {
 	r, err := http.NewRequestWithContext(ctx, method, n.urlOf(identifier)+path, bytes.NewReader(body))
 	if err != nil {
 		return nil, err
@@ -114,8 +123,8 @@ func (n *Node) askOnce(ctx context.Context, client *http.Client, method, identif
 	return resp, nil
 }
 
-// Verified lets through requests of peers, which know the secret of the cluster, with the caller for whom they are. A node that is no member
-// of a cluster has no peers, and answers 503.
+// Verified returns a handler that passes only requests signed with the cluster secret to h, and adds the
+// forwarded caller to their context. While this node is not a cluster member, the handler responds with 503.
 func (n *Node) Verified(h http.Handler) http.Handler {
 	verified := n.cfg.Gossip.Trust.Verified(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		var by forwardedCaller
@@ -127,22 +136,29 @@ func (n *Node) Verified(h http.Handler) http.Handler {
 	}), n.cfg.Logger)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if n.membership.Load() == nil {
-			noMember(w)
+			respondNotMember(w)
 			return
 		}
 		verified.ServeHTTP(w, r)
 	})
 }
 
-func noMember(w http.ResponseWriter) {
+func respondNotMember(w http.ResponseWriter) {
 	http.Error(w, ErrNoMember.Error(), http.StatusServiceUnavailable)
 }
 
-// newPeerClient returns a client for requests to peers, whose connections are for one request each or kept.
+// newPeerClient returns an HTTP client for requests to peers. It reuses connections only if keep is true.
 func (n *Node) newPeerClient(keep bool) *http.Client {
 	return &http.Client{
-		Transport: &http.Transport{DialContext: n.dial, TLSClientConfig: n.cfg.TLS.Clone(), DisableKeepAlives: !keep, MaxIdleConnsPerHost: 1,
-			IdleConnTimeout: idleTimeout, DisableCompression: true, ResponseHeaderTimeout: headTimeout},
+		Transport: &http.Transport{
+			DialContext:           n.dial,
+			TLSClientConfig:       n.cfg.TLS.Clone(),
+			DisableKeepAlives:     !keep,
+			MaxIdleConnsPerHost:   1,
+			IdleConnTimeout:       idleTimeout,
+			DisableCompression:    true,
+			ResponseHeaderTimeout: headerTimeout,
+		},
 		CheckRedirect: noRedirect,
 	}
 }

@@ -11,7 +11,7 @@ import (
 // Earlier releases neither send nor know it: they exchange the text alone.
 const typedRefusalsParam = "typed"
 
-// refusal is why a peer did not carry an order out.
+// refusal is the error that explains why a peer did not execute an order.
 type refusal struct {
 	Text string      `json:"text"`
 	Kind refusalKind `json:"kind"`
@@ -27,7 +27,7 @@ const (
 
 func (r refusal) Error() string { return r.Text }
 
-// Is lets errors.Is recognize the error that the peer had.
+// Is lets errors.Is match process.ErrAlreadyStarted if that was the error on the peer.
 func (r refusal) Is(target error) bool {
 	return r.Kind == refusedAlreadyStarted && target == process.ErrAlreadyStarted
 }

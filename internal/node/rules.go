@@ -11,28 +11,33 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// ReadRules has all nodes that are up read their rules files again. The error names those that have not applied them, and why: their old rules
-// stay in force.
+// ReadRules makes all running nodes reload their rules files. The error names each node that failed and the
+// reason. Those nodes keep their old rules.
 func (n *Node) ReadRules(ctx context.Context) error {
 	v := n.View()
 	refused := make([]string, len(v.Instances))
-	var asked sync.WaitGroup
+	var requests sync.WaitGroup
 	for i, to := range v.Instances {
-		carry := n.carry
+		deliver := n.deliverOrder
 		switch {
 		case to.Identifier == v.Self.Identifier:
-			carry = func(_ context.Context, o cluster.Order) error { return n.execute(o) }
+			deliver = func(_ context.Context, o cluster.Order) error { return n.execute(o) }
 		case to.State != cluster.InstanceRunning && to.State != cluster.InstanceChecked:
 			continue
 		}
-		asked.Go(func() {
-			o := cluster.Order{From: v.Self.Identifier, To: to.Identifier, Term: v.Self.Modes.Term, Action: cluster.ReadRules}
-			if err := carry(ctx, o); err != nil {
+		requests.Go(func() {
+			o := cluster.Order{
+				From:   v.Self.Identifier,
+				To:     to.Identifier,
+				Term:   v.Self.Modes.Term,
+				Action: cluster.ReadRules,
+			}
+			if err := deliver(ctx, o); err != nil {
 				refused[i] = to.Nick + ": " + strings.TrimPrefix(err.Error(), rpc.FaultName(rpc.Failed)+": ")
 			}
 		})
 	}
-	asked.Wait()
+	requests.Wait()
 	refused = slices.DeleteFunc(refused, func(reason string) bool { return reason == "" })
 	if len(refused) == 0 {
 		return nil
@@ -40,7 +45,7 @@ func (n *Node) ReadRules(ctx context.Context) error {
 	return errors.New(strings.Join(refused, "; "))
 }
 
-// AwaitRules waits until the cluster core of this node goes by the rules of the last call of SetRules.
+// AwaitRules waits until the cluster core has applied the rules from the last call of SetRules.
 func (n *Node) AwaitRules(ctx context.Context) error {
-	return n.call(ctx, func(context.Context) {})
+	return n.runOnDriver(ctx, func(context.Context) {})
 }

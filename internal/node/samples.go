@@ -15,30 +15,31 @@ import (
 )
 
 const (
-	// SamplesPath is where a node serves its statistics to its peers.
+	// SamplesPath is the URL path at which a node streams its statistics to its peers.
 	SamplesPath = "/cluster/statistics"
-	// sampleQueue is how many samples may wait for one peer; what does not fit is lost to it.
+	// sampleQueue is how many samples may be queued for one peer. Further samples are dropped.
 	sampleQueue = 4096
 	// sampleTimeout is how long a peer may take to accept samples.
 	sampleTimeout = 10 * time.Second
-	// samplePause is between two attempts to get the samples of a peer.
+	// samplePause is the average pause between two attempts to open a peer's statistics stream.
 	samplePause = 5 * time.Second
 	// maxSample bounds one sample of a peer, in bytes.
 	maxSample = 1 << 20
 )
 
-// samples hands the statistics of this node to the peers that ask for them. They are no part of its Report: nothing is decided by them,
-// and nobody gets them unasked.
+// samples distributes this node's statistics to the peers that subscribe to them. Statistics are not part of
+// the node's Report, because no cluster decision depends on them and only subscribers need them.
 type samples struct {
-	count atomic.Int32 // of readers
+	count atomic.Int32 // count is the number of subscribers.
 	mu    sync.Mutex
 	all   map[chan []byte]struct{}
 }
 
-// SamplesWanted reports whether any peer asks for the statistics of this node.
+// SamplesWanted reports whether any peer subscribes to the statistics of this node.
 func (n *Node) SamplesWanted() bool { return n.samples.count.Load() > 0 }
 
-// PublishSample hands a message of the event interface with statistics of this node to the peers that ask for them. It never waits.
+// PublishSample sends a statistics message, in the format of Supvisors' event interface, to all subscribed
+// peers. It never blocks.
 func (n *Node) PublishSample(header string, body []byte) {
 	if !n.SamplesWanted() {
 		return
@@ -54,11 +55,11 @@ func (n *Node) PublishSample(header string, body []byte) {
 	}
 }
 
-// serveSamples answers a peer with the samples from now on, one a line: header, blank, body.
+// serveSamples streams new samples to a peer. Each line consists of the header, a space and the body.
 func (n *Node) serveSamples(w http.ResponseWriter, r *http.Request) {
 	s := n.membership.Load()
 	if s == nil {
-		noMember(w)
+		respondNotMember(w)
 		return
 	}
 	c := make(chan []byte, sampleQueue)
@@ -96,9 +97,9 @@ func (n *Node) serveSamples(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// FollowSamples gives take the statistics of all peers until ctx ends: header and body of each message, valid during the call. take is
-// called from several goroutines.
-func (n *Node) FollowSamples(ctx context.Context, take func(header string, body []byte)) {
+// FollowSamples subscribes to the statistics of all running peers until ctx ends. It calls handle, possibly
+// concurrently, with the header and body of each message. The body is valid only during the call.
+func (n *Node) FollowSamples(ctx context.Context, handle func(header string, body []byte)) {
 	var group sync.WaitGroup
 	defer group.Wait()
 	views := n.Watch(1)
@@ -120,7 +121,7 @@ func (n *Node) FollowSamples(ctx context.Context, take func(header string, body 
 				case running && !known:
 					peer, cancel := context.WithCancel(ctx)
 					following[i.Identifier] = cancel
-					group.Go(func() { n.followSamples(peer, i.Identifier, take) })
+					group.Go(func() { n.followSamples(peer, i.Identifier, handle) })
 				case !running && known:
 					stop()
 					delete(following, i.Identifier)
@@ -130,10 +131,10 @@ func (n *Node) FollowSamples(ctx context.Context, take func(header string, body 
 	}
 }
 
-// followSamples asks one peer again and again.
-func (n *Node) followSamples(ctx context.Context, identifier string, take func(string, []byte)) {
+// followSamples reads the statistics of one peer, and reconnects whenever the stream ends.
+func (n *Node) followSamples(ctx context.Context, identifier string, handle func(string, []byte)) {
 	for ctx.Err() == nil {
-		err := n.readSamples(ctx, identifier, take)
+		err := n.readSamples(ctx, identifier, handle)
 		n.cfg.Logger.Debug("statistics of a peer ended", "peer", identifier, "error", err)
 		select {
 		case <-time.After(samplePause/2 + rand.N(samplePause)):
@@ -142,7 +143,7 @@ func (n *Node) followSamples(ctx context.Context, identifier string, take func(s
 	}
 }
 
-func (n *Node) readSamples(ctx context.Context, identifier string, take func(string, []byte)) error {
+func (n *Node) readSamples(ctx context.Context, identifier string, handle func(string, []byte)) error {
 	resp, err := n.Request(ctx, http.MethodGet, identifier, SamplesPath, nil)
 	if err != nil {
 		return err
@@ -155,13 +156,13 @@ func (n *Node) readSamples(ctx context.Context, identifier string, take func(str
 	lines.Buffer(nil, maxSample)
 	for lines.Scan() {
 		if header, body, ok := bytes.Cut(lines.Bytes(), []byte(" ")); ok {
-			take(string(header), body)
+			handle(string(header), body)
 		}
 	}
 	return lines.Err()
 }
 
-// urlOf returns where a node listens.
+// urlOf returns the base URL of the node with the given identifier.
 func (n *Node) urlOf(identifier string) string {
 	if n.cfg.TLS != nil {
 		return "https://" + identifier

@@ -10,7 +10,7 @@ import (
 	"github.com/supvisors/supvisors/internal/testutil/wait"
 )
 
-// Statistics go to the peers that ask, as long as they ask, and to nobody else.
+// TestSamples checks that statistics are sent only to subscribed peers, and only while they are subscribed.
 func TestSamples(t *testing.T) {
 	members := newCluster(t, 3, sameSecret)
 	for _, m := range members {
@@ -20,12 +20,13 @@ func TestSamples(t *testing.T) {
 		await(t, "OPERATION", m, inOperation)
 	}
 	ctx, stop := context.WithCancel(t.Context())
-	heard, ended := make(chan string, 1000), make(chan struct{})
+	heard, onResult := make(chan string, 1000), make(chan struct{})
 	go func() {
-		defer close(ended)
+		defer close(onResult)
 		members[0].FollowSamples(ctx, func(header string, body []byte) { heard <- header + string(body) })
 	}()
-	// a peer publishes; the first samples may come before anybody listens, so it goes on until they are heard
+	// The first samples may be published before the subscription is active, so until keeps publishing until a
+	// sample arrives.
 	until := func(m *member, header string) {
 		t.Helper()
 		deadline, tick := time.After(20*time.Second), time.NewTicker(10*time.Millisecond)
@@ -50,13 +51,13 @@ func TestSamples(t *testing.T) {
 		t.Error("somebody asks the one that asks")
 	}
 	stop()
-	<-ended
+	<-onResult
 	wait.Until(t, 20*time.Second, "the streams end", func() bool {
 		return !members[1].SamplesWanted() && !members[2].SamplesWanted()
 	})
 }
 
-// Nobody who does not know the secret gets any.
+// TestSamplesAreForPeers checks that an unsigned request gets no statistics.
 func TestSamplesAreForPeers(t *testing.T) {
 	members := newCluster(t, 1, sameSecret)
 	members[0].run(t)

@@ -12,37 +12,43 @@ import (
 )
 
 const (
-	// deliveryPatience is how long a node that is frozen waits for the orders that are being carried out.
-	deliveryPatience = time.Second
-	// meetingTicks is how many ticks a node that goes on waits for the peers that it knows.
-	meetingTicks = 2
+	// freezeDeliveryTimeout is how long Freeze waits for the orders that are being delivered.
+	freezeDeliveryTimeout = time.Second
+	// rejoinTicks is how many ticks a restored node waits for its previous peers to join again.
+	rejoinTicks = 2
 )
 
-// Saved is a Node that was frozen. It can be written down as JSON, and is taken up by New in another image of the daemon.
+// Saved is the state of a frozen Node. It is stored as JSON during an in-place upgrade, and New restores it in
+// the new binary.
 type Saved struct {
-	Epoch string        `json:"epoch"`
-	Ticks int           `json:"ticks"`
-	Peers []gossip.Peer `json:"peers,omitempty"` // where the others were
-	// Home is where gossip has this node, whatever its address is now.
+	Epoch string `json:"epoch"`
+	Ticks int    `json:"ticks"`
+	// Peers lists the joined peers and their addresses.
+	Peers []gossip.Peer `json:"peers,omitempty"`
+	// InitialAddr is the address under which memberlist knows this node, even if the node's address has changed
+	// since.
 	Home netip.AddrPort `json:"home,omitzero"`
 	Core cluster.Saved  `json:"core"`
-	// Orders were given and have not begun.
+	// Orders lists the orders that were issued but not yet sent.
 	Orders []cluster.Order `json:"orders,omitempty"`
-	// Standing is that which SetStanding wants, if a user drains the node; else the Core has it.
+	// Availability is the value from SetAvailability if a user's drain overrides it. Otherwise it is nil, and
+	// Core has the value.
 	Standing *cluster.Standing `json:"standing,omitempty"`
 }
 
-// EndStreams ends the streams to the peers, which open new ones at once. Call it when new connections wait for the next image.
+// EndStreams closes the log streams to the peers, which reconnect immediately. Call it during an in-place
+// upgrade, once new connections are being queued for the new binary.
 func (n *Node) EndStreams() {
 	if s := n.membership.Load(); s != nil {
 		s.log.Close()
 	}
 }
 
-// Freeze ends Run without a word to the peers, for whom the node goes on when another image takes it up soon. The port must not accept connections any
-// more.
+// Freeze stops Run and returns the node's state for an in-place upgrade. The peers are not notified, so they
+// see no interruption if the new binary restores the state soon. The port must have stopped accepting
+// connections.
 func (n *Node) Freeze(ctx context.Context) (saved Saved, err error) {
-	err = n.call(ctx, func(work context.Context) {
+	err = n.runOnDriver(ctx, func(driverCtx context.Context) {
 		if s := n.membership.Load(); s != nil {
 			saved.Home = s.members.Home()
 			for _, m := range s.members.Members() {
@@ -53,16 +59,17 @@ func (n *Node) Freeze(ctx context.Context) (saved Saved, err error) {
 			if err := s.members.Shutdown(); err != nil {
 				n.cfg.Logger.Debug("gossip did not shut down", "error", err)
 			}
-			defer time.AfterFunc(deliveryPatience, s.stop).Stop()
+			defer time.AfterFunc(freezeDeliveryTimeout, s.stop).Stop()
 		}
-		n.holding.Store(true)
-		for n.catchUp(work); len(n.peers) > 0; n.catchUp(work) { // an order that fails may lead to others
-			for _, p := range n.endPeers(true) {
+		n.isHoldingOrders.Store(true)
+		// The loop repeats because a failed order may cause the core to issue new orders.
+		for n.flushEvents(driverCtx); len(n.senders) > 0; n.flushEvents(driverCtx) {
+			for _, p := range n.closeSenders(true) {
 				<-p.done
 			}
 		}
-		n.frozen, saved.Epoch, saved.Ticks, saved.Core = true, n.cfg.Core.Epoch, n.ticks, n.core.Save(time.Now())
-		saved.Orders = n.takeHeld()
+		n.isFrozen, saved.Epoch, saved.Ticks, saved.Core = true, n.cfg.Core.Epoch, n.ticks, n.core.Save(time.Now())
+		saved.Orders = n.takeHeldOrders()
 		if wanted := n.Standing(); wanted != n.core.Report().Standing {
 			saved.Standing = &wanted
 		}
@@ -70,41 +77,59 @@ func (n *Node) Freeze(ctx context.Context) (saved Saved, err error) {
 	return saved, err
 }
 
-// goOn has the core take up what was saved, with what has happened to the processes of this node since.
-func (n *Node) goOn(now time.Time, saved *Saved) (err error) {
+// restore recreates the core from saved state, and queues an event for each local process that has changed
+// since.
+func (n *Node) restore(now time.Time, saved *Saved) (err error) {
 	processes := n.cfg.Core.Processes
-	n.cfg.Core.Epoch, n.ticks, n.meetBy = saved.Epoch, saved.Ticks, saved.Ticks+meetingTicks
-	if n.core, err = cluster.Restore(now, n.cfg.Core, saved.Core); err != nil {
+	n.cfg.Core.Epoch = saved.Epoch
+	n.ticks = saved.Ticks
+	n.rejoinDeadlineTick = saved.Ticks + rejoinTicks
+	n.core, err = cluster.Restore(now, n.cfg.Core, saved.Core)
+	if err != nil {
 		return err
 	}
-	n.held = saved.Orders
-	known, report := map[process.Namespec]cluster.ProcessInfo{}, n.core.Report()
-	if n.standing.wanted = report.Standing; saved.Standing != nil {
-		n.standing.wanted, n.standing.drain = *saved.Standing, cmp.Or(report.Drain, &cluster.Drain{}) // an older image has none
+	n.heldOrders = saved.Orders
+	known := map[process.Namespec]cluster.ProcessInfo{}
+	report := n.core.Report()
+	n.availability.wanted = report.Standing
+	if saved.Standing != nil {
+		// Earlier releases do not save the details of a drain, so an empty Drain stands in for them.
+		n.availability.wanted, n.availability.drain = *saved.Standing, cmp.Or(report.Drain, &cluster.Drain{})
 	}
 	for _, p := range report.Processes {
 		known[p.Namespec()] = p
 	}
 	for _, p := range processes {
-		if isNews(p, known[p.Namespec()]) {
+		if hasChanged(p, known[p.Namespec()]) {
 			n.inbox.put(cluster.LocalProcess{Info: p})
 		}
 	}
 	return nil
 }
 
-// isNews reports whether something has happened to a process since the cluster was told of it.
-func isNews(now, told cluster.ProcessInfo) bool {
-	now.Start, now.StartMono, now.Stop, now.StopMono, now.Now, now.NowMono = told.Start, told.StartMono, told.Stop, told.StopMono, told.Now, told.NowMono
-	now.Change, now.HasCrashed = told.Change, told.HasCrashed // counted by the core
-	return now != told
+// hasChanged reports whether a process differs from its last published state, ignoring timestamps.
+func hasChanged(current, published cluster.ProcessInfo) bool {
+	current.Start = published.Start
+	current.StartMono = published.StartMono
+	current.Stop = published.Stop
+	current.StopMono = published.StopMono
+	current.Now = published.Now
+	current.NowMono = published.NowMono
+	// The core maintains these two fields itself, so they are excluded from the comparison.
+	current.Change = published.Change
+	current.HasCrashed = published.HasCrashed
+	return current != published
 }
 
-// missUnmet gives up the peers that the node knew when it was frozen, and has not met again.
-func (n *Node) missUnmet(work context.Context) {
+// reportMissingPeers reports to the core that peers have left if they did not join again after an in-place
+// upgrade.
+func (n *Node) reportMissingPeers(driverCtx context.Context) {
 	for _, i := range n.View().Instances {
 		if !n.member(i.Identifier).Joined {
-			n.step(work, cluster.PeerLeft{Identifier: i.Identifier, Reason: "it was not met again after the upgrade of this instance"})
+			n.step(driverCtx, cluster.PeerLeft{
+				Identifier: i.Identifier,
+				Reason:     "it did not rejoin after the upgrade of this instance",
+			})
 		}
 	}
 }

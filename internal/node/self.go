@@ -13,11 +13,12 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster"
 )
 
-// lookupTimeout bounds all name look-ups about this host together.
+// lookupTimeout limits the total time of the DNS lookups about this host.
 const lookupTimeout = 2 * time.Second
 
-// FindSelf returns the instance of supvisors_list that is this node: the one with this HTTP port whose host is any address, name or
-// alias of this host. Nodes that share a host are told apart by their ports, or by the address on which this one listens.
+// FindSelf returns the entry of supvisors_list that describes this node. That entry has the given HTTP port,
+// and its host is an address, name or alias of this host. If several entries match, the address on which this
+// node listens decides.
 func FindSelf(ctx context.Context, instances []cluster.Identity, address string, port int) (cluster.Identity, error) {
 	ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
 	defer cancel()
@@ -28,7 +29,9 @@ func FindSelf(ctx context.Context, instances []cluster.Identity, address string,
 		}
 	}
 	if len(found) > 1 {
-		listens := slices.DeleteFunc(slices.Clone(found), func(id cluster.Identity) bool { return !hasAddress(ctx, id.Host, net.ParseIP(address)) })
+		listens := slices.DeleteFunc(slices.Clone(found), func(id cluster.Identity) bool {
+			return !hasAddress(ctx, id.Host, net.ParseIP(address))
+		})
 		if len(listens) == 1 {
 			found = listens
 		}
@@ -39,8 +42,9 @@ func FindSelf(ctx context.Context, instances []cluster.Identity, address string,
 		for i, id := range instances {
 			names[i] = id.Identifier
 		}
-		return cluster.Identity{}, fmt.Errorf("could not find the Supvisors in supvisors_list: none of %s is this host with port %d",
-			strings.Join(names, ", "), port)
+		return cluster.Identity{},
+			fmt.Errorf("could not find the Supvisors in supvisors_list: none of %s is this host with port %d",
+				strings.Join(names, ", "), port)
 	case 1:
 		return found[0], nil
 	}
@@ -56,7 +60,7 @@ func hasAddress(ctx context.Context, host string, ip net.IP) bool {
 	return err == nil && slices.ContainsFunc(addrs, func(a net.IPAddr) bool { return a.IP.Equal(ip) })
 }
 
-// isLocal reports whether a host name or address means this host.
+// isLocal reports whether a host name or address refers to this host.
 func isLocal(ctx context.Context, host string) bool {
 	if name, err := os.Hostname(); err == nil && strings.EqualFold(name, host) {
 		return true
@@ -77,7 +81,7 @@ func isLocal(ctx context.Context, host string) bool {
 	})
 }
 
-// LocalNetwork describes the network interfaces of this host, loopback left out.
+// LocalNetwork describes the network interfaces of this host, except loopback.
 func LocalNetwork(ctx context.Context) *cluster.Network {
 	ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
 	defer cancel()
@@ -99,9 +103,11 @@ func LocalNetwork(ctx context.Context) *cluster.Network {
 			continue
 		}
 		n.Addresses[i.Name] = a
-		// an interface that nobody uses may have the same hardware address on many hosts
+		// Only interfaces with an IPv4 address supply the machine ID, because an unused interface may have the
+		// same MAC address on many hosts.
 		if first && len(i.HardwareAddr) == 6 && !bytes.Equal(i.HardwareAddr, make([]byte, 6)) {
-			n.MachineID, first = i.HardwareAddr.String(), false
+			n.MachineID = i.HardwareAddr.String()
+			first = false
 		}
 	}
 	return n
@@ -119,8 +125,12 @@ func addressOf(ctx context.Context, i net.Interface) (cluster.Address, bool) {
 			continue
 		}
 		ip := network.IP.String()
-		a := cluster.Address{HostName: ip, Aliases: []string{}, IPv4: []string{ip},
-			NIC: cluster.NIC{Name: i.Name, Address: ip, Netmask: net.IP(network.Mask).String()}}
+		a := cluster.Address{
+			HostName: ip,
+			Aliases:  []string{},
+			IPv4:     []string{ip},
+			NIC:      cluster.NIC{Name: i.Name, Address: ip, Netmask: net.IP(network.Mask).String()},
+		}
 		if names, err := net.DefaultResolver.LookupAddr(ctx, ip); err == nil && len(names) > 0 {
 			a.HostName = strings.TrimSuffix(names[0], ".")
 			for _, alias := range names[1:] {

@@ -6,23 +6,24 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster"
 )
 
-// watchers hands each View to those who want to see every change. The driver never waits for them.
+// watchers holds the subscribers to view changes. The driver never blocks on a subscriber.
 type watchers struct {
 	mu   sync.Mutex
 	list []*Watch
 }
 
-// Watch brings the Views of a Node in their order, from the one at its beginning on. A reader that falls behind loses the oldest ones: the difference to
-// the next one then covers several events.
+// Watch is a subscription to the views of a Node. It delivers them in order, starting with the current view. If
+// the reader falls behind, the oldest views are dropped, so two consecutive views may then differ by several
+// events.
 type Watch struct {
-	// C brings the Views. It is never closed.
+	// C delivers the views. It is never closed.
 	C <-chan *cluster.View
 
 	c    chan *cluster.View
 	from *watchers
 }
 
-// Watch begins to bring the Views of the node, of which size may wait for the reader.
+// Watch subscribes to the views of the node. Up to size views are buffered for the reader.
 func (n *Node) Watch(size int) *Watch {
 	c := make(chan *cluster.View, max(size, 1))
 	w := &Watch{C: c, c: c, from: &n.watchers}
@@ -33,7 +34,7 @@ func (n *Node) Watch(size int) *Watch {
 	return w
 }
 
-// Close ends it.
+// Close ends the subscription.
 func (w *Watch) Close() {
 	w.from.mu.Lock()
 	defer w.from.mu.Unlock()
@@ -44,8 +45,8 @@ func (w *Watch) Close() {
 	}
 }
 
-// show stores the View and hands it out; only the driver does.
-func (n *Node) show(v *cluster.View) {
+// publishView stores v as the current view and sends it to all subscribers. Only the driver may call it.
+func (n *Node) publishView(v *cluster.View) {
 	n.watchers.mu.Lock()
 	defer n.watchers.mu.Unlock()
 	n.view.Store(v)
@@ -55,7 +56,9 @@ func (n *Node) show(v *cluster.View) {
 			continue
 		default:
 		}
-		select { // the reader may just have made room
+		// Drop the oldest view. The receive must not block, because the reader may have just emptied the
+		// channel.
+		select {
 		case <-w.c:
 		default:
 		}

@@ -16,7 +16,7 @@ func TestPlanted(t *testing.T) {
 		},
 		{
 			Fault: "a node does not announce its new address",
-			File:  "internal/node/gossip/whereabouts.go", Cure: "if usable(all, now) {", Without: "if true {",
+			File:  "internal/node/gossip/hostaddresses.go", Cure: "if usable(all, now) {", Without: "if true {",
 			Violation: "has Master|views differ",
 		},
 		{

@@ -19,27 +19,28 @@ import (
 )
 
 const (
-	// DefaultLifetime is how long the certificate of a node holds, and MinLifetime the least that may be chosen.
+	// DefaultLifetime is the default validity period of a node certificate, and MinLifetime is the shortest
+	// allowed.
 	DefaultLifetime = 90 * 24 * time.Hour
 	MinLifetime     = time.Minute
-	// authorityLifetime is how long the authority holds: nothing renews it.
+	// authorityLifetime is the validity period of the CA certificate, which is never renewed.
 	authorityLifetime = 20 * 365 * 24 * time.Hour
-	// maxBackdate allows for clocks that are slow.
+	// maxBackdate is the most that a certificate is backdated, to tolerate clocks that run behind.
 	maxBackdate = time.Hour
-	// maxName bounds the names in a certificate, in bytes.
+	// maxName is the maximum length in bytes of a certificate's common name.
 	maxName = 255
 )
 
-// ErrNoAuthority says that this node cannot sign.
+// ErrNoAuthority means that this node cannot sign certificates, because it does not have the CA key.
 var ErrNoAuthority = errors.New("the key of the authority, ca.key, is not on this node")
 
-// Authority signs the certificates of the nodes.
+// Authority is the cluster's certificate authority (CA). It signs the certificates of the nodes.
 type Authority struct {
 	cert *x509.Certificate
 	key  crypto.Signer
 }
 
-// NewAuthority makes an authority and returns the content of ca.crt and ca.key.
+// NewAuthority creates a certificate authority, and also returns the contents of ca.crt and ca.key.
 func NewAuthority() (a *Authority, cert, key []byte, err error) {
 	signer, key, err := newKey()
 	if err != nil {
@@ -47,7 +48,7 @@ func NewAuthority() (a *Authority, cert, key []byte, err error) {
 	}
 	now := time.Now()
 	template := &x509.Certificate{
-		SerialNumber: nil, // a random one
+		SerialNumber: nil, // CreateCertificate generates a random serial number.
 		Subject:      pkix.Name{CommonName: "Supvisors cluster " + strings.ToLower(rand.Text()[:8])},
 		NotBefore:    now.Add(-maxBackdate), NotAfter: now.Add(authorityLifetime),
 		IsCA: true, BasicConstraintsValid: true, MaxPathLenZero: true,
@@ -58,10 +59,10 @@ func NewAuthority() (a *Authority, cert, key []byte, err error) {
 		return nil, nil, nil, fmt.Errorf("make the authority: %w", err)
 	}
 	parsed, err := x509.ParseCertificate(der)
-	return &Authority{parsed, signer}, encodeCert(der), key, err
+	return &Authority{cert: parsed, key: signer}, encodeCert(der), key, err
 }
 
-// OpenAuthority reads the authority of a folder. The error is ErrNoAuthority where its key is not.
+// OpenAuthority loads the certificate authority from dir. It returns ErrNoAuthority if dir has no CA key.
 func OpenAuthority(dir string) (*Authority, error) {
 	key, err := os.ReadFile(dir + "/" + AuthorityKey)
 	if errors.Is(err, os.ErrNotExist) {
@@ -81,20 +82,21 @@ func OpenAuthority(dir string) (*Authority, error) {
 	if public, ok := signer.Public().(*ecdsa.PublicKey); !ok || !public.Equal(cert.PublicKey) {
 		return nil, fmt.Errorf("%s is not the key of %s", AuthorityKey, AuthorityCert)
 	}
-	return &Authority{cert, signer}, nil
+	return &Authority{cert: cert, key: signer}, nil
 }
 
-// Sign returns the certificate for a request, which holds for a lifetime from about now on. It may serve and call.
+// Sign issues a certificate for a PEM certificate request. The certificate is slightly backdated, lasts for
+// lifetime, and is valid for both server and client authentication.
 func (a *Authority) Sign(request []byte, lifetime time.Duration) ([]byte, error) {
 	r, err := parseRequest(request)
 	if err != nil {
 		return nil, err
 	}
-	begin := time.Now().Add(-min(lifetime/10, maxBackdate))
+	notBefore := time.Now().Add(-min(lifetime/10, maxBackdate))
 	template := &x509.Certificate{
 		Subject:  pkix.Name{CommonName: r.Subject.CommonName},
 		DNSNames: r.DNSNames, IPAddresses: r.IPAddresses,
-		NotBefore: begin, NotAfter: begin.Add(lifetime), BasicConstraintsValid: true,
+		NotBefore: notBefore, NotAfter: notBefore.Add(lifetime), BasicConstraintsValid: true,
 		KeyUsage:    x509.KeyUsageDigitalSignature,
 		ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth},
 	}
@@ -105,7 +107,8 @@ func (a *Authority) Sign(request []byte, lifetime time.Duration) ([]byte, error)
 	return encodeCert(der), nil
 }
 
-// NewRequest makes a key for a node and asks for its certificate. The hosts are the names and addresses by which others call it.
+// NewRequest generates a private key and a certificate request for a node. The hosts are the DNS names and IP
+// addresses at which peers reach the node.
 func NewRequest(nick string, hosts []string) (request, key []byte, err error) {
 	signer, key, err := newKey()
 	if err != nil {
@@ -131,11 +134,11 @@ func requestWith(signer crypto.Signer, nick string, hosts []string) ([]byte, err
 	return pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE REQUEST", Bytes: der}), nil
 }
 
-// parseRequest checks a request, which comes from elsewhere.
+// parseRequest parses and validates an untrusted certificate request.
 func parseRequest(request []byte) (*x509.CertificateRequest, error) {
 	block, _ := pem.Decode(request)
 	if block == nil {
-		return nil, errors.New("this is no request for a certificate")
+		return nil, errors.New("this is not a certificate request")
 	}
 	r, err := x509.ParseCertificateRequest(block.Bytes)
 	if err != nil {
@@ -145,7 +148,7 @@ func parseRequest(request []byte) (*x509.CertificateRequest, error) {
 		return nil, fmt.Errorf("request for a certificate: %w", err)
 	}
 	if _, ok := r.PublicKey.(*ecdsa.PublicKey); !ok {
-		return nil, errors.New("request for a certificate: the key is none of ECDSA")
+		return nil, errors.New("request for a certificate: the key is not an ECDSA key")
 	}
 	if name := r.Subject.CommonName; name == "" || len(name) > maxName {
 		return nil, fmt.Errorf("request for a certificate: the name has 1 to %d bytes", maxName)
@@ -153,7 +156,7 @@ func parseRequest(request []byte) (*x509.CertificateRequest, error) {
 	return r, nil
 }
 
-// NameOf returns for which node a request is, and by which key it will be known.
+// NameOf returns the node name in a certificate request and the fingerprint of its public key.
 func NameOf(request []byte) (nick, key string, err error) {
 	r, err := parseRequest(request)
 	if err != nil {
@@ -162,7 +165,7 @@ func NameOf(request []byte) (nick, key string, err error) {
 	return r.Subject.CommonName, fingerprint(r.RawSubjectPublicKeyInfo), nil
 }
 
-// KeyOf returns by which key the node of a certificate is known.
+// KeyOf returns the fingerprint of a certificate's public key, which identifies the node.
 func KeyOf(cert *x509.Certificate) string { return fingerprint(cert.RawSubjectPublicKeyInfo) }
 
 func fingerprint(b []byte) string {
@@ -182,10 +185,10 @@ func newKey() (crypto.Signer, []byte, error) {
 	return key, pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der}), nil
 }
 
-// CheckPEM tells whether a file holds anything in PEM.
+// CheckPEM returns an error if data contains no PEM block.
 func CheckPEM(data []byte) error {
 	if block, _ := pem.Decode(data); block == nil {
-		return errors.New("it holds nothing in PEM")
+		return errors.New("it contains no PEM data")
 	}
 	return nil
 }
@@ -230,16 +233,16 @@ func parseCert(data []byte) (*x509.Certificate, error) {
 	return x509.ParseCertificate(block.Bytes)
 }
 
-// Validity returns from when and until when the certificate in a file holds.
-func Validity(path string) (begin, end time.Time, err error) {
+// Validity returns the validity period of the certificate in the file at path.
+func Validity(path string) (notBefore, end time.Time, err error) {
 	cert, err := readCert(path)
 	if err != nil {
-		return begin, end, err
+		return notBefore, end, err
 	}
 	return cert.NotBefore, cert.NotAfter, nil
 }
 
-// FingerprintIn returns the fingerprint of the authority whose certificate is in a folder.
+// FingerprintIn returns the fingerprint of the CA certificate in dir.
 func FingerprintIn(dir string) (string, error) {
 	cert, err := readCert(dir + "/" + AuthorityCert)
 	if err != nil {

@@ -1,6 +1,11 @@
-// Package certs is what makes a host a node of a cluster: the authority of the cluster, the certificate of the node, and what all nodes know
-// alike. It is files, certificates and settings of TLS alone; package enroll makes the calls between nodes.
+// Package certs manages the credentials that make a host a node of a cluster: the cluster's certificate
+// authority (CA), the node's certificate, join tokens, and the state that all nodes share. It handles only
+// files, certificates and TLS settings. Package enroll makes the network calls between nodes.
 //
-// The authority signs with a key that lies on one node, or on those to which it was copied. A node is known by the key of its certificate: it keeps it
-// when the certificate is renewed, and gets another one with each join. To revoke a node is to refuse its key.
+// The CA key is stored on one node, and on any nodes to which it was copied. A node is identified by the
+// fingerprint of its public key. It keeps that key when its certificate is renewed, and gets a new key each
+// time it joins. Revoking a node means rejecting its key.
+//
+// Start reading at [Node] and [Shared]. authority.go issues certificates, token.go handles join tokens, and
+// files.go installs the files.
 package certs

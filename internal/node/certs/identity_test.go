@@ -12,7 +12,7 @@ import (
 	"time"
 )
 
-// founder is an authority with its files, for one test.
+// founder is a certificate authority for one test, with the contents of its files.
 type founder struct {
 	*Authority
 	t         *testing.T
@@ -46,26 +46,26 @@ func (f founder) node(nick string, lifetime time.Duration) *Node {
 	return n
 }
 
-// shake returns what both ends of a connection have to say of it.
+// shake performs a TLS handshake, and returns the server's connection state and the handshake error.
 func shake(t *testing.T, server, client *tls.Config) (seen tls.ConnectionState, err error) {
 	t.Helper()
 	near, far := net.Pipe()
 	defer near.Close()
-	ended := make(chan error, 1)
+	isExpired := make(chan error, 1)
 	s := tls.Server(far, server)
 	go func() {
 		err := s.Handshake()
 		if err != nil {
 			far.Close()
 		}
-		ended <- err
+		isExpired <- err
 	}()
 	c := tls.Client(near, client)
 	err = c.Handshake()
 	if err != nil {
 		near.Close()
 	}
-	return s.ConnectionState(), errors.Join(err, <-ended)
+	return s.ConnectionState(), errors.Join(err, <-isExpired)
 }
 
 func TestNodesKnowEachOther(t *testing.T) {
@@ -90,7 +90,10 @@ func TestNodesKnowEachOther(t *testing.T) {
 		t.Errorf("who has shown nothing: %v", err)
 	}
 	foreign := newFounder(t).node("two", time.Hour)
-	seen, err = shake(t, one.Server(), &tls.Config{InsecureSkipVerify: true, GetClientCertificate: foreign.Client().GetClientCertificate})
+	seen, err = shake(t, one.Server(), &tls.Config{
+		InsecureSkipVerify:   true,
+		GetClientCertificate: foreign.Client().GetClientCertificate,
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -115,7 +118,8 @@ func TestRevokedNode(t *testing.T) {
 	}
 }
 
-// TestRenewal has a certificate end, and the node come back with the next one of the same key.
+// TestRenewal lets a certificate expire, and checks that the node is accepted again with a renewed certificate
+// for the same key.
 func TestRenewal(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFounder(t)
@@ -165,7 +169,8 @@ func TestJoining(t *testing.T) {
 	if _, err := shake(t, one.Server(), token.Joining()); err != nil {
 		t.Error(err)
 	}
-	if _, err := shake(t, newFounder(t).node("one", time.Hour).Server(), token.Joining()); err == nil || !strings.Contains(err.Error(), "another cluster") {
+	if _, err := shake(t, newFounder(t).node("one", time.Hour).Server(), token.Joining()); err == nil ||
+		!strings.Contains(err.Error(), "another cluster") {
 		t.Errorf("a host that plays the cluster: %v", err)
 	}
 	for _, bad := range []string{"", "x", "svj_", "svj_x", token.String()[:40], "svj_e30"} {
@@ -193,12 +198,13 @@ func TestTokens(t *testing.T) {
 	if err := tokens.Use(late, now.Add(2*time.Hour)); !errors.Is(err, ErrTokenOver) {
 		t.Error(err)
 	}
-	if _, err := tokens.Add(Grant{Until: now.Add(4 * time.Hour), Uses: 1}, now.Add(3*time.Hour)); err != nil || len(tokens) != 1 {
+	if _, err := tokens.Add(Grant{Until: now.Add(4 * time.Hour), Uses: 1}, now.Add(3*time.Hour)); err != nil ||
+		len(tokens) != 1 {
 		t.Errorf("%d tokens are kept, %v", len(tokens), err)
 	}
 }
 
-// TestBadRequests has no certificate made for what is none of a node.
+// TestBadRequests checks that the authority does not sign invalid certificate requests.
 func TestBadRequests(t *testing.T) {
 	f := newFounder(t)
 	good, _, err := NewRequest("one", nil)
@@ -213,7 +219,13 @@ func TestBadRequests(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for name, bad := range map[string][]byte{"nothing": nil, "cut": good[:200], "a certificate": f.cert, "nameless": nameless, "a long name": long} {
+	for name, bad := range map[string][]byte{
+		"nothing":       nil,
+		"cut":           good[:200],
+		"a certificate": f.cert,
+		"nameless":      nameless,
+		"a long name":   long,
+	} {
 		if _, err := f.Sign(bad, time.Hour); err == nil {
 			t.Errorf("%s was signed", name)
 		}
@@ -221,29 +233,31 @@ func TestBadRequests(t *testing.T) {
 }
 
 func TestMerge(t *testing.T) {
-	begin := Shared{Secrets: Secrets{1, []string{"a"}}}.With("k1", Member{Nick: "one", Identifier: "i1"}).With("k2", Member{Nick: "two", Identifier: "i2"})
-	revoked := begin.Revoke("k2", begin.Nodes["k2"]).WithSecrets("b", "a")
-	renamed := begin.With("k2", Member{Change: 1, Nick: "zwei", Identifier: "i2"})
+	notBefore := Shared{Secrets: Secrets{1, []string{"a"}}}.With("k1", Member{Nick: "one", Identifier: "i1"}).With("k2",
+		Member{Nick: "two", Identifier: "i2"})
+	revoked := notBefore.Revoke("k2", notBefore.Nodes["k2"]).WithSecrets("b", "a")
+	renamed := notBefore.With("k2", Member{Change: 1, Nick: "zwei", Identifier: "i2"})
 	for _, pair := range [][2]Shared{{revoked, renamed}, {renamed, revoked}} {
 		both, _ := pair[0].Merge(pair[1])
 		if len(both.Nodes) != 1 || len(both.Out()) != 1 || both.Secrets.List[0] != "b" {
 			t.Errorf("merged: %+v", both)
 		}
-		if again, more := both.Merge(pair[1]); more || len(again.Nodes) != 1 {
+		if again, changed := both.Merge(pair[1]); changed || len(again.Nodes) != 1 {
 			t.Error("the same is news")
 		}
 	}
-	if _, more := revoked.Merge(begin); more {
+	if _, changed := revoked.Merge(notBefore); changed {
 		t.Error("the past is news")
 	}
-	back := revoked.Enter("k3", Member{Nick: "two", Identifier: "i2"})
-	if len(back.Out()) != 0 {
-		t.Errorf("who joined anew is still out: %v", back.Out())
+	restoreErr := revoked.Enter("k3", Member{Nick: "two", Identifier: "i2"})
+	if len(restoreErr.Out()) != 0 {
+		t.Errorf("who joined anew is still out: %v", restoreErr.Out())
 	}
-	if again := back.Enter("k4", Member{Nick: "two", Identifier: "i2"}); len(again.Find("two")) != 1 || len(again.Revoked) != 2 || len(again.Out()) != 0 {
+	if again := restoreErr.Enter("k4", Member{Nick: "two", Identifier: "i2"}); len(again.Find("two")) != 1 ||
+		len(again.Revoked) != 2 || len(again.Out()) != 0 {
 		t.Errorf("joined twice: %+v", again)
 	}
-	if len(begin.Nodes) != 2 || len(begin.Revoked) != 0 {
+	if len(notBefore.Nodes) != 2 || len(notBefore.Revoked) != 0 {
 		t.Error("a value was changed")
 	}
 }
@@ -283,7 +297,8 @@ func TestInstall(t *testing.T) {
 	if err := os.MkdirAll(filepath.Join(dir, "b", "in the way"), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := Install(dir, map[string][]byte{"a": []byte("3"), "b": []byte("3")}, -1, -1); err == nil || content("a") != "1" {
+	if _, err := Install(dir, map[string][]byte{"a": []byte("3"), "b": []byte("3")}, -1, -1); err == nil ||
+		content("a") != "1" {
 		t.Errorf("half of it was done: %q, %v", content("a"), err)
 	}
 	if entries, _ := os.ReadDir(dir); len(entries) != 2 {

@@ -12,7 +12,7 @@ import (
 	"time"
 )
 
-// The files of a node, in its state folder.
+// These are the names of the identity files in a node's state directory.
 const (
 	AuthorityCert = "ca.crt"
 	AuthorityKey  = "ca.key"
@@ -21,23 +21,25 @@ const (
 	SharedFile    = "cluster.json"
 )
 
-// StreamProtocol and PacketProtocol are the kinds of gossip connections, as TLS names protocols (ALPN).
+// StreamProtocol and PacketProtocol are the ALPN protocol names of the two kinds of gossip connections.
 const (
 	StreamProtocol = "supvisors-stream"
 	PacketProtocol = "supvisors-packets"
 )
 
-// The ways in which a certificate is refused.
+// These errors explain why a certificate is rejected.
 var (
 	ErrNone    = errors.New("the caller has shown no certificate of the cluster")
 	ErrEnded   = errors.New("the certificate of the caller has ended")
 	ErrRevoked = errors.New("the node was revoked: supvisors join brings it back")
-	ErrOther   = errors.New("the other node was revoked") // the caller reports this about the node that it called
+	// ErrPeerRevoked is the error that a client gets when the server's certificate was revoked.
+	ErrOther = errors.New("the other node was revoked")
 )
 
-// Node is the certificate of a node, and how it checks those of others. It may be used by any number of goroutines.
+// Node holds the certificate of this node and verifies the certificates of its peers. It is safe for concurrent
+// use.
 type Node struct {
-	// Revoked tells whether the node with a key is refused. To be set before first use.
+	// Revoked reports whether the node with the given key fingerprint was revoked. Set it before first use.
 	Revoked func(key string) bool
 
 	ca     *x509.Certificate
@@ -47,15 +49,17 @@ type Node struct {
 	cert   atomic.Pointer[tls.Certificate]
 }
 
-// NewNode returns the node of a certificate, its key and its authority, in PEM.
+// NewNode returns a Node, given the CA certificate, the node's certificate and its private key in PEM.
 func NewNode(ca, cert, key []byte) (*Node, error) {
 	n := &Node{Revoked: func(string) bool { return false }, pool: x509.NewCertPool()}
 	var err error
-	if n.ca, err = parseCert(ca); err != nil {
+	n.ca, err = parseCert(ca)
+	if err != nil {
 		return nil, fmt.Errorf("%s: %w", AuthorityCert, err)
 	}
 	n.pool.AddCert(n.ca)
-	if n.signer, err = parseKey(key); err != nil {
+	n.signer, err = parseKey(key)
+	if err != nil {
 		return nil, fmt.Errorf("%s: %w", NodeKey, err)
 	}
 	if err = n.Use(cert); err != nil {
@@ -65,55 +69,57 @@ func NewNode(ca, cert, key []byte) (*Node, error) {
 	return n, nil
 }
 
-// Use takes a certificate for the key of the node: connections that begin from now on show it. It also accepts an expired certificate, so that the daemon
-// can load it at the start. Other nodes refuse it.
+// Use installs a certificate for the node's key, which new connections then present. It accepts an expired
+// certificate so that the daemon can load it at startup, although other nodes reject it.
 func (n *Node) Use(cert []byte) error {
 	leaf, err := parseCert(cert)
 	if err != nil {
 		return fmt.Errorf("%s: %w", NodeCert, err)
 	}
 	if err = leaf.CheckSignatureFrom(n.ca); err != nil {
-		return fmt.Errorf("%s is not of the authority in %s: %w", NodeCert, AuthorityCert, err)
+		return fmt.Errorf("%s is not signed by the authority in %s: %w", NodeCert, AuthorityCert, err)
 	}
-	if public, ok := n.signer.Public().(interface{ Equal(crypto.PublicKey) bool }); !ok || !public.Equal(leaf.PublicKey) {
+	public, ok := n.signer.Public().(interface{ Equal(crypto.PublicKey) bool })
+	if !ok || !public.Equal(leaf.PublicKey) {
 		return fmt.Errorf("%s is not the key of %s", NodeKey, NodeCert)
 	}
-	// a host that joins knows the authority by its fingerprint alone, so it is shown too
+	// The chain includes the CA certificate, because a joining host knows only the CA's fingerprint.
 	n.cert.Store(&tls.Certificate{Certificate: [][]byte{leaf.Raw, n.ca.Raw}, PrivateKey: n.signer, Leaf: leaf})
 	return nil
 }
 
-// Key is by what the node is known.
+// Key returns the fingerprint of the node's public key, which identifies the node.
 func (n *Node) Key() string { return n.key }
 
-// Nick is the name in the certificate.
+// Nick returns the common name in the node's certificate.
 func (n *Node) Nick() string { return n.cert.Load().Leaf.Subject.CommonName }
 
-// Names reports whether the certificate was made for a host of that name. It keeps its names when it is renewed.
+// IsIssuedFor reports whether the certificate contains the nick and the host name of m. Renewal does not change
+// the names in a certificate.
 func (n *Node) Names(m Member) bool {
 	leaf := n.cert.Load().Leaf
 	host, _, err := net.SplitHostPort(m.Identifier)
 	return err == nil && leaf.Subject.CommonName == m.Nick && slices.Contains(hostsOf(leaf), host)
 }
 
-// Fingerprint returns the fingerprint of the authority.
+// Fingerprint returns the fingerprint of the CA certificate.
 func (n *Node) Fingerprint() string { return fingerprint(n.ca.Raw) }
 
-// Authority is the certificate of the authority, in PEM.
+// Authority returns the CA certificate in PEM.
 func (n *Node) Authority() []byte { return encodeCert(n.ca.Raw) }
 
-// Lifetime is for how long the certificate was made, and End until when it holds.
+// Lifetime returns the length of the certificate's validity period.
 func (n *Node) Lifetime() time.Duration { return lifetimeOf(n.cert.Load().Leaf) }
 
-// End is until when the certificate holds.
+// ExpiresAt returns the time at which the certificate expires.
 func (n *Node) End() time.Time { return n.cert.Load().Leaf.NotAfter }
 
 func lifetimeOf(cert *x509.Certificate) time.Duration { return cert.NotAfter.Sub(cert.NotBefore) }
 
-// RenewAt is when a third of the life is left.
+// RenewAt returns the time at which a third of the certificate's lifetime remains.
 func (n *Node) RenewAt() time.Time { return n.End().Add(-n.Lifetime() / 3) }
 
-// Request asks for another certificate with the same key and names.
+// RenewalRequest returns a certificate request with the same key and names as the current certificate.
 func (n *Node) Request() ([]byte, error) {
 	leaf := n.cert.Load().Leaf
 	return requestWith(n.signer, leaf.Subject.CommonName, hostsOf(leaf))
@@ -128,8 +134,9 @@ func hostsOf(cert *x509.Certificate) []string {
 	return hosts
 }
 
-// Server returns how a port speaks TLS. It takes any certificate of a client, or none: [Node.Peer] decides whether the client is a node, also when it has
-// to renew its certificate first.
+// Server returns the TLS configuration for the daemon's port. The handshake accepts any client certificate, or
+// none. [Node.Peer] checks the client afterwards, which lets a node with an expired certificate request a
+// renewal.
 func (n *Node) Server() *tls.Config {
 	return &tls.Config{
 		GetCertificate: func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return n.cert.Load(), nil },
@@ -138,11 +145,13 @@ func (n *Node) Server() *tls.Config {
 	}
 }
 
-// Client returns how the node calls others. It knows them by the authority: the name by which one is called need not be in its certificate.
+// Client returns the TLS configuration for connections to peers. It requires a server certificate that the
+// cluster's CA has signed and that is not revoked, but does not check the host name.
 func (n *Node) Client() *tls.Config {
 	return &tls.Config{
 		GetClientCertificate: func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return n.cert.Load(), nil },
-		InsecureSkipVerify:   true, // of the name; VerifyConnection checks the rest
+		// This skips the host name check. VerifyConnection performs the other checks.
+		InsecureSkipVerify: true,
 		VerifyConnection: func(c tls.ConnectionState) error {
 			if err := verify(c, n.pool); err != nil {
 				return err
@@ -156,8 +165,8 @@ func (n *Node) Client() *tls.Config {
 	}
 }
 
-// Peer returns the certificate of the node that a connection comes from. With ErrEnded, there is one too: the node may ask for another one, and for
-// nothing else.
+// Peer verifies and returns the client certificate of a connection. If the certificate has expired, Peer
+// returns it together with ErrExpired. Such a client may request a renewal, but nothing else.
 func (n *Node) Peer(c *tls.ConnectionState) (*x509.Certificate, error) {
 	if c == nil || len(c.PeerCertificates) == 0 {
 		return nil, ErrNone
@@ -165,8 +174,9 @@ func (n *Node) Peer(c *tls.ConnectionState) (*x509.Certificate, error) {
 	leaf := c.PeerCertificates[0]
 	now := time.Now()
 	o := x509.VerifyOptions{Roots: n.pool, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth}, CurrentTime: now}
-	ended := now.After(leaf.NotAfter) // the connection may be older than that
-	if ended {
+	// Expiry is checked on every call, because a connection may outlive its certificate.
+	isExpired := now.After(leaf.NotAfter)
+	if isExpired {
 		o.CurrentTime = leaf.NotAfter
 	}
 	if _, err := leaf.Verify(o); err != nil {
@@ -175,26 +185,31 @@ func (n *Node) Peer(c *tls.ConnectionState) (*x509.Certificate, error) {
 	switch {
 	case n.Revoked(KeyOf(leaf)):
 		return nil, ErrRevoked
-	case ended:
+	case isExpired:
 		return leaf, ErrEnded
 	}
 	return leaf, nil
 }
 
-// verify checks the certificate of a server against authorities.
+// verify checks a server's certificate against the CA certificates in pool.
 func verify(c tls.ConnectionState, pool *x509.CertPool) error {
-	_, err := c.PeerCertificates[0].Verify(x509.VerifyOptions{Roots: pool, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}})
+	_, err := c.PeerCertificates[0].Verify(x509.VerifyOptions{
+		Roots:     pool,
+		KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth},
+	})
 	return err
 }
 
-// Joining returns how a host that has a token calls the node that gave it: the certificate must be of the authority with the fingerprint of the token.
+// ClientTLS returns the TLS configuration with which a joining host connects to the node that issued the token.
+// The server's certificate must be signed by the CA whose fingerprint is in the token.
 func (t Token) Joining() *tls.Config {
 	return &tls.Config{
-		InsecureSkipVerify: true, // VerifyConnection checks all
+		InsecureSkipVerify: true, // VerifyConnection performs the checks instead.
 		VerifyConnection: func(c tls.ConnectionState) error {
 			ca := c.PeerCertificates[len(c.PeerCertificates)-1]
 			if fingerprint(ca.Raw) != t.CA {
-				return fmt.Errorf("%s is of another cluster than the join token: its authority has another fingerprint", t.Address)
+				return fmt.Errorf("%s is of another cluster than the join token: its authority has another fingerprint",
+					t.Address)
 			}
 			pool := x509.NewCertPool()
 			pool.AddCert(ca)

@@ -8,18 +8,22 @@ import (
 	"slices"
 )
 
-// Format is the "version" of what is in SharedFile.
+// Format is the value of the "version" field in SharedFile.
 const Format = 1
 
-// Shared is what all nodes of a cluster know alike. Each change makes it greater in a way that lets two of them be merged in any order. It is a value: each
-// change returns a new one.
+// Shared is the cluster state that is replicated to all nodes: the gossip secrets, the members and the revoked
+// keys. Changes are monotonic, so copies can be merged in any order. A Shared is immutable, and its methods
+// return modified copies.
 type Shared struct {
-	Secrets Secrets           `json:"secrets"`
-	Nodes   map[string]Member `json:"nodes"`   // by key
-	Revoked map[string]Member `json:"revoked"` // by key; never removed
+	Secrets Secrets `json:"secrets"`
+	// Nodes maps key fingerprints to the members of the cluster.
+	Nodes map[string]Member `json:"nodes"`
+	// Revoked maps key fingerprints to revoked nodes. Entries are never removed.
+	Revoked map[string]Member `json:"revoked"`
 }
 
-// Secrets are those by which nodes know each other in gossip. The first is used, the others are understood. The greater Change counts.
+// Secrets lists the gossip secrets. The first secret is in use, and the others are still accepted. Change is a
+// version number, and the higher version wins a merge.
 type Secrets struct {
 	Change int      `json:"change"`
 	List   []string `json:"list"`
@@ -27,35 +31,40 @@ type Secrets struct {
 
 // Member is a node of the cluster.
 type Member struct {
-	Change     int    `json:"change"` // the greater one counts
+	// Change is the version of this entry. The higher version wins a merge.
+	Change     int    `json:"change"`
 	Nick       string `json:"nick"`
 	Identifier string `json:"identifier"`
-	Address    string `json:"address"` // host:port where others reach it
-	Authority  bool   `json:"authority,omitempty"`
-	// Checked tells that no other host with the key ran when the node took this name. Releases that did not look leave it false.
+	// Address is the "host:port" at which peers reach the node.
+	Address   string `json:"address"`
+	Authority bool   `json:"authority,omitempty"`
+	// Checked is true if the node verified, when it took this name, that no other host with its key was
+	// running. Earlier releases did not check and leave it false.
 	Checked bool `json:"checked,omitempty"`
-	// Joined is the Unix time in milliseconds at which it joined; 0 for the first node, and for nodes that joined an earlier release.
+	// Joined is when the node joined, in Unix milliseconds. It is 0 for the first node and for nodes that
+	// joined under an earlier release.
 	Joined int64 `json:"joined,omitempty"`
 	// Removed is true if a user has removed the node from the cluster. Such a node does not vote on leases.
 	Removed bool `json:"removed,omitempty"`
 }
 
-// SamePlace reports whether two nodes have one identifier and one address.
+// HasSameEndpoint reports whether two entries have the same identifier and the same address.
 func (m Member) SamePlace(other Member) bool {
 	return m.Identifier == other.Identifier && m.Address == other.Address
 }
 
-// newer orders what was said of one node, so that all nodes come to know the same.
-func (m Member) newer(than Member) bool {
+// isNewer reports whether m wins over another entry for the same node. Ties are broken deterministically, so
+// that all nodes converge on the same entry.
+func (m Member) isNewer(other Member) bool {
 	rank := func(flag bool) int {
 		if flag {
 			return 1
 		}
 		return 0
 	}
-	return cmp.Or(cmp.Compare(m.Change, than.Change), rank(m.Checked)-rank(than.Checked),
-		cmp.Compare(m.Identifier, than.Identifier), cmp.Compare(m.Address, than.Address),
-		rank(m.Removed)-rank(than.Removed)) > 0
+	return cmp.Or(cmp.Compare(m.Change, other.Change), rank(m.Checked)-rank(other.Checked),
+		cmp.Compare(m.Identifier, other.Identifier), cmp.Compare(m.Address, other.Address),
+		rank(m.Removed)-rank(other.Removed)) > 0
 }
 
 const (
@@ -64,7 +73,7 @@ const (
 	maxSecrets = 8
 )
 
-// Check refuses what no node can have sent.
+// Check validates a Shared that was received from another node.
 func (s *Shared) Check() error {
 	if len(s.Secrets.List) == 0 || len(s.Secrets.List) > maxSecrets || slices.Contains(s.Secrets.List, "") {
 		return errors.New("it has no secrets")
@@ -78,27 +87,33 @@ func (s *Shared) Check() error {
 // NewSecret returns a random secret.
 func NewSecret() string { return rand.Text() + rand.Text() }
 
-// Merge returns what two nodes know together, and whether that is more than what the first one knew.
-func (s Shared) Merge(other Shared) (merged Shared, more bool) {
+// Merge returns the combination of s and other, and reports whether the result differs from s.
+func (s Shared) Merge(other Shared) (merged Shared, changed bool) {
 	merged = s
-	if cmp.Or(cmp.Compare(other.Secrets.Change, s.Secrets.Change), slices.Compare(other.Secrets.List, s.Secrets.List)) > 0 {
-		merged.Secrets, more = other.Secrets, true
+	byVersion := cmp.Compare(other.Secrets.Change, s.Secrets.Change)
+	byContent := slices.Compare(other.Secrets.List, s.Secrets.List)
+	if cmp.Or(byVersion, byContent) > 0 {
+		merged.Secrets = other.Secrets
+		changed = true
 	}
 	for key, m := range other.Revoked {
 		if _, known := merged.Revoked[key]; !known {
-			merged, more = merged.Revoke(key, m), true
+			merged = merged.Revoke(key, m)
+			changed = true
 		}
 	}
 	for key, m := range other.Nodes {
 		now, known := merged.Nodes[key]
-		if _, revoked := merged.Revoked[key]; !revoked && (!known || m.newer(now)) {
-			merged, more = merged.With(key, m), true
+		if _, revoked := merged.Revoked[key]; !revoked && (!known || m.isNewer(now)) {
+			merged = merged.With(key, m)
+			changed = true
 		}
 	}
-	return merged, more
+	return merged, changed
 }
 
-// With returns a copy that has the node. The caller gives it a Change that follows its previous one.
+// With returns a copy of s in which m is the entry for key. The caller must increment m.Change when it updates
+// an entry.
 func (s Shared) With(key string, m Member) Shared {
 	s.Nodes = maps.Clone(s.Nodes)
 	if s.Nodes == nil {
@@ -108,7 +123,7 @@ func (s Shared) With(key string, m Member) Shared {
 	return s
 }
 
-// Revoke returns the same without a node, for ever.
+// Revoke returns a copy of s in which the node with the given key is permanently revoked.
 func (s Shared) Revoke(key string, m Member) Shared {
 	s.Nodes, s.Revoked = maps.Clone(s.Nodes), maps.Clone(s.Revoked)
 	if s.Revoked == nil {
@@ -119,7 +134,8 @@ func (s Shared) Revoke(key string, m Member) Shared {
 	return s
 }
 
-// Enter returns the same with a node that has joined. What the node was known by before, if it was, is refused from now on.
+// WithJoined returns a copy of s that includes a node that has just joined. Any previous key with the same
+// identifier is revoked.
 func (s Shared) Enter(key string, m Member) Shared {
 	for old, known := range s.Nodes {
 		if known.Identifier == m.Identifier && old != key {
@@ -129,13 +145,13 @@ func (s Shared) Enter(key string, m Member) Shared {
 	return s.With(key, m)
 }
 
-// WithSecrets returns the same with other secrets.
+// WithSecrets returns a copy of s with a new version of the secrets.
 func (s Shared) WithSecrets(list ...string) Shared {
-	s.Secrets = Secrets{s.Secrets.Change + 1, list}
+	s.Secrets = Secrets{Change: s.Secrets.Change + 1, List: list}
 	return s
 }
 
-// Find returns the keys of the nodes with a nick or identifier.
+// Find returns the keys of the nodes whose nick or identifier is name.
 func (s Shared) Find(name string) (keys []string) {
 	for key, m := range s.Nodes {
 		if m.Nick == name || m.Identifier == name {
@@ -145,7 +161,7 @@ func (s Shared) Find(name string) (keys []string) {
 	return keys
 }
 
-// Out returns the nodes that were revoked and have not joined anew, by identifier.
+// RevokedByIdentifier returns the nodes that were revoked and have not joined again, keyed by identifier.
 func (s Shared) Out() map[string]Member {
 	out := map[string]Member{}
 	for _, m := range s.Revoked {

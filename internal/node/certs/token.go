@@ -9,27 +9,29 @@ import (
 	"time"
 )
 
-// tokenPrefix lets people and programs that look for secrets know a token.
+// tokenPrefix makes join tokens recognizable to people and to secret scanners.
 const tokenPrefix = "svj_"
 
-// Token lets one host, or some, join: it tells where, and by what to know the cluster.
+// Token is a join token, which lets one or more hosts join a cluster. It holds the address of the issuing node,
+// the fingerprint of the CA, and a secret.
 type Token struct {
-	Address string `json:"a"` // host:port
+	Address string `json:"a"` // Address has the form "host:port".
 	CA      string `json:"ca"`
 	Secret  string `json:"s"`
 }
 
-// String returns the token as it is handed over.
+// String returns the token in the encoded form that users copy to the joining host.
 func (t Token) String() string {
-	text, _ := json.Marshal(t) // strings always can
+	text, _ := json.Marshal(t) // Marshaling a struct of strings cannot fail.
 	return tokenPrefix + base64.RawURLEncoding.EncodeToString(text)
 }
 
-// ParseToken reads a token.
+// ParseToken decodes the result of [Token.String].
 func ParseToken(text string) (t Token, err error) {
 	coded, ok := strings.CutPrefix(strings.TrimSpace(text), tokenPrefix)
 	if !ok {
-		return t, errors.New("this is no join token: supervisorctl join-token prints one, which begins with " + tokenPrefix)
+		return t, errors.New("this is no join token: supervisorctl join-token prints one, which begins with " +
+			tokenPrefix)
 	}
 	data, err := base64.RawURLEncoding.DecodeString(coded)
 	if err == nil {
@@ -41,25 +43,25 @@ func ParseToken(text string) (t Token, err error) {
 	return t, nil
 }
 
-// The ways in which a token is refused.
+// These errors explain why a join token is rejected.
 var (
 	ErrToken     = errors.New("the join token is not known here, or it was used")
 	ErrTokenOver = errors.New("the join token is over")
 )
 
-// Tokens are those that a node has given, by the SHA-256 of their secrets.
+// Tokens holds the join tokens that a node has issued, keyed by the SHA-256 hash of their secrets.
 type Tokens map[string]Grant
 
-// Grant is what a token allows.
+// Grant holds the expiry time and the remaining number of uses of a join token.
 type Grant struct {
 	Until time.Time `json:"until"`
 	Uses  int       `json:"uses"`
 }
 
-// maxTokens bounds the tokens that hold at a time.
+// maxTokens is the maximum number of join tokens that are valid at the same time.
 const maxTokens = 1000
 
-// Add returns the secret of a new token.
+// Add creates a token and returns its secret. It also deletes the expired tokens.
 func (t Tokens) Add(g Grant, now time.Time) (string, error) {
 	for id, known := range t {
 		if now.After(known.Until) {
@@ -67,14 +69,14 @@ func (t Tokens) Add(g Grant, now time.Time) (string, error) {
 		}
 	}
 	if len(t) >= maxTokens {
-		return "", errors.New("there are 1000 join tokens that hold: wait until some end")
+		return "", errors.New("there are already 1000 valid join tokens: wait until some expire")
 	}
 	secret := rand.Text()
 	t[fingerprint([]byte(secret))] = g
 	return secret, nil
 }
 
-// Knows returns nil if the secret belongs to a valid token, and otherwise the reason.
+// Validate returns an error unless the secret belongs to a valid token.
 func (t Tokens) Knows(secret string, now time.Time) error {
 	g, known := t[fingerprint([]byte(secret))]
 	switch {
@@ -86,14 +88,15 @@ func (t Tokens) Knows(secret string, now time.Time) error {
 	return nil
 }
 
-// Use takes one use of the token with a secret.
+// Use consumes one use of the token with the given secret.
 func (t Tokens) Use(secret string, now time.Time) error {
 	id := fingerprint([]byte(secret))
 	if err := t.Knows(secret, now); err != nil {
 		return err
 	}
 	g := t[id]
-	if g.Uses--; g.Uses > 0 {
+	g.Uses--
+	if g.Uses > 0 {
 		t[id] = g
 	} else {
 		delete(t, id)

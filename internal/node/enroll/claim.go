@@ -12,28 +12,31 @@ import (
 	"github.com/supvisors/supvisors/internal/node/certs"
 )
 
-// claimPatience is how long the others may go on to see a node that has ended, before the host that has its key counts as a copy.
-const claimPatience = 15 * time.Second
+// claimTimeout is how long peers may keep seeing a stopped node as running. If they reject a host's claim to
+// that node's key for longer, the host is considered a copy.
+const claimTimeout = 15 * time.Second
 
-// settle claims the place of this node whenever another one has it, until ctx ends.
-func (k *Keeper) settle(ctx context.Context) {
+// runClaims claims this node's name and address at startup, and again whenever the shared state has a different
+// entry for its key. It returns when ctx ends.
+func (k *Keeper) runClaims(ctx context.Context) {
 	for {
-		if err := k.claim(ctx); err != nil {
-			k.log.Debug("node has no place in its cluster", "error", err)
+		if err := k.claimIdentity(ctx); err != nil {
+			k.log.Debug("cannot claim the identity of this node", "error", err)
 		}
 		select {
-		case <-k.displaced:
+		case <-k.claimWanted:
 		case <-ctx.Done():
 			return
 		}
 	}
 }
 
-// claim has all know this node under its name and address. The key may still be known under others: then the host was renamed or moved, its state is an old
-// one, or it is a copy. The host that runs there keeps its place.
-func (k *Keeper) claim(ctx context.Context) error {
-	k.claiming.Lock()
-	defer k.claiming.Unlock()
+// claimIdentity records this node's current name and address in the shared state. The state may list the key
+// under another name or address if the host was renamed, moved, restored from old state, or cloned. If another
+// host with this key is running at the listed address, that host keeps the entry.
+func (k *Keeper) claimIdentity(ctx context.Context) error {
+	k.claimMu.Lock()
+	defer k.claimMu.Unlock()
 	if err := k.Refused(); err != nil {
 		return err
 	}
@@ -41,21 +44,24 @@ func (k *Keeper) claim(ctx context.Context) error {
 	if known.SamePlace(k.self()) {
 		return nil
 	}
-	// earlier releases let a copy take the place of its original, whose name is in the certificate
+	// Earlier releases let a copy overwrite the entry of its original. The original, whose name is in the
+	// certificate, takes such an unchecked entry back without probing the other host.
 	if known.Checked || k.Node.Names(known) || !k.Node.Names(k.self()) {
-		runs, err := k.runsAt(ctx, known.Address)
+		isRunning, err := k.isKeyInUseAt(ctx, known.Address)
 		switch {
 		case err != nil:
 			return err
-		case runs && known.Identifier == k.self().Identifier: // gossip has the one that began later wait
+		case isRunning && known.Identifier == k.self().Identifier:
+			// Both hosts have the same name. Gossip resolves that by making the host that started later wait.
 			return nil
-		case runs:
-			return k.stepAside(known)
+		case isRunning:
+			return k.markAsCopy(known)
 		}
 	}
 	err := k.update(func(s certs.Shared) (certs.Shared, error) {
 		self := k.self()
-		self.Change, self.Checked = s.Nodes[k.Node.Key()].Change+1, true
+		self.Change = s.Nodes[k.Node.Key()].Change + 1
+		self.Checked = true
 		self.Removed = s.Nodes[k.Node.Key()].Removed
 		return s.With(k.Node.Key(), self), nil
 	})
@@ -63,8 +69,8 @@ func (k *Keeper) claim(ctx context.Context) error {
 	return err
 }
 
-// runsAt reports whether another host with the key of this one answers at an address.
-func (k *Keeper) runsAt(ctx context.Context, address string) (bool, error) {
+// isKeyInUseAt reports whether another host that has this node's key responds at address.
+func (k *Keeper) isKeyInUseAt(ctx context.Context, address string) (bool, error) {
 	var same atomic.Bool
 	settings := k.Node.Client()
 	verify := settings.VerifyConnection
@@ -72,46 +78,51 @@ func (k *Keeper) runsAt(ctx context.Context, address string) (bool, error) {
 		same.Store(certs.KeyOf(c.PeerCertificates[0]) == k.Node.Key())
 		return verify(c)
 	}
-	data, err := post(ctx, settings, address, Path, message{Run: k.run})
+	data, err := post(ctx, settings, address, Path, message{Run: k.runID})
 	if !same.Load() {
 		return false, nil
 	}
 	if errors.Is(err, certs.ErrRevoked) {
-		k.revoked()
+		k.markSelfRevoked()
 	}
-	var answer message
+	var response message
 	if err == nil {
-		err = answer.read(data)
+		err = response.read(data)
 	}
-	return err == nil && answer.Run != k.run, err
+	return err == nil && response.Run != k.runID, err
 }
 
-// contest is for a node that others do not let have its place, as they see the one that had it.
-func (k *Keeper) contest(ctx context.Context, known certs.Member) error {
-	k.claiming.Lock()
-	defer k.claiming.Unlock()
+// resolveRejectedClaim handles the case that peers reject this node's claim because they still see the previous
+// owner of its key. It marks this host as a copy if that owner is running, or if the rejection lasts for
+// claimTimeout.
+func (k *Keeper) resolveRejectedClaim(ctx context.Context, known certs.Member) error {
+	k.claimMu.Lock()
+	defer k.claimMu.Unlock()
 	if err := k.Refused(); err != nil {
 		return err
 	}
-	runs, err := k.runsAt(ctx, known.Address)
+	isRunning, err := k.isKeyInUseAt(ctx, known.Address)
 	if err != nil {
 		return err
 	}
-	if time.Since(k.contested) > 4*claimPatience { // that was another time
-		k.contested = time.Now()
+	// A much older timestamp belongs to an earlier conflict, so the timeout starts again.
+	if time.Since(k.rejectedSince) > 4*claimTimeout {
+		k.rejectedSince = time.Now()
 	}
-	if runs || time.Since(k.contested) >= claimPatience {
-		return k.stepAside(known)
+	if isRunning || time.Since(k.rejectedSince) >= claimTimeout {
+		return k.markAsCopy(known)
 	}
 	return fmt.Errorf("the cluster still sees %s, whose key this host has", known.Nick)
 }
 
-// withoutCopies leaves out of what another node knows the hosts that would take the place of a node that runs. The caller holds mu.
+// withoutCopies filters a peer's shared state. It drops the entries that would give the key of a running node
+// to a host with another identifier. The caller must hold k.mu.
 func (k *Keeper) withoutCopies(other certs.Shared) certs.Shared {
 	nodes := maps.Clone(other.Nodes)
 	maps.DeleteFunc(nodes, func(key string, m certs.Member) bool {
-		known, there := k.Shared().Nodes[key]
-		return there && key != k.Node.Key() && m.Identifier != known.Identifier && (known.Checked || !m.Checked) && k.running(known.Identifier)
+		known, exists := k.Shared().Nodes[key]
+		return exists && key != k.Node.Key() && m.Identifier != known.Identifier && (known.Checked || !m.Checked) &&
+			k.isRunning(known.Identifier)
 	})
 	other.Nodes = nodes
 	return other

@@ -12,7 +12,7 @@ import (
 	"github.com/supvisors/supvisors/internal/node/certs"
 )
 
-// copied runs a copy of a host under some name.
+// copied starts a clone of the host under the given nick.
 func (h *host) copied(nick string) *host {
 	h.t.Helper()
 	files := map[string][]byte{}
@@ -26,7 +26,7 @@ func (h *host) copied(nick string) *host {
 	return run(h.t, nick, listen(h.t), files)
 }
 
-// again returns the node of a host after a restart.
+// again reopens the host's identity, as after a restart.
 func (h *host) again() *Keeper {
 	h.t.Helper()
 	k, err := Open(h.dir, slog.New(slog.DiscardHandler))
@@ -37,7 +37,7 @@ func (h *host) again() *Keeper {
 	return k
 }
 
-// knows checks as what a node knows the key of another one.
+// knows checks that h lists the key of other with other's current identifier and address.
 func (h *host) knows(other *host, what string) {
 	h.t.Helper()
 	if m := h.Shared().Nodes[other.Node.Key()]; m.Identifier != other.self().Identifier || m.Address != other.address {
@@ -50,7 +50,8 @@ func isCopy(err error) bool {
 	return is
 }
 
-// TestCopiedHost: a copy with another name is refused for good, its original stays a node, and the copy can join as a node of its own.
+// TestCopiedHost checks that a clone with a different name is permanently rejected, that its original stays a
+// member, and that the clone can join with a key of its own.
 func TestCopiedHost(t *testing.T) {
 	one := founder(t)
 	two := one.add("two")
@@ -64,16 +65,19 @@ func TestCopiedHost(t *testing.T) {
 		t.Errorf("the original: %v", err)
 	}
 	four.announceCopy(t.Context(), two.self())
-	if err := one.Revoke(t.Context(), "four", one.present); err == nil || !strings.Contains(err.Error(), "copy of two") {
+	if err := one.Revoke(t.Context(), "four", one.present); err == nil ||
+		!strings.Contains(err.Error(), "copy of two") {
 		t.Errorf("the copy is revoked: %v", err)
 	}
 	if two.Refused() != nil || one.Shared().Nodes[two.Node.Key()].Nick != "two" {
 		t.Error("the original was revoked")
 	}
-	namesake := two.copied("five") // but for its identifier, which has the name of the host
+	// This clone has the nick of its original. Only its identifier, which contains the host name, differs.
+	namesake := two.copied("five")
 	namesake.me.Load().Nick = "two"
 	namesake.announceCopy(t.Context(), two.self())
-	if err := one.Revoke(t.Context(), "two", one.present); err == nil || !strings.Contains(err.Error(), "revoke two:1") || two.Refused() != nil {
+	if err := one.Revoke(t.Context(), "two", one.present); err == nil ||
+		!strings.Contains(err.Error(), "revoke two:1") || two.Refused() != nil {
 		t.Errorf("the name of the node and of its copy is revoked: %v", err)
 	}
 	two.ln.Close()
@@ -93,7 +97,7 @@ func TestCopiedHost(t *testing.T) {
 	one.knows(two, "after the copy has joined")
 }
 
-// TestUnreachableOriginal: the copy cannot reach its original, but the others see it.
+// TestUnreachableOriginal checks that a clone is rejected if it cannot reach its original but other nodes can.
 func TestUnreachableOriginal(t *testing.T) {
 	one := founder(t)
 	two := one.add("two")
@@ -111,7 +115,8 @@ func TestUnreachableOriginal(t *testing.T) {
 	one.knows(four, "after two has ended")
 }
 
-// TestReplaced: a copy takes the place of an original that is down, and keeps it when that is back.
+// TestReplaced checks that a clone replaces an original that is down, and keeps the entry when the original
+// returns.
 func TestReplaced(t *testing.T) {
 	one := founder(t)
 	two := one.add("two")
@@ -128,7 +133,8 @@ func TestReplaced(t *testing.T) {
 	one.knows(four, "after two was back")
 }
 
-// TestCopyOfOneName: a copy with the name of its original waits for its end, which is a matter of gossip, and does not take its address before.
+// TestCopyOfOneName checks that a clone with the same name as its original does not take over the entry while
+// the original is running.
 func TestCopyOfOneName(t *testing.T) {
 	one := founder(t)
 	two := one.add("two")
@@ -144,7 +150,8 @@ func TestCopyOfOneName(t *testing.T) {
 	one.knows(restored, "in the place of two")
 }
 
-// TestOldState: the others know an address that this node had after its state was saved, and learn the present one.
+// TestOldState restores a node from old state. Its peers know a later address of the node, and must learn the
+// current address.
 func TestOldState(t *testing.T) {
 	one := founder(t)
 	two := one.add("two")
@@ -176,19 +183,23 @@ func TestOldState(t *testing.T) {
 	}
 }
 
-// TestStolenPlace: a release that did not look has given the place of a node to its copy. The node gets it back when it begins, though the copy runs.
+// TestStolenPlace covers an entry that an earlier release gave to a clone. The original must get the entry back
+// at startup, even though the clone is running.
 func TestStolenPlace(t *testing.T) {
 	one := founder(t)
 	two := one.add("two")
 	four := two.copied("four")
 	stolen := certs.Member{Change: 9, Nick: "four", Identifier: "four:1", Address: four.address}
 	for _, h := range []*host{one, two, four} {
-		if err := h.update(func(s certs.Shared) (certs.Shared, error) { return s.With(two.Node.Key(), stolen), nil }); err != nil {
+		if err := h.update(func(s certs.Shared) (certs.Shared, error) {
+			return s.With(two.Node.Key(), stolen), nil
+		}); err != nil {
 			t.Fatal(err)
 		}
 	}
 	one.present["four:1"] = true
-	four.Keeper.Begin(four.self(), four.running, func(certs.Shared) {}) // with this release, before the original
+	// The clone starts with the current release before the original does.
+	four.Keeper.Begin(four.self(), four.isRunning, func(certs.Shared) {})
 	if err := four.Meet(t.Context(), one.address); err != nil {
 		t.Fatal(err)
 	}
@@ -201,7 +212,8 @@ func TestStolenPlace(t *testing.T) {
 	}
 }
 
-// TestMove: a node that is reached elsewhere keeps its place, and the others know where it is.
+// TestMove checks that a node keeps its entry when its address changes, and that its peers learn the new
+// address.
 func TestMove(t *testing.T) {
 	one := founder(t)
 	two := one.add("two")
@@ -209,7 +221,7 @@ func TestMove(t *testing.T) {
 	two.ln.Close()
 	two.address = "127.0.0.1:1"
 	two.Move(two.address)
-	if err := two.claim(t.Context()); err != nil {
+	if err := two.claimIdentity(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	if err := two.Meet(t.Context(), one.address); err != nil {

@@ -8,7 +8,8 @@ import (
 	"github.com/supvisors/supvisors/internal/node/certs"
 )
 
-// CopyError says that this host has the key of another node, which runs: it was copied, and the copy has another name.
+// CopyError means that this host is a clone: it has the key of another node that is running, but a different
+// name.
 type CopyError struct{ Of certs.Member }
 
 func (e *CopyError) Error() string {
@@ -16,33 +17,38 @@ func (e *CopyError) Error() string {
 		e.Of.Nick, e.Of.Address)
 }
 
-// Refused returns why this node may take no part in its cluster: [certs.ErrRevoked] or a [*CopyError]; nil for a node that may.
+// ExclusionReason returns [certs.ErrRevoked] or a [*CopyError] if this node may not take part in its cluster,
+// and nil otherwise.
 func (k *Keeper) Refused() error {
 	if k.Node.Revoked(k.Node.Key()) {
 		return certs.ErrRevoked
 	}
-	if of := k.copyOf.Load(); of != nil {
-		return &CopyError{*of}
+	if original := k.copyOf.Load(); original != nil {
+		return &CopyError{*original}
 	}
 	return nil
 }
 
-// copyFile keeps that this host is a copy: after a power cut, the copy may be up before its original.
+// copyFile records that this host is a copy of another node. It must be on disk because after a power failure
+// the copy may start before its original.
 const copyFile = "copy.json"
 
-type keptCopy struct {
-	Key        string       `json:"key"` // supvisors join makes another one
+type copyRecord struct {
+	// Key is the copied key. The command supvisors join generates a new key, which makes this record obsolete.
+	Key        string       `json:"key"`
 	Identifier string       `json:"identifier"`
 	Of         certs.Member `json:"of"`
 }
 
-// stepAside has this node take no part: it is a copy. The caller holds claiming.
-func (k *Keeper) stepAside(of certs.Member) error {
-	k.copyOf.Store(&of)
+// markAsCopy excludes this node from the cluster because it is a copy of another node. The caller must hold
+// k.claimMu.
+func (k *Keeper) markAsCopy(original certs.Member) error {
+	k.copyOf.Store(&original)
 	err := k.Refused()
 	k.log.Error("this node takes no part in its cluster: " + err.Error())
-	if err := k.folder.Save(copyFile, keptCopy{k.Node.Key(), k.self().Identifier, of}); err != nil {
-		k.log.Error("that this host is a copy is not kept", "error", err)
+	record := copyRecord{Key: k.Node.Key(), Identifier: k.self().Identifier, Of: original}
+	if err := k.folder.Save(copyFile, record); err != nil {
+		k.log.Error("cannot save that this host is a copy", "error", err)
 	}
 	k.mu.Lock()
 	k.changed(k.Shared())
@@ -51,57 +57,61 @@ func (k *Keeper) stepAside(of certs.Member) error {
 	return err
 }
 
-// wasCopy reports whether this node was a copy before, under the same name; the caller holds mu.
-func (k *Keeper) wasCopy() bool {
-	var kept keptCopy
-	if k.folder.Load(copyFile, &kept) != nil || kept.Key != k.Node.Key() || kept.Identifier != k.self().Identifier {
+// loadCopyRecord reports whether an earlier run marked this host as a copy, with the same key and identifier.
+// If so, it excludes this node again. The caller must hold k.mu.
+func (k *Keeper) loadCopyRecord() bool {
+	var record copyRecord
+	if k.folder.Load(copyFile, &record) != nil || record.Key != k.Node.Key() ||
+		record.Identifier != k.self().Identifier {
 		return false
 	}
-	k.copyOf.Store(&kept.Of)
+	k.copyOf.Store(&record.Of)
 	k.log.Error("this node takes no part in its cluster: " + k.Refused().Error())
 	k.announce()
 	return true
 }
 
-// announceCopy tells all nodes that this host is a copy, so that they can say so.
-func (k *Keeper) announceCopy(ctx context.Context, of certs.Member) {
+// announceCopy notifies all nodes that this host is a copy, so that they can warn the operator.
+func (k *Keeper) announceCopy(ctx context.Context, original certs.Member) {
 	var all sync.WaitGroup
-	for _, m := range append(k.Others(), of) {
+	for _, m := range append(k.Others(), original) {
 		all.Go(func() {
 			if _, err := post(ctx, k.Node.Client(), m.Address, Path, message{Copy: k.me.Load()}); err != nil {
-				k.log.Debug("node is not told of the copy", "node", m.Nick, "error", err)
+				k.log.Debug("cannot notify a node that this host is a copy", "node", m.Nick, "error", err)
 			}
 		})
 	}
 	all.Wait()
 }
 
-// maxCopies bounds the copies that a node remembers.
+// maxCopies is the maximum number of cloned hosts that a node remembers.
 const maxCopies = 100
 
-// hearCopy takes note of a host that is a copy of the node with a key.
-func (k *Keeper) hearCopy(host certs.Member, key string) {
+// recordCopy records that host is a copy of the node with the given key, and logs a warning once.
+func (k *Keeper) recordCopy(host certs.Member, key string) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	of := k.Shared().Nodes[key]
+	original := k.Shared().Nodes[key]
 	if _, known := k.copies[host.Identifier]; known || len(k.copies) >= maxCopies {
 		return
 	}
-	k.copies[host.Identifier] = copied{host, of}
-	k.log.Warn(fmt.Sprintf("host is refused: it is a copy of %s; to make it a node of its own, run supvisors join there", of.Nick),
+	k.copies[host.Identifier] = knownCopy{host: host, of: original}
+	k.log.Warn(fmt.Sprintf("host is refused: it is a copy of %s; to make it a node of its own, run supvisors join there", original.Nick),
 		"host", host.Nick, "address", host.Address)
 }
 
-// copied is a host that is a copy of a node.
-type copied struct{ host, of certs.Member }
+// knownCopy pairs a cloned host with the node that it was copied from.
+type knownCopy struct{ host, of certs.Member }
 
-// isCopy returns why there is nothing to revoke under a name: it is that of a copy, whose original would be shut out. It is nil for any other name.
-func (k *Keeper) isCopy(name string, s certs.Shared) error {
+// rejectCopyName returns an error if name refers to a cloned host. Revoking that name would also lock out the
+// original node, which has the same key.
+func (k *Keeper) rejectCopyName(name string, s certs.Shared) error {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	for _, c := range k.copies {
 		switch {
-		case c.host.Nick != name && c.host.Identifier != name || len(s.Find(c.host.Identifier)) > 0: // it may have joined since
+		case c.host.Nick != name && c.host.Identifier != name || len(s.Find(c.host.Identifier)) > 0:
+			// This copy has a different name, or has since joined with a key of its own.
 		case c.host.Nick == c.of.Nick:
 			return fmt.Errorf("%s is also the name of its copy at %s, which is no node of the cluster; to shut out the node, revoke %s", name, c.host.Address, c.of.Identifier)
 		default:

@@ -1,6 +1,12 @@
-// Package enroll is how a node takes part in a cluster that has an identity of its own: it keeps the certificate of the node and renews it, exchanges what
-// all nodes know with the others, and lets new hosts in.
+// Package enroll maintains a node's identity in a cluster that has its own certificate authority (CA). It
+// stores and renews the node's certificate, synchronizes the shared state ([certs.Shared]) with the other
+// nodes, and admits new hosts.
 //
-// Nodes call each other over TLS with their certificates, and with nothing else: a node that was down while the secret of gossip changed gets the new one
-// this way. What two nodes tell each other merges in any order, so it does not matter which node calls.
+// Nodes authenticate these calls with their TLS certificates alone, so a node that was down while the gossip
+// secret changed can still fetch the new secret. The shared state merges in any order, so it does not matter
+// which node initiates a call.
+//
+// Start reading at [Manager] in manager.go. exchange.go synchronizes the shared state, join.go and namecheck.go
+// admit hosts, renew.go renews the certificate, secret.go revokes nodes and rotates the secret, and claim.go
+// and copies.go detect renamed and cloned hosts.
 package enroll

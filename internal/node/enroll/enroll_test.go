@@ -20,7 +20,7 @@ import (
 	"github.com/supvisors/supvisors/internal/node/certs"
 )
 
-// dir is a Folder without second copies.
+// dir is a Folder that keeps no backup copies of its files.
 type dir string
 
 func (d dir) Path(name string) string { return filepath.Join(string(d), name) }
@@ -51,18 +51,23 @@ func (d dir) Save(name string, from any) error {
 	return d.Write(name, data)
 }
 
-// host is a node that answers on a port of its own.
+// host is a test node that listens on its own port.
 type host struct {
 	*Keeper
 	t       *testing.T
 	dir     dir
 	ln      net.Listener
 	address string
-	present map[string]bool // what the node takes for running
+	present map[string]bool // present holds the identifiers that this node considers running.
 }
 
 func newcomer(nick string, ln net.Listener) Newcomer {
-	return Newcomer{Nick: nick, Identifier: nick + ":1", Port: ln.Addr().(*net.TCPAddr).Port, Hosts: []string{"127.0.0.1", nick}}
+	return Newcomer{
+		Nick:       nick,
+		Identifier: nick + ":1",
+		Port:       ln.Addr().(*net.TCPAddr).Port,
+		Hosts:      []string{"127.0.0.1", nick},
+	}
 }
 
 func listen(t *testing.T) net.Listener {
@@ -75,7 +80,7 @@ func listen(t *testing.T) net.Listener {
 	return ln
 }
 
-// run has a host be the node that its files make it.
+// run installs the identity files and starts a host with them.
 func run(t *testing.T, nick string, ln net.Listener, files map[string][]byte) *host {
 	t.Helper()
 	h := &host{t: t, dir: dir(t.TempDir()), ln: ln, address: ln.Addr().String(), present: map[string]bool{}}
@@ -86,7 +91,11 @@ func run(t *testing.T, nick string, ln net.Listener, files map[string][]byte) *h
 	if h.Keeper, err = Open(h.dir, slog.New(slog.DiscardHandler)); err != nil {
 		t.Fatal(err)
 	}
-	h.Begin(certs.Member{Nick: nick, Identifier: nick + ":1", Address: h.address}, func(identifier string) bool { return h.present[identifier] }, func(certs.Shared) {})
+	h.Begin(certs.Member{
+		Nick:       nick,
+		Identifier: nick + ":1",
+		Address:    h.address,
+	}, func(identifier string) bool { return h.present[identifier] }, func(certs.Shared) {})
 	mux := http.NewServeMux()
 	mux.Handle(Path, h)
 	mux.Handle(JoinPath, h.Joins())
@@ -106,7 +115,7 @@ func founder(t *testing.T) *host {
 	return run(t, "one", ln, files)
 }
 
-// join returns what a host gets that joins with a new token.
+// join joins a new host with a fresh token, and returns its identity files.
 func (h *host) join(nick string, ln net.Listener) (map[string][]byte, error) {
 	h.t.Helper()
 	text, err := h.JoinToken(time.Minute, 1)
@@ -144,7 +153,8 @@ func TestJoin(t *testing.T) {
 	if len(two.Shared().Nodes) != 3 {
 		t.Error("the others have not learned of the newcomer")
 	}
-	if _, err := two.JoinToken(time.Minute, 1); !errors.Is(err, certs.ErrNoAuthority) || !strings.HasSuffix(err.Error(), ": ask one") {
+	if _, err := two.JoinToken(time.Minute, 1); !errors.Is(err, certs.ErrNoAuthority) ||
+		!strings.HasSuffix(err.Error(), ": ask one") {
 		t.Errorf("a node without the key: %v", err)
 	}
 	one.present["three:1"] = true
@@ -165,12 +175,14 @@ func TestJoin(t *testing.T) {
 	if _, err := Join(t.Context(), token, newcomer("four", listen(t))); err != nil {
 		t.Errorf("a refusal has cost the use of the token: %v", err)
 	}
-	if _, err := Join(t.Context(), token, newcomer("five", listen(t))); err == nil || !strings.Contains(err.Error(), certs.ErrToken.Error()) {
+	if _, err := Join(t.Context(), token, newcomer("five", listen(t))); err == nil ||
+		!strings.Contains(err.Error(), certs.ErrToken.Error()) {
 		t.Errorf("a token for one host: %v", err)
 	}
 }
 
-// TestRenewed has certificates end while their nodes are away, and be renewed by the one that can.
+// TestRenewed checks that the node with the CA key renews certificates that expired while their nodes were
+// down.
 func TestRenewed(t *testing.T) {
 	one := founder(t)
 	two, three := one.add("two"), one.add("three")
@@ -204,12 +216,14 @@ func TestRenewed(t *testing.T) {
 	if two.Shared().Secrets.List[0] != one.Shared().Secrets.List[0] || !two.Node.End().After(time.Now()) {
 		t.Error("the certificate or the secret is the old one")
 	}
-	if again, err := Open(two.dir, slog.New(slog.DiscardHandler)); err != nil || !again.Node.End().Equal(two.Node.End()) {
+	if again, err := Open(two.dir, slog.New(slog.DiscardHandler)); err != nil ||
+		!again.Node.End().Equal(two.Node.End()) {
 		t.Errorf("the certificate is not kept: %v", err)
 	}
 }
 
-// TestRenewsAfterClockSet: the clock is set past the time of the renewal, for which a timer waits that knows nothing of it.
+// TestRenewsAfterClockSet checks that the certificate is renewed when the wall clock jumps past the renewal
+// time, which the timer does not notice.
 func TestRenewsAfterClockSet(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		files, err := Found(Newcomer{Nick: "one", Identifier: "one:1"}, time.Hour)
@@ -236,7 +250,7 @@ func TestRenewsAfterClockSet(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		// a certificate with little left is to the node what a clock is that was set
+		// Installing a certificate that expires soon has the same effect as a clock that jumps forward.
 		soon, err := authority.Sign(request, 3*time.Minute)
 		if err == nil {
 			err = k.Node.Use(soon)
@@ -253,7 +267,7 @@ func TestRenewsAfterClockSet(t *testing.T) {
 	})
 }
 
-// TestRenewsInTime has a node renew its certificate by itself, when two thirds of its life are over.
+// TestRenewsInTime checks that a node renews its certificate automatically after two thirds of its lifetime.
 func TestRenewsInTime(t *testing.T) {
 	one := founder(t)
 	two := one.add("two")
@@ -296,7 +310,8 @@ func TestRevoke(t *testing.T) {
 	if err := one.Revoke(t.Context(), "three", running); err != nil {
 		t.Fatal(err)
 	}
-	if len(two.Shared().Out()) != 1 || slices.Equal(two.Shared().Secrets.List, before) || !slices.Equal(two.Shared().Secrets.List, one.Shared().Secrets.List) {
+	if len(two.Shared().Out()) != 1 || slices.Equal(two.Shared().Secrets.List, before) ||
+		!slices.Equal(two.Shared().Secrets.List, one.Shared().Secrets.List) {
 		t.Errorf("two knows %+v", two.Shared())
 	}
 	if three.Refused() == nil || !slices.Equal(three.Shared().Secrets.List, before) {
@@ -324,7 +339,8 @@ func TestRevoke(t *testing.T) {
 	}
 }
 
-// TestRevokedAway has a node that was away find out by the first that it calls.
+// TestRevokedAway checks that a node that was revoked while it was down learns that from the first peer that it
+// calls.
 func TestRevokedAway(t *testing.T) {
 	one := founder(t)
 	two := one.add("two")
@@ -339,13 +355,15 @@ func TestRevokedAway(t *testing.T) {
 	}
 }
 
-// TestRotateWithoutAnswer leaves the secret as it is when a node that runs does not hear of the next one.
+// TestRotateWithoutAnswer checks that the secret stays unchanged if a running node cannot be given the new
+// secret.
 func TestRotateWithoutAnswer(t *testing.T) {
 	one := founder(t)
 	two := one.add("two")
 	two.ln.Close()
 	before := one.Shared().Secrets.List
-	if err := one.Rotate(t.Context(), map[string]bool{"two:1": true}); err == nil || !strings.Contains(err.Error(), "two") {
+	if err := one.Rotate(t.Context(), map[string]bool{"two:1": true}); err == nil ||
+		!strings.Contains(err.Error(), "two") {
 		t.Errorf("a node has not heard of it: %v", err)
 	}
 	if !slices.Equal(one.Shared().Secrets.List, before) {
@@ -358,7 +376,8 @@ func TestRotateWithoutAnswer(t *testing.T) {
 
 func TestStrangers(t *testing.T) {
 	one, other := founder(t), founder(t)
-	if _, err := post(t.Context(), &tls.Config{InsecureSkipVerify: true}, one.address, Path, message{}); err == nil || !strings.Contains(err.Error(), certs.ErrNone.Error()) {
+	if _, err := post(t.Context(), &tls.Config{InsecureSkipVerify: true}, one.address, Path, message{}); err == nil ||
+		!strings.Contains(err.Error(), certs.ErrNone.Error()) {
 		t.Errorf("without a certificate: %v", err)
 	}
 	if err := other.Meet(t.Context(), one.address); err == nil {

@@ -18,22 +18,23 @@ import (
 	"github.com/supvisors/supvisors/internal/node/certs"
 )
 
-// Path and JoinPath are where a node takes what others know, and the requests of new hosts.
+// Path is the URL path at which nodes synchronize their shared state. JoinPath is where new hosts ask to join.
 const (
 	Path     = "/cluster/identity"
 	JoinPath = "/cluster/join"
 )
 
 const (
-	maxMessage = 16 << 20 // bytes
-	// callTimeout is how long a node may take to answer, and dialTimeout to be there at all.
+	maxMessage = 16 << 20 // The limit is in bytes.
+	// callTimeout limits a whole call to another node, and dialTimeout limits the TCP connect.
 	callTimeout = 5 * time.Second
 	dialTimeout = 2 * time.Second
-	// passTo is how many others a node tells what it has learned. They do likewise.
-	passTo = 3
+	// gossipFanout is the number of peers to which a node forwards a change. Those peers forward it in turn.
+	gossipFanout = 3
 )
 
-// post sends a message to a node and returns its answer. Nobody is called by a connection from before: certificates change.
+// post sends a JSON message to a node and returns the response body. It always opens a new connection, because
+// certificates may have changed.
 func post(ctx context.Context, settings *tls.Config, address, path string, m any) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
@@ -46,49 +47,54 @@ func post(ctx context.Context, settings *tls.Config, address, path string, m any
 		return nil, err
 	}
 	r.Header.Set("Content-Type", "application/json")
-	client := http.Client{Transport: &http.Transport{DialContext: (&net.Dialer{Timeout: dialTimeout}).DialContext, TLSClientConfig: settings, DisableKeepAlives: true}}
+	client := http.Client{Transport: &http.Transport{
+		DialContext:       (&net.Dialer{Timeout: dialTimeout}).DialContext,
+		TLSClientConfig:   settings,
+		DisableKeepAlives: true,
+	}}
 	resp, err := client.Do(r)
 	if err != nil {
 		return nil, err
 	}
 	defer resp.Body.Close()
-	answer, err := io.ReadAll(io.LimitReader(resp.Body, maxMessage))
+	response, err := io.ReadAll(io.LimitReader(resp.Body, maxMessage))
 	switch {
 	case err != nil:
 		return nil, err
 	case resp.StatusCode == http.StatusGone:
 		return nil, certs.ErrRevoked
 	case resp.StatusCode != http.StatusOK:
-		return nil, fmt.Errorf("%s answers: %.300s", address, strings.TrimSpace(string(answer)))
+		return nil, fmt.Errorf("%s answers: %.300s", address, strings.TrimSpace(string(response)))
 	}
-	return answer, nil
+	return response, nil
 }
 
-// Meet exchanges what is known with the node at an address, and has it renew the certificate of this one if that is due and the node can. The error is
-// identity.ErrRevoked when this node was revoked.
+// Sync synchronizes the shared state with the node at address. If this node's certificate is due for renewal
+// and the other node has the CA key, Sync also renews the certificate. It returns [certs.ErrRevoked] if this
+// node was revoked.
 func (k *Keeper) Meet(ctx context.Context, address string) error {
 	var known certs.Member
-	for range meetings {
-		err := k.claim(ctx)
+	for range maxSyncRounds {
+		err := k.claimIdentity(ctx)
 		if err == nil {
-			known, err = k.meet(ctx, address)
+			known, err = k.syncOnce(ctx, address)
 		}
 		if err != nil || known.Identifier == k.self().Identifier {
 			return err
 		}
 	}
-	return k.contest(ctx, known)
+	return k.resolveRejectedClaim(ctx, known)
 }
 
-// meetings is how often two nodes exchange what they know until they agree on the one that calls. The first time may bring a certificate alone, or an older
-// place of that node.
-const meetings = 3
+// maxSyncRounds is how many exchanges Sync attempts until the other node lists this node under its current
+// identifier. The first exchange may yield only a renewed certificate or an outdated entry.
+const maxSyncRounds = 3
 
-// meet returns as what the other node knows this one.
-func (k *Keeper) meet(ctx context.Context, address string) (known certs.Member, err error) {
+// syncOnce performs one exchange and returns the other node's entry for this node.
+func (k *Keeper) syncOnce(ctx context.Context, address string) (known certs.Member, err error) {
 	s := k.Shared()
 	m := message{Shared: &s}
-	if k.renewalDue() {
+	if k.isRenewalDue() {
 		request, err := k.Node.Request()
 		if err != nil {
 			return known, err
@@ -97,36 +103,37 @@ func (k *Keeper) meet(ctx context.Context, address string) (known certs.Member, 
 	}
 	data, err := post(ctx, k.Node.Client(), address, Path, m)
 	if errors.Is(err, certs.ErrRevoked) {
-		k.revoked()
+		k.markSelfRevoked()
 	}
 	if err != nil {
 		return known, err
 	}
-	var answer message
-	if err := answer.read(data); err != nil {
+	var response message
+	if err := response.read(data); err != nil {
 		return known, fmt.Errorf("%s answers: %w", address, err)
 	}
-	if answer.Certificate != "" {
-		if err := k.renewed([]byte(answer.Certificate)); err != nil {
+	if response.Certificate != "" {
+		if err := k.installCertificate([]byte(response.Certificate)); err != nil {
 			return known, err
 		}
 	}
-	if answer.Shared != nil {
-		known = answer.Shared.Nodes[k.Node.Key()]
-		if k.learn(*answer.Shared) {
+	if response.Shared != nil {
+		known = response.Shared.Nodes[k.Node.Key()]
+		if k.mergeShared(*response.Shared) {
 			k.announce()
 		}
 	}
 	return known, nil
 }
 
-// revoked takes note that this node was revoked, as another one says.
-func (k *Keeper) revoked() {
+// markSelfRevoked records that this node was revoked, after a peer has reported that.
+func (k *Keeper) markSelfRevoked() {
 	k.log.Error(certs.ErrRevoked.Error())
 	_ = k.update(func(s certs.Shared) (certs.Shared, error) { return s.Revoke(k.Node.Key(), k.self()), nil })
 }
 
-// ServeHTTP answers Meet: 410 to a node that was revoked, and 401 to a client that is not a node.
+// ServeHTTP handles the requests that Sync sends. It responds with 410 to a revoked node, and with 401 to a
+// client that is not a cluster node.
 func (k *Keeper) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	cert, refused := k.Node.Peer(r.TLS)
 	switch {
@@ -137,88 +144,92 @@ func (k *Keeper) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, refused.Error(), http.StatusUnauthorized)
 		return
 	}
-	var asked, answer message
+	var request, response message
 	data, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxMessage))
 	if err == nil {
-		err = asked.read(data)
+		err = request.read(data)
 	}
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusBadRequest)
 		return
 	}
 	switch {
-	case asked.Run != "":
-		reply(w, message{Run: k.run})
+	case request.Run != "":
+		reply(w, message{Run: k.runID})
 		return
-	case asked.Copy != nil:
-		k.hearCopy(*asked.Copy, certs.KeyOf(cert))
+	case request.Copy != nil:
+		k.recordCopy(*request.Copy, certs.KeyOf(cert))
 		reply(w, message{})
 		return
 	}
-	if asked.Request != "" {
-		signed, err := k.sign([]byte(asked.Request), certs.KeyOf(cert), cert.Subject.CommonName)
+	if request.Request != "" {
+		signed, err := k.sign([]byte(request.Request), certs.KeyOf(cert), cert.Subject.CommonName)
 		switch {
 		case err == nil:
-			answer.Certificate = string(signed)
+			response.Certificate = string(signed)
 		case !errors.Is(err, certs.ErrNoAuthority):
 			k.log.Error("certificate is not renewed", "node", cert.Subject.CommonName, "error", err)
 		}
 	}
 	if refused == nil {
-		if asked.Shared != nil && k.learn(*asked.Shared) {
+		if request.Shared != nil && k.mergeShared(*request.Shared) {
 			k.announce()
 		}
 		s := k.Shared()
-		answer.Shared = &s
-	} else if answer.Certificate == "" {
+		response.Shared = &s
+	} else if response.Certificate == "" {
 		http.Error(w, refused.Error()+", and this node cannot renew it", http.StatusUnauthorized)
 		return
 	}
-	reply(w, answer)
+	reply(w, response)
 }
 
-func reply(w http.ResponseWriter, answer any) {
-	data, err := json.Marshal(answer)
+func reply(w http.ResponseWriter, response any) {
+	data, err := json.Marshal(response)
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusInternalServerError)
 		return
 	}
 	w.Header().Set("Content-Type", "application/json")
-	w.Write(data) // an error means that nobody waits any more
+	// A write error means that the client has stopped waiting.
+	w.Write(data)
 }
 
-// announce has others told of what is known.
+// announce schedules sending the shared state to some peers. It never blocks.
 func (k *Keeper) announce() {
 	select {
-	case k.news <- struct{}{}:
+	case k.announceWanted <- struct{}{}:
 	default:
 	}
 }
 
-// passOn tells some of the others, whoever they are, what this node has learned. So it comes to all, also to those that its source cannot reach.
-func (k *Keeper) passOn(ctx context.Context) {
+// runAnnouncements forwards changes of the shared state to a few random peers until ctx ends. A change thus
+// reaches all nodes, even those that its origin cannot reach directly.
+func (k *Keeper) runAnnouncements(ctx context.Context) {
 	for {
 		select {
-		case <-k.news:
+		case <-k.announceWanted:
 		case <-ctx.Done():
 			return
 		}
-		if of := k.copyOf.Load(); of != nil {
-			k.announceCopy(ctx, *of)
+		if original := k.copyOf.Load(); original != nil {
+			k.announceCopy(ctx, *original)
 			continue
 		}
 		others := k.Others()
 		rand.Shuffle(len(others), func(i, j int) { others[i], others[j] = others[j], others[i] })
-		k.meetAll(ctx, others[:min(passTo, len(others))])
+		k.syncAll(ctx, others[:min(gossipFanout, len(others))])
 	}
 }
 
-// MeetNode is Meet with the node that has an identifier, as far as it is known where that is. What goes wrong is logged: it comes again.
+// SyncNode calls Sync for the node with the given identifier, if its address is known. Errors are only logged,
+// because synchronization is repeated later.
 func (k *Keeper) MeetNode(ctx context.Context, identifier string) {
-	k.meetAll(ctx, k.runners(map[string]bool{identifier: true}))
+	k.syncAll(ctx, k.selectPeers(map[string]bool{identifier: true}))
 }
 
-// Certified returns why a connection does not belong to the node with an identifier.
+// CheckCertificate returns an error if the client certificate of a connection is invalid, or is known to belong
+// to a node with a different identifier.
 func (k *Keeper) Certified(c *tls.ConnectionState, identifier string) error {
 	cert, err := k.Node.Peer(c)
 	if err != nil {
@@ -228,13 +239,14 @@ func (k *Keeper) Certified(c *tls.ConnectionState, identifier string) error {
 	if !known || m.Identifier == identifier {
 		return nil
 	}
-	if !k.running(m.Identifier) {
-		k.announce() // the node may have another name since, which the others know
+	if !k.isRunning(m.Identifier) {
+		// The node may have been renamed. Synchronizing with the peers fetches its new name.
+		k.announce()
 	}
 	return fmt.Errorf("the certificate belongs to %s", m.Identifier)
 }
 
-// Others returns all nodes but this one.
+// Others returns all members of the cluster except this node.
 func (k *Keeper) Others() []certs.Member {
 	var list []certs.Member
 	for key, m := range k.Shared().Nodes {
@@ -245,8 +257,8 @@ func (k *Keeper) Others() []certs.Member {
 	return list
 }
 
-// meetAll meets nodes at once, and returns what went wrong by their identifiers.
-func (k *Keeper) meetAll(ctx context.Context, members []certs.Member) map[string]error {
+// syncAll calls Sync for the given nodes concurrently, and returns the errors keyed by identifier.
+func (k *Keeper) syncAll(ctx context.Context, members []certs.Member) map[string]error {
 	var all sync.WaitGroup
 	errs := make([]error, len(members))
 	for i, m := range members {
@@ -257,7 +269,7 @@ func (k *Keeper) meetAll(ctx context.Context, members []certs.Member) map[string
 	for i, err := range errs {
 		if err != nil {
 			failed[members[i].Identifier] = err
-			k.log.Debug("node is not told", "node", members[i].Nick, "error", err)
+			k.log.Debug("cannot synchronize with a node", "node", members[i].Nick, "error", err)
 		}
 	}
 	return failed

@@ -15,12 +15,12 @@ import (
 	"github.com/supvisors/supvisors/internal/node/certs"
 )
 
-// Newcomer is a host that wants to join.
+// Newcomer describes a host that wants to join a cluster.
 type Newcomer struct {
 	Nick       string   `json:"nick"`
 	Identifier string   `json:"identifier"`
-	Port       int      `json:"port"`  // of its daemon
-	Hosts      []string `json:"hosts"` // names and addresses for its certificate
+	Port       int      `json:"port"`  // Port is the port of the host's daemon.
+	Hosts      []string `json:"hosts"` // Hosts lists the DNS names and IP addresses for its certificate.
 }
 
 type joinRequest struct {
@@ -29,29 +29,34 @@ type joinRequest struct {
 	Request string `json:"request"`
 }
 
-type joinAnswer struct {
+type joinResponse struct {
 	Authority   string       `json:"authority"`
 	Certificate string       `json:"certificate"`
 	Shared      certs.Shared `json:"shared"`
 }
 
 const (
-	maxJoin = 64 << 10 // bytes
-	// joinPatience is how long the others may take to hear of a newcomer, who need not wait for more.
-	joinPatience = 2 * time.Second
+	maxJoin = 64 << 10 // The limit is in bytes.
+	// joinSyncTimeout limits how long a joining host waits while the running nodes are notified about it.
+	joinSyncTimeout = 2 * time.Second
 )
 
-// Join enrols this host in the cluster and returns the certificate files that it needs. It sends nothing to a peer outside the cluster of the token.
-func Join(ctx context.Context, t certs.Token, who Newcomer) (map[string][]byte, error) {
-	request, key, err := certs.NewRequest(who.Nick, who.Hosts)
+// Join enrolls this host in a cluster and returns the identity files to install, keyed by file name. It sends
+// no data to a server whose CA does not match the token.
+func Join(ctx context.Context, t certs.Token, host Newcomer) (map[string][]byte, error) {
+	request, key, err := certs.NewRequest(host.Nick, host.Hosts)
 	if err != nil {
 		return nil, err
 	}
-	data, err := post(ctx, t.Joining(), t.Address, JoinPath, joinRequest{who, t.Secret, string(request)})
+	data, err := post(ctx, t.Joining(), t.Address, JoinPath, joinRequest{
+		Newcomer: host,
+		Token:    t.Secret,
+		Request:  string(request),
+	})
 	if err != nil {
 		return nil, err
 	}
-	var a joinAnswer
+	var a joinResponse
 	if err = json.Unmarshal(data, &a); err == nil {
 		err = a.Shared.Check()
 	}
@@ -65,16 +70,21 @@ func Join(ctx context.Context, t certs.Token, who Newcomer) (map[string][]byte, 
 	if node.Fingerprint() != t.CA {
 		return nil, errors.New("the cluster has another authority than the join token")
 	}
-	return Files(a.Shared, map[string][]byte{certs.AuthorityCert: []byte(a.Authority), certs.NodeCert: []byte(a.Certificate), certs.NodeKey: key})
+	return Files(a.Shared, map[string][]byte{
+		certs.AuthorityCert: []byte(a.Authority),
+		certs.NodeCert:      []byte(a.Certificate),
+		certs.NodeKey:       key,
+	})
 }
 
-// Found makes an authority, and a host the first node of its cluster. It returns the files that it is one by.
-func Found(who Newcomer, lifetime time.Duration) (map[string][]byte, error) {
+// CreateCluster creates a certificate authority and makes host the first node of a new cluster. It returns the
+// identity files to install, keyed by file name.
+func Found(host Newcomer, lifetime time.Duration) (map[string][]byte, error) {
 	authority, cert, key, err := certs.NewAuthority()
 	if err != nil {
 		return nil, err
 	}
-	request, nodeKey, err := certs.NewRequest(who.Nick, who.Hosts)
+	request, nodeKey, err := certs.NewRequest(host.Nick, host.Hosts)
 	if err != nil {
 		return nil, err
 	}
@@ -83,20 +93,25 @@ func Found(who Newcomer, lifetime time.Duration) (map[string][]byte, error) {
 		return nil, err
 	}
 	s := certs.Shared{}.WithSecrets(certs.NewSecret())
-	return Files(s, map[string][]byte{certs.AuthorityCert: cert, certs.AuthorityKey: key, certs.NodeCert: nodeCert, certs.NodeKey: nodeKey})
+	return Files(s, map[string][]byte{
+		certs.AuthorityCert: cert,
+		certs.AuthorityKey:  key,
+		certs.NodeCert:      nodeCert,
+		certs.NodeKey:       nodeKey,
+	})
 }
 
-// Files adds the file with what all nodes know to others, as a Folder keeps it.
+// Files adds certs.SharedFile to files, in the format in which a Folder stores it.
 func Files(s certs.Shared, files map[string][]byte) (map[string][]byte, error) {
 	data, err := json.MarshalIndent(struct {
 		certs.Shared
 		Version int `json:"version"`
-	}{s, certs.Format}, "", "  ")
+	}{Shared: s, Version: certs.Format}, "", "  ")
 	files[certs.SharedFile] = append(data, '\n')
 	return files, err
 }
 
-// Joins lets new hosts in that have a token.
+// JoinHandler returns the handler that admits new hosts that present a valid join token.
 func (k *Keeper) Joins() http.Handler {
 	var warnings loglimit.Limiter
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -113,30 +128,31 @@ func (k *Keeper) Joins() http.Handler {
 			http.Error(w, err.Error(), http.StatusBadRequest)
 			return
 		}
-		answer, err := k.admit(r.Context(), j, r.RemoteAddr)
+		response, err := k.admit(r.Context(), j, r.RemoteAddr)
 		if err != nil {
 			warnings.Warn(k.log, "host is not let in", "node", j.Nick, "address", r.RemoteAddr, "error", err.Error())
 			http.Error(w, err.Error(), http.StatusForbidden)
 			return
 		}
 		k.log.Info("node has joined the cluster", "node", j.Nick, "address", r.RemoteAddr)
-		ctx, cancel := context.WithTimeout(r.Context(), joinPatience)
+		ctx, cancel := context.WithTimeout(r.Context(), joinSyncTimeout)
 		defer cancel()
-		k.meetAll(ctx, k.present())
-		reply(w, answer)
+		k.syncAll(ctx, k.runningPeers())
+		reply(w, response)
 	})
 }
 
-func (k *Keeper) present() []certs.Member {
+func (k *Keeper) runningPeers() []certs.Member {
 	present := map[string]bool{}
 	for _, m := range k.Others() {
-		present[m.Identifier] = k.running(m.Identifier)
+		present[m.Identifier] = k.isRunning(m.Identifier)
 	}
-	return k.runners(present)
+	return k.selectPeers(present)
 }
 
-// admit takes a use of the token when all else is well.
-func (k *Keeper) admit(ctx context.Context, j joinRequest, from string) (a joinAnswer, err error) {
+// admit validates a join request, issues the certificate and adds the host to the shared state. It consumes a
+// use of the token only after the request has passed the checks.
+func (k *Keeper) admit(ctx context.Context, j joinRequest, from string) (a joinResponse, err error) {
 	authority, err := certs.OpenAuthority(k.folder.Path(""))
 	if err != nil {
 		return a, err
@@ -145,10 +161,16 @@ func (k *Keeper) admit(ctx context.Context, j joinRequest, from string) (a joinA
 	if err != nil {
 		return a, err
 	}
-	member := certs.Member{Nick: j.Nick, Identifier: j.Identifier, Address: addressOf(from, j.Port), Checked: true, Joined: time.Now().UnixMilli()}
+	member := certs.Member{
+		Nick:       j.Nick,
+		Identifier: j.Identifier,
+		Address:    addressOf(from, j.Port),
+		Checked:    true,
+		Joined:     time.Now().UnixMilli(),
+	}
 	switch {
 	case nick != j.Nick || j.Identifier == "" || member.Address == "":
-		return a, errors.New("the request says too little of the host")
+		return a, errors.New("the request lacks a valid nick, identifier or port")
 	case k.Refused() != nil:
 		return a, k.Refused()
 	}
@@ -169,10 +191,11 @@ func (k *Keeper) admit(ctx context.Context, j joinRequest, from string) (a joinA
 	if err != nil {
 		return a, err
 	}
-	return joinAnswer{Authority: string(k.Node.Authority()), Certificate: string(cert), Shared: k.Shared()}, nil
+	return joinResponse{Authority: string(k.Node.Authority()), Certificate: string(cert), Shared: k.Shared()}, nil
 }
 
-// addressOf is where the daemon of a host listens that calls from an address; "" when that tells nothing.
+// addressOf combines the source IP address of a request with the port of the host's daemon. It returns "" if
+// either is invalid.
 func addressOf(from string, port int) string {
 	host, _, err := net.SplitHostPort(from)
 	if err != nil || port <= 0 || port > 65535 {

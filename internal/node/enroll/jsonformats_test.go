@@ -7,9 +7,9 @@ import (
 )
 
 func TestJSONFormats(t *testing.T) {
-	formattest.Check[keptCopy](t, "copy")
-	formattest.Check[keptTokens](t, "join-tokens")
+	formattest.Check[copyRecord](t, "copy")
+	formattest.Check[tokensRecord](t, "join-tokens")
 	formattest.Check[message](t, "message")
 	formattest.Check[joinRequest](t, "join-request")
-	formattest.Check[joinAnswer](t, "join-response")
+	formattest.Check[joinResponse](t, "join-response")
 }

@@ -1,6 +1,7 @@
 package enroll
 
-// SetRemoved records that a user has removed a node from the cluster, or has taken it back. The other nodes are told.
+// SetRemoved records that a user has removed a node from the cluster or has readmitted it, and notifies the
+// peers.
 func (k *Keeper) SetRemoved(name string, isRemoved bool) {
 	k.mu.Lock()
 	defer k.mu.Unlock()

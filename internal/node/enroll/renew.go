@@ -8,54 +8,57 @@ import (
 	"github.com/supvisors/supvisors/internal/node/certs"
 )
 
-// retryShare is the part of its life after which a certificate that nobody has renewed is asked for again. Nodes that come back are asked at once.
-const retryShare = 60
+// A failed renewal is retried after the certificate's lifetime divided by retryDivisor. A peer that comes back
+// online is asked immediately.
+const retryDivisor = 60
 
-// minRetry is the least pause between two attempts.
+// minRetry is the minimum pause between two renewal attempts.
 const minRetry = time.Second
 
-func (k *Keeper) renewalDue() bool { return !time.Now().Before(k.Node.RenewAt()) }
+func (k *Keeper) isRenewalDue() bool { return !time.Now().Before(k.Node.RenewAt()) }
 
-// renew has the certificate renewed when its time has come, by this node or another one, until ctx ends.
-func (k *Keeper) renew(ctx context.Context) {
+// runRenewals renews the certificate whenever it is due, locally or through a peer, until ctx ends.
+func (k *Keeper) runRenewals(ctx context.Context) {
 	timer := time.NewTimer(time.Until(k.Node.RenewAt()))
 	defer timer.Stop()
 	for {
 		select {
 		case <-timer.C:
-		case <-k.clock:
+		case <-k.clockChanged:
 		case <-ctx.Done():
 			return
 		}
-		if k.renewalDue() && k.Refused() == nil && !k.renewHere() {
-			k.meetAll(ctx, k.Others())
+		if k.isRenewalDue() && k.Refused() == nil && !k.renewLocally() {
+			k.syncAll(ctx, k.Others())
 		}
 		pause := time.Until(k.Node.RenewAt())
 		if pause <= 0 {
-			pause = max(k.Node.Lifetime()/retryShare, minRetry)
-			k.log.Warn("certificate of this node is not renewed yet: no node with "+certs.AuthorityKey+" is in reach", "ends", k.Node.End())
+			pause = max(k.Node.Lifetime()/retryDivisor, minRetry)
+			k.log.Warn("certificate of this node is not renewed yet: no node with "+certs.AuthorityKey+" is in reach",
+				"ends", k.Node.End())
 		}
 		timer.Reset(pause)
 	}
 }
 
-// ClockSet has the time of the next renewal computed anew: certificates end by the wall clock, timers do not.
+// ClockSet reschedules the next renewal after the wall clock has jumped. Certificates expire by the wall clock,
+// whereas timers use the monotonic clock.
 func (k *Keeper) ClockSet() {
 	select {
-	case k.clock <- struct{}{}:
+	case k.clockChanged <- struct{}{}:
 	default:
 	}
 }
 
-// renewHere renews the certificate if this node can sign.
-func (k *Keeper) renewHere() bool {
+// renewLocally renews the certificate if this node has the CA key, and reports whether it succeeded.
+func (k *Keeper) renewLocally() bool {
 	request, err := k.Node.Request()
 	var cert []byte
 	if err == nil {
 		cert, err = k.sign(request, k.Node.Key(), k.Node.Nick())
 	}
 	if err == nil {
-		err = k.renewed(cert)
+		err = k.installCertificate(cert)
 	}
 	if err != nil && !errors.Is(err, certs.ErrNoAuthority) {
 		k.log.Error("certificate of this node is not renewed", "error", err)
@@ -63,7 +66,8 @@ func (k *Keeper) renewHere() bool {
 	return err == nil
 }
 
-// sign renews the certificate of a node that is known by its key, and keeps its name.
+// sign issues a renewed certificate. The request must have the given key and nick, so that a node cannot change
+// its identity by renewing.
 func (k *Keeper) sign(request []byte, key, nick string) ([]byte, error) {
 	authority, err := certs.OpenAuthority(k.folder.Path(""))
 	if err != nil {
@@ -71,7 +75,7 @@ func (k *Keeper) sign(request []byte, key, nick string) ([]byte, error) {
 	}
 	name, requested, err := certs.NameOf(request)
 	if err == nil && (name != nick || requested != key) {
-		err = errors.New("the request is of another node")
+		err = errors.New("the certificate request belongs to another node")
 	}
 	if err != nil {
 		return nil, err
@@ -79,8 +83,8 @@ func (k *Keeper) sign(request []byte, key, nick string) ([]byte, error) {
 	return authority.Sign(request, k.Node.Lifetime())
 }
 
-// renewed takes the next certificate of this node, and keeps it.
-func (k *Keeper) renewed(cert []byte) error {
+// installCertificate starts using a renewed certificate and saves it to disk.
+func (k *Keeper) installCertificate(cert []byte) error {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if err := k.Node.Use(cert); err != nil {
@@ -88,7 +92,7 @@ func (k *Keeper) renewed(cert []byte) error {
 	}
 	k.log.Info("certificate of this node was renewed", "ends", k.Node.End())
 	if err := k.folder.Write(certs.NodeCert, cert); err != nil {
-		k.log.Error("certificate of this node is not kept", "error", err)
+		k.log.Error("cannot save the certificate of this node", "error", err)
 	}
 	return nil
 }

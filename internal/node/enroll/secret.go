@@ -11,24 +11,25 @@ import (
 	"github.com/supvisors/supvisors/internal/node/certs"
 )
 
-// lastWords is how long what was sent with the former secret may be under way.
-const lastWords = 500 * time.Millisecond
+// inFlightGrace is how long messages that use the old secret may still be in flight during a rotation.
+const inFlightGrace = 500 * time.Millisecond
 
-// dismissTimeout is how long a node may take to hear that it is revoked.
-const dismissTimeout = 300 * time.Millisecond
+// revocationNoticeTimeout limits the attempt to notify a node that it is being revoked.
+const revocationNoticeTimeout = 300 * time.Millisecond
 
-// mostFormer is how many secrets of earlier attempts are understood beside the next one.
-const mostFormer = 3
+// maxOldSecrets is how many existing secrets stay valid when a rotation adds a new secret. There can be several
+// after failed rotations.
+const maxOldSecrets = 3
 
-// The ways in which a change is refused.
+// These errors explain why a revocation or a rotation is rejected.
 var (
-	ErrUnknown = errors.New("no node has that name")
-	ErrSelf    = errors.New("this is the node that was asked: ask another one")
-	errTurning = errors.New("another node changes the secret at the moment")
+	ErrUnknown  = errors.New("no node has that name")
+	ErrSelf     = errors.New("this is the node that was asked: ask another one")
+	errRotating = errors.New("another node changes the secret at the moment")
 )
 
-// Revoke refuses a node for ever, by its nick or identifier, tells the others, and changes the secret that it knows. An error of the last step leaves it
-// refused.
+// Revoke permanently revokes the node with the given nick or identifier, notifies the running nodes, and
+// rotates the gossip secret. If the rotation fails, the node stays revoked.
 func (k *Keeper) Revoke(ctx context.Context, name string, running map[string]bool) error {
 	revoke := func(s certs.Shared) (certs.Shared, error) {
 		keys := s.Find(name)
@@ -44,7 +45,7 @@ func (k *Keeper) Revoke(ctx context.Context, name string, running map[string]boo
 		return s, nil
 	}
 	s := k.Shared()
-	if err := k.isCopy(name, s); err != nil {
+	if err := k.rejectCopyName(name, s); err != nil {
 		return err
 	}
 	after, err := revoke(s)
@@ -53,42 +54,44 @@ func (k *Keeper) Revoke(ctx context.Context, name string, running map[string]boo
 	}
 	for _, key := range s.Find(name) {
 		delete(running, s.Nodes[key].Identifier)
-		k.dismiss(ctx, s.Nodes[key].Address, after)
+		k.notifyRevoked(ctx, s.Nodes[key].Address, after)
 	}
 	if err := k.update(revoke); err != nil {
 		return err
 	}
-	k.meetAll(ctx, k.runners(running))
+	k.syncAll(ctx, k.selectPeers(running))
 	if err := k.Rotate(ctx, running); err != nil {
 		return fmt.Errorf("%s is revoked, but the secret of gossip is as it was; supervisorctl rotate-secret changes it: %w", name, err)
 	}
 	return nil
 }
 
-// dismiss tells a node that it is about to be revoked, so that it does not take the others for lost. It is not waited for long: it may not be there, or
-// not be what it was.
-func (k *Keeper) dismiss(ctx context.Context, address string, after certs.Shared) {
-	ctx, cancel := context.WithTimeout(ctx, dismissTimeout)
+// notifyRevoked notifies a node that it is about to be revoked, so that it does not conclude that its peers
+// have failed. The timeout is short because the node may be down or compromised.
+func (k *Keeper) notifyRevoked(ctx context.Context, address string, after certs.Shared) {
+	ctx, cancel := context.WithTimeout(ctx, revocationNoticeTimeout)
 	defer cancel()
 	if _, err := post(ctx, k.Node.Client(), address, Path, message{Shared: &after}); err != nil {
-		k.log.Info("node is revoked without a word", "address", address, "error", err)
+		k.log.Info("cannot notify the revoked node", "address", address, "error", err)
 	}
 }
 
-// Rotate changes the secret of gossip: all nodes that run understand the next one before any of them uses it, and use it before the former one is given up.
-// A node that is down gets it when it returns. running has the identifiers of the running nodes.
+// Rotate replaces the gossip secret in three steps, each of which must reach all running nodes: the nodes
+// accept the new secret, then use it, and then drop the old secret. A node that is down receives the secret
+// when it returns. The map running holds the identifiers of the running nodes.
 func (k *Keeper) Rotate(ctx context.Context, running map[string]bool) error {
 	select {
-	case k.turning <- struct{}{}:
-		defer func() { <-k.turning }()
+	case k.rotationLock <- struct{}{}:
+		defer func() { <-k.rotationLock }()
 	default:
-		return errTurning
+		return errRotating
 	}
 	next := certs.NewSecret()
 	steps := []func(list []string) []string{
-		func(list []string) []string { return append(slices.Clone(list[:min(len(list), mostFormer)]), next) },
+		func(list []string) []string { return append(slices.Clone(list[:min(len(list), maxOldSecrets)]), next) },
 		func(list []string) []string {
-			return append([]string{next}, slices.DeleteFunc(slices.Clone(list), func(s string) bool { return s == next })...)
+			others := slices.DeleteFunc(slices.Clone(list), func(s string) bool { return s == next })
+			return append([]string{next}, others...)
 		},
 		func([]string) []string { return []string{next} },
 	}
@@ -96,14 +99,14 @@ func (k *Keeper) Rotate(ctx context.Context, running map[string]bool) error {
 	for i, step := range steps {
 		err := k.update(func(s certs.Shared) (certs.Shared, error) {
 			if i > 0 && !slices.Contains(s.Secrets.List, next) {
-				return s, errTurning
+				return s, errRotating
 			}
 			return s.WithSecrets(step(s.Secrets.List)...), nil
 		})
 		if err != nil {
 			return err
 		}
-		if missing := k.spread(ctx, running); missing != nil {
+		if missing := k.syncRunning(ctx, running); missing != nil {
 			if i == 0 {
 				err = k.update(func(s certs.Shared) (certs.Shared, error) { return s.WithSecrets(before...), nil })
 				k.announce()
@@ -112,7 +115,7 @@ func (k *Keeper) Rotate(ctx context.Context, running map[string]bool) error {
 		}
 		if i == 1 {
 			select {
-			case <-time.After(lastWords):
+			case <-time.After(inFlightGrace):
 			case <-ctx.Done():
 				return ctx.Err()
 			}
@@ -121,15 +124,15 @@ func (k *Keeper) Rotate(ctx context.Context, running map[string]bool) error {
 	return nil
 }
 
-// runners returns the nodes with these identifiers, but for this one.
-func (k *Keeper) runners(running map[string]bool) []certs.Member {
+// selectPeers returns the members whose identifiers are in running, except this node.
+func (k *Keeper) selectPeers(running map[string]bool) []certs.Member {
 	return slices.DeleteFunc(k.Others(), func(m certs.Member) bool { return !running[m.Identifier] })
 }
 
-// spread tells all nodes that run what is known. The error names those that did not hear it.
-func (k *Keeper) spread(ctx context.Context, running map[string]bool) error {
-	members := k.runners(running)
-	failed := k.meetAll(ctx, members)
+// syncRunning sends the shared state to all running nodes. The error names the nodes that could not be updated.
+func (k *Keeper) syncRunning(ctx context.Context, running map[string]bool) error {
+	members := k.selectPeers(running)
+	failed := k.syncAll(ctx, members)
 	var names []string
 	for _, m := range members {
 		if failed[m.Identifier] != nil {

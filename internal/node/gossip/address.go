@@ -14,27 +14,35 @@ import (
 
 const (
 	dialTimeout = 2 * time.Second
-	// ackTimeout is how long sent data may stay unacknowledged before the connection is given up. Without it, a connection that
-	// lived through a partition would stay silent for minutes after it, in the pauses of TCP's retransmission.
+	// ackTimeout is how long sent data may stay unacknowledged before the connection is closed. Without this
+	// limit, TCP's retransmission backoff would keep a connection silent for minutes after a network partition
+	// has healed.
 	ackTimeout = 5 * time.Second
 )
 
-// Dialer opens connections between nodes, which break when sent data stays unacknowledged for the time of patience.
-func Dialer(patience time.Duration) func(ctx context.Context, network, addr string) (net.Conn, error) {
-	return dialerWithin(dialTimeout, patience)
+// Dialer returns a dial function for connections between nodes. Such a connection fails when sent data stays
+// unacknowledged for the given timeout.
+func Dialer(timeout time.Duration) func(ctx context.Context, network, addr string) (net.Conn, error) {
+	return newDialer(dialTimeout, timeout)
 }
 
-func dialerWithin(timeout, patience time.Duration) func(ctx context.Context, network, addr string) (net.Conn, error) {
-	dialer := &net.Dialer{Timeout: timeout, Control: func(_, _ string, c syscall.RawConn) error {
-		var err error
-		cerr := c.Control(func(fd uintptr) {
-			err = unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_USER_TIMEOUT, int(patience.Milliseconds()))
-		})
-		if cerr != nil {
-			return cerr
-		}
-		return err
-	}}
+func newDialer(
+	connectTimeout, userTimeout time.Duration,
+) func(ctx context.Context, network, addr string) (net.Conn, error) {
+	dialer := &net.Dialer{
+		Timeout: connectTimeout,
+		Control: func(_, _ string, c syscall.RawConn) error {
+			var err error
+			cerr := c.Control(func(fd uintptr) {
+				err = unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_USER_TIMEOUT,
+					int(userTimeout.Milliseconds()))
+			})
+			if cerr != nil {
+				return cerr
+			}
+			return err
+		},
+	}
 	return dialer.DialContext
 }
 
@@ -42,14 +50,17 @@ func lookup(ctx context.Context, host string) ([]netip.Addr, error) {
 	return net.DefaultResolver.LookupNetIP(ctx, "ip", host)
 }
 
-// ResolveAdvertise finds the address under which the others reach the node called name ("host:port"), whose port is bound to
-// bound:
-//   - an address other than 0.0.0.0 and [::] to which the port is bound, as nothing else is open;
-//   - what the host name of the node stands for, IPv4 before IPv6; loopback when the name is "localhost" or a loopback address;
-//   - else, and when the name stands for loopback here (127.0.1.1 in many /etc/hosts) or for nothing, the first address of an
-//     interface of this host.
+// ResolveAdvertise returns the address that this node advertises to its peers. The name is the node's
+// "host:port", and bound is the address of its listener. The first of these rules that applies selects the IP
+// address:
 //
-// The port comes from name. The lookup takes as long as ctx allows.
+//   - If the listener is bound to a specific address (not 0.0.0.0 or [::]), that address is used.
+//   - Otherwise the host in name is resolved, and IPv4 is preferred to IPv6. A loopback result is accepted if
+//     the host is "localhost" or a literal loopback address.
+//   - If the host does not resolve, or resolves to loopback only (127.0.1.1 in many /etc/hosts files), the
+//     first address of a network interface is used.
+//
+// The port is taken from name. Only ctx limits the duration of the DNS lookup.
 func ResolveAdvertise(ctx context.Context, name string, bound net.Addr) (netip.AddrPort, error) {
 	ifs, err := net.InterfaceAddrs()
 	if err != nil {
@@ -87,7 +98,7 @@ func resolveAdvertise(ctx context.Context, name string, bound net.Addr, ifs []ne
 	return netip.AddrPortFrom(best, uint16(n)), nil
 }
 
-// bestAddr prefers addresses that reach far, then IPv4. It returns the zero Addr when none is of use.
+// bestAddr prefers non-loopback addresses, and then IPv4. It returns the zero Addr if no address is usable.
 func bestAddr(addrs []netip.Addr) (best netip.Addr) {
 	rank := func(ip netip.Addr) (r int) {
 		if !ip.IsValid() || ip.IsUnspecified() || ip.IsMulticast() || ip.IsLinkLocalUnicast() {
@@ -102,7 +113,8 @@ func bestAddr(addrs []netip.Addr) (best netip.Addr) {
 		return 1 + r
 	}
 	for _, ip := range addrs {
-		if ip = ip.Unmap(); rank(ip) > rank(best) {
+		ip = ip.Unmap()
+		if rank(ip) > rank(best) {
 			best = ip
 		}
 	}

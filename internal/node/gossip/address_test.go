@@ -36,7 +36,7 @@ func TestResolveAdvertise(t *testing.T) {
 	}{
 		{"far:9001", "[::]:9001", eth, "192.0.2.7:9001"},
 		{"far:9001", "0.0.0.0:9001", eth, "192.0.2.7:9001"},
-		{"far:60001", "0.0.0.0:9001", eth, "192.0.2.7:60001"}, // a forwarded port
+		{"far:60001", "0.0.0.0:9001", eth, "192.0.2.7:60001"}, // The port is forwarded.
 		{"far:9001", "192.0.2.1:9001", eth, "192.0.2.1:9001"},
 		{"far:9001", "127.0.0.1:9001", eth, "127.0.0.1:9001"},
 		{"both:9001", "[::]:9001", eth, "192.0.2.7:9001"},
@@ -53,7 +53,8 @@ func TestResolveAdvertise(t *testing.T) {
 		{"far:0", "[::]:9001", eth, "!not a port"},
 		{"far:http", "[::]:9001", eth, "!not a port"},
 	} {
-		got, err := resolveAdvertise(t.Context(), c.name, net.TCPAddrFromAddrPort(netip.MustParseAddrPort(c.bound)), c.ifs, lookup)
+		got, err := resolveAdvertise(t.Context(), c.name, net.TCPAddrFromAddrPort(netip.MustParseAddrPort(c.bound)),
+			c.ifs, lookup)
 		if text, bad := strings.CutPrefix(c.want, "!"); bad {
 			if err == nil || !strings.Contains(err.Error(), text) {
 				t.Errorf("%s: %v %v", c.name, got, err)
@@ -109,18 +110,18 @@ func TestOnceSet(t *testing.T) {
 		want  bool
 	}{
 		{[]string{"a", "10.0.0.1:80"}, true},
-		{[]string{"a", "10.0.0.1:81"}, false}, // the same host
+		{[]string{"a", "10.0.0.1:81"}, false}, // Only the port differs.
 		{[]string{"a", "10.0.0.2:80"}, true},
 		{[]string{"b", "10.0.0.1:80"}, true},
 		{[]string{"host:80"}, true},
 		{[]string{"host:81"}, true},
 	} {
-		if o.first(c.parts...) != c.want {
+		if o.isFirst(c.parts...) != c.want {
 			t.Errorf("%q: expected %v", c.parts, c.want)
 		}
 	}
 	for i := range 10 * onceLimit {
-		o.first(string(rune(i)))
+		o.isFirst(string(rune(i)))
 	}
 	if len(o.seen) > onceLimit {
 		t.Errorf("%d are remembered", len(o.seen))

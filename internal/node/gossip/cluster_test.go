@@ -27,8 +27,8 @@ type testCluster struct {
 	net   *memNet
 	nodes map[int]*testNode
 	logs  *logBuffer
-	edit  func(i int, c *Config) // changes the configuration of nodes; may be nil
-	size  int                    // nodes that are configured
+	edit  func(i int, c *Config) // edit modifies the configuration of node i. It may be nil.
+	size  int                    // size is the number of configured nodes.
 }
 
 // testNode is one run of a node.
@@ -38,13 +38,13 @@ type testNode struct {
 	log    *Log
 	split  *listener.Split
 	server *http.Server
-	serves atomic.Pointer[Membership] // member, for the server
+	serves atomic.Pointer[Membership] // serves is the Membership that the HTTP server uses.
 	cfg    Config
 	state  *testState
 	events *recorder
 }
 
-// testState is what a node publishes: a counter.
+// testState is the state that a test node publishes, which is a counter.
 type testState struct {
 	mu sync.Mutex
 	n  uint64
@@ -68,12 +68,12 @@ func (n *testNode) publish(t *testing.T) {
 	}
 }
 
-// recorder keeps the events of a node as texts, each with the time since the start of the cluster.
+// recorder records the events of a node as strings, each with the time since the start of the cluster.
 type recorder struct {
 	mu     sync.Mutex
 	began  time.Time
 	events []recorded
-	block  chan struct{} // when not nil, Notify waits for it
+	block  chan struct{} // If block is not nil, Notify waits for it.
 }
 
 type recorded struct {
@@ -93,7 +93,8 @@ func (r *recorder) notify(e Event) {
 	defer r.mu.Unlock()
 	name, text := describe(e)
 	if strings.HasSuffix(text, "connection refused") {
-		return // it may have been tried while the node went down
+		// Ignore this event, because a connection attempt may race with the node's shutdown.
+		return
 	}
 	r.events = append(r.events, recorded{time.Since(r.began), name, text})
 }
@@ -124,7 +125,7 @@ func describe(e Event) (name, text string) {
 	return "", fmt.Sprintf("unknown %T", e)
 }
 
-// of returns what was told of a peer, and when.
+// of returns the recorded events about a peer, and their times.
 func (r *recorder) of(name string) (texts []string, times []time.Duration) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -168,21 +169,28 @@ func testAddr(i int) netip.AddrPort {
 
 func testName(i int) string { return testAddr(i).String() }
 
-// bubble runs a test with a cluster of size nodes, none of which is started, and ends the nodes that are left.
+// bubble runs a test in a synctest bubble with a cluster of size unstarted nodes, and kills the remaining nodes
+// afterwards.
 func bubble(t *testing.T, size int, test func(t *testing.T, c *testCluster)) {
 	synctest.Test(t, func(t *testing.T) {
-		c := &testCluster{t: t, net: newMemNet(uint64(size), time.Millisecond, 0), nodes: map[int]*testNode{}, logs: &logBuffer{}, size: size}
+		c := &testCluster{
+			t:     t,
+			net:   newMemNet(uint64(size), time.Millisecond, 0),
+			nodes: map[int]*testNode{},
+			logs:  &logBuffer{},
+			size:  size,
+		}
 		defer func() {
 			for i := range c.nodes {
 				c.kill(i)
 			}
-			time.Sleep(2 * time.Minute) // memberlist's last timers
+			time.Sleep(2 * time.Minute) // Let memberlist's last timers expire.
 		}()
 		test(t, c)
 	})
 }
 
-// start starts node i as the run epoch.
+// start starts node i with the given epoch.
 func (c *testCluster) start(i int, epoch string) *testNode {
 	c.t.Helper()
 	n := c.build(i, epoch)
@@ -223,7 +231,7 @@ func (c *testCluster) build(i int, epoch string) *testNode {
 	return n
 }
 
-// join makes a membership of the node.
+// join creates a new Membership for the node.
 func (n *testNode) join(t *testing.T) {
 	t.Helper()
 	m, err := New(n.cfg)
@@ -234,7 +242,7 @@ func (n *testNode) join(t *testing.T) {
 	n.serves.Store(m)
 }
 
-// leave ends the membership of the node with a word to the others; its port stays open.
+// leave announces that the node leaves and shuts down its Membership. The port stays open.
 func (n *testNode) leave(t *testing.T) {
 	t.Helper()
 	if err := errors.Join(n.member.Leave(500*time.Millisecond), n.member.Shutdown()); err != nil {
@@ -242,7 +250,7 @@ func (n *testNode) leave(t *testing.T) {
 	}
 }
 
-// rejoin makes the node a member again: the same run, with a log that goes on.
+// rejoin makes the node a member again, with the same epoch and a log that continues at the same position.
 func (n *testNode) rejoin(t *testing.T) {
 	t.Helper()
 	n.log = NewLog(n.cfg.Log.Epoch, n.log.Head(), n.state.snapshot)
@@ -253,7 +261,7 @@ func (n *testNode) rejoin(t *testing.T) {
 	}
 }
 
-// kill ends node i as SIGKILL does: its sockets are closed, no message leaves it.
+// kill simulates SIGKILL on node i: its sockets are closed without a goodbye.
 func (c *testCluster) kill(i int) {
 	n := c.nodes[i]
 	delete(c.nodes, i)
@@ -270,7 +278,7 @@ func (n *testNode) close(t *testing.T) {
 	n.split.Close()
 }
 
-// isolate cuts node i off, without closing anything.
+// isolate partitions node i from the others, without closing its connections.
 func (c *testCluster) isolate(i int) { c.net.partition(100+i, testAddr(i).Addr()) }
 
 func (c *testCluster) heal() {
@@ -279,14 +287,14 @@ func (c *testCluster) heal() {
 	}
 }
 
-// forget has all nodes forget their events, and starts the clock of what comes.
+// forget clears the recorded events of all nodes and restarts their event clocks.
 func (c *testCluster) forget() {
 	for _, n := range c.nodes {
 		n.events.forget()
 	}
 }
 
-// expect demands that node i was told exactly this of node p.
+// expect checks that node i has received exactly these events about node p.
 func (c *testCluster) expect(i, p int, want ...string) []time.Duration {
 	c.t.Helper()
 	got, times := c.nodes[i].events.of(testName(p))
@@ -296,7 +304,7 @@ func (c *testCluster) expect(i, p int, want ...string) []time.Duration {
 	return times
 }
 
-// each calls f for each pair of nodes that run.
+// each calls f for each ordered pair of running nodes.
 func (c *testCluster) each(f func(i, p int)) {
 	for i := range c.nodes {
 		for p := range c.nodes {

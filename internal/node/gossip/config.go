@@ -14,58 +14,82 @@ import (
 	"github.com/supvisors/supvisors/internal/listener"
 )
 
-// Peer is a node to be joined.
+// Peer identifies a node that this node tries to join.
 type Peer struct {
-	Name string `json:"Name"` // its identifier; "" for an address at which any node may be, as in the join option
-	Addr string `json:"Addr"` // "host:port"; a host name is resolved anew for each attempt
+	// Name is the identifier of the node. It is empty if any node may be at the address, as in the join option.
+	Name string `json:"Name"`
+	// Addr has the form "host:port". A host name is resolved again for each attempt to join.
+	Addr string `json:"Addr"`
 }
 
-// Config describes the membership of a node.
+// Config configures a [Membership].
 type Config struct {
-	Name      string         // identifier of this node, unique in the cluster
-	Advertise netip.AddrPort // where the others reach it; see ResolveAdvertise
-	Home      netip.AddrPort // where gossip has this node since before an upgrade in place; zero for Advertise
-	Host      *Host          // tells when Advertise changes; nil for never
-	Meta      Meta           // what it tells about itself at first; Meta.Epoch must equal Log.Epoch
-	Peers     []Peer         // the configured nodes and the addresses to join; this node may be among them
-	Discovery bool           // whether nodes that are not among Peers may join
-	Multicast *Multicast     // where nodes that do not know each other meet; nil for nowhere. Needs Discovery.
-	Trust     *Trust         // the cluster secret
-	Log       *Log           // what this node publishes
+	// Name is the identifier of this node. It must be unique in the cluster.
+	Name string
+	// Advertise is the address at which peers reach this node; see [ResolveAdvertise].
+	Advertise netip.AddrPort
+	// InitialAddr is the address under which memberlist knew this node before an in-place upgrade of the
+	// daemon. The zero value means Advertise.
+	Home netip.AddrPort
+	// HostWatcher detects changes of the advertised address. If it is nil, the address never changes.
+	Host *Host
+	// Meta is the metadata that this node advertises initially. Meta.Epoch must equal Log.Epoch.
+	Meta Meta
+	// Peers lists the configured nodes and the addresses to join. It may include this node.
+	Peers []Peer
+	// Discovery allows nodes that are not in Peers to join.
+	Discovery bool
+	// Multicast is the UDP group in which nodes discover each other, or nil. It requires Discovery.
+	Multicast *Multicast
+	// Keyring holds the cluster secrets.
+	Trust *Trust
+	// Log holds the entries that this node publishes to its peers.
+	Log *Log
 
-	// Streams and Packets give the gossip connections of the one port, without their first byte; see listener.Split. Start opens them,
-	// Shutdown closes them.
+	// Streams and Packets deliver the gossip connections that arrive on the daemon's port, with the first byte
+	// already consumed; see listener.Split. Start opens both, and Shutdown closes them.
 	Streams, Packets *listener.Outlet
-	// TLS is for requests to peers; nil when the ports speak plain HTTP. Gossip itself is encrypted in any case.
+	// TLS configures HTTP requests to peers. It is nil if the nodes use plain HTTP. Gossip is encrypted in
+	// either case.
 	TLS *tls.Config
-	// Secure has gossip speak TLS too; nil does not.
+	// Secure makes gossip connections use TLS as well. If it is nil, they do not.
 	Secure *Secure
 
-	// Notify gets every event; see the package documentation. It must not call Leave or Shutdown, and must return in the end.
+	// Notify is called with every event; see the package documentation. It may block, but must return
+	// eventually, and must not call Leave or Shutdown.
 	Notify func(Event)
 	Logger *slog.Logger
 
-	// InactivityTicks is Supvisors' option. Above its default of 2 it makes the wait for a silent node longer in proportion.
+	// InactivityTicks is Supvisors' option inactivity_ticks. A value above the default of 2 extends the wait
+	// for a silent node proportionally.
 	InactivityTicks int
-	// NodeTimeout is how long a peer may be silent before it is lost. With 0, memberlist alone finds silent peers.
+	// NodeTimeout is how long a peer may be silent before it is reported as Left. If it is 0, only memberlist
+	// detects silent peers.
 	NodeTimeout time.Duration
-	Timings     Timings // the zero value stands for Calm()
+	// Timings holds the intervals and timeouts of gossip. The zero value means DefaultTimings().
+	Timings Timings
 
-	// Dial and Resolve replace the network; nil stands for the real one.
+	// Dial and Resolve replace the network in tests. If they are nil, the real network is used.
 	Dial    func(ctx context.Context, network, addr string) (net.Conn, error)
 	Resolve func(ctx context.Context, host string) ([]netip.Addr, error)
 
-	known *knownNodes // nil outside a Membership
+	// known holds the names that determine the cluster size. It is nil unless the Config belongs to a
+	// Membership.
+	known *knownNodes
 }
 
-// Secure is how nodes with certificates gossip.
+// Secure configures gossip over TLS, for nodes that have certificates.
 type Secure struct {
-	Streams, Packets string // the protocols (ALPN) that stand for the first bytes of the connections
-	// Meet is called before a peer that is not there is joined: only now may it learn the secret. An error tells why it cannot be joined.
+	// Streams and Packets are the ALPN protocol names that identify the kind of a gossip connection. Without
+	// TLS, the first byte of the connection identifies the kind.
+	Streams, Packets string
+	// BeforeJoin is called before each attempt to join a missing peer, so that the two nodes can exchange the
+	// current gossip secret. If it returns an error, the attempt fails.
 	Meet func(ctx context.Context, addr string) error
 }
 
-// Timings are memberlist's and the rejoin loop's. See memberlist.Config for their meaning.
+// Timings holds the timing parameters of memberlist and of the rejoin loop. See memberlist.Config for their
+// meaning.
 type Timings struct {
 	Probe, ProbeTimeout time.Duration
 	SuspicionMult       int
@@ -73,14 +97,20 @@ type Timings struct {
 	Gossip              time.Duration
 	PushPull            time.Duration
 	AwarenessMax        int
-	Stream              time.Duration // of one exchange over a stream
-	Rejoin              time.Duration // between attempts to join peers that are not there, after the quick first ones
+	// Stream is the timeout of one exchange over a memberlist stream.
+	Stream time.Duration
+	// Rejoin is the interval between attempts to join missing peers, after the quick first attempts.
+	Rejoin time.Duration
 }
 
-// Calm finds a silent node in 2 to 4 s: a peer probes it within two probes, suspects it a third later, and it has the time of a fourth to object. Then each
-// node asks it once more. memberlist probes in a random order, so in a cluster of three it is 5 s once in a while. That a killed node is seen at once is
-// the business of the streams, so a cluster that is well has to pay for little more than one probe a second. Ticks of gossip only repeat what
-// Membership.tellAround has sent already. They fall together with the probes, so that a node wakes up once for both.
+// DefaultTimings returns timings that detect a silent node in 2 to 4 s. Some peer probes the node within two
+// probe intervals and suspects it after a third, and the node has a fourth to refute the suspicion. Then each
+// peer pings the node directly once more. Because memberlist probes in random order, detection occasionally
+// takes 5 s in a cluster of three.
+//
+// The log streams detect a killed node immediately, so a healthy cluster needs little more than one probe per
+// second. Periodic gossip only repeats messages that Membership.pingRandomPeers has already sent. It has the
+// same interval as the probes, so that a node wakes up once for both.
 func Calm() Timings {
 	const period = 800 * time.Millisecond
 	return Timings{
@@ -94,12 +124,13 @@ func Calm() Timings {
 const (
 	// defaultTicks is the default of inactivity_ticks.
 	defaultTicks = 2
-	// Crowd is how many nodes make a cluster one step more patient, and one step more sparing with messages.
+	// NodesPerScaleStep is the number of nodes for which a cluster lengthens its timeouts and reduces its
+	// message rate by one step.
 	Crowd = 20
 )
 
-// prepare checks the configuration and fills in the defaults.
-func (c *Config) prepare() error {
+// validateAndSetDefaults checks the configuration and fills in the defaults.
+func (c *Config) validateAndSetDefaults() error {
 	switch {
 	case c.Name == "":
 		return errors.New("the node has no name")
@@ -120,15 +151,15 @@ func (c *Config) prepare() error {
 		c.Timings = Calm()
 	}
 	c.known = newKnownNodes(c.Name, c.Peers)
-	c.fillNetwork()
+	c.setNetworkDefaults()
 	return nil
 }
 
-// fillNetwork stands the real network for what is not replaced.
-func (c *Config) fillNetwork() {
+// setNetworkDefaults makes Dial and Resolve use the real network if they are nil.
+func (c *Config) setNetworkDefaults() {
 	if c.Dial == nil {
 		c.Dial = func(ctx context.Context, network, addr string) (net.Conn, error) {
-			return dialerWithin(c.patience(dialTimeout), ackTimeout)(ctx, network, addr)
+			return newDialer(c.scaleTimeout(dialTimeout), ackTimeout)(ctx, network, addr)
 		}
 	}
 	if c.Resolve == nil {
@@ -136,33 +167,37 @@ func (c *Config) fillNetwork() {
 	}
 }
 
-// suspicionMult is memberlist's multiplier of the suspicion window, stretched by inactivity_ticks and by the size of the cluster: the more
-// nodes probe, the sooner one of them is unlucky, and to believe it costs all of them work, which makes the next one unlucky.
+// suspicionMult returns memberlist's multiplier for the suspicion timeout. It grows with inactivity_ticks and
+// with the cluster size. The more nodes send probes, the more often a probe fails by chance, and each false
+// alarm adds load that causes further false alarms.
 func (c *Config) suspicionMult() int {
 	ticks := max(c.InactivityTicks, defaultTicks)
-	return (c.Timings.SuspicionMult*ticks+defaultTicks-1)/defaultTicks + c.crowding() - 1
+	return (c.Timings.SuspicionMult*ticks+defaultTicks-1)/defaultTicks + c.scaleFactor() - 1
 }
 
-// suspicionWindow is the least time for which memberlist suspects one of so many nodes before it gives that node up.
+// suspicionWindow returns the minimum time for which memberlist suspects a node before declaring it dead, in a
+// cluster of the given size.
 func (c *Config) suspicionWindow(nodes int) time.Duration {
 	return time.Duration(float64(c.suspicionMult()) * max(1, math.Log10(float64(nodes))) * float64(c.Timings.Probe))
 }
 
-// crowding is 1 for a small cluster, and grows with the number of nodes.
-func (c *Config) crowding() int {
+// scaleFactor returns 1 for a small cluster, plus 1 for every NodesPerScaleStep nodes.
+func (c *Config) scaleFactor() int {
 	if c.known == nil {
 		return 1 + len(c.Peers)/Crowd
 	}
 	return 1 + c.known.count()/Crowd
 }
 
-// patience stretches the time limit of a small cluster. A request that is given up and repeated only adds to the load.
-func (c *Config) patience(limit time.Duration) time.Duration {
-	return limit * time.Duration(c.crowding())
+// scaleTimeout scales a timeout that suits a small cluster to the current cluster size. In a large cluster,
+// requests that time out and are retried would only add to the load.
+func (c *Config) scaleTimeout(limit time.Duration) time.Duration {
+	return limit * time.Duration(c.scaleFactor())
 }
 
-// allowed returns the test whether a node of some name may be a member. Discovery allows all.
-func (c *Config) allowed() func(name string) bool {
+// newNameFilter returns a function that reports whether a node with the given name may be a member. With
+// Discovery, every non-empty name is allowed.
+func (c *Config) newNameFilter() func(name string) bool {
 	names := map[string]bool{c.Name: true}
 	for _, p := range c.Peers {
 		names[p.Name] = true

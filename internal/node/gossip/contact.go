@@ -8,89 +8,100 @@ import (
 	"time"
 )
 
-// Contact decides whether a peer is there. Gossip also brings what other nodes believe: a node that was cut off has given up all the others, and
-// spreads that when it is back. So a loss that gossip reports is a reason to ask the peer itself. Only its silence ends the contact.
+// Contact decides whether to believe memberlist when it declares a peer dead. The declaration may be a rumor: a
+// node that was partitioned has declared all other nodes dead, and spreads that when it reconnects. Therefore
+// this node probes the peer directly, and removes it only if it does not respond.
 type Contact struct {
-	There  bool // the owner was told that the peer is there
-	dead   bool // gossip has given it up
-	asking bool // its answer is awaited
+	// IsJoined is true from the peer's Joined event until its Left event.
+	There bool
+	// isDeclaredDead is true while memberlist considers the peer dead.
+	isDeclaredDead bool
+	// isProbing is true while a direct probe of the peer is in progress.
+	isProbing bool
 }
 
-// Verdict is what follows for a peer.
+// ContactAction is the action that the caller of a [Contact] method must take for the peer.
 type Verdict int
 
-// The verdicts.
+// These are the values of ContactAction.
 const (
-	Keep Verdict = iota // nothing changes
-	Ask                 // find out whether the peer answers this node, and call Answered
-	Lose                // the peer is gone
+	Keep Verdict = iota // KeepPeer requires no action.
+	Ask                 // ProbePeer means: ping the peer directly, then call ProbeFinished.
+	Lose                // RemovePeer means: report the peer as Left and delete its state.
 )
 
-// Revived takes in that gossip has the peer again, because it has contradicted. It reports whether the peer was there all the time.
+// DeclaredAlive records that memberlist considers the peer alive again, because the peer has refuted its death.
+// It reports whether the peer stayed joined the whole time.
 func (c *Contact) Revived() bool {
-	c.dead = false
+	c.isDeclaredDead = false
 	return c.There
 }
 
-// Died takes in that gossip has given the peer up.
+// DeclaredDead records that memberlist has declared the peer dead, and returns the action to take.
 func (c *Contact) Died() Verdict {
-	c.dead = true
+	c.isDeclaredDead = true
 	switch {
 	case !c.There:
 		return Lose
-	case c.asking:
+	case c.isProbing:
 		return Keep
 	}
-	c.asking = true
+	c.isProbing = true
 	return Ask
 }
 
-// Answered takes in whether the peer has answered. Until gossip has it again, which watches over it, it is asked again.
-func (c *Contact) Answered(answers bool) Verdict {
-	c.asking = c.dead && answers
+// ProbeFinished records the result of a direct probe. A responsive peer is probed repeatedly until memberlist
+// declares it alive and thus monitors it again.
+func (c *Contact) Answered(isResponsive bool) Verdict {
+	c.isProbing = c.isDeclaredDead && isResponsive
 	switch {
-	case c.asking:
+	case c.isProbing:
 		return Ask
-	case c.dead:
+	case c.isDeclaredDead:
 		return Lose
 	}
 	return Keep
 }
 
-// doubt asks a peer that gossip has given up, and tells the loop whether it answers.
-func (m *Membership) doubt(p *peer, at member, pause time.Duration) {
+// probePeer waits for pause, probes a peer that memberlist has declared dead, and sends the result to the event
+// loop.
+func (m *Membership) probePeer(p *peer, at member, pause time.Duration) {
 	wait(m.ctx, pause)
-	answers := m.answers(m.ctx, at, &p.spoke)
-	if answers && pause > 0 { // the news that it was given up should have come with the first question
+	isResponsive := m.isResponsive(m.ctx, at, &p.lastDataAt)
+	if isResponsive && pause > 0 {
+		// The first probe should have made the peer refute its death, but did not. Force a full state exchange.
 		if _, err := m.list.Load().Join([]string{at.addr}); err != nil {
-			m.cfg.Logger.Debug("states are not exchanged", "peer", at.name, "error", err)
+			m.cfg.Logger.Debug("cannot exchange gossip state", "peer", at.name, "error", err)
 		}
 	}
-	m.loop.inbox.put(answered{p, answers})
+	m.loop.inbox.put(probeResult{peer: p, isResponsive: isResponsive})
 }
 
-// answers reports whether a peer answers this node. A peer that is too busy for a ping counts too, if its stream spoke while gossip suspected it.
-// The pings go on for at least Config.NodeTimeout, so that memberlist does not cut a long timeout short.
-func (m *Membership) answers(ctx context.Context, p member, spoke *atomic.Pointer[time.Time]) bool {
+// isResponsive reports whether a peer responds to pings from this node. A peer that is too busy to respond also
+// counts if its log stream delivered data while memberlist suspected it. The pings continue for at least
+// Config.NodeTimeout, so that memberlist does not cut a long timeout short.
+func (m *Membership) isResponsive(ctx context.Context, p member, lastDataAt *atomic.Pointer[time.Time]) bool {
 	to, err := netip.ParseAddrPort(p.addr)
 	if err != nil {
 		return false
 	}
-	tries, deadline := 1+m.cfg.suspicionMult(), time.Now().Add(m.cfg.NodeTimeout)
+	tries := 1 + m.cfg.suspicionMult()
+	deadline := time.Now().Add(m.cfg.NodeTimeout)
 	for try := 0; try < tries || time.Now().Before(deadline); try++ {
 		if try >= tries {
 			wait(m.ctx, min(m.cfg.Timings.Probe, time.Until(deadline)))
 		}
-		if ctx.Err() != nil || !m.allowed(p.name) {
+		if ctx.Err() != nil || !m.isAllowed(p.name) {
 			return false
 		}
 		if _, err := m.list.Load().Ping(p.name, net.TCPAddrFromAddrPort(to)); err == nil {
 			return true
 		}
-		if at := spoke.Load(); at != nil && time.Since(*at) < m.cfg.suspicionWindow(len(m.Members())+1) {
+		if at := lastDataAt.Load(); at != nil && time.Since(*at) < m.cfg.suspicionWindow(len(m.Members())+1) {
 			return true
 		}
-		m.transport.senders.forget(p.addr) // the connection may have broken unnoticed
+		// The connection may have broken without an error, so the next ping uses a new connection.
+		m.transport.senders.closeConnection(p.addr)
 	}
 	return false
 }

@@ -6,16 +6,17 @@ import (
 	"time"
 )
 
-// A node that was cut off has given up all others, and says so when it is back. The others, which were never apart, stay together.
+// A partitioned node declares all other nodes dead, and spreads that when it reconnects. The other nodes, which
+// never lost contact, must not report each other as Left.
 func TestHealingLosesNobody(t *testing.T) {
-	for _, cut := range []time.Duration{4 * time.Second, 6 * time.Second, 9 * time.Second, time.Minute} {
-		t.Run(cut.String(), func(t *testing.T) {
+	for _, cancel := range []time.Duration{4 * time.Second, 6 * time.Second, 9 * time.Second, time.Minute} {
+		t.Run(cancel.String(), func(t *testing.T) {
 			bubble(t, 4, func(t *testing.T, c *testCluster) {
 				meet(c)
 				for range 5 {
 					c.forget()
 					c.isolate(2)
-					settle(cut)
+					settle(cancel)
 					c.heal()
 					settle(time.Minute)
 					c.each(func(i, p int) {
@@ -61,12 +62,17 @@ func TestContact(t *testing.T) {
 		want   Verdict
 		after  Contact
 	}{
-		{"a peer that is there is called dead", Contact{There: true}, (*Contact).Died, Ask, Contact{There: true, dead: true, asking: true}},
-		{"again, before it has answered", Contact{There: true, asking: true}, (*Contact).Died, Keep, Contact{There: true, dead: true, asking: true}},
-		{"a peer that took leave is called dead", Contact{}, (*Contact).Died, Lose, Contact{dead: true}},
-		{"it answers", Contact{There: true, dead: true, asking: true}, answer(true), Ask, Contact{There: true, dead: true, asking: true}},
-		{"it does not", Contact{There: true, dead: true, asking: true}, answer(false), Lose, Contact{There: true, dead: true}},
-		{"it does not, but has contradicted", Contact{There: true, asking: true}, answer(false), Keep, Contact{There: true}},
+		{"a peer that is there is called dead", Contact{There: true}, (*Contact).Died, Ask,
+			Contact{There: true, isDeclaredDead: true, isProbing: true}},
+		{"again, before it has answered", Contact{There: true, isProbing: true}, (*Contact).Died, Keep,
+			Contact{There: true, isDeclaredDead: true, isProbing: true}},
+		{"a peer that took leave is called dead", Contact{}, (*Contact).Died, Lose, Contact{isDeclaredDead: true}},
+		{"it answers", Contact{There: true, isDeclaredDead: true, isProbing: true}, answer(true), Ask,
+			Contact{There: true, isDeclaredDead: true, isProbing: true}},
+		{"it does not", Contact{There: true, isDeclaredDead: true, isProbing: true}, answer(false), Lose,
+			Contact{There: true, isDeclaredDead: true}},
+		{"it does not, but has contradicted", Contact{There: true, isProbing: true}, answer(false), Keep,
+			Contact{There: true}},
 	} {
 		after := c.before
 		if got := c.event(&after); got != c.want || after != c.after {

@@ -11,20 +11,24 @@ import (
 	"github.com/hashicorp/memberlist"
 )
 
-// What memberlist reports, what comes of it later, and what the owner asks of the loop.
+// These are the messages in the event loop's inbox. They come from memberlist's callbacks, from probes and
+// timers, and from the methods of Membership.
 type (
-	memberJoined  struct{ member }
-	memberUpdated struct{ member }
-	memberLeft    struct{ name string }
-	answered      struct {
-		peer    *peer
-		answers bool
+	memberJoined       struct{ member }
+	memberUpdated      struct{ member }
+	memberDeclaredDead struct{ name string }
+	probeResult        struct {
+		peer         *peer
+		isResponsive bool
 	}
-	namesake  struct{ member } // another host that has the name of this node
-	checkName struct{}
-	news      struct{} // for the others, from memberlist
-	resync    struct{ name string }
-	witnessed struct{ name string } // the peer has answered the ping of another node
+	// nameConflict reports another host that uses the name of this node.
+	nameConflict struct{ member }
+	checkName    struct{}
+	// pendingBroadcast wakes the loop because memberlist may have messages to broadcast.
+	pendingBroadcast struct{}
+	resync           struct{ name string }
+	// witnessConfirmed reports that the named peer has responded to a ping from another node.
+	witnessConfirmed struct{ name string }
 )
 
 // member is a node as memberlist knows it.
@@ -35,21 +39,23 @@ type member struct {
 
 func memberOf(n *memberlist.Node) member {
 	meta := decodeMeta(n.Meta)
-	return member{n.Name, cmp.Or(meta.Addr, n.Address()), meta}
+	return member{name: n.Name, addr: cmp.Or(meta.Addr, n.Address()), meta: meta}
 }
 
-// inbox takes what memberlist reports while it holds its locks: put never waits.
+// inbox is an unbounded message queue. Its put method never blocks, because memberlist holds its locks during
+// callbacks.
 type inbox struct {
-	mu     sync.Mutex
-	queue  []any
-	signal chan struct{} // holds a token when the queue may not be empty
+	mu    sync.Mutex
+	queue []any
+	// signal holds a token when the queue may be non-empty.
+	signal chan struct{}
 }
 
 func newInbox() *inbox { return &inbox{signal: make(chan struct{}, 1)} }
 
-func (i *inbox) put(what any) {
+func (i *inbox) put(message any) {
 	i.mu.Lock()
-	i.queue = append(i.queue, what)
+	i.queue = append(i.queue, message)
 	i.mu.Unlock()
 	select {
 	case i.signal <- struct{}{}:
@@ -57,7 +63,7 @@ func (i *inbox) put(what any) {
 	}
 }
 
-func (i *inbox) take() []any {
+func (i *inbox) drain() []any {
 	i.mu.Lock()
 	defer i.mu.Unlock()
 	q := i.queue
@@ -67,9 +73,10 @@ func (i *inbox) take() []any {
 
 // eventDelegate implements memberlist.EventDelegate.
 type eventDelegate struct {
-	self      string
-	inbox     *inbox
-	countNode func(name string) // adapts the timings to a node that has joined
+	self  string
+	inbox *inbox
+	// countNode adds a node that has joined to the cluster size, which scales the timeouts.
+	countNode func(name string)
 }
 
 func (d eventDelegate) NotifyJoin(n *memberlist.Node) {
@@ -78,15 +85,16 @@ func (d eventDelegate) NotifyJoin(n *memberlist.Node) {
 }
 
 func (d eventDelegate) NotifyUpdate(n *memberlist.Node) { d.notify(n, memberUpdated{memberOf(n)}) }
-func (d eventDelegate) NotifyLeave(n *memberlist.Node)  { d.notify(n, memberLeft{n.Name}) }
+func (d eventDelegate) NotifyLeave(n *memberlist.Node)  { d.notify(n, memberDeclaredDead{n.Name}) }
 
-func (d eventDelegate) notify(n *memberlist.Node, what any) {
+func (d eventDelegate) notify(n *memberlist.Node, message any) {
 	if n.Name != d.self {
-		d.inbox.put(what)
+		d.inbox.put(message)
 	}
 }
 
-// metaDelegate implements memberlist.Delegate: it carries the Meta, and receives user messages.
+// metaDelegate implements memberlist.Delegate. It supplies this node's Meta and receives memberlist's user
+// messages.
 type metaDelegate struct {
 	meta          *atomic.Pointer[[]byte]
 	handleMessage func([]byte)
@@ -98,52 +106,56 @@ func (d metaDelegate) GetBroadcasts(int, int) [][]byte   { return nil }
 func (d metaDelegate) LocalState(bool) []byte            { return nil }
 func (d metaDelegate) MergeRemoteState(_ []byte, _ bool) {}
 
-// guardDelegate implements memberlist.AliveDelegate and memberlist.ConflictDelegate: it refuses nodes that may not join, and notices that the
-// name of this one is in use.
+// guardDelegate implements memberlist.AliveDelegate and memberlist.ConflictDelegate. It rejects nodes that may
+// not join, and detects other hosts that use this node's name.
 type guardDelegate struct {
 	self  string
 	inbox *inbox
 	allow func(name string) bool
-	out   func(name string) bool // whether it was shut out, of which everybody knows
-	log   *slog.Logger
-	once  *onceSet
+	// isRevoked reports whether a node was revoked. Rejecting a revoked node is expected and logs no warning.
+	isRevoked func(name string) bool
+	log       *slog.Logger
+	once      *onceSet
 }
 
-// strangerError refuses a node.
-type strangerError string
+// unknownNodeError is the error that rejects a node. Its value is the name of the node.
+type unknownNodeError string
 
-func (e strangerError) Error() string { return "node " + string(e) + " is not configured here" }
+func (e unknownNodeError) Error() string { return "node " + string(e) + " is not configured here" }
 
 func (d guardDelegate) NotifyAlive(n *memberlist.Node) error {
 	if d.allow(n.Name) {
 		return nil
 	}
-	if !d.out(n.Name) && d.once.first("stranger", n.Name) {
-		d.log.Warn("node refused: it is not configured and there is no discovery", "node", n.Name, "address", n.Address())
+	if !d.isRevoked(n.Name) && d.once.isFirst("stranger", n.Name) {
+		d.log.Warn("node refused: it is not configured and there is no discovery",
+			"node", n.Name, "address", n.Address())
 	}
-	return strangerError(n.Name)
+	return unknownNodeError(n.Name)
 }
 
 func (d guardDelegate) NotifyConflict(existing, other *memberlist.Node) {
 	if existing.Name == d.self {
-		d.inbox.put(namesake{memberOf(other)})
+		d.inbox.put(nameConflict{memberOf(other)})
 	}
-	if d.once.first("conflict", existing.Name, other.Address()) {
-		d.log.Warn("two nodes have the same name", "node", existing.Name, "address", existing.Address(), "other", other.Address())
+	if d.once.isFirst("conflict", existing.Name, other.Address()) {
+		d.log.Warn("two nodes have the same name",
+			"node", existing.Name, "address", existing.Address(), "other", other.Address())
 	}
 }
 
-// libraryLog gives memberlist's log lines to slog, at debug level: what an operator must know, we say ourselves. When one of them tells
-// of trouble, a suspicion or an objection to one, there is something to be told to the others.
-type libraryLog struct {
-	log   *slog.Logger
-	hurry func()
+// memberlistLogWriter forwards memberlist's log lines to slog at debug level, because this package logs its own
+// messages for operators. A line above memberlist's debug level indicates a suspicion or a refutation, so the
+// writer also requests an immediate broadcast.
+type memberlistLogWriter struct {
+	log              *slog.Logger
+	requestBroadcast func()
 }
 
-func (l libraryLog) Write(p []byte) (int, error) {
+func (l memberlistLogWriter) Write(p []byte) (int, error) {
 	l.log.Debug("memberlist", "text", strings.TrimSpace(string(p)))
 	if !bytes.HasPrefix(p, []byte("[DEBUG]")) {
-		l.hurry()
+		l.requestBroadcast()
 	}
 	return len(p), nil
 }

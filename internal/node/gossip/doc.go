@@ -1,38 +1,62 @@
-// Package gossip tells a node which other nodes are there and what they publish, over the one port of each node.
+// Package gossip tracks which nodes are in the cluster and replicates the data that each node publishes. All
+// traffic uses the single port of each daemon.
 //
-// Membership is memberlist's, with an own transport that carries everything over TCP ([Membership]). What a node publishes is one
-// numbered log ([Log]) that each peer follows over one long HTTP response. Payloads are opaque JSON.
+// [Membership] runs hashicorp/memberlist over a custom TCP transport. Each node publishes a numbered [Log] of
+// opaque JSON payloads, and each peer follows that log over one long-lived HTTP response, called the stream. An
+// epoch identifies one run of a daemon, from its start to its exit.
 //
-// All that happens comes out as an [Event] through Config.Notify, which is called from one goroutine at a time:
-//   - For one peer: Joined comes first; Left ends it; between them come Updated, StreamUp, StreamDown, StreamFailed,
-//     StreamSnapshot and StreamEntry. The first stream content after Joined is a StreamSnapshot, and an entry that follows a snapshot or entry
-//     of number N has number N+1.
-//   - Notify may block. That delays the streams of the peers, which then resume or start again from a snapshot; it never delays
-//     memberlist, other readers of this node's log, or the node's own log.
+// # Events
 //
-// # When a peer is there
+// Every change is delivered as an [Event] to Config.Notify, which is never called concurrently.
 //
-// memberlist decides which nodes are members: silence makes a suspect, then a loss, in two to four seconds. The stream of a member knows more, and sooner,
-// because it shares its port with everything else:
-//   - The port of the member is closed (its stream is broken or cannot be opened, and two attempts to connect are refused): Left, at once. A killed node is
-//     seen by all in a fraction of a second.
-//   - The member says that it is about to end (last line of its stream): Left, at once.
-//   - The stream answers with another epoch than the one known: the node was restarted: Left, then Joined.
-//   - With Config.NodeTimeout, the stream carries heartbeats. If they stop for that long, and no other node gets an
-//     answer to a ping of the member either: Left. Time in which this node was paused or did not read does not count.
-//     Only an open stream is timed. An upgrade in place closes its streams first, and earlier releases send no
-//     heartbeats, so memberlist judges those members.
-//   - After such a Left, the peer is Joined again when, and only when, its stream answers or memberlist reports a join after a
-//     loss. Both take a live process that holds the cluster secret and listens on the port.
-//   - memberlist's loss of a member may be no more than what another node believes, which was cut off itself. This node asks the member, and
-//     asks on until memberlist has it again. New data on its stream counts as an answer. Without an answer, all ends: Left unless it was told, and no more
-//     attempts to open its stream.
+//   - The events of one peer begin with Joined and end with Left. Updated, StreamUp, StreamDown, StreamFailed,
+//     StreamSnapshot and StreamEntry occur in between. The first stream content after Joined is a
+//     StreamSnapshot. An entry that follows snapshot or entry number N has number N+1.
+//   - Notify may block. That delays the streams from peers, which later resume or restart from a snapshot. It
+//     never delays memberlist, this node's log, or the readers of that log.
 //
-// A node that leaves with a word and comes back on the same port with the same name is Left and Joined at once, even in the same run:
-// memberlist tells it that it has left, and it contradicts with a newer incarnation. Its log may go on where it stopped.
+// # Failure detection
 //
-// So what brings a peer back is proof of the same kind as what removed it. Rumours (gossip that names another epoch, or a log
-// position that the stream does not reach) never make a peer join or leave: they only make the stream reconnect, which shows the
-// truth. The views of memberlist and of the streams converge, because a stream is followed for as long as memberlist has the
-// member, or the member answers.
+// The loss of a peer has three stages, and each has one name:
+//
+//   - "Declared dead" is memberlist's opinion, after two to four seconds of silence. It may be a rumor from a
+//     node that was itself partitioned, so this node probes the peer directly until memberlist declares it
+//     alive again. New data on the peer's stream counts as a response.
+//   - "Left" is this node's conclusion, which it reports with a Left event.
+//   - "Removed" means that this node has deleted its state for the peer and no longer tries to open its stream.
+//     That happens when a peer is declared dead and either has left or fails the probe. The Left event is sent
+//     first if it is still due.
+//
+// The stream often shows sooner than memberlist that a peer has left:
+//
+//   - If the stream is broken or cannot be opened, and two connection attempts are refused, the peer has left.
+//     All nodes thus detect a killed daemon within a fraction of a second.
+//   - If the stream ends with a goodbye line, the peer has left.
+//   - If the stream has a new epoch, the peer was restarted. Left is followed by Joined.
+//   - With Config.NodeTimeout, the stream carries heartbeats. If they stop for that long, and the peer does not
+//     respond to pings from other nodes either, the peer has left. Time in which this node was paused or not
+//     reading does not count. Only open streams are timed: an in-place upgrade closes its streams first, and
+//     earlier releases send no heartbeats, so memberlist detects failures in those cases.
+//
+// A peer that has left is Joined again only when its stream responds, or when memberlist reports a join after
+// declaring it dead. Both require a live process that knows the cluster secret and listens on the port. A node
+// that says goodbye and returns with the same name and port is Joined again immediately, even in the same
+// epoch: it refutes its departure with a newer memberlist incarnation, and its log may continue where it
+// stopped.
+//
+// Gossip that names another epoch, or a log position that the stream has not reached, normally only makes the
+// stream reconnect. The views of memberlist and of the streams converge, because a stream is followed for as
+// long as the peer is alive in memberlist or responds to probes.
+//
+// # Files
+//
+//   - membership.go, config.go and event.go define the API. Start reading there.
+//   - loop.go merges the reports of memberlist (delegate.go) and of the streams (follower.go) into events.
+//   - contact.go, heartbeat.go and witness.go detect failures. name.go handles duplicate node names.
+//   - log.go, snapshot.go, line.go and serve.go publish this node's log.
+//   - joincheck.go, rejoin.go and multicast.go find and join peers.
+//   - address.go, addresschange.go and hostaddresses.go choose the advertised address and keep it current.
+//   - transport.go and packet.go carry memberlist's traffic over TCP.
+//   - sign.go, verify.go, secrets.go and revoked.go authenticate peers.
+//   - link.go and patch.go implement a compact one-way message channel.
 package gossip

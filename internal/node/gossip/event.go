@@ -5,62 +5,65 @@ import (
 	"fmt"
 )
 
-// Event is what a [Membership] tells its owner. The types of this file are the only ones. Name is the identifier of the peer.
+// Event is a notification from a [Membership] to its owner. Only the types in this file implement it. Their
+// Name field is the identifier of the peer.
 type Event interface{ event() }
 
-// Joined tells that a peer is there. Addr is the "ip:port" that it advertises.
+// Joined reports that a peer has joined the cluster. Addr is the "ip:port" that the peer advertises.
 type Joined struct {
 	Name, Addr string
 	Meta       Meta
 }
 
-// Updated tells that a peer advertises other facts about itself.
+// Updated reports that a peer advertises a new address or new metadata.
 type Updated struct {
 	Name, Addr string
 	Meta       Meta
 }
 
-// Left tells that a peer is gone.
+// Left reports that a peer has left the cluster, whether deliberately or by failure.
 type Left struct {
 	Name   string
 	Reason Reason
 }
 
-// StreamUp tells that the log of a peer is being followed, in the run of the peer that Epoch names.
+// StreamUp reports that this node is following the log of a peer. Epoch identifies the current run of the
+// peer's daemon.
 type StreamUp struct{ Name, Epoch string }
 
-// StreamDown tells that the log of a peer cannot be followed for the moment. What is missed meanwhile comes later.
+// StreamDown reports that the log stream of a peer is interrupted. The missed data arrives after it reconnects.
 type StreamDown struct {
 	Name string
 	Err  error
 }
 
-// StreamFailed tells why the log of a peer cannot be followed. The error is [ErrStranger] when the peer does not know this node. Reads tells
-// whether the peer follows the log of this node all the same.
+// StreamFailed reports why the log stream of a peer cannot be opened. Err is [ErrNotConfigured] if the peer
+// does not know this node. FollowsUs is true if the peer nevertheless follows this node's log.
 type StreamFailed struct {
 	Name  string
 	Err   error
 	Reads bool
 }
 
-// NameTaken tells that another host has the name of this node, which is to take no part until NameFree. It is told to the one that came or began
-// later.
+// NameTaken reports that another host uses this node's name. Only the node that started later receives it, and
+// that node must not take part in the cluster until NameFree. Here and There are the addresses of this node and
+// of the other host.
 type NameTaken struct{ Here, There string }
 
-// Moved tells that this node is reached at another "ip:port" than before. Connections from the old one are of no use.
+// AddressChanged reports that this node has a new "ip:port". Connections from the old address no longer work.
 type Moved struct{ Addr string }
 
-// NameFree ends what NameTaken told.
+// NameFree reports that the name conflict announced by NameTaken has ended.
 type NameFree struct{}
 
-// StreamSnapshot brings all that the peer publishes, as of the entry number Seq of its log.
+// StreamSnapshot carries the complete published state of a peer, as of entry number Seq of its log.
 type StreamSnapshot struct {
 	Name, Epoch string
 	Seq         uint64
 	Data        json.RawMessage
 }
 
-// StreamEntry brings the next entry of a peer's log.
+// StreamEntry carries the next entry of a peer's log.
 type StreamEntry struct {
 	Name, Epoch string
 	Seq         uint64
@@ -79,15 +82,15 @@ func (Moved) event()          {}
 func (StreamSnapshot) event() {}
 func (StreamEntry) event()    {}
 
-// Reason says why a peer is gone.
+// LeaveReason is the reason why a peer has left the cluster.
 type Reason int
 
-// The reasons of Left.
+// These are the values of Left.Reason.
 const (
-	Lost      Reason = iota // no answer
-	Refused                 // its port is closed: the process is dead
-	Leaving                 // it said so
-	Restarted               // another run of the node has taken its place
+	Lost      Reason = iota // The peer does not respond.
+	Refused                 // The peer's port is closed, so its daemon is dead.
+	Leaving                 // The peer has announced its shutdown.
+	Restarted               // A new run of the peer's daemon has replaced the known run.
 )
 
 var reasonTexts = [...]string{
@@ -97,7 +100,7 @@ var reasonTexts = [...]string{
 	Restarted: "it was restarted",
 }
 
-// String returns the reason as the end of a sentence.
+// String returns the reason as a clause about the peer, such as "it was restarted".
 func (r Reason) String() string {
 	if r < 0 || int(r) >= len(reasonTexts) {
 		return fmt.Sprintf("reason %d", int(r))

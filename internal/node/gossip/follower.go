@@ -16,81 +16,99 @@ import (
 )
 
 const (
-	// silenceTimeout is how long a stream may say nothing before it is opened anew.
+	// silenceTimeout is how long a stream may deliver no data before the follower reopens it.
 	silenceTimeout = 3 * keepAlive
-	// answerTimeout bounds the wait for the beginning of an answer, in a small cluster.
-	answerTimeout = 5 * time.Second
-	// The pauses between attempts to open a stream double from the first to the last.
+	// responseTimeout limits the wait for the response headers in a small cluster.
+	responseTimeout = 5 * time.Second
+	// The pause between attempts to open a stream doubles from firstPause up to lastPause.
 	firstPause, lastPause = 100 * time.Millisecond, 5 * time.Second
-	// steadyStream is how long a stream must have lasted to be opened again without a pause.
+	// steadyStream is how long a stream must have been open for the follower to reopen it without a pause.
 	steadyStream = time.Second
-	// refusedPause is between the two refusals that prove that nobody listens.
+	// refusedPause separates the two refused connection attempts that prove that a peer's port is closed.
 	refusedPause = 50 * time.Millisecond
-	// refusedTimeout bounds an attempt to see whether somebody listens.
+	// refusedTimeout limits a connection attempt that checks whether a peer's port is closed.
 	refusedTimeout = 500 * time.Millisecond
 )
 
 var (
 	errBye     = errors.New("the peer is shutting down")
 	errGap     = errors.New("an entry is missing")
-	errSilence = errors.New("nothing was heard for too long")
+	errSilence = errors.New("no data was received for too long")
 )
 
-// What a follower reports.
+// These are the messages that a follower sends to the event loop.
 type (
 	streamUp struct{ epoch string }
 	// streamWithoutHeartbeats follows streamUp if the peer has ignored the request for heartbeats.
 	streamWithoutHeartbeats struct{}
-	// streamData is a line of the stream of the run epoch.
+	// streamData carries one line of the stream, and the epoch of the peer that sent it.
 	streamData struct {
 		epoch string
 		line  line
 	}
-	// streamDown ends what streamUp began, or is the first failure to begin.
+	// streamDown reports that the stream has ended or could not be opened.
 	streamDown struct{ err error }
-	// streamGone tells that the peer ended: it said so, nobody listens on its port, or its heartbeats have stopped.
-	streamGone struct{ reason Reason }
+	// peerLeft reports that the peer has said goodbye, that its port is closed, or that its heartbeats have
+	// stopped.
+	peerLeft struct{ reason Reason }
 )
 
-// report is one thing that a follower tells the membership loop.
-type report struct {
-	from *follower
-	what any
+// followerReport is a message from a follower to the event loop.
+type followerReport struct {
+	from    *follower
+	message any
 }
 
-// follower follows the log of one peer until it is stopped: it opens the stream, opens it again when it breaks, and finds out
-// when the peer is dead. It never waits for anything but the peer and the loop.
+// follower reads the log of one peer until it is stopped. It opens the stream, reopens it after failures, and
+// detects that the peer has left. It blocks only on the peer and on the event loop.
 type follower struct {
 	name, addr string
-	self       string // epoch of this node
-	trust      *Trust
+	localEpoch string
+	keyring    *Trust
 	dial       func(ctx context.Context, network, addr string) (net.Conn, error)
-	newClient  func() *http.Client // has the timeouts for the present size of the cluster
-	scheme     string
-	out        chan<- report
-	stop       context.CancelFunc
-	monitor    *heartbeatMonitor // nil without Config.NodeTimeout
+	// newClient returns an HTTP client whose timeouts fit the current cluster size.
+	newClient func() *http.Client
+	scheme    string
+	out       chan<- followerReport
+	stop      context.CancelFunc
+	// monitor is nil if Config.NodeTimeout is 0.
+	monitor *heartbeatMonitor
 
-	epoch string // position in the peer's log: the run,
-	next  uint64 // and the number of the next entry; epoch "" stands for a snapshot first
+	// epoch and next are the position in the peer's log: the peer's epoch and the number of the next entry. If
+	// epoch is empty, the follower needs a snapshot first.
+	epoch string
+	next  uint64
 }
 
-// newFollower prepares a follower of the peer at addr from the position on.
-func newFollower(cfg *Config, name, addr, epoch string, next uint64, out chan<- report) *follower {
-	f := &follower{name: name, addr: addr, self: cfg.Meta.Epoch, trust: cfg.Trust, dial: cfg.Dial, scheme: cfg.scheme(), out: out, epoch: epoch, next: next}
-	f.newClient = func() *http.Client { return cfg.client(addr) }
+// newFollower returns a follower that reads the log of the peer at addr, starting at the given epoch and entry.
+func newFollower(cfg *Config, name, addr, epoch string, next uint64, out chan<- followerReport) *follower {
+	f := &follower{
+		name:       name,
+		addr:       addr,
+		localEpoch: cfg.Meta.Epoch,
+		keyring:    cfg.Trust,
+		dial:       cfg.Dial,
+		scheme:     cfg.scheme(),
+		out:        out,
+		epoch:      epoch,
+		next:       next,
+	}
+	f.newClient = func() *http.Client { return cfg.newClient(addr) }
 	return f
 }
 
-// client returns a client for requests to the node at addr, whatever the URL says. A connection is for one request.
-func (c *Config) client(addr string) *http.Client {
-	patience := c.patience(answerTimeout)
+// newClient returns an HTTP client that connects to addr regardless of the host in the URL. It uses a new
+// connection for each request.
+func (c *Config) newClient(addr string) *http.Client {
+	timeout := c.scaleTimeout(responseTimeout)
 	return &http.Client{
 		Transport: &http.Transport{
-			DialContext:       func(ctx context.Context, network, _ string) (net.Conn, error) { return c.Dial(ctx, network, addr) },
+			DialContext: func(ctx context.Context, network, _ string) (net.Conn, error) {
+				return c.Dial(ctx, network, addr)
+			},
 			TLSClientConfig:   c.TLS.Clone(),
 			DisableKeepAlives: true, DisableCompression: true,
-			TLSHandshakeTimeout: patience, ResponseHeaderTimeout: patience,
+			TLSHandshakeTimeout: timeout, ResponseHeaderTimeout: timeout,
 			MaxResponseHeaderBytes: 64 << 10,
 		},
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
@@ -105,25 +123,28 @@ func (c *Config) scheme() string {
 }
 
 func (f *follower) run(ctx context.Context) {
-	pause, dead := time.Duration(0), false
+	pause, hasLeft := time.Duration(0), false
 	for ctx.Err() == nil {
-		began := time.Now()
+		startedAt := time.Now()
 		up, err := f.follow(ctx)
 		if up {
-			dead = false
+			hasLeft = false
 		}
-		f.tell(ctx, streamDown{err})
+		f.report(ctx, streamDown{err})
 		if errors.Is(err, errBye) {
-			f.epoch, dead = "", true
-			f.tell(ctx, streamGone{Leaving})
+			f.epoch = ""
+			hasLeft = true
+			f.report(ctx, peerLeft{Leaving})
 		} else if errors.Is(err, errNodeTimeout) {
-			f.epoch, dead = "", true
-			f.tell(ctx, streamGone{reason: Lost})
-		} else if !dead && f.refused(ctx) {
-			f.epoch, dead = "", true
-			f.tell(ctx, streamGone{Refused})
+			f.epoch = ""
+			hasLeft = true
+			f.report(ctx, peerLeft{reason: Lost})
+		} else if !hasLeft && f.isPortClosed(ctx) {
+			f.epoch = ""
+			hasLeft = true
+			f.report(ctx, peerLeft{Refused})
 		}
-		if up && !dead && time.Since(began) > steadyStream {
+		if up && !hasLeft && time.Since(startedAt) > steadyStream {
 			pause = 0
 			continue
 		}
@@ -141,19 +162,19 @@ func wait(ctx context.Context, d time.Duration) {
 	}
 }
 
-// tell hands a report to the loop, unless ctx ends first. It reports whether it has.
-func (f *follower) tell(ctx context.Context, what any) bool {
+// report sends a message to the event loop. It returns false if ctx ends first.
+func (f *follower) report(ctx context.Context, message any) bool {
 	select {
-	case f.out <- report{f, what}:
+	case f.out <- followerReport{from: f, message: message}:
 		return true
 	case <-ctx.Done():
 		return false
 	}
 }
 
-// refused reports whether nobody listens on the port of the peer. One refusal may be a restart of the listening socket or a
-// full table somewhere; two, with a pause between them, are not.
-func (f *follower) refused(ctx context.Context) bool {
+// isPortClosed reports whether the peer's port refuses connections. It requires two refusals with a pause in
+// between, because a single refusal may be caused by a restart of the listener or by a full connection table.
+func (f *follower) isPortClosed(ctx context.Context) bool {
 	for try := range 2 {
 		if try > 0 {
 			wait(ctx, refusedPause)
@@ -172,7 +193,8 @@ func (f *follower) refused(ctx context.Context) bool {
 	return true
 }
 
-// follow opens the stream once and reads it to its end, which always has an error. up tells whether it could be opened.
+// follow opens the stream once and reads it until it ends. The error is never nil, and up reports whether the
+// stream was opened.
 func (f *follower) follow(ctx context.Context) (up bool, err error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
@@ -188,7 +210,7 @@ func (f *follower) follow(ctx context.Context) (up bool, err error) {
 	if epoch != f.epoch {
 		f.epoch = ""
 	}
-	f.tell(ctx, streamUp{epoch})
+	f.report(ctx, streamUp{epoch})
 	silence := time.AfterFunc(f.maxSilence(), func() { cancel(errSilence) })
 	defer silence.Stop()
 	err = f.read(ctx, f.monitorStream(ctx, resp, cancel), epoch, silence)
@@ -198,7 +220,8 @@ func (f *follower) follow(ctx context.Context) (up bool, err error) {
 	return true, err
 }
 
-// maxSilence returns how long a stream may be silent before it is opened anew. The monitor must be able to end first.
+// maxSilence returns how long a stream may be silent before it is reopened. The result leaves the heartbeat
+// monitor enough time to expire first.
 func (f *follower) maxSilence() time.Duration {
 	if f.monitor == nil {
 		return silenceTimeout
@@ -212,7 +235,7 @@ func (f *follower) monitorStream(ctx context.Context, resp *http.Response, cance
 		return resp.Body
 	}
 	if resp.Header.Get(headerHeartbeat) == "" {
-		f.tell(ctx, streamWithoutHeartbeats{})
+		f.report(ctx, streamWithoutHeartbeats{})
 		return resp.Body
 	}
 	go func() {
@@ -223,9 +246,9 @@ func (f *follower) monitorStream(ctx context.Context, resp *http.Response, cance
 	return monitoredReader{stream: resp.Body, monitor: f.monitor}
 }
 
-// open sends the request and checks the answer.
+// open requests the peer's log stream and verifies the response.
 func (f *follower) open(ctx context.Context) (*http.Response, error) {
-	q := url.Values{"run": {f.self}}
+	q := url.Values{"run": {f.localEpoch}}
 	if f.epoch != "" {
 		q.Set("epoch", f.epoch)
 		q.Set("from", strconv.FormatUint(f.next, 10))
@@ -238,12 +261,12 @@ func (f *follower) open(ctx context.Context) (*http.Response, error) {
 	if err != nil {
 		return nil, err
 	}
-	f.trust.Sign(req, f.name, nil)
+	f.keyring.Sign(req, f.name, nil)
 	resp, err := f.newClient().Do(req)
 	if err != nil {
 		return nil, err
 	}
-	if err = f.trust.Confirm(resp); err == nil && resp.StatusCode == http.StatusOK {
+	if err = f.keyring.Confirm(resp); err == nil && resp.StatusCode == http.StatusOK {
 		return resp, nil
 	}
 	defer resp.Body.Close()
@@ -259,7 +282,7 @@ func (f *follower) open(ctx context.Context) (*http.Response, error) {
 	return nil, err
 }
 
-// read delivers the lines of the stream, in order and without a gap.
+// read forwards the lines of the stream to the event loop, in order and without gaps.
 func (f *follower) read(ctx context.Context, body io.Reader, epoch string, silence *time.Timer) error {
 	r := bufio.NewReaderSize(body, 4096)
 	var buf []byte
@@ -272,7 +295,8 @@ func (f *follower) read(ctx context.Context, body io.Reader, epoch string, silen
 		if len(b) == 0 {
 			continue
 		}
-		buf = b // its memory is used again, except for a rare big one
+		// The buffer is reused for the next line, unless it has grown unusually large.
+		buf = b
 		if cap(buf) > 1<<16 {
 			buf = nil
 		}
@@ -293,9 +317,11 @@ func (f *follower) read(ctx context.Context, body io.Reader, epoch string, silen
 				return errGap
 			}
 		}
-		if !f.tell(ctx, streamData{epoch, l}) {
-			return ctx.Err() // the next stream begins with this line
+		if !f.report(ctx, streamData{epoch: epoch, line: l}) {
+			// The position has not advanced, so the next stream starts with this line.
+			return ctx.Err()
 		}
-		f.epoch, f.next = epoch, l.Seq+1
+		f.epoch = epoch
+		f.next = l.Seq + 1
 	}
 }

@@ -28,7 +28,7 @@ func TestHealth(t *testing.T) {
 	})
 }
 
-// Nobody is there before Start, and nothing is wrong.
+// Before Start, Health reports no members, no readers and a score of 0.
 func TestHealthBeforeStart(t *testing.T) {
 	bubble(t, 1, func(t *testing.T, c *testCluster) {
 		node := c.build(1, "A")
@@ -39,7 +39,7 @@ func TestHealthBeforeStart(t *testing.T) {
 	})
 }
 
-// What a peer has not been sent is known as long as it follows.
+// Health reports how many entries a connected reader has not been sent yet.
 func TestReaderThatIsBehind(t *testing.T) {
 	streamBubble(t, nil, func(t *testing.T, s *streamTest) {
 		readers := s.events.followers
@@ -56,7 +56,8 @@ func TestReaderThatIsBehind(t *testing.T) {
 			synctest.Wait()
 			return readers()[0].Behind
 		}
-		first := behind() // the network takes some of it
+		// The network buffers absorb some of the first batch.
+		first := behind()
 		if second := behind(); first == 0 || second != first+ringSize {
 			t.Errorf("%d behind, then %d", first, second)
 		}

@@ -10,11 +10,11 @@ import (
 )
 
 const (
-	// heartbeatParam is the query parameter by which a follower asks for a heartbeat every so many milliseconds.
+	// heartbeatParam is the query parameter in which a follower requests a heartbeat interval, in milliseconds.
 	heartbeatParam = "heartbeat"
 	// headerHeartbeat confirms that the stream has heartbeats. Earlier releases do not send it.
 	headerHeartbeat = "X-Supvisors-Heartbeat"
-	// minHeartbeat is the shortest interval that a node grants.
+	// minHeartbeat is the shortest heartbeat interval that a node grants.
 	minHeartbeat = 50 * time.Millisecond
 	// heartbeatsPerTimeout is the number of heartbeats that a follower asks for within its timeout.
 	heartbeatsPerTimeout = 5
@@ -40,20 +40,23 @@ func parseHeartbeat(text string) time.Duration {
 
 // heartbeatMonitor detects that the stream of one peer has been silent for Config.NodeTimeout.
 type heartbeatMonitor struct {
-	timeout      time.Duration
-	askWitnesses func()        // asks other nodes to ping the peer; it must not block
-	signs        chan struct{} // holds a token after a sign of life
-	isReading    atomic.Bool   // false while the follower is busy, so that heartbeats may be waiting unread
+	timeout time.Duration
+	// askWitnesses asks other nodes to ping the peer. It must not block.
+	askWitnesses func()
+	// signsOfLife holds a token after data from the peer or a witness's confirmation has arrived.
+	signsOfLife chan struct{}
+	// isReading is false while the follower is busy, in which case heartbeats may be waiting unread.
+	isReading atomic.Bool
 }
 
 func newHeartbeatMonitor(timeout time.Duration, askWitnesses func()) *heartbeatMonitor {
-	return &heartbeatMonitor{timeout: timeout, askWitnesses: askWitnesses, signs: make(chan struct{}, 1)}
+	return &heartbeatMonitor{timeout: timeout, askWitnesses: askWitnesses, signsOfLife: make(chan struct{}, 1)}
 }
 
 // recordSignOfLife restarts the timeout. It never blocks.
 func (m *heartbeatMonitor) recordSignOfLife() {
 	select {
-	case m.signs <- struct{}{}:
+	case m.signsOfLife <- struct{}{}:
 	default:
 	}
 }
@@ -67,13 +70,15 @@ func (m *heartbeatMonitor) waitForTimeout(ctx context.Context) bool {
 	step := half / confirmSteps
 	timer := time.NewTimer(half)
 	defer timer.Stop()
-	var stepBegan time.Time // zero during the first half
+	// stepBegan is zero during the first half of the timeout.
+	var stepBegan time.Time
 	for steps := 0; steps < confirmSteps; {
 		select {
 		case <-ctx.Done():
 			return false
-		case <-m.signs:
-			steps, stepBegan = 0, time.Time{}
+		case <-m.signsOfLife:
+			steps = 0
+			stepBegan = time.Time{}
 			timer.Reset(half)
 		case <-timer.C:
 			if !m.isReading.Load() {

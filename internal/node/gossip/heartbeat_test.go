@@ -22,7 +22,8 @@ func meetWithTimeout(c *testCluster, timeout time.Duration) {
 	c.forget()
 }
 
-// measureLoss returns when node i was told that a peer is silent. It fails if there was no such event.
+// measureLoss returns when node i reported a peer as unresponsive. It fails the test if there was no such
+// event.
 func measureLoss(c *testCluster, i, peer int) time.Duration {
 	c.t.Helper()
 	texts, times := c.nodes[i].events.of(testName(peer))
@@ -69,7 +70,7 @@ func TestSilentNodeIsLostAfterNodeTimeout(t *testing.T) {
 
 func TestEachNodeAppliesItsOwnTimeout(t *testing.T) {
 	bubble(t, 3, func(t *testing.T, c *testCluster) {
-		timeouts := map[int]time.Duration{1: testTimeout, 2: 10 * testTimeout} // node 3 has none
+		timeouts := map[int]time.Duration{1: testTimeout, 2: 10 * testTimeout} // Node 3 has no timeout.
 		c.edit = func(i int, cfg *Config) { cfg.NodeTimeout = timeouts[i] }
 		meet(c)
 		c.forget()
@@ -83,7 +84,7 @@ func TestEachNodeAppliesItsOwnTimeout(t *testing.T) {
 	})
 }
 
-// An upgrade in place ends the streams, and the port then accepts no connections until the new image runs.
+// An in-place upgrade closes the streams, and the port then accepts no connections until the new binary runs.
 func TestUpgradeInPlaceIsNoSilence(t *testing.T) {
 	bubble(t, 2, func(t *testing.T, c *testCluster) {
 		const timeout = time.Second / 2
@@ -124,10 +125,10 @@ func (c cutConn) Write(p []byte) (int, error) {
 
 func TestBrokenLinkIsNoSilenceIfAWitnessReachesThePeer(t *testing.T) {
 	bubble(t, 3, func(t *testing.T, c *testCluster) {
-		var isCut atomic.Bool // the link between the nodes 1 and 2
+		var isCut atomic.Bool // isCut cuts the link between nodes 1 and 2.
 		c.edit = func(i int, cfg *Config) {
 			if i == 3 {
-				return // a witness needs no timeout of its own
+				return // A witness needs no timeout of its own.
 			}
 			cfg.NodeTimeout = testTimeout
 			dial := cfg.Dial
@@ -173,7 +174,8 @@ func TestPausedNodeDoesNotBlameItsPeer(t *testing.T) {
 				monitor := newHeartbeatMonitor(testTimeout, func() {
 					if step == pausedStep {
 						time.Sleep(10 * testTimeout)
-						time.AfterFunc(testTimeout/100, cancel) // by then, the follower has read its socket
+						// By the time of the cancellation, the follower would have read its socket.
+						time.AfterFunc(testTimeout/100, cancel)
 					}
 					step++
 				})
@@ -198,7 +200,7 @@ func followWithTimeout(s *streamTest, duration time.Duration) (reports []any) {
 		select {
 		case r := <-s.reports:
 			if ctx.Err() == nil {
-				reports = append(reports, r.what)
+				reports = append(reports, r.message)
 			}
 		case <-ctx.Done():
 			return reports
@@ -209,14 +211,16 @@ func followWithTimeout(s *streamTest, duration time.Duration) (reports []any) {
 func TestEarlierReleaseIsNotTimed(t *testing.T) {
 	var current http.Handler
 	earlier := func(w http.ResponseWriter, r *http.Request) {
-		r.URL.RawQuery = "" // an earlier release ignores the request for heartbeats
+		// Simulate an earlier release, which ignores the request for heartbeats.
+		r.URL.RawQuery = ""
 		current.ServeHTTP(w, r)
 	}
 	handler := func(w http.ResponseWriter, r *http.Request) {
 		NewTrust("secret", testName(1)).Verified(http.HandlerFunc(earlier), discard()).ServeHTTP(w, r)
 	}
 	streamBubble(t, handler, func(t *testing.T, s *streamTest) {
-		current = newEvents(s.node.log, NewTrust("secret", testName(1)), func(string) bool { return true }, discard())
+		current = newLogServer(s.node.log, NewTrust("secret", testName(1)), func(string) bool { return true },
+			discard())
 		reports := followWithTimeout(s, time.Minute)
 		if len(reports) != 3 || reports[1] != (streamWithoutHeartbeats{}) {
 			t.Errorf("got %#v, want the opening, the note on heartbeats and a snapshot", reports)

@@ -11,35 +11,39 @@ import (
 	"strings"
 )
 
-// joinCheckParam asks whether a node would be let in. Nodes of earlier releases know it by this name.
+// joinCheckParam is the query parameter that asks a peer whether the sender would be allowed to join. Earlier
+// releases use the same value, so it must not change.
 const joinCheckParam = "knock"
 
-// The ways in which a node is not let in.
+// These errors explain why a node cannot join a cluster.
 var (
 	ErrAlone    = errors.New("no other node of the cluster answers")
 	ErrStranger = errors.New("the node is not configured there")
 )
 
-// CheckJoin asks all configured peers at once, before there is a Membership, whether this node may come in. It returns nil as soon as one says yes. Else
-// the error tells why none did: [ErrSignature] when a node has another secret, ErrStranger when one does not want to know this node, ErrAlone when no
-// member of a cluster answers, or the error of ctx.
+// CheckJoin asks all configured peers concurrently whether this node may join. It needs no Membership, and
+// returns nil as soon as one peer agrees. Otherwise it returns [ErrSignature] if a peer has a different secret,
+// [ErrNotConfigured] if a peer does not know this node, [ErrNoPeers] if no cluster member responds, or the
+// error of ctx.
 func CheckJoin(ctx context.Context, cfg Config) error {
-	cfg.fillNetwork()
+	cfg.setNetworkDefaults()
 	ctx, cancel := context.WithCancel(ctx)
-	defer cancel() // whoever is still being asked
-	answers := make(chan error, len(cfg.Peers))
+	// Returning cancels the requests that are still in progress.
+	defer cancel()
+	results := make(chan error, len(cfg.Peers))
 	for _, p := range cfg.Peers {
-		go func() { answers <- cfg.checkJoin(ctx, p) }()
+		go func() { results <- cfg.checkJoin(ctx, p) }()
 	}
 	reason := ErrAlone
 	for range cfg.Peers {
 		select {
-		case err := <-answers:
+		case err := <-results:
 			if err == nil {
 				return nil
 			}
-			cfg.Logger.Debug("node is not let in", "error", err)
-			for _, known := range []error{ErrStranger, ErrSignature} { // the secret is what to look at first
+			cfg.Logger.Debug("join check failed", "error", err)
+			// A wrong secret takes precedence over other errors, because the user should fix it first.
+			for _, known := range []error{ErrStranger, ErrSignature} {
 				if errors.Is(err, known) && !errors.Is(reason, ErrSignature) {
 					reason = err
 				}
@@ -51,13 +55,13 @@ func CheckJoin(ctx context.Context, cfg Config) error {
 	return reason
 }
 
-// Reach asks one peer the same; nil is the answer of a node of this cluster.
+// CheckPeer is like [CheckJoin], but asks only the peer p. A nil result shows that p belongs to this cluster.
 func Reach(ctx context.Context, cfg Config, p Peer) error {
-	cfg.fillNetwork()
+	cfg.setNetworkDefaults()
 	return cfg.checkJoin(ctx, p)
 }
 
-// checkJoin asks at all addresses of a peer.
+// checkJoin tries each address of a peer until one of them accepts this node.
 func (c *Config) checkJoin(ctx context.Context, p Peer) error {
 	if p.Name == c.Name {
 		return ErrAlone
@@ -75,7 +79,7 @@ func (c *Config) checkJoin(ctx context.Context, p Peer) error {
 		if name == "" {
 			name = addr.String()
 		}
-		err := c.ask(ctx, name, addr)
+		err := c.sendJoinCheck(ctx, name, addr)
 		if err == nil {
 			return nil
 		}
@@ -87,40 +91,43 @@ func (c *Config) checkJoin(ctx context.Context, p Peer) error {
 	return errors.Join(errs...)
 }
 
-// ask sends the question to one address. What a node with the right secret answers is proven, unless the name is another one: then its word
-// must do. Nothing but a wait for gossip comes of it.
-func (c *Config) ask(ctx context.Context, name string, addr netip.AddrPort) error {
+// sendJoinCheck asks the node at one address whether this node may join. A node with the same secret signs its
+// response, unless the request was addressed to a different name. That unsigned response is trusted, because a
+// forged one only makes this node wait for gossip.
+func (c *Config) sendJoinCheck(ctx context.Context, name string, addr netip.AddrPort) error {
 	u := url.URL{Scheme: c.scheme(), Host: name, Path: eventsPath, RawQuery: joinCheckParam}
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, u.String(), nil)
 	if err != nil {
 		return err
 	}
 	c.Trust.Sign(req, name, nil)
-	resp, err := c.client(addr.String()).Do(req)
+	resp, err := c.newClient(addr.String()).Do(req)
 	if err != nil {
 		return err
 	}
 	defer resp.Body.Close()
-	proven := c.Trust.Confirm(resp) == nil
+	isVerified := c.Trust.Confirm(resp) == nil
 	switch {
-	case proven && resp.StatusCode/100 == 2:
+	case isVerified && resp.StatusCode/100 == 2:
 		return nil
-	case proven && resp.StatusCode == http.StatusForbidden:
+	case isVerified && resp.StatusCode == http.StatusForbidden:
 		return ErrStranger
 	case resp.StatusCode == http.StatusUnauthorized:
-		return refusal(resp)
+		return parseAuthError(resp)
 	}
 	return fmt.Errorf("answer %q", resp.Status)
 }
 
-// refusal tells why a signature was not accepted.
-func refusal(resp *http.Response) error {
+// parseAuthError interprets a 401 response. It returns nil if the response shows that the peer has the same
+// secret.
+func parseAuthError(resp *http.Response) error {
 	b, err := io.ReadAll(io.LimitReader(resp.Body, 200))
 	if err != nil {
 		return err
 	}
 	switch text := strings.TrimSpace(string(b)); text {
-	case ErrTo.Error(), ErrClock.Error(): // it could tell, so it knows the secret
+	case ErrTo.Error(), ErrClock.Error():
+		// A peer returns these errors only after it has verified the signature.
 		return nil
 	case ErrSignature.Error():
 		return ErrSignature

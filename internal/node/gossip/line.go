@@ -9,26 +9,30 @@ import (
 	"strconv"
 )
 
-// eventsPath is where a node serves its log.
+// eventsPath is the URL path at which a node serves its log.
 const eventsPath = "/cluster/events"
 
-// headerEpoch names the run of the node that answers, in the answer to a request for its log.
+// headerEpoch is the response header that carries the epoch of the node that serves a log stream.
 const headerEpoch = "X-Supvisors-Epoch"
 
-// maxLine bounds a line of the stream, which may be a snapshot of the whole node, in bytes.
+// maxLine is the maximum length of a stream line in bytes. One line may hold a snapshot of the whole node.
 const maxLine = 16 << 20
 
-// line is one line of the stream. A blank line says that the stream is alive. Data must stay the last member; see decodeLine.
+// line is one JSON line of a log stream. Blank lines in the stream are keep-alives. Data must remain the last
+// field, because decodeLine relies on that.
 type line struct {
-	Snapshot bool            `json:"snapshot,omitempty"` // Data is all that there is, as of entry Seq; else it is the entry Seq
-	Bye      bool            `json:"bye,omitempty"`      // the node is shutting down; nothing follows
-	Seq      uint64          `json:"seq,omitempty"`
-	Data     json.RawMessage `json:"data,omitempty"`
+	// Snapshot is true if Data is the complete state as of entry Seq. Otherwise Data is entry number Seq.
+	Snapshot bool `json:"snapshot,omitempty"`
+	// Bye marks the last line of a node that is shutting down.
+	Bye  bool            `json:"bye,omitempty"`
+	Seq  uint64          `json:"seq,omitempty"`
+	Data json.RawMessage `json:"data,omitempty"`
 }
 
-// encode returns the line with its end. Data must be JSON; line breaks in it are taken out.
+// encode returns the line as JSON with a trailing newline. Data must be valid JSON, and its line breaks are
+// removed.
 func (l line) encode() ([]byte, error) {
-	b, err := json.Marshal(l) // compacts RawMessage
+	b, err := json.Marshal(l) // Marshal compacts the RawMessage.
 	if err != nil {
 		return nil, err
 	}
@@ -38,12 +42,14 @@ func (l line) encode() ([]byte, error) {
 	return append(b, '\n'), nil
 }
 
-// decodeLine reads a line without its end. In the form that encode writes, Data is not checked: its reader has to parse it anyway.
+// decodeLine parses a line that has no trailing newline. If the line has the exact form that encode writes,
+// Data is not validated, because its consumer parses it anyway.
 func decodeLine(b []byte) (l line, err error) {
 	rest, snapshot := bytes.CutPrefix(b, []byte(`{"snapshot":true,"seq":`))
 	rest, entry := bytes.CutPrefix(rest, []byte(`{"seq":`))
 	number, data, _ := bytes.Cut(rest, []byte(`,"data":`))
-	if seq, err := strconv.ParseUint(string(number), 10, 64); err == nil && snapshot != entry && bytes.HasSuffix(data, []byte("}}")) {
+	isCanonical := snapshot != entry && bytes.HasSuffix(data, []byte("}}"))
+	if seq, err := strconv.ParseUint(string(number), 10, 64); err == nil && isCanonical {
 		return line{Snapshot: snapshot, Seq: seq, Data: bytes.Clone(data[:len(data)-1])}, nil
 	}
 	err = json.Unmarshal(b, &l)
@@ -52,7 +58,7 @@ func decodeLine(b []byte) (l line, err error) {
 
 var errLineTooLong = errors.New("a line of the stream is too long")
 
-// readLine reads the next line, without its end. The result is valid until the next call.
+// readLine reads the next line into buf and strips the line ending. The result is valid until buf is reused.
 func readLine(r *bufio.Reader, buf []byte) ([]byte, error) {
 	buf = buf[:0]
 	for {

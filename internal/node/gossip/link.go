@@ -13,39 +13,53 @@ import (
 )
 
 const (
-	// LinkProtocol is that to which a request for a link upgrades its connection.
+	// LinkProtocol is the value of the HTTP Upgrade header that requests a [Link].
 	LinkProtocol = "supvisors-link/1"
 	tagSize      = 12
 )
 
-// ErrNoLink tells that a peer has answered, but takes no link at that path.
-var ErrNoLink = errors.New("the node takes no link")
+// ErrNoLink means that the peer responded, but does not accept a link at the requested path.
+var ErrNoLink = errors.New("the node does not accept a link")
 
-// Link carries messages from one node to another, at some 30 bytes for one that is like an earlier one. It begins as a signed request. A frame is its length, a
-// patch, and a tag by a key of that request alone. So no frame can be changed, left out or repeated. One goroutine may use a Link.
+// Link is a one-way message channel between two nodes. A message that resembles an earlier message takes about
+// 30 bytes.
+//
+// A link starts as a signed HTTP upgrade request. Each frame consists of a length, a patch and an
+// authentication tag. The key of the tag is unique to the request, so frames cannot be modified, dropped or
+// replayed unnoticed. A Link is not safe for concurrent use.
 type Link struct {
-	trust   *Trust
+	keyring *Trust
 	secret  keys
 	mac     hash.Hash
-	count   uint64 // of the frames so far
-	patches patches
-	in      *bufio.Reader // of the receiver
-	out     io.Writer     // of the sender
+	// frameCount is the number of frames so far. It is part of each tag.
+	frameCount uint64
+	patches    patches
+	in         *bufio.Reader // in is set only on the receiving end.
+	out        io.Writer     // out is set only on the sending end.
 	io.Closer
 }
 
-// newLink derives the key from the nonce of the sender and the time of the receiver, which the answer has signed.
-func (t *Trust) newLink(request, answer http.Header, conn io.Closer) (*Link, error) {
-	to, nonce, stamp := request.Get(headerTo), request.Get(headerNonce), answer.Get(headerTime)
-	k := t.answeredWith(request, answer)
+// newLink derives the key of a link from the sender's nonce and the receiver's timestamp. The signature of the
+// response covers both.
+func (t *Trust) newLink(request, response http.Header, conn io.Closer) (*Link, error) {
+	to := request.Get(headerTo)
+	nonce := request.Get(headerNonce)
+	stamp := response.Get(headerTime)
+	k := t.responseKeys(request, response)
 	if k == nil {
 		conn.Close()
 		return nil, ErrSignature
 	}
-	return &Link{trust: t, secret: *k, mac: hmac.New(sha256.New, []byte(k.mac("link", to, nonce, stamp))), Closer: conn}, nil
+	return &Link{
+		keyring: t,
+		secret:  *k,
+		mac:     hmac.New(sha256.New, []byte(k.mac("link", to, nonce, stamp))),
+		Closer:  conn,
+	}, nil
 }
 
-// OpenLink makes the sending end of the answer to a signed request for an upgrade. The link closes itself when the peer does.
+// OpenLink returns the sending end of a link, given the response to a signed upgrade request. The link closes
+// itself when the peer closes the connection.
 func (t *Trust) OpenLink(resp *http.Response) (*Link, error) {
 	conn, upgraded := resp.Body.(io.ReadWriteCloser)
 	if !upgraded {
@@ -58,45 +72,49 @@ func (t *Trust) OpenLink(resp *http.Response) (*Link, error) {
 	}
 	l.out = conn
 	go func() {
-		_, _ = conn.Read(make([]byte, 1)) // the peer sends nothing
+		// The peer never sends data, so Read returns only when the connection ends.
+		_, _ = conn.Read(make([]byte, 1))
 		conn.Close()
 	}()
 	return l, nil
 }
 
-// AcceptLink makes the receiving end of a request that [Trust.Verified] has let through.
+// AcceptLink returns the receiving end of a link for a request that has passed [Keyring.RequireSignature].
 func (t *Trust) AcceptLink(w http.ResponseWriter, r *http.Request) (*Link, error) {
 	if r.Header.Get("Upgrade") != LinkProtocol {
 		http.Error(w, "ask for an upgrade to "+LinkProtocol, http.StatusUpgradeRequired)
 		return nil, ErrNoLink
 	}
-	answer := w.Header()
-	answer.Set("Connection", "Upgrade")
-	answer.Set("Upgrade", LinkProtocol)
+	response := w.Header()
+	response.Set("Connection", "Upgrade")
+	response.Set("Upgrade", LinkProtocol)
 	w.WriteHeader(http.StatusSwitchingProtocols)
 	conn, buffered, err := http.NewResponseController(w).Hijack()
 	if err != nil {
 		return nil, err
 	}
-	l, err := t.newLink(r.Header, answer, conn)
+	l, err := t.newLink(r.Header, response, conn)
 	if err == nil {
 		l.in = buffered.Reader
 	}
 	return l, err
 }
 
-// Send writes messages of up to 4 MiB each. After an error the link is of no more use.
+// Send writes messages of up to 4 MiB each. After an error, the link is unusable.
 func (l *Link) Send(messages ...[]byte) error {
 	var frames []byte
 	for _, m := range messages {
 		patch := l.patches.encode(m)
-		frames = append(append(binary.AppendUvarint(frames, uint64(len(patch))), patch...), l.tag(patch)...)
+		frames = binary.AppendUvarint(frames, uint64(len(patch)))
+		frames = append(frames, patch...)
+		frames = append(frames, l.tag(patch)...)
 	}
 	_, err := l.out.Write(frames)
 	return err
 }
 
-// Receive waits for the next message. It fails once the secret of the link is none of the cluster any more.
+// Receive waits for the next message. It fails once the secret that the link was opened with has been removed
+// from the keyring.
 func (l *Link) Receive() ([]byte, error) {
 	size, err := binary.ReadUvarint(l.in)
 	if err != nil {
@@ -109,16 +127,17 @@ func (l *Link) Receive() ([]byte, error) {
 	if _, err := io.ReadFull(l.in, frame); err != nil {
 		return nil, err
 	}
-	if !hmac.Equal(frame[size:], l.tag(frame[:size])) || l.trust.find(func(k *keys) bool { return *k == l.secret }) == nil {
+	isLinkSecret := func(k *keys) bool { return *k == l.secret }
+	if !hmac.Equal(frame[size:], l.tag(frame[:size])) || l.keyring.findKeys(isLinkSecret) == nil {
 		return nil, ErrSignature
 	}
 	return l.patches.decode(frame[:size])
 }
 
 func (l *Link) tag(patch []byte) []byte {
-	l.count++
+	l.frameCount++
 	l.mac.Reset()
-	l.mac.Write(binary.BigEndian.AppendUint64(nil, l.count))
+	l.mac.Write(binary.BigEndian.AppendUint64(nil, l.frameCount))
 	l.mac.Write(patch)
 	return l.mac.Sum(nil)[:tagSize]
 }

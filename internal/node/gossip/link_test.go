@@ -11,7 +11,7 @@ import (
 	"testing"
 )
 
-// linked returns both ends of a link from a to b, and the trust of b.
+// linked returns both ends of a link from a to b, and the keyring of b.
 func linked(t *testing.T) (out, in *Link, b *Trust) {
 	a, b := NewTrust("secret", "a:1"), NewTrust("secret", "b:1")
 	accepted := make(chan *Link, 1)
@@ -51,7 +51,8 @@ func TestLinkSendsDifferences(t *testing.T) {
 	var wire bytes.Buffer
 	out.out = io.MultiWriter(&wire, out.out)
 	renewal := func(serial string) string { return strings.Repeat("x", 100) + serial + strings.Repeat("y", 100) }
-	for _, message := range []string{"", "\x00\x00a\x00", strings.Repeat("long", 5000), renewal("17"), "short", renewal("18")} {
+	for _, message := range []string{"", "\x00\x00a\x00", strings.Repeat("long", 5000), renewal("17"), "short",
+		renewal("18")} {
 		wire.Reset()
 		if err := out.Send([]byte(message)); err != nil {
 			t.Fatal(err)
@@ -67,7 +68,9 @@ func TestLinkSendsDifferences(t *testing.T) {
 
 func TestLinkRefuses(t *testing.T) {
 	for name, spoil := range map[string]func(frames [][]byte, b *Trust) []byte{
-		"a frame that was changed": func(f [][]byte, _ *Trust) []byte { return bytes.Replace(f[1], []byte("two"), []byte("owt"), 1) },
+		"a frame that was changed": func(f [][]byte, _ *Trust) []byte {
+			return bytes.Replace(f[1], []byte("two"), []byte("owt"), 1)
+		},
 		"a frame that is repeated": func(f [][]byte, _ *Trust) []byte { return f[0] },
 		"a frame after a gap":      func(f [][]byte, _ *Trust) []byte { return f[2] },
 		"a secret that has ended": func(f [][]byte, b *Trust) []byte {

@@ -6,35 +6,50 @@ import (
 	"time"
 )
 
-// ringSize is how many entries a Log keeps for readers that are behind or come back.
+// ringSize is the number of entries that a Log retains for readers that lag behind or reconnect.
 const ringSize = 8192
 
-// Log is what a node publishes: numbered entries, the last 8,192 of which are kept, encoded once for all readers. Append never
-// waits for a reader. A reader that wants an entry that is not kept any more gets a snapshot first.
+// Log holds the numbered entries that a node publishes to its peers. It retains the last 8,192 entries, each
+// encoded once for all readers. Append never waits for a reader. A reader that needs an older entry receives a
+// snapshot first.
 type Log struct {
-	Epoch     string // identifies this run of the node
+	// Epoch identifies the current run of this node's daemon.
+	Epoch     string
 	snapshots snapshots
 
-	mu     sync.Mutex
-	ring   [ringSize][]byte // entry n, as a line, is at n % ringSize
-	first  uint64           // number of the oldest entry in the ring; head+1 when there is none
-	head   uint64           // number of the newest entry
-	bye    bool             // the node is shutting down
+	// mu guards the fields below.
+	mu sync.Mutex
+	// ring holds the encoded line of entry n at index n % ringSize.
+	ring [ringSize][]byte
+	// first is the number of the oldest entry in the ring, or head+1 if the ring is empty.
+	first uint64
+	// head is the number of the newest entry.
+	head uint64
+	// bye is true if the streams end with a goodbye line because the node is shutting down.
+	bye    bool
 	closed bool
-	change chan struct{} // closed at the next change; nil when nobody waits
-	due    *time.Timer   // closes it for entries that wait; nil for none
+	// change is closed at the next change of the log. It is nil while no reader is waiting.
+	change chan struct{}
+	// flushTimer wakes the readers for delayed entries. It is nil if no entry is delayed.
+	flushTimer *time.Timer
 }
 
-// NewLog returns an empty log, the first entry of which will be number seq+1.
+// NewLog returns an empty log whose first entry will have the number seq+1.
 func NewLog(epoch string, seq uint64, snapshot SnapshotFunc) *Log {
-	return &Log{Epoch: epoch, snapshots: snapshots{take: snapshot, turn: make(chan struct{}, 1)}, first: seq + 1, head: seq}
+	return &Log{
+		Epoch:     epoch,
+		snapshots: snapshots{take: snapshot, lock: make(chan struct{}, 1)},
+		first:     seq + 1,
+		head:      seq,
+	}
 }
 
-// Append publishes the entry number seq. When it does not follow the one before, what is in the log is forgotten and readers
-// get a snapshot. data must be JSON.
+// Append publishes data, which must be JSON, as entry number seq. If seq does not directly follow the previous
+// entry, the log discards its entries and readers receive a snapshot.
 func (l *Log) Append(seq uint64, data json.RawMessage) error { return l.AppendWithin(0, seq, data) }
 
-// AppendWithin is Append for an entry that may wait so long for others, with which the readers then get it in one write.
+// AppendWithin is like Append, but may wait up to delay before waking the readers, so that several entries are
+// sent in one write.
 func (l *Log) AppendWithin(delay time.Duration, seq uint64, data json.RawMessage) error {
 	b, err := line{Seq: seq, Data: data}.encode()
 	if err != nil {
@@ -50,12 +65,12 @@ func (l *Log) AppendWithin(delay time.Duration, seq uint64, data json.RawMessage
 	l.head = seq
 	l.first = max(l.first, seq-min(seq, ringSize-1))
 	if delay == 0 {
-		l.wake()
-	} else if l.due == nil {
-		l.due = time.AfterFunc(delay, func() {
+		l.wakeReaders()
+	} else if l.flushTimer == nil {
+		l.flushTimer = time.AfterFunc(delay, func() {
 			l.mu.Lock()
 			defer l.mu.Unlock()
-			l.wake()
+			l.wakeReaders()
 		})
 	}
 	return nil
@@ -68,32 +83,34 @@ func (l *Log) Head() uint64 {
 	return l.head
 }
 
-// Bye tells all readers, after the entries so far, that the node is shutting down, and ends their streams.
+// CloseWithGoodbye ends the streams of all readers. After the remaining entries, each reader receives a line
+// that announces the shutdown of this node.
 func (l *Log) Bye() { l.end(true) }
 
-// Close ends the streams of all readers without a word.
+// Close ends the streams of all readers without announcing a shutdown.
 func (l *Log) Close() { l.end(false) }
 
 func (l *Log) end(bye bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if !l.closed {
-		l.closed, l.bye = true, bye
-		l.wake()
+		l.closed = true
+		l.bye = bye
+		l.wakeReaders()
 	}
 }
 
-// ended reports whether nothing will be published any more, and whether the node says so.
-func (l *Log) ended() (closed, bye bool) {
+// closeState reports whether the log is closed, and whether it was closed with a goodbye.
+func (l *Log) closeState() (closed, bye bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.closed, l.bye
 }
 
-func (l *Log) wake() {
-	if l.due != nil {
-		l.due.Stop()
-		l.due = nil
+func (l *Log) wakeReaders() {
+	if l.flushTimer != nil {
+		l.flushTimer.Stop()
+		l.flushTimer = nil
 	}
 	if l.change != nil {
 		close(l.change)
@@ -101,22 +118,26 @@ func (l *Log) wake() {
 	}
 }
 
-// page is what a reader gets at once.
+// page is the result of one read from a Log.
 type page struct {
-	lines   [][]byte
-	gone    bool            // the entry asked for is not kept: a snapshot is needed
-	closed  bool            // nothing will come after lines
-	bye     bool            // with closed: to be told to the reader
-	changed <-chan struct{} // when there are no lines: closed as soon as there may be some
+	lines [][]byte
+	// needsSnapshot is true if the log no longer retains the requested entry.
+	needsSnapshot bool
+	// closed is true if the log is closed and no more entries will follow.
+	closed bool
+	// bye is true if the log is closed and the reader must be sent a goodbye line.
+	bye bool
+	// changed is set if there are no lines yet. It is closed when new lines may be available.
+	changed <-chan struct{}
 }
 
-// read returns up to pageLines entries from number next on.
+// read returns up to pageLines entries, starting with entry number next.
 func (l *Log) read(next uint64) page {
 	const pageLines = 256
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if next < l.first {
-		return page{gone: true, closed: l.closed, bye: l.bye}
+		return page{needsSnapshot: true, closed: l.closed, bye: l.bye}
 	}
 	var p page
 	for n := next; n <= l.head && len(p.lines) < pageLines; n++ {
@@ -125,7 +146,9 @@ func (l *Log) read(next uint64) page {
 	if len(p.lines) > 0 {
 		return p
 	}
-	if p.closed, p.bye = l.closed, l.bye; !p.closed {
+	p.closed = l.closed
+	p.bye = l.bye
+	if !p.closed {
 		if l.change == nil {
 			l.change = make(chan struct{})
 		}
@@ -134,8 +157,8 @@ func (l *Log) read(next uint64) page {
 	return p
 }
 
-// resumable reports whether a reader of the run epoch can go on with entry next without a snapshot.
-func (l *Log) resumable(epoch string, next uint64) bool {
+// canResume reports whether a reader at the given epoch can continue with entry number next without a snapshot.
+func (l *Log) canResume(epoch string, next uint64) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return epoch == l.Epoch && next >= l.first && next <= l.head+1

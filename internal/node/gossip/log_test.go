@@ -25,7 +25,7 @@ func appendN(t *testing.T, l *Log, from, to uint64) {
 	}
 }
 
-// seqs decodes the numbers of lines.
+// seqs returns the entry numbers of the given lines.
 func seqs(t *testing.T, lines [][]byte) (list []uint64) {
 	t.Helper()
 	for _, b := range lines {
@@ -43,18 +43,18 @@ func seqs(t *testing.T, lines [][]byte) (list []uint64) {
 
 func TestLogKeepsTheLastEntries(t *testing.T) {
 	l := NewLog("A", 0, nil)
-	if l.Head() != 0 || !l.resumable("A", 1) || l.resumable("A", 2) || l.resumable("B", 1) || l.resumable("A", 0) {
+	if l.Head() != 0 || !l.canResume("A", 1) || l.canResume("A", 2) || l.canResume("B", 1) || l.canResume("A", 0) {
 		t.Error("empty log")
 	}
 	appendN(t, l, 1, ringSize)
-	if !l.resumable("A", 1) || !l.resumable("A", ringSize+1) || l.resumable("A", ringSize+2) {
+	if !l.canResume("A", 1) || !l.canResume("A", ringSize+1) || l.canResume("A", ringSize+2) {
 		t.Error("full log")
 	}
 	appendN(t, l, ringSize+1, ringSize+10)
-	if l.resumable("A", 10) || !l.resumable("A", 11) || l.Head() != ringSize+10 {
+	if l.canResume("A", 10) || !l.canResume("A", 11) || l.Head() != ringSize+10 {
 		t.Error("log that has forgotten ten entries")
 	}
-	if p := l.read(10); !p.gone || p.lines != nil {
+	if p := l.read(10); !p.needsSnapshot || p.lines != nil {
 		t.Errorf("entry 10: %+v", p)
 	}
 	next := uint64(11)
@@ -71,7 +71,7 @@ func TestLogKeepsTheLastEntries(t *testing.T) {
 
 func TestLogBeginsAnywhere(t *testing.T) {
 	l := NewLog("A", 1000, nil)
-	if !l.resumable("A", 1001) || l.resumable("A", 1000) {
+	if !l.canResume("A", 1001) || l.canResume("A", 1000) {
 		t.Error("position of an empty log")
 	}
 	appendN(t, l, 1001, 1003)
@@ -80,13 +80,14 @@ func TestLogBeginsAnywhere(t *testing.T) {
 	}
 }
 
-// A hole in the numbers must not be hidden from the readers.
+// A gap in the entry numbers must not be hidden from the readers.
 func TestLogWithAHole(t *testing.T) {
-	for _, to := range []uint64{3, 5, 8, 100000} { // backwards, the same again, and forwards
+	// The cases jump backwards, repeat the last number, and jump forwards.
+	for _, to := range []uint64{3, 5, 8, 100000} {
 		l := NewLog("A", 0, nil)
 		appendN(t, l, 1, 5)
 		appendN(t, l, to, to)
-		if l.resumable("A", to-1) || !l.resumable("A", to) || l.resumable("A", to+2) {
+		if l.canResume("A", to-1) || !l.canResume("A", to) || l.canResume("A", to+2) {
 			t.Errorf("after %d", to)
 		}
 		if got := seqs(t, l.read(to).lines); len(got) != 1 || got[0] != to {
@@ -121,7 +122,7 @@ func TestLogWakesReaders(t *testing.T) {
 		if len(p.lines) != c.lines || p.closed != c.closed || p.bye != c.bye {
 			t.Errorf("%+v, expected %+v", p, c)
 		}
-		if closed, bye := l.ended(); closed != c.closed || bye != c.bye {
+		if closed, bye := l.closeState(); closed != c.closed || bye != c.bye {
 			t.Errorf("ended %v %v", closed, bye)
 		}
 	}
@@ -182,7 +183,8 @@ func BenchmarkAppend(b *testing.B) {
 // BenchmarkReadLine reads one line of a stream: a change, and a snapshot of 256 kB.
 func BenchmarkReadLine(b *testing.B) {
 	for _, entries := range []int{1, 1024} {
-		data := `{"all":[` + strings.Repeat(`,{"group":"web","process":"nginx","state":20,"pad":"`+strings.Repeat("x", 198)+`"}`, entries)[1:] + "]}"
+		data := `{"all":[` + strings.Repeat(`,{"group":"web","process":"nginx","state":20,"pad":"`+
+			strings.Repeat("x", 198)+`"}`, entries)[1:] + "]}"
 		text, err := line{Seq: 1, Snapshot: entries > 1, Data: json.RawMessage(data)}.encode()
 		if err != nil {
 			b.Fatal(err)
@@ -200,7 +202,8 @@ func BenchmarkReadLine(b *testing.B) {
 					b.Fatal(err)
 				}
 				if entries == 1 {
-					buf = got // that of a snapshot is not used again
+					// As in the follower, the large buffer of a snapshot is not reused.
+					buf = got
 				}
 				if _, err := decodeLine(got); err != nil {
 					b.Fatal(err)
@@ -210,11 +213,14 @@ func BenchmarkReadLine(b *testing.B) {
 	}
 }
 
-// An entry that may wait wakes no reader before its time, or before one that may not.
+// A delayed entry wakes the readers only when its delay expires, or when an undelayed entry follows.
 func TestAppendWithin(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := NewLog("A", 0, nil)
-		for _, tt := range []struct{ first, second, want time.Duration }{{time.Second, time.Minute, time.Second}, {time.Second, 0, 0}} {
+		for _, tt := range []struct{ first, second, want time.Duration }{
+			{time.Second, time.Minute, time.Second},
+			{time.Second, 0, 0},
+		} {
 			next, begin := l.Head()+1, time.Now()
 			changed := l.read(next).changed
 			for _, delay := range []time.Duration{tt.first, tt.second} {
@@ -230,7 +236,8 @@ func TestAppendWithin(t *testing.T) {
 	})
 }
 
-// Readers that ask together share a snapshot, unless it is too old for one of them. A later reader gets a new one.
+// Concurrent readers share a snapshot, unless it is too old for one of them. A later reader gets a new
+// snapshot.
 func TestSharedSnapshot(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var taken uint64

@@ -11,16 +11,18 @@ import (
 )
 
 const (
-	// streamBuffer is how many reports of all streams may wait for the loop.
+	// streamBuffer is the capacity of the channel through which all followers report to the event loop.
 	streamBuffer = 256
 )
 
-// Member is a peer that memberlist has.
+// Member describes a peer in memberlist's member list.
 type Member struct {
 	Name, Addr string
 	Meta       Meta
-	Joined     bool // whether it is there; see the package documentation
-	StreamUp   bool // whether its log is being followed
+	// Joined is true from the peer's Joined event until its Left event.
+	Joined bool
+	// StreamUp is true while this node follows the peer's log.
+	StreamUp bool
 }
 
 var (
@@ -28,50 +30,71 @@ var (
 	errReopened  = errors.New("the stream is opened anew")
 )
 
-// loop owns what is known of the peers. It merges what memberlist and the streams report into one sequence of events.
+// loop is the event loop of a Membership. It merges the reports of memberlist and of the followers into one
+// sequence of events. Only its goroutine accesses peers; other goroutines read the published view.
 type loop struct {
-	cfg      *Config
-	log      *slog.Logger
-	inbox    *inbox
-	streams  chan report
-	remember func(name, addr string)
-	lost     func(addr string)
-	hurry    func()                                        // has memberlist tell the others what it has told here
-	ask      func()                                        // exchanges states with some of the others
-	reads    func(name string) bool                        // whether a peer follows the log of this node
-	doubt    func(p *peer, at member, pause time.Duration) // finds out whether a peer answers
-	name     nameClaim
+	cfg             *Config
+	log             *slog.Logger
+	inbox           *inbox
+	streams         chan followerReport
+	remember        func(name, addr string)
+	closeConnection func(addr string)
+	// requestBroadcast makes memberlist send its pending messages to other nodes immediately.
+	requestBroadcast func()
+	// exchangeState exchanges memberlist's full state with a few random peers.
+	exchangeState func()
+	// isFollowedBy reports whether the named peer follows this node's log.
+	isFollowedBy func(name string) bool
+	// probePeer pings a peer directly and puts a probeResult into the inbox.
+	probePeer func(p *peer, at member, pause time.Duration)
+	conflict  nameConflictState
 
-	askWitnesses func(peer string) // asks other nodes to ping a silent peer
+	// askWitnesses asks other nodes to ping a silent peer.
+	askWitnesses func(peer string)
 
 	warned onceSet
 	peers  map[string]*peer
 	view   atomic.Pointer[[]Member]
 
 	ctx context.Context
-	wg  sync.WaitGroup // followers
+	wg  sync.WaitGroup // wg counts the running followers.
 }
 
-// peer is a member, in memberlist's view.
+// peer is the event loop's state for one member of the cluster.
 type peer struct {
 	member
 	Contact
-	up       bool // StreamUp was told, and no StreamDown since
-	follower *follower
-	spoke    atomic.Pointer[time.Time] // when its stream last brought data
+	// isStreamUp is true from a StreamUp event until the next StreamDown event.
+	isStreamUp bool
+	follower   *follower
+	// lastDataAt is when the peer's stream last delivered data.
+	lastDataAt atomic.Pointer[time.Time]
 
-	rumour    string // the run that gossip told of last
-	epoch     string // position in its log: the run, "" for none,
-	seq       uint64 // and the number of the last entry that was told
-	mark      uint64 // seq at the last update
-	complaint string // the last reason logged why the stream cannot be opened
-	reads     bool   // what was told with it
+	// gossipedEpoch is the epoch in the peer's most recent gossip update.
+	gossipedEpoch string
+	// epoch and seq are the position in the peer's log: the epoch and the number of the last delivered entry.
+	// The epoch is empty if there is no position yet.
+	epoch string
+	seq   uint64
+	// seqAtLastUpdate is the value that seq had at the previous gossip update.
+	seqAtLastUpdate uint64
+	// lastStreamError is the most recently logged reason why the stream cannot be opened.
+	lastStreamError string
+	// followsUs is the value of FollowsUs in the most recent StreamFailed event.
+	followsUs bool
 }
 
 func newLoop(ctx context.Context, cfg *Config, remember func(name, addr string)) *loop {
-	l := &loop{cfg: cfg, log: cfg.Logger, inbox: newInbox(), streams: make(chan report, streamBuffer),
-		remember: remember, peers: map[string]*peer{}, ctx: ctx}
-	l.publish()
+	l := &loop{
+		cfg:      cfg,
+		log:      cfg.Logger,
+		inbox:    newInbox(),
+		streams:  make(chan followerReport, streamBuffer),
+		remember: remember,
+		peers:    map[string]*peer{},
+		ctx:      ctx,
+	}
+	l.publishMembers()
 	return l
 }
 
@@ -82,13 +105,13 @@ func (l *loop) run() {
 		case <-l.ctx.Done():
 			return
 		case <-l.inbox.signal:
-			for _, what := range l.inbox.take() {
-				l.handle(what)
+			for _, message := range l.inbox.drain() {
+				l.handle(message)
 			}
-			l.hurry()
+			l.requestBroadcast()
 		case r := <-l.streams:
 			if p := l.peers[r.from.name]; p != nil && p.follower == r.from {
-				l.stream(p, r.what)
+				l.handleFollowerReport(p, r.message)
 			}
 		}
 	}
@@ -100,185 +123,202 @@ func (l *loop) notify(e Event) {
 	}
 }
 
-// handle takes in what memberlist or the owner says.
-func (l *loop) handle(what any) {
-	defer l.publish()
-	switch w := what.(type) {
+// handle processes one message from the inbox.
+func (l *loop) handle(message any) {
+	defer l.publishMembers()
+	switch w := message.(type) {
 	case memberJoined:
 		if old := l.peers[w.name]; old != nil && old.Revived() {
-			l.update(old, w.member)
+			l.updatePeer(old, w.member)
 			return
 		} else if old != nil {
-			l.drop(old)
+			l.removePeer(old)
 		}
 		p := &peer{member: w.member}
 		l.peers[w.name] = p
 		l.remember(w.name, w.addr)
-		l.join(p)
+		l.reportJoined(p)
 		l.follow(p)
 	case memberUpdated:
 		if p := l.peers[w.name]; p != nil {
-			l.update(p, w.member)
+			l.updatePeer(p, w.member)
 		}
-	case memberLeft:
+	case memberDeclaredDead:
 		if p := l.peers[w.name]; p != nil {
-			l.judge(p, p.Died(), 0)
+			l.applyAction(p, p.Died(), 0)
 		}
-	case answered:
+	case probeResult:
 		if p := w.peer; l.peers[p.name] == p {
-			l.judge(p, p.Answered(w.answers), l.cfg.patience(l.cfg.Timings.Probe))
+			l.applyAction(p, p.Answered(w.isResponsive), l.cfg.scaleTimeout(l.cfg.Timings.Probe))
 		}
-	case witnessed:
+	case witnessConfirmed:
 		if p := l.peers[w.name]; p != nil && p.follower != nil && p.follower.monitor != nil {
 			p.follower.monitor.recordSignOfLife()
 		}
-	case Moved: // connections from the old address bring nothing any more
+	case Moved:
+		// Connections from this node's old address no longer work, so all of them are reopened.
 		for _, p := range l.peers {
-			l.lost(p.addr)
+			l.closeConnection(p.addr)
 			l.follow(p)
 		}
 		l.notify(w)
-	case namesake:
-		l.namesake(w.member)
+	case nameConflict:
+		l.handleNameConflict(w.member)
 	case checkName:
 		l.checkName()
 	case resync:
-		if p := l.peers[w.name]; p != nil && !(p.up && p.epoch == "") { // else a snapshot is on its way
+		// If the stream is up but has no position yet, a snapshot is already on its way.
+		if p := l.peers[w.name]; p != nil && !(p.isStreamUp && p.epoch == "") {
 			p.epoch = ""
 			l.follow(p)
 		}
 	}
 }
 
-// judge carries out what follows for a peer that gossip has given up. It is asked after the pause.
-func (l *loop) judge(p *peer, v Verdict, pause time.Duration) {
+// applyAction performs the action for a peer that memberlist has declared dead. A probe starts after pause.
+func (l *loop) applyAction(p *peer, v Verdict, pause time.Duration) {
 	switch v {
 	case Ask:
-		go l.doubt(p, p.member, pause)
+		go l.probePeer(p, p.member, pause)
 	case Lose:
-		l.drop(p)
+		l.removePeer(p)
 	}
 }
 
-// drop ends what was known of a peer that is not a member any more.
-func (l *loop) drop(p *peer) {
+// removePeer stops following a peer, reports it as Left if it is still joined, and deletes its state.
+func (l *loop) removePeer(p *peer) {
 	l.unfollow(p, errNotMember)
-	l.leave(p, Lost)
+	l.reportLeft(p, Lost)
 	delete(l.peers, p.name)
-	l.lost(p.addr)
+	l.closeConnection(p.addr)
 }
 
-// update takes over what a member says about itself in gossip. Which run of the node it is, its stream tells better: a rumour of
-// another one, or of entries that the stream should have brought long ago, only has the stream opened again; see down for one that cannot be.
-func (l *loop) update(p *peer, now member) {
+// updatePeer applies the address and metadata that a peer advertises in gossip. The stream is more reliable
+// than gossip about the peer's epoch. So a different epoch, or a log position that the stream should have
+// reached long ago, only causes the stream to be reopened. handleStreamDown covers streams that cannot be
+// opened.
+func (l *loop) updatePeer(p *peer, latest member) {
 	before := p.member
-	p.addr, p.meta = now.addr, now.meta
-	p.meta.Epoch, p.rumour = before.meta.Epoch, now.meta.Epoch
+	p.addr = latest.addr
+	p.meta = latest.meta
+	p.meta.Epoch = before.meta.Epoch
+	p.gossipedEpoch = latest.meta.Epoch
 	l.remember(p.name, p.addr)
-	if p.There && !sameFacts(p.member, before) {
-		l.notify(Updated{p.name, p.addr, p.meta})
+	if p.There && !isSameExceptSeq(p.member, before) {
+		l.notify(Updated{Name: p.name, Addr: p.addr, Meta: p.meta})
 	}
-	stuck := p.up && p.seq < before.meta.Seq && p.seq == p.mark // and updates are a second apart
-	p.mark = p.seq
-	if stuck {
+	// Gossip updates are at least a second apart, so a stream that is behind and has not advanced since the
+	// previous update is stuck.
+	isStuck := p.isStreamUp && p.seq < before.meta.Seq && p.seq == p.seqAtLastUpdate
+	p.seqAtLastUpdate = p.seq
+	if isStuck {
 		l.log.Debug("event stream is stuck", "peer", p.name, "seq", p.seq, "advertised", before.meta.Seq)
 	}
-	if now.addr != before.addr {
-		l.lost(before.addr)
+	if latest.addr != before.addr {
+		l.closeConnection(before.addr)
 	}
-	if stuck || !p.There || now.meta.Epoch != before.meta.Epoch || now.addr != before.addr {
+	if isStuck || !p.There || latest.meta.Epoch != before.meta.Epoch || latest.addr != before.addr {
 		l.follow(p)
 	}
 }
 
-// sameFacts reports whether there is nothing to tell the owner; log positions are the loop's own business.
-func sameFacts(a, b member) bool {
+// isSameExceptSeq reports whether two members differ at most in their log position, which needs no Updated
+// event.
+func isSameExceptSeq(a, b member) bool {
 	a.meta.Seq = b.meta.Seq
 	return a == b
 }
 
-// stream takes in what the current follower of the peer says.
-func (l *loop) stream(p *peer, what any) {
-	switch w := what.(type) {
+// handleFollowerReport processes a message from the current follower of a peer.
+func (l *loop) handleFollowerReport(p *peer, message any) {
+	switch w := message.(type) {
 	case streamData:
-		p.epoch, p.seq = w.epoch, w.line.Seq
-		p.spoke.Store(new(time.Now()))
+		p.epoch = w.epoch
+		p.seq = w.line.Seq
+		p.lastDataAt.Store(new(time.Now()))
 		if w.line.Snapshot {
-			l.notify(StreamSnapshot{p.name, w.epoch, w.line.Seq, w.line.Data})
+			l.notify(StreamSnapshot{Name: p.name, Epoch: w.epoch, Seq: w.line.Seq, Data: w.line.Data})
 		} else {
-			l.notify(StreamEntry{p.name, w.epoch, w.line.Seq, w.line.Data})
+			l.notify(StreamEntry{Name: p.name, Epoch: w.epoch, Seq: w.line.Seq, Data: w.line.Data})
 		}
 		return
 	case streamUp:
 		if known := p.meta.Epoch; known != "" && known != w.epoch {
-			l.leave(p, Restarted)
+			l.reportLeft(p, Restarted)
 		}
 		p.meta.Epoch = w.epoch
 		if !p.There {
-			l.join(p)
+			l.reportJoined(p)
 		}
-		p.up, p.complaint = true, ""
-		l.notify(StreamUp{p.name, w.epoch})
+		p.isStreamUp = true
+		p.lastStreamError = ""
+		l.notify(StreamUp{Name: p.name, Epoch: w.epoch})
 	case streamWithoutHeartbeats:
-		if l.warned.first(p.name, p.meta.Epoch) {
+		if l.warned.isFirst(p.name, p.meta.Epoch) {
 			l.log.Warn("node_timeout cannot shorten the wait for this node, because its release sends no heartbeats. "+
 				"Upgrade the node", "node", p.name)
 		}
 	case streamDown:
-		l.down(p, w.err)
-	case streamGone:
-		l.leave(p, w.reason)
-		if p.dead {
-			l.drop(p)
+		l.handleStreamDown(p, w.err)
+	case peerLeft:
+		l.reportLeft(p, w.reason)
+		if p.isDeclaredDead {
+			l.removePeer(p)
 		}
 	}
-	l.publish()
+	l.publishMembers()
 }
 
-// join tells that the peer is there. What follows begins with a snapshot: no follower has a position in its log.
-func (l *loop) join(p *peer) {
+// reportJoined sends the Joined event for a peer. A snapshot follows, because no follower has a position in the
+// peer's log yet.
+func (l *loop) reportJoined(p *peer) {
 	p.There = true
 	l.log.Info("node joined", "node", p.name, "address", p.addr, "epoch", p.meta.Epoch)
-	l.notify(Joined{p.name, p.addr, p.meta})
+	l.notify(Joined{Name: p.name, Addr: p.addr, Meta: p.meta})
 }
 
-// leave tells that the peer is gone, if that is news.
-func (l *loop) leave(p *peer, reason Reason) {
-	p.epoch, p.seq = "", 0
+// reportLeft resets the position in a peer's log, and sends the Left event if the peer is still joined.
+func (l *loop) reportLeft(p *peer, reason Reason) {
+	p.epoch = ""
+	p.seq = 0
 	if p.There {
 		p.There = false
 		l.log.Info("node left", "node", p.name, "reason", reason.String())
-		l.notify(Left{p.name, reason})
+		l.notify(Left{Name: p.name, Reason: reason})
 	}
 }
 
-// down tells that the stream is closed, or logs why it cannot be opened. A peer of which gossip tells a later run has ended, though that run
-// cannot be heard.
-func (l *loop) down(p *peer, err error) {
-	if p.up {
-		p.up = false
-		l.notify(StreamDown{p.name, err})
+// handleStreamDown sends StreamDown if the stream was open, and otherwise logs and reports why it cannot be
+// opened. If gossip shows a later epoch, the peer is reported as restarted even though its new stream is
+// unreachable.
+func (l *loop) handleStreamDown(p *peer, err error) {
+	if p.isStreamUp {
+		p.isStreamUp = false
+		l.notify(StreamDown{Name: p.name, Err: err})
 		return
 	}
-	if p.There && p.rumour != "" && beganAfter(p.rumour, p.meta.Epoch) {
-		l.leave(p, Restarted)
-		p.meta.Epoch, p.complaint = p.rumour, ""
-		l.join(p)
+	if p.There && p.gossipedEpoch != "" && isLaterEpoch(p.gossipedEpoch, p.meta.Epoch) {
+		l.reportLeft(p, Restarted)
+		p.meta.Epoch = p.gossipedEpoch
+		p.lastStreamError = ""
+		l.reportJoined(p)
 	}
-	text, reads := err.Error(), l.reads(p.name)
-	if text == p.complaint && reads == p.reads {
+	text := err.Error()
+	followsUs := l.isFollowedBy(p.name)
+	if text == p.lastStreamError && followsUs == p.followsUs {
 		return
 	}
-	if text != p.complaint {
+	if text != p.lastStreamError {
 		l.log.Info("event stream cannot be opened", "node", p.name, "error", text)
 	}
-	p.complaint, p.reads = text, reads
+	p.lastStreamError = text
+	p.followsUs = followsUs
 	if p.There {
-		l.notify(StreamFailed{p.name, err, reads})
+		l.notify(StreamFailed{Name: p.name, Err: err, Reads: followsUs})
 	}
 }
 
-// follow has the log of the peer followed by a new follower, from where the previous one got to.
+// follow replaces the peer's follower with a new follower that continues at the same log position.
 func (l *loop) follow(p *peer) {
 	l.unfollow(p, errReopened)
 	ctx, stop := context.WithCancel(l.ctx)
@@ -287,25 +327,26 @@ func (l *loop) follow(p *peer) {
 	if l.cfg.NodeTimeout > 0 {
 		f.monitor = newHeartbeatMonitor(l.cfg.NodeTimeout, func() { l.askWitnesses(f.name) })
 	}
-	l.wg.Go(func() { f.run(ctx) }) // p is the loop's
+	// The goroutine must not access p, which belongs to the event loop.
+	l.wg.Go(func() { f.run(ctx) })
 }
 
-func (l *loop) unfollow(p *peer, why error) {
+func (l *loop) unfollow(p *peer, reason error) {
 	if p.follower == nil {
 		return
 	}
 	p.follower.stop()
 	p.follower = nil
-	if p.up {
-		l.down(p, why)
+	if p.isStreamUp {
+		l.handleStreamDown(p, reason)
 	}
 }
 
-// publish makes what is known readable for all.
-func (l *loop) publish() {
+// publishMembers stores a sorted copy of the peer list for other goroutines to read.
+func (l *loop) publishMembers() {
 	list := make([]Member, 0, len(l.peers))
 	for _, p := range l.peers {
-		list = append(list, Member{p.name, p.addr, p.meta, p.There, p.up})
+		list = append(list, Member{Name: p.name, Addr: p.addr, Meta: p.meta, Joined: p.There, StreamUp: p.isStreamUp})
 	}
 	sort.Slice(list, func(i, j int) bool { return list[i].Name < list[j].Name })
 	l.view.Store(&list)

@@ -16,86 +16,107 @@ import (
 	"github.com/hashicorp/memberlist"
 )
 
-// label marks all gossip as ours, whatever the secret.
+// label is the memberlist label that marks all gossip messages of this program, regardless of the secret.
 const label = "supvisors"
 
 const (
-	// updateTimeout is how long memberlist may take to hand a new Meta to a first other node. The same for the leave message.
+	// updateTimeout is how long memberlist may take to send a new Meta to at least one peer.
 	updateTimeout = time.Second
-	// updatePause is at least between two new Metas: they are for all nodes, and cost a broadcast.
+	// updatePause is the minimum interval between two Meta updates, because each update is a broadcast to all
+	// nodes.
 	updatePause = time.Second
-	// hurryPause is between the pings that carry news.
-	hurryPause = 10 * time.Millisecond
-	// newsFanout is how many there are at most, and newsPause follows them: where many nodes come at once, there are always news.
-	newsFanout = 8
-	newsPause  = 200 * time.Millisecond
-	// retransmitMult is memberlist's: how often a node tells one thing, times the digits of the number of nodes. In a small cluster half
-	// of it may go back to where it came from.
+	// broadcastPingPause is the interval between the pings that carry memberlist's pending broadcasts.
+	broadcastPingPause = 10 * time.Millisecond
+	// One broadcast round pings at most broadcastFanout peers and is followed by broadcastPause. The pause
+	// limits the traffic when many nodes join at once.
+	broadcastFanout = 8
+	broadcastPause  = 200 * time.Millisecond
+	// retransmitMult is memberlist's RetransmitMult: a node sends each message this many times per decimal
+	// digit of the cluster size. The value is high because in a small cluster half of the copies may return to
+	// their origin.
 	retransmitMult = 8
 	// maxStreamTimeout is memberlist's own limit for an exchange over a stream, which cannot change later. The
 	// transport shortens it to the limit for the present size of the cluster.
 	maxStreamTimeout = 5 * time.Minute
 )
 
-// Membership is one node's part in the cluster. Its methods may be called from any goroutine.
+// Membership connects this node to the cluster. It runs memberlist, follows the logs of the peers, and serves
+// this node's log. Its methods are safe for concurrent use.
 type Membership struct {
-	cfg       Config
-	allow     func(string) bool
-	out       atomic.Pointer[map[string]bool]       // see ShutOut
-	list      atomic.Pointer[memberlist.Memberlist] // nil before Start
-	transport *transport
-	loop      *loop
-	rejoiner  *rejoiner
-	events    *events
-	place     place
-	factsMu   sync.Mutex
-	facts     Meta
-	meta      atomic.Pointer[[]byte] // of the facts
-	metaNew   chan struct{}          // holds a token when meta was changed
-	news      chan struct{}          // holds a token when memberlist has something that cannot wait for its next tick
+	cfg         Config
+	allow       func(string) bool
+	revoked     atomic.Pointer[map[string]bool]       // See SetRevoked.
+	list        atomic.Pointer[memberlist.Memberlist] // list is nil before Start.
+	transport   *transport
+	loop        *loop
+	rejoiner    *rejoiner
+	logServer   *logServer
+	address     addressState
+	localMetaMu sync.Mutex
+	localMeta   Meta
+	// encodedMeta is the encoded form of localMeta, which memberlist reads.
+	encodedMeta atomic.Pointer[[]byte]
+	// metaChanged holds a token when encodedMeta has changed and must be broadcast.
+	metaChanged chan struct{}
+	// broadcastWanted holds a token when memberlist has messages that should not wait for its next gossip
+	// interval.
+	broadcastWanted chan struct{}
 
-	witnessPings chan struct{} // holds a token for each ping that is in progress for another node
+	// witnessPings holds a token for each ping that is in progress on behalf of another node.
+	witnessPings chan struct{}
 
-	ctx  context.Context // ends with Shutdown
-	stop context.CancelFunc
-	away context.CancelFunc // ends the rejoin loop
-	wg   sync.WaitGroup
-	once sync.Once
+	ctx           context.Context // Shutdown cancels ctx.
+	stop          context.CancelFunc
+	stopRejoining context.CancelFunc
+	wg            sync.WaitGroup
+	once          sync.Once
 }
 
-// New returns a membership that does nothing before Start. From then on it owns cfg.Log and the gossip side of the port. After its
-// Shutdown another Membership may take its place, with the same name, on the same port, and with another secret.
+// New returns a Membership that is idle until Start is called. From then on it owns cfg.Log and the gossip
+// connections of the port. After Shutdown, a new Membership may use the same name and port, even with a
+// different secret.
 func New(cfg Config) (*Membership, error) {
-	if err := cfg.prepare(); err != nil {
+	if err := cfg.validateAndSetDefaults(); err != nil {
 		return nil, fmt.Errorf("configure gossip: %w", err)
 	}
-	m := &Membership{cfg: cfg, allow: cfg.allowed(), metaNew: make(chan struct{}, 1), news: make(chan struct{}, 1)}
+	m := &Membership{
+		cfg:             cfg,
+		allow:           cfg.newNameFilter(),
+		metaChanged:     make(chan struct{}, 1),
+		broadcastWanted: make(chan struct{}, 1),
+	}
 	m.witnessPings = make(chan struct{}, maxWitnessPings)
-	m.place.at.Store(&cfg.Advertise)
-	m.place.again = make(chan struct{}, 1)
-	if err := m.setFacts(&cfg.Meta); err != nil {
+	m.address.current.Store(&cfg.Advertise)
+	m.address.recheck = make(chan struct{}, 1)
+	if err := m.setMeta(&cfg.Meta); err != nil {
 		return nil, fmt.Errorf("configure gossip: %w", err)
 	}
 	m.ctx, m.stop = context.WithCancel(context.Background())
-	m.events = newEvents(cfg.Log, cfg.Trust, m.allowed, cfg.Logger)
-	m.rejoiner = newRejoiner(&m.cfg, m.allowed, m.alive, m.join)
+	m.logServer = newLogServer(cfg.Log, cfg.Trust, m.isAllowed, cfg.Logger)
+	m.rejoiner = newRejoiner(&m.cfg, m.isAllowed, m.liveNodes, m.join)
 	m.loop = newLoop(m.ctx, &m.cfg, m.rejoiner.remember)
 	return m, nil
 }
 
-// Handler serves this node's log to its peers. It belongs at /cluster/events of the one port.
-func (m *Membership) Handler() http.Handler { return m.events }
+// Handler returns the handler that serves this node's log to its peers. It must be mounted at /cluster/events.
+func (m *Membership) Handler() http.Handler { return m.logServer }
 
-// Start makes the node a member and keeps it one. The port must be open. It does not wait for other nodes.
+// Start joins the cluster in the background and keeps rejoining missing peers. The daemon's port must be open.
+// Start does not wait for other nodes.
 func (m *Membership) Start() error {
 	var err error
-	if m.transport, err = newTransport(&m.cfg); err != nil {
+	m.transport, err = newTransport(&m.cfg)
+	if err != nil {
 		return fmt.Errorf("start gossip: %w", err)
 	}
 	m.transport.locate = m.locate
-	m.loop.lost, m.loop.hurry, m.loop.ask, m.loop.reads, m.loop.doubt = m.transport.senders.forget, m.hurry, m.exchange, m.events.reads, m.doubt
+	m.loop.closeConnection = m.transport.senders.closeConnection
+	m.loop.requestBroadcast = m.requestBroadcast
+	m.loop.exchangeState = m.exchangeState
+	m.loop.isFollowedBy = m.logServer.isFollowedBy
+	m.loop.probePeer = m.probePeer
 	m.loop.askWitnesses = m.askWitnesses
-	settings := m.settings()
+	settings := m.memberlistConfig()
 	settings.Keyring, err = m.cfg.Trust.newRing()
 	var list *memberlist.Memberlist
 	if err == nil {
@@ -106,97 +127,125 @@ func (m *Membership) Start() error {
 		return fmt.Errorf("start gossip: %w", err)
 	}
 	m.list.Store(list)
-	rctx, away := context.WithCancel(m.ctx)
-	m.away = away
+	rctx, stopRejoining := context.WithCancel(m.ctx)
+	m.stopRejoining = stopRejoining
 	m.wg.Go(m.loop.run)
-	m.wg.Go(m.update)
-	m.wg.Go(m.spread)
+	m.wg.Go(m.runMetaUpdates)
+	m.wg.Go(m.runBroadcasts)
 	if m.cfg.Host != nil {
-		m.wg.Go(m.settle)
+		m.wg.Go(m.watchAddress)
 	}
 	m.wg.Go(func() { m.rejoiner.run(rctx) })
 	if m.cfg.Multicast != nil {
-		a := announcer{cfg: &m.cfg, place: m.Place, log: m.cfg.Logger, heard: m.rejoiner.announced}
+		a := announcer{
+			cfg:            &m.cfg,
+			currentAddr:    m.Place,
+			log:            m.cfg.Logger,
+			onAnnouncement: m.rejoiner.handleAnnouncement,
+		}
 		m.wg.Go(func() { a.run(rctx) })
 	}
 	return nil
 }
 
-// settings is memberlist's configuration.
-func (m *Membership) settings() *memberlist.Config {
-	guard := guardDelegate{m.cfg.Name, m.loop.inbox, m.allowed, m.isOut, m.cfg.Logger, &onceSet{}}
-	t, c := m.cfg.Timings, memberlist.DefaultLANConfig()
+// memberlistConfig returns the configuration for memberlist.
+func (m *Membership) memberlistConfig() *memberlist.Config {
+	guard := guardDelegate{
+		self:      m.cfg.Name,
+		inbox:     m.loop.inbox,
+		allow:     m.isAllowed,
+		isRevoked: m.isRevoked,
+		log:       m.cfg.Logger,
+		once:      &onceSet{},
+	}
+	t := m.cfg.Timings
+	c := memberlist.DefaultLANConfig()
 	c.Name = m.cfg.Name
 	c.Transport = m.transport
 	c.Label = label
-	c.ProbeInterval, c.ProbeTimeout = t.Probe, t.ProbeTimeout
-	c.SuspicionMult, c.SuspicionMaxTimeoutMult = m.cfg.suspicionMult(), t.SuspicionMaxMult
-	c.RetransmitMult = max(retransmitMult/m.cfg.crowding(), 2)
-	c.GossipInterval, c.PushPullInterval = t.Gossip, t.PushPull
-	c.AwarenessMaxMultiplier, c.TCPTimeout = t.AwarenessMax, maxStreamTimeout
-	c.DeadNodeReclaimTime = time.Second // a node may come back at another address
-	c.EnableCompression = false         // messages are small
+	c.ProbeInterval = t.Probe
+	c.ProbeTimeout = t.ProbeTimeout
+	c.SuspicionMult = m.cfg.suspicionMult()
+	c.SuspicionMaxTimeoutMult = t.SuspicionMaxMult
+	c.RetransmitMult = max(retransmitMult/m.cfg.scaleFactor(), 2)
+	c.GossipInterval = t.Gossip
+	c.PushPullInterval = t.PushPull
+	c.AwarenessMaxMultiplier = t.AwarenessMax
+	c.TCPTimeout = maxStreamTimeout
+	// A dead node may return at a different address.
+	c.DeadNodeReclaimTime = time.Second
+	// The messages are too small to benefit from compression.
+	c.EnableCompression = false
 	c.BindPort = int(m.cfg.Advertise.Port())
 	c.AdvertisePort = c.BindPort
-	c.Delegate = metaDelegate{meta: &m.meta, handleMessage: m.handleWitnessMessage}
-	c.Events = eventDelegate{self: m.cfg.Name, inbox: m.loop.inbox, countNode: func(name string) {
-		m.cfg.known.add(name)
-		// memberlist has no method to change the multiplier. It reads the field for each suspicion, and holds the
-		// same lock then as it does during this callback.
-		c.SuspicionMult = m.cfg.suspicionMult()
-	}}
-	c.Alive, c.Conflict = guard, guard
-	c.Logger = log.New(libraryLog{m.cfg.Logger, m.hurry}, "", 0)
+	c.Delegate = metaDelegate{meta: &m.encodedMeta, handleMessage: m.handleWitnessMessage}
+	c.Events = eventDelegate{
+		self:  m.cfg.Name,
+		inbox: m.loop.inbox,
+		countNode: func(name string) {
+			m.cfg.known.add(name)
+			// memberlist has no method to change the multiplier. It reads the field for each suspicion, and holds the
+			// same lock then as it does during this callback.
+			c.SuspicionMult = m.cfg.suspicionMult()
+		},
+	}
+	c.Alive = guard
+	c.Conflict = guard
+	c.Logger = log.New(memberlistLogWriter{log: m.cfg.Logger, requestBroadcast: m.requestBroadcast}, "", 0)
 	return c
 }
 
-// Update has the node advertise other facts about itself. It does not wait; of several updates within a second the last counts.
+// Update changes the metadata that this node advertises. It does not block. If it is called several times
+// within a second, the last value wins.
 func (m *Membership) Update(meta Meta) error {
 	err := meta.check()
 	if err == nil && meta.Epoch != m.cfg.Log.Epoch {
 		err = fmt.Errorf("epoch %q differs from the epoch of the log, %q", meta.Epoch, m.cfg.Log.Epoch)
 	}
 	if err == nil {
-		err = m.setFacts(&meta)
+		err = m.setMeta(&meta)
 	}
 	if err != nil {
 		return fmt.Errorf("update gossip: %w", err)
 	}
-	m.tellFacts()
+	m.signalMetaChanged()
 	return nil
 }
 
-// setFacts changes what is to be advertised: other facts, nil for the same ones, and where this node is reached now.
-func (m *Membership) setFacts(facts *Meta) error {
-	m.factsMu.Lock()
-	defer m.factsMu.Unlock()
-	if facts == nil {
-		facts = &m.facts
+// setMeta stores the metadata to advertise, together with this node's current address. If newMeta is nil, only
+// the address is updated.
+func (m *Membership) setMeta(newMeta *Meta) error {
+	m.localMetaMu.Lock()
+	defer m.localMetaMu.Unlock()
+	if newMeta == nil {
+		newMeta = &m.localMeta
 	}
-	meta := *facts
-	if meta.Addr = ""; m.Place() != m.cfg.Home {
+	meta := *newMeta
+	meta.Addr = ""
+	if m.Place() != m.cfg.Home {
 		meta.Addr = m.Place().String()
 	}
 	b, err := meta.encode()
 	if err == nil {
-		m.facts = meta
-		m.meta.Store(&b)
+		m.localMeta = meta
+		m.encodedMeta.Store(&b)
 	}
 	return err
 }
 
-func (m *Membership) tellFacts() {
+func (m *Membership) signalMetaChanged() {
 	select {
-	case m.metaNew <- struct{}{}:
+	case m.metaChanged <- struct{}{}:
 	default:
 	}
 }
 
-// update hands new Metas to memberlist, which waits until they are sent.
-func (m *Membership) update() {
+// runMetaUpdates passes each changed Meta to memberlist until Shutdown. It has its own goroutine because
+// memberlist blocks until the update is sent.
+func (m *Membership) runMetaUpdates() {
 	for {
 		select {
-		case <-m.metaNew:
+		case <-m.metaChanged:
 			if err := m.list.Load().UpdateNode(updateTimeout); err != nil {
 				m.cfg.Logger.Debug("gossip update is late", "error", err)
 			}
@@ -207,59 +256,64 @@ func (m *Membership) update() {
 	}
 }
 
-// Resync has the log of a peer sent again from a snapshot on.
+// Resync requests a new snapshot of the named peer's log.
 func (m *Membership) Resync(name string) { m.loop.inbox.put(resync{name}) }
 
-// Forget stops the attempts to rejoin a peer that is not configured, until this node hears of it again.
+// Forget stops the attempts to rejoin a discovered peer, until that peer is discovered again.
 func (m *Membership) Forget(name string) {
 	m.rejoiner.forget(name)
 	m.cfg.known.remove(name)
 }
 
-// Members returns the peers that memberlist has, sorted by name. The slice is shared and must not be changed.
+// Members returns the known peers, sorted by name. The slice is shared and must not be modified.
 func (m *Membership) Members() []Member { return *m.loop.view.Load() }
 
 // Health describes the condition of the membership, for monitoring.
 type Health struct {
-	// Score is memberlist's: 0 is well, each point tells that this node was late and makes it more patient with the others.
-	Score   int
-	Members []Member // the peers that memberlist has, by name: shared, not to be changed
-	Readers []Reader // the peers that follow the log of this node, by name
+	// Score is memberlist's health score, where 0 is healthy. It rises when this node misses deadlines, and
+	// each point lengthens this node's probe timeouts.
+	Score int
+	// Members lists the known peers, sorted by name. The slice is shared and must not be modified.
+	Members []Member
+	// Readers lists the peers that follow this node's log, sorted by name.
+	Readers []Reader
 }
 
 // Reader is a peer that follows the log of this node.
 type Reader struct {
 	Name   string
-	Behind uint64 // entries that were not yet sent to it
+	Behind uint64 // Behind is the number of entries not yet sent to the peer.
 }
 
-// Health returns how well the membership does.
+// Health returns the current monitoring data of the membership.
 func (m *Membership) Health() Health {
-	h := Health{Members: m.Members(), Readers: m.events.followers()}
+	h := Health{Members: m.Members(), Readers: m.logServer.followers()}
 	if list := m.list.Load(); list != nil {
 		h.Score = list.GetHealthScore()
 	}
 	return h
 }
 
-// Leave tells all peers that this node is shutting down: at once those that follow its log, the others by gossip. It waits at
-// most timeout. Shutdown must follow.
+// Leave announces to all peers that this node is shutting down. Peers that follow its log learn that
+// immediately, and the others by gossip. Leave waits at most for timeout. The caller must call Shutdown
+// afterwards.
 func (m *Membership) Leave(timeout time.Duration) error {
 	m.cfg.Log.Bye()
 	list := m.list.Load()
 	if list == nil {
 		return nil
 	}
-	m.away()
-	if m.loop.name.taken.Load() {
-		return nil // the others would take it for the leave of the other one
+	m.stopRejoining()
+	if m.loop.conflict.isTaken.Load() {
+		// Peers would attribute the leave message to the other host that has the same name.
+		return nil
 	}
-	ctx, told := context.WithCancel(m.ctx)
-	defer told()
+	ctx, stopPinging := context.WithCancel(m.ctx)
+	defer stopPinging()
 	m.wg.Go(func() {
 		for ctx.Err() == nil {
-			m.tellAround(ctx)
-			wait(ctx, hurryPause)
+			m.pingRandomPeers(ctx)
+			wait(ctx, broadcastPingPause)
 		}
 	})
 	if err := list.Leave(timeout); err != nil {
@@ -268,56 +322,59 @@ func (m *Membership) Leave(timeout time.Duration) error {
 	return nil
 }
 
-// hurry has memberlist send its news without waiting for the next ticks of gossip.
-func (m *Membership) hurry() {
+// requestBroadcast makes memberlist send its pending messages without waiting for the next gossip interval.
+func (m *Membership) requestBroadcast() {
 	select {
-	case m.news <- struct{}{}:
+	case m.broadcastWanted <- struct{}{}:
 	default:
 	}
 }
 
-// spread has memberlist send its news as soon as there are some.
-func (m *Membership) spread() {
+// runBroadcasts serves the calls of requestBroadcast until Shutdown, at a rate that falls with the cluster
+// size.
+func (m *Membership) runBroadcasts() {
 	for {
 		select {
-		case <-m.news:
+		case <-m.broadcastWanted:
 		case <-m.ctx.Done():
 			return
 		}
 		if len(m.Members()) > 0 {
-			m.tellAround(m.ctx)
-			wait(m.ctx, newsPause*time.Duration(m.cfg.crowding()*m.cfg.crowding()))
+			m.pingRandomPeers(m.ctx)
+			wait(m.ctx, broadcastPause*time.Duration(m.cfg.scaleFactor()*m.cfg.scaleFactor()))
 		}
 	}
 }
 
-// tellAround pings some of the others, which is how memberlist's news come to them: it adds them to all that it sends.
-func (m *Membership) tellAround(ctx context.Context) {
+// pingRandomPeers pings a few random peers. This spreads memberlist's pending broadcasts, because memberlist
+// attaches them to every packet that it sends.
+func (m *Membership) pingRandomPeers(ctx context.Context) {
 	members := slices.Clone(m.Members())
 	rand.Shuffle(len(members), func(i, j int) { members[i], members[j] = members[j], members[i] })
-	for _, to := range members[:min(len(members), newsFanout)] {
+	for _, to := range members[:min(len(members), broadcastFanout)] {
 		if addr, err := netip.ParseAddrPort(to.Addr); err == nil {
-			go m.list.Load().Ping(to.Name, net.TCPAddrFromAddrPort(addr)) // waits for an answer, which nobody needs
+			// Ping blocks until the peer responds, and the response is not needed.
+			go m.list.Load().Ping(to.Name, net.TCPAddrFromAddrPort(addr))
 		}
-		wait(ctx, hurryPause)
+		wait(ctx, broadcastPingPause)
 	}
 }
 
-// exchange exchanges states with some of the others, without waiting for them.
-func (m *Membership) exchange() {
+// exchangeState exchanges memberlist's full state with a few random peers in the background.
+func (m *Membership) exchangeState() {
 	members := slices.Clone(m.Members())
 	rand.Shuffle(len(members), func(i, j int) { members[i], members[j] = members[j], members[i] })
-	for _, to := range members[:min(len(members), newsFanout)] {
+	for _, to := range members[:min(len(members), broadcastFanout)] {
 		m.wg.Go(func() {
 			if _, err := m.list.Load().Join([]string{to.Addr}); err != nil {
-				m.cfg.Logger.Debug("states are not exchanged", "peer", to.Name, "error", err)
+				m.cfg.Logger.Debug("cannot exchange gossip state", "peer", to.Name, "error", err)
 			}
 		})
 	}
 }
 
-// Shutdown ends the membership without a word to the others; after Leave, they know. When it returns, Notify is not called any
-// more. Goroutines of memberlist may need a moment longer.
+// Shutdown stops the membership without notifying the peers; call Leave first to notify them. Config.Notify is
+// not called after Shutdown returns. The goroutines of memberlist may run a moment longer.
 func (m *Membership) Shutdown() error {
 	var err error
 	m.once.Do(func() {
@@ -331,9 +388,9 @@ func (m *Membership) Shutdown() error {
 	return err
 }
 
-// alive returns the names and the addresses of the nodes that are there, this one included. memberlist's own list cannot be read
-// for that: its nodes change while they are looked at.
-func (m *Membership) alive() (names map[string]bool, addrs map[netip.AddrPort]bool) {
+// liveNodes returns the names and addresses of all members, including this node. It does not use memberlist's
+// own list, because memberlist modifies those nodes concurrently.
+func (m *Membership) liveNodes() (names map[string]bool, addrs map[netip.AddrPort]bool) {
 	names, addrs = map[string]bool{m.cfg.Name: true}, map[netip.AddrPort]bool{m.Place(): true}
 	for _, member := range m.Members() {
 		names[member.Name] = true
@@ -344,9 +401,10 @@ func (m *Membership) alive() (names map[string]bool, addrs map[netip.AddrPort]bo
 	return names, addrs
 }
 
-// join exchanges states with the node at addr.
+// join exchanges memberlist's full state with the node at addr.
 func (m *Membership) join(addr netip.AddrPort) error {
 	_, err := m.list.Load().Join([]string{addr.String()})
-	m.loop.inbox.put(news{}) // the others may have believed that this node was gone
+	// The peers may have declared this node dead, so its refutation should be broadcast quickly.
+	m.loop.inbox.put(pendingBroadcast{})
 	return err
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/supvisors/supvisors/internal/listener"
 )
 
-// meet starts all nodes at once and lets them settle.
+// meet starts all nodes at once and waits until they have found each other.
 func meet(c *testCluster) {
 	c.t.Helper()
 	for i := range c.size {
@@ -36,7 +36,8 @@ func TestNodesStartedTogetherMeet(t *testing.T) {
 				t.Errorf("node %d saw node %d after %v", i, p, times[0])
 			}
 			members := c.nodes[i].member.Members()
-			if !slices.Contains(members, Member{testName(p), testName(p), Meta{Version: "1", HTTPPort: 9001, Epoch: "A"}, true, true}) {
+			if !slices.Contains(members, Member{testName(p), testName(p),
+				Meta{Version: "1", HTTPPort: 9001, Epoch: "A"}, true, true}) {
 				t.Errorf("members of node %d: %+v", i, members)
 			}
 		})
@@ -69,7 +70,8 @@ func TestKilledNodeIsLostAtOnce(t *testing.T) {
 		meet(c)
 		c.forget()
 		c.kill(3)
-		settle(time.Minute) // memberlist finds out, too, and must not tell it again
+		// Meanwhile memberlist declares the node dead too, which must not cause a second event.
+		settle(time.Minute)
 		for _, i := range []int{1, 2} {
 			times := c.expect(i, 3, "down", "left: nothing listens on its port")
 			if times[1] > 200*time.Millisecond {
@@ -93,9 +95,10 @@ func TestKilledNodeIsLostAtOnce(t *testing.T) {
 	})
 }
 
-// A node that is killed and started again before memberlist has given it up must be seen as gone and come back, once.
+// A node that is killed and restarted before memberlist declares it dead must leave and join exactly once.
 func TestRestartWithinSuspicion(t *testing.T) {
-	for _, pause := range []time.Duration{0, 30 * time.Millisecond, 80 * time.Millisecond, 500 * time.Millisecond, 1500 * time.Millisecond} {
+	for _, pause := range []time.Duration{0, 30 * time.Millisecond, 80 * time.Millisecond, 500 * time.Millisecond,
+		1500 * time.Millisecond} {
 		t.Run(pause.String(), func(t *testing.T) {
 			bubble(t, 3, func(t *testing.T, c *testCluster) {
 				meet(c)
@@ -108,7 +111,8 @@ func TestRestartWithinSuspicion(t *testing.T) {
 				settle(time.Minute)
 				for _, i := range []int{1, 2} {
 					got, _ := c.nodes[i].events.of(testName(3))
-					if len(got) < 2 || got[1] != "left: it was restarted" && got[1] != "left: nothing listens on its port" {
+					if len(got) < 2 || got[1] != "left: it was restarted" &&
+						got[1] != "left: nothing listens on its port" {
 						t.Fatalf("node %d: %q", i, got)
 					}
 					c.expect(i, 3, "down", got[1], "joined B", "up B", `snapshot B 0 "all of 0"`)
@@ -135,7 +139,8 @@ func TestSilentNodeIsLost(t *testing.T) {
 	})
 }
 
-// Ten minutes are longer than memberlist cares about a lost node: only the rejoin loop brings the halves together.
+// After a partition of ten minutes, memberlist has forgotten the dead nodes. Only the rejoiner can reunite the
+// halves.
 func TestSplitAndHeal(t *testing.T) {
 	bubble(t, 5, func(t *testing.T, c *testCluster) {
 		meet(c)
@@ -190,7 +195,8 @@ func TestLeaveIsToldAtOnce(t *testing.T) {
 	})
 }
 
-// An interruption of the port alone (the process lives, the run is the same) is a loss and a return, and nothing after that.
+// If only the port is closed for a while and the daemon keeps running, the node leaves and joins again exactly
+// once.
 func TestRefusedPortOfALivingNode(t *testing.T) {
 	bubble(t, 3, func(t *testing.T, c *testCluster) {
 		meet(c)
@@ -217,7 +223,7 @@ func TestRefusedPortOfALivingNode(t *testing.T) {
 	})
 }
 
-// A broken stream to a live node is opened again and resumed; nobody leaves.
+// A broken stream to a live node is reopened and resumed, and no node leaves.
 func TestBrokenStreamIsResumed(t *testing.T) {
 	bubble(t, 2, func(t *testing.T, c *testCluster) {
 		meet(c)
@@ -273,7 +279,8 @@ func TestInactivityTicksStretchTheSuspicion(t *testing.T) {
 		})
 		return d
 	}
-	two, twelve := loss(2), loss(12) // with 1 s and 6 s of suspicion, after up to 4 s until a probe has failed
+	// The suspicion lasts 1 s and 6 s, and starts after up to 4 s, when a probe has failed.
+	two, twelve := loss(2), loss(12)
 	if two > 6*time.Second || twelve < 6*time.Second || twelve > 12*time.Second {
 		t.Errorf("loss after %v with 2 ticks and after %v with 12", two, twelve)
 	}
@@ -285,7 +292,7 @@ func TestLargeClustersAreMorePatient(t *testing.T) {
 		if got := c.suspicionMult(); got != want {
 			t.Errorf("%d peers: %d, want %d", peers, got, want)
 		}
-		if got := c.patience(time.Second); got != time.Duration(want)*time.Second {
+		if got := c.scaleTimeout(time.Second); got != time.Duration(want)*time.Second {
 			t.Errorf("%d peers: a second becomes %v", peers, got)
 		}
 	}
@@ -315,7 +322,8 @@ func TestStrangersAreRefusedWithoutDiscovery(t *testing.T) {
 			bubble(t, 3, func(t *testing.T, c *testCluster) {
 				c.edit = func(i int, cfg *Config) {
 					cfg.Discovery = discovery
-					if i == 3 { // knows the others
+					// Only node 3 has all nodes in its configuration.
+					if i == 3 {
 						return
 					}
 					cfg.Peers = cfg.Peers[:2]
@@ -332,14 +340,14 @@ func TestStrangersAreRefusedWithoutDiscovery(t *testing.T) {
 				if n := c.logs.count("node refused"); n != 2 {
 					t.Errorf("%d complaints about the stranger", n)
 				}
-				// the stranger sees the others, but gets none of what they publish
+				// The unconfigured node sees its peers, but cannot read their logs.
 				c.expect(3, 1, "joined A", "failed: the node is not configured there")
 			})
 		})
 	}
 }
 
-// Found by discovery, lost for long, not configured anywhere: still joined again.
+// A discovered peer that is in no configuration is rejoined even after a long partition.
 func TestDiscoveredPeersAreRemembered(t *testing.T) {
 	bubble(t, 3, func(t *testing.T, c *testCluster) {
 		c.edit = func(i int, cfg *Config) {
@@ -351,7 +359,8 @@ func TestDiscoveredPeersAreRemembered(t *testing.T) {
 		meet(c)
 		c.isolate(3)
 		settle(10 * time.Minute)
-		c.kill(1) // the only address that node 3 was told
+		// Node 1 is the only address in the configuration of node 3.
+		c.kill(1)
 		c.forget()
 		c.heal()
 		settle(time.Minute)
@@ -363,11 +372,16 @@ func TestDiscoveredPeersAreRemembered(t *testing.T) {
 func TestOneSlowNameDelaysNobody(t *testing.T) {
 	bubble(t, 3, func(t *testing.T, c *testCluster) {
 		c.edit = func(i int, cfg *Config) {
-			cfg.Peers = []Peer{{testName(1), "slow.test:9001"}, {testName(2), "two.test:9001"}, {testName(3), "three.test:9001"}}
+			cfg.Peers = []Peer{
+				{testName(1), "slow.test:9001"},
+				{testName(2), "two.test:9001"},
+				{testName(3), "three.test:9001"},
+			}
 			cfg.Resolve = func(ctx context.Context, host string) ([]netip.Addr, error) {
 				switch host {
 				case "two.test":
-					return []netip.Addr{testAddr(99).Addr(), testAddr(2).Addr()}, nil // the first is an old address
+					// The first address is outdated.
+					return []netip.Addr{testAddr(99).Addr(), testAddr(2).Addr()}, nil
 				case "three.test":
 					return []netip.Addr{testAddr(3).Addr()}, nil
 				}
@@ -390,7 +404,8 @@ func TestUpdateReachesTheOthers(t *testing.T) {
 		meet(c)
 		c.forget()
 		m := c.nodes[1].member
-		for _, v := range []string{"2", "3", "4"} { // faster than they can be sent: the last one counts
+		// The updates come faster than they can be sent, and the last one wins.
+		for _, v := range []string{"2", "3", "4"} {
 			if err := m.Update(Meta{Version: v, HTTPPort: 9001, Epoch: "A"}); err != nil {
 				t.Fatal(err)
 			}
@@ -410,11 +425,12 @@ func TestUpdateReachesTheOthers(t *testing.T) {
 			t.Fatal(err)
 		}
 		settle(10 * time.Second)
-		c.expect(2, 1) // nothing new
+		c.expect(2, 1) // There are no new events.
 	})
 }
 
-// The owner of node 1 stops taking events for a minute: it misses nothing in the end, and nobody else notices.
+// Notify blocks on node 1 for a minute. Node 1 still receives everything afterwards, and its peers are
+// unaffected.
 func TestSlowOwner(t *testing.T) {
 	bubble(t, 3, func(t *testing.T, c *testCluster) {
 		meet(c)
@@ -451,17 +467,20 @@ func TestSlowOwner(t *testing.T) {
 	})
 }
 
-// A peer is restarted so fast that nobody misses it, and its new run cannot be heard: the old one has ended all the same.
+// A peer restarts before its failure is detected, and its new stream cannot be opened. The old run must still
+// be reported as Left.
 func TestRestartUnheard(t *testing.T) {
 	bubble(t, 2, func(t *testing.T, c *testCluster) {
-		c.edit = func(_ int, cfg *Config) { cfg.Trust.RequireCert = cfg.Log.Epoch == "B" } // which node 1 does not have
+		// After its restart, node 2 requires a certificate, which node 1 does not have.
+		c.edit = func(_ int, cfg *Config) { cfg.Trust.RequireCert = cfg.Log.Epoch == "B" }
 		meet(c)
 		c.kill(2)
 		c.forget()
 		c.start(2, "B")
 		settle(10 * time.Second)
 		got, _ := c.nodes[1].events.of(testName(2))
-		want := []string{"left: " + Restarted.String(), "joined B", `failed: answer "401 Unauthorized": "the request comes without a certificate\n"`}
+		want := []string{"left: " + Restarted.String(), "joined B",
+			`failed: answer "401 Unauthorized": "the request comes without a certificate\n"`}
 		if !slices.Equal(got[max(0, len(got)-len(want)):], want) {
 			t.Errorf("node 1 was told %q, expected %q", got, want)
 		}
@@ -481,14 +500,20 @@ func TestResyncStartsAgainFromASnapshot(t *testing.T) {
 	})
 }
 
-// Gossip advertises a position that the stream never reaches: the stream is opened anew.
+// If gossip advertises a log position that the stream never reaches, the stream is reopened.
 func TestStuckStreamIsOpenedAnew(t *testing.T) {
 	bubble(t, 2, func(t *testing.T, c *testCluster) {
 		meet(c)
 		c.forget()
-		// three updates: the first tells the position, the second finds the stream behind, and the third finds that it stays behind
+		// The first update advertises the position, the second finds the stream behind, and the third finds it
+		// still behind.
 		for n := range 3 {
-			if err := c.nodes[2].member.Update(Meta{Version: "1", HTTPPort: 9001, Epoch: "A", Seq: uint64(5 + n)}); err != nil {
+			if err := c.nodes[2].member.Update(Meta{
+				Version:  "1",
+				HTTPPort: 9001,
+				Epoch:    "A",
+				Seq:      uint64(5 + n),
+			}); err != nil {
 				t.Fatal(err)
 			}
 			settle(3 * time.Second)
@@ -500,8 +525,9 @@ func TestStuckStreamIsOpenedAnew(t *testing.T) {
 	})
 }
 
-// TestStartTwiceTheSameName: the second host with a name is told so, also when it comes at once, and disturbs nobody, not even by its end. When
-// the first one is gone, it takes its place.
+// TestStartTwiceTheSameName checks that the second host with a name gets NameTaken, even if both hosts start
+// together. Neither its presence nor its exit disturbs the other nodes. When the first host stops, the second
+// replaces it.
 func TestStartTwiceTheSameName(t *testing.T) {
 	bubble(t, 3, func(t *testing.T, c *testCluster) {
 		c.edit = func(i int, cfg *Config) {
@@ -510,7 +536,7 @@ func TestStartTwiceTheSameName(t *testing.T) {
 				cfg.Trust = NewTrust("secret", cfg.Name)
 			}
 		}
-		told := func(i int, want ...string) {
+		stopPinging := func(i int, want ...string) {
 			t.Helper()
 			if got, _ := c.nodes[i].events.of(""); !slices.Equal(got, want) {
 				t.Errorf("node %d was told %q, expected %q", i, got, want)
@@ -519,16 +545,17 @@ func TestStartTwiceTheSameName(t *testing.T) {
 		c.start(1, "AA")
 		c.start(2, "BB")
 		settle(time.Minute)
-		c.start(3, "A") // its clock has not been set yet
+		// The shorter epoch stands for a clock that has not been set yet.
+		c.start(3, "A")
 		settle(time.Minute)
 		taken := fmt.Sprintf("taken: %s here, %s there", testAddr(3), testAddr(2))
-		told(3, taken)
+		stopPinging(3, taken)
 		c.nodes[3].leave(t)
 		c.kill(3)
 		settle(10 * time.Second)
 		c.expect(1, 2, "joined BB", "up BB", `snapshot BB 0 "all of 0"`)
 		c.expect(2, 1, "joined AA", "up AA", `snapshot AA 0 "all of 0"`)
-		told(2)
+		stopPinging(2)
 		if c.logs.count("two nodes have the same name") == 0 {
 			t.Error("nobody complained")
 		}
@@ -536,7 +563,7 @@ func TestStartTwiceTheSameName(t *testing.T) {
 		settle(10 * time.Second)
 		c.kill(2)
 		settle(20 * time.Second)
-		told(3, taken, "free")
+		stopPinging(3, taken, "free")
 		if got, _ := c.nodes[1].events.of(testName(2)); got[len(got)-1] != `snapshot CC 0 "all of 0"` {
 			t.Errorf("node 1 was told %q", got)
 		}
@@ -574,7 +601,8 @@ func TestBadConfigurations(t *testing.T) {
 		"other epoch":  func(c *Config) { c.Meta.Epoch = "B" },
 		"long version": func(c *Config) { c.Meta.Version = string(make([]byte, 65)) },
 		"huge in JSON": func(c *Config) {
-			c.Meta.Version, c.Meta.Epoch, c.Log.Epoch = string(make([]byte, 64)), string(make([]byte, 64)), string(make([]byte, 64))
+			c.Meta.Version, c.Meta.Epoch, c.Log.Epoch = string(make([]byte, 64)), string(make([]byte,
+				64)), string(make([]byte, 64))
 		},
 		"no place to go": func(c *Config) { c.Notify = nil },
 	} {

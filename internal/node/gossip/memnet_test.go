@@ -14,9 +14,10 @@ import (
 	"time"
 )
 
-// memNet is a TCP network in memory for synctest: ordered connections with latency, lost segments that are sent again 200 ms
-// later, partitions in which nothing arrives and data that stays unacknowledged for ackTimeout breaks the connection, and hosts
-// that die with all their sockets. It is seeded; the order of goroutines is not.
+// memNet is an in-memory TCP network for synctest. It simulates latency, lost segments that are retransmitted
+// after 200 ms, partitions, and hosts that die with all their sockets. During a partition, data that stays
+// unacknowledged for ackTimeout breaks its connection. The random numbers are seeded, but goroutine scheduling
+// is not deterministic.
 type memNet struct {
 	latency time.Duration
 	loss    float64
@@ -25,16 +26,24 @@ type memNet struct {
 	rng       *rand.Rand
 	listeners map[netip.AddrPort]*memListener
 	conns     map[*memConn]struct{}
-	group     map[netip.Addr]int // partition that a host is in; hosts of different groups do not hear each other
-	dials     map[netip.AddrPort]int
+	// group is the partition of each host. Hosts in different groups cannot reach each other.
+	group map[netip.Addr]int
+	dials map[netip.AddrPort]int
 }
 
 func newMemNet(seed uint64, latency time.Duration, loss float64) *memNet {
-	return &memNet{latency: latency, loss: loss, rng: rand.New(rand.NewPCG(seed, 1)), listeners: map[netip.AddrPort]*memListener{},
-		conns: map[*memConn]struct{}{}, group: map[netip.Addr]int{}, dials: map[netip.AddrPort]int{}}
+	return &memNet{
+		latency:   latency,
+		loss:      loss,
+		rng:       rand.New(rand.NewPCG(seed, 1)),
+		listeners: map[netip.AddrPort]*memListener{},
+		conns:     map[*memConn]struct{}{},
+		group:     map[netip.Addr]int{},
+		dials:     map[netip.AddrPort]int{},
+	}
 }
 
-// partition puts hosts into a group of their own; group 0 is where all are at first.
+// partition moves hosts into a group. Initially, all hosts are in group 0.
 func (n *memNet) partition(group int, hosts ...netip.Addr) {
 	n.mu.Lock()
 	for _, h := range hosts {
@@ -53,7 +62,7 @@ func (n *memNet) cut(a, b netip.Addr) bool {
 	return n.group[a] != n.group[b]
 }
 
-// delay is how long a segment is under way.
+// delay returns a random transit time for one segment.
 func (n *memNet) delay() time.Duration {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -177,20 +186,20 @@ func (l *memListener) Addr() net.Addr { return net.TCPAddrFromAddrPort(l.addr) }
 type half struct {
 	mu       sync.Mutex
 	segments []segment
-	err      error // after the segments
+	err      error // err is returned after all segments have been read.
 	deadline time.Time
 	changed  chan struct{}
 	size     int
 }
 
 type segment struct {
-	at   time.Time // of arrival
+	at   time.Time // at is the time of arrival.
 	data []byte
 }
 
 func newHalf() *half { return &half{changed: make(chan struct{})} }
 
-// poke wakes readers and writers. To be called without the lock.
+// poke wakes blocked readers and writers. The caller must not hold h.mu.
 func (h *half) poke() {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -215,7 +224,7 @@ type memConn struct {
 	stalled *time.Timer
 }
 
-// window is how much may be under way before Write blocks.
+// window is the number of bytes that may be in flight before Write blocks.
 const window = 1 << 18
 
 func (c *memConn) Read(p []byte) (int, error) {
@@ -258,7 +267,7 @@ func (c *memConn) Read(p []byte) (int, error) {
 	}
 }
 
-// await waits for the channel, or until a time that is not zero.
+// await waits until the channel is closed or, if until is not zero, until that time.
 func await(changed <-chan struct{}, until time.Time) {
 	if until.IsZero() {
 		<-changed
@@ -276,7 +285,8 @@ func (c *memConn) Write(p []byte) (int, error) {
 	h := c.peer.in
 	for {
 		h.mu.Lock()
-		changed := h.changed // before anything is looked at, so that no change is missed
+		// The channel is fetched before the state is checked, so that no change is missed.
+		changed := h.changed
 		h.mu.Unlock()
 		c.mu.Lock()
 		closed, broken, limit := c.closed, c.broken, c.wlimit
@@ -307,7 +317,7 @@ func (c *memConn) Write(p []byte) (int, error) {
 	}
 }
 
-// watch breaks the connection when the partition lasts: data is not acknowledged.
+// watch breaks the connection if a partition leaves its data unacknowledged for ackTimeout.
 func (c *memConn) watch() {
 	if !c.net.cut(c.local.Addr(), c.remote.Addr()) {
 		return
@@ -326,7 +336,7 @@ func (c *memConn) watch() {
 	}
 }
 
-// fail breaks this end; the other end hears nothing, and gets nothing of what was held up.
+// fail breaks this end of the connection. The other end is not notified and does not receive the delayed data.
 func (c *memConn) fail(err error) {
 	c.mu.Lock()
 	c.broken = err
@@ -337,7 +347,7 @@ func (c *memConn) fail(err error) {
 	c.in.pokeLocked()
 	c.in.mu.Unlock()
 	c.peer.in.mu.Lock()
-	c.peer.in.segments = nil // what was not acknowledged is not sent again
+	c.peer.in.segments = nil // Unacknowledged data is not retransmitted.
 	c.peer.in.pokeLocked()
 	c.peer.in.mu.Unlock()
 }
@@ -364,7 +374,7 @@ func (c *memConn) Close() error {
 	c.net.mu.Unlock()
 	c.in.poke()
 	if c.net.cut(c.local.Addr(), c.remote.Addr()) {
-		return nil // the other end does not hear of it
+		return nil // The partition hides the close from the other end.
 	}
 	h := c.peer.in
 	h.mu.Lock()
@@ -374,7 +384,7 @@ func (c *memConn) Close() error {
 	c.peer.mu.Lock()
 	c.peer.broken = syscall.EPIPE
 	c.peer.mu.Unlock()
-	c.in.poke() // the other end may wait for room
+	c.in.poke() // The other end may be blocked in Write.
 	return nil
 }
 

@@ -9,19 +9,27 @@ import (
 	"github.com/hashicorp/memberlist"
 )
 
-// maxMetaText bounds the texts of a Meta in bytes, so that it fits in memberlist's 512 bytes (more is a panic there).
+// maxMetaText is the maximum length in bytes of each string in a Meta. It keeps the Meta within 512 bytes,
+// above which memberlist panics.
 const maxMetaText = 64
 
-// Meta is what a node advertises about itself in the membership.
+// Meta is the metadata that a node advertises about itself through gossip.
 type Meta struct {
-	Version  string `json:"v"`           // of the program
-	HTTPPort int    `json:"p"`           // the one port
-	Epoch    string `json:"e"`           // identifies this run of the node
-	Seq      uint64 `json:"s,omitempty"` // number of the last entry of its log when this was sent
-	Orders   int    `json:"o,omitempty"` // how it takes orders: 2 is lists, 1 single ones as JSON, 0 the XML-RPC of the first releases
-	Addr     string `json:"a,omitempty"` // "ip:port" where it is reached, if that is not where memberlist has it
+	// Version is the version of the node's program.
+	Version string `json:"v"`
+	// HTTPPort is the port on which the node serves both HTTP and gossip.
+	HTTPPort int `json:"p"`
+	// Epoch identifies the current run of the node's daemon.
+	Epoch string `json:"e"`
+	// Seq is the number of the last entry in the node's log at the time this Meta was sent.
+	Seq uint64 `json:"s,omitempty"`
+	// Orders is the protocol by which the node accepts orders from peers: 2 for JSON lists, 1 for single JSON
+	// orders, and 0 for the XML-RPC of the first releases.
+	Orders int `json:"o,omitempty"`
+	// Addr is the node's current "ip:port" if it differs from the address that memberlist knows.
+	Addr string `json:"a,omitempty"`
 
-	// Commit is what the program was built from. It is empty only from earlier releases.
+	// Commit is the Git commit that the program was built from. Only earlier releases leave it empty.
 	Commit string `json:"c,omitempty"`
 }
 
@@ -40,13 +48,15 @@ func (m Meta) encode() ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	if len(b) > memberlist.MetaMaxSize { // control characters are written as six bytes each
+	// The limit can be exceeded despite maxMetaText, because JSON escapes a control character as six bytes.
+	if len(b) > memberlist.MetaMaxSize {
 		return nil, fmt.Errorf("node meta data of %d bytes is longer than %d", len(b), memberlist.MetaMaxSize)
 	}
 	return b, nil
 }
 
-// decodeMeta reads what a peer advertises. A peer of another version may send more or less; what cannot be read is left zero.
+// decodeMeta decodes the metadata of a peer. Other versions may send more or fewer fields. Invalid metadata
+// yields the zero Meta, and an invalid address is cleared.
 func decodeMeta(b []byte) Meta {
 	var m Meta
 	if json.Unmarshal(b, &m) != nil || max(len(m.Version), len(m.Epoch), len(m.Commit)) > maxMetaText {

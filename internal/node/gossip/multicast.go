@@ -16,42 +16,45 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// maxAnnouncement bounds a datagram in bytes: Supvisors' limit.
+// maxAnnouncement is the maximum size of a multicast datagram in bytes. Supvisors has the same limit.
 const maxAnnouncement = 1024
 
-// Multicast is a UDP group in which nodes that do not know each other tell where they are.
+// Multicast describes a UDP multicast group in which nodes announce their addresses to discover each other.
 type Multicast struct {
-	Group     netip.AddrPort // IPv4
-	Interface netip.Addr     // the address of the interface; the zero value leaves the choice to the system
-	TTL       int            // how many routers a message passes
+	Group netip.AddrPort // Group must be an IPv4 address.
+	// Interface is the address of the network interface to use. If it is zero, the system chooses.
+	Interface netip.Addr
+	// TTL is the IP time to live of announcements, which limits the number of routers that they cross.
+	TTL int
 }
 
-// announcement is what a node tells in the group. It is signed with the cluster secret, so that strangers are not even tried.
+// announcement is the datagram that a node sends to the multicast group. It is signed with the cluster secret,
+// so that nodes do not try to join hosts of other clusters.
 type announcement struct {
-	Name      string `json:"name"`    // identifier
-	Address   string `json:"address"` // where it can be joined
+	Name      string `json:"name"`    // Name is the identifier of the sender.
+	Address   string `json:"address"` // Address is the "ip:port" at which the sender can be joined.
 	Nonce     string `json:"nonce"`
 	Signature string `json:"signature"`
 }
 
 func (a announcement) mac(k *keys) string { return k.mac("announcement", a.Name, a.Address, a.Nonce) }
 
-// announcer takes part in a multicast group: it tells where this node is, and hears where the others are.
+// announcer announces this node in a multicast group and receives the announcements of other nodes.
 type announcer struct {
-	cfg   *Config
-	place func() netip.AddrPort // where this node is reached
-	log   *slog.Logger
-	heard func(name, addr string)
-	once  onceSet
+	cfg            *Config
+	currentAddr    func() netip.AddrPort
+	log            *slog.Logger
+	onAnnouncement func(name, addr string)
+	once           onceSet
 }
 
-// run announces this node as often as the rejoiner tries: quickly at first, then for ever, since datagrams get lost and networks come
-// and go. A group that cannot be joined is tried again.
+// run announces this node until ctx ends, on the same schedule as the rejoiner: quickly at first, then
+// periodically, because datagrams get lost and networks change. If the group cannot be joined, run retries.
 func (a *announcer) run(ctx context.Context) {
 	for n := 0; ctx.Err() == nil; n++ {
 		in, out, err := a.open(ctx)
 		if err != nil {
-			a.complain("multicast group cannot be joined", err)
+			a.warnOnce("multicast group cannot be joined", err)
 			wait(ctx, a.cfg.Timings.pause(n))
 			continue
 		}
@@ -60,7 +63,7 @@ func (a *announcer) run(ctx context.Context) {
 		var group sync.WaitGroup
 		group.Go(func() { a.repeat(open, out) })
 		stop := context.AfterFunc(open, func() { in.Close() })
-		a.complain("multicast group cannot be heard", a.listen(in))
+		a.warnOnce("cannot receive from the multicast group", a.listen(in))
 		shut()
 		stop()
 		group.Wait()
@@ -75,18 +78,19 @@ func (a *announcer) repeat(ctx context.Context, out *net.UDPConn) {
 	for n := 0; ctx.Err() == nil; n++ {
 		wait(ctx, a.cfg.Timings.pause(n))
 		if err := a.announce(out); err != nil {
-			a.complain("node cannot be announced", err)
+			a.warnOnce("node cannot be announced", err)
 		}
 	}
 }
 
-func (a *announcer) complain(what string, err error) {
-	if !errors.Is(err, net.ErrClosed) && a.once.first(what, err.Error()) {
-		a.log.Warn(what, "group", a.cfg.Multicast.Group, "interface", a.cfg.Multicast.Interface, "error", err)
+func (a *announcer) warnOnce(message string, err error) {
+	if !errors.Is(err, net.ErrClosed) && a.once.isFirst(message, err.Error()) {
+		a.log.Warn(message, "group", a.cfg.Multicast.Group, "interface", a.cfg.Multicast.Interface, "error", err)
 	}
 }
 
-// open returns a socket that hears the group, and one to send to it. They are two: one that is bound to the group would send from it.
+// open returns one socket that receives from the multicast group and one that sends to it. Two sockets are
+// needed because a socket bound to the group would use the group as its source address.
 func (a *announcer) open(ctx context.Context) (in, out *net.UDPConn, err error) {
 	m := a.cfg.Multicast
 	group, iface := m.Group.Addr().As4(), [4]byte{}
@@ -94,11 +98,13 @@ func (a *announcer) open(ctx context.Context) (in, out *net.UDPConn, err error) 
 		iface = m.Interface.As4()
 	}
 	shared := func(fd int) error { return unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_REUSEADDR, 1) }
-	if in, err = openUDP(ctx, m.Group.String(), shared); err != nil {
+	in, err = openUDP(ctx, m.Group.String(), shared)
+	if err != nil {
 		return nil, nil, err
 	}
 	err = withSocket(in, func(fd int) error {
-		return unix.SetsockoptIPMreq(fd, unix.IPPROTO_IP, unix.IP_ADD_MEMBERSHIP, &unix.IPMreq{Multiaddr: group, Interface: iface})
+		return unix.SetsockoptIPMreq(fd, unix.IPPROTO_IP, unix.IP_ADD_MEMBERSHIP,
+			&unix.IPMreq{Multiaddr: group, Interface: iface})
 	})
 	if err == nil {
 		out, err = openUDP(ctx, "0.0.0.0:0", func(fd int) error {
@@ -113,7 +119,7 @@ func (a *announcer) open(ctx context.Context) (in, out *net.UDPConn, err error) 
 	return in, out, nil
 }
 
-// openUDP binds a socket after its options were set.
+// openUDP creates a UDP socket, applies options to it, and then binds it to address.
 func openUDP(ctx context.Context, address string, options func(fd int) error) (*net.UDPConn, error) {
 	lc := net.ListenConfig{Control: func(_, _ string, raw syscall.RawConn) error { return withRaw(raw, options) }}
 	c, err := lc.ListenPacket(ctx, "udp4", address)
@@ -140,8 +146,8 @@ func withRaw(raw syscall.RawConn, f func(fd int) error) error {
 }
 
 func (a *announcer) announce(out *net.UDPConn) error {
-	msg := announcement{Name: a.cfg.Name, Address: a.place().String(), Nonce: rand.Text()}
-	msg.Signature = msg.mac(a.cfg.Trust.used())
+	msg := announcement{Name: a.cfg.Name, Address: a.currentAddr().String(), Nonce: rand.Text()}
+	msg.Signature = msg.mac(a.cfg.Trust.primaryKeys())
 	b, err := json.Marshal(msg)
 	if err != nil {
 		return err
@@ -153,7 +159,7 @@ func (a *announcer) announce(out *net.UDPConn) error {
 	return err
 }
 
-// listen hears the others until the socket fails or is closed.
+// listen receives announcements until the socket fails or is closed.
 func (a *announcer) listen(in *net.UDPConn) error {
 	buf := make([]byte, maxAnnouncement+1)
 	for {
@@ -164,15 +170,15 @@ func (a *announcer) listen(in *net.UDPConn) error {
 		msg, err := readAnnouncement(buf[:n], a.cfg.Trust)
 		switch {
 		case err != nil:
-			a.complain("announcement is not of this cluster", fmt.Errorf("from %s: %w", from.Addr(), err))
+			a.warnOnce("announcement is not of this cluster", fmt.Errorf("from %s: %w", from.Addr(), err))
 		case msg.Name != a.cfg.Name:
-			a.heard(msg.Name, msg.Address)
+			a.onAnnouncement(msg.Name, msg.Address)
 		}
 	}
 }
 
-// readAnnouncement reads a datagram and checks who sent it.
-func readAnnouncement(b []byte, trust *Trust) (announcement, error) {
+// readAnnouncement decodes a datagram and verifies its signature.
+func readAnnouncement(b []byte, keyring *Trust) (announcement, error) {
 	var msg announcement
 	if len(b) > maxAnnouncement {
 		return msg, errors.New("it is too long")
@@ -180,7 +186,7 @@ func readAnnouncement(b []byte, trust *Trust) (announcement, error) {
 	if err := json.Unmarshal(b, &msg); err != nil {
 		return msg, err
 	}
-	if trust.find(func(k *keys) bool { return hmac.Equal([]byte(msg.mac(k)), []byte(msg.Signature)) }) == nil {
+	if keyring.findKeys(func(k *keys) bool { return hmac.Equal([]byte(msg.mac(k)), []byte(msg.Signature)) }) == nil {
 		return msg, ErrSignature
 	}
 	if _, err := netip.ParseAddrPort(msg.Address); err != nil {

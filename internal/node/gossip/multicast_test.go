@@ -14,7 +14,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// loopbackGroup returns a multicast group of its own on the loopback interface.
+// loopbackGroup returns an unused multicast group on the loopback interface.
 func loopbackGroup(t *testing.T) *Multicast {
 	t.Helper()
 	c, err := net.ListenPacket("udp4", "127.0.0.1:0")
@@ -23,23 +23,38 @@ func loopbackGroup(t *testing.T) *Multicast {
 	}
 	defer c.Close()
 	port := c.LocalAddr().(*net.UDPAddr).AddrPort().Port()
-	return &Multicast{Group: netip.AddrPortFrom(netip.MustParseAddr("239.77.66.55"), port), Interface: netip.MustParseAddr("127.0.0.1"), TTL: 0}
+	return &Multicast{
+		Group:     netip.AddrPortFrom(netip.MustParseAddr("239.77.66.55"), port),
+		Interface: netip.MustParseAddr("127.0.0.1"),
+		TTL:       0,
+	}
 }
 
 type heardPeer struct{ by, name, addr string }
 
-// announceAs takes part in the group until the test ends.
+// announceAs runs an announcer in the group until the test ends.
 func announceAs(t *testing.T, m *Multicast, name, secret string, heard chan<- heardPeer) *logBuffer {
 	logs := &logBuffer{}
-	cfg := &Config{Name: name, Advertise: netip.MustParseAddrPort(name), Multicast: m, Trust: NewTrust(secret, name), Timings: Calm()}
+	cfg := &Config{
+		Name:      name,
+		Advertise: netip.MustParseAddrPort(name),
+		Multicast: m,
+		Trust:     NewTrust(secret, name),
+		Timings:   Calm(),
+	}
 	ctx, stop := context.WithCancel(context.Background())
 	done := make(chan struct{})
-	a := announcer{cfg: cfg, place: func() netip.AddrPort { return cfg.Advertise }, log: slog.New(slog.NewTextHandler(logs, nil)), heard: func(n, addr string) {
-		select {
-		case heard <- heardPeer{name, n, addr}:
-		case <-ctx.Done():
-		}
-	}}
+	a := announcer{
+		cfg:         cfg,
+		currentAddr: func() netip.AddrPort { return cfg.Advertise },
+		log:         slog.New(slog.NewTextHandler(logs, nil)),
+		onAnnouncement: func(n, addr string) {
+			select {
+			case heard <- heardPeer{name, n, addr}:
+			case <-ctx.Done():
+			}
+		},
+	}
 	go func() {
 		defer close(done)
 		a.run(ctx)
@@ -69,12 +84,12 @@ func TestAnnouncersHearEachOther(t *testing.T) {
 			}
 		case <-deadline:
 			t.Fatalf("heard %v; the stranger: %s", pairs, strange.String())
-		case <-time.After(10 * time.Millisecond): // to look at the log again
+		case <-time.After(10 * time.Millisecond): // Poll the log again.
 		}
 	}
 }
 
-// A group that cannot be joined is said once, and tried again.
+// If the multicast group cannot be joined, the announcer logs one warning and keeps retrying.
 func TestAnnouncerWithoutNetwork(t *testing.T) {
 	m := loopbackGroup(t)
 	m.Interface = netip.MustParseAddr("192.0.2.99")
@@ -96,26 +111,30 @@ func TestAnnouncerWithoutNetwork(t *testing.T) {
 }
 
 func TestReadAnnouncement(t *testing.T) {
-	trust := NewTrust("s", "me")
+	keyring := NewTrust("s", "me")
 	good := announcement{Name: "n", Address: "10.0.0.1:1", Nonce: "x"}
-	good.Signature = good.mac(trust.used())
+	good.Signature = good.mac(keyring.primaryKeys())
 	forged, nowhere := good, good
 	forged.Address = "10.0.0.2:1"
 	nowhere.Address = "somewhere"
-	nowhere.Signature = nowhere.mac(trust.used())
+	nowhere.Signature = nowhere.mac(keyring.primaryKeys())
 	for _, tt := range []struct {
 		name string
 		msg  any
 		ok   bool
 	}{
-		{"good", good, true}, {"forged", forged, false}, {"no address", nowhere, false}, {"no announcement", 5, false}, {"empty", announcement{}, false},
+		{"good", good, true},
+		{"forged", forged, false},
+		{"no address", nowhere, false},
+		{"no announcement", 5, false},
+		{"empty", announcement{}, false},
 		{"too long", map[string]string{"x": strings.Repeat("y", maxAnnouncement)}, false},
 	} {
 		b, err := json.Marshal(tt.msg)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got, err := readAnnouncement(b, trust); (err == nil) != tt.ok || tt.ok && got != good {
+		if got, err := readAnnouncement(b, keyring); (err == nil) != tt.ok || tt.ok && got != good {
 			t.Errorf("%s: %+v, %v", tt.name, got, err)
 		}
 	}
@@ -123,9 +142,9 @@ func TestReadAnnouncement(t *testing.T) {
 
 func FuzzReadAnnouncement(f *testing.F) {
 	f.Add([]byte(`{"name":"n","address":"10.0.0.1:1","nonce":"","signature":""}`))
-	trust := NewTrust("s", "me")
+	keyring := NewTrust("s", "me")
 	f.Fuzz(func(t *testing.T, b []byte) {
-		if msg, err := readAnnouncement(b, trust); err == nil {
+		if msg, err := readAnnouncement(b, keyring); err == nil {
 			t.Errorf("%+v was believed", msg)
 		}
 	})

@@ -7,38 +7,40 @@ import (
 )
 
 const (
-	// The others are asked this often whether they still have another node of the name, until none had for nameTimeout.
+	// During a name conflict, this node exchanges state with its peers every namePause. The conflict ends when
+	// no peer has reported the other host for nameTimeout.
 	namePause, nameTimeout = time.Second, 5 * time.Second
 )
 
-// nameClaim is what a node knows of another host with its name.
-type nameClaim struct {
-	taken atomic.Bool // by the other one
-	heard time.Time   // when somebody last had it
+// nameConflictState tracks whether another host uses this node's name.
+type nameConflictState struct {
+	isTaken    atomic.Bool // isTaken is true while the other host owns the name.
+	lastSeenAt time.Time   // lastSeenAt is when a peer last reported the other host.
 }
 
-// namesake takes note of another host with the name of this node. The one whose run began first goes on.
-func (l *loop) namesake(other member) {
-	if !beganAfter(l.cfg.Log.Epoch, other.meta.Epoch) {
+// handleNameConflict handles another host that uses this node's name. The node that started first keeps the
+// name.
+func (l *loop) handleNameConflict(other member) {
+	if !isLaterEpoch(l.cfg.Log.Epoch, other.meta.Epoch) {
 		return
 	}
-	l.name.heard = time.Now()
-	if !l.name.taken.Swap(true) {
+	l.conflict.lastSeenAt = time.Now()
+	if !l.conflict.isTaken.Swap(true) {
 		l.notify(NameTaken{Here: l.cfg.Advertise.String(), There: other.addr})
 		time.AfterFunc(namePause, func() { l.inbox.put(checkName{}) })
 	}
 }
 
 func (l *loop) checkName() {
-	if time.Since(l.name.heard) >= nameTimeout {
-		l.name.taken.Store(false)
+	if time.Since(l.conflict.lastSeenAt) >= nameTimeout {
+		l.conflict.isTaken.Store(false)
 		l.notify(NameFree{})
 		return
 	}
-	l.ask()
+	l.exchangeState()
 	time.AfterFunc(namePause, func() { l.inbox.put(checkName{}) })
 }
 
-// beganAfter compares epochs, which are nanoseconds in hexadecimal digits. A clock that shows a year before 2006 has not been set yet: who has fewer
-// digits counts as the one that began last.
-func beganAfter(a, b string) bool { return cmp.Or(len(b)-len(a), cmp.Compare(a, b)) > 0 }
+// isLaterEpoch reports whether epoch a started after epoch b. Epochs are Unix nanoseconds in hexadecimal. An
+// epoch with fewer digits lies before 2006 and comes from a clock that was not set yet, so it counts as later.
+func isLaterEpoch(a, b string) bool { return cmp.Or(len(b)-len(a), cmp.Compare(a, b)) > 0 }

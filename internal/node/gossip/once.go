@@ -6,17 +6,19 @@ import (
 	"sync"
 )
 
-// onceLimit bounds what a onceSet remembers; when it is full it starts anew.
+// onceLimit is the maximum number of keys in a onceSet. A full set is cleared.
 const onceLimit = 256
 
-// onceSet remembers complaints that were made, so that each is logged loudly once. The zero value is ready.
+// onceSet remembers which warnings were logged, so that each is logged only once. The zero value is ready to
+// use.
 type onceSet struct {
 	mu   sync.Mutex
 	seen map[string]struct{}
 }
 
-// first reports whether this is the first time for the parts. Of an address with a port only the host counts.
-func (o *onceSet) first(parts ...string) bool {
+// isFirst records a key made of parts and reports whether the key is new. If a part is an "ip:port", its port
+// is ignored.
+func (o *onceSet) isFirst(parts ...string) bool {
 	for i, p := range parts {
 		if host, _, err := net.SplitHostPort(p); err == nil && net.ParseIP(host) != nil {
 			parts[i] = host

@@ -16,7 +16,7 @@ import (
 const (
 	// packetQueue is how many packets may wait for the connection to a peer. More are dropped.
 	packetQueue = 64
-	// packetTimeout bounds the time to open a connection for packets. What is older than this is of no use.
+	// packetTimeout limits the time to open a connection for packets. Packets delayed for longer are useless.
 	packetTimeout = 2 * time.Second
 )
 
@@ -30,11 +30,12 @@ type senders struct {
 // sender writes packets to one peer, on a goroutine of its own.
 type sender struct {
 	addr  string
-	queue chan []byte // frames
+	queue chan []byte // queue holds packets with their length prefix.
 	stop  context.CancelFunc
 }
 
-// send queues a packet. It never waits; a packet for which there is no room is dropped without an error, as UDP does.
+// send queues a packet and never blocks. If the queue is full, the packet is dropped without an error, as with
+// UDP.
 func (s *senders) send(b []byte, addr string) error {
 	if len(b) > maxPacket {
 		return fmt.Errorf("packet of %d bytes is longer than %d", len(b), maxPacket)
@@ -60,15 +61,15 @@ func (s *senders) send(b []byte, addr string) error {
 	return nil
 }
 
-// close ends all senders; nothing is sent any more.
+// close stops all senders. No packet is sent afterwards.
 func (s *senders) close() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.transport.stop()
 }
 
-// forget closes the connection to a peer that is lost, with all that is stuck in it.
-func (s *senders) forget(addr string) {
+// closeConnection closes the packet connection to a peer and discards its queued packets.
+func (s *senders) closeConnection(addr string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if p := s.peers[addr]; p != nil {
@@ -77,7 +78,8 @@ func (s *senders) forget(addr string) {
 	}
 }
 
-// run writes what is queued until nothing came for a minute, the connection fails or ctx ends. Then the next packet starts anew.
+// run writes the queued packets until the queue has been idle for a minute, the connection fails, or ctx ends.
+// The next packet then starts a new sender.
 func (s *senders) run(ctx context.Context, p *sender) {
 	defer p.stop()
 	err := s.write(ctx, p)
@@ -92,7 +94,7 @@ func (s *senders) run(ctx context.Context, p *sender) {
 }
 
 func (s *senders) write(ctx context.Context, p *sender) error {
-	dctx, cancel := context.WithTimeout(ctx, s.patience(packetTimeout))
+	dctx, cancel := context.WithTimeout(ctx, s.scaleTimeout(packetTimeout))
 	defer cancel()
 	c, err := s.connect(dctx, p.addr, listener.PacketByte)
 	if err != nil {
@@ -100,12 +102,14 @@ func (s *senders) write(ctx context.Context, p *sender) error {
 	}
 	defer c.Close()
 	defer context.AfterFunc(ctx, func() { c.Close() })()
-	// the peer sends nothing on this connection: what comes is its end, and packets written after that would be lost silently
+	// The peer never writes to this connection, so Read returns only when the connection ends. The sender must
+	// stop then, because further packets would be lost silently.
 	s.wg.Go(func() {
 		c.Read(make([]byte, 1))
 		p.stop()
 	})
-	// It also ends a write that is stuck. A shorter deadline for each write would wake a node at rest twice for each packet.
+	// The idle timer also interrupts a blocked write. A separate deadline for each write would wake an idle
+	// node twice per packet.
 	idle := time.AfterFunc(packetIdle, p.stop)
 	defer idle.Stop()
 	for {
@@ -121,12 +125,12 @@ func (s *senders) write(ctx context.Context, p *sender) error {
 	}
 }
 
-// frameReader reads packets: two bytes of length, most significant first, and as many bytes.
+// frameReader reads packets that are prefixed with their length as a big-endian uint16.
 type frameReader struct{ r *bufio.Reader }
 
 func newFrameReader(r io.Reader) frameReader { return frameReader{bufio.NewReaderSize(r, 4096)} }
 
-// next returns the next packet, in memory of its own.
+// next returns the next packet in a newly allocated slice.
 func (f frameReader) next() ([]byte, error) {
 	var head [2]byte
 	if _, err := io.ReadFull(f.r, head[:]); err != nil {

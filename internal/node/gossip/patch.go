@@ -7,48 +7,56 @@ import (
 
 const (
 	maxPatch = maxSignedBody + maxSignedBody/8
-	// maxModel is the length of the longest message that is kept for later ones.
-	maxModel = 16 << 10
+	// maxBaseline is the length of the longest message that is saved as a baseline for later messages.
+	maxBaseline = 16 << 10
 )
 
 var errPatch = errors.New("a message of the link is damaged, or longer than 4 MiB")
 
-// patches writes a message as what differs from its model: the last message of the same length, else zeros. Both ends of a link keep the same models.
-// A patch is the length of the message, and then runs: how many bytes stay, how many change, and these. Deflate would take 800 kB for each link.
-type patches struct{ models [31][]byte }
+// patches delta-encodes messages. The baseline of a message is the previous message of the same length, or
+// zeros if none is saved. Both ends of a link keep the same baselines.
+//
+// A patch consists of the message length and a series of runs. Each run holds the number of unchanged bytes,
+// the number of changed bytes, and the changed bytes. Deflate is not used because it needs 800 kB per link.
+type patches struct{ baselines [31][]byte }
 
-// model returns a copy of the model for a length.
-func (p *patches) model(length int) []byte {
+// baseline returns a copy of the baseline for messages of the given length.
+func (p *patches) baseline(length int) []byte {
 	message := make([]byte, length)
-	if m := p.models[length%len(p.models)]; len(m) == length {
+	if m := p.baselines[length%len(p.baselines)]; len(m) == length {
 		copy(message, m)
 	}
 	return message
 }
 
-func (p *patches) keep(message []byte) {
-	if m := &p.models[len(message)%len(p.models)]; len(message) <= maxModel {
+func (p *patches) saveBaseline(message []byte) {
+	if m := &p.baselines[len(message)%len(p.baselines)]; len(message) <= maxBaseline {
 		*m = append((*m)[:0], message...)
 	}
 }
 
 func (p *patches) encode(message []byte) []byte {
-	const gap = 3 // fewer equal bytes are not worth a new run
-	model, patch := p.model(len(message)), binary.AppendUvarint(nil, uint64(len(message)))
+	// A stretch of fewer than gap unchanged bytes is not worth starting a new run.
+	const gap = 3
+	baseline := p.baseline(len(message))
+	patch := binary.AppendUvarint(nil, uint64(len(message)))
 	for done, from := 0, 0; from < len(message); from++ {
-		if message[from] == model[from] {
+		if message[from] == baseline[from] {
 			continue
 		}
 		to := from + 1
 		for i := to; i < min(to+gap, len(message)); i++ {
-			if message[i] != model[i] {
+			if message[i] != baseline[i] {
 				to = i + 1
 			}
 		}
-		patch = append(binary.AppendUvarint(binary.AppendUvarint(patch, uint64(from-done)), uint64(to-from)), message[from:to]...)
-		done, from = to, to
+		patch = binary.AppendUvarint(patch, uint64(from-done))
+		patch = binary.AppendUvarint(patch, uint64(to-from))
+		patch = append(patch, message[from:to]...)
+		done = to
+		from = to
 	}
-	p.keep(message)
+	p.saveBaseline(message)
 	return patch
 }
 
@@ -62,7 +70,7 @@ func (p *patches) decode(patch []byte) (message []byte, err error) {
 		patch = patch[size:]
 		return int(n)
 	}
-	message = p.model(number(maxSignedBody))
+	message = p.baseline(number(maxSignedBody))
 	for rest := message; len(patch) > 0 && err == nil; {
 		rest = rest[number(len(rest)):]
 		changed := number(len(rest))
@@ -70,8 +78,9 @@ func (p *patches) decode(patch []byte) (message []byte, err error) {
 			return nil, errPatch
 		}
 		copy(rest, patch[:changed])
-		rest, patch = rest[changed:], patch[changed:]
+		rest = rest[changed:]
+		patch = patch[changed:]
 	}
-	p.keep(message)
+	p.saveBaseline(message)
 	return message, err
 }

@@ -18,7 +18,7 @@ import (
 	testwait "github.com/supvisors/supvisors/internal/testutil/wait"
 )
 
-// realNode is a node on loopback, on a port of its own.
+// realNode is a node with its own port on the loopback interface.
 type realNode struct {
 	*testNode
 	addr netip.AddrPort
@@ -39,20 +39,22 @@ func realNodes(t *testing.T, n int) []*realNode {
 			split: listener.NewSplit(ln, listener.Silence, discard())}, addr}
 		peers = append(peers, Peer{addr.String(), addr.String()})
 	}
-	patient := Calm() // a test machine may be slow, and what is tested here does not wait for memberlist
+	// The timings are generous because the test machine may be slow, and these tests do not depend on
+	// memberlist's timeouts.
+	patient := Calm()
 	patient.Probe, patient.ProbeTimeout, patient.SuspicionMult = 2*time.Second, time.Second, 10
 	for _, r := range nodes {
 		r.log = NewLog("A", 0, r.state.snapshot)
-		trust := NewTrust("secret", r.name)
+		keyring := NewTrust("secret", r.name)
 		m, err := New(Config{Name: r.name, Advertise: r.addr, Meta: Meta{Version: "1", Epoch: "A"}, Peers: peers,
-			Trust: trust, Log: r.log, Streams: r.split.Streams, Packets: r.split.Packets,
+			Trust: keyring, Log: r.log, Streams: r.split.Streams, Packets: r.split.Packets,
 			Notify: r.events.notify, Logger: discard(), Timings: patient})
 		if err != nil {
 			t.Fatal(err)
 		}
 		r.member = m
 		mux := http.NewServeMux()
-		mux.Handle(eventsPath, trust.Verified(m.Handler(), discard()))
+		mux.Handle(eventsPath, keyring.Verified(m.Handler(), discard()))
 		r.server = listener.NewServer(mux, discard())
 		go r.server.Serve(r.split.HTTP)
 		if err := m.Start(); err != nil {
@@ -62,7 +64,7 @@ func realNodes(t *testing.T, n int) []*realNode {
 	return nodes
 }
 
-// told waits until node r was told these things of node p, and nothing else.
+// told waits until node r has received exactly the given events about node p.
 func (r *realNode) told(t *testing.T, p *realNode, want ...string) {
 	t.Helper()
 	testwait.Until(t, waitTimeout, fmt.Sprintf("%s is told %q of %s", r.name, want, p.name), func() bool {
@@ -85,7 +87,8 @@ func TestThreeNodesOnRealPorts(t *testing.T) {
 			}
 		}
 	}
-	resp, err := http.Get("http://" + a.name + "/cluster/events") // anybody may ask, but gets nothing
+	// An unsigned request must be rejected.
+	resp, err := http.Get("http://" + a.name + "/cluster/events")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -100,7 +103,7 @@ func TestThreeNodesOnRealPorts(t *testing.T) {
 	a.told(t, c, `entry A 1 "entry 1"`)
 	b.told(t, c, `entry A 1 "entry 1"`)
 
-	// killed: the sockets are closed without a word
+	// Simulate a kill by closing the sockets without a goodbye.
 	killed := time.Now()
 	c.split.Close()
 	c.server.Close()
@@ -120,7 +123,8 @@ func TestThreeNodesOnRealPorts(t *testing.T) {
 	testwait.Until(t, waitTimeout, "all goroutines end", func() bool { return runtime.NumGoroutine() <= before+1 })
 }
 
-// BenchmarkFanOut appends entries that many peers follow over real connections; an operation is one entry that has reached all.
+// BenchmarkFanOut appends entries that many peers follow over real connections. One operation is one entry that
+// has reached all peers.
 func BenchmarkFanOut(b *testing.B) {
 	for _, peers := range []int{2, 19, 99} {
 		b.Run(fmt.Sprint(peers), func(b *testing.B) { benchmarkFanOut(b, peers) })
@@ -128,12 +132,15 @@ func BenchmarkFanOut(b *testing.B) {
 }
 
 func benchmarkFanOut(b *testing.B, peers int) {
-	log := NewLog("A", 0, func(context.Context) (uint64, json.RawMessage, error) { return 0, json.RawMessage("null"), nil })
+	log := NewLog("A", 0, func(context.Context) (uint64, json.RawMessage, error) {
+		return 0, json.RawMessage("null"), nil
+	})
 	ln, err := listener.Address{Host: "127.0.0.1"}.Listen(b.Context())
 	if err != nil {
 		b.Fatal(err)
 	}
-	server := listener.NewServer(verifiedEvents(log, NewTrust("secret", "a:1"), func(string) bool { return true }), discard())
+	server := listener.NewServer(verifiedEvents(log, NewTrust("secret", "a:1"), func(string) bool { return true }),
+		discard())
 	go server.Serve(ln)
 	defer server.Close()
 	defer log.Close()
@@ -142,17 +149,18 @@ func benchmarkFanOut(b *testing.B, peers int) {
 	defer followers.Wait()
 	defer stop()
 	var got atomic.Int64
-	tokens := make(chan struct{}, 1024) // bounds what is under way, so that nobody needs a snapshot
+	// tokens limits the entries in flight, so that no follower falls behind and needs a snapshot.
+	tokens := make(chan struct{}, 1024)
 	ready.Add(peers)
 	for i := range peers {
-		reports := make(chan report, streamBuffer)
+		reports := make(chan followerReport, streamBuffer)
 		cfg := Config{Trust: NewTrust("secret", fmt.Sprint("peer", i)), Dial: Dialer(ackTimeout)}
 		followers.Go(func() { newFollower(&cfg, "a:1", ln.Addr().String(), "", 0, reports).run(ctx) })
 		followers.Go(func() {
 			for {
 				select {
 				case r := <-reports:
-					d, ok := r.what.(streamData)
+					d, ok := r.message.(streamData)
 					switch {
 					case ok && d.line.Snapshot:
 						ready.Done()

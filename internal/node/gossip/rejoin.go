@@ -15,54 +15,73 @@ import (
 )
 
 const (
-	// resolveTimeout is how long a name server may take.
+	// resolveTimeout limits a DNS lookup.
 	resolveTimeout = 5 * time.Second
-	// maxRemembered bounds the peers that discovery found and that are joined again although nobody configured them.
+	// maxRemembered is the maximum number of discovered (not configured) peers that the rejoiner tries to
+	// rejoin.
 	maxRemembered = 256
-	// A large cluster tries joinsAtOnce peers together, and then waits joinPause for each Crowd. A peer that answers tells of all others.
+	// A large cluster tries joinsAtOnce peers at a time, and then waits joinPause for every NodesPerScaleStep
+	// nodes. One responding peer is enough to learn about all others.
 	joinsAtOnce, joinPause = 4, 100 * time.Millisecond
 )
 
-// quickAttempts are the pauses before the first attempts to join: nodes that are started together meet within a second.
-var quickAttempts = [...]time.Duration{0, 100 * time.Millisecond, 250 * time.Millisecond, 500 * time.Millisecond, time.Second, 2 * time.Second}
+// quickAttempts lists the pauses before the first attempts to join. They let nodes that start together find
+// each other within a second.
+var quickAttempts = [...]time.Duration{0, 100 * time.Millisecond, 250 * time.Millisecond, 500 * time.Millisecond,
+	time.Second, 2 * time.Second}
 
-// rejoiner tries for ever to join the nodes that should be there and are not. memberlist itself gives a node up 30 s after it was
-// lost, so that two halves of a cluster would never meet again after a longer partition.
+// rejoiner keeps trying to join the peers that are missing from the cluster. Without it, the two halves of a
+// cluster would never reunite after a long partition, because memberlist stops contacting a dead node after 30
+// s.
 //
-// Each peer is tried on a goroutine of its own, so that a slow name server or a silent host delays no other.
+// Each peer is tried on its own goroutine, so that a slow DNS server or a silent host does not delay other
+// peers.
 type rejoiner struct {
-	cfg   *Config
-	log   *slog.Logger
-	allow func(name string) bool
-	alive func() (names map[string]bool, addrs map[netip.AddrPort]bool)
-	join  func(netip.AddrPort) error
-	once  onceSet
+	cfg       *Config
+	log       *slog.Logger
+	allow     func(name string) bool
+	liveNodes func() (names map[string]bool, addrs map[netip.AddrPort]bool)
+	join      func(netip.AddrPort) error
+	once      onceSet
 
-	news  chan struct{} // holds a token when there is somebody to be tried at once
+	// wake holds a token when a newly announced peer should be tried immediately.
+	wake  chan struct{}
 	mu    sync.Mutex
-	peers map[Peer]*rejoin
-	found int // how many peers are remembered
-	wg    sync.WaitGroup
+	peers map[Peer]*rejoinState
+	// discoveredCount is the number of discovered entries in peers.
+	discoveredCount int
+	wg              sync.WaitGroup
 }
 
-// rejoin is the state of a peer in the rejoiner.
-type rejoin struct {
-	busy  bool // it is being tried
-	found bool // it is not configured, but was seen
+// rejoinState is the rejoiner's state for one peer.
+type rejoinState struct {
+	isInProgress bool // isInProgress is true during an attempt to join the peer.
+	isDiscovered bool // isDiscovered is true if the peer is not in the configuration.
 }
 
-func newRejoiner(cfg *Config, allow func(string) bool, alive func() (map[string]bool, map[netip.AddrPort]bool), join func(netip.AddrPort) error) *rejoiner {
-	r := &rejoiner{cfg: cfg, log: cfg.Logger, allow: allow, alive: alive, join: join, peers: map[Peer]*rejoin{},
-		news: make(chan struct{}, 1)}
+func newRejoiner(
+	cfg *Config, allow func(string) bool, alive func() (map[string]bool, map[netip.AddrPort]bool),
+	join func(netip.AddrPort) error,
+) *rejoiner {
+	r := &rejoiner{
+		cfg:       cfg,
+		log:       cfg.Logger,
+		allow:     allow,
+		liveNodes: alive,
+		join:      join,
+		peers:     map[Peer]*rejoinState{},
+		wake:      make(chan struct{}, 1),
+	}
 	for _, p := range cfg.Peers {
 		if p.Name != cfg.Name {
-			r.peers[p] = &rejoin{}
+			r.peers[p] = &rejoinState{}
 		}
 	}
 	return r
 }
 
-// remember adds a peer that joined to those that are joined again, where it was last seen. A configured peer is there already.
+// remember records the latest address of a discovered peer, so that it can be rejoined. It ignores configured
+// peers.
 func (r *rejoiner) remember(name, addr string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -70,31 +89,32 @@ func (r *rejoiner) remember(name, addr string) {
 		if p.Name != name {
 			continue
 		}
-		if state.found && p.Addr != addr {
+		if state.isDiscovered && p.Addr != addr {
 			delete(r.peers, p)
-			r.peers[Peer{name, addr}] = &rejoin{found: true}
+			r.peers[Peer{Name: name, Addr: addr}] = &rejoinState{isDiscovered: true}
 		}
 		return
 	}
-	if r.found < maxRemembered {
-		r.found++
-		r.peers[Peer{name, addr}] = &rejoin{found: true}
+	if r.discoveredCount < maxRemembered {
+		r.discoveredCount++
+		r.peers[Peer{Name: name, Addr: addr}] = &rejoinState{isDiscovered: true}
 	}
 }
 
-// forget drops a peer that was found.
+// forget removes a discovered peer from the rejoiner.
 func (r *rejoiner) forget(name string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for p, state := range r.peers {
-		if p.Name == name && state.found {
+		if p.Name == name && state.isDiscovered {
 			delete(r.peers, p)
-			r.found--
+			r.discoveredCount--
 		}
 	}
 }
 
-// pause returns the time before attempt number n, from 0 on: quick ones first, then, jittered, Rejoin.
+// pause returns the delay before join attempt number n, counted from 0. After the quick first attempts, the
+// delay is Rejoin with 20% jitter.
 func (t Timings) pause(n int) time.Duration {
 	if n < len(quickAttempts) {
 		return quickAttempts[n]
@@ -107,7 +127,7 @@ func (r *rejoiner) run(ctx context.Context) {
 	for n := 0; ctx.Err() == nil; n++ {
 		r.wait(ctx, r.cfg.Timings.pause(n))
 		if ctx.Err() == nil {
-			r.attempt(ctx)
+			r.tryMissingPeers(ctx)
 		}
 	}
 }
@@ -117,62 +137,64 @@ func (r *rejoiner) wait(ctx context.Context, pause time.Duration) {
 	defer t.Stop()
 	select {
 	case <-t.C:
-	case <-r.news:
+	case <-r.wake:
 	case <-ctx.Done():
 	}
 }
 
-// announced remembers a peer that has said where it is, and has it tried at once if it is not there.
-func (r *rejoiner) announced(name, addr string) {
-	if names, _ := r.alive(); names[name] {
+// handleAnnouncement handles a multicast announcement. If the peer is not a member, it is remembered and tried
+// immediately.
+func (r *rejoiner) handleAnnouncement(name, addr string) {
+	if names, _ := r.liveNodes(); names[name] {
 		return
 	}
 	r.remember(name, addr)
 	select {
-	case r.news <- struct{}{}:
+	case r.wake <- struct{}{}:
 	default:
 	}
 }
 
-// attempt tries all peers that are not there and not being tried.
-func (r *rejoiner) attempt(ctx context.Context) {
-	names, _ := r.alive()
+// tryMissingPeers starts a join attempt for each missing peer that has no attempt in progress.
+func (r *rejoiner) tryMissingPeers(ctx context.Context) {
+	names, _ := r.liveNodes()
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	begun := 0
-	for p, state := range r.peers { // in a random order
-		if state.busy || names[p.Name] || p.Name != "" && !r.allow(p.Name) {
+	started := 0
+	// Map iteration tries the peers in random order.
+	for p, state := range r.peers {
+		if state.isInProgress || names[p.Name] || p.Name != "" && !r.allow(p.Name) {
 			continue
 		}
-		state.busy = true
-		delay := time.Duration(begun/joinsAtOnce*(r.cfg.crowding()-1)) * joinPause
-		begun++
+		state.isInProgress = true
+		delay := time.Duration(started/joinsAtOnce*(r.cfg.scaleFactor()-1)) * joinPause
+		started++
 		r.wg.Go(func() {
 			wait(ctx, delay)
-			if err := r.try(ctx, p); err != nil && ctx.Err() == nil {
-				r.complain(p, err)
+			if err := r.tryPeer(ctx, p); err != nil && ctx.Err() == nil {
+				r.logJoinFailure(p, err)
 			}
 			r.mu.Lock()
 			defer r.mu.Unlock()
-			state.busy = false
+			state.isInProgress = false
 		})
 	}
 }
 
-// try joins a peer at the addresses that its name has now, but for those where a node is already. One address that answers is
-// enough for a peer that has a name; an address to join may stand for many nodes.
-func (r *rejoiner) try(ctx context.Context, p Peer) error {
+// tryPeer resolves a peer's address and joins the results, skipping addresses of current members. For a named
+// peer, one successful join is enough. An unnamed join address may resolve to many nodes, so all are tried.
+func (r *rejoiner) tryPeer(ctx context.Context, p Peer) error {
 	targets, err := r.cfg.resolve(ctx, p.Addr)
 	if err != nil {
 		return err
 	}
-	_, taken := r.alive()
+	_, taken := r.liveNodes()
 	var errs []error
 	for _, addr := range targets {
 		if taken[addr] || ctx.Err() != nil {
 			continue
 		}
-		err := r.meet(ctx, addr)
+		err := r.beforeJoin(ctx, addr)
 		if err == nil {
 			err = r.join(addr)
 		}
@@ -184,15 +206,15 @@ func (r *rejoiner) try(ctx context.Context, p Peer) error {
 	return errors.Join(errs...)
 }
 
-// meet exchanges what nodes with certificates have to tell each other first.
-func (r *rejoiner) meet(ctx context.Context, addr netip.AddrPort) error {
+// beforeJoin calls Secure.BeforeJoin if the nodes use certificates.
+func (r *rejoiner) beforeJoin(ctx context.Context, addr netip.AddrPort) error {
 	if r.cfg.Secure == nil {
 		return nil
 	}
 	return r.cfg.Secure.Meet(ctx, addr.String())
 }
 
-// resolve returns the addresses that "host:port" stands for now.
+// resolve returns the IP addresses that "host:port" currently resolves to.
 func (c *Config) resolve(ctx context.Context, addr string) ([]netip.AddrPort, error) {
 	host, port, err := net.SplitHostPort(addr)
 	if err != nil {
@@ -218,11 +240,14 @@ func (c *Config) resolve(ctx context.Context, addr string) ([]netip.AddrPort, er
 	return targets, nil
 }
 
-// complain logs why a peer cannot be joined: that it is not there is nothing special, that it hangs up is.
-func (r *rejoiner) complain(p Peer, err error) {
-	hangsUp := strings.Contains(err.Error(), "EOF") || strings.Contains(err.Error(), "reset by peer") // memberlist keeps the text only
-	if hangsUp && r.once.first(p.Addr) {
-		r.log.Warn("node cannot be joined: it hangs up; it may have another cluster secret", "node", p.Name, "address", p.Addr)
+// logJoinFailure logs why a peer cannot be joined. An unreachable peer is logged at debug level. A peer that
+// closes the connection causes one warning, because it may have a different secret.
+func (r *rejoiner) logJoinFailure(p Peer, err error) {
+	// The text must be matched because memberlist does not wrap the original error.
+	closedConnection := strings.Contains(err.Error(), "EOF") || strings.Contains(err.Error(), "reset by peer")
+	if closedConnection && r.once.isFirst(p.Addr) {
+		r.log.Warn("node cannot be joined: it hangs up; it may have another cluster secret",
+			"node", p.Name, "address", p.Addr)
 	}
 	r.log.Debug("node cannot be joined", "node", p.Name, "address", p.Addr, "error", err)
 }

@@ -11,11 +11,12 @@ import (
 	"time"
 )
 
-// A node that leaves and comes back on its open port, in the same run, is gone at once and there at once, however long it was away, and
-// whatever the others still know of it.
+// A node that leaves and rejoins with the same port and epoch is reported as Left and as Joined without delay,
+// regardless of how long it was away and of what its peers remember.
 func TestLeaveAndComeBack(t *testing.T) {
-	for _, away := range []time.Duration{0, time.Millisecond, 100 * time.Millisecond, 2 * time.Second, 10 * time.Minute} {
-		t.Run(away.String(), func(t *testing.T) {
+	for _, stopRejoining := range []time.Duration{0, time.Millisecond, 100 * time.Millisecond, 2 * time.Second,
+		10 * time.Minute} {
+		t.Run(stopRejoining.String(), func(t *testing.T) {
 			bubble(t, 4, func(t *testing.T, c *testCluster) {
 				meet(c)
 				n := c.nodes[3]
@@ -23,11 +24,12 @@ func TestLeaveAndComeBack(t *testing.T) {
 				settle(time.Second)
 				c.forget()
 				n.leave(t)
-				time.Sleep(away)
+				time.Sleep(stopRejoining)
 				synctest.Wait()
 				for _, i := range []int{1, 2, 4} {
 					got, times := c.nodes[i].events.of(testName(3))
-					if !slices.Equal(got, []string{"down", "left: it is shutting down"}) || times[1] > 50*time.Millisecond {
+					if !slices.Equal(got, []string{"down", "left: it is shutting down"}) ||
+						times[1] > 50*time.Millisecond {
 						t.Errorf("node %d was told %q at %v", i, got, times)
 					}
 				}
@@ -51,7 +53,7 @@ func TestLeaveAndComeBack(t *testing.T) {
 	}
 }
 
-// Leaving and coming back can go on for ever: no round is harder than the one before.
+// A node can leave and rejoin repeatedly, and later rounds take no longer than the first.
 func TestComeBackAgainAndAgain(t *testing.T) {
 	bubble(t, 3, func(t *testing.T, c *testCluster) {
 		c.net = newMemNet(7, 5*time.Millisecond, 0.02)
@@ -75,7 +77,7 @@ func TestComeBackAgainAndAgain(t *testing.T) {
 	})
 }
 
-// A node changes the cluster by its secret, and comes back.
+// A node switches to another cluster by changing its secret, and then switches back.
 func TestComeBackWithAnotherSecret(t *testing.T) {
 	bubble(t, 3, func(t *testing.T, c *testCluster) {
 		c.edit = func(i int, cfg *Config) {
@@ -100,22 +102,22 @@ func TestComeBackWithAnotherSecret(t *testing.T) {
 	})
 }
 
-// While a node is away, gossip with it is refused, at once.
+// While a node is not a member, it rejects gossip connections immediately.
 func TestGossipSideIsClosedWhileAway(t *testing.T) {
 	bubble(t, 2, func(t *testing.T, c *testCluster) {
 		meet(c)
 		c.nodes[2].leave(t)
 		c.forget()
-		began := time.Now()
-		if err := c.nodes[1].member.join(testAddr(2)); err == nil || time.Since(began) > 100*time.Millisecond {
-			t.Errorf("after %v: %v", time.Since(began), err)
+		startedAt := time.Now()
+		if err := c.nodes[1].member.join(testAddr(2)); err == nil || time.Since(startedAt) > 100*time.Millisecond {
+			t.Errorf("after %v: %v", time.Since(startedAt), err)
 		}
 		settle(time.Minute)
 		c.expect(1, 2)
 	})
 }
 
-// A peer that nobody configured is not looked for once it is to be forgotten, until it is heard of again.
+// After Forget, a discovered peer is not contacted until it is discovered again.
 func TestForget(t *testing.T) {
 	bubble(t, 3, func(t *testing.T, c *testCluster) {
 		c.edit = func(i int, cfg *Config) {
@@ -141,11 +143,11 @@ func TestForget(t *testing.T) {
 			}
 			c.kill(i)
 		}
-		settle(2 * time.Minute) // memberlist has given them up
+		settle(2 * time.Minute) // By now, memberlist has forgotten the dead nodes.
 		if n := tried(3); n < 4 {
 			t.Errorf("the peer was tried %d times in a minute", n)
 		}
-		m.Forget(testName(2)) // is configured
+		m.Forget(testName(2)) // Forget has no effect on a configured peer.
 		m.Forget(testName(3))
 		m.Forget("nobody:1")
 		settle(time.Second)
@@ -167,7 +169,7 @@ func TestForget(t *testing.T) {
 	})
 }
 
-// What a node learns before it joins.
+// TestKnock checks the results of CheckJoin.
 func TestKnock(t *testing.T) {
 	bubble(t, 5, func(t *testing.T, c *testCluster) {
 		c.edit = func(i int, cfg *Config) {
@@ -195,11 +197,14 @@ func TestKnock(t *testing.T) {
 			peers []Peer
 			want  error
 		}{
-			"nobody configured":     {nil, ErrAlone},
-			"itself":                {[]Peer{{testName(4), testName(4)}, {"", testName(4)}}, ErrAlone},
-			"a dead host":           {[]Peer{{testName(9), testName(9)}}, ErrAlone},
-			"one that has left":     {[]Peer{{testName(5), testName(5)}}, ErrAlone},
-			"a friend":              {[]Peer{{testName(1), testName(1)}, {testName(2), testName(2)}, {testName(9), testName(9)}}, nil},
+			"nobody configured": {nil, ErrAlone},
+			"itself":            {[]Peer{{testName(4), testName(4)}, {"", testName(4)}}, ErrAlone},
+			"a dead host":       {[]Peer{{testName(9), testName(9)}}, ErrAlone},
+			"one that has left": {[]Peer{{testName(5), testName(5)}}, ErrAlone},
+			"a friend": {
+				[]Peer{{testName(1), testName(1)}, {testName(2), testName(2)}, {testName(9), testName(9)}},
+				nil,
+			},
 			"an address":            {[]Peer{{"", testName(1)}}, nil},
 			"a name":                {[]Peer{{"", "all.test:9001"}}, nil},
 			"another secret":        {[]Peer{{testName(2), testName(2)}, {testName(9), testName(9)}}, ErrSignature},
@@ -209,15 +214,17 @@ func TestKnock(t *testing.T) {
 		} {
 			cfg := n.cfg
 			cfg.Peers = test.peers
-			began := time.Now()
-			if err := CheckJoin(t.Context(), cfg); !errors.Is(err, test.want) || errors.Is(err, ErrAlone) != (test.want == ErrAlone) {
+			startedAt := time.Now()
+			if err := CheckJoin(t.Context(), cfg); !errors.Is(err, test.want) ||
+				errors.Is(err, ErrAlone) != (test.want == ErrAlone) {
 				t.Errorf("%s: %v, expected %v", name, err, test.want)
 			}
-			if d := time.Since(began); d > dialTimeout {
+			if d := time.Since(startedAt); d > dialTimeout {
 				t.Errorf("%s: it took %v", name, d)
 			}
 		}
-		c.each(func(i, p int) { // nobody was disturbed
+		// The join checks must not have caused any events on the other nodes.
+		c.each(func(i, p int) {
 			if i != 5 && p != 5 {
 				c.expect(i, p)
 			}

@@ -7,8 +7,9 @@ import (
 	"github.com/hashicorp/memberlist"
 )
 
-// SetSecrets changes the secrets, also for a [Membership] that has started: the first one is used from now on, the others are understood. So nodes can go over
-// to another secret one after the other: it is understood by all before one uses it.
+// SetSecrets replaces the cluster secrets, also for a running [Membership]. The first secret signs and
+// encrypts, and the others are only accepted. This allows rotation without downtime: all nodes accept the new
+// secret before any node uses it.
 func (t *Trust) SetSecrets(secrets []string) error {
 	if len(secrets) == 0 {
 		return errors.New("a cluster needs a secret")
@@ -23,19 +24,20 @@ func (t *Trust) SetSecrets(secrets []string) error {
 	if t.ring == nil {
 		return nil
 	}
-	return fill(t.ring, all)
+	return syncKeyring(t.ring, all)
 }
 
-// newRing returns the keys for the gossip of a membership that starts.
+// newRing creates the memberlist keyring for a Membership that is starting.
 func (t *Trust) newRing() (*memberlist.Keyring, error) {
 	t.ringMu.Lock()
 	defer t.ringMu.Unlock()
 	t.ring = &memberlist.Keyring{}
-	return t.ring, fill(t.ring, *t.keys.Load())
+	return t.ring, syncKeyring(t.ring, *t.keys.Load())
 }
 
-// fill makes keys those of a ring, which may be in use.
-func fill(ring *memberlist.Keyring, all []keys) error {
+// syncKeyring makes ring contain exactly the given keys, with the first as the primary key. The ring may be in
+// use.
+func syncKeyring(ring *memberlist.Keyring, all []keys) error {
 	for i := range all {
 		if err := ring.AddKey(all[i].gossip[:]); err != nil {
 			return err
@@ -44,8 +46,10 @@ func fill(ring *memberlist.Keyring, all []keys) error {
 	if err := ring.UseKey(all[0].gossip[:]); err != nil {
 		return err
 	}
-	there := slices.Clone(ring.GetKeys())
-	for _, key := range slices.Backward(there) { // from the end: RemoveKey moves what follows, under the eyes of who reads
+	installed := slices.Clone(ring.GetKeys())
+	// Keys are removed from the end, because RemoveKey shifts the following keys in a slice that memberlist may
+	// be reading concurrently.
+	for _, key := range slices.Backward(installed) {
 		if !slices.ContainsFunc(all, func(k keys) bool { return string(k.gossip[:]) == string(key) }) {
 			if err := ring.RemoveKey(key); err != nil {
 				return err

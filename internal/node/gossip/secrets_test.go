@@ -9,7 +9,8 @@ import (
 	"testing"
 )
 
-// TestSecretsChange has two nodes go over to another secret one after the other: at no step does one refuse the other.
+// TestSecretsChange rotates the secret on two nodes, one node at a time, and checks that they accept each other
+// at every step.
 func TestSecretsChange(t *testing.T) {
 	a, b := NewTrust("old", "a"), NewTrust("old", "b")
 	ring, err := a.newRing()
@@ -25,7 +26,7 @@ func TestSecretsChange(t *testing.T) {
 				if err := ask(way[0], way[1]); err != nil {
 					t.Errorf("step %d: %v", i+1, err)
 				}
-				if !way[1].knows(1, way[0].hello(1)) {
+				if !way[1].isValidHello(1, way[0].hello(1)) {
 					t.Errorf("step %d: the hello is refused", i+1)
 				}
 			}
@@ -47,7 +48,7 @@ func TestSecretsChange(t *testing.T) {
 	}
 }
 
-// ask sends a signed request from a node to another one.
+// ask sends a signed request from one node to another.
 func ask(from, to *Trust) error {
 	r := httptest.NewRequest(http.MethodGet, "/cluster/x", nil)
 	from.Sign(r, to.self, nil)
@@ -60,16 +61,16 @@ func ask(from, to *Trust) error {
 	return from.Confirm(resp)
 }
 
-// TestShutOut ends the streams of a node, and those of no other.
+// TestShutOut checks that only the requests of the revoked node are canceled.
 func TestShutOut(t *testing.T) {
-	var c callers
-	one, leave := c.enter(t.Context(), "one")
+	var c activeRequests
+	one, leave := c.register(t.Context(), "one")
 	defer leave()
-	two, leave := c.enter(t.Context(), "two")
+	two, leave := c.register(t.Context(), "two")
 	defer leave()
-	trust := &Trust{callers: callers{all: c.all}}
-	trust.ShutOut(map[string]bool{"one": true})
-	if !errors.Is(context.Cause(one), errShutOut) || two.Err() != nil {
+	keyring := &Trust{requests: activeRequests{all: c.all}}
+	keyring.ShutOut(map[string]bool{"one": true})
+	if !errors.Is(context.Cause(one), errRevoked) || two.Err() != nil {
 		t.Errorf("%v, %v", context.Cause(one), two.Err())
 	}
 }

@@ -17,11 +17,13 @@ import (
 )
 
 const (
-	// keepAlive is how long a stream is without entries before it carries a blank line. A node in a cluster has a tick to tell more often.
+	// keepAlive is how long a stream may be idle before it carries a blank line. A cluster member normally
+	// publishes its tick more often than that.
 	keepAlive = 6 * time.Second
-	// writeTimeout is how long a reader may take to accept a page before it is cut off. It then resumes or starts again.
+	// writeTimeout is how long a reader may take to accept one write before it is disconnected. The reader then
+	// resumes or restarts from a snapshot.
 	writeTimeout = 30 * time.Second
-	// snapshotTries is how often in a row a reader may be too slow for its snapshot before it is cut off.
+	// snapshotTries is how many snapshots in a row a reader may fall behind before it is disconnected.
 	snapshotTries = 3
 )
 
@@ -31,26 +33,30 @@ var (
 	errReplaced   = errors.New("the peer has opened another stream")
 )
 
-// events serves a Log at /cluster/events to the other nodes: one stream per peer, the newest one counts. Two hosts with one name do not cut
-// each other off.
-type events struct {
-	log    *Log
-	trust  *Trust
-	allow  func(name string) bool
-	logger *slog.Logger
+// logServer serves a Log to the peers at /cluster/events. A new stream replaces the previous stream with the
+// same peer name and epoch. Two hosts that share a name have different epochs, so they do not disconnect each
+// other.
+type logServer struct {
+	log     *Log
+	keyring *Trust
+	allow   func(name string) bool
+	logger  *slog.Logger
 
 	mu      sync.Mutex
-	readers map[reader]*stream
+	readers map[readerID]*stream
 }
 
-func newEvents(log *Log, trust *Trust, allow func(string) bool, logger *slog.Logger) *events {
-	return &events{log: log, trust: trust, allow: allow, logger: logger, readers: map[reader]*stream{}}
+func newLogServer(log *Log, keyring *Trust, allow func(string) bool, logger *slog.Logger) *logServer {
+	return &logServer{log: log, keyring: keyring, allow: allow, logger: logger, readers: map[readerID]*stream{}}
 }
 
-// ServeHTTP answers GET /cluster/events?epoch=E&from=N&run=R to the run R of another node: entries from number N on if this is run E of the node and they are kept,
-// else a snapshot and what follows. A node that said goodbye answers 410. With joinCheckParam, it only answers whether the sender
-// would be let in. With heartbeatParam, an idle stream carries a blank line at that interval.
-func (e *events) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+// ServeHTTP handles GET /cluster/events?epoch=E&from=N&run=R, where R is the epoch of the requesting node. If E
+// is this node's epoch and entry N is still retained, the stream starts at entry N. Otherwise it starts with a
+// snapshot. A node that has said goodbye responds with 410.
+//
+// With joinCheckParam, the response only states whether the sender may join. With heartbeatParam, an idle
+// stream carries a blank line at the requested interval.
+func (e *logServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if r.Method != http.MethodGet {
 		w.Header().Set("Allow", http.MethodGet)
 		http.Error(w, "GET only", http.StatusMethodNotAllowed)
@@ -58,10 +64,11 @@ func (e *events) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	from := PeerOf(r.Context())
 	if !e.allow(from) {
-		e.trust.refuse(w, r, http.StatusForbidden, fmt.Errorf("node %s is not configured here", from), e.logger)
+		e.keyring.rejectRequest(w, r, http.StatusForbidden, fmt.Errorf("node %s is not configured here", from),
+			e.logger)
 		return
 	}
-	if closed, bye := e.log.ended(); closed {
+	if closed, bye := e.log.closeState(); closed {
 		status := http.StatusServiceUnavailable
 		if bye {
 			status = http.StatusGone
@@ -83,16 +90,17 @@ func (e *events) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if s.heartbeat > 0 {
 		w.Header().Set(headerHeartbeat, strconv.FormatInt(s.heartbeat.Milliseconds(), 10))
 	}
-	defer e.enter(reader{from, q.Get("run")}, s)()
+	defer e.registerStream(readerID{name: from, epoch: q.Get("run")}, s)()
 	w.Header().Set("Content-Type", "application/x-ndjson")
 	w.Header().Set("Cache-Control", "no-store")
 	w.Header().Set(headerEpoch, e.log.Epoch)
-	err := s.run(ctx, !e.log.resumable(q.Get("epoch"), next))
+	err := s.run(ctx, !e.log.canResume(q.Get("epoch"), next))
 	e.logger.Debug("event stream ended", "peer", from, "next", s.next.Load(), "error", err)
 }
 
-// enter makes the stream the one of its peer and returns what is to be called at its end.
-func (e *events) enter(from reader, s *stream) (leave func()) {
+// registerStream makes s the current stream of a peer and cancels the previous stream. The caller must call the
+// returned function when s ends.
+func (e *logServer) registerStream(from readerID, s *stream) (leave func()) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if old := e.readers[from]; old != nil {
@@ -108,21 +116,21 @@ func (e *events) enter(from reader, s *stream) (leave func()) {
 	}
 }
 
-// followers returns how far the peers that follow the log are behind it, by name.
-func (e *events) followers() []Reader {
+// followers returns the peers that follow the log and how far each lags behind, sorted by name.
+func (e *logServer) followers() []Reader {
 	head := e.log.Head()
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	list := make([]Reader, 0, len(e.readers))
 	for from, s := range e.readers {
-		list = append(list, Reader{from.name, head + 1 - min(s.next.Load(), head+1)})
+		list = append(list, Reader{Name: from.name, Behind: head + 1 - min(s.next.Load(), head+1)})
 	}
 	sort.Slice(list, func(i, j int) bool { return list[i].Name < list[j].Name })
 	return list
 }
 
-// reads reports whether a peer follows the log.
-func (e *events) reads(name string) bool {
+// isFollowedBy reports whether the named peer follows the log.
+func (e *logServer) isFollowedBy(name string) bool {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	for from := range e.readers {
@@ -133,8 +141,8 @@ func (e *events) reads(name string) bool {
 	return false
 }
 
-// reader is who follows the log: a name, and the run of the node that has it.
-type reader struct{ name, run string }
+// readerID identifies a peer that follows the log, by its name and its epoch.
+type readerID struct{ name, epoch string }
 
 // stream writes the log to one reader.
 type stream struct {
@@ -142,16 +150,19 @@ type stream struct {
 	w      io.Writer
 	rc     *http.ResponseController
 	cancel context.CancelCauseFunc
-	next   atomic.Uint64 // number of the entry to be written next; only the stream changes it
+	// next is the number of the next entry to write. Only the stream's goroutine changes it.
+	next atomic.Uint64
 
-	heartbeat time.Duration // the interval that the reader has asked for; 0 for none
+	// heartbeat is the heartbeat interval that the reader has requested, or 0 for none.
+	heartbeat time.Duration
 }
 
 func (s *stream) run(ctx context.Context, snapshot bool) error {
 	if err := s.rc.SetReadDeadline(time.Time{}); err != nil {
 		return err
 	}
-	if err := s.write(nil); err != nil { // the reader wants to know that it is connected
+	// Flush the headers, so that the reader knows that it is connected.
+	if err := s.write(nil); err != nil {
 		return err
 	}
 	interval := cmp.Or(s.heartbeat, keepAlive)
@@ -159,7 +170,8 @@ func (s *stream) run(ctx context.Context, snapshot bool) error {
 	defer alive.Stop()
 	for tries := 0; ; {
 		if snapshot {
-			if tries++; tries > snapshotTries {
+			tries++
+			if tries > snapshotTries {
 				return errSlowReader
 			}
 			if err := s.writeSnapshot(ctx); err != nil {
@@ -167,7 +179,8 @@ func (s *stream) run(ctx context.Context, snapshot bool) error {
 			}
 		}
 		p := s.log.read(s.next.Load())
-		if snapshot = p.gone; snapshot {
+		snapshot = p.needsSnapshot
+		if snapshot {
 			continue
 		}
 		if len(p.lines) > 0 {
@@ -198,13 +211,13 @@ func (s *stream) writeSnapshot(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, writeTimeout)
 	defer cancel()
 	stopHeartbeats := s.startHeartbeats()
-	whole, err := s.log.snapshots.get(ctx, s.log.Head())
+	snap, err := s.log.snapshots.get(ctx, s.log.Head())
 	stopHeartbeats()
 	if err != nil {
 		return err
 	}
-	s.next.Store(whole.seq + 1)
-	return s.write(whole.line)
+	s.next.Store(snap.seq + 1)
+	return s.write(snap.line)
 }
 
 // startHeartbeats sends heartbeats while the stream waits for a busy node. The caller must not write to the stream

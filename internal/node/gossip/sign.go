@@ -21,25 +21,27 @@ import (
 	"github.com/supvisors/supvisors/internal/listener/loglimit"
 )
 
-// The headers of a signed request, and of the answer to it.
+// These are the HTTP headers of a signed request. The response carries its own time and signature.
 const (
-	headerFrom      = "X-Supvisors-From"      // identifier of the sender
-	headerTo        = "X-Supvisors-To"        // identifier of the node it is for
-	headerTime      = "X-Supvisors-Time"      // milliseconds since 1970 by the sender's clock
-	headerNonce     = "X-Supvisors-Nonce"     // never used twice
-	headerSignature = "X-Supvisors-Signature" // HMAC-SHA256 in hexadecimal
+	headerFrom      = "X-Supvisors-From"      // The identifier of the sender.
+	headerTo        = "X-Supvisors-To"        // The identifier of the recipient.
+	headerTime      = "X-Supvisors-Time"      // The time in Unix milliseconds.
+	headerNonce     = "X-Supvisors-Nonce"     // A random value that is never used twice.
+	headerSignature = "X-Supvisors-Signature" // The HMAC-SHA256 in hexadecimal.
 )
 
 const (
-	// replayWindow is how far the time of a request may be off, and so how long its nonce must be remembered on either side.
+	// replayWindow is how far the timestamp of a request may differ from the receiver's clock, in either
+	// direction. It determines how long nonces must be remembered.
 	replayWindow = 30 * time.Second
-	// maxNonces bounds the requests that are remembered per window. Only holders of the secret can fill it.
+	// maxNonces is the maximum number of nonces remembered per window. Only senders that know the secret can
+	// reach it.
 	maxNonces = 1 << 16
 	// maxSignedBody bounds the body of a signed request, in bytes.
 	maxSignedBody = 4 << 20
 )
 
-// The ways in which a request fails the check.
+// These errors explain why a request failed verification.
 var (
 	ErrUnsigned  = errors.New("the request is not signed")
 	ErrSignature = errors.New("the signature is wrong")
@@ -49,44 +51,53 @@ var (
 	ErrCert      = errors.New("the request comes without a certificate")
 )
 
-// Trust is what the nodes of a cluster have in common: the secret that encrypts their gossip and signs their requests. It may be
-// used by any number of goroutines.
+// Keyring holds the shared secrets that encrypt a cluster's gossip and sign the requests between its nodes. It
+// is safe for concurrent use.
 //
-// A signature covers method, path, query, body, sender, addressee, time and nonce, so that a request cannot be changed, sent
-// again, or sent to another node. An empty secret is a secret that everybody knows.
+// A signature covers the method, path, query, body, sender, recipient, time and nonce, so a request cannot be
+// modified, replayed or redirected to another node. An empty secret is valid, but offers no protection.
 type Trust struct {
-	// RequireCert demands that signed requests come over TLS with a certificate that was verified. To be set before first use.
+	// RequireCert requires signed requests to arrive over TLS with a verified certificate. Set it before first
+	// use.
 	RequireCert bool
-	// Certified returns why a request does not come from the node of that name, by its certificate; nil asks for none. Set it before first use.
+	// CheckCertificate returns an error if the certificate of a request does not belong to the named sender. If
+	// it is nil, no such check is made. Set it before first use.
 	Certified func(r *http.Request, from string) error
 
 	self string
-	keys atomic.Pointer[[]keys] // the first one is used, the others are understood
+	// keys holds the keys of all secrets. The first entry signs, and the others are only accepted.
+	keys atomic.Pointer[[]keys]
 
 	ringMu sync.Mutex
-	ring   *memberlist.Keyring // of the membership that has started last
+	// ring is the memberlist keyring of the most recently started Membership.
+	ring *memberlist.Keyring
 
 	warned   onceSet
 	warnings loglimit.Limiter
-	callers  callers
+	requests activeRequests
 
-	mu     sync.Mutex
-	skews  map[string]time.Duration // clock of a peer minus ours, where it matters
+	mu sync.Mutex
+	// skews holds each peer's clock minus the local clock, if the difference is at least half of replayWindow.
+	skews  map[string]time.Duration
 	nonces nonceCache
 }
 
-// keys are what a secret is used for.
+// keys holds the two keys derived from one secret: one encrypts gossip, and one signs requests.
 type keys struct{ gossip, sign [sha256.Size]byte }
 
-// NewTrust derives the keys from the secret. self is the identifier of this node.
+// NewKeyring returns a Keyring with one secret. The argument self is the identifier of this node.
 func NewTrust(secret, self string) *Trust {
-	t := &Trust{self: self, skews: map[string]time.Duration{}, nonces: nonceCache{limit: maxNonces, window: 2 * replayWindow}}
+	t := &Trust{
+		self:   self,
+		skews:  map[string]time.Duration{},
+		nonces: nonceCache{limit: maxNonces, window: 2 * replayWindow},
+	}
 	t.SetSecret(secret)
 	return t
 }
 
-// SetSecret replaces the secret. Requests and gossip connections that begin afterwards use it; a [Membership] that has started would
-// go on to encrypt with the old one, and is to be replaced as well.
+// SetSecret replaces the secret for requests and gossip connections that start afterwards. A running
+// [Membership] would keep encrypting with the old secret, so the caller must replace it too.
 func (t *Trust) SetSecret(secret string) { t.keys.Store(&[]keys{keysOf(secret)}) }
 
 func keysOf(secret string) keys {
@@ -96,7 +107,8 @@ func keysOf(secret string) keys {
 	}
 }
 
-// Sign signs a request of this node to the node to. body is what the request will send, nil for nothing.
+// Sign signs a request from this node to the node named to. The body must be the request's body, or nil if it
+// has none.
 func (t *Trust) Sign(r *http.Request, to string, body []byte) {
 	t.mu.Lock()
 	now := time.Now().Add(t.skews[to])
@@ -105,14 +117,15 @@ func (t *Trust) Sign(r *http.Request, to string, body []byte) {
 	r.Header.Set(headerTo, to)
 	r.Header.Set(headerTime, strconv.FormatInt(now.UnixMilli(), 10))
 	r.Header.Set(headerNonce, rand.Text())
-	r.Header.Set(headerSignature, t.used().request(r, body))
+	r.Header.Set(headerSignature, t.primaryKeys().requestSignature(r, body))
 }
 
 // Signed reports whether a request claims to come from another node.
 func Signed(r *http.Request) bool { return r.Header.Get(headerSignature) != "" }
 
-// Verify checks a request and returns the identifier of the node that sent it. The body is read, up to 4 MiB, and can be read
-// again. The answer must be sent by the same w: it carries the proof that this node knows the secret, too.
+// Verify checks the signature of a request and returns the identifier of the sender. It reads up to 4 MiB of
+// the body, which stays readable. The response must be written to w, because Verify sets the headers that prove
+// that this node also knows the secret.
 func (t *Trust) Verify(w http.ResponseWriter, r *http.Request) (from string, err error) {
 	if !Signed(r) {
 		return "", ErrUnsigned
@@ -125,8 +138,8 @@ func (t *Trust) Verify(w http.ResponseWriter, r *http.Request) (from string, err
 		return "", fmt.Errorf("read signed request: %w", err)
 	}
 	r.Body = io.NopCloser(bytes.NewReader(body))
-	key := t.find(func(k *keys) bool {
-		return hmac.Equal([]byte(k.request(r, body)), []byte(r.Header.Get(headerSignature)))
+	key := t.findKeys(func(k *keys) bool {
+		return hmac.Equal([]byte(k.requestSignature(r, body)), []byte(r.Header.Get(headerSignature)))
 	})
 	if key == nil {
 		return "", ErrSignature
@@ -136,7 +149,7 @@ func (t *Trust) Verify(w http.ResponseWriter, r *http.Request) (from string, err
 	}
 	now := time.Now()
 	nonce := r.Header.Get(headerNonce)
-	key.prove(w, t.self, nonce, now)
+	key.signResponse(w, t.self, nonce, now)
 	ms, err := strconv.ParseInt(r.Header.Get(headerTime), 10, 64)
 	if err != nil || now.Sub(time.UnixMilli(ms)).Abs() > replayWindow {
 		return "", ErrClock
@@ -156,12 +169,13 @@ func (t *Trust) Verify(w http.ResponseWriter, r *http.Request) (from string, err
 	return from, nil
 }
 
-// Confirm checks that the answer to a signed request comes from the node that the request was for, and learns how far the clock
-// of that node is off, so that the next request to it fits. To be called for answers that refuse the request, too.
+// VerifyResponse checks that the response to a signed request comes from the intended recipient. It also
+// records that node's clock skew, to correct the timestamp of the next request. Call it for error responses
+// too.
 func (t *Trust) Confirm(resp *http.Response) error {
 	to := resp.Request.Header.Get(headerTo)
 	ms, err := strconv.ParseInt(resp.Header.Get(headerTime), 10, 64)
-	if err != nil || t.answeredWith(resp.Request.Header, resp.Header) == nil {
+	if err != nil || t.responseKeys(resp.Request.Header, resp.Header) == nil {
 		return fmt.Errorf("answer of %s: %w", to, ErrSignature)
 	}
 	skew := time.Until(time.UnixMilli(ms))
@@ -175,18 +189,19 @@ func (t *Trust) Confirm(resp *http.Response) error {
 	return nil
 }
 
-// answeredWith returns the keys that have signed the answer to a request, nil when none has.
-func (t *Trust) answeredWith(request, answer http.Header) *keys {
-	return t.find(func(k *keys) bool {
-		return hmac.Equal([]byte(k.answer(request.Get(headerTo), request.Get(headerNonce), answer.Get(headerTime))), []byte(answer.Get(headerSignature)))
+// responseKeys returns the keys that signed the response to a request, or nil if no known key did.
+func (t *Trust) responseKeys(request, response http.Header) *keys {
+	return t.findKeys(func(k *keys) bool {
+		want := k.responseSignature(request.Get(headerTo), request.Get(headerNonce), response.Get(headerTime))
+		return hmac.Equal([]byte(want), []byte(response.Get(headerSignature)))
 	})
 }
 
-// used returns the keys that this node signs with.
-func (t *Trust) used() *keys { return &(*t.keys.Load())[0] }
+// primaryKeys returns the keys that this node signs with.
+func (t *Trust) primaryKeys() *keys { return &(*t.keys.Load())[0] }
 
-// find returns the key that fits, nil when none does.
-func (t *Trust) find(fits func(*keys) bool) *keys {
+// findKeys returns the first keys for which fits returns true, or nil.
+func (t *Trust) findKeys(fits func(*keys) bool) *keys {
 	all := *t.keys.Load()
 	for i := range all {
 		if fits(&all[i]) {
@@ -196,21 +211,21 @@ func (t *Trust) find(fits func(*keys) bool) *keys {
 	return nil
 }
 
-// prove signs the answer to a request that was signed with this key.
-func (k *keys) prove(w http.ResponseWriter, self, nonce string, now time.Time) {
+// signResponse sets the time and signature headers of the response to a request that was signed with k.
+func (k *keys) signResponse(w http.ResponseWriter, self, nonce string, now time.Time) {
 	stamp := strconv.FormatInt(now.UnixMilli(), 10)
 	w.Header().Set(headerTime, stamp)
-	w.Header().Set(headerSignature, k.answer(self, nonce, stamp))
+	w.Header().Set(headerSignature, k.responseSignature(self, nonce, stamp))
 }
 
-func (k *keys) request(r *http.Request, body []byte) string {
+func (k *keys) requestSignature(r *http.Request, body []byte) string {
 	sum := sha256.Sum256(body)
 	h := r.Header
-	return k.mac("request", r.Method, r.URL.EscapedPath(), r.URL.RawQuery, h.Get(headerFrom), h.Get(headerTo), h.Get(headerTime),
-		h.Get(headerNonce), hex.EncodeToString(sum[:]))
+	return k.mac("request", r.Method, r.URL.EscapedPath(), r.URL.RawQuery, h.Get(headerFrom), h.Get(headerTo),
+		h.Get(headerTime), h.Get(headerNonce), hex.EncodeToString(sum[:]))
 }
 
-func (k *keys) answer(self, nonce, stamp string) string {
+func (k *keys) responseSignature(self, nonce, stamp string) string {
 	return k.mac("answer", self, nonce, stamp)
 }
 
@@ -220,22 +235,25 @@ func (k *keys) mac(parts ...string) string {
 	return hex.EncodeToString(m.Sum(nil))
 }
 
-// helloSize is the length of a hello in bytes.
+// helloSize is the length in bytes of the hello message that opens a gossip connection.
 const helloSize = 32
 
-// hello begins a gossip connection of a kind: 16 random bytes and 16 that show that the sender has the secret. It keeps strangers
-// from taking the places of nodes; what follows it is encrypted. Whoever repeats a hello that was overheard gains a place, no more.
+// hello returns the opening message for a gossip connection of the given kind: 16 random bytes, and 16 bytes
+// that prove knowledge of the secret. It prevents outsiders from using up the limited connection slots. A
+// replayed hello gains only a slot, because all later data is encrypted.
 func (t *Trust) hello(kind byte) []byte {
 	b := make([]byte, helloSize)
 	rand.Read(b[:helloSize/2])
-	copy(b[helloSize/2:], t.used().hello(kind, b))
+	copy(b[helloSize/2:], t.primaryKeys().hello(kind, b))
 	return b
 }
 
-// knows checks a hello.
-func (t *Trust) knows(kind byte, hello []byte) bool {
-	return len(hello) == helloSize &&
-		t.find(func(k *keys) bool { return hmac.Equal([]byte(k.hello(kind, hello))[:helloSize/2], hello[helloSize/2:]) }) != nil
+// isValidHello reports whether the hello message of a gossip connection was made with a known secret.
+func (t *Trust) isValidHello(kind byte, hello []byte) bool {
+	matches := func(k *keys) bool {
+		return hmac.Equal([]byte(k.hello(kind, hello))[:helloSize/2], hello[helloSize/2:])
+	}
+	return len(hello) == helloSize && t.findKeys(matches) != nil
 }
 
 func (k *keys) hello(kind byte, hello []byte) string {
@@ -247,17 +265,19 @@ type nonceCache struct {
 	limit     int
 	window    time.Duration
 	cur, prev map[string]struct{}
-	began     time.Time // of cur
+	startedAt time.Time // startedAt is when the generation cur was started.
 }
 
-// add reports whether the nonce is new. When a generation is full, every nonce counts as seen.
+// add records a nonce and reports whether it is new. While the current generation is full, add rejects every
+// nonce.
 func (c *nonceCache) add(nonce string, now time.Time) bool {
-	if age := now.Sub(c.began); c.cur == nil || age >= c.window {
+	if age := now.Sub(c.startedAt); c.cur == nil || age >= c.window {
 		c.prev = c.cur
 		if age >= 2*c.window {
 			c.prev = nil
 		}
-		c.cur, c.began = map[string]struct{}{}, now
+		c.cur = map[string]struct{}{}
+		c.startedAt = now
 	}
 	if _, seen := c.cur[nonce]; seen || len(c.cur) >= c.limit {
 		return false

@@ -17,13 +17,13 @@ import (
 )
 
 // signed returns a request of node a to node b as b's server sees it.
-func signed(t *testing.T, trust *Trust, method, target, body string) *http.Request {
+func signed(t *testing.T, keyring *Trust, method, target, body string) *http.Request {
 	t.Helper()
 	out, err := http.NewRequest(method, "http://b:1"+target, strings.NewReader(body))
 	if err != nil {
 		t.Fatal(err)
 	}
-	trust.Sign(out, "b:1", []byte(body))
+	keyring.Sign(out, "b:1", []byte(body))
 	in := httptest.NewRequest(method, target, strings.NewReader(body))
 	in.Header = out.Header.Clone()
 	return in
@@ -65,23 +65,26 @@ func TestTamperedRequests(t *testing.T) {
 		tamper func(r *http.Request)
 		want   error
 	}{
-		"nothing":     {func(*http.Request) {}, nil},
-		"method":      {func(r *http.Request) { r.Method = "PUT" }, ErrSignature},
-		"path":        {func(r *http.Request) { r.URL.Path = "/other" }, ErrSignature},
-		"query":       {func(r *http.Request) { r.URL.RawQuery = "x=2" }, ErrSignature},
-		"body":        {func(r *http.Request) { r.Body = io.NopCloser(strings.NewReader("other")) }, ErrSignature},
-		"sender":      {func(r *http.Request) { r.Header.Set(headerFrom, "c:1") }, ErrSignature},
-		"addressee":   {func(r *http.Request) { r.Header.Set(headerTo, "c:1") }, ErrSignature},
-		"time":        {func(r *http.Request) { r.Header.Set(headerTime, "0") }, ErrSignature},
-		"nonce":       {func(r *http.Request) { r.Header.Set(headerNonce, "x") }, ErrSignature},
-		"signature":   {func(r *http.Request) { r.Header.Set(headerSignature, strings.Repeat("0", 64)) }, ErrSignature},
-		"unsigned":    {func(r *http.Request) { r.Header.Del(headerSignature) }, ErrUnsigned},
-		"other node":  {func(r *http.Request) { a.Sign(r, "c:1", []byte("body")) }, ErrTo},
-		"other trust": {func(r *http.Request) { NewTrust("other", "a:1").Sign(r, "b:1", []byte("body")) }, ErrSignature},
+		"nothing":    {func(*http.Request) {}, nil},
+		"method":     {func(r *http.Request) { r.Method = "PUT" }, ErrSignature},
+		"path":       {func(r *http.Request) { r.URL.Path = "/other" }, ErrSignature},
+		"query":      {func(r *http.Request) { r.URL.RawQuery = "x=2" }, ErrSignature},
+		"body":       {func(r *http.Request) { r.Body = io.NopCloser(strings.NewReader("other")) }, ErrSignature},
+		"sender":     {func(r *http.Request) { r.Header.Set(headerFrom, "c:1") }, ErrSignature},
+		"addressee":  {func(r *http.Request) { r.Header.Set(headerTo, "c:1") }, ErrSignature},
+		"time":       {func(r *http.Request) { r.Header.Set(headerTime, "0") }, ErrSignature},
+		"nonce":      {func(r *http.Request) { r.Header.Set(headerNonce, "x") }, ErrSignature},
+		"signature":  {func(r *http.Request) { r.Header.Set(headerSignature, strings.Repeat("0", 64)) }, ErrSignature},
+		"unsigned":   {func(r *http.Request) { r.Header.Del(headerSignature) }, ErrUnsigned},
+		"other node": {func(r *http.Request) { a.Sign(r, "c:1", []byte("body")) }, ErrTo},
+		"other trust": {func(r *http.Request) {
+			NewTrust("other", "a:1").Sign(r, "b:1", []byte("body"))
+		}, ErrSignature},
 	} {
 		r := signed(t, a, "POST", "/x?x=1", "body")
 		c.tamper(r)
-		if from, err := b.Verify(httptest.NewRecorder(), r); !errors.Is(err, c.want) || (err == nil) != (from == "a:1") {
+		if from, err := b.Verify(httptest.NewRecorder(), r); !errors.Is(err, c.want) ||
+			(err == nil) != (from == "a:1") {
 			t.Errorf("%s: from %q, error %v, expected %v", name, from, err, c.want)
 		}
 	}
@@ -107,7 +110,8 @@ func TestReplayAndAge(t *testing.T) {
 		if err := verify(again); err != nil {
 			t.Fatal(err)
 		}
-		for range 40 { // as long as the time would do, and across generations of nonces
+		// The loop covers the whole replay window, and continues past its end.
+		for range 40 {
 			if err := verify(again); !errors.Is(err, ErrReplay) && !errors.Is(err, ErrClock) {
 				t.Errorf("seen again: %v", err)
 			}
@@ -119,7 +123,8 @@ func TestReplayAndAge(t *testing.T) {
 	})
 }
 
-// The clock of a is an hour late: the first answer of b tells, and the second request fits.
+// The clock of node a is an hour behind. The first response of b reveals the skew, and the second request
+// succeeds.
 func TestClockSkewIsLearned(t *testing.T) {
 	a, b := NewTrust("secret", "a:1"), NewTrust("secret", "b:1")
 	a.skews["b:1"] = -time.Hour
@@ -135,9 +140,12 @@ func TestClockSkewIsLearned(t *testing.T) {
 			t.Errorf("answer %d: %v", i, err)
 		}
 	}
-	// nobody but b can make a believe in another time
+	// Only a response that b has signed may change the skew that a records for b.
 	r := signed(t, a, "GET", "/x", "")
-	forged := &http.Response{Request: r, Header: http.Header{headerTime: {strconv.FormatInt(time.Now().Add(time.Hour).UnixMilli(), 10)}}}
+	forged := &http.Response{
+		Request: r,
+		Header:  http.Header{headerTime: {strconv.FormatInt(time.Now().Add(time.Hour).UnixMilli(), 10)}},
+	}
 	if err := a.Confirm(forged); !errors.Is(err, ErrSignature) || a.skews["b:1"] != 0 {
 		t.Errorf("forged answer: %v, skew %v", err, a.skews["b:1"])
 	}
@@ -176,14 +184,14 @@ func TestNonceCache(t *testing.T) {
 	step("a", 0, false)
 	step("a", 59*time.Second, false)
 	step("b", 0, true)
-	step("c", time.Second, true)  // a new generation
-	step("b", time.Second, false) // is in the one before
-	step("d", time.Second, true)  //
-	step("e", time.Second, true)  //
-	step("f", time.Second, false) // full: better refuse than forget
-	step("f", time.Minute, true)  //
-	step("a", time.Second, true)  // two generations ago
-	step("f", time.Hour, true)    // both are too old
+	step("c", time.Second, true)  // A new generation starts.
+	step("b", time.Second, false) // The nonce is in the previous generation.
+	step("d", time.Second, true)
+	step("e", time.Second, true)
+	step("f", time.Second, false) // A full cache rejects nonces rather than forgetting them.
+	step("f", time.Minute, true)
+	step("a", time.Second, true) // The nonce is two generations old.
+	step("f", time.Hour, true)   // Both generations have expired.
 	if n := len(c.cur) + len(c.prev); n != 1 {
 		t.Errorf("%d nonces are kept", n)
 	}
@@ -202,7 +210,8 @@ func BenchmarkSignAndVerify(b *testing.B) {
 	}
 }
 
-// The secret may change while requests are signed and checked: each is either good or signed with another secret.
+// The secret may change while requests are signed and verified. Each request must either pass or fail with
+// ErrSignature.
 func TestSetSecret(t *testing.T) {
 	a, b := NewTrust("one", "a:1"), NewTrust("one", "b:1")
 	var group sync.WaitGroup
@@ -223,10 +232,11 @@ func TestSetSecret(t *testing.T) {
 	group.Wait()
 	for _, secret := range []string{"two", "one", ""} {
 		a.SetSecret(secret)
-		if _, err := b.Verify(httptest.NewRecorder(), signed(t, a, "POST", "/x", "body")); (err == nil) != (secret == "one") {
+		if _, err := b.Verify(httptest.NewRecorder(),
+			signed(t, a, "POST", "/x", "body")); (err == nil) != (secret == "one") {
 			t.Errorf("secret %q: %v", secret, err)
 		}
-		if ok := b.knows(1, a.hello(1)); ok != (secret == "one") {
+		if ok := b.isValidHello(1, a.hello(1)); ok != (secret == "one") {
 			t.Errorf("hello with secret %q is known: %v", secret, ok)
 		}
 	}

@@ -18,13 +18,13 @@ func TestDiscoveredNodesCountForTheTimings(t *testing.T) {
 		settle(30 * time.Second)
 		listed := Config{Peers: make([]Peer, Crowd), Timings: Calm()}
 		for i, n := range c.nodes {
-			if got, want := n.member.cfg.patience(time.Second), listed.patience(time.Second); got != want {
+			if got, want := n.member.cfg.scaleTimeout(time.Second), listed.scaleTimeout(time.Second); got != want {
 				t.Errorf("node %d stretches a second to %v, want %v", i, got, want)
 			}
 		}
 		m := c.nodes[1].member
 		m.Forget(testName(2))
-		if got := m.cfg.patience(time.Second); got != time.Second {
+		if got := m.cfg.scaleTimeout(time.Second); got != time.Second {
 			t.Errorf("a second is still %v after a node was forgotten", got)
 		}
 	})
@@ -32,7 +32,7 @@ func TestDiscoveredNodesCountForTheTimings(t *testing.T) {
 
 func TestSuspicionGrowsWithEachCrowdThatJoins(t *testing.T) {
 	bubble(t, 1, func(t *testing.T, c *testCluster) {
-		settings := c.start(1, "A").member.settings()
+		settings := c.start(1, "A").member.memberlistConfig()
 		small := settings.SuspicionMult
 		for i := 2; i <= 2*Crowd; i++ {
 			settings.Events.(eventDelegate).countNode(testName(i))
@@ -43,7 +43,8 @@ func TestSuspicionGrowsWithEachCrowdThatJoins(t *testing.T) {
 	})
 }
 
-// After an upgrade in place, Config.Peers has the configured nodes and those of the previous image.
+// After an in-place upgrade, Config.Peers lists both the configured nodes and the peers that the previous
+// binary knew.
 func TestEachNodeCountsOnce(t *testing.T) {
 	peers := []Peer{{Name: "a"}, {Name: "b"}, {Name: "b", Addr: testName(2)}, {Addr: testName(3)}}
 	if got := newKnownNodes("a", peers).count(); got != 2 {
@@ -54,18 +55,18 @@ func TestEachNodeCountsOnce(t *testing.T) {
 func TestStreamTimeoutFollowsTheSize(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		cfg := Config{known: newKnownNodes(testName(1), nil)}
-		tr := transport{patience: cfg.patience, timeout: Calm().Stream}
+		tr := transport{scaleTimeout: cfg.scaleTimeout, timeout: Calm().Stream}
 		for i := 2; i <= Crowd; i++ {
 			cfg.known.add(testName(i))
 		}
 		near, far := net.Pipe()
 		defer far.Close()
-		stream, began := tr.limitStream(near), time.Now()
-		if err := stream.SetDeadline(began.Add(maxStreamTimeout)); err != nil {
+		stream, startedAt := tr.limitStream(near), time.Now()
+		if err := stream.SetDeadline(startedAt.Add(maxStreamTimeout)); err != nil {
 			t.Fatal(err)
 		}
 		_, err := stream.Read(make([]byte, 1))
-		if waited := time.Since(began); !errors.Is(err, os.ErrDeadlineExceeded) || waited != 2*tr.timeout {
+		if waited := time.Since(startedAt); !errors.Is(err, os.ErrDeadlineExceeded) || waited != 2*tr.timeout {
 			t.Errorf("the read ended after %v with %v, want a timeout after %v", waited, err, 2*tr.timeout)
 		}
 	})

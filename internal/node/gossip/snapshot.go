@@ -7,35 +7,39 @@ import (
 	"sync/atomic"
 )
 
-// SnapshotFunc returns all that the node publishes, and the number of the last entry that it includes. It waits at most as long as ctx allows. The snapshot
-// must not be older than the entries that were appended before the call.
+// SnapshotFunc returns the complete state that the node publishes, and the number of the last log entry that
+// the state includes. It must return when ctx ends. The snapshot must include all entries that were appended
+// before the call.
 type SnapshotFunc func(ctx context.Context) (seq uint64, data json.RawMessage, err error)
 
-// snapshots gives one snapshot to all readers that wait for it. When many nodes start together, each is asked by all others at once.
+// snapshots shares one snapshot among all readers that are waiting for it. When many nodes start together, each
+// node receives snapshot requests from all other nodes at once.
 type snapshots struct {
 	take    SnapshotFunc
 	waiting atomic.Int32
-	turn    chan struct{} // has a token while a reader takes one
+	lock    chan struct{} // lock holds a token while a reader is taking a snapshot.
 	last    atomic.Pointer[snapshot]
 }
 
-// snapshot is a line of the stream, and the number of the last entry that it includes.
+// snapshot is an encoded snapshot line, with the number of the last log entry that it includes.
 type snapshot struct {
 	seq  uint64
 	line []byte
 }
 
-// get returns a snapshot that includes the entry of that number.
+// get returns a snapshot that includes at least entry number seq.
 func (s *snapshots) get(ctx context.Context, seq uint64) (*snapshot, error) {
 	s.waiting.Add(1)
 	defer func() {
-		if s.waiting.Add(-1) == 0 { // it may be large, and its tick grows old
+		// The last waiting reader drops the cached snapshot, because it may be large and its timestamp becomes
+		// stale.
+		if s.waiting.Add(-1) == 0 {
 			s.last.Store(nil)
 		}
 	}()
 	select {
-	case s.turn <- struct{}{}:
-		defer func() { <-s.turn }()
+	case s.lock <- struct{}{}:
+		defer func() { <-s.lock }()
 	case <-ctx.Done():
 		return nil, fmt.Errorf("take snapshot: %w", ctx.Err())
 	}
@@ -50,7 +54,7 @@ func (s *snapshots) get(ctx context.Context, seq uint64) (*snapshot, error) {
 	if err != nil {
 		return nil, fmt.Errorf("encode snapshot: %w", err)
 	}
-	fresh := &snapshot{seq, b}
+	fresh := &snapshot{seq: seq, line: b}
 	s.last.Store(fresh)
 	return fresh, nil
 }

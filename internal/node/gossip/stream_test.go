@@ -24,22 +24,27 @@ import (
 	"github.com/supvisors/supvisors/internal/listener"
 )
 
-// streamTest is a log that node 1 serves and that follower 2 reads, on a memNet.
+// streamTest is a fixture in which node 1 serves a log and node 2 follows it, on a memNet.
 type streamTest struct {
 	t       *testing.T
 	net     *memNet
 	node    *testNode
-	events  *events
+	events  *logServer
 	server  *http.Server
-	reports chan report
+	reports chan followerReport
 	stop    context.CancelFunc
 	wg      sync.WaitGroup
 }
 
-// streamBubble runs a test with the log of run "A", or with a server of the test's own.
+// streamBubble runs a test against a log with the epoch "A". If handler is not nil, it replaces the log server.
 func streamBubble(t *testing.T, handler http.HandlerFunc, test func(*testing.T, *streamTest)) {
 	synctest.Test(t, func(t *testing.T) {
-		s := &streamTest{t: t, net: newMemNet(1, time.Millisecond, 0), reports: make(chan report), stop: func() {}}
+		s := &streamTest{
+			t:       t,
+			net:     newMemNet(1, time.Millisecond, 0),
+			reports: make(chan followerReport),
+			stop:    func() {},
+		}
 		s.serve("A", handler)
 		test(t, s)
 		s.stop()
@@ -48,23 +53,23 @@ func streamBubble(t *testing.T, handler http.HandlerFunc, test func(*testing.T, 
 	})
 }
 
-// serve begins a new run of node 1, which has all addresses of 10.0.0.1.
+// serve starts a new run of node 1 at 10.0.0.1, with the given epoch.
 func (s *streamTest) serve(epoch string, handler http.Handler) {
 	s.node = &testNode{state: &testState{}}
 	s.node.log = NewLog(epoch, 0, s.node.state.snapshot)
 	if f, ok := handler.(http.HandlerFunc); !ok || f == nil {
 		allow := func(name string) bool { return name != "stranger" }
-		trust := NewTrust("secret", testName(1))
-		s.events = newEvents(s.node.log, trust, allow, discard())
-		handler = trust.Verified(s.events, discard())
+		keyring := NewTrust("secret", testName(1))
+		s.events = newLogServer(s.node.log, keyring, allow, discard())
+		handler = keyring.Verified(s.events, discard())
 	}
 	s.server = listener.NewServer(handler, discard())
 	s.wg.Go(func() { s.server.Serve(s.net.listen(testAddr(1))) })
 }
 
-// follow starts a follower at a position.
-func (s *streamTest) follow(trust *Trust, epoch string, next uint64) {
-	cfg := Config{Trust: trust, Dial: s.net.dialer(testAddr(2).Addr())}
+// follow starts a follower at the given log position.
+func (s *streamTest) follow(keyring *Trust, epoch string, next uint64) {
+	cfg := Config{Trust: keyring, Dial: s.net.dialer(testAddr(2).Addr())}
 	f := newFollower(&cfg, testName(1), testName(1), epoch, next, s.reports)
 	ctx, stop := context.WithCancel(s.t.Context())
 	s.stop = stop
@@ -73,9 +78,9 @@ func (s *streamTest) follow(trust *Trust, epoch string, next uint64) {
 
 func (s *streamTest) trust() *Trust { return NewTrust("secret", testName(2)) }
 
-// next returns the next report as a text.
+// next returns the follower's next report as a string.
 func (s *streamTest) next() string {
-	return reportText((<-s.reports).what)
+	return reportText((<-s.reports).message)
 }
 
 func reportText(what any) string {
@@ -84,7 +89,7 @@ func reportText(what any) string {
 		return "up " + w.epoch
 	case streamDown:
 		return "down: " + w.err.Error()
-	case streamGone:
+	case peerLeft:
 		return "gone: " + w.reason.String()
 	case streamData:
 		if w.line.Snapshot {
@@ -95,7 +100,7 @@ func reportText(what any) string {
 	return fmt.Sprintf("unknown %T", what)
 }
 
-// expect demands the next reports; one that ends with an asterisk stands for all that begin like it.
+// expect checks the follower's next reports. A trailing asterisk in an expected string matches any suffix.
 func (s *streamTest) expect(want ...string) {
 	s.t.Helper()
 	for i, w := range want {
@@ -143,7 +148,7 @@ func TestStreamResumesWhereItIsTold(t *testing.T) {
 		want  []string
 	}{
 		{"A", 3, []string{"up A", "entry A 3", "entry A 4"}},
-		{"A", 5, []string{"up A", "entry A 5"}}, // which comes later
+		{"A", 5, []string{"up A", "entry A 5"}}, // Entry 5 is published later.
 		{"A", 9, []string{"up A", "snapshot A 4"}},
 		{"A", 0, []string{"up A", "snapshot A 4"}},
 		{"B", 3, []string{"up A", "snapshot A 4"}},
@@ -195,20 +200,22 @@ func TestPublisherEnds(t *testing.T) {
 		s.node.publish(t)
 		s.node.log.Bye()
 		s.expect("entry A 1", "down: "+errBye.Error(), "gone: it is shutting down")
-		s.expect("down: "+errBye.Error(), "gone: it is shutting down") // 410, the port is open still
+		// The port is still open, so the next request gets status 410.
+		s.expect("down: "+errBye.Error(), "gone: it is shutting down")
 		s.server.Close()
 		s.expect("down: *connection refused"[:6] + "*")
 	})
 	streamBubble(t, nil, func(t *testing.T, s *streamTest) {
 		s.follow(s.trust(), "", 0)
 		s.expect("up A", "snapshot A 0")
-		began := time.Now()
+		startedAt := time.Now()
 		s.net.kill(testAddr(1).Addr())
 		s.expect("down: *", "gone: nothing listens on its port")
-		if d := time.Since(began); d > 200*time.Millisecond {
+		if d := time.Since(startedAt); d > 200*time.Millisecond {
 			t.Errorf("noticed after %v", d)
 		}
-		s.expect("down: *", "down: *", "down: *") // and no more than once
+		// The follower reports only once that the peer has left.
+		s.expect("down: *", "down: *", "down: *")
 		s.server.Close()
 		s.serve("B", nil)
 		s.expect("up B", "snapshot B 0")
@@ -223,7 +230,7 @@ func TestQuietStreamStaysUp(t *testing.T) {
 		s.expect("up A", "snapshot A 0")
 		select {
 		case r := <-s.reports:
-			t.Errorf("report %q", reportText(r.what))
+			t.Errorf("report %q", reportText(r.message))
 		case <-time.After(time.Hour):
 		}
 		s.node.publish(t)
@@ -231,7 +238,7 @@ func TestQuietStreamStaysUp(t *testing.T) {
 	})
 }
 
-// Blank lines are for streams that have nothing else to say.
+// Only an idle stream carries blank lines.
 func TestBlankLines(t *testing.T) {
 	streamBubble(t, nil, func(t *testing.T, s *streamTest) {
 		resp := s.open(t, "raw:1")
@@ -257,7 +264,7 @@ func TestBlankLines(t *testing.T) {
 		if blank != 2 {
 			t.Errorf("%d blank lines in\n%s", blank, &text)
 		}
-		settle(2 * keepAlive) // the publisher notices
+		settle(2 * keepAlive) // Let the publisher notice the closed stream.
 	})
 }
 
@@ -266,13 +273,14 @@ func TestSilentPublisherIsAskedAgain(t *testing.T) {
 		s.follow(s.trust(), "", 0)
 		s.expect("up A", "snapshot A 0")
 		s.net.partition(1, testAddr(1).Addr())
-		began := time.Now()
+		startedAt := time.Now()
 		s.expect("down: " + errSilence.Error())
-		if d := time.Since(began); d > silenceTimeout+time.Second {
+		if d := time.Since(startedAt); d > silenceTimeout+time.Second {
 			t.Errorf("noticed after %v", d)
 		}
 		s.node.publish(t)
-		s.expect("down: *") // nobody answers, but nobody refuses either
+		// The connection attempt times out instead of being refused, so the peer has not left.
+		s.expect("down: *")
 		s.net.partition(0, testAddr(1).Addr())
 		for {
 			if got := s.next(); got == "up A" {
@@ -285,7 +293,8 @@ func TestSilentPublisherIsAskedAgain(t *testing.T) {
 	})
 }
 
-// The wait for a busy loop can take so long that the stream counts as silent. No line is lost by that.
+// A follower may wait so long for a busy event loop that its stream counts as silent. No line may be lost
+// because of that.
 func TestBusyLoopMissesNoLine(t *testing.T) {
 	streamBubble(t, nil, func(t *testing.T, s *streamTest) {
 		s.follow(s.trust(), "", 0)
@@ -302,8 +311,10 @@ func TestBusyLoopMissesNoLine(t *testing.T) {
 
 func TestDecodeLine(t *testing.T) {
 	for _, text := range []string{
-		`{"seq":6,"data":{"data":{"seq":1}}}`, `{"snapshot":true,"seq":5,"data":{}}`, `{"snapshot":true,"data":{}}`, `{"bye":true}`,
-		`{"seq":6,"data":"}"}`, `{"data":{},"seq":6}`, `{"seq": 6,"data":{}}`, `{"seq":6,"data":{},"new":1}`, `{"seq":-6,"data":{}}`, `6,"data":{}}`,
+		`{"seq":6,"data":{"data":{"seq":1}}}`, `{"snapshot":true,"seq":5,"data":{}}`, `{"snapshot":true,"data":{}}`,
+		`{"bye":true}`,
+		`{"seq":6,"data":"}"}`, `{"data":{},"seq":6}`, `{"seq": 6,"data":{}}`, `{"seq":6,"data":{},"new":1}`,
+		`{"seq":-6,"data":{}}`, `6,"data":{}}`,
 	} {
 		var want line
 		wantErr := json.Unmarshal([]byte(text), &want)
@@ -313,17 +324,18 @@ func TestDecodeLine(t *testing.T) {
 	}
 }
 
-// A reader that takes nothing for a while costs the publisher and the others nothing, and then gets a snapshot.
+// A reader that stalls does not delay the publisher or other readers, and later receives a snapshot.
 func TestSlowReader(t *testing.T) {
 	streamBubble(t, nil, func(t *testing.T, s *streamTest) {
-		s.follow(s.trust(), "", 0) // takes what comes, but we do not look yet
+		// This follower keeps up. Its reports are checked below.
+		s.follow(s.trust(), "", 0)
 		slow := s.open(t, "slow:1")
 		defer slow.Body.Close()
 		s.expect("up A", "snapshot A 0")
 		for range 3 * ringSize {
-			began := time.Now()
+			startedAt := time.Now()
 			s.node.publish(t)
-			if d := time.Since(began); d != 0 {
+			if d := time.Since(startedAt); d != 0 {
 				t.Fatalf("Append took %v", d)
 			}
 			s.expect(fmt.Sprint("entry A ", s.node.log.Head()))
@@ -355,11 +367,12 @@ func TestSlowReader(t *testing.T) {
 	})
 }
 
-// open asks for the log as another peer does.
+// open requests the log stream as the named peer.
 func (s *streamTest) open(t *testing.T, name string) *http.Response {
 	t.Helper()
-	trust := NewTrust("secret", name)
-	f := newFollower(&Config{Trust: trust, Dial: s.net.dialer(testAddr(3).Addr())}, testName(1), testName(1), "", 0, nil)
+	keyring := NewTrust("secret", name)
+	f := newFollower(&Config{Trust: keyring, Dial: s.net.dialer(testAddr(3).Addr())}, testName(1), testName(1), "", 0,
+		nil)
 	resp, err := f.open(t.Context())
 	if err != nil {
 		t.Fatal(err)
@@ -371,14 +384,14 @@ func TestReaderThatNeverReadsIsCutOff(t *testing.T) {
 	streamBubble(t, nil, func(t *testing.T, s *streamTest) {
 		resp := s.open(t, "stuck:1")
 		defer resp.Body.Close()
-		began := time.Now()
+		startedAt := time.Now()
 		for range ringSize {
 			s.node.publish(t)
 		}
-		for s.count() > 0 && time.Since(began) < time.Hour {
+		for s.count() > 0 && time.Since(startedAt) < time.Hour {
 			time.Sleep(time.Second)
 		}
-		if d := time.Since(began); d < writeTimeout || d > writeTimeout+5*time.Second {
+		if d := time.Since(startedAt); d < writeTimeout || d > writeTimeout+5*time.Second {
 			t.Errorf("cut off after %v", d)
 		}
 	})
@@ -420,19 +433,19 @@ func TestRefusedStreams(t *testing.T) {
 	} {
 		streamBubble(t, nil, func(t *testing.T, s *streamTest) {
 			s.follow(c.trust, "", 0)
-			began := time.Now()
+			startedAt := time.Now()
 			for range 20 {
 				s.expect(c.want)
 			}
-			if d := time.Since(began); d < time.Minute {
+			if d := time.Since(startedAt); d < time.Minute {
 				t.Errorf("20 attempts in %v", d)
 			}
 		})
 	}
 	streamBubble(t, nil, func(t *testing.T, s *streamTest) {
-		trust := s.trust()
-		trust.skews[testName(1)] = time.Hour // our clock is an hour early
-		s.follow(trust, "", 0)
+		keyring := s.trust()
+		keyring.skews[testName(1)] = time.Hour // The local clock is an hour ahead.
+		s.follow(keyring, "", 0)
 		s.expect(`down: answer "401 Unauthorized": "the time of the request is too far off\n"`, "up A", "snapshot A 0")
 	})
 	streamBubble(t, nil, func(t *testing.T, s *streamTest) {
@@ -444,12 +457,12 @@ func TestRefusedStreams(t *testing.T) {
 	})
 }
 
-// What a server that is not one of ours, or has lost its mind, may answer: no line of it reaches the owner.
+// No line from a foreign or malfunctioning server may reach the event loop.
 func TestStrangeAnswers(t *testing.T) {
-	trust := NewTrust("secret", testName(1))
+	keyring := NewTrust("secret", testName(1))
 	good := func(body string) http.HandlerFunc {
 		return func(w http.ResponseWriter, r *http.Request) {
-			if _, err := trust.Verify(w, r); err != nil {
+			if _, err := keyring.Verify(w, r); err != nil {
 				panic(err)
 			}
 			w.Header().Set(headerEpoch, "A")
@@ -464,20 +477,23 @@ func TestStrangeAnswers(t *testing.T) {
 		"no proof": {func(w http.ResponseWriter, r *http.Request) { w.Header().Set(headerEpoch, "A") },
 			[]string{"down: answer of 10.0.0.1:9001: the signature is wrong"}},
 		"another name": {func(w http.ResponseWriter, r *http.Request) {
-			trust.used().prove(w, "10.0.0.7:9001", r.Header.Get(headerNonce), time.Now())
+			keyring.primaryKeys().signResponse(w, "10.0.0.7:9001", r.Header.Get(headerNonce), time.Now())
 		}, []string{"down: answer of 10.0.0.1:9001: the signature is wrong"}},
 		"not found": {http.NotFound, []string{`down: answer "404 Not Found": "404 page not found\n"`}},
 		"redirect": {func(w http.ResponseWriter, r *http.Request) {
 			http.Redirect(w, r, "http://10.0.0.9/", http.StatusFound)
 		},
 			[]string{`down: answer "302 Found": *`}},
-		"no epoch":    {func(w http.ResponseWriter, r *http.Request) { trust.Verify(w, r) }, []string{`down: the epoch "" is not valid`}},
-		"the end":     {good(""), []string{"up A", "down: EOF"}},
-		"half":        {good(snapshot + `{"seq":6`), []string{"up A", "snapshot A 5", "down: EOF"}},
-		"garbage":     {good("<html>\n"), []string{"up A", "down: line of the stream: *"}},
-		"binary":      {good("\x00\xff\n"), []string{"up A", "down: line of the stream: *"}},
-		"gap":         {good(snapshot + `{"seq":6,"data":1}` + "\n" + `{"seq":8}` + "\n"), []string{"up A", "snapshot A 5", "entry A 6", "down: " + errGap.Error()}},
-		"old":         {good(snapshot + `{"seq":4}` + "\n" + `{"seq":5}` + "\n" + `{"seq":6}` + "\n"), []string{"up A", "snapshot A 5", "entry A 6", "down: EOF"}},
+		"no epoch": {func(w http.ResponseWriter, r *http.Request) { keyring.Verify(w, r) },
+			[]string{`down: the epoch "" is not valid`}},
+		"the end": {good(""), []string{"up A", "down: EOF"}},
+		"half":    {good(snapshot + `{"seq":6`), []string{"up A", "snapshot A 5", "down: EOF"}},
+		"garbage": {good("<html>\n"), []string{"up A", "down: line of the stream: *"}},
+		"binary":  {good("\x00\xff\n"), []string{"up A", "down: line of the stream: *"}},
+		"gap": {good(snapshot + `{"seq":6,"data":1}` + "\n" + `{"seq":8}` + "\n"),
+			[]string{"up A", "snapshot A 5", "entry A 6", "down: " + errGap.Error()}},
+		"old": {good(snapshot + `{"seq":4}` + "\n" + `{"seq":5}` + "\n" + `{"seq":6}` + "\n"),
+			[]string{"up A", "snapshot A 5", "entry A 6", "down: EOF"}},
 		"no snapshot": {good(`{"seq":1,"data":1}` + "\n"), []string{"up A", "down: " + errGap.Error()}},
 		"blank":       {good("\n\r\n\n" + snapshot), []string{"up A", "snapshot A 5", "down: EOF"}},
 	} {
@@ -490,7 +506,7 @@ func TestStrangeAnswers(t *testing.T) {
 	}
 }
 
-// A snapshot that cannot be had ends the stream, and is asked for again.
+// A failed snapshot ends the stream, and the follower requests it again.
 func TestSnapshotFails(t *testing.T) {
 	streamBubble(t, nil, func(t *testing.T, s *streamTest) {
 		fail := true
@@ -504,20 +520,27 @@ func TestSnapshotFails(t *testing.T) {
 		s.follow(s.trust(), "", 0)
 		s.expect("up A", "down: *", "up A", "snapshot A 0")
 	})
-	// one that is always older than what is kept would be asked for without end
+	// If every snapshot is older than the retained entries, the server must give up instead of looping forever.
 	streamBubble(t, nil, func(t *testing.T, s *streamTest) {
 		for range ringSize + 10 {
 			s.node.publish(t)
 		}
-		s.node.log.snapshots.take = func(context.Context) (uint64, json.RawMessage, error) { return 1, json.RawMessage(`1`), nil }
+		s.node.log.snapshots.take = func(context.Context) (uint64, json.RawMessage, error) {
+			return 1,
+				json.RawMessage(`1`), nil
+		}
 		s.follow(s.trust(), "", 0)
 		s.expect("up A", "snapshot A 1", "snapshot A 1", "snapshot A 1", "down: *")
 	})
 }
 
 func TestStreamOverTLS(t *testing.T) {
-	log := NewLog("A", 7, func(context.Context) (uint64, json.RawMessage, error) { return 7, json.RawMessage(`1`), nil })
-	server := httptest.NewTLSServer(verifiedEvents(log, NewTrust("secret", "example.com:9001"), func(string) bool { return true }))
+	log := NewLog("A", 7, func(context.Context) (uint64, json.RawMessage, error) {
+		return 7, json.RawMessage(`1`),
+			nil
+	})
+	server := httptest.NewTLSServer(verifiedEvents(log, NewTrust("secret", "example.com:9001"),
+		func(string) bool { return true }))
 	defer server.Close()
 	defer log.Close()
 	pool := x509.NewCertPool()
@@ -527,12 +550,12 @@ func TestStreamOverTLS(t *testing.T) {
 		"example.com:9001": {"up A", "snapshot A 7"},
 		"elsewhere:9001":   {"down: "},
 	} {
-		reports := make(chan report)
+		reports := make(chan followerReport)
 		ctx, stop := context.WithCancel(t.Context())
 		var wg sync.WaitGroup
 		wg.Go(func() { newFollower(&cfg, name, server.Listener.Addr().String(), "", 0, reports).run(ctx) })
 		for _, w := range want {
-			if got := reportText((<-reports).what); !strings.HasPrefix(got, w) {
+			if got := reportText((<-reports).message); !strings.HasPrefix(got, w) {
 				t.Errorf("%s: %q, expected %q", name, got, w)
 			}
 		}
@@ -541,13 +564,13 @@ func TestStreamOverTLS(t *testing.T) {
 	}
 }
 
-// FuzzStream feeds what a peer may send to a follower: whatever it is, what reaches the owner is in order.
+// FuzzStream feeds arbitrary data to a follower, and checks that the lines that it reports are in order.
 func FuzzStream(f *testing.F) {
 	f.Add([]byte(`{"snapshot":true,"seq":5,"data":1}` + "\n" + `{"seq":6,"data":{}}` + "\n\n" + `{"seq":8}` + "\n"))
 	f.Add([]byte(`{"snapshot":true,"seq":18446744073709551615}` + "\n" + `{"seq":0}` + "\n" + `{"bye":true}` + "\n"))
 	f.Add([]byte("[]\nnull\n{}\n"))
 	f.Fuzz(func(t *testing.T, in []byte) {
-		reports := make(chan report, 1+slices.Max([]int{1, len(in)}))
+		reports := make(chan followerReport, 1+slices.Max([]int{1, len(in)}))
 		fl := &follower{out: reports}
 		timer := time.NewTimer(time.Hour)
 		defer timer.Stop()
@@ -555,18 +578,18 @@ func FuzzStream(f *testing.F) {
 			t.Fatal("a stream ended without an error")
 		}
 		close(reports)
-		begun, last := false, uint64(0)
+		started, last := false, uint64(0)
 		for r := range reports {
-			l := r.what.(streamData).line
-			if !l.Snapshot && (!begun || l.Seq != last+1) {
+			l := r.message.(streamData).line
+			if !l.Snapshot && (!started || l.Seq != last+1) {
 				t.Fatalf("entry %d after %d", l.Seq, last)
 			}
-			begun, last = true, l.Seq
+			started, last = true, l.Seq
 		}
 	})
 }
 
 // verifiedEvents serves a log as a node does.
-func verifiedEvents(log *Log, trust *Trust, allow func(string) bool) http.Handler {
-	return trust.Verified(newEvents(log, trust, allow, discard()), discard())
+func verifiedEvents(log *Log, keyring *Trust, allow func(string) bool) http.Handler {
+	return keyring.Verified(newLogServer(log, keyring, allow, discard()), discard())
 }

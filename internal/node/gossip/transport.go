@@ -21,35 +21,41 @@ import (
 )
 
 const (
-	// helloTimeout is how long a new gossip connection may take to show that it knows the secret.
+	// helloTimeout is how long a new gossip connection may take to prove that it knows the secret.
 	helloTimeout = 5 * time.Second
-	// maxStreams and maxPacketConns bound the gossip connections with nodes that are open at a time.
+	// maxStreams and maxPacketConns limit the number of incoming gossip connections that are open at the same
+	// time.
 	maxStreams     = 128
 	maxPacketConns = 1024
-	// maxStreamBytes bounds what one gossip stream may bring. A node takes about 200 bytes.
+	// maxStreamBytes limits the data received on one memberlist stream. The state of one node takes about 200
+	// bytes.
 	maxStreamBytes = 4 << 20
-	// maxPacket is the largest packet, in bytes; memberlist makes them of 1,400.
+	// maxPacket is the maximum packet size in bytes. The packets of memberlist have at most 1,400 bytes.
 	maxPacket = 1<<16 - 1
-	// packetIdle is how long a connection for packets is kept without one. The receiver waits longer than the sender.
+	// packetIdle is how long the sender keeps an idle packet connection open. The receiver waits twice as long.
 	packetIdle     = time.Minute
 	packetIdleRead = 2 * packetIdle
 )
 
 var (
-	errHello   = errors.New("the hello is wrong")
+	errHello   = errors.New("the hello message is invalid")
 	errTooMany = errors.New("too many gossip connections")
 )
 
-// transport is memberlist's network on the one port. A stream is a connection of its own; packets go, with their length before
-// them, over one connection per peer and direction. Like UDP, packets are dropped rather than waited for.
+// transport implements memberlist's transport over TCP, on the daemon's single port. Each memberlist stream is
+// a separate connection. Packets are length-prefixed and share one connection per peer and direction. As with
+// UDP, packets are dropped rather than blocking the sender.
 type transport struct {
-	home     netip.AddrPort                  // of this node, for memberlist
-	locate   func(memberlist.Address) string // where a node is reached
-	dial     func(ctx context.Context, network, addr string) (net.Conn, error)
-	patience func(time.Duration) time.Duration
-	timeout  time.Duration // of an exchange over a stream, in a small cluster
-	trust    *Trust
-	tls      *tls.Config // nil for gossip outside of TLS
+	// initialAddr is the address of this node that memberlist advertises.
+	initialAddr netip.AddrPort
+	// locate returns the current address of a node.
+	locate       func(memberlist.Address) string
+	dial         func(ctx context.Context, network, addr string) (net.Conn, error)
+	scaleTimeout func(time.Duration) time.Duration
+	// timeout limits one exchange over a memberlist stream in a small cluster.
+	timeout  time.Duration
+	keyring  *Trust
+	tls      *tls.Config // tls is nil if gossip does not use TLS.
 	secure   *Secure
 	log      *slog.Logger
 	once     *onceSet
@@ -70,28 +76,38 @@ func newTransport(cfg *Config) (*transport, error) {
 		return nil, err
 	}
 	t := &transport{
-		home: cfg.Home, locate: func(to memberlist.Address) string { return to.Addr }, dial: cfg.Dial, patience: cfg.patience, trust: cfg.Trust, log: cfg.Logger, once: &onceSet{},
-		timeout: cmp.Or(cfg.Timings, Calm()).Stream,
-		outlets: [2]*listener.Outlet{cfg.Streams, cfg.Packets},
-		packets: make(chan *memberlist.Packet, 64), streams: make(chan net.Conn),
+		initialAddr:  cfg.Home,
+		locate:       func(to memberlist.Address) string { return to.Addr },
+		dial:         cfg.Dial,
+		scaleTimeout: cfg.scaleTimeout,
+		keyring:      cfg.Trust,
+		log:          cfg.Logger,
+		once:         &onceSet{},
+		timeout:      cmp.Or(cfg.Timings, Calm()).Stream,
+		outlets:      [2]*listener.Outlet{cfg.Streams, cfg.Packets},
+		packets:      make(chan *memberlist.Packet, 64),
+		streams:      make(chan net.Conn),
 	}
 	if cfg.Secure != nil {
-		t.tls, t.secure = cfg.TLS, cfg.Secure
+		t.tls = cfg.TLS
+		t.secure = cfg.Secure
 	}
 	t.ctx, t.stop = context.WithCancel(context.Background())
 	t.senders = senders{transport: t, peers: map[string]*sender{}}
-	t.wg.Go(func() { t.accept(cfg.Streams, listener.StreamByte, maxStreams, t.giveStream) })
+	t.wg.Go(func() { t.accept(cfg.Streams, listener.StreamByte, maxStreams, t.deliverStream) })
 	t.wg.Go(func() { t.accept(cfg.Packets, listener.PacketByte, maxPacketConns, t.readPackets) })
 	return t, nil
 }
 
-// accept hands each connection that begins with a good hello to serve, on a goroutine of its own. At most limit are open.
+// accept accepts connections and, if their hello message is valid, calls serve for each on a new goroutine. At
+// most limit connections are open at a time.
 func (t *transport) accept(ln net.Listener, kind byte, limit int32, serve func(net.Conn)) {
 	var open atomic.Int32
 	for {
 		c, err := ln.Accept()
 		if err != nil {
-			return // the listener is closed; the split retries what can be retried
+			// The listener is closed. Temporary errors do not arrive here, because listener.Split retries them.
+			return
 		}
 		t.wg.Go(func() {
 			node, err := t.admit(c, kind, &open, limit)
@@ -105,10 +121,10 @@ func (t *transport) accept(ln net.Listener, kind byte, limit int32, serve func(n
 	}
 }
 
-// admit checks that a new connection comes from a node and that there is room for it.
+// admit checks that a new connection comes from a cluster node and does not exceed the connection limit.
 func (t *transport) admit(c net.Conn, kind byte, open *atomic.Int32, limit int32) (net.Conn, error) {
-	owned := t.own(c, func() { open.Add(-1) })
-	if err := t.greet(c, kind); err != nil {
+	owned := t.closeOnShutdown(c, func() { open.Add(-1) })
+	if err := t.verifyHello(c, kind); err != nil {
 		owned.release()
 		return nil, err
 	}
@@ -119,17 +135,17 @@ func (t *transport) admit(c net.Conn, kind byte, open *atomic.Int32, limit int32
 	return owned, nil
 }
 
-// greet reads the hello of a new connection.
-func (t *transport) greet(c net.Conn, kind byte) error {
-	if err := c.SetReadDeadline(time.Now().Add(t.patience(helloTimeout))); err != nil {
+// verifyHello reads and checks the hello message of a new connection.
+func (t *transport) verifyHello(c net.Conn, kind byte) error {
+	if err := c.SetReadDeadline(time.Now().Add(t.scaleTimeout(helloTimeout))); err != nil {
 		return err
 	}
 	hello := make([]byte, helloSize)
 	if _, err := io.ReadFull(c, hello); err != nil {
 		return err
 	}
-	if !t.trust.knows(kind, hello) {
-		if from := c.RemoteAddr().String(); t.once.first(from) {
+	if !t.keyring.isValidHello(kind, hello) {
+		if from := c.RemoteAddr().String(); t.once.isFirst(from) {
 			t.warnings.Warn(t.log, "gossip refused: the sender has another cluster secret", "from", from)
 		}
 		return errHello
@@ -137,7 +153,7 @@ func (t *transport) greet(c net.Conn, kind byte) error {
 	return c.SetReadDeadline(time.Time{})
 }
 
-func (t *transport) giveStream(c net.Conn) {
+func (t *transport) deliverStream(c net.Conn) {
 	select {
 	case t.streams <- t.limitStream(c):
 	case <-t.ctx.Done():
@@ -164,9 +180,9 @@ func (t *transport) readPackets(c net.Conn) {
 	}
 }
 
-// FinalAdvertiseAddr gives memberlist the address to advertise.
+// FinalAdvertiseAddr returns the address that memberlist advertises for this node.
 func (t *transport) FinalAdvertiseAddr(string, int) (net.IP, int, error) {
-	return t.home.Addr().AsSlice(), int(t.home.Port()), nil
+	return t.initialAddr.Addr().AsSlice(), int(t.initialAddr.Port()), nil
 }
 
 // WriteTo sends a packet to "ip:port".
@@ -181,13 +197,13 @@ func (t *transport) WriteToAddress(b []byte, addr memberlist.Address) (time.Time
 
 // DialTimeout opens a stream to "ip:port".
 func (t *transport) DialTimeout(addr string, timeout time.Duration) (net.Conn, error) {
-	ctx, cancel := context.WithTimeout(t.ctx, min(timeout, t.patience(t.timeout)))
+	ctx, cancel := context.WithTimeout(t.ctx, min(timeout, t.scaleTimeout(t.timeout)))
 	defer cancel()
 	c, err := t.connect(ctx, addr, listener.StreamByte)
 	if err != nil {
 		return nil, err
 	}
-	return t.limitStream(t.own(c, func() {})), nil
+	return t.limitStream(t.closeOnShutdown(c, func() {})), nil
 }
 
 // DialAddressTimeout opens a stream to a node.
@@ -195,7 +211,8 @@ func (t *transport) DialAddressTimeout(addr memberlist.Address, timeout time.Dur
 	return t.DialTimeout(t.locate(addr), timeout)
 }
 
-// connect opens a gossip connection of the kind that the first byte names.
+// connect opens a gossip connection and sends the hello message. The byte first selects a stream or a packet
+// connection.
 func (t *transport) connect(ctx context.Context, addr string, first byte) (net.Conn, error) {
 	c, err := t.dial(ctx, "tcp", addr)
 	if err != nil {
@@ -204,7 +221,8 @@ func (t *transport) connect(ctx context.Context, addr string, first byte) (net.C
 	begin := []byte{first}
 	if t.secure != nil {
 		begin = nil
-		if c, err = t.shake(ctx, c, first); err != nil {
+		c, err = t.handshakeTLS(ctx, c, first)
+		if err != nil {
 			return nil, fmt.Errorf("connect to %s: %w", addr, err)
 		}
 	}
@@ -212,7 +230,7 @@ func (t *transport) connect(ctx context.Context, addr string, first byte) (net.C
 		err = c.SetWriteDeadline(deadline)
 	}
 	if err == nil {
-		_, err = c.Write(append(begin, t.trust.hello(first)...))
+		_, err = c.Write(append(begin, t.keyring.hello(first)...))
 	}
 	if err == nil {
 		err = c.SetWriteDeadline(time.Time{})
@@ -224,8 +242,9 @@ func (t *transport) connect(ctx context.Context, addr string, first byte) (net.C
 	return c, nil
 }
 
-// shake speaks TLS on a new connection, whose protocol stands for the first byte.
-func (t *transport) shake(ctx context.Context, c net.Conn, first byte) (net.Conn, error) {
+// handshakeTLS performs the TLS handshake on a new connection. The ALPN protocol replaces the first byte as the
+// marker of the connection's kind.
+func (t *transport) handshakeTLS(ctx context.Context, c net.Conn, first byte) (net.Conn, error) {
 	settings := t.tls.Clone()
 	settings.NextProtos = []string{t.secure.Streams}
 	if first == listener.PacketByte {
@@ -239,10 +258,10 @@ func (t *transport) shake(ctx context.Context, c net.Conn, first byte) (net.Conn
 	return conn, nil
 }
 
-// PacketCh gives the packets that arrive.
+// PacketCh returns the channel of incoming packets.
 func (t *transport) PacketCh() <-chan *memberlist.Packet { return t.packets }
 
-// StreamCh gives the streams that arrive.
+// StreamCh returns the channel of incoming streams.
 func (t *transport) StreamCh() <-chan net.Conn { return t.streams }
 
 // Shutdown ends all gossip connections and stops accepting.
@@ -255,8 +274,8 @@ func (t *transport) Shutdown() error {
 	return nil
 }
 
-// own has the connection broken at Shutdown, and closed called when its user closes it.
-func (t *transport) own(c net.Conn, closed func()) *ownedConn {
+// closeOnShutdown wraps c so that Shutdown closes it. The wrapper calls closed once when its user closes it.
+func (t *transport) closeOnShutdown(c net.Conn, closed func()) *ownedConn {
 	return &ownedConn{Conn: c, closed: closed, release: context.AfterFunc(t.ctx, func() { c.Close() })}
 }
 
@@ -277,14 +296,14 @@ func (c *ownedConn) Close() error {
 
 // limitStream applies the limits for the present size of the cluster to a new stream.
 func (t *transport) limitStream(c net.Conn) net.Conn {
-	return &limitedConn{Conn: c, left: maxStreamBytes, timeout: t.patience(t.timeout)}
+	return &limitedConn{Conn: c, remaining: maxStreamBytes, timeout: t.scaleTimeout(t.timeout)}
 }
 
-// limitedConn may bring only left more bytes.
+// limitedConn is a connection that limits the total number of bytes read and how far ahead a deadline may be.
 type limitedConn struct {
 	net.Conn
-	left    int
-	timeout time.Duration
+	remaining int
+	timeout   time.Duration
 }
 
 // SetDeadline sets a deadline that is at most the timeout away.
@@ -296,10 +315,10 @@ func (c *limitedConn) SetDeadline(deadline time.Time) error {
 }
 
 func (c *limitedConn) Read(p []byte) (int, error) {
-	if c.left <= 0 {
+	if c.remaining <= 0 {
 		return 0, io.ErrUnexpectedEOF
 	}
-	n, err := c.Conn.Read(p[:min(len(p), c.left)])
-	c.left -= n
+	n, err := c.Conn.Read(p[:min(len(p), c.remaining)])
+	c.remaining -= n
 	return n, err
 }

@@ -24,10 +24,16 @@ type testTransport struct {
 
 func newTestTransport(n *memNet, i int) *testTransport {
 	split := listener.NewSplit(n.listen(testAddr(i)), listener.Silence, discard())
-	t, err := newTransport(&Config{Advertise: testAddr(i), Logger: discard(), Streams: split.Streams, Packets: split.Packets,
-		Trust: NewTrust("secret", testName(i)), Dial: n.dialer(testAddr(i).Addr())})
+	t, err := newTransport(&Config{
+		Advertise: testAddr(i),
+		Logger:    discard(),
+		Streams:   split.Streams,
+		Packets:   split.Packets,
+		Trust:     NewTrust("secret", testName(i)),
+		Dial:      n.dialer(testAddr(i).Addr()),
+	})
 	if err != nil {
-		panic(err) // a fresh port is open
+		panic(err) // Opening a fresh port cannot fail.
 	}
 	return &testTransport{t, split}
 }
@@ -48,14 +54,14 @@ func transportBubble(t *testing.T, test func(t *testing.T, n *memNet, a, b *test
 	})
 }
 
-// send sends a packet without waiting.
+// packet sends a packet and checks that sending did not block.
 func (t *testTransport) packet(tb testing.TB, to string, b []byte) {
 	tb.Helper()
-	began := time.Now()
+	startedAt := time.Now()
 	if _, err := t.WriteToAddress(b, memberlist.Address{Addr: to}); err != nil {
 		tb.Fatal(err)
 	}
-	if d := time.Since(began); d != 0 {
+	if d := time.Since(startedAt); d != 0 {
 		tb.Fatalf("a packet waited for %v", d)
 	}
 }
@@ -110,7 +116,7 @@ func TestIdlePacketConnectionIsClosed(t *testing.T) {
 	})
 }
 
-// stallingConn takes no more bytes once it is stalled, as a connection to a peer that does not read.
+// stallingConn blocks writes once it is stalled, like a connection to a peer that does not read.
 type stallingConn struct {
 	net.Conn
 	stalled *atomic.Bool
@@ -151,7 +157,8 @@ func TestStuckPacketConnectionIsReplaced(t *testing.T) {
 	})
 }
 
-// Packets to a host that does not answer are dropped, old ones included: what arrives after it is back is fresh.
+// Packets to an unreachable host are dropped, including queued ones, so only fresh packets arrive after it
+// returns.
 func TestPacketsToASilentHost(t *testing.T) {
 	transportBubble(t, func(t *testing.T, n *memNet, a, b *testTransport) {
 		n.partition(1, testAddr(2).Addr())
@@ -167,7 +174,7 @@ func TestPacketsToASilentHost(t *testing.T) {
 	})
 }
 
-// A connection that lived through a partition is given up and replaced.
+// A connection that was open during a partition is closed and replaced.
 func TestPacketsAfterAPartition(t *testing.T) {
 	transportBubble(t, func(t *testing.T, n *memNet, a, b *testTransport) {
 		a.packet(t, testName(2), []byte("x"))
@@ -183,7 +190,8 @@ func TestPacketsAfterAPartition(t *testing.T) {
 	})
 }
 
-// The first packet to a host that was restarted arrives: the end of the old connection is noticed before.
+// The first packet to a restarted host arrives, because the sender has already noticed that the old connection
+// ended.
 func TestPacketsAfterARestart(t *testing.T) {
 	transportBubble(t, func(t *testing.T, n *memNet, a, b *testTransport) {
 		a.packet(t, testName(2), []byte("x"))
@@ -203,8 +211,8 @@ func TestForgottenPeer(t *testing.T) {
 	transportBubble(t, func(t *testing.T, n *memNet, a, b *testTransport) {
 		a.packet(t, testName(2), []byte("x"))
 		<-b.PacketCh()
-		a.senders.forget(testName(2))
-		a.senders.forget("10.9.9.9:1")
+		a.senders.closeConnection(testName(2))
+		a.senders.closeConnection("10.9.9.9:1")
 		synctest.Wait()
 		a.packet(t, testName(2), []byte("y"))
 		<-b.PacketCh()
@@ -261,7 +269,7 @@ func TestStreamBringsOnlySoMuch(t *testing.T) {
 	})
 }
 
-// Strangers can hold only so many gossip connections; one that is closed makes room.
+// The number of open gossip streams is limited, and closing a stream frees its slot.
 func TestTooManyStreams(t *testing.T) {
 	transportBubble(t, func(t *testing.T, n *memNet, a, b *testTransport) {
 		var held []net.Conn
@@ -282,7 +290,7 @@ func TestTooManyStreams(t *testing.T) {
 		}
 		more.Close()
 		held[0].Close()
-		held[0].Close() // counts once
+		held[0].Close() // A second Close must not free a second slot.
 		out, err := a.DialTimeout(testName(2), time.Second)
 		if err != nil {
 			t.Fatal(err)
@@ -295,7 +303,8 @@ func TestTooManyStreams(t *testing.T) {
 	})
 }
 
-// Strangers are refused, do not take the places of nodes, and cannot wait for ever.
+// Connections without the secret are rejected, do not use up connection slots, and time out if they stay
+// silent.
 func TestStrangersGetNoGossipConnection(t *testing.T) {
 	transportBubble(t, func(t *testing.T, n *memNet, a, b *testTransport) {
 		dial := n.dialer(testAddr(3).Addr())
@@ -334,16 +343,16 @@ func TestStrangersGetNoGossipConnection(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		began := time.Now()
+		startedAt := time.Now()
 		c.Write([]byte{listener.PacketByte})
-		if _, err := c.Read(make([]byte, 1)); err != io.EOF || time.Since(began) > helloTimeout+time.Second {
-			t.Errorf("after %v: %v", time.Since(began), err)
+		if _, err := c.Read(make([]byte, 1)); err != io.EOF || time.Since(startedAt) > helloTimeout+time.Second {
+			t.Errorf("after %v: %v", time.Since(startedAt), err)
 		}
 		c.Close()
 	})
 }
 
-// Shutdown breaks what is under way; in a bubble, a goroutine that is left behind fails the test.
+// Shutdown interrupts all transfers in progress. A leaked goroutine would fail the synctest bubble.
 func TestShutdownOfTheTransport(t *testing.T) {
 	transportBubble(t, func(t *testing.T, n *memNet, a, b *testTransport) {
 		a.packet(t, testName(2), []byte("x"))

@@ -8,31 +8,34 @@ import (
 
 type peerKey struct{}
 
-// PeerOf returns the identifier of the node that has sent a request which [Trust.Verified] let through.
+// PeerOf returns the identifier of the node that sent a request, given the context of a request that has passed
+// [Keyring.RequireSignature].
 func PeerOf(ctx context.Context) string {
 	name, _ := ctx.Value(peerKey{}).(string)
 	return name
 }
 
-// Verified lets through the requests of peers, whose signatures are right. Others are refused with the reason, which is logged.
+// RequireSignature returns a handler that passes correctly signed peer requests to h. It rejects other requests
+// with status 401 and logs the reason.
 func (t *Trust) Verified(h http.Handler, logger *slog.Logger) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		from, err := t.Verify(w, r)
 		if err != nil {
-			t.refuse(w, r, http.StatusUnauthorized, err, logger)
+			t.rejectRequest(w, r, http.StatusUnauthorized, err, logger)
 			return
 		}
-		ctx, done := t.callers.enter(r.Context(), from)
+		ctx, done := t.requests.register(r.Context(), from)
 		defer done()
 		h.ServeHTTP(w, r.WithContext(context.WithValue(ctx, peerKey{}, from)))
 	})
 }
 
-// refuse answers with the reason, which is a warning the first time that somebody gets it.
-func (t *Trust) refuse(w http.ResponseWriter, r *http.Request, status int, err error, logger *slog.Logger) {
+// rejectRequest responds with an error. It logs a warning the first time that a host gets this error, and a
+// debug message afterwards.
+func (t *Trust) rejectRequest(w http.ResponseWriter, r *http.Request, status int, err error, logger *slog.Logger) {
 	const message = "request of a peer refused"
 	attrs := []any{"path", r.URL.Path, "address", r.RemoteAddr, "from", r.Header.Get(headerFrom), "error", err.Error()}
-	if t.warned.first(r.RemoteAddr, err.Error()) {
+	if t.warned.isFirst(r.RemoteAddr, err.Error()) {
 		t.warnings.Warn(logger, message, attrs...)
 	} else {
 		logger.Debug(message, attrs...)

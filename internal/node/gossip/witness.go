@@ -17,13 +17,13 @@ const (
 	maxWitnessPings = 64
 )
 
-// witnessMessage asks a node to ping a peer whose heartbeats the sender misses, or confirms that the peer has
-// answered. It keeps a broken link between two nodes from looking like a silent host. It travels as a user message of
-// memberlist, which earlier releases ignore.
+// witnessMessage asks a node (the witness) to ping a peer whose heartbeats the sender is missing, or confirms
+// that the peer has responded. It prevents a broken link between two nodes from looking like a failed host. It
+// is sent as a memberlist user message, which earlier releases ignore.
 type witnessMessage struct {
 	From        string `json:"from"`
 	Peer        string `json:"peer"`
-	HasAnswered bool   `json:"answered,omitempty"` // false in a request
+	HasAnswered bool   `json:"answered,omitempty"` // HasAnswered is false in a request.
 }
 
 // askWitnesses asks some other nodes to ping a peer. It does not wait for them.
@@ -59,7 +59,7 @@ func (m *Membership) handleWitnessMessage(data []byte) {
 		return
 	}
 	if message.HasAnswered {
-		m.loop.inbox.put(witnessed{name: peer.Name})
+		m.loop.inbox.put(witnessConfirmed{name: peer.Name})
 		return
 	}
 	select {
@@ -72,7 +72,7 @@ func (m *Membership) handleWitnessMessage(data []byte) {
 	}
 }
 
-// pingForPeer pings a peer, and tells the node that has asked for the ping if the peer answers.
+// pingForPeer pings peer on behalf of asker, and sends asker a confirmation if peer responds.
 func (m *Membership) pingForPeer(asker, peer Member) {
 	addr, err := netip.ParseAddrPort(peer.Addr)
 	if err == nil {

@@ -32,18 +32,18 @@ func TestJoinRefusesIdentifierOfRunningNode(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			before, who := one.Shared(), newcomer(test.nick, listen(t))
-			who.Identifier = test.identifier
+			before, host := one.Shared(), newcomer(test.nick, listen(t))
+			host.Identifier = test.identifier
 
 			stranger := token
 			stranger.Secret = "wrong"
-			_, err = Join(t.Context(), stranger, who)
+			_, err = Join(t.Context(), stranger, host)
 			if err == nil || !strings.Contains(err.Error(), certs.ErrToken.Error()) {
 				t.Errorf("with a wrong token: got %v, want %v", err, certs.ErrToken)
 			}
-			_, err = Join(t.Context(), token, who)
-			if err == nil || !strings.Contains(err.Error(), identifierRemedy) {
-				t.Errorf("got %v, want an error with %q", err, identifierRemedy)
+			_, err = Join(t.Context(), token, host)
+			if err == nil || !strings.Contains(err.Error(), identifierHint) {
+				t.Errorf("got %v, want an error with %q", err, identifierHint)
 			}
 			if got := one.Shared(); !reflect.DeepEqual(got, before) {
 				t.Errorf("the cluster has changed: got %+v, want %+v", got, before)

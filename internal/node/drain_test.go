@@ -10,18 +10,22 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// TestMoved: what can move is waited for, and what stays is not.
+// TestMoved checks that a drain waits for processes that can move, but not for processes that must stay.
 func TestMoved(t *testing.T) {
 	const starting, running = process.Starting, process.Running
 	for name, tt := range map[string]struct {
-		views []drainView // a second apart
+		views []drainView // The views arrive one second apart.
 		want  error
 		after time.Duration
 	}{
 		"nothing to do":             {[]drainView{{}}, nil, 0},
-		"no other node can take it": {[]drainView{{here: running}}, nil, onTheirWay},
-		"a move":                    {[]drainView{{here: running, busy: true}, {owes: true}, {there: starting, busy: true}, {there: running}}, nil, 3 * time.Second},
-		"no cluster":                {[]drainView{{state: cluster.Synchronization}}, ErrNoMaster, 0},
+		"no other node can take it": {[]drainView{{here: running}}, nil, orderTransitTime},
+		"a move": {
+			[]drainView{{here: running, busy: true}, {owes: true}, {there: starting, busy: true}, {there: running}},
+			nil,
+			3 * time.Second,
+		},
+		"no cluster": {[]drainView{{state: cluster.Synchronization}}, ErrNoMaster, 0},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

@@ -28,20 +28,30 @@ func TestChoose(t *testing.T) {
 		want       string
 	}{
 		{"nothing changes", "10.0.0.2", true, ips("127.0.0.1", "10.0.0.2"), ips("10.0.0.2"), "10.0.0.2", "10.0.0.2"},
-		{"another address beside it, for which the name stands", "10.0.0.2", true, ips("10.0.0.2", "10.0.0.3"), ips("10.0.0.3"), "10.0.0.3", "10.0.0.2"},
-		{"the name follows at once", "10.0.0.2", true, ips("127.0.0.1", "10.0.0.3"), ips("10.0.0.3"), "10.0.0.3", "10.0.0.3"},
-		{"the name follows later", "10.0.0.2", true, ips("127.0.0.1", "10.0.0.3"), ips("10.0.0.2"), "10.0.0.3", "10.0.0.3"},
+		{"another address beside it, for which the name stands", "10.0.0.2", true, ips("10.0.0.2", "10.0.0.3"),
+			ips("10.0.0.3"), "10.0.0.3", "10.0.0.2"},
+		{"the name follows at once", "10.0.0.2", true, ips("127.0.0.1", "10.0.0.3"), ips("10.0.0.3"), "10.0.0.3",
+			"10.0.0.3"},
+		{"the name follows later", "10.0.0.2", true, ips("127.0.0.1", "10.0.0.3"), ips("10.0.0.2"), "10.0.0.3",
+			"10.0.0.3"},
 		{"the name stands for nothing", "10.0.0.2", true, ips("127.0.0.1", "10.0.0.3"), nil, "10.0.0.3", "10.0.0.3"},
 		{"no peer is known", "10.0.0.2", true, ips("127.0.0.1", "10.0.0.3"), nil, "0.0.0.0", "10.0.0.3"},
-		{"two interfaces: the peers are behind one", "10.0.0.2", true, ips("192.168.0.9", "10.0.0.3"), ips("127.0.1.1"), "10.0.0.3", "10.0.0.3"},
-		{"two interfaces: the name tells", "10.0.0.2", true, ips("192.168.0.9", "10.0.0.3"), ips("10.0.0.3"), "192.168.0.9", "10.0.0.3"},
+		{"two interfaces: the peers are behind one", "10.0.0.2", true, ips("192.168.0.9", "10.0.0.3"), ips("127.0.1.1"),
+			"10.0.0.3", "10.0.0.3"},
+		{"two interfaces: the name tells", "10.0.0.2", true, ips("192.168.0.9", "10.0.0.3"), ips("10.0.0.3"),
+			"192.168.0.9", "10.0.0.3"},
 		{"the interface is down", "10.0.0.2", true, ips("127.0.0.1", "::1"), ips("10.0.0.2"), "0.0.0.0", "10.0.0.2"},
-		{"IPv6", "2001:db8::2", true, ips("::1", "fe80::1", "2001:db8::3"), ips("2001:db8::2"), "2001:db8::3", "2001:db8::3"},
-		{"only a link-local address is left", "2001:db8::2", true, ips("::1", "fe80::1"), ips("2001:db8::2"), "0.0.0.0", "2001:db8::2"},
-		{"started before the network", "127.0.1.1", true, ips("127.0.0.1", "10.0.0.3"), ips("127.0.1.1"), "10.0.0.3", "10.0.0.3"},
+		{"IPv6", "2001:db8::2", true, ips("::1", "fe80::1", "2001:db8::3"), ips("2001:db8::2"), "2001:db8::3",
+			"2001:db8::3"},
+		{"only a link-local address is left", "2001:db8::2", true, ips("::1", "fe80::1"), ips("2001:db8::2"), "0.0.0.0",
+			"2001:db8::2"},
+		{"started before the network", "127.0.1.1", true, ips("127.0.0.1", "10.0.0.3"), ips("127.0.1.1"), "10.0.0.3",
+			"10.0.0.3"},
 		{"a port mapping", "192.0.2.7", false, ips("172.17.0.2"), ips("192.0.2.7"), "172.17.0.2", "192.0.2.7"},
-		{"a port mapping whose host moves", "192.0.2.7", false, ips("172.17.0.2"), ips("192.0.2.8"), "172.17.0.2", "192.0.2.8"},
-		{"a port mapping whose name is gone for a while", "192.0.2.7", false, ips("172.17.0.2"), nil, "172.17.0.2", "192.0.2.7"},
+		{"a port mapping whose host moves", "192.0.2.7", false, ips("172.17.0.2"), ips("192.0.2.8"), "172.17.0.2",
+			"192.0.2.8"},
+		{"a port mapping whose name is gone for a while", "192.0.2.7", false, ips("172.17.0.2"), nil, "172.17.0.2",
+			"192.0.2.7"},
 	} {
 		w := Whereabouts{Own: c.own, Named: c.named, Route: netip.MustParseAddr(c.route)}
 		if got := w.Choose(netip.MustParseAddr(c.now), c.had); got.String() != c.want {
@@ -55,10 +65,10 @@ type mobile struct {
 	c       *testCluster
 	mu      sync.Mutex
 	at      netip.AddrPort
-	changes chan struct{} // nil: there are no signals
+	changes chan struct{} // changes is nil if the host has no change signals.
 }
 
-// dial connects from where the host is.
+// dial connects from the host's current address.
 func (h *mobile) dial(ctx context.Context, network, address string) (net.Conn, error) {
 	h.mu.Lock()
 	from := h.at.Addr()
@@ -72,7 +82,7 @@ func (h *mobile) look(context.Context, string, []Member) (Whereabouts, error) {
 	return Whereabouts{Own: []netip.Addr{h.at.Addr()}, Route: h.at.Addr()}, nil
 }
 
-// move gives the host another address. What goes to or from the old one is lost.
+// move gives the host a new address. Traffic to or from the old address is lost.
 func (h *mobile) move(to netip.AddrPort) {
 	h.mu.Lock()
 	from := h.at
@@ -89,7 +99,8 @@ func (h *mobile) move(to netip.AddrPort) {
 	}
 }
 
-// The address of a host changes twice, and then back. Nobody loses it, and all that it publishes arrives.
+// The address of a host changes twice and then changes back. No peer reports the host as Left, and all its
+// entries arrive.
 func TestAddressChanges(t *testing.T) {
 	for _, signalled := range []bool{true, false} {
 		bubble(t, 3, func(t *testing.T, c *testCluster) {
@@ -119,10 +130,13 @@ func TestAddressChanges(t *testing.T) {
 				settle(20 * time.Second)
 				for _, i := range []int{1, 3} {
 					got, _ := c.nodes[i].events.of(testName(2))
-					if slices.Contains(got, "left: it does not answer") || !slices.ContainsFunc(got, func(s string) bool { return strings.HasPrefix(s, "entry") }) {
+					if slices.Contains(got, "left: it does not answer") ||
+						!slices.ContainsFunc(got, func(s string) bool { return strings.HasPrefix(s, "entry") }) {
 						t.Errorf("move %d, signalled %v: node %d was told %q", n+1, signalled, i, got)
 					}
-					if m := c.nodes[i].member.Members(); !slices.ContainsFunc(m, func(m Member) bool { return m.Addr == to.String() && m.StreamUp }) {
+					if m := c.nodes[i].member.Members(); !slices.ContainsFunc(m, func(m Member) bool {
+						return m.Addr == to.String() && m.StreamUp
+					}) {
 						t.Errorf("move %d, signalled %v: node %d has %+v", n+1, signalled, i, m)
 					}
 				}

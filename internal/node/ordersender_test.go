@@ -13,7 +13,8 @@ import (
 	"github.com/supvisors/supvisors/internal/node/gossip"
 )
 
-// believeOldClock has n1 sign what it sends to n3 as if the clock of that were still in the year 2000, where the time of a bubble begins.
+// believeOldClock makes n1 sign its requests to n3 as if n3's clock showed the year 2000, the start time of a
+// synctest bubble.
 func believeOldClock(t *testing.T, n1, n3 *member) {
 	t.Helper()
 	r := httptest.NewRequest(http.MethodGet, ordersPath, nil)
@@ -32,7 +33,7 @@ func believeOldClock(t *testing.T, n1, n3 *member) {
 	}
 }
 
-// TestClockIsSet: the clock of a node is set while the cluster is up, and the node takes the next order all the same.
+// TestClockIsSet checks that a node still accepts the next order after its clock has jumped.
 func TestClockIsSet(t *testing.T) {
 	members := newCluster(t, 3, sameSecret)
 	for _, m := range members {
@@ -64,7 +65,8 @@ func TestClockIsSet(t *testing.T) {
 	}
 }
 
-// TestRulesAreReadEverywhere: one request has all nodes read their rules files, and tells who does not apply them. One node has none.
+// TestRulesAreReadEverywhere checks that one request makes all nodes reload their rules, and names the nodes
+// that fail. One node has no rules files.
 func TestRulesAreReadEverywhere(t *testing.T) {
 	members := newClusterOf(t, 4, sameSecret, func(i int, cfg *Config) {
 		if i < 3 {

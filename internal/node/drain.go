@@ -1,0 +1,81 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/process"
+)
+
+// ErrNodeDown means that a node went down while it was being drained.
+var ErrAway = errors.New("the node does not answer any more")
+
+// WaitDrain waits until the Master has moved all movable processes away from a node that a user is draining.
+// The views may come from any node. WaitDrain does not wait for processes that no other node can run, or whose
+// application holds an update lock. The error is ErrNodeDown, ErrNoMaster, or the error of ctx.
+func Moved(ctx context.Context, views <-chan *cluster.View, identifier string) error {
+	seenRunning := map[process.Namespec]bool{}
+	// quietTimer runs while no process is moving. The wait covers the case that the Master has not yet learned
+	// of the drain.
+	var quietTimer <-chan time.Time
+	for {
+		select {
+		case v := <-views:
+			n := v.Instance(identifier)
+			if n == nil || n.State != cluster.InstanceRunning {
+				return ErrAway
+			}
+			remaining, moving := drainProgress(v, n, seenRunning)
+			switch state := v.Self.Modes.State; {
+			case state == cluster.Election || state == cluster.Distribution || moving:
+				// The drain is in progress, or will continue after this temporary state.
+				quietTimer = nil
+			case state != cluster.Operation && state != cluster.Conciliation || v.Master() == nil:
+				return ErrNoMaster
+			case !remaining && !isClusterBusy(v):
+				return nil
+			case quietTimer == nil:
+				quietTimer = time.After(orderTransitTime)
+			}
+		case <-quietTimer:
+			return nil
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
+}
+
+// drainProgress reports whether managed processes remain on the node n, and whether any process is being moved
+// away from it. It adds the processes that it finds running on n to seenRunning.
+func drainProgress(
+	v *cluster.View, n *cluster.InstanceView, seenRunning map[process.Namespec]bool,
+) (remaining, moving bool) {
+	isBusy := isClusterBusy(v)
+	for _, app := range v.Applications {
+		if !app.Rules.Managed {
+			continue
+		}
+		locked := slices.Contains(n.Locks, app.Name)
+		for _, p := range app.Processes {
+			if info := p.At(n.Identifier); info != nil && !info.State.IsStopped() {
+				seenRunning[p.Namespec] = true
+				if !locked {
+					remaining = true
+					moving = moving || isBusy
+				}
+			}
+			// A process that waits for its dependencies does not count as moving, because they may never start.
+			waits := slices.ContainsFunc(p.Infos, func(at cluster.ProcessAt) bool { return at.Info.Needy })
+			isChanging := p.State == process.Starting || p.State == process.Backoff || p.State == process.Stopping
+			moving = moving || seenRunning[p.Namespec] && !waits && isChanging
+		}
+	}
+	isMovable := func(ns process.Namespec) bool { return seenRunning[ns] && !slices.Contains(n.Locks, ns.Group) }
+	hasPendingStart := func(m *cluster.InstanceView) bool {
+		return m.State == cluster.InstanceRunning && slices.ContainsFunc(m.Modes.Owed, isMovable)
+	}
+	return remaining, moving || slices.ContainsFunc(v.Instances, hasPendingStart)
+}

@@ -1,0 +1,279 @@
+package enroll
+
+import (
+	"context"
+	"crypto/rand"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"log/slog"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/node/certs"
+)
+
+// Folder stores files across restarts; *journal.Folder implements it. Reading a missing file returns an error
+// that matches [fs.ErrNotExist].
+type Folder interface {
+	Path(name string) string
+	Read(name string, check func([]byte) error) ([]byte, error)
+	Write(name string, data []byte) error
+	Load(name string, into any) error
+	Save(name string, from any) error
+}
+
+// tokensFile stores the join tokens that this node has issued.
+const tokensFile = "join-tokens.json"
+
+type tokensRecord struct {
+	Tokens certs.Tokens `json:"tokens"`
+}
+
+// Manager maintains the certificate and the shared cluster state of a running node. Its methods are safe for
+// concurrent use.
+type Keeper struct {
+	// Node holds this node's certificate and verifies the certificates of peers.
+	Node *certs.Node
+
+	folder  Folder
+	log     *slog.Logger
+	changed func(certs.Shared)
+	shared  atomic.Pointer[certs.Shared]
+	// announceWanted holds a token when the shared state must be sent to peers.
+	announceWanted chan struct{}
+	// rotationLock holds a token while this node rotates the gossip secret.
+	rotationLock chan struct{}
+	// clockChanged holds a token when the wall clock has jumped.
+	clockChanged chan struct{}
+	// runID is a random ID by which this daemon recognizes that a request has reached itself and not a clone.
+	runID string
+
+	// SetSelf sets me and isRunning. SetAddress later updates the address in me.
+	me        atomic.Pointer[certs.Member]
+	isRunning func(identifier string) bool
+
+	// claimMu serializes claims to this node's entry in the shared state; see claimIdentity.
+	claimMu sync.Mutex
+	// rejectedSince is when peers began to reject this node's claim to its key.
+	rejectedSince time.Time
+	// claimWanted holds a token when the shared state lists this node's key under another name or address.
+	claimWanted chan struct{}
+	// copyOf is the node that this host was cloned from, or nil if this host is not a copy.
+	copyOf atomic.Pointer[certs.Member]
+
+	// mu serializes changes of the shared state and of the files, and guards copies.
+	mu sync.Mutex
+	// copies holds the cloned hosts that have reported to this node, keyed by identifier.
+	copies map[string]knownCopy
+}
+
+// Open loads the identity of a node from folder. The error matches [fs.ErrNotExist] if the node has none. If
+// the certificate is due for renewal and this node has the CA key, Open renews it.
+func Open(folder Folder, logger *slog.Logger) (*Keeper, error) {
+	files := map[string][]byte{}
+	for _, name := range []string{certs.AuthorityCert, certs.NodeCert, certs.NodeKey} {
+		data, err := folder.Read(name, certs.CheckPEM)
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", name, err)
+		}
+		files[name] = data
+	}
+	var s certs.Shared
+	if err := folder.Load(certs.SharedFile, &s); err != nil {
+		return nil, err
+	}
+	node, err := certs.NewNode(files[certs.AuthorityCert], files[certs.NodeCert], files[certs.NodeKey])
+	if err != nil {
+		return nil, err
+	}
+	k := &Keeper{
+		Node:           node,
+		folder:         folder,
+		log:            logger,
+		changed:        func(certs.Shared) {},
+		announceWanted: make(chan struct{}, 1),
+		rotationLock:   make(chan struct{}, 1),
+		clockChanged:   make(chan struct{}, 1),
+		claimWanted:    make(chan struct{}, 1),
+		runID:          rand.Text(),
+		isRunning:      func(string) bool { return false },
+		copies:         map[string]knownCopy{},
+	}
+	k.shared.Store(&s)
+	node.Revoked = func(key string) bool {
+		_, revoked := k.Shared().Revoked[key]
+		return revoked
+	}
+	if k.isRenewalDue() {
+		k.renewLocally()
+	}
+	return k, nil
+}
+
+// Shared returns this node's current copy of the shared cluster state.
+func (k *Keeper) Shared() certs.Shared { return *k.shared.Load() }
+
+// SetSelf sets the name and address of this node, and installs two callbacks. The running callback reports
+// whether this node currently sees the node with an identifier. The changed callback is called with the current
+// state and after each change. It may call ExclusionReason, and must not block.
+func (k *Keeper) Begin(self certs.Member, running func(identifier string) bool, changed func(certs.Shared)) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	_, authorityErr := certs.OpenAuthority(k.folder.Path(""))
+	self.Authority = authorityErr == nil
+	s := k.Shared()
+	known, exists := s.Nodes[k.Node.Key()]
+	self.Checked = !exists || known.Checked || k.Node.Names(self)
+	self.Joined = known.Joined
+	self.Removed = known.Removed
+	k.me.Store(&self)
+	k.isRunning = running
+	k.changed = changed
+	// If the key is listed under another name or address, claimIdentity updates the entry later instead.
+	if k.Refused() == nil && !k.loadCopyRecord() && (!exists || known.SamePlace(self)) {
+		self.Change = known.Change
+		if self != known {
+			self.Change++
+			k.store(s.With(k.Node.Key(), self))
+			return
+		}
+	}
+	changed(s)
+}
+
+// SetAddress records a new address for this node and schedules publishing it to the peers.
+func (k *Keeper) Move(address string) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	self := k.self()
+	self.Address = address
+	k.me.Store(&self)
+	k.requestClaim()
+}
+
+// self returns the entry that this node wants to have in the shared state. It is the zero value before SetSelf.
+func (k *Keeper) self() (self certs.Member) {
+	if me := k.me.Load(); me != nil {
+		self = *me
+	}
+	return self
+}
+
+// requestClaim makes runClaims claim this node's name and address again. It never blocks.
+func (k *Keeper) requestClaim() {
+	select {
+	case k.claimWanted <- struct{}{}:
+	default:
+	}
+}
+
+// store replaces and persists the shared state, and calls the changed callback. The caller must hold k.mu.
+func (k *Keeper) store(s certs.Shared) {
+	k.shared.Store(&s)
+	if err := k.folder.Save(certs.SharedFile, s); err != nil {
+		k.log.Error("cannot save the shared cluster state", "error", err)
+	}
+	k.changed(s)
+}
+
+// mergeShared merges a peer's shared state into the local state, and reports whether the local state changed.
+func (k *Keeper) mergeShared(other certs.Shared) bool {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	merged, changed := k.Shared().Merge(k.withoutCopies(other))
+	if changed {
+		k.store(merged)
+	}
+	if known, exists := merged.Nodes[k.Node.Key()]; exists && !known.SamePlace(k.self()) {
+		k.requestClaim()
+	}
+	return changed
+}
+
+// update replaces the shared state with the result of f, unless f returns an error.
+func (k *Keeper) update(f func(certs.Shared) (certs.Shared, error)) error {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	s, err := f(k.Shared())
+	if err == nil {
+		k.store(s)
+	}
+	return err
+}
+
+// JoinToken issues a join token that is valid for the given duration and number of uses. If this node does not
+// have the CA key, the error matches [certs.ErrNoAuthority] and names a node that has the key.
+func (k *Keeper) JoinToken(expires time.Duration, uses int) (string, error) {
+	if _, err := certs.OpenAuthority(k.folder.Path("")); err != nil {
+		if errors.Is(err, certs.ErrNoAuthority) {
+			err = fmt.Errorf("%w%s", err, k.signerHint())
+		}
+		return "", err
+	}
+	now := time.Now()
+	secret := ""
+	err := k.withTokens(func(t certs.Tokens) (err error) {
+		secret, err = t.Add(certs.Grant{Until: now.Add(expires), Uses: uses}, now)
+		return err
+	})
+	return certs.Token{Address: k.self().Address, CA: k.Node.Fingerprint(), Secret: secret}.String(), err
+}
+
+func (k *Keeper) signerHint() string {
+	for _, m := range k.Shared().Nodes {
+		if m.Authority && m.Identifier != k.self().Identifier {
+			return ": ask " + m.Nick
+		}
+	}
+	return ""
+}
+
+// withTokens loads the join tokens of this node, calls f, and saves the tokens if f succeeds.
+func (k *Keeper) withTokens(f func(certs.Tokens) error) error {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	record := tokensRecord{certs.Tokens{}}
+	if err := k.folder.Load(tokensFile, &record); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	if record.Tokens == nil {
+		record.Tokens = certs.Tokens{}
+	}
+	if err := f(record.Tokens); err != nil {
+		return err
+	}
+	return k.folder.Save(tokensFile, record)
+}
+
+// Run renews the certificate when it is due and propagates changes of the shared state, until ctx ends.
+func (k *Keeper) Run(ctx context.Context) {
+	var work sync.WaitGroup
+	work.Go(func() { k.runAnnouncements(ctx) })
+	work.Go(func() { k.runClaims(ctx) })
+	k.runRenewals(ctx)
+	work.Wait()
+}
+
+// message is the JSON body of both requests and responses at Path. Later releases may add fields.
+type message struct {
+	Shared *certs.Shared `json:"shared,omitempty"`
+	// Request is a certificate request in PEM, for a renewal.
+	Request string `json:"request,omitempty"`
+	// Certificate is the renewed certificate in PEM, in response to Request.
+	Certificate string `json:"certificate,omitempty"`
+	// Run is the sender's run ID. The response to such a request contains only the receiver's run ID.
+	Run string `json:"run,omitempty"`
+	// Copy describes the sender if the sender has found that it is a clone of another node.
+	Copy *certs.Member `json:"copy,omitempty"`
+}
+
+func (m *message) read(data []byte) error {
+	err := json.Unmarshal(data, m)
+	if err == nil && m.Shared != nil {
+		err = m.Shared.Check()
+	}
+	return err
+}
