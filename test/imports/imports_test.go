@@ -39,7 +39,7 @@ var imports = []subsystem{
 		"internal/supervisor", "rpc", "rules"}},
 	{"internal/daemon", below("internal/daemon")},
 	{"internal/parts", below("internal/parts")},
-	{"internal/cmd", below("internal/parts")},
+	{"internal/cli", below("internal/parts")},
 	{"supervisorctl", []string{"internal/config", "internal/daemon/build", "internal/history/trail", "internal/process", "internal/service/when", "rpc"}},
 	{"internal/app", below("internal/app")},
 	{"supvisors", []string{"internal/app"}},
@@ -55,7 +55,7 @@ var shared = []string{"internal/parts/host", "internal/parts/markup"}
 // below returns all subsystems that stand before one.
 func below(name string) []string {
 	all := []string{"rpc", "rules", "rest", "internal/disk", "internal/process", "internal/listener", "internal/config", "internal/cluster", "internal/auth", "internal/supervisor",
-		"internal/node", "internal/history", "internal/service", "internal/daemon", "internal/parts", "internal/cmd"}
+		"internal/node", "internal/history", "internal/service", "internal/daemon", "internal/parts", "internal/cli"}
 	if i := slices.Index(all, name); i >= 0 {
 		return all[:i]
 	}

@@ -16,7 +16,7 @@ import (
 // them a typed kind. The texts of earlier releases belong in a file named legacy.go.
 var allowedSearches = map[string][]string{
 	// Texts and formats of other software.
-	"internal/cmd/importer/draft/tree.go": {"unmarshal errors: "},
+	"internal/cli/importer/draft/tree.go": {"unmarshal errors: "},
 	"internal/daemon/trust/key.go":        {"PUBLIC KEY", "RSA PUBLIC KEY"},
 	"internal/history/crash/oom.go":       {"Killed process "},
 	"internal/history/trail/key.go":       {"EC PRIVATE KEY"},
@@ -29,8 +29,8 @@ var allowedSearches = map[string][]string{
 	"rules/xmltree.go":                    {"invalid UTF-8"},
 
 	// Shell words in imported files.
-	"internal/cmd/importer/compose/compose.go": {"exec "},
-	"internal/cmd/importer/crontab/host.go":    {"export "},
+	"internal/cli/importer/compose/compose.go": {"exec "},
+	"internal/cli/importer/crontab/host.go":    {"export "},
 
 	// A marker in the tables of options; see CONTRIBUTING.md.
 	"internal/config/sample.go": {"e.g. needed"},

@@ -1,0 +1,137 @@
+package pm2
+
+import (
+	"bytes"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/supvisors/supvisors/internal/cli/importer/draft"
+)
+
+// interpreters has the commands for the endings that PM2 knows. The second of two is used if the first is missing.
+var interpreters = map[string][]string{
+	".js": {"node"}, ".cjs": {"node"}, ".mjs": {"node"}, ".ts": {"bun", "node"}, ".tsx": {"bun"},
+	".py": {"python", "python3"}, ".sh": {"bash"}, ".rb": {"ruby"}, ".php": {"php"}, ".pl": {"perl"},
+	".coffee": {"coffee"}, ".ls": {"lsc"},
+}
+
+// setCommand returns the executable of the program. For a shell line, it returns the first word of the line.
+func (a app) setCommand() string {
+	script, args := findScript(a.Settings), a.Last("args")
+	given := a.Last("interpreter", "exec_interpreter")
+	flags := a.Last("node_args", "interpreter_args", "interpreterArgs")
+	a.Named("script").Judge(draft.Same, "command")
+	if !a.isDump && strings.Contains(script.Value, " ") {
+		a.p.Set("command", draft.ServerCommand("bash", "", script.Value), script)
+		if len(splitArguments(args)) > 0 {
+			args.LeaveOut("PM2 ignores args if the script has a blank. If the program needs them, add them to command")
+		}
+		if given.Or("") == "none" {
+			given.Keep("command")
+		}
+		first, _, _ := strings.Cut(script.Value, " ")
+		return first
+	}
+
+	path, isInPath := a.findScriptFile(script)
+	interpreter := given.Or("")
+	switch {
+	case interpreter == "":
+		interpreter = chooseInterpreter(script, path, isInPath)
+	case strings.Contains(interpreter, "node@"):
+		interpreter = "node"
+		given.Differ("the daemon does not use nvm. Write the path of that version of node into command")
+	case strings.Contains(interpreter, "/"):
+		interpreter = draft.Within(a.directory, interpreter)
+	}
+	words := slices.Concat([]string{interpreter}, splitArguments(flags), []string{path})
+	if interpreter == "none" && isInPath {
+		words = []string{script.Value}
+	} else if interpreter == "none" {
+		words = []string{path}
+	}
+	a.p.Set("command", draft.JoinWords(append(words, splitArguments(args)...)...), script, given, flags, args)
+	if script.Value == "serve" || strings.HasSuffix(path, "/pm2/lib/API/Serve.js") {
+		script.Differ("this is the web server within PM2. Write another one into command")
+	}
+	return words[0]
+}
+
+// findScriptFile looks for a script in the working directory, and then in PATH.
+func (a app) findScriptFile(script *draft.Setting) (path string, isInPath bool) {
+	path = draft.Within(a.directory, script.Value)
+	if draft.IsFile(path) || strings.Contains(script.Value, "/") {
+		return path, false
+	}
+	if found, err := exec.LookPath(script.Value); err == nil {
+		return found, true
+	}
+	if filepath.Ext(path) == "" { // It is probably a command that is not installed, such as npm.
+		return script.Value, true
+	}
+	return path, false
+}
+
+// chooseInterpreter returns the interpreter for a script that names none, or "none" to execute the script. PM2 runs
+// each text file with an unknown ending with node, whatever its first line says.
+func chooseInterpreter(script *draft.Setting, path string, isInPath bool) string {
+	if known := interpreters[filepath.Ext(path)]; known != nil {
+		if _, err := exec.LookPath(known[0]); err != nil {
+			return known[len(known)-1]
+		}
+		return known[0]
+	}
+	head, isReadable := readHead(path)
+	firstLine, _, _ := bytes.Cut(head, []byte("\n"))
+	switch {
+	case !isReadable:
+		script.Differ("the import cannot read the script, so the daemon executes it. PM2 runs it with node if it " +
+			"is a text file. Import again where the script exists")
+		return "none"
+	case bytes.IndexByte(head, 0) >= 0:
+		return "none"
+	case isInPath && bytes.HasPrefix(firstLine, []byte("#!")) && bytes.HasSuffix(firstLine, []byte("node")):
+		return "none" // A command such as npm starts node itself.
+	}
+	return "node"
+}
+
+// readHead returns the bytes by which PM2 tells a text from a binary file.
+func readHead(path string) (head []byte, isReadable bool) {
+	const size = 512
+	if !filepath.IsAbs(path) || !draft.IsFile(path) {
+		return nil, false
+	}
+	file, err := os.Open(path)
+	if err != nil {
+		return nil, false
+	}
+	defer file.Close()
+	head, err = io.ReadAll(io.LimitReader(file, size))
+	return head, err == nil
+}
+
+var argument = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`[^\s"'=]+=(?:"[^"]*"|'[^']*')|"[^"]*"|'[^']*'|\S+`)
+})
+
+// splitArguments reads a list, or splits a text as PM2 does. Unlike a shell, PM2 knows no backslash, drops empty words,
+// and removes only the quotes around a whole word, so --name="a b" keeps them.
+func splitArguments(s *draft.Setting) []string {
+	if s.Or("") == draft.Nested {
+		return s.Words()
+	}
+	var words []string
+	for _, word := range argument().FindAllString(s.Or(""), -1) {
+		if word = draft.Unquote(word); strings.TrimSpace(word) != "" {
+			words = append(words, word)
+		}
+	}
+	return words
+}
