@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/config"
-	"github.com/supvisors/supvisors/internal/service/when"
+	"github.com/supvisors/supvisors/internal/timespec"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -42,7 +42,7 @@ func applySet(ctx context.Context, c *control, in *invocation) error {
 	options, err := rolloutOptions(in, in.names)
 	files, wait := rpc.Map{}, time.Duration(0)
 	if err == nil && in.text("wait") != "" {
-		wait, err = when.Span(in.text("wait"))
+		wait, err = timespec.Span(in.text("wait"))
 	}
 	if err == nil && !in.is("back") {
 		files, err = c.readSet(in.names)

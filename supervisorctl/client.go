@@ -14,7 +14,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/process/caller"
+	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/rpc"
 )
 

@@ -9,7 +9,7 @@ import (
 	"time"
 	"unicode"
 
-	"github.com/supvisors/supvisors/internal/service/when"
+	"github.com/supvisors/supvisors/internal/timespec"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -209,7 +209,7 @@ func (in *invocation) localTimes() error {
 		if i < 0 {
 			continue
 		}
-		t, err := when.End(in.text(name), since, time.Now())
+		t, err := timespec.End(in.text(name), since, time.Now())
 		if err != nil {
 			return fmt.Errorf("--%s: %w", name, err)
 		}

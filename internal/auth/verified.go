@@ -6,8 +6,8 @@ import (
 	"os"
 	"slices"
 
+	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/listener/peercred"
-	"github.com/supvisors/supvisors/internal/process/caller"
 )
 
 // RequireVerified returns a FORBIDDEN fault unless the caller is verified; see [caller.IsVerified].

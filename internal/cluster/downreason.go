@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/process"
-	"github.com/supvisors/supvisors/internal/process/caller"
 )
 
 // DownReason describes why a node does not participate in the cluster. The Core derives it in one place, and

@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/process"
-	"github.com/supvisors/supvisors/internal/process/caller"
 )
 
 // TestAbsence checks that each way of going down has its own reason, is recorded once, and counts as unplanned

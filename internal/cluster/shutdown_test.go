@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/process"
-	"github.com/supvisors/supvisors/internal/process/caller"
 )
 
 const endingRules = `<application name="shop"><running_failure_strategy>RESTART_PROCESS</running_failure_strategy><programs>

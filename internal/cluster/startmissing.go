@@ -3,8 +3,8 @@ package cluster
 import (
 	"slices"
 
+	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/process"
-	"github.com/supvisors/supvisors/internal/process/caller"
 )
 
 // StartMissing starts the managed processes that should run and are not up on any node, including FATAL ones. It

@@ -16,8 +16,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/history/lines"
-	"github.com/supvisors/supvisors/internal/process/caller"
 )
 
 const (

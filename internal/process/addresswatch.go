@@ -3,7 +3,7 @@ package process
 import (
 	"log/slog"
 
-	"github.com/supvisors/supvisors/internal/process/caller"
+	"github.com/supvisors/supvisors/internal/caller"
 )
 
 // SpawnErrNoLink classifies a start that failed because an address had no working interface.

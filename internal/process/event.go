@@ -4,7 +4,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/process/caller"
+	"github.com/supvisors/supvisors/internal/caller"
 )
 
 // Event is something that happens to a process: a request, news of its child, the timer, or a changed setting.

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/process/caller"
+	"github.com/supvisors/supvisors/internal/caller"
 )
 
 // crash ends a program that was up for a while; autorestart brings it back.

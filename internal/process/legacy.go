@@ -7,7 +7,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/supvisors/supvisors/internal/process/caller"
+	"github.com/supvisors/supvisors/internal/caller"
 )
 
 // Earlier releases stored and sent texts without their kinds. This file derives the kinds from those texts. Its

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/process/caller"
+	"github.com/supvisors/supvisors/internal/caller"
 )
 
 // infoKinds are the fields of Info that stand beside its texts.

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/process/caller"
+	"github.com/supvisors/supvisors/internal/caller"
 )
 
 func TestRolloutIsRemembered(t *testing.T) {

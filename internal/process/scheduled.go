@@ -5,7 +5,7 @@ import (
 	"log/slog"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/process/caller"
+	"github.com/supvisors/supvisors/internal/caller"
 )
 
 // A schedule wishes starts by the wall clock. What comes of such a wish, the event DoRun, is decided by the table as for all others.

@@ -5,7 +5,7 @@ import (
 	"log/slog"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/process/caller"
+	"github.com/supvisors/supvisors/internal/caller"
 )
 
 // Phase is what a process waits for that is STARTING without a pid, or STOPPING without having been told. A process by Supervisor's rules has none.

@@ -6,13 +6,13 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/auth"
+	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/discovery"
 	"github.com/supvisors/supvisors/internal/history"
 	"github.com/supvisors/supvisors/internal/history/crash"
 	"github.com/supvisors/supvisors/internal/process"
-	"github.com/supvisors/supvisors/internal/process/caller"
-	"github.com/supvisors/supvisors/internal/service/directory"
 	"github.com/supvisors/supvisors/internal/service/doctor"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/internal/supervisor/logfile"
@@ -100,7 +100,7 @@ type operations struct {
 	history   *history.Log
 	marks     *logfile.Marks
 	crashes   *crash.Store
-	directory *directory.Directory
+	directory *discovery.Directory
 	examine   func(context.Context) []doctor.Problem
 	read      func(file string) (*config.Config, error)
 	running   *config.Config

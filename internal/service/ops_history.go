@@ -5,11 +5,11 @@ import (
 	"strings"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/history"
 	"github.com/supvisors/supvisors/internal/process"
-	"github.com/supvisors/supvisors/internal/process/caller"
 	"github.com/supvisors/supvisors/internal/process/pattern"
-	"github.com/supvisors/supvisors/internal/service/when"
+	"github.com/supvisors/supvisors/internal/timespec"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -67,7 +67,7 @@ func span(a rpc.Args) (since, until time.Time, err error) {
 	now, ends := time.Now(), [2]time.Time{}
 	for i, name := range []string{"since", "until"} {
 		if text := member[string](a, name); text != "" {
-			if ends[i], err = when.End(text, ends[0], now); err != nil {
+			if ends[i], err = timespec.End(text, ends[0], now); err != nil {
 				return since, until, rpc.NewFault(rpc.IncorrectParameters, name+": "+err.Error())
 			}
 		}

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/service/when"
+	"github.com/supvisors/supvisors/internal/timespec"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -33,7 +33,7 @@ func memberMethods(deps Deps) []rpc.Method {
 				rpc.Param{Name: "uses", Kind: rpc.Int, Default: tokenUses, Doc: "how many hosts may join with it"}),
 			Result: rpc.Result{Kind: rpc.String, Doc: "the token", Type: ""},
 			Fn: func(_ context.Context, a rpc.Args) (any, error) {
-				life, err := when.Span(member[string](a, "expires"))
+				life, err := timespec.Span(member[string](a, "expires"))
 				if err != nil {
 					return nil, rpc.NewFault(rpc.IncorrectParameters, "expires: "+err.Error())
 				}

@@ -3,7 +3,7 @@ package service
 import (
 	"context"
 
-	"github.com/supvisors/supvisors/internal/process/caller"
+	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/rpc"
 )
 

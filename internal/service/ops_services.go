@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/supvisors/supvisors/internal/process/caller"
-	"github.com/supvisors/supvisors/internal/service/directory"
+	"github.com/supvisors/supvisors/internal/caller"
+	"github.com/supvisors/supvisors/internal/discovery"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -18,7 +18,7 @@ func (o *operations) servicesMethod() rpc.Method {
 	return rpc.Method{Name: servicesMethod, Doc: "Tell where the services of programs can be reached, in the whole cluster.", Access: rpc.Read,
 		Params: optionsParam(rpc.Param{Name: "names", Kind: rpc.Array, Doc: "names of services; without them, all"},
 			rpc.Param{Name: "format", Kind: rpc.String, Doc: "prometheus answers with targets and labels, for http_sd_configs"}),
-		Result: rpc.Result{Kind: rpc.Array, Doc: "the endpoints, by service, node and process", Type: []directory.Endpoint(nil)},
+		Result: rpc.Result{Kind: rpc.Array, Doc: "the endpoints, by service, node and process", Type: []discovery.Endpoint(nil)},
 		Fn: func(ctx context.Context, a rpc.Args) (any, error) {
 			found, err := o.endpoints(caller.From(ctx), member[[]any](a, "names"))
 			switch format := member[string](a, "format"); {
@@ -32,7 +32,7 @@ func (o *operations) servicesMethod() rpc.Method {
 }
 
 // endpoints returns those of the named services that belong to programs of the caller.
-func (o *operations) endpoints(who caller.Caller, wanted []any) ([]directory.Endpoint, error) {
+func (o *operations) endpoints(who caller.Caller, wanted []any) ([]discovery.Endpoint, error) {
 	snapshot := o.directory.Snapshot()
 	services := snapshot.Services
 	var names []string
@@ -49,14 +49,14 @@ func (o *operations) endpoints(who caller.Caller, wanted []any) ([]directory.End
 		names = slices.Collect(maps.Keys(services))
 	}
 	slices.Sort(names)
-	found := []directory.Endpoint{}
+	found := []discovery.Endpoint{}
 	for _, name := range slices.Compact(names) {
 		found = append(found, services[name]...)
 	}
 	if len(wanted) == 0 && len(found) == 0 && (snapshot.HasStrangers || len(snapshot.Doubtful) > 0) {
 		return nil, unknownEndpoints("all services")
 	}
-	return slices.DeleteFunc(found, func(e directory.Endpoint) bool { return !who.May(e.Name) }), nil
+	return slices.DeleteFunc(found, func(e discovery.Endpoint) bool { return !who.May(e.Name) }), nil
 }
 
 func unknownEndpoints(of string) error {
@@ -65,7 +65,7 @@ func unknownEndpoints(of string) error {
 }
 
 // scrapeTargets returns endpoints as the HTTP service discovery of Prometheus wants them.
-func scrapeTargets(found []directory.Endpoint) []rpc.Map {
+func scrapeTargets(found []discovery.Endpoint) []rpc.Map {
 	groups := make([]rpc.Map, len(found))
 	for i, e := range found {
 		labels := rpc.Map{{Name: "__meta_supvisors_service", Value: e.Service}, {Name: "__meta_supvisors_node", Value: e.Node},

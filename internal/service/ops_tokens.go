@@ -8,10 +8,10 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/auth"
+	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/history"
-	"github.com/supvisors/supvisors/internal/process/caller"
-	"github.com/supvisors/supvisors/internal/service/when"
+	"github.com/supvisors/supvisors/internal/timespec"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -89,7 +89,7 @@ func (o *operations) createToken(ctx context.Context, a rpc.Args) (any, error) {
 		return nil, wrong("programs: an admin has all of them")
 	}
 	if text := option("expires").(string); text != "" {
-		span, err := when.Span(text)
+		span, err := timespec.Span(text)
 		if err != nil {
 			return nil, wrong("expires: " + text + " is no time such as 12h or 30d")
 		}

@@ -7,12 +7,12 @@ import (
 	"strings"
 
 	"github.com/supvisors/supvisors/internal/auth"
+	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/discovery"
 	"github.com/supvisors/supvisors/internal/history"
 	"github.com/supvisors/supvisors/internal/history/crash"
-	"github.com/supvisors/supvisors/internal/process/caller"
-	"github.com/supvisors/supvisors/internal/service/directory"
 	"github.com/supvisors/supvisors/internal/service/doctor"
 	"github.com/supvisors/supvisors/internal/service/edit"
 	"github.com/supvisors/supvisors/internal/supervisor"
@@ -31,7 +31,7 @@ type Deps struct {
 
 	Marks     *logfile.Marks                         // when lines of raw logs were written; nil if that is unknown
 	History   *history.Log                           // what has happened; without it nothing tells
-	Directory *directory.Directory                   // of services
+	Directory *discovery.Directory                   // of services
 	Crashes   *crash.Store                           // needed with it
 	Examine   func(context.Context) []doctor.Problem // looks for what is wrong here and with other nodes; nil finds nothing
 	// ReadConfig reads a configuration file as the daemon would, "" for its own.

@@ -9,12 +9,12 @@ import (
 	"sync"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/caller"
+	"github.com/supvisors/supvisors/internal/heartbeat"
 	"github.com/supvisors/supvisors/internal/process"
-	"github.com/supvisors/supvisors/internal/process/caller"
 	"github.com/supvisors/supvisors/internal/process/schedule"
 	"github.com/supvisors/supvisors/internal/supervisor/child"
 	"github.com/supvisors/supvisors/internal/supervisor/event"
-	"github.com/supvisors/supvisors/internal/supervisor/worker"
 )
 
 // shutdownReport is the distance of the lines "waiting for x to die".
@@ -31,7 +31,7 @@ func (s *Supervisor) Start() {
 		return
 	}
 	again := s.started.Swap(true)
-	s.deps.Worker.Set(worker.Started)
+	s.deps.Worker.Set(heartbeat.Started)
 	if !again {
 		s.publish(event.SupervisorRunning{})
 	}
@@ -66,7 +66,7 @@ func (s *Supervisor) Start() {
 		s.stopLeft(all)
 		s.startThose(all, func(m *managed) bool { return s.wanted(m.spec) })
 	}
-	s.deps.Worker.Set(worker.Initialized)
+	s.deps.Worker.Set(heartbeat.Initialized)
 }
 
 // autostart starts those of the processes that want it. Trouble is the actor's to tell.
@@ -138,7 +138,7 @@ func (s *Supervisor) End(ctx context.Context, to State) bool {
 			if now == Running {
 				by := caller.From(ctx)
 				s.endedBy = caller.Caller{User: by.User, Address: by.Address, Door: by.Door}
-				s.deps.Worker.Set(worker.Terminating)
+				s.deps.Worker.Set(heartbeat.Terminating)
 				close(s.ending)
 			}
 			return true

@@ -11,9 +11,9 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/heartbeat"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor/event"
-	"github.com/supvisors/supvisors/internal/supervisor/worker"
 )
 
 func TestAutostartOrder(t *testing.T) {
@@ -261,11 +261,11 @@ func TestTicksRunBetweenStartAndShutdown(t *testing.T) {
 // TestThousandPrograms is about waits: a start costs startsecs, a stop what the slowest child takes, whatever their number.
 // TestWorker follows the life of the process manager, and its heart, from the outside.
 func TestWorker(t *testing.T) {
-	r := worker.New(nil)
-	status := func() worker.Status { return r.Snapshot().Workers[0].Status }
-	var w *worker.Worker
+	r := heartbeat.New(nil)
+	status := func() heartbeat.Status { return r.Snapshot().Workers[0].Status }
+	var w *heartbeat.Worker
 	inWorldOf(t, &config.Config{Groups: []config.Group{program("a", "linger 3")}}, func(d *Deps) {
-		r = worker.New(nil)
+		r = heartbeat.New(nil)
 		w = r.Add("ProcessManager")
 		d.Worker = w
 	}, func(t *testing.T, world *world) {

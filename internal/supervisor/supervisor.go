@@ -14,9 +14,10 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/heartbeat"
 	"github.com/supvisors/supvisors/internal/process"
-	"github.com/supvisors/supvisors/internal/process/caller"
 	"github.com/supvisors/supvisors/internal/supervisor/address"
 	"github.com/supvisors/supvisors/internal/supervisor/child"
 	"github.com/supvisors/supvisors/internal/supervisor/event"
@@ -25,7 +26,6 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/logfile"
 	"github.com/supvisors/supvisors/internal/supervisor/probe"
 	"github.com/supvisors/supvisors/internal/supervisor/sandbox"
-	"github.com/supvisors/supvisors/internal/supervisor/worker"
 )
 
 // Deps is what a Supervisor works with. Spawner, Log and Bus are needed.
@@ -78,7 +78,7 @@ type Deps struct {
 	Loaded *config.Config
 
 	// Worker is told where the Supervisor stands, and of each tick. nil is told nothing.
-	Worker *worker.Worker
+	Worker *heartbeat.Worker
 }
 
 // Supervisor is the process manager of this node. Its methods may be called from any goroutine.
@@ -359,7 +359,7 @@ func (s *Supervisor) closeAll() {
 	if s.syslog != nil {
 		s.syslog.Close()
 	}
-	s.deps.Worker.Set(worker.Terminated)
+	s.deps.Worker.Set(heartbeat.Terminated)
 }
 
 // Programs returns the names of all programs of active groups, sorted.

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/process"
-	"github.com/supvisors/supvisors/internal/process/caller"
 	"github.com/supvisors/supvisors/internal/process/needs"
 	"github.com/supvisors/supvisors/internal/supervisor/child"
 )

@@ -10,7 +10,7 @@ import (
 
 	"github.com/miekg/dns"
 
-	"github.com/supvisors/supvisors/internal/service/directory"
+	"github.com/supvisors/supvisors/internal/discovery"
 	"github.com/supvisors/supvisors/internal/service/doctor"
 	"github.com/supvisors/supvisors/internal/testutil/daemontest"
 	"github.com/supvisors/supvisors/internal/testutil/porttest"
@@ -139,15 +139,15 @@ func TestServicesInCluster(t *testing.T) {
 		c.Start(i)
 	}
 	c.AwaitAgreement(0, 1)
-	tells := func(n *daemontest.Daemon, want directory.Endpoint) {
+	tells := func(n *daemontest.Daemon, want discovery.Endpoint) {
 		n.Until("it tells "+want.Node, func() bool {
-			var got []directory.Endpoint
+			var got []discovery.Endpoint
 			return n.Call(&got, "ops.services", rpc.Map{{Name: "names", Value: []any{"only"}}}) == nil && len(got) == 1 && got[0] == want
 		})
 	}
-	tells(c.Nodes[1], directory.Endpoint{Service: "only", Address: "fd00::1", Port: 7000, Name: "app:only", Node: "node1"})
+	tells(c.Nodes[1], discovery.Endpoint{Service: "only", Address: "fd00::1", Port: 7000, Name: "app:only", Node: "node1"})
 	c.Nodes[0].Stop()
-	tells(c.Nodes[1], directory.Endpoint{Service: "only", Address: "fd00::2", Port: 7000, Name: "app:only", Node: "node2"})
+	tells(c.Nodes[1], discovery.Endpoint{Service: "only", Address: "fd00::2", Port: 7000, Name: "app:only", Node: "node2"})
 	c.Nodes[1].Stop()
 }
 

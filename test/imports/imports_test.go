@@ -40,7 +40,7 @@ var imports = []subsystem{
 	{"internal/daemon", below("internal/daemon")},
 	{"internal/parts", below("internal/parts")},
 	{"internal/cli", below("internal/parts")},
-	{"supervisorctl", []string{"internal/config", "internal/daemon/build", "internal/history/trail", "internal/process", "internal/service/when", "rpc"}},
+	{"supervisorctl", []string{"internal/config", "internal/daemon/build", "internal/history/trail", "internal/process", "internal/timespec", "rpc"}},
 	{"internal/app", below("internal/app")},
 	{"supvisors", []string{"internal/app"}},
 	{"examples", []string{"rpc"}},

@@ -23,7 +23,7 @@ var allowedSearches = map[string][]string{
 	"internal/listener/hostheader.go":     {" HTTP/1.1"},
 	"internal/node/gossip/rejoin.go":      {"reset by peer"},
 	"internal/parts/dashboard/confine.go": {"POST "},
-	"internal/service/advice/comment.go":  {"echo "},
+	"internal/config/lint/comment.go":     {"echo "},
 	"rest/agent/trust.go":                 {"PUBLIC KEY", "RSA PUBLIC KEY"},
 	"rules/pattern.go":                    {"error parsing regexp: ", " in `"},
 	"rules/xmltree.go":                    {"invalid UTF-8"},

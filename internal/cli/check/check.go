@@ -13,10 +13,10 @@ import (
 
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/config/lint"
 	"github.com/supvisors/supvisors/internal/daemon/base"
+	"github.com/supvisors/supvisors/internal/discovery/render"
 	"github.com/supvisors/supvisors/internal/process"
-	"github.com/supvisors/supvisors/internal/service/advice"
-	"github.com/supvisors/supvisors/internal/service/directory/render"
 	"github.com/supvisors/supvisors/internal/service/doctor"
 )
 
@@ -140,18 +140,18 @@ func (p *problems) load(path string, flags config.Flags) *config.Config {
 		p.fail(found)
 		return nil
 	}
-	machine := advice.ThisMachine()
-	found, warnings = advice.Explain(bad.Document, here, machine, found, warnings)
+	machine := lint.ThisMachine()
+	found, warnings = lint.Explain(bad.Document, here, machine, found, warnings)
 	p.warn(warnings)
 	p.fail(found)
-	for _, f := range advice.Check(context.Background(), bad.Document, here, machine) {
+	for _, f := range lint.Check(context.Background(), bad.Document, here, machine) {
 		if !slices.ContainsFunc(found, func(q config.Problem) bool { return q.Pos == f.Pos && q.Key == f.Key }) {
 			p.tell(f.Level, f.String())
 		}
 	}
 	if cfg != nil {
 		for _, set := range cfg.Sets {
-			p.warn(advice.Passwords(bad.Document, set))
+			p.warn(lint.Passwords(bad.Document, set))
 		}
 	}
 	return cfg

@@ -17,7 +17,7 @@ import (
 	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/node/certs"
 	"github.com/supvisors/supvisors/internal/node/enroll"
-	"github.com/supvisors/supvisors/internal/service/when"
+	"github.com/supvisors/supvisors/internal/timespec"
 )
 
 const foundUsage = `supvisors cluster init -- make this host the first node of a cluster that knows its nodes by certificates.
@@ -131,7 +131,7 @@ func (c *command) parse(args []string) (err error) {
 				}
 				value = args[i]
 			}
-			if c.lifetime, err = when.Span(value); err == nil && c.lifetime < certs.MinLifetime {
+			if c.lifetime, err = timespec.Span(value); err == nil && c.lifetime < certs.MinLifetime {
 				err = errors.New("certificates hold a minute at least")
 			}
 			if err != nil {

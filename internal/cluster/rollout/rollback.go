@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/supvisors/supvisors/internal/process/caller"
+	"github.com/supvisors/supvisors/internal/caller"
 )
 
 // startRollback switches the roll-out to the phase RollingBack. Every rollback starts here. failedNode is the

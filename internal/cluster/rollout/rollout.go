@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/process/caller"
+	"github.com/supvisors/supvisors/internal/caller"
 )
 
 // Subject names a thing that has versions and can be rolled out, such as "set main" or "release shop".

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/process/caller"
+	"github.com/supvisors/supvisors/internal/caller"
 )
 
 var mainSet = Of(Set, MainSet)

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/process/caller"
+	"github.com/supvisors/supvisors/internal/caller"
 )
 
 func TestFailureAfterGoodCausesRollback(t *testing.T) {

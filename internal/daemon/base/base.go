@@ -11,6 +11,8 @@ import (
 	"github.com/supvisors/supvisors/internal/auth/key"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/heartbeat"
+	"github.com/supvisors/supvisors/internal/heartbeat/health"
 	"github.com/supvisors/supvisors/internal/history"
 	"github.com/supvisors/supvisors/internal/history/crash"
 	"github.com/supvisors/supvisors/internal/history/journal"
@@ -20,14 +22,12 @@ import (
 	"github.com/supvisors/supvisors/internal/process/schedule"
 	"github.com/supvisors/supvisors/internal/service"
 	"github.com/supvisors/supvisors/internal/service/doctor"
-	"github.com/supvisors/supvisors/internal/service/health"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/internal/supervisor/child"
 	"github.com/supvisors/supvisors/internal/supervisor/event"
 	"github.com/supvisors/supvisors/internal/supervisor/leftover"
 	"github.com/supvisors/supvisors/internal/supervisor/logfile"
 	"github.com/supvisors/supvisors/internal/supervisor/stats"
-	"github.com/supvisors/supvisors/internal/supervisor/worker"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -40,8 +40,8 @@ type Base struct {
 	Before   string        // the version of the image that this one goes on for after an upgrade in place, "" for a daemon that begins
 	Log      *supervisor.ActivityLog
 	Bus      *event.Bus
-	Workers  *worker.Registry
-	Manager  *worker.Worker      // the loop of the process manager
+	Workers  *heartbeat.Registry
+	Manager  *heartbeat.Worker   // the loop of the process manager
 	Sockets  *listener.Sockets   // of the daemon, over an upgrade
 	Programs *supervisor.Sockets // of the programs, over restarts
 
@@ -109,7 +109,7 @@ type Base struct {
 
 // Begin makes what there is before the first part. sockets are those that the image before has left.
 func (b *Base) Begin(sockets map[string]int) {
-	b.Workers, b.Sockets, b.clock = worker.New(b.Log.Logger), listener.NewSockets(sockets), schedule.NewClock(time.Now())
+	b.Workers, b.Sockets, b.clock = heartbeat.New(b.Log.Logger), listener.NewSockets(sockets), schedule.NewClock(time.Now())
 	b.Manager = b.Workers.Add("ProcessManager")
 	b.refusals = newRefusalCounters(func(summary history.Record) { b.store(summary, nil, nil) })
 	b.Begun, b.Started = make(chan struct{}), make(chan struct{})

@@ -9,10 +9,10 @@ import (
 
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/heartbeat"
 	"github.com/supvisors/supvisors/internal/node"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/internal/supervisor/stats"
-	"github.com/supvisors/supvisors/internal/supervisor/worker"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -22,7 +22,7 @@ type Cluster struct {
 	Options    cluster.Config
 	Log        *supervisor.ActivityLog
 	Statistics *stats.Collector
-	Collector  *worker.Worker // does the Statistics
+	Collector  *heartbeat.Worker // does the Statistics
 	Rules      *RulesFiles
 	Secret     string   // the secret in the configuration
 	Peers      []string // host:port of those that the configuration names

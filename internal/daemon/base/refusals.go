@@ -1,8 +1,8 @@
 package base
 
 import (
+	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/history"
-	"github.com/supvisors/supvisors/internal/process/caller"
 )
 
 // refusalCounters limit the records of refused requests. Callers who have logged in have a counter of their own, so

@@ -7,8 +7,8 @@ import (
 
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/daemon/trust"
+	"github.com/supvisors/supvisors/internal/discovery/render"
 	"github.com/supvisors/supvisors/internal/history/journal"
-	"github.com/supvisors/supvisors/internal/service/directory/render"
 )
 
 // Reader reads a file of the configuration, or of the rules; nil is as it is.

@@ -10,11 +10,11 @@ import (
 
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/heartbeat"
 	"github.com/supvisors/supvisors/internal/history/journal"
 	"github.com/supvisors/supvisors/internal/node"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/internal/supervisor/event"
-	"github.com/supvisors/supvisors/internal/supervisor/worker"
 	"github.com/supvisors/supvisors/rest/agent"
 	"github.com/supvisors/supvisors/rules"
 )
@@ -131,7 +131,7 @@ type Agent struct {
 	registry    registry
 	pattern     atomic.Pointer[foundPattern]
 
-	operations *worker.Operations
+	operations *heartbeat.Operations
 }
 
 var _ agent.Agent = (*Agent)(nil)
@@ -158,7 +158,7 @@ func New(cfg Config) (*Agent, error) {
 	if err != nil {
 		return nil, fmt.Errorf("agent: %w", err)
 	}
-	a.operations = worker.NewOperations(a.log)
+	a.operations = heartbeat.NewOperations(a.log)
 	return a, nil
 }
 
@@ -192,7 +192,7 @@ func (a *Agent) inTurn(ctx context.Context, t turn, op func(context.Context) err
 	return a.operations.Do(ctx, func(work context.Context) error {
 		give, err := t.take(work)
 		if err != nil {
-			return worker.ErrEnding
+			return heartbeat.ErrEnding
 		}
 		defer give()
 		return op(work)

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/heartbeat"
 	"github.com/supvisors/supvisors/internal/supervisor"
-	"github.com/supvisors/supvisors/internal/supervisor/worker"
 	"github.com/supvisors/supvisors/rest/agent"
 )
 
@@ -34,7 +34,7 @@ func (a *Agent) Cancel(_ context.Context, id string, avoid bool) error {
 		defer a.registry.end(id)
 		a.replace(ctx, group, avoid)
 	}) {
-		return worker.ErrEnding
+		return heartbeat.ErrEnding
 	}
 	return nil
 }

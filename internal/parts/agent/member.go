@@ -2,7 +2,7 @@ package agent
 
 import (
 	"github.com/supvisors/supvisors/internal/auth/key"
-	"github.com/supvisors/supvisors/internal/supervisor/worker"
+	"github.com/supvisors/supvisors/internal/heartbeat"
 	"github.com/supvisors/supvisors/rest/agent"
 )
 
@@ -17,7 +17,7 @@ func scopeOf(keys *key.Keys, given string) agent.Scope {
 	return agent.Nothing
 }
 
-func workersOf(r *worker.Registry) agent.Workers {
+func workersOf(r *heartbeat.Registry) agent.Workers {
 	snapshot := r.Snapshot()
 	var all agent.Workers
 	for _, w := range snapshot.Workers {

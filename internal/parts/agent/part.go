@@ -11,13 +11,13 @@ import (
 	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/daemon/build"
 	"github.com/supvisors/supvisors/internal/daemon/trust"
+	"github.com/supvisors/supvisors/internal/heartbeat"
 	"github.com/supvisors/supvisors/internal/history/journal"
 	"github.com/supvisors/supvisors/internal/node"
 	"github.com/supvisors/supvisors/internal/parts/agent/agreement"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/service"
 	"github.com/supvisors/supvisors/internal/supervisor/event"
-	"github.com/supvisors/supvisors/internal/supervisor/worker"
 	"github.com/supvisors/supvisors/rest/agent"
 )
 
@@ -34,7 +34,7 @@ type Part struct {
 	history *agreement.History
 	trust   *trust.Store
 	start   Start
-	worker  *worker.Worker // of the history
+	worker  *heartbeat.Worker // of the history
 	events  *event.Subscription
 	watch   *node.Watch // nil for a plain Supervisor
 }
@@ -148,7 +148,7 @@ func (p *Part) Run(ctx context.Context) {
 	var work sync.WaitGroup
 	defer work.Wait()
 	work.Go(func() {
-		worker.Run(ctx, func(ctx context.Context) { p.history.Run(ctx, p.events, p.watch) }, p.worker)
+		heartbeat.Run(ctx, func(ctx context.Context) { p.history.Run(ctx, p.events, p.watch) }, p.worker)
 	})
 	p.agent.Run(ctx)
 }

@@ -7,10 +7,10 @@ import (
 	"slices"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/heartbeat"
 	"github.com/supvisors/supvisors/internal/history/journal"
 	"github.com/supvisors/supvisors/internal/node"
 	"github.com/supvisors/supvisors/internal/supervisor"
-	"github.com/supvisors/supvisors/internal/supervisor/worker"
 	"github.com/supvisors/supvisors/rest/agent"
 )
 
@@ -31,7 +31,7 @@ func (a *Agent) Unregister(ctx context.Context, u agent.Unregistration) error {
 			}
 			left <- err
 		}) {
-			return worker.ErrEnding
+			return heartbeat.ErrEnding
 		}
 		return nil
 	})
@@ -85,7 +85,7 @@ func (a *Agent) leave(ctx context.Context, u agent.Unregistration) error {
 		err = errors.Join(err, a.withdraw(ctx, u.RemoveNode))
 	}
 	if ctx.Err() != nil {
-		return worker.ErrEnding
+		return heartbeat.ErrEnding
 	}
 	a.become(func(r *registry) { r.now.gone = true })
 	if u.DeepClean {

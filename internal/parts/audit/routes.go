@@ -12,7 +12,7 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/history"
 	"github.com/supvisors/supvisors/internal/history/trail"
-	"github.com/supvisors/supvisors/internal/service/when"
+	"github.com/supvisors/supvisors/internal/timespec"
 )
 
 const (
@@ -49,7 +49,7 @@ func (p *Part) serveTrail(w http.ResponseWriter, r *http.Request) {
 	var since time.Time
 	for i, name := range []string{"since", "until"} {
 		if text := r.URL.Query().Get(name); text != "" {
-			at, err := when.End(text, since, time.Now())
+			at, err := timespec.End(text, since, time.Now())
 			if err != nil {
 				refuse(w, http.StatusBadRequest, name+": "+err.Error())
 				return

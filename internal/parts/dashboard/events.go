@@ -15,7 +15,7 @@ import (
 	"github.com/supvisors/supvisors/internal/node"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/process/pattern"
-	"github.com/supvisors/supvisors/internal/service/when"
+	"github.com/supvisors/supvisors/internal/timespec"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -53,7 +53,7 @@ func (d *Dashboard) parseFilter(q url.Values) (f *entryFilter, err error) {
 	}
 	for name, end := range map[string]*time.Time{"since": &f.since, "until": &f.until} {
 		if text := q.Get(name); text != "" {
-			if *end, err = when.End(text, time.Time{}, time.Now()); err != nil {
+			if *end, err = timespec.End(text, time.Time{}, time.Now()); err != nil {
 				return nil, fmt.Errorf("%s: %w", name, err)
 			}
 		}

@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/process"
-	"github.com/supvisors/supvisors/internal/process/caller"
 	"github.com/supvisors/supvisors/internal/supervisor/supervisortest"
 	"github.com/supvisors/supvisors/internal/testutil/handlertest"
 	"github.com/supvisors/supvisors/rpc"

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/supvisors/supvisors/internal/process/caller"
+	"github.com/supvisors/supvisors/internal/caller"
 )
 
 // TestSignOut: the login of a browser is refused once, and the next one leads to the first page.

@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"github.com/supvisors/supvisors/internal/auth"
+	"github.com/supvisors/supvisors/internal/caller"
 	record "github.com/supvisors/supvisors/internal/history"
-	"github.com/supvisors/supvisors/internal/process/caller"
 	"github.com/supvisors/supvisors/internal/service"
 )
 

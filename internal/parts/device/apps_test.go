@@ -8,10 +8,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/heartbeat"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/internal/supervisor/supervisortest"
-	"github.com/supvisors/supvisors/internal/supervisor/worker"
 	"github.com/supvisors/supvisors/rest/device"
 )
 
@@ -317,7 +317,7 @@ func TestEnded(t *testing.T) {
 	w.sup.Wait("web", process.Running)
 	w.Close()
 	begin := time.Now()
-	if err := w.RestartApp(t.Context(), "web", false); err != worker.ErrEnding {
+	if err := w.RestartApp(t.Context(), "web", false); err != heartbeat.ErrEnding {
 		t.Errorf("restart: %v", err)
 	}
 	if time.Since(begin) > 5*time.Second {

@@ -17,15 +17,15 @@ import (
 
 	"github.com/supvisors/supvisors/internal/auth/key"
 	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/heartbeat"
+	"github.com/supvisors/supvisors/internal/heartbeat/health"
 	"github.com/supvisors/supvisors/internal/history/journal"
 	"github.com/supvisors/supvisors/internal/parts/device/lock"
 	"github.com/supvisors/supvisors/internal/process"
-	"github.com/supvisors/supvisors/internal/service/health"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/internal/supervisor/child"
 	"github.com/supvisors/supvisors/internal/supervisor/event"
 	"github.com/supvisors/supvisors/internal/supervisor/stats"
-	"github.com/supvisors/supvisors/internal/supervisor/worker"
 	"github.com/supvisors/supvisors/rest/device"
 )
 
@@ -45,7 +45,7 @@ type bubble struct {
 	locks  []time.Duration
 	begin  time.Time
 
-	workers *worker.Registry
+	workers *heartbeat.Registry
 }
 
 func groupOf(name, command string) config.Group {
@@ -74,7 +74,7 @@ func inBubble(t *testing.T, change func(*Config), f func(*testing.T, *bubble)) {
 				b.notify(ev)
 			}
 		}
-		b.workers = worker.New(nil)
+		b.workers = heartbeat.New(nil)
 		manager := b.workers.Add("ProcessManager")
 		b.sup, err = supervisor.New(b.cfg, supervisor.Deps{Spawner: childless{}, Bus: bus, Log: &supervisor.ActivityLog{Logger: logger},
 			Syslog: io.Discard, Reload: load, Notify: notify, Worker: manager})

@@ -13,13 +13,13 @@ import (
 	"github.com/supvisors/supvisors/internal/auth/key"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/heartbeat"
+	"github.com/supvisors/supvisors/internal/heartbeat/health"
 	"github.com/supvisors/supvisors/internal/node"
 	"github.com/supvisors/supvisors/internal/parts/device/lock"
 	"github.com/supvisors/supvisors/internal/parts/host"
-	"github.com/supvisors/supvisors/internal/service/health"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/internal/supervisor/event"
-	"github.com/supvisors/supvisors/internal/supervisor/worker"
 	"github.com/supvisors/supvisors/rest/device"
 )
 
@@ -45,7 +45,7 @@ type Config struct {
 	Protected []string
 
 	// Workers is where the updates and the probe are registered; nil for nowhere.
-	Workers *worker.Registry
+	Workers *heartbeat.Registry
 	// Health has all checks of the daemon, also those of this device: [Device.Checks].
 	Health func() []health.Check
 
@@ -98,7 +98,7 @@ type Device struct {
 	begun   time.Time
 	blinks  atomic.Bool // one is under way
 
-	operations *worker.Operations
+	operations *heartbeat.Operations
 }
 
 var (
@@ -134,7 +134,7 @@ func New(cfg Config) (*Device, error) {
 	if err != nil {
 		return nil, fmt.Errorf("device: %w", err)
 	}
-	d.operations = worker.NewOperations(d.log)
+	d.operations = heartbeat.NewOperations(d.log)
 	d.update = newUpdater(d)
 	d.probe = newProbe(d)
 	return d, nil

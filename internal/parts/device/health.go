@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/service/health"
+	"github.com/supvisors/supvisors/internal/heartbeat/health"
 	"github.com/supvisors/supvisors/rest/device"
 )
 

@@ -7,8 +7,8 @@ import (
 	"os/exec"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/heartbeat"
 	"github.com/supvisors/supvisors/internal/supervisor"
-	"github.com/supvisors/supvisors/internal/supervisor/worker"
 	"github.com/supvisors/supvisors/rest/device"
 )
 
@@ -71,7 +71,7 @@ func (d *Device) end(ctx context.Context, e ending, force bool) error {
 		}
 		if !d.operations.Go(func(ctx context.Context) { d.finish(ctx, e, op, before) }) {
 			op.end()
-			return worker.ErrEnding
+			return heartbeat.ErrEnding
 		}
 		return nil
 	})

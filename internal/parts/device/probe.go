@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/cluster"
-	"github.com/supvisors/supvisors/internal/supervisor/worker"
+	"github.com/supvisors/supvisors/internal/heartbeat"
 )
 
 const (
@@ -30,7 +30,7 @@ type Reach struct {
 // probe connects to the peers, or to what connectivity_targets names, from time to time.
 type probe struct {
 	d      *Device
-	worker *worker.Worker
+	worker *heartbeat.Worker
 	on     atomic.Bool
 	wake   chan struct{}
 	reach  atomic.Pointer[Reach]
@@ -75,12 +75,12 @@ func (p *probe) run(ctx context.Context) {
 		}
 		timer.Stop()
 		if p.on.Load() {
-			p.worker.Set(worker.Started)
+			p.worker.Set(heartbeat.Started)
 			p.round(ctx)
-			p.worker.Set(worker.Initialized)
+			p.worker.Set(heartbeat.Initialized)
 			timer.Reset(cmp.Or(p.d.options.ConnectivityInterval, probeInterval))
 		} else {
-			p.worker.Set(worker.Terminated)
+			p.worker.Set(heartbeat.Terminated)
 			p.unread.Store(&map[string]int{})
 		}
 	}

@@ -9,9 +9,9 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/heartbeat"
 	"github.com/supvisors/supvisors/internal/parts/device/lock"
 	"github.com/supvisors/supvisors/internal/supervisor"
-	"github.com/supvisors/supvisors/internal/supervisor/worker"
 )
 
 const (
@@ -24,7 +24,7 @@ const (
 // updater applies what the configuration files say, one run at a time and one group after the other.
 type updater struct {
 	d      *Device
-	worker *worker.Worker
+	worker *heartbeat.Worker
 	wake   chan struct{}
 	// watch brings news of locks until end is called
 	watch func(apps []lock.App) (news <-chan struct{}, end func(), err error)
@@ -111,7 +111,7 @@ func (u *updater) run(ctx context.Context) {
 		defer ticker.Stop()
 		poll = ticker.C
 	}
-	u.worker.Set(worker.Initialized)
+	u.worker.Set(heartbeat.Initialized)
 	for ctx.Err() == nil {
 		retry, locks, end := u.pause()
 		var files bool

@@ -15,14 +15,14 @@ import (
 
 	"github.com/supvisors/supvisors/internal/auth/key"
 	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/heartbeat"
+	"github.com/supvisors/supvisors/internal/heartbeat/health"
 	"github.com/supvisors/supvisors/internal/history/journal"
 	"github.com/supvisors/supvisors/internal/node"
 	"github.com/supvisors/supvisors/internal/parts/host"
 	"github.com/supvisors/supvisors/internal/process"
-	"github.com/supvisors/supvisors/internal/service/health"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/internal/supervisor/supervisortest"
-	"github.com/supvisors/supvisors/internal/supervisor/worker"
 	"github.com/supvisors/supvisors/internal/testutil/fakeprog"
 )
 
@@ -48,7 +48,7 @@ type world struct {
 func newWorld(t *testing.T, programs string, change func(*Config)) *world {
 	t.Helper()
 	w := &world{t: t, folder: newFolder(t), host: &recorder{name: "n1"}, log: &supervisortest.Text{}}
-	manager := worker.New(nil).Add("ProcessManager")
+	manager := heartbeat.New(nil).Add("ProcessManager")
 	w.sup = supervisortest.New(t, programs, func(_ *supervisortest.Supervisor, deps *supervisor.Deps) { deps.Worker = manager })
 	watched := health.Daemon{Supervisor: w.sup.Supervisor, Manager: manager, State: w.folder, Begun: time.Now()}
 	c := Config{Supervisor: w.sup.Supervisor, Bus: w.sup.Bus, Started: w.sup.Started, Load: w.sup.Load, Folder: w.folder, System: w.host,

@@ -9,12 +9,12 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/auth"
+	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/daemon/base"
+	"github.com/supvisors/supvisors/internal/heartbeat"
 	"github.com/supvisors/supvisors/internal/listener"
-	"github.com/supvisors/supvisors/internal/process/caller"
 	"github.com/supvisors/supvisors/internal/service"
-	"github.com/supvisors/supvisors/internal/supervisor/worker"
 )
 
 // The pauses between attempts to open the port of the event interface double from the first to the last.
@@ -27,7 +27,7 @@ type Part struct {
 	address listener.Address
 	gate    *auth.Gate
 	login   config.Login // of the port of the node
-	worker  *worker.Worker
+	worker  *heartbeat.Worker
 	log     *slog.Logger
 }
 
@@ -79,7 +79,7 @@ func (p *Part) Run(ctx context.Context) {
 	switch {
 	case p.hub == nil:
 	case p.link == config.NoEventLink:
-		p.worker.Set(worker.Terminated)
+		p.worker.Set(heartbeat.Terminated)
 	default:
 		p.worker.Supervise(ctx, p.serve)
 	}
@@ -102,13 +102,13 @@ func (p *Part) serve(ctx context.Context) {
 }
 
 func (p *Part) open(ctx context.Context) error {
-	p.worker.Set(worker.Started)
+	p.worker.Set(heartbeat.Started)
 	ln, err := p.address.Listen(ctx)
 	if err != nil {
-		p.worker.Set(worker.InitializationFailed)
+		p.worker.Set(heartbeat.InitializationFailed)
 		return err
 	}
-	p.worker.Set(worker.Initialized)
+	p.worker.Set(heartbeat.Initialized)
 	p.log.Info("event interface is open", "event_link", p.link, "port", ln.Addr().(*net.TCPAddr).Port)
 	ws := NewWebSocket(p.hub, p.log)
 	callers := auth.Authenticator{Gate: p.gate, Login: p.login, Optional: true}
@@ -122,7 +122,7 @@ func (p *Part) open(ctx context.Context) error {
 	}
 	err = serve(ctx, ln)
 	if ctx.Err() == nil { // it will be started again
-		p.worker.Set(worker.Terminated)
+		p.worker.Set(heartbeat.Terminated)
 	}
 	return err
 }

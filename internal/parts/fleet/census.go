@@ -7,8 +7,8 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
-	"github.com/supvisors/supvisors/internal/process/caller"
 )
 
 // status is what a node has.

@@ -6,8 +6,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
-	"github.com/supvisors/supvisors/internal/process/caller"
 )
 
 // outputPath serves the output of prepare and prepare_once to the node that a client follows the roll-out on.

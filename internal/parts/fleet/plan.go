@@ -12,9 +12,9 @@ import (
 	"strings"
 
 	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/config/lint"
 	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/service"
-	"github.com/supvisors/supvisors/internal/service/advice"
 )
 
 // survey checks a set as supvisors check does, and plans the update. The files are on the disk only meanwhile.
@@ -75,11 +75,11 @@ func (d draftSite) Sets(head *config.Config) []config.Set {
 }
 
 func (s *sets) plan(ctx context.Context, set config.Set, found *survey) error {
-	b, machine := s.base, advice.ThisMachine()
+	b, machine := s.base, lint.ThisMachine()
 	inSet := func(p config.Problem) bool { return filepath.Dir(p.Pos.File) == set.Dir }
 	cfg, err := b.ReadAt(draftSite{b.Flags.Site, set}, b.Path, config.LoadWith)
 	if bad, ok := errors.AsType[*config.Error](err); ok && bad.Document != nil {
-		bad.Problems, _ = advice.Explain(bad.Document, b.Config.Here, machine, bad.Problems, bad.Warnings)
+		bad.Problems, _ = lint.Explain(bad.Document, b.Config.Here, machine, bad.Problems, bad.Warnings)
 	}
 	seesSecrets := service.MaySeeSecrets(ctx)
 	if bad, ok := errors.AsType[*config.Error](err); ok && seesSecrets {
@@ -92,8 +92,8 @@ func (s *sets) plan(ctx context.Context, set config.Set, found *survey) error {
 		return errors.New("fleet=true was taken out of " + b.Path)
 	}
 	doc := cfg.Document()
-	_, warnings := advice.Explain(doc, cfg.Here, machine, nil, cfg.Warnings)
-	for _, p := range slices.Concat(warnings, advice.Passwords(doc, set)) {
+	_, warnings := lint.Explain(doc, cfg.Here, machine, nil, cfg.Warnings)
+	for _, p := range slices.Concat(warnings, lint.Passwords(doc, set)) {
 		if seesSecrets {
 			p = p.Reveal()
 		}
@@ -101,7 +101,7 @@ func (s *sets) plan(ctx context.Context, set config.Set, found *survey) error {
 			found.Warnings = append(found.Warnings, p.String())
 		}
 	}
-	for _, f := range advice.Check(ctx, doc, cfg.Here, machine) {
+	for _, f := range lint.Check(ctx, doc, cfg.Here, machine) {
 		if inSet(f.Problem) && f.Level >= slog.LevelError {
 			found.Errors = append(found.Errors, f.String())
 		} else if inSet(f.Problem) && f.Level >= slog.LevelWarn {

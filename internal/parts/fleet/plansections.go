@@ -9,8 +9,8 @@ import (
 
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/daemon/base"
+	"github.com/supvisors/supvisors/internal/discovery/render"
 	"github.com/supvisors/supvisors/internal/service"
-	"github.com/supvisors/supvisors/internal/service/directory/render"
 	"github.com/supvisors/supvisors/internal/supervisor"
 )
 

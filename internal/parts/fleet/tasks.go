@@ -5,10 +5,10 @@ import (
 	"errors"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/history"
-	"github.com/supvisors/supvisors/internal/process/caller"
 )
 
 // carryOut does a task on behalf of the user that asked for the roll-out.

@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/process/caller"
+	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/rpc"
 )
 

@@ -11,13 +11,13 @@ import (
 
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/daemon/base"
+	"github.com/supvisors/supvisors/internal/heartbeat"
 	"github.com/supvisors/supvisors/internal/history/crash"
 	"github.com/supvisors/supvisors/internal/history/journal"
 	"github.com/supvisors/supvisors/internal/service"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/internal/supervisor/child"
 	"github.com/supvisors/supvisors/internal/supervisor/sandbox"
-	"github.com/supvisors/supvisors/internal/supervisor/worker"
 )
 
 // Part has the process manager and its children.
@@ -90,7 +90,7 @@ func (m *Part) openChildren() (err error) {
 		}
 	}
 	m.watch = func() {
-		watching.Go(func() { worker.Run(ctx, reap, b.Manager.Sub("Reaper"), b.Manager.Sub("LogPump")) })
+		watching.Go(func() { heartbeat.Run(ctx, reap, b.Manager.Sub("Reaper"), b.Manager.Sub("LogPump")) })
 	}
 	m.unwatch = sync.OnceFunc(func() {
 		stop()

@@ -4,11 +4,11 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/history"
-	"github.com/supvisors/supvisors/internal/process/caller"
 )
 
 // TestNodesInHistory: the Master tells what becomes of nodes, with the reason, and only what no user wanted is an alarm. The end of a Master is told by

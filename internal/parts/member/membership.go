@@ -18,13 +18,13 @@ import (
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/daemon/build"
+	"github.com/supvisors/supvisors/internal/heartbeat"
 	"github.com/supvisors/supvisors/internal/history/journal"
 	"github.com/supvisors/supvisors/internal/listener"
 	"github.com/supvisors/supvisors/internal/node"
 	"github.com/supvisors/supvisors/internal/node/gossip"
 	"github.com/supvisors/supvisors/internal/service"
 	"github.com/supvisors/supvisors/internal/supervisor"
-	"github.com/supvisors/supvisors/internal/supervisor/worker"
 )
 
 // clusterNode is the part that makes the node of the cluster, on the port and with the process manager of the parts before.
@@ -200,8 +200,8 @@ func (c *clusterNode) saveTerm(term uint64) error {
 // membershipPart is the part that takes part in the cluster. It begins last, as only Run can end that.
 type membershipPart struct {
 	*clustered
-	driver []*worker.Worker // most of what runs with the node does so on the goroutine of the driver
-	begun  bool             // Run has yet to come
+	driver []*heartbeat.Worker // most of what runs with the node does so on the goroutine of the driver
+	begun  bool                // Run has yet to come
 }
 
 // Open implements Part.
@@ -211,7 +211,7 @@ func (m *membershipPart) Open(b *base.Base) error {
 	}
 	m.broadcast.feed = service.NewFeed(b.Service, &m.broadcast)
 	gossip := b.Workers.Add("Gossip", "Membership", "Sync")
-	m.driver = []*worker.Worker{gossip, gossip.Sub("Membership"), gossip.Sub("Sync"), b.Workers.Add("FSM"), b.Workers.Add("Starter"), b.Workers.Add("Stopper"),
+	m.driver = []*heartbeat.Worker{gossip, gossip.Sub("Membership"), gossip.Sub("Sync"), b.Workers.Add("FSM"), b.Workers.Add("Starter"), b.Workers.Add("Stopper"),
 		b.Workers.Add("Conciliator")}
 	err := b.Cluster.Start()
 	m.begun = err == nil
@@ -227,7 +227,7 @@ func (m *membershipPart) Run(ctx context.Context) {
 	m.begun = false
 	var work sync.WaitGroup
 	defer work.Wait()
-	work.Go(func() { worker.Run(ctx, c.Run, m.driver...) }) // a panic there ends the daemon
+	work.Go(func() { heartbeat.Run(ctx, c.Run, m.driver...) }) // a panic there ends the daemon
 	work.Go(func() { m.broadcast.run(ctx) })
 	work.Go(func() { m.local.follow(ctx, c.Node) })
 	work.Go(func() { m.decisions.run(ctx) })

@@ -8,11 +8,11 @@ import (
 	"slices"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/node"
 	"github.com/supvisors/supvisors/internal/process"
-	"github.com/supvisors/supvisors/internal/process/caller"
 )
 
 // placeFile keeps that users have drained the node, or taken it out of its cluster. There is none as long as nobody has.

@@ -12,11 +12,11 @@ import (
 	"strings"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/daemon/build"
 	"github.com/supvisors/supvisors/internal/history/backup"
-	"github.com/supvisors/supvisors/internal/process/caller"
 )
 
 // backupPath is where admins get the state of the node. It is a POST, as all may look that have a login.

@@ -11,14 +11,14 @@ import (
 
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/daemon/base"
+	"github.com/supvisors/supvisors/internal/discovery"
 	"github.com/supvisors/supvisors/internal/disk"
+	"github.com/supvisors/supvisors/internal/heartbeat/health"
 	"github.com/supvisors/supvisors/internal/history"
 	"github.com/supvisors/supvisors/internal/node"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/service"
-	"github.com/supvisors/supvisors/internal/service/directory"
 	"github.com/supvisors/supvisors/internal/service/edit"
-	"github.com/supvisors/supvisors/internal/service/health"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -44,14 +44,14 @@ func (m *Part) Open(b *base.Base) (err error) {
 		return b.Read(file, config.LoadPartly)
 	}
 	d.Editor = edit.New(edit.Config{Supervisor: b.Supervisor, Flags: b.Flags, Locked: m.editingLocked, WriteFile: disk.Write, SyncDir: disk.SyncDir})
-	var others directory.Cluster
+	var others discovery.Cluster
 	if c := b.Cluster; c != nil {
 		watched.Cluster, watched.Collector, watched.Statistics = driver{c.Node}, c.Collector, c.Statistics
 		d.Cluster, d.Options, d.Level, d.Statistics, d.Disabilities = c.Node, c.Options, &c.Log.Level, c.Statistics, b.Disabled
 		others = c.Node
 		d.TailfLimit, d.ReloadRules, d.RulesProblems = b.Config.Supvisors.TailfLimit, c.Rules.Reload, c.Rules.Problems
 	}
-	d.Directory = directory.New(b.NodeName(), b.Supervisor.Processes, others)
+	d.Directory = discovery.New(b.NodeName(), b.Supervisor.Processes, others)
 	b.OnChange(d.Directory.Heard)
 	b.Loops = watched.Loops
 	b.AddHealth(watched.Checks)

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/supvisors/supvisors/internal/process/caller"
+	"github.com/supvisors/supvisors/internal/caller"
 )
 
 func TestRollouts(t *testing.T) {

@@ -24,11 +24,11 @@ import (
 	"github.com/supvisors/supvisors/internal/auth"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/daemon/base"
+	"github.com/supvisors/supvisors/internal/heartbeat"
 	"github.com/supvisors/supvisors/internal/listener"
 	"github.com/supvisors/supvisors/internal/listener/peercred"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/internal/supervisor/leftover"
-	"github.com/supvisors/supvisors/internal/supervisor/worker"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -138,8 +138,8 @@ type listeners struct {
 	verified func(http.Handler) http.Handler // lets through the peers
 	close    func()                          // see end
 
-	xmlrpc  *worker.Worker // nil when no listener has it
-	rest    *worker.Worker // with a part for each listener: all have it
+	xmlrpc  *heartbeat.Worker // nil when no listener has it
+	rest    *heartbeat.Worker // with a part for each listener: all have it
 	serving sync.WaitGroup
 }
 
@@ -351,9 +351,9 @@ func (l *listeners) serve(routes []base.Route) error {
 				l.Log.Error("server ended: " + err.Error())
 			}
 		}
-		l.serving.Go(func() { worker.Run(l.ctx, serve, l.rest.Sub(open.Section)) })
+		l.serving.Go(func() { heartbeat.Run(l.ctx, serve, l.rest.Sub(open.Section)) })
 	}
-	l.publishStatus(worker.Started, worker.Initialized)
+	l.publishStatus(heartbeat.Started, heartbeat.Initialized)
 	return nil
 }
 
@@ -369,7 +369,7 @@ func (o *openListener) lastAnswers(h http.Handler) http.Handler {
 }
 
 // publishStatus tells where all listeners together stand.
-func (l *listeners) publishStatus(statuses ...worker.Status) {
+func (l *listeners) publishStatus(statuses ...heartbeat.Status) {
 	for _, s := range statuses {
 		l.xmlrpc.Set(s)
 		l.rest.Set(s)
@@ -415,7 +415,7 @@ const requestPause = 10 * time.Millisecond
 
 // end shuts all clients out: streams and calls that wait end, the other answers are finished.
 func (l *listeners) end() {
-	l.publishStatus(worker.Terminating)
+	l.publishStatus(heartbeat.Terminating)
 	l.stop(nil)
 	ctx, cancel := context.WithTimeout(context.Background(), listener.Goodbye)
 	defer cancel()
@@ -426,7 +426,7 @@ func (l *listeners) end() {
 		open.ln.Close()
 	}
 	l.serving.Wait()
-	l.publishStatus(worker.Terminated)
+	l.publishStatus(heartbeat.Terminated)
 }
 
 // checkAddresses opens, for a moment, the ports and sockets that the next configuration needs beside those of this one.

@@ -4,9 +4,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/process"
-	"github.com/supvisors/supvisors/internal/process/caller"
 )
 
 func TestAlarmOfMemoryRestart(t *testing.T) {

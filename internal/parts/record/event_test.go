@@ -3,9 +3,9 @@ package record
 import (
 	"testing"
 
+	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/history"
 	"github.com/supvisors/supvisors/internal/process"
-	"github.com/supvisors/supvisors/internal/process/caller"
 )
 
 func TestEventAndOutcomeOfChange(t *testing.T) {

@@ -11,8 +11,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/discovery/render"
 	"github.com/supvisors/supvisors/internal/safepath"
-	"github.com/supvisors/supvisors/internal/service/directory/render"
 	"github.com/supvisors/supvisors/internal/service/doctor"
 )
 

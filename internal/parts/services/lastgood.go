@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/service/directory"
+	"github.com/supvisors/supvisors/internal/discovery"
 	"github.com/supvisors/supvisors/internal/service/doctor"
 )
 
@@ -27,7 +27,7 @@ func (t *templates) mustKeep(target string, services []string) bool {
 }
 
 // unheardProblems tells doctor why templates and DNS may be out of date.
-func unheardProblems(s *directory.Snapshot) []doctor.Problem {
+func unheardProblems(s *discovery.Snapshot) []doctor.Problem {
 	if len(s.Unheard) == 0 {
 		return nil
 	}

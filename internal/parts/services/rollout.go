@@ -10,8 +10,8 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/discovery/render"
 	"github.com/supvisors/supvisors/internal/disk"
-	"github.com/supvisors/supvisors/internal/service/directory/render"
 )
 
 // missingEnding marks the empty file that stands for a target that did not exist.

@@ -10,9 +10,9 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/daemon/base"
+	"github.com/supvisors/supvisors/internal/discovery"
+	"github.com/supvisors/supvisors/internal/discovery/render"
 	"github.com/supvisors/supvisors/internal/history"
-	"github.com/supvisors/supvisors/internal/service/directory"
-	"github.com/supvisors/supvisors/internal/service/directory/render"
 	"github.com/supvisors/supvisors/internal/service/doctor"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/internal/supervisor/event"
@@ -40,8 +40,8 @@ type templates struct {
 	lastErrors atomic.Pointer[map[string]error] // the result of the last update; nil before the first
 
 	list      []render.Template
-	written   directory.Services  // the endpoints with which the templates were last rendered
-	snapshot  *directory.Snapshot // from which written was derived
+	written   discovery.Services  // the endpoints with which the templates were last rendered
+	snapshot  *discovery.Snapshot // from which written was derived
 	owned     map[string]bool     // the targets whose text this daemon has made
 	peerTimer <-chan time.Time    // fires after peerTimeout; nil from then on
 }

@@ -10,7 +10,7 @@ import (
 
 	"github.com/miekg/dns"
 
-	"github.com/supvisors/supvisors/internal/service/directory"
+	"github.com/supvisors/supvisors/internal/discovery"
 )
 
 // zone answers the questions about a domain. For a service web it has these names:
@@ -23,7 +23,7 @@ import (
 type zone struct {
 	domain   string // in lower case, with a dot at the end
 	ttl      uint32 // of the records in a positive answer, in seconds
-	snapshot func() *directory.Snapshot
+	snapshot func() *discovery.Snapshot
 }
 
 // ServeDNS implements dns.Handler. The server passes on only messages with one question.
@@ -87,7 +87,7 @@ func (z *zone) answer(reply *dns.Msg, q dns.Question) {
 const serverLabels = "ns.dns"
 
 // isUnknown reports whether a negative answer about the labels could be wrong, because the node does not hear a peer.
-func isUnknown(labels []string, exists bool, s *directory.Snapshot) bool {
+func isUnknown(labels []string, exists bool, s *discovery.Snapshot) bool {
 	switch {
 	case len(labels) == 1 && labels[0] != "_tcp":
 		return s.IsUnknown(labels[0])
@@ -103,8 +103,8 @@ func isUnknown(labels []string, exists bool, s *directory.Snapshot) bool {
 func matches(q dns.Question, kind uint16) bool { return q.Qtype == kind || q.Qtype == dns.TypeANY }
 
 // lookUp adds the records of the labels below the domain, and reports whether there is such a name.
-func (z *zone) lookUp(reply *dns.Msg, q dns.Question, labels []string, s *directory.Snapshot) (exists bool) {
-	var endpoints []directory.Endpoint
+func (z *zone) lookUp(reply *dns.Msg, q dns.Question, labels []string, s *discovery.Snapshot) (exists bool) {
+	var endpoints []discovery.Endpoint
 	switch {
 	case len(labels) == 0:
 		if matches(q, dns.TypeSOA) {
@@ -118,7 +118,7 @@ func (z *zone) lookUp(reply *dns.Msg, q dns.Question, labels []string, s *direct
 	case len(labels) == 1 && labels[0] == "_tcp": // a resolver that asks label by label would give up here
 		return true
 	case strings.Join(labels, ".") == serverLabels:
-		reply.Answer = addresses(q, []directory.Endpoint{{Address: s.Address}})
+		reply.Answer = addresses(q, []discovery.Endpoint{{Address: s.Address}})
 		return true
 	case len(labels) == 1:
 		endpoints, exists = s.Services[labels[0]]
@@ -129,7 +129,7 @@ func (z *zone) lookUp(reply *dns.Msg, q dns.Question, labels []string, s *direct
 	case len(labels) == 2:
 		for _, e := range s.Services[labels[1]] {
 			if label(e) == labels[0] {
-				reply.Answer = addresses(q, []directory.Endpoint{e})
+				reply.Answer = addresses(q, []discovery.Endpoint{e})
 				return true
 			}
 		}
@@ -139,7 +139,7 @@ func (z *zone) lookUp(reply *dns.Msg, q dns.Question, labels []string, s *direct
 			target := label(e) + "." + e.Service + "." + z.domain
 			reply.Answer = append(reply.Answer, &dns.SRV{Hdr: header(q.Name, dns.TypeSRV), Priority: 1, Weight: 1, Port: uint16(e.Port), Target: target})
 			ofTarget := dns.Question{Name: target, Qtype: dns.TypeANY}
-			reply.Extra = append(reply.Extra, addresses(ofTarget, []directory.Endpoint{e})...)
+			reply.Extra = append(reply.Extra, addresses(ofTarget, []discovery.Endpoint{e})...)
 		}
 	}
 	return exists
@@ -148,7 +148,7 @@ func (z *zone) lookUp(reply *dns.Msg, q dns.Question, labels []string, s *direct
 func (z *zone) serverName() string { return serverLabels + "." + z.domain }
 
 // addresses returns each address of the endpoints once that is of the type in a question.
-func addresses(q dns.Question, endpoints []directory.Endpoint) (records []dns.RR) {
+func addresses(q dns.Question, endpoints []discovery.Endpoint) (records []dns.RR) {
 	seen := map[string]bool{}
 	for _, e := range endpoints {
 		for _, ip := range append(e.OtherAddresses.Names(), e.Address) {
@@ -170,7 +170,7 @@ func address(name, text string) dns.RR {
 }
 
 // label names an endpoint the same on all nodes. The names of nodes and processes may have characters that DNS does not take.
-func label(e directory.Endpoint) string {
+func label(e discovery.Endpoint) string {
 	hash := fnv.New64a()
 	fmt.Fprintf(hash, "%s\x00%s\x00%d", e.Node, e.Name, e.Port)
 	return fmt.Sprintf("%016x", hash.Sum64())

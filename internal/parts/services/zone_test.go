@@ -13,25 +13,25 @@ import (
 
 	"github.com/miekg/dns"
 
-	"github.com/supvisors/supvisors/internal/service/directory"
+	"github.com/supvisors/supvisors/internal/discovery"
 	"github.com/supvisors/supvisors/internal/testutil/porttest"
 )
 
 // serveZone serves some services until the test ends, and returns the address.
 func serveZone(t testing.TB) string {
-	all := directory.Services{"idle": nil, "web": {
+	all := discovery.Services{"idle": nil, "web": {
 		{Service: "web", Address: "10.0.0.1", Port: 80, Name: "a", Node: "n1"},
 		{Service: "web", Address: "10.0.0.1", Port: 81, Name: "b", Node: "n1"},
 		{Service: "web", Address: "fd00::2", Port: 80, Name: "größe.x", Node: "n 2"}}}
 	for i := range 200 {
-		all["many"] = append(all["many"], directory.Endpoint{Service: "many", Address: fmt.Sprint("10.0.1.", i), Port: 80, Name: strconv.Itoa(i), Node: "n1"})
+		all["many"] = append(all["many"], discovery.Endpoint{Service: "many", Address: fmt.Sprint("10.0.1.", i), Port: 80, Name: strconv.Itoa(i), Node: "n1"})
 	}
-	return serveSnapshot(t, &directory.Snapshot{Services: all, Address: "10.0.0.9"})
+	return serveSnapshot(t, &discovery.Snapshot{Services: all, Address: "10.0.0.9"})
 }
 
-func serveSnapshot(t testing.TB, snapshot *directory.Snapshot) string {
+func serveSnapshot(t testing.TB, snapshot *discovery.Snapshot) string {
 	address := "127.0.0.1:" + porttest.Free(t, 1)[0]
-	s := &nameServer{zone: &zone{domain: "in.test.", ttl: 7, snapshot: func() *directory.Snapshot { return snapshot }},
+	s := &nameServer{zone: &zone{domain: "in.test.", ttl: 7, snapshot: func() *discovery.Snapshot { return snapshot }},
 		log: slog.Default()}
 	var err error
 	if s.udp, err = net.ListenPacket("udp", address); err != nil {
@@ -144,9 +144,9 @@ func TestQueryWithoutQuestion(t *testing.T) {
 }
 
 func TestZoneWithUnheardPeer(t *testing.T) {
-	local := directory.Endpoint{Service: "web", Address: "10.0.0.50", OtherAddresses: "fd00::50", Port: 80}
-	address := serveSnapshot(t, &directory.Snapshot{
-		Services: directory.Services{"db": nil, "idle": nil, "web": {local}},
+	local := discovery.Endpoint{Service: "web", Address: "10.0.0.50", OtherAddresses: "fd00::50", Port: 80}
+	address := serveSnapshot(t, &discovery.Snapshot{
+		Services: discovery.Services{"db": nil, "idle": nil, "web": {local}},
 		Unheard:  []string{"n2"},
 		Doubtful: map[string]bool{"db": true, "web": true},
 	})
@@ -174,11 +174,11 @@ func TestZoneWithUnheardPeer(t *testing.T) {
 }
 
 func TestMissingAdditionalRecordsAreNoTruncation(t *testing.T) {
-	all := directory.Services{}
+	all := discovery.Services{}
 	for i := range 8 {
-		all["web"] = append(all["web"], directory.Endpoint{Service: "web", Address: "fd00::1", Port: 80 + i})
+		all["web"] = append(all["web"], discovery.Endpoint{Service: "web", Address: "fd00::1", Port: 80 + i})
 	}
-	address := serveSnapshot(t, &directory.Snapshot{Services: all})
+	address := serveSnapshot(t, &discovery.Snapshot{Services: all})
 	reply := exchange(t, "udp", address, new(dns.Msg).SetQuestion("web.in.test.", dns.TypeSRV))
 	if reply.Truncated || len(reply.Answer) != 8 || len(reply.Extra) == 8 {
 		t.Errorf("got\n%s\nwant 8 answers, fewer additional records and no TC", reply)

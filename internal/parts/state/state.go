@@ -10,9 +10,9 @@ import (
 	"github.com/supvisors/supvisors/internal/auth/key"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/daemon/base"
+	"github.com/supvisors/supvisors/internal/heartbeat"
 	"github.com/supvisors/supvisors/internal/history/journal"
 	"github.com/supvisors/supvisors/internal/supervisor/leftover"
-	"github.com/supvisors/supvisors/internal/supervisor/worker"
 )
 
 const ()
@@ -20,7 +20,7 @@ const ()
 // Part keeps the state of the node. Nothing that is wrong with it keeps the programs from running.
 type Part struct {
 	base    *base.Base
-	store   *worker.Worker    // of the keys
+	store   *heartbeat.Worker // of the keys
 	held    map[string][]byte // by name: what the image before could not write
 	passing bool              // the folder is not there for longer than what is in it
 }
@@ -42,8 +42,8 @@ func (s *Part) Open(b *base.Base) (err error) {
 		if b.Keys, err = key.Open(b.State, b.State.Path("")); err != nil {
 			b.Log.Warn("the files with the keys cannot be written: " + base.OneLine(err.Error()))
 		}
-		s.store.Set(worker.Started)
-		s.store.Set(worker.Initialized)
+		s.store.Set(heartbeat.Started)
+		s.store.Set(heartbeat.Initialized)
 	}
 	s.findLeft()
 	b.AddProblems(replacedStates(b.State.Path("")))
@@ -85,7 +85,7 @@ func (s *Part) Run(context.Context) {}
 
 // Close leaves no trace of a daemon that has ended in order, unless it keeps more than that.
 func (s *Part) Close() error {
-	defer s.store.Set(worker.Terminated)
+	defer s.store.Set(heartbeat.Terminated)
 	return s.base.InTime(func() {
 		if s.base.Records != nil {
 			s.base.Records.Close()

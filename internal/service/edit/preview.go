@@ -8,8 +8,8 @@ import (
 
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/config/ini"
+	"github.com/supvisors/supvisors/internal/config/lint"
 	"github.com/supvisors/supvisors/internal/process"
-	"github.com/supvisors/supvisors/internal/service/advice"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -93,8 +93,8 @@ func (p *Preview) check(ed *edit, was, cfg *config.Config, draft ini.Draft) {
 			wrong = append(wrong, b.Problems...)
 		}
 	}
-	doc, machine := cfg.Document(), advice.ThisMachine()
-	wrong, warnings := advice.Explain(doc, cfg.Here, machine, wrong, slices.DeleteFunc(slices.Clone(cfg.Warnings), func(w config.Problem) bool {
+	doc, machine := cfg.Document(), lint.ThisMachine()
+	wrong, warnings := lint.Explain(doc, cfg.Here, machine, wrong, slices.DeleteFunc(slices.Clone(cfg.Warnings), func(w config.Problem) bool {
 		return config.ProgramOf(w.Section) != ed.program && (w.Section != "" || slices.Contains(was.Warnings, w))
 	}))
 	for _, problem := range wrong {
@@ -107,7 +107,7 @@ func (p *Preview) check(ed *edit, was, cfg *config.Config, draft ini.Draft) {
 		if config.ProgramOf(section) != ed.program {
 			continue
 		}
-		for _, f := range advice.CheckSection(doc, cfg.Here, machine, draft, section) {
+		for _, f := range lint.CheckSection(doc, cfg.Here, machine, draft, section) {
 			if !slices.ContainsFunc(wrong, func(q config.Problem) bool { return q.Pos == f.Pos && q.Key == f.Key }) {
 				p.report(f.Level, f.Problem)
 			}

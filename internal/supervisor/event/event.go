@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/process"
-	"github.com/supvisors/supvisors/internal/process/caller"
 )
 
 // Event is one of the types of this file. Events are values and are never changed once published.

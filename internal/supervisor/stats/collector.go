@@ -11,7 +11,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/supvisors/supvisors/internal/supervisor/worker"
+	"github.com/supvisors/supvisors/internal/heartbeat"
 )
 
 // minPeriod is the shortest collecting period that is obeyed, whatever a client asks for.
@@ -38,7 +38,7 @@ type Config struct {
 	Logger     *slog.Logger    // nil is silence
 	// Worker is told what is collected, in its parts Host and Process, and of each sample that is complete; when Run is over is for the caller
 	// to tell. nil is told nothing.
-	Worker *worker.Worker
+	Worker *heartbeat.Worker
 }
 
 // Target is a program that is up.
@@ -60,7 +60,7 @@ type Collector struct {
 	host      *hostSampler
 	processes *processSampler
 	status    atomic.Pointer[Status]
-	worker    *worker.Worker
+	worker    *heartbeat.Worker
 	changed   chan struct{} // tells Run to look at the status
 	mono      func() float64
 	failures  *failures // of Run
@@ -122,7 +122,7 @@ func (c *Collector) Run(ctx context.Context) {
 	processes := collection{what: "processes", sample: c.processes.sample, forget: c.processes.forget, worker: c.worker.Sub("Process")}
 	for _, k := range []*collection{&host, &processes} {
 		k.forget()
-		defer k.worker.Set(worker.Terminated)
+		defer k.worker.Set(heartbeat.Terminated)
 	}
 	timer := time.NewTimer(0)
 	defer timer.Stop()
@@ -137,9 +137,9 @@ func (c *Collector) Run(ctx context.Context) {
 			processes.restart()
 		}
 		if status.Host || status.Process {
-			c.worker.Set(worker.Started)
+			c.worker.Set(heartbeat.Started)
 		} else {
-			c.worker.Set(worker.Terminated)
+			c.worker.Set(heartbeat.Terminated)
 		}
 		c.turn(&host, status.Host, period)
 		c.turn(&processes, status.Process, period)
@@ -160,9 +160,9 @@ func (c *Collector) turn(k *collection, on bool, period time.Duration) {
 	}
 	k.on = on
 	if on {
-		k.worker.Set(worker.Started)
+		k.worker.Set(heartbeat.Started)
 	} else {
-		k.worker.Set(worker.Terminated)
+		k.worker.Set(heartbeat.Terminated)
 	}
 	if k.wait(period) > 0 {
 		return
@@ -172,12 +172,12 @@ func (c *Collector) turn(k *collection, on bool, period time.Duration) {
 	k.last = time.Now()
 	if err := k.sample(instant{k.last, Float(c.mono())}); err != nil {
 		c.failures.report(k.what, err)
-		k.worker.Set(worker.InitializationFailed)
-		c.worker.Set(worker.InitializationFailed)
+		k.worker.Set(heartbeat.InitializationFailed)
+		c.worker.Set(heartbeat.InitializationFailed)
 		return
 	}
-	k.worker.Set(worker.Initialized)
-	c.worker.Set(worker.Initialized)
+	k.worker.Set(heartbeat.Initialized)
+	c.worker.Set(heartbeat.Initialized)
 	c.worker.Beat()
 }
 
@@ -186,7 +186,7 @@ type collection struct {
 	what   string
 	sample func(instant) error
 	forget func()
-	worker *worker.Worker
+	worker *heartbeat.Worker
 	on     bool
 	last   time.Time // when the last sample was begun
 }

@@ -13,7 +13,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/supvisors/supvisors/internal/supervisor/worker"
+	"github.com/supvisors/supvisors/internal/heartbeat"
 )
 
 // bubble runs a Collector over a fake proc in a synctest bubble. What happens is a line each: its second, what it was.
@@ -25,7 +25,7 @@ type bubble struct {
 	mu    sync.Mutex
 	lines []string
 
-	workers *worker.Registry
+	workers *heartbeat.Registry
 	changes int // those that became has returned
 	stop    func()
 }
@@ -35,7 +35,7 @@ func run(t *testing.T, cfg Config) *bubble {
 	b := &bubble{fakeProc: newFakeProc(t), begin: time.Now()}
 	b.process(fakeProcess{pid: fakeDaemon, ppid: 1})
 	cfg.Proc, cfg.Self, cfg.Depth = b.dir, fakeDaemon, 100
-	b.workers = worker.New(nil)
+	b.workers = heartbeat.New(nil)
 	cfg.Worker = b.workers.Add("Statistics")
 	cfg.Mono = func() float64 { return time.Since(b.begin).Seconds() }
 	cfg.Processes = func() []Target { b.line("processes"); return nil }
@@ -191,7 +191,7 @@ func TestRunAgain(t *testing.T) {
 		proc := newFakeProc(t)
 		proc.process(fakeProcess{pid: fakeDaemon, ppid: 1})
 		samples := 0
-		r := worker.New(nil)
+		r := heartbeat.New(nil)
 		w := r.Add("Statistics")
 		c := New(Config{Process: true, Period: 10 * time.Second, Periods: []time.Duration{10 * time.Second}, Depth: 100, Proc: proc.dir, Self: fakeDaemon,
 			Worker: w, Processes: func() []Target {
@@ -205,12 +205,12 @@ func TestRunAgain(t *testing.T) {
 		go func() { defer close(done); w.Supervise(ctx, c.Run) }()
 		time.Sleep(20500 * time.Millisecond)
 		s := r.Snapshot()
-		if w, p := s.Workers[0].Status, s.Workers[0].Subs[1].Status; w != worker.Terminated || p != worker.Terminated {
+		if w, p := s.Workers[0].Status, s.Workers[0].Subs[1].Status; w != heartbeat.Terminated || p != heartbeat.Terminated {
 			t.Errorf("after the panic it is %v, Process is %v", w, p)
 		}
 		time.Sleep(11 * time.Second)
 		s = r.Snapshot()
-		if w, p := s.Workers[0].Status, s.Workers[0].Subs[1].Status; w != worker.Initialized || p != worker.Initialized {
+		if w, p := s.Workers[0].Status, s.Workers[0].Subs[1].Status; w != heartbeat.Initialized || p != heartbeat.Initialized {
 			t.Errorf("a second later it is %v, Process is %v", w, p)
 		}
 		if h, _ := c.ProcessHistory(Supervisord, 10*time.Second); len(h.Points) != 1 || samples != 5 {
@@ -218,7 +218,7 @@ func TestRunAgain(t *testing.T) {
 		}
 		stop()
 		<-done
-		if got := r.Snapshot().Workers[0].Status; got != worker.Terminated {
+		if got := r.Snapshot().Workers[0].Status; got != heartbeat.Terminated {
 			t.Errorf("at the end it is %v", got)
 		}
 	})

@@ -1,0 +1,263 @@
+package lint
+
+import (
+	"errors"
+	"path"
+	"slices"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/supvisors/supvisors/internal/config/ini"
+)
+
+// checkCommand looks for what keeps a command from starting or from staying.
+func checkCommand(p *program) {
+	text := p.command.Text
+	if strings.Contains(text, "{{") || strings.Contains(text, "{%") { // a template, before it is filled in
+		return
+	}
+	if _, err := split(text); err != nil {
+		p.unclosed(err)
+		return
+	}
+	if len(p.words) == 0 {
+		if _, ok := p.option(p.key); ok {
+			p.warn(p.key, "the command is empty: write what is to be run")
+		}
+		return
+	}
+	for _, check := range []func(*program) bool{(*program).commented, (*program).typography, (*program).shellWord, (*program).shellSyntax, (*program).scriptWords} {
+		if check(p) {
+			return // the rest of the command cannot be judged
+		}
+	}
+	p.executable()
+	if p.key == "command" {
+		p.background()
+	}
+}
+
+// unclosed says why a command cannot be split into words.
+func (p *program) unclosed(err error) bool {
+	if errors.Is(err, ini.ErrNoEscapedCharacter) {
+		return p.warn(p.key, "the command cannot start, it ends with a backslash that escapes nothing: leave it out, an indented line continues the command")
+	}
+	if sign := p.unclosedBy(p.key); sign != "" {
+		return p.warn(p.key, "the command cannot start, its quote is not closed: a %s after a blank begins a comment, between quotes too, "+
+			"so leave out the blank before it", sign)
+	}
+	return p.warn(p.key, "the command cannot start, a quote is not closed: close it, or write a backslash before a quote that is part of the text")
+}
+
+// typography finds characters that an editor or a web page has put in the place of plain ones.
+func (p *program) typography() bool {
+	for _, w := range p.words {
+		first, _ := utf8.DecodeRuneInString(w.bare)
+		switch {
+		case strings.ContainsAny(w.bare, "“”„‘’"):
+			return p.warn(p.key, "the command has typographic quotes, which group nothing: write plain ones")
+		case strings.ContainsRune(w.bare, '\u00a0'):
+			return p.warn(p.key, "the command has a no-break space, which separates nothing: write a plain blank")
+		case first == '–' || first == '—':
+			return p.warn(p.key, "%s begins with a long dash, which is no option: write - or --", w.text)
+		case strings.HasPrefix(w.text, "\n") && !w.quoted():
+			return p.warn(p.key, "a backslash at the end of a line gives the program a line end as part of the next argument: leave it out, "+
+				"an indented line continues the command")
+		}
+	}
+	return false
+}
+
+// shellWords are commands that only shells have, with the cure.
+var shellWords = map[string]string{
+	"cd": "set directory instead", "export": "set environment instead", "exec": "leave it out", "ulimit": "", "umask": "set umask instead",
+	"source": "", ".": "", "set": "", "unset": "", "eval": "", "trap": "", "alias": "", "if": "", "while": "", "for": "", "until": "", "case": "",
+}
+
+const inShell = `write /bin/sh -c "..." around the whole`
+
+// shellWord finds a command that begins with what only a shell knows.
+func (p *program) shellWord() bool {
+	first := p.words[0]
+	if name, _, ok := strings.Cut(first.bare, "="); ok && isName(name) {
+		_, value, _ := strings.Cut(first.text, "=")
+		return p.warn(p.key, `%s is taken for the program, as no shell reads the command: set environment=%s="%s" instead, or write env before it`,
+			first.text, name, value)
+	}
+	cure, ok := shellWords[first.bare]
+	if !ok {
+		return false
+	}
+	if cure == "" || slices.ContainsFunc(p.words, func(w word) bool { return operator(w) != "" }) {
+		cure = inShell
+	}
+	return p.warn(p.key, "%s is a command of shells, and no shell reads this one: %s", first.text, cure)
+}
+
+// isName reports whether a shell takes the text for the name of a variable.
+func isName(s string) bool {
+	for i, c := range []byte(s) {
+		if c != '_' && (c|0x20 < 'a' || c|0x20 > 'z') && (i == 0 || c < '0' || c > '9') {
+			return false
+		}
+	}
+	return s != ""
+}
+
+// shellSyntax finds what a program gets as a plain argument although it is meant for a shell.
+func (p *program) shellSyntax() bool {
+	if slices.Contains(readers, path.Base(p.words[0].text)) {
+		return false
+	}
+	script := scriptOf(p.words)
+	for i, w := range p.words {
+		op := operator(w)
+		if i == len(p.words)-1 && op == "" && strings.HasSuffix(w.bare, "&") && !strings.Contains(w.bare, "?") {
+			op = "&"
+		}
+		switch {
+		case i == script:
+		case op != "" && script >= 0 && i > script:
+			return p.warn(p.key, `the shell reads only the first word after -c, and %s is not in it: write quotes around all that follows -c`, op)
+		case op == ";" && path.Base(p.words[0].text) == "nginx":
+			return p.warn(p.key, `nginx takes only the first word after -g for its directive: write -g "daemon off;"`)
+		case op == "&":
+			return p.warn(p.key, "& is given to the program as an argument, as no shell reads the command: leave it out, the program has to stay in the foreground")
+		case op == ">" || op == "<":
+			return p.warn(p.key, "%s redirects nothing, as no shell reads the command: set stdout_logfile or redirect_stderr instead, or %s", w.text, inShell)
+		case op != "":
+			return p.warn(p.key, "%s is given to the program as an argument, as no shell reads the command: %s", op, inShell)
+		}
+		if p.expansion(i, script) {
+			return true
+		}
+	}
+	return false
+}
+
+// expansion finds a variable, a home directory or a pattern that only a shell would expand.
+func (p *program) expansion(i, script int) bool {
+	w := p.words[i]
+	code := i == script || i > 0 && w.quoted() && isCode(p.words[i-1].text)
+	switch name := variable(w.expands); {
+	case code:
+	case name == "(":
+		return p.warn(p.key, "%s is not replaced by its output, as no shell reads the command: %s", w.text, inShell)
+	case strings.HasPrefix(name, "SUPERVISOR_"): // only the program and the commands around it have it
+		return p.warn(p.key, "$%s is not expanded, as no shell reads the command: %s", name, inShell)
+	case name != "":
+		return p.warn(p.key, "$%s is not expanded, as no shell reads the command: write %%(ENV_%s)s, or %s", name, name, inShell)
+	}
+	if strings.HasPrefix(w.bare, "~") && (w.bare == "~" || strings.Contains(w.bare, "/")) {
+		return p.warn(p.key, "~ is not expanded, as no shell reads the command: write the path in full")
+	}
+	globs := slices.Contains(literal, path.Base(p.words[0].text)) || i > 0 && p.words[i-1].text == "-jar"
+	if i > 0 && globs && !strings.HasPrefix(w.bare, "-") && strings.ContainsAny(w.bare, "*?") {
+		return p.warn(p.key, "%s is not expanded, as no shell reads the command: write the names in full, or %s", w.text, inShell)
+	}
+	return false
+}
+
+// readers hand their arguments to a shell, or have a use of their own for what looks like its syntax.
+var readers = []string{"ssh", "autossh", "sshpass", "rsh", "watch", "parallel", "tmux", "screen", "eval", "expr", "test", "["}
+
+// literal are programs that take a file name as it is.
+var literal = []string{"cat", "tail", "head", "ls", "rm", "cp", "mv", "chmod", "chown", "touch", "sh", "bash"}
+
+// scriptWords finds a script after -c that is not in quotes, so that the shell runs its first word only.
+func (p *program) scriptWords() bool {
+	i := scriptOf(p.words)
+	if i < 0 || i+1 >= len(p.words) || strings.ContainsRune(p.words[i].bare, veil) {
+		return false
+	}
+	return p.warn(p.key, `the shell reads only the first word after -c, which is %s: write quotes around all that follows -c`, p.words[i].text)
+}
+
+var shells = []string{"sh", "bash", "dash", "ash", "zsh", "ksh"}
+
+// scriptOf returns which word a shell takes for its script, -1 when there is none.
+func scriptOf(words []word) int {
+	shell, user := false, false
+	for i, w := range words {
+		base := path.Base(w.text)
+		switch {
+		case slices.Contains(shells, base):
+			shell = true
+		case base == "su" || base == "runuser" || base == "flock" || base == "script": // -c may come anywhere after them
+			user = true
+		case strings.HasPrefix(w.text, "--"):
+		case (shell || user) && strings.HasPrefix(w.text, "-") && strings.Contains(w.text, "c"):
+			if i+1 < len(words) {
+				return i + 1
+			}
+		case !strings.HasPrefix(w.text, "-") && i > 0 && !strings.EqualFold(words[i-1].text, "-o"):
+			shell = false
+		}
+	}
+	return -1
+}
+
+// operator returns the operator of a shell that a word is, "" for none. Redirections are > or <.
+func operator(w word) string {
+	switch w.bare {
+	case "&&", "||", "|", ";", "&", "|&":
+		return w.bare
+	}
+	if len(w.bare) > 1 && strings.HasSuffix(w.bare, ";") {
+		return ";"
+	}
+	rest := strings.TrimLeft(w.bare, "0123456789")
+	if rest == w.bare {
+		rest = strings.TrimPrefix(rest, "&")
+	}
+	placeholder := strings.HasPrefix(rest, "<") && strings.HasSuffix(rest, ">")
+	if rest == "" || rest[0] != '>' && rest[0] != '<' || placeholder || strings.HasPrefix(rest[1:], "=") {
+		return ""
+	}
+	return rest[:1]
+}
+
+// variable returns the name of the first variable that a shell would expand in the text, "(" for the output of a command, "" for none. What
+// may be part of a password or a pattern is none: a name has to be in capitals, or an element of a path.
+func variable(text string) string {
+	if strings.Count(text, "`") > 1 {
+		return "("
+	}
+	for i := 0; i < len(text); i++ {
+		if text[i] != '$' {
+			continue
+		}
+		rest := text[i+1:]
+		if strings.HasPrefix(rest, "(") {
+			return "("
+		}
+		rest = strings.TrimPrefix(rest, "{")
+		n := 0
+		for n < len(rest) && isName(rest[:n+1]) {
+			n++
+		}
+		name := rest[:n]
+		after := strings.TrimPrefix(rest[n:], "}")
+		element := (i == 0 || strings.IndexByte("/=:", text[i-1]) >= 0) && (after == "" || strings.IndexByte("/:", after[0]) >= 0)
+		if n > 1 && name == strings.ToUpper(name) || n > 0 && element {
+			return name
+		}
+	}
+	return ""
+}
+
+// isCode reports whether an option is followed by a text in some language.
+func isCode(option string) bool {
+	return len(option) > 1 && option[0] == '-' && (strings.ContainsAny(option[len(option)-1:], "cer") && option[1] != '-' ||
+		option == "--eval" || option == "--command" || option == "--execute")
+}
+
+// checkEnvironment finds values that refer to $PATH and the like, which are not expanded.
+func checkEnvironment(p *program) {
+	for _, v := range p.environment() {
+		if name := variable(v.Value); name != "" && (name == v.Key || slices.Contains([]string{"PATH", "HOME", "PWD", "USER"}, name)) {
+			p.warn("environment", "$%s in %s is not expanded here: write %%(ENV_%s)s", name, v.Key, name)
+			return
+		}
+	}
+}

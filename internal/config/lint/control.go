@@ -1,0 +1,119 @@
+package lint
+
+import (
+	"context"
+	"crypto/sha1" //nolint:gosec // Supervisor's way to write a password
+	"encoding/hex"
+	"net/url"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/supvisors/supvisors/internal/config/ini"
+)
+
+// checkControl finds out whether supervisorctl reaches the daemon with what [supervisorctl] says.
+func checkControl(_ context.Context, s *source) {
+	ctl := s.section("supervisorctl")
+	where, given := ctl.option("serverurl")
+	_, written := s.doc.Lookup(ctl.name, "serverurl")
+	servers := s.servers()
+	switch {
+	case !s.doc.Has(ctl.name), written && !given: // supervisorctl gets the address by -s or is not used; or the option is wrong
+		return
+	case len(servers) == 0 && s.hasServer():
+		return // its address is wrong, which loading the configuration reports
+	case len(servers) == 0:
+		ctl.note("serverurl", "supervisorctl cannot reach the daemon, because the configuration has no server: add [unix_http_server] with file=")
+		return
+	}
+	missing := ""
+	if !given {
+		where.Text, missing = "http://localhost:9001", "without serverurl "
+	}
+	e, other := s.reached(where.Text, servers)
+	switch {
+	case other:
+	case e == nil:
+		ctl.warn("serverurl", "%ssupervisorctl calls %s, where this daemon does not listen: write serverurl=%s", missing, where.Text, servers[0].url())
+	case e.path == "" && strings.HasPrefix(where.Text, "https") != e.isSecure():
+		ctl.warn("serverurl", "[%s] does not speak %s: write serverurl=%s", e.name, strings.ToUpper(strings.SplitN(where.Text, ":", 2)[0]), e.url())
+	default:
+		ctl.login(e)
+	}
+}
+
+func (s *source) hasServer() bool {
+	return slices.ContainsFunc(s.doc.Sections(), func(name string) bool { return strings.Contains(name, "_http_server") })
+}
+
+// reached returns the server that an address leads to; other is true when it is none of this machine, or cannot be read.
+func (s *source) reached(address string, servers []server) (e *server, other bool) {
+	if path, isSocket := strings.CutPrefix(address, "unix://"); isSocket {
+		path, _ = ini.Normalize(path)
+		i := slices.IndexFunc(servers, func(e server) bool { return e.path != "" && resolved(e.path) == resolved(path) })
+		if i < 0 {
+			return nil, false
+		}
+		return &servers[i], false
+	}
+	u, err := url.Parse(address)
+	if err != nil || u.Scheme != "http" && u.Scheme != "https" {
+		return nil, true
+	}
+	host := strings.ToLower(u.Hostname())
+	port, _ := strconv.Atoi(u.Port())
+	known := isLoopback(host) || host == strings.ToLower(s.Name)
+	for i, e := range servers {
+		if e.path == "" && e.port == port && (reaches(host, e.host) || !isLoopback(e.host) && !isLoopback(host)) {
+			return &servers[i], false
+		}
+		known = known || e.path == "" && host == e.host
+	}
+	return nil, !known
+}
+
+// resolved follows the links in the directory of a socket: /var/run is /run.
+func resolved(path string) string {
+	if dir, err := filepath.EvalSymlinks(filepath.Dir(path)); err == nil {
+		return filepath.Join(dir, filepath.Base(path))
+	}
+	return path
+}
+
+// login compares the user and the password of [supervisorctl] with those of the server.
+func (s *section) login(e *server) bool {
+	wanted, protected := e.option("username")
+	user, given := s.option("username")
+	password, _ := s.option("password")
+	switch {
+	case !protected:
+		return false
+	case !given:
+		return s.note("username", "supervisorctl asks for the password, as [%s] has one: write username and password here, where scripts use it",
+			e.name)
+	}
+	for _, prefix := range []string{"", "read_only_"} {
+		name, _ := e.option(prefix + "username")
+		secret, ok := e.option(prefix + "password")
+		switch {
+		case !ok || name.Text != user.Text:
+		case fits(password.Text, secret.Text):
+			return false
+		default:
+			return s.warn("password", "[%s] has another password for %s: write the same", e.name, user.Text)
+		}
+	}
+	return s.warn("username", "[%s] has another user: write username=%s, with the same password", e.name, wanted.Text)
+}
+
+// fits reports whether a server with this password takes the one that is given.
+func fits(given, wanted string) bool {
+	hash, ok := strings.CutPrefix(wanted, "{SHA}")
+	if !ok {
+		return given == wanted
+	}
+	sum := sha1.Sum([]byte(given)) //nolint:gosec // as above
+	return strings.EqualFold(hash, hex.EncodeToString(sum[:]))
+}

@@ -1,0 +1,70 @@
+package lint
+
+import (
+	"context"
+	"log/slog"
+	"net"
+	"path/filepath"
+	"strings"
+
+	"github.com/supvisors/supvisors/internal/config/ini"
+)
+
+// checkLogins finds ports without a login, and passwords that other users can read.
+func checkLogins(_ context.Context, s *source) {
+	users := false
+	for _, name := range s.doc.Sections() {
+		user, ok := strings.CutPrefix(name, "user:")
+		if !ok {
+			continue
+		}
+		users = true
+		sec := s.section(name)
+		if v, ok := sec.option("password"); ok && v.Text != "" && !strings.HasPrefix(v.Text, "$2") {
+			sec.note("password", "the password of %s can be read here: write the line that supervisorctl passwd makes of it", user)
+		}
+	}
+	for _, e := range s.servers() {
+		if _, protected := e.option("username"); e.path != "" || protected || users {
+			continue
+		}
+		v, _ := s.section("supervisord").option("edit_programs")
+		if on, _ := ini.Bool(v.Text); on {
+			s.section("supervisord").report(slog.LevelWarn, "edit_programs", "editing stays off, because [%s] has no login: add username and password, or a section [user:NAME]", e.name)
+		}
+		if isLoopback(e.host) {
+			continue
+		}
+		level := slog.LevelWarn
+		if ip := net.ParseIP(e.host); ip == nil || ip.IsPrivate() || ip.IsLinkLocalUnicast() { // a firewall may stand in front
+			level = slog.LevelInfo
+		}
+		e.report(level, "port", "every client that reaches this port may do everything: add username and password, or a section [user:NAME]")
+	}
+	s.readable()
+}
+
+// secrets are the options that have one.
+var secrets = []string{"password", "read_only_password", "cluster_secret"}
+
+// readable finds secrets in files that every user of the machine can read, one for each file.
+func (s *source) readable() {
+	told := map[string]bool{}
+	for _, name := range s.doc.Sections() {
+		sec := s.section(name)
+		for _, key := range secrets {
+			v, ok := sec.option(key)
+			if !ok || v.Text == "" || strings.HasPrefix(v.Text, "$2") || told[v.Pos.File] {
+				continue
+			}
+			file := v.Pos.File
+			if !filepath.IsAbs(file) {
+				file = filepath.Join(s.here, file)
+			}
+			if info, err := s.stat(file); err == nil && info.Mode()&0o004 != 0 {
+				told[v.Pos.File] = true
+				sec.note(key, "every user of this machine can read it: run chmod o-r %s", file)
+			}
+		}
+	}
+}

@@ -1,0 +1,109 @@
+package discovery
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/supvisors/supvisors/internal/cluster"
+)
+
+// Snapshot is what a node knows about services at one moment, and what it cannot know. It is read-only.
+type Snapshot struct {
+	Services Services
+	// Address is the IP address at which clients reach this node.
+	Address string
+	// Unheard has the sorted nicks of the peers that this node does not hear, and that are not known to be gone.
+	Unheard []string
+	// Doubtful has the services that those peers offered when they were last heard.
+	Doubtful map[string]bool
+	// HasStrangers is true if there may be a peer from which this node has never received state, so that its
+	// services are unknown.
+	HasStrangers bool
+}
+
+// IsComplete reports whether every peer is either heard or gone.
+func (s *Snapshot) IsComplete() bool { return len(s.Unheard) == 0 && !s.HasStrangers }
+
+// MayLack reports whether a service may have endpoints that are not in the snapshot.
+func (s *Snapshot) MayLack(service string) bool {
+	_, isConfigured := s.Services[service]
+	return s.HasStrangers || s.Doubtful[service] || !isConfigured && !s.IsComplete()
+}
+
+// IsUnknown reports whether a service has no endpoint only as far as this node knows.
+func (s *Snapshot) IsUnknown(service string) bool {
+	return len(s.Services[service]) == 0 && s.MayLack(service)
+}
+
+// Equal reports whether two snapshots lead to the same answers about services.
+func (s *Snapshot) Equal(other *Snapshot) bool {
+	return maps.EqualFunc(s.Services, other.Services, slices.Equal) && slices.Equal(s.Unheard, other.Unheard) &&
+		maps.Equal(s.Doubtful, other.Doubtful) && s.HasStrangers == other.HasStrangers
+}
+
+// WithLastKnown returns the services of the snapshot. An unknown service gets those of its earlier endpoints that are
+// on unheard peers.
+func (s *Snapshot) WithLastKnown(earlier Services) Services {
+	if s.IsComplete() {
+		return s.Services
+	}
+	all := maps.Clone(s.Services)
+	for name, endpoints := range earlier {
+		if s.IsUnknown(name) {
+			all[name] = slices.DeleteFunc(slices.Clone(endpoints), func(e Endpoint) bool {
+				return !slices.Contains(s.Unheard, e.Node)
+			})
+		}
+	}
+	return all
+}
+
+func isHeard(n *cluster.InstanceView) bool {
+	return n.State == cluster.InstanceRunning || n.State == cluster.InstanceChecked
+}
+
+func (s *Snapshot) markUnheard(nick string) {
+	if i, found := slices.BinarySearch(s.Unheard, nick); !found {
+		s.Unheard = slices.Insert(s.Unheard, i, nick)
+	}
+}
+
+// findUnheard fills Unheard and HasStrangers. A node that has withdrawn from its cluster expects no peers.
+func (s *Snapshot) findUnheard(v *cluster.View) {
+	if v.Self.Standing >= cluster.Withdrawn {
+		return
+	}
+	var witnesses []*cluster.InstanceView
+	for _, n := range v.Instances {
+		if n != v.Self && isHeard(n) {
+			witnesses = append(witnesses, n)
+		}
+	}
+	for _, n := range v.Instances {
+		if n != v.Self && !isHeard(n) && !isGone(v, n, witnesses) {
+			s.markUnheard(n.Nick)
+			s.HasStrangers = s.HasStrangers || n.TickAt.IsZero()
+		}
+	}
+	if v.Self.Modes.Discovery && v.Self.Modes.State < cluster.Distribution && len(v.Instances) == 1 {
+		s.HasStrangers = true // The node is still looking for its first peer.
+	}
+}
+
+// isGone reports whether an absent peer has ended in order, or the peers that this node hears have lost it too.
+// Without such a witness, this node may be the one that is cut off.
+func isGone(v *cluster.View, n *cluster.InstanceView, witnesses []*cluster.InstanceView) bool {
+	if n.Absence.Planned() || slices.Contains(v.Self.Modes.Left, n.Identifier) {
+		return true
+	}
+	isConfirmed := false
+	for _, w := range witnesses {
+		state := w.Modes.Instances[n.Identifier]
+		if state == cluster.InstanceRunning || state == cluster.InstanceChecked {
+			return false
+		}
+		// A node that has just started may not have been in contact with the peer yet, so its view does not count.
+		isConfirmed = isConfirmed || !n.TickAt.IsZero() || w.Modes.State > cluster.Synchronization
+	}
+	return isConfirmed
+}
