@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/supvisors/supvisors/internal/api"
 	"github.com/supvisors/supvisors/internal/process"
-	"github.com/supvisors/supvisors/internal/service"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -162,7 +162,7 @@ func TestTailOfAnyName(t *testing.T) {
 
 // What a command tells the daemon is described there, by the method with its name.
 func TestFlagsOfMethods(t *testing.T) {
-	methods, err := service.Remote(nil)
+	methods, err := api.Remote(nil)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -23,10 +23,10 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/supvisors/supvisors/internal/api"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/daemon/build"
-	"github.com/supvisors/supvisors/internal/service"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/internal/supervisor/child"
 	"github.com/supvisors/supvisors/internal/supervisor/fork"
@@ -150,14 +150,14 @@ func stateFile(s *savedState) (*os.File, error) {
 // checkBinary returns why a binary must not become the next image.
 func checkBinary(path string) error {
 	if !filepath.IsAbs(path) {
-		return &service.UpgradeError{Kind: service.BadPath, Text: path + " is not an absolute path"}
+		return &api.UpgradeError{Kind: api.BadPath, Text: path + " is not an absolute path"}
 	}
 	info, err := os.Stat(path)
 	switch {
 	case err != nil:
-		return &service.UpgradeError{Kind: service.NoBinary, Text: err.Error()}
+		return &api.UpgradeError{Kind: api.NoBinary, Text: err.Error()}
 	case !info.Mode().IsRegular() || info.Mode()&0o111 == 0:
-		return &service.UpgradeError{Kind: service.NotExecutable, Text: path + " is not an executable file"}
+		return &api.UpgradeError{Kind: api.NotExecutable, Text: path + " is not an executable file"}
 	}
 	owner := int(info.Sys().(*syscall.Stat_t).Uid)
 	if owner != 0 && owner != os.Geteuid() || info.Mode()&0o002 != 0 {
@@ -216,7 +216,7 @@ func (s *session) checkUpgrade(ctx context.Context, path string) error {
 		text = err.Error()
 	}
 	if ended, ok := errors.AsType[*child.StatusError](err); ok && ended.Status.ExitStatus() == badConfig {
-		return &service.UpgradeError{Kind: service.BadConfig, Text: text}
+		return &api.UpgradeError{Kind: api.BadConfig, Text: text}
 	}
 	return fmt.Errorf("%s cannot take over: %s", path, text)
 }
@@ -224,7 +224,7 @@ func (s *session) checkUpgrade(ctx context.Context, path string) error {
 // canReopen tells what has become of the files that are in use, if another image could not open them.
 func (s *session) canReopen(ctx context.Context) error {
 	if err := base.CheckTLS(s.Config); err != nil {
-		return &service.UpgradeError{Kind: service.BadConfig, Text: err.Error()}
+		return &api.UpgradeError{Kind: api.BadConfig, Text: err.Error()}
 	}
 	if err := s.State.Answers(ctx); err != nil {
 		return err

@@ -7,16 +7,16 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/api"
 	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/daemon/build"
-	"github.com/supvisors/supvisors/internal/service"
 )
 
 // errUpgrading is the answer to a second upgrade before the first one has begun.
 var errUpgrading = errors.New("an upgrade is under way")
 
 // showImage returns what ops.info tells.
-func (s *session) showImage() service.Image {
+func (s *session) showImage() api.Image {
 	p := s.process
 	rules := ""
 	if s.Cluster != nil {
@@ -24,7 +24,7 @@ func (s *session) showImage() service.Image {
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return service.Image{Version: build.Version, Commit: build.Commit(), Path: p.image.Path, Since: p.image.Since, Upgrades: p.image.Upgrades,
+	return api.Image{Version: build.Version, Commit: build.Commit(), Path: p.image.Path, Since: p.image.Since, Upgrades: p.image.Upgrades,
 		LastError: p.image.LastError, Rules: rules}
 }
 
@@ -77,7 +77,7 @@ func (s *session) pauseParts(ctx context.Context) error {
 			for _, resume := range resumes {
 				resume()
 			}
-			return &service.UpgradeError{Kind: service.Busy, Text: fmt.Sprintf("%v; upgrade when that has ended", err)}
+			return &api.UpgradeError{Kind: api.Busy, Text: fmt.Sprintf("%v; upgrade when that has ended", err)}
 		}
 		resumes = append(resumes, resume)
 	}

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/supvisors/supvisors/internal/service"
+	"github.com/supvisors/supvisors/internal/api"
 	"github.com/supvisors/supvisors/rest/device"
 	"github.com/supvisors/supvisors/rpc"
 )
@@ -259,7 +259,7 @@ func TestOwns(t *testing.T) {
 			t.Errorf("%q: %t", path, !want)
 		}
 	}
-	table, err := service.Remote(func(context.Context, string, rpc.Args) (any, error) { return nil, nil })
+	table, err := api.Remote(func(context.Context, string, rpc.Args) (any, error) { return nil, nil })
 	if err != nil {
 		t.Fatal(err)
 	}

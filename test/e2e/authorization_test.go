@@ -13,8 +13,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/supvisors/supvisors/internal/api"
 	"github.com/supvisors/supvisors/internal/node/gossip"
-	"github.com/supvisors/supvisors/internal/service"
 	"github.com/supvisors/supvisors/internal/testutil/daemontest"
 	"github.com/supvisors/supvisors/internal/testutil/porttest"
 	"github.com/supvisors/supvisors/rpc"
@@ -124,7 +124,7 @@ func viaProxy(t *testing.T, site string) string {
 
 // callOn calls a method on another node, and returns the code of the fault from either node, or 0.
 func callOn(ctx context.Context, client *rpc.Client, node, method string, args []any) int {
-	var answers []service.NodeAnswer
+	var answers []api.NodeAnswer
 	if err := client.Call(ctx, "ops.on", &answers, node, method, args); err != nil {
 		return codeOf(err)
 	}
@@ -147,7 +147,7 @@ func sampleArgs(t *testing.T, method string) []any {
 	case "supvisors.start_any_process":
 		return []any{"CONFIG", "spare"}
 	}
-	table, err := service.Remote(nil)
+	table, err := api.Remote(nil)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/supvisors/supvisors/internal/service/doctor"
+	"github.com/supvisors/supvisors/internal/api/doctor"
 )
 
 // A node without rules starts a second copy of a process under QUORUM. Both nodes must raise the alarm.

@@ -11,7 +11,7 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/supvisors/supvisors/internal/service/edit"
+	"github.com/supvisors/supvisors/internal/api/edit"
 	"github.com/supvisors/supvisors/internal/testutil/daemontest"
 	"github.com/supvisors/supvisors/rpc"
 )

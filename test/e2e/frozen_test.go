@@ -8,7 +8,7 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/supvisors/supvisors/internal/service/doctor"
+	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/testutil/daemontest"
 )
 

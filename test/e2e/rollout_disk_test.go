@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/supvisors/supvisors/internal/service"
-	"github.com/supvisors/supvisors/internal/service/doctor"
+	"github.com/supvisors/supvisors/internal/api"
+	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/testutil/daemontest"
 )
 
@@ -61,7 +61,7 @@ func deployVersions(h *daemontest.Host, versions ...string) {
 
 func rollBack(h *daemontest.Host, number int) {
 	h.T.Helper()
-	var r service.Rollout
+	var r api.Rollout
 	h.MustCall(&r, "ops.deploy", "web", map[string]any{"back": number})
 	awaitRollout(h, r, "done")
 }
@@ -78,7 +78,7 @@ func mustSucceed(t *testing.T, errs ...error) {
 // listReleases returns the numbers in use with their nodes, and then the differences.
 func listReleases(h *daemontest.Host) string {
 	h.T.Helper()
-	var list service.ReleaseStatus
+	var list api.ReleaseStatus
 	h.MustCall(&list, "ops.releases")
 	var lines []string
 	for _, r := range list.Releases {
@@ -216,8 +216,8 @@ func TestCatchUpIsShownAndRetried(t *testing.T) {
 	c.Start(other)
 	awaitSteps(late, "prepare", "begin end begin")
 	const reason = "the node first catches up with release 2 of web"
-	var info service.ProcessInfo
-	var why service.Why
+	var info api.ProcessInfo
+	var why api.Why
 	late.MustCall(&info, "supervisor.getProcessInfo", "web")
 	late.MustCall(&why, "ops.why", "web", true)
 	has(t, "status", info.Description, reason)

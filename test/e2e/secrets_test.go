@@ -16,9 +16,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/api"
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/config"
-	"github.com/supvisors/supvisors/internal/service"
 	"github.com/supvisors/supvisors/internal/testutil/daemontest"
 	"github.com/supvisors/supvisors/internal/testutil/porttest"
 	"github.com/supvisors/supvisors/rpc"
@@ -258,7 +258,7 @@ func (s *secretSearch) clientOf(t *testing.T, user, agent string) *rpc.Client {
 
 // readingMethods returns the methods of the daemon that a reader may call.
 func readingMethods(t *testing.T, client *rpc.Client) (methods []*rpc.Method) {
-	table, err := service.Remote(nil)
+	table, err := api.Remote(nil)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/api"
 	"github.com/supvisors/supvisors/internal/auth"
-	"github.com/supvisors/supvisors/internal/service"
 	"github.com/supvisors/supvisors/internal/testutil/daemontest"
 )
 
@@ -18,9 +18,9 @@ import (
 func awaitTokens(h *daemontest.Host, names ...string) {
 	h.T.Helper()
 	h.Until(fmt.Sprint("the tokens are ", names), func() bool {
-		var tokens []service.TokenInfo
+		var tokens []api.TokenInfo
 		return h.Call(&tokens, "ops.token_list") == nil &&
-			slices.EqualFunc(tokens, names, func(t service.TokenInfo, name string) bool { return t.Name == name })
+			slices.EqualFunc(tokens, names, func(t api.TokenInfo, name string) bool { return t.Name == name })
 	})
 }
 

@@ -35,7 +35,7 @@ var imports = []subsystem{
 	{"internal/supervisor", []string{"internal/config", "internal/disk", "internal/listener", "internal/process"}},
 	{"internal/node", []string{"internal/cluster", "internal/disk", "internal/listener", "internal/process", "rpc", "rules"}},
 	{"internal/history", []string{"internal/disk", "internal/process", "internal/supervisor"}},
-	{"internal/service", []string{"internal/auth", "internal/cluster", "internal/config", "internal/history", "internal/node", "internal/process",
+	{"internal/api", []string{"internal/auth", "internal/cluster", "internal/config", "internal/history", "internal/node", "internal/process",
 		"internal/supervisor", "rpc", "rules"}},
 	{"internal/daemon", below("internal/daemon")},
 	{"internal/parts", below("internal/parts")},
@@ -55,7 +55,7 @@ var shared = []string{"internal/parts/host", "internal/parts/markup"}
 // below returns all subsystems that stand before one.
 func below(name string) []string {
 	all := []string{"rpc", "rules", "rest", "internal/disk", "internal/process", "internal/listener", "internal/config", "internal/cluster", "internal/auth", "internal/supervisor",
-		"internal/node", "internal/history", "internal/service", "internal/daemon", "internal/parts", "internal/cli"}
+		"internal/node", "internal/history", "internal/api", "internal/daemon", "internal/parts", "internal/cli"}
 	if i := slices.Index(all, name); i >= 0 {
 		return all[:i]
 	}

@@ -1,8 +1,8 @@
 package check
 
 import (
+	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/config"
-	"github.com/supvisors/supvisors/internal/service/doctor"
 )
 
 // links warns of paths that lead through a link which the daemon will not follow.

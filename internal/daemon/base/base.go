@@ -7,6 +7,8 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/supvisors/supvisors/internal/api"
+	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/auth"
 	"github.com/supvisors/supvisors/internal/auth/key"
 	"github.com/supvisors/supvisors/internal/cluster"
@@ -20,8 +22,6 @@ import (
 	"github.com/supvisors/supvisors/internal/node/enroll"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/process/schedule"
-	"github.com/supvisors/supvisors/internal/service"
-	"github.com/supvisors/supvisors/internal/service/doctor"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/internal/supervisor/child"
 	"github.com/supvisors/supvisors/internal/supervisor/event"
@@ -60,12 +60,12 @@ type Base struct {
 	Identity   *enroll.Keeper   // nil for a node without certificates
 	Secure     *listener.Secure // how ports speak TLS without files of their own; nil for not at all
 	Children   *child.System
-	Disabled   *service.Disabilities
+	Disabled   *api.Disabilities
 	Supervisor *supervisor.Supervisor
 	// Elsewhere is what the cluster knows of processes; nil without one.
 	Elsewhere supervisor.Elsewhere
 	Leases    child.Leases // nil without a cluster
-	Service   service.Deps
+	Service   api.Deps
 	Templates Templates  // is set before any part runs
 	Table     *rpc.Table // of the Service
 	Loops     func() health.Check

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/api"
 	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/daemon/build"
 	"github.com/supvisors/supvisors/internal/daemon/trust"
@@ -16,7 +17,6 @@ import (
 	"github.com/supvisors/supvisors/internal/node"
 	"github.com/supvisors/supvisors/internal/parts/agent/agreement"
 	"github.com/supvisors/supvisors/internal/process"
-	"github.com/supvisors/supvisors/internal/service"
 	"github.com/supvisors/supvisors/internal/supervisor/event"
 	"github.com/supvisors/supvisors/rest/agent"
 )
@@ -112,7 +112,7 @@ func (p *Part) config(b *base.Base) Config {
 		c.Cluster, c.Membership, c.Secret, c.Peers = OfNode(n.Node), n.Node, n.Secret, n.Peers
 		c.RuleSet, c.RPC = n.Rules.Set, n.URL
 		c.Rules = func(group string) (any, error) {
-			value, ok := service.RulesOf(n.View(), group)
+			value, ok := api.RulesOf(n.View(), group)
 			if !ok {
 				return nil, errors.New("the cluster does not know the application " + group)
 			}

@@ -9,11 +9,11 @@ import (
 	"sync"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/api"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/history/usage"
 	"github.com/supvisors/supvisors/internal/node"
 	"github.com/supvisors/supvisors/internal/process"
-	"github.com/supvisors/supvisors/internal/service"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/internal/supervisor/stats"
 	"github.com/supvisors/supvisors/rules"
@@ -49,7 +49,7 @@ type Config struct {
 	RulesRead func() (files []string, problems []rules.Problem)
 	MainLog   func() (path string, err error)
 	Version   string
-	Rollouts  service.Rollouts // nil shows none
+	Rollouts  api.Rollouts // nil shows none
 	Look      Look
 	Log       *slog.Logger
 }

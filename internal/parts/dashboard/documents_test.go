@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/supvisors/supvisors/internal/service"
+	"github.com/supvisors/supvisors/internal/api"
 )
 
 var update = flag.Bool("update", false, "write the types of the documents anew")
@@ -69,7 +69,7 @@ func documents() string {
 		fmt.Fprintf(&text, "interface %s { %s }\n", t.Name(), strings.Join(lines, " "))
 	}
 	for _, document := range []any{Snapshot{}, Change{}, Sequence{}, Stats{}, LogChunk{},
-		Found{}, Usage{}, Watching{}, Plan{}, Preview{}, Forecast{}, Entry{}, Run{}, Check{}, Samples{}, service.FleetStatus{}} {
+		Found{}, Usage{}, Watching{}, Plan{}, Preview{}, Forecast{}, Entry{}, Run{}, Check{}, Samples{}, api.FleetStatus{}} {
 		declare(reflect.TypeOf(document))
 	}
 	text.WriteString("}\n")

@@ -5,9 +5,9 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/supvisors/supvisors/internal/api"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/process/pattern"
-	"github.com/supvisors/supvisors/internal/service"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -91,14 +91,14 @@ func (d *Dashboard) undrain(ctx context.Context, r order) error {
 }
 
 // changeNode calls a row that answers with one NodeChange.
-func (d *Dashboard) changeNode(ctx context.Context, method string, args ...any) (service.NodeChange, error) {
-	var changes []service.NodeChange
+func (d *Dashboard) changeNode(ctx context.Context, method string, args ...any) (api.NodeChange, error) {
+	var changes []api.NodeChange
 	err := d.callInto(ctx, &changes, "", method, args...)
 	switch {
 	case err != nil:
-		return service.NodeChange{}, err
+		return api.NodeChange{}, err
 	case len(changes) != 1:
-		return service.NodeChange{}, errors.New("the node has left the cluster")
+		return api.NodeChange{}, errors.New("the node has left the cluster")
 	case changes[0].Error != "":
 		return changes[0], errors.New(changes[0].Error)
 	}

@@ -3,8 +3,8 @@ package dashboard
 import (
 	"testing"
 
+	"github.com/supvisors/supvisors/internal/api"
 	"github.com/supvisors/supvisors/internal/cluster"
-	"github.com/supvisors/supvisors/internal/service"
 )
 
 // A drained node names its user, unless its release does not send one.
@@ -26,13 +26,13 @@ func TestDrainedBy(t *testing.T) {
 // A drain fails if it leaves a process down, but not if a process stays.
 func TestDrainOutcome(t *testing.T) {
 	l := newLab(t, "", "loose")
-	for process, want := range map[service.ProcessChange]string{
+	for process, want := range map[api.ProcessChange]string{
 		{Name: "a", Node: "the-n1"}:                    "the-n2 is drained: a runs on the-n1",
 		{Name: "a", Node: "the-n2", Reason: "no room"}: "the-n2 is drained: a stays, no room",
 		{Name: "a", Reason: "it is FATAL"}:             "failed: the-n2 is drained: a is down, it is FATAL",
 	} {
 		l.cfg.Table = rows(func(string, []any) (any, error) {
-			return []service.NodeChange{{Node: "the-n2", Processes: []service.ProcessChange{process}}}, nil
+			return []api.NodeChange{{Node: "the-n2", Processes: []api.ProcessChange{process}}}, nil
 		})
 		r := order{JobRequest: JobRequest{Node: "n2"}, said: map[string]string{}}
 		if err := l.drain(t.Context(), r); err != nil {

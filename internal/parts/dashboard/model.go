@@ -5,7 +5,7 @@ import (
 
 	records "github.com/supvisors/supvisors/internal/history"
 
-	"github.com/supvisors/supvisors/internal/service/doctor"
+	"github.com/supvisors/supvisors/internal/api/doctor"
 )
 
 // The documents that a page reads. Times are seconds since the Epoch, 0 for never; nodes are named by their identifiers. Lists are

@@ -3,13 +3,13 @@ package dashboard
 import (
 	"context"
 
-	"github.com/supvisors/supvisors/internal/service"
+	"github.com/supvisors/supvisors/internal/api"
 	"github.com/supvisors/supvisors/rpc"
 )
 
 // followSets sends a page the latest roll-out of each set, and again with each step, until ctx ends.
 func (d *Dashboard) followSets(ctx context.Context, to chan<- message) {
-	d.cfg.Rollouts.Watch(ctx, func(r service.Rollout) {
+	d.cfg.Rollouts.Watch(ctx, func(r api.Rollout) {
 		if r.Set == 0 {
 			return
 		}

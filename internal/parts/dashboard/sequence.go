@@ -6,9 +6,9 @@ import (
 	"math"
 	"slices"
 
+	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/process"
-	"github.com/supvisors/supvisors/internal/service/doctor"
 )
 
 // openSequence is a record that goes on. Its steps stay in their places until it ends, so that a change of one process costs the same however many there are.

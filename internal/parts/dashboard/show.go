@@ -7,10 +7,10 @@ import (
 	"strings"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/node"
 	"github.com/supvisors/supvisors/internal/process"
-	"github.com/supvisors/supvisors/internal/service/doctor"
 	"github.com/supvisors/supvisors/rpc"
 )
 

@@ -5,17 +5,17 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/supvisors/supvisors/internal/api"
 	"github.com/supvisors/supvisors/internal/auth"
 	"github.com/supvisors/supvisors/internal/caller"
 	record "github.com/supvisors/supvisors/internal/history"
-	"github.com/supvisors/supvisors/internal/service"
 )
 
 // TestTokens has everybody make, see and revoke tokens as the page does. Only admins can, and nobody in particular where there is no login.
 func TestTokens(t *testing.T) {
 	d := newAlone(t, "")
 	var err error
-	if d.table, err = service.Table(service.Deps{Supervisor: d.sup.Supervisor, Log: d.sup.Log, History: &record.Log{}, // there are no such rows without one
+	if d.table, err = api.Table(api.Deps{Supervisor: d.sup.Supervisor, Log: d.sup.Log, History: &record.Log{}, // there are no such rows without one
 		Tokens: auth.NewTokens(nil, func([]auth.Token) error { return nil })}); err != nil {
 		t.Fatal(err)
 	}

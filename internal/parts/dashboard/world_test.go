@@ -13,12 +13,12 @@ import (
 	"testing"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/api"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/listener"
 	"github.com/supvisors/supvisors/internal/node"
 	"github.com/supvisors/supvisors/internal/node/gossip"
 	"github.com/supvisors/supvisors/internal/process"
-	"github.com/supvisors/supvisors/internal/service"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/internal/supervisor/event"
 	"github.com/supvisors/supvisors/internal/supervisor/supervisortest"
@@ -114,18 +114,18 @@ func newUnvisited(t *testing.T, programs string) *desk {
 			}
 		}
 	})
-	d.begin(Config{}, service.Deps{})
+	d.begin(Config{}, api.Deps{})
 	board.Store(d.Dashboard)
 	d.site = handlertest.Serve(t, d)
 	return d
 }
 
 // begin makes the dashboard and runs it.
-func (d *desk) begin(cfg Config, deps service.Deps) {
+func (d *desk) begin(cfg Config, deps api.Deps) {
 	d.t.Helper()
 	deps.Supervisor, deps.SupervisorVersion, deps.PID, deps.Log = d.sup.Supervisor, "4.3.0", 4711, d.sup.Log
 	var err error
-	if d.table, err = service.Table(deps); err != nil {
+	if d.table, err = api.Table(deps); err != nil {
 		d.t.Fatal(err)
 	}
 	set := cfg.Options.Rules
@@ -195,7 +195,7 @@ func newNodes(t *testing.T, programs string, more ...string) [2]*desk {
 			t.Fatal(err)
 		}
 		d.local.node.Store(n)
-		d.begin(Config{Node: n, Options: core}, service.Deps{Cluster: n, Options: core})
+		d.begin(Config{Node: n, Options: core}, api.Deps{Cluster: n, Options: core})
 		peers := n.Verified(n.Handler())
 		boards := n.Verified(d.Peers())
 		server := listener.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

@@ -8,13 +8,13 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/api"
 	"github.com/supvisors/supvisors/internal/auth"
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/heartbeat"
 	"github.com/supvisors/supvisors/internal/listener"
-	"github.com/supvisors/supvisors/internal/service"
 )
 
 // The pauses between attempts to open the port of the event interface double from the first to the last.
@@ -115,7 +115,7 @@ func (p *Part) open(ctx context.Context) error {
 	ws.Require = func(h http.Handler) http.Handler {
 		return callers.Protect(h, auth.Route{Door: caller.REST, Judges: true})
 	}
-	ws.Visible = func(r *http.Request) func([]byte) bool { return service.MessagesOf(caller.From(r.Context())) }
+	ws.Visible = func(r *http.Request) func([]byte) bool { return api.MessagesOf(caller.From(r.Context())) }
 	serve := ws.Serve
 	if p.link == config.ZMQ {
 		serve = NewZMQ(p.hub, p.log).Serve

@@ -1,11 +1,11 @@
 package fleet
 
 import (
+	"github.com/supvisors/supvisors/internal/api"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/history"
-	"github.com/supvisors/supvisors/internal/service"
 )
 
 // announceResults begins to record the end of each roll-out in the history, from which notifications are sent. Only
@@ -53,11 +53,11 @@ func resultRecord(r rollout.Rollout) history.Record {
 	return base.CausedBy(r.By, record)
 }
 
-// LocalVersions implements service.Rollouts.
-func (d *driver) LocalVersions() (all []service.LocalVersion) {
+// LocalVersions implements api.Rollouts.
+func (d *driver) LocalVersions() (all []api.LocalVersion) {
 	now := d.snapshot()
 	for _, r := range now.Rollouts {
-		v := service.LocalVersion{Subject: r.Subject, State: r.State(), Takes: d.refusal(r.Subject) == ""}
+		v := api.LocalVersion{Subject: r.Subject, State: r.State(), Takes: d.refusal(r.Subject) == ""}
 		if h := now.Holdings[r.Subject]; v.Takes {
 			v.Number = h.InUse().Number
 			v.Behind = h.Behind != "" || h.Repair || r.Phase.Ended() && !h.InUse().Is(r.Complete())

@@ -8,49 +8,49 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/supvisors/supvisors/internal/api"
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/config"
-	"github.com/supvisors/supvisors/internal/service"
 	"github.com/supvisors/supvisors/rpc"
 )
 
 // setPlan is a set that all nodes have checked.
 type setPlan struct {
-	service.SetPlan
+	api.SetPlan
 	order    rollout.Order
 	withdraw func() // ends the offer of its files
 }
 
-// PlanSet implements service.Rollouts.
-func (p *Part) PlanSet(ctx context.Context, q service.SetRequest) (service.SetPlan, error) {
+// PlanSet implements api.Rollouts.
+func (p *Part) PlanSet(ctx context.Context, q api.SetRequest) (api.SetPlan, error) {
 	plan, err := p.planSet(ctx, q)
 	plan.withdraw()
 	return plan.SetPlan, err
 }
 
-// ApplySet implements service.Rollouts.
-func (p *Part) ApplySet(ctx context.Context, q service.SetRequest) (service.Rollout, error) {
+// ApplySet implements api.Rollouts.
+func (p *Part) ApplySet(ctx context.Context, q api.SetRequest) (api.Rollout, error) {
 	plan, err := p.planSet(ctx, q)
 	switch {
 	case err != nil:
 	case q.Plan != "" && q.Plan != plan.ID:
 		err = asFault(rollout.ErrOvertaken)
 	case len(plan.Errors) > 0:
-		err = service.SensitiveFault(ctx, rpc.Failed, strings.Join(plan.Errors, "\n"),
+		err = api.SensitiveFault(ctx, rpc.Failed, strings.Join(plan.Errors, "\n"),
 			"the set has errors and was not applied; supervisorctl apply --plan lists them")
 	case plan.New || plan.Ends != "":
 		var r rollout.Rollout
 		if r, err = p.begin(ctx, request{plan.order, plan.Epoch, plan.Ends != ""}); err == nil {
 			p.holdUntilPrepared(r, plan.withdraw)
-			return service.RolloutOf(r), nil
+			return api.RolloutOf(r), nil
 		}
 	}
 	plan.withdraw()
-	return service.Rollout{}, err
+	return api.Rollout{}, err
 }
 
-func (p *Part) planSet(ctx context.Context, q service.SetRequest) (plan setPlan, err error) {
+func (p *Part) planSet(ctx context.Context, q api.SetRequest) (plan setPlan, err error) {
 	subject, c := rollout.Of(rollout.Set, q.Name), p.census(ctx)
 	plan.withdraw, plan.Epoch = func() {}, rollout.Epoch(c.rollouts, subject)
 	plan.ID = fmt.Sprint(plan.Epoch)
@@ -82,7 +82,7 @@ func (p *Part) planSet(ctx context.Context, q service.SetRequest) (plan setPlan,
 	var limits []config.Limit
 	for _, node := range slices.Sorted(maps.Keys(t.surveys)) {
 		s, has := t.surveys[node], c.nodes[node]
-		plan.Nodes = append(plan.Nodes, service.NodePlan{Node: node, Steps: s.Steps})
+		plan.Nodes = append(plan.Nodes, api.NodePlan{Node: node, Steps: s.Steps})
 		plan.New = plan.New || has.Holdings[subject].InUse().Sum != plan.Sum || has.Differs[subject] != "" || len(s.Steps)+len(s.Rules) > 0
 		rules = append(rules, s.Rules...)
 		if limits == nil { // all nodes see the same ones
@@ -102,8 +102,8 @@ func (p *Part) planSet(ctx context.Context, q service.SetRequest) (plan setPlan,
 	return plan, nil
 }
 
-// Fleet implements service.Rollouts.
-func (p *Part) Fleet(ctx context.Context) (f service.FleetStatus) {
+// Fleet implements api.Rollouts.
+func (p *Part) Fleet(ctx context.Context) (f api.FleetStatus) {
 	c := p.census(ctx)
 	subjects, newest := []rollout.Subject{rollout.Of(rollout.Set, rollout.MainSet)}, rollout.Rollout{}
 	for _, r := range c.rollouts {
@@ -117,14 +117,14 @@ func (p *Part) Fleet(ctx context.Context) (f service.FleetStatus) {
 			newest = r
 		}
 	}
-	f.Rollout = service.RolloutOf(newest)
+	f.Rollout = api.RolloutOf(newest)
 	nodes := slices.AppendSeq(slices.Collect(maps.Keys(c.nodes)), maps.Keys(c.missing))
 	slices.Sort(nodes)
 	for _, subject := range subjects {
 		for _, node := range nodes {
 			h := c.nodes[node].Holdings[subject]
 			v := h.InUse()
-			f.Nodes = append(f.Nodes, service.NodeSet{Node: node, Name: subject.Name(), Set: v.Number, Sum: v.Sum, Since: float64(h.Since), User: v.User,
+			f.Nodes = append(f.Nodes, api.NodeSet{Node: node, Name: subject.Name(), Set: v.Number, Sum: v.Sum, Since: float64(h.Since), User: v.User,
 				Differs: c.differs(node, subject)})
 		}
 	}

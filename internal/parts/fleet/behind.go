@@ -5,9 +5,9 @@ import (
 	"slices"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/daemon/base"
-	"github.com/supvisors/supvisors/internal/service/doctor"
 )
 
 // backoff is a timer whose pauses double from firstPause to longestPause. The zero value is stopped.

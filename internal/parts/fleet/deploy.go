@@ -9,9 +9,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/supvisors/supvisors/internal/api"
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
-	"github.com/supvisors/supvisors/internal/service"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -54,7 +54,7 @@ func (c census) permit(name string) (all terms, err error) {
 }
 
 // draftRelease asks all nodes whether they are ready for a release.
-func (p *Part) draftRelease(ctx context.Context, c census, q question, o service.RolloutOptions) (request, error) {
+func (p *Part) draftRelease(ctx context.Context, c census, q question, o api.RolloutOptions) (request, error) {
 	t, err := p.draft(ctx, c, q, o)
 	if err != nil {
 		return request{}, err
@@ -83,22 +83,22 @@ func (t *draft) requireArchive() {
 	}
 }
 
-// DeployBack implements service.Rollouts.
-func (p *Part) DeployBack(ctx context.Context, name string, number int, o service.RolloutOptions) (service.Rollout, error) {
+// DeployBack implements api.Rollouts.
+func (p *Part) DeployBack(ctx context.Context, name string, number int, o api.RolloutOptions) (api.Rollout, error) {
 	subject, c := rollout.Of(rollout.Release, name), p.census(ctx)
 	terms, err := c.permit(name)
 	if err != nil {
-		return service.Rollout{}, err
+		return api.Rollout{}, err
 	}
 	if err := terms.authorize(ctx, name); err != nil {
-		return service.Rollout{}, err
+		return api.Rollout{}, err
 	}
 	q, err := p.draftBack(ctx, c, subject, number, o)
 	if err != nil {
-		return service.Rollout{}, err
+		return api.Rollout{}, err
 	}
 	r, err := p.begin(ctx, q)
-	shown := service.RolloutOf(r)
+	shown := api.RolloutOf(r)
 	if last := latest(c.rollouts, subject); err == nil && number == 0 && wasWithdrawn(last) {
 		warning := fmt.Sprintf("warning: no node has used %s, so this rollback replaces %s", subject.Title(last.To),
 			subject.Title(last.Complete()))
@@ -112,7 +112,7 @@ func wasWithdrawn(r rollout.Rollout) bool {
 	return !r.Again && (r.Phase == rollout.Back || r.Phase == rollout.Failed)
 }
 
-func (p *Part) draftBack(ctx context.Context, c census, subject rollout.Subject, number int, o service.RolloutOptions) (request, error) {
+func (p *Part) draftBack(ctx context.Context, c census, subject rollout.Subject, number int, o api.RolloutOptions) (request, error) {
 	last := latest(c.rollouts, subject)
 	if last.Phase != 0 && !last.Phase.Ended() {
 		return request{Order: rollout.Order{Subject: subject, By: caller.From(ctx)}, Abort: true}, nil
@@ -142,8 +142,8 @@ func refuseSecondRollback(last rollout.Rollout) error {
 	return failure("%s; to go further back, name the release: --back %d", text, used.Replaces)
 }
 
-// Releases implements service.Rollouts.
-func (p *Part) Releases(ctx context.Context, names []string) (list service.ReleaseStatus, err error) {
+// Releases implements api.Rollouts.
+func (p *Part) Releases(ctx context.Context, names []string) (list api.ReleaseStatus, err error) {
 	c, named := p.census(ctx), len(names) > 0
 	if !named {
 		for _, s := range c.nodes {
@@ -159,7 +159,7 @@ func (p *Part) Releases(ctx context.Context, names []string) (list service.Relea
 		}
 		subject := rollout.Of(rollout.Release, name)
 		if r := latest(c.rollouts, subject); r.Phase != 0 {
-			list.Rollouts = append(list.Rollouts, service.RolloutOf(r))
+			list.Rollouts = append(list.Rollouts, api.RolloutOf(r))
 		}
 		list.Releases = append(list.Releases, c.releases(subject)...)
 		list.Differences = append(list.Differences, c.releaseDifferences(subject)...)
@@ -168,7 +168,7 @@ func (p *Part) Releases(ctx context.Context, names []string) (list service.Relea
 }
 
 // releases returns those that any node keeps, newest first.
-func (c census) releases(subject rollout.Subject) (rows []service.Release) {
+func (c census) releases(subject rollout.Subject) (rows []api.Release) {
 	for _, node := range slices.Sorted(maps.Keys(c.nodes)) {
 		h := c.nodes[node].Holdings[subject]
 		used := c.nodes[node].releaseInUse(subject)
@@ -176,16 +176,16 @@ func (c census) releases(subject rollout.Subject) (rows []service.Release) {
 			if v.Number == 0 {
 				continue
 			}
-			at := slices.IndexFunc(rows, func(row service.Release) bool { return row.Number == v.Number && row.Sum == v.UserSum() })
+			at := slices.IndexFunc(rows, func(row api.Release) bool { return row.Number == v.Number && row.Sum == v.UserSum() })
 			if at < 0 {
-				at, rows = len(rows), append(rows, service.Release{Name: subject.Name(), Number: v.Number, File: v.File, Sum: v.UserSum(), Since: float64(v.Since), User: v.User})
+				at, rows = len(rows), append(rows, api.Release{Name: subject.Name(), Number: v.Number, File: v.File, Sum: v.UserSum(), Since: float64(v.Since), User: v.User})
 			}
 			if v.Is(used) && !slices.Contains(rows[at].Nodes, node) {
 				rows[at].Nodes = append(rows[at].Nodes, node)
 			}
 		}
 	}
-	slices.SortStableFunc(rows, func(a, b service.Release) int { return cmp.Compare(b.Number, a.Number) })
+	slices.SortStableFunc(rows, func(a, b api.Release) int { return cmp.Compare(b.Number, a.Number) })
 	return rows
 }
 
@@ -204,7 +204,7 @@ func (s status) releaseInUse(subject rollout.Subject) rollout.Version {
 }
 
 // releaseDifferences returns the nodes that do not use the complete release, and those that do not answer.
-func (c census) releaseDifferences(subject rollout.Subject) (all []service.ReleaseDifference) {
+func (c census) releaseDifferences(subject rollout.Subject) (all []api.ReleaseDifference) {
 	r := latest(c.rollouts, subject)
 	nodes := slices.AppendSeq(slices.Collect(maps.Keys(c.nodes)), maps.Keys(c.missing))
 	for _, node := range slices.Sorted(slices.Values(nodes)) {
@@ -220,7 +220,7 @@ func (c census) releaseDifferences(subject rollout.Subject) (all []service.Relea
 			text = strings.TrimSuffix("it is behind "+subject.Title(r.Complete())+": "+text, ": ")
 		}
 		if text != "" {
-			all = append(all, service.ReleaseDifference{Name: subject.Name(), Node: node, Text: text})
+			all = append(all, api.ReleaseDifference{Name: subject.Name(), Node: node, Text: text})
 		}
 	}
 	return all

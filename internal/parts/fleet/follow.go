@@ -6,8 +6,8 @@ import (
 	"reflect"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/api"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
-	"github.com/supvisors/supvisors/internal/service"
 )
 
 // followLimit is how long a follower waits for the next line before it gets an answer.
@@ -24,8 +24,8 @@ func (d *driver) holdUntilPrepared(r rollout.Rollout, release func()) {
 	})
 }
 
-// Follow implements service.Rollouts.
-func (d *driver) Follow(ctx context.Context, subject rollout.Subject, serial, seen int) (service.Rollout, error) {
+// Follow implements api.Rollouts.
+func (d *driver) Follow(ctx context.Context, subject rollout.Subject, serial, seen int) (api.Rollout, error) {
 	patience, cancel := context.WithTimeout(ctx, followLimit)
 	defer cancel()
 	now, err := d.await(patience, func(now *snapshot) bool {
@@ -34,18 +34,18 @@ func (d *driver) Follow(ctx context.Context, subject rollout.Subject, serial, se
 	})
 	switch r := latest(now.Rollouts, subject); {
 	case err != nil && (ctx.Err() != nil || patience.Err() == nil):
-		return service.Rollout{}, err
+		return api.Rollout{}, err
 	case r.ID.Serial == serial || serial == 0:
-		return service.RolloutOf(d.withMissing(ctx, r)), nil
+		return api.RolloutOf(d.withMissing(ctx, r)), nil
 	case r.ID.Serial < serial: // the news is still to come
-		return service.Rollout{Serial: serial, State: rollout.Preparing.State()}, nil
+		return api.Rollout{Serial: serial, State: rollout.Preparing.State()}, nil
 	case now.replaced[subject].ID.Serial == serial && now.replaced[subject].Phase.Ended():
-		return service.RolloutOf(now.replaced[subject]), nil
+		return api.RolloutOf(now.replaced[subject]), nil
 	case r.FromID.Serial == serial:
-		return service.Rollout{Serial: serial, State: rollout.Done.State(), Lines: []string{subject.Title(r.From) + " is in use"}}, nil
+		return api.Rollout{Serial: serial, State: rollout.Done.State(), Lines: []string{subject.Title(r.From) + " is in use"}}, nil
 	default:
 		const text = "a later roll-out has taken its place"
-		return service.Rollout{Serial: serial, State: rollout.Back.State(), Text: text, Lines: []string{text}}, nil
+		return api.Rollout{Serial: serial, State: rollout.Back.State(), Text: text, Lines: []string{text}}, nil
 	}
 }
 
@@ -61,13 +61,13 @@ func (s *snapshot) replacedBy(next []rollout.Rollout) map[rollout.Subject]rollou
 	return replaced
 }
 
-// Watch implements service.Rollouts.
-func (d *driver) Watch(ctx context.Context, changed func(service.Rollout)) {
+// Watch implements api.Rollouts.
+func (d *driver) Watch(ctx context.Context, changed func(api.Rollout)) {
 	var known []rollout.Rollout
 	_, _ = d.await(ctx, func(now *snapshot) bool { // it ends only with ctx or the daemon
 		for _, r := range now.Rollouts {
 			if !reflect.DeepEqual(r, latest(known, r.Subject)) {
-				changed(service.RolloutOf(r))
+				changed(api.RolloutOf(r))
 			}
 		}
 		known = now.Rollouts

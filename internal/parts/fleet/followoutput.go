@@ -8,10 +8,10 @@ import (
 	"sync"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/api"
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/daemon/base"
-	"github.com/supvisors/supvisors/internal/service"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/rpc"
 )
@@ -29,13 +29,13 @@ type outputCursor struct {
 	Ended bool                      `json:"ended,omitempty"` // no more output comes
 }
 
-// FollowOutput implements service.Rollouts.
+// FollowOutput implements api.Rollouts.
 func (p *Part) FollowOutput(
 	ctx context.Context, name string, serial, seen int, cursorText string,
-) (service.RolloutOutput, error) {
+) (api.RolloutOutput, error) {
 	var cursor outputCursor
 	if cursorText != "" && json.Unmarshal([]byte(cursorText), &cursor) != nil {
-		return service.RolloutOutput{}, rpc.NewFault(rpc.IncorrectParameters, "cursor is not from a response")
+		return api.RolloutOutput{}, rpc.NewFault(rpc.IncorrectParameters, "cursor is not from a response")
 	}
 	subject := rollout.Of(rollout.Release, name)
 	if serial == 0 {
@@ -46,17 +46,17 @@ func (p *Part) FollowOutput(
 	}
 	p.awaitProgress(ctx, subject, serial, seen, cursor)
 	if err := ctx.Err(); err != nil {
-		return service.RolloutOutput{}, err
+		return api.RolloutOutput{}, err
 	}
 
 	// The state is read before the output, so the response has all output that has led to this state.
-	var result service.RolloutOutput
+	var result api.RolloutOutput
 	r := latest(p.snapshot().Rollouts, subject)
 	switch {
 	case p.ctx.Err() != nil && !r.Phase.Ended():
 		return result, supervisor.ErrEnding
 	case r.ID.Serial < serial: // This node has not heard of the roll-out yet.
-		result.Rollout = service.Rollout{Serial: serial, State: rollout.Preparing.State()}
+		result.Rollout = api.Rollout{Serial: serial, State: rollout.Preparing.State()}
 	case r.ID.Serial > serial:
 		var err error
 		result.Rollout, err = p.Follow(ctx, subject, serial, seen)
@@ -64,7 +64,7 @@ func (p *Part) FollowOutput(
 			return result, err
 		}
 	default:
-		result.Rollout = service.RolloutOf(p.withMissing(ctx, r))
+		result.Rollout = api.RolloutOf(p.withMissing(ctx, r))
 		result.Output, cursor = p.collectOutput(ctx, r, cursor)
 	}
 	text, err := json.Marshal(cursor)
@@ -109,7 +109,7 @@ func (p *Part) awaitProgress(ctx context.Context, subject rollout.Subject, seria
 // collectOutput fetches the output beyond a cursor from all nodes of a roll-out, and returns it with the next cursor.
 func (p *Part) collectOutput(
 	ctx context.Context, r rollout.Rollout, cursor outputCursor,
-) ([]service.OutputLine, outputCursor) {
+) ([]api.OutputLine, outputCursor) {
 	ctx, cancel := context.WithTimeout(ctx, outputTimeout)
 	defer cancel()
 	nodes := p.outputNodes(r, cursor)
@@ -123,7 +123,7 @@ func (p *Part) collectOutput(
 	}
 	requests.Wait()
 
-	var output []service.OutputLine
+	var output []api.OutputLine
 	next := outputCursor{Nodes: map[string]outputPosition{}, Ended: cursor.Ended || r.Phase > rollout.Migrating}
 	for _, node := range r.Nodes {
 		next.Nodes[node] = cursor.Nodes[node]
@@ -139,7 +139,7 @@ func (p *Part) collectOutput(
 			lines = nil // The next request tries again.
 		}
 		for _, line := range lines {
-			output = append(output, service.OutputLine{Node: node, Text: line})
+			output = append(output, api.OutputLine{Node: node, Text: line})
 		}
 	}
 	return output, next

@@ -5,8 +5,8 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
-	"github.com/supvisors/supvisors/internal/service/doctor"
 )
 
 // strangerRemedy says how a node gives up the roll-outs of another cluster.

@@ -8,9 +8,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/daemon/base"
-	"github.com/supvisors/supvisors/internal/service/doctor"
 )
 
 // unusedSetAge is how long a set must have been empty before doctor mentions its earlier versions.

@@ -9,10 +9,10 @@ import (
 	"strings"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/api"
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/config"
-	"github.com/supvisors/supvisors/internal/service"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/rpc"
 )
@@ -38,14 +38,14 @@ type question struct {
 
 // survey is what a new version would do on a node.
 type survey struct {
-	Refusal  string             `json:"refusal,omitempty"` // why the node takes no part
-	Errors   []string           `json:"errors,omitempty"`
-	Warnings []string           `json:"warnings,omitempty"`
-	Least    int                `json:"least,omitempty"` // the lowest number that is free there
-	Steps    []service.PlanStep `json:"steps,omitempty"`
-	Limits   []config.Limit     `json:"limits,omitempty"`
-	Rules    []ruleChange       `json:"rules,omitempty"`
-	Scope    processScope       `json:"scope,omitzero"`
+	Refusal  string         `json:"refusal,omitempty"` // why the node takes no part
+	Errors   []string       `json:"errors,omitempty"`
+	Warnings []string       `json:"warnings,omitempty"`
+	Least    int            `json:"least,omitempty"` // the lowest number that is free there
+	Steps    []api.PlanStep `json:"steps,omitempty"`
+	Limits   []config.Limit `json:"limits,omitempty"`
+	Rules    []ruleChange   `json:"rules,omitempty"`
+	Scope    processScope   `json:"scope,omitzero"`
 
 	// Autostarted lists the programs of a set that the node starts by itself although the cluster manages them.
 	Autostarted []autostartedProgram `json:"autostarted,omitempty"`
@@ -80,7 +80,7 @@ type draft struct {
 }
 
 // draft asks all nodes about a version, and chooses those that take part.
-func (d *driver) draft(ctx context.Context, c census, q question, o service.RolloutOptions) (*draft, error) {
+func (d *driver) draft(ctx context.Context, c census, q question, o api.RolloutOptions) (*draft, error) {
 	ctx, cancel := context.WithTimeout(ctx, surveyLimit)
 	defer cancel()
 	surveys, missing := askAll(ctx, d, slices.Collect(maps.Keys(c.nodes)), surveyPath, d.survey, q)

@@ -11,10 +11,10 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/supvisors/supvisors/internal/api"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/config/lint"
 	"github.com/supvisors/supvisors/internal/daemon/base"
-	"github.com/supvisors/supvisors/internal/service"
 )
 
 // survey checks a set as supvisors check does, and plans the update. The files are on the disk only meanwhile.
@@ -81,7 +81,7 @@ func (s *sets) plan(ctx context.Context, set config.Set, found *survey) error {
 	if bad, ok := errors.AsType[*config.Error](err); ok && bad.Document != nil {
 		bad.Problems, _ = lint.Explain(bad.Document, b.Config.Here, machine, bad.Problems, bad.Warnings)
 	}
-	seesSecrets := service.MaySeeSecrets(ctx)
+	seesSecrets := api.MaySeeSecrets(ctx)
 	if bad, ok := errors.AsType[*config.Error](err); ok && seesSecrets {
 		return bad.Reveal()
 	}
@@ -116,7 +116,7 @@ func (s *sets) plan(ctx context.Context, set config.Set, found *survey) error {
 	}
 	before := s.configuration()
 	planned, err := b.Supervisor.PlanGroups(cfg, s.groupsOf(set.Name, before, cfg))
-	found.Steps = service.PlanSteps(b.NodeName(), planned)
+	found.Steps = api.PlanSteps(b.NodeName(), planned)
 	for i, step := range planned {
 		found.Steps[i].Values = step.Values
 	}

@@ -7,10 +7,10 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/supvisors/supvisors/internal/api"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/discovery/render"
-	"github.com/supvisors/supvisors/internal/service"
 	"github.com/supvisors/supvisors/internal/supervisor"
 )
 
@@ -37,12 +37,12 @@ func valuesOf(cfg *config.Config, templates []render.Template) sectionValues {
 }
 
 // sectionSteps returns a step for each section that is new, changed or removed.
-func sectionSteps(node string, before, after sectionValues) (steps []service.PlanStep) {
+func sectionSteps(node string, before, after sectionValues) (steps []api.PlanStep) {
 	sections := slices.AppendSeq(slices.Collect(maps.Keys(before)), maps.Keys(after))
 	slices.Sort(sections)
 	for _, section := range slices.Compact(sections) {
 		was, is := before[section], after[section]
-		step := service.PlanStep{Node: node, Name: "[" + section + "]", Options: []string{}}
+		step := api.PlanStep{Node: node, Name: "[" + section + "]", Options: []string{}}
 		switch {
 		case was == nil:
 			step.Action = string(supervisor.AddAction)
@@ -62,10 +62,10 @@ func sectionSteps(node string, before, after sectionValues) (steps []service.Pla
 // planRewrite plans to write a template again that is not applied, so that the same files are rolled out once more.
 func planRewrite(node, section string, reason error, found *survey) {
 	found.Warnings = append(found.Warnings, section+" is not applied: "+base.OneLine(reason.Error()))
-	step := service.PlanStep{
+	step := api.PlanStep{
 		Node: node, Name: "[" + section + "]", Action: string(supervisor.ChangeAction), Options: []string{"target"},
 	}
-	if !slices.ContainsFunc(found.Steps, func(other service.PlanStep) bool { return other.Name == step.Name }) {
+	if !slices.ContainsFunc(found.Steps, func(other api.PlanStep) bool { return other.Name == step.Name }) {
 		found.Steps = append(found.Steps, step)
 	}
 }

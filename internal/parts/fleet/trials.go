@@ -7,12 +7,12 @@ import (
 	"strings"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/api"
+	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/process"
-	"github.com/supvisors/supvisors/internal/service"
-	"github.com/supvisors/supvisors/internal/service/doctor"
 	"github.com/supvisors/supvisors/internal/supervisor"
 )
 
@@ -318,7 +318,7 @@ func (d *driver) explain(err error) error {
 		return err
 	}
 	value, err := d.base.Table.Call(d.ctx, "ops.why", []any{bad.Info.Namespec().String(), true})
-	why, _ := value.(service.Why)
+	why, _ := value.(api.Why)
 	text, _, _ := strings.Cut(why.Text, "\n\n")
 	if ending := doctor.Ending(&bad.Info); err != nil || why.State != bad.Info.State.String() && !strings.Contains(text, ending) { // it was started again meanwhile
 		text = strings.TrimSuffix(bad.Error()+": "+ending, ": ") + "\n" + text

@@ -13,9 +13,9 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"github.com/supvisors/supvisors/internal/api"
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
-	"github.com/supvisors/supvisors/internal/service"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -41,7 +41,7 @@ func (p *Part) serveUpload(w http.ResponseWriter, r *http.Request) {
 	if fault := rpc.Permit(r.Context(), rpc.Act); fault != nil { // A reader is refused whatever the query says.
 		err = fault
 	}
-	var begun service.Rollout
+	var begun api.Rollout
 	if err == nil {
 		begun, err = p.deploy(r.Context(), name, q, &uploadBody{w: w, r: r})
 	}
@@ -83,9 +83,9 @@ func writeJSON(w http.ResponseWriter, value any) {
 
 // streamLines writes the lines of a roll-out and the output of its commands as they come. It returns why the roll-out
 // has not succeeded, "" if it has.
-func (p *Part) streamLines(ctx context.Context, w http.ResponseWriter, begun service.Rollout) string {
+func (p *Part) streamLines(ctx context.Context, w http.ResponseWriter, begun api.Rollout) string {
 	written := map[string]bool{}
-	progress := service.RolloutOutput{Rollout: begun}
+	progress := api.RolloutOutput{Rollout: begun}
 	for {
 		r := progress.Rollout
 		var text strings.Builder
@@ -133,14 +133,14 @@ func escapeControls(text string) string {
 }
 
 type uploadQuery struct {
-	service.RolloutOptions
+	api.RolloutOptions
 	file   string
 	follow bool
 }
 
 func parseUploadQuery(values url.Values) (q uploadQuery, err error) {
 	q = uploadQuery{file: unnamedFile, follow: true}
-	first, parallel, soak, withoutMissing := "", 1, service.DefaultSoak, false
+	first, parallel, soak, withoutMissing := "", 1, api.DefaultSoak, false
 	for key := range values {
 		switch text := values.Get(key); strings.ReplaceAll(key, "-", "_") {
 		case "file":
@@ -164,12 +164,12 @@ func parseUploadQuery(values url.Values) (q uploadQuery, err error) {
 			return q, rpc.NewFault(rpc.IncorrectParameters, fmt.Sprintf("%.40q: %v", key, err))
 		}
 	}
-	q.RolloutOptions, err = service.NewRolloutOptions(first, parallel, soak, withoutMissing)
+	q.RolloutOptions, err = api.NewRolloutOptions(first, parallel, soak, withoutMissing)
 	return q, err
 }
 
 // deploy checks all that it can before it reads the archive, and begins the roll-out.
-func (p *Part) deploy(ctx context.Context, name string, q uploadQuery, body *uploadBody) (none service.Rollout, err error) {
+func (p *Part) deploy(ctx context.Context, name string, q uploadQuery, body *uploadBody) (none api.Rollout, err error) {
 	subject, c := rollout.Of(rollout.Release, name), p.census(ctx)
 	terms, err := c.permit(name)
 	if err != nil {
@@ -210,5 +210,5 @@ func (p *Part) deploy(ctx context.Context, name string, q uploadQuery, body *upl
 		return none, err
 	}
 	p.holdUntilPrepared(r, withdraw)
-	return service.RolloutOf(r), nil
+	return api.RolloutOf(r), nil
 }

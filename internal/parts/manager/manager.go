@@ -9,12 +9,12 @@ import (
 	"sync"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/api"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/heartbeat"
 	"github.com/supvisors/supvisors/internal/history/crash"
 	"github.com/supvisors/supvisors/internal/history/journal"
-	"github.com/supvisors/supvisors/internal/service"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/internal/supervisor/child"
 	"github.com/supvisors/supvisors/internal/supervisor/sandbox"
@@ -36,7 +36,7 @@ func (m *Part) Open(b *base.Base) (err error) {
 	if err = m.openChildren(); err != nil {
 		return err
 	}
-	if b.Disabled, err = service.OpenDisabilities(b.State, base.DisabilitiesFile(b.Config)); err != nil {
+	if b.Disabled, err = api.OpenDisabilities(b.State, base.DisabilitiesFile(b.Config)); err != nil {
 		return err
 	}
 	o := b.Config.Supervisord

@@ -5,10 +5,10 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/supvisors/supvisors/internal/api"
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/process"
-	"github.com/supvisors/supvisors/internal/service"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -32,11 +32,11 @@ func (l *localNode) checkOrder(ctx context.Context, o cluster.Order) error {
 		return err
 	}
 	// The action names no process, because a user's start may include dependencies that the user does not have.
-	if err := service.Authorize(ctx, l.base.Supervisor, service.Action{Role: rpc.Act.Role()}); err != nil {
+	if err := api.Authorize(ctx, l.base.Supervisor, api.Action{Role: rpc.Act.Role()}); err != nil {
 		return err
 	}
 	if o.Action == cluster.StartProcess && o.ExtraArgs != "" && o.ExtraArgs != l.extraArgs(o.Namespec) {
-		return service.AuthorizeExtraArgs(ctx, l.base.Supervisor, o.Namespec)
+		return api.AuthorizeExtraArgs(ctx, l.base.Supervisor, o.Namespec)
 	}
 	return nil
 }

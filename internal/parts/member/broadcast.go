@@ -7,15 +7,15 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/supvisors/supvisors/internal/api"
 	"github.com/supvisors/supvisors/internal/daemon/base"
-	"github.com/supvisors/supvisors/internal/service"
 	"github.com/supvisors/supvisors/internal/supervisor/stats"
 )
 
 // broadcast tells the audiences what happens in the cluster, and the statistics of all nodes.
 type broadcast struct {
 	base *base.Base
-	feed *service.Feed
+	feed *api.Feed
 }
 
 // newStatistics measures a node for its broadcast. Nothing is measured yet.
@@ -28,12 +28,12 @@ func (b *broadcast) newStatistics(base *base.Base) {
 		Processes: b.base.Targets, Publish: b.sample, Logger: c.Log.Logger, Worker: c.Collector})
 }
 
-// Wants implements service.Audience.
+// Wants implements api.Audience.
 func (b *broadcast) Wants(header string) bool {
 	return slices.ContainsFunc(b.base.Audiences, func(a base.Audience) bool { return a.Wants(header) })
 }
 
-// Publish implements service.Audience.
+// Publish implements api.Audience.
 func (b *broadcast) Publish(header string, body []byte) {
 	for _, a := range b.base.Audiences {
 		a.Publish(header, body)

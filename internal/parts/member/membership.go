@@ -14,6 +14,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/supvisors/supvisors/internal/api"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/daemon/base"
@@ -23,7 +24,6 @@ import (
 	"github.com/supvisors/supvisors/internal/listener"
 	"github.com/supvisors/supvisors/internal/node"
 	"github.com/supvisors/supvisors/internal/node/gossip"
-	"github.com/supvisors/supvisors/internal/service"
 	"github.com/supvisors/supvisors/internal/supervisor"
 )
 
@@ -54,7 +54,7 @@ func (c *clusterNode) Open(b *base.Base) error {
 	peers := b.Cluster.Handler()
 	b.Handle("/cluster/*", base.Peer|base.Essential, peers)
 	b.Handle(node.SamplesPath, base.Peer, peers)
-	b.Handle(node.AuthorizePath, base.Peer, service.AuthorizeHandler(b.Supervisor))
+	b.Handle(node.AuthorizePath, base.Peer, api.AuthorizeHandler(b.Supervisor))
 	b.Service.AuthorizeOnPeer = b.Cluster.Authorize
 	b.Handle(base.RestartPath, base.Peer, http.HandlerFunc(c.answerRestart))
 	return nil
@@ -209,7 +209,7 @@ func (m *membershipPart) Open(b *base.Base) error {
 	if b.Cluster == nil {
 		return nil
 	}
-	m.broadcast.feed = service.NewFeed(b.Service, &m.broadcast)
+	m.broadcast.feed = api.NewFeed(b.Service, &m.broadcast)
 	gossip := b.Workers.Add("Gossip", "Membership", "Sync")
 	m.driver = []*heartbeat.Worker{gossip, gossip.Sub("Membership"), gossip.Sub("Sync"), b.Workers.Add("FSM"), b.Workers.Add("Starter"), b.Workers.Add("Stopper"),
 		b.Workers.Add("Conciliator")}

@@ -3,7 +3,7 @@ package methods
 import (
 	"slices"
 
-	"github.com/supvisors/supvisors/internal/service/edit"
+	"github.com/supvisors/supvisors/internal/api/edit"
 )
 
 // editingLocked returns why this node lets no client edit programs, "" if admins may. A client of a port without a login could create an admin's token,

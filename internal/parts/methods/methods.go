@@ -9,6 +9,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/api"
+	"github.com/supvisors/supvisors/internal/api/edit"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/discovery"
@@ -17,8 +19,6 @@ import (
 	"github.com/supvisors/supvisors/internal/history"
 	"github.com/supvisors/supvisors/internal/node"
 	"github.com/supvisors/supvisors/internal/process"
-	"github.com/supvisors/supvisors/internal/service"
-	"github.com/supvisors/supvisors/internal/service/edit"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -55,20 +55,20 @@ func (m *Part) Open(b *base.Base) (err error) {
 	b.OnChange(d.Directory.Heard)
 	b.Loops = watched.Loops
 	b.AddHealth(watched.Checks)
-	if b.Table, err = service.Table(*d); err != nil {
+	if b.Table, err = api.Table(*d); err != nil {
 		return err
 	}
 	b.Table.Done = m.called
 	callsAfterStart(b.Table, b.AwaitStart)
 	b.Handle(rpc.Path+"*", base.XMLRPC|base.Judges, &rpc.Handler{Table: b.Table, Observe: b.Observe("xmlrpc")})
-	logs := service.Logs(b.Table, *d)
-	b.Handle(service.LogsPath, base.REST|base.Judges, logs)
+	logs := api.Logs(b.Table, *d)
+	b.Handle(api.LogsPath, base.REST|base.Judges, logs)
 	if b.Cluster != nil {
-		b.Handle(service.PeerLogsPath, base.Peer, logs)
+		b.Handle(api.PeerLogsPath, base.Peer, logs)
 	}
 	b.Handle(backupPath, base.REST|base.Verified, http.HandlerFunc(m.serveBackup))
-	b.Handle("/logtail*", base.Login|base.Judges, service.LogTail(*d))
-	b.Handle("/mainlogtail*", base.Login|base.Judges, service.MainLogTail(*d))
+	b.Handle("/logtail*", base.Login|base.Judges, api.LogTail(*d))
+	b.Handle("/mainlogtail*", base.Login|base.Judges, api.MainLogTail(*d))
 	return nil
 }
 
@@ -85,7 +85,7 @@ var naming = []string{"name", "namespec", "application_name", "program_name", "i
 func (m *Part) called(ctx context.Context, of *rpc.Method, args rpc.Args, err error) {
 	r := history.Record{Kind: history.Command, Method: of.Name, Result: "ok"}
 	if err != nil {
-		fault := service.RedactedFault(err)
+		fault := api.RedactedFault(err)
 		r.Result = fault.Text
 		if fault.Code == rpc.Forbidden {
 			r.Kind, r.Alarm = history.Refused, config.NotifyRefused

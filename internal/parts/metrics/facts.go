@@ -1,11 +1,11 @@
 package metrics
 
 import (
+	"github.com/supvisors/supvisors/internal/api"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/heartbeat/health"
 	"github.com/supvisors/supvisors/internal/node"
 	"github.com/supvisors/supvisors/internal/process"
-	"github.com/supvisors/supvisors/internal/service"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/internal/supervisor/stats"
 )
@@ -19,7 +19,7 @@ type facts struct {
 	pools     []supervisor.Pool
 	view      *cluster.View // nil for a plain Supervisor
 	health    node.Health
-	versions  []service.LocalVersion
+	versions  []api.LocalVersion
 	host      *stats.HostSample                // nil when there is none
 	usage     map[process.Namespec]stats.Point // of the processes that were measured
 }

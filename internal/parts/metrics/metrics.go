@@ -13,10 +13,10 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 	dto "github.com/prometheus/client_model/go"
 
+	"github.com/supvisors/supvisors/internal/api"
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/heartbeat/health"
 	"github.com/supvisors/supvisors/internal/node"
-	"github.com/supvisors/supvisors/internal/service"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/internal/supervisor/stats"
 )
@@ -33,13 +33,13 @@ var buckets = []float64{.0005, .001, .005, .01, .05, .1, .5, 1, 5, 10, 60}
 // Config is what there is to be shown.
 type Config struct {
 	Supervisor *supervisor.Supervisor
-	Node       *node.Node                    // nil for a plain Supervisor
-	Statistics *stats.Collector              // nil when nothing can be measured
-	Period     time.Duration                 // the integration period of Statistics that is shown, the shortest one as a rule
-	Health     func() []health.Check         // nil if there are no health checks
-	Versions   func() []service.LocalVersion // nil if there are no roll-outs
-	More       []prometheus.Collector        // series of other parts
-	Version    string                        // of the daemon
+	Node       *node.Node                // nil for a plain Supervisor
+	Statistics *stats.Collector          // nil when nothing can be measured
+	Period     time.Duration             // the integration period of Statistics that is shown, the shortest one as a rule
+	Health     func() []health.Check     // nil if there are no health checks
+	Versions   func() []api.LocalVersion // nil if there are no roll-outs
+	More       []prometheus.Collector    // series of other parts
+	Version    string                    // of the daemon
 	Log        *slog.Logger
 }
 

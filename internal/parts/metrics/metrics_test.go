@@ -11,12 +11,12 @@ import (
 	"testing"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/api"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/heartbeat/health"
 	"github.com/supvisors/supvisors/internal/node"
 	"github.com/supvisors/supvisors/internal/node/gossip"
 	"github.com/supvisors/supvisors/internal/process"
-	"github.com/supvisors/supvisors/internal/service"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/internal/supervisor/child"
 	"github.com/supvisors/supvisors/internal/supervisor/stats"
@@ -43,7 +43,7 @@ func everything() facts {
 	twice := &cluster.ProcessView{Namespec: process.Namespec{Group: "app", Process: "up"}, Running: []string{"10.0.0.1:9001", "10.0.0.2:9001"}}
 	return facts{
 		version: "1.2.3", state: supervisor.Running, checks: []health.Check{{Name: "loop", OK: true}, {Name: "store"}},
-		versions: []service.LocalVersion{
+		versions: []api.LocalVersion{
 			{Subject: "release shop", State: "degraded", Takes: true, Number: 7, Behind: true},
 			{Subject: "set main", State: "done"},
 		},

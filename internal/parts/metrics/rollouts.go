@@ -1,8 +1,8 @@
 package metrics
 
 import (
+	"github.com/supvisors/supvisors/internal/api"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
-	"github.com/supvisors/supvisors/internal/service"
 )
 
 // rolloutStates are the values of the label state. Each has a series, so that an alert sees a 0 and no gap.
@@ -10,7 +10,7 @@ var rolloutStates = []string{
 	rollout.Changing.State(), rollout.Done.State(), rollout.Degraded, rollout.Back.State(), rollout.Failed.State(),
 }
 
-func (s sink) rollouts(versions []service.LocalVersion) {
+func (s sink) rollouts(versions []api.LocalVersion) {
 	for _, v := range versions {
 		kind, name := v.Subject.Kind(), v.Subject.Name()
 		for _, state := range rolloutStates {

@@ -10,12 +10,12 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/api"
+	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/history"
 	"github.com/supvisors/supvisors/internal/secret"
-	"github.com/supvisors/supvisors/internal/service"
-	"github.com/supvisors/supvisors/internal/service/doctor"
 )
 
 // probeTimeout is how long doctor waits for a connection to a receiver.
@@ -48,12 +48,12 @@ func (p *Part) deliver(ctx context.Context, r *receiver, b batch) error {
 	return err
 }
 
-// SendTest implements [service.Receivers].
+// SendTest implements [api.Receivers].
 func (p *Part) SendTest(ctx context.Context, name string) error {
 	receivers := *p.receivers.Load()
 	i := slices.IndexFunc(receivers, func(r *receiver) bool { return r.Name == name })
 	if i < 0 {
-		return service.ErrNoReceiver
+		return api.ErrNoReceiver
 	}
 	r := receivers[i]
 	record := history.Record{
@@ -85,7 +85,7 @@ func (p *Part) failedReceivers() (found []doctor.Problem) {
 	return found
 }
 
-// Probe implements [service.Receivers]. It leaves out the receivers that failedReceivers reports.
+// Probe implements [api.Receivers]. It leaves out the receivers that failedReceivers reports.
 func (p *Part) Probe(ctx context.Context) (found []doctor.Problem) {
 	receivers := *p.receivers.Load()
 	errs := make([]error, len(receivers))

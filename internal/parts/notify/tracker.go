@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/service/doctor"
+	"github.com/supvisors/supvisors/internal/api/doctor"
 )
 
 // startupGrace is how long a problem that an earlier daemon has reported may be missing before it counts as over.

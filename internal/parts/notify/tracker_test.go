@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/service/doctor"
+	"github.com/supvisors/supvisors/internal/api/doctor"
 )
 
 func TestUrgentProblemIsReportedAtOnce(t *testing.T) {

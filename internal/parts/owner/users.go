@@ -8,12 +8,12 @@ import (
 	"slices"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/api"
+	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/cluster/lease"
 	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/process"
-	"github.com/supvisors/supvisors/internal/service"
-	"github.com/supvisors/supvisors/internal/service/doctor"
 	"github.com/supvisors/supvisors/internal/supervisor/child"
 	"github.com/supvisors/supvisors/internal/supervisor/fence"
 	"github.com/supvisors/supvisors/rpc"
@@ -22,7 +22,7 @@ import (
 // majorityWait is how long a node that starts waits for the voters before it says that there is no majority.
 const majorityWait = 10 * time.Second
 
-// NoMajority implements service.Owners. An election of the voters is too short to be told.
+// NoMajority implements api.Owners. An election of the voters is too short to be told.
 func (p *Part) NoMajority() string {
 	v := p.view.Load()
 	if v == nil || v.Majority || p.policy.Load().rules == nil {
@@ -56,8 +56,8 @@ func (p *Part) Refusal(ns process.Namespec) string {
 	return p.livingOwner(v, ns)
 }
 
-// List implements service.Owners.
-func (p *Part) List() (all []service.Owner) {
+// List implements api.Owners.
+func (p *Part) List() (all []api.Owner) {
 	v, now := p.view.Load(), fence.Now()
 	if v == nil {
 		return nil
@@ -68,13 +68,13 @@ func (p *Part) List() (all []service.Owner) {
 			o.Until = held.Until
 		}
 		if o.Node != "" && o.Until > now {
-			all = append(all, service.Owner{Name: name, Node: o.Node, Token: o.Token, Until: (o.Until - now).Truncate(time.Millisecond).Seconds()})
+			all = append(all, api.Owner{Name: name, Node: o.Node, Token: o.Token, Until: (o.Until - now).Truncate(time.Millisecond).Seconds()})
 		}
 	}
 	return all
 }
 
-// Seize implements service.Owners.
+// Seize implements api.Owners.
 func (p *Part) Seize(ctx context.Context, ns process.Namespec) error {
 	sup, name := p.base.Supervisor, ns.String()
 	found, err := sup.Process(ns)

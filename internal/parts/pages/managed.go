@@ -7,8 +7,8 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/supvisors/supvisors/internal/api"
 	"github.com/supvisors/supvisors/internal/process"
-	"github.com/supvisors/supvisors/internal/service"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -22,7 +22,7 @@ func findStartObstacles(ctx context.Context, t Table, onlyOwn bool) (map[process
 	if err != nil {
 		return nil, err
 	}
-	var locations []service.ProcessLocation
+	var locations []api.ProcessLocation
 	if err := rpc.Assign(&locations, value); err != nil {
 		return nil, err
 	}
@@ -64,11 +64,11 @@ func startAllExcept(ctx context.Context, t Table, obstacles map[process.Namespec
 	if err != nil {
 		return err
 	}
-	var infos []service.ProcessInfo
+	var infos []api.ProcessInfo
 	if err := rpc.Assign(&infos, value); err != nil {
 		return err
 	}
-	var jobs []service.JobName
+	var jobs []api.JobName
 	if value, err = t.Call(ctx, "ops.getJobs", nil); err != nil {
 		return err
 	}
@@ -79,7 +79,7 @@ func startAllExcept(ctx context.Context, t Table, obstacles map[process.Namespec
 	for _, info := range infos {
 		if name := (process.Namespec{Group: info.Group, Process: info.Name}); obstacles[name] == "" {
 			method := "supervisor.startProcess"
-			if slices.Contains(jobs, service.JobName{Group: info.Group, Name: info.Name}) {
+			if slices.Contains(jobs, api.JobName{Group: info.Group, Name: info.Name}) {
 				method = "ops.resumeJob"
 			}
 			// As with startAllProcesses, the table on the page shows which starts have failed.

@@ -5,9 +5,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/process"
-	"github.com/supvisors/supvisors/internal/service/doctor"
 )
 
 // statusPage is the table of processes.

@@ -3,9 +3,9 @@ package record
 import (
 	"fmt"
 
+	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/history"
 	"github.com/supvisors/supvisors/internal/process"
-	"github.com/supvisors/supvisors/internal/service/doctor"
 )
 
 // runRecord returns the record for news of one of the parallel runs of a job. Its state is that of the run.

@@ -18,12 +18,12 @@ import (
 
 	"golang.org/x/net/netutil"
 
+	"github.com/supvisors/supvisors/internal/api"
 	"github.com/supvisors/supvisors/internal/auth"
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/daemon/build"
 	"github.com/supvisors/supvisors/internal/listener"
-	"github.com/supvisors/supvisors/internal/service"
 	"github.com/supvisors/supvisors/rest"
 	"github.com/supvisors/supvisors/rpc"
 )
@@ -124,7 +124,7 @@ func (o gatewayOptions) serve(ctx context.Context, logger *slog.Logger) error {
 	if err != nil {
 		return err
 	}
-	table, err = service.Remote(func(ctx context.Context, method string, args rpc.Args) (value any, err error) {
+	table, err = api.Remote(func(ctx context.Context, method string, args rpc.Args) (value any, err error) {
 		err = client.Call(ctx, method, &value, args...)
 		return value, err
 	})

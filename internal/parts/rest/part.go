@@ -4,10 +4,10 @@ import (
 	"context"
 	"net/http"
 
+	"github.com/supvisors/supvisors/internal/api"
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/daemon/build"
-	"github.com/supvisors/supvisors/internal/service"
 	"github.com/supvisors/supvisors/rest"
 )
 
@@ -17,10 +17,10 @@ type Part struct{}
 // Open implements daemon.Part.
 func (Part) Open(b *base.Base) error {
 	stream := rest.NewStream()
-	stream.Visible = func(r *http.Request) func([]byte) bool { return service.MessagesOf(caller.From(r.Context())) }
+	stream.Visible = func(r *http.Request) func([]byte) bool { return api.MessagesOf(caller.From(r.Context())) }
 	b.AddAudience(audience{stream})
 	if b.Cluster == nil {
-		b.OnChange(service.LocalEvents(b.Config.Supervisord.Identifier, stream))
+		b.OnChange(api.LocalEvents(b.Config.Supervisord.Identifier, stream))
 	}
 	gateway := func(l *base.Listener) (http.Handler, error) {
 		cfg := rest.Config{Table: b.Table, Version: build.Version, Events: stream, Observe: b.Observe("rest"), Log: b.Log.Logger}

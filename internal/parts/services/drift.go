@@ -11,9 +11,9 @@ import (
 	"sync"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/discovery/render"
 	"github.com/supvisors/supvisors/internal/safepath"
-	"github.com/supvisors/supvisors/internal/service/doctor"
 )
 
 // appliedTarget is the content that a template has given its target.

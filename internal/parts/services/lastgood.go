@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/discovery"
-	"github.com/supvisors/supvisors/internal/service/doctor"
 )
 
 // peerTimeout is how long a daemon waits for its peers after its start, before it prefers the endpoints that it knows

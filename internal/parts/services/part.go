@@ -6,8 +6,8 @@ import (
 	"context"
 	"sync"
 
+	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/daemon/base"
-	"github.com/supvisors/supvisors/internal/service/doctor"
 )
 
 // Part serves [dns_server] and writes the files of [template:x].

@@ -11,9 +11,9 @@ import (
 	"github.com/miekg/dns"
 	"golang.org/x/net/netutil"
 
+	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/listener"
-	"github.com/supvisors/supvisors/internal/service/doctor"
 )
 
 // maxConnections is how many clients are served over TCP at one time. Further ones wait.

@@ -4,8 +4,8 @@ import (
 	"os"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/history/backup"
-	"github.com/supvisors/supvisors/internal/service/doctor"
 )
 
 // replacedStateAge is how long doctor stays silent about a state folder that restore has set aside.

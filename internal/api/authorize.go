@@ -1,0 +1,143 @@
+package api
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"net/http"
+	"slices"
+	"sync"
+
+	"github.com/supvisors/supvisors/internal/auth"
+	"github.com/supvisors/supvisors/internal/caller"
+	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/supervisor"
+	"github.com/supvisors/supvisors/rpc"
+)
+
+// Action describes what a request will do on one node. Nodes send it to each other in JSON.
+type Action struct {
+	// Role is the least role that the request needs.
+	Role string `json:"role"`
+	// Processes names the processes that the request starts or stops. It is empty if it concerns the whole node.
+	Processes []string `json:"processes,omitempty"`
+	// HasExtraArgs is true if the request adds arguments to the command lines of these processes.
+	HasExtraArgs bool `json:"has_extra_args,omitempty"`
+}
+
+// Authorize returns a FORBIDDEN fault unless the caller of ctx may carry out the action on this node. The context
+// must have the rights that the caller holds here; see [auth.Gate.AdmitContext].
+func Authorize(ctx context.Context, sup *supervisor.Supervisor, action Action) error {
+	if fault := rpc.Permit(ctx, rpc.AccessOf(action.Role)); fault != nil {
+		return fault
+	}
+	who := caller.From(ctx)
+	for _, name := range action.Processes {
+		if !who.May(name) {
+			return notHis(name)
+		}
+		if !action.HasExtraArgs {
+			continue
+		}
+		if err := AuthorizeExtraArgs(ctx, sup, process.ParseNamespec(name)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// AuthorizeExtraArgs returns a FORBIDDEN fault unless the caller of ctx may add arguments to the command line of a
+// process. Many programs have an option that runs a command or writes a file, so arguments are as good as a shell.
+func AuthorizeExtraArgs(ctx context.Context, sup *supervisor.Supervisor, ns process.Namespec) error {
+	p, err := sup.Process(ns)
+	if err != nil || p.Spec.AllowExtraArgs || rpc.Permit(ctx, rpc.Admin) == nil {
+		return nil // A process that does not exist here cannot start here.
+	}
+	return rpc.NewFault(rpc.Forbidden, fmt.Sprintf(
+		"extra arguments for %s take the role admin, or allow_extra_args=true in [program:%s]", ns, p.Spec.Program))
+}
+
+// AuthorizeHandler serves [node.AuthorizePath]. It responds with status 204, or with 403 and the reason.
+func AuthorizeHandler(sup *supervisor.Supervisor) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		var action Action
+		if err := json.NewDecoder(r.Body).Decode(&action); err != nil {
+			http.Error(w, err.Error(), http.StatusBadRequest)
+			return
+		}
+		if err := Authorize(r.Context(), sup, action); err != nil {
+			http.Error(w, rpc.AsFault(err).Text, http.StatusForbidden)
+			return
+		}
+		w.WriteHeader(http.StatusNoContent)
+	})
+}
+
+// authorized returns the function of a method, preceded by the check of its policy.
+func (o *operations) authorized(m rpc.Method) function {
+	p, hasPolicy := policies[m.Name]
+	if !hasPolicy {
+		return m.Fn
+	}
+	return func(ctx context.Context, args rpc.Args) (any, error) {
+		if err := o.authorizeCall(ctx, &m, p, args); err != nil {
+			return nil, err
+		}
+		return m.Fn(ctx, args)
+	}
+}
+
+// authorizeCall applies the policy of a method. The method table has checked the caller's role on this node already.
+func (o *operations) authorizeCall(ctx context.Context, m *rpc.Method, p policy, args rpc.Args) error {
+	if p.needsVerifiedCaller != nil && p.needsVerifiedCaller(args) {
+		if err := auth.RequireVerified(ctx); err != nil {
+			return err
+		}
+	}
+	if p.affects == nil || o.cluster == nil {
+		return nil
+	}
+	hasExtraArgs := stringArg(m, args, argsParam.Name) != ""
+	actions := map[string]Action{}
+	for identifier, processes := range p.affects(call{ctx: ctx, view: o.cluster.View(), method: m, args: args}) {
+		actions[identifier] = Action{Role: m.Access.Role(), Processes: processes, HasExtraArgs: hasExtraArgs}
+	}
+	return o.authorizeOnNodes(ctx, actions)
+}
+
+// authorizeOnNodes has each node decide about its part of a request before any part begins. Otherwise a refusal
+// could come in the middle, such as after the stop of a restart. The keys of actions are identifiers of nodes.
+func (o *operations) authorizeOnNodes(ctx context.Context, actions map[string]Action) error {
+	view, who := o.cluster.View(), caller.From(ctx)
+	identifiers := slices.Sorted(maps.Keys(actions))
+	refusals := make([]error, len(identifiers))
+	var requests sync.WaitGroup
+	for i, identifier := range identifiers {
+		switch node := view.Instance(identifier); {
+		case node == nil:
+		case identifier == view.Self.Identifier:
+			refusals[i] = Authorize(ctx, o.sup, actions[identifier])
+		case !who.MayUseNode(node.Nick):
+			refusals[i] = rpc.NewFault(rpc.Forbidden, "this user has no access to the node "+node.Nick)
+		case isReachable(node) && o.authorizeOnPeer != nil:
+			requests.Go(func() { refusals[i] = o.authorizeOnPeer(ctx, identifier, actions[identifier]) })
+		}
+	}
+	requests.Wait()
+	for _, err := range refusals {
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// stringArg returns the argument for the text parameter of that name, or "" if the method has none.
+func stringArg(m *rpc.Method, args rpc.Args, name string) string {
+	i := slices.IndexFunc(m.Params, func(p rpc.Param) bool { return p.Name == name })
+	if i < 0 {
+		return ""
+	}
+	return asText(args.Value(i))
+}

@@ -1,0 +1,75 @@
+package api
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/caller"
+	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/supervisor/event"
+	"github.com/supvisors/supvisors/internal/supervisor/logfile"
+	"github.com/supvisors/supvisors/internal/supervisor/output"
+	"github.com/supvisors/supvisors/rpc"
+)
+
+// follow yields the lines that there are, then calls live, and then yields those that come. When the server changes, it notes from when on the next one
+// has the lines that were not sent.
+func (s *logStream) follow(ctx context.Context, q output.Query, yield func(*output.Line) error, live func() error) error {
+	f, logs := output.NewFollower(q), s.logs(ctx)
+	stop := s.sup.Tap(s.tap(caller.From(ctx), logs, f))
+	defer stop()
+	f.After = s.marks.Now() // older pieces are in the files, newer ones come through the tap
+	before := q
+	if q.Until.IsZero() || q.Until.After(f.After) {
+		before.Until = f.After
+	}
+	before.Begun = func(l *output.Line) bool {
+		p, err := s.sup.Process(process.ParseNamespec(l.Name))
+		writes := err == nil && l.PID != 0 && p.Info.PID == l.PID
+		if writes {
+			f.Begin(l)
+		}
+		return writes
+	}
+	select { // until what was marked before is in the files
+	case <-time.After(output.Moment):
+	case <-ctx.Done():
+	}
+	if err := logs.Each(ctx, before, yield); err != nil {
+		return err
+	}
+	if err := live(); err != nil {
+		return err
+	}
+	err := f.Each(ctx, logs.Node, yield)
+	if errors.Is(err, context.Canceled) && context.Cause(ctx) == rpc.ErrTryAgain {
+		end := s.marks.Now()
+		err = f.Rest(end, logs.Node, yield)
+		s.resumeAt(logs.Node, after(end))
+	}
+	return err
+}
+
+// tap hands the output that the caller may read to a Follower.
+func (s *logStream) tap(who caller.Caller, logs *output.Logs, f *output.Follower) func(process.Namespec, event.Channel, int, []byte) {
+	type stream struct{ name, stream string }
+	marks := map[stream]*logfile.MarkedLog{}
+	for _, source := range logs.Sources {
+		if !source.Formatted && source.Path != "" {
+			marks[stream{source.Name, source.Stream}] = s.marks.Of(source.Path)
+		}
+	}
+	return func(ns process.Namespec, c event.Channel, pid int, data []byte) {
+		name := ns.String()
+		if !who.May(name) {
+			return
+		}
+		p := output.Piece{Name: name, Stream: "stdout", PID: pid, Data: data}
+		if c == event.Stderr {
+			p.Stream = "stderr"
+		}
+		p.At = marks[stream{name, p.Stream}].Time()
+		f.Take(p)
+	}
+}

@@ -1,0 +1,156 @@
+package api
+
+import (
+	"bufio"
+	"context"
+	"encoding/json"
+	"fmt"
+	"log/slog"
+	"net/http"
+	"net/http/httptest"
+	"net/url"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/history"
+	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/supervisor/output"
+	"github.com/supvisors/supvisors/rpc"
+)
+
+// follower is a client of /ops/logs whose server changes again and again.
+type follower struct {
+	t      *testing.T
+	url    string
+	change chan context.CancelCauseFunc // ends the request that is being served
+	query  url.Values
+}
+
+func newFollower(d *daemon, query url.Values) *follower {
+	f := &follower{t: d.t, change: make(chan context.CancelCauseFunc, 1), query: query}
+	logs := Logs(d.table, d.deps)
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		ctx, cancel := context.WithCancelCause(r.Context())
+		defer cancel(nil)
+		f.change <- cancel
+		logs.ServeHTTP(w, r.WithContext(ctx))
+	}))
+	d.t.Cleanup(server.Close)
+	f.url = server.URL
+	f.query.Set("follow", "true")
+	f.query.Set("format", "json")
+	return f
+}
+
+// read hands on the lines of one answer, and has the next one go on with those that come.
+func (f *follower) read(line func(output.Line)) {
+	f.t.Helper()
+	ctx, cancel := context.WithTimeout(f.t.Context(), time.Minute)
+	defer cancel()
+	r, err := http.NewRequestWithContext(ctx, http.MethodGet, f.url+LogsPath+"?"+f.query.Encode(), nil)
+	if err != nil {
+		f.t.Fatal(err)
+	}
+	resp, err := http.DefaultClient.Do(r)
+	if err != nil {
+		f.t.Fatal(err)
+	}
+	defer resp.Body.Close()
+	lines := bufio.NewScanner(resp.Body)
+	for lines.Scan() {
+		var l output.Line
+		if err := json.Unmarshal(lines.Bytes(), &l); err != nil {
+			f.t.Fatalf("%s: %v", lines.Bytes(), err)
+		}
+		line(l)
+	}
+	resume := resp.Trailer.Get(rpc.ResumeTrailer)
+	if err := lines.Err(); err != nil || resume == "" {
+		f.t.Fatalf("resume with %q: %v", resume, err)
+	}
+	f.query.Del("n")
+	f.query.Set("resume", resume)
+}
+
+func newLoggingDaemon(t *testing.T) *daemon {
+	log, err := history.Open(t.TempDir(), history.Limits{}, slog.New(slog.DiscardHandler))
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(log.Close)
+	log.SetNode("n1")
+	d := newDaemon(t, "[program:cat]\ncommand=PLAY cat\nstartsecs=0\nstdout_logfile=DIR/out\n", func(d *daemon) { d.deps.History = log })
+	d.sup.Wait("cat", process.Running)
+	return d
+}
+
+// While a program writes, its reader has each line once, though the server changes under it, and lines are written in pieces.
+func TestFollowOverChanges(t *testing.T) {
+	d := newLoggingDaemon(t)
+	f := newFollower(d, url.Values{"n": {"0"}})
+	stop := make(chan struct{})
+	ended := make(chan struct{})
+	go func() {
+		for i := 0; ; i++ {
+			for _, piece := range []string{fmt.Sprintf("line %d", i), " is\nand ", "more\n"} {
+				if err := d.client.Call(t.Context(), "supervisor.sendProcessStdin", nil, "cat", piece); err != nil {
+					t.Error(err)
+				}
+			}
+			select {
+			case <-stop:
+				close(ended)
+				return
+			default:
+			}
+		}
+	}()
+	next, half := -1, false
+	for change := range 12 {
+		seen := 0
+		f.read(func(l output.Line) {
+			if want := fmt.Sprintf("line %d is", next); next < 0 { // the first one may have been begun before
+				if _, err := fmt.Sscanf(l.Text, "line %d is", &next); err == nil {
+					half = true
+				}
+			} else if !half && l.Text == want {
+				half = true
+			} else if half && l.Text == "and more" {
+				half, next = false, next+1
+			} else {
+				t.Errorf("after %d changes: %q in place of line %d (%v)", change, l.Text, next, half)
+			}
+			if seen++; seen == 20 {
+				(<-f.change)(rpc.ErrTryAgain)
+			}
+		})
+		if t.Failed() {
+			break
+		}
+	}
+	close(stop)
+	<-ended
+}
+
+// Who waits for what comes gets nothing old, however often the server changes.
+func TestFollowSilence(t *testing.T) {
+	d := newLoggingDaemon(t)
+	d.want(true, "supervisor.sendProcessStdin", "cat", "ERROR of yesterday\n")
+	d.waitText("out", "yesterday")
+	f := newFollower(d, url.Values{"n": {"0"}, "grep": {"ERROR"}})
+	var got []string
+	for range 3 {
+		go func() { (<-f.change)(rpc.ErrTryAgain) }()
+		f.read(func(l output.Line) { got = append(got, l.Text) })
+	}
+	d.want(true, "supervisor.sendProcessStdin", "cat", "ERROR while nobody reads\n")
+	d.waitText("out", "reads")
+	f.read(func(l output.Line) {
+		got = append(got, l.Text)
+		(<-f.change)(rpc.ErrTryAgain)
+	})
+	if strings.Join(got, ",") != "ERROR while nobody reads" {
+		t.Errorf("%q", got)
+	}
+}

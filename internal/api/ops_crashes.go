@@ -1,0 +1,140 @@
+package api
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/caller"
+	"github.com/supvisors/supvisors/internal/history"
+	"github.com/supvisors/supvisors/internal/history/crash"
+	"github.com/supvisors/supvisors/rpc"
+)
+
+const (
+	// mostReports is how many crash reports one answer has.
+	mostReports = 500
+	// aroundTime is how long before and after a crash something is shown with it, and mostAround how many records on either side.
+	aroundTime = time.Minute
+	mostAround = 25
+)
+
+func (o *operations) crashMethods() []rpc.Method {
+	return []rpc.Method{
+		o.merged(rpc.Method{Name: "ops.crashes", Doc: "Return the crashes of processes, newest first: the last 10 of each.", Access: rpc.Read,
+			Params: optionsParam(namesMember),
+			Result: rpc.Result{Kind: rpc.Array, Doc: "the crash reports", Type: []crash.Report(nil)},
+			Fn:     func(ctx context.Context, a rpc.Args) (any, error) { return o.reports(ctx, a) }}, newestFirst),
+		{Name: "ops.crash", Doc: "Tell how a process has crashed.", Access: rpc.Read,
+			Params: []rpc.Param{nameParam, {Name: "n", Kind: rpc.Int, Optional: true, Default: 1, Doc: "1 is the newest time, 2 the one before"}},
+			Result: rpc.Result{Kind: rpc.Struct, Doc: "the crash report", Type: crash.Report{}},
+			Fn:     func(ctx context.Context, a rpc.Args) (any, error) { return o.report(ctx, a.String(0), a.Int(1)) }},
+	}
+}
+
+func (o *operations) reports(ctx context.Context, a rpc.Args) ([]crash.Report, error) {
+	names, err := o.namesOf(a, func(name string) bool { return len(o.crashes.Select(isName(name))) > 0 })
+	if err != nil {
+		return nil, err
+	}
+	who := caller.From(ctx)
+	found := o.crashes.SelectNewest(mostReports, func(name string) bool {
+		return (len(names) == 0 || names.Has(name)) && who.May(name)
+	})
+	o.complete(ctx, found)
+	return found, nil
+}
+
+// newestFirst sorts reports of several nodes.
+func newestFirst(list []rpc.Map, _ rpc.Args) []rpc.Map {
+	slices.SortStableFunc(list, func(a, b rpc.Map) int { return strings.Compare(timeOf(b), timeOf(a)) })
+	return list
+}
+
+func isName(name string) func(string) bool { return func(other string) bool { return other == name } }
+
+func (o *operations) report(ctx context.Context, name string, n int) (crash.Report, error) {
+	p, err := o.process(name)
+	if err == nil {
+		name = p.Info.Namespec().String()
+	}
+	found := o.crashes.Select(isName(name))
+	switch {
+	case len(found) == 0 && err != nil:
+		return crash.Report{}, err
+	case n < 1:
+		return crash.Report{}, rpc.NewFault(rpc.IncorrectParameters, "n is less than 1")
+	case n > len(found):
+		return crash.Report{}, rpc.NewFault(rpc.NoFile, fmt.Sprintf("%s has %d crash reports", name, len(found)))
+	}
+	found = found[n-1 : n]
+	o.complete(ctx, found)
+	return found[0], nil
+}
+
+// complete adds the node, and what else has happened there. It is looked up when somebody asks, so that what comes after a crash is there too.
+func (o *operations) complete(ctx context.Context, reports []crash.Report) {
+	if len(reports) == 0 {
+		return
+	}
+	windows := make([]crashWindow, len(reports))
+	for i := range reports {
+		windows[i] = newCrashWindow(reports[i].When())
+	}
+	who := caller.From(ctx)
+	q := history.Query{
+		Since: reports[len(reports)-1].When().Add(-aroundTime),
+		Until: reports[0].When().Add(aroundTime),
+		Keep:  func(r *history.Record) bool { return who.Programs == "" || r.Name != "" && who.May(r.Name) },
+	}
+	// The crashes may be days apart, so the records between them must not be collected.
+	for r := range o.history.Backward(q) {
+		for i := range windows {
+			windows[i].offer(&r)
+		}
+	}
+	for i := range reports {
+		reports[i].Node = o.history.Node()
+		reports[i].Around = windows[i].records()
+	}
+}
+
+// A crashWindow keeps the records that are nearest to a crash: up to mostAround on either side, within aroundTime.
+type crashWindow struct {
+	from, moment, to string            // in history.TimeFormat
+	before, after    []*history.Record // newest first
+}
+
+func newCrashWindow(moment time.Time) crashWindow {
+	return crashWindow{
+		from:   history.At(moment.Add(-aroundTime)),
+		moment: history.At(moment),
+		to:     history.At(moment.Add(aroundTime)),
+	}
+}
+
+// offer keeps a record if it belongs to the window. The records must be offered newest first.
+func (w *crashWindow) offer(r *history.Record) {
+	switch {
+	case r.Time < w.from || r.Time >= w.to:
+	case r.Time >= w.moment:
+		w.after = append(w.after, r)
+		if len(w.after) > mostAround {
+			w.after = slices.Delete(w.after, 0, 1)
+		}
+	case len(w.before) < mostAround:
+		w.before = append(w.before, r)
+	}
+}
+
+// records returns the records of the window, oldest first.
+func (w *crashWindow) records() []history.Record {
+	records := make([]history.Record, 0, len(w.before)+len(w.after))
+	for _, r := range slices.Concat(w.before, w.after) {
+		records = append(records, *r)
+	}
+	slices.SortFunc(records, func(a, b history.Record) int { return a.ID - b.ID })
+	return records
+}

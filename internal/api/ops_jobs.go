@@ -1,0 +1,115 @@
+package api
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/supervisor"
+	"github.com/supvisors/supvisors/rpc"
+)
+
+// JobName is an element of the result of ops.getJobs.
+type JobName struct {
+	Group string `xmlrpc:"group"`
+	Name  string `xmlrpc:"name"`
+}
+
+func (j JobName) namespec() process.Namespec {
+	return process.Namespec{Group: j.Group, Process: j.Name}
+}
+
+// jobMethods returns the rows for clients that start a selection of processes one by one, and must not run its jobs.
+func (o *operations) jobMethods() []rpc.Method {
+	return []rpc.Method{
+		{Name: "ops.getJobs", Doc: "List the jobs, which run at once only if a start names them.", Access: rpc.Read,
+			Result: rpc.Result{Kind: rpc.Array, Doc: "the jobs of this node and of its cluster", Type: []JobName(nil)},
+			Fn:     func(context.Context, rpc.Args) (any, error) { return o.listJobs(), nil }},
+		{Name: "ops.resumeJob", Doc: "Resume the schedule of a job without running it.", Access: rpc.Act,
+			Params: []rpc.Param{nameParam, {Name: "everywhere", Kind: rpc.Boolean, Optional: true, Default: false,
+				Doc: "on all nodes that have the job"}},
+			Result: rpc.Result{Kind: rpc.String, Doc: "a sentence about its next run", Type: ""},
+			Fn:     o.resumeJob},
+	}
+}
+
+func (o *operations) listJobs() []JobName {
+	jobs, isListed := []JobName{}, map[process.Namespec]bool{}
+	add := func(ns process.Namespec, isJob bool) {
+		if isJob && !isListed[ns] {
+			jobs, isListed[ns] = append(jobs, JobName{Group: ns.Group, Name: ns.Process}), true
+		}
+	}
+	for _, p := range o.sup.Processes() {
+		add(p.Spec.Namespec(), p.Spec.RunsOnSchedule())
+	}
+	if o.cluster != nil {
+		for _, app := range o.cluster.View().Applications {
+			for _, p := range app.Processes {
+				add(p.Namespec, p.RunsOnSchedule())
+			}
+		}
+	}
+	return jobs
+}
+
+func (o *operations) resumeJob(ctx context.Context, a rpc.Args) (any, error) {
+	name, ns := a.String(0), process.ParseNamespec(a.String(0))
+	if a.Bool(1) && o.cluster != nil && o.cluster.View().Process(ns) != nil {
+		return "schedule resumed", resumeEverywhere(ctx, o.sup, o.cluster, o.cluster.View().Process(ns))
+	}
+	info, err := o.sup.ResumeJob(ctx, ns)
+	return describeResumed(&info), about(name, err)
+}
+
+// describeResumed tells the user that a start has not run a job.
+func describeResumed(info *process.Info) string {
+	text := "schedule resumed"
+	if info.State.IsStopped() && info.State != process.Fatal && !info.NextRun.IsZero() {
+		text += ", " + info.Description(time.Now(), time.Local)
+	}
+	if info.State == process.Stopped && info.LastRun.Failed {
+		text += "; its last run was stopped, and is not repeated"
+	}
+	return text
+}
+
+// resumeEverywhere resumes a job on each running node that has it enabled. A node of an earlier release lacks the
+// method, and is left as it is.
+func resumeEverywhere(ctx context.Context, sup *supervisor.Supervisor, c Cluster, job *cluster.ProcessView) error {
+	view := c.View()
+	var failed []error
+	for _, at := range job.Infos {
+		var err error
+		switch node := view.Instance(at.Identifier); {
+		case !at.Info.Job || at.Info.Disabled || node == nil || node.State != cluster.InstanceRunning:
+		case node == view.Self:
+			_, err = sup.ResumeJob(ctx, job.Namespec)
+		default:
+			_, err = c.Call(ctx, at.Identifier, "ops.resumeJob", job.Namespec.String())
+		}
+		if err != nil && rpc.AsFault(err).Code != rpc.UnknownMethod {
+			failed = append(failed, err)
+		}
+	}
+	return errors.Join(failed...)
+}
+
+// resumeJobsOf resumes the jobs of an application that are not under QUORUM, and reports whether it has such jobs.
+func (s *supvisors) resumeJobsOf(ctx context.Context, application string) (hasJobs bool, err error) {
+	view := s.node.View()
+	app := view.Application(application)
+	if app == nil {
+		return false, nil
+	}
+	leased := clusterJobs(s.deps.Owners, view, process.Namespec{Group: application})
+	for _, p := range app.Processes {
+		if p.RunsOnSchedule() && !slices.Contains(leased, p.Namespec) {
+			hasJobs, err = true, errors.Join(err, resumeEverywhere(ctx, s.deps.Supervisor, s.node, p))
+		}
+	}
+	return hasJobs, err
+}

@@ -1,0 +1,106 @@
+package api
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/rpc"
+)
+
+// ProcessLocation says where a managed process runs. It is an element of the result of ops.locate.
+type ProcessLocation struct {
+	Group string `xmlrpc:"group"`
+	Name  string `xmlrpc:"name"`
+	// Node is the nick of the node that answers.
+	Node string `xmlrpc:"node"`
+	// Running has the nicks of the nodes on which the process is up.
+	Running []string `xmlrpc:"running"`
+	// Last is the nick of the reachable node that started the process most recently, or "".
+	Last          string `xmlrpc:"last"`
+	StartSequence int    `xmlrpc:"start_sequence"`
+	// Doubt says why the process may also run on a node that Running lacks. It is "" if Running is complete.
+	Doubt string `xmlrpc:"doubt"`
+}
+
+func (l ProcessLocation) namespec() process.Namespec {
+	return process.Namespec{Group: l.Group, Process: l.Name}
+}
+
+// locateMethod returns the row of ops.locate. Unlike the methods of Supvisors, it answers in every state of the
+// cluster, and tells a caller who has only some programs of an application that they are managed.
+func (o *operations) locateMethod() rpc.Method {
+	return rpc.Method{
+		Name:   "ops.locate",
+		Doc:    "Tell on which nodes the managed processes run.",
+		Access: rpc.Read,
+		Result: rpc.Result{Kind: rpc.Array, Doc: "the location of each managed process", Type: []ProcessLocation(nil)},
+		Fn: func(context.Context, rpc.Args) (any, error) {
+			locations := []ProcessLocation{}
+			if o.cluster == nil {
+				return locations, nil
+			}
+			view := o.cluster.View()
+			for _, app := range view.Applications {
+				if !app.Rules.Managed {
+					continue
+				}
+				for _, p := range app.Processes {
+					locations = append(locations, o.locateProcess(view, p))
+				}
+			}
+			return locations, nil
+		},
+	}
+}
+
+func (o *operations) locateProcess(view *cluster.View, p *cluster.ProcessView) ProcessLocation {
+	location := ProcessLocation{
+		Group:         p.Namespec.Group,
+		Name:          p.Namespec.Process,
+		Node:          cmp.Or(view.Self.Nick, view.Self.Identifier),
+		Running:       []string{},
+		StartSequence: p.Rules.StartSequence,
+		Doubt:         locationDoubt(view, p),
+	}
+	// The view follows the local process manager with a delay, so the manager itself is asked.
+	if local, err := o.sup.Process(p.Namespec); err == nil && !local.Info.State.IsStopped() {
+		location.Running = append(location.Running, location.Node)
+	}
+	var lastStart float64
+	for _, at := range p.Infos {
+		node := view.Instance(at.Identifier)
+		if node == nil {
+			continue
+		}
+		nick := cmp.Or(node.Nick, node.Identifier)
+		if node.Identifier != view.Self.Identifier && slices.Contains(p.Running, node.Identifier) {
+			location.Running = append(location.Running, nick)
+		}
+		if node.State == cluster.InstanceRunning && at.Info.Start > lastStart {
+			location.Last, lastStart = nick, at.Info.Start
+		}
+	}
+	return location
+}
+
+// locationDoubt returns why the view may lack a running copy of a process, or "".
+func locationDoubt(view *cluster.View, p *cluster.ProcessView) string {
+	if view.CheckFromDistribution() != nil {
+		return fmt.Sprintf("the cluster is in the state %s", view.Self.Modes.State)
+	}
+	for _, node := range []*cluster.InstanceView{view.Self, view.Master()} {
+		if node == nil {
+			continue
+		}
+		for _, frozen := range node.Modes.Frozen {
+			if frozen.Namespec == p.Namespec {
+				return frozen.Nick + " is lost and may still run it"
+			}
+		}
+	}
+	return ""
+}

@@ -1,0 +1,76 @@
+package api
+
+import (
+	"context"
+	"maps"
+	"net"
+	"slices"
+	"strconv"
+
+	"github.com/supvisors/supvisors/internal/caller"
+	"github.com/supvisors/supvisors/internal/discovery"
+	"github.com/supvisors/supvisors/rpc"
+)
+
+const servicesMethod = "ops.services"
+
+func (o *operations) servicesMethod() rpc.Method {
+	return rpc.Method{Name: servicesMethod, Doc: "Tell where the services of programs can be reached, in the whole cluster.", Access: rpc.Read,
+		Params: optionsParam(rpc.Param{Name: "names", Kind: rpc.Array, Doc: "names of services; without them, all"},
+			rpc.Param{Name: "format", Kind: rpc.String, Doc: "prometheus answers with targets and labels, for http_sd_configs"}),
+		Result: rpc.Result{Kind: rpc.Array, Doc: "the endpoints, by service, node and process", Type: []discovery.Endpoint(nil)},
+		Fn: func(ctx context.Context, a rpc.Args) (any, error) {
+			found, err := o.endpoints(caller.From(ctx), member[[]any](a, "names"))
+			switch format := member[string](a, "format"); {
+			case err != nil || format == "":
+				return found, err
+			case format != "prometheus":
+				return nil, rpc.NewFault(rpc.IncorrectParameters, "format: "+strconv.Quote(format)+" is unknown: use prometheus, or leave it out")
+			}
+			return scrapeTargets(found), nil
+		}}
+}
+
+// endpoints returns those of the named services that belong to programs of the caller.
+func (o *operations) endpoints(who caller.Caller, wanted []any) ([]discovery.Endpoint, error) {
+	snapshot := o.directory.Snapshot()
+	services := snapshot.Services
+	var names []string
+	for _, name := range wanted {
+		if snapshot.IsUnknown(asText(name)) {
+			return nil, unknownEndpoints(asText(name))
+		}
+		if _, known := services[asText(name)]; !known {
+			return nil, rpc.NewFault(rpc.BadName, asText(name))
+		}
+		names = append(names, asText(name))
+	}
+	if names == nil {
+		names = slices.Collect(maps.Keys(services))
+	}
+	slices.Sort(names)
+	found := []discovery.Endpoint{}
+	for _, name := range slices.Compact(names) {
+		found = append(found, services[name]...)
+	}
+	if len(wanted) == 0 && len(found) == 0 && (snapshot.HasStrangers || len(snapshot.Doubtful) > 0) {
+		return nil, unknownEndpoints("all services")
+	}
+	return slices.DeleteFunc(found, func(e discovery.Endpoint) bool { return !who.May(e.Name) }), nil
+}
+
+func unknownEndpoints(of string) error {
+	return rpc.NewFault(rpc.BadSupvisorsState,
+		"the endpoints of "+of+" are unknown, because this node does not hear all its peers. Ask another node")
+}
+
+// scrapeTargets returns endpoints as the HTTP service discovery of Prometheus wants them.
+func scrapeTargets(found []discovery.Endpoint) []rpc.Map {
+	groups := make([]rpc.Map, len(found))
+	for i, e := range found {
+		labels := rpc.Map{{Name: "__meta_supvisors_service", Value: e.Service}, {Name: "__meta_supvisors_node", Value: e.Node},
+			{Name: "__meta_supvisors_process", Value: e.Name}}
+		groups[i] = rpc.Map{{Name: "targets", Value: []string{net.JoinHostPort(e.Address, strconv.Itoa(e.Port))}}, {Name: "labels", Value: labels}}
+	}
+	return groups
+}

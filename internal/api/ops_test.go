@@ -1,0 +1,353 @@
+package api
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"net/http"
+	"net/http/httptest"
+	"net/url"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/api/doctor"
+	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/history"
+	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/supervisor/supervisortest"
+	"github.com/supvisors/supvisors/rpc"
+)
+
+// opsWorld is a node of a cluster of three, of which n2 answers as its calls say and n3 is gone.
+type opsWorld struct {
+	*fakeCluster
+	asked []string
+	calls func(method string, args []any) (any, error)
+	lines []*http.Response // what n2 answers to one request for its logs after the other; nil is always the same line
+}
+
+func (w *opsWorld) View() *cluster.View {
+	self := &cluster.InstanceView{Identity: cluster.Identity{Identifier: "h1:1", Nick: "n1"}, State: cluster.InstanceRunning}
+	two := process.Namespec{Group: "two", Process: "two"}
+	return &cluster.View{Self: self, Instances: []*cluster.InstanceView{self,
+		{Identity: cluster.Identity{Identifier: "h2:1", Nick: "n2"}, State: cluster.InstanceRunning},
+		{Identity: cluster.Identity{Identifier: "h3:1", Nick: "n3"}, State: cluster.InstanceStopped}},
+		Applications: []*cluster.ApplicationView{{Name: "two", Processes: []*cluster.ProcessView{{Namespec: two}}}}}
+}
+
+func (w *opsWorld) Request(_ context.Context, _, identifier, path string, _ []byte) (*http.Response, error) {
+	w.asked = append(w.asked, identifier+path)
+	if len(w.lines) > 0 {
+		next := w.lines[0]
+		w.lines = w.lines[1:]
+		return next, nil
+	}
+	return &http.Response{StatusCode: http.StatusOK, Body: io.NopCloser(strings.NewReader(`{"time":"t","node":"n2","name":"two","text":"there"}`))}, nil
+}
+
+func (w *opsWorld) Call(_ context.Context, identifier, method string, args ...any) (any, error) {
+	w.asked = append(w.asked, identifier)
+	return w.calls(method, args)
+}
+
+func newOpsWorld(t *testing.T) (*daemon, *opsWorld, *history.Log) {
+	log, err := history.Open(t.TempDir(), history.Limits{}, slog.New(slog.DiscardHandler))
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(log.Close)
+	log.SetNode("n1")
+	w := &opsWorld{}
+	d := newDaemon(t, "[program:cat]\ncommand=cat\nstartsecs=0\n", func(d *daemon) { d.deps.History, d.deps.Cluster = log, w })
+	return d, w, log
+}
+
+// TestHistoryOfNodes: one list, by time; who does not answer is left out, and is named by ops.on.
+func TestHistoryOfNodes(t *testing.T) {
+	d, w, log := newOpsWorld(t)
+	log.Add(history.Record{Kind: history.Command, Name: "cat", Text: "here"})
+	w.calls = func(method string, args []any) (any, error) {
+		if options := args[0].(rpc.Map); method != "ops.history" || len(options) != 7 {
+			return nil, errors.New("asked for " + method)
+		}
+		return []any{rpc.Map{{Name: "time", Value: "2001-01-01T00:00:00.000000Z"}, {Name: "text", Value: "there"}}}, nil
+	}
+	value, err := d.call("ops.history", rpc.Map{{Name: "nodes", Value: "all"}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	var texts []string
+	for _, r := range value.([]any) {
+		text, _ := r.(rpc.Map).Get("text")
+		texts = append(texts, text.(string))
+	}
+	if got := strings.Join(texts, " "); got != "there here" {
+		t.Errorf("got %s", got)
+	}
+	w.calls = func(string, []any) (any, error) { return nil, &rpc.Fault{Code: rpc.BadName, Text: "BAD_NAME: x"} }
+	value, err = d.call("ops.on", "n3,n2", "supervisor.getProcessInfo", []any{"x"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	var answers []NodeAnswer
+	if err := rpc.Assign(&answers, value); err != nil || len(answers) != 2 || answers[0].Error != "it is STOPPED" || answers[1].Code != rpc.BadName {
+		t.Errorf("%+v, %v", answers, err)
+	}
+	if got := strings.Join(w.asked, " "); got != "h2:1 h2:1" {
+		t.Errorf("asked %s", got)
+	}
+	for _, args := range [][]any{{"n9", "supervisor.getState"}, {"n2", "ops.on"}, {"n2", "system.multicall"}, {"n2", "nothing.there"}} {
+		if _, err := d.call("ops.on", args...); err == nil {
+			t.Errorf("%v is done", args)
+		}
+	}
+}
+
+// TestNamesOfNodes: a process need not be here to be asked for elsewhere, nor on each node.
+func TestNamesOfNodes(t *testing.T) {
+	d, w, log := newOpsWorld(t)
+	log.Add(history.Record{Kind: history.Command, Name: "cat", Text: "here"})
+	w.calls = func(_ string, args []any) (any, error) {
+		if names, _ := args[0].(rpc.Map).Get("names"); !reflect.DeepEqual(names, []any{"cat", "[t]wo"}) {
+			t.Errorf("asked for %v", names)
+		}
+		return []any{}, nil
+	}
+	value, err := d.call("ops.history", rpc.Map{{Name: "nodes", Value: "all"}, {Name: "names", Value: "cat,two"}})
+	if list, _ := value.([]any); err != nil || len(list) != 1 {
+		t.Errorf("%v, %v", value, err)
+	}
+	for names, want := range map[string]string{"two": "n2 two | there\n", "two,cat": "n2 two | there\n", "three": "BAD_NAME"} {
+		answer := httptest.NewRecorder()
+		Logs(d.table, d.deps).ServeHTTP(answer, httptest.NewRequest("GET", LogsPath+"?nodes=n2&names="+names, nil))
+		if got := answer.Body.String(); !strings.Contains(got, want) {
+			t.Errorf("the logs of %s: %s, want %s", names, got, want)
+		}
+	}
+	if got := strings.Join(w.asked, " "); !strings.Contains(got, url.QueryEscape("[t]wo")) {
+		t.Errorf("asked %s", got)
+	}
+}
+
+// TestFollowOfNodes: when another node is upgraded, the next image of its daemon goes on with its lines.
+func TestFollowOfNodes(t *testing.T) {
+	d, w, _ := newOpsWorld(t)
+	const later = "2026-12-24T10:32:07.123456Z"
+	stream := func(line string, trailer http.Header) *http.Response {
+		return &http.Response{StatusCode: http.StatusOK, Trailer: trailer, Body: io.NopCloser(strings.NewReader("\n" + `{"time":"t","node":"n2","name":"two","text":"` + line + `"}` + "\n"))}
+	}
+	w.lines = []*http.Response{stream("before", http.Header{rpc.ResumeTrailer: {url.Values{"n2": {later}}.Encode()}}), stream("after", nil)}
+	answer := httptest.NewRecorder()
+	Logs(d.table, d.deps).ServeHTTP(answer, httptest.NewRequest("GET", LogsPath+"?nodes=n2&n=0&follow=true", nil))
+	if got, want := answer.Body.String(), "n2 two | before\nn2 two | after\nn2 | (its lines have ended)\n"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+	if len(w.asked) != 2 || !strings.Contains(w.asked[0], "n=0") || strings.Contains(w.asked[1], "n=0") || !strings.Contains(w.asked[1], url.QueryEscape(later)) {
+		t.Errorf("asked %q", w.asked)
+	}
+}
+
+// TestWhyOfALoop: who has started it is told, however often it was started again since.
+func TestWhyOfALoop(t *testing.T) {
+	d, w, log := newOpsWorld(t)
+	w.calls = func(string, []any) (any, error) { return nil, errors.New("it does not answer") }
+	add := func(state, text string, event history.Event) {
+		log.Add(history.Record{Kind: history.Process, Name: "cat", State: state, Text: "cat is " + state + ": " + text, Event: event})
+	}
+	add("STARTING", "by ops from 10.0.0.7", history.EventOther)
+	for range 60 {
+		add("EXITED", "exit status 0", history.EventOther)
+		add("STARTING", "started again by itself", history.EventRestart)
+	}
+	for _, here := range []bool{true, false} {
+		value, err := d.call("ops.why", "cat", here)
+		if err != nil {
+			t.Fatal(err)
+		}
+		var why Why
+		if err := rpc.Assign(&why, value); err != nil || len(why.Causes) != maxCauses || !strings.HasSuffix(why.Text, "by ops from 10.0.0.7") {
+			t.Errorf("here %v: %d causes, %v:\n%s", here, len(why.Causes), err, why.Text)
+		}
+	}
+}
+
+// TestWhyWhereItRuns: the newest change is told, and that the process runs all the same.
+func TestWhyWhereItRuns(t *testing.T) {
+	d, w, _ := newOpsWorld(t)
+	w.calls = func(string, []any) (any, error) {
+		record := rpc.Map{{Name: "time", Value: history.At(time.Now().Add(time.Hour))}, {Name: "kind", Value: "process"}, {Name: "text", Value: "cat is STOPPED"}}
+		return rpc.Map{{Name: "name", Value: "cat"}, {Name: "state", Value: "STOPPED"}, {Name: "text", Value: "cat is STOPPED since 10:32:07"}, {Name: "causes", Value: []any{record}}}, nil
+	}
+	value, err := d.call("ops.why", "cat")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if text, _ := value.(rpc.Map).Get("text"); !strings.HasPrefix(text.(string), "cat is STOPPED since 10:32:07\nit is RUNNING on n1\n") {
+		t.Error(text)
+	}
+}
+
+// TestOnIsNoWayAround: who may only look here has nobody else act.
+func TestOnIsNoWayAround(t *testing.T) {
+	d, w, _ := newOpsWorld(t)
+	ctx := rpc.WithAccess(t.Context(), rpc.Read)
+	if _, err := d.table.Call(ctx, "ops.on", []any{"n2", "supervisor.stopProcess", []any{"cat"}}); rpc.AsFault(err).Code != rpc.Forbidden || len(w.asked) > 0 {
+		t.Errorf("%v, asked %v", err, w.asked)
+	}
+}
+
+// TestHistoryOptions: each wrong one is refused by its name.
+func TestHistoryOptions(t *testing.T) {
+	d, _, log := newOpsWorld(t)
+	for member, value := range map[string]any{"colour": "red", "n": "few", "since": "soonish", "names": 5, "wait": "x"} {
+		_, err := d.call("ops.history", rpc.Map{{Name: member, Value: value}})
+		if fault := rpc.AsFault(err); fault.Code != rpc.IncorrectParameters || !strings.Contains(fault.Text, member) {
+			t.Errorf("%s=%v: %v", member, value, err)
+		}
+	}
+	log.Add(history.Record{Kind: history.Command, Name: "nope", Method: "supervisor.stopProcess", Result: "BAD_NAME: nope"})
+	log.Add(history.Record{Kind: history.Command, Name: "cat"})
+	for name, found := range map[string]int{"cat": 1, "cat:cat": 1, "cat:*": 1, "!cat:cat": 1, "nope": -1, "!nope": -1, "n*": 1, "x*": 0} {
+		value, err := d.call("ops.history", rpc.Map{{Name: "names", Value: []any{name}}})
+		if list, _ := value.([]any); found < 0 && rpc.AsFault(err).Code != rpc.BadName || found >= 0 && (err != nil || len(list) != found) {
+			t.Errorf("%s: %v, %v", name, value, err)
+		}
+	}
+}
+
+// TestLogsOptions: a number may come as one, or as the text of a query.
+func TestLogsOptions(t *testing.T) {
+	d, _, _ := newOpsWorld(t)
+	logs := Logs(d.table, d.deps)
+	for _, c := range []struct {
+		member string
+		value  any
+		right  bool
+	}{{"n", 2, true}, {"n", "0", true}, {"n", -1, false}, {"n", "few", false}, {"grep", "(", false}, {"since", "1h", true}, {"until", 5, false},
+		{"format", "json", true}, {"format", "xml", false}, {"follow", "false", true}, {"follow", "perhaps", false}, {"colour", "red", false}} {
+		if c.member != "format" && c.member != "follow" {
+			_, err := d.call("ops.logs", rpc.Map{{Name: c.member, Value: c.value}})
+			if (err == nil) != c.right || err != nil && (rpc.AsFault(err).Code != rpc.IncorrectParameters || !strings.Contains(err.Error(), c.member)) {
+				t.Errorf("%s=%v: %v", c.member, c.value, err)
+			}
+		}
+		w := httptest.NewRecorder()
+		logs.ServeHTTP(w, httptest.NewRequest("GET", LogsPath+"?"+url.Values{c.member: {fmt.Sprint(c.value)}}.Encode(), nil))
+		if right := w.Code == 200; right != c.right || !right && !strings.Contains(w.Body.String(), c.member) {
+			t.Errorf("GET %s=%v: %d %s", c.member, c.value, w.Code, w.Body)
+		}
+	}
+}
+
+// TestWhyAfterCrash: a process that runs again has not said why its last run ended; that one has.
+func TestWhyAfterCrash(t *testing.T) {
+	log, err := history.Open(t.TempDir(), history.Limits{}, slog.New(slog.DiscardHandler))
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(log.Close)
+	once := "if [ -e %(here)s/once ]; then echo fine; exec sleep 1000; fi; touch %(here)s/once; echo cannot reach db1; exit 3"
+	d := newDaemon(t, "[program:web]\ncommand=sh -c '"+once+"'\nstartsecs=0\nautostart=false\n", func(d *daemon) { d.deps.History = log })
+	if _, err := d.call("supervisor.startProcess", "web"); err != nil {
+		t.Fatal(err)
+	}
+	supervisortest.Until(t, "web runs again", func() bool {
+		p, err := d.sup.Process(process.ParseNamespec("web"))
+		return err == nil && p.Info.State == process.Running && p.Info.Restarts == 1
+	})
+	var why Why
+	value, err := d.call("ops.why", "web")
+	if err == nil {
+		err = rpc.Assign(&why, value)
+	}
+	if want := "\nlast output of the run before: cannot reach db1"; err != nil || !strings.Contains(why.Text, want) {
+		t.Errorf("%v, %s", err, why.Text)
+	}
+}
+
+// TestDoctor: what all nodes tell of their cluster comes once, what is of each node does not, and errors come first.
+func TestDoctor(t *testing.T) {
+	log, err := history.Open(t.TempDir(), history.Limits{}, slog.New(slog.DiscardHandler))
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(log.Close)
+	log.SetNode("n1")
+	found := []doctor.Problem{{Severity: doctor.Warning, Check: doctor.Versions, Problem: "a"}, {Severity: doctor.Warning, Check: doctor.Disk, Problem: "b"}}
+	w := &opsWorld{calls: func(string, []any) (any, error) {
+		var list []any
+		for _, p := range append(found, doctor.Problem{Severity: doctor.Error, Check: doctor.Log, Problem: "c"}) {
+			list = append(list, rpc.Map{{Name: "severity", Value: string(p.Severity)}, {Name: "node", Value: "n2"}, {Name: "name", Value: ""},
+				{Name: "check", Value: string(p.Check)}, {Name: "problem", Value: p.Problem}, {Name: "cure", Value: ""}})
+		}
+		return list, nil
+	}}
+	d := newDaemon(t, "[program:cat]\ncommand=cat\n", func(d *daemon) {
+		d.deps.History, d.deps.Cluster, d.deps.Examine = log, w, func(context.Context) []doctor.Problem { return slices.Clone(found) }
+	})
+	for options, want := range map[string]string{"": "n1 b, n1 a", "all": "n2 c, n1 b, n1 a, n2 b"} {
+		value, err := d.call("ops.doctor", rpc.Map{{Name: "nodes", Value: options}})
+		var got []doctor.Problem
+		if err == nil {
+			err = rpc.Assign(&got, value)
+		}
+		var texts []string
+		for _, p := range got {
+			texts = append(texts, p.Node+" "+p.Problem)
+		}
+		if text := strings.Join(texts, ", "); err != nil || text != want {
+			t.Errorf("%q: %s, %v, want %s", options, text, err, want)
+		}
+	}
+}
+
+// TestPlanOfTheLastReading: after reloadConfig no other reading is needed to know what waits for a restart of the daemon.
+func TestPlanOfTheLastReading(t *testing.T) {
+	log, err := history.Open(t.TempDir(), history.Limits{}, slog.New(slog.DiscardHandler))
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(log.Close)
+	d := newDaemon(t, "[program:cat]\ncommand=cat\n", func(d *daemon) {
+		d.deps.History, d.deps.Running = log, d.sup.Loaded()
+		d.deps.ReadConfig = func(string) (*config.Config, error) { return nil, errors.New("it is read again") }
+	})
+	d.sup.Write("supervisord.conf", "[supervisord]\nminfds=2000\n")
+	d.want([]any{[]any{[]any{}, []any{}, []any{"cat"}}}, "supervisor.reloadConfig")
+	steps, err := d.table.Call(rpc.WithAccess(t.Context(), rpc.Read), "ops.plan", []any{rpc.Map{{Name: "loaded", Value: true}}})
+	if text := fmt.Sprint(steps, err); !strings.Contains(text, "cat remove") || !strings.Contains(text, "[supervisord] reload") || !strings.Contains(text, "minfds") {
+		t.Error(text)
+	}
+}
+
+// TestPlanOfAFile: only an admin may have the daemon read any file, and all of its mistakes are told.
+func TestPlanOfAFile(t *testing.T) {
+	log, err := history.Open(t.TempDir(), history.Limits{}, slog.New(slog.DiscardHandler))
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(log.Close)
+	d := newDaemon(t, "[program:cat]\ncommand=cat\n", func(d *daemon) {
+		d.deps.History = log
+		d.deps.ReadConfig = func(file string) (*config.Config, error) { return config.LoadPartly(file, config.Flags{}, nil) }
+	})
+	file := d.sup.Path("other.conf")
+	d.sup.Write("other.conf", "[supervisord]\n[program:a]\ncommand=cat\nautostart=maybe\n[program:b]\n")
+	for _, c := range []struct {
+		file   string
+		access rpc.Access
+		code   int
+	}{{file, rpc.Act, rpc.Forbidden}, {file, rpc.Admin, rpc.CantReread}, {"other.conf", rpc.Admin, rpc.IncorrectParameters}} {
+		_, err := d.table.Call(rpc.WithAccess(t.Context(), c.access), "ops.plan", []any{rpc.Map{{Name: "file", Value: c.file}}})
+		fault := rpc.AsFault(err)
+		if fault.Code != c.code || c.code == rpc.CantReread && (!strings.Contains(fault.Text, "maybe") || !strings.Contains(fault.Text, "program:b")) {
+			t.Errorf("%s by who may %s: %v", c.file, c.access, fault)
+		}
+	}
+}

@@ -1,0 +1,106 @@
+package api
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/auth"
+	"github.com/supvisors/supvisors/internal/caller"
+	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/history"
+	"github.com/supvisors/supvisors/internal/timespec"
+	"github.com/supvisors/supvisors/rpc"
+)
+
+// TokenInfo is one token in the answer of ops.token_list. Where there is nothing to say, a member is "".
+type TokenInfo struct {
+	Name     string `xmlrpc:"name"`
+	Role     string `xmlrpc:"role"`
+	Programs string `xmlrpc:"programs"`
+	Expires  string `xmlrpc:"expires"`
+	Created  string `xmlrpc:"created"`
+	By       string `xmlrpc:"by"`
+	Node     string `xmlrpc:"node"` // the node that made it
+}
+
+func (o *operations) tokenMethods() []rpc.Method {
+	name := rpc.Param{Name: "name", Kind: rpc.String, Doc: "name of the token"}
+	return []rpc.Method{
+		{Name: "ops.token_create", Doc: "Make a token for scripts, and return it: it is not kept.", Access: rpc.Admin,
+			Params: []rpc.Param{name, optionsParam(
+				rpc.Param{Name: "role", Kind: rpc.String, Default: config.Roles[0], Values: config.Roles, Doc: "what it may do"},
+				rpc.Param{Name: "programs", Kind: rpc.Array, Doc: "patterns of the processes that exist for it"},
+				rpc.Param{Name: "expires", Kind: rpc.String, Doc: "after how long it is good for nothing (3s, 12h, 30d)"})[0]},
+			Result: rpc.Result{Kind: rpc.String, Doc: "the token", Type: ""},
+			Fn:     o.createToken},
+		{Name: "ops.token_list", Doc: "Tell which tokens there are.", Access: rpc.Admin, Looks: true,
+			Result: rpc.Result{Kind: rpc.Array, Doc: "each token, by name", Type: []TokenInfo(nil)},
+			Fn: func(context.Context, rpc.Args) (any, error) {
+				all := []TokenInfo{}
+				for _, t := range o.tokens.List() {
+					i := TokenInfo{Name: t.Name, Role: t.Role, Programs: strings.Join(t.Programs, ","), Created: history.At(t.Created), By: t.By, Node: t.Node}
+					if !t.Expires.IsZero() {
+						i.Expires = history.At(t.Expires)
+					}
+					all = append(all, i)
+				}
+				return all, nil
+			}},
+		{Name: "ops.token_revoke", Doc: "Have a token be good for nothing from now on.", Access: rpc.Admin, Params: []rpc.Param{name}, Result: always,
+			Fn: func(_ context.Context, a rpc.Args) (any, error) {
+				if err := o.tokens.Revoke(a.String(0)); errors.Is(err, auth.ErrNoToken) {
+					return nil, rpc.NewFault(rpc.BadName, a.String(0))
+				} else if err != nil {
+					return nil, err
+				}
+				return true, nil
+			}},
+	}
+}
+
+func (o *operations) createToken(ctx context.Context, a rpc.Args) (any, error) {
+	option := func(name string) any {
+		value, _ := a.Struct(1).Get(name)
+		return value
+	}
+	now := time.Now().Round(0)
+	t := auth.Token{Name: a.String(0), Role: option("role").(string), Created: now, By: caller.From(ctx).User}
+	if o.history != nil {
+		t.Node = o.history.Node()
+	}
+	wrong := func(text string) error { return rpc.NewFault(rpc.IncorrectParameters, text) }
+	if err := config.CheckAccount(t.Name); err != nil {
+		return nil, wrong(err.Error())
+	}
+	if !slices.Contains(config.Roles, t.Role) {
+		return nil, wrong("role: " + t.Role + " is none of " + strings.Join(config.Roles, ", "))
+	}
+	for _, p := range option("programs").([]any) {
+		text := strings.TrimSpace(asText(p))
+		if text == "" { // which would stand for all of them
+			return nil, wrong("programs: they are not all texts")
+		}
+		t.Programs = append(t.Programs, text)
+	}
+	if t.Programs != nil && t.Role == config.Roles[len(config.Roles)-1] {
+		return nil, wrong("programs: an admin has all of them")
+	}
+	if text := option("expires").(string); text != "" {
+		span, err := timespec.Span(text)
+		if err != nil {
+			return nil, wrong("expires: " + text + " is no time such as 12h or 30d")
+		}
+		t.Expires = now.Add(span)
+	}
+	secret, err := o.tokens.Create(t)
+	if errors.Is(err, auth.ErrTokenExists) {
+		return nil, rpc.NewFault(rpc.AlreadyAdded, t.Name)
+	}
+	if errors.Is(err, auth.ErrTooManyTokens) {
+		return nil, rpc.NewFault(rpc.Failed, err.Error())
+	}
+	return secret, err
+}

@@ -1,0 +1,142 @@
+package api
+
+import (
+	"context"
+
+	"github.com/supvisors/supvisors/internal/caller"
+	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/rpc"
+	"github.com/supvisors/supvisors/rules"
+)
+
+// policy says what a method needs besides the role that its Access names. The zero value suits a method that acts on
+// this node alone, or that calls methods on other nodes, which then authorize those calls themselves.
+type policy struct {
+	// needsVerifiedCaller reports whether a call reveals files of the host, runs a binary or issues credentials.
+	// See [auth.RequireVerified].
+	needsVerifiedCaller func(rpc.Args) bool
+	// affects returns the nodes on which the cluster may carry the call out. Each of them must admit the caller.
+	affects func(call) processesByNode
+}
+
+// policies has the policy of each method that needs one.
+var policies = map[string]policy{
+	"supvisors.start_application":   {affects: nodesThatHaveProcesses},
+	"supvisors.restart_application": {affects: nodesThatHaveProcesses},
+	"supvisors.stop_application":    {affects: nodesThatRunProcesses},
+	"supvisors.start_process":       {affects: nodesThatHaveProcesses},
+	"supvisors.start_any_process":   {affects: nodesThatHaveProcesses},
+	"supvisors.restart_process":     {affects: nodesThatHaveProcesses},
+	"supvisors.stop_process":        {affects: nodesThatRunProcesses},
+	"supvisors.start_args":          {affects: nodesThatShareArgs},
+	"supvisors.conciliate":          {affects: allNodes},
+	"supvisors.restart_sequence":    {affects: allNodes},
+	"supvisors.end_sync":            {affects: allNodes},
+	"supvisors.reread_rules":        {affects: allNodes},
+	"supvisors.forget_instance":     {affects: allNodes},
+	"supvisors.restart":             {affects: allNodes},
+	"supvisors.shutdown":            {affects: allNodes},
+	"ops.confirm_voters":            {affects: allNodes},
+	"ops.seize":                     {affects: allNodes},
+	"ops.remove_node":               {affects: allNodes},
+	"ops.revoke":                    {affects: allNodes},
+	"ops.rotate_secret":             {affects: allNodes},
+	"ops.join_token":                {affects: allNodes, needsVerifiedCaller: everyCall},
+	"ops.token_create":              {affects: allNodes, needsVerifiedCaller: everyCall},
+	"ops.upgrade":                   {needsVerifiedCaller: func(a rpc.Args) bool { return a.String(0) != "" }},
+	"ops.plan":                      {needsVerifiedCaller: func(a rpc.Args) bool { return member[string](a, "file") != "" }},
+}
+
+func everyCall(rpc.Args) bool { return true }
+
+// call is one call of a method, with the state of the cluster at that moment.
+type call struct {
+	ctx    context.Context
+	view   *cluster.View
+	method *rpc.Method
+	args   rpc.Args
+}
+
+// processesByNode maps identifiers of nodes to names of processes. An empty list stands for the whole node.
+type processesByNode map[string][]string
+
+func allNodes(c call) processesByNode {
+	nodes := processesByNode{}
+	for _, node := range c.view.Instances {
+		if node.Standing != cluster.Gone {
+			nodes[node.Identifier] = nil
+		}
+	}
+	return nodes
+}
+
+func nodesThatHaveProcesses(c call) processesByNode {
+	nodes := processesByNode{}
+	for _, p := range c.processes() {
+		for _, at := range p.Infos {
+			nodes[at.Identifier] = append(nodes[at.Identifier], p.Namespec.String())
+		}
+	}
+	return nodes
+}
+
+func nodesThatRunProcesses(c call) processesByNode {
+	nodes := processesByNode{}
+	for _, p := range c.processes() {
+		for _, identifier := range p.Running {
+			nodes[identifier] = append(nodes[identifier], p.Namespec.String())
+		}
+	}
+	return nodes
+}
+
+// nodesThatShareArgs is for a local start. The cluster remembers its extra arguments, and uses them on any node
+// that restarts the process after a failure.
+func nodesThatShareArgs(c call) processesByNode {
+	if stringArg(c.method, c.args, argsParam.Name) == "" {
+		return nil
+	}
+	return nodesThatHaveProcesses(c)
+}
+
+// processes returns the processes that the call names. It returns none for a wrong name, which the method reports.
+func (c call) processes() []*cluster.ProcessView {
+	if name := stringArg(c.method, c.args, applicationParam.Name); name != "" {
+		if app := c.view.Application(name); app != nil {
+			return app.Processes
+		}
+		return nil
+	}
+	if name := stringArg(c.method, c.args, namespecParam.Name); name != "" {
+		found, _ := findProcesses(c.view, name)
+		return found
+	}
+	if c.method.Name == "supvisors.start_any_process" {
+		return c.candidates(stringArg(c.method, c.args, "regex"))
+	}
+	return nil
+}
+
+// candidates returns the stopped processes of the caller among which start_any_process chooses.
+func (c call) candidates(regex string) (found []*cluster.ProcessView) {
+	pattern, err := rules.CompilePattern(regex)
+	if err != nil {
+		return nil
+	}
+	matches, who := pattern.Searcher(searchTime), caller.From(c.ctx)
+	for _, app := range c.view.Applications {
+		for _, p := range app.Processes {
+			name := p.Namespec.String()
+			if !p.State.IsRunning() && who.May(name) && matches(name) {
+				found = append(found, p)
+			}
+		}
+	}
+	return found
+}
+
+// isReachable reports whether it is worth sending a request to a node.
+func isReachable(node *cluster.InstanceView) bool {
+	return node.State != cluster.InstanceStopped && node.State != cluster.InstanceFailed &&
+		node.State != cluster.InstanceIsolated
+}

@@ -1,0 +1,346 @@
+package api
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"sync"
+	"syscall"
+	"weak"
+
+	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/config/ini"
+	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/supervisor"
+	"github.com/supvisors/supvisors/rpc"
+)
+
+// supervisorAPI is the version of the supervisor interface that the rows follow.
+const supervisorAPI = "3.0"
+
+// programs serves the supervisor.* rows.
+type programs struct {
+	sup  *supervisor.Supervisor
+	deps Deps
+
+	mu        sync.Mutex
+	lastInfos weak.Pointer[allInfos]
+}
+
+// Results and parameters that several rows share.
+var (
+	always      = rpc.Result{Kind: rpc.Boolean, Doc: "always true unless error", Type: false}
+	results     = rpc.Result{Kind: rpc.Array, Doc: "what became of each process", Type: []ProcessResult(nil)}
+	differences = rpc.Result{Kind: rpc.Array, Doc: "one array of the names of added, changed and removed groups", Type: [][][]string(nil)}
+	nameParam   = rpc.Param{Name: "name", Kind: rpc.String, Doc: "name of the process, group:name"}
+	manyParam   = rpc.Param{Name: "name", Kind: rpc.String, Doc: "name of the process, group:name or group:*"}
+	groupName   = rpc.Param{Name: "name", Kind: rpc.String, Doc: "name of the group"}
+)
+
+// methods returns the rows of the supervisor.* namespace.
+func (p *programs) methods() []rpc.Method {
+	rows := p.daemonMethods()
+	rows = append(rows, p.groupMethods()...)
+	rows = append(rows, p.infoMethods()...)
+	rows = append(rows, p.startMethods()...)
+	rows = append(rows, p.signalMethods()...)
+	return append(rows, p.logMethods()...)
+}
+
+// DaemonState is the answer of getState.
+type DaemonState struct {
+	Code int    `xmlrpc:"statecode"`
+	Name string `xmlrpc:"statename"`
+}
+
+// daemonMethods returns the rows about the daemon itself.
+func (p *programs) daemonMethods() []rpc.Method {
+	text := func(doc string) rpc.Result { return rpc.Result{Kind: rpc.String, Doc: doc, Type: ""} }
+	version := rpc.Method{Name: "supervisor.getAPIVersion", Doc: "Get the version of the supervisor interface.", Access: rpc.Read, Result: text("the version"),
+		Fn: func(context.Context, rpc.Args) (any, error) { return supervisorAPI, nil }}
+	return []rpc.Method{
+		version, alias("supervisor.getVersion", version),
+		{Name: "supervisor.getSupervisorVersion", Doc: "Get the version of Supervisor that this daemon stands for.", Access: rpc.Read,
+			Result: text("the version"), Fn: func(context.Context, rpc.Args) (any, error) { return p.deps.SupervisorVersion, nil }},
+		{Name: "supervisor.getIdentification", Doc: "Get the name that identifies this daemon.", Access: rpc.Read, Result: text("the identifier"),
+			Fn: func(context.Context, rpc.Args) (any, error) { return p.sup.Identifier(), nil }},
+		{Name: "supervisor.getState", Doc: "Get the state of the daemon.", Access: rpc.Read,
+			Result: rpc.Result{Kind: rpc.Struct, Doc: "statecode and statename", Type: DaemonState{}},
+			Fn: func(context.Context, rpc.Args) (any, error) {
+				state := p.sup.State()
+				return DaemonState{int(state), state.String()}, nil
+			}},
+		{Name: "supervisor.getPID", Doc: "Get the process id of the daemon.", Access: rpc.Read, Result: rpc.Result{Kind: rpc.Int, Doc: "the process id", Type: 0},
+			Fn: func(context.Context, rpc.Args) (any, error) { return p.deps.PID, nil }},
+		{Name: "supervisor.shutdown", Doc: "Stop all processes and end the daemon.", Access: rpc.Admin, Result: always,
+			Fn: func(ctx context.Context, _ rpc.Args) (any, error) { return p.end(ctx, supervisor.Shutdown), nil }},
+		{Name: "supervisor.restart", Doc: "Stop all processes and start the daemon anew.", Access: rpc.Admin, Result: always,
+			Fn: func(ctx context.Context, _ rpc.Args) (any, error) {
+				if check := p.deps.CheckRestart; check != nil {
+					if err := check(); err != nil {
+						return nil, err
+					}
+				}
+				return p.end(ctx, supervisor.Restarting), nil
+			}},
+		{Name: "supervisor.sendRemoteCommEvent", Doc: "Send a REMOTE_COMMUNICATION event to the event listeners.", Access: rpc.Act,
+			Params: []rpc.Param{{Name: "type", Kind: rpc.String, Doc: "the type key of its header"},
+				{Name: "data", Kind: rpc.String, Secret: true, Doc: "its body"}},
+			Result: always,
+			Fn: func(_ context.Context, a rpc.Args) (any, error) {
+				p.sup.SendRemoteComm(a.String(0), a.String(1))
+				return true, nil
+			}},
+	}
+}
+
+func (p *programs) end(ctx context.Context, to supervisor.State) bool {
+	p.sup.End(ctx, to) // if it does not count, another client was faster
+	return true
+}
+
+// groupMethods returns the rows that change the set of groups.
+func (p *programs) groupMethods() []rpc.Method {
+	return []rpc.Method{
+		{Name: "supervisor.reloadConfig", Doc: "Read the configuration again and tell which groups differ, without applying it.", Access: rpc.Admin,
+			Result: differences,
+			Fn:     func(context.Context, rpc.Args) (any, error) { return p.changes(p.sup.Reread()) }},
+		{Name: "supervisor.reloadGroup", Doc: "Read the configuration again and tell whether a group differs, whatever mistakes others have.",
+			Access: rpc.Admin, Params: []rpc.Param{groupName}, Result: differences,
+			Fn: func(_ context.Context, a rpc.Args) (any, error) { return p.changes(p.sup.RereadGroup(a.String(0))) }},
+		{Name: "supervisor.addProcessGroup", Doc: "Make a group of the configuration active.", Access: rpc.Admin,
+			Params: []rpc.Param{groupName}, Result: always,
+			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
+				return true, about(a.String(0), p.sup.AddGroup(ctx, a.String(0)))
+			}},
+		{Name: "supervisor.removeProcessGroup", Doc: "Make a group inactive whose processes have stopped.", Access: rpc.Admin,
+			Params: []rpc.Param{groupName}, Result: always,
+			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
+				return true, about(a.String(0), p.sup.RemoveGroup(ctx, a.String(0)))
+			}},
+	}
+}
+
+// changes makes the answer of the rows that read the configuration, to which the rules files belong.
+func (p *programs) changes(c config.Changes, err error) (any, error) {
+	if err != nil {
+		return nil, err
+	}
+	if p.deps.ReloadRules != nil {
+		_ = p.deps.ReloadRules() // supvisors.get_rules_problems tells what is wrong with them, and so does the log
+	}
+	return [][][]string{{c.Added, c.Changed, c.Removed}}, nil
+}
+
+// ProcessResult is what became of one process in a call for many: Status is a fault code, 80 for success.
+type ProcessResult struct {
+	Name        string `xmlrpc:"name"`
+	Group       string `xmlrpc:"group"`
+	Status      int    `xmlrpc:"status"`
+	Description string `xmlrpc:"description"`
+}
+
+func newProcessResult(group, name string, err error) ProcessResult {
+	r := ProcessResult{Name: name, Group: group, Status: rpc.Success, Description: "OK"}
+	if err != nil {
+		fault := rpc.AsFault(asFault(err))
+		r.Status, r.Description = fault.Code, fault.Text
+	}
+	return r
+}
+
+// results shows what came of an operation on many processes. err is what kept it from being begun, name what the caller asked for.
+func (p *programs) results(name string, list []supervisor.Result, err error) (any, error) {
+	if err != nil {
+		return nil, about(name, err)
+	}
+	all := make([]ProcessResult, len(list))
+	for i, r := range list {
+		ns := process.Namespec{Group: r.Group, Process: r.Name}
+		all[i] = newProcessResult(r.Group, r.Name, p.about(ns.String(), r.Err))
+		if r.Resumed != nil {
+			all[i].Description += "; " + describeResumed(r.Resumed)
+		}
+	}
+	return all, nil
+}
+
+// about names what an error is about, as the function does, and where a process runs that does not run here.
+func (p *programs) about(name string, err error) error {
+	if p.deps.Cluster == nil || !errors.Is(err, process.ErrNotRunning) && !errors.Is(err, supervisor.ErrBadName) {
+		return about(name, err)
+	}
+	view := p.deps.Cluster.View()
+	shown := view.Process(process.ParseNamespec(name))
+	if shown == nil || len(shown.Running) == 0 {
+		return about(name, err)
+	}
+	var nodes []string
+	for _, identifier := range shown.Running {
+		if i := view.Instance(identifier); i != nil && i != view.Self {
+			nodes = append(nodes, i.Nick)
+		}
+	}
+	if len(nodes) > 0 {
+		name += "; it runs on " + strings.Join(nodes, ", ") + ": add --nodes " + strings.Join(nodes, ",")
+	}
+	return about(name, err)
+}
+
+// oneOrMany is the result of what is done to a process, or with group:* to a group.
+var oneOrMany = rpc.Result{Kind: rpc.Boolean, Doc: "always true unless error; what became of each process for a group", Type: false,
+	Or: []ProcessResult(nil)}
+
+// startMethods returns the rows that start and stop.
+func (p *programs) startMethods() []rpc.Method {
+	return []rpc.Method{
+		{Name: "supervisor.startProcess", Doc: "Start a process. With group:* it does what startProcessGroup does.", Access: rpc.Act,
+			Params: []rpc.Param{manyParam, waitParam}, Result: oneOrMany, Fn: p.startProcess},
+		{Name: "supervisor.startProcessGroup", Doc: "Start all processes of a group that do not run. Of a job, only resume the schedule.", Access: rpc.Act,
+			Params: []rpc.Param{groupName, waitParam}, Result: results,
+			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
+				return p.startGroup(ctx, a.String(0), a.String(0), a.Bool(1))
+			}},
+		{Name: "supervisor.startAllProcesses", Doc: "Start all processes that do not run. Of a job, only resume the schedule.", Access: rpc.Act,
+			Params: []rpc.Param{waitParam}, Result: results,
+			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
+				list, err := p.sup.StartAll(ctx, a.Bool(0))
+				return p.results("", list, err)
+			}},
+		{Name: "supervisor.stopProcess", Doc: "Stop a process. With group:* it does what stopProcessGroup does.", Access: rpc.Act,
+			Params: []rpc.Param{manyParam, waitParam}, Result: oneOrMany, Fn: p.stopProcess},
+		{Name: "supervisor.stopProcessGroup", Doc: "Stop all processes of a group that run.", Access: rpc.Act,
+			Params: []rpc.Param{groupName, waitParam}, Result: results,
+			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
+				return p.stopGroup(ctx, a.String(0), a.String(0), a.Bool(1))
+			}},
+		{Name: "supervisor.stopAllProcesses", Doc: "Stop all processes that run.", Access: rpc.Act,
+			Params: []rpc.Param{waitParam}, Result: results,
+			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
+				list, err := p.sup.StopAll(ctx, a.Bool(0))
+				return p.results("", list, err)
+			}},
+	}
+}
+
+func (p *programs) startProcess(ctx context.Context, a rpc.Args) (any, error) {
+	name, ns := a.String(0), process.ParseNamespec(a.String(0))
+	if ns.WholeGroup() {
+		return p.startGroup(ctx, name, ns.Group, a.Bool(1))
+	}
+	return true, about(name, p.sup.StartProcess(ctx, ns, a.Bool(1)))
+}
+
+func (p *programs) startGroup(ctx context.Context, name, group string, wait bool) (any, error) {
+	list, err := p.sup.StartGroup(ctx, group, wait)
+	return p.results(name, list, err)
+}
+
+func (p *programs) stopProcess(ctx context.Context, a rpc.Args) (any, error) {
+	name, ns := a.String(0), process.ParseNamespec(a.String(0))
+	if ns.WholeGroup() {
+		return p.stopGroup(ctx, name, ns.Group, a.Bool(1))
+	}
+	doubt := p.doubtAboutStop(ns)
+	err := p.sup.StopProcess(ctx, ns, a.Bool(1))
+	if err == nil && doubt != nil {
+		return nil, doubt
+	}
+	return true, p.about(name, p.stopRunElsewhere(ctx, ns, a.Bool(1), err))
+}
+
+func (p *programs) stopGroup(ctx context.Context, name, group string, wait bool) (any, error) {
+	list, err := p.sup.StopGroup(ctx, group, wait)
+	return p.results(name, list, err)
+}
+
+var signalParam = rpc.Param{Name: "signal", Kind: rpc.Any, Word: "string", Doc: "name or number of the signal"}
+
+// signalMethods returns the rows that send something to children.
+func (p *programs) signalMethods() []rpc.Method {
+	return []rpc.Method{
+		{Name: "supervisor.signalProcess", Doc: "Send a signal to a process. With group:* it does what signalProcessGroup does.", Access: rpc.Act,
+			Params: []rpc.Param{manyParam, signalParam}, Result: oneOrMany, Fn: p.signalProcess},
+		{Name: "supervisor.signalProcessGroup", Doc: "Send a signal to all processes of a group.", Access: rpc.Act,
+			Params: []rpc.Param{groupName, signalParam}, Result: results,
+			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
+				return p.signalGroup(ctx, a.String(0), a.String(0), a.Value(1))
+			}},
+		{Name: "supervisor.signalAllProcesses", Doc: "Send a signal to all processes.", Access: rpc.Act,
+			Params: []rpc.Param{signalParam}, Result: results, Fn: p.signalAll},
+		{Name: "supervisor.sendProcessStdin", Doc: "Write text to the stdin of a process, in UTF-8.", Access: rpc.Act,
+			Params: []rpc.Param{nameParam, {Name: "chars", Kind: rpc.Any, Word: "string", Secret: true, Doc: "the text"}}, Result: always, Fn: p.sendStdin},
+	}
+}
+
+func (p *programs) signalProcess(ctx context.Context, a rpc.Args) (any, error) {
+	name, ns := a.String(0), process.ParseNamespec(a.String(0))
+	if ns.WholeGroup() {
+		return p.signalGroup(ctx, name, ns.Group, a.Value(1))
+	}
+	if _, err := p.sup.Process(ns); err != nil { // comes before a bad signal
+		return nil, about(name, err)
+	}
+	sig, err := parseSignal(a.Value(1))
+	if err != nil {
+		return nil, err
+	}
+	return true, p.about(name, p.sup.SignalProcess(ctx, ns, sig))
+}
+
+func (p *programs) signalGroup(ctx context.Context, name, group string, signal any) (any, error) {
+	g, err := p.sup.Group(group)
+	if err != nil {
+		return nil, about(name, err)
+	}
+	sig, err := parseSignal(signal)
+	if err != nil {
+		return refused(g.Processes, err), nil
+	}
+	list, err := p.sup.SignalGroup(ctx, group, sig)
+	return p.results(name, list, err)
+}
+
+func (p *programs) signalAll(ctx context.Context, a rpc.Args) (any, error) {
+	sig, err := parseSignal(a.Value(0))
+	if err != nil {
+		var all []supervisor.Process
+		for _, g := range p.sup.Groups() {
+			all = append(all, g.Processes...)
+		}
+		return refused(all, err), nil
+	}
+	list, err := p.sup.SignalAll(ctx, sig)
+	return p.results("", list, err)
+}
+
+// refused is the answer of calls for many when the signal is none: as in Supervisor, each process that would have got it says so.
+func refused(list []supervisor.Process, err error) []ProcessResult {
+	all := []ProcessResult{}
+	for _, proc := range list {
+		if proc.Info.State.IsSignallable() {
+			all = append(all, newProcessResult(proc.Info.Group, proc.Info.Name, err))
+		}
+	}
+	return all
+}
+
+// parseSignal reads a signal given by name, with or without SIG and in any case, or by number. 0 asks only whether the child may be
+// signalled.
+func parseSignal(v any) (syscall.Signal, error) {
+	text := fmt.Sprint(v)
+	sig, err := ini.Signal(text)
+	if err != nil {
+		return 0, about(text, errBadSignal)
+	}
+	return sig, nil
+}
+
+func (p *programs) sendStdin(ctx context.Context, a rpc.Args) (any, error) {
+	chars, ok := a.Value(1).(string)
+	if !ok {
+		return nil, rpc.NewFault(rpc.IncorrectParameters, fmt.Sprint(a.Value(1)))
+	}
+	return true, p.about(a.String(0), p.sup.WriteStdin(ctx, process.ParseNamespec(a.String(0)), []byte(chars)))
+}

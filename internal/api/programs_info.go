@@ -1,0 +1,202 @@
+package api
+
+import (
+	"cmp"
+	"context"
+	"sort"
+	"time"
+	"weak"
+
+	"github.com/supvisors/supvisors/internal/node"
+	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/secret"
+	"github.com/supvisors/supvisors/internal/supervisor"
+	"github.com/supvisors/supvisors/rpc"
+)
+
+// ProcessInfo is the answer of supervisor.getProcessInfo. Times are whole seconds since the Epoch, 0 for never.
+type ProcessInfo struct {
+	Name          string `xmlrpc:"name"`
+	Group         string `xmlrpc:"group"`
+	Start         int    `xmlrpc:"start"`
+	Stop          int    `xmlrpc:"stop"`
+	Now           int    `xmlrpc:"now"`
+	State         int    `xmlrpc:"state"`
+	StateName     string `xmlrpc:"statename"`
+	SpawnErr      string `xmlrpc:"spawnerr"`
+	ExitStatus    int    `xmlrpc:"exitstatus"`
+	LogFile       string `xmlrpc:"logfile"` // StdoutLogFile, for old clients
+	StdoutLogFile string `xmlrpc:"stdout_logfile"`
+	StderrLogFile string `xmlrpc:"stderr_logfile"`
+	PID           int    `xmlrpc:"pid"`
+	Description   string `xmlrpc:"description"`
+}
+
+func newProcessInfo(i *process.Info, now time.Time) ProcessInfo {
+	stdout, stderr := secret.RedactIndented(i.StdoutLog), secret.RedactIndented(i.StderrLog)
+	return ProcessInfo{
+		Name: i.Name, Group: i.Group, Start: epoch(i.Start), Stop: epoch(i.Stop), Now: epoch(now),
+		State: int(i.State), StateName: i.State.String(), SpawnErr: i.SpawnErr, ExitStatus: i.ExitStatus,
+		LogFile: stdout, StdoutLogFile: stdout, StderrLogFile: stderr, PID: i.PID,
+		Description: i.Description(now, time.Local),
+	}
+}
+
+// withCatchUp adds to the description of a process why it has not started, if the node is still catching up.
+func (i ProcessInfo) withCatchUp(catchUp func() string) ProcessInfo {
+	if catchUp == nil || i.Start != 0 || i.State != int(process.Stopped) {
+		return i
+	}
+	if reason := catchUp(); reason != "" {
+		i.Description += ": " + reason
+	}
+	return i
+}
+
+func epoch(t time.Time) int { return capped(node.Wall(t)) }
+
+// ConfigInfo is one process of the configuration, in the answer of supervisor.getAllConfigInfo. Where XML-RPC has no value for what
+// Python has, there are the words "none" and "auto".
+type ConfigInfo struct {
+	Autostart            bool   `xmlrpc:"autostart"`
+	Autorestart          any    `xmlrpc:"autorestart"` // true, false or "unexpected"
+	Directory            string `xmlrpc:"directory"`
+	UID                  any    `xmlrpc:"uid"` // a number or "none"
+	Command              string `xmlrpc:"command"`
+	ExitCodes            []int  `xmlrpc:"exitcodes"`
+	Group                string `xmlrpc:"group"`
+	GroupPriority        int    `xmlrpc:"group_prio"`
+	InUse                bool   `xmlrpc:"inuse"`
+	KillAsGroup          bool   `xmlrpc:"killasgroup"`
+	Name                 string `xmlrpc:"name"`
+	Priority             int    `xmlrpc:"process_prio"`
+	RedirectStderr       bool   `xmlrpc:"redirect_stderr"`
+	StartRetries         int    `xmlrpc:"startretries"`
+	StartSecs            int    `xmlrpc:"startsecs"`
+	StdoutCaptureBytes   int64  `xmlrpc:"stdout_capture_maxbytes"`
+	StdoutEventsEnabled  bool   `xmlrpc:"stdout_events_enabled"`
+	StdoutLogFile        string `xmlrpc:"stdout_logfile"`
+	StdoutLogFileBackups int    `xmlrpc:"stdout_logfile_backups"`
+	StdoutLogFileBytes   int64  `xmlrpc:"stdout_logfile_maxbytes"`
+	StdoutSyslog         bool   `xmlrpc:"stdout_syslog"`
+	StopSignal           int    `xmlrpc:"stopsignal"`
+	StopWaitSecs         int    `xmlrpc:"stopwaitsecs"`
+	StderrCaptureBytes   int64  `xmlrpc:"stderr_capture_maxbytes"`
+	StderrEventsEnabled  bool   `xmlrpc:"stderr_events_enabled"`
+	StderrLogFile        string `xmlrpc:"stderr_logfile"`
+	StderrLogFileBackups int    `xmlrpc:"stderr_logfile_backups"`
+	StderrLogFileBytes   int64  `xmlrpc:"stderr_logfile_maxbytes"`
+	StderrSyslog         bool   `xmlrpc:"stderr_syslog"`
+	ServerURL            string `xmlrpc:"serverurl"`
+}
+
+// newConfigInfo shows a process of a group; active is the process of that name, if there is one.
+func newConfigInfo(g supervisor.Configured, s *process.Spec, active process.Info) ConfigInfo {
+	c := ConfigInfo{
+		Autostart: s.Autostart, Autorestart: autorestart(s.Autorestart), Directory: cmp.Or(s.Directory, "none"), UID: "none",
+		Command: s.Command, ExitCodes: s.ExitCodes, Group: g.Name, GroupPriority: g.Priority, InUse: g.InUse,
+		KillAsGroup: s.KillAsGroup, Name: s.Name, Priority: s.Priority, RedirectStderr: s.RedirectStderr,
+		StartRetries: s.StartRetries, StartSecs: s.StartSecs, StopSignal: int(s.StopSignal), StopWaitSecs: s.StopWaitSecs,
+		StdoutCaptureBytes: s.Stdout.CaptureBytes, StdoutEventsEnabled: s.Stdout.EventsEnabled,
+		StdoutLogFile:        logName(s.Stdout.File, active.StdoutLog),
+		StdoutLogFileBackups: s.Stdout.Backups, StdoutLogFileBytes: s.Stdout.MaxBytes, StdoutSyslog: s.Stdout.Syslog,
+		StderrCaptureBytes: s.Stderr.CaptureBytes, StderrEventsEnabled: s.Stderr.EventsEnabled,
+		StderrLogFile:        logName(s.Stderr.File, active.StderrLog),
+		StderrLogFileBackups: s.Stderr.Backups, StderrLogFileBytes: s.Stderr.MaxBytes, StderrSyslog: s.Stderr.Syslog,
+		ServerURL: "none",
+	}
+	if s.UID >= 0 {
+		c.UID = s.UID
+	}
+	if s.ServerURL != "" && !s.AutoServerURL {
+		c.ServerURL = s.ServerURL
+	}
+	return c
+}
+
+// redact masks the secrets that the values may hold.
+func (c *ConfigInfo) redact() {
+	c.Command, c.ServerURL = secret.RedactCommand(c.Command), secret.RedactURLs(secret.RedactIndented(c.ServerURL))
+	for _, path := range []*string{&c.Directory, &c.StdoutLogFile, &c.StderrLogFile} {
+		*path = secret.RedactIndented(*path)
+	}
+}
+
+func autorestart(a process.Autorestart) any {
+	if a == process.RestartUnexpected {
+		return "unexpected"
+	}
+	return a == process.RestartAlways
+}
+
+// logName is a log file as configured, or for AUTO the one that is used.
+func logName(file, used string) string {
+	switch file {
+	case "":
+		return "none"
+	case "AUTO":
+		return cmp.Or(used, "auto")
+	}
+	return file
+}
+
+// infoMethods returns the rows that only look.
+func (p *programs) infoMethods() []rpc.Method {
+	return []rpc.Method{
+		{Name: "supervisor.getProcessInfo", Doc: "Get information about a process.", Access: rpc.Read, Params: []rpc.Param{nameParam},
+			Result: rpc.Result{Kind: rpc.Struct, Doc: "information about it", Type: ProcessInfo{}}, Fn: p.getProcessInfo},
+		{Name: "supervisor.getAllProcessInfo", Doc: "Get information about all processes, sorted by group and name.", Access: rpc.Read, Bulk: true,
+			Result: rpc.Result{Kind: rpc.Array, Doc: "information about each", Type: []ProcessInfo(nil)}, Fn: p.getAllProcessInfo},
+		{Name: "supervisor.getAllConfigInfo", Doc: "Get the configuration of all processes as it was read last, sorted by name.", Access: rpc.Read, Bulk: true,
+			Result: rpc.Result{Kind: rpc.Array, Doc: "the configuration of each", Type: []ConfigInfo(nil)}, Fn: p.getAllConfigInfo},
+	}
+}
+
+func (p *programs) getProcessInfo(_ context.Context, a rpc.Args) (any, error) {
+	proc, err := p.sup.Process(process.ParseNamespec(a.String(0)))
+	if err != nil {
+		return nil, about(a.String(0), err)
+	}
+	return newProcessInfo(&proc.Info, time.Now()).withCatchUp(p.deps.CatchUp), nil
+}
+
+// allInfos is an answer of getAllProcessInfo. Its times are whole seconds, so it is right for the rest of its second unless a process changes.
+type allInfos struct {
+	second   int
+	revision supervisor.Revision
+	list     []ProcessInfo
+}
+
+func (p *programs) getAllProcessInfo(context.Context, rpc.Args) (any, error) {
+	now := time.Now()
+	all := &allInfos{second: epoch(now), revision: p.sup.Revision()}
+	p.mu.Lock()
+	last := p.lastInfos.Value()
+	p.mu.Unlock()
+	if last != nil && last.second == all.second && last.revision == all.revision {
+		return last.list, nil
+	}
+	all.list = supervisor.Infos(p.sup, func(i *process.Info) ProcessInfo {
+		return newProcessInfo(i, now).withCatchUp(p.deps.CatchUp)
+	})
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.lastInfos = weak.Make(all)
+	return all.list, nil
+}
+
+func (p *programs) getAllConfigInfo(ctx context.Context, _ rpc.Args) (any, error) {
+	infos, seesSecrets := []ConfigInfo{}, MaySeeSecrets(ctx)
+	for _, g := range p.sup.Configured() {
+		for _, spec := range g.Specs {
+			active, _ := p.sup.Process(process.Namespec{Group: g.Name, Process: spec.Name}) // nothing when it is not active
+			info := newConfigInfo(g, spec, active.Info)
+			if !seesSecrets {
+				info.redact()
+			}
+			infos = append(infos, info)
+		}
+	}
+	sort.SliceStable(infos, func(i, j int) bool { return infos[i].Name < infos[j].Name })
+	return infos, nil
+}
