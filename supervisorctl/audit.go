@@ -10,7 +10,7 @@ import (
 	"os"
 	"strings"
 
-	"github.com/supvisors/supvisors/internal/history/trail"
+	"github.com/supvisors/supvisors/internal/history/auditlog"
 )
 
 func validateAudit(in *invocation) *usageError {
@@ -43,7 +43,7 @@ func audit(ctx context.Context, c *control, in *invocation) error {
 
 // nodeOfTrail returns whose lines a file has, "" when that cannot be read: then they are verified as if they were those of the daemon.
 func nodeOfTrail(file string) string {
-	var first trail.Record
+	var first auditlog.Record
 	if f, err := os.Open(file); err == nil {
 		defer f.Close()
 		_ = json.NewDecoder(f).Decode(&first)
@@ -52,7 +52,7 @@ func nodeOfTrail(file string) string {
 }
 
 // knownOf returns what the daemon knows of the trail from which the lines of a file are, "" for its own.
-func (c *control) knownOf(ctx context.Context, file string) (known trail.Known, err error) {
+func (c *control) knownOf(ctx context.Context, file string) (known auditlog.Known, err error) {
 	path := "/ops/audit/known"
 	if file != "" {
 		path += "?node=" + url.QueryEscape(nodeOfTrail(file))
@@ -91,7 +91,7 @@ func (c *control) verifyTrail(ctx context.Context, file string) error {
 		known.First, known.Keys = now.First, now.Keys
 	}
 	right := true
-	err = trail.Verify(lines, known, func(p trail.Problem) {
+	err = auditlog.Verify(lines, known, func(p auditlog.Problem) {
 		right = false
 		c.printf("%s", p)
 	})

@@ -13,7 +13,7 @@ import (
 	"testing"
 
 	"github.com/supvisors/supvisors/internal/history"
-	"github.com/supvisors/supvisors/internal/history/trail"
+	"github.com/supvisors/supvisors/internal/history/auditlog"
 	"github.com/supvisors/supvisors/internal/testutil/daemontest"
 )
 
@@ -44,14 +44,14 @@ func TestRewrittenPast(t *testing.T) {
 		defer lines.Close()
 		what := ask("/ops/audit/known")
 		defer what.Close()
-		var known trail.Known
+		var known auditlog.Known
 		if err := json.NewDecoder(what).Decode(&known); err != nil {
 			t.Fatal(err)
 		}
 		if len(known.Seals) == 0 {
 			return "nothing is kept"
 		}
-		if err := trail.Verify(lines, known, func(p trail.Problem) { found += p.What + " " }); err != nil {
+		if err := auditlog.Verify(lines, known, func(p auditlog.Problem) { found += p.What + " " }); err != nil {
 			t.Fatal(err)
 		}
 		return found
@@ -66,13 +66,13 @@ func TestRewrittenPast(t *testing.T) {
 	}
 	for name, want := range map[string]string{"node1": "", "": "changed"} { // the other node can verify it, if it knows whose lines these are
 		client := "http://127.0.0.1:" + c.Nodes[1].Port + "/ops/audit/known?node=" + name
-		var known trail.Known
+		var known auditlog.Known
 		if err := json.Unmarshal([]byte(send(t, nil, http.MethodGet, client, "Authorization", "u:p").text), &known); err != nil {
 			t.Fatal(err)
 		}
 		known.First = 0
 		found := ""
-		if err := trail.Verify(bytes.NewReader(export), known, func(p trail.Problem) { found = p.What }); err != nil || found != want {
+		if err := auditlog.Verify(bytes.NewReader(export), known, func(p auditlog.Problem) { found = p.What }); err != nil || found != want {
 			t.Errorf("verified for %q: %s, %v", name, found, err)
 		}
 	}
@@ -84,19 +84,19 @@ func TestRewrittenPast(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	key, err := trail.OpenKey(filepath.Join(dir, "node.key"))
+	key, err := auditlog.OpenKey(filepath.Join(dir, "node.key"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	if err := os.Remove(path); err != nil {
 		t.Fatal(err)
 	}
-	forged, err := trail.Open(trail.Options{Path: path, Node: "node1", Key: key, Log: slog.New(slog.DiscardHandler), Sealed: func(trail.Seal, int) {}})
+	forged, err := auditlog.Open(auditlog.Options{Path: path, Node: "node1", Key: key, Log: slog.New(slog.DiscardHandler), Sealed: func(auditlog.Seal, int) {}})
 	if err != nil {
 		t.Fatal(err)
 	}
 	for range strings.Count(string(before), "\n") + 3 {
-		forged.Add(trail.New(history.Record{Kind: history.Command, Node: "node1", Text: "nothing has happened"}, nil))
+		forged.Add(auditlog.New(history.Record{Kind: history.Command, Node: "node1", Text: "nothing has happened"}, nil))
 	}
 	if err := forged.Close(); err != nil {
 		t.Fatal(err)

@@ -24,23 +24,23 @@ var imports = []subsystem{
 	{"rpc", nil},
 	{"rules", nil},
 	{"internal/safepath", nil},
-	{"internal/disk", nil},
+	{"internal/state/disk", nil},
 	{"internal/secret", nil},
 	{"internal/process", nil},
 	{"internal/listener", nil},
 	{"rest", []string{"internal/listener", "rpc"}},
 	{"internal/config", []string{"internal/listener", "internal/process", "rules"}},
 	{"internal/cluster", []string{"internal/process", "rules"}},
-	{"internal/auth", []string{"internal/config", "internal/disk", "internal/listener", "internal/process", "rest", "rpc"}},
-	{"internal/supervisor", []string{"internal/config", "internal/disk", "internal/listener", "internal/process"}},
-	{"internal/node", []string{"internal/cluster", "internal/disk", "internal/listener", "internal/process", "rpc", "rules"}},
-	{"internal/history", []string{"internal/disk", "internal/process", "internal/supervisor"}},
+	{"internal/auth", []string{"internal/config", "internal/state/disk", "internal/listener", "internal/process", "rest", "rpc"}},
+	{"internal/supervisor", []string{"internal/config", "internal/state/disk", "internal/listener", "internal/process"}},
+	{"internal/node", []string{"internal/cluster", "internal/state/disk", "internal/listener", "internal/process", "rpc", "rules"}},
+	{"internal/history", []string{"internal/state/disk", "internal/process", "internal/supervisor"}},
 	{"internal/api", []string{"internal/auth", "internal/cluster", "internal/config", "internal/history", "internal/node", "internal/process",
 		"internal/supervisor", "rpc", "rules"}},
 	{"internal/daemon", below("internal/daemon")},
 	{"internal/parts", below("internal/parts")},
 	{"internal/cli", below("internal/parts")},
-	{"supervisorctl", []string{"internal/config", "internal/daemon/build", "internal/history/trail", "internal/process", "internal/timespec", "rpc"}},
+	{"supervisorctl", []string{"internal/config", "internal/daemon/build", "internal/history/auditlog", "internal/process", "internal/timespec", "rpc"}},
 	{"internal/app", below("internal/app")},
 	{"supvisors", []string{"internal/app"}},
 	{"examples", []string{"rpc"}},
@@ -54,7 +54,7 @@ var shared = []string{"internal/parts/host", "internal/parts/markup"}
 
 // below returns all subsystems that stand before one.
 func below(name string) []string {
-	all := []string{"rpc", "rules", "rest", "internal/disk", "internal/process", "internal/listener", "internal/config", "internal/cluster", "internal/auth", "internal/supervisor",
+	all := []string{"rpc", "rules", "rest", "internal/state/disk", "internal/process", "internal/listener", "internal/config", "internal/cluster", "internal/auth", "internal/supervisor",
 		"internal/node", "internal/history", "internal/api", "internal/daemon", "internal/parts", "internal/cli"}
 	if i := slices.Index(all, name); i >= 0 {
 		return all[:i]

@@ -19,7 +19,7 @@ var allowedSearches = map[string][]string{
 	"internal/cli/importer/draft/tree.go": {"unmarshal errors: "},
 	"internal/daemon/trust/key.go":        {"PUBLIC KEY", "RSA PUBLIC KEY"},
 	"internal/history/crash/oom.go":       {"Killed process "},
-	"internal/history/trail/key.go":       {"EC PRIVATE KEY"},
+	"internal/history/auditlog/key.go":    {"EC PRIVATE KEY"},
 	"internal/listener/hostheader.go":     {" HTTP/1.1"},
 	"internal/node/gossip/rejoin.go":      {"reset by peer"},
 	"internal/parts/dashboard/confine.go": {"POST "},

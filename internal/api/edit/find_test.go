@@ -8,7 +8,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/config"
-	"github.com/supvisors/supvisors/internal/disk"
+	"github.com/supvisors/supvisors/internal/state/disk"
 	"github.com/supvisors/supvisors/internal/supervisor/supervisortest"
 )
 

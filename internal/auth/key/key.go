@@ -16,7 +16,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/supvisors/supvisors/internal/disk"
+	"github.com/supvisors/supvisors/internal/state/disk"
 )
 
 // A Scope is the set of operations that an API key permits. Each scope has exactly one key.

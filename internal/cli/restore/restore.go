@@ -11,7 +11,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/daemon/base"
-	"github.com/supvisors/supvisors/internal/history/backup"
+	"github.com/supvisors/supvisors/internal/state/backup"
 )
 
 const usage = `supvisors restore -- put the state of a node back that supervisorctl backup has saved.

@@ -8,7 +8,7 @@ import (
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/daemon/trust"
 	"github.com/supvisors/supvisors/internal/discovery/render"
-	"github.com/supvisors/supvisors/internal/history/journal"
+	"github.com/supvisors/supvisors/internal/history/eventlog"
 )
 
 // Reader reads a file of the configuration, or of the rules; nil is as it is.
@@ -95,7 +95,7 @@ func (b *Base) Noting(read Reader) Reader {
 		data, err := read(path)
 		var missing *fs.PathError
 		if err != nil && !errors.As(err, &missing) {
-			b.Note(Note{Code: journal.CodeDeploymentConfigurationError, Err: err})
+			b.Note(Note{Code: eventlog.CodeDeploymentConfigurationError, Err: err})
 		}
 		return data, err
 	}

@@ -14,7 +14,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/disk"
+	"github.com/supvisors/supvisors/internal/state/disk"
 )
 
 // File is a file that grows by lines, each with its end. The exported fields are set before its first use. All methods may be called from any goroutine.

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/history/journal"
+	"github.com/supvisors/supvisors/internal/history/eventlog"
 	"github.com/supvisors/supvisors/internal/history/lines"
 )
 
@@ -25,8 +25,8 @@ const maxHeld = 5000
 // store is the file. It is for one goroutine at a time.
 type store struct {
 	cfg    Config
-	file   *journal.File // nil before it is needed
-	closed bool          // for good: it may be that of another Recorder by now
+	file   *eventlog.File // nil before it is needed
+	closed bool           // for good: it may be that of another Recorder by now
 }
 
 // there reports whether there is a file, also one of an earlier release.
@@ -34,7 +34,7 @@ func (s *store) there() bool {
 	if s.file != nil || s.closed {
 		return !s.closed
 	}
-	return journal.FileExists(s.cfg.Path)
+	return eventlog.FileExists(s.cfg.Path)
 }
 
 func (s *store) open() {
@@ -42,7 +42,7 @@ func (s *store) open() {
 		return
 	}
 	claimed := s.cfg.Claim()
-	s.file = journal.OpenFile(s.cfg.Path, maxHeld, fromDatabase, s.cfg.Logger)
+	s.file = eventlog.OpenFile(s.cfg.Path, maxHeld, fromDatabase, s.cfg.Logger)
 	s.file.Wanted = lines.NewestEntries
 	if d := s.file.Damage; d != nil {
 		s.cfg.Logger.Warn("usage of the programs: the file was damaged, a new one is begun", "kept", d.Kept, "error", d.Cause)

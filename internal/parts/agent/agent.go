@@ -11,7 +11,7 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/heartbeat"
-	"github.com/supvisors/supvisors/internal/history/journal"
+	"github.com/supvisors/supvisors/internal/history/eventlog"
 	"github.com/supvisors/supvisors/internal/node"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/internal/supervisor/event"
@@ -26,7 +26,7 @@ type Config struct {
 	Start      Start // what Initial has returned
 	Supervisor *supervisor.Supervisor
 	Bus        *event.Bus
-	Log        *journal.Log
+	Log        *eventlog.Log
 	Folder     Folder
 	History    History
 	Trust      Trust
@@ -60,7 +60,7 @@ type Config struct {
 	Logger        *slog.Logger
 }
 
-// Folder keeps JSON objects over restarts: *journal.Folder. A file that does not exist is an error that is fs.ErrNotExist.
+// Folder keeps JSON objects over restarts: *eventlog.Folder. A file that does not exist is an error that is fs.ErrNotExist.
 type Folder interface {
 	Load(name string, into any) error
 	Save(name string, from any) error

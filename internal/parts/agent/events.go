@@ -7,7 +7,7 @@ import (
 	"net/url"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/history/journal"
+	"github.com/supvisors/supvisors/internal/history/eventlog"
 	"github.com/supvisors/supvisors/rest/agent"
 )
 
@@ -21,17 +21,17 @@ const (
 const eventPatience = 10 * time.Second
 
 // Source is the node as the event log names it.
-func (a *Agent) Source() journal.Node {
+func (a *Agent) Source() eventlog.Node {
 	n := a.Node()
-	return journal.Node{ID: n.ID, Org: a.options.Organization, Pattern: n.Pattern, ConfigState: n.State.String()}
+	return eventlog.Node{ID: n.ID, Org: a.options.Organization, Pattern: n.Pattern, ConfigState: n.State.String()}
 }
 
 // record logs an event of the node and waits until it is on disk.
 func (a *Agent) record(ctx context.Context, code, message string) {
-	a.append(ctx, journal.Record{Code: code, Message: message, Source: a.Source()})
+	a.append(ctx, eventlog.Record{Code: code, Message: message, Source: a.Source()})
 }
 
-func (a *Agent) append(ctx context.Context, r journal.Record) {
+func (a *Agent) append(ctx context.Context, r eventlog.Record) {
 	ctx, cancel := context.WithTimeout(ctx, eventPatience)
 	defer cancel()
 	if _, err := a.cfg.Log.AppendSync(ctx, r); err != nil {
@@ -41,7 +41,7 @@ func (a *Agent) append(ctx context.Context, r journal.Record) {
 
 // tellConfigured logs that the node is a full member.
 func (a *Agent) tellConfigured(ctx context.Context) {
-	a.record(ctx, journal.CodeRegistered, "Complete node configuration/registration for node "+a.nick()+".")
+	a.record(ctx, eventlog.CodeRegistered, "Complete node configuration/registration for node "+a.nick()+".")
 }
 
 // tellStart logs what the start of the daemon has made of the node.
@@ -50,7 +50,7 @@ func (a *Agent) tellStart(ctx context.Context) {
 	case m.auto:
 		a.tellConfigured(ctx)
 	case m.unfinished:
-		a.record(ctx, journal.CodeUnregistered, "Node unregistration complete for node "+a.nick()+".")
+		a.record(ctx, eventlog.CodeUnregistered, "Node unregistration complete for node "+a.nick()+".")
 	}
 }
 
@@ -58,21 +58,21 @@ func (a *Agent) tellStart(ctx context.Context) {
 func (a *Agent) tellService(code, message, group string) {
 	app := a.application(group)
 	work := app.Workload()
-	s := journal.Service{URL: work.URL, Org: work.Organization, Version: work.Version, Arch: work.Arch}
+	s := eventlog.Service{URL: work.URL, Org: work.Organization, Version: work.Version, Arch: work.Arch}
 	if id, ok := a.cfg.History.Agreement(group); ok {
 		s.AgreementIDs = []string{id}
 	}
-	a.cfg.Log.Append(journal.Record{Code: code, Message: message, Source: s})
+	a.cfg.Log.Append(eventlog.Record{Code: code, Message: message, Source: s})
 }
 
 // InputRefused implements agent.Agent.
 func (a *Agent) InputRefused(input string) {
-	a.cfg.Log.Append(journal.Record{Severity: journal.Warning, Code: journal.CodeUserInputRefused,
+	a.cfg.Log.Append(eventlog.Record{Severity: eventlog.Warning, Code: eventlog.CodeUserInputRefused,
 		Message: "Wrong input in a request: " + input + ".", Source: a.Source()})
 }
 
-func parseSelection(query url.Values) (*journal.Selection, error) {
-	selection, err := journal.ParseSelection(query)
+func parseSelection(query url.Values) (*eventlog.Selection, error) {
+	selection, err := eventlog.ParseSelection(query)
 	if err != nil {
 		return nil, &agent.BadSelection{Text: err.Error()}
 	}

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/cluster"
-	"github.com/supvisors/supvisors/internal/history/journal"
+	"github.com/supvisors/supvisors/internal/history/eventlog"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor/supervisortest"
 	"github.com/supvisors/supvisors/rest/agent"
@@ -126,7 +126,7 @@ func TestHandler(t *testing.T) {
 		{"GET /eventlog?limit=x", "", `400 .*"input":"selection"}`},
 		{"GET /eventlog?event_code=api_user_input_error", "", `200 \[{.*"config_state":"configured".*`},
 		{"GET /eventlog?source_type=node&message=~Trusted", "", `200 \[{.*trusted_file_written.*trusted_file_removed.*`},
-		{"GET /eventlog?source_type=node&message=~Complete", "", `200 \[{.*` + journal.CodeRegistered + `.*`},
+		{"GET /eventlog?source_type=node&message=~Complete", "", `200 \[{.*` + eventlog.CodeRegistered + `.*`},
 		{"DELETE /eventlog?event_code=api_user_input_error", "", `200 "2"`},
 		{"DELETE /eventlog/prune", "", `204`},
 		{"DELETE /node", "", `503 the node is still being unregistered`},

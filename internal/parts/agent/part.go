@@ -13,7 +13,7 @@ import (
 	"github.com/supvisors/supvisors/internal/daemon/build"
 	"github.com/supvisors/supvisors/internal/daemon/trust"
 	"github.com/supvisors/supvisors/internal/heartbeat"
-	"github.com/supvisors/supvisors/internal/history/journal"
+	"github.com/supvisors/supvisors/internal/history/eventlog"
 	"github.com/supvisors/supvisors/internal/node"
 	"github.com/supvisors/supvisors/internal/parts/agent/agreement"
 	"github.com/supvisors/supvisors/internal/process"
@@ -30,7 +30,7 @@ const (
 // Part serves the agent API where a listener asks for it, and keeps the event log and the history of agreements.
 type Part struct {
 	agent   *Agent
-	log     *journal.Log // nil when no listener serves the API
+	log     *eventlog.Log // nil when no listener serves the API
 	history *agreement.History
 	trust   *trust.Store
 	start   Start
@@ -55,7 +55,7 @@ func (p *Part) Joining(b *base.Base) (j base.Joining, err error) {
 	if err != nil {
 		return j, err
 	}
-	p.log = journal.Open(b.State.Path("events.jsonl"), journal.Limits{}, b.Log.Logger)
+	p.log = eventlog.Open(b.State.Path("events.jsonl"), eventlog.Limits{}, b.Log.Logger)
 	b.OnNote(p.noted)
 	return base.Joining{Standing: p.start.Standing, Secret: p.start.Secret, Peers: p.start.Join, Stereotypes: p.start.Stereotypes}, nil
 }
@@ -70,7 +70,7 @@ func (p *Part) Open(b *base.Base) (err error) {
 	if p.log == nil {
 		return nil
 	}
-	l := agreement.Config{Path: b.State.Path("ledger.jsonl"), Log: p.log, Supervisor: b.Supervisor, Node: func() journal.Node { return p.agent.Source() },
+	l := agreement.Config{Path: b.State.Path("ledger.jsonl"), Log: p.log, Supervisor: b.Supervisor, Node: func() eventlog.Node { return p.agent.Source() },
 		Application: func(group string) agent.Application { return p.agent.Application(group) },
 		Definition:  func(group string) string { return p.agent.Definition(group) },
 		Environment: environmentOf, All: b.Config.Agent.AllAgreements, Logger: b.Log.Logger, ContainerID: b.Container}
@@ -176,26 +176,26 @@ func (p *Part) Close() error {
 
 // noted keeps what the parts of the daemon tell in the event log.
 func (p *Part) noted(n base.Note) {
-	r := journal.Record{Code: n.Code, Message: n.Text, Source: journal.Node{}}
+	r := eventlog.Record{Code: n.Code, Message: n.Text, Source: eventlog.Node{}}
 	switch {
 	case n.Err != nil && n.Text == "":
-		r.Severity, r.Message = journal.Error, n.Err.Error()
+		r.Severity, r.Message = eventlog.Error, n.Err.Error()
 	case n.Err != nil:
-		r.Severity, r.Message = journal.Error, n.Text+": "+n.Err.Error()
+		r.Severity, r.Message = eventlog.Error, n.Text+": "+n.Err.Error()
 	}
 	if p.agent != nil { // not as long as the daemon starts
 		r.Source = p.agent.Source()
 		if n.App != "" {
 			app := p.agent.Application(n.App)
 			w := app.Workload()
-			r.Source = journal.Service{URL: w.URL, Org: w.Organization, Version: w.Version, Arch: w.Arch}
+			r.Source = eventlog.Service{URL: w.URL, Org: w.Organization, Version: w.Version, Arch: w.Arch}
 		}
 	}
 	p.log.Append(r)
 	switch n.Code {
-	case journal.CodeConfigurationStarted:
+	case eventlog.CodeConfigurationStarted:
 		p.history.Because(n.App, agreement.ForcedUpgrade, "configuration update")
-	case journal.CodeServiceRestarting:
+	case eventlog.CodeServiceRestarting:
 		p.history.Restarting(n.App)
 	}
 }

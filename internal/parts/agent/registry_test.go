@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/cluster"
-	"github.com/supvisors/supvisors/internal/history/journal"
+	"github.com/supvisors/supvisors/internal/history/eventlog"
 	"github.com/supvisors/supvisors/internal/supervisor/supervisortest"
 	"github.com/supvisors/supvisors/rest/agent"
 	"github.com/supvisors/supvisors/rules"
@@ -133,14 +133,14 @@ func TestLife(t *testing.T) {
 		t.Fatal(err)
 	}
 	wantList(t, "unregistered", w.team.club.took(), []string{"DRAINING", "withdraw true"})
-	wantList(t, "all events", w.logged(true), []string{journal.CodeRegistered, journal.CodeUnregistrationStarted, journal.CodeUnregistered})
+	wantList(t, "all events", w.logged(true), []string{eventlog.CodeRegistered, eventlog.CodeUnregistrationStarted, eventlog.CodeUnregistered})
 	wantList(t, "events since", w.logged(false), nil)
 	w.into(agent.Configured)
-	wantList(t, "events of the next life", w.logged(false), []string{journal.CodeRegistered})
+	wantList(t, "events of the next life", w.logged(false), []string{eventlog.CodeRegistered})
 	if n, err := w.PruneEvents(ctx); n != 3 || err != nil {
 		t.Error(n, err)
 	}
-	wantList(t, "events that are left", w.logged(true), []string{journal.CodeRegistered})
+	wantList(t, "events that are left", w.logged(true), []string{eventlog.CodeRegistered})
 }
 
 // TestStart: what a client has said counts more than the configuration, at each start.
@@ -173,7 +173,7 @@ func TestStart(t *testing.T) {
 				}
 				w.again() // and it is so for good
 				want(t, "state after one more start", w.Node().State, tt.want)
-				if tt.state == agent.Unconfiguring && !slices.Contains(w.logged(true), journal.CodeUnregistered) {
+				if tt.state == agent.Unconfiguring && !slices.Contains(w.logged(true), eventlog.CodeUnregistered) {
 					t.Error("the end of the unregistration is not logged")
 				}
 			})
@@ -197,7 +197,7 @@ func TestFirstStart(t *testing.T) {
 	for pattern, known := range map[string]bool{"rack": true, "shelf": true, "all": false, "box": false} {
 		want(t, pattern, w.HasPattern(pattern), known)
 	}
-	supervisortest.Until(t, "the registration is logged", func() bool { return slices.Contains(w.logged(false), journal.CodeRegistered) })
+	supervisortest.Until(t, "the registration is logged", func() bool { return slices.Contains(w.logged(false), eventlog.CodeRegistered) })
 	if _, err := os.Stat(w.folder.Path(registrationFile)); !errors.Is(err, os.ErrNotExist) {
 		t.Error("the registration of the configuration is kept", err)
 	}

@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"github.com/supvisors/supvisors/internal/cluster"
-	"github.com/supvisors/supvisors/internal/history/journal"
+	"github.com/supvisors/supvisors/internal/history/eventlog"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/rest/agent"
@@ -82,7 +82,7 @@ func (a *Agent) switchTo(ctx context.Context, g supervisor.Group, suspend bool) 
 	if suspend {
 		word = "suspended"
 	}
-	a.tellService(journal.CodeConfigStateChanging, "Start changing the state of service "+g.Name+" to "+word+".", g.Name)
+	a.tellService(eventlog.CodeConfigStateChanging, "Start changing the state of service "+g.Name+" to "+word+".", g.Name)
 	if suspend {
 		a.cfg.History.Because(g.Name, reasonSuspended, "service suspended")
 	}
@@ -96,7 +96,7 @@ func (a *Agent) switchTo(ctx context.Context, g supervisor.Group, suspend bool) 
 	} else if err := a.sup.StopList(ctx, g.Processes); err != nil {
 		return err
 	}
-	a.tellService(journal.CodeConfigStateChanged, "Complete changing the state of service "+g.Name+" to "+word+".", g.Name)
+	a.tellService(eventlog.CodeConfigStateChanged, "Complete changing the state of service "+g.Name+" to "+word+".", g.Name)
 	return nil
 }
 

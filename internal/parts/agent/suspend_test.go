@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/supvisors/supvisors/internal/cluster"
-	"github.com/supvisors/supvisors/internal/history/journal"
+	"github.com/supvisors/supvisors/internal/history/eventlog"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor/supervisortest"
 	"github.com/supvisors/supvisors/rest/agent"
@@ -57,8 +57,8 @@ func TestSuspend(t *testing.T) {
 	v.Application("web").Process("b").Running = []string{"n2:1"}
 	suspend(false, "web", "own")
 	wantList(t, "nothing to place", w.team.took(), nil)
-	codes := slices.DeleteFunc(w.logged(true), func(code string) bool { return code == journal.CodeRegistered })
-	wantList(t, "events", codes[:2], []string{journal.CodeConfigStateChanging, journal.CodeConfigStateChanged})
+	codes := slices.DeleteFunc(w.logged(true), func(code string) bool { return code == eventlog.CodeRegistered })
+	wantList(t, "events", codes[:2], []string{eventlog.CodeConfigStateChanging, eventlog.CodeConfigStateChanged})
 	want(t, "events", len(codes), 12)
 }
 

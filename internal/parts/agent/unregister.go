@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/heartbeat"
-	"github.com/supvisors/supvisors/internal/history/journal"
+	"github.com/supvisors/supvisors/internal/history/eventlog"
 	"github.com/supvisors/supvisors/internal/node"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/rest/agent"
@@ -66,7 +66,7 @@ func (a *Agent) beginLeaving(ctx context.Context, u agent.Unregistration) error 
 	if err := a.keep(m); err != nil {
 		return err
 	}
-	a.record(ctx, journal.CodeUnregistrationStarted, "Start node unregistration for node "+a.nick()+".")
+	a.record(ctx, eventlog.CodeUnregistrationStarted, "Start node unregistration for node "+a.nick()+".")
 	return nil
 }
 
@@ -96,7 +96,7 @@ func (a *Agent) leave(ctx context.Context, u agent.Unregistration) error {
 
 // left makes the node Unconfigured.
 func (a *Agent) left(ctx context.Context) error {
-	a.record(ctx, journal.CodeUnregistered, "Node unregistration complete for node "+a.nick()+".")
+	a.record(ctx, eventlog.CodeUnregistered, "Node unregistration complete for node "+a.nick()+".")
 	// the event above belongs to what is over
 	m := member{state: agent.Unconfigured, record: record{Unregistered: time.Now()}}
 	err := a.keep(m)

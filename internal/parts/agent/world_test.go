@@ -16,7 +16,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/config"
-	"github.com/supvisors/supvisors/internal/history/journal"
+	"github.com/supvisors/supvisors/internal/history/eventlog"
 	"github.com/supvisors/supvisors/internal/node"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor"
@@ -34,7 +34,7 @@ type world struct {
 	*Agent
 	t       *testing.T
 	sup     *supervisortest.Supervisor
-	events  *journal.Log
+	events  *eventlog.Log
 	folder  *folder
 	team    *team
 	history *fakeHistory
@@ -55,12 +55,12 @@ func newWorld(t *testing.T, programs string, change func(*Config)) *world {
 		deps.Inject = func(ns process.Namespec) []string { return w.agent.Load().Environment(ns.Group) }
 		deps.Notify = w.notify
 	})
-	kept, err := journal.OpenFolder(w.sup.Path("state"))
+	kept, err := eventlog.OpenFolder(w.sup.Path("state"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	w.folder = &folder{Folder: kept}
-	w.events = journal.Open(kept.Path("events.jsonl"), journal.Limits{}, slog.New(slog.DiscardHandler))
+	w.events = eventlog.Open(kept.Path("events.jsonl"), eventlog.Limits{}, slog.New(slog.DiscardHandler))
 	w.begin()
 	t.Cleanup(func() {
 		w.end()
@@ -141,7 +141,7 @@ func (w *world) logged(all bool) (codes []string) {
 		if err != nil {
 			w.t.Fatal(err)
 		}
-		codes = append(codes, e.(journal.Record).Code)
+		codes = append(codes, e.(eventlog.Record).Code)
 	}
 	return codes
 }
@@ -187,7 +187,7 @@ func wantText[E error](t *testing.T, what string, err error, text string) {
 
 // folder is a Folder on a disk that may be full.
 type folder struct {
-	*journal.Folder
+	*eventlog.Folder
 	full atomic.Bool
 }
 

@@ -13,7 +13,7 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/history"
-	"github.com/supvisors/supvisors/internal/history/trail"
+	"github.com/supvisors/supvisors/internal/history/auditlog"
 )
 
 const (
@@ -27,20 +27,20 @@ const maxSeals = 8
 
 // state is what the state folder keeps beside the trail.
 type state struct {
-	First int          `json:"first"` // the number of the oldest line
-	Keys  []string     `json:"keys"`  // that this node has signed with
-	Seals []trail.Seal `json:"seals"` // the newest of each node and key
+	First int             `json:"first"` // the number of the oldest line
+	Keys  []string        `json:"keys"`  // that this node has signed with
+	Seals []auditlog.Seal `json:"seals"` // the newest of each node and key
 }
 
 // Part keeps the audit trail.
 type Part struct {
 	base   *base.Base
-	trail  *trail.Trail // nil without audit=true
+	trail  *auditlog.Trail // nil without audit=true
 	sealed chan struct{}
 
 	mu    sync.Mutex
 	state state
-	own   trail.Seal // the newest one of this node
+	own   auditlog.Seal // the newest one of this node
 }
 
 // Open implements daemon.Part.
@@ -65,7 +65,7 @@ func (p *Part) Open(b *base.Base) error {
 		b.Log.Error("no audit trail is kept", "error", err)
 		return nil
 	}
-	b.OnAct(func(r history.Record, args []byte) { p.trail.Add(trail.New(r, args)) })
+	b.OnAct(func(r history.Record, args []byte) { p.trail.Add(auditlog.New(r, args)) })
 	return nil
 }
 
@@ -74,7 +74,7 @@ func (p *Part) openTrail() error {
 	if err := b.State.Claim(); err != nil {
 		return err
 	}
-	key, err := trail.OpenKey(b.State.Path(keyFile))
+	key, err := auditlog.OpenKey(b.State.Path(keyFile))
 	if err != nil {
 		return err
 	}
@@ -86,13 +86,13 @@ func (p *Part) openTrail() error {
 		return err
 	}
 	o := b.Config.Supervisord
-	p.trail, err = trail.Open(trail.Options{Path: b.State.Path(trailFile), MaxBytes: o.AuditBytes, Backups: o.AuditBackups, Node: b.History.Node(),
+	p.trail, err = auditlog.Open(auditlog.Options{Path: b.State.Path(trailFile), MaxBytes: o.AuditBytes, Backups: o.AuditBackups, Node: b.History.Node(),
 		Key: key, Log: b.Log.Logger, Sealed: p.signed})
 	return err
 }
 
 // signed is told of each seal of this node.
-func (p *Part) signed(s trail.Seal, first int) {
+func (p *Part) signed(s auditlog.Seal, first int) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.own = s; first != p.state.First {
@@ -111,7 +111,7 @@ func (p *Part) save() {
 }
 
 // keep keeps the seal of another node.
-func (p *Part) keep(s trail.Seal) {
+func (p *Part) keep(s auditlog.Seal) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	of := 0
@@ -129,7 +129,7 @@ func (p *Part) keep(s trail.Seal) {
 		}
 	}
 	if of == maxSeals {
-		i := slices.IndexFunc(p.state.Seals, func(old trail.Seal) bool { return old.Node == s.Node })
+		i := slices.IndexFunc(p.state.Seals, func(old auditlog.Seal) bool { return old.Node == s.Node })
 		p.state.Seals = slices.Delete(p.state.Seals, i, i+1)
 	}
 	p.state.Seals = append(p.state.Seals, s)

@@ -11,7 +11,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/history"
-	"github.com/supvisors/supvisors/internal/history/trail"
+	"github.com/supvisors/supvisors/internal/history/auditlog"
 	"github.com/supvisors/supvisors/internal/timespec"
 )
 
@@ -68,7 +68,7 @@ func (p *Part) serveTrail(w http.ResponseWriter, r *http.Request) {
 func (p *Part) serveKnown(w http.ResponseWriter, r *http.Request) {
 	node := r.URL.Query().Get("node")
 	if seals := p.sealsOf(node); node != p.base.History.Node() && len(seals) > 0 {
-		others := trail.Known{Seals: seals}
+		others := auditlog.Known{Seals: seals}
 		for _, s := range seals {
 			others.Keys = append(others.Keys, s.Key)
 		}
@@ -80,7 +80,7 @@ func (p *Part) serveKnown(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	p.mu.Lock()
-	known := trail.Known{Keys: p.state.Keys, First: p.state.First}
+	known := auditlog.Known{Keys: p.state.Keys, First: p.state.First}
 	p.mu.Unlock()
 	if c := p.base.Cluster; c != nil {
 		v := c.View()
@@ -88,7 +88,7 @@ func (p *Part) serveKnown(w http.ResponseWriter, r *http.Request) {
 			if i == v.Self || i.State != cluster.InstanceRunning {
 				continue
 			}
-			var seals []trail.Seal
+			var seals []auditlog.Seal
 			answer, err := p.ask(r.Context(), i.Identifier, sealsPath+"?node="+url.QueryEscape(v.Self.Nick))
 			if err == nil && json.Unmarshal(answer, &seals) == nil { // else the others know too
 				known.Seals = append(known.Seals, seals...)
@@ -100,8 +100,8 @@ func (p *Part) serveKnown(w http.ResponseWriter, r *http.Request) {
 }
 
 // sealsOf returns the seals of a node that are kept here.
-func (p *Part) sealsOf(node string) []trail.Seal {
-	seals := []trail.Seal{}
+func (p *Part) sealsOf(node string) []auditlog.Seal {
+	seals := []auditlog.Seal{}
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for _, s := range p.state.Seals {
@@ -115,7 +115,7 @@ func (p *Part) sealsOf(node string) []trail.Seal {
 // serveSeals is for the other nodes.
 func (p *Part) serveSeals(w http.ResponseWriter, r *http.Request) {
 	if r.Method == http.MethodPost {
-		var s trail.Seal
+		var s auditlog.Seal
 		if json.NewDecoder(http.MaxBytesReader(w, r.Body, maxSeal)).Decode(&s) != nil || s.ID <= 0 || s.Node == "" {
 			http.Error(w, "this is no seal", http.StatusBadRequest)
 			return

@@ -19,7 +19,7 @@ import (
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/heartbeat"
 	"github.com/supvisors/supvisors/internal/heartbeat/health"
-	"github.com/supvisors/supvisors/internal/history/journal"
+	"github.com/supvisors/supvisors/internal/history/eventlog"
 	"github.com/supvisors/supvisors/internal/parts/device/lock"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor"
@@ -329,7 +329,7 @@ func TestHealthOfTheRest(t *testing.T) {
 		s.status.Period = 20 * time.Second
 		want(t, "three periods", b.unhealthy(), "")
 
-		dir := b.folder.(*journal.Folder).Path("")
+		dir := b.folder.(*eventlog.Folder).Path("")
 		os.Rename(dir, dir+".away")
 		os.WriteFile(dir, nil, 0o600)
 		if b.folder.Save("x", struct{}{}) == nil {

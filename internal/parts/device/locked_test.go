@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/supvisors/supvisors/internal/auth/key"
-	"github.com/supvisors/supvisors/internal/history/journal"
+	"github.com/supvisors/supvisors/internal/history/eventlog"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor/supervisortest"
 	"github.com/supvisors/supvisors/rest/device"
@@ -76,7 +76,7 @@ func TestRestartOfTheDaemon(t *testing.T) {
 		t.Fatal(err)
 	}
 	c := w.cfg
-	if c.Folder, err = journal.OpenFolder(w.folder.Path("")); err != nil {
+	if c.Folder, err = eventlog.OpenFolder(w.folder.Path("")); err != nil {
 		t.Fatal(err)
 	}
 	if c.Keys, err = key.Open(c.Folder, w.sup.Dir); err != nil {

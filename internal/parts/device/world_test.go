@@ -17,7 +17,7 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/heartbeat"
 	"github.com/supvisors/supvisors/internal/heartbeat/health"
-	"github.com/supvisors/supvisors/internal/history/journal"
+	"github.com/supvisors/supvisors/internal/history/eventlog"
 	"github.com/supvisors/supvisors/internal/node"
 	"github.com/supvisors/supvisors/internal/parts/host"
 	"github.com/supvisors/supvisors/internal/process"
@@ -37,7 +37,7 @@ type world struct {
 	t      *testing.T
 	sup    *supervisortest.Supervisor
 	host   *recorder
-	folder *journal.Folder
+	folder *eventlog.Folder
 	log    *supervisortest.Text
 
 	mu    sync.Mutex
@@ -151,9 +151,9 @@ func wantText[E error](t *testing.T, what string, err error, text string) {
 }
 
 // newFolder returns a state directory of the test.
-func newFolder(t *testing.T) *journal.Folder {
+func newFolder(t *testing.T) *eventlog.Folder {
 	t.Helper()
-	f, err := journal.OpenFolder(filepath.Join(t.TempDir(), "state"))
+	f, err := eventlog.OpenFolder(filepath.Join(t.TempDir(), "state"))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
-	"github.com/supvisors/supvisors/internal/disk"
+	"github.com/supvisors/supvisors/internal/state/disk"
 	"github.com/supvisors/supvisors/internal/supervisor/leftover"
 )
 

@@ -15,9 +15,9 @@ import (
 
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/config"
-	"github.com/supvisors/supvisors/internal/disk"
 	"github.com/supvisors/supvisors/internal/parts/fleet/archive"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/state/disk"
 	"github.com/supvisors/supvisors/internal/supervisor"
 )
 

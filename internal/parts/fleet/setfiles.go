@@ -11,7 +11,7 @@ import (
 	"slices"
 
 	"github.com/supvisors/supvisors/internal/config"
-	"github.com/supvisors/supvisors/internal/disk"
+	"github.com/supvisors/supvisors/internal/state/disk"
 )
 
 // files is the content of a set, by the names of its files.

@@ -19,7 +19,7 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/daemon/base"
-	"github.com/supvisors/supvisors/internal/disk"
+	"github.com/supvisors/supvisors/internal/state/disk"
 	"github.com/supvisors/supvisors/internal/supervisor"
 )
 

@@ -10,7 +10,7 @@ import (
 	"path/filepath"
 
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
-	"github.com/supvisors/supvisors/internal/disk"
+	"github.com/supvisors/supvisors/internal/state/disk"
 )
 
 // storeArchive fetches the archive of a release into the state folder, and returns the open file. An existing archive

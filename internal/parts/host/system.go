@@ -9,8 +9,8 @@ import (
 	"os"
 	"strings"
 
-	"github.com/supvisors/supvisors/internal/disk"
 	"github.com/supvisors/supvisors/internal/safepath"
+	"github.com/supvisors/supvisors/internal/state/disk"
 	"github.com/supvisors/supvisors/internal/supervisor/child"
 )
 

@@ -14,7 +14,7 @@ import (
 	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/heartbeat"
 	"github.com/supvisors/supvisors/internal/history/crash"
-	"github.com/supvisors/supvisors/internal/history/journal"
+	"github.com/supvisors/supvisors/internal/history/eventlog"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/internal/supervisor/child"
 	"github.com/supvisors/supvisors/internal/supervisor/sandbox"
@@ -149,7 +149,7 @@ func (m *Part) Thaw(saved json.RawMessage) error { return json.Unmarshal(saved, 
 const wishesFile = "wishes.json"
 
 // memory is that of the wishes, and of schedules.
-type memory struct{ *journal.Folder }
+type memory struct{ *eventlog.Folder }
 
 // jobsFile is where it is kept what schedules need after a restart.
 const jobsFile = "jobs.json"

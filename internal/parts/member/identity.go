@@ -17,7 +17,7 @@ import (
 	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/daemon/base"
-	"github.com/supvisors/supvisors/internal/history/journal"
+	"github.com/supvisors/supvisors/internal/history/eventlog"
 	"github.com/supvisors/supvisors/internal/listener"
 	"github.com/supvisors/supvisors/internal/node/certs"
 	"github.com/supvisors/supvisors/internal/node/enroll"
@@ -84,7 +84,7 @@ func (p *identity) Run(ctx context.Context) {
 func (p *identity) Close() error { return nil }
 
 // keeping is a state folder for what counts already, whatever the disk does.
-type keeping struct{ *journal.Folder }
+type keeping struct{ *eventlog.Folder }
 
 func (k keeping) Save(name string, from any) error {
 	k.Keep(name, from)

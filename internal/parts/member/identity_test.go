@@ -9,7 +9,7 @@ import (
 	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/daemon/base"
-	"github.com/supvisors/supvisors/internal/history/journal"
+	"github.com/supvisors/supvisors/internal/history/eventlog"
 	"github.com/supvisors/supvisors/internal/node/certs"
 	"github.com/supvisors/supvisors/internal/node/enroll"
 	"github.com/supvisors/supvisors/internal/supervisor"
@@ -27,7 +27,7 @@ func TestDoctorReportsExcludedNode(t *testing.T) {
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
-			state, err := journal.OpenFolder(t.TempDir() + "/state")
+			state, err := eventlog.OpenFolder(t.TempDir() + "/state")
 			if err != nil {
 				t.Fatal(err)
 			}

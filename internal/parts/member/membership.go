@@ -20,7 +20,7 @@ import (
 	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/daemon/build"
 	"github.com/supvisors/supvisors/internal/heartbeat"
-	"github.com/supvisors/supvisors/internal/history/journal"
+	"github.com/supvisors/supvisors/internal/history/eventlog"
 	"github.com/supvisors/supvisors/internal/listener"
 	"github.com/supvisors/supvisors/internal/node"
 	"github.com/supvisors/supvisors/internal/node/gossip"
@@ -179,7 +179,7 @@ func (c *clusterNode) loadTerm() uint64 {
 			}
 			return err
 		})
-		var bad *journal.DamagedError
+		var bad *eventlog.DamagedError
 		damaged = damaged || errors.As(err, &bad)
 		return err == nil
 	}

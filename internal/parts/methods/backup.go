@@ -16,7 +16,7 @@ import (
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/daemon/build"
-	"github.com/supvisors/supvisors/internal/history/backup"
+	"github.com/supvisors/supvisors/internal/state/backup"
 )
 
 // backupPath is where admins get the state of the node. It is a POST, as all may look that have a login.

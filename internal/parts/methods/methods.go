@@ -14,11 +14,11 @@ import (
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/discovery"
-	"github.com/supvisors/supvisors/internal/disk"
 	"github.com/supvisors/supvisors/internal/heartbeat/health"
 	"github.com/supvisors/supvisors/internal/history"
 	"github.com/supvisors/supvisors/internal/node"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/state/disk"
 	"github.com/supvisors/supvisors/rpc"
 )
 

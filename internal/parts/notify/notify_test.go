@@ -21,7 +21,7 @@ import (
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/history"
-	"github.com/supvisors/supvisors/internal/history/journal"
+	"github.com/supvisors/supvisors/internal/history/eventlog"
 	"github.com/supvisors/supvisors/internal/secret"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/internal/supervisor/supervisortest"
@@ -59,7 +59,7 @@ func TestWants(t *testing.T) {
 // node is what survives a restart of the daemon.
 type node struct {
 	history *history.Log
-	state   *journal.Folder
+	state   *eventlog.Folder
 }
 
 // newNode returns a node n1 with its history in a folder, "" for memory.
@@ -71,7 +71,7 @@ func newNode(t *testing.T, dir string) *node {
 	}
 	t.Cleanup(h.Close)
 	h.SetNode("n1")
-	state, err := journal.OpenFolder(filepath.Join(t.TempDir(), "state"))
+	state, err := eventlog.OpenFolder(filepath.Join(t.TempDir(), "state"))
 	if err != nil {
 		t.Fatal(err)
 	}

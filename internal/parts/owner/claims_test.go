@@ -10,7 +10,7 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster/lease"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/daemon/base"
-	"github.com/supvisors/supvisors/internal/history/journal"
+	"github.com/supvisors/supvisors/internal/history/eventlog"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/internal/supervisor/child"
@@ -24,7 +24,7 @@ const testLease = time.Hour
 func newTestDriver(t *testing.T, dir string) *driver {
 	t.Helper()
 	logger := slog.New(slog.DiscardHandler)
-	state := journal.NewFolder(journal.FolderConfig{Dir: t.TempDir(), Logger: logger})
+	state := eventlog.NewFolder(eventlog.FolderConfig{Dir: t.TempDir(), Logger: logger})
 	t.Cleanup(func() { state.Close() })
 	b := &base.Base{
 		Config:  &config.Config{Supvisors: &config.Supvisors{OwnershipLease: testLease}},

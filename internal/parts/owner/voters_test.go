@@ -10,7 +10,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/cluster/lease"
 	"github.com/supvisors/supvisors/internal/daemon/base"
-	"github.com/supvisors/supvisors/internal/history/journal"
+	"github.com/supvisors/supvisors/internal/history/eventlog"
 	"github.com/supvisors/supvisors/internal/node/certs"
 )
 
@@ -67,7 +67,7 @@ func TestWriteReportsOnlyDurableVoters(t *testing.T) {
 		{name: "no folder", dir: filepath.Join(file, "state")},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
-			state := journal.NewFolder(journal.FolderConfig{Dir: tc.dir, Logger: slog.New(slog.DiscardHandler)})
+			state := eventlog.NewFolder(eventlog.FolderConfig{Dir: tc.dir, Logger: slog.New(slog.DiscardHandler)})
 			defer state.Close()
 			d := &driver{Part: &Part{base: &base.Base{State: state, Cluster: &base.Cluster{}}}}
 			voters := lease.VoterSet{Nicks: []string{"n1", "n2", "n3"}, Version: 2, Reserved: 3}

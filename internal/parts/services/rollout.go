@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/discovery/render"
-	"github.com/supvisors/supvisors/internal/disk"
+	"github.com/supvisors/supvisors/internal/state/disk"
 )
 
 // missingEnding marks the empty file that stands for a target that did not exist.

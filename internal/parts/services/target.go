@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/discovery/render"
-	"github.com/supvisors/supvisors/internal/disk"
 	"github.com/supvisors/supvisors/internal/safepath"
+	"github.com/supvisors/supvisors/internal/state/disk"
 	"github.com/supvisors/supvisors/internal/supervisor/child"
 )
 

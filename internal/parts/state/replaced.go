@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/api/doctor"
-	"github.com/supvisors/supvisors/internal/history/backup"
+	"github.com/supvisors/supvisors/internal/state/backup"
 )
 
 // replacedStateAge is how long doctor stays silent about a state folder that restore has set aside.

@@ -11,7 +11,7 @@ import (
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/heartbeat"
-	"github.com/supvisors/supvisors/internal/history/journal"
+	"github.com/supvisors/supvisors/internal/history/eventlog"
 	"github.com/supvisors/supvisors/internal/supervisor/leftover"
 )
 
@@ -36,7 +36,7 @@ func (s *Part) Open(b *base.Base) (err error) {
 	s.base = b
 	where := base.StateFolder(b.Config)
 	where.Logger, where.Held = b.Log.Logger, s.held
-	b.State = journal.NewFolder(where)
+	b.State = eventlog.NewFolder(where)
 	if b.Config.Device != nil || b.Config.Agent != nil {
 		s.store = b.Workers.Add("Store")
 		if b.Keys, err = key.Open(b.State, b.State.Path("")); err != nil {
@@ -69,7 +69,7 @@ func (s *Part) findLeft() {
 	}
 	if err != nil {
 		b.Log.Warn("children are not written down: if the daemon is killed, the next one will not find them", "error", err)
-		b.Left.Alone = !errors.Is(err, journal.ErrInUse) && !errors.Is(err, leftover.ErrInUse)
+		b.Left.Alone = !errors.Is(err, eventlog.ErrInUse) && !errors.Is(err, leftover.ErrInUse)
 	}
 }
 

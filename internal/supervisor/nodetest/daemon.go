@@ -9,7 +9,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/config"
-	"github.com/supvisors/supvisors/internal/history/journal"
+	"github.com/supvisors/supvisors/internal/history/eventlog"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/internal/supervisor/event"
 	"github.com/supvisors/supvisors/internal/supervisor/filewatch"
@@ -24,7 +24,7 @@ type daemon struct {
 	upgrades chan struct{}
 	signals  chan struct{} // SIGTERM
 	ended    chan struct{}
-	state    *journal.Folder   // of the present image; of host.mu
+	state    *eventlog.Folder  // of the present image; of host.mu
 	held     map[string][]byte // that the image before could not write
 }
 
@@ -96,7 +96,7 @@ func (d *daemon) newImage(saved *supervisor.Saved) (*image, error) {
 	if err != nil {
 		return nil, err
 	}
-	i.state = journal.NewFolder(journal.FolderConfig{Dir: n.disk.dir, Held: d.held, Logger: slog.New(activity{i})})
+	i.state = eventlog.NewFolder(eventlog.FolderConfig{Dir: n.disk.dir, Held: d.held, Logger: slog.New(activity{i})})
 	n.mu.Lock()
 	d.state, n.watcher = i.state, filewatch.NewDeaf(slog.New(activity{i}))
 	n.mu.Unlock()

@@ -12,7 +12,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/history/journal"
+	"github.com/supvisors/supvisors/internal/history/eventlog"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/internal/supervisor/child"
@@ -26,7 +26,7 @@ type image struct {
 	kill context.CancelFunc
 	sup  *supervisor.Supervisor
 
-	state *journal.Folder
+	state *eventlog.Folder
 
 	begun atomic.Int64 // goroutines, by Go
 	ends  atomic.Bool  // it stops its programs

@@ -16,11 +16,11 @@ var clientPackages = []string{"rest", "supervisorctl", "internal/cli/importer", 
 // untraceable lists the packages that pass a value to encoding/json whose type the analysis cannot find, with the
 // number of such places. Each of these values must be covered in another way.
 var untraceable = map[string]int{
-	"internal/history/journal": 2, // A fresh value of the type that Load got, and the Source of a Record.
-	"internal/node":            1, // A service.Action, which the peer decodes.
-	"internal/parts/member":    1, // A stats.Sample. Its package pins both kinds.
-	"rest/agent":               2, // A journal.Record.
-	"rest/device":              1, // Parts of the documents of the device API.
+	"internal/history/eventlog": 2, // A fresh value of the type that Load got, and the Source of a Record.
+	"internal/node":             1, // A service.Action, which the peer decodes.
+	"internal/parts/member":     1, // A stats.Sample. Its package pins both kinds.
+	"rest/agent":                2, // A journal.Record.
+	"rest/device":               1, // Parts of the documents of the device API.
 }
 
 // TestSource checks all types that the two commands encode or decode.

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/history/journal"
+	"github.com/supvisors/supvisors/internal/history/eventlog"
 	"github.com/supvisors/supvisors/internal/process"
 )
 
@@ -88,7 +88,7 @@ func (h *History) change(c process.Change) {
 	if c.Info.State == process.Starting {
 		h.starting(app, m, c)
 	}
-	if r, ok := journal.ProcessRecord(c, h.source(app, m)); ok {
+	if r, ok := eventlog.ProcessRecord(c, h.source(app, m)); ok {
 		h.cfg.Log.Append(r)
 	}
 	switch {

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/cluster"
-	"github.com/supvisors/supvisors/internal/history/journal"
+	"github.com/supvisors/supvisors/internal/history/eventlog"
 	"github.com/supvisors/supvisors/internal/node"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor"
@@ -29,10 +29,10 @@ const (
 // and must not wait.
 type Config struct {
 	Path        string // of the file; its directory exists
-	Log         *journal.Log
+	Log         *eventlog.Log
 	Supervisor  Supervisor
 	Cluster     Cluster // nil without a cluster
-	Node        func() journal.Node
+	Node        func() eventlog.Node
 	Application func(group string) agent.Application
 	// Definition returns the RecordID of the present configuration of a group. nil knows none.
 	Definition func(group string) string

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/cluster"
-	"github.com/supvisors/supvisors/internal/history/journal"
+	"github.com/supvisors/supvisors/internal/history/eventlog"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor/supervisortest"
 	"github.com/supvisors/supvisors/rest/agent"
@@ -21,11 +21,11 @@ func TestMain(m *testing.M) { supervisortest.Main(m, nil) }
 func TestRealChildren(t *testing.T) {
 	sup := supervisortest.New(t, "[program:web]\ncommand=PLAY idle\nautostart=false\nstartsecs=0\nautorestart=true\nenvironment=A=\"1\"\n"+
 		"[program:sick]\ncommand=DIR/none\nstartretries=0\n", nil)
-	log := journal.Open(sup.Path("journal.jsonl"), journal.Limits{}, slog.New(slog.DiscardHandler))
+	log := eventlog.Open(sup.Path("journal.jsonl"), eventlog.Limits{}, slog.New(slog.DiscardHandler))
 	view := newView()
 	view.Applications[2].Processes[0].Namespec.Process = "web"
 	l := Open(Config{Path: sup.Path("ledger.jsonl"), Log: log, Supervisor: sup.Supervisor, Cluster: fixed{view},
-		Node:        func() journal.Node { return journal.Node{ID: "n1", Org: "org"} },
+		Node:        func() eventlog.Node { return eventlog.Node{ID: "n1", Org: "org"} },
 		Application: func(group string) agent.Application { return agent.Application{Name: group} }})
 	ran, sub := make(chan struct{}), sup.Bus.Subscribe(1000, Events()...)
 	go func() { defer close(ran); l.Run(context.Background(), sub, nil) }()

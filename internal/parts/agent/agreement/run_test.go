@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/cluster"
-	"github.com/supvisors/supvisors/internal/history/journal"
+	"github.com/supvisors/supvisors/internal/history/eventlog"
 	"github.com/supvisors/supvisors/internal/node"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor/event"
@@ -259,7 +259,7 @@ func TestWithoutCluster(t *testing.T) {
 		w.close()
 		cfg := w.config(nil)
 		cfg.Cluster, cfg.Exchange, cfg.Environment, cfg.ContainerID, cfg.Definition, cfg.All = nil, nil, nil, nil, nil, true
-		cfg.Log = journal.Open(filepath.Join(w.dir, "other.jsonl"), journal.Limits{}, slog.New(slog.DiscardHandler))
+		cfg.Log = eventlog.Open(filepath.Join(w.dir, "other.jsonl"), eventlog.Limits{}, slog.New(slog.DiscardHandler))
 		w.log, w.history = cfg.Log, Open(cfg)
 		w.sub = w.bus.Subscribe(queue, Events()...)
 		w.run()

@@ -11,7 +11,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/history/journal"
+	"github.com/supvisors/supvisors/internal/history/eventlog"
 	"github.com/supvisors/supvisors/internal/history/lines"
 	"github.com/supvisors/supvisors/rest/agent"
 )
@@ -32,7 +32,7 @@ type store struct {
 	tell *slog.Logger
 
 	writing sync.Mutex // taken before mu, for:
-	file    *journal.File
+	file    *eventlog.File
 	failing bool // the last write went wrong
 
 	mu      sync.Mutex
@@ -49,13 +49,13 @@ type change struct {
 
 // openStore opens the file and returns what is in it, oldest first.
 func openStore(cfg Config) (s *store, agreements []*agent.Agreement, instances []*agent.Instance) {
-	s = &store{file: journal.OpenFile(cfg.Path, 2*(maxAgreements+maxInstances), fromDatabase, cfg.Logger), tell: cfg.Logger, pending: map[string]change{}}
+	s = &store{file: eventlog.OpenFile(cfg.Path, 2*(maxAgreements+maxInstances), fromDatabase, cfg.Logger), tell: cfg.Logger, pending: map[string]change{}}
 	s.file.Wanted = lines.NewestEntries
 	s.timer = time.AfterFunc(time.Hour, func() { _ = s.flush() })
 	s.timer.Stop()
 	if d := s.file.Damage; d != nil {
 		s.tell.Error("agreement history was damaged: a new one is begun", "kept", d.Kept, "error", d.Cause)
-		cfg.Log.Append(journal.Record{Severity: journal.Error, Code: journal.CodeDatabaseError, Source: journal.Database{},
+		cfg.Log.Append(eventlog.Record{Severity: eventlog.Error, Code: eventlog.CodeDatabaseError, Source: eventlog.Database{},
 			Message: fmt.Sprintf("the history of agreements was damaged, its file was moved to %s", d.Kept)})
 	}
 	if err := s.file.Unkept; err != nil {

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/supvisors/supvisors/internal/cluster"
-	"github.com/supvisors/supvisors/internal/history/journal"
+	"github.com/supvisors/supvisors/internal/history/eventlog"
 	"github.com/supvisors/supvisors/internal/process"
 )
 
@@ -35,7 +35,7 @@ func (h *History) look(v *cluster.View) {
 func (h *History) tell(v *cluster.View, f cluster.Fact) {
 	switch f.Kind {
 	case cluster.StateChanged:
-		h.record(journal.Info, journal.CodeStateChanged, h.cfg.Node(), "The state of the cluster is %s, it was %s.", f.Cluster, f.Before)
+		h.record(eventlog.Info, eventlog.CodeStateChanged, h.cfg.Node(), "The state of the cluster is %s, it was %s.", f.Cluster, f.Before)
 	case cluster.MasterChanged:
 		h.tellMaster(v, f.Node)
 	case cluster.PartChanged:
@@ -43,32 +43,32 @@ func (h *History) tell(v *cluster.View, f cluster.Fact) {
 			h.tellPeer(f)
 		}
 	case cluster.ConflictBegan:
-		h.record(journal.Warning, journal.CodeConflictDetected, h.serviceNamed(f.Process.Group), "Process %s runs on %s.", f.Process, strings.Join(identifiers(f.On), ", "))
+		h.record(eventlog.Warning, eventlog.CodeConflictDetected, h.serviceNamed(f.Process.Group), "Process %s runs on %s.", f.Process, strings.Join(identifiers(f.On), ", "))
 	case cluster.ConflictEnded:
-		h.record(journal.Info, journal.CodeConflictResolved, h.serviceNamed(f.Process.Group), "Process %s is in conflict no more.", f.Process)
+		h.record(eventlog.Info, eventlog.CodeConflictResolved, h.serviceNamed(f.Process.Group), "Process %s is in conflict no more.", f.Process)
 	}
 }
 
 func (h *History) tellMaster(v *cluster.View, master cluster.Identity) {
 	switch {
 	case master.Identifier != "":
-		h.record(journal.Info, journal.CodeMasterElected, h.peer(master), "%s is the Master.", master.Nick)
+		h.record(eventlog.Info, eventlog.CodeMasterElected, h.peer(master), "%s is the Master.", master.Nick)
 	case v.Self.Standing < cluster.Withdrawn: // else it is in no cluster
 		url := ""
 		if h.cfg.Exchange != nil {
 			url = h.cfg.Exchange()
 		}
-		h.record(journal.Error, journal.CodeExchangeError, journal.Exchange{URL: url}, "There is no Master.")
+		h.record(eventlog.Error, eventlog.CodeExchangeError, eventlog.Exchange{URL: url}, "There is no Master.")
 	}
 }
 
 // peer returns another node as records name it.
-func (h *History) peer(n cluster.Identity) journal.Node {
+func (h *History) peer(n cluster.Identity) eventlog.Node {
 	self := h.cfg.Node()
 	if n.Nick == self.ID {
 		return self
 	}
-	return journal.Node{ID: n.Nick, Org: self.Org, Pattern: strings.Join(n.Stereotypes, ",")}
+	return eventlog.Node{ID: n.Nick, Org: self.Org, Pattern: strings.Join(n.Stereotypes, ",")}
 }
 
 // tellPeer tells that a peer is gone, and why, or that it is back.
@@ -76,11 +76,11 @@ func (h *History) tellPeer(f cluster.Fact) {
 	peer, gone := h.peer(f.Node), f.Absence.Kind != cluster.Present
 	switch {
 	case f.Absence.Missed():
-		h.record(journal.Warning, journal.CodePeerLost, peer, "Node %s.", f)
+		h.record(eventlog.Warning, eventlog.CodePeerLost, peer, "Node %s.", f)
 	case gone:
-		h.record(journal.Info, journal.CodePeerEnded, peer, "Node %s.", f)
+		h.record(eventlog.Info, eventlog.CodePeerEnded, peer, "Node %s.", f)
 	case h.watched.gone[f.Node.Identifier]:
-		h.record(journal.Info, journal.CodePeerBack, peer, "Node %s is back.", f.Node.Nick)
+		h.record(eventlog.Info, eventlog.CodePeerBack, peer, "Node %s is back.", f.Node.Nick)
 	}
 	if gone {
 		h.watched.gone[f.Node.Identifier] = true
@@ -111,7 +111,7 @@ func (h *History) lookAtRules(before, v *cluster.View) {
 }
 
 // serviceNamed returns an application as records name it; it need not be one of this node.
-func (h *History) serviceNamed(group string) journal.Source {
+func (h *History) serviceNamed(group string) eventlog.Source {
 	if app := h.apps[group]; app != nil {
 		return h.serviceSource(app)
 	}

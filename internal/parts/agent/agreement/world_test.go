@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/cluster"
-	"github.com/supvisors/supvisors/internal/history/journal"
+	"github.com/supvisors/supvisors/internal/history/eventlog"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/internal/supervisor/event"
@@ -30,7 +30,7 @@ type world struct {
 	t       testing.TB
 	dir     string
 	bus     *event.Bus
-	log     *journal.Log
+	log     *eventlog.Log
 	tell    *supervisortest.Text
 	history *History
 	sub     *event.Subscription
@@ -110,7 +110,7 @@ func (w *world) boot(more int) {
 		w.machines = append(w.machines, process.NewMachine(w.specs[i]))
 	}
 	logger := slog.New(slog.NewTextHandler(w.tell, nil))
-	w.log = journal.Open(filepath.Join(w.dir, "journal.jsonl"), journal.Limits{}, logger)
+	w.log = eventlog.Open(filepath.Join(w.dir, "journal.jsonl"), eventlog.Limits{}, logger)
 	w.history = Open(w.config(logger))
 	w.sub = w.bus.Subscribe(queue, Events()...)
 	w.stop = func() {}
@@ -130,7 +130,7 @@ func (w *world) run() {
 func (w *world) config(logger *slog.Logger) Config {
 	return Config{
 		Path: filepath.Join(w.dir, "ledger.jsonl"), Log: w.log, Supervisor: w, Cluster: clusterOf{w}, All: w.all, Logger: logger,
-		Node: func() journal.Node { return journal.Node{ID: "n1", Org: "org"} },
+		Node: func() eventlog.Node { return eventlog.Node{ID: "n1", Org: "org"} },
 		Application: func(group string) agent.Application {
 			return agent.Application{Name: group, Organization: "org", Version: "1.0"}
 		},
@@ -296,11 +296,11 @@ func (w *world) records() (codes []string) {
 		w.read = r.ID
 		code := r.Code
 		switch s := r.Source.(type) {
-		case journal.Service:
+		case eventlog.Service:
 			code += " " + s.URL
-		case journal.Node:
+		case eventlog.Node:
 			code += " " + s.ID
-		case journal.Agreement:
+		case eventlog.Agreement:
 			if len(s.ID) != 64 || s.Workload.Org != "org" {
 				w.t.Errorf("%s is about %+v", r.Code, s)
 			}

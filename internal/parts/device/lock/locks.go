@@ -10,8 +10,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/supvisors/supvisors/internal/disk"
 	"github.com/supvisors/supvisors/internal/safepath"
+	"github.com/supvisors/supvisors/internal/state/disk"
 	"github.com/supvisors/supvisors/internal/supervisor/leftover"
 )
 

@@ -1,0 +1,114 @@
+package auditlog
+
+import (
+	"crypto"
+	"crypto/ecdsa"
+	"crypto/ed25519"
+	"crypto/elliptic"
+	"crypto/rand"
+	"crypto/rsa"
+	"crypto/sha256"
+	"crypto/x509"
+	"encoding/base64"
+	"encoding/json"
+	"encoding/pem"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+)
+
+// Key is what a node signs with.
+type Key struct {
+	private crypto.Signer
+	Public  string // in base64, as x509.MarshalPKIXPublicKey has it
+}
+
+// OpenKey reads a private key in PEM, or makes one when there is no file.
+func OpenKey(path string) (*Key, error) {
+	data, err := os.ReadFile(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		data, err = makeKey(path)
+	}
+	if err != nil {
+		return nil, err
+	}
+	block, _ := pem.Decode(data)
+	if block == nil {
+		return nil, fmt.Errorf("%s has no key in PEM", path)
+	}
+	var private any
+	if block.Type == "EC PRIVATE KEY" {
+		private, err = x509.ParseECPrivateKey(block.Bytes)
+	} else {
+		private, err = x509.ParsePKCS8PrivateKey(block.Bytes)
+	}
+	signer, ok := private.(crypto.Signer)
+	if err != nil || !ok {
+		return nil, fmt.Errorf("%s has no key that can sign: %w", path, err)
+	}
+	public, err := x509.MarshalPKIXPublicKey(signer.Public())
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", path, err)
+	}
+	return &Key{signer, base64.StdEncoding.EncodeToString(public)}, nil
+}
+
+func makeKey(path string) ([]byte, error) {
+	private, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
+	if err != nil {
+		return nil, err
+	}
+	der, err := x509.MarshalPKCS8PrivateKey(private)
+	if err != nil {
+		return nil, err
+	}
+	data := pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der})
+	return data, os.WriteFile(path, data, 0o600)
+}
+
+// seal signs a Record.
+func (k *Key) seal(r *Record) error {
+	message, how := r.signed(), crypto.SHA256
+	if _, whole := k.private.(ed25519.PrivateKey); whole {
+		how = 0
+	} else {
+		sum := sha256.Sum256(message)
+		message = sum[:]
+	}
+	signature, err := k.private.Sign(rand.Reader, message, how)
+	if err != nil {
+		return err
+	}
+	r.Args, err = json.Marshal([]string{base64.StdEncoding.EncodeToString(signature), k.Public})
+	return err
+}
+
+// sealedBy returns the public key that has signed a seal, "" when it is not as it was then.
+func sealedBy(r *Record) string {
+	var args []string
+	if json.Unmarshal(r.Args, &args) != nil || len(args) != 2 {
+		return ""
+	}
+	signature, err := base64.StdEncoding.DecodeString(args[0])
+	der, err2 := base64.StdEncoding.DecodeString(args[1])
+	public, err3 := x509.ParsePKIXPublicKey(der)
+	if errors.Join(err, err2, err3) != nil {
+		return ""
+	}
+	message := r.signed()
+	sum := sha256.Sum256(message)
+	ok := false
+	switch public := public.(type) {
+	case *ecdsa.PublicKey:
+		ok = ecdsa.VerifyASN1(public, sum[:], signature)
+	case ed25519.PublicKey:
+		ok = ed25519.Verify(public, message, signature)
+	case *rsa.PublicKey:
+		ok = rsa.VerifyPKCS1v15(public, crypto.SHA256, sum[:], signature) == nil
+	}
+	if !ok {
+		return ""
+	}
+	return args[1]
+}
