@@ -13,7 +13,7 @@ import (
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/daemon"
 	"github.com/supvisors/supvisors/internal/daemon/build"
-	"github.com/supvisors/supvisors/internal/parts/rest"
+	"github.com/supvisors/supvisors/internal/parts/restapi"
 	"github.com/supvisors/supvisors/internal/process/pattern"
 )
 
@@ -35,7 +35,7 @@ var commands = map[string]func(args []string, stdout, stderr io.Writer) int{
 	"restore": func(args []string, stdout, stderr io.Writer) int {
 		return restore.Main(args[2:], os.Stdin, stdout, stderr)
 	},
-	"rest": func(args []string, stdout, stderr io.Writer) int { return rest.Main(args[2:], stdout, stderr) },
+	"rest": func(args []string, stdout, stderr io.Writer) int { return restapi.Main(args[2:], stdout, stderr) },
 	"pidproxy": func(args []string, stdout, stderr io.Writer) int {
 		return pidproxy(args[0]+" pidproxy", args[2:], stdout, stderr)
 	},

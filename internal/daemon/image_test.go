@@ -9,7 +9,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/config"
-	"github.com/supvisors/supvisors/internal/parts/member"
+	clusterpart "github.com/supvisors/supvisors/internal/parts/cluster"
 	"github.com/supvisors/supvisors/internal/supervisor"
 )
 
@@ -32,7 +32,7 @@ func TestStateOfBefore(t *testing.T) {
 	strictly(text, &s)
 	var sup supervisor.Saved
 	strictly(s.parts["supervisor"], &sup)
-	var node member.SavedCluster
+	var node clusterpart.SavedCluster
 	strictly(s.parts["cluster"], &node)
 	own, err := json.Marshal(&savedState{})
 	if err != nil {

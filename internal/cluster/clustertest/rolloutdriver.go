@@ -11,7 +11,7 @@ import (
 )
 
 // rolloutDriver connects a node's roll-out core to its cluster core and its child processes. It imitates the
-// real driver in internal/parts/fleet. Its tasks are in rollouttasks.go.
+// real driver in internal/parts/deploy. Its tasks are in rollouttasks.go.
 type rolloutDriver struct {
 	*Node
 	scenario *rolloutRun

@@ -183,7 +183,7 @@ func (s *rolloutRun) deploy(r *routine) {
 	}
 }
 
-// requestRollout plans a roll-out like setScope in internal/parts/fleet, and reports whether node d has
+// requestRollout plans a roll-out like setScope in internal/parts/deploy, and reports whether node d has
 // accepted it.
 func (s *rolloutRun) requestRollout(d *rolloutDriver, v *version) bool {
 	if d.rollouts == nil || !d.rollouts.Leads() {

@@ -12,7 +12,7 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// This file simulates the roll-out tasks of the real driver in internal/parts/fleet.
+// This file simulates the roll-out tasks of the real driver in internal/parts/deploy.
 
 var errCancelled = errors.New("the task was cancelled")
 

@@ -1,7 +1,7 @@
 // Package rollout decides how a new version reaches the nodes of a cluster one after the other, and when a rollback
 // restores the previous version. A version is a set of configuration files or a release of a program.
 //
-// The package has no goroutines, clock or I/O. A driver (internal/parts/fleet) passes events to a [Core] and performs
+// The package has no goroutines, clock or I/O. A driver (internal/parts/deploy) passes events to a [Core] and performs
 // the resulting [Effects]. Every node stores one [Rollout] for each [Subject]. The Master advances the Rollout, and
 // each node derives its own [Task] from it. The states of a subject are totally ordered and the later state wins, so
 // the nodes converge after lost messages, a change of Master or a network partition.

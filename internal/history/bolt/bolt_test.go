@@ -16,7 +16,7 @@ import (
 func samples(t testing.TB) map[string][]byte {
 	t.Helper()
 	found := map[string][]byte{}
-	for _, pattern := range []string{"../journal/testdata/*.db.gz", "../../parts/agent/agreement/testdata/*.db.gz"} {
+	for _, pattern := range []string{"../eventlog/testdata/*.db.gz", "../../parts/horizon/agreement/testdata/*.db.gz"} {
 		paths, err := filepath.Glob(pattern)
 		if err != nil || len(paths) == 0 {
 			t.Fatal(pattern, err)

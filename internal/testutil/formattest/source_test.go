@@ -18,7 +18,7 @@ var clientPackages = []string{"rest", "supervisorctl", "internal/cli/importer", 
 var untraceable = map[string]int{
 	"internal/history/eventlog": 2, // A fresh value of the type that Load got, and the Source of a Record.
 	"internal/node":             1, // A service.Action, which the peer decodes.
-	"internal/parts/member":     1, // A stats.Sample. Its package pins both kinds.
+	"internal/parts/cluster":    1, // A stats.Sample. Its package pins both kinds.
 	"rest/agent":                2, // A journal.Record.
 	"rest/device":               1, // Parts of the documents of the device API.
 }

@@ -1,0 +1,188 @@
+package api
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/api/doctor"
+	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/daemon/base"
+	"github.com/supvisors/supvisors/internal/daemon/build"
+	"github.com/supvisors/supvisors/internal/supervisor/stats"
+	"github.com/supvisors/supvisors/rpc"
+)
+
+// peersWait is how long other nodes are waited for when somebody asks what is wrong.
+const peersWait = 3 * time.Second
+
+// examine returns all problems for a user who runs doctor.
+func (m *Part) examine(ctx context.Context) []doctor.Problem {
+	var unreachable []doctor.Problem
+	var probing sync.WaitGroup
+	if receivers := m.base.Service.Receivers; receivers != nil {
+		probing.Go(func() { unreachable = receivers.Probe(ctx) })
+	}
+	found := m.findProblems(ctx, true)
+	found = append(found, doctor.ReplacedFiles(m.base.Supervisor.Counted(), m.base.Config.StateDir())...)
+	found = append(found, doctor.KernelFeatures(ctx, m.base.Children, m.base.Cluster != nil)...)
+	probing.Wait()
+	return append(found, unreachable...)
+}
+
+// findErrors returns the errors for notifications. It is called periodically on every node, so it does not compare the
+// rules, which costs a request to each node and yields only a warning.
+func (m *Part) findErrors(ctx context.Context) []doctor.Problem {
+	found := m.findProblems(ctx, false)
+	return slices.DeleteFunc(found, func(p doctor.Problem) bool { return p.Severity != doctor.Error })
+}
+
+// findProblems looks for all that is wrong on this node, and with what it knows of the others. Without
+// withWarnings, it skips costly checks that yield only warnings.
+func (m *Part) findProblems(ctx context.Context, withWarnings bool) []doctor.Problem {
+	b := m.base
+	now, processes := time.Now(), b.Supervisor.Counted()
+	o := b.Config.Supervisord
+	paths := []string{b.Config.StateDir(), o.Logfile, o.ChildLogDir}
+	for _, one := range processes {
+		paths = append(append(paths, one.Info.StdoutLog), one.Info.StderrLog)
+	}
+	slices.Sort(paths)
+	paths = slices.DeleteFunc(slices.Compact(paths), func(path string) bool { return path == "" || path[0] != '/' })
+	disks, missing := doctor.Disks(paths)
+	found := slices.Concat(doctor.Survivors(b.Supervisor.Survivors()), doctor.Silent(b.Supervisor.Silent(ctx)), doctor.Outputs(processes, missing), disks, doctor.Files(), m.unwritten(), m.changedFiles(withWarnings), b.Problems())
+	for i := range processes {
+		spec := processes[i].Spec
+		found = append(found, doctor.Protection(spec)...)
+		if withWarnings {
+			found = append(found, doctor.UnenforcedLimits(&processes[i].Process)...)
+		}
+		isUnderQuorum := b.Leases != nil && b.Leases.Ownership(spec.Namespec()).Leased
+		found = append(found, doctor.TakeoverCheck(spec, isUnderQuorum)...)
+		found = append(found, doctor.ParallelRuns(spec, isUnderQuorum)...)
+	}
+	found = append(found, doctor.RecreatedLogs(processes, now)...)
+	found = append(found, doctor.Links(b.Supervisor.Loaded())...)
+	if used, err := stats.MemoryUsed(); err == nil {
+		found = append(found, doctor.Used(used)...)
+	}
+	if b.Cluster != nil {
+		return slices.Concat(found, doctor.Programs(b.Cluster.View(), now), examineCluster(ctx, b.Cluster, withWarnings))
+	}
+	for i := range processes {
+		found = append(found, doctor.Process(&processes[i].Info, now)...)
+	}
+	return found
+}
+
+// unwritten tells of what the daemon itself cannot write.
+func (m *Part) unwritten() (found []doctor.Problem) {
+	b := m.base
+	if err := b.Log.Failed(); err != nil {
+		found = append(found, doctor.Problem{Severity: doctor.Error, Check: doctor.Log, Problem: "the log of supervisord cannot be written: " + err.Error(),
+			Cure: "make room, or give logfile= of [supervisord] another place"})
+	}
+	if err := b.State.Failed(); err != nil {
+		found = append(found, doctor.Problem{Severity: doctor.Error, Check: doctor.Disk, Problem: "state is not kept: " + err.Error(),
+			Cure: "make room, or give state_dir= of [supervisord] another place"})
+	}
+	return found
+}
+
+// changedFiles reports the files that have changed since they were read. With withWarnings, it also reports the options
+// that are not in force.
+func (m *Part) changedFiles(withWarnings bool) (found []doctor.Problem) {
+	b := m.base
+	changed := func(severity doctor.Severity, cure, format string, args ...any) {
+		found = append(found, doctor.Problem{Severity: severity, Check: doctor.Changed, Problem: fmt.Sprintf(format, args...), Cure: cure})
+	}
+	fresh, err := b.RereadPartly()
+	var wrong *config.Error
+	switch {
+	case errors.As(err, &wrong):
+		changed(doctor.Error, "correct it: supervisord would not start again", "the configuration was changed, and cannot be read: %s", wrong.Problems[0])
+	case err != nil:
+		changed(doctor.Error, "correct it: supervisord would not start again", "the configuration cannot be read: %v", err)
+	default:
+		for _, file := range config.ChangedFiles(b.Supervisor.Loaded(), fresh) {
+			changed(doctor.Warning, "supervisorctl plan shows what update would do; supervisorctl update applies it",
+				"%s was changed since it was read", file)
+		}
+		if withWarnings {
+			found = append(found, m.unappliedGroups(fresh)...)
+			found = append(found, doctor.UnappliedDaemonOptions(b.Launch, b.Config, fresh)...)
+		}
+	}
+	if b.Cluster == nil {
+		return found
+	}
+	for _, file := range b.Cluster.Rules.Changed() {
+		changed(doctor.Warning, "supervisorctl reread_rules", "%s was changed since it was read", file)
+	}
+	for _, problem := range *b.Cluster.Rules.Problems() {
+		severity := doctor.Error
+		if problem.Warning {
+			severity = doctor.Warning
+		}
+		found = append(found, doctor.Problem{Severity: severity, Check: doctor.Rules, Problem: problem.String(), Cure: "correct it, then supervisorctl reread_rules"})
+	}
+	return found
+}
+
+// unappliedGroups reports the groups that run with other options than both the last reading and fresh have. That is so
+// after a reread without an update, and after an upgrade in place from a release that ignored an option. A group that
+// equals the last reading is left out: either its file is reported as changed, or a user has set its numprocs.
+func (m *Part) unappliedGroups(fresh *config.Config) []doctor.Problem {
+	sup := m.base.Supervisor
+	loaded := sup.Loaded()
+	// PlanGroups fails only for a group with mistakes, or for one that an update is removing at this moment.
+	plan, _ := sup.PlanGroups(loaded, func(group string) bool { return loaded.MistakesOf(group) == nil })
+	isUnapplied := map[string]bool{}
+	for _, step := range plan {
+		isUnapplied[step.Namespec.Group] = true
+	}
+	plan, _ = sup.PlanGroups(fresh, func(group string) bool {
+		return isUnapplied[group] && fresh.MistakesOf(group) == nil
+	})
+	return doctor.UnappliedGroups(plan)
+}
+
+// examineCluster asks the other nodes what only they know, and looks at the cluster.
+func examineCluster(ctx context.Context, c *base.Cluster, compareRules bool) []doctor.Problem {
+	ctx, end := context.WithTimeout(ctx, peersWait)
+	defer end()
+	v := c.View()
+	peers := doctor.Peers{Rules: map[string]string{v.Self.Identifier: c.Rules.Sum()}, Reached: map[string]error{}}
+	peers.Versions, peers.Commits = c.Builds()
+	peers.UnknownCommit = build.UnknownCommit
+	var all sync.WaitGroup
+	var mu sync.Mutex
+	for _, i := range v.Instances {
+		if i == v.Self || i.State == cluster.InstanceRunning && !compareRules {
+			continue
+		}
+		all.Go(func() {
+			if i.State != cluster.InstanceRunning {
+				err := c.Reach(ctx, i.Identifier)
+				mu.Lock()
+				defer mu.Unlock()
+				peers.Reached[i.Identifier] = err
+				return
+			}
+			value, err := c.Call(ctx, i.Identifier, "ops.info")
+			if info, ok := value.(rpc.Map); ok && err == nil {
+				if sum, known := info.Get("rules"); known { // earlier releases do not tell
+					mu.Lock()
+					defer mu.Unlock()
+					peers.Rules[i.Identifier], _ = sum.(string)
+				}
+			}
+		})
+	}
+	all.Wait()
+	return doctor.Nodes(v, peers)
+}

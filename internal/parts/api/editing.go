@@ -1,0 +1,34 @@
+package api
+
+import (
+	"slices"
+
+	"github.com/supvisors/supvisors/internal/api/edit"
+)
+
+// editingLocked returns why this node lets no client edit programs, "" if admins may. A client of a port without a login could create an admin's token,
+// and a cluster without a secret accepts calls from any host. So one open interface locks editing on all of them.
+func (m *Part) editingLocked() string {
+	b := m.base
+	cfg := b.Config
+	servers := slices.Clone(cfg.Inet)
+	for _, r := range cfg.Rest {
+		if r.Socket == "" && slices.Contains(r.APIs, "supvisors") {
+			servers = append(servers, r.Server)
+		}
+	}
+	switch {
+	case cfg.Agent != nil && cfg.Agent.SignedConfig:
+		return edit.Signed
+	case !cfg.Supervisord.EditPrograms:
+		return "Editing is off. To turn it on, set edit_programs=true in [supervisord] and restart the daemon."
+	case b.Cluster != nil && !b.Cluster.HasSecret():
+		return "Editing is off, because the cluster has no secret. Set cluster_secret on all nodes."
+	}
+	for _, s := range servers {
+		if s.Username == "" && !b.Gate.Asks() {
+			return "Editing is off, because [" + s.Section + "] has no login. Add username and password, or a section [user:NAME]."
+		}
+	}
+	return ""
+}

@@ -1,0 +1,40 @@
+package api
+
+import (
+	"context"
+	"testing"
+	"testing/synctest"
+
+	"github.com/supvisors/supvisors/internal/daemon/base"
+	"github.com/supvisors/supvisors/rpc"
+)
+
+// TestCallsAfterStart: what tells of the daemon is answered while the programs are being started, the rest after it.
+func TestCallsAfterStart(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := &base.Base{Begun: make(chan struct{})}
+		yes := func(context.Context, rpc.Args) (any, error) { return true, nil }
+		table, err := rpc.NewTable(rpc.Method{Name: "supervisor.getState", Fn: yes}, rpc.Method{Name: "supervisor.getAllProcessInfo", Fn: yes})
+		if err != nil {
+			t.Fatal(err)
+		}
+		table.Guard = func(context.Context, *rpc.Method) error { return nil }
+		callsAfterStart(table, b.AwaitStart)
+		answered := map[string]bool{}
+		for _, name := range []string{"supervisor.getState", "supervisor.getAllProcessInfo"} {
+			go func() {
+				_, err := table.Call(t.Context(), name, nil)
+				answered[name] = err == nil
+			}()
+			synctest.Wait()
+		}
+		if !answered["supervisor.getState"] || answered["supervisor.getAllProcessInfo"] {
+			t.Errorf("before the programs were started: %v", answered)
+		}
+		close(b.Begun)
+		synctest.Wait()
+		if !answered["supervisor.getAllProcessInfo"] {
+			t.Error("never answered")
+		}
+	})
+}

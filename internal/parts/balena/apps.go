@@ -1,0 +1,148 @@
+package balena
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/supvisors/supvisors/internal/supervisor"
+	"github.com/supvisors/supvisors/rest/device"
+)
+
+// filter tells which processes of an application an operation is about.
+type filter func(supervisor.Process) bool
+
+// anyProcess is every one.
+func anyProcess(supervisor.Process) bool { return true }
+
+// called returns the processes of a name.
+func called(service string) filter {
+	return func(p supervisor.Process) bool { return p.Spec.Name == service }
+}
+
+// StartApp implements device.Device. It takes no lock: nothing is stopped.
+func (d *Device) StartApp(ctx context.Context, app string) (device.Containers, error) {
+	return d.startSome(ctx, app, anyProcess)
+}
+
+// StartService implements device.Services.
+func (d *Device) StartService(ctx context.Context, app, service string) error {
+	_, err := d.startSome(supervisor.NamingJobs(ctx), app, called(service))
+	return err
+}
+
+func (d *Device) startSome(ctx context.Context, app string, wanted filter) (started device.Containers, err error) {
+	g, err := d.group(app)
+	if err != nil {
+		return started, err
+	}
+	if err := d.operations.Do(ctx, func(ctx context.Context) error {
+		free, err := d.mutex.lock(ctx, []string{g.Name})
+		if err != nil {
+			return err
+		}
+		defer free()
+		now, err := d.sup.Group(g.Name)
+		if err != nil {
+			return &device.UnknownApp{App: app}
+		}
+		list := only(now.Processes, wanted)
+		here, elsewhere := d.here(only(list, func(p supervisor.Process) bool { return !up(p) }))
+		if len(elsewhere) == len(list) && len(elsewhere) > 0 {
+			return &device.BadRequest{Text: g.Name + " runs on " + places(elsewhere)}
+		}
+		err = d.sup.StartList(ctx, here)
+		started = d.containers(g.Name, elsewhere)
+		return err
+	}); err != nil {
+		return device.Containers{}, err
+	}
+	return started, nil
+}
+
+// places lists nodes, each once.
+func places(elsewhere map[string]string) string {
+	return strings.Join(slices.Compact(slices.Sorted(maps.Values(elsewhere))), ", ")
+}
+
+// StopApp implements device.Device.
+func (d *Device) StopApp(ctx context.Context, app string, force bool) (device.Containers, error) {
+	return d.stopSome(ctx, app, force, anyProcess)
+}
+
+// StopService implements device.Services.
+func (d *Device) StopService(ctx context.Context, app, service string, force bool) error {
+	_, err := d.stopSome(ctx, app, force, called(service))
+	return err
+}
+
+func (d *Device) stopSome(ctx context.Context, app string, force bool, wanted filter) (stopped device.Containers, err error) {
+	if err := d.withLock(ctx, app, force, func(ctx context.Context, _ *operation, g supervisor.Group) error {
+		err := d.sup.StopList(ctx, only(g.Processes, wanted))
+		stopped = d.containers(g.Name, nil)
+		return err
+	}); err != nil {
+		return device.Containers{}, err
+	}
+	return stopped, nil
+}
+
+// RestartApp implements device.Device.
+func (d *Device) RestartApp(ctx context.Context, app string, force bool) error {
+	return d.restartSome(ctx, app, force, anyProcess)
+}
+
+// RestartService implements device.Services.
+func (d *Device) RestartService(ctx context.Context, app, service string, force bool) error {
+	return d.restartSome(supervisor.NamingJobs(ctx), app, force, called(service))
+}
+
+func (d *Device) restartSome(ctx context.Context, app string, force bool, wanted filter) error {
+	return d.withLock(ctx, app, force, func(ctx context.Context, op *operation, g supervisor.Group) error {
+		return d.restart(ctx, op, g.Name, wanted)
+	})
+}
+
+// restart starts anew what runs. When nothing does, it starts what starts by itself, and everything if that is nothing.
+func (d *Device) restart(ctx context.Context, op *operation, name string, wanted filter) error {
+	g, err := d.sup.Group(name)
+	if err != nil {
+		return &device.UnknownApp{App: name}
+	}
+	d.report(Note{Code: Restarting, App: name, Text: "application " + name + " is restarted"})
+	list := only(g.Processes, wanted)
+	before := only(list, running)
+	ctx, done := supervisor.ForRestart(ctx)
+	defer done()
+	err = d.sup.StopList(ctx, before)
+	op.unlock()
+	if err != nil || len(before) > 0 {
+		return errors.Join(err, d.again(ctx, before))
+	}
+	if auto := only(list, func(p supervisor.Process) bool { return p.Spec.Autostart }); len(auto) > 0 {
+		list = auto
+	}
+	here, elsewhere := d.here(list)
+	if len(here) == 0 && len(elsewhere) > 0 {
+		return &device.BadRequest{Text: name + " runs on " + places(elsewhere)}
+	}
+	return d.sup.StartList(ctx, here)
+}
+
+// containers describes the processes of a group as they are now.
+func (d *Device) containers(group string, elsewhere map[string]string) device.Containers {
+	c := device.Containers{IDs: map[string]string{}, Elsewhere: elsewhere}
+	g, err := d.sup.Group(group)
+	if err != nil {
+		return c // it was removed meanwhile
+	}
+	for i, p := range g.Processes {
+		id := d.ContainerID(p.Info)
+		if c.IDs[p.Spec.Name] = id; i == 0 {
+			c.First = id
+		}
+	}
+	return c
+}

@@ -1,0 +1,49 @@
+package balena
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"sync"
+
+	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/process"
+)
+
+// Placed implements device.Placer.
+func (d *Device) Placed(app, service string) (on []string, managed bool) {
+	_, view, err := d.application(app)
+	for _, p := range view.Processes {
+		if service == "" || p.Namespec.Process == service {
+			on = append(on, p.Running...)
+		}
+	}
+	slices.Sort(on)
+	return slices.Compact(on), err == nil && view.Rules.Managed
+}
+
+// Place implements device.Placer. Of an application that is stopped, the processes start in the order of its rules.
+func (d *Device) Place(ctx context.Context, app, service string) error {
+	name, view, err := d.application(app)
+	if err != nil {
+		return err
+	}
+	var stopped []string
+	for _, p := range view.Processes {
+		if len(p.Running) == 0 && (service == "" || p.Namespec.Process == service) {
+			stopped = append(stopped, p.Namespec.String())
+		}
+	}
+	if len(stopped) == len(view.Processes) {
+		stopped = []string{process.Namespec{Group: name}.String()}
+	}
+	failed := make([]error, len(stopped))
+	var all sync.WaitGroup
+	for i, namespec := range stopped {
+		all.Go(func() {
+			_, failed[i] = d.cluster.Ask(ctx, cluster.StartProcesses{Namespec: namespec, Strategy: view.Rules.StartingStrategy, Wait: true})
+		})
+	}
+	all.Wait()
+	return errors.Join(failed...)
+}

@@ -1,0 +1,81 @@
+package cluster
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/supvisors/supvisors/internal/api"
+	"github.com/supvisors/supvisors/internal/caller"
+	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/rpc"
+)
+
+// authorizeOrder decides whether this node carries out the order of a peer, and records a refusal.
+func (l *localNode) authorizeOrder(o cluster.Order) error {
+	ctx := caller.With(context.Background(), o.Cause.By)
+	err := l.checkOrder(ctx, o)
+	if err != nil {
+		l.base.Acted(ctx, fmt.Sprintf("%s %s from node %s", o.Action, o.Namespec, o.From), rpc.AsFault(err).Text, true)
+	}
+	return err
+}
+
+func (l *localNode) checkOrder(ctx context.Context, o cluster.Order) error {
+	gate := l.base.Gate
+	if err := gate.RequireTrustedPeers(); err != nil && !l.isEssential(o) {
+		return err
+	}
+	ctx, err := gate.AdmitContext(ctx)
+	if err != nil {
+		return err
+	}
+	// The action names no process, because a user's start may include dependencies that the user does not have.
+	if err := api.Authorize(ctx, l.base.Supervisor, api.Action{Role: rpc.Act.Role()}); err != nil {
+		return err
+	}
+	if o.Action == cluster.StartProcess && o.ExtraArgs != "" && o.ExtraArgs != l.extraArgs(o.Namespec) {
+		return api.AuthorizeExtraArgs(ctx, l.base.Supervisor, o.Namespec)
+	}
+	return nil
+}
+
+// isEssential reports whether a node that distrusts its peers carries an order out all the same, because the order
+// keeps a managed process running exactly once. The node confirms the reason for a stop from its own state.
+func (l *localNode) isEssential(o cluster.Order) bool {
+	if !l.Managed(o.Namespec.Group) {
+		return false
+	}
+	view := l.base.Cluster.View()
+	switch {
+	case o.Action == cluster.StartProcess:
+		return o.Cause.Why != cluster.ByRequest
+	case o.Action != cluster.StopProcess:
+		return false
+	case view.Self.Standing == cluster.Draining:
+		return true
+	}
+	p := view.Process(o.Namespec)
+	runsOnListedPeer := p != nil && slices.ContainsFunc(l.base.Cluster.Options.Instances, func(id cluster.Identity) bool {
+		return id.Identifier != view.Self.Identifier && slices.Contains(p.Running, id.Identifier)
+	})
+	return o.Cause.Why == cluster.ByConflict && runsOnListedPeer
+}
+
+// extraArgs returns the extra arguments that a process has on this node.
+func (l *localNode) extraArgs(ns process.Namespec) string {
+	p, _ := l.base.Supervisor.Process(ns) // An unknown process has none.
+	return p.Info.ExtraArgs
+}
+
+// trustedArgs returns the extra arguments for a start that the cluster has ordered. The cluster learns arguments by
+// gossip, so a node that distrusts its peers uses only those that it had before, or that its own client has given.
+func (l *localNode) trustedArgs(ctx context.Context, ns process.Namespec, ordered string) string {
+	kind, _ := caller.Reason(ctx)
+	isRequest := kind == ""
+	if isRequest || !l.base.Gate.DistrustsPeers() {
+		return ordered
+	}
+	return l.extraArgs(ns)
+}

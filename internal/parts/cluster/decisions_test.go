@@ -1,0 +1,57 @@
+package cluster
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/supvisors/supvisors/internal/caller"
+	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/daemon/base"
+	"github.com/supvisors/supvisors/internal/history"
+)
+
+// TestNodesInHistory: the Master tells what becomes of nodes, with the reason, and only what no user wanted is an alarm. The end of a Master is told by
+// the next one.
+func TestNodesInHistory(t *testing.T) {
+	log, err := history.Open("", history.Limits{Bytes: 1 << 20, Days: 1}, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer log.Close()
+	d := newDecisions(&base.Base{History: log})
+	v := &cluster.View{}
+	for _, nick := range []string{"n1", "n2", "n3", "n4"} {
+		v.Instances = append(v.Instances, &cluster.InstanceView{Identity: cluster.Identity{Identifier: nick, Nick: nick}})
+	}
+	look := func(master string, node int, why cluster.Absence) {
+		next := *v
+		self := *v.Instances[0]
+		self.Modes.Master = master
+		next.Self, next.Instances = &self, append([]*cluster.InstanceView{&self}, v.Instances[1:]...)
+		happens := func(f cluster.Fact) {
+			f.Number = uint64(len(next.Facts) + 1)
+			next.Facts = append(slices.Clip(next.Facts), f)
+		}
+		if why.Kind != cluster.Present {
+			happens(cluster.Fact{Node: v.Instances[node].Identity, Absence: why})
+		}
+		if v.Self == nil || v.Self.Modes.Master != master {
+			happens(cluster.Fact{Kind: cluster.MasterChanged, Node: cluster.Identity{Identifier: master, Nick: master}})
+		}
+		v = &next
+		d.look(v)
+	}
+	alice := caller.Caller{User: "alice"}
+	look("n2", 3, cluster.Absence{Kind: cluster.WasLost}) // the matter of n2
+	look("", 1, cluster.Absence{Kind: cluster.WasShutDown, By: alice})
+	look("n1", 0, cluster.Absence{})
+	look("n1", 2, cluster.Absence{Kind: cluster.WasLost, Reason: "it does not answer"})
+	var got []string
+	for _, r := range log.Select(history.Query{Most: 10}) {
+		got = append(got, r.Text+" "+r.User+" "+r.Alarm)
+	}
+	if want := []string{"n2 was shut down by alice alice ", "n1 is the Master, after n2  ", "n3 is lost: it does not answer  " + config.NotifyNodeLost}; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

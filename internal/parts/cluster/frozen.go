@@ -1,0 +1,28 @@
+package cluster
+
+import (
+	"errors"
+	"io/fs"
+
+	"github.com/supvisors/supvisors/internal/cluster"
+)
+
+// frozenFile keeps a frozenRecords.
+const frozenFile = "frozen.json"
+
+// frozenRecords says which peers may run the processes under the partition_policy FREEZE.
+type frozenRecords struct {
+	Frozen []cluster.Frozen `json:"frozen"`
+}
+
+func (c *clusterNode) loadFrozen() []cluster.Frozen {
+	var records frozenRecords
+	if err := c.base.State.Load(frozenFile, &records); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		c.base.Cluster.Log.Warn("it is not known which lost nodes may run the processes under FREEZE", "error", err)
+	}
+	return records.Frozen
+}
+
+func (c *clusterNode) saveFrozen(list []cluster.Frozen) {
+	c.base.State.Keep(frozenFile, frozenRecords{Frozen: list})
+}

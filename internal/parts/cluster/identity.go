@@ -1,0 +1,211 @@
+package cluster
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"io/fs"
+	"net"
+	"net/http"
+	"slices"
+	"strconv"
+	"sync"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/api/doctor"
+	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/daemon/base"
+	"github.com/supvisors/supvisors/internal/history/eventlog"
+	"github.com/supvisors/supvisors/internal/listener"
+	"github.com/supvisors/supvisors/internal/node/certs"
+	"github.com/supvisors/supvisors/internal/node/enroll"
+	"github.com/supvisors/supvisors/internal/node/gossip"
+	"github.com/supvisors/supvisors/internal/supervisor"
+	"github.com/supvisors/supvisors/rpc"
+)
+
+// identity is the part that has the nodes of a cluster know this one by its certificate, with identity=true. Without one the programs start, and the node
+// takes no part.
+type identity struct{ base *base.Base }
+
+// Open implements Part.
+func (p *identity) Open(b *base.Base) error {
+	p.base = b
+	b.Service.Members = members{b}
+	if b.Config.Supvisors == nil || !b.Config.Supvisors.Identity {
+		return nil
+	}
+	k, err := enroll.Open(keeping{b.State}, b.Cluster.Log.Logger)
+	if err == nil {
+		err = k.Refused()
+	}
+	if errors.Is(err, fs.ErrNotExist) {
+		err = fmt.Errorf("it has no certificate in %s, supvisors join gets one: %w", b.State.Path(""), err)
+	}
+	if err != nil {
+		b.Cluster.Log.Log(context.Background(), supervisor.LevelCritical, "this node takes no part in its cluster: "+base.OneLine(err.Error()))
+		b.Joining.Standing = cluster.Withdrawn
+	}
+	if k == nil {
+		b.AddProblems(func() []doctor.Problem { return doctor.Excluded(err) })
+		return nil
+	}
+	b.AddProblems(func() []doctor.Problem { return doctor.Excluded(k.Refused()) })
+	b.Identity, b.Secure, b.Cluster.Secure = k, secure(k), true
+	b.Handle(enroll.Path, base.Key, k)
+	b.Handle(enroll.JoinPath, base.Key, k.Joins())
+	b.OnTick(func(clockSet bool) {
+		if clockSet {
+			k.ClockSet()
+		}
+	})
+	return nil
+}
+
+// Run renews the certificate, and exchanges the list of members with each node that joins the cluster.
+func (p *identity) Run(ctx context.Context) {
+	k := p.base.Identity
+	if k == nil {
+		return
+	}
+	var work sync.WaitGroup
+	defer work.Wait()
+	work.Go(func() { k.Run(ctx) })
+	p.base.Cluster.MeetNodes(ctx, func(i *cluster.InstanceView, fresh bool) {
+		if fresh {
+			work.Go(func() { k.MeetNode(ctx, i.Identifier) })
+		}
+	})
+}
+
+// Close implements Part.
+func (p *identity) Close() error { return nil }
+
+// keeping is a state folder for what counts already, whatever the disk does.
+type keeping struct{ *eventlog.Folder }
+
+func (k keeping) Save(name string, from any) error {
+	k.Keep(name, from)
+	return nil
+}
+
+// secure returns how ports speak TLS with the certificate of the node.
+func secure(k *enroll.Keeper) *listener.Secure {
+	return &listener.Secure{TLS: k.Node.Server(), Streams: certs.StreamProtocol, Packets: certs.PacketProtocol, Peer: func(c tls.ConnectionState) error {
+		_, err := k.Node.Peer(&c)
+		return err
+	}}
+}
+
+// certify has the nodes of a cluster gossip with each other by their certificates.
+func certify(g *gossip.Config, k *enroll.Keeper) {
+	g.Secure = &gossip.Secure{Streams: certs.StreamProtocol, Packets: certs.PacketProtocol}
+	if k == nil {
+		g.TLS = &tls.Config{MinVersion: tls.VersionTLS13}
+		g.Secure.Meet = func(context.Context, string) error { return certs.ErrNone }
+		return
+	}
+	g.TLS, g.Secure.Meet = k.Node.Client(), k.Meet
+	g.Trust.Certified = func(r *http.Request, from string) error { return k.Certified(r.TLS, from) }
+	for _, m := range k.Others() {
+		g.Peers = append(g.Peers, gossip.Peer{Name: m.Identifier, Addr: m.Address})
+	}
+}
+
+// introduce tells who this node is, and has the cluster go by what is known of all.
+func (c *clusterNode) introduce(trust *gossip.Trust, address string) {
+	n, k := c.base.Cluster, c.base.Identity
+	out := k.Refused() != nil
+	if out {
+		c.base.Gate.Detach(time.Now())
+		n.Refuse(k.Refused().Error())
+	}
+	self := certs.Member{Nick: n.Nick(), Identifier: n.Options.Self, Address: address}
+	k.Begin(self, func(identifier string) bool { return n.Others()[identifier] }, func(known certs.Shared) {
+		if err := trust.SetSecrets(known.Secrets.List); err != nil {
+			n.Log.Error("the secret of the cluster is not changed: " + err.Error())
+		}
+		n.ShutOut(revoked(known))
+		if !out && k.Refused() != nil {
+			out = true
+			c.base.Gate.Detach(time.Now())
+			go func() {
+				_ = n.Withdraw(context.Background(), false) // an error means that it has ended
+				n.Refuse(k.Refused().Error())
+			}()
+		}
+	})
+}
+
+// moved tells the nodes that have certificates where this one is now.
+func (c *clusterNode) moved(address string) {
+	if k := c.base.Identity; k != nil {
+		k.Move(address)
+	}
+}
+
+func revoked(known certs.Shared) []cluster.Identity {
+	var list []cluster.Identity
+	for _, m := range known.Out() {
+		id := cluster.Identity{Identifier: m.Identifier, Nick: m.Nick}
+		if host, port, err := net.SplitHostPort(m.Identifier); err == nil {
+			id.Host = host
+			id.Port, _ = strconv.Atoi(port)
+		}
+		list = append(list, id)
+	}
+	slices.SortFunc(list, func(a, b cluster.Identity) int { return cmp.Compare(a.Identifier, b.Identifier) })
+	return list
+}
+
+// members implements service.Members.
+type members struct{ *base.Base }
+
+// keeper returns the identity of this node, or why there is none to be changed.
+func (f members) keeper() (*enroll.Keeper, error) {
+	cfg := f.Config
+	section, key := cfg.ByHand()
+	switch {
+	case cfg.Supvisors == nil:
+		return nil, errors.New("this node is in no cluster: supvisors cluster init makes one, and supvisors join takes it into another one")
+	case !cfg.Supvisors.Identity && key != "":
+		return nil, fmt.Errorf("this cluster is configured by hand: %s in [%s] decides which nodes belong to it", key, section)
+	case !cfg.Supvisors.Identity:
+		return nil, errors.New("this cluster has no identity of its own: supvisors cluster init gives it one")
+	case f.Identity == nil:
+		return nil, errors.New("this node has no certificate: supvisors join gets one")
+	}
+	return f.Identity, f.Identity.Refused()
+}
+
+// JoinToken implements service.Members.
+func (f members) JoinToken(expires time.Duration, uses int) (string, error) {
+	k, err := f.keeper()
+	if err != nil {
+		return "", err
+	}
+	return k.JoinToken(expires, uses)
+}
+
+// Revoke implements service.Members.
+func (f members) Revoke(ctx context.Context, name string) error {
+	k, err := f.keeper()
+	if err != nil {
+		return err
+	}
+	if err = k.Revoke(ctx, name, f.Cluster.Others()); errors.Is(err, enroll.ErrUnknown) {
+		return rpc.NewFault(rpc.BadName, name)
+	}
+	return err
+}
+
+// RotateSecret implements service.Members.
+func (f members) RotateSecret(ctx context.Context) error {
+	k, err := f.keeper()
+	if err != nil {
+		return err
+	}
+	return k.Rotate(ctx, f.Cluster.Others())
+}

@@ -1,0 +1,13 @@
+package cluster
+
+import (
+	"testing"
+
+	"github.com/supvisors/supvisors/internal/testutil/formattest"
+)
+
+func TestJSONFormats(t *testing.T) {
+	formattest.Check[placeRecord](t, "place")
+	formattest.Check[frozenRecords](t, "frozen")
+	formattest.Check[SavedCluster](t, "handover")
+}

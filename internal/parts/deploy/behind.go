@@ -1,0 +1,122 @@
+package deploy
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/api/doctor"
+	"github.com/supvisors/supvisors/internal/cluster/rollout"
+	"github.com/supvisors/supvisors/internal/daemon/base"
+)
+
+// backoff is a timer whose pauses double from firstPause to longestPause. The zero value is stopped.
+type backoff struct {
+	due   <-chan time.Time // nil while the timer is stopped
+	pause time.Duration
+}
+
+const firstPause, longestPause = 2 * time.Second, 5 * time.Minute
+
+// start starts the next pause, unless one is running.
+func (b *backoff) start() {
+	if b.due == nil {
+		b.pause = min(max(2*b.pause, firstPause), longestPause)
+		b.due = time.After(b.pause)
+	}
+}
+
+// retryCatchUps lets a node that is behind try again and again. No timer runs while the node is not behind. The pauses
+// start anew once the programs have started, because prepare may need one of them.
+func (d *driver) retryCatchUps() {
+	var timer backoff
+	for started := d.base.Started; ; {
+		now, isBehind, isWaiting := d.snapshot(), false, false
+		for _, h := range now.Holdings {
+			isBehind = isBehind || h.Behind != ""
+			isWaiting = isWaiting || h.Behind != "" && !h.Retries
+		}
+		if isWaiting {
+			timer.start()
+		} else if !isBehind {
+			timer = backoff{}
+		}
+		select {
+		case <-now.stale:
+		case <-started:
+			started, timer = nil, backoff{}
+		case <-timer.due:
+			timer.due = nil
+			d.do((*rollout.Core).Retry)
+		case <-d.ctx.Done():
+			return
+		}
+	}
+}
+
+// keepArchives restores missing archives at the start, after each verification of the disk, and then with backoff.
+func (r *releases) keepArchives() {
+	var timer backoff
+	for {
+		if r.restoreArchives() {
+			timer.start()
+		} else {
+			timer = backoff{}
+		}
+		select {
+		case <-r.verified:
+		case <-timer.due:
+			timer.due = nil
+		case <-r.ctx.Done():
+			return
+		}
+	}
+}
+
+// describeCatchUp returns a clause that says why the programs of this node have not started, or "" if no catch-up
+// holds them back.
+func (d *driver) describeCatchUp() string {
+	select {
+	case <-d.base.CaughtUp:
+		return ""
+	default:
+	}
+	now := d.snapshot()
+	for _, r := range now.Rollouts {
+		if now.Holdings[r.Subject].Unsure {
+			return "the node first catches up with " + r.Subject.Title(r.Complete())
+		}
+	}
+	return ""
+}
+
+// problems tells doctor which nodes do not have the complete version of a set or a release.
+func (p *Part) problems() (found []doctor.Problem) {
+	add := func(severity doctor.Severity, problem, cure string) {
+		found = append(found, doctor.Problem{Severity: severity, Check: doctor.Behind, Problem: base.OneLine(problem), Cure: cure})
+	}
+	if reason := p.describeCatchUp(); reason != "" {
+		add(doctor.Warning, "no program has started, because "+reason, "wait for it; a release has to be fetched and prepared")
+	}
+	findings := p.verifyDisk()
+	p.mu.Lock()
+	now, others := p.snapshot(), p.core.NodesBehind()
+	p.mu.Unlock()
+	const cure = "remove the cause; the node tries again by itself, and at once after supervisorctl reread there"
+	for _, r := range now.Rollouts {
+		h, f, title := now.Holdings[r.Subject], findings[r.Subject], r.Subject.Title(r.Complete())
+		switch {
+		case h.Behind != "":
+			add(doctor.Error, "this node cannot take "+title+": "+h.Behind, cure)
+		case f.missing != "":
+			add(doctor.Error, "this node lacks "+title+": "+f.missing, "wait until the node has repaired it")
+		case f.changed != "":
+			add(doctor.Error, "this node does not use "+title+": "+f.changed, f.cure)
+		}
+		for _, node := range slices.Sorted(maps.Keys(others[r.Subject])) {
+			add(doctor.Error, node+" cannot take "+title+": "+others[r.Subject][node], cure)
+			found[len(found)-1].At = p.identifier(node)
+		}
+	}
+	return found
+}

@@ -1,0 +1,55 @@
+package deploy
+
+import (
+	"strconv"
+	"strings"
+
+	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/process"
+)
+
+// environment returns releaseVariable for a process that a release restarts. The number comes from the link, because
+// that decides which files the process gets, also in the middle of a roll-out.
+func (r *releases) environment(ns process.Namespec) []string {
+	loaded := r.base.Supervisor.Loaded()
+	if len(loaded.Releases) == 0 {
+		return nil
+	}
+	spec := findSpec(loaded, ns)
+	for _, section := range loaded.Releases {
+		if !section.Restarts(spec) {
+			continue
+		}
+		if number := currentNumber(section); number > 0 {
+			return []string{releaseVariable + "=" + strconv.Itoa(number)}
+		}
+	}
+	return nil
+}
+
+// findSpec returns the specification of a process. One that is no longer in the configuration has only its names.
+func findSpec(c *config.Config, ns process.Namespec) *process.Spec {
+	for _, group := range c.Groups {
+		for _, spec := range group.Specs {
+			if spec.Namespec() == ns {
+				return spec
+			}
+		}
+	}
+	return &process.Spec{Group: ns.Group, Name: ns.Process}
+}
+
+// currentNumber returns the number of the release that the link points to, or 0 if it points to none.
+func currentNumber(section config.Release) int {
+	dir, err := openReleaseDir(section)
+	if err != nil {
+		return 0
+	}
+	defer dir.Close()
+	target, _ := dir.current() // Without a link, the target is no number.
+	number, err := strconv.Atoi(strings.TrimPrefix(target, releasesFolder+"/"))
+	if err != nil || number >= maxNumber {
+		return 0
+	}
+	return number
+}

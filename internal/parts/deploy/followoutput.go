@@ -1,0 +1,159 @@
+package deploy
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/api"
+	"github.com/supvisors/supvisors/internal/caller"
+	"github.com/supvisors/supvisors/internal/cluster/rollout"
+	"github.com/supvisors/supvisors/internal/daemon/base"
+	"github.com/supvisors/supvisors/internal/supervisor"
+	"github.com/supvisors/supvisors/rpc"
+)
+
+const (
+	// outputPause lets lines gather, so that a command which writes all the time causes few requests between nodes.
+	outputPause = 200 * time.Millisecond
+	// outputTimeout is how long a node may take to send the output that it has.
+	outputTimeout = 3 * time.Second
+)
+
+// outputCursor is what a client has of the output of all nodes. The client gets it as an opaque text.
+type outputCursor struct {
+	Nodes map[string]outputPosition `json:"nodes,omitempty"`
+	Ended bool                      `json:"ended,omitempty"` // no more output comes
+}
+
+// FollowOutput implements api.Rollouts.
+func (p *Part) FollowOutput(
+	ctx context.Context, name string, serial, seen int, cursorText string,
+) (api.RolloutOutput, error) {
+	var cursor outputCursor
+	if cursorText != "" && json.Unmarshal([]byte(cursorText), &cursor) != nil {
+		return api.RolloutOutput{}, rpc.NewFault(rpc.IncorrectParameters, "cursor is not from a response")
+	}
+	subject := rollout.Of(rollout.Release, name)
+	if serial == 0 {
+		serial, seen = latest(p.snapshot().Rollouts, subject).ID.Serial, 0
+	}
+	if p.authorize(caller.From(ctx), subject) != nil {
+		cursor = outputCursor{Ended: true}
+	}
+	p.awaitProgress(ctx, subject, serial, seen, cursor)
+	if err := ctx.Err(); err != nil {
+		return api.RolloutOutput{}, err
+	}
+
+	// The state is read before the output, so the response has all output that has led to this state.
+	var result api.RolloutOutput
+	r := latest(p.snapshot().Rollouts, subject)
+	switch {
+	case p.ctx.Err() != nil && !r.Phase.Ended():
+		return result, supervisor.ErrEnding
+	case r.ID.Serial < serial: // This node has not heard of the roll-out yet.
+		result.Rollout = api.Rollout{Serial: serial, State: rollout.Preparing.State()}
+	case r.ID.Serial > serial:
+		var err error
+		result.Rollout, err = p.Follow(ctx, subject, serial, seen)
+		if err != nil {
+			return result, err
+		}
+	default:
+		result.Rollout = api.RolloutOf(p.withMissing(ctx, r))
+		result.Output, cursor = p.collectOutput(ctx, r, cursor)
+	}
+	text, err := json.Marshal(cursor)
+	result.Cursor = string(text)
+	return result, err
+}
+
+// awaitProgress waits until a roll-out has ended or has more than seen lines, until a node has output beyond the
+// cursor, or for outputWait.
+func (p *Part) awaitProgress(ctx context.Context, subject rollout.Subject, serial, seen int, cursor outputCursor) {
+	var watchers sync.WaitGroup
+	defer watchers.Wait()
+	ctx, cancel := context.WithTimeout(ctx, outputWait)
+	defer cancel()
+	now, err := p.await(ctx, func(now *snapshot) bool { return latest(now.Rollouts, subject).ID.Serial >= serial })
+	hasProgressed := func(now *snapshot) bool {
+		r := latest(now.Rollouts, subject)
+		return serial == 0 || r.ID.Serial != serial || r.Phase.Ended() || len(r.Lines()) > seen
+	}
+	if err != nil || hasProgressed(now) {
+		return
+	}
+	r := latest(now.Rollouts, subject)
+	for _, node := range p.outputNodes(r, cursor) {
+		watchers.Go(func() {
+			q := cursor.request(r, node)
+			q.Wait = true
+			response, err := ask(ctx, &p.driver, node, outputPath, p.releases.serveOutput, q)
+			if err != nil || response.Next == q.After {
+				return
+			}
+			select {
+			case <-time.After(outputPause):
+				cancel()
+			case <-ctx.Done():
+			}
+		})
+	}
+	_, _ = p.await(ctx, hasProgressed) // The caller looks at the state in any case.
+}
+
+// collectOutput fetches the output beyond a cursor from all nodes of a roll-out, and returns it with the next cursor.
+func (p *Part) collectOutput(
+	ctx context.Context, r rollout.Rollout, cursor outputCursor,
+) ([]api.OutputLine, outputCursor) {
+	ctx, cancel := context.WithTimeout(ctx, outputTimeout)
+	defer cancel()
+	nodes := p.outputNodes(r, cursor)
+	responses, errs := make([]outputResponse, len(nodes)), make([]error, len(nodes))
+	var requests sync.WaitGroup
+	for i, node := range nodes {
+		requests.Go(func() {
+			q := cursor.request(r, node)
+			responses[i], errs[i] = ask(ctx, &p.driver, node, outputPath, p.releases.serveOutput, q)
+		})
+	}
+	requests.Wait()
+
+	var output []api.OutputLine
+	next := outputCursor{Nodes: map[string]outputPosition{}, Ended: cursor.Ended || r.Phase > rollout.Migrating}
+	for _, node := range r.Nodes {
+		next.Nodes[node] = cursor.Nodes[node]
+	}
+	for i, node := range nodes {
+		lines := responses[i].Lines
+		switch {
+		case errs[i] == nil:
+			next.Nodes[node] = responses[i].Next
+		case next.Ended && !errors.Is(errs[i], errOld): // An earlier release keeps no output.
+			lines = []string{"[its output cannot be fetched: " + base.OneLine(errs[i].Error()) + "]"}
+		default:
+			lines = nil // The next request tries again.
+		}
+		for _, line := range lines {
+			output = append(output, api.OutputLine{Node: node, Text: line})
+		}
+	}
+	return output, next
+}
+
+// outputNodes returns the nodes of a roll-out that may have output beyond a cursor, and can be asked for it.
+func (p *Part) outputNodes(r rollout.Rollout, cursor outputCursor) []string {
+	if cursor.Ended || r.Again {
+		return nil
+	}
+	up := append(p.members(p.view()).up, p.base.NodeName())
+	return slices.DeleteFunc(slices.Clone(r.Nodes), func(node string) bool { return !slices.Contains(up, node) })
+}
+
+func (c outputCursor) request(r rollout.Rollout, node string) outputRequest {
+	return outputRequest{Subject: r.Subject, Number: r.To.Number, Sum: r.To.Sum, After: c.Nodes[node]}
+}

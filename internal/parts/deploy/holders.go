@@ -1,0 +1,144 @@
+package deploy
+
+import (
+	"encoding/json"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/supvisors/supvisors/internal/cluster/rollout"
+	"github.com/supvisors/supvisors/internal/state/disk"
+	"github.com/supvisors/supvisors/internal/supervisor/leftover"
+)
+
+// holdersFile is the file in the state of a release that lists its holders.
+const holdersFile = "holders.json"
+
+// A holder is a process that runs from the folder of an earlier release. The folder stays as long as it lives.
+type holder struct {
+	Folder  string `json:"folder"` // relative to the path of the release
+	PID     int    `json:"pid"`
+	Started uint64 `json:"started"` // in clock ticks since the boot; it tells the process from a later one with its pid
+	// Delays is true if the folder would have been removed without its holders.
+	Delays bool `json:"delays,omitempty"`
+}
+
+func (h holder) hasEnded() bool { return !leftover.Alive(h.PID, h.Started) }
+
+func (h holder) isSameProcess(other holder) bool {
+	return h.PID == other.PID && h.Started == other.Started
+}
+
+func withoutDelays(list []holder) []holder {
+	for i := range list {
+		list[i].Delays = false
+	}
+	return list
+}
+
+// loadHolders reads the holders that an earlier daemon or image has recorded.
+func (r *releases) loadHolders(name string) {
+	var list []holder
+	data, _ := os.ReadFile(r.path(name, holdersFile)) // Without the file, there are none.
+	if json.Unmarshal(data, &list) == nil {
+		r.holders.Store(name, list)
+	}
+}
+
+// recordedHolders returns a copy of the holders of a release. Some of them may have ended.
+func (r *releases) recordedHolders(name string) []holder {
+	value, _ := r.holders.Load(name)
+	list, _ := value.([]holder)
+	return slices.Clone(list)
+}
+
+// saveHolders replaces the holders of a release. Only the task of that release may call it.
+func (r *releases) saveHolders(name string, list []holder) {
+	if slices.Equal(list, r.recordedHolders(name)) {
+		return
+	}
+	r.holders.Store(name, list)
+	data, err := json.Marshal(list)
+	if err == nil {
+		err = disk.Replace(r.path(name, holdersFile), data, 0o600)
+	}
+	if err != nil {
+		r.base.Log.Warn("cannot store which processes run from earlier releases of "+name, "error", err)
+	}
+}
+
+// withNewHolders returns the living holders, and adds the processes that were started since the link last changed. The
+// link is about to leave the folder.
+func (r *releases) withNewHolders(dir releaseDir, folder string) []holder {
+	list := slices.DeleteFunc(r.recordedHolders(dir.Release.Name), holder.hasEnded)
+	for _, p := range r.base.Supervisor.Processes() {
+		usesPath := strings.Contains(p.Spec.Command+" "+p.Spec.Directory, dir.Path+"/"+currentLink)
+		if p.Info.PID == 0 || !usesPath && !dir.Restarts(p.Spec) {
+			continue
+		}
+		found, _, isAlive := leftover.Look(p.Info.PID)
+		h := holder{Folder: folder, PID: found.PID, Started: found.Started}
+		if isAlive && !slices.ContainsFunc(list, h.isSameProcess) {
+			list = append(list, h)
+		}
+	}
+	return list
+}
+
+func (r *releases) renameHeldFolder(name, from, to string) {
+	list := r.recordedHolders(name)
+	for i := range list {
+		if list[i].Folder == from {
+			list[i].Folder = to
+		}
+	}
+	r.saveHolders(name, list)
+}
+
+// findHolders returns the living holders by folder. Besides the recorded ones, these are the daemon's descendants
+// whose working directory or executable is in a folder, such as the orphan of a job.
+func (r *releases) findHolders(dir releaseDir) map[string][]holder {
+	all := map[string][]holder{}
+	add := func(h holder) {
+		if !slices.ContainsFunc(all[h.Folder], h.isSameProcess) {
+			all[h.Folder] = append(all[h.Folder], h)
+		}
+	}
+	for _, h := range slices.DeleteFunc(r.recordedHolders(dir.Release.Name), holder.hasEnded) {
+		add(h)
+	}
+	parent, err := filepath.EvalSymlinks(filepath.Join(dir.Path, releasesFolder))
+	if err != nil {
+		return all
+	}
+	for _, p := range leftover.Below(os.Getpid()) {
+		for _, link := range []string{"cwd", "exe"} {
+			target, _ := os.Readlink(fmt.Sprintf("/proc/%d/%s", p.PID, link)) // The process may have ended.
+			if rest, isBelow := strings.CutPrefix(target, parent+"/"); isBelow {
+				base, _, _ := strings.Cut(rest, "/")
+				add(holder{Folder: releasesFolder + "/" + base, PID: p.PID, Started: p.Started})
+			}
+		}
+	}
+	return all
+}
+
+// tidyAfterHolders asks for the removal of each folder whose last holder has ended. It runs at the daemon's tick,
+// because no event announces the end of an orphan.
+func (r *releases) tidyAfterHolders() {
+	for key := range r.holders.Range {
+		name, isHeld := key.(string), map[string]bool{}
+		for _, h := range r.recordedHolders(name) {
+			if h.Delays {
+				isHeld[h.Folder] = isHeld[h.Folder] || !h.hasEnded()
+			}
+		}
+		subject := rollout.Of(rollout.Release, name)
+		if slices.Contains(slices.Collect(maps.Values(isHeld)), false) && r.driver.refusal(subject) == "" {
+			r.do(func(c *rollout.Core) { c.RequestTidy(subject) })
+		}
+	}
+}

@@ -1,0 +1,101 @@
+package deploy
+
+import (
+	"bytes"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/api/doctor"
+	"github.com/supvisors/supvisors/internal/cluster/rollout"
+	"github.com/supvisors/supvisors/internal/daemon/base"
+)
+
+// unusedSetAge is how long a set must have been empty before doctor mentions its earlier versions.
+const unusedSetAge = 30 * 24 * time.Hour
+
+// removeEmptyFolders removes the folders of set names that were only planned.
+func (s *sets) removeEmptyFolders() {
+	if !s.folders.TryLock() { // The next plan removes them.
+		return
+	}
+	defer s.folders.Unlock()
+	entries, _ := os.ReadDir(s.base.State.Path(base.SetsFolder)) // Without the folder there is nothing to remove.
+	for _, entry := range entries {
+		if entry.IsDir() {
+			_ = os.Remove(s.path(entry.Name())) // It fails for a folder with any content, which must stay.
+		}
+	}
+}
+
+// unusedVersions reports the versions that the node keeps for a set or release that is no longer in use. The daemon
+// never removes them, because only a user knows whether a rollback is still wanted.
+func (p *Part) unusedVersions() (found []doctor.Problem) {
+	now := p.snapshot()
+	for _, r := range now.Rollouts {
+		var paths []string
+		name, holding, state := r.Subject.Name(), now.Holdings[r.Subject], ""
+		switch r.Subject.Kind() {
+		case rollout.Set:
+			paths, state = p.sets.unusedFolders(name, holding), "has been empty for over 30 days"
+		case rollout.Release:
+			paths, state = p.releases.unusedArchives(name), "has no section any more"
+		}
+		if len(paths) == 0 {
+			continue
+		}
+		found = append(found, doctor.Problem{
+			Severity: doctor.Warning,
+			Check:    doctor.Disk,
+			Problem:  fmt.Sprintf("the %s %s %s, and this node still keeps its versions", r.Subject.Kind(), name, state),
+			Cure:     "if you need no rollback, remove " + strings.Join(paths, " "),
+		})
+	}
+	return found
+}
+
+// unusedFolders returns the folders of the earlier versions of a set that has been empty for unusedSetAge.
+func (s *sets) unusedFolders(name string, h rollout.Holding) (dirs []string) {
+	current := h.InUse()
+	if len(h.Kept) < 2 || time.Since(time.Unix(h.Since, 0)) < unusedSetAge {
+		return nil
+	}
+	content, err := readFiles(s.dir(name, current))
+	if err != nil || !content.isBlank() {
+		return nil
+	}
+	for _, v := range h.Kept {
+		if _, err := os.Stat(s.dir(name, v)); err == nil && v.Number != current.Number {
+			dirs = append(dirs, s.dir(name, v))
+		}
+	}
+	return dirs
+}
+
+// isBlank reports whether the files have nothing but white space and comments.
+func (f files) isBlank() bool {
+	for _, data := range f {
+		for line := range bytes.Lines(data) {
+			if line = bytes.TrimSpace(line); len(line) > 0 && line[0] != ';' && line[0] != '#' {
+				return false
+			}
+		}
+	}
+	return true
+}
+
+// unusedArchives returns the archives of a release whose section was removed.
+func (r *releases) unusedArchives(name string) (paths []string) {
+	if _, configured := r.section(name); configured {
+		return nil
+	}
+	entries, _ := os.ReadDir(r.path(name, "")) // A node that never had the section has no folder.
+	for _, entry := range entries {
+		if filepath.Ext(entry.Name()) == archiveEnding {
+			paths = append(paths, r.path(name, entry.Name()))
+		}
+	}
+	return paths
+}

@@ -1,0 +1,92 @@
+package deploy
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/caller"
+	"github.com/supvisors/supvisors/internal/cluster/rollout"
+	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/daemon/base"
+	"github.com/supvisors/supvisors/internal/history"
+	"github.com/supvisors/supvisors/internal/supervisor"
+)
+
+const (
+	// migrationOption is the option whose command one node runs for all.
+	migrationOption = "prepare_once"
+	// migrationGrace is the time between SIGTERM and SIGKILL for a migration that is cut short.
+	migrationGrace = 30 * time.Second
+)
+
+// chooseMigrator returns the first node that has prepare_once, or "" to leave the command to the first node. Nodes with
+// an earlier release do not say whether they have it, and run it only if they are first.
+func (t *draft) chooseMigrator(master string) (string, error) {
+	hasMigration := func(node string) bool { return t.surveys[node].Migrates != nil && *t.surveys[node].Migrates }
+	i := slices.IndexFunc(t.Nodes, hasMigration)
+	if i <= 0 || t.surveys[t.Nodes[0]].Migrates == nil {
+		return "", nil
+	}
+	if s, takesPart := t.surveys[master]; takesPart && s.Migrates == nil {
+		return "", failure("%s has no prepare_once, and the Master %s is too old to run it on another node: add --first %s",
+			t.Nodes[0], master, t.Nodes[i])
+	}
+	return t.Nodes[i], nil
+}
+
+// migrate runs prepare_once. Only a shutdown and prepare_timeout cut the command short, because nothing repairs a
+// database that is half migrated.
+func (r *releases) migrate(ctx context.Context, t rollout.Task) error {
+	r.migrations.RLock()
+	defer r.migrations.RUnlock()
+	if err := ctx.Err(); err != nil {
+		return err
+	}
+	section, _ := r.section(t.Rollout.Subject.Name())
+	untilShutdown, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	defer cancel()
+	defer context.AfterFunc(ctx, func() {
+		r.awaitShutdown(untilShutdown)
+		cancel()
+	})()
+	err := r.run(untilShutdown, section, migrationOption, section.PrepareOnce, t.Version)
+	if errors.Is(err, context.Canceled) {
+		text := fmt.Sprintf("the shutdown has cut short prepare_once of %s: check what the migration has left half done",
+			t.Rollout.Subject.Title(t.Version))
+		r.base.Log.Error(text)
+		r.base.History.Add(base.CausedBy(caller.From(ctx), history.Record{Kind: history.Config, Text: text}))
+	}
+	return err
+}
+
+// awaitShutdown returns when the daemon shuts down or ctx ends. The daemon is already ending, but a reload can still
+// turn into a shutdown, and no event announces that.
+func (r *releases) awaitShutdown(ctx context.Context) {
+	for r.base.Supervisor.State() != supervisor.Shutdown {
+		select {
+		case <-time.After(time.Second):
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// awaitMigrations returns when no migration runs. prepare_timeout and migrationGrace bound the wait.
+func (r *releases) awaitMigrations() {
+	r.migrations.Lock()
+	defer r.migrations.Unlock()
+}
+
+// checkReload refuses a reload during a migration. The programs would be down until the migration ends.
+func (r *releases) checkReload(context.Context, *config.Config) error {
+	for _, t := range r.runningTasks() {
+		section, _ := r.section(t.Rollout.Subject.Name())
+		if t.Action == rollout.Migrate && t.Rollout.Subject.Kind() == rollout.Release && section.PrepareOnce != "" {
+			return fmt.Errorf("%s: reload when it has ended", describeTask(t))
+		}
+	}
+	return nil
+}

@@ -1,0 +1,114 @@
+package deploy
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/supvisors/supvisors/internal/api/doctor"
+	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/cluster/rollout"
+	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/supervisor"
+)
+
+// maxListed is how many names or lines one node reports for one purpose. All nodes store and send these reports.
+const maxListed = 10
+
+// describeTrial says what a trial has restarted and judged on this node.
+func (d *driver) describeTrial(k kind, subject rollout.Subject, result supervisor.TrialResult,
+	templates []string) []string {
+	var parts []string
+	add := func(verb string, processes []process.Namespec) {
+		if len(processes) > 0 {
+			parts = append(parts, verb+" "+listProcesses(processes))
+		}
+	}
+	if len(templates) > 0 {
+		parts = append(parts, "wrote "+listNames(templates))
+	}
+	add("restarted", result.Restarted)
+	add("started", result.Started)
+	add("judged", result.Judged)
+	notes := []string{strings.Join(parts, "; ")}
+	switch {
+	case len(parts) > 0:
+	case subject.Kind() == rollout.Release && len(d.affectedSpecs(k, subject)) == 0:
+		notes[0] = fmt.Sprintf("warning: no process belongs to the release, so nothing was restarted or judged: "+
+			"check programs in [release:%s]", subject.Name())
+	default:
+		notes[0] = "no process was restarted or judged"
+	}
+	var left []string
+	for _, l := range result.Left {
+		left = append(left, describeLeft(l, d.view()))
+	}
+	return append(notes, limitLines(left)...)
+}
+
+// describeLeft says why a trial has left a process alone. The trial cannot tell a user's stop from a stop by the
+// cluster, such as a drain, but the desired state can.
+func describeLeft(l supervisor.LeftAlone, v *cluster.View) string {
+	if l.Reason == supervisor.LeftStopped && v != nil {
+		if p := v.Process(l.Namespec); p != nil && p.Desired {
+			return l.Namespec.String() + " was stopped on this node by the cluster"
+		}
+	}
+	return l.String()
+}
+
+// describeFailing lists the affected processes of this node that should run and do not, each with the reason.
+func (d *driver) describeFailing(k kind, subject rollout.Subject, result supervisor.TrialResult) []string {
+	var lines []string
+	isListed := map[process.Namespec]bool{}
+	add := func(failure *supervisor.NotGoodError) {
+		if ns := failure.Info.Namespec(); !isListed[ns] {
+			isListed[ns] = true
+			reason := failure.Error()
+			if ending := doctor.Ending(&failure.Info); failure.Reason == "" && ending != "" {
+				reason += ": " + ending
+			}
+			lines = append(lines, d.base.NodeName()+": "+reason)
+		}
+	}
+	for _, failure := range result.Failing {
+		add(failure)
+	}
+	// A trial does not know the processes that failed while the daemon was restarted.
+	affects := k.affects(subject.Name())
+	for _, p := range d.base.Supervisor.Processes() {
+		shouldRun := p.Spec.Autostart && p.Spec.Schedule == "" && !p.Info.Disabled
+		if p.Info.State == process.Fatal && shouldRun && affects(p.Spec) && !d.isManaged(p.Info.Namespec()) {
+			add(&supervisor.NotGoodError{Info: p.Info})
+		}
+		// A trial does not watch the processes that a set leaves unchanged.
+		if reason := p.Info.Unhealthy.Reason; reason != "" && affects(p.Spec) {
+			add(&supervisor.NotGoodError{Info: p.Info, Reason: "it is unhealthy: " + reason})
+		}
+	}
+	return limitLines(lines)
+}
+
+func listProcesses(processes []process.Namespec) string {
+	names := make([]string, len(processes))
+	for i, ns := range processes {
+		names[i] = ns.String()
+	}
+	return listNames(names)
+}
+
+// listNames joins the first maxListed names, and counts the others.
+func listNames(names []string) string {
+	if len(names) <= maxListed {
+		return strings.Join(names, ", ")
+	}
+	return fmt.Sprintf("%s and %d more", strings.Join(names[:maxListed], ", "), len(names)-maxListed)
+}
+
+// limitLines keeps the first maxListed lines, and counts the others in a last line.
+func limitLines(lines []string) []string {
+	if len(lines) <= maxListed {
+		return lines
+	}
+	return append(slices.Clip(lines[:maxListed]), fmt.Sprintf("and %d more", len(lines)-maxListed))
+}

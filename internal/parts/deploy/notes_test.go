@@ -1,0 +1,41 @@
+package deploy
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/supervisor"
+)
+
+func TestStopByTheClusterIsNotCalledLasting(t *testing.T) {
+	view := shopView(process.Running, process.Stopped)
+	view.Application("shop").Process("web").Desired = true
+	for name, want := range map[string]string{
+		"shop:web":    "shop:web was stopped on this node by the cluster",
+		"shop:worker": "shop:worker was stopped on request, and stays stopped",
+	} {
+		left := supervisor.LeftAlone{Namespec: process.ParseNamespec(name), Reason: supervisor.LeftStopped}
+		if got := describeLeft(left, view); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
+func TestReportsAreLimited(t *testing.T) {
+	names := strings.Split("abcdefghijkl", "")
+	if got, want := listNames(names[:maxListed]), "a, b, c, d, e, f, g, h, i, j"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+	if got, want := listNames(names), "a, b, c, d, e, f, g, h, i, j and 2 more"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+	want := slices.Concat(names[:maxListed], []string{"and 2 more"})
+	if got := limitLines(names); !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+	if got := names[maxListed]; got != "k" {
+		t.Errorf("limitLines has overwritten its argument with %q", got)
+	}
+}

@@ -1,0 +1,118 @@
+package deploy
+
+import (
+	"context"
+	"crypto/rand"
+	"sync"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/caller"
+	"github.com/supvisors/supvisors/internal/cluster/rollout"
+)
+
+// outputPath serves the output of prepare and prepare_once to the node that a client follows the roll-out on.
+const outputPath = "/cluster/rollout/output"
+
+// outputWait is how long a request waits for output or a step of the roll-out. With outputPause and outputTimeout, a
+// client gets an answer within followLimit.
+const outputWait = 15 * time.Second
+
+// outputRequest asks a node for the output of its commands for one version.
+type outputRequest struct {
+	Subject rollout.Subject `json:"subject"`
+	Number  int             `json:"number"`
+	Sum     string          `json:"sum"`
+	After   outputPosition  `json:"after"`
+	// Wait asks the node to respond only when it has new lines, or after outputWait, and to leave the lines out.
+	Wait bool `json:"wait,omitempty"`
+}
+
+// outputPosition says how much a client has of the output of one node. The zero value is the beginning.
+type outputPosition struct {
+	Stream string `json:"stream,omitempty"` // changes when the count begins anew, as after a restart of the daemon
+	Lines  int    `json:"lines,omitempty"`
+}
+
+// outputResponse has the lines between the position of the request and Next.
+type outputResponse struct {
+	Lines []string       `json:"lines,omitempty"`
+	Next  outputPosition `json:"next"`
+}
+
+// liveOutput holds the end of the output for the latest version of each release. The zero value is ready to use.
+type liveOutput struct {
+	mu      sync.Mutex
+	streams map[rollout.Subject]*outputStream
+	grown   chan struct{} // is closed by the next add; nil if nobody has asked for it
+}
+
+type outputStream struct {
+	tail
+	id      string
+	version rollout.Version
+}
+
+func (o *liveOutput) add(subject rollout.Subject, v rollout.Version, lines []string) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if o.streams == nil {
+		o.streams = map[rollout.Subject]*outputStream{}
+	}
+	s := o.streams[subject]
+	if s == nil || !s.version.Is(v) {
+		s = &outputStream{id: rand.Text(), version: v}
+		o.streams[subject] = s
+	}
+	for _, line := range lines {
+		s.add(line)
+	}
+	if o.grown != nil {
+		close(o.grown)
+		o.grown = nil
+	}
+}
+
+// read returns the response to a request as of now, and a channel that is closed when it may have changed.
+func (o *liveOutput) read(q outputRequest) (outputResponse, <-chan struct{}) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if o.grown == nil {
+		o.grown = make(chan struct{})
+	}
+	s := o.streams[q.Subject]
+	if s == nil || !s.version.Is(rollout.Version{Number: q.Number, Sum: q.Sum}) {
+		return outputResponse{Next: q.After}, o.grown
+	}
+	response := outputResponse{Next: outputPosition{Stream: s.id, Lines: s.dropped + len(s.lines)}}
+	switch {
+	case q.Wait:
+	case q.After.Stream == s.id:
+		response.Lines = s.since(max(q.After.Lines, 0))
+	default:
+		response.Lines = s.since(0)
+	}
+	return response, o.grown
+}
+
+// serveOutput responds to a request for output. A caller who may not deploy the release on this node gets none, because
+// the output can have secrets.
+func (r *releases) serveOutput(ctx context.Context, q outputRequest) outputResponse {
+	if r.authorize(caller.From(ctx), q.Subject) != nil {
+		return outputResponse{Next: q.After}
+	}
+	ctx, cancel := context.WithTimeout(ctx, outputWait)
+	defer cancel()
+	for {
+		response, grown := r.output.read(q)
+		if !q.Wait || response.Next != q.After {
+			return response
+		}
+		select {
+		case <-grown:
+		case <-ctx.Done():
+			return response
+		case <-r.ctx.Done():
+			return response
+		}
+	}
+}

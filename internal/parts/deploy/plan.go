@@ -1,0 +1,153 @@
+package deploy
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/supvisors/supvisors/internal/api"
+	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/config/lint"
+	"github.com/supvisors/supvisors/internal/daemon/base"
+)
+
+// survey checks a set as supvisors check does, and plans the update. The files are on the disk only meanwhile.
+func (s *sets) survey(ctx context.Context, q question) (found survey) {
+	set := config.Set{Name: q.Subject.Name()}
+	f, err := s.fetchFiles(ctx, q.Subject, q.Version.Sum, q.Source)
+	if err == nil {
+		err = s.base.ClaimState()
+	}
+	if err == nil {
+		set.Dir, err = s.makePlanFolder(set.Name)
+		defer s.removeEmptyFolders()
+		defer os.RemoveAll(set.Dir)
+	}
+	for name, data := range f {
+		if err == nil {
+			err = os.WriteFile(filepath.Join(set.Dir, name), data, 0o600)
+		}
+	}
+	if err == nil {
+		err = s.plan(ctx, set, &found)
+	}
+	if err != nil {
+		found.Errors = append(found.Errors, strings.Split(err.Error(), "\n")...)
+	}
+	for _, texts := range [][]string{found.Errors, found.Warnings} {
+		for i := range texts {
+			texts[i] = strings.ReplaceAll(texts[i], cmp.Or(set.Dir, "\x00")+"/", "")
+		}
+	}
+	entries, _ := os.ReadDir(s.path(set.Name)) // a node that has lost its state file still has its sets
+	for _, e := range entries {
+		number, _ := strconv.Atoi(e.Name())
+		found.Least = max(found.Least, number+1)
+	}
+	return found
+}
+
+// makePlanFolder makes a temporary folder beside the versions of a set.
+func (s *sets) makePlanFolder(name string) (string, error) {
+	s.folders.RLock()
+	defer s.folders.RUnlock()
+	if err := os.MkdirAll(s.path(name), 0o700); err != nil {
+		return "", err
+	}
+	return os.MkdirTemp(s.path(name), "plan-*.tmp")
+}
+
+// draftSite has a set in place of the one of that name.
+type draftSite struct {
+	config.Site
+	set config.Set
+}
+
+// Sets implements config.Site.
+func (d draftSite) Sets(head *config.Config) []config.Set {
+	return base.WithSet(d.Site.Sets(head), d.set)
+}
+
+func (s *sets) plan(ctx context.Context, set config.Set, found *survey) error {
+	b, machine := s.base, lint.ThisMachine()
+	inSet := func(p config.Problem) bool { return filepath.Dir(p.Pos.File) == set.Dir }
+	cfg, err := b.ReadAt(draftSite{b.Flags.Site, set}, b.Path, config.LoadWith)
+	if bad, ok := errors.AsType[*config.Error](err); ok && bad.Document != nil {
+		bad.Problems, _ = lint.Explain(bad.Document, b.Config.Here, machine, bad.Problems, bad.Warnings)
+	}
+	seesSecrets := api.MaySeeSecrets(ctx)
+	if bad, ok := errors.AsType[*config.Error](err); ok && seesSecrets {
+		return bad.Reveal()
+	}
+	if err != nil {
+		return err
+	}
+	if !cfg.Supervisord.Fleet {
+		return errors.New("fleet=true was taken out of " + b.Path)
+	}
+	doc := cfg.Document()
+	_, warnings := lint.Explain(doc, cfg.Here, machine, nil, cfg.Warnings)
+	for _, p := range slices.Concat(warnings, lint.Passwords(doc, set)) {
+		if seesSecrets {
+			p = p.Reveal()
+		}
+		if inSet(p) {
+			found.Warnings = append(found.Warnings, p.String())
+		}
+	}
+	for _, f := range lint.Check(ctx, doc, cfg.Here, machine) {
+		if inSet(f.Problem) && f.Level >= slog.LevelError {
+			found.Errors = append(found.Errors, f.String())
+		} else if inSet(f.Problem) && f.Level >= slog.LevelWarn {
+			found.Warnings = append(found.Warnings, f.String())
+		}
+	}
+	for _, limit := range cfg.Limits {
+		if filepath.Dir(limit.Pos.File) == set.Dir {
+			limit.Pos.File = filepath.Base(limit.Pos.File)
+			found.Limits = append(found.Limits, limit)
+		}
+	}
+	before := s.configuration()
+	planned, err := b.Supervisor.PlanGroups(cfg, s.groupsOf(set.Name, before, cfg))
+	found.Steps = api.PlanSteps(b.NodeName(), planned)
+	for i, step := range planned {
+		found.Steps[i].Values = step.Values
+	}
+	err = errors.Join(err, s.planRules(set, cfg, found), s.planSections(ctx, set, before, cfg, found))
+	s.markStopped(planned, found)
+	return err
+}
+
+func (s *sets) planRules(set config.Set, cfg *config.Config, found *survey) error {
+	b := s.base
+	if b.Cluster == nil {
+		paths, err := set.Files(config.RulesEnding)
+		for _, path := range paths {
+			found.Warnings = append(found.Warnings, path+": rules have no effect on a node without [rpcinterface:supvisors]")
+		}
+		found.Scope = s.scopeOf(s.plannedSpecs(set.Name, cfg), nil)
+		return err
+	}
+	paths := base.RulesPaths(b.Config.FindRulesFiles(), base.WithSet(base.KeptSets(b.Config, base.SettledFile), set))
+	next, problems := base.LoadRules(b.Config.Supvisors, paths, nil, slog.New(slog.DiscardHandler), "")
+	for _, p := range problems {
+		if !p.Warning {
+			found.Errors = append(found.Errors, p.String())
+		} else if p.Warning = false; filepath.Dir(p.File) == set.Dir {
+			found.Warnings = append(found.Warnings, p.String())
+		}
+	}
+	if found.Errors == nil {
+		found.Rules = changedRules(b.Cluster, next, cfg)
+		found.Autostarted = findAutostarted(set, cfg, next)
+		found.Scope = s.scopeOf(s.plannedSpecs(set.Name, cfg), next)
+	}
+	return nil
+}

@@ -1,0 +1,97 @@
+package deploy
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"path/filepath"
+	"slices"
+
+	"github.com/supvisors/supvisors/internal/api"
+	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/daemon/base"
+	"github.com/supvisors/supvisors/internal/discovery/render"
+	"github.com/supvisors/supvisors/internal/supervisor"
+)
+
+// sectionValues has the options of the sections that are no programs, by section and option. The values may be secret.
+type sectionValues map[string]map[string]string
+
+// valuesOf returns the templates and the recipients of a configuration. The value of a source is its content's hash,
+// because each version of a set has its own folder.
+func valuesOf(cfg *config.Config, templates []render.Template) sectionValues {
+	all := sectionValues{}
+	for _, t := range templates {
+		all["template:"+t.Name] = map[string]string{"source": t.SourceSum, "target": t.Target, "check": t.Check}
+	}
+	for _, n := range cfg.Notify {
+		all["notify:"+n.Name] = map[string]string{
+			"when":    fmt.Sprint(n.When),
+			"names":   fmt.Sprint(n.Names),
+			"command": n.Command,
+			"url":     n.URL.Reveal(),
+			"gather":  n.Gather.String(),
+		}
+	}
+	return all
+}
+
+// sectionSteps returns a step for each section that is new, changed or removed.
+func sectionSteps(node string, before, after sectionValues) (steps []api.PlanStep) {
+	sections := slices.AppendSeq(slices.Collect(maps.Keys(before)), maps.Keys(after))
+	slices.Sort(sections)
+	for _, section := range slices.Compact(sections) {
+		was, is := before[section], after[section]
+		step := api.PlanStep{Node: node, Name: "[" + section + "]", Options: []string{}}
+		switch {
+		case was == nil:
+			step.Action = string(supervisor.AddAction)
+		case is == nil:
+			step.Action = string(supervisor.RemoveAction)
+		case maps.Equal(was, is):
+			continue
+		default:
+			step.Action = string(supervisor.ChangeAction)
+			step.Options = slices.DeleteFunc(slices.Sorted(maps.Keys(is)), func(key string) bool { return was[key] == is[key] })
+		}
+		steps = append(steps, step)
+	}
+	return steps
+}
+
+// planRewrite plans to write a template again that is not applied, so that the same files are rolled out once more.
+func planRewrite(node, section string, reason error, found *survey) {
+	found.Warnings = append(found.Warnings, section+" is not applied: "+base.OneLine(reason.Error()))
+	step := api.PlanStep{
+		Node: node, Name: "[" + section + "]", Action: string(supervisor.ChangeAction), Options: []string{"target"},
+	}
+	if !slices.ContainsFunc(found.Steps, func(other api.PlanStep) bool { return other.Name == step.Name }) {
+		found.Steps = append(found.Steps, step)
+	}
+}
+
+// planSections plans the sections of a set that are no programs, and renders its templates without writing them.
+func (s *sets) planSections(ctx context.Context, set config.Set, before, after *config.Config, found *survey) error {
+	templates, err := render.Load(after)
+	if err != nil {
+		return err
+	}
+	former, _ := render.Load(before) // If a former source cannot be read any more, the templates count as new.
+	node := s.base.NodeName()
+	found.Steps = append(found.Steps, sectionSteps(node, valuesOf(before, former), valuesOf(after, templates))...)
+	unapplied := s.base.Templates.Unapplied()
+	for i := range templates {
+		t := &templates[i]
+		if filepath.Dir(t.Pos.File) != set.Dir {
+			continue
+		}
+		if err := unapplied[t.Name]; err != nil {
+			planRewrite(node, "template:"+t.Name, err, found)
+		}
+		if err := t.Probe(ctx, node, s.base.Service.Directory.Services()); err != nil {
+			problem := config.Problem{Pos: t.Pos, Section: "template:" + t.Name, Key: "source", Text: err.Error()}
+			found.Errors = append(found.Errors, problem.String())
+		}
+	}
+	return nil
+}

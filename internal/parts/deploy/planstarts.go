@@ -1,0 +1,84 @@
+package deploy
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/daemon/base"
+	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/supervisor"
+	"github.com/supvisors/supvisors/rules"
+)
+
+// autostartedProgram is a program of a managed application that a node starts by itself.
+type autostartedProgram struct {
+	Application string `json:"application"`
+	Program     string `json:"program"`
+}
+
+// findAutostarted returns the autostarted programs whose section or whose rules are in a set.
+func findAutostarted(set config.Set, cfg *config.Config, next *rules.Set) (found []autostartedProgram) {
+	for _, spec := range base.ManagedAutostarts(cfg, next) {
+		section, rule := cfg.ProgramSection(spec.Program), next.Explain(spec.Group, spec.Name, rules.Config).Application
+		if filepath.Dir(section.File) == set.Dir || filepath.Dir(rule.File) == set.Dir {
+			found = append(found, autostartedProgram{Application: spec.Group, Program: spec.Program})
+		}
+	}
+	return found
+}
+
+// autostartWarnings returns a warning for each managed program that several nodes would start by themselves.
+func autostartWarnings(surveys map[string]survey) (warnings []string) {
+	nodes := map[autostartedProgram][]string{}
+	for _, node := range slices.Sorted(maps.Keys(surveys)) {
+		for _, p := range surveys[node].Autostarted {
+			nodes[p] = append(nodes[p], node)
+		}
+	}
+	byName := func(a, b autostartedProgram) int {
+		return cmp.Or(cmp.Compare(a.Application, b.Application), cmp.Compare(a.Program, b.Program))
+	}
+	for _, p := range slices.SortedFunc(maps.Keys(nodes), byName) {
+		if len(nodes[p]) > 1 {
+			warnings = append(warnings, fmt.Sprintf("%s: the cluster manages %s, but each of these daemons also starts "+
+				"the program %s when it starts: add autostart=false", strings.Join(nodes[p], ", "), p.Application, p.Program))
+		}
+	}
+	return warnings
+}
+
+// markStopped marks the steps of the processes that are stopped, and that the roll-out does not start. planned has the
+// same order as the first steps of the survey.
+func (s *sets) markStopped(planned []supervisor.Planned, found *survey) {
+	present := map[process.Namespec]supervisor.Process{}
+	for _, p := range s.base.Supervisor.Processes() {
+		present[p.Info.Namespec()] = p
+	}
+	for i, step := range planned {
+		p := present[step.Namespec]
+		if step.Action != supervisor.ChangeAction || p.Info.State != process.Stopped || p.Spec.Schedule != "" {
+			continue
+		}
+		gainsAutostart := step.Starts && !p.Spec.Autostart
+		found.Steps[i].StaysStopped = !gainsAutostart && !s.clusterMayStart(step.Namespec, found.Rules)
+	}
+}
+
+// clusterMayStart reports whether the cluster has a use for a process that is stopped on this node: another node has
+// started the process, or the rules of its application change.
+func (s *sets) clusterMayStart(ns process.Namespec, changes []ruleChange) bool {
+	if slices.ContainsFunc(changes, func(c ruleChange) bool { return c.Application == ns.Group }) {
+		return true
+	}
+	c := s.base.Cluster
+	if c == nil || !c.Rules.Set().Application(ns.Group, rules.Config).Managed {
+		return false
+	}
+	p := c.View().Process(ns)
+	return p != nil && p.State != process.Stopped
+}

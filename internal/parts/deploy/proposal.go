@@ -1,0 +1,82 @@
+package deploy
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strconv"
+
+	"github.com/supvisors/supvisors/internal/cluster/rollout"
+	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/daemon/base"
+)
+
+// proposeRules puts the rules of a set in force before its programs exist on any node. The settled rules remain as
+// their fallback until the set is settled or withdrawn.
+func (s *sets) proposeRules(ctx context.Context, name string, v rollout.Version) error {
+	if err := s.point(name, base.ProposedFile, v); err != nil {
+		return err
+	}
+	paths, err := config.Set{Dir: s.dir(name, v)}.Files(config.RulesEnding)
+	if err == nil && len(paths) > 0 {
+		err = s.reloadRules(ctx)
+	}
+	if err != nil {
+		return errors.Join(fmt.Errorf("its rules cannot be put in force: %w", err), s.withdrawRules(name))
+	}
+	return nil
+}
+
+// reloadRules reads all rules files again, and waits until the cluster core goes by them.
+func (s *sets) reloadRules(ctx context.Context) error {
+	c := s.base.Cluster
+	if c == nil {
+		return nil
+	}
+	if err := c.Rules.Reload(); err != nil {
+		return err
+	}
+	return c.AwaitRules(ctx)
+}
+
+// withdrawRules ends what proposeRules has begun, if the set was not settled meanwhile.
+func (s *sets) withdrawRules(name string) error {
+	err := s.removePointer(name, base.ProposedFile)
+	c := s.base.Cluster
+	if c == nil || !c.Rules.HasProposed() {
+		return err
+	}
+	// A mistake in the node's own files fails the reload, and must not keep withdrawn rules in force.
+	if err != nil || c.Rules.Reload() != nil {
+		c.Rules.DropProposed()
+	}
+	return err
+}
+
+// isProposedBy reports whether the proposed rules are those of a roll-out that still runs.
+func (s *sets) isProposedBy(r rollout.Rollout) bool {
+	proposed := s.readPointer(r.Subject.Name(), base.ProposedFile)
+	return !r.Phase.Ended() && proposed == strconv.Itoa(r.To.Number)
+}
+
+// withdrawStaleRules withdraws the proposed rules of a set unless r, its latest roll-out, still needs them.
+func (s *sets) withdrawStaleRules(r rollout.Rollout) error {
+	if s.isProposedBy(r) {
+		return nil
+	}
+	return s.withdrawRules(r.Subject.Name())
+}
+
+// withdrawLeftoverRules runs when the daemon starts. It withdraws proposed rules that no task will withdraw, because
+// their roll-out has ended or the node has lost its record.
+func (s *sets) withdrawLeftoverRules(saved rollout.Saved) {
+	for _, set := range base.KeptSets(s.base.Config, base.ProposedFile) {
+		subject := rollout.Of(rollout.Set, set.Name)
+		if saved.Holdings[subject].Untidy && s.isProposedBy(latest(saved.Rollouts, subject)) {
+			continue
+		}
+		if err := s.withdrawRules(set.Name); err != nil {
+			s.base.Log.Warn("the rules of an unfinished roll-out cannot be removed", "set", set.Name, "error", err)
+		}
+	}
+}

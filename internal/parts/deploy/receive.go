@@ -1,0 +1,105 @@
+package deploy
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+
+	"github.com/supvisors/supvisors/internal/parts/deploy/archive"
+)
+
+// upload is the archive of a client. Its file has no name, so nothing is left of it if the daemon is killed.
+type upload struct {
+	file *os.File
+	size int64
+	sum  string
+
+	// fileSum is the SHA-256 of what the client sent, if that was a single file. Otherwise it is "".
+	fileSum string
+}
+
+var errUnnamedFile = errors.New("it is damaged, or no archive; a single file needs a name: " +
+	"deploy it by its path, or add file=NAME to the URL")
+
+// receive writes what a client sends to the disk of the state folder. It refuses what the nodes would refuse to unpack,
+// so that no release number is spent on it.
+func (r *releases) receive(ctx context.Context, from io.Reader, name string, limit int64) (*upload, error) {
+	sent, err := r.writeUpload(func(w io.Writer) error {
+		_, err := io.Copy(w, io.LimitReader(from, limit+1))
+		return err
+	})
+	if err != nil {
+		return nil, fmt.Errorf("%s did not arrive: %w", name, err)
+	}
+	if sent.size > limit {
+		sent.file.Close()
+		return nil, tooLarge(name, limit)
+	}
+	u, err := r.makeArchive(ctx, sent, name, limit)
+	if u != sent {
+		sent.file.Close()
+	}
+	if errors.Is(err, archive.ErrTooLarge) {
+		return nil, tooLarge(name+", unpacked,", limit)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", name, err)
+	}
+	return u, nil
+}
+
+// makeArchive returns sent if that is a valid archive. It wraps a single file in a new tar archive. The nodes thus
+// only ever see archives, and one with an earlier release of supvisors, which would unzip a jar, gets the same files.
+func (r *releases) makeArchive(ctx context.Context, sent *upload, name string, limit int64) (*upload, error) {
+	isSingle, err := archive.IsSingleFile(ctx, sent.file, name)
+	switch {
+	case err != nil:
+		return nil, err
+	case !isSingle:
+		if err := archive.Check(ctx, sent.file, limit); err != nil {
+			return nil, err
+		}
+		return sent, nil
+	case name == unnamedFile:
+		return nil, errUnnamedFile
+	}
+	wrapped, err := r.writeUpload(func(w io.Writer) error { return archive.Wrap(ctx, w, sent.file, name, limit) })
+	if err != nil {
+		return nil, err
+	}
+	if wrapped.size > limit {
+		wrapped.file.Close()
+		return nil, archive.ErrTooLarge
+	}
+	wrapped.fileSum = sent.sum
+	return wrapped, nil
+}
+
+// writeUpload returns a new upload with the content that write produces.
+func (r *releases) writeUpload(write func(io.Writer) error) (*upload, error) {
+	if err := r.base.State.Claim(); err != nil {
+		return nil, err
+	}
+	file, err := os.CreateTemp(r.base.State.Path(""), "upload-*.tmp")
+	if err != nil {
+		return nil, err
+	}
+	sum := sha256.New()
+	var size int64
+	err = os.Remove(file.Name())
+	if err == nil {
+		err = write(io.MultiWriter(file, sum))
+	}
+	if err == nil {
+		size, err = file.Seek(0, io.SeekCurrent)
+	}
+	if err != nil {
+		file.Close()
+		return nil, err
+	}
+	return &upload{file: file, size: size, sum: hex.EncodeToString(sum.Sum(nil))}, nil
+}

@@ -1,0 +1,85 @@
+package deploy
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/daemon/base"
+	"github.com/supvisors/supvisors/rules"
+)
+
+// ruleChange is one difference in the rules of an application.
+type ruleChange struct {
+	Application string `json:"application"`
+	Text        string `json:"text"`
+	Start       int    `json:"start,omitempty"` // the start_sequence of an application that is new
+}
+
+// changedRules compares the rules in force with the next ones, for the groups of the cluster and of a configuration.
+func changedRules(c *base.Cluster, next *rules.Set, cfg *config.Config) (all []ruleChange) {
+	now, view, starting := c.Rules.Set(), c.View(), c.Options.Starting
+	processes := map[string][]string{}
+	for _, app := range view.Applications {
+		for _, p := range app.Processes {
+			processes[app.Name] = append(processes[app.Name], p.Namespec.Process)
+		}
+	}
+	for _, g := range cfg.Groups {
+		for _, spec := range g.Specs {
+			processes[g.Name] = append(processes[g.Name], spec.Name)
+		}
+	}
+	for _, app := range slices.Sorted(maps.Keys(processes)) {
+		was, is := now.Application(app, starting), next.Application(app, starting)
+		switch known := view.Application(app) != nil; {
+		case is.Managed && (!was.Managed || !known):
+			all = append(all, ruleChange{app, "it becomes managed", is.StartSequence})
+		case was.Managed && !is.Managed && known:
+			all = append(all, ruleChange{Application: app, Text: "it is no longer managed"})
+		case is.Managed:
+			for i, name := range slices.Compact(slices.Sorted(slices.Values(processes[app]))) {
+				before, after := now.Explain(app, name, starting), next.Explain(app, name, starting)
+				if i == 0 {
+					all = append(all, changedDecisions(app, "", before.ApplicationRules, after.ApplicationRules)...)
+				}
+				all = append(all, changedDecisions(app, " of "+name, before.ProgramRules, after.ProgramRules)...)
+			}
+		}
+	}
+	return all
+}
+
+// changedDecisions leaves out values that only follow from others.
+func changedDecisions(app, of string, before, after []rules.Decision) (all []ruleChange) {
+	shown := func(d rules.Decision) string { return cmp.Or(strings.Join(strings.Fields(d.Value), " "), "-") }
+	for _, now := range after {
+		for _, was := range before {
+			if was.Rule == now.Rule && was.Value != now.Value && (was.Source != rules.Source{} || now.Source != rules.Source{}) {
+				all = append(all, ruleChange{Application: app, Text: fmt.Sprintf("%s%s: %s -> %s", now.Rule, of, shown(was), shown(now))})
+			}
+		}
+	}
+	return all
+}
+
+// mergeRules makes a line for each application of what all nodes have found, and returns the new applications in the order of their start.
+func mergeRules(changes []ruleChange) (lines, starts []string) {
+	texts, start := map[string][]string{}, map[string]int{}
+	for _, c := range changes {
+		if !slices.Contains(texts[c.Application], c.Text) {
+			texts[c.Application] = append(texts[c.Application], c.Text)
+		}
+		start[c.Application] = max(start[c.Application], c.Start)
+	}
+	for _, app := range slices.Sorted(maps.Keys(texts)) {
+		if lines = append(lines, app+" changes ("+strings.Join(texts[app], "; ")+")"); start[app] > 0 {
+			starts = append(starts, app)
+		}
+	}
+	slices.SortStableFunc(starts, func(a, b string) int { return cmp.Compare(start[a], start[b]) })
+	return lines, starts
+}

@@ -1,0 +1,172 @@
+package deploy
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/cluster/rollout"
+	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/rules"
+)
+
+// nameSet matches processes against names of the forms "group:process" and "group:*".
+type nameSet map[string]bool
+
+func newNameSet(names []string) nameSet {
+	set := nameSet{}
+	for _, name := range names {
+		set[name] = true
+	}
+	return set
+}
+
+func (s nameSet) has(ns process.Namespec) bool { return s[wholeGroup(ns.Group)] || s[fullName(ns)] }
+
+func (s nameSet) sorted() []string { return slices.Sorted(maps.Keys(s)) }
+
+func wholeGroup(group string) string { return group + ":*" }
+
+// fullName returns "group:process", also if both parts are equal.
+func fullName(ns process.Namespec) string { return ns.Group + ":" + ns.Process }
+
+// processScope is the part of a survey that names the processes which a version affects on one node.
+type processScope struct {
+	// Managed and Autostart become Scope and Autostart of the rollout.Order.
+	Managed   []string `json:"managed,omitempty"`
+	Autostart []string `json:"autostart,omitempty"`
+	// HasFailed is true if an unmanaged process should run and has failed, or if any process is unhealthy.
+	HasFailed bool `json:"has_failed,omitempty"`
+}
+
+// scopeOf surveys the processes that a version affects on this node. The rules are those that hold with the version;
+// they are nil without a cluster.
+func (d *driver) scopeOf(specs []*process.Spec, next *rules.Set) processScope {
+	states, isUnhealthy := map[process.Namespec]process.State{}, map[process.Namespec]bool{}
+	for _, p := range d.base.Supervisor.Processes() {
+		states[p.Info.Namespec()] = p.Info.State
+		isUnhealthy[p.Info.Namespec()] = p.Info.Unhealthy.Reason != ""
+	}
+	var scope processScope
+	isManaged := map[string]bool{}
+	for _, spec := range specs {
+		if _, isKnown := isManaged[spec.Group]; !isKnown && d.base.Cluster != nil {
+			isManaged[spec.Group] = next.Application(spec.Group, d.base.Cluster.Options.Starting).Managed
+		}
+		state, exists := states[spec.Namespec()]
+		scope.HasFailed = scope.HasFailed || isUnhealthy[spec.Namespec()]
+		if !isManaged[spec.Group] {
+			scope.HasFailed = scope.HasFailed || spec.Autostart && state == process.Fatal
+			continue
+		}
+		scope.Managed = append(scope.Managed, fullName(spec.Namespec()))
+		if spec.Autostart && (!exists || state == process.Fatal) {
+			scope.Autostart = append(scope.Autostart, fullName(spec.Namespec()))
+		}
+	}
+	return scope
+}
+
+// rulesInForce returns the rules of the cluster, or nil without a cluster.
+func (d *driver) rulesInForce() *rules.Set {
+	if d.base.Cluster == nil {
+		return nil
+	}
+	return d.base.Cluster.Rules.Set()
+}
+
+// setScope fills in which managed processes an order affects, and which of them may fail without a rollback.
+// A set can rename the processes of an application and change its rules, so its scope has whole applications.
+func setScope(o *rollout.Order, surveys map[string]survey, v *cluster.View) {
+	scope, autostart, groups := nameSet{}, nameSet{}, map[string]bool{}
+	for _, s := range surveys {
+		for _, name := range s.Scope.Managed {
+			group := process.ParseNamespec(name).Group
+			groups[group] = true
+			if o.Subject.Kind() == rollout.Set {
+				name = wholeGroup(group)
+			}
+			scope[name] = true
+		}
+		for _, change := range s.Rules {
+			groups[change.Application], scope[wholeGroup(change.Application)] = true, true
+		}
+		maps.Copy(autostart, newNameSet(s.Scope.Autostart))
+	}
+	tolerated := nameSet{}
+	for group := range groups {
+		for _, name := range namesNotRunning(v, group) {
+			tolerated[name] = true
+		}
+	}
+	o.Scope, o.Tolerated, o.Autostart = scope.sorted(), tolerated.sorted(), autostart.sorted()
+	o.HasScope = true
+}
+
+// namesNotRunning returns the processes of a group that are not RUNNING anywhere. If none is RUNNING, it returns the
+// name of the whole group, which also covers the processes that a version adds.
+func namesNotRunning(v *cluster.View, group string) []string {
+	if v == nil || v.Application(group) == nil {
+		return []string{wholeGroup(group)}
+	}
+	var names []string
+	processes := v.Application(group).Processes
+	for _, p := range processes {
+		if p.State != process.Running {
+			names = append(names, fullName(p.Namespec))
+		}
+	}
+	if len(names) == len(processes) {
+		return []string{wholeGroup(group)}
+	}
+	return names
+}
+
+// hasWorkLeft reports whether a process that the order affects should run and does not. Rolling out an unchanged
+// version then starts it again, instead of reporting success.
+func (t *draft) hasWorkLeft(v *cluster.View) bool {
+	for _, s := range t.surveys {
+		if s.Scope.HasFailed {
+			return true
+		}
+	}
+	scope := newNameSet(t.Scope)
+	isInScope := func(m cluster.Missing) bool { return scope.has(m.Process) }
+	return v != nil && slices.ContainsFunc(v.MissingForRollout(), isInScope)
+}
+
+// affectedSpecs returns the processes of this node that belong to a set or a release.
+func (d *driver) affectedSpecs(k kind, subject rollout.Subject) []*process.Spec {
+	var specs []*process.Spec
+	affects := k.affects(subject.Name())
+	for _, p := range d.base.Supervisor.Processes() {
+		if affects(p.Spec) {
+			specs = append(specs, p.Spec)
+		}
+	}
+	return specs
+}
+
+func (r *releases) affects(name string) func(*process.Spec) bool {
+	section, _ := r.section(name)
+	return section.Restarts
+}
+
+func (s *sets) affects(name string) func(*process.Spec) bool {
+	loaded := s.base.Supervisor.Loaded()
+	isInSet := s.groupsOf(name, loaded, loaded)
+	return func(spec *process.Spec) bool { return isInSet(spec.Group) }
+}
+
+// plannedSpecs returns the processes that a set defines or changes in the configuration that is being planned.
+func (s *sets) plannedSpecs(name string, planned *config.Config) []*process.Spec {
+	var specs []*process.Spec
+	isAffected := s.groupsOf(name, s.configuration(), planned)
+	for _, g := range planned.Groups {
+		if isAffected(g.Name) {
+			specs = append(specs, g.Specs...)
+		}
+	}
+	return specs
+}

@@ -1,0 +1,52 @@
+package deploy
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/state/disk"
+)
+
+// files is the content of a set, by the names of its files.
+type files map[string][]byte
+
+// sum is what `sha256sum * | sha256sum` prints for the files.
+func (f files) sum() string {
+	all := sha256.New()
+	for _, name := range slices.Sorted(maps.Keys(f)) {
+		fmt.Fprintf(all, "%x  %s\n", sha256.Sum256(f[name]), name)
+	}
+	return hex.EncodeToString(all.Sum(nil))
+}
+
+// readFiles reads a kept set.
+func readFiles(dir string) (files, error) {
+	paths, err := config.Set{Dir: dir}.Files("")
+	all := files{}
+	for _, path := range paths {
+		if all[filepath.Base(path)], err = os.ReadFile(path); err != nil {
+			break
+		}
+	}
+	return all, err
+}
+
+// write makes a folder have these files alone.
+func (f files) write(dir string) error {
+	if err := errors.Join(os.RemoveAll(dir), os.MkdirAll(dir, 0o700)); err != nil {
+		return err
+	}
+	for name, data := range f {
+		if err := disk.Write(filepath.Join(dir, name), data, 0o600, -1, -1); err != nil {
+			return err
+		}
+	}
+	return errors.Join(disk.SyncDir(dir), disk.SyncDir(filepath.Dir(dir)))
+}

@@ -1,0 +1,255 @@
+package deploy
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/cluster/rollout"
+	"github.com/supvisors/supvisors/internal/daemon/base"
+	"github.com/supvisors/supvisors/internal/process"
+)
+
+// startTimeout is how long a roll-out waits for the Master to start managed processes.
+const startTimeout = 10 * time.Minute
+
+// startRequest asks the Master to start the managed processes that should run and do not.
+type startRequest struct {
+	// Scope, Also and Node are those of cluster.StartMissing.
+	Scope []string `json:"scope"`
+	Also  []string `json:"also,omitempty"`
+	Node  string   `json:"node,omitempty"`
+	// Changed are the nodes that have just added or removed processes. The Master first waits until it knows that.
+	Changed []string `json:"changed"`
+}
+
+// startResponse is the result of a startRequest.
+type startResponse struct {
+	Started []string         `json:"started,omitempty"`
+	Missing []missingProcess `json:"missing,omitempty"`
+	Error   string           `json:"error,omitempty"`
+}
+
+// missingProcess is a managed process that should run and does not.
+type missingProcess struct {
+	Name   string `json:"name"`
+	Reason string `json:"reason"`
+}
+
+// String returns the line that users see.
+func (m missingProcess) String() string { return m.Name + " does not run: " + m.Reason }
+
+// launch carries out the task Launch on the Master. A process that does not start fails the task, unless the order
+// tolerates it.
+func (d *driver) launch(ctx context.Context, r *rollout.Rollout) rollout.Outcome {
+	q := startRequest{Scope: r.Scope, Also: r.Autostart, Changed: r.Nodes}
+	for _, application := range r.Starts { // an earlier release plans no Scope
+		q.Scope = append(slices.Clip(q.Scope), wholeGroup(application))
+	}
+	tolerated := newNameSet(r.Tolerated)
+	if r.Phase == rollout.Reverting {
+		d.awaitProcessesKnown(ctx, r.Nodes, r.Scope)
+		q = startRequest{Scope: namesToRestore(d.view(), newNameSet(r.Scope), tolerated)}
+	}
+	response := d.startHere(ctx, q)
+	var outcome rollout.Outcome
+	if len(response.Started) > 0 {
+		outcome.Notes = []string{"as the Master, started " + listNames(response.Started)}
+	}
+	var failures []string
+	if response.Error != "" {
+		failures = append(failures, "the Master cannot start the managed processes: "+response.Error)
+	}
+	for _, m := range response.Missing {
+		text := m.String()
+		if tolerated.has(process.ParseNamespec(m.Name)) || len(r.Scope) == 0 {
+			outcome.Failing = append(outcome.Failing, text)
+		} else {
+			failures = append(failures, text)
+		}
+	}
+	if r.Phase == rollout.Launching { // an earlier release was the Master, and it is too late for a rollback
+		outcome.Failing, failures = append(outcome.Failing, failures...), nil
+	}
+	outcome.Failing = limitLines(outcome.Failing)
+	if len(failures) > 0 {
+		outcome.Err = errors.New(strings.Join(limitLines(failures), "\n"))
+	}
+	return outcome
+}
+
+// namesToRestore returns the processes that have to run after a rollback. It leaves out those that only lost nodes
+// have: no other node could start them, and they may belong to the withdrawn set.
+func namesToRestore(v *cluster.View, scope, tolerated nameSet) []string {
+	if v == nil {
+		return nil
+	}
+	isUp := func(at cluster.ProcessAt) bool {
+		node := v.Instance(at.Identifier)
+		return node != nil && (node.State == cluster.InstanceRunning || node.State == cluster.InstanceChecked)
+	}
+	var names []string
+	for _, application := range v.Applications {
+		for _, p := range application.Processes {
+			if scope.has(p.Namespec) && !tolerated.has(p.Namespec) && slices.ContainsFunc(p.Infos, isUp) {
+				names = append(names, fullName(p.Namespec))
+			}
+		}
+	}
+	return names
+}
+
+// askMasterToStart sends a request of this node to the Master. If the Master runs an earlier release, this node
+// carries the request out, as it does the requests of users. The stage Starting reports what is still missing, so a
+// failure is only logged.
+func (d *driver) askMasterToStart(ctx context.Context, q startRequest) {
+	master := d.members(d.view()).master
+	if master == "" || len(q.Scope) == 0 {
+		return
+	}
+	q.Changed = []string{d.base.NodeName()}
+	response, err := ask(ctx, d, master, startPath, d.startHere, q)
+	if errors.Is(err, errOld) {
+		response, err = d.startHere(ctx, q), nil
+	}
+	if err == nil && response.Error != "" {
+		err = errors.New(response.Error)
+	}
+	if err != nil && ctx.Err() == nil {
+		d.base.Log.Warn("the Master did not start "+listNames(q.Scope), "error", err)
+	}
+}
+
+// startHere gives a request to the cluster core of this node, and waits for the result.
+func (d *driver) startHere(ctx context.Context, q startRequest) startResponse {
+	if len(q.Scope) == 0 || d.view() == nil || d.view().Self.Standing >= cluster.Withdrawn {
+		return startResponse{}
+	}
+	if d.base.Gate.DistrustsPeers() {
+		return startResponse{Error: "the node cannot trust its peers: set cluster_secret on all nodes"}
+	}
+	ctx, cancel := context.WithTimeout(ctx, startTimeout)
+	defer cancel()
+	d.awaitProcessesKnown(ctx, q.Changed, q.Scope)
+	request := cluster.StartMissing{Scope: q.Scope, Node: q.Node}
+	for _, name := range q.Also {
+		request.Also = append(request.Also, process.ParseNamespec(name))
+	}
+	value, err := d.base.Cluster.Ask(ctx, request)
+	if errors.Is(err, context.DeadlineExceeded) {
+		err = fmt.Errorf("the starts did not end within %s; supervisorctl doctor says why", startTimeout)
+	}
+	if err != nil {
+		return startResponse{Error: err.Error()}
+	}
+	result, _ := value.(cluster.StartResult)
+	var response startResponse
+	for _, ns := range result.Started {
+		response.Started = append(response.Started, ns.String())
+	}
+	for _, m := range result.Missing {
+		response.Missing = append(response.Missing, missingProcess{Name: m.Process.String(), Reason: m.Reason})
+	}
+	return response
+}
+
+// awaitProcessesKnown waits until the cluster core of this node knows the present processes of some nodes. Reports
+// of roll-outs and changes of processes travel separately, so a report can arrive first. The wait ends after
+// peerPatience, and skips nodes that do not answer.
+func (d *driver) awaitProcessesKnown(ctx context.Context, nodes, scope []string) {
+	if d.base.Cluster == nil || len(scope) == 0 {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, peerPatience)
+	defer cancel()
+	down := d.members(d.view()).down
+	nodes = slices.DeleteFunc(slices.Clone(nodes), func(node string) bool { return slices.Contains(down, node) })
+	actual, _ := askAll(ctx, d, nodes, processesPath, d.localProcesses, scope)
+	watch := d.base.Cluster.Watch(base.ViewQueue)
+	defer watch.Close()
+	for node, processes := range actual {
+		for !knowsProcesses(d.view(), d.identifier(node), newNameSet(scope), processes) {
+			select {
+			case <-watch.C:
+			case <-ctx.Done():
+				return
+			}
+		}
+	}
+}
+
+// localProcesses returns the processes of this node that are in a scope. The value is true for those that are up.
+func (d *driver) localProcesses(_ context.Context, scope []string) map[string]bool {
+	wanted, isUp := newNameSet(scope), map[string]bool{}
+	for _, p := range d.base.Supervisor.Processes() {
+		if ns := p.Info.Namespec(); wanted.has(ns) {
+			isUp[fullName(ns)] = p.Info.State.IsRunning()
+		}
+	}
+	return isUp
+}
+
+// knowsProcesses reports whether a view agrees with what localProcesses has returned on a node.
+func knowsProcesses(v *cluster.View, identifier string, scope nameSet, isUp map[string]bool) bool {
+	known := 0
+	for _, application := range v.Applications {
+		for _, p := range application.Processes {
+			info := p.At(identifier)
+			if info == nil || !scope.has(p.Namespec) {
+				continue
+			}
+			if up, exists := isUp[fullName(p.Namespec)]; !exists || up != info.State.IsRunning() {
+				return false
+			}
+			known++
+		}
+	}
+	return known == len(isUp)
+}
+
+// startReplacements asks the Master to start the processes that replace renamed ones, so that their application is
+// not down until the last node has changed. It waits for the node that stops the last of the old processes, because
+// an old process must not run beside its replacement.
+func (d *driver) startReplacements(ctx context.Context, r *rollout.Rollout, before, ran map[process.Namespec]bool) {
+	now := d.allProcesses()
+	hasStoppedOld, stillRunsOld := map[string]bool{}, map[string]bool{}
+	for ns := range before {
+		if !now[ns] && d.isManaged(ns) {
+			hasStoppedOld[ns.Group] = hasStoppedOld[ns.Group] || ran[ns]
+			stillRunsOld[ns.Group] = stillRunsOld[ns.Group] || d.view().Elsewhere(ns) != ""
+		}
+	}
+	q := startRequest{Also: r.Autostart}
+	for ns := range now {
+		if !before[ns] && hasStoppedOld[ns.Group] && !stillRunsOld[ns.Group] {
+			q.Scope = append(q.Scope, fullName(ns))
+		}
+	}
+	slices.Sort(q.Scope)
+	d.askMasterToStart(ctx, q)
+}
+
+// restoreManaged asks the Master to start on this node the managed processes that ran here before a failed trial.
+// It leaves out those that the trial had removed, because their replacements may still run on other nodes.
+func (d *driver) restoreManaged(ctx context.Context, existed, ran map[process.Namespec]bool) {
+	q := startRequest{Node: d.base.NodeName()}
+	for ns := range d.processSet(func(info *process.Info) bool { return info.State.IsStopped() }) {
+		if existed[ns] && ran[ns] && d.isManaged(ns) {
+			q.Scope = append(q.Scope, fullName(ns))
+		}
+	}
+	slices.Sort(q.Scope)
+	q.Also = q.Scope
+	d.askMasterToStart(ctx, q)
+}
+
+// isManaged reports whether the Master decides where a process runs.
+func (d *driver) isManaged(ns process.Namespec) bool {
+	v := d.view()
+	return v != nil && v.Self.Standing < cluster.Withdrawn &&
+		d.rulesInForce().Application(ns.Group, d.base.Cluster.Options.Starting).Managed
+}

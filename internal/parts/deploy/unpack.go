@@ -1,0 +1,39 @@
+package deploy
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strconv"
+
+	"github.com/supvisors/supvisors/internal/cluster/rollout"
+	"github.com/supvisors/supvisors/internal/parts/deploy/archive"
+)
+
+// unpack fetches the archive into the state folder, and makes the folder of the release.
+func (r *releases) unpack(ctx context.Context, dir releaseDir, t rollout.Task) error {
+	v := t.Version
+	if v.Size > dir.MaxBytes {
+		return tooLarge(v.File, dir.MaxBytes)
+	}
+	file, err := r.storeArchive(ctx, dir.Release.Name, v, t.Rollout.Source)
+	if err != nil {
+		return fmt.Errorf("%s: %w", v.File, err)
+	}
+	defer file.Close()
+	folders, err := dir.folders()
+	if err == nil {
+		defer folders.Close()
+		err = archive.Unpack(ctx, file, folders, strconv.Itoa(v.Number), archive.Options{MaxBytes: dir.MaxBytes, UID: dir.UID, GID: dir.GID})
+	}
+	if errors.Is(err, archive.ErrTooLarge) {
+		return tooLarge(v.File+", unpacked,", dir.MaxBytes)
+	} else if err != nil {
+		return fmt.Errorf("%s: %w", v.File, err)
+	}
+	return nil
+}
+
+func tooLarge(what string, limit int64) error {
+	return fmt.Errorf("%s has more than the %d bytes of maxbytes: make it smaller, or raise maxbytes", what, limit)
+}

@@ -1,0 +1,163 @@
+package deploy
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"github.com/supvisors/supvisors/internal/cluster/rollout"
+)
+
+// offersFolder is the folder of the state in which an upgrade in place leaves the content that other nodes still fetch.
+const offersFolder = "offers"
+
+// PauseForUpgrade implements base.Pauser. It waits for the tasks that the next image cannot simply repeat.
+func (p *Part) PauseForUpgrade(ctx context.Context) (resume func(), err error) {
+	select {
+	case <-p.base.CaughtUp:
+	case <-ctx.Done():
+		return nil, errors.New("the node still catches up with a set or a release")
+	}
+	p.addPauses(1)
+	resume = func() { p.addPauses(-1) }
+	var blocking rollout.Task
+	_, err = p.await(ctx, func(*snapshot) bool {
+		tasks := slices.DeleteFunc(p.runningTasks(), isRepeatedAfterUpgrade)
+		if len(tasks) > 0 && tasks[0].Action != blocking.Action {
+			blocking = tasks[0]
+			p.base.Log.Info("the upgrade waits, because " + describeTask(blocking))
+		}
+		return len(tasks) == 0
+	})
+	if errors.Is(err, context.DeadlineExceeded) {
+		err = errors.New(describeTask(blocking))
+	}
+	if err == nil {
+		err = p.storeOffers()
+	}
+	if err != nil {
+		resume()
+		return nil, err
+	}
+	return resume, nil
+}
+
+// addPauses counts the upgrades that hold back new tasks.
+func (p *Part) addPauses(n int) {
+	p.do(func(c *rollout.Core) {
+		p.pauses += n
+		c.Pause(p.pauses > 0)
+	})
+}
+
+// isRepeatedAfterUpgrade reports whether an upgrade interrupts a task. These tasks can take as long as the user likes.
+func isRepeatedAfterUpgrade(t rollout.Task) bool {
+	return slices.Contains([]rollout.Action{rollout.Prepare, rollout.Try, rollout.Launch, rollout.Confirm}, t.Action)
+}
+
+func (d *driver) runningTasks() []rollout.Task {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.core.Running()
+}
+
+// describeTask returns a clause that tells users what the node is busy with.
+func describeTask(t rollout.Task) string {
+	title := t.Rollout.Subject.Title(t.Version)
+	switch t.Action {
+	case rollout.Migrate:
+		return "prepare_once of " + title + " is running"
+	case rollout.Undo:
+		return "the node is rolling back to " + title
+	case rollout.Adopt:
+		return "the node is catching up with " + title
+	}
+	return "the node is finishing the roll-out of " + title
+}
+
+// offerPath returns the file for the content with a SHA-256. The ending keeps the file out of backups.
+func (d *driver) offerPath(sum string) string {
+	return d.base.State.Path(filepath.Join(offersFolder, filepath.Base("/"+sum+archiveEnding)))
+}
+
+// openContent opens what the nodes send each other, also if the image before an upgrade has received it.
+func (d *driver) openContent(subject rollout.Subject, sum string) (io.ReadCloser, error) {
+	content, err := d.kinds[subject.Kind()].content(subject.Name(), sum)
+	if err == nil {
+		return content, nil
+	}
+	if file, openErr := os.Open(d.offerPath(sum)); openErr == nil {
+		return file, nil
+	}
+	return nil, err
+}
+
+// offeredRollouts returns the roll-outs whose content the nodes are fetching from this node.
+func (d *driver) offeredRollouts() []rollout.Rollout {
+	return slices.DeleteFunc(slices.Clone(d.snapshot().Rollouts), func(r rollout.Rollout) bool {
+		return r.Phase != rollout.Preparing || r.Source != d.base.NodeName()
+	})
+}
+
+// storeOffers writes the uploads and sets that only this image has to the state folder.
+func (d *driver) storeOffers() error {
+	for _, r := range d.offeredRollouts() {
+		if err := d.storeOffer(r); err != nil {
+			return fmt.Errorf("the nodes still fetch %s from here, and it cannot be stored: %w", r.Subject.Title(r.To), err)
+		}
+	}
+	return nil
+}
+
+func (d *driver) storeOffer(r rollout.Rollout) error {
+	path := d.offerPath(r.To.Sum)
+	if _, err := os.Stat(path); err == nil {
+		return nil
+	}
+	content, err := d.openContent(r.Subject, r.To.Sum)
+	if err != nil {
+		return nil // The offer has just ended, or a restart has lost it.
+	}
+	defer content.Close()
+	if err := errors.Join(d.base.State.Claim(), os.MkdirAll(filepath.Dir(path), 0o700)); err != nil {
+		return err
+	}
+	file, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
+	if err != nil {
+		return err
+	}
+	_, err = io.Copy(file, content)
+	if err = errors.Join(err, file.Close()); err != nil {
+		return errors.Join(err, os.Remove(path))
+	}
+	d.removeOfferLater(r)
+	return nil
+}
+
+// removeOfferLater removes the stored content of a roll-out once all nodes have it.
+func (d *driver) removeOfferLater(r rollout.Rollout) {
+	d.holdUntilPrepared(r, func() {
+		if d.ctx.Err() == nil {
+			_ = os.Remove(d.offerPath(r.To.Sum)) // The next start removes it otherwise.
+		}
+	})
+}
+
+// resumeOffers continues to offer what the image before has stored, and removes what no node needs any more.
+func (d *driver) resumeOffers() {
+	entries, _ := os.ReadDir(d.base.State.Path(offersFolder)) // Most nodes have no such folder.
+	offered := d.offeredRollouts()
+	for _, entry := range entries {
+		path := d.base.State.Path(filepath.Join(offersFolder, entry.Name()))
+		i := slices.IndexFunc(offered, func(r rollout.Rollout) bool { return d.offerPath(r.To.Sum) == path })
+		if i >= 0 {
+			d.removeOfferLater(offered[i])
+		} else {
+			_ = os.Remove(path) // The next start tries again.
+		}
+	}
+}

@@ -1,0 +1,214 @@
+package deploy
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+	"path"
+	"strconv"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"github.com/supvisors/supvisors/internal/api"
+	"github.com/supvisors/supvisors/internal/caller"
+	"github.com/supvisors/supvisors/internal/cluster/rollout"
+	"github.com/supvisors/supvisors/rpc"
+)
+
+// uploadPath is followed by the name of a release. A PUT there deploys its body.
+const uploadPath = "/ops/releases/"
+
+// unnamedFile stands for the name of an upload that has none.
+const unnamedFile = "archive"
+
+// serveUpload answers with the lines of the roll-out and its result in JSON; with follow=false, only with the roll-out as ops.deploy does.
+// After a failure it breaks the connection, so that curl fails too.
+func (p *Part) serveUpload(w http.ResponseWriter, r *http.Request) {
+	name := strings.TrimPrefix(r.URL.Path, uploadPath)
+	w.Header().Set("Cache-Control", "no-store")
+	w.Header().Set("X-Content-Type-Options", "nosniff")
+	w.Header().Set("X-Accel-Buffering", "no") // a proxy in front must not hold lines back
+	if r.Method != http.MethodPut {
+		w.Header().Set("Allow", http.MethodPut)
+		http.Error(w, "PUT an archive here to deploy it; ops.releases lists the releases", http.StatusMethodNotAllowed)
+		return
+	}
+	q, err := parseUploadQuery(r.URL.Query())
+	if fault := rpc.Permit(r.Context(), rpc.Act); fault != nil { // A reader is refused whatever the query says.
+		err = fault
+	}
+	var begun api.Rollout
+	if err == nil {
+		begun, err = p.deploy(r.Context(), name, q, &uploadBody{w: w, r: r})
+	}
+	if err != nil {
+		fault := rpc.AsFault(err)
+		p.base.Acted(r.Context(), "deploy "+q.file+" to "+name, fault.Text, fault.Code == rpc.Forbidden)
+		w.Header().Set("Content-Type", "application/json")
+		w.WriteHeader(cmp.Or(map[int]int{rpc.Forbidden: 403, rpc.BadName: 404, rpc.StillRunning: 409, rpc.IncorrectParameters: 400}[fault.Code], 422))
+		writeJSON(w, rpc.Map{{Name: "ok", Value: false}, {Name: "text", Value: fault.Text}, {Name: "message", Value: fault.Text}, {Name: "code", Value: fault.Code}})
+		panic(http.ErrAbortHandler)
+	}
+	if !q.follow {
+		w.Header().Set("Content-Type", "application/json")
+		writeJSON(w, begun)
+		return
+	}
+	w.Header().Set("Content-Type", "text/plain; charset=utf-8")
+	if text := p.streamLines(r.Context(), w, begun); text != "" {
+		writeJSON(w, rpc.Map{{Name: "ok", Value: false}, {Name: "text", Value: text}})
+		panic(http.ErrAbortHandler)
+	}
+	writeJSON(w, rpc.Map{{Name: "ok", Value: true}})
+}
+
+// writeJSON writes a value and a line end. It also escapes the control characters that JSON allows in a string, because
+// the value may hold the output of a command, and curl prints it to a terminal.
+func writeJSON(w http.ResponseWriter, value any) {
+	data, _ := rpc.AppendJSON(nil, value) // these values have a form
+	var line []byte
+	for _, r := range string(data) {
+		if unicode.IsControl(r) || unicode.Is(unicode.Bidi_Control, r) {
+			line = fmt.Appendf(line, `\u%04x`, r)
+		} else {
+			line = utf8.AppendRune(line, r)
+		}
+	}
+	_ = rpc.Write(w, append(line, '\n')) // an error means that the client has gone
+}
+
+// streamLines writes the lines of a roll-out and the output of its commands as they come. It returns why the roll-out
+// has not succeeded, "" if it has.
+func (p *Part) streamLines(ctx context.Context, w http.ResponseWriter, begun api.Rollout) string {
+	written := map[string]bool{}
+	progress := api.RolloutOutput{Rollout: begun}
+	for {
+		r := progress.Rollout
+		var text strings.Builder
+		for _, line := range progress.Output {
+			text.WriteString(escapeControls(line.Node+" | "+line.Text) + "\n")
+		}
+		for _, line := range r.Lines {
+			if !written[line] {
+				written[line] = true
+				text.WriteString(strings.ReplaceAll(escapeControls(line), "\n", "\n    ") + "\n")
+			}
+		}
+		if text.Len() == 0 {
+			text.WriteString("still running\n") // A proxy ends a response that stays silent.
+		}
+		_ = rpc.Write(w, []byte(text.String())) // If the client has gone, ctx ends.
+		if r.State == rollout.Done.State() {
+			return ""
+		}
+		if r.State != rollout.Changing.State() {
+			return cmp.Or(r.Text, r.State)
+		}
+		var err error
+		progress, err = p.FollowOutput(ctx, begun.Name, begun.Serial, len(r.Lines), progress.Cursor)
+		if err != nil {
+			return "this node ends or is upgraded; supervisorctl deploy --follow shows the rest"
+		}
+	}
+}
+
+// escapeControls keeps the output of a command from controlling the client's terminal. Tabs and line ends stay.
+func escapeControls(text string) string {
+	var b strings.Builder
+	for _, r := range text {
+		switch {
+		case unicode.Is(unicode.Bidi_Control, r):
+			fmt.Fprintf(&b, `\u%04x`, r)
+		case unicode.IsControl(r) && r != '\t' && r != '\n':
+			fmt.Fprintf(&b, `\x%02x`, r)
+		default:
+			b.WriteRune(r)
+		}
+	}
+	return b.String()
+}
+
+type uploadQuery struct {
+	api.RolloutOptions
+	file   string
+	follow bool
+}
+
+func parseUploadQuery(values url.Values) (q uploadQuery, err error) {
+	q = uploadQuery{file: unnamedFile, follow: true}
+	first, parallel, soak, withoutMissing := "", 1, api.DefaultSoak, false
+	for key := range values {
+		switch text := values.Get(key); strings.ReplaceAll(key, "-", "_") {
+		case "file":
+			if q.file = strings.ToValidUTF8(path.Base(text), "?"); len(q.file) > 255 || strings.ContainsFunc(text, func(r rune) bool { return r < ' ' }) {
+				q.file, err = unnamedFile, errors.New("it is no name of a file")
+			}
+		case "first":
+			first = text
+		case "parallel":
+			parallel, err = strconv.Atoi(text)
+		case "soak":
+			soak, err = strconv.Atoi(text)
+		case "without_missing":
+			withoutMissing, err = strconv.ParseBool(cmp.Or(text, "true"))
+		case "follow":
+			q.follow, err = strconv.ParseBool(text)
+		default:
+			err = errors.New("the parameters are file, first, parallel, soak, without_missing and follow")
+		}
+		if err != nil {
+			return q, rpc.NewFault(rpc.IncorrectParameters, fmt.Sprintf("%.40q: %v", key, err))
+		}
+	}
+	q.RolloutOptions, err = api.NewRolloutOptions(first, parallel, soak, withoutMissing)
+	return q, err
+}
+
+// deploy checks all that it can before it reads the archive, and begins the roll-out.
+func (p *Part) deploy(ctx context.Context, name string, q uploadQuery, body *uploadBody) (none api.Rollout, err error) {
+	subject, c := rollout.Of(rollout.Release, name), p.census(ctx)
+	terms, err := c.permit(name)
+	if err != nil {
+		return none, err
+	}
+	if busy := rollout.Busy(c.rollouts, subject); busy != nil {
+		return none, asFault(busy)
+	}
+	if err := terms.authorize(ctx, name); err != nil {
+		return none, err
+	}
+	if body.r.ContentLength > terms.MaxBytes {
+		return none, failure("%v", tooLarge(q.file, terms.MaxBytes))
+	}
+	free, err := p.uploads.reserve(name, caller.From(ctx))
+	if err != nil {
+		return none, err
+	}
+	defer free() // Once the roll-out has begun, rollout.Busy refuses further uploads.
+	order, err := p.draftRelease(ctx, c, question{Subject: subject, Source: p.base.NodeName()}, q.RolloutOptions)
+	if err != nil {
+		return none, err
+	}
+	u, err := p.releases.receive(ctx, body, q.file, terms.MaxBytes)
+	if err != nil {
+		return none, failure("%v", err)
+	}
+	p.releases.offered.Store(u, nil)
+	withdraw := func() {
+		p.releases.offered.Delete(u)
+		u.file.Close()
+	}
+	to := &order.Order.To
+	to.Sum, to.Size, to.File, to.FileSum = u.sum, u.size, q.file, u.fileSum
+	r, err := p.begin(ctx, order)
+	if err != nil {
+		withdraw()
+		return none, err
+	}
+	p.holdUntilPrepared(r, withdraw)
+	return api.RolloutOf(r), nil
+}

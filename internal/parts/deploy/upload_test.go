@@ -1,0 +1,69 @@
+package deploy
+
+import (
+	"errors"
+	"io"
+	"net"
+	"net/http"
+	"net/http/httptest"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+// pipeResponse gives a ResponseController the deadlines of a connection.
+type pipeResponse struct {
+	http.ResponseWriter
+	conn net.Conn
+}
+
+func (p pipeResponse) SetReadDeadline(t time.Time) error { return p.conn.SetReadDeadline(t) }
+
+func TestSlowUploadEnds(t *testing.T) {
+	for _, tt := range []struct {
+		name  string
+		piece int
+		pause time.Duration
+		want  error
+	}{
+		{name: "a byte now and then", piece: 1, pause: stallLimit - time.Second, want: errUploadTooSlow},
+		{name: "silence", piece: minUploadProgress, pause: stallLimit + time.Second, want: errUploadTooSlow},
+		{name: "slow but steady", piece: 4 << 10, pause: time.Second},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				client, server := net.Pipe()
+				sent := make(chan struct{})
+				go func() {
+					defer close(sent)
+					defer client.Close()
+					for range 100 {
+						client.Write(make([]byte, tt.piece))
+						time.Sleep(tt.pause)
+					}
+				}()
+				body := &uploadBody{w: pipeResponse{conn: server}, r: httptest.NewRequest(http.MethodPut, "/", server)}
+				if _, err := io.Copy(io.Discard, body); !errors.Is(err, tt.want) {
+					t.Errorf("got %v, want %v", err, tt.want)
+				}
+				server.Close()
+				<-sent
+			})
+		})
+	}
+}
+
+func TestEscapeControls(t *testing.T) {
+	got := escapeControls("\x1b[2Jä\tb\r\u009b\u202e\xff\nnext")
+	if want := `\x1b[2Jä` + "\tb" + `\x0d\x9b\u202e` + "\uFFFD\nnext"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestWriteJSONEscapesControls(t *testing.T) {
+	w := httptest.NewRecorder()
+	writeJSON(w, "\x1b\x7f\u009bä")
+	if got, want := w.Body.String(), `"\u001b\u007f\u009bä"`+"\n"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

@@ -1,0 +1,70 @@
+package deploy
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"net/http"
+	"os"
+	"sync"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/caller"
+	"github.com/supvisors/supvisors/rpc"
+)
+
+// uploadSlots admits one upload of each release at a time. Only one of them could roll out, and each may take maxbytes
+// of the state disk. The zero value is ready to use.
+type uploadSlots struct {
+	holders sync.Map // the caller.Caller of each running upload, by the name of its release
+}
+
+// reserve takes the slot of a release until free is called. It returns a fault if another upload has the slot.
+func (s *uploadSlots) reserve(name string, by caller.Caller) (free func(), err error) {
+	holder, taken := s.holders.LoadOrStore(name, by)
+	if taken {
+		who := cmp.Or(holder.(caller.Caller).String(), "another client")
+		text := fmt.Sprintf("%s is already uploading the release %s: try again when that deploy has ended", who, name)
+		return nil, rpc.NewFault(rpc.StillRunning, text)
+	}
+	return func() { s.holders.Delete(name) }, nil
+}
+
+// minUploadProgress is the number of bytes that an upload must deliver within each stallLimit. A client that sends a
+// byte now and then would otherwise keep the slot of its release for ever.
+const minUploadProgress = 64 << 10
+
+var errUploadTooSlow = fmt.Errorf("less than %d KiB came in %v: use a faster connection",
+	minUploadProgress>>10, stallLimit)
+
+// uploadBody reads the body of a request. It fails if the client is too slow, or if the daemon is upgraded.
+type uploadBody struct {
+	w http.ResponseWriter
+	r *http.Request
+
+	// received and waited count since the last full minUploadProgress. Time between two reads belongs to the disk, and
+	// is not counted.
+	received int
+	waited   time.Duration
+}
+
+// Read implements io.Reader.
+func (b *uploadBody) Read(p []byte) (int, error) {
+	if err := b.r.Context().Err(); err != nil {
+		return 0, err
+	}
+	start := time.Now()
+	rc := http.NewResponseController(b.w)
+	_ = rc.SetReadDeadline(start.Add(stallLimit - b.waited)) // It fails only for a writer without a connection.
+	n, err := b.r.Body.Read(p)
+	if errors.Is(err, os.ErrDeadlineExceeded) {
+		return n, errUploadTooSlow // The deadline stays, so that the server does not wait for the rest of the body.
+	}
+	_ = rc.SetReadDeadline(time.Time{})
+	b.received += n
+	b.waited += time.Since(start)
+	if b.received >= minUploadProgress {
+		b.received, b.waited = 0, 0
+	}
+	return n, err
+}

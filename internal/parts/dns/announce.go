@@ -1,0 +1,72 @@
+package dns
+
+import (
+	"context"
+	"slices"
+	"sync"
+
+	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/daemon/base"
+	"github.com/supvisors/supvisors/internal/supervisor"
+	"github.com/supvisors/supvisors/internal/supervisor/event"
+)
+
+// announcer announces the moving addresses of this node whenever clients may have learned another host for them.
+type announcer struct {
+	base   *base.Base
+	needed chan struct{} // closed when the first program with an address is seen; nil without a cluster
+}
+
+func (a *announcer) open(b *base.Base) {
+	if b.Cluster == nil {
+		return
+	}
+	a.base, a.needed = b, make(chan struct{})
+	activate := sync.OnceFunc(func() { close(a.needed) })
+	b.OnChange(func(ev event.Event) {
+		if changed, ok := ev.(event.StateChanged); ok && changed.Spec.Addresses != nil {
+			activate()
+		}
+	})
+	hasAddress := func(p supervisor.Process) bool { return p.Spec.Addresses != nil }
+	if slices.ContainsFunc(b.Supervisor.Processes(), hasAddress) {
+		activate()
+	}
+}
+
+// run follows the cluster until ctx ends.
+func (a *announcer) run(ctx context.Context) {
+	select {
+	case <-a.needed:
+	case <-ctx.Done():
+		return
+	}
+	watch := a.base.Cluster.Watch(1)
+	defer watch.Close()
+	var read uint64
+	for {
+		select {
+		case view := <-watch.C:
+			if slices.ContainsFunc(view.News(&read), func(f cluster.Fact) bool { return endsSplit(view, f) }) {
+				a.base.Supervisor.AnnounceAddresses()
+			}
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// endsSplit reports whether a peer has come back, or has stopped its copy of a process that also runs on this node.
+func endsSplit(v *cluster.View, f cluster.Fact) bool {
+	if f.Node.Identifier == v.Self.Identifier {
+		return false
+	}
+	if f.Kind == cluster.PartChanged {
+		return f.State == cluster.InstanceRunning
+	}
+	if f.Kind != cluster.ProcessChanged || f.Was == nil || f.Was.State.IsStopped() {
+		return false
+	}
+	p := v.Process(f.Process)
+	return (f.Is == nil || f.Is.State.IsStopped()) && p != nil && slices.Contains(p.Running, v.Self.Identifier)
+}

@@ -1,0 +1,41 @@
+package dns
+
+import (
+	"errors"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/api/doctor"
+	"github.com/supvisors/supvisors/internal/discovery"
+)
+
+// peerTimeout is how long a daemon waits for its peers after its start, before it prefers the endpoints that it knows
+// to a target of the previous daemon.
+const peerTimeout = 10 * time.Second
+
+var errKept = errors.New("its target is kept, because this node does not hear the peers that may offer its services")
+
+// mustKeep reports whether an existing target may be better than a text made from the given services. That is only true
+// for a target that this daemon has not written yet, because it does not know the endpoints in that file.
+func (t *templates) mustKeep(target string, services []string) bool {
+	if t.owned[target] || !slices.ContainsFunc(services, t.snapshot.MayLack) {
+		return false
+	}
+	hasEndpoints := func(name string) bool { return len(t.snapshot.Services[name]) > 0 }
+	return t.peerTimer != nil || !slices.ContainsFunc(services, hasEndpoints)
+}
+
+// unheardProblems tells doctor why templates and DNS may be out of date.
+func unheardProblems(s *discovery.Snapshot) []doctor.Problem {
+	if len(s.Unheard) == 0 {
+		return nil
+	}
+	return []doctor.Problem{{
+		Severity: doctor.Warning,
+		Check:    doctor.Services,
+		Problem: "the endpoints on " + strings.Join(s.Unheard, ", ") + " are unknown: for a service without other " +
+			"endpoints, templates keep the last ones and DNS answers SERVFAIL",
+		Cure: "restore the connection, or run supervisorctl remove-node for a node that is gone for good",
+	}}
+}

@@ -1,0 +1,96 @@
+package dns
+
+import (
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/discovery/render"
+	"github.com/supvisors/supvisors/internal/state/disk"
+)
+
+// missingEnding marks the empty file that stands for a target that did not exist.
+const missingEnding = ".missing"
+
+// savedPath returns the name under which a folder keeps the copy of a target.
+func savedPath(target, folder string) string {
+	return filepath.Join(folder, fmt.Sprintf("%x", sha256.Sum256([]byte(target))))
+}
+
+// SaveTarget implements base.Templates.
+func (t *templates) SaveTarget(target, folder string) error {
+	saved := savedPath(target, folder)
+	for _, path := range []string{saved, saved + missingEnding} {
+		if _, err := os.Stat(path); err == nil {
+			return nil
+		}
+	}
+	file, err := findTarget(target)
+	if err != nil {
+		return err
+	}
+	if err := os.MkdirAll(folder, 0o700); err != nil {
+		return err
+	}
+	if file.info == nil {
+		saved += missingEnding
+	}
+	return disk.Replace(saved, file.text, 0o600)
+}
+
+// restoreTarget makes a target what it was at SaveTarget. It does nothing for a target that was not saved.
+func restoreTarget(target, folder string) error {
+	saved := savedPath(target, folder)
+	if _, err := os.Stat(saved + missingEnding); err == nil {
+		return disk.Remove(target)
+	}
+	text, err := os.ReadFile(saved)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	file, err := findTarget(target)
+	if err != nil {
+		return err
+	}
+	return file.replace(text)
+}
+
+// Write implements base.Templates.
+func (t *templates) Write(ctx context.Context, restore []string, folder string) (map[string]error, error) {
+	// The goroutine of the templates may first have to finish a round of its own.
+	round := time.Duration(len(t.base.Supervisor.Loaded().Templates)+len(restore)) * (render.Timeout + checkLimit)
+	ctx, cancel := context.WithTimeoutCause(ctx, 2*(round+diskPatience)+checkLimit, errDiskHangs)
+	defer cancel()
+	var failed map[string]error
+	var restoreErr error
+	done := make(chan struct{})
+	write := func(work context.Context) {
+		defer close(done)
+		for _, target := range restore {
+			restoreErr = errors.Join(restoreErr, restoreTarget(target, folder))
+		}
+		failed = t.update(work)
+		restoreErr = errors.Join(restoreErr, work.Err())
+	}
+	select {
+	case t.calls <- write:
+	case <-ctx.Done():
+		return nil, context.Cause(ctx)
+	}
+	select {
+	case <-done:
+		return failed, restoreErr
+	case <-ctx.Done():
+		return nil, context.Cause(ctx)
+	}
+}
+
+var errDiskHangs = errors.New("the templates were not written in time: a disk does not answer")

@@ -1,0 +1,34 @@
+package history
+
+import (
+	"fmt"
+
+	"github.com/supvisors/supvisors/internal/api/doctor"
+	"github.com/supvisors/supvisors/internal/history"
+	"github.com/supvisors/supvisors/internal/process"
+)
+
+// runRecord returns the record for news of one of the parallel runs of a job. Its state is that of the run.
+func runRecord(c *process.RunChanged) history.Record {
+	name, run := c.Info.Namespec().String(), &c.Run
+	r := history.Record{Kind: history.Process, Name: name, Job: true}
+	if c.Skipped != "" {
+		r.Event, r.Text = history.EventSkippedRun, "a run of "+name+" is skipped: "+c.Skipped
+		return r
+	}
+	r.State, r.PID, r.Alarm, r.Outcome = run.State.String(), run.PID, alarm(run), outcome(run)
+	switch run.State {
+	case process.Running:
+		r.Event = history.EventParallelStart
+		r.Text = fmt.Sprintf("%s has %d runs: pid %d, %s", name, c.Info.Runs, run.PID, run.Cause.Why)
+	case process.Fatal:
+		r.Event, r.Text = history.EventParallelStart, "a run of "+name+" could not start: "+run.SpawnErr
+	default:
+		r.Event = changeEvent(run)
+		r.Text = fmt.Sprintf("a run of %s has ended: pid %d, %s", name, run.PID, doctor.Ending(run))
+		if r.Event == history.EventUnexpectedExit {
+			r.Text += ", not expected"
+		}
+	}
+	return r
+}

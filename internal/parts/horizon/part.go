@@ -1,0 +1,201 @@
+package horizon
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"net/http"
+	"sync"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/api"
+	"github.com/supvisors/supvisors/internal/daemon/base"
+	"github.com/supvisors/supvisors/internal/daemon/build"
+	"github.com/supvisors/supvisors/internal/daemon/trust"
+	"github.com/supvisors/supvisors/internal/heartbeat"
+	"github.com/supvisors/supvisors/internal/history/eventlog"
+	"github.com/supvisors/supvisors/internal/node"
+	"github.com/supvisors/supvisors/internal/parts/horizon/agreement"
+	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/supervisor/event"
+	"github.com/supvisors/supvisors/rest/agent"
+)
+
+const (
+	// historyQueue is how many events may wait for the history of agreements, and viewQueue how many Views.
+	historyQueue = 1024
+	viewQueue    = 1024
+)
+
+// Part serves the agent API where a listener asks for it, and keeps the event log and the history of agreements.
+type Part struct {
+	agent   *Agent
+	log     *eventlog.Log // nil when no listener serves the API
+	history *agreement.History
+	trust   *trust.Store
+	start   Start
+	worker  *heartbeat.Worker // of the history
+	events  *event.Subscription
+	watch   *node.Watch // nil for a plain Supervisor
+}
+
+// Joining implements daemon.Member: what a client has last told the node counts.
+func (p *Part) Joining(b *base.Base) (j base.Joining, err error) {
+	if b.Config.Agent == nil {
+		return j, nil
+	}
+	p.worker = b.Workers.Add("AgreementLedger")
+	if p.trust, err = trust.Open(b.State.Path("trust")); err != nil {
+		b.Log.Error("no signature is trusted: " + base.OneLine(err.Error()))
+	}
+	if p.start, err = Initial(b.State, *b.Config.Agent); err != nil {
+		b.Log.Error("the node begins as the options say: " + base.OneLine(err.Error()))
+		p.start, err = Initial(nothing{b.State}, *b.Config.Agent)
+	}
+	if err != nil {
+		return j, err
+	}
+	p.log = eventlog.Open(b.State.Path("events.jsonl"), eventlog.Limits{}, b.Log.Logger)
+	b.OnNote(p.noted)
+	return base.Joining{Standing: p.start.Standing, Secret: p.start.Secret, Peers: p.start.Join, Stereotypes: p.start.Stereotypes}, nil
+}
+
+// nothing is a folder without files.
+type nothing struct{ Folder }
+
+func (nothing) Load(string, any) error { return fs.ErrNotExist }
+
+// Open implements daemon.Part.
+func (p *Part) Open(b *base.Base) (err error) {
+	if p.log == nil {
+		return nil
+	}
+	l := agreement.Config{Path: b.State.Path("ledger.jsonl"), Log: p.log, Supervisor: b.Supervisor, Node: func() eventlog.Node { return p.agent.Source() },
+		Application: func(group string) agent.Application { return p.agent.Application(group) },
+		Definition:  func(group string) string { return p.agent.Definition(group) },
+		Environment: environmentOf, All: b.Config.Agent.AllAgreements, Logger: b.Log.Logger, ContainerID: b.Container}
+	if c := b.Cluster; c != nil {
+		l.Cluster, l.Exchange = c.Node, c.MasterURL
+	}
+	p.history = agreement.Open(l)
+	b.OnOrder(p.history.Ordered)
+	if p.agent, err = New(p.config(b)); err != nil {
+		return err
+	}
+	b.AddEnvironment(func(ns process.Namespec) []string { return p.agent.Environment(ns.Group) })
+	b.SyslogName = p.agent.SyslogName
+	if b.Cluster != nil {
+		b.Unregister = func(ctx context.Context) error {
+			return p.agent.Unregister(ctx, agent.Unregistration{Block: true, RemoveNode: true})
+		}
+	}
+	b.HandleAPI("agent", func(at *base.Listener) (http.Handler, error) {
+		o := b.Config.Agent
+		return agent.New(agent.Config{Agent: p.agent, Organization: o.Organization, InputNames: o.InputNames, NodeGone404: o.NodeGone404,
+			Door: at.Door(), Log: b.Log.Logger})
+	}, agent.Roots())
+	p.events = b.Bus.Subscribe(historyQueue, agreement.Events()...)
+	if b.Cluster != nil {
+		p.watch = b.Cluster.Watch(viewQueue)
+	}
+	return nil
+}
+
+func (p *Part) config(b *base.Base) Config {
+	c := Config{Options: *b.Config.Agent, Start: p.start, Supervisor: b.Supervisor, Bus: b.Bus, Log: p.log, Folder: b.State,
+		History: p.history, Trust: p.trust, Workers: func() agent.Workers { return workersOf(b.Workers) }, Version: build.Version, Started: time.Now(),
+		Logger: b.Log.Logger, Key: func(given string) agent.Scope { return scopeOf(b.Keys, given) }, Reach: b.Reached,
+		Disable: func(ctx context.Context, program string, on bool) error {
+			return errors.Join(b.Supervisor.SetDisabled(ctx, program, on), b.Disabled.Save(b.Supervisor))
+		}}
+	if n := b.Cluster; n != nil {
+		c.Cluster, c.Membership, c.Secret, c.Peers = OfNode(n.Node), n.Node, n.Secret, n.Peers
+		c.RuleSet, c.RPC = n.Rules.Set, n.URL
+		c.Rules = func(group string) (any, error) {
+			value, ok := api.RulesOf(n.View(), group)
+			if !ok {
+				return nil, errors.New("the cluster does not know the application " + group)
+			}
+			return value, nil
+		}
+		c.VersionOf = func(identifier string) string {
+			for _, m := range n.Health().Members {
+				if m.Name == identifier {
+					return m.Meta.Version
+				}
+			}
+			return ""
+		}
+	}
+	return c
+}
+
+// environmentOf is what a process has in its environment by the configuration.
+func environmentOf(s *process.Spec) map[string]string {
+	env := map[string]string{}
+	for _, v := range s.Environment {
+		env[v.Name] = v.Value.Reveal()
+	}
+	return env
+}
+
+// Run feeds the history until ctx ends.
+func (p *Part) Run(ctx context.Context) {
+	if p.log == nil {
+		return
+	}
+	p.log.Settle()
+	var work sync.WaitGroup
+	defer work.Wait()
+	work.Go(func() {
+		heartbeat.Run(ctx, func(ctx context.Context) { p.history.Run(ctx, p.events, p.watch) }, p.worker)
+	})
+	p.agent.Run(ctx)
+}
+
+// Close ends what Run has not ended, and writes what is pending.
+func (p *Part) Close() error {
+	var failed []error
+	if p.events != nil {
+		p.events.Close()
+	}
+	if p.watch != nil {
+		p.watch.Close()
+	}
+	if p.agent != nil {
+		p.agent.Close()
+	}
+	if p.history != nil {
+		failed = append(failed, p.history.Close())
+	}
+	if p.log != nil {
+		failed = append(failed, p.log.Close())
+	}
+	return errors.Join(failed...)
+}
+
+// noted keeps what the parts of the daemon tell in the event log.
+func (p *Part) noted(n base.Note) {
+	r := eventlog.Record{Code: n.Code, Message: n.Text, Source: eventlog.Node{}}
+	switch {
+	case n.Err != nil && n.Text == "":
+		r.Severity, r.Message = eventlog.Error, n.Err.Error()
+	case n.Err != nil:
+		r.Severity, r.Message = eventlog.Error, n.Text+": "+n.Err.Error()
+	}
+	if p.agent != nil { // not as long as the daemon starts
+		r.Source = p.agent.Source()
+		if n.App != "" {
+			app := p.agent.Application(n.App)
+			w := app.Workload()
+			r.Source = eventlog.Service{URL: w.URL, Org: w.Organization, Version: w.Version, Arch: w.Arch}
+		}
+	}
+	p.log.Append(r)
+	switch n.Code {
+	case eventlog.CodeConfigurationStarted:
+		p.history.Because(n.App, agreement.ForcedUpgrade, "configuration update")
+	case eventlog.CodeServiceRestarting:
+		p.history.Restarting(n.App)
+	}
+}

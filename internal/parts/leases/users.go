@@ -1,0 +1,136 @@
+package leases
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"os"
+	"slices"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/api"
+	"github.com/supvisors/supvisors/internal/api/doctor"
+	"github.com/supvisors/supvisors/internal/caller"
+	"github.com/supvisors/supvisors/internal/cluster/lease"
+	"github.com/supvisors/supvisors/internal/daemon/base"
+	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/supervisor/child"
+	"github.com/supvisors/supvisors/internal/supervisor/fence"
+	"github.com/supvisors/supvisors/rpc"
+)
+
+// majorityWait is how long a node that starts waits for the voters before it says that there is no majority.
+const majorityWait = 10 * time.Second
+
+// NoMajority implements api.Owners. An election of the voters is too short to be told.
+func (p *Part) NoMajority() string {
+	v := p.view.Load()
+	if v == nil || v.Majority || p.policy.Load().rules == nil {
+		return ""
+	}
+	patience := p.lease / 2
+	if !v.Joined && v.Obstacle != lease.Unconfirmed {
+		patience = majorityWait
+	}
+	if fence.Now()-v.Led < patience {
+		return ""
+	}
+	configured, _ := p.configuredVoters()
+	return describeObstacle(v.Obstacle, p.Voters(), configured)
+}
+
+// Refusal implements child.Leases.
+func (p *Part) Refusal(ns process.Namespec) string {
+	v := p.view.Load()
+	if v == nil || !p.Ownership(ns).Leased {
+		return ""
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if c := p.claims[ns.String()]; c != nil && c.seized {
+		return ""
+	}
+	if why := p.NoMajority(); why != "" {
+		return why
+	}
+	return p.livingOwner(v, ns)
+}
+
+// List implements api.Owners.
+func (p *Part) List() (all []api.Owner) {
+	v, now := p.view.Load(), fence.Now()
+	if v == nil {
+		return nil
+	}
+	for _, name := range slices.Sorted(maps.Keys(v.Owners)) {
+		o := v.Owners[name]
+		if held, own := v.Held[name]; own {
+			o.Until = held.Until
+		}
+		if o.Node != "" && o.Until > now {
+			all = append(all, api.Owner{Name: name, Node: o.Node, Token: o.Token, Until: (o.Until - now).Truncate(time.Millisecond).Seconds()})
+		}
+	}
+	return all
+}
+
+// Seize implements api.Owners.
+func (p *Part) Seize(ctx context.Context, ns process.Namespec) error {
+	sup, name := p.base.Supervisor, ns.String()
+	found, err := sup.Process(ns)
+	switch v := p.view.Load(); {
+	case err != nil:
+		return err
+	case !p.Ownership(ns).Leased:
+		return rpc.NewFault(rpc.NotApplicable, name+" is not under QUORUM: start it")
+	case v == nil || v.Majority:
+		return rpc.NewFault(rpc.NotApplicable, "there is a majority of the voters: start "+name)
+	case found.Info.PID != 0:
+		return process.ErrAlreadyStarted
+	}
+	if err := p.markSeized(found.Spec); err != nil {
+		return err
+	}
+	sup.CheckLease(ns)
+	if err = sup.StartProcess(caller.Because(ctx, caller.ReasonOther, "it was seized"), ns, false); errors.Is(err, process.ErrAlreadyStarted) { // it waited for the lease
+		return nil
+	} else if err != nil {
+		p.Release(ns)
+	}
+	return err
+}
+
+func (p *Part) markSeized(spec *process.Spec) error {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	name, folders := spec.Namespec().String(), openFolders(p.base)
+	c := p.claims[name]
+	if c == nil {
+		c = &claim{Claim: child.Claim{Spec: spec}}
+	} else if c.folder != "" {
+		return rpc.NewFault(rpc.StillRunning, "the last lease of "+name+" ends in a moment: try again")
+	}
+	if _, err := folders.make(name); err != nil {
+		return err
+	}
+	c.seized, c.released, p.claims[name] = true, false, c
+	return os.WriteFile(folders.seizedFile(name), nil, 0o600)
+}
+
+// problems tells doctor of the voters.
+func (p *Part) problems() (found []doctor.Problem) {
+	if p.policy.Load().rules == nil {
+		return nil
+	}
+	if why := p.NoMajority(); why != "" {
+		found = append(found, doctor.Problem{Severity: doctor.Error, Check: doctor.Majority, Problem: why + ", so no process under QUORUM runs here",
+			Cure: "bring the voters back; supervisorctl seize starts a process all the same"})
+	} else if v := p.view.Load(); v != nil && v.Majority {
+		configured, _ := p.configuredVoters()
+		found = voterWarnings(v.Voters, configured, p.absentVoters(v.Voters))
+	}
+	if why := base.VotersWarning(p.Voters()); why != "" {
+		found = append(found, doctor.Problem{Severity: doctor.Warning, Check: doctor.Majority, Problem: why, Cure: "name three or five voters in core_identifiers"})
+	}
+	return found
+}

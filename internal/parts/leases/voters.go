@@ -1,0 +1,209 @@
+package leases
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/supvisors/supvisors/internal/api/doctor"
+	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/cluster/lease"
+	"github.com/supvisors/supvisors/internal/daemon/base"
+	"github.com/supvisors/supvisors/internal/node/certs"
+	"github.com/supvisors/supvisors/internal/supervisor/fence"
+	"github.com/supvisors/supvisors/rpc"
+)
+
+// Voters implements service.Owners. It returns the voters in force, which lag behind the configuration during a change.
+func (p *Part) Voters() []string {
+	if v := p.view.Load(); v != nil && v.Voters != nil {
+		return v.Voters
+	}
+	voters, _ := p.configuredVoters()
+	return voters
+}
+
+// configuredVoters returns the voters of the configuration that was read last, else the first three or five nodes that
+// have joined. Only in that case, first is the oldest node. Nodes that have left the cluster do not count.
+func (p *Part) configuredVoters() (voters []string, first string) {
+	b := p.base
+	cfg, options, view := b.Supervisor.Loaded(), b.Cluster.Options, b.Cluster.View()
+	if cfg.Supvisors == nil {
+		cfg = b.Config
+	}
+	var known []cluster.Identity
+	var left []string
+	for _, i := range view.Instances {
+		known = append(known, i.Identity)
+		if i.Absence.Kind == cluster.TookLeave {
+			left = append(left, i.Nick)
+		}
+	}
+	if len(cfg.Supvisors.CoreIdentifiers) > 0 { // They may name stereotypes, or nodes that no list names.
+		options.Instances = known
+	}
+	voters = base.Voters(cfg, options)
+	if voters == nil && b.Identity != nil && len(cfg.Supvisors.CoreIdentifiers) == 0 {
+		return oldestMembers(b.Identity.Shared().Nodes)
+	}
+	return slices.DeleteFunc(voters, func(nick string) bool { return slices.Contains(left, nick) }), ""
+}
+
+// oldestMembers returns the sorted nicks of the first three or five members that were not removed, and the oldest one.
+func oldestMembers(nodes map[string]certs.Member) (nicks []string, first string) {
+	members := slices.SortedFunc(maps.Values(nodes), func(a, b certs.Member) int {
+		return cmp.Or(cmp.Compare(a.Joined, b.Joined), cmp.Compare(a.Nick, b.Nick))
+	})
+	members = slices.DeleteFunc(members, func(m certs.Member) bool { return m.Removed })
+	most := 3
+	if len(members) >= 5 {
+		most = 5
+	}
+	for _, m := range members[:min(most, len(members))] {
+		nicks, first = append(nicks, m.Nick), cmp.Or(first, m.Nick)
+	}
+	slices.Sort(nicks)
+	return nicks, first
+}
+
+// followVoters gives the core the configured voters, and logs changes of the voters in force.
+func (d *driver) followVoters() {
+	d.checked = fence.Now()
+	d.core.SetVoters(d.configuredVoters())
+	voters := d.Voters()
+	if slices.Equal(voters, d.voters) {
+		return
+	}
+	d.voters = voters
+	d.base.Cluster.Log.Info("the voters are " + strings.Join(voters, ", "))
+	if warning := base.VotersWarning(voters); warning != "" {
+		d.base.Cluster.Log.Warn(warning)
+	}
+}
+
+// describeObstacle explains why the node has no majority.
+func describeObstacle(obstacle lease.Obstacle, voters, configured []string) string {
+	const confirm = "run supervisorctl confirm-voters"
+	list := func(nicks []string) string { return strings.Join(nicks, ", ") }
+	switch {
+	case obstacle == lease.Unconfirmed:
+		return "no majority, because this node was restored from a backup and hears no node that was not " +
+			"(if no such node is left, " + confirm + ")"
+	case len(voters) == 0:
+		return "no majority, because there are no voters: set core_identifiers to the nicks of three nodes"
+	case obstacle == lease.FirstNodeAbsent:
+		return "no majority, because the first vote needs the oldest node (if it is gone, " + confirm + ")"
+	case obstacle == lease.TooFewConfigured:
+		return "no majority of the configured voters " + list(configured) + " is in reach"
+	case len(configured) > 0 && !slices.Equal(voters, configured):
+		return "no majority of the voters " + list(voters) + " is in reach, and the change to " + list(configured) +
+			" needs one (if they are gone for good, " + confirm + ")"
+	}
+	return "no majority of the voters " + list(voters) + " is in reach"
+}
+
+// ConfirmVoters implements service.Owners.
+func (p *Part) ConfirmVoters() ([]string, error) {
+	d, v := p.driver.Load(), p.view.Load()
+	voters, _ := p.configuredVoters()
+	switch {
+	case d == nil || v == nil:
+		return nil, rpc.NewFault(rpc.NotApplicable, "no rule says QUORUM, so there is nothing to confirm")
+	case v.Majority:
+		return nil, rpc.NewFault(rpc.NotApplicable, "there is a majority of the voters, so there is nothing to confirm")
+	case len(voters) == 0:
+		return nil, rpc.NewFault(rpc.NotApplicable, "there are no voters: set core_identifiers to three nicks")
+	}
+	d.turn(func() {
+		d.followVoters()
+		d.core.ConfirmVoters()
+	})
+	return voters, nil
+}
+
+// retireTimeout limits the wait for a change of the voters, beyond the wait of a new group for earlier leases.
+const retireTimeout = 5 * time.Second
+
+// RetireVoter implements service.Owners.
+func (p *Part) RetireVoter(ctx context.Context, nick string) error {
+	isVoter := func() bool { return p.policy.Load().rules != nil && slices.Contains(p.Voters(), nick) }
+	if identity := p.base.Identity; identity != nil {
+		identity.SetRemoved(nick, true)
+	}
+	ctx, cancel := context.WithTimeout(ctx, p.lease+retireTimeout)
+	defer cancel()
+	ticker := time.NewTicker(lease.TickPeriod(p.lease))
+	defer ticker.Stop()
+	configured, _ := p.configuredVoters()
+	for isVoter() && len(configured) > 0 && !slices.Contains(configured, nick) && ctx.Err() == nil {
+		<-ticker.C
+	}
+	voters := p.Voters()
+	absent := p.absentVoters(voters)
+	isNeeded := !slices.Contains(absent, nick) && spareVoters(len(voters), len(absent)) == 0
+	if !isVoter() || !isNeeded || len(voters) == 1 && len(p.base.Cluster.View().Instances) == 1 {
+		return nil
+	}
+	if identity := p.base.Identity; identity != nil {
+		identity.SetRemoved(nick, false)
+	}
+	return errors.New("it is not removed, because the voters " + strings.Join(voters, ", ") +
+		" have no majority without it: bring the other voters back, or replace it in core_identifiers and run reread")
+}
+
+// absentVoters returns the voters with which this node has no completed handshake.
+func (p *Part) absentVoters(voters []string) []string {
+	view := p.base.Cluster.View()
+	return slices.DeleteFunc(slices.Clone(voters), func(nick string) bool {
+		return nick == view.Self.Nick || slices.ContainsFunc(view.Instances, func(i *cluster.InstanceView) bool {
+			return i.Nick == nick && (i.State == cluster.InstanceRunning || i.State == cluster.InstanceChecked)
+		})
+	})
+}
+
+// spareVoters returns how many more voters can be lost before the majority ends. It is negative without a majority.
+func spareVoters(voters, absent int) int { return voters - absent - (voters/2 + 1) }
+
+// voterWarnings reports a majority that the next loss would end, and a change of the voters that is not complete.
+func voterWarnings(voters, configured, absent []string) (found []doctor.Problem) {
+	if len(absent) > 0 && spareVoters(len(voters), len(absent)) <= 0 {
+		found = append(found, doctor.Problem{Severity: doctor.Warning, Check: doctor.Majority,
+			Problem: "the loss of one more voter ends the majority; out of reach: " + strings.Join(absent, ", "),
+			Cure:    "bring the voters back, or replace them: edit core_identifiers and run reread, or use remove-node"})
+	}
+	if len(configured) > 0 && !slices.Equal(voters, configured) {
+		found = append(found, doctor.Problem{Severity: doctor.Warning, Check: doctor.Majority,
+			Problem: "the voters are still " + strings.Join(voters, ", ") + ", not " + strings.Join(configured, ", "),
+			Cure: "run supervisorctl reread on all nodes, with the same voters in each file; " +
+				"the new voters must be up, run this release and be able to write their state folders"})
+	}
+	return found
+}
+
+// voterMetrics reports the margin of the majority while a rule says QUORUM.
+type voterMetrics struct{ part *Part }
+
+var spareVotersDesc = prometheus.NewDesc("supvisors_spare_voters",
+	"How many more voters can be lost before the majority ends; -1 without a majority.", nil, nil)
+
+// Describe implements prometheus.Collector.
+func (voterMetrics) Describe(descs chan<- *prometheus.Desc) { descs <- spareVotersDesc }
+
+// Collect implements prometheus.Collector.
+func (m voterMetrics) Collect(metrics chan<- prometheus.Metric) {
+	if m.part.policy.Load().rules == nil {
+		return
+	}
+	voters := m.part.Voters()
+	spare := max(0, spareVoters(len(voters), len(m.part.absentVoters(voters))))
+	if m.part.NoMajority() != "" {
+		spare = -1
+	}
+	metrics <- prometheus.MustNewConstMetric(spareVotersDesc, prometheus.GaugeValue, float64(spare))
+}

@@ -1,0 +1,110 @@
+package legacyui
+
+import (
+	"net/http"
+	"strings"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/api/doctor"
+	"github.com/supvisors/supvisors/internal/caller"
+	"github.com/supvisors/supvisors/internal/process"
+)
+
+// statusPage is the table of processes.
+type statusPage struct {
+	Message string
+	Rows    []row
+	Version string
+	Year    int
+}
+
+// row is one process. Its links are relative: the page may be behind a proxy that adds a prefix.
+type row struct {
+	Shade       bool
+	State       string
+	Class       string
+	Description string
+	Name        string
+	Tail        string
+	Links       []link
+}
+
+// link is an action that is offered; without a name it keeps the place of one that is not.
+type link struct {
+	Name string
+	Href string
+	New  bool // opens another tab
+}
+
+// rowSize is about what a process takes while the page is made and read, in bytes.
+const rowSize = 4 << 10
+
+// status serves the table of processes, and does what its links ask for. HEAD does nothing.
+func (p *Pages) status(w http.ResponseWriter, r *http.Request) {
+	if word := field(r, "action"); word != "" && r.Method != http.MethodHead {
+		p.act(w, r, word)
+		return
+	}
+	now := time.Now()
+	page := statusPage{Message: field(r, "message"), Version: p.Version, Year: now.Year()}
+	who, processes := caller.From(r.Context()), p.Processes()
+	if err := p.Table.Reserve(r.Context(), int64(len(processes))*rowSize); err != nil {
+		p.busy(w, err)
+		return
+	}
+	for _, proc := range processes {
+		if who.May(proc.Info.Namespec().String()) {
+			page.Rows = append(page.Rows, newRow(proc.Info, now, len(page.Rows)%2 == 1))
+		}
+	}
+	p.show(w, http.StatusOK, page)
+}
+
+func newRow(i process.Info, now time.Time, shade bool) row {
+	name := i.Namespec().String()
+	r := row{
+		Shade: shade, State: strings.ToLower(i.State.String()), Class: class(i.State), Description: i.Description(now, time.Local),
+		Name: name, Tail: "tail.html?processname=" + quote(name), Links: links(name, i.State, !i.NextRun.IsZero()),
+	}
+	for _, problem := range doctor.Process(&i, now) {
+		if problem.Check == doctor.Flapping || problem.Check == doctor.Unhealthy { // its state alone looks well
+			r.Class, r.Description = class(process.Fatal), string(problem.Check)+", "+r.Description
+		}
+	}
+	return r
+}
+
+// class is the name under which the style sheet knows a state.
+func class(s process.State) string {
+	switch s {
+	case process.Running:
+		return "statusrunning"
+	case process.Fatal, process.Backoff:
+		return "statuserror"
+	}
+	return "statusnominal"
+}
+
+// links are the actions on a process in the order of the page: two places for what its state allows, then its logs.
+func links(name string, s process.State, scheduled bool) []link {
+	quoted := quote(name)
+	do := func(text, word string) link {
+		return link{Name: text, Href: "index.html?processname=" + quoted + "&action=" + word}
+	}
+	var first, second link
+	switch s {
+	case process.Running:
+		first, second = do("Restart", "restart"), do("Stop", "stop")
+	case process.Starting, process.Backoff:
+		second = do("Stop", "stop")
+	case process.Stopped, process.Exited, process.Fatal:
+		if first = do("Start", "start"); scheduled {
+			second = do("Stop", "stop")
+		}
+	}
+	return []link{
+		first, second, do("Clear Log", "clearlog"),
+		{Name: "Tail -f Stdout", Href: "logtail/" + quoted, New: true},
+		{Name: "Tail -f Stderr", Href: "logtail/" + quoted + "/stderr", New: true},
+	}
+}

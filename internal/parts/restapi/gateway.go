@@ -1,0 +1,166 @@
+// Package restapi is the command "supvisors rest": the REST interface before a daemon that runs elsewhere.
+package restapi
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"net"
+	"net/http"
+	"os"
+	"os/signal"
+	"slices"
+	"strconv"
+	"strings"
+	"syscall"
+
+	"golang.org/x/net/netutil"
+
+	"github.com/supvisors/supvisors/internal/api"
+	"github.com/supvisors/supvisors/internal/auth"
+	"github.com/supvisors/supvisors/internal/caller"
+	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/daemon/build"
+	"github.com/supvisors/supvisors/internal/listener"
+	"github.com/supvisors/supvisors/rest"
+	"github.com/supvisors/supvisors/rpc"
+)
+
+const gatewayUsage = `supvisors rest -- serve the REST interface of a daemon that runs elsewhere, Supervisor's own too.
+
+Usage: supvisors rest -u URL [options]
+
+-u/--supervisor_url URL -- http://host:port, https://host:port or unix:///path of the daemon; SUPERVISOR_SERVER_URL is the default.
+    SUPERVISOR_USERNAME and SUPERVISOR_PASSWORD are given to it, unless the URL has its own
+-h/--host HOST -- the address to listen to (default 127.0.0.1); every client that reaches it may do everything
+-p/--port PORT -- the port to listen to (default 5000)
+-d/--debug -- say more
+--help, or -h without a host -- print this text and exit
+`
+
+var gatewayFlags = []config.CommandFlag{{Short: "u", Long: "supervisor_url", Arg: true}, {Short: "h", Long: "host", Arg: true},
+	{Short: "p", Long: "port", Arg: true}, {Short: "d", Long: "debug"}, {Long: "help"}}
+
+// maxGatewayReply is how large a reply of the daemon may be, in bytes: with its value, it takes all that one request may hold.
+const maxGatewayReply = 72 << 20
+
+// gatewayOptions are what the command line of the gateway says.
+type gatewayOptions struct {
+	client  rpc.ClientConfig
+	address listener.Address
+	level   slog.Level
+	help    bool
+}
+
+// parseGateway reads the command line; getenv is os.Getenv.
+func parseGateway(args []string, getenv func(string) string) (gatewayOptions, error) {
+	o := gatewayOptions{address: listener.Address{Host: "127.0.0.1", Port: 5000},
+		client: rpc.ClientConfig{URL: getenv("SUPERVISOR_SERVER_URL"), User: getenv("SUPERVISOR_USERNAME"), Password: getenv("SUPERVISOR_PASSWORD")}}
+	// -h is short for --host here. Without a host, it asks for help as in every other command.
+	if i := slices.Index(args, "-h"); i >= 0 && (i+1 == len(args) || strings.HasPrefix(args[i+1], "-")) {
+		args = slices.Concat(args[:i], []string{"--help"}, args[i+1:])
+	}
+	given, words, err := config.Getopt(args, gatewayFlags)
+	if err != nil {
+		return o, err
+	}
+	if len(words) > 0 {
+		return o, fmt.Errorf("positional arguments are not supported: %q", words)
+	}
+	for _, g := range given {
+		switch gatewayFlags[g.Index].Long {
+		case "supervisor_url":
+			o.client.URL = g.Arg
+		case "host":
+			o.address.Host = g.Arg
+		case "port":
+			if o.address.Port, err = strconv.Atoi(g.Arg); err != nil || o.address.Port < 0 || o.address.Port > 65535 {
+				return o, fmt.Errorf("%s: %q is not a port", g.Name, g.Arg)
+			}
+		case "debug":
+			o.level = slog.LevelDebug
+		case "help":
+			o.help = true
+		}
+	}
+	if o.client.URL == "" && !o.help {
+		return o, errors.New("the daemon is not named: -u URL or SUPERVISOR_SERVER_URL is needed")
+	}
+	return o, nil
+}
+
+// Main serves REST in front of another daemon until it is told to end, and returns the exit status.
+func Main(args []string, stdout, stderr io.Writer) int {
+	o, err := parseGateway(args, os.Getenv)
+	if err == nil && o.help {
+		fmt.Fprint(stdout, gatewayUsage)
+		return 0
+	}
+	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, syscall.SIGINT)
+	defer stop()
+	if err == nil {
+		err = o.serve(ctx, slog.New(slog.NewTextHandler(stderr, &slog.HandlerOptions{Level: o.level})))
+	}
+	if err != nil {
+		fmt.Fprintln(stderr, "Error:", err)
+		return 2
+	}
+	return 0
+}
+
+// serve lets clients in until ctx ends.
+func (o gatewayOptions) serve(ctx context.Context, logger *slog.Logger) error {
+	var table *rpc.Table
+	o.client.MaxReply = maxGatewayReply
+	o.client.Reserve = func(ctx context.Context, n int64) error { return table.Reserve(ctx, n) }
+	// The gateway may run as root. The header keeps the daemon from taking the gateway's clients for root.
+	o.client.Prepare = func(r *http.Request, _ []byte) error {
+		r.Header.Set("Via", "1.1 supvisors-rest")
+		return nil
+	}
+	client, err := rpc.NewClient(o.client)
+	if err != nil {
+		return err
+	}
+	table, err = api.Remote(func(ctx context.Context, method string, args rpc.Args) (value any, err error) {
+		err = client.Call(ctx, method, &value, args...)
+		return value, err
+	})
+	if err != nil {
+		return err
+	}
+	handler, err := rest.New(rest.Config{Table: table, Version: build.Version, Log: logger})
+	if err != nil {
+		return err
+	}
+	ln, err := o.address.Listen(ctx)
+	if err != nil {
+		return err
+	}
+	logger.Info("rest gateway is open", "address", ln.Addr())
+	if !ln.Addr().(*net.TCPAddr).IP.IsLoopback() {
+		logger.Warn("every client that reaches this address may do everything that the daemon does")
+	}
+	nowhere := func(context.Context, string, string, bool) {} // there is no history
+	callers := auth.Authenticator{Gate: auth.NewGate(nowhere), Hosts: &auth.KnownHosts{Names: auth.HostNames(), Allowed: []string{o.address.Host}, Log: logger}}
+	server := listener.NewServer(callers.Protect(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path == "/" {
+			http.Redirect(w, r, "/swagger/", http.StatusFound)
+			return
+		}
+		handler.ServeHTTP(w, r)
+	}), auth.Route{Door: caller.REST, Judges: true}), logger)
+	context.AfterFunc(ctx, func() {
+		soon, cancel := context.WithTimeout(context.Background(), listener.Goodbye)
+		defer cancel()
+		if server.Shutdown(soon) != nil {
+			server.Close() // what waits for the daemon waits in vain
+		}
+	})
+	if err := server.Serve(netutil.LimitListener(ln, listener.RestClients)); !errors.Is(err, http.ErrServerClosed) {
+		return err
+	}
+	return nil
+}
