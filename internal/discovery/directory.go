@@ -121,7 +121,8 @@ func (d *Directory) Snapshot() *Snapshot {
 
 // known returns the last answer if it still holds, and else what the next one is made from.
 func (d *Directory) known() (a answer, current bool) {
-	if a.changes = d.changes.Load(); d.cluster != nil {
+	a.changes = d.changes.Load()
+	if d.cluster != nil {
 		a.view = d.cluster.View()
 	}
 	if last := d.last.Load(); last != nil && last.changes == a.changes && last.view == a.view {
@@ -201,7 +202,9 @@ func (s *Snapshot) addPeers(v *cluster.View, addresses map[string]string) {
 func (s Services) add(offered []process.Service, e Endpoint, up bool) {
 	for _, one := range offered {
 		list := s[one.Name]
-		if e.Service, e.Port = one.Name, one.Port; up {
+		e.Service = one.Name
+		e.Port = one.Port
+		if up {
 			list = append(list, e)
 		}
 		s[one.Name] = list

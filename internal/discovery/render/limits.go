@@ -130,7 +130,9 @@ func formattedSize(format string, args []any) int64 {
 func addCheckpoints(t *template.Template) {
 	const source = "{{_step}}{{_enter}}{{_leave}}"
 	calls := template.Must(template.New("").Funcs(new(limiter).functions()).Parse(source)).Root.Nodes
-	step, enter, leave := calls[0], calls[1], calls[2]
+	step := calls[0]
+	enter := calls[1]
+	leave := calls[2]
 	for _, defined := range t.Templates() {
 		addToLoops(defined.Root, step)
 		defined.Root.Nodes = slices.Concat([]parse.Node{enter}, defined.Root.Nodes, []parse.Node{leave})

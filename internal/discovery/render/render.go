@@ -38,7 +38,12 @@ func Load(cfg *config.Config) (all []Template, err error) {
 	for _, section := range cfg.Templates {
 		t := Template{Template: section}
 		if err := t.parse(); err != nil {
-			problems = append(problems, config.Problem{Pos: t.Pos, Section: "template:" + t.Name, Key: "source", Text: err.Error()})
+			problems = append(problems, config.Problem{
+				Pos:     t.Pos,
+				Section: "template:" + t.Name,
+				Key:     "source",
+				Text:    err.Error(),
+			})
 		}
 		all = append(all, t)
 	}
@@ -60,7 +65,8 @@ func (t *Template) parse() error {
 	}
 	t.SourceSum = fmt.Sprintf("%x", sha256.Sum256(text.buffer.Bytes()))
 	source := strings.TrimPrefix(text.buffer.String(), "\ufeff")
-	if t.parsed, err = template.New(t.Source).Funcs(functions("", nil)).Parse(source); err != nil {
+	t.parsed, err = template.New(t.Source).Funcs(functions("", nil)).Parse(source)
+	if err != nil {
 		return plain(err)
 	}
 	addCheckpoints(t.parsed)

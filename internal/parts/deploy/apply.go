@@ -41,7 +41,8 @@ func (p *Part) ApplySet(ctx context.Context, q api.SetRequest) (api.Rollout, err
 			"the set has errors and was not applied; supervisorctl apply --plan lists them")
 	case plan.New || plan.Ends != "":
 		var r rollout.Rollout
-		if r, err = p.begin(ctx, request{plan.order, plan.Epoch, plan.Ends != ""}); err == nil {
+		r, err = p.begin(ctx, request{plan.order, plan.Epoch, plan.Ends != ""})
+		if err == nil {
 			p.holdUntilPrepared(r, plan.withdraw)
 			return api.RolloutOf(r), nil
 		}
@@ -51,14 +52,16 @@ func (p *Part) ApplySet(ctx context.Context, q api.SetRequest) (api.Rollout, err
 }
 
 func (p *Part) planSet(ctx context.Context, q api.SetRequest) (plan setPlan, err error) {
-	subject, c := rollout.Of(rollout.Set, q.Name), p.census(ctx)
+	subject := rollout.Of(rollout.Set, q.Name)
+	c := p.census(ctx)
 	plan.withdraw, plan.Epoch = func() {}, rollout.Epoch(c.rollouts, subject)
 	plan.ID = fmt.Sprint(plan.Epoch)
 	if busy, ok := errors.AsType[*rollout.BusyError](rollout.Busy(c.rollouts, subject)); ok {
 		if q.Files != nil || busy.Subject != subject {
 			return plan, asFault(busy)
 		}
-		plan.order, plan.Ends, plan.ID = rollout.Order{Subject: subject, By: caller.From(ctx)}, busy.Error(), plan.ID+"-running"
+		plan.order, plan.Ends, plan.ID = rollout.Order{Subject: subject, By: caller.From(ctx)}, busy.Error(), plan.ID+
+			"-running"
 		return plan, nil
 	}
 	set, version := files(q.Files), rollout.Version{}
@@ -67,10 +70,12 @@ func (p *Part) planSet(ctx context.Context, q api.SetRequest) (plan setPlan, err
 		if err != nil {
 			return plan, err
 		}
-		if set, err = p.sets.fetchFiles(ctx, subject, v.Sum, ""); err != nil {
+		set, err = p.sets.fetchFiles(ctx, subject, v.Sum, "")
+		if err != nil {
 			return plan, failure("%s: %v", subject.Title(v), err)
 		}
-		version.Restores, version.Replaces = v.Number, v.Replaces
+		version.Restores = v.Number
+		version.Replaces = v.Replaces
 	}
 	plan.withdraw, plan.Sum = p.sets.offer(set), set.sum()
 	version.Sum = plan.Sum
@@ -83,7 +88,8 @@ func (p *Part) planSet(ctx context.Context, q api.SetRequest) (plan setPlan, err
 	for _, node := range slices.Sorted(maps.Keys(t.surveys)) {
 		s, has := t.surveys[node], c.nodes[node]
 		plan.Nodes = append(plan.Nodes, api.NodePlan{Node: node, Steps: s.Steps})
-		plan.New = plan.New || has.Holdings[subject].InUse().Sum != plan.Sum || has.Differs[subject] != "" || len(s.Steps)+len(s.Rules) > 0
+		plan.New = plan.New || has.Holdings[subject].InUse().Sum != plan.Sum || has.Differs[subject] != "" ||
+			len(s.Steps)+len(s.Rules) > 0
 		rules = append(rules, s.Rules...)
 		if limits == nil { // all nodes see the same ones
 			limits = s.Limits
@@ -105,7 +111,8 @@ func (p *Part) planSet(ctx context.Context, q api.SetRequest) (plan setPlan, err
 // Fleet implements api.Rollouts.
 func (p *Part) Fleet(ctx context.Context) (f api.FleetStatus) {
 	c := p.census(ctx)
-	subjects, newest := []rollout.Subject{rollout.Of(rollout.Set, rollout.MainSet)}, rollout.Rollout{}
+	subjects := []rollout.Subject{rollout.Of(rollout.Set, rollout.MainSet)}
+	newest := rollout.Rollout{}
 	for _, r := range c.rollouts {
 		if r.Subject.Kind() != rollout.Set {
 			continue
@@ -124,8 +131,15 @@ func (p *Part) Fleet(ctx context.Context) (f api.FleetStatus) {
 		for _, node := range nodes {
 			h := c.nodes[node].Holdings[subject]
 			v := h.InUse()
-			f.Nodes = append(f.Nodes, api.NodeSet{Node: node, Name: subject.Name(), Set: v.Number, Sum: v.Sum, Since: float64(h.Since), User: v.User,
-				Differs: c.differs(node, subject)})
+			f.Nodes = append(f.Nodes, api.NodeSet{
+				Node:    node,
+				Name:    subject.Name(),
+				Set:     v.Number,
+				Sum:     v.Sum,
+				Since:   float64(h.Since),
+				User:    v.User,
+				Differs: c.differs(node, subject),
+			})
 		}
 	}
 	return f
@@ -133,7 +147,8 @@ func (p *Part) Fleet(ctx context.Context) (f api.FleetStatus) {
 
 // differs says how a node differs from the complete set, "" if it does not.
 func (c census) differs(node string, subject rollout.Subject) string {
-	r, has := latest(c.rollouts, subject), c.nodes[node]
+	r := latest(c.rollouts, subject)
+	has := c.nodes[node]
 	switch v := has.Holdings[subject].InUse(); {
 	case errors.Is(c.missing[node], errStranger):
 		return errStranger.Error()

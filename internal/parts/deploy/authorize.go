@@ -54,7 +54,8 @@ func (t terms) authorizeReading(name string) error {
 // authorizeTask checks the stored author of a version before this node takes that version. The node may have been
 // down, or not yet in the cluster, when the other nodes checked the request.
 func (d *driver) authorizeTask(t rollout.Task) error {
-	takesVersion := t.Action == rollout.Prepare || t.Action == rollout.Adopt && (t.Version.Number > 0 || t.Rollout.Again)
+	takesVersion := t.Action == rollout.Prepare ||
+		t.Action == rollout.Adopt && (t.Version.Number > 0 || t.Rollout.Again)
 	if !takesVersion {
 		return nil
 	}

@@ -31,7 +31,9 @@ func (b *backoff) start() {
 func (d *driver) retryCatchUps() {
 	var timer backoff
 	for started := d.base.Started; ; {
-		now, isBehind, isWaiting := d.snapshot(), false, false
+		now := d.snapshot()
+		isBehind := false
+		isWaiting := false
 		for _, h := range now.Holdings {
 			isBehind = isBehind || h.Behind != ""
 			isWaiting = isWaiting || h.Behind != "" && !h.Retries
@@ -44,7 +46,8 @@ func (d *driver) retryCatchUps() {
 		select {
 		case <-now.stale:
 		case <-started:
-			started, timer = nil, backoff{}
+			started = nil
+			timer = backoff{}
 		case <-timer.due:
 			timer.due = nil
 			d.do((*rollout.Core).Retry)
@@ -93,10 +96,16 @@ func (d *driver) describeCatchUp() string {
 // problems tells doctor which nodes do not have the complete version of a set or a release.
 func (p *Part) problems() (found []doctor.Problem) {
 	add := func(severity doctor.Severity, problem, cure string) {
-		found = append(found, doctor.Problem{Severity: severity, Check: doctor.Behind, Problem: base.OneLine(problem), Cure: cure})
+		found = append(found, doctor.Problem{
+			Severity: severity,
+			Check:    doctor.Behind,
+			Problem:  base.OneLine(problem),
+			Cure:     cure,
+		})
 	}
 	if reason := p.describeCatchUp(); reason != "" {
-		add(doctor.Warning, "no program has started, because "+reason, "wait for it; a release has to be fetched and prepared")
+		add(doctor.Warning, "no program has started, because "+reason,
+			"wait for it; a release has to be fetched and prepared")
 	}
 	findings := p.verifyDisk()
 	p.mu.Lock()
@@ -104,7 +113,9 @@ func (p *Part) problems() (found []doctor.Problem) {
 	p.mu.Unlock()
 	const cure = "remove the cause; the node tries again by itself, and at once after supervisorctl reread there"
 	for _, r := range now.Rollouts {
-		h, f, title := now.Holdings[r.Subject], findings[r.Subject], r.Subject.Title(r.Complete())
+		h := now.Holdings[r.Subject]
+		f := findings[r.Subject]
+		title := r.Subject.Title(r.Complete())
 		switch {
 		case h.Behind != "":
 			add(doctor.Error, "this node cannot take "+title+": "+h.Behind, cure)

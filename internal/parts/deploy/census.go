@@ -48,7 +48,8 @@ type census struct {
 func (d *driver) census(ctx context.Context) census {
 	ctx, cancel := context.WithTimeout(ctx, peerPatience)
 	defer cancel()
-	c, self := census{members: d.members(d.view())}, d.base.NodeName()
+	c := census{members: d.members(d.view())}
+	self := d.base.NodeName()
 	c.nodes, c.missing = askAll(ctx, d, append([]string{self}, c.up...), statusPath, d.status, struct{}{})
 	for _, node := range c.down {
 		c.missing[node] = errors.New("it is down")
@@ -57,7 +58,8 @@ func (d *driver) census(ctx context.Context) census {
 		delete(c.nodes, node)
 		c.missing[node] = errStranger
 	}
-	if c.rollouts = c.nodes[c.master].Rollouts; c.rollouts == nil {
+	c.rollouts = c.nodes[c.master].Rollouts
+	if c.rollouts == nil {
 		c.rollouts = c.nodes[self].Rollouts
 	}
 	return c
@@ -74,7 +76,8 @@ func latest(all []rollout.Rollout, subject rollout.Subject) rollout.Rollout {
 // earlier returns a version that a node keeps; with the number 0, the one that the complete version has replaced.
 func (c census) earlier(subject rollout.Subject, number int) (rollout.Version, error) {
 	r := latest(c.rollouts, subject)
-	if number = cmp.Or(number, r.Complete().Replaces); number == 0 {
+	number = cmp.Or(number, r.Complete().Replaces)
+	if number == 0 {
 		return rollout.Version{}, failure("there is no %s before this one", subject.Kind())
 	}
 	for _, node := range slices.Sorted(maps.Keys(c.nodes)) {

@@ -25,7 +25,8 @@ type terms struct {
 func (r *releases) describe(who caller.Caller, s *status) {
 	s.Releases = map[string]terms{}
 	for _, section := range r.base.Supervisor.Loaded().Releases {
-		t, restarts := terms{MaxBytes: section.MaxBytes, AsRoot: section.User == "" && os.Geteuid() == 0}, false
+		t := terms{MaxBytes: section.MaxBytes, AsRoot: section.User == "" && os.Geteuid() == 0}
+		restarts := false
 		for _, p := range r.base.Supervisor.Processes() {
 			if section.Restarts(p.Spec) {
 				restarts, t.Foreign = true, t.Foreign || !who.May(p.Spec.Namespec().String())
@@ -44,7 +45,9 @@ func (c census) permit(name string) (all terms, err error) {
 			if !found || t.MaxBytes < all.MaxBytes {
 				all.MaxBytes = t.MaxBytes
 			}
-			found, all.Foreign, all.AsRoot = true, all.Foreign || t.Foreign, all.AsRoot || t.AsRoot
+			found = true
+			all.Foreign = all.Foreign || t.Foreign
+			all.AsRoot = all.AsRoot || t.AsRoot
 		}
 	}
 	if !found {
@@ -64,7 +67,8 @@ func (p *Part) draftRelease(ctx context.Context, c census, q question, o api.Rol
 		return request{}, failure("%s", strings.Join(lines, "\n"))
 	}
 	if !q.Again {
-		if t.Migrator, err = t.chooseMigrator(c.master); err != nil {
+		t.Migrator, err = t.chooseMigrator(c.master)
+		if err != nil {
 			return request{}, err
 		}
 	}
@@ -85,7 +89,8 @@ func (t *draft) requireArchive() {
 
 // DeployBack implements api.Rollouts.
 func (p *Part) DeployBack(ctx context.Context, name string, number int, o api.RolloutOptions) (api.Rollout, error) {
-	subject, c := rollout.Of(rollout.Release, name), p.census(ctx)
+	subject := rollout.Of(rollout.Release, name)
+	c := p.census(ctx)
 	terms, err := c.permit(name)
 	if err != nil {
 		return api.Rollout{}, err
@@ -112,7 +117,9 @@ func wasWithdrawn(r rollout.Rollout) bool {
 	return !r.Again && (r.Phase == rollout.Back || r.Phase == rollout.Failed)
 }
 
-func (p *Part) draftBack(ctx context.Context, c census, subject rollout.Subject, number int, o api.RolloutOptions) (request, error) {
+func (p *Part) draftBack(
+	ctx context.Context, c census, subject rollout.Subject, number int, o api.RolloutOptions,
+) (request, error) {
 	last := latest(c.rollouts, subject)
 	if last.Phase != 0 && !last.Phase.Ended() {
 		return request{Order: rollout.Order{Subject: subject, By: caller.From(ctx)}, Abort: true}, nil
@@ -176,9 +183,18 @@ func (c census) releases(subject rollout.Subject) (rows []api.Release) {
 			if v.Number == 0 {
 				continue
 			}
-			at := slices.IndexFunc(rows, func(row api.Release) bool { return row.Number == v.Number && row.Sum == v.UserSum() })
+			at := slices.IndexFunc(rows, func(row api.Release) bool {
+				return row.Number == v.Number && row.Sum == v.UserSum()
+			})
 			if at < 0 {
-				at, rows = len(rows), append(rows, api.Release{Name: subject.Name(), Number: v.Number, File: v.File, Sum: v.UserSum(), Since: float64(v.Since), User: v.User})
+				at, rows = len(rows), append(rows, api.Release{
+					Name:   subject.Name(),
+					Number: v.Number,
+					File:   v.File,
+					Sum:    v.UserSum(),
+					Since:  float64(v.Since),
+					User:   v.User,
+				})
 			}
 			if v.Is(used) && !slices.Contains(rows[at].Nodes, node) {
 				rows[at].Nodes = append(rows[at].Nodes, node)
@@ -210,7 +226,8 @@ func (c census) releaseDifferences(subject rollout.Subject) (all []api.ReleaseDi
 	for _, node := range slices.Sorted(slices.Values(nodes)) {
 		has := c.nodes[node]
 		_, hasSection := has.Releases[subject.Name()]
-		v, text := has.Holdings[subject].InUse(), has.Differs[subject]
+		v := has.Holdings[subject].InUse()
+		text := has.Differs[subject]
 		switch {
 		case r.Phase == 0, c.missing[node] == nil && !hasSection:
 			continue

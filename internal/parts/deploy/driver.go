@@ -87,14 +87,21 @@ type snapshot struct {
 }
 
 func (d *driver) open(b *base.Base, saved rollout.Saved, kinds map[string]kind) {
-	d.base, d.kinds, d.awake, d.caughtUp = b, kinds, make(chan struct{}), make(chan struct{})
+	d.base = b
+	d.kinds = kinds
+	d.awake = make(chan struct{})
+	d.caughtUp = make(chan struct{})
 	d.ctx, d.stop = context.WithCancel(context.Background())
 	d.trials = map[rollout.Subject]*openTrial{}
 	d.verified = make(chan struct{}, 1)
 	d.wake = sync.OnceFunc(func() { close(d.awake) })
-	d.cancels, d.unsent, d.ran = map[rollout.Subject]context.CancelFunc{}, map[string]bool{}, map[rollout.Subject]map[process.Namespec]bool{}
+	d.cancels = map[rollout.Subject]context.CancelFunc{}
+	d.unsent = map[string]bool{}
+	d.ran = map[rollout.Subject]map[process.Namespec]bool{}
 	cfg := rollout.Config{Self: b.NodeName(), Takes: func(s rollout.Subject) bool { return d.refusal(s) == "" }}
-	cfg.NewID, cfg.IsAlone, cfg.Upgraded = rand.Text, d.isAlone, d.handedOver != nil
+	cfg.NewID = rand.Text
+	cfg.IsAlone = d.isAlone
+	cfg.Upgraded = d.handedOver != nil
 	d.restoreTrials()
 	if c := b.Cluster; c != nil {
 		cfg.Discovery = c.Options.Discovery
@@ -245,7 +252,8 @@ func (d *driver) view() *cluster.View {
 // isAlone reports whether the node is outside any cluster, or its cluster can have no other node.
 func (d *driver) isAlone() bool {
 	v := d.view()
-	return v == nil || v.Self.Standing >= cluster.Withdrawn || len(v.Instances) == 1 && !d.base.Cluster.Options.Discovery
+	return v == nil || v.Self.Standing >= cluster.Withdrawn ||
+		len(v.Instances) == 1 && !d.base.Cluster.Options.Discovery
 }
 
 func (d *driver) members(v *cluster.View) (m members) {
@@ -257,7 +265,8 @@ func (d *driver) members(v *cluster.View) (m members) {
 		m.master = master.Nick
 	}
 	for _, i := range v.Instances {
-		switch m.names = append(append(m.names, i.Nick), i.Stereotypes...); {
+		m.names = append(append(m.names, i.Nick), i.Stereotypes...)
+		switch {
 		case i == v.Self, i.Standing == cluster.Gone, i.Rival != "":
 		case i.State == cluster.InstanceRunning || i.State == cluster.InstanceChecked:
 			m.up = append(m.up, i.Nick)

@@ -118,7 +118,8 @@ func (r *releases) isLinked(dir releaseDir, folder string) bool {
 func (r *releases) renameFolder(dir releaseDir, from, to string) error {
 	name := dir.Release.Name
 	current, _ := dir.current() // Something that is no link has no target.
-	isCurrent, isOlder := dir.resolve(current) == from, dir.resolve(r.olderLink(name)) == from
+	isCurrent := dir.resolve(current) == from
+	isOlder := dir.resolve(r.olderLink(name)) == from
 	if err := dir.Rename(from, to); err != nil {
 		return err
 	}

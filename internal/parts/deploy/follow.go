@@ -30,7 +30,8 @@ func (d *driver) Follow(ctx context.Context, subject rollout.Subject, serial, se
 	defer cancel()
 	now, err := d.await(patience, func(now *snapshot) bool {
 		r := latest(now.Rollouts, subject)
-		return r.ID.Serial > serial || r.ID.Serial == serial && (serial == 0 || r.Phase.Ended() || len(r.Lines()) > seen)
+		return r.ID.Serial > serial || r.ID.Serial == serial &&
+			(serial == 0 || r.Phase.Ended() || len(r.Lines()) > seen)
 	})
 	switch r := latest(now.Rollouts, subject); {
 	case err != nil && (ctx.Err() != nil || patience.Err() == nil):
@@ -42,7 +43,11 @@ func (d *driver) Follow(ctx context.Context, subject rollout.Subject, serial, se
 	case now.replaced[subject].ID.Serial == serial && now.replaced[subject].Phase.Ended():
 		return api.RolloutOf(now.replaced[subject]), nil
 	case r.FromID.Serial == serial:
-		return api.Rollout{Serial: serial, State: rollout.Done.State(), Lines: []string{subject.Title(r.From) + " is in use"}}, nil
+		return api.Rollout{
+			Serial: serial,
+			State:  rollout.Done.State(),
+			Lines:  []string{subject.Title(r.From) + " is in use"},
+		}, nil
 	default:
 		const text = "a later roll-out has taken its place"
 		return api.Rollout{Serial: serial, State: rollout.Back.State(), Text: text, Lines: []string{text}}, nil

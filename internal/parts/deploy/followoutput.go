@@ -39,7 +39,8 @@ func (p *Part) FollowOutput(
 	}
 	subject := rollout.Of(rollout.Release, name)
 	if serial == 0 {
-		serial, seen = latest(p.snapshot().Rollouts, subject).ID.Serial, 0
+		serial = latest(p.snapshot().Rollouts, subject).ID.Serial
+		seen = 0
 	}
 	if p.authorize(caller.From(ctx), subject) != nil {
 		cursor = outputCursor{Ended: true}
@@ -113,7 +114,8 @@ func (p *Part) collectOutput(
 	ctx, cancel := context.WithTimeout(ctx, outputTimeout)
 	defer cancel()
 	nodes := p.outputNodes(r, cursor)
-	responses, errs := make([]outputResponse, len(nodes)), make([]error, len(nodes))
+	responses := make([]outputResponse, len(nodes))
+	errs := make([]error, len(nodes))
 	var requests sync.WaitGroup
 	for i, node := range nodes {
 		requests.Go(func() {

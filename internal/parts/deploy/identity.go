@@ -23,7 +23,8 @@ func (d *driver) identityProblems() []doctor.Problem {
 	for _, node := range now.strangers {
 		found = append(found, doctor.Problem{
 			Severity: doctor.Error, Check: doctor.Behind, Name: node, Cure: strangerRemedy,
-			Problem: node + " and this node have the sets or releases of different clusters, so neither takes the other's",
+			Problem: node +
+				" and this node have the sets or releases of different clusters, so neither takes the other's",
 		})
 	}
 	for _, subject := range slices.Sorted(maps.Keys(now.Holdings)) {
@@ -33,11 +34,13 @@ func (d *driver) identityProblems() []doctor.Problem {
 		}
 		cure := "deploy the release in the cluster, or remove its section on this node"
 		if subject.Kind() == rollout.Set {
-			cure = "run supervisorctl apply --set " + subject.Name() + "; an empty *.conf removes the programs of the set"
+			cure = "run supervisorctl apply --set " + subject.Name() +
+				"; an empty *.conf removes the programs of the set"
 		}
 		found = append(found, doctor.Problem{
 			Severity: doctor.Warning, Check: doctor.Behind, Cure: cure,
-			Problem: "this node uses " + subject.Title(used) + " from before it joined; the cluster has no such " + subject.Kind(),
+			Problem: "this node uses " + subject.Title(used) + " from before it joined; the cluster has no such " +
+				subject.Kind(),
 		})
 	}
 	return found

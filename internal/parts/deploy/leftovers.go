@@ -36,12 +36,16 @@ func (p *Part) unusedVersions() (found []doctor.Problem) {
 	now := p.snapshot()
 	for _, r := range now.Rollouts {
 		var paths []string
-		name, holding, state := r.Subject.Name(), now.Holdings[r.Subject], ""
+		name := r.Subject.Name()
+		holding := now.Holdings[r.Subject]
+		state := ""
 		switch r.Subject.Kind() {
 		case rollout.Set:
-			paths, state = p.sets.unusedFolders(name, holding), "has been empty for over 30 days"
+			paths = p.sets.unusedFolders(name, holding)
+			state = "has been empty for over 30 days"
 		case rollout.Release:
-			paths, state = p.releases.unusedArchives(name), "has no section any more"
+			paths = p.releases.unusedArchives(name)
+			state = "has no section any more"
 		}
 		if len(paths) == 0 {
 			continue
@@ -49,8 +53,9 @@ func (p *Part) unusedVersions() (found []doctor.Problem) {
 		found = append(found, doctor.Problem{
 			Severity: doctor.Warning,
 			Check:    doctor.Disk,
-			Problem:  fmt.Sprintf("the %s %s %s, and this node still keeps its versions", r.Subject.Kind(), name, state),
-			Cure:     "if you need no rollback, remove " + strings.Join(paths, " "),
+			Problem: fmt.Sprintf("the %s %s %s, and this node still keeps its versions", r.Subject.Kind(), name,
+				state),
+			Cure: "if you need no rollback, remove " + strings.Join(paths, " "),
 		})
 	}
 	return found
@@ -78,7 +83,8 @@ func (s *sets) unusedFolders(name string, h rollout.Holding) (dirs []string) {
 func (f files) isBlank() bool {
 	for _, data := range f {
 		for line := range bytes.Lines(data) {
-			if line = bytes.TrimSpace(line); len(line) > 0 && line[0] != ';' && line[0] != '#' {
+			line = bytes.TrimSpace(line)
+			if len(line) > 0 && line[0] != ';' && line[0] != '#' {
 				return false
 			}
 		}

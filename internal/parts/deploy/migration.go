@@ -31,8 +31,9 @@ func (t *draft) chooseMigrator(master string) (string, error) {
 		return "", nil
 	}
 	if s, takesPart := t.surveys[master]; takesPart && s.Migrates == nil {
-		return "", failure("%s has no prepare_once, and the Master %s is too old to run it on another node: add --first %s",
-			t.Nodes[0], master, t.Nodes[i])
+		return "",
+			failure("%s has no prepare_once, and the Master %s is too old to run it on another node: add --first %s",
+				t.Nodes[0], master, t.Nodes[i])
 	}
 	return t.Nodes[i], nil
 }

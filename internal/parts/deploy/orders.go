@@ -85,7 +85,18 @@ func (d *driver) draft(ctx context.Context, c census, q question, o api.RolloutO
 	defer cancel()
 	surveys, missing := askAll(ctx, d, slices.Collect(maps.Keys(c.nodes)), surveyPath, d.survey, q)
 	maps.Copy(missing, c.missing)
-	t := &draft{surveys: surveys, Order: rollout.Order{Subject: q.Subject, To: q.Version, Again: q.Again, Source: q.Source, Parallel: o.Parallel, Soak: o.Soak, By: caller.From(ctx)}}
+	t := &draft{
+		surveys: surveys,
+		Order: rollout.Order{
+			Subject:  q.Subject,
+			To:       q.Version,
+			Again:    q.Again,
+			Source:   q.Source,
+			Parallel: o.Parallel,
+			Soak:     o.Soak,
+			By:       caller.From(ctx),
+		},
+	}
 	for _, node := range slices.Sorted(maps.Keys(missing)) {
 		if fault := rpc.AsFault(missing[node]); fault.Code == rpc.Forbidden {
 			return nil, fault
@@ -109,7 +120,8 @@ func (d *driver) draft(ctx context.Context, c census, q question, o api.RolloutO
 			delete(surveys, node)
 			continue
 		}
-		t.Nodes, t.To.Number = append(t.Nodes, node), max(t.To.Number, s.Least)
+		t.Nodes = append(t.Nodes, node)
+		t.To.Number = max(t.To.Number, s.Least)
 		t.errors.add(node, s.Errors...)
 		t.warnings.add(node, s.Warnings...)
 	}
@@ -118,7 +130,8 @@ func (d *driver) draft(ctx context.Context, c census, q question, o api.RolloutO
 	case len(t.Nodes) == 0:
 		return nil, failure("no node takes part; %s", strings.Join(refusals.lines(), "; "))
 	case o.First != "" && first < 0:
-		return nil, failure("%s cannot be the first: the nodes that take part are %s", o.First, strings.Join(t.Nodes, ", "))
+		return nil, failure("%s cannot be the first: the nodes that take part are %s", o.First,
+			strings.Join(t.Nodes, ", "))
 	case first > 0:
 		t.Nodes = slices.Insert(slices.Delete(t.Nodes, first, first+1), 0, o.First)
 	}
@@ -184,7 +197,8 @@ func (d *driver) begin(ctx context.Context, q request) (rollout.Rollout, error) 
 	if q.Abort {
 		verb = "withdraw"
 	}
-	d.base.Acted(ctx, fmt.Sprintf("%s %s (%s)", verb, r.Subject.Title(r.To), strings.TrimSpace(r.To.File+" sha256:"+r.To.UserSum())), "begun", false)
+	d.base.Acted(ctx, fmt.Sprintf("%s %s (%s)", verb, r.Subject.Title(r.To),
+		strings.TrimSpace(r.To.File+" sha256:"+r.To.UserSum())), "begun", false)
 	return r, nil
 }
 

@@ -35,7 +35,8 @@ func (p *Part) Open(b *base.Base) error {
 	p.open(b, saved, map[string]kind{rollout.Set: &p.sets, rollout.Release: &p.releases})
 	p.sets.withdrawLeftoverRules(saved)
 	if b.Config.Supervisord.Fleet || len(b.Config.Releases) > 0 || len(saved.Rollouts) > 0 {
-		if p.wake(); b.Before == "" {
+		p.wake()
+		if b.Before == "" {
 			b.CaughtUp = p.caughtUp
 		}
 	}

@@ -70,8 +70,10 @@ func (d *driver) takeNews(w http.ResponseWriter, r *http.Request) {
 func (d *driver) send(node string) {
 	for pause, begin := firstRetry, time.Now(); ; {
 		d.mu.Lock()
-		news, due := d.core.NewsFor(node), d.unsent[node] && d.ctx.Err() == nil
-		if d.unsent[node] = false; !due {
+		news := d.core.NewsFor(node)
+		due := d.unsent[node] && d.ctx.Err() == nil
+		d.unsent[node] = false
+		if !due {
 			delete(d.unsent, node)
 		}
 		d.mu.Unlock()
@@ -81,7 +83,8 @@ func (d *driver) send(node string) {
 		ctx, cancel := context.WithTimeout(d.ctx, peerPatience)
 		err := d.base.Cluster.Tell(ctx, d.identifier(node), newsPath, news)
 		cancel()
-		if status, ok := errors.AsType[*rpc.StatusError](err); ok && (status.Code == http.StatusNotFound || status.Code == http.StatusForbidden) {
+		if status, ok := errors.AsType[*rpc.StatusError](err); ok &&
+			(status.Code == http.StatusNotFound || status.Code == http.StatusForbidden) {
 			d.do(func(c *rollout.Core) { c.Unable(node) })
 		} else if err != nil && (time.Since(begin) < othersWait || slices.Contains(d.members(d.view()).up, node)) {
 			select {
@@ -124,7 +127,9 @@ func answering[Q, A any](f func(context.Context, Q) A) http.Handler {
 }
 
 // ask calls a function on a node, which may be this one.
-func ask[Q, A any](ctx context.Context, d *driver, node, path string, here func(context.Context, Q) A, q Q) (answer A, err error) {
+func ask[Q, A any](
+	ctx context.Context, d *driver, node, path string, here func(context.Context, Q) A, q Q,
+) (answer A, err error) {
 	if node == d.base.NodeName() {
 		return here(ctx, q), nil
 	}
@@ -141,8 +146,11 @@ func ask[Q, A any](ctx context.Context, d *driver, node, path string, here func(
 }
 
 // askAll asks several nodes at once. Each is in one of the two maps.
-func askAll[Q, A any](ctx context.Context, d *driver, nodes []string, path string, here func(context.Context, Q) A, q Q) (map[string]A, map[string]error) {
-	answers, failures := map[string]A{}, map[string]error{}
+func askAll[Q, A any](
+	ctx context.Context, d *driver, nodes []string, path string, here func(context.Context, Q) A, q Q,
+) (map[string]A, map[string]error) {
+	answers := map[string]A{}
+	failures := map[string]error{}
 	var mu sync.Mutex
 	var all sync.WaitGroup
 	for _, node := range nodes {

@@ -77,7 +77,7 @@ func (d draftSite) Sets(head *config.Config) []config.Set {
 func (s *sets) plan(ctx context.Context, set config.Set, found *survey) error {
 	b, machine := s.base, lint.ThisMachine()
 	inSet := func(p config.Problem) bool { return filepath.Dir(p.Pos.File) == set.Dir }
-	cfg, err := b.ReadAt(draftSite{b.Flags.Site, set}, b.Path, config.LoadWith)
+	cfg, err := b.ReadAt(draftSite{Site: b.Flags.Site, set: set}, b.Path, config.LoadWith)
 	if bad, ok := errors.AsType[*config.Error](err); ok && bad.Document != nil {
 		bad.Problems, _ = lint.Explain(bad.Document, b.Config.Here, machine, bad.Problems, bad.Warnings)
 	}
@@ -130,7 +130,8 @@ func (s *sets) planRules(set config.Set, cfg *config.Config, found *survey) erro
 	if b.Cluster == nil {
 		paths, err := set.Files(config.RulesEnding)
 		for _, path := range paths {
-			found.Warnings = append(found.Warnings, path+": rules have no effect on a node without [rpcinterface:supvisors]")
+			found.Warnings = append(found.Warnings,
+				path+": rules have no effect on a node without [rpcinterface:supvisors]")
 		}
 		found.Scope = s.scopeOf(s.plannedSpecs(set.Name, cfg), nil)
 		return err

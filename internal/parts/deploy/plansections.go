@@ -52,7 +52,8 @@ func sectionSteps(node string, before, after sectionValues) (steps []api.PlanSte
 			continue
 		default:
 			step.Action = string(supervisor.ChangeAction)
-			step.Options = slices.DeleteFunc(slices.Sorted(maps.Keys(is)), func(key string) bool { return was[key] == is[key] })
+			step.Options = slices.DeleteFunc(slices.Sorted(maps.Keys(is)),
+				func(key string) bool { return was[key] == is[key] })
 		}
 		steps = append(steps, step)
 	}

@@ -24,7 +24,8 @@ type autostartedProgram struct {
 // findAutostarted returns the autostarted programs whose section or whose rules are in a set.
 func findAutostarted(set config.Set, cfg *config.Config, next *rules.Set) (found []autostartedProgram) {
 	for _, spec := range base.ManagedAutostarts(cfg, next) {
-		section, rule := cfg.ProgramSection(spec.Program), next.Explain(spec.Group, spec.Name, rules.Config).Application
+		section := cfg.ProgramSection(spec.Program)
+		rule := next.Explain(spec.Group, spec.Name, rules.Config).Application
 		if filepath.Dir(section.File) == set.Dir || filepath.Dir(rule.File) == set.Dir {
 			found = append(found, autostartedProgram{Application: spec.Group, Program: spec.Program})
 		}
@@ -45,8 +46,10 @@ func autostartWarnings(surveys map[string]survey) (warnings []string) {
 	}
 	for _, p := range slices.SortedFunc(maps.Keys(nodes), byName) {
 		if len(nodes[p]) > 1 {
-			warnings = append(warnings, fmt.Sprintf("%s: the cluster manages %s, but each of these daemons also starts "+
-				"the program %s when it starts: add autostart=false", strings.Join(nodes[p], ", "), p.Application, p.Program))
+			warnings = append(warnings,
+				fmt.Sprintf("%s: the cluster manages %s, but each of these daemons also starts "+
+					"the program %s when it starts: add autostart=false", strings.Join(nodes[p], ", "), p.Application,
+					p.Program))
 		}
 	}
 	return warnings

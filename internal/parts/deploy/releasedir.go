@@ -30,7 +30,7 @@ func openReleaseDir(r config.Release) (releaseDir, error) {
 	} else if err != nil {
 		err = fmt.Errorf("path of [release:%s]: %w; make the folder", r.Name, err)
 	}
-	return releaseDir{root, r}, err
+	return releaseDir{Root: root, Release: r}, err
 }
 
 func folderOf(number int) string { return releasesFolder + "/" + strconv.Itoa(number) }
@@ -61,7 +61,8 @@ func (d releaseDir) current() (string, error) {
 	case errors.Is(err, fs.ErrNotExist):
 		return "", nil
 	case errors.Is(err, unix.EINVAL):
-		return "", fmt.Errorf("%s/%s is no link: move it to another name, and make %[2]s a link to that", d.Path, currentLink)
+		return "", fmt.Errorf("%s/%s is no link: move it to another name, and make %[2]s a link to that", d.Path,
+			currentLink)
 	}
 	return target, err
 }

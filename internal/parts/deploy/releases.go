@@ -123,8 +123,10 @@ func (r *releases) prepare(ctx context.Context, t rollout.Task) error {
 			return err
 		}
 	case t.Action == rollout.Adopt:
-	case v.Number == t.Holding.Settled.Number || dir.has(v.Number) && !slices.Contains(r.own(name, t.Holding), v.Number):
-		return fmt.Errorf("%s/%s has other files: deploy the archive again, which gives it a new number", dir.Path, folderOf(v.Number))
+	case v.Number == t.Holding.Settled.Number ||
+		dir.has(v.Number) && !slices.Contains(r.own(name, t.Holding), v.Number):
+		return fmt.Errorf("%s/%s has other files: deploy the archive again, which gives it a new number", dir.Path,
+			folderOf(v.Number))
 	}
 	return r.buildFolder(ctx, dir, t)
 }
@@ -140,7 +142,8 @@ func (r *releases) change(t rollout.Task, trial *supervisor.Trial) error {
 	if err != nil {
 		return err
 	}
-	first, target := t.Holding.Settled.Number == 0 && t.Action != rollout.Undo, folderOf(t.Version.Number)
+	first := t.Holding.Settled.Number == 0 && t.Action != rollout.Undo
+	target := folderOf(t.Version.Number)
 	switch {
 	case t.Version.Number == 0:
 		target = r.olderLink(name)
@@ -198,7 +201,8 @@ func (r *releases) remove(dir releaseDir, number int) error {
 }
 
 func (r *releases) tidy(t rollout.Task) (kept []rollout.Version, err error) {
-	name, used := t.Rollout.Subject.Name(), t.Holding.Settled
+	name := t.Rollout.Subject.Name()
+	used := t.Holding.Settled
 	dir, err := r.open(name)
 	if err != nil {
 		r.saveHolders(name, withoutDelays(r.recordedHolders(name))) // Otherwise each tick would ask for this task again.
@@ -208,7 +212,8 @@ func (r *releases) tidy(t rollout.Task) (kept []rollout.Version, err error) {
 	others := 0
 	for _, v := range slices.Backward(t.Holding.Kept) {
 		if v.Number != used.Number && v.Number != used.Replaces {
-			if others++; others > dir.Keep {
+			others++
+			if others > dir.Keep {
 				continue
 			}
 		}
@@ -216,14 +221,16 @@ func (r *releases) tidy(t rollout.Task) (kept []rollout.Version, err error) {
 	}
 	unwanted := dir.replacedFolders()
 	for _, number := range r.own(name, t.Holding) {
-		if !slices.ContainsFunc(kept, func(v rollout.Version) bool { return v.Number == number }) && number != used.Number {
+		if !slices.ContainsFunc(kept, func(v rollout.Version) bool { return v.Number == number }) &&
+			number != used.Number {
 			unwanted = append(unwanted, folderOf(number))
 		}
 	}
 	found := r.findHolders(dir)
 	if isWithdrawn := !t.Rollout.Again && !t.Rollout.Complete().Is(t.Rollout.To); isWithdrawn {
 		// What the stopped programs of a withdrawn release have left behind may never end, so it does not keep the folder.
-		folder, recorded := folderOf(t.Rollout.To.Number), r.recordedHolders(name)
+		folder := folderOf(t.Rollout.To.Number)
+		recorded := r.recordedHolders(name)
 		found[folder] = slices.DeleteFunc(found[folder], func(h holder) bool {
 			return !slices.ContainsFunc(recorded, h.isSameProcess)
 		})

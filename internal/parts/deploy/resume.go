@@ -87,7 +87,9 @@ func (d *driver) recordOrigin(t rollout.Task) {
 
 // changedSince returns the processes that are up and were started after a trial began.
 func (d *driver) changedSince(origin trialOrigin) map[process.Namespec]bool {
-	return d.processSet(func(info *process.Info) bool { return info.State.IsRunning() && !info.Start.Before(origin.Began) })
+	return d.processSet(func(info *process.Info) bool {
+		return info.State.IsRunning() && !info.Start.Before(origin.Began)
+	})
 }
 
 // beginTrial comes before the change of a trial. After an upgrade in place, it repeats the soak for the processes that
@@ -99,7 +101,9 @@ func (d *driver) beginTrial(ctx context.Context, k kind, t rollout.Task, trial *
 		return nil
 	}
 	r := &t.Rollout
-	affects, changed, tolerated := k.affects(r.Subject.Name()), d.changedSince(origin), newNameSet(r.Tolerated)
+	affects := k.affects(r.Subject.Name())
+	changed := d.changedSince(origin)
+	tolerated := newNameSet(r.Tolerated)
 	trial.began = origin.Began
 	trial.Include(func(spec *process.Spec) bool { return changed[spec.Namespec()] && affects(spec) },
 		func(ns process.Namespec) bool { return slices.Contains(origin.Failed, ns) || tolerated.has(ns) })

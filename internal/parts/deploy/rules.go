@@ -21,7 +21,9 @@ type ruleChange struct {
 
 // changedRules compares the rules in force with the next ones, for the groups of the cluster and of a configuration.
 func changedRules(c *base.Cluster, next *rules.Set, cfg *config.Config) (all []ruleChange) {
-	now, view, starting := c.Rules.Set(), c.View(), c.Options.Starting
+	now := c.Rules.Set()
+	view := c.View()
+	starting := c.Options.Starting
 	processes := map[string][]string{}
 	for _, app := range view.Applications {
 		for _, p := range app.Processes {
@@ -34,15 +36,17 @@ func changedRules(c *base.Cluster, next *rules.Set, cfg *config.Config) (all []r
 		}
 	}
 	for _, app := range slices.Sorted(maps.Keys(processes)) {
-		was, is := now.Application(app, starting), next.Application(app, starting)
+		was := now.Application(app, starting)
+		is := next.Application(app, starting)
 		switch known := view.Application(app) != nil; {
 		case is.Managed && (!was.Managed || !known):
-			all = append(all, ruleChange{app, "it becomes managed", is.StartSequence})
+			all = append(all, ruleChange{Application: app, Text: "it becomes managed", Start: is.StartSequence})
 		case was.Managed && !is.Managed && known:
 			all = append(all, ruleChange{Application: app, Text: "it is no longer managed"})
 		case is.Managed:
 			for i, name := range slices.Compact(slices.Sorted(slices.Values(processes[app]))) {
-				before, after := now.Explain(app, name, starting), next.Explain(app, name, starting)
+				before := now.Explain(app, name, starting)
+				after := next.Explain(app, name, starting)
 				if i == 0 {
 					all = append(all, changedDecisions(app, "", before.ApplicationRules, after.ApplicationRules)...)
 				}
@@ -58,8 +62,12 @@ func changedDecisions(app, of string, before, after []rules.Decision) (all []rul
 	shown := func(d rules.Decision) string { return cmp.Or(strings.Join(strings.Fields(d.Value), " "), "-") }
 	for _, now := range after {
 		for _, was := range before {
-			if was.Rule == now.Rule && was.Value != now.Value && (was.Source != rules.Source{} || now.Source != rules.Source{}) {
-				all = append(all, ruleChange{Application: app, Text: fmt.Sprintf("%s%s: %s -> %s", now.Rule, of, shown(was), shown(now))})
+			if was.Rule == now.Rule && was.Value != now.Value &&
+				(was.Source != rules.Source{} || now.Source != rules.Source{}) {
+				all = append(all, ruleChange{
+					Application: app,
+					Text:        fmt.Sprintf("%s%s: %s -> %s", now.Rule, of, shown(was), shown(now)),
+				})
 			}
 		}
 	}
@@ -68,7 +76,8 @@ func changedDecisions(app, of string, before, after []rules.Decision) (all []rul
 
 // mergeRules makes a line for each application of what all nodes have found, and returns the new applications in the order of their start.
 func mergeRules(changes []ruleChange) (lines, starts []string) {
-	texts, start := map[string][]string{}, map[string]int{}
+	texts := map[string][]string{}
+	start := map[string]int{}
 	for _, c := range changes {
 		if !slices.Contains(texts[c.Application], c.Text) {
 			texts[c.Application] = append(texts[c.Application], c.Text)
@@ -76,7 +85,8 @@ func mergeRules(changes []ruleChange) (lines, starts []string) {
 		start[c.Application] = max(start[c.Application], c.Start)
 	}
 	for _, app := range slices.Sorted(maps.Keys(texts)) {
-		if lines = append(lines, app+" changes ("+strings.Join(texts[app], "; ")+")"); start[app] > 0 {
+		lines = append(lines, app+" changes ("+strings.Join(texts[app], "; ")+")")
+		if start[app] > 0 {
 			starts = append(starts, app)
 		}
 	}

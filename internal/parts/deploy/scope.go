@@ -43,7 +43,8 @@ type processScope struct {
 // scopeOf surveys the processes that a version affects on this node. The rules are those that hold with the version;
 // they are nil without a cluster.
 func (d *driver) scopeOf(specs []*process.Spec, next *rules.Set) processScope {
-	states, isUnhealthy := map[process.Namespec]process.State{}, map[process.Namespec]bool{}
+	states := map[process.Namespec]process.State{}
+	isUnhealthy := map[process.Namespec]bool{}
 	for _, p := range d.base.Supervisor.Processes() {
 		states[p.Info.Namespec()] = p.Info.State
 		isUnhealthy[p.Info.Namespec()] = p.Info.Unhealthy.Reason != ""
@@ -79,7 +80,9 @@ func (d *driver) rulesInForce() *rules.Set {
 // setScope fills in which managed processes an order affects, and which of them may fail without a rollback.
 // A set can rename the processes of an application and change its rules, so its scope has whole applications.
 func setScope(o *rollout.Order, surveys map[string]survey, v *cluster.View) {
-	scope, autostart, groups := nameSet{}, nameSet{}, map[string]bool{}
+	scope := nameSet{}
+	autostart := nameSet{}
+	groups := map[string]bool{}
 	for _, s := range surveys {
 		for _, name := range s.Scope.Managed {
 			group := process.ParseNamespec(name).Group

@@ -42,8 +42,10 @@ func TestSetScope(t *testing.T) {
 			wantScope: []string{"shop:*"},
 		},
 		{
-			name: "a change of rules affects the application", subject: rollout.Of(rollout.Set, "main"),
-			survey: survey{Rules: []ruleChange{{Application: "shop"}}}, view: shopView(process.Running, process.Running),
+			name:      "a change of rules affects the application",
+			subject:   rollout.Of(rollout.Set, "main"),
+			survey:    survey{Rules: []ruleChange{{Application: "shop"}}},
+			view:      shopView(process.Running, process.Running),
 			wantScope: []string{"shop:*"},
 		},
 		{

@@ -31,7 +31,8 @@ func readFiles(dir string) (files, error) {
 	paths, err := config.Set{Dir: dir}.Files("")
 	all := files{}
 	for _, path := range paths {
-		if all[filepath.Base(path)], err = os.ReadFile(path); err != nil {
+		all[filepath.Base(path)], err = os.ReadFile(path)
+		if err != nil {
 			break
 		}
 	}

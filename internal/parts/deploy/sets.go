@@ -194,8 +194,10 @@ func (s *sets) writePointer(name, file, folder string) error {
 func (s *sets) change(t rollout.Task, trial *supervisor.Trial) error {
 	s.changing.Lock()
 	defer s.changing.Unlock()
-	name, sup := t.Rollout.Subject.Name(), s.base.Supervisor
-	before, former := s.configuration(), cmp.Or(s.readPointer(name, base.InUseFile), "0")
+	name := t.Rollout.Subject.Name()
+	sup := s.base.Supervisor
+	before := s.configuration()
+	former := cmp.Or(s.readPointer(name, base.InUseFile), "0")
 	readers := trial.PauseReaders() // The reread alone makes the daemon write the new templates.
 	defer readers.Resume()
 	if err := s.switchTo(t, before); err != nil {
@@ -250,7 +252,8 @@ func (s *sets) configuration() *config.Config {
 
 // groupsOf chooses the groups that a change of a set concerns. Changes of other files wait for an update.
 func (s *sets) groupsOf(name string, before, after *config.Config) func(group string) bool {
-	changes, wanted := config.Diff(before, after), map[string]bool{}
+	changes := config.Diff(before, after)
+	wanted := map[string]bool{}
 	for _, group := range slices.Concat(changes.Added, changes.Changed, changes.Removed) {
 		wanted[group] = true
 	}
@@ -287,7 +290,8 @@ func (s *sets) settleRules(t rollout.Task) error {
 }
 
 func (s *sets) tidy(t rollout.Task) ([]rollout.Version, error) {
-	name, kept := t.Rollout.Subject.Name(), t.Holding.Kept
+	name := t.Rollout.Subject.Name()
+	kept := t.Holding.Kept
 	kept = kept[max(0, len(kept)-keptSets):]
 	entries, _ := os.ReadDir(s.path(name)) // without the folder there is nothing to remove
 	errs := []error{s.withdrawRules(name), os.RemoveAll(s.path(name, formerTargets))}

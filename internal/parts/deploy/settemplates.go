@@ -69,7 +69,9 @@ func (s *sets) writeTemplates(t rollout.Task, before, after *config.Config) erro
 	if len(judged)+len(restore) > 0 {
 		if t.Action == rollout.Undo { // A target that the trial could not write has its former text anyway.
 			changed := s.writtenTargets(name)
-			judged = slices.DeleteFunc(judged, func(t config.Template) bool { return !slices.Contains(changed, t.Target) })
+			judged = slices.DeleteFunc(judged, func(t config.Template) bool {
+				return !slices.Contains(changed, t.Target)
+			})
 		}
 		outcome = s.writeAndJudge(s.ctx, name, judged, restore)
 	}

@@ -73,7 +73,8 @@ func (d *driver) launch(ctx context.Context, r *rollout.Rollout) rollout.Outcome
 		}
 	}
 	if r.Phase == rollout.Launching { // an earlier release was the Master, and it is too late for a rollback
-		outcome.Failing, failures = append(outcome.Failing, failures...), nil
+		outcome.Failing = append(outcome.Failing, failures...)
+		failures = nil
 	}
 	outcome.Failing = limitLines(outcome.Failing)
 	if len(failures) > 0 {
@@ -114,7 +115,8 @@ func (d *driver) askMasterToStart(ctx context.Context, q startRequest) {
 	q.Changed = []string{d.base.NodeName()}
 	response, err := ask(ctx, d, master, startPath, d.startHere, q)
 	if errors.Is(err, errOld) {
-		response, err = d.startHere(ctx, q), nil
+		response = d.startHere(ctx, q)
+		err = nil
 	}
 	if err == nil && response.Error != "" {
 		err = errors.New(response.Error)
@@ -184,7 +186,8 @@ func (d *driver) awaitProcessesKnown(ctx context.Context, nodes, scope []string)
 
 // localProcesses returns the processes of this node that are in a scope. The value is true for those that are up.
 func (d *driver) localProcesses(_ context.Context, scope []string) map[string]bool {
-	wanted, isUp := newNameSet(scope), map[string]bool{}
+	wanted := newNameSet(scope)
+	isUp := map[string]bool{}
 	for _, p := range d.base.Supervisor.Processes() {
 		if ns := p.Info.Namespec(); wanted.has(ns) {
 			isUp[fullName(ns)] = p.Info.State.IsRunning()
@@ -216,7 +219,8 @@ func knowsProcesses(v *cluster.View, identifier string, scope nameSet, isUp map[
 // an old process must not run beside its replacement.
 func (d *driver) startReplacements(ctx context.Context, r *rollout.Rollout, before, ran map[process.Namespec]bool) {
 	now := d.allProcesses()
-	hasStoppedOld, stillRunsOld := map[string]bool{}, map[string]bool{}
+	hasStoppedOld := map[string]bool{}
+	stillRunsOld := map[string]bool{}
 	for ns := range before {
 		if !now[ns] && d.isManaged(ns) {
 			hasStoppedOld[ns.Group] = hasStoppedOld[ns.Group] || ran[ns]

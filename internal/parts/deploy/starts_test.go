@@ -19,7 +19,11 @@ func TestKnowsProcesses(t *testing.T) {
 		{"the same processes", "shop:*", map[string]bool{"shop:web": true, "shop:worker": false}, true},
 		{"a process has stopped", "shop:*", map[string]bool{"shop:web": false, "shop:worker": false}, false},
 		{"a process was removed", "shop:*", map[string]bool{"shop:web": true}, false},
-		{"a process was added", "shop:*", map[string]bool{"shop:web": true, "shop:worker": false, "shop:new": false}, false},
+		{"a process was added", "shop:*", map[string]bool{
+			"shop:web":    true,
+			"shop:worker": false,
+			"shop:new":    false,
+		}, false},
 		{"other processes do not count", "shop:web", map[string]bool{"shop:web": true}, true},
 	}
 	for _, tt := range tests {

@@ -13,10 +13,17 @@ import (
 
 // carryOut does a task on behalf of the user that asked for the roll-out.
 func (d *driver) carryOut(ctx context.Context, t rollout.Task) (o rollout.Outcome) {
-	r, k := &t.Rollout, d.kinds[t.Rollout.Subject.Kind()]
+	r := &t.Rollout
+	k := d.kinds[t.Rollout.Subject.Kind()]
 	// The task runs with the daemon's own rights, because a restart may include dependencies that the user does not
 	// have. authorizeTask checks the user's rights.
-	by := caller.Caller{User: r.By.User, Address: r.By.Address, Door: r.By.Door, Program: r.By.Program, Rollout: causeOf(t)}
+	by := caller.Caller{
+		User:    r.By.User,
+		Address: r.By.Address,
+		Door:    r.By.Door,
+		Program: r.By.Program,
+		Rollout: causeOf(t),
+	}
 	ctx, title := caller.With(ctx, by), r.Subject.Title(t.Version)
 	defer func() { o.Time = time.Now().Unix() }()
 	if t.Action != rollout.Launch && t.Action != rollout.Confirm {
@@ -55,7 +62,8 @@ func (d *driver) carryOut(ctx context.Context, t rollout.Task) (o rollout.Outcom
 		o.Err = d.adopt(ctx, k, t)
 		d.record(ctx, "the node has caught up with "+title, "the node cannot take "+title, o.Err)
 	case rollout.Tidy:
-		if o.Kept, o.Err = k.tidy(t); o.Err != nil {
+		o.Kept, o.Err = k.tidy(t)
+		if o.Err != nil {
 			d.record(ctx, "", "old versions of "+string(r.Subject)+" cannot be removed", o.Err)
 		}
 	case rollout.Launch:

@@ -21,7 +21,9 @@ const stallLimit = 30 * time.Second
 const sourceRetries = 7
 
 // fetch hands the content of a version to keep, which checks its sum.
-func (d *driver) fetch(ctx context.Context, subject rollout.Subject, sum, source string, keep func(io.Reader) error) error {
+func (d *driver) fetch(
+	ctx context.Context, subject rollout.Subject, sum, source string, keep func(io.Reader) error,
+) error {
 	for attempt := 0; ; attempt++ {
 		err := d.fetchOnce(ctx, subject, sum, source, keep)
 		r := latest(d.snapshot().Rollouts, subject)
@@ -38,7 +40,9 @@ func (d *driver) fetch(ctx context.Context, subject rollout.Subject, sum, source
 }
 
 // fetchOnce asks this node, the source, and then the other nodes that are up.
-func (d *driver) fetchOnce(ctx context.Context, subject rollout.Subject, sum, source string, keep func(io.Reader) error) error {
+func (d *driver) fetchOnce(
+	ctx context.Context, subject rollout.Subject, sum, source string, keep func(io.Reader) error,
+) error {
 	if own, err := d.openContent(subject, sum); err == nil {
 		defer own.Close()
 		if err = keep(own); !errors.Is(err, errWrongSum) {
@@ -56,7 +60,8 @@ func (d *driver) fetchOnce(ctx context.Context, subject rollout.Subject, sum, so
 		if err == nil {
 			err = keep(from)
 		}
-		if from.close(); err == nil || from.err == nil && !errors.Is(err, errWrongSum) || ctx.Err() != nil { // another node would not help
+		from.close()
+		if err == nil || from.err == nil && !errors.Is(err, errWrongSum) || ctx.Err() != nil { // another node would not help
 			return err
 		}
 		if failed == rollout.ErrNoSource {
@@ -88,8 +93,10 @@ func (g *stallGuard) open(ctx context.Context, d *driver, node, path string) err
 func (g *stallGuard) Read(p []byte) (int, error) {
 	g.timer.Reset(stallLimit)
 	n, err := g.body.Read(p)
-	if g.timer.Stop(); err != nil && err != io.EOF {
-		if g.err = err; g.ctx.Err() != nil {
+	g.timer.Stop()
+	if err != nil && err != io.EOF {
+		g.err = err
+		if g.ctx.Err() != nil {
 			g.err = context.Cause(g.ctx)
 		}
 		return n, g.err
@@ -99,7 +106,8 @@ func (g *stallGuard) Read(p []byte) (int, error) {
 
 func (g *stallGuard) close() {
 	g.timer.Stop()
-	if g.end(nil); g.body != nil {
+	g.end(nil)
+	if g.body != nil {
 		g.body.Close()
 	}
 }

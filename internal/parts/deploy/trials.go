@@ -144,7 +144,8 @@ func (d *driver) restartFailed(k kind, subject rollout.Subject, trial *openTrial
 	if subject.Kind() != rollout.Set {
 		return
 	}
-	affects, result := k.affects(subject.Name()), trial.Result()
+	affects := k.affects(subject.Name())
+	result := trial.Result()
 	isFatal := d.processSet(func(info *process.Info) bool { return info.State == process.Fatal })
 	for _, ns := range slices.Concat(result.Restarted, result.Started) {
 		delete(isFatal, ns)
@@ -155,7 +156,8 @@ func (d *driver) restartFailed(k kind, subject rollout.Subject, trial *openTrial
 // includeStarted makes a trial watch the affected processes that the Master has started on this node since the trial
 // began. With autostarted, it also watches those that the daemon starts by itself.
 func (d *driver) includeStarted(k kind, r *rollout.Rollout, trial *openTrial, autostarted bool) {
-	affects, scope := k.affects(r.Subject.Name()), newNameSet(r.Scope)
+	affects := k.affects(r.Subject.Name())
+	scope := newNameSet(r.Scope)
 	isNew := d.processSet(func(info *process.Info) bool { return !info.Start.Before(trial.began) })
 	wanted := func(spec *process.Spec) bool {
 		ns := spec.Namespec()
@@ -196,7 +198,8 @@ func (d *driver) confirm(ctx context.Context, k kind, t rollout.Task) rollout.Ou
 		return slices.Contains(judgedBefore, ns)
 	})
 	if len(judged) > 0 {
-		outcome.Notes, outcome.Judged = []string{"judged " + listProcesses(judged)}, len(judged)
+		outcome.Notes = []string{"judged " + listProcesses(judged)}
+		outcome.Judged = len(judged)
 	}
 	return outcome
 }
@@ -211,7 +214,8 @@ func (d *driver) revert(ctx context.Context, k kind, t rollout.Task) error {
 	if ran == nil {
 		ran = d.running()
 	}
-	before, ranInTrial := d.allProcesses(), d.running()
+	before := d.allProcesses()
+	ranInTrial := d.running()
 	trial := d.newTrial(ctx, true, ran)
 	defer trial.close()
 	err := k.change(t, trial.Trial)
@@ -320,7 +324,8 @@ func (d *driver) explain(err error) error {
 	value, err := d.base.Table.Call(d.ctx, "ops.why", []any{bad.Info.Namespec().String(), true})
 	why, _ := value.(api.Why)
 	text, _, _ := strings.Cut(why.Text, "\n\n")
-	if ending := doctor.Ending(&bad.Info); err != nil || why.State != bad.Info.State.String() && !strings.Contains(text, ending) { // it was started again meanwhile
+	if ending := doctor.Ending(&bad.Info); err != nil ||
+		why.State != bad.Info.State.String() && !strings.Contains(text, ending) { // it was started again meanwhile
 		text = strings.TrimSuffix(bad.Error()+": "+ending, ": ") + "\n" + text
 	}
 	return errors.New(strings.TrimSpace(text))

@@ -24,7 +24,8 @@ func (r *releases) unpack(ctx context.Context, dir releaseDir, t rollout.Task) e
 	folders, err := dir.folders()
 	if err == nil {
 		defer folders.Close()
-		err = archive.Unpack(ctx, file, folders, strconv.Itoa(v.Number), archive.Options{MaxBytes: dir.MaxBytes, UID: dir.UID, GID: dir.GID})
+		err = archive.Unpack(ctx, file, folders, strconv.Itoa(v.Number),
+			archive.Options{MaxBytes: dir.MaxBytes, UID: dir.UID, GID: dir.GID})
 	}
 	if errors.Is(err, archive.ErrTooLarge) {
 		return tooLarge(v.File+", unpacked,", dir.MaxBytes)

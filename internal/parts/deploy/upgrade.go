@@ -107,7 +107,8 @@ func (d *driver) offeredRollouts() []rollout.Rollout {
 func (d *driver) storeOffers() error {
 	for _, r := range d.offeredRollouts() {
 		if err := d.storeOffer(r); err != nil {
-			return fmt.Errorf("the nodes still fetch %s from here, and it cannot be stored: %w", r.Subject.Title(r.To), err)
+			return fmt.Errorf("the nodes still fetch %s from here, and it cannot be stored: %w", r.Subject.Title(r.To),
+				err)
 		}
 	}
 	return nil

@@ -49,8 +49,18 @@ func (p *Part) serveUpload(w http.ResponseWriter, r *http.Request) {
 		fault := rpc.AsFault(err)
 		p.base.Acted(r.Context(), "deploy "+q.file+" to "+name, fault.Text, fault.Code == rpc.Forbidden)
 		w.Header().Set("Content-Type", "application/json")
-		w.WriteHeader(cmp.Or(map[int]int{rpc.Forbidden: 403, rpc.BadName: 404, rpc.StillRunning: 409, rpc.IncorrectParameters: 400}[fault.Code], 422))
-		writeJSON(w, rpc.Map{{Name: "ok", Value: false}, {Name: "text", Value: fault.Text}, {Name: "message", Value: fault.Text}, {Name: "code", Value: fault.Code}})
+		w.WriteHeader(cmp.Or(map[int]int{
+			rpc.Forbidden:           403,
+			rpc.BadName:             404,
+			rpc.StillRunning:        409,
+			rpc.IncorrectParameters: 400,
+		}[fault.Code], 422))
+		writeJSON(w, rpc.Map{
+			{Name: "ok", Value: false},
+			{Name: "text", Value: fault.Text},
+			{Name: "message", Value: fault.Text},
+			{Name: "code", Value: fault.Code},
+		})
 		panic(http.ErrAbortHandler)
 	}
 	if !q.follow {
@@ -140,11 +150,15 @@ type uploadQuery struct {
 
 func parseUploadQuery(values url.Values) (q uploadQuery, err error) {
 	q = uploadQuery{file: unnamedFile, follow: true}
-	first, parallel, soak, withoutMissing := "", 1, api.DefaultSoak, false
+	first := ""
+	parallel := 1
+	soak := api.DefaultSoak
+	withoutMissing := false
 	for key := range values {
 		switch text := values.Get(key); strings.ReplaceAll(key, "-", "_") {
 		case "file":
-			if q.file = strings.ToValidUTF8(path.Base(text), "?"); len(q.file) > 255 || strings.ContainsFunc(text, func(r rune) bool { return r < ' ' }) {
+			q.file = strings.ToValidUTF8(path.Base(text), "?")
+			if len(q.file) > 255 || strings.ContainsFunc(text, func(r rune) bool { return r < ' ' }) {
 				q.file, err = unnamedFile, errors.New("it is no name of a file")
 			}
 		case "first":
@@ -170,7 +184,8 @@ func parseUploadQuery(values url.Values) (q uploadQuery, err error) {
 
 // deploy checks all that it can before it reads the archive, and begins the roll-out.
 func (p *Part) deploy(ctx context.Context, name string, q uploadQuery, body *uploadBody) (none api.Rollout, err error) {
-	subject, c := rollout.Of(rollout.Release, name), p.census(ctx)
+	subject := rollout.Of(rollout.Release, name)
+	c := p.census(ctx)
 	terms, err := c.permit(name)
 	if err != nil {
 		return none, err
@@ -203,7 +218,10 @@ func (p *Part) deploy(ctx context.Context, name string, q uploadQuery, body *upl
 		u.file.Close()
 	}
 	to := &order.Order.To
-	to.Sum, to.Size, to.File, to.FileSum = u.sum, u.size, q.file, u.fileSum
+	to.Sum = u.sum
+	to.Size = u.size
+	to.File = q.file
+	to.FileSum = u.fileSum
 	r, err := p.begin(ctx, order)
 	if err != nil {
 		withdraw()

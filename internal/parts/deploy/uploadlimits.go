@@ -64,7 +64,8 @@ func (b *uploadBody) Read(p []byte) (int, error) {
 	b.received += n
 	b.waited += time.Since(start)
 	if b.received >= minUploadProgress {
-		b.received, b.waited = 0, 0
+		b.received = 0
+		b.waited = 0
 	}
 	return n, err
 }

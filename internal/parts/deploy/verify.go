@@ -29,7 +29,8 @@ func (r *releases) inspect(name string, v rollout.Version) finding {
 		return finding{missing: err.Error()}
 	}
 	defer dir.Close()
-	link, folder := dir.Path+"/"+currentLink, folderOf(v.Number)
+	link := dir.Path + "/" + currentLink
+	folder := folderOf(v.Number)
 	cure := fmt.Sprintf("turn it back, or run supervisorctl deploy %s --back N for the release N that all nodes should use",
 		name)
 	target, err := dir.current()
@@ -37,9 +38,14 @@ func (r *releases) inspect(name string, v rollout.Version) finding {
 		return finding{changed: link + " is not a link", cure: "replace it with a link to " + folder, link: currentLink}
 	}
 	_, err = os.Stat(link)
-	switch target = dir.resolve(target); {
+	target = dir.resolve(target)
+	switch {
 	case target != folder && !errors.Is(err, fs.ErrNotExist):
-		return finding{changed: fmt.Sprintf("%s points to %s instead of %s", link, target, folder), cure: cure, link: target}
+		return finding{
+			changed: fmt.Sprintf("%s points to %s instead of %s", link, target, folder),
+			cure:    cure,
+			link:    target,
+		}
 	case !r.hasFolder(dir, v.Number):
 		return finding{missing: dir.Path + "/" + folder + " is missing"}
 	case target != folder:
@@ -57,11 +63,15 @@ func (s *sets) inspect(name string, v rollout.Version) finding {
 		if err == nil && number == v.Number {
 			continue
 		}
-		if _, statErr := os.Stat(s.dir(name, rollout.Version{Number: number})); err != nil || number != 0 && statErr != nil {
+		if _, statErr := os.Stat(s.dir(name, rollout.Version{Number: number})); err != nil ||
+			number != 0 && statErr != nil {
 			return finding{missing: s.path(name, file) + " is missing or names no set"}
 		}
 		if file == base.InUseFile {
-			return finding{changed: fmt.Sprintf("%s names set %d instead of %d", s.path(name, file), number, v.Number), cure: cure}
+			return finding{
+				changed: fmt.Sprintf("%s names set %d instead of %d", s.path(name, file), number, v.Number),
+				cure:    cure,
+			}
 		}
 	}
 	if s.isIntact(name, v) {
@@ -92,7 +102,8 @@ func (d *driver) verifyDisk() map[rollout.Subject]finding {
 	before := d.snapshot()
 	found := d.inspectDisk(before)
 	for subject, f := range found {
-		was, is := before.Holdings[subject], d.snapshot().Holdings[subject]
+		was := before.Holdings[subject]
+		is := d.snapshot().Holdings[subject]
 		if is.Trial != nil || is.Unsure || is.Repair != was.Repair || !is.Settled.Is(was.Settled) {
 			delete(found, subject) // A task has changed the disk during the inspection.
 		} else if f.missing != "" && !is.Repair {

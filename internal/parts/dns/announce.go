@@ -21,7 +21,8 @@ func (a *announcer) open(b *base.Base) {
 	if b.Cluster == nil {
 		return
 	}
-	a.base, a.needed = b, make(chan struct{})
+	a.base = b
+	a.needed = make(chan struct{})
 	activate := sync.OnceFunc(func() { close(a.needed) })
 	b.OnChange(func(ev event.Event) {
 		if changed, ok := ev.(event.StateChanged); ok && changed.Spec.Addresses != nil {

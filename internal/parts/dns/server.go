@@ -32,17 +32,23 @@ func (s *nameServer) open(b *base.Base) {
 	cfg := b.Config.DNS
 	s.zone = &zone{domain: cfg.Domain + ".", ttl: uint32(cfg.TTL), snapshot: b.Service.Directory.Snapshot}
 	s.log = b.Log.Logger
-	ctx, address := b.Sockets.With(context.Background()), listener.Address{Host: cfg.Host, Port: cfg.Port}
+	ctx := b.Sockets.With(context.Background())
+	address := listener.Address{Host: cfg.Host, Port: cfg.Port}
 	tcp, err := address.Listen(ctx)
 	if err == nil {
-		if s.udp, err = address.ListenPacket(ctx); err == nil {
+		s.udp, err = address.ListenPacket(ctx)
+		if err == nil {
 			s.tcp = tcp
 			return
 		}
 		tcp.Close()
 	}
-	problem := doctor.Problem{Severity: doctor.Error, Check: doctor.Services, Problem: fmt.Sprintf("[dns_server] cannot use the port %s: %v", address, cause(err)),
-		Cure: "free the port or choose another one, then restart the daemon"}
+	problem := doctor.Problem{
+		Severity: doctor.Error,
+		Check:    doctor.Services,
+		Problem:  fmt.Sprintf("[dns_server] cannot use the port %s: %v", address, cause(err)),
+		Cure:     "free the port or choose another one, then restart the daemon",
+	}
 	s.log.Error(problem.Problem)
 	b.AddProblems(func() []doctor.Problem { return []doctor.Problem{problem} })
 }

@@ -49,7 +49,12 @@ func (t *templates) write(ctx context.Context, of *render.Template) (err error) 
 		return file.replace(text)
 	}
 	return file.try(text, func() error {
-		err := t.base.Children.RunOnce(ctx, child.Once{Section: "template:" + of.Name, Option: "check", Line: of.Check, Limit: checkLimit})
+		err := t.base.Children.RunOnce(ctx, child.Once{
+			Section: "template:" + of.Name,
+			Option:  "check",
+			Line:    of.Check,
+			Limit:   checkLimit,
+		})
 		if err != nil {
 			return fmt.Errorf("check: %w", err)
 		}

@@ -25,7 +25,8 @@ func TestTry(t *testing.T) {
 	dir := t.TempDir()
 	path, link := filepath.Join(dir, "file"), filepath.Join(dir, "link")
 	refused := errors.New("refused")
-	if err := found(t, path).try([]byte("bad"), func() error { return refused }); !errors.Is(err, refused) || found(t, path).info != nil {
+	if err := found(t, path).try([]byte("bad"), func() error { return refused }); !errors.Is(err, refused) ||
+		found(t, path).info != nil {
 		t.Errorf("a first file that fails its check stays: %v", err)
 	}
 
@@ -37,7 +38,8 @@ func TestTry(t *testing.T) {
 		}
 		return refused
 	})
-	if after := found(t, link); !errors.Is(err, refused) || string(after.text) != "old" || !os.SameFile(before.info, after.info) {
+	if after := found(t, link); !errors.Is(err, refused) || string(after.text) != "old" ||
+		!os.SameFile(before.info, after.info) {
 		t.Errorf("after a failed check: %v, %q", err, after.text)
 	}
 

@@ -48,7 +48,9 @@ type templates struct {
 
 // open writes the files before any program starts, and has them follow from then on.
 func (t *templates) open(b *base.Base) (err error) {
-	t.base, t.changed, t.calls = b, make(chan struct{}, 1), make(chan func(context.Context))
+	t.base = b
+	t.changed = make(chan struct{}, 1)
+	t.calls = make(chan func(context.Context))
 	t.owned = map[string]bool{}
 	if b.Cluster != nil {
 		t.peerTimer = time.After(peerTimeout)
@@ -99,7 +101,8 @@ func (t *templates) begin() <-chan struct{} {
 	}
 	ctx, stop := context.WithCancel(context.Background())
 	begun := make(chan struct{})
-	t.stop, t.ended = stop, make(chan struct{})
+	t.stop = stop
+	t.ended = make(chan struct{})
 	go func() {
 		defer close(t.ended)
 		t.update(ctx)
@@ -178,7 +181,8 @@ func (t *templates) update(ctx context.Context) map[string]error {
 			}
 		}
 	}
-	if t.active.Store(len(t.list) > 0); len(t.list) > 0 {
+	t.active.Store(len(t.list) > 0)
+	if len(t.list) > 0 {
 		t.snapshot = t.base.Service.Directory.Snapshot()
 		t.written = t.snapshot.WithLastKnown(t.written)
 	}
@@ -199,7 +203,12 @@ func (t *templates) update(ctx context.Context) map[string]error {
 
 // report puts a failure into the log and the history, unless it is known already.
 func (t *templates) report(text string) doctor.Problem {
-	p := doctor.Problem{Severity: doctor.Error, Check: doctor.Services, Problem: text, Cure: "correct the template or its target, then run supervisorctl reread"}
+	p := doctor.Problem{
+		Severity: doctor.Error,
+		Check:    doctor.Services,
+		Problem:  text,
+		Cure:     "correct the template or its target, then run supervisorctl reread",
+	}
 	if !slices.Contains(*t.failed.Load(), p) {
 		t.base.Log.Error(text)
 		t.base.History.Add(history.Record{Kind: history.Config, Text: text})

@@ -28,7 +28,8 @@ type zone struct {
 
 // ServeDNS implements dns.Handler. The server passes on only messages with one question.
 func (z *zone) ServeDNS(w dns.ResponseWriter, query *dns.Msg) {
-	reply, room := new(dns.Msg).SetReply(query), dns.MinMsgSize
+	reply := new(dns.Msg).SetReply(query)
+	room := dns.MinMsgSize
 	edns := query.IsEdns0()
 	switch {
 	case query.Opcode != dns.OpcodeQuery:
@@ -59,7 +60,8 @@ const maxDatagram = 1232
 
 func (z *zone) answer(reply *dns.Msg, q dns.Question) {
 	name := strings.ToLower(q.Name)
-	if !dns.IsSubDomain(z.domain, name) || q.Qclass != dns.ClassINET || q.Qtype == dns.TypeAXFR || q.Qtype == dns.TypeIXFR {
+	if !dns.IsSubDomain(z.domain, name) || q.Qclass != dns.ClassINET || q.Qtype == dns.TypeAXFR ||
+		q.Qtype == dns.TypeIXFR {
 		reply.Rcode = dns.RcodeRefused
 		return
 	}
@@ -77,7 +79,9 @@ func (z *zone) answer(reply *dns.Msg, q dns.Question) {
 	for _, r := range slices.Concat(reply.Answer, reply.Extra) {
 		r.Header().Ttl = z.ttl
 	}
-	rand.Shuffle(len(reply.Answer), func(i, j int) { reply.Answer[i], reply.Answer[j] = reply.Answer[j], reply.Answer[i] })
+	rand.Shuffle(len(reply.Answer), func(i, j int) {
+		reply.Answer[i], reply.Answer[j] = reply.Answer[j], reply.Answer[i]
+	})
 	if len(reply.Answer) == 0 {
 		reply.Ns = []dns.RR{z.authority()}
 	}
@@ -137,7 +141,13 @@ func (z *zone) lookUp(reply *dns.Msg, q dns.Question, labels []string, s *discov
 	if matches(q, dns.TypeSRV) {
 		for _, e := range endpoints {
 			target := label(e) + "." + e.Service + "." + z.domain
-			reply.Answer = append(reply.Answer, &dns.SRV{Hdr: header(q.Name, dns.TypeSRV), Priority: 1, Weight: 1, Port: uint16(e.Port), Target: target})
+			reply.Answer = append(reply.Answer, &dns.SRV{
+				Hdr:      header(q.Name, dns.TypeSRV),
+				Priority: 1,
+				Weight:   1,
+				Port:     uint16(e.Port),
+				Target:   target,
+			})
 			ofTarget := dns.Question{Name: target, Qtype: dns.TypeANY}
 			reply.Extra = append(reply.Extra, addresses(ofTarget, []discovery.Endpoint{e})...)
 		}
@@ -182,6 +192,13 @@ func header(name string, kind uint16) dns.RR_Header {
 }
 
 func (z *zone) authority() dns.RR {
-	return &dns.SOA{Hdr: header(z.domain, dns.TypeSOA), Ns: z.serverName(), Mbox: "hostmaster." + z.domain,
-		Serial: 1, Refresh: 3600, Retry: 600, Expire: 86400}
+	return &dns.SOA{
+		Hdr:     header(z.domain, dns.TypeSOA),
+		Ns:      z.serverName(),
+		Mbox:    "hostmaster." + z.domain,
+		Serial:  1,
+		Refresh: 3600,
+		Retry:   600,
+		Expire:  86400,
+	}
 }

@@ -24,7 +24,13 @@ func serveZone(t testing.TB) string {
 		{Service: "web", Address: "10.0.0.1", Port: 81, Name: "b", Node: "n1"},
 		{Service: "web", Address: "fd00::2", Port: 80, Name: "größe.x", Node: "n 2"}}}
 	for i := range 200 {
-		all["many"] = append(all["many"], discovery.Endpoint{Service: "many", Address: fmt.Sprint("10.0.1.", i), Port: 80, Name: strconv.Itoa(i), Node: "n1"})
+		all["many"] = append(all["many"], discovery.Endpoint{
+			Service: "many",
+			Address: fmt.Sprint("10.0.1.", i),
+			Port:    80,
+			Name:    strconv.Itoa(i),
+			Node:    "n1",
+		})
 	}
 	return serveSnapshot(t, &discovery.Snapshot{Services: all, Address: "10.0.0.9"})
 }
@@ -103,7 +109,8 @@ func TestZone(t *testing.T) {
 		t.Fatal(reply)
 	}
 	for _, r := range reply.Extra {
-		if again := exchange(t, "udp", address, new(dns.Msg).SetQuestion(r.Header().Name, r.Header().Rrtype)); values(again.Answer) != values([]dns.RR{r}) {
+		if again := exchange(t, "udp", address,
+			new(dns.Msg).SetQuestion(r.Header().Name, r.Header().Rrtype)); values(again.Answer) != values([]dns.RR{r}) {
 			t.Errorf("the target %s:\n%s", r, again)
 		}
 	}
@@ -167,7 +174,8 @@ func TestZoneWithUnheardPeer(t *testing.T) {
 			reply := exchange(t, "udp", address, new(dns.Msg).SetQuestion(tt.name+".in.test.", tt.kind))
 			if reply.Rcode != tt.code || len(reply.Answer) != tt.answers ||
 				tt.answers > 0 && reply.Answer[0].Header().Ttl != 7 {
-				t.Errorf("got\n%s\nwant %s and %d records with the TTL 7", reply, dns.RcodeToString[tt.code], tt.answers)
+				t.Errorf("got\n%s\nwant %s and %d records with the TTL 7", reply, dns.RcodeToString[tt.code],
+					tt.answers)
 			}
 		})
 	}

@@ -55,7 +55,9 @@ func (p *Part) Claim(wish child.Claim) child.Grant {
 	if c.released || wish.PID != 0 {
 		c.cutOffUntil = 0
 	}
-	c.Claim, c.released, c.inGrace = wish, false, c.inGrace && wish.PID != 0
+	c.Claim = wish
+	c.released = false
+	c.inGrace = c.inGrace && wish.PID != 0
 	c.answer = p.answer(name, c)
 	p.nudge()
 	return c.answer
@@ -66,7 +68,8 @@ func (p *Part) Release(ns process.Namespec) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if c := p.claims[ns.String()]; c != nil {
-		c.released, c.seized = true, false
+		c.released = true
+		c.seized = false
 		p.nudge()
 	}
 }
@@ -118,14 +121,19 @@ func (p *Part) answer(name string, c *claim) (g child.Grant) {
 	case v.Majority && isRunOver(v, name, c.Due):
 		g.Refusal = "this run is over"
 	case !v.Majority || c.folder != "":
-		g.Missing, g.Kind = process.Majority, process.WaitForMajority
+		g.Missing = process.Majority
+		g.Kind = process.WaitForMajority
 		if p.NoMajority() != "" {
-			g.Missing, g.Kind, g.Culprit = "the lease", process.WaitForLease, process.Majority
+			g.Missing = "the lease"
+			g.Kind = process.WaitForLease
+			g.Culprit = process.Majority
 		}
 	case v.Opens > now:
-		g.Missing, g.Kind = "the end of earlier leases, "+seconds(v.Opens-now), process.WaitForEarlierLeases
+		g.Missing = "the end of earlier leases, " + seconds(v.Opens-now)
+		g.Kind = process.WaitForEarlierLeases
 	case isFree(v, name, now) && p.needsTakeoverCheck(name, c):
-		g.Missing, g.Kind = process.TakeoverCheckOption, process.WaitForTakeoverCheck
+		g.Missing = process.TakeoverCheckOption
+		g.Kind = process.WaitForTakeoverCheck
 	case owner.Node != "" && !owner.Mine:
 		g.Missing = "the lease of " + owner.Node + ", " + seconds(min(owner.Until-now, owner.Lease))
 	default:
@@ -140,13 +148,16 @@ func seconds(d time.Duration) string {
 
 // livingOwner says which other node has the lease and runs the process, "" for none. One that is lost or stops it is waited for.
 func (p *Part) livingOwner(v *lease.View, ns process.Namespec) string {
-	owner, cluster := v.Owners[ns.String()], p.base.Cluster.View()
+	owner := v.Owners[ns.String()]
+	cluster := p.base.Cluster.View()
 	shown := cluster.Process(ns)
-	if !v.Majority || owner.Node == "" || owner.Node == p.base.NodeName() || owner.Until <= fence.Now() || shown == nil {
+	if !v.Majority || owner.Node == "" || owner.Node == p.base.NodeName() || owner.Until <= fence.Now() ||
+		shown == nil {
 		return ""
 	}
 	for _, identifier := range shown.Running {
-		if info := shown.At(identifier); cluster.Instance(identifier).Nick == owner.Node && info != nil && info.State.IsRunning() && !info.Needy {
+		if info := shown.At(identifier); cluster.Instance(identifier).Nick == owner.Node && info != nil &&
+			info.State.IsRunning() && !info.Needy {
 			return owner.Node + " owns it"
 		}
 	}
@@ -163,7 +174,9 @@ func (d *driver) resume() map[string]lease.Held {
 			d.claims[name] = c
 		}
 		_, unmarked := os.Stat(d.folders.seizedFile(name))
-		c.folder, c.seized, c.inGrace = d.folders.of(name), unmarked == nil, false
+		c.folder = d.folders.of(name)
+		c.seized = unmarked == nil
+		c.inGrace = false
 		if token, until, err := c.folder.Lease(); err == nil {
 			c.held = lease.Held{Token: token, Until: until}
 			held[name] = c.held
@@ -215,11 +228,17 @@ func (d *driver) endLease(name string, c *claim) {
 	}
 	c.watchdog.stop()
 	c.tripwire.Close()
-	c.tripwire, c.refreshed, c.watched = nil, 0, 0
+	c.tripwire = nil
+	c.refreshed = 0
+	c.watched = 0
 	if err := d.folders.of(name).Remove(); err != nil {
 		d.base.Cluster.Log.Warn("the folder of the lease of "+name+" stays", "error", err)
 	}
-	c.folder, c.held, c.watchdog, c.guarded, c.takeover = "", lease.Held{}, nil, 0, false
+	c.folder = ""
+	c.held = lease.Held{}
+	c.watchdog = nil
+	c.guarded = 0
+	c.takeover = false
 	d.core.Release(name)
 }
 

@@ -50,8 +50,18 @@ func TestAnswer(t *testing.T) {
 		wantMissing string
 	}{
 		{name: "valid lease", claim: claim{folder: "f", held: valid}, view: majority, wantToken: 7},
-		{name: "valid lease without a majority", claim: claim{folder: "f", held: valid}, view: &lease.View{}, wantToken: 7},
-		{name: "lease too short for a stop", claim: claim{folder: "f", held: ending}, view: majority, wantMissing: "majority"},
+		{
+			name:      "valid lease without a majority",
+			claim:     claim{folder: "f", held: valid},
+			view:      &lease.View{},
+			wantToken: 7,
+		},
+		{
+			name:        "lease too short for a stop",
+			claim:       claim{folder: "f", held: ending},
+			view:        majority,
+			wantMissing: "majority",
+		},
 		{name: "no lease yet", view: majority, wantMissing: "the lease"},
 		{name: "no majority", view: &lease.View{}, wantMissing: "majority"},
 		{name: "seized", claim: claim{seized: true}, view: &lease.View{}},

@@ -102,8 +102,16 @@ func (p *Part) startWatchdog(folder fence.Folder, tripwire *fence.Tripwire) (w *
 	w = &watchdog{nudge: p.nudge}
 	ctx, cancel := context.WithTimeout(context.Background(), p.lease/10)
 	defer cancel()
-	w.child, err = p.base.Children.Spawn(ctx, child.Command{Path: child.Self(), Args: []string{"supvisors", fence.WatchdogCommand, string(folder)},
-		Env: []string{"GOMAXPROCS=1"}, Dir: "/", UID: -1, Umask: -1, Stdin: tripwire.File(), Discard: [3]bool{true, true, true}}, w)
+	w.child, err = p.base.Children.Spawn(ctx, child.Command{
+		Path:    child.Self(),
+		Args:    []string{"supvisors", fence.WatchdogCommand, string(folder)},
+		Env:     []string{"GOMAXPROCS=1"},
+		Dir:     "/",
+		UID:     -1,
+		Umask:   -1,
+		Stdin:   tripwire.File(),
+		Discard: [3]bool{true, true, true},
+	}, w)
 	if err != nil {
 		return nil, fmt.Errorf("its watchdog cannot be started: %w", err)
 	}

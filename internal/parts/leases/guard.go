@@ -22,7 +22,8 @@ func (d *driver) keep(name string, c *claim, held lease.Held) error {
 		}
 	}
 	if c.PID != 0 && c.PID != c.guarded { // The process may have started without a lease.
-		c.guarded, c.refreshed = c.PID, 0
+		c.guarded = c.PID
+		c.refreshed = 0
 		guard := fence.Guard{Folder: c.folder, Token: held.Token, Cgroup: c.Cgroup, Addresses: c.Addresses}
 		_ = guard.Adopt(c.PID) // An error means that the process has ended.
 	}
@@ -56,7 +57,11 @@ func (d *driver) createFolder(name string, c *claim, held lease.Held) error {
 		d.base.Cluster.Log.Warn("the folder of the lease of " + name + " was missing, and has been created again")
 	}
 	_ = os.Remove(d.folders.seizedFile(name)) // It exists only after seize.
-	c.folder, c.held, c.guarded, c.seized, c.inGrace = folder, held, 0, false, false
+	c.folder = folder
+	c.held = held
+	c.guarded = 0
+	c.seized = false
+	c.inGrace = false
 	return nil
 }
 

@@ -52,7 +52,8 @@ func (s *historyStore) add(histories lease.Histories) {
 	if !changed {
 		return
 	}
-	s.histories, s.isSaved = union, false
+	s.histories = union
+	s.isSaved = false
 	select {
 	case s.changed <- struct{}{}:
 	default:

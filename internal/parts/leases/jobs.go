@@ -43,7 +43,9 @@ func (d *driver) tendJobs(v *lease.View) {
 		close(d.turned)
 		d.turned = nil
 	}
-	j, policy, view := &d.jobs, d.policy.Load(), d.base.Cluster.View()
+	j := &d.jobs
+	policy := d.policy.Load()
+	view := d.base.Cluster.View()
 	if j.policy != policy || j.view != view {
 		d.placeJobs(policy, view)
 	}
@@ -60,7 +62,8 @@ func (d *driver) tendJobs(v *lease.View) {
 
 func (d *driver) placeJobs(policy *policy, view *cluster.View) {
 	j := &d.jobs
-	placements, told := map[process.Namespec]placement{}, map[process.Namespec]process.Ownership{}
+	placements := map[process.Namespec]placement{}
+	told := map[process.Namespec]process.Ownership{}
 	var withNewRules []process.Namespec
 	j.catchUps = nil
 	for _, p := range d.base.Supervisor.Processes() {
@@ -83,7 +86,9 @@ func (d *driver) placeJobs(policy *policy, view *cluster.View) {
 			j.catchUps = append(j.catchUps, ns)
 		}
 	}
-	j.policy, j.view, j.told = policy, view, told
+	j.policy = policy
+	j.view = view
+	j.told = told
 	policy.placements.Store(&placements)
 	for _, ns := range withNewRules {
 		d.base.Supervisor.CheckLease(ns)

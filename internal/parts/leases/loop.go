@@ -33,7 +33,12 @@ type driver struct {
 
 func (p *Part) loop(ctx context.Context) {
 	b := p.base
-	d := &driver{Part: p, folders: openFolders(b), senders: senders{Part: p, queues: map[string]chan lease.Message{}}, saves: make(chan lease.Saved, 1)}
+	d := &driver{
+		Part:    p,
+		folders: openFolders(b),
+		senders: senders{Part: p, queues: map[string]chan lease.Message{}},
+		saves:   make(chan lease.Saved, 1),
+	}
 	d.saved = p.loadSaved()
 	saved := make(chan struct{})
 	d.turn(func() { d.begin(d.resume()) })
@@ -73,7 +78,8 @@ func (d *driver) begin(held map[string]lease.Held) {
 			cfg.All = append(cfg.All, i.Nick)
 		}
 	}
-	d.core, d.voters = lease.New(cfg, d.saved, held, now()), nil
+	d.core = lease.New(cfg, d.saved, held, now())
+	d.voters = nil
 	d.core.Synced(d.synced)
 	d.followVoters()
 }
@@ -87,7 +93,8 @@ func (d *driver) turn(event func()) {
 	}
 	defer func() {
 		if fault := recover(); fault != nil {
-			d.base.Cluster.Log.Error("panic, please report it", "in", "leases", "panic", fmt.Sprint(fault), "stack", string(debug.Stack()))
+			d.base.Cluster.Log.Error("panic, please report it", "in", "leases", "panic", fmt.Sprint(fault), "stack",
+				string(debug.Stack()))
 			held := map[string]lease.Held{}
 			for name, c := range d.claims {
 				if c.folder != "" {
@@ -98,7 +105,8 @@ func (d *driver) turn(event func()) {
 			d.alarm.Set(fence.Now() + lease.TickPeriod(d.lease))
 		}
 	}()
-	if event(); d.yields.Load() || d.base.Supervisor.State() != supervisor.Running {
+	event()
+	if d.yields.Load() || d.base.Supervisor.State() != supervisor.Running {
 		d.core.Resign()
 	}
 	if fence.Now()-d.checked >= lease.TickPeriod(d.lease) {

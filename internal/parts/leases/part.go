@@ -61,7 +61,8 @@ func (p *Part) Open(b *base.Base) error {
 		return nil
 	}
 	p.base, p.lease, p.claims = b, b.Config.Supvisors.OwnershipLease, map[string]*claim{}
-	p.awake, p.nudged = make(chan struct{}), make(chan struct{}, 1)
+	p.awake = make(chan struct{})
+	p.nudged = make(chan struct{}, 1)
 	p.running, p.end = context.WithCancel(context.Background())
 	p.wake = sync.OnceFunc(func() { close(p.awake) })
 	p.histories = openHistoryStore(b)
@@ -71,7 +72,8 @@ func (p *Part) Open(b *base.Base) error {
 		p.useRules(set)
 		apply(set)
 	}
-	b.Leases, b.Service.Owners = p, p
+	b.Leases = p
+	b.Service.Owners = p
 	b.Handle(messagesPath, base.Peer|base.Essential, http.HandlerFunc(p.receiveList))
 	b.Handle(linkPath, base.Peer|base.Essential, http.HandlerFunc(p.receiveLink))
 	b.AddProblems(p.problems)
@@ -105,11 +107,16 @@ func (p *Part) Ownership(ns process.Namespec) (o process.Ownership) {
 	}
 	if placements := policy.placements.Load(); placements != nil {
 		at := (*placements)[ns]
-		o.RunsOn, o.Unplaced = at.runsOn, at.isUnplaced
+		o.RunsOn = at.runsOn
+		o.Unplaced = at.isUnplaced
 	}
 	h := p.histories.get()[ns.String()]
 	o.Leased = true
-	o.Job = process.ClusterJob{LastDue: h.LastDue(time.Now().Unix()), Stopped: h.Schedule.Stopped, Request: h.Schedule.Clock}
+	o.Job = process.ClusterJob{
+		LastDue: h.LastDue(time.Now().Unix()),
+		Stopped: h.Schedule.Stopped,
+		Request: h.Schedule.Clock,
+	}
 	return o
 }
 
@@ -129,7 +136,8 @@ func (p *Part) Run(ctx context.Context) {
 	select {
 	case <-p.awake:
 		var err error
-		if p.alarm, err = fence.NewAlarm(); err != nil {
+		p.alarm, err = fence.NewAlarm()
+		if err != nil {
 			p.base.Cluster.Log.Error("this node takes no part in leases until it is restarted", "error", err)
 			return
 		}
@@ -145,7 +153,8 @@ func (p *Part) Run(ctx context.Context) {
 func (p *Part) Yield(context.Context) {
 	if v := p.view.Load(); v != nil {
 		p.yields.Store(true)
-		if p.nudge(); v.Leads {
+		p.nudge()
+		if v.Leads {
 			time.Sleep(resignTime)
 		}
 	}

@@ -55,7 +55,8 @@ func (p *Part) receiveList(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, err.Error(), http.StatusBadRequest)
 		return
 	}
-	if from := p.nickOf(r); from == "" || slices.ContainsFunc(messages, func(m lease.Message) bool { return m.From != from }) {
+	if from := p.nickOf(r); from == "" || slices.ContainsFunc(messages,
+		func(m lease.Message) bool { return m.From != from }) {
 		http.Error(w, "the sender is not known under this nick", http.StatusConflict)
 		return
 	}
@@ -131,9 +132,11 @@ func (r *route) send(identifier string, batch []lease.Message) {
 	if r.link != nil && r.identifier == identifier && r.link.Send(encoded...) == nil {
 		return
 	}
-	if r.close(); time.Since(r.refused) > linkRetry {
+	r.close()
+	if time.Since(r.refused) > linkRetry {
 		var err error
-		if r.link, err = r.node.OpenLink(identifier, linkPath, r.patience); err == nil {
+		r.link, err = r.node.OpenLink(identifier, linkPath, r.patience)
+		if err == nil {
 			r.identifier, _ = identifier, r.link.Send(encoded...)
 		}
 		if !errors.Is(err, gossip.ErrNoLink) {

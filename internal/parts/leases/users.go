@@ -68,7 +68,12 @@ func (p *Part) List() (all []api.Owner) {
 			o.Until = held.Until
 		}
 		if o.Node != "" && o.Until > now {
-			all = append(all, api.Owner{Name: name, Node: o.Node, Token: o.Token, Until: (o.Until - now).Truncate(time.Millisecond).Seconds()})
+			all = append(all, api.Owner{
+				Name:  name,
+				Node:  o.Node,
+				Token: o.Token,
+				Until: (o.Until - now).Truncate(time.Millisecond).Seconds(),
+			})
 		}
 	}
 	return all
@@ -92,7 +97,8 @@ func (p *Part) Seize(ctx context.Context, ns process.Namespec) error {
 		return err
 	}
 	sup.CheckLease(ns)
-	if err = sup.StartProcess(caller.Because(ctx, caller.ReasonOther, "it was seized"), ns, false); errors.Is(err, process.ErrAlreadyStarted) { // it waited for the lease
+	if err = sup.StartProcess(caller.Because(ctx, caller.ReasonOther, "it was seized"), ns, false); errors.Is(err,
+		process.ErrAlreadyStarted) { // it waited for the lease
 		return nil
 	} else if err != nil {
 		p.Release(ns)
@@ -103,7 +109,8 @@ func (p *Part) Seize(ctx context.Context, ns process.Namespec) error {
 func (p *Part) markSeized(spec *process.Spec) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	name, folders := spec.Namespec().String(), openFolders(p.base)
+	name := spec.Namespec().String()
+	folders := openFolders(p.base)
 	c := p.claims[name]
 	if c == nil {
 		c = &claim{Claim: child.Claim{Spec: spec}}
@@ -123,14 +130,23 @@ func (p *Part) problems() (found []doctor.Problem) {
 		return nil
 	}
 	if why := p.NoMajority(); why != "" {
-		found = append(found, doctor.Problem{Severity: doctor.Error, Check: doctor.Majority, Problem: why + ", so no process under QUORUM runs here",
-			Cure: "bring the voters back; supervisorctl seize starts a process all the same"})
+		found = append(found, doctor.Problem{
+			Severity: doctor.Error,
+			Check:    doctor.Majority,
+			Problem:  why + ", so no process under QUORUM runs here",
+			Cure:     "bring the voters back; supervisorctl seize starts a process all the same",
+		})
 	} else if v := p.view.Load(); v != nil && v.Majority {
 		configured, _ := p.configuredVoters()
 		found = voterWarnings(v.Voters, configured, p.absentVoters(v.Voters))
 	}
 	if why := base.VotersWarning(p.Voters()); why != "" {
-		found = append(found, doctor.Problem{Severity: doctor.Warning, Check: doctor.Majority, Problem: why, Cure: "name three or five voters in core_identifiers"})
+		found = append(found, doctor.Problem{
+			Severity: doctor.Warning,
+			Check:    doctor.Majority,
+			Problem:  why,
+			Cure:     "name three or five voters in core_identifiers",
+		})
 	}
 	return found
 }

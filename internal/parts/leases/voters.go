@@ -33,7 +33,9 @@ func (p *Part) Voters() []string {
 // have joined. Only in that case, first is the oldest node. Nodes that have left the cluster do not count.
 func (p *Part) configuredVoters() (voters []string, first string) {
 	b := p.base
-	cfg, options, view := b.Supervisor.Loaded(), b.Cluster.Options, b.Cluster.View()
+	cfg := b.Supervisor.Loaded()
+	options := b.Cluster.Options
+	view := b.Cluster.View()
 	if cfg.Supvisors == nil {
 		cfg = b.Config
 	}
@@ -173,15 +175,21 @@ func spareVoters(voters, absent int) int { return voters - absent - (voters/2 + 
 // voterWarnings reports a majority that the next loss would end, and a change of the voters that is not complete.
 func voterWarnings(voters, configured, absent []string) (found []doctor.Problem) {
 	if len(absent) > 0 && spareVoters(len(voters), len(absent)) <= 0 {
-		found = append(found, doctor.Problem{Severity: doctor.Warning, Check: doctor.Majority,
-			Problem: "the loss of one more voter ends the majority; out of reach: " + strings.Join(absent, ", "),
-			Cure:    "bring the voters back, or replace them: edit core_identifiers and run reread, or use remove-node"})
+		found = append(found, doctor.Problem{
+			Severity: doctor.Warning,
+			Check:    doctor.Majority,
+			Problem:  "the loss of one more voter ends the majority; out of reach: " + strings.Join(absent, ", "),
+			Cure:     "bring the voters back, or replace them: edit core_identifiers and run reread, or use remove-node",
+		})
 	}
 	if len(configured) > 0 && !slices.Equal(voters, configured) {
-		found = append(found, doctor.Problem{Severity: doctor.Warning, Check: doctor.Majority,
-			Problem: "the voters are still " + strings.Join(voters, ", ") + ", not " + strings.Join(configured, ", "),
+		found = append(found, doctor.Problem{
+			Severity: doctor.Warning,
+			Check:    doctor.Majority,
+			Problem:  "the voters are still " + strings.Join(voters, ", ") + ", not " + strings.Join(configured, ", "),
 			Cure: "run supervisorctl reread on all nodes, with the same voters in each file; " +
-				"the new voters must be up, run this release and be able to write their state folders"})
+				"the new voters must be up, run this release and be able to write their state folders",
+		})
 	}
 	return found
 }

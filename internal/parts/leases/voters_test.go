@@ -36,7 +36,8 @@ func TestVoterWarnings(t *testing.T) {
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			got := ""
-			for _, p := range voterWarnings(strings.Fields(tc.voters), strings.Fields(tc.configured), strings.Fields(tc.absent)) {
+			for _, p := range voterWarnings(strings.Fields(tc.voters), strings.Fields(tc.configured),
+				strings.Fields(tc.absent)) {
 				got += p.Problem
 			}
 			if !strings.Contains(got, tc.want) || tc.want == "" && got != "" {

@@ -97,10 +97,11 @@ func TestUnpack(t *testing.T) {
 		archive []byte
 		want    string
 	}{
-		"a folder at the top":      {gzipped(tarOf("./shop/", "./shop/bin/run=a")), "bin:755: bin/run:750:a"},
-		"two things at the top":    {encoder.EncodeAll(tarOf("bin/", "a=1"), nil), "a:750:1 bin:755:"},
-		"made of the folder .":     {tarOf("./", "./bin/run=a"), "bin:755: bin/run:750:a"},
-		"links that stay inside":   {tarOf("a=1", "b=>a", "d/c->../a", "later->made/by/prepare"), "a:750:1 b:750:1 d:755: d/c->../a later->made/by/prepare"},
+		"a folder at the top":   {gzipped(tarOf("./shop/", "./shop/bin/run=a")), "bin:755: bin/run:750:a"},
+		"two things at the top": {encoder.EncodeAll(tarOf("bin/", "a=1"), nil), "a:750:1 bin:755:"},
+		"made of the folder .":  {tarOf("./", "./bin/run=a"), "bin:755: bin/run:750:a"},
+		"links that stay inside": {tarOf("a=1", "b=>a", "d/c->../a", "later->made/by/prepare"),
+			"a:750:1 b:750:1 d:755: d/c->../a later->made/by/prepare"},
 		"a name twice":             {tarOf("a->b", "a=2"), "a:750:2"},
 		"a name that is not UTF-8": {tarOf("gr\xf6\xdfe/a->b", "b=1"), "b:750:1 gr\xf6\xdfe:755: gr\xf6\xdfe/a->b"},
 		"from Windows":             {zipOf(`shop\bin\run`), "bin:755: bin/run:644:x"},
@@ -119,18 +120,21 @@ func TestRefused(t *testing.T) {
 		archive []byte
 		want    string
 	}{
-		"a path that leaves":               {zipOf("a", "../odd"), `"../odd": it leads out`},
-		"a file written through a link":    {tarOf("up->../..", "up/odd=1"), `"up/odd": `},
-		"a link that leaves by another":    {tarOf("a=1", "d/here->..", "odd->d/here/.."), `"odd" -> "d/here/..": it leads out`},
+		"a path that leaves":            {zipOf("a", "../odd"), `"../odd": it leads out`},
+		"a file written through a link": {tarOf("up->../..", "up/odd=1"), `"up/odd": `},
+		"a link that leaves by another": {tarOf("a=1", "d/here->..", "odd->d/here/.."),
+			`"odd" -> "d/here/..": it leads out`},
 		"a link to beside the top folder":  {tarOf("shop/odd->../other"), `"odd" -> "../other": it leads out`},
 		"a link that leaves once it fills": {tarOf("a=1", "odd->missing/../../x"), "it leads out"},
 		"a hard link to a link":            {tarOf("d/up->..", "odd=>d/up"), `"odd" -> "..": it leads out`},
-		"too much together":                {tarOf("a="+strings.Repeat("x", 60), "b="+strings.Repeat("x", 60)), ErrTooLarge.Error()},
-		"a wrong checksum":                 {wrongSum, "it is damaged"},
-		"nothing":                          {nil, "it has no files"},
-		"xz":                               {[]byte("\xfd7zXZ\x00"), "it is damaged"},
+		"too much together": {tarOf("a="+strings.Repeat("x", 60), "b="+strings.Repeat("x", 60)),
+			ErrTooLarge.Error()},
+		"a wrong checksum": {wrongSum, "it is damaged"},
+		"nothing":          {nil, "it has no files"},
+		"xz":               {[]byte("\xfd7zXZ\x00"), "it is damaged"},
 	} {
-		if got, err := unpack(t.Context(), t, c.archive); got != "" || err == nil || !strings.Contains(err.Error(), c.want) {
+		if got, err := unpack(t.Context(), t, c.archive); got != "" || err == nil ||
+			!strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: %q, %v; want nothing and %s", name, got, err, c.want)
 		}
 	}

@@ -139,7 +139,8 @@ type rationed struct {
 }
 
 func (r *rationed) ReadAt(p []byte, at int64) (int, error) {
-	if r.left -= int64(len(p)); r.left < 0 {
+	r.left -= int64(len(p))
+	if r.left < 0 {
 		return 0, errors.New("its list of files has more than 128 MB; use tar")
 	}
 	return r.file.ReadAt(p, at)
@@ -150,7 +151,7 @@ func openZip(archive *os.File) (*zip.Reader, error) {
 	if err != nil {
 		return nil, err
 	}
-	from := &rationed{archive, maxDirectory}
+	from := &rationed{file: archive, left: maxDirectory}
 	r, err := zip.NewReader(from, info.Size())
 	if err != nil && !errors.Is(err, zip.ErrInsecurePath) {
 		return nil, err
@@ -188,13 +189,16 @@ func addZipped(f *zip.File, add func(entry) error) error {
 		e.name, _ = charmap.CodePage437.NewDecoder().String(e.name) // Each byte has a character.
 	}
 	if !isFromUnix || e.mode.Perm() == 0 { // it has no modes, and may have backslashes
-		if e.name, e.mode = strings.ReplaceAll(e.name, `\`, "/"), 0o644; strings.HasSuffix(e.name, "/") || f.Mode().IsDir() {
+		e.name = strings.ReplaceAll(e.name, `\`, "/")
+		e.mode = 0o644
+		if strings.HasSuffix(e.name, "/") || f.Mode().IsDir() {
 			e.mode = fs.ModeDir | 0o755
 		}
 	}
 	if e.mode&fs.ModeSymlink != 0 {
 		target, err := io.ReadAll(io.LimitReader(content, maxTarget))
-		if e.target = string(target); err != nil {
+		e.target = string(target)
+		if err != nil {
 			return damaged(err)
 		}
 	}

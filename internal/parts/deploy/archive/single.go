@@ -52,7 +52,8 @@ func IsSingleFile(ctx context.Context, file *os.File, name string) (bool, error)
 		return false, errors.New("it is empty")
 	}
 
-	ending, packing := endingOf(name), compressionOf(file)
+	ending := endingOf(name)
+	packing := compressionOf(file)
 	mismatch := fmt.Errorf("it is damaged, or no %s: check how it was made, or correct its name", ending)
 	promised, promisesTar := tarEndings[ending]
 	switch {

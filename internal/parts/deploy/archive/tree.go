@@ -110,7 +110,8 @@ func (t *tree) write(e entry) error {
 	}
 	err := t.create(name, e)
 	if errors.Is(err, fs.ErrExist) { // as with tar, the later entry counts
-		if t.folder, err = "", t.root.Remove(name); err == nil {
+		t.folder, err = "", t.root.Remove(name)
+		if err == nil {
 			err = t.create(name, e)
 		}
 	}
@@ -118,7 +119,8 @@ func (t *tree) write(e entry) error {
 }
 
 func (t *tree) count() error {
-	if t.entries++; t.entries > MaxEntries {
+	t.entries++
+	if t.entries > MaxEntries {
 		return errTooMany
 	}
 	return nil
@@ -135,7 +137,8 @@ func (t *tree) makeFolder(name string) error {
 			err = t.root.Mkdir(name, 0o755)
 		}
 	}
-	if t.folder = name; err == nil {
+	t.folder = name
+	if err == nil {
 		return t.own(name, 0o755)
 	} else if errors.Is(err, fs.ErrExist) {
 		return nil
@@ -163,7 +166,7 @@ func (t *tree) create(name string, e entry) error {
 	if err != nil {
 		return err
 	}
-	if _, err = io.Copy(struct{ io.Writer }{f}, counting{e.content, t}); err == nil {
+	if _, err = io.Copy(struct{ io.Writer }{f}, counting{content: e.content, tree: t}); err == nil {
 		err = errors.Join(f.Chown(t.UID, t.GID), f.Chmod(e.mode.Perm()))
 	}
 	if err = errors.Join(err, f.Close()); err != nil {
@@ -180,7 +183,8 @@ type counting struct {
 
 func (c counting) Read(p []byte) (int, error) {
 	n, err := c.content.Read(p)
-	switch c.bytes += int64(n); {
+	c.bytes += int64(n)
+	switch {
 	case c.bytes > c.MaxBytes:
 		return 0, ErrTooLarge
 	case err == nil:
