@@ -2,8 +2,8 @@ package deploy
 
 import "slices"
 
-// shareAffectedProcesses tells the cluster core which managed processes the roll-outs in progress affect, so that
-// doctor does not report them between their stop and their start. It returns when the driver ends.
+// shareAffectedProcesses passes the managed processes that running roll-outs affect to the cluster core, so
+// that the doctor command does not report them as missing while they restart. It returns when the driver stops.
 func (d *driver) shareAffectedProcesses() {
 	if d.base.Cluster == nil {
 		return

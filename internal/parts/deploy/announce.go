@@ -8,15 +8,16 @@ import (
 	"github.com/supvisors/supvisors/internal/history"
 )
 
-// announceResults begins to record the end of each roll-out in the history, from which notifications are sent. Only
-// the Master records it, so a cluster sends one notification. It also keeps the cluster core informed.
+// announceResults starts a goroutine that records the end of each roll-out in the history, which triggers
+// notifications. Only the Master records it, so a cluster sends one notification. announceResults also starts
+// shareAffectedProcesses.
 func (d *driver) announceResults() {
 	d.spawn(d.shareAffectedProcesses)
 	known := d.snapshot().Rollouts
 	d.spawn(func() {
-		_, _ = d.await(d.ctx, func(now *snapshot) bool { // It ends only with the daemon.
+		_, _ = d.await(d.ctx, func(now *snapshot) bool { // The wait ends only when the daemon stops.
 			for _, r := range now.Rollouts {
-				if now.leads && hasJustEnded(latest(known, r.Subject), r, d.base.NodeName()) {
+				if now.isActiveMaster && hasJustEnded(rolloutFor(known, r.Subject), r, d.base.NodeName()) {
 					d.base.History.Add(resultRecord(r))
 				}
 			}
@@ -26,8 +27,8 @@ func (d *driver) announceResults() {
 	})
 }
 
-// hasJustEnded reports whether a roll-out has come to an end since the node self saw the state before. It is false for
-// a roll-out of another Master that had ended when self first heard of it.
+// hasJustEnded reports whether a roll-out has ended between the states before and now, as seen by the node
+// self. It returns false for another Master's roll-out that had already ended when self first learned of it.
 func hasJustEnded(before, now rollout.Rollout, self string) bool {
 	if !now.Phase.Ended() {
 		return false
@@ -57,7 +58,7 @@ func resultRecord(r rollout.Rollout) history.Record {
 func (d *driver) LocalVersions() (all []api.LocalVersion) {
 	now := d.snapshot()
 	for _, r := range now.Rollouts {
-		v := api.LocalVersion{Subject: r.Subject, State: r.State(), Takes: d.refusal(r.Subject) == ""}
+		v := api.LocalVersion{Subject: r.Subject, State: r.State(), Takes: d.subjectSkipReason(r.Subject) == ""}
 		if h := now.Holdings[r.Subject]; v.Takes {
 			v.Number = h.InUse().Number
 			v.Behind = h.Behind != "" || h.Repair || r.Phase.Ended() && !h.InUse().Is(r.Complete())

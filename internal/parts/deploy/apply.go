@@ -15,17 +15,18 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// setPlan is a set that all nodes have checked.
+// setPlan is the plan for applying a configuration set, after all nodes have checked the set.
 type setPlan struct {
 	api.SetPlan
-	order    rollout.Order
-	withdraw func() // ends the offer of its files
+	order rollout.Order
+	// endOffer stops serving the set's files to other nodes.
+	endOffer func()
 }
 
 // PlanSet implements api.Rollouts.
 func (p *Part) PlanSet(ctx context.Context, q api.SetRequest) (api.SetPlan, error) {
 	plan, err := p.planSet(ctx, q)
-	plan.withdraw()
+	plan.endOffer()
 	return plan.SetPlan, err
 }
 
@@ -41,67 +42,75 @@ func (p *Part) ApplySet(ctx context.Context, q api.SetRequest) (api.Rollout, err
 			"the set has errors and was not applied; supervisorctl apply --plan lists them")
 	case plan.New || plan.Ends != "":
 		var r rollout.Rollout
-		r, err = p.begin(ctx, request{plan.order, plan.Epoch, plan.Ends != ""})
+		r, err = p.submitToMaster(ctx, beginRequest{plan.order, plan.Epoch, plan.Ends != ""})
 		if err == nil {
-			p.holdUntilPrepared(r, plan.withdraw)
+			p.holdUntilPrepared(r, plan.endOffer)
 			return api.RolloutOf(r), nil
 		}
 	}
-	plan.withdraw()
+	plan.endOffer()
 	return api.Rollout{}, err
 }
 
+// planSet checks a set on all nodes and returns what applying it would change. A request without files is a
+// rollback: it aborts the set's running roll-out, or else restores an earlier version. The caller must call
+// plan.endOffer, even after an error.
 func (p *Part) planSet(ctx context.Context, q api.SetRequest) (plan setPlan, err error) {
 	subject := rollout.Of(rollout.Set, q.Name)
-	c := p.census(ctx)
-	plan.withdraw, plan.Epoch = func() {}, rollout.Epoch(c.rollouts, subject)
+	c := p.collectStatus(ctx)
+	plan.endOffer, plan.Epoch = func() {}, rollout.Epoch(c.rollouts, subject)
 	plan.ID = fmt.Sprint(plan.Epoch)
 	if busy, ok := errors.AsType[*rollout.BusyError](rollout.Busy(c.rollouts, subject)); ok {
 		if q.Files != nil || busy.Subject != subject {
 			return plan, asFault(busy)
 		}
-		plan.order, plan.Ends, plan.ID = rollout.Order{Subject: subject, By: caller.From(ctx)}, busy.Error(), plan.ID+
-			"-running"
+		plan.order = rollout.Order{Subject: subject, By: caller.From(ctx)}
+		plan.Ends = busy.Error()
+		plan.ID += "-running"
 		return plan, nil
 	}
 	set, version := files(q.Files), rollout.Version{}
 	if set == nil {
-		v, err := c.earlier(subject, q.Back)
+		v, err := c.earlierVersion(subject, q.Back)
 		if err != nil {
 			return plan, err
 		}
 		set, err = p.sets.fetchFiles(ctx, subject, v.Sum, "")
 		if err != nil {
-			return plan, failure("%s: %v", subject.Title(v), err)
+			return plan, failedFault("%s: %v", subject.Title(v), err)
 		}
 		version.Restores = v.Number
 		version.Replaces = v.Replaces
 	}
-	plan.withdraw, plan.Sum = p.sets.offer(set), set.sum()
+	plan.endOffer, plan.Sum = p.sets.offer(set), set.sum()
 	version.Sum = plan.Sum
-	t, err := p.draft(ctx, c, question{Subject: subject, Version: version, Source: p.base.NodeName()}, q.RolloutOptions)
+	t, err := p.preflightCluster(ctx, c, preflightRequest{
+		Subject: subject,
+		Version: version,
+		Source:  p.base.NodeName(),
+	}, q.RolloutOptions)
 	if err != nil {
 		return plan, err
 	}
 	var rules []ruleChange
 	var limits []config.Limit
-	for _, node := range slices.Sorted(maps.Keys(t.surveys)) {
-		s, has := t.surveys[node], c.nodes[node]
+	for _, node := range slices.Sorted(maps.Keys(t.preflights)) {
+		s, has := t.preflights[node], c.nodes[node]
 		plan.Nodes = append(plan.Nodes, api.NodePlan{Node: node, Steps: s.Steps})
 		plan.New = plan.New || has.Holdings[subject].InUse().Sum != plan.Sum || has.Differs[subject] != "" ||
 			len(s.Steps)+len(s.Rules) > 0
 		rules = append(rules, s.Rules...)
-		if limits == nil { // all nodes see the same ones
+		if limits == nil { // All nodes report the same limits.
 			limits = s.Limits
 		}
 	}
-	plan.New = plan.New || t.hasWorkLeft(p.view())
+	plan.New = plan.New || t.hasProcessesToStart(p.view())
 	plan.Rules, t.Starts = mergeRules(rules)
-	if _, takes := t.surveys[c.master]; !takes && len(rules) > 0 {
+	if _, takesPart := t.preflights[c.master]; !takesPart && len(rules) > 0 {
 		t.warnings.add(c.master, "the Master takes no part, so it will not act by these rules: set fleet=true there")
 	}
 	plan.order, plan.Errors, plan.Warnings = t.Order, t.errors.lines(), t.warnings.lines()
-	plan.Warnings = append(plan.Warnings, autostartWarnings(t.surveys)...)
+	plan.Warnings = append(plan.Warnings, autostartWarnings(t.preflights)...)
 	for _, problem := range config.Unfit(limits, c.names) {
 		plan.Warnings = append(plan.Warnings, problem.String())
 	}
@@ -110,7 +119,7 @@ func (p *Part) planSet(ctx context.Context, q api.SetRequest) (plan setPlan, err
 
 // Fleet implements api.Rollouts.
 func (p *Part) Fleet(ctx context.Context) (f api.FleetStatus) {
-	c := p.census(ctx)
+	c := p.collectStatus(ctx)
 	subjects := []rollout.Subject{rollout.Of(rollout.Set, rollout.MainSet)}
 	newest := rollout.Rollout{}
 	for _, r := range c.rollouts {
@@ -125,7 +134,7 @@ func (p *Part) Fleet(ctx context.Context) (f api.FleetStatus) {
 		}
 	}
 	f.Rollout = api.RolloutOf(newest)
-	nodes := slices.AppendSeq(slices.Collect(maps.Keys(c.nodes)), maps.Keys(c.missing))
+	nodes := slices.AppendSeq(slices.Collect(maps.Keys(c.nodes)), maps.Keys(c.unreachable))
 	slices.Sort(nodes)
 	for _, subject := range subjects {
 		for _, node := range nodes {
@@ -138,22 +147,23 @@ func (p *Part) Fleet(ctx context.Context) (f api.FleetStatus) {
 				Sum:     v.Sum,
 				Since:   float64(h.Since),
 				User:    v.User,
-				Differs: c.differs(node, subject),
+				Differs: c.describeSetDifference(node, subject),
 			})
 		}
 	}
 	return f
 }
 
-// differs says how a node differs from the complete set, "" if it does not.
-func (c census) differs(node string, subject rollout.Subject) string {
-	r := latest(c.rollouts, subject)
+// describeSetDifference explains how a node differs from the last set that was fully rolled out. It returns ""
+// if the node does not differ.
+func (c clusterStatus) describeSetDifference(node string, subject rollout.Subject) string {
+	r := rolloutFor(c.rollouts, subject)
 	has := c.nodes[node]
 	switch v := has.Holdings[subject].InUse(); {
-	case errors.Is(c.missing[node], errStranger):
-		return errStranger.Error()
-	case c.missing[node] != nil:
-		return "it does not answer: " + c.missing[node].Error()
+	case errors.Is(c.unreachable[node], errForeignCluster):
+		return errForeignCluster.Error()
+	case c.unreachable[node] != nil:
+		return "it does not answer: " + c.unreachable[node].Error()
 	case has.NoSets != "":
 		return has.NoSets
 	case !v.Is(r.Complete()) && (r.Phase.Ended() || !v.Is(r.To)):

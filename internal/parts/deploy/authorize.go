@@ -9,10 +9,11 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// authorize returns a FORBIDDEN fault unless a caller may change a set or a release on this node. A rollback takes
-// the same rights as a new version: it also chooses which code runs, and may run prepare.
-func (d *driver) authorize(who caller.Caller, subject rollout.Subject) error {
-	ctx, err := d.base.Gate.AdmitContext(caller.With(context.Background(), who))
+// authorize returns a FORBIDDEN fault unless the client may change a set or a release on this node. A rollback
+// requires the same rights as a new version, because it also chooses which code runs and may run the prepare
+// command.
+func (d *driver) authorize(client caller.Caller, subject rollout.Subject) error {
+	ctx, err := d.base.Gate.AdmitContext(caller.With(context.Background(), client))
 	if err != nil {
 		return err
 	}
@@ -26,13 +27,13 @@ func (d *driver) authorize(who caller.Caller, subject rollout.Subject) error {
 	if subject.Kind() != rollout.Release {
 		return nil
 	}
-	var local status
-	d.kinds[rollout.Release].describe(caller.From(ctx), &local)
+	var local nodeStatus
+	d.kinds[rollout.Release].addStatus(caller.From(ctx), &local)
 	return local.Releases[subject.Name()].authorize(ctx, subject.Name())
 }
 
-// authorize returns a FORBIDDEN fault unless the terms let the caller of ctx deploy the release of that name.
-func (t terms) authorize(ctx context.Context, name string) error {
+// authorize returns a FORBIDDEN fault unless the caller in ctx may deploy the named release.
+func (t releaseTerms) authorize(ctx context.Context, name string) error {
 	if err := t.authorizeReading(name); err != nil {
 		return err
 	}
@@ -43,16 +44,16 @@ func (t terms) authorize(ctx context.Context, name string) error {
 	return nil
 }
 
-// authorizeReading returns a FORBIDDEN fault unless the terms let their caller see the release of that name.
-func (t terms) authorizeReading(name string) error {
+// authorizeReading returns a FORBIDDEN fault if the named release includes programs outside the caller's scope.
+func (t releaseTerms) authorizeReading(name string) error {
 	if t.Foreign {
 		return rpc.NewFault(rpc.Forbidden, "this user does not have all programs of the release "+name)
 	}
 	return nil
 }
 
-// authorizeTask checks the stored author of a version before this node takes that version. The node may have been
-// down, or not yet in the cluster, when the other nodes checked the request.
+// authorizeTask checks the permissions of the user who deployed a version before this node installs it. The
+// node may have been down, or not yet in the cluster, when the other nodes checked the request.
 func (d *driver) authorizeTask(t rollout.Task) error {
 	takesVersion := t.Action == rollout.Prepare ||
 		t.Action == rollout.Adopt && (t.Version.Number > 0 || t.Rollout.Again)

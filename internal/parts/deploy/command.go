@@ -12,12 +12,15 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/child"
 )
 
-// releaseVariable has the number of the release, for its commands and programs.
+// releaseVariable is the environment variable that passes the release number to a release's commands and
+// programs.
 const releaseVariable = "SUPERVISOR_RELEASE"
 
-// run runs the command of an option in the folder of a release. Its output goes to the clients that follow the
-// roll-out, and to a log.
-func (r *releases) run(ctx context.Context, section config.Release, option, line string, v rollout.Version) error {
+// runCommand runs the prepare or prepare_once command in the folder of a release. The output goes to a log file
+// and to the clients that follow the roll-out.
+func (r *releases) runCommand(
+	ctx context.Context, section config.Release, option, line string, v rollout.Version,
+) error {
 	if line == "" {
 		return nil
 	}

@@ -3,7 +3,6 @@ package deploy
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"maps"
 	"os"
 	"slices"
@@ -15,30 +14,35 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// terms are what the section of a node means for one caller.
-type terms struct {
+// releaseTerms holds the size limit and the permission facts of a [release:NAME] section, evaluated for one
+// caller.
+type releaseTerms struct {
 	MaxBytes int64 `json:"max_bytes"`
-	Foreign  bool  `json:"foreign,omitempty"` // the release restarts a process that the caller does not have
-	AsRoot   bool  `json:"as_root,omitempty"` // its commands would run as root only because the section names no user
+	// IsOutOfScope is true if the release restarts a process that the caller may not control.
+	Foreign bool `json:"foreign,omitempty"`
+	// AsRoot is true if the release's commands would run as root only because the section names no user.
+	AsRoot bool `json:"as_root,omitempty"`
 }
 
-func (r *releases) describe(who caller.Caller, s *status) {
-	s.Releases = map[string]terms{}
+func (r *releases) addStatus(client caller.Caller, s *nodeStatus) {
+	s.Releases = map[string]releaseTerms{}
 	for _, section := range r.base.Supervisor.Loaded().Releases {
-		t := terms{MaxBytes: section.MaxBytes, AsRoot: section.User == "" && os.Geteuid() == 0}
+		t := releaseTerms{MaxBytes: section.MaxBytes, AsRoot: section.User == "" && os.Geteuid() == 0}
 		restarts := false
 		for _, p := range r.base.Supervisor.Processes() {
 			if section.Restarts(p.Spec) {
-				restarts, t.Foreign = true, t.Foreign || !who.May(p.Spec.Namespec().String())
+				restarts = true
+				t.Foreign = t.Foreign || !client.May(p.Spec.Namespec().String())
 			}
 		}
-		t.Foreign = t.Foreign || !restarts && !who.MayAll(section.Name)
+		t.Foreign = t.Foreign || !restarts && !client.MayAll(section.Name)
 		s.Releases[section.Name] = t
 	}
 }
 
-// permit refuses a release that no node has, or that is not the caller's on every node. It returns the terms of all nodes together.
-func (c census) permit(name string) (all terms, err error) {
+// releaseTerms combines the terms of a release from all nodes, choosing the strictest values. It fails if no
+// node has the release, or if the release is outside the caller's scope on any node.
+func (c clusterStatus) releaseTerms(name string) (all releaseTerms, err error) {
 	found := false
 	for _, s := range c.nodes {
 		if t, has := s.Releases[name]; has {
@@ -56,102 +60,43 @@ func (c census) permit(name string) (all terms, err error) {
 	return all, all.authorizeReading(name)
 }
 
-// draftRelease asks all nodes whether they are ready for a release.
-func (p *Part) draftRelease(ctx context.Context, c census, q question, o api.RolloutOptions) (request, error) {
-	t, err := p.draft(ctx, c, q, o)
+// draftRelease runs the preflight check of a release on all nodes, and returns the request for the Master.
+func (p *Part) draftRelease(
+	ctx context.Context, c clusterStatus, q preflightRequest, o api.RolloutOptions,
+) (beginRequest, error) {
+	t, err := p.preflightCluster(ctx, c, q, o)
 	if err != nil {
-		return request{}, err
+		return beginRequest{}, err
 	}
 	t.requireArchive()
 	if lines := t.errors.lines(); len(lines) > 0 {
-		return request{}, failure("%s", strings.Join(lines, "\n"))
+		return beginRequest{}, failedFault("%s", strings.Join(lines, "\n"))
 	}
 	if !q.Again {
 		t.Migrator, err = t.chooseMigrator(c.master)
 		if err != nil {
-			return request{}, err
+			return beginRequest{}, err
 		}
 	}
-	return request{Order: t.Order, Epoch: rollout.Epoch(c.rollouts, q.Subject)}, nil
+	return beginRequest{Order: t.Order, Epoch: rollout.Epoch(c.rollouts, q.Subject)}, nil
 }
 
-// requireArchive adds an error for each node that lacks an earlier release, if no node can send it.
-func (t *draft) requireArchive() {
-	if slices.ContainsFunc(t.Nodes, func(node string) bool { return !t.surveys[node].LacksArchive }) {
+// requireArchive adds an error for each node that lacks the folder of a rollback target, if no node has the
+// archive to send.
+func (t *draftOrder) requireArchive() {
+	if slices.ContainsFunc(t.Nodes, func(node string) bool { return !t.preflights[node].LacksArchive }) {
 		return
 	}
 	for _, node := range t.Nodes {
-		if t.surveys[node].LacksFolder {
+		if t.preflights[node].LacksFolder {
 			t.errors.add(node, t.Subject.Title(t.To)+" is not on its disk: deploy its archive again")
 		}
 	}
 }
 
-// DeployBack implements api.Rollouts.
-func (p *Part) DeployBack(ctx context.Context, name string, number int, o api.RolloutOptions) (api.Rollout, error) {
-	subject := rollout.Of(rollout.Release, name)
-	c := p.census(ctx)
-	terms, err := c.permit(name)
-	if err != nil {
-		return api.Rollout{}, err
-	}
-	if err := terms.authorize(ctx, name); err != nil {
-		return api.Rollout{}, err
-	}
-	q, err := p.draftBack(ctx, c, subject, number, o)
-	if err != nil {
-		return api.Rollout{}, err
-	}
-	r, err := p.begin(ctx, q)
-	shown := api.RolloutOf(r)
-	if last := latest(c.rollouts, subject); err == nil && number == 0 && wasWithdrawn(last) {
-		warning := fmt.Sprintf("warning: no node has used %s, so this rollback replaces %s", subject.Title(last.To),
-			subject.Title(last.Complete()))
-		shown.Lines = slices.Insert(shown.Lines, 0, warning)
-	}
-	return shown, err
-}
-
-// wasWithdrawn reports whether a roll-out has brought a new version and has ended without it.
-func wasWithdrawn(r rollout.Rollout) bool {
-	return !r.Again && (r.Phase == rollout.Back || r.Phase == rollout.Failed)
-}
-
-func (p *Part) draftBack(
-	ctx context.Context, c census, subject rollout.Subject, number int, o api.RolloutOptions,
-) (request, error) {
-	last := latest(c.rollouts, subject)
-	if last.Phase != 0 && !last.Phase.Ended() {
-		return request{Order: rollout.Order{Subject: subject, By: caller.From(ctx)}, Abort: true}, nil
-	}
-	if number == 0 && wasWithdrawn(last) && last.Turn > 0 {
-		return request{}, refuseSecondRollback(last)
-	}
-	v, err := c.earlier(subject, number)
-	if used := last.Complete(); err != nil && (number > 0 || used.Number == 0 || used.Replaces > 0) { // else it is the link that the first release found
-		return request{}, err
-	}
-	return p.draftRelease(ctx, c, question{Subject: subject, Version: v, Again: true}, o)
-}
-
-// refuseSecondRollback returns the error for a rollback without a number that follows an automatic one. A pipeline
-// that rolls back after each failure would otherwise replace a good release by an older one.
-func refuseSecondRollback(last rollout.Rollout) error {
-	subject, used := last.Subject, last.Complete()
-	text := fmt.Sprintf("%s was already withdrawn, and the nodes were rolled back to %s", subject.Title(last.To),
-		subject.Title(used))
-	switch {
-	case used.Number == 0:
-		return failure("%s; there is no release before this one", text)
-	case used.Replaces == 0:
-		return failure("%s, which is the first; --back %d puts it in use again", text, used.Number)
-	}
-	return failure("%s; to go further back, name the release: --back %d", text, used.Replaces)
-}
-
 // Releases implements api.Rollouts.
 func (p *Part) Releases(ctx context.Context, names []string) (list api.ReleaseStatus, err error) {
-	c, named := p.census(ctx), len(names) > 0
+	c, named := p.collectStatus(ctx), len(names) > 0
 	if !named {
 		for _, s := range c.nodes {
 			names = slices.AppendSeq(names, maps.Keys(s.Releases))
@@ -159,23 +104,23 @@ func (p *Part) Releases(ctx context.Context, names []string) (list api.ReleaseSt
 	}
 	slices.Sort(names)
 	for _, name := range slices.Compact(names) {
-		if _, err := c.permit(name); err != nil && named {
+		if _, err := c.releaseTerms(name); err != nil && named {
 			return list, err
 		} else if err != nil {
 			continue
 		}
 		subject := rollout.Of(rollout.Release, name)
-		if r := latest(c.rollouts, subject); r.Phase != 0 {
+		if r := rolloutFor(c.rollouts, subject); r.Phase != 0 {
 			list.Rollouts = append(list.Rollouts, api.RolloutOf(r))
 		}
-		list.Releases = append(list.Releases, c.releases(subject)...)
+		list.Releases = append(list.Releases, c.listReleases(subject)...)
 		list.Differences = append(list.Differences, c.releaseDifferences(subject)...)
 	}
 	return list, nil
 }
 
-// releases returns those that any node keeps, newest first.
-func (c census) releases(subject rollout.Subject) (rows []api.Release) {
+// listReleases returns the releases that any node uses or retains, newest first.
+func (c clusterStatus) listReleases(subject rollout.Subject) (rows []api.Release) {
 	for _, node := range slices.Sorted(maps.Keys(c.nodes)) {
 		h := c.nodes[node].Holdings[subject]
 		used := c.nodes[node].releaseInUse(subject)
@@ -187,7 +132,8 @@ func (c census) releases(subject rollout.Subject) (rows []api.Release) {
 				return row.Number == v.Number && row.Sum == v.UserSum()
 			})
 			if at < 0 {
-				at, rows = len(rows), append(rows, api.Release{
+				at = len(rows)
+				rows = append(rows, api.Release{
 					Name:   subject.Name(),
 					Number: v.Number,
 					File:   v.File,
@@ -205,12 +151,12 @@ func (c census) releases(subject rollout.Subject) (rows []api.Release) {
 	return rows
 }
 
-// releaseInUse returns the release that the link of the node points to. It returns the zero value if the link or the
-// folder is missing, or if the node does not know the target.
-func (s status) releaseInUse(subject rollout.Subject) rollout.Version {
+// releaseInUse returns the release that the node's "current" symlink points to. It returns the zero value if
+// the symlink or the folder is missing, or if the node does not know the target.
+func (s nodeStatus) releaseInUse(subject rollout.Subject) rollout.Version {
 	h := s.Holdings[subject]
-	target, isTurned := s.Links[subject]
-	if !isTurned && (!h.Repair || h.Trial != nil) {
+	target, isRedirected := s.Links[subject]
+	if !isRedirected && (!h.Repair || h.Trial != nil) {
 		return h.InUse()
 	}
 	if i := slices.IndexFunc(h.Kept, func(v rollout.Version) bool { return folderOf(v.Number) == target }); i >= 0 {
@@ -219,20 +165,20 @@ func (s status) releaseInUse(subject rollout.Subject) rollout.Version {
 	return rollout.Version{}
 }
 
-// releaseDifferences returns the nodes that do not use the complete release, and those that do not answer.
-func (c census) releaseDifferences(subject rollout.Subject) (all []api.ReleaseDifference) {
-	r := latest(c.rollouts, subject)
-	nodes := slices.AppendSeq(slices.Collect(maps.Keys(c.nodes)), maps.Keys(c.missing))
+// releaseDifferences returns the nodes that do not use the current release, and the nodes that do not respond.
+func (c clusterStatus) releaseDifferences(subject rollout.Subject) (all []api.ReleaseDifference) {
+	r := rolloutFor(c.rollouts, subject)
+	nodes := slices.AppendSeq(slices.Collect(maps.Keys(c.nodes)), maps.Keys(c.unreachable))
 	for _, node := range slices.Sorted(slices.Values(nodes)) {
 		has := c.nodes[node]
 		_, hasSection := has.Releases[subject.Name()]
 		v := has.Holdings[subject].InUse()
 		text := has.Differs[subject]
 		switch {
-		case r.Phase == 0, c.missing[node] == nil && !hasSection:
+		case r.Phase == 0, c.unreachable[node] == nil && !hasSection:
 			continue
-		case c.missing[node] != nil:
-			text = "it does not answer: " + c.missing[node].Error()
+		case c.unreachable[node] != nil:
+			text = "it does not answer: " + c.unreachable[node].Error()
 		case !v.Is(r.Complete()) && (r.Phase.Ended() || !v.Is(r.To)):
 			text = strings.TrimSuffix("it is behind "+subject.Title(r.Complete())+": "+text, ": ")
 		}

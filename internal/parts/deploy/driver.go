@@ -17,76 +17,93 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor"
 )
 
-// othersWait is how long a node that starts waits for the others to tell it what it has missed.
-const othersWait = 10 * time.Second
+// peerStartupWait is how long a starting node waits for the other nodes to report the roll-outs that it missed.
+const peerStartupWait = 10 * time.Second
 
-// kind is what differs between sets and releases.
-type kind interface {
-	// refusal returns why this node takes no versions of that name, "" if it does.
-	refusal(name string) string
-	// describe adds to the status of the node, as a caller sees it.
-	describe(who caller.Caller, s *status)
-	// survey says what a new version would do on this node.
-	survey(ctx context.Context, q question) survey
-	// inspect compares the disk with the version that the node has settled on.
-	inspect(name string, v rollout.Version) finding
+// subjectKind is the behavior that differs between the two kinds of deployable things: configuration sets and
+// releases.
+type subjectKind interface {
+	// skipReason returns why this node accepts no versions of the named set or release, or "" if it accepts
+	// them.
+	skipReason(name string) string
+	// addStatus adds this kind's details to the node's status, evaluated for the given client.
+	addStatus(client caller.Caller, s *nodeStatus)
+	// preflight reports what a new version would change on this node, without applying it.
+	preflight(ctx context.Context, q preflightRequest) preflightResult
+	// inspect compares the files on disk with the version that the node has committed.
+	inspect(name string, v rollout.Version) diskDifference
 	// affects returns a function that reports whether a process belongs to the set or the release of that name.
 	affects(name string) func(*process.Spec) bool
-	// targets returns the targets of the templates of the version in use.
+	// targets returns the paths of the files that the templates of the active version generate.
 	targets(name string) []string
-	// writtenTargets returns the targets of the templates that the last change has written.
+	// writtenTargets returns the paths of the files that the last call of activate generated from templates.
 	writtenTargets(name string) []string
-	// judgeTemplates writes the templates of the version in use again, and returns the first that fails.
-	judgeTemplates(ctx context.Context, name string) error
-	// content opens what the nodes send each other.
-	content(name, sum string) (io.ReadCloser, error)
+	// checkTemplates renders the templates of the active version again, and returns an error if any of them
+	// fails.
+	checkTemplates(ctx context.Context, name string) error
+	// openContent opens the archive or the encoded files with the given SHA-256, for transfer between nodes.
+	openContent(name, sum string) (io.ReadCloser, error)
 	// prepare makes a version ready on this node. It changes no process.
 	prepare(ctx context.Context, t rollout.Task) error
-	// migrate runs what one node runs for all.
+	// migrate runs the prepare_once command, which a single node runs for the whole cluster.
 	migrate(ctx context.Context, t rollout.Task) error
-	// change puts a version in use, and has the trial change the processes. After an error, the former version is still in use.
-	change(t rollout.Task, trial *supervisor.Trial) error
-	// settle puts the rest of a version in force.
-	settle(t rollout.Task) error
-	// tidy removes what the node need not keep, and returns the rest.
-	tidy(t rollout.Task) ([]rollout.Version, error)
+	// activate switches the node to the task's version and restarts the affected processes through trial. After
+	// an error, the previous version is still in use.
+	activate(t rollout.Task, trial *supervisor.Trial) error
+	// commit makes the task's version permanent on this node, including the Supvisors rules of a set.
+	commit(t rollout.Task) error
+	// prune removes the old versions that the node need not retain, and returns the remaining versions.
+	prune(t rollout.Task) ([]rollout.Version, error)
 }
 
-// driver gives the events to the core, and carries out its effects.
+// driver feeds events to the rollout.Core state machine and carries out the resulting effects: it saves state,
+// sends updates to other nodes and runs tasks in goroutines.
+//
+// mu serializes all access to the core and guards the maps below it. Readers that only need the state use the
+// immutable snapshot in latest, without the lock.
 type driver struct {
-	base     *base.Base
-	kinds    map[string]kind
-	ctx      context.Context // ends with the daemon
-	stop     context.CancelFunc
-	work     sync.WaitGroup
-	awake    chan struct{} // is closed when the node has a reason to follow the cluster
+	base  *base.Base
+	kinds map[string]subjectKind
+	ctx   context.Context // ctx is canceled when the daemon stops.
+	stop  context.CancelFunc
+	work  sync.WaitGroup
+	// awake is closed by wake when the node first needs to track the cluster's membership.
+	awake    chan struct{}
 	wake     func()
 	caughtUp chan struct{}
-	verified chan struct{} // has a token after a verification of the disk
+	// verified receives a signal after each verification of the disk.
+	verified chan struct{}
 	latest   atomic.Pointer[snapshot]
-	// handedOver is what the image before an upgrade in place has left, or nil.
+	// handedOver is the state that the previous binary passed on in an in-place upgrade, or nil.
 	handedOver *handover
 
 	mu      sync.Mutex
 	core    *rollout.Core
 	cancels map[rollout.Subject]context.CancelFunc
-	unsent  map[string]bool                               // nodes with a sender; true if they need news once more
-	ran     map[rollout.Subject]map[process.Namespec]bool // what was RUNNING before the trial
-	origins map[rollout.Subject]trialOrigin
-	trials  map[rollout.Subject]*openTrial // good trials that still watch their processes
+	// pendingUpdates has an entry for each node with a running sendUpdates goroutine. The value is true if the
+	// node needs another update.
+	pendingUpdates map[string]bool
+	// runningBefore holds the processes that were RUNNING before the node tried the new version.
+	runningBefore map[rollout.Subject]map[process.Namespec]bool
+	origins       map[rollout.Subject]trialOrigin
+	// trials holds the trials that have passed and still monitor their processes for late failures.
+	trials map[rollout.Subject]*openTrial
 }
 
 // snapshot is the state of the core after an event.
 type snapshot struct {
 	rollout.Saved
-	ready, leads bool
-	stale        chan struct{} // is closed after the next event
-	strangers    []string      // see rollout.Core.Strangers
-	// replaced has the last state of the roll-out before the latest one, for clients that still follow it.
+	isReady, isActiveMaster bool
+	// stale is closed when a newer snapshot replaces this snapshot.
+	stale chan struct{}
+	// foreignNodes lists the nodes whose sets and releases come from another cluster.
+	foreignNodes []string
+	// replaced holds the final state of each subject's previous roll-out, for clients that still follow that
+	// roll-out.
 	replaced map[rollout.Subject]rollout.Rollout
 }
 
-func (d *driver) open(b *base.Base, saved rollout.Saved, kinds map[string]kind) {
+func (d *driver) open(b *base.Base, saved rollout.Saved, kinds map[string]subjectKind) {
 	d.base = b
 	d.kinds = kinds
 	d.awake = make(chan struct{})
@@ -96,11 +113,14 @@ func (d *driver) open(b *base.Base, saved rollout.Saved, kinds map[string]kind) 
 	d.verified = make(chan struct{}, 1)
 	d.wake = sync.OnceFunc(func() { close(d.awake) })
 	d.cancels = map[rollout.Subject]context.CancelFunc{}
-	d.unsent = map[string]bool{}
-	d.ran = map[rollout.Subject]map[process.Namespec]bool{}
-	cfg := rollout.Config{Self: b.NodeName(), Takes: func(s rollout.Subject) bool { return d.refusal(s) == "" }}
+	d.pendingUpdates = map[string]bool{}
+	d.runningBefore = map[rollout.Subject]map[process.Namespec]bool{}
+	cfg := rollout.Config{
+		Self:  b.NodeName(),
+		Takes: func(s rollout.Subject) bool { return d.subjectSkipReason(s) == "" },
+	}
 	cfg.NewID = rand.Text
-	cfg.IsAlone = d.isAlone
+	cfg.IsAlone = d.isStandalone
 	cfg.Upgraded = d.handedOver != nil
 	d.restoreTrials()
 	if c := b.Cluster; c != nil {
@@ -117,14 +137,14 @@ func (d *driver) open(b *base.Base, saved rollout.Saved, kinds map[string]kind) 
 
 func (d *driver) snapshot() *snapshot { return d.latest.Load() }
 
-// refusal returns why this node takes no versions of a subject, "" if it does.
-func (d *driver) refusal(s rollout.Subject) string {
+// subjectSkipReason returns why this node accepts no versions of a set or release, or "" if it accepts them.
+func (d *driver) subjectSkipReason(s rollout.Subject) string {
 	b, k := d.base, d.kinds[s.Kind()]
 	switch {
 	case k == nil:
 		return "it does not know this kind of roll-out"
-	case k.refusal(s.Name()) != "":
-		return k.refusal(s.Name())
+	case k.skipReason(s.Name()) != "":
+		return k.skipReason(s.Name())
 	case !base.HasPlace(b.Config):
 		return "it has no state folder: set state_dir in [supervisord]"
 	case b.Gate.DistrustsPeers():
@@ -133,8 +153,9 @@ func (d *driver) refusal(s rollout.Subject) string {
 	return ""
 }
 
-// do gives the core an event. It reports false if the daemon ends.
-func (d *driver) do(event func(*rollout.Core)) bool {
+// dispatch applies an event to the core, publishes a new snapshot and carries out the effects. It drops the
+// event and returns false if the daemon is stopping.
+func (d *driver) dispatch(event func(*rollout.Core)) bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.ctx.Err() != nil || d.base.Supervisor.State() != supervisor.Running {
@@ -143,8 +164,11 @@ func (d *driver) do(event func(*rollout.Core)) bool {
 	event(d.core)
 	e := d.core.Effects()
 	now := &snapshot{
-		Saved: d.core.Saved(), ready: d.core.Ready(), leads: d.core.Leads(), strangers: d.core.Strangers(),
-		stale: make(chan struct{}),
+		Saved:          d.core.Saved(),
+		isReady:        d.core.Ready(),
+		isActiveMaster: d.core.Leads(),
+		foreignNodes:   d.core.Strangers(),
+		stale:          make(chan struct{}),
 	}
 	now.replaced = d.snapshot().replacedBy(now.Rollouts)
 	if e.Save {
@@ -153,22 +177,22 @@ func (d *driver) do(event func(*rollout.Core)) bool {
 	}
 	before := d.latest.Swap(now)
 	close(before.stale)
-	if now.ready && !before.ready {
+	if now.isReady && !before.isReady {
 		close(d.caughtUp)
 	}
 	for _, node := range e.Tell {
-		if _, sending := d.unsent[node]; !sending {
-			d.work.Go(func() { d.send(node) })
+		if _, sending := d.pendingUpdates[node]; !sending {
+			d.work.Go(func() { d.sendUpdates(node) })
 		}
-		d.unsent[node] = true
+		d.pendingUpdates[node] = true
 	}
 	for _, t := range e.Start {
 		ctx, cancel := context.WithCancel(d.ctx)
 		d.cancels[t.Rollout.Subject] = cancel
 		d.work.Go(func() {
 			defer cancel()
-			outcome := d.carryOut(ctx, t)
-			d.do(func(c *rollout.Core) { c.Finished(t.Rollout.Subject, outcome) })
+			outcome := d.runTask(ctx, t)
+			d.dispatch(func(c *rollout.Core) { c.Finished(t.Rollout.Subject, outcome) })
 		})
 	}
 	for _, subject := range e.Cancel {
@@ -177,7 +201,7 @@ func (d *driver) do(event func(*rollout.Core)) bool {
 	return true
 }
 
-// spawn runs f beside the caller, unless the daemon ends.
+// spawn runs f in a goroutine that Yield waits for. It does nothing if the driver has stopped.
 func (d *driver) spawn(f func()) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -186,7 +210,7 @@ func (d *driver) spawn(f func()) {
 	}
 }
 
-// await waits until the state fulfils a condition, and returns the last state.
+// await waits until done returns true for a snapshot, and returns the last snapshot that it examined.
 func (d *driver) await(ctx context.Context, done func(*snapshot) bool) (*snapshot, error) {
 	for {
 		now := d.snapshot()
@@ -203,7 +227,8 @@ func (d *driver) await(ctx context.Context, done func(*snapshot) bool) (*snapsho
 	}
 }
 
-// followCluster tells the core of the Master and the other nodes, from the moment it matters.
+// followCluster reports changes of the Master and of the running nodes to the core. It stays idle until wake is
+// called.
 func (d *driver) followCluster() {
 	select {
 	case <-d.awake:
@@ -216,32 +241,32 @@ func (d *driver) followCluster() {
 		defer watch.Close()
 		views = watch.C
 	}
-	patience := time.NewTimer(othersWait)
-	defer patience.Stop()
+	timeout := time.NewTimer(peerStartupWait)
+	defer timeout.Stop()
 	for seen, now := (members{master: "?"}), d.members(d.view()); ; {
 		if now.master != seen.master || !slices.Equal(now.up, seen.up) {
-			d.do(func(c *rollout.Core) { c.See(now.master, now.up) })
+			d.dispatch(func(c *rollout.Core) { c.See(now.master, now.up) })
 			seen = now
 		}
 		select {
 		case v := <-views:
 			now = d.members(v)
-		case <-patience.C:
-			d.do((*rollout.Core).StopWaiting)
+		case <-timeout.C:
+			d.dispatch((*rollout.Core).StopWaiting)
 		case <-d.ctx.Done():
 			return
 		}
 	}
 }
 
-// members are the nodes of the cluster by their nicks.
+// members lists the nodes of the cluster by nickname.
 type members struct {
-	master   string   // "" for none
-	up, down []string // without this node
-	names    []string // all nicks and stereotypes
+	master   string   // master is "" if the cluster has no Master.
+	up, down []string // Neither list includes this node.
+	names    []string // names holds the nicknames and stereotypes of all nodes.
 }
 
-// view returns the cluster, nil for a Supervisor alone.
+// view returns the current state of the cluster, or nil on a standalone daemon.
 func (d *driver) view() *cluster.View {
 	if d.base.Cluster == nil {
 		return nil
@@ -249,8 +274,8 @@ func (d *driver) view() *cluster.View {
 	return d.base.Cluster.View()
 }
 
-// isAlone reports whether the node is outside any cluster, or its cluster can have no other node.
-func (d *driver) isAlone() bool {
+// isStandalone reports whether the node is outside any cluster, or its cluster can have no other node.
+func (d *driver) isStandalone() bool {
 	v := d.view()
 	return v == nil || v.Self.Standing >= cluster.Withdrawn ||
 		len(v.Instances) == 1 && !d.base.Cluster.Options.Discovery

@@ -8,8 +8,9 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// environment returns releaseVariable for a process that a release restarts. The number comes from the link, because
-// that decides which files the process gets, also in the middle of a roll-out.
+// environment returns the SUPERVISOR_RELEASE variable for a process that belongs to a release. The number comes
+// from the "current" symlink, because that decides which files the process gets, even in the middle of a
+// roll-out.
 func (r *releases) environment(ns process.Namespec) []string {
 	loaded := r.base.Supervisor.Loaded()
 	if len(loaded.Releases) == 0 {
@@ -27,7 +28,8 @@ func (r *releases) environment(ns process.Namespec) []string {
 	return nil
 }
 
-// findSpec returns the specification of a process. One that is no longer in the configuration has only its names.
+// findSpec returns the specification of a process. For a process that was removed from the configuration, the
+// result has only the group and process names.
 func findSpec(c *config.Config, ns process.Namespec) *process.Spec {
 	for _, group := range c.Groups {
 		for _, spec := range group.Specs {
@@ -39,14 +41,15 @@ func findSpec(c *config.Config, ns process.Namespec) *process.Spec {
 	return &process.Spec{Group: ns.Group, Name: ns.Process}
 }
 
-// currentNumber returns the number of the release that the link points to, or 0 if it points to none.
+// currentNumber returns the number of the release that the "current" symlink points to, or 0 if it points to
+// none.
 func currentNumber(section config.Release) int {
 	dir, err := openReleaseDir(section)
 	if err != nil {
 		return 0
 	}
 	defer dir.Close()
-	target, _ := dir.current() // Without a link, the target is no number.
+	target, _ := dir.current() // If the symlink is unreadable, Atoi fails below.
 	number, err := strconv.Atoi(strings.TrimPrefix(target, releasesFolder+"/"))
 	if err != nil || number >= maxNumber {
 		return 0

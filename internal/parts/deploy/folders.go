@@ -19,16 +19,18 @@ import (
 )
 
 const (
-	// incompleteEnding follows the number of a release in the name of an empty state file. The file exists while the
-	// folder is being unpacked and prepared, so that the daemon does not trust that folder after a crash.
-	incompleteEnding = ".incomplete"
-	// A folder that has to give up its number is renamed to the number, one of these infixes, and the time. The daemon
-	// removes the first kind once it is unused. It has not made the second kind, and never removes it.
+	// incompleteSuffix follows the release number in the name of an empty marker file. The file exists while
+	// the release folder is being unpacked and prepared, so that the daemon does not trust that folder after a
+	// crash.
+	incompleteSuffix = ".incomplete"
+	// When a new release needs the number of an existing folder, that folder is renamed to NUMBER + infix +
+	// time. replacedInfix marks a folder that the daemon created, and removes once it is unused. foundInfix
+	// marks a folder of unknown origin, which the daemon never removes.
 	replacedInfix, foundInfix = ".replaced-", ".found-"
 )
 
 func (r *releases) incompletePath(name string, number int) string {
-	return r.path(name, strconv.Itoa(number)+incompleteEnding)
+	return r.path(name, strconv.Itoa(number)+incompleteSuffix)
 }
 
 // hasFolder reports whether a folder with the number exists and was not left half prepared.
@@ -43,10 +45,11 @@ func (r *releases) isPrepared(dir releaseDir, h rollout.Holding, v rollout.Versi
 	return (isOnTrial || h.Settled.Is(v) || slices.ContainsFunc(h.Kept, v.Is)) && r.hasFolder(dir, v.Number)
 }
 
-// buildFolder unpacks a release and runs its prepare. After a failure, the folders are as they were before.
+// buildFolder unpacks a release and runs its prepare command. After a failure, it restores the previous
+// folders.
 func (r *releases) buildFolder(ctx context.Context, dir releaseDir, t rollout.Task) error {
 	name, v := dir.Release.Name, t.Version
-	aside, err := r.freeNumber(dir, t.Holding, v.Number)
+	movedTo, err := r.freeNumber(dir, t.Holding, v.Number)
 	if err != nil {
 		return err
 	}
@@ -59,30 +62,31 @@ func (r *releases) buildFolder(ctx context.Context, dir releaseDir, t rollout.Ta
 		err = r.unpack(ctx, dir, t)
 	}
 	if err == nil {
-		err = r.run(ctx, dir.Release, "prepare", dir.Prepare, v)
+		err = r.runCommand(ctx, dir.Release, "prepare", dir.Prepare, v)
 	}
 	if err == nil {
 		err = dir.sync(unix.Syncfs)
 	}
 	if err != nil {
-		return errors.Join(err, r.discardFolder(dir, t, aside))
+		return errors.Join(err, r.discardFolder(dir, t, movedTo))
 	}
-	if strings.Contains(aside, foundInfix) {
+	if strings.Contains(movedTo, foundInfix) {
 		r.base.Log.Warn(fmt.Sprintf("%s/%s was unknown to this node and is now %s: remove it if you do not need it",
-			dir.Path, folderOf(v.Number), aside))
+			dir.Path, folderOf(v.Number), movedTo))
 	}
 	return disk.Remove(marker)
 }
 
-// discardFolder undoes a buildFolder that has failed. The archive of a kept release stays for the next attempt.
-func (r *releases) discardFolder(dir releaseDir, t rollout.Task, aside string) error {
+// discardFolder cleans up after a failed buildFolder. It keeps the archive of a retained release for the next
+// attempt.
+func (r *releases) discardFolder(dir releaseDir, t rollout.Task, movedTo string) error {
 	name, v := dir.Release.Name, t.Version
 	err := dir.remove(v.Number)
 	if err == nil && !slices.ContainsFunc(t.Holding.Kept, v.Is) {
 		err = disk.Remove(r.archivePath(name, v.Number))
 	}
-	if err == nil && aside != "" {
-		err = r.renameFolder(dir, aside, folderOf(v.Number))
+	if err == nil && movedTo != "" {
+		err = r.renameFolder(dir, movedTo, folderOf(v.Number))
 	}
 	if err != nil {
 		return err
@@ -90,53 +94,56 @@ func (r *releases) discardFolder(dir releaseDir, t rollout.Task, aside string) e
 	return disk.Remove(r.incompletePath(name, v.Number))
 }
 
-// freeNumber makes room for a new folder. An existing folder is renamed if it is in use or not the daemon's own, as
-// after a restored backup or a life in another cluster. freeNumber returns the new name then.
-func (r *releases) freeNumber(dir releaseDir, h rollout.Holding, number int) (aside string, err error) {
+// freeNumber removes or renames the existing folder with a release number, and returns the new name if it
+// renamed the folder. It renames a folder that is in use or that this daemon did not create, for example after
+// a backup was restored or the node changed clusters.
+func (r *releases) freeNumber(dir releaseDir, h rollout.Holding, number int) (movedTo string, err error) {
 	name, folder := dir.Release.Name, folderOf(number)
 	if !r.hasFolder(dir, number) {
 		return "", dir.remove(number)
 	}
 	infix := foundInfix
-	if slices.Contains(r.own(name, h), number) {
+	if slices.Contains(r.ownedNumbers(name, h), number) {
 		if !r.isLinked(dir, folder) && len(r.findHolders(dir)[folder]) == 0 {
 			return "", dir.remove(number)
 		}
 		infix = replacedInfix
 	}
-	aside = folder + infix + time.Now().UTC().Format("20060102T150405.000")
-	return aside, r.renameFolder(dir, folder, aside)
+	movedTo = folder + infix + time.Now().UTC().Format("20060102T150405.000")
+	return movedTo, r.renameFolder(dir, folder, movedTo)
 }
 
-// isLinked reports whether a folder is the target of the link, or is what a rollback of the first release returns to.
+// isLinked reports whether a folder is the target of the "current" symlink, or was its target before the first
+// release and is thus needed for a rollback.
 func (r *releases) isLinked(dir releaseDir, folder string) bool {
-	current, _ := dir.current() // Something that is no link has no target.
-	return dir.resolve(current) == folder || dir.resolve(r.olderLink(dir.Release.Name)) == folder
+	current, _ := dir.current() // An error leaves the target empty, which matches no folder.
+	return dir.resolve(current) == folder || dir.resolve(r.originalLink(dir.Release.Name)) == folder
 }
 
-// renameFolder renames the folder of a release, and updates all that refers to it.
+// renameFolder renames the folder of a release, and updates the symlink and the state files that refer to it.
 func (r *releases) renameFolder(dir releaseDir, from, to string) error {
 	name := dir.Release.Name
-	current, _ := dir.current() // Something that is no link has no target.
+	current, _ := dir.current() // An error leaves the target empty, which matches no folder.
 	isCurrent := dir.resolve(current) == from
-	isOlder := dir.resolve(r.olderLink(name)) == from
+	isOlder := dir.resolve(r.originalLink(name)) == from
 	if err := dir.Rename(from, to); err != nil {
 		return err
 	}
 	r.renameHeldFolder(name, from, to)
 	var err error
 	if isCurrent {
-		err = dir.link(to)
+		err = dir.setLink(to)
 	}
 	if isOlder {
-		err = errors.Join(err, disk.Replace(r.path(name, olderFile), []byte(to), 0o600))
+		err = errors.Join(err, disk.Replace(r.path(name, originalLinkFile), []byte(to), 0o600))
 	}
 	return err
 }
 
-// replacedFolders returns the daemon's own folders that have given up their numbers.
+// replacedFolders returns the folders that freeNumber renamed and that the daemon may remove once they are
+// unused.
 func (d releaseDir) replacedFolders() (folders []string) {
-	entries, _ := fs.ReadDir(d.FS(), releasesFolder) // There may be none yet.
+	entries, _ := fs.ReadDir(d.FS(), releasesFolder) // The folder may not exist yet.
 	for _, entry := range entries {
 		number, _, isReplaced := strings.Cut(entry.Name(), replacedInfix)
 		if _, err := strconv.Atoi(number); isReplaced && err == nil {
@@ -155,8 +162,8 @@ func (d releaseDir) resolve(target string) string {
 	}
 	folder := releasesFolder + "/" + filepath.Base(path)
 	linked, linkErr := os.Stat(path)
-	own, ownErr := d.Lstat(folder)
-	if linkErr == nil && ownErr == nil && os.SameFile(linked, own) {
+	local, ownErr := d.Lstat(folder)
+	if linkErr == nil && ownErr == nil && os.SameFile(linked, local) {
 		return folder
 	}
 	return target

@@ -10,15 +10,16 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 )
 
-// followLimit is how long a follower waits for the next line before it gets an answer.
-const followLimit = 20 * time.Second
+// followTimeout is how long Follow waits for a new progress line before it responds with the unchanged state.
+const followTimeout = 20 * time.Second
 
-// holdUntilPrepared calls release when all nodes have the content of a roll-out, or will never need it.
+// holdUntilPrepared calls release in the background once all nodes have fetched the content of a roll-out, or
+// will never need it.
 func (d *driver) holdUntilPrepared(r rollout.Rollout, release func()) {
 	d.spawn(func() {
 		defer release()
-		_, _ = d.await(d.ctx, func(now *snapshot) bool { // an error means that the daemon ends
-			known := latest(now.Rollouts, r.Subject)
+		_, _ = d.await(d.ctx, func(now *snapshot) bool { // An error means that the daemon is stopping.
+			known := rolloutFor(now.Rollouts, r.Subject)
 			return known.ID.Serial > r.ID.Serial || known.ID.Serial == r.ID.Serial && known.Phase != rollout.Preparing
 		})
 	})
@@ -26,19 +27,19 @@ func (d *driver) holdUntilPrepared(r rollout.Rollout, release func()) {
 
 // Follow implements api.Rollouts.
 func (d *driver) Follow(ctx context.Context, subject rollout.Subject, serial, seen int) (api.Rollout, error) {
-	patience, cancel := context.WithTimeout(ctx, followLimit)
+	timeout, cancel := context.WithTimeout(ctx, followTimeout)
 	defer cancel()
-	now, err := d.await(patience, func(now *snapshot) bool {
-		r := latest(now.Rollouts, subject)
+	now, err := d.await(timeout, func(now *snapshot) bool {
+		r := rolloutFor(now.Rollouts, subject)
 		return r.ID.Serial > serial || r.ID.Serial == serial &&
 			(serial == 0 || r.Phase.Ended() || len(r.Lines()) > seen)
 	})
-	switch r := latest(now.Rollouts, subject); {
-	case err != nil && (ctx.Err() != nil || patience.Err() == nil):
+	switch r := rolloutFor(now.Rollouts, subject); {
+	case err != nil && (ctx.Err() != nil || timeout.Err() == nil):
 		return api.Rollout{}, err
 	case r.ID.Serial == serial || serial == 0:
-		return api.RolloutOf(d.withMissing(ctx, r)), nil
-	case r.ID.Serial < serial: // the news is still to come
+		return api.RolloutOf(d.withMissingProcesses(ctx, r)), nil
+	case r.ID.Serial < serial: // This node has not learned of the roll-out yet.
 		return api.Rollout{Serial: serial, State: rollout.Preparing.State()}, nil
 	case now.replaced[subject].ID.Serial == serial && now.replaced[subject].Phase.Ended():
 		return api.RolloutOf(now.replaced[subject]), nil
@@ -54,12 +55,12 @@ func (d *driver) Follow(ctx context.Context, subject rollout.Subject, serial, se
 	}
 }
 
-// replacedBy returns the field replaced of the next snapshot, which has the given roll-outs.
+// replacedBy computes the replaced field for the next snapshot, whose roll-outs are next.
 func (s *snapshot) replacedBy(next []rollout.Rollout) map[rollout.Subject]rollout.Rollout {
 	replaced := map[rollout.Subject]rollout.Rollout{}
 	maps.Copy(replaced, s.replaced)
 	for _, r := range s.Rollouts {
-		if latest(next, r.Subject).ID != r.ID {
+		if rolloutFor(next, r.Subject).ID != r.ID {
 			replaced[r.Subject] = r
 		}
 	}
@@ -69,9 +70,9 @@ func (s *snapshot) replacedBy(next []rollout.Rollout) map[rollout.Subject]rollou
 // Watch implements api.Rollouts.
 func (d *driver) Watch(ctx context.Context, changed func(api.Rollout)) {
 	var known []rollout.Rollout
-	_, _ = d.await(ctx, func(now *snapshot) bool { // it ends only with ctx or the daemon
+	_, _ = d.await(ctx, func(now *snapshot) bool { // The wait ends only when ctx or the daemon ends.
 		for _, r := range now.Rollouts {
-			if !reflect.DeepEqual(r, latest(known, r.Subject)) {
+			if !reflect.DeepEqual(r, rolloutFor(known, r.Subject)) {
 				changed(api.RolloutOf(r))
 			}
 		}

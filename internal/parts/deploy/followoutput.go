@@ -17,16 +17,18 @@ import (
 )
 
 const (
-	// outputPause lets lines gather, so that a command which writes all the time causes few requests between nodes.
+	// outputPause is a delay that batches output lines, so that a verbose command causes few requests between
+	// nodes.
 	outputPause = 200 * time.Millisecond
 	// outputTimeout is how long a node may take to send the output that it has.
 	outputTimeout = 3 * time.Second
 )
 
-// outputCursor is what a client has of the output of all nodes. The client gets it as an opaque text.
+// outputCursor records how much of each node's command output a client has received. The client gets it as an
+// opaque string.
 type outputCursor struct {
 	Nodes map[string]outputPosition `json:"nodes,omitempty"`
-	Ended bool                      `json:"ended,omitempty"` // no more output comes
+	Ended bool                      `json:"ended,omitempty"` // Ended is true if no more output will follow.
 }
 
 // FollowOutput implements api.Rollouts.
@@ -39,7 +41,7 @@ func (p *Part) FollowOutput(
 	}
 	subject := rollout.Of(rollout.Release, name)
 	if serial == 0 {
-		serial = latest(p.snapshot().Rollouts, subject).ID.Serial
+		serial = rolloutFor(p.snapshot().Rollouts, subject).ID.Serial
 		seen = 0
 	}
 	if p.authorize(caller.From(ctx), subject) != nil {
@@ -50,13 +52,14 @@ func (p *Part) FollowOutput(
 		return api.RolloutOutput{}, err
 	}
 
-	// The state is read before the output, so the response has all output that has led to this state.
+	// The state is read before the output, so that the response includes all output that was written before
+	// that state.
 	var result api.RolloutOutput
-	r := latest(p.snapshot().Rollouts, subject)
+	r := rolloutFor(p.snapshot().Rollouts, subject)
 	switch {
 	case p.ctx.Err() != nil && !r.Phase.Ended():
 		return result, supervisor.ErrEnding
-	case r.ID.Serial < serial: // This node has not heard of the roll-out yet.
+	case r.ID.Serial < serial: // This node has not learned of the roll-out yet.
 		result.Rollout = api.Rollout{Serial: serial, State: rollout.Preparing.State()}
 	case r.ID.Serial > serial:
 		var err error
@@ -65,7 +68,7 @@ func (p *Part) FollowOutput(
 			return result, err
 		}
 	default:
-		result.Rollout = api.RolloutOf(p.withMissing(ctx, r))
+		result.Rollout = api.RolloutOf(p.withMissingProcesses(ctx, r))
 		result.Output, cursor = p.collectOutput(ctx, r, cursor)
 	}
 	text, err := json.Marshal(cursor)
@@ -80,20 +83,20 @@ func (p *Part) awaitProgress(ctx context.Context, subject rollout.Subject, seria
 	defer watchers.Wait()
 	ctx, cancel := context.WithTimeout(ctx, outputWait)
 	defer cancel()
-	now, err := p.await(ctx, func(now *snapshot) bool { return latest(now.Rollouts, subject).ID.Serial >= serial })
+	now, err := p.await(ctx, func(now *snapshot) bool { return rolloutFor(now.Rollouts, subject).ID.Serial >= serial })
 	hasProgressed := func(now *snapshot) bool {
-		r := latest(now.Rollouts, subject)
+		r := rolloutFor(now.Rollouts, subject)
 		return serial == 0 || r.ID.Serial != serial || r.Phase.Ended() || len(r.Lines()) > seen
 	}
 	if err != nil || hasProgressed(now) {
 		return
 	}
-	r := latest(now.Rollouts, subject)
+	r := rolloutFor(now.Rollouts, subject)
 	for _, node := range p.outputNodes(r, cursor) {
 		watchers.Go(func() {
 			q := cursor.request(r, node)
 			q.Wait = true
-			response, err := ask(ctx, &p.driver, node, outputPath, p.releases.serveOutput, q)
+			response, err := callNode(ctx, &p.driver, node, outputPath, p.releases.serveOutput, q)
 			if err != nil || response.Next == q.After {
 				return
 			}
@@ -104,7 +107,7 @@ func (p *Part) awaitProgress(ctx context.Context, subject rollout.Subject, seria
 			}
 		})
 	}
-	_, _ = p.await(ctx, hasProgressed) // The caller looks at the state in any case.
+	_, _ = p.await(ctx, hasProgressed) // The caller reads the state itself, even after a timeout.
 }
 
 // collectOutput fetches the output beyond a cursor from all nodes of a roll-out, and returns it with the next cursor.
@@ -120,7 +123,7 @@ func (p *Part) collectOutput(
 	for i, node := range nodes {
 		requests.Go(func() {
 			q := cursor.request(r, node)
-			responses[i], errs[i] = ask(ctx, &p.driver, node, outputPath, p.releases.serveOutput, q)
+			responses[i], errs[i] = callNode(ctx, &p.driver, node, outputPath, p.releases.serveOutput, q)
 		})
 	}
 	requests.Wait()
@@ -135,7 +138,7 @@ func (p *Part) collectOutput(
 		switch {
 		case errs[i] == nil:
 			next.Nodes[node] = responses[i].Next
-		case next.Ended && !errors.Is(errs[i], errOld): // An earlier release keeps no output.
+		case next.Ended && !errors.Is(errs[i], errPeerTooOld): // Nodes with an older daemon store no output.
 			lines = []string{"[its output cannot be fetched: " + base.OneLine(errs[i].Error()) + "]"}
 		default:
 			lines = nil // The next request tries again.

@@ -14,15 +14,17 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/leftover"
 )
 
-// holdersFile is the file in the state of a release that lists its holders.
+// holdersFile is the state file that lists the processes which still run from old folders of a release.
 const holdersFile = "holders.json"
 
-// A holder is a process that runs from the folder of an earlier release. The folder stays as long as it lives.
+// A holder is a process that runs from the folder of an earlier release. The folder is not removed while the
+// process lives.
 type holder struct {
-	Folder  string `json:"folder"` // relative to the path of the release
-	PID     int    `json:"pid"`
-	Started uint64 `json:"started"` // in clock ticks since the boot; it tells the process from a later one with its pid
-	// Delays is true if the folder would have been removed without its holders.
+	Folder string `json:"folder"` // Folder is relative to the release's path option.
+	PID    int    `json:"pid"`
+	// Started is the start time of the process in clock ticks since boot. It guards against PID reuse.
+	Started uint64 `json:"started"`
+	// DelaysRemoval is true if the folder is due for removal and is kept only because processes still use it.
 	Delays bool `json:"delays,omitempty"`
 }
 
@@ -39,23 +41,26 @@ func withoutDelays(list []holder) []holder {
 	return list
 }
 
-// loadHolders reads the holders that an earlier daemon or image has recorded.
+// loadHolders reads the list of processes that use old release folders, as saved before a restart or an
+// upgrade.
 func (r *releases) loadHolders(name string) {
 	var list []holder
-	data, _ := os.ReadFile(r.path(name, holdersFile)) // Without the file, there are none.
+	data, _ := os.ReadFile(r.path(name, holdersFile)) // A missing file means that no process uses an old folder.
 	if json.Unmarshal(data, &list) == nil {
 		r.holders.Store(name, list)
 	}
 }
 
-// recordedHolders returns a copy of the holders of a release. Some of them may have ended.
+// recordedHolders returns a copy of the list of processes that use old folders of a release. Some of them may
+// have exited.
 func (r *releases) recordedHolders(name string) []holder {
 	value, _ := r.holders.Load(name)
 	list, _ := value.([]holder)
 	return slices.Clone(list)
 }
 
-// saveHolders replaces the holders of a release. Only the task of that release may call it.
+// saveHolders replaces the list of processes that use old folders of a release. Only the running task of that
+// release may call it.
 func (r *releases) saveHolders(name string, list []holder) {
 	if slices.Equal(list, r.recordedHolders(name)) {
 		return
@@ -70,8 +75,8 @@ func (r *releases) saveHolders(name string, list []holder) {
 	}
 }
 
-// withNewHolders returns the living holders, and adds the processes that were started since the link last changed. The
-// link is about to leave the folder.
+// withNewHolders returns the recorded holders that are still alive, plus the processes that were started from
+// folder. It is called just before the "current" symlink moves away from that folder.
 func (r *releases) withNewHolders(dir releaseDir, folder string) []holder {
 	list := slices.DeleteFunc(r.recordedHolders(dir.Release.Name), holder.hasEnded)
 	for _, p := range r.base.Supervisor.Processes() {
@@ -98,8 +103,8 @@ func (r *releases) renameHeldFolder(name, from, to string) {
 	r.saveHolders(name, list)
 }
 
-// findHolders returns the living holders by folder. Besides the recorded ones, these are the daemon's descendants
-// whose working directory or executable is in a folder, such as the orphan of a job.
+// findHolders returns the live processes that use each release folder. Besides the recorded processes, it finds
+// the daemon's descendants whose working directory or executable is in a folder, such as the orphan of a job.
 func (r *releases) findHolders(dir releaseDir) map[string][]holder {
 	all := map[string][]holder{}
 	add := func(h holder) {
@@ -126,9 +131,9 @@ func (r *releases) findHolders(dir releaseDir) map[string][]holder {
 	return all
 }
 
-// tidyAfterHolders asks for the removal of each folder whose last holder has ended. It runs at the daemon's tick,
-// because no event announces the end of an orphan.
-func (r *releases) tidyAfterHolders() {
+// pruneReleasedFolders requests the removal of each old release folder whose last process has exited. It runs
+// on the daemon's periodic tick, because no event announces the exit of an orphan.
+func (r *releases) pruneReleasedFolders() {
 	for key := range r.holders.Range {
 		name, isHeld := key.(string), map[string]bool{}
 		for _, h := range r.recordedHolders(name) {
@@ -137,8 +142,8 @@ func (r *releases) tidyAfterHolders() {
 			}
 		}
 		subject := rollout.Of(rollout.Release, name)
-		if slices.Contains(slices.Collect(maps.Values(isHeld)), false) && r.driver.refusal(subject) == "" {
-			r.do(func(c *rollout.Core) { c.RequestTidy(subject) })
+		if slices.Contains(slices.Collect(maps.Values(isHeld)), false) && r.driver.subjectSkipReason(subject) == "" {
+			r.dispatch(func(c *rollout.Core) { c.RequestTidy(subject) })
 		}
 	}
 }

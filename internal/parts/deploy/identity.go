@@ -9,36 +9,37 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 )
 
-// strangerRemedy says how a node gives up the roll-outs of another cluster.
-const strangerRemedy = "stop the daemons of the side that should follow, remove " + stateFile +
+// foreignClusterHint explains to the operator how to make a node discard the roll-out state of another cluster.
+const foreignClusterHint = "stop the daemons of the side that should follow, remove " + stateFile +
 	" from their state folders, and start them again"
 
-// errStranger is the reason why a node of another cluster takes no part in a roll-out.
-var errStranger = errors.New("it has the sets or releases of another cluster: " + strangerRemedy)
+// errForeignCluster is the reason why a node with another cluster's roll-out state is excluded from a roll-out.
+var errForeignCluster = errors.New("it has the sets or releases of another cluster: " + foreignClusterHint)
 
-// identityProblems lists the nodes of other clusters, and the versions that this node has brought from elsewhere.
+// identityProblems reports the nodes that have another cluster's roll-out state, and the versions that this
+// node installed before it joined the cluster.
 func (d *driver) identityProblems() []doctor.Problem {
 	var found []doctor.Problem
 	now := d.snapshot()
-	for _, node := range now.strangers {
+	for _, node := range now.foreignNodes {
 		found = append(found, doctor.Problem{
-			Severity: doctor.Error, Check: doctor.Behind, Name: node, Cure: strangerRemedy,
+			Severity: doctor.Error, Check: doctor.Behind, Name: node, Cure: foreignClusterHint,
 			Problem: node +
 				" and this node have the sets or releases of different clusters, so neither takes the other's",
 		})
 	}
 	for _, subject := range slices.Sorted(maps.Keys(now.Holdings)) {
 		used := now.Holdings[subject].InUse()
-		if used.Number == 0 || latest(now.Rollouts, subject).Phase != 0 {
+		if used.Number == 0 || rolloutFor(now.Rollouts, subject).Phase != 0 {
 			continue
 		}
-		cure := "deploy the release in the cluster, or remove its section on this node"
+		hint := "deploy the release in the cluster, or remove its section on this node"
 		if subject.Kind() == rollout.Set {
-			cure = "run supervisorctl apply --set " + subject.Name() +
+			hint = "run supervisorctl apply --set " + subject.Name() +
 				"; an empty *.conf removes the programs of the set"
 		}
 		found = append(found, doctor.Problem{
-			Severity: doctor.Warning, Check: doctor.Behind, Cure: cure,
+			Severity: doctor.Warning, Check: doctor.Behind, Cure: hint,
 			Problem: "this node uses " + subject.Title(used) + " from before it joined; the cluster has no such " +
 				subject.Kind(),
 		})

@@ -13,19 +13,20 @@ import (
 	"github.com/supvisors/supvisors/internal/daemon/base"
 )
 
-// unusedSetAge is how long a set must have been empty before doctor mentions its earlier versions.
+// unusedSetAge is how long a configuration set must have been empty before the doctor command reports its old
+// versions.
 const unusedSetAge = 30 * 24 * time.Hour
 
-// removeEmptyFolders removes the folders of set names that were only planned.
+// removeEmptyFolders removes the empty folders that remain when a set was planned but never applied.
 func (s *sets) removeEmptyFolders() {
-	if !s.folders.TryLock() { // The next plan removes them.
+	if !s.folders.TryLock() { // If the lock is busy, the next plan removes the folders.
 		return
 	}
 	defer s.folders.Unlock()
 	entries, _ := os.ReadDir(s.base.State.Path(base.SetsFolder)) // Without the folder there is nothing to remove.
 	for _, entry := range entries {
 		if entry.IsDir() {
-			_ = os.Remove(s.path(entry.Name())) // It fails for a folder with any content, which must stay.
+			_ = os.Remove(s.path(entry.Name())) // Remove fails for a non-empty folder, which must stay.
 		}
 	}
 }
@@ -97,9 +98,9 @@ func (r *releases) unusedArchives(name string) (paths []string) {
 	if _, configured := r.section(name); configured {
 		return nil
 	}
-	entries, _ := os.ReadDir(r.path(name, "")) // A node that never had the section has no folder.
+	entries, _ := os.ReadDir(r.path(name, "")) // The folder is missing if the node never had this release.
 	for _, entry := range entries {
-		if filepath.Ext(entry.Name()) == archiveEnding {
+		if filepath.Ext(entry.Name()) == archiveSuffix {
 			paths = append(paths, r.path(name, entry.Name()))
 		}
 	}

@@ -16,23 +16,24 @@ import (
 )
 
 const (
-	// migrationOption is the option whose command one node runs for all.
+	// migrationOption names the option whose command a single node runs for the whole cluster.
 	migrationOption = "prepare_once"
 	// migrationGrace is the time between SIGTERM and SIGKILL for a migration that is cut short.
 	migrationGrace = 30 * time.Second
 )
 
-// chooseMigrator returns the first node that has prepare_once, or "" to leave the command to the first node. Nodes with
-// an earlier release do not say whether they have it, and run it only if they are first.
-func (t *draft) chooseMigrator(master string) (string, error) {
-	hasMigration := func(node string) bool { return t.surveys[node].Migrates != nil && *t.surveys[node].Migrates }
+// chooseMigrator returns the first node that has a prepare_once command, or "" to leave the command to the
+// first node of the roll-out. Nodes with an older daemon do not report whether they have the command, and run
+// it only if they are first.
+func (t *draftOrder) chooseMigrator(master string) (string, error) {
+	hasMigration := func(node string) bool { return t.preflights[node].Migrates != nil && *t.preflights[node].Migrates }
 	i := slices.IndexFunc(t.Nodes, hasMigration)
-	if i <= 0 || t.surveys[t.Nodes[0]].Migrates == nil {
+	if i <= 0 || t.preflights[t.Nodes[0]].Migrates == nil {
 		return "", nil
 	}
-	if s, takesPart := t.surveys[master]; takesPart && s.Migrates == nil {
+	if s, takesPart := t.preflights[master]; takesPart && s.Migrates == nil {
 		return "",
-			failure("%s has no prepare_once, and the Master %s is too old to run it on another node: add --first %s",
+			failedFault("%s has no prepare_once, and the Master %s is too old to run it on another node: add --first %s",
 				t.Nodes[0], master, t.Nodes[i])
 	}
 	return t.Nodes[i], nil
@@ -53,9 +54,10 @@ func (r *releases) migrate(ctx context.Context, t rollout.Task) error {
 		r.awaitShutdown(untilShutdown)
 		cancel()
 	})()
-	err := r.run(untilShutdown, section, migrationOption, section.PrepareOnce, t.Version)
+	err := r.runCommand(untilShutdown, section, migrationOption, section.PrepareOnce, t.Version)
 	if errors.Is(err, context.Canceled) {
-		text := fmt.Sprintf("the shutdown has cut short prepare_once of %s: check what the migration has left half done",
+		text := fmt.Sprintf(
+			"the shutdown has cut short prepare_once of %s: check what the migration has left half done",
 			t.Rollout.Subject.Title(t.Version))
 		r.base.Log.Error(text)
 		r.base.History.Add(base.CausedBy(caller.From(ctx), history.Record{Kind: history.Config, Text: text}))

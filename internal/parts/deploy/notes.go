@@ -15,8 +15,9 @@ import (
 // maxListed is how many names or lines one node reports for one purpose. All nodes store and send these reports.
 const maxListed = 10
 
-// describeTrial says what a trial has restarted and judged on this node.
-func (d *driver) describeTrial(k kind, subject rollout.Subject, result supervisor.TrialResult,
+// describeTrial returns the progress notes that list the processes which this node restarted and checked for a
+// new version.
+func (d *driver) describeTrial(k subjectKind, subject rollout.Subject, result supervisor.TrialResult,
 	templates []string) []string {
 	var parts []string
 	add := func(verb string, processes []process.Namespec) {
@@ -39,16 +40,16 @@ func (d *driver) describeTrial(k kind, subject rollout.Subject, result superviso
 	default:
 		notes[0] = "no process was restarted or judged"
 	}
-	var left []string
+	var skipped []string
 	for _, l := range result.Left {
-		left = append(left, describeLeft(l, d.view()))
+		skipped = append(skipped, describeSkipped(l, d.view()))
 	}
-	return append(notes, limitLines(left)...)
+	return append(notes, limitLines(skipped)...)
 }
 
-// describeLeft says why a trial has left a process alone. The trial cannot tell a user's stop from a stop by the
-// cluster, such as a drain, but the desired state can.
-func describeLeft(l supervisor.LeftAlone, v *cluster.View) string {
+// describeSkipped explains why a roll-out did not restart a process. The supervisor cannot distinguish a user's
+// stop from a stop by the cluster, such as a drain, so this function consults the cluster's desired state.
+func describeSkipped(l supervisor.LeftAlone, v *cluster.View) string {
 	if l.Reason == supervisor.LeftStopped && v != nil {
 		if p := v.Process(l.Namespec); p != nil && p.Desired {
 			return l.Namespec.String() + " was stopped on this node by the cluster"
@@ -57,16 +58,17 @@ func describeLeft(l supervisor.LeftAlone, v *cluster.View) string {
 	return l.String()
 }
 
-// describeFailing lists the affected processes of this node that should run and do not, each with the reason.
-func (d *driver) describeFailing(k kind, subject rollout.Subject, result supervisor.TrialResult) []string {
+// describeFailing lists the affected processes of this node that should be running but are not, each with the
+// reason.
+func (d *driver) describeFailing(k subjectKind, subject rollout.Subject, result supervisor.TrialResult) []string {
 	var lines []string
 	isListed := map[process.Namespec]bool{}
 	add := func(failure *supervisor.NotGoodError) {
 		if ns := failure.Info.Namespec(); !isListed[ns] {
 			isListed[ns] = true
 			reason := failure.Error()
-			if ending := doctor.Ending(&failure.Info); failure.Reason == "" && ending != "" {
-				reason += ": " + ending
+			if exit := doctor.Ending(&failure.Info); failure.Reason == "" && exit != "" {
+				reason += ": " + exit
 			}
 			lines = append(lines, d.base.NodeName()+": "+reason)
 		}
@@ -74,14 +76,14 @@ func (d *driver) describeFailing(k kind, subject rollout.Subject, result supervi
 	for _, failure := range result.Failing {
 		add(failure)
 	}
-	// A trial does not know the processes that failed while the daemon was restarted.
+	// The trial's result omits processes that failed while the daemon was restarting, so look for them here.
 	affects := k.affects(subject.Name())
 	for _, p := range d.base.Supervisor.Processes() {
 		shouldRun := p.Spec.Autostart && p.Spec.Schedule == "" && !p.Info.Disabled
 		if p.Info.State == process.Fatal && shouldRun && affects(p.Spec) && !d.isManaged(p.Info.Namespec()) {
 			add(&supervisor.NotGoodError{Info: p.Info})
 		}
-		// A trial does not watch the processes that a set leaves unchanged.
+		// The trial does not monitor processes that a set leaves unchanged, so check their health here.
 		if reason := p.Info.Unhealthy.Reason; reason != "" && affects(p.Spec) {
 			add(&supervisor.NotGoodError{Info: p.Info, Reason: "it is unhealthy: " + reason})
 		}

@@ -16,8 +16,8 @@ func TestStopByTheClusterIsNotCalledLasting(t *testing.T) {
 		"shop:web":    "shop:web was stopped on this node by the cluster",
 		"shop:worker": "shop:worker was stopped on request, and stays stopped",
 	} {
-		left := supervisor.LeftAlone{Namespec: process.ParseNamespec(name), Reason: supervisor.LeftStopped}
-		if got := describeLeft(left, view); got != want {
+		skipped := supervisor.LeftAlone{Namespec: process.ParseNamespec(name), Reason: supervisor.LeftStopped}
+		if got := describeSkipped(skipped, view); got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}

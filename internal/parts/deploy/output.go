@@ -10,11 +10,12 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 )
 
-// outputPath serves the output of prepare and prepare_once to the node that a client follows the roll-out on.
+// outputPath is the endpoint from which nodes fetch each other's output of the prepare and prepare_once
+// commands.
 const outputPath = "/cluster/rollout/output"
 
-// outputWait is how long a request waits for output or a step of the roll-out. With outputPause and outputTimeout, a
-// client gets an answer within followLimit.
+// outputWait is how long a request waits for new output or roll-out progress. Together with outputPause and
+// outputTimeout, it stays below followTimeout.
 const outputWait = 15 * time.Second
 
 // outputRequest asks a node for the output of its commands for one version.
@@ -27,9 +28,11 @@ type outputRequest struct {
 	Wait bool `json:"wait,omitempty"`
 }
 
-// outputPosition says how much a client has of the output of one node. The zero value is the beginning.
+// outputPosition records how much of one node's output a client has received. The zero value is the beginning.
 type outputPosition struct {
-	Stream string `json:"stream,omitempty"` // changes when the count begins anew, as after a restart of the daemon
+	// Stream is a random ID that changes when the line count restarts, for example after a restart of the
+	// daemon.
+	Stream string `json:"stream,omitempty"`
 	Lines  int    `json:"lines,omitempty"`
 }
 
@@ -43,7 +46,8 @@ type outputResponse struct {
 type liveOutput struct {
 	mu      sync.Mutex
 	streams map[rollout.Subject]*outputStream
-	grown   chan struct{} // is closed by the next add; nil if nobody has asked for it
+	// grown is closed by the next call of add. It is nil if no reader has requested it since the last add.
+	grown chan struct{}
 }
 
 type outputStream struct {
@@ -94,8 +98,8 @@ func (o *liveOutput) read(q outputRequest) (outputResponse, <-chan struct{}) {
 	return response, o.grown
 }
 
-// serveOutput responds to a request for output. A caller who may not deploy the release on this node gets none, because
-// the output can have secrets.
+// serveOutput responds to a request for command output. A caller that may not deploy the release on this node
+// gets no lines, because the output can contain secrets.
 func (r *releases) serveOutput(ctx context.Context, q outputRequest) outputResponse {
 	if r.authorize(caller.From(ctx), q.Subject) != nil {
 		return outputResponse{Next: q.After}

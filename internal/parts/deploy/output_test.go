@@ -57,7 +57,7 @@ func TestLogKeepsBeginningAndEnd(t *testing.T) {
 
 func TestOldLogsAreRemoved(t *testing.T) {
 	dir := t.TempDir()
-	for number := 1; number <= keptLogs+2; number++ {
+	for number := 1; number <= maxRetainedLogs+2; number++ {
 		file, err := createLog(filepath.Join(dir, fmt.Sprintf("%d.prepare.log", number)))
 		if err != nil {
 			t.Fatal(err)
@@ -65,8 +65,9 @@ func TestOldLogsAreRemoved(t *testing.T) {
 		file.Close()
 	}
 	entries, _ := os.ReadDir(dir)
-	if len(entries) != keptLogs || slices.ContainsFunc(entries, func(e os.DirEntry) bool { return logNumber(e) < 3 }) {
-		t.Errorf("got %v, want the last %d logs", entries, keptLogs)
+	if len(entries) != maxRetainedLogs || slices.ContainsFunc(entries,
+		func(e os.DirEntry) bool { return logNumber(e) < 3 }) {
+		t.Errorf("got %v, want the last %d logs", entries, maxRetainedLogs)
 	}
 }
 

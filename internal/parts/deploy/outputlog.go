@@ -14,13 +14,15 @@ import (
 )
 
 const (
-	// logsFolder is in the state of a release. It has the output of prepare and prepare_once, as NUMBER.OPTION.log.
+	// logsFolder is the subfolder of a release's state that holds the output of prepare and prepare_once, as
+	// NUMBER.OPTION.log.
 	logsFolder = "logs"
-	// keptLogs is how many logs of one release name a node keeps.
-	keptLogs = 20
-	// maxLogHead is how many bytes a log has of the beginning of the output. It also has maxTail bytes of the end.
+	// maxRetainedLogs is how many command logs a node retains for each release name.
+	maxRetainedLogs = 20
+	// maxLogHead is how many bytes from the start of the output a log file keeps. The file also keeps the last
+	// maxTail bytes.
 	maxLogHead = 768 << 10
-	// maxTail bounds a tail, in bytes.
+	// maxTail is the maximum size of a tail buffer, in bytes.
 	maxTail = 256 << 10
 	// maxLine is the length at which a line of output is broken, in bytes before escaping.
 	maxLine = 4 << 10
@@ -30,7 +32,7 @@ const (
 type tail struct {
 	lines   []string
 	size    int
-	dropped int // how many lines came before lines
+	dropped int // dropped counts the older lines that were discarded.
 }
 
 func (t *tail) add(line string) {
@@ -99,8 +101,8 @@ type outputLog struct {
 	path    string
 	file    *os.File
 	written int
-	rest    tail  // what has come after maxLogHead
-	err     error // the first failure; nothing is written after it
+	rest    tail  // rest buffers the output beyond maxLogHead until close.
+	err     error // err is the first error. Nothing is written after an error.
 }
 
 func (l *outputLog) add(lines []string) {
@@ -143,9 +145,10 @@ func createLog(path string) (*os.File, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, err
 	}
-	entries, _ := os.ReadDir(dir) // What cannot be listed or removed now is tried again with the next log.
+	// Errors are ignored here, because the cleanup runs again when the next log is created.
+	entries, _ := os.ReadDir(dir)
 	slices.SortFunc(entries, func(a, b os.DirEntry) int { return cmp.Compare(logNumber(b), logNumber(a)) })
-	for _, old := range entries[min(len(entries), keptLogs-1):] {
+	for _, old := range entries[min(len(entries), maxRetainedLogs-1):] {
 		_ = os.Remove(filepath.Join(dir, old.Name()))
 	}
 	return os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)

@@ -1,4 +1,3 @@
-// Package deploy brings sets of configuration files and releases of programs to all nodes. Package rollout decides; this one acts.
 package deploy
 
 import (
@@ -12,27 +11,29 @@ import (
 	"github.com/supvisors/supvisors/internal/daemon/base"
 )
 
-// stateFile keeps the roll-outs that the node knows, and what it has of them.
+// stateFile stores the roll-outs that the node knows and the versions that it has installed.
 const stateFile = "rollouts.json"
 
-// Part serves apply and deploy. Every node has it, because any node may be asked or be the Master. It rests until it hears of a roll-out.
+// Part implements the apply and deploy commands. Every node runs it, because any node may receive a request or
+// become the Master. It stays idle until the node is configured for roll-outs or learns of one.
 type Part struct {
 	base.Idle
 	driver
 	sets     sets
 	releases releases
 	uploads  uploadSlots
-	pauses   int // upgrades that hold back new tasks; driver.mu guards it
+	// pauses counts the in-place upgrades that currently hold back new tasks. It is guarded by driver.mu.
+	pauses int
 }
 
 // Open implements base.Part.
 func (p *Part) Open(b *base.Base) error {
 	var saved rollout.Saved
 	if err := b.State.Load(stateFile, &saved); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		b.Log.Warn("earlier roll-outs are not known", "error", err)
+		b.Log.Warn("cannot read the saved state of earlier roll-outs", "error", err)
 	}
 	p.sets.driver, p.releases.driver = &p.driver, &p.driver
-	p.open(b, saved, map[string]kind{rollout.Set: &p.sets, rollout.Release: &p.releases})
+	p.open(b, saved, map[string]subjectKind{rollout.Set: &p.sets, rollout.Release: &p.releases})
 	p.sets.withdrawLeftoverRules(saved)
 	if b.Config.Supervisord.Fleet || len(b.Config.Releases) > 0 || len(saved.Rollouts) > 0 {
 		p.wake()
@@ -41,7 +42,7 @@ func (p *Part) Open(b *base.Base) error {
 		}
 	}
 	p.openDisk(saved)
-	b.OnTick(func(bool) { p.releases.tidyAfterHolders() })
+	b.OnTick(func(bool) { p.releases.pruneReleasedFolders() })
 	b.Service.CatchUp = p.describeCatchUp
 	b.Service.Rollouts = p
 	b.OnRestart(p.releases.checkReload)
@@ -54,23 +55,24 @@ func (p *Part) Open(b *base.Base) error {
 		if len(p.snapshot().Rollouts) > 0 {
 			go func() {
 				p.verifyDisk()
-				p.do((*rollout.Core).Retry)
+				p.dispatch((*rollout.Core).Retry)
 			}()
 		}
 	})
 	if b.Cluster != nil {
 		p.servePeers()
-		b.Handle(outputPath, base.Peer, answering(p.releases.serveOutput))
+		b.Handle(outputPath, base.Peer, jsonHandler(p.releases.serveOutput))
 	}
 	return nil
 }
 
-// Run implements base.Part. A daemon that ends does no more for a roll-out; its next start goes on from the saved state.
+// Run implements base.Part. A stopping daemon does no further work for a roll-out; its next start resumes from
+// the saved state.
 func (p *Part) Run(ctx context.Context) {
 	p.resumeOffers()
 	p.announceResults()
 	p.spawn(p.followCluster)
-	p.spawn(p.maintain)
+	p.spawn(p.runRetries)
 	select {
 	case <-ctx.Done():
 	case <-p.base.Supervisor.Ending():
@@ -83,16 +85,18 @@ func (p *Part) Yield(context.Context) {
 	p.stop()
 	p.releases.awaitMigrations()
 	err := p.base.InTime(func() {
-		p.mu.Lock() // no goroutine is added after this
+		// Once the lock has been acquired, spawn and dispatch see the canceled context and start no more
+		// goroutines.
+		p.mu.Lock()
 		defer p.work.Wait()
 		defer p.mu.Unlock()
 	})
 	if err != nil {
-		p.base.Log.Warn("a roll-out does not end", "error", err)
+		p.base.Log.Warn("a roll-out task did not stop in time", "error", err)
 	}
 }
 
-// openDisk reads what an earlier daemon has left on the disk, and compares it with the saved state.
+// openDisk reads the files of earlier runs of the daemon, and compares them with the saved state.
 func (p *Part) openDisk(saved rollout.Saved) {
 	if len(saved.Holdings) == 0 {
 		return
@@ -106,11 +110,12 @@ func (p *Part) openDisk(saved rollout.Saved) {
 	p.verifyDiskAtStart()
 }
 
-// maintain runs the retries from the moment when the node has something to do with roll-outs.
-func (p *Part) maintain() {
+// runRetries waits until the node takes part in roll-outs, and then retries failed catch-ups and archive
+// downloads.
+func (p *Part) runRetries() {
 	select {
 	case <-p.awake:
-		p.spawn(p.releases.keepArchives)
+		p.spawn(p.releases.maintainArchives)
 		p.retryCatchUps()
 	case <-p.ctx.Done():
 	}

@@ -18,11 +18,12 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// The paths between nodes. Only requests are signed whole, so a node learns of roll-outs from requests alone, and checks content by its sum.
+// These are the HTTP endpoints that nodes call on each other. Only requests are signed in full, so a node
+// learns of roll-outs only from requests, and verifies downloaded content by its SHA-256.
 const (
-	newsPath      = "/cluster/rollout/news"
+	updatePath    = "/cluster/rollout/news"
 	statusPath    = "/cluster/rollout/status"
-	surveyPath    = "/cluster/rollout/survey"
+	preflightPath = "/cluster/rollout/survey"
 	beginPath     = "/cluster/rollout/begin"
 	contentPath   = "/cluster/rollout/content"
 	startPath     = "/cluster/rollout/start"
@@ -30,76 +31,78 @@ const (
 )
 
 const (
-	// peerPatience is how long a node may take for news or for its status.
-	peerPatience = 5 * time.Second
-	// maxAnswer bounds the answer of a node, in bytes.
-	maxAnswer = 32 << 20
-	// The pauses between attempts to send news double from the first to the last.
+	// peerTimeout is how long a node may take to accept an update or to return its status.
+	peerTimeout = 5 * time.Second
+	// maxResponseBytes limits the size of a response from another node.
+	maxResponseBytes = 32 << 20
+	// The delay between attempts to send an update doubles from firstRetry up to lastRetry.
 	firstRetry, lastRetry = 50 * time.Millisecond, 2 * time.Second
 )
 
-var errOld = errors.New("its release of supvisors knows no roll-outs: upgrade it")
+var errPeerTooOld = errors.New("its release of supvisors knows no roll-outs: upgrade it")
 
 func (d *driver) servePeers() {
 	b := d.base
-	b.Handle(newsPath, base.Peer, http.HandlerFunc(d.takeNews))
-	b.Handle(statusPath, base.Peer, answering(d.status))
-	b.Handle(surveyPath, base.Peer, answering(d.survey))
-	b.Handle(beginPath, base.Peer, answering(d.beginHere))
-	b.Handle(startPath, base.Peer, answering(d.startHere))
-	b.Handle(processesPath, base.Peer, answering(d.localProcesses))
+	b.Handle(updatePath, base.Peer, http.HandlerFunc(d.handleUpdate))
+	b.Handle(statusPath, base.Peer, jsonHandler(d.localStatus))
+	b.Handle(preflightPath, base.Peer, jsonHandler(d.localPreflight))
+	b.Handle(beginPath, base.Peer, jsonHandler(d.handleBegin))
+	b.Handle(startPath, base.Peer, jsonHandler(d.handleStart))
+	b.Handle(processesPath, base.Peer, jsonHandler(d.localProcesses))
 	b.Handle(contentPath, base.Peer, http.HandlerFunc(d.sendContent))
 }
 
-func (d *driver) takeNews(w http.ResponseWriter, r *http.Request) {
-	var news rollout.News
+func (d *driver) handleUpdate(w http.ResponseWriter, r *http.Request) {
+	var update rollout.News
 	from := d.view().Instance(gossip.PeerOf(r.Context()))
-	switch err := json.NewDecoder(r.Body).Decode(&news); {
+	switch err := json.NewDecoder(r.Body).Decode(&update); {
 	case err != nil:
 		http.Error(w, err.Error(), http.StatusBadRequest)
-	case from == nil || from.Nick != news.From || from.Rival != "":
+	case from == nil || from.Nick != update.From || from.Rival != "":
 		http.Error(w, "the sender is not known under this nick", http.StatusConflict)
-	case !d.do(func(c *rollout.Core) { c.Hear(news) }):
+	case !d.dispatch(func(c *rollout.Core) { c.Hear(update) }):
 		http.Error(w, "the daemon ends", http.StatusServiceUnavailable)
 	default:
 		w.WriteHeader(http.StatusNoContent)
 	}
 }
 
-// send keeps a node supplied with the latest news. It gives up on a node that is down, but not at once: the node may be up before the cluster says so.
-func (d *driver) send(node string) {
+// sendUpdates sends the latest roll-out state to a node until no update is pending. It gives up on a node that
+// is down only after peerStartupWait, because the node may be up before the cluster reports that.
+func (d *driver) sendUpdates(node string) {
 	for pause, begin := firstRetry, time.Now(); ; {
 		d.mu.Lock()
-		news := d.core.NewsFor(node)
-		due := d.unsent[node] && d.ctx.Err() == nil
-		d.unsent[node] = false
+		update := d.core.NewsFor(node)
+		due := d.pendingUpdates[node] && d.ctx.Err() == nil
+		d.pendingUpdates[node] = false
 		if !due {
-			delete(d.unsent, node)
+			delete(d.pendingUpdates, node)
 		}
 		d.mu.Unlock()
 		if !due {
 			return
 		}
-		ctx, cancel := context.WithTimeout(d.ctx, peerPatience)
-		err := d.base.Cluster.Tell(ctx, d.identifier(node), newsPath, news)
+		ctx, cancel := context.WithTimeout(d.ctx, peerTimeout)
+		err := d.base.Cluster.Tell(ctx, d.identifier(node), updatePath, update)
 		cancel()
 		if status, ok := errors.AsType[*rpc.StatusError](err); ok &&
 			(status.Code == http.StatusNotFound || status.Code == http.StatusForbidden) {
-			d.do(func(c *rollout.Core) { c.Unable(node) })
-		} else if err != nil && (time.Since(begin) < othersWait || slices.Contains(d.members(d.view()).up, node)) {
+			d.dispatch(func(c *rollout.Core) { c.Unable(node) })
+		} else if err != nil && (time.Since(begin) < peerStartupWait || slices.Contains(d.members(d.view()).up, node)) {
 			select {
 			case <-time.After(pause):
 			case <-d.ctx.Done():
 			}
 			pause = min(2*pause, lastRetry)
 			d.mu.Lock()
-			d.unsent[node] = true
+			d.pendingUpdates[node] = true
 			d.mu.Unlock()
 		}
 	}
 }
 
-// identifier returns the address of a node, "" if it is unknown.
+// identifier returns the Supvisors identifier (the address) of the node with a nickname, or "" if the node is
+// unknown.
 func (d *driver) identifier(nick string) string {
 	for _, i := range d.view().Instances {
 		if i.Nick == nick && i.Rival == "" {
@@ -109,8 +112,9 @@ func (d *driver) identifier(nick string) string {
 	return ""
 }
 
-// answering serves a function to the other nodes. The head of the answer goes ahead, so the function may take its time.
-func answering[Q, A any](f func(context.Context, Q) A) http.Handler {
+// jsonHandler returns a handler that serves f to other nodes with JSON bodies. It sends the response header
+// before it calls f, so that f may run for a long time.
+func jsonHandler[Q, A any](f func(context.Context, Q) A) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		var q Q
 		if err := json.NewDecoder(r.Body).Decode(&q); err != nil {
@@ -118,58 +122,59 @@ func answering[Q, A any](f func(context.Context, Q) A) http.Handler {
 			return
 		}
 		rc := http.NewResponseController(w)
-		_ = rc.SetReadDeadline(time.Time{}) // an error means that there is none
+		_ = rc.SetReadDeadline(time.Time{}) // An error means that the connection has no deadline to clear.
 		_ = rc.SetWriteDeadline(time.Time{})
 		if rc.Flush() == nil {
-			_ = json.NewEncoder(w).Encode(f(r.Context(), q)) // an error means that the node does not wait any more
+			_ = json.NewEncoder(w).Encode(f(r.Context(), q)) // An error means that the caller has disconnected.
 		}
 	})
 }
 
-// ask calls a function on a node, which may be this one.
-func ask[Q, A any](
+// callNode sends q to an endpoint of a node and decodes the response. For the local node, it calls here
+// directly.
+func callNode[Q, A any](
 	ctx context.Context, d *driver, node, path string, here func(context.Context, Q) A, q Q,
-) (answer A, err error) {
+) (response A, err error) {
 	if node == d.base.NodeName() {
 		return here(ctx, q), nil
 	}
 	body, err := json.Marshal(q)
 	if err != nil {
-		return answer, err
+		return response, err
 	}
-	resp, err := d.request(ctx, http.MethodPost, node, path, body)
+	resp, err := d.requestPeer(ctx, http.MethodPost, node, path, body)
 	if err != nil {
-		return answer, err
+		return response, err
 	}
 	defer resp.Close()
-	return answer, json.NewDecoder(io.LimitReader(resp, maxAnswer)).Decode(&answer)
+	return response, json.NewDecoder(io.LimitReader(resp, maxResponseBytes)).Decode(&response)
 }
 
-// askAll asks several nodes at once. Each is in one of the two maps.
-func askAll[Q, A any](
+// callNodes calls several nodes concurrently. Each node appears either in the responses or in the errors.
+func callNodes[Q, A any](
 	ctx context.Context, d *driver, nodes []string, path string, here func(context.Context, Q) A, q Q,
 ) (map[string]A, map[string]error) {
-	answers := map[string]A{}
+	responses := map[string]A{}
 	failures := map[string]error{}
 	var mu sync.Mutex
 	var all sync.WaitGroup
 	for _, node := range nodes {
 		all.Go(func() {
-			answer, err := ask(ctx, d, node, path, here, q)
+			response, err := callNode(ctx, d, node, path, here, q)
 			mu.Lock()
 			defer mu.Unlock()
 			if err != nil {
 				failures[node] = err
 			} else {
-				answers[node] = answer
+				responses[node] = response
 			}
 		})
 	}
 	all.Wait()
-	return answers, failures
+	return responses, failures
 }
 
-func (d *driver) request(ctx context.Context, method, nick, path string, body []byte) (io.ReadCloser, error) {
+func (d *driver) requestPeer(ctx context.Context, method, nick, path string, body []byte) (io.ReadCloser, error) {
 	resp, err := d.base.Cluster.Request(ctx, method, d.identifier(nick), path, body)
 	switch {
 	case err != nil:
@@ -177,7 +182,7 @@ func (d *driver) request(ctx context.Context, method, nick, path string, body []
 	case resp.StatusCode == http.StatusOK:
 		return resp.Body, nil
 	case resp.StatusCode == http.StatusNotFound:
-		err = errOld
+		err = errPeerTooOld
 	case resp.StatusCode == http.StatusForbidden:
 		err = node.Forbidden(resp)
 	default:

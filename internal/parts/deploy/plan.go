@@ -17,8 +17,9 @@ import (
 	"github.com/supvisors/supvisors/internal/daemon/base"
 )
 
-// survey checks a set as supvisors check does, and plans the update. The files are on the disk only meanwhile.
-func (s *sets) survey(ctx context.Context, q question) (found survey) {
+// preflight validates a set like the "supvisors check" command, and plans the update. It writes the set's files
+// to a temporary folder.
+func (s *sets) preflight(ctx context.Context, q preflightRequest) (found preflightResult) {
 	set := config.Set{Name: q.Subject.Name()}
 	f, err := s.fetchFiles(ctx, q.Subject, q.Version.Sum, q.Source)
 	if err == nil {
@@ -45,7 +46,8 @@ func (s *sets) survey(ctx context.Context, q question) (found survey) {
 			texts[i] = strings.ReplaceAll(texts[i], cmp.Or(set.Dir, "\x00")+"/", "")
 		}
 	}
-	entries, _ := os.ReadDir(s.path(set.Name)) // a node that has lost its state file still has its sets
+	// Take the next version number from the folders on disk, which survive the loss of the state file.
+	entries, _ := os.ReadDir(s.path(set.Name))
 	for _, e := range entries {
 		number, _ := strconv.Atoi(e.Name())
 		found.Least = max(found.Least, number+1)
@@ -63,7 +65,7 @@ func (s *sets) makePlanFolder(name string) (string, error) {
 	return os.MkdirTemp(s.path(name), "plan-*.tmp")
 }
 
-// draftSite has a set in place of the one of that name.
+// draftSite is a config.Site in which a planned set replaces the installed set of the same name.
 type draftSite struct {
 	config.Site
 	set config.Set
@@ -74,7 +76,7 @@ func (d draftSite) Sets(head *config.Config) []config.Set {
 	return base.WithSet(d.Site.Sets(head), d.set)
 }
 
-func (s *sets) plan(ctx context.Context, set config.Set, found *survey) error {
+func (s *sets) plan(ctx context.Context, set config.Set, found *preflightResult) error {
 	b, machine := s.base, lint.ThisMachine()
 	inSet := func(p config.Problem) bool { return filepath.Dir(p.Pos.File) == set.Dir }
 	cfg, err := b.ReadAt(draftSite{Site: b.Flags.Site, set: set}, b.Path, config.LoadWith)
@@ -125,7 +127,7 @@ func (s *sets) plan(ctx context.Context, set config.Set, found *survey) error {
 	return err
 }
 
-func (s *sets) planRules(set config.Set, cfg *config.Config, found *survey) error {
+func (s *sets) planRules(set config.Set, cfg *config.Config, found *preflightResult) error {
 	b := s.base
 	if b.Cluster == nil {
 		paths, err := set.Files(config.RulesEnding)
@@ -141,7 +143,10 @@ func (s *sets) planRules(set config.Set, cfg *config.Config, found *survey) erro
 	for _, p := range problems {
 		if !p.Warning {
 			found.Errors = append(found.Errors, p.String())
-		} else if p.Warning = false; filepath.Dir(p.File) == set.Dir {
+			continue
+		}
+		p.Warning = false
+		if filepath.Dir(p.File) == set.Dir {
 			found.Warnings = append(found.Warnings, p.String())
 		}
 	}

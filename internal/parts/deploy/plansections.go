@@ -14,11 +14,12 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor"
 )
 
-// sectionValues has the options of the sections that are no programs, by section and option. The values may be secret.
+// sectionValues holds the option values of template and notify sections, by section and option. The values may
+// be secret.
 type sectionValues map[string]map[string]string
 
-// valuesOf returns the templates and the recipients of a configuration. The value of a source is its content's hash,
-// because each version of a set has its own folder.
+// valuesOf returns the options of the template and notify sections of a configuration. A template's source is
+// represented by the hash of its content, because its path differs in each version of a set.
 func valuesOf(cfg *config.Config, templates []render.Template) sectionValues {
 	all := sectionValues{}
 	for _, t := range templates {
@@ -60,8 +61,9 @@ func sectionSteps(node string, before, after sectionValues) (steps []api.PlanSte
 	return steps
 }
 
-// planRewrite plans to write a template again that is not applied, so that the same files are rolled out once more.
-func planRewrite(node, section string, reason error, found *survey) {
+// planRewrite adds a plan step for a template that previously failed to apply, so that applying an unchanged
+// set retries the template.
+func planRewrite(node, section string, reason error, found *preflightResult) {
 	found.Warnings = append(found.Warnings, section+" is not applied: "+base.OneLine(reason.Error()))
 	step := api.PlanStep{
 		Node: node, Name: "[" + section + "]", Action: string(supervisor.ChangeAction), Options: []string{"target"},
@@ -71,8 +73,10 @@ func planRewrite(node, section string, reason error, found *survey) {
 	}
 }
 
-// planSections plans the sections of a set that are no programs, and renders its templates without writing them.
-func (s *sets) planSections(ctx context.Context, set config.Set, before, after *config.Config, found *survey) error {
+// planSections plans the template and notify sections of a set, and renders its templates without writing them.
+func (s *sets) planSections(
+	ctx context.Context, set config.Set, before, after *config.Config, found *preflightResult,
+) error {
 	templates, err := render.Load(after)
 	if err != nil {
 		return err

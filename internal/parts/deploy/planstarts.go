@@ -34,10 +34,10 @@ func findAutostarted(set config.Set, cfg *config.Config, next *rules.Set) (found
 }
 
 // autostartWarnings returns a warning for each managed program that several nodes would start by themselves.
-func autostartWarnings(surveys map[string]survey) (warnings []string) {
+func autostartWarnings(preflights map[string]preflightResult) (warnings []string) {
 	nodes := map[autostartedProgram][]string{}
-	for _, node := range slices.Sorted(maps.Keys(surveys)) {
-		for _, p := range surveys[node].Autostarted {
+	for _, node := range slices.Sorted(maps.Keys(preflights)) {
+		for _, p := range preflights[node].Autostarted {
 			nodes[p] = append(nodes[p], node)
 		}
 	}
@@ -55,9 +55,9 @@ func autostartWarnings(surveys map[string]survey) (warnings []string) {
 	return warnings
 }
 
-// markStopped marks the steps of the processes that are stopped, and that the roll-out does not start. planned has the
-// same order as the first steps of the survey.
-func (s *sets) markStopped(planned []supervisor.Planned, found *survey) {
+// markStopped marks the plan steps of stopped processes that the roll-out will not start. planned must have the
+// same order as the first entries of found.Steps.
+func (s *sets) markStopped(planned []supervisor.Planned, found *preflightResult) {
 	present := map[process.Namespec]supervisor.Process{}
 	for _, p := range s.base.Supervisor.Processes() {
 		present[p.Info.Namespec()] = p
@@ -72,8 +72,8 @@ func (s *sets) markStopped(planned []supervisor.Planned, found *survey) {
 	}
 }
 
-// clusterMayStart reports whether the cluster has a use for a process that is stopped on this node: another node has
-// started the process, or the rules of its application change.
+// clusterMayStart reports whether the cluster might start a process that is stopped on this node. That is the
+// case if another node has started the process, or if the rules of its application change.
 func (s *sets) clusterMayStart(ns process.Namespec, changes []ruleChange) bool {
 	if slices.ContainsFunc(changes, func(c ruleChange) bool { return c.Application == ns.Group }) {
 		return true

@@ -10,11 +10,12 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor"
 )
 
-// soak soaks the processes of a trial. Before and after that, it judges the templates with the endpoints of that
-// moment, and the processes that read their targets. A reader that joins the trial at the end has a soak of its own.
-func (d *driver) soak(ctx context.Context, k kind, r *rollout.Rollout, trial *openTrial) error {
+// soak monitors the processes of a new version for the roll-out's soak time. Before and after that, it renders
+// the templates with the current service endpoints, and checks the processes that read the generated files. The
+// second round soaks the processes that the last rendering added.
+func (d *driver) soak(ctx context.Context, k subjectKind, r *rollout.Rollout, trial *openTrial) error {
 	d.mu.Lock()
-	ran := d.ran[r.Subject]
+	ran := d.runningBefore[r.Subject]
 	d.mu.Unlock()
 	for range 2 {
 		if trial.Err() == nil {
@@ -23,22 +24,24 @@ func (d *driver) soak(ctx context.Context, k kind, r *rollout.Rollout, trial *op
 			}
 		}
 		if err := trial.Soak(ctx, r.Soak); err != nil {
-			return d.explain(err)
+			return d.explainFailure(err)
 		}
 	}
 	return nil
 }
 
-// refreshTemplates writes the templates of the version on trial again, and adds the readers of the targets that have
-// changed during the trial. The processes in ran were RUNNING before the roll-out.
-func refreshTemplates(ctx context.Context, k kind, name string, trial *openTrial, ran map[process.Namespec]bool) error {
+// refreshTemplates renders the templates of the new version again, and adds to the trial the processes that
+// read a file which changed during the trial. The processes in ran were RUNNING before the roll-out.
+func refreshTemplates(
+	ctx context.Context, k subjectKind, name string, trial *openTrial, ran map[process.Namespec]bool,
+) error {
 	targets := k.targets(name)
 	if len(targets) == 0 {
 		return nil
 	}
 	readers := trial.PauseReaders()
 	defer readers.Resume()
-	if err := k.judgeTemplates(ctx, name); err != nil {
+	if err := k.checkTemplates(ctx, name); err != nil {
 		readers.Discard(targets)
 		return err
 	}
@@ -47,28 +50,31 @@ func refreshTemplates(ctx context.Context, k kind, name string, trial *openTrial
 	return nil
 }
 
-// restoreReaders ends the rollback of a node. It writes the templates with the endpoints of the restored programs, and
-// starts the readers that have failed with other endpoints.
-func restoreReaders(ctx context.Context, k kind, name string, trial *supervisor.Trial) {
+// restoreReaders is the last step of a rollback on a node. It renders the templates with the endpoints of the
+// restored programs, and restarts the failed processes that read the generated files.
+func restoreReaders(ctx context.Context, k subjectKind, name string, trial *supervisor.Trial) {
 	targets := k.targets(name)
 	if len(targets) == 0 {
 		return
 	}
 	readers := trial.PauseReaders()
 	defer readers.Resume()
-	_ = k.judgeTemplates(ctx, name) // The endpoints on other nodes may still be those of the withdrawn set.
+	// The error is ignored, because other nodes may still publish the endpoints of the set that is being rolled
+	// back.
+	_ = k.checkTemplates(ctx, name)
 	readers.Update(targets, nil)
 	trial.RestartFailedReaders(targets)
 }
 
-// awaitEndpointsKnown waits until this node knows the endpoints of the processes that the Master has started for a
-// roll-out. The Master's request to confirm can arrive before them. Each of the two waits ends after peerPatience.
+// awaitEndpointsKnown waits until this node knows the service endpoints of the processes that the Master
+// started for a roll-out. The Master's request to confirm can arrive before the endpoints. Each of the two
+// waits ends after peerTimeout.
 func (d *driver) awaitEndpointsKnown(ctx context.Context, r *rollout.Rollout) {
 	if d.base.Cluster == nil {
 		return
 	}
 	d.awaitProcessesKnown(ctx, r.Nodes, r.Scope)
-	ctx, cancel := context.WithTimeout(ctx, peerPatience)
+	ctx, cancel := context.WithTimeout(ctx, peerTimeout)
 	defer cancel()
 	watch := d.base.Cluster.Watch(base.ViewQueue)
 	defer watch.Close()

@@ -12,21 +12,23 @@ import (
 	"github.com/supvisors/supvisors/internal/parts/deploy/archive"
 )
 
-// upload is the archive of a client. Its file has no name, so nothing is left of it if the daemon is killed.
+// upload is an archive received from a client. Its file is already unlinked, so nothing remains if the daemon
+// is killed.
 type upload struct {
 	file *os.File
 	size int64
 	sum  string
 
-	// fileSum is the SHA-256 of what the client sent, if that was a single file. Otherwise it is "".
+	// fileSum is the SHA-256 of the client's data if that was a single file and not an archive. Otherwise it is
+	// "".
 	fileSum string
 }
 
 var errUnnamedFile = errors.New("it is damaged, or no archive; a single file needs a name: " +
 	"deploy it by its path, or add file=NAME to the URL")
 
-// receive writes what a client sends to the disk of the state folder. It refuses what the nodes would refuse to unpack,
-// so that no release number is spent on it.
+// receive stores a client's upload in the state folder. It rejects an archive that the nodes could not unpack,
+// so that no release number is wasted on it.
 func (r *releases) receive(ctx context.Context, from io.Reader, name string, limit int64) (*upload, error) {
 	sent, err := r.writeUpload(func(w io.Writer) error {
 		_, err := io.Copy(w, io.LimitReader(from, limit+1))
@@ -52,8 +54,8 @@ func (r *releases) receive(ctx context.Context, from io.Reader, name string, lim
 	return u, nil
 }
 
-// makeArchive returns sent if that is a valid archive. It wraps a single file in a new tar archive. The nodes thus
-// only ever see archives, and one with an earlier release of supvisors, which would unzip a jar, gets the same files.
+// makeArchive returns sent if that is a valid archive, and wraps a single file in a new tar archive. The nodes
+// thus receive only archives, and an older daemon, which would unzip a jar file, ends up with the same files.
 func (r *releases) makeArchive(ctx context.Context, sent *upload, name string, limit int64) (*upload, error) {
 	isSingle, err := archive.IsSingleFile(ctx, sent.file, name)
 	switch {

@@ -14,10 +14,12 @@ import (
 	"github.com/supvisors/supvisors/internal/safepath"
 )
 
-// The names in the path of a release.
+// Each release's directory contains the symlink currentLink and the subfolder releasesFolder, which has one
+// folder per version.
 const currentLink, releasesFolder = "current", "releases"
 
-// releaseDir is the path of a release. The user of the release may own it, so no link in it leads the daemon elsewhere.
+// releaseDir is the open directory named by a release's path option. The release's user may own it, so all
+// access goes through os.Root, which does not follow symlinks out of the directory.
 type releaseDir struct {
 	*os.Root
 	config.Release
@@ -40,12 +42,13 @@ func (d releaseDir) has(number int) bool {
 	return err == nil && info.IsDir()
 }
 
-// maxNumber tells numbers from the dates by which Capistrano names its folders.
+// maxNumber is the upper bound for release numbers. Larger folder names are timestamps, such as those that
+// Capistrano creates.
 const maxNumber = 1_000_000
 
-// greatest returns the greatest number that a folder has.
-func (d releaseDir) greatest() (greatest int) {
-	entries, _ := fs.ReadDir(d.FS(), releasesFolder) // there may be none yet
+// highestNumber returns the highest release number among the existing folders, or 0 if there is none.
+func (d releaseDir) highestNumber() (greatest int) {
+	entries, _ := fs.ReadDir(d.FS(), releasesFolder) // The folder may not exist yet.
 	for _, e := range entries {
 		if number, err := strconv.Atoi(e.Name()); err == nil && number < maxNumber {
 			greatest = max(greatest, number)
@@ -54,7 +57,7 @@ func (d releaseDir) greatest() (greatest int) {
 	return greatest
 }
 
-// current returns the target of the link, "" if there is none.
+// current returns the target of the "current" symlink, or "" if the symlink does not exist.
 func (d releaseDir) current() (string, error) {
 	target, err := d.Readlink(currentLink)
 	switch {
@@ -67,8 +70,8 @@ func (d releaseDir) current() (string, error) {
 	return target, err
 }
 
-// link makes current point to a target in one step; "" removes it.
-func (d releaseDir) link(target string) error {
+// setLink atomically points the "current" symlink to target. An empty target removes the symlink.
+func (d releaseDir) setLink(target string) error {
 	const next = "." + currentLink + ".tmp"
 	before, err := d.current()
 	switch {
@@ -77,8 +80,9 @@ func (d releaseDir) link(target string) error {
 	case target == "":
 		err = d.Remove(currentLink)
 	default:
-		_ = d.Remove(next) // it is there only after a crash
-		if err = errors.Join(d.Symlink(target, next), d.Lchown(next, d.UID, d.GID)); err == nil {
+		_ = d.Remove(next) // The temporary symlink exists only after a crash.
+		err = errors.Join(d.Symlink(target, next), d.Lchown(next, d.UID, d.GID))
+		if err == nil {
 			err = d.Rename(next, currentLink)
 		}
 	}
@@ -98,8 +102,8 @@ func (d releaseDir) sync(call func(fd int) error) error {
 	return call(int(dir.Fd()))
 }
 
-// folders opens the folder of all releases, which it makes if there is none.
-func (d releaseDir) folders() (*os.Root, error) {
+// openReleasesFolder opens the folder that contains all versions, and creates it if necessary.
+func (d releaseDir) openReleasesFolder() (*os.Root, error) {
 	if d.Mkdir(releasesFolder, 0o755) == nil {
 		if err := errors.Join(d.Lchown(releasesFolder, d.UID, d.GID), d.Chmod(releasesFolder, 0o755)); err != nil {
 			return nil, err
@@ -108,7 +112,8 @@ func (d releaseDir) folders() (*os.Root, error) {
 	return d.OpenRoot(releasesFolder)
 }
 
-// remove removes the folder of a release, finished or not. A folder that loses its files does not keep its number meanwhile.
+// remove deletes the folder of a release, whether or not it is complete. It renames the folder first, so that a
+// half-deleted folder is never mistaken for the release.
 func (d releaseDir) remove(number int) error {
 	unfinished := releasesFolder + "/" + archive.Unfinished(strconv.Itoa(number))
 	err := archive.Remove(d.Root, unfinished)

@@ -21,19 +21,21 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor"
 )
 
-// The state folder has the archive of each release in releases/NAME/NUMBER.archive, for nodes that come later. The file also marks the folder of that number
-// as the daemon's own. olderFile has the target that the link had before the first release.
-const archiveEnding, olderFile = ".archive", "older-link"
+// The state folder stores the archive of each release as releases/NAME/NUMBER.archive, for nodes that catch up
+// later. That file also marks the release folder with this number as created by the daemon. originalLinkFile
+// stores the target that the "current" symlink had before the first release.
+const archiveSuffix, originalLinkFile = ".archive", "older-link"
 
-// releases is the kind of deploy.
+// releases implements subjectKind for the program releases that the deploy command rolls out.
 type releases struct {
 	*driver
-	offered sync.Map // the keys are *upload: the archives of clients, until all nodes have them
+	// offered holds the clients' uploads, as *upload keys, until all nodes have fetched them.
+	offered sync.Map
 	output  liveOutput
 
 	// migrations is held for reading while prepare_once runs.
 	migrations sync.RWMutex
-	// holders maps the name of a release to a []holder that never changes.
+	// holders maps the name of a release to a []holder. A stored slice is never modified.
 	holders sync.Map
 }
 
@@ -45,7 +47,7 @@ func (r *releases) section(name string) (config.Release, bool) {
 	return config.Release{Name: name}, false
 }
 
-func (r *releases) refusal(name string) string {
+func (r *releases) skipReason(name string) string {
 	if _, ok := r.section(name); !ok {
 		return "it has no section [release:" + name + "]"
 	}
@@ -57,16 +59,16 @@ func (r *releases) open(name string) (releaseDir, error) {
 	return openReleaseDir(section)
 }
 
-// path returns a file in the state of a release.
+// path returns the path of a file in the state folder of the named release.
 func (r *releases) path(name, file string) string {
 	return r.base.State.Path(filepath.Join(releasesFolder, name, file))
 }
 
 func (r *releases) archivePath(name string, number int) string {
-	return r.path(name, strconv.Itoa(number)+archiveEnding)
+	return r.path(name, strconv.Itoa(number)+archiveSuffix)
 }
 
-func (r *releases) survey(_ context.Context, q question) (found survey) {
+func (r *releases) preflight(_ context.Context, q preflightRequest) (found preflightResult) {
 	name := q.Subject.Name()
 	dir, err := r.open(name)
 	if err == nil {
@@ -78,8 +80,8 @@ func (r *releases) survey(_ context.Context, q question) (found survey) {
 	case err != nil:
 		found.Errors = []string{err.Error()}
 	case !q.Again:
-		found.Least = dir.greatest() + 1
-	case q.Version.Number == 0 && r.olderLink(name) == "":
+		found.Least = dir.highestNumber() + 1
+	case q.Version.Number == 0 && r.originalLink(name) == "":
 		found.Errors = []string{"there is no release before this one"}
 	case q.Version.Number > 0:
 		found.LacksFolder = !r.isPrepared(dir, r.snapshot().Holdings[q.Subject], q.Version)
@@ -88,12 +90,13 @@ func (r *releases) survey(_ context.Context, q question) (found survey) {
 	return found
 }
 
-func (r *releases) olderLink(name string) string {
-	target, _ := os.ReadFile(r.path(name, olderFile)) // without the file there was none
+func (r *releases) originalLink(name string) string {
+	// A missing file means that no symlink existed before the first release.
+	target, _ := os.ReadFile(r.path(name, originalLinkFile))
 	return string(target)
 }
 
-func (r *releases) content(name, sum string) (io.ReadCloser, error) {
+func (r *releases) openContent(name, sum string) (io.ReadCloser, error) {
 	for key := range r.offered.Range {
 		if u := key.(*upload); u.sum == sum {
 			return io.NopCloser(io.NewSectionReader(u.file, 0, u.size)), nil
@@ -118,20 +121,22 @@ func (r *releases) prepare(ctx context.Context, t rollout.Task) error {
 	switch {
 	case r.isPrepared(dir, t.Holding, v):
 		return nil
-	case t.Action == rollout.Try: // The node lacks an earlier release, and has not yet checked its author.
+	// This is a rollback to a release that the node lacks, so no Prepare task has checked the permissions of
+	// its author.
+	case t.Action == rollout.Try:
 		if err := r.authorizeTask(rollout.Task{Action: rollout.Prepare, Version: v, Rollout: t.Rollout}); err != nil {
 			return err
 		}
 	case t.Action == rollout.Adopt:
 	case v.Number == t.Holding.Settled.Number ||
-		dir.has(v.Number) && !slices.Contains(r.own(name, t.Holding), v.Number):
+		dir.has(v.Number) && !slices.Contains(r.ownedNumbers(name, t.Holding), v.Number):
 		return fmt.Errorf("%s/%s has other files: deploy the archive again, which gives it a new number", dir.Path,
 			folderOf(v.Number))
 	}
 	return r.buildFolder(ctx, dir, t)
 }
 
-func (r *releases) change(t rollout.Task, trial *supervisor.Trial) error {
+func (r *releases) activate(t rollout.Task, trial *supervisor.Trial) error {
 	name := t.Rollout.Subject.Name()
 	dir, err := r.open(name)
 	if err != nil {
@@ -146,45 +151,50 @@ func (r *releases) change(t rollout.Task, trial *supervisor.Trial) error {
 	target := folderOf(t.Version.Number)
 	switch {
 	case t.Version.Number == 0:
-		target = r.olderLink(name)
+		target = r.originalLink(name)
 	case !r.hasFolder(dir, t.Version.Number):
 		return fmt.Errorf("%s/%s is missing", dir.Path, target)
-	case first && before != target: // A repeated trial finds its own link.
-		err = disk.Replace(r.path(name, olderFile), []byte(before), 0o600)
+	// If the trial is repeated, the symlink already points to target and must not be saved as the original.
+	case first && before != target:
+		err = disk.Replace(r.path(name, originalLinkFile), []byte(before), 0o600)
 	}
 	if err == nil {
-		err = r.turnLink(dir, before, target)
+		err = r.switchLink(dir, before, target)
 	}
-	var changed map[process.Namespec]bool // by the image before an upgrade in place
+	// changed holds the processes that the previous binary already restarted before an in-place upgrade.
+	var changed map[process.Namespec]bool
 	if origin, isResumed := r.interruptedOrigin(t); isResumed && before == target {
 		changed = r.changedSince(origin)
 	}
-	if err == nil && (before != target || t.Action != rollout.Undo || t.Holding.Unsure) { // a trial that failed before the link has restarted nothing
+	// A rollback needs no restart if the trial failed before it switched the symlink.
+	needsRestart := before != target || t.Action != rollout.Undo || t.Holding.Unsure
+	if err == nil && needsRestart {
 		trial.Restart(func(spec *process.Spec) bool { return dir.Restarts(spec) && !changed[spec.Namespec()] }, first)
 	}
 	return err
 }
 
-// turnLink points the link to a new target, and records which processes still run from the old one.
-func (r *releases) turnLink(dir releaseDir, before, target string) error {
+// switchLink points the "current" symlink to a new target, and records which processes still run from the old
+// target.
+func (r *releases) switchLink(dir releaseDir, before, target string) error {
 	if before == "" || before == target {
-		return dir.link(target)
+		return dir.setLink(target)
 	}
 	holders := r.withNewHolders(dir, dir.resolve(before))
 	defer r.saveHolders(dir.Release.Name, holders)
-	return dir.link(target)
+	return dir.setLink(target)
 }
 
-func (r *releases) settle(rollout.Task) error { return nil }
+func (r *releases) commit(rollout.Task) error { return nil }
 
-// own returns the numbers of the folders that this daemon has made.
-func (r *releases) own(name string, h rollout.Holding) (numbers []int) {
+// ownedNumbers returns the numbers of the release folders that this daemon created.
+func (r *releases) ownedNumbers(name string, h rollout.Holding) (numbers []int) {
 	for _, v := range h.Kept {
 		numbers = append(numbers, v.Number)
 	}
-	entries, _ := os.ReadDir(r.path(name, "")) // there may be none yet
+	entries, _ := os.ReadDir(r.path(name, "")) // The folder may not exist yet.
 	for _, e := range entries {
-		stem := strings.TrimSuffix(strings.TrimSuffix(e.Name(), archiveEnding), incompleteEnding)
+		stem := strings.TrimSuffix(strings.TrimSuffix(e.Name(), archiveSuffix), incompleteSuffix)
 		if number, err := strconv.Atoi(stem); err == nil {
 			numbers = append(numbers, number)
 		}
@@ -200,12 +210,13 @@ func (r *releases) remove(dir releaseDir, number int) error {
 	return errors.Join(disk.Remove(r.archivePath(name, number)), disk.Remove(r.incompletePath(name, number)))
 }
 
-func (r *releases) tidy(t rollout.Task) (kept []rollout.Version, err error) {
+func (r *releases) prune(t rollout.Task) (retained []rollout.Version, err error) {
 	name := t.Rollout.Subject.Name()
 	used := t.Holding.Settled
 	dir, err := r.open(name)
 	if err != nil {
-		r.saveHolders(name, withoutDelays(r.recordedHolders(name))) // Otherwise each tick would ask for this task again.
+		// Clear the delay flags, or every tick would request this task again.
+		r.saveHolders(name, withoutDelays(r.recordedHolders(name)))
 		return t.Holding.Kept, err
 	}
 	defer dir.Close()
@@ -217,28 +228,30 @@ func (r *releases) tidy(t rollout.Task) (kept []rollout.Version, err error) {
 				continue
 			}
 		}
-		kept = slices.Insert(kept, 0, v)
+		retained = slices.Insert(retained, 0, v)
 	}
 	unwanted := dir.replacedFolders()
-	for _, number := range r.own(name, t.Holding) {
-		if !slices.ContainsFunc(kept, func(v rollout.Version) bool { return v.Number == number }) &&
+	for _, number := range r.ownedNumbers(name, t.Holding) {
+		if !slices.ContainsFunc(retained, func(v rollout.Version) bool { return v.Number == number }) &&
 			number != used.Number {
 			unwanted = append(unwanted, folderOf(number))
 		}
 	}
 	found := r.findHolders(dir)
-	if isWithdrawn := !t.Rollout.Again && !t.Rollout.Complete().Is(t.Rollout.To); isWithdrawn {
-		// What the stopped programs of a withdrawn release have left behind may never end, so it does not keep the folder.
+	if isRolledBack := !t.Rollout.Again && !t.Rollout.Complete().Is(t.Rollout.To); isRolledBack {
+		// Orphans of a rolled-back release may never exit, so only the recorded processes may keep its folder
+		// from being removed.
 		folder := folderOf(t.Rollout.To.Number)
 		recorded := r.recordedHolders(name)
 		found[folder] = slices.DeleteFunc(found[folder], func(h holder) bool {
 			return !slices.ContainsFunc(recorded, h.isSameProcess)
 		})
 	}
-	return kept, r.removeUnused(dir, unwanted, found)
+	return retained, r.removeUnused(dir, unwanted, found)
 }
 
-// removeUnused removes those of the folders that no link names and that have no holders in found.
+// removeUnused removes each of the folders unless the current or the original symlink refers to it, or found
+// lists a process that uses it.
 func (r *releases) removeUnused(dir releaseDir, folders []string, found map[string][]holder) (err error) {
 	name := dir.Release.Name
 	holders := withoutDelays(slices.DeleteFunc(r.recordedHolders(name), holder.hasEnded))
@@ -261,9 +274,9 @@ func (r *releases) removeUnused(dir releaseDir, folders []string, found map[stri
 	return err
 }
 
-// A release has no templates.
+// targets returns nil, because a release has no templates.
 func (r *releases) targets(string) []string { return nil }
 
 func (r *releases) writtenTargets(string) []string { return nil }
 
-func (r *releases) judgeTemplates(context.Context, string) error { return nil }
+func (r *releases) checkTemplates(context.Context, string) error { return nil }

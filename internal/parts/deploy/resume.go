@@ -11,17 +11,18 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// handover is what an upgrade in place passes on to the next image besides the state file.
+// handover is the state that an in-place upgrade passes to the new binary, in addition to the state file.
 type handover struct {
 	Trials map[rollout.Subject]trialOrigin `json:"trials,omitempty"`
 }
 
-// trialOrigin is the state of the node just before it changed to a version on trial.
+// trialOrigin is the state of the node's processes just before the node started to try a new version.
 type trialOrigin struct {
 	Rollout rollout.ID         `json:"rollout"`
 	Began   time.Time          `json:"began"`
-	Ran     []process.Namespec `json:"ran,omitempty"`    // the processes that were RUNNING
-	Failed  []process.Namespec `json:"failed,omitempty"` // those that had failed, and whose failure causes no rollback
+	Ran     []process.Namespec `json:"ran,omitempty"` // Ran lists the processes that were RUNNING.
+	// Failed lists the processes that had already failed. Their failure does not cause a rollback.
+	Failed []process.Namespec `json:"failed,omitempty"`
 }
 
 // FrozenAs implements base.Freezer.
@@ -39,27 +40,28 @@ func (p *Part) Freeze(context.Context) (json.RawMessage, error) {
 	return json.Marshal(handover{Trials: trials})
 }
 
-// Thaw implements base.Freezer. An earlier release hands nothing over, so its interrupted tasks count as failed.
+// Thaw implements base.Freezer. An older daemon hands over no state, so its interrupted tasks count as failed.
 func (p *Part) Thaw(data json.RawMessage) error {
 	p.handedOver = &handover{}
 	return json.Unmarshal(data, p.handedOver)
 }
 
-// restoreTrials takes over the origins of the trials that the image before has begun.
+// restoreTrials restores the state of the trials that were running before an in-place upgrade.
 func (d *driver) restoreTrials() {
 	d.origins = map[rollout.Subject]trialOrigin{}
 	if d.handedOver == nil {
 		return
 	}
 	for subject, origin := range d.handedOver.Trials {
-		d.origins[subject], d.ran[subject] = origin, map[process.Namespec]bool{}
+		d.origins[subject], d.runningBefore[subject] = origin, map[process.Namespec]bool{}
 		for _, ns := range origin.Ran {
-			d.ran[subject][ns] = true
+			d.runningBefore[subject][ns] = true
 		}
 	}
 }
 
-// interruptedOrigin returns the origin of the trial if a task continues a trial that an upgrade has interrupted.
+// interruptedOrigin returns the saved pre-trial state if t continues a trial that an in-place upgrade
+// interrupted.
 func (d *driver) interruptedOrigin(t rollout.Task) (origin trialOrigin, ok bool) {
 	if d.handedOver != nil && t.Action == rollout.Try {
 		origin, ok = d.handedOver.Trials[t.Rollout.Subject]
@@ -92,9 +94,9 @@ func (d *driver) changedSince(origin trialOrigin) map[process.Namespec]bool {
 	})
 }
 
-// beginTrial comes before the change of a trial. After an upgrade in place, it repeats the soak for the processes that
-// have the new version already, so that a broken version reaches no further process.
-func (d *driver) beginTrial(ctx context.Context, k kind, t rollout.Task, trial *openTrial) error {
+// beginTrial runs before a trial activates the new version. After an in-place upgrade, it repeats the soak for
+// the processes that already run the new version, so that a broken version reaches no further process.
+func (d *driver) beginTrial(ctx context.Context, k subjectKind, t rollout.Task, trial *openTrial) error {
 	origin, isResumed := d.interruptedOrigin(t)
 	if !isResumed {
 		d.recordOrigin(t)
@@ -108,5 +110,5 @@ func (d *driver) beginTrial(ctx context.Context, k kind, t rollout.Task, trial *
 	trial.Include(func(spec *process.Spec) bool { return changed[spec.Namespec()] && affects(spec) },
 		func(ns process.Namespec) bool { return slices.Contains(origin.Failed, ns) || tolerated.has(ns) })
 	d.base.Log.Info("the trial of " + r.Subject.Title(t.Version) + " continues after the upgrade")
-	return d.explain(trial.Soak(ctx, r.Soak))
+	return d.explainFailure(trial.Soak(ctx, r.Soak))
 }

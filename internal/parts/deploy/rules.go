@@ -16,7 +16,8 @@ import (
 type ruleChange struct {
 	Application string `json:"application"`
 	Text        string `json:"text"`
-	Start       int    `json:"start,omitempty"` // the start_sequence of an application that is new
+	// Start is the start_sequence of an application that becomes managed. It is 0 for other changes.
+	Start int `json:"start,omitempty"`
 }
 
 // changedRules compares the rules in force with the next ones, for the groups of the cluster and of a configuration.
@@ -57,16 +58,17 @@ func changedRules(c *base.Cluster, next *rules.Set, cfg *config.Config) (all []r
 	return all
 }
 
-// changedDecisions leaves out values that only follow from others.
+// changedDecisions returns the rules whose value differs between before and after. It omits values that are
+// only derived from other rules.
 func changedDecisions(app, of string, before, after []rules.Decision) (all []ruleChange) {
-	shown := func(d rules.Decision) string { return cmp.Or(strings.Join(strings.Fields(d.Value), " "), "-") }
+	display := func(d rules.Decision) string { return cmp.Or(strings.Join(strings.Fields(d.Value), " "), "-") }
 	for _, now := range after {
 		for _, was := range before {
 			if was.Rule == now.Rule && was.Value != now.Value &&
 				(was.Source != rules.Source{} || now.Source != rules.Source{}) {
 				all = append(all, ruleChange{
 					Application: app,
-					Text:        fmt.Sprintf("%s%s: %s -> %s", now.Rule, of, shown(was), shown(now)),
+					Text:        fmt.Sprintf("%s%s: %s -> %s", now.Rule, of, display(was), display(now)),
 				})
 			}
 		}
@@ -74,7 +76,8 @@ func changedDecisions(app, of string, before, after []rules.Decision) (all []rul
 	return all
 }
 
-// mergeRules makes a line for each application of what all nodes have found, and returns the new applications in the order of their start.
+// mergeRules merges the rule changes that all nodes reported into one line per application. It also returns the
+// newly managed applications in start order.
 func mergeRules(changes []ruleChange) (lines, starts []string) {
 	texts := map[string][]string{}
 	start := map[string]int{}

@@ -31,17 +31,18 @@ func wholeGroup(group string) string { return group + ":*" }
 // fullName returns "group:process", also if both parts are equal.
 func fullName(ns process.Namespec) string { return ns.Group + ":" + ns.Process }
 
-// processScope is the part of a survey that names the processes which a version affects on one node.
+// processScope names the processes that a version affects on one node.
 type processScope struct {
-	// Managed and Autostart become Scope and Autostart of the rollout.Order.
+	// Managed lists the affected processes that the cluster manages, and Autostart the new or FATAL ones among
+	// them that have autostart=true. setScope merges both lists into the roll-out request.
 	Managed   []string `json:"managed,omitempty"`
 	Autostart []string `json:"autostart,omitempty"`
 	// HasFailed is true if an unmanaged process should run and has failed, or if any process is unhealthy.
 	HasFailed bool `json:"has_failed,omitempty"`
 }
 
-// scopeOf surveys the processes that a version affects on this node. The rules are those that hold with the version;
-// they are nil without a cluster.
+// scopeOf classifies the processes that a version affects on this node. next holds the rules that apply with
+// that version, and is nil without a cluster.
 func (d *driver) scopeOf(specs []*process.Spec, next *rules.Set) processScope {
 	states := map[process.Namespec]process.State{}
 	isUnhealthy := map[process.Namespec]bool{}
@@ -77,13 +78,14 @@ func (d *driver) rulesInForce() *rules.Set {
 	return d.base.Cluster.Rules.Set()
 }
 
-// setScope fills in which managed processes an order affects, and which of them may fail without a rollback.
-// A set can rename the processes of an application and change its rules, so its scope has whole applications.
-func setScope(o *rollout.Order, surveys map[string]survey, v *cluster.View) {
+// setScope fills in which managed processes a roll-out affects, and which of them may fail without causing a
+// rollback. A set can rename the processes of an application and change its rules, so the scope of a set
+// consists of whole applications.
+func setScope(o *rollout.Order, preflights map[string]preflightResult, v *cluster.View) {
 	scope := nameSet{}
 	autostart := nameSet{}
 	groups := map[string]bool{}
-	for _, s := range surveys {
+	for _, s := range preflights {
 		for _, name := range s.Scope.Managed {
 			group := process.ParseNamespec(name).Group
 			groups[group] = true
@@ -126,10 +128,10 @@ func namesNotRunning(v *cluster.View, group string) []string {
 	return names
 }
 
-// hasWorkLeft reports whether a process that the order affects should run and does not. Rolling out an unchanged
-// version then starts it again, instead of reporting success.
-func (t *draft) hasWorkLeft(v *cluster.View) bool {
-	for _, s := range t.surveys {
+// hasProcessesToStart reports whether an affected process should be running but is not. Rolling out an
+// unchanged version then starts that process again, instead of reporting success.
+func (t *draftOrder) hasProcessesToStart(v *cluster.View) bool {
+	for _, s := range t.preflights {
 		if s.Scope.HasFailed {
 			return true
 		}
@@ -140,7 +142,7 @@ func (t *draft) hasWorkLeft(v *cluster.View) bool {
 }
 
 // affectedSpecs returns the processes of this node that belong to a set or a release.
-func (d *driver) affectedSpecs(k kind, subject rollout.Subject) []*process.Spec {
+func (d *driver) affectedSpecs(k subjectKind, subject rollout.Subject) []*process.Spec {
 	var specs []*process.Spec
 	affects := k.affects(subject.Name())
 	for _, p := range d.base.Supervisor.Processes() {

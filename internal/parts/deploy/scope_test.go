@@ -23,11 +23,11 @@ func shopView(web, worker process.State) *cluster.View {
 }
 
 func TestSetScope(t *testing.T) {
-	web := survey{Scope: processScope{Managed: []string{"shop:web"}}}
+	web := preflightResult{Scope: processScope{Managed: []string{"shop:web"}}}
 	tests := []struct {
 		name                     string
 		subject                  rollout.Subject
-		survey                   survey
+		survey                   preflightResult
 		view                     *cluster.View
 		wantScope, wantTolerated []string
 	}{
@@ -44,7 +44,7 @@ func TestSetScope(t *testing.T) {
 		{
 			name:      "a change of rules affects the application",
 			subject:   rollout.Of(rollout.Set, "main"),
-			survey:    survey{Rules: []ruleChange{{Application: "shop"}}},
+			survey:    preflightResult{Rules: []ruleChange{{Application: "shop"}}},
 			view:      shopView(process.Running, process.Running),
 			wantScope: []string{"shop:*"},
 		},
@@ -67,7 +67,7 @@ func TestSetScope(t *testing.T) {
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			order := rollout.Order{Subject: tt.subject}
-			setScope(&order, map[string]survey{"n1": tt.survey}, tt.view)
+			setScope(&order, map[string]preflightResult{"n1": tt.survey}, tt.view)
 			if !slices.Equal(order.Scope, tt.wantScope) {
 				t.Errorf("got the scope %q, want %q", order.Scope, tt.wantScope)
 			}

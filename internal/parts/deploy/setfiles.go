@@ -14,10 +14,10 @@ import (
 	"github.com/supvisors/supvisors/internal/state/disk"
 )
 
-// files is the content of a set, by the names of its files.
+// files holds the contents of a configuration set, keyed by file name.
 type files map[string][]byte
 
-// sum is what `sha256sum * | sha256sum` prints for the files.
+// sum returns the checksum that `sha256sum * | sha256sum` prints for the files.
 func (f files) sum() string {
 	all := sha256.New()
 	for _, name := range slices.Sorted(maps.Keys(f)) {
@@ -26,7 +26,7 @@ func (f files) sum() string {
 	return hex.EncodeToString(all.Sum(nil))
 }
 
-// readFiles reads a kept set.
+// readFiles reads the files of a set from the folder dir.
 func readFiles(dir string) (files, error) {
 	paths, err := config.Set{Dir: dir}.Files("")
 	all := files{}
@@ -39,7 +39,7 @@ func readFiles(dir string) (files, error) {
 	return all, err
 }
 
-// write makes a folder have these files alone.
+// write replaces the contents of dir with these files.
 func (f files) write(dir string) error {
 	if err := errors.Join(os.RemoveAll(dir), os.MkdirAll(dir, 0o700)); err != nil {
 		return err

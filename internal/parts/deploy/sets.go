@@ -23,21 +23,25 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor"
 )
 
-// keptSets is how many sets of one name a node keeps.
-const keptSets = 10
+// maxRetainedSets is how many versions of each configuration set a node retains.
+const maxRetainedSets = 10
 
-// sets is the kind of apply.
+// sets implements subjectKind for the configuration sets that the apply command rolls out.
 type sets struct {
 	*driver
-	changing  sync.Mutex // a node that catches up may take several sets at once
-	offered   sync.Map   // the keys are *files: the sets of clients, until all nodes have them
-	templates sync.Map   // the templateOutcome of the last change, by the name of the set
+	// changing serializes activate, because a node that catches up may install several sets at once.
+	changing sync.Mutex
+	// offered holds the clients' sets, as *files keys with their checksums, until all nodes have fetched them.
+	offered sync.Map
+	// templates maps the name of a set to the templateOutcome of its last activation.
+	templates sync.Map
 
-	// folders is held for reading while a file is put into the folder of a name, which may be empty until then.
+	// folders keeps removeEmptyFolders from deleting a set's folder just before a file is created in it.
+	// Writers of files hold the read lock.
 	folders sync.RWMutex
 }
 
-func (s *sets) refusal(name string) string {
+func (s *sets) skipReason(name string) string {
 	switch cfg := s.base.Config; {
 	case !cfg.Supervisord.Fleet:
 		return "it takes no sets: set fleet=true in [supervisord], and restart the daemon"
@@ -49,31 +53,31 @@ func (s *sets) refusal(name string) string {
 	return ""
 }
 
-// path returns a path in the folder of the sets of one name.
+// path returns a path below the state folder of the named set.
 func (s *sets) path(name string, more ...string) string {
 	return s.base.State.Path(filepath.Join(append([]string{base.SetsFolder, name}, more...)...))
 }
 
-// replacedEnding marks the folder of a set that had to give its number to another set. The sides of a network
-// partition, and a node's earlier life, may use one number for different files.
-const replacedEnding = ".replaced"
+// replacedSuffix marks the folder of a set version whose number was reused for other files. That can happen
+// after a network partition, or when a node has state from an earlier cluster.
+const replacedSuffix = ".replaced"
 
 // dir returns the folder of a version.
 func (s *sets) dir(name string, v rollout.Version) string {
 	dir := s.path(name, strconv.Itoa(v.Number))
-	if kept, err := readFiles(dir + replacedEnding); err == nil && kept.sum() == v.Sum {
-		return dir + replacedEnding
+	if retained, err := readFiles(dir + replacedSuffix); err == nil && retained.sum() == v.Sum {
+		return dir + replacedSuffix
 	}
 	return dir
 }
 
 func (s *sets) isIntact(name string, v rollout.Version) bool {
-	kept, err := readFiles(s.dir(name, v))
-	return err == nil && kept.sum() == v.Sum
+	retained, err := readFiles(s.dir(name, v))
+	return err == nil && retained.sum() == v.Sum
 }
 
-func (s *sets) describe(_ caller.Caller, of *status) {
-	of.NoSets = s.driver.refusal(rollout.Of(rollout.Set, rollout.MainSet))
+func (s *sets) addStatus(_ caller.Caller, of *nodeStatus) {
+	of.NoSets = s.driver.subjectSkipReason(rollout.Of(rollout.Set, rollout.MainSet))
 	for subject, h := range of.Holdings {
 		if v := h.InUse(); subject.Kind() == rollout.Set && v.Number > 0 && !s.isIntact(subject.Name(), v) {
 			of.Differs[subject] = "its kept files were changed by hand"
@@ -81,23 +85,23 @@ func (s *sets) describe(_ caller.Caller, of *status) {
 	}
 }
 
-// offer lets the nodes fetch a set until withdraw is called.
-func (s *sets) offer(f files) (withdraw func()) {
+// offer lets other nodes fetch a set until endOffer is called.
+func (s *sets) offer(f files) (endOffer func()) {
 	s.offered.Store(&f, f.sum())
 	return func() { s.offered.Delete(&f) }
 }
 
-func (s *sets) content(name, sum string) (io.ReadCloser, error) {
+func (s *sets) openContent(name, sum string) (io.ReadCloser, error) {
 	var found files
-	for offered, itsSum := range s.offered.Range {
-		if itsSum == sum {
+	for offered, offeredSum := range s.offered.Range {
+		if offeredSum == sum {
 			found = *offered.(*files)
 		}
 	}
 	h := s.snapshot().Holdings[rollout.Of(rollout.Set, name)]
 	for _, v := range append([]rollout.Version{h.InUse()}, h.Kept...) {
 		if found == nil && v.Sum == sum && s.isIntact(name, v) {
-			found, _ = readFiles(s.dir(name, v)) // the receiver checks the sum
+			found, _ = readFiles(s.dir(name, v)) // The receiver detects a read error by the checksum.
 		}
 	}
 	if found == nil {
@@ -124,7 +128,8 @@ func (s *sets) prepare(ctx context.Context, t rollout.Task) error {
 		return err
 	}
 	name := t.Rollout.Subject.Name()
-	if err := os.RemoveAll(s.path(name, formerTargets)); err != nil { // The node may have missed the end of a roll-out.
+	// Remove the saved files of an earlier roll-out, whose end this node may have missed.
+	if err := os.RemoveAll(s.path(name, formerTargets)); err != nil {
 		return err
 	}
 	return s.proposeRules(ctx, name, t.Version)
@@ -141,7 +146,7 @@ func (s *sets) download(ctx context.Context, t rollout.Task) error {
 		err = s.base.ClaimState()
 	}
 	if err == nil {
-		err = s.vacate(subject.Name(), strconv.Itoa(t.Version.Number))
+		err = s.vacateFolder(subject.Name(), strconv.Itoa(t.Version.Number))
 	}
 	if err != nil {
 		return err
@@ -151,9 +156,9 @@ func (s *sets) download(ctx context.Context, t rollout.Task) error {
 	return f.write(s.dir(subject.Name(), t.Version))
 }
 
-// vacate moves the daemon from a folder that is about to be overwritten to a copy of it. The node keeps a whole set
-// in use even if it then cannot change, or is killed.
-func (s *sets) vacate(name, folder string) error {
+// vacateFolder copies a set's folder that is about to be overwritten, and redirects the pointer files to the
+// copy. The node thus keeps a complete set in use even if the next step fails or the daemon is killed.
+func (s *sets) vacateFolder(name, folder string) error {
 	pointers := slices.DeleteFunc([]string{base.InUseFile, base.SettledFile}, func(file string) bool {
 		return s.readPointer(name, file) != folder
 	})
@@ -164,11 +169,11 @@ func (s *sets) vacate(name, folder string) error {
 	if err != nil {
 		return nil // A folder that cannot be read has nothing to lose.
 	}
-	if err := content.write(s.path(name, folder+replacedEnding)); err != nil {
+	if err := content.write(s.path(name, folder+replacedSuffix)); err != nil {
 		return err
 	}
 	for _, file := range pointers {
-		if err := s.writePointer(name, file, folder+replacedEnding); err != nil {
+		if err := s.writePointer(name, file, folder+replacedSuffix); err != nil {
 			return err
 		}
 	}
@@ -177,8 +182,8 @@ func (s *sets) vacate(name, folder string) error {
 
 func (s *sets) migrate(context.Context, rollout.Task) error { return nil }
 
-// point makes a pointer file name the folder of a version.
-func (s *sets) point(name, file string, v rollout.Version) error {
+// pointToVersion writes the folder name of a version into a pointer file.
+func (s *sets) pointToVersion(name, file string, v rollout.Version) error {
 	return s.writePointer(name, file, filepath.Base(s.dir(name, v)))
 }
 
@@ -191,14 +196,15 @@ func (s *sets) writePointer(name, file, folder string) error {
 	return disk.Replace(s.path(name, file), []byte(folder+"\n"), 0o600)
 }
 
-func (s *sets) change(t rollout.Task, trial *supervisor.Trial) error {
+func (s *sets) activate(t rollout.Task, trial *supervisor.Trial) error {
 	s.changing.Lock()
 	defer s.changing.Unlock()
 	name := t.Rollout.Subject.Name()
 	sup := s.base.Supervisor
 	before := s.configuration()
 	former := cmp.Or(s.readPointer(name, base.InUseFile), "0")
-	readers := trial.PauseReaders() // The reread alone makes the daemon write the new templates.
+	// Pause first, because the reread of the configuration already makes the daemon render the new templates.
+	readers := trial.PauseReaders()
 	defer readers.Resume()
 	if err := s.switchTo(t, before); err != nil {
 		s.templates.Delete(name)
@@ -210,19 +216,23 @@ func (s *sets) change(t rollout.Task, trial *supervisor.Trial) error {
 	if t.Action == rollout.Undo {
 		targets = append(targets, targetsOnlyOf(s.templatesOf(name, before), after)...)
 	}
-	if err != nil && t.Action == rollout.Try { // No program changes, and the Undo that follows restores the targets.
+	// If a template fails during a trial, no program is changed. The rollback that follows restores the
+	// generated files.
+	if err != nil && t.Action == rollout.Try {
 		readers.Discard(targets)
 		return err
 	}
 	readers.Update(targets, s.groupsOf(name, before, after))
-	return nil // After Undo and Adopt, the set is in use whatever its templates do. settle reports their errors.
+	// In a rollback or a catch-up, the set is in use even if its templates fail. commit reports their errors.
+	return nil
 }
 
-// restorePointer names the former set again after a change has failed.
+// restorePointer points the daemon back to the previous set after activate has failed.
 func (s *sets) restorePointer(t rollout.Task, former string) error {
 	name := t.Rollout.Subject.Name()
-	if t.Action == rollout.Undo { // The next start of the daemon must not read the withdrawn set.
-		return s.point(name, base.InUseFile, t.Holding.Settled)
+	// Even if the rollback failed, the next start of the daemon must not read the rejected set.
+	if t.Action == rollout.Undo {
+		return s.pointToVersion(name, base.InUseFile, t.Holding.Settled)
 	}
 	return s.writePointer(name, base.InUseFile, former)
 }
@@ -230,7 +240,7 @@ func (s *sets) restorePointer(t rollout.Task, former string) error {
 // switchTo makes the daemon read the set of a task.
 func (s *sets) switchTo(t rollout.Task, before *config.Config) error {
 	name := t.Rollout.Subject.Name()
-	if err := s.point(name, base.InUseFile, t.Version); err != nil {
+	if err := s.pointToVersion(name, base.InUseFile, t.Version); err != nil {
 		return err
 	}
 	if t.Action == rollout.Try {
@@ -242,7 +252,7 @@ func (s *sets) switchTo(t rollout.Task, before *config.Config) error {
 	return err
 }
 
-// configuration returns what the files say now, or what they said last.
+// configuration reads the configuration files again. If that fails, it returns the last loaded configuration.
 func (s *sets) configuration() *config.Config {
 	if cfg, err := s.base.RereadPartly(); err == nil {
 		return cfg
@@ -250,7 +260,8 @@ func (s *sets) configuration() *config.Config {
 	return s.base.Supervisor.Loaded()
 }
 
-// groupsOf chooses the groups that a change of a set concerns. Changes of other files wait for an update.
+// groupsOf returns a predicate for the process groups that a change of the named set affects. Changes in other
+// files take effect only with "supervisorctl update".
 func (s *sets) groupsOf(name string, before, after *config.Config) func(group string) bool {
 	changes := config.Diff(before, after)
 	wanted := map[string]bool{}
@@ -264,21 +275,22 @@ func (s *sets) groupsOf(name string, before, after *config.Config) func(group st
 	return func(group string) bool { return wanted[group] }
 }
 
-func (s *sets) settle(t rollout.Task) error {
-	err := s.settleRules(t)
+func (s *sets) commit(t rollout.Task) error {
+	err := s.commitRules(t)
 	if t.Action == rollout.Undo || t.Action == rollout.Adopt {
 		err = errors.Join(s.lastTemplates(t.Rollout.Subject.Name()).err, err)
 	}
 	return err
 }
 
-// settleRules makes the set of a task the settled one, and drops the rules that no node needs any more.
-func (s *sets) settleRules(t rollout.Task) error {
-	if t.Action == rollout.Undo && !t.Holding.Unsure { // Other nodes may still run the programs of the new set.
+// commitRules marks the task's set as committed, and drops the proposed rules once no node needs them.
+func (s *sets) commitRules(t rollout.Task) error {
+	// During a rollback, other nodes may still run the programs of the new set and need its rules.
+	if t.Action == rollout.Undo && !t.Holding.Unsure {
 		return s.withdrawStaleRules(t.Rollout)
 	}
 	name := t.Rollout.Subject.Name()
-	if err := s.point(name, base.SettledFile, t.Version); err != nil {
+	if err := s.pointToVersion(name, base.SettledFile, t.Version); err != nil {
 		return err
 	}
 	if t.Action != rollout.Undo || !s.isProposedBy(t.Rollout) {
@@ -289,23 +301,25 @@ func (s *sets) settleRules(t rollout.Task) error {
 	return s.reloadRules(s.ctx)
 }
 
-func (s *sets) tidy(t rollout.Task) ([]rollout.Version, error) {
+func (s *sets) prune(t rollout.Task) ([]rollout.Version, error) {
 	name := t.Rollout.Subject.Name()
-	kept := t.Holding.Kept
-	kept = kept[max(0, len(kept)-keptSets):]
-	entries, _ := os.ReadDir(s.path(name)) // without the folder there is nothing to remove
+	retained := t.Holding.Kept
+	retained = retained[max(0, len(retained)-maxRetainedSets):]
+	entries, _ := os.ReadDir(s.path(name)) // Without the folder there is nothing to remove.
 	errs := []error{s.withdrawRules(name), os.RemoveAll(s.path(name, formerTargets))}
 	for _, e := range entries {
 		number, err := strconv.Atoi(e.Name())
-		isOld := err == nil && !slices.ContainsFunc(kept, func(v rollout.Version) bool { return v.Number == number })
-		if (isOld || strings.HasSuffix(e.Name(), replacedEnding)) && !s.isPointedAt(name, e.Name()) {
+		isOld := err == nil && !slices.ContainsFunc(retained,
+			func(v rollout.Version) bool { return v.Number == number })
+		if (isOld || strings.HasSuffix(e.Name(), replacedSuffix)) && !s.isPointedAt(name, e.Name()) {
 			errs = append(errs, os.RemoveAll(s.path(name, e.Name())))
 		}
 	}
-	return kept, errors.Join(errs...)
+	return retained, errors.Join(errs...)
 }
 
-// isPointedAt reports whether the daemon reads a set. That is true of a set that it does not know only after the loss of its state file.
+// isPointedAt reports whether a pointer file refers to the folder of a set version. After the loss of the state
+// file, this can be true for a version that the daemon has no record of.
 func (s *sets) isPointedAt(name, number string) bool {
 	return slices.ContainsFunc([]string{base.InUseFile, base.SettledFile, base.ProposedFile}, func(file string) bool {
 		return s.readPointer(name, file) == number

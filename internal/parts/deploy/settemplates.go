@@ -11,18 +11,19 @@ import (
 	"github.com/supvisors/supvisors/internal/config"
 )
 
-// formerTargets is the folder, beside the versions of a set, that keeps the files which the set's new templates
-// replace. It exists only during a roll-out.
+// formerTargets is the folder that holds backups of the files which a set's new templates overwrite. It is next
+// to the versions of the set, and exists only during a roll-out.
 const formerTargets = "former-targets"
 
-// templatesOf returns the templates that a configuration has from the set of that name.
+// templatesOf returns the templates of cfg that are defined in the named set.
 func (s *sets) templatesOf(name string, cfg *config.Config) []config.Template {
 	return slices.DeleteFunc(slices.Clone(cfg.Templates), func(t config.Template) bool {
 		return !strings.HasPrefix(t.Pos.File, s.path(name)+"/")
 	})
 }
 
-// targetsOnlyOf returns the targets of templates that no template of other writes.
+// targetsOnlyOf returns the output paths of the given templates, except those that a template in other also
+// writes.
 func targetsOnlyOf(templates []config.Template, other *config.Config) (targets []string) {
 	for _, t := range templates {
 		if !slices.ContainsFunc(other.Templates, func(o config.Template) bool { return o.Target == t.Target }) {
@@ -39,8 +40,8 @@ func (s *sets) targets(name string) (targets []string) {
 	return targets
 }
 
-// saveTargets keeps the files that the set in use is about to write for the first time. No former template could
-// write them again in a rollback.
+// saveTargets backs up the files that the new set's templates are about to overwrite for the first time. A
+// rollback needs the backups, because no previous template can regenerate these files.
 func (s *sets) saveTargets(name string, before *config.Config) error {
 	for _, target := range targetsOnlyOf(s.templatesOf(name, s.configuration()), before) {
 		if err := s.base.Templates.SaveTarget(target, s.path(name, formerTargets)); err != nil {
@@ -50,44 +51,46 @@ func (s *sets) saveTargets(name string, before *config.Config) error {
 	return nil
 }
 
-// templateOutcome is what became of the templates of a set on this node.
+// templateOutcome is the result of rendering the templates of a set on this node.
 type templateOutcome struct {
-	written []string // the targets that are up to date
-	err     error    // why the others are not
+	written []string // written lists the generated files that are up to date.
+	err     error    // err explains why the other templates were not applied.
 }
 
-// writeTemplates brings the targets up to date after a reread, and returns why templates of the task's set are not
-// applied. In a rollback, it also restores the files that saveTargets has kept.
+// writeTemplates renders the templates after the configuration was reread, and returns the errors of those in
+// the task's set. In a rollback, it also restores the files that saveTargets backed up.
 func (s *sets) writeTemplates(t rollout.Task, before, after *config.Config) error {
 	name := t.Rollout.Subject.Name()
-	judged := s.templatesOf(name, after)
+	checked := s.templatesOf(name, after)
 	var restore []string
 	var outcome templateOutcome
 	if t.Action == rollout.Undo {
 		restore = targetsOnlyOf(s.templatesOf(name, before), after)
 	}
-	if len(judged)+len(restore) > 0 {
-		if t.Action == rollout.Undo { // A target that the trial could not write has its former text anyway.
+	if len(checked)+len(restore) > 0 {
+		// A rollback checks only the files that the trial wrote. The other files still have their previous
+		// content.
+		if t.Action == rollout.Undo {
 			changed := s.writtenTargets(name)
-			judged = slices.DeleteFunc(judged, func(t config.Template) bool {
+			checked = slices.DeleteFunc(checked, func(t config.Template) bool {
 				return !slices.Contains(changed, t.Target)
 			})
 		}
-		outcome = s.writeAndJudge(s.ctx, name, judged, restore)
+		outcome = s.writeAndCheck(s.ctx, name, checked, restore)
 	}
 	s.templates.Store(name, outcome)
 	return outcome.err
 }
 
-// writeAndJudge writes all templates of the node, and returns the outcome for those in judged.
-func (s *sets) writeAndJudge(ctx context.Context, name string, judged []config.Template,
+// writeAndCheck renders all templates of the node, and returns the outcome for those in checked.
+func (s *sets) writeAndCheck(ctx context.Context, name string, checked []config.Template,
 	restore []string) templateOutcome {
 	failed, err := s.base.Templates.Write(ctx, restore, s.path(name, formerTargets))
 	outcome := templateOutcome{err: err}
 	if err != nil {
 		return outcome
 	}
-	for _, t := range judged {
+	for _, t := range checked {
 		if err := failed[t.Name]; err != nil {
 			outcome.err = errors.Join(outcome.err, fmt.Errorf("template:%s is not applied: %w", t.Name, err))
 		} else {
@@ -97,21 +100,22 @@ func (s *sets) writeAndJudge(ctx context.Context, name string, judged []config.T
 	return outcome
 }
 
-// lastTemplates returns the outcome for the templates in the last change of a set.
+// lastTemplates returns the result of rendering the templates when the named set was last activated.
 func (s *sets) lastTemplates(name string) templateOutcome {
 	value, _ := s.templates.Load(name)
 	outcome, _ := value.(templateOutcome)
 	return outcome
 }
 
-// writtenTargets returns the targets of a set's templates that its last change has written and judged on this node.
+// writtenTargets returns the files that the named set's templates generated when the set was last activated.
 func (s *sets) writtenTargets(name string) []string { return s.lastTemplates(name).written }
 
-// judgeTemplates writes the templates of a set once more, with the endpoints that its programs have by now.
-func (s *sets) judgeTemplates(ctx context.Context, name string) error {
-	judged := s.templatesOf(name, s.base.Supervisor.Loaded())
-	if len(judged) == 0 {
+// checkTemplates renders the templates of a set again with the current service endpoints, and returns their
+// errors.
+func (s *sets) checkTemplates(ctx context.Context, name string) error {
+	checked := s.templatesOf(name, s.base.Supervisor.Loaded())
+	if len(checked) == 0 {
 		return nil
 	}
-	return s.writeAndJudge(ctx, name, judged, nil).err
+	return s.writeAndCheck(ctx, name, checked, nil).err
 }

@@ -17,13 +17,14 @@ import (
 // startTimeout is how long a roll-out waits for the Master to start managed processes.
 const startTimeout = 10 * time.Minute
 
-// startRequest asks the Master to start the managed processes that should run and do not.
+// startRequest asks the Master to start the managed processes that should be running but are not.
 type startRequest struct {
-	// Scope, Also and Node are those of cluster.StartMissing.
+	// Scope, Also and Node are passed on to cluster.StartMissing, which documents them.
 	Scope []string `json:"scope"`
 	Also  []string `json:"also,omitempty"`
 	Node  string   `json:"node,omitempty"`
-	// Changed are the nodes that have just added or removed processes. The Master first waits until it knows that.
+	// Changed lists the nodes that have just added or removed processes. The Master first waits until its view
+	// includes those changes.
 	Changed []string `json:"changed"`
 }
 
@@ -34,7 +35,7 @@ type startResponse struct {
 	Error   string           `json:"error,omitempty"`
 }
 
-// missingProcess is a managed process that should run and does not.
+// missingProcess is a managed process that should be running but is not.
 type missingProcess struct {
 	Name   string `json:"name"`
 	Reason string `json:"reason"`
@@ -43,11 +44,12 @@ type missingProcess struct {
 // String returns the line that users see.
 func (m missingProcess) String() string { return m.Name + " does not run: " + m.Reason }
 
-// launch carries out the task Launch on the Master. A process that does not start fails the task, unless the order
-// tolerates it.
+// launch carries out the Launch task, in which the Master starts the managed processes of a roll-out. A process
+// that does not start fails the task, unless it is listed in r.Tolerated.
 func (d *driver) launch(ctx context.Context, r *rollout.Rollout) rollout.Outcome {
 	q := startRequest{Scope: r.Scope, Also: r.Autostart, Changed: r.Nodes}
-	for _, application := range r.Starts { // an earlier release plans no Scope
+	// Requests from older daemons have no Scope, and name the applications only in Starts.
+	for _, application := range r.Starts {
 		q.Scope = append(slices.Clip(q.Scope), wholeGroup(application))
 	}
 	tolerated := newNameSet(r.Tolerated)
@@ -55,7 +57,7 @@ func (d *driver) launch(ctx context.Context, r *rollout.Rollout) rollout.Outcome
 		d.awaitProcessesKnown(ctx, r.Nodes, r.Scope)
 		q = startRequest{Scope: namesToRestore(d.view(), newNameSet(r.Scope), tolerated)}
 	}
-	response := d.startHere(ctx, q)
+	response := d.handleStart(ctx, q)
 	var outcome rollout.Outcome
 	if len(response.Started) > 0 {
 		outcome.Notes = []string{"as the Master, started " + listNames(response.Started)}
@@ -72,7 +74,9 @@ func (d *driver) launch(ctx context.Context, r *rollout.Rollout) rollout.Outcome
 			failures = append(failures, text)
 		}
 	}
-	if r.Phase == rollout.Launching { // an earlier release was the Master, and it is too late for a rollback
+	// This phase occurs only if an older daemon was the Master. It is too late for a rollback, so the failures
+	// are only reported.
+	if r.Phase == rollout.Launching {
 		outcome.Failing = append(outcome.Failing, failures...)
 		failures = nil
 	}
@@ -83,8 +87,8 @@ func (d *driver) launch(ctx context.Context, r *rollout.Rollout) rollout.Outcome
 	return outcome
 }
 
-// namesToRestore returns the processes that have to run after a rollback. It leaves out those that only lost nodes
-// have: no other node could start them, and they may belong to the withdrawn set.
+// namesToRestore returns the processes that must run after a rollback. It omits those that exist only on lost
+// nodes: no other node could start them, and they may belong to the rejected set.
 func namesToRestore(v *cluster.View, scope, tolerated nameSet) []string {
 	if v == nil {
 		return nil
@@ -104,18 +108,18 @@ func namesToRestore(v *cluster.View, scope, tolerated nameSet) []string {
 	return names
 }
 
-// askMasterToStart sends a request of this node to the Master. If the Master runs an earlier release, this node
-// carries the request out, as it does the requests of users. The stage Starting reports what is still missing, so a
-// failure is only logged.
+// askMasterToStart asks the Master to start managed processes. If the Master runs an older daemon, this node
+// carries out the request itself, as it does for users' requests. A failure is only logged, because the
+// roll-out's Starting phase reports the missing processes.
 func (d *driver) askMasterToStart(ctx context.Context, q startRequest) {
 	master := d.members(d.view()).master
 	if master == "" || len(q.Scope) == 0 {
 		return
 	}
 	q.Changed = []string{d.base.NodeName()}
-	response, err := ask(ctx, d, master, startPath, d.startHere, q)
-	if errors.Is(err, errOld) {
-		response = d.startHere(ctx, q)
+	response, err := callNode(ctx, d, master, startPath, d.handleStart, q)
+	if errors.Is(err, errPeerTooOld) {
+		response = d.handleStart(ctx, q)
 		err = nil
 	}
 	if err == nil && response.Error != "" {
@@ -126,8 +130,8 @@ func (d *driver) askMasterToStart(ctx context.Context, q startRequest) {
 	}
 }
 
-// startHere gives a request to the cluster core of this node, and waits for the result.
-func (d *driver) startHere(ctx context.Context, q startRequest) startResponse {
+// handleStart passes a start request to the cluster core of this node, and waits for the result.
+func (d *driver) handleStart(ctx context.Context, q startRequest) startResponse {
 	if len(q.Scope) == 0 || d.view() == nil || d.view().Self.Standing >= cluster.Withdrawn {
 		return startResponse{}
 	}
@@ -159,18 +163,18 @@ func (d *driver) startHere(ctx context.Context, q startRequest) startResponse {
 	return response
 }
 
-// awaitProcessesKnown waits until the cluster core of this node knows the present processes of some nodes. Reports
-// of roll-outs and changes of processes travel separately, so a report can arrive first. The wait ends after
-// peerPatience, and skips nodes that do not answer.
+// awaitProcessesKnown waits until the cluster core of this node knows the current processes of the given nodes.
+// Roll-out reports and process changes travel separately, so a report can arrive first. The wait ends after
+// peerTimeout, and skips nodes that do not respond.
 func (d *driver) awaitProcessesKnown(ctx context.Context, nodes, scope []string) {
 	if d.base.Cluster == nil || len(scope) == 0 {
 		return
 	}
-	ctx, cancel := context.WithTimeout(ctx, peerPatience)
+	ctx, cancel := context.WithTimeout(ctx, peerTimeout)
 	defer cancel()
 	down := d.members(d.view()).down
 	nodes = slices.DeleteFunc(slices.Clone(nodes), func(node string) bool { return slices.Contains(down, node) })
-	actual, _ := askAll(ctx, d, nodes, processesPath, d.localProcesses, scope)
+	actual, _ := callNodes(ctx, d, nodes, processesPath, d.localProcesses, scope)
 	watch := d.base.Cluster.Watch(base.ViewQueue)
 	defer watch.Close()
 	for node, processes := range actual {

@@ -11,12 +11,12 @@ import (
 	"github.com/supvisors/supvisors/internal/history"
 )
 
-// carryOut does a task on behalf of the user that asked for the roll-out.
-func (d *driver) carryOut(ctx context.Context, t rollout.Task) (o rollout.Outcome) {
+// runTask carries out a task of the roll-out core on behalf of the user who requested the roll-out.
+func (d *driver) runTask(ctx context.Context, t rollout.Task) (o rollout.Outcome) {
 	r := &t.Rollout
 	k := d.kinds[t.Rollout.Subject.Kind()]
-	// The task runs with the daemon's own rights, because a restart may include dependencies that the user does not
-	// have. authorizeTask checks the user's rights.
+	// The task runs with the daemon's own rights, because a restart may include dependencies outside the user's
+	// scope. authorizeTask checks the user's rights.
 	by := caller.Caller{
 		User:    r.By.User,
 		Address: r.By.Address,
@@ -29,16 +29,18 @@ func (d *driver) carryOut(ctx context.Context, t rollout.Task) (o rollout.Outcom
 	if t.Action != rollout.Launch && t.Action != rollout.Confirm {
 		d.closeTrial(r.Subject)
 	}
-	if why := d.refusal(r.Subject); why != "" && t.Action != rollout.Launch {
-		return rollout.Outcome{Err: errors.New(why), Kept: t.Holding.Kept}
+	if reason := d.subjectSkipReason(r.Subject); reason != "" && t.Action != rollout.Launch {
+		return rollout.Outcome{Err: errors.New(reason), Kept: t.Holding.Kept}
 	}
 	if err := d.authorizeTask(t); err != nil {
-		d.record(ctx, "", "the node refuses "+title, err)
+		d.recordResult(ctx, "", "the node refuses "+title, err)
 		return rollout.Outcome{Err: err, Kept: t.Holding.Kept}
 	}
-	if t.Action == rollout.Try && r.Again && t.Version.Number > 0 { // A node that came later lacks the earlier release.
+	// A rollback to an earlier release has no Prepare phase, but a node that joined later must still fetch that
+	// release.
+	if t.Action == rollout.Try && r.Again && t.Version.Number > 0 {
 		if err := k.prepare(ctx, t); err != nil {
-			d.record(ctx, "", "the node cannot take "+title, err)
+			d.recordResult(ctx, "", "the node cannot take "+title, err)
 			return rollout.Outcome{Err: err}
 		}
 	}
@@ -50,21 +52,21 @@ func (d *driver) carryOut(ctx context.Context, t rollout.Task) (o rollout.Outcom
 		o.Err = k.migrate(ctx, t)
 		d.recordFailure(ctx, "the migration of "+title+" has failed", o.Err)
 	case rollout.Try:
-		d.record(ctx, "the trial of "+title+" begins", "", nil)
-		o = d.try(ctx, k, t)
-		d.record(ctx, title+" is good", title+" is not good", o.Err)
+		d.recordResult(ctx, "the trial of "+title+" begins", "", nil)
+		o = d.runTrial(ctx, k, t)
+		d.recordResult(ctx, title+" is good", title+" is not good", o.Err)
 	case rollout.Undo:
-		o.Err = d.revert(ctx, k, t)
-		d.record(ctx, "the node went back to "+title, "the node could not go back to "+title, o.Err)
+		o.Err = d.rollback(ctx, k, t)
+		d.recordResult(ctx, "the node went back to "+title, "the node could not go back to "+title, o.Err)
 	case rollout.Settle:
-		d.record(ctx, title+" is in use", "the rules of "+title+" are not in force", k.settle(t))
+		d.recordResult(ctx, title+" is in use", "the rules of "+title+" are not in force", k.commit(t))
 	case rollout.Adopt:
 		o.Err = d.adopt(ctx, k, t)
-		d.record(ctx, "the node has caught up with "+title, "the node cannot take "+title, o.Err)
+		d.recordResult(ctx, "the node has caught up with "+title, "the node cannot take "+title, o.Err)
 	case rollout.Tidy:
-		o.Kept, o.Err = k.tidy(t)
+		o.Kept, o.Err = k.prune(t)
 		if o.Err != nil {
-			d.record(ctx, "", "old versions of "+string(r.Subject)+" cannot be removed", o.Err)
+			d.recordResult(ctx, "", "old versions of "+string(r.Subject)+" cannot be removed", o.Err)
 		}
 	case rollout.Launch:
 		o = d.launch(ctx, r)
@@ -78,12 +80,13 @@ func (d *driver) carryOut(ctx context.Context, t rollout.Task) (o rollout.Outcom
 // recordFailure puts an error into the log and the history. It ignores nil, and the errors of a cancelled task.
 func (d *driver) recordFailure(ctx context.Context, text string, err error) {
 	if err != nil && ctx.Err() == nil {
-		d.record(ctx, "", text, err)
+		d.recordResult(ctx, "", text, err)
 	}
 }
 
-// record puts the result of a task into the log and the history: text, or failure with the error.
-func (d *driver) record(ctx context.Context, text, failure string, err error) {
+// recordResult writes the result of a task to the log and the history. It writes text if err is nil, and
+// otherwise failure followed by the error.
+func (d *driver) recordResult(ctx context.Context, text, failure string, err error) {
 	if d.ctx.Err() != nil {
 		return
 	}

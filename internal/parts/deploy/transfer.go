@@ -13,20 +13,20 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 )
 
-// stallLimit is how long a transfer may make no progress.
-const stallLimit = 30 * time.Second
+// stallTimeout is how long a transfer may make no progress before it is aborted.
+const stallTimeout = 30 * time.Second
 
-// sourceRetries is how often a node asks again for a new version, because an upgrade in place of the source breaks the
-// transfer. The pauses add up to about 6 s.
+// sourceRetries is how often a node retries the download of a new version, which an in-place upgrade of the
+// source node interrupts. The delays add up to about 6 s.
 const sourceRetries = 7
 
-// fetch hands the content of a version to keep, which checks its sum.
+// fetch finds the content of a version on any node and passes it to store, which must verify the checksum.
 func (d *driver) fetch(
-	ctx context.Context, subject rollout.Subject, sum, source string, keep func(io.Reader) error,
+	ctx context.Context, subject rollout.Subject, sum, source string, store func(io.Reader) error,
 ) error {
 	for attempt := 0; ; attempt++ {
-		err := d.fetchOnce(ctx, subject, sum, source, keep)
-		r := latest(d.snapshot().Rollouts, subject)
+		err := d.fetchOnce(ctx, subject, sum, source, store)
+		r := rolloutFor(d.snapshot().Rollouts, subject)
 		isOffered := r.Phase == rollout.Preparing && r.To.Sum == sum && slices.Contains(d.members(d.view()).up, source)
 		if !errors.Is(err, rollout.ErrNoSource) || !isOffered || attempt == sourceRetries {
 			return err
@@ -39,13 +39,14 @@ func (d *driver) fetch(
 	}
 }
 
-// fetchOnce asks this node, the source, and then the other nodes that are up.
+// fetchOnce tries to get the content from this node, then from the source node, and then from the other running
+// nodes.
 func (d *driver) fetchOnce(
-	ctx context.Context, subject rollout.Subject, sum, source string, keep func(io.Reader) error,
+	ctx context.Context, subject rollout.Subject, sum, source string, store func(io.Reader) error,
 ) error {
-	if own, err := d.openContent(subject, sum); err == nil {
-		defer own.Close()
-		if err = keep(own); !errors.Is(err, errWrongSum) {
+	if local, err := d.openAnyContent(subject, sum); err == nil {
+		defer local.Close()
+		if err = store(local); !errors.Is(err, errWrongSum) {
 			return err
 		}
 	}
@@ -58,10 +59,12 @@ func (d *driver) fetchOnce(
 		from := &stallGuard{}
 		err := from.open(ctx, d, node, contentPath+"?"+url.Values{"subject": {string(subject)}, "sum": {sum}}.Encode())
 		if err == nil {
-			err = keep(from)
+			err = store(from)
 		}
 		from.close()
-		if err == nil || from.err == nil && !errors.Is(err, errWrongSum) || ctx.Err() != nil { // another node would not help
+		// After a local error, such as a full disk, trying another node would not help.
+		isLocalError := from.err == nil && !errors.Is(err, errWrongSum)
+		if err == nil || isLocalError || ctx.Err() != nil {
 			return err
 		}
 		if failed == rollout.ErrNoSource {
@@ -73,25 +76,26 @@ func (d *driver) fetchOnce(
 
 var errWrongSum = errors.New("the content does not have the right SHA-256")
 
-// stallGuard reads from a node, and gives up when it makes no progress.
+// stallGuard reads a response from another node, and fails if no data arrives for stallTimeout.
 type stallGuard struct {
-	body  io.ReadCloser
-	ctx   context.Context
-	end   context.CancelCauseFunc
-	timer *time.Timer
-	err   error // of the node or the network
+	body   io.ReadCloser
+	ctx    context.Context
+	cancel context.CancelCauseFunc
+	timer  *time.Timer
+	err    error // err is the last error caused by the other node or the network.
 }
 
 func (g *stallGuard) open(ctx context.Context, d *driver, node, path string) error {
-	g.ctx, g.end = context.WithCancelCause(ctx)
-	g.timer = time.AfterFunc(stallLimit, func() { g.end(fmt.Errorf("nothing came for %v", stallLimit)) })
-	g.body, g.err = d.request(g.ctx, http.MethodGet, node, path, nil)
+	g.ctx, g.cancel = context.WithCancelCause(ctx)
+	g.timer = time.AfterFunc(stallTimeout, func() { g.cancel(fmt.Errorf("nothing came for %v", stallTimeout)) })
+	g.body, g.err = d.requestPeer(g.ctx, http.MethodGet, node, path, nil)
 	return g.err
 }
 
-// Read implements io.Reader. The time between two calls does not count: it belongs to the disk.
+// Read implements io.Reader. The time between two calls does not count as a stall, because the caller spends it
+// writing to disk.
 func (g *stallGuard) Read(p []byte) (int, error) {
-	g.timer.Reset(stallLimit)
+	g.timer.Reset(stallTimeout)
 	n, err := g.body.Read(p)
 	g.timer.Stop()
 	if err != nil && err != io.EOF {
@@ -106,7 +110,7 @@ func (g *stallGuard) Read(p []byte) (int, error) {
 
 func (g *stallGuard) close() {
 	g.timer.Stop()
-	g.end(nil)
+	g.cancel(nil)
 	if g.body != nil {
 		g.body.Close()
 	}
@@ -118,19 +122,20 @@ func (d *driver) sendContent(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, "unknown kind", http.StatusBadRequest)
 		return
 	}
-	content, err := d.openContent(subject, r.URL.Query().Get("sum"))
+	content, err := d.openAnyContent(subject, r.URL.Query().Get("sum"))
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusGone)
 		return
 	}
 	defer content.Close()
 	rc := http.NewResponseController(w)
-	_ = rc.SetReadDeadline(time.Time{}) // an error means that there is none
+	_ = rc.SetReadDeadline(time.Time{}) // An error means that the connection has no deadline to clear.
 	for err == nil && d.ctx.Err() == nil {
-		_ = rc.SetWriteDeadline(time.Now().Add(stallLimit))
+		_ = rc.SetWriteDeadline(time.Now().Add(stallTimeout))
 		_, err = io.CopyN(w, content, 256<<10)
 	}
 	if err != io.EOF {
-		panic(http.ErrAbortHandler) // the node sees that it is not complete
+		// Abort the connection, so that the receiver notices that the content is incomplete.
+		panic(http.ErrAbortHandler)
 	}
 }

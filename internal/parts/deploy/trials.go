@@ -16,7 +16,8 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor"
 )
 
-// openTrial is a trial that outlives its task. It watches the processes of this node until the roll-out ends.
+// openTrial is a trial (a monitored restart with a new version) that outlives its task. It monitors the
+// processes of this node until the roll-out ends.
 type openTrial struct {
 	*supervisor.Trial
 	began  time.Time
@@ -26,10 +27,10 @@ type openTrial struct {
 // newTrial returns a trial that acts for the caller of ctx, but does not end with ctx. The processes in ran were
 // RUNNING before the roll-out.
 func (d *driver) newTrial(ctx context.Context, lenient bool, ran map[process.Namespec]bool) *openTrial {
-	whole := caller.With(d.ctx, caller.From(ctx))
+	detached := caller.With(d.ctx, caller.From(ctx))
 	v := d.view()
 	cfg := supervisor.TrialConfig{
-		Lenient: lenient, Ran: ran, Whole: whole, Unlocked: d.awaitUnlocked, Managed: d.isManaged,
+		Lenient: lenient, Ran: ran, Whole: detached, Unlocked: d.awaitUnlocked, Managed: d.isManaged,
 		Drained: v != nil && v.Self.Standing == cluster.Draining,
 		Sequenced: func(ns process.Namespec) bool {
 			return d.isManaged(ns) && d.rulesInForce().Program(ns.Group, ns.Process).StartSequence > 0
@@ -38,7 +39,7 @@ func (d *driver) newTrial(ctx context.Context, lenient bool, ran map[process.Nam
 			return d.isManaged(ns) && d.rulesInForce().Program(ns.Group, ns.Process).WaitExit
 		},
 	}
-	trialCtx, cancel := context.WithCancel(whole)
+	trialCtx, cancel := context.WithCancel(detached)
 	return &openTrial{Trial: d.base.Supervisor.NewTrial(trialCtx, cfg), began: time.Now(), cancel: cancel}
 }
 
@@ -47,7 +48,8 @@ func (t *openTrial) close() {
 	t.Close()
 }
 
-// keepWatching keeps a good trial open, and reports a later failure of its processes to the core.
+// keepWatching keeps monitoring the processes of a trial that has passed, and reports a later failure to the
+// roll-out core.
 func (d *driver) keepWatching(r *rollout.Rollout, trial *openTrial) {
 	ctx, cancel := context.WithCancel(d.ctx)
 	cancelTrial := trial.cancel
@@ -64,15 +66,16 @@ func (d *driver) keepWatching(r *rollout.Rollout, trial *openTrial) {
 		case <-ctx.Done():
 			return
 		}
-		// The core ignores the failure until it has the result of the task Try.
+		// Wait until the core has recorded the trial as passed, because the core ignores a process failure
+		// before that.
 		_, err := d.await(ctx, func(now *snapshot) bool {
 			held := now.Holdings[r.Subject].Trial
 			return held != nil && held.Good
 		})
 		if err == nil {
-			failure := d.explain(trial.Err())
+			failure := d.explainFailure(trial.Err())
 			d.recordFailure(caller.With(ctx, r.By), r.Subject.Title(r.To)+" is not good", failure)
-			d.do(func(c *rollout.Core) { c.ProcessFailed(r.Subject, r.ID, failure) })
+			d.dispatch(func(c *rollout.Core) { c.ProcessFailed(r.Subject, r.ID, failure) })
 		}
 	})
 }
@@ -88,8 +91,9 @@ func (d *driver) closeTrial(subject rollout.Subject) {
 	}
 }
 
-// try carries out the task Try: it changes to the new version, and judges the processes for the soak.
-func (d *driver) try(ctx context.Context, k kind, t rollout.Task) rollout.Outcome {
+// runTrial carries out the Try task: it activates the new version, and monitors the processes for the soak
+// time.
+func (d *driver) runTrial(ctx context.Context, k subjectKind, t rollout.Task) rollout.Outcome {
 	select {
 	case <-d.base.Started:
 	case <-ctx.Done():
@@ -99,12 +103,12 @@ func (d *driver) try(ctx context.Context, k kind, t rollout.Task) rollout.Outcom
 	d.mu.Lock()
 	var ranBeforeUpgrade map[process.Namespec]bool
 	if t.Holding.Trial != nil {
-		ranBeforeUpgrade = d.ran[r.Subject]
+		ranBeforeUpgrade = d.runningBefore[r.Subject]
 	}
 	if ranBeforeUpgrade == nil {
-		d.ran[r.Subject] = d.running()
+		d.runningBefore[r.Subject] = d.runningProcesses()
 	}
-	ran := d.ran[r.Subject]
+	ran := d.runningBefore[r.Subject]
 	d.mu.Unlock()
 
 	before := d.allProcesses()
@@ -112,7 +116,7 @@ func (d *driver) try(ctx context.Context, k kind, t rollout.Task) rollout.Outcom
 	stopCancelling := context.AfterFunc(ctx, trial.cancel)
 	err := d.beginTrial(ctx, k, t, trial)
 	if err == nil {
-		err = k.change(t, trial.Trial)
+		err = k.activate(t, trial.Trial)
 	}
 	if err == nil && trial.Err() == nil {
 		d.restartFailed(k, r.Subject, trial)
@@ -140,7 +144,7 @@ func (d *driver) try(ctx context.Context, k kind, t rollout.Task) rollout.Outcom
 
 // restartFailed starts the FATAL programs of a set again whose sections have not changed. A release has restarted
 // all of its programs already.
-func (d *driver) restartFailed(k kind, subject rollout.Subject, trial *openTrial) {
+func (d *driver) restartFailed(k subjectKind, subject rollout.Subject, trial *openTrial) {
 	if subject.Kind() != rollout.Set {
 		return
 	}
@@ -155,7 +159,7 @@ func (d *driver) restartFailed(k kind, subject rollout.Subject, trial *openTrial
 
 // includeStarted makes a trial watch the affected processes that the Master has started on this node since the trial
 // began. With autostarted, it also watches those that the daemon starts by itself.
-func (d *driver) includeStarted(k kind, r *rollout.Rollout, trial *openTrial, autostarted bool) {
+func (d *driver) includeStarted(k subjectKind, r *rollout.Rollout, trial *openTrial, autostarted bool) {
 	affects := k.affects(r.Subject.Name())
 	scope := newNameSet(r.Scope)
 	isNew := d.processSet(func(info *process.Info) bool { return !info.Start.Before(trial.began) })
@@ -166,9 +170,10 @@ func (d *driver) includeStarted(k kind, r *rollout.Rollout, trial *openTrial, au
 	trial.Include(wanted, newNameSet(r.Tolerated).has)
 }
 
-// confirm carries out the task Confirm: it judges the processes that have started here since the node's turn, and the
-// templates with the endpoints of all nodes. It lists the processes that should run and do not.
-func (d *driver) confirm(ctx context.Context, k kind, t rollout.Task) rollout.Outcome {
+// confirm carries out the Confirm task. It checks the processes that have started here since this node's trial,
+// and renders the templates with the endpoints of all nodes. The outcome lists the processes that should be
+// running but are not.
+func (d *driver) confirm(ctx context.Context, k subjectKind, t rollout.Task) rollout.Outcome {
 	select {
 	case <-d.base.Started:
 	case <-ctx.Done():
@@ -178,13 +183,14 @@ func (d *driver) confirm(ctx context.Context, k kind, t rollout.Task) rollout.Ou
 	d.mu.Lock()
 	trial := d.trials[r.Subject]
 	d.mu.Unlock()
-	wasRestarted := trial == nil // the daemon was restarted or upgraded after its turn
+	// A missing trial means that the daemon was restarted or upgraded after it activated the version.
+	wasRestarted := trial == nil
 	if wasRestarted {
 		trial = d.newTrial(ctx, false, nil)
 		trial.began = time.UnixMilli(r.ID.Began)
 		d.keepWatching(r, trial)
 	}
-	judgedBefore := trial.Result().Judged
+	checkedBefore := trial.Result().Judged
 	d.includeStarted(k, r, trial, wasRestarted)
 	if len(k.targets(r.Subject.Name())) > 0 {
 		d.awaitEndpointsKnown(ctx, r)
@@ -194,78 +200,43 @@ func (d *driver) confirm(ctx context.Context, k kind, t rollout.Task) rollout.Ou
 	}
 	result := trial.Result()
 	outcome := rollout.Outcome{Failing: d.describeFailing(k, r.Subject, result)}
-	judged := slices.DeleteFunc(slices.Clone(result.Judged), func(ns process.Namespec) bool {
-		return slices.Contains(judgedBefore, ns)
+	checked := slices.DeleteFunc(slices.Clone(result.Judged), func(ns process.Namespec) bool {
+		return slices.Contains(checkedBefore, ns)
 	})
-	if len(judged) > 0 {
-		outcome.Notes = []string{"judged " + listProcesses(judged)}
-		outcome.Judged = len(judged)
+	if len(checked) > 0 {
+		outcome.Notes = []string{"judged " + listProcesses(checked)}
+		outcome.Judged = len(checked)
 	}
 	return outcome
 }
 
-// revert carries out the task Undo: it changes back, and starts again what ran before the trial.
-func (d *driver) revert(ctx context.Context, k kind, t rollout.Task) error {
-	subject := t.Rollout.Subject
-	d.mu.Lock()
-	ran := d.ran[subject]
-	delete(d.ran, subject)
-	d.mu.Unlock()
-	if ran == nil {
-		ran = d.running()
-	}
-	before := d.allProcesses()
-	ranInTrial := d.running()
-	trial := d.newTrial(ctx, true, ran)
-	defer trial.close()
-	err := k.change(t, trial.Trial)
-	if err != nil {
-		err = unchangedError{err}
-	} else {
-		restoreReaders(ctx, k, subject.Name(), trial.Trial)
-	}
-	err = errors.Join(err, k.settle(t))
-	if d.snapshot().ready { // a node that catches up at its start has not joined in the cluster's work yet
-		d.restoreManaged(ctx, before, ran)
-		if t.Rollout.Phase != rollout.Reverting { // otherwise the stage Starting follows
-			d.startReplacements(ctx, &t.Rollout, before, ranInTrial)
-		}
-	}
-	return errors.Join(err, d.explain(trial.Soak(ctx, 0)))
-}
-
-// unchangedError marks an error as rollout.ErrUnchanged, and keeps its text.
-type unchangedError struct{ error }
-
-func (e unchangedError) Unwrap() []error { return []error{e.error, rollout.ErrUnchanged} }
-
-// adopt carries out the task Adopt: it takes a version that the other nodes have proven. A program that fails with
-// that version is no reason to stay behind.
-func (d *driver) adopt(ctx context.Context, k kind, t rollout.Task) error {
+// adopt carries out the Adopt task: the node catches up with a version that the other nodes already use. A
+// program that fails with that version is logged, but causes no rollback.
+func (d *driver) adopt(ctx context.Context, k subjectKind, t rollout.Task) error {
 	if t.Version.Number > 0 {
 		if err := k.prepare(ctx, t); err != nil {
 			return err
 		}
 	}
-	before, ran := d.allProcesses(), d.running()
+	before, ran := d.allProcesses(), d.runningProcesses()
 	trial := d.newTrial(ctx, true, ran)
 	defer trial.close()
-	if err := k.change(t, trial.Trial); err != nil {
+	if err := k.activate(t, trial.Trial); err != nil {
 		return err
 	}
-	failure := errors.Join(d.explain(trial.Soak(ctx, 0)), k.settle(t))
+	failure := errors.Join(d.explainFailure(trial.Soak(ctx, 0)), k.commit(t))
 	if failure != nil {
-		d.record(ctx, "", t.Rollout.Subject.Title(t.Version)+" is not good", failure)
+		d.recordResult(ctx, "", t.Rollout.Subject.Title(t.Version)+" is not good", failure)
 	}
-	if d.snapshot().ready {
+	if d.snapshot().isReady {
 		d.startReplacements(ctx, &t.Rollout, before, ran)
-		d.askMasterToStart(ctx, startRequest{Scope: d.failedManaged(k, t.Rollout.Subject)})
+		d.askMasterToStart(ctx, startRequest{Scope: d.failedManagedProcesses(k, t.Rollout.Subject)})
 	}
 	return nil
 }
 
-// failedManaged returns the managed processes of a subject that are FATAL on this node.
-func (d *driver) failedManaged(k kind, subject rollout.Subject) []string {
+// failedManagedProcesses returns the managed processes of a set or release that are FATAL on this node.
+func (d *driver) failedManagedProcesses(k subjectKind, subject rollout.Subject) []string {
 	var names []string
 	affects := k.affects(subject.Name())
 	for _, p := range d.base.Supervisor.Processes() {
@@ -291,11 +262,12 @@ func (d *driver) allProcesses() map[process.Namespec]bool {
 	return d.processSet(func(*process.Info) bool { return true })
 }
 
-func (d *driver) running() map[process.Namespec]bool {
+func (d *driver) runningProcesses() map[process.Namespec]bool {
 	return d.processSet(func(info *process.Info) bool { return info.State == process.Running })
 }
 
-// awaitUnlocked waits until an application has given its update lock back, as long as the cluster's own stops do.
+// awaitUnlocked waits until an application has released its update lock. It gives up after the LockLimit that
+// also applies to stops by the cluster.
 func (d *driver) awaitUnlocked(ctx context.Context, group string) {
 	c := d.base.Cluster
 	if c == nil || !slices.Contains(c.View().Self.Locks, group) {
@@ -315,18 +287,20 @@ func (d *driver) awaitUnlocked(ctx context.Context, group string) {
 	}
 }
 
-// explain replaces the error for a process that is not good by the words of why.
-func (d *driver) explain(err error) error {
+// explainFailure replaces the error for a process that failed a trial with the diagnosis of the ops.why method.
+// It returns other errors unchanged.
+func (d *driver) explainFailure(err error) error {
 	bad, ok := errors.AsType[*supervisor.NotGoodError](err)
 	if !ok || bad.Reason != "" {
 		return err
 	}
 	value, err := d.base.Table.Call(d.ctx, "ops.why", []any{bad.Info.Namespec().String(), true})
-	why, _ := value.(api.Why)
-	text, _, _ := strings.Cut(why.Text, "\n\n")
-	if ending := doctor.Ending(&bad.Info); err != nil ||
-		why.State != bad.Info.State.String() && !strings.Contains(text, ending) { // it was started again meanwhile
-		text = strings.TrimSuffix(bad.Error()+": "+ending, ": ") + "\n" + text
+	reason, _ := value.(api.Why)
+	text, _, _ := strings.Cut(reason.Text, "\n\n")
+	exit := doctor.Ending(&bad.Info)
+	// If the process has been started again, the diagnosis may not mention the original failure.
+	if err != nil || reason.State != bad.Info.State.String() && !strings.Contains(text, exit) {
+		text = strings.TrimSuffix(bad.Error()+": "+exit, ": ") + "\n" + text
 	}
 	return errors.New(strings.TrimSpace(text))
 }

@@ -21,7 +21,7 @@ func (r *releases) unpack(ctx context.Context, dir releaseDir, t rollout.Task) e
 		return fmt.Errorf("%s: %w", v.File, err)
 	}
 	defer file.Close()
-	folders, err := dir.folders()
+	folders, err := dir.openReleasesFolder()
 	if err == nil {
 		defer folders.Close()
 		err = archive.Unpack(ctx, file, folders, strconv.Itoa(v.Number),

@@ -12,10 +12,11 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 )
 
-// offersFolder is the folder of the state in which an upgrade in place leaves the content that other nodes still fetch.
+// offersFolder is the state subfolder in which an in-place upgrade saves the content that other nodes are still
+// fetching.
 const offersFolder = "offers"
 
-// PauseForUpgrade implements base.Pauser. It waits for the tasks that the next image cannot simply repeat.
+// PauseForUpgrade implements base.Pauser. It waits for the tasks that the new binary cannot simply repeat.
 func (p *Part) PauseForUpgrade(ctx context.Context) (resume func(), err error) {
 	select {
 	case <-p.base.CaughtUp:
@@ -46,15 +47,17 @@ func (p *Part) PauseForUpgrade(ctx context.Context) (resume func(), err error) {
 	return resume, nil
 }
 
-// addPauses counts the upgrades that hold back new tasks.
+// addPauses adds n to the number of in-place upgrades in progress. The core starts no new tasks while that
+// number is positive.
 func (p *Part) addPauses(n int) {
-	p.do(func(c *rollout.Core) {
+	p.dispatch(func(c *rollout.Core) {
 		p.pauses += n
 		c.Pause(p.pauses > 0)
 	})
 }
 
-// isRepeatedAfterUpgrade reports whether an upgrade interrupts a task. These tasks can take as long as the user likes.
+// isRepeatedAfterUpgrade reports whether an in-place upgrade interrupts a task and repeats it afterwards. The
+// upgrade does not wait for these tasks, because their duration depends on the user's settings.
 func isRepeatedAfterUpgrade(t rollout.Task) bool {
 	return slices.Contains([]rollout.Action{rollout.Prepare, rollout.Try, rollout.Launch, rollout.Confirm}, t.Action)
 }
@@ -65,7 +68,7 @@ func (d *driver) runningTasks() []rollout.Task {
 	return d.core.Running()
 }
 
-// describeTask returns a clause that tells users what the node is busy with.
+// describeTask returns a clause for messages that describes a running task.
 func describeTask(t rollout.Task) string {
 	title := t.Rollout.Subject.Title(t.Version)
 	switch t.Action {
@@ -79,14 +82,16 @@ func describeTask(t rollout.Task) string {
 	return "the node is finishing the roll-out of " + title
 }
 
-// offerPath returns the file for the content with a SHA-256. The ending keeps the file out of backups.
+// offerPath returns the path at which an upgrade saves the content with a SHA-256. The suffix keeps the file
+// out of backups.
 func (d *driver) offerPath(sum string) string {
-	return d.base.State.Path(filepath.Join(offersFolder, filepath.Base("/"+sum+archiveEnding)))
+	return d.base.State.Path(filepath.Join(offersFolder, filepath.Base("/"+sum+archiveSuffix)))
 }
 
-// openContent opens what the nodes send each other, also if the image before an upgrade has received it.
-func (d *driver) openContent(subject rollout.Subject, sum string) (io.ReadCloser, error) {
-	content, err := d.kinds[subject.Kind()].content(subject.Name(), sum)
+// openAnyContent opens the content of a version for transfer. It also finds content that was saved before an
+// in-place upgrade.
+func (d *driver) openAnyContent(subject rollout.Subject, sum string) (io.ReadCloser, error) {
+	content, err := d.kinds[subject.Kind()].openContent(subject.Name(), sum)
 	if err == nil {
 		return content, nil
 	}
@@ -103,7 +108,8 @@ func (d *driver) offeredRollouts() []rollout.Rollout {
 	})
 }
 
-// storeOffers writes the uploads and sets that only this image has to the state folder.
+// storeOffers saves the uploads and sets that other nodes still need to the state folder, so that they survive
+// an in-place upgrade.
 func (d *driver) storeOffers() error {
 	for _, r := range d.offeredRollouts() {
 		if err := d.storeOffer(r); err != nil {
@@ -119,7 +125,7 @@ func (d *driver) storeOffer(r rollout.Rollout) error {
 	if _, err := os.Stat(path); err == nil {
 		return nil
 	}
-	content, err := d.openContent(r.Subject, r.To.Sum)
+	content, err := d.openAnyContent(r.Subject, r.To.Sum)
 	if err != nil {
 		return nil // The offer has just ended, or a restart has lost it.
 	}
@@ -143,12 +149,13 @@ func (d *driver) storeOffer(r rollout.Rollout) error {
 func (d *driver) removeOfferLater(r rollout.Rollout) {
 	d.holdUntilPrepared(r, func() {
 		if d.ctx.Err() == nil {
-			_ = os.Remove(d.offerPath(r.To.Sum)) // The next start removes it otherwise.
+			_ = os.Remove(d.offerPath(r.To.Sum)) // If this fails, the next start removes the file.
 		}
 	})
 }
 
-// resumeOffers continues to offer what the image before has stored, and removes what no node needs any more.
+// resumeOffers continues to serve the content that was saved before an in-place upgrade, and removes the files
+// that no node needs.
 func (d *driver) resumeOffers() {
 	entries, _ := os.ReadDir(d.base.State.Path(offersFolder)) // Most nodes have no such folder.
 	offered := d.offeredRollouts()
@@ -158,7 +165,7 @@ func (d *driver) resumeOffers() {
 		if i >= 0 {
 			d.removeOfferLater(offered[i])
 		} else {
-			_ = os.Remove(path) // The next start tries again.
+			_ = os.Remove(path) // If this fails, the next start of the daemon tries again.
 		}
 	}
 }

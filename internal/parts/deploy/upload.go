@@ -19,31 +19,35 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// uploadPath is followed by the name of a release. A PUT there deploys its body.
+// uploadPath is the URL prefix for deploys. A PUT to uploadPath + NAME deploys the request body as the release
+// NAME.
 const uploadPath = "/ops/releases/"
 
-// unnamedFile stands for the name of an upload that has none.
+// unnamedFile is the file name of an upload for which the client gave no name.
 const unnamedFile = "archive"
 
-// serveUpload answers with the lines of the roll-out and its result in JSON; with follow=false, only with the roll-out as ops.deploy does.
-// After a failure it breaks the connection, so that curl fails too.
+// serveUpload deploys the request body, and streams the progress lines followed by the result in JSON. With
+// follow=false, it responds only with the started roll-out, like ops.deploy. After a failure it aborts the
+// connection, so that curl fails too.
 func (p *Part) serveUpload(w http.ResponseWriter, r *http.Request) {
 	name := strings.TrimPrefix(r.URL.Path, uploadPath)
 	w.Header().Set("Cache-Control", "no-store")
 	w.Header().Set("X-Content-Type-Options", "nosniff")
-	w.Header().Set("X-Accel-Buffering", "no") // a proxy in front must not hold lines back
+	// This header keeps a reverse proxy from buffering the progress lines.
+	w.Header().Set("X-Accel-Buffering", "no")
 	if r.Method != http.MethodPut {
 		w.Header().Set("Allow", http.MethodPut)
 		http.Error(w, "PUT an archive here to deploy it; ops.releases lists the releases", http.StatusMethodNotAllowed)
 		return
 	}
 	q, err := parseUploadQuery(r.URL.Query())
-	if fault := rpc.Permit(r.Context(), rpc.Act); fault != nil { // A reader is refused whatever the query says.
+	// For a read-only user, the permission error takes precedence over errors in the query.
+	if fault := rpc.Permit(r.Context(), rpc.Act); fault != nil {
 		err = fault
 	}
-	var begun api.Rollout
+	var started api.Rollout
 	if err == nil {
-		begun, err = p.deploy(r.Context(), name, q, &uploadBody{w: w, r: r})
+		started, err = p.deploy(r.Context(), name, q, &uploadBody{w: w, r: r})
 	}
 	if err != nil {
 		fault := rpc.AsFault(err)
@@ -65,11 +69,11 @@ func (p *Part) serveUpload(w http.ResponseWriter, r *http.Request) {
 	}
 	if !q.follow {
 		w.Header().Set("Content-Type", "application/json")
-		writeJSON(w, begun)
+		writeJSON(w, started)
 		return
 	}
 	w.Header().Set("Content-Type", "text/plain; charset=utf-8")
-	if text := p.streamLines(r.Context(), w, begun); text != "" {
+	if text := p.streamLines(r.Context(), w, started); text != "" {
 		writeJSON(w, rpc.Map{{Name: "ok", Value: false}, {Name: "text", Value: text}})
 		panic(http.ErrAbortHandler)
 	}
@@ -79,7 +83,7 @@ func (p *Part) serveUpload(w http.ResponseWriter, r *http.Request) {
 // writeJSON writes a value and a line end. It also escapes the control characters that JSON allows in a string, because
 // the value may hold the output of a command, and curl prints it to a terminal.
 func writeJSON(w http.ResponseWriter, value any) {
-	data, _ := rpc.AppendJSON(nil, value) // these values have a form
+	data, _ := rpc.AppendJSON(nil, value) // All values that callers pass can be encoded.
 	var line []byte
 	for _, r := range string(data) {
 		if unicode.IsControl(r) || unicode.Is(unicode.Bidi_Control, r) {
@@ -88,14 +92,14 @@ func writeJSON(w http.ResponseWriter, value any) {
 			line = utf8.AppendRune(line, r)
 		}
 	}
-	_ = rpc.Write(w, append(line, '\n')) // an error means that the client has gone
+	_ = rpc.Write(w, append(line, '\n')) // An error means that the client has disconnected.
 }
 
 // streamLines writes the lines of a roll-out and the output of its commands as they come. It returns why the roll-out
 // has not succeeded, "" if it has.
-func (p *Part) streamLines(ctx context.Context, w http.ResponseWriter, begun api.Rollout) string {
+func (p *Part) streamLines(ctx context.Context, w http.ResponseWriter, started api.Rollout) string {
 	written := map[string]bool{}
-	progress := api.RolloutOutput{Rollout: begun}
+	progress := api.RolloutOutput{Rollout: started}
 	for {
 		r := progress.Rollout
 		var text strings.Builder
@@ -109,7 +113,7 @@ func (p *Part) streamLines(ctx context.Context, w http.ResponseWriter, begun api
 			}
 		}
 		if text.Len() == 0 {
-			text.WriteString("still running\n") // A proxy ends a response that stays silent.
+			text.WriteString("still running\n") // Proxies close a connection that stays idle.
 		}
 		_ = rpc.Write(w, []byte(text.String())) // If the client has gone, ctx ends.
 		if r.State == rollout.Done.State() {
@@ -119,7 +123,7 @@ func (p *Part) streamLines(ctx context.Context, w http.ResponseWriter, begun api
 			return cmp.Or(r.Text, r.State)
 		}
 		var err error
-		progress, err = p.FollowOutput(ctx, begun.Name, begun.Serial, len(r.Lines), progress.Cursor)
+		progress, err = p.FollowOutput(ctx, started.Name, started.Serial, len(r.Lines), progress.Cursor)
 		if err != nil {
 			return "this node ends or is upgraded; supervisorctl deploy --follow shows the rest"
 		}
@@ -159,7 +163,7 @@ func parseUploadQuery(values url.Values) (q uploadQuery, err error) {
 		case "file":
 			q.file = strings.ToValidUTF8(path.Base(text), "?")
 			if len(q.file) > 255 || strings.ContainsFunc(text, func(r rune) bool { return r < ' ' }) {
-				q.file, err = unnamedFile, errors.New("it is no name of a file")
+				q.file, err = unnamedFile, errors.New("it is not a valid file name")
 			}
 		case "first":
 			first = text
@@ -182,11 +186,11 @@ func parseUploadQuery(values url.Values) (q uploadQuery, err error) {
 	return q, err
 }
 
-// deploy checks all that it can before it reads the archive, and begins the roll-out.
+// deploy receives an archive and starts its roll-out. It runs all possible checks before it reads the archive.
 func (p *Part) deploy(ctx context.Context, name string, q uploadQuery, body *uploadBody) (none api.Rollout, err error) {
 	subject := rollout.Of(rollout.Release, name)
-	c := p.census(ctx)
-	terms, err := c.permit(name)
+	c := p.collectStatus(ctx)
+	terms, err := c.releaseTerms(name)
 	if err != nil {
 		return none, err
 	}
@@ -197,23 +201,24 @@ func (p *Part) deploy(ctx context.Context, name string, q uploadQuery, body *upl
 		return none, err
 	}
 	if body.r.ContentLength > terms.MaxBytes {
-		return none, failure("%v", tooLarge(q.file, terms.MaxBytes))
+		return none, failedFault("%v", tooLarge(q.file, terms.MaxBytes))
 	}
 	free, err := p.uploads.reserve(name, caller.From(ctx))
 	if err != nil {
 		return none, err
 	}
 	defer free() // Once the roll-out has begun, rollout.Busy refuses further uploads.
-	order, err := p.draftRelease(ctx, c, question{Subject: subject, Source: p.base.NodeName()}, q.RolloutOptions)
+	order, err := p.draftRelease(ctx, c, preflightRequest{Subject: subject, Source: p.base.NodeName()},
+		q.RolloutOptions)
 	if err != nil {
 		return none, err
 	}
 	u, err := p.releases.receive(ctx, body, q.file, terms.MaxBytes)
 	if err != nil {
-		return none, failure("%v", err)
+		return none, failedFault("%v", err)
 	}
 	p.releases.offered.Store(u, nil)
-	withdraw := func() {
+	endOffer := func() {
 		p.releases.offered.Delete(u)
 		u.file.Close()
 	}
@@ -222,11 +227,11 @@ func (p *Part) deploy(ctx context.Context, name string, q uploadQuery, body *upl
 	to.Size = u.size
 	to.File = q.file
 	to.FileSum = u.fileSum
-	r, err := p.begin(ctx, order)
+	r, err := p.submitToMaster(ctx, order)
 	if err != nil {
-		withdraw()
+		endOffer()
 		return none, err
 	}
-	p.holdUntilPrepared(r, withdraw)
+	p.holdUntilPrepared(r, endOffer)
 	return api.RolloutOf(r), nil
 }

@@ -26,8 +26,8 @@ func TestSlowUploadEnds(t *testing.T) {
 		pause time.Duration
 		want  error
 	}{
-		{name: "a byte now and then", piece: 1, pause: stallLimit - time.Second, want: errUploadTooSlow},
-		{name: "silence", piece: minUploadProgress, pause: stallLimit + time.Second, want: errUploadTooSlow},
+		{name: "a byte now and then", piece: 1, pause: stallTimeout - time.Second, want: errUploadTooSlow},
+		{name: "silence", piece: minUploadProgress, pause: stallTimeout + time.Second, want: errUploadTooSlow},
 		{name: "slow but steady", piece: 4 << 10, pause: time.Second},
 	} {
 		t.Run(tt.name, func(t *testing.T) {

@@ -16,15 +16,17 @@ import (
 // uploadSlots admits one upload of each release at a time. Only one of them could roll out, and each may take maxbytes
 // of the state disk. The zero value is ready to use.
 type uploadSlots struct {
-	holders sync.Map // the caller.Caller of each running upload, by the name of its release
+	// holders maps the name of a release to the caller.Caller that is uploading it.
+	holders sync.Map
 }
 
 // reserve takes the slot of a release until free is called. It returns a fault if another upload has the slot.
 func (s *uploadSlots) reserve(name string, by caller.Caller) (free func(), err error) {
 	holder, taken := s.holders.LoadOrStore(name, by)
 	if taken {
-		who := cmp.Or(holder.(caller.Caller).String(), "another client")
-		text := fmt.Sprintf("%s is already uploading the release %s: try again when that deploy has ended", who, name)
+		client := cmp.Or(holder.(caller.Caller).String(), "another client")
+		text := fmt.Sprintf("%s is already uploading the release %s: try again when that deploy has ended", client,
+			name)
 		return nil, rpc.NewFault(rpc.StillRunning, text)
 	}
 	return func() { s.holders.Delete(name) }, nil
@@ -35,15 +37,16 @@ func (s *uploadSlots) reserve(name string, by caller.Caller) (free func(), err e
 const minUploadProgress = 64 << 10
 
 var errUploadTooSlow = fmt.Errorf("less than %d KiB came in %v: use a faster connection",
-	minUploadProgress>>10, stallLimit)
+	minUploadProgress>>10, stallTimeout)
 
 // uploadBody reads the body of a request. It fails if the client is too slow, or if the daemon is upgraded.
 type uploadBody struct {
 	w http.ResponseWriter
 	r *http.Request
 
-	// received and waited count since the last full minUploadProgress. Time between two reads belongs to the disk, and
-	// is not counted.
+	// received and waited are the bytes read and the time spent in Read since the client last completed
+	// minUploadProgress bytes. The time between reads is not counted, because the daemon spends it writing to
+	// disk.
 	received int
 	waited   time.Duration
 }
@@ -55,7 +58,7 @@ func (b *uploadBody) Read(p []byte) (int, error) {
 	}
 	start := time.Now()
 	rc := http.NewResponseController(b.w)
-	_ = rc.SetReadDeadline(start.Add(stallLimit - b.waited)) // It fails only for a writer without a connection.
+	_ = rc.SetReadDeadline(start.Add(stallTimeout - b.waited)) // It fails only for a writer without a connection.
 	n, err := b.r.Body.Read(p)
 	if errors.Is(err, os.ErrDeadlineExceeded) {
 		return n, errUploadTooSlow // The deadline stays, so that the server does not wait for the rest of the body.

@@ -14,49 +14,58 @@ import (
 	"github.com/supvisors/supvisors/internal/daemon/base"
 )
 
-// A finding says how the disk differs from the version that a holding names. The zero value means that they agree.
-type finding struct {
-	missing string // a clause that names what is missing; the node repairs it
-	changed string // a clause that says what a user has changed by hand; the node leaves it alone
-	cure    string // for changed
-	link    string // the target of "current", if a user has turned it
+// A diskDifference describes how the files on disk differ from the version that the node has recorded. The zero
+// value means that they agree.
+type diskDifference struct {
+	// missing describes files that are missing. The node repairs them automatically.
+	missing string
+	// changed describes a manual change by a user. The node does not undo it.
+	changed string
+	// hint advises the operator how to resolve the manual change.
+	hint string
+	// link is the target of the "current" symlink, if a user has redirected it.
+	link string
 }
 
-// inspect compares the folder and the link of a release with its settled version.
-func (r *releases) inspect(name string, v rollout.Version) finding {
+// inspect compares the folder and the "current" symlink of a release with its committed version.
+func (r *releases) inspect(name string, v rollout.Version) diskDifference {
 	dir, err := r.open(name)
 	if err != nil {
-		return finding{missing: err.Error()}
+		return diskDifference{missing: err.Error()}
 	}
 	defer dir.Close()
 	link := dir.Path + "/" + currentLink
 	folder := folderOf(v.Number)
-	cure := fmt.Sprintf("turn it back, or run supervisorctl deploy %s --back N for the release N that all nodes should use",
-		name)
+	hint := fmt.Sprintf(
+		"turn it back, or run supervisorctl deploy %s --back N for the release N that all nodes should use", name)
 	target, err := dir.current()
 	if err != nil {
-		return finding{changed: link + " is not a link", cure: "replace it with a link to " + folder, link: currentLink}
+		return diskDifference{
+			changed: link + " is not a link",
+			hint:    "replace it with a link to " + folder,
+			link:    currentLink,
+		}
 	}
 	_, err = os.Stat(link)
 	target = dir.resolve(target)
 	switch {
 	case target != folder && !errors.Is(err, fs.ErrNotExist):
-		return finding{
+		return diskDifference{
 			changed: fmt.Sprintf("%s points to %s instead of %s", link, target, folder),
-			cure:    cure,
+			hint:    hint,
 			link:    target,
 		}
 	case !r.hasFolder(dir, v.Number):
-		return finding{missing: dir.Path + "/" + folder + " is missing"}
+		return diskDifference{missing: dir.Path + "/" + folder + " is missing"}
 	case target != folder:
-		return finding{missing: link + " is missing or leads nowhere"}
+		return diskDifference{missing: link + " is missing or leads nowhere"}
 	}
-	return finding{}
+	return diskDifference{}
 }
 
-// inspect compares the files and the pointers of a set with its settled version.
-func (s *sets) inspect(name string, v rollout.Version) finding {
-	const cure = "apply the set again"
+// inspect compares the files and the pointer files of a set with its committed version.
+func (s *sets) inspect(name string, v rollout.Version) diskDifference {
+	const hint = "apply the set again"
 	for _, file := range []string{base.InUseFile, base.SettledFile} {
 		text, _ := os.ReadFile(s.path(name, file)) // An unreadable pointer names no set.
 		number, err := strconv.Atoi(strings.TrimSpace(string(text)))
@@ -65,40 +74,42 @@ func (s *sets) inspect(name string, v rollout.Version) finding {
 		}
 		if _, statErr := os.Stat(s.dir(name, rollout.Version{Number: number})); err != nil ||
 			number != 0 && statErr != nil {
-			return finding{missing: s.path(name, file) + " is missing or names no set"}
+			return diskDifference{missing: s.path(name, file) + " is missing or names no set"}
 		}
 		if file == base.InUseFile {
-			return finding{
+			return diskDifference{
 				changed: fmt.Sprintf("%s names set %d instead of %d", s.path(name, file), number, v.Number),
-				cure:    cure,
+				hint:    hint,
 			}
 		}
 	}
 	if s.isIntact(name, v) {
-		return finding{}
+		return diskDifference{}
 	}
 	if entries, _ := os.ReadDir(s.dir(name, v)); len(entries) == 0 {
-		return finding{missing: s.dir(name, v) + " is missing"}
+		return diskDifference{missing: s.dir(name, v) + " is missing"}
 	}
-	return finding{changed: "its kept files were changed by hand", cure: cure}
+	return diskDifference{changed: "its kept files were changed by hand", hint: hint}
 }
 
-// inspectDisk returns how the disk differs from the holdings of a snapshot. It leaves out versions on trial.
-func (d *driver) inspectDisk(now *snapshot) map[rollout.Subject]finding {
-	found := map[rollout.Subject]finding{}
+// inspectDisk returns how the disk differs from the versions recorded in a snapshot. It skips sets and releases
+// that are being changed.
+func (d *driver) inspectDisk(now *snapshot) map[rollout.Subject]diskDifference {
+	found := map[rollout.Subject]diskDifference{}
 	for subject, h := range now.Holdings {
-		if h.Settled.Number == 0 || h.Trial != nil || h.Unsure || d.refusal(subject) != "" {
+		if h.Settled.Number == 0 || h.Trial != nil || h.Unsure || d.subjectSkipReason(subject) != "" {
 			continue
 		}
-		if f := d.kinds[subject.Kind()].inspect(subject.Name(), h.Settled); f != (finding{}) {
+		if f := d.kinds[subject.Kind()].inspect(subject.Name(), h.Settled); f != (diskDifference{}) {
 			found[subject] = f
 		}
 	}
 	return found
 }
 
-// verifyDisk starts the repair of what the disk lacks, and returns all differences.
-func (d *driver) verifyDisk() map[rollout.Subject]finding {
+// verifyDisk starts the repair of missing files, and returns all differences between the disk and the recorded
+// versions.
+func (d *driver) verifyDisk() map[rollout.Subject]diskDifference {
 	before := d.snapshot()
 	found := d.inspectDisk(before)
 	for subject, f := range found {
@@ -107,7 +118,7 @@ func (d *driver) verifyDisk() map[rollout.Subject]finding {
 		if is.Trial != nil || is.Unsure || is.Repair != was.Repair || !is.Settled.Is(was.Settled) {
 			delete(found, subject) // A task has changed the disk during the inspection.
 		} else if f.missing != "" && !is.Repair {
-			d.do(func(c *rollout.Core) { d.requestRepair(c, subject, f) })
+			d.dispatch(func(c *rollout.Core) { d.requestRepair(c, subject, f) })
 		}
 	}
 	select {
@@ -117,9 +128,10 @@ func (d *driver) verifyDisk() map[rollout.Subject]finding {
 	return found
 }
 
-// verifyDiskAtStart marks what the disk lacks before the core gets its first event, so that programs wait for the repair.
+// verifyDiskAtStart requests the repair of missing files before the core gets its first event, so that programs
+// do not start until the repair is done.
 func (d *driver) verifyDiskAtStart() {
-	var found map[rollout.Subject]finding
+	var found map[rollout.Subject]diskDifference
 	if err := d.base.InTime(func() { found = d.inspectDisk(d.snapshot()) }); err != nil {
 		d.base.Log.Warn("the disk does not answer, so the sets and releases of this node are not verified")
 		return
@@ -131,7 +143,7 @@ func (d *driver) verifyDiskAtStart() {
 	}
 }
 
-func (d *driver) requestRepair(c *rollout.Core, subject rollout.Subject, f finding) {
+func (d *driver) requestRepair(c *rollout.Core, subject rollout.Subject, f diskDifference) {
 	title := subject.Title(d.snapshot().Holdings[subject].Settled)
 	d.base.Log.Warn(base.OneLine("the node repairs " + title + ": " + f.missing))
 	c.Repair(subject)
@@ -145,15 +157,16 @@ func (r *releases) restoreArchives() (isIncomplete bool) {
 	}
 	for subject, h := range r.snapshot().Holdings {
 		name, v := subject.Name(), h.Settled
-		if subject.Kind() != rollout.Release || r.driver.refusal(subject) != "" || !slices.ContainsFunc(h.Kept, v.Is) ||
+		if subject.Kind() != rollout.Release || r.driver.subjectSkipReason(subject) != "" ||
+			!slices.ContainsFunc(h.Kept, v.Is) ||
 			r.hasArchive(name, v) {
 			continue
 		}
 		isIncomplete = true
 		now := r.snapshot()
-		rolledOut := latest(now.Rollouts, subject)
-		if !now.ready || h.Repair || !rolledOut.Complete().Is(v) {
-			continue // Adopt fetches the archive.
+		rolledOut := rolloutFor(now.Rollouts, subject)
+		if !now.isReady || h.Repair || !rolledOut.Complete().Is(v) {
+			continue // The Adopt task will fetch the archive.
 		}
 		if file, err := r.storeArchive(r.ctx, name, v, ""); err == nil {
 			file.Close()
@@ -163,7 +176,8 @@ func (r *releases) restoreArchives() (isIncomplete bool) {
 	return isIncomplete
 }
 
-// numberOfFolder returns the number of the release that has a folder, or 0 if the folder is of no release.
+// numberOfFolder returns the release number in a folder name of the form "releases/NUMBER", or 0 for any other
+// name.
 func numberOfFolder(folder string) int {
 	number, err := strconv.Atoi(filepath.Base(folder))
 	if err != nil || folder != folderOf(number) {

@@ -1,5 +1,3 @@
-// Package archive checks and unpacks the archive of a release: zip, or tar with or without gzip, zstd, xz or bzip2. It
-// writes nothing outside the new folder, and its memory does not grow with the size of the files.
 package archive
 
 import (
@@ -9,30 +7,32 @@ import (
 	"os"
 )
 
-// MaxEntries bounds the files, folders and links of an archive.
+// MaxEntries is the maximum number of files, folders and links in an archive.
 const MaxEntries = 1_000_000
 
-// MaxDepth bounds the components of a path in an archive, and of the target of a link. Each operation on a file walks
-// its whole path, so the time for nested folders grows with the square of their depth.
+// MaxDepth is the maximum number of components in an entry's path or a link's target. Each operation on a file
+// walks its whole path, so the time to unpack nested folders grows with the square of their depth.
 const MaxDepth = 128
 
-// ErrTooLarge says that the files have more than MaxBytes.
+// ErrTooLarge means that the total size of the unpacked files exceeds the limit.
 var ErrTooLarge = errors.New("the files are too large")
 
-// Options say how files are written.
+// Options control how Unpack writes files.
 type Options struct {
-	MaxBytes int64 // of all files together
-	UID, GID int   // of their owner; -1 leaves them
+	MaxBytes int64 // MaxBytes limits the total size of all files.
+	UID, GID int   // UID and GID become the owner of the files; -1 leaves that ID unchanged.
 }
 
-// Unpack makes the folder name in parent of an archive. If the archive has one folder at its top and nothing else, that folder is left out. The folder appears
-// whole or not at all; meanwhile it has the name that Unfinished returns.
+// Unpack extracts an archive into the new folder name below parent. If the archive has a single top-level
+// folder and nothing else, that level is stripped. The new folder appears atomically: Unpack works in the
+// temporary folder that TempName returns, and renames the result.
 func Unpack(ctx context.Context, archive *os.File, parent *os.Root, name string, o Options) error {
 	unfinished := Unfinished(name)
-	if err := errors.Join(Remove(parent, unfinished), parent.Mkdir(unfinished, 0o700)); err != nil { // no other user gets in before the end
+	// Mode 0700 keeps other users out until the extraction is complete.
+	if err := errors.Join(Remove(parent, unfinished), parent.Mkdir(unfinished, 0o700)); err != nil {
 		return err
 	}
-	defer Remove(parent, unfinished) // an error leaves it to the next try
+	defer Remove(parent, unfinished) // If the removal fails, the next attempt removes the folder.
 	if err := parent.Mkdir(unfinished+"/files", 0o755); err != nil {
 		return err
 	}
@@ -42,11 +42,12 @@ func Unpack(ctx context.Context, archive *os.File, parent *os.Root, name string,
 	}
 	defer root.Close()
 	t := &tree{ctx: ctx, root: root, Options: o}
-	if err := t.own(".", 0o755); err != nil {
+	if err := t.setOwnerAndMode(".", 0o755); err != nil {
 		return err
 	}
-	// Check refuses a tar without its end marker. Earlier releases took it, so a node may have to catch up with one.
-	if err := read(ctx, archive, t.add); err != nil && !errors.Is(err, errNoEndMarker) {
+	// Check rejects a tar archive without its end marker, but older daemons accepted such archives. Unpack
+	// accepts them too, because a node may have to catch up with such a release.
+	if err := readEntries(ctx, archive, t.add); err != nil && !errors.Is(err, errNoEndMarker) {
 		return err
 	}
 	top, err := t.finish()
@@ -59,7 +60,8 @@ func Unpack(ctx context.Context, archive *os.File, parent *os.Root, name string,
 	return parent.Rename(unfinished+"/files"+top, name)
 }
 
-// makeReadable opens a folder that only its owner may enter, as mktemp -d makes it, to the users of the programs.
+// makeReadable changes a folder to mode 0755 if only its owner has access, as after mktemp -d. The programs may
+// run as other users.
 func makeReadable(root *os.Root, folder string) error {
 	info, err := root.Stat(folder)
 	if err != nil || info.Mode()&0o077 != 0 {
@@ -68,15 +70,16 @@ func makeReadable(root *os.Root, folder string) error {
 	return root.Chmod(folder, 0o755)
 }
 
-// Unfinished returns the name that a folder has while it is unpacked.
+// TempName returns the temporary name that a folder has while it is being unpacked.
 func Unfinished(name string) string { return "." + name + ".tmp" }
 
-// Remove removes a folder with all in it, even folders that their owner may not write, such as the module cache of Go.
+// Remove removes a folder recursively, including read-only subfolders such as those of the Go module cache.
 func Remove(parent *os.Root, name string) error {
 	if parent.RemoveAll(name) == nil {
 		return nil
 	}
-	_ = fs.WalkDir(parent.FS(), name, func(path string, e fs.DirEntry, err error) error { // the second try reports what is left
+	// Make all folders writable. Errors are ignored here, because the second RemoveAll reports what remains.
+	_ = fs.WalkDir(parent.FS(), name, func(path string, e fs.DirEntry, err error) error {
 		if err == nil && e.IsDir() {
 			_ = parent.Chmod(path, 0o700)
 		}

@@ -57,7 +57,7 @@ func zipOf(names ...string) []byte {
 	return b.Bytes()
 }
 
-// unpack returns all that is on the disk afterwards, below and beside the parent folder.
+// unpack extracts an archive, and returns a listing of all files inside and next to the parent folder.
 func unpack(ctx context.Context, t *testing.T, data []byte) (string, error) {
 	dir, path := t.TempDir(), filepath.Join(t.TempDir(), "archive")
 	if err := errors.Join(os.WriteFile(path, data, 0o600), os.Mkdir(dir+"/parent", 0o755)); err != nil {
@@ -145,7 +145,7 @@ func TestRefused(t *testing.T) {
 	}
 }
 
-// FuzzUnpack: whatever the bytes are, all is in the new folder, or there is nothing.
+// FuzzUnpack checks that Unpack writes only inside the new folder, and leaves nothing behind after an error.
 func FuzzUnpack(f *testing.F) {
 	f.Add(tarOf("d/", "d/a=1", "b->d", "b/c=>d/a"))
 	f.Add(zipOf("a/b", "c"))

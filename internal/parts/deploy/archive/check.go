@@ -15,7 +15,7 @@ import (
 // those that only a file system shows, such as a link that leaves the release by way of another link.
 func Check(ctx context.Context, archive *os.File, maxBytes int64) error {
 	c := &checker{ctx: ctx, bytesLeft: maxBytes}
-	err := read(ctx, archive, func(e entry) error {
+	err := readEntries(ctx, archive, func(e entry) error {
 		if err := c.add(e); err != nil {
 			return fmt.Errorf("%s: %w", quote(e.name), err)
 		}
@@ -27,9 +27,9 @@ func Check(ctx context.Context, archive *os.File, maxBytes int64) error {
 	case c.top == "":
 		return errEmpty
 	case c.hasNoTop:
-		return c.leavesRoot
+		return c.rootEscapeErr
 	}
-	return cmp.Or(c.leavesTop, c.leavesRoot)
+	return cmp.Or(c.topEscapeErr, c.rootEscapeErr)
 }
 
 // checker remembers what Check needs to know of the entries so far.
@@ -37,11 +37,12 @@ type checker struct {
 	ctx       context.Context
 	entries   int
 	bytesLeft int64
-	top       string // the first component of the first name
-	hasNoTop  bool   // top is not the only thing at the top, or it is no folder
+	top       string // top is the first path component of the first entry.
+	hasNoTop  bool   // hasNoTop is true if the archive has no single top-level folder.
 
-	// leavesRoot and leavesTop are for the first link that leaves the archive, and the first that leaves top.
-	leavesRoot, leavesTop error
+	// rootEscapeErr describes the first symlink that points outside the archive, and topEscapeErr the first
+	// that points outside the top-level folder.
+	rootEscapeErr, topEscapeErr error
 }
 
 func (c *checker) add(e entry) error {
@@ -61,11 +62,11 @@ func (c *checker) add(e entry) error {
 	c.top = cmp.Or(c.top, first)
 	c.hasNoTop = c.hasNoTop || first != c.top || rest == "" && !e.mode.IsDir()
 	if e.mode&fs.ModeSymlink != 0 {
-		if c.leavesRoot == nil && leadsOut(name, e.target) {
-			c.leavesRoot = linkError(name, e.target)
+		if c.rootEscapeErr == nil && escapesRoot(name, e.target) {
+			c.rootEscapeErr = linkError(name, e.target)
 		}
-		if c.leavesTop == nil && leadsOut(rest, e.target) {
-			c.leavesTop = linkError(rest, e.target)
+		if c.topEscapeErr == nil && escapesRoot(rest, e.target) {
+			c.topEscapeErr = linkError(rest, e.target)
 		}
 	}
 	size, err := measure(c.ctx, e.content, c.bytesLeft)
@@ -80,7 +81,7 @@ func measure(ctx context.Context, content io.Reader, maxBytes int64) (int64, err
 	case ctx.Err() != nil:
 		return size, ctx.Err()
 	case err != nil:
-		return size, damaged(err)
+		return size, damagedError(err)
 	case size > maxBytes:
 		return size, ErrTooLarge
 	}

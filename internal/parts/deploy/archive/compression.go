@@ -19,7 +19,7 @@ import (
 // xz -9 needs.
 const maxWindow = 128 << 20
 
-// compression is named by the usual ending of its files.
+// compression identifies a compression format by its usual file extension.
 type compression string
 
 const (
@@ -30,12 +30,12 @@ const (
 	withBzip2    compression = ".bz2"
 )
 
-// compressionOf knows the compression of a file by its first bytes.
+// compressionOf detects the compression of a file from its first bytes.
 func compressionOf(file *os.File) compression {
 	switch {
 	case hasMagic(file, "\x1f\x8b"):
 		return withGzip
-	case hasMagic(file, "\x28\xb5\x2f\xfd", "\x50\x2a\x4d\x18"): // The second is the first frame of pzstd.
+	case hasMagic(file, "\x28\xb5\x2f\xfd", "\x50\x2a\x4d\x18"): // The second magic number starts files from pzstd.
 		return withZstd
 	case hasMagic(file, "\xfd7zXZ\x00"):
 		return withXZ
@@ -48,11 +48,12 @@ func compressionOf(file *os.File) compression {
 // hasMagic reports whether a file begins with one of the magic numbers.
 func hasMagic(file *os.File, magics ...string) bool {
 	var head [8]byte
-	n, _ := file.ReadAt(head[:], 0) // A shorter file has none, and a read error comes again.
+	// The error is ignored: a short file matches no magic number, and the next read repeats an I/O error.
+	n, _ := file.ReadAt(head[:], 0)
 	return slices.ContainsFunc(magics, func(magic string) bool { return strings.HasPrefix(string(head[:n]), magic) })
 }
 
-// decompress returns the content of a file from its beginning, without the compression.
+// decompress returns a reader for the decompressed content of a file, from its beginning.
 func decompress(ctx context.Context, file *os.File) (io.ReadCloser, error) {
 	var plain io.Reader
 	var err error
@@ -77,7 +78,7 @@ func decompress(ctx context.Context, file *os.File) (io.ReadCloser, error) {
 		plain = newFileReader(ctx, file)
 	}
 	if err != nil {
-		return nil, damaged(err)
+		return nil, damagedError(err)
 	}
 	return io.NopCloser(plain), nil
 }

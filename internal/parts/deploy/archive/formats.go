@@ -19,20 +19,23 @@ import (
 	"golang.org/x/text/encoding/charmap"
 )
 
-// maxPadding is how much may follow the end of a tar archive. It is read for the sake of the checksum behind it.
+// maxPadding is how many bytes are read after the end of a tar archive, to reach and verify the checksum of the
+// compression format.
 const maxPadding = 16 << 20
 
 // blockSize is the size of a tar header, and of each of the two blocks of zeros that end a tar archive.
 const blockSize = 512
 
-const formats = ".tar, .tar.gz, .tar.zst, .tar.xz, .tar.bz2 or .zip"
+const supportedFormats = ".tar, .tar.gz, .tar.zst, .tar.xz, .tar.bz2 or .zip"
 
-func damaged(err error) error { return fmt.Errorf("it is damaged, or no %s: %w", formats, err) }
+func damagedError(err error) error {
+	return fmt.Errorf("it is damaged, or no %s: %w", supportedFormats, err)
+}
 
 var errNoEndMarker = errors.New("it is cut off: the end of the tar archive is missing, so files may be missing too")
 
-// read calls add for each entry of an archive. It knows the format by the first bytes.
-func read(ctx context.Context, archive *os.File, add func(entry) error) error {
+// readEntries calls add for each entry of an archive. It detects the format from the first bytes.
+func readEntries(ctx context.Context, archive *os.File, add func(entry) error) error {
 	if isZip(archive) {
 		return readZip(archive, add)
 	}
@@ -84,26 +87,26 @@ func readTar(plain io.Reader, add func(entry) error) error {
 		if err == io.EOF {
 			break
 		}
-		if err != nil && !errors.Is(err, tar.ErrInsecurePath) { // add refuses it by its name.
-			return damaged(err)
+		if err != nil && !errors.Is(err, tar.ErrInsecurePath) { // The add callback rejects insecure paths itself.
+			return damagedError(err)
 		}
-		if h.Typeflag == tar.TypeXGlobalHeader { // git archive writes one.
+		if h.Typeflag == tar.TypeXGlobalHeader { // Skip the global header that git archive writes.
 			continue
 		}
 		e := entry{
-			name:     h.Name,
-			mode:     h.FileInfo().Mode(),
-			modified: h.ModTime,
-			target:   h.Linkname,
-			hard:     h.Typeflag == tar.TypeLink,
-			content:  r,
+			name:       h.Name,
+			mode:       h.FileInfo().Mode(),
+			modified:   h.ModTime,
+			target:     h.Linkname,
+			isHardLink: h.Typeflag == tar.TypeLink,
+			content:    r,
 		}
 		if err := addUnlessAppleDouble(e, h.Size, add); err != nil {
 			return err
 		}
 	}
 	if _, err := io.CopyN(io.Discard, plain, maxPadding); err != nil && err != io.EOF {
-		return damaged(err)
+		return damagedError(err)
 	}
 	if counter.zeros < blockSize {
 		return errNoEndMarker
@@ -119,28 +122,29 @@ func addUnlessAppleDouble(e entry, size int64, add func(entry) error) error {
 		return add(e)
 	}
 	content := bufio.NewReader(e.content)
-	if head, _ := content.Peek(len(magic)); string(head) != magic { // add meets a read error again.
+	// The error from Peek is ignored, because add gets the same error when it reads.
+	if head, _ := content.Peek(len(magic)); string(head) != magic {
 		e.content = content
 		return add(e)
 	}
 	if _, err := io.Copy(io.Discard, content); err != nil {
-		return damaged(err)
+		return damagedError(err)
 	}
 	return nil
 }
 
-// maxDirectory bounds the directory of a zip archive, which is held in memory.
+// maxDirectory limits the size of a zip archive's central directory, which is held in memory.
 const maxDirectory = 128 << 20
 
-// rationed reads a file until its ration is used up.
-type rationed struct {
-	file *os.File
-	left int64
+// limitedReaderAt reads from a file, and fails once the total of all reads exceeds a limit.
+type limitedReaderAt struct {
+	file      *os.File
+	remaining int64
 }
 
-func (r *rationed) ReadAt(p []byte, at int64) (int, error) {
-	r.left -= int64(len(p))
-	if r.left < 0 {
+func (r *limitedReaderAt) ReadAt(p []byte, at int64) (int, error) {
+	r.remaining -= int64(len(p))
+	if r.remaining < 0 {
 		return 0, errors.New("its list of files has more than 128 MB; use tar")
 	}
 	return r.file.ReadAt(p, at)
@@ -151,22 +155,23 @@ func openZip(archive *os.File) (*zip.Reader, error) {
 	if err != nil {
 		return nil, err
 	}
-	from := &rationed{file: archive, left: maxDirectory}
+	from := &limitedReaderAt{file: archive, remaining: maxDirectory}
 	r, err := zip.NewReader(from, info.Size())
 	if err != nil && !errors.Is(err, zip.ErrInsecurePath) {
 		return nil, err
 	}
-	from.left = math.MaxInt64
+	from.remaining = math.MaxInt64
 	return r, nil
 }
 
 func readZip(archive *os.File, add func(entry) error) error {
 	r, err := openZip(archive)
 	if err != nil {
-		return damaged(err)
+		return damagedError(err)
 	}
 	for _, f := range r.File {
-		if !strings.HasPrefix(f.Name, "__MACOSX/") { // the Finder adds it beside the folder at the top
+		// Skip the metadata folder that the macOS Finder adds next to the top-level folder.
+		if !strings.HasPrefix(f.Name, "__MACOSX/") {
 			if err := addZipped(f, add); err != nil {
 				return err
 			}
@@ -179,16 +184,17 @@ func addZipped(f *zip.File, add func(entry) error) error {
 	const unix, macOS, maxTarget = 3, 19, 4096
 	content, err := f.Open()
 	if err != nil {
-		return damaged(err)
+		return damagedError(err)
 	}
 	defer content.Close()
 	e := entry{name: f.Name, mode: f.Mode(), modified: f.Modified, content: content}
 	system := f.CreatorVersion >> 8
 	isFromUnix := system == unix || system == macOS
 	if !isFromUnix && !utf8.ValidString(e.name) {
-		e.name, _ = charmap.CodePage437.NewDecoder().String(e.name) // Each byte has a character.
+		e.name, _ = charmap.CodePage437.NewDecoder().String(e.name) // Decoding cannot fail: every byte is valid.
 	}
-	if !isFromUnix || e.mode.Perm() == 0 { // it has no modes, and may have backslashes
+	// An archive that was not made on Unix has no file modes, and may use backslashes as separators.
+	if !isFromUnix || e.mode.Perm() == 0 {
 		e.name = strings.ReplaceAll(e.name, `\`, "/")
 		e.mode = 0o644
 		if strings.HasSuffix(e.name, "/") || f.Mode().IsDir() {
@@ -199,7 +205,7 @@ func addZipped(f *zip.File, add func(entry) error) error {
 		target, err := io.ReadAll(io.LimitReader(content, maxTarget))
 		e.target = string(target)
 		if err != nil {
-			return damaged(err)
+			return damagedError(err)
 		}
 	}
 	return addUnlessAppleDouble(e, f.FileInfo().Size(), add)

@@ -82,9 +82,9 @@ func TestCheckRefuses(t *testing.T) {
 		archive []byte
 		want    error
 	}{
-		{"an absolute link", tarOf("a=1", "python->/usr/bin/python3"), errLeaves},
-		{"a link out of the top folder", tarOf("shop/.env->../.env"), errLeaves},
-		{"a path that leaves", zipOf("../odd"), errLeaves},
+		{"an absolute link", tarOf("a=1", "python->/usr/bin/python3"), errEscapes},
+		{"a link out of the top folder", tarOf("shop/.env->../.env"), errEscapes},
+		{"a path that leaves", zipOf("../odd"), errEscapes},
 		{"too much", tarOf("a="+strings.Repeat("x", 60), "b="+strings.Repeat("x", 60)), ErrTooLarge},
 		{"an empty folder", tarOf("./"), errEmpty},
 		{"cut between two files", tarOf("a=1", "b=2")[:2*blockSize], errNoEndMarker},
@@ -137,7 +137,7 @@ func TestSingleFile(t *testing.T) {
 	for _, tc := range []struct {
 		name    string
 		content []byte
-		want    string // the beginning of the files, of the error, or "archive"
+		want    string // want is a prefix of the file listing or of the error, or "archive".
 	}{
 		{"web", program, "web:755:#!/bin/sh"},
 		{"web-1.2", program, "web-1.2:755:#!/bin/sh"},

@@ -14,8 +14,8 @@ import (
 	"time"
 )
 
-// tarEndings has the compression that the name of a tar archive promises.
-var tarEndings = map[string]compression{
+// tarExtensions maps each file extension of a tar archive to the compression that it implies.
+var tarExtensions = map[string]compression{
 	".tar":    uncompressed,
 	".tar.gz": withGzip, ".tgz": withGzip,
 	".tar.zst": withZstd, ".tzst": withZstd,
@@ -23,21 +23,21 @@ var tarEndings = map[string]compression{
 	".tar.bz2": withBzip2, ".tbz2": withBzip2, ".tbz": withBzip2,
 }
 
-// zippedPrograms are the endings of zip archives that are run as they are.
+// zippedPrograms lists the extensions of zip files that are run directly and must not be unpacked.
 var zippedPrograms = []string{".jar", ".war", ".ear", ".pyz"}
 
-// endingOf returns the ending of a name in lower case, such as ".zip" or ".tar.gz".
-func endingOf(name string) string {
+// extensionOf returns the extension of a file name in lower case, such as ".zip" or ".tar.gz".
+func extensionOf(name string) string {
 	name = strings.ToLower(name)
-	ending := path.Ext(name)
-	if path.Ext(strings.TrimSuffix(name, ending)) == ".tar" {
-		return ".tar" + ending
+	extension := path.Ext(name)
+	if path.Ext(strings.TrimSuffix(name, extension)) == ".tar" {
+		return ".tar" + extension
 	}
-	return ending
+	return extension
 }
 
-// IsSingleFile reports whether a file is a release by itself, and no archive to unpack. It returns an error if the
-// content is not what the ending of the name promises: a failed download must not pass for a program.
+// IsSingleFile reports whether a file should be deployed as it is rather than unpacked. It returns an error if
+// the content does not match the extension of name, so that a failed download is not mistaken for a program.
 func IsSingleFile(ctx context.Context, file *os.File, name string) (bool, error) {
 	plain, err := decompress(ctx, file)
 	if err != nil {
@@ -46,43 +46,43 @@ func IsSingleFile(ctx context.Context, file *os.File, name string) (bool, error)
 	defer plain.Close()
 	head, err := bufio.NewReader(plain).Peek(blockSize)
 	if err != nil && err != io.EOF {
-		return false, damaged(err)
+		return false, damagedError(err)
 	}
 	if len(head) == 0 {
 		return false, errors.New("it is empty")
 	}
 
-	ending := endingOf(name)
-	packing := compressionOf(file)
-	mismatch := fmt.Errorf("it is damaged, or no %s: check how it was made, or correct its name", ending)
-	promised, promisesTar := tarEndings[ending]
+	extension := extensionOf(name)
+	actual := compressionOf(file)
+	mismatch := fmt.Errorf("it is damaged, or no %s: check how it was made, or correct its name", extension)
+	expected, expectsTar := tarExtensions[extension]
 	switch {
-	case promisesTar && (packing != promised || !isTar(head)), ending == ".zip" && !isZip(file):
+	case expectsTar && (actual != expected || !isTar(head)), extension == ".zip" && !isZip(file):
 		return false, mismatch
 	case isTar(head): // A folder that supervisorctl has packed may have any name.
 		return false, nil
-	case slices.Contains(zippedPrograms, ending):
+	case slices.Contains(zippedPrograms, extension):
 		if _, err := openZip(file); err != nil {
 			return false, mismatch
 		}
 		return true, nil
 	case isZip(file):
 		return false, nil
-	case strings.HasPrefix(ending, ".tar."), ending == ".7z", ending == ".rar":
-		return false, fmt.Errorf("%s is not read: pack it as %s", ending, formats)
-	case slices.Contains([]compression{withGzip, withZstd, withXZ, withBzip2}, compression(ending)):
-		if compression(ending) != packing {
+	case strings.HasPrefix(extension, ".tar."), extension == ".7z", extension == ".rar":
+		return false, fmt.Errorf("%s is not read: pack it as %s", extension, supportedFormats)
+	case slices.Contains([]compression{withGzip, withZstd, withXZ, withBzip2}, compression(extension)):
+		if compression(extension) != actual {
 			return false, mismatch
 		}
 	}
 	return true, nil
 }
 
-// Wrap writes a tar archive that has a single file, which is executable. A compressed file is decompressed, and loses
-// the ending of its compression.
+// Wrap writes a tar archive that contains file as its only entry, with mode 0755. A compressed file is
+// decompressed, and the compression's extension is removed from its name.
 func Wrap(ctx context.Context, to io.Writer, file *os.File, name string, maxBytes int64) error {
-	if ending := path.Ext(name); strings.EqualFold(ending, string(compressionOf(file))) {
-		name = strings.TrimSuffix(name, ending)
+	if extension := path.Ext(name); strings.EqualFold(extension, string(compressionOf(file))) {
+		name = strings.TrimSuffix(name, extension)
 	}
 	if name == "" || name == "." || name == ".." || strings.Contains(name, "/") {
 		return fmt.Errorf("%q is no name for a file", name)

@@ -17,27 +17,27 @@ import (
 
 // entry is a file, a folder or a link of an archive.
 type entry struct {
-	name     string
-	mode     fs.FileMode
-	modified time.Time
-	target   string // of a link
-	hard     bool   // it is a hard link
-	content  io.Reader
+	name       string
+	mode       fs.FileMode
+	modified   time.Time
+	target     string // target is the path that a symlink or hard link refers to.
+	isHardLink bool
+	content    io.Reader
 }
 
 // tree writes the entries of an archive below its root.
 type tree struct {
 	Options
-	ctx     context.Context
-	root    *os.Root
-	entries int
-	bytes   int64
-	links   bool   // there are symbolic links
-	dot     bool   // the archive was made of ".", so it has no folder at its top
-	folder  string // that is known to be there
+	ctx         context.Context
+	root        *os.Root
+	entries     int
+	bytes       int64
+	hasLinks    bool   // hasLinks is true once a symlink has been created.
+	hasDotEntry bool   // hasDotEntry is true if the archive lists ".", so no top-level folder is stripped.
+	lastFolder  string // lastFolder caches the folder that makeFolder handled last.
 }
 
-var errLeaves = errors.New("it leads out of the folder of the release")
+var errEscapes = errors.New("it leads out of the folder of the release")
 
 var errTooDeep = fmt.Errorf("a path in a release has at most %d levels; nest the folders less deeply", MaxDepth)
 
@@ -46,11 +46,11 @@ var errTooMany = fmt.Errorf("a release has at most %d files", MaxEntries)
 var errEmpty = errors.New("it has no files")
 
 func linkError(name, target string) error {
-	return fmt.Errorf("%q -> %q: %w; let prepare make such links", name, target, errLeaves)
+	return fmt.Errorf("%q -> %q: %w; let prepare make such links", name, target, errEscapes)
 }
 
-// leadsOut reports whether the text of a link's target is enough to see that it leaves the release.
-func leadsOut(name, target string) bool {
+// escapesRoot reports whether a symlink points outside the release, judging only by the text of its target.
+func escapesRoot(name, target string) bool {
 	return path.IsAbs(target) || !filepath.IsLocal(path.Join(path.Dir(name), target))
 }
 
@@ -75,12 +75,12 @@ func (t *tree) add(e entry) error {
 	return t.ctx.Err()
 }
 
-// validate refuses an entry that no release may have, whatever the other entries are.
+// validate rejects an entry that is invalid regardless of the other entries in the archive.
 func (e entry) validate() error {
 	name := path.Clean(e.name)
 	switch {
-	case !filepath.IsLocal(name), e.hard && !filepath.IsLocal(e.target):
-		return errLeaves
+	case !filepath.IsLocal(name), e.isHardLink && !filepath.IsLocal(e.target):
+		return errEscapes
 	case isTooDeep(name), isTooDeep(e.target):
 		return errTooDeep
 	case e.mode.IsDir():
@@ -99,18 +99,20 @@ func (t *tree) write(e entry) error {
 	}
 	name := path.Clean(e.name)
 	if e.mode.IsDir() {
-		t.dot = t.dot || name == "."
-		if err := errors.Join(t.count(), t.makeFolder(name)); err != nil {
+		t.hasDotEntry = t.hasDotEntry || name == "."
+		if err := errors.Join(t.countEntry(), t.makeFolder(name)); err != nil {
 			return err
 		}
-		return t.root.Chmod(name, e.mode.Perm()|0o700) // its owner must be able to fill it and to remove it
+		// The owner must be able to create files in the folder and to remove it.
+		return t.root.Chmod(name, e.mode.Perm()|0o700)
 	}
-	if err := errors.Join(t.count(), t.makeFolder(path.Dir(name))); err != nil {
+	if err := errors.Join(t.countEntry(), t.makeFolder(path.Dir(name))); err != nil {
 		return err
 	}
 	err := t.create(name, e)
-	if errors.Is(err, fs.ErrExist) { // as with tar, the later entry counts
-		t.folder, err = "", t.root.Remove(name)
+	if errors.Is(err, fs.ErrExist) { // As with tar, a later entry replaces an earlier entry of the same name.
+		t.lastFolder = ""
+		err = t.root.Remove(name)
 		if err == nil {
 			err = t.create(name, e)
 		}
@@ -118,7 +120,7 @@ func (t *tree) write(e entry) error {
 	return err
 }
 
-func (t *tree) count() error {
+func (t *tree) countEntry() error {
 	t.entries++
 	if t.entries > MaxEntries {
 		return errTooMany
@@ -126,47 +128,47 @@ func (t *tree) count() error {
 	return nil
 }
 
-// makeFolder makes a folder and those above it, which an archive need not list.
+// makeFolder creates a folder and its parents, which an archive need not list.
 func (t *tree) makeFolder(name string) error {
-	if name == "." || name == t.folder {
+	if name == "." || name == t.lastFolder {
 		return nil
 	}
 	err := t.root.Mkdir(name, 0o755)
 	if errors.Is(err, fs.ErrNotExist) {
-		if err = errors.Join(t.count(), t.makeFolder(path.Dir(name))); err == nil {
+		if err = errors.Join(t.countEntry(), t.makeFolder(path.Dir(name))); err == nil {
 			err = t.root.Mkdir(name, 0o755)
 		}
 	}
-	t.folder = name
+	t.lastFolder = name
 	if err == nil {
-		return t.own(name, 0o755)
+		return t.setOwnerAndMode(name, 0o755)
 	} else if errors.Is(err, fs.ErrExist) {
 		return nil
 	}
 	return err
 }
 
-// own gives a folder its owner and its mode, whatever the umask is.
-func (t *tree) own(name string, mode fs.FileMode) error {
+// setOwnerAndMode sets the owner and the mode of a folder, regardless of the umask.
+func (t *tree) setOwnerAndMode(name string, mode fs.FileMode) error {
 	return errors.Join(t.root.Lchown(name, t.UID, t.GID), t.root.Chmod(name, mode))
 }
 
 func (t *tree) create(name string, e entry) error {
-	if e.hard {
+	if e.isHardLink {
 		return t.root.Link(e.target, name)
 	}
 	if e.mode&fs.ModeSymlink != 0 {
 		if err := t.root.Symlink(e.target, name); err != nil {
 			return err
 		}
-		t.links = true
+		t.hasLinks = true
 		return t.root.Lchown(name, t.UID, t.GID)
 	}
 	f, err := t.root.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
 		return err
 	}
-	if _, err = io.Copy(struct{ io.Writer }{f}, counting{content: e.content, tree: t}); err == nil {
+	if _, err = io.Copy(struct{ io.Writer }{f}, countingReader{content: e.content, tree: t}); err == nil {
 		err = errors.Join(f.Chown(t.UID, t.GID), f.Chmod(e.mode.Perm()))
 	}
 	if err = errors.Join(err, f.Close()); err != nil {
@@ -175,13 +177,14 @@ func (t *tree) create(name string, e entry) error {
 	return t.root.Chtimes(name, time.Time{}, e.modified)
 }
 
-// counting reads the content of a file until the tree is too large, or its work is called off.
-type counting struct {
+// countingReader reads the content of an entry. It fails when the tree exceeds MaxBytes or the context is
+// canceled.
+type countingReader struct {
 	content io.Reader
 	*tree
 }
 
-func (c counting) Read(p []byte) (int, error) {
+func (c countingReader) Read(p []byte) (int, error) {
 	n, err := c.content.Read(p)
 	c.bytes += int64(n)
 	switch {
@@ -190,12 +193,13 @@ func (c counting) Read(p []byte) (int, error) {
 	case err == nil:
 		return n, c.ctx.Err()
 	case err != io.EOF:
-		err = damaged(err)
+		err = damagedError(err)
 	}
 	return n, err
 }
 
-// finish returns the folder that becomes the release, as "" or "/NAME", and checks that no link leaves it.
+// finish returns the subfolder that becomes the release, as "" or "/NAME", and checks that no symlink points
+// outside it.
 func (t *tree) finish() (top string, err error) {
 	dir, err := t.root.Open(".")
 	if err != nil {
@@ -206,10 +210,10 @@ func (t *tree) finish() (top string, err error) {
 	if len(entries) == 0 {
 		return "", errEmpty
 	}
-	if len(entries) == 1 && entries[0].IsDir() && !t.dot {
+	if len(entries) == 1 && entries[0].IsDir() && !t.hasDotEntry {
 		top = "/" + entries[0].Name()
 	}
-	if !t.links {
+	if !t.hasLinks {
 		return top, nil
 	}
 	release, err := t.root.OpenRoot("." + top)
@@ -220,7 +224,8 @@ func (t *tree) finish() (top string, err error) {
 	return top, checkLinks(t.ctx, release, ".")
 }
 
-// checkLinks follows each link, because a link that looks harmless may lead through another one. It takes names as they are, which fs.WalkDir does not.
+// checkLinks resolves every symlink below folder, because a harmless-looking link may escape through another
+// link. It does not use fs.WalkDir, which rejects names that are not valid UTF-8.
 func checkLinks(ctx context.Context, release *os.Root, folder string) error {
 	dir, err := release.Open(folder)
 	if err != nil {
@@ -233,7 +238,7 @@ func checkLinks(ctx context.Context, release *os.Root, folder string) error {
 		case err != nil:
 		case ctx.Err() != nil:
 			err = ctx.Err()
-		case isTooDeep(name): // Entries that were written through links lie deeper than their names tell.
+		case isTooDeep(name): // Entries written through symlinks can be deeper than their names suggest.
 			err = fmt.Errorf("%s: %w", quote(name), errTooDeep)
 		case e.IsDir():
 			err = checkLinks(ctx, release, name)
@@ -241,7 +246,7 @@ func checkLinks(ctx context.Context, release *os.Root, folder string) error {
 			target, _ := release.Readlink(name)
 			_, failed := release.Stat(name)
 			inside := failed == nil || errors.Is(failed, fs.ErrNotExist) || errors.Is(failed, syscall.ENOTDIR)
-			if !inside || leadsOut(name, target) {
+			if !inside || escapesRoot(name, target) {
 				err = linkError(name, target)
 			}
 		}

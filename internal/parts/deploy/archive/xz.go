@@ -11,7 +11,8 @@ import (
 	"github.com/ulikunitz/xz/lzma"
 )
 
-// Sizes from the specification of the .xz format. All parts of a file begin at a multiple of xzAlignment.
+// These sizes come from the specification of the .xz format. All parts of a file begin at a multiple of
+// xzAlignment.
 const xzAlignment, maxXZHeader = 4, 1024
 
 var errLargeDictionary = fmt.Errorf("it needs more than %d MiB of memory to unpack: compress it with xz -9 or less",
@@ -36,10 +37,10 @@ func checkXZ(r *bufio.Reader) error {
 		if word := data[:xzAlignment]; binary.LittleEndian.Uint32(word) != 0 { // Zeros may follow the footer.
 			endsWithFooter = bytes.HasSuffix(word, []byte("YZ"))
 		}
-		_, _ = r.Discard(xzAlignment) // The bytes are in the buffer.
+		_, _ = r.Discard(xzAlignment) // Discard cannot fail, because Peek has buffered the bytes.
 	}
 	if !endsWithFooter {
-		return damaged(io.ErrUnexpectedEOF)
+		return damagedError(io.ErrUnexpectedEOF)
 	}
 	return nil
 }
@@ -47,7 +48,7 @@ func checkXZ(r *bufio.Reader) error {
 // dictionarySize returns the size that the block header at the beginning of data asks for, or 0 if there is no header.
 func dictionarySize(data []byte) int64 {
 	const hasCompressedSize, hasPlainSize, lzma2Filter = 0x40, 0x80, 0x21
-	end, flags := int(data[0])*xzAlignment, data[1] // The checksum follows at end.
+	end, flags := int(data[0])*xzAlignment, data[1] // The header's CRC32 starts at the offset end.
 	if end == 0 || end+crc32.Size > len(data) || flags&^(hasCompressedSize|hasPlainSize) != 0 {
 		return 0
 	}
@@ -61,7 +62,7 @@ func dictionarySize(data []byte) int64 {
 		}
 	}
 	filter, _ := binary.ReadUvarint(fields)
-	var properties [2]byte // The first is their length.
+	var properties [2]byte // The first byte is the length of the filter properties.
 	if _, err := io.ReadFull(fields, properties[:]); err != nil || filter != lzma2Filter {
 		return 0
 	}

@@ -26,8 +26,9 @@ func (b *backoff) start() {
 	}
 }
 
-// retryCatchUps lets a node that is behind try again and again. No timer runs while the node is not behind. The pauses
-// start anew once the programs have started, because prepare may need one of them.
+// retryCatchUps retries with backoff while this node has failed to install a version that the cluster uses. No
+// timer runs while the node is up to date. The backoff is reset once the programs have started, because the
+// prepare command may need one of them.
 func (d *driver) retryCatchUps() {
 	var timer backoff
 	for started := d.base.Started; ; {
@@ -50,15 +51,16 @@ func (d *driver) retryCatchUps() {
 			timer = backoff{}
 		case <-timer.due:
 			timer.due = nil
-			d.do((*rollout.Core).Retry)
+			d.dispatch((*rollout.Core).Retry)
 		case <-d.ctx.Done():
 			return
 		}
 	}
 }
 
-// keepArchives restores missing archives at the start, after each verification of the disk, and then with backoff.
-func (r *releases) keepArchives() {
+// maintainArchives fetches missing release archives at startup and after each verification of the disk. It
+// retries with backoff.
+func (r *releases) maintainArchives() {
 	var timer backoff
 	for {
 		if r.restoreArchives() {
@@ -76,8 +78,8 @@ func (r *releases) keepArchives() {
 	}
 }
 
-// describeCatchUp returns a clause that says why the programs of this node have not started, or "" if no catch-up
-// holds them back.
+// describeCatchUp returns a clause that names the version which this node must install before it starts its
+// programs. It returns "" if the programs are not waiting for a version.
 func (d *driver) describeCatchUp() string {
 	select {
 	case <-d.base.CaughtUp:
@@ -93,14 +95,14 @@ func (d *driver) describeCatchUp() string {
 	return ""
 }
 
-// problems tells doctor which nodes do not have the complete version of a set or a release.
+// problems returns, for the doctor command, the nodes that lack the current version of a set or a release.
 func (p *Part) problems() (found []doctor.Problem) {
-	add := func(severity doctor.Severity, problem, cure string) {
+	add := func(severity doctor.Severity, problem, hint string) {
 		found = append(found, doctor.Problem{
 			Severity: severity,
 			Check:    doctor.Behind,
 			Problem:  base.OneLine(problem),
-			Cure:     cure,
+			Cure:     hint,
 		})
 	}
 	if reason := p.describeCatchUp(); reason != "" {
@@ -111,21 +113,21 @@ func (p *Part) problems() (found []doctor.Problem) {
 	p.mu.Lock()
 	now, others := p.snapshot(), p.core.NodesBehind()
 	p.mu.Unlock()
-	const cure = "remove the cause; the node tries again by itself, and at once after supervisorctl reread there"
+	const hint = "remove the cause; the node tries again by itself, and at once after supervisorctl reread there"
 	for _, r := range now.Rollouts {
 		h := now.Holdings[r.Subject]
 		f := findings[r.Subject]
 		title := r.Subject.Title(r.Complete())
 		switch {
 		case h.Behind != "":
-			add(doctor.Error, "this node cannot take "+title+": "+h.Behind, cure)
+			add(doctor.Error, "this node cannot take "+title+": "+h.Behind, hint)
 		case f.missing != "":
 			add(doctor.Error, "this node lacks "+title+": "+f.missing, "wait until the node has repaired it")
 		case f.changed != "":
-			add(doctor.Error, "this node does not use "+title+": "+f.changed, f.cure)
+			add(doctor.Error, "this node does not use "+title+": "+f.changed, f.hint)
 		}
 		for _, node := range slices.Sorted(maps.Keys(others[r.Subject])) {
-			add(doctor.Error, node+" cannot take "+title+": "+others[r.Subject][node], cure)
+			add(doctor.Error, node+" cannot take "+title+": "+others[r.Subject][node], hint)
 			found[len(found)-1].At = p.identifier(node)
 		}
 	}

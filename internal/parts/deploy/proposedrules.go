@@ -11,10 +11,10 @@ import (
 	"github.com/supvisors/supvisors/internal/daemon/base"
 )
 
-// proposeRules puts the rules of a set in force before its programs exist on any node. The settled rules remain as
-// their fallback until the set is settled or withdrawn.
+// proposeRules loads the Supvisors rules of a new set before its programs exist on any node. The committed
+// rules remain as a fallback until the set is committed or rolled back.
 func (s *sets) proposeRules(ctx context.Context, name string, v rollout.Version) error {
-	if err := s.point(name, base.ProposedFile, v); err != nil {
+	if err := s.pointToVersion(name, base.ProposedFile, v); err != nil {
 		return err
 	}
 	paths, err := config.Set{Dir: s.dir(name, v)}.Files(config.RulesEnding)
@@ -27,7 +27,7 @@ func (s *sets) proposeRules(ctx context.Context, name string, v rollout.Version)
 	return nil
 }
 
-// reloadRules reads all rules files again, and waits until the cluster core goes by them.
+// reloadRules reads all rules files again, and waits until the cluster core uses them.
 func (s *sets) reloadRules(ctx context.Context) error {
 	c := s.base.Cluster
 	if c == nil {
@@ -39,21 +39,22 @@ func (s *sets) reloadRules(ctx context.Context) error {
 	return c.AwaitRules(ctx)
 }
 
-// withdrawRules ends what proposeRules has begun, if the set was not settled meanwhile.
+// withdrawRules unloads the rules that proposeRules loaded, unless the set has been committed since.
 func (s *sets) withdrawRules(name string) error {
 	err := s.removePointer(name, base.ProposedFile)
 	c := s.base.Cluster
 	if c == nil || !c.Rules.HasProposed() {
 		return err
 	}
-	// A mistake in the node's own files fails the reload, and must not keep withdrawn rules in force.
+	// An error in the node's own rules files makes the reload fail. The withdrawn rules must be dropped even
+	// then.
 	if err != nil || c.Rules.Reload() != nil {
 		c.Rules.DropProposed()
 	}
 	return err
 }
 
-// isProposedBy reports whether the proposed rules are those of a roll-out that still runs.
+// isProposedBy reports whether the set's uncommitted rules belong to r, and r is still running.
 func (s *sets) isProposedBy(r rollout.Rollout) bool {
 	proposed := s.readPointer(r.Subject.Name(), base.ProposedFile)
 	return !r.Phase.Ended() && proposed == strconv.Itoa(r.To.Number)
@@ -72,7 +73,7 @@ func (s *sets) withdrawStaleRules(r rollout.Rollout) error {
 func (s *sets) withdrawLeftoverRules(saved rollout.Saved) {
 	for _, set := range base.KeptSets(s.base.Config, base.ProposedFile) {
 		subject := rollout.Of(rollout.Set, set.Name)
-		if saved.Holdings[subject].Untidy && s.isProposedBy(latest(saved.Rollouts, subject)) {
+		if saved.Holdings[subject].Untidy && s.isProposedBy(rolloutFor(saved.Rollouts, subject)) {
 			continue
 		}
 		if err := s.withdrawRules(set.Name); err != nil {

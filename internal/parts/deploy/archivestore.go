@@ -43,7 +43,7 @@ func (r *releases) storeArchive(ctx context.Context, name string, v rollout.Vers
 	}
 	if err != nil {
 		file.Close()
-		_ = os.Remove(file.Name()) // The next start removes it otherwise.
+		_ = os.Remove(file.Name()) // If this fails, the next start of the daemon removes the file.
 		return nil, err
 	}
 	return file, nil
@@ -52,12 +52,13 @@ func (r *releases) storeArchive(ctx context.Context, name string, v rollout.Vers
 // partialArchives is the pattern for the names of archives that are still being fetched.
 const partialArchives = "fetch-*.tmp"
 
-// removePartialArchives removes what a killed daemon was fetching. No task may be running.
+// removePartialArchives removes the incomplete downloads of a daemon that was killed. It must not be called
+// while a task runs.
 func (r *releases) removePartialArchives(name string) {
 	entries, _ := os.ReadDir(r.path(name, "")) // There may be no folder yet.
 	for _, entry := range entries {
 		if isPartial, _ := filepath.Match(partialArchives, entry.Name()); isPartial {
-			_ = os.Remove(r.path(name, entry.Name())) // The next start tries again.
+			_ = os.Remove(r.path(name, entry.Name())) // If this fails, the next start of the daemon tries again.
 		}
 	}
 }

@@ -1,0 +1,53 @@
+package deploy
+
+import (
+	"context"
+	"slices"
+
+	"github.com/supvisors/supvisors/internal/cluster/rollout"
+)
+
+// This file keeps the reported result of a roll-out accurate while some nodes still run an older version of the
+// daemon.
+
+// completeOrder fills in the affected processes of a roll-out request that came from an older daemon. It runs
+// on the Master.
+func (d *driver) completeOrder(ctx context.Context, o *rollout.Order) {
+	// The timeout leaves time to respond, because the requesting node waits only slightly longer than
+	// masterWait.
+	ctx, cancel := context.WithTimeout(ctx, masterWait/2)
+	defer cancel()
+	q := preflightRequest{Subject: o.Subject, Version: o.To, Source: o.Source, Again: o.Again}
+	preflights, failures := callNodes(ctx, d, o.Nodes, preflightPath, d.localPreflight, q)
+	isComplete := len(failures) == 0
+	for _, s := range preflights {
+		isComplete = isComplete && len(s.Errors) == 0
+	}
+	// If any node failed the check, the scope stays unset and the roll-out ends with a warning.
+	if isComplete {
+		setScope(o, preflights, d.view())
+	}
+}
+
+// withMissingProcesses adds the processes that should be running but are not to a finished roll-out, if an
+// older Master did not check for them. This node does not start them, because only the Master may.
+func (d *driver) withMissingProcesses(ctx context.Context, r rollout.Rollout) rollout.Rollout {
+	if r.Phase != rollout.Done || r.HasScope || d.view() == nil || d.subjectSkipReason(r.Subject) != "" {
+		return r
+	}
+	specs := d.affectedSpecs(d.kinds[r.Subject.Kind()], r.Subject)
+	local := preflightResult{Scope: d.scopeOf(specs, d.rulesInForce())}
+	order := rollout.Order{Subject: r.Subject}
+	setScope(&order, map[string]preflightResult{d.base.NodeName(): local}, d.view())
+	d.awaitProcessesKnown(ctx, r.Nodes, order.Scope)
+
+	scope := newNameSet(order.Scope)
+	failing := slices.Clone(r.Failing)
+	for _, m := range d.view().MissingForRollout() {
+		if scope.has(m.Process) {
+			failing = append(failing, missingProcess{Name: m.Process.String(), Reason: m.Reason}.String())
+		}
+	}
+	r.Failing = limitLines(failing)
+	return r
+}

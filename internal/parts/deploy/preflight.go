@@ -1,0 +1,253 @@
+package deploy
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/api"
+	"github.com/supvisors/supvisors/internal/caller"
+	"github.com/supvisors/supvisors/internal/cluster/rollout"
+	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/supervisor"
+	"github.com/supvisors/supvisors/rpc"
+)
+
+const (
+	// masterWait is how long a request for a roll-out waits until the Master has received the state of all
+	// nodes.
+	masterWait = 15 * time.Second
+	// preflightTimeout is how long a node may take to fetch and check a set.
+	preflightTimeout = 2 * time.Minute
+)
+
+func failedFault(format string, args ...any) error {
+	return rpc.NewFault(rpc.Failed, fmt.Sprintf(format, args...))
+}
+
+// preflightRequest asks a node to check a version before the roll-out starts.
+type preflightRequest struct {
+	Subject rollout.Subject `json:"subject"`
+	Version rollout.Version `json:"version"`
+	Source  string          `json:"source"`
+	// ReusesVersion is true for a rollback to a release that was deployed before.
+	Again bool `json:"again,omitempty"`
+}
+
+// preflightResult describes what a new version would change on one node.
+type preflightResult struct {
+	// SkipReason is the reason why the node does not take part, or "" if it does.
+	Refusal  string   `json:"refusal,omitempty"`
+	Errors   []string `json:"errors,omitempty"`
+	Warnings []string `json:"warnings,omitempty"`
+	// MinNumber is the lowest version number above all those that exist on the node.
+	Least  int            `json:"least,omitempty"`
+	Steps  []api.PlanStep `json:"steps,omitempty"`
+	Limits []config.Limit `json:"limits,omitempty"`
+	Rules  []ruleChange   `json:"rules,omitempty"`
+	Scope  processScope   `json:"scope,omitzero"`
+
+	// Autostarted lists the programs of a set that the node starts by itself although the cluster manages them.
+	Autostarted []autostartedProgram `json:"autostarted,omitempty"`
+
+	// Migrates reports whether the node has a prepare_once command. It is nil for a set, and in responses from
+	// older daemons.
+	Migrates *bool `json:"migrates,omitempty"`
+	// LacksFolder and LacksArchive report which files of a rollback's target release are missing on the node.
+	LacksFolder  bool `json:"lacks_folder,omitempty"`
+	LacksArchive bool `json:"lacks_archive,omitempty"`
+}
+
+func (d *driver) localPreflight(ctx context.Context, q preflightRequest) preflightResult {
+	if reason := d.subjectSkipReason(q.Subject); reason != "" {
+		return preflightResult{Refusal: reason}
+	}
+	if err := d.authorize(caller.From(ctx), q.Subject); err != nil {
+		return preflightResult{Errors: []string{rpc.AsFault(err).Text}}
+	}
+	k := d.kinds[q.Subject.Kind()]
+	found := k.preflight(ctx, q)
+	// For a set, preflight has already filled in the scope, because the set's processes are known only during
+	// planning.
+	if q.Subject.Kind() == rollout.Release {
+		found.Scope = d.scopeOf(d.affectedSpecs(k, q.Subject), d.rulesInForce())
+	}
+	return found
+}
+
+// draftOrder is a roll-out request together with the results of its preflight check on all nodes.
+type draftOrder struct {
+	rollout.Order
+	// preflights holds the result of each node that takes part.
+	preflights       map[string]preflightResult
+	errors, warnings nodeMessages
+}
+
+// preflightCluster checks a version on all nodes, and chooses the nodes that take part in its roll-out.
+func (d *driver) preflightCluster(
+	ctx context.Context, c clusterStatus, q preflightRequest, o api.RolloutOptions,
+) (*draftOrder, error) {
+	ctx, cancel := context.WithTimeout(ctx, preflightTimeout)
+	defer cancel()
+	preflights, missing := callNodes(ctx, d, slices.Collect(maps.Keys(c.nodes)), preflightPath, d.localPreflight, q)
+	maps.Copy(missing, c.unreachable)
+	t := &draftOrder{
+		preflights: preflights,
+		Order: rollout.Order{
+			Subject:  q.Subject,
+			To:       q.Version,
+			Again:    q.Again,
+			Source:   q.Source,
+			Parallel: o.Parallel,
+			Soak:     o.Soak,
+			By:       caller.From(ctx),
+		},
+	}
+	for _, node := range slices.Sorted(maps.Keys(missing)) {
+		if fault := rpc.AsFault(missing[node]); fault.Code == rpc.Forbidden {
+			return nil, fault
+		}
+		switch {
+		case errors.Is(missing[node], errForeignCluster) && node == c.master:
+			return nil, failedFault("the Master %s cannot lead this roll-out, because %v", node, errForeignCluster)
+		case o.WithoutMissing:
+			t.warnings.add(node, "it is left out: "+missing[node].Error())
+		case errors.Is(missing[node], errForeignCluster):
+			t.errors.add(node, errForeignCluster.Error()+"; --without-missing leaves it out")
+		default:
+			t.errors.add(node, "it does not answer: "+missing[node].Error()+"; --without-missing leaves it out")
+		}
+	}
+	var skipReasons nodeMessages
+	for _, node := range slices.Sorted(maps.Keys(preflights)) {
+		s := preflights[node]
+		if s.Refusal != "" {
+			skipReasons.add(node, s.Refusal)
+			delete(preflights, node)
+			continue
+		}
+		t.Nodes = append(t.Nodes, node)
+		t.To.Number = max(t.To.Number, s.Least)
+		t.errors.add(node, s.Errors...)
+		t.warnings.add(node, s.Warnings...)
+	}
+	first := slices.Index(t.Nodes, o.First)
+	switch {
+	case len(t.Nodes) == 0:
+		return nil, failedFault("no node takes part; %s", strings.Join(skipReasons.lines(), "; "))
+	case o.First != "" && first < 0:
+		return nil, failedFault("%s cannot be the first: the nodes that take part are %s", o.First,
+			strings.Join(t.Nodes, ", "))
+	case first > 0:
+		t.Nodes = slices.Insert(slices.Delete(t.Nodes, first, first+1), 0, o.First)
+	}
+	setScope(&t.Order, preflights, d.view())
+	return t, nil
+}
+
+// nodeMessages collects errors or warnings by node. Nodes with the same message share one line of output.
+type nodeMessages struct {
+	texts []string
+	nodes map[string][]string
+}
+
+func (r *nodeMessages) add(node string, texts ...string) {
+	for _, text := range texts {
+		if r.nodes == nil {
+			r.nodes = map[string][]string{}
+		}
+		if r.nodes[text] == nil {
+			r.texts = append(r.texts, text)
+		}
+		if !slices.Contains(r.nodes[text], node) {
+			r.nodes[text] = append(r.nodes[text], node)
+		}
+	}
+}
+
+func (r *nodeMessages) lines() (lines []string) {
+	for _, text := range r.texts {
+		lines = append(lines, strings.Join(r.nodes[text], ", ")+": "+text)
+	}
+	return lines
+}
+
+// beginRequest asks the Master to start a roll-out or, if Abort is set, to abort and roll back the subject's
+// running roll-out.
+type beginRequest struct {
+	Order rollout.Order `json:"order"`
+	Epoch int           `json:"epoch"`
+	Abort bool          `json:"abort,omitempty"`
+}
+
+type beginResponse struct {
+	Rollout rollout.Rollout `json:"rollout"`
+	Fault   *rpc.Fault      `json:"fault,omitempty"`
+}
+
+// submitToMaster sends a request to start or abort a roll-out to the Master, and writes it to the audit log.
+func (d *driver) submitToMaster(ctx context.Context, q beginRequest) (rollout.Rollout, error) {
+	master := d.members(d.view()).master
+	if master == "" {
+		return rollout.Rollout{}, failedFault("the cluster has no Master; supervisorctl sstate says why")
+	}
+	response, cancel := context.WithTimeout(rpc.Whole(ctx), masterWait+peerTimeout)
+	defer cancel()
+	v, err := callNode(response, d, master, beginPath, d.handleBegin, q)
+	switch {
+	case err != nil:
+		return v.Rollout, failedFault("the Master %s does not answer: %v; the roll-out may have begun", master, err)
+	case v.Fault != nil:
+		return v.Rollout, v.Fault
+	}
+	r, verb := v.Rollout, "roll out"
+	if q.Abort {
+		verb = "withdraw"
+	}
+	d.base.Acted(ctx, fmt.Sprintf("%s %s (%s)", verb, r.Subject.Title(r.To),
+		strings.TrimSpace(r.To.File+" sha256:"+r.To.UserSum())), "begun", false)
+	return r, nil
+}
+
+func (d *driver) handleBegin(ctx context.Context, q beginRequest) (v beginResponse) {
+	// An abort has no preflight check, and older daemons forward it with a weaker permission check, so
+	// authorize it here.
+	if q.Abort && d.subjectSkipReason(q.Order.Subject) == "" {
+		if err := d.authorize(caller.From(ctx), q.Order.Subject); err != nil {
+			return beginResponse{Fault: rpc.AsFault(err)}
+		}
+	}
+	ctx, cancel := context.WithTimeout(ctx, masterWait)
+	defer cancel()
+	if !q.Abort && !q.Order.HasScope {
+		d.completeOrder(ctx, &q.Order)
+	}
+	d.wake()
+	// After a timeout, the call to the core below returns the reason why the roll-out cannot start.
+	_, _ = d.await(ctx, func(now *snapshot) bool { return now.isActiveMaster || q.Abort })
+	err := supervisor.ErrEnding
+	d.dispatch(func(c *rollout.Core) {
+		if q.Abort {
+			v.Rollout, err = c.Abort(q.Order.Subject, q.Order.By)
+		} else {
+			v.Rollout, err = c.Begin(q.Order, q.Epoch, time.Now())
+		}
+	})
+	if err != nil {
+		v.Fault = asFault(err)
+	}
+	return v
+}
+
+// asFault converts an error to an RPC fault. Temporary conflicts get the code STILL_RUNNING, so that clients
+// can retry.
+func asFault(err error) *rpc.Fault {
+	if _, busy := errors.AsType[*rollout.BusyError](err); busy || errors.Is(err, rollout.ErrOvertaken) {
+		return rpc.NewFault(rpc.StillRunning, err.Error())
+	}
+	return rpc.NewFault(rpc.Failed, err.Error())
+}

@@ -1,0 +1,121 @@
+package deploy
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/supvisors/supvisors/internal/api"
+	"github.com/supvisors/supvisors/internal/caller"
+	"github.com/supvisors/supvisors/internal/cluster/rollout"
+)
+
+// This file has both sides of a rollback. DeployBack handles a user's request to roll back a release (planSet does
+// that for a set). driver.rollback restores the previous version on one node after a roll-out failed or was aborted.
+
+// rollback carries out the Rollback task on this node: it activates the previous version, and restarts the
+// processes that ran before the trial.
+func (d *driver) rollback(ctx context.Context, k subjectKind, t rollout.Task) error {
+	subject := t.Rollout.Subject
+	d.mu.Lock()
+	ran := d.runningBefore[subject]
+	delete(d.runningBefore, subject)
+	d.mu.Unlock()
+	if ran == nil {
+		ran = d.runningProcesses()
+	}
+	before := d.allProcesses()
+	ranInTrial := d.runningProcesses()
+	trial := d.newTrial(ctx, true, ran)
+	defer trial.close()
+	err := k.activate(t, trial.Trial)
+	if err != nil {
+		err = unchangedError{err}
+	} else {
+		restoreReaders(ctx, k, subject.Name(), trial.Trial)
+	}
+	err = errors.Join(err, k.commit(t))
+	// A node that is still catching up at startup does not yet run managed processes.
+	if d.snapshot().isReady {
+		d.restoreManaged(ctx, before, ran)
+		// While the whole roll-out is rolling back, the Master's Launch task starts these processes instead.
+		if t.Rollout.Phase != rollout.Reverting {
+			d.startReplacements(ctx, &t.Rollout, before, ranInTrial)
+		}
+	}
+	return errors.Join(err, d.explainFailure(trial.Soak(ctx, 0)))
+}
+
+// unchangedError marks an error as rollout.ErrUnchanged, and keeps its text.
+type unchangedError struct{ error }
+
+func (e unchangedError) Unwrap() []error { return []error{e.error, rollout.ErrUnchanged} }
+
+// DeployBack implements api.Rollouts. It starts the rollback of a release to the given number, or to the
+// previous release if number is 0. Each node then carries it out as a roll-out of that earlier version.
+func (p *Part) DeployBack(ctx context.Context, name string, number int, o api.RolloutOptions) (api.Rollout, error) {
+	subject := rollout.Of(rollout.Release, name)
+	c := p.collectStatus(ctx)
+	terms, err := c.releaseTerms(name)
+	if err != nil {
+		return api.Rollout{}, err
+	}
+	if err := terms.authorize(ctx, name); err != nil {
+		return api.Rollout{}, err
+	}
+	q, err := p.draftRollback(ctx, c, subject, number, o)
+	if err != nil {
+		return api.Rollout{}, err
+	}
+	r, err := p.submitToMaster(ctx, q)
+	display := api.RolloutOf(r)
+	if last := rolloutFor(c.rollouts, subject); err == nil && number == 0 && wasRolledBack(last) {
+		warning := fmt.Sprintf("warning: no node has used %s, so this rollback replaces %s", subject.Title(last.To),
+			subject.Title(last.Complete()))
+		display.Lines = slices.Insert(display.Lines, 0, warning)
+	}
+	return display, err
+}
+
+// wasRolledBack reports whether the roll-out of a new version ended in a rollback, successful or not.
+func wasRolledBack(r rollout.Rollout) bool {
+	return !r.Again && (r.Phase == rollout.Back || r.Phase == rollout.Failed)
+}
+
+// draftRollback returns the request that rolls a release back. If a roll-out of the release is still running,
+// the request aborts that roll-out.
+func (p *Part) draftRollback(
+	ctx context.Context, c clusterStatus, subject rollout.Subject, number int, o api.RolloutOptions,
+) (beginRequest, error) {
+	last := rolloutFor(c.rollouts, subject)
+	if last.Phase != 0 && !last.Phase.Ended() {
+		return beginRequest{Order: rollout.Order{Subject: subject, By: caller.From(ctx)}, Abort: true}, nil
+	}
+	if number == 0 && wasRolledBack(last) && last.Turn > 0 {
+		return beginRequest{}, refuseSecondRollback(last)
+	}
+	v, err := c.earlierVersion(subject, number)
+	// Rolling back the first release needs no retained version: it restores the symlink that existed before.
+	used := last.Complete()
+	restoresOriginalLink := number <= 0 && used.Number != 0 && used.Replaces <= 0
+	if err != nil && !restoresOriginalLink {
+		return beginRequest{}, err
+	}
+	return p.draftRelease(ctx, c, preflightRequest{Subject: subject, Version: v, Again: true}, o)
+}
+
+// refuseSecondRollback returns the error for a rollback without a number that follows an automatic one. A pipeline
+// that rolls back after each failure would otherwise replace a good release by an older one.
+func refuseSecondRollback(last rollout.Rollout) error {
+	subject, used := last.Subject, last.Complete()
+	text := fmt.Sprintf("%s was already withdrawn, and the nodes were rolled back to %s", subject.Title(last.To),
+		subject.Title(used))
+	switch {
+	case used.Number == 0:
+		return failedFault("%s; there is no release before this one", text)
+	case used.Replaces == 0:
+		return failedFault("%s, which is the first; --back %d puts it in use again", text, used.Number)
+	}
+	return failedFault("%s; to go further back, name the release: --back %d", text, used.Replaces)
+}

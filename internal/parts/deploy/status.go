@@ -1,0 +1,100 @@
+package deploy
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"maps"
+	"slices"
+
+	"github.com/supvisors/supvisors/internal/caller"
+	"github.com/supvisors/supvisors/internal/cluster/rollout"
+)
+
+// nodeStatus describes the sets and releases that one node has installed.
+type nodeStatus struct {
+	rollout.Saved
+	// NoSets is the reason why the node accepts no configuration sets, or "" if it accepts them.
+	NoSets  string                     `json:"no_sets,omitempty"`
+	Differs map[rollout.Subject]string `json:"differs,omitempty"`
+	// Releases has an entry for each [release:NAME] section of the node, keyed by NAME.
+	Releases map[string]releaseTerms `json:"releases,omitempty"`
+	// Links holds the target of each "current" symlink that does not point to the release recorded in the
+	// node's state.
+	Links map[rollout.Subject]string `json:"links,omitempty"`
+}
+
+func (d *driver) localStatus(ctx context.Context, _ struct{}) nodeStatus {
+	findings := d.verifyDisk()
+	s := nodeStatus{
+		Saved:   d.snapshot().Saved,
+		Differs: map[rollout.Subject]string{},
+		Links:   map[rollout.Subject]string{},
+	}
+	for subject, h := range s.Holdings {
+		f := findings[subject]
+		s.Differs[subject] = cmp.Or(h.Behind, f.missing, f.changed)
+		if f.link != "" {
+			s.Links[subject] = f.link
+		}
+	}
+	for _, k := range d.kinds {
+		k.addStatus(caller.From(ctx), &s)
+	}
+	return s
+}
+
+// clusterStatus holds the status of every node that responded, and an error for every other node.
+type clusterStatus struct {
+	members
+	nodes       map[string]nodeStatus
+	unreachable map[string]error
+	// rollouts is the Master's list of roll-outs, or this node's list if the Master sent none.
+	rollouts []rollout.Rollout
+}
+
+func (d *driver) collectStatus(ctx context.Context) clusterStatus {
+	ctx, cancel := context.WithTimeout(ctx, peerTimeout)
+	defer cancel()
+	c := clusterStatus{members: d.members(d.view())}
+	self := d.base.NodeName()
+	c.nodes, c.unreachable = callNodes(ctx, d, append([]string{self}, c.up...), statusPath, d.localStatus, struct{}{})
+	for _, node := range c.down {
+		c.unreachable[node] = errors.New("it is down")
+	}
+	for _, node := range d.snapshot().foreignNodes {
+		delete(c.nodes, node)
+		c.unreachable[node] = errForeignCluster
+	}
+	c.rollouts = c.nodes[c.master].Rollouts
+	if c.rollouts == nil {
+		c.rollouts = c.nodes[self].Rollouts
+	}
+	return c
+}
+
+// rolloutFor returns the roll-out of a subject, or the zero value if there is none.
+func rolloutFor(all []rollout.Rollout, subject rollout.Subject) rollout.Rollout {
+	if i := slices.IndexFunc(all, func(r rollout.Rollout) bool { return r.Subject == subject }); i >= 0 {
+		return all[i]
+	}
+	return rollout.Rollout{}
+}
+
+// earlierVersion finds a rollback target among the versions that any node retains. The number 0 selects the
+// predecessor of the current version.
+func (c clusterStatus) earlierVersion(subject rollout.Subject, number int) (rollout.Version, error) {
+	r := rolloutFor(c.rollouts, subject)
+	number = cmp.Or(number, r.Complete().Replaces)
+	if number == 0 {
+		return rollout.Version{}, failedFault("there is no %s before this one", subject.Kind())
+	}
+	for _, node := range slices.Sorted(maps.Keys(c.nodes)) {
+		for _, v := range c.nodes[node].Holdings[subject].Kept {
+			if v.Number == number {
+				return v, nil
+			}
+		}
+	}
+	return rollout.Version{}, failedFault("no node keeps %s", subject.Title(rollout.Version{Number: number}))
+}
