@@ -11,56 +11,76 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/fence"
 )
 
-// claim is a process of this node that has a lease or wants one.
+// claim is the state of a local process that holds a lease or is waiting for one. It is guarded by Part.mu. All
+// times are readings of fence.Now.
 type claim struct {
-	child.Claim               // Spec is nil for a lease of an earlier daemon that no process has asked for yet
-	since       time.Duration // of the first wish
-	released    bool          // the loop is to give it back
-	answer      child.Grant   // that the process has got last
-	isWanted    bool          // the core asks for the lease
-	cutOffUntil time.Duration // when the start last waited without a majority, 0 if it never did
+	// Claim is the latest request of the process. Its Spec is nil for a lease that was restored from an earlier
+	// run of the daemon and that no process has claimed yet.
+	child.Claim
+	// requestedAt is when the process first asked for the lease.
+	requestedAt time.Duration
+	// released is true if the next step of the driver must give up the lease.
+	released bool
+	// lastGrant is the last response that the process received from Claim.
+	lastGrant child.Grant
+	// isWanted is true while the lease core is trying to acquire the lease.
+	isWanted bool
+	// lastCutOffAt is the last time at which the start waited without a majority of voters, or 0 if it never
+	// did.
+	lastCutOffAt time.Duration
 
-	seized   bool   // an admin lets it run without a lease
-	inGrace  bool   // it ran before its rule became QUORUM, and has had no lease yet
-	takeover bool   // a lost node had the lease
-	trouble  string // why the folder or the watchdog does not work, "" if they do
+	// seized is true if an administrator has forced the process to run without a lease.
+	seized bool
+	// inGrace is true if the process was running before its rule changed to QUORUM, and has had no lease yet.
+	inGrace bool
+	// takeover is true if the previous holder of the lease was a node that was lost.
+	takeover bool
+	// problem is the reason why the lease folder or the watchdog does not work, or "" if both work.
+	problem string
 
-	held     lease.Held   // as the folder has it
-	folder   fence.Folder // "" without a lease
-	guarded  int          // the last pid that was entered there by the daemon
-	watchdog *watchdog
-	watched  time.Duration // when that was started
+	// held is the lease as it was last written to the lease folder.
+	held lease.Held
+	// folder is the lease folder, or "" while the process has no lease.
+	folder fence.Folder
+	// guardedPID is the last PID that the daemon registered in the lease folder.
+	guardedPID int
+	watchdog   *watchdog
+	// watchdogStartedAt is the time of the last attempt to start the watchdog.
+	watchdogStartedAt time.Duration
 
-	watchdogErr error           // of the last start of the watchdog
-	tripwire    *fence.Tripwire // nil without a folder
-	refreshed   time.Duration   // when the tripwire was last refreshed
+	// watchdogErr is the error of the last attempt to start the watchdog.
+	watchdogErr error
+	// tripwire is nil while the process has no lease folder.
+	tripwire *fence.Tripwire
+	// refreshedAt is when the tripwire was last refreshed, or 0 to force a refresh.
+	refreshedAt time.Duration
 }
 
 // Claim implements child.Leases.
-func (p *Part) Claim(wish child.Claim) child.Grant {
+func (p *Part) Claim(request child.Claim) child.Grant {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	name := wish.Spec.Namespec().String()
+	name := request.Spec.Namespec().String()
 	c := p.claims[name]
 	if c == nil {
-		c = &claim{since: fence.Now(), inGrace: wish.PID != 0}
+		c = &claim{requestedAt: fence.Now(), inGrace: request.PID != 0}
 		p.claims[name] = c
 	}
-	if c.released && c.Due != wish.Due { // the next run of a job needs a lease of its own
+	if c.released && c.Due != request.Due { // Each run of a scheduled job needs its own lease.
 		c.held.Until = 0
 	}
 	if c.released {
-		c.since = fence.Now()
+		c.requestedAt = fence.Now()
 	}
-	if c.released || wish.PID != 0 {
-		c.cutOffUntil = 0
+	if c.released || request.PID != 0 {
+		c.lastCutOffAt = 0
 	}
-	c.Claim = wish
+	c.Claim = request
 	c.released = false
-	c.inGrace = c.inGrace && wish.PID != 0
-	c.answer = p.answer(name, c)
-	p.nudge()
-	return c.answer
+	c.inGrace = c.inGrace && request.PID != 0
+	c.lastGrant = p.computeGrant(name, c)
+	p.wakeLoop()
+	return c.lastGrant
 }
 
 // Release implements child.Leases.
@@ -70,14 +90,14 @@ func (p *Part) Release(ns process.Namespec) {
 	if c := p.claims[ns.String()]; c != nil {
 		c.released = true
 		c.seized = false
-		p.nudge()
+		p.wakeLoop()
 	}
 }
 
 // Inherited implements child.Leases. It does not depend on the loop, which may not run yet.
 func (p *Part) Inherited(ns process.Namespec) *child.Grant {
 	all, _ := locateFolders(p.base)
-	folder := all.of(ns.String())
+	folder := all.folderOf(ns.String())
 	token, _, err := folder.Lease()
 	if err != nil {
 		return nil
@@ -85,12 +105,13 @@ func (p *Part) Inherited(ns process.Namespec) *child.Grant {
 	return &child.Grant{Folder: folder, Token: token, LastOwner: p.lastOwner(ns.String(), token)}
 }
 
-// lateRenewal is how long a renewal may be on its way. Only a later one proves that the owner lives: the Master may order a start before this node has
-// noticed the loss of the owner, and would not order it again after a refusal.
+// lateRenewal is how long a lease renewal may be in transit. Only a renewal that arrives more than this after a
+// claim proves that the owner is alive. The Master may order a start before this node has noticed the loss of
+// the owner, and would not repeat the order after a rejection.
 const lateRenewal = time.Second
 
-// answer says whether a process may run now.
-func (p *Part) answer(name string, c *claim) (g child.Grant) {
+// computeGrant decides whether a process may run, must wait, or is rejected. The caller must hold p.mu.
+func (p *Part) computeGrant(name string, c *claim) (g child.Grant) {
 	v, now := p.view.Load(), fence.Now()
 	g.StopTime = min(c.Spec.StopTime(), p.base.Config.Supvisors.LeaseStopTime())
 	stop := g.StopTime + fence.Margin + lease.TickPeriod(p.lease)
@@ -102,10 +123,10 @@ func (p *Part) answer(name string, c *claim) (g child.Grant) {
 		return held
 	}
 	g.LastOwner = p.lastOwner(name, c.held.Token)
-	if c.folder != "" && c.held.Until-now > stop && (c.trouble == "" || c.PID != 0) {
+	if c.folder != "" && c.held.Until-now > stop && (c.problem == "" || c.PID != 0) {
 		return child.Grant{Folder: c.folder, Token: c.held.Token, Takeover: c.takeover, LastOwner: g.LastOwner}
 	}
-	if v == nil { // the leases of the daemon before are still to be found
+	if v == nil { // The loop has not yet restored the leases from the daemon's previous run.
 		if c.PID == 0 {
 			g.Missing = "the lease"
 		}
@@ -113,11 +134,11 @@ func (p *Part) answer(name string, c *claim) (g child.Grant) {
 	}
 	owner := v.Owners[name]
 	switch {
-	case owner.Until-owner.Lease > c.since+lateRenewal && p.livingOwner(v, c.Spec.Namespec()) != "":
-		g.Refusal = p.livingOwner(v, c.Spec.Namespec())
-	case c.seized, c.inGrace && now-c.since < 2*p.lease+majorityWait:
-	case c.trouble != "":
-		g.Missing = "a lease that can be kept (" + c.trouble + ")"
+	case owner.Until-owner.Lease > c.requestedAt+lateRenewal && p.describeLiveOwner(v, c.Spec.Namespec()) != "":
+		g.Refusal = p.describeLiveOwner(v, c.Spec.Namespec())
+	case c.seized, c.inGrace && now-c.requestedAt < 2*p.lease+majorityWait:
+	case c.problem != "":
+		g.Missing = "a lease that can be kept (" + c.problem + ")"
 	case v.Majority && isRunOver(v, name, c.Due):
 		g.Refusal = "this run is over"
 	case !v.Majority || c.folder != "":
@@ -129,34 +150,36 @@ func (p *Part) answer(name string, c *claim) (g child.Grant) {
 			g.Culprit = process.Majority
 		}
 	case v.Opens > now:
-		g.Missing = "the end of earlier leases, " + seconds(v.Opens-now)
+		g.Missing = "the end of earlier leases, " + formatSeconds(v.Opens-now)
 		g.Kind = process.WaitForEarlierLeases
 	case isFree(v, name, now) && p.needsTakeoverCheck(name, c):
 		g.Missing = process.TakeoverCheckOption
 		g.Kind = process.WaitForTakeoverCheck
 	case owner.Node != "" && !owner.Mine:
-		g.Missing = "the lease of " + owner.Node + ", " + seconds(min(owner.Until-now, owner.Lease))
+		g.Missing = "the lease of " + owner.Node + ", " + formatSeconds(min(owner.Until-now, owner.Lease))
 	default:
 		g.Missing = "the lease"
 	}
 	return g
 }
 
-func seconds(d time.Duration) string {
+func formatSeconds(d time.Duration) string {
 	return fmt.Sprintf("%d s", max(1, (d+time.Second-1)/time.Second))
 }
 
-// livingOwner says which other node has the lease and runs the process, "" for none. One that is lost or stops it is waited for.
-func (p *Part) livingOwner(v *lease.View, ns process.Namespec) string {
+// describeLiveOwner returns a message that names the other node which holds the lease and runs the process. It
+// returns "" if there is no such node, or if the owner is lost or is stopping the process, so that the caller
+// waits for the lease.
+func (p *Part) describeLiveOwner(v *lease.View, ns process.Namespec) string {
 	owner := v.Owners[ns.String()]
 	cluster := p.base.Cluster.View()
-	shown := cluster.Process(ns)
+	processView := cluster.Process(ns)
 	if !v.Majority || owner.Node == "" || owner.Node == p.base.NodeName() || owner.Until <= fence.Now() ||
-		shown == nil {
+		processView == nil {
 		return ""
 	}
-	for _, identifier := range shown.Running {
-		if info := shown.At(identifier); cluster.Instance(identifier).Nick == owner.Node && info != nil &&
+	for _, identifier := range processView.Running {
+		if info := processView.At(identifier); cluster.Instance(identifier).Nick == owner.Node && info != nil &&
 			info.State.IsRunning() && !info.Needy {
 			return owner.Node + " owns it"
 		}
@@ -164,8 +187,8 @@ func (p *Part) livingOwner(v *lease.View, ns process.Namespec) string {
 	return ""
 }
 
-// resume takes up the leases of an earlier image or daemon.
-func (d *driver) resume() map[string]lease.Held {
+// restoreLeases reads the leases that this node held before a restart or an in-place upgrade.
+func (d *driver) restoreLeases() map[string]lease.Held {
 	held := map[string]lease.Held{}
 	for _, name := range d.folders.names() {
 		c := d.claims[name]
@@ -173,9 +196,9 @@ func (d *driver) resume() map[string]lease.Held {
 			c = &claim{}
 			d.claims[name] = c
 		}
-		_, unmarked := os.Stat(d.folders.seizedFile(name))
-		c.folder = d.folders.of(name)
-		c.seized = unmarked == nil
+		_, statErr := os.Stat(d.folders.seizedFile(name))
+		c.folder = d.folders.folderOf(name)
+		c.seized = statErr == nil
 		c.inGrace = false
 		if token, until, err := c.folder.Lease(); err == nil {
 			c.held = lease.Held{Token: token, Until: until}
@@ -187,13 +210,14 @@ func (d *driver) resume() map[string]lease.Held {
 	return held
 }
 
-// ask tells the core what the processes want. A lease ends with all that it guards: what the watchdog has missed is killed here.
-func (d *driver) ask() {
+// syncClaims passes the processes' lease requests to the core, and ends the leases that were released or are
+// about to expire. Ending a lease kills any of its processes that the watchdog missed.
+func (d *driver) syncClaims() {
 	d.core.AddHistories(d.histories.get())
 	for name, c := range d.claims {
 		if c.Spec == nil && d.isStarted() {
-			p, unknown := d.base.Supervisor.Process(process.ParseNamespec(name))
-			c.released = unknown != nil || p.Info.PID == 0 || !d.Ownership(p.Spec.Namespec()).Leased
+			p, lookupErr := d.base.Supervisor.Process(process.ParseNamespec(name))
+			c.released = lookupErr != nil || p.Info.PID == 0 || !d.Ownership(p.Spec.Namespec()).Leased
 		}
 		if c.released || c.folder != "" && c.held.Until-fence.Margin <= fence.Now() {
 			d.endLease(name, c)
@@ -201,7 +225,7 @@ func (d *driver) ask() {
 		if c.released {
 			delete(d.claims, name)
 		} else if c.Spec != nil {
-			d.want(name, c)
+			d.requestLease(name, c)
 		}
 	}
 }
@@ -221,29 +245,29 @@ func (d *driver) endLease(name string, c *claim) {
 	}
 	if c.folder != "" && (c.Spec == nil || !c.released) {
 		if err := c.folder.Kill(); err != nil {
-			d.base.Cluster.Log.Error("the addresses of "+name+" stay after the end of its lease", "error", err)
+			d.base.Cluster.Log.Error("cannot remove the addresses of "+name+" after its lease ended", "error", err)
 		}
 	} else if c.folder != "" {
-		c.folder.KillProcesses() // Commands such as pre_start may have left some.
+		c.folder.KillProcesses() // Hooks such as pre_start may have left processes behind.
 	}
 	c.watchdog.stop()
 	c.tripwire.Close()
 	c.tripwire = nil
-	c.refreshed = 0
-	c.watched = 0
-	if err := d.folders.of(name).Remove(); err != nil {
+	c.refreshedAt = 0
+	c.watchdogStartedAt = 0
+	if err := d.folders.folderOf(name).Remove(); err != nil {
 		d.base.Cluster.Log.Warn("the folder of the lease of "+name+" stays", "error", err)
 	}
 	c.folder = ""
 	c.held = lease.Held{}
 	c.watchdog = nil
-	c.guarded = 0
+	c.guardedPID = 0
 	c.takeover = false
 	d.core.Release(name)
 }
 
-// want has the core ask for a lease, unless the takeover_check has to pass first.
-func (d *driver) want(name string, c *claim) {
+// requestLease makes the core acquire a lease, unless the takeover_check command has to pass first.
+func (d *driver) requestLease(name string, c *claim) {
 	wasWanted := c.isWanted
 	c.isWanted = !d.needsTakeoverCheck(name, c)
 	if c.isWanted {
@@ -253,18 +277,18 @@ func (d *driver) want(name string, c *claim) {
 	}
 }
 
-// tend writes the leases down, and has the processes ask again whose answer has changed.
-func (d *driver) tend(v *lease.View) {
+// updateClaims writes the held leases to their folders, and notifies each process whose grant has changed.
+func (d *driver) updateClaims(v *lease.View) {
 	for name, c := range d.claims {
 		if held, has := v.Held[name]; has {
-			d.noteTrouble(name, c, d.keep(name, c, held))
+			d.recordProblem(name, c, d.maintainLease(name, c, held))
 		} else if owner := v.Owners[name]; !owner.Mine {
 			c.takeover = owner.Node != "" || c.takeover && !v.Majority || v.Opens != 0
 		}
 		if c.PID == 0 && d.NoMajority() != "" {
-			c.cutOffUntil = fence.Now()
+			c.lastCutOffAt = fence.Now()
 		}
-		if c.Spec != nil && d.answer(name, c) != c.answer {
+		if c.Spec != nil && d.computeGrant(name, c) != c.lastGrant {
 			d.base.Supervisor.CheckLease(c.Spec.Namespec())
 		}
 	}

@@ -69,7 +69,7 @@ func TestAnswer(t *testing.T) {
 		{name: "takeover check", check: "true", view: majority, wantMissing: "takeover_check"},
 		{
 			name:        "broken folder",
-			claim:       claim{folder: "f", held: valid, trouble: "disk full"},
+			claim:       claim{folder: "f", held: valid, problem: "disk full"},
 			view:        majority,
 			wantMissing: "disk full",
 		},
@@ -79,7 +79,7 @@ func TestAnswer(t *testing.T) {
 			d.view.Store(tc.view)
 			tc.claim.Claim = child.Claim{Spec: &process.Spec{Name: "db"}}
 			tc.claim.Spec.TakeoverCheck = tc.check
-			got := d.answer("db", &tc.claim)
+			got := d.computeGrant("db", &tc.claim)
 			isMissing := got.Missing != ""
 			if got.Token != tc.wantToken || isMissing != (tc.wantMissing != "") ||
 				!strings.Contains(got.Missing, tc.wantMissing) {
@@ -95,7 +95,7 @@ func TestLeaseFolderIsRepairedAndResumed(t *testing.T) {
 	c := &claim{watchdog: &watchdog{}}
 	d.claims["shop:db"] = c
 	held := lease.Held{Token: 7, Until: (fence.Now() + testLease).Truncate(time.Second)}
-	if err := d.keep("shop:db", c, held); err != nil {
+	if err := d.maintainLease("shop:db", c, held); err != nil {
 		t.Fatal(err)
 	}
 
@@ -103,11 +103,11 @@ func TestLeaseFolderIsRepairedAndResumed(t *testing.T) {
 		t.Fatal(err)
 	}
 	held.Until += time.Second
-	if err := d.keep("shop:db", c, held); err != nil {
+	if err := d.maintainLease("shop:db", c, held); err != nil {
 		t.Fatalf("renewal after the removal of the folder: %v", err)
 	}
 
-	if got := newTestDriver(t, dir).resume()["shop:db"]; got != held {
+	if got := newTestDriver(t, dir).restoreLeases()["shop:db"]; got != held {
 		t.Errorf("the next daemon finds %+v, want %+v", got, held)
 	}
 }

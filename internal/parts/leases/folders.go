@@ -20,55 +20,58 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/fence"
 )
 
-// folders has a folder for each lease of this node. Its path follows from the node, so a later image or daemon finds the leases.
+// folders manages the directory that contains one folder for each lease of this node. The path is derived from
+// the node's identity, so that the daemon finds its leases after a restart or an upgrade.
 type folders struct {
 	base *base.Base
 	path string
 }
 
-// locateFolders prefers a place in memory. The times in the folders mean nothing after a reboot, so the path is a
-// prefix for the node and the id of the boot.
+// locateFolders chooses the directory for lease folders, preferably on a memory file system. The path consists
+// of a prefix for the node and the boot ID, because the times stored in the folders are meaningless after a
+// reboot.
 func locateFolders(b *base.Base) (f folders, prefix string) {
 	parent := cmp.Or(os.Getenv("XDG_RUNTIME_DIR"), b.State.Path(""))
 	if unix.Access("/run", unix.W_OK) == nil {
 		parent = "/run"
 	}
-	boot, _ := os.ReadFile("/proc/sys/kernel/random/boot_id") // the watchdog needs /proc, and fails without it
+	// The error is ignored, because the watchdog also needs /proc and reports its absence.
+	boot, _ := os.ReadFile("/proc/sys/kernel/random/boot_id")
 	node := sha256.Sum256([]byte(b.Cluster.Options.Self + b.State.Path("")))
 	prefix = filepath.Join(parent, fmt.Sprintf("supvisors-leases-%.6x-", node))
 	return folders{base: b, path: fmt.Sprintf("%s%.8s", prefix, boot)}, prefix
 }
 
-// openFolders locates the folders, and removes those of earlier boots.
+// openFolders locates the directory for lease folders, and removes the directories of earlier boots.
 func openFolders(b *base.Base) folders {
 	f, prefix := locateFolders(b)
 	others, _ := filepath.Glob(prefix + "*")
 	for _, path := range others {
 		if path != f.path {
-			_ = os.RemoveAll(path) // else it stays, and does no harm
+			_ = os.RemoveAll(path) // A directory that cannot be removed does no harm.
 		}
 	}
 	return f
 }
 
-func (f folders) of(name string) fence.Folder {
+func (f folders) folderOf(name string) fence.Folder {
 	return fence.Folder(filepath.Join(f.path, "p-"+url.PathEscape(name)))
 }
 
-func (f folders) make(name string) (fence.Folder, error) {
+func (f folders) create(name string) (fence.Folder, error) {
 	var err error
 	if filepath.Dir(f.path) == f.base.State.Path("") {
 		err = f.base.State.Claim()
 	}
 	if err == nil {
-		err = errors.Join(os.MkdirAll(f.path, 0o755), os.Chmod(f.path, 0o755), f.of(name).Make())
+		err = errors.Join(os.MkdirAll(f.path, 0o755), os.Chmod(f.path, 0o755), f.folderOf(name).Make())
 	}
-	return f.of(name), err
+	return f.folderOf(name), err
 }
 
-// names returns the processes that have a folder.
+// names returns the names of the processes that have a lease folder.
 func (f folders) names() (names []string) {
-	entries, _ := os.ReadDir(f.path) // there may be none
+	entries, _ := os.ReadDir(f.path) // The directory may not exist yet.
 	for _, e := range entries {
 		if name, err := url.PathUnescape(strings.TrimPrefix(e.Name(), "p-")); err == nil {
 			names = append(names, name)
@@ -77,16 +80,20 @@ func (f folders) names() (names []string) {
 	return names
 }
 
-// seizedFile marks a process that runs without a lease, for the next image.
-func (f folders) seizedFile(name string) string { return filepath.Join(string(f.of(name)), "seized") }
+// seizedFile returns the path of the marker file for a process that was forced to run without a lease. The
+// marker survives an in-place upgrade.
+func (f folders) seizedFile(name string) string {
+	return filepath.Join(string(f.folderOf(name)), "seized")
+}
 
-func (f folders) close() { _ = os.Remove(f.path) } // it is refused while a lease is left
+// close removes the directory of the lease folders, unless a lease remains in it.
+func (f folders) close() { _ = os.Remove(f.path) }
 
-// watchdog is the process that kills those of a lease.
+// watchdog is a helper process that kills the processes of a lease when the lease expires.
 type watchdog struct {
-	child child.Child
-	ended atomic.Bool
-	nudge func()
+	child    child.Child
+	ended    atomic.Bool
+	wakeLoop func()
 }
 
 // Ready implements child.Sink.
@@ -95,11 +102,11 @@ func (*watchdog) Ready(child.Stream) {}
 // Exited implements child.Sink.
 func (w *watchdog) Exited(syscall.WaitStatus) {
 	w.ended.Store(true)
-	w.nudge()
+	w.wakeLoop()
 }
 
 func (p *Part) startWatchdog(folder fence.Folder, tripwire *fence.Tripwire) (w *watchdog, err error) {
-	w = &watchdog{nudge: p.nudge}
+	w = &watchdog{wakeLoop: p.wakeLoop}
 	ctx, cancel := context.WithTimeout(context.Background(), p.lease/10)
 	defer cancel()
 	w.child, err = p.base.Children.Spawn(ctx, child.Command{
@@ -121,6 +128,6 @@ func (p *Part) startWatchdog(folder fence.Folder, tripwire *fence.Tripwire) (w *
 
 func (w *watchdog) stop() {
 	if w != nil {
-		_ = w.child.Kill(syscall.SIGKILL, false) // an error means that it has ended
+		_ = w.child.Kill(syscall.SIGKILL, false) // An error means that the watchdog has already exited.
 	}
 }

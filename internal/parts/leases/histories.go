@@ -10,23 +10,25 @@ import (
 	"github.com/supvisors/supvisors/internal/daemon/base"
 )
 
-// historyFile keeps a savedHistories. It is separate from leases.json, which changes only with a token or the voters.
+// historyFile is the state file that holds savedHistories. It is separate from leases.json, which changes only
+// with a fencing token or the voters.
 const historyFile = "owners.json"
 
 type savedHistories struct {
 	Processes lease.Histories `json:"processes"`
 }
 
-// historyStore holds what this node knows of the last owners and of the jobs, and keeps that on the disk.
+// historyStore holds each process's previous lease owners and job runs as far as this node knows them, and
+// persists them.
 type historyStore struct {
 	base    *base.Base
-	changed chan struct{} // has a token when there is something to save
+	changed chan struct{} // changed is signaled when there are unsaved changes.
 
 	mu        sync.Mutex
 	histories lease.Histories
 	isSaved   bool
 
-	writing sync.Mutex // keeps the writes in order
+	writing sync.Mutex // writing keeps the writes to disk in order.
 }
 
 func openHistoryStore(b *base.Base) *historyStore {
@@ -60,7 +62,7 @@ func (s *historyStore) add(histories lease.Histories) {
 	}
 }
 
-// save returns when the state folder has all that was added before. The folder reports a write that fails.
+// save writes all previously added histories to the state folder, which itself reports a failed write.
 func (s *historyStore) save() {
 	s.writing.Lock()
 	defer s.writing.Unlock()
@@ -73,7 +75,8 @@ func (s *historyStore) save() {
 	}
 }
 
-// saveInBackground saves each change until the returned function is called, which saves the rest.
+// saveInBackground saves each change in a goroutine. The returned function stops the goroutine and saves any
+// remaining change.
 func (s *historyStore) saveInBackground() (stop func()) {
 	ctx, cancel := context.WithCancel(context.Background())
 	go func() {
@@ -88,6 +91,6 @@ func (s *historyStore) saveInBackground() (stop func()) {
 	}()
 	return func() {
 		cancel()
-		_ = s.base.InTime(s.save) // The state folder reports a disk that does not answer.
+		_ = s.base.InTime(s.save) // The state folder itself reports an unresponsive disk.
 	}
 }

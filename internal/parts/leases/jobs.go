@@ -9,39 +9,43 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/fence"
 )
 
-// catchUpRetry is the time between two attempts to make up for a run that did not get as far as its lease.
+// catchUpRetry is the delay between attempts to start a missed run of a job, if the last attempt did not get a
+// lease.
 const catchUpRetry = 30 * time.Second
 
-// jobs is what the driver knows of the processes of this node under QUORUM.
+// jobs is the driver's state for the scheduled jobs of this node that have a QUORUM rule.
 type jobs struct {
-	policy *policy       // for which they were told
-	view   *cluster.View // by which the nodes of the jobs were chosen
+	// policy and view are the inputs from which placeJobs last chose the node of each job.
+	policy *policy
+	view   *cluster.View
 
-	told     map[process.Namespec]process.Ownership // what each job has last been told
-	catchUps []process.Namespec                     // the jobs with catch_up for which this node is chosen
+	// notified holds the ownership state of which each job was last notified.
+	notified map[process.Namespec]process.Ownership
+	// catchUps lists the jobs with the catch_up option that this node has been chosen to run.
+	catchUps []process.Namespec
 	attempts map[process.Namespec]catchUpAttempt
 }
 
-// catchUpAttempt is the last attempt to make up for a run.
+// catchUpAttempt records the last attempt to start a missed run of a job.
 type catchUpAttempt struct {
 	due   int64
-	stamp uint64 // of the record of the job at that time
+	stamp uint64 // stamp is the Stamp of the job's lease record at the time of the attempt.
 	at    time.Duration
 }
 
 // placement says which node runs a job next.
 type placement struct {
-	runsOn     string // empty for this node
+	runsOn     string // runsOn is the nickname of that node, or "" for this node.
 	isUnplaced bool
 }
 
-// tendJobs keeps the histories, tells the processes of new rules and histories, chooses the node of each job, and makes
-// up for runs that the cluster has not finished.
-func (d *driver) tendJobs(v *lease.View) {
+// updateJobs stores the job histories, notifies processes of changed rules and histories, chooses the node for
+// each job, and starts the runs that the cluster missed or did not finish.
+func (d *driver) updateJobs(v *lease.View) {
 	d.histories.add(v.Histories)
-	if d.turned != nil {
-		close(d.turned)
-		d.turned = nil
+	if d.stepDone != nil {
+		close(d.stepDone)
+		d.stepDone = nil
 	}
 	j := &d.jobs
 	policy := d.policy.Load()
@@ -49,9 +53,9 @@ func (d *driver) tendJobs(v *lease.View) {
 	if j.policy != policy || j.view != view {
 		d.placeJobs(policy, view)
 	}
-	for ns, told := range j.told {
-		if now := d.Ownership(ns); now != told {
-			j.told[ns] = now
+	for ns, notified := range j.notified {
+		if now := d.Ownership(ns); now != notified {
+			j.notified[ns] = now
 			d.base.Supervisor.CheckLease(ns)
 		}
 	}
@@ -63,12 +67,12 @@ func (d *driver) tendJobs(v *lease.View) {
 func (d *driver) placeJobs(policy *policy, view *cluster.View) {
 	j := &d.jobs
 	placements := map[process.Namespec]placement{}
-	told := map[process.Namespec]process.Ownership{}
+	notified := map[process.Namespec]process.Ownership{}
 	var withNewRules []process.Namespec
 	j.catchUps = nil
 	for _, p := range d.base.Supervisor.Processes() {
 		ns := p.Spec.Namespec()
-		before, wasJob := j.told[ns]
+		before, wasJob := j.notified[ns]
 		isLeased := d.Ownership(ns).Leased
 		if (isLeased || wasJob) && j.policy != policy {
 			withNewRules = append(withNewRules, ns)
@@ -76,7 +80,7 @@ func (d *driver) placeJobs(policy *policy, view *cluster.View) {
 		if !isLeased || p.Spec.Schedule == "" {
 			continue
 		}
-		told[ns] = before
+		notified[ns] = before
 		switch n := view.NodeOfJob(ns); {
 		case n == nil:
 			placements[ns] = placement{isUnplaced: true}
@@ -88,7 +92,7 @@ func (d *driver) placeJobs(policy *policy, view *cluster.View) {
 	}
 	j.policy = policy
 	j.view = view
-	j.told = told
+	j.notified = notified
 	policy.placements.Store(&placements)
 	for _, ns := range withNewRules {
 		d.base.Supervisor.CheckLease(ns)
@@ -106,7 +110,8 @@ func (d *driver) catchUp(v *lease.View, ns process.Namespec) {
 	if err != nil || !p.Info.State.IsStopped() || p.Info.NextRun.IsZero() {
 		return
 	}
-	// This node may have started after the time of a run that a lost node has not finished.
+	// Also consider the run in the lease record: a lost node may have left it unfinished before this node
+	// started.
 	due := max(p.Info.PendingRun, owner.Due)
 	if due == 0 || isRunOver(v, name, due) {
 		return

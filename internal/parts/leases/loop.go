@@ -16,19 +16,21 @@ import (
 
 func now() lease.Time { return lease.Time{Mono: fence.Now(), Unix: time.Now().Unix()} }
 
-// driver is what only turns use. The goroutine that has an event takes the turn, so that no other is woken.
+// driver feeds events to the lease core and carries out its effects. Its mutable fields are used only within
+// step, under Part.mu. Each goroutine that has an event calls step itself, which avoids waking another
+// goroutine.
 type driver struct {
 	*Part
-	folders folders
-	senders senders
-	saved   lease.Saved
-	synced  lease.VoterSet   // the voters that were last written to disk
-	saves   chan lease.Saved // has the latest that is not on the disk
-	ended   bool             // no turn is taken any more
-	voters  []string
-	checked time.Duration // when voters were last compared
-	lacking bool          // the log has said that there is no majority
-	jobs    jobs
+	folders         folders
+	senders         senders
+	saved           lease.Saved
+	synced          lease.VoterSet   // synced is the set of voters that was last written to disk.
+	saves           chan lease.Saved // saves holds the latest state that is not yet on disk.
+	isStopped       bool             // isStopped makes step do nothing.
+	voters          []string
+	votersCheckedAt time.Duration // votersCheckedAt is when followVoters last ran.
+	lacksMajority   bool          // lacksMajority is true after the loss of the majority was logged.
+	jobs            jobs
 }
 
 func (p *Part) loop(ctx context.Context) {
@@ -41,7 +43,7 @@ func (p *Part) loop(ctx context.Context) {
 	}
 	d.saved = p.loadSaved()
 	saved := make(chan struct{})
-	d.turn(func() { d.begin(d.resume()) })
+	d.step(func() { d.startCore(d.restoreLeases()) })
 	go func() {
 		defer close(saved)
 		d.writeSaves()
@@ -49,28 +51,28 @@ func (p *Part) loop(ctx context.Context) {
 	p.driver.Store(d)
 	go func() {
 		for p.alarm.Wait() {
-			d.turn(func() { d.core.Tick(now()) })
+			d.step(func() { d.core.Tick(now()) })
 		}
 	}()
 	for ctx.Err() == nil {
 		select {
-		case <-p.nudged:
+		case <-p.wakeups:
 		case <-ctx.Done():
 		}
-		d.turn(func() {})
+		d.step(func() {})
 	}
-	d.turn(func() {}) // it gives the last leases back
+	d.step(func() {}) // A final step gives up the leases that were released last.
 	d.mu.Lock()
-	d.ended = true
+	d.isStopped = true
 	d.mu.Unlock()
 	d.senders.close()
 	close(d.saves)
-	_ = b.InTime(func() { <-saved }) // the state folder reports a disk that does not answer
+	_ = b.InTime(func() { <-saved }) // The state folder itself reports an unresponsive disk.
 	d.folders.close()
 }
 
-// begin makes a core that has these leases.
-func (d *driver) begin(held map[string]lease.Held) {
+// startCore creates a new lease core that starts out holding the given leases.
+func (d *driver) startCore(held map[string]lease.Held) {
 	c := d.base.Cluster
 	cfg := lease.Config{Self: c.Nick(), Lease: d.lease, Random: rand.Uint64}
 	for _, i := range c.Options.Instances {
@@ -84,11 +86,12 @@ func (d *driver) begin(held map[string]lease.Held) {
 	d.followVoters()
 }
 
-// turn gives the core an event and carries out what follows. After a fault in raft, the node goes on as a new member with the same leases.
-func (d *driver) turn(event func()) {
+// step applies an event to the lease core and carries out the effects. After a panic, for example in Raft, the
+// node continues with a new core, as a new Raft member with the same leases.
+func (d *driver) step(event func()) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if d.ended {
+	if d.isStopped {
 		return
 	}
 	defer func() {
@@ -101,18 +104,18 @@ func (d *driver) turn(event func()) {
 					held[name] = c.held
 				}
 			}
-			d.begin(held)
+			d.startCore(held)
 			d.alarm.Set(fence.Now() + lease.TickPeriod(d.lease))
 		}
 	}()
 	event()
-	if d.yields.Load() || d.base.Supervisor.State() != supervisor.Running {
+	if d.isYielding.Load() || d.base.Supervisor.State() != supervisor.Running {
 		d.core.Resign()
 	}
-	if fence.Now()-d.checked >= lease.TickPeriod(d.lease) {
+	if fence.Now()-d.votersCheckedAt >= lease.TickPeriod(d.lease) {
 		d.followVoters()
 	}
-	d.ask()
+	d.syncClaims()
 	e := d.core.Effects(now())
 	d.alarm.Set(e.Wake)
 	if e.Save != nil {
@@ -126,19 +129,19 @@ func (d *driver) turn(event func()) {
 	d.senders.send(e.Send)
 	v := d.core.View()
 	d.view.Store(v)
-	d.tend(v)
-	d.tendJobs(v)
+	d.updateClaims(v)
+	d.updateJobs(v)
 	d.logMajority()
 }
 
 func (d *driver) logMajority() {
-	lacks := d.NoMajority()
-	if (lacks != "") == d.lacking {
+	reason := d.NoMajority()
+	if (reason != "") == d.lacksMajority {
 		return
 	}
-	d.lacking = !d.lacking
-	text := cmp.Or(lacks, "there is a majority of the voters again")
-	d.base.TellMajority(lacks)
+	d.lacksMajority = !d.lacksMajority
+	text := cmp.Or(reason, "there is a majority of the voters again")
+	d.base.TellMajority(reason)
 	d.base.Cluster.Log.Warn(text)
 	d.base.History.Add(history.Record{Kind: history.Daemon, Name: d.base.NodeName(), Text: text})
 }

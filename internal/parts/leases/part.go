@@ -1,4 +1,3 @@
-// Package leases lets a process under QUORUM run on one node at a time. Package lease decides; this one acts. Without such a rule it does nothing.
 package leases
 
 import (
@@ -15,46 +14,57 @@ import (
 	"github.com/supvisors/supvisors/rules"
 )
 
-// stateFile keeps a lease.Saved.
+// stateFile is the file that stores the voters and the last fencing token, as a lease.Saved.
 const stateFile = "leases.json"
 
-// resignTime is how long a leader that ends waits for its successor, and for its last messages to leave.
+// resignTime is how long a Raft leader that is shutting down waits for a successor, and for its last messages
+// to be sent.
 const resignTime = 300 * time.Millisecond
 
-// Part has the leases of this node, and its vote.
+// Part holds the leases of this node and takes part in the Raft group that grants them. mu guards the core and
+// the claims; other goroutines read the immutable view without the lock.
 type Part struct {
 	base.Idle
 	base   *base.Base
 	lease  time.Duration
 	policy atomic.Pointer[policy]
-	awake  chan struct{} // is closed when a rule says QUORUM, or another node asks for a vote
-	wake   func()
-	nudged chan struct{}              // has a token when the loop has something to do
-	alarm  *fence.Alarm               // of the loop
-	driver atomic.Pointer[driver]     // nil until the loop runs
-	view   atomic.Pointer[lease.View] // nil until the loop runs
-	yields atomic.Bool
+	// awake is closed by wake when a QUORUM rule is loaded or another node sends a lease message.
+	awake chan struct{}
+	wake  func()
+	// wakeups is signaled when the loop has work to do.
+	wakeups chan struct{}
+	// alarm fires when the core needs its next tick.
+	alarm *fence.Alarm
+	// driver and view are nil until the loop runs.
+	driver     atomic.Pointer[driver]
+	view       atomic.Pointer[lease.View]
+	isYielding atomic.Bool
 
 	histories *historyStore
 
-	running context.Context // ends with Run, and the links of other nodes with it
-	end     func()
+	// running is canceled when Run returns, which closes the incoming links from other nodes.
+	running context.Context
+	stop    func()
 
 	mu     sync.Mutex
-	core   *lease.Core // nil until the loop runs
+	core   *lease.Core // core is nil until the loop runs.
 	claims map[string]*claim
-	turned chan struct{} // see nextTurn; nil while no caller waits
+	// stepDone is closed during the next step of the driver. It is nil while no caller of nextStep waits.
+	stepDone chan struct{}
 }
 
-// policy is what the rules in force say.
+// policy caches which processes need a lease under the current Supvisors rules. It is replaced when the rules
+// change.
 type policy struct {
-	rules  *rules.Set // nil if none says QUORUM
-	leased sync.Map   // bool by process.Namespec
+	rules  *rules.Set // rules is nil if no program has a QUORUM rule.
+	leased sync.Map   // leased maps a process.Namespec to whether the process needs a lease.
 
-	placements atomic.Pointer[map[process.Namespec]placement] // of the jobs that do not run on this node
+	// placements has an entry for each scheduled job that does not run on this node.
+	placements atomic.Pointer[map[process.Namespec]placement]
 }
 
-// Open implements base.Part. It comes before the process manager, which must start nothing without asking.
+// Open implements base.Part. It must run before the process manager opens, so that no process starts without a
+// lease check.
 func (p *Part) Open(b *base.Base) error {
 	c := b.Cluster
 	if c == nil {
@@ -62,8 +72,8 @@ func (p *Part) Open(b *base.Base) error {
 	}
 	p.base, p.lease, p.claims = b, b.Config.Supvisors.OwnershipLease, map[string]*claim{}
 	p.awake = make(chan struct{})
-	p.nudged = make(chan struct{}, 1)
-	p.running, p.end = context.WithCancel(context.Background())
+	p.wakeups = make(chan struct{}, 1)
+	p.running, p.stop = context.WithCancel(context.Background())
 	p.wake = sync.OnceFunc(func() { close(p.awake) })
 	p.histories = openHistoryStore(b)
 	p.useRules(c.Rules.Set())
@@ -74,7 +84,7 @@ func (p *Part) Open(b *base.Base) error {
 	}
 	b.Leases = p
 	b.Service.Owners = p
-	b.Handle(messagesPath, base.Peer|base.Essential, http.HandlerFunc(p.receiveList))
+	b.Handle(messagesPath, base.Peer|base.Essential, http.HandlerFunc(p.receiveBatch))
 	b.Handle(linkPath, base.Peer|base.Essential, http.HandlerFunc(p.receiveLink))
 	b.AddProblems(p.problems)
 	b.AddProblems(p.folderProblems)
@@ -120,19 +130,19 @@ func (p *Part) Ownership(ns process.Namespec) (o process.Ownership) {
 	return o
 }
 
-func (p *Part) nudge() {
+func (p *Part) wakeLoop() {
 	select {
-	case p.nudged <- struct{}{}:
+	case p.wakeups <- struct{}{}:
 	default:
 	}
 }
 
-// Run implements base.Part. It goes on while the daemon stops its programs.
+// Run implements base.Part. It keeps renewing leases while the daemon stops its programs.
 func (p *Part) Run(ctx context.Context) {
 	if p.base == nil {
 		return
 	}
-	defer p.end()
+	defer p.stop()
 	select {
 	case <-p.awake:
 		var err error
@@ -149,11 +159,12 @@ func (p *Part) Run(ctx context.Context) {
 	}
 }
 
-// Yield implements base.Yielder. The next image finds the leases in their folders.
+// Yield implements base.Yielder. It gives up the Raft leadership but not the leases, which the new binary
+// restores from their folders.
 func (p *Part) Yield(context.Context) {
 	if v := p.view.Load(); v != nil {
-		p.yields.Store(true)
-		p.nudge()
+		p.isYielding.Store(true)
+		p.wakeLoop()
 		if v.Leads {
 			time.Sleep(resignTime)
 		}

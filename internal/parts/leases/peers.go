@@ -16,13 +16,16 @@ import (
 
 const (
 	linkPath = "/cluster/leases/link"
-	// messagesPath takes a list of messages as JSON, from a node of a release without links.
+	// messagesPath accepts a JSON list of lease messages from older daemons, which do not support persistent
+	// links.
 	messagesPath = "/cluster/leases"
-	// linkRetry is how long such a node is not asked for a link again.
+	// linkRetry is how long to wait before trying again to open a persistent link to a node that did not
+	// support it.
 	linkRetry = time.Minute
 )
 
-// nickOf returns the nick of the node that has sent a request, "" if it has none of its own.
+// nickOf returns the nickname of the node that sent a request, or "" if the node is unknown or another node
+// owns that nickname.
 func (p *Part) nickOf(r *http.Request) string {
 	if from := p.base.Cluster.View().Instance(gossip.PeerOf(r.Context())); from != nil && from.Rival == "" {
 		return from.Nick
@@ -44,12 +47,12 @@ func (p *Part) receiveLink(w http.ResponseWriter, r *http.Request) {
 			return
 		}
 		if m, err := lease.Decode(p.nickOf(r), data); err == nil && m.From != "" {
-			p.take(m)
+			p.handleMessage(m)
 		}
 	}
 }
 
-func (p *Part) receiveList(w http.ResponseWriter, r *http.Request) {
+func (p *Part) receiveBatch(w http.ResponseWriter, r *http.Request) {
 	var messages []lease.Message
 	if err := json.NewDecoder(r.Body).Decode(&messages); err != nil {
 		http.Error(w, err.Error(), http.StatusBadRequest)
@@ -61,34 +64,36 @@ func (p *Part) receiveList(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	for _, m := range messages {
-		p.take(m)
+		p.handleMessage(m)
 	}
 	w.WriteHeader(http.StatusNoContent)
 }
 
-// take drops a message that comes before the loop runs. It is sent again.
-func (p *Part) take(m lease.Message) {
+// handleMessage passes a message from another node to the core. A message that arrives before the loop runs is
+// dropped, and the sender repeats it.
+func (p *Part) handleMessage(m lease.Message) {
 	p.wake()
 	if d := p.driver.Load(); d != nil {
-		d.turn(func() { d.core.Receive(now(), m) })
+		d.step(func() { d.core.Receive(now(), m) })
 	}
 }
 
-// senders has a goroutine for each node, so that one which does not answer holds up no other.
+// senders runs one sending goroutine per node, so that an unresponsive node does not delay the messages to
+// other nodes.
 type senders struct {
 	*Part
 	queues map[string]chan lease.Message
 	work   sync.WaitGroup
 }
 
-// queued is how many messages may wait for a node. Later ones are dropped.
-const queued = 64
+// maxQueuedMessages is how many messages may wait to be sent to one node. Further messages are dropped.
+const maxQueuedMessages = 64
 
 func (s *senders) send(messages []lease.Message) {
 	for _, m := range messages {
 		queue := s.queues[m.To]
 		if queue == nil {
-			queue = make(chan lease.Message, queued)
+			queue = make(chan lease.Message, maxQueuedMessages)
 			s.queues[m.To] = queue
 			s.work.Go(func() { s.serve(m.To, queue) })
 		}
@@ -100,7 +105,7 @@ func (s *senders) send(messages []lease.Message) {
 }
 
 func (s *senders) serve(nick string, queue chan lease.Message) {
-	to := route{node: s.base.Cluster, patience: min(s.lease/5, 2*time.Second)}
+	to := route{node: s.base.Cluster, timeout: min(s.lease/5, 2*time.Second)}
 	defer to.close()
 	for m := range queue {
 		batch := []lease.Message{m}
@@ -115,13 +120,13 @@ func (s *senders) serve(nick string, queue chan lease.Message) {
 	}
 }
 
-// route is the way to one node. Raft finds out what is lost on it.
+// route is the connection to one node. It ignores send errors, because Raft recovers from lost messages.
 type route struct {
-	node       *base.Cluster
-	patience   time.Duration
-	identifier string
-	link       *gossip.Link
-	refused    time.Time // when the node last took no link
+	node          *base.Cluster
+	timeout       time.Duration
+	identifier    string
+	link          *gossip.Link
+	linkRefusedAt time.Time // linkRefusedAt is when the node last turned out not to support links.
 }
 
 func (r *route) send(identifier string, batch []lease.Message) {
@@ -133,19 +138,20 @@ func (r *route) send(identifier string, batch []lease.Message) {
 		return
 	}
 	r.close()
-	if time.Since(r.refused) > linkRetry {
+	if time.Since(r.linkRefusedAt) > linkRetry {
 		var err error
-		r.link, err = r.node.OpenLink(identifier, linkPath, r.patience)
+		r.link, err = r.node.OpenLink(identifier, linkPath, r.timeout)
 		if err == nil {
-			r.identifier, _ = identifier, r.link.Send(encoded...)
+			r.identifier = identifier
+			_ = r.link.Send(encoded...)
 		}
 		if !errors.Is(err, gossip.ErrNoLink) {
 			return
 		}
-		r.refused = time.Now()
+		r.linkRefusedAt = time.Now()
 	}
-	body, _ := json.Marshal(batch) // it has only texts and numbers
-	ctx, cancel := context.WithTimeout(context.Background(), r.patience)
+	body, _ := json.Marshal(batch) // Marshal cannot fail: messages contain only strings and numbers.
+	ctx, cancel := context.WithTimeout(context.Background(), r.timeout)
 	defer cancel()
 	_ = r.node.Post(ctx, identifier, messagesPath, body)
 }

@@ -11,28 +11,28 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// StopJobs implements child.Leases and service.Owners.
+// StopJobs implements child.Leases and api.Owners.
 func (p *Part) StopJobs(ctx context.Context, names []process.Namespec) error {
 	requests := p.requestSchedules(names, true)
-	// A lease is long enough for an election of the voters.
+	// One lease duration is long enough for the voters to elect a leader.
 	ctx, cancel := context.WithTimeout(ctx, p.lease)
 	defer cancel()
 	for p.NoMajority() == "" && ctx.Err() == nil {
-		nextTurn := p.nextTurn()
+		stepDone := p.nextStep()
 		if isCommitted(p.view.Load(), requests) {
 			return nil
 		}
 		select {
-		case <-nextTurn:
+		case <-stepDone:
 		case <-ctx.Done():
 		}
 	}
-	why := cmp.Or(p.NoMajority(), "the voters have not confirmed the stop")
-	return rpc.NewFault(rpc.Failed, "the job is stopped only on "+p.base.NodeName()+", because "+why+
+	reason := cmp.Or(p.NoMajority(), "the voters have not confirmed the stop")
+	return rpc.NewFault(rpc.Failed, "the job is stopped only on "+p.base.NodeName()+", because "+reason+
 		". The other nodes keep running it until they hear of the stop; or stop it on one of them")
 }
 
-// ResumeJobs implements child.Leases and service.Owners.
+// ResumeJobs implements child.Leases and api.Owners.
 func (p *Part) ResumeJobs(names []process.Namespec) { p.requestSchedules(names, false) }
 
 // WithdrawStops implements child.Leases.
@@ -44,10 +44,11 @@ func (p *Part) WithdrawStops(names []process.Namespec) {
 	}))
 }
 
-// requestSchedules records a user's stop or start of jobs on the disk, and has the driver pass it on.
+// requestSchedules persists a user's request to stop or resume scheduled jobs, and wakes the driver to
+// replicate it.
 func (p *Part) requestSchedules(names []process.Namespec, stopped bool) lease.Histories {
 	requests := lease.Histories{}
-	p.mu.Lock() // Two requests must not get the same clock.
+	p.mu.Lock() // The lock keeps two requests from getting the same timestamp.
 	known := p.histories.get()
 	for _, ns := range names {
 		clock := max(time.Now().UnixMicro(), known[ns.String()].Schedule.Clock+1)
@@ -56,25 +57,26 @@ func (p *Part) requestSchedules(names []process.Namespec, stopped bool) lease.Hi
 	}
 	p.histories.add(requests)
 	p.mu.Unlock()
-	p.nudge()
+	p.wakeLoop()
 	for _, ns := range names {
 		p.base.Supervisor.CheckLease(ns)
 	}
-	_ = p.base.InTime(p.histories.save) // The state folder reports a disk that does not answer.
+	_ = p.base.InTime(p.histories.save) // The state folder itself reports an unresponsive disk.
 	return requests
 }
 
-// nextTurn returns a channel that is closed when the driver has published its next view.
-func (p *Part) nextTurn() <-chan struct{} {
+// nextStep returns a channel that is closed when the driver has published its next view.
+func (p *Part) nextStep() <-chan struct{} {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.turned == nil {
-		p.turned = make(chan struct{})
+	if p.stepDone == nil {
+		p.stepDone = make(chan struct{})
 	}
-	return p.turned
+	return p.stepDone
 }
 
-// isCommitted reports whether a majority has the requests, or later ones. The view may be nil.
+// isCommitted reports whether a majority of the voters has stored the requests, or newer requests for the same
+// jobs. v may be nil.
 func isCommitted(v *lease.View, requests lease.Histories) bool {
 	for name, h := range requests {
 		if v == nil || h.Schedule.Supersedes(v.Committed[name].Schedule) {

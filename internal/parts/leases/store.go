@@ -9,10 +9,11 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster/lease"
 )
 
-// saveRetry is the time between two attempts to write the state to a disk that has refused it.
+// saveRetry is the delay before a failed write of the lease state is retried.
 const saveRetry = 5 * time.Second
 
-// authority returns the fingerprint of the cluster's authority, or "" for a node without certificates.
+// authority returns the fingerprint of the cluster's certificate authority, or "" for a node without
+// certificates.
 func (p *Part) authority() string {
 	if p.base.Identity == nil {
 		return ""
@@ -20,7 +21,8 @@ func (p *Part) authority() string {
 	return p.base.Identity.Node.Fingerprint()
 }
 
-// loadSaved reads the state of the node. It drops the voters of another cluster.
+// loadSaved reads the node's lease state from disk. It discards the saved voters if they belong to another
+// cluster.
 func (p *Part) loadSaved() (saved lease.Saved) {
 	err := p.base.State.Load(stateFile, &saved)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -33,8 +35,9 @@ func (p *Part) loadSaved() (saved lease.Saved) {
 	return saved
 }
 
-// writeSaves writes each state of d.saves until that channel is closed. It runs beside the turns, because a slow disk
-// must not cost a lease. The core acknowledges voters only after they are on the disk.
+// writeSaves writes each state from d.saves to disk until that channel is closed. It runs in its own goroutine,
+// so that a slow disk cannot make a lease expire. The core acknowledges a set of voters only after it is on
+// disk.
 func (d *driver) writeSaves() {
 	var saved lease.Saved
 	var retry <-chan time.Time
@@ -52,19 +55,21 @@ func (d *driver) writeSaves() {
 			retry = time.After(saveRetry)
 			continue
 		}
-		d.turn(func() {
+		d.step(func() {
 			d.synced = saved.Voters
 			d.core.Synced(saved.Voters)
 		})
 	}
 }
 
-// write reports whether the state has reached the disk.
+// write saves the lease state, and reports whether it has reached the disk.
 func (d *driver) write(saved lease.Saved) bool {
 	c, state := d.base.Cluster, d.base.State
-	isAlone := !c.Options.Discovery && len(c.Options.Instances) == 1
-	if isAlone && slices.Equal(saved.Voters.Nicks, []string{c.Options.Instances[0].Nick}) {
-		saved.Voters = lease.VoterSet{} // The node must not remain its own voter when it joins a cluster.
+	isStandalone := !c.Options.Discovery && len(c.Options.Instances) == 1
+	if isStandalone && slices.Equal(saved.Voters.Nicks, []string{c.Options.Instances[0].Nick}) {
+		// A single node does not persist itself as the only voter, because that must not last when it joins a
+		// cluster.
+		saved.Voters = lease.VoterSet{}
 	}
 	if err := state.Save(stateFile, saved); err != nil {
 		state.Keep(stateFile, saved)

@@ -10,7 +10,7 @@ import (
 // lastOwner returns the owner before the lease with the given token, or before the next lease if token is 0.
 func (p *Part) lastOwner(name string, token int64) child.LastOwner {
 	histories := p.histories.get()
-	if v := p.view.Load(); v != nil { // The store follows the view only at the end of a turn.
+	if v := p.view.Load(); v != nil { // Prefer the view, because the store is updated only at the end of a step.
 		histories = v.Histories
 	}
 	tenure := histories[name].Predecessor(token)
@@ -26,7 +26,8 @@ func (p *Part) needsTakeoverCheck(name string, c *claim) bool {
 	return c.CheckedAfter == nil || c.CheckedAfter.Token != p.lastOwner(name, 0).Token
 }
 
-// isFree reports whether a node may ask for the lease of a process. The last owner has then stopped it.
+// isFree reports whether this node may request the lease of a process. If so, the previous owner has stopped
+// the process.
 func isFree(v *lease.View, name string, now time.Duration) bool {
 	owner := v.Owners[name]
 	return v.Majority && v.Joined && v.Opens == 0 && (owner.Node == "" || !owner.Mine && owner.Free <= now)

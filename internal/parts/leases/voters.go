@@ -20,7 +20,8 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// Voters implements service.Owners. It returns the voters in force, which lag behind the configuration during a change.
+// Voters implements api.Owners. It returns the voters in effect, which lag behind the configuration during a
+// change.
 func (p *Part) Voters() []string {
 	if v := p.view.Load(); v != nil && v.Voters != nil {
 		return v.Voters
@@ -29,8 +30,9 @@ func (p *Part) Voters() []string {
 	return voters
 }
 
-// configuredVoters returns the voters of the configuration that was read last, else the first three or five nodes that
-// have joined. Only in that case, first is the oldest node. Nodes that have left the cluster do not count.
+// configuredVoters returns the voters named in the most recently read configuration. If it names none, the
+// voters are the first three or five nodes that joined; only in that case first is set, to the oldest node.
+// Nodes that have left the cluster are excluded.
 func (p *Part) configuredVoters() (voters []string, first string) {
 	b := p.base
 	cfg := b.Supervisor.Loaded()
@@ -40,43 +42,46 @@ func (p *Part) configuredVoters() (voters []string, first string) {
 		cfg = b.Config
 	}
 	var known []cluster.Identity
-	var left []string
+	var departed []string
 	for _, i := range view.Instances {
 		known = append(known, i.Identity)
 		if i.Absence.Kind == cluster.TookLeave {
-			left = append(left, i.Nick)
+			departed = append(departed, i.Nick)
 		}
 	}
-	if len(cfg.Supvisors.CoreIdentifiers) > 0 { // They may name stereotypes, or nodes that no list names.
+	// core_identifiers may name stereotypes or discovered nodes, so resolve them against all known nodes.
+	if len(cfg.Supvisors.CoreIdentifiers) > 0 {
 		options.Instances = known
 	}
 	voters = base.Voters(cfg, options)
 	if voters == nil && b.Identity != nil && len(cfg.Supvisors.CoreIdentifiers) == 0 {
 		return oldestMembers(b.Identity.Shared().Nodes)
 	}
-	return slices.DeleteFunc(voters, func(nick string) bool { return slices.Contains(left, nick) }), ""
+	return slices.DeleteFunc(voters, func(nick string) bool { return slices.Contains(departed, nick) }), ""
 }
 
-// oldestMembers returns the sorted nicks of the first three or five members that were not removed, and the oldest one.
+// oldestMembers returns the sorted nicknames of the three or five oldest members that were not removed, and the
+// nickname of the oldest member.
 func oldestMembers(nodes map[string]certs.Member) (nicks []string, first string) {
 	members := slices.SortedFunc(maps.Values(nodes), func(a, b certs.Member) int {
 		return cmp.Or(cmp.Compare(a.Joined, b.Joined), cmp.Compare(a.Nick, b.Nick))
 	})
 	members = slices.DeleteFunc(members, func(m certs.Member) bool { return m.Removed })
-	most := 3
+	limit := 3
 	if len(members) >= 5 {
-		most = 5
+		limit = 5
 	}
-	for _, m := range members[:min(most, len(members))] {
-		nicks, first = append(nicks, m.Nick), cmp.Or(first, m.Nick)
+	for _, m := range members[:min(limit, len(members))] {
+		nicks = append(nicks, m.Nick)
+		first = cmp.Or(first, m.Nick)
 	}
 	slices.Sort(nicks)
 	return nicks, first
 }
 
-// followVoters gives the core the configured voters, and logs changes of the voters in force.
+// followVoters passes the configured voters to the core, and logs when the voters in effect change.
 func (d *driver) followVoters() {
-	d.checked = fence.Now()
+	d.votersCheckedAt = fence.Now()
 	d.core.SetVoters(d.configuredVoters())
 	voters := d.Voters()
 	if slices.Equal(voters, d.voters) {
@@ -110,7 +115,7 @@ func describeObstacle(obstacle lease.Obstacle, voters, configured []string) stri
 	return "no majority of the voters " + list(voters) + " is in reach"
 }
 
-// ConfirmVoters implements service.Owners.
+// ConfirmVoters implements api.Owners.
 func (p *Part) ConfirmVoters() ([]string, error) {
 	d, v := p.driver.Load(), p.view.Load()
 	voters, _ := p.configuredVoters()
@@ -122,17 +127,18 @@ func (p *Part) ConfirmVoters() ([]string, error) {
 	case len(voters) == 0:
 		return nil, rpc.NewFault(rpc.NotApplicable, "there are no voters: set core_identifiers to three nicks")
 	}
-	d.turn(func() {
+	d.step(func() {
 		d.followVoters()
 		d.core.ConfirmVoters()
 	})
 	return voters, nil
 }
 
-// retireTimeout limits the wait for a change of the voters, beyond the wait of a new group for earlier leases.
+// retireTimeout is how long RetireVoter waits for the voters to change, in addition to the one lease duration
+// that a new Raft group waits for old leases to expire.
 const retireTimeout = 5 * time.Second
 
-// RetireVoter implements service.Owners.
+// RetireVoter implements api.Owners.
 func (p *Part) RetireVoter(ctx context.Context, nick string) error {
 	isVoter := func() bool { return p.policy.Load().rules != nil && slices.Contains(p.Voters(), nick) }
 	if identity := p.base.Identity; identity != nil {
@@ -179,7 +185,8 @@ func voterWarnings(voters, configured, absent []string) (found []doctor.Problem)
 			Severity: doctor.Warning,
 			Check:    doctor.Majority,
 			Problem:  "the loss of one more voter ends the majority; out of reach: " + strings.Join(absent, ", "),
-			Cure:     "bring the voters back, or replace them: edit core_identifiers and run reread, or use remove-node",
+			Cure: "bring the voters back, or replace them: " +
+				"edit core_identifiers and run reread, or use remove-node",
 		})
 	}
 	if len(configured) > 0 && !slices.Equal(voters, configured) {
@@ -194,7 +201,7 @@ func voterWarnings(voters, configured, absent []string) (found []doctor.Problem)
 	return found
 }
 
-// voterMetrics reports the margin of the majority while a rule says QUORUM.
+// voterMetrics exports how many more voters can be lost, as long as any program has a QUORUM rule.
 type voterMetrics struct{ part *Part }
 
 var spareVotersDesc = prometheus.NewDesc("supvisors_spare_voters",

@@ -11,24 +11,27 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/fence"
 )
 
-// tripwirePeriod is how often the tripwire learns of new process groups. Linux tells only root of forks.
+// tripwirePeriod is how often the tripwire is updated with new process groups. Polling is needed because Linux
+// reports fork events only to root.
 const tripwirePeriod = time.Second
 
-// keep brings the folder of a lease up to date, and sees to its watchdog. It is called again after an error.
-func (d *driver) keep(name string, c *claim, held lease.Held) error {
+// maintainLease updates the folder of a lease, and makes sure that its watchdog runs. After an error, the next
+// step calls it again.
+func (d *driver) maintainLease(name string, c *claim, held lease.Held) error {
 	if c.folder == "" || held != c.held && !c.folder.IsIntact() {
 		if err := d.createFolder(name, c, held); err != nil {
 			return err
 		}
 	}
-	if c.PID != 0 && c.PID != c.guarded { // The process may have started without a lease.
-		c.guarded = c.PID
-		c.refreshed = 0
+	if c.PID != 0 && c.PID != c.guardedPID { // The process may have started without a lease.
+		c.guardedPID = c.PID
+		c.refreshedAt = 0
 		guard := fence.Guard{Folder: c.folder, Token: held.Token, Cgroup: c.Cgroup, Addresses: c.Addresses}
 		_ = guard.Adopt(c.PID) // An error means that the process has ended.
 	}
-	// Without a watchdog the lease is not extended, so the process is stopped before it ends.
-	if err := d.keepWatchdog(c); err != nil {
+	// The lease is not extended without a watchdog, so that the daemon stops the process before the lease
+	// expires.
+	if err := d.ensureWatchdog(c); err != nil {
 		return err
 	}
 	if held == c.held {
@@ -37,16 +40,16 @@ func (d *driver) keep(name string, c *claim, held lease.Held) error {
 	if err := c.folder.Extend(held.Token, held.Until); err != nil {
 		return err
 	}
-	if held.Until/d.lease != c.held.Until/d.lease { // once in a lease
+	if held.Until/d.lease != c.held.Until/d.lease { // Prune the folder once per lease duration.
 		c.folder.Prune()
 	}
 	c.held = held
 	return nil
 }
 
-// createFolder creates the folder of a new lease, or of one whose folder was removed.
+// createFolder creates the folder of a new lease, or recreates a folder that was removed.
 func (d *driver) createFolder(name string, c *claim, held lease.Held) error {
-	folder, err := d.folders.make(name)
+	folder, err := d.folders.create(name)
 	if err != nil {
 		return err
 	}
@@ -56,17 +59,17 @@ func (d *driver) createFolder(name string, c *claim, held lease.Held) error {
 	if c.folder != "" {
 		d.base.Cluster.Log.Warn("the folder of the lease of " + name + " was missing, and has been created again")
 	}
-	_ = os.Remove(d.folders.seizedFile(name)) // It exists only after seize.
+	_ = os.Remove(d.folders.seizedFile(name)) // The marker exists only after supervisorctl seize.
 	c.folder = folder
 	c.held = held
-	c.guarded = 0
+	c.guardedPID = 0
 	c.seized = false
 	c.inGrace = false
 	return nil
 }
 
-// keepWatchdog gives a lease its tripwire and a living watchdog.
-func (d *driver) keepWatchdog(c *claim) error {
+// ensureWatchdog creates the tripwire of a lease if needed, and starts its watchdog unless that is running.
+func (d *driver) ensureWatchdog(c *claim) error {
 	var err error
 	if c.tripwire == nil {
 		c.tripwire, err = fence.NewTripwire(c.folder)
@@ -75,33 +78,34 @@ func (d *driver) keepWatchdog(c *claim) error {
 		}
 	}
 	now := fence.Now()
-	if c.refreshed == 0 || now-c.refreshed >= tripwirePeriod {
-		c.refreshed = now
+	if c.refreshedAt == 0 || now-c.refreshedAt >= tripwirePeriod {
+		c.refreshedAt = now
 		c.tripwire.Refresh()
 	}
 	if c.watchdog != nil && !c.watchdog.ended.Load() {
 		return nil
 	}
-	if c.watched == 0 || now-c.watched >= lease.TickPeriod(d.lease) {
-		c.watched = now
+	if c.watchdogStartedAt == 0 || now-c.watchdogStartedAt >= lease.TickPeriod(d.lease) {
+		c.watchdogStartedAt = now
 		c.watchdog, c.watchdogErr = d.startWatchdog(c.folder, c.tripwire)
 	}
 	return c.watchdogErr
 }
 
-// noteTrouble records the result of keep, and logs when trouble begins and ends.
-func (d *driver) noteTrouble(name string, c *claim, err error) {
+// recordProblem stores the result of maintainLease in the claim, and logs when a problem appears or disappears.
+func (d *driver) recordProblem(name string, c *claim, err error) {
 	switch {
-	case err != nil && c.trouble == "":
-		c.trouble = err.Error()
-		d.base.Cluster.Log.Error(name + ": its lease cannot be kept: " + c.trouble)
-	case err == nil && c.trouble != "":
-		c.trouble = ""
+	case err != nil && c.problem == "":
+		c.problem = err.Error()
+		d.base.Cluster.Log.Error(name + ": its lease cannot be kept: " + c.problem)
+	case err == nil && c.problem != "":
+		c.problem = ""
 		d.base.Cluster.Log.Info(name + ": its lease can be kept again")
 	}
 }
 
-// Close implements base.Part. It leaves the tripwires to the watchdogs, which hold them through an upgrade in place.
+// Close implements base.Part. It closes only the daemon's ends of the tripwires: the watchdogs keep them open
+// through an in-place upgrade.
 func (p *Part) Close() error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -118,11 +122,11 @@ func (p *Part) folderProblems() []doctor.Problem {
 	defer p.mu.Unlock()
 	var found []doctor.Problem
 	for _, name := range slices.Sorted(maps.Keys(p.claims)) {
-		if trouble := p.claims[name].trouble; trouble != "" {
+		if problem := p.claims[name].problem; problem != "" {
 			found = append(found, doctor.Problem{
 				Severity: doctor.Error,
 				Check:    doctor.Disk,
-				Problem:  "the lease of " + name + " cannot be kept, so the process cannot run here: " + trouble,
+				Problem:  "the lease of " + name + " cannot be kept, so the process cannot run here: " + problem,
 				Cure: "remove that cause; the daemon keeps trying. If XDG_RUNTIME_DIR ends at logout, " +
 					"run loginctl enable-linger",
 			})

@@ -19,20 +19,20 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// majorityWait is how long a node that starts waits for the voters before it says that there is no majority.
+// majorityWait is how long a starting node waits for the voters before it reports that there is no majority.
 const majorityWait = 10 * time.Second
 
-// NoMajority implements api.Owners. An election of the voters is too short to be told.
+// NoMajority implements api.Owners. It does not report the short interruption that a leader election causes.
 func (p *Part) NoMajority() string {
 	v := p.view.Load()
 	if v == nil || v.Majority || p.policy.Load().rules == nil {
 		return ""
 	}
-	patience := p.lease / 2
+	timeout := p.lease / 2
 	if !v.Joined && v.Obstacle != lease.Unconfirmed {
-		patience = majorityWait
+		timeout = majorityWait
 	}
-	if fence.Now()-v.Led < patience {
+	if fence.Now()-v.Led < timeout {
 		return ""
 	}
 	configured, _ := p.configuredVoters()
@@ -50,10 +50,10 @@ func (p *Part) Refusal(ns process.Namespec) string {
 	if c := p.claims[ns.String()]; c != nil && c.seized {
 		return ""
 	}
-	if why := p.NoMajority(); why != "" {
-		return why
+	if reason := p.NoMajority(); reason != "" {
+		return reason
 	}
-	return p.livingOwner(v, ns)
+	return p.describeLiveOwner(v, ns)
 }
 
 // List implements api.Owners.
@@ -97,8 +97,8 @@ func (p *Part) Seize(ctx context.Context, ns process.Namespec) error {
 		return err
 	}
 	sup.CheckLease(ns)
-	if err = sup.StartProcess(caller.Because(ctx, caller.ReasonOther, "it was seized"), ns, false); errors.Is(err,
-		process.ErrAlreadyStarted) { // it waited for the lease
+	err = sup.StartProcess(caller.Because(ctx, caller.ReasonOther, "it was seized"), ns, false)
+	if errors.Is(err, process.ErrAlreadyStarted) { // The process was already waiting for the lease.
 		return nil
 	} else if err != nil {
 		p.Release(ns)
@@ -117,34 +117,36 @@ func (p *Part) markSeized(spec *process.Spec) error {
 	} else if c.folder != "" {
 		return rpc.NewFault(rpc.StillRunning, "the last lease of "+name+" ends in a moment: try again")
 	}
-	if _, err := folders.make(name); err != nil {
+	if _, err := folders.create(name); err != nil {
 		return err
 	}
-	c.seized, c.released, p.claims[name] = true, false, c
+	c.seized = true
+	c.released = false
+	p.claims[name] = c
 	return os.WriteFile(folders.seizedFile(name), nil, 0o600)
 }
 
-// problems tells doctor of the voters.
+// problems reports a missing or fragile majority of the voters to the doctor command.
 func (p *Part) problems() (found []doctor.Problem) {
 	if p.policy.Load().rules == nil {
 		return nil
 	}
-	if why := p.NoMajority(); why != "" {
+	if reason := p.NoMajority(); reason != "" {
 		found = append(found, doctor.Problem{
 			Severity: doctor.Error,
 			Check:    doctor.Majority,
-			Problem:  why + ", so no process under QUORUM runs here",
+			Problem:  reason + ", so no process under QUORUM runs here",
 			Cure:     "bring the voters back; supervisorctl seize starts a process all the same",
 		})
 	} else if v := p.view.Load(); v != nil && v.Majority {
 		configured, _ := p.configuredVoters()
 		found = voterWarnings(v.Voters, configured, p.absentVoters(v.Voters))
 	}
-	if why := base.VotersWarning(p.Voters()); why != "" {
+	if reason := base.VotersWarning(p.Voters()); reason != "" {
 		found = append(found, doctor.Problem{
 			Severity: doctor.Warning,
 			Check:    doctor.Majority,
-			Problem:  why,
+			Problem:  reason,
 			Cure:     "name three or five voters in core_identifiers",
 		})
 	}

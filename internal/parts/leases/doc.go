@@ -1,0 +1,13 @@
+// Package leases ensures that a process with a QUORUM rule runs on at most one node at a time. Such a process needs a
+// lease, which a majority of the voting nodes grants through Raft. The state machine in package lease makes the
+// decisions, and this package connects it to the processes, the disk and the network. Without a QUORUM rule in the
+// cluster, the package stays idle.
+//
+// Start reading at part.go, loop.go and claims.go. The other files cover these topics:
+//
+//   - folders.go and watchdog.go: the folders and watchdogs that kill a process when its lease expires.
+//   - voters.go and status.go: the voting nodes, and the status of leases and the majority.
+//   - jobs.go, schedules.go and histories.go: scheduled jobs that run once in the cluster.
+//   - takeover.go and rejoin.go: checks that delay a start after a failover or a network partition.
+//   - peers.go and store.go: messages between nodes, and the state on disk.
+package leases
