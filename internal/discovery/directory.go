@@ -1,4 +1,3 @@
-// Package discovery knows where the services of programs can be reached, on this node and in its cluster. It does no work until it is asked.
 package discovery
 
 import (
@@ -14,82 +13,94 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/event"
 )
 
-// Endpoint is a healthy RUNNING process that offers a service.
+// Endpoint is a healthy RUNNING process that offers a service. Users' templates refer to its exported fields by
+// name, so they must not be renamed.
 type Endpoint struct {
 	Service string `xmlrpc:"service"`
-	Address string `xmlrpc:"address"` // an IP address
+	Address string `xmlrpc:"address"` // Address is an IP address.
 	Port    int    `xmlrpc:"port"`
-	Name    string `xmlrpc:"name"` // of the process
-	Node    string `xmlrpc:"node"` // its nick
+	Name    string `xmlrpc:"name"` // Name is the name of the process.
+	Node    string `xmlrpc:"node"` // Node is the nickname of the node that runs the process.
 
-	// OtherAddresses are the further addresses of a program that has several in its option address.
+	// OtherAddresses holds the remaining addresses of a program whose address option lists more than one.
 	OtherAddresses process.NameList `xmlrpc:"-"`
 }
 
-// withIPs returns the endpoint at the moving addresses of its program, if it has any.
+// withIPs returns the endpoint with its address replaced by the floating IP addresses of its program, if it has
+// any.
 func (e Endpoint) withIPs(ips []string) Endpoint {
-	ips = slices.DeleteFunc(ips, func(text string) bool { // They may come from a peer.
+	// Drop invalid addresses, because the list may come from another node.
+	ips = slices.DeleteFunc(ips, func(text string) bool {
 		_, err := netip.ParseAddr(text)
 		return err != nil
 	})
 	if len(ips) > 0 {
-		e.Address, e.OtherAddresses = ips[0], process.NewNameList(ips[1:]...)
+		e.Address = ips[0]
+		e.OtherAddresses = process.NewNameList(ips[1:]...)
 	}
 	return e
 }
 
-// Services has the endpoints of each service that a node has in its configuration, sorted by node and process. It is read-only.
+// Services maps each service that is configured on any node to its endpoints, sorted by node and process. It is
+// read-only.
 type Services map[string][]Endpoint
 
-// Cluster is what a Directory needs of a node in a cluster.
+// Cluster is the source from which a Directory learns about other nodes.
 type Cluster interface {
 	View() *cluster.View
 	// Addresses returns the IP addresses at which nodes are reached, by their identifiers.
 	Addresses() map[string]netip.Addr
 }
 
-// Directory answers from memory. It takes the processes of this node from their manager, which knows of a stop before the process gets its signal.
+// Directory looks up the endpoints of services from memory. It takes the state of local processes directly from
+// the process manager, so an endpoint disappears before its process gets the stop signal. It is safe for
+// concurrent use.
 type Directory struct {
-	node    string // the nick of this node
-	own     func() []supervisor.Process
-	cluster Cluster // nil for a node alone
+	node           string // node is the nickname of this node.
+	localProcesses func() []supervisor.Process
+	cluster        Cluster // cluster is nil on a standalone daemon.
 
-	running sync.Map      // has the Namespec of each process of this node that is an endpoint
-	changes atomic.Uint64 // of the processes of this node
-	making  sync.Mutex
-	last    atomic.Pointer[answer]
+	// running has the Namespec of each local process that is an endpoint as a key.
+	running sync.Map
+	// changes counts the changes of local processes. An increment invalidates the cached snapshot.
+	changes atomic.Uint64
+	buildMu sync.Mutex
+	last    atomic.Pointer[cachedSnapshot]
 }
 
-// answer holds as long as nothing that it was made from has changed.
-type answer struct {
+// cachedSnapshot is a Snapshot with the inputs that it was built from. It is valid until one of the inputs
+// changes.
+type cachedSnapshot struct {
 	changes  uint64
 	view     *cluster.View
 	snapshot *Snapshot
 }
 
-// New returns the Directory of a node, before its processes act. Some of them run already after an upgrade in place.
-func New(node string, own func() []supervisor.Process, c Cluster) *Directory {
-	d := &Directory{node: node, own: own, cluster: c}
-	for _, p := range own() {
-		d.note(&p.Info, p.Spec)
+// New returns the Directory of a node. It must be called before any process changes its state. After an
+// in-place upgrade, some processes are already running.
+func New(node string, localProcesses func() []supervisor.Process, c Cluster) *Directory {
+	d := &Directory{node: node, localProcesses: localProcesses, cluster: c}
+	for _, p := range localProcesses() {
+		d.updateProcess(&p.Info, p.Spec)
 	}
 	return d
 }
 
-// Heard takes an event of this node. It comes before the process shows the new state to others. Heard never waits.
+// Heard updates the directory with an event of this node. It is called before the process's new state is
+// visible elsewhere, and never blocks.
 func (d *Directory) Heard(ev event.Event) {
 	switch ev := ev.(type) {
 	case event.StateChanged:
-		d.note(&ev.Info, ev.Spec)
+		d.updateProcess(&ev.Info, ev.Spec)
 	case event.HealthChanged:
-		d.note(&ev.Info, ev.Spec)
+		d.updateProcess(&ev.Info, ev.Spec)
 	case event.ProcessLog, event.ProcessCommunication, event.RemoteCommunication, event.Tick:
-	default: // programs may have come or gone
+	default: // Any other event may have added or removed programs.
 		d.changes.Add(1)
 	}
 }
 
-func (d *Directory) note(info *process.Info, spec *process.Spec) {
+func (d *Directory) updateProcess(info *process.Info, spec *process.Spec) {
 	if spec.Services == nil {
 		return
 	}
@@ -104,23 +115,25 @@ func (d *Directory) note(info *process.Info, spec *process.Spec) {
 // Services returns all services as far as this node knows them.
 func (d *Directory) Services() Services { return d.Snapshot().Services }
 
-// Snapshot returns what this node knows now.
+// Snapshot returns the current endpoints of all services. The result is cached until a process or the cluster
+// changes.
 func (d *Directory) Snapshot() *Snapshot {
-	if known, current := d.known(); current {
+	if known, current := d.cached(); current {
 		return known.snapshot
 	}
-	d.making.Lock()
-	defer d.making.Unlock()
-	a, current := d.known()
+	d.buildMu.Lock()
+	defer d.buildMu.Unlock()
+	a, current := d.cached()
 	if !current {
-		a.snapshot = d.gather(a.view)
+		a.snapshot = d.buildSnapshot(a.view)
 		d.last.Store(&a)
 	}
 	return a.snapshot
 }
 
-// known returns the last answer if it still holds, and else what the next one is made from.
-func (d *Directory) known() (a answer, current bool) {
+// cached returns the cached snapshot and true if it is still valid. Otherwise it returns the inputs for the
+// next snapshot and false.
+func (d *Directory) cached() (a cachedSnapshot, current bool) {
 	a.changes = d.changes.Load()
 	if d.cluster != nil {
 		a.view = d.cluster.View()
@@ -134,16 +147,16 @@ func (d *Directory) known() (a answer, current bool) {
 // loopback is the address of a node without a cluster.
 const loopback = "127.0.0.1"
 
-func (d *Directory) gather(v *cluster.View) *Snapshot {
+func (d *Directory) buildSnapshot(v *cluster.View) *Snapshot {
 	all := Services{}
 	s := &Snapshot{Services: all, Address: loopback, Doubtful: map[string]bool{}}
 	if v != nil {
 		addresses := d.addresses(v)
 		s.Address = cmp.Or(addresses[v.Self.Identifier], loopback)
-		s.findUnheard(v)
+		s.findUnresponsive(v)
 		s.addPeers(v, addresses)
 	}
-	for _, p := range d.own() {
+	for _, p := range d.localProcesses() {
 		if p.Spec.Services != nil {
 			_, up := d.running.Load(p.Info.Namespec())
 			e := Endpoint{Address: s.Address, Name: p.Info.Namespec().String(), Node: d.node}
@@ -158,7 +171,7 @@ func (d *Directory) gather(v *cluster.View) *Snapshot {
 	return s
 }
 
-// addresses returns the address of the services of each node, by its identifier.
+// addresses returns the IP address at which each node offers its services, keyed by node identifier.
 func (d *Directory) addresses(v *cluster.View) map[string]string {
 	all := map[string]string{}
 	for identifier, addr := range d.cluster.Addresses() {
@@ -179,14 +192,15 @@ func (s *Snapshot) addPeers(v *cluster.View, addresses map[string]string) {
 				if at.Info.Services == "" || at.Identifier == v.Self.Identifier {
 					continue
 				}
-				offered, _ := process.ParseServices(at.Info.Services, 0) // what a peer says wrongly is no service
+				// The error is ignored: an invalid list from a peer yields no services.
+				offered, _ := process.ParseServices(at.Info.Services, 0)
 				n := v.Instance(at.Identifier)
 				e := Endpoint{Address: addresses[at.Identifier], Name: p.Namespec.String(), Node: n.Nick}
 				e = e.withIPs(at.Info.ServiceIPs.Names())
-				serves := isHeard(n) && at.Info.State == process.Running && at.Info.Unhealthy == ""
+				serves := isConnected(n) && at.Info.State == process.Running && at.Info.Unhealthy == ""
 				s.Services.add(offered, e, serves && e.Address != "")
-				if serves && e.Address == "" { // Gossip has lost the peer a moment before the view.
-					s.markUnheard(n.Nick)
+				if serves && e.Address == "" { // Gossip has lost the peer, but the view does not show that yet.
+					s.markUnresponsive(n.Nick)
 				}
 				if slices.Contains(s.Unheard, n.Nick) {
 					for _, service := range offered {
@@ -198,15 +212,15 @@ func (s *Snapshot) addPeers(v *cluster.View, addresses map[string]string) {
 	}
 }
 
-// add makes services known, and gives each of them an endpoint if the process is up.
+// add registers the offered services, and adds an endpoint to each of them if the process is up.
 func (s Services) add(offered []process.Service, e Endpoint, up bool) {
-	for _, one := range offered {
-		list := s[one.Name]
-		e.Service = one.Name
-		e.Port = one.Port
+	for _, service := range offered {
+		list := s[service.Name]
+		e.Service = service.Name
+		e.Port = service.Port
 		if up {
 			list = append(list, e)
 		}
-		s[one.Name] = list
+		s[service.Name] = list
 	}
 }

@@ -18,7 +18,7 @@ func (fixedCluster) Addresses() map[string]netip.Addr {
 	return map[string]netip.Addr{"n2": netip.MustParseAddr("10.0.0.2")}
 }
 
-// TestSnapshot asks n1 for the service db, which n2 offers.
+// TestSnapshot checks what the node n1 knows about the service db, which the node n2 offers.
 func TestSnapshot(t *testing.T) {
 	type node = *cluster.InstanceView
 	type info = *cluster.ProcessInfo

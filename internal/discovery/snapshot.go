@@ -7,21 +7,23 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster"
 )
 
-// Snapshot is what a node knows about services at one moment, and what it cannot know. It is read-only.
+// Snapshot holds the service endpoints that a node knows at one moment, and records where that knowledge may be
+// incomplete. It is read-only.
 type Snapshot struct {
 	Services Services
 	// Address is the IP address at which clients reach this node.
 	Address string
-	// Unheard has the sorted nicks of the peers that this node does not hear, and that are not known to be gone.
+	// Unheard holds the sorted nicknames of the peers that this node cannot reach, and that are not known to be
+	// down.
 	Unheard []string
-	// Doubtful has the services that those peers offered when they were last heard.
+	// Doubtful holds the services that the unreachable peers offered when this node last had contact with them.
 	Doubtful map[string]bool
 	// HasStrangers is true if there may be a peer from which this node has never received state, so that its
 	// services are unknown.
 	HasStrangers bool
 }
 
-// IsComplete reports whether every peer is either heard or gone.
+// IsComplete reports whether every peer is either reachable or known to be down.
 func (s *Snapshot) IsComplete() bool { return len(s.Unheard) == 0 && !s.HasStrangers }
 
 // MayLack reports whether a service may have endpoints that are not in the snapshot.
@@ -30,7 +32,7 @@ func (s *Snapshot) MayLack(service string) bool {
 	return s.HasStrangers || s.Doubtful[service] || !isConfigured && !s.IsComplete()
 }
 
-// IsUnknown reports whether a service has no endpoint only as far as this node knows.
+// IsUnknown reports whether a service has no known endpoints, but may have some on unreachable peers.
 func (s *Snapshot) IsUnknown(service string) bool {
 	return len(s.Services[service]) == 0 && s.MayLack(service)
 }
@@ -41,8 +43,8 @@ func (s *Snapshot) Equal(other *Snapshot) bool {
 		maps.Equal(s.Doubtful, other.Doubtful) && s.HasStrangers == other.HasStrangers
 }
 
-// WithLastKnown returns the services of the snapshot. An unknown service gets those of its earlier endpoints that are
-// on unheard peers.
+// WithLastKnown returns the services of the snapshot. A service for which IsUnknown is true keeps those
+// endpoints from earlier that are on unreachable peers.
 func (s *Snapshot) WithLastKnown(earlier Services) Services {
 	if s.IsComplete() {
 		return s.Services
@@ -58,30 +60,31 @@ func (s *Snapshot) WithLastKnown(earlier Services) Services {
 	return all
 }
 
-func isHeard(n *cluster.InstanceView) bool {
+func isConnected(n *cluster.InstanceView) bool {
 	return n.State == cluster.InstanceRunning || n.State == cluster.InstanceChecked
 }
 
-func (s *Snapshot) markUnheard(nick string) {
+func (s *Snapshot) markUnresponsive(nick string) {
 	if i, found := slices.BinarySearch(s.Unheard, nick); !found {
 		s.Unheard = slices.Insert(s.Unheard, i, nick)
 	}
 }
 
-// findUnheard fills Unheard and HasStrangers. A node that has withdrawn from its cluster expects no peers.
-func (s *Snapshot) findUnheard(v *cluster.View) {
+// findUnresponsive sets s.Unheard and s.HasStrangers from the cluster view. A node that has withdrawn from its
+// cluster expects no peers.
+func (s *Snapshot) findUnresponsive(v *cluster.View) {
 	if v.Self.Standing >= cluster.Withdrawn {
 		return
 	}
 	var witnesses []*cluster.InstanceView
 	for _, n := range v.Instances {
-		if n != v.Self && isHeard(n) {
+		if n != v.Self && isConnected(n) {
 			witnesses = append(witnesses, n)
 		}
 	}
 	for _, n := range v.Instances {
-		if n != v.Self && !isHeard(n) && !isGone(v, n, witnesses) {
-			s.markUnheard(n.Nick)
+		if n != v.Self && !isConnected(n) && !isGone(v, n, witnesses) {
+			s.markUnresponsive(n.Nick)
 			s.HasStrangers = s.HasStrangers || n.TickAt.IsZero()
 		}
 	}
@@ -90,8 +93,8 @@ func (s *Snapshot) findUnheard(v *cluster.View) {
 	}
 }
 
-// isGone reports whether an absent peer has ended in order, or the peers that this node hears have lost it too.
-// Without such a witness, this node may be the one that is cut off.
+// isGone reports whether an absent peer has shut down cleanly, or the reachable peers (the witnesses) have lost
+// it too. Without a witness, this node itself may be cut off from the cluster.
 func isGone(v *cluster.View, n *cluster.InstanceView, witnesses []*cluster.InstanceView) bool {
 	if n.Absence.Planned() || slices.Contains(v.Self.Modes.Left, n.Identifier) {
 		return true

@@ -13,13 +13,14 @@ import (
 const (
 	// Timeout is how long one template may run.
 	Timeout = 2 * time.Second
-	// retryDelay is how long a template rests after a timeout, so that it does not delay the others at every change.
+	// retryDelay is how long a template is skipped after a timeout, so that it does not delay the other
+	// templates at every change.
 	retryDelay = time.Minute
 	// maxCalls is how deeply templates may call each other. The limit of text/template allows a stack of gigabytes.
 	maxCalls = 1000
 	// maxStrings bounds the bytes of all strings that one run builds with printf and similar functions.
 	maxStrings = 128 << 20
-	// maxWidth is the largest width or precision that package fmt takes.
+	// maxWidth is the largest width or precision that package fmt accepts.
 	maxWidth = 1_000_000
 )
 
@@ -33,12 +34,13 @@ var (
 // addCheckpoints makes the template call the limiter.
 type limiter struct {
 	ctx   context.Context
-	calls int   // how many templates are active
-	bytes int   // of the strings that were built
-	err   error // why the run was ended
+	calls int   // calls is the current nesting depth of template calls.
+	bytes int   // bytes is the total size of the strings built so far.
+	err   error // err is the reason why the run was aborted.
 }
 
-// functions returns the checkpoints, and replacements for the predefined functions that build strings.
+// functions returns the template functions that check the limits, including replacements for the predefined
+// functions that build strings.
 func (l *limiter) functions() template.FuncMap {
 	return template.FuncMap{
 		"_step":    func() (string, error) { return "", l.check() },
@@ -77,7 +79,7 @@ func (l *limiter) counted(join func(...any) string) func(...any) (string, error)
 	}
 }
 
-// build makes a string, unless its estimated size is already too large.
+// build calls text to create a string, unless the estimated size would exceed maxStrings.
 func (l *limiter) build(estimate int64, text func() string) (string, error) {
 	if estimate > int64(maxStrings-l.bytes) {
 		l.err = errStrings

@@ -1,4 +1,3 @@
-// Package render reads the sources of [template:x], and fills them with the endpoints of services.
 package render
 
 import (
@@ -19,20 +18,21 @@ import (
 	"github.com/supvisors/supvisors/internal/safepath"
 )
 
-// MaxText bounds a source and the text that is made of it, in bytes.
+// MaxText is the maximum size of a template's source and of its output, in bytes.
 const MaxText = 16 << 20
 
 var errTooLong = fmt.Errorf("the text is longer than %d MiB", MaxText>>20)
 
-// Template is a section with its source as it was read.
+// Template is a [template:x] section together with its parsed source file.
 type Template struct {
 	config.Template
-	SourceSum string // the SHA-256 of the source, in hexadecimal
+	SourceSum string // SourceSum is the SHA-256 of the source file, in hexadecimal.
 	parsed    *template.Template
-	retryAt   time.Time // when the template may run again after a timeout
+	retryAt   time.Time // retryAt is when the template may run again after a timeout.
 }
 
-// Load reads the sources of all templates of a configuration. Its error is a *config.Error that names the line of each mistake.
+// Load reads and parses the source files of all templates in a configuration. Its error is a *config.Error that
+// names the line of each problem.
 func Load(cfg *config.Config) (all []Template, err error) {
 	var problems []config.Problem
 	for _, section := range cfg.Templates {
@@ -59,7 +59,7 @@ func (t *Template) parse() error {
 		return err
 	}
 	defer file.Close()
-	var text limited
+	var text limitedBuffer
 	if _, err := io.Copy(&text, file); err != nil {
 		return err
 	}
@@ -67,14 +67,15 @@ func (t *Template) parse() error {
 	source := strings.TrimPrefix(text.buffer.String(), "\ufeff")
 	t.parsed, err = template.New(t.Source).Funcs(functions("", nil)).Parse(source)
 	if err != nil {
-		return plain(err)
+		return trimErrorPrefix(err)
 	}
 	addCheckpoints(t.parsed)
 	return nil
 }
 
-// Text returns what the target is to hold. It stops the template when ctx ends or a limit is reached. After a timeout
-// it returns the same error for a while without running the template. Two calls must not overlap.
+// Text renders the template and returns the content for its target file. It aborts when ctx ends or a limit is
+// reached. After a timeout it returns the same error for a minute without running the template. It is not safe
+// for concurrent use.
 func (t *Template) Text(ctx context.Context, node string, services discovery.Services) ([]byte, error) {
 	return t.execute(ctx, node, func(name string) []discovery.Endpoint { return services[name] })
 }
@@ -95,8 +96,9 @@ func (t *Template) TextWithLookups(ctx context.Context, node string,
 // maxLookups bounds the names that TextWithLookups keeps, because a template can make up any number of them.
 const maxLookups = 1000
 
-// Probe returns the error of Text. It then runs the template with a made-up endpoint for each service that has none,
-// which finds mistakes in a loop that is empty today. It must not overlap with Text.
+// Probe checks that the template renders without an error. It then renders the template again with a dummy
+// endpoint for each service that has none, to find errors in loops that are currently empty. It must not run
+// concurrently with Text.
 func (t *Template) Probe(ctx context.Context, node string, services discovery.Services) error {
 	if _, err := t.Text(ctx, node, services); err != nil {
 		return err
@@ -119,7 +121,7 @@ func (t *Template) execute(ctx context.Context, node string, endpoints lookup) (
 	}
 	ctx, cancel := context.WithTimeoutCause(ctx, Timeout, errTimeout)
 	defer cancel()
-	var text limited
+	var text limitedBuffer
 	limits := &limiter{ctx: ctx}
 	err := t.parsed.Funcs(functions(node, endpoints)).Funcs(limits.functions()).Execute(&text, nil)
 	if limits.err == errTimeout {
@@ -129,7 +131,7 @@ func (t *Template) execute(ctx context.Context, node string, endpoints lookup) (
 	case limits.err != nil:
 		return nil, limits.err
 	case err != nil:
-		return nil, plain(err)
+		return nil, trimErrorPrefix(err)
 	}
 	return text.buffer.Bytes(), nil
 }
@@ -141,13 +143,16 @@ func functions(node string, endpoints lookup) template.FuncMap {
 	}
 }
 
-// plain makes an error of package template begin with the file and the line.
-func plain(err error) error { return errors.New(strings.TrimPrefix(err.Error(), "template: ")) }
+// trimErrorPrefix removes the prefix that package text/template adds to an error, so that the message begins
+// with the file and line.
+func trimErrorPrefix(err error) error {
+	return errors.New(strings.TrimPrefix(err.Error(), "template: "))
+}
 
-// limited is a buffer that takes at most MaxText bytes.
-type limited struct{ buffer bytes.Buffer }
+// limitedBuffer is a buffer that accepts at most MaxText bytes.
+type limitedBuffer struct{ buffer bytes.Buffer }
 
-func (l *limited) Write(p []byte) (int, error) {
+func (l *limitedBuffer) Write(p []byte) (int, error) {
 	if l.buffer.Len()+len(p) > MaxText {
 		return 0, errTooLong
 	}

@@ -11,10 +11,12 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/event"
 )
 
-// announcer announces the moving addresses of this node whenever clients may have learned another host for them.
+// announcer announces this node's floating IP addresses on the network whenever clients may have associated
+// them with another host.
 type announcer struct {
-	base   *base.Base
-	needed chan struct{} // closed when the first program with an address is seen; nil without a cluster
+	base *base.Base
+	// needed is closed when the first program with a floating address is seen. It is nil without a cluster.
+	needed chan struct{}
 }
 
 func (a *announcer) open(b *base.Base) {
@@ -35,7 +37,7 @@ func (a *announcer) open(b *base.Base) {
 	}
 }
 
-// run follows the cluster until ctx ends.
+// run watches the cluster until ctx ends, and announces the addresses after each network partition.
 func (a *announcer) run(ctx context.Context) {
 	select {
 	case <-a.needed:
@@ -48,7 +50,7 @@ func (a *announcer) run(ctx context.Context) {
 	for {
 		select {
 		case view := <-watch.C:
-			if slices.ContainsFunc(view.News(&read), func(f cluster.Fact) bool { return endsSplit(view, f) }) {
+			if slices.ContainsFunc(view.News(&read), func(f cluster.Fact) bool { return endsPartition(view, f) }) {
 				a.base.Supervisor.AnnounceAddresses()
 			}
 		case <-ctx.Done():
@@ -57,8 +59,9 @@ func (a *announcer) run(ctx context.Context) {
 	}
 }
 
-// endsSplit reports whether a peer has come back, or has stopped its copy of a process that also runs on this node.
-func endsSplit(v *cluster.View, f cluster.Fact) bool {
+// endsPartition reports whether a peer has come back, or has stopped its copy of a process that also runs on
+// this node.
+func endsPartition(v *cluster.View, f cluster.Fact) bool {
 	if f.Node.Identifier == v.Self.Identifier {
 		return false
 	}

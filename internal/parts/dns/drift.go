@@ -16,25 +16,27 @@ import (
 	"github.com/supvisors/supvisors/internal/safepath"
 )
 
-// appliedTarget is the content that a template has given its target.
+// appliedTarget records the path and the checksum of a file that the daemon generated from a template.
 type appliedTarget struct {
 	path string
 	sum  [sha256.Size]byte
 }
 
-// appliedTargets finds targets that were edited or removed after the daemon wrote them. The daemon does not rewrite
-// them at once: that would undo an operator's emergency edit, and never end if another program writes the file too.
+// appliedTargets detects generated files that were edited or removed after the daemon wrote them. The daemon
+// does not rewrite them at once: that would undo an operator's emergency edit, and would loop forever if
+// another program also writes the file.
 type appliedTargets struct {
-	mu     sync.Mutex
-	byName map[string]*appliedTarget // by the name of the template; a target that is being written has no entry
-	// reading is not nil while the targets are read. All callers share one reading, so a disk that hangs holds only
-	// one thread.
-	reading *targetReading
+	mu sync.Mutex
+	// byName is keyed by template name. A file that is being written has no entry.
+	byName map[string]*appliedTarget
+	// scan is non-nil while the files are being read. All callers share one scan, so that a hung disk blocks
+	// only one thread.
+	scan *driftScan
 }
 
-type targetReading struct {
+type driftScan struct {
 	done  chan struct{}
-	drift map[string]error // valid after done is closed
+	drift map[string]error // drift is valid after done is closed.
 }
 
 func (a *appliedTargets) record(name, path string, text []byte) {
@@ -54,24 +56,25 @@ func (a *appliedTargets) forget(matches func(name string) bool) {
 	maps.DeleteFunc(a.byName, func(name string, _ *appliedTarget) bool { return matches(name) })
 }
 
-// findDrift returns how targets differ from what the daemon has written, by the names of their templates.
+// findDrift returns an error for each generated file that differs from what the daemon wrote, keyed by template
+// name.
 func (a *appliedTargets) findDrift() map[string]error {
 	a.mu.Lock()
 	expected := maps.Clone(a.byName)
-	if a.reading == nil && len(expected) > 0 {
-		a.reading = &targetReading{done: make(chan struct{})}
-		go a.read(a.reading, expected)
+	if a.scan == nil && len(expected) > 0 {
+		a.scan = &driftScan{done: make(chan struct{})}
+		go a.read(a.scan, expected)
 	}
-	reading := a.reading
+	scan := a.scan
 	a.mu.Unlock()
 	drift := map[string]error{}
 	if len(expected) == 0 {
 		return drift
 	}
 	select {
-	case <-reading.done:
-		maps.Copy(drift, reading.drift)
-	case <-time.After(diskPatience):
+	case <-scan.done:
+		maps.Copy(drift, scan.drift)
+	case <-time.After(diskTimeout):
 		for name, applied := range expected {
 			drift[name] = fmt.Errorf("its target %s cannot be verified: a disk does not answer", applied.path)
 		}
@@ -79,19 +82,19 @@ func (a *appliedTargets) findDrift() map[string]error {
 	return drift
 }
 
-func (a *appliedTargets) read(reading *targetReading, expected map[string]*appliedTarget) {
-	defer close(reading.done)
-	reading.drift = map[string]error{}
+func (a *appliedTargets) read(scan *driftScan, expected map[string]*appliedTarget) {
+	defer close(scan.done)
+	scan.drift = map[string]error{}
 	for name, applied := range expected {
 		if err := applied.verify(); err != nil {
-			reading.drift[name] = err
+			scan.drift[name] = err
 		}
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	a.reading = nil
-	// The daemon itself may have written a target meanwhile.
-	maps.DeleteFunc(reading.drift, func(name string, _ error) bool { return a.byName[name] != expected[name] })
+	a.scan = nil
+	// Ignore the files that the daemon itself rewrote during the scan.
+	maps.DeleteFunc(scan.drift, func(name string, _ error) bool { return a.byName[name] != expected[name] })
 }
 
 // verify returns an error unless the file has the recorded content.
@@ -114,7 +117,7 @@ func (a *appliedTarget) verify() error {
 	return nil
 }
 
-// driftProblems tells doctor about the targets that were edited or removed.
+// driftProblems reports the generated files that were edited or removed to the doctor command.
 func (t *templates) driftProblems() (found []doctor.Problem) {
 	drift := t.applied.findDrift()
 	for _, name := range slices.Sorted(maps.Keys(drift)) {
@@ -134,6 +137,6 @@ func (t *templates) Unapplied() map[string]error {
 	if errs := t.lastErrors.Load(); errs != nil {
 		maps.Copy(unapplied, *errs)
 	}
-	maps.DeleteFunc(unapplied, func(_ string, err error) bool { return errors.Is(err, errKept) })
+	maps.DeleteFunc(unapplied, func(_ string, err error) bool { return errors.Is(err, errTargetRetained) })
 	return unapplied
 }

@@ -10,14 +10,16 @@ import (
 	"github.com/supvisors/supvisors/internal/discovery"
 )
 
-// peerTimeout is how long a daemon waits for its peers after its start, before it prefers the endpoints that it knows
-// to a target of the previous daemon.
+// peerTimeout is how long a starting daemon waits for its peers before it overwrites existing generated files
+// with an incomplete list of endpoints.
 const peerTimeout = 10 * time.Second
 
-var errKept = errors.New("its target is kept, because this node does not hear the peers that may offer its services")
+var errTargetRetained = errors.New(
+	"its target is kept, because this node does not hear the peers that may offer its services")
 
-// mustKeep reports whether an existing target may be better than a text made from the given services. That is only true
-// for a target that this daemon has not written yet, because it does not know the endpoints in that file.
+// mustKeep reports whether an existing generated file may be more complete than a new rendering with the given
+// services. That is possible only for a file that this daemon has not written yet, because it does not know the
+// endpoints in that file.
 func (t *templates) mustKeep(target string, services []string) bool {
 	if t.owned[target] || !slices.ContainsFunc(services, t.snapshot.MayLack) {
 		return false
@@ -26,8 +28,9 @@ func (t *templates) mustKeep(target string, services []string) bool {
 	return t.peerTimer != nil || !slices.ContainsFunc(services, hasEndpoints)
 }
 
-// unheardProblems tells doctor why templates and DNS may be out of date.
-func unheardProblems(s *discovery.Snapshot) []doctor.Problem {
+// unresponsivePeerProblems warns, for the doctor command, that templates and DNS may be out of date because
+// peers are unreachable.
+func unresponsivePeerProblems(s *discovery.Snapshot) []doctor.Problem {
 	if len(s.Unheard) == 0 {
 		return nil
 	}

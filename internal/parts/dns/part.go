@@ -1,5 +1,3 @@
-// Package dns tells clients where programs run: by DNS, by files that follow the endpoints, and by announcing
-// moving addresses after a split.
 package dns
 
 import (
@@ -10,7 +8,7 @@ import (
 	"github.com/supvisors/supvisors/internal/daemon/base"
 )
 
-// Part serves [dns_server] and writes the files of [template:x].
+// Part runs the DNS server of the [dns_server] section, and generates the files of the [template:x] sections.
 type Part struct {
 	dns       nameServer
 	templates templates
@@ -27,14 +25,14 @@ func (p *Part) Open(b *base.Base) error {
 		if b.Config.DNS == nil && !p.templates.active.Load() {
 			return nil
 		}
-		return unheardProblems(b.Service.Directory.Snapshot())
+		return unresponsivePeerProblems(b.Service.Directory.Snapshot())
 	})
 	return p.templates.open(b)
 }
 
 // Run implements base.Part.
 func (p *Part) Run(ctx context.Context) {
-	p.templates.begin()
+	p.templates.start()
 	var work sync.WaitGroup
 	defer work.Wait()
 	if p.announcer.needed != nil {
@@ -47,7 +45,7 @@ func (p *Part) Run(ctx context.Context) {
 
 // Close implements base.Part.
 func (p *Part) Close() error {
-	p.templates.end()
+	p.templates.shutdown()
 	p.dns.close()
 	return nil
 }

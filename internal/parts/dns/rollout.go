@@ -14,10 +14,10 @@ import (
 	"github.com/supvisors/supvisors/internal/state/disk"
 )
 
-// missingEnding marks the empty file that stands for a target that did not exist.
-const missingEnding = ".missing"
+// missingSuffix marks an empty backup file which records that the target file did not exist.
+const missingSuffix = ".missing"
 
-// savedPath returns the name under which a folder keeps the copy of a target.
+// savedPath returns the path in folder at which the backup of a template's target file is stored.
 func savedPath(target, folder string) string {
 	return filepath.Join(folder, fmt.Sprintf("%x", sha256.Sum256([]byte(target))))
 }
@@ -25,7 +25,7 @@ func savedPath(target, folder string) string {
 // SaveTarget implements base.Templates.
 func (t *templates) SaveTarget(target, folder string) error {
 	saved := savedPath(target, folder)
-	for _, path := range []string{saved, saved + missingEnding} {
+	for _, path := range []string{saved, saved + missingSuffix} {
 		if _, err := os.Stat(path); err == nil {
 			return nil
 		}
@@ -38,15 +38,16 @@ func (t *templates) SaveTarget(target, folder string) error {
 		return err
 	}
 	if file.info == nil {
-		saved += missingEnding
+		saved += missingSuffix
 	}
 	return disk.Replace(saved, file.text, 0o600)
 }
 
-// restoreTarget makes a target what it was at SaveTarget. It does nothing for a target that was not saved.
+// restoreTarget rolls a target file back to the state that SaveTarget backed up. It does nothing if there is no
+// backup.
 func restoreTarget(target, folder string) error {
 	saved := savedPath(target, folder)
-	if _, err := os.Stat(saved + missingEnding); err == nil {
+	if _, err := os.Stat(saved + missingSuffix); err == nil {
 		return disk.Remove(target)
 	}
 	text, err := os.ReadFile(saved)
@@ -65,9 +66,10 @@ func restoreTarget(target, folder string) error {
 
 // Write implements base.Templates.
 func (t *templates) Write(ctx context.Context, restore []string, folder string) (map[string]error, error) {
-	// The goroutine of the templates may first have to finish a round of its own.
-	round := time.Duration(len(t.base.Supervisor.Loaded().Templates)+len(restore)) * (render.Timeout + checkLimit)
-	ctx, cancel := context.WithTimeoutCause(ctx, 2*(round+diskPatience)+checkLimit, errDiskHangs)
+	// The timeout allows for two rounds of rendering, because the writer goroutine may first have to finish a
+	// round that is in progress.
+	round := time.Duration(len(t.base.Supervisor.Loaded().Templates)+len(restore)) * (render.Timeout + checkTimeout)
+	ctx, cancel := context.WithTimeoutCause(ctx, 2*(round+diskTimeout)+checkTimeout, errDiskHangs)
 	defer cancel()
 	var failed map[string]error
 	var restoreErr error

@@ -16,18 +16,19 @@ import (
 	"github.com/supvisors/supvisors/internal/listener"
 )
 
-// maxConnections is how many clients are served over TCP at one time. Further ones wait.
+// maxConnections is how many TCP clients the DNS server serves at the same time. Further clients wait.
 const maxConnections = 256
 
-// nameServer is the port of [dns_server].
+// nameServer is the DNS server that the [dns_server] section configures.
 type nameServer struct {
 	zone *zone
 	log  *slog.Logger
-	udp  net.PacketConn // nil if the port is not open
+	udp  net.PacketConn // udp is nil if the port is not open.
 	tcp  net.Listener
 }
 
-// open opens the port. If that fails, the programs run all the same.
+// open opens the UDP and TCP ports. A failure is logged and reported by the doctor command, but does not stop
+// the daemon.
 func (s *nameServer) open(b *base.Base) {
 	cfg := b.Config.DNS
 	s.zone = &zone{domain: cfg.Domain + ".", ttl: uint32(cfg.TTL), snapshot: b.Service.Directory.Snapshot}
@@ -46,15 +47,15 @@ func (s *nameServer) open(b *base.Base) {
 	problem := doctor.Problem{
 		Severity: doctor.Error,
 		Check:    doctor.Services,
-		Problem:  fmt.Sprintf("[dns_server] cannot use the port %s: %v", address, cause(err)),
+		Problem:  fmt.Sprintf("[dns_server] cannot use the port %s: %v", address, rootCause(err)),
 		Cure:     "free the port or choose another one, then restart the daemon",
 	}
 	s.log.Error(problem.Problem)
 	b.AddProblems(func() []doctor.Problem { return []doctor.Problem{problem} })
 }
 
-// cause returns the innermost error, which has the words of the system.
-func cause(err error) error {
+// rootCause returns the innermost wrapped error, which has the operating system's message.
+func rootCause(err error) error {
 	for {
 		outer, wraps := err.(interface{ Unwrap() error })
 		if !wraps {
@@ -64,18 +65,19 @@ func cause(err error) error {
 	}
 }
 
-// serve answers until ctx ends.
+// serve answers DNS queries until ctx ends.
 func (s *nameServer) serve(ctx context.Context) {
 	var work sync.WaitGroup
 	for _, server := range []*dns.Server{
-		{PacketConn: s.udp, UDPSize: dns.DefaultMsgSize, ReadTimeout: math.MaxInt64}, // it would wake up at each timeout
+		// The read timeout is effectively infinite, so that an idle server does not wake up periodically.
+		{PacketConn: s.udp, UDPSize: dns.DefaultMsgSize, ReadTimeout: math.MaxInt64},
 		{Listener: netutil.LimitListener(s.tcp, maxConnections)},
 	} {
 		server.Handler = s.zone
 		server.NotifyStartedFunc = func() {
 			work.Go(func() {
 				<-ctx.Done()
-				_ = server.Shutdown() // an error means that it has ended
+				_ = server.Shutdown() // An error means that the server has already stopped.
 			})
 		}
 		work.Go(func() {
@@ -87,7 +89,8 @@ func (s *nameServer) serve(ctx context.Context) {
 	work.Wait()
 }
 
-// close is for a daemon that ends before it serves; the end of serve closes the port too.
+// close closes the ports in case the daemon exits before serve has run. Otherwise serve has already closed
+// them.
 func (s *nameServer) close() {
 	if s.udp != nil {
 		s.udp.Close()

@@ -17,43 +17,44 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/child"
 )
 
-// checkLimit is how long the check of a template may take.
-const checkLimit = 10 * time.Second
+// checkTimeout is how long the check command of a template may run.
+const checkTimeout = 10 * time.Second
 
-// write gives the target of a template its text, if it has another one and the check agrees.
-func (t *templates) write(ctx context.Context, of *render.Template) (err error) {
-	text, services, err := of.TextWithLookups(ctx, t.base.NodeName(), t.written)
-	t.applied.forget(func(name string) bool { return name == of.Name })
+// write renders a template and replaces its target file if the content has changed. If the check command fails,
+// the previous file is restored.
+func (t *templates) write(ctx context.Context, tmpl *render.Template) (err error) {
+	text, services, err := tmpl.TextWithLookups(ctx, t.base.NodeName(), t.renderedServices)
+	t.applied.forget(func(name string) bool { return name == tmpl.Name })
 	if err != nil {
 		return err
 	}
 	defer func() {
 		if err == nil {
-			t.applied.record(of.Name, of.Target, text)
+			t.applied.record(tmpl.Name, tmpl.Target, text)
 		}
 	}()
-	file, err := findTarget(of.Target)
+	file, err := findTarget(tmpl.Target)
 	if err != nil {
 		return err
 	}
 	isSame := file.info != nil && bytes.Equal(file.text, text)
-	if file.info != nil && !isSame && t.mustKeep(of.Target, services) {
-		return errKept
+	if file.info != nil && !isSame && t.mustKeep(tmpl.Target, services) {
+		return errTargetRetained
 	}
-	t.owned[of.Target] = true
+	t.owned[tmpl.Target] = true
 	if isSame {
 		return nil
 	}
 	defer t.base.Supervisor.HoldFiles(filepath.Dir(file.path))()
-	if of.Check == "" {
+	if tmpl.Check == "" {
 		return file.replace(text)
 	}
-	return file.try(text, func() error {
+	return file.replaceAndCheck(text, func() error {
 		err := t.base.Children.RunOnce(ctx, child.Once{
-			Section: "template:" + of.Name,
+			Section: "template:" + tmpl.Name,
 			Option:  "check",
-			Line:    of.Check,
-			Limit:   checkLimit,
+			Line:    tmpl.Check,
+			Limit:   checkTimeout,
 		})
 		if err != nil {
 			return fmt.Errorf("check: %w", err)
@@ -62,19 +63,21 @@ func (t *templates) write(ctx context.Context, of *render.Template) (err error) 
 	})
 }
 
-// target is a file as it was found.
+// target is the state of a template's output file before the daemon writes it.
 type target struct {
-	path string      // without links
-	info fs.FileInfo // nil if there is no file
+	path string      // path has all symlinks resolved.
+	info fs.FileInfo // info is nil if the file does not exist.
 	text []byte
 }
 
-// former names the file that is kept during a check. The patterns by which programs include files leave out names with a dot in front.
-func (f *target) former() string {
+// backupPath returns the path at which the previous file is kept during a check. The name starts with a dot, so
+// that the include patterns of programs do not match it.
+func (f *target) backupPath() string {
 	return filepath.Join(filepath.Dir(f.path), "."+filepath.Base(f.path)+".former")
 }
 
-// findTarget reads a target. If a daemon was killed during a check, the former file comes back first.
+// findTarget reads the output file of a template. If the daemon was killed during a check, it first restores
+// the previous file.
 func findTarget(path string) (f *target, err error) {
 	resolved, err := safepath.Resolve(path, safepath.Read|safepath.Write)
 	if err != nil {
@@ -84,15 +87,17 @@ func findTarget(path string) (f *target, err error) {
 		path = resolved
 	}
 	f = &target{path: path}
-	if safepath.Rename(f.former(), path) == nil {
-		_ = disk.Remove(f.former()) // it stays if both are one file; try reports an error
+	if safepath.Rename(f.backupPath(), path) == nil {
+		// Rename leaves the backup in place if both names are links to one file. If this removal fails,
+		// replaceAndCheck reports the error.
+		_ = disk.Remove(f.backupPath())
 	}
 	file, info, err := safepath.OpenRegular(path)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		return f, nil
 	case errors.Is(err, safepath.ErrNotRegular):
-		return nil, fmt.Errorf("%s is no regular file", path)
+		return nil, fmt.Errorf("%s is not a regular file", path)
 	case err != nil:
 		return nil, err
 	}
@@ -113,9 +118,11 @@ func (f *target) replace(text []byte) error {
 	return disk.Rewrite(f.path, text, f.info)
 }
 
-// try replaces the file, and brings the former one back if the check fails. That is the very same file, so that no watcher takes it for a change.
-func (f *target) try(text []byte, check func() error) error {
-	linked := f.info != nil && safepath.Link(f.path, f.former()) == nil // some file systems have no links
+// replaceAndCheck replaces the file, and restores the previous file if the check fails. It restores the same
+// inode where possible, so that file watchers see no change.
+func (f *target) replaceAndCheck(text []byte, check func() error) error {
+	// Creating the hard link may fail, because some file systems do not support hard links.
+	linked := f.info != nil && safepath.Link(f.path, f.backupPath()) == nil
 	err := f.replace(text)
 	if err == nil {
 		err = check()
@@ -123,11 +130,11 @@ func (f *target) try(text []byte, check func() error) error {
 	switch {
 	case err == nil:
 	case linked:
-		err = errors.Join(err, safepath.Rename(f.former(), f.path))
+		err = errors.Join(err, safepath.Rename(f.backupPath(), f.path))
 	case f.info == nil:
 		err = errors.Join(err, disk.Remove(f.path))
 	default:
 		err = errors.Join(err, f.replace(f.text))
 	}
-	return errors.Join(err, disk.Remove(f.former()))
+	return errors.Join(err, disk.Remove(f.backupPath()))
 }

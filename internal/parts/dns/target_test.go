@@ -25,14 +25,15 @@ func TestTry(t *testing.T) {
 	dir := t.TempDir()
 	path, link := filepath.Join(dir, "file"), filepath.Join(dir, "link")
 	refused := errors.New("refused")
-	if err := found(t, path).try([]byte("bad"), func() error { return refused }); !errors.Is(err, refused) ||
+	if err := found(t, path).replaceAndCheck([]byte("bad"), func() error { return refused }); !errors.Is(err,
+		refused) ||
 		found(t, path).info != nil {
 		t.Errorf("a first file that fails its check stays: %v", err)
 	}
 
 	must(t, errors.Join(os.WriteFile(path, []byte("old"), 0o600), os.Symlink("file", link)))
 	before := found(t, link)
-	err := before.try([]byte("bad"), func() error {
+	err := before.replaceAndCheck([]byte("bad"), func() error {
 		if text, _ := os.ReadFile(link); string(text) != "bad" {
 			t.Errorf("the check reads %q", text)
 		}
@@ -43,18 +44,18 @@ func TestTry(t *testing.T) {
 		t.Errorf("after a failed check: %v, %q", err, after.text)
 	}
 
-	must(t, found(t, link).try([]byte("new"), func() error { return nil }))
+	must(t, found(t, link).replaceAndCheck([]byte("new"), func() error { return nil }))
 	entries, _ := os.ReadDir(dir)
 	if after := found(t, path); string(after.text) != "new" || after.info.Mode() != 0o600 || len(entries) != 2 {
 		t.Errorf("after a good check: %q, %v, %v", after.text, after.info.Mode(), entries)
 	}
 }
 
-// The next daemon finds the file that was there before a check which never ended.
+// If the daemon is killed during a check, its next run restores the file from before the check.
 func TestKilledDuringCheck(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "file")
 	must(t, os.WriteFile(path, []byte("old"), 0o644))
-	must(t, found(t, path).try([]byte("unchecked"), func() error {
+	must(t, found(t, path).replaceAndCheck([]byte("unchecked"), func() error {
 		if next := found(t, path); string(next.text) != "old" {
 			t.Errorf("it finds %q", next.text)
 		}

@@ -19,34 +19,46 @@ import (
 )
 
 const (
-	// calm is how long changes are gathered before the files are written.
-	calm = 500 * time.Millisecond
-	// diskPatience is how long the start and the end of the daemon wait for a disk.
-	diskPatience = 2 * time.Second
+	// debounceDelay is how long changes are collected before the templates are rendered.
+	debounceDelay = 500 * time.Millisecond
+	// diskTimeout is how long the daemon waits for an unresponsive disk, for example at startup and shutdown.
+	diskTimeout = 2 * time.Second
 )
 
-// templates keeps the targets of [template:x] up to date. It writes one after the other, because one check may read several of them.
+// templates keeps the output files of the [template:x] sections up to date. A single goroutine writes them one
+// after the other, because one check command may read several of them.
 type templates struct {
-	base    *base.Base
-	changed chan struct{}                 // has a token after a change of a process of this node, or of the configuration
-	calls   chan func(context.Context)    // run on the goroutine that writes the targets
-	reread  atomic.Pointer[config.Config] // whose templates are to be loaded; nil for none
-	active  atomic.Bool                   // there are templates
-	failed  atomic.Pointer[[]doctor.Problem]
-	stop    context.CancelFunc
-	ended   chan struct{}
+	base *base.Base
+	// changed is signaled when a local process or the configuration changes.
+	changed chan struct{}
+	// calls carries functions to run on the goroutine that writes the files.
+	calls chan func(context.Context)
+	// pendingConfig is a configuration whose templates have yet to be loaded, or nil.
+	pendingConfig atomic.Pointer[config.Config]
+	// active is true if any template is configured.
+	active   atomic.Bool
+	problems atomic.Pointer[[]doctor.Problem]
+	stop     context.CancelFunc
+	done     chan struct{}
 
-	applied    appliedTargets
-	lastErrors atomic.Pointer[map[string]error] // the result of the last update; nil before the first
+	applied appliedTargets
+	// lastErrors holds the errors of the last update by template name. It is nil before the first update.
+	lastErrors atomic.Pointer[map[string]error]
 
-	list      []render.Template
-	written   discovery.Services  // the endpoints with which the templates were last rendered
-	snapshot  *discovery.Snapshot // from which written was derived
-	owned     map[string]bool     // the targets whose text this daemon has made
-	peerTimer <-chan time.Time    // fires after peerTimeout; nil from then on
+	// After start, only the writer goroutine uses list and the fields below it.
+	list []render.Template
+	// renderedServices holds the endpoints with which the templates were last rendered.
+	renderedServices discovery.Services
+	// snapshot is the discovery snapshot from which renderedServices was derived.
+	snapshot *discovery.Snapshot
+	// owned holds the paths of the files whose content this daemon has generated.
+	owned map[string]bool
+	// peerTimer fires peerTimeout after startup, and is nil from then on.
+	peerTimer <-chan time.Time
 }
 
-// open writes the files before any program starts, and has them follow from then on.
+// open renders the templates before any program starts, and registers the callbacks that keep the files up to
+// date.
 func (t *templates) open(b *base.Base) (err error) {
 	t.base = b
 	t.changed = make(chan struct{}, 1)
@@ -56,16 +68,21 @@ func (t *templates) open(b *base.Base) (err error) {
 		t.peerTimer = time.After(peerTimeout)
 	}
 	b.Templates = t
-	if b.Before != "" { // the programs run, and an upgrade does not fail for a source that was edited meanwhile
-		t.reread.Store(b.Config)
-	} else if t.list, err = render.Load(b.Config); err != nil {
-		return err
+	if b.Before != "" {
+		// After an in-place upgrade the programs are already running. Load the templates later, so that a broken
+		// template source cannot fail the upgrade.
+		t.pendingConfig.Store(b.Config)
+	} else {
+		t.list, err = render.Load(b.Config)
+		if err != nil {
+			return err
+		}
 	}
-	t.failed.Store(new([]doctor.Problem))
-	b.AddProblems(func() []doctor.Problem { return *t.failed.Load() })
+	t.problems.Store(new([]doctor.Problem))
+	b.AddProblems(func() []doctor.Problem { return *t.problems.Load() })
 	b.AddProblems(t.driftProblems)
 	b.OnReread(func(cfg *config.Config) {
-		t.reread.Store(cfg)
+		t.pendingConfig.Store(cfg)
 		t.wake()
 	})
 	b.OnChange(func(ev event.Event) {
@@ -77,10 +94,10 @@ func (t *templates) open(b *base.Base) (err error) {
 		}
 	})
 	if len(t.list) > 0 {
-		begun := t.begin()
+		firstUpdateDone := t.start()
 		select {
-		case <-begun:
-		case <-time.After(time.Duration(len(t.list))*(render.Timeout+checkLimit) + diskPatience):
+		case <-firstUpdateDone:
+		case <-time.After(time.Duration(len(t.list))*(render.Timeout+checkTimeout) + diskTimeout):
 			b.Log.Warn("the programs start before all templates are written: a disk does not answer")
 		}
 	}
@@ -94,39 +111,41 @@ func (t *templates) wake() {
 	}
 }
 
-// begin starts the work, unless it goes on already. The channel is closed when each target was written once.
-func (t *templates) begin() <-chan struct{} {
+// start launches the writer goroutine, and returns a channel that is closed after the first update. It returns
+// nil if the goroutine is already running.
+func (t *templates) start() <-chan struct{} {
 	if t.stop != nil {
 		return nil
 	}
 	ctx, stop := context.WithCancel(context.Background())
-	begun := make(chan struct{})
+	firstUpdateDone := make(chan struct{})
 	t.stop = stop
-	t.ended = make(chan struct{})
+	t.done = make(chan struct{})
 	go func() {
-		defer close(t.ended)
+		defer close(t.done)
 		t.update(ctx)
-		close(begun)
+		close(firstUpdateDone)
 		for ctx.Err() == nil {
 			t.awaitWork(ctx)(ctx)
 		}
 	}()
-	return begun
+	return firstUpdateDone
 }
 
-// end ends a check that runs, which brings the former file back.
-func (t *templates) end() {
+// shutdown stops the writer goroutine. A running check command is canceled, which restores the previous file.
+func (t *templates) shutdown() {
 	if t.stop == nil {
 		return
 	}
 	t.stop()
 	select {
-	case <-t.ended:
-	case <-time.After(diskPatience):
+	case <-t.done:
+	case <-time.After(diskTimeout):
 	}
 }
 
-// awaitWork returns the next thing to do: a call, or an update once the targets may be out of date and it is calm.
+// awaitWork waits for the writer goroutine's next job and returns it. That is either a function from t.calls,
+// or an update debounceDelay after the files became stale.
 func (t *templates) awaitWork(ctx context.Context) func(context.Context) {
 	nothing := func(context.Context) {}
 	var views <-chan *cluster.View
@@ -135,7 +154,7 @@ func (t *templates) awaitWork(ctx context.Context) func(context.Context) {
 		defer watch.Close()
 		views = watch.C
 	}
-	for t.reread.Load() == nil && (len(t.list) == 0 || t.isCurrent()) {
+	for t.pendingConfig.Load() == nil && (len(t.list) == 0 || t.isCurrent()) {
 		select {
 		case <-views:
 		case <-t.peerTimer:
@@ -151,7 +170,7 @@ func (t *templates) awaitWork(ctx context.Context) func(context.Context) {
 		}
 	}
 	select {
-	case <-time.After(calm):
+	case <-time.After(debounceDelay):
 		return func(ctx context.Context) { t.update(ctx) }
 	case call := <-t.calls:
 		return call
@@ -160,17 +179,18 @@ func (t *templates) awaitWork(ctx context.Context) func(context.Context) {
 	}
 }
 
-// isCurrent reports whether the endpoints are those in the targets. A daemon that ends leaves its files as they were while its programs ran.
+// isCurrent reports whether the generated files have the current endpoints. It also returns true while the
+// daemon shuts down, so that the files stay as they were while the programs ran.
 func (t *templates) isCurrent() bool {
 	return t.base.Supervisor.State() != supervisor.Running || t.snapshot.Equal(t.base.Service.Directory.Snapshot())
 }
 
-// update takes in the templates of the last reread, and writes all targets. It returns the error of each template
-// that is not applied, by its name.
+// update loads the templates of a newly read configuration, if any, and renders all templates. It returns the
+// error of each template that was not applied, by template name.
 func (t *templates) update(ctx context.Context) map[string]error {
 	errs := map[string]error{}
 	var failed []doctor.Problem
-	if cfg := t.reread.Swap(nil); cfg != nil {
+	if cfg := t.pendingConfig.Swap(nil); cfg != nil {
 		if list, err := render.Load(cfg); err == nil {
 			t.list = list
 			t.applied.forget(func(string) bool { return true })
@@ -184,24 +204,25 @@ func (t *templates) update(ctx context.Context) map[string]error {
 	t.active.Store(len(t.list) > 0)
 	if len(t.list) > 0 {
 		t.snapshot = t.base.Service.Directory.Snapshot()
-		t.written = t.snapshot.WithLastKnown(t.written)
+		t.renderedServices = t.snapshot.WithLastKnown(t.renderedServices)
 	}
 	for i := range t.list {
 		if err := t.write(ctx, &t.list[i]); ctx.Err() != nil {
 			return errs
-		} else if errors.Is(err, errKept) { // Doctor has a warning about the peers.
+		} else if errors.Is(err, errTargetRetained) { // unresponsivePeerProblems already reports this case.
 			errs[t.list[i].Name] = err
 		} else if err != nil {
 			errs[t.list[i].Name] = err
 			failed = append(failed, t.report("template:"+t.list[i].Name+" is not applied: "+base.OneLine(err.Error())))
 		}
 	}
-	t.failed.Store(&failed)
+	t.problems.Store(&failed)
 	t.lastErrors.Store(&errs)
 	return errs
 }
 
-// report puts a failure into the log and the history, unless it is known already.
+// report returns the problem for a template failure. It also writes the failure to the log and the history,
+// unless the last update had the same failure.
 func (t *templates) report(text string) doctor.Problem {
 	p := doctor.Problem{
 		Severity: doctor.Error,
@@ -209,7 +230,7 @@ func (t *templates) report(text string) doctor.Problem {
 		Problem:  text,
 		Cure:     "correct the template or its target, then run supervisorctl reread",
 	}
-	if !slices.Contains(*t.failed.Load(), p) {
+	if !slices.Contains(*t.problems.Load(), p) {
 		t.base.Log.Error(text)
 		t.base.History.Add(history.Record{Kind: history.Config, Text: text})
 	}

@@ -116,7 +116,8 @@ func TestZone(t *testing.T) {
 	}
 }
 
-// An answer has what fits, in another order each time, and says if that is not all.
+// A response contains as many records as fit, in random order, and is marked as truncated if records are
+// missing.
 func TestLargeAnswers(t *testing.T) {
 	address := serveZone(t)
 	query := func() *dns.Msg { return new(dns.Msg).SetQuestion("many.in.test.", dns.TypeA) }
@@ -125,7 +126,7 @@ func TestLargeAnswers(t *testing.T) {
 		t.Errorf("512 bytes:\n%s\n%s", small, again)
 	}
 	large := exchange(t, "udp", address, query().SetEdns0(4096, false))
-	large.Compress = true // as it was sent
+	large.Compress = true // Measure the size with compression, as the server sent it.
 	if !large.Truncated || large.Len() > 1232 || len(large.Answer) <= len(small.Answer) {
 		t.Errorf("udp: got %d records in %d bytes, truncated %v; want more than %d in at most 1232 bytes, truncated",
 			len(large.Answer), large.Len(), large.Truncated, len(small.Answer))
@@ -135,7 +136,7 @@ func TestLargeAnswers(t *testing.T) {
 	}
 }
 
-// A header that announces a question which does not come is answered too.
+// The server also responds to a message whose header announces a question that is missing.
 func TestQueryWithoutQuestion(t *testing.T) {
 	conn, err := dns.Dial("udp", serveZone(t))
 	if err != nil {
