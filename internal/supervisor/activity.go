@@ -23,13 +23,13 @@ var levels = [...]struct {
 	level slog.Level
 	tag   string
 }{
-	{LevelCritical, "CRIT"},
-	{slog.LevelError, "ERRO"},
-	{slog.LevelWarn, "WARN"},
-	{slog.LevelInfo, "INFO"},
-	{slog.LevelDebug, "DEBG"},
-	{LevelTrace, "TRAC"},
-	{LevelBlather, "BLAT"},
+	{level: LevelCritical, tag: "CRIT"},
+	{level: slog.LevelError, tag: "ERRO"},
+	{level: slog.LevelWarn, tag: "WARN"},
+	{level: slog.LevelInfo, tag: "INFO"},
+	{level: slog.LevelDebug, tag: "DEBG"},
+	{level: LevelTrace, tag: "TRAC"},
+	{level: LevelBlather, tag: "BLAT"},
 }
 
 // tag returns the four letters of the level, or of the next lower one that has a name.

@@ -25,22 +25,31 @@ func TestActivityLines(t *testing.T) {
 		{"blather", func(l *slog.Logger) { l.Log(t.Context(), LevelBlather, "m") }, "BLAT m"},
 		{"between", func(l *slog.Logger) { l.Log(t.Context(), slog.LevelWarn+1, "m") }, "WARN m"},
 		{"above", func(l *slog.Logger) { l.Log(t.Context(), 99, "m") }, "CRIT m"},
-		{"attributes", func(l *slog.Logger) { l.Info("peer lost", "peer", "10.0.0.1:60000", "after", 3*time.Second, "n", 4) },
+		{"attributes", func(l *slog.Logger) {
+			l.Info("peer lost", "peer", "10.0.0.1:60000", "after", 3*time.Second, "n", 4)
+		},
 			"INFO peer lost peer=10.0.0.1:60000 after=3s n=4"},
 		{"quoted", func(l *slog.Logger) {
 			l.Info("m", "a", "x y", "b", "", "c", "l1\nl2", "d", `q"`, "e", errors.New("k=v"))
 		},
 			`INFO m a="x y" b="" c="l1\nl2" d="q\"" e="k=v"`},
-		{"with", func(l *slog.Logger) { l.With("a", 1).WithGroup("g").With("b", 2).Info("m", "c", 3) }, "INFO m a=1 g.b=2 g.c=3"},
-		{"group", func(l *slog.Logger) { l.Info("m", slog.Group("g", "a", 1, "b", 2), slog.Attr{}) }, "INFO m g.a=1 g.b=2"},
-		{"lines of a child stay lines", func(l *slog.Logger) { l.Debug("'p' stdout output:\nmarker\n") }, "DEBG 'p' stdout output:\nmarker\n"},
+		{"with", func(l *slog.Logger) {
+			l.With("a", 1).WithGroup("g").With("b", 2).Info("m", "c", 3)
+		}, "INFO m a=1 g.b=2 g.c=3"},
+		{"group", func(l *slog.Logger) {
+			l.Info("m", slog.Group("g", "a", 1, "b", 2), slog.Attr{})
+		}, "INFO m g.a=1 g.b=2"},
+		{"lines of a child stay lines", func(l *slog.Logger) {
+			l.Debug("'p' stdout output:\nmarker\n")
+		}, "DEBG 'p' stdout output:\nmarker\n"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			var out bytes.Buffer
 			c.log(slog.New(NewActivityHandler(LevelBlather, &out)))
 			line, ok := strings.CutSuffix(out.String(), "\n")
 			stamp, rest := line[:min(24, len(line))], line[min(24, len(line)):]
-			if !ok || rest != c.want || !regexp.MustCompile(`^\d{4}-\d\d-\d\d \d\d:\d\d:\d\d,\d{3} $`).MatchString(stamp) {
+			if !ok || rest != c.want ||
+				!regexp.MustCompile(`^\d{4}-\d\d-\d\d \d\d:\d\d:\d\d,\d{3} $`).MatchString(stamp) {
 				t.Errorf("got %q, want a time and %q", out.String(), c.want)
 			}
 		})

@@ -28,7 +28,7 @@ func (s *Supervisor) resolve(configured *process.Spec) (*process.Spec, error) {
 	for _, l := range []struct {
 		*process.LogSpec
 		channel string
-	}{{&spec.Stdout, "stdout"}, {&spec.Stderr, "stderr"}} {
+	}{{LogSpec: &spec.Stdout, channel: "stdout"}, {LogSpec: &spec.Stderr, channel: "stderr"}} {
 		if l.File != autoFile {
 			continue
 		}
@@ -38,8 +38,10 @@ func (s *Supervisor) resolve(configured *process.Spec) (*process.Spec, error) {
 			continue
 		}
 		var err error
-		if l.File, err = s.makeAutoLog(&spec, *l.LogSpec, l.channel); err != nil {
-			return nil, fmt.Errorf("create log of %s: %w; [supervisord] childlogdir= names another directory, and with print_output=true none is needed", spec.Name, err)
+		l.File, err = s.makeAutoLog(&spec, *l.LogSpec, l.channel)
+		if err != nil {
+			return nil,
+				fmt.Errorf("create log of %s: %w; [supervisord] childlogdir= names another directory, and with print_output=true none is needed", spec.Name, err)
 		}
 		l.Auto = true
 	}
@@ -67,7 +69,8 @@ func (s *Supervisor) makeAutoLog(spec *process.Spec, l process.LogSpec, channel 
 		name string
 		err  error
 	}
-	made, folder := make(chan result, 1), s.daemon.ChildLogDir
+	made := make(chan result, 1)
+	folder := s.daemon.ChildLogDir
 	go func() {
 		file, err := autoLog(folder, spec.Name, channel, s.daemon.Identifier)
 		if err != nil {
@@ -75,7 +78,8 @@ func (s *Supervisor) makeAutoLog(spec *process.Spec, l process.LogSpec, channel 
 			return
 		}
 		defer file.Close()
-		l.File, l.Auto = file.Name(), true
+		l.File = file.Name()
+		l.Auto = true
 		child.LogAccess(spec.Name, &l, l.File, s.deps.Log.Logger).Give(file)
 		made <- result{name: file.Name()}
 	}()

@@ -21,13 +21,16 @@ type loaded struct {
 }
 
 func load(cfg *config.Config) *loaded {
-	return &loaded{cfg, sync.OnceValue(func() map[string]config.Group {
-		groups := make(map[string]config.Group, len(cfg.Groups))
-		for _, g := range cfg.Groups {
-			groups[g.Name] = g
-		}
-		return groups
-	})}
+	return &loaded{
+		Config: cfg,
+		groups: sync.OnceValue(func() map[string]config.Group {
+			groups := make(map[string]config.Group, len(cfg.Groups))
+			for _, g := range cfg.Groups {
+				groups[g.Name] = g
+			}
+			return groups
+		}),
+	}
 }
 
 // Group returns the group of that name, at the same cost however many there are.
@@ -104,7 +107,8 @@ func (s *Supervisor) AddGroup(ctx context.Context, name string) error {
 // addGroup returns the group when it is to be started.
 func (s *Supervisor) addGroup(ctx context.Context, name string) (*group, error) {
 	if err := s.waitStrays(ctx, name); err != nil {
-		return nil, fmt.Errorf("add group %s: what a daemon that was killed has left of it is being stopped: %w", name, err)
+		return nil, fmt.Errorf("add group %s: what a daemon that was killed has left of it is being stopped: %w", name,
+			err)
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -206,7 +210,10 @@ func (s *Supervisor) SetDisabled(ctx context.Context, program string, on bool) e
 	}
 	ctx = context.WithoutCancel(ctx)
 	var failed []error
-	for i, err := range answers(ctx, procs, func(m *managed, _ context.Context) error { return m.SetDisabled(ctx, on) }) { // be it later
+	for i, err := range answers(ctx, procs, func(m *managed, _ context.Context) error {
+		return m.SetDisabled(ctx,
+			on)
+	}) { // be it later
 		m := procs[i]
 		switch {
 		case errors.Is(err, child.ErrClosed): // it was removed meanwhile

@@ -39,7 +39,8 @@ func inWorldOfFile(t *testing.T, programs string, f func(t *testing.T, w *world,
 
 // section returns a program section without log files.
 func section(name, command string, options ...string) string {
-	return fmt.Sprintf("[program:%s]\ncommand=%s\nstdout_logfile=NONE\nstderr_logfile=NONE\n%s\n", name, command, strings.Join(options, "\n"))
+	return fmt.Sprintf("[program:%s]\ncommand=%s\nstdout_logfile=NONE\nstderr_logfile=NONE\n%s\n", name, command,
+		strings.Join(options, "\n"))
 }
 
 func TestReread(t *testing.T) {
@@ -70,7 +71,8 @@ func TestReread(t *testing.T) {
 		configure(section("keep", "run", "autorestart=sometimes"))
 		_, err := w.Reread()
 		var bad *config.Error
-		if !errors.As(err, &bad) || !strings.HasPrefix(bad.Text(), "invalid 'autorestart' value 'sometimes' in section 'program:keep'") {
+		if !errors.As(err, &bad) || !strings.HasPrefix(bad.Text(),
+			"invalid 'autorestart' value 'sometimes' in section 'program:keep'") {
 			t.Errorf("a bad file: %v", err)
 		}
 		var names []string
@@ -84,44 +86,48 @@ func TestReread(t *testing.T) {
 }
 
 func TestUpdateByHand(t *testing.T) {
-	inWorldOfFile(t, section("a", "run")+section("b", "linger 1"), func(t *testing.T, w *world, configure func(string)) {
-		w.Start()
-		time.Sleep(2 * time.Second)
-		w.events()
-		ctx := t.Context()
-		configure(section("a", "run") + section("b", "run", "startsecs=0") + section("c", "run", "autostart=false"))
-		if _, err := w.Reread(); err != nil {
-			t.Fatal(err)
-		}
-		if err := w.RemoveGroup(ctx, "b"); !errors.Is(err, ErrStillRunning) {
-			t.Errorf("removal of a running group: %v", err)
-		}
-		if err := w.AddGroup(t.Context(), "b"); !errors.Is(err, ErrAlreadyAdded) {
-			t.Errorf("a second group: %v", err)
-		}
-		for _, err := range []error{w.StopProcess(ctx, ns("b"), true), w.RemoveGroup(ctx, "b"), w.AddGroup(t.Context(), "c"), w.AddGroup(t.Context(), "b")} {
-			if err != nil {
-				t.Error(err)
+	inWorldOfFile(t, section("a", "run")+section("b", "linger 1"),
+		func(t *testing.T, w *world, configure func(string)) {
+			w.Start()
+			time.Sleep(2 * time.Second)
+			w.events()
+			ctx := t.Context()
+			configure(section("a", "run") + section("b", "run", "startsecs=0") + section("c", "run", "autostart=false"))
+			if _, err := w.Reread(); err != nil {
+				t.Fatal(err)
 			}
-		}
-		expect(t, "events", w.events(), []string{"STOPPING b", "STOPPED b", "GROUP_REMOVED b", "GROUP_ADDED c", "GROUP_ADDED b", "STARTING b", "RUNNING b"})
-		expectText(t, "states", w.states(), "a RUNNING, b RUNNING, c STOPPED")
-		if changes, err := w.Reread(); err != nil || !reflect.DeepEqual(changes, config.Changes{}) {
-			t.Errorf("after the update: %+v, %v", changes, err)
-		}
-	})
+			if err := w.RemoveGroup(ctx, "b"); !errors.Is(err, ErrStillRunning) {
+				t.Errorf("removal of a running group: %v", err)
+			}
+			if err := w.AddGroup(t.Context(), "b"); !errors.Is(err, ErrAlreadyAdded) {
+				t.Errorf("a second group: %v", err)
+			}
+			for _, err := range []error{w.StopProcess(ctx, ns("b"), true), w.RemoveGroup(ctx, "b"),
+				w.AddGroup(t.Context(), "c"), w.AddGroup(t.Context(), "b")} {
+				if err != nil {
+					t.Error(err)
+				}
+			}
+			expect(t, "events", w.events(), []string{"STOPPING b", "STOPPED b", "GROUP_REMOVED b", "GROUP_ADDED c",
+				"GROUP_ADDED b", "STARTING b", "RUNNING b"})
+			expectText(t, "states", w.states(), "a RUNNING, b RUNNING, c STOPPED")
+			if changes, err := w.Reread(); err != nil || !reflect.DeepEqual(changes, config.Changes{}) {
+				t.Errorf("after the update: %+v, %v", changes, err)
+			}
+		})
 }
 
 func TestRefusedRemovalLeavesTheGroupAsItWas(t *testing.T) {
-	inWorld(t, []config.Group{groupOf("g", 1, member1("a", "run", manual), member1("b", "run"))}, func(t *testing.T, w *world) {
-		w.Start()
-		if err := w.RemoveGroup(t.Context(), "g"); !errors.Is(err, ErrStillRunning) {
-			t.Fatalf("got %v", err)
-		}
-		if err := w.StartProcess(t.Context(), ns("g:a"), true); err != nil {
-			t.Errorf("the stopped process cannot be started any more: %v", err)
-		}
-	})
+	inWorld(t, []config.Group{groupOf("g", 1, member1("a", "run", manual), member1("b", "run"))},
+		func(t *testing.T, w *world) {
+			w.Start()
+			if err := w.RemoveGroup(t.Context(), "g"); !errors.Is(err, ErrStillRunning) {
+				t.Fatalf("got %v", err)
+			}
+			if err := w.StartProcess(t.Context(), ns("g:a"), true); err != nil {
+				t.Errorf("the stopped process cannot be started any more: %v", err)
+			}
+		})
 }
 
 func TestAddGroupThatCannotBeMade(t *testing.T) {
@@ -144,14 +150,19 @@ func TestAutoLogOnDeadDisk(t *testing.T) {
 	defer release()
 	cfg := &config.Config{Groups: []config.Group{program("p", "run", func(s *process.Spec) { s.Stdout.File = "AUTO" })}}
 	cfg.Supervisord.ChildLogDir = dir
-	if s, err := New(cfg, Deps{Spawner: &fakeSpawner{}, Log: &ActivityLog{}, Bus: event.NewBus()}); !errors.Is(err, errStuck) {
+	if s, err := New(cfg, Deps{
+		Spawner: &fakeSpawner{},
+		Log:     &ActivityLog{},
+		Bus:     event.NewBus(),
+	}); !errors.Is(err, errStuck) {
 		t.Errorf("got %v, %v", s, err)
 	}
 }
 
 func TestQueries(t *testing.T) {
 	groups := []config.Group{
-		groupOf("z", 1, member1("b", "run"), member1("a", "run", prio(1))), groupOf("a", 2, member1("x", "run")), groupOf("m", 1, member1("y", "run")),
+		groupOf("z", 1, member1("b", "run"), member1("a", "run", prio(1))), groupOf("a", 2, member1("x", "run")),
+		groupOf("m", 1, member1("y", "run")),
 	}
 	inWorld(t, groups, func(t *testing.T, w *world) {
 		names := func(list []Process) (out []string) {
@@ -187,7 +198,8 @@ func TestQueries(t *testing.T) {
 }
 
 func TestDisable(t *testing.T) {
-	cfg := &config.Config{Groups: []config.Group{program("p", "run"), program("q", "exit 1 2"), program("r", "run", manual)}}
+	cfg := &config.Config{Groups: []config.Group{program("p", "run"), program("q", "exit 1 2"),
+		program("r", "run", manual)}}
 	inWorldOf(t, cfg, func(d *Deps) { d.Disabled = []string{"p"} }, func(t *testing.T, w *world) {
 		w.Start()
 		time.Sleep(1500 * time.Millisecond)
@@ -207,7 +219,8 @@ func TestDisable(t *testing.T) {
 		set("r", true)
 		set("p", false)
 		set("r", false)
-		expect(t, "events", w.events(), []string{"DISABLED q true", "EXITED q", "DISABLED r true", "ENABLED p false", "STARTING p", "ENABLED r false"})
+		expect(t, "events", w.events(), []string{"DISABLED q true", "EXITED q", "DISABLED r true", "ENABLED p false",
+			"STARTING p", "ENABLED r false"})
 		expectText(t, "enabled", w.states(), "p STARTING, q EXITED, r STOPPED")
 		if err := w.SetDisabled(ctx, "none", true); !errors.Is(err, ErrBadName) {
 			t.Errorf("an unknown program: %v", err)
@@ -219,7 +232,8 @@ func TestDisabledProgramStaysSoInANewGroup(t *testing.T) {
 	inWorldOfFile(t, section("p", "run"), func(t *testing.T, w *world, configure func(string)) {
 		w.Start()
 		ctx := t.Context()
-		for _, err := range []error{w.SetDisabled(ctx, "p", true), w.StopProcess(ctx, ns("p"), true), w.RemoveGroup(ctx, "p"), w.AddGroup(t.Context(), "p")} {
+		for _, err := range []error{w.SetDisabled(ctx, "p", true), w.StopProcess(ctx, ns("p"), true),
+			w.RemoveGroup(ctx, "p"), w.AddGroup(t.Context(), "p")} {
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -235,45 +249,50 @@ func TestSetNumprocs(t *testing.T) {
 	numprocs := func(n int) string {
 		return section("p", "linger 1", "process_name=p_%(process_num)d", fmt.Sprint("numprocs=", n), "startsecs=0")
 	}
-	inWorldOfFile(t, numprocs(2)+section("q", "run", "autostart=false"), func(t *testing.T, w *world, configure func(string)) {
-		w.Start()
-		ctx := t.Context()
-		change := func(n int, wantAdded, wantObsolete string) {
-			t.Helper()
-			added, obsolete, err := w.SetNumprocs(ctx, "p", n)
-			if err != nil || fmt.Sprint(added) != wantAdded || fmt.Sprint(obsolete) != wantObsolete {
-				t.Errorf("to %d: added %v, obsolete %v, %v; want %s and %s", n, added, obsolete, err, wantAdded, wantObsolete)
+	inWorldOfFile(t, numprocs(2)+section("q", "run", "autostart=false"),
+		func(t *testing.T, w *world, configure func(string)) {
+			w.Start()
+			ctx := t.Context()
+			change := func(n int, wantAdded, wantObsolete string) {
+				t.Helper()
+				added, obsolete, err := w.SetNumprocs(ctx, "p", n)
+				if err != nil || fmt.Sprint(added) != wantAdded || fmt.Sprint(obsolete) != wantObsolete {
+					t.Errorf("to %d: added %v, obsolete %v, %v; want %s and %s", n, added, obsolete, err, wantAdded,
+						wantObsolete)
+				}
 			}
-		}
-		w.events()
-		change(4, "[p:p_2 p:p_3]", "[]")
-		expect(t, "events of growing", w.events(), []string{"ADDED p_2", "ADDED p_3", "STARTING p:p_2", "RUNNING p:p_2", "STARTING p:p_3", "RUNNING p:p_3"})
-		change(4, "[]", "[]")
+			w.events()
+			change(4, "[p:p_2 p:p_3]", "[]")
+			expect(t, "events of growing", w.events(),
+				[]string{"ADDED p_2", "ADDED p_3", "STARTING p:p_2", "RUNNING p:p_2", "STARTING p:p_3",
+					"RUNNING p:p_3"})
+			change(4, "[]", "[]")
 
-		change(1, "[]", "[p:p_1 p:p_2 p:p_3]")
-		expectText(t, "obsolete processes run on", w.states(), "p:p_0 RUNNING, p:p_1 RUNNING, p:p_2 RUNNING, p:p_3 RUNNING, q STOPPED")
-		_ = w.StopProcess(ctx, ns("p:p_3"), true)
-		expectText(t, "one has stopped", w.states(), "p:p_0 RUNNING, p:p_1 RUNNING, p:p_2 RUNNING, q STOPPED")
-		change(2, "[]", "[p:p_2]")
-		_ = w.StopProcess(ctx, ns("p:p_1"), true)
-		_ = w.StopProcess(ctx, ns("p:p_2"), true)
-		expectText(t, "the one wanted again stays", w.states(), "p:p_0 RUNNING, p:p_1 STOPPED, q STOPPED")
-		if err := w.StartProcess(ctx, ns("p:p_1"), true); err != nil {
-			t.Errorf("it cannot be started: %v", err)
-		}
+			change(1, "[]", "[p:p_1 p:p_2 p:p_3]")
+			expectText(t, "obsolete processes run on", w.states(),
+				"p:p_0 RUNNING, p:p_1 RUNNING, p:p_2 RUNNING, p:p_3 RUNNING, q STOPPED")
+			_ = w.StopProcess(ctx, ns("p:p_3"), true)
+			expectText(t, "one has stopped", w.states(), "p:p_0 RUNNING, p:p_1 RUNNING, p:p_2 RUNNING, q STOPPED")
+			change(2, "[]", "[p:p_2]")
+			_ = w.StopProcess(ctx, ns("p:p_1"), true)
+			_ = w.StopProcess(ctx, ns("p:p_2"), true)
+			expectText(t, "the one wanted again stays", w.states(), "p:p_0 RUNNING, p:p_1 STOPPED, q STOPPED")
+			if err := w.StartProcess(ctx, ns("p:p_1"), true); err != nil {
+				t.Errorf("it cannot be started: %v", err)
+			}
 
-		_ = w.StopProcess(ctx, ns("p:p_1"), true)
-		w.events()
-		change(1, "[]", "[]") // removed at once
-		expect(t, "events of shrinking", w.events(), []string{"REMOVED p_1"})
-		if changes, err := w.Reread(); err != nil || !slices.Equal(changes.Changed, []string{"p"}) {
-			t.Errorf("the file still says 2: %+v, %v", changes, err)
-		}
-		configure(numprocs(1) + section("q", "run", "autostart=false"))
-		if changes, err := w.Reread(); err != nil || !reflect.DeepEqual(changes, config.Changes{}) {
-			t.Errorf("the file says 1 now: %+v, %v", changes, err)
-		}
-	})
+			_ = w.StopProcess(ctx, ns("p:p_1"), true)
+			w.events()
+			change(1, "[]", "[]") // removed at once
+			expect(t, "events of shrinking", w.events(), []string{"REMOVED p_1"})
+			if changes, err := w.Reread(); err != nil || !slices.Equal(changes.Changed, []string{"p"}) {
+				t.Errorf("the file still says 2: %+v, %v", changes, err)
+			}
+			configure(numprocs(1) + section("q", "run", "autostart=false"))
+			if changes, err := w.Reread(); err != nil || !reflect.DeepEqual(changes, config.Changes{}) {
+				t.Errorf("the file says 1 now: %+v, %v", changes, err)
+			}
+		})
 }
 
 func TestSetNumprocsRefused(t *testing.T) {
@@ -330,36 +349,48 @@ func TestChangesEndWithoutTheirClient(t *testing.T) {
 		do           func(context.Context, *world) error
 		before, made string
 	}{
-		{"remove", func(ctx context.Context, w *world) error { return w.RemoveGroup(ctx, "p") }, "p:p_0 STOPPED, p:p_1 STOPPED", ""},
-		{"numprocs up", func(ctx context.Context, w *world) error { _, _, err := w.SetNumprocs(ctx, "p", 3); return err },
+		{"remove", func(ctx context.Context, w *world) error { return w.RemoveGroup(ctx, "p") },
+			"p:p_0 STOPPED, p:p_1 STOPPED", ""},
+		{"numprocs up", func(ctx context.Context, w *world) error {
+			_, _, err := w.SetNumprocs(ctx, "p", 3)
+			return err
+		},
 			"p:p_0 STOPPED, p:p_1 STOPPED", "p:p_0 STOPPED, p:p_1 STOPPED, p:p_2 STOPPED"},
-		{"numprocs down", func(ctx context.Context, w *world) error { _, _, err := w.SetNumprocs(ctx, "p", 1); return err },
+		{"numprocs down", func(ctx context.Context, w *world) error {
+			_, _, err := w.SetNumprocs(ctx, "p", 1)
+			return err
+		},
 			"p:p_0 STOPPED, p:p_1 STOPPED", "p:p_0 STOPPED"},
 		{"start", func(ctx context.Context, w *world) error { _, err := w.StartGroup(ctx, "p", false); return err },
 			"p:p_0 STOPPED, p:p_1 STOPPED", "p:p_0 RUNNING, p:p_1 RUNNING"},
-		{"start with arguments", func(ctx context.Context, w *world) error { return w.StartProcessArgs(ctx, ns("p:p_0"), "-x", false) },
+		{"start with arguments", func(ctx context.Context, w *world) error {
+			return w.StartProcessArgs(ctx, ns("p:p_0"), "-x", false)
+		},
 			"p:p_0 STOPPED, p:p_1 STOPPED", "p:p_0 RUNNING, p:p_1 STOPPED"},
 	} {
 		for looks := range 5 {
-			inWorldOfFile(t, section("p", "run", twice, "autostart=false", "startsecs=0"), func(t *testing.T, w *world, _ func(string)) {
-				w.Start()
-				err := c.do(&gone{t.Context(), looks}, w)
-				want := c.made
-				if looks == 0 {
-					want = c.before
-					if !errors.Is(err, context.Canceled) {
-						t.Errorf("%s for a client that has gone: %v", c.name, err)
-					}
-				}
-				expectText(t, fmt.Sprint(c.name, " with a client that gives up after ", looks), w.states(), want)
-				for _, p := range w.Processes() {
-					if p.Info.State == process.Stopped {
-						if err := w.StartProcess(t.Context(), process.Namespec{Group: "p", Process: p.Info.Name}, true); err != nil {
-							t.Errorf("%s, %d looks: %s cannot be started any more: %v", c.name, looks, p.Info.Name, err)
+			inWorldOfFile(t, section("p", "run", twice, "autostart=false", "startsecs=0"),
+				func(t *testing.T, w *world, _ func(string)) {
+					w.Start()
+					err := c.do(&gone{t.Context(), looks}, w)
+					want := c.made
+					if looks == 0 {
+						want = c.before
+						if !errors.Is(err, context.Canceled) {
+							t.Errorf("%s for a client that has gone: %v", c.name, err)
 						}
 					}
-				}
-			})
+					expectText(t, fmt.Sprint(c.name, " with a client that gives up after ", looks), w.states(), want)
+					for _, p := range w.Processes() {
+						if p.Info.State == process.Stopped {
+							if err := w.StartProcess(t.Context(), process.Namespec{Group: "p", Process: p.Info.Name},
+								true); err != nil {
+								t.Errorf("%s, %d looks: %s cannot be started any more: %v", c.name, looks, p.Info.Name,
+									err)
+							}
+						}
+					}
+				})
 		}
 	}
 }
@@ -391,49 +422,53 @@ func TestObsoleteProcessBesideOtherChanges(t *testing.T) {
 
 // TestUpdateKeepsObsoleteProcess: the file still has a process that is to be removed when it has stopped, so an update has it stay.
 func TestUpdateKeepsObsoleteProcess(t *testing.T) {
-	inWorldOfFile(t, section("p", "run", "process_name=p_%(process_num)d", "numprocs=2"), func(t *testing.T, w *world, _ func(string)) {
-		w.Start()
-		ctx := t.Context()
-		_, _, err := w.SetNumprocs(ctx, "p", 1)
-		changes, unread := w.Reread()
-		if err = errors.Join(err, unread); err != nil || !slices.Equal(changes.Changed, []string{"p"}) {
-			t.Fatalf("%+v, %v", changes, err)
-		}
-		if err := errors.Join(updateAll(ctx, w.Supervisor, changes), w.StopProcess(ctx, ns("p:p_1"), true)); err != nil {
-			t.Fatal(err)
-		}
-		expectText(t, "states", w.states(), "p:p_0 STARTING, p:p_1 STOPPED")
-	})
+	inWorldOfFile(t, section("p", "run", "process_name=p_%(process_num)d", "numprocs=2"),
+		func(t *testing.T, w *world, _ func(string)) {
+			w.Start()
+			ctx := t.Context()
+			_, _, err := w.SetNumprocs(ctx, "p", 1)
+			changes, unread := w.Reread()
+			if err = errors.Join(err, unread); err != nil || !slices.Equal(changes.Changed, []string{"p"}) {
+				t.Fatalf("%+v, %v", changes, err)
+			}
+			if err := errors.Join(updateAll(ctx, w.Supervisor, changes),
+				w.StopProcess(ctx, ns("p:p_1"), true)); err != nil {
+				t.Fatal(err)
+			}
+			expectText(t, "states", w.states(), "p:p_0 STARTING, p:p_1 STOPPED")
+		})
 }
 
 // TestObsoleteProcessInBackoff was there for ever: it is not to be started again, and was never stopped.
 func TestObsoleteProcessInBackoff(t *testing.T) {
-	inWorldOfFile(t, section("p", "exit 1 0.5", "process_name=p_%(process_num)d", "numprocs=3"), func(t *testing.T, w *world, _ func(string)) {
-		w.Start()
-		if _, obsolete, err := w.SetNumprocs(t.Context(), "p", 2); err != nil || len(obsolete) != 1 {
-			t.Errorf("obsolete %v, %v", obsolete, err)
-		}
-		expectText(t, "while they start", w.states(), "p:p_0 STARTING, p:p_1 STARTING, p:p_2 STARTING")
-		time.Sleep(600 * time.Millisecond)
-		expectText(t, "when the start has failed", w.states(), "p:p_0 BACKOFF, p:p_1 BACKOFF")
-		if _, obsolete, err := w.SetNumprocs(t.Context(), "p", 1); err != nil || len(obsolete) != 0 {
-			t.Errorf("obsolete %v, %v", obsolete, err)
-		}
-		expectText(t, "in BACKOFF", w.states(), "p:p_0 BACKOFF")
-	})
+	inWorldOfFile(t, section("p", "exit 1 0.5", "process_name=p_%(process_num)d", "numprocs=3"),
+		func(t *testing.T, w *world, _ func(string)) {
+			w.Start()
+			if _, obsolete, err := w.SetNumprocs(t.Context(), "p", 2); err != nil || len(obsolete) != 1 {
+				t.Errorf("obsolete %v, %v", obsolete, err)
+			}
+			expectText(t, "while they start", w.states(), "p:p_0 STARTING, p:p_1 STARTING, p:p_2 STARTING")
+			time.Sleep(600 * time.Millisecond)
+			expectText(t, "when the start has failed", w.states(), "p:p_0 BACKOFF, p:p_1 BACKOFF")
+			if _, obsolete, err := w.SetNumprocs(t.Context(), "p", 1); err != nil || len(obsolete) != 0 {
+				t.Errorf("obsolete %v, %v", obsolete, err)
+			}
+			expectText(t, "in BACKOFF", w.states(), "p:p_0 BACKOFF")
+		})
 }
 
 // TestObsoleteProcessOfAnotherProgram is removed when it has stopped, also if the file, which was read since, wants it.
 func TestObsoleteProcessOfAnotherProgram(t *testing.T) {
 	several := []string{"process_name=%(program_name)s_%(process_num)d", "startsecs=0", "numprocs=2"}
-	inWorldOfFile(t, section("p", "run", several...)+section("q", "run", several...), func(t *testing.T, w *world, _ func(string)) {
-		w.Start()
-		_, _, fewer := w.SetNumprocs(t.Context(), "p", 1)
-		_, unread := w.Reread()
-		_, _, more := w.SetNumprocs(t.Context(), "q", 3)
-		if err := errors.Join(fewer, unread, more, w.StopProcess(t.Context(), ns("p:p_1"), true)); err != nil {
-			t.Fatal(err)
-		}
-		expectText(t, "states", w.states(), "p:p_0 RUNNING, q:q_0 RUNNING, q:q_1 RUNNING, q:q_2 RUNNING")
-	})
+	inWorldOfFile(t, section("p", "run", several...)+section("q", "run", several...),
+		func(t *testing.T, w *world, _ func(string)) {
+			w.Start()
+			_, _, fewer := w.SetNumprocs(t.Context(), "p", 1)
+			_, unread := w.Reread()
+			_, _, more := w.SetNumprocs(t.Context(), "q", 3)
+			if err := errors.Join(fewer, unread, more, w.StopProcess(t.Context(), ns("p:p_1"), true)); err != nil {
+				t.Fatal(err)
+			}
+			expectText(t, "states", w.states(), "p:p_0 RUNNING, q:q_0 RUNNING, q:q_1 RUNNING, q:q_2 RUNNING")
+		})
 }

@@ -72,7 +72,8 @@ func TestRestartWithCountsAfterFailure(t *testing.T) {
 			time.Sleep(5 * time.Second)
 			p, _ := w.Process(ns("web"))
 			if err != nil || p.Info.State != process.Running || p.Info.Restarts != want {
-				t.Errorf("after %s (%v), web is %s with %d restarts, want %d", after, err, p.Info.State, p.Info.Restarts, want)
+				t.Errorf("after %s (%v), web is %s with %d restarts, want %d", after, err, p.Info.State,
+					p.Info.Restarts, want)
 			}
 		}
 		w.Start()

@@ -53,10 +53,12 @@ func (b *backlog) push(p pooled) { b.events = append(b.events, p) }
 
 func (b *backlog) pop() {
 	b.events[b.head] = pooled{}
-	if b.head++; b.head > len(b.events)/2 { // what is moved was paid for by as many pops
+	b.head++
+	if b.head > len(b.events)/2 { // what is moved was paid for by as many pops
 		n := copy(b.events, b.events[b.head:])
 		clear(b.events[n:])
-		b.events, b.head = b.events[:n], 0
+		b.events = b.events[:n]
+		b.head = 0
 	}
 }
 
@@ -110,7 +112,7 @@ func (d *dispatcher) accept(n event.Notice) {
 		d.missed = n.Lost
 	}
 	d.makeRoom()
-	d.buffer.push(pooled{n.Serial, d.serial, n.Event})
+	d.buffer.push(pooled{serial: n.Serial, poolSerial: d.serial, event: n.Event})
 	d.serial++
 	d.dispatch()
 }
@@ -133,7 +135,8 @@ func (d *dispatcher) makeRoom() {
 		return
 	}
 	if d.overflow.shouldReport(time.Now(), d.tellOverflow) {
-		d.log.Error(fmt.Sprintf("pool %s event buffer overflowed, discarding event %d", d.pool, d.buffer.first().serial))
+		d.log.Error(fmt.Sprintf("pool %s event buffer overflowed, discarding event %d", d.pool,
+			d.buffer.first().serial))
 	}
 	d.buffer.pop()
 	d.dropped.Add(1)
@@ -157,9 +160,11 @@ const maxTold = 20
 func (o *overflow) shouldReport(now time.Time, sum func(uint64)) bool {
 	if now.Sub(o.since) >= time.Second {
 		o.end(sum)
-		o.since, o.told = now, 0
+		o.since = now
+		o.told = 0
 	}
-	if o.told++; o.told > maxTold {
+	o.told++
+	if o.told > maxTold {
 		o.silent++
 		return false
 	}
@@ -213,7 +218,8 @@ func (d *dispatcher) react(m *member, r event.Reaction) {
 	switch r.Outcome {
 	case event.Processed:
 		d.debug("%s: event was processed", m.name)
-		m.refused, m.rests = 0, time.Time{}
+		m.refused = 0
+		m.rests = time.Time{}
 		if d.results != nil {
 			d.results(r.Text)
 		}
@@ -237,7 +243,8 @@ func (d *dispatcher) react(m *member, r event.Reaction) {
 
 // rest leaves a listener alone that goes on to refuse events. Others may take them meanwhile.
 func (d *dispatcher) rest(m *member) {
-	if m.refused++; m.refused == 1 {
+	m.refused++
+	if m.refused == 1 {
 		return
 	}
 	pause := lastRest
@@ -288,7 +295,8 @@ func (d *dispatcher) send(p pooled) bool {
 	m := d.members[i]
 	envelope := event.Envelope{Server: d.server, Pool: d.pool, Serial: p.serial, PoolSerial: p.poolSerial}
 	m.talk.Send()
-	m.working, m.asked = &p, now
+	m.working = &p
+	m.asked = now
 	m.write(m.pid, envelope.Encode(p.event), m.talk)
 	d.debug("event %d sent to listener %s", p.serial, m.name)
 	return true

@@ -24,7 +24,12 @@ type bench struct {
 
 func newBench(size int, names ...string) *bench {
 	b := &bench{}
-	b.d = &dispatcher{server: "srv", pool: "ears", size: size, log: slog.New(NewActivityHandler(slog.LevelInfo, &b.logged))}
+	b.d = &dispatcher{
+		server: "srv",
+		pool:   "ears",
+		size:   size,
+		log:    slog.New(NewActivityHandler(slog.LevelInfo, &b.logged)),
+	}
 	for _, name := range names {
 		m := &member{name: name, talk: event.NewListener()}
 		m.write = func(_ int, data []byte, talk *event.Listener) {
@@ -109,14 +114,16 @@ func TestDispatcher(t *testing.T) {
 			[]string{"a <- x serial:0 poolserial:0"}},
 		{"not before READY", 10, []string{"a"}, []string{"event x", "a STARTING", "a RUNNING"}, nil},
 		{"rejected comes first again", 10, []string{"a"},
-			append(up("a"), "event x", "event y", "a says RESULT 4\nFAIL", "a says READY\n", "a says RESULT 2\nOKREADY\n"),
+			append(up("a"), "event x", "event y", "a says RESULT 4\nFAIL", "a says READY\n",
+				"a says RESULT 2\nOKREADY\n"),
 			[]string{"a <- x serial:0 poolserial:0", "WARN a: event was rejected",
 				"a <- x serial:0 poolserial:0", "a <- y serial:1 poolserial:1"}},
 		{"pool shares", 10, []string{"a", "b"},
 			slices.Concat(up("a"), up("b"), []string{"event x", "event y", "event z", "b says RESULT 2\nOKREADY\n"}),
 			[]string{"a <- x serial:0 poolserial:0", "b <- y serial:1 poolserial:1", "b <- z serial:2 poolserial:2"}},
 		{"death gives the event back", 10, []string{"a", "b"},
-			slices.Concat(up("a"), []string{"event x", "event y", "a EXITED"}, up("b"), []string{"b says RESULT 2\nOKREADY\n"}),
+			slices.Concat(up("a"), []string{"event x", "event y", "a EXITED"}, up("b"),
+				[]string{"b says RESULT 2\nOKREADY\n"}),
 			[]string{"a <- x serial:0 poolserial:0", "b <- x serial:0 poolserial:0", "b <- y serial:1 poolserial:1"}},
 		{"stopping does not", 10, []string{"a"},
 			append(up("a"), "event x", "a STOPPING", "a says RESULT 2\nOKREADY\n", "event y", "a STOPPED"),
@@ -137,12 +144,15 @@ func TestDispatcher(t *testing.T) {
 			[]string{"a <- x serial:0 poolserial:0", "WARN a: bad result line: 'garbage'", "WARN a: " + unknownWarning,
 				"b <- x serial:0 poolserial:0"}},
 		{"no stdin", 10, []string{"deaf", "b"},
-			slices.Concat(up("deaf"), up("b"), []string{"event x", "event y", "refused", "b says RESULT 2\nOKREADY\n", "event z"}),
+			slices.Concat(up("deaf"), up("b"),
+				[]string{"event x", "event y", "refused", "b says RESULT 2\nOKREADY\n", "event z"}),
 			[]string{"b <- y serial:1 poolserial:1", "b <- x serial:0 poolserial:0"}},
 		{"no stdin for the present child only", 10, []string{"deaf"},
-			slices.Concat(up("deaf"), []string{"event x", "refused", "deaf EXITED"}, up("deaf"), []string{"refused", "deaf EXITED"}), nil},
+			slices.Concat(up("deaf"), []string{"event x", "refused", "deaf EXITED"}, up("deaf"),
+				[]string{"refused", "deaf EXITED"}), nil},
 		{"refused after the death", 10, []string{"deaf", "b"},
-			slices.Concat(up("deaf"), []string{"event x", "deaf EXITED"}, up("deaf"), []string{"refused"}, up("b"), []string{"refused"}),
+			slices.Concat(up("deaf"), []string{"event x", "deaf EXITED"}, up("deaf"), []string{"refused"}, up("b"),
+				[]string{"refused"}),
 			[]string{"b <- x serial:0 poolserial:0"}},
 		{"a buffer of nothing holds one", 0, []string{"a"},
 			slices.Concat([]string{"event x", "event y"}, up("a")),
@@ -162,7 +172,8 @@ func TestDispatcherTellsWhatTheBusDropped(t *testing.T) {
 	for i, lost := range []uint64{0, 3, 3, 4} {
 		b.d.accept(event.Notice{Serial: uint64(i), Lost: lost, Event: event.SupervisorRunning{}})
 	}
-	want := []string{"ERRO pool ears event buffer overflowed, discarding 3 events", "ERRO pool ears event buffer overflowed, discarding 1 events"}
+	want := []string{"ERRO pool ears event buffer overflowed, discarding 3 events",
+		"ERRO pool ears event buffer overflowed, discarding 1 events"}
 	if got := b.play(t, "a STARTING"); !slices.Equal(got, want) {
 		t.Errorf("logged %q", got)
 	}
@@ -178,7 +189,8 @@ func TestOverflowDoesNotFillTheLog(t *testing.T) {
 			steps = append(steps, fmt.Sprint("event ", i))
 		}
 		got := newBench(3, "a").play(t, append(steps, "a STARTING", "a RUNNING", "a says READY\n")...)
-		want := []string{"ERRO pool ears event buffer overflowed, discarding event 19", "a <- 27 serial:27 poolserial:27",
+		want := []string{"ERRO pool ears event buffer overflowed, discarding event 19",
+			"a <- 27 serial:27 poolserial:27",
 			"ERRO pool ears event buffer overflowed, discarding 7 events"}
 		if len(got) != 22 || !slices.Equal(got[19:], want) {
 			t.Errorf("%d lines:\n%s", len(got), strings.Join(got, "\n"))

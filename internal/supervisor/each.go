@@ -69,7 +69,7 @@ func answers(ctx context.Context, list []*managed, do func(*managed, context.Con
 			}
 		}
 		if errors.Is(err, context.DeadlineExceeded) {
-			all[i] = &silentError{m, child.ErrSilent}
+			all[i] = &silentError{managed: m, err: child.ErrSilent}
 		} else if err != nil {
 			all[i] = fmt.Errorf("%s: %w", m.namespec(), err)
 		}

@@ -43,7 +43,8 @@ func TestGroupOnSeveralNodes(t *testing.T) {
 	inWorldOf(t, cfg, func(d *Deps) { d.Elsewhere = &other }, func(t *testing.T, w *world) {
 		w.Start()
 		time.Sleep(5 * time.Second)
-		expectText(t, "while shop:pay starts", w.states(), "bank STARTING, shop:cart RUNNING, till RUNNING, web STARTING")
+		expectText(t, "while shop:pay starts", w.states(),
+			"bank STARTING, shop:cart RUNNING, till RUNNING, web STARTING")
 		p, err := w.Process(ns("web"))
 		if err != nil {
 			t.Fatal(err)

@@ -43,7 +43,8 @@ type fakeSpawner struct {
 func (f *fakeSpawner) note(format string, args ...any) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.transcript = append(f.transcript, fmt.Sprintf("%3.1f ", time.Since(f.begin).Seconds())+fmt.Sprintf(format, args...))
+	f.transcript = append(f.transcript, fmt.Sprintf("%3.1f ", time.Since(f.begin).Seconds())+
+		fmt.Sprintf(format, args...))
 }
 
 // take returns the transcript since the last call.

@@ -54,7 +54,9 @@ type group struct {
 func (g *group) withProcs(procs []*managed) *group {
 	n := *g
 	n.procs, n.byPriority, n.byName = procs, slices.Clone(procs), slices.Clone(procs)
-	slices.SortStableFunc(n.byPriority, func(a, b *managed) int { return cmp.Compare(a.spec.Priority, b.spec.Priority) })
+	slices.SortStableFunc(n.byPriority, func(a, b *managed) int {
+		return cmp.Compare(a.spec.Priority, b.spec.Priority)
+	})
 	slices.SortFunc(n.byName, func(a, b *managed) int { return strings.Compare(a.spec.Name, b.spec.Name) })
 	n.config.Specs = make([]*process.Spec, len(procs))
 	for i, m := range procs {
@@ -111,7 +113,9 @@ func (gs *groups) list() *lists {
 	}
 	slices.SortFunc(l.added, func(a, b *group) int { return cmp.Compare(a.place, b.place) })
 	l.byPriority = slices.Clone(l.added)
-	slices.SortStableFunc(l.byPriority, func(a, b *group) int { return cmp.Compare(a.config.Priority, b.config.Priority) })
+	slices.SortStableFunc(l.byPriority, func(a, b *group) int {
+		return cmp.Compare(a.config.Priority, b.config.Priority)
+	})
 	return l
 }
 
@@ -191,7 +195,9 @@ func (gs *groups) group(name string) (*group, error) {
 // find returns the process of that name, or ErrBadName.
 func (gs *groups) find(ns process.Namespec) (*managed, error) {
 	if g := gs.named(ns.Group); g != nil {
-		i, found := slices.BinarySearchFunc(g.byName, ns.Process, func(m *managed, name string) int { return strings.Compare(m.spec.Name, name) })
+		i, found := slices.BinarySearchFunc(g.byName, ns.Process, func(m *managed, name string) int {
+			return strings.Compare(m.spec.Name, name)
+		})
 		if found {
 			return g.byName[i], nil
 		}

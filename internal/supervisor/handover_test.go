@@ -16,7 +16,8 @@ import (
 func TestUpgradeAmidStarts(t *testing.T) {
 	const idle = "[group:idle]\nprograms=i\n"
 	many := func(options ...string) string {
-		return section("i", "run") + idle + "[group:g]\nprograms=p,job\n" + section("p", "run", append(options, "startsecs=0", "numprocs=3", "process_name=%(process_num)s")...) +
+		return section("i", "run") + idle + "[group:g]\nprograms=p,job\n" +
+			section("p", "run", append(options, "startsecs=0", "numprocs=3", "process_name=%(process_num)s")...) +
 			section("job", "exit 0 1", "schedule=@every 10s", "startsecs=0", "autostart=false")
 	}
 	result := func(_ []Result, err error) error { return err }
@@ -26,14 +27,20 @@ func TestUpgradeAmidStarts(t *testing.T) {
 		change              func(context.Context, *world) error
 		want                string
 	}{
-		{"a new group", section("i", "run") + idle, many(), func(ctx context.Context, w *world) error { return w.AddGroup(ctx, "g") }, all},
-		{"a changed group", many("priority=5"), many(), func(ctx context.Context, w *world) error { return w.UpdateGroup(ctx, "g", func() {}) }, all},
+		{"a new group", section("i", "run") + idle, many(),
+			func(ctx context.Context, w *world) error { return w.AddGroup(ctx, "g") }, all},
+		{"a changed group", many("priority=5"), many(), func(ctx context.Context, w *world) error {
+			return w.UpdateGroup(ctx, "g", func() {})
+		}, all},
 		{"more processes", many(), "", func(ctx context.Context, w *world) error {
 			_, _, err := w.SetNumprocs(ctx, "p", 6)
 			return err
 		}, strings.Replace(all, "g:job", "g:3 RUNNING, g:4 RUNNING, g:5 RUNNING, g:job", 1)},
-		{"a group is started", many("autostart=false"), "", func(ctx context.Context, w *world) error { return result(w.StartGroup(ctx, "g", false)) }, all},
-		{"all are started", many("autostart=false"), "", func(ctx context.Context, w *world) error { return result(w.StartAll(ctx, false)) }, all},
+		{"a group is started", many("autostart=false"), "", func(ctx context.Context, w *world) error {
+			return result(w.StartGroup(ctx, "g", false))
+		}, all},
+		{"all are started", many("autostart=false"), "",
+			func(ctx context.Context, w *world) error { return result(w.StartAll(ctx, false)) }, all},
 		{"a program is enabled", many(), "", func(ctx context.Context, w *world) error {
 			if err := w.SetDisabled(ctx, "p", true); err != nil {
 				return err
@@ -110,7 +117,8 @@ func TestUpgradeAmidOverlappingRestarts(t *testing.T) {
 		first, finishFirst := ForRestart(t.Context())
 		second, finishSecond := ForRestart(t.Context())
 		defer finishSecond()
-		if err := errors.Join(w.StopProcess(first, ns("a"), true), w.StopProcess(t.Context(), ns("b"), true)); err != nil {
+		if err := errors.Join(w.StopProcess(first, ns("a"), true),
+			w.StopProcess(t.Context(), ns("b"), true)); err != nil {
 			t.Fatal(err)
 		}
 		for _, name := range []string{"a", "b"} {
@@ -148,12 +156,14 @@ func TestRestartTakesOverAutostart(t *testing.T) {
 
 // TestUpgradeAmidRestartOfJob restarts a job whose schedule had ended. The start by the next image begins the schedule again, as any start by a user.
 func TestUpgradeAmidRestartOfJob(t *testing.T) {
-	programs := section("job", "linger 5", "schedule=@every 1h", "startsecs=0") + section("user", "run", "depends_on=job", "autostart=false")
+	programs := section("job", "linger 5", "schedule=@every 1h", "startsecs=0") +
+		section("user", "run", "depends_on=job", "autostart=false")
 	inWorldOfFile(t, programs, func(t *testing.T, w *world, _ func(string)) {
 		memory := &jobKeeper{}
 		w.deps.Jobs, w.jobs.memory = memory, memory
 		w.Start()
-		if err := errors.Join(w.StopProcess(t.Context(), ns("job"), true), w.StartProcess(t.Context(), ns("user"), true)); err != nil {
+		if err := errors.Join(w.StopProcess(t.Context(), ns("job"), true),
+			w.StartProcess(t.Context(), ns("user"), true)); err != nil {
 			t.Fatal(err)
 		}
 		ctx, done := ForRestart(t.Context())

@@ -96,7 +96,8 @@ func TestRestartWaitsForHungLog(t *testing.T) {
 	withHungLog(t, func(t *testing.T, w *world, thaw func() string) {
 		err := w.WriteStdin(t.Context(), ns("web"), []byte(", last"))
 		synctest.Wait()
-		err = errors.Join(err, w.StopProcess(t.Context(), ns("web"), true), w.StartProcess(t.Context(), ns("web"), false))
+		err = errors.Join(err, w.StopProcess(t.Context(), ns("web"), true),
+			w.StartProcess(t.Context(), ns("web"), false))
 		if err != nil {
 			t.Error(err)
 		}

@@ -56,7 +56,8 @@ func (j *jobs) set(name string, job Job) {
 		return
 	}
 	j.changed = j.memory != nil
-	if j.now[name] = job; job == (Job{}) {
+	j.now[name] = job
+	if job == (Job{}) {
 		delete(j.now, name)
 	}
 }
@@ -109,7 +110,8 @@ func (j *jobs) planned(ctx context.Context, spec *process.Spec, next time.Time) 
 	if next.IsZero() {
 		job = Job{Stopped: j.now[name].Stopped}
 	}
-	if j.set(name, job); j.changed && !j.saving {
+	j.set(name, job)
+	if j.changed && !j.saving {
 		j.saving = true
 		go j.follow(ctx)
 	}
@@ -169,7 +171,8 @@ func (s *Supervisor) schedule(m *managed) {
 	if due, holds := s.dueRun(m); holds {
 		_ = m.Schedule(s.work, due)
 	} else if m.spec.Schedule != "" {
-		s.deps.Log.Warn("the schedule of '" + m.spec.Name + "' does not hold, as it was stopped: start it to have it run again")
+		s.deps.Log.Warn("the schedule of '" + m.spec.Name +
+			"' does not hold, as it was stopped: start it to have it run again")
 	}
 }
 

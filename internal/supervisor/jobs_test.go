@@ -48,7 +48,8 @@ func TestStopBetweenRuns(t *testing.T) {
 		"all": func(ctx context.Context, w *world) (int, error) { return result(w.StopAll(ctx, true)) },
 	} {
 		t.Run(name, func(t *testing.T) {
-			inWorld(t, []config.Group{job("a", "exit 0 1", "@every 10s"), job("b", "exit 0 1", "@every 1h"), program("c", "run", manual)}, func(t *testing.T, w *world) {
+			inWorld(t, []config.Group{job("a", "exit 0 1", "@every 10s"), job("b", "exit 0 1", "@every 1h"),
+				program("c", "run", manual)}, func(t *testing.T, w *world) {
 				w.Start()
 				time.Sleep(25 * time.Second)
 				ctx, cancel := context.WithTimeout(t.Context(), time.Second)
@@ -57,12 +58,14 @@ func TestStopBetweenRuns(t *testing.T) {
 					t.Errorf("%d were stopped, %v", n, err)
 				}
 				time.Sleep(time.Minute)
-				expect(t, "runs", w.spawner.take(), []string{"10.0 spawn a 0 1", "11.0 end a", "20.0 spawn a 0 1", "21.0 end a"})
+				expect(t, "runs", w.spawner.take(),
+					[]string{"10.0 spawn a 0 1", "11.0 end a", "20.0 spawn a 0 1", "21.0 end a"})
 				if err := w.StartProcess(t.Context(), ns("a"), true); err != nil {
 					t.Error(err)
 				}
 				time.Sleep(10500 * time.Millisecond)
-				expect(t, "runs after a start", w.spawner.take(), []string{"85.0 spawn a 0 1", "86.0 end a", "95.0 spawn a 0 1"})
+				expect(t, "runs after a start", w.spawner.take(),
+					[]string{"85.0 spawn a 0 1", "86.0 end a", "95.0 spawn a 0 1"})
 			})
 		})
 	}
@@ -71,28 +74,31 @@ func TestStopBetweenRuns(t *testing.T) {
 // TestJobStartsWhatItNeeds: a run by the schedule starts a program that does not run, as one by a user does.
 func TestJobStartsWhatItNeeds(t *testing.T) {
 	needs := func(s *process.Spec) { s.Needs = []process.Need{{Name: "db"}} }
-	inWorld(t, []config.Group{program("db", "run", manual), job("a", "exit 0 1", "@every 10s", needs)}, func(t *testing.T, w *world) {
-		w.Start()
-		time.Sleep(15 * time.Second)
-		expect(t, "runs", w.spawner.take(), []string{"10.0 spawn db", "11.0 spawn a 0 1", "12.0 end a"})
-	})
+	inWorld(t, []config.Group{program("db", "run", manual), job("a", "exit 0 1", "@every 10s", needs)},
+		func(t *testing.T, w *world) {
+			w.Start()
+			time.Sleep(15 * time.Second)
+			expect(t, "runs", w.spawner.take(), []string{"10.0 spawn db", "11.0 spawn a 0 1", "12.0 end a"})
+		})
 }
 
 // TestStartAllBeginsSchedules, also of a job whose schedule was stopped, and that runs because another process needs it.
 func TestStartAllBeginsSchedules(t *testing.T) {
 	needs := func(s *process.Spec) { s.Needs, s.Autostart = []process.Need{{Name: "a"}}, false }
-	inWorld(t, []config.Group{job("a", "exit 0 5", "@every 10s"), program("web", "run", needs)}, func(t *testing.T, w *world) {
-		w.Start()
-		ctx := t.Context()
-		if err := errors.Join(w.StopProcess(ctx, ns("a"), true), w.StartProcess(ctx, ns("web"), true)); err != nil {
-			t.Fatal(err)
-		}
-		if _, err := w.StartAll(ctx, true); err != nil {
-			t.Fatal(err)
-		}
-		time.Sleep(12 * time.Second)
-		expect(t, "runs", w.spawner.take(), []string{"0.0 spawn a 0 5", "0.0 spawn web", "5.0 end a", "11.0 spawn a 0 5"})
-	})
+	inWorld(t, []config.Group{job("a", "exit 0 5", "@every 10s"), program("web", "run", needs)},
+		func(t *testing.T, w *world) {
+			w.Start()
+			ctx := t.Context()
+			if err := errors.Join(w.StopProcess(ctx, ns("a"), true), w.StartProcess(ctx, ns("web"), true)); err != nil {
+				t.Fatal(err)
+			}
+			if _, err := w.StartAll(ctx, true); err != nil {
+				t.Fatal(err)
+			}
+			time.Sleep(12 * time.Second)
+			expect(t, "runs", w.spawner.take(), []string{"0.0 spawn a 0 5", "0.0 spawn web", "5.0 end a",
+				"11.0 spawn a 0 5"})
+		})
 }
 
 // TestJobsOfTheNextDaemon does something to one daemon, and looks an hour later at what the next one runs.
@@ -105,15 +111,21 @@ func TestJobsOfTheNextDaemon(t *testing.T) {
 		wishes bool           // restore_state
 	}{
 		{"nothing", nil, nil, "caught 0, other 50, caught 60", false},
-		{"a stop", func(ctx context.Context, w *world) error { return w.StopProcess(ctx, ns("caught"), true) }, nil, "other 50", false},
+		{"a stop", func(ctx context.Context, w *world) error {
+			return w.StopProcess(ctx, ns("caught"), true)
+		}, nil, "other 50", false},
 		{"a stop and a start", func(ctx context.Context, w *world) error {
 			if err := w.StopProcess(ctx, ns("other"), true); err != nil {
 				return err
 			}
 			return w.StartProcess(ctx, ns("other"), true)
 		}, nil, "caught 0, other 50, caught 60", false},
-		{"a start, with restore_state", func(ctx context.Context, w *world) error { return w.StartProcess(ctx, ns("other"), true) }, nil, "caught 0, other 50, caught 60", true},
-		{"a stop by the cluster", func(ctx context.Context, w *world) error { return w.StopProcess(ForCluster(ctx), ns("other"), true) }, nil, "caught 0, other 50, caught 60", false},
+		{"a start, with restore_state", func(ctx context.Context, w *world) error {
+			return w.StartProcess(ctx, ns("other"), true)
+		}, nil, "caught 0, other 50, caught 60", true},
+		{"a stop by the cluster", func(ctx context.Context, w *world) error {
+			return w.StopProcess(ForCluster(ctx), ns("other"), true)
+		}, nil, "caught 0, other 50, caught 60", false},
 		{"a group is stopped and removed", func(ctx context.Context, w *world) error {
 			if _, err := w.StopGroup(ctx, "other", true); err != nil {
 				return err
@@ -128,7 +140,8 @@ func TestJobsOfTheNextDaemon(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			memory, wishes := &jobKeeper{}, &keeper{}
-			groups := []config.Group{job("caught", "exit 0 1", "@every 1h", catchUp), job("other", "exit 0 1", "@every 50m")}
+			groups := []config.Group{job("caught", "exit 0 1", "@every 1h", catchUp),
+				job("other", "exit 0 1", "@every 50m")}
 			deps := func(d *Deps) {
 				if d.Jobs = memory; c.wishes {
 					d.Wishes = wishes
@@ -172,10 +185,14 @@ func TestJobsOfTheNextDaemon(t *testing.T) {
 func TestNextRunBeforeStart(t *testing.T) {
 	memory := &jobKeeper{}
 	deps := func(d *Deps) {
-		memory.Jobs = Jobs{map[string]Job{"late": {Due: time.Now().Add(-time.Minute), Schedule: "@every 1h"}, "stopped": {Stopped: true}}}
+		memory.Jobs = Jobs{map[string]Job{
+			"late":    {Due: time.Now().Add(-time.Minute), Schedule: "@every 1h"},
+			"stopped": {Stopped: true},
+		}}
 		d.Jobs = memory
 	}
-	groups := []config.Group{job("late", "exit 0 1", "@every 1h", catchUp), job("stopped", "exit 0 1", "@every 1h"), job("fresh", "exit 0 1", "@every 1h")}
+	groups := []config.Group{job("late", "exit 0 1", "@every 1h", catchUp), job("stopped", "exit 0 1", "@every 1h"),
+		job("fresh", "exit 0 1", "@every 1h")}
 	inWorldOf(t, &config.Config{Groups: groups}, deps, func(t *testing.T, w *world) {
 		for name, want := range map[string]time.Duration{"late": -time.Minute, "fresh": time.Hour} {
 			if p, err := w.Process(ns(name)); err != nil || time.Until(p.Info.NextRun) != want {
@@ -198,7 +215,8 @@ func TestNextRunOfNewProcesses(t *testing.T) {
 	group := func(schedule string, programs ...string) string {
 		text := "[group:g]\nprograms=b," + strings.Join(programs, ",") + "\n" + section("b", "run")
 		for _, name := range programs {
-			text += section(name, "exit 0 1", "catch_up=true", "process_name=%(program_name)s%(process_num)d", "schedule="+schedule)
+			text += section(name, "exit 0 1", "catch_up=true", "process_name=%(program_name)s%(process_num)d",
+				"schedule="+schedule)
 		}
 		return text
 	}
@@ -208,11 +226,17 @@ func TestNextRunOfNewProcesses(t *testing.T) {
 		name, before, after string
 		change              func(context.Context, *world) error
 	}{
-		{"add", "", group("@every 1h", "a"), func(_ context.Context, w *world) error { return w.AddGroup(t.Context(), "g") }},
+		{"add", "", group("@every 1h", "a"), func(_ context.Context, w *world) error {
+			return w.AddGroup(t.Context(),
+				"g")
+		}},
 		{"update of a stopped one", group("@every 2h", "a"), group("@every 1h", "a"), update},
 		{"update, rolling", group("@every 2h", "a", "c"), group("@every 1h", "a", "c"), roll},
 		{"update, rolling, one", group("@every 2h", "a"), group("@every 1h", "a"), roll},
-		{"numprocs", group("@every 1h", "a"), group("@every 1h", "a"), func(ctx context.Context, w *world) error { _, _, err := w.SetNumprocs(ctx, "a", 2); return err }},
+		{"numprocs", group("@every 1h", "a"), group("@every 1h", "a"), func(ctx context.Context, w *world) error {
+			_, _, err := w.SetNumprocs(ctx, "a", 2)
+			return err
+		}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			inWorldOfFile(t, c.before, func(t *testing.T, w *world, configure func(string)) {
@@ -243,8 +267,10 @@ func TestNextRunOfNewProcesses(t *testing.T) {
 				}
 				time.Sleep(30 * time.Minute)
 				for _, p := range w.Processes() {
-					if p.Spec.Schedule != "" && !memory.Jobs.Jobs[p.Info.Namespec().String()].Due.Equal(p.Info.NextRun) {
-						t.Errorf("%s is kept as %+v, and runs next at %v", p.Info.Namespec(), memory.Jobs, p.Info.NextRun)
+					if p.Spec.Schedule != "" &&
+						!memory.Jobs.Jobs[p.Info.Namespec().String()].Due.Equal(p.Info.NextRun) {
+						t.Errorf("%s is kept as %+v, and runs next at %v", p.Info.Namespec(), memory.Jobs,
+							p.Info.NextRun)
 					}
 				}
 				w.spawner.take()
@@ -265,7 +291,12 @@ func TestRarelySaved(t *testing.T) {
 	}{
 		{[]config.Group{job("a", "exit 0 0", "@every 1s")}, 0, 0},
 		{[]config.Group{job("a", "exit 0 0", "@every 1h", catchUp)}, 1, 1},
-		{[]config.Group{job("a", "exit 0 0", "@every 1s", catchUp), job("b", "exit 0 0", "@every 1.1s", catchUp), job("c", "exit 0 0", "@every 1.7s", catchUp)}, 50, 64},
+		{
+			[]config.Group{job("a", "exit 0 0", "@every 1s", catchUp), job("b", "exit 0 0", "@every 1.1s", catchUp),
+				job("c", "exit 0 0", "@every 1.7s", catchUp)},
+			50,
+			64,
+		},
 	} {
 		memory := &jobKeeper{}
 		inWorldOf(t, &config.Config{Groups: c.jobs}, func(d *Deps) { d.Jobs = memory }, func(t *testing.T, w *world) {

@@ -54,7 +54,8 @@ func (s *Supervisor) takeLeft(spec, running *process.Spec) (*child.Saved, filewa
 	c := s.left[i]
 	s.left = slices.Delete(s.left, i, i+1)
 	wish, asked := s.asked(spec)
-	keep := s.daemon.Leftovers == config.KeepLeftovers && !c.Listener && c.Section == config.Fingerprint(spec) && (wish.Run || !asked)
+	keep := s.daemon.Leftovers == config.KeepLeftovers && !c.Listener && c.Section == config.Fingerprint(spec) &&
+		(wish.Run || !asked)
 	saved := child.TakeUp(c, running, keep, s.wanted(spec) && !s.disabled[spec.Program])
 	saved.Memory.Disabled = s.disabled[spec.Program]
 	for _, other := range s.left {
@@ -73,7 +74,9 @@ func (s *Supervisor) takeLeft(spec, running *process.Spec) (*child.Saved, filewa
 // takeUpLeft has a group of FastCGI programs go on with the socket that its processes were left with. It reports whether there are such.
 func (s *Supervisor) takeUpLeft(socket *sharedSocket, specs []*process.Spec) bool {
 	for _, c := range s.left {
-		if !slices.ContainsFunc(specs, func(spec *process.Spec) bool { return spec.Group == c.Group && spec.Name == c.Name && c.Hook == "" }) {
+		if !slices.ContainsFunc(specs, func(spec *process.Spec) bool {
+			return spec.Group == c.Group && spec.Name == c.Name && c.Hook == ""
+		}) {
 			continue
 		}
 		socket.users++
@@ -88,7 +91,7 @@ func (s *Supervisor) takeUpLeft(socket *sharedSocket, specs []*process.Spec) boo
 func (s *Supervisor) adoptStrays() error {
 	for _, c := range s.left {
 		spec := &process.Spec{Group: c.Group, Name: c.Name, Program: c.Program, Directory: c.Dir, UID: c.UID, Umask: -1}
-		if err := s.addStray(SavedStray{spec, *child.TakeUp(c, spec, false, false)}); err != nil {
+		if err := s.addStray(SavedStray{Spec: spec, Actor: *child.TakeUp(c, spec, false, false)}); err != nil {
 			return err
 		}
 	}
@@ -97,18 +100,24 @@ func (s *Supervisor) adoptStrays() error {
 }
 
 func (s *Supervisor) addStray(saved SavedStray) error {
-	shared := &child.Shared{Spawner: s.deps.Spawner, Logger: s.deps.Log.Logger, Env: s.deps.Env, Syslog: s.deps.Syslog, Addresses: s.addresses}
+	shared := &child.Shared{
+		Spawner:   s.deps.Spawner,
+		Logger:    s.deps.Log.Logger,
+		Env:       s.deps.Env,
+		Syslog:    s.deps.Syslog,
+		Addresses: s.addresses,
+	}
 	a, err := child.New(child.Config{Shared: shared, Spec: saved.Spec, Saved: &saved.Actor})
 	if err != nil {
 		return err
 	}
-	s.strays = append(s.strays, &stray{a, saved.Spec})
+	s.strays = append(s.strays, &stray{Actor: a, spec: saved.Spec})
 	return nil
 }
 
 func (a *stray) freeze(ctx context.Context) (SavedStray, error) {
 	saved, err := a.Freeze(ctx)
-	return SavedStray{a.spec, saved}, err
+	return SavedStray{Spec: a.spec, Actor: saved}, err
 }
 
 // stopLeft begins to stop what was left and is not kept, all at once.
@@ -129,7 +138,8 @@ func (s *Supervisor) releaseLeft(ctx context.Context, old []*managed) {
 		return
 	}
 	for _, m := range old {
-		if m.Begin(); m.Info().State == process.Stopping {
+		m.Begin()
+		if m.Info().State == process.Stopping {
 			_ = m.Stop(ctx, false) // is refused, but keeps the old version from starting again
 		}
 	}

@@ -86,7 +86,8 @@ func (s *Supervisor) startThose(list []*managed, wanted func(*managed) bool) {
 	defer starts.Wait()
 	free, equals := make(chan struct{}, lanes), 0
 	for i, m := range list {
-		if equals++; i > 0 && !s.sameTurn(list[i-1], m) {
+		equals++
+		if i > 0 && !s.sameTurn(list[i-1], m) {
 			starts.Wait()
 			equals = 1
 		}
@@ -220,7 +221,8 @@ func (s *Supervisor) Shutdown(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if s.aside.Wait(); ctx.Err() != nil {
+	s.aside.Wait()
+	if ctx.Err() != nil {
 		return ctx.Err()
 	}
 	s.addresses.RemoveAll()
@@ -344,7 +346,7 @@ func (s *Supervisor) awaitStop(ctx context.Context, m *managed) error {
 // stopAside stops a process whose actor does not answer. Shutdown waits for its child, but not for its actor.
 func (s *Supervisor) stopAside(ctx context.Context, m *managed) {
 	if !m.aside.Swap(true) {
-		s.deps.Log.Warn((&silentError{m, nil}).Error() + "; it is stopped all the same")
+		s.deps.Log.Warn((&silentError{managed: m, err: nil}).Error() + "; it is stopped all the same")
 		s.aside.Go(func() { _ = m.StopAside(ctx) }) // the error is that of ctx
 	}
 }

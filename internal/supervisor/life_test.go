@@ -24,13 +24,16 @@ func TestAutostartOrder(t *testing.T) {
 	}
 	inWorld(t, groups, func(t *testing.T, w *world) {
 		expect(t, "events of New", w.events(), []string{"GROUP_ADDED late", "GROUP_ADDED early", "GROUP_ADDED same"})
-		expectText(t, "states", w.states(), "early:x STOPPED, early:y STOPPED, late:a STOPPED, late:b STOPPED, late:c STOPPED, same:z STOPPED")
+		expectText(t, "states", w.states(),
+			"early:x STOPPED, early:y STOPPED, late:a STOPPED, late:b STOPPED, late:c STOPPED, same:z STOPPED")
 		w.Start()
-		expect(t, "spawns", w.spawner.take(), []string{"0.0 spawn x", "0.0 spawn a", "0.0 spawn c", "0.0 spawn b", "0.0 spawn z"})
+		expect(t, "spawns", w.spawner.take(), []string{"0.0 spawn x", "0.0 spawn a", "0.0 spawn c", "0.0 spawn b",
+			"0.0 spawn z"})
 		expect(t, "events of Start", w.events(), []string{"SUPERVISOR_STATE_CHANGE_RUNNING",
 			"STARTING early:x", "STARTING late:a", "STARTING late:c", "STARTING late:b", "STARTING same:z"})
 		time.Sleep(time.Second)
-		expectText(t, "states", w.states(), "early:x RUNNING, early:y STOPPED, late:a RUNNING, late:b RUNNING, late:c RUNNING, same:z RUNNING")
+		expectText(t, "states", w.states(),
+			"early:x RUNNING, early:y STOPPED, late:a RUNNING, late:b RUNNING, late:c RUNNING, same:z RUNNING")
 	})
 }
 
@@ -45,7 +48,8 @@ func TestShutdownOrder(t *testing.T) {
 	groups := []config.Group{
 		groupOf("one", 1, member1("a", "linger 0.5"), member1("b", "linger 3", prio(1))),
 		groupOf("two", 2, member1("c", "linger 1.5")),
-		groupOf("deux", 2, member1("d", "run", prio(5)), member1("e", "stubborn", prio(7), func(s *process.Spec) { s.StopWaitSecs = 4 })),
+		groupOf("deux", 2, member1("d", "run", prio(5)),
+			member1("e", "stubborn", prio(7), func(s *process.Spec) { s.StopWaitSecs = 4 })),
 		groupOf("three", 3, member1("f", "linger 1")),
 	}
 	inWorld(t, groups, func(t *testing.T, w *world) {
@@ -76,7 +80,9 @@ func TestShutdownOrder(t *testing.T) {
 // TestNothingStartsDuringShutdown has one process in each state that leads to a start.
 // TestPostStopIsWaitedFor: neither the end of the daemon nor that of a process cuts the command short that follows the last child.
 func TestPostStopIsWaitedFor(t *testing.T) {
-	g := program("p", "run", startSecs(0), func(s *process.Spec) { s.Hooks[process.PostStop], s.HookTimeout = "exit 0 3", time.Minute })
+	g := program("p", "run", startSecs(0), func(s *process.Spec) {
+		s.Hooks[process.PostStop], s.HookTimeout = "exit 0 3", time.Minute
+	})
 	for name, way := range map[string]func(context.Context, *world) error{
 		"shutdown": func(ctx context.Context, w *world) error { return w.Shutdown(ctx) },
 		"remove group": func(ctx context.Context, w *world) error {
@@ -111,7 +117,8 @@ func TestNothingStartsDuringShutdown(t *testing.T) {
 		done := make(chan error)
 		go func() { done <- w.Shutdown(t.Context()) }()
 		time.Sleep(time.Second)
-		expectText(t, "states while the first stops", w.states(), "fails EXITED, flaps BACKOFF, manual STOPPED, pauses EXITED, slow STOPPING")
+		expectText(t, "states while the first stops", w.states(),
+			"fails EXITED, flaps BACKOFF, manual STOPPED, pauses EXITED, slow STOPPING")
 		err := w.StartProcess(t.Context(), ns("manual"), false)
 		if !errors.Is(err, process.ErrHeld) {
 			t.Errorf("a start during the shutdown: %v", err)
@@ -215,7 +222,11 @@ func TestNoChangesOnceItEnds(t *testing.T) {
 	inWorldOfFile(t, section("p", "run"), func(t *testing.T, w *world, _ func(string)) {
 		w.End(t.Context(), Restarting)
 		_, _, numprocs := w.SetNumprocs(t.Context(), "p", 2)
-		for what, err := range map[string]error{"AddGroup": w.AddGroup(t.Context(), "p"), "RemoveGroup": w.RemoveGroup(t.Context(), "p"), "SetNumprocs": numprocs} {
+		for what, err := range map[string]error{
+			"AddGroup":    w.AddGroup(t.Context(), "p"),
+			"RemoveGroup": w.RemoveGroup(t.Context(), "p"),
+			"SetNumprocs": numprocs,
+		} {
 			if !errors.Is(err, ErrEnding) {
 				t.Errorf("%s: %v", what, err)
 			}
@@ -234,7 +245,13 @@ func TestShutdownKeepsTheStateRestarting(t *testing.T) {
 }
 
 func TestStateNames(t *testing.T) {
-	for s, want := range map[State]string{Fatal: "FATAL", Running: "RUNNING", Restarting: "RESTARTING", Shutdown: "SHUTDOWN", 7: "State(7)"} {
+	for s, want := range map[State]string{
+		Fatal:      "FATAL",
+		Running:    "RUNNING",
+		Restarting: "RESTARTING",
+		Shutdown:   "SHUTDOWN",
+		7:          "State(7)",
+	} {
 		if s.String() != want {
 			t.Errorf("%d is %q", int(s), s)
 		}
@@ -349,19 +366,20 @@ func TestAutostartOfMany(t *testing.T) {
 	for i := range strictOrder + 10*lanes {
 		many, want = append(many, member1(fmt.Sprintf("p%03d", i), "run")), append(want, fmt.Sprintf("p%03d", i))
 	}
-	inWorld(t, []config.Group{groupOf("many", 1, many...), groupOf("last", 2, member1("z", "run"))}, func(t *testing.T, w *world) {
-		const exec = 10 * time.Millisecond
-		w.spawner.spawned = func() { time.Sleep(exec) }
-		begin := time.Now()
-		w.Start()
-		if took := time.Since(begin); took != (strictOrder+10+1)*exec {
-			t.Errorf("the starts took %v", took)
-		}
-		var got []string
-		for _, line := range w.spawner.take() {
-			got = append(got, strings.Fields(line)[2])
-		}
-		slices.Sort(got[strictOrder : len(got)-1])
-		expect(t, "spawns", got, append(want, "z"))
-	})
+	inWorld(t, []config.Group{groupOf("many", 1, many...), groupOf("last", 2, member1("z", "run"))},
+		func(t *testing.T, w *world) {
+			const exec = 10 * time.Millisecond
+			w.spawner.spawned = func() { time.Sleep(exec) }
+			begin := time.Now()
+			w.Start()
+			if took := time.Since(begin); took != (strictOrder+10+1)*exec {
+				t.Errorf("the starts took %v", took)
+			}
+			var got []string
+			for _, line := range w.spawner.take() {
+				got = append(got, strings.Fields(line)[2])
+			}
+			slices.Sort(got[strictOrder : len(got)-1])
+			expect(t, "spawns", got, append(want, "z"))
+		})
 }

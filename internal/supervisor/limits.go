@@ -71,10 +71,17 @@ func raiseLimit(i int, min uint64) (note string, err error) {
 		return "", nil
 	}
 	if err := l.set(unix.Rlimit{Cur: min, Max: max(now.Max, min)}); err != nil {
-		return "", &LimitError{Option: l.option, Min: min, Hard: now.Max, text: fmt.Sprintf(
-			"%s is %d as per the \"%s\" command-line argument or config file setting. The current environment will only allow "+
-				"you to open %d %s.  Either raise the number of usable %s in your environment (see README.rst) or lower the %s "+
-				"setting in the config file to allow the process to start.", l.refusal, min, l.option, now.Max, l.things, l.things, l.option)}
+		return "", &LimitError{
+			Option: l.option,
+			Min:    min,
+			Hard:   now.Max,
+			text: fmt.Sprintf(
+				"%s is %d as per the \"%s\" command-line argument or config file setting. The current environment will only allow "+
+
+					"you to open %d %s.  Either raise the number of usable %s in your environment (see README.rst) or lower the %s "+
+					"setting in the config file to allow the process to start.", l.refusal, min, l.option, now.Max,
+				l.things, l.things, l.option),
+		}
 	}
 	return fmt.Sprintf("Increased %s limit to %d", l.name, min), nil
 }

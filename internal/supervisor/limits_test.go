@@ -79,8 +79,14 @@ func TestLimitsHiddenByTheRuntime(t *testing.T) {
 		fmt.Print(err)
 		os.Exit(0)
 	}
-	for _, c := range []struct{ soft, min, after int }{{3000, 1500, 3000}, {1200, 1500, 1500}, {1200, 1024, 1200}, {512, 1024, 1024}} {
-		cmd := exec.Command("/bin/sh", "-c", fmt.Sprintf(`ulimit -Sn %d; exec "$0" -test.run "^%s$"`, c.soft, t.Name()), os.Args[0])
+	for _, c := range []struct{ soft, min, after int }{
+		{3000, 1500, 3000},
+		{1200, 1500, 1500},
+		{1200, 1024, 1200},
+		{512, 1024, 1024},
+	} {
+		cmd := exec.Command("/bin/sh", "-c", fmt.Sprintf(`ulimit -Sn %d; exec "$0" -test.run "^%s$"`, c.soft, t.Name()),
+			os.Args[0])
 		cmd.Env = append(os.Environ(), fmt.Sprint("MINFDS=", c.min))
 		if out, err := cmd.CombinedOutput(); err != nil || string(out) != fmt.Sprintf("%d\n<nil>", c.after) {
 			t.Errorf("started with %d, minfds=%d: a child has %s, %v; want %d", c.soft, c.min, out, err, c.after)

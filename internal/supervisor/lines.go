@@ -76,7 +76,7 @@ func (q *lineQueue) put(line []byte, written *latch.Latch) (queued bool, err err
 		own = append(fmt.Appendf(nil, "(%d lines lost)\n", q.lost), own...)
 	}
 	select {
-	case q.lines <- &queuedLine{own, written}:
+	case q.lines <- &queuedLine{text: own, written: written}:
 		q.waiting.Add(int64(len(own)))
 		q.lost = 0
 		return true, nil

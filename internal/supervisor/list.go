@@ -52,7 +52,8 @@ func (s *Supervisor) StartList(ctx context.Context, list []Process) error {
 		switch already := errors.Is(err, process.ErrAlreadyStarted); {
 		case already && watch.Info().State == process.Running:
 		case already, err == nil:
-			begun, steps = append(begun, m), append(steps, watch)
+			begun = append(begun, m)
+			steps = append(steps, watch)
 		default:
 			failed = append(failed, err)
 		}
@@ -108,12 +109,14 @@ func (s *Supervisor) StopForHost(ctx context.Context) error {
 func stopList(ctx context.Context, list []*managed, stop operation) error {
 	for _, m := range slices.Backward(list) {
 		_, err := stop.begin(ctx, m)
-		if state := m.Info().State; err != nil && !state.IsStopped() && state != process.Stopping && !errors.Is(err, child.ErrClosed) {
+		if state := m.Info().State; err != nil && !state.IsStopped() && state != process.Stopping &&
+			!errors.Is(err, child.ErrClosed) {
 			return fmt.Errorf("stop %s: %w", m.namespec(), err)
 		}
 	}
 	for _, m := range list {
-		if _, err := m.Wait(ctx, func(i process.Info) bool { return i.State.IsStopped() }); err != nil && !errors.Is(err, child.ErrClosed) {
+		if _, err := m.Wait(ctx, func(i process.Info) bool { return i.State.IsStopped() }); err != nil &&
+			!errors.Is(err, child.ErrClosed) {
 			return fmt.Errorf("wait for %s: %w", m.namespec(), err)
 		}
 	}

@@ -22,7 +22,8 @@ import (
 // can be started.
 func TestChangesSideBySide(t *testing.T) {
 	const two = "numprocs=2\nprocess_name=%(program_name)s_%(process_num)d"
-	conf := section("p", "run", two, "startsecs=0") + section("q", "exit 1 0.3", two) + section("r", "linger 0.2", two) +
+	conf := section("p", "run", two, "startsecs=0") + section("q", "exit 1 0.3", two) +
+		section("r", "linger 0.2", two) +
 		"[eventlistener:ears]\ncommand=listen\nevents=EVENT\nstdout_logfile=NONE\nstderr_logfile=NONE\n" + two + "\n"
 	inWorldOfFile(t, conf, func(t *testing.T, w *world, _ func(string)) {
 		w.Start()
@@ -91,8 +92,12 @@ func (w *world) change(ctx context.Context, r *rand.Rand) {
 // manyGroups is a Supervisor without groups; apply makes it have n.
 func manyGroups(tb testing.TB) (apply func(n int), s *Supervisor) {
 	wanted := &config.Config{}
-	s, err := New(&config.Config{}, Deps{Spawner: &fakeSpawner{}, Log: &ActivityLog{Logger: slog.New(slog.DiscardHandler)}, Bus: event.NewBus(),
-		Reload: func() (*config.Config, error) { return wanted, nil }})
+	s, err := New(&config.Config{}, Deps{
+		Spawner: &fakeSpawner{},
+		Log:     &ActivityLog{Logger: slog.New(slog.DiscardHandler)},
+		Bus:     event.NewBus(),
+		Reload:  func() (*config.Config, error) { return wanted, nil },
+	})
 	if err != nil {
 		tb.Fatal(err)
 	}
@@ -140,7 +145,11 @@ func BenchmarkGroups(b *testing.B) {
 				name  string
 				times int // a single look is too short to measure: it tells of the memory that it is the first to use
 				do    func()
-			}{{"add", 1, func() { apply(n) }}, {"ask", 50, func() { s.Processes() }}, {"remove", 1, func() { apply(0) }}} {
+			}{
+				{"add", 1, func() { apply(n) }},
+				{"ask", 50, func() { s.Processes() }},
+				{"remove", 1, func() { apply(0) }},
+			} {
 				begin := time.Now()
 				for range step.times {
 					step.do()

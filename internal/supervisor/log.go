@@ -79,7 +79,7 @@ func OpenActivityLog(o config.Supervisord, console io.Writer) (*ActivityLog, err
 		}
 		a.file = w
 		info, _ := os.Stat(o.Logfile)
-		out = append(out, a.unhindered(attentive{w, a}, w, info))
+		out = append(out, a.unhindered(attentive{Writer: w, log: a}, w, info))
 	}
 	a.Level.Set(o.LogLevel)
 	a.Logger = slog.New(NewActivityHandler(&a.Level, out...))
@@ -99,15 +99,18 @@ func statOf(console io.Writer) fs.FileInfo {
 // unhindered returns a queue before w, so that nobody who logs has to wait. A regular file has each line at once, unless its disk stands still.
 func (a *ActivityLog) unhindered(w io.Writer, closer io.Closer, info fs.FileInfo) io.Writer {
 	q := newLineQueue(w, lineQueueSize)
-	a.outputs = append(a.outputs, output{q, closer})
+	a.outputs = append(a.outputs, output{queue: q, behind: closer})
 	if info == nil || !info.Mode().IsRegular() {
 		return q
 	}
-	prompt := &promptQueue{lineQueue: q, stuck: func() {
-		if closer != nil { // it is the logfile
-			a.failed.Store(&errStuck)
-		}
-	}}
+	prompt := &promptQueue{
+		lineQueue: q,
+		stuck: func() {
+			if closer != nil { // it is the logfile
+				a.failed.Store(&errStuck)
+			}
+		},
+	}
 	a.prompt = append(a.prompt, prompt)
 	return prompt
 }

@@ -71,7 +71,12 @@ func TestConsoleThatIsAFile(t *testing.T) {
 
 func TestActivityLogFile(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "d.log")
-	a, console := openLog(t, config.Supervisord{Logfile: path, LogMaxBytes: 150, LogBackups: 1, LogLevel: slog.LevelInfo})
+	a, console := openLog(t, config.Supervisord{
+		Logfile:     path,
+		LogMaxBytes: 150,
+		LogBackups:  1,
+		LogLevel:    slog.LevelInfo,
+	})
 	a.Debug("not this")
 	a.Info("first")
 	if got, err := a.Path(); err != nil || got != path {
@@ -157,7 +162,8 @@ func TestActivityLogWithoutFile(t *testing.T) {
 }
 
 func TestActivityLogThatCannotBeOpened(t *testing.T) {
-	if _, err := OpenActivityLog(config.Supervisord{Logfile: filepath.Join(t.TempDir(), "none", "d.log")}, nil); err == nil {
+	if _, err := OpenActivityLog(config.Supervisord{Logfile: filepath.Join(t.TempDir(), "none", "d.log")},
+		nil); err == nil {
 		t.Error("no error")
 	}
 }
@@ -210,7 +216,8 @@ func TestProcessLogs(t *testing.T) {
 		if _, err := w.ReadLog(ns("cat"), event.Stderr, 0, 0); !errors.As(err, &none) {
 			t.Errorf("ReadLog of stderr without a file: %v", err)
 		}
-		if part, next, overflow, err := w.TailLog(ns("none"), event.Stdout, 5, 10); part != nil || next != 0 || overflow || err != nil {
+		if part, next, overflow, err := w.TailLog(ns("none"), event.Stdout, 5, 10); part != nil || next != 0 ||
+			overflow || err != nil {
 			t.Errorf("TailLog without a file = %v, %d, %v, %v", part, next, overflow, err)
 		}
 		if _, _, _, err := w.TailLog(ns("who"), event.Stdout, 0, 0); !errors.Is(err, ErrBadName) {
@@ -252,16 +259,17 @@ func TestProcessLogs(t *testing.T) {
 func TestProgramThatLogsToSyslog(t *testing.T) {
 	p := program("p", "cat", startSecs(0), func(s *process.Spec) { s.Stdout.Syslog = true })
 	syslog := &syncBuffer{}
-	inWorldOf(t, &config.Config{Groups: []config.Group{p}}, func(d *Deps) { d.Syslog = syslog }, func(t *testing.T, w *world) {
-		w.Start()
-		if err := w.WriteStdin(t.Context(), ns("p"), []byte("hello\n")); err != nil {
-			t.Fatal(err)
-		}
-		w.events()
-		if got := syslog.buf.String(); got != "p hello\n" {
-			t.Errorf("syslog got %q", got)
-		}
-	})
+	inWorldOf(t, &config.Config{Groups: []config.Group{p}}, func(d *Deps) { d.Syslog = syslog },
+		func(t *testing.T, w *world) {
+			w.Start()
+			if err := w.WriteStdin(t.Context(), ns("p"), []byte("hello\n")); err != nil {
+				t.Fatal(err)
+			}
+			w.events()
+			if got := syslog.buf.String(); got != "p hello\n" {
+				t.Errorf("syslog got %q", got)
+			}
+		})
 }
 
 func TestMainLog(t *testing.T) {

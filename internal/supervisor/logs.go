@@ -51,7 +51,9 @@ func (s *Supervisor) ReadLog(ns process.Namespec, c event.Channel, offset, lengt
 }
 
 // TailLog opens the end of a log of a process; see logfile.Tail. As in Supervisor, for a log that does not exist the next offset is 0.
-func (s *Supervisor) TailLog(ns process.Namespec, c event.Channel, offset, length int64) (part *logfile.Part, next int64, overflow bool, err error) {
+func (s *Supervisor) TailLog(
+	ns process.Namespec, c event.Channel, offset, length int64,
+) (part *logfile.Part, next int64, overflow bool, err error) {
 	path, err := s.LogPath(ns, c)
 	var none *NoFileError
 	if errors.As(err, &none) {
@@ -101,7 +103,8 @@ func (s *Supervisor) ReopenLogs(ctx context.Context) error {
 
 // CheckLogs tells which log of a process that runs could not be opened again, as another image of the daemon has to.
 func (s *Supervisor) CheckLogs(ctx context.Context) error {
-	running := slices.DeleteFunc(slices.Clone(s.current.Load().all()), func(m *managed) bool { return m.Info().PID == 0 })
+	running := slices.DeleteFunc(slices.Clone(s.current.Load().all()),
+		func(m *managed) bool { return m.Info().PID == 0 })
 	failed := each(ctx, running, func(m *managed, ctx context.Context) error {
 		for _, path := range slices.Concat(m.running.Stdout.Files(), m.running.Stderr.Files()) {
 			if err := CheckLog(path); err != nil {

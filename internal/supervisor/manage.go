@@ -19,7 +19,8 @@ func (s *Supervisor) build(cfg config.Group, saved *SavedGroup) (*group, error) 
 	g := &group{config: cfg}
 	if cfg.Listener != nil {
 		var err error
-		if g.pool, err = newPool(cfg, s.daemon.Identifier, s.deps.Bus, s.deps.Log.Logger, &s.stdout); err != nil {
+		g.pool, err = newPool(cfg, s.daemon.Identifier, s.deps.Bus, s.deps.Log.Logger, &s.stdout)
+		if err != nil {
 			return nil, err
 		}
 	}
@@ -54,18 +55,23 @@ func (s *Supervisor) build(cfg config.Group, saved *SavedGroup) (*group, error) 
 
 // manage makes the actor of one process of g. One that has a child goes on with it from Start on. The caller holds mu.
 func (s *Supervisor) manage(g *group, spec *process.Spec, saved *SavedProcess) (*managed, error) {
-	running, state, files := spec, (*child.Saved)(nil), filewatch.Files(nil)
+	running := spec
+	state := (*child.Saved)(nil)
+	files := filewatch.Files(nil)
 	var err error
 	if saved == nil {
-		if running, err = s.resolve(spec); err != nil {
+		running, err = s.resolve(spec)
+		if err != nil {
 			return nil, err
 		}
 		state, files = s.takeLeft(spec, running)
 	} else {
-		state, files = &saved.Actor, saved.Files
+		state = &saved.Actor
+		files = saved.Files
 		if saved.Logs != nil {
 			own := *spec
-			own.Stdout, own.Stderr = saved.Logs[0], saved.Logs[1]
+			own.Stdout = saved.Logs[0]
+			own.Stderr = saved.Logs[1]
 			running = &own
 		}
 	}
@@ -76,7 +82,13 @@ func (s *Supervisor) manage(g *group, spec *process.Spec, saved *SavedProcess) (
 		inForce = &own
 	}
 	left := saved == nil && state != nil && state.Child.PID != 0
-	m := &managed{spec: spec, running: running, groupPriority: g.config.Priority, resumes: state != nil, planned: state != nil && state.Memory.Planned}
+	m := &managed{
+		spec:          spec,
+		running:       running,
+		groupPriority: g.config.Priority,
+		resumes:       state != nil,
+		planned:       state != nil && state.Memory.Planned,
+	}
 	if saved != nil {
 		m.obsolete = saved.Obsolete
 		m.stopRequested.Store(saved.StopRequested)
@@ -103,9 +115,11 @@ func (s *Supervisor) manage(g *group, spec *process.Spec, saved *SavedProcess) (
 		cfg.StartExpected = old.(*managed).Info().Again
 	}
 	if s.daemon.Leftovers == config.KeepLeftovers { // only this mode needs the fingerprint, which is slow to compute
-		cfg.Section, cfg.Watched = sync.OnceValue(func() string { return config.Fingerprint(spec) }), m.watched
+		cfg.Section = sync.OnceValue(func() string { return config.Fingerprint(spec) })
+		cfg.Watched = m.watched
 	}
-	if m.Actor, err = child.New(cfg); err != nil {
+	m.Actor, err = child.New(cfg)
+	if err != nil {
 		return nil, err
 	}
 	if spec.Addresses != nil {
@@ -134,7 +148,8 @@ func (s *Supervisor) watchFiles(m *managed, known filewatch.Files) {
 		return
 	}
 	var err error
-	if m.files, err = s.files.WatchSince(known, m.spec.OnChange, m.fileChanged); err != nil {
+	m.files, err = s.files.WatchSince(known, m.spec.OnChange, m.fileChanged)
+	if err != nil {
 		s.deps.Log.Warn("restart_on_change of '" + m.spec.Name + "': " + err.Error())
 	}
 }
@@ -178,7 +193,8 @@ func (s *Supervisor) changed(p *pool, m *managed, c process.Change) {
 		if c.Info.State == process.Fatal {
 			s.status.CompareAndSwap(0, 1)
 		}
-		s.deps.Log.Warn(fmt.Sprintf("%s is %s, and the daemon ends with it (end_daemon=%s)", m.spec.Name, c.Info.State, m.spec.EndDaemon))
+		s.deps.Log.Warn(fmt.Sprintf("%s is %s, and the daemon ends with it (end_daemon=%s)", m.spec.Name, c.Info.State,
+			m.spec.EndDaemon))
 		s.End(context.Background(), Shutdown)
 	}
 }

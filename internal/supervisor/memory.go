@@ -40,9 +40,11 @@ func (s *Supervisor) lookAtMemory() {
 	for _, m := range watched {
 		info := m.Info()
 		has := resident[info.PID]
-		if m.resident.Store(has); has > m.spec.MemoryRestart && info.State != process.Stopping {
+		m.resident.Store(has)
+		if has > m.spec.MemoryRestart && info.State != process.Stopping {
 			m.tooLarge.Add(1)
-			why := fmt.Sprintf("memory_restart: it has %s, and may have %s", megabytes(has), megabytes(m.spec.MemoryRestart))
+			why := fmt.Sprintf("memory_restart: it has %s, and may have %s", megabytes(has),
+				megabytes(m.spec.MemoryRestart))
 			m.RestartSoon(caller.ReasonMemory, why)
 		}
 	}

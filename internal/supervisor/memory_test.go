@@ -13,16 +13,20 @@ import (
 // TestMemoryRestart has a program with a child that holds more than both may have, once, and one that may have as much.
 func TestMemoryRestart(t *testing.T) {
 	const hungry = `command=/bin/sh -c "test -e DIR/%(program_name)s && exec PLAY idle; touch DIR/%(program_name)s; PLAY hold 200; true"` + "\nstartsecs=0\nstopasgroup=true\n"
-	s := supervisortest.New(t, "[inet_http_server]\nport=127.0.0.1:9001\n[rpcinterface:supvisors]\nsupvisors_list=127.0.0.1\nstats_collecting_period=1\n"+
-		"[program:fed]\nmemory_restart=2GB\n"+hungry+"[program:hungry]\nmemory_restart=150MB\n"+hungry, nil)
+	s := supervisortest.New(t,
+		"[inet_http_server]\nport=127.0.0.1:9001\n[rpcinterface:supvisors]\nsupvisors_list=127.0.0.1\nstats_collecting_period=1\n"+
+			"[program:fed]\nmemory_restart=2GB\n"+hungry+"[program:hungry]\nmemory_restart=150MB\n"+hungry, nil)
 	sub := s.Bus.Subscribe(100, event.TypeEvent)
 	s.Start()
 	next(t, sub, becomes("hungry", process.Stopped))
 	next(t, sub, becomes("hungry", process.Running))
-	if log := read(t, s.Path("main.log")); !regexp.MustCompile(`restarting hungry: memory_restart: it has \d+\.\d MB, and may have 150\.0 MB\n`).MatchString(log) {
+	if log := read(t,
+		s.Path("main.log")); !regexp.MustCompile(
+		`restarting hungry: memory_restart: it has \d+\.\d MB, and may have 150\.0 MB\n`).MatchString(log) {
 		t.Error(log)
 	}
-	if info, err := s.Process(process.ParseNamespec("fed")); err != nil || info.Info.State != process.Running || info.Info.Restarts != 0 {
+	if info, err := s.Process(process.ParseNamespec("fed")); err != nil || info.Info.State != process.Running ||
+		info.Info.Restarts != 0 {
 		t.Errorf("%+v, %v", info, err)
 	}
 	restarts := map[string]uint64{}

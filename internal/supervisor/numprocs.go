@@ -16,7 +16,9 @@ import (
 // processes are added, and started if they want it. Of those that are too many, the stopped ones are removed at once; the others
 // are returned in obsolete: they are not started again, and removed when they have stopped. Errors are ErrBadName, ErrEnding and
 // the *config.Error of a configuration that does not allow n processes.
-func (s *Supervisor) SetNumprocs(ctx context.Context, program string, n int) (added, obsolete []process.Namespec, err error) {
+func (s *Supervisor) SetNumprocs(
+	ctx context.Context, program string, n int,
+) (added, obsolete []process.Namespec, err error) {
 	if err := ctx.Err(); err != nil {
 		return nil, nil, fmt.Errorf("numprocs of %s: %w", program, err)
 	}
@@ -41,7 +43,9 @@ func (s *Supervisor) SetNumprocs(ctx context.Context, program string, n int) (ad
 	return added, obsolete, nil
 }
 
-func (s *Supervisor) setNumprocs(ctx context.Context, program string, n int) (fresh []*managed, obsolete []process.Namespec, err error) {
+func (s *Supervisor) setNumprocs(
+	ctx context.Context, program string, n int,
+) (fresh []*managed, obsolete []process.Namespec, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.State() != Running {
@@ -64,14 +68,17 @@ func (s *Supervisor) setNumprocs(ctx context.Context, program string, n int) (fr
 			continue // no longer configured; it keeps what it has
 		}
 		made, err := s.grow(ctx, g, wanted, program)
-		fresh, failed = append(fresh, made...), append(failed, err)
+		fresh = append(fresh, made...)
+		failed = append(failed, err)
 		obsolete = append(obsolete, s.shrink(ctx, s.current.Load().named(g.config.Name), wanted, program)...)
 	}
 	return fresh, obsolete, errors.Join(failed...)
 }
 
 // grow adds the processes of the program that the group does not have. One that was about to be removed stays.
-func (s *Supervisor) grow(ctx context.Context, g *group, wanted config.Group, program string) (fresh []*managed, err error) {
+func (s *Supervisor) grow(
+	ctx context.Context, g *group, wanted config.Group, program string,
+) (fresh []*managed, err error) {
 	var procs []*managed
 	var failed []error
 	for _, spec := range wanted.Specs {
@@ -79,7 +86,8 @@ func (s *Supervisor) grow(ctx context.Context, g *group, wanted config.Group, pr
 		switch {
 		case m == nil && spec.Program == program:
 			var err error
-			if m, err = s.manage(g, spec, nil); err != nil {
+			m, err = s.manage(g, spec, nil)
+			if err != nil {
 				failed = append(failed, err)
 				continue
 			}
@@ -113,12 +121,16 @@ func (s *Supervisor) grow(ctx context.Context, g *group, wanted config.Group, pr
 }
 
 // shrink removes the processes of the program that the group should not have, and returns those that have to stop before.
-func (s *Supervisor) shrink(ctx context.Context, g *group, wanted config.Group, program string) (obsolete []process.Namespec) {
+func (s *Supervisor) shrink(
+	ctx context.Context, g *group, wanted config.Group, program string,
+) (obsolete []process.Namespec) {
 	stay := make(map[string]bool, len(wanted.Specs))
 	for _, spec := range wanted.Specs {
 		stay[spec.Name] = true
 	}
-	extra := slices.DeleteFunc(slices.Clone(g.procs), func(m *managed) bool { return m.spec.Program != program || stay[m.spec.Name] })
+	extra := slices.DeleteFunc(slices.Clone(g.procs), func(m *managed) bool {
+		return m.spec.Program != program || stay[m.spec.Name]
+	})
 	each(ctx, extra, func(m *managed, ctx context.Context) error { // one that does not answer stays until it does
 		_ = m.Hold(context.WithoutCancel(ctx), true) // nobody else closes it
 		stopTrying(ctx, m)

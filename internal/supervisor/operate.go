@@ -23,7 +23,7 @@ type rest func(context.Context) error
 func (op operation) begin(ctx context.Context, m *managed) (rest, error) {
 	finish, err := op(child.WithPatience(context.WithoutCancel(ctx), visitTime), m)
 	if errors.Is(err, child.ErrSilent) {
-		err = &silentError{m, err}
+		err = &silentError{managed: m, err: err}
 	}
 	return finish, err
 }
@@ -162,7 +162,9 @@ func (s *Supervisor) one(ctx context.Context, verb string, ns process.Namespec, 
 // many begins an operation on each process of the list that is wanted, in order, and then waits for all of them: the time it
 // takes is that of the slowest. A context that ends meanwhile ends the wait only; its error is returned. Processes that the caller may not touch are left
 // out. begun is told, before the wait, of the others that are on their way, or were there already; nil is told nothing.
-func many(ctx context.Context, list []*managed, wanted func(*managed) bool, op operation, wait bool, begun func([]*managed)) ([]Result, error) {
+func many(
+	ctx context.Context, list []*managed, wanted func(*managed) bool, op operation, wait bool, begun func([]*managed),
+) ([]Result, error) {
 	results := []Result{}
 	if err := ctx.Err(); err != nil {
 		return results, err
@@ -187,7 +189,8 @@ func many(ctx context.Context, list []*managed, wanted func(*managed) bool, op o
 			results = append(results, result)
 			continue
 		}
-		later, rests = append(later, result), append(rests, finish)
+		later = append(later, result)
+		rests = append(rests, finish)
 	}
 	if begun != nil {
 		begun(done)
@@ -231,15 +234,16 @@ func (s *Supervisor) startMany(ctx context.Context, list []*managed, wait bool) 
 		}
 		return rest, err
 	}
-	results, err := many(ctx, list, func(m *managed) bool { return steps[m] != nil }, start, wait, func(begun []*managed) {
-		for _, m := range begun {
-			if m.spec.Schedule != "" { // a job may run for another process only
-				_ = m.Schedule(ctx, time.Time{}) // one that was removed has none
+	results, err := many(ctx, list, func(m *managed) bool { return steps[m] != nil }, start, wait,
+		func(begun []*managed) {
+			for _, m := range begun {
+				if m.spec.Schedule != "" { // a job may run for another process only
+					_ = m.Schedule(ctx, time.Time{}) // one that was removed has none
+				}
 			}
-		}
-		s.wishRun(ctx, true, begun...)
-		_ = s.shareSchedules(ctx, true, begun...) // Only a stop can fail.
-	})
+			s.wishRun(ctx, true, begun...)
+			_ = s.shareSchedules(ctx, true, begun...) // Only a stop can fail.
+		})
 	for i, r := range results {
 		if r.Err == nil {
 			results[i].Resumed = resumed[process.Namespec{Group: r.Group, Process: r.Name}]

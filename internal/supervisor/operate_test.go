@@ -47,28 +47,78 @@ func TestStartProcess(t *testing.T) {
 		took   time.Duration
 		before func(*world)
 	}{
-		{name: "waits for startsecs", group: program("p", "run", startSecs(3)), wait: true, state: "p RUNNING", took: 3 * time.Second},
+		{
+			name:  "waits for startsecs",
+			group: program("p", "run", startSecs(3)),
+			wait:  true,
+			state: "p RUNNING",
+			took:  3 * time.Second,
+		},
 		{name: "without wait", group: program("p", "run"), state: "p STARTING"},
 		{name: "startsecs 0", group: program("p", "run", startSecs(0)), wait: true, state: "p RUNNING"},
-		{name: "ends at once with startsecs 0", group: program("p", "exit 0 0.1", startSecs(0)), wait: true, state: "p RUNNING"},
-		{name: "ends while waiting", group: program("p", "exit 1 0.5", retries(0)), wait: true,
-			text: "start p: Exited too quickly (process log may have details)", state: "p FATAL", took: 500 * time.Millisecond},
-		{name: "stopped while waiting", group: program("p", "run"), wait: true, is: ErrAbnormalTermination, state: "p STOPPED",
-			took: 200 * time.Millisecond, before: func(w *world) {
+		{
+			name:  "ends at once with startsecs 0",
+			group: program("p", "exit 0 0.1", startSecs(0)),
+			wait:  true,
+			state: "p RUNNING",
+		},
+		{
+			name:  "ends while waiting",
+			group: program("p", "exit 1 0.5", retries(0)),
+			wait:  true,
+			text:  "start p: Exited too quickly (process log may have details)",
+			state: "p FATAL",
+			took:  500 * time.Millisecond,
+		},
+		{
+			name:  "stopped while waiting",
+			group: program("p", "run"),
+			wait:  true,
+			is:    ErrAbnormalTermination,
+			state: "p STOPPED",
+			took:  200 * time.Millisecond,
+			before: func(w *world) {
 				time.AfterFunc(200*time.Millisecond, func() { _ = w.StopProcess(context.Background(), ns("p"), true) })
-			}},
-		{name: "not found", group: program("p", "missing"), wait: true, is: child.ErrNotFound, text: "start p: can't find command 'missing'", state: "p STOPPED"},
+			},
+		},
+		{
+			name:  "not found",
+			group: program("p", "missing"),
+			wait:  true,
+			is:    child.ErrNotFound,
+			text:  "start p: can't find command 'missing'",
+			state: "p STOPPED",
+		},
 		{name: "already started", group: program("p", "run"), is: process.ErrAlreadyStarted, state: "p STARTING",
 			before: func(w *world) { _ = w.StartProcess(context.Background(), ns("p"), false) }},
 		{name: "disabled", group: program("p", "run"), is: process.ErrDisabled, state: "p STOPPED",
 			before: func(w *world) { _ = w.SetDisabled(context.Background(), "p", true) }},
-		{name: "still stopping", group: program("p", "linger 5", startSecs(0)), wait: true, state: "p RUNNING", took: 5 * time.Second, before: beStopping},
-		{name: "still stopping, without wait", group: program("p", "linger 5", startSecs(0)), state: "p STOPPING", before: beStopping},
-		{name: "still stopping, and another stop", group: program("p", "linger 5", startSecs(0)), wait: true, is: ErrAbnormalTermination, state: "p STOPPING",
-			took: time.Second, before: func(w *world) {
+		{
+			name:   "still stopping",
+			group:  program("p", "linger 5", startSecs(0)),
+			wait:   true,
+			state:  "p RUNNING",
+			took:   5 * time.Second,
+			before: beStopping,
+		},
+		{
+			name:   "still stopping, without wait",
+			group:  program("p", "linger 5", startSecs(0)),
+			state:  "p STOPPING",
+			before: beStopping,
+		},
+		{
+			name:  "still stopping, and another stop",
+			group: program("p", "linger 5", startSecs(0)),
+			wait:  true,
+			is:    ErrAbnormalTermination,
+			state: "p STOPPING",
+			took:  time.Second,
+			before: func(w *world) {
 				beStopping(w)
 				time.AfterFunc(time.Second, func() { _ = w.StopProcess(context.Background(), ns("p"), true) })
-			}},
+			},
+		},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			inWorld(t, []config.Group{c.group}, func(t *testing.T, w *world) {
@@ -80,7 +130,8 @@ func TestStartProcess(t *testing.T) {
 				if took := time.Since(begin); took != c.took {
 					t.Errorf("took %v, want %v", took, c.took)
 				}
-				if c.is != nil && !errors.Is(err, c.is) || c.text != "" && (err == nil || err.Error() != c.text) || c.is == nil && c.text == "" && err != nil {
+				if c.is != nil && !errors.Is(err, c.is) || c.text != "" && (err == nil || err.Error() != c.text) ||
+					c.is == nil && c.text == "" && err != nil {
 					t.Errorf("error %v", err)
 				}
 				expectText(t, "state", w.states(), c.state)
@@ -95,9 +146,13 @@ func TestBadNames(t *testing.T) {
 		for _, name := range []string{"p", "g", "g:*", "g:", "g:q", "h:p", "", ":", "*"} {
 			_, info := w.Process(ns(name))
 			for what, err := range map[string]error{
-				"StartProcess": w.StartProcess(ctx, ns(name), true), "StopProcess": w.StopProcess(ctx, ns(name), true),
-				"SignalProcess": w.SignalProcess(ctx, ns(name), 1), "WriteStdin": w.WriteStdin(ctx, ns(name), nil),
-				"ClearLogs": w.ClearLogs(ctx, ns(name)), "DisableAutorestart": w.DisableAutorestart(ctx, ns(name)), "Process": info,
+				"StartProcess":       w.StartProcess(ctx, ns(name), true),
+				"StopProcess":        w.StopProcess(ctx, ns(name), true),
+				"SignalProcess":      w.SignalProcess(ctx, ns(name), 1),
+				"WriteStdin":         w.WriteStdin(ctx, ns(name), nil),
+				"ClearLogs":          w.ClearLogs(ctx, ns(name)),
+				"DisableAutorestart": w.DisableAutorestart(ctx, ns(name)),
+				"Process":            info,
 			} {
 				if !errors.Is(err, ErrBadName) {
 					t.Errorf("%s(%q) = %v", what, name, err)
@@ -110,7 +165,11 @@ func TestBadNames(t *testing.T) {
 			_, signal := w.SignalGroup(ctx, name, 1)
 			_, group := w.Group(name)
 			for what, err := range map[string]error{
-				"StartGroup": start, "StopGroup": stop, "SignalGroup": signal, "Group": group, "AddGroup": w.AddGroup(t.Context(), name),
+				"StartGroup":  start,
+				"StopGroup":   stop,
+				"SignalGroup": signal,
+				"Group":       group,
+				"AddGroup":    w.AddGroup(t.Context(), name),
 				"RemoveGroup": w.RemoveGroup(ctx, name),
 			} {
 				if !errors.Is(err, ErrBadName) {
@@ -183,14 +242,22 @@ func TestGroupOperations(t *testing.T) {
 			return results(list)
 		}
 		ctx := t.Context()
-		expectText(t, "start", timed("start", 4*time.Second, func() ([]Result, error) { return w.StartGroup(ctx, "g", true) }),
+		expectText(t, "start", timed("start", 4*time.Second,
+			func() ([]Result, error) { return w.StartGroup(ctx, "g", true) }),
 			"g:c can't find command 'missing', g:d Exited too quickly (process log may have details), g:b, g:a")
-		expect(t, "order of the starts", w.spawner.take()[:3], []string{"0.0 spawn d 2 0.5", "0.0 spawn b 3", "0.0 spawn a 1"})
-		expectText(t, "start again", timed("start again", 0, func() ([]Result, error) { return w.StartGroup(ctx, "h", false) }), "h:x")
-		expectText(t, "signal all", timed("signal", 0, func() ([]Result, error) { return w.SignalAll(ctx, syscall.SIGUSR1) }), "h:x, g:b, g:a")
-		expectText(t, "stop", timed("stop", 3*time.Second, func() ([]Result, error) { return w.StopGroup(ctx, "g", true) }), "g:b, g:a")
-		expectText(t, "nothing to stop", timed("stop", 0, func() ([]Result, error) { return w.StopGroup(ctx, "g", true) }), "")
-		expectText(t, "nothing to signal", timed("signal", 0, func() ([]Result, error) { return w.SignalGroup(ctx, "g", 1) }), "")
+		expect(t, "order of the starts", w.spawner.take()[:3],
+			[]string{"0.0 spawn d 2 0.5", "0.0 spawn b 3", "0.0 spawn a 1"})
+		expectText(t, "start again", timed("start again", 0,
+			func() ([]Result, error) { return w.StartGroup(ctx, "h", false) }), "h:x")
+		expectText(t, "signal all", timed("signal", 0, func() ([]Result, error) {
+			return w.SignalAll(ctx, syscall.SIGUSR1)
+		}), "h:x, g:b, g:a")
+		expectText(t, "stop", timed("stop", 3*time.Second,
+			func() ([]Result, error) { return w.StopGroup(ctx, "g", true) }), "g:b, g:a")
+		expectText(t, "nothing to stop", timed("stop", 0,
+			func() ([]Result, error) { return w.StopGroup(ctx, "g", true) }), "")
+		expectText(t, "nothing to signal", timed("signal", 0,
+			func() ([]Result, error) { return w.SignalGroup(ctx, "g", 1) }), "")
 		expectText(t, "stop all", timed("stop", 0, func() ([]Result, error) { return w.StopAll(ctx, true) }), "h:x")
 		expectText(t, "start all", timed("start", 0, func() ([]Result, error) { return w.StartAll(ctx, false) }),
 			"h:x, g:c can't find command 'missing', g:d, g:b, g:a")
@@ -204,7 +271,8 @@ func TestManyWithCare(t *testing.T) {
 		s.RestartDelay, s.RestartDelayMax, s.RetryFatal = time.Minute, time.Minute, time.Minute
 	}
 	g := groupOf("g", 1, member1("web", "run", manual, prio(1), onDB), member1("db", "run", manual, prio(2)),
-		member1("crash", "exit 1 2", manual, again), member1("none", "exit 1 0.1", manual, retries(0), again), member1("hung", "stubborn", manual))
+		member1("crash", "exit 1 2", manual, again), member1("none", "exit 1 0.1", manual, retries(0), again),
+		member1("hung", "stubborn", manual))
 	for _, all := range []bool{true, false} {
 		inWorld(t, []config.Group{g}, func(t *testing.T, w *world) {
 			start, stop := w.StartAll, w.StopAll
@@ -213,14 +281,16 @@ func TestManyWithCare(t *testing.T) {
 				stop = func(ctx context.Context, wait bool) ([]Result, error) { return w.StopGroup(ctx, "g", wait) }
 			}
 			list, _ := start(t.Context(), true)
-			expectText(t, "start", results(list), "g:web, g:db, g:crash, g:none Exited too quickly (process log may have details), g:hung")
+			expectText(t, "start", results(list),
+				"g:web, g:db, g:crash, g:none Exited too quickly (process log may have details), g:hung")
 			hung, _ := w.current.Load().find(ns("g:hung"))
 			hung.RestartSoon(caller.ReasonRestart, "it is not alive")
 			time.Sleep(2 * time.Second)
 			list, _ = stop(t.Context(), true)
 			expectText(t, "stop", results(list), "g:web, g:db")
 			time.Sleep(time.Hour)
-			expectText(t, "states", w.states(), "g:crash EXITED, g:db STOPPED, g:hung STOPPED, g:none FATAL, g:web STOPPED")
+			expectText(t, "states", w.states(),
+				"g:crash EXITED, g:db STOPPED, g:hung STOPPED, g:none FATAL, g:web STOPPED")
 		})
 	}
 }
@@ -228,18 +298,19 @@ func TestManyWithCare(t *testing.T) {
 // TestNeededIsBroughtBack: what is needed is started whatever has become of it before.
 func TestNeededIsBroughtBack(t *testing.T) {
 	onDB := func(s *process.Spec) { s.Needs = []process.Need{{Name: "db"}} }
-	inWorld(t, []config.Group{program("db", "linger 5", manual), program("web", "run", manual, onDB)}, func(t *testing.T, w *world) {
-		_ = w.StartProcess(t.Context(), ns("db"), true)
-		_ = w.StopProcess(t.Context(), ns("db"), false)
-		if err := w.StartProcess(t.Context(), ns("web"), true); err != nil {
-			t.Errorf("while db stops: %v", err)
-		}
-		_, _ = w.StopAll(t.Context(), true)
-		m, _ := w.current.Load().find(ns("web"))
-		w.startThose([]*managed{m}, func(*managed) bool { return true }) // that is one with autostart which is new
-		time.Sleep(2 * time.Second)
-		expectText(t, "states", w.states(), "db RUNNING, web STOPPED")
-	})
+	inWorld(t, []config.Group{program("db", "linger 5", manual), program("web", "run", manual, onDB)},
+		func(t *testing.T, w *world) {
+			_ = w.StartProcess(t.Context(), ns("db"), true)
+			_ = w.StopProcess(t.Context(), ns("db"), false)
+			if err := w.StartProcess(t.Context(), ns("web"), true); err != nil {
+				t.Errorf("while db stops: %v", err)
+			}
+			_, _ = w.StopAll(t.Context(), true)
+			m, _ := w.current.Load().find(ns("web"))
+			w.startThose([]*managed{m}, func(*managed) bool { return true }) // that is one with autostart which is new
+			time.Sleep(2 * time.Second)
+			expectText(t, "states", w.states(), "db RUNNING, web STOPPED")
+		})
 }
 
 // TestCulpritIsNamed: the caller is told which of those that are needed, here or further down, has failed.
@@ -247,9 +318,13 @@ func TestCulpritIsNamed(t *testing.T) {
 	needs := func(name string) func(*process.Spec) {
 		return func(s *process.Spec) { s.Needs = []process.Need{{Name: name}} }
 	}
-	groups := []config.Group{program("web", "run", manual, needs("db")), program("db", "run", manual, needs("disk")), program("disk", "exit 1 0.1", manual, retries(0))}
+	groups := []config.Group{program("web", "run", manual, needs("db")), program("db", "run", manual, needs("disk")),
+		program("disk", "exit 1 0.1", manual, retries(0))}
 	inWorld(t, groups, func(t *testing.T, w *world) {
-		for _, c := range [][2]string{{"db", "start db: it waits for disk (FATAL)"}, {"web", "start web: it waits for db (STARTING), and that for disk"}} {
+		for _, c := range [][2]string{
+			{"db", "start db: it waits for disk (FATAL)"},
+			{"web", "start web: it waits for db (STARTING), and that for disk"},
+		} {
 			if err := w.StartProcess(t.Context(), ns(c[0]), true); err == nil || err.Error() != c[1] {
 				t.Errorf("got %v, want %s", err, c[1])
 			}
@@ -258,16 +333,17 @@ func TestCulpritIsNamed(t *testing.T) {
 }
 
 func TestGroupOperationEndsWithItsContext(t *testing.T) {
-	inWorld(t, []config.Group{groupOf("g", 1, member1("a", "linger 1"), member1("b", "linger 9"))}, func(t *testing.T, w *world) {
-		w.Start()
-		time.Sleep(2 * time.Second)
-		ctx, cancel := context.WithTimeout(t.Context(), 3*time.Second)
-		defer cancel()
-		list, err := w.StopGroup(ctx, "g", true)
-		if !errors.Is(err, context.DeadlineExceeded) || results(list) != "g:a, g:b context deadline exceeded" {
-			t.Errorf("%s, %v", results(list), err)
-		}
-	})
+	inWorld(t, []config.Group{groupOf("g", 1, member1("a", "linger 1"), member1("b", "linger 9"))},
+		func(t *testing.T, w *world) {
+			w.Start()
+			time.Sleep(2 * time.Second)
+			ctx, cancel := context.WithTimeout(t.Context(), 3*time.Second)
+			defer cancel()
+			list, err := w.StopGroup(ctx, "g", true)
+			if !errors.Is(err, context.DeadlineExceeded) || results(list) != "g:a, g:b context deadline exceeded" {
+				t.Errorf("%s, %v", results(list), err)
+			}
+		})
 }
 
 func TestSignalProcess(t *testing.T) {
@@ -297,23 +373,26 @@ func TestStartProcessArgs(t *testing.T) {
 		}
 		_ = w.StopProcess(t.Context(), ns("p"), true)
 		_ = w.StartProcessArgs(t.Context(), ns("p"), "", false)
-		expect(t, "transcript", w.spawner.take(), []string{"0.0 spawn p -x a b", "1.0 SIGTERM p", "1.0 end p", "1.0 spawn p"})
+		expect(t, "transcript", w.spawner.take(),
+			[]string{"0.0 spawn p -x a b", "1.0 SIGTERM p", "1.0 end p", "1.0 spawn p"})
 	})
 }
 
 func TestWriteStdin(t *testing.T) {
-	inWorld(t, []config.Group{program("p", "cat", manual, func(s *process.Spec) { s.Stdout.EventsEnabled = true })}, func(t *testing.T, w *world) {
-		if err := w.WriteStdin(t.Context(), ns("p"), []byte("x")); !errors.Is(err, process.ErrNotRunning) {
-			t.Errorf("a stopped process: %v", err)
-		}
-		_ = w.StartProcess(t.Context(), ns("p"), true)
-		w.events()
-		if err := w.WriteStdin(t.Context(), ns("p"), []byte("hello")); err != nil {
-			t.Error(err)
-		}
-		pid := w.Processes()[0].Info.PID
-		expect(t, "events", w.events(), []string{fmt.Sprintf("LOG_STDOUT processname:p groupname:p pid:%d channel:stdout hello", pid)})
-	})
+	inWorld(t, []config.Group{program("p", "cat", manual, func(s *process.Spec) { s.Stdout.EventsEnabled = true })},
+		func(t *testing.T, w *world) {
+			if err := w.WriteStdin(t.Context(), ns("p"), []byte("x")); !errors.Is(err, process.ErrNotRunning) {
+				t.Errorf("a stopped process: %v", err)
+			}
+			_ = w.StartProcess(t.Context(), ns("p"), true)
+			w.events()
+			if err := w.WriteStdin(t.Context(), ns("p"), []byte("hello")); err != nil {
+				t.Error(err)
+			}
+			pid := w.Processes()[0].Info.PID
+			expect(t, "events", w.events(),
+				[]string{fmt.Sprintf("LOG_STDOUT processname:p groupname:p pid:%d channel:stdout hello", pid)})
+		})
 }
 
 func TestDisableAutorestart(t *testing.T) {
@@ -378,11 +457,13 @@ func TestEventsComeInOrder(t *testing.T) {
 
 // TestLists: a list is started and stopped as a whole, and the error names what has failed.
 func TestLists(t *testing.T) {
-	groups := []config.Group{program("bad", "exit 3 0", manual, startSecs(1), retries(0)), program("good", "run", manual, startSecs(1))}
+	groups := []config.Group{program("bad", "exit 3 0", manual, startSecs(1), retries(0)),
+		program("good", "run", manual, startSecs(1))}
 	inWorld(t, groups, func(t *testing.T, w *world) {
 		w.Start()
 		err := w.StartList(t.Context(), w.Processes())
-		expectText(t, "error", fmt.Sprint(err), "start bad: Exited too quickly (process log may have details), exit status 3")
+		expectText(t, "error", fmt.Sprint(err),
+			"start bad: Exited too quickly (process log may have details), exit status 3")
 		expectText(t, "started", w.states(), "bad FATAL, good RUNNING")
 		_ = w.StopProcess(t.Context(), ns("good"), false) // which is on its way down then
 		if err := w.StopList(t.Context(), w.Processes()); err != nil {
@@ -407,15 +488,16 @@ func TestStopTellsWhetherAStartFollows(t *testing.T) {
 			}
 		}
 	}
-	inWorldOf(t, &config.Config{Groups: []config.Group{program("p", "stubborn")}}, listen, func(t *testing.T, w *world) {
-		w.Start()
-		time.Sleep(2 * time.Second)
-		p := w.current.Load().lexical()[0]
-		p.RestartSoon(caller.ReasonRestart, "a file has changed")
-		synctest.Wait()
-		if err := p.Stop(t.Context(), false); !errors.Is(err, process.ErrNotRunning) {
-			t.Errorf("a stop during the stop: %v", err)
-		}
-		expect(t, "a start follows", told, []string{"true", "false"})
-	})
+	inWorldOf(t, &config.Config{Groups: []config.Group{program("p", "stubborn")}}, listen,
+		func(t *testing.T, w *world) {
+			w.Start()
+			time.Sleep(2 * time.Second)
+			p := w.current.Load().lexical()[0]
+			p.RestartSoon(caller.ReasonRestart, "a file has changed")
+			synctest.Wait()
+			if err := p.Stop(t.Context(), false); !errors.Is(err, process.ErrNotRunning) {
+				t.Errorf("a stop during the stop: %v", err)
+			}
+			expect(t, "a start follows", told, []string{"true", "false"})
+		})
 }

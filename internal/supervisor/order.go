@@ -23,14 +23,19 @@ func newPlan(procs []*managed) *plan {
 	for i, m := range procs {
 		specs[i], index[m] = m.spec, i
 	}
-	return &plan{needs.New(specs), procs, index}
+	return &plan{Graph: needs.New(specs), procs: procs, index: index}
 }
 
 // status returns how a process is on this node.
 func (p *plan) status(i int) needs.Status {
 	m := p.procs[i]
 	info := m.Info()
-	return needs.Status{State: info.State, Expected: info.Expected, Returns: info.ComesBack(m.spec), Culprit: info.Culprit}
+	return needs.Status{
+		State:    info.State,
+		Expected: info.Expected,
+		Returns:  info.ComesBack(m.spec),
+		Culprit:  info.Culprit,
+	}
 }
 
 // Elsewhere is what the cluster knows of processes.
@@ -101,7 +106,8 @@ func (s *Supervisor) ordered() bool {
 
 // planned returns the plan and the place of a process in it; false when it has none.
 func (s *Supervisor) planned(m *managed) (p *plan, i int, active bool) {
-	if p = s.plan(); p != nil {
+	p = s.plan()
+	if p != nil {
 		i, active = p.index[m]
 	}
 	return p, i, active
@@ -178,7 +184,8 @@ func (s *Supervisor) shown(m *managed, before, now process.Info) {
 	}
 	for _, e := range p.Users(i) {
 		if e.Along && serves(before) && !serves(now) {
-			p.procs[e.To].restartWithDependency(restartWithKind(isDownUnasked(now)), p.Name(i)+" is "+now.State.String())
+			p.procs[e.To].restartWithDependency(restartWithKind(isDownUnasked(now)),
+				p.Name(i)+" is "+now.State.String())
 		}
 		p.procs[e.To].CheckNeeds()
 	}
@@ -291,7 +298,9 @@ func (s *Supervisor) stopWithUsers(ctx context.Context, m *managed, stop func(ho
 
 // usersGo reports whether the stop of a process has to wait for others: for those on their way down, and those that go with it.
 func (p *plan) usersGo(i int) bool {
-	return p.usersStop(i) || slices.ContainsFunc(p.Users(i), func(e needs.Edge) bool { return e.Along && p.procs[e.To].Info().PID != 0 })
+	return p.usersStop(i) || slices.ContainsFunc(p.Users(i), func(e needs.Edge) bool {
+		return e.Along && p.procs[e.To].Info().PID != 0
+	})
 }
 
 // along returns those who are restarted with a process, here or further up, the last of them first.

@@ -17,7 +17,8 @@ func ns(name string) process.Namespec { return process.ParseNamespec(name) }
 
 // traced returns the section of a program that notes its life in the file trace.
 func traced(name, pause, more string) string {
-	return fmt.Sprintf("[program:%s]\ncommand=PLAY trace DIR/trace %s %s\nstartsecs=0\nautostart=false\n%s\n", name, name, pause, more)
+	return fmt.Sprintf("[program:%s]\ncommand=PLAY trace DIR/trace %s %s\nstartsecs=0\nautostart=false\n%s\n", name,
+		name, pause, more)
 }
 
 // notes returns what the traced programs have written so far, when there are that many lines.
@@ -155,7 +156,8 @@ depends_on=db
 
 // Programs that end at once must neither come back before their turn nor leave a stop held for ever.
 func TestRestartWithThreeLevels(t *testing.T) {
-	s := supervisortest.New(t, traced("db", "-", "")+traced("api", "-", "restart_with=db")+traced("web", "-", "restart_with=api")+
+	s := supervisortest.New(t, traced("db", "-", "")+traced("api", "-", "restart_with=db")+
+		traced("web", "-", "restart_with=api")+
 		traced("cron", "-", "depends_on=db"), nil)
 	s.Start()
 	for _, name := range []string{"web", "cron"} {
@@ -169,7 +171,8 @@ func TestRestartWithThreeLevels(t *testing.T) {
 	if !slices.Equal(lives, want) {
 		t.Fatalf("%q, want %q", lives, want)
 	}
-	turn := []string{"web stops", "web ends", "api stops", "api ends", "db stops", "db ends", "db starts", "api starts", "web starts"}
+	turn := []string{"web stops", "web ends", "api stops", "api ends", "db stops", "db ends", "db starts", "api starts",
+		"web starts"}
 	for round := range 20 {
 		os.Remove(s.Path("trace"))
 		if err := s.StopProcess(t.Context(), ns("db"), true); err != nil {
@@ -221,6 +224,7 @@ stderr_logfile=NONE
 	log := read(t, s.Path("main.log"))
 	first, last := strings.Index(log, "stopped: db "), strings.LastIndex(log, "stopped: web")
 	if first < last || strings.Count(log, "spawned: 'web") != many {
-		t.Errorf("db stopped at %d, the last of the others at %d; %d spawned", first, last, strings.Count(log, "spawned: 'web"))
+		t.Errorf("db stopped at %d, the last of the others at %d; %d spawned", first, last,
+			strings.Count(log, "spawned: 'web"))
 	}
 }

@@ -33,7 +33,8 @@ func (w *world) runNews() (all []string) {
 		case ok && c.Skipped != "":
 			all = append(all, "skipped")
 		case ok:
-			all = append(all, strings.TrimSpace(fmt.Sprint(c.Run.PID, " ", c.Run.State, " ", c.Run.How, " ", c.Run.SpawnErr)))
+			all = append(all, strings.TrimSpace(fmt.Sprint(c.Run.PID, " ", c.Run.State, " ", c.Run.How, " ",
+				c.Run.SpawnErr)))
 		}
 	}
 	w.told = nil
@@ -65,7 +66,8 @@ func TestParallelRunsHaveTheirTimeLimit(t *testing.T) {
 	inParallelJob(t, "stubborn", []string{"time_limit=12", "stopwaitsecs=15"}, func(t *testing.T, w *world) {
 		time.Sleep(48 * time.Second) // The second run gets its stop signal before it becomes the oldest.
 		const killed = " EXITED terminated by SIGKILL time_limit: stopped after 12 seconds"
-		expect(t, "news", w.runNews(), []string{"102 RUNNING", "103 RUNNING", "101" + killed, "104 RUNNING", "102" + killed})
+		expect(t, "news", w.runNews(), []string{"102 RUNNING", "103 RUNNING", "101" + killed, "104 RUNNING",
+			"102" + killed})
 	})
 }
 
@@ -115,13 +117,14 @@ func TestRunsThatEndDuringUpgradeAreReported(t *testing.T) {
 
 func TestParallelRunNeedsItsDependencies(t *testing.T) {
 	allow := func(s *process.Spec) { s.Overlap, s.Needs = process.OverlapAllow, []process.Need{{Name: "db"}} }
-	inWorld(t, []config.Group{program("db", "run"), job("a", "run", "@every 10s", allow)}, func(t *testing.T, w *world) {
-		w.Start()
-		time.Sleep(11 * time.Second)
-		if err := w.StopProcess(t.Context(), ns("db"), true); err != nil {
-			t.Fatal(err)
-		}
-		time.Sleep(10 * time.Second)
-		expect(t, "news", w.runNews(), []string{"0 FATAL  it needs db (STOPPED)"})
-	})
+	inWorld(t, []config.Group{program("db", "run"), job("a", "run", "@every 10s", allow)},
+		func(t *testing.T, w *world) {
+			w.Start()
+			time.Sleep(11 * time.Second)
+			if err := w.StopProcess(t.Context(), ns("db"), true); err != nil {
+				t.Fatal(err)
+			}
+			time.Sleep(10 * time.Second)
+			expect(t, "news", w.runNews(), []string{"0 FATAL  it needs db (STOPPED)"})
+		})
 }

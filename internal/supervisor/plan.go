@@ -61,7 +61,8 @@ func (u *update) plan(name string) Planned {
 	spec := u.spec(name)
 	m, err := u.current.Load().find(p.Namespec)
 	p.Running = err == nil && m.Info().State.IsRunning()
-	p.Starts = spec != nil && (spec.Autostart || p.Running && u.deps.Elsewhere != nil && u.deps.Elsewhere.Managed(u.name))
+	p.Starts = spec != nil && (spec.Autostart ||
+		p.Running && u.deps.Elsewhere != nil && u.deps.Elsewhere.Managed(u.name))
 	switch {
 	case err != nil:
 		return p

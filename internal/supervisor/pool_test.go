@@ -15,7 +15,12 @@ import (
 
 // listeners returns an event listener pool with one process per command.
 func listeners(name string, size int, events []string, commands ...string) config.Group {
-	g := config.Group{Name: name, Kind: config.EventListener, Priority: -1, Listener: &config.Listener{Events: events, BufferSize: size}}
+	g := config.Group{
+		Name:     name,
+		Kind:     config.EventListener,
+		Priority: -1,
+		Listener: &config.Listener{Events: events, BufferSize: size},
+	}
 	for i, command := range commands {
 		s := member1(fmt.Sprint(name, i), command, startSecs(0))
 		s.Group, s.Listener = name, true
@@ -30,7 +35,8 @@ func TestListenerHearsTheFirstEvents(t *testing.T) {
 		w.Start()
 		synctest.Wait()
 		heard := w.spawner.listened()
-		expect(t, "heard", heard[:3], []string{"ears0: PROCESS_GROUP_ADDED groupname:ears", "ears0: PROCESS_GROUP_ADDED groupname:p",
+		expect(t, "heard", heard[:3], []string{"ears0: PROCESS_GROUP_ADDED groupname:ears",
+			"ears0: PROCESS_GROUP_ADDED groupname:p",
 			"ears0: SUPERVISOR_STATE_CHANGE_RUNNING"})
 		if want := "ears0: PROCESS_STATE_STARTING processname:p groupname:p from_state:STOPPED tries:0"; !slices.Contains(heard, want) {
 			t.Errorf("not heard: %s\nin %s", want, strings.Join(heard, "\n"))
@@ -53,41 +59,52 @@ func TestPoolsHearTheirTypesOnly(t *testing.T) {
 		slices.Sort(heard)
 		at := w.spawner.begin.Add(time.Minute).Unix()
 		expect(t, "heard", heard, []string{"remote0: REMOTE_COMMUNICATION type:kind\ndata",
-			"states0: PROCESS_STATE_FATAL processname:p groupname:p from_state:BACKOFF", fmt.Sprint("states0: TICK_60 when:", at)})
+			"states0: PROCESS_STATE_FATAL processname:p groupname:p from_state:BACKOFF",
+			fmt.Sprint("states0: TICK_60 when:", at)})
 	})
 }
 
 func TestPoolBuffersAndOverflows(t *testing.T) {
-	inWorld(t, []config.Group{listeners("ears", 3, []string{"REMOTE_COMMUNICATION"}, "listen")}, func(t *testing.T, w *world) {
-		for i := range 5 {
-			w.SendRemoteComm("n", fmt.Sprint(i))
+	inWorld(t, []config.Group{listeners("ears", 3, []string{"REMOTE_COMMUNICATION"}, "listen")},
+		func(t *testing.T, w *world) {
+			for i := range 5 {
+				w.SendRemoteComm("n", fmt.Sprint(i))
+				synctest.Wait()
+				if got, want := w.Pools(), (Pool{
+					Name:    "ears",
+					Queued:  min(i+1, 3),
+					Size:    3,
+					Dropped: uint64(max(i-2, 0)),
+				}); !slices.Equal(got, []Pool{want}) {
+					t.Errorf("pools %+v, want %+v", got, want)
+				}
+			}
+			expect(t, "log", w.log.take("overflowed"), []string{
+				"ERRO pool ears event buffer overflowed, discarding event 1",
+				"ERRO pool ears event buffer overflowed, discarding event 2"})
+			w.Start() // the listener comes up with events waiting
 			synctest.Wait()
-			if got, want := w.Pools(), (Pool{Name: "ears", Queued: min(i+1, 3), Size: 3, Dropped: uint64(max(i-2, 0))}); !slices.Equal(got, []Pool{want}) {
+			if got, want := w.Pools(), (Pool{Name: "ears", Size: 3, Dropped: 2}); !slices.Equal(got, []Pool{want}) {
 				t.Errorf("pools %+v, want %+v", got, want)
 			}
-		}
-		expect(t, "log", w.log.take("overflowed"), []string{
-			"ERRO pool ears event buffer overflowed, discarding event 1", "ERRO pool ears event buffer overflowed, discarding event 2"})
-		w.Start() // the listener comes up with events waiting
-		synctest.Wait()
-		if got, want := w.Pools(), (Pool{Name: "ears", Size: 3, Dropped: 2}); !slices.Equal(got, []Pool{want}) {
-			t.Errorf("pools %+v, want %+v", got, want)
-		}
-		expect(t, "heard", w.spawner.listened(), []string{"ears0: REMOTE_COMMUNICATION type:n\n2", "ears0: REMOTE_COMMUNICATION type:n\n3",
-			"ears0: REMOTE_COMMUNICATION type:n\n4"})
-	})
+			expect(t, "heard", w.spawner.listened(),
+				[]string{"ears0: REMOTE_COMMUNICATION type:n\n2", "ears0: REMOTE_COMMUNICATION type:n\n3",
+					"ears0: REMOTE_COMMUNICATION type:n\n4"})
+		})
 }
 
 func TestPoolPassesByWhoDoesNotTakeEvents(t *testing.T) {
-	inWorld(t, []config.Group{listeners("ears", 10, []string{"REMOTE_COMMUNICATION"}, "mute", "deaf", "listen")}, func(t *testing.T, w *world) {
-		w.Start()
-		for i := range 3 {
-			w.SendRemoteComm("n", fmt.Sprint(i))
-			synctest.Wait()
-		}
-		expect(t, "heard", w.spawner.listened(), []string{"ears2: REMOTE_COMMUNICATION type:n\n0", "ears2: REMOTE_COMMUNICATION type:n\n1",
-			"ears2: REMOTE_COMMUNICATION type:n\n2"})
-	})
+	inWorld(t, []config.Group{listeners("ears", 10, []string{"REMOTE_COMMUNICATION"}, "mute", "deaf", "listen")},
+		func(t *testing.T, w *world) {
+			w.Start()
+			for i := range 3 {
+				w.SendRemoteComm("n", fmt.Sprint(i))
+				synctest.Wait()
+			}
+			expect(t, "heard", w.spawner.listened(),
+				[]string{"ears2: REMOTE_COMMUNICATION type:n\n0", "ears2: REMOTE_COMMUNICATION type:n\n1",
+					"ears2: REMOTE_COMMUNICATION type:n\n2"})
+		})
 }
 
 // TestListenerDoesNotHearItself would never end otherwise: each answer would be an event.
@@ -120,17 +137,20 @@ func TestRemovedPoolHearsNothing(t *testing.T) {
 
 // TestListenerThatRefuses is asked again at once, then after growing pauses, and goes on as soon as it takes an event.
 func TestListenerThatRefuses(t *testing.T) {
-	inWorld(t, []config.Group{listeners("ears", 10, []string{"REMOTE_COMMUNICATION"}, "refuse 6")}, func(t *testing.T, w *world) {
-		w.Start()
-		w.spawner.take()
-		w.SendRemoteComm("a", "")
-		w.SendRemoteComm("b", "")
-		time.Sleep(10 * time.Second)
-		synctest.Wait()
-		expect(t, "questions", w.spawner.take(), []string{
-			"0.0 ears0 is asked type:a", "0.0 ears0 is asked type:a", "0.1 ears0 is asked type:a", "0.3 ears0 is asked type:a",
-			"0.7 ears0 is asked type:a", "1.5 ears0 is asked type:a", "3.1 ears0 is asked type:a", "3.1 ears0 is asked type:b"})
-	})
+	inWorld(t, []config.Group{listeners("ears", 10, []string{"REMOTE_COMMUNICATION"}, "refuse 6")},
+		func(t *testing.T, w *world) {
+			w.Start()
+			w.spawner.take()
+			w.SendRemoteComm("a", "")
+			w.SendRemoteComm("b", "")
+			time.Sleep(10 * time.Second)
+			synctest.Wait()
+			expect(t, "questions", w.spawner.take(), []string{
+				"0.0 ears0 is asked type:a", "0.0 ears0 is asked type:a", "0.1 ears0 is asked type:a",
+				"0.3 ears0 is asked type:a",
+				"0.7 ears0 is asked type:a", "1.5 ears0 is asked type:a", "3.1 ears0 is asked type:a",
+				"3.1 ears0 is asked type:b"})
+		})
 }
 
 // TestEventIsForTheChildThatWasAsked kills a listener: the next one must not get what was meant for it before it is ready.
@@ -163,9 +183,11 @@ func TestEventIsForTheChildThatWasAsked(t *testing.T) {
 }
 
 func TestListenersHearOfTheEndOfAllOthers(t *testing.T) {
-	ears := listeners("ears", 100, []string{"PROCESS_STATE_STOPPING", "PROCESS_STATE_STOPPED", "SUPERVISOR_STATE_CHANGE_STOPPING"}, "listen")
+	ears := listeners("ears", 100, []string{"PROCESS_STATE_STOPPING", "PROCESS_STATE_STOPPED",
+		"SUPERVISOR_STATE_CHANGE_STOPPING"}, "listen")
 	ears.Priority = 5000 // before the programs, with Supervisor
-	inWorld(t, []config.Group{groupOf("one", 1, member1("a", "linger 1")), groupOf("two", 2, member1("b", "run")), ears}, func(t *testing.T, w *world) {
+	inWorld(t, []config.Group{groupOf("one", 1, member1("a", "linger 1")), groupOf("two", 2, member1("b", "run")),
+		ears}, func(t *testing.T, w *world) {
 		w.Start()
 		time.Sleep(2 * time.Second)
 		w.spawner.take()
@@ -174,18 +196,22 @@ func TestListenersHearOfTheEndOfAllOthers(t *testing.T) {
 		}
 		var heard []string
 		for _, text := range w.spawner.listened() {
-			heard = append(heard, strings.Fields(strings.TrimPrefix(text, "ears0: ") + " -")[0]+" "+strings.Fields(text + " -")[2])
+			heard = append(heard, strings.Fields(strings.TrimPrefix(text, "ears0: ") + " -")[0]+" "+
+				strings.Fields(text + " -")[2])
 		}
-		expect(t, "heard", heard, []string{"SUPERVISOR_STATE_CHANGE_STOPPING -", "PROCESS_STATE_STOPPING processname:b", "PROCESS_STATE_STOPPED processname:b",
+		expect(t, "heard", heard, []string{"SUPERVISOR_STATE_CHANGE_STOPPING -", "PROCESS_STATE_STOPPING processname:b",
+			"PROCESS_STATE_STOPPED processname:b",
 			"PROCESS_STATE_STOPPING processname:a", "PROCESS_STATE_STOPPED processname:a"})
-		expect(t, "transcript", w.spawner.take(), []string{"2.0 SIGTERM b", "2.0 end b", "2.0 SIGTERM a", "3.0 end a", "3.0 SIGTERM ears0", "3.0 end ears0"})
+		expect(t, "transcript", w.spawner.take(),
+			[]string{"2.0 SIGTERM b", "2.0 end b", "2.0 SIGTERM a", "3.0 end a", "3.0 SIGTERM ears0", "3.0 end ears0"})
 	})
 }
 
 // TestShutdownWaitsForNoStuckListener has listeners that will never hear of the end.
 func TestShutdownWaitsForNoStuckListener(t *testing.T) {
 	for command, want := range map[string]time.Duration{"mute": 0, "deaf": 0, "stuck": answerTime, "refuse 1000": 0} {
-		inWorld(t, []config.Group{listeners("ears", 100, []string{"PROCESS_STATE_STOPPED"}, command), program("p", "run")}, func(t *testing.T, w *world) {
+		inWorld(t, []config.Group{listeners("ears", 100, []string{"PROCESS_STATE_STOPPED"}, command),
+			program("p", "run")}, func(t *testing.T, w *world) {
 			w.Start()
 			time.Sleep(2 * time.Second)
 			begin := time.Now()
@@ -221,7 +247,8 @@ func TestUnknownEventType(t *testing.T) {
 // TestConfigAllowsTheEventTypesThereAre asks the configuration, which has its own list of names.
 func TestConfigAllowsTheEventTypesThereAre(t *testing.T) {
 	for _, typ := range event.Types() {
-		conf := fmt.Sprintf("[eventlistener:x]\ncommand=listen\nstdout_logfile=NONE\nstderr_logfile=NONE\nevents=%s\n", typ)
+		conf := fmt.Sprintf("[eventlistener:x]\ncommand=listen\nstdout_logfile=NONE\nstderr_logfile=NONE\nevents=%s\n",
+			typ)
 		inWorldOfFile(t, conf, func(t *testing.T, w *world, _ func(string)) {
 			if got := w.Configured()[0].Listener.Events; !slices.Equal(got, []string{typ.String()}) {
 				t.Errorf("%s became %v", typ, got)
@@ -235,10 +262,12 @@ func TestCommunicationEvents(t *testing.T) {
 	inWorld(t, []config.Group{p}, func(t *testing.T, w *world) {
 		w.Start()
 		w.events()
-		if err := w.WriteStdin(t.Context(), ns("p"), []byte("a<!--XSUPERVISOR:BEGIN-->the message<!--XSUPERVISOR:END-->b")); err != nil {
+		if err := w.WriteStdin(t.Context(), ns("p"),
+			[]byte("a<!--XSUPERVISOR:BEGIN-->the message<!--XSUPERVISOR:END-->b")); err != nil {
 			t.Fatal(err)
 		}
 		pid := w.Processes()[0].Info.PID
-		expect(t, "events", w.events(), []string{fmt.Sprintf("COMMUNICATION_STDOUT processname:p groupname:p pid:%d the message", pid)})
+		expect(t, "events", w.events(),
+			[]string{fmt.Sprintf("COMMUNICATION_STDOUT processname:p groupname:p pid:%d the message", pid)})
 	})
 }

@@ -50,7 +50,9 @@ type Revision struct {
 }
 
 // Revision returns the present Revision.
-func (s *Supervisor) Revision() Revision { return Revision{s.current.Load(), s.shared.Changes()} }
+func (s *Supervisor) Revision() Revision {
+	return Revision{groups: s.current.Load(), changes: s.shared.Changes()}
+}
 
 // Counted is a process with what was counted of it since it became active.
 type Counted struct {
@@ -66,8 +68,13 @@ func (s *Supervisor) Counted() []Counted {
 	list := s.current.Load().lexical()
 	all := make([]Counted, len(list))
 	for i, m := range list {
-		all[i] = Counted{Process: m.process(), Counts: m.Counts(), Resident: m.resident.Load(),
-			MemoryRestarts: m.tooLarge.Load(), RemovedLog: m.RemovedLog()}
+		all[i] = Counted{
+			Process:        m.process(),
+			Counts:         m.Counts(),
+			Resident:       m.resident.Load(),
+			MemoryRestarts: m.tooLarge.Load(),
+			RemovedLog:     m.RemovedLog(),
+		}
 	}
 	return all
 }
@@ -180,7 +187,7 @@ func (s *Supervisor) Configured() []Configured {
 	active := s.current.Load()
 	var all []Configured
 	for _, g := range s.loaded.Load().Groups {
-		all = append(all, Configured{g, active.named(g.Name) != nil})
+		all = append(all, Configured{Group: g, InUse: active.named(g.Name) != nil})
 	}
 	return all
 }
@@ -194,10 +201,15 @@ func (s *Supervisor) Section(ns process.Namespec) string {
 	return s.loaded.Load().ProgramSection(m.spec.Program).String()
 }
 
-func (m *managed) process() Process { return Process{m.Info(), m.spec} }
+func (m *managed) process() Process { return Process{Info: m.Info(), Spec: m.spec} }
 
 func (g *group) describe() Group {
-	return Group{g.config.Name, g.config.Kind, g.config.Priority, processes(g.byPriority)}
+	return Group{
+		Name:      g.config.Name,
+		Kind:      g.config.Kind,
+		Priority:  g.config.Priority,
+		Processes: processes(g.byPriority),
+	}
 }
 
 func processes(list []*managed) []Process {

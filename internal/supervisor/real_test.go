@@ -70,7 +70,8 @@ stderr_logfile=DIR/err
 	sub := s.Bus.Subscribe(100, event.TypeEvent)
 	s.Start()
 	exited := next(t, sub, becomes("sh", process.Exited)).(event.StateChanged)
-	if !strings.HasSuffix(exited.Payload(), fmt.Sprintf("from_state:RUNNING expected:0 pid:%d", exited.PID)) || exited.PID == 0 {
+	if !strings.HasSuffix(exited.Payload(), fmt.Sprintf("from_state:RUNNING expected:0 pid:%d", exited.PID)) ||
+		exited.PID == 0 {
 		t.Errorf("payload %q", exited.Payload())
 	}
 	for c, want := range map[event.Channel]string{event.Stdout: "out\n", event.Stderr: "err\n"} {
@@ -88,7 +89,8 @@ stderr_logfile=DIR/err
 	}
 	log := read(t, s.Path("main.log"))
 	for _, line := range []string{
-		" INFO spawned: 'sleep' with pid ", " INFO success: sleep entered RUNNING state, process has stayed up for > than 0 seconds (startsecs)\n",
+		" INFO spawned: 'sleep' with pid ",
+		" INFO success: sleep entered RUNNING state, process has stayed up for > than 0 seconds (startsecs)\n",
 		" WARN stopped: sleep (terminated by SIGTERM)\n", " WARN exited: sh (exit status 3; not expected)\n",
 	} {
 		if !strings.Contains(log, line) {
@@ -114,14 +116,16 @@ startsecs=0
 	})
 	got := strings.Split(strings.TrimSpace(read(t, s.Path("heard"))), "\n")
 	header := "ver:3.0 server:tester serial:0 pool:ears poolserial:0 eventname:SUPERVISOR_STATE_CHANGE_RUNNING len:0"
-	if got[0] != header || got[2] != header || !strings.Contains(got[4], "poolserial:1 eventname:REMOTE_COMMUNICATION len:14") ||
+	if got[0] != header || got[2] != header ||
+		!strings.Contains(got[4], "poolserial:1 eventname:REMOTE_COMMUNICATION len:14") ||
 		got[5]+got[6] != "type:kinddata" {
 		t.Errorf("heard %q", got)
 	}
 }
 
 func TestRealFastCGI(t *testing.T) {
-	s := supervisortest.New(t, "[fcgi-program:f]\nsocket=unix://DIR/f.sock\ncommand=PLAY accept\nstartsecs=0\nautorestart=false\n", nil)
+	s := supervisortest.New(t,
+		"[fcgi-program:f]\nsocket=unix://DIR/f.sock\ncommand=PLAY accept\nstartsecs=0\nautorestart=false\n", nil)
 	s.Start()
 	c, err := net.Dial("unix", s.Path("f.sock"))
 	if err != nil {
@@ -135,8 +139,9 @@ func TestRealFastCGI(t *testing.T) {
 
 // BenchmarkStartStop measures a life of 100 real children, side by side.
 func BenchmarkStartStop(b *testing.B) {
-	s := supervisortest.New(b, "[program:p]\ncommand=/bin/sleep 1000\nnumprocs=100\nprocess_name=%(program_name)s%(process_num)d\n"+
-		"startsecs=0\nautostart=false\nstdout_logfile=NONE\nstderr_logfile=NONE\n", nil)
+	s := supervisortest.New(b,
+		"[program:p]\ncommand=/bin/sleep 1000\nnumprocs=100\nprocess_name=%(program_name)s%(process_num)d\n"+
+			"startsecs=0\nautostart=false\nstdout_logfile=NONE\nstderr_logfile=NONE\n", nil)
 	costtest.Guard(b, costtest.Budget{Allocs: 18_000, Calls: 600}, func() {
 		for _, f := range []func(context.Context, bool) ([]supervisor.Result, error){s.StartAll, s.StopAll} {
 			if list, err := f(b.Context(), true); err != nil || len(list) != 100 {
@@ -152,7 +157,8 @@ func BenchmarkEvent(b *testing.B) {
 	if err := syscall.Mkfifo(answers, 0o600); err != nil {
 		b.Fatal(err)
 	}
-	s := supervisortest.New(b, "[eventlistener:l]\ncommand=PLAY confirm "+answers+"\nevents=REMOTE_COMMUNICATION\nstartsecs=0\n", nil)
+	s := supervisortest.New(b, "[eventlistener:l]\ncommand=PLAY confirm "+answers+
+		"\nevents=REMOTE_COMMUNICATION\nstartsecs=0\n", nil)
 	s.Start()
 	confirmed, err := os.Open(answers)
 	if err != nil {

@@ -86,7 +86,9 @@ func neededFirst(names []string, specs map[string][]*process.Spec) (sorted []str
 		for _, spec := range specs[name] {
 			for _, need := range spec.Needs {
 				for _, other := range names {
-					if slices.ContainsFunc(specs[other], func(s *process.Spec) bool { return need.Means(s.Program, s.Namespec()) }) {
+					if slices.ContainsFunc(specs[other], func(s *process.Spec) bool {
+						return need.Means(s.Program, s.Namespec())
+					}) {
 						visit(other)
 					}
 				}

@@ -15,7 +15,7 @@ type rotations struct {
 type rotation struct{ last, next time.Time }
 
 func newRotations(now time.Time) *rotations {
-	return &rotations{now.Round(0), map[string]rotation{}}
+	return &rotations{asked: now.Round(0), plans: map[string]rotation{}}
 }
 
 // rotate has the logs rotated whose time has come.
@@ -42,7 +42,7 @@ func (r *rotations) due(log *process.LogSpec, now time.Time) bool {
 		plan.next = log.NextRotation(r.asked)
 	}
 	if !plan.next.After(now) {
-		plan = rotation{now, log.NextRotation(now)}
+		plan = rotation{last: now, next: log.NextRotation(now)}
 	}
 	r.plans[log.RotateAt] = plan
 	return plan.last.Equal(now)

@@ -20,9 +20,16 @@ func TestRotations(t *testing.T) {
 		at            string
 		hourly, later bool
 	}{
-		{"10h0m5s", false, false}, {"11h", true, false}, {"11h0m5s", false, false}, {"12h30m", true, true}, {"12h30m5s", false, false},
-		{"11h59m", false, false}, {"12h", true, false}, {"12h30m", false, true}, // set back
-		{"40h", true, true}, {"40h0m5s", false, false}, // and forward
+		{"10h0m5s", false, false},
+		{"11h", true, false},
+		{"11h0m5s", false, false},
+		{"12h30m", true, true},
+		{"12h30m5s", false, false},
+		{"11h59m", false, false},
+		{"12h", true, false},
+		{"12h30m", false, true}, // set back
+		{"40h", true, true},
+		{"40h0m5s", false, false}, // and forward
 	} {
 		after, err := time.ParseDuration(step.at)
 		if err != nil {
@@ -32,7 +39,8 @@ func TestRotations(t *testing.T) {
 		r.rotate(now, nil)
 		r.asked = now.Add(-5 * time.Second)
 		for range 2 { // programs
-			if a, b, none := r.due(hourly, now), r.due(later, now), r.due(&process.LogSpec{}, now); a != step.hourly || b != step.later || none {
+			if a, b, none := r.due(hourly, now), r.due(later, now), r.due(&process.LogSpec{}, now); a != step.hourly ||
+				b != step.later || none {
 				t.Errorf("at %s: %v %v %v", step.at, a, b, none)
 			}
 		}

@@ -86,13 +86,16 @@ func (s *Supervisor) Freeze(ctx context.Context) (Saved, error) {
 		one := SavedGroup{Config: g.config}
 		for _, m := range g.procs {
 			p, err := m.freeze(ctx)
-			if one.Processes, failed = append(one.Processes, p), append(failed, err); err == nil {
+			one.Processes = append(one.Processes, p)
+			failed = append(failed, err)
+			if err == nil {
 				frozen = append(frozen, m)
 			}
 		}
 		if socket, ok := g.socket.(*sharedSocket); ok {
 			kept, err := socket.freeze()
-			one.Socket, failed = &kept, append(failed, err)
+			one.Socket = &kept
+			failed = append(failed, err)
 		}
 		saved.Groups = append(saved.Groups, one)
 	}
@@ -108,7 +111,8 @@ func (s *Supervisor) Freeze(ctx context.Context) (Saved, error) {
 	s.current.Store(newGroups())
 	for _, a := range s.strays {
 		one, err := a.freeze(ctx)
-		saved.Strays, failed = append(saved.Strays, one), append(failed, err)
+		saved.Strays = append(saved.Strays, one)
+		failed = append(failed, err)
 	}
 	var err error
 	saved.Sockets, err = s.sockets.freeze()
@@ -126,7 +130,8 @@ func (m *managed) freeze(ctx context.Context) (SavedProcess, error) {
 		saved.Files, saved.FileChanged = m.files.Known(), m.files.End()
 	}
 	var err error
-	if saved.Actor, err = m.Freeze(ctx); err != nil {
+	saved.Actor, err = m.Freeze(ctx)
+	if err != nil {
 		return saved, fmt.Errorf("freeze %s: %w", m.namespec(), err)
 	}
 	saved.Due = m.saveDue(&saved.Actor)
@@ -171,7 +176,8 @@ func (s *Supervisor) takeUp(saved *Saved) error {
 	var fresh []*group
 	for _, one := range saved.Groups {
 		if len(one.Processes) != len(one.Config.Specs) {
-			return fmt.Errorf("take up group %s: %d of %d processes were saved", one.Config.Name, len(one.Processes), len(one.Config.Specs))
+			return fmt.Errorf("take up group %s: %d of %d processes were saved", one.Config.Name, len(one.Processes),
+				len(one.Config.Specs))
 		}
 		g, err := s.build(one.Config, &one)
 		if err != nil {
@@ -211,13 +217,14 @@ func (s *sharedSocket) freeze() (SavedSocket, error) {
 		return SavedSocket{}, nil
 	}
 	fd, err := unix.Dup(int(s.file.Fd())) // which exec does not close
-	return SavedSocket{fd, s.users}, errors.Join(os.NewSyscallError("dup", err), s.file.Close())
+	return SavedSocket{FD: fd, Users: s.users}, errors.Join(os.NewSyscallError("dup", err), s.file.Close())
 }
 
 // takeUp goes on with a socket that was saved.
 func (s *sharedSocket) takeUp(saved SavedSocket) {
 	if saved.FD > 0 {
 		unix.CloseOnExec(saved.FD)
-		s.file, s.users = os.NewFile(uintptr(saved.FD), s.config.URL), saved.Users
+		s.file = os.NewFile(uintptr(saved.FD), s.config.URL)
+		s.users = saved.Users
 	}
 }

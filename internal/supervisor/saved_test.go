@@ -47,7 +47,8 @@ func (f *fakeSpawner) kill(name string) {
 // TestNothingHappensBeforeStart: what has become of processes during an upgrade is told when all are there who have to hear of it, and a restart that came due
 // waits for what the process needs.
 func TestNothingHappensBeforeStart(t *testing.T) {
-	programs := section("web", "run", "startsecs=0", "autorestart=true", "depends_on=db") + section("db", "run", "startsecs=0") +
+	programs := section("web", "run", "startsecs=0", "autorestart=true", "depends_on=db") +
+		section("db", "run", "startsecs=0") +
 		"[eventlistener:ears]\ncommand=listen\nevents=PROCESS_STATE\nstartsecs=0\nstderr_logfile=NONE\n"
 	inWorldOfFile(t, programs, func(t *testing.T, w *world, _ func(string)) {
 		w.Start()
@@ -62,8 +63,9 @@ func TestNothingHappensBeforeStart(t *testing.T) {
 		w.Start()
 		time.Sleep(time.Second) // the pause before a quick restart
 		expect(t, "events", w.events(), []string{"EXITED web", "STARTING web"})
-		expect(t, "heard", w.spawner.listened(), []string{"ears: PROCESS_STATE_EXITED processname:web groupname:web from_state:RUNNING expected:0 pid:103",
-			"ears: PROCESS_STATE_STARTING processname:web groupname:web from_state:EXITED tries:0"})
+		expect(t, "heard", w.spawner.listened(),
+			[]string{"ears: PROCESS_STATE_EXITED processname:web groupname:web from_state:RUNNING expected:0 pid:103",
+				"ears: PROCESS_STATE_STARTING processname:web groupname:web from_state:EXITED tries:0"})
 		if p, _ := w.Process(ns("web")); p.Info.Waiting != "db (STOPPED)" {
 			t.Errorf("web waits for %q", p.Info.Waiting)
 		}
@@ -86,7 +88,8 @@ func TestUpgradeBesideSlowStarts(t *testing.T) {
 
 // TestKeptChildBeforeStart is the same for a program that a killed daemon has left, and which was disabled.
 func TestKeptChildBeforeStart(t *testing.T) {
-	groups := []config.Group{program("web", "run", startSecs(0)), listeners("ears", 10, []string{"PROCESS_STATE_EXITED"}, "listen")}
+	groups := []config.Group{program("web", "run", startSecs(0)),
+		listeners("ears", 10, []string{"PROCESS_STATE_EXITED"}, "listen")}
 	cfg := &config.Config{Groups: groups, Supervisord: config.Supervisord{Leftovers: config.KeepLeftovers}}
 	left := leftover.Child{Group: "web", Name: "web", PID: firstPID, Section: config.Fingerprint(groups[0].Specs[0])}
 	inWorldOf(t, cfg, func(d *Deps) {
@@ -99,6 +102,7 @@ func TestKeptChildBeforeStart(t *testing.T) {
 		}
 		w.Start()
 		synctest.Wait()
-		expect(t, "heard", w.spawner.listened(), []string{"ears0: PROCESS_STATE_EXITED processname:web groupname:web from_state:RUNNING expected:0 pid:101"})
+		expect(t, "heard", w.spawner.listened(),
+			[]string{"ears0: PROCESS_STATE_EXITED processname:web groupname:web from_state:RUNNING expected:0 pid:101"})
 	})
 }

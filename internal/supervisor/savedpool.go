@@ -30,11 +30,13 @@ type SavedMember struct {
 	Working *SavedEvent         `json:"working,omitempty"`
 }
 
-func (p pooled) save() SavedEvent { return SavedEvent{p.serial, p.poolSerial, event.Save(p.event)} }
+func (p pooled) save() SavedEvent {
+	return SavedEvent{Serial: p.serial, PoolSerial: p.poolSerial, Event: event.Save(p.event)}
+}
 
 func (e SavedEvent) restore() (pooled, error) {
 	ev, err := e.Event.Restore()
-	return pooled{e.Serial, e.PoolSerial, ev}, err
+	return pooled{serial: e.Serial, poolSerial: e.PoolSerial, event: ev}, err
 }
 
 // pause keeps events in the buffer from now on.
@@ -78,7 +80,10 @@ func (p *pool) resume(saved SavedPool) {
 				continue
 			}
 			m := d.members[i]
-			m.talk, m.pid, m.deaf, m.spoke = event.RestoreListener(s.Talk), s.PID, s.Deaf, s.Spoke
+			m.talk = event.RestoreListener(s.Talk)
+			m.pid = s.PID
+			m.deaf = s.Deaf
+			m.spoke = s.Spoke
 			if s.Working != nil {
 				if ev, err := s.Working.restore(); err == nil {
 					m.working = &ev

@@ -99,71 +99,80 @@ func TestChangesBesideAHungProcess(t *testing.T) {
 // TestRequestsBesideAHungProcess: a request for many processes does not wait for one that hangs, and one for that process ends with an error.
 func TestRequestsBesideAHungProcess(t *testing.T) {
 	var disk chan struct{}
-	inWorldOf(t, &config.Config{Groups: []config.Group{program("stuck", "run"), program("well", "run")}}, func(d *Deps) {
-		disk = make(chan struct{})
-		tell := d.Notify
-		d.Notify = func(ev event.Event) {
-			if tell(ev); ev.Type().String() == "PROCESS_STATE_RUNNING" && ev.(event.StateChanged).Info.Name == "stuck" {
-				<-disk
+	inWorldOf(t, &config.Config{Groups: []config.Group{program("stuck", "run"), program("well", "run")}},
+		func(d *Deps) {
+			disk = make(chan struct{})
+			tell := d.Notify
+			d.Notify = func(ev event.Event) {
+				if tell(ev); ev.Type().String() == "PROCESS_STATE_RUNNING" &&
+					ev.(event.StateChanged).Info.Name == "stuck" {
+					<-disk
+				}
 			}
-		}
-	}, func(t *testing.T, w *world) {
-		w.Start()
-		time.Sleep(2 * time.Second)
-		all := func(results []Result, err error) error {
-			for _, result := range results {
-				err = errors.Join(err, result.Err)
+		}, func(t *testing.T, w *world) {
+			w.Start()
+			time.Sleep(2 * time.Second)
+			all := func(results []Result, err error) error {
+				for _, result := range results {
+					err = errors.Join(err, result.Err)
+				}
+				return err
 			}
-			return err
-		}
-		w.loaded.Store(load(&config.Config{Groups: []config.Group{program("stuck", "other")}}))
-		begin := time.Now()
-		for _, request := range []struct {
-			name string
-			do   func() error
-		}{
-			{"stop all", func() error { return all(w.StopAll(t.Context(), false)) }},
-			{"signal all", func() error { return all(w.SignalAll(t.Context(), syscall.SIGUSR1)) }},
-			{"stop", func() error { return w.StopProcess(t.Context(), ns("stuck"), true) }},
-			{"start", func() error { return w.StartProcess(t.Context(), ns("stuck"), true) }},
-			{"clear", func() error { return w.ClearLogs(t.Context(), ns("stuck")) }},
-			{"update", func() error { return w.UpdateGroup(t.Context(), "stuck", func() {}) }},
-		} {
-			err := request.do()
-			if err == nil || !strings.Contains(err.Error(), "stuck does not answer") {
-				t.Errorf("%s: %v", request.name, err)
+			w.loaded.Store(load(&config.Config{Groups: []config.Group{program("stuck", "other")}}))
+			begin := time.Now()
+			for _, request := range []struct {
+				name string
+				do   func() error
+			}{
+				{"stop all", func() error { return all(w.StopAll(t.Context(), false)) }},
+				{"signal all", func() error { return all(w.SignalAll(t.Context(), syscall.SIGUSR1)) }},
+				{"stop", func() error { return w.StopProcess(t.Context(), ns("stuck"), true) }},
+				{"start", func() error { return w.StartProcess(t.Context(), ns("stuck"), true) }},
+				{"clear", func() error { return w.ClearLogs(t.Context(), ns("stuck")) }},
+				{"update", func() error { return w.UpdateGroup(t.Context(), "stuck", func() {}) }},
+			} {
+				err := request.do()
+				if err == nil || !strings.Contains(err.Error(), "stuck does not answer") {
+					t.Errorf("%s: %v", request.name, err)
+				}
+				if known := errors.Is(err, ErrAbnormalTermination); known != (request.name == "start") {
+					t.Errorf("%s is told to clients of Supervisor as a start that has failed: %v", request.name, known)
+				}
 			}
-			if known := errors.Is(err, ErrAbnormalTermination); known != (request.name == "start") {
-				t.Errorf("%s is told to clients of Supervisor as a start that has failed: %v", request.name, known)
+			if took := time.Since(begin); took > 2*visitTime { // the update looks for itself
+				t.Errorf("they took %v", took)
 			}
-		}
-		if took := time.Since(begin); took > 2*visitTime { // the update looks for itself
-			t.Errorf("they took %v", took)
-		}
-		expectText(t, "meanwhile", w.states(), "stuck STARTING, well STOPPED")
-		close(disk)
-		expectText(t, "after requests that were refused", w.states(), "stuck RUNNING, well STOPPED")
-	})
+			expectText(t, "meanwhile", w.states(), "stuck STARTING, well STOPPED")
+			close(disk)
+			expectText(t, "after requests that were refused", w.states(), "stuck RUNNING, well STOPPED")
+		})
 }
 
 // TestStartsBesideAHungProcess: what a start wants of a process that hangs is done when that answers again.
 func TestStartsBesideAHungProcess(t *testing.T) {
 	needs := func(s *process.Spec) { s.Needs, s.Autostart = []process.Need{{Name: "db"}}, false }
-	groups := []config.Group{program("db", "run", manual), job("job", "exit 0 2", "@every 10s"), program("web", "run", needs)}
+	groups := []config.Group{program("db", "run", manual), job("job", "exit 0 2", "@every 10s"),
+		program("web", "run", needs)}
 	for _, c := range []struct {
 		hangs, at string
 		start     func(context.Context, *world) error
 		want      string
 	}{
-		{"db", "STOPPED", func(ctx context.Context, w *world) error { return w.StartProcess(ctx, ns("web"), false) }, "db RUNNING, job STOPPED, web RUNNING"},
-		{"job", "EXITED", func(ctx context.Context, w *world) error { _, err := w.StartAll(ctx, false); return err }, "db RUNNING, job RUNNING, web RUNNING"},
+		{"db", "STOPPED", func(ctx context.Context, w *world) error {
+			return w.StartProcess(ctx, ns("web"), false)
+		}, "db RUNNING, job STOPPED, web RUNNING"},
+		{"job", "EXITED", func(ctx context.Context, w *world) error {
+			_, err := w.StartAll(ctx, false)
+			return err
+		}, "db RUNNING, job RUNNING, web RUNNING"},
 	} {
 		var disk chan struct{}
 		inWorldOf(t, &config.Config{Groups: groups}, func(d *Deps) {
 			disk = make(chan struct{})
 			tell := d.Notify
 			d.Notify = func(ev event.Event) {
-				if change, ok := ev.(event.StateChanged); ok && change.Info.Name == c.hangs && change.Info.State.String() == c.at {
+				if change, ok := ev.(event.StateChanged); ok && change.Info.Name == c.hangs &&
+					change.Info.State.String() == c.at {
 					<-disk
 				}
 				tell(ev)

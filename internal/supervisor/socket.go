@@ -54,7 +54,8 @@ func (s *sharedSocket) Acquire() (*os.File, error) {
 func (s *sharedSocket) Release() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.users--; s.users == 0 && !s.held {
+	s.users--
+	if s.users == 0 && !s.held {
 		s.close()
 	}
 }

@@ -78,7 +78,10 @@ func TestSocketLeavesFilesAlone(t *testing.T) {
 	if err := os.WriteFile(path, []byte("precious"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	s := &sharedSocket{config: process.Socket{URL: "unix://" + path, Network: "unix", Address: path}, log: slog.New(slog.DiscardHandler)}
+	s := &sharedSocket{
+		config: process.Socket{URL: "unix://" + path, Network: "unix", Address: path},
+		log:    slog.New(slog.DiscardHandler),
+	}
 	if err := s.probe(); err == nil || !strings.Contains(err.Error(), path+" exists and is not a socket") {
 		t.Errorf("got %v", err)
 	}
@@ -116,7 +119,8 @@ func TestSocketThatCannotBeMade(t *testing.T) {
 		w.Start()
 		time.Sleep(2 * time.Second)
 		expectText(t, "states", w.states(), "a RUNNING, f FATAL")
-		if p, err := w.Process(ns("f")); err != nil || !strings.Contains(p.Info.SpawnErr, "EADDRINUSE; create socket tcp://127.0.0.1:"+port) {
+		if p, err := w.Process(ns("f")); err != nil ||
+			!strings.Contains(p.Info.SpawnErr, "EADDRINUSE; create socket tcp://127.0.0.1:"+port) {
 			t.Errorf("%q, %v", p.Info.SpawnErr, err)
 		}
 		other.Close()
@@ -130,7 +134,8 @@ func TestSocketThatCannotBeMade(t *testing.T) {
 func TestHeldPortAtAnotherAddress(t *testing.T) {
 	port := porttest.Free(t, 1)[0]
 	group := func(address, more string) string {
-		return "[group:g]\nprograms=a,b\n" + section("a", "run", "autostart=false", "sockets=tcp://"+address+":"+port) + section("b", "run", more)
+		return "[group:g]\nprograms=a,b\n" +
+			section("a", "run", "autostart=false", "sockets=tcp://"+address+":"+port) + section("b", "run", more)
 	}
 	one, all := group("127.0.0.1", ""), group("0.0.0.0", "")
 	for _, c := range []struct {
@@ -138,10 +143,14 @@ func TestHeldPortAtAnotherAddress(t *testing.T) {
 		change      func(context.Context, *world) error
 	}{
 		{"update", all, func(ctx context.Context, w *world) error { return w.UpdateGroup(ctx, "g", func() {}) }},
-		{"rolling", all, func(ctx context.Context, w *world) error { _, err := w.RollGroup(ctx, ctx, "g"); return err }},
-		{"another group", section("c", "run", "autostart=false", "sockets=tcp://0.0.0.0:"+port), func(ctx context.Context, w *world) error {
-			return errors.Join(w.AddGroup(t.Context(), "c"), w.UpdateGroup(ctx, "g", func() {}))
+		{"rolling", all, func(ctx context.Context, w *world) error {
+			_, err := w.RollGroup(ctx, ctx, "g")
+			return err
 		}},
+		{"another group", section("c", "run", "autostart=false", "sockets=tcp://0.0.0.0:"+port),
+			func(ctx context.Context, w *world) error {
+				return errors.Join(w.AddGroup(t.Context(), "c"), w.UpdateGroup(ctx, "g", func() {}))
+			}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			inWorldOfFile(t, one, func(t *testing.T, w *world, configure func(string)) {
@@ -163,7 +172,11 @@ func TestHeldPortAtAnotherAddress(t *testing.T) {
 		deps := func(d *Deps) { d.Sockets = held }
 		for _, address := range []string{"127.0.0.1", "0.0.0.0"} {
 			cfg := &config.Config{Groups: []config.Group{program("a", "run", manual, func(s *process.Spec) {
-				s.Sockets = []process.Socket{{URL: "tcp://" + address + ":" + port, Network: "tcp4", Address: address + ":" + port}}
+				s.Sockets = []process.Socket{{
+					URL:     "tcp://" + address + ":" + port,
+					Network: "tcp4",
+					Address: address + ":" + port,
+				}}
 			})}}
 			inWorldOf(t, cfg, deps, func(t *testing.T, w *world) {
 				listens(t, port)

@@ -87,7 +87,9 @@ func (s *sharedSocket) configure(
 	defer s.mu.Unlock()
 	to.Name = ""
 	same := s.config == to
-	s.config, s.place, s.log = to, place, log
+	s.config = to
+	s.place = place
+	s.log = log
 	if s.file != nil && s.made == nil {
 		s.note()
 	}
@@ -152,7 +154,7 @@ func (s *Sockets) freeze() (saved []SavedHeld, failed error) {
 	defer s.mu.Unlock()
 	for _, one := range s.open {
 		socket, err := one.freeze()
-		saved, failed = append(saved, SavedHeld{one.config, socket}), errors.Join(failed, err)
+		saved, failed = append(saved, SavedHeld{Config: one.config, SavedSocket: socket}), errors.Join(failed, err)
 	}
 	clear(s.open)
 	return saved, failed

@@ -130,8 +130,18 @@ type Supervisor struct {
 // New returns a Supervisor with the groups of the configuration, all of them stopped. It publishes their PROCESS_GROUP_ADDED
 // events.
 func New(cfg *config.Config, deps Deps) (*Supervisor, error) {
-	s := &Supervisor{deps: deps, daemon: cfg.Supervisord, ending: make(chan struct{}), orders: make(chan struct{}), mu: newLock(), switching: newLock(),
-		disabled: map[string]bool{}, prober: probe.New(), files: deps.Files, sockets: cmp.Or(deps.Sockets, NewSockets())}
+	s := &Supervisor{
+		deps:      deps,
+		daemon:    cfg.Supervisord,
+		ending:    make(chan struct{}),
+		orders:    make(chan struct{}),
+		mu:        newLock(),
+		switching: newLock(),
+		disabled:  map[string]bool{},
+		prober:    probe.New(),
+		files:     deps.Files,
+		sockets:   cmp.Or(deps.Sockets, NewSockets()),
+	}
 	if s.files == nil {
 		s.files = filewatch.New(deps.Log.Logger)
 	}
@@ -161,7 +171,8 @@ func New(cfg *config.Config, deps Deps) (*Supervisor, error) {
 		if err != nil {
 			return nil, err
 		}
-		s.deps.Syslog, s.syslog = syslog, syslog
+		s.deps.Syslog = syslog
+		s.syslog = syslog
 	}
 	s.stdout.to = deps.Stdout
 	if deps.Stdout == nil {
@@ -174,10 +185,25 @@ func New(cfg *config.Config, deps Deps) (*Supervisor, error) {
 		s.print, err = logfile.New("/dev/stdout", 0, 0)
 	}
 	s.shared = &child.Shared{
-		Spawner: deps.Spawner, Logger: deps.Log.Logger, Crashed: deps.Crashed, Prober: s.prober, Leases: deps.Leases, Sandbox: deps.Sandbox, Addresses: s.addresses,
-		Env: deps.Env, Inject: deps.Inject, StripANSI: s.daemon.StripANSI, Syslog: s.deps.Syslog, SyslogName: deps.SyslogName, Print: s.print, Node: deps.Node,
-		Compressor: s.compressor, Disks: logfile.NewDisks(), Marks: deps.Marks, Forwarder: s.forwarder,
-		Records: deps.Records,
+		Spawner:    deps.Spawner,
+		Logger:     deps.Log.Logger,
+		Crashed:    deps.Crashed,
+		Prober:     s.prober,
+		Leases:     deps.Leases,
+		Sandbox:    deps.Sandbox,
+		Addresses:  s.addresses,
+		Env:        deps.Env,
+		Inject:     deps.Inject,
+		StripANSI:  s.daemon.StripANSI,
+		Syslog:     s.deps.Syslog,
+		SyslogName: deps.SyslogName,
+		Print:      s.print,
+		Node:       deps.Node,
+		Compressor: s.compressor,
+		Disks:      logfile.NewDisks(),
+		Marks:      deps.Marks,
+		Forwarder:  s.forwarder,
+		Records:    deps.Records,
 	}
 	if err == nil && deps.Saved != nil {
 		s.loaded.Store(load(deps.Loaded))
@@ -237,7 +263,10 @@ func (s *Supervisor) hooks(p *pool, m *managed) child.Hooks {
 		s.publish(event.ProcessCommunication{Source: source(pid), Channel: channel(stream), Data: slices.Clone(data)})
 	}}
 	// What a listener writes to stdout is its protocol, not a log.
-	enabled := [...]bool{child.Stdout: m.spec.Stdout.EventsEnabled && !m.spec.Listener, child.Stderr: m.spec.Stderr.EventsEnabled}
+	enabled := [...]bool{
+		child.Stdout: m.spec.Stdout.EventsEnabled && !m.spec.Listener,
+		child.Stderr: m.spec.Stderr.EventsEnabled,
+	}
 	protocol := m.spec.Listener
 	h.Log = func(stream child.Stream, pid int, data []byte) {
 		if enabled[stream] {

@@ -32,7 +32,8 @@ const startTimeError = 20 * time.Millisecond
 func isOfPresentRun(since time.Time, spec *process.Spec, info *process.Info) bool {
 	begin, goesOn := info.Start, info.PID != 0
 	if spec.Hooks[process.PreStart] != "" { // The run began with that command, which came after the end of the last run.
-		begin, goesOn = begin.Add(-spec.HookTimeout), goesOn || info.State == process.Starting
+		begin = begin.Add(-spec.HookTimeout)
+		goesOn = goesOn || info.State == process.Starting
 		if info.Stop.After(begin) {
 			begin = info.Stop
 		}

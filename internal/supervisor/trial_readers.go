@@ -140,7 +140,8 @@ func (r *Readers) Include(paths []string, since time.Time, ran map[process.Names
 		if r.paused[m] == nil {
 			continue
 		}
-		status, state := m.files.Inspect(paths), r.trial.s.readState(m)
+		status := m.files.Inspect(paths)
+		state := r.trial.s.readState(m)
 		switch {
 		case status.Modified.Before(since), state.stopped, state.isStandby():
 		case state.isUp() && status.Pending != "": // Update restarts and judges the process.

@@ -48,7 +48,8 @@ func (w *world) spawned() string {
 func (w *world) request(requests ...string) {
 	for _, request := range requests {
 		verb, name, _ := strings.Cut(request, " ")
-		do := map[string]func(context.Context, process.Namespec, bool) error{"start": w.StartProcess, "stop": w.StopProcess}
+		do := map[string]func(context.Context, process.Namespec, bool) error{"start": w.StartProcess,
+			"stop": w.StopProcess}
 		_ = do[verb](w.t.Context(), ns("g:"+name), false) // The tests look at the states.
 		time.Sleep(2 * time.Second)
 	}
@@ -111,15 +112,22 @@ func TestTrialChoosesProcesses(t *testing.T) {
 			cfg: TrialConfig{Lenient: true, Ran: ran("g:a")},
 		},
 		"set: dependencies first, each process once": {
-			before: grouped("web run;restart_with=php", "php run"), after: grouped("web run 2;restart_with=php", "php run 2"),
-			spawned: "php web", result: "restarted[php web] judged[php web]",
+			before:  grouped("web run;restart_with=php", "php run"),
+			after:   grouped("web run 2;restart_with=php", "php run 2"),
+			spawned: "php web",
+			result:  "restarted[php web] judged[php web]",
 		},
 		"set: an unchanged process with restart_with is judged": {
-			before: grouped("web run;restart_with=php", "php run"), after: grouped("web run;restart_with=php", "php run 2"),
-			spawned: "php web", result: "restarted[php web] judged[php web]",
+			before:  grouped("web run;restart_with=php", "php run"),
+			after:   grouped("web run;restart_with=php", "php run 2"),
+			spawned: "php web",
+			result:  "restarted[php web] judged[php web]",
 		},
 		"set: a stopped process stays stopped": {
-			before: grouped("a run"), after: grouped("a run 2"), requests: []string{"stop a"}, result: "left[a:stopped]",
+			before:   grouped("a run"),
+			after:    grouped("a run 2"),
+			requests: []string{"stop a"},
+			result:   "left[a:stopped]",
 		},
 		"set: a stopped program stays stopped under new names": {
 			before: grouped("a run"), after: grouped("a run;numprocs=2;process_name=a%(process_num)d"),
@@ -130,8 +138,10 @@ func TestTrialChoosesProcesses(t *testing.T) {
 			spawned: "a", result: "restarted[a] judged[a]",
 		},
 		"set: a manual task is not repeated": {
-			before: grouped("a run" + off + once), after: grouped("a run 2" + off + once), requests: []string{"start a"},
-			result: "left[a:ended_task]",
+			before:   grouped("a run" + off + once),
+			after:    grouped("a run 2" + off + once),
+			requests: []string{"start a"},
+			result:   "left[a:ended_task]",
 		},
 		"set: managed processes are left to the Master": {
 			before: grouped("moved1 run", "moved2 run"), after: grouped("moved2 run 2", "moved3 run"),
@@ -229,7 +239,8 @@ func TestTrialIncludesStartedProcesses(t *testing.T) {
 			expectText(t, "error", errorText(trial.Soak(t.Context(), soak)), "")
 			expectText(t, "duration", time.Since(began).String(), want.String())
 		}
-		expectText(t, "result", summarize(trial.Result()), "started[moved1 moved2] judged[moved1 moved2] failing[moved2]")
+		expectText(t, "result", summarize(trial.Result()),
+			"started[moved1 moved2] judged[moved1 moved2] failing[moved2]")
 	})
 }
 
@@ -297,23 +308,24 @@ func TestStopDuringReplacementWins(t *testing.T) {
 func TestReplacedProcessShowsAsRestarting(t *testing.T) {
 	for kind, change := range trialKinds {
 		t.Run(kind, func(t *testing.T) {
-			changeTo(t, grouped("moved linger 2", "b run"), grouped("moved run", "b run"), func(t *testing.T, w *world) {
-				w.told = nil
-				change(w.trial(t.Context(), TrialConfig{}))
-				w.events()
-				for _, ev := range w.told {
-					var info process.Info
-					switch ev := ev.(type) {
-					case event.StateChanged:
-						info = ev.Info
-					case event.ProcessAdded:
-						info = ev.Info
+			changeTo(t, grouped("moved linger 2", "b run"), grouped("moved run", "b run"),
+				func(t *testing.T, w *world) {
+					w.told = nil
+					change(w.trial(t.Context(), TrialConfig{}))
+					w.events()
+					for _, ev := range w.told {
+						var info process.Info
+						switch ev := ev.(type) {
+						case event.StateChanged:
+							info = ev.Info
+						case event.ProcessAdded:
+							info = ev.Info
+						}
+						if info.Name == "moved" && !info.State.IsRunning() && !info.Again {
+							t.Errorf("%s does not show that a start follows", short(ev))
+						}
 					}
-					if info.Name == "moved" && !info.State.IsRunning() && !info.Again {
-						t.Errorf("%s does not show that a start follows", short(ev))
-					}
-				}
-			})
+				})
 		})
 	}
 }
@@ -344,7 +356,8 @@ func TestStopOutlastsSets(t *testing.T) {
 
 // A set stops web early, because web has restart_with=php. If php then fails, the old web must not stay stopped.
 func TestFailedSetResumesDependents(t *testing.T) {
-	before, after := grouped("web run;restart_with=php", "php run"), grouped("web run 2;restart_with=php", "php missing")
+	before, after := grouped("web run;restart_with=php", "php run"), grouped("web run 2;restart_with=php",
+		"php missing")
 	inWorldOfFile(t, before, func(t *testing.T, w *world, configure func(string)) {
 		w.Start()
 		time.Sleep(3 * time.Second)

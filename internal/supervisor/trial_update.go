@@ -11,7 +11,8 @@ import (
 // other, each after those that it depends on. The processes of a new group start together.
 func (t *Trial) Update(wanted func(group string) bool) {
 	cfg := t.s.loaded.Load()
-	changes, specs := t.s.Changes(cfg.Config), map[string][]*process.Spec{}
+	changes := t.s.Changes(cfg.Config)
+	specs := map[string][]*process.Spec{}
 	for _, g := range cfg.Groups {
 		specs[g.Name] = g.Specs
 	}
@@ -73,7 +74,8 @@ func (r *replacement) replaceBatch(u *update, names []string, together bool) err
 			return err
 		}
 	}
-	states, stops := map[string]processState{}, map[string]keptStop{}
+	states := map[string]processState{}
+	stops := map[string]keptStop{}
 	for _, m := range old {
 		states[m.spec.Name] = r.suspend(m, u.spec(m.spec.Name) != nil)
 		stops[m.spec.Name] = r.s.readKeptStop(m)

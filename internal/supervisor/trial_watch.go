@@ -143,7 +143,9 @@ func (w *watcher) judge(ctx context.Context, observations <-chan observation) {
 
 // handleStep judges a step of the process. Like the other handlers, it reports whether the verdict is final.
 func (w *watcher) handleStep(ctx context.Context, now observation) (over bool) {
-	before, info, spec := w.last, now.info, now.process.spec
+	before := w.last
+	info := now.info
+	spec := now.process.spec
 	same := before.process == now.process
 	changed := !same || before.info.State != info.State || isIdle(before.info) != isIdle(info)
 	if !changed && info.Unhealthy.Reason == "" {
@@ -152,7 +154,8 @@ func (w *watcher) handleStep(ctx context.Context, now observation) (over bool) {
 	}
 	w.last = now
 	w.cancelCheck()
-	w.timeout, w.checked = nil, nil
+	w.timeout = nil
+	w.checked = nil
 
 	leftRunning := same && before.info.State == process.Running
 	switch {
@@ -247,7 +250,8 @@ func (w *watcher) enter(next phase) {
 
 // fail ends the watch with a failure, and returns true.
 func (w *watcher) fail(info process.Info, reason string) (over bool) {
-	t, failure := w.trial, &NotGoodError{Info: info, Reason: reason}
+	t := w.trial
+	failure := &NotGoodError{Info: info, Reason: reason}
 	if t.ctx.Err() != nil {
 		return true
 	}

@@ -15,7 +15,8 @@ func needing(name string, along bool) func(*process.Spec) {
 
 // Children that are gone at the first signal do not come back before their turn, nor leave the stop of what they need held.
 func TestTurns(t *testing.T) {
-	groups := []config.Group{program("db", "run"), program("api", "run", needing("db", true)), program("web", "run", needing("api", true)),
+	groups := []config.Group{program("db", "run"), program("api", "run", needing("db", true)),
+		program("web", "run", needing("api", true)),
 		program("cron", "run", needing("db", false))}
 	inWorld(t, groups, func(t *testing.T, w *world) {
 		w.Start()
@@ -27,7 +28,9 @@ func TestTurns(t *testing.T) {
 			t.Fatal(err)
 		}
 		synctest.Wait()
-		expect(t, "stop of db", w.spawner.take(), []string{"4.0 SIGTERM web", "4.0 end web", "4.0 SIGTERM api", "4.0 end api", "4.0 SIGTERM db", "4.0 end db"})
+		expect(t, "stop of db", w.spawner.take(),
+			[]string{"4.0 SIGTERM web", "4.0 end web", "4.0 SIGTERM api", "4.0 end api", "4.0 SIGTERM db",
+				"4.0 end db"})
 		// all are held before the first of them can end and come back
 		expect(t, "events", w.events()[:3], []string{"STOPPING db", "STOPPING api", "STOPPING web"})
 		expectText(t, "states", w.states(), "api STARTING, cron RUNNING, db STOPPED, web STARTING")

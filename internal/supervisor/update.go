@@ -111,7 +111,8 @@ func (u *update) replace(ctx context.Context, names []string) (fresh []*managed,
 	ctx, done := ForRestart(ctx)
 	defer done()
 	for range 3 { // others may start a process again before it is replaced
-		if fresh, err = u.stopAndReplace(ctx, names); !errors.Is(err, ErrStillRunning) {
+		fresh, err = u.stopAndReplace(ctx, names)
+		if !errors.Is(err, ErrStillRunning) {
 			break
 		}
 	}
@@ -133,7 +134,9 @@ func (u *update) active(names []string) []*managed {
 	if g == nil {
 		return nil
 	}
-	return slices.DeleteFunc(slices.Clone(g.byPriority), func(m *managed) bool { return !slices.Contains(names, m.spec.Name) })
+	return slices.DeleteFunc(slices.Clone(g.byPriority), func(m *managed) bool {
+		return !slices.Contains(names, m.spec.Name)
+	})
 }
 
 // stopAndReplace is one try of replace. ErrStillRunning means that a process was started again.
@@ -246,7 +249,8 @@ func (u *update) exchange(ctx context.Context, old []*managed, names []string) (
 		case !slices.Contains(names, spec.Name) && !u.same[spec.Name]: // its time is still to come
 			continue
 		default:
-			if m, err = u.manage(g, spec, nil); err != nil {
+			m, err = u.manage(g, spec, nil)
+			if err != nil {
 				for _, made := range fresh {
 					g.drop(made)
 				}

@@ -56,7 +56,8 @@ func planned(t *testing.T, w *world) (lines, stops []string) {
 		if p.Running {
 			stops = append(stops, "STOPPING "+p.Namespec.String())
 		}
-		lines = append(lines, strings.TrimSpace(fmt.Sprintf("%s %s %s", p.Action, p.Namespec, strings.Join(p.Options, " "))))
+		lines = append(lines, strings.TrimSpace(fmt.Sprintf("%s %s %s", p.Action, p.Namespec,
+			strings.Join(p.Options, " "))))
 	}
 	slices.Sort(stops)
 	return lines, stops
@@ -64,8 +65,10 @@ func planned(t *testing.T, w *world) (lines, stops []string) {
 
 // TestPlan: nothing but a look, also at a file with mistakes.
 func TestPlan(t *testing.T) {
-	before := grouped("a run", "b run;autostart=false", "c run;startsecs=5") + section("old", "run") + section("same", "run")
-	after := grouped("a run;environment=PASSWORD=secret;umask=077", "b linger 1;autostart=false", "c run;startsecs=5", "d run") + section("new", "run") + section("same", "run")
+	before := grouped("a run", "b run;autostart=false", "c run;startsecs=5") + section("old", "run") +
+		section("same", "run")
+	after := grouped("a run;environment=PASSWORD=secret;umask=077", "b linger 1;autostart=false", "c run;startsecs=5",
+		"d run") + section("new", "run") + section("same", "run")
 	inWorldOfFile(t, before, func(t *testing.T, w *world, configure func(string)) {
 		w.Start()
 		time.Sleep(2 * time.Second)
@@ -73,10 +76,12 @@ func TestPlan(t *testing.T) {
 		configure(after)
 		for range 2 {
 			lines, _ := planned(t, w)
-			expect(t, "plan", lines, []string{"remove old", "restart g:a environment umask", "change g:b command", "add g:d", "add new"})
+			expect(t, "plan", lines, []string{"remove old", "restart g:a environment umask", "change g:b command",
+				"add g:d", "add new"})
 		}
 		expect(t, "events", w.events(), nil)
-		if _, err := w.Plan(&config.Config{Broken: []config.Broken{{Name: "a", Problems: []config.Problem{{Text: "wrong"}}}}}); err == nil || err.Error() != "wrong" {
+		if _, err := w.Plan(&config.Config{Broken: []config.Broken{{Name: "a",
+			Problems: []config.Problem{{Text: "wrong"}}}}}); err == nil || err.Error() != "wrong" {
 			t.Errorf("with a mistake: %v", err)
 		}
 	})
@@ -90,16 +95,23 @@ func TestUpdate(t *testing.T) {
 		name, before, after string
 		events              []string
 	}{
-		{"one changed", abc, grouped("a linger 1", "b run;priority=5", "c linger 3"), []string{"STOPPING g:b", "STOPPED g:b", "REMOVED b", "ADDED b", "STARTING g:b"}},
+		{"one changed", abc, grouped("a linger 1", "b run;priority=5", "c linger 3"),
+			[]string{"STOPPING g:b", "STOPPED g:b", "REMOVED b", "ADDED b", "STARTING g:b"}},
 		{"one gone", abc, grouped("a linger 1", "c linger 3"), []string{"STOPPING g:b", "STOPPED g:b", "REMOVED b"}},
-		{"one more", abc, grouped("a linger 1", "b linger 2", "d run;autostart=false", "c linger 3"), []string{"ADDED d"}},
+		{"one more", abc, grouped("a linger 1", "b linger 2", "d run;autostart=false", "c linger 3"),
+			[]string{"ADDED d"}},
 		{"another order", abc, grouped("c linger 3", "a linger 1", "b linger 2"), nil},
 		{"another priority", abc, abc + "[group:g]\npriority=3\n", nil},
-		{"all changed", abc, grouped("d run"), []string{"STOPPING g:a", "STOPPING g:b", "STOPPING g:c", "STOPPED g:a", "STOPPED g:b", "STOPPED g:c", "GROUP_REMOVED g", "GROUP_ADDED g", "STARTING g:d"}},
-		{"group gone", abc, "", []string{"STOPPING g:a", "STOPPING g:b", "STOPPING g:c", "STOPPED g:a", "STOPPED g:b", "STOPPED g:c", "GROUP_REMOVED g"}},
+		{"all changed", abc, grouped("d run"),
+			[]string{"STOPPING g:a", "STOPPING g:b", "STOPPING g:c", "STOPPED g:a", "STOPPED g:b", "STOPPED g:c",
+				"GROUP_REMOVED g", "GROUP_ADDED g", "STARTING g:d"}},
+		{"group gone", abc, "", []string{"STOPPING g:a", "STOPPING g:b", "STOPPING g:c", "STOPPED g:a", "STOPPED g:b",
+			"STOPPED g:c", "GROUP_REMOVED g"}},
 		{"group added", "", grouped("a run"), []string{"GROUP_ADDED g", "STARTING g:a"}},
-		{"listeners that hear something else", "[eventlistener:g]\ncommand=mute\nevents=TICK_5\nstdout_logfile=NONE\nstderr_logfile=NONE\n",
-			"[eventlistener:g]\ncommand=mute\nevents=TICK_60\nstdout_logfile=NONE\nstderr_logfile=NONE\n", []string{"STOPPING g", "STOPPED g", "GROUP_REMOVED g", "GROUP_ADDED g", "STARTING g"}},
+		{"listeners that hear something else",
+			"[eventlistener:g]\ncommand=mute\nevents=TICK_5\nstdout_logfile=NONE\nstderr_logfile=NONE\n",
+			"[eventlistener:g]\ncommand=mute\nevents=TICK_60\nstdout_logfile=NONE\nstderr_logfile=NONE\n",
+			[]string{"STOPPING g", "STOPPED g", "GROUP_REMOVED g", "GROUP_ADDED g", "STARTING g"}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			inWorldOfFile(t, c.before, func(t *testing.T, w *world, configure func(string)) {
@@ -117,7 +129,9 @@ func TestUpdate(t *testing.T) {
 				}
 				events := w.events()
 				expect(t, "events", events, c.events)
-				events = slices.DeleteFunc(events, func(line string) bool { return !strings.HasPrefix(line, "STOPPING ") })
+				events = slices.DeleteFunc(events, func(line string) bool {
+					return !strings.HasPrefix(line, "STOPPING ")
+				})
 				slices.Sort(events)
 				expect(t, "stops as planned", events, stops)
 				if left, err := w.Reread(); err != nil || !reflect.DeepEqual(left, config.Changes{}) {
@@ -157,8 +171,15 @@ func TestUpdateAfterKill(t *testing.T) {
 	left := leftover.Child{Group: "g", Name: "b", PID: firstPID, Stop: after.Specs[1].StopRules()}
 	inWorldOf(t, &config.Config{Groups: []config.Group{before}}, func(d *Deps) {
 		spawner := d.Spawner.(*fakeSpawner)
-		spawner.children = []*fakeChild{{spawner: spawner, name: "b", pid: firstPID, behaviour: []string{"linger", "3"}}}
-		d.Left, d.Reload = []leftover.Child{left}, func() (*config.Config, error) { return &config.Config{Groups: []config.Group{after}}, nil }
+		spawner.children = []*fakeChild{{
+			spawner:   spawner,
+			name:      "b",
+			pid:       firstPID,
+			behaviour: []string{"linger", "3"},
+		}}
+		d.Left, d.Reload = []leftover.Child{left}, func() (*config.Config, error) {
+			return &config.Config{Groups: []config.Group{after}}, nil
+		}
 	}, func(t *testing.T, w *world) {
 		w.Start()
 		if _, err := w.Reread(); err != nil {
@@ -184,7 +205,12 @@ func TestNumprocsAfterKill(t *testing.T) {
 	}
 	inWorldOf(t, cfg, func(d *Deps) {
 		spawner := d.Spawner.(*fakeSpawner)
-		spawner.children = []*fakeChild{{spawner: spawner, name: "p_1", pid: firstPID, behaviour: []string{"linger", "3"}}}
+		spawner.children = []*fakeChild{{
+			spawner:   spawner,
+			name:      "p_1",
+			pid:       firstPID,
+			behaviour: []string{"linger", "3"},
+		}}
 		d.Left = []leftover.Child{{Group: "p", Name: "p_1", PID: firstPID, Stop: cfg.Groups[0].Specs[0].StopRules()}}
 	}, func(t *testing.T, w *world) {
 		w.Start()
@@ -203,7 +229,8 @@ func TestUpdateBesideObsoleteProcesses(t *testing.T) {
 	inWorldOfFile(t, several(4), func(t *testing.T, w *world, configure func(string)) {
 		w.Start()
 		_, _, err := w.SetNumprocs(t.Context(), "p", 1)
-		if err = errors.Join(err, w.StopProcess(t.Context(), ns("p:p_1"), false), w.StopProcess(t.Context(), ns("p:p_2"), false)); err != nil {
+		if err = errors.Join(err, w.StopProcess(t.Context(), ns("p:p_1"), false),
+			w.StopProcess(t.Context(), ns("p:p_2"), false)); err != nil {
 			t.Fatal(err)
 		}
 		time.Sleep(time.Second)
@@ -222,7 +249,8 @@ func TestUpdateBesideObsoleteProcesses(t *testing.T) {
 func TestUpdateOfWhatIsNotThere(t *testing.T) {
 	inWorldOfFile(t, section("a", "run"), func(t *testing.T, w *world, configure func(string)) {
 		w.deps.Reload = func() (*config.Config, error) {
-			return &config.Config{Broken: []config.Broken{{Name: "a", Problems: []config.Problem{{Text: "wrong"}}}}}, nil
+			return &config.Config{Broken: []config.Broken{{Name: "a", Problems: []config.Problem{{Text: "wrong"}}}}},
+				nil
 		}
 		w.Start()
 		if _, err := w.RereadGroup("b"); err != nil {
@@ -278,21 +306,25 @@ func TestRoll(t *testing.T) {
 			return nil
 		}
 		anew := func(name string) []string {
-			return []string{"STOPPING g:" + name, "STOPPED g:" + name, "REMOVED " + name, "ADDED " + name, "STARTING g:" + name, "RUNNING g:" + name}
+			return []string{"STOPPING g:" + name, "STOPPED g:" + name, "REMOVED " + name, "ADDED " + name,
+				"STARTING g:" + name, "RUNNING g:" + name}
 		}
 		results := roll(grouped("a run;startsecs=2", "b run;startsecs=3;priority=1", "c run", "e run;autostart=false"))
 		if !reflect.DeepEqual(results, []Result{{Group: "g", Name: "b"}, {Group: "g", Name: "a"}}) {
 			t.Errorf("got %+v", results)
 		}
-		expect(t, "events", w.events(), slices.Concat(anew("b"), anew("a"), []string{"ADDED e", "STOPPING g:d", "STOPPED g:d", "REMOVED d"}))
+		expect(t, "events", w.events(), slices.Concat(anew("b"), anew("a"),
+			[]string{"ADDED e", "STOPPING g:d", "STOPPED g:d", "REMOVED d"}))
 		expectText(t, "states", w.states(), "g:a RUNNING, g:b RUNNING, g:c RUNNING, g:e STOPPED")
 
 		// the first that fails ends it; what is left is still to be done
-		results = roll(grouped("a run;startsecs=5", "b exit 1 0;startretries=0", "c run;startsecs=5", "e run;autostart=false"))
+		results = roll(grouped("a run;startsecs=5", "b exit 1 0;startretries=0", "c run;startsecs=5",
+			"e run;autostart=false"))
 		if len(results) != 2 || results[0].Err != nil || results[1].Name != "b" || results[1].Err == nil {
 			t.Errorf("got %+v", results)
 		}
-		expect(t, "events of the failure", w.events()[6:], []string{"STOPPING g:b", "STOPPED g:b", "REMOVED b", "ADDED b", "STARTING g:b", "BACKOFF g:b", "FATAL g:b"})
+		expect(t, "events of the failure", w.events()[6:],
+			[]string{"STOPPING g:b", "STOPPED g:b", "REMOVED b", "ADDED b", "STARTING g:b", "BACKOFF g:b", "FATAL g:b"})
 		expect(t, "stale", names(w.Stale()), []string{"g:c"})
 		if changes, err := w.Reread(); err != nil || !slices.Equal(changes.Changed, []string{"g"}) {
 			t.Errorf("%+v, %v", changes, err)
@@ -351,14 +383,15 @@ func TestUpdateAmidStart(t *testing.T) {
 
 // An observer that lists the processes at each event ends up with those that an update has left.
 func TestUpdateIsSeen(t *testing.T) {
-	inWorldOfFile(t, grouped("a run;autostart=false", "b run;autostart=false"), func(t *testing.T, w *world, configure func(string)) {
-		seen := 0
-		w.deps.Notify = func(event.Event) { seen = len(w.Processes()) }
-		w.Start()
-		configure(grouped("a run;autostart=false"))
-		changes, err := w.Reread()
-		if err = errors.Join(err, updateAll(t.Context(), w.Supervisor, changes)); err != nil || seen != 1 {
-			t.Errorf("it has seen %d processes: %v", seen, err)
-		}
-	})
+	inWorldOfFile(t, grouped("a run;autostart=false", "b run;autostart=false"),
+		func(t *testing.T, w *world, configure func(string)) {
+			seen := 0
+			w.deps.Notify = func(event.Event) { seen = len(w.Processes()) }
+			w.Start()
+			configure(grouped("a run;autostart=false"))
+			changes, err := w.Reread()
+			if err = errors.Join(err, updateAll(t.Context(), w.Supervisor, changes)); err != nil || seen != 1 {
+				t.Errorf("it has seen %d processes: %v", seen, err)
+			}
+		})
 }

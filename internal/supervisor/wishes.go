@@ -65,7 +65,7 @@ func (s *Supervisor) wish(change func(*Wishes)) {
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	next := Wishes{maps.Clone(w.now.Processes), maps.Clone(w.now.Numprocs)}
+	next := Wishes{Processes: maps.Clone(w.now.Processes), Numprocs: maps.Clone(w.now.Numprocs)}
 	change(&next)
 	if maps.Equal(next.Processes, w.now.Processes) && maps.Equal(next.Numprocs, w.now.Numprocs) {
 		return
@@ -93,7 +93,8 @@ func (s *Supervisor) wishing(run bool, op operation) operation {
 // refused reports whether a start or a stop has changed nothing, and the process is not as it was wanted either. A start that has failed is tried again.
 func refused(err error) bool {
 	var failed *child.SpawnError
-	return err != nil && !errors.Is(err, process.ErrAlreadyStarted) && !errors.Is(err, process.ErrNotRunning) && !errors.As(err, &failed)
+	return err != nil && !errors.Is(err, process.ErrAlreadyStarted) && !errors.Is(err, process.ErrNotRunning) &&
+		!errors.As(err, &failed)
 }
 
 // wishRun notes that processes are to run, or not.
@@ -110,7 +111,7 @@ func (s *Supervisor) wishRun(ctx context.Context, run bool, list ...*managed) {
 	s.wish(func(w *Wishes) {
 		for _, m := range list {
 			if !m.gone.Load() {
-				w.Processes[m.namespec().String()] = Wish{run, m.Info().ExtraArgs}
+				w.Processes[m.namespec().String()] = Wish{Run: run, Args: m.Info().ExtraArgs}
 			}
 		}
 	})

@@ -32,7 +32,8 @@ func TestWishes(t *testing.T) {
 	pool := func(n string) string {
 		return section("pool", "run", "process_name=%(process_num)s", "numprocs="+n, "startsecs=0")
 	}
-	programs := section("on", "run", "startsecs=0") + section("off", "run", "startsecs=0", "autostart=false") + pool("1")
+	programs := section("on", "run", "startsecs=0") + section("off", "run", "startsecs=0", "autostart=false") +
+		pool("1")
 	cases := []struct {
 		name  string
 		do    func(context.Context, *world) error
@@ -40,10 +41,16 @@ func TestWishes(t *testing.T) {
 		want  string // states of the next one
 		saved int
 	}{
-		{"nothing", func(context.Context, *world) error { return nil }, "", "off STOPPED, on RUNNING, pool:0 RUNNING", 0},
-		{"a stop", func(ctx context.Context, w *world) error { return w.StopProcess(ctx, ns("on"), true) }, "", "off STOPPED, on STOPPED, pool:0 RUNNING", 1},
-		{"the host ends", func(ctx context.Context, w *world) error { return w.StopForHost(ctx) }, "", "off STOPPED, on RUNNING, pool:0 RUNNING", 0},
-		{"a start", func(ctx context.Context, w *world) error { return w.StartProcess(ctx, ns("off"), true) }, "", "off RUNNING, on RUNNING, pool:0 RUNNING", 1},
+		{"nothing", func(context.Context, *world) error { return nil }, "", "off STOPPED, on RUNNING, pool:0 RUNNING",
+			0},
+		{"a stop", func(ctx context.Context, w *world) error {
+			return w.StopProcess(ctx, ns("on"), true)
+		}, "", "off STOPPED, on STOPPED, pool:0 RUNNING", 1},
+		{"the host ends", func(ctx context.Context, w *world) error { return w.StopForHost(ctx) }, "",
+			"off STOPPED, on RUNNING, pool:0 RUNNING", 0},
+		{"a start", func(ctx context.Context, w *world) error {
+			return w.StartProcess(ctx, ns("off"), true)
+		}, "", "off RUNNING, on RUNNING, pool:0 RUNNING", 1},
 		{"a stop and a start", func(ctx context.Context, w *world) error {
 			return errors.Join(w.StopProcess(ctx, ns("on"), true), w.StartProcess(ctx, ns("on"), true))
 		}, "", "off STOPPED, on RUNNING, pool:0 RUNNING", 2},
@@ -71,10 +78,12 @@ func TestWishes(t *testing.T) {
 			return err
 		}, "", "off RUNNING, on RUNNING, pool:0 RUNNING", 1},
 		{"the cluster stops what a user has started", func(ctx context.Context, w *world) error {
-			return errors.Join(w.StartProcess(ctx, ns("off"), true), w.StopProcess(ForCluster(ctx), ns("on"), true), w.StopProcess(ForCluster(ctx), ns("off"), true))
+			return errors.Join(w.StartProcess(ctx, ns("off"), true), w.StopProcess(ForCluster(ctx), ns("on"), true),
+				w.StopProcess(ForCluster(ctx), ns("off"), true))
 		}, "", "off STOPPED, on RUNNING, pool:0 RUNNING", 2},
 		{"a program is disabled and enabled", func(ctx context.Context, w *world) error {
-			return errors.Join(w.SetDisabled(ctx, "on", true), w.StopProcess(ctx, ns("on"), true), w.SetDisabled(ctx, "on", false))
+			return errors.Join(w.SetDisabled(ctx, "on", true), w.StopProcess(ctx, ns("on"), true),
+				w.SetDisabled(ctx, "on", false))
 		}, "", "off STOPPED, on RUNNING, pool:0 RUNNING", 2},
 		{"a group is removed", func(ctx context.Context, w *world) error {
 			return errors.Join(w.StopProcess(ctx, ns("on"), true), w.RemoveGroup(ctx, "on"))
@@ -122,7 +131,9 @@ func TestWishes(t *testing.T) {
 					t.Fatal(err)
 				}
 			})
-			daemon(cmp.Or(c.then, programs), func(t *testing.T, w *world) { expectText(t, "states", w.states(), c.want) })
+			daemon(cmp.Or(c.then, programs), func(t *testing.T, w *world) {
+				expectText(t, "states", w.states(), c.want)
+			})
 			if memory.saved != c.saved {
 				t.Errorf("it was saved %d times, not %d", memory.saved, c.saved)
 			}
@@ -134,17 +145,18 @@ func TestWishes(t *testing.T) {
 func TestWishedArguments(t *testing.T) {
 	memory := &keeper{}
 	for _, started := range []bool{false, true} {
-		inWorldOf(t, &config.Config{Groups: []config.Group{program("p", "run", manual)}}, func(d *Deps) { d.Wishes = memory }, func(t *testing.T, w *world) {
-			w.Start()
-			if !started {
-				if err := w.StartProcessArgs(t.Context(), ns("p"), "--fast", true); err != nil {
-					t.Fatal(err)
+		inWorldOf(t, &config.Config{Groups: []config.Group{program("p", "run", manual)}},
+			func(d *Deps) { d.Wishes = memory }, func(t *testing.T, w *world) {
+				w.Start()
+				if !started {
+					if err := w.StartProcessArgs(t.Context(), ns("p"), "--fast", true); err != nil {
+						t.Fatal(err)
+					}
 				}
-			}
-			if spawned := strings.Join(w.spawner.take(), " "); !strings.Contains(spawned, "spawn p --fast") {
-				t.Errorf("spawned: %s", spawned)
-			}
-		})
+				if spawned := strings.Join(w.spawner.take(), " "); !strings.Contains(spawned, "spawn p --fast") {
+					t.Errorf("spawned: %s", spawned)
+				}
+			})
 	}
 }
 
@@ -152,24 +164,27 @@ func TestWishedArguments(t *testing.T) {
 func TestWishForARemovedProcess(t *testing.T) {
 	wishes := &keeper{}
 	remember := func(d *Deps) { d.Wishes, d.Jobs = wishes, &jobKeeper{} }
-	inWorldOf(t, &config.Config{Groups: []config.Group{job("a", "exit 0 1", "@every 10s")}}, remember, func(t *testing.T, w *world) {
-		w.Start()
-		m, _ := w.current.Load().find(ns("a"))
-		ctx := t.Context()
-		for _, change := range []func() error{
-			func() error { return errors.Join(w.RemoveGroup(ctx, "a"), w.AddGroup(ctx, "a")) },
-			func() error {
-				w.loaded.Store(load(&config.Config{Groups: []config.Group{groupOf("a", 999, job("a", "exit 0 2", "@every 5s").Specs[0], member1("b", "run"))}}))
-				return w.UpdateGroup(ctx, "a", func() {})
-			},
-		} {
-			if err := change(); err != nil {
-				t.Fatal(err)
+	inWorldOf(t, &config.Config{Groups: []config.Group{job("a", "exit 0 1", "@every 10s")}}, remember,
+		func(t *testing.T, w *world) {
+			w.Start()
+			m, _ := w.current.Load().find(ns("a"))
+			ctx := t.Context()
+			for _, change := range []func() error{
+				func() error { return errors.Join(w.RemoveGroup(ctx, "a"), w.AddGroup(ctx, "a")) },
+				func() error {
+					w.loaded.Store(load(&config.Config{Groups: []config.Group{groupOf("a", 999,
+						job("a", "exit 0 2", "@every 5s").Specs[0], member1("b", "run"))}}))
+					return w.UpdateGroup(ctx, "a", func() {})
+				},
+			} {
+				if err := change(); err != nil {
+					t.Fatal(err)
+				}
+				w.wishRun(ctx, false, m)
+				if m, _ = w.current.Load().find(ns("a")); m.Info().NextRun.IsZero() || w.jobs.get("a").Stopped ||
+					len(wishes.Processes) > 0 {
+					t.Errorf("next run %v, %v, wishes %v", m.Info().NextRun, w.jobs.get("a"), wishes.Processes)
+				}
 			}
-			w.wishRun(ctx, false, m)
-			if m, _ = w.current.Load().find(ns("a")); m.Info().NextRun.IsZero() || w.jobs.get("a").Stopped || len(wishes.Processes) > 0 {
-				t.Errorf("next run %v, %v, wishes %v", m.Info().NextRun, w.jobs.get("a"), wishes.Processes)
-			}
-		}
-	})
+		})
 }

@@ -152,8 +152,20 @@ func expectText(t *testing.T, what, got, want string) {
 // spec returns the usual spec of a fake program.
 func spec(name, command string) *process.Spec {
 	return &process.Spec{
-		Program: name, Group: name, Name: name, Command: command, UID: -1, Umask: -1, Priority: 999, Autostart: true,
-		Autorestart: process.RestartUnexpected, StartSecs: 1, StartRetries: 3, ExitCodes: []int{0}, StopSignal: 15, StopWaitSecs: 10,
+		Program:      name,
+		Group:        name,
+		Name:         name,
+		Command:      command,
+		UID:          -1,
+		Umask:        -1,
+		Priority:     999,
+		Autostart:    true,
+		Autorestart:  process.RestartUnexpected,
+		StartSecs:    1,
+		StartRetries: 3,
+		ExitCodes:    []int{0},
+		StopSignal:   15,
+		StopWaitSecs: 10,
 	}
 }
 

@@ -52,7 +52,8 @@ type drawer struct {
 }
 
 // options are those that may come often.
-var options = []string{"schedule", "numprocs", "depends_on", "restart_with", "restart_limit", "restart_delay", "time_limit", "pre_start", "pre_stop", "stop_command",
+var options = []string{"schedule", "numprocs", "depends_on", "restart_with", "restart_limit", "restart_delay",
+	"time_limit", "pre_start", "pre_stop", "stop_command",
 	"ready_check", "alive_check", "env_files", "stdout_logfile", "killasgroup", "autostart"}
 
 func newDrawer(seed uint64) drawer {
@@ -124,7 +125,8 @@ func (d drawer) program(name string, before []string) program {
 	}
 	add("command", "/srv/"+name+"/"+command)
 	if d.draws("numprocs", 6) {
-		add("numprocs", fmt.Sprintf("%d\nnumprocs_start=1\nprocess_name=%%(program_name)s_%%(process_num)d", 2+d.IntN(3)))
+		add("numprocs", fmt.Sprintf("%d\nnumprocs_start=1\nprocess_name=%%(program_name)s_%%(process_num)d",
+			2+d.IntN(3)))
 	}
 	maybe(4, "startsecs", d.IntN(int(longestStart/time.Second)+1))
 	maybe(4, "startretries", d.IntN(4))

@@ -30,7 +30,13 @@ type daemon struct {
 
 // start is that of the daemon by its service manager, unless it runs.
 func (n *node) start() {
-	d := &daemon{node: n, upgrades: make(chan struct{}, 1), signals: make(chan struct{}, 1), ended: make(chan struct{}), door: door{opened: make(chan struct{})}}
+	d := &daemon{
+		node:     n,
+		upgrades: make(chan struct{}, 1),
+		signals:  make(chan struct{}, 1),
+		ended:    make(chan struct{}),
+		door:     door{opened: make(chan struct{})},
+	}
 	d.ctx, d.kill = context.WithCancel(context.Background())
 	n.mu.Lock()
 	if n.daemon != nil {
@@ -81,7 +87,8 @@ func (d *daemon) live() {
 			d.gone()
 			return
 		}
-		if saved = i.work(d); saved == nil {
+		saved = i.work(d)
+		if saved == nil {
 			return
 		}
 	}
@@ -115,11 +122,13 @@ func (d *daemon) newImage(saved *supervisor.Saved) (*image, error) {
 		n.setReaps(i, true)
 	} else {
 		deps.Saved = saved
-		if deps.Loaded, err = config.Restore(saved.Loaded, confPath, config.Flags{}); err != nil {
+		deps.Loaded, err = config.Restore(saved.Loaded, confPath, config.Flags{})
+		if err != nil {
 			return nil, err
 		}
 	}
-	if i.sup, err = supervisor.New(cfg, deps); err != nil {
+	i.sup, err = supervisor.New(cfg, deps)
+	if err != nil {
 		return nil, err
 	}
 	if saved == nil {
@@ -135,7 +144,8 @@ const startPatience = time.Second
 // work is what an image does until it ends. It returns what the next one goes on with, nil for the end of the daemon.
 func (i *image) work(d *daemon) *supervisor.Saved {
 	letIn := time.AfterFunc(startPatience, func() { d.door.open(i) })
-	noMore, heard := make(chan struct{}), make(chan struct{})
+	noMore := make(chan struct{})
+	heard := make(chan struct{})
 	go func() {
 		defer close(heard)
 		select {
@@ -153,7 +163,8 @@ func (i *image) work(d *daemon) *supervisor.Saved {
 	case <-i.upgrades(d):
 		close(noMore) // what comes now is for the next image
 		<-heard
-		if saved = i.freeze(d); saved != nil && i.sup.State() == supervisor.Shutdown {
+		saved = i.freeze(d)
+		if saved != nil && i.sup.State() == supervisor.Shutdown {
 			d.terminate()
 		}
 		return saved

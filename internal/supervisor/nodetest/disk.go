@@ -123,7 +123,8 @@ func (n *node) left() (all []leftover.Child) {
 		c := r.Child
 		c.Started = ticks() - uint64(time.Since(r.proc.born)/(10*time.Millisecond))
 		if n.find(pid) == nil {
-			if c.Ended = ticks(); !c.Stop.KillAsGroup || len(n.group(r.proc)) == 0 {
+			c.Ended = ticks()
+			if !c.Stop.KillAsGroup || len(n.group(r.proc)) == 0 {
 				delete(n.disk.records, pid)
 				continue
 			}

@@ -53,7 +53,9 @@ func (d *door) open(i *image) {
 func (d *door) enter() (*hall, error) {
 	for {
 		d.mu.Lock()
-		opened, hall, reason := d.opened, d.hall, d.reason
+		opened := d.opened
+		hall := d.hall
+		reason := d.reason
 		if hall != nil {
 			hall.enter()
 		}
@@ -69,7 +71,8 @@ func (d *door) enter() (*hall, error) {
 func (d *door) pass() {
 	d.mu.Lock()
 	hall := d.hall
-	if d.hall = nil; hall != nil {
+	d.hall = nil
+	if hall != nil {
 		d.opened = make(chan struct{})
 	}
 	d.mu.Unlock()
@@ -103,7 +106,8 @@ func (h *hall) enter() {
 func (h *hall) leave() {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if h.inside--; h.inside == 0 && h.empty != nil {
+	h.inside--
+	if h.inside == 0 && h.empty != nil {
 		close(h.empty)
 	}
 }

@@ -51,7 +51,8 @@ func (n *node) remove(name string) { _ = os.Remove(filepath.Join(n.files.dir, na
 // checkVersion checks that a program starts with the variables that its file has then.
 func (h *host) checkVersion(p *proc, env []string) {
 	h.mu.Lock()
-	want, changed := fmt.Sprint("VERSION=", h.files.version[p.of.Group]), h.files.changed[p.of.Group]
+	want := fmt.Sprint("VERSION=", h.files.version[p.of.Group])
+	changed := h.files.changed[p.of.Group]
 	h.mu.Unlock()
 	for _, v := range env {
 		if strings.HasPrefix(v, "VERSION=") && v != want && changed.Before(time.Now()) {

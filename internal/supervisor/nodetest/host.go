@@ -40,7 +40,8 @@ func (h *host) tell(who, format string, args ...any) {
 	if h.violation != "" {
 		return
 	}
-	h.lines = append(h.lines, fmt.Sprintf("%8.3f %s: %s", time.Since(h.begin).Seconds(), who, fmt.Sprintf(format, args...)))
+	h.lines = append(h.lines, fmt.Sprintf("%8.3f %s: %s", time.Since(h.begin).Seconds(), who,
+		fmt.Sprintf(format, args...)))
 }
 
 // violate notes that a rule was broken. The first one counts.
@@ -70,7 +71,9 @@ func (h *host) chance(n int, what ...any) int {
 // fork makes a process, which begins its program later. Nothing runs twice.
 func (h *host) fork(p *proc) {
 	h.mu.Lock()
-	p.host, p.pid, p.born = h, len(h.procs)+1, time.Now()
+	p.host = h
+	p.pid = len(h.procs) + 1
+	p.born = time.Now()
 	if p.leader == nil {
 		p.leader = p
 	}
@@ -159,7 +162,9 @@ func (h *host) adopt(i *image, p *proc, ready func(child.Stream), exited func(sy
 		go exited(p.status)
 		return
 	}
-	p.parent, p.ready, p.exited = i, ready, exited
+	p.parent = i
+	p.ready = ready
+	p.exited = exited
 }
 
 // forgive has a process go on that was told to end by a daemon which was killed.
@@ -192,7 +197,8 @@ func (h *host) orphan() {
 	defer h.mu.Unlock()
 	clear(h.survivors)
 	for _, p := range h.procs {
-		p.parent, p.exited = nil, nil
+		p.parent = nil
+		p.exited = nil
 	}
 }
 

@@ -74,7 +74,8 @@ func (i *image) Lookup(program string, _ []string) (string, error) {
 func (i *image) Spawn(ctx context.Context, cmd child.Command, sink child.Sink) (child.Child, error) {
 	var once sync.Once
 	exited := func(status syscall.WaitStatus) { once.Do(func() { sink.Exited(status) }) }
-	h, p := i.node.host, &proc{parent: i, nature: natureOf(cmd.Args), exited: exited, ready: sink.Ready, role: "check"}
+	h := i.node.host
+	p := &proc{parent: i, nature: natureOf(cmd.Args), exited: exited, ready: sink.Ready, role: "check"}
 	for _, v := range cmd.Env {
 		if name, ok := strings.CutPrefix(v, "SUPERVISOR_PROCESS_NAME="); ok {
 			p.of.Process = name
@@ -84,7 +85,8 @@ func (i *image) Spawn(ctx context.Context, cmd child.Command, sink child.Sink) (
 		}
 	}
 	if cmd.Record != nil {
-		p.role, p.whole = cmd.Record.Hook, cmd.Record.Stop.KillAsGroup
+		p.role = cmd.Record.Hook
+		p.whole = cmd.Record.Stop.KillAsGroup
 		p.exited = func(status syscall.WaitStatus) {
 			h.disk.ended(p)
 			exited(status)
@@ -187,7 +189,8 @@ func (c *osChild) Kill(sig syscall.Signal, group bool) error {
 	if sig == syscall.SIGKILL && c.exited != nil { // an exec or a kill ends the goroutine that waits for this child
 		context.AfterFunc(c.image.ctx, func() { c.exited(syscall.WaitStatus(sig)) })
 	}
-	if err := c.image.pause(time.Duration(h.chance(int(signalTime), "kill", c.proc.pid, time.Since(h.begin)))); err != nil {
+	if err := c.image.pause(time.Duration(h.chance(int(signalTime), "kill", c.proc.pid,
+		time.Since(h.begin)))); err != nil {
 		return err
 	}
 	if h.find(c.proc.pid) == nil {

@@ -27,12 +27,14 @@ func (p *proc) hear(data []byte) {
 	}
 	h := p.host
 	h.mu.Lock()
-	last, now := h.listened[p.of.String()+of], from+" "+event
+	last := h.listened[p.of.String()+of]
+	now := from + " " + event
 	h.listened[p.of.String()+of] = now
 	h.mu.Unlock()
 	again := now == "STOPPED STARTING" && regexp.MustCompile(" (STOPPED|EXITED|FATAL)$").MatchString(last) // the program may be a new one
 	if last != "" && last != now && !strings.HasSuffix(last, " "+from) && !again {                         // one that was not answered comes again
-		h.violate("%s hears that %s went from %s to %s, after it has heard: %s", p, name(process.ParseNamespec(of)), from, event, last)
+		h.violate("%s hears that %s went from %s to %s, after it has heard: %s", p, name(process.ParseNamespec(of)),
+			from, event, last)
 	}
 	p.say("RESULT 2\nOKREADY\n")
 }
@@ -51,5 +53,9 @@ func (p *proc) say(text string) {
 
 // listener draws an event listener.
 func (d drawer) listener() program {
-	return program{name: "ear", options: []string{"command=/srv/ear/listener", "events=PROCESS_STATE", "buffer_size=10000", fmt.Sprintf("priority=%d", pick(d, -1, 999, 2000))}}
+	return program{
+		name: "ear",
+		options: []string{"command=/srv/ear/listener", "events=PROCESS_STATE", "buffer_size=10000",
+			fmt.Sprintf("priority=%d", pick(d, -1, 999, 2000))},
+	}
 }

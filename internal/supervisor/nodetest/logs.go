@@ -98,10 +98,12 @@ func (n *node) checkLogs() {
 				name = fmt.Sprint(path, ".", number)
 			}
 			data, err := os.ReadFile(name)
-			text, full = string(data)+text, err == nil && number == logBackups
+			text = string(data) + text
+			full = err == nil && number == logBackups
 		}
 		if !strings.HasSuffix(taken, text) || !full && text != taken {
-			n.violate("%s has %q, and the disk has taken %q", filepath.Base(path), text, taken[max(0, len(taken)-2*len(text)-logBytes):])
+			n.violate("%s has %q, and the disk has taken %q", filepath.Base(path), text,
+				taken[max(0, len(taken)-2*len(text)-logBytes):])
 		}
 	}
 }
@@ -113,7 +115,9 @@ func (n *node) checkLogged(info process.Info) {
 	}
 	p := n.byPID(info.PID)
 	n.mu.Lock()
-	line, wrote, taken := p.line(), p.wrote, n.files.logged[info.StdoutLog]
+	line := p.line()
+	wrote := p.wrote
+	taken := n.files.logged[info.StdoutLog]
 	n.mu.Unlock()
 	if p.chats && time.Since(wrote) > time.Second && !strings.Contains(taken, line) {
 		n.violate("%s has written %q, which is not in its log", p, line)

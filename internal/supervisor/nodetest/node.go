@@ -28,14 +28,36 @@ type node struct {
 }
 
 func newNode(s *story, quiet bool) *node {
-	h := &host{begin: time.Now(), seed: s.seed, quiet: quiet, hangs: map[string]time.Time{}, listened: map[string]string{}, survivors: map[*proc]func(){}}
+	h := &host{
+		begin:     time.Now(),
+		seed:      s.seed,
+		quiet:     quiet,
+		hangs:     map[string]time.Time{},
+		listened:  map[string]string{},
+		survivors: map[*proc]func(){},
+	}
 	h.disk.dir, h.disk.records = stateDir(), map[int]*record{}
-	h.files = files{filepath.Join(h.disk.dir, "files"), map[string]int{}, map[string]time.Time{}, map[string]string{}}
+	h.files = files{
+		dir:     filepath.Join(h.disk.dir, "files"),
+		version: map[string]int{},
+		changed: map[string]time.Time{},
+		logged:  map[string]string{},
+	}
 	if err := os.Mkdir(h.files.dir, 0o700); err != nil {
 		panic(err)
 	}
-	n := &node{host: h, story: s, file: slices.Clone(s.programs), heard: map[process.Namespec]*heard{},
-		users: users{wishes: map[process.Namespec]*wish{}, waiting: map[*request]bool{}, edited: map[string]bool{}, renumbered: map[string]int{}}}
+	n := &node{
+		host:  h,
+		story: s,
+		file:  slices.Clone(s.programs),
+		heard: map[process.Namespec]*heard{},
+		users: users{
+			wishes:     map[process.Namespec]*wish{},
+			waiting:    map[*request]bool{},
+			edited:     map[string]bool{},
+			renumbered: map[string]int{},
+		},
+	}
 	for _, name := range append(n.configured(), "new") {
 		n.write(name)
 	}

@@ -157,7 +157,9 @@ func (p *proc) end(status syscall.WaitStatus) {
 		h.mu.Unlock()
 		return
 	}
-	p.ended, p.died, p.status = true, time.Now(), status
+	p.ended = true
+	p.died = time.Now()
+	p.status = status
 	h.mu.Unlock()
 	if _, how := process.ExitText(status); p.role != "check" {
 		h.tell("system", "%s (%d) has ended: %s", p, p.pid, how)
@@ -187,7 +189,8 @@ func (p *proc) signal(sig syscall.Signal) {
 	var held []syscall.Signal
 	switch {
 	case sig == syscall.SIGSTOP:
-		p.paused, p.late = true, p.told || p.woken
+		p.paused = true
+		p.late = p.told || p.woken
 	case sig == syscall.SIGCONT:
 		held, p.paused, p.held, p.woken = p.held, false, nil, true
 	case p.paused && sig != syscall.SIGKILL:

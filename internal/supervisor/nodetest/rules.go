@@ -31,7 +31,12 @@ func (n *node) see(all []supervisor.Process) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	for _, p := range all {
-		n.heard[p.Info.Namespec()] = &heard{state: p.Info.State, since: time.Now(), begun: time.Now(), needs: p.Spec.Needs}
+		n.heard[p.Info.Namespec()] = &heard{
+			state: p.Info.State,
+			since: time.Now(),
+			begun: time.Now(),
+			needs: p.Spec.Needs,
+		}
 	}
 }
 
@@ -62,13 +67,16 @@ func (n *node) removed(which func(process.Namespec) bool) {
 	defer n.mu.Unlock()
 	for ns, h := range n.heard {
 		if which(ns) {
-			h.state, h.falls = process.Stopped, 0
+			h.state = process.Stopped
+			h.falls = 0
 		}
 	}
 }
 
 func (i *image) changed(ev event.StateChanged) {
-	n, ns, now := i.node, ev.Info.Namespec(), ev.Info.State
+	n := i.node
+	ns := ev.Info.Namespec()
+	now := ev.Info.State
 	n.tell("daemon", "%s is %s", name(ns), now)
 	n.mu.Lock()
 	h := n.heard[ns]
@@ -78,14 +86,17 @@ func (i *image) changed(ev event.StateChanged) {
 	}
 	last := h.state
 	h.keepFormerNeeds(ev.Spec.Needs)
-	h.state, h.since, h.needs = now, time.Now(), ev.Spec.Needs
+	h.state = now
+	h.since = time.Now()
+	h.needs = ev.Spec.Needs
 	if last == process.Running {
 		h.served = h.since
 	}
 	missing, again := "", false
 	switch now {
 	case process.Starting:
-		if h.begun = h.since; last.IsStopped() {
+		h.begun = h.since
+		if last.IsStopped() {
 			h.failures = 0
 		}
 	case process.Backoff:
@@ -198,7 +209,8 @@ func (n *node) look() {
 		}
 	}
 	for _, p := range n.all() {
-		if pid, active := shown[p.of]; active && p.role == "" && !p.begun.IsZero() && min(time.Since(p.begun), n.flowing(p.of.Group)) > notice && pid != p.pid { // others were left by a daemon that was killed
+		if pid, active := shown[p.of]; active && p.role == "" && !p.begun.IsZero() &&
+			min(time.Since(p.begun), n.flowing(p.of.Group)) > notice && pid != p.pid { // others were left by a daemon that was killed
 			n.violate("%s runs as %d, and the daemon does not show it", p, p.pid)
 		}
 	}
@@ -292,7 +304,9 @@ func (n *node) checkState(info process.Info, spec *process.Spec) {
 func (n *node) needed(name string) bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	return slices.ContainsFunc(n.file, func(p program) bool { return p.has("depends_on="+name) || p.has("restart_with="+name) })
+	return slices.ContainsFunc(n.file, func(p program) bool {
+		return p.has("depends_on="+name) || p.has("restart_with="+name)
+	})
 }
 
 // neededSince reports whether a program has been started since then that needs this one.

@@ -42,14 +42,19 @@ func (s *story) has(option string) bool { return slices.Contains(s.options, opti
 // draw returns the story of a seed.
 func draw(seed uint64) *story {
 	d := newDrawer(seed)
-	s := &story{seed: seed, options: []string{fmt.Sprintf("restore_state=%v", d.IntN(2) == 0), "leftovers=" + pick(d, "stop", "keep")}, programs: d.programs()}
+	s := &story{
+		seed:     seed,
+		options:  []string{fmt.Sprintf("restore_state=%v", d.IntN(2) == 0), "leftovers=" + pick(d, "stop", "keep")},
+		programs: d.programs(),
+	}
 	for at := time.Duration(0); at < unrest; {
 		at += time.Duration(d.Int64N(int64(8*time.Second))) >> (4 * d.IntN(3)) // some follow each other closely
 		a := d.act(s)
 		a.at = at
 		s.acts = append(s.acts, a)
 	}
-	s.last = pick(d, act{text: "nothing", do: func(*node) {}}, act{text: "upgrade", do: (*node).upgrade}, d.killing(), d.ending(), d.change(s))
+	s.last = pick(d, act{text: "nothing", do: func(*node) {}}, act{text: "upgrade", do: (*node).upgrade}, d.killing(),
+		d.ending(), d.change(s))
 	return s
 }
 
@@ -57,23 +62,29 @@ func (d drawer) pause() time.Duration { return time.Duration(d.IntN(5e9)) }
 
 func (d drawer) killing() act {
 	pause := d.pause()
-	return act{text: fmt.Sprintf("the daemon is killed, and started after %v", pause), do: func(n *node) {
-		n.killed()
-		time.AfterFunc(pause, n.start)
-	}}
+	return act{
+		text: fmt.Sprintf("the daemon is killed, and started after %v", pause),
+		do: func(n *node) {
+			n.killed()
+			time.AfterFunc(pause, n.start)
+		},
+	}
 }
 
 func (d drawer) ending() act {
 	pause := d.pause()
-	return act{text: fmt.Sprintf("the daemon ends, and is started %v after that", pause), do: func(n *node) {
-		if daemon := n.current(); daemon != nil {
-			daemon.terminate()
-			go func() {
-				<-daemon.ended
-				time.AfterFunc(pause, n.start)
-			}()
-		}
-	}}
+	return act{
+		text: fmt.Sprintf("the daemon ends, and is started %v after that", pause),
+		do: func(n *node) {
+			if daemon := n.current(); daemon != nil {
+				daemon.terminate()
+				go func() {
+					<-daemon.ended
+					time.AfterFunc(pause, n.start)
+				}()
+			}
+		},
+	}
 }
 
 // events is how many kinds of act there are; some are more likely than others.
@@ -95,14 +106,17 @@ func (d drawer) act(s *story) act {
 	case 3:
 		return d.ending()
 	case 4, 5:
-		return act{text: target + " crashes", do: func(n *node) {
-			for _, p := range n.all() {
-				if p.of.Group == target && p.role == "" {
-					p.end(11)
-					return
+		return act{
+			text: target + " crashes",
+			do: func(n *node) {
+				for _, p := range n.all() {
+					if p.of.Group == target && p.role == "" {
+						p.end(11)
+						return
+					}
 				}
-			}
-		}}
+			},
+		}
 	case 6:
 		return d.edit(s)
 	case 16:
@@ -112,23 +126,40 @@ func (d drawer) act(s *story) act {
 	case 7:
 		if d.IntN(4) == 0 {
 			pause := d.pause()
-			return act{text: fmt.Sprintf("the disk is full for %v", pause), do: func(n *node) {
-				n.disk.setFull(true)
-				time.AfterFunc(pause, func() { n.disk.setFull(false) })
-			}}
+			return act{
+				text: fmt.Sprintf("the disk is full for %v", pause),
+				do: func(n *node) {
+					n.disk.setFull(true)
+					time.AfterFunc(pause, func() { n.disk.setFull(false) })
+				},
+			}
 		}
 		pause := 20 * d.pause()
 		if d.IntN(2) == 0 {
-			return act{text: fmt.Sprintf("the logs of %s stand still for %v", target, pause), do: func(n *node) { n.hangLogs(target, pause) }}
+			return act{
+				text: fmt.Sprintf("the logs of %s stand still for %v", target, pause),
+				do:   func(n *node) { n.hangLogs(target, pause) },
+			}
 		}
 		file := pick(d, program.executes()...)
-		return act{text: fmt.Sprintf("%s does not answer for %v", file, pause), do: func(n *node) { n.hang(file, pause) }}
+		return act{
+			text: fmt.Sprintf("%s does not answer for %v", file, pause),
+			do:   func(n *node) { n.hang(file, pause) },
+		}
 	}
-	r := request{user: pick(d, "alice", "bob"), verb: pick(d, "start", "stop", "restart"), target: pick(d, target, target+":*", "all"), wait: d.IntN(2) == 0}
+	r := request{
+		user:   pick(d, "alice", "bob"),
+		verb:   pick(d, "start", "stop", "restart"),
+		target: pick(d, target, target+":*", "all"),
+		wait:   d.IntN(2) == 0,
+	}
 	if d.IntN(12) == 0 {
-		r.verb, r.target = "restart from a page", target
+		r.verb = "restart from a page"
+		r.target = target
 	} else if d.IntN(12) == 0 {
-		if r.verb, r.target = pick(d, "signal CONT", "signal USR1"), target; d.IntN(2) == 0 {
+		r.verb = pick(d, "signal CONT", "signal USR1")
+		r.target = target
+		if d.IntN(2) == 0 {
 			r.verb = "signal STOP"
 		}
 	} else if d.IntN(3) == 0 {
@@ -149,10 +180,13 @@ func (d drawer) change(s *story) act {
 		return act{text: "the file of " + target.name + " changes", do: func(n *node) { n.write(target.name) }}
 	}
 	pause := d.pause()
-	return act{text: fmt.Sprintf("the file of %s is missing for %v", target.name, pause), do: func(n *node) {
-		n.remove(target.name)
-		time.AfterFunc(pause, func() { n.write(target.name) })
-	}}
+	return act{
+		text: fmt.Sprintf("the file of %s is missing for %v", target.name, pause),
+		do: func(n *node) {
+			n.remove(target.name)
+			time.AfterFunc(pause, func() { n.write(target.name) })
+		},
+	}
 }
 
 // renumber draws a change of the number of processes, which an update may take back.
@@ -172,10 +206,13 @@ func (d drawer) renumber(target string) act {
 }
 
 func asks(r request) act {
-	return act{text: r.user + " asks: " + r.String(), do: func(n *node) {
-		own := r
-		n.ask(&own)
-	}}
+	return act{
+		text: r.user + " asks: " + r.String(),
+		do: func(n *node) {
+			own := r
+			n.ask(&own)
+		},
+	}
 }
 
 // edit draws a change of the configuration file, which may be followed by an update.
@@ -194,21 +231,25 @@ func (d drawer) edit(s *story) act {
 		now.name = s.programs[i].name
 		text += "no section for " + now.name
 	}
-	updates, verb := d.IntN(3) > 0, pick(d, "update", "update --rolling")
+	updates := d.IntN(3) > 0
+	verb := pick(d, "update", "update --rolling")
 	if updates {
 		text = "alice updates, and " + text
 	}
 	if now.options != nil {
 		text += ": " + strings.Join(now.options, "; ")
 	}
-	return act{text: text, do: func(n *node) {
-		if now.options != nil || !n.needed(now.name) { // else the file would have a mistake
-			n.edit(now)
-		}
-		if updates {
-			n.ask(&request{user: "alice", verb: verb, target: "all", wait: true})
-		}
-	}}
+	return act{
+		text: text,
+		do: func(n *node) {
+			if now.options != nil || !n.needed(now.name) { // else the file would have a mistake
+				n.edit(now)
+			}
+			if updates {
+				n.ask(&request{user: "alice", verb: verb, target: "all", wait: true})
+			}
+		},
+	}
 }
 
 // play plays the story and returns what was wrong, with a transcript unless quiet.
@@ -240,7 +281,8 @@ func (n *node) play(acts []act) {
 	for _, a := range acts {
 		time.Sleep(a.at - time.Since(n.begin))
 		a.do(n)
-		if n.look(); n.violated() != "" {
+		n.look()
+		if n.violated() != "" {
 			return
 		}
 	}
@@ -259,7 +301,8 @@ func (n *node) rest() {
 	for _, last := range []act{n.story.last, {text: "the daemon is to end", do: (*node).terminate}} {
 		time.Sleep(rest)
 		n.look()
-		if n.checkRest(); n.violated() != "" {
+		n.checkRest()
+		if n.violated() != "" {
 			return
 		}
 		n.tell("system", "%s", last.text)
@@ -304,7 +347,9 @@ func (s *story) shrink(t *testing.T) string {
 		}
 		for j := len(less.programs[i].options) - 1; j >= 0; j-- {
 			if !strings.HasPrefix(less.programs[i].options[j], "command=") {
-				try(func(s *story) { s.programs[i].options = slices.Delete(slices.Clone(s.programs[i].options), j, j+1) })
+				try(func(s *story) {
+					s.programs[i].options = slices.Delete(slices.Clone(s.programs[i].options), j, j+1)
+				})
 			}
 		}
 	}

@@ -76,7 +76,11 @@ func (n *node) ask(r *request) {
 			n.users.renumber(r.target) // an update meanwhile may have come before or after it
 		default:
 			_, err = n.call(r, func(ctx context.Context, s *supervisor.Supervisor) ([]supervisor.Result, error) {
-				sig := map[string]syscall.Signal{"STOP": syscall.SIGSTOP, "CONT": syscall.SIGCONT, "USR1": syscall.SIGUSR1}[strings.Fields(r.verb)[1]]
+				sig := map[string]syscall.Signal{
+					"STOP": syscall.SIGSTOP,
+					"CONT": syscall.SIGCONT,
+					"USR1": syscall.SIGUSR1,
+				}[strings.Fields(r.verb)[1]]
 				return nil, s.SignalProcess(ctx, process.ParseNamespec(r.target), sig)
 			})
 		}
@@ -107,7 +111,8 @@ func (n *node) call(r *request, do work) ([]supervisor.Result, error) {
 		if err != nil {
 			return nil, errNoAnswer
 		}
-		results, err := do(caller.With(hall.ctx, caller.Caller{User: r.user, Programs: r.programs, Role: "operate"}), hall.image.sup)
+		results, err := do(caller.With(hall.ctx, caller.Caller{User: r.user, Programs: r.programs, Role: "operate"}),
+			hall.image.sup)
 		hall.leave()
 		switch cause := context.Cause(hall.ctx); {
 		case hall.image.ctx.Err() != nil:
@@ -126,9 +131,11 @@ func (n *node) call(r *request, do work) ([]supervisor.Result, error) {
 func (n *node) operate(r *request, verb string) error {
 	var concerned []process.Namespec
 	results, err := n.call(r, func(ctx context.Context, s *supervisor.Supervisor) ([]supervisor.Result, error) {
-		more := slices.DeleteFunc(r.concerns(s), func(ns process.Namespec) bool { return slices.Contains(concerned, ns) })
+		more := slices.DeleteFunc(r.concerns(s),
+			func(ns process.Namespec) bool { return slices.Contains(concerned, ns) })
 		n.users.begin(more)
-		if concerned = append(concerned, more...); verb != "stop" {
+		concerned = append(concerned, more...)
+		if verb != "stop" {
 			n.users.mayRun(s, concerned)
 		}
 		ns := process.ParseNamespec(r.target)
@@ -200,7 +207,8 @@ func wants(verb string, err error) want {
 func (r *request) concerns(s *supervisor.Supervisor) (all []process.Namespec) {
 	may := caller.Caller{Programs: r.programs}
 	for _, p := range s.Processes() {
-		if ns := p.Info.Namespec(); (r.target == "all" || r.target == name(ns) || r.target == ns.Group+":*") && may.May(ns.String()) {
+		if ns := p.Info.Namespec(); (r.target == "all" || r.target == name(ns) || r.target == ns.Group+":*") &&
+			may.May(ns.String()) {
 			all = append(all, ns)
 		}
 	}
@@ -214,7 +222,9 @@ func (n *node) update(r *request) error {
 	changes := n.users.changed()
 	_, err := n.call(r, func(_ context.Context, s *supervisor.Supervisor) ([]supervisor.Result, error) {
 		c, err := s.Reread()
-		removed, changed, added = c.Removed, c.Changed, c.Added
+		removed = c.Removed
+		changed = c.Changed
+		added = c.Added
 		for _, name := range slices.Concat(removed, changed, added) {
 			all = append(all, n.users.members(name, s.Processes())...)
 		}

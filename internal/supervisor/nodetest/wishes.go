@@ -112,8 +112,10 @@ func (u *users) renew(ns process.Namespec) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	w := u.of(ns)
-	if w.want = configured; w.asking > 0 {
-		w.want, w.mixed = either, true
+	w.want = configured
+	if w.asking > 0 {
+		w.want = either
+		w.mixed = true
 	}
 }
 
@@ -135,7 +137,8 @@ func (u *users) end(r *request, concerned []process.Namespec, now func(process.N
 	for _, ns := range concerned {
 		w := u.of(ns)
 		if now := now(ns); now != before {
-			w.want, w.since = now, r.asked
+			w.want = now
+			w.since = r.asked
 		}
 		if w.want == configured {
 			u.edited[ns.Group] = false
@@ -143,7 +146,8 @@ func (u *users) end(r *request, concerned []process.Namespec, now func(process.N
 		if w.mixed {
 			w.want = either
 		}
-		if w.asking--; w.asking == 0 {
+		w.asking--
+		if w.asking == 0 {
 			w.mixed = false
 		}
 	}
@@ -191,7 +195,9 @@ func (n *node) booted() {
 	defer clear(n.users.edited)
 	for ns, w := range n.users.wishes {
 		i := slices.IndexFunc(file, func(p program) bool { return p.name == ns.Group })
-		scheduled := i >= 0 && slices.ContainsFunc(file[i].options, func(o string) bool { return strings.HasPrefix(o, "schedule=") })
+		scheduled := i >= 0 && slices.ContainsFunc(file[i].options, func(o string) bool {
+			return strings.HasPrefix(o, "schedule=")
+		})
 		edited := n.users.edited[ns.Group] || n.disk.lost.Load()
 		switch {
 		case i < 0:

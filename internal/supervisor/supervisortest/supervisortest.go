@@ -41,19 +41,28 @@ func New(tb testing.TB, programs string, change func(*Supervisor, *supervisor.De
 	s := &Supervisor{Bus: event.NewBus(), Dir: dir, tb: tb}
 	s.Write("logs/.keep", "")
 	s.Configure(programs)
-	if s.Started, err = s.Load(); err != nil {
+	s.Started, err = s.Load()
+	if err != nil {
 		tb.Fatal(err)
 	}
-	if s.Log, err = supervisor.OpenActivityLog(s.Started.Supervisord, nil); err != nil {
+	s.Log, err = supervisor.OpenActivityLog(s.Started.Supervisord, nil)
+	if err != nil {
 		tb.Fatal(err)
 	}
-	deps := supervisor.Deps{Spawner: Children(tb), Log: s.Log, Bus: s.Bus, Env: os.Environ(), Reload: func() (*config.Config, error) {
-		return config.LoadPartly(s.Path("supervisord.conf"), config.Flags{}, nil)
-	}}
+	deps := supervisor.Deps{
+		Spawner: Children(tb),
+		Log:     s.Log,
+		Bus:     s.Bus,
+		Env:     os.Environ(),
+		Reload: func() (*config.Config, error) {
+			return config.LoadPartly(s.Path("supervisord.conf"), config.Flags{}, nil)
+		},
+	}
 	if change != nil {
 		change(s, &deps)
 	}
-	if s.Supervisor, err = supervisor.New(s.Started, deps); err != nil {
+	s.Supervisor, err = supervisor.New(s.Started, deps)
+	if err != nil {
 		tb.Fatal(err)
 	}
 	tb.Cleanup(s.end)
