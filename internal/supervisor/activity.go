@@ -11,14 +11,14 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// The levels of Supervisor that slog does not have.
+// These are the log levels of Supervisor that slog does not define.
 const (
 	LevelCritical = process.LevelCritical
 	LevelTrace    = slog.Level(-8)
 	LevelBlather  = slog.Level(-12)
 )
 
-// levels are Supervisor's levels, the most severe first, with the tags of log lines.
+// levels lists Supervisor's log levels, most severe first, with the tag that each has in a log line.
 var levels = [...]struct {
 	level slog.Level
 	tag   string
@@ -32,8 +32,8 @@ var levels = [...]struct {
 	{level: LevelBlather, tag: "BLAT"},
 }
 
-// tag returns the four letters of the level, or of the next lower one that has a name.
-func tag(level slog.Level) string {
+// levelTag returns the four-letter tag of a log level, or of the next lower level that has a tag.
+func levelTag(level slog.Level) string {
 	for _, l := range levels {
 		if level >= l.level {
 			return l.tag
@@ -46,15 +46,16 @@ func tag(level slog.Level) string {
 //
 //	2026-11-21 04:57:46,123 INFO spawned: 'p' with pid 12
 //
-// Attributes follow the message as key=value. A line is one Write to each of the writers, in local time.
+// Attributes follow the message as key=value. Times are local. Each line is passed to each writer in one Write
+// call.
 type ActivityHandler struct {
 	level  slog.Leveler
 	out    []io.Writer
-	attrs  string // rendered attributes of WithAttrs
-	prefix string // open groups, "a.b."
+	attrs  string // attrs holds the attributes from WithAttrs, already formatted.
+	prefix string // prefix holds the open attribute groups, in the form "a.b.".
 }
 
-// NewActivityHandler returns a handler for records of that level and above.
+// NewActivityHandler returns a handler that writes records of the given level and above to all writers in out.
 func NewActivityHandler(level slog.Leveler, out ...io.Writer) *ActivityHandler {
 	return &ActivityHandler{level: level, out: out}
 }
@@ -64,11 +65,11 @@ func (h *ActivityHandler) Enabled(_ context.Context, level slog.Level) bool {
 	return level >= h.level.Level()
 }
 
-// Handle implements slog.Handler. A writer that fails does not keep the others from the line.
+// Handle implements slog.Handler. If one writer fails, the others still receive the line.
 func (h *ActivityHandler) Handle(_ context.Context, r slog.Record) error {
 	const head = "2006-01-02 15:04:05,000 "
 	line := r.Time.Local().AppendFormat(make([]byte, 0, len(head)+len("INFO \n")+len(r.Message)+len(h.attrs)), head)
-	for _, text := range [...]string{tag(r.Level), " ", r.Message, h.attrs} {
+	for _, text := range [...]string{levelTag(r.Level), " ", r.Message, h.attrs} {
 		line = append(line, text...)
 	}
 	for a := range r.Attrs {

@@ -81,7 +81,7 @@ func TestActivityLevelFilters(t *testing.T) {
 	}
 }
 
-// failing is a console that went away.
+// failing is a console whose writes always fail.
 type failing struct{}
 
 func (failing) Write([]byte) (int, error) { return 0, errors.New("gone") }

@@ -2,7 +2,7 @@ package supervisor
 
 import "github.com/supvisors/supvisors/internal/process"
 
-// AnnounceAddresses tells the neighbours again that this host has the addresses of its programs.
+// AnnounceAddresses announces the virtual IP addresses of this host's programs to the local network again.
 func (s *Supervisor) AnnounceAddresses() { s.addresses.AnnounceAll() }
 
 // hasMoved reports whether a managed process that is FATAL here has another state in the cluster. It then runs on

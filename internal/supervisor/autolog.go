@@ -16,11 +16,12 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/child"
 )
 
-// autoFile is the name of a log file for which the daemon finds one.
+// autoFile is the log file name that asks the daemon to create a file with a unique name.
 const autoFile = "AUTO"
 
-// resolve returns the spec to run: with files in place of the log name AUTO, unless that output is printed.
-func (s *Supervisor) resolve(configured *process.Spec) (*process.Spec, error) {
+// resolveAutoLogs returns the spec with each log name AUTO replaced by a newly created file. With print_output,
+// such output is printed instead and no file is created.
+func (s *Supervisor) resolveAutoLogs(configured *process.Spec) (*process.Spec, error) {
 	if configured.Stdout.File != autoFile && configured.Stderr.File != autoFile {
 		return configured, nil
 	}
@@ -34,22 +35,24 @@ func (s *Supervisor) resolve(configured *process.Spec) (*process.Spec, error) {
 		}
 		if s.print != nil {
 			l.File = ""
-			l.Printed = !spec.Listener || l.channel == "stderr" // its stdout is a protocol
+			// An event listener's stdout carries the listener protocol, so it is never printed.
+			l.Printed = !spec.Listener || l.channel == "stderr"
 			continue
 		}
 		var err error
-		l.File, err = s.makeAutoLog(&spec, *l.LogSpec, l.channel)
+		l.File, err = s.prepareAutoLog(&spec, *l.LogSpec, l.channel)
 		if err != nil {
-			return nil,
-				fmt.Errorf("create log of %s: %w; [supervisord] childlogdir= names another directory, and with print_output=true none is needed", spec.Name, err)
+			return nil, fmt.Errorf("create log of %s: %w; [supervisord] childlogdir= names another directory, "+
+				"and with print_output=true none is needed", spec.Name, err)
 		}
 		l.Auto = true
 	}
 	return &spec, nil
 }
 
-// autoLog creates the file that stands for AUTO: NAME-CHANNEL---IDENTIFIER-xxxxxx.log in dir, readable by its owner only. The caller closes it.
-func autoLog(dir, name, channel, identifier string) (*os.File, error) {
+// createAutoLog creates the log file NAME-CHANNEL---IDENTIFIER-xxxxxx.log in dir, readable only by its owner.
+// The caller must close the file.
+func createAutoLog(dir, name, channel, identifier string) (*os.File, error) {
 	prefix := fmt.Sprintf("%s-%s---%s-", name, channel, identifier)
 	if strings.Contains(prefix, "/") {
 		return nil, fmt.Errorf("the file name %s*.log contains a slash", prefix)
@@ -63,8 +66,9 @@ func autoLog(dir, name, channel, identifier string) (*os.File, error) {
 	}
 }
 
-// makeAutoLog creates the file for a process, and returns its name. It does not wait for a disk that stands still.
-func (s *Supervisor) makeAutoLog(spec *process.Spec, l process.LogSpec, channel string) (string, error) {
+// prepareAutoLog creates an AUTO log file for a process, sets its permissions and returns its path. It fails
+// after diskTimeout if the disk hangs.
+func (s *Supervisor) prepareAutoLog(spec *process.Spec, l process.LogSpec, channel string) (string, error) {
 	type result struct {
 		name string
 		err  error
@@ -72,7 +76,7 @@ func (s *Supervisor) makeAutoLog(spec *process.Spec, l process.LogSpec, channel 
 	made := make(chan result, 1)
 	folder := s.daemon.ChildLogDir
 	go func() {
-		file, err := autoLog(folder, spec.Name, channel, s.daemon.Identifier)
+		file, err := createAutoLog(folder, spec.Name, channel, s.daemon.Identifier)
 		if err != nil {
 			made <- result{err: err}
 			return
@@ -83,7 +87,7 @@ func (s *Supervisor) makeAutoLog(spec *process.Spec, l process.LogSpec, channel 
 		child.LogAccess(spec.Name, &l, l.File, s.deps.Log.Logger).Give(file)
 		made <- result{name: file.Name()}
 	}()
-	timer := time.NewTimer(patience)
+	timer := time.NewTimer(diskTimeout)
 	defer timer.Stop()
 	select {
 	case file := <-made:
@@ -91,7 +95,8 @@ func (s *Supervisor) makeAutoLog(spec *process.Spec, l process.LogSpec, channel 
 	case <-timer.C:
 		go func() {
 			if file := <-made; file.err == nil {
-				_ = safepath.Remove(file.name) // the next start of the daemon removes one that stays
+				// If the removal fails, the next start of the daemon deletes the file.
+				_ = safepath.Remove(file.name)
 			}
 		}()
 		return "", fmt.Errorf("%s: %w", folder, errStuck)

@@ -14,14 +14,14 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/event"
 )
 
-// loaded is the configuration that was read last.
-type loaded struct {
+// loadedConfig is the most recently read configuration, with a lazily built index of its groups by name.
+type loadedConfig struct {
 	*config.Config
 	groups func() map[string]config.Group
 }
 
-func load(cfg *config.Config) *loaded {
-	return &loaded{
+func newLoadedConfig(cfg *config.Config) *loadedConfig {
+	return &loadedConfig{
 		Config: cfg,
 		groups: sync.OnceValue(func() map[string]config.Group {
 			groups := make(map[string]config.Group, len(cfg.Groups))
@@ -33,18 +33,19 @@ func load(cfg *config.Config) *loaded {
 	}
 }
 
-// Group returns the group of that name, at the same cost however many there are.
-func (l *loaded) Group(name string) (config.Group, bool) {
+// Group looks up a configured group by name in constant time.
+func (l *loadedConfig) Group(name string) (config.Group, bool) {
 	g, ok := l.groups()[name]
 	return g, ok
 }
 
-// Reread reads the configuration again and returns how its groups differ from the active ones. Nothing is applied: the new
-// configuration is what AddGroup and Configured use from now on. If it cannot be read, or a group has a mistake, a *config.Error tells
-// why and all stays as it was.
+// Reread reads the configuration again and returns how its groups differ from the active groups. It does not
+// change the active groups, but later calls of AddGroup and Configured use the new configuration. If the
+// configuration cannot be read or a group is invalid, Reread returns a *config.Error and keeps the old
+// configuration.
 func (s *Supervisor) Reread() (config.Changes, error) { return s.reread((*config.Config).Mistakes) }
 
-// RereadGroup is Reread for one group: mistakes in others do not count, and their changes are not returned.
+// RereadGroup is like Reread for a single group. It ignores errors and changes in other groups.
 func (s *Supervisor) RereadGroup(name string) (config.Changes, error) {
 	c, err := s.reread(func(cfg *config.Config) error { return cfg.MistakesOf(name) })
 	for _, names := range []*[]string{&c.Added, &c.Changed, &c.Removed} {
@@ -53,21 +54,21 @@ func (s *Supervisor) RereadGroup(name string) (config.Changes, error) {
 	return c, err
 }
 
-func (s *Supervisor) reread(mistakes func(*config.Config) error) (config.Changes, error) {
+func (s *Supervisor) reread(validate func(*config.Config) error) (config.Changes, error) {
 	cfg, err := s.deps.Reload()
 	if err == nil {
-		err = mistakes(cfg)
+		err = validate(cfg)
 	}
 	if err != nil {
 		return config.Changes{}, err
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.loaded.Store(load(cfg))
+	s.loaded.Store(newLoadedConfig(cfg))
 	if s.deps.Reloaded != nil {
 		s.deps.Reloaded(cfg)
 	}
-	s.dropSockets()
+	s.syncSockets()
 	return s.changes(cfg), nil
 }
 
@@ -78,14 +79,15 @@ func (s *Supervisor) Changes(cfg *config.Config) config.Changes {
 	return s.changes(cfg)
 }
 
-// changes is Changes for a caller that holds mu.
+// changes is like Changes, but does not lock mu.
 func (s *Supervisor) changes(cfg *config.Config) config.Changes {
 	active := &config.Config{}
 	for _, g := range s.current.Load().byPriority() {
 		now := g.config
 		now.Specs = nil
 		for _, m := range g.procs {
-			if !m.obsolete { // else it is about to be removed
+			// An obsolete process is about to be removed, so the comparison treats it as absent.
+			if !m.obsolete {
 				now.Specs = append(now.Specs, m.spec)
 			}
 		}
@@ -94,8 +96,8 @@ func (s *Supervisor) changes(cfg *config.Config) config.Changes {
 	return config.Diff(active, cfg)
 }
 
-// AddGroup makes a group of the configuration active and starts its processes that want it. Errors: ErrBadName,
-// ErrAlreadyAdded, ErrEnding, and what keeps its log files or its socket from being made.
+// AddGroup activates a configured group and starts its processes that have autostart. It returns ErrBadName,
+// ErrAlreadyAdded, ErrShuttingDown, or the error from creating the group's log files or socket.
 func (s *Supervisor) AddGroup(ctx context.Context, name string) error {
 	g, err := s.addGroup(ctx, name)
 	if err == nil && g != nil {
@@ -104,11 +106,11 @@ func (s *Supervisor) AddGroup(ctx context.Context, name string) error {
 	return err
 }
 
-// addGroup returns the group when it is to be started.
+// addGroup activates a group and returns it for the caller to start. Before Start it returns nil, because Start
+// will start the group.
 func (s *Supervisor) addGroup(ctx context.Context, name string) (*group, error) {
-	if err := s.waitStrays(ctx, name); err != nil {
-		return nil, fmt.Errorf("add group %s: what a daemon that was killed has left of it is being stopped: %w", name,
-			err)
+	if err := s.waitOrphans(ctx, name); err != nil {
+		return nil, fmt.Errorf("add group %s: wait for the orphans of a killed daemon to stop: %w", name, err)
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -131,17 +133,18 @@ func (s *Supervisor) addGroup(ctx context.Context, name string) (*group, error) 
 	return s.current.Load().named(name), nil
 }
 
-// RemoveGroup makes a group inactive. Errors: ErrBadName, ErrStillRunning, ErrEnding. Once begun, it ends, whatever becomes of ctx; the same is
-// true of all that changes more than one thing.
+// RemoveGroup deactivates a group. It returns ErrBadName, ErrStillRunning or ErrShuttingDown. Like every change
+// with several steps, the removal runs to completion once it has begun, even if ctx is canceled.
 func (s *Supervisor) RemoveGroup(ctx context.Context, name string) error {
-	var procs []*managed
+	var procs []*proc
 	if g := s.current.Load().named(name); g != nil {
 		procs = g.procs
 	}
 	for _, m := range procs {
-		_, _ = m.Wait(ctx, func(i process.Info) bool { return !i.PostStop }) // an error is that of ctx, or somebody else has removed it
+		// Wait fails only if ctx has ended or the process was removed. The checks below detect both cases.
+		_, _ = m.Wait(ctx, func(i process.Info) bool { return !i.PostStop })
 	}
-	if err := answering(ctx, procs); err != nil {
+	if err := checkResponsive(ctx, procs); err != nil {
 		return fmt.Errorf("remove group %s: %w", name, err)
 	}
 	s.mu.Lock()
@@ -153,86 +156,89 @@ func (s *Supervisor) RemoveGroup(ctx context.Context, name string) error {
 	if err != nil {
 		return fmt.Errorf("remove group %w", err)
 	}
-	// Nobody can start a process that is held, so those that have stopped then stay stopped.
-	if err := retire(context.WithoutCancel(ctx), g.procs); err != nil {
+	// A held process cannot be started, so the processes stay stopped until they are removed.
+	if err := holdStopped(context.WithoutCancel(ctx), g.procs); err != nil {
 		return fmt.Errorf("remove group %s: %w", name, err)
 	}
-	s.regroup(s.current.Load().without(g))
+	s.replaceGroups(s.current.Load().without(g))
 	g.close()
-	s.dropSockets()
-	s.dismiss(g.procs...)
+	s.syncSockets()
+	s.markRemoved(g.procs...)
 	s.resumeRemovedJobs(g.procs)
 	s.forgetNumprocs(nil)
 	s.publish(event.GroupRemoved{Group: name, By: caller.From(ctx)})
 	return nil
 }
 
-// retire holds stopped processes for good; if one has not stopped it releases all and returns ErrStillRunning.
-func retire(ctx context.Context, list []*managed) error {
-	if slices.ContainsFunc(list, unstopped) {
+// holdStopped puts stopped processes on hold, which forbids any start. If a process is not stopped, it releases
+// the holds and returns ErrStillRunning.
+func holdStopped(ctx context.Context, list []*proc) error {
+	if slices.ContainsFunc(list, isNotStopped) {
 		return ErrStillRunning
 	}
-	failed := each(ctx, list, func(m *managed, ctx context.Context) error { return m.Hold(ctx, true) })
+	failed := callAll(ctx, list, func(m *proc, ctx context.Context) error { return m.Hold(ctx, true) })
 	switch {
-	case slices.ContainsFunc(list, unstopped):
-		release(list)
+	case slices.ContainsFunc(list, isNotStopped):
+		releaseHolds(list)
 		return ErrStillRunning
 	case len(failed) > 0:
-		release(list)
+		releaseHolds(list)
 		return failed[0]
 	}
 	return nil
 }
 
-// release undoes retire.
-func release(list []*managed) {
+// releaseHolds undoes holdStopped, so that the processes can be started again.
+func releaseHolds(list []*proc) {
 	for _, m := range list {
-		if !m.obsolete { // that one is held anyway
+		// An obsolete process stays on hold until it is removed.
+		if !m.obsolete {
 			m.HoldSoon(false)
 		}
 	}
 }
 
-func unstopped(m *managed) bool { return !m.Info().State.IsStopped() }
+func isNotStopped(m *proc) bool { return !m.Info().State.IsStopped() }
 
-// SetDisabled forbids the starts of a program's processes, or allows them again and then starts those with autostart that are
-// stopped (Supvisors' disable and enable). Running children go on. It holds for groups that become active later too. The error is
-// ErrBadName when no active group has processes of the program.
+// SetDisabled disables or enables a program, like the Supvisors commands of the same names. Disabling forbids
+// new starts but leaves running children alone. Enabling also starts the stopped processes that have autostart.
+// The setting applies to groups that are activated later, too. SetDisabled returns ErrBadName if no active
+// group has a process of the program.
 func (s *Supervisor) SetDisabled(ctx context.Context, program string, on bool) error {
 	if err := ctx.Err(); err != nil {
 		return fmt.Errorf("program %s: %w", program, err)
 	}
-	s.switching.Lock() // and not mu: a process may not answer
-	defer s.switching.Unlock()
-	procs, err := s.setDisabled(program, on)
+	// mu is not held during the calls below, because an actor may be unresponsive.
+	s.disableMu.Lock()
+	defer s.disableMu.Unlock()
+	procs, err := s.recordDisabled(program, on)
 	if err != nil {
 		return err
 	}
 	ctx = context.WithoutCancel(ctx)
 	var failed []error
-	for i, err := range answers(ctx, procs, func(m *managed, _ context.Context) error {
-		return m.SetDisabled(ctx,
-			on)
-	}) { // be it later
+	// The call ignores the timeout of callAllIndexed, so that an unresponsive actor still applies it later.
+	apply := func(m *proc, _ context.Context) error { return m.SetDisabled(ctx, on) }
+	for i, err := range callAllIndexed(ctx, procs, apply) {
 		m := procs[i]
 		switch {
-		case errors.Is(err, child.ErrClosed): // it was removed meanwhile
+		case errors.Is(err, child.ErrClosed): // The process was removed in the meantime.
 		case err != nil:
 			failed = append(failed, fmt.Errorf("program %s: %w", program, err))
 		case on:
 			s.publish(event.ProcessDisabled{Info: m.Info(), Spec: m.spec})
 		default:
 			s.publish(event.ProcessEnabled{Info: m.Info(), Spec: m.spec})
-			if m.spec.Autostart && m.Info().State == process.Stopped && !s.leaveStart(ctx, m) {
-				_ = m.Actor.Start(ctx) // trouble is told by the state
+			if m.spec.Autostart && m.Info().State == process.Stopped && !s.deferStart(ctx, m) {
+				_ = m.Actor.Start(ctx) // A failed start shows in the process state.
 			}
 		}
 	}
 	return errors.Join(failed...)
 }
 
-// setDisabled notes it for processes to come, and returns those that there are.
-func (s *Supervisor) setDisabled(program string, on bool) (procs []*managed, err error) {
+// recordDisabled stores the setting for future processes of the program, and returns its current processes.
+func (s *Supervisor) recordDisabled(program string, on bool) (procs []*proc, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, m := range s.current.Load().all() {
@@ -245,7 +251,8 @@ func (s *Supervisor) setDisabled(program string, on bool) (procs []*managed, err
 	}
 	s.disabled[program] = on
 	if !on {
-		s.forget(procs...) // it is because of disable that they are stopped
+		// Disabling the program stopped these processes, so their recorded stops are dropped.
+		s.forgetDesired(procs...)
 	}
 	return procs, nil
 }

@@ -18,7 +18,8 @@ import (
 	"github.com/supvisors/supvisors/internal/testutil/holdtest"
 )
 
-// inWorldOfFile is inWorld with a configuration file; configure replaces its programs.
+// inWorldOfFile is like inWorld, but uses a configuration file. The configure callback replaces its program
+// sections.
 func inWorldOfFile(t *testing.T, programs string, f func(t *testing.T, w *world, configure func(string))) {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "supervisord.conf")
@@ -140,7 +141,8 @@ func TestAddGroupThatCannotBeMade(t *testing.T) {
 	}
 }
 
-// TestAutoLogOnDeadDisk: who adds a program does not wait for the disk of its log.
+// TestAutoLogOnDeadDisk checks that creating a program fails instead of blocking when the disk of its log
+// hangs.
 func TestAutoLogOnDeadDisk(t *testing.T) {
 	dir := t.TempDir()
 	release, err := holdtest.Folder(dir)
@@ -283,7 +285,7 @@ func TestSetNumprocs(t *testing.T) {
 
 			_ = w.StopProcess(ctx, ns("p:p_1"), true)
 			w.events()
-			change(1, "[]", "[]") // removed at once
+			change(1, "[]", "[]") // The stopped process is removed at once.
 			expect(t, "events of shrinking", w.events(), []string{"REMOVED p_1"})
 			if changes, err := w.Reread(); err != nil || !slices.Equal(changes.Changed, []string{"p"}) {
 				t.Errorf("the file still says 2: %+v, %v", changes, err)
@@ -308,7 +310,7 @@ func TestSetNumprocsRefused(t *testing.T) {
 	})
 }
 
-// TestNumprocsOfAProgramInGroups changes a program that a group has beside another one.
+// TestNumprocsOfAProgramInGroups resizes a program that shares its group with other programs.
 func TestNumprocsOfAProgramInGroups(t *testing.T) {
 	sections := func(n int) string {
 		return section("p", "run", "process_name=p_%(process_num)d", fmt.Sprint("numprocs=", n), "priority=1") +
@@ -328,7 +330,8 @@ func TestNumprocsOfAProgramInGroups(t *testing.T) {
 	})
 }
 
-// gone is the context of a client that gives up after some looks at it.
+// gone is a context that becomes canceled after a given number of Err calls, like that of a disconnecting
+// client.
 type gone struct {
 	context.Context
 	looks int
@@ -341,7 +344,8 @@ func (c *gone) Err() error {
 	return nil
 }
 
-// TestChangesEndWithoutTheirClient has a client give up at each moment of a change: it is made as a whole, or not at all.
+// TestChangesEndWithoutTheirClient cancels the context at each step of a change. The change must be applied
+// completely or not at all.
 func TestChangesEndWithoutTheirClient(t *testing.T) {
 	const twice = "numprocs=2\nprocess_name=p_%(process_num)d"
 	for _, c := range []struct {
@@ -395,7 +399,8 @@ func TestChangesEndWithoutTheirClient(t *testing.T) {
 	}
 }
 
-// TestObsoleteProcessBesideOtherChanges has a process stop, be removed by a second call and its group go, while the first removal waits.
+// TestObsoleteProcessBesideOtherChanges checks that a waiting removal of an obsolete process tolerates a second
+// call that removes the process and its group.
 func TestObsoleteProcessBesideOtherChanges(t *testing.T) {
 	conf := section("p", "run", "process_name=p_%(process_num)d", "numprocs=2", "startsecs=0")
 	for again, want := range map[bool]string{false: "", true: "p:p_0 RUNNING"} {
@@ -403,7 +408,7 @@ func TestObsoleteProcessBesideOtherChanges(t *testing.T) {
 			w.Start()
 			ctx := t.Context()
 			_, _, err := w.SetNumprocs(ctx, "p", 1)
-			w.mu.Lock() // another change, for a moment
+			w.mu.Lock() // Holding mu simulates a concurrent change.
 			errs := []error{err, w.StopProcess(ctx, ns("p:p_0"), true), w.StopProcess(ctx, ns("p:p_1"), true)}
 			w.mu.Unlock()
 			_, _, err = w.SetNumprocs(ctx, "p", 1)
@@ -420,7 +425,8 @@ func TestObsoleteProcessBesideOtherChanges(t *testing.T) {
 	}
 }
 
-// TestUpdateKeepsObsoleteProcess: the file still has a process that is to be removed when it has stopped, so an update has it stay.
+// TestUpdateKeepsObsoleteProcess checks that an update keeps an obsolete process that the configuration file
+// still defines.
 func TestUpdateKeepsObsoleteProcess(t *testing.T) {
 	inWorldOfFile(t, section("p", "run", "process_name=p_%(process_num)d", "numprocs=2"),
 		func(t *testing.T, w *world, _ func(string)) {
@@ -439,7 +445,8 @@ func TestUpdateKeepsObsoleteProcess(t *testing.T) {
 		})
 }
 
-// TestObsoleteProcessInBackoff was there for ever: it is not to be started again, and was never stopped.
+// TestObsoleteProcessInBackoff checks that an obsolete process in BACKOFF is removed, although it would never
+// stop by itself.
 func TestObsoleteProcessInBackoff(t *testing.T) {
 	inWorldOfFile(t, section("p", "exit 1 0.5", "process_name=p_%(process_num)d", "numprocs=3"),
 		func(t *testing.T, w *world, _ func(string)) {
@@ -457,7 +464,8 @@ func TestObsoleteProcessInBackoff(t *testing.T) {
 		})
 }
 
-// TestObsoleteProcessOfAnotherProgram is removed when it has stopped, also if the file, which was read since, wants it.
+// TestObsoleteProcessOfAnotherProgram checks that an obsolete process is removed when it stops, even if the
+// reread configuration defines it.
 func TestObsoleteProcessOfAnotherProgram(t *testing.T) {
 	several := []string{"process_name=%(program_name)s_%(process_num)d", "startsecs=0", "numprocs=2"}
 	inWorldOfFile(t, section("p", "run", several...)+section("q", "run", several...),

@@ -8,13 +8,15 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/child"
 )
 
-// The schedule of a job under QUORUM belongs to the cluster, so a user's stop or start on one node applies to all.
+// The cluster owns the schedule of a job (a process with a schedule) that has the QUORUM strategy. A user's
+// stop or start on one node therefore applies to all nodes.
 
-// sharing returns an operation that also applies a user's start or stop of a job under QUORUM to the cluster.
-func (s *Supervisor) sharing(run bool, op operation) operation {
-	return func(ctx context.Context, m *managed) (rest, error) {
+// withClusterSchedule wraps a start or stop operation, so that for a QUORUM job it also resumes or stops the
+// schedule on all nodes.
+func (s *Supervisor) withClusterSchedule(run bool, op operation) operation {
+	return func(ctx context.Context, m *proc) (waitFunc, error) {
 		finish, err := op(ctx, m)
-		if refused(err) {
+		if isRejected(err) {
 			return finish, err
 		}
 		if failure := s.shareSchedules(ctx, run, m); failure != nil {
@@ -24,22 +26,24 @@ func (s *Supervisor) sharing(run bool, op operation) operation {
 	}
 }
 
-// shareSchedules resumes or stops, in the whole cluster, those of the processes that are jobs under QUORUM.
-func (s *Supervisor) shareSchedules(ctx context.Context, run bool, list ...*managed) error {
+// shareSchedules resumes or stops the schedules of the QUORUM jobs in list on all nodes of the cluster.
+func (s *Supervisor) shareSchedules(ctx context.Context, run bool, list ...*proc) error {
 	jobs := s.clusterJobs(list)
 	if len(jobs) == 0 || child.IsForCluster(ctx) {
 		return nil
 	}
-	s.jobs.forget(jobs...) // A stop in the node's own file would outlast a start on another node.
-	if run || restartOf(ctx) != nil {
+	// A stop that stayed in this node's state file would override a later start on another node.
+	s.jobs.clearStops(jobs...)
+	if run || pendingRestart(ctx) != nil {
 		s.deps.Leases.ResumeJobs(namespecsOf(jobs))
 		return nil
 	}
 	return s.deps.Leases.StopJobs(ctx, namespecsOf(jobs))
 }
 
-// clusterJobs returns the jobs under QUORUM in a list. It leaves out disabled ones, because that concerns one node.
-func (s *Supervisor) clusterJobs(list []*managed) (jobs []*managed) {
+// clusterJobs returns the QUORUM jobs in list. It skips disabled jobs, because disabling applies to one node
+// only.
+func (s *Supervisor) clusterJobs(list []*proc) (jobs []*proc) {
 	if s.deps.Leases == nil {
 		return nil
 	}
@@ -51,8 +55,8 @@ func (s *Supervisor) clusterJobs(list []*managed) (jobs []*managed) {
 	return jobs
 }
 
-// failClusterJobs gives the results of the jobs under QUORUM in a list an error.
-func (s *Supervisor) failClusterJobs(results []Result, list []*managed, err error) {
+// failClusterJobs sets err in the results that belong to the QUORUM jobs in list.
+func (s *Supervisor) failClusterJobs(results []Result, list []*proc, err error) {
 	names := namespecsOf(s.clusterJobs(list))
 	for i, r := range results {
 		if slices.Contains(names, process.Namespec{Group: r.Group, Process: r.Name}) {
@@ -63,13 +67,13 @@ func (s *Supervisor) failClusterJobs(results []Result, list []*managed, err erro
 
 // resumeRemovedJobs withdraws the stops that this node has requested for jobs that it has removed. Supervisor's client
 // stops a group before it removes or replaces it, and that must not end the job on the other nodes.
-func (s *Supervisor) resumeRemovedJobs(list []*managed) {
+func (s *Supervisor) resumeRemovedJobs(list []*proc) {
 	if jobs := s.clusterJobs(list); len(jobs) > 0 {
 		s.deps.Leases.WithdrawStops(namespecsOf(jobs))
 	}
 }
 
-func namespecsOf(list []*managed) []process.Namespec {
+func namespecsOf(list []*proc) []process.Namespec {
 	names := make([]process.Namespec, len(list))
 	for i, m := range list {
 		names[i] = m.namespec()

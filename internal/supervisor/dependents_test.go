@@ -16,7 +16,7 @@ func dependingOn(needs ...process.Need) func(*process.Spec) {
 	return func(s *process.Spec) { s.Needs = needs }
 }
 
-// TestRemovalIsNotUndoneByJob checks that a job does not start its dependency while an update removes that.
+// TestRemovalIsNotUndoneByJob checks that a job does not start a dependency that an update is removing.
 func TestRemovalIsNotUndoneByJob(t *testing.T) {
 	report := job("report", "exit 0 0.1", "@every 2s")
 	report.Specs[0].Needs = []process.Need{{Name: "db"}}
@@ -25,7 +25,7 @@ func TestRemovalIsNotUndoneByJob(t *testing.T) {
 		w.Start()
 		time.Sleep(3 * time.Second)
 		w.spawner.take()
-		w.loaded.Store(load(&config.Config{}))
+		w.loaded.Store(newLoadedConfig(&config.Config{}))
 		if err := w.UpdateGroup(t.Context(), "old", func() {}); err != nil {
 			t.Error(err)
 		}
@@ -38,7 +38,7 @@ func TestRemovalIsNotUndoneByJob(t *testing.T) {
 
 // TestStartWithFlappingDependencies checks that a client gets an answer if the dependencies are never up together.
 func TestStartWithFlappingDependencies(t *testing.T) {
-	// Each of the two is RUNNING for a tenth of a second, and never at the same time as the other.
+	// Each dependency is RUNNING for a tenth of a second, and never at the same time as the other.
 	groups := []config.Group{
 		program("db", "exit 1 4.1", startSecs(4), manual),
 		program("cache", "exit 1 4.1", startSecs(4), manual),

@@ -12,49 +12,58 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/event"
 )
 
-// dispatcher decides which listener of a pool works on which event, by Supervisor's rules: events go out in order, each to
-// the first listener that is RUNNING and READY; an event that was not processed goes to the head of the buffer; a full buffer
-// loses its oldest event. Other than with Supervisor, who has refused an event twice in a row is not asked again at once. It belongs to one
-// goroutine and waits for nothing.
+// dispatcher assigns events to the event listeners of one pool, following Supervisor's rules. Events are sent
+// in order, each to the first listener that is RUNNING and READY. An event that was not processed returns to
+// the front of the buffer. A full buffer drops its oldest event. Unlike in Supervisor, a listener that rejects
+// events twice in a row gets the next event only after a backoff.
+//
+// A dispatcher never blocks. It is not safe for concurrent use; pool.mu guards it.
 type dispatcher struct {
 	server, pool string
-	size         int // of the buffer, buffer_size
+	size         int // size is the capacity of the buffer (option buffer_size).
 	log          *slog.Logger
-	results      func(text string)                      // gets the results of a relay (see event.NewRelay); nil when they are answers
-	after        func(pause time.Duration, wake func()) // has wake called when the pause is over
+	// results receives the text of each result if the pool has a result handler that prints (see
+	// event.NewRelay). It is nil for an ordinary pool, whose results only acknowledge events.
+	results func(text string)
+	// after schedules a call of wake once the pause has elapsed.
+	after func(pause time.Duration, wake func())
 
-	members  []*member
-	buffer   backlog
-	serial   uint64 // of the next event in the pool
-	missed   uint64 // events that the bus has dropped before the pool could take them
-	overflow overflow
-	paused   bool // another image of the daemon goes on
+	members []*member
+	buffer  backlog
+	// serial is the pool serial number of the next event.
+	serial uint64
+	// missed counts the events that the bus dropped before they reached the pool.
+	missed   uint64
+	overflow overflowLimiter
+	// paused stops the delivery of events while the daemon prepares an in-place upgrade.
+	paused bool
 
-	// for those who only look, and never wait:
-	queued  atomic.Int64  // length of the buffer
-	dropped atomic.Uint64 // events lost, be it by the bus or by the buffer
+	// These counters are atomic, so that status queries can read them without a lock.
+	queued  atomic.Int64  // queued is the number of events in the buffer.
+	dropped atomic.Uint64 // dropped counts the events that the bus or the buffer has discarded.
 }
 
-// pooled is an event with its two serials.
-type pooled struct {
+// poolEvent is an event with its global serial number and its serial number within the pool.
+type poolEvent struct {
 	serial, poolSerial uint64
 	event              event.Event
 }
 
-// backlog is a queue of events that wait. What it costs to take one does not depend on how many there are.
+// backlog is a FIFO queue of undelivered events. Removing the first event takes amortized constant time.
 type backlog struct {
-	events []pooled
-	head   int // those before it have gone
+	events []poolEvent
+	head   int // head is the index of the first event that is still queued.
 }
 
-func (b *backlog) len() int      { return len(b.events) - b.head }
-func (b *backlog) first() pooled { return b.events[b.head] }
-func (b *backlog) push(p pooled) { b.events = append(b.events, p) }
+func (b *backlog) len() int         { return len(b.events) - b.head }
+func (b *backlog) first() poolEvent { return b.events[b.head] }
+func (b *backlog) push(p poolEvent) { b.events = append(b.events, p) }
 
 func (b *backlog) pop() {
-	b.events[b.head] = pooled{}
+	b.events[b.head] = poolEvent{}
 	b.head++
-	if b.head > len(b.events)/2 { // what is moved was paid for by as many pops
+	// Compacting only when half of the slice is unused keeps the amortized cost of pop constant.
+	if b.head > len(b.events)/2 {
 		n := copy(b.events, b.events[b.head:])
 		clear(b.events[n:])
 		b.events = b.events[:n]
@@ -62,8 +71,8 @@ func (b *backlog) pop() {
 	}
 }
 
-// putBack puts an event before all others.
-func (b *backlog) putBack(p pooled) {
+// putBack inserts an event at the front of the queue.
+func (b *backlog) putBack(p poolEvent) {
 	if b.head == 0 {
 		b.events = slices.Insert(b.events, 0, p)
 		return
@@ -75,55 +84,57 @@ func (b *backlog) putBack(p pooled) {
 // member is one listener process of the pool.
 type member struct {
 	name string
-	// write sends bytes to the stdin of the child of that pid without waiting for it. When that goes wrong, undelivered is to be called
-	// with the same talk.
-	write func(pid int, data []byte, talk *event.Listener)
+	// write sends data to the stdin of the child with the given pid, without blocking. If the write fails, it
+	// must arrange a call of handleWriteFailure with the same protocol value.
+	write func(pid int, data []byte, protocol *event.Listener)
 
-	// of the present child:
-	talk    *event.Listener
-	pid     int // 0 unless it is RUNNING
-	deaf    bool
-	spoke   bool      // it has been READY, so it is a listener indeed
-	working *pooled   // the event it was sent last, until it answers
-	asked   time.Time // when that was
-	refused int       // events in a row
-	rests   time.Time // until when it is not asked again
+	// The remaining fields describe the listener's current child process and are reset at each start.
+	protocol     *event.Listener
+	pid          int // pid is 0 unless the listener is RUNNING.
+	writeFailed  bool
+	wasReady     bool       // wasReady is true once the child has reported READY.
+	inFlight     *poolEvent // inFlight is the event that awaits a result, or nil.
+	sentAt       time.Time  // sentAt is the time at which inFlight was sent.
+	rejections   int        // rejections counts consecutively rejected events.
+	backoffUntil time.Time  // The listener gets no events before backoffUntil.
 }
 
-// The pauses of a listener that refuses events: the first is asked for again at once, then it doubles up to the last.
-const firstRest, lastRest = 100 * time.Millisecond, 5 * time.Second
+// These constants bound the backoff for a listener that rejects events. The first rejection is retried at once.
+// After that, the delay doubles from the minimum up to the maximum.
+const minRejectBackoff, maxRejectBackoff = 100 * time.Millisecond, 5 * time.Second
 
-// free reports whether the listener can be sent an event.
-func (m *member) free(now time.Time) bool {
-	return m.pid != 0 && !m.deaf && m.talk.State() == event.ListenerReady && !now.Before(m.rests)
+// isAvailable reports whether the listener can be sent an event.
+func (m *member) isAvailable(now time.Time) bool {
+	return m.pid != 0 && !m.writeFailed && m.protocol.State() == event.ListenerReady && !now.Before(m.backoffUntil)
 }
 
-// hears reports whether the listener goes on to take events: it is neither stuck nor one that refuses them.
-func (m *member) hears(now time.Time) bool {
-	return m.pid != 0 && !m.deaf && m.spoke && m.talk.State() != event.ListenerUnknown && m.rests.IsZero() &&
-		(m.working == nil || now.Sub(m.asked) < answerTime)
+// isResponsive reports whether the listener is processing events, as opposed to hanging or rejecting them.
+func (m *member) isResponsive(now time.Time) bool {
+	return m.pid != 0 && !m.writeFailed && m.wasReady && m.protocol.State() != event.ListenerUnknown &&
+		m.backoffUntil.IsZero() &&
+		(m.inFlight == nil || now.Sub(m.sentAt) < listenerTimeout)
 }
 
 // accept buffers an event from the bus.
 func (d *dispatcher) accept(n event.Notice) {
 	if n.Lost > d.missed {
-		d.tellOverflow(n.Lost - d.missed)
+		d.logOverflow(n.Lost - d.missed)
 		d.dropped.Add(n.Lost - d.missed)
 		d.missed = n.Lost
 	}
 	d.makeRoom()
-	d.buffer.push(pooled{serial: n.Serial, poolSerial: d.serial, event: n.Event})
+	d.buffer.push(poolEvent{serial: n.Serial, poolSerial: d.serial, event: n.Event})
 	d.serial++
 	d.dispatch()
 }
 
-// rebuffer puts an event that was not processed before all others.
+// rebuffer returns the listener's unprocessed event, if any, to the front of the buffer.
 func (d *dispatcher) rebuffer(m *member) {
-	p := m.working
+	p := m.inFlight
 	if p == nil {
 		return
 	}
-	m.working = nil
+	m.inFlight = nil
 	d.debug("rebuffering event %d for pool %s (buf size=%d, max=%d)", p.serial, d.pool, d.buffer.len(), d.size)
 	d.makeRoom()
 	d.buffer.putBack(*p)
@@ -134,7 +145,7 @@ func (d *dispatcher) makeRoom() {
 	if d.buffer.len() < d.size || d.buffer.len() == 0 {
 		return
 	}
-	if d.overflow.shouldReport(time.Now(), d.tellOverflow) {
+	if d.overflow.shouldReport(time.Now(), d.logOverflow) {
 		d.log.Error(fmt.Sprintf("pool %s event buffer overflowed, discarding event %d", d.pool,
 			d.buffer.first().serial))
 	}
@@ -142,95 +153,96 @@ func (d *dispatcher) makeRoom() {
 	d.dropped.Add(1)
 }
 
-func (d *dispatcher) tellOverflow(events uint64) {
+func (d *dispatcher) logOverflow(events uint64) {
 	d.log.Error(fmt.Sprintf("pool %s event buffer overflowed, discarding %d events", d.pool, events))
 }
 
-// overflow keeps a buffer that is full for long from filling the log, too: of the events that are lost within a second the first are told one
-// by one, the others as a number.
-type overflow struct {
-	since  time.Time
-	told   int
-	silent uint64
+// overflowLimiter rate-limits the log lines about a full event buffer. Within each second, the first
+// maxOverflowReports dropped events are logged individually and the rest as one count.
+type overflowLimiter struct {
+	since      time.Time
+	reported   int
+	suppressed uint64
 }
 
-const maxTold = 20
+const maxOverflowReports = 20
 
-// shouldReport reports whether the next lost event is to be told; sum is called with the number of those that were not, when their second is over.
-func (o *overflow) shouldReport(now time.Time, sum func(uint64)) bool {
+// shouldReport reports whether the next dropped event gets its own log line. When a second has elapsed, it
+// calls sum with the number of suppressed lines.
+func (o *overflowLimiter) shouldReport(now time.Time, sum func(uint64)) bool {
 	if now.Sub(o.since) >= time.Second {
-		o.end(sum)
+		o.flush(sum)
 		o.since = now
-		o.told = 0
+		o.reported = 0
 	}
-	o.told++
-	if o.told > maxTold {
-		o.silent++
+	o.reported++
+	if o.reported > maxOverflowReports {
+		o.suppressed++
 		return false
 	}
 	return true
 }
 
-func (o *overflow) end(sum func(uint64)) {
-	if o.silent > 0 {
-		sum(o.silent)
-		o.silent = 0
+func (o *overflowLimiter) flush(sum func(uint64)) {
+	if o.suppressed > 0 {
+		sum(o.suppressed)
+		o.suppressed = 0
 	}
 }
 
-// debug writes a line that is made only for those who want to read it.
+// debug logs a message at debug level. It skips the formatting if that level is disabled.
 func (d *dispatcher) debug(format string, args ...any) {
 	if d.log.Enabled(context.Background(), slog.LevelDebug) {
 		d.log.Debug(fmt.Sprintf(format, args...))
 	}
 }
 
-// changed takes note of a new state of a listener process, and of its child.
-func (d *dispatcher) changed(m *member, state process.State, pid int) {
+// handleStateChange records the new state and pid of a listener process.
+func (d *dispatcher) handleStateChange(m *member, state process.State, pid int) {
 	m.pid = 0
 	switch {
 	case state == process.Running:
 		m.pid = pid
 	case state == process.Starting:
-		*m = member{name: m.name, write: m.write, talk: d.newTalk()}
-	case state.IsStopped() || state == process.Backoff: // its child is gone
+		*m = member{name: m.name, write: m.write, protocol: d.newProtocol()}
+	case state.IsStopped() || state == process.Backoff: // The child process has exited.
 		d.rebuffer(m)
 	}
 	d.dispatch()
 }
 
-func (d *dispatcher) newTalk() *event.Listener {
+func (d *dispatcher) newProtocol() *event.Listener {
 	if d.results != nil {
 		return event.NewRelay()
 	}
 	return event.NewListener()
 }
 
-// output takes what a listener process wrote to its stdout.
-func (d *dispatcher) output(m *member, data []byte) {
-	for _, r := range m.talk.Feed(data) {
-		d.react(m, r)
+// handleOutput parses the data that a listener process wrote to its stdout.
+func (d *dispatcher) handleOutput(m *member, data []byte) {
+	for _, r := range m.protocol.Feed(data) {
+		d.handleReaction(m, r)
 	}
 	d.dispatch()
 }
 
-func (d *dispatcher) react(m *member, r event.Reaction) {
+func (d *dispatcher) handleReaction(m *member, r event.Reaction) {
 	switch r.Outcome {
 	case event.Processed:
 		d.debug("%s: event was processed", m.name)
-		m.refused = 0
-		m.rests = time.Time{}
+		m.rejections = 0
+		m.backoffUntil = time.Time{}
 		if d.results != nil {
 			d.results(r.Text)
 		}
 	case event.Rejected:
 		d.log.Warn(m.name + ": event was rejected")
-		d.rest(m)
+		d.backOff(m)
 	case event.BadResult:
 		d.log.Warn(fmt.Sprintf("%s: bad result line: '%s'", m.name, r.Line))
 	}
 	d.debug("%s: %s -> %s", m.name, r.From, r.To)
-	m.spoke = m.spoke || r.To == event.ListenerReady
+	m.wasReady = m.wasReady || r.To == event.ListenerReady
 	if r.To == event.ListenerUnknown {
 		d.log.Warn(m.name + ": has entered the UNKNOWN state and will no longer receive events, " +
 			"this usually indicates the process violated the eventlistener protocol")
@@ -238,35 +250,37 @@ func (d *dispatcher) react(m *member, r event.Reaction) {
 	if r.Outcome == event.Rejected || r.Outcome == event.BadResult {
 		d.rebuffer(m)
 	}
-	m.working = nil
+	m.inFlight = nil
 }
 
-// rest leaves a listener alone that goes on to refuse events. Others may take them meanwhile.
-func (d *dispatcher) rest(m *member) {
-	m.refused++
-	if m.refused == 1 {
+// backOff delays further events to a listener that keeps rejecting them. Other listeners may receive the events
+// in the meantime.
+func (d *dispatcher) backOff(m *member) {
+	m.rejections++
+	if m.rejections == 1 {
 		return
 	}
-	pause := lastRest
-	if doublings := m.refused - 2; doublings < 10 {
-		pause = min(firstRest<<doublings, lastRest)
+	pause := maxRejectBackoff
+	if doublings := m.rejections - 2; doublings < 10 {
+		pause = min(minRejectBackoff<<doublings, maxRejectBackoff)
 	}
-	m.rests = time.Now().Add(pause)
+	m.backoffUntil = time.Now().Add(pause)
 	d.after(pause, d.dispatch)
 }
 
-// undelivered takes note that an event could not be written to the child of that talk; another listener gets it.
-func (d *dispatcher) undelivered(m *member, talk *event.Listener) {
-	if m.talk != talk || m.working == nil {
-		return // the child is gone, and the event was given back
+// handleWriteFailure requeues an event that could not be written to a listener, so that another listener
+// receives it. protocol identifies the child for which the write failed.
+func (d *dispatcher) handleWriteFailure(m *member, protocol *event.Listener) {
+	if m.protocol != protocol || m.inFlight == nil {
+		return // The child has exited, and its event is already requeued.
 	}
-	d.debug("epipe occurred while sending event %d to listener %s", m.working.serial, m.name)
-	m.deaf = true
+	d.debug("epipe occurred while sending event %d to listener %s", m.inFlight.serial, m.name)
+	m.writeFailed = true
 	d.rebuffer(m)
 	d.dispatch()
 }
 
-// remove forgets a listener.
+// remove takes a listener out of the pool and requeues its unprocessed event.
 func (d *dispatcher) remove(m *member) {
 	d.members = slices.DeleteFunc(d.members, func(o *member) bool { return o == m })
 	m.pid = 0
@@ -274,38 +288,39 @@ func (d *dispatcher) remove(m *member) {
 	d.dispatch()
 }
 
-// dispatch sends events as long as there are listeners for them.
+// dispatch sends buffered events until the buffer is empty or no listener is available.
 func (d *dispatcher) dispatch() {
 	for d.buffer.len() > 0 && !d.paused && d.send(d.buffer.first()) {
 		d.buffer.pop()
 	}
 	if d.buffer.len() < d.size {
-		d.overflow.end(d.tellOverflow)
+		d.overflow.flush(d.logOverflow)
 	}
 	d.queued.Store(int64(d.buffer.len()))
 }
 
-// send gives the event to the first listener that takes it.
-func (d *dispatcher) send(p pooled) bool {
+// send writes the event to the first available listener, and reports whether there was one.
+func (d *dispatcher) send(p poolEvent) bool {
 	now := time.Now()
-	i := slices.IndexFunc(d.members, func(m *member) bool { return m.free(now) })
+	i := slices.IndexFunc(d.members, func(m *member) bool { return m.isAvailable(now) })
 	if i < 0 {
 		return false
 	}
 	m := d.members[i]
 	envelope := event.Envelope{Server: d.server, Pool: d.pool, Serial: p.serial, PoolSerial: p.poolSerial}
-	m.talk.Send()
-	m.working = &p
-	m.asked = now
-	m.write(m.pid, envelope.Encode(p.event), m.talk)
+	m.protocol.Send()
+	m.inFlight = &p
+	m.sentAt = now
+	m.write(m.pid, envelope.Encode(p.event), m.protocol)
 	d.debug("event %d sent to listener %s", p.serial, m.name)
 	return true
 }
 
-// settled reports whether all events have been processed, as far as somebody listens.
-func (d *dispatcher) settled() bool {
+// isDrained reports whether all events are processed, or no responsive listener remains to process them.
+func (d *dispatcher) isDrained() bool {
 	now := time.Now()
-	hears := func(m *member) bool { return m.hears(now) }
-	works := func(m *member) bool { return m.hears(now) && m.working != nil }
-	return !slices.ContainsFunc(d.members, works) && (d.buffer.len() == 0 || !slices.ContainsFunc(d.members, hears))
+	isResponsive := func(m *member) bool { return m.isResponsive(now) }
+	isBusy := func(m *member) bool { return m.isResponsive(now) && m.inFlight != nil }
+	return !slices.ContainsFunc(d.members, isBusy) &&
+		(d.buffer.len() == 0 || !slices.ContainsFunc(d.members, isResponsive))
 }

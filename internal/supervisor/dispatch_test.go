@@ -13,13 +13,13 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/event"
 )
 
-// bench is a pool of listeners played by a script; its transcript has what they were sent and what was logged.
+// bench drives a dispatcher with scripted listeners. Its transcript records the sent events and the log lines.
 type bench struct {
 	d          *dispatcher
 	serial     uint64
 	transcript []string
 	logged     bytes.Buffer
-	refused    []func() // what the deaf listener did not take; told at the step "refused"
+	refused    []func() // refused holds the failed writes, which the step "refused" reports.
 }
 
 func newBench(size int, names ...string) *bench {
@@ -31,10 +31,10 @@ func newBench(size int, names ...string) *bench {
 		log:    slog.New(NewActivityHandler(slog.LevelInfo, &b.logged)),
 	}
 	for _, name := range names {
-		m := &member{name: name, talk: event.NewListener()}
-		m.write = func(_ int, data []byte, talk *event.Listener) {
+		m := &member{name: name, protocol: event.NewListener()}
+		m.write = func(_ int, data []byte, protocol *event.Listener) {
 			if m.name == "deaf" {
-				b.refused = append(b.refused, func() { b.d.undelivered(m, talk) })
+				b.refused = append(b.refused, func() { b.d.handleWriteFailure(m, protocol) })
 				return
 			}
 			header, body, _ := strings.Cut(string(data), "\n")
@@ -51,10 +51,11 @@ func newBench(size int, names ...string) *bench {
 	return b
 }
 
-// play runs steps such as "event x", "skip", "a STARTING", "a says READY\n"; it returns the transcript with the log lines.
-func (b *bench) play(t *testing.T, steps ...string) []string {
+// play runs script steps such as "event x", "skip", "a STARTING" and "a says READY\n", and returns the
+// transcript.
+func (b *bench) play(t *testing.T, watch ...string) []string {
 	t.Helper()
-	for _, step := range steps {
+	for _, step := range watch {
 		who, what, _ := strings.Cut(step, " ")
 		switch who {
 		case "event":
@@ -71,14 +72,14 @@ func (b *bench) play(t *testing.T, steps ...string) []string {
 			i := slices.IndexFunc(b.d.members, func(m *member) bool { return m.name == who })
 			m := b.d.members[i]
 			if text, ok := strings.CutPrefix(what, "says "); ok {
-				b.d.output(m, []byte(text))
+				b.d.handleOutput(m, []byte(text))
 				break
 			}
 			state, err := process.ParseState(what)
 			if err != nil {
 				t.Fatal(err)
 			}
-			b.d.changed(m, state, 1)
+			b.d.handleStateChange(m, state, 1)
 		}
 		for line := range strings.Lines(b.logged.String()) {
 			b.transcript = append(b.transcript, strings.TrimSpace(line[24:]))
@@ -184,11 +185,11 @@ func TestDispatcherTellsWhatTheBusDropped(t *testing.T) {
 
 func TestOverflowDoesNotFillTheLog(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var steps []string
+		var watch []string
 		for i := range 30 {
-			steps = append(steps, fmt.Sprint("event ", i))
+			watch = append(watch, fmt.Sprint("event ", i))
 		}
-		got := newBench(3, "a").play(t, append(steps, "a STARTING", "a RUNNING", "a says READY\n")...)
+		got := newBench(3, "a").play(t, append(watch, "a STARTING", "a RUNNING", "a says READY\n")...)
 		want := []string{"ERRO pool ears event buffer overflowed, discarding event 19",
 			"a <- 27 serial:27 poolserial:27",
 			"ERRO pool ears event buffer overflowed, discarding 7 events"}
@@ -198,14 +199,14 @@ func TestOverflowDoesNotFillTheLog(t *testing.T) {
 	})
 }
 
-// The backlog is a queue, however it was filled.
+// TestBacklog checks that the backlog keeps its order under mixed insertions and removals.
 func TestBacklog(t *testing.T) {
 	var b backlog
 	var want []uint64
 	next := uint64(0)
 	for round := range 50 {
 		for range round % 7 * 3 {
-			b.push(pooled{serial: next})
+			b.push(poolEvent{serial: next})
 			want = append(want, next)
 			next++
 		}

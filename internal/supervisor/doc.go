@@ -1,8 +1,31 @@
-// Package supervisor is the local process manager: it owns the groups of a node, starts and stops their processes in
-// Supervisor's order, and tells about all of it on the event bus and in the activity log.
+// Package supervisor is the process manager of one node. It owns the process groups, starts and stops their
+// processes in Supervisor's order, and reports every change on the event bus and in the activity log. Each
+// process is run by an actor from package child; this package coordinates the actors.
 //
-// Guarantees: readers (Processes, Process, Groups, State) never block; they see immutable snapshots. The set of groups is changed by one caller at a time.
-// A change that has begun ends, whatever becomes of its context, and waits for no child but those that killasgroup has just sent SIGKILL. A wait for a
-// child ends when its context does, and then only the waiting ends. The changes of one process reach the bus and the Notify hook in order; those of
-// different processes may come at the same time.
+// Start reading at the type [Supervisor], which documents the invariants and the locking.
+//
+// # Terms
+//
+//   - Supervisor and Supvisors, as products, are the Python programs with which this daemon is compatible.
+//   - A job is a process with a schedule.
+//   - An in-place upgrade replaces the daemon's binary through exec, while the children keep running.
+//   - A leftover is a child that survived a killed daemon. An orphan is a leftover that no configured process
+//     adopts.
+//   - A trial applies a change process by process and checks that the processes stay healthy.
+//
+// # Files
+//
+//   - supervisor.go, groups.go, proc.go: the central types and their construction.
+//   - lifecycle.go, state.go, ticks.go: start and shutdown of the daemon, and TICK events.
+//   - operations.go, list.go, fanout.go, query.go: requests to start, stop, signal and inspect processes.
+//   - change.go, update.go, roll.go, plan.go, numprocs.go: configuration changes.
+//   - dependencies.go: depends_on and restart_with.
+//   - desired.go, jobs.go, clusterjobs.go, resume.go: persisted user requests and schedules.
+//   - trial*.go, stops.go: health-checked changes for roll-outs.
+//   - pool.go, dispatch.go, relay.go: event listener pools.
+//   - activity.go, log.go, lines.go: the daemon's own log.
+//   - logs.go, autolog.go, rotations.go, tap.go: the output of programs.
+//   - socket.go, sockets.go: listening sockets that children inherit.
+//   - saved.go, savedpool.go, handover.go: in-place upgrades.
+//   - leftovers.go, survivors.go: processes that outlive their daemon or their program.
 package supervisor

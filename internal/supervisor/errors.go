@@ -7,8 +7,8 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// Errors of the Supervisor. Those of package child and the refusals of package process are returned as they are, all wrapped
-// with the name of what they are about.
+// The methods of Supervisor return these errors, as well as errors from the packages child and process. All are
+// wrapped with the name of the process or group concerned.
 var (
 	ErrBadName             = errors.New("no such process or group")
 	ErrAlreadyAdded        = errors.New("group is already active")
@@ -17,11 +17,11 @@ var (
 	ErrEnding              = errors.New("the daemon is shutting down")
 )
 
-// ErrNoSchedule refuses to resume a process that is no job.
+// ErrNoSchedule is returned by ResumeJob for a process that has no schedule.
 var ErrNoSchedule = errors.New("it has no schedule")
 
-// NoFileError says that there is no log file to read or to clear.
-type NoFileError struct{ Path string } // "" when none is configured
+// NoFileError reports that there is no log file to read or clear. Path is empty if no file is configured.
+type NoFileError struct{ Path string }
 
 // Error implements error.
 func (e *NoFileError) Error() string {
@@ -31,11 +31,12 @@ func (e *NoFileError) Error() string {
 	return "no log file " + e.Path
 }
 
-// WaitsError says that a start waits for a dependency that will not become ready unless a user acts. The request stays pending.
+// DependencyError reports that a start waits for a dependency that will not become ready unless a user
+// intervenes. The start request stays pending.
 type WaitsError struct {
 	Missing string
-	Names   process.NameList // the dependencies that Missing lists
-	Culprit string           // of that, or further down
+	Names   process.NameList // Names are the dependencies that Missing describes.
+	Culprit string           // BlockedBy is the direct or indirect dependency that blocks the start.
 }
 
 // Error implements error.
@@ -46,13 +47,14 @@ func (e *WaitsError) Error() string {
 	return "it waits for " + e.Missing + ", and that for " + e.Culprit
 }
 
-// Unwrap tells what clients of Supervisor are told.
+// Unwrap returns ErrAbnormalTermination, which is the error that clients of Supervisor expect.
 func (e *WaitsError) Unwrap() error { return ErrAbnormalTermination }
 
-// Result is what became of one process in an operation on many.
+// Result is the outcome for one process of an operation on several processes.
 type Result struct {
 	Group, Name string
-	Err         error // nil when it was done
-	// Resumed is the process if it is a job of which a start has only resumed the schedule. It is nil otherwise.
+	Err         error // Err is nil on success.
+	// Resumed describes the process if it is a job and the start only resumed its schedule. Otherwise it is
+	// nil.
 	Resumed *process.Info
 }

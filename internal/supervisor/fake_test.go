@@ -32,12 +32,12 @@ import (
 // It keeps a transcript of spawns and signals with their virtual time.
 type fakeSpawner struct {
 	begin   time.Time
-	spawned func() // is told of each child; nil is told nothing
+	spawned func() // spawned, if not nil, is called for each new child.
 
 	mu         sync.Mutex
 	transcript []string
 	children   []*fakeChild
-	heard      []string // what listeners read: "name: eventname payload"
+	heard      []string // heard holds the events that listeners read, as "name: eventname payload".
 }
 
 func (f *fakeSpawner) note(format string, args ...any) {
@@ -73,7 +73,7 @@ func (f *fakeSpawner) Lookup(program string, _ []string) (string, error) {
 	return "/bin/" + program, nil
 }
 
-// Adopt has a child go on that was saved. If it has ended meanwhile, that is told now.
+// Adopt takes over a saved child. If the child has exited in the meantime, the exit is reported at once.
 func (f *fakeSpawner) Adopt(saved child.SavedChild, sink child.Sink) (child.Child, error) {
 	f.mu.Lock()
 	c := f.children[saved.PID-firstPID]
@@ -140,7 +140,7 @@ type fakeChild struct {
 	status syscall.WaitStatus
 	out    []byte
 
-	refused int // events
+	refused int // refused counts the rejected events.
 }
 
 func (c *fakeChild) end(status syscall.WaitStatus) {
@@ -171,7 +171,7 @@ func (c *fakeChild) Kill(sig syscall.Signal, _ bool) error {
 	if gone {
 		return child.ErrGone
 	}
-	if sig == syscall.SIGCONT { // follows each stop signal
+	if sig == syscall.SIGCONT { // SIGCONT accompanies every stop signal and is not recorded.
 		return nil
 	}
 	c.spawner.note("%s %s", unix.SignalName(sig), c.name)

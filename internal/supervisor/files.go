@@ -18,14 +18,16 @@ import (
 	"github.com/supvisors/supvisors/internal/safepath"
 )
 
-// maxPID is the length of the longest pid, with some room.
-const maxPID = 12
+// maxPIDLength is an upper bound for the number of characters in a pid file.
+const maxPIDLength = 12
 
-// WritePIDFile writes the pid of this process and a line feed to path, as supervisord does. A concurrent reader always finds a pid: the file is left alone
-// if it is right, and written over in one go otherwise. Another file in its place would need a folder where the daemon may write.
+// WritePIDFile writes the pid of this process and a newline to path, as supervisord does. A concurrent reader
+// always finds a pid: a correct file is left alone, and any other is overwritten with a single write. The file
+// is not replaced by a rename, because the daemon may lack write permission for the directory.
 func WritePIDFile(path string) error {
 	text := fmt.Appendln(nil, os.Getpid())
-	longer := false // than text, is what is there
+	// longer records whether the existing file is longer than the new text.
+	longer := false
 	if info, err := safepath.Stat(path); err == nil && info.Mode().IsRegular() {
 		longer = info.Size() > int64(len(text))
 		if !longer && startsWith(path, text) {
@@ -35,7 +37,7 @@ func WritePIDFile(path string) error {
 	file, err := safepath.OpenFile(path, os.O_WRONLY|os.O_CREATE|syscall.O_NONBLOCK, 0o644)
 	if err == nil {
 		if longer {
-			_, err = fmt.Fprintf(file, "%-*s", maxPID, text)
+			_, err = fmt.Fprintf(file, "%-*s", maxPIDLength, text)
 			err = errors.Join(err, file.Truncate(int64(len(text))))
 		} else {
 			_, err = file.Write(text)
@@ -60,9 +62,10 @@ func startsWith(path string, text []byte) bool {
 	return err == nil && bytes.Equal(head, text)
 }
 
-// ClearChildLogs removes the log files that AUTO gave to children of a daemon of that identifier, with their backups. Those of other users stay, except for
-// the owners that log_owner names: with default options, all daemons of a host share the folder for temporary files. It returns what could not be removed,
-// if anything.
+// ClearChildLogs removes the AUTO log files, and their backups, that a daemon with the given identifier created
+// in dir. It removes only files that belong to the current user or to one of owners (see LogOwners), because by
+// default all daemons of a host share the temporary directory. It returns an error for each file that it could
+// not remove.
 func ClearChildLogs(dir, identifier string, owners ...int) []error {
 	auto := regexp.MustCompile(`^.+?---` + regexp.QuoteMeta(identifier) + `-\S+\.log\.?\d{0,4}`)
 	owners = append(owners, os.Geteuid())
@@ -82,7 +85,7 @@ func ClearChildLogs(dir, identifier string, owners ...int) []error {
 	return failed
 }
 
-// ownerOf returns the user of a file, -1 if it is gone.
+// ownerOf returns the uid of a file's owner, or -1 if the file has disappeared.
 func ownerOf(e fs.DirEntry) int {
 	info, err := e.Info()
 	if err != nil {
@@ -91,11 +94,11 @@ func ownerOf(e fs.DirEntry) int {
 	return int(info.Sys().(*syscall.Stat_t).Uid)
 }
 
-// LogOwners returns the users to whom log_owner gives logs.
+// LogOwners returns the uids that the log_owner options of the configuration name.
 func LogOwners(cfg *config.Config) (users []int) {
 	for _, g := range cfg.Groups {
 		for _, spec := range g.Specs {
-			if owner := spec.Stdout.Owner; owner != nil { // both streams have the same
+			if owner := spec.Stdout.Owner; owner != nil { // Stdout and stderr always have the same owner.
 				users = append(users, owner.UID)
 			}
 		}
@@ -103,14 +106,16 @@ func LogOwners(cfg *config.Config) (users []int) {
 	return users
 }
 
-// TendPIDFile keeps the pid file young, and writes it again if it is gone, which it reports.
+// MaintainPIDFile refreshes the modification time of the pid file, so that cleaners of temporary files keep it.
+// If the file has been removed, it writes the file again and returns true.
 func TendPIDFile(path string) (again bool) {
 	if path == "" {
 		return false
 	}
 	info, err := os.Stat(path)
 	if err == nil && info.Mode().IsRegular() && time.Since(info.ModTime()) > listener.Youth {
-		_ = safepath.Touch(path, time.Now()) // without it, the worst is that the file is removed and written again
+		// If this fails, a cleaner may remove the file, and a later call recreates it.
+		_ = safepath.Touch(path, time.Now())
 	}
 	return errors.Is(err, fs.ErrNotExist) && WritePIDFile(path) == nil
 }

@@ -13,7 +13,8 @@ import (
 
 func TestWritePIDFile(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "d.pid")
-	for _, before := range []string{"", "1\n", "12345678901\n", "not a pid at all\n"} { // a killed daemon has left it
+	// Each value simulates a pid file that a killed daemon left behind.
+	for _, before := range []string{"", "1\n", "12345678901\n", "not a pid at all\n"} {
 		if err := errors.Join(os.WriteFile(path, []byte(before), 0o600), WritePIDFile(path)); err != nil {
 			t.Fatal(err)
 		}
@@ -34,7 +35,7 @@ func TestWritePIDFile(t *testing.T) {
 
 func TestAutoLogsAreFoundByTheCleaner(t *testing.T) {
 	dir := t.TempDir()
-	file, err := autoLog(dir, "p_00", "stdout", "my.id")
+	file, err := createAutoLog(dir, "p_00", "stdout", "my.id")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -60,12 +61,13 @@ func TestAutoLogsAreFoundByTheCleaner(t *testing.T) {
 	if !slices.Equal(left, keep) {
 		t.Errorf("left %v, want %v", left, keep)
 	}
-	if file, err := autoLog(filepath.Join(dir, "none"), "p", "stdout", "id"); err == nil {
+	if file, err := createAutoLog(filepath.Join(dir, "none"), "p", "stdout", "id"); err == nil {
 		t.Errorf("created %s without its folder", file.Name())
 	}
 }
 
-// TestLogsOfOthers: with default options, the daemons of all users have their logs in one folder, under the same names.
+// TestLogsOfOthers checks the cleanup of AUTO logs that belong to another user. By default, the daemons of all
+// users share one log directory and naming scheme.
 func TestLogsOfOthers(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "p-stdout---supervisor-x.log")
 	if err := os.WriteFile(path, nil, 0o600); err != nil {

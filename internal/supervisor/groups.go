@@ -14,50 +14,72 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/filewatch"
 )
 
-// managed is one process with what it is run by.
-type managed struct {
+// proc is one configured process on this node: its actor plus the state that the Supervisor keeps about it. The
+// atomic fields may be used from any goroutine, and Supervisor.mu guards obsolete. The other fields are set
+// once, by newProc.
+type proc struct {
 	*child.Actor
-	spec          *process.Spec   // as configured
-	running       *process.Spec   // as run: with the paths of log files called AUTO
-	resident      atomic.Int64    // bytes at the last look of memory_restart
-	tooLarge      atomic.Uint64   // how often it was restarted for them
-	files         *filewatch.Task // nil unless it has restart_on_change
-	member        *member         // nil unless it is an event listener
-	aside         atomic.Bool     // its actor does not answer, and the end of the daemon does not wait for it
-	resumes       bool            // it was made with a child, and goes on with Start
-	planned       bool            // its schedule was shown by the image before, and begins with Start
-	due           atomic.Pointer[due]
-	gone          atomic.Bool  // what users want of its name is for another one, see dismiss
-	stopRequested atomic.Bool  // a user or the cluster has stopped it, and it has not started since
-	isService     atomic.Bool  // a Trial has expected it to stay RUNNING, so even an expected exit is a failure
-	retiring      atomic.Int32 // how many updates are stopping it; meanwhile it is not started as a dependency
+	// spec is the process as it is configured.
+	spec *process.Spec
+	// effectiveSpec is spec with the log name AUTO replaced by real file paths.
+	effectiveSpec *process.Spec
+	// resident is the memory use in bytes at the last memory_restart check.
+	resident atomic.Int64
+	// memoryRestarts counts the restarts caused by memory_restart.
+	memoryRestarts atomic.Uint64
+	// files watches the files of restart_on_change. It is nil if that option is not set.
+	files *filewatch.Task
+	// member is the process's entry in its event listener pool, or nil if it is not a listener.
+	member *member
+	// bypassed is set when Shutdown finds the actor unresponsive and stops the child without it.
+	bypassed atomic.Bool
+	// isRestored is true if the actor was created from saved or leftover state. Such an actor stays paused
+	// until Supervisor.Start.
+	isRestored bool
+	// hasPlannedSchedule is true if the schedule was planned but not yet started before an in-place upgrade.
+	// Supervisor.Start then starts the schedule.
+	hasPlannedSchedule bool
+	// pendingStart is a start that has been decided but not yet carried out, or nil.
+	pendingStart atomic.Pointer[pendingStart]
+	// isRemoved is set when the process leaves its group, so that a late request cannot change the desired
+	// state of a new process with the same name.
+	isRemoved atomic.Bool
+	// stopRequested is true if a user or the cluster has stopped the process and it has not started since.
+	stopRequested atomic.Bool
+	// isService is true if a Trial expected the process to stay RUNNING, so that even an expected exit is a
+	// failure.
+	isService atomic.Bool
+	// retiring counts the updates that are stopping the process. While it is positive, the process is not
+	// started as a dependency.
+	retiring      atomic.Int32
 	groupPriority int
-	obsolete      bool // to be removed from its group when it has stopped; of Supervisor.mu
+	// obsolete marks a process that is to be removed from its group as soon as it has stopped.
+	obsolete bool
 }
 
-func (m *managed) namespec() process.Namespec {
+func (m *proc) namespec() process.Namespec {
 	return m.spec.Namespec()
 }
 
 // group is one active group. It is immutable: a group whose processes change is replaced.
 type group struct {
 	config     config.Group
-	procs      []*managed   // in order of the configuration
-	byPriority []*managed   // equal ones in order of the configuration
-	byName     []*managed   // for find
-	pool       *pool        // nil unless the group is an event listener pool
-	socket     child.Socket // nil unless the group is one of FastCGI programs
-	place      int          // in the order in which groups became active
+	procs      []*proc      // procs is in configuration order.
+	byPriority []*proc      // Processes of equal priority keep their configuration order.
+	byName     []*proc      // byName is sorted for the binary search in find.
+	pool       *pool        // pool is nil unless the group is an event listener pool.
+	socket     child.Socket // socket is nil unless the group is a FastCGI program.
+	sequence   int          // sequence orders the groups by their time of activation.
 }
 
-// withProcs returns the group with other processes, given in order of the configuration.
-func (g *group) withProcs(procs []*managed) *group {
+// withProcs returns a copy of the group that has the given processes, which must be in configuration order.
+func (g *group) withProcs(procs []*proc) *group {
 	n := *g
 	n.procs, n.byPriority, n.byName = procs, slices.Clone(procs), slices.Clone(procs)
-	slices.SortStableFunc(n.byPriority, func(a, b *managed) int {
+	slices.SortStableFunc(n.byPriority, func(a, b *proc) int {
 		return cmp.Compare(a.spec.Priority, b.spec.Priority)
 	})
-	slices.SortFunc(n.byName, func(a, b *managed) int { return strings.Compare(a.spec.Name, b.spec.Name) })
+	slices.SortFunc(n.byName, func(a, b *proc) int { return strings.Compare(a.spec.Name, b.spec.Name) })
 	n.config.Specs = make([]*process.Spec, len(procs))
 	for i, m := range procs {
 		n.config.Specs[i] = m.spec
@@ -65,44 +87,47 @@ func (g *group) withProcs(procs []*managed) *group {
 	return &n
 }
 
-// without returns the group without one of its processes.
-func (g *group) without(m *managed) *group {
-	return g.withProcs(slices.DeleteFunc(slices.Clone(g.procs), func(o *managed) bool { return o == m }))
+// without returns a copy of the group that lacks the process m.
+func (g *group) without(m *proc) *group {
+	return g.withProcs(slices.DeleteFunc(slices.Clone(g.procs), func(o *proc) bool { return o == m }))
 }
 
-// groups is the immutable set of all active groups. A change replaces it and costs about the same however many there are, so that an update
-// may add thousands one by one; the lists of all are made when somebody asks for them.
-type groups struct {
-	buckets [buckets][]*group // by the hash of their name
-	next    int               // place of the next group
-	lists   func() *lists
-	plan    func() *plan
+// groupSet is an immutable set of the active groups. Each change creates a new set and copies only one hash
+// bucket, so that an update can add thousands of groups one by one. The sorted lists and the dependency graph
+// are computed on first use.
+type groupSet struct {
+	buckets [buckets][]*group // The index is a hash of the group name.
+	next    int               // next is the sequence number of the next group to be added.
+	lists   func() *groupLists
+	graph   func() *depGraph
 
-	outdated chan struct{} // closed when another set has replaced this one
+	// outdated is closed when another set replaces this set.
+	outdated chan struct{}
 }
 
-// buckets is how many buckets the set has, of which a change copies one.
+// buckets is the number of hash buckets in a groupSet.
 const buckets = 251
 
-// lists are the orders in which Supervisor goes through the groups.
-type lists struct {
-	added      []*group   // in the order in which they became active
-	byPriority []*group   // equal ones in order of added
-	lexical    []*managed // by group and name
+// groupLists holds the groups and processes of a groupSet in the orders that Supervisor uses.
+type groupLists struct {
+	added      []*group // added is in order of activation.
+	byPriority []*group // Groups of equal priority keep their order of activation.
+	lexical    []*proc  // lexical is sorted by group name, then by process name.
 }
 
-func newGroups() *groups { return (&groups{}).changed() }
+func newGroups() *groupSet { return (&groupSet{}).initCaches() }
 
-// changed completes a new set.
-func (gs *groups) changed() *groups {
+// initCaches gives a new or copied set its own outdated channel and lazily computed values, and returns the
+// set.
+func (gs *groupSet) initCaches() *groupSet {
 	gs.outdated = make(chan struct{})
-	gs.lists = sync.OnceValue(gs.list)
-	gs.plan = sync.OnceValue(func() *plan { return newPlan(gs.lexical()) })
+	gs.lists = sync.OnceValue(gs.buildLists)
+	gs.graph = sync.OnceValue(func() *depGraph { return newDepGraph(gs.lexical()) })
 	return gs
 }
 
-func (gs *groups) list() *lists {
-	l := &lists{}
+func (gs *groupSet) buildLists() *groupLists {
+	l := &groupLists{}
 	for _, bucket := range gs.buckets {
 		l.added = append(l.added, bucket...)
 	}
@@ -111,7 +136,7 @@ func (gs *groups) list() *lists {
 	for _, g := range byName {
 		l.lexical = append(l.lexical, g.byName...)
 	}
-	slices.SortFunc(l.added, func(a, b *group) int { return cmp.Compare(a.place, b.place) })
+	slices.SortFunc(l.added, func(a, b *group) int { return cmp.Compare(a.sequence, b.sequence) })
 	l.byPriority = slices.Clone(l.added)
 	slices.SortStableFunc(l.byPriority, func(a, b *group) int {
 		return cmp.Compare(a.config.Priority, b.config.Priority)
@@ -119,9 +144,9 @@ func (gs *groups) list() *lists {
 	return l
 }
 
-func (gs *groups) added() []*group      { return gs.lists().added }
-func (gs *groups) byPriority() []*group { return gs.lists().byPriority }
-func (gs *groups) lexical() []*managed  { return gs.lists().lexical }
+func (gs *groupSet) added() []*group      { return gs.lists().added }
+func (gs *groupSet) byPriority() []*group { return gs.lists().byPriority }
+func (gs *groupSet) lexical() []*proc     { return gs.lists().lexical }
 
 // bucket returns the index of the bucket that a name belongs to.
 func bucket(name string) int {
@@ -132,42 +157,42 @@ func bucket(name string) int {
 	return h
 }
 
-// with returns the set with other groups added, whose names are new.
-func (gs *groups) with(more ...*group) *groups {
+// with returns a copy of the set with more groups added. Their names must not be in the set yet.
+func (gs *groupSet) with(more ...*group) *groupSet {
 	n := *gs
 	for _, g := range more {
-		g.place = n.next
+		g.sequence = n.next
 		n.next++
 		at := &n.buckets[bucket(g.config.Name)]
 		*at = append(slices.Clip(*at), g)
 	}
-	return n.changed()
+	return n.initCaches()
 }
 
-// replacing returns the set with g in place of the group of its name.
-func (gs *groups) replacing(g *group) *groups {
+// replacing returns a copy of the set in which g replaces the group of the same name.
+func (gs *groupSet) replacing(g *group) *groupSet {
 	n := *gs
 	at := &n.buckets[bucket(g.config.Name)]
 	*at = slices.Clone(*at)
-	(*at)[slices.IndexFunc(*at, g.namesake)] = g
-	return n.changed()
+	(*at)[slices.IndexFunc(*at, g.hasSameName)] = g
+	return n.initCaches()
 }
 
-// without returns the set without the group of that name.
-func (gs *groups) without(g *group) *groups {
+// without returns a copy of the set that lacks the group with the name of g.
+func (gs *groupSet) without(g *group) *groupSet {
 	n := *gs
 	at := &n.buckets[bucket(g.config.Name)]
-	*at = slices.DeleteFunc(slices.Clone(*at), g.namesake)
-	return n.changed()
+	*at = slices.DeleteFunc(slices.Clone(*at), g.hasSameName)
+	return n.initCaches()
 }
 
-func (g *group) namesake(o *group) bool { return o.config.Name == g.config.Name }
+func (g *group) hasSameName(o *group) bool { return o.config.Name == g.config.Name }
 
-// all returns the processes by the priority of their group, then by their own.
-func (gs *groups) all() []*managed { return inOrder(gs.byPriority()) }
+// all returns the processes in start order: by group priority, then by process priority.
+func (gs *groupSet) all() []*proc { return procsByPriority(gs.byPriority()) }
 
-func inOrder(list []*group) []*managed {
-	var all []*managed
+func procsByPriority(list []*group) []*proc {
+	var all []*proc
 	for _, g := range list {
 		all = append(all, g.byPriority...)
 	}
@@ -175,7 +200,7 @@ func inOrder(list []*group) []*managed {
 }
 
 // named returns the group of that name, or nil.
-func (gs *groups) named(name string) *group {
+func (gs *groupSet) named(name string) *group {
 	for _, g := range gs.buckets[bucket(name)] {
 		if g.config.Name == name {
 			return g
@@ -185,7 +210,7 @@ func (gs *groups) named(name string) *group {
 }
 
 // group returns the group of that name, or ErrBadName.
-func (gs *groups) group(name string) (*group, error) {
+func (gs *groupSet) group(name string) (*group, error) {
 	if g := gs.named(name); g != nil {
 		return g, nil
 	}
@@ -193,9 +218,9 @@ func (gs *groups) group(name string) (*group, error) {
 }
 
 // find returns the process of that name, or ErrBadName.
-func (gs *groups) find(ns process.Namespec) (*managed, error) {
+func (gs *groupSet) find(ns process.Namespec) (*proc, error) {
 	if g := gs.named(ns.Group); g != nil {
-		i, found := slices.BinarySearchFunc(g.byName, ns.Process, func(m *managed, name string) int {
+		i, found := slices.BinarySearchFunc(g.byName, ns.Process, func(m *proc, name string) int {
 			return strings.Compare(m.spec.Name, name)
 		})
 		if found {
@@ -205,8 +230,9 @@ func (gs *groups) find(ns process.Namespec) (*managed, error) {
 	return nil, fmt.Errorf("%s: %w", ns, ErrBadName)
 }
 
-// has reports whether m is active. Whoever has waited asks before a change: its group may have gone since, or have another of its name.
-func (gs *groups) has(m *managed) bool {
+// has reports whether m is still an active process. A caller that has waited must check this before a change,
+// because m may have been removed or replaced by a process of the same name.
+func (gs *groupSet) has(m *proc) bool {
 	now, err := gs.find(m.namespec())
 	return err == nil && now == m
 }

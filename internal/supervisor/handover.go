@@ -9,78 +9,85 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/child"
 )
 
-// An upgrade in place may come between two steps of a change: when a process was stopped to be started again, or when some of many processes were started.
-// The processes that are due then are started by the next image of the daemon.
+// An in-place upgrade can interrupt a change that has several steps, such as a restart between its stop and its
+// start, or a start of many processes. The code in this file records the outstanding starts, so that the new
+// binary can carry them out.
 
-// due is a start that is still to come.
-type due struct {
-	cause process.Cause
-	off   atomic.Bool // it will not come
+// pendingStart is a start of a process that has been decided but not yet carried out.
+type pendingStart struct {
+	cause    process.Cause
+	canceled atomic.Bool // canceled is set when the start will not happen.
 }
 
-// isPending reports whether the start will still come. d may be nil.
-func (d *due) isPending() bool { return d != nil && !d.off.Load() }
+// isPending reports whether the start is still expected. d may be nil.
+func (d *pendingStart) isPending() bool { return d != nil && !d.canceled.Load() }
 
-func dueFor(ctx context.Context) *due {
-	kind, why := caller.Reason(ctx)
-	return &due{cause: process.Cause{By: caller.From(ctx), Why: why, Kind: kind}}
+func newPendingStart(ctx context.Context) *pendingStart {
+	kind, reason := caller.Reason(ctx)
+	return &pendingStart{cause: process.Cause{By: caller.From(ctx), Why: reason, Kind: kind}}
 }
 
 type forRestart struct{}
 
-// ForRestart returns a context for stops that starts follow. The caller calls done after the last start, or when it gives up.
+// ForRestart returns a context that marks stops as the first half of a restart. The caller must call done after
+// the last start, or when it gives up.
 func ForRestart(ctx context.Context) (_ context.Context, done func()) {
-	d := dueFor(ctx)
+	d := newPendingStart(ctx)
 	return context.WithValue(ctx, forRestart{}, d), func() {
-		if ctx.Err() != context.Canceled { // else an upgrade may have cut the change short
-			d.off.Store(true)
+		// If ctx was canceled, an upgrade may have interrupted the restart, so the starts stay pending.
+		if ctx.Err() != context.Canceled {
+			d.canceled.Store(true)
 		}
 	}
 }
 
-// restartOf returns the start that follows a stop, nil for none.
-func restartOf(ctx context.Context) *due {
-	d, _ := ctx.Value(forRestart{}).(*due)
+// pendingRestart returns the start that ForRestart stored in ctx, or nil if ctx is not for a restart.
+func pendingRestart(ctx context.Context) *pendingStart {
+	d, _ := ctx.Value(forRestart{}).(*pendingStart)
 	return d
 }
 
-// Yield leaves the starts of many processes to the next image of the daemon from now on, so that their callers get an answer. It comes before an upgrade
-// in place cuts calls short, and Freeze follows.
-func (s *Supervisor) Yield() { s.yields.Store(true) }
+// DeferStarts makes operations that start many processes leave the remaining starts to the new binary, so that
+// their callers still get a response. An in-place upgrade calls it before it cancels running requests and
+// before Freeze.
+func (s *Supervisor) Yield() { s.isHandingOver.Store(true) }
 
-// leaveStart reports whether the next image is to start a process.
-func (s *Supervisor) leaveStart(ctx context.Context, m *managed) bool {
-	if !s.yields.Load() {
+// deferStart records the start of m for the new binary if DeferStarts was called, and reports whether it did
+// so.
+func (s *Supervisor) deferStart(ctx context.Context, m *proc) bool {
+	if !s.isHandingOver.Load() {
 		return false
 	}
-	m.due.Store(dueFor(ctx))
+	m.pendingStart.Store(newPendingStart(ctx))
 	return true
 }
 
-// saveDue returns why the next image has to start a process, nil if it has not.
-func (m *managed) saveDue(saved *child.Saved) *process.Cause {
-	d := m.due.Load()
+// savePendingStart returns the cause of the start that the new binary has to carry out, or nil if there is
+// none.
+func (m *proc) savePendingStart(saved *child.Saved) *process.Cause {
+	d := m.pendingStart.Load()
 	if !d.isPending() || saved.Memory.State.IsRunning() {
 		return nil
 	}
 	return &d.cause
 }
 
-// startDue starts what the image before has left to this one.
-func (s *Supervisor) startDue(all []*managed) {
+// startPending carries out the starts and schedules that were pending when an in-place upgrade began.
+func (s *Supervisor) startPending(all []*proc) {
 	for _, m := range all {
 		if s.State() != Running {
 			return
 		}
-		d := m.due.Load()
-		if d != nil || m.planned {
-			s.schedule(m)
+		d := m.pendingStart.Load()
+		if d != nil || m.hasPlannedSchedule {
+			s.startSchedule(m)
 		}
 		if d != nil {
 			ctx := caller.Because(caller.With(s.work, d.cause.By), d.cause.Kind, d.cause.Why)
-			s.prepare(ctx, m)
-			_ = m.StartNeeded(ctx) // also after its stop, if that goes on; trouble is told by its state
-			m.due.Store(nil)
+			s.startDependencies(ctx, m)
+			// If the process is still stopping, it starts after the stop. A failure shows in the process state.
+			_ = m.StartNeeded(ctx)
+			m.pendingStart.Store(nil)
 		}
 	}
 }

@@ -12,7 +12,8 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// TestUpgradeAmidStarts has an upgrade begin when the first of several processes was started. The others are started by the next image, also by their schedules.
+// TestUpgradeAmidStarts begins an upgrade after the first of several processes has started. The new binary must
+// start the other processes and their schedules.
 func TestUpgradeAmidStarts(t *testing.T) {
 	const idle = "[group:idle]\nprograms=i\n"
 	many := func(options ...string) string {
@@ -80,7 +81,8 @@ func TestUpgradeAmidStarts(t *testing.T) {
 	}
 }
 
-// TestUpgradeAmidRestart has an upgrade come while processes stop that are to be started again. One that somebody stops meanwhile stays down.
+// TestUpgradeAmidRestart upgrades while processes are stopping for a restart. A process that a user stops in
+// the meantime must stay down.
 func TestUpgradeAmidRestart(t *testing.T) {
 	programs := section("a", "linger 5") + section("b", "linger 1") + section("c", "linger 5") + section("d", "run")
 	inWorldOfFile(t, programs, func(t *testing.T, w *world, _ func(string)) {
@@ -92,7 +94,7 @@ func TestUpgradeAmidRestart(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		_ = w.StopProcess(t.Context(), ns("c"), false) // which stops already
+		_ = w.StopProcess(t.Context(), ns("c"), false) // Process c is already stopping for the restart.
 		if err := w.StopProcess(t.Context(), ns("d"), true); err != nil {
 			t.Fatal(err)
 		}
@@ -108,8 +110,8 @@ func TestUpgradeAmidRestart(t *testing.T) {
 	})
 }
 
-// TestUpgradeAmidOverlappingRestarts has a second restart find a process that the first one has stopped. The next image
-// starts that process, but not one that a user had stopped.
+// TestUpgradeAmidOverlappingRestarts restarts a process that an earlier restart has already stopped. The new
+// binary must start that process, but not a process that a user had stopped.
 func TestUpgradeAmidOverlappingRestarts(t *testing.T) {
 	inWorldOfFile(t, section("a", "run")+section("b", "run"), func(t *testing.T, w *world, _ func(string)) {
 		w.Start()
@@ -135,8 +137,8 @@ func TestUpgradeAmidOverlappingRestarts(t *testing.T) {
 	})
 }
 
-// TestRestartTakesOverAutostart stops a process for a restart before its autostart. The process stays down for the
-// restart, and the next image starts it.
+// TestRestartTakesOverAutostart stops a process for a restart before its autostart. The process must stay down
+// until the new binary starts it.
 func TestRestartTakesOverAutostart(t *testing.T) {
 	inWorldOfFile(t, section("a", "run")+section("b", "run"), func(t *testing.T, w *world, _ func(string)) {
 		ctx, done := ForRestart(t.Context())
@@ -154,13 +156,14 @@ func TestRestartTakesOverAutostart(t *testing.T) {
 	})
 }
 
-// TestUpgradeAmidRestartOfJob restarts a job whose schedule had ended. The start by the next image begins the schedule again, as any start by a user.
+// TestUpgradeAmidRestartOfJob restarts a job whose schedule was stopped. The start by the new binary must
+// resume the schedule, like any start by a user.
 func TestUpgradeAmidRestartOfJob(t *testing.T) {
 	programs := section("job", "linger 5", "schedule=@every 1h", "startsecs=0") +
 		section("user", "run", "depends_on=job", "autostart=false")
 	inWorldOfFile(t, programs, func(t *testing.T, w *world, _ func(string)) {
 		memory := &jobKeeper{}
-		w.deps.Jobs, w.jobs.memory = memory, memory
+		w.deps.Jobs, w.jobs.store = memory, memory
 		w.Start()
 		if err := errors.Join(w.StopProcess(t.Context(), ns("job"), true),
 			w.StartProcess(t.Context(), ns("user"), true)); err != nil {

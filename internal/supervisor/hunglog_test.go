@@ -26,7 +26,8 @@ func (d *hungDisk) WriteLog(f *os.File, data []byte) (int, error) {
 	return f.Write(data)
 }
 
-// withHungLog runs f when the program web has written "first" to a log that hangs. f must call thaw.
+// withHungLog calls f after the program web has written "first" to a hanging log. f must call thaw to unblock
+// the log.
 func withHungLog(t *testing.T, f func(t *testing.T, w *world, thaw func() (log string))) {
 	path := filepath.Join(t.TempDir(), "web.log")
 	web := program("web", "cat", func(s *process.Spec) { s.Stdout.File, s.Autorestart = path, process.RestartNever })
@@ -68,11 +69,11 @@ func TestRequestsEndProgramWithHungLog(t *testing.T) {
 			return w.SignalProcess(t.Context(), ns("web"), syscall.SIGKILL)
 		}},
 		"update": {want: "web RUNNING", request: func(t *testing.T, w *world) error {
-			w.loaded.Store(load(&config.Config{Groups: []config.Group{program("web", "run", startSecs(0))}}))
+			w.loaded.Store(newLoadedConfig(&config.Config{Groups: []config.Group{program("web", "run", startSecs(0))}}))
 			return w.UpdateGroup(t.Context(), "web", func() {})
 		}},
 		"roll-out": {want: "web RUNNING", request: func(t *testing.T, w *world) error {
-			w.loaded.Store(load(&config.Config{Groups: []config.Group{program("web", "run")}}))
+			w.loaded.Store(newLoadedConfig(&config.Config{Groups: []config.Group{program("web", "run")}}))
 			trial := w.NewTrial(t.Context(), TrialConfig{})
 			defer trial.Close()
 			trial.Update(func(string) bool { return true })

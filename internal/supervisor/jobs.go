@@ -9,71 +9,76 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// Jobs is what lasts of processes with a schedule between two runs of the daemon, by namespec.
+// Jobs is the state of scheduled processes that persists across daemon restarts, keyed by namespec.
 type Jobs struct {
 	Jobs map[string]Job `json:"jobs"`
 }
 
-// Job is one of them.
+// Job is the persistent state of one scheduled process.
 type Job struct {
-	Stopped  bool      `json:"stopped,omitempty"`  // on request: it has no next run until it is started
-	Due      time.Time `json:"due,omitzero"`       // its next run, with catch_up
-	Schedule string    `json:"schedule,omitempty"` // that Due is of
+	// Stopped is true if a user has stopped the job. The job does not run until it is started again.
+	Stopped bool `json:"stopped,omitempty"`
+	// Due is the time of the next run. It is recorded only for jobs with catch_up.
+	Due time.Time `json:"due,omitzero"`
+	// Schedule is the schedule expression from which Due was computed.
+	Schedule string `json:"schedule,omitempty"`
 }
 
-// JobMemory keeps them.
+// JobStore persists the state of scheduled processes.
 type JobMemory interface {
 	LoadJobs() Jobs
 	SaveJobs(Jobs)
 }
 
-// savePause is the least time between two times that what the schedules do is saved. What users do is saved at once.
-const savePause = time.Second
+// saveInterval is the minimum time between two saves of next-run times. Stops and starts by users are saved at
+// once.
+const saveInterval = time.Second
 
-// jobs are those of the active processes. Without a memory they are forgotten.
+// jobs tracks the state of the active scheduled processes. If store is nil, the state is not persisted.
 type jobs struct {
-	memory JobMemory
+	store JobMemory
 
-	mu      sync.Mutex
-	now     map[string]Job
-	changed bool // since they were saved
-	saving  bool // by a goroutine
+	mu     sync.Mutex
+	byName map[string]Job
+	dirty  bool // dirty is true if byName has unsaved changes.
+	saving bool // saving is true while saveLoop runs.
 
-	writing lock // one at a time
+	// writing serializes the calls of save. It is acquired before mu.
+	writing lock
 }
 
-func recallJobs(memory JobMemory) *jobs {
-	j := &jobs{memory: memory, writing: newLock(), now: map[string]Job{}}
+func loadJobs(memory JobMemory) *jobs {
+	j := &jobs{store: memory, writing: newLock(), byName: map[string]Job{}}
 	if memory != nil {
-		maps.Copy(j.now, memory.LoadJobs().Jobs)
+		maps.Copy(j.byName, memory.LoadJobs().Jobs)
 	}
 	return j
 }
 
-// set replaces one of them. The caller holds mu.
+// set replaces the state of one job. The zero Job deletes the entry. The caller must hold mu.
 func (j *jobs) set(name string, job Job) {
-	if before := j.now[name]; before == job {
+	if before := j.byName[name]; before == job {
 		return
 	}
-	j.changed = j.memory != nil
-	j.now[name] = job
+	j.dirty = j.store != nil
+	j.byName[name] = job
 	if job == (Job{}) {
-		delete(j.now, name)
+		delete(j.byName, name)
 	}
 }
 
 func (j *jobs) get(name string) Job {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	return j.now[name]
+	return j.byName[name]
 }
 
-// stopped notes whether users have stopped processes, or want them to run again.
-func (j *jobs) stopped(stopped bool, list ...*managed) {
+// setStopped records and saves whether a user has stopped the jobs in list.
+func (j *jobs) setStopped(stopped bool, list ...*proc) {
 	j.mu.Lock()
 	for _, m := range list {
 		name := m.namespec().String()
-		if m.spec.Schedule != "" && !m.gone.Load() && j.now[name].Stopped != stopped {
+		if m.spec.Schedule != "" && !m.isRemoved.Load() && j.byName[name].Stopped != stopped {
 			j.set(name, Job{Stopped: stopped})
 		}
 	}
@@ -81,11 +86,11 @@ func (j *jobs) stopped(stopped bool, list ...*managed) {
 	j.save()
 }
 
-// forget has the schedules of processes hold again that somebody has stopped.
-func (j *jobs) forget(list ...*managed) {
+// clearStops removes the recorded stops of the jobs in list, so that their schedules apply again.
+func (j *jobs) clearStops(list ...*proc) {
 	j.mu.Lock()
 	for _, m := range list {
-		if name := m.namespec().String(); j.now[name].Stopped {
+		if name := m.namespec().String(); j.byName[name].Stopped {
 			j.set(name, Job{})
 		}
 	}
@@ -93,7 +98,8 @@ func (j *jobs) forget(list ...*managed) {
 	j.save()
 }
 
-// firstOpenRun returns the earliest run of a job that a later daemon would have to make up for.
+// firstOpenRun returns the time of the earliest outstanding run of a job. With catch_up, a restarted daemon
+// makes up for that run.
 func firstOpenRun(info process.Info) time.Time {
 	if info.PendingRun != 0 && !info.NextRun.IsZero() {
 		return time.Unix(info.PendingRun, 0)
@@ -101,54 +107,55 @@ func firstOpenRun(info process.Info) time.Time {
 	return info.NextRun
 }
 
-// planned notes when a process with catch_up runs next. It never waits.
-func (j *jobs) planned(ctx context.Context, spec *process.Spec, next time.Time) {
+// recordNextRun records the next run of a job that has catch_up. It saves in the background and never waits for
+// the disk.
+func (j *jobs) recordNextRun(ctx context.Context, spec *process.Spec, next time.Time) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	name := spec.Namespec().String()
 	job := Job{Due: next, Schedule: spec.Schedule}
 	if next.IsZero() {
-		job = Job{Stopped: j.now[name].Stopped}
+		job = Job{Stopped: j.byName[name].Stopped}
 	}
 	j.set(name, job)
-	if j.changed && !j.saving {
+	if j.dirty && !j.saving {
 		j.saving = true
-		go j.follow(ctx)
+		go j.saveLoop(ctx)
 	}
 }
 
-// follow saves what the schedules do until there is nothing left, or ctx ends.
-func (j *jobs) follow(ctx context.Context) {
+// saveLoop saves the job state at most once per saveInterval, until no changes remain or ctx ends.
+func (j *jobs) saveLoop(ctx context.Context) {
 	for going := true; going; {
 		j.save()
 		select {
-		case <-time.After(savePause):
+		case <-time.After(saveInterval):
 		case <-ctx.Done():
 		}
 		j.mu.Lock()
-		going = j.changed && ctx.Err() == nil
+		going = j.dirty && ctx.Err() == nil
 		j.saving = going
 		j.mu.Unlock()
 	}
 }
 
-// save returns when all is saved.
+// save writes any unsaved changes to the store and waits for the write.
 func (j *jobs) save() {
 	j.writing.Lock()
 	defer j.writing.Unlock()
 	j.mu.Lock()
-	changed, now := j.changed, maps.Clone(j.now)
-	j.changed = false
+	changed, now := j.dirty, maps.Clone(j.byName)
+	j.dirty = false
 	j.mu.Unlock()
 	if changed {
-		j.memory.SaveJobs(Jobs{now})
+		j.store.SaveJobs(Jobs{now})
 	}
 }
 
-// drop forgets those whose processes are gone.
+// drop deletes and saves the state of the jobs for which gone returns true.
 func (j *jobs) drop(gone func(name string) bool) {
 	j.mu.Lock()
-	for name := range maps.Clone(j.now) {
+	for name := range maps.Clone(j.byName) {
 		if gone(name) {
 			j.set(name, Job{})
 		}
@@ -157,18 +164,19 @@ func (j *jobs) drop(gone func(name string) bool) {
 	j.save()
 }
 
-// planRuns has a client that asks before the processes are started see when those with a schedule run next. It comes before they can be seen.
-func (s *Supervisor) planRuns(list []*managed) {
+// planRuns computes the next run of each job in list without starting its schedule. It is called before the
+// jobs become visible, so that clients always see a next run.
+func (s *Supervisor) planRuns(list []*proc) {
 	for _, m := range list {
-		if due, holds := s.dueRun(m); holds && !m.resumes {
-			_ = m.PlanSchedule(s.work, due) // an active process answers
+		if due, holds := s.storedNextRun(m); holds && !m.isRestored {
+			_ = m.PlanSchedule(s.work, due) // The call cannot fail, because the actor is not closed.
 		}
 	}
 }
 
-// schedule has a process run by its schedule, if it has one and nobody has stopped it.
-func (s *Supervisor) schedule(m *managed) {
-	if due, holds := s.dueRun(m); holds {
+// startSchedule starts the schedule of a job, unless a user has stopped the job. It ignores other processes.
+func (s *Supervisor) startSchedule(m *proc) {
+	if due, holds := s.storedNextRun(m); holds {
 		_ = m.Schedule(s.work, due)
 	} else if m.spec.Schedule != "" {
 		s.deps.Log.Warn("the schedule of '" + m.spec.Name +
@@ -176,8 +184,9 @@ func (s *Supervisor) schedule(m *managed) {
 	}
 }
 
-// dueRun returns when a daemon before this one would have run a process next, zero when nobody knows, and whether it has a schedule that holds.
-func (s *Supervisor) dueRun(m *managed) (due time.Time, holds bool) {
+// storedNextRun returns the persisted time of a job's next run, or the zero time if it is unknown. holds
+// reports whether the process has a schedule that is not stopped.
+func (s *Supervisor) storedNextRun(m *proc) (due time.Time, holds bool) {
 	kept := s.jobs.get(m.namespec().String())
 	if kept.Schedule == m.spec.Schedule {
 		due = kept.Due
@@ -185,8 +194,8 @@ func (s *Supervisor) dueRun(m *managed) (due time.Time, holds bool) {
 	return due, m.spec.Schedule != "" && !kept.Stopped
 }
 
-// clockSet has the processes with a schedule look at the wall clock, which was set.
-func (s *Supervisor) clockSet() {
+// handleClockChange makes all jobs check their schedules again after the system clock was changed.
+func (s *Supervisor) handleClockChange() {
 	for _, m := range s.current.Load().lexical() {
 		if m.spec.Schedule != "" {
 			m.LookAtClock()

@@ -14,7 +14,7 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/event"
 )
 
-// jobKeeper is the memory of a test.
+// jobKeeper is an in-memory JobStore that counts its saves.
 type jobKeeper struct {
 	Jobs
 	saved int
@@ -36,7 +36,8 @@ func job(name, command, schedule string, change ...func(*process.Spec)) config.G
 
 func catchUp(s *process.Spec) { s.CatchUp = true }
 
-// TestStopBetweenRuns stops jobs that wait for their time, in each way that there is. Nobody waits for an end that has been.
+// TestStopBetweenRuns stops idle jobs through each stop method. No call may wait for a run that has already
+// ended.
 func TestStopBetweenRuns(t *testing.T) {
 	result := func(list []Result, err error) (int, error) { return len(list), err }
 	for name, stop := range map[string]func(context.Context, *world) (int, error){
@@ -71,7 +72,7 @@ func TestStopBetweenRuns(t *testing.T) {
 	}
 }
 
-// TestJobStartsWhatItNeeds: a run by the schedule starts a program that does not run, as one by a user does.
+// TestJobStartsWhatItNeeds checks that a scheduled run starts the job's dependencies, as a manual start does.
 func TestJobStartsWhatItNeeds(t *testing.T) {
 	needs := func(s *process.Spec) { s.Needs = []process.Need{{Name: "db"}} }
 	inWorld(t, []config.Group{program("db", "run", manual), job("a", "exit 0 1", "@every 10s", needs)},
@@ -82,7 +83,8 @@ func TestJobStartsWhatItNeeds(t *testing.T) {
 		})
 }
 
-// TestStartAllBeginsSchedules, also of a job whose schedule was stopped, and that runs because another process needs it.
+// TestStartAllBeginsSchedules checks that StartAll resumes a stopped schedule, even while the job runs as a
+// dependency.
 func TestStartAllBeginsSchedules(t *testing.T) {
 	needs := func(s *process.Spec) { s.Needs, s.Autostart = []process.Need{{Name: "a"}}, false }
 	inWorld(t, []config.Group{job("a", "exit 0 5", "@every 10s"), program("web", "run", needs)},
@@ -101,14 +103,15 @@ func TestStartAllBeginsSchedules(t *testing.T) {
 		})
 }
 
-// TestJobsOfTheNextDaemon does something to one daemon, and looks an hour later at what the next one runs.
+// TestJobsOfTheNextDaemon sends a request to one daemon, and checks which jobs the next daemon runs an hour
+// later.
 func TestJobsOfTheNextDaemon(t *testing.T) {
 	for _, c := range []struct {
 		name   string
 		do     func(context.Context, *world) error
-		next   []config.Group // nil for the same
-		want   string         // runs of the next one within 70 minutes
-		wishes bool           // restore_state
+		next   []config.Group // next is the second daemon's groups, or nil for the same groups.
+		want   string         // want lists the second daemon's runs within 70 minutes.
+		wishes bool           // wishes enables restore_state.
 	}{
 		{"nothing", nil, nil, "caught 0, other 50, caught 60", false},
 		{"a stop", func(ctx context.Context, w *world) error {
@@ -158,7 +161,8 @@ func TestJobsOfTheNextDaemon(t *testing.T) {
 			if c.next != nil {
 				groups = c.next
 			}
-			for name, kept := range memory.Jobs.Jobs { // each world begins at the same time
+			// Every synctest bubble starts at the same time, so the saved times are shifted into the past.
+			for name, kept := range memory.Jobs.Jobs {
 				if !kept.Due.IsZero() {
 					kept.Due = kept.Due.Add(-2 * time.Hour)
 				}
@@ -181,7 +185,8 @@ func TestJobsOfTheNextDaemon(t *testing.T) {
 	}
 }
 
-// TestNextRunBeforeStart: who asks a daemon that has not started its processes yet sees when a job runs next, also one that is to be made up for.
+// TestNextRunBeforeStart checks that clients see the next run of a job before Start, including a run that
+// catch_up will repeat.
 func TestNextRunBeforeStart(t *testing.T) {
 	memory := &jobKeeper{}
 	deps := func(d *Deps) {
@@ -210,7 +215,8 @@ func TestNextRunBeforeStart(t *testing.T) {
 	})
 }
 
-// TestNextRunOfNewProcesses: whoever hears of a process that came by a change sees when it runs next, and it does run then.
+// TestNextRunOfNewProcesses checks that the event for a newly added job already shows its next run, and that
+// the job runs at that time.
 func TestNextRunOfNewProcesses(t *testing.T) {
 	group := func(schedule string, programs ...string) string {
 		text := "[group:g]\nprograms=b," + strings.Join(programs, ",") + "\n" + section("b", "run")
@@ -241,7 +247,7 @@ func TestNextRunOfNewProcesses(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			inWorldOfFile(t, c.before, func(t *testing.T, w *world, configure func(string)) {
 				memory := &jobKeeper{}
-				w.jobs.memory = memory
+				w.jobs.store = memory
 				w.Start()
 				if strings.Contains(c.name, "stopped") {
 					if err := w.StopProcess(t.Context(), ns("g:a0"), true); err != nil {
@@ -283,7 +289,8 @@ func TestNextRunOfNewProcesses(t *testing.T) {
 	}
 }
 
-// TestRarelySaved: only catch_up needs to know when a job runs next, and the disk has its rest from those that run all the time.
+// TestRarelySaved checks that next-run times are saved only for jobs with catch_up, and that the saves are
+// rate-limited.
 func TestRarelySaved(t *testing.T) {
 	for _, c := range []struct {
 		jobs     []config.Group
@@ -309,7 +316,8 @@ func TestRarelySaved(t *testing.T) {
 	}
 }
 
-// TestShutdownOfBusyJobs ends a daemon that is slow with its starts: of each job, no more than the run begins that was about to.
+// TestShutdownOfBusyJobs shuts down a daemon whose starts are slow. Each job may begin at most the run that was
+// already starting.
 func TestShutdownOfBusyJobs(t *testing.T) {
 	cfg := &config.Config{}
 	for i := range 5 {
@@ -330,14 +338,15 @@ func TestShutdownOfBusyJobs(t *testing.T) {
 		if err := w.Shutdown(t.Context()); err != nil {
 			t.Fatal(err)
 		}
-		time.Sleep(10 * time.Second) // the start that was called off
+		time.Sleep(10 * time.Second) // Let the canceled start finish.
 		if begun := strings.Count(strings.Join(w.spawner.take(), "\n"), "spawn"); begun > 5 {
 			t.Errorf("%d runs have begun", begun)
 		}
 	})
 }
 
-// TestUnnamedJobsDoNotRun has the ways to reach a job without naming it. Each must leave the job with its schedule.
+// TestUnnamedJobsDoNotRun covers the requests that affect a job without naming it. Each must keep the schedule
+// and not run the job.
 func TestUnnamedJobsDoNotRun(t *testing.T) {
 	for name, request := range map[string]func(context.Context, *world) error{
 		"a list": func(ctx context.Context, w *world) error {

@@ -13,25 +13,28 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/leftover"
 )
 
-// What a daemon that was killed has left running goes on as a child of its process, or as a stray if there is none. It is STOPPING from the beginning, and
-// told so by Start, unless it is kept.
+// A leftover is a child that kept running after its daemon was killed. The new daemon adopts it as the child of
+// the configured process with the same name, or as an orphan if there is no such process. Unless the
+// configuration keeps leftovers, the adopted child begins in the state STOPPING, and Start sends it the stop
+// signal.
 
-// stray is what was left of a process that is not configured any more, or of a command around one.
-type stray struct {
+// orphan is a child of a killed daemon that no configured process adopts. Either its program was removed from
+// the configuration, or it is a hook command.
+type orphan struct {
 	*child.Actor
 	spec *process.Spec
 }
 
-// SavedStray is a stray in an upgrade in place.
+// SavedOrphan is the state of an orphan during an in-place upgrade.
 type SavedStray struct {
 	Spec  *process.Spec `json:"spec"`
 	Actor child.Saved   `json:"actor"`
 }
 
-// findLeft tells of all that was left.
-func (s *Supervisor) findLeft() {
-	s.left = slices.Clone(s.deps.Left)
-	for _, c := range s.left {
+// loadLeftovers copies the list of children that a killed daemon left running, and logs a warning for each.
+func (s *Supervisor) loadLeftovers() {
+	s.leftovers = slices.Clone(s.deps.Left)
+	for _, c := range s.leftovers {
 		what := ""
 		if c.Hook != "" {
 			what = c.Hook + " of "
@@ -40,40 +43,44 @@ func (s *Supervisor) findLeft() {
 	}
 }
 
-// takeLeft returns what was left of a process, nil for nothing, and if it is kept the files of restart_on_change that it has started with.
-func (s *Supervisor) takeLeft(spec, running *process.Spec) (*child.Saved, filewatch.Files) {
+// adoptLeftover returns the actor state for the child that a killed daemon left running for spec, or nil if
+// there is none. If the child may keep running, it also returns the state of the restart_on_change files at the
+// child's start.
+func (s *Supervisor) adoptLeftover(spec, running *process.Spec) (*child.Saved, filewatch.Files) {
 	isChild := func(c leftover.Child) bool { return c.Group == spec.Group && c.Name == spec.Name && c.Hook == "" }
 	isRun := func(c leftover.Child) bool { return spec.Overlap == process.OverlapAllow && isChild(c) && c.Ended == 0 }
-	i := slices.IndexFunc(s.left, isRun)
+	i := slices.IndexFunc(s.leftovers, isRun)
 	if i < 0 {
-		i = slices.IndexFunc(s.left, isChild)
+		i = slices.IndexFunc(s.leftovers, isChild)
 	}
 	if i < 0 {
 		return nil, nil
 	}
-	c := s.left[i]
-	s.left = slices.Delete(s.left, i, i+1)
-	wish, asked := s.asked(spec)
+	c := s.leftovers[i]
+	s.leftovers = slices.Delete(s.leftovers, i, i+1)
+	desired, isRecorded := s.lookupDesired(spec)
 	keep := s.daemon.Leftovers == config.KeepLeftovers && !c.Listener && c.Section == config.Fingerprint(spec) &&
-		(wish.Run || !asked)
-	saved := child.TakeUp(c, running, keep, s.wanted(spec) && !s.disabled[spec.Program])
+		(desired.Run || !isRecorded)
+	saved := child.TakeUp(c, running, keep, s.startsWithDaemon(spec) && !s.disabled[spec.Program])
 	saved.Memory.Disabled = s.disabled[spec.Program]
-	for _, other := range s.left {
+	for _, other := range s.leftovers {
 		if isRun(other) {
 			saved.AddLeftRun(other)
 		}
 	}
-	s.left = slices.DeleteFunc(s.left, isRun)
+	s.leftovers = slices.DeleteFunc(s.leftovers, isRun)
 	var files filewatch.Files
 	if keep && c.Watched != nil {
-		_ = json.Unmarshal(c.Watched, &files) // without them, only later changes are seen
+		// If decoding fails, restart_on_change detects only later changes.
+		_ = json.Unmarshal(c.Watched, &files)
 	}
 	return saved, files
 }
 
-// takeUpLeft has a group of FastCGI programs go on with the socket that its processes were left with. It reports whether there are such.
-func (s *Supervisor) takeUpLeft(socket *sharedSocket, specs []*process.Spec) bool {
-	for _, c := range s.left {
+// adoptFastCGISocket takes over the listening socket from FastCGI processes that a killed daemon left running.
+// It reports whether any of specs has such a process.
+func (s *Supervisor) adoptFastCGISocket(socket *sharedSocket, specs []*process.Spec) bool {
+	for _, c := range s.leftovers {
 		if !slices.ContainsFunc(specs, func(spec *process.Spec) bool {
 			return spec.Group == c.Group && spec.Name == c.Name && c.Hook == ""
 		}) {
@@ -87,19 +94,19 @@ func (s *Supervisor) takeUpLeft(socket *sharedSocket, specs []*process.Spec) boo
 	return socket.users > 0
 }
 
-// adoptStrays takes over what was left of processes that there are not any more.
-func (s *Supervisor) adoptStrays() error {
-	for _, c := range s.left {
+// adoptOrphans creates an orphan for each leftover child that no configured process has adopted.
+func (s *Supervisor) adoptOrphans() error {
+	for _, c := range s.leftovers {
 		spec := &process.Spec{Group: c.Group, Name: c.Name, Program: c.Program, Directory: c.Dir, UID: c.UID, Umask: -1}
-		if err := s.addStray(SavedStray{Spec: spec, Actor: *child.TakeUp(c, spec, false, false)}); err != nil {
+		if err := s.addOrphan(SavedStray{Spec: spec, Actor: *child.TakeUp(c, spec, false, false)}); err != nil {
 			return err
 		}
 	}
-	s.left = nil
+	s.leftovers = nil
 	return nil
 }
 
-func (s *Supervisor) addStray(saved SavedStray) error {
+func (s *Supervisor) addOrphan(saved SavedStray) error {
 	shared := &child.Shared{
 		Spawner:   s.deps.Spawner,
 		Logger:    s.deps.Log.Logger,
@@ -111,47 +118,49 @@ func (s *Supervisor) addStray(saved SavedStray) error {
 	if err != nil {
 		return err
 	}
-	s.strays = append(s.strays, &stray{Actor: a, spec: saved.Spec})
+	s.orphans = append(s.orphans, &orphan{Actor: a, spec: saved.Spec})
 	return nil
 }
 
-func (a *stray) freeze(ctx context.Context) (SavedStray, error) {
+func (a *orphan) freeze(ctx context.Context) (SavedStray, error) {
 	saved, err := a.Freeze(ctx)
 	return SavedStray{Spec: a.spec, Actor: saved}, err
 }
 
-// stopLeft begins to stop what was left and is not kept, all at once.
-func (s *Supervisor) stopLeft(all []*managed) {
+// stopLeftovers begins to stop all leftover children that are not kept, without waiting for them.
+func (s *Supervisor) stopLeftovers(all []*proc) {
 	for _, m := range all {
 		if info := m.Info(); info.Left && info.State == process.Stopping {
 			m.UsersStopped()
 		}
 	}
-	for _, a := range s.strays {
+	for _, a := range s.orphans {
 		a.UsersStopped()
 	}
 }
 
-// releaseLeft lets an update before Start replace processes that were left: until Start, they do not answer and do not stop. Strays stop too.
-func (s *Supervisor) releaseLeft(ctx context.Context, old []*managed) {
+// releaseLeftovers lets an update that runs before Start replace leftover children. Their actors are paused
+// until Start, so it resumes them and begins their stops. It also stops the orphans.
+func (s *Supervisor) releaseLeftovers(ctx context.Context, old []*proc) {
 	if s.started.Load() {
 		return
 	}
 	for _, m := range old {
 		m.Begin()
 		if m.Info().State == process.Stopping {
-			_ = m.Stop(ctx, false) // is refused, but keeps the old version from starting again
+			// The actor rejects this stop, but the request still keeps the old version from starting again.
+			_ = m.Stop(ctx, false)
 		}
 	}
-	for _, a := range s.strays {
+	for _, a := range s.orphans {
 		a.Begin()
 	}
-	s.stopLeft(old)
+	s.stopLeftovers(old)
 }
 
-// waitStrays waits until those of a group have ended, "" for all.
-func (s *Supervisor) waitStrays(ctx context.Context, group string) error {
-	for _, a := range s.strays {
+// waitOrphans waits until the orphans of a group have stopped. An empty group name selects all orphans.
+func (s *Supervisor) waitOrphans(ctx context.Context, group string) error {
+	for _, a := range s.orphans {
 		if group != "" && a.spec.Group != group {
 			continue
 		}

@@ -8,13 +8,13 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/fork"
 )
 
-// limits are the resources of which Supervisor demands a minimum before it starts.
+// limits lists the resource limits for which Supervisor requires a minimum value at startup.
 var limits = [...]struct {
-	get          func() (unix.Rlimit, error) // returns the limit that programs get
+	get          func() (unix.Rlimit, error) // get returns the limit that children inherit.
 	set          func(unix.Rlimit) error
 	name, option string
 	things       string
-	refusal      string // Supervisor's first sentence when the minimum cannot be had
+	refusal      string // refusal begins Supervisor's error message for a limit that cannot be raised.
 }{
 	{
 		get: fork.FileLimit, set: fork.SetFileLimit,
@@ -35,15 +35,15 @@ func processLimit() (limit unix.Rlimit, err error) {
 
 func setProcessLimit(limit unix.Rlimit) error { return unix.Setrlimit(unix.RLIMIT_NPROC, &limit) }
 
-// LimitError says that the system does not grant the minfds or minprocs option.
+// LimitError reports that a resource limit cannot be raised to the value of minfds or minprocs.
 type LimitError struct {
-	Option string // "minfds" or "minprocs"
+	Option string // Option is "minfds" or "minprocs".
 	Min    uint64
 	Hard   uint64
 	text   string
 }
 
-// Error returns Supervisor's words.
+// Error returns the same message as Supervisor.
 func (e *LimitError) Error() string { return e.text }
 
 // RaiseLimits raises the soft limits of this process, and so those of its children, to at least minfds open files and
@@ -76,11 +76,11 @@ func raiseLimit(i int, min uint64) (note string, err error) {
 			Min:    min,
 			Hard:   now.Max,
 			text: fmt.Sprintf(
-				"%s is %d as per the \"%s\" command-line argument or config file setting. The current environment will only allow "+
-
-					"you to open %d %s.  Either raise the number of usable %s in your environment (see README.rst) or lower the %s "+
-					"setting in the config file to allow the process to start.", l.refusal, min, l.option, now.Max,
-				l.things, l.things, l.option),
+				"%s is %d as per the \"%s\" command-line argument or config file setting. "+
+					"The current environment will only allow you to open %d %s.  "+
+					"Either raise the number of usable %s in your environment (see README.rst) or lower the %s "+
+					"setting in the config file to allow the process to start.",
+				l.refusal, min, l.option, now.Max, l.things, l.things, l.option),
 		}
 	}
 	return fmt.Sprintf("Increased %s limit to %d", l.name, min), nil

@@ -63,14 +63,16 @@ func TestRaiseLimits(t *testing.T) {
 				t.Errorf("a child has %d files, %v; want %d", got.Cur, err, c.after)
 			}
 			stdin.Close()
-			_ = child.Wait() // unless the System of another test has been quicker
+			_ = child.Wait() // The reaper of another test may have collected the child first.
 		})
 	}
 }
 
-// TestLimitsHiddenByTheRuntime starts a process with a soft limit that the Go runtime replaces before anybody can read it.
+// TestLimitsHiddenByTheRuntime starts a process with a soft limit that the Go runtime raises before user code
+// can read it.
 func TestLimitsHiddenByTheRuntime(t *testing.T) {
-	if min, err := strconv.ParseUint(os.Getenv("MINFDS"), 10, 64); err == nil { // this is the process
+	// This branch runs in the subprocess.
+	if min, err := strconv.ParseUint(os.Getenv("MINFDS"), 10, 64); err == nil {
 		_, err := RaiseLimits(min, 1)
 		shell := fork.Command{Path: "/bin/sh", Args: []string{"sh", "-c", "ulimit -n"}, Files: []uintptr{0, 1, 2}}
 		if c, err := fork.Start(&shell); err == nil && c.Await(time.Minute) {

@@ -11,20 +11,20 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/latch"
 )
 
-// lineQueueSize is how many lines may wait for a slow terminal or pipe, and lineQueueBytes how long they may be together; flushTime is how long
-// Close waits for them.
+// lineQueueSize and lineQueueBytes limit the number and the total size of the log lines that are queued for a
+// slow terminal or pipe. flushTimeout is how long Close waits for queued lines to be written.
 const (
 	lineQueueSize  = 4096
 	lineQueueBytes = 16 << 20
-	flushTime      = time.Second
+	flushTimeout   = time.Second
 )
 
-// lineQueue keeps whoever logs from waiting for a terminal or a pipe that is not read: lines that find the queue full are lost,
-// which is said when there is room again.
+// lineQueue writes log lines in the background, so that logging never blocks on a terminal or pipe that is not
+// being read. If the queue is full, lines are dropped, and their count is logged when there is room again.
 type lineQueue struct {
-	out     io.Writer
-	done    chan struct{} // closed when all was written after Close
-	waiting atomic.Int64  // bytes
+	out         io.Writer
+	done        chan struct{} // done is closed when the last line has been written after Close.
+	queuedBytes atomic.Int64  // queuedBytes is the total size of the unwritten lines.
 
 	mu     sync.Mutex
 	lines  chan *queuedLine
@@ -34,7 +34,7 @@ type lineQueue struct {
 
 type queuedLine struct {
 	text    []byte
-	written *latch.Latch // opens after the write; nil if the caller does not wait
+	written *latch.Latch // written opens after the write. It is nil if the caller does not wait.
 }
 
 func newLineQueue(out io.Writer, size int) *lineQueue {
@@ -42,8 +42,8 @@ func newLineQueue(out io.Writer, size int) *lineQueue {
 	go func() {
 		defer close(q.done)
 		for line := range q.lines {
-			_, _ = q.out.Write(line.text) // there is nowhere to tell it
-			q.waiting.Add(-int64(len(line.text)))
+			_, _ = q.out.Write(line.text) // A failure to write the log cannot be logged.
+			q.queuedBytes.Add(-int64(len(line.text)))
 			if line.written != nil {
 				line.written.Open()
 			}
@@ -52,7 +52,7 @@ func newLineQueue(out io.Writer, size int) *lineQueue {
 	return q
 }
 
-// Write queues one line. It never waits.
+// Write queues one line. It never blocks.
 func (q *lineQueue) Write(line []byte) (int, error) {
 	if _, err := q.put(line, nil); err != nil {
 		return 0, err
@@ -67,7 +67,7 @@ func (q *lineQueue) put(line []byte, written *latch.Latch) (queued bool, err err
 	if q.closed {
 		return false, os.ErrClosed
 	}
-	if q.waiting.Load() > lineQueueBytes {
+	if q.queuedBytes.Load() > lineQueueBytes {
 		q.lost++
 		return false, nil
 	}
@@ -77,7 +77,7 @@ func (q *lineQueue) put(line []byte, written *latch.Latch) (queued bool, err err
 	}
 	select {
 	case q.lines <- &queuedLine{text: own, written: written}:
-		q.waiting.Add(int64(len(own)))
+		q.queuedBytes.Add(int64(len(own)))
 		q.lost = 0
 		return true, nil
 	default:
@@ -86,7 +86,7 @@ func (q *lineQueue) put(line []byte, written *latch.Latch) (queued bool, err err
 	}
 }
 
-// Close waits a moment until what is queued has been written.
+// Close closes the queue and waits up to flushTimeout for the queued lines to be written.
 func (q *lineQueue) Close() error {
 	q.mu.Lock()
 	if !q.closed {
@@ -97,47 +97,51 @@ func (q *lineQueue) Close() error {
 	select {
 	case <-q.done:
 		return nil
-	case <-time.After(flushTime):
+	case <-time.After(flushTimeout):
 		return fmt.Errorf("flush log: %w", os.ErrDeadlineExceeded)
 	}
 }
 
-// promptQueue is a lineQueue before a file: whoever logs finds the line there afterwards. If the disk stands still, only the first one waits, and no longer than
-// patience.
-type promptQueue struct {
+// syncQueue is a lineQueue for a regular file whose Write normally returns only when the line is in the file.
+// If the disk hangs, one Write waits for diskTimeout, and later calls do not wait until the queue is empty
+// again.
+type syncQueue struct {
 	*lineQueue
-	latches latch.Pool
-	late    atomic.Bool
-	hurried atomic.Bool // callers wait only if hurryLines are queued
-	stuck   func()      // told when the disk does not answer
+	latches   latch.Pool
+	isLagging atomic.Bool
+	// isAsync makes Write wait only if at least maxAsyncLines lines are queued.
+	isAsync atomic.Bool
+	// onTimeout is called when a write takes longer than diskTimeout.
+	onTimeout func()
 }
 
-// patience is how long a disk may take for a line of the activity log.
-const patience = 500 * time.Millisecond
+// diskTimeout is how long the daemon waits for a disk to write an activity log line or to create a log file.
+const diskTimeout = 500 * time.Millisecond
 
-// hurryLines is how far a file may lag in a hurry.
-const hurryLines = 256
+// maxAsyncLines is the number of lines by which a log file may lag after ActivityLog.SetAsync.
+const maxAsyncLines = 256
 
 // Write implements io.Writer.
-func (q *promptQueue) Write(line []byte) (int, error) {
-	if q.late.Load() && q.waiting.Load() > 0 || q.hurried.Load() && len(q.lines) < hurryLines {
+func (q *syncQueue) Write(line []byte) (int, error) {
+	isBacklogged := q.isLagging.Load() && q.queuedBytes.Load() > 0
+	if isBacklogged || q.isAsync.Load() && len(q.lines) < maxAsyncLines {
 		return q.lineQueue.Write(line)
 	}
-	q.late.Store(false)
+	q.isLagging.Store(false)
 	written := q.latches.Get()
 	if queued, err := q.put(line, written); err != nil {
 		return 0, err
 	} else if !queued {
 		return len(line), nil
 	}
-	if !written.Wait(patience) {
-		q.late.Store(true)
-		q.stuck()
+	if !written.Wait(diskTimeout) {
+		q.isLagging.Store(true)
+		q.onTimeout()
 	}
 	return len(line), nil
 }
 
-// printer is a lineQueue that exists once something was written.
+// printer is a non-blocking writer that creates its lineQueue at the first Write.
 type printer struct {
 	to io.Writer
 
@@ -145,7 +149,7 @@ type printer struct {
 	queue *lineQueue
 }
 
-// Write implements io.Writer. It never waits.
+// Write implements io.Writer. It never blocks.
 func (p *printer) Write(text []byte) (int, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -155,11 +159,11 @@ func (p *printer) Write(text []byte) (int, error) {
 	return p.queue.Write(text)
 }
 
-// Close waits a moment until what was written has been printed.
+// Close waits up to flushTimeout for the queued output to be written.
 func (p *printer) Close() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.queue != nil {
-		_ = p.queue.Close() // a reader that stands still loses the rest
+		_ = p.queue.Close() // If the reader hangs, the remaining output is lost.
 	}
 }

@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// gate is a terminal that takes lines only while it is open.
+// gate is a fake terminal whose writes block until it is opened.
 type gate struct {
 	syncBuffer
 	open chan struct{}
@@ -27,7 +27,7 @@ func TestLineQueueNeverWaits(t *testing.T) {
 		q := newLineQueue(g, 3)
 		line := make([]byte, 0, 10)
 		for i := range 10 {
-			line = fmt.Appendf(line[:0], "line %d\n", i) // the caller uses its buffer again
+			line = fmt.Appendf(line[:0], "line %d\n", i) // The buffer is reused, so the queue must copy it.
 			if _, err := q.Write(line); err != nil {
 				t.Fatal(err)
 			}
@@ -59,7 +59,7 @@ func TestLineQueueGivesUpOnATerminalThatIsStuck(t *testing.T) {
 		q := newLineQueue(g, 3)
 		_, _ = q.Write([]byte("x\n"))
 		begin := time.Now()
-		if err := q.Close(); !errors.Is(err, os.ErrDeadlineExceeded) || time.Since(begin) != flushTime {
+		if err := q.Close(); !errors.Is(err, os.ErrDeadlineExceeded) || time.Since(begin) != flushTimeout {
 			t.Errorf("%v after %v", err, time.Since(begin))
 		}
 		close(g.open)
@@ -70,16 +70,17 @@ func TestLineQueueGivesUpOnATerminalThatIsStuck(t *testing.T) {
 	})
 }
 
-// TestPromptQueue: each line is there when it was logged. On a disk that stands still, only the first one is waited for, until it answers again.
+// TestPromptQueue checks that each line is in the file when Write returns. If the disk hangs, only the first
+// Write waits, until the disk recovers.
 func TestPromptQueue(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g := &gate{open: make(chan struct{}, 100)}
 		stuck := 0
-		q := &promptQueue{lineQueue: newLineQueue(g, 10), stuck: func() { stuck++ }}
-		write := func(line string, patience time.Duration) {
+		q := &syncQueue{lineQueue: newLineQueue(g, 10), onTimeout: func() { stuck++ }}
+		write := func(line string, waitCtx time.Duration) {
 			t.Helper()
 			begin := time.Now()
-			if n, err := q.Write([]byte(line)); n != len(line) || err != nil || time.Since(begin) != patience {
+			if n, err := q.Write([]byte(line)); n != len(line) || err != nil || time.Since(begin) != waitCtx {
 				t.Errorf("%q: %d, %v after %v", line, n, err, time.Since(begin))
 			}
 		}
@@ -92,7 +93,7 @@ func TestPromptQueue(t *testing.T) {
 		g.open <- struct{}{}
 		write("1", 0)
 		wants("1")
-		write("2", patience)
+		write("2", diskTimeout)
 		write("3", 0)
 		wants("1")
 		if stuck != 1 {
@@ -108,7 +109,8 @@ func TestPromptQueue(t *testing.T) {
 	})
 }
 
-// In a hurry, callers wait only for a file that lags far behind, and no line is lost.
+// TestHurriedLog checks that in asynchronous mode callers wait only for a file that lags far behind, and that
+// no line is lost.
 func TestHurriedLog(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		file, err := os.Stat("lines_test.go")
@@ -117,7 +119,7 @@ func TestHurriedLog(t *testing.T) {
 		}
 		var log ActivityLog
 		g := &gate{open: make(chan struct{})}
-		w := log.unhindered(g, nil, file)
+		w := log.addOutput(g, nil, file)
 		log.Hurry()
 		var logged atomic.Int32
 		go func() {
@@ -126,8 +128,10 @@ func TestHurriedLog(t *testing.T) {
 				logged.Add(1)
 			}
 		}()
-		if synctest.Wait(); logged.Load() < hurryLines || logged.Load() > hurryLines+1 { // one may be on its way to the file
-			t.Errorf("%d lines were logged without waiting, want %d", logged.Load(), hurryLines)
+		synctest.Wait()
+		// One extra line may have left the queue and be blocked in the write.
+		if logged.Load() < maxAsyncLines || logged.Load() > maxAsyncLines+1 {
+			t.Errorf("%d lines were logged without waiting, want %d", logged.Load(), maxAsyncLines)
 		}
 		close(g.open)
 		synctest.Wait()

@@ -13,8 +13,9 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/child"
 )
 
-// listPatience is what the starts or stops of a list may take beside the time that its slowest program asks for.
-const listPatience = time.Minute
+// listTimeout is the time that starting or stopping a list of processes may take in addition to the configured
+// time of its slowest process.
+const listTimeout = time.Minute
 
 // StopTime returns how long the slowest of these processes may take to stop.
 func StopTime(list []Process) (longest time.Duration) {
@@ -24,18 +25,19 @@ func StopTime(list []Process) (longest time.Duration) {
 	return longest
 }
 
-// StartList starts processes in this order and waits until each is RUNNING or has failed once, those too that others have begun to start. The error names
-// those that failed. Of a job, it only resumes the schedule, unless ctx comes from NamingJobs.
+// StartList starts the processes in the given order and waits until each is RUNNING or has failed once. It also
+// waits for processes that were already starting. The error names the processes that failed. For a job,
+// StartList only resumes the schedule, unless ctx comes from NamingJobs.
 func (s *Supervisor) StartList(ctx context.Context, list []Process) error {
 	longest := time.Duration(0)
 	for _, p := range list {
 		longest = max(longest, p.Spec.StartTime())
 	}
-	ctx, cancel := context.WithTimeout(ctx, longest+listPatience)
+	ctx, cancel := context.WithTimeout(ctx, longest+listTimeout)
 	defer cancel()
 	var failed []error
-	var begun []*managed
-	var steps []*child.Watch
+	var begun []*proc
+	var watches []*child.Watch
 	for _, p := range list {
 		m, err := s.current.Load().find(p.Spec.Namespec())
 		if err != nil {
@@ -53,60 +55,62 @@ func (s *Supervisor) StartList(ctx context.Context, list []Process) error {
 		case already && watch.Info().State == process.Running:
 		case already, err == nil:
 			begun = append(begun, m)
-			steps = append(steps, watch)
+			watches = append(watches, watch)
 		default:
 			failed = append(failed, err)
 		}
 	}
 	for i, m := range begun {
-		info, err := s.awaitStart(ctx, m, steps[i])
+		info, err := s.awaitStart(ctx, m, watches[i])
 		switch {
 		case err != nil:
 			failed = append(failed, fmt.Errorf("wait for %s: %w", m.namespec(), err))
 		case info.State != process.Running:
-			failed = append(failed, fmt.Errorf("start %s: %s", m.namespec(), notStarted(info)))
+			failed = append(failed, fmt.Errorf("start %s: %s", m.namespec(), describeStartFailure(info)))
 		}
 	}
 	return errors.Join(failed...)
 }
 
-// notStarted returns why a start came to nothing.
-func notStarted(i process.Info) string {
+// describeStartFailure returns a message that explains why a process did not reach RUNNING.
+func describeStartFailure(i process.Info) string {
 	if i.Culprit != "" {
 		return (&WaitsError{Missing: i.Waiting, Names: i.Awaited, Culprit: i.Culprit}).Error()
 	}
 	return strings.TrimSuffix(cmp.Or(i.SpawnErr, "it is "+i.State.String())+", "+i.How, ", ")
 }
 
-// StopList stops processes, the first at last, and waits until all of them have stopped, also those that were about to.
+// StopList stops the processes in reverse order and waits until all have stopped, including those that were
+// already stopping.
 func (s *Supervisor) StopList(ctx context.Context, list []Process) error {
-	var procs []*managed
+	var procs []*proc
 	for _, p := range list {
-		if m, err := s.current.Load().find(p.Spec.Namespec()); err == nil { // else it was removed meanwhile
+		// A process that has been removed in the meantime is skipped.
+		if m, err := s.current.Load().find(p.Spec.Namespec()); err == nil {
 			procs = append(procs, m)
 		}
 	}
-	ctx, cancel := context.WithTimeout(ctx, StopTime(list)+listPatience)
+	ctx, cancel := context.WithTimeout(ctx, StopTime(list)+listTimeout)
 	defer cancel()
 	stop := s.stopUnnamed
 	if namesJobs(ctx) {
 		stop = s.stop
 	}
-	return stopList(ctx, procs, s.wishing(false, stop))
+	return stopList(ctx, procs, s.withDesiredState(false, stop))
 }
 
-// StopForHost stops all processes in the reverse order of their start, those of one priority together, as the host is about to end. No user has asked for
-// them to stay stopped.
+// StopForHost stops all processes before the host shuts down, in reverse start order and one priority level at
+// a time. The stops are not recorded as desired state, because no user asked for the processes to stay stopped.
 func (s *Supervisor) StopForHost(ctx context.Context) error {
-	return byLevel(s.current.Load().byPriority(), func(level []*group) error {
-		procs := inOrder(level)
-		ctx, cancel := context.WithTimeout(ctx, StopTime(processes(procs))+listPatience)
+	return forEachPriority(s.current.Load().byPriority(), func(level []*group) error {
+		procs := procsByPriority(level)
+		ctx, cancel := context.WithTimeout(ctx, StopTime(processes(procs))+listTimeout)
 		defer cancel()
 		return stopList(ctx, procs, s.stop)
 	})
 }
 
-func stopList(ctx context.Context, list []*managed, stop operation) error {
+func stopList(ctx context.Context, list []*proc, stop operation) error {
 	for _, m := range slices.Backward(list) {
 		_, err := stop.begin(ctx, m)
 		if state := m.Info().State; err != nil && !state.IsStopped() && state != process.Stopping &&

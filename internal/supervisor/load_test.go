@@ -18,8 +18,8 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/event"
 )
 
-// TestChangesSideBySide has clients that add, remove, start, stop and resize the same groups, and give up at times. In the end everything
-// can be started.
+// TestChangesSideBySide runs concurrent clients that add, remove, start, stop and resize the same groups, and
+// sometimes cancel. Afterwards, all processes must be able to start.
 func TestChangesSideBySide(t *testing.T) {
 	const two = "numprocs=2\nprocess_name=%(program_name)s_%(process_num)d"
 	conf := section("p", "run", two, "startsecs=0") + section("q", "exit 1 0.3", two) +
@@ -59,7 +59,7 @@ func TestChangesSideBySide(t *testing.T) {
 	})
 }
 
-// change makes a change of any kind; most are refused.
+// change makes a random request. Errors are ignored, because most requests are rejected.
 func (w *world) change(ctx context.Context, r *rand.Rand) {
 	group := []string{"p", "q", "r", "ears"}[r.IntN(4)]
 	one := process.Namespec{Group: group, Process: fmt.Sprint(group, "_", r.IntN(3))}
@@ -89,7 +89,7 @@ func (w *world) change(ctx context.Context, r *rand.Rand) {
 	}
 }
 
-// manyGroups is a Supervisor without groups; apply makes it have n.
+// manyGroups returns a Supervisor without groups, and a function that updates it to n groups.
 func manyGroups(tb testing.TB) (apply func(n int), s *Supervisor) {
 	wanted := &config.Config{}
 	s, err := New(&config.Config{}, Deps{
@@ -118,7 +118,8 @@ func manyGroups(tb testing.TB) (apply func(n int), s *Supervisor) {
 	}, s
 }
 
-// TestUpdateGrowsWithTheGroups compares what one group of 10,000 takes with one of 1,000, in memory, which does not depend on the machine.
+// TestUpdateGrowsWithTheGroups compares the cost per group for 1,000 and 10,000 groups. It measures
+// allocations, which do not depend on the machine's speed.
 func TestUpdateGrowsWithTheGroups(t *testing.T) {
 	perGroup := func(n int) float64 {
 		apply, _ := manyGroups(t)
@@ -134,7 +135,7 @@ func TestUpdateGrowsWithTheGroups(t *testing.T) {
 	}
 }
 
-// BenchmarkGroups tells the time for each group: to add it by an update, to remove it and to ask for its process, among 1,000 and 10,000.
+// BenchmarkGroups measures the time per group to add, query and remove 1,000 and 10,000 groups.
 func BenchmarkGroups(b *testing.B) {
 	sizes := []int{1000, 10000}
 	spent := map[string][2]time.Duration{}
@@ -142,8 +143,10 @@ func BenchmarkGroups(b *testing.B) {
 		for i, n := range sizes {
 			apply, s := manyGroups(b)
 			for _, step := range []struct {
-				name  string
-				times int // a single look is too short to measure: it tells of the memory that it is the first to use
+				name string
+				// times repeats the step, because a single query is too short and would mostly measure page
+				// faults.
+				times int
 				do    func()
 			}{
 				{"add", 1, func() { apply(n) }},

@@ -14,23 +14,24 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/logfile"
 )
 
-// ActivityLog is the daemon's own log: the logfile of [supervisord], and a console.
+// ActivityLog is the daemon's own log. It writes to the logfile of the [supervisord] section and optionally to
+// a console.
 type ActivityLog struct {
 	*slog.Logger
-	Level   slog.LevelVar   // of the lines that are written
-	file    *logfile.Writer // nil when there is no file
-	outputs []output        // in the order in which they are closed
-	prompt  []*promptQueue  // the queues of regular files
-	failed  atomic.Pointer[error]
+	Level      slog.LevelVar   // Level is the minimum level of the lines that are written.
+	file       *logfile.Writer // file is nil if the log has no file.
+	outputs    []output        // Close closes the outputs in this order.
+	syncQueues []*syncQueue    // syncQueues are the queues of the outputs that are regular files.
+	failed     atomic.Pointer[error]
 }
 
-// output is one of the places where the log goes.
+// output is one destination of the activity log.
 type output struct {
 	queue  *lineQueue
-	behind io.Closer // nil for one that stays open
+	closer io.Closer // closer is nil for a destination that stays open, such as the console.
 }
 
-// Failed returns why the last line could not be written to the logfile, nil when it was. It never blocks.
+// Failed returns the error of the last write to the logfile, or nil if it succeeded. It never blocks.
 func (a *ActivityLog) Failed() error {
 	if err := a.failed.Load(); err != nil {
 		return *err
@@ -38,13 +39,13 @@ func (a *ActivityLog) Failed() error {
 	return nil
 }
 
-// attentive writes to the logfile and remembers whether that went well.
-type attentive struct {
+// errorTrackingWriter writes to the logfile and records the result of each write for ActivityLog.Failed.
+type errorTrackingWriter struct {
 	io.Writer
 	log *ActivityLog
 }
 
-func (w attentive) Write(line []byte) (int, error) {
+func (w errorTrackingWriter) Write(line []byte) (int, error) {
 	n, err := w.Writer.Write(line)
 	if err != nil {
 		w.log.failed.Store(&err)
@@ -54,13 +55,13 @@ func (w attentive) Write(line []byte) (int, error) {
 	return n, err
 }
 
-// OpenActivityLog opens the log that the options of [supervisord] describe. Lines go to the console too, unless it is nil.
-// Logging never waits for a console or a logfile that is a terminal or a pipe, nor for a disk that stands still.
+// OpenActivityLog opens the log that the [supervisord] options describe. If console is not nil, it receives
+// each line too. Logging never blocks on a terminal or a pipe, and waits only briefly for a hanging disk.
 func OpenActivityLog(o config.Supervisord, console io.Writer) (*ActivityLog, error) {
 	a := &ActivityLog{}
 	var out []io.Writer
 	if console != nil {
-		out = append(out, a.unhindered(console, nil, statOf(console)))
+		out = append(out, a.addOutput(console, nil, statOf(console)))
 	}
 	switch o.Logfile {
 	case "":
@@ -70,7 +71,7 @@ func OpenActivityLog(o config.Supervisord, console io.Writer) (*ActivityLog, err
 			a.Close()
 			return nil, fmt.Errorf("activity log: %w", err)
 		}
-		out = append(out, a.unhindered(w, w, nil))
+		out = append(out, a.addOutput(w, w, nil))
 	default:
 		w, err := logfile.New(o.Logfile, o.LogMaxBytes, o.LogBackups)
 		if err != nil {
@@ -79,14 +80,14 @@ func OpenActivityLog(o config.Supervisord, console io.Writer) (*ActivityLog, err
 		}
 		a.file = w
 		info, _ := os.Stat(o.Logfile)
-		out = append(out, a.unhindered(attentive{Writer: w, log: a}, w, info))
+		out = append(out, a.addOutput(errorTrackingWriter{Writer: w, log: a}, w, info))
 	}
 	a.Level.Set(o.LogLevel)
 	a.Logger = slog.New(NewActivityHandler(&a.Level, out...))
 	return a, nil
 }
 
-// statOf describes what a console is, nil when that can't be told.
+// statOf returns the file information of a console, or nil if it is not available.
 func statOf(console io.Writer) fs.FileInfo {
 	f, ok := console.(*os.File)
 	if !ok {
@@ -96,81 +97,87 @@ func statOf(console io.Writer) fs.FileInfo {
 	return info
 }
 
-// unhindered returns a queue before w, so that nobody who logs has to wait. A regular file has each line at once, unless its disk stands still.
-func (a *ActivityLog) unhindered(w io.Writer, closer io.Closer, info fs.FileInfo) io.Writer {
+// addOutput adds w as a destination of the log and returns the queue that feeds it. Writes to a regular file
+// are synchronous unless the disk hangs. All other writes are asynchronous.
+func (a *ActivityLog) addOutput(w io.Writer, closer io.Closer, info fs.FileInfo) io.Writer {
 	q := newLineQueue(w, lineQueueSize)
-	a.outputs = append(a.outputs, output{queue: q, behind: closer})
+	a.outputs = append(a.outputs, output{queue: q, closer: closer})
 	if info == nil || !info.Mode().IsRegular() {
 		return q
 	}
-	prompt := &promptQueue{
+	prompt := &syncQueue{
 		lineQueue: q,
-		stuck: func() {
-			if closer != nil { // it is the logfile
+		onTimeout: func() {
+			if closer != nil { // Only the logfile has a closer; the console does not.
 				a.failed.Store(&errStuck)
 			}
 		},
 	}
-	a.prompt = append(a.prompt, prompt)
+	a.syncQueues = append(a.syncQueues, prompt)
 	return prompt
 }
 
-// Hurry lets callers go on before their lines are in the files. It is for the end of the daemon, which logs a line for each program.
+// SetAsync lets logging calls return before their lines are in the files. It speeds up the shutdown, which logs
+// a line for each program.
 func (a *ActivityLog) Hurry() {
-	for _, q := range a.prompt {
-		q.hurried.Store(true)
+	for _, q := range a.syncQueues {
+		q.isAsync.Store(true)
 	}
 }
 
 var errStuck = errors.New("its disk does not answer")
 
-// Path returns the file of the log. The error is a *NoFileError when there is none, or when it was removed.
+// Path returns the path of the logfile. It returns a *NoFileError if no file is configured or the file was
+// removed.
 func (a *ActivityLog) Path() (string, error) {
 	if a.file == nil {
 		return "", &NoFileError{}
 	}
-	return existing(a.file.Path())
+	return checkLogExists(a.file.Path())
 }
 
-// Clear starts the log file anew.
+// Clear replaces the logfile with an empty file.
 func (a *ActivityLog) Clear() error {
 	if _, err := a.Path(); err != nil {
 		return err
 	}
-	a.Info("reopening log file") // in the old file, as in Supervisor: the new one is empty
+	// As in Supervisor, this line goes to the old file, so that the new file is empty.
+	a.Info("reopening log file")
 	return a.file.Clear()
 }
 
-// Reopen opens the log file again, so that one moved away is let go.
+// Reopen closes and reopens the logfile, which releases a file that a log rotation tool has moved away.
 func (a *ActivityLog) Reopen() error {
 	if a.file == nil {
 		return nil
 	}
-	done := make(chan error, 1) // nobody may wait for it any more
+	// The channel is buffered, so that the goroutine can finish after a timeout.
+	done := make(chan error, 1)
 	go func() { done <- a.file.Reopen() }()
 	select {
 	case err := <-done:
 		return err
-	case <-time.After(visitTime):
+	case <-time.After(actorTimeout):
 		return fmt.Errorf("reopen %s: %w", a.file.Path(), errStuck)
 	}
 }
 
-// Close writes what is queued and closes the log. What is logged afterwards is lost.
+// Close flushes the queued lines and closes the log. Lines that are logged afterwards are dropped.
 func (a *ActivityLog) Close() error {
 	var failed []error
 	for _, o := range a.outputs {
 		err := o.queue.Close()
-		if err == nil && o.behind != nil { // else it would not answer either
-			err = o.behind.Close()
+		// If the queue could not be flushed, closing the destination would hang too.
+		if err == nil && o.closer != nil {
+			err = o.closer.Close()
 		}
 		failed = append(failed, err)
 	}
 	return errors.Join(failed...)
 }
 
-// existing returns path if there is a file.
-func existing(path string) (string, error) {
+// checkLogExists returns path, or a *NoFileError if path is empty or the file does not exist.
+func checkLogExists(path string) (string, error) {
 	if _, err := os.Stat(path); path == "" || errors.Is(err, fs.ErrNotExist) {
 		return "", &NoFileError{Path: path}
 	}

@@ -28,7 +28,7 @@ func openLog(t *testing.T, o config.Supervisord) (*ActivityLog, *syncBuffer) {
 	return a, console
 }
 
-// readPart reads a part of a log and closes it; "" without one.
+// readPart reads and closes a part of a log. It returns "" if p is nil.
 func readPart(t *testing.T, p *logfile.Part) string {
 	t.Helper()
 	if p == nil {
@@ -51,7 +51,7 @@ func readFile(t *testing.T, path string) string {
 	return string(data)
 }
 
-// A console that is a file gets its lines at once.
+// TestConsoleThatIsAFile checks that lines are written synchronously to a console that is a regular file.
 func TestConsoleThatIsAFile(t *testing.T) {
 	console, err := os.Create(filepath.Join(t.TempDir(), "console"))
 	if err != nil {
@@ -125,7 +125,7 @@ func TestActivityLogToAPipeThatNobodyReads(t *testing.T) {
 	if err := unix.Mkfifo(path, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	reader, err := os.OpenFile(path, os.O_RDWR, 0) // so that there is somebody
+	reader, err := os.OpenFile(path, os.O_RDWR, 0) // The pipe gets a reader that does not read yet.
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -134,7 +134,7 @@ func TestActivityLogToAPipeThatNobodyReads(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for range 10000 { // more than the pipe and the queue hold
+	for range 10000 { // These lines exceed the capacity of the pipe and the queue.
 		a.Info("a line that is not short")
 	}
 	go io.Copy(io.Discard, reader)
@@ -299,7 +299,7 @@ func TestMainLog(t *testing.T) {
 	}
 }
 
-// A logfile that takes no line is told of, until it does.
+// TestActivityLogFails checks that Failed reports a write error until a later write succeeds.
 func TestActivityLogFails(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "log")
 	a, err := OpenActivityLog(config.Supervisord{Logfile: path}, nil)
@@ -311,7 +311,7 @@ func TestActivityLogFails(t *testing.T) {
 	if err := a.Failed(); err != nil {
 		t.Error(err)
 	}
-	lost := attentive{failingWriter{}, a}
+	lost := errorTrackingWriter{failingWriter{}, a}
 	if _, err := lost.Write(nil); err == nil || !errors.Is(a.Failed(), err) {
 		t.Errorf("%v, %v", err, a.Failed())
 	}

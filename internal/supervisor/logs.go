@@ -19,29 +19,31 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/logfile"
 )
 
-// LogPath returns the file that a process logs a stream to. If that was removed while the process runs, a new one is begun. The error is ErrBadName, or a *NoFileError when there is none.
+// LogPath returns the path of the stdout or stderr log of a process. If the file was removed while the process
+// runs, LogPath creates a new file. It returns ErrBadName for an unknown process, and a *NoFileError if there
+// is no file.
 func (s *Supervisor) LogPath(ns process.Namespec, c event.Channel) (string, error) {
 	m, err := s.current.Load().find(ns)
 	if err != nil {
 		return "", err
 	}
-	path := m.running.Stdout.File
+	path := m.effectiveSpec.Stdout.File
 	if c == event.Stderr {
-		path = m.running.Stderr.File
+		path = m.effectiveSpec.Stderr.File
 	}
-	if found, err := existing(path); err == nil || path == "" || m.Info().PID == 0 {
+	if found, err := checkLogExists(path); err == nil || path == "" || m.Info().PID == 0 {
 		return found, err
 	}
-	patience, cancel := context.WithTimeout(context.Background(), replaceTime)
+	waitCtx, cancel := context.WithTimeout(context.Background(), replaceTimeout)
 	defer cancel()
-	_ = m.ReplaceLogs(patience) // an error means that there is none, as told below
-	return existing(path)
+	_ = m.ReplaceLogs(waitCtx) // If this fails, the check below reports the missing file.
+	return checkLogExists(path)
 }
 
-// replaceTime is how long the reader of a log that was removed waits for a new one.
-const replaceTime = time.Second
+// replaceTimeout is how long LogPath waits for a removed log file to be recreated.
+const replaceTimeout = time.Second
 
-// ReadLog opens a window of a log of a process; see logfile.Read. Errors as of LogPath and logfile.Read.
+// ReadLog opens a byte range of a process's log. It returns the errors of LogPath and logfile.Read.
 func (s *Supervisor) ReadLog(ns process.Namespec, c event.Channel, offset, length int64) (*logfile.Part, error) {
 	path, err := s.LogPath(ns, c)
 	if err != nil {
@@ -50,7 +52,8 @@ func (s *Supervisor) ReadLog(ns process.Namespec, c event.Channel, offset, lengt
 	return logfile.Read(path, offset, length)
 }
 
-// TailLog opens the end of a log of a process; see logfile.Tail. As in Supervisor, for a log that does not exist the next offset is 0.
+// TailLog opens the end of a process's log; see logfile.Tail. As in Supervisor, a missing log is not an error,
+// and the next offset is then 0.
 func (s *Supervisor) TailLog(
 	ns process.Namespec, c event.Channel, offset, length int64,
 ) (part *logfile.Part, next int64, overflow bool, err error) {
@@ -73,17 +76,17 @@ func (s *Supervisor) TailLog(
 
 // ClearLogs empties both logs of a process.
 func (s *Supervisor) ClearLogs(ctx context.Context, ns process.Namespec) error {
-	return s.one(ctx, "clear logs of", ns, clearLogs, false)
+	return s.applyToOne(ctx, "clear logs of", ns, clearLogs, false)
 }
 
 // ClearAllLogs empties the logs of all processes.
 func (s *Supervisor) ClearAllLogs(ctx context.Context) ([]Result, error) {
-	return many(ctx, s.current.Load().all(), func(*managed) bool { return true }, clearLogs, false, nil)
+	return applyToMany(ctx, s.current.Load().all(), func(*proc) bool { return true }, clearLogs, false, nil)
 }
 
-func clearLogs(ctx context.Context, m *managed) (rest, error) { return nil, m.ClearLogs(ctx) }
+func clearLogs(ctx context.Context, m *proc) (waitFunc, error) { return nil, m.ClearLogs(ctx) }
 
-// ReadMainLog opens a window of the activity log; see ReadLog.
+// ReadMainLog opens a byte range of the activity log; see ReadLog.
 func (s *Supervisor) ReadMainLog(offset, length int64) (*logfile.Part, error) {
 	path, err := s.deps.Log.Path()
 	if err != nil {
@@ -92,21 +95,22 @@ func (s *Supervisor) ReadMainLog(offset, length int64) (*logfile.Part, error) {
 	return logfile.Read(path, offset, length)
 }
 
-// ClearMainLog starts the activity log anew. The error is a *NoFileError when there is no file.
+// ClearMainLog empties the activity log. It returns a *NoFileError if the log has no file.
 func (s *Supervisor) ClearMainLog() error { return s.deps.Log.Clear() }
 
 // ReopenLogs opens all log files again, as Supervisor does on SIGUSR2.
 func (s *Supervisor) ReopenLogs(ctx context.Context) error {
 	failed := []error{s.deps.Log.Reopen()}
-	return errors.Join(append(failed, each(ctx, s.current.Load().all(), (*managed).ReopenLogs)...)...)
+	return errors.Join(append(failed, callAll(ctx, s.current.Load().all(), (*proc).ReopenLogs)...)...)
 }
 
-// CheckLogs tells which log of a process that runs could not be opened again, as another image of the daemon has to.
+// CheckLogs verifies, before an in-place upgrade, that the new binary can reopen the logs of all running
+// processes. It also flushes pending output.
 func (s *Supervisor) CheckLogs(ctx context.Context) error {
 	running := slices.DeleteFunc(slices.Clone(s.current.Load().all()),
-		func(m *managed) bool { return m.Info().PID == 0 })
-	failed := each(ctx, running, func(m *managed, ctx context.Context) error {
-		for _, path := range slices.Concat(m.running.Stdout.Files(), m.running.Stderr.Files()) {
+		func(m *proc) bool { return m.Info().PID == 0 })
+	failed := callAll(ctx, running, func(m *proc, ctx context.Context) error {
+		for _, path := range slices.Concat(m.effectiveSpec.Stdout.Files(), m.effectiveSpec.Stderr.Files()) {
 			if err := CheckLog(path); err != nil {
 				return fmt.Errorf("the log %s of %s cannot be opened again: %w", path, m.namespec(), err)
 			}
@@ -114,15 +118,16 @@ func (s *Supervisor) CheckLogs(ctx context.Context) error {
 		return m.FlushLogs(ctx)
 	})
 	if len(failed) > 0 {
-		return cmp.Or(errors.Unwrap(failed[0]), failed[0]) // which names the process itself
+		return cmp.Or(errors.Unwrap(failed[0]), failed[0]) // The inner error already names the process.
 	}
-	return s.flushLogs(ctx) // Stopped and removed processes may have output left, which the next image would lose.
+	// Stopped and removed processes may still have unwritten output, which the upgrade would lose.
+	return s.flushLogs(ctx)
 }
 
-// flushLogs waits at most visitTime until slow disks have taken the output that waits for them.
+// flushLogs waits at most actorTimeout until the output that is queued for slow disks has been written.
 func (s *Supervisor) flushLogs(ctx context.Context) error {
 	timeout := errors.New("output of a program waits for a disk that does not answer")
-	ctx, cancel := context.WithTimeoutCause(ctx, visitTime, timeout)
+	ctx, cancel := context.WithTimeoutCause(ctx, actorTimeout, timeout)
 	defer cancel()
 	if s.shared.FlushLogs(ctx) != nil {
 		return context.Cause(ctx)
@@ -130,7 +135,8 @@ func (s *Supervisor) flushLogs(ctx context.Context) error {
 	return nil
 }
 
-// CheckLog returns why a log file could not be opened, or made if it is not there.
+// CheckLog returns an error if the log file cannot be opened for writing or, if it does not exist, cannot be
+// created.
 func CheckLog(path string) error {
 	file, err := safepath.OpenFile(path, os.O_WRONLY|os.O_APPEND|unix.O_NONBLOCK, 0)
 	switch {
@@ -138,7 +144,7 @@ func CheckLog(path string) error {
 		return file.Close()
 	case errors.Is(err, fs.ErrNotExist):
 		return unix.Access(filepath.Dir(path), unix.W_OK)
-	case errors.Is(err, unix.ENXIO): // a pipe that nobody reads
+	case errors.Is(err, unix.ENXIO): // The path is a named pipe that has no reader at the moment.
 		return nil
 	}
 	return err

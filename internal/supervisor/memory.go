@@ -10,20 +10,23 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/stats"
 )
 
-// memoryPeriod is how often the memory of programs with memory_restart is looked at, unless stats_collecting_period says otherwise.
+// memoryPeriod is the default interval between memory_restart checks. The option stats_collecting_period
+// overrides it.
 const memoryPeriod = 5 * time.Second
 
-// watchMemory has the memory of a process looked at, if it has memory_restart. One timer is for all of them. The caller holds mu.
-func (s *Supervisor) watchMemory(m *managed) {
-	if m.spec.MemoryRestart > 0 && s.memory == nil {
-		s.memory = time.AfterFunc(s.looking, s.lookAtMemory)
+// watchMemory starts the periodic memory check if m has memory_restart. All processes share one timer. The
+// caller must hold mu.
+func (s *Supervisor) watchMemory(m *proc) {
+	if m.spec.MemoryRestart > 0 && s.memoryTimer == nil {
+		s.memoryTimer = time.AfterFunc(s.memoryInterval, s.checkMemory)
 	}
 }
 
-// lookAtMemory restarts the processes that have more memory than they may. It ends the timer when there is nobody to look at any more.
-func (s *Supervisor) lookAtMemory() {
-	defer recovered(s.deps.Log.Logger, "memory_restart")
-	watched := s.watchedMemory()
+// checkMemory restarts the processes that exceed their memory_restart limit. It rearms the timer unless no
+// process has a limit.
+func (s *Supervisor) checkMemory() {
+	defer logPanic(s.deps.Log.Logger, "memory_restart")
+	watched := s.procsWithMemoryLimit()
 	if watched == nil {
 		return
 	}
@@ -42,21 +45,22 @@ func (s *Supervisor) lookAtMemory() {
 		has := resident[info.PID]
 		m.resident.Store(has)
 		if has > m.spec.MemoryRestart && info.State != process.Stopping {
-			m.tooLarge.Add(1)
-			why := fmt.Sprintf("memory_restart: it has %s, and may have %s", megabytes(has),
+			m.memoryRestarts.Add(1)
+			reason := fmt.Sprintf("memory_restart: it has %s, and may have %s", megabytes(has),
 				megabytes(m.spec.MemoryRestart))
-			m.RestartSoon(caller.ReasonMemory, why)
+			m.RestartSoon(caller.ReasonMemory, reason)
 		}
 	}
-	s.memory.Reset(s.looking) // closeAll may have stopped it: then the next look is the last
+	// If closeAll has stopped the timer in the meantime, the next check sees that and does not rearm it.
+	s.memoryTimer.Reset(s.memoryInterval)
 }
 
-func (s *Supervisor) watchedMemory() []*managed {
+func (s *Supervisor) procsWithMemoryLimit() []*proc {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	watched := slices.DeleteFunc(s.current.Load().all(), func(m *managed) bool { return m.spec.MemoryRestart == 0 })
+	watched := slices.DeleteFunc(s.current.Load().all(), func(m *proc) bool { return m.spec.MemoryRestart == 0 })
 	if s.ended || len(watched) == 0 {
-		s.memory = nil
+		s.memoryTimer = nil
 		return nil
 	}
 	return watched

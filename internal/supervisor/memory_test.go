@@ -10,11 +10,14 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/supervisortest"
 )
 
-// TestMemoryRestart has a program with a child that holds more than both may have, once, and one that may have as much.
+// TestMemoryRestart runs two programs whose child uses much memory on the first run. Only the program that
+// exceeds its limit must be restarted.
 func TestMemoryRestart(t *testing.T) {
-	const hungry = `command=/bin/sh -c "test -e DIR/%(program_name)s && exec PLAY idle; touch DIR/%(program_name)s; PLAY hold 200; true"` + "\nstartsecs=0\nstopasgroup=true\n"
+	const hungry = `command=/bin/sh -c "test -e DIR/%(program_name)s && exec PLAY idle; ` +
+		`touch DIR/%(program_name)s; PLAY hold 200; true"` + "\nstartsecs=0\nstopasgroup=true\n"
 	s := supervisortest.New(t,
-		"[inet_http_server]\nport=127.0.0.1:9001\n[rpcinterface:supvisors]\nsupvisors_list=127.0.0.1\nstats_collecting_period=1\n"+
+		"[inet_http_server]\nport=127.0.0.1:9001\n"+
+			"[rpcinterface:supvisors]\nsupvisors_list=127.0.0.1\nstats_collecting_period=1\n"+
 			"[program:fed]\nmemory_restart=2GB\n"+hungry+"[program:hungry]\nmemory_restart=150MB\n"+hungry, nil)
 	sub := s.Bus.Subscribe(100, event.TypeEvent)
 	s.Start()

@@ -12,21 +12,25 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/event"
 )
 
-// SetNumprocs changes how many processes a program has, in all active groups that have it (Supvisors' update_numprocs). New
-// processes are added, and started if they want it. Of those that are too many, the stopped ones are removed at once; the others
-// are returned in obsolete: they are not started again, and removed when they have stopped. Errors are ErrBadName, ErrEnding and
-// the *config.Error of a configuration that does not allow n processes.
+// SetNumprocs changes the number of processes of a program in all active groups, like update_numprocs in
+// Supvisors. New processes are added, and started if they have autostart. Surplus processes that are stopped
+// are removed at once. The other surplus processes are returned in obsolete; they cannot start again and are
+// removed when they stop.
+//
+// SetNumprocs returns ErrBadName, ErrShuttingDown, or a *config.Error if the configuration does not allow n
+// processes.
 func (s *Supervisor) SetNumprocs(
 	ctx context.Context, program string, n int,
 ) (added, obsolete []process.Namespec, err error) {
 	if err := ctx.Err(); err != nil {
 		return nil, nil, fmt.Errorf("numprocs of %s: %w", program, err)
 	}
-	for _, g := range s.current.Load().added() { // what a killed daemon has left may have the name of a new process
-		if !slices.ContainsFunc(g.procs, func(m *managed) bool { return m.spec.Program == program }) {
+	// An orphan from a killed daemon may have the name of a new process, so the orphans must stop first.
+	for _, g := range s.current.Load().added() {
+		if !slices.ContainsFunc(g.procs, func(m *proc) bool { return m.spec.Program == program }) {
 			continue
 		}
-		if err := s.waitStrays(ctx, g.config.Name); err != nil {
+		if err := s.waitOrphans(ctx, g.config.Name); err != nil {
 			return nil, nil, fmt.Errorf("numprocs of %s: %w", program, err)
 		}
 	}
@@ -45,7 +49,7 @@ func (s *Supervisor) SetNumprocs(
 
 func (s *Supervisor) setNumprocs(
 	ctx context.Context, program string, n int,
-) (fresh []*managed, obsolete []process.Namespec, err error) {
+) (fresh []*proc, obsolete []process.Namespec, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.State() != Running {
@@ -59,13 +63,13 @@ func (s *Supervisor) setNumprocs(
 		return nil, nil, err
 	}
 	before := s.loaded.Load().Config
-	s.loaded.Store(load(cfg))
-	s.wishNumprocs(program, n, before)
+	s.loaded.Store(newLoadedConfig(cfg))
+	s.recordDesiredNumprocs(program, n, before)
 	var failed []error
 	for _, g := range s.current.Load().byPriority() {
 		wanted, ok := s.loaded.Load().Group(g.config.Name)
 		if !ok {
-			continue // no longer configured; it keeps what it has
+			continue // A group that is not configured any more keeps its processes.
 		}
 		made, err := s.grow(ctx, g, wanted, program)
 		fresh = append(fresh, made...)
@@ -75,34 +79,35 @@ func (s *Supervisor) setNumprocs(
 	return fresh, obsolete, errors.Join(failed...)
 }
 
-// grow adds the processes of the program that the group does not have. One that was about to be removed stays.
+// grow adds the missing processes of the program to g. It keeps an obsolete process that is wanted again.
 func (s *Supervisor) grow(
 	ctx context.Context, g *group, wanted config.Group, program string,
-) (fresh []*managed, err error) {
-	var procs []*managed
+) (fresh []*proc, err error) {
+	var procs []*proc
 	var failed []error
 	for _, spec := range wanted.Specs {
-		m, _ := s.current.Load().find(spec.Namespec()) // nil when there is none
+		m, _ := s.current.Load().find(spec.Namespec()) // m is nil if the process does not exist yet.
 		switch {
 		case m == nil && spec.Program == program:
 			var err error
-			m, err = s.manage(g, spec, nil)
+			m, err = s.newProc(g, spec, nil)
 			if err != nil {
 				failed = append(failed, err)
 				continue
 			}
 			fresh = append(fresh, m)
 		case m == nil:
-			continue // of a program that was changed in the file; not this one's business
+			// This process belongs to another program that was changed in the configuration file.
+			continue
 		case spec.Program == program:
-			s.keep(m)
+			s.cancelRemoval(m)
 		}
 		procs = append(procs, m)
 	}
 	if len(fresh) == 0 {
 		return nil, errors.Join(failed...)
 	}
-	known := make(map[*managed]bool, len(procs))
+	known := make(map[*proc]bool, len(procs))
 	for _, m := range procs {
 		known[m] = true
 	}
@@ -112,7 +117,7 @@ func (s *Supervisor) grow(
 		}
 	}
 	s.planRuns(fresh)
-	s.regroup(s.current.Load().replacing(g.withProcs(procs)))
+	s.replaceGroups(s.current.Load().replacing(g.withProcs(procs)))
 	s.sockets.openAll(s.deps.Log.Logger)
 	for _, m := range fresh {
 		s.publish(event.ProcessAdded{Info: m.Info(), Spec: m.spec, By: caller.From(ctx)})
@@ -120,7 +125,8 @@ func (s *Supervisor) grow(
 	return fresh, errors.Join(failed...)
 }
 
-// shrink removes the processes of the program that the group should not have, and returns those that have to stop before.
+// shrink removes the surplus processes of the program from g. It returns the processes that must stop before
+// they can be removed.
 func (s *Supervisor) shrink(
 	ctx context.Context, g *group, wanted config.Group, program string,
 ) (obsolete []process.Namespec) {
@@ -128,16 +134,17 @@ func (s *Supervisor) shrink(
 	for _, spec := range wanted.Specs {
 		stay[spec.Name] = true
 	}
-	extra := slices.DeleteFunc(slices.Clone(g.procs), func(m *managed) bool {
+	extra := slices.DeleteFunc(slices.Clone(g.procs), func(m *proc) bool {
 		return m.spec.Program != program || stay[m.spec.Name]
 	})
-	each(ctx, extra, func(m *managed, ctx context.Context) error { // one that does not answer stays until it does
-		_ = m.Hold(context.WithoutCancel(ctx), true) // nobody else closes it
-		stopTrying(ctx, m)
+	// A process with an unresponsive actor stays in the group until the actor responds.
+	callAll(ctx, extra, func(m *proc, ctx context.Context) error {
+		_ = m.Hold(context.WithoutCancel(ctx), true) // The actor cannot be closed while mu is held.
+		cancelStartAttempts(ctx, m)
 		return nil
 	})
 	for _, m := range extra {
-		if over(m.Info()) {
+		if isFullyStopped(m.Info()) {
 			s.remove(m)
 			continue
 		}
@@ -150,23 +157,27 @@ func (s *Supervisor) shrink(
 	return obsolete
 }
 
-// tries reports whether a process is about to be started, and would be so for ever if it is held: in BACKOFF, or waiting for something.
-func tries(i process.Info) bool {
+// isAwaitingStart reports whether a process is in BACKOFF or waits for a precondition of its start. A process
+// on hold would stay in that state forever.
+func isAwaitingStart(i process.Info) bool {
 	return i.State == process.Backoff || i.State == process.Starting && i.PID == 0 && i.Waiting != ""
 }
 
-// stopTrying ends the attempts to start a process that is held.
-func stopTrying(ctx context.Context, m *managed) {
-	if tries(m.Info()) {
-		_ = m.Stop(caller.Updating(ctx), false) // a refusal means that it has stopped by itself
+// cancelStartAttempts stops a process on hold that is still waiting to start.
+func cancelStartAttempts(ctx context.Context, m *proc) {
+	if isAwaitingStart(m.Info()) {
+		_ = m.Stop(caller.Updating(ctx), false) // An error means that the process has already stopped.
 	}
 }
 
-// removeStopped removes an obsolete process once it has no child any more, unless it was wanted again by then.
-func (s *Supervisor) removeStopped(m *managed) {
-	defer recovered(s.deps.Log.Logger, "remove obsolete process "+m.namespec().String())
+// removeStopped waits until an obsolete process has stopped and then removes it, unless it is wanted again by
+// then.
+func (s *Supervisor) removeStopped(m *proc) {
+	defer logPanic(s.deps.Log.Logger, "remove obsolete process "+m.namespec().String())
 	for {
-		if _, err := m.Wait(s.work, func(i process.Info) bool { return over(i) || tries(i) }); err != nil {
+		if _, err := m.Wait(s.work, func(i process.Info) bool {
+			return isFullyStopped(i) || isAwaitingStart(i)
+		}); err != nil {
 			return
 		}
 		if m.Answers(s.work) != nil || s.removeObsolete(m) {
@@ -175,39 +186,39 @@ func (s *Supervisor) removeStopped(m *managed) {
 	}
 }
 
-// removeObsolete reports whether there is nothing left to wait for.
-func (s *Supervisor) removeObsolete(m *managed) (done bool) {
+// removeObsolete tries to remove an obsolete process. It returns false if the caller has to wait and try again.
+func (s *Supervisor) removeObsolete(m *proc) (done bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if !m.obsolete || !s.current.Load().has(m) || s.work.Err() != nil {
 		return true
 	}
-	each(s.work, []*managed{m}, func(m *managed, ctx context.Context) error { stopTrying(ctx, m); return nil })
-	if !over(m.Info()) {
-		return false // it was started again, wanted for a moment
+	callAll(s.work, []*proc{m}, func(m *proc, ctx context.Context) error { cancelStartAttempts(ctx, m); return nil })
+	if !isFullyStopped(m.Info()) {
+		return false // The process was briefly wanted again and has been restarted.
 	}
 	s.remove(m)
 	return true
 }
 
-// remove takes a stopped process out of its group. The caller holds mu, and m is active.
-func (s *Supervisor) remove(m *managed) {
+// remove takes a stopped process out of its group. The caller must hold mu, and m must be active.
+func (s *Supervisor) remove(m *proc) {
 	g := s.current.Load().named(m.spec.Group)
-	s.regroup(s.current.Load().replacing(g.without(m)))
-	s.dismiss(m)
+	s.replaceGroups(s.current.Load().replacing(g.without(m)))
+	s.markRemoved(m)
 	s.discard(g, m)
-	s.dropSockets()
+	s.syncSockets()
 }
 
-// discard ends what there is for a process that is not one of its group any more.
-func (s *Supervisor) discard(g *group, m *managed) {
+// discard closes the actor of a process that leaves its group, and publishes the removal.
+func (s *Supervisor) discard(g *group, m *proc) {
 	m.obsolete = false
 	g.drop(m)
 	s.publish(event.ProcessRemoved{Info: m.Info()})
 }
 
-// keep has a process stay that may have been about to be removed.
-func (s *Supervisor) keep(m *managed) {
+// cancelRemoval keeps an obsolete process in its group and allows it to start again.
+func (s *Supervisor) cancelRemoval(m *proc) {
 	if m.obsolete {
 		m.obsolete = false
 		m.HoldSoon(false)

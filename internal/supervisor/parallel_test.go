@@ -12,7 +12,7 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/event"
 )
 
-// inParallelJob runs a test beside a job that is due every 10 seconds and has overlap=allow.
+// inParallelJob runs f with a job that is due every 10 seconds and has overlap=allow.
 func inParallelJob(t *testing.T, command string, options []string, f func(*testing.T, *world)) {
 	t.Helper()
 	options = append(options, "schedule=@every 10s", "overlap=allow")
@@ -22,7 +22,7 @@ func inParallelJob(t *testing.T, command string, options []string, f func(*testi
 	})
 }
 
-// runNews returns what was announced of the runs of jobs since the last call.
+// runNews returns the RunChanged events since the last call, as text.
 func (w *world) runNews() (all []string) {
 	synctest.Wait()
 	w.tellMu.Lock()

@@ -11,24 +11,25 @@ import (
 type Planned struct {
 	Namespec process.Namespec
 	Action   Action
-	Running  bool     // it would be stopped
-	Starts   bool     // it would be started afterwards
-	Options  []string // names of those that differ, for ChangeAction and RestartAction
-	Values   []string // the old and new values of these options, as config.ChangedValues describes them
+	Running  bool     // Running is true if the update would stop the process.
+	Starts   bool     // Starts is true if the update would start the process.
+	Options  []string // Options names the changed options, for ChangeAction and RestartAction.
+	Values   []string // Values holds their old and new values; see config.ChangedValues.
 }
 
 // Action is what an update does to a process.
 type Action string
 
-// The actions.
+// These are the actions that an update can take on a process.
 const (
 	AddAction     Action = "add"
-	ChangeAction  Action = "change" // of one that does not run
+	ChangeAction  Action = "change" // ChangeAction replaces a process that is not running.
 	RestartAction Action = "restart"
 	RemoveAction  Action = "remove"
 )
 
-// Plan returns what an update to a configuration would do, in its order, and does nothing. It fails if a group has mistakes.
+// Plan is a dry run: it returns the steps of an update to cfg, in order, without changing anything. It fails if
+// any group of cfg is invalid.
 func (s *Supervisor) Plan(cfg *config.Config) ([]Planned, error) {
 	if err := cfg.Mistakes(); err != nil {
 		return nil, err
@@ -36,9 +37,10 @@ func (s *Supervisor) Plan(cfg *config.Config) ([]Planned, error) {
 	return s.PlanGroups(cfg, func(string) bool { return true })
 }
 
-// PlanGroups is Plan for an update of some groups. Mistakes in the others do not count.
+// PlanGroups is like Plan, but covers only the groups for which wanted returns true. It ignores errors in other
+// groups.
 func (s *Supervisor) PlanGroups(cfg *config.Config, wanted func(group string) bool) ([]Planned, error) {
-	to, all := load(cfg), []Planned{}
+	to, all := newLoadedConfig(cfg), []Planned{}
 	changes := s.changes(cfg)
 	for _, name := range slices.Concat(changes.Removed, changes.Changed, changes.Added) {
 		if !wanted(name) {
@@ -49,14 +51,14 @@ func (s *Supervisor) PlanGroups(cfg *config.Config, wanted func(group string) bo
 			return nil, err
 		}
 		for _, name := range u.stale() {
-			all = append(all, u.plan(name))
+			all = append(all, u.planProcess(name))
 		}
 	}
 	return all, nil
 }
 
-// plan tells what becomes of one of the processes that are stale.
-func (u *update) plan(name string) Planned {
+// planProcess describes what the update would do to the named process, which must be new, changed or removed.
+func (u *update) planProcess(name string) Planned {
 	p := Planned{Namespec: process.Namespec{Group: u.name, Process: name}, Action: AddAction, Options: []string{}}
 	spec := u.spec(name)
 	m, err := u.current.Load().find(p.Namespec)
@@ -75,6 +77,6 @@ func (u *update) plan(name string) Planned {
 		p.Action = ChangeAction
 	}
 	before := u.current.Load().named(u.name).config
-	p.Options, p.Values = config.Options(before, *u.now, name), config.ChangedValues(before, *u.now, name)
+	p.Options, p.Values = config.Options(before, *u.target, name), config.ChangedValues(before, *u.target, name)
 	return p
 }

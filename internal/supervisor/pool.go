@@ -12,14 +12,15 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/event"
 )
 
-// How many events may wait on their way from the bus to the buffer of a pool: as many as that holds, within these bounds.
+// The channel from the event bus to a pool has the capacity buffer_size, clamped to these bounds.
 const minQueue, maxQueue = 1 << 10, 1 << 16
 
-// At the end of the daemon a pool goes on as long as an event is processed within answerTime, and no longer than farewellTime.
-const answerTime, farewellTime = 3 * time.Second, 15 * time.Second
+// During shutdown, a pool keeps delivering events as long as each is processed within listenerTimeout, but for
+// no longer than drainTimeout in total.
+const listenerTimeout, drainTimeout = 3 * time.Second, 15 * time.Second
 
-// pool connects a dispatcher with the bus and with its listener processes. Whoever has news for the dispatcher takes the lock;
-// nothing is waited for under it.
+// pool connects a dispatcher to the event bus and to its listener processes. mu guards the dispatcher, and no
+// code blocks while it holds mu.
 type pool struct {
 	sub  *event.Subscription
 	work sync.WaitGroup
@@ -27,10 +28,11 @@ type pool struct {
 
 	mu         sync.Mutex
 	dispatcher dispatcher
-	news       chan struct{} // has a token after each change, for finish
+	activity   chan struct{} // activity is signaled after each call of do, to wake drain.
 }
 
-// newPool subscribes to the events of an [eventlistener:x]. What its result handler prints goes to stdout.
+// newPool creates the pool of an [eventlistener:x] section and subscribes to its events. If the pool has a
+// result handler that prints, the output goes to stdout.
 func newPool(g config.Group, server string, bus *event.Bus, log *slog.Logger, stdout io.Writer) (*pool, error) {
 	var types []event.Type
 	for _, name := range g.Listener.Events {
@@ -41,10 +43,15 @@ func newPool(g config.Group, server string, bus *event.Bus, log *slog.Logger, st
 		types = append(types, t)
 	}
 	size := g.Listener.BufferSize
-	p := &pool{sub: bus.Subscribe(min(max(size, minQueue), maxQueue), types...), log: log, news: make(chan struct{}, 1)}
+	p := &pool{
+		sub:      bus.Subscribe(min(max(size, minQueue), maxQueue), types...),
+		log:      log,
+		activity: make(chan struct{}, 1),
+	}
 	p.dispatcher = dispatcher{server: server, pool: g.Name, size: size, log: log, after: p.after}
 	if g.Listener.ResultHandler == config.StdoutHandler {
-		p.dispatcher.results = func(text string) { _, _ = stdout.Write(relayed(text)) } // it is a queue, and keeps count of what is lost
+		// The write error is ignored, because stdout is a queue that counts lost lines itself.
+		p.dispatcher.results = func(text string) { _, _ = stdout.Write(formatRelayed(text)) }
 	}
 	p.work.Go(func() {
 		for n := range p.sub.C {
@@ -54,14 +61,14 @@ func newPool(g config.Group, server string, bus *event.Bus, log *slog.Logger, st
 	return p, nil
 }
 
-// do gives the dispatcher its news. A fault in it must not end the daemon.
+// do calls f with the dispatcher locked. A panic in f is logged, so that it does not crash the daemon.
 func (p *pool) do(f func(*dispatcher)) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	defer recovered(p.log, "event listener pool "+p.dispatcher.pool)
+	defer logPanic(p.log, "event listener pool "+p.dispatcher.pool)
 	f(&p.dispatcher)
 	select {
-	case p.news <- struct{}{}:
+	case p.activity <- struct{}{}:
 	default:
 	}
 }
@@ -72,58 +79,62 @@ func (p *pool) after(pause time.Duration, wake func()) {
 
 // join makes a process a listener of the pool.
 func (p *pool) join(name string, send func(pid int, data []byte, failed func(error))) *member {
-	m := &member{name: name, talk: event.NewListener()}
-	m.write = func(pid int, data []byte, talk *event.Listener) {
-		send(pid, data, func(error) { p.do(func(d *dispatcher) { d.undelivered(m, talk) }) })
+	m := &member{name: name, protocol: event.NewListener()}
+	m.write = func(pid int, data []byte, protocol *event.Listener) {
+		send(pid, data, func(error) { p.do(func(d *dispatcher) { d.handleWriteFailure(m, protocol) }) })
 	}
 	p.do(func(d *dispatcher) { d.members = append(d.members, m) })
 	return m
 }
 
-// leave takes a listener out of the pool; the event it worked on goes to another one.
+// leave removes a listener from the pool. Its unprocessed event goes to another listener.
 func (p *pool) leave(m *member) { p.do(func(d *dispatcher) { d.remove(m) }) }
 
-func (p *pool) changed(m *member, state process.State, pid int) {
-	p.do(func(d *dispatcher) { d.changed(m, state, pid) })
+func (p *pool) handleStateChange(m *member, state process.State, pid int) {
+	p.do(func(d *dispatcher) { d.handleStateChange(m, state, pid) })
 }
 
-func (p *pool) output(m *member, data []byte) { p.do(func(d *dispatcher) { d.output(m, data) }) }
+func (p *pool) handleOutput(m *member, data []byte) {
+	p.do(func(d *dispatcher) { d.handleOutput(m, data) })
+}
 
-// describe never waits.
+// describe returns the statistics of the pool. It takes no lock and never blocks.
 func (p *pool) describe(name string) Pool {
 	d := &p.dispatcher
 	return Pool{Name: name, Queued: int(d.queued.Load()), Size: d.size, Dropped: d.dropped.Load()}
 }
 
-// finish takes no more events and waits until the listeners have heard of all that happened before, as long as they listen.
-func (p *pool) finish(ctx context.Context) {
+// drain unsubscribes the pool and waits until its listeners have processed the remaining events, or have become
+// unresponsive.
+func (p *pool) drain(ctx context.Context) {
 	p.close()
-	ctx, cancel := context.WithTimeout(ctx, farewellTime)
+	ctx, cancel := context.WithTimeout(ctx, drainTimeout)
 	defer cancel()
-	for !p.settled() {
+	for !p.isDrained() {
 		select {
-		case <-p.news:
+		case <-p.activity:
 			continue
-		case <-time.After(answerTime):
+		case <-time.After(listenerTimeout):
 		case <-ctx.Done():
 		}
-		p.log.Warn("pool " + p.dispatcher.pool + " ends before it has heard of all events")
+		p.log.Warn("pool " + p.dispatcher.pool + " stops with unprocessed events")
 		return
 	}
 }
 
-// settled reports whether the listeners have heard of all; if not, there is news when that changes.
-func (p *pool) settled() bool {
+// isDrained reports whether the listeners have processed all events. If it returns false, activity is signaled
+// at the next change.
+func (p *pool) isDrained() bool {
 	select {
-	case <-p.news: // of what is looked at now
+	case <-p.activity: // Discard an old signal; the check below covers that change.
 	default:
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.dispatcher.settled()
+	return p.dispatcher.isDrained()
 }
 
-// close ends the subscription and waits for what is under way.
+// close ends the subscription and waits until the events already received are in the buffer.
 func (p *pool) close() {
 	p.sub.Close()
 	p.work.Wait()

@@ -82,7 +82,7 @@ func TestPoolBuffersAndOverflows(t *testing.T) {
 			expect(t, "log", w.log.take("overflowed"), []string{
 				"ERRO pool ears event buffer overflowed, discarding event 1",
 				"ERRO pool ears event buffer overflowed, discarding event 2"})
-			w.Start() // the listener comes up with events waiting
+			w.Start() // The listener starts while events are already buffered.
 			synctest.Wait()
 			if got, want := w.Pools(), (Pool{Name: "ears", Size: 3, Dropped: 2}); !slices.Equal(got, []Pool{want}) {
 				t.Errorf("pools %+v, want %+v", got, want)
@@ -107,7 +107,8 @@ func TestPoolPassesByWhoDoesNotTakeEvents(t *testing.T) {
 		})
 }
 
-// TestListenerDoesNotHearItself would never end otherwise: each answer would be an event.
+// TestListenerDoesNotHearItself checks that a listener's stdout produces no log events, which would cause an
+// endless loop.
 func TestListenerDoesNotHearItself(t *testing.T) {
 	g := listeners("ears", 10, []string{"PROCESS_LOG", "REMOTE_COMMUNICATION"}, "listen")
 	g.Specs[0].Stdout.EventsEnabled = true
@@ -135,7 +136,8 @@ func TestRemovedPoolHearsNothing(t *testing.T) {
 	})
 }
 
-// TestListenerThatRefuses is asked again at once, then after growing pauses, and goes on as soon as it takes an event.
+// TestListenerThatRefuses checks that a rejected event is retried at once, then with growing backoff, until the
+// listener accepts it.
 func TestListenerThatRefuses(t *testing.T) {
 	inWorld(t, []config.Group{listeners("ears", 10, []string{"REMOTE_COMMUNICATION"}, "refuse 6")},
 		func(t *testing.T, w *world) {
@@ -153,12 +155,13 @@ func TestListenerThatRefuses(t *testing.T) {
 		})
 }
 
-// TestEventIsForTheChildThatWasAsked kills a listener: the next one must not get what was meant for it before it is ready.
+// TestEventIsForTheChildThatWasAsked kills a listener. Its successor must not receive an event before it
+// reports READY.
 func TestEventIsForTheChildThatWasAsked(t *testing.T) {
 	groups := []config.Group{listeners("ears", 10, []string{"PROCESS_STATE_EXITED"}, "listen")}
 	change := func(d *Deps) {
 		notify := d.Notify
-		d.Notify = func(ev event.Event) { // the pool is faster than the actor
+		d.Notify = func(ev event.Event) { // The delay lets the pool run ahead of the actor.
 			if c, ok := ev.(event.StateChanged); ok && c.Info.State == process.Exited {
 				time.Sleep(time.Microsecond)
 			}
@@ -185,7 +188,7 @@ func TestEventIsForTheChildThatWasAsked(t *testing.T) {
 func TestListenersHearOfTheEndOfAllOthers(t *testing.T) {
 	ears := listeners("ears", 100, []string{"PROCESS_STATE_STOPPING", "PROCESS_STATE_STOPPED",
 		"SUPERVISOR_STATE_CHANGE_STOPPING"}, "listen")
-	ears.Priority = 5000 // before the programs, with Supervisor
+	ears.Priority = 5000 // With this priority, Supervisor would stop the listeners first.
 	inWorld(t, []config.Group{groupOf("one", 1, member1("a", "linger 1")), groupOf("two", 2, member1("b", "run")),
 		ears}, func(t *testing.T, w *world) {
 		w.Start()
@@ -207,9 +210,15 @@ func TestListenersHearOfTheEndOfAllOthers(t *testing.T) {
 	})
 }
 
-// TestShutdownWaitsForNoStuckListener has listeners that will never hear of the end.
+// TestShutdownWaitsForNoStuckListener checks that a shutdown does not hang on listeners that never process
+// their events.
 func TestShutdownWaitsForNoStuckListener(t *testing.T) {
-	for command, want := range map[string]time.Duration{"mute": 0, "deaf": 0, "stuck": answerTime, "refuse 1000": 0} {
+	for command, want := range map[string]time.Duration{
+		"mute":        0,
+		"deaf":        0,
+		"stuck":       listenerTimeout,
+		"refuse 1000": 0,
+	} {
 		inWorld(t, []config.Group{listeners("ears", 100, []string{"PROCESS_STATE_STOPPED"}, command),
 			program("p", "run")}, func(t *testing.T, w *world) {
 			w.Start()
@@ -222,7 +231,8 @@ func TestShutdownWaitsForNoStuckListener(t *testing.T) {
 	}
 }
 
-// TestResultsArePrinted has a listener as those of the package supervisor-stdout.
+// TestResultsArePrinted checks the formatting of results from listeners like those of the Python package
+// supervisor-stdout.
 func TestResultsArePrinted(t *testing.T) {
 	for _, c := range []struct{ result, want string }{
 		{"processname:web groupname:web pid:7 channel:stdout\none\ntwo\n", "web stdout | one\nweb stdout | two\n"},
@@ -230,7 +240,7 @@ func TestResultsArePrinted(t *testing.T) {
 		{"web stdout | made by the listener\n", "web stdout | made by the listener\n"},
 		{"", ""},
 	} {
-		if got := string(relayed(c.result)); got != c.want {
+		if got := string(formatRelayed(c.result)); got != c.want {
 			t.Errorf("%q is printed as %q, not %q", c.result, got, c.want)
 		}
 	}
@@ -244,7 +254,8 @@ func TestUnknownEventType(t *testing.T) {
 	}
 }
 
-// TestConfigAllowsTheEventTypesThereAre asks the configuration, which has its own list of names.
+// TestConfigAllowsTheEventTypesThereAre checks that package config, which has its own list of names, accepts
+// every event type.
 func TestConfigAllowsTheEventTypesThereAre(t *testing.T) {
 	for _, typ := range event.Types() {
 		conf := fmt.Sprintf("[eventlistener:x]\ncommand=listen\nstdout_logfile=NONE\nstderr_logfile=NONE\nevents=%s\n",

@@ -7,11 +7,13 @@ import (
 	"github.com/supvisors/supvisors/internal/config/ini"
 )
 
-// DropPrivileges drops the privileges of root for those of a user: groups first, as they cannot be changed afterwards.
+// DropPrivileges switches the daemon from root to the given user. It sets the groups first, because that is not
+// permitted after setuid.
 func DropPrivileges(uid int) error {
 	groups, err := ini.GroupsOf(uid)
 	if err != nil {
-		return fmt.Errorf("Can't find uid %d: %w", uid, err) // Supervisor's words
+		// The wording and capitalization of these messages match Supervisor.
+		return fmt.Errorf("Can't find uid %d: %w", uid, err)
 	}
 	if err := syscall.Setgroups(groups); err != nil {
 		return fmt.Errorf("Could not set groups of effective user: %w", err)

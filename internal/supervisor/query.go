@@ -10,10 +10,10 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/child"
 )
 
-// Process is one managed process.
+// Process is a snapshot of one process on this node.
 type Process struct {
 	Info process.Info
-	Spec *process.Spec // as configured
+	Spec *process.Spec // Spec is the configuration of the process.
 }
 
 // Group is one active group.
@@ -21,7 +21,7 @@ type Group struct {
 	Name      string
 	Kind      config.Kind
 	Priority  int
-	Processes []Process // by priority
+	Processes []Process // Processes is sorted by priority.
 }
 
 // State returns the state of the daemon.
@@ -33,7 +33,8 @@ func (s *Supervisor) Identifier() string { return s.daemon.Identifier }
 // Processes returns all processes by group and name, the order of Supervisor's getAllProcessInfo.
 func (s *Supervisor) Processes() []Process { return processes(s.current.Load().lexical()) }
 
-// Infos returns what f makes of each process, in the order of Processes, without a list of them in between.
+// Infos maps f over the Info of each process, in the order of Processes, without allocating an intermediate
+// list.
 func Infos[T any](s *Supervisor, f func(*process.Info) T) []T {
 	list := s.current.Load().lexical()
 	all := make([]T, len(list))
@@ -43,27 +44,32 @@ func Infos[T any](s *Supervisor, f func(*process.Info) T) []T {
 	return all
 }
 
-// Revision stands for the Infos of all processes. If two Revisions are equal, no process has changed, come or gone between them.
+// Revision identifies a version of the state of all processes. If two Revisions are equal, no process was
+// changed, added or removed between them.
 type Revision struct {
-	groups  *groups
+	groups  *groupSet
 	changes uint64
 }
 
-// Revision returns the present Revision.
+// Revision returns the current Revision of the process states.
 func (s *Supervisor) Revision() Revision {
 	return Revision{groups: s.current.Load(), changes: s.shared.Changes()}
 }
 
-// Counted is a process with what was counted of it since it became active.
+// Counted is a process with the counters that have accumulated since it became active.
 type Counted struct {
 	Process
-	Counts         child.Counts
-	Resident       int64             // bytes of it and its descendants at the last look of memory_restart, 0 without one
-	MemoryRestarts uint64            // by that
-	RemovedLog     *child.RemovedLog // nil for none
+	Counts child.Counts
+	// Resident is the memory use in bytes of the process and its descendants at the last memory_restart check.
+	// It is 0 without that option.
+	Resident int64
+	// MemoryRestarts counts the restarts caused by memory_restart.
+	MemoryRestarts uint64
+	// RemovedLog describes a log file that was deleted while in use, or is nil.
+	RemovedLog *child.RemovedLog
 }
 
-// Counted returns all processes by group and name, with what was counted of them.
+// Counted returns all processes with their counters, sorted by group and name.
 func (s *Supervisor) Counted() []Counted {
 	list := s.current.Load().lexical()
 	all := make([]Counted, len(list))
@@ -72,14 +78,14 @@ func (s *Supervisor) Counted() []Counted {
 			Process:        m.process(),
 			Counts:         m.Counts(),
 			Resident:       m.resident.Load(),
-			MemoryRestarts: m.tooLarge.Load(),
+			MemoryRestarts: m.memoryRestarts.Load(),
 			RemovedLog:     m.RemovedLog(),
 		}
 	}
 	return all
 }
 
-// Process returns one process; ErrBadName if there is none of that name, or if it names a whole group.
+// Process returns a snapshot of one process. It returns ErrBadName if ns is unknown or names a whole group.
 func (s *Supervisor) Process(ns process.Namespec) (Process, error) {
 	m, err := s.current.Load().find(ns)
 	if err != nil {
@@ -88,7 +94,8 @@ func (s *Supervisor) Process(ns process.Namespec) (Process, error) {
 	return m.process(), nil
 }
 
-// NameOf returns the name of the process that has a pid, "" for none. Each request of a program asks for it, so it makes no list.
+// NameOf returns the namespec of the process with the given pid, or "" if there is none. It is called for every
+// API request from a child, so it avoids building a list.
 func (s *Supervisor) NameOf(pid int) string {
 	for _, m := range s.current.Load().lexical() {
 		if m.PID() == pid {
@@ -98,7 +105,7 @@ func (s *Supervisor) NameOf(pid int) string {
 	return ""
 }
 
-// LastLines returns the last lines of output of the latest run of a process, be there a log or not.
+// LastLines returns the last output lines of a process's latest run, even if the process has no log file.
 func (s *Supervisor) LastLines(ctx context.Context, ns process.Namespec) ([]string, error) {
 	m, err := s.current.Load().find(ns)
 	if err != nil {
@@ -116,7 +123,7 @@ func (s *Supervisor) CheckResults(ns process.Namespec) ([]child.CheckResult, err
 	return m.CheckResults(), nil
 }
 
-// Lost returns why output of a process cannot be written to its log, "" when it can.
+// LogProblem returns the reason why output of a process cannot be written to its log, or "" if logging works.
 func (s *Supervisor) Lost(ns process.Namespec) string {
 	m, err := s.current.Load().find(ns)
 	if err != nil {
@@ -126,7 +133,7 @@ func (s *Supervisor) Lost(ns process.Namespec) string {
 	return cmp.Or(logs[child.Stdout].Lost, logs[child.Stderr].Lost)
 }
 
-// Loaded returns the configuration that was read last. What is active may be older.
+// Loaded returns the most recently read configuration. The active groups may come from an older configuration.
 func (s *Supervisor) Loaded() *config.Config { return s.loaded.Load().Config }
 
 // Group returns the active group of that name, or ErrBadName.
@@ -147,7 +154,7 @@ func (s *Supervisor) Groups() []Group {
 	return all
 }
 
-// Active returns the active groups by priority as they were configured.
+// Active returns the configurations of the active groups, sorted by priority.
 func (s *Supervisor) Active() []config.Group {
 	var all []config.Group
 	for _, g := range s.current.Load().byPriority() {
@@ -159,9 +166,9 @@ func (s *Supervisor) Active() []config.Group {
 // Pool is the state of an event listener pool.
 type Pool struct {
 	Name    string
-	Queued  int    // events that wait for a listener
-	Size    int    // how many may wait, buffer_size
-	Dropped uint64 // events that gave way to newer ones, since the pool became active
+	Queued  int    // Queued is the number of events that wait for a listener.
+	Size    int    // Size is the capacity of the event buffer (option buffer_size).
+	Dropped uint64 // Dropped counts the events discarded since the pool became active.
 }
 
 // Pools returns the active event listener pools by name.
@@ -176,13 +183,13 @@ func (s *Supervisor) Pools() []Pool {
 	return all
 }
 
-// Configured is a group of the configuration that was read last.
+// Configured is a group from the most recently read configuration.
 type Configured struct {
 	config.Group
-	InUse bool // a group of that name is active
+	InUse bool // InUse is true if a group of this name is active.
 }
 
-// Configured returns the groups of the configuration that was read last, the source of getAllConfigInfo.
+// Configured returns the groups of the most recently read configuration, as getAllConfigInfo reports them.
 func (s *Supervisor) Configured() []Configured {
 	active := s.current.Load()
 	var all []Configured
@@ -192,7 +199,8 @@ func (s *Supervisor) Configured() []Configured {
 	return all
 }
 
-// Section returns where the configuration that was read last has the program of a process, as file:line; "" when it has not.
+// Section returns the location, as file:line, of a process's program section in the most recently read
+// configuration. It returns "" if there is no such section.
 func (s *Supervisor) Section(ns process.Namespec) string {
 	m, err := s.current.Load().find(ns)
 	if err != nil {
@@ -201,7 +209,7 @@ func (s *Supervisor) Section(ns process.Namespec) string {
 	return s.loaded.Load().ProgramSection(m.spec.Program).String()
 }
 
-func (m *managed) process() Process { return Process{Info: m.Info(), Spec: m.spec} }
+func (m *proc) process() Process { return Process{Info: m.Info(), Spec: m.spec} }
 
 func (g *group) describe() Group {
 	return Group{
@@ -212,7 +220,7 @@ func (g *group) describe() Group {
 	}
 }
 
-func processes(list []*managed) []Process {
+func processes(list []*proc) []Process {
 	all := make([]Process, len(list))
 	for i, m := range list {
 		all[i] = m.process()

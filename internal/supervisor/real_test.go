@@ -19,10 +19,10 @@ import (
 	"github.com/supvisors/supvisors/internal/testutil/costtest"
 )
 
-// TestMain makes the test binary also the child that tests start.
+// TestMain lets the test binary also act as the child program that the tests start.
 func TestMain(m *testing.M) { supervisortest.Main(m, nil) }
 
-// next returns the first event of the type, waiting for it.
+// next waits for and returns the first event for which accept returns true.
 func next(t *testing.T, sub *event.Subscription, accept func(event.Event) bool) event.Event {
 	t.Helper()
 	deadline := time.After(20 * time.Second)
@@ -137,7 +137,7 @@ func TestRealFastCGI(t *testing.T) {
 	}
 }
 
-// BenchmarkStartStop measures a life of 100 real children, side by side.
+// BenchmarkStartStop measures starting and stopping 100 real children together.
 func BenchmarkStartStop(b *testing.B) {
 	s := supervisortest.New(b,
 		"[program:p]\ncommand=/bin/sleep 1000\nnumprocs=100\nprocess_name=%(program_name)s%(process_num)d\n"+
@@ -151,7 +151,7 @@ func BenchmarkStartStop(b *testing.B) {
 	})
 }
 
-// BenchmarkEvent is the way of an event to a listener, and of its answer back.
+// BenchmarkEvent measures the round trip of an event to a listener and of its result.
 func BenchmarkEvent(b *testing.B) {
 	answers := filepath.Join(b.TempDir(), "answers")
 	if err := syscall.Mkfifo(answers, 0o600); err != nil {

@@ -2,9 +2,10 @@ package supervisor
 
 import "strings"
 
-// relayed returns what the result handler of the package supervisor-stdout prints of a result, which is a whole PROCESS_LOG event: each line
-// after the name of the process and the channel. Any other text is printed as it is.
-func relayed(result string) []byte {
+// formatRelayed formats a listener's result as the result handler of the Python package supervisor-stdout does.
+// If the result is a complete PROCESS_LOG event, each line is prefixed with the process name and the channel.
+// Any other text is returned without a prefix.
+func formatRelayed(result string) []byte {
 	if result == "" {
 		return nil
 	}

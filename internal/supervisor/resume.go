@@ -13,30 +13,30 @@ import (
 // ResumeJob resumes the schedule of a job without running it, and returns the job as it is then.
 func (s *Supervisor) ResumeJob(ctx context.Context, ns process.Namespec) (process.Info, error) {
 	var info process.Info
-	err := s.one(ctx, "resume", ns, func(ctx context.Context, m *managed) (rest, error) {
+	err := s.applyToOne(ctx, "resume", ns, func(ctx context.Context, m *proc) (waitFunc, error) {
 		if !isJob(m.spec) {
 			return nil, ErrNoSchedule
 		}
-		_, err := s.sharing(true, s.wishing(true, resumeSchedule))(ctx, m)
+		_, err := s.withClusterSchedule(true, s.withDesiredState(true, resumeSchedule))(ctx, m)
 		info = m.Info()
 		return nil, err
 	}, false)
 	return info, err
 }
 
-func resumeSchedule(ctx context.Context, m *managed) (rest, error) {
+func resumeSchedule(ctx context.Context, m *proc) (waitFunc, error) {
 	if m.Info().Disabled {
 		return nil, process.ErrDisabled
 	}
-	m.due.Store(nil)
+	m.pendingStart.Store(nil)
 	return nil, m.Schedule(ctx, time.Time{})
 }
 
 // stopUnnamed stops a process for a request that does not name it. If a start is to follow, a job gets its schedule
 // back at once. Otherwise an upgrade between the two steps would run the job.
-func (s *Supervisor) stopUnnamed(ctx context.Context, m *managed) (rest, error) {
+func (s *Supervisor) stopUnnamed(ctx context.Context, m *proc) (waitFunc, error) {
 	finish, err := s.stop(ctx, m)
-	if restartOf(ctx) != nil && m.spec.RunsOnSchedule() {
+	if pendingRestart(ctx) != nil && m.spec.RunsOnSchedule() {
 		_, _ = resumeSchedule(ctx, m) // The start that follows reports a failure.
 	}
 	return finish, err

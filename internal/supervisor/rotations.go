@@ -6,40 +6,41 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// rotations tells when logs are rotated by log_rotate_at. The ticks ask it, which come at each full minute of the wall clock.
+// rotations decides when logs are rotated according to log_rotate_at. It is driven by the TICK events, which
+// occur at least at every full minute of the wall clock.
 type rotations struct {
-	asked time.Time           // at the last tick
-	plans map[string]rotation // by the value of the option
+	lastTick time.Time
+	plans    map[string]rotation // plans is keyed by the value of log_rotate_at.
 }
 
 type rotation struct{ last, next time.Time }
 
 func newRotations(now time.Time) *rotations {
-	return &rotations{asked: now.Round(0), plans: map[string]rotation{}}
+	return &rotations{lastTick: now.Round(0), plans: map[string]rotation{}}
 }
 
-// rotate has the logs rotated whose time has come.
-func (r *rotations) rotate(now time.Time, all []*managed) {
+// rotate rotates the logs whose scheduled time has come.
+func (r *rotations) rotate(now time.Time, all []*proc) {
 	now = now.Round(0)
-	if now.Before(r.asked) { // the clock was set back
+	if now.Before(r.lastTick) { // The system clock was set back.
 		clear(r.plans)
-		r.asked = now
+		r.lastTick = now
 	}
 	for _, m := range all {
-		if r.due(&m.spec.Stdout, now) { // both streams have the same
+		if r.isDue(&m.spec.Stdout, now) { // Stdout and stderr share the log_rotate_at setting.
 			m.RotateLogs()
 		}
 	}
-	r.asked = now
+	r.lastTick = now
 }
 
-func (r *rotations) due(log *process.LogSpec, now time.Time) bool {
+func (r *rotations) isDue(log *process.LogSpec, now time.Time) bool {
 	if log.RotateAt == "" {
 		return false
 	}
 	plan := r.plans[log.RotateAt]
 	if plan.next.IsZero() {
-		plan.next = log.NextRotation(r.asked)
+		plan.next = log.NextRotation(r.lastTick)
 	}
 	if !plan.next.After(now) {
 		plan = rotation{last: now, next: log.NextRotation(now)}

@@ -11,7 +11,7 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// TestRotations asks at some times of a day, the clock being set in between.
+// TestRotations checks which rotations are due at several times of day, including after clock changes.
 func TestRotations(t *testing.T) {
 	day := time.Date(2026, 12, 18, 0, 0, 0, 0, time.Local)
 	hourly, later := &process.LogSpec{RotateAt: "@hourly"}, &process.LogSpec{RotateAt: "30 12 * * *"}
@@ -27,9 +27,9 @@ func TestRotations(t *testing.T) {
 		{"12h30m5s", false, false},
 		{"11h59m", false, false},
 		{"12h", true, false},
-		{"12h30m", false, true}, // set back
+		{"12h30m", false, true}, // The clock is set back.
 		{"40h", true, true},
-		{"40h0m5s", false, false}, // and forward
+		{"40h0m5s", false, false}, // The clock has jumped forward.
 	} {
 		after, err := time.ParseDuration(step.at)
 		if err != nil {
@@ -37,18 +37,19 @@ func TestRotations(t *testing.T) {
 		}
 		now := day.Add(after)
 		r.rotate(now, nil)
-		r.asked = now.Add(-5 * time.Second)
-		for range 2 { // programs
-			if a, b, none := r.due(hourly, now), r.due(later, now), r.due(&process.LogSpec{}, now); a != step.hourly ||
+		r.lastTick = now.Add(-5 * time.Second)
+		for range 2 { // A second program with the same setting must get the same result.
+			if a, b, none := r.isDue(hourly, now), r.isDue(later, now), r.isDue(&process.LogSpec{},
+				now); a != step.hourly ||
 				b != step.later || none {
 				t.Errorf("at %s: %v %v %v", step.at, a, b, none)
 			}
 		}
-		r.asked = now
+		r.lastTick = now
 	}
 }
 
-// Also the log of a program that does not run is rotated, unless it is empty.
+// The log of a stopped program is rotated too, unless it is empty.
 func TestLogsAreRotatedAtTheirTime(t *testing.T) {
 	folder := t.TempDir()
 	files := func(name string) (string, string) {
@@ -81,7 +82,8 @@ func TestLogsAreRotatedAtTheirTime(t *testing.T) {
 	})
 }
 
-// What should have been rotated while there was no daemon is rotated when the program starts, but not by who clears the log.
+// A rotation that was missed while the daemon was down happens when the program starts, but not when the log is
+// cleared.
 func TestLogsAreRotatedLater(t *testing.T) {
 	folder := t.TempDir()
 	path := filepath.Join(folder, "out")

@@ -15,16 +15,20 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/filewatch"
 )
 
-// Saved is a Supervisor that was frozen. It can be written down as JSON, and is taken up by New in another image of the daemon.
+// Saved is the state of a frozen Supervisor. An in-place upgrade encodes it as JSON and passes it to New in the
+// new binary.
 type Saved struct {
-	Loaded   config.Saved        `json:"loaded"` // what groups to come are made of
-	Disabled []string            `json:"disabled,omitempty"`
-	Groups   []SavedGroup        `json:"groups"` // in the order in which they became active
-	Strays   []SavedStray        `json:"strays,omitempty"`
-	Sockets  []SavedHeld         `json:"sockets,omitempty"`
-	Syslog   map[string][][]byte `json:"syslog,omitempty"` // what waits for syslog servers
+	// Loaded is the most recently read configuration, from which later groups are created.
+	Loaded   config.Saved `json:"loaded"`
+	Disabled []string     `json:"disabled,omitempty"`
+	Groups   []SavedGroup `json:"groups"` // Groups is in order of activation.
+	Strays   []SavedStray `json:"strays,omitempty"`
+	Sockets  []SavedHeld  `json:"sockets,omitempty"`
+	// Syslog holds the messages that have not yet been sent to remote syslog servers.
+	Syslog map[string][][]byte `json:"syslog,omitempty"`
 
-	Addresses []process.Address `json:"addresses,omitempty"` // that the daemon has added to the host
+	// Addresses are the virtual IP addresses that the daemon has added to the host.
+	Addresses []process.Address `json:"addresses,omitempty"`
 }
 
 func (s *Saved) syslog() map[string][][]byte {
@@ -34,34 +38,41 @@ func (s *Saved) syslog() map[string][][]byte {
 	return s.Syslog
 }
 
-// SavedGroup is an active group.
+// SavedGroup is the state of an active group during an in-place upgrade.
 type SavedGroup struct {
 	Config    config.Group   `json:"config"`
-	Processes []SavedProcess `json:"processes"` // one for each of its Specs
+	Processes []SavedProcess `json:"processes"` // Processes has one entry for each of Config.Specs.
 	Pool      *SavedPool     `json:"pool,omitempty"`
 	Socket    *SavedSocket   `json:"socket,omitempty"`
 }
 
-// SavedProcess is a process of a group.
+// SavedProcess is the state of one process during an in-place upgrade.
 type SavedProcess struct {
-	Logs          *[2]process.LogSpec `json:"logs,omitempty"`           // stdout and stderr, where the daemon has chosen their files
-	NoAutorestart bool                `json:"no_autorestart,omitempty"` // the cluster restarts it
-	Obsolete      bool                `json:"obsolete,omitempty"`
-	StopRequested bool                `json:"stop_requested,omitempty"` // see managed.stopRequested
-	Due           *process.Cause      `json:"due,omitempty"`            // it is to be started, because of that
-	Files         filewatch.Files     `json:"files,omitzero"`           // of restart_on_change, as they were when it was last told of a change
-	FileChanged   string              `json:"file_changed,omitempty"`   // for images that do not know Files: one that has changed since
-	Actor         child.Saved         `json:"actor"`
+	// Logs holds the effective stdout and stderr settings if the configuration says AUTO. Otherwise it is nil.
+	Logs *[2]process.LogSpec `json:"logs,omitempty"`
+	// NoAutorestart is true if autorestart is turned off because the cluster restarts the process.
+	NoAutorestart bool `json:"no_autorestart,omitempty"`
+	Obsolete      bool `json:"obsolete,omitempty"`
+	// StopRequested is true if a user or the cluster has stopped the process and it has not started since.
+	StopRequested bool `json:"stop_requested,omitempty"`
+	// Due is the cause of a pending start that the new binary must carry out, or nil.
+	Due *process.Cause `json:"due,omitempty"`
+	// Files is the state of the restart_on_change files when a change was last handled.
+	Files filewatch.Files `json:"files,omitzero"`
+	// FileChanged names a file with an unhandled change. It serves older releases, which do not read Files.
+	FileChanged string      `json:"file_changed,omitempty"`
+	Actor       child.Saved `json:"actor"`
 }
 
-// SavedSocket is the listening socket of FastCGI programs.
+// SavedSocket is the state of a listening socket during an in-place upgrade.
 type SavedSocket struct {
-	FD    int `json:"fd"` // 0 when it is not open
+	FD    int `json:"fd"` // FD is 0 if the socket is not open.
 	Users int `json:"users,omitempty"`
 }
 
-// Freeze stops the Supervisor for good, and keeps all children as they are. Its children must not be watched any more: see child.Actor.Freeze. No other
-// method may be called meanwhile.
+// Freeze closes the Supervisor for an in-place upgrade and returns its state. The children keep running. The
+// caller must have stopped reaping children (see child.Actor.Freeze), and must not call other methods
+// concurrently.
 func (s *Supervisor) Freeze(ctx context.Context) (Saved, error) {
 	s.stopWork()
 	s.background.Wait()
@@ -81,7 +92,7 @@ func (s *Supervisor) Freeze(ctx context.Context) (Saved, error) {
 		}
 	}
 	var failed []error
-	var frozen []*managed
+	var frozen []*proc
 	for _, g := range groups {
 		one := SavedGroup{Config: g.config}
 		for _, m := range g.procs {
@@ -99,17 +110,19 @@ func (s *Supervisor) Freeze(ctx context.Context) (Saved, error) {
 		}
 		saved.Groups = append(saved.Groups, one)
 	}
-	for _, m := range frozen { // a start that was called off may take its time: those of many processes do so together
+	// Canceling a start can take time. Waiting only after all actors are frozen lets those delays overlap.
+	for _, m := range frozen {
 		<-m.Done()
 	}
-	for i, g := range groups { // when no actor has an event for them any more
+	// The pools are frozen last, when no actor can publish further events.
+	for i, g := range groups {
 		if g.pool != nil {
 			pool := g.pool.freeze()
 			saved.Groups[i].Pool = &pool
 		}
 	}
 	s.current.Store(newGroups())
-	for _, a := range s.strays {
+	for _, a := range s.orphans {
 		one, err := a.freeze(ctx)
 		saved.Strays = append(saved.Strays, one)
 		failed = append(failed, err)
@@ -121,10 +134,10 @@ func (s *Supervisor) Freeze(ctx context.Context) (Saved, error) {
 	return saved, errors.Join(append(failed, err)...)
 }
 
-func (m *managed) freeze(ctx context.Context) (SavedProcess, error) {
+func (m *proc) freeze(ctx context.Context) (SavedProcess, error) {
 	saved := SavedProcess{Obsolete: m.obsolete}
-	if m.running != m.spec {
-		saved.Logs = &[2]process.LogSpec{m.running.Stdout, m.running.Stderr}
+	if m.effectiveSpec != m.spec {
+		saved.Logs = &[2]process.LogSpec{m.effectiveSpec.Stdout, m.effectiveSpec.Stderr}
 	}
 	if m.files != nil {
 		saved.Files, saved.FileChanged = m.files.Known(), m.files.End()
@@ -134,13 +147,14 @@ func (m *managed) freeze(ctx context.Context) (SavedProcess, error) {
 	if err != nil {
 		return saved, fmt.Errorf("freeze %s: %w", m.namespec(), err)
 	}
-	saved.Due = m.saveDue(&saved.Actor)
+	saved.Due = m.savePendingStart(&saved.Actor)
 	saved.StopRequested = m.stopRequested.Load()
 	saved.NoAutorestart = saved.Actor.Autorestart != m.spec.Autorestart
 	return saved, nil
 }
 
-// KeepOpen lets all that the saved children and sockets need survive the exec of the next image. No child may be spawned between it and the exec.
+// KeepOpen clears close-on-exec on the file descriptors of the saved children and sockets, so that the new
+// binary inherits them. No child may be spawned between this call and the exec.
 func (s *Saved) KeepOpen() error {
 	var all []child.Saved
 	for _, g := range s.Groups {
@@ -167,19 +181,19 @@ func (s *Saved) KeepOpen() error {
 	return errors.Join(failed...)
 }
 
-// takeUp makes the saved groups active.
-func (s *Supervisor) takeUp(saved *Saved) error {
+// restore activates the groups, sockets and orphans that were saved for an in-place upgrade.
+func (s *Supervisor) restore(saved *Saved) error {
 	for _, program := range saved.Disabled {
 		s.disabled[program] = true
 	}
-	s.sockets.takeUp(saved.Sockets, s.deps.Log.Logger)
+	s.sockets.restore(saved.Sockets, s.deps.Log.Logger)
 	var fresh []*group
 	for _, one := range saved.Groups {
 		if len(one.Processes) != len(one.Config.Specs) {
 			return fmt.Errorf("take up group %s: %d of %d processes were saved", one.Config.Name, len(one.Processes),
 				len(one.Config.Specs))
 		}
-		g, err := s.build(one.Config, &one)
+		g, err := s.buildGroup(one.Config, &one)
 		if err != nil {
 			return fmt.Errorf("take up group %s: %w", one.Config.Name, err)
 		}
@@ -188,40 +202,41 @@ func (s *Supervisor) takeUp(saved *Saved) error {
 		}
 		fresh = append(fresh, g)
 	}
-	s.regroup(s.current.Load().with(fresh...))
+	s.replaceGroups(s.current.Load().with(fresh...))
 	s.sockets.openAll(s.deps.Log.Logger)
 	for _, one := range saved.Strays {
-		if err := s.addStray(one); err != nil {
+		if err := s.addOrphan(one); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// resume lets the processes go on that had a child before this Supervisor. All that are told of it are there by now: the groups, the event listeners, the
-// parts of the daemon, the cluster.
-func (s *Supervisor) resume() {
+// beginActors resumes the actors that were created from saved or leftover state. They stay paused until Start,
+// so that all receivers of their events exist: the groups, the event listeners, the parts of the daemon and the
+// cluster.
+func (s *Supervisor) beginActors() {
 	for _, m := range s.current.Load().all() {
 		m.Begin()
 	}
-	for _, a := range s.strays {
+	for _, a := range s.orphans {
 		a.Begin()
 	}
 }
 
-// freeze returns the socket as another image of the daemon finds it.
+// freeze closes the socket and returns a duplicate of its file descriptor for the new binary.
 func (s *sharedSocket) freeze() (SavedSocket, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.file == nil {
 		return SavedSocket{}, nil
 	}
-	fd, err := unix.Dup(int(s.file.Fd())) // which exec does not close
+	fd, err := unix.Dup(int(s.file.Fd())) // The duplicate does not have close-on-exec set.
 	return SavedSocket{FD: fd, Users: s.users}, errors.Join(os.NewSyscallError("dup", err), s.file.Close())
 }
 
-// takeUp goes on with a socket that was saved.
-func (s *sharedSocket) takeUp(saved SavedSocket) {
+// restore takes over the file descriptor that was saved for an in-place upgrade.
+func (s *sharedSocket) restore(saved SavedSocket) {
 	if saved.FD > 0 {
 		unix.CloseOnExec(saved.FD)
 		s.file = os.NewFile(uintptr(saved.FD), s.config.URL)

@@ -13,7 +13,8 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/leftover"
 )
 
-// upgrade has the world go on in another image of the daemon, which is about to start. between is what happens while there is none.
+// upgrade simulates an in-place upgrade and leaves the new Supervisor unstarted. It calls between while no
+// Supervisor exists.
 func (w *world) upgrade(between func()) {
 	w.t.Helper()
 	saved, err := w.Freeze(w.t.Context())
@@ -44,8 +45,8 @@ func (f *fakeSpawner) kill(name string) {
 	}
 }
 
-// TestNothingHappensBeforeStart: what has become of processes during an upgrade is told when all are there who have to hear of it, and a restart that came due
-// waits for what the process needs.
+// TestNothingHappensBeforeStart checks that exits during an upgrade are published only after Start, when all
+// receivers exist, and that the resulting restart waits for dependencies.
 func TestNothingHappensBeforeStart(t *testing.T) {
 	programs := section("web", "run", "startsecs=0", "autorestart=true", "depends_on=db") +
 		section("db", "run", "startsecs=0") +
@@ -61,7 +62,7 @@ func TestNothingHappensBeforeStart(t *testing.T) {
 		expect(t, "events before the start", w.events(), nil)
 		expectText(t, "states before the start", w.states(), "db STOPPED, ears RUNNING, web RUNNING")
 		w.Start()
-		time.Sleep(time.Second) // the pause before a quick restart
+		time.Sleep(time.Second) // A process that exits quickly is restarted after a delay.
 		expect(t, "events", w.events(), []string{"EXITED web", "STARTING web"})
 		expect(t, "heard", w.spawner.listened(),
 			[]string{"ears: PROCESS_STATE_EXITED processname:web groupname:web from_state:RUNNING expected:0 pid:103",
@@ -72,7 +73,7 @@ func TestNothingHappensBeforeStart(t *testing.T) {
 	})
 }
 
-// TestUpgradeBesideSlowStarts: starts that do not come to an end are called off together, however many there are.
+// TestUpgradeBesideSlowStarts checks that an upgrade cancels hanging starts in parallel.
 func TestUpgradeBesideSlowStarts(t *testing.T) {
 	programs := section("a", "hang") + section("b", "hang") + grouped("c hang", "d hang")
 	inWorldOfFile(t, programs, func(t *testing.T, w *world, _ func(string)) {
@@ -86,7 +87,7 @@ func TestUpgradeBesideSlowStarts(t *testing.T) {
 	})
 }
 
-// TestKeptChildBeforeStart is the same for a program that a killed daemon has left, and which was disabled.
+// TestKeptChildBeforeStart checks that the exit of a disabled leftover child is published only after Start.
 func TestKeptChildBeforeStart(t *testing.T) {
 	groups := []config.Group{program("web", "run", startSecs(0)),
 		listeners("ears", 10, []string{"PROCESS_STATE_EXITED"}, "listen")}

@@ -6,21 +6,22 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/event"
 )
 
-// SavedPool is an event listener pool as the next image of the daemon takes it up: what waits, and what each listener works on.
+// SavedPool is the state of an event listener pool during an in-place upgrade: its buffered events and its
+// listeners.
 type SavedPool struct {
-	Serial  uint64        `json:"serial"` // of the next event in the pool
+	Serial  uint64        `json:"serial"` // Serial is the pool serial number of the next event.
 	Buffer  []SavedEvent  `json:"buffer,omitempty"`
 	Members []SavedMember `json:"members"`
 }
 
-// SavedEvent is an event with its two serials.
+// SavedEvent is an undelivered or unacknowledged event with its global and per-pool serial numbers.
 type SavedEvent struct {
 	Serial     uint64     `json:"serial"`
 	PoolSerial uint64     `json:"pool_serial"`
 	Event      event.Past `json:"event"`
 }
 
-// SavedMember is one listener process.
+// SavedMember is the protocol state of one event listener during an in-place upgrade.
 type SavedMember struct {
 	Name    string              `json:"name"`
 	Talk    event.SavedListener `json:"talk"`
@@ -30,19 +31,19 @@ type SavedMember struct {
 	Working *SavedEvent         `json:"working,omitempty"`
 }
 
-func (p pooled) save() SavedEvent {
+func (p poolEvent) save() SavedEvent {
 	return SavedEvent{Serial: p.serial, PoolSerial: p.poolSerial, Event: event.Save(p.event)}
 }
 
-func (e SavedEvent) restore() (pooled, error) {
+func (e SavedEvent) restore() (poolEvent, error) {
 	ev, err := e.Event.Restore()
-	return pooled{serial: e.Serial, poolSerial: e.PoolSerial, event: ev}, err
+	return poolEvent{serial: e.Serial, poolSerial: e.PoolSerial, event: ev}, err
 }
 
-// pause keeps events in the buffer from now on.
+// pause stops the delivery of events. New events stay in the buffer.
 func (p *pool) pause() { p.do(func(d *dispatcher) { d.paused = true }) }
 
-// freeze ends a pool that was paused. Its actors must have been frozen.
+// freeze closes a paused pool and returns its state. The actors of its listeners must already be frozen.
 func (p *pool) freeze() SavedPool {
 	p.close()
 	p.mu.Lock()
@@ -53,9 +54,9 @@ func (p *pool) freeze() SavedPool {
 		saved.Buffer = append(saved.Buffer, ev.save())
 	}
 	for _, m := range d.members {
-		s := SavedMember{Name: m.name, Talk: m.talk.Save(), PID: m.pid, Deaf: m.deaf, Spoke: m.spoke}
-		if m.working != nil {
-			ev := m.working.save()
+		s := SavedMember{Name: m.name, Talk: m.protocol.Save(), PID: m.pid, Deaf: m.writeFailed, Spoke: m.wasReady}
+		if m.inFlight != nil {
+			ev := m.inFlight.save()
 			s.Working = &ev
 		}
 		saved.Members = append(saved.Members, s)
@@ -63,7 +64,8 @@ func (p *pool) freeze() SavedPool {
 	return saved
 }
 
-// resume goes on where a pool was frozen, when all its listeners have joined. Events of a kind that this release does not know are lost.
+// resume restores the state of a frozen pool. All listeners must have joined before. Events of a type that this
+// release does not know are dropped.
 func (p *pool) resume(saved SavedPool) {
 	p.do(func(d *dispatcher) {
 		d.serial = saved.Serial
@@ -80,13 +82,13 @@ func (p *pool) resume(saved SavedPool) {
 				continue
 			}
 			m := d.members[i]
-			m.talk = event.RestoreListener(s.Talk)
+			m.protocol = event.RestoreListener(s.Talk)
 			m.pid = s.PID
-			m.deaf = s.Deaf
-			m.spoke = s.Spoke
+			m.writeFailed = s.Deaf
+			m.wasReady = s.Spoke
 			if s.Working != nil {
 				if ev, err := s.Working.restore(); err == nil {
-					m.working = &ev
+					m.inFlight = &ev
 				}
 			}
 		}

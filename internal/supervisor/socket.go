@@ -20,18 +20,19 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/sandbox"
 )
 
-// sharedSocket is a listening socket that the daemon opens for its children. That of a [fcgi-program:x] exists as long as a child has it; as in
-// Supervisor, the file of a Unix socket stays behind and is replaced by the next one.
+// sharedSocket is a listening socket that the daemon opens and its children inherit. The socket of an
+// [fcgi-program:x] section is open only while a child uses it. As in Supervisor, its Unix socket file stays on
+// disk and is replaced when the socket is opened again.
 type sharedSocket struct {
 	config process.Socket
 	log    *slog.Logger
-	held   bool // it is one of Sockets, and stays open without children
+	held   bool // held is true for a member of Sockets, which stays open without children.
 
-	mu    sync.Mutex
-	file  *os.File
-	users int
-	made  fs.FileInfo         // the file of a Unix socket that is held
-	place *sandbox.HeldSocket // makes and keeps the folder of that file; nil for other sockets
+	mu       sync.Mutex
+	file     *os.File
+	users    int
+	fileInfo fs.FileInfo         // fileInfo identifies the file of a held Unix socket.
+	folder   *sandbox.HeldSocket // folder creates and keeps the directory of that file. It may be nil.
 }
 
 // Acquire implements child.Socket.
@@ -83,7 +84,7 @@ func (s *sharedSocket) close() {
 	}
 }
 
-// probe opens and closes the socket, so that trouble with it is found before a child needs it.
+// probe opens and closes the socket, to detect errors before a child needs it.
 func (s *sharedSocket) probe() error {
 	_, err := s.Acquire()
 	if err == nil {
@@ -103,18 +104,19 @@ func (s *sharedSocket) open() (*os.File, error) {
 		return nil, err
 	}
 	if err = s.prepare(f); err == nil {
-		err = letWait(f)
+		err = setBlocking(f)
 	}
 	if err != nil {
 		f.Close()
 		return nil, err
 	}
-	s.note()
+	s.recordFile()
 	return f, nil
 }
 
-// letWait has accept wait, as programs expect it. All who have the socket share that.
-func letWait(f *os.File) error {
+// setBlocking puts the socket into blocking mode, which programs expect for accept. The mode is shared by all
+// processes that have the socket.
+func setBlocking(f *os.File) error {
 	return os.NewSyscallError("fcntl", unix.SetNonblock(int(f.Fd()), false))
 }
 
@@ -127,7 +129,7 @@ func (s *sharedSocket) listen() (net.Listener, error) {
 		}
 		return net.Listen(s.config.Network, address)
 	}
-	if err := s.place.MakeFolder(); err != nil {
+	if err := s.folder.MakeFolder(); err != nil {
 		return nil, err
 	}
 	info, err := safepath.Stat(address)
@@ -143,7 +145,7 @@ func (s *sharedSocket) listen() (net.Listener, error) {
 		if err := (listener.Unix{Path: address}).RemoveStale(context.Background(), s.log); err != nil {
 			return nil, err
 		}
-	case info.Mode().Type() != fs.ModeSocket: // Supervisor deletes it
+	case info.Mode().Type() != fs.ModeSocket: // Supervisor would delete such a file.
 		return nil, fmt.Errorf("%s exists and is not a socket: move it away or name another path", address)
 	default:
 		if err := safepath.Remove(address); err != nil {
@@ -173,7 +175,7 @@ func makeSocketFolder(path string) error {
 	return dir.Chmod(0o755)
 }
 
-// prepare gives the socket the owner, mode and backlog of the configuration.
+// prepare applies the configured owner, mode and backlog to the socket.
 func (s *sharedSocket) prepare(f *os.File) error {
 	if s.config.Network == "unix" {
 		if err := safepath.ChownSocket(s.config.Address, s.config.UID, s.config.GID); err != nil {

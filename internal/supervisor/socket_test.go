@@ -106,7 +106,7 @@ func localAddress(t *testing.T, f *os.File) string {
 	return ""
 }
 
-// TestSocketThatCannotBeMade: it costs the programs that need it, and no other one.
+// TestSocketThatCannotBeMade checks that a socket that cannot be opened affects only the programs that use it.
 func TestSocketThatCannotBeMade(t *testing.T) {
 	port := porttest.Free(t, 1)[0]
 	other, err := net.Listen("tcp4", "127.0.0.1:"+port)
@@ -114,7 +114,8 @@ func TestSocketThatCannotBeMade(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer other.Close()
-	fcgi := "[fcgi-program:f]\ncommand=run\nstdout_logfile=NONE\nstderr_logfile=NONE\nstartretries=0\nsocket=tcp://127.0.0.1:" + port + "\n"
+	fcgi := "[fcgi-program:f]\ncommand=run\nstdout_logfile=NONE\nstderr_logfile=NONE\nstartretries=0\n" +
+		"socket=tcp://127.0.0.1:" + port + "\n"
 	inWorldOfFile(t, section("a", "run")+fcgi, func(t *testing.T, w *world, _ func(string)) {
 		w.Start()
 		time.Sleep(2 * time.Second)
@@ -130,7 +131,8 @@ func TestSocketThatCannotBeMade(t *testing.T) {
 	})
 }
 
-// TestHeldPortAtAnotherAddress: a socket may have the port of one that goes with the same change, also if its program does not run.
+// TestHeldPortAtAnotherAddress checks that a new socket can use the port of a socket that the same change
+// removes, even if its program is not running.
 func TestHeldPortAtAnotherAddress(t *testing.T) {
 	port := porttest.Free(t, 1)[0]
 	group := func(address, more string) string {

@@ -14,19 +14,21 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/sandbox"
 )
 
-// Sockets are the listening sockets that a daemon holds for its programs (the option sockets). They are open while a program has them, in an active group
-// or in the configuration, whether it runs or not, and over a restart of the daemon in place: the next Supervisor gets the same set.
+// Sockets is the set of listening sockets that the daemon holds for programs with the sockets option. A socket
+// stays open while any active or configured program names it, whether or not the program runs. The set survives
+// a restart of the daemon within the same process, because it is passed to the next Supervisor.
 type Sockets struct {
-	mu     sync.Mutex
-	open   map[string]*sharedSocket // by URL
-	closed []*sharedSocket          // those of them that openAll is to open
+	mu       sync.Mutex
+	open     map[string]*sharedSocket // open is keyed by URL.
+	unopened []*sharedSocket          // unopened lists the sockets that openAll still has to open.
 }
 
 // NewSockets returns an empty set.
 func NewSockets() *Sockets { return &Sockets{open: map[string]*sharedSocket{}} }
 
-// hold returns the sockets of a process. Those that are new are opened by openAll, or with the first child: one that is to go may have their port until then.
-// A process that was left has them already.
+// hold registers and returns the sockets of a process. New sockets are opened later, by openAll or by the first
+// start, because a process that is being removed may still use the port. If left is true, a child of a killed
+// daemon already has the sockets and is counted as a user.
 func (s *Sockets) hold(spec *process.Spec, left bool, keeper *sandbox.Keeper, log *slog.Logger) (all []child.Socket) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -38,22 +40,23 @@ func (s *Sockets) hold(spec *process.Spec, left bool, keeper *sandbox.Keeper, lo
 		}
 		if opened, err := one.configure(socket, keeper.HoldSocket(spec, socket), log); err != nil {
 			log.Warn(err.Error())
-		} else if !opened && !slices.Contains(s.closed, one) {
-			s.closed = append(s.closed, one)
+		} else if !opened && !slices.Contains(s.unopened, one) {
+			s.unopened = append(s.unopened, one)
 		}
 		if left {
-			one.use()
+			one.addUser()
 		}
 		all = append(all, one)
 	}
 	return all
 }
 
-// openAll opens what is not open. What cannot be is told, and tried again with the next change and at each start.
+// openAll opens the registered sockets that are not open yet. A failure is logged, and the socket is tried
+// again at the next configuration change and at each start.
 func (s *Sockets) openAll(log *slog.Logger) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.closed = slices.DeleteFunc(s.closed, func(one *sharedSocket) bool {
+	s.unopened = slices.DeleteFunc(s.unopened, func(one *sharedSocket) bool {
 		one.mu.Lock()
 		defer one.mu.Unlock()
 		if s.open[one.config.URL] != one {
@@ -67,7 +70,7 @@ func (s *Sockets) openAll(log *slog.Logger) {
 	})
 }
 
-// drop closes the sockets that nobody wants any more.
+// drop closes and removes the sockets for which wanted returns false.
 func (s *Sockets) drop(wanted func(url string) bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -79,7 +82,7 @@ func (s *Sockets) drop(wanted func(url string) bool) {
 	}
 }
 
-// configure gives the socket what has changed of its options, and reports whether it is open.
+// configure applies changed options to the socket, and reports whether the socket is open.
 func (s *sharedSocket) configure(
 	to process.Socket, place *sandbox.HeldSocket, log *slog.Logger,
 ) (opened bool, err error) {
@@ -88,10 +91,10 @@ func (s *sharedSocket) configure(
 	to.Name = ""
 	same := s.config == to
 	s.config = to
-	s.place = place
+	s.folder = place
 	s.log = log
-	if s.file != nil && s.made == nil {
-		s.note()
+	if s.file != nil && s.fileInfo == nil {
+		s.recordFile()
 	}
 	if s.file != nil && !same {
 		err = s.prepare(s.file)
@@ -99,51 +102,52 @@ func (s *sharedSocket) configure(
 	return s.file != nil, err
 }
 
-// use counts a child that has the socket.
-func (s *sharedSocket) use() {
+// addUser counts one more child that has the socket open.
+func (s *sharedSocket) addUser() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.users++
 }
 
-// refresh makes a socket that no child has what a program expects: accept waits, whatever the last one has set, and its file is there. The caller holds mu.
+// refresh resets an unused socket for the next child. It restores blocking mode, which the previous child may
+// have changed, and closes the socket if its file has disappeared. The caller must hold mu.
 func (s *sharedSocket) refresh() error {
 	if s.file == nil {
 		return nil
 	}
-	if s.made != nil && !s.hasFile() { // somebody has tidied up
+	if s.fileInfo != nil && !s.hasFile() { // Another program has removed or replaced the socket file.
 		s.close()
 		return nil
 	}
-	return letWait(s.file)
+	return setBlocking(s.file)
 }
 
-// hasFile reports whether the file of a Unix socket is still that of this one.
+// hasFile reports whether the path of a Unix socket still refers to the file that this socket created.
 func (s *sharedSocket) hasFile() bool {
 	now, err := os.Lstat(s.config.Address)
-	return err == nil && os.SameFile(now, s.made)
+	return err == nil && os.SameFile(now, s.fileInfo)
 }
 
-// drop closes the socket for good.
+// drop closes the socket permanently and removes its file.
 func (s *sharedSocket) drop() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.file != nil && s.made != nil && s.hasFile() {
-		safepath.Remove(s.config.Address) // an error means that somebody was faster
+	if s.file != nil && s.fileInfo != nil && s.hasFile() {
+		safepath.Remove(s.config.Address) // An error means that the file is already gone.
 	}
 	s.close()
-	s.place.Release()
+	s.folder.Release()
 }
 
-// note remembers the file of a Unix socket that is held.
-func (s *sharedSocket) note() {
-	s.made = nil
+// recordFile remembers the identity of a held Unix socket's file, for hasFile.
+func (s *sharedSocket) recordFile() {
+	s.fileInfo = nil
 	if s.held && s.config.Network == "unix" {
-		s.made, _ = os.Lstat(s.config.Address) // nil when it is gone already
+		s.fileInfo, _ = os.Lstat(s.config.Address) // The result is nil if the file is already gone.
 	}
 }
 
-// SavedHeld is a socket that is held, in an upgrade in place.
+// SavedHeldSocket is the state of a member of Sockets during an in-place upgrade.
 type SavedHeld struct {
 	Config process.Socket `json:"config"`
 	SavedSocket
@@ -160,19 +164,20 @@ func (s *Sockets) freeze() (saved []SavedHeld, failed error) {
 	return saved, failed
 }
 
-func (s *Sockets) takeUp(saved []SavedHeld, log *slog.Logger) {
+func (s *Sockets) restore(saved []SavedHeld, log *slog.Logger) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, socket := range saved {
 		one := &sharedSocket{config: socket.Config, log: log, held: true}
-		one.takeUp(socket.SavedSocket)
-		one.note()
+		one.restore(socket.SavedSocket)
+		one.recordFile()
 		s.open[socket.Config.URL] = one
 	}
 }
 
-// takeUpLeft goes on with the sockets that programs have which a daemon was killed beside: others that share them could not be started until all have ended.
-func (s *Sockets) takeUpLeft(spawner child.Spawner, left []leftover.Child, log *slog.Logger) {
+// adoptLeftovers takes over the sockets of children that a killed daemon left running. Otherwise, processes
+// that share those sockets could not start until all such children had exited.
+func (s *Sockets) adoptLeftovers(spawner child.Spawner, left []leftover.Child, log *slog.Logger) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, c := range left {
@@ -188,9 +193,11 @@ func (s *Sockets) takeUpLeft(spawner child.Spawner, left []leftover.Child, log *
 	}
 }
 
-// dropSockets closes what neither the configuration nor an active group has, and opens what is new. The caller holds mu.
-func (s *Supervisor) dropSockets() {
-	wanted := sync.OnceValue(func() map[string]bool { // nobody asks when there are no sockets
+// syncSockets closes the sockets that neither the configuration nor an active group uses, and opens new
+// sockets. The caller must hold mu.
+func (s *Supervisor) syncSockets() {
+	// The set of URLs is built lazily, so that a daemon without sockets does not pay for it.
+	wanted := sync.OnceValue(func() map[string]bool {
 		urls := map[string]bool{}
 		groups := slices.Clone(s.loaded.Load().Groups)
 		for _, g := range s.current.Load().added() {

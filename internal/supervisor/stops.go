@@ -4,35 +4,38 @@ import (
 	"context"
 )
 
-// A roll-out never starts a process that a request has stopped, so the stop has to pass to its successor.
+// A roll-out never starts a process that was stopped on request, so a replacement process inherits the stop.
 
-// keptStop describes the stop of a process that is about to be replaced.
-type keptStop struct {
-	stopped bool // a request has stopped the process
-	byUser  bool // the stop also holds after a restart of the daemon, as far as restore_state or a schedule keeps it
+// inheritedStop describes the requested stop of a process that is about to be replaced.
+type inheritedStop struct {
+	stopped bool // stopped is true if a request has stopped the process.
+	// byUser is true if the stop is also persisted across daemon restarts, through restore_state or the job
+	// state.
+	byUser bool
 }
 
-func (s *Supervisor) readKeptStop(m *managed) keptStop {
+func (s *Supervisor) readInheritedStop(m *proc) inheritedStop {
 	info := m.Info()
-	wish, asked := s.asked(m.spec)
-	return keptStop{stopped: s.isStoppedOnRequest(m, &info), byUser: asked && !wish.Run || isJob(m.spec)}
+	desired, isRecorded := s.lookupDesired(m.spec)
+	return inheritedStop{stopped: s.isStoppedOnRequest(m, &info), byUser: isRecorded && !desired.Run || isJob(m.spec)}
 }
 
-// keepStopped gives a new process the stop of its predecessor.
-func (s *Supervisor) keepStopped(ctx context.Context, m *managed, stop keptStop) {
+// keepStopped marks a new process as stopped on request, because its predecessor was.
+func (s *Supervisor) keepStopped(ctx context.Context, m *proc, stop inheritedStop) {
 	m.stopRequested.Store(true)
 	if stop.byUser {
-		s.wishRun(ctx, false, m)
+		s.recordDesiredRun(ctx, false, m)
 	}
 	if isJob(m.spec) {
-		_ = m.Stop(ctx, false) // This ends the schedule. The error says that the job does not run.
+		// The stop ends the schedule. Its error only says that the job is not running.
+		_ = m.Stop(ctx, false)
 	}
 }
 
-// noteStop records a request to stop a process. It comes before the stop, so that a Trial either sees the request or
-// starts the process before the stop arrives.
-func (m *managed) noteStop(ctx context.Context) {
-	if restartOf(ctx) != nil {
+// recordStopRequest records a request to stop a process. It is called before the stop, so that a Trial either
+// sees the request or starts the process before the stop arrives.
+func (m *proc) recordStopRequest(ctx context.Context) {
+	if pendingRestart(ctx) != nil {
 		return
 	}
 	m.stopRequested.Store(true)
@@ -42,7 +45,7 @@ func (m *managed) noteStop(ctx context.Context) {
 }
 
 // cancelStart withdraws the announcement that a Trial will start a process.
-func (m *managed) cancelStart() {
-	m.due.Store(nil)
+func (m *proc) cancelStart() {
+	m.pendingStart.Store(nil)
 	m.ExpectStart(false)
 }

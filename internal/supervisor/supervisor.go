@@ -28,140 +28,208 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/sandbox"
 )
 
-// Deps is what a Supervisor works with. Spawner, Log and Bus are needed.
+// Deps holds the dependencies of a Supervisor. Spawner, Log and Bus are required.
 type Deps struct {
-	Leases  child.Leases    // nil without a cluster
-	Sandbox *sandbox.Keeper // needed for programs with protection
+	Leases  child.Leases    // Leases is nil if the node is not in a cluster.
+	Sandbox *sandbox.Keeper // Sandbox is required only for sandboxed programs.
 	Spawner child.Spawner
 	Log     *ActivityLog
 	Bus     *event.Bus
-	// Notify is told every event that is published here, after the bus, and event.HealthChanged. The events of one process come in order, and those about
-	// groups as a whole. It may be called from several goroutines at once and must not wait, nor call the Supervisor.
+	// Notify receives each event after it is published on the bus, and also internal events such as
+	// event.HealthChanged. The events of one process arrive in order, as do the events about whole groups.
+	// Notify may be called concurrently, and must not block or call the Supervisor.
 	Notify func(event.Event)
-	// Crashed is called when a process ends unexpectedly. If it is nil, the last lines of output are not kept. It is called as Notify is.
+	// Crashed is called when a process exits unexpectedly. If it is nil, the last lines of output are not
+	// retained. The restrictions of Notify apply.
 	Crashed func(child.Crash)
-	// Waits is told when what a process waits for has changed, be it for its next run or start. It is called as Notify is.
+	// WaitChanged is called when the next run of a process changes, or the reason why its start is waiting. The
+	// restrictions of Notify apply.
 	Waits func(process.Info, *process.Spec)
-	// Elsewhere knows the processes of other nodes; nil without a cluster. Its methods look only at what is shown.
+	// Remote provides the states of processes on other nodes, and is nil without a cluster. Its methods read
+	// only published snapshots.
 	Elsewhere Elsewhere
-	// Reload reads the configuration again, for Reread. Groups with mistakes may be missing in it, if it tells so in Broken.
+	// Reload reads the configuration again for Reread. The result may omit invalid groups if it lists them in
+	// Broken.
 	Reload func() (*config.Config, error)
-	// Reloaded is told of a configuration that counts from now on; nil is told nothing. It must not wait, nor call the Supervisor.
+	// Reloaded, if not nil, is called with each configuration that Reread accepts. It must not block or call
+	// the Supervisor.
 	Reloaded func(*config.Config)
 
-	// Node is what this node is called in the logs of programs.
+	// Node is the name of this node in the logs of programs.
 	Node string
 
-	Env []string // environment of the daemon, "NAME=value"
-	// Inject returns what is added to the environment of a process when it is started, "NAME=value"; nil adds nothing. It may read files, but
-	// must not wait for the Supervisor.
+	// Env is the environment of the daemon, as "NAME=value" strings.
+	Env []string
+	// Inject, if not nil, returns "NAME=value" strings to add to the environment of a process at each start. It
+	// may read files, but must not wait for the Supervisor.
 	Inject func(process.Namespec) []string
-	Syslog io.Writer // for programs that log to syslog; nil means the syslog of the system
-	// SyslogName returns what begins the lines of a process there; nil is its name. It must not wait.
+	// Syslog receives the output of programs that log to syslog. If it is nil, the system's syslog is used.
+	Syslog io.Writer
+	// SyslogName returns the prefix for the syslog lines of a process. If it is nil, the process name is used.
+	// It must not block.
 	SyslogName func(process.Namespec) string
-	Stdout     io.Writer // for result handlers that print; nil means os.Stdout
-	Disabled   []string  // programs that are disabled from the beginning
+	// Stdout receives the output of event listener result handlers. If it is nil, os.Stdout is used.
+	Stdout io.Writer
+	// Disabled lists the programs that are initially disabled.
+	Disabled []string
 
-	Left    []leftover.Child // what a daemon that was killed has left
-	Records *leftover.File   // tells the next daemon which addresses this one has added; may be nil
-	Wishes  Memory           // what users have asked for before; nil is forgotten
-	Jobs    JobMemory        // the same for schedules
+	// Leftovers are the children that a killed daemon left running.
+	Left []leftover.Child
+	// Records, if not nil, persists the children and IP addresses of this daemon, in case it is killed.
+	Records *leftover.File
+	// Desired persists the starts and stops that users request. If it is nil, they are not recorded.
+	Wishes Memory
+	// Jobs persists the state of scheduled processes. If it is nil, that state is kept only in memory.
+	Jobs JobMemory
 
-	Files *filewatch.Watcher // for restart_on_change; nil for one of its own
+	// Files is the watcher for restart_on_change. If it is nil, the Supervisor creates its own.
+	Files *filewatch.Watcher
 
-	Marks *logfile.Marks // when output was written; may be nil
+	// Marks, if not nil, records the times at which log output was written.
+	Marks *logfile.Marks
 
-	Sockets *Sockets // those that are held since a Supervisor before, which was restarted; nil for none
+	// Sockets holds the listening sockets of the previous Supervisor after a daemon restart. It may be nil.
+	Sockets *Sockets
 
-	// Saved has the Supervisor go on where one in another image of the daemon was frozen. Loaded is its Loaded, restored.
+	// Saved, if not nil, is the state from before an in-place upgrade, from which the Supervisor continues.
+	// Loaded must then be the configuration restored from Saved.Loaded.
 	Saved  *Saved
 	Loaded *config.Config
 
-	// Worker is told where the Supervisor stands, and of each tick. nil is told nothing.
+	// Worker, if not nil, receives the lifecycle stage of the Supervisor and a heartbeat at each tick.
 	Worker *heartbeat.Worker
 }
 
-// Supervisor is the process manager of this node. Its methods may be called from any goroutine.
+// Supervisor is the process manager of this node. Its methods may be called from any goroutine. A Supervisor is
+// created by New, started by Start, and closed by Shutdown or Freeze.
+//
+// # Invariants
+//
+//   - Each process has one actor (child.Actor), which alone changes the state of the process. The Supervisor
+//     sends requests to the actors and reads the snapshots that they publish.
+//   - The active groups form an immutable set, which each change replaces atomically. Readers such as
+//     Processes, Process, Groups and State take no lock and never block.
+//   - A change that has begun runs to completion, even if its context ends. It does not wait for children,
+//     except for those that killasgroup has just sent SIGKILL.
+//   - A wait for a child ends with its context. The start or stop itself continues.
+//   - The events of one process reach the bus and Deps.Notify in order. Events of different processes may be
+//     delivered concurrently.
+//   - The state never returns to RUNNING. After End, groups and processes cannot be added.
+//
+// # Locking
+//
+// mu serializes all changes to the set of groups and to the loaded configuration. It also guards the fields
+// ended, disabled and memoryTimer, and proc.obsolete. Starting, stopping or signaling a process does not take
+// mu.
+//
+// The holder of mu may wait for an actor, so callbacks that run on an actor's goroutine must never take mu. An
+// actor can hang on file I/O, so changes use checkResponsive before they take mu, or limit the wait with
+// actorTimeout.
+//
+// disableMu is acquired before mu. The locks of desiredStore, jobs, Sockets and pool may be acquired while mu
+// is held, but never the other way round.
 type Supervisor struct {
 	deps    Deps
 	daemon  config.Supervisord
 	state   atomic.Int32
-	ending  chan struct{} // closed when the state leaves Running
-	endedBy caller.Caller // who has asked for that; set before ending is closed
+	ending  chan struct{} // ending is closed when the state leaves Running.
+	endedBy caller.Caller // endedBy is the first caller of End. It is set before ending is closed.
 
-	predecessors sync.Map // by namespec, the *managed that a Trial is replacing at the moment
-	removedStops sync.Map // by namespec, the keptStop of a process that a Trial has removed; a rollback needs it
-	current      atomic.Pointer[groups]
-	loaded       atomic.Pointer[loaded] // what the groups to come are made of
-	syslog       io.Closer              // nil unless it was opened here
-	stdout       printer                // of result handlers
-	sockets      *Sockets
-	left         []leftover.Child // for processes that are about to be made
-	wishes       *wishes          // nil without restore_state
-	jobs         *jobs
-	strays       []*stray        // what was left of processes that there are not any more
-	print        *logfile.Writer // of programs whose output is printed; nil without print_output
-	status       atomic.Int32    // see ExitStatus
+	// predecessors maps a namespec to the *proc that a Trial is currently replacing.
+	predecessors sync.Map
+	// removedStops maps a namespec to the inheritedStop of a process that a Trial has removed. A rollback uses
+	// it to keep the restored process stopped.
+	removedStops sync.Map
+	current      atomic.Pointer[groupSet]
+	// loaded is the most recently read configuration, from which new groups are created.
+	loaded atomic.Pointer[loadedConfig]
+	// syslog closes the syslog connection if New opened it. Otherwise it is nil.
+	syslog io.Closer
+	// stdout receives the output of event listener result handlers.
+	stdout  printer
+	sockets *Sockets
+	// leftovers are the children of a killed daemon that New has not yet assigned to a process.
+	leftovers []leftover.Child
+	// desired holds the requests of users for restore_state. It is nil without that option.
+	desired *desiredStore
+	jobs    *jobs
+	// orphans are the children of a killed daemon that no configured process has adopted. Only New changes the
+	// slice.
+	orphans []*orphan
+	// print writes the output of programs to the daemon's stdout. It is nil without print_output.
+	print *logfile.Writer
+	// status is the exit status that ExitStatus returns.
+	status atomic.Int32
 
-	shared     *child.Shared // by the actors
+	// shared holds the dependencies that all actors have in common.
+	shared     *child.Shared
 	addresses  *address.Keeper
-	compressor *logfile.Compressor    // of old logs
-	forwarder  *logfile.Forwarder     // to syslog servers
-	taps       atomic.Pointer[[]*tap] // who follows the output of all processes
+	compressor *logfile.Compressor    // compressor compresses rotated log files.
+	forwarder  *logfile.Forwarder     // forwarder sends output to remote syslog servers.
+	taps       atomic.Pointer[[]*tap] // taps are the subscribers that Tap has registered.
 
 	started atomic.Bool
-	yields  atomic.Bool   // see Yield
-	orders  chan struct{} // closed when a process needs another one for the first time; that is of mu
-	prober  *probe.Prober
-	files   *filewatch.Watcher
-	looking time.Duration // between two looks at the memory of programs
+	// isHandingOver is set by DeferStarts when an in-place upgrade begins.
+	isHandingOver atomic.Bool
+	// dependenciesSeen is closed, with mu held, when the first process with a dependency is created.
+	dependenciesSeen chan struct{}
+	prober           *probe.Prober
+	files            *filewatch.Watcher
+	// memoryInterval is the time between two memory_restart checks.
+	memoryInterval time.Duration
 
-	switching  lock // of SetDisabled
-	mu         lock // of every change of the set of groups, and of:
-	ended      bool
-	disabled   map[string]bool // programs
-	memory     *time.Timer     // of the next look at it; nil when no program has memory_restart
-	aside      sync.WaitGroup  // children that are stopped without their actors
-	background sync.WaitGroup  // goroutines that end with the work context
+	// disableMu serializes the calls of SetDisabled.
+	disableMu lock
+	// mu serializes changes to the set of groups, and guards ended, disabled and memoryTimer.
+	mu    lock
+	ended bool
+	// disabled records, by program name, which programs must not start.
+	disabled map[string]bool
+	// memoryTimer triggers the next memory check. It is nil if no program has memory_restart.
+	memoryTimer *time.Timer
+	// bypassStops tracks the stops of children whose actors are unresponsive.
+	bypassStops sync.WaitGroup
+	// background tracks the goroutines that exit when the work context is canceled.
+	background sync.WaitGroup
 	work       context.Context
 	stopWork   context.CancelFunc
 }
 
-// New returns a Supervisor with the groups of the configuration, all of them stopped. It publishes their PROCESS_GROUP_ADDED
-// events.
+// New returns a Supervisor with the groups of cfg, and publishes their PROCESS_GROUP_ADDED events. It starts no
+// process. If deps.Saved is set, New restores the saved groups instead.
 func New(cfg *config.Config, deps Deps) (*Supervisor, error) {
 	s := &Supervisor{
-		deps:      deps,
-		daemon:    cfg.Supervisord,
-		ending:    make(chan struct{}),
-		orders:    make(chan struct{}),
-		mu:        newLock(),
-		switching: newLock(),
-		disabled:  map[string]bool{},
-		prober:    probe.New(),
-		files:     deps.Files,
-		sockets:   cmp.Or(deps.Sockets, NewSockets()),
+		deps:             deps,
+		daemon:           cfg.Supervisord,
+		ending:           make(chan struct{}),
+		dependenciesSeen: make(chan struct{}),
+		mu:               newLock(),
+		disableMu:        newLock(),
+		disabled:         map[string]bool{},
+		prober:           probe.New(),
+		files:            deps.Files,
+		sockets:          cmp.Or(deps.Sockets, NewSockets()),
 	}
 	if s.files == nil {
 		s.files = filewatch.New(deps.Log.Logger)
 	}
-	s.looking = memoryPeriod
+	s.memoryInterval = memoryPeriod
 	if cfg.Supvisors != nil {
-		s.looking = cfg.Supvisors.CollectingPeriod
+		s.memoryInterval = cfg.Supvisors.CollectingPeriod
 	}
-	s.wishes, s.jobs = recall(deps.Wishes), recallJobs(deps.Jobs)
+	s.desired, s.jobs = loadDesired(deps.Wishes), loadJobs(deps.Jobs)
 	s.compressor = logfile.NewCompressor(deps.Log.Logger)
 	s.forwarder = logfile.NewForwarder(deps.Log.Logger, deps.Saved.syslog())
 	s.work, s.stopWork = context.WithCancel(context.Background())
 	s.state.Store(int32(Running))
 	added := deps.Records.Addresses()
 	if deps.Saved == nil {
-		cfg = s.withWishes(cfg)
+		cfg = s.withDesiredNumprocs(cfg)
 	} else {
 		added = deps.Saved.Addresses
 	}
 	s.addresses = address.NewKeeper(deps.Log.Logger, added, deps.Records.SetAddresses)
-	s.loaded.Store(load(cfg))
+	s.loaded.Store(newLoadedConfig(cfg))
 	s.current.Store(newGroups())
 	for _, program := range deps.Disabled {
 		s.disabled[program] = true
@@ -206,37 +274,39 @@ func New(cfg *config.Config, deps Deps) (*Supervisor, error) {
 		Records:    deps.Records,
 	}
 	if err == nil && deps.Saved != nil {
-		s.loaded.Store(load(deps.Loaded))
-		if err = s.takeUp(deps.Saved); err != nil {
-			return nil, err // nothing is closed: the image before may go on
+		s.loaded.Store(newLoadedConfig(deps.Loaded))
+		if err = s.restore(deps.Saved); err != nil {
+			// Nothing is closed here, because the previous binary may take the children and sockets back.
+			return nil, err
 		}
 		s.forgetRemoved()
 		s.started.Store(true)
 		return s, nil
 	}
 	if err == nil {
-		s.findLeft()
-		s.sockets.takeUpLeft(s.deps.Spawner, s.left, s.deps.Log.Logger)
+		s.loadLeftovers()
+		s.sockets.adoptLeftovers(s.deps.Spawner, s.leftovers, s.deps.Log.Logger)
 		err = s.add(s.work, cfg.Groups...)
 	}
 	if err == nil {
-		err = s.adoptStrays()
+		err = s.adoptOrphans()
 	}
 	if err != nil {
 		s.closeAll()
 		return nil, err
 	}
 	s.forgetRemoved()
-	s.dropSockets()
-	s.addresses.RemoveUnused() // their programs have ended since the last daemon was killed
+	s.syncSockets()
+	// This removes the addresses of programs that have exited since the previous daemon was killed.
+	s.addresses.RemoveUnused()
 	return s, nil
 }
 
-// add makes groups active, all or none. The caller holds mu.
+// add activates either all of the groups or, on error, none. The caller must hold mu.
 func (s *Supervisor) add(ctx context.Context, configs ...config.Group) error {
 	var fresh []*group
 	for _, cfg := range configs {
-		g, err := s.build(cfg, nil)
+		g, err := s.buildGroup(cfg, nil)
 		if err != nil {
 			for _, g := range fresh {
 				g.close()
@@ -246,23 +316,24 @@ func (s *Supervisor) add(ctx context.Context, configs ...config.Group) error {
 		s.planRuns(g.procs)
 		fresh = append(fresh, g)
 	}
-	s.regroup(s.current.Load().with(fresh...))
+	s.replaceGroups(s.current.Load().with(fresh...))
 	for _, g := range fresh {
 		s.publish(event.GroupAdded{Group: g.config.Name, By: caller.From(ctx)})
 	}
 	return nil
 }
 
-// ExitStatus is what the daemon ends with: the status of a program that has ended it, else 0.
+// ExitStatus returns the exit status for the daemon: the status of the program that ended it through
+// end_daemon, or 0.
 func (s *Supervisor) ExitStatus() int { return int(s.status.Load()) }
 
-// hooks returns what is to be done with the output of a process besides its logs.
-func (s *Supervisor) hooks(p *pool, m *managed) child.Hooks {
+// hooks returns the callbacks that pass the output of m to the event bus, to taps and to its listener pool.
+func (s *Supervisor) hooks(p *pool, m *proc) child.Hooks {
 	source := func(pid int) event.Source { return event.Source{Group: m.spec.Group, Process: m.spec.Name, PID: pid} }
 	h := child.Hooks{Capture: func(stream child.Stream, pid int, data []byte) {
 		s.publish(event.ProcessCommunication{Source: source(pid), Channel: channel(stream), Data: slices.Clone(data)})
 	}}
-	// What a listener writes to stdout is its protocol, not a log.
+	// An event listener's stdout carries the listener protocol, so it produces no log events.
 	enabled := [...]bool{
 		child.Stdout: m.spec.Stdout.EventsEnabled && !m.spec.Listener,
 		child.Stderr: m.spec.Stderr.EventsEnabled,
@@ -274,14 +345,14 @@ func (s *Supervisor) hooks(p *pool, m *managed) child.Hooks {
 		}
 		if taps := s.taps.Load(); taps != nil && !(protocol && stream == child.Stdout) {
 			for _, t := range *taps {
-				t.take(m.spec.Namespec(), channel(stream), pid, data)
+				t.handle(m.spec.Namespec(), channel(stream), pid, data)
 			}
 		}
 	}
 	if p != nil {
 		h.Raw = func(stream child.Stream, data []byte) {
 			if stream == child.Stdout {
-				p.output(m.member, data)
+				p.handleOutput(m.member, data)
 			}
 		}
 	}
@@ -295,78 +366,82 @@ func channel(s child.Stream) event.Channel {
 	return event.Stdout
 }
 
-// recovered is deferred by what the daemon does on its own: a fault in it ends that alone, and not all programs with the daemon.
-func recovered(log *slog.Logger, what string) {
+// logPanic recovers from a panic and logs it. Background tasks defer it, so that a bug in one task does not
+// take down the daemon and all programs.
+func logPanic(log *slog.Logger, what string) {
 	if v := recover(); v != nil {
 		log.Error("panic, please report it", "in", what, "panic", fmt.Sprint(v), "stack", string(debug.Stack()))
 	}
 }
 
-// publish tells the world.
+// publish sends an event to the event bus and then to Deps.Notify.
 func (s *Supervisor) publish(ev event.Event) {
-	defer recovered(s.deps.Log.Logger, "the receivers of events")
+	defer logPanic(s.deps.Log.Logger, "the receivers of events")
 	s.deps.Bus.Publish(ev)
 	s.notify(ev)
 }
 
-// notify tells the daemon alone.
+// notify sends an event only to Deps.Notify, so event listeners do not receive it.
 func (s *Supervisor) notify(ev event.Event) {
-	defer recovered(s.deps.Log.Logger, "the receivers of events")
+	defer logPanic(s.deps.Log.Logger, "the receivers of events")
 	if s.deps.Notify != nil {
 		s.deps.Notify(ev)
 	}
 }
 
-// close ends the actors of the group and then its pool. Children that still live are left to themselves.
+// close closes the actors of the group and then its listener pool. It does not stop children that are still
+// running.
 func (g *group) close() {
 	for _, m := range g.procs {
 		m.Close()
 	}
-	awaitEnd(g.procs...)
+	awaitClosed(g.procs...)
 	if g.pool != nil {
 		g.pool.close()
 	}
 }
 
-// awaitEnd waits until actors that were closed have ended, but not for those that hang on a file.
-func awaitEnd(list ...*managed) {
-	patience := time.NewTimer(visitTime)
-	defer patience.Stop()
+// awaitClosed waits up to actorTimeout for closed actors to exit. It skips actors that are known to be
+// unresponsive.
+func awaitClosed(list ...*proc) {
+	waitCtx := time.NewTimer(actorTimeout)
+	defer waitCtx.Stop()
 	for _, m := range list {
-		if m.aside.Load() {
+		if m.bypassed.Load() {
 			continue
 		}
 		select {
 		case <-m.Done():
-		case <-patience.C:
+		case <-waitCtx.C:
 			return
 		}
 	}
 }
 
-// drop ends one actor for good.
-func (g *group) drop(m *managed) {
+// drop closes the actor of m and removes m from the group's listener pool.
+func (g *group) drop(m *proc) {
 	m.Close()
-	awaitEnd(m)
+	awaitClosed(m)
 	if g.pool != nil {
 		g.pool.leave(m.member)
 	}
 }
 
-// closeAll ends everything that runs for this Supervisor. The caller holds mu.
+// closeAll closes all actors and releases all resources of the Supervisor. The caller must hold mu.
 func (s *Supervisor) closeAll() {
 	s.ended = true
-	if s.memory != nil {
-		s.memory.Stop()
+	if s.memoryTimer != nil {
+		s.memoryTimer.Stop()
 	}
 	s.stopWork()
-	for _, m := range s.current.Load().lexical() { // all at once: the groups wait for them
+	// All actors are closed first, so that they exit in parallel while the next loop waits group by group.
+	for _, m := range s.current.Load().lexical() {
 		m.Close()
 	}
 	for _, g := range s.current.Load().added() {
 		g.close()
 	}
-	for _, a := range s.strays {
+	for _, a := range s.orphans {
 		a.Close()
 		<-a.Done()
 	}
@@ -400,8 +475,8 @@ func (s *Supervisor) Programs() []string {
 	return slices.Sorted(maps.Keys(names))
 }
 
-// lock is a mutex that is held during calls which may take long. Its users wait on a channel, so that the virtual time of a simulation (nodetest) goes on
-// while they do: with a sync.Mutex it would stand still for ever.
+// lock is a mutex for critical sections that may take long. It blocks on a channel, because the virtual clock
+// of the simulation in nodetest does not advance while a goroutine waits for a sync.Mutex.
 type lock chan struct{}
 
 func newLock() lock { return make(lock, 1) }

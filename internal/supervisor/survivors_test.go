@@ -29,7 +29,7 @@ func TestIsOfPresentRun(t *testing.T) {
 		{"program has ended", prepared, process.Info{State: process.Exited, Start: start}, time.Second, false},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			if got := isOfPresentRun(start.Add(c.sinceStart), c.spec, &c.info); got != c.want {
+			if got := belongsToCurrentRun(start.Add(c.sinceStart), c.spec, &c.info); got != c.want {
 				t.Errorf("got %t, want %t", got, c.want)
 			}
 		})

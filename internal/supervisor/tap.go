@@ -7,24 +7,25 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/event"
 )
 
-// tap is somebody who follows the output of all processes.
+// tap is a subscriber to the output of all processes.
 type tap struct {
-	take func(ns process.Namespec, c event.Channel, pid int, data []byte)
+	handle func(ns process.Namespec, c event.Channel, pid int, data []byte)
 }
 
-// Tap has f told of all output as it is read, with data that is valid during the call, until stop is called. f must not wait.
+// Tap calls f with the output of all processes as it is read, until stop is called. f must not block, and data
+// is valid only during the call.
 func (s *Supervisor) Tap(f func(ns process.Namespec, c event.Channel, pid int, data []byte)) (stop func()) {
 	t := &tap{f}
-	s.change(func(taps []*tap) []*tap { return append(slices.Clone(taps), t) })
+	s.updateTaps(func(taps []*tap) []*tap { return append(slices.Clone(taps), t) })
 	return func() {
-		s.change(func(taps []*tap) []*tap {
+		s.updateTaps(func(taps []*tap) []*tap {
 			return slices.DeleteFunc(slices.Clone(taps), func(o *tap) bool { return o == t })
 		})
 	}
 }
 
-// change replaces the list of taps; nil is the empty one.
-func (s *Supervisor) change(f func([]*tap) []*tap) {
+// updateTaps atomically replaces the list of taps with the result of f. An empty list is stored as nil.
+func (s *Supervisor) updateTaps(f func([]*tap) []*tap) {
 	for {
 		old := s.taps.Load()
 		var before []*tap

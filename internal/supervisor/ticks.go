@@ -7,16 +7,17 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/event"
 )
 
-// tickPeriods are the ticks in the order in which they are published when several fall together.
+// tickPeriods lists the TICK periods in the order in which they are published when several coincide.
 var tickPeriods = [...]event.TickPeriod{event.Every5, event.Every60, event.Every3600}
 
-// ticks publishes a TICK event whenever a period of the wall clock begins, until ctx ends. As in Supervisor, the period in
-// which it starts gives no event, and a clock that jumps over several periods gives one.
-func ticks(ctx context.Context, publish func(event.Event)) {
+// publishTicks publishes a TICK event whenever a new period of the wall clock begins, until ctx ends. As in
+// Supervisor, there is no event for the initial period, and a clock jump over several periods yields only one
+// event.
+func publishTicks(ctx context.Context, publish func(event.Event)) {
 	last := [len(tickPeriods)]time.Time{}
 	now := time.Now()
 	for i, p := range tickPeriods {
-		last[i] = periodBegin(p, now)
+		last[i] = periodStart(p, now)
 	}
 	timer := time.NewTimer(untilNextTick(now))
 	defer timer.Stop()
@@ -28,7 +29,7 @@ func ticks(ctx context.Context, publish func(event.Event)) {
 		}
 		now = time.Now()
 		for i, p := range tickPeriods {
-			if begin := periodBegin(p, now); !begin.Equal(last[i]) {
+			if begin := periodStart(p, now); !begin.Equal(last[i]) {
 				last[i] = begin
 				publish(event.Tick{Period: p, When: begin})
 			}
@@ -37,13 +38,13 @@ func ticks(ctx context.Context, publish func(event.Event)) {
 	}
 }
 
-// periodBegin returns the begin of the period that now lies in, counted from the epoch.
-func periodBegin(p event.TickPeriod, now time.Time) time.Time {
+// periodStart returns the start of the period that contains now. Periods are counted from the Unix epoch.
+func periodStart(p event.TickPeriod, now time.Time) time.Time {
 	s := now.Unix()
 	return time.Unix(s-s%int64(p), 0)
 }
 
-// untilNextTick returns how long the shortest period still lasts.
+// untilNextTick returns the time until the next 5-second period begins.
 func untilNextTick(now time.Time) time.Duration {
-	return periodBegin(event.Every5, now).Add(time.Duration(event.Every5) * time.Second).Sub(now)
+	return periodStart(event.Every5, now).Add(time.Duration(event.Every5) * time.Second).Sub(now)
 }

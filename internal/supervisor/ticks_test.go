@@ -11,11 +11,11 @@ import (
 
 func TestTicksComeAtTheBoundariesOfTheWallClock(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		time.Sleep(2*time.Second + 300*time.Millisecond) // the bubble starts at a full day
+		time.Sleep(2*time.Second + 300*time.Millisecond) // The virtual clock starts at midnight.
 		bus := event.NewBus()
 		sub := bus.Subscribe(2000, event.TypeTick)
 		ctx, cancel := context.WithCancel(t.Context())
-		go ticks(ctx, bus.Publish)
+		go publishTicks(ctx, bus.Publish)
 		begin := time.Now()
 		time.Sleep(time.Hour + time.Minute)
 		cancel()
@@ -38,7 +38,7 @@ func TestTicksComeAtTheBoundariesOfTheWallClock(t *testing.T) {
 			}
 			previous = tick
 		}
-		// 3660 s from second 2.3 on: the boundaries 5 … 3660, 60 … 3660 and 3600.
+		// The 3660 s after second 2.3 contain the boundaries 5 to 3660, 60 to 3660, and 3600.
 		if counts[event.Every5] != 732 || counts[event.Every60] != 61 || counts[event.Every3600] != 1 {
 			t.Errorf("counts %v", counts)
 		}
@@ -50,7 +50,7 @@ func TestNoTickForThePeriodOfTheStart(t *testing.T) {
 		bus := event.NewBus()
 		sub := bus.Subscribe(10, event.TypeTick)
 		ctx, cancel := context.WithCancel(t.Context())
-		go ticks(ctx, bus.Publish) // exactly at the begin of an hour
+		go publishTicks(ctx, bus.Publish) // The virtual clock is exactly at the start of an hour.
 		time.Sleep(4999 * time.Millisecond)
 		synctest.Wait()
 		if len(sub.C) != 0 {

@@ -10,47 +10,50 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// TrialConfig says how a Trial treats processes. A nil function counts as one that returns false, or does nothing.
+// TrialConfig configures a Trial. A nil function is treated as a function that returns false or does nothing.
 type TrialConfig struct {
-	// Lenient makes the trial change all processes, even after a failure. Only the processes of Ran are judged.
+	// Lenient makes the trial change all processes even after a failure, as a rollback requires. Only the
+	// processes in Ran are then checked for health.
 	Lenient bool
-	// Ran lists the processes that were RUNNING before an earlier trial: the one that a lenient trial rolls back, or
-	// the attempt of a strict trial that an upgrade in place has interrupted. They count as RUNNING before this trial.
+	// Ran lists the processes that were RUNNING before an earlier trial. That is either the trial being rolled
+	// back, or an attempt that an in-place upgrade interrupted. This trial treats them as previously RUNNING.
 	Ran map[process.Namespec]bool
 	// Managed reports whether the cluster's Master decides where a process runs. The trial replaces such a process in
 	// place if it is up on this node, and never starts one that is down here.
 	Managed func(process.Namespec) bool
-	// Sequenced reports whether the rules give a managed process a start_sequence. Such a process is no manual task.
+	// Sequenced reports whether the rules give a managed process a start_sequence. Such a process is not
+	// treated as a manually started task.
 	Sequenced func(process.Namespec) bool
 	// OneShot reports whether a process is meant to exit (the rule wait_exit).
 	OneShot func(process.Namespec) bool
 	// Drained keeps the trial from starting a process that is down, unless the process is in Ran.
 	Drained bool
-	// Unlocked waits until the processes of a group may be stopped.
+	// WaitUnlocked blocks until the processes of a group may be stopped.
 	Unlocked func(ctx context.Context, group string)
-	// Whole ends with the daemon, and carries the caller that the history names. Only its end interrupts a process
-	// between its stop and its start.
+	// DaemonCtx ends when the daemon does, and carries the caller that is recorded in the history. Only the end
+	// of this context can interrupt a restart between the stop and the start.
 	Whole context.Context
 }
 
-// A Trial changes processes one after the other, and then watches them until Close. A process is good if it is
-// RUNNING, its alive_check has passed, and it does not exit. Jobs and one-shot programs may exit as expected.
+// A Trial applies a change to one process at a time, and then monitors the changed processes until Close. A
+// process is healthy if it is RUNNING, has passed its alive_check, and does not exit. Jobs and one-shot
+// programs may exit with an expected status.
 //
 // Failed, Err and Result may be called from any goroutine. The other methods must not be called concurrently.
 type Trial struct {
 	cfg        TrialConfig
 	s          *Supervisor
-	ctx        context.Context // ends with Close, and in a strict trial with the first failure
+	ctx        context.Context // ctx ends at Close or, unless Lenient is set, at the first failure.
 	cancel     context.CancelFunc
 	failed     chan struct{}
 	goroutines sync.WaitGroup
-	needsSoak  bool // a process has been added since the last complete Soak
+	needsSoak  bool // needsSoak is true if a process was added after the last complete Soak.
 
 	mu       sync.Mutex
-	err      error // the first failure
+	err      error // err is the first failure of the trial.
 	watchers []*watcher
-	progress chan struct{} // closed and replaced when the phase of a watcher changes
-	result   TrialResult   // without what Result reads from the watchers
+	progress chan struct{} // progress is closed and replaced whenever a watcher changes phase.
+	result   TrialResult   // result lacks the fields that Result derives from the watchers.
 }
 
 // NewTrial returns a Trial, which the caller must close. The end of ctx ends the trial early.
@@ -76,19 +79,20 @@ func (s *Supervisor) NewTrial(ctx context.Context, cfg TrialConfig) *Trial {
 	return t
 }
 
-// Include adds the wanted processes that are up on this node and not watched yet, because the Master has started them.
-// The failure of a tolerated process does not fail the trial, but is listed in the result. tolerated may be nil.
+// Include begins to monitor the wanted processes that are up on this node but not yet monitored, because the
+// Master started them. If tolerated is not nil and returns true for a process, its failure is only listed in
+// the result and does not fail the trial.
 func (t *Trial) Include(wanted func(*process.Spec) bool, tolerated func(process.Namespec) bool) {
 	for _, m := range t.s.current.Load().all() {
 		if !wanted(m.spec) || isJob(m.spec) || t.hasHandled(m.namespec()) {
 			continue
 		}
-		steps := m.Watch()
-		if info := steps.Info(); !info.State.IsRunning() && !info.Again {
+		watch := m.Watch()
+		if info := watch.Info(); !info.State.IsRunning() && !info.Again {
 			continue
 		}
 		t.recordStart(m.namespec(), false)
-		t.watch(m, steps, criteria{
+		t.watch(m, watch, criteria{
 			tolerated: tolerated != nil && tolerated(m.namespec()),
 			mayExit:   t.mayExit(m, t.cfg.Ran[m.namespec()]),
 		})
@@ -102,7 +106,8 @@ func (t *Trial) Soak(ctx context.Context, d time.Duration) error {
 	t.awaitAll(ctx)
 	if t.needsSoak && d > 0 {
 		t.sleep(ctx, d)
-		// A process that was restarted meanwhile has its own soak. Further restarts do not extend the wait again.
+		// A process that restarted in the meantime must also stay up for d. Further restarts do not extend the
+		// wait.
 		t.awaitAll(ctx)
 		t.sleep(ctx, d-time.Since(t.latestStart()))
 		t.repeatChecks()
@@ -111,14 +116,15 @@ func (t *Trial) Soak(ctx context.Context, d time.Duration) error {
 	if ctx.Err() == nil {
 		t.needsSoak = false
 	}
-	ended := t.ctx.Err() // Read first, because a failure is stored before it ends t.ctx.
+	// t.ctx is read before t.Err, because fail stores the error before it cancels t.ctx.
+	ended := t.ctx.Err()
 	return cmp.Or(t.Err(), ended, ctx.Err())
 }
 
 // Failed returns a channel that is closed at the first failure of the trial.
 func (t *Trial) Failed() <-chan struct{} { return t.failed }
 
-// Err returns the first failure of the trial, or nil. It is a *NotGoodError if a process has failed.
+// Err returns the first failure of the trial, or nil. The error is an *UnhealthyError if a process has failed.
 func (t *Trial) Err() error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -131,7 +137,7 @@ func (t *Trial) Close() {
 	t.goroutines.Wait()
 }
 
-// fail keeps the first error. It ignores nil, and errors that follow from the end of the trial.
+// fail records the first error of the trial. It ignores nil, and errors that occur after the trial has ended.
 func (t *Trial) fail(err error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -164,7 +170,7 @@ func (t *Trial) await(ctx context.Context, done func() bool) {
 	}
 }
 
-// awaitAll waits until each watcher has a verdict.
+// awaitAll waits until no monitored process is still starting or being checked.
 func (t *Trial) awaitAll(ctx context.Context) {
 	t.await(ctx, func() bool { return !slices.ContainsFunc(t.watchers, (*watcher).isPending) })
 }
@@ -189,19 +195,19 @@ func (t *Trial) latestStart() (latest time.Time) {
 	return latest
 }
 
-// repeatChecks makes each good process pass its alive_check again. The regular checks may be too far apart to notice
-// within the soak that a process has stopped working.
+// repeatChecks makes each healthy process pass its alive_check again. The regular checks may be too infrequent
+// to detect a failure within the soak time.
 func (t *Trial) repeatChecks() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for _, w := range t.watchers {
-		if w.phase != phaseGood {
+		if w.phase != phaseHealthy {
 			continue
 		}
 		w.phase = phaseChecking
 		select {
 		case w.recheck <- struct{}{}:
-		default: // A request is waiting already.
+		default: // A recheck is already pending.
 		}
 	}
 }

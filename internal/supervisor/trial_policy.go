@@ -11,19 +11,20 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/child"
 )
 
-// This file has the rules that releases and sets share: which processes a Trial starts, and how it judges them.
+// This file decides which processes a Trial starts and how it evaluates their health. The rules are the same
+// for code releases and configuration changes.
 
 // processState is what a Trial knows about a process at one moment. The zero value stands for a process that does
 // not exist.
 type processState struct {
 	exists  bool
 	info    process.Info
-	spawns  uint64 // attempts to spawn a child so far
-	stopped bool   // the last request for the process was a stop
-	failed  bool   // it is down, although no request has stopped it and it is not meant to end
+	spawns  uint64 // spawns counts the attempts to spawn a child.
+	stopped bool   // stopped is true if the last request for the process was a stop.
+	failed  bool   // failed is true if the process is down, but was neither stopped nor meant to exit.
 }
 
-func (s *Supervisor) readState(m *managed) processState {
+func (s *Supervisor) readState(m *proc) processState {
 	state := processState{exists: true, spawns: m.Counts().Starts, info: m.Info()}
 	info := &state.info
 	state.stopped = s.isStoppedOnRequest(m, info)
@@ -43,22 +44,24 @@ func (s *Supervisor) readStates() map[process.Namespec]processState {
 }
 
 // isStoppedOnRequest reports whether a user or the cluster has stopped a process, which has not been started since.
-func (s *Supervisor) isStoppedOnRequest(m *managed, info *process.Info) bool {
+func (s *Supervisor) isStoppedOnRequest(m *proc, info *process.Info) bool {
 	if isJob(m.spec) {
 		return s.jobs.get(m.namespec().String()).Stopped
 	}
 	if info.State.IsRunning() {
 		return false
 	}
-	if wish, asked := s.asked(m.spec); m.stopRequested.Load() || asked && !wish.Run && !info.Again {
+	if desired, isRecorded := s.lookupDesired(m.spec); m.stopRequested.Load() ||
+		isRecorded && !desired.Run && !info.Again {
 		return true
 	}
-	// After an upgrade in place from a release that did not record stops, only the state tells.
-	return info.State == process.Stopped && !info.Again && !info.Start.IsZero() && m.due.Load() == nil &&
+	// Older releases did not record stop requests. After an in-place upgrade from such a release, the request
+	// has to be inferred from the process state.
+	return info.State == process.Stopped && !info.Again && !info.Start.IsZero() && m.pendingStart.Load() == nil &&
 		info.Cause.Kind != caller.ReasonNotAlive && info.Cause.By.Rollout == ""
 }
 
-// isUp reports whether the process runs on this node, or is on its way there.
+// isUp reports whether the process is running on this node or is about to start.
 func (p processState) isUp() bool { return p.info.State.IsRunning() || p.info.Again && !p.stopped }
 
 // isWorking reports whether the process is up and shows no sign of failed starts.
@@ -66,7 +69,8 @@ func (p processState) isWorking() bool {
 	return p.isUp() && p.info.Backoff == 0 && p.info.Culprit == ""
 }
 
-// isStandby reports whether the process waits for a lease or an address, which another node may keep for good.
+// isStandby reports whether the process waits for a lease or an IP address, which another node may hold
+// indefinitely.
 func (p processState) isStandby() bool {
 	return p.info.State == process.Starting && p.info.Needy && p.info.WaitKind != process.WaitForDependencies
 }
@@ -89,25 +93,26 @@ func (t *Trial) runsOnce(spec *process.Spec) bool {
 }
 
 // isOneShot reports whether the configuration says that a process is meant to exit.
-func (t *Trial) isOneShot(m *managed) bool {
+func (t *Trial) isOneShot(m *proc) bool {
 	if isJob(m.spec) || t.cfg.OneShot(m.namespec()) {
 		return true
 	}
-	p, i, active := t.s.planned(m)
+	p, i, active := t.s.findInGraph(m)
 	return active && slices.ContainsFunc(p.Users(i), func(e needs.Edge) bool { return e.Exited })
 }
 
-// mayExit reports whether an expected exit of a process is no failure. A process that did not run before may also
-// exit if it has the usual options of a one-shot program.
-func (t *Trial) mayExit(m *managed, ran bool) bool {
+// mayExit reports whether the trial accepts an expected exit of m. Besides declared one-shot programs, this
+// covers a process that was not running before and has the options typical of a one-shot program.
+func (t *Trial) mayExit(m *proc, ran bool) bool {
 	restart := m.spec.Autorestart
 	return t.isOneShot(m) ||
 		!ran && (restart == process.RestartNever || restart == process.RestartUnexpected && m.spec.StartSecs == 0)
 }
 
-// startsWhenDown reports whether the trial starts a process that is down at its turn, or else why it does not.
-// configured says whether the change itself calls for a start, as it does for a new process with autostart.
-func (t *Trial) startsWhenDown(m *managed, before, now processState, configured bool) (bool, LeftReason) {
+// startsWhenDown reports whether the trial should start a process that is down, and otherwise the reason to
+// report, if any. configured is true if the change itself calls for a start, as for a new process with
+// autostart.
+func (t *Trial) startsWhenDown(m *proc, before, now processState, configured bool) (bool, LeftReason) {
 	name, spec := m.namespec(), m.spec
 	finished := now.info.State == process.Exited && now.info.Expected && t.isOneShot(m)
 	ran := !finished && !t.runsOnce(spec) && (t.cfg.Ran[name] || before.isWorking() && !t.isManualTask(spec))
@@ -129,9 +134,10 @@ func (t *Trial) startsWhenDown(m *managed, before, now processState, configured 
 	return true, ""
 }
 
-// stoppedDependency returns a process that a start of m would start too, although it has to stay down, or nil.
-func (t *Trial) stoppedDependency(m *managed) *managed {
-	p, i, active := t.s.planned(m)
+// stoppedDependency returns a dependency that starting m would also start although it must stay down. It
+// returns nil if there is none.
+func (t *Trial) stoppedDependency(m *proc) *proc {
+	p, i, active := t.s.findInGraph(m)
 	if !active {
 		return nil
 	}
@@ -145,7 +151,7 @@ func (t *Trial) stoppedDependency(m *managed) *managed {
 }
 
 // checkDependencies returns an error if a running process could not start again after a stop.
-func (t *Trial) checkDependencies(m *managed) error {
+func (t *Trial) checkDependencies(m *proc) error {
 	dependency := t.stoppedDependency(m)
 	if dependency == nil {
 		return nil
@@ -154,34 +160,34 @@ func (t *Trial) checkDependencies(m *managed) error {
 		m.namespec(), dependency.namespec())
 }
 
-// startAnew starts a process and its dependencies, and restarts the process if it is up. See child.Actor.StartAnew for
-// wanted and the results. A process that a request has stopped meanwhile is not started.
-func (t *Trial) startAnew(m *managed, wanted func(process.Info) bool) (steps *child.Watch, err error) {
-	ctx := child.WithPatience(t.cfg.Whole, visitTime)
+// startAnew starts m and its dependencies, or restarts m if it is up. It does not start a process that a
+// request has stopped in the meantime. See child.Actor.StartAnew for wanted and the results.
+func (t *Trial) startAnew(m *proc, wanted func(process.Info) bool) (watch *child.Watch, err error) {
+	ctx := child.WithPatience(t.cfg.Whole, actorTimeout)
 	start := func(hold bool) error {
-		steps, err = m.StartAnew(ctx, hold, func(info process.Info) bool {
+		watch, err = m.StartAnew(ctx, hold, func(info process.Info) bool {
 			return (info.State.IsRunning() || !m.stopRequested.Load()) && wanted(info)
 		})
-		if err == nil && steps == nil {
-			return process.ErrNotRunning // The dependents keep running.
+		if err == nil && watch == nil {
+			return process.ErrNotRunning // The error keeps stopWithDependents from restarting the dependents.
 		}
 		return err
 	}
 	t.startDependencies(ctx, m)
 	if m.PID() == 0 {
-		_ = start(false) // The results hold the error.
+		_ = start(false) // start stores its error in err.
 	} else {
-		_ = t.s.stopWithUsers(ctx, m, start)
+		_ = t.s.stopWithDependents(ctx, m, start)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%s cannot be started: %w", m.namespec(), err)
 	}
-	return steps, nil
+	return watch, nil
 }
 
 // startDependencies starts the processes that m needs and that are down, unless the Master starts them.
-func (t *Trial) startDependencies(ctx context.Context, m *managed) {
-	p, i, active := t.s.planned(m)
+func (t *Trial) startDependencies(ctx context.Context, m *proc) {
+	p, i, active := t.s.findInGraph(m)
 	if !active || t.stoppedDependency(m) != nil {
 		return
 	}
@@ -192,21 +198,23 @@ func (t *Trial) startDependencies(ctx context.Context, m *managed) {
 	}
 }
 
-// judge records that a process starts with the new version, and watches it. required makes a failure count although
-// the process did not work before. judge returns nil if the process is not watched.
-func (t *Trial) judge(m *managed, steps *child.Watch, before processState, required bool) *watcher {
+// monitor records that a process starts with the new version, and begins to watch its health. If required is
+// true, a failure counts even if the process was not working before. monitor returns nil if it does not watch
+// the process.
+func (t *Trial) monitor(m *proc, watch *child.Watch, before processState, required bool) *watcher {
 	name := m.namespec()
 	t.recordStart(name, before.isUp() && !before.failed)
 	ran := t.cfg.Ran[name] || before.isWorking()
-	if t.cfg.Lenient && !t.cfg.Ran[name] || before.isStandby() && !t.cfg.Ran[name] || t.hasHandled(name) {
+	isExempt := (t.cfg.Lenient || before.isStandby()) && !t.cfg.Ran[name]
+	if isExempt || t.hasHandled(name) {
 		return nil
 	}
 	hadFinished := before.info.State == process.Exited && !before.failed && !ran
-	return t.watch(m, steps, criteria{tolerated: !ran && !required, mayExit: hadFinished || t.mayExit(m, ran)})
+	return t.watch(m, watch, criteria{tolerated: !ran && !required, mayExit: hadFinished || t.mayExit(m, ran)})
 }
 
-// awaitTurn waits until the trial may go on to the next process. A process that served before has to be good again,
-// so that a broken version takes down one process at most.
+// awaitTurn waits until the trial may proceed to the next process. A process that was working before must
+// become healthy first, so that a broken version takes down at most one process.
 func (t *Trial) awaitTurn(w *watcher, before processState) {
 	if w == nil || w.tolerated {
 		return
@@ -216,13 +224,13 @@ func (t *Trial) awaitTurn(w *watcher, before processState) {
 	})
 }
 
-// restartedAlong returns the processes that restart_with restarts when m is stopped, and that have a child.
-func (s *Supervisor) restartedAlong(m *managed) (users []*managed) {
-	p, i, active := s.planned(m)
+// restartedWith returns the processes with a live child that restart_with restarts when m is stopped.
+func (s *Supervisor) restartedWith(m *proc) (users []*proc) {
+	p, i, active := s.findInGraph(m)
 	if !active || m.PID() == 0 {
 		return nil
 	}
-	for _, user := range slices.Backward(p.along(i)) {
+	for _, user := range slices.Backward(p.restartWithClosure(i)) {
 		if p.procs[user].PID() != 0 {
 			users = append(users, p.procs[user])
 		}
@@ -230,11 +238,12 @@ func (s *Supervisor) restartedAlong(m *managed) (users []*managed) {
 	return users
 }
 
-// judgeUsers watches processes that are not part of the change, but that restart_with has restarted because of it.
-func (t *Trial) judgeUsers(users []*managed, before map[process.Namespec]processState) {
+// monitorDependents watches processes that are not part of the change, but that restart_with has restarted
+// because of it.
+func (t *Trial) monitorDependents(users []*proc, before map[process.Namespec]processState) {
 	for _, m := range users {
 		if !isJob(m.spec) && !t.runsOnce(m.spec) {
-			t.judge(m, m.Watch(), before[m.namespec()], false)
+			t.monitor(m, m.Watch(), before[m.namespec()], false)
 		}
 	}
 }

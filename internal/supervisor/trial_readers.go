@@ -7,18 +7,19 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// Readers lets a Trial carry out restart_on_change for files that a roll-out writes. Otherwise the processes that read
-// these files would restart all at once, a second later, and without being judged.
+// Readers lets a Trial carry out restart_on_change for the files that a roll-out writes. A reader is a process
+// that watches such a file. Without this type, all readers would restart together one second later, with no
+// health check.
 //
 // The caller gets Readers from PauseReaders, writes the files, calls Update or Discard, and ends with Resume.
 type Readers struct {
 	trial  *Trial
-	paused map[*managed]func() // the values resume restart_on_change
+	paused map[*proc]func() // Each value resumes restart_on_change for its process.
 }
 
 // PauseReaders pauses restart_on_change for all processes.
 func (t *Trial) PauseReaders() *Readers {
-	r := &Readers{trial: t, paused: map[*managed]func(){}}
+	r := &Readers{trial: t, paused: map[*proc]func(){}}
 	for _, m := range t.s.current.Load().all() {
 		if m.files != nil && !isJob(m.spec) {
 			r.paused[m] = m.files.Pause()
@@ -27,28 +28,29 @@ func (t *Trial) PauseReaders() *Readers {
 	return r
 }
 
-// Resume ends the pause. restart_on_change then acts on the changes that Update and Discard have not taken over.
+// Resume ends the pause. restart_on_change then acts on the file changes that Update and Discard have not
+// handled.
 func (r *Readers) Resume() {
 	for m := range r.paused {
 		r.resume(m)
 	}
 }
 
-func (r *Readers) resume(m *managed) {
+func (r *Readers) resume(m *proc) {
 	r.paused[m]()
 	delete(r.paused, m)
 }
 
-// takeOver keeps restart_on_change from acting on the changes so far, and ends the pause of a process.
-func (r *Readers) takeOver(m *managed) {
+// takeOver marks the file changes so far as handled for m, and resumes its restart_on_change.
+func (r *Readers) takeOver(m *proc) {
 	m.files.Accept()
 	r.resume(m)
 }
 
-// keepPending ends the pause of the processes for which none of the files has changed. It returns a changed file for
-// each of the others.
-func (r *Readers) keepPending(paths []string) map[*managed]string {
-	changed := map[*managed]string{}
+// keepPending resumes the processes for which none of paths has changed. It returns the processes that stay
+// paused, each with one changed path.
+func (r *Readers) keepPending(paths []string) map[*proc]string {
+	changed := map[*proc]string{}
 	for m := range r.paused {
 		if path := m.files.Inspect(paths).Pending; path != "" {
 			changed[m] = path
@@ -59,21 +61,23 @@ func (r *Readers) keepPending(paths []string) map[*managed]string {
 	return changed
 }
 
-// Discard keeps the changes of the files from their readers, because a rollback is about to write the files again.
+// Discard marks the changes to paths as handled without restarting any process, because a rollback is about to
+// rewrite the files.
 func (r *Readers) Discard(paths []string) {
 	for m := range r.keepPending(paths) {
 		r.takeOver(m)
 	}
 }
 
-// Update restarts or signals the readers of the files that have changed, and judges them. If wanted is not nil, it
-// also calls Trial.Update with it. Readers come first, so that they follow the endpoints while other processes are
-// replaced. A reader that depends on other processes comes last, and a reader that is replaced starts only once.
+// Update restarts or signals the processes that watch a changed file, and monitors their health. If wanted is
+// not nil, Update also passes it to Trial.Update. The readers are handled first, so that they pick up new
+// endpoints while other processes are replaced. A reader that has dependencies is handled last, and a reader
+// that is replaced starts only once.
 func (r *Readers) Update(paths []string, wanted func(group string) bool) {
 	t, changed := r.trial, r.keepPending(paths)
 	if wanted != nil {
 		stale := t.s.Stale()
-		r.reload(changed, func(m *managed) bool {
+		r.reload(changed, func(m *proc) bool {
 			return len(m.spec.Needs) == 0 && !(wanted(m.spec.Group) && slices.Contains(stale, m.namespec()))
 		})
 		if t.ctx.Err() == nil {
@@ -86,8 +90,8 @@ func (r *Readers) Update(paths []string, wanted func(group string) bool) {
 	}
 }
 
-// reload gives the changed files to the paused readers that are due.
-func (r *Readers) reload(changed map[*managed]string, isDue func(*managed) bool) {
+// reload restarts or signals each paused reader for which isDue returns true.
+func (r *Readers) reload(changed map[*proc]string, isDue func(*proc) bool) {
 	t, restarts := r.trial, map[*process.Spec]bool{}
 	for _, m := range t.s.current.Load().all() {
 		if r.paused[m] == nil || !isDue(m) || t.ctx.Err() != nil {
@@ -99,13 +103,14 @@ func (r *Readers) reload(changed map[*managed]string, isDue func(*managed) bool)
 			restarts[m.spec] = true
 			continue
 		}
-		// Only its own restart_on_change interrupts a manual task, and only a process that is down needs a start.
+		// A manual task is interrupted only by its own restart_on_change setting, and a running process that
+		// accepts a signal needs no restart.
 		r.takeOver(m)
 		t.watchReader(m, state.isWorking() || t.cfg.Ran[m.namespec()])
 		t.needsSoak = true
-		m.fileChanged(changed[m])
+		m.handleFileChange(changed[m])
 	}
-	t.takeTurns(func(spec *process.Spec) bool { return restarts[spec] }, func(m *managed, before processState) bool {
+	t.restartInOrder(func(spec *process.Spec) bool { return restarts[spec] }, func(m *proc, before processState) bool {
 		if r.paused[m] != nil {
 			r.takeOver(m)
 		}
@@ -113,8 +118,8 @@ func (r *Readers) reload(changed map[*managed]string, isDue func(*managed) bool)
 	})
 }
 
-// restartReader is restartProcess for a process that the trial may be watching already.
-func (t *Trial) restartReader(m *managed, before processState) bool {
+// restartReader is like restartProcess, but also handles a process that the trial is already monitoring.
+func (t *Trial) restartReader(m *proc, before processState) bool {
 	w, began := t.watcherOf(m.namespec()), time.Now()
 	restarted := t.restartProcess(m, before, false)
 	if restarted && w != nil {
@@ -124,17 +129,18 @@ func (t *Trial) restartReader(m *managed, before processState) bool {
 	return restarted
 }
 
-// watchReader judges a process from now on, unless the trial does so already. ran says whether it worked before.
-func (t *Trial) watchReader(m *managed, ran bool) {
+// watchReader begins to monitor m, unless the trial already does. ran reports whether m was working before the
+// change.
+func (t *Trial) watchReader(m *proc, ran bool) {
 	if t.hasHandled(m.namespec()) || t.cfg.Lenient && !t.cfg.Ran[m.namespec()] {
 		return
 	}
 	t.watch(m, m.Watch(), criteria{tolerated: !ran, mayExit: t.runsOnce(m.spec) || t.mayExit(m, ran)})
 }
 
-// Include judges the readers of the files that were modified since a time. restart_on_change has restarted them by
-// itself if a target has followed the endpoints. The processes in ran were RUNNING at that time, so they count even if
-// they are down by now.
+// Include monitors the readers of those paths that were modified at or after since. restart_on_change has
+// already restarted such readers if a generated file was rewritten for new endpoints. The processes in ran were
+// RUNNING at that time, so they are monitored even if they have gone down.
 func (r *Readers) Include(paths []string, since time.Time, ran map[process.Namespec]bool) {
 	for _, m := range r.trial.s.current.Load().all() {
 		if r.paused[m] == nil {
@@ -144,15 +150,15 @@ func (r *Readers) Include(paths []string, since time.Time, ran map[process.Names
 		state := r.trial.s.readState(m)
 		switch {
 		case status.Modified.Before(since), state.stopped, state.isStandby():
-		case state.isUp() && status.Pending != "": // Update restarts and judges the process.
+		case state.isUp() && status.Pending != "": // Update will restart and monitor the process.
 		case state.isUp() || ran[m.namespec()]:
 			r.trial.watchReader(m, ran[m.namespec()])
 		}
 	}
 }
 
-// RestartFailedReaders starts the readers of the files that are in TrialConfig.Ran and have failed since. A rollback
-// needs this if a target has become valid again while its reader was down.
+// RestartFailedReaders starts the failed processes that watch one of paths and are listed in TrialConfig.Ran. A
+// rollback needs this if a generated file became valid again while its reader was down.
 func (t *Trial) RestartFailedReaders(paths []string) {
 	failed := map[*process.Spec]bool{}
 	for _, m := range t.s.current.Load().all() {

@@ -8,20 +8,26 @@ import (
 
 // TrialResult says what a Trial has done on this node so far.
 type TrialResult struct {
-	Restarted []process.Namespec // were up, and have been replaced in place
-	Started   []process.Namespec // were down or new; includes those that Include has found
-	Judged    []process.Namespec // are watched, whether they are tolerated or not
-	Added     []process.Namespec // managed processes that are new on this node
-	Removed   []process.Namespec // managed processes that were up on this node and no longer exist
-	Left      []LeftAlone
-	Failing   []*NotGoodError // tolerated processes that have failed
+	// Restarted lists the processes that were up and have been restarted or replaced.
+	Restarted []process.Namespec
+	// Started lists the processes that were down or new, including those that Include has found.
+	Started []process.Namespec
+	// Checked lists the monitored processes, whether or not their failure is tolerated.
+	Judged []process.Namespec
+	// Added lists the cluster-managed processes that are new on this node.
+	Added []process.Namespec
+	// Removed lists the cluster-managed processes that were up on this node and have been removed.
+	Removed []process.Namespec
+	Left    []LeftAlone
+	// Failing lists the failures that were tolerated and so did not fail the trial.
+	Failing []*NotGoodError
 }
 
-// NotGoodError says which process has failed in a Trial.
+// UnhealthyError reports that a process has failed during a Trial.
 type NotGoodError struct {
-	Info process.Info // at the moment of the failure
-	// Reason is set if the state of the process does not show the failure, so that "why" cannot explain it either. An
-	// example is a RUNNING process whose alive_check has never passed.
+	Info process.Info // Info is the state of the process at the time of the failure.
+	// Reason explains a failure that is not visible in the process state, and that the "why" command therefore
+	// cannot explain. An example is a RUNNING process that has never passed its alive_check.
 	Reason string
 }
 
@@ -46,7 +52,7 @@ func (l LeftAlone) String() string { return l.Namespec.String() + " " + l.Reason
 // LeftReason is why a Trial has left a process alone.
 type LeftReason string
 
-// The values of LeftReason.
+// These are the reasons for which a Trial skips a process.
 const (
 	LeftRunningJob   LeftReason = "running_job"
 	LeftRunningTask  LeftReason = "running_task"
@@ -67,7 +73,7 @@ var leftReasonTexts = map[LeftReason]string{
 	LeftNeedsStopped: "is not started anew, because a process that it depends on is stopped",
 }
 
-// String returns the words that follow the name of the process.
+// String returns the reason as a phrase that follows the process name in a message.
 func (r LeftReason) String() string { return leftReasonTexts[r] }
 
 // Result returns what the trial has done and seen so far.
@@ -113,8 +119,8 @@ func (t *Trial) recordStart(name process.Namespec, wasUp bool) {
 	})
 }
 
-// recordLeft notes why a process is left alone. An empty reason is not worth a note.
-func (t *Trial) recordLeft(name process.Namespec, reason LeftReason) {
+// recordSkipped records why the trial did not start or restart a process. It ignores an empty reason.
+func (t *Trial) recordSkipped(name process.Namespec, reason LeftReason) {
 	left := LeftAlone{Namespec: name, Reason: reason}
 	t.record(func(r *TrialResult) {
 		if reason != "" && !slices.Contains(r.Left, left) {

@@ -59,7 +59,7 @@ func TestTrialChoosesProcesses(t *testing.T) {
 	const fails, off, once = " exit 1 0;startretries=0", ";autostart=false", ";autorestart=false;startsecs=0"
 	ran := func(name string) map[process.Namespec]bool { return map[process.Namespec]bool{ns(name): true} }
 	for name, tt := range map[string]struct {
-		before, after string // a release has no after
+		before, after string // after is empty for a release, which keeps the configuration.
 		requests      []string
 		cfg           TrialConfig
 		spawned       string
@@ -333,7 +333,7 @@ func TestReplacedProcessShowsAsRestarting(t *testing.T) {
 func TestStopOutlastsSets(t *testing.T) {
 	inWorldOfFile(t, grouped("a run", "b run"), func(t *testing.T, w *world, configure func(string)) {
 		memory := &keeper{}
-		w.wishes = recall(memory)
+		w.desired = loadDesired(memory)
 		w.Start()
 		w.request("stop a")
 		apply := func(cfg TrialConfig, programs ...string) {
@@ -348,13 +348,14 @@ func TestStopOutlastsSets(t *testing.T) {
 		apply(TrialConfig{}, "b run")
 		apply(TrialConfig{Lenient: true}, "a run 3", "b run")
 		expectText(t, "states", w.states(), "g:a STOPPED, g:b RUNNING")
-		if wish, saved := memory.Processes["g:a"]; !saved || wish.Run {
+		if desired, saved := memory.Processes["g:a"]; !saved || desired.Run {
 			t.Errorf("restore_state has %+v, want a stop of g:a", memory.Processes)
 		}
 	})
 }
 
-// A set stops web early, because web has restart_with=php. If php then fails, the old web must not stay stopped.
+// A configuration change stops web early, because web has restart_with=php. If php then fails, the old web must
+// not stay stopped.
 func TestFailedSetResumesDependents(t *testing.T) {
 	before, after := grouped("web run;restart_with=php", "php run"), grouped("web run 2;restart_with=php",
 		"php missing")

@@ -13,7 +13,7 @@ import (
 
 const soak = 10 * time.Second
 
-// changeTo starts the programs of before, and reads those of after.
+// changeTo starts the programs in before, rereads the configuration with the programs in after, and calls f.
 func changeTo(t *testing.T, before, after string, f func(*testing.T, *world)) {
 	t.Helper()
 	inWorldOfFile(t, before, func(t *testing.T, w *world, configure func(string)) {
@@ -45,7 +45,7 @@ func TestTrial(t *testing.T) {
 	running := grouped("a run", "b run")
 	for name, tt := range map[string]struct {
 		before, after string
-		ran           []string // make the trial lenient
+		ran           []string // A non-empty ran makes the trial lenient.
 		err, states   string
 		took          time.Duration
 	}{
@@ -78,7 +78,7 @@ func TestTrial(t *testing.T) {
 				}
 				trial := w.trial(t.Context(), cfg)
 				trial.Update(allGroups)
-				// a process without retries passes BACKOFF on its way to FATAL
+				// A process without retries passes through BACKOFF before it becomes FATAL.
 				expectText(t, "error", strings.Replace(fmt.Sprint(trial.Soak(t.Context(), soak)), "BACKOFF", "FATAL",
 					1), tt.err)
 				expectText(t, "duration", time.Since(begun).Round(time.Second).String(), tt.took.String())
@@ -88,7 +88,7 @@ func TestTrial(t *testing.T) {
 	}
 }
 
-// TestTrialIsCancelled: a trial that ends while it waits for a lock has stopped nothing.
+// TestTrialIsCancelled checks that a trial that is canceled while it waits for a lock stops no process.
 func TestTrialIsCancelled(t *testing.T) {
 	changeTo(t, section("a", "run")+section("b", "run"), section("a", "run 2")+section("b", "run 2"),
 		func(t *testing.T, w *world) {

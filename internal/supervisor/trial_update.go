@@ -7,8 +7,8 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// Update makes the wanted groups what the configuration says that was read last. It replaces one process after the
-// other, each after those that it depends on. The processes of a new group start together.
+// Update applies the most recently read configuration to the wanted groups. It replaces one process at a time,
+// dependencies first. The processes of a new group start together.
 func (t *Trial) Update(wanted func(group string) bool) {
 	cfg := t.s.loaded.Load()
 	changes := t.s.Changes(cfg.Config)
@@ -23,13 +23,13 @@ func (t *Trial) Update(wanted func(group string) bool) {
 		Trial:     t,
 		before:    t.s.readStates(),
 		stale:     map[process.Namespec]bool{},
-		suspended: map[*managed]processState{},
+		suspended: map[*proc]processState{},
 	}
 	for _, name := range t.s.Stale() {
 		r.stale[name] = slices.Contains(groups, name.Group)
 	}
 	defer r.resumeSuspended()
-	for _, name := range neededFirst(groups, specs) {
+	for _, name := range sortNamesByDependency(groups, specs) {
 		u, err := t.s.newUpdate(cfg, name)
 		if err == nil {
 			err = r.updateGroup(u, slices.Contains(changes.Added, name))
@@ -44,10 +44,10 @@ func (t *Trial) Update(wanted func(group string) bool) {
 // replacement is the state of one call of Trial.Update.
 type replacement struct {
 	*Trial
-	before map[process.Namespec]processState // of all processes, before the first change
-	stale  map[process.Namespec]bool         // the processes that are still to be replaced or removed
+	before map[process.Namespec]processState // before holds the states of all processes before the update.
+	stale  map[process.Namespec]bool         // stale marks the processes that are still to be replaced or removed.
 	// suspended has the old processes that the trial has stopped, with their states before that stop.
-	suspended map[*managed]processState
+	suspended map[*proc]processState
 }
 
 func (r *replacement) updateGroup(u *update, isNew bool) error {
@@ -75,14 +75,14 @@ func (r *replacement) replaceBatch(u *update, names []string, together bool) err
 		}
 	}
 	states := map[string]processState{}
-	stops := map[string]keptStop{}
+	stops := map[string]inheritedStop{}
 	for _, m := range old {
 		states[m.spec.Name] = r.suspend(m, u.spec(m.spec.Name) != nil)
-		stops[m.spec.Name] = r.s.readKeptStop(m)
+		stops[m.spec.Name] = r.s.readInheritedStop(m)
 		r.s.predecessors.Store(m.namespec(), m)
 		defer r.s.predecessors.Delete(m.namespec())
 	}
-	users := r.suspendStaleUsers(old)
+	users := r.suspendStaleDependents(old)
 	fresh, err := u.replace(r.cfg.Whole, names)
 	if err != nil {
 		return err
@@ -94,7 +94,7 @@ func (r *replacement) replaceBatch(u *update, names []string, together bool) err
 		delete(r.stale, m.namespec())
 		if m.stopRequested.Load() && !state.stopped && !isJob(m.spec) { // The request came while the process stopped.
 			state.stopped = true
-			states[name], stops[name] = state, keptStop{stopped: true, byUser: !r.cfg.Managed(m.namespec())}
+			states[name], stops[name] = state, inheritedStop{stopped: true, byUser: !r.cfg.Managed(m.namespec())}
 		}
 		if u.spec(name) == nil {
 			r.recordRemoval(m, state, stops[name])
@@ -104,13 +104,13 @@ func (r *replacement) replaceBatch(u *update, names []string, together bool) err
 		r.inheritStop(m, states, stops)
 	}
 	r.startSuccessors(fresh, states, together)
-	r.judgeUsers(users, r.before)
+	r.monitorDependents(users, r.before)
 	return nil
 }
 
-// suspend notes that an old process is about to be stopped, and returns its state before the trial did so. If the
-// process is up and has a successor, the cluster sees it as restarting from now on.
-func (r *replacement) suspend(m *managed, hasSuccessor bool) processState {
+// suspend records that an old process is about to be stopped, and returns its state from before the trial
+// stopped it. If the process is up and has a successor, the cluster sees it as restarting.
+func (r *replacement) suspend(m *proc, hasSuccessor bool) processState {
 	state, suspended := r.suspended[m]
 	if !suspended {
 		state = r.s.readState(m)
@@ -120,17 +120,17 @@ func (r *replacement) suspend(m *managed, hasSuccessor bool) processState {
 	return state
 }
 
-// restartsInPlace reports whether a process is started again because it was up at its turn.
+// restartsInPlace reports whether a process must be started again because it was up when the trial reached it.
 func (r *replacement) restartsInPlace(spec *process.Spec, state processState) bool {
 	return state.isUp() && !state.stopped && !isJob(spec) && !r.runsOnce(spec)
 }
 
-// suspendStaleUsers stops the processes that restart_with would restart along with old, if their own turn is still to
-// come. They would be restarted twice otherwise. It returns the other processes that restart_with will restart.
-func (r *replacement) suspendStaleUsers(old []*managed) (others []*managed) {
-	var stale []*managed
+// suspendStaleDependents stops the restart_with dependents of old that this update will replace later, so that
+// they are not restarted twice. It returns the other processes that restart_with will restart.
+func (r *replacement) suspendStaleDependents(old []*proc) (others []*proc) {
+	var stale []*proc
 	for _, m := range old {
-		for _, user := range r.s.restartedAlong(m) {
+		for _, user := range r.s.restartedWith(m) {
 			switch {
 			case slices.Contains(old, user) || slices.Contains(stale, user):
 			case r.stale[user.namespec()]:
@@ -142,13 +142,14 @@ func (r *replacement) suspendStaleUsers(old []*managed) (others []*managed) {
 			}
 		}
 	}
-	// The start stays due until the successor starts, so that an upgrade in place does not lose it.
+	// The start stays pending until the successor starts, so that an in-place upgrade does not lose it.
 	ctx, _ := ForRestart(r.cfg.Whole)
-	_ = (&update{Supervisor: r.s}).stopOld(ctx, stale) // The same error comes again at the turn of the process.
+	// Any error occurs again, and is reported, when the update reaches the process.
+	_ = (&update{Supervisor: r.s}).stopOld(ctx, stale)
 	return others
 }
 
-// resumeSuspended starts the old processes again that the trial has stopped but not replaced, because it ended early.
+// resumeSuspended restarts the old processes that the trial stopped but did not replace because it ended early.
 func (r *replacement) resumeSuspended() {
 	if r.cfg.Whole.Err() != nil {
 		return
@@ -164,7 +165,7 @@ func (r *replacement) resumeSuspended() {
 
 func isDown(info process.Info) bool { return !info.State.IsRunning() }
 
-func (r *replacement) recordRemoval(m *managed, state processState, stop keptStop) {
+func (r *replacement) recordRemoval(m *proc, state processState, stop inheritedStop) {
 	if state.isUp() && r.cfg.Managed(m.namespec()) {
 		r.record(func(result *TrialResult) { result.Removed = append(result.Removed, m.namespec()) })
 	}
@@ -175,7 +176,7 @@ func (r *replacement) recordRemoval(m *managed, state processState, stop keptSto
 
 // inheritStop keeps a new process stopped if a request had stopped its predecessor, and notes that in states. A
 // process with a new name counts as stopped if all processes of its program were, or if a rollback brings it back.
-func (r *replacement) inheritStop(m *managed, states map[string]processState, stops map[string]keptStop) {
+func (r *replacement) inheritStop(m *proc, states map[string]processState, stops map[string]inheritedStop) {
 	name := m.spec.Name
 	stop, hasPredecessor := stops[name]
 	removed, wasRemoved := r.s.removedStops.LoadAndDelete(m.namespec())
@@ -184,9 +185,9 @@ func (r *replacement) inheritStop(m *managed, states map[string]processState, st
 	case r.cfg.Managed(m.namespec()):
 		r.record(func(result *TrialResult) { result.Added = append(result.Added, m.namespec()) })
 	case wasRemoved && r.cfg.Lenient:
-		stop = removed.(keptStop)
+		stop = removed.(inheritedStop)
 	case r.wasProgramStopped(m.spec):
-		stop = keptStop{stopped: true, byUser: true}
+		stop = inheritedStop{stopped: true, byUser: true}
 	}
 	if stop.stopped {
 		r.s.keepStopped(r.cfg.Whole, m, stop)
@@ -212,12 +213,13 @@ func (r *replacement) wasProgramStopped(spec *process.Spec) bool {
 }
 
 // startSuccessors starts and judges the new processes that should run. states has the states of their predecessors.
-func (r *replacement) startSuccessors(fresh []*managed, states map[string]processState, together bool) {
-	var starting []*managed
+func (r *replacement) startSuccessors(fresh []*proc, states map[string]processState, together bool) {
+	var starting []*proc
 	for _, m := range r.s.dependenciesFirst(fresh) {
-		r.s.schedule(m)
+		r.s.startSchedule(m)
 		if r.startsSuccessor(m, states[m.spec.Name]) {
-			m.due.Store(dueFor(r.cfg.Whole)) // An upgrade in place leaves the start to the next image.
+			// If an in-place upgrade intervenes, the new binary carries out this start.
+			m.pendingStart.Store(newPendingStart(r.cfg.Whole))
 			starting = append(starting, m)
 		} else {
 			m.cancelStart()
@@ -225,7 +227,9 @@ func (r *replacement) startSuccessors(fresh []*managed, states map[string]proces
 	}
 	for _, m := range starting {
 		var w *watcher
-		if r.ctx.Err() == nil || r.cfg.Managed(m.namespec()) { // A rollback restarts a managed process only if it is up.
+		// A cluster-managed process is started even after a failure, because a rollback restarts it only if it
+		// is up.
+		if r.ctx.Err() == nil || r.cfg.Managed(m.namespec()) {
 			w = r.startSuccessor(m, states[m.spec.Name])
 		}
 		if r.cfg.Whole.Err() == nil {
@@ -238,35 +242,35 @@ func (r *replacement) startSuccessors(fresh []*managed, states map[string]proces
 }
 
 // startsSuccessor reports whether a new process is started. If not, it records why.
-func (r *replacement) startsSuccessor(m *managed, predecessor processState) bool {
+func (r *replacement) startsSuccessor(m *proc, predecessor processState) bool {
 	if r.restartsInPlace(m.spec, predecessor) {
 		if m.Info().Disabled {
-			r.recordLeft(m.namespec(), LeftDisabled)
+			r.recordSkipped(m.namespec(), LeftDisabled)
 		}
 		return !m.Info().Disabled
 	}
 	if predecessor.isUp() && !predecessor.stopped && r.runsOnce(m.spec) {
-		r.recordLeft(m.namespec(), LeftEndedTask)
+		r.recordSkipped(m.namespec(), LeftEndedTask)
 		return false
 	}
 	starts, reason := r.startsWhenDown(m, r.before[m.namespec()], predecessor, m.spec.Autostart)
-	r.recordLeft(m.namespec(), reason)
+	r.recordSkipped(m.namespec(), reason)
 	return starts
 }
 
-func (r *replacement) startSuccessor(m *managed, predecessor processState) *watcher {
+func (r *replacement) startSuccessor(m *proc, predecessor processState) *watcher {
 	if args := predecessor.info.ExtraArgs; args != "" && predecessor.isUp() {
-		_ = m.SetExtraArgs(r.cfg.Whole, args) // An error comes again with the start.
+		_ = m.SetExtraArgs(r.cfg.Whole, args) // The start below reports the same error.
 	}
-	steps, err := r.startAnew(m, isDown)
+	watch, err := r.startAnew(m, isDown)
 	if err != nil {
 		r.fail(err)
 		return nil
 	}
-	if steps == nil { // A request has started or stopped the process first.
-		steps = m.Watch()
+	if watch == nil { // A request has started or stopped the process first.
+		watch = m.Watch()
 	}
 	before := r.before[m.namespec()]
 	neverRan := !before.exists || before.info.State == process.Stopped && !before.failed
-	return r.judge(m, steps, before, neverRan)
+	return r.monitor(m, watch, before, neverRan)
 }

@@ -20,54 +20,54 @@ const (
 	restartGrace = 3 * time.Second
 )
 
-// criteria says how a Trial judges one process.
+// criteria defines which outcomes a Trial counts as a failure of one process.
 type criteria struct {
-	tolerated bool // a failure is listed, but does not fail the trial
-	mayExit   bool // an expected exit is no failure
+	tolerated bool // tolerated means that a failure is listed, but does not fail the trial.
+	mayExit   bool // mayExit means that an expected exit is not a failure.
 }
 
-// phase is how far a watched process has come in its current run.
+// phase is the progress of a monitored process within its current run.
 type phase int
 
 const (
-	phaseStarting phase = iota // not RUNNING yet, or being restarted
-	phaseChecking              // RUNNING, and the alive_check has not passed yet
-	phaseGood                  // RUNNING, and the alive_check has passed
-	phaseStopped               // stopped on request; it is judged again if it starts
-	phaseOver                  // failed, or exited as expected; this phase is final
+	phaseStarting phase = iota // The process is not RUNNING yet, or is being restarted.
+	phaseChecking              // The process is RUNNING, but has not passed its alive_check yet.
+	phaseHealthy               // The process is RUNNING and has passed its alive_check.
+	phaseStopped               // The process was stopped on request. Monitoring resumes if it starts.
+	phaseFinal                 // The process has failed or exited as expected. Monitoring has ended.
 )
 
-// watcher judges one process until the trial ends.
+// watcher monitors the health of one process until the trial ends.
 type watcher struct {
 	criteria
 	trial   *Trial
 	name    process.Namespec
-	recheck chan struct{} // asks for another alive_check
+	recheck chan struct{} // A send on recheck requests another alive_check.
 
 	// Trial.mu guards these fields.
 	phase        phase
 	runningSince time.Time
 	failure      *NotGoodError
 
-	// Only the goroutine of judge uses these fields.
+	// Only the goroutine that executes run uses these fields.
 	last        observation
-	timeout     <-chan time.Time // limits phaseStarting
-	checked     <-chan error     // receives the result of the alive_check
+	timeout     <-chan time.Time // timeout limits the time in phaseStarting.
+	checked     <-chan error     // checked receives the result of the alive_check.
 	cancelCheck context.CancelFunc
 }
 
-// observation is one step of a watched process.
+// observation is a snapshot of a monitored process after one of its changes.
 type observation struct {
-	process  *managed
-	info     process.Info
-	tooLarge uint64 // how often memory_restart has restarted the process
+	process        *proc
+	info           process.Info
+	memoryRestarts uint64 // memoryRestarts counts the restarts caused by memory_restart.
 }
 
-// isPending reports whether the watcher has no verdict yet. The caller holds Trial.mu.
+// isPending reports whether the process is still starting or being checked. The caller must hold Trial.mu.
 func (w *watcher) isPending() bool { return w.phase == phaseStarting || w.phase == phaseChecking }
 
-// watch judges a process from the current one of its steps on.
-func (t *Trial) watch(m *managed, steps *child.Watch, c criteria) *watcher {
+// watch starts the goroutines that monitor m, beginning with the current state of the given child.Watch.
+func (t *Trial) watch(m *proc, watch *child.Watch, c criteria) *watcher {
 	w := &watcher{criteria: c, trial: t, name: m.namespec(), recheck: make(chan struct{}, 1), cancelCheck: func() {}}
 	t.mu.Lock()
 	t.watchers = append(t.watchers, w)
@@ -77,27 +77,28 @@ func (t *Trial) watch(m *managed, steps *child.Watch, c criteria) *watcher {
 
 	ctx, cancel := context.WithCancel(t.ctx)
 	observations := make(chan observation)
-	t.goroutines.Go(func() { t.s.observe(ctx, m, steps, observations) })
+	t.goroutines.Go(func() { t.s.observe(ctx, m, watch, observations) })
 	t.goroutines.Go(func() {
 		defer cancel()
-		w.judge(ctx, observations)
+		w.run(ctx, observations)
 	})
 	return w
 }
 
-// observe sends each step of a process until ctx ends. If an update replaces the process, it follows the successor.
-func (s *Supervisor) observe(ctx context.Context, m *managed, steps *child.Watch, out chan<- observation) {
+// observe sends each change of a process to out until ctx ends. If an update replaces the process, it follows
+// the successor.
+func (s *Supervisor) observe(ctx context.Context, m *proc, watch *child.Watch, out chan<- observation) {
 	for {
 		select {
-		case out <- observation{process: m, info: steps.Info(), tooLarge: m.tooLarge.Load()}:
+		case out <- observation{process: m, info: watch.Info(), memoryRestarts: m.memoryRestarts.Load()}:
 		case <-ctx.Done():
 			return
 		}
-		_, err := steps.Next(ctx)
+		_, err := watch.Next(ctx)
 		if errors.Is(err, child.ErrClosed) {
 			m, err = s.awaitSuccessor(ctx, m)
 			if err == nil {
-				steps = m.Watch()
+				watch = m.Watch()
 			}
 		}
 		if err != nil {
@@ -106,8 +107,8 @@ func (s *Supervisor) observe(ctx context.Context, m *managed, steps *child.Watch
 	}
 }
 
-// awaitSuccessor waits until another process has the name of one that was removed.
-func (s *Supervisor) awaitSuccessor(ctx context.Context, removed *managed) (*managed, error) {
+// awaitSuccessor waits until a new process with the name of the removed process is active.
+func (s *Supervisor) awaitSuccessor(ctx context.Context, removed *proc) (*proc, error) {
 	for {
 		set := s.current.Load()
 		if m, err := set.find(removed.namespec()); err == nil && m != removed {
@@ -121,8 +122,8 @@ func (s *Supervisor) awaitSuccessor(ctx context.Context, removed *managed) (*man
 	}
 }
 
-// judge runs until the verdict on the process is final, or ctx ends.
-func (w *watcher) judge(ctx context.Context, observations <-chan observation) {
+// run evaluates observations, timeouts and check results until the outcome is final or ctx ends.
+func (w *watcher) run(ctx context.Context, observations <-chan observation) {
 	for over := false; !over; {
 		select {
 		case o := <-observations:
@@ -133,7 +134,7 @@ func (w *watcher) judge(ctx context.Context, observations <-chan observation) {
 			over = w.handleCheck(err)
 		case <-w.recheck:
 			if w.last.info.State == process.Running {
-				w.beginCheck(ctx)
+				w.startCheck(ctx)
 			}
 		case <-ctx.Done():
 			return
@@ -141,7 +142,8 @@ func (w *watcher) judge(ctx context.Context, observations <-chan observation) {
 	}
 }
 
-// handleStep judges a step of the process. Like the other handlers, it reports whether the verdict is final.
+// handleStep evaluates one change of the process. Like the other handlers, it reports whether the outcome is
+// final.
 func (w *watcher) handleStep(ctx context.Context, now observation) (over bool) {
 	before := w.last
 	info := now.info
@@ -160,18 +162,18 @@ func (w *watcher) handleStep(ctx context.Context, now observation) (over bool) {
 	leftRunning := same && before.info.State == process.Running
 	switch {
 	case info.State == process.Exited && info.Expected && w.mayExit:
-		w.enter(phaseOver)
+		w.enter(phaseFinal)
 		return true
 	case info.State == process.Exited, info.State == process.Unknown, hasFailed(&info), info.Unhealthy.Reason != "",
 		info.Cause.Kind == caller.ReasonDaemonEnds:
 		return w.fail(info, "")
 	case leftRunning && info.Cause.Kind == caller.ReasonNotAlive:
 		return w.fail(before.info, info.Cause.Why)
-	case leftRunning && now.tooLarge > before.tooLarge:
+	case leftRunning && now.memoryRestarts > before.memoryRestarts:
 		return w.fail(before.info, "it has exceeded memory_restart")
 	case info.State == process.Running:
 		w.enter(phaseChecking)
-		w.beginCheck(ctx)
+		w.startCheck(ctx)
 	case isIdle(info):
 		w.enter(phaseStarting)
 		w.timeout = time.After(restartGrace)
@@ -211,11 +213,11 @@ func checkLimit(spec *process.Spec) time.Duration {
 	return min(spec.AlivePeriod, startLimit/tries)*tries + spec.AliveTimeout
 }
 
-func (w *watcher) beginCheck(ctx context.Context) {
+func (w *watcher) startCheck(ctx context.Context) {
 	w.cancelCheck()
 	m := w.last.process
 	if m.spec.Alive.Kind == process.NoCheck {
-		w.enter(phaseGood)
+		w.enter(phaseHealthy)
 		return
 	}
 	checked := make(chan error, 1)
@@ -227,8 +229,9 @@ func (w *watcher) beginCheck(ctx context.Context) {
 func (w *watcher) handleCheck(err error) (over bool) {
 	switch {
 	case err == nil:
-		w.enter(phaseGood)
-	case errors.Is(err, process.ErrNotRunning), errors.Is(err, child.ErrClosed): // The next step says why.
+		w.enter(phaseHealthy)
+	// The process has gone down. The next observation carries the reason.
+	case errors.Is(err, process.ErrNotRunning), errors.Is(err, child.ErrClosed):
 	default:
 		limit := checkLimit(w.last.process.spec)
 		return w.fail(w.last.info, fmt.Sprintf("its alive_check has not passed within %v: %v", limit, err))
@@ -261,6 +264,6 @@ func (w *watcher) fail(info process.Info, reason string) (over bool) {
 	t.mu.Lock()
 	w.failure = failure
 	t.mu.Unlock()
-	w.enter(phaseOver)
+	w.enter(phaseFinal)
 	return true
 }

@@ -15,49 +15,58 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/event"
 )
 
-// UpdateGroup makes a group what the configuration says that was read last, be it active or not. Only processes that are new, changed or gone are touched:
-// they are stopped, all at once, and those start that have autostart, or that the cluster had started. stopped is called in between. If ctx ends before all
-// have stopped, the group stays as it is; after that it does not count any more. Errors are those of AddGroup and RemoveGroup, and the mistakes of the group.
+// UpdateGroup adds, changes or removes a group so that it matches the most recently read configuration. It
+// touches only the processes that are new, changed or removed. It stops the old processes together, calls
+// stopped, and then starts the new processes that have autostart or that the cluster had started.
+//
+// If ctx ends before the old processes have stopped, the group keeps its configuration. After that point, ctx
+// is ignored. UpdateGroup returns the errors of AddGroup and RemoveGroup, or the configuration errors of the
+// group.
 func (s *Supervisor) UpdateGroup(ctx context.Context, name string, stopped func()) error {
 	u, err := s.newUpdate(s.loaded.Load(), name)
 	if err != nil {
 		return err
 	}
-	u.anew = u.anew || len(u.same) == 0
+	u.recreate = u.recreate || len(u.unchanged) == 0
 	fresh, err := u.replace(ctx, u.stale())
 	stopped()
-	s.startThose(fresh, u.starts)
+	s.startMatching(fresh, u.shouldStart)
 	return err
 }
 
-// update is what an update does with one group.
+// update holds the state of the update of one group.
 type update struct {
 	*Supervisor
 	name string
-	now  *config.Group     // nil when it is not configured any more
-	same map[string]bool   // the processes that go on
-	anew bool              // the group has nothing of the active one
-	ran  map[string]string // the extra arguments of the processes that were up for the cluster, by name
+	// target is the new configuration of the group, or nil if the group is to be removed.
+	target *config.Group
+	// unchanged holds the names of the processes that the update leaves alone.
+	unchanged map[string]bool
+	// recreate is true if the whole group is added, removed or replaced.
+	recreate bool
+	// ran maps the names of the cluster-managed processes that were running to their extra arguments.
+	ran map[string]string
 }
 
 // newUpdate prepares the update of a group to a configuration.
-func (s *Supervisor) newUpdate(cfg *loaded, name string) (*update, error) {
-	if err := cfg.MistakesOf(name); err != nil { // it is missing for that reason alone
+func (s *Supervisor) newUpdate(cfg *loadedConfig, name string) (*update, error) {
+	// An invalid group is missing from cfg, which must not be mistaken for a removal.
+	if err := cfg.MistakesOf(name); err != nil {
 		return nil, err
 	}
 	u := &update{Supervisor: s, name: name, ran: map[string]string{}}
 	now, configured := cfg.Group(name)
 	if configured {
-		u.now = &now
+		u.target = &now
 	}
 	g := s.current.Load().named(name)
 	if g == nil && !configured {
 		return nil, fmt.Errorf("update group %s: %w", name, ErrBadName)
 	}
 	if g != nil && configured {
-		u.same, u.anew = config.Unchanged(g.config, now)
+		u.unchanged, u.recreate = config.Unchanged(g.config, now)
 	} else {
-		u.anew = true
+		u.recreate = true
 	}
 	return u, nil
 }
@@ -68,13 +77,13 @@ func (u *update) stale() (names []string) {
 		specs = slices.Clone(specs)
 		slices.SortStableFunc(specs, func(a, b *process.Spec) int { return cmp.Compare(a.Priority, b.Priority) })
 		for _, spec := range specs {
-			if !u.same[spec.Name] && !slices.Contains(names, spec.Name) {
+			if !u.unchanged[spec.Name] && !slices.Contains(names, spec.Name) {
 				names = append(names, spec.Name)
 			}
 		}
 	}
-	if u.now != nil {
-		add(u.now.Specs)
+	if u.target != nil {
+		add(u.target.Specs)
 	}
 	if g := u.current.Load().named(u.name); g != nil {
 		add(g.config.Specs)
@@ -84,24 +93,25 @@ func (u *update) stale() (names []string) {
 
 // spec returns the new configuration of a process, or nil if the process is not configured any more.
 func (u *update) spec(name string) *process.Spec {
-	if u.now == nil {
+	if u.target == nil {
 		return nil
 	}
-	i := slices.IndexFunc(u.now.Specs, func(spec *process.Spec) bool { return spec.Name == name })
+	i := slices.IndexFunc(u.target.Specs, func(spec *process.Spec) bool { return spec.Name == name })
 	if i < 0 {
 		return nil
 	}
-	return u.now.Specs[i]
+	return u.target.Specs[i]
 }
 
 // keepsDependencies reports whether a process has a successor with the same dependencies.
-func (u *update) keepsDependencies(m *managed) bool {
+func (u *update) keepsDependencies(m *proc) bool {
 	next := u.spec(m.spec.Name)
 	return next != nil && slices.Equal(next.Needs, m.spec.Needs)
 }
 
-// replace stops some processes and puts in their place what the configuration says. It returns those that are new, in the order of their start.
-func (u *update) replace(ctx context.Context, names []string) (fresh []*managed, err error) {
+// replace stops the named processes and replaces them according to the new configuration. It returns the new
+// processes in start order, without starting them.
+func (u *update) replace(ctx context.Context, names []string) (fresh []*proc, err error) {
 	clustered := u.deps.Elsewhere != nil && u.deps.Elsewhere.Managed(u.name)
 	for _, m := range u.active(names) {
 		if info := m.Info(); clustered && info.State.IsRunning() {
@@ -110,7 +120,8 @@ func (u *update) replace(ctx context.Context, names []string) (fresh []*managed,
 	}
 	ctx, done := ForRestart(ctx)
 	defer done()
-	for range 3 { // others may start a process again before it is replaced
+	// The replacement is retried, because another caller may start a process again before it is replaced.
+	for range 3 {
 		fresh, err = u.stopAndReplace(ctx, names)
 		if !errors.Is(err, ErrStillRunning) {
 			break
@@ -119,56 +130,60 @@ func (u *update) replace(ctx context.Context, names []string) (fresh []*managed,
 	ctx = context.WithoutCancel(ctx)
 	for _, m := range fresh {
 		if args := u.ran[m.spec.Name]; args != "" {
-			_ = m.SetExtraArgs(ctx, args) // an active process answers
+			_ = m.SetExtraArgs(ctx, args) // The call cannot fail while the process is active.
 		}
 	}
 	if clustered {
-		slices.SortStableFunc(fresh, func(a, b *managed) int { return cmp.Compare(u.sequence(a), u.sequence(b)) })
+		slices.SortStableFunc(fresh, func(a, b *proc) int { return cmp.Compare(u.sequence(a), u.sequence(b)) })
 	}
 	return fresh, err
 }
 
-// active returns those processes of the group that have one of the names.
-func (u *update) active(names []string) []*managed {
+// active returns the active processes of the group whose names are in names.
+func (u *update) active(names []string) []*proc {
 	g := u.current.Load().named(u.name)
 	if g == nil {
 		return nil
 	}
-	return slices.DeleteFunc(slices.Clone(g.byPriority), func(m *managed) bool {
+	return slices.DeleteFunc(slices.Clone(g.byPriority), func(m *proc) bool {
 		return !slices.Contains(names, m.spec.Name)
 	})
 }
 
-// stopAndReplace is one try of replace. ErrStillRunning means that a process was started again.
-func (u *update) stopAndReplace(ctx context.Context, names []string) (fresh []*managed, err error) {
+// stopAndReplace makes one attempt of replace. It returns ErrStillRunning if another caller has started a
+// process again.
+func (u *update) stopAndReplace(ctx context.Context, names []string) (fresh []*proc, err error) {
 	old := u.active(names)
 	for _, m := range old {
 		m.retiring.Add(1)
 		defer m.retiring.Add(-1)
 	}
-	u.releaseLeft(ctx, old)
-	if err = answering(ctx, old); err == nil {
+	u.releaseLeftovers(ctx, old)
+	if err = checkResponsive(ctx, old); err == nil {
 		err = u.stopOld(ctx, old)
 	}
-	if err == nil { // what a daemon that was killed has left may have the name of a new process
-		err = u.waitStrays(ctx, u.name)
+	// An orphan from a killed daemon may have the name of a new process, so the orphans must stop first.
+	if err == nil {
+		err = u.waitOrphans(ctx, u.name)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("update group %s: %w", u.name, err)
 	}
 	ctx = context.WithoutCancel(ctx)
-	if u.anew {
-		return u.remake(ctx)
+	if u.recreate {
+		return u.recreateGroup(ctx)
 	}
 	return u.exchange(ctx, old, names)
 }
 
-// stopOld stops processes that are to be replaced, and returns when each has stopped, or runs again.
-func (u *update) stopOld(ctx context.Context, old []*managed) error {
-	results, err := many(caller.Updating(ctx), u.usersFirst(old), canStop, u.Supervisor.stop, false, nil)
+// stopOld stops the processes that are to be replaced, and waits until each has stopped or has been started
+// again.
+func (u *update) stopOld(ctx context.Context, old []*proc) error {
+	results, err := applyToMany(caller.Updating(ctx), u.dependentsFirst(old), canStop, u.Supervisor.stop, false, nil)
 	for _, result := range results {
 		_, isDenied := errors.AsType[*child.SignalError](result.Err)
-		if isDenied || errors.Is(result.Err, child.ErrSilent) { // any other refusal means that it has stopped by itself
+		// Any other error means that the process has already stopped.
+		if isDenied || errors.Is(result.Err, child.ErrSilent) {
 			return result.Err
 		}
 	}
@@ -176,32 +191,35 @@ func (u *update) stopOld(ctx context.Context, old []*managed) error {
 		return err
 	}
 	for _, m := range old {
-		if _, err := m.Wait(ctx, func(i process.Info) bool { return over(i) || i.State.IsRunning() }); err != nil {
+		if _, err := m.Wait(ctx, func(i process.Info) bool {
+			return isFullyStopped(i) || i.State.IsRunning()
+		}); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// starts reports whether a new process is started.
-func (u *update) starts(m *managed) bool {
+// shouldStart reports whether the update starts the new process m.
+func (u *update) shouldStart(m *proc) bool {
 	_, ran := u.ran[m.spec.Name]
 	return ran || m.spec.Autostart
 }
 
-// sequence returns the place of a process in the start of its application, where the rules give it one.
-func (u *update) sequence(m *managed) int {
+// sequence returns the position of m in its application's start sequence. A process without a position sorts
+// last.
+func (u *update) sequence(m *proc) int {
 	return cmp.Or(u.deps.Elsewhere.Sequence(m.namespec()), math.MaxInt)
 }
 
-// remake makes the whole group anew.
-func (u *update) remake(ctx context.Context) ([]*managed, error) {
+// recreateGroup removes the active group, if any, and adds the configured group, if any.
+func (u *update) recreateGroup(ctx context.Context) ([]*proc, error) {
 	if u.current.Load().named(u.name) != nil {
 		if err := u.RemoveGroup(ctx, u.name); err != nil {
 			return nil, err
 		}
 	}
-	if u.now == nil {
+	if u.target == nil {
 		return nil, nil
 	}
 	g, err := u.addGroup(ctx, u.name)
@@ -211,50 +229,51 @@ func (u *update) remake(ctx context.Context) ([]*managed, error) {
 	return g.byPriority, nil
 }
 
-// exchange puts new processes in place of old ones, which have stopped, and leaves the others of the group alone.
-func (u *update) exchange(ctx context.Context, old []*managed, names []string) (fresh []*managed, err error) {
+// exchange replaces the stopped processes in old with new processes. It does not touch the rest of the group.
+func (u *update) exchange(ctx context.Context, old []*proc, names []string) (fresh []*proc, err error) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	if u.State() != Running || u.ended {
 		return nil, fmt.Errorf("update group %s: %w", u.name, ErrEnding)
 	}
 	g, err := u.current.Load().group(u.name)
-	old = slices.DeleteFunc(old, func(m *managed) bool { // one that was obsolete may have been removed by now
+	// An obsolete process may have been removed in the meantime.
+	old = slices.DeleteFunc(old, func(m *proc) bool {
 		_, gone := u.current.Load().find(m.namespec())
 		return gone != nil
 	})
-	if err == nil && slices.ContainsFunc(old, func(m *managed) bool { return !u.current.Load().has(m) }) {
+	if err == nil && slices.ContainsFunc(old, func(m *proc) bool { return !u.current.Load().has(m) }) {
 		err = errors.New("another request has changed it meanwhile")
 	}
 	if err == nil {
-		err = retire(ctx, old)
+		err = holdStopped(ctx, old)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("update group %s: %w", u.name, err)
 	}
-	known := map[string]*managed{}
+	known := map[string]*proc{}
 	for _, m := range g.procs {
 		known[m.spec.Name] = m
 	}
 	for _, m := range old {
 		delete(known, m.spec.Name)
 	}
-	var procs []*managed
-	for _, spec := range u.now.Specs {
+	var procs []*proc
+	for _, spec := range u.target.Specs {
 		m := known[spec.Name]
 		switch {
 		case m != nil:
 			delete(known, spec.Name)
-			u.keep(m)
-		case !slices.Contains(names, spec.Name) && !u.same[spec.Name]: // its time is still to come
+			u.cancelRemoval(m)
+		case !slices.Contains(names, spec.Name) && !u.unchanged[spec.Name]: // A later batch adds this process.
 			continue
 		default:
-			m, err = u.manage(g, spec, nil)
+			m, err = u.newProc(g, spec, nil)
 			if err != nil {
 				for _, made := range fresh {
 					g.drop(made)
 				}
-				release(old)
+				releaseHolds(old)
 				return nil, fmt.Errorf("update group %s: %w", u.name, err)
 			}
 			fresh = append(fresh, m)
@@ -262,50 +281,55 @@ func (u *update) exchange(ctx context.Context, old []*managed, names []string) (
 		procs = append(procs, m)
 	}
 	for _, m := range g.procs {
-		if known[m.spec.Name] == m { // likewise
+		// This process is not configured any more, but stays until a later batch removes it.
+		if known[m.spec.Name] == m {
 			procs = append(procs, m)
 		}
 	}
-	u.dismiss(old...) // before the new ones have a plan of their own
-	u.forgetNumprocs(u.now.Specs)
+	// The old job state is dropped before planRuns plans the new processes under the same names.
+	u.markRemoved(old...)
+	u.forgetNumprocs(u.target.Specs)
 	u.planRuns(fresh)
 	next := *g
-	next.config = *u.now
-	for _, m := range old { // before clients can start the new ones, which must not run beside the last children of these
+	next.config = *u.target
+	// The old actors are closed before clients can start the new processes, so that old and new children never
+	// overlap.
+	for _, m := range old {
 		u.discard(g, m)
 	}
-	u.regroup(u.current.Load().replacing(next.withProcs(procs)))
+	u.replaceGroups(u.current.Load().replacing(next.withProcs(procs)))
 	for _, m := range fresh {
 		u.publish(event.ProcessAdded{Info: m.Info(), Spec: m.spec, By: caller.From(ctx)})
 	}
 	u.notify(event.Regrouped{})
-	u.dropSockets()
-	if !u.started.Load() { // Start is still to come
+	u.syncSockets()
+	if !u.started.Load() { // Start has not run yet, and will start the new processes.
 		return nil, nil
 	}
-	slices.SortStableFunc(fresh, func(a, b *managed) int { return cmp.Compare(a.spec.Priority, b.spec.Priority) })
+	slices.SortStableFunc(fresh, func(a, b *proc) int { return cmp.Compare(a.spec.Priority, b.spec.Priority) })
 	return fresh, nil
 }
 
-// Begins returns the processes that would run after a restart of the daemon, before a client asks for others.
+// StartupProcesses returns the processes that a restarted daemon would start without any client request.
 func (s *Supervisor) Begins() (all []process.Namespec) {
 	for _, m := range s.current.Load().all() {
-		if s.wanted(m.spec) {
+		if s.startsWithDaemon(m.spec) {
 			all = append(all, m.namespec())
 		}
 	}
 	return all
 }
 
-// Stale returns the processes that an update of all groups would stop: the configuration that was read last has not got them, or otherwise.
+// Stale returns the processes that an update of all groups would stop, because they were changed in or removed
+// from the most recently read configuration.
 func (s *Supervisor) Stale() (all []process.Namespec) {
 	for _, g := range s.current.Load().added() {
 		u, err := s.newUpdate(s.loaded.Load(), g.config.Name)
-		if err != nil { // with a mistake in it, it stays as it is
+		if err != nil { // An update does not touch a group with an invalid configuration.
 			continue
 		}
 		for _, m := range g.byPriority {
-			if !u.same[m.spec.Name] {
+			if !u.unchanged[m.spec.Name] {
 				all = append(all, m.namespec())
 			}
 		}

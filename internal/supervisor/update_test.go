@@ -28,7 +28,7 @@ func updateAll(ctx context.Context, s *Supervisor, c config.Changes) error {
 	return errors.Join(failed...)
 }
 
-// grouped returns a group g of some programs, each given as "name command" and options after it.
+// grouped returns the configuration of a group g. Each program is given as "name command;option;option".
 func grouped(programs ...string) string {
 	var names []string
 	var text string
@@ -41,7 +41,7 @@ func grouped(programs ...string) string {
 	return "[group:g]\nprograms=" + strings.Join(names, ",") + "\n" + text
 }
 
-// planned returns what Plan says, a line for each process, and the events that tell of those that it has stop.
+// planned returns the result of Plan as one line per process, and the stop events that the plan predicts.
 func planned(t *testing.T, w *world) (lines, stops []string) {
 	t.Helper()
 	cfg, err := w.deps.Reload()
@@ -63,7 +63,7 @@ func planned(t *testing.T, w *world) (lines, stops []string) {
 	return lines, stops
 }
 
-// TestPlan: nothing but a look, also at a file with mistakes.
+// TestPlan checks that Plan changes nothing, and how it handles an invalid configuration.
 func TestPlan(t *testing.T) {
 	before := grouped("a run", "b run;autostart=false", "c run;startsecs=5") + section("old", "run") +
 		section("same", "run")
@@ -87,9 +87,9 @@ func TestPlan(t *testing.T) {
 	})
 }
 
-// TestUpdate has all that the configuration of a group can become, and what that does to its processes: what the plan has said.
+// TestUpdate applies each kind of change to a group, and checks that the resulting events match the plan.
 func TestUpdate(t *testing.T) {
-	// each ends at a time of its own, after all were asked to
+	// The processes exit at different times, after all have received their stop signal.
 	abc := grouped("a linger 1", "b linger 2", "c linger 3")
 	for _, c := range []struct {
 		name, before, after string
@@ -142,7 +142,8 @@ func TestUpdate(t *testing.T) {
 	}
 }
 
-// TestUpdateBesideSlowStart: a new process does not run beside the child of the old one, whose start was called off, though a user starts it at once.
+// TestUpdateBesideSlowStart checks that a new process never overlaps with the child of its predecessor's
+// canceled start, even if a user starts it at once.
 func TestUpdateBesideSlowStart(t *testing.T) {
 	inWorldOfFile(t, grouped("a run", "b hang"), func(t *testing.T, w *world, configure func(string)) {
 		w.Start()
@@ -159,13 +160,14 @@ func TestUpdateBesideSlowStart(t *testing.T) {
 			}
 		})
 		time.Sleep(time.Second / 2)
-		_ = w.StartProcess(t.Context(), ns("g:b"), false) // which may be refused
+		_ = w.StartProcess(t.Context(), ns("g:b"), false) // The start may be rejected.
 		updating.Wait()
 		expect(t, "children", w.spawner.take(), []string{"3.1 end b", "3.1 spawn b"})
 	})
 }
 
-// TestUpdateAfterKill adds a process while one of that name, which a killed daemon has left and the configuration did not have, is still being stopped.
+// TestUpdateAfterKill adds a process while an orphan with the same name, left by a killed daemon, is still
+// stopping.
 func TestUpdateAfterKill(t *testing.T) {
 	before, after := groupOf("g", 999, member1("a", "run")), groupOf("g", 999, member1("a", "run"), member1("b", "run"))
 	left := leftover.Child{Group: "g", Name: "b", PID: firstPID, Stop: after.Specs[1].StopRules()}
@@ -188,11 +190,12 @@ func TestUpdateAfterKill(t *testing.T) {
 		if err := w.UpdateGroup(t.Context(), "g", func() {}); err != nil {
 			t.Fatal(err)
 		}
-		expect(t, "children", w.spawner.take()[2:], []string{"3.0 end b", "3.0 spawn b"}) // before that, b is told to end, and a is started
+		// The two skipped lines are the stop signal for b and the start of a.
+		expect(t, "children", w.spawner.take()[2:], []string{"3.0 end b", "3.0 spawn b"})
 	})
 }
 
-// TestNumprocsAfterKill is the same for a number of processes that a user sets.
+// TestNumprocsAfterKill is like TestUpdateAfterKill, but adds the process through SetNumprocs.
 func TestNumprocsAfterKill(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "supervisord.conf")
 	text := "[supervisord]\n" + section("p", "run", "process_name=p_%(process_num)d", "numprocs=1")
@@ -221,7 +224,8 @@ func TestNumprocsAfterKill(t *testing.T) {
 	})
 }
 
-// TestUpdateBesideObsoleteProcesses has some of them stop, and be removed, while the update waits for another one. The file has the first of them still.
+// TestUpdateBesideObsoleteProcesses lets obsolete processes stop and be removed while an update waits for
+// another process. The configuration still defines the first of them.
 func TestUpdateBesideObsoleteProcesses(t *testing.T) {
 	several := func(n int) string {
 		return section("p", "linger 3", "process_name=p_%(process_num)d", "startsecs=0", fmt.Sprint("numprocs=", n))
@@ -245,7 +249,7 @@ func TestUpdateBesideObsoleteProcesses(t *testing.T) {
 	})
 }
 
-// TestUpdateOfWhatIsNotThere has the refusals. A group with a mistake goes on as it is.
+// TestUpdateOfWhatIsNotThere checks that updates of unknown or invalid groups are rejected and change nothing.
 func TestUpdateOfWhatIsNotThere(t *testing.T) {
 	inWorldOfFile(t, section("a", "run"), func(t *testing.T, w *world, configure func(string)) {
 		w.deps.Reload = func() (*config.Config, error) {
@@ -267,7 +271,8 @@ func TestUpdateOfWhatIsNotThere(t *testing.T) {
 	})
 }
 
-// TestStopThatTakesTooLong leaves the group as it was.
+// TestStopThatTakesTooLong checks that an update keeps the old configuration if its context ends during the
+// stops.
 func TestStopThatTakesTooLong(t *testing.T) {
 	inWorldOfFile(t, grouped("a linger 5", "b run"), func(t *testing.T, w *world, configure func(string)) {
 		w.Start()
@@ -286,7 +291,7 @@ func TestStopThatTakesTooLong(t *testing.T) {
 	})
 }
 
-// TestRoll has processes replaced one after the other.
+// TestRoll checks that RollGroup replaces one process at a time.
 func TestRoll(t *testing.T) {
 	inWorldOfFile(t, grouped("a run", "b run", "c run", "d run"), func(t *testing.T, w *world, configure func(string)) {
 		w.Start()
@@ -317,7 +322,7 @@ func TestRoll(t *testing.T) {
 			[]string{"ADDED e", "STOPPING g:d", "STOPPED g:d", "REMOVED d"}))
 		expectText(t, "states", w.states(), "g:a RUNNING, g:b RUNNING, g:c RUNNING, g:e STOPPED")
 
-		// the first that fails ends it; what is left is still to be done
+		// The first failure ends the update, and the remaining processes stay outdated.
 		results = roll(grouped("a run;startsecs=5", "b exit 1 0;startretries=0", "c run;startsecs=5",
 			"e run;autostart=false"))
 		if len(results) != 2 || results[0].Err != nil || results[1].Name != "b" || results[1].Err == nil {
@@ -344,7 +349,7 @@ func names(list []process.Namespec) (all []string) {
 	return all
 }
 
-// TestNoStartAtTheEnd: a daemon that is told to end while it still starts its programs starts no more.
+// TestNoStartAtTheEnd checks that Start starts no programs after a shutdown has been requested.
 func TestNoStartAtTheEnd(t *testing.T) {
 	inWorldOfFile(t, section("a", "run")+section("b", "run"), func(t *testing.T, w *world, _ func(string)) {
 		w.End(t.Context(), Shutdown)
@@ -358,16 +363,17 @@ func TestNoStartAtTheEnd(t *testing.T) {
 	})
 }
 
-// TestUpdateAmidStart: a start that waits for the end of a process, or of its post_stop, does not keep an update from replacing it.
+// TestUpdateAmidStart checks that a start that is queued behind a stop or a post_stop hook does not prevent an
+// update from replacing the process.
 func TestUpdateAmidStart(t *testing.T) {
 	for _, change := range []func(*process.Spec){
-		func(s *process.Spec) { s.Command = "stubborn" }, // takes 10 s to stop
+		func(s *process.Spec) { s.Command = "stubborn" }, // This program takes 10 s to stop.
 		func(s *process.Spec) { s.Hooks[process.PostStop], s.HookTimeout = "stubborn", 5*time.Second },
 	} {
 		inWorld(t, []config.Group{program("a", "run", change)}, func(t *testing.T, w *world) {
 			w.Start()
 			time.Sleep(2 * time.Second)
-			w.loaded.Store(load(&config.Config{Groups: []config.Group{program("a", "run 2")}}))
+			w.loaded.Store(newLoadedConfig(&config.Config{Groups: []config.Group{program("a", "run 2")}}))
 			time.AfterFunc(time.Second, func() { _ = w.StartProcess(t.Context(), ns("a"), false) })
 			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 			defer cancel()
@@ -381,7 +387,7 @@ func TestUpdateAmidStart(t *testing.T) {
 	}
 }
 
-// An observer that lists the processes at each event ends up with those that an update has left.
+// An observer that lists the processes at each event must end up with the final list after an update.
 func TestUpdateIsSeen(t *testing.T) {
 	inWorldOfFile(t, grouped("a run;autostart=false", "b run;autostart=false"),
 		func(t *testing.T, w *world, configure func(string)) {

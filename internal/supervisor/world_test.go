@@ -50,7 +50,7 @@ type world struct {
 	bus     *event.Bus
 	sub     *event.Subscription
 	log     *syncBuffer
-	told    []event.Event // by Notify
+	told    []event.Event // told holds the events that Notify has received.
 	tellMu  sync.Mutex
 }
 

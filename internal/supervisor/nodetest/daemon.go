@@ -15,27 +15,28 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/filewatch"
 )
 
-// daemon is the process of the daemon, from its start to its end, through all its images. It does what package daemon does.
+// daemon simulates one daemon process from its start to its exit, across in-place upgrades. It mirrors the
+// behavior of package daemon.
 type daemon struct {
 	node     *node
-	ctx      context.Context // ends when it is killed
+	ctx      context.Context // ctx ends when the daemon is killed.
 	kill     context.CancelFunc
-	door     door
+	gate     requestGate
 	upgrades chan struct{}
-	signals  chan struct{} // SIGTERM
+	signals  chan struct{} // A send on signals simulates SIGTERM.
 	ended    chan struct{}
-	state    *eventlog.Folder  // of the present image; of host.mu
-	held     map[string][]byte // that the image before could not write
+	state    *eventlog.Folder  // state belongs to the current generation. host.mu guards it.
+	held     map[string][]byte // held holds the state files that the previous generation could not write.
 }
 
-// start is that of the daemon by its service manager, unless it runs.
+// start starts the daemon as a service manager would. It does nothing if the daemon is running.
 func (n *node) start() {
 	d := &daemon{
 		node:     n,
 		upgrades: make(chan struct{}, 1),
 		signals:  make(chan struct{}, 1),
 		ended:    make(chan struct{}),
-		door:     door{opened: make(chan struct{})},
+		gate:     requestGate{opened: make(chan struct{})},
 	}
 	d.ctx, d.kill = context.WithCancel(context.Background())
 	n.mu.Lock()
@@ -44,21 +45,21 @@ func (n *node) start() {
 		return
 	}
 	n.daemon = d
-	clear(n.heard)
-	clear(n.listened)
+	clear(n.observed)
+	clear(n.lastListenerEvent)
 	n.mu.Unlock()
-	n.tell("system", "the daemon starts")
-	n.booted()
-	n.lingering.Go(d.live)
+	n.logf("system", "the daemon starts")
+	n.resetExpectations()
+	n.daemons.Go(d.run)
 }
 
-// gone notes that the daemon runs no more.
-func (d *daemon) gone() {
+// markExited records that the daemon process has exited.
+func (d *daemon) markExited() {
 	d.node.mu.Lock()
 	defer d.node.mu.Unlock()
 	if d.node.daemon == d {
 		if d.state != nil {
-			d.state.Close() // or the next one could not use it
+			d.state.Close() // The next daemon cannot use the state folder while it is open.
 			d.node.disk.lost.Store(d.node.disk.full.Load())
 		}
 		d.node.daemon = nil
@@ -73,31 +74,31 @@ func (d *daemon) terminate() {
 	}
 }
 
-// live is the main function of the daemon.
-func (d *daemon) live() {
+// run is the main function of the simulated daemon.
+func (d *daemon) run() {
 	defer d.kill()
 	var saved *supervisor.Saved
 	for {
-		i, err := d.newImage(saved)
+		i, err := d.newGeneration(saved)
 		if err != nil {
 			if d.ctx.Err() == nil {
 				d.node.violate("the daemon does not start: %v", err)
 			}
-			d.door.close(errKilled)
-			d.gone()
+			d.gate.close(errKilled)
+			d.markExited()
 			return
 		}
-		saved = i.work(d)
+		saved = i.run(d)
 		if saved == nil {
 			return
 		}
 	}
 }
 
-// newImage is an exec of the daemon.
-func (d *daemon) newImage(saved *supervisor.Saved) (*image, error) {
+// newGeneration simulates an exec of the daemon's binary. saved is the state from an in-place upgrade, or nil.
+func (d *daemon) newGeneration(saved *supervisor.Saved) (*generation, error) {
 	n := d.node
-	i := &image{node: n}
+	i := &generation{node: n}
 	i.ctx, i.kill = context.WithCancel(d.ctx)
 	cfg, err := n.load()
 	if err != nil {
@@ -110,13 +111,21 @@ func (d *daemon) newImage(saved *supervisor.Saved) (*image, error) {
 	bus := event.NewBus()
 	context.AfterFunc(i.ctx, bus.Close)
 	deps := supervisor.Deps{
-		Spawner: i, Bus: bus, Notify: i.observe, Log: &supervisor.ActivityLog{Logger: slog.New(activity{i})},
-		Reload: n.load, Node: "node", Syslog: nowhere{}, Stdout: nowhere{}, Jobs: memory{i}, Files: n.watcher,
+		Spawner: i,
+		Bus:     bus,
+		Notify:  i.observe,
+		Log:     &supervisor.ActivityLog{Logger: slog.New(activity{i})},
+		Reload:  n.load,
+		Node:    "node",
+		Syslog:  discardWriter{},
+		Stdout:  discardWriter{},
+		Jobs:    stateStore{i},
+		Files:   n.watcher,
 	}
 	if cfg.Supervisord.RestoreState {
-		deps.Wishes = memory{i}
+		deps.Wishes = stateStore{i}
 	}
-	left := n.left()
+	left := n.leftovers()
 	if saved == nil {
 		deps.Left = left
 		n.setReaps(i, true)
@@ -132,36 +141,37 @@ func (d *daemon) newImage(saved *supervisor.Saved) (*image, error) {
 		return nil, err
 	}
 	if saved == nil {
-		n.see(i.sup.Processes())
+		n.recordInitialStates(i.sup.Processes())
 	}
 	n.setReaps(i, true)
 	return i, nil
 }
 
-// startPatience is how long clients wait at most for the start of the programs.
-const startPatience = time.Second
+// startupTimeout is how long client requests are held back while the daemon starts its programs.
+const startupTimeout = time.Second
 
-// work is what an image does until it ends. It returns what the next one goes on with, nil for the end of the daemon.
-func (i *image) work(d *daemon) *supervisor.Saved {
-	letIn := time.AfterFunc(startPatience, func() { d.door.open(i) })
-	noMore := make(chan struct{})
+// run serves clients until the generation ends. It returns the saved state for an in-place upgrade, or nil if
+// the daemon exits.
+func (i *generation) run(d *daemon) *supervisor.Saved {
+	openTimer := time.AfterFunc(startupTimeout, func() { d.gate.open(i) })
+	stopSignals := make(chan struct{})
 	heard := make(chan struct{})
 	go func() {
 		defer close(heard)
 		select {
 		case <-d.signals:
 			i.sup.End(caller.With(i.ctx, caller.Caller{Door: caller.Signal}), supervisor.Shutdown)
-		case <-noMore:
+		case <-stopSignals:
 		}
 	}()
 	i.state.Started()
 	i.sup.Start()
-	letIn.Stop()
-	d.door.open(i)
+	openTimer.Stop()
+	d.gate.open(i)
 	var saved *supervisor.Saved
 	select {
-	case <-i.upgrades(d):
-		close(noMore) // what comes now is for the next image
+	case <-i.awaitUpgrade(d):
+		close(stopSignals) // The next generation handles any later signal.
 		<-heard
 		saved = i.freeze(d)
 		if saved != nil && i.sup.State() == supervisor.Shutdown {
@@ -169,26 +179,26 @@ func (i *image) work(d *daemon) *supervisor.Saved {
 		}
 		return saved
 	case <-i.sup.Ending():
-		i.node.tell("daemon", "ends")
-		i.ends.Store(true)
+		i.node.logf("daemon", "ends")
+		i.isShuttingDown.Store(true)
 		if i.sup.Shutdown(i.ctx) == nil {
-			i.node.tell("daemon", "has ended")
-			d.door.close(errEnded)
+			i.node.logf("daemon", "has ended")
+			d.gate.close(errEnded)
 			i.node.orphan()
-			d.gone()
-			close(noMore)
+			d.markExited()
+			close(stopSignals)
 			return nil
 		}
 	case <-i.ctx.Done():
 	}
-	close(noMore)
-	d.door.close(errKilled)
-	i.bury()
+	close(stopSignals)
+	d.gate.close(errKilled)
+	i.cleanUp()
 	return nil
 }
 
-// upgrades returns a channel that is closed when the daemon is to be upgraded, and can be: its logs answer.
-func (i *image) upgrades(d *daemon) <-chan struct{} {
+// awaitUpgrade returns a channel that is closed when an upgrade has been requested and CheckLogs has succeeded.
+func (i *generation) awaitUpgrade(d *daemon) <-chan struct{} {
 	begins := make(chan struct{})
 	go func() {
 		for {
@@ -204,34 +214,34 @@ func (i *image) upgrades(d *daemon) <-chan struct{} {
 				close(begins)
 				return
 			}
-			i.node.tell("daemon", "is not upgraded: %v", err)
+			i.node.logf("daemon", "is not upgraded: %v", err)
 		}
 	}()
 	return begins
 }
 
-// freeze leaves the work to the next image.
-func (i *image) freeze(d *daemon) *supervisor.Saved {
+// freeze simulates an in-place upgrade and returns the saved state after a JSON round trip.
+func (i *generation) freeze(d *daemon) *supervisor.Saved {
 	n := i.node
-	n.tell("daemon", "is upgraded")
+	n.logf("daemon", "is upgraded")
 	i.sup.Yield()
-	d.door.pass()
+	d.gate.suspend()
 	n.setReaps(i, false)
 	frozen, err := i.sup.Freeze(context.Background())
 	if i.ctx.Err() != nil {
-		d.door.close(errKilled)
+		d.gate.close(errKilled)
 		return nil
 	}
 	i.state.Close()
 	d.held = i.state.Held()
-	i.kill() // that is the exec
+	i.kill() // Killing the generation simulates the exec.
 	text, bad := json.Marshal(frozen)
 	saved := &supervisor.Saved{}
 	if err = errors.Join(err, bad, json.Unmarshal(text, saved)); err != nil {
-		n.violate("the upgrade is not whole: %v", err)
+		n.violate("the upgrade lost state: %v", err)
 	}
 	return saved
 }
 
-// bury ends what is left of an image that was killed, whose work reaches nobody any more.
-func (i *image) bury() { _, _ = i.sup.Freeze(context.Background()) }
+// cleanUp ends the remaining goroutines of a killed generation.
+func (i *generation) cleanUp() { _, _ = i.sup.Freeze(context.Background()) }

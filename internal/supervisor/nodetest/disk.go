@@ -17,14 +17,14 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/leftover"
 )
 
-// disk has what lasts longer than the daemon.
+// disk holds the simulated state that survives a daemon restart.
 type disk struct {
-	dir  string // of the state folder, a real one
+	dir  string // dir is a real directory that serves as the state folder.
 	full atomic.Bool
-	lost atomic.Bool // the daemon has gone while it was full
+	lost atomic.Bool // lost is true if the daemon exited while the disk was full.
 
 	mu      sync.Mutex
-	records map[int]*record // of children, by pid
+	records map[int]*record // records holds the recorded children by pid.
 }
 
 type record struct {
@@ -33,7 +33,7 @@ type record struct {
 	ended bool
 }
 
-// stateDir returns a new folder, in memory if there is such a file system.
+// stateDir creates a temporary directory, in /dev/shm if possible.
 func stateDir() string {
 	dir, err := os.MkdirTemp("/dev/shm", "nodetest")
 	if err != nil {
@@ -45,14 +45,15 @@ func stateDir() string {
 	return dir
 }
 
-// stateFiles are those of the state folder that matter here.
+// stateFiles lists the files in the state folder that the simulation uses.
 var stateFiles = []string{"wishes.json", "jobs.json"}
 
-// setFull has the disk take no state, or again.
+// setFull makes writes of state files fail or succeed again.
 func (d *disk) setFull(on bool) {
 	d.full.Store(on)
 	for _, name := range stateFiles {
-		temp := filepath.Join(d.dir, name+".tmp") // which cannot be written while it is a folder with something in it
+		// A non-empty directory at the path of the temporary file makes the write fail.
+		temp := filepath.Join(d.dir, name+".tmp")
 		if on {
 			_ = os.MkdirAll(filepath.Join(temp, "full"), 0o700)
 		} else {
@@ -61,43 +62,44 @@ func (d *disk) setFull(on bool) {
 	}
 }
 
-// memory is how an image keeps state, as package daemon does. One that was killed writes nothing any more.
-type memory struct{ *image }
+// stateStore persists state for one generation, as package daemon does. A killed generation writes nothing.
+type stateStore struct{ *generation }
 
-func (m memory) keep(name string, from any) {
+func (m stateStore) keep(name string, from any) {
 	if m.ctx.Err() == nil {
 		m.state.Keep(name, from)
 	}
 }
 
-// Load implements supervisor.Memory.
-func (m memory) Load() (w supervisor.Wishes) {
-	_ = m.state.Load("wishes.json", &w) // without a file there are none
+// Load implements supervisor.DesiredStore.
+func (m stateStore) Load() (w supervisor.Wishes) {
+	_ = m.state.Load("wishes.json", &w) // A missing file means an empty state.
 	return w
 }
 
-// Save implements supervisor.Memory.
-func (m memory) Save(w supervisor.Wishes) { m.keep("wishes.json", w) }
+// Save implements supervisor.DesiredStore.
+func (m stateStore) Save(w supervisor.Wishes) { m.keep("wishes.json", w) }
 
-// LoadJobs implements supervisor.JobMemory.
-func (m memory) LoadJobs() (j supervisor.Jobs) {
+// LoadJobs implements supervisor.JobStore.
+func (m stateStore) LoadJobs() (j supervisor.Jobs) {
 	_ = m.state.Load("jobs.json", &j)
 	return j
 }
 
-// SaveJobs implements supervisor.JobMemory.
-func (m memory) SaveJobs(j supervisor.Jobs) { m.keep("jobs.json", j) }
+// SaveJobs implements supervisor.JobStore.
+func (m stateStore) SaveJobs(j supervisor.Jobs) { m.keep("jobs.json", j) }
 
-// began writes a child down for the next daemon, as leftover.File does.
-func (d *disk) began(p *proc, c leftover.Child) {
+// recordStart records a child for the next daemon, as leftover.File does.
+func (d *disk) recordStart(p *proc, c leftover.Child) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	c.PID = p.pid
 	d.records[p.pid] = &record{Child: c, proc: p}
 }
 
-// ended tells that it has ended. If the rest of its process group is to be stopped too, gone follows.
-func (d *disk) ended(p *proc) {
+// recordExit records that a child has exited. If the rest of its process group still has to be stopped, the
+// record stays until recordGroupExit.
+func (d *disk) recordExit(p *proc) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if r := d.records[p.pid]; r != nil && r.Stop.KillAsGroup && len(p.host.group(p)) > 0 {
@@ -107,7 +109,7 @@ func (d *disk) ended(p *proc) {
 	}
 }
 
-func (d *disk) gone(pid int) {
+func (d *disk) recordGroupExit(pid int) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if r := d.records[pid]; r != nil && r.ended {
@@ -115,8 +117,8 @@ func (d *disk) gone(pid int) {
 	}
 }
 
-// left returns what a daemon that was killed has left running.
-func (n *node) left() (all []leftover.Child) {
+// leftovers returns the children that a killed daemon has left running.
+func (n *node) leftovers() (all []leftover.Child) {
 	n.disk.mu.Lock()
 	defer n.disk.mu.Unlock()
 	for pid, r := range n.disk.records {
@@ -136,15 +138,16 @@ func (n *node) left() (all []leftover.Child) {
 	return all
 }
 
-// ticks is the time since the boot as package leftover has it, which knows nothing of the time of the story.
+// ticks returns the real time since boot in clock ticks. Package leftover uses that clock rather than virtual
+// time.
 func ticks() uint64 {
 	var t unix.Timespec
 	_ = unix.ClockGettime(unix.CLOCK_BOOTTIME, &t)
 	return uint64(t.Nano()) / 1e7
 }
 
-// activity has the activity log of an image in the transcript.
-type activity struct{ *image }
+// activity is a slog.Handler that copies a generation's activity log to the transcript.
+type activity struct{ *generation }
 
 func (a activity) Enabled(_ context.Context, level slog.Level) bool {
 	return (!a.node.quiet && level >= slog.LevelInfo || level >= slog.LevelError) && a.ctx.Err() == nil
@@ -153,7 +156,7 @@ func (a activity) Enabled(_ context.Context, level slog.Level) bool {
 func (a activity) Handle(_ context.Context, r slog.Record) error {
 	text := r.Message
 	r.Attrs(func(at slog.Attr) bool { text += " " + at.String(); return true })
-	a.node.tell("daemon", "%s", text)
+	a.node.logf("daemon", "%s", text)
 	if strings.HasPrefix(text, "panic") {
 		a.node.violate("the daemon logs a %s", text)
 	}
@@ -163,7 +166,7 @@ func (a activity) Handle(_ context.Context, r slog.Record) error {
 func (a activity) WithAttrs([]slog.Attr) slog.Handler { return a }
 func (a activity) WithGroup(string) slog.Handler      { return a }
 
-// nowhere takes what is written there.
-type nowhere struct{}
+// discardWriter is an io.Writer that discards all data.
+type discardWriter struct{}
 
-func (nowhere) Write(data []byte) (int, error) { return len(data), nil }
+func (discardWriter) Write(data []byte) (int, error) { return len(data), nil }

@@ -10,18 +10,19 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// files are those that programs read at their start, env_files and restart_on_change. They are real ones, at the times of the story.
+// files tracks the files that programs use for env_files, restart_on_change and logs. They are real files, but
+// the input files get virtual modification times.
 type files struct {
 	dir     string
-	version map[string]int       // by program
-	changed map[string]time.Time // last; likewise
-	logged  map[string]string    // what the disk has taken, by path
+	version map[string]int       // version is the current file version of each program.
+	changed map[string]time.Time // changed is the time of the last change of each program's file.
+	logged  map[string]string    // logged is all data that was written to each log path.
 }
 
-// filesHere stands for their folder in a configuration.
-const filesHere = "FILES/"
+// filesPlaceholder is replaced by the directory of the files when the configuration is loaded.
+const filesPlaceholder = "FILES/"
 
-// write gives a program another version of its file.
+// write writes a new version of a program's environment file.
 func (n *node) write(name string) {
 	n.mu.Lock()
 	n.files.version[name]++
@@ -45,14 +46,15 @@ func (n *node) write(name string) {
 	}
 }
 
-// remove takes the file of a program away.
+// remove deletes a program's environment file.
 func (n *node) remove(name string) { _ = os.Remove(filepath.Join(n.files.dir, name)) }
 
-// checkVersion checks that a program starts with the variables that its file has then.
+// checkVersion checks that a program starts with the variables from the current version of its environment
+// file.
 func (h *host) checkVersion(p *proc, env []string) {
 	h.mu.Lock()
-	want := fmt.Sprint("VERSION=", h.files.version[p.of.Group])
-	changed := h.files.changed[p.of.Group]
+	want := fmt.Sprint("VERSION=", h.files.version[p.namespec.Group])
+	changed := h.files.changed[p.namespec.Group]
 	h.mu.Unlock()
 	for _, v := range env {
 		if strings.HasPrefix(v, "VERSION=") && v != want && changed.Before(time.Now()) {
@@ -61,17 +63,18 @@ func (h *host) checkVersion(p *proc, env []string) {
 	}
 }
 
-// refreshed counts the restarts for a changed file: there is one for each change at most. The caller holds mu.
-func (n *node) refreshed(ns process.Namespec, h *heard, cause process.Cause) (twice bool) {
+// isRepeatedRestart reports whether a process is restarted a second time for the same file change. The caller
+// must hold mu.
+func (n *node) isRepeatedRestart(ns process.Namespec, h *observedState, cause process.Cause) (twice bool) {
 	if !strings.HasSuffix(cause.Why, "has changed") {
 		return false
 	}
-	twice = h.refreshed == n.files.version[ns.Group]
-	h.refreshed = n.files.version[ns.Group]
+	twice = h.restartedForVersion == n.files.version[ns.Group]
+	h.restartedForVersion = n.files.version[ns.Group]
 	return twice
 }
 
-// checkFresh checks that a program does not go on with a file that has changed since its start.
+// checkFresh checks that a program with restart_on_change does not keep running with an outdated file.
 func (n *node) checkFresh(info process.Info, spec *process.Spec) {
 	if info.PID == 0 || len(spec.OnChange) == 0 || spec.ChangeSig != 0 {
 		return
@@ -79,7 +82,7 @@ func (n *node) checkFresh(info process.Info, spec *process.Spec) {
 	n.mu.Lock()
 	changed := n.files.changed[info.Group]
 	n.mu.Unlock()
-	if p := n.byPID(info.PID); p.born.Before(changed) && time.Since(changed) > longest {
+	if p := n.byPID(info.PID); p.born.Before(changed) && time.Since(changed) > transitionTimeout {
 		n.violate("%s runs since %v before its file has changed", p, changed.Sub(p.born))
 	}
 }

@@ -12,26 +12,28 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/child"
 )
 
-// host is the simulated system: its processes live on whatever becomes of the daemon.
+// host is the simulated operating system. Its processes keep running when the daemon exits or is killed.
 type host struct {
-	begin time.Time
-	seed  uint64
-	quiet bool
-	calm  atomic.Bool // the faults are over: programs do not fail any more
-	disk  disk
-	files files
+	begin     time.Time
+	seed      uint64
+	quiet     bool
+	faultsOff atomic.Bool // faultsOff is set after the fault phase, when programs stop failing.
+	disk      disk
+	files     files
 
 	mu        sync.Mutex
 	lines     []string
-	violation string               // the first one
-	procs     []*proc              // all that there ever were: the first has pid 1
-	hangs     map[string]time.Time // until when files cannot be reached, by path
-	listened  map[string]string    // the last event that a listener has heard of a process
-	survivors map[*proc]func()     // by their leader: who is told when the last of a process group has gone
+	violation string               // violation is the first violated invariant, or "".
+	procs     []*proc              // procs holds every process ever created, at the index pid-1.
+	hangs     map[string]time.Time // hangs maps a path to the time until which access to it blocks.
+	// lastListenerEvent is the last state change that each event listener has received for each process.
+	lastListenerEvent map[string]string
+	// survivors maps the leader of a process group to a callback that runs when the group's last process exits.
+	survivors map[*proc]func()
 }
 
-// tell adds a line to the transcript.
-func (h *host) tell(who, format string, args ...any) {
+// logf adds a line to the transcript.
+func (h *host) logf(source, format string, args ...any) {
 	if h.quiet {
 		return
 	}
@@ -40,14 +42,14 @@ func (h *host) tell(who, format string, args ...any) {
 	if h.violation != "" {
 		return
 	}
-	h.lines = append(h.lines, fmt.Sprintf("%8.3f %s: %s", time.Since(h.begin).Seconds(), who,
+	h.lines = append(h.lines, fmt.Sprintf("%8.3f %s: %s", time.Since(h.begin).Seconds(), source,
 		fmt.Sprintf(format, args...)))
 }
 
-// violate notes that a rule was broken. The first one counts.
+// violate records a violated invariant. Only the first violation is kept.
 func (h *host) violate(format string, args ...any) {
 	text := fmt.Sprintf(format, args...)
-	h.tell("VIOLATION", "%s", text)
+	h.logf("VIOLATION", "%s", text)
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if h.violation == "" {
@@ -61,14 +63,16 @@ func (h *host) violated() string {
 	return h.violation
 }
 
-// chance returns a number below n that depends on the seed and on what it is for, and not on the order in which goroutines ask.
-func (h *host) chance(n int, what ...any) int {
+// randomInt returns a pseudo-random number below n. The result depends only on the seed and the other
+// arguments, not on goroutine scheduling.
+func (h *host) randomInt(n int, what ...any) int {
 	sum := fnv.New64a()
 	fmt.Fprint(sum, h.seed, what)
 	return int(sum.Sum64() >> 33 % uint64(n))
 }
 
-// fork makes a process, which begins its program later. Nothing runs twice.
+// fork creates a process that executes its program later. It reports a violation if the same program instance
+// is already running.
 func (h *host) fork(p *proc) {
 	h.mu.Lock()
 	p.host = h
@@ -80,7 +84,7 @@ func (h *host) fork(p *proc) {
 	var twin *proc
 	if p.role == "" {
 		for _, other := range h.procs {
-			if other.role == "" && !other.ended && other.of == p.of {
+			if other.role == "" && !other.ended && other.namespec == p.namespec {
 				twin = other
 			}
 		}
@@ -88,21 +92,22 @@ func (h *host) fork(p *proc) {
 	h.procs = append(h.procs, p)
 	h.mu.Unlock()
 	if p.role != "check" {
-		h.tell("system", "%s runs as %d", p, p.pid)
+		h.logf("system", "%s runs as %d", p, p.pid)
 	}
 	if twin != nil {
 		h.violate("%s runs twice, as %d and %d", p, twin.pid, p.pid)
 	}
 }
 
-// execTime is how long a child takes to begin its program, or to be taken over. No two moments are the same: what comes at the same moment comes in any
-// order.
+// execTime returns how long the exec or adoption of a child takes. The nanosecond resolution avoids
+// simultaneous events, whose order would not be deterministic.
 func (h *host) execTime(p *proc) time.Duration {
-	longest := []int{1, 1, 30, 700}[h.chance(4, "forks")] // ms, for the whole story
-	return time.Duration(h.chance(longest*1e6, p.of, p.role, time.Since(h.begin)))
+	// The limit is in milliseconds and fixed for each scenario.
+	longest := []int{1, 1, 30, 700}[h.randomInt(4, "forks")]
+	return time.Duration(h.randomInt(longest*1e6, p.namespec, p.role, time.Since(h.begin)))
 }
 
-// hang has a file not answer for a while.
+// hang makes all access to a file block for the given duration.
 func (h *host) hang(path string, pause time.Duration) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -111,15 +116,15 @@ func (h *host) hang(path string, pause time.Duration) {
 	}
 }
 
-// hung returns how long a file will not answer.
-func (h *host) hung(path string) time.Duration {
+// hangRemaining returns how much longer access to a file will block.
+func (h *host) hangRemaining(path string) time.Duration {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	return max(0, time.Until(h.hangs[path]))
 }
 
-// those returns some processes in the order of their start.
-func (h *host) those(wanted func(*proc) bool) (list []*proc) {
+// filterProcs returns the processes for which wanted returns true, in start order.
+func (h *host) filterProcs(wanted func(*proc) bool) (list []*proc) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	for _, p := range h.procs {
@@ -130,10 +135,10 @@ func (h *host) those(wanted func(*proc) bool) (list []*proc) {
 	return list
 }
 
-// all returns the processes that live.
-func (h *host) all() []*proc { return h.those(func(p *proc) bool { return !p.ended }) }
+// all returns the processes that have not exited.
+func (h *host) all() []*proc { return h.filterProcs(func(p *proc) bool { return !p.ended }) }
 
-// find returns a process that lives, nil when there is none.
+// find returns the process with the given pid, or nil if it has exited.
 func (h *host) find(pid int) *proc {
 	p := h.byPID(pid)
 	h.mu.Lock()
@@ -144,18 +149,19 @@ func (h *host) find(pid int) *proc {
 	return p
 }
 
-// running returns the process that runs for a program, nil for none.
+// running returns the live main process of a program, or nil.
 func (h *host) running(of process.Namespec) *proc {
 	for _, p := range h.all() {
-		if p.of == of && p.role == "" {
+		if p.namespec == of && p.role == "" {
 			return p
 		}
 	}
 	return nil
 }
 
-// adopt gives a child to another image of its daemon, or to another daemon. It may have ended.
-func (h *host) adopt(i *image, p *proc, ready func(child.Stream), exited func(syscall.WaitStatus)) {
+// adopt makes another generation the parent of a child. If the child has already exited, the exit is reported
+// at once.
+func (h *host) adopt(i *generation, p *proc, ready func(child.Stream), exited func(syscall.WaitStatus)) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if p.ended && p.exited == nil {
@@ -167,31 +173,31 @@ func (h *host) adopt(i *image, p *proc, ready func(child.Stream), exited func(sy
 	p.exited = exited
 }
 
-// forgive has a process go on that was told to end by a daemon which was killed.
-func (h *host) forgive(p *proc) {
+// clearStopSignal forgets that a killed daemon had sent the process a stop signal.
+func (h *host) clearStopSignal(p *proc) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	p.told = false
+	p.gotStopSignal = false
 }
 
-// byPID returns a process that was there.
+// byPID returns the process with the given pid, even if it has exited.
 func (h *host) byPID(pid int) *proc {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	return h.procs[pid-1]
 }
 
-// setReaps has an image reap its children from now on, or not.
-func (h *host) setReaps(i *image, on bool) {
+// setReaps sets whether a generation reaps its children, and delivers any pending exits.
+func (h *host) setReaps(i *generation, on bool) {
 	h.mu.Lock()
 	i.reaps = on
 	h.mu.Unlock()
-	for _, p := range h.those(func(p *proc) bool { return p.ended }) {
+	for _, p := range h.filterProcs(func(p *proc) bool { return p.ended }) {
 		p.reap()
 	}
 }
 
-// orphan leaves the children of the daemon to the system.
+// orphan detaches all children from the daemon, as its exit does.
 func (h *host) orphan() {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -202,7 +208,7 @@ func (h *host) orphan() {
 	}
 }
 
-// endedFor returns how long ago a process and its group have ended, 0 when something lives of it.
+// endedFor returns the time since a process and its process group exited, or 0 if any member is alive.
 func (h *host) endedFor(pid int) (ago time.Duration) {
 	h.mu.Lock()
 	defer h.mu.Unlock()

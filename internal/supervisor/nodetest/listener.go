@@ -9,8 +9,9 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/child"
 )
 
-// hear is an event listener that takes an event: it answers OK. Listeners hear each change of a process, in order.
-func (p *proc) hear(data []byte) {
+// handleEvent simulates an event listener that acknowledges an event. It checks that the listener receives
+// every state change of a process in order.
+func (p *proc) handleEvent(data []byte) {
 	header, payload, _ := strings.Cut(string(data), "\n")
 	_, event, _ := strings.Cut(header, "eventname:PROCESS_STATE_")
 	event, _, _ = strings.Cut(event, " ")
@@ -27,20 +28,23 @@ func (p *proc) hear(data []byte) {
 	}
 	h := p.host
 	h.mu.Lock()
-	last := h.listened[p.of.String()+of]
+	last := h.lastListenerEvent[p.namespec.String()+of]
 	now := from + " " + event
-	h.listened[p.of.String()+of] = now
+	h.lastListenerEvent[p.namespec.String()+of] = now
 	h.mu.Unlock()
-	again := now == "STOPPED STARTING" && regexp.MustCompile(" (STOPPED|EXITED|FATAL)$").MatchString(last) // the program may be a new one
-	if last != "" && last != now && !strings.HasSuffix(last, " "+from) && !again {                         // one that was not answered comes again
+	// The process may have been replaced by a new process, which begins in STOPPED.
+	isReplaced := now == "STOPPED STARTING" && regexp.MustCompile(" (STOPPED|EXITED|FATAL)$").MatchString(last)
+	// An event that was not acknowledged is delivered again.
+	isRedelivered := last == now
+	if last != "" && !isRedelivered && !strings.HasSuffix(last, " "+from) && !isReplaced {
 		h.violate("%s hears that %s went from %s to %s, after it has heard: %s", p, name(process.ParseNamespec(of)),
 			from, event, last)
 	}
-	p.say("RESULT 2\nOKREADY\n")
+	p.writeStdout("RESULT 2\nOKREADY\n")
 }
 
-// say writes to stdout.
-func (p *proc) say(text string) {
+// writeStdout appends text to the stdout of the process and notifies the daemon.
+func (p *proc) writeStdout(text string) {
 	h := p.host
 	h.mu.Lock()
 	p.output += text
@@ -51,8 +55,8 @@ func (p *proc) say(text string) {
 	}
 }
 
-// listener draws an event listener.
-func (d drawer) listener() program {
+// listener generates an event listener section.
+func (d generator) listener() program {
 	return program{
 		name: "ear",
 		options: []string{"command=/srv/ear/listener", "events=PROCESS_STATE", "buffer_size=10000",

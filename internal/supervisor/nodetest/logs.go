@@ -12,35 +12,36 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// Logs are small, so that each story rotates them.
+// The log size limit is small, so that every scenario rotates logs.
 const (
 	logBytes   = 150
 	logBackups = 3
 )
 
-// logOptions have the stdout of a program go to a log of its own.
+// logOptions are the options that give each process its own stdout log.
 var logOptions = []string{
-	"stdout_logfile=" + filesHere + "log-%(program_name)s-%(process_num)d",
+	"stdout_logfile=" + filesPlaceholder + "log-%(program_name)s-%(process_num)d",
 	fmt.Sprint("stdout_logfile_maxbytes=", logBytes), fmt.Sprint("stdout_logfile_backups=", logBackups),
 }
 
-// WriteLog is the disk on which the logs are, which may be full or stand still. What it has taken must not get lost.
-func (i *image) WriteLog(f *os.File, data []byte) (int, error) {
+// WriteLog simulates a write to the log disk, which may be full or hang. It records the written data for
+// checkLogs.
+func (i *generation) WriteLog(f *os.File, data []byte) (int, error) {
 	h := i.node.host
-	if err := i.pause(h.hung(f.Name())); err != nil {
+	if err := i.pause(h.hangRemaining(f.Name())); err != nil {
 		return 0, err
 	}
 	if h.disk.full.Load() {
 		return 0, syscall.ENOSPC
 	}
-	h.mu.Lock() // an update may have another process write to the same file
+	h.mu.Lock() // During an update, two processes may write to the same file.
 	defer h.mu.Unlock()
 	n, err := f.Write(data)
 	h.files.logged[f.Name()] += string(data[:n])
 	return n, err
 }
 
-// hangLogs has the logs of a program stand still for a while.
+// hangLogs makes writes to the logs of a program block for the given duration.
 func (n *node) hangLogs(program string, pause time.Duration) {
 	for number := range 5 {
 		n.hang(n.logOf(program, number), pause)
@@ -51,15 +52,16 @@ func (n *node) logOf(program string, number int) string {
 	return fmt.Sprintf("%s/log-%s-%d", n.files.dir, program, number)
 }
 
-// flowing returns for how long the logs of a program have not stood still: its actor waits for them.
-func (n *node) flowing(program string) time.Duration {
+// timeSinceLogHang returns the time since the logs of a program last hung. A hanging log also delays the
+// program's actor.
+func (n *node) timeSinceLogHang(program string) time.Duration {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return max(0, time.Since(n.hangs[n.logOf(program, 0)]))
 }
 
-// chat has a program write a line now and then.
-func (p *proc) chat() {
+// writePeriodically writes a line to stdout every second, or every 20 seconds after the fault phase.
+func (p *proc) writePeriodically() {
 	h := p.host
 	h.mu.Lock()
 	ended, paused := p.ended, p.paused
@@ -73,19 +75,20 @@ func (p *proc) chat() {
 		return
 	}
 	if !paused {
-		p.say(line)
+		p.writeStdout(line)
 	}
 	pause := time.Second
-	if h.calm.Load() {
+	if h.faultsOff.Load() {
 		pause = 20 * time.Second
 	}
-	time.AfterFunc(pause, p.chat)
+	time.AfterFunc(pause, p.writePeriodically)
 }
 
-// line is the last one of the process.
-func (p *proc) line() string { return fmt.Sprintf("%s %d: %d\n", p.of.Process, p.pid, p.lines) }
+// line returns the last line that the process has written.
+func (p *proc) line() string { return fmt.Sprintf("%s %d: %d\n", p.namespec.Process, p.pid, p.lines) }
 
-// checkLogs checks that the logs have all that the disk has taken, less what rotation has removed.
+// checkLogs checks that the log files contain all data written to them, except for data that rotation has
+// deleted.
 func (n *node) checkLogs() {
 	n.mu.Lock()
 	logged := maps.Clone(n.files.logged)
@@ -108,7 +111,7 @@ func (n *node) checkLogs() {
 	}
 }
 
-// checkLogged checks that what a program has written is in its log.
+// checkLogged checks that the last line that a program has written is in its log.
 func (n *node) checkLogged(info process.Info) {
 	if info.PID == 0 || info.StdoutLog == "" {
 		return

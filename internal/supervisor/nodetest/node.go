@@ -14,27 +14,28 @@ import (
 // node is a host with its daemon, its users and its configuration file.
 type node struct {
 	*host
-	story *story
-	users users
+	scenario *scenario
+	users    users
 
-	// of host.mu:
-	file   []program
-	daemon *daemon // nil while it is down
-	heard  map[process.Namespec]*heard
+	// host.mu guards the following fields.
+	file     []program
+	daemon   *daemon // daemon is nil while the daemon is down.
+	observed map[process.Namespec]*observedState
 
-	watcher *filewatch.Watcher // of the present image
+	watcher *filewatch.Watcher // watcher belongs to the current generation.
 
-	lingering sync.WaitGroup // daemons, and what those that were killed have not noticed yet
+	// daemons tracks the main goroutines of all daemons, including killed daemons that are still cleaning up.
+	daemons sync.WaitGroup
 }
 
-func newNode(s *story, quiet bool) *node {
+func newNode(s *scenario, quiet bool) *node {
 	h := &host{
-		begin:     time.Now(),
-		seed:      s.seed,
-		quiet:     quiet,
-		hangs:     map[string]time.Time{},
-		listened:  map[string]string{},
-		survivors: map[*proc]func(){},
+		begin:             time.Now(),
+		seed:              s.seed,
+		quiet:             quiet,
+		hangs:             map[string]time.Time{},
+		lastListenerEvent: map[string]string{},
+		survivors:         map[*proc]func(){},
 	}
 	h.disk.dir, h.disk.records = stateDir(), map[int]*record{}
 	h.files = files{
@@ -47,15 +48,15 @@ func newNode(s *story, quiet bool) *node {
 		panic(err)
 	}
 	n := &node{
-		host:  h,
-		story: s,
-		file:  slices.Clone(s.programs),
-		heard: map[process.Namespec]*heard{},
+		host:     h,
+		scenario: s,
+		file:     slices.Clone(s.programs),
+		observed: map[process.Namespec]*observedState{},
 		users: users{
-			wishes:     map[process.Namespec]*wish{},
-			waiting:    map[*request]bool{},
-			edited:     map[string]bool{},
-			renumbered: map[string]int{},
+			expectations: map[process.Namespec]*expectation{},
+			waiting:      map[*request]bool{},
+			edited:       map[string]bool{},
+			renumbered:   map[string]int{},
 		},
 	}
 	for _, name := range append(n.configured(), "new") {
@@ -71,34 +72,34 @@ func (n *node) current() *daemon {
 	return n.daemon
 }
 
-// killed ends the daemon by SIGKILL. Its children live on as orphans.
-func (n *node) killed() {
+// killDaemon simulates SIGKILL for the daemon. Its children keep running as orphans.
+func (n *node) killDaemon() {
 	if d := n.current(); d != nil {
-		n.tell("system", "the daemon is killed")
+		n.logf("system", "the daemon is killed")
 		d.kill()
 		n.orphan()
-		d.gone()
+		d.markExited()
 	}
 }
 
-// upgrade has the daemon go on with another image.
+// upgrade requests an in-place upgrade of the daemon.
 func (n *node) upgrade() {
 	if d := n.current(); d != nil {
 		select {
 		case d.upgrades <- struct{}{}:
-		default: // one is under way
+		default: // An upgrade request is already pending.
 		}
 	}
 }
 
-// terminate tells the daemon to end.
+// terminate sends the daemon a simulated SIGTERM.
 func (n *node) terminate() {
 	if d := n.current(); d != nil {
 		d.terminate()
 	}
 }
 
-// edit writes a section of the configuration file, or takes it out if it has no options.
+// edit adds or replaces a section of the configuration file. It deletes the section if now has no options.
 func (n *node) edit(now program) {
 	n.users.mu.Lock()
 	n.users.edited[now.name] = true

@@ -6,7 +6,8 @@ import (
 	"github.com/supvisors/supvisors/internal/testutil/planttest"
 )
 
-// TestPlanted takes cures out of the process manager, one at a time, and expects the random stories to find that.
+// TestPlanted plants known bugs in the process manager, one at a time, and expects the random scenarios to
+// detect each.
 func TestPlanted(t *testing.T) {
 	planttest.Find(t, []planttest.Bug{
 		{
@@ -34,8 +35,8 @@ func TestPlanted(t *testing.T) {
 			Violation: "is (STOPPED|STARTING|RUNNING|EXITED), and was to be (up|down)",
 		},
 		{
-			Fault:     "what a user requests of all programs counts for those that he may not operate",
-			File:      "internal/supervisor/operate.go",
+			Fault:     "what a user requests of all programs counts for those that the user may not operate",
+			File:      "internal/supervisor/operations.go",
 			Cure:      "May(m.spec.Namespec().String()) {\n",
 			Without:   "May(m.spec.Namespec().String()) {\n\t\t\tdone = append(done, m)\n",
 			Violation: "was to be (up|down)",
@@ -61,27 +62,27 @@ func TestPlanted(t *testing.T) {
 		},
 		{
 			Fault:     "after an upgrade, programs act before their observers are there",
-			File:      "internal/supervisor/manage.go",
-			Cure:      "\tif !m.resumes {\n\t\tm.Begin()\n\t}\n",
+			File:      "internal/supervisor/proc.go",
+			Cure:      "\tif !m.isRestored {\n\t\tm.Begin()\n\t}\n",
 			Without:   "\tm.Begin()\n",
 			Violation: "was started before|is told to go from",
 		},
 		{
 			Fault:     "an updated process starts beside the last child of its predecessor",
 			File:      "internal/supervisor/update.go",
-			Cure:      "\t\tu.discard(g, m)\n\t}\n\tu.regroup(u.current.Load().replacing(next.withProcs(procs)))\n",
-			Without:   "\t\tdefer u.discard(g, m)\n\t}\n\tu.regroup(u.current.Load().replacing(next.withProcs(procs)))\n",
+			Cure:      "\t\tu.discard(g, m)\n\t}\n\tu.replaceGroups(u.current.Load().replacing(next.withProcs(procs)))\n",
+			Without:   "\t\tdefer u.discard(g, m)\n\t}\n\tu.replaceGroups(u.current.Load().replacing(next.withProcs(procs)))\n",
 			First:     "901",
 			Violation: "is told to go from",
 		},
 		{
 			Fault: "a number of processes that an update has replaced comes back",
-			File:  "internal/supervisor/update.go", Cure: "\tu.forgetNumprocs(u.now.Specs)\n",
+			File:  "internal/supervisor/update.go", Cure: "\tu.forgetNumprocs(u.target.Specs)\n",
 			Violation: "processes, and is to have",
 		},
 		{
 			Fault: "an update does not wait for what a killed daemon has left",
-			File:  "internal/supervisor/update.go", Cure: "err = u.waitStrays(ctx, u.name)",
+			File:  "internal/supervisor/update.go", Cure: "err = u.waitOrphans(ctx, u.name)",
 			First:     "701",
 			Violation: "runs twice",
 		},
@@ -94,15 +95,15 @@ func TestPlanted(t *testing.T) {
 		{
 			Fault:     "starts that an upgrade comes between are lost",
 			File:      "internal/supervisor/handover.go",
-			Cure:      "if d == nil || d.off.Load()",
-			Without:   "if d == nil || true || d.off.Load()",
+			Cure:      "if !d.isPending() || saved",
+			Without:   "if true || saved",
 			Violation: "was to be up|has no next run",
 		},
 		{
 			Fault:     "an update passes over processes that are about to be removed",
 			File:      "internal/supervisor/change.go",
-			Cure:      "if !m.obsolete { // else it is about",
-			Without:   "if true { // else it is about",
+			Cure:      "if !m.obsolete {\n\t\t\t\tnow.Specs",
+			Without:   "if true {\n\t\t\t\tnow.Specs",
 			Violation: "processes, and is to have",
 		},
 		{
@@ -117,8 +118,8 @@ func TestPlanted(t *testing.T) {
 		},
 		{
 			Fault:     "a request waits for a process whose log stands still",
-			File:      "internal/supervisor/operate.go",
-			Cure:      "op(child.WithPatience(context.WithoutCancel(ctx), visitTime), m)",
+			File:      "internal/supervisor/operations.go",
+			Cure:      "op(child.WithPatience(context.WithoutCancel(ctx), actorTimeout), m)",
 			Without:   "op(context.WithoutCancel(ctx), m)",
 			Violation: "has no answer after",
 		},

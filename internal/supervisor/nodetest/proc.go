@@ -10,36 +10,36 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/child"
 )
 
-// proc is a process.
+// proc is a simulated operating system process.
 type proc struct {
-	host   *host
-	pid    int
-	of     process.Namespec
-	role   string // "" for the program itself, the option of a command around it, or helper
-	leader *proc  // of its process group
-	born   time.Time
-	whole  bool // killasgroup: nothing of its group outlives a stop
-	nature
+	host        *host
+	pid         int
+	namespec    process.Namespec
+	role        string // role is "" for a main process, or a hook name, "check" or "helper".
+	leader      *proc  // leader is the leader of the process group.
+	born        time.Time
+	killAsGroup bool // killAsGroup means that no group member may outlive a stop.
+	behavior
 
-	// of host.mu:
-	parent *image                   // the daemon that has started or adopted it; nil for an orphan
-	exited func(syscall.WaitStatus) // nil when it was told, or nobody wants to know
-	ready  func(child.Stream)       // likewise of output
-	output string
-	status syscall.WaitStatus
-	begun  time.Time // its program; zero before
-	ended  bool
-	died   time.Time
-	told   bool             // to end, by the daemon
-	paused bool             // by SIGSTOP
-	late   bool             // when it was told to end already
-	woken  bool             // by SIGCONT, which goes with that
-	held   []syscall.Signal // meanwhile
-	lines  int              // that it has written
-	wrote  time.Time        // the last of them
+	// host.mu guards the following fields.
+	parent          *generation              // parent spawned or adopted the process. It is nil for an orphan.
+	exited          func(syscall.WaitStatus) // exited reports the exit. It is nil once called, and for an orphan.
+	ready           func(child.Stream)       // ready reports new output. It may be nil.
+	output          string
+	status          syscall.WaitStatus
+	begun           time.Time // begun is the time of the exec, or zero before the exec.
+	ended           bool
+	died            time.Time
+	gotStopSignal   bool             // gotStopSignal is true once the daemon has sent SIGTERM or SIGKILL.
+	paused          bool             // paused is true between SIGSTOP and SIGCONT.
+	pausedAfterStop bool             // pausedAfterStop is true if SIGSTOP arrived after the stop had begun.
+	woken           bool             // woken is true after SIGCONT, which accompanies a stop signal.
+	held            []syscall.Signal // held queues the signals that arrive while the process is paused.
+	lines           int              // lines counts the lines that the process has written.
+	wrote           time.Time        // wrote is the time of the last line.
 }
 
-// nature is how a program behaves. Its command line says so:
+// behavior describes what a simulated program does. It is parsed from the command line:
 //
 //	/srv/web/server                  runs until a signal ends it
 //	/srv/web/server lasts=20 exit=1  ends by itself after 20 s
@@ -50,24 +50,24 @@ type proc struct {
 //	/srv/web/server chats            writes lines
 //	/srv/web/task lasts=2 exit=1     is to end by itself
 //	/srv/web/task kills              ends the program around which it runs
-type nature struct {
-	task  bool
-	lasts time.Duration // 0 for ever
-	exit  int
-	ends  time.Duration
-	deaf  bool
-	forks bool
-	kills bool
-	hears bool
-	chats bool
+type behavior struct {
+	task           bool
+	lasts          time.Duration // lasts is the run time. Zero means that a server runs forever.
+	exit           int
+	ends           time.Duration
+	ignoresSignals bool
+	forks          bool
+	kills          bool
+	isListener     bool
+	chats          bool
 }
 
-func natureOf(args []string) (n nature) {
-	n.task, n.hears = strings.HasSuffix(args[0], "/task"), strings.HasSuffix(args[0], "/listener")
+func parseBehavior(args []string) (n behavior) {
+	n.task, n.isListener = strings.HasSuffix(args[0], "/task"), strings.HasSuffix(args[0], "/listener")
 	for _, arg := range args[1:] {
 		word, value, _ := strings.Cut(arg, "=")
 		var number float64
-		_, _ = fmt.Sscan(value, &number) // some words have none
+		_, _ = fmt.Sscan(value, &number) // Some arguments have no value.
 		d := time.Duration(number * float64(time.Second))
 		switch word {
 		case "lasts":
@@ -77,7 +77,7 @@ func natureOf(args []string) (n nature) {
 		case "ends":
 			n.ends = d
 		case "deaf":
-			n.deaf = true
+			n.ignoresSignals = true
 		case "forks":
 			n.forks = true
 		case "chats":
@@ -91,15 +91,15 @@ func natureOf(args []string) (n nature) {
 	return n
 }
 
-// String names the process by what it runs for.
+// String returns the name of the program, preceded by the role for a hook, check or helper.
 func (p *proc) String() string {
 	if p.role != "" {
-		return p.role + " of " + name(p.of)
+		return p.role + " of " + name(p.namespec)
 	}
-	return name(p.of)
+	return name(p.namespec)
 }
 
-// name returns a process as status shows it.
+// name formats a namespec as the status command does.
 func name(ns process.Namespec) string {
 	if ns.Group == ns.Process {
 		return ns.Process
@@ -107,7 +107,7 @@ func name(ns process.Namespec) string {
 	return ns.Group + ":" + ns.Process
 }
 
-// begin has the process do what is in its nature.
+// begin simulates the exec, after which the process acts according to its behavior.
 func (p *proc) begin() {
 	h := p.host
 	h.mu.Lock()
@@ -117,39 +117,42 @@ func (p *proc) begin() {
 	if ended {
 		return
 	}
-	if p.hears {
-		p.say("READY\n")
+	if p.isListener {
+		p.writeStdout("READY\n")
 	}
 	if p.chats {
-		p.chat()
+		p.writePeriodically()
 	}
 	if p.forks {
-		h.fork(&proc{of: p.of, role: "helper", leader: p, nature: nature{deaf: true}})
+		h.fork(&proc{namespec: p.namespec, role: "helper", leader: p, behavior: behavior{ignoresSignals: true}})
 	}
-	if p.kills && !(h.calm.Load() && strings.Contains(p.role, "check")) { // else a program that others need would never be up
-		if program := h.running(p.of); program != nil {
+	// After the fault phase, health checks stop killing their program. Otherwise a dependency would never come
+	// up.
+	if p.kills && !(h.faultsOff.Load() && strings.Contains(p.role, "check")) {
+		if program := h.running(p.namespec); program != nil {
 			program.end(0)
 		}
 	}
 	end := func() {
 		switch {
-		case !h.calm.Load():
+		case !h.faultsOff.Load():
 			p.end(syscall.WaitStatus(p.exit << 8))
 		case p.task:
 			p.end(0)
 		}
 	}
-	if p.task && p.role == "" && h.calm.Load() {
-		p.lasts = max(p.lasts, longestStart+time.Second) // or it would fail for ever, and what needs it would wait
+	if p.task && p.role == "" && h.faultsOff.Load() {
+		// The task must outlast startsecs. Otherwise it would fail forever and block its dependents.
+		p.lasts = max(p.lasts, longestStart+time.Second)
 	}
-	if p.lasts > 0 && !(h.calm.Load() && strings.Contains(p.role, "check")) {
+	if p.lasts > 0 && !(h.faultsOff.Load() && strings.Contains(p.role, "check")) {
 		time.AfterFunc(p.lasts, end)
 	} else if p.task {
 		end()
 	}
 }
 
-// end is the end of the process. The daemon learns of it if it reaps its children at the moment.
+// end makes the process exit. The daemon is notified as soon as it reaps children.
 func (p *proc) end(status syscall.WaitStatus) {
 	h := p.host
 	h.mu.Lock()
@@ -162,13 +165,13 @@ func (p *proc) end(status syscall.WaitStatus) {
 	p.status = status
 	h.mu.Unlock()
 	if _, how := process.ExitText(status); p.role != "check" {
-		h.tell("system", "%s (%d) has ended: %s", p, p.pid, how)
+		h.logf("system", "%s (%d) has ended: %s", p, p.pid, how)
 	}
 	p.reap()
 	h.endGroup(p.leader)
 }
 
-// reap tells the daemon of the end of its child, once.
+// reap reports the exit of the process to its parent, at most once.
 func (p *proc) reap() {
 	p.host.mu.Lock()
 	var exited func(syscall.WaitStatus)
@@ -181,16 +184,16 @@ func (p *proc) reap() {
 	}
 }
 
-// signal does to the process what a signal does.
+// signal simulates the delivery of a signal to the process.
 func (p *proc) signal(sig syscall.Signal) {
 	h := p.host
-	h.tell("system", "%s (%d) gets %s", p, p.pid, process.SignalName(sig))
+	h.logf("system", "%s (%d) gets %s", p, p.pid, process.SignalName(sig))
 	h.mu.Lock()
 	var held []syscall.Signal
 	switch {
 	case sig == syscall.SIGSTOP:
 		p.paused = true
-		p.late = p.told || p.woken
+		p.pausedAfterStop = p.gotStopSignal || p.woken
 	case sig == syscall.SIGCONT:
 		held, p.paused, p.held, p.woken = p.held, false, nil, true
 	case p.paused && sig != syscall.SIGKILL:
@@ -198,7 +201,7 @@ func (p *proc) signal(sig syscall.Signal) {
 	default:
 		held = []syscall.Signal{sig}
 	}
-	suspended := p.paused && !p.late && sig == syscall.SIGKILL && !p.deaf && p.role == ""
+	suspended := p.paused && !p.pausedAfterStop && sig == syscall.SIGKILL && !p.ignoresSignals && p.role == ""
 	h.mu.Unlock()
 	if suspended {
 		h.violate("%s is killed, as it got no SIGCONT after SIGSTOP", p)
@@ -207,7 +210,7 @@ func (p *proc) signal(sig syscall.Signal) {
 		switch {
 		case sig == syscall.SIGKILL:
 			p.end(syscall.WaitStatus(sig))
-		case sig == syscall.SIGUSR1, p.deaf:
+		case sig == syscall.SIGUSR1, p.ignoresSignals:
 		case p.ends > 0:
 			time.AfterFunc(p.ends, func() { p.end(0) })
 		default:
@@ -216,12 +219,12 @@ func (p *proc) signal(sig syscall.Signal) {
 	}
 }
 
-// group returns who lives of the process group that a process has led.
+// group returns the live members of the process group with the given leader.
 func (h *host) group(leader *proc) []*proc {
-	return h.those(func(p *proc) bool { return p.leader == leader && !p.ended })
+	return h.filterProcs(func(p *proc) bool { return p.leader == leader && !p.ended })
 }
 
-// endGroup tells the daemon that nothing is left of a process group, if it waits for that.
+// endGroup notifies the daemon if it waits for a process group whose last member has exited.
 func (h *host) endGroup(leader *proc) {
 	if len(h.group(leader)) > 0 {
 		return

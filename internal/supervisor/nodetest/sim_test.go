@@ -15,10 +15,10 @@ var (
 	seed  = flag.Uint64("seed", 0, "replay this one story, with its transcript")
 )
 
-// TestSimulation plays random stories. A failure tells what of the story is needed for it, unless -short is set.
+// TestSimulation plays random scenarios. Unless -short is set, a failure is reported with a minimized scenario.
 func TestSimulation(t *testing.T) {
 	for n := range uint64(*seeds) {
-		s := draw(*first + n)
+		s := generateScenario(*first + n)
 		if violation, _ := s.play(t, true); violation != "" {
 			if testing.Short() {
 				t.Fatalf("-seed %d: %s", *first+n, violation)
@@ -28,20 +28,20 @@ func TestSimulation(t *testing.T) {
 	}
 }
 
-// TestReplay prints the transcript of the story given by -seed.
+// TestReplay prints the transcript of the scenario given by -seed.
 func TestReplay(t *testing.T) {
 	if *seed == 0 {
 		t.Skip("for make sim SEED=42")
 	}
-	s := draw(*seed)
+	s := generateScenario(*seed)
 	violation, transcript := s.play(t, false)
-	fmt.Printf("%s\n%s\n", conf(s.options, s.programs), transcript)
+	fmt.Printf("%s\n%s\n", formatConfig(s.options, s.programs), transcript)
 	if violation != "" {
 		t.Fatal(violation)
 	}
 }
 
-// TestMain has the goroutines of a story take turns on one processor, so that a story goes the same way each time.
+// TestMain runs all goroutines on one processor, so that each scenario is reproducible.
 func TestMain(m *testing.M) {
 	runtime.GOMAXPROCS(1)
 	debug.SetGCPercent(400)

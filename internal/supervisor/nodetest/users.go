@@ -14,15 +14,15 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/child"
 )
 
-// request is what a user asks for.
+// request is one command of a simulated user.
 type request struct {
 	user     string
-	programs string // that he may operate, "" for all
-	verb     string // start, stop, restart, update, numprocs, or signal and its name
-	target   string // a program, "web:*" or all
+	programs string // programs limits what the user may control. Empty means all.
+	verb     string // verb is the command, such as "start", "update" or "signal STOP".
+	target   string // target is a program name, a group such as "web:*", or "all".
 	wait     bool
-	number   int // of processes
-	asked    time.Time
+	number   int // number is the process count for the verb "numprocs".
+	sentAt   time.Time
 }
 
 func (r *request) String() string {
@@ -33,10 +33,10 @@ func (r *request) String() string {
 	return text
 }
 
-// ask has a user make a request.
-func (n *node) ask(r *request) {
-	n.tell(r.user, "%s", r)
-	r.asked = time.Now()
+// sendRequest carries out a user's request in the background.
+func (n *node) sendRequest(r *request) {
+	n.logf(r.user, "%s", r)
+	r.sentAt = time.Now()
 	n.users.mu.Lock()
 	n.users.waiting[r] = true
 	n.users.mu.Unlock()
@@ -45,7 +45,7 @@ func (n *node) ask(r *request) {
 		switch r.verb {
 		case "start", "stop":
 			err = n.operate(r, r.verb)
-		case "restart": // as supervisorctl does
+		case "restart": // Like supervisorctl, the client sends a stop and then a start.
 			if err = n.operate(r, "stop"); !errors.Is(err, errNoAnswer) {
 				err = n.operate(r, "start")
 			}
@@ -53,7 +53,8 @@ func (n *node) ask(r *request) {
 			err = n.operate(r, r.verb)
 		case "update", "update --rolling":
 			err = n.update(r)
-			for range 3 { // something may have started a process between its stop and its replacement
+			// The admin retries, because a process may have been started between its stop and its replacement.
+			for range 3 {
 				if err != nil && r.user == "admin" {
 					err = n.update(r)
 				}
@@ -67,13 +68,14 @@ func (n *node) ask(r *request) {
 				return nil, err
 			})
 			n.users.begin(obsolete)
-			for _, ns := range obsolete { // as update_numprocs does
+			for _, ns := range obsolete { // Like update_numprocs, the client stops the surplus processes.
 				_, _ = n.call(r, func(ctx context.Context, s *supervisor.Supervisor) ([]supervisor.Result, error) {
-					return nil, s.StopProcess(ctx, ns, false) // an error means that it has gone
+					return nil, s.StopProcess(ctx, ns, false) // An error means that the process is already removed.
 				})
 			}
 			n.users.end(r, obsolete, func(process.Namespec) want { return either })
-			n.users.renumber(r.target) // an update meanwhile may have come before or after it
+			// The change is recorded again, because a concurrent update may have run before or after it.
+			n.users.renumber(r.target)
 		default:
 			_, err = n.call(r, func(ctx context.Context, s *supervisor.Supervisor) ([]supervisor.Result, error) {
 				sig := map[string]syscall.Signal{
@@ -88,37 +90,37 @@ func (n *node) ask(r *request) {
 		if err != nil {
 			text = err.Error()
 		}
-		n.tell(r.user, "%s: %s", r, text)
+		n.logf(r.user, "%s: %s", r, text)
 		n.users.mu.Lock()
 		delete(n.users.waiting, r)
 		n.users.mu.Unlock()
 	}()
 }
 
-// errNoAnswer is what clients know of a request when the daemon ends before it answers.
+// errNoAnswer is the result of a request if the daemon exits before it responds.
 var errNoAnswer = errors.New("no answer")
 
 type work func(context.Context, *supervisor.Supervisor) ([]supervisor.Result, error)
 
-// call makes one call, and again when an upgrade cuts it short.
+// call makes one API call, and retries it if an upgrade cancels it.
 func (n *node) call(r *request, do work) ([]supervisor.Result, error) {
 	d := n.current()
 	if d == nil {
 		return nil, errNoAnswer
 	}
 	for {
-		hall, err := d.door.enter()
+		clients, err := d.gate.enter()
 		if err != nil {
 			return nil, errNoAnswer
 		}
-		results, err := do(caller.With(hall.ctx, caller.Caller{User: r.user, Programs: r.programs, Role: "operate"}),
-			hall.image.sup)
-		hall.leave()
-		switch cause := context.Cause(hall.ctx); {
-		case hall.image.ctx.Err() != nil:
+		results, err := do(caller.With(clients.ctx, caller.Caller{User: r.user, Programs: r.programs, Role: "operate"}),
+			clients.generation.sup)
+		clients.leave()
+		switch cause := context.Cause(clients.ctx); {
+		case clients.generation.ctx.Err() != nil:
 			return nil, errNoAnswer
 		case cause == errTryAgain && errors.Is(err, context.Canceled):
-			n.tell(r.user, "is to ask again")
+			n.logf(r.user, "is to ask again")
 		case cause != nil && cause != errTryAgain:
 			return nil, errNoAnswer
 		default:
@@ -127,11 +129,11 @@ func (n *node) call(r *request, do work) ([]supervisor.Result, error) {
 	}
 }
 
-// operate starts or stops a program, or all.
+// operate starts, stops or restarts the target of r, and records the expected outcome.
 func (n *node) operate(r *request, verb string) error {
 	var concerned []process.Namespec
 	results, err := n.call(r, func(ctx context.Context, s *supervisor.Supervisor) ([]supervisor.Result, error) {
-		more := slices.DeleteFunc(r.concerns(s),
+		more := slices.DeleteFunc(r.affectedProcesses(s),
 			func(ns process.Namespec) bool { return slices.Contains(concerned, ns) })
 		n.users.begin(more)
 		concerned = append(concerned, more...)
@@ -161,20 +163,20 @@ func (n *node) operate(r *request, verb string) error {
 		all = errors.Join(all, result.Err)
 	}
 	n.users.end(r, concerned, func(ns process.Namespec) want {
-		if errors.Is(all, process.ErrHeld) { // the daemon is about to end
+		if errors.Is(all, process.ErrHeld) { // The daemon is shutting down.
 			return either
 		}
 		for _, result := range results {
 			if result.Err != nil && ns == (process.Namespec{Group: result.Group, Process: result.Name}) {
-				return wants(verb, result.Err)
+				return expectedAfter(verb, result.Err)
 			}
 		}
-		return wants(verb, err)
+		return expectedAfter(verb, err)
 	})
 	return all
 }
 
-// restart is one call with two steps. Its client does not ask again after an upgrade.
+// restart stops and starts a process within one call. The client does not retry it after an upgrade.
 func restart(ctx context.Context, s *supervisor.Supervisor, ns process.Namespec) error {
 	ctx, done := supervisor.ForRestart(ctx)
 	defer done()
@@ -188,13 +190,13 @@ func restart(ctx context.Context, s *supervisor.Supervisor, ns process.Namespec)
 	return err
 }
 
-// wants returns what the answer to a request promises.
-func wants(verb string, err error) want {
+// expectedAfter returns the process state that a user may expect after a request has returned err.
+func expectedAfter(verb string, err error) want {
 	switch {
 	case errors.Is(err, errNoAnswer), errors.Is(err, child.ErrClosed), errors.Is(err, supervisor.ErrEnding):
 		return either
 	case errors.Is(err, child.ErrSilent) && verb == "restart from a page":
-		return either // it may have stopped the program
+		return either // The stop may have succeeded before the timeout.
 	case errors.Is(err, child.ErrSilent):
 		return before
 	case verb == "stop":
@@ -203,8 +205,8 @@ func wants(verb string, err error) want {
 	return up
 }
 
-// concerns returns the processes that a request is about.
-func (r *request) concerns(s *supervisor.Supervisor) (all []process.Namespec) {
+// affectedProcesses returns the processes that match the request's target and that its user may control.
+func (r *request) affectedProcesses(s *supervisor.Supervisor) (all []process.Namespec) {
 	may := caller.Caller{Programs: r.programs}
 	for _, p := range s.Processes() {
 		if ns := p.Info.Namespec(); (r.target == "all" || r.target == name(ns) || r.target == ns.Group+":*") &&
@@ -215,7 +217,7 @@ func (r *request) concerns(s *supervisor.Supervisor) (all []process.Namespec) {
 	return all
 }
 
-// update makes active what the configuration file says, as supervisorctl does.
+// update applies the configuration file, as "supervisorctl update" does.
 func (n *node) update(r *request) error {
 	var all []process.Namespec
 	var removed, changed, added []string
@@ -254,7 +256,8 @@ func (n *node) update(r *request) error {
 	})
 	each(added, func(ctx context.Context, s *supervisor.Supervisor, name string) error { return s.AddGroup(ctx, name) })
 	n.users.end(r, all, func(ns process.Namespec) want {
-		if err != nil || n.users.renumbered[ns.Group] > 0 { // those that there were before go on as they are
+		// The existing processes may keep their previous state, so no state can be expected.
+		if err != nil || n.users.renumbered[ns.Group] > 0 {
 			return either
 		}
 		return configured

@@ -13,8 +13,9 @@ import (
 	"github.com/supvisors/supvisors/internal/testutil/fakeprog"
 )
 
-// Main runs the tests of a package. It makes the test binary also the fake program that they start, with the roles of
-// package fakeprog and those in extra, which may be nil. The role "idle" exits when its Supervisor has gone.
+// Main runs the tests of a package, and is meant to be called from TestMain. It also lets the test binary act
+// as the fake child program, with the roles of package fakeprog and those in extra, which may be nil. The role
+// "idle" exits when its stdin is closed.
 func Main(m *testing.M, extra map[string]fakeprog.Role) {
 	if len(os.Args) > 1 && os.Args[1] == child.ShimCommand {
 		child.ExecShim(os.Args[2:])
@@ -28,13 +29,14 @@ func Main(m *testing.M, extra map[string]fakeprog.Role) {
 var children = sync.OnceValues(func() (*child.System, error) {
 	s, err := child.NewSystem(slog.New(slog.DiscardHandler))
 	if err == nil {
-		err = s.Subreaper() // as in the daemon
+		err = s.Subreaper() // The real daemon is a subreaper too.
 		go s.Run()
 	}
 	return s, err
 })
 
-// Children returns what starts the children of the test process and waits for them, which can be only one.
+// Children returns the child.System that spawns and reaps the children of the test binary. All tests share it,
+// because a process can have only one reaper.
 func Children(tb testing.TB) *child.System {
 	tb.Helper()
 	s, err := children()
@@ -44,7 +46,7 @@ func Children(tb testing.TB) *child.System {
 	return s
 }
 
-// Text is a log in memory.
+// Text is an in-memory log that is safe for concurrent use.
 type Text struct {
 	mu  sync.Mutex
 	all strings.Builder
@@ -64,5 +66,5 @@ func (t *Text) String() string {
 	return t.all.String()
 }
 
-// Count returns how often a text was written.
+// Count returns the number of occurrences of text in the log.
 func (t *Text) Count(text string) int { return strings.Count(t.String(), text) }

@@ -1,4 +1,3 @@
-// Package supervisortest gives to tests a real Supervisor with real children, in a directory of the test.
 package supervisortest
 
 import (
@@ -16,22 +15,22 @@ import (
 	"github.com/supvisors/supvisors/internal/testutil/wait"
 )
 
-// patience is how long a test waits for anything.
-const patience = 20 * time.Second
+// waitTimeout limits every wait in this package.
+const waitTimeout = 20 * time.Second
 
-// Supervisor is one that a test has made.
+// Supervisor is a supervisor.Supervisor together with its test fixtures.
 type Supervisor struct {
 	*supervisor.Supervisor
 	Bus     *event.Bus
 	Log     *supervisor.ActivityLog
-	Started *config.Config // what it was made with
-	Dir     string         // of the test, a path without symbolic links
+	Started *config.Config // Started is the configuration with which the Supervisor was created.
+	Dir     string         // Dir is the test's temporary directory, with symbolic links resolved.
 
 	tb testing.TB
 }
 
-// New makes a Supervisor of the programs of a configuration (see Configure), and does not start it. It is shut down at the end of the test. change, which
-// may be nil, adds to what it works with.
+// New creates, but does not start, a Supervisor for the given program sections (see Configure). The Supervisor
+// is shut down at the end of the test. If change is not nil, it can adjust the dependencies first.
 func New(tb testing.TB, programs string, change func(*Supervisor, *supervisor.Deps)) *Supervisor {
 	tb.Helper()
 	dir, err := filepath.EvalSymlinks(tb.TempDir())
@@ -70,7 +69,7 @@ func New(tb testing.TB, programs string, change func(*Supervisor, *supervisor.De
 }
 
 func (s *Supervisor) end() {
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	ctx, cancel := context.WithTimeout(context.Background(), waitTimeout)
 	defer cancel()
 	if err := s.Shutdown(ctx); err != nil {
 		s.tb.Errorf("shutdown: %v", err)
@@ -79,7 +78,8 @@ func (s *Supervisor) end() {
 	s.Log.Close()
 }
 
-// Configure writes the configuration file. PLAY in it is the command line of the test's own child (see Main), DIR the directory of the test.
+// Configure writes the configuration file. In programs, PLAY is replaced by the command of the fake child
+// program (see Main), and DIR by the test's directory.
 func (s *Supervisor) Configure(programs string) {
 	s.tb.Helper()
 	self, err := os.Executable()
@@ -95,10 +95,10 @@ func (s *Supervisor) Load() (*config.Config, error) {
 	return config.Load(s.Path("supervisord.conf"), config.Flags{})
 }
 
-// Path returns the path of a file of the test.
+// Path returns the path of the named file in the test's directory.
 func (s *Supervisor) Path(name string) string { return filepath.Join(s.Dir, name) }
 
-// Write writes a file of the test.
+// Write writes a file in the test's directory, and creates missing parent directories.
 func (s *Supervisor) Write(name, text string) {
 	s.tb.Helper()
 	if err := os.MkdirAll(filepath.Dir(s.Path(name)), 0o755); err != nil {
@@ -109,7 +109,7 @@ func (s *Supervisor) Write(name, text string) {
 	}
 }
 
-// Wait waits until a process is in a state.
+// Wait waits until the named process is in the given state, and returns its Info.
 func (s *Supervisor) Wait(name string, state process.State) process.Info {
 	s.tb.Helper()
 	var info process.Info
@@ -121,7 +121,7 @@ func (s *Supervisor) Wait(name string, state process.State) process.Info {
 	return info
 }
 
-// States returns "g:p RUNNING, …" of all processes.
+// States returns the names and states of all processes, in the form "g:p RUNNING, g:q STOPPED".
 func (s *Supervisor) States() string {
 	var all []string
 	for _, p := range s.Processes() {
@@ -130,8 +130,8 @@ func (s *Supervisor) States() string {
 	return strings.Join(all, ", ")
 }
 
-// Until waits for a condition that others make true.
+// Until polls until met returns true, and fails the test after a timeout.
 func Until(tb testing.TB, what string, met func() bool) {
 	tb.Helper()
-	wait.Until(tb, patience, what, met)
+	wait.Until(tb, waitTimeout, what, met)
 }

@@ -9,11 +9,12 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-func needing(name string, along bool) func(*process.Spec) {
-	return func(s *process.Spec) { s.Needs = append(s.Needs, process.Need{Name: name, Along: along}) }
+func needing(name string, restartWith bool) func(*process.Spec) {
+	return func(s *process.Spec) { s.Needs = append(s.Needs, process.Need{Name: name, Along: restartWith}) }
 }
 
-// Children that are gone at the first signal do not come back before their turn, nor leave the stop of what they need held.
+// Dependents that exit at the first signal must neither restart too early nor leave the stop of their
+// dependency delayed forever.
 func TestTurns(t *testing.T) {
 	groups := []config.Group{program("db", "run"), program("api", "run", needing("db", true)),
 		program("web", "run", needing("api", true)),
@@ -31,7 +32,7 @@ func TestTurns(t *testing.T) {
 		expect(t, "stop of db", w.spawner.take(),
 			[]string{"4.0 SIGTERM web", "4.0 end web", "4.0 SIGTERM api", "4.0 end api", "4.0 SIGTERM db",
 				"4.0 end db"})
-		// all are held before the first of them can end and come back
+		// All three processes are STOPPING before the first can exit and restart.
 		expect(t, "events", w.events()[:3], []string{"STOPPING db", "STOPPING api", "STOPPING web"})
 		expectText(t, "states", w.states(), "api STARTING, cron RUNNING, db STOPPED, web STARTING")
 		if err := w.StartProcess(t.Context(), ns("db"), true); err != nil {

@@ -15,8 +15,8 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/event"
 )
 
-// TestShutdownWithFrozenDisk: the end of the daemon stops a process whose actor hangs, as on a log whose disk stands still, and does not wait for the disk. An
-// upgrade is refused.
+// TestShutdownWithFrozenDisk checks that a shutdown stops a process whose actor hangs on a disk, without
+// waiting for the disk, and that an upgrade is rejected.
 func TestShutdownWithFrozenDisk(t *testing.T) {
 	groups := []config.Group{program("stuck", "run"), program("deaf", "stubborn"), program("well", "run")}
 	var disk chan struct{}
@@ -57,7 +57,8 @@ func TestShutdownWithFrozenDisk(t *testing.T) {
 	})
 }
 
-// TestChangesBesideAHungProcess: a process that does not answer keeps nobody from changing others, or from ending the daemon.
+// TestChangesBesideAHungProcess checks that an unresponsive actor blocks neither changes to other processes nor
+// the shutdown.
 func TestChangesBesideAHungProcess(t *testing.T) {
 	disk, frozen := make(chan struct{}), false
 	inWorldOf(t, &config.Config{Groups: []config.Group{program("stuck", "run")}}, func(d *Deps) {
@@ -96,7 +97,8 @@ func TestChangesBesideAHungProcess(t *testing.T) {
 	})
 }
 
-// TestRequestsBesideAHungProcess: a request for many processes does not wait for one that hangs, and one for that process ends with an error.
+// TestRequestsBesideAHungProcess checks that a request for many processes does not wait for an unresponsive
+// actor, and that a request for that process alone fails.
 func TestRequestsBesideAHungProcess(t *testing.T) {
 	var disk chan struct{}
 	inWorldOf(t, &config.Config{Groups: []config.Group{program("stuck", "run"), program("well", "run")}},
@@ -118,7 +120,7 @@ func TestRequestsBesideAHungProcess(t *testing.T) {
 				}
 				return err
 			}
-			w.loaded.Store(load(&config.Config{Groups: []config.Group{program("stuck", "other")}}))
+			w.loaded.Store(newLoadedConfig(&config.Config{Groups: []config.Group{program("stuck", "other")}}))
 			begin := time.Now()
 			for _, request := range []struct {
 				name string
@@ -139,7 +141,8 @@ func TestRequestsBesideAHungProcess(t *testing.T) {
 					t.Errorf("%s is told to clients of Supervisor as a start that has failed: %v", request.name, known)
 				}
 			}
-			if took := time.Since(begin); took > 2*visitTime { // the update looks for itself
+			// The limit is doubled, because the update performs its own responsiveness check.
+			if took := time.Since(begin); took > 2*actorTimeout {
 				t.Errorf("they took %v", took)
 			}
 			expectText(t, "meanwhile", w.states(), "stuck STARTING, well STOPPED")
@@ -148,7 +151,8 @@ func TestRequestsBesideAHungProcess(t *testing.T) {
 		})
 }
 
-// TestStartsBesideAHungProcess: what a start wants of a process that hangs is done when that answers again.
+// TestStartsBesideAHungProcess checks that a start involving an unresponsive actor is carried out when the
+// actor recovers.
 func TestStartsBesideAHungProcess(t *testing.T) {
 	needs := func(s *process.Spec) { s.Needs, s.Autostart = []process.Need{{Name: "db"}}, false }
 	groups := []config.Group{program("db", "run", manual), job("job", "exit 0 2", "@every 10s"),
@@ -180,7 +184,7 @@ func TestStartsBesideAHungProcess(t *testing.T) {
 		}, func(t *testing.T, w *world) {
 			w.Start()
 			m, _ := w.current.Load().find(ns(c.hangs))
-			_ = w.StopProcess(t.Context(), ns("job"), true) // which runs for others only
+			_ = w.StopProcess(t.Context(), ns("job"), true) // From here on, the job has no schedule.
 			go func() {
 				if err := m.StartNeeded(t.Context()); err == nil && c.at == "STOPPED" {
 					_ = m.Stop(t.Context(), false)

@@ -13,17 +13,17 @@ import (
 
 const confPath = "/etc/supervisord.conf"
 
-// program is a section of the configuration.
+// program is one program section of the simulated configuration file.
 type program struct {
 	name    string
 	options []string
 }
 
-// longestStart is the longest startsecs of a program.
+// longestStart is the largest startsecs value that the generator produces.
 const longestStart = 4 * time.Second
 
-// conf returns the configuration file of some programs.
-func conf(options []string, programs []program) string {
+// formatConfig returns a configuration file with the given [supervisord] options and program sections.
+func formatConfig(options []string, programs []program) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "[supervisord]\n%s\n", strings.Join(options, "\n"))
 	for _, p := range programs {
@@ -36,47 +36,49 @@ func conf(options []string, programs []program) string {
 	return b.String()
 }
 
-// load reads the configuration file as it is now.
+// load parses the current contents of the simulated configuration file.
 func (n *node) load() (*config.Config, error) {
 	n.mu.Lock()
-	text := strings.ReplaceAll(conf(n.story.options, n.file), filesHere, n.files.dir+"/")
+	text := strings.ReplaceAll(formatConfig(n.scenario.options, n.file), filesPlaceholder, n.files.dir+"/")
 	n.mu.Unlock()
 	return config.LoadPartly(confPath, config.Flags{}, func(string) ([]byte, error) { return []byte(text), nil })
 }
 
-// drawer draws a story. Each has some options and events often, as faults come from those that meet.
-type drawer struct {
+// generator produces a random scenario. Each generator favors a few options and actions, because bugs tend to
+// appear when features interact.
+type generator struct {
 	*rand.Rand
-	often  []string // options
-	events []int    // see act
+	favoredOptions []string // favoredOptions holds the names of program options.
+	favoredEvents  []int    // favoredEvents holds case numbers of the switch in nextAction.
 }
 
-// options are those that may come often.
+// options lists the program options that a generator may favor.
 var options = []string{"schedule", "numprocs", "depends_on", "restart_with", "restart_limit", "restart_delay",
 	"time_limit", "pre_start", "pre_stop", "stop_command",
 	"ready_check", "alive_check", "env_files", "stdout_logfile", "killasgroup", "autostart"}
 
-func newDrawer(seed uint64) drawer {
-	d := drawer{Rand: rand.New(rand.NewPCG(seed, 1))}
+func newGenerator(seed uint64) generator {
+	d := generator{Rand: rand.New(rand.NewPCG(seed, 1))}
 	for range 3 {
-		d.often = append(d.often, pick(d, options...))
+		d.favoredOptions = append(d.favoredOptions, pick(d, options...))
 	}
-	d.events = []int{d.IntN(events), d.IntN(events)}
+	d.favoredEvents = []int{d.IntN(actionKinds), d.IntN(actionKinds)}
 	return d
 }
 
-// draws reports whether a program has an option, which one of so many has.
-func (d drawer) draws(option string, of int) bool {
-	if slices.Contains(d.often, option) {
+// hasOption decides randomly whether a program gets an option. The probability is 1/of, or 1/2 for a favored
+// option.
+func (d generator) hasOption(option string, of int) bool {
+	if slices.Contains(d.favoredOptions, option) {
 		of = 2
 	}
 	return d.IntN(of) == 0
 }
 
-func pick[T any](rnd drawer, list ...T) T { return list[rnd.IntN(len(list))] }
+func pick[T any](rnd generator, list ...T) T { return list[rnd.IntN(len(list))] }
 
-// programs draws the sections of a configuration.
-func (d drawer) programs() (list []program) {
+// programs generates the program sections of a configuration.
+func (d generator) programs() (list []program) {
 	names := []string{"db", "app", "web", "job"}
 	for i, name := range names[:1+d.IntN(len(names))] {
 		list = append(list, d.program(name, names[:i]))
@@ -87,16 +89,16 @@ func (d drawer) programs() (list []program) {
 	return list
 }
 
-// program draws a section. A program may need those that stand before it.
-func (d drawer) program(name string, before []string) program {
+// program generates one program section. The program may depend on the programs named in before.
+func (d generator) program(name string, before []string) program {
 	p := program{name: name, options: []string{"stdout_logfile=NONE", "stderr_logfile=NONE"}}
 	add := func(option string, value any) { p.options = append(p.options, fmt.Sprintf("%s=%v", option, value)) }
 	maybe := func(of int, option string, value any) {
-		if d.draws(option, of) {
+		if d.hasOption(option, of) {
 			add(option, value)
 		}
 	}
-	scheduled := d.draws("schedule", 6)
+	scheduled := d.hasOption("schedule", 6)
 	command := "server"
 	if scheduled {
 		command = "task lasts=" + fmt.Sprint(1+d.IntN(8))
@@ -111,7 +113,7 @@ func (d drawer) program(name string, before []string) program {
 			command += " " + word
 		}
 	}
-	if d.draws("killasgroup", 5) {
+	if d.hasOption("killasgroup", 5) {
 		command += " forks"
 		add("killasgroup", true)
 		maybe(2, "stopasgroup", true)
@@ -119,12 +121,12 @@ func (d drawer) program(name string, before []string) program {
 		add("killasgroup", true)
 		add("kill_tree", true)
 	}
-	if d.draws("stdout_logfile", 4) {
+	if d.hasOption("stdout_logfile", 4) {
 		command += " chats"
 		p.options = append(slices.Clone(logOptions), p.options[1:]...)
 	}
 	add("command", "/srv/"+name+"/"+command)
-	if d.draws("numprocs", 6) {
+	if d.hasOption("numprocs", 6) {
 		add("numprocs", fmt.Sprintf("%d\nnumprocs_start=1\nprocess_name=%%(program_name)s_%%(process_num)d",
 			2+d.IntN(3)))
 	}
@@ -135,23 +137,23 @@ func (d drawer) program(name string, before []string) program {
 	maybe(4, "stopwaitsecs", 1+d.IntN(8))
 	maybe(6, "priority", 990+d.IntN(20))
 	for _, hook := range []string{"pre_start", "post_start", "pre_stop", "post_stop", "stop_command"} {
-		if d.draws(hook, 9) {
+		if d.hasOption(hook, 9) {
 			add(hook, d.task(name))
 		}
 	}
 	maybe(9, "hook_timeout", 1+d.IntN(6))
-	if d.draws("ready_check", 8) {
+	if d.hasOption("ready_check", 8) {
 		add("ready_check", d.task(name))
 		add("ready_timeout", 1+d.IntN(10))
 	}
-	if d.draws("alive_check", 8) {
+	if d.hasOption("alive_check", 8) {
 		add("alive_check", d.task(name))
 		add("alive_period", 1+d.IntN(10))
 		maybe(2, "alive_action", pick(d, "restart", "stop", "none"))
 	}
-	if d.draws("env_files", 5) {
-		add("env_files", pick(d, "", "-")+filesHere+name)
-		maybe(2, "restart_on_change", filesHere+name)
+	if d.hasOption("env_files", 5) {
+		add("env_files", pick(d, "", "-")+filesPlaceholder+name)
+		maybe(2, "restart_on_change", filesPlaceholder+name)
 	}
 	maybe(8, "time_limit", 1+d.IntN(30))
 	maybe(10, "restart_delay", 1+d.IntN(5))
@@ -164,8 +166,8 @@ func (d drawer) program(name string, before []string) program {
 	return p
 }
 
-// task draws a command around a program.
-func (d drawer) task(name string) string {
+// task generates the command line of a hook or health check.
+func (d generator) task(name string) string {
 	text := "/srv/" + name + "/task"
 	switch d.IntN(8) {
 	case 0:
@@ -181,8 +183,8 @@ func (d drawer) task(name string) string {
 	return text
 }
 
-// executes returns the files that the program and the commands around it execute.
-func (p program) executes() []string {
+// executables returns the paths that the program, its hooks and its health checks execute.
+func (p program) executables() []string {
 	return executable.FindAllString(strings.Join(p.options, "\n"), -1)
 }
 
@@ -191,10 +193,11 @@ var executable = regexp.MustCompile("/srv/[a-z]+/[a-z]+")
 // has reports whether a section has an option.
 func (p program) has(option string) bool { return slices.Contains(p.options, option) }
 
-// number returns the value of an option, 0 without it.
+// number returns the integer value of an option, or 0 if the option is not set.
 func (p program) number(option string) (value int) {
 	for _, o := range p.options {
-		_, _ = fmt.Sscanf(o, option+"=%d", &value) // others are not it
+		// The scan fails for all other options and leaves value unchanged.
+		_, _ = fmt.Sscanf(o, option+"=%d", &value)
 	}
 	return value
 }

@@ -14,8 +14,9 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/filewatch"
 )
 
-// build makes a group with its actors, which go on where they were saved if they were.
-func (s *Supervisor) build(cfg config.Group, saved *SavedGroup) (*group, error) {
+// buildGroup creates a group and the actors of its processes. If saved is not nil, they continue from the saved
+// state.
+func (s *Supervisor) buildGroup(cfg config.Group, saved *SavedGroup) (*group, error) {
 	g := &group{config: cfg}
 	if cfg.Listener != nil {
 		var err error
@@ -27,21 +28,22 @@ func (s *Supervisor) build(cfg config.Group, saved *SavedGroup) (*group, error) 
 	if cfg.Socket != nil {
 		socket := &sharedSocket{config: *cfg.Socket, log: s.deps.Log.Logger}
 		if saved != nil && saved.Socket != nil {
-			socket.takeUp(*saved.Socket)
-		} else if s.takeUpLeft(socket, cfg.Specs) {
+			socket.restore(*saved.Socket)
+		} else if s.adoptFastCGISocket(socket, cfg.Specs) {
 			s.deps.Log.Info("Taking up socket " + cfg.Socket.URL)
-		} else if err := socket.probe(); err != nil { // each start tries it again, and fails with the reason
+			// This is only a warning, because each start tries to open the socket again and then reports the error.
+		} else if err := socket.probe(); err != nil {
 			s.deps.Log.Warn(err.Error())
 		}
 		g.socket = socket
 	}
-	var procs []*managed
+	var procs []*proc
 	for i, spec := range cfg.Specs {
 		var one *SavedProcess
 		if saved != nil {
 			one = &saved.Processes[i]
 		}
-		m, err := s.manage(g, spec, one)
+		m, err := s.newProc(g, spec, one)
 		if err != nil {
 			if saved == nil {
 				g.withProcs(procs).close()
@@ -53,18 +55,19 @@ func (s *Supervisor) build(cfg config.Group, saved *SavedGroup) (*group, error) 
 	return g.withProcs(procs), nil
 }
 
-// manage makes the actor of one process of g. One that has a child goes on with it from Start on. The caller holds mu.
-func (s *Supervisor) manage(g *group, spec *process.Spec, saved *SavedProcess) (*managed, error) {
+// newProc creates one process of g with its actor. An actor with saved or leftover state stays paused until
+// Start. The caller must hold mu.
+func (s *Supervisor) newProc(g *group, spec *process.Spec, saved *SavedProcess) (*proc, error) {
 	running := spec
 	state := (*child.Saved)(nil)
 	files := filewatch.Files(nil)
 	var err error
 	if saved == nil {
-		running, err = s.resolve(spec)
+		running, err = s.resolveAutoLogs(spec)
 		if err != nil {
 			return nil, err
 		}
-		state, files = s.takeLeft(spec, running)
+		state, files = s.adoptLeftover(spec, running)
 	} else {
 		state = &saved.Actor
 		files = saved.Files
@@ -75,48 +78,50 @@ func (s *Supervisor) manage(g *group, spec *process.Spec, saved *SavedProcess) (
 			running = &own
 		}
 	}
-	inForce := running
+	activeSpec := running
 	if saved != nil && saved.NoAutorestart {
 		own := *running
 		own.Autorestart = process.RestartNever
-		inForce = &own
+		activeSpec = &own
 	}
 	left := saved == nil && state != nil && state.Child.PID != 0
-	m := &managed{
-		spec:          spec,
-		running:       running,
-		groupPriority: g.config.Priority,
-		resumes:       state != nil,
-		planned:       state != nil && state.Memory.Planned,
+	m := &proc{
+		spec:               spec,
+		effectiveSpec:      running,
+		groupPriority:      g.config.Priority,
+		isRestored:         state != nil,
+		hasPlannedSchedule: state != nil && state.Memory.Planned,
 	}
 	if saved != nil {
 		m.obsolete = saved.Obsolete
 		m.stopRequested.Store(saved.StopRequested)
 		if saved.Due != nil {
-			m.due.Store(&due{cause: *saved.Due})
+			m.pendingStart.Store(&pendingStart{cause: *saved.Due})
 		}
 	}
-	if len(spec.Needs) > 0 && !s.ordered() {
-		close(s.orders)
+	if len(spec.Needs) > 0 && !s.hasDependencies() {
+		close(s.dependenciesSeen)
 	}
-	listeners := g.pool // the functions must not keep g, which is about to be replaced
+	// The callbacks below must not capture g, because that value is about to be replaced.
+	listeners := g.pool
 	cfg := child.Config{
-		Shared: s.shared, Spec: inForce, Saved: state, Socket: g.socket,
+		Shared: s.shared, Spec: activeSpec, Saved: state, Socket: g.socket,
 		Sockets:    s.sockets.hold(spec, left, s.deps.Sandbox, s.deps.Log.Logger),
-		Notify:     func(c process.Change) { s.changed(listeners, m, c) },
+		Notify:     func(c process.Change) { s.handleStateChange(listeners, m, c) },
 		Health:     func(i process.Info) { s.notify(event.HealthChanged{Info: i, Spec: m.spec}) },
 		RunChanged: func(c process.RunChanged) { s.notify(event.RunChanged{RunChanged: c, Spec: m.spec}) },
 		Hooks:      s.hooks(listeners, m),
-		Needs:      func() process.NeedsChecked { return s.needs(m) },
-		Shown:      func(before, now process.Info) { s.shown(m, before, now) },
-		StartNeeds: func() { s.prepare(s.work, m) },
+		Needs:      func() process.NeedsChecked { return s.checkNeeds(m) },
+		Shown:      func(before, now process.Info) { s.handleInfoChange(m, before, now) },
+		StartNeeds: func() { s.startDependencies(s.work, m) },
 	}
 	if old, replaces := s.predecessors.Load(spec.Namespec()); replaces {
-		cfg.StartExpected = old.(*managed).Info().Again
+		cfg.StartExpected = old.(*proc).Info().Again
 	}
-	if s.daemon.Leftovers == config.KeepLeftovers { // only this mode needs the fingerprint, which is slow to compute
+	// Only the mode that keeps leftover children needs the fingerprint, which is slow to compute.
+	if s.daemon.Leftovers == config.KeepLeftovers {
 		cfg.Section = sync.OnceValue(func() string { return config.Fingerprint(spec) })
-		cfg.Watched = m.watched
+		cfg.Watched = m.encodeWatchedFiles
 	}
 	m.Actor, err = child.New(cfg)
 	if err != nil {
@@ -130,40 +135,42 @@ func (s *Supervisor) manage(g *group, spec *process.Spec, saved *SavedProcess) (
 	}
 	s.watchFiles(m, files)
 	if saved != nil && saved.Files == nil && saved.FileChanged != "" {
-		m.fileChanged(saved.FileChanged)
+		m.handleFileChange(saved.FileChanged)
 	}
-	if !m.resumes {
+	if !m.isRestored {
 		m.Begin()
 	}
 	s.watchMemory(m)
-	if s.disabled[spec.Program] && !m.resumes {
-		_ = m.SetDisabled(context.Background(), true) // nobody has closed it
+	if s.disabled[spec.Program] && !m.isRestored {
+		_ = m.SetDisabled(context.Background(), true) // The call cannot fail on a new actor.
 	}
 	return m, nil
 }
 
-// watchFiles has a process restarted, or told, when a file changes (restart_on_change). known are the files as the process knows them, nil for those of now.
-func (s *Supervisor) watchFiles(m *managed, known filewatch.Files) {
+// watchFiles sets up restart_on_change, which restarts or signals a process when a file changes. known is the
+// state of the files that the process has seen, or nil for their current state.
+func (s *Supervisor) watchFiles(m *proc, known filewatch.Files) {
 	if len(m.spec.OnChange) == 0 {
 		return
 	}
 	var err error
-	m.files, err = s.files.WatchSince(known, m.spec.OnChange, m.fileChanged)
+	m.files, err = s.files.WatchSince(known, m.spec.OnChange, m.handleFileChange)
 	if err != nil {
 		s.deps.Log.Warn("restart_on_change of '" + m.spec.Name + "': " + err.Error())
 	}
 }
 
-// watched returns the files in the form that a killed daemon leaves to the next one.
-func (m *managed) watched() []byte {
+// encodeWatchedFiles returns the state of the restart_on_change files as JSON. It is recorded for the next
+// daemon, in case this daemon is killed.
+func (m *proc) encodeWatchedFiles() []byte {
 	if m.files == nil {
 		return nil
 	}
-	text, _ := json.Marshal(m.files.Known()) // which has a form
+	text, _ := json.Marshal(m.files.Known()) // Encoding this type cannot fail.
 	return text
 }
 
-func (m *managed) fileChanged(path string) {
+func (m *proc) handleFileChange(path string) {
 	if sig := m.spec.ChangeSig; sig != 0 {
 		m.SignalSoon(sig, path+" has changed")
 	} else {
@@ -171,18 +178,20 @@ func (m *managed) fileChanged(path string) {
 	}
 }
 
-// Close ends the actor and the watch over its files. It never waits.
-func (m *managed) Close() {
+// Close closes the actor and stops watching its files. It never blocks.
+func (m *proc) Close() {
 	if m.files != nil {
 		m.files.Stop()
 	}
 	m.Actor.Close()
 }
 
-// changed is the one place that makes events of what becomes of a process. It is called by the actor, in order.
-func (s *Supervisor) changed(p *pool, m *managed, c process.Change) {
-	if p != nil { // first, so that nobody is sent the event of its own end
-		p.changed(m.member, c.Info.State, c.Info.PID)
+// handleStateChange publishes the event for a state change of a process, and applies end_daemon. The actor
+// calls it for each change, in order.
+func (s *Supervisor) handleStateChange(p *pool, m *proc, c process.Change) {
+	// The pool is updated first, so that a listener is never sent the event of its own exit.
+	if p != nil {
+		p.handleStateChange(m.member, c.Info.State, c.Info.PID)
 	}
 	if c.Info.State == process.Starting {
 		m.stopRequested.Store(false)
@@ -199,5 +208,6 @@ func (s *Supervisor) changed(p *pool, m *managed, c process.Change) {
 	}
 }
 
-// HoldFiles puts off restart_on_change for the files of a folder until release is called. It waits for the disk of the folder.
+// HoldFiles delays restart_on_change for the files in folder until release is called. It may block on the
+// folder's disk.
 func (s *Supervisor) HoldFiles(folder string) (release func()) { return s.files.Hold(folder) }

@@ -17,7 +17,7 @@ import (
 )
 
 func TestAutostartOrder(t *testing.T) {
-	groups := []config.Group{ // by priority, as the configuration has them
+	groups := []config.Group{
 		groupOf("late", 5, member1("b", "run", prio(9)), member1("a", "run", prio(1)), member1("c", "run", prio(1))),
 		groupOf("early", 1, member1("x", "run"), member1("y", "run", manual)),
 		groupOf("same", 5, member1("z", "run")),
@@ -77,8 +77,8 @@ func TestShutdownOrder(t *testing.T) {
 	})
 }
 
-// TestNothingStartsDuringShutdown has one process in each state that leads to a start.
-// TestPostStopIsWaitedFor: neither the end of the daemon nor that of a process cuts the command short that follows the last child.
+// TestPostStopIsWaitedFor checks that neither a shutdown nor the removal of a process interrupts its post_stop
+// hook.
 func TestPostStopIsWaitedFor(t *testing.T) {
 	g := program("p", "run", startSecs(0), func(s *process.Spec) {
 		s.Hooks[process.PostStop], s.HookTimeout = "exit 0 3", time.Minute
@@ -101,11 +101,15 @@ func TestPostStopIsWaitedFor(t *testing.T) {
 	}
 }
 
+// TestNothingStartsDuringShutdown begins a shutdown with one process in each state that leads to an automatic
+// start.
 func TestNothingStartsDuringShutdown(t *testing.T) {
 	groups := []config.Group{
-		program("flaps", "exit 1 0.1"),                                         // BACKOFF, to be tried again
-		program("pauses", "exit 0 0.1", startSecs(0), prio(1), restartsAlways), // EXITED, to be restarted after a pause
-		program("fails", "exit 1 2"),                                           // RUNNING, to be restarted when it exits
+		program("flaps", "exit 1 0.1"), // This process is in BACKOFF.
+		// This process is EXITED and waits for its restart.
+		program("pauses", "exit 0 0.1", startSecs(0), prio(1), restartsAlways),
+		// This process is RUNNING, and would be restarted when it exits.
+		program("fails", "exit 1 2"),
 		groupOf("slow", 9999, member1("slow", "linger 5")),
 		program("manual", "run", manual),
 	}
@@ -275,8 +279,7 @@ func TestTicksRunBetweenStartAndShutdown(t *testing.T) {
 	})
 }
 
-// TestThousandPrograms is about waits: a start costs startsecs, a stop what the slowest child takes, whatever their number.
-// TestWorker follows the life of the process manager, and its heart, from the outside.
+// TestWorker checks the lifecycle stages and heartbeats that the Supervisor reports to its worker.
 func TestWorker(t *testing.T) {
 	r := heartbeat.New(nil)
 	status := func() heartbeat.Status { return r.Snapshot().Workers[0].Status }
@@ -310,6 +313,8 @@ func TestWorker(t *testing.T) {
 	}
 }
 
+// TestThousandPrograms checks that waits overlap: starting takes startsecs and stopping takes as long as the
+// slowest child, whatever the number of programs.
 func TestThousandPrograms(t *testing.T) {
 	var groups []config.Group
 	for i := range 1000 {
@@ -329,10 +334,11 @@ func TestThousandPrograms(t *testing.T) {
 	})
 }
 
-// TestStopAmidStarts: a stop of all processes calls off the starts that are still to come, at the start of the daemon and when a group is added.
+// TestStopAmidStarts checks that StopAll cancels the pending starts, both during Start and during AddGroup.
 func TestStopAmidStarts(t *testing.T) {
 	slow := func(d *Deps) {
-		d.Inject = func(process.Namespec) []string { time.Sleep(time.Second); return nil } // the daemon waits a moment for each
+		// A slow Inject callback delays each start.
+		d.Inject = func(process.Namespec) []string { time.Sleep(time.Second); return nil }
 	}
 	g := groupOf("g", 1, member1("a", "run"), member1("b", "run"), member1("c", "run"))
 	for _, add := range []bool{false, true} {
@@ -359,11 +365,12 @@ func TestStopAmidStarts(t *testing.T) {
 	}
 }
 
-// Of very many processes with one priority, the first ones start in their order and the rest a few at a time. The next priority waits for all of them.
+// TestAutostartOfMany checks that the first processes of a priority start in order and the rest in parallel,
+// and that the next priority waits for all of them.
 func TestAutostartOfMany(t *testing.T) {
 	var many []*process.Spec
 	var want []string
-	for i := range strictOrder + 10*lanes {
+	for i := range maxSequentialStarts + 10*maxParallelStarts {
 		many, want = append(many, member1(fmt.Sprintf("p%03d", i), "run")), append(want, fmt.Sprintf("p%03d", i))
 	}
 	inWorld(t, []config.Group{groupOf("many", 1, many...), groupOf("last", 2, member1("z", "run"))},
@@ -372,14 +379,14 @@ func TestAutostartOfMany(t *testing.T) {
 			w.spawner.spawned = func() { time.Sleep(exec) }
 			begin := time.Now()
 			w.Start()
-			if took := time.Since(begin); took != (strictOrder+10+1)*exec {
+			if took := time.Since(begin); took != (maxSequentialStarts+10+1)*exec {
 				t.Errorf("the starts took %v", took)
 			}
 			var got []string
 			for _, line := range w.spawner.take() {
 				got = append(got, strings.Fields(line)[2])
 			}
-			slices.Sort(got[strictOrder : len(got)-1])
+			slices.Sort(got[maxSequentialStarts : len(got)-1])
 			expect(t, "spawns", got, append(want, "z"))
 		})
 }

@@ -12,68 +12,71 @@ import (
 	"time"
 )
 
-// story is a configuration, and what happens to the node that has it.
-type story struct {
+// scenario is a configuration together with a sequence of actions on the node.
+type scenario struct {
 	seed     uint64
-	options  []string // of [supervisord]
+	options  []string // options belong to the [supervisord] section.
 	programs []program
-	acts     []act
-	last     act // with the node at rest
+	actions  []action
+	last     action // last is performed after the node has settled.
 }
 
-// act is something that happens at a moment. What it does was drawn before, so that it stays the same when others are left out.
-type act struct {
+// action is one step of a scenario, at a fixed time. Its random choices are made in advance, so that it behaves
+// the same when shrink removes other actions.
+type action struct {
 	at   time.Duration
 	text string
 	do   func(*node)
 }
 
-// Times of a story: faults happen for a while, and then the node comes to rest.
+// A scenario injects faults during faultPhase, and then lets the node settle for settleTime.
 const (
-	unrest = 60 * time.Second
-	rest   = 5 * time.Minute
-	// patience is how long the end of the daemon may take.
-	patience = 10 * time.Minute
+	faultPhase = 60 * time.Second
+	settleTime = 5 * time.Minute
+	// shutdownTimeout is how long the final shutdown of the daemon may take.
+	shutdownTimeout = 10 * time.Minute
 )
 
 // has reports whether [supervisord] has an option.
-func (s *story) has(option string) bool { return slices.Contains(s.options, option) }
+func (s *scenario) has(option string) bool { return slices.Contains(s.options, option) }
 
-// draw returns the story of a seed.
-func draw(seed uint64) *story {
-	d := newDrawer(seed)
-	s := &story{
+// generateScenario returns the scenario for a seed.
+func generateScenario(seed uint64) *scenario {
+	d := newGenerator(seed)
+	s := &scenario{
 		seed:     seed,
 		options:  []string{fmt.Sprintf("restore_state=%v", d.IntN(2) == 0), "leftovers=" + pick(d, "stop", "keep")},
 		programs: d.programs(),
 	}
-	for at := time.Duration(0); at < unrest; {
-		at += time.Duration(d.Int64N(int64(8*time.Second))) >> (4 * d.IntN(3)) // some follow each other closely
-		a := d.act(s)
+	for at := time.Duration(0); at < faultPhase; {
+		// The shift makes some actions follow each other closely.
+		at += time.Duration(d.Int64N(int64(8*time.Second))) >> (4 * d.IntN(3))
+		a := d.nextAction(s)
 		a.at = at
-		s.acts = append(s.acts, a)
+		s.actions = append(s.actions, a)
 	}
-	s.last = pick(d, act{text: "nothing", do: func(*node) {}}, act{text: "upgrade", do: (*node).upgrade}, d.killing(),
-		d.ending(), d.change(s))
+	s.last = pick(d, action{text: "nothing", do: func(*node) {}}, action{text: "upgrade", do: (*node).upgrade},
+		d.killAction(),
+		d.shutdownAction(), d.fileChangeAction(s))
 	return s
 }
 
-func (d drawer) pause() time.Duration { return time.Duration(d.IntN(5e9)) }
+func (d generator) pause() time.Duration { return time.Duration(d.IntN(5e9)) }
 
-func (d drawer) killing() act {
+func (d generator) killAction() action {
 	pause := d.pause()
-	return act{
+	return action{
 		text: fmt.Sprintf("the daemon is killed, and started after %v", pause),
 		do: func(n *node) {
-			n.killed()
+			n.killDaemon()
 			time.AfterFunc(pause, n.start)
 		},
 	}
 }
 
-func (d drawer) ending() act {
+func (d generator) shutdownAction() action {
 	pause := d.pause()
-	return act{
+	return action{
 		text: fmt.Sprintf("the daemon ends, and is started %v after that", pause),
 		do: func(n *node) {
 			if daemon := n.current(); daemon != nil {
@@ -87,30 +90,30 @@ func (d drawer) ending() act {
 	}
 }
 
-// events is how many kinds of act there are; some are more likely than others.
-const events = 18
+// actionKinds is the number of cases from which nextAction chooses. Likely actions take up several cases.
+const actionKinds = 18
 
-// act draws what happens next.
-func (d drawer) act(s *story) act {
+// nextAction generates a random action for the scenario.
+func (d generator) nextAction(s *scenario) action {
 	program := pick(d, s.programs...)
 	target := program.name
-	event := d.IntN(events)
+	event := d.IntN(actionKinds)
 	if d.IntN(3) == 0 {
-		event = pick(d, d.events...)
+		event = pick(d, d.favoredEvents...)
 	}
 	switch event {
 	case 0, 1:
-		return act{text: "upgrade", do: (*node).upgrade}
+		return action{text: "upgrade", do: (*node).upgrade}
 	case 2:
-		return d.killing()
+		return d.killAction()
 	case 3:
-		return d.ending()
+		return d.shutdownAction()
 	case 4, 5:
-		return act{
+		return action{
 			text: target + " crashes",
 			do: func(n *node) {
 				for _, p := range n.all() {
-					if p.of.Group == target && p.role == "" {
+					if p.namespec.Group == target && p.role == "" {
 						p.end(11)
 						return
 					}
@@ -118,15 +121,15 @@ func (d drawer) act(s *story) act {
 			},
 		}
 	case 6:
-		return d.edit(s)
+		return d.editAction(s)
 	case 16:
-		return d.change(s)
+		return d.fileChangeAction(s)
 	case 17:
-		return d.renumber(target)
+		return d.numprocsAction(target)
 	case 7:
 		if d.IntN(4) == 0 {
 			pause := d.pause()
-			return act{
+			return action{
 				text: fmt.Sprintf("the disk is full for %v", pause),
 				do: func(n *node) {
 					n.disk.setFull(true)
@@ -136,13 +139,13 @@ func (d drawer) act(s *story) act {
 		}
 		pause := 20 * d.pause()
 		if d.IntN(2) == 0 {
-			return act{
+			return action{
 				text: fmt.Sprintf("the logs of %s stand still for %v", target, pause),
 				do:   func(n *node) { n.hangLogs(target, pause) },
 			}
 		}
-		file := pick(d, program.executes()...)
-		return act{
+		file := pick(d, program.executables()...)
+		return action{
 			text: fmt.Sprintf("%s does not answer for %v", file, pause),
 			do:   func(n *node) { n.hang(file, pause) },
 		}
@@ -165,11 +168,11 @@ func (d drawer) act(s *story) act {
 	} else if d.IntN(3) == 0 {
 		r.user, r.programs, r.target = "carol", target, pick(d, target, "all")
 	}
-	return asks(r)
+	return requestAction(r)
 }
 
-// change draws a change of the file of a program, which may be missing for a while.
-func (d drawer) change(s *story) act {
+// fileChangeAction generates an action that changes or temporarily removes a program's environment file.
+func (d generator) fileChangeAction(s *scenario) action {
 	target := pick(d, s.programs...)
 	for _, p := range s.programs {
 		if strings.Contains(strings.Join(p.options, ""), "restart_on_change") {
@@ -177,10 +180,10 @@ func (d drawer) change(s *story) act {
 		}
 	}
 	if d.IntN(3) > 0 {
-		return act{text: "the file of " + target.name + " changes", do: func(n *node) { n.write(target.name) }}
+		return action{text: "the file of " + target.name + " changes", do: func(n *node) { n.write(target.name) }}
 	}
 	pause := d.pause()
-	return act{
+	return action{
 		text: fmt.Sprintf("the file of %s is missing for %v", target.name, pause),
 		do: func(n *node) {
 			n.remove(target.name)
@@ -189,34 +192,37 @@ func (d drawer) change(s *story) act {
 	}
 }
 
-// renumber draws a change of the number of processes, which an update may take back.
-func (d drawer) renumber(target string) act {
+// numprocsAction generates a request to change a program's number of processes, which a later update may
+// revert.
+func (d generator) numprocsAction(target string) action {
 	own := request{user: "bob", verb: "numprocs", target: target, number: 1 + d.IntN(4)}
-	a := asks(own)
+	a := requestAction(own)
 	a.text += fmt.Sprint(" ", own.number)
 	if d.IntN(2) == 0 {
 		change, pause := a.do, d.pause()
 		a.text += fmt.Sprintf(", and alice updates after %v", pause)
 		a.do = func(n *node) {
 			change(n)
-			time.AfterFunc(pause, func() { n.ask(&request{user: "alice", verb: "update", target: "all", wait: true}) })
+			time.AfterFunc(pause, func() {
+				n.sendRequest(&request{user: "alice", verb: "update", target: "all", wait: true})
+			})
 		}
 	}
 	return a
 }
 
-func asks(r request) act {
-	return act{
+func requestAction(r request) action {
+	return action{
 		text: r.user + " asks: " + r.String(),
 		do: func(n *node) {
 			own := r
-			n.ask(&own)
+			n.sendRequest(&own)
 		},
 	}
 }
 
-// edit draws a change of the configuration file, which may be followed by an update.
-func (d drawer) edit(s *story) act {
+// editAction generates an edit of the configuration file, which may be followed by an update.
+func (d generator) editAction(s *scenario) action {
 	i := d.IntN(len(s.programs) + 1)
 	var now program
 	text := "the file has "
@@ -239,24 +245,26 @@ func (d drawer) edit(s *story) act {
 	if now.options != nil {
 		text += ": " + strings.Join(now.options, "; ")
 	}
-	return act{
+	return action{
 		text: text,
 		do: func(n *node) {
-			if now.options != nil || !n.needed(now.name) { // else the file would have a mistake
+			// Removing a dependency of another program would make the configuration invalid.
+			if now.options != nil || !n.isDependency(now.name) {
 				n.edit(now)
 			}
 			if updates {
-				n.ask(&request{user: "alice", verb: verb, target: "all", wait: true})
+				n.sendRequest(&request{user: "alice", verb: verb, target: "all", wait: true})
 			}
 		},
 	}
 }
 
-// play plays the story and returns what was wrong, with a transcript unless quiet.
-func (s *story) play(t *testing.T, quiet bool) (violation, transcript string) {
+// play runs the scenario and returns the first violated invariant, if any. Unless quiet is set, it also returns
+// a transcript.
+func (s *scenario) play(t *testing.T, quiet bool) (violation, transcript string) {
 	var n *node
 	defer func() {
-		if v := recover(); v != nil { // a goroutine waits for ever
+		if v := recover(); v != nil { // synctest panics if a goroutine is blocked forever.
 			stacks := make([]byte, 1<<16)
 			stacks = stacks[:runtime.Stack(stacks, true)]
 			violation, transcript = fmt.Sprint(v), strings.Join(n.lines, "\n")+"\n"+string(stacks)
@@ -265,53 +273,54 @@ func (s *story) play(t *testing.T, quiet bool) (violation, transcript string) {
 	synctest.Test(t, func(*testing.T) {
 		n = newNode(s, quiet)
 		n.start()
-		n.play(s.acts)
+		n.play(s.actions)
 		if n.violated() == "" {
-			n.rest()
+			n.settle()
 		}
-		n.killed()
-		n.lingering.Wait()
+		n.killDaemon()
+		n.daemons.Wait()
 		_ = os.RemoveAll(n.disk.dir)
 		violation, transcript = n.violated(), strings.Join(n.lines, "\n")
 	})
 	return violation, transcript
 }
 
-func (n *node) play(acts []act) {
+func (n *node) play(acts []action) {
 	for _, a := range acts {
 		time.Sleep(a.at - time.Since(n.begin))
 		a.do(n)
-		n.look()
+		n.checkInvariants()
 		if n.violated() != "" {
 			return
 		}
 	}
 }
 
-// rest leaves the node in peace and looks whether all is as it should be. After one more event at rest it looks again, and then ends the daemon.
-func (n *node) rest() {
-	n.calm.Store(true)
-	n.tell("system", "all is calm")
-	time.Sleep(rest)
-	if d := n.current(); d != nil && d.door.answers() != nil && n.users.upToDate() {
-		n.checkNumbers(d.door.answers().sup.Processes())
+// settle turns off the faults, waits, and checks the node. It then performs the scenario's last action, checks
+// again, and shuts the daemon down.
+func (n *node) settle() {
+	n.faultsOff.Store(true)
+	n.logf("system", "all is calm")
+	time.Sleep(settleTime)
+	if d := n.current(); d != nil && d.gate.servingGeneration() != nil && n.users.upToDate() {
+		n.checkNumbers(d.gate.servingGeneration().sup.Processes())
 	}
 	n.start()
-	n.ask(&request{user: "admin", verb: "update", target: "all", wait: true})
-	for _, last := range []act{n.story.last, {text: "the daemon is to end", do: (*node).terminate}} {
-		time.Sleep(rest)
-		n.look()
-		n.checkRest()
+	n.sendRequest(&request{user: "admin", verb: "update", target: "all", wait: true})
+	for _, last := range []action{n.scenario.last, {text: "the daemon is to end", do: (*node).terminate}} {
+		time.Sleep(settleTime)
+		n.checkInvariants()
+		n.checkSettled()
 		if n.violated() != "" {
 			return
 		}
-		n.tell("system", "%s", last.text)
+		n.logf("system", "%s", last.text)
 		last.do(n)
 	}
 	if d := n.current(); d != nil {
 		select {
 		case <-d.ended:
-		case <-time.After(patience):
+		case <-time.After(shutdownTimeout):
 			n.violate("the daemon does not end")
 			return
 		}
@@ -319,13 +328,14 @@ func (n *node) rest() {
 	n.checkEnd()
 }
 
-// shrink leaves out of a story that goes wrong what it goes wrong without, and tells what is left.
-func (s *story) shrink(t *testing.T) string {
+// shrink minimizes a failing scenario by removing the actions, programs and options that the failure does not
+// need. It returns a report on the result.
+func (s *scenario) shrink(t *testing.T) string {
 	less := *s
 	first, _ := s.play(t, true)
-	try := func(change func(*story)) bool {
+	try := func(change func(*scenario)) bool {
 		shorter := less
-		shorter.acts, shorter.programs = slices.Clone(less.acts), slices.Clone(less.programs)
+		shorter.actions, shorter.programs = slices.Clone(less.actions), slices.Clone(less.programs)
 		change(&shorter)
 		violation, _ := shorter.play(t, true)
 		if kind(violation) != kind(first) {
@@ -334,20 +344,20 @@ func (s *story) shrink(t *testing.T) string {
 		less = shorter
 		return true
 	}
-	for size := max(1, len(less.acts)/2); size > 0; size /= 2 {
-		for from := 0; from+size <= len(less.acts); {
-			if !try(func(s *story) { s.acts = slices.Delete(s.acts, from, from+size) }) {
+	for size := max(1, len(less.actions)/2); size > 0; size /= 2 {
+		for from := 0; from+size <= len(less.actions); {
+			if !try(func(s *scenario) { s.actions = slices.Delete(s.actions, from, from+size) }) {
 				from += size
 			}
 		}
 	}
 	for i := len(less.programs) - 1; i >= 0; i-- {
-		if len(less.programs) > 1 && try(func(s *story) { s.programs = slices.Delete(s.programs, i, i+1) }) {
+		if len(less.programs) > 1 && try(func(s *scenario) { s.programs = slices.Delete(s.programs, i, i+1) }) {
 			continue
 		}
 		for j := len(less.programs[i].options) - 1; j >= 0; j-- {
 			if !strings.HasPrefix(less.programs[i].options[j], "command=") {
-				try(func(s *story) {
+				try(func(s *scenario) {
 					s.programs[i].options = slices.Delete(slices.Clone(s.programs[i].options), j, j+1)
 				})
 			}
@@ -355,8 +365,8 @@ func (s *story) shrink(t *testing.T) string {
 	}
 	violation, transcript := less.play(t, false)
 	var b strings.Builder
-	fmt.Fprintf(&b, "%s\n\n%s\n", violation, conf(less.options, less.programs))
-	for _, a := range less.acts {
+	fmt.Fprintf(&b, "%s\n\n%s\n", violation, formatConfig(less.options, less.programs))
+	for _, a := range less.actions {
 		fmt.Fprintf(&b, "%8.3f %s\n", a.at.Seconds(), a.text)
 	}
 	lines := strings.Split(transcript, "\n")
@@ -364,7 +374,7 @@ func (s *story) shrink(t *testing.T) string {
 	return b.String()
 }
 
-// kind returns a violation without its numbers and the names of programs, for which there may be others.
+// kind normalizes a violation by masking numbers and names, so that shrink can recognize the same failure.
 func kind(violation string) string { return particulars.ReplaceAllString(violation, "*") }
 
 var particulars = regexp.MustCompile(`\b(db|app|web|job|new|alice|bob|carol)\b|[0-9][0-9.]*[a-z]*`)

@@ -17,7 +17,7 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/event"
 )
 
-// results writes a list of results in one line.
+// results formats a list of results as one line.
 func results(list []Result) string {
 	var all []string
 	for _, r := range list {
@@ -30,7 +30,7 @@ func results(list []Result) string {
 	return strings.Join(all, ", ")
 }
 
-// beStopping has a process on its way down.
+// beStopping puts the process p into the state STOPPING.
 func beStopping(w *world) {
 	_ = w.StartProcess(context.Background(), ns("p"), false)
 	_ = w.StopProcess(context.Background(), ns("p"), false)
@@ -41,7 +41,7 @@ func TestStartProcess(t *testing.T) {
 		name   string
 		group  config.Group
 		wait   bool
-		is     error // "" when it succeeds
+		is     error // is holds the expected error, or nil for success.
 		text   string
 		state  string
 		took   time.Duration
@@ -183,7 +183,7 @@ func TestBadNames(t *testing.T) {
 func TestStopProcess(t *testing.T) {
 	for _, c := range []struct {
 		name, command string
-		after         time.Duration // of the stop
+		after         time.Duration // after is the delay before the stop request.
 		wait          bool
 		want          error
 		took          time.Duration
@@ -264,7 +264,8 @@ func TestGroupOperations(t *testing.T) {
 	})
 }
 
-// TestManyWithCare: what others need is started for them and told as well; a stop of many calls off restarts, of which nobody is told.
+// TestManyWithCare checks that a group start also reports processes started as dependencies, and that a group
+// stop cancels pending restarts without reporting them.
 func TestManyWithCare(t *testing.T) {
 	onDB := func(s *process.Spec) { s.Needs = []process.Need{{Name: "db"}} }
 	again := func(s *process.Spec) {
@@ -295,7 +296,7 @@ func TestManyWithCare(t *testing.T) {
 	}
 }
 
-// TestNeededIsBroughtBack: what is needed is started whatever has become of it before.
+// TestNeededIsBroughtBack checks that a dependency is started regardless of its previous state.
 func TestNeededIsBroughtBack(t *testing.T) {
 	onDB := func(s *process.Spec) { s.Needs = []process.Need{{Name: "db"}} }
 	inWorld(t, []config.Group{program("db", "linger 5", manual), program("web", "run", manual, onDB)},
@@ -307,13 +308,14 @@ func TestNeededIsBroughtBack(t *testing.T) {
 			}
 			_, _ = w.StopAll(t.Context(), true)
 			m, _ := w.current.Load().find(ns("web"))
-			w.startThose([]*managed{m}, func(*managed) bool { return true }) // that is one with autostart which is new
+			// This call simulates the autostart of a newly added process.
+			w.startMatching([]*proc{m}, func(*proc) bool { return true })
 			time.Sleep(2 * time.Second)
 			expectText(t, "states", w.states(), "db RUNNING, web STOPPED")
 		})
 }
 
-// TestCulpritIsNamed: the caller is told which of those that are needed, here or further down, has failed.
+// TestCulpritIsNamed checks that the error of a start names the direct or indirect dependency that failed.
 func TestCulpritIsNamed(t *testing.T) {
 	needs := func(name string) func(*process.Spec) {
 		return func(s *process.Spec) { s.Needs = []process.Need{{Name: name}} }
@@ -416,7 +418,8 @@ func TestDisableAutorestart(t *testing.T) {
 	})
 }
 
-// TestEventsComeInOrder compares what the bus and Notify are told of processes that change a lot.
+// TestEventsComeInOrder compares the events on the bus with the events passed to Notify, for processes that
+// restart often.
 func TestEventsComeInOrder(t *testing.T) {
 	var groups []config.Group
 	for i := range 5 {
@@ -455,7 +458,8 @@ func TestEventsComeInOrder(t *testing.T) {
 	})
 }
 
-// TestLists: a list is started and stopped as a whole, and the error names what has failed.
+// TestLists checks that StartList and StopList handle the whole list, and that the error names the failed
+// process.
 func TestLists(t *testing.T) {
 	groups := []config.Group{program("bad", "exit 3 0", manual, startSecs(1), retries(0)),
 		program("good", "run", manual, startSecs(1))}
@@ -465,7 +469,7 @@ func TestLists(t *testing.T) {
 		expectText(t, "error", fmt.Sprint(err),
 			"start bad: Exited too quickly (process log may have details), exit status 3")
 		expectText(t, "started", w.states(), "bad FATAL, good RUNNING")
-		_ = w.StopProcess(t.Context(), ns("good"), false) // which is on its way down then
+		_ = w.StopProcess(t.Context(), ns("good"), false) // The process is already stopping when StopList runs.
 		if err := w.StopList(t.Context(), w.Processes()); err != nil {
 			t.Errorf("stop: %v", err)
 		}
@@ -473,7 +477,8 @@ func TestLists(t *testing.T) {
 	})
 }
 
-// The cluster must know whether a start follows a stop, as it repairs the process if the node is lost in between.
+// The cluster must know whether a start follows a stop, because it fails the process over if the node is lost
+// in between.
 func TestStopTellsWhetherAStartFollows(t *testing.T) {
 	var told []string
 	tell := func(i process.Info, _ *process.Spec) {

@@ -11,37 +11,40 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/event"
 )
 
-// heard is what observers know of a process.
-type heard struct {
-	state    process.State
-	since    time.Time
-	begun    time.Time // the last start
-	served   time.Time // when it left RUNNING last
-	failures int       // starts in a row that went wrong
-	falls    int       // how often it has ended, or was not started, without anybody's wish
-	needs    []process.Need
-	// formerNeeds has the last start with each dependency that an update has taken away. Nothing stops that dependency.
+// observedState is the history of a process, as derived from the events of the Supervisor.
+type observedState struct {
+	state          process.State
+	since          time.Time
+	startedAt      time.Time // startedAt is the time of the last transition to STARTING.
+	leftRunningAt  time.Time // leftRunningAt is the time at which the process last left RUNNING.
+	failures       int       // failures counts consecutive failed starts.
+	unplannedExits int       // unplannedExits counts exits and failed starts that no user requested.
+	needs          []process.Need
+	// formerNeeds maps each dependency that an update has removed to the last start that used it. Such a
+	// dependency keeps running.
 	formerNeeds map[string]time.Time
 
-	refreshed int // the version of its file for which it was restarted
+	restartedForVersion int // restartedForVersion is the file version that caused the last restart.
 }
 
-// see notes how processes are at the start of a daemon, which tells no change of those that it has found.
-func (n *node) see(all []supervisor.Process) {
+// recordInitialStates records the process states at the start of a daemon, which publishes no events for
+// adopted children.
+func (n *node) recordInitialStates(all []supervisor.Process) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	for _, p := range all {
-		n.heard[p.Info.Namespec()] = &heard{
-			state: p.Info.State,
-			since: time.Now(),
-			begun: time.Now(),
-			needs: p.Spec.Needs,
+		n.observed[p.Info.Namespec()] = &observedState{
+			state:     p.Info.State,
+			since:     time.Now(),
+			startedAt: time.Now(),
+			needs:     p.Spec.Needs,
 		}
 	}
 }
 
-// observe is told of events. Observers hear each change of a process once and in order, also across upgrades.
-func (i *image) observe(ev event.Event) {
+// observe receives the events of the Supervisor. Each state change must arrive exactly once and in order, even
+// across upgrades.
+func (i *generation) observe(ev event.Event) {
 	n := i.node
 	if i.ctx.Err() != nil {
 		return
@@ -50,39 +53,39 @@ func (i *image) observe(ev event.Event) {
 	case event.Tick:
 		go i.state.Retry()
 	case event.GroupRemoved:
-		n.removed(func(ns process.Namespec) bool { return ns.Group == ev.Group })
+		n.recordRemoval(func(ns process.Namespec) bool { return ns.Group == ev.Group })
 	case event.ProcessAdded:
 		n.users.renew(ev.Info.Namespec())
 	case event.ProcessRemoved:
 		n.users.renew(ev.Info.Namespec())
-		n.removed(func(ns process.Namespec) bool { return ns == ev.Info.Namespec() })
+		n.recordRemoval(func(ns process.Namespec) bool { return ns == ev.Info.Namespec() })
 	case event.StateChanged:
-		i.changed(ev)
+		i.checkStateChange(ev)
 	}
 }
 
-// removed notes that processes are gone. One of the same name begins STOPPED.
-func (n *node) removed(which func(process.Namespec) bool) {
+// recordRemoval resets the history of removed processes. A new process with the same name begins in STOPPED.
+func (n *node) recordRemoval(which func(process.Namespec) bool) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	for ns, h := range n.heard {
+	for ns, h := range n.observed {
 		if which(ns) {
 			h.state = process.Stopped
-			h.falls = 0
+			h.unplannedExits = 0
 		}
 	}
 }
 
-func (i *image) changed(ev event.StateChanged) {
+func (i *generation) checkStateChange(ev event.StateChanged) {
 	n := i.node
 	ns := ev.Info.Namespec()
 	now := ev.Info.State
-	n.tell("daemon", "%s is %s", name(ns), now)
+	n.logf("daemon", "%s is %s", name(ns), now)
 	n.mu.Lock()
-	h := n.heard[ns]
+	h := n.observed[ns]
 	if h == nil {
-		h = &heard{state: ev.From}
-		n.heard[ns] = h
+		h = &observedState{state: ev.From}
+		n.observed[ns] = h
 	}
 	last := h.state
 	h.keepFormerNeeds(ev.Spec.Needs)
@@ -90,30 +93,30 @@ func (i *image) changed(ev event.StateChanged) {
 	h.since = time.Now()
 	h.needs = ev.Spec.Needs
 	if last == process.Running {
-		h.served = h.since
+		h.leftRunningAt = h.since
 	}
 	missing, again := "", false
 	switch now {
 	case process.Starting:
-		h.begun = h.since
+		h.startedAt = h.since
 		if last.IsStopped() {
 			h.failures = 0
 		}
 	case process.Backoff:
 		h.failures++
-		h.falls++
+		h.unplannedExits++
 	case process.Exited:
-		h.falls++
+		h.unplannedExits++
 	case process.Stopping:
-		again = n.refreshed(ns, h, ev.Info.Cause)
+		again = n.isRepeatedRestart(ns, h, ev.Info.Cause)
 		if ev.Info.Cause.Kind == caller.ReasonNotAlive || ev.Spec.Overlap == process.OverlapReplace {
-			h.falls++
+			h.unplannedExits++
 		}
 	case process.Running:
 		h.failures = 0
-		missing = n.missing(h)
+		missing = n.unmetDependency(h)
 	}
-	failures, falls := h.failures, h.falls
+	failures, falls := h.failures, h.unplannedExits
 	n.mu.Unlock()
 	if last != ev.From {
 		n.violate("%s is told to go from %s to %s, and was %s", name(ns), ev.From, now, last)
@@ -124,7 +127,7 @@ func (i *image) changed(ev event.StateChanged) {
 	if missing != "" {
 		n.violate("%s was started before %s runs", name(ns), missing)
 	}
-	if now != process.Fatal || i.ends.Load() {
+	if now != process.Fatal || i.isShuttingDown.Load() {
 		return
 	}
 	if limit := ev.Spec.RestartLimit.Count; ev.Info.SpawnErrKind == process.SpawnErrRestartLimit {
@@ -137,7 +140,7 @@ func (i *image) changed(ev event.StateChanged) {
 }
 
 // keepFormerNeeds remembers the dependencies of the last start that are not among the present ones.
-func (h *heard) keepFormerNeeds(present []process.Need) {
+func (h *observedState) keepFormerNeeds(present []process.Need) {
 	for _, need := range h.needs {
 		if slices.Contains(present, need) {
 			continue
@@ -145,28 +148,30 @@ func (h *heard) keepFormerNeeds(present []process.Need) {
 		if h.formerNeeds == nil {
 			h.formerNeeds = map[string]time.Time{}
 		}
-		h.formerNeeds[need.Name] = h.begun
+		h.formerNeeds[need.Name] = h.startedAt
 	}
 }
 
-// signalTime is how long a signal may take. A stop sends two, and until then the process is shown as it was.
+// signalTime is the maximum latency of a signal. A stop sends two signals, and the published state changes only
+// afterwards.
 const signalTime = 100 * time.Microsecond
 
-// missing returns what a process needs that did not run since its start began. The caller holds mu, as for what follows.
-func (n *node) missing(h *heard) string {
+// unmetDependency returns a dependency that has not been RUNNING since the process began to start, or "". The
+// caller must hold mu.
+func (n *node) unmetDependency(h *observedState) string {
 	for _, need := range h.needs {
-		served := func(needed *heard) bool {
-			return needed.state == process.Running || !needed.served.Before(h.begun.Add(-2*signalTime))
+		served := func(needed *observedState) bool {
+			return needed.state == process.Running || !needed.leftRunningAt.Before(h.startedAt.Add(-2*signalTime))
 		}
-		if all := n.named(need); !need.Exited && len(all) > 0 && !slices.ContainsFunc(all, served) {
+		if all := n.observedMatching(need); !need.Exited && len(all) > 0 && !slices.ContainsFunc(all, served) {
 			return need.Name
 		}
 	}
 	return ""
 }
 
-func (n *node) named(need process.Need) (all []*heard) {
-	for ns, h := range n.heard {
+func (n *node) observedMatching(need process.Need) (all []*observedState) {
+	for ns, h := range n.observed {
 		if ns.Group == need.Name {
 			all = append(all, h)
 		}
@@ -174,27 +179,28 @@ func (n *node) named(need process.Need) (all []*heard) {
 	return all
 }
 
-// notice is how long the daemon may take to show what has happened.
-const notice = 3 * time.Second
+// reportDelay is how long the daemon may take to show that a child has started or exited.
+const reportDelay = 3 * time.Second
 
-// soon is how long a user waits who wants to know only that something has begun.
-const soon = 20 * time.Second
+// responseTimeout is how long the daemon may take to respond to a request that does not wait for completion.
+const responseTimeout = 20 * time.Second
 
-// look checks what must hold at every moment: what is shown is true.
-func (n *node) look() {
+// checkInvariants checks the conditions that must always hold: requests get timely responses, and the reported
+// pids match the simulated processes.
+func (n *node) checkInvariants() {
 	synctest.Wait()
 	d := n.current()
 	if d == nil {
 		return
 	}
-	i := d.door.answers()
+	i := d.gate.servingGeneration()
 	if i == nil {
 		return
 	}
 	n.users.mu.Lock()
 	for r := range n.users.waiting {
-		if !r.wait && r.verb != "restart from a page" && time.Since(r.asked) > soon {
-			n.violate("%s has no answer after %v to: %s", r.user, time.Since(r.asked), r)
+		if !r.wait && r.verb != "restart from a page" && time.Since(r.sentAt) > responseTimeout {
+			n.violate("%s has no answer after %v to: %s", r.user, time.Since(r.sentAt), r)
 		}
 	}
 	n.users.mu.Unlock()
@@ -204,31 +210,33 @@ func (n *node) look() {
 		if p.Info.PID == 0 {
 			continue
 		}
-		if ended := min(n.endedFor(p.Info.PID), n.flowing(p.Info.Group)); ended > notice { // with killasgroup, a process lasts as long as its group
+		// With killasgroup, a process counts as alive for as long as its process group is.
+		if ended := min(n.endedFor(p.Info.PID), n.timeSinceLogHang(p.Info.Group)); ended > reportDelay {
 			n.violate("%s is shown %s as %d, which has ended", name(p.Info.Namespec()), p.Info.State, p.Info.PID)
 		}
 	}
 	for _, p := range n.all() {
-		if pid, active := shown[p.of]; active && p.role == "" && !p.begun.IsZero() &&
-			min(time.Since(p.begun), n.flowing(p.of.Group)) > notice && pid != p.pid { // others were left by a daemon that was killed
+		// Only active programs are checked, because other processes are leftovers of a killed daemon.
+		if pid, active := shown[p.namespec]; active && p.role == "" && !p.begun.IsZero() &&
+			min(time.Since(p.begun), n.timeSinceLogHang(p.namespec.Group)) > reportDelay && pid != p.pid {
 			n.violate("%s runs as %d, and the daemon does not show it", p, p.pid)
 		}
 	}
 }
 
-// checkRest checks what must hold when nothing has happened for a while.
-func (n *node) checkRest() {
+// checkSettled checks the conditions that must hold after the node has been idle for a while.
+func (n *node) checkSettled() {
 	n.users.mu.Lock()
 	for r := range n.users.waiting {
 		n.violate("%s has no answer to: %s", r.user, r)
 	}
 	n.users.mu.Unlock()
 	d := n.current()
-	if d == nil || d.door.answers() == nil {
+	if d == nil || d.gate.servingGeneration() == nil {
 		n.violate("the daemon does not answer")
 		return
 	}
-	all := d.door.answers().sup.Processes()
+	all := d.gate.servingGeneration().sup.Processes()
 	for _, p := range all {
 		n.checkState(p.Info, p.Spec)
 		n.checkFresh(p.Info, p.Spec)
@@ -249,7 +257,7 @@ func (n *node) checkRest() {
 	}
 }
 
-// checkNumbers checks that an update has given each program as many processes as the file says.
+// checkNumbers checks that an update has given each program the configured number of processes.
 func (n *node) checkNumbers(all []supervisor.Process) {
 	processes := map[string]int{}
 	for _, p := range all {
@@ -265,15 +273,15 @@ func (n *node) checkNumbers(all []supervisor.Process) {
 	}
 }
 
-// longest is how long a process may be on its way to a lasting state.
-const longest = 2 * time.Minute
+// transitionTimeout is how long a process may take to reach a stable state.
+const transitionTimeout = 2 * time.Minute
 
-// checkState checks that a process is as its configuration and its users want it.
+// checkState checks that the state of a process matches its configuration and the requests of users.
 func (n *node) checkState(info process.Info, spec *process.Spec) {
 	ns, state := info.Namespec(), info.State
 	n.mu.Lock()
 	var since time.Duration
-	if h := n.heard[ns]; h != nil {
+	if h := n.observed[ns]; h != nil {
 		since = time.Since(h.since)
 	}
 	n.mu.Unlock()
@@ -286,22 +294,22 @@ func (n *node) checkState(info process.Info, spec *process.Spec) {
 	}
 	waits := info.Needy
 	switch {
-	case state != process.Running && !state.IsStopped() && !waits && since > longest:
+	case state != process.Running && !state.IsStopped() && !waits && since > transitionTimeout:
 		n.violate("%s is %s for %v", name(ns), state, since)
 	case want == up && spec.Schedule != "":
 		if info.NextRun.IsZero() || time.Until(info.NextRun) > time.Minute {
 			n.violate("%s has no next run", name(ns))
 		}
 	case want == up && state == process.Stopped && spec.AliveAction != process.AliveStop,
-		want == up && state == process.Exited && spec.Restarts(info.ExitStatus) && since > longest:
+		want == up && state == process.Exited && spec.Restarts(info.ExitStatus) && since > transitionTimeout:
 		n.violate("%s is %s, and was to be up", name(ns), state)
 	case want == down && (!state.IsStopped() || !info.NextRun.IsZero()) && !n.neededSince(ns.Group, asked):
 		n.violate("%s is %s, and was to be down", name(ns), state)
 	}
 }
 
-// needed reports whether another program of the configuration needs one.
-func (n *node) needed(name string) bool {
+// isDependency reports whether any configured program depends on the named program.
+func (n *node) isDependency(name string) bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return slices.ContainsFunc(n.file, func(p program) bool {
@@ -309,15 +317,16 @@ func (n *node) needed(name string) bool {
 	})
 }
 
-// neededSince reports whether a program has been started since then that needs this one.
+// neededSince reports whether a direct or indirect dependent of the named program has started after the given
+// time.
 func (n *node) neededSince(name string, then time.Time) bool {
 	n.mu.Lock()
 	var users []string
 	begun := false
-	for ns, h := range n.heard {
+	for ns, h := range n.observed {
 		if slices.ContainsFunc(h.needs, func(need process.Need) bool { return need.Name == name }) {
 			users = append(users, ns.Group)
-			begun = begun || h.begun.After(then)
+			begun = begun || h.startedAt.After(then)
 		}
 		if at, wasNeeded := h.formerNeeds[name]; wasNeeded {
 			users = append(users, ns.Group)
@@ -328,19 +337,20 @@ func (n *node) neededSince(name string, then time.Time) bool {
 	return begun || slices.ContainsFunc(users, func(user string) bool { return n.neededSince(user, then) })
 }
 
-// checkOwner checks that a process is there for a reason.
+// checkOwner checks that a live process has not leaked: hooks end, removed programs stop, and killasgroup
+// leaves no helpers.
 func (n *node) checkOwner(p *proc) {
 	switch age := time.Since(p.born); {
-	case p.role != "" && p.role != "helper" && age > longest:
+	case p.role != "" && p.role != "helper" && age > transitionTimeout:
 		n.violate("%s (%d) runs for %v", p, p.pid, age)
-	case p.role == "" && !slices.Contains(n.configured(), p.of.Group):
+	case p.role == "" && !slices.Contains(n.configured(), p.namespec.Group):
 		n.violate("%s (%d) runs, and is not configured", p, p.pid)
-	case p.role == "helper" && p.leader.whole:
+	case p.role == "helper" && p.leader.killAsGroup:
 		n.mu.Lock()
-		left := p.leader.ended && time.Since(p.leader.died) > longest
-		told := p.leader.told
+		left := p.leader.ended && time.Since(p.leader.died) > transitionTimeout
+		told := p.leader.gotStopSignal
 		n.mu.Unlock()
-		if left && (told || n.running(p.of) != nil) {
+		if left && (told || n.running(p.namespec) != nil) {
 			n.violate("%s (%d) is left by the stop of its program, which has killasgroup", p, p.pid)
 		}
 	}

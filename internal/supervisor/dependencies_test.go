@@ -15,13 +15,13 @@ import (
 
 func ns(name string) process.Namespec { return process.ParseNamespec(name) }
 
-// traced returns the section of a program that notes its life in the file trace.
+// traced returns the section of a program that records its starts and stops in the file "trace".
 func traced(name, pause, more string) string {
 	return fmt.Sprintf("[program:%s]\ncommand=PLAY trace DIR/trace %s %s\nstartsecs=0\nautostart=false\n%s\n", name,
 		name, pause, more)
 }
 
-// notes returns what the traced programs have written so far, when there are that many lines.
+// notes waits until the trace file has at least count lines, and returns them.
 func notes(t *testing.T, s *supervisortest.Supervisor, count int) []string {
 	t.Helper()
 	var lines []string
@@ -36,7 +36,7 @@ func notes(t *testing.T, s *supervisortest.Supervisor, count int) []string {
 	return lines
 }
 
-// waits waits until the description of a process that waits for others is this one.
+// waits blocks until the named process is waiting for dependencies with the given description.
 func waits(t *testing.T, s *supervisortest.Supervisor, name, text string) {
 	t.Helper()
 	supervisortest.Until(t, name+" waits for "+text, func() bool {
@@ -65,7 +65,7 @@ depends_on=db
 	s.Wait("web", process.Running)
 }
 
-// Processes that wait can be taken away, as those that are stopped.
+// TestFewerThatWait checks that processes that wait for a dependency can be removed like stopped processes.
 func TestFewerThatWait(t *testing.T) {
 	s := supervisortest.New(t, `[program:db]
 command=PLAY idle
@@ -86,7 +86,8 @@ depends_on=db
 	}
 }
 
-// Who waits for a group that is removed waits until it is there again; a caller is told.
+// TestRemovedWhileOthersWait checks that a process keeps waiting for a removed dependency until it is added
+// again, and that the caller gets an error.
 func TestRemovedWhileOthersWait(t *testing.T) {
 	s := supervisortest.New(t, `[program:db]
 command=PLAY idle
@@ -123,7 +124,8 @@ depends_on=db
 	s.Wait("web", process.Running)
 }
 
-// A dependent that does not obey its signal holds the stop of what it needs until it ends by itself.
+// TestStopIsHeld checks that a dependent that ignores its stop signal delays the stop of its dependency until
+// it exits.
 func TestStopIsHeld(t *testing.T) {
 	s := supervisortest.New(t, traced("db", "0s", "")+`[program:web]
 command=/bin/sh -c "trap '' TERM; touch DIR/deaf; while ! test -e DIR/end; do sleep 0.02; done; exit 3"
@@ -154,7 +156,8 @@ depends_on=db
 	}
 }
 
-// Programs that end at once must neither come back before their turn nor leave a stop held for ever.
+// Dependents that exit immediately must neither restart too early nor leave the stop of their dependency
+// delayed forever.
 func TestRestartWithThreeLevels(t *testing.T) {
 	s := supervisortest.New(t, traced("db", "-", "")+traced("api", "-", "restart_with=db")+
 		traced("web", "-", "restart_with=api")+
@@ -185,7 +188,8 @@ func TestRestartWithThreeLevels(t *testing.T) {
 		}
 		s.Wait("web", process.Running)
 		got := notes(t, s, len(turn))
-		slices.SortStableFunc(got[6:], func(a, b string) int { return slices.Index(turn, a) - slices.Index(turn, b) }) // startsecs=0: they start at the same time
+		// With startsecs=0 the programs start at the same time, so the order of their start lines is arbitrary.
+		slices.SortStableFunc(got[6:], func(a, b string) int { return slices.Index(turn, a) - slices.Index(turn, b) })
 		if !slices.Equal(got, turn) {
 			t.Fatalf("round %d: %q, want %q", round, got, turn)
 		}
@@ -193,7 +197,7 @@ func TestRestartWithThreeLevels(t *testing.T) {
 	s.Wait("cron", process.Running)
 }
 
-// A thousand programs that need one start after it, all of them, and stop before it.
+// TestThousandNeedOne checks that a thousand dependents all start after their dependency and stop before it.
 func TestThousandNeedOne(t *testing.T) {
 	const many = 1000
 	s := supervisortest.New(t, fmt.Sprintf(`[program:db]

@@ -10,7 +10,7 @@ import (
 	"github.com/supvisors/supvisors/internal/process/needs"
 )
 
-// elsewhere is a cluster in which another node has shop:pay alone.
+// elsewhere is a fake cluster in which the process shop:pay exists only on another node.
 type elsewhere struct{ pay atomic.Int64 }
 
 func (e *elsewhere) status() needs.Status          { return needs.Status{State: process.State(e.pay.Load())} }
@@ -27,10 +27,10 @@ func (e *elsewhere) Add(missing *needs.Missing, need process.Need) bool {
 	return true
 }
 
-// A group counts with the processes that it has on other nodes, also if this one has some.
+// TestGroupOnSeveralNodes checks that a dependency on a group covers both its local and its remote processes.
 func TestGroupOnSeveralNodes(t *testing.T) {
-	needing := func(name string, along bool) func(*process.Spec) {
-		return func(s *process.Spec) { s.Needs = []process.Need{{Name: name, Along: along}} }
+	needing := func(name string, restartWith bool) func(*process.Spec) {
+		return func(s *process.Spec) { s.Needs = []process.Need{{Name: name, Along: restartWith}} }
 	}
 	cfg := &config.Config{Groups: []config.Group{
 		groupOf("shop", 999, member1("cart", "run")),

@@ -14,7 +14,7 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// keeper is the memory of a test.
+// keeper is an in-memory DesiredStore that counts its saves.
 type keeper struct {
 	Wishes
 	saved int
@@ -27,7 +27,7 @@ func (k *keeper) Save(w Wishes) {
 	k.saved++
 }
 
-// TestWishes does something to one daemon, and looks at what the next one starts.
+// TestWishes sends requests to one daemon, and checks which processes the next daemon starts.
 func TestWishes(t *testing.T) {
 	pool := func(n string) string {
 		return section("pool", "run", "process_name=%(process_num)s", "numprocs="+n, "startsecs=0")
@@ -37,8 +37,8 @@ func TestWishes(t *testing.T) {
 	cases := []struct {
 		name  string
 		do    func(context.Context, *world) error
-		then  string // programs of the next one, "" for the same
-		want  string // states of the next one
+		then  string // then is the next daemon's configuration, or "" for the same.
+		want  string // want is the process states in the next daemon.
 		saved int
 	}{
 		{"nothing", func(context.Context, *world) error { return nil }, "", "off STOPPED, on RUNNING, pool:0 RUNNING",
@@ -141,7 +141,8 @@ func TestWishes(t *testing.T) {
 	}
 }
 
-// TestWishedArguments: a process that was started with arguments gets them again.
+// TestWishedArguments checks that a process started with extra arguments gets them again after a daemon
+// restart.
 func TestWishedArguments(t *testing.T) {
 	memory := &keeper{}
 	for _, started := range []bool{false, true} {
@@ -160,7 +161,8 @@ func TestWishedArguments(t *testing.T) {
 	}
 }
 
-// TestWishForARemovedProcess: a request that takes its time does not count for a process that has got the name meanwhile.
+// TestWishForARemovedProcess checks that a slow request does not affect the desired state of a new process with
+// the same name.
 func TestWishForARemovedProcess(t *testing.T) {
 	wishes := &keeper{}
 	remember := func(d *Deps) { d.Wishes, d.Jobs = wishes, &jobKeeper{} }
@@ -172,7 +174,7 @@ func TestWishForARemovedProcess(t *testing.T) {
 			for _, change := range []func() error{
 				func() error { return errors.Join(w.RemoveGroup(ctx, "a"), w.AddGroup(ctx, "a")) },
 				func() error {
-					w.loaded.Store(load(&config.Config{Groups: []config.Group{groupOf("a", 999,
+					w.loaded.Store(newLoadedConfig(&config.Config{Groups: []config.Group{groupOf("a", 999,
 						job("a", "exit 0 2", "@every 5s").Specs[0], member1("b", "run"))}}))
 					return w.UpdateGroup(ctx, "a", func() {})
 				},
@@ -180,7 +182,7 @@ func TestWishForARemovedProcess(t *testing.T) {
 				if err := change(); err != nil {
 					t.Fatal(err)
 				}
-				w.wishRun(ctx, false, m)
+				w.recordDesiredRun(ctx, false, m)
 				if m, _ = w.current.Load().find(ns("a")); m.Info().NextRun.IsZero() || w.jobs.get("a").Stopped ||
 					len(wishes.Processes) > 0 {
 					t.Errorf("next run %v, %v, wishes %v", m.Info().NextRun, w.jobs.get("a"), wishes.Processes)

@@ -1,0 +1,406 @@
+package supervisor
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/caller"
+	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/process/needs"
+)
+
+// depGraph is the dependency graph of the processes in one groupSet. Its nodes are indexes into procs.
+type depGraph struct {
+	*needs.Graph
+	procs []*proc
+	index map[*proc]int
+}
+
+func newDepGraph(procs []*proc) *depGraph {
+	specs := make([]*process.Spec, len(procs))
+	index := make(map[*proc]int, len(procs))
+	for i, m := range procs {
+		specs[i], index[m] = m.spec, i
+	}
+	return &depGraph{Graph: needs.New(specs), procs: procs, index: index}
+}
+
+// status returns the state of process i on this node, in the form that dependency checks use.
+func (p *depGraph) status(i int) needs.Status {
+	m := p.procs[i]
+	info := m.Info()
+	return needs.Status{
+		State:    info.State,
+		Expected: info.Expected,
+		Returns:  info.ComesBack(m.spec),
+		Culprit:  info.Culprit,
+	}
+}
+
+// RemoteStates provides the cluster's view of processes, for dependencies that run on other nodes.
+type Elsewhere interface {
+	// Status returns the cluster-wide state of a process, or false if no other node has the process.
+	Status(process.Namespec) (needs.Status, bool)
+	// Add records which of the remote processes that match a dependency are not ready. It returns false if no
+	// remote process matches.
+	Add(*needs.Missing, process.Need) bool
+	// Managed reports whether only the cluster's Master may start the processes of a group.
+	Managed(group string) bool
+	// Sequence returns the position of a process in the start sequence of its group, or 0 if it has none.
+	Sequence(process.Namespec) int
+}
+
+// statuses returns a function that looks up the state of a process. For a process that is stopped on this node,
+// the function prefers the cluster-wide state.
+func (s *Supervisor) statuses(p *depGraph) needs.Look {
+	if s.deps.Elsewhere == nil {
+		return p.status
+	}
+	return func(i int) needs.Status {
+		own := p.status(i)
+		if own.State.IsStopped() {
+			if remote, known := s.deps.Elsewhere.Status(p.procs[i].namespec()); known {
+				return remote
+			}
+		}
+		return own
+	}
+}
+
+// DependenciesSeen returns a channel that is closed when the first process with a dependency becomes active.
+func (s *Supervisor) HasNeeds() <-chan struct{} { return s.dependenciesSeen }
+
+// CheckNeeds makes all processes with dependencies check them again, for example after the cluster has changed.
+// Waiting processes may then start. A running process is restarted if a restart_with dependency on another node
+// is down.
+func (s *Supervisor) CheckNeeds() {
+	for _, g := range s.current.Load().added() {
+		for _, m := range g.procs {
+			if len(m.spec.Needs) == 0 {
+				continue
+			}
+			m.CheckNeeds()
+			if s.deps.Elsewhere != nil && m.Info().State == process.Running {
+				if missing := s.missingDependencies(m, true); missing.String() != "" {
+					m.restartWithDependency(restartWithKind(missing.HasEnded), "it needs "+missing.String())
+				}
+			}
+		}
+	}
+}
+
+// currentGraph returns the dependency graph of the active groups, or nil if no process has ever had a
+// dependency.
+func (s *Supervisor) currentGraph() *depGraph {
+	if !s.hasDependencies() {
+		return nil
+	}
+	return s.current.Load().graph()
+}
+
+func (s *Supervisor) hasDependencies() bool {
+	select {
+	case <-s.dependenciesSeen:
+		return true
+	default:
+		return false
+	}
+}
+
+// findInGraph returns the dependency graph and the index of m in it. active is false if there is no graph or m
+// is not in it.
+func (s *Supervisor) findInGraph(m *proc) (p *depGraph, i int, active bool) {
+	p = s.currentGraph()
+	if p != nil {
+		i, active = p.index[m]
+	}
+	return p, i, active
+}
+
+// checkNeeds returns the dependencies that m is waiting for. The actor of m calls it, so it reads only the
+// published state of other processes and never blocks.
+func (s *Supervisor) checkNeeds(m *proc) process.NeedsChecked {
+	missing := s.missingDependencies(m, false)
+	return process.NeedsChecked{Missing: missing.String(), Culprit: missing.Culprit, Names: missing.Names()}
+}
+
+// missingDependencies returns the unmet dependencies of m. If restartWith is true, it considers only the
+// restart_with dependencies that are not running on this node.
+func (s *Supervisor) missingDependencies(m *proc, restartWith bool) (missing needs.Missing) {
+	p, i, active := s.findInGraph(m)
+	if !active {
+		return missing
+	}
+	statusOf := s.statuses(p)
+	for _, e := range p.Needs(i) {
+		if !restartWith || e.Along && p.status(e.To).State.IsStopped() {
+			missing.Add(p.Name(e.To), e.Exited, statusOf(e.To))
+		}
+	}
+	for _, need := range m.spec.Needs {
+		if restartWith && !need.Along {
+			continue
+		}
+		// The program or group that a dependency names may also have processes on other nodes.
+		known := s.deps.Elsewhere != nil && s.deps.Elsewhere.Add(&missing, need)
+		if !known && slices.Contains(p.Unknown[i], need) {
+			missing.AddUnknown(need)
+		}
+	}
+	return missing
+}
+
+// findFlappingDependency returns the name of a direct or indirect dependency of m that keeps restarting, or ""
+// if there is none.
+func (s *Supervisor) findFlappingDependency(m *proc) string {
+	p, i, active := s.findInGraph(m)
+	if !active {
+		return ""
+	}
+	seen := map[int]bool{i: true}
+	for open := []int{i}; len(open) > 0; open = open[1:] {
+		for _, e := range p.Needs(open[0]) {
+			info := p.procs[e.To].Info()
+			if info.Flapping(time.Now()) {
+				return p.Name(e.To)
+			}
+			if info.WaitKind == process.WaitForDependencies && !seen[e.To] {
+				seen[e.To] = true
+				open = append(open, e.To)
+			}
+		}
+	}
+	return ""
+}
+
+// handleInfoChange is called after an actor has published a new Info. It makes dependents check their
+// dependencies again, applies restart_with, and continues stops that were waiting for this process.
+func (s *Supervisor) handleInfoChange(m *proc, before, now process.Info) {
+	// If the state has changed too, the state change event already carries the new values.
+	replanned := (before.NextRun != now.NextRun || before.Again != now.Again || before.Leased != now.Leased) &&
+		before.State == now.State
+	waitChanged := before.Waiting != now.Waiting || before.Needy != now.Needy || before.Culprit != now.Culprit
+	// An outdated state would overwrite the newer state that the cluster has already received, such as FATAL
+	// after BACKOFF.
+	if s.deps.Waits != nil && (waitChanged || replanned) && !m.IsOutdated(now) {
+		s.deps.Waits(now, m.spec)
+	}
+	if m.spec.CatchUp && firstOpenRun(before) != firstOpenRun(now) {
+		s.jobs.recordNextRun(s.work, m.spec, firstOpenRun(now))
+	}
+	p, i, active := s.findInGraph(m)
+	if !active {
+		return
+	}
+	for _, e := range p.Users(i) {
+		if e.Along && isServing(before) && !isServing(now) {
+			p.procs[e.To].restartWithDependency(restartWithKind(isDownWithoutRequest(now)),
+				p.Name(i)+" is "+now.State.String())
+		}
+		p.procs[e.To].CheckNeeds()
+	}
+	if isStopping(before) && !isStopping(now) {
+		for _, e := range p.Needs(i) {
+			p.releaseStop(e.To)
+		}
+	}
+}
+
+// restartWithDependency restarts m because a restart_with dependency went down. For a job, it only stops the
+// current run; the next run follows the schedule.
+func (m *proc) restartWithDependency(kind caller.ReasonKind, reason string) {
+	if m.spec.RunsOnSchedule() {
+		m.StopRunSoon(reason)
+	} else {
+		m.RestartSoon(kind, reason)
+	}
+}
+
+// restartWithKind returns the reason kind for a restart_with restart. It counts as an automatic restart unless
+// a request stopped the dependency.
+func restartWithKind(isAutomatic bool) caller.ReasonKind {
+	if isAutomatic {
+		return caller.ReasonRestart
+	}
+	return caller.ReasonOther
+}
+
+// isDownWithoutRequest reports whether a process left RUNNING because it exited or because the daemon decided
+// to stop it.
+func isDownWithoutRequest(info process.Info) bool {
+	kind := info.Cause.Kind
+	return info.State == process.Exited || kind == caller.ReasonNotAlive || kind.IsAutomaticRestart()
+}
+
+// isServing reports whether dependents can rely on a process: it is RUNNING, or its stop is delayed until they
+// have stopped.
+func isServing(info process.Info) bool {
+	return info.State == process.Running || info.State == process.Stopping && info.Needy
+}
+
+// isStopping reports whether a process is STOPPING and its child is still alive.
+func isStopping(info process.Info) bool { return info.State == process.Stopping && info.PID != 0 }
+
+// hasStoppingDependent reports whether any process that depends on process i is still stopping.
+func (p *depGraph) hasStoppingDependent(i int) bool {
+	return slices.ContainsFunc(p.Users(i), func(e needs.Edge) bool { return isStopping(p.procs[e.To].Info()) })
+}
+
+// releaseStop continues the delayed stop of process i once none of its dependents is stopping.
+func (p *depGraph) releaseStop(i int) {
+	if info := p.procs[i].Info(); info.Needy && info.State == process.Stopping && !p.hasStoppingDependent(i) {
+		p.procs[i].UsersStopped()
+	}
+}
+
+// replaceGroups publishes a new set of groups. Because dependencies may have been added or removed, it makes
+// waiting processes check them again.
+func (s *Supervisor) replaceGroups(set *groupSet) {
+	close(s.current.Swap(set).outdated)
+	if p := s.currentGraph(); p != nil {
+		for i := range p.procs {
+			p.releaseStop(i)
+		}
+		s.CheckNeeds()
+	}
+}
+
+// startDependencies starts the dependencies of m that are not running, except those that an update is replacing
+// or that the Master manages.
+func (s *Supervisor) startDependencies(ctx context.Context, m *proc) {
+	p, i, active := s.findInGraph(m)
+	if !active {
+		return
+	}
+	for _, needed := range p.ToStart(i, s.statuses(p)) {
+		n := p.procs[needed]
+		if n.retiring.Load() > 0 {
+			continue
+		}
+		if s.deps.Elsewhere == nil || !s.deps.Elsewhere.Managed(n.spec.Group) {
+			_ = n.StartNeeded(ctx) // An error means that the dependency is disabled or on hold.
+		}
+	}
+}
+
+// stopOne stops a process. Its stop signal is delayed until two kinds of dependents have stopped: those with
+// restart_with, which stopOne restarts, and those that are already stopping. Each stop in the chain waits for
+// its own dependents, so that no process restarts too early.
+func (s *Supervisor) stopOne(ctx context.Context, m *proc) error {
+	return s.stopWithDependents(ctx, m, func(hold bool) error { return m.Stop(ctx, hold) })
+}
+
+// stopWithDependents is like stopOne, but calls stop to stop the process itself. The argument hold says whether
+// the stop has to wait for dependents.
+func (s *Supervisor) stopWithDependents(ctx context.Context, m *proc, stop func(hold bool) error) error {
+	p, i, active := s.findInGraph(m)
+	if !active {
+		return stop(false)
+	}
+	restartWith := p.restartWithClosure(i)
+	if err := stop(p.mustWaitForDependents(i)); err != nil {
+		return err
+	}
+	for _, user := range slices.Backward(restartWith) {
+		if u := p.procs[user]; u.spec.RunsOnSchedule() {
+			// An error means that the run has just ended.
+			_ = u.StopRun(ctx, p.Name(i)+" is being stopped", p.mustWaitForDependents(user))
+		} else if u.Info().PID != 0 {
+			// An error means that the process has just exited.
+			_ = u.Restart(ctx, p.Name(i)+" is being stopped", p.mustWaitForDependents(user))
+		}
+	}
+	// The dependents may have exited before the stops that wait for them were registered.
+	for _, held := range append(restartWith, i) {
+		p.releaseStop(held)
+	}
+	return nil
+}
+
+// mustWaitForDependents reports whether the stop of process i has to wait, because a dependent is stopping or
+// will be stopped by restart_with.
+func (p *depGraph) mustWaitForDependents(i int) bool {
+	return p.hasStoppingDependent(i) || slices.ContainsFunc(p.Users(i), func(e needs.Edge) bool {
+		return e.Along && p.procs[e.To].Info().PID != 0
+	})
+}
+
+// restartWithClosure returns the processes that restart_with restarts, directly or indirectly, when process i
+// stops. Each process comes after its own dependents.
+func (p *depGraph) restartWithClosure(i int) (list []int) {
+	seen := map[int]bool{i: true}
+	var visit func(int)
+	visit = func(i int) {
+		for _, e := range p.Users(i) {
+			if e.Along && !seen[e.To] {
+				seen[e.To] = true
+				visit(e.To)
+				list = append(list, e.To)
+			}
+		}
+	}
+	visit(i)
+	return list
+}
+
+// dependentsFirst sorts list so that each process comes before its dependencies. It otherwise keeps the order.
+func (s *Supervisor) dependentsFirst(list []*proc) []*proc {
+	return s.sortByEdges(list, (*needs.Graph).Users)
+}
+
+// dependenciesFirst sorts list so that each process comes after its dependencies. It otherwise keeps the order.
+func (s *Supervisor) dependenciesFirst(list []*proc) []*proc {
+	return s.sortByEdges(list, (*needs.Graph).Needs)
+}
+
+// sortByEdges sorts list topologically, so that each process comes after the processes that its edges lead to.
+func (s *Supervisor) sortByEdges(list []*proc, edges func(*needs.Graph, int) []needs.Edge) []*proc {
+	p := s.currentGraph()
+	if p == nil {
+		return list
+	}
+	wanted := make(map[*proc]bool, len(list))
+	for _, m := range list {
+		wanted[m] = true
+	}
+	sorted := make([]*proc, 0, len(list))
+	var visit func(*proc)
+	visit = func(m *proc) {
+		if !wanted[m] {
+			return
+		}
+		wanted[m] = false
+		if i, active := p.index[m]; active {
+			for _, e := range edges(p.Graph, i) {
+				visit(p.procs[e.To])
+			}
+		}
+		sorted = append(sorted, m)
+	}
+	for _, m := range list {
+		visit(m)
+	}
+	return sorted
+}
+
+// withDependents returns the processes in list together with all processes that depend on them.
+func (s *Supervisor) withDependents(list []*proc) []*proc {
+	p := s.currentGraph()
+	if p == nil {
+		return list
+	}
+	var known []int
+	var all []*proc
+	for _, m := range list {
+		if i, active := p.index[m]; active {
+			known = append(known, i)
+		} else {
+			all = append(all, m)
+		}
+	}
+	for _, i := range p.WithUsers(known) {
+		all = append(all, p.procs[i])
+	}
+	return all
+}

@@ -1,0 +1,253 @@
+package supervisor
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/supervisor/child"
+)
+
+// DesiredState records the latest requests of users. With restore_state, the daemon applies it at every start.
+type Wishes struct {
+	Processes map[string]Wish     `json:"processes"` // Processes is keyed by namespec.
+	Numprocs  map[string]Numprocs `json:"numprocs"`  // Numprocs is keyed by program name.
+}
+
+// DesiredProcess records whether a user last started or stopped a process.
+type Wish struct {
+	Run  bool   `json:"run"`
+	Args string `json:"args,omitempty"` // Args is appended to the command line.
+}
+
+// Numprocs is the number of processes that a user requested for a program. The request applies only while the
+// configuration still specifies the number in Configured.
+type Numprocs struct {
+	Wanted     int `json:"wanted"`
+	Configured int `json:"configured"`
+}
+
+// DesiredStore persists the DesiredState across daemon restarts.
+type Memory interface {
+	Load() Wishes
+	Save(Wishes)
+}
+
+// desiredStore holds the current DesiredState and its persistent store. mu guards current and serializes the
+// saves.
+type desiredStore struct {
+	store   Memory
+	mu      lock
+	current Wishes
+}
+
+func loadDesired(memory Memory) *desiredStore {
+	if memory == nil {
+		return nil
+	}
+	w := &desiredStore{store: memory, mu: newLock(), current: memory.Load()}
+	if w.current.Processes == nil {
+		w.current.Processes = map[string]Wish{}
+	}
+	if w.current.Numprocs == nil {
+		w.current.Numprocs = map[string]Numprocs{}
+	}
+	return w
+}
+
+// updateDesired applies change to a copy of the desired state, and saves the result if it differs. It does
+// nothing without restore_state.
+func (s *Supervisor) updateDesired(change func(*Wishes)) {
+	w := s.desired
+	if w == nil {
+		return
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	next := Wishes{Processes: maps.Clone(w.current.Processes), Numprocs: maps.Clone(w.current.Numprocs)}
+	change(&next)
+	if maps.Equal(next.Processes, w.current.Processes) && maps.Equal(next.Numprocs, w.current.Numprocs) {
+		return
+	}
+	w.current = next
+	w.store.Save(next)
+}
+
+// ForCluster returns a context that marks requests as coming from the cluster. Such requests are not recorded
+// as desired state, because the cluster decides again after a restart.
+func ForCluster(ctx context.Context) context.Context {
+	return child.ForCluster(ctx)
+}
+
+// withDesiredState wraps a start or stop operation, so that an accepted request is recorded as the desired
+// state of the process.
+func (s *Supervisor) withDesiredState(run bool, op operation) operation {
+	return func(ctx context.Context, m *proc) (waitFunc, error) {
+		finish, err := op(ctx, m)
+		if !isRejected(err) {
+			s.recordDesiredRun(ctx, run, m)
+		}
+		return finish, err
+	}
+}
+
+// isRejected reports whether err means that a start or stop request was not accepted. A request counts as
+// accepted if the process was already in the requested state, or if only the spawn failed, which is retried.
+func isRejected(err error) bool {
+	var failed *child.SpawnError
+	return err != nil && !errors.Is(err, process.ErrAlreadyStarted) && !errors.Is(err, process.ErrNotRunning) &&
+		!errors.As(err, &failed)
+}
+
+// recordDesiredRun records whether the processes in list should run. For a request from the cluster, it clears
+// their desired state instead.
+func (s *Supervisor) recordDesiredRun(ctx context.Context, run bool, list ...*proc) {
+	// The stop of a restart counts as "run", because a start follows, possibly after an in-place upgrade.
+	run = run || pendingRestart(ctx) != nil
+	for _, m := range list {
+		m.stopRequested.Store(!run)
+	}
+	if child.IsForCluster(ctx) {
+		s.forgetDesired(list...)
+		return
+	}
+	s.jobs.setStopped(!run, list...)
+	s.updateDesired(func(w *Wishes) {
+		for _, m := range list {
+			if !m.isRemoved.Load() {
+				w.Processes[m.namespec().String()] = Wish{Run: run, Args: m.Info().ExtraArgs}
+			}
+		}
+	})
+}
+
+// recordDesiredNumprocs records the requested number of processes of a program. before is the configuration
+// from before the request.
+func (s *Supervisor) recordDesiredNumprocs(program string, n int, before *config.Config) {
+	s.updateDesired(func(w *Wishes) {
+		desired, known := w.Numprocs[program]
+		if !known {
+			desired.Configured = countProcesses(before, program)
+		}
+		desired.Wanted = n
+		w.Numprocs[program] = desired
+	})
+}
+
+// markRemoved deletes the desired state of processes that are being removed. It also keeps requests that are
+// still in progress from affecting new processes with the same names.
+func (s *Supervisor) markRemoved(list ...*proc) {
+	for _, m := range list {
+		m.isRemoved.Store(true)
+	}
+	s.forgetDesired(list...)
+}
+
+// forgetDesired deletes the desired state of the processes in list, so that the configuration decides again
+// whether they run.
+func (s *Supervisor) forgetDesired(list ...*proc) {
+	s.jobs.clearStops(list...)
+	s.updateDesired(func(w *Wishes) {
+		for _, m := range list {
+			delete(w.Processes, m.namespec().String())
+		}
+	})
+}
+
+// forgetNumprocs deletes the requested process count of each program that is not active any more, or to which
+// an update has just given a different count. now holds the specs of the updated group.
+func (s *Supervisor) forgetNumprocs(now []*process.Spec) {
+	s.updateDesired(func(w *Wishes) {
+		if len(w.Numprocs) == 0 {
+			return
+		}
+		active, number := s.Programs(), map[string]int{}
+		for _, spec := range now {
+			number[spec.Program]++
+		}
+		maps.DeleteFunc(w.Numprocs, func(program string, desired Numprocs) bool {
+			n, given := number[program]
+			return given && n != desired.Wanted || !given && !slices.Contains(active, program)
+		})
+	})
+}
+
+// forgetRemoved deletes the desired state and job state of processes that are not configured any more, so that
+// a future process with the same name does not inherit them.
+func (s *Supervisor) forgetRemoved() {
+	active := s.current.Load()
+	gone := func(name string) bool {
+		_, err := active.find(process.ParseNamespec(name))
+		return err != nil
+	}
+	s.jobs.drop(gone)
+	s.updateDesired(func(w *Wishes) {
+		maps.DeleteFunc(w.Processes, func(name string, _ Wish) bool { return gone(name) })
+	})
+}
+
+// lookupDesired returns the desired state of a process, and whether any is recorded.
+func (s *Supervisor) lookupDesired(spec *process.Spec) (Wish, bool) {
+	w := s.desired
+	if w == nil {
+		return Wish{}, false
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	desired, isRecorded := w.current.Processes[spec.Namespec().String()]
+	return desired, isRecorded
+}
+
+// startsWithDaemon reports whether a process is started when the daemon starts.
+func (s *Supervisor) startsWithDaemon(spec *process.Spec) bool {
+	// For a job, a recorded start applies only to its schedule, so autostart decides about an immediate run.
+	if desired, isRecorded := s.lookupDesired(spec); isRecorded && (!desired.Run || spec.Schedule == "") {
+		return desired.Run
+	}
+	return spec.Autostart
+}
+
+// withDesiredNumprocs returns cfg with the process counts that users have requested. It drops requests that are
+// outdated or cannot be applied.
+func (s *Supervisor) withDesiredNumprocs(cfg *config.Config) *config.Config {
+	if s.desired == nil {
+		return cfg
+	}
+	for program, n := range s.desired.current.Numprocs {
+		if countProcesses(cfg, program) == n.Configured {
+			changed, err := cfg.WithNumprocs(program, n.Wanted)
+			if err == nil {
+				cfg = changed
+				continue
+			}
+			s.deps.Log.Warn(fmt.Sprintf("restore_state: %s does not get %d processes", program, n.Wanted), "error", err)
+		}
+		s.updateDesired(func(w *Wishes) { delete(w.Numprocs, program) })
+	}
+	return cfg
+}
+
+// countProcesses returns the number of processes that cfg defines for a program.
+func countProcesses(cfg *config.Config, program string) (n int) {
+	for _, g := range cfg.Groups {
+		for _, spec := range g.Specs {
+			if spec.Program == program {
+				n++
+			}
+		}
+	}
+	return n
+}
+
+// restoreArgs restores the extra arguments with which users last started the processes.
+func (s *Supervisor) restoreArgs(ctx context.Context, list []*proc) {
+	for _, m := range list {
+		if desired, _ := s.lookupDesired(m.spec); desired.Args != "" {
+			_ = m.SetExtraArgs(ctx, desired.Args) // The call cannot fail while the process is active.
+		}
+	}
+}

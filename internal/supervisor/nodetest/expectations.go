@@ -1,0 +1,226 @@
+package nodetest
+
+import (
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/supervisor"
+)
+
+// want is the state in which users expect a process to be.
+type want int
+
+const (
+	configured want = iota // No user request overrides the configuration.
+	up
+	down
+	either // The state is unpredictable, because requests overlapped or got no response.
+	before // The request had no effect, so the previous expectation stays.
+)
+
+func (w want) String() string {
+	return [...]string{"as configured", "up", "down", "either", "as before"}[w]
+}
+
+// users tracks the requests of the simulated users and the states that they expect.
+type users struct {
+	mu           sync.Mutex
+	expectations map[process.Namespec]*expectation
+	waiting      map[*request]bool // waiting holds the requests that have no response yet.
+
+	// edited holds the programs whose section has changed since the daemon read it.
+	edited map[string]bool
+	// renumbered holds the programs whose process count may differ from the configuration file. Each value is
+	// the changes counter at the time of the request.
+	renumbered map[string]int
+	// changes counts the edits of the file and the numprocs requests.
+	changes int
+	// updated is the value of changes that the last successful update covered.
+	updated int
+}
+
+type expectation struct {
+	want
+	since      time.Time // since is the time of the request that set want.
+	inFlight   int       // inFlight counts the unfinished requests for the process.
+	overlapped bool      // overlapped is true if the unfinished requests ran concurrently.
+}
+
+// expectationFor returns the expectation for a process, and creates it if needed. The caller must hold mu.
+func (u *users) expectationFor(ns process.Namespec) *expectation {
+	if u.expectations[ns] == nil {
+		u.expectations[ns] = &expectation{}
+	}
+	return u.expectations[ns]
+}
+
+// wanted returns the expected state of a process and the time of the request that caused it.
+func (u *users) wanted(ns process.Namespec) (want, time.Time) {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	return u.expectationFor(ns).want, u.expectationFor(ns).since
+}
+
+// renumber records that a program's process count may differ from the configuration file.
+func (u *users) renumber(program string) {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	u.changes++
+	u.renumbered[program] = u.changes
+}
+
+// restoreNumber records that an update has reset a program to its configured process count. changes is the
+// change counter at the start of the update. A later numprocs request may have overtaken the update, so it
+// stays recorded.
+func (u *users) restoreNumber(program string, changes int) {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	if u.renumbered[program] <= changes {
+		delete(u.renumbered, program)
+	}
+}
+
+// changed returns the current change counter, which an update that starts at this moment will cover.
+func (u *users) changed() int {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	return u.changes
+}
+
+// upToDate reports whether an update has succeeded since the last change.
+func (u *users) upToDate() bool {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	return u.updated == u.changes
+}
+
+// members returns the processes of a group that have an expectation, after creating one for each active
+// process.
+func (u *users) members(group string, active []supervisor.Process) (all []process.Namespec) {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	u.expectationFor(process.Namespec{Group: group, Process: group})
+	for _, p := range active {
+		u.expectationFor(p.Info.Namespec())
+	}
+	for ns := range u.expectations {
+		if ns.Group == group {
+			all = append(all, ns)
+		}
+	}
+	return all
+}
+
+// renew resets the expectation for a process that was added or removed, because it does not carry over to a new
+// process with the same name.
+func (u *users) renew(ns process.Namespec) {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	w := u.expectationFor(ns)
+	w.want = configured
+	if w.inFlight > 0 {
+		w.want = either
+		w.overlapped = true
+	}
+}
+
+// begin records the start of a request for the given processes.
+func (u *users) begin(concerned []process.Namespec) {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	for _, ns := range concerned {
+		w := u.expectationFor(ns)
+		w.inFlight++
+		w.overlapped = w.overlapped || w.inFlight > 1
+	}
+}
+
+// end records the completion of a request, and sets the expected state of each process to the result of now.
+func (u *users) end(r *request, concerned []process.Namespec, now func(process.Namespec) want) {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	for _, ns := range concerned {
+		w := u.expectationFor(ns)
+		if now := now(ns); now != before {
+			w.want = now
+			w.since = r.sentAt
+		}
+		if w.want == configured {
+			u.edited[ns.Group] = false
+		}
+		if w.overlapped {
+			w.want = either
+		}
+		w.inFlight--
+		if w.inFlight == 0 {
+			w.overlapped = false
+		}
+	}
+}
+
+// mayRun records that starting some processes may also start their dependencies, even if users had stopped
+// those.
+func (u *users) mayRun(s *supervisor.Supervisor, started []process.Namespec) {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	all := s.Processes()
+	for open := slices.Clone(started); len(open) > 0; open = open[1:] {
+		i := slices.IndexFunc(all, func(p supervisor.Process) bool { return p.Info.Namespec() == open[0] })
+		if i < 0 { // The process has been removed in the meantime.
+			continue
+		}
+		for _, need := range all[i].Spec.Needs {
+			for _, p := range all {
+				if ns := p.Info.Namespec(); ns.Group == need.Name {
+					if w := u.expectationFor(ns); w.want != up {
+						w.want = either
+					}
+					open = append(open, ns)
+				}
+			}
+		}
+	}
+}
+
+// resetExpectations drops the expectations that do not survive a daemon restart. With leftovers=keep, the
+// children of a killed daemon keep running.
+func (n *node) resetExpectations() {
+	kept := map[process.Namespec]bool{}
+	for _, p := range n.all() {
+		kept[p.namespec] = kept[p.namespec] || p.role == "" && n.scenario.has("leftovers=keep")
+	}
+	n.mu.Lock()
+	file := n.file
+	n.mu.Unlock()
+	needed := map[string]bool{}
+	for _, p := range file {
+		needed[p.name] = n.isDependency(p.name)
+	}
+	n.users.mu.Lock()
+	defer n.users.mu.Unlock()
+	defer n.disk.lost.Store(false)
+	defer clear(n.users.edited)
+	for ns, w := range n.users.expectations {
+		i := slices.IndexFunc(file, func(p program) bool { return p.name == ns.Group })
+		scheduled := i >= 0 && slices.ContainsFunc(file[i].options, func(o string) bool {
+			return strings.HasPrefix(o, "schedule=")
+		})
+		edited := n.users.edited[ns.Group] || n.disk.lost.Load()
+		switch {
+		case i < 0:
+			w.want = configured
+		case edited, w.want == down && needed[ns.Group]:
+			w.want = either
+		case scheduled && w.want == down && !n.scenario.has("restore_state=true") && file[i].has("autostart=true"):
+			w.want = either // Autostart runs the job once, although its schedule is stopped.
+		case scheduled && w.want != up, !scheduled && n.scenario.has("restore_state=true"):
+		case !kept[ns]:
+			w.want = configured
+		case w.want != up:
+			w.want = either
+		}
+	}
+}
