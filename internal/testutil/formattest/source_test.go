@@ -11,7 +11,7 @@ import (
 // clientPackages encode JSON only for clients, or read what a client sends. Their fields need explicit names, but no
 // golden files, because the tests of each API pin its documents. The dashboard lists what it sends to other nodes all
 // the same.
-var clientPackages = []string{"rest", "supervisorctl", "internal/cli/importer", "internal/parts/dashboard"}
+var clientPackages = []string{"rest", "internal/ctl", "internal/cli/importer", "internal/parts/dashboard"}
 
 // untraceable lists the packages that pass a value to encoding/json whose type the analysis cannot find, with the
 // number of such places. Each of these values must be covered in another way.

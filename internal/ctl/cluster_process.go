@@ -1,0 +1,162 @@
+package ctl
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/rpc"
+)
+
+// onProcesses calls the method of a row with the strategy and each name behind it, in the order of the names, or with every process.
+func onProcesses(ctx context.Context, c *control, in *invocation) error {
+	names, err := c.namespecs(ctx, in.names[1:], nil)
+	if err != nil {
+		return err
+	}
+	if err := c.prepareClusterStart(ctx, in); err != nil {
+		return err
+	}
+	for _, name := range names {
+		if c.isUnnamedJob(name) {
+			err = c.request(ctx, name, name+": ", "ops.resumeJob", name, true)
+		} else {
+			err = c.request(ctx, name, name+" "+in.done, in.method, in.strategy, name)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func stopProcess(ctx context.Context, c *control, in *invocation) error {
+	running := func(info record) bool { return process.State(info.number("statecode")).IsRunning() }
+	names, err := c.namespecs(ctx, in.names, running)
+	if err != nil {
+		return err
+	}
+	for _, name := range names {
+		if err := c.call(ctx, "supvisors.stop_process", nil, name); err != nil {
+			if err := c.tellFault(name, err); err != nil {
+				return err
+			}
+			continue
+		}
+		c.printf("%s stopped", name)
+	}
+	return nil
+}
+
+func startArgs(ctx context.Context, c *control, in *invocation) error {
+	name := in.names[0]
+	c.confirmLocations(ctx, in.names[:1])
+	if r := c.routeOf(startAction, name); r.refusal != "" {
+		c.reportRefusal(startAction, r)
+		return nil
+	}
+	return c.request(ctx, name, name+" started: ", "supvisors.start_args", name, strings.Join(in.names[1:], " "))
+}
+
+func startProcessArgs(ctx context.Context, c *control, in *invocation) error {
+	name := in.names[1]
+	return c.request(ctx, name, name+" started: ", "supvisors.start_process", in.strategy, name, strings.Join(in.names[2:], " "))
+}
+
+func startAnyProcess(ctx context.Context, c *control, in *invocation) error {
+	for _, pattern := range slices.Sorted(slices.Values(in.names[1:])) {
+		if err := c.startAny(ctx, in.strategy, pattern); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func startAnyProcessArgs(ctx context.Context, c *control, in *invocation) error {
+	return c.startAny(ctx, in.strategy, in.names[1], strings.Join(in.names[2:], " "))
+}
+
+// startAny starts one of the processes that match a pattern and tells which.
+func (c *control) startAny(ctx context.Context, strategy int, pattern string, extra ...any) error {
+	var started any
+	if err := c.call(ctx, "supvisors.start_any_process", &started, append([]any{strategy, pattern}, extra...)...); err != nil {
+		return c.tellFault(`"`+pattern+`"`, err)
+	}
+	c.printf("%s started", pyStr(started))
+	return nil
+}
+
+// The states of a node in which it takes part in the cluster, as get_all_instances_info numbers them.
+const (
+	instanceChecked = 2
+	instanceRunning = 3
+)
+
+// everywhere has each running node, or each of --nodes, start a process, one after the other, without waiting for it.
+func everywhere(ctx context.Context, c *control, in *invocation) error {
+	name := in.names[0]
+	args := []any{name}
+	if in.handsOn {
+		args = append(args, strings.Join(in.names[1:], " "))
+	}
+	infos, err := c.records(ctx, "supvisors.get_all_instances_info")
+	if err := c.tellFault("", err); err != nil {
+		return err
+	}
+	if nodes := in.text("nodes"); nodes != "" {
+		there, err := c.nodesThere(ctx, nodes)
+		if err != nil || len(there) == 0 {
+			return err
+		}
+		isNamed := isNode(there)
+		infos = slices.DeleteFunc(infos, func(info record) bool { return !isNamed(info) })
+	}
+	running := 0
+	for _, info := range infos {
+		if state := info.number("statecode"); state != instanceChecked && state != instanceRunning {
+			continue
+		}
+		running++
+		var result any
+		if err := c.callInstance(ctx, info, in.method, &result, append(args, false)); err != nil {
+			if err := c.tellFault(name, err); err != nil {
+				return err
+			}
+			continue
+		}
+		c.printf("%s started on %s: %s", name, info.text("identifier"), pyStr(result))
+	}
+	if running == 0 {
+		c.printf("ERROR: no running Supvisors instance")
+	}
+	return nil
+}
+
+// callInstance calls a method of a node from the list of instances. Like Supvisors' client, it connects to the node's
+// port. A user of the Unix socket may have no login for that port, so the server passes the call on if it can.
+func (c *control) callInstance(ctx context.Context, node record, method string, out any, args []any) error {
+	if c.isOnSocket() {
+		err := c.on(node.text("identifier")).call(ctx, method, out, args...)
+		mayLogIn := isFault(err, rpc.Forbidden) && c.password != ""
+		if !isFault(err, rpc.UnknownMethod) && !mayLogIn {
+			return err
+		}
+	}
+	client, err := c.dial(c.nodeURL(node))
+	if err != nil {
+		return err
+	}
+	defer client.Close()
+	return client.Call(ctx, method, out, args...)
+}
+
+// nodeURL is where another node is asked: all nodes speak TLS, or none.
+func (c *control) nodeURL(node record) string {
+	scheme := "http"
+	if strings.HasPrefix(c.serverURL, "https:") {
+		scheme = "https"
+	}
+	return fmt.Sprintf("%s://%s:%s", scheme, node.text("node_name"), node.text("port"))
+}

@@ -1,0 +1,87 @@
+package ctl
+
+import (
+	"context"
+	"slices"
+)
+
+func applicationRules(ctx context.Context, c *control, in *invocation) error {
+	names := in.names
+	if wantsAll(names) {
+		infos, err := c.records(ctx, "supvisors.get_all_applications_info")
+		if err != nil {
+			return c.tellFault("", err)
+		}
+		names = nil
+		for _, info := range infos {
+			names = append(names, info.text("application_name"))
+		}
+	}
+	var all []record
+	for _, name := range names {
+		rules, err := c.record(ctx, "supvisors.get_application_rules", name)
+		if err == nil {
+			all = append(all, rules)
+		} else if err := c.tellFault(name, err); err != nil {
+			return err
+		}
+	}
+	if len(all) == 0 && !c.data {
+		return nil
+	}
+	return c.showRecords(all, nil, []column{{title: "Application"}, {"Managed", 9}, {"Distribution", 17}, {title: "Supervisor"}, {"Start", 7},
+		{"Stop", 7}, {"Starting", 18}, {"Starting_Failure", 18}, {"Running_Failure", ragged}}, applicationRulesCells)
+}
+
+// applicationRulesCells shows the rules of an application; one that is not managed has none.
+func applicationRulesCells(rules record) []string {
+	managed := rules.truth("managed")
+	cells := []string{rules.text("application_name"), pyStr(managed)}
+	for _, key := range []string{"distribution", "identifiers", "start_sequence", "stop_sequence", "starting_strategy",
+		"starting_failure_strategy", "running_failure_strategy"} {
+		text := "n/a"
+		if managed && rules.value(key) != nil {
+			text = rules.text(key)
+		}
+		cells = append(cells, text)
+	}
+	return cells
+}
+
+func processRules(ctx context.Context, c *control, in *invocation) error {
+	names, err := c.namespecs(ctx, in.names, nil)
+	if err != nil {
+		return err
+	}
+	all, err := c.collect(ctx, names, "supvisors.get_process_rules")
+	if err != nil || len(all) == 0 && !c.data {
+		return err
+	}
+	return c.showRecords(all, nil, []column{{title: "Application"}, {title: "Process"}, {"Start", 7}, {"Stop", 7}, {"Required", 12}, {"WaitExit", 12},
+		{"Loading", 12}, {"Strategy", 22}, {"Supervisor", ragged}}, func(r record) []string {
+		cells := r.texts("application_name", "process_name", "start_sequence", "stop_sequence", "required", "wait_exit", "expected_loading",
+			"running_failure_strategy", "identifiers")
+		cells[6] += "%"
+		return cells
+	})
+}
+
+// namespecs returns the names sorted; when they stand for everything, those of all processes that filter accepts. A fault is told and
+// leaves no name.
+func (c *control) namespecs(ctx context.Context, names []string, filter func(record) bool) ([]string, error) {
+	if !wantsAll(names) {
+		return slices.Sorted(slices.Values(names)), nil
+	}
+	infos, err := c.records(ctx, "supvisors.get_all_process_info")
+	if err != nil {
+		return nil, c.tellFault("", err)
+	}
+	var all []string
+	for _, info := range infos {
+		if filter == nil || filter(info) {
+			all = append(all, info.clusterName())
+		}
+	}
+	slices.Sort(all)
+	return all, nil
+}

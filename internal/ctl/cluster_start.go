@@ -1,0 +1,161 @@
+package ctl
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+	"sync"
+	"unicode"
+
+	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/rpc"
+)
+
+// startProcesses is the command start_process. It prints the results in the order of the names, as Supvisors does.
+func startProcesses(ctx context.Context, c *control, in *invocation) error {
+	names, err := c.namespecs(ctx, in.names[1:], nil)
+	if err != nil {
+		return err
+	}
+	if err := c.prepareClusterStart(ctx, in); err != nil {
+		return err
+	}
+	s := processStarter{control: c, in: in}
+	if len(names) > 1 || slices.ContainsFunc(names, isWholeGroup) {
+		s.readLocations(ctx)
+	}
+	return s.start(ctx, names)
+}
+
+func isWholeGroup(name string) bool { return process.ParseNamespec(name).WholeGroup() }
+
+// processStarter starts the processes of one start_process command.
+type processStarter struct {
+	*control
+	in *invocation
+	// managed is nil if the server lacks ops.locate. The command then works exactly like that of Supvisors.
+	managed locations
+}
+
+func (s *processStarter) readLocations(ctx context.Context) {
+	var list []location
+	if err := s.call(ctx, "ops.locate", &list); err == nil {
+		s.managed = newLocations(list)
+	}
+}
+
+// start starts the named processes in their order. Neighbours that may start together form a batch.
+func (s *processStarter) start(ctx context.Context, names []string) error {
+	for len(names) > 0 {
+		size := 1
+		for size < len(names) && s.mayStartTogether(names[size-1], names[size]) {
+			size++
+		}
+		if err := s.startBatch(ctx, names[:size]); err != nil {
+			return err
+		}
+		names = names[size:]
+	}
+	return nil
+}
+
+// mayStartTogether reports whether two processes have the same place in the start sequence of one application.
+// Unmanaged processes have no sequence, so only numbered copies start together.
+func (s *processStarter) mayStartTogether(a, b string) bool {
+	if s.managed == nil || a == b || isWholeGroup(a) || isWholeGroup(b) {
+		return false
+	}
+	x, isManaged := s.managed.find(a)
+	y, _ := s.managed.find(b)
+	return x.Group == y.Group && x.StartSequence == y.StartSequence && (isManaged || withoutDigits(a) == withoutDigits(b))
+}
+
+func withoutDigits(name string) string {
+	return strings.Join(strings.FieldsFunc(name, unicode.IsDigit), "")
+}
+
+// startBatch starts processes in parallel, and waits for all of them.
+func (s *processStarter) startBatch(ctx context.Context, names []string) error {
+	results, errs := make([]any, len(names)), make([]error, len(names))
+	inParallel(len(names), func(i int) {
+		if s.isUnnamedJob(names[i]) {
+			errs[i] = s.call(ctx, "ops.resumeJob", &results[i], names[i], true)
+		} else {
+			errs[i] = s.call(ctx, s.in.method, &results[i], s.in.strategy, names[i])
+		}
+	})
+	for i, name := range names {
+		switch err := errs[i]; {
+		case err == nil && s.isUnnamedJob(name):
+			s.printf("%s: %s", name, pyStr(results[i]))
+		case err == nil:
+			s.printf("%s %s%s", name, s.in.done, pyStr(results[i]))
+		case isFault(err, rpc.AlreadyStarted) && isWholeGroup(name) && s.managed != nil:
+			errs[i] = s.startMissing(ctx, name, err)
+		default:
+			errs[i] = s.tellStartFault(ctx, name, err)
+		}
+	}
+	return cmp.Or(errs...)
+}
+
+// startMissing starts the processes of group:* that do not run, in the order of their start sequence. The method of
+// Supvisors has refused the group, because one process runs. That refusal is printed if no process is missing.
+func (s *processStarter) startMissing(ctx context.Context, group string, refusal error) error {
+	infos, err := s.records(ctx, "supvisors.get_process_info", group)
+	if err != nil {
+		return s.tellFault(group, err)
+	}
+	jobs, err := s.findJobs(ctx, group)
+	if err != nil {
+		return s.tellFault(group, err)
+	}
+	var missing []string
+	for _, info := range infos {
+		if process.State(info.number("statecode")).IsRunning() {
+			continue
+		}
+		name := info.clusterName()
+		if jobs[name] { // A job runs at once only if a command names it.
+			s.printHint(name, "skipped (it is a job)")
+			continue
+		}
+		missing = append(missing, name)
+	}
+	if len(missing) == 0 {
+		return s.tellStartFault(ctx, group, refusal)
+	}
+	slices.Sort(missing)
+	slices.SortStableFunc(missing, func(a, b string) int {
+		return cmp.Compare(s.managed[a].StartSequence, s.managed[b].StartSequence)
+	})
+	return s.start(ctx, missing)
+}
+
+// findJobs returns the names of the processes of group:* that have a schedule on any node.
+func (s *processStarter) findJobs(ctx context.Context, group string) (map[string]bool, error) {
+	options := rpc.Map{{Name: "names", Value: []any{group}}, {Name: "nodes", Value: "all"}}
+	infos, err := s.records(ctx, "ops.status", options)
+	jobs := map[string]bool{}
+	for _, info := range infos {
+		if info.truth("job") {
+			jobs[info.namespec()] = true
+		}
+	}
+	return jobs, err
+}
+
+// inParallel calls do with each index below n, with at most maxParallelCalls calls at a time, and waits for them.
+func inParallel(n int, do func(i int)) {
+	slots := make(chan struct{}, maxParallelCalls)
+	var calls sync.WaitGroup
+	for i := range n {
+		slots <- struct{}{}
+		calls.Go(func() {
+			do(i)
+			<-slots
+		})
+	}
+	calls.Wait()
+}

@@ -1,0 +1,127 @@
+package ctl
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"strings"
+
+	"github.com/supvisors/supvisors/rpc"
+)
+
+func validateDeploy(in *invocation) *usageError {
+	if in.is("follow") && !in.is("back") { // A rollback is followed anyway.
+		return in.refuseWithFollow()
+	}
+	return in.validateRolloutFlags()
+}
+
+func deploy(ctx context.Context, c *control, in *invocation) error {
+	name, words := in.names[0], in.names[1:]
+	subject := rpc.Member{Name: "release", Value: name}
+	options, err := rolloutOptions(in, words)
+	if err == nil && !in.is("back") && in.is("follow") == (len(words) > 0) {
+		err = errors.New("takes an archive or a folder, or --back, or --follow")
+	}
+	if err != nil {
+		c.refuse(exitInvalidArgs, "deploy: %s", err)
+		return nil
+	}
+	var r record
+	switch {
+	case in.is("back"):
+		r, err = c.record(ctx, "ops.deploy", name, options)
+	case in.is("follow"):
+		r, err = c.latestRollout(ctx, name)
+	default:
+		r, err = c.sendRelease(ctx, name, words[0], options)
+	}
+	if local, ok := errors.AsType[*packError](err); ok {
+		c.refuse(exitGeneric, "deploy: %s", local)
+		return nil
+	}
+	if err != nil {
+		return c.refusedOps(in, err)
+	}
+	if !in.is("back") || !r.truth("withdrawn") {
+		return c.showRollout(ctx, in, subject, r, "done")
+	}
+	if err := c.showRollout(ctx, in, subject, r, "back"); err != nil || c.exit != exitSuccess || len(words) == 0 {
+		return err
+	}
+	return deploy(ctx, c, in) // the user has named a release
+}
+
+func (c *control) latestRollout(ctx context.Context, name string) (record, error) {
+	list, err := c.record(ctx, "ops.releases", rpc.Map{{Name: "names", Value: []any{name}}})
+	if rollouts := list.structs("rollouts"); len(rollouts) > 0 {
+		return rollouts[0], nil
+	}
+	return nil, err
+}
+
+// sendRelease sends an archive or a folder, and returns the roll-out that has begun.
+func (c *control) sendRelease(ctx context.Context, name, path string, options rpc.Map) (record, error) {
+	content, file, err := c.openRelease(path)
+	if err != nil {
+		return nil, err
+	}
+	defer content.Close()
+	query := url.Values{"file": {file}, "follow": {"false"}}
+	for _, o := range options {
+		query.Set(o.Name, fmt.Sprint(o.Value))
+	}
+	upload := newProgressReader(content, file, c.errOut)
+	answer, err := c.fetch(ctx, http.MethodPut, "/ops/releases/"+url.PathEscape(name)+"?"+query.Encode(), upload)
+	upload.finish()
+	if status, ok := errors.AsType[*rpc.StatusError](err); ok && (status.Code == http.StatusNotFound || status.Code == http.StatusNotImplemented) {
+		err = rpc.NewFault(rpc.UnknownMethod)
+	}
+	if err != nil {
+		return nil, err
+	}
+	defer answer.Close()
+	data, err := io.ReadAll(answer)
+	if err != nil {
+		return nil, err
+	}
+	value, err := rpc.ParseJSON(data)
+	r, _ := value.(rpc.Map)
+	return record(r), err
+}
+
+// showReleases prints a line for each release that a node keeps.
+func showReleases(ctx context.Context, c *control, in *invocation) error {
+	list, err := c.record(ctx, "ops.releases", rpc.Map{{Name: "names", Value: names(in.names)}})
+	if err != nil {
+		return c.refusedOps(in, err)
+	}
+	differences := list.structs("differences")
+	if len(differences) > 0 {
+		c.exit = exitGeneric
+	}
+	if c.data {
+		return c.printJSON(list)
+	}
+	var rows [][]string
+	for _, r := range list.structs("releases") {
+		row := append([]string{r.text("name"), r.text("number"), r.text("file")}, origin(r)...)
+		if nodes := r.strings("nodes"); len(nodes) > 0 {
+			row = append(row, "in use on "+strings.Join(nodes, ", "))
+		}
+		rows = append(rows, row)
+	}
+	if c.printColumns(rows); len(rows) == 0 {
+		c.printf("no release was deployed yet")
+	}
+	for _, d := range differences {
+		c.printf("%s: %s differs: %s", d.text("name"), d.text("node"), strings.ReplaceAll(d.text("text"), "\n", "; "))
+	}
+	for _, r := range list.structs("rollouts") {
+		c.tellRollout(r)
+	}
+	return nil
+}

@@ -1,0 +1,145 @@
+package ctl
+
+import (
+	"archive/tar"
+	"bytes"
+	"compress/gzip"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+// deployServer is a daemon whose uploads and JSON calls go to handle.
+func deployServer(t *testing.T, handle http.HandlerFunc) (url string) {
+	rest := &fake{replies: map[string]any{"supervisor.getVersion": "3.0"}}
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path == "/RPC2" {
+			rest.ServeHTTP(w, r)
+		} else {
+			handle(w, r)
+		}
+	}))
+	t.Cleanup(server.Close)
+	return server.URL
+}
+
+const begunRollout = `{"serial": 1, "state": "running", "lines": ["begun"]}`
+
+func TestDeployFollowsThroughRestart(t *testing.T) {
+	for state, wantExit := range map[string]int{"done": 0, "degraded": 1, "back": 1} {
+		t.Run(state, func(t *testing.T) {
+			var requests atomic.Int32
+			url := deployServer(t, func(w http.ResponseWriter, r *http.Request) {
+				switch requests.Add(1) {
+				case 1:
+					if body, _ := io.ReadAll(r.Body); string(body) != "piped" {
+						t.Errorf("got the upload %q, want the standard input", body)
+					}
+					io.WriteString(w, begunRollout)
+				case 2:
+					http.Error(w, `{"code": 6, "message": "SHUTDOWN_STATE"}`, http.StatusConflict)
+				case 3:
+					panic(http.ErrAbortHandler)
+				case 4:
+					http.Error(w, "", http.StatusBadGateway)
+				default:
+					io.WriteString(w, `{"rollout": {"state": "`+state+`", "lines": ["begun", "ended"]},
+						"output": [{"node": "n1", "text": "built\u001b"}]}`)
+				}
+			})
+			got := runWith(t, "piped", "-s", url, "deploy", "shop", "-")
+			if want := "begun\nn1 | built\\x1b\nended\n"; got.out != want || got.exit != wantExit {
+				t.Errorf("got %+v, want %q and status %d", got, want, wantExit)
+			}
+		})
+	}
+}
+
+func TestDeployFollowsEarlierRelease(t *testing.T) {
+	url := deployServer(t, func(w http.ResponseWriter, r *http.Request) {
+		switch r.URL.Path {
+		case "/rpc/ops.rollout_output":
+			http.Error(w, `{"code": 1, "message": "UNKNOWN_METHOD"}`, http.StatusNotFound)
+		case "/rpc/ops.rollout":
+			io.WriteString(w, `{"state": "done", "lines": ["begun", "ended"]}`)
+		default:
+			io.WriteString(w, begunRollout)
+		}
+	})
+	if got := runWith(t, "", "-s", url, "deploy", "shop", "-"); got.out != "begun\nended\n" || got.exit != 0 {
+		t.Errorf("got %+v, want both lines and status 0", got)
+	}
+}
+
+func TestDeployExplainsLimitOfProxy(t *testing.T) {
+	url := deployServer(t, func(w http.ResponseWriter, _ *http.Request) {
+		http.Error(w, "<html>", http.StatusRequestEntityTooLarge)
+	})
+	got := runWith(t, "", "-s", url, "deploy", "shop", "-")
+	if !strings.Contains(got.out+got.errOut, "client_max_body_size") || got.exit != 1 {
+		t.Errorf("got %+v, want the option of the proxy and status 1", got)
+	}
+}
+
+func TestPackLeavesOutGit(t *testing.T) {
+	dir := t.TempDir()
+	for _, name := range []string{".git/HEAD", ".gitignore", "module/.git", "module/a"} {
+		os.MkdirAll(filepath.Dir(filepath.Join(dir, name)), 0o755)
+		if err := os.WriteFile(filepath.Join(dir, name), nil, 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+	var packed bytes.Buffer
+	if err := pack(&packed, dir); err != nil {
+		t.Fatal(err)
+	}
+	plain, _ := gzip.NewReader(&packed)
+	r := tar.NewReader(plain)
+	var got []string
+	for h, err := r.Next(); err == nil; h, err = r.Next() {
+		got = append(got, h.Name)
+	}
+	if want := []string{".", ".gitignore", "module", "module/a"}; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestUploadProgress(t *testing.T) {
+	for _, tc := range []struct {
+		name    string
+		seconds int
+		inPlace bool
+		want    string
+	}{
+		{name: "fast", seconds: 2},
+		{name: "in a pipeline", seconds: 20,
+			want: "sending a: 0.3 MB of 2.0 MB (15%)\nsending a: 1.2 MB of 2.0 MB (60%)\nsent a: 2.0 MB\n"},
+		{name: "on a terminal", seconds: 3, inPlace: true,
+			want: "\rsending a: 0.3 MB of 0.3 MB (100%)\x1b[K\rsent a: 0.3 MB\x1b[K\n"},
+	} {
+		t.Run(tc.name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				const perSecond = 100_000
+				var got strings.Builder
+				p := newProgressReader(bytes.NewReader(make([]byte, tc.seconds*perSecond)), "a", &got)
+				p.size, p.inPlace = int64(tc.seconds*perSecond), tc.inPlace
+				for err := error(nil); err == nil; {
+					time.Sleep(time.Second)
+					_, err = p.Read(make([]byte, perSecond))
+				}
+				p.finish()
+				if got.String() != tc.want {
+					t.Errorf("got %q, want %q", got.String(), tc.want)
+				}
+			})
+		})
+	}
+}

@@ -1,0 +1,115 @@
+package ctl
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"slices"
+	"time"
+
+	"github.com/supvisors/supvisors/rpc"
+)
+
+// reconnectTimeout is how long a client that follows a roll-out waits for its node to respond again. A reload stops all
+// programs of the node first.
+const reconnectTimeout = 2 * time.Minute
+
+// followRollout prints the lines of a roll-out until it has ended, and returns its state. subject is the member that
+// names the set or the release. Unless printOutput is nil, it gets the output of the commands of a release.
+func (c *control) followRollout(ctx context.Context, subject rpc.Member, r record,
+	print func(line string), printOutput func(node, text string)) (state string, err error) {
+	f := follower{control: c, subject: subject, serial: r.number("serial")}
+	f.wantsOutput = printOutput != nil && subject.Name == "release" && f.serial > 0
+	printed := map[string]bool{}
+	printNew := func(lines []string) {
+		for _, line := range lines {
+			if !printed[line] {
+				printed[line] = true
+				print(line)
+			}
+		}
+		f.seen = len(lines)
+	}
+
+	lines := r.strings("lines")
+	state = r.text("state")
+	if f.wantsOutput { // The output belongs after the first line, also if the roll-out has ended already.
+		lines, state = lines[:min(1, len(lines))], "running"
+	}
+	printNew(lines)
+	for state == "running" {
+		r, output, err := f.next(ctx)
+		if err != nil {
+			return "", err
+		}
+		for _, line := range output {
+			printOutput(line.text("node"), line.text("text"))
+		}
+		printNew(r.strings("lines"))
+		state = r.text("state")
+	}
+	return state, nil
+}
+
+// follower asks for the steps of one roll-out.
+type follower struct {
+	*control
+	subject      rpc.Member
+	serial, seen int
+	wantsOutput  bool
+	cursor       string
+}
+
+// next waits for the next state of the roll-out. It keeps asking a node that is being upgraded or reloaded.
+func (f *follower) next(ctx context.Context) (r record, output []record, err error) {
+	r, output, err = f.poll(ctx)
+	if !isRestarting(err) || ctx.Err() != nil {
+		return r, output, err
+	}
+	fmt.Fprintf(f.errOut, "the node does not respond; waiting up to %v for it\n", reconnectTimeout)
+	deadline := time.Now().Add(reconnectTimeout)
+	for isRestarting(err) && ctx.Err() == nil {
+		if time.Now().After(deadline) {
+			return nil, nil, errNodeGone
+		}
+		pause(ctx)
+		r, output, err = f.poll(ctx)
+	}
+	return r, output, err
+}
+
+var errNodeGone = fmt.Errorf("the node has not responded for %v, so the result of the roll-out is not known",
+	reconnectTimeout)
+
+func (f *follower) poll(ctx context.Context) (r record, output []record, err error) {
+	ctx, cancel := context.WithTimeout(ctx, reconnectTimeout) // A node that works responds every 20 s.
+	defer cancel()
+	options := rpc.Map{f.subject, {Name: "serial", Value: f.serial}, {Name: "seen", Value: f.seen}}
+	if f.wantsOutput {
+		r, err = f.record(ctx, "ops.rollout_output", append(options, rpc.Member{Name: "cursor", Value: f.cursor}))
+		if err == nil {
+			f.cursor = r.text("cursor")
+			return r.part("rollout"), r.structs("output"), nil
+		}
+		// An earlier release lacks the method, and forbids unknown methods to users who have only some programs.
+		if !isFault(err, rpc.UnknownMethod) && !isFault(err, rpc.Forbidden) {
+			return nil, nil, err
+		}
+		f.wantsOutput = false
+	}
+	r, err = f.record(ctx, "ops.rollout", options)
+	return r, nil, err
+}
+
+// isRestarting reports whether err can come from a daemon that is upgraded or reloaded, or from its proxy.
+func isRestarting(err error) bool {
+	if status, ok := errors.AsType[*rpc.StatusError](err); ok {
+		unavailable := []int{http.StatusBadGateway, http.StatusServiceUnavailable, http.StatusGatewayTimeout}
+		return slices.Contains(unavailable, status.Code)
+	}
+	_, isNetwork := errors.AsType[net.Error](err)
+	return isNetwork || isFault(err, rpc.ShutdownState) || errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF)
+}

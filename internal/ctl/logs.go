@@ -1,0 +1,162 @@
+package ctl
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/supvisors/supvisors/internal/config/ini"
+	"github.com/supvisors/supvisors/rpc"
+)
+
+// tailBytes is how much of a log is shown when the user does not say.
+const tailBytes = 1600
+
+const followBanner = "==> Press Ctrl-C to exit <=="
+
+// validateTail refuses what Supervisor's tail refuses, in its words.
+func validateTail(in *invocation) *usageError {
+	switch words := in.countWords(); {
+	case words == 0:
+		return originalError(exitGeneric, "Error: too few arguments").withHelp()
+	case words > 3:
+		return originalError(exitGeneric, "Error: too many arguments").withHelp()
+	case len(in.names) == 0:
+		return originalError(exitGeneric, "Error: tail requires process name")
+	}
+	if channel := tailChannel(in); channel != "stdout" && channel != "stderr" {
+		return originalError(exitGeneric, "Error: bad channel %s", ini.Repr(channel))
+	}
+	return validateModifier(in)
+}
+
+// validateMaintail refuses what Supervisor's maintail refuses, in its words.
+func validateMaintail(in *invocation) *usageError {
+	switch {
+	case in.countWords() > 1:
+		return originalError(exitGeneric, "Error: too many arguments").withHelp()
+	case len(in.names) == 1:
+		return originalError(exitGeneric, "Error: bad argument %s", in.names[0])
+	}
+	return validateModifier(in)
+}
+
+func validateModifier(in *invocation) *usageError {
+	switch size, err := tailSize(in.modifier); {
+	case err != nil:
+		return originalError(exitGeneric, "Error: bad argument %s", in.modifier)
+	case size < 0:
+		return in.usageErrorf("option %s not recognized", in.modifier)
+	case in.modifier == "-f" && in.text("output") != "" && in.text("nodes") == "":
+		return in.usageErrorf("-f cannot print JSON; leave out -o, or use logs -f -o json for a program")
+	}
+	return nil
+}
+
+// tailSize returns the number of bytes that a modifier asks for.
+func tailSize(modifier string) (int, error) {
+	if modifier == "" || modifier == "-f" {
+		return tailBytes, nil
+	}
+	return ini.Int(modifier[1:])
+}
+
+// tailChannel returns the stream that the arguments of tail name.
+func tailChannel(in *invocation) string {
+	if len(in.names) < 2 {
+		return "stdout"
+	}
+	return strings.ToLower(in.names[len(in.names)-1])
+}
+
+func tail(ctx context.Context, c *control, in *invocation) error {
+	channel := tailChannel(in)
+	name, err := c.only(ctx, in.names[0])
+	if err != nil || name == "" {
+		return err
+	}
+	l, _ := c.locations.find(name)
+	if nodes := l.logNodes(); c.node == "" && len(nodes) > 0 && !slices.Contains(nodes, l.Server) {
+		c.notef("the log of %s is on %s", name, nodes[0])
+		if in.modifier == "-f" {
+			return c.followOnNodes(ctx, nodes[0], name, channel, "no-prefix")
+		}
+		c.node = nodes[0]
+		defer func() { c.node = "" }()
+	}
+	method := "supervisor.readProcessStdoutLog"
+	if channel == "stderr" {
+		method = "supervisor.readProcessStderrLog"
+	}
+	return c.tailLog(ctx, in.modifier, "/logtail/"+name+"/"+channel, name, channel, method, name)
+}
+
+func maintail(ctx context.Context, c *control, in *invocation) error {
+	return c.tailLog(ctx, in.modifier, "/mainlogtail", "supervisord", "", "supervisor.readLog")
+}
+
+// tailLog shows the end of a log: with "-f" as a stream of path, with "-N" its last N bytes, read by method.
+// channel is the stream of a process, or "" for the log of the daemon.
+func (c *control) tailLog(ctx context.Context, modifier, path, owner, channel, method string, args ...any) error {
+	if modifier == "-f" {
+		return c.tailFollow(ctx, path)
+	}
+	size, err := tailSize(modifier)
+	if err != nil {
+		return err
+	}
+	text, err := c.readLog(ctx, method, append(args, -size, 0))
+	switch {
+	case isFault(err, rpc.NoFile):
+		c.failWithHint(exitGeneric, owner+": ERROR (no log file)", owner, c.syslogHint(ctx, owner, channel))
+	case isFault(err, rpc.Failed):
+		c.failWithHint(exitGeneric, owner+": ERROR (unknown error reading log)", owner, faultHint(rpc.AsFault(err).Text))
+	case isFault(err, rpc.BadName):
+		c.unknownName = true
+		hint := groupHint(c.knownProcesses(ctx), owner)
+		c.failWithHint(exitGeneric, owner+": ERROR (no such process name)", owner, hint)
+	case err != nil:
+		return err
+	case c.data:
+		return c.printJSON(text)
+	default:
+		c.printf("%s", tailText(text, c.console.terminal))
+	}
+	return nil
+}
+
+// readLog calls a method that returns a part of a log. If XML has garbled the text, readLog asks again for JSON.
+func (c *control) readLog(ctx context.Context, method string, args []any) (string, error) {
+	var text, exact string
+	if err := c.call(ctx, method, &text, args...); err != nil || !isGarbled(text) {
+		return text, err
+	}
+	if err := c.withJSON().call(ctx, method, &exact, args...); err != nil { // Supervisor has no JSON.
+		return text, ctx.Err()
+	}
+	return exact, nil
+}
+
+// syslogHint returns the hint for a stream of a process that goes only to syslog, or "". channel may be empty.
+func (c *control) syslogHint(ctx context.Context, name, channel string) string {
+	if channel == "" {
+		return ""
+	}
+	configured, _ := c.records(ctx, "supervisor.getAllConfigInfo") // The hint is only advice.
+	for _, info := range matchProcesses(configured, name) {
+		if info.truth(channel+"_syslog") && info.text(channel+"_logfile") == "none" {
+			return "its " + channel + " goes to syslog; look there, or name a file in " + channel + "_logfile"
+		}
+	}
+	return ""
+}
+
+// tailFollow copies a log as it grows until Ctrl-C, or until the server ends it.
+func (c *control) tailFollow(ctx context.Context, path string) error {
+	c.printf("%s", followBanner)
+	c.follow(ctx, path)
+	if ctx.Err() != nil {
+		c.printf("")
+	}
+	return nil
+}

@@ -1,0 +1,197 @@
+package ctl
+
+import (
+	"bufio"
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"sync"
+
+	"github.com/modelcontextprotocol/go-sdk/jsonrpc"
+)
+
+const (
+	// maxMessageBytes limits one line of the input of the MCP server.
+	maxMessageBytes = 16 << 20
+
+	// maxEnvelopeBytes limits the part of a message that lies outside its parameters and its result.
+	maxEnvelopeBytes = 4 << 10
+)
+
+// mcpStream stands between the MCP SDK and the standard input and output, which carry one JSON-RPC message per line.
+// It corrects two habits of the SDK, which ends the session at an oversized or malformed message, and responds to
+// requests that the client has cancelled.
+type mcpStream struct {
+	in     *bufio.Reader
+	unread bytes.Buffer // the rest of the message that the SDK is reading
+
+	writeMu sync.Mutex // keeps messages from interleaving
+	out     io.Writer
+
+	mu        sync.Mutex
+	cancelled map[jsonrpc.ID]bool // has an entry for each request in progress
+}
+
+func newMCPStream(in io.Reader, out io.Writer) *mcpStream {
+	return &mcpStream{in: bufio.NewReader(in), out: out, cancelled: map[jsonrpc.ID]bool{}}
+}
+
+// Read passes the client's valid messages on, and responds to the others with an error.
+func (s *mcpStream) Read(p []byte) (int, error) {
+	for s.unread.Len() == 0 {
+		if err := s.receiveMessage(); err != nil {
+			return 0, err
+		}
+	}
+	return s.unread.Read(p)
+}
+
+// receiveMessage reads one line, and either queues it for the SDK or refuses it.
+func (s *mcpStream) receiveMessage() error {
+	var (
+		line     []byte
+		envelope envelope
+	)
+	for {
+		chunk, err := s.in.ReadSlice('\n')
+		envelope.scan(chunk)
+		if len(line) <= maxMessageBytes {
+			line = append(line, chunk...)
+		}
+		if err == nil || err == io.EOF && len(line) > 0 {
+			break
+		}
+		if !errors.Is(err, bufio.ErrBufferFull) {
+			return err
+		}
+	}
+	if len(line) > maxMessageBytes {
+		return s.refuse(envelope.id(), jsonrpc.CodeInvalidRequest,
+			fmt.Sprintf("the message exceeds the limit of %d MiB; send shorter arguments", maxMessageBytes>>20))
+	}
+	line = bytes.TrimSpace(line)
+	switch {
+	case len(line) == 0:
+		return nil
+	case !json.Valid(line):
+		return s.refuse(nil, jsonrpc.CodeParseError, "the line is not valid JSON; send one message per line")
+	case line[0] != '[': // The SDK handles a batch, which only old versions of the protocol have, as a whole.
+		message, err := jsonrpc.DecodeMessage(line)
+		if err != nil {
+			return s.refuse(envelope.id(), jsonrpc.CodeInvalidRequest, "the message is not valid JSON-RPC 2.0")
+		}
+		if request, ok := message.(*jsonrpc.Request); ok {
+			s.trackRequest(request)
+		}
+	}
+	s.unread = *bytes.NewBuffer(append(line, '\n'))
+	return nil
+}
+
+// trackRequest records that a request has begun, or that the client has cancelled one.
+func (s *mcpStream) trackRequest(request *jsonrpc.Request) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if request.IsCall() {
+		s.cancelled[request.ID] = false
+		return
+	}
+	var params struct {
+		RequestID any `json:"requestId"`
+	}
+	if request.Method != "notifications/cancelled" || json.Unmarshal(request.Params, &params) != nil {
+		return
+	}
+	id, err := jsonrpc.MakeID(params.RequestID)
+	if _, inProgress := s.cancelled[id]; err == nil && inProgress {
+		s.cancelled[id] = true
+	}
+}
+
+// finishRequest forgets a request, and reports whether the client had cancelled it.
+func (s *mcpStream) finishRequest(id jsonrpc.ID) (cancelled bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	cancelled = s.cancelled[id]
+	delete(s.cancelled, id)
+	return cancelled
+}
+
+// refuse sends an error response. A nil id means that the ID of the request is unknown.
+func (s *mcpStream) refuse(id json.RawMessage, code int64, text string) error {
+	response, err := json.Marshal(map[string]any{
+		"jsonrpc": "2.0",
+		"id":      id,
+		"error":   jsonrpc.Error{Code: code, Message: text},
+	})
+	if err != nil {
+		return err
+	}
+	_, err = s.send(append(response, '\n'))
+	return err
+}
+
+// Write sends one whole message of the SDK, unless it is the response to a cancelled request.
+func (s *mcpStream) Write(line []byte) (int, error) {
+	message, _ := jsonrpc.DecodeMessage(line) // A batch does not decode, and is sent as it is.
+	if response, ok := message.(*jsonrpc.Response); ok {
+		cancelled := s.finishRequest(response.ID)
+		if cancelled {
+			return len(line), nil
+		}
+	}
+	return s.send(line)
+}
+
+func (s *mcpStream) send(line []byte) (int, error) {
+	s.writeMu.Lock()
+	defer s.writeMu.Unlock()
+	return s.out.Write(line)
+}
+
+// Close leaves the standard input and output open.
+func (s *mcpStream) Close() error { return nil }
+
+// envelope finds the ID of a message that is too large to be held in memory. The ID can follow the parameters, so
+// envelope keeps the top level of the JSON text, with every nested object and array emptied.
+type envelope struct {
+	text              []byte
+	depth             int
+	inString, escaped bool
+}
+
+// scan consumes the next piece of the message.
+func (e *envelope) scan(chunk []byte) {
+	for _, c := range chunk {
+		before := e.depth
+		switch {
+		case e.escaped:
+			e.escaped = false
+		case e.inString:
+			e.escaped = c == '\\'
+			e.inString = c != '"'
+		case c == '"':
+			e.inString = true
+		case c == '{' || c == '[':
+			e.depth++
+		case c == '}' || c == ']':
+			e.depth--
+		}
+		if min(before, e.depth) <= 1 && len(e.text) < maxEnvelopeBytes {
+			e.text = append(e.text, c)
+		}
+	}
+}
+
+// id returns the ID of the message, or nil if none was found.
+func (e *envelope) id() json.RawMessage {
+	var message struct {
+		ID json.RawMessage `json:"id"`
+	}
+	if json.Unmarshal(e.text, &message) != nil {
+		return nil
+	}
+	return message.ID
+}

@@ -1,0 +1,92 @@
+package ctl
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/supvisors/supvisors/rpc"
+)
+
+func joinToken(ctx context.Context, c *control, in *invocation) error {
+	var token string
+	if err := c.call(ctx, "ops.join_token", &token, in.members); err != nil {
+		return c.refused(in.name, err)
+	}
+	c.printf("%s", token)
+	return nil
+}
+
+func revoke(ctx context.Context, c *control, in *invocation) error {
+	node := in.names[0]
+	really, err := c.confirm(ctx, "Really shut "+visible(node)+" out of the cluster y/N? ")
+	if err != nil || !really {
+		return err
+	}
+	if err := c.call(ctx, "ops.revoke", nil, node); err != nil {
+		return c.refused(in.name, err)
+	}
+	c.printf("%s: revoked", visible(node))
+	c.warnOfTokens(ctx, node)
+	return nil
+}
+
+// nickOf returns the nick of the node with this identifier. It returns any other name as it is.
+func (c *control) nickOf(ctx context.Context, name string) string {
+	nodes, _ := c.records(ctx, "supvisors.get_all_instances_info") // Without the list, name counts as a nick.
+	for _, node := range nodes {
+		if node.text("identifier") == name {
+			return node.text("nick_identifier")
+		}
+	}
+	return name
+}
+
+// warnOfTokens names the tokens that a revoked node has made, or may have made. They stay valid.
+func (c *control) warnOfTokens(ctx context.Context, node string) {
+	tokens, err := c.records(ctx, "ops.token_list")
+	if err != nil {
+		fmt.Fprintln(c.errOut, visible("warning: check with token list which tokens "+node+" made: "+err.Error()))
+		return
+	}
+	if len(tokens) == 0 {
+		return
+	}
+	nick, byNode := c.nickOf(ctx, node), map[string][]string{}
+	for _, token := range tokens {
+		maker := nodeOfToken(token)
+		byNode[maker] = append(byNode[maker], token.text("name"))
+	}
+	warn := func(names []string, origin string) {
+		if len(names) > 0 {
+			text := fmt.Sprintf("warning: these tokens %s, and stay valid until token revoke: %s",
+				origin, strings.Join(names, ", "))
+			fmt.Fprintln(c.errOut, visible(text))
+		}
+	}
+	warn(byNode[nick], "were made on "+nick)
+	warn(byNode[""], "may have been made on "+nick)
+}
+
+func rotateSecret(ctx context.Context, c *control, in *invocation) error {
+	if err := c.call(ctx, "ops.rotate_secret", nil); err != nil {
+		return c.refused(in.name, err)
+	}
+	c.printf("rotated")
+	return nil
+}
+
+// refused tells why the daemon does not do what a command wants.
+func (c *control) refused(name string, err error) error {
+	switch _, fault := asFault(err); {
+	case !fault:
+		return err
+	case isFault(err, rpc.IncorrectParameters):
+		return c.complain(err)
+	case isFault(err, rpc.BadName):
+		c.failUnknownName(exitGeneric, "%s: ERROR (no such node)", visible(reason(err)))
+	default:
+		c.fail(exitGeneric, "%s: ERROR (%s)", name, visible(reason(err)))
+	}
+	return nil
+}

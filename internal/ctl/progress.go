@@ -1,0 +1,107 @@
+package ctl
+
+import (
+	"fmt"
+	"io"
+	"os"
+	"sync"
+	"time"
+)
+
+const (
+	// redrawInterval is the time between two updates of the progress on a terminal.
+	redrawInterval = 200 * time.Millisecond
+	// firstReport is the time until the first line of progress in a pipeline. Each further line waits three times as
+	// long as the one before, so an hour takes seven lines.
+	firstReport = 3 * time.Second
+)
+
+// progressReader reports how much of an upload has been read. A fast upload reports nothing.
+type progressReader struct {
+	from    io.Reader
+	to      io.Writer
+	name    string
+	size    int64 // 0 if it is not known
+	inPlace bool
+
+	mu       sync.Mutex // The transport may still read when the response has come.
+	sent     int64
+	interval time.Duration
+	due      time.Time
+	hasShown bool
+	isDone   bool
+}
+
+func newProgressReader(from io.Reader, name string, to io.Writer) *progressReader {
+	p := &progressReader{from: from, to: to, name: visible(name), size: remainingSize(from), interval: firstReport}
+	if file, ok := to.(*os.File); ok && isTerminal(file) {
+		p.inPlace, p.interval = true, redrawInterval
+	}
+	p.due = time.Now().Add(p.interval)
+	return p
+}
+
+// remainingSize returns how much is left to read of a regular file, and 0 for any other reader.
+func remainingSize(r io.Reader) int64 {
+	file, ok := r.(*os.File)
+	if !ok {
+		return 0
+	}
+	info, err := file.Stat()
+	if err != nil || !info.Mode().IsRegular() {
+		return 0
+	}
+	offset, _ := file.Seek(0, io.SeekCurrent) // It does not fail for a regular file.
+	return max(info.Size()-offset, 0)
+}
+
+// Read implements io.Reader.
+func (p *progressReader) Read(data []byte) (int, error) {
+	n, err := p.from.Read(data)
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.sent += int64(n)
+	switch {
+	case p.isDone:
+	case err == io.EOF && p.hasShown:
+		p.show(fmt.Sprintf("sent %s: %.1f MB", p.name, megabytes(p.sent)))
+		p.endLine()
+	case err == nil && !time.Now().Before(p.due):
+		text := fmt.Sprintf("sending %s: %.1f MB", p.name, megabytes(p.sent))
+		if p.size > 0 {
+			text += fmt.Sprintf(" of %.1f MB (%d%%)", megabytes(p.size), 100*p.sent/p.size)
+		}
+		p.show(text)
+		if !p.inPlace {
+			p.interval *= 3
+		}
+		p.due = time.Now().Add(p.interval)
+	}
+	return n, err
+}
+
+func megabytes(n int64) float64 { return float64(n) / 1e6 }
+
+func (p *progressReader) show(text string) {
+	const clearRest = "\x1b[K"
+	p.hasShown = true
+	if p.inPlace {
+		fmt.Fprint(p.to, "\r", text, clearRest)
+	} else {
+		fmt.Fprintln(p.to, text)
+	}
+}
+
+// finish ends the reports, also of an upload that has failed.
+func (p *progressReader) finish() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.endLine()
+}
+
+func (p *progressReader) endLine() {
+	if p.inPlace && p.hasShown && !p.isDone {
+		fmt.Fprintln(p.to)
+	}
+	p.isDone = true
+}

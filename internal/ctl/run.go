@@ -1,0 +1,82 @@
+package ctl
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"strings"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/config/ini"
+)
+
+// Main runs supervisorctl with the arguments and standard streams of the process, and returns the exit status.
+func Main() int {
+	time.Local = ini.LocalTime()
+	console := newConsole()
+	status := run(context.Background(), os.Args, console, os.Stdout, os.Stderr)
+	console.close()
+	return status
+}
+
+// run does what the command line says and returns the exit status.
+func run(ctx context.Context, args []string, in *console, out, errOut io.Writer) int {
+	isCallback := len(args) > 2 && args[1] == "completion" && args[2] == "words"
+	if cmd := findHelpRequest(args[1:]); cmd != nil && !isCallback { // help needs no configuration
+		fmt.Fprint(out, cmd.helpPage())
+		return exitSuccess
+	}
+	if len(args) > 1 && args[1] == "completion" { // which needs no configuration
+		return completion(args[0], args[2:], commands, out, errOut)
+	}
+	o, err := readOptions(args)
+	switch {
+	case errors.Is(err, errHelp):
+		fmt.Fprintf(out, helpText, args[0])
+		return exitSuccess
+	case err != nil:
+		printUsage(errOut, args[0], err)
+		return exitInvalidArgs
+	}
+	for _, warning := range o.warnings {
+		fmt.Fprintln(errOut, "warning:", warning)
+	}
+	c := newControl(o, in, out, errOut)
+	if len(o.args) == 0 {
+		c.shell(ctx)
+		return exitSuccess // whatever happened in the shell
+	}
+	line := strings.Join(o.args, " ")
+	if cmd := c.commands.find(o.args[0]); cmd != nil && cmd.family == ours {
+		line = quoteWords(o.args)
+	}
+	if errors.Is(c.interruptible(ctx, line), context.Canceled) {
+		return exitInterrupted
+	}
+	return c.exit
+}
+
+// findHelpRequest returns the command whose help a command line asks for, or nil.
+func findHelpRequest(args []string) *command {
+	_, words, err := config.Getopt(args, ctlFlags)
+	if err != nil || len(words) == 0 {
+		return nil
+	}
+	cmd := commands.find(words[0])
+	words = words[1:]
+	if cmd != nil && cmd.name == "token" && len(words) > 0 {
+		if verb := findTokenVerb(words[0]); verb != nil {
+			cmd, words = verb, words[1:]
+		}
+	}
+	if cmd == nil {
+		return nil
+	}
+	if in, err := cmd.parse(words); err != nil || !in.is("help") {
+		return nil
+	}
+	return cmd
+}

@@ -1,0 +1,16 @@
+package ctl
+
+import "context"
+
+func seize(ctx context.Context, c *control, in *invocation) error {
+	name := visible(in.names[0])
+	agreed, err := c.agree(ctx, in, name+" may still run on a node that is out of reach. Then it runs twice, which can destroy data or devices.\nSeize it y/N? ")
+	if err != nil || !agreed {
+		return err
+	}
+	if err := c.call(ctx, "ops.seize", nil, in.names[0]); err != nil {
+		return c.refusedOps(in, err)
+	}
+	c.printf("%s: seized; it runs without a token", name)
+	return nil
+}

@@ -1,0 +1,29 @@
+package ctl
+
+import (
+	"context"
+	"net"
+
+	"github.com/supvisors/supvisors/rpc"
+)
+
+// showServices prints a line for each endpoint.
+func showServices(ctx context.Context, c *control, in *invocation) error {
+	endpoints, err := c.records(ctx, "ops.services", rpc.Map{{Name: "names", Value: names(in.names)}})
+	if fault, ok := asFault(err); ok && fault.Code == rpc.BadName {
+		c.failUnknownName(exitGeneric, "%s: ERROR (no such service)", visible(reason(err)))
+		return nil
+	}
+	if err != nil {
+		return c.complain(err)
+	}
+	if c.data {
+		return c.printJSON(endpoints)
+	}
+	var rows [][]string
+	for _, e := range endpoints {
+		rows = append(rows, []string{e.text("service"), net.JoinHostPort(e.text("address"), e.text("port")), e.text("name"), e.text("node")})
+	}
+	c.printColumns(rows)
+	return nil
+}

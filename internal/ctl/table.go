@@ -1,0 +1,101 @@
+package ctl
+
+import (
+	"slices"
+	"strings"
+	"unicode/utf8"
+)
+
+// column is one column of a table: as wide as width says or, when width is 0, as its longest cell and two blanks. The last column of a
+// table may be left ragged with width -1.
+type column struct {
+	title string
+	width int
+}
+
+// ragged is the width of a last column that is not padded.
+const ragged = -1
+
+// row is one line of a table. A hidden row is not printed but counts for the widths, so that a choice of rows does not move columns.
+type row struct {
+	cells  []string
+	hidden bool
+}
+
+// showRecords prints records as a table, or as they are if a program reads them. keep chooses some; nil keeps all.
+func (c *control) showRecords(list []record, keep func(record) bool, columns []column, cells func(record) []string) error {
+	kept := func(r record) bool { return keep == nil || keep(r) }
+	if c.data {
+		return c.printJSON(slices.DeleteFunc(slices.Clone(list), func(r record) bool { return !kept(r) }))
+	}
+	rows := make([]row, len(list))
+	for i, r := range list {
+		rows[i] = row{cells: cells(r), hidden: !kept(r)}
+	}
+	c.printTable(columns, rows)
+	return nil
+}
+
+// printTable prints the titles and the rows under them.
+func (c *control) printTable(columns []column, rows []row) {
+	for _, line := range tableLines(columns, rows) {
+		c.printf("%s", line)
+	}
+}
+
+// tableLines returns the titles and the rows under them, all cells padded to the width of their column.
+func tableLines(columns []column, rows []row) (all []string) {
+	titles := make([]string, len(columns))
+	for i, col := range columns {
+		titles[i] = col.title
+	}
+	rows = append([]row{{cells: titles}}, rows...)
+	widths := make([]int, len(columns))
+	for i, col := range columns {
+		widths[i] = col.width
+		if col.width == 0 {
+			widths[i] = longest(rows, i) + 2
+		}
+	}
+	for _, r := range rows {
+		if r.hidden {
+			continue
+		}
+		var line strings.Builder
+		for i, cell := range r.cells {
+			line.WriteString(pad(cell, widths[i]))
+		}
+		all = append(all, line.String())
+	}
+	return all
+}
+
+func longest(rows []row, i int) int {
+	width := 0
+	for _, r := range rows {
+		width = max(width, utf8.RuneCountInString(r.cells[i]))
+	}
+	return width
+}
+
+// pad fills s with blanks to a width counted in characters.
+func pad(s string, width int) string {
+	return s + strings.Repeat(" ", max(0, width-utf8.RuneCountInString(s)))
+}
+
+// printColumns prints rows without a header, with two blanks between their columns.
+func (c *control) printColumns(rows [][]string) {
+	widths := map[int]int{}
+	for _, row := range rows {
+		for i := range row {
+			row[i] = visible(row[i])
+			widths[i] = max(widths[i], utf8.RuneCountInString(row[i]))
+		}
+	}
+	for _, row := range rows {
+		for i := range row {
+			row[i] = pad(row[i], widths[i])
+		}
+		c.printf("%s", strings.TrimRight(strings.Join(row, "  "), " "))
+	}
+}

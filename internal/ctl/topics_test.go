@@ -1,0 +1,102 @@
+package ctl
+
+import (
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// What a log has for a terminal is not shown as text, and only its colours reach one.
+func TestLogText(t *testing.T) {
+	for text, want := range map[string][2]string{
+		"plain":                         {"plain", "plain"},
+		"\x1b[31mFAILED\x1b(B\x1b[m: 3": {"FAILED: 3", "\x1b[31mFAILED\x1b[m: 3\x1b[0m"},
+		"\x1b[?25lworking\x1b[?25h\x1b[2K\x1b[1;1H":                 {"working", "working\x1b[0m"},
+		"\x1b]0;title\x07a\x1b]8;;http://x\x1b\\b\x1bMc\x1b=d\x1b7": {"abcd", "abcd\x1b[0m"},
+		"\x1b[>4;1mx\x1b[38:2::1:2:3my":                             {"xy", "x\x1b[38:2::1:2:3my\x1b[0m"},
+		"\x1bP1$r0m\x1b\\z\x1b":                                     {`z\x1b`, "z\\x1b\x1b[0m"},
+		"a\x07\u202eb\x1b[0m":                                       {`a\x07\u202eb`, "a\\x07\\u202eb\x1b[0m\x1b[0m"},
+	} {
+		if file, terminal := logText(text, false), logText(text, true); file != want[0] || terminal != want[1] {
+			t.Errorf("%q: %q, and %q on a terminal", text, file, terminal)
+		}
+	}
+}
+
+// The manual and the man page have the same overview.
+func TestTopicsInManual(t *testing.T) {
+	var page, man strings.Builder
+	for _, topic := range commands {
+		fmt.Fprintf(&page, "### %s\n\n| command | does |\n|---|---|\n", topic.title)
+		fmt.Fprintf(&man, ".SS %s\n", topic.title)
+		for _, line := range topic.commands {
+			if line.does == "" {
+				continue
+			}
+			fmt.Fprintf(&page, "| `%s` | %s |\n", line.name, line.does)
+			fmt.Fprintf(&man, ".TP\n.B %s\n%s.\n", strings.ReplaceAll(line.name, "-", `\-`), strings.ToUpper(line.does[:1])+strings.ReplaceAll(line.does[1:], "-", `\-`))
+		}
+		page.WriteString("\n")
+	}
+	for _, part := range []struct{ file, after, text, before string }{
+		{"../../docs/commands.md", "explains the flags.\n\n", strings.TrimSuffix(page.String(), "\n"), ""},
+		{"../../tools/package/man/supervisorctl.1", ".SH ACTIONS\n", man.String(), ".SH EXIT STATUS\n"},
+	} {
+		data, err := os.ReadFile(part.file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		head, rest, begins := strings.Cut(string(data), part.after)
+		at := strings.Index(rest, part.before)
+		if part.before == "" {
+			at = len(rest)
+		}
+		if !begins || at < 0 {
+			t.Fatalf("%s has no place for it", part.file)
+		}
+		if rest[:at] == part.text {
+			continue
+		}
+		if !*updateTranscripts {
+			t.Errorf("%s is not what go test ./internal/ctl -run Topics -update makes it", part.file)
+			continue
+		}
+		if err := os.WriteFile(part.file, []byte(head+part.after+part.text+rest[at:]), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+// What is not there is refused in Supervisor's words on the standard output, and the error output has what to write.
+func TestUnknownCommands(t *testing.T) {
+	server := newFake(t, nil)
+	for _, c := range []struct {
+		words []string
+		want  result
+	}{
+		{[]string{"statsu"}, result{"*** Unknown syntax: statsu\n", "Did you mean status?\n", 1}},
+		{[]string{"join-tokens"}, result{"*** Unknown syntax: join-tokens\n", "Did you mean join-token?\n", 1}},
+		{[]string{"foo", "x"}, result{"*** Unknown syntax: foo x\n", "Did you mean forget_instance?\n", 1}},
+		{[]string{"reboot"}, result{"*** Unknown syntax: reboot\n", "Did you mean releases, reload, remove, remove-node, reread, reread_rules, restart, restart_application, restart_process, restart_sequence, revoke?\n", 1}},
+		{[]string{"sx"}, result{"*** Unknown syntax: sx\n", "Write help for a list of all commands.\n", 1}},
+		{[]string{"bogus"}, result{"*** Unknown syntax: bogus\n", "", 1}},
+		{[]string{"mstop", "web*"}, result{"*** Unknown syntax: mstop web*\n", "mstop is a command of a plugin, which is not needed here. Write: stop 'web*'\n", 1}},
+		{[]string{"serialrestart", "all"}, result{"*** Unknown syntax: serialrestart all\n", "serialrestart is a command of a plugin, which is not needed here. Write: restart --rolling 'web*'\n", 1}},
+		{[]string{"help", "histroy"}, result{"*** No help on histroy\n", "Did you mean history?\n", 0}},
+	} {
+		if got := runWith(t, "", append([]string{"-s", server.url}, c.words...)...); got != c.want {
+			t.Errorf("%q: %+v, want %+v", c.words, got, c.want)
+		}
+	}
+	r := runWith(t, "", "-s", server.url, "help")
+	for _, name := range []string{"why", "history", "doctor", "logs", "top", "token", "completion"} {
+		if slices.Contains(strings.Fields(r.out), name) || !strings.Contains(r.errOut, "\n  "+name+" ") {
+			t.Errorf("help tells of %s in the wrong place, or not at all:\n%s", name, r.errOut)
+		}
+	}
+	if strings.Contains(r.errOut, "sstate") {
+		t.Error("a server without Supvisors has commands of a cluster")
+	}
+}

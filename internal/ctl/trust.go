@@ -1,0 +1,81 @@
+package ctl
+
+import (
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+	"os"
+	"strings"
+
+	"github.com/supvisors/supvisors/rpc"
+)
+
+// authorityAdvice says how to make supervisorctl trust a cluster.
+const authorityAdvice = "--cacert FILE, or ca_certs in [supervisorctl]. " +
+	"The authority of a cluster is ca.crt in the state folder of each node"
+
+// authorityError says that the file of --cacert or ca_certs cannot be used.
+type authorityError struct{ cause error }
+
+func (e *authorityError) Error() string {
+	return "cannot use the authority of --cacert or ca_certs: " + e.cause.Error()
+}
+
+func isHTTPS(serverURL string) bool { return strings.HasPrefix(strings.ToLower(serverURL), "https:") }
+
+// tlsConfig returns the TLS settings for a server, or nil for Go's defaults. The file of the authority is read only
+// for https, so that a configuration that names it also serves users who cannot read it and use the Unix socket.
+func (o *options) tlsConfig(serverURL string) (*tls.Config, error) {
+	if o.caCerts == "" || !isHTTPS(serverURL) {
+		return nil, nil
+	}
+	data, err := os.ReadFile(o.caCerts)
+	if err != nil {
+		return nil, &authorityError{cause: err}
+	}
+	authorities := x509.NewCertPool()
+	if !authorities.AppendCertsFromPEM(data) {
+		return nil, &authorityError{cause: fmt.Errorf("%s has no certificate in PEM format", o.caCerts)}
+	}
+	return &tls.Config{RootCAs: authorities}, nil
+}
+
+// explainConnectionError returns a message with a remedy for a certificate that is not trusted, and for a request that
+// the server forbids with a reason. It returns "" for other errors, which keep Supervisor's wording.
+func (o *options) explainConnectionError(err error) string {
+	server, parseErr := url.Parse(o.serverURL)
+	if parseErr != nil {
+		return ""
+	}
+	server.User = nil
+	var (
+		authority *authorityError
+		unknown   x509.UnknownAuthorityError
+		invalid   *tls.CertificateVerificationError
+		refused   *rpc.StatusError
+	)
+	switch {
+	case errors.As(err, &authority):
+		return authority.Error()
+	case errors.As(err, &unknown) && o.caCerts != "":
+		return fmt.Sprintf("the certificate of %s is not signed by an authority in %s. Name the right one with %s",
+			server, o.caCerts, authorityAdvice)
+	case errors.As(err, &unknown):
+		return fmt.Sprintf("the certificate of %s is signed by an unknown authority. Name it with %s", server, authorityAdvice)
+	case errors.As(err, &invalid):
+		return fmt.Sprintf("the certificate of %s is not accepted: %v", server, invalid.Err)
+	case errors.As(err, &refused) && refused.Code == http.StatusRequestEntityTooLarge && refused.Message == "":
+		return fmt.Sprintf("%s answers %s. If a proxy is in front of the node, raise its limit for the size of a request: "+
+			"client_max_body_size in nginx", server, refused.Status)
+	case errors.As(err, &refused) && refused.Code == http.StatusForbidden && refused.Message != "":
+		text := fmt.Sprintf("%s answers %s: %s", server, refused.Status, refused.Message)
+		if server.Scheme == "http" {
+			text += fmt.Sprintf(". For TLS, write -s https://%s and %s", server.Host, authorityAdvice)
+		}
+		return text
+	}
+	return ""
+}

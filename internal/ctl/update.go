@@ -1,0 +1,147 @@
+package ctl
+
+import (
+	"context"
+	"slices"
+
+	"github.com/supvisors/supvisors/rpc"
+)
+
+func update(ctx context.Context, c *control, in *invocation) error {
+	names, rolling := in.names, in.is("rolling")
+	some := len(names) > 0 && !slices.Contains(names, "all")
+	found, err := c.reloadConfig(ctx)
+	if fault, ok := asFault(err); ok && fault.Code == rpc.CantReread && some {
+		names, found, err = c.reloadGroups(ctx, names, fault)
+	}
+	switch {
+	case isFault(err, rpc.ShutdownState):
+		c.fail(exitGeneric, "ERROR: already shutting down")
+		return nil
+	case err != nil:
+		return err
+	}
+	if some {
+		if err := c.checkGroups(ctx, names, found.added); err != nil {
+			return err
+		}
+		other := func(name string) bool { return !slices.Contains(names, name) }
+		found.added = slices.DeleteFunc(found.added, other)
+		found.changed = slices.DeleteFunc(found.changed, other)
+		found.removed = slices.DeleteFunc(found.removed, other)
+	}
+	c.tellRules(ctx)
+	defer c.tellWaiting(ctx)
+	return c.apply(ctx, found, rolling)
+}
+
+// checkGroups tells which names are neither active groups nor new ones.
+func (c *control) checkGroups(ctx context.Context, names, added []string) error {
+	infos, err := c.allProcesses(ctx)
+	if err != nil {
+		return err
+	}
+	for _, name := range slices.Compact(slices.Sorted(slices.Values(names))) {
+		active := slices.ContainsFunc(infos, func(info record) bool { return info.text("group") == name })
+		if !active && !slices.Contains(added, name) {
+			c.fail(exitGeneric, "ERROR: no such group: %s", name)
+		}
+	}
+	return nil
+}
+
+// apply makes the active groups those of the configuration that was read last. With rolling, the first process that fails ends it.
+func (c *control) apply(ctx context.Context, found changes, rolling bool) error {
+	for _, name := range found.removed {
+		if err := c.retire(ctx, name); err != nil {
+			return err
+		}
+	}
+	for _, name := range found.changed {
+		if done, err := c.renew(ctx, name, rolling); err != nil || !done {
+			return err
+		}
+	}
+	for _, name := range found.added {
+		if rolling {
+			if done, err := c.roll(ctx, name); err != nil || !done {
+				return err
+			}
+		} else if err := c.call(ctx, "supervisor.addProcessGroup", nil, name); err != nil {
+			return err
+		}
+		c.printf("%s: added process group", name)
+	}
+	return nil
+}
+
+// retire stops and removes a group that is no longer configured, unless a process refuses to stop.
+// The daemon does both in one call, so that nothing starts a process of the group in between.
+func (c *control) retire(ctx context.Context, name string) error {
+	err := c.call(ctx, "ops.updateGroup", nil, name)
+	fault, _ := asFault(err)
+	switch {
+	case isFault(err, rpc.UnknownMethod):
+		return c.stopAndRemove(ctx, name)
+	case isFault(err, rpc.Failed):
+		c.fail(exitGeneric, "%s: has problems; not removing", name)
+		c.notef("%s", fault.Text)
+		return nil
+	case err != nil:
+		return err
+	}
+	c.printf("%s: stopped", name)
+	c.printf("%s: removed process group", name)
+	return nil
+}
+
+// stopAndRemove is retire for Supervisor, and for daemons without ops.updateGroup.
+func (c *control) stopAndRemove(ctx context.Context, name string) error {
+	results, err := c.records(ctx, "supervisor.stopProcessGroup", name)
+	if err != nil {
+		return err
+	}
+	c.printf("%s: stopped", name)
+	if slices.ContainsFunc(results, func(r record) bool { return r.number("status") == rpc.Failed }) {
+		c.fail(exitGeneric, "%s: has problems; not removing", name)
+		return nil
+	}
+	if err := c.call(ctx, "supervisor.removeProcessGroup", nil, name); err != nil {
+		return err
+	}
+	c.printf("%s: removed process group", name)
+	return nil
+}
+
+// renew makes a group what its new configuration says. Supervisor itself can only stop all of it, and start it anew. It returns false when a process has failed,
+// after telling that.
+func (c *control) renew(ctx context.Context, name string, rolling bool) (done bool, err error) {
+	if rolling {
+		done, err = c.roll(ctx, name)
+	} else {
+		done, err = true, c.call(ctx, "ops.updateGroup", nil, name)
+	}
+	switch {
+	case isFault(err, rpc.UnknownMethod) && !rolling:
+		err = c.remake(ctx, name)
+	case err == nil && done:
+		c.printf("%s: stopped", name)
+	}
+	if err != nil || !done {
+		return false, err
+	}
+	c.printf("%s: updated process group", name)
+	return true, nil
+}
+
+// remake does the steps of Supervisor.
+func (c *control) remake(ctx context.Context, name string) error {
+	if err := c.call(ctx, "supervisor.stopProcessGroup", nil, name); err != nil {
+		return err
+	}
+	c.printf("%s: stopped", name)
+	if err := c.call(ctx, "supervisor.removeProcessGroup", nil, name); err != nil {
+		return err
+	}
+	return c.call(ctx, "supervisor.addProcessGroup", nil, name)
+}

@@ -1,0 +1,119 @@
+package ctl
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+)
+
+// upgradeNodes upgrades nodes of the cluster one after the other, and ends at the first that is not as it was before.
+func (c *control) upgradeNodes(ctx context.Context, names, path string) error {
+	infos, err := c.records(ctx, "supvisors.get_all_instances_info")
+	if err := c.tellFault("", err); err != nil {
+		return err
+	}
+	wanted := map[string]bool{}
+	for name := range strings.SplitSeq(names, ",") {
+		wanted[name] = true
+	}
+	all := wanted["all"]
+	delete(wanted, "all")
+	var nodes []record
+	for _, info := range infos {
+		nick := info.text("nick_identifier")
+		named := wanted[nick] || wanted[info.text("identifier")]
+		delete(wanted, nick)
+		delete(wanted, info.text("identifier"))
+		switch running := info.number("statecode") == instanceRunning; {
+		case running && (all || named):
+			nodes = append(nodes, info)
+		case all || named:
+			c.refuse(exitGeneric, "%s is %s and stays as it is", nick, info.text("statename"))
+		}
+	}
+	if len(wanted) > 0 {
+		c.fail(exitInvalidArgs, "ERROR: no such node: %s", strings.Join(slices.Sorted(maps.Keys(wanted)), ", "))
+		return nil
+	}
+	slices.SortFunc(nodes, func(a, b record) int { return strings.Compare(a.text("nick_identifier"), b.text("nick_identifier")) })
+	for _, info := range nodes {
+		versions, err := c.reachNode(ctx, info).upgradeAndCompare(ctx, c, path)
+		if c.tellUpgrade(info.text("nick_identifier")+" ", versions, err); err != nil {
+			return nil
+		}
+	}
+	return nil
+}
+
+// reachNode returns a control for another node. It connects to the node's own port if it can. Otherwise the calls go
+// through the server, as for root on the Unix socket, which has no login for the ports.
+func (c *control) reachNode(ctx context.Context, info record) *control {
+	direct := *c
+	direct.serverURL, direct.client = c.nodeURL(info), nil
+	if direct.call(ctx, "supervisor.getState", nil) == nil {
+		return &direct
+	}
+	return c.on(info.text("nick_identifier"))
+}
+
+// upgradeAndCompare upgrades a node. It is an error, too, when the node, or the cluster as it and the server see it, is not as before.
+func (c *control) upgradeAndCompare(ctx context.Context, server *control, path string) (string, error) {
+	before, err := c.snapshot(ctx, server)
+	if err != nil {
+		return "", err
+	}
+	versions, err := c.upgradeTo(ctx, path)
+	if err != nil {
+		return "", err
+	}
+	for end := time.Now().Add(upgradeTimeout); ; pause(ctx) {
+		after, err := c.snapshot(ctx, server)
+		if err == nil {
+			err = before.compare(after)
+		}
+		if err == nil || time.Now().After(end) || ctx.Err() != nil {
+			return versions, err
+		}
+	}
+}
+
+// snapshot is what must be the same before and after an upgrade.
+type snapshot struct {
+	processes map[string]record
+	clusters  []string
+}
+
+func (c *control) snapshot(ctx context.Context, server *control) (snapshot, error) {
+	s := snapshot{processes: map[string]record{}}
+	infos, err := c.records(ctx, "supervisor.getAllProcessInfo")
+	for _, info := range infos {
+		s.processes[info.text("group")+":"+info.text("name")] = info
+	}
+	for _, who := range []*control{c, server} {
+		var state record
+		if err == nil {
+			state, err = who.record(ctx, "supvisors.get_supvisors_state")
+		}
+		s.clusters = append(s.clusters, fmt.Sprintf("%s with Master %s and %s", state.text("fsm_statename"), state.text("master_identifier"), state.text("instance_states")))
+	}
+	return s, err
+}
+
+// compare returns what is not as it was. A process may have ended by itself.
+func (s snapshot) compare(now snapshot) error {
+	for _, name := range slices.Sorted(maps.Keys(s.processes)) {
+		was, is := s.processes[name], now.processes[name]
+		if was.text("statename") == "RUNNING" && is.text("statename") != "EXITED" && was.number("pid") != is.number("pid") {
+			return fmt.Errorf("%s is %s with pid %d, and was RUNNING with pid %d", name, is.text("statename"), is.number("pid"), was.number("pid"))
+		}
+	}
+	for i := range s.clusters {
+		if s.clusters[i] != now.clusters[i] {
+			return fmt.Errorf("the cluster is in %s, and was in %s", now.clusters[i], s.clusters[i])
+		}
+	}
+	return nil
+}

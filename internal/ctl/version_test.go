@@ -1,0 +1,24 @@
+package ctl
+
+import (
+	"testing"
+
+	"github.com/supvisors/supvisors/internal/daemon/build"
+)
+
+// The version of the client needs no server; that of the server is what it was.
+func TestVersion(t *testing.T) {
+	server := newFake(t, map[string]any{"supervisor.getVersion": "3.0", "supervisor.getSupervisorVersion": "4.3.0"})
+	for _, c := range []struct {
+		args []string
+		want result
+	}{
+		{[]string{"-s", "unix:///none", "version", "--client"}, result{out: "supervisorctl " + build.String() + "\n"}},
+		{[]string{"-s", server.url, "version"}, result{out: "4.3.0\n"}},
+		{[]string{"-s", "unix:///none", "version"}, result{out: "unix:///none no such file\n", exit: 7}},
+	} {
+		if got := runWith(t, "", c.args...); got != c.want {
+			t.Errorf("%v: %+v, want %+v", c.args, got, c.want)
+		}
+	}
+}

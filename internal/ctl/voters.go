@@ -1,0 +1,20 @@
+package ctl
+
+import (
+	"context"
+	"strings"
+)
+
+func confirmVoters(ctx context.Context, c *control, in *invocation) error {
+	agreed, err := c.agree(ctx, in, "If earlier voters still run out of reach, processes under QUORUM will run twice.\n"+
+		"Confirm the voters of the configuration y/N? ")
+	if err != nil || !agreed {
+		return err
+	}
+	var voters []string
+	if err := c.call(ctx, "ops.confirm_voters", &voters); err != nil {
+		return c.refusedOps(in, err)
+	}
+	c.printf("the voters are %s; they grant leases once a majority of them is up", visible(strings.Join(voters, ", ")))
+	return nil
+}
