@@ -22,7 +22,13 @@ var applyFlags = append([]flag{
 	{long: "set", kind: rpc.String, value: "NAME", about: "the name of the set"},
 	{long: "plan", kind: rpc.Boolean, mine: true, about: "show what would change, and change nothing"},
 	yesFlag,
-	{long: "wait", kind: rpc.String, mine: true, value: "DURATION", about: "wait this long for a running roll-out to end"},
+	{
+		long:  "wait",
+		kind:  rpc.String,
+		mine:  true,
+		value: "DURATION",
+		about: "wait this long for a running roll-out to end",
+	},
 }, rolloutFlags...)
 
 func validateApply(in *invocation) *usageError {
@@ -85,7 +91,10 @@ func (c *control) awaitRollouts(ctx context.Context) error {
 		return err
 	}
 	releases, err := c.record(ctx, "ops.releases")
-	for kind, rollouts := range map[string][]record{"set": {fleet.part("rollout")}, "release": releases.structs("rollouts")} {
+	for kind, rollouts := range map[string][]record{
+		"set":     {fleet.part("rollout")},
+		"release": releases.structs("rollouts"),
+	} {
 		for _, r := range rollouts {
 			if err == nil {
 				_, err = c.followRollout(ctx, rpc.Member{Name: kind, Value: r.text("name")}, r, func(string) {}, nil)
@@ -104,7 +113,9 @@ func (c *control) readSet(words []string) (rpc.Map, error) {
 	if err != nil {
 		return nil, err
 	}
-	set, files, size := map[string][]byte{}, rpc.Map{}, int64(0)
+	set := map[string][]byte{}
+	files := rpc.Map{}
+	size := int64(0)
 	var others []string
 	for _, e := range entries {
 		path := filepath.Join(words[0], e.Name())
@@ -120,10 +131,12 @@ func (c *control) readSet(words []string) (rpc.Map, error) {
 			others = append(others, e.Name())
 			continue
 		}
-		if size += info.Size(); size > config.MaxSetBytes {
+		size += info.Size()
+		if size > config.MaxSetBytes {
 			return nil, config.ErrSetTooLarge
 		}
-		if set[e.Name()], err = os.ReadFile(path); err != nil {
+		set[e.Name()], err = os.ReadFile(path)
+		if err != nil {
 			return nil, err
 		}
 		files = append(files, rpc.Member{Name: e.Name(), Value: set[e.Name()]})
@@ -143,7 +156,8 @@ func (c *control) applyOnce(ctx context.Context, in *invocation, options, files 
 	if err != nil {
 		return err
 	}
-	changes, ends := c.printSetPlan(plan), plan.text("ends") != ""
+	changes := c.printSetPlan(plan)
+	ends := plan.text("ends") != ""
 	switch {
 	case len(plan.strings("errors")) > 0:
 		c.exit = exitGeneric
@@ -160,7 +174,8 @@ func (c *control) applyOnce(ctx context.Context, in *invocation, options, files 
 	if agreed, err := c.agree(ctx, in, "Apply y/N? "); err != nil || !agreed {
 		return err
 	}
-	r, err := c.record(ctx, "ops.apply", append(slices.Clip(options), rpc.Member{Name: "plan", Value: plan.text("id")}), files)
+	r, err := c.record(ctx, "ops.apply", append(slices.Clip(options), rpc.Member{Name: "plan", Value: plan.text("id")}),
+		files)
 	if err != nil || r.number("serial") == 0 {
 		return err
 	}
@@ -239,14 +254,18 @@ func (c *control) printSteps(nodes []record) {
 
 // stepLine describes a step of a plan.
 func stepLine(s record) string {
-	sign, what := "~", s.text("action")+": "+s.list("options")
+	sign := "~"
+	what := s.text("action") + ": " + s.list("options")
 	switch action := s.text("action"); {
 	case action == "add":
-		sign, what = "+", "new"
+		sign = "+"
+		what = "new"
 	case action == "remove" && s.truth("running"):
-		sign, what = "-", "stop and remove"
+		sign = "-"
+		what = "stop and remove"
 	case action == "remove":
-		sign, what = "-", "remove"
+		sign = "-"
+		what = "remove"
 	case s.truth("stays_stopped"):
 		what = strings.TrimSuffix(what, ": ") + "; stays stopped"
 	}

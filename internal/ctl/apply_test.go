@@ -8,7 +8,8 @@ import (
 
 func TestApplyPlanShowsValues(t *testing.T) {
 	folder := t.TempDir()
-	if err := os.WriteFile(filepath.Join(folder, "web.conf"), []byte("[program:web]\ncommand=serve\n"), 0o644); err != nil {
+	if err := os.WriteFile(filepath.Join(folder, "web.conf"), []byte("[program:web]\ncommand=serve\n"),
+		0o644); err != nil {
 		t.Fatal(err)
 	}
 	node := func(name, directory string) map[string]any {
@@ -17,7 +18,10 @@ func TestApplyPlanShowsValues(t *testing.T) {
 			"values": []any{"directory: /srv -> " + directory, "startsecs: 1 -> 5"},
 		}}}
 	}
-	plan := map[string]any{"ends": "", "nodes": []any{node("n1", "/srv/n1"), node("n2", "/srv/n2"), map[string]any{"node": "n3"}}}
+	plan := map[string]any{
+		"ends":  "",
+		"nodes": []any{node("n1", "/srv/n1"), node("n2", "/srv/n2"), map[string]any{"node": "n3"}},
+	}
 	server := newFake(t, map[string]any{"*": plan, "supervisor.getVersion": "3.0"})
 
 	got := runWith(t, "", "-s", server.url, "apply", "--plan", folder)

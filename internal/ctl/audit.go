@@ -30,7 +30,8 @@ func audit(ctx context.Context, c *control, in *invocation) error {
 			query.Set(m.Name, fmt.Sprint(m.Value))
 		}
 		var lines io.ReadCloser
-		if lines, err = c.fetch(ctx, http.MethodGet, "/ops/audit?"+query.Encode(), nil); err == nil {
+		lines, err = c.fetch(ctx, http.MethodGet, "/ops/audit?"+query.Encode(), nil)
+		if err == nil {
 			defer lines.Close()
 			_, err = io.Copy(c.out, lines)
 		}
@@ -88,7 +89,8 @@ func (c *control) verifyTrail(ctx context.Context, file string) error {
 		if err != nil {
 			return err
 		}
-		known.First, known.Keys = now.First, now.Keys
+		known.First = now.First
+		known.Keys = now.Keys
 	}
 	right := true
 	err = auditlog.Verify(lines, known, func(p auditlog.Problem) {

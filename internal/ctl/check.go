@@ -18,6 +18,7 @@ const (
 func upcheck(ctx context.Context, c *control) (bool, error) {
 	return c.checkServer(ctx, "supervisor.getVersion", apiVersion, "", "Sorry, this version of supervisorctl",
 		"Sorry, supervisord responded but did not recognize the supervisor namespace commands that supervisorctl uses to control it.  "+
+
 			"Please check that the [rpcinterface:supervisor] section is enabled in the configuration file (see sample.conf).")
 }
 
@@ -32,7 +33,8 @@ func statusCheck(ctx context.Context, c *control) (bool, error) {
 
 // clusterCheck makes sure that a server with Supvisors' interface answers.
 func clusterCheck(ctx context.Context, c *control) (bool, error) {
-	return c.checkServer(ctx, "supvisors.get_api_version", supvisorsVersion, "ERROR: ", "ERROR: this version of supvisorsctl",
+	return c.checkServer(ctx, "supvisors.get_api_version", supvisorsVersion, "ERROR: ",
+		"ERROR: this version of supvisorsctl",
 		"ERROR: supervisord responded but did not recognize the supvisors namespace commands that supervisorstl uses to control it. "+
 			"Please check that the [rpcinterface:supvisors] section is enabled in the configuration file.")
 }
@@ -52,7 +54,8 @@ func (c *control) checkServer(ctx context.Context, method, wanted, mark, shell, 
 	case err != nil:
 		return false, err
 	case version != wanted:
-		c.fail(exitNotInstalled, "%s expects to talk to a server with API version %s, but the remote version is %s.", shell, wanted, version)
+		c.fail(exitNotInstalled, "%s expects to talk to a server with API version %s, but the remote version is %s.",
+			shell, wanted, version)
 	default:
 		return true, nil
 	}

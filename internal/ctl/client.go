@@ -32,7 +32,7 @@ func (c *control) dial(url string) (*rpc.Client, error) {
 		},
 	})
 	if err != nil {
-		return nil, pyError{"ValueError", "Unknown protocol for serverurl " + url}
+		return nil, pyError{class: "ValueError", text: "Unknown protocol for serverurl " + url}
 	}
 	return client, nil
 }
@@ -75,7 +75,9 @@ func answersJSON(method string, args []any) bool {
 	if method == "ops.on" {
 		method, _ = args[1].(string)
 	}
-	return strings.HasPrefix(method, "ops.") && !slices.Contains([]string{"ops.locate", "ops.getJobs", "ops.resumeJob", "ops.updateGroup", "ops.upgrade", "ops.plan_set", "ops.apply"}, method)
+	return strings.HasPrefix(method, "ops.") &&
+		!slices.Contains([]string{"ops.locate", "ops.getJobs", "ops.resumeJob", "ops.updateGroup", "ops.upgrade",
+			"ops.plan_set", "ops.apply"}, method)
 }
 
 // isGarbled reports whether a text may have lost control characters, which XML cannot carry.
@@ -181,7 +183,8 @@ func (c *control) send(ctx context.Context, method, path string, body io.Reader)
 	} else if body != nil {
 		request.Header.Set("Content-Type", "application/json")
 	}
-	if c.introduce(request); c.password != "" {
+	c.introduce(request)
+	if c.password != "" {
 		request.SetBasicAuth(c.username, c.password)
 	}
 	return (&http.Client{Transport: transport}).Do(request)

@@ -12,7 +12,8 @@ const helpTimeout = 2 * time.Second
 
 // The strategies; the index of a name is its number in Supvisors' interface.
 var (
-	startingStrategies     = []string{"CONFIG", "LESS_LOADED", "MOST_LOADED", "LOCAL", "LESS_LOADED_NODE", "MOST_LOADED_NODE"}
+	startingStrategies = []string{"CONFIG", "LESS_LOADED", "MOST_LOADED", "LOCAL", "LESS_LOADED_NODE",
+		"MOST_LOADED_NODE"}
 	conciliationStrategies = []string{"SENICIDE", "INFANTICIDE", "USER", "STOP", "RESTART", "RUNNING_FAILURE"}
 )
 

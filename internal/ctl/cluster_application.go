@@ -10,7 +10,8 @@ import (
 func onApplications(ctx context.Context, c *control, in *invocation) error {
 	names, args := in.names, []any{}
 	if in.strategies != nil {
-		names, args = names[1:], append(args, in.strategy)
+		names = names[1:]
+		args = append(args, in.strategy)
 	}
 	infos, err := c.records(ctx, "supvisors.get_all_applications_info")
 	if err != nil {
@@ -29,7 +30,8 @@ func (c *control) managed(infos []record, names []string, verb string) (chosen [
 	managed := map[string]bool{}
 	for _, info := range infos {
 		name := info.text("application_name")
-		if managed[name] = info.truth("managed"); managed[name] {
+		managed[name] = info.truth("managed")
+		if managed[name] {
 			chosen = append(chosen, name)
 		}
 	}
@@ -73,7 +75,13 @@ func predict(ctx context.Context, c *control, in *invocation) error {
 	if err != nil {
 		return c.tellFault(in.names[1], err)
 	}
-	return c.showRecords(results, nil, []column{{title: "Application"}, {title: "Process"}, {"State", 12}, {title: "Supervisor"}, {"Reason", ragged}},
+	return c.showRecords(results, nil, []column{
+		{title: "Application"},
+		{title: "Process"},
+		{title: "State", width: 12},
+		{title: "Supervisor"},
+		{title: "Reason", width: ragged},
+	},
 		func(r record) []string {
 			return r.texts("application_name", "process_name", "state", "running_identifiers", "forced_reason")
 		})

@@ -16,13 +16,15 @@ func (c *control) callMethod(ctx context.Context, in *invocation) error {
 	}
 	done, args := in.done, []any{}
 	for _, name := range in.names[:in.least] {
-		done, args = name+" "+done, append(args, name)
+		done = name + " " + done
+		args = append(args, name)
 	}
 	return c.request(ctx, "", done, in.method, args...)
 }
 
 func endSync(ctx context.Context, c *control, in *invocation) error {
-	return c.request(ctx, "", "End of Synchronization phase requested: ", "supvisors.end_sync", strings.Join(in.names, ""))
+	return c.request(ctx, "", "End of Synchronization phase requested: ", "supvisors.end_sync",
+		strings.Join(in.names, ""))
 }
 
 func forgetInstance(ctx context.Context, c *control, in *invocation) error {
@@ -31,7 +33,15 @@ func forgetInstance(ctx context.Context, c *control, in *invocation) error {
 }
 
 // logLevels are Supvisors' numbers for the levels of its logger.
-var logLevels = map[string]int{"critical": 50, "error": 40, "warn": 30, "info": 20, "debug": 10, "trace": 5, "blather": 3}
+var logLevels = map[string]int{
+	"critical": 50,
+	"error":    40,
+	"warn":     30,
+	"info":     20,
+	"debug":    10,
+	"trace":    5,
+	"blather":  3,
+}
 
 func validateLogLevel(in *invocation) *usageError {
 	if logLevels[in.names[0]] == 0 {

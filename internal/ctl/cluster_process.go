@@ -62,7 +62,8 @@ func startArgs(ctx context.Context, c *control, in *invocation) error {
 
 func startProcessArgs(ctx context.Context, c *control, in *invocation) error {
 	name := in.names[1]
-	return c.request(ctx, name, name+" started: ", "supvisors.start_process", in.strategy, name, strings.Join(in.names[2:], " "))
+	return c.request(ctx, name, name+" started: ", "supvisors.start_process", in.strategy, name,
+		strings.Join(in.names[2:], " "))
 }
 
 func startAnyProcess(ctx context.Context, c *control, in *invocation) error {
@@ -81,7 +82,8 @@ func startAnyProcessArgs(ctx context.Context, c *control, in *invocation) error 
 // startAny starts one of the processes that match a pattern and tells which.
 func (c *control) startAny(ctx context.Context, strategy int, pattern string, extra ...any) error {
 	var started any
-	if err := c.call(ctx, "supvisors.start_any_process", &started, append([]any{strategy, pattern}, extra...)...); err != nil {
+	if err := c.call(ctx, "supvisors.start_any_process", &started,
+		append([]any{strategy, pattern}, extra...)...); err != nil {
 		return c.tellFault(`"`+pattern+`"`, err)
 	}
 	c.printf("%s started", pyStr(started))

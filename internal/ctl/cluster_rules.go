@@ -29,8 +29,17 @@ func applicationRules(ctx context.Context, c *control, in *invocation) error {
 	if len(all) == 0 && !c.data {
 		return nil
 	}
-	return c.showRecords(all, nil, []column{{title: "Application"}, {"Managed", 9}, {"Distribution", 17}, {title: "Supervisor"}, {"Start", 7},
-		{"Stop", 7}, {"Starting", 18}, {"Starting_Failure", 18}, {"Running_Failure", ragged}}, applicationRulesCells)
+	return c.showRecords(all, nil, []column{
+		{title: "Application"},
+		{title: "Managed", width: 9},
+		{title: "Distribution", width: 17},
+		{title: "Supervisor"},
+		{title: "Start", width: 7},
+		{title: "Stop", width: 7},
+		{title: "Starting", width: 18},
+		{title: "Starting_Failure", width: 18},
+		{title: "Running_Failure", width: ragged},
+	}, applicationRulesCells)
 }
 
 // applicationRulesCells shows the rules of an application; one that is not managed has none.
@@ -57,9 +66,19 @@ func processRules(ctx context.Context, c *control, in *invocation) error {
 	if err != nil || len(all) == 0 && !c.data {
 		return err
 	}
-	return c.showRecords(all, nil, []column{{title: "Application"}, {title: "Process"}, {"Start", 7}, {"Stop", 7}, {"Required", 12}, {"WaitExit", 12},
-		{"Loading", 12}, {"Strategy", 22}, {"Supervisor", ragged}}, func(r record) []string {
-		cells := r.texts("application_name", "process_name", "start_sequence", "stop_sequence", "required", "wait_exit", "expected_loading",
+	return c.showRecords(all, nil, []column{
+		{title: "Application"},
+		{title: "Process"},
+		{title: "Start", width: 7},
+		{title: "Stop", width: 7},
+		{title: "Required", width: 12},
+		{title: "WaitExit", width: 12},
+		{title: "Loading", width: 12},
+		{title: "Strategy", width: 22},
+		{title: "Supervisor", width: ragged},
+	}, func(r record) []string {
+		cells := r.texts("application_name", "process_name", "start_sequence", "stop_sequence", "required", "wait_exit",
+			"expected_loading",
 			"running_failure_strategy", "identifiers")
 		cells[6] += "%"
 		return cells

@@ -68,7 +68,8 @@ func (s *processStarter) mayStartTogether(a, b string) bool {
 	}
 	x, isManaged := s.managed.find(a)
 	y, _ := s.managed.find(b)
-	return x.Group == y.Group && x.StartSequence == y.StartSequence && (isManaged || withoutDigits(a) == withoutDigits(b))
+	return x.Group == y.Group && x.StartSequence == y.StartSequence &&
+		(isManaged || withoutDigits(a) == withoutDigits(b))
 }
 
 func withoutDigits(name string) string {
@@ -77,7 +78,8 @@ func withoutDigits(name string) string {
 
 // startBatch starts processes in parallel, and waits for all of them.
 func (s *processStarter) startBatch(ctx context.Context, names []string) error {
-	results, errs := make([]any, len(names)), make([]error, len(names))
+	results := make([]any, len(names))
+	errs := make([]error, len(names))
 	inParallel(len(names), func(i int) {
 		if s.isUnnamedJob(names[i]) {
 			errs[i] = s.call(ctx, "ops.resumeJob", &results[i], names[i], true)

@@ -16,9 +16,18 @@ func sstate(ctx context.Context, c *control, in *invocation) error {
 	case c.data && len(in.names) == 0:
 		return c.printJSON(states[0])
 	}
-	err = c.showRecords(states, isNode(in.names), []column{{title: "Nickname"}, {title: "Supvisors identifier"}, {"State", 16}, {"Degraded", 10},
-		{"Discovery", 11}, {title: "Master"}, {title: "Starting"}, {title: "Stopping"}}, func(s record) []string {
-		return s.texts("nick_identifier", "identifier", "fsm_statename", "degraded_mode", "discovery_mode", "master_identifier", "starting_jobs", "stopping_jobs")
+	err = c.showRecords(states, isNode(in.names), []column{
+		{title: "Nickname"},
+		{title: "Supvisors identifier"},
+		{title: "State", width: 16},
+		{title: "Degraded", width: 10},
+		{title: "Discovery", width: 11},
+		{title: "Master"},
+		{title: "Starting"},
+		{title: "Stopping"},
+	}, func(s record) []string {
+		return s.texts("nick_identifier", "identifier", "fsm_statename", "degraded_mode", "discovery_mode",
+			"master_identifier", "starting_jobs", "stopping_jobs")
 	})
 	if err != nil || c.data {
 		return err
@@ -67,13 +76,21 @@ func master(ctx context.Context, c *control, _ *invocation) error {
 }
 
 func strategies(ctx context.Context, c *control, _ *invocation) error {
-	return c.showMembers(ctx, "supvisors.get_strategies", [][2]string{{"Auto-fencing: ", "auto-fencing"}, {"Failure:      ", "supvisors_failure"},
-		{"Conciliation: ", "conciliation"}, {"Starting:     ", "starting"}})
+	return c.showMembers(ctx, "supvisors.get_strategies", [][2]string{
+		{"Auto-fencing: ", "auto-fencing"},
+		{"Failure:      ", "supvisors_failure"},
+		{"Conciliation: ", "conciliation"},
+		{"Starting:     ", "starting"},
+	})
 }
 
 func statsStatus(ctx context.Context, c *control, _ *invocation) error {
-	return c.showMembers(ctx, "supvisors.get_statistics_status", [][2]string{{"Collecting Host statistics:    ", "host_stats"},
-		{"Collecting Process statistics: ", "process_stats"}, {"Collecting statistics period:  ", "collecting_period"}})
+	return c.showMembers(ctx, "supvisors.get_statistics_status",
+		[][2]string{
+			{"Collecting Host statistics:    ", "host_stats"},
+			{"Collecting Process statistics: ", "process_stats"},
+			{"Collecting statistics period:  ", "collecting_period"},
+		})
 }
 
 // showMembers shows members of what a method returns, each behind its title.
@@ -96,8 +113,17 @@ func instanceStatus(ctx context.Context, c *control, in *invocation) error {
 	if err != nil {
 		return c.tellFault("", err)
 	}
-	return c.showRecords(infos, isNode(in.names), []column{{title: "Nickname"}, {title: "Supvisors identifier"}, {title: "Host"}, {"Port", 7},
-		{"State", 11}, {"Load", 6}, {"Time", 10}, {"Counter", 9}, {"Processes", 11}}, func(info record) []string {
+	return c.showRecords(infos, isNode(in.names), []column{
+		{title: "Nickname"},
+		{title: "Supvisors identifier"},
+		{title: "Host"},
+		{title: "Port", width: 7},
+		{title: "State", width: 11},
+		{title: "Load", width: 6},
+		{title: "Time", width: 10},
+		{title: "Counter", width: 9},
+		{title: "Processes", width: 11},
+	}, func(info record) []string {
 		health := "ok"
 		if info.truth("process_failure") {
 			health = "error"
@@ -118,7 +144,12 @@ func applicationInfo(ctx context.Context, c *control, in *invocation) error {
 	chosen := func(info record) bool {
 		return wantsAll(in.names) || slices.Contains(in.names, info.text("application_name"))
 	}
-	return c.showRecords(infos, chosen, []column{{title: "Application"}, {"State", 10}, {"Major", 7}, {"Minor", 7}}, func(info record) []string {
+	return c.showRecords(infos, chosen, []column{
+		{title: "Application"},
+		{title: "State", width: 10},
+		{title: "Major", width: 7},
+		{title: "Minor", width: 7},
+	}, func(info record) []string {
 		return info.texts("application_name", "statename", "major_failure", "minor_failure")
 	})
 }
@@ -132,12 +163,17 @@ func sstatus(ctx context.Context, c *control, in *invocation) error {
 	if !c.data {
 		reasons = c.reasons(ctx)
 	}
-	columns := []column{{title: "Application"}, {title: "Process"}, {"State", 12}, {"Expected", 10}}
+	columns := []column{
+		{title: "Application"},
+		{title: "Process"},
+		{title: "State", width: 12},
+		{title: "Expected", width: 10},
+	}
 	var leases map[string][]string // nil unless the table is wide
 	if in.text("output") == "wide" {
 		columns, leases = append(columns, column{title: "Owner"}, column{title: "Token"}), c.leases(ctx)
 	}
-	err = c.showRecords(infos, nil, append(columns, column{"Supervisor", ragged}),
+	err = c.showRecords(infos, nil, append(columns, column{title: "Supervisor", width: ragged}),
 		func(info record) []string {
 			expected, where := "n/a", info.text("identifiers")
 			if process.State(info.number("statecode")) == process.Exited {
@@ -209,10 +245,19 @@ func localStatus(ctx context.Context, c *control, in *invocation) error {
 	if len(infos) == 0 && !c.data {
 		return nil
 	}
-	return c.showRecords(infos, nil, []column{{title: "Application"}, {title: "Process"}, {"Disabled", 10}, {"State", 12}, {"Start", 12}, {"Now", 12},
-		{"PID", 8}, {"Extra args", ragged}}, func(info record) []string {
+	return c.showRecords(infos, nil, []column{
+		{title: "Application"},
+		{title: "Process"},
+		{title: "Disabled", width: 10},
+		{title: "State", width: 12},
+		{title: "Start", width: 12},
+		{title: "Now", width: 12},
+		{title: "PID", width: 8},
+		{title: "Extra args", width: ragged},
+	}, func(info record) []string {
 		return append(info.texts("group", "name", "disabled"), process.State(info.number("state")).String(),
-			clockOrZero(info.seconds("start")), clockOrZero(info.seconds("now")), info.text("pid"), info.text("extra_args"))
+			clockOrZero(info.seconds("start")), clockOrZero(info.seconds("now")), info.text("pid"),
+			info.text("extra_args"))
 	})
 }
 
@@ -228,7 +273,12 @@ func conflicts(ctx context.Context, c *control, _ *invocation) error {
 	if err != nil || len(infos) == 0 && !c.data {
 		return c.tellFault("", err)
 	}
-	return c.showRecords(infos, nil, []column{{title: "Application"}, {title: "Process"}, {"State", 12}, {"Supervisor", ragged}}, func(info record) []string {
+	return c.showRecords(infos, nil, []column{
+		{title: "Application"},
+		{title: "Process"},
+		{title: "State", width: 12},
+		{title: "Supervisor", width: ragged},
+	}, func(info record) []string {
 		return info.texts("application_name", "process_name", "statename", "identifiers")
 	})
 }

@@ -84,7 +84,8 @@ func groupNames(infos []record) []string {
 func processNames(infos []record, long bool) []string {
 	var names []string
 	for _, info := range infos {
-		group, name := info.text("group"), info.text("name")
+		group := info.text("group")
+		name := info.text("name")
 		if !long && group == name {
 			names = append(names, name)
 			continue

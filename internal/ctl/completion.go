@@ -48,7 +48,8 @@ func printCompletion(_ context.Context, c *control, in *invocation) error {
 // suggestions returns what may stand in place of the last word; file says that it is the name of one. The options before it say which
 // server is asked.
 func suggestions(program string, words []string, commands commandTable) (list []string, file bool) {
-	before, current := words[:len(words)-1], words[len(words)-1]
+	before := words[:len(words)-1]
+	current := words[len(words)-1]
 	_, rest, err := config.Getopt(before, ctlFlags)
 	if err != nil { // an option lacks its argument, which is the current word, or there is no such option
 		given, _, err := config.Getopt(append(slices.Clone(before), "x"), ctlFlags)
@@ -70,7 +71,12 @@ func suggestions(program string, words []string, commands commandTable) (list []
 	if err != nil {
 		return nil, false
 	}
-	for _, word := range (&control{options: o, commands: commands, out: io.Discard, errOut: io.Discard}).proposals(rest, current) {
+	for _, word := range (&control{
+		options:  o,
+		commands: commands,
+		out:      io.Discard,
+		errOut:   io.Discard,
+	}).proposals(rest, current) {
 		list = append(list, strings.TrimSuffix(word, " "))
 	}
 	return list, false

@@ -31,7 +31,8 @@ func TestSuggestions(t *testing.T) {
 		"-c " + conf + " start -":                                  "--nodes -h --help",
 	} {
 		var out, errOut outcome
-		exit := run(t.Context(), append([]string{"supervisorctl", "completion", "words"}, strings.Split(line, " ")...), nil, &out, &errOut)
+		exit := run(t.Context(), append([]string{"supervisorctl", "completion", "words"}, strings.Split(line, " ")...),
+			nil, &out, &errOut)
 		got := strings.Join(strings.Fields(out.String()), " ")
 		if exit == 1 {
 			got += "file"
@@ -59,13 +60,23 @@ func TestCompletionInShells(t *testing.T) {
 				t.Skipf("needs %[1]s: sudo apt-get install %[1]s", shell)
 			}
 			one := map[string]any{"group": "pair", "name": "one", "pid": 7}
-			server := newFake(t, map[string]any{"supervisor.getVersion": "3.0", "supervisor.getAllProcessInfo": []any{one}, "supervisor.getProcessInfo": one})
+			server := newFake(t, map[string]any{
+				"supervisor.getVersion":        "3.0",
+				"supervisor.getAllProcessInfo": []any{one},
+				"supervisor.getProcessInfo":    one,
+			})
 			home := t.TempDir()
 			conf := filepath.Join(home, "ctl.conf")
 			write(t, conf, "[supervisorctl]\nserverurl="+server.url+"\n")
 			master, slave := openTerminal(t)
-			s := &session{t: t, in: master, cmd: exec.Command(path, strings.Fields(c.args)...), exited: make(chan struct{})}
-			s.cmd.Env = append(os.Environ(), "PATH="+dir+":"+os.Getenv("PATH"), "SUPERVISORCTL_UNDER_TEST=1", "TERM=xterm", "HOME="+home, "XDG_DATA_HOME="+home)
+			s := &session{
+				t:      t,
+				in:     master,
+				cmd:    exec.Command(path, strings.Fields(c.args)...),
+				exited: make(chan struct{}),
+			}
+			s.cmd.Env = append(os.Environ(), "PATH="+dir+":"+os.Getenv("PATH"), "SUPERVISORCTL_UNDER_TEST=1",
+				"TERM=xterm", "HOME="+home, "XDG_DATA_HOME="+home)
 			s.cmd.Stdin, s.cmd.Stdout, s.cmd.Stderr = slave, slave, slave
 			s.cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true, Setctty: true}
 			s.start()

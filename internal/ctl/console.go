@@ -36,8 +36,12 @@ type typed struct {
 
 // newConsole returns a console on the standard input and output.
 func newConsole() *console {
-	return &console{in: os.Stdin, out: os.Stdout, errOut: os.Stderr,
-		terminal: isTerminal(os.Stdin) && isTerminal(os.Stdout) && liner.TerminalSupported()}
+	return &console{
+		in:       os.Stdin,
+		out:      os.Stdout,
+		errOut:   os.Stderr,
+		terminal: isTerminal(os.Stdin) && isTerminal(os.Stdout) && liner.TerminalSupported(),
+	}
 }
 
 func isTerminal(f *os.File) bool {
@@ -103,7 +107,7 @@ func (c *console) edit(ctx context.Context, prompt string, ask func() (string, e
 		c.edited = edited
 		go func() {
 			line, err := ask()
-			edited <- typed{line, err}
+			edited <- typed{line: line, err: err}
 		}()
 	} else {
 		fmt.Fprint(c.out, prompt)
@@ -124,7 +128,8 @@ func (c *console) openEditor() (err error) {
 	if c.editor != nil {
 		return nil
 	}
-	if c.cooked, err = liner.TerminalMode(); err != nil {
+	c.cooked, err = liner.TerminalMode()
+	if err != nil {
 		return fmt.Errorf("terminal: %w", err)
 	}
 	// In a container a terminal may have no size, or get it later: the editor would never work there.
@@ -132,7 +137,8 @@ func (c *console) openEditor() (err error) {
 		_ = unix.IoctlSetWinsize(int(os.Stdout.Fd()), unix.TIOCSWINSZ, &unix.Winsize{Row: 24, Col: 80})
 	}
 	c.editor = liner.NewLiner()
-	if c.raw, err = liner.TerminalMode(); err != nil {
+	c.raw, err = liner.TerminalMode()
+	if err != nil {
 		return fmt.Errorf("terminal: %w", err)
 	}
 	c.editor.SetCtrlCAborts(true)
@@ -164,7 +170,7 @@ func pump(in *bufio.Reader, lines chan<- typed) {
 		if line != "" {
 			err = nil // a last line without an end is a line
 		}
-		lines <- typed{strings.TrimSuffix(line, "\n"), err}
+		lines <- typed{line: strings.TrimSuffix(line, "\n"), err: err}
 	}
 }
 

@@ -78,7 +78,8 @@ func (c *control) complainf(format string, args ...any) {
 
 // fail writes one line and sets the exit status.
 func (c *control) fail(status int, format string, args ...any) {
-	c.exit, c.failed = status, true
+	c.exit = status
+	c.failed = true
 	c.complainf(format, args...)
 }
 
@@ -90,7 +91,8 @@ func (c *control) failUnknownName(status int, format string, args ...any) {
 
 // refuse writes one line on standard error and sets the exit status: so do the commands that neither Supervisor nor Supvisors have.
 func (c *control) refuse(status int, format string, args ...any) {
-	c.exit, c.failed = status, true
+	c.exit = status
+	c.failed = true
 	fmt.Fprintln(c.errOut, visible(fmt.Sprintf(format, args...)))
 }
 
@@ -118,10 +120,12 @@ func (c *control) do(ctx context.Context, line string) error {
 		c.suggest(first)
 		return nil
 	}
-	c.known, c.data = nil, false
+	c.known = nil
+	c.data = false
 	if cmd.family == ours {
 		var err error
-		if args, err = process.SplitCommand(whole[len(cmd.name):]); err != nil {
+		args, err = process.SplitCommand(whole[len(cmd.name):])
+		if err != nil {
 			c.fail(exitInvalidArgs, "%s: %s", cmd.name, err)
 			return nil
 		}
@@ -185,7 +189,8 @@ func (c *control) dispatch(ctx context.Context, in *invocation) error {
 	switch {
 	case cmd.name == "status" && in.text("output") != "": // which the daemon answers for all nodes, and with its own patterns
 		other := *cmd
-		other.patterns, other.run = 0, showStatus
+		other.patterns = 0
+		other.run = showStatus
 		in.command = &other
 		return c.execute(ctx, *in)
 	case in.text("nodes") == "", cmd.family == ours, cmd.readsNodes: // the daemon or the command asks the nodes
@@ -208,11 +213,13 @@ func (c *control) execute(ctx context.Context, in invocation) error {
 	}
 	if in.locates && c.node == "" {
 		var err error
-		if c.locations, err = c.locate(ctx); err != nil {
+		c.locations, err = c.locate(ctx)
+		if err != nil {
 			return err
 		}
 	}
-	in.typed, c.unnamedJobs = in.names, nil
+	in.typed = in.names
+	c.unnamedJobs = nil
 	if in.patterns > 0 && len(in.names) >= in.patterns {
 		names, err := c.expand(ctx, in.family, in.names[in.patterns-1:])
 		if err != nil || len(names) == 0 { // none is not all
@@ -248,7 +255,8 @@ func (c *control) login(ctx context.Context) error {
 		return err
 	}
 	c.printf("")
-	c.username, c.password = user, password
+	c.username = user
+	c.password = password
 	c.client = nil
 	return nil
 }
@@ -256,7 +264,8 @@ func (c *control) login(ctx context.Context) error {
 // connect makes another server the one that commands go to.
 func (c *control) connect(url string) {
 	c.serverURL = url
-	c.client, c.supvisors = nil, nil
+	c.client = nil
+	c.supvisors = nil
 }
 
 // isOnSocket reports whether the commands go to a Unix socket.
@@ -284,7 +293,8 @@ func (c *control) agree(ctx context.Context, in *invocation, question string) (b
 		c.printf("%s", before)
 		question = prompt
 	}
-	if answer, err := c.console.readLine(ctx, question); err != nil || !strings.HasPrefix(strings.ToLower(answer), "y") {
+	if answer, err := c.console.readLine(ctx, question); err != nil ||
+		!strings.HasPrefix(strings.ToLower(answer), "y") {
 		c.fail(exitGeneric, "nothing was changed")
 		return false, ctx.Err()
 	}

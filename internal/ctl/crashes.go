@@ -34,7 +34,8 @@ func showCrash(ctx context.Context, c *control, in *invocation) error {
 	number := 1
 	if len(in.names) == 2 {
 		var err error
-		if number, err = strconv.Atoi(in.names[1]); err != nil || number < 1 {
+		number, err = strconv.Atoi(in.names[1])
+		if err != nil || number < 1 {
 			c.refuse(exitInvalidArgs, "crash: %q is no number from 1 on", in.names[1])
 			return nil
 		}
@@ -66,7 +67,8 @@ func (c *control) tellCrash(ctx context.Context, name string, number int, utc bo
 
 func (c *control) printCrash(r record, utc bool) {
 	c.printf("%s %s", moment(r.text("time"), utc), visible(r.text("text")))
-	c.printf("pid %d on %s, %.2f s of CPU, at most %.1f MB of memory", r.number("pid"), visible(r.text("node")), r.seconds("cpu"), r.seconds("memory")/(1<<20))
+	c.printf("pid %d on %s, %.2f s of CPU, at most %.1f MB of memory", r.number("pid"), visible(r.text("node")),
+		r.seconds("cpu"), r.seconds("memory")/(1<<20))
 	if core := r.text("core"); core != "" {
 		c.printf("its memory is in %s", visible(core))
 	}

@@ -49,6 +49,7 @@ func (o *options) useToken(source, text string) error {
 	if token == "" || strings.ContainsFunc(token, unicode.IsSpace) {
 		return fmt.Errorf("%s must hold one token, as supervisorctl token create prints it", source)
 	}
-	o.username, o.password = config.TokenUser, token
+	o.username = config.TokenUser
+	o.password = token
 	return nil
 }

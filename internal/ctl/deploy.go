@@ -77,7 +77,8 @@ func (c *control) sendRelease(ctx context.Context, name, path string, options rp
 	upload := newProgressReader(content, file, c.errOut)
 	answer, err := c.fetch(ctx, http.MethodPut, "/ops/releases/"+url.PathEscape(name)+"?"+query.Encode(), upload)
 	upload.finish()
-	if status, ok := errors.AsType[*rpc.StatusError](err); ok && (status.Code == http.StatusNotFound || status.Code == http.StatusNotImplemented) {
+	if status, ok := errors.AsType[*rpc.StatusError](err); ok &&
+		(status.Code == http.StatusNotFound || status.Code == http.StatusNotImplemented) {
 		err = rpc.NewFault(rpc.UnknownMethod)
 	}
 	if err != nil {
@@ -114,7 +115,8 @@ func showReleases(ctx context.Context, c *control, in *invocation) error {
 		}
 		rows = append(rows, row)
 	}
-	if c.printColumns(rows); len(rows) == 0 {
+	c.printColumns(rows)
+	if len(rows) == 0 {
 		c.printf("no release was deployed yet")
 	}
 	for _, d := range differences {

@@ -34,7 +34,8 @@ func examine(ctx context.Context, c *control, in *invocation) error {
 		if about != "" {
 			about += ": "
 		}
-		c.printf("%s (%s) %s%s%s", p.text("severity"), p.text("check"), in.nodeOf(p), visible(about), visible(p.text("problem")))
+		c.printf("%s (%s) %s%s%s", p.text("severity"), p.text("check"), in.nodeOf(p), visible(about),
+			visible(p.text("problem")))
 		c.printf("    %s", visible(p.text("cure")))
 	}
 	return nil

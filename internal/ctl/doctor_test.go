@@ -4,7 +4,14 @@ import "testing"
 
 func TestDoctor(t *testing.T) {
 	problem := func(severity, name string) map[string]any {
-		return map[string]any{"severity": severity, "node": "n1", "name": name, "check": "log", "problem": "its output is lost", "cure": "make room"}
+		return map[string]any{
+			"severity": severity,
+			"node":     "n1",
+			"name":     name,
+			"check":    "log",
+			"problem":  "its output is lost",
+			"cure":     "make room",
+		}
 	}
 	for _, c := range []struct {
 		args  []string
@@ -18,7 +25,11 @@ func TestDoctor(t *testing.T) {
 		{[]string{"-o", "json"}, nil, result{"[]\n", "", 0}},
 		{[]string{"web"}, nil, result{"", "doctor: takes no names\n", 2}},
 	} {
-		server := newFake(t, map[string]any{"*": true, "supervisor.getVersion": "3.0", "ops.doctor": append([]any{}, c.found...)})
+		server := newFake(t, map[string]any{
+			"*":                     true,
+			"supervisor.getVersion": "3.0",
+			"ops.doctor":            append([]any{}, c.found...),
+		})
 		if got := runWith(t, "", append([]string{"-s", server.url, "doctor"}, c.args...)...); got != c.want {
 			t.Errorf("%q: got %+v, want %+v", c.args, got, c.want)
 		}

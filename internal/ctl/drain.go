@@ -24,7 +24,8 @@ func drain(ctx context.Context, c *control, in *invocation) error {
 	for _, change := range changes { // what goes wrong comes with the answer to the second call
 		for _, p := range change.structs("processes") {
 			if p.text("reason") == "" {
-				c.printf("%s %s: moves to %s", visible(change.text("node")), visible(p.text("name")), visible(p.text("node")))
+				c.printf("%s %s: moves to %s", visible(change.text("node")), visible(p.text("name")),
+					visible(p.text("node")))
 			}
 		}
 	}
@@ -74,7 +75,8 @@ func (c *control) changeNodes(ctx context.Context, in *invocation, args ...any) 
 	waits := len(args) < 2 || args[1] == true
 	for _, change := range changes {
 		lines, ok := nodeLines(change, waits)
-		if text.WriteString(lines); !ok {
+		text.WriteString(lines)
+		if !ok {
 			c.exit = exitGeneric
 		}
 	}
@@ -107,10 +109,14 @@ func (c *control) tellDrained(ctx context.Context) {
 // nodeLines tells where the processes of a node are, then what has become of the node. moved tells that they have had time to move. ok is false if something went wrong.
 func nodeLines(change record, moved bool) (text string, ok bool) {
 	var b strings.Builder
-	node, state, stay := visible(change.text("node")), change.text("state"), 0
+	node := visible(change.text("node"))
+	state := change.text("state")
+	stay := 0
 	ok = change.text("error") == ""
 	for _, p := range change.structs("processes") {
-		name, there, why := visible(p.text("name")), visible(p.text("node")), visible(p.text("reason"))
+		name := visible(p.text("name"))
+		there := visible(p.text("node"))
+		why := visible(p.text("reason"))
 		switch {
 		case there == node:
 			stay++

@@ -9,14 +9,27 @@ import (
 func TestDrainCommands(t *testing.T) {
 	web := map[string]any{"name": "shop:web", "node": "n1", "reason": ""}
 	change := func(node, state, problem, note string, processes ...any) []any {
-		return []any{map[string]any{"node": node, "state": state, "processes": append([]any{}, processes...), "error": problem, "note": note}}
+		return []any{map[string]any{
+			"node":      node,
+			"state":     state,
+			"processes": append([]any{}, processes...),
+			"error":     problem,
+			"note":      note,
+		}}
 	}
 	server := newFake(t, map[string]any{
-		`ops.drain ["n2", false]`: change("n2", "DRAINING", "", "", web), `ops.drain ["n2", true]`: change("n2", "DRAINED", "", "", web),
+		`ops.drain ["n2", false]`: change("n2", "DRAINING", "", "", web),
+		`ops.drain ["n2", true]`:  change("n2", "DRAINED", "", "", web),
 		`ops.drain ["n3", false]`: change("n3", "DRAINING", "", ""),
-		`ops.drain ["n3", true]`:  change("n3", "DRAINING", "", "", map[string]any{"name": "db", "node": "n3", "reason": "no other node can take it"}),
-		`ops.drain ["n9", false]`: map[string]any{"fault": []any{10, "BAD_NAME: no node has the name n9; did you mean n1?"}},
-		`ops.undrain ["n1,n2"]`:   change("n1", "SERVING", "", ""), `ops.remove_node ["n2"]`: change("n2", "REMOVED", "", "it is in supvisors_list"),
+		`ops.drain ["n3", true]`: change("n3", "DRAINING", "", "", map[string]any{
+			"name":   "db",
+			"node":   "n3",
+			"reason": "no other node can take it",
+		}),
+		`ops.drain ["n9", false]`: map[string]any{"fault": []any{10,
+			"BAD_NAME: no node has the name n9; did you mean n1?"}},
+		`ops.undrain ["n1,n2"]`:  change("n1", "SERVING", "", ""),
+		`ops.remove_node ["n2"]`: change("n2", "REMOVED", "", "it is in supvisors_list"),
 		`ops.remove_node ["n4"]`: change("n4", "", "it is in supvisors_list", ""),
 	})
 	for _, c := range []struct {
@@ -25,7 +38,10 @@ func TestDrainCommands(t *testing.T) {
 	}{
 		{[]string{"drain", "n2"}, result{"n2 shop:web: moves to n1\nn2 shop:web: moved to n1\nn2: drained\n", "", 0}},
 		{[]string{"drain", "--no-wait", "--nodes", "n2"}, result{"n2 shop:web: moves to n1\nn2: draining\n", "", 0}},
-		{[]string{"drain", "n3"}, result{"n3 db: ERROR (stays: no other node can take it)\nn3: drained, but 1 of its programs stay\n", "", 1}},
+		{
+			[]string{"drain", "n3"},
+			result{"n3 db: ERROR (stays: no other node can take it)\nn3: drained, but 1 of its programs stay\n", "", 1},
+		},
 		{[]string{"drain", "n9"}, result{"drain: ERROR (no node has the name n9; did you mean n1?)\n", "", 1}},
 		{[]string{"drain"}, result{"", "drain: takes the nicks of nodes\n", 2}},
 		{[]string{"undrain", "n1", "n2"}, result{"n1: serving\n", "", 0}},

@@ -21,21 +21,25 @@ func TestDescribe(t *testing.T) {
 		want string
 	}{
 		{rpc.NewFault(rpc.BadName, "it's"), `<class 'xmlrpc.client.Fault'>, <Fault 10: "BAD_NAME: it's">`},
-		{fmt.Errorf("call x: %w", rpc.NewFault(rpc.ShutdownState)), "<class 'xmlrpc.client.Fault'>, <Fault 6: 'SHUTDOWN_STATE'>"},
+		{fmt.Errorf("call x: %w", rpc.NewFault(rpc.ShutdownState)),
+			"<class 'xmlrpc.client.Fault'>, <Fault 6: 'SHUTDOWN_STATE'>"},
 		{pyError{"ValueError", "no"}, "<class 'ValueError'>, no"},
 		{&rpc.StatusError{Code: 500, Status: "500 Internal Server Error"},
 			"<class 'xmlrpc.client.ProtocolError'>, <ProtocolError for 127.0.0.1/RPC2: 500 Internal Server Error>"},
 		{syscall.ECONNREFUSED, "<class 'ConnectionRefusedError'>, [Errno 111] Connection refused"},
-		{&os.PathError{Op: "open", Path: "/x", Err: syscall.ENOENT}, "<class 'FileNotFoundError'>, [Errno 2] No such file or directory"},
+		{&os.PathError{Op: "open", Path: "/x", Err: syscall.ENOENT},
+			"<class 'FileNotFoundError'>, [Errno 2] No such file or directory"},
 		{syscall.EACCES, "<class 'PermissionError'>, [Errno 13] Permission denied"},
 		{syscall.ECONNRESET, "<class 'ConnectionResetError'>, [Errno 104] Connection reset by peer"},
 		{syscall.EPIPE, "<class 'BrokenPipeError'>, [Errno 32] Broken pipe"},
 		{syscall.ETIMEDOUT, "<class 'TimeoutError'>, [Errno 110] Connection timed out"},
 		{syscall.EHOSTUNREACH, "<class 'OSError'>, [Errno 113] No route to host"},
-		{&net.DNSError{Err: "no such host", IsNotFound: true}, "<class 'socket.gaierror'>, [Errno -2] Name or service not known"},
+		{&net.DNSError{Err: "no such host", IsNotFound: true},
+			"<class 'socket.gaierror'>, [Errno -2] Name or service not known"},
 		{os.ErrDeadlineExceeded, "<class 'TimeoutError'>, timed out"},
 		{io.EOF, "<class 'EOFError'>, EOF when reading a line"},
-		{fmt.Errorf("post: %w", io.EOF), "<class 'http.client.RemoteDisconnected'>, Remote end closed connection without response"},
+		{fmt.Errorf("post: %w", io.EOF),
+			"<class 'http.client.RemoteDisconnected'>, Remote end closed connection without response"},
 		{fmt.Errorf("something else"), "<class 'Exception'>, something else"},
 	} {
 		if got := describe(c.err); got != c.want {
@@ -83,14 +87,16 @@ func TestBrokenServers(t *testing.T) {
 		{"unix://" + dir + "/none", "status", 4, "URL no such file\n"},
 		{"unix://" + dir + "/none", "pid", 7, "URL no such file\n"},
 		{"unix://" + dir + "/none", "sversion", 7, "ERROR: URL no such file\n"},
-		{"unix://" + dir + "/none", "avail", 1, "error: <class 'FileNotFoundError'>, [Errno 2] No such file or directory\n"},
+		{"unix://" + dir + "/none", "avail", 1,
+			"error: <class 'FileNotFoundError'>, [Errno 2] No such file or directory\n"},
 		{"unix://" + dir + "/none", "shutdown", 1, "ERROR: URL no such file (already shut down?)\n"},
 		{"unix://" + dir + "/plain.sock", "status", 4, "URL refused connection\n"},
 		{"http://127.0.0.1:1", "status", 4, "URL refused connection\n"},
 		{"http://127.0.0.1:1", "start x", 4, "URL refused connection\n"},
 		{"http://127.0.0.1:1", "sstate", 4, "ERROR: URL refused connection\n"},
 		{"http://127.0.0.1:1", "shutdown", 1, "ERROR: URL refused connection (already shut down?)\n"},
-		{"http://127.0.0.1:1", "reload", 1, "error: <class 'ConnectionRefusedError'>, [Errno 111] Connection refused\n"},
+		{"http://127.0.0.1:1", "reload", 1,
+			"error: <class 'ConnectionRefusedError'>, [Errno 111] Connection refused\n"},
 		{"ftp://x", "status", 1, "error: <class 'ValueError'>, Unknown protocol for serverurl ftp://x\n"},
 		{closed, "status", 1, disconnected},
 		{closed, "sversion", 1, disconnected},
@@ -102,7 +108,8 @@ func TestBrokenServers(t *testing.T) {
 	} {
 		r := runWith(t, "", append([]string{"-s", c.url}, strings.Fields(c.command)...)...)
 		want, open := strings.CutSuffix(strings.ReplaceAll(c.want, "URL", c.url), "...")
-		if r.exit != c.exit || r.errOut != "" || r.out != want && !(open && strings.HasPrefix(r.out, want)) || strings.Count(r.out, "\n") != 1 {
+		if r.exit != c.exit || r.errOut != "" || r.out != want && !(open && strings.HasPrefix(r.out, want)) ||
+			strings.Count(r.out, "\n") != 1 {
 			t.Errorf("%s %s: exit %d, %q, %q; want %d, %q", c.url, c.command, r.exit, r.out, r.errOut, c.exit, want)
 		}
 	}
@@ -119,20 +126,29 @@ func TestUpchecks(t *testing.T) {
 		exit    int
 		want    string
 	}{
-		{"supervisor.getVersion", "2.0", "pid", 5, "Sorry, this version of supervisorctl expects to talk to a server with API version 3.0, " +
-			"but the remote version is 2.0.\n"},
-		{"supervisor.getVersion", "2.0", "status", 4, "Sorry, this version of supervisorctl expects to talk to a server with API version " +
-			"3.0, but the remote version is 2.0.\n"},
-		{"supervisor.getVersion", unknown, "pid", 3, "Sorry, supervisord responded but did not recognize the supervisor namespace commands " +
-			"that supervisorctl uses to control it.  Please check that the [rpcinterface:supervisor] section is enabled in the " +
-			"configuration file (see sample.conf).\n"},
-		{"supervisor.getVersion", shutdown, "pid", 1, "error: <class 'xmlrpc.client.Fault'>, <Fault 6: 'SHUTDOWN_STATE'>\n"},
-		{"supvisors.get_api_version", "0.18", "sversion", 5, "ERROR: this version of supvisorsctl expects to talk to a server with API " +
-			"version 0.19, but the remote version is 0.18.\n"},
-		{"supvisors.get_api_version", unknown, "sstatus", 3, "ERROR: supervisord responded but did not recognize the supvisors namespace " +
-			"commands that supervisorstl uses to control it. Please check that the [rpcinterface:supvisors] section is enabled in the " +
-			"configuration file.\n"},
-		{"supvisors.get_api_version", shutdown, "sstatus", 1, "error: <class 'xmlrpc.client.Fault'>, <Fault 6: 'SHUTDOWN_STATE'>\n"},
+		{"supervisor.getVersion", "2.0", "pid", 5,
+			"Sorry, this version of supervisorctl expects to talk to a server with API version 3.0, " +
+				"but the remote version is 2.0.\n"},
+		{"supervisor.getVersion", "2.0", "status", 4,
+			"Sorry, this version of supervisorctl expects to talk to a server with API version " +
+				"3.0, but the remote version is 2.0.\n"},
+		{"supervisor.getVersion", unknown, "pid", 3,
+			"Sorry, supervisord responded but did not recognize the supervisor namespace commands " +
+
+				"that supervisorctl uses to control it.  Please check that the [rpcinterface:supervisor] section is enabled in the " +
+				"configuration file (see sample.conf).\n"},
+		{"supervisor.getVersion", shutdown, "pid", 1,
+			"error: <class 'xmlrpc.client.Fault'>, <Fault 6: 'SHUTDOWN_STATE'>\n"},
+		{"supvisors.get_api_version", "0.18", "sversion", 5,
+			"ERROR: this version of supvisorsctl expects to talk to a server with API " +
+				"version 0.19, but the remote version is 0.18.\n"},
+		{"supvisors.get_api_version", unknown, "sstatus", 3,
+			"ERROR: supervisord responded but did not recognize the supvisors namespace " +
+
+				"commands that supervisorstl uses to control it. Please check that the [rpcinterface:supvisors] section is enabled in the " +
+				"configuration file.\n"},
+		{"supvisors.get_api_version", shutdown, "sstatus", 1,
+			"error: <class 'xmlrpc.client.Fault'>, <Fault 6: 'SHUTDOWN_STATE'>\n"},
 	} {
 		server := newFake(t, map[string]any{c.method: c.reply})
 		r := runWith(t, "", "-s", server.url, c.command)
@@ -157,7 +173,11 @@ func TestUnexpectedResults(t *testing.T) {
 		{"supvisors.get_strategies", "strategies", "text"},
 		{"supvisors.get_all_instances_info", "instance_status", 7},
 	} {
-		server := newFake(t, map[string]any{"supervisor.getVersion": "3.0", "supvisors.get_api_version": "0.19", c.method: c.reply})
+		server := newFake(t, map[string]any{
+			"supervisor.getVersion":     "3.0",
+			"supvisors.get_api_version": "0.19",
+			c.method:                    c.reply,
+		})
 		server.replies["ops.locate"] = []any{}
 		r := runWith(t, "", append([]string{"-s", server.url}, strings.Fields(c.command)...)...)
 		if r.exit != 1 || !strings.HasPrefix(r.out, "error: <class 'Exception'>, unexpected result of "+c.method) {
@@ -168,11 +188,16 @@ func TestUnexpectedResults(t *testing.T) {
 
 // A wrong password is told; in the shell it is asked for until it fits.
 func TestAuthentication(t *testing.T) {
-	server := newFake(t, map[string]any{"supervisor.getVersion": "3.0", "supervisor.getAllProcessInfo": []any{}, "supervisor.getPID": 7,
-		"GET /mainlogtail": "log\n"})
+	server := newFake(t, map[string]any{
+		"supervisor.getVersion":        "3.0",
+		"supervisor.getAllProcessInfo": []any{},
+		"supervisor.getPID":            7,
+		"GET /mainlogtail":             "log\n",
+	})
 	server.login = "u:p"
 	const asks = "Server requires authentication\n"
-	const refused = asks + "error: <class 'xmlrpc.client.ProtocolError'>, <ProtocolError for 127.0.0.1/RPC2: 401 Unauthorized>\n"
+	const refused = asks +
+		"error: <class 'xmlrpc.client.ProtocolError'>, <ProtocolError for 127.0.0.1/RPC2: 401 Unauthorized>\n"
 	for _, c := range []struct {
 		args, input string
 		exit        int
@@ -203,7 +228,8 @@ func TestUpdateBesideMistakes(t *testing.T) {
 		"supervisor.getAllProcessInfo": []any{map[string]any{"group": "good", "name": "good"}},
 	}
 	old := newFake(t, replies)
-	if r := runWith(t, "", "-s", old.url, "update", "good"); r.exit != 1 || !strings.Contains(r.out, "CANT_REREAD: no command") {
+	if r := runWith(t, "", "-s", old.url, "update", "good"); r.exit != 1 ||
+		!strings.Contains(r.out, "CANT_REREAD: no command") {
 		t.Errorf("a server without reloadGroup: %+v", r)
 	}
 	replies["*"] = true
@@ -215,11 +241,13 @@ func TestUpdateBesideMistakes(t *testing.T) {
 		exit         int
 		out, warning string
 	}{
-		{"update good good", 0, "good: stopped\ngood: updated process group\n", "warning: another group has a mistake: CANT_REREAD: no command\n"},
+		{"update good good", 0, "good: stopped\ngood: updated process group\n",
+			"warning: another group has a mistake: CANT_REREAD: no command\n"},
 		{"update bad good", 1, "ERROR: bad: CANT_REREAD: no command\ngood: stopped\ngood: updated process group\n", ""},
 		{"update bad", 1, "ERROR: bad: CANT_REREAD: no command\n", ""},
 	} {
-		if r := runWith(t, "", append([]string{"-s", server.url}, strings.Fields(c.command)...)...); r.exit != c.exit || r.out != c.out || r.errOut != c.warning {
+		if r := runWith(t, "", append([]string{"-s", server.url},
+			strings.Fields(c.command)...)...); r.exit != c.exit || r.out != c.out || r.errOut != c.warning {
 			t.Errorf("%s: %+v", c.command, r)
 		}
 	}

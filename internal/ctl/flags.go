@@ -29,23 +29,59 @@ type flag struct {
 
 // The flags that several commands have.
 var (
-	helpFlag   = flag{long: "help", short: "h", kind: rpc.Boolean, mine: true, about: "print this help and do nothing else"}
-	outputFlag = flag{long: "output", short: "o", kind: rpc.String, values: "json", mine: true, value: "json",
-		about: "print JSON"}
-	wideFlag = flag{long: "output", short: "o", kind: rpc.String, values: "json wide", mine: true, value: "json|wide",
-		about: "print JSON, or more columns"}
-	nodesFlag = flag{long: "nodes", kind: rpc.String, value: "NODES", isList: true,
-		about: "run on these nodes: all, or nicks separated by commas"}
+	helpFlag = flag{
+		long:  "help",
+		short: "h",
+		kind:  rpc.Boolean,
+		mine:  true,
+		about: "print this help and do nothing else",
+	}
+	outputFlag = flag{
+		long:   "output",
+		short:  "o",
+		kind:   rpc.String,
+		values: "json",
+		mine:   true,
+		value:  "json",
+		about:  "print JSON",
+	}
+	wideFlag = flag{
+		long:   "output",
+		short:  "o",
+		kind:   rpc.String,
+		values: "json wide",
+		mine:   true,
+		value:  "json|wide",
+		about:  "print JSON, or more columns",
+	}
+	nodesFlag = flag{
+		long:   "nodes",
+		kind:   rpc.String,
+		value:  "NODES",
+		isList: true,
+		about:  "run on these nodes: all, or nicks separated by commas",
+	}
 	numberFlag = flag{long: "n", short: "n", kind: rpc.Int, value: "N", about: "show only the newest N entries"}
-	sinceFlag  = flag{long: "since", kind: rpc.String, value: "TIME",
-		about: "begin at this time, such as 2h (ago), 10:32 or 2026-01-31"}
+	sinceFlag  = flag{
+		long:  "since",
+		kind:  rpc.String,
+		value: "TIME",
+		about: "begin at this time, such as 2h (ago), 10:32 or 2026-01-31",
+	}
 	untilFlag   = flag{long: "until", kind: rpc.String, value: "TIME", about: "end at this time"}
 	utcFlag     = flag{long: "utc", kind: rpc.Boolean, mine: true, about: "print times in UTC"}
 	yesFlag     = flag{long: "yes", short: "y", kind: rpc.Boolean, mine: true, about: "do not ask for confirmation"}
-	rollingFlag = flag{long: "rolling", kind: rpc.Boolean,
-		about: "take one process after the other, and stop at the first failure"}
-	expiresFlag = flag{long: "expires", kind: rpc.String, value: "DURATION",
-		about: "how long the token is valid, such as 1h or 30d"}
+	rollingFlag = flag{
+		long:  "rolling",
+		kind:  rpc.Boolean,
+		about: "take one process after the other, and stop at the first failure",
+	}
+	expiresFlag = flag{
+		long:  "expires",
+		kind:  rpc.String,
+		value: "DURATION",
+		about: "how long the token is valid, such as 1h or 30d",
+	}
 )
 
 // The flags of single commands.
@@ -55,8 +91,12 @@ var (
 	clientFlag        = flag{long: "client", kind: rpc.Boolean, about: "print the version of supervisorctl instead"}
 	usesFlag          = flag{long: "uses", kind: rpc.Int, value: "N", about: "how many hosts may join with the token"}
 	noWaitFlag        = flag{long: "no-wait", kind: rpc.Boolean, about: "do not wait until the programs have moved"}
-	allowActionsFlag  = flag{long: "allow-actions", kind: rpc.Boolean, mine: true,
-		about: "also offer the commands that change something"}
+	allowActionsFlag  = flag{
+		long:  "allow-actions",
+		kind:  rpc.Boolean,
+		mine:  true,
+		about: "also offer the commands that change something",
+	}
 
 	logsFlags = []flag{outputFlag, nodesFlag, numberFlag,
 		{long: "grep", kind: rpc.String, value: "REGEX", about: "show only the lines that match"},
@@ -158,7 +198,8 @@ func (in *invocation) parseWord(word string, rest []string) ([]string, error) {
 		if len(rest) == 0 {
 			return rest, fmt.Errorf("option %s requires argument", word)
 		}
-		value, rest = rest[0], rest[1:]
+		value = rest[0]
+		rest = rest[1:]
 	}
 	switch n, err := strconv.Atoi(value); {
 	case f.values != "" && !slices.Contains(strings.Fields(f.values), value):
@@ -216,7 +257,8 @@ func (in *invocation) localTimes() error {
 		if t.Before(since) {
 			return fmt.Errorf("--until %s is before --since %s", in.text("until"), in.text("since"))
 		}
-		in.members[i].Value, since = t.Format(time.RFC3339Nano), t
+		in.members[i].Value = t.Format(time.RFC3339Nano)
+		since = t
 	}
 	return nil
 }

@@ -72,10 +72,19 @@ func TestEveryFlagHasAnEffect(t *testing.T) {
 	write(t, filepath.Join(folder, "web.conf"), "[program:web]\ncommand=cat\n")
 	// The valid line of some commands, or of some pairs of a command and a flag, would hide the effect.
 	lines := map[string]string{
-		"audit": "audit export", "apply": "apply " + folder, "deploy": "deploy web " + folder, "logs --utc": "logs -t",
-		"drain": "drain n1", "undrain": "undrain n1", "remove-node": "remove-node n1",
-		"application_rules": "application_rules app", "process_rules": "process_rules app:one",
-		"apply --follow": "apply", "deploy --follow": "deploy web", "apply --back": "apply", "deploy --back": "deploy web",
+		"audit":             "audit export",
+		"apply":             "apply " + folder,
+		"deploy":            "deploy web " + folder,
+		"logs --utc":        "logs -t",
+		"drain":             "drain n1",
+		"undrain":           "undrain n1",
+		"remove-node":       "remove-node n1",
+		"application_rules": "application_rules app",
+		"process_rules":     "process_rules app:one",
+		"apply --follow":    "apply",
+		"deploy --follow":   "deploy web",
+		"apply --back":      "apply",
+		"deploy --back":     "deploy web",
 	}
 	extraReplies := map[string]map[string]any{
 		"apply --wait": {"ops.plan_set": map[string]any{"fault": []any{rpc.StillRunning, "a roll-out runs"}}},

@@ -19,7 +19,8 @@ func showFleet(ctx context.Context, c *control, in *invocation) error {
 		}
 		var more []string
 		if differs := n.text("differs"); differs != "" {
-			more, c.exit = append(more, "differs: "+strings.ReplaceAll(differs, "\n", "; ")), exitGeneric
+			more = append(more, "differs: "+strings.ReplaceAll(differs, "\n", "; "))
+			c.exit = exitGeneric
 		}
 		if name := n.text("name"); name != "main" {
 			more = append(more, "set="+name)

@@ -37,7 +37,8 @@ func (c *control) followRollout(ctx context.Context, subject rpc.Member, r recor
 	lines := r.strings("lines")
 	state = r.text("state")
 	if f.wantsOutput { // The output belongs after the first line, also if the roll-out has ended already.
-		lines, state = lines[:min(1, len(lines))], "running"
+		lines = lines[:min(1, len(lines))]
+		state = "running"
 	}
 	printNew(lines)
 	for state == "running" {

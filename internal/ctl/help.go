@@ -102,7 +102,9 @@ func (c *control) suggest(word string) {
 	all := c.commands.names(func(cmd *command) bool { return cmd.does != "" })
 	like := []string{pattern.Nearest(word, all)}
 	for n := len(word); like[0] == "" && n > 0; n-- { // those that begin like it
-		others := slices.DeleteFunc(slices.Clone(all), func(name string) bool { return !strings.HasPrefix(name, word[:n]) })
+		others := slices.DeleteFunc(slices.Clone(all), func(name string) bool {
+			return !strings.HasPrefix(name, word[:n])
+		})
 		// One letter is no hint. A single command is suggested only if it shares more than half of the word.
 		isHint := n > 1 && (len(others) > 1 || 2*n > len(word))
 		if len(others) > 0 && (isHint || len(others) > maxSuggested) {

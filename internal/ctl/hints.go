@@ -20,7 +20,8 @@ func (c *control) printWithHint(line, name, hint string) {
 
 // failWithHint is printWithHint for a failure. It sets the exit status.
 func (c *control) failWithHint(status int, line, name, hint string) {
-	c.exit, c.failed = status, true
+	c.exit = status
+	c.failed = true
 	c.printWithHint(line, name, hint)
 }
 

@@ -50,7 +50,8 @@ func (c *control) tellHistory(ctx context.Context, in *invocation, members rpc.M
 		question := ask
 		if !first { // all that comes, however few were wanted of what there was
 			question = slices.DeleteFunc(slices.Clone(ask), func(m rpc.Member) bool { return m.Name == "n" })
-			question = append(question, rpc.Member{Name: "after", Value: last}, rpc.Member{Name: "wait", Value: followWait})
+			question = append(question, rpc.Member{Name: "after", Value: last},
+				rpc.Member{Name: "wait", Value: followWait})
 		}
 		records, err := c.records(ctx, "ops.history", question)
 		if _, refused := asFault(err); err != nil && !refused && !first && ctx.Err() == nil { // the daemon may begin anew

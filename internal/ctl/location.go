@@ -110,7 +110,8 @@ func (c *control) locateBySupvisors(ctx context.Context) ([]location, error) {
 	if err != nil {
 		return nil, err
 	}
-	nicks, isManaged := map[string]string{}, map[string]bool{}
+	nicks := map[string]string{}
+	isManaged := map[string]bool{}
 	for _, node := range nodes {
 		nicks[node.text("identifier")] = node.text("nick_identifier")
 	}
@@ -127,7 +128,8 @@ func (c *control) locateBySupvisors(ctx context.Context) ([]location, error) {
 		case managed:
 			list = append(list, l)
 		case !isVisible && l.isRemote(): // the user has only some programs of the application
-			l.Doubt = "it runs on " + strings.Join(l.Running, ", ") + ", and this login cannot see whether it is managed"
+			l.Doubt = "it runs on " + strings.Join(l.Running, ", ") +
+				", and this login cannot see whether it is managed"
 			l.Running = nil
 			list = append(list, l)
 		}
@@ -202,7 +204,8 @@ func (c *control) noteMoves(ctx context.Context) {
 
 // selects reports whether a word of Supervisor's commands (all, group:* or a name) stands for a process.
 func selects(word, name string) bool {
-	wanted, actual := process.ParseNamespec(word), process.ParseNamespec(name)
+	wanted := process.ParseNamespec(word)
+	actual := process.ParseNamespec(name)
 	return word == "all" || wanted == actual || wanted.WholeGroup() && wanted.Group == actual.Group
 }
 

@@ -24,7 +24,11 @@ func TestRouteOf(t *testing.T) {
 		{name: "stop follows", action: stopAction, where: location{Running: []string{"n2"}}, node: "n2"},
 		{name: "stop stays on the chosen node", action: stopAction, where: location{Running: []string{"n2"}},
 			chosen: "n3", node: "n3"},
-		{name: "stop in a conflict takes the local copy", action: stopAction, where: location{Running: []string{"n1", "n2"}}},
+		{
+			name:   "stop in a conflict takes the local copy",
+			action: stopAction,
+			where:  location{Running: []string{"n1", "n2"}},
+		},
 		{name: "stop in a conflict of others", action: stopAction, where: location{Running: []string{"n2", "n3"}},
 			refusal: "choose with --nodes"},
 		{name: "stop in doubt", action: stopAction, where: location{Doubt: "n2 is lost"}, refusal: "n2 is lost"},
@@ -45,7 +49,8 @@ func TestRouteOf(t *testing.T) {
 			tt.where.Server = "n1"
 			c := &control{node: tt.chosen, locations: locations{"db": tt.where}}
 			got := c.routeOf(tt.action, "db:db")
-			if got.node != tt.node || (got.refusal == "") != (tt.refusal == "") || !strings.Contains(got.refusal, tt.refusal) {
+			if got.node != tt.node || (got.refusal == "") != (tt.refusal == "") ||
+				!strings.Contains(got.refusal, tt.refusal) {
 				t.Errorf("got %+v, want node %q and refusal %q", got, tt.node, tt.refusal)
 			}
 		})
@@ -75,7 +80,8 @@ func TestNoSecondCopyWithoutLocate(t *testing.T) {
 		{name: "managed", want: "on n2"},
 		{name: "application is hidden", replies: object{"supvisors.get_all_applications_info": []any{}}, want: "on n2"},
 		{name: "cluster is not ready", want: "SYNCHRONIZATION", replies: object{
-			"supvisors.get_all_applications_info": object{"fault": []any{rpc.BadSupvisorsState, "BAD_SUPVISORS_STATE"}}}},
+			"supvisors.get_all_applications_info": object{"fault": []any{rpc.BadSupvisorsState,
+				"BAD_SUPVISORS_STATE"}}}},
 		{name: "server fails", replies: object{"ops.locate": object{"http": 500}}, want: "500"},
 	} {
 		for _, line := range []string{"start shop:db", "restart shop:db", "restart shop:*", "stop shop:db"} {
@@ -88,7 +94,9 @@ func TestNoSecondCopyWithoutLocate(t *testing.T) {
 					t.Errorf("got %+v, want a failure that names %q", got, tt.want)
 				}
 				calls := server.takeCalls()
-				if slices.ContainsFunc(calls, func(call string) bool { return strings.HasPrefix(call, "supervisor.start") }) {
+				if slices.ContainsFunc(calls, func(call string) bool {
+					return strings.HasPrefix(call, "supervisor.start")
+				}) {
 					t.Errorf("got requests %q, want no start", calls)
 				}
 			})

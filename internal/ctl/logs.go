@@ -110,7 +110,8 @@ func (c *control) tailLog(ctx context.Context, modifier, path, owner, channel, m
 	case isFault(err, rpc.NoFile):
 		c.failWithHint(exitGeneric, owner+": ERROR (no log file)", owner, c.syslogHint(ctx, owner, channel))
 	case isFault(err, rpc.Failed):
-		c.failWithHint(exitGeneric, owner+": ERROR (unknown error reading log)", owner, faultHint(rpc.AsFault(err).Text))
+		c.failWithHint(exitGeneric, owner+": ERROR (unknown error reading log)", owner,
+			faultHint(rpc.AsFault(err).Text))
 	case isFault(err, rpc.BadName):
 		c.unknownName = true
 		hint := groupHint(c.knownProcesses(ctx), owner)

@@ -69,11 +69,14 @@ func serveMCP(ctx context.Context, c *control, in *invocation) error {
 	signal.Notify(brokenPipe, syscall.SIGPIPE)
 	defer signal.Stop(brokenPipe)
 
-	server := mcp.NewServer(&mcp.Implementation{Name: "supervisorctl", Version: build.Version}, &mcp.ServerOptions{Instructions: instructions})
+	server := mcp.NewServer(&mcp.Implementation{Name: "supervisorctl", Version: build.Version},
+		&mcp.ServerOptions{Instructions: instructions})
 	asking, cancel := context.WithTimeout(ctx, 2*time.Second)
 	alone := isFault(c.forAssistant(io.Discard).call(asking, "supvisors.get_api_version", nil), rpc.UnknownMethod) // a daemon that is down may be in a cluster
 	cancel()
-	for _, name := range c.commands.names(func(cmd *command) bool { return cmd.tool.looks || cmd.tool.acts && in.is("allow-actions") }) {
+	for _, name := range c.commands.names(func(cmd *command) bool {
+		return cmd.tool.looks || cmd.tool.acts && in.is("allow-actions")
+	}) {
 		cmd := c.commands.find(name)
 		if cmd.family == supvisors && alone {
 			continue
@@ -121,7 +124,8 @@ func (c *control) toolHandler(serving context.Context, cmd *command) mcp.ToolHan
 
 // asTool describes a command. Its arguments are its words, and the flags that go to the daemon.
 func (cmd *command) asTool() *mcp.Tool {
-	properties, required := map[string]map[string]any{}, []string{}
+	properties := map[string]map[string]any{}
+	required := []string{}
 	add := func(name string, kind rpc.Kind) {
 		property := map[string]any{"type": "string", "description": aboutArgument(name)}
 		switch {
@@ -139,7 +143,8 @@ func (cmd *command) asTool() *mcp.Tool {
 		properties[name] = property
 	}
 	for i, word := range strings.Fields(cmd.tool.words) {
-		if add(word, rpc.String); i < cmd.least {
+		add(word, rpc.String)
+		if i < cmd.least {
 			required = append(required, word)
 		}
 	}
@@ -148,9 +153,21 @@ func (cmd *command) asTool() *mcp.Tool {
 			add(f.long, f.kind)
 		}
 	}
-	return &mcp.Tool{Name: cmd.name, Description: strings.NewReplacer(", search or follow", " or search", "--", "").Replace(cmd.does),
-		InputSchema: map[string]any{"type": "object", "properties": properties, "required": required, "additionalProperties": false},
-		Annotations: &mcp.ToolAnnotations{ReadOnlyHint: cmd.tool.looks, DestructiveHint: &cmd.tool.acts, OpenWorldHint: new(false)}}
+	return &mcp.Tool{
+		Name:        cmd.name,
+		Description: strings.NewReplacer(", search or follow", " or search", "--", "").Replace(cmd.does),
+		InputSchema: map[string]any{
+			"type":                 "object",
+			"properties":           properties,
+			"required":             required,
+			"additionalProperties": false,
+		},
+		Annotations: &mcp.ToolAnnotations{
+			ReadOnlyHint:    cmd.tool.looks,
+			DestructiveHint: &cmd.tool.acts,
+			OpenWorldHint:   new(false),
+		},
+	}
 }
 
 // mostLines bounds the lines of logs that a tool fetches.
@@ -158,7 +175,14 @@ const mostLines = 10000
 
 // forAssistant returns a control for one call of a tool. Calls may run side by side.
 func (c *control) forAssistant(out io.Writer) *control {
-	return &control{options: c.options, console: &console{}, out: out, errOut: out, commands: c.commands, assistant: true}
+	return &control{
+		options:   c.options,
+		console:   &console{},
+		out:       out,
+		errOut:    out,
+		commands:  c.commands,
+		assistant: true,
+	}
 }
 
 // callTool runs a command with arguments that fit its schema. No argument is parsed, so none can become a flag.
@@ -193,7 +217,8 @@ func (c *control) callTool(ctx context.Context, cmd *command, arguments map[stri
 	}
 	switch {
 	case isUnauthorized(err):
-		one.fail(exitGeneric, "The daemon refuses the login. Ask the user for a valid token in the configuration of this server.")
+		one.fail(exitGeneric,
+			"The daemon refuses the login. Ask the user for a valid token in the configuration of this server.")
 	case isFault(err, rpc.Forbidden):
 		one.tellError(err)
 	case err != nil: // tellError would add the name of a Python class, which only Supervisor's scripts expect.
@@ -204,7 +229,8 @@ func (c *control) callTool(ctx context.Context, cmd *command, arguments map[stri
 	} else if one.unknownName {
 		one.printf("Without arguments, status lists the names that this login can use.")
 	}
-	return fit(out.String(), slices.Contains(cmd.flags, sinceFlag)), one.failed || cmd.tool.acts && one.exit != exitSuccess
+	return fit(out.String(), slices.Contains(cmd.flags, sinceFlag)),
+		one.failed || cmd.tool.acts && one.exit != exitSuccess
 }
 
 // plainError returns the text of an error for an assistant.

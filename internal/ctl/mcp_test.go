@@ -23,9 +23,13 @@ func TestOutputOfProgramsIsMarked(t *testing.T) {
 
 func TestLongResults(t *testing.T) {
 	output := "first\n" + strings.Repeat(strings.Repeat("ä", 99)+"\n", 1000) + "last\n"
-	for newestLast, want := range map[bool][2]string{true: {"[803 lines left out", "last"}, false: {"first", "see them]"}} {
+	for newestLast, want := range map[bool][2]string{
+		true:  {"[803 lines left out", "last"},
+		false: {"first", "see them]"},
+	} {
 		got := fit(output, newestLast)
-		if n := utf8.RuneCountInString(got); n > longestResult || !strings.HasPrefix(got, want[0]) || !strings.HasSuffix(got, want[1]) {
+		if n := utf8.RuneCountInString(got); n > longestResult || !strings.HasPrefix(got, want[0]) ||
+			!strings.HasSuffix(got, want[1]) {
 			t.Errorf("%d characters, from %.30q to %q", n, got, got[len(got)-30:])
 		}
 	}

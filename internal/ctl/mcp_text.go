@@ -28,7 +28,8 @@ func fit(output string, newestLast bool) string {
 		if n := utf8.RuneCountInString(line); n > longestLine {
 			line = fmt.Sprintf("%.*s [%d characters left out]", longestLine, line, n-longestLine)
 		}
-		if room -= utf8.RuneCountInString(line) + 1; room < 0 {
+		room -= utf8.RuneCountInString(line) + 1
+		if room < 0 {
 			lines = append(lines[:i], fmt.Sprintf("[%d lines left out; narrow the question to see them]", len(lines)-i))
 			break
 		}
@@ -47,7 +48,8 @@ var ownWords = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(
 func markOutput(line string) string {
 	name := ""
 	if first, rest, more := strings.Cut(line, " "); more && strings.HasSuffix(first, ":") {
-		name, line = first+" ", rest
+		name = first + " "
+		line = rest
 	}
 	own := ownWords().FindString(line)
 	if own == "" || strings.HasSuffix(own, "| ") {
@@ -61,7 +63,8 @@ func escapeInvisible(text string) string {
 	var b strings.Builder
 	for _, r := range visible(text) {
 		switch {
-		case r == '\t' || unicode.IsGraphic(r) && !unicode.In(r, unicode.Variation_Selector, unicode.Other_Default_Ignorable_Code_Point):
+		case r == '\t' || unicode.IsGraphic(r) &&
+			!unicode.In(r, unicode.Variation_Selector, unicode.Other_Default_Ignorable_Code_Point):
 			b.WriteRune(r)
 		case r > 0xffff:
 			fmt.Fprintf(&b, `\U%08x`, r)

@@ -52,7 +52,8 @@ func (c *control) warnOfTokens(ctx context.Context, node string) {
 	if len(tokens) == 0 {
 		return
 	}
-	nick, byNode := c.nickOf(ctx, node), map[string][]string{}
+	nick := c.nickOf(ctx, node)
+	byNode := map[string][]string{}
 	for _, token := range tokens {
 		maker := nodeOfToken(token)
 		byNode[maker] = append(byNode[maker], token.text("name"))

@@ -11,9 +11,13 @@ import (
 func TestFleetCommands(t *testing.T) {
 	server := newFake(t, map[string]any{
 		"ops.token_list": []any{},
-		"ops.join_token": "svj_x", "ops.revoke": map[string]any{"fault": []any{10, "BAD_NAME: n9"}},
-		"ops.rotate_secret": map[string]any{"fault": []any{30, "FAILED: this cluster is configured by hand"}},
-		`ops.revoke ["n2"]`: true, "ops.join_token [[{expires soon}]]": map[string]any{"fault": []any{2, "INCORRECT_PARAMETERS: expires: no time"}},
+		"ops.join_token": "svj_x",
+		"ops.revoke":     map[string]any{"fault": []any{10, "BAD_NAME: n9"}},
+		"ops.rotate_secret": map[string]any{"fault": []any{30,
+			"FAILED: this cluster is configured by hand"}},
+		`ops.revoke ["n2"]`: true,
+		"ops.join_token [[{expires soon}]]": map[string]any{"fault": []any{2,
+			"INCORRECT_PARAMETERS: expires: no time"}},
 	})
 	for _, c := range []struct {
 		words []string
@@ -21,16 +25,32 @@ func TestFleetCommands(t *testing.T) {
 		asked string
 	}{
 		{[]string{"join-token"}, result{"svj_x\n", "", 0}, "ops.join_token [[]]"},
-		{[]string{"join-token", "--expires", "2h", "--uses=3"}, result{"svj_x\n", "", 0}, "ops.join_token [[{expires 2h} {uses 3}]]"},
-		{[]string{"join-token", "--expires", "soon"}, result{"", "INCORRECT_PARAMETERS: expires: no time\n", 2}, "ops.join_token [[{expires soon}]]"},
+		{
+			[]string{"join-token", "--expires", "2h", "--uses=3"},
+			result{"svj_x\n", "", 0},
+			"ops.join_token [[{expires 2h} {uses 3}]]",
+		},
+		{
+			[]string{"join-token", "--expires", "soon"},
+			result{"", "INCORRECT_PARAMETERS: expires: no time\n", 2},
+			"ops.join_token [[{expires soon}]]",
+		},
 		{[]string{"join-token", "x"}, result{"", "join-token: takes no names\n", 2}, ""},
 		{[]string{"join-token", "--what"}, result{"", "join-token: option --what not recognized\n", 2}, ""},
 		{[]string{"revoke", "n2"}, result{"n2: revoked\n", "", 0}, `ops.revoke ["n2"]; ops.token_list []`},
 		{[]string{"revoke", "n9"}, result{"n9: ERROR (no such node)\n", "", 1}, `ops.revoke ["n9"]`},
 		{[]string{"revoke"}, result{"", "revoke: takes one node\n", 2}, ""},
-		{[]string{"token", "create", "x", "--programs", ","}, result{"", "token create: --programs: it is empty\n", 2}, ""},
+		{
+			[]string{"token", "create", "x", "--programs", ","},
+			result{"", "token create: --programs: it is empty\n", 2},
+			"",
+		},
 		{[]string{"token", "create", "x", "--expires="}, result{"", "token create: --expires: it is empty\n", 2}, ""},
-		{[]string{"rotate-secret"}, result{"rotate-secret: ERROR (this cluster is configured by hand)\n", "", 1}, "ops.rotate_secret []"},
+		{
+			[]string{"rotate-secret"},
+			result{"rotate-secret: ERROR (this cluster is configured by hand)\n", "", 1},
+			"ops.rotate_secret []",
+		},
 	} {
 		if got := runWith(t, "", append([]string{"-s", server.url}, c.words...)...); got != c.want {
 			t.Errorf("%q: got %+v, want %+v", c.words, got, c.want)

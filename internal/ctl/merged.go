@@ -115,13 +115,20 @@ func (c *control) listLines(ctx context.Context, in *invocation, members rpc.Map
 	lines, err := c.records(ctx, "ops.logs", append(rpc.Map{{Name: "names", Value: names(in.names)}}, members...))
 	out := bufio.NewWriter(c.out)
 	for _, l := range lines {
-		c.writeLine(out, in, &logLine{l.text("time"), l.text("node"), l.text("name"), l.text("text")})
+		c.writeLine(out, in, &logLine{
+			Time: l.text("time"),
+			Node: l.text("node"),
+			Name: l.text("name"),
+			Text: l.text("text"),
+		})
 	}
 	return cmp.Or(c.complain(err), out.Flush())
 }
 
 // copyLines shows the lines of one answer. resume is with what the next image of the daemon goes on, since the time of the last line for one that does not know.
-func (c *control) copyLines(ctx context.Context, query url.Values, in *invocation, since *string) (resume string, err error) {
+func (c *control) copyLines(
+	ctx context.Context, query url.Values, in *invocation, since *string,
+) (resume string, err error) {
 	response, err := c.open(ctx, http.MethodGet, "/ops/logs?"+query.Encode(), nil)
 	if err != nil {
 		return "", err

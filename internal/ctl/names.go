@@ -18,7 +18,9 @@ func isPattern(word string) bool {
 // expand puts processes in place of patterns, in the order of status and each once. What matches nothing stays as it is, for the command to refuse.
 // Without a pattern the words are as they were. Our own commands take group:* for a pattern, and those of Supvisors know the processes of the cluster.
 func (c *control) expand(ctx context.Context, of family, words []string) (names []string, err error) {
-	if !slices.ContainsFunc(words, func(word string) bool { return isPattern(word) || of == ours && strings.HasSuffix(word, ":*") }) {
+	if !slices.ContainsFunc(words, func(word string) bool {
+		return isPattern(word) || of == ours && strings.HasSuffix(word, ":*")
+	}) {
 		return words, nil
 	}
 	if of == supvisors {
@@ -61,7 +63,8 @@ func choose(names, words []string) []string {
 		forms := pattern.Whole(text)
 		switch {
 		case !slices.ContainsFunc(names, func(name string) bool { return forms.Has(name) }):
-			unknown, mistaken = append(unknown, word), mistaken || out
+			unknown = append(unknown, word)
+			mistaken = mistaken || out
 		case out:
 			for _, form := range forms {
 				list = append(list, "!"+form)

@@ -32,7 +32,15 @@ func TestChoose(t *testing.T) {
 			t.Errorf("%s: %s, want %s", words, got, want)
 		}
 	}
-	for word, want := range map[string]bool{"web:*": false, "web:": false, "w*:*": true, "*": true, "!cat": true, "cat": false, "a[1]": true} {
+	for word, want := range map[string]bool{
+		"web:*": false,
+		"web:":  false,
+		"w*:*":  true,
+		"*":     true,
+		"!cat":  true,
+		"cat":   false,
+		"a[1]":  true,
+	} {
 		if isPattern(word) != want {
 			t.Errorf("%s: %v", word, !want)
 		}
@@ -41,8 +49,15 @@ func TestChoose(t *testing.T) {
 
 // The commands of Supervisor have words of their own that begin with a dash, and some hand words on to a program.
 func TestParseForeign(t *testing.T) {
-	for words, want := range map[string]string{"a -o json b": "json||a b", "-o=wide": "wide||", "a": "||a", "a -ojson": "json||a", "a --other -x -- -o": "||a --other -x -o",
-		"--nodes n2 a": "|n2|a", "--nodes=n2 -f a": "|n2|-f a"} {
+	for words, want := range map[string]string{
+		"a -o json b":        "json||a b",
+		"-o=wide":            "wide||",
+		"a":                  "||a",
+		"a -ojson":           "json||a",
+		"a --other -x -- -o": "||a --other -x -o",
+		"--nodes n2 a":       "|n2|a",
+		"--nodes=n2 -f a":    "|n2|-f a",
+	} {
 		cmd := &command{family: supervisor, flags: []flag{wideFlag, nodesFlag}}
 		in, err := cmd.parse(strings.Fields(words))
 		if err != nil {
@@ -52,7 +67,12 @@ func TestParseForeign(t *testing.T) {
 			t.Errorf("%s: %s, want %s", words, got, want)
 		}
 	}
-	for words, want := range map[string]string{"--nodes n2 a --nodes 5": "n2|a --nodes 5", "--nodes=n2 a b": "n2|a b", "a": "|a", "a --nodes": "|a --nodes"} {
+	for words, want := range map[string]string{
+		"--nodes n2 a --nodes 5": "n2|a --nodes 5",
+		"--nodes=n2 a b":         "n2|a b",
+		"a":                      "|a",
+		"a --nodes":              "|a --nodes",
+	} {
 		cmd := &command{family: supvisors, flags: []flag{nodesFlag}, handsOn: true}
 		in, err := cmd.parse(strings.Fields(words))
 		if err != nil {
@@ -65,7 +85,12 @@ func TestParseForeign(t *testing.T) {
 }
 
 func TestParseFlags(t *testing.T) {
-	cmd := &command{flags: []flag{outputFlag, {long: "n", short: "n", kind: rpc.Int}, {long: "by", kind: rpc.String}, {long: "follow", short: "f", kind: rpc.Boolean, mine: true}}}
+	cmd := &command{flags: []flag{outputFlag, {long: "n", short: "n", kind: rpc.Int}, {long: "by", kind: rpc.String}, {
+		long:  "follow",
+		short: "f",
+		kind:  rpc.Boolean,
+		mine:  true,
+	}}}
 	for _, tt := range []struct {
 		line  string
 		names string
@@ -128,7 +153,14 @@ func TestNameOfGroup(t *testing.T) {
 	none := map[string]any{"fault": []any{rpc.BadName, "BAD_NAME: web"}}
 	server := newFake(t, map[string]any{
 		"supervisor.getVersion": "3.0", "ops.locate": []any{}, "*": none,
-		"supervisor.getAllProcessInfo": []any{map[string]any{"group": "web", "name": "web_00", "statename": "RUNNING", "state": 20, "description": "", "pid": 7}},
+		"supervisor.getAllProcessInfo": []any{map[string]any{
+			"group":       "web",
+			"name":        "web_00",
+			"statename":   "RUNNING",
+			"state":       20,
+			"description": "",
+			"pid":         7,
+		}},
 	})
 	const unknown, hint = "web: ERROR (no such process)\n", "web: it is a group: web:*\n"
 	for words, want := range map[string]result{
@@ -179,7 +211,9 @@ func TestFlagsOfMethods(t *testing.T) {
 			}
 			members := method.Params[len(method.Params)-1].Members
 			for _, f := range cmd.flags {
-				i := slices.IndexFunc(members, func(p rpc.Param) bool { return p.Name == strings.ReplaceAll(f.long, "-", "_") })
+				i := slices.IndexFunc(members, func(p rpc.Param) bool {
+					return p.Name == strings.ReplaceAll(f.long, "-", "_")
+				})
 				if f.mine || f.long == "nodes" && i < 0 || members == nil { // the shell asks the nodes
 					continue
 				}

@@ -27,7 +27,8 @@ func (c *control) onNodes(ctx context.Context, in *invocation) error {
 		c.exit = exitStatusUnknown
 	}
 	if in.locates && len(there) > 0 { // once for all nodes, before any of them stops a process
-		if c.locations, err = c.locate(ctx); err != nil {
+		c.locations, err = c.locate(ctx)
+		if err != nil {
 			return err
 		}
 	}
@@ -47,12 +48,19 @@ func (c *control) onNodes(ctx context.Context, in *invocation) error {
 
 // runOnNodes runs a command on nodes in parallel, and prints their output when all have finished.
 func (c *control) runOnNodes(ctx context.Context, in *invocation, there []string, isOneOfMany bool) error {
-	controls, errs := make([]*control, len(there)), make([]error, len(there))
-	outputs, complaints := make([]bytes.Buffer, len(there)), make([]bytes.Buffer, len(there))
+	controls := make([]*control, len(there))
+	errs := make([]error, len(there))
+	outputs := make([]bytes.Buffer, len(there))
+	complaints := make([]bytes.Buffer, len(there))
 	var all sync.WaitGroup
 	for i, name := range there {
 		one := *c
-		one.node, one.out, one.errOut, one.exit, one.known, one.supvisors = name, &outputs[i], &complaints[i], exitSuccess, nil, nil
+		one.node = name
+		one.out = &outputs[i]
+		one.errOut = &complaints[i]
+		one.exit = exitSuccess
+		one.known = nil
+		one.supvisors = nil
 		one.isOneOfMany = isOneOfMany
 		controls[i] = &one
 		all.Go(func() { errs[i] = one.execute(ctx, *in) })
@@ -155,7 +163,8 @@ func (c *control) eachNode(ctx context.Context, nodes string, run func(*control)
 	ended := make(chan error, len(there))
 	for _, name := range there {
 		one := *c
-		one.node, one.out = name, out
+		one.node = name
+		one.out = out
 		go func() { ended <- run(&one) }()
 	}
 	for range there {

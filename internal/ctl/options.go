@@ -26,9 +26,16 @@ type options struct {
 }
 
 var ctlFlags = []config.CommandFlag{
-	{Short: "h", Long: "help"}, {Short: "?"}, {Short: "c", Long: "configuration", Arg: true}, {Short: "i", Long: "interactive"}, {Short: "s", Long: "serverurl", Arg: true},
-	{Short: "u", Long: "username", Arg: true}, {Short: "p", Long: "password", Arg: true}, {Short: "r", Long: "history_file", Arg: true},
-	{Long: "cacert", Arg: true}, {Long: "token-file", Arg: true},
+	{Short: "h", Long: "help"},
+	{Short: "?"},
+	{Short: "c", Long: "configuration", Arg: true},
+	{Short: "i", Long: "interactive"},
+	{Short: "s", Long: "serverurl", Arg: true},
+	{Short: "u", Long: "username", Arg: true},
+	{Short: "p", Long: "password", Arg: true},
+	{Short: "r", Long: "history_file", Arg: true},
+	{Long: "cacert", Arg: true},
+	{Long: "token-file", Arg: true},
 	{Long: "c", Arg: true}, // in Supervisor, --c abbreviates --configuration
 }
 
@@ -98,7 +105,8 @@ func readOptions(args []string) (options, error) {
 	o.args = rest
 	o.override(given)
 	if _, ok := given["cacert"]; ok && !isHTTPS(o.serverURL) {
-		o.warnings = append(o.warnings, "--cacert has no effect, because the URL of the server does not begin with https://")
+		o.warnings = append(o.warnings,
+			"--cacert has no effect, because the URL of the server does not begin with https://")
 	}
 	if err := o.loadToken(given); err != nil {
 		return options{}, err
@@ -117,15 +125,26 @@ func loadOptions(path string) (options, error) {
 		return options{}, err
 	}
 	return options{
-		serverURL: ctl.ServerURL, username: ctl.Username, password: ctl.Password.Reveal(), prompt: ctl.Prompt, historyFile: ctl.HistoryFile,
-		supvisorsPlugin: ctl.Supvisors, caCerts: ctl.CACerts, tokenFile: ctl.TokenFile,
+		serverURL:       ctl.ServerURL,
+		username:        ctl.Username,
+		password:        ctl.Password.Reveal(),
+		prompt:          ctl.Prompt,
+		historyFile:     ctl.HistoryFile,
+		supvisorsPlugin: ctl.Supvisors,
+		caCerts:         ctl.CACerts,
+		tokenFile:       ctl.TokenFile,
 	}, nil
 }
 
 // override lets the command line have the last word.
 func (o *options) override(given map[string]string) {
-	for name, field := range map[string]*string{"serverurl": &o.serverURL, "username": &o.username, "password": &o.password,
-		"history_file": &o.historyFile, "cacert": &o.caCerts} {
+	for name, field := range map[string]*string{
+		"serverurl":    &o.serverURL,
+		"username":     &o.username,
+		"password":     &o.password,
+		"history_file": &o.historyFile,
+		"cacert":       &o.caCerts,
+	} {
 		if value, ok := given[name]; ok {
 			*field = value
 		}
@@ -137,7 +156,9 @@ func (o *options) override(given map[string]string) {
 // isURL reports whether a text has a scheme and something after it that is no mere query.
 func isURL(text string) bool {
 	scheme, rest, ok := strings.Cut(text, ":")
-	if !ok || strings.ContainsFunc(scheme, func(r rune) bool { return !isIdent(r) && !strings.ContainsRune("+-.", r) }) {
+	if !ok || strings.ContainsFunc(scheme, func(r rune) bool {
+		return !isIdent(r) && !strings.ContainsRune("+-.", r)
+	}) {
 		return false
 	}
 	rest = strings.TrimPrefix(rest, "//")

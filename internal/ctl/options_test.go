@@ -22,8 +22,9 @@ func TestReadOptions(t *testing.T) {
 	dir := t.TempDir()
 	t.Setenv("CTL_TEST_USER", "from env")
 	conf := filepath.Join(dir, "a.conf")
-	write(t, conf, "[supervisorctl]\nserverurl=unix://%(here)s/x/../s.sock ; socket\nusername=%(ENV_CTL_TEST_USER)s\npassword=p\n"+
-		"prompt=mine\nhistory_file=%(here)s/history\n[ctlplugin:supvisors]\nsupervisor.ctl_factory=x\n")
+	write(t, conf,
+		"[supervisorctl]\nserverurl=unix://%(here)s/x/../s.sock ; socket\nusername=%(ENV_CTL_TEST_USER)s\npassword=p\n"+
+			"prompt=mine\nhistory_file=%(here)s/history\n[ctlplugin:supvisors]\nsupervisor.ctl_factory=x\n")
 	bare := filepath.Join(dir, "bare.conf")
 	write(t, bare, "[supervisorctl]\n")
 	for _, c := range []struct {
@@ -31,13 +32,40 @@ func TestReadOptions(t *testing.T) {
 		want options
 	}{
 		{"-c " + bare, options{serverURL: "http://localhost:9001", prompt: "supervisor", interactive: true}},
-		{"-c " + bare + " pid", options{serverURL: "http://localhost:9001", prompt: "supervisor", args: []string{"pid"}}},
-		{"-i -c " + bare + " pid", options{serverURL: "http://localhost:9001", prompt: "supervisor", interactive: true, args: []string{"pid"}}},
-		{"-c " + conf + " pid a", options{serverURL: "unix://" + dir + "/s.sock", prompt: "mine", username: "from env", password: "p",
-			historyFile: dir + "/history", supvisorsPlugin: true, args: []string{"pid", "a"}}},
-		{"-c " + conf + " -s http://h:1 -u me -p you -r /h pid", options{serverURL: "http://h:1", prompt: "mine", username: "me",
-			password: "you", historyFile: "/h", supvisorsPlugin: true, args: []string{"pid"}}},
-		{"--serverurl=localhost:9001 -c " + bare + " pid", options{serverURL: "localhost:9001", prompt: "supervisor", args: []string{"pid"}}},
+		{"-c " + bare + " pid", options{
+			serverURL: "http://localhost:9001",
+			prompt:    "supervisor",
+			args:      []string{"pid"},
+		}},
+		{"-i -c " + bare + " pid", options{
+			serverURL:   "http://localhost:9001",
+			prompt:      "supervisor",
+			interactive: true,
+			args:        []string{"pid"},
+		}},
+		{"-c " + conf + " pid a", options{
+			serverURL:       "unix://" + dir + "/s.sock",
+			prompt:          "mine",
+			username:        "from env",
+			password:        "p",
+			historyFile:     dir + "/history",
+			supvisorsPlugin: true,
+			args:            []string{"pid", "a"},
+		}},
+		{"-c " + conf + " -s http://h:1 -u me -p you -r /h pid", options{
+			serverURL:       "http://h:1",
+			prompt:          "mine",
+			username:        "me",
+			password:        "you",
+			historyFile:     "/h",
+			supvisorsPlugin: true,
+			args:            []string{"pid"},
+		}},
+		{"--serverurl=localhost:9001 -c " + bare + " pid", options{
+			serverURL: "localhost:9001",
+			prompt:    "supervisor",
+			args:      []string{"pid"},
+		}},
 	} {
 		got, err := readOptions(append([]string{"supervisorctl"}, strings.Fields(c.args)...))
 		if err != nil {
@@ -78,7 +106,8 @@ func TestUsageErrors(t *testing.T) {
 		exit := run(t.Context(), append([]string{"/bin/supervisorctl"}, args...), &console{}, &out, &errOut)
 		want := "Error: " + strings.ReplaceAll(c.want, "DIR", dir) + "\nFor help, use /bin/supervisorctl -h\n"
 		if exit != 2 || out.String() != "" || errOut.String() != want {
-			t.Errorf("%s: exit %d, output %q, error output %q, want %q", c.args, exit, out.String(), errOut.String(), want)
+			t.Errorf("%s: exit %d, output %q, error output %q, want %q", c.args, exit, out.String(), errOut.String(),
+				want)
 		}
 	}
 	for _, name := range []string{"bad-name", "bad-format"} {
@@ -93,7 +122,8 @@ func TestHelpOption(t *testing.T) {
 	for _, option := range []string{"-h", "--help", "-?", "-ih"} {
 		var out, errOut outcome
 		exit := run(t.Context(), []string{"/bin/ctl", option}, &console{}, &out, &errOut)
-		if exit != 0 || errOut.String() != "" || !strings.Contains(out.String(), "\nUsage: /bin/ctl [options] [action [arguments]]\n") {
+		if exit != 0 || errOut.String() != "" ||
+			!strings.Contains(out.String(), "\nUsage: /bin/ctl [options] [action [arguments]]\n") {
 			t.Errorf("%s: exit %d, %q, %q", option, exit, out.String(), errOut.String())
 		}
 		for _, f := range ctlFlags {
@@ -127,8 +157,20 @@ func TestFindConfiguration(t *testing.T) {
 
 func TestIsURL(t *testing.T) {
 	for text, want := range map[string]bool{
-		"http://localhost:9001": true, "https://h": true, "unix:///tmp/s": true, "unix:/x": true, "localhost:9001": true, "a+b.c-d:x": true,
-		"foo": false, "": false, ":x": false, "http:": false, "http://": false, "http:?q": false, "http:#f": false, "a b:c": false,
+		"http://localhost:9001": true,
+		"https://h":             true,
+		"unix:///tmp/s":         true,
+		"unix:/x":               true,
+		"localhost:9001":        true,
+		"a+b.c-d:x":             true,
+		"foo":                   false,
+		"":                      false,
+		":x":                    false,
+		"http:":                 false,
+		"http://":               false,
+		"http:?q":               false,
+		"http:#f":               false,
+		"a b:c":                 false,
 	} {
 		if got := isURL(text); got != want {
 			t.Errorf("%q: %v", text, got)

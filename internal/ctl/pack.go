@@ -23,7 +23,8 @@ const unnamedFile = "archive"
 func (c *control) openRelease(path string) (content io.ReadCloser, name string, err error) {
 	if path == "-" {
 		if c.interactive || c.console.asks() {
-			return nil, "", &packError{errors.New("- reads the standard input: pipe an archive into supervisorctl deploy")}
+			return nil, "",
+				&packError{errors.New("- reads the standard input: pipe an archive into supervisorctl deploy")}
 		}
 		return io.NopCloser(c.console.in), unnamedFile, nil
 	}
@@ -75,7 +76,8 @@ func pack(to io.Writer, folder string) error {
 		if err != nil {
 			return fmt.Errorf("%s: a release cannot have devices, sockets or FIFOs", path)
 		}
-		if h.Name, err = filepath.Rel(top, path); err != nil {
+		h.Name, err = filepath.Rel(top, path)
+		if err != nil {
 			return err
 		}
 		if err := w.WriteHeader(h); err != nil || !info.Mode().IsRegular() {

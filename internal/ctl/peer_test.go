@@ -53,7 +53,8 @@ func TestAgainstSupervisor(t *testing.T) {
 	}
 	conf := startPeer(t)
 	for _, line := range []string{
-		"status", "status gone cat nope:*", "start gone", "start nope:*", "signal CONT cat nope", "tail gone x", "tail -f nope", "avail",
+		"status", "status gone cat nope:*", "start gone", "start nope:*", "signal CONT cat nope", "tail gone x",
+		"tail -f nope", "avail",
 		"update nope", "add cat", "remove cat", "fg gone", "pid all", "< status cat|bogus|pid gone|",
 	} {
 		command, input, _ := strings.Cut(line, "<")
@@ -93,7 +94,8 @@ func startPeer(t *testing.T) (conf string) {
 		daemon.Wait()
 	})
 	deadline := time.Now().Add(patience)
-	for execute(t, exec.Command(os.Args[0], "-c", conf, "status", "cat", "a_very_long_program_name_that_goes_past_thirty"), "").exit != 0 {
+	for execute(t, exec.Command(os.Args[0], "-c", conf, "status", "cat",
+		"a_very_long_program_name_that_goes_past_thirty"), "").exit != 0 {
 		if time.Now().After(deadline) {
 			t.Fatal("Supervisor's own daemon does not come up")
 		}
@@ -113,5 +115,6 @@ func execute(t *testing.T, cmd *exec.Cmd, input string) result {
 	if err := cmd.Run(); err != nil && cmd.ProcessState == nil {
 		t.Fatal(err)
 	}
-	return result{volatile.ReplaceAllString(out.String(), ""), volatile.ReplaceAllString(errOut.String(), ""), cmd.ProcessState.ExitCode()}
+	return result{volatile.ReplaceAllString(out.String(), ""), volatile.ReplaceAllString(errOut.String(), ""),
+		cmd.ProcessState.ExitCode()}
 }

@@ -21,7 +21,8 @@ func (c *control) tellWaiting(ctx context.Context) {
 	}
 	for _, s := range steps {
 		if s.text("action") == reloadAction {
-			fmt.Fprintf(c.errOut, "%s is not applied yet: it holds after supervisorctl reload\n", visible(s.text("name")+" "+s.list("options")))
+			fmt.Fprintf(c.errOut, "%s is not applied yet: it holds after supervisorctl reload\n",
+				visible(s.text("name")+" "+s.list("options")))
 			if slices.Contains(s.strings("options"), "core_identifiers") {
 				fmt.Fprintln(c.errOut, "the voters of QUORUM need no reload: they follow core_identifiers "+
 					"once every node has run reread")
@@ -75,7 +76,8 @@ func plan(ctx context.Context, c *control, in *invocation) error {
 // planned asks the daemon, or some nodes. What one cannot tell, as the file has errors, is named.
 func (c *control) planned(ctx context.Context, nodes string, options rpc.Map) (steps []record, err error) {
 	refuse := func(where, text string) {
-		c.exit, c.failed = exitGeneric, true
+		c.exit = exitGeneric
+		c.failed = true
 		for line := range strings.Lines(strings.TrimPrefix(text, "CANT_REREAD: ")) {
 			fmt.Fprintf(c.errOut, "%sERROR: %s\n", where, visible(strings.TrimSpace(line)))
 		}

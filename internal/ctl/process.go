@@ -28,19 +28,58 @@ type action struct {
 }
 
 var (
-	startAction = action{one: "supervisor.startProcess", group: "supervisor.startProcessGroup", all: "supervisor.startAllProcesses",
-		done: "started", starts: true, harmless: rpc.AlreadyStarted, noGroupStatus: exitInvalidArgs,
-		faults: map[int]string{rpc.BadName: "no such process", rpc.NoFile: "no such file", rpc.NotExecutable: "file is not executable",
-			rpc.AlreadyStarted: "already started", rpc.SpawnError: "spawn error", rpc.AbnormalTermination: "abnormal termination"}}
-	stopAction = action{one: "supervisor.stopProcess", group: "supervisor.stopProcessGroup", all: "supervisor.stopAllProcesses",
-		done: "stopped", follows: true, harmless: rpc.NotRunning, noGroupStatus: exitGeneric, failureText: true, faults: signalFaults}
-	signalAction = action{one: "supervisor.signalProcess", group: "supervisor.signalProcessGroup", all: "supervisor.signalAllProcesses",
-		done: "signalled", follows: true, noGroupStatus: exitGeneric, failureText: true, faults: signalFaults}
-	clearAction = action{one: "supervisor.clearProcessLogs", all: "supervisor.clearAllProcessLogs",
-		done: "cleared", follows: true, followsLast: true,
-		faults: map[int]string{rpc.BadName: "no such process", rpc.Failed: "failed"}}
+	startAction = action{
+		one:           "supervisor.startProcess",
+		group:         "supervisor.startProcessGroup",
+		all:           "supervisor.startAllProcesses",
+		done:          "started",
+		starts:        true,
+		harmless:      rpc.AlreadyStarted,
+		noGroupStatus: exitInvalidArgs,
+		faults: map[int]string{
+			rpc.BadName:             "no such process",
+			rpc.NoFile:              "no such file",
+			rpc.NotExecutable:       "file is not executable",
+			rpc.AlreadyStarted:      "already started",
+			rpc.SpawnError:          "spawn error",
+			rpc.AbnormalTermination: "abnormal termination",
+		},
+	}
+	stopAction = action{
+		one:           "supervisor.stopProcess",
+		group:         "supervisor.stopProcessGroup",
+		all:           "supervisor.stopAllProcesses",
+		done:          "stopped",
+		follows:       true,
+		harmless:      rpc.NotRunning,
+		noGroupStatus: exitGeneric,
+		failureText:   true,
+		faults:        signalFaults,
+	}
+	signalAction = action{
+		one:           "supervisor.signalProcess",
+		group:         "supervisor.signalProcessGroup",
+		all:           "supervisor.signalAllProcesses",
+		done:          "signalled",
+		follows:       true,
+		noGroupStatus: exitGeneric,
+		failureText:   true,
+		faults:        signalFaults,
+	}
+	clearAction = action{
+		one:         "supervisor.clearProcessLogs",
+		all:         "supervisor.clearAllProcessLogs",
+		done:        "cleared",
+		follows:     true,
+		followsLast: true,
+		faults:      map[int]string{rpc.BadName: "no such process", rpc.Failed: "failed"},
+	}
 
-	signalFaults = map[int]string{rpc.BadName: "no such process", rpc.BadSignal: "bad signal name", rpc.NotRunning: "not running"}
+	signalFaults = map[int]string{
+		rpc.BadName:    "no such process",
+		rpc.BadSignal:  "bad signal name",
+		rpc.NotRunning: "not running",
+	}
 )
 
 func start(ctx context.Context, c *control, in *invocation) error {
@@ -74,9 +113,11 @@ func restart(ctx context.Context, c *control, in *invocation) error {
 
 // restartActions returns the two halves of a restart. The start goes to the node on which the process was stopped.
 func restartActions() (stopping, starting action) {
-	stopping, starting = stopAction, startAction
+	stopping = stopAction
+	starting = startAction
 	stopping.precedesStart = true
-	starting.follows, starting.followsLast = true, true
+	starting.follows = true
+	starting.followsLast = true
 	return stopping, starting
 }
 
@@ -184,7 +225,7 @@ func (c *control) printResult(a action, name string, code int, text string) erro
 	case code == rpc.Forbidden:
 		c.printf("%s: ERROR (%s)", name, strings.TrimPrefix(text, "FORBIDDEN: "))
 	default:
-		return pyError{"ValueError", fmt.Sprintf("Unknown result code %d for %s", code, name)}
+		return pyError{class: "ValueError", text: fmt.Sprintf("Unknown result code %d for %s", code, name)}
 	}
 	switch code {
 	case a.harmless, rpc.Success:

@@ -35,7 +35,8 @@ type progressReader struct {
 func newProgressReader(from io.Reader, name string, to io.Writer) *progressReader {
 	p := &progressReader{from: from, to: to, name: visible(name), size: remainingSize(from), interval: firstReport}
 	if file, ok := to.(*os.File); ok && isTerminal(file) {
-		p.inPlace, p.interval = true, redrawInterval
+		p.inPlace = true
+		p.interval = redrawInterval
 	}
 	p.due = time.Now().Add(p.interval)
 	return p

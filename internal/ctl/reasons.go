@@ -23,7 +23,8 @@ func (c *control) reasons(ctx context.Context) map[string]string {
 // reasonsOf returns the hint for the fault of a start: the reason of the process, or those of the application or group, with that name. What holds for
 // all of its processes is said once.
 func (c *control) reasonsOf(ctx context.Context, name string) string {
-	wanted, all := process.ParseNamespec(name), c.reasons(ctx)
+	wanted := process.ParseNamespec(name)
+	all := c.reasons(ctx)
 	var reasons []string
 	of := map[string][]string{} // the processes of a reason
 	for _, short := range slices.Sorted(maps.Keys(all)) {

@@ -26,7 +26,8 @@ func avail(ctx context.Context, c *control, _ *invocation) error {
 		if info.truth("autostart") {
 			start = "auto"
 		}
-		c.printf("%s %s %s %s:%s", pad(info.namespec(), 32), pad(use, 9), pad(start, 9), info.text("group_prio"), info.text("process_prio"))
+		c.printf("%s %s %s %s:%s", pad(info.namespec(), 32), pad(use, 9), pad(start, 9), info.text("group_prio"),
+			info.text("process_prio"))
 	}
 	return err
 }
@@ -47,12 +48,14 @@ func (c *control) reload(ctx context.Context, method string, group ...any) (chan
 	if len(result) != 1 || len(result[0]) != 3 {
 		return changes{}, fmt.Errorf("unexpected result of %s: %v", method, result)
 	}
-	return changes{result[0][0], result[0][1], result[0][2]}, nil
+	return changes{added: result[0][0], changed: result[0][1], removed: result[0][2]}, nil
 }
 
 // reloadGroups is reloadConfig for groups beside a mistake in the configuration. It returns those that can be updated: what is wrong with
 // the others is told. A server that knows only whole configurations leaves it at the mistake.
-func (c *control) reloadGroups(ctx context.Context, names []string, mistake *rpc.Fault) (sound []string, all changes, err error) {
+func (c *control) reloadGroups(
+	ctx context.Context, names []string, mistake *rpc.Fault,
+) (sound []string, all changes, err error) {
 	names = slices.Compact(slices.Sorted(slices.Values(names)))
 	for _, name := range names {
 		found, err := c.reload(ctx, "supervisor.reloadGroup", name)
@@ -99,9 +102,13 @@ func reread(ctx context.Context, c *control, _ *invocation) error {
 	for _, part := range []struct {
 		names []string
 		what  string
-	}{{found.added, "available"}, {found.changed, "changed"}, {found.removed, "disappeared"}} {
+	}{
+		{names: found.added, what: "available"},
+		{names: found.changed, what: "changed"},
+		{names: found.removed, what: "disappeared"},
+	} {
 		for _, name := range part.names {
-			lines = append(lines, line{name, part.what})
+			lines = append(lines, line{name: name, what: part.what})
 		}
 	}
 	slices.SortStableFunc(lines, func(a, b line) int { return cmp.Compare(a.name, b.name) })

@@ -11,14 +11,33 @@ func TestReasons(t *testing.T) {
 	no := "No resource available; n1: load 60+60 is over 100"
 	server := newFake(t, map[string]any{
 		"supervisor.getVersion": "3.0", "supvisors.get_api_version": "0.19",
-		"supervisor.getAllProcessInfo": []any{map[string]any{"group": "shop", "name": "db", "state": 0, "statename": "STOPPED", "description": "Not started"}},
-		"supvisors.get_process_info": []any{map[string]any{"application_name": "shop", "process_name": "db", "statecode": 200, "statename": "FATAL",
-			"identifiers": []any{}}},
-		"supvisors.get_supvisors_state":       map[string]any{"nick_identifier": "n1"},
-		"supvisors.get_instance_reasons":      []any{map[string]any{"nick_identifier": "n3", "reason": "n2 does not hear it"}},
-		"supvisors.get_process_reasons":       []any{map[string]any{"application_name": "shop", "process_name": "db", "reason": no}},
+		"supervisor.getAllProcessInfo": []any{map[string]any{
+			"group":       "shop",
+			"name":        "db",
+			"state":       0,
+			"statename":   "STOPPED",
+			"description": "Not started",
+		}},
+		"supvisors.get_process_info": []any{map[string]any{
+			"application_name": "shop",
+			"process_name":     "db",
+			"statecode":        200,
+			"statename":        "FATAL",
+			"identifiers":      []any{},
+		}},
+		"supvisors.get_supvisors_state": map[string]any{"nick_identifier": "n1"},
+		"supvisors.get_instance_reasons": []any{map[string]any{
+			"nick_identifier": "n3",
+			"reason":          "n2 does not hear it",
+		}},
+		"supvisors.get_process_reasons": []any{map[string]any{
+			"application_name": "shop",
+			"process_name":     "db",
+			"reason":           no,
+		}},
 		"supvisors.get_all_applications_info": []any{map[string]any{"application_name": "shop", "managed": true}},
-		"*":                                   map[string]any{"fault": []any{40, "ABNORMAL_TERMINATION: failed to start"}},
+		"*": map[string]any{"fault": []any{40,
+			"ABNORMAL_TERMINATION: failed to start"}},
 	})
 	const failed = ": ERROR (ABNORMAL_TERMINATION: failed to start)\n"
 	hint := "shop:db: " + no + "\n"
@@ -34,7 +53,8 @@ func TestReasons(t *testing.T) {
 	} {
 		got := runWith(t, "", append([]string{"-s", server.url}, strings.Fields(command)...)...)
 		if !strings.HasSuffix(got.out, want.out) || got.errOut != want.errOut {
-			t.Errorf("%s: got %+v, want an output that ends with %q, and the hint %q", command, got, want.out, want.errOut)
+			t.Errorf("%s: got %+v, want an output that ends with %q, and the hint %q", command, got, want.out,
+				want.errOut)
 		}
 	}
 }
@@ -45,10 +65,13 @@ func TestUpdateByOurServer(t *testing.T) {
 		return map[string]any{"group": "shop", "name": name, "status": status, "description": text}
 	}
 	server := newFake(t, map[string]any{
-		"*": true, "supervisor.getVersion": "3.0", "supervisor.reloadConfig": []any{[]any{[]any{"new"}, []any{"loose", "shop"}, []any{}}},
+		"*":                               true,
+		"supervisor.getVersion":           "3.0",
+		"supervisor.reloadConfig":         []any{[]any{[]any{"new"}, []any{"loose", "shop"}, []any{}}},
 		"supvisors.get_rules_problems":    []any{"rules.xml:3: no such element"},
 		`ops.updateGroup ["loose", true]`: []any{},
-		`ops.updateGroup ["shop", true]`:  []any{one("db", 80, "OK"), one("web", 50, "SPAWN_ERROR: shop:web; it is late")},
+		`ops.updateGroup ["shop", true]`: []any{one("db", 80, "OK"),
+			one("web", 50, "SPAWN_ERROR: shop:web; it is late")},
 	})
 	for _, c := range []struct {
 		args, out string
@@ -56,17 +79,21 @@ func TestUpdateByOurServer(t *testing.T) {
 		exit      int
 		calls     []string
 	}{
-		{"update", "loose: stopped\nloose: updated process group\nshop: stopped\nshop: updated process group\nnew: added process group\n", "", 1,
+		{"update",
+			"loose: stopped\nloose: updated process group\nshop: stopped\nshop: updated process group\nnew: added process group\n", "", 1,
 			[]string{`ops.updateGroup ["loose"]`, `ops.updateGroup ["shop"]`, `supervisor.addProcessGroup ["new"]`}},
 		{"update --rolling", "loose: stopped\nloose: updated process group\nshop:web: ERROR (spawn error)\n",
 			"shop:web: it is late\n", 7,
 			[]string{`ops.updateGroup ["loose", true]`, `ops.updateGroup ["shop", true]`}},
 	} {
 		r := runWith(t, "", append([]string{"-s", server.url}, strings.Fields(c.args)...)...)
-		if want := (result{"ERROR: the rules files are not applied: rules.xml:3: no such element\n" + c.out, c.errOut, c.exit}); r != want {
+		if want := (result{"ERROR: the rules files are not applied: rules.xml:3: no such element\n" + c.out, c.errOut,
+			c.exit}); r != want {
 			t.Errorf("%s: got %+v, want %+v", c.args, r, want)
 		}
-		calls := slices.DeleteFunc(server.takeCalls(), func(call string) bool { return !strings.Contains(call, "Group [") })
+		calls := slices.DeleteFunc(server.takeCalls(), func(call string) bool {
+			return !strings.Contains(call, "Group [")
+		})
 		if !slices.Equal(calls, c.calls) {
 			t.Errorf("%s: %q", c.args, calls)
 		}
@@ -97,14 +124,23 @@ func TestRollingRestart(t *testing.T) {
 	process := func(group, name string, state, priority int) map[string]any {
 		return map[string]any{"group": group, "name": name, "state": state, "group_prio": 1, "process_prio": priority}
 	}
-	a, b, c, d, e := process("g", "a", 20, 3), process("g", "b", 20, 2), process("g", "c", 0, 1), process("d", "d", 20, 1), process("g", "e", 30, 1)
+	a, b, c, d, e := process("g", "a", 20, 3), process("g", "b", 20, 2), process("g", "c", 0, 1), process("d", "d", 20,
+		1), process("g", "e", 30, 1)
 	server := newFake(t, map[string]any{
-		"ops.locate":  []any{},
-		"ops.getJobs": []any{},
-		"*":           true, "supervisor.getVersion": "3.0", "supervisor.getAllProcessInfo": []any{d, a, b, c, e}, "supervisor.getAllConfigInfo": []any{a, b, c, d, e},
-		`supervisor.getProcessInfo ["g:a"]`: a, `supervisor.getProcessInfo ["g:b"]`: b, `supervisor.getProcessInfo ["g:c"]`: c, `supervisor.getProcessInfo ["d"]`: d, `supervisor.getProcessInfo ["g:e"]`: e,
-		`supervisor.getProcessInfo ["nope"]`: map[string]any{"fault": []any{10, "BAD_NAME: nope"}}, `supervisor.stopProcess ["nope"]`: map[string]any{"fault": []any{10, "BAD_NAME: nope"}},
-		`supervisor.startProcess ["g:a"]`: map[string]any{"fault": []any{50, "SPAWN_ERROR: g:a"}},
+		"ops.locate":                         []any{},
+		"ops.getJobs":                        []any{},
+		"*":                                  true,
+		"supervisor.getVersion":              "3.0",
+		"supervisor.getAllProcessInfo":       []any{d, a, b, c, e},
+		"supervisor.getAllConfigInfo":        []any{a, b, c, d, e},
+		`supervisor.getProcessInfo ["g:a"]`:  a,
+		`supervisor.getProcessInfo ["g:b"]`:  b,
+		`supervisor.getProcessInfo ["g:c"]`:  c,
+		`supervisor.getProcessInfo ["d"]`:    d,
+		`supervisor.getProcessInfo ["g:e"]`:  e,
+		`supervisor.getProcessInfo ["nope"]`: map[string]any{"fault": []any{10, "BAD_NAME: nope"}},
+		`supervisor.stopProcess ["nope"]`:    map[string]any{"fault": []any{10, "BAD_NAME: nope"}},
+		`supervisor.startProcess ["g:a"]`:    map[string]any{"fault": []any{50, "SPAWN_ERROR: g:a"}},
 	})
 	for _, c := range []struct {
 		names, out string
@@ -118,7 +154,8 @@ func TestRollingRestart(t *testing.T) {
 		{"x:* d", "x: ERROR (no such group)\n", 1},
 		{"", "Error: restart requires a process name\n" + helpOf("restart") + "\n", 1},
 	} {
-		if r := runWith(t, "", append([]string{"-s", server.url, "restart", "--rolling"}, strings.Fields(c.names)...)...); r != (result{c.out, "", c.exit}) {
+		if r := runWith(t, "", append([]string{"-s", server.url, "restart", "--rolling"},
+			strings.Fields(c.names)...)...); r != (result{c.out, "", c.exit}) {
 			t.Errorf("%s: got %+v, want %q", c.names, r, c.out)
 		}
 	}

@@ -31,7 +31,8 @@ func (c *control) restartRolling(ctx context.Context, names []string) error {
 		many := name == "all" || process.ParseNamespec(name).WholeGroup()
 		if many {
 			var err error
-			if list, err = c.members(ctx, name); err != nil || len(list) == 0 {
+			list, err = c.members(ctx, name)
+			if err != nil || len(list) == 0 {
 				return err
 			}
 		}
@@ -95,7 +96,8 @@ func (c *control) localMembers(ctx context.Context, word string) (list []string,
 // restartOne restarts a process if it runs, which one in BACKOFF does not: it would end the roll for those that do. It returns false when it has failed, after telling that.
 func (c *control) restartOne(ctx context.Context, name string, quiet bool) (done bool, err error) {
 	if _, isManaged := c.locations.find(name); isManaged { // the process may have moved since the roll began
-		if c.locations, err = c.locate(ctx); err != nil {
+		c.locations, err = c.locate(ctx)
+		if err != nil {
 			return false, err
 		}
 		c.confirmLocations(ctx, []string{name})

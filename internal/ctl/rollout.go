@@ -59,7 +59,8 @@ func rolloutOptions(in *invocation, words []string) (rpc.Map, error) {
 	}
 	number := 0
 	if len(words) > 0 {
-		if number, _ = strconv.Atoi(words[0]); number < 1 {
+		number, _ = strconv.Atoi(words[0])
+		if number < 1 {
 			return nil, fmt.Errorf("--back: %q is no number", words[0])
 		}
 	}
@@ -118,5 +119,6 @@ func (c *control) tellRollout(r record) {
 
 // origin returns the columns with the sum, the time and the user of a set or a release.
 func origin(r record) []string {
-	return []string{fmt.Sprintf("%.8s", r.text("sum")), time.Unix(int64(r.seconds("since")), 0).Format(time.DateTime), cmp.Or(r.text("user"), "-")}
+	return []string{fmt.Sprintf("%.8s", r.text("sum")), time.Unix(int64(r.seconds("since")), 0).Format(time.DateTime),
+		cmp.Or(r.text("user"), "-")}
 }

@@ -27,22 +27,26 @@ type route struct {
 func (c *control) routeOf(a action, name string) route {
 	r := route{name: name, node: c.node}
 	l, isManaged := c.locations.find(name)
-	here, nodes := cmp.Or(c.node, l.Server), strings.Join(l.Running, ", ")
+	here := cmp.Or(c.node, l.Server)
+	nodes := strings.Join(l.Running, ", ")
 	switch {
 	case !isManaged, c.node != "" && !a.starts:
 	case a.starts && len(l.movedTo) > 0:
 		r.refusal = "meanwhile started on " + strings.Join(l.movedTo, ", ")
 	case slices.Contains(l.Running, here):
 	case len(l.Running) > 0 && (!a.follows || a.isConfined || c.node != ""):
-		r.refusal, r.isOptional = "already running on "+nodes, true
+		r.refusal = "already running on " + nodes
+		r.isOptional = true
 	case len(l.Running) == 1:
 		r.node = l.Running[0]
 	case len(l.Running) > 1:
 		r.refusal = "it runs on " + nodes + "; choose with --nodes"
 	case a.isConfined && a.followsLast && l.Last != here:
-		r.refusal, r.isOptional = "managed, and not running on this node", true
+		r.refusal = "managed, and not running on this node"
+		r.isOptional = true
 	case c.isOneOfMany && !(a.followsLast && l.Last == here):
-		r.refusal, r.isOptional = "it must run only once; name one node with --nodes", a.follows
+		r.refusal = "it must run only once; name one node with --nodes"
+		r.isOptional = a.follows
 	case l.Doubt != "" && c.node == "":
 		r.refusal = "cannot tell where it runs: " + l.Doubt + "; try again later, or choose a node with --nodes"
 	case a.followsLast && c.node == "" && l.Last != here:
@@ -172,7 +176,8 @@ func (c *control) actOnRoutes(ctx context.Context, a action, routes []route) err
 // actInParallel prints the results in the order of the routes. Like Supervisor's methods for many processes, it omits
 // the processes for which there was nothing to do.
 func (c *control) actInParallel(ctx context.Context, a action, routes []route) error {
-	results, errs := make([]rpc.Fault, len(routes)), make([]error, len(routes))
+	results := make([]rpc.Fault, len(routes))
+	errs := make([]error, len(routes))
 	inParallel(len(routes), func(i int) { results[i], errs[i] = c.callRoute(ctx, a, routes[i]) })
 	for i, r := range routes {
 		if errs[i] != nil || results[i].Code == rpc.NotRunning || results[i].Code == rpc.AlreadyStarted {

@@ -69,7 +69,8 @@ func findHelpRequest(args []string) *command {
 	words = words[1:]
 	if cmd != nil && cmd.name == "token" && len(words) > 0 {
 		if verb := findTokenVerb(words[0]); verb != nil {
-			cmd, words = verb, words[1:]
+			cmd = verb
+			words = words[1:]
 		}
 	}
 	if cmd == nil {

@@ -4,7 +4,10 @@ import "context"
 
 func seize(ctx context.Context, c *control, in *invocation) error {
 	name := visible(in.names[0])
-	agreed, err := c.agree(ctx, in, name+" may still run on a node that is out of reach. Then it runs twice, which can destroy data or devices.\nSeize it y/N? ")
+	agreed, err := c.agree(ctx, in,
+		name+
+
+			" may still run on a node that is out of reach. Then it runs twice, which can destroy data or devices.\nSeize it y/N? ")
 	if err != nil || !agreed {
 		return err
 	}

@@ -22,7 +22,8 @@ func showServices(ctx context.Context, c *control, in *invocation) error {
 	}
 	var rows [][]string
 	for _, e := range endpoints {
-		rows = append(rows, []string{e.text("service"), net.JoinHostPort(e.text("address"), e.text("port")), e.text("name"), e.text("node")})
+		rows = append(rows, []string{e.text("service"), net.JoinHostPort(e.text("address"), e.text("port")),
+			e.text("name"), e.text("node")})
 	}
 	c.printColumns(rows)
 	return nil

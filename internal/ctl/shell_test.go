@@ -89,7 +89,10 @@ func TestTable(t *testing.T) {
 	var out outcome
 	c := newControl(options{}, nil, &out, nil)
 	c.printTable([]column{{title: "Name"}, {"State", 8}, {"Rest", ragged}}, []row{
-		{cells: []string{"é", "x", "y z"}}, {cells: []string{"a longer one", "hidden", ""}, hidden: true}, {cells: []string{"b", "too wide for it", "r"}}})
+		{cells: []string{"é", "x", "y z"}},
+		{cells: []string{"a longer one", "hidden", ""}, hidden: true},
+		{cells: []string{"b", "too wide for it", "r"}},
+	})
 	want := "Name          State   Rest\né             x       y z\nb             too wide for itr\n"
 	if out.String() != want {
 		t.Errorf("got\n%swant\n%s", out.String(), want)
@@ -174,7 +177,11 @@ func TestSupvisorsCommandsShown(t *testing.T) {
 // A new server is asked anew.
 func TestOpenForgetsTheFormerServer(t *testing.T) {
 	with := newFake(t, map[string]any{"supvisors.get_api_version": "0.19"})
-	without := newFake(t, map[string]any{"supervisor.getVersion": "3.0", "supervisor.getAllProcessInfo": []any{}, "supervisor.getPID": 5})
+	without := newFake(t, map[string]any{
+		"supervisor.getVersion":        "3.0",
+		"supervisor.getAllProcessInfo": []any{},
+		"supervisor.getPID":            5,
+	})
 	var out outcome
 	ctl := newControl(options{serverURL: with.url}, nil, &out, nil)
 	for _, line := range []string{"help", "open " + without.url, "pid", "help"} {

@@ -61,21 +61,35 @@ func (c *control) chosen(all []record, words []string) []record {
 }
 
 func processColumns() []column {
-	return []column{{"NODE", 0}, {"NAME", 0}, {"STATE", 0}, {"PID", 0}, {"CPU", 0}, {"MEMORY", 0}, {"RESTARTS", 0}, {"DESCRIPTION", ragged}}
+	return []column{
+		{title: "NODE", width: 0},
+		{title: "NAME", width: 0},
+		{title: "STATE", width: 0},
+		{title: "PID", width: 0},
+		{title: "CPU", width: 0},
+		{title: "MEMORY", width: 0},
+		{title: "RESTARTS", width: 0},
+		{title: "DESCRIPTION", width: ragged},
+	}
 }
 
 func processCells(p record) []string {
-	pid, cpu, memory, description := "-", "-", "-", p.text("description")
+	pid := "-"
+	cpu := "-"
+	memory := "-"
+	description := p.text("description")
 	if n := p.number("pid"); n > 0 {
 		pid, cpu, memory = strconv.Itoa(n), fmt.Sprintf("%.1f%%", p.seconds("cpu")), size(p.seconds("memory"))
 		description = strings.TrimPrefix(description, fmt.Sprintf("pid %d, ", n))
 	}
 	if p.truth("flapping") {
 		description = "flapping, " + description
-	} else if problem, _ := p.value("problem").(string); problem != "" && p.text("statename") == process.Running.String() {
+	} else if problem, _ := p.value("problem").(string); problem != "" &&
+		p.text("statename") == process.Running.String() {
 		description = strings.TrimPrefix(problem, "it is ") + ", " + description
 	}
-	return []string{visible(p.text("node")), visible(p.namespec()), p.text("statename"), pid, cpu, memory, p.text("restarts"), visible(description)}
+	return []string{visible(p.text("node")), visible(p.namespec()), p.text("statename"), pid, cpu, memory,
+		p.text("restarts"), visible(description)}
 }
 
 // size shows bytes in the largest unit that leaves a number before the point.

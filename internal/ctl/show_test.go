@@ -11,27 +11,56 @@ import (
 func TestData(t *testing.T) {
 	fault := func(code int, text string) map[string]any { return map[string]any{"fault": []any{code, text}} }
 	process := func(group, name string, pid int) map[string]any {
-		return map[string]any{"group": group, "name": name, "pid": pid, "state": 20, "application_name": group, "process_name": name}
+		return map[string]any{
+			"group":            group,
+			"name":             name,
+			"pid":              pid,
+			"state":            20,
+			"application_name": group,
+			"process_name":     name,
+		}
 	}
 	cat, web := process("cat", "cat", 7), process("web", "web_00", 8)
 	nodes := func(values ...any) (answers []any) {
 		for i, value := range values {
-			answers = append(answers, map[string]any{"node": []string{"n1", "n2"}[i], "value": value, "code": 0, "error": ""})
+			answers = append(answers, map[string]any{
+				"node":  []string{"n1", "n2"}[i],
+				"value": value,
+				"code":  0,
+				"error": "",
+			})
 		}
 		return answers
 	}
 	server := newFake(t, map[string]any{
-		"ops.locate":            []any{},
-		"supervisor.getVersion": "3.0", "supervisor.getSupervisorVersion": "4.3.0", "supvisors.get_api_version": "0.19", "supervisor.getPID": 5,
-		"supervisor.getAllProcessInfo": []any{cat, web}, `supervisor.getProcessInfo ["cat"]`: cat, `supervisor.getProcessInfo ["web:web_00"]`: web,
-		"supervisor.readProcessStdoutLog": "hello\n", "supervisor.readLog": "log\n", "supervisor.reloadConfig": []any{[]any{[]any{"new"}, []any{}, []any{}}},
-		"supvisors.get_rules_problems": []any{}, "supvisors.get_all_process_info": []any{cat, web}, `supvisors.get_process_info ["cat"]`: []any{cat},
-		"supvisors.get_master_identifier":  map[string]any{"identifier": "h1", "nick_identifier": "n1"},
-		"supvisors.get_all_instances_info": []any{map[string]any{"identifier": "h1", "nick_identifier": "n1"}, map[string]any{"identifier": "h2", "nick_identifier": "n2"}},
-		"supervisor.stopProcess":           fault(rpc.BadName, "BAD_NAME"), "ops.why": fault(rpc.BadName, "BAD_NAME: nope"), "ops.status": fault(rpc.BadName, "BAD_NAME: no node has the name n9"),
-		`ops.on ["all", "supervisor.getState"]`: nodes(1, 1), `ops.on ["n9", "supervisor.getState"]`: fault(rpc.BadName, "BAD_NAME: no node has the name n9"),
-		`ops.on ["n1", "supervisor.getVersion", []]`: nodes("3.0"), `ops.on ["n2", "supervisor.getVersion", []]`: nodes("3.0"),
-		`ops.on ["n1", "supervisor.getPID", []]`: nodes(5), `ops.on ["n2", "supervisor.getPID", []]`: nodes(6),
+		"ops.locate":                               []any{},
+		"supervisor.getVersion":                    "3.0",
+		"supervisor.getSupervisorVersion":          "4.3.0",
+		"supvisors.get_api_version":                "0.19",
+		"supervisor.getPID":                        5,
+		"supervisor.getAllProcessInfo":             []any{cat, web},
+		`supervisor.getProcessInfo ["cat"]`:        cat,
+		`supervisor.getProcessInfo ["web:web_00"]`: web,
+		"supervisor.readProcessStdoutLog":          "hello\n",
+		"supervisor.readLog":                       "log\n",
+		"supervisor.reloadConfig":                  []any{[]any{[]any{"new"}, []any{}, []any{}}},
+		"supvisors.get_rules_problems":             []any{},
+		"supvisors.get_all_process_info":           []any{cat, web},
+		`supvisors.get_process_info ["cat"]`:       []any{cat},
+		"supvisors.get_master_identifier":          map[string]any{"identifier": "h1", "nick_identifier": "n1"},
+		"supvisors.get_all_instances_info": []any{
+			map[string]any{"identifier": "h1", "nick_identifier": "n1"},
+			map[string]any{"identifier": "h2", "nick_identifier": "n2"},
+		},
+		"supervisor.stopProcess":                     fault(rpc.BadName, "BAD_NAME"),
+		"ops.why":                                    fault(rpc.BadName, "BAD_NAME: nope"),
+		"ops.status":                                 fault(rpc.BadName, "BAD_NAME: no node has the name n9"),
+		`ops.on ["all", "supervisor.getState"]`:      nodes(1, 1),
+		`ops.on ["n9", "supervisor.getState"]`:       fault(rpc.BadName, "BAD_NAME: no node has the name n9"),
+		`ops.on ["n1", "supervisor.getVersion", []]`: nodes("3.0"),
+		`ops.on ["n2", "supervisor.getVersion", []]`: nodes("3.0"),
+		`ops.on ["n1", "supervisor.getPID", []]`:     nodes(5),
+		`ops.on ["n2", "supervisor.getPID", []]`:     nodes(6),
 	})
 	for line, want := range map[string]result{
 		"pid -o json":                {"5\n", "", 0},
@@ -61,7 +90,9 @@ func TestData(t *testing.T) {
 		}
 	}
 	for _, line := range []string{"sstatus cat -o json", "sstatus c* -o json"} {
-		if got := runWith(t, "", append([]string{"-s", server.url}, strings.Fields(line)...)...); !strings.HasPrefix(got.out, "[{") || strings.Contains(got.out, "web_00") || got.exit != 0 {
+		if got := runWith(t, "", append([]string{"-s", server.url},
+			strings.Fields(line)...)...); !strings.HasPrefix(got.out, "[{") || strings.Contains(got.out, "web_00") ||
+			got.exit != 0 {
 			t.Errorf("%s: %+v", line, got)
 		}
 	}

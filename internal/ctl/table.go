@@ -23,7 +23,9 @@ type row struct {
 }
 
 // showRecords prints records as a table, or as they are if a program reads them. keep chooses some; nil keeps all.
-func (c *control) showRecords(list []record, keep func(record) bool, columns []column, cells func(record) []string) error {
+func (c *control) showRecords(
+	list []record, keep func(record) bool, columns []column, cells func(record) []string,
+) error {
 	kept := func(r record) bool { return keep == nil || keep(r) }
 	if c.data {
 		return c.printJSON(slices.DeleteFunc(slices.Clone(list), func(r record) bool { return !kept(r) }))

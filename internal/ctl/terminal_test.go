@@ -159,11 +159,23 @@ func (s *session) expectExit(status int) {
 
 // liveReplies are those of a server with one process that runs.
 func liveReplies() map[string]any {
-	cat := map[string]any{"group": "cat", "name": "cat", "state": 20, "statename": "RUNNING", "description": "pid 7", "pid": 7}
+	cat := map[string]any{
+		"group":       "cat",
+		"name":        "cat",
+		"state":       20,
+		"statename":   "RUNNING",
+		"description": "pid 7",
+		"pid":         7,
+	}
 	return map[string]any{
-		"supervisor.getVersion": "3.0", "supervisor.getPID": 4242, "supervisor.getProcessInfo": cat,
-		"supervisor.getAllProcessInfo": []any{cat}, "supervisor.startProcess": map[string]any{"hang": true},
-		"supervisor.sendProcessStdin": true, "GET /logtail/cat/stdout": "some lines\n...", "GET /logtail/cat/stderr": "and errors\n...",
+		"supervisor.getVersion":        "3.0",
+		"supervisor.getPID":            4242,
+		"supervisor.getProcessInfo":    cat,
+		"supervisor.getAllProcessInfo": []any{cat},
+		"supervisor.startProcess":      map[string]any{"hang": true},
+		"supervisor.sendProcessStdin":  true,
+		"GET /logtail/cat/stdout":      "some lines\n...",
+		"GET /logtail/cat/stderr":      "and errors\n...",
 	}
 }
 
@@ -236,8 +248,12 @@ func TestForegroundEnds(t *testing.T) {
 		{fault(6, "SHUTDOWN_STATE"), "ERROR: <Fault 6: 'SHUTDOWN_STATE'>\nExiting foreground\n", 0},
 		{fault(20, "NO_FILE: cat"), "ERROR: <Fault 20: 'NO_FILE: cat'>\nExiting foreground\n", 1},
 		{fault(403, "FORBIDDEN: x"), "ERROR: <Fault 403: 'FORBIDDEN: x'>\nExiting foreground\n", 1},
-		{map[string]any{"http": 500}, "error: <class 'xmlrpc.client.ProtocolError'>, <ProtocolError for 127.0.0.1/RPC2: " +
-			"500 Internal Server Error>\n", 1},
+		{
+			map[string]any{"http": 500},
+			"error: <class 'xmlrpc.client.ProtocolError'>, <ProtocolError for 127.0.0.1/RPC2: " +
+				"500 Internal Server Error>\n",
+			1,
+		},
 	} {
 		replies := liveReplies()
 		replies["supervisor.sendProcessStdin"] = c.sent
@@ -295,7 +311,11 @@ func TestTerminal(t *testing.T) {
 
 // On a terminal a password is not shown.
 func TestTerminalLogin(t *testing.T) {
-	server := newFake(t, map[string]any{"supervisor.getVersion": "3.0", "supervisor.getPID": 4242, "supervisor.getAllProcessInfo": []any{}})
+	server := newFake(t, map[string]any{
+		"supervisor.getVersion":        "3.0",
+		"supervisor.getPID":            4242,
+		"supervisor.getAllProcessInfo": []any{},
+	})
 	server.login = "me:secret"
 	s := startTerminal(t, "xterm", "-s", server.url)
 	s.expect("Server requires authentication\r\n")
@@ -327,7 +347,11 @@ func TestTerminalForeground(t *testing.T) {
 
 // A terminal without an editor still hides passwords.
 func TestDumbTerminalLogin(t *testing.T) {
-	server := newFake(t, map[string]any{"supervisor.getVersion": "3.0", "supervisor.getPID": 4242, "supervisor.getAllProcessInfo": []any{}})
+	server := newFake(t, map[string]any{
+		"supervisor.getVersion":        "3.0",
+		"supervisor.getPID":            4242,
+		"supervisor.getAllProcessInfo": []any{},
+	})
 	server.login = "me:secret"
 	s := startTerminal(t, "dumb", "-s", server.url, "-i", "pid")
 	s.expect("Username:")

@@ -55,14 +55,24 @@ func (c *control) newPassword(ctx context.Context) (string, error) {
 
 // tokenVerbs are what can be done with tokens, as commands of their own.
 func tokenVerbs() commandTable {
-	return commandTable{{"", []command{
-		{name: "create", least: 1, most: 1, wants: "takes one name", run: createToken, flags: []flag{
-			{long: "role", kind: rpc.String, value: "ROLE", about: "read, operate or admin"},
-			{long: "programs", kind: rpc.String, value: "PATTERNS", about: "limit the token to these programs"},
-			expiresFlag}},
-		{name: "list", wants: "takes no name", check: upcheck, run: listTokens, flags: []flag{outputFlag}},
-		{name: "revoke", least: 1, most: 1, wants: "takes one name", check: upcheck, run: revokeToken},
-	}}}
+	return commandTable{{
+		title: "",
+		commands: []command{
+			{
+				name:  "create",
+				least: 1,
+				most:  1,
+				wants: "takes one name",
+				run:   createToken,
+				flags: []flag{
+					{long: "role", kind: rpc.String, value: "ROLE", about: "read, operate or admin"},
+					{long: "programs", kind: rpc.String, value: "PATTERNS", about: "limit the token to these programs"},
+					expiresFlag},
+			},
+			{name: "list", wants: "takes no name", check: upcheck, run: listTokens, flags: []flag{outputFlag}},
+			{name: "revoke", least: 1, most: 1, wants: "takes one name", check: upcheck, run: revokeToken},
+		},
+	}}
 }
 
 // findTokenVerb returns a subcommand of token under its full name, or nil.
@@ -130,8 +140,15 @@ func listTokens(ctx context.Context, c *control, _ *invocation) error {
 	if err != nil {
 		return err
 	}
-	columns := []column{{"NAME", 0}, {"ROLE", 0}, {"PROGRAMS", 0}, {"EXPIRES", 0}, {"CREATED", 0}, {"BY", 0},
-		{"NODE", ragged}}
+	columns := []column{
+		{title: "NAME", width: 0},
+		{title: "ROLE", width: 0},
+		{title: "PROGRAMS", width: 0},
+		{title: "EXPIRES", width: 0},
+		{title: "CREATED", width: 0},
+		{title: "BY", width: 0},
+		{title: "NODE", width: ragged},
+	}
 	return c.showRecords(list, nil, columns, func(t record) []string {
 		cells := []string{t.text("name"), t.text("role"), t.text("programs"), moment(t.text("expires"), false),
 			moment(t.text("created"), false), t.text("by"), nodeOfToken(t)}

@@ -100,7 +100,8 @@ func (m *liveView) Init() tea.Cmd {
 func (m *liveView) Update(msg tea.Msg) (tea.Model, tea.Cmd) {
 	switch msg := msg.(type) {
 	case tea.WindowSizeMsg:
-		m.width, m.height = msg.Width, msg.Height
+		m.width = msg.Width
+		m.height = msg.Height
 	case topTick:
 		return m, func() tea.Msg { return m.ask() }
 	case topAnswer:
@@ -151,7 +152,9 @@ func (m *liveView) key(k tea.KeyPressMsg) tea.Cmd {
 		return tea.Quit
 	case m.question != "":
 		act := m.act
-		if m.question, m.act = "", nil; name == "y" {
+		m.question = ""
+		m.act = nil
+		if name == "y" {
 			return act
 		}
 		return nil
@@ -197,7 +200,8 @@ func (m *liveView) typed(k tea.KeyPressMsg) {
 	case "enter":
 		m.filtering = false
 	case "esc":
-		m.filtering, m.filter = false, ""
+		m.filtering = false
+		m.filter = ""
 	case "backspace":
 		if r := []rune(m.filter); len(r) > 0 {
 			m.filter = string(r[:len(r)-1])
@@ -222,7 +226,8 @@ func (m *liveView) do(key string, p record) {
 		m.question = "Restart " + m.at + "? (y)"
 		m.act = func() tea.Msg {
 			var err error
-			if one.locations, err = one.locate(m.ctx); err != nil {
+			one.locations, err = one.locate(m.ctx)
+			if err != nil {
 				return done(err)
 			}
 			if r := one.routeOf(startAction, name); r.refusal != "" {
@@ -296,7 +301,8 @@ func (m *liveView) list(line func(string)) {
 		rows[i].cells = processCells(p)
 	}
 	for i, text := range tableLines(processColumns(), rows) {
-		switch i--; {
+		i--
+		switch {
 		case i < 0:
 			line("  " + text)
 		case i < first || i >= first+m.rows():

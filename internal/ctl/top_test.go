@@ -21,8 +21,17 @@ func letter(r rune) tea.KeyPressMsg { return tea.KeyPressMsg{Code: r, Text: stri
 
 func TestTop(t *testing.T) {
 	process := func(name string, cpu, memory float64) record {
-		return record{{Name: "node", Value: "n1"}, {Name: "group", Value: name}, {Name: "name", Value: name}, {Name: "statename", Value: "RUNNING"},
-			{Name: "pid", Value: 7}, {Name: "cpu", Value: cpu}, {Name: "memory", Value: memory}, {Name: "restarts", Value: 0}, {Name: "description", Value: "pid 7, uptime 0:00:01"}}
+		return record{
+			{Name: "node", Value: "n1"},
+			{Name: "group", Value: name},
+			{Name: "name", Value: name},
+			{Name: "statename", Value: "RUNNING"},
+			{Name: "pid", Value: 7},
+			{Name: "cpu", Value: cpu},
+			{Name: "memory", Value: memory},
+			{Name: "restarts", Value: 0},
+			{Name: "description", Value: "pid 7, uptime 0:00:01"},
+		}
 	}
 	m := &liveView{ctx: t.Context(), control: &control{}, by: "cpu"}
 	m.Update(tea.WindowSizeMsg{Width: 100, Height: 10})
@@ -69,7 +78,8 @@ func TestTopOmitsIdleCopies(t *testing.T) {
 		"ops.locate":            []any{map[string]any{"group": "db", "name": "db", "running": []any{"n1"}}},
 		"ops.status": []any{
 			row("n1", "db", process.Running, 1), row("n2", "db", process.Stopped, 1), row("n3", "db", process.Fatal, 1),
-			row("n1", "own", process.Running, 1), row("n2", "own", process.Stopped, 1), row("n3", "own", process.Stopped, 0),
+			row("n1", "own", process.Running, 1), row("n2", "own", process.Stopped, 1),
+			row("n3", "own", process.Stopped, 0),
 			row("n1", "down", process.Stopped, 0),
 		},
 	})

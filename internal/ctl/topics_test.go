@@ -36,7 +36,8 @@ func TestTopicsInManual(t *testing.T) {
 				continue
 			}
 			fmt.Fprintf(&page, "| `%s` | %s |\n", line.name, line.does)
-			fmt.Fprintf(&man, ".TP\n.B %s\n%s.\n", strings.ReplaceAll(line.name, "-", `\-`), strings.ToUpper(line.does[:1])+strings.ReplaceAll(line.does[1:], "-", `\-`))
+			fmt.Fprintf(&man, ".TP\n.B %s\n%s.\n", strings.ReplaceAll(line.name, "-", `\-`),
+				strings.ToUpper(line.does[:1])+strings.ReplaceAll(line.does[1:], "-", `\-`))
 		}
 		page.WriteString("\n")
 	}
@@ -79,11 +80,24 @@ func TestUnknownCommands(t *testing.T) {
 		{[]string{"statsu"}, result{"*** Unknown syntax: statsu\n", "Did you mean status?\n", 1}},
 		{[]string{"join-tokens"}, result{"*** Unknown syntax: join-tokens\n", "Did you mean join-token?\n", 1}},
 		{[]string{"foo", "x"}, result{"*** Unknown syntax: foo x\n", "Did you mean forget_instance?\n", 1}},
-		{[]string{"reboot"}, result{"*** Unknown syntax: reboot\n", "Did you mean releases, reload, remove, remove-node, reread, reread_rules, restart, restart_application, restart_process, restart_sequence, revoke?\n", 1}},
+		{
+			[]string{"reboot"},
+			result{"*** Unknown syntax: reboot\n",
+				"Did you mean releases, reload, remove, remove-node, reread, reread_rules, restart, restart_application, restart_process, restart_sequence, revoke?\n", 1},
+		},
 		{[]string{"sx"}, result{"*** Unknown syntax: sx\n", "Write help for a list of all commands.\n", 1}},
 		{[]string{"bogus"}, result{"*** Unknown syntax: bogus\n", "", 1}},
-		{[]string{"mstop", "web*"}, result{"*** Unknown syntax: mstop web*\n", "mstop is a command of a plugin, which is not needed here. Write: stop 'web*'\n", 1}},
-		{[]string{"serialrestart", "all"}, result{"*** Unknown syntax: serialrestart all\n", "serialrestart is a command of a plugin, which is not needed here. Write: restart --rolling 'web*'\n", 1}},
+		{
+			[]string{"mstop", "web*"},
+			result{"*** Unknown syntax: mstop web*\n",
+				"mstop is a command of a plugin, which is not needed here. Write: stop 'web*'\n", 1},
+		},
+		{
+			[]string{"serialrestart", "all"},
+			result{"*** Unknown syntax: serialrestart all\n",
+				"serialrestart is a command of a plugin, which is not needed here. Write: restart --rolling 'web*'\n",
+				1},
+		},
 		{[]string{"help", "histroy"}, result{"*** No help on histroy\n", "Did you mean history?\n", 0}},
 	} {
 		if got := runWith(t, "", append([]string{"-s", server.url}, c.words...)...); got != c.want {

@@ -63,13 +63,15 @@ func splitRuns(text string) []string {
 // unrecorded are the checks of the version, and what only our daemon answers.
 var unrecorded = []string{"supervisor.getVersion []", "supvisors.get_api_version []", "supvisors.get_rules_problems []",
 	`ops.updateGroup ["changed"]`, `ops.updateGroup ["gone"]`, `ops.updateGroup ["stuck"]`,
-	"ops.locate []", "ops.getJobs []", "ops.plan [[{loaded true}]]", "supvisors.get_process_reasons []", "supvisors.get_instance_reasons []"}
+	"ops.locate []", "ops.getJobs []", "ops.plan [[{loaded true}]]", "supvisors.get_process_reasons []",
+	"supvisors.get_instance_reasons []"}
 
 // transcribe makes the run that a line of a transcript asks for and writes it down.
 func transcribe(t *testing.T, server *fake, line string) string {
 	t.Helper()
 	command, input, _ := strings.Cut(line[1:], " < ")
-	r := runWith(t, strings.ReplaceAll(input, "|", "\n"), append([]string{"-s", server.url}, strings.Fields(command)...)...)
+	r := runWith(t, strings.ReplaceAll(input, "|", "\n"),
+		append([]string{"-s", server.url}, strings.Fields(command)...)...)
 	var b strings.Builder
 	b.WriteString(line + "\n" + r.out)
 	if r.out != "" && !strings.HasSuffix(r.out, "\n") {

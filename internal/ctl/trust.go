@@ -64,7 +64,8 @@ func (o *options) explainConnectionError(err error) string {
 		return fmt.Sprintf("the certificate of %s is not signed by an authority in %s. Name the right one with %s",
 			server, o.caCerts, authorityAdvice)
 	case errors.As(err, &unknown):
-		return fmt.Sprintf("the certificate of %s is signed by an unknown authority. Name it with %s", server, authorityAdvice)
+		return fmt.Sprintf("the certificate of %s is signed by an unknown authority. Name it with %s", server,
+			authorityAdvice)
 	case errors.As(err, &invalid):
 		return fmt.Sprintf("the certificate of %s is not accepted: %v", server, invalid.Err)
 	case errors.As(err, &refused) && refused.Code == http.StatusRequestEntityTooLarge && refused.Message == "":

@@ -40,7 +40,12 @@ func TestAuthority(t *testing.T) {
 		{name: "flag before option", section: "ca_certs=/no/such/file", line: "--cacert " + ca + " pid", want: "42"},
 		{name: "stream", line: "--cacert " + ca + " maintail -f", want: "a line"},
 		{name: "unknown authority", line: "pid", want: "--cacert FILE, or ca_certs", exit: 1},
-		{name: "missing file", line: "--cacert /no/such/file pid", want: "--cacert or ca_certs: open /no/such/file", exit: 1},
+		{
+			name: "missing file",
+			line: "--cacert /no/such/file pid",
+			want: "--cacert or ca_certs: open /no/such/file",
+			exit: 1,
+		},
 		{name: "no certificate", line: "--cacert " + filepath.Join(dir, "ctl.conf") + " pid", want: "PEM", exit: 1},
 	} {
 		t.Run(tt.name, func(t *testing.T) {

@@ -32,7 +32,8 @@ type image struct {
 func upgrade(ctx context.Context, c *control, in *invocation) (err error) {
 	path := strings.Join(in.names, "")
 	if path != "" {
-		if path, err = filepath.Abs(path); err != nil {
+		path, err = filepath.Abs(path)
+		if err != nil {
 			return err
 		}
 	}
@@ -65,7 +66,8 @@ func (c *control) upgradeTo(ctx context.Context, path string) (string, error) {
 		err = c.call(ctx, "ops.upgrade", nil, path)
 		after.Upgrades = before.Upgrades
 	}
-	for end := time.Now().Add(upgradeTimeout); err == nil && after.Upgrades == before.Upgrades && after.LastError == ""; {
+	for end := time.Now().Add(upgradeTimeout); err == nil && after.Upgrades == before.Upgrades &&
+		after.LastError == ""; {
 		if time.Now().After(end) {
 			err = errors.New("the new image does not answer")
 			break
@@ -100,12 +102,12 @@ var begins = map[string]struct {
 	during       []string
 	done, moment string
 }{
-	"supervisor.startProcess":      {starting, "RUNNING", "start"},
-	"supervisor.startProcessGroup": {starting, "RUNNING", "start"},
-	"supervisor.startAllProcesses": {starting, "RUNNING", "start"},
-	"supervisor.stopProcess":       {stopping, "STOPPED", "stop"},
-	"supervisor.stopProcessGroup":  {stopping, "STOPPED", "stop"},
-	"supervisor.stopAllProcesses":  {stopping, "STOPPED", "stop"},
+	"supervisor.startProcess":      {during: starting, done: "RUNNING", moment: "start"},
+	"supervisor.startProcessGroup": {during: starting, done: "RUNNING", moment: "start"},
+	"supervisor.startAllProcesses": {during: starting, done: "RUNNING", moment: "start"},
+	"supervisor.stopProcess":       {during: stopping, done: "STOPPED", moment: "stop"},
+	"supervisor.stopProcessGroup":  {during: stopping, done: "STOPPED", moment: "stop"},
+	"supervisor.stopAllProcesses":  {during: stopping, done: "STOPPED", moment: "stop"},
 }
 
 var starting, stopping = []string{"STARTING"}, []string{"STOPPING"}
@@ -129,8 +131,12 @@ func (c *control) resume(ctx context.Context, asked time.Time, method string, ou
 				}
 				return nil
 			}
-			results = append(results, rpc.Map{{Name: "name", Value: info.text("name")}, {Name: "group", Value: info.text("group")},
-				{Name: "status", Value: fault.Code}, {Name: "description", Value: fault.Text}})
+			results = append(results, rpc.Map{
+				{Name: "name", Value: info.text("name")},
+				{Name: "group", Value: info.text("group")},
+				{Name: "status", Value: fault.Code},
+				{Name: "description", Value: fault.Text},
+			})
 		}
 		if results != nil {
 			return rpc.Assign(out, results)
@@ -157,7 +163,8 @@ func (c *control) begun(ctx context.Context, asked time.Time, method string, arg
 	case strings.HasSuffix(method, "Group"):
 		which = func(info record) bool { return info.text("group") == args[0] }
 	}
-	b, passed := begins[method], time.Since(asked).Seconds()
+	b := begins[method]
+	passed := time.Since(asked).Seconds()
 	return slices.DeleteFunc(infos, func(info record) bool {
 		recent := info.seconds(b.moment) >= info.seconds("now")-passed-1 // they are whole seconds
 		return !which(info) || !slices.Contains(b.during, info.text("statename")) && !recent
@@ -170,11 +177,13 @@ func (c *control) outcome(ctx context.Context, method string, info record) (*rpc
 	for slices.Contains(b.during, info.text("statename")) {
 		pause(ctx)
 		var err error
-		if info, err = c.record(ctx, "supervisor.getProcessInfo", info.text("group")+":"+info.text("name")); err != nil {
+		info, err = c.record(ctx, "supervisor.getProcessInfo", info.text("group")+":"+info.text("name"))
+		if err != nil {
 			return nil, err
 		}
 	}
-	state, text := info.text("statename"), info.text("spawnerr")
+	state := info.text("statename")
+	text := info.text("spawnerr")
 	switch {
 	case state == b.done, state == "EXITED", b.done == "STOPPED" && state == "FATAL":
 		return rpc.NewFault(rpc.Success), nil

@@ -38,10 +38,13 @@ func (c *control) upgradeNodes(ctx context.Context, names, path string) error {
 		c.fail(exitInvalidArgs, "ERROR: no such node: %s", strings.Join(slices.Sorted(maps.Keys(wanted)), ", "))
 		return nil
 	}
-	slices.SortFunc(nodes, func(a, b record) int { return strings.Compare(a.text("nick_identifier"), b.text("nick_identifier")) })
+	slices.SortFunc(nodes, func(a, b record) int {
+		return strings.Compare(a.text("nick_identifier"), b.text("nick_identifier"))
+	})
 	for _, info := range nodes {
 		versions, err := c.reachNode(ctx, info).upgradeAndCompare(ctx, c, path)
-		if c.tellUpgrade(info.text("nick_identifier")+" ", versions, err); err != nil {
+		c.tellUpgrade(info.text("nick_identifier")+" ", versions, err)
+		if err != nil {
 			return nil
 		}
 	}
@@ -52,7 +55,8 @@ func (c *control) upgradeNodes(ctx context.Context, names, path string) error {
 // through the server, as for root on the Unix socket, which has no login for the ports.
 func (c *control) reachNode(ctx context.Context, info record) *control {
 	direct := *c
-	direct.serverURL, direct.client = c.nodeURL(info), nil
+	direct.serverURL = c.nodeURL(info)
+	direct.client = nil
 	if direct.call(ctx, "supervisor.getState", nil) == nil {
 		return &direct
 	}
@@ -97,7 +101,8 @@ func (c *control) snapshot(ctx context.Context, server *control) (snapshot, erro
 		if err == nil {
 			state, err = who.record(ctx, "supvisors.get_supvisors_state")
 		}
-		s.clusters = append(s.clusters, fmt.Sprintf("%s with Master %s and %s", state.text("fsm_statename"), state.text("master_identifier"), state.text("instance_states")))
+		s.clusters = append(s.clusters, fmt.Sprintf("%s with Master %s and %s", state.text("fsm_statename"),
+			state.text("master_identifier"), state.text("instance_states")))
 	}
 	return s, err
 }
@@ -106,8 +111,10 @@ func (c *control) snapshot(ctx context.Context, server *control) (snapshot, erro
 func (s snapshot) compare(now snapshot) error {
 	for _, name := range slices.Sorted(maps.Keys(s.processes)) {
 		was, is := s.processes[name], now.processes[name]
-		if was.text("statename") == "RUNNING" && is.text("statename") != "EXITED" && was.number("pid") != is.number("pid") {
-			return fmt.Errorf("%s is %s with pid %d, and was RUNNING with pid %d", name, is.text("statename"), is.number("pid"), was.number("pid"))
+		if was.text("statename") == "RUNNING" && is.text("statename") != "EXITED" &&
+			was.number("pid") != is.number("pid") {
+			return fmt.Errorf("%s is %s with pid %d, and was RUNNING with pid %d", name, is.text("statename"),
+				is.number("pid"), was.number("pid"))
 		}
 	}
 	for i := range s.clusters {

@@ -140,7 +140,8 @@ func TestWordsThatAreNoFlags(t *testing.T) {
 
 func TestSurplusWordsThatWereIgnored(t *testing.T) {
 	server := newFake(t, nil)
-	for _, line := range []string{"tail web extra stdout", "tail --5 web", "apply folder --follow", "audit export file"} {
+	for _, line := range []string{"tail web extra stdout", "tail --5 web", "apply folder --follow",
+		"audit export file"} {
 		t.Run(line, func(t *testing.T) {
 			got := runWith(t, "", append([]string{"-s", server.url}, strings.Fields(line)...)...)
 			if calls := server.takeCalls(); got.exit != exitInvalidArgs || len(calls) > 0 {

@@ -6,8 +6,9 @@ import (
 )
 
 func confirmVoters(ctx context.Context, c *control, in *invocation) error {
-	agreed, err := c.agree(ctx, in, "If earlier voters still run out of reach, processes under QUORUM will run twice.\n"+
-		"Confirm the voters of the configuration y/N? ")
+	agreed, err := c.agree(ctx, in,
+		"If earlier voters still run out of reach, processes under QUORUM will run twice.\n"+
+			"Confirm the voters of the configuration y/N? ")
 	if err != nil || !agreed {
 		return err
 	}
