@@ -6,13 +6,13 @@ import (
 	"os"
 	"slices"
 
+	"github.com/supvisors/supvisors/internal/build"
 	"github.com/supvisors/supvisors/internal/cli/check"
 	"github.com/supvisors/supvisors/internal/cli/importer"
 	"github.com/supvisors/supvisors/internal/cli/join"
 	"github.com/supvisors/supvisors/internal/cli/restore"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/daemon"
-	"github.com/supvisors/supvisors/internal/daemon/build"
 	"github.com/supvisors/supvisors/internal/parts/restapi"
 	"github.com/supvisors/supvisors/internal/process/pattern"
 )

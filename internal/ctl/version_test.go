@@ -3,7 +3,7 @@ package ctl
 import (
 	"testing"
 
-	"github.com/supvisors/supvisors/internal/daemon/build"
+	"github.com/supvisors/supvisors/internal/build"
 )
 
 // The version of the client needs no server; that of the server is what it was.

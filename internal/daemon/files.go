@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"os"
 
-	"github.com/supvisors/supvisors/internal/daemon/build"
+	"github.com/supvisors/supvisors/internal/build"
 	"github.com/supvisors/supvisors/internal/supervisor"
 )
 

@@ -26,6 +26,7 @@ var imports = []subsystem{
 	{"internal/safepath", nil},
 	{"internal/state/disk", nil},
 	{"internal/secret", nil},
+	{"internal/build", nil},
 	{"internal/process", nil},
 	{"internal/listener", nil},
 	{"rest", []string{"internal/listener", "rpc"}},
@@ -40,7 +41,7 @@ var imports = []subsystem{
 	{"internal/daemon", below("internal/daemon")},
 	{"internal/parts", below("internal/parts")},
 	{"internal/cli", below("internal/parts")},
-	{"internal/ctl", []string{"internal/config", "internal/daemon/build", "internal/history/auditlog", "internal/process", "internal/timespec", "rpc"}},
+	{"internal/ctl", []string{"internal/config", "internal/build", "internal/history/auditlog", "internal/process", "internal/timespec", "rpc"}},
 	{"supervisorctl", []string{"internal/ctl"}},
 	{"internal/app", below("internal/app")},
 	{"supvisors", []string{"internal/app"}},
@@ -55,7 +56,7 @@ var shared = []string{"internal/parts/host", "internal/parts/markup"}
 
 // below returns all subsystems that stand before one.
 func below(name string) []string {
-	all := []string{"rpc", "rules", "rest", "internal/state/disk", "internal/process", "internal/listener", "internal/config", "internal/cluster", "internal/auth", "internal/supervisor",
+	all := []string{"rpc", "rules", "rest", "internal/build", "internal/state/disk", "internal/process", "internal/listener", "internal/config", "internal/cluster", "internal/auth", "internal/supervisor",
 		"internal/node", "internal/history", "internal/api", "internal/daemon", "internal/parts", "internal/cli"}
 	if i := slices.Index(all, name); i >= 0 {
 		return all[:i]

@@ -12,10 +12,10 @@ import (
 	"strings"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/build"
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/daemon/base"
-	"github.com/supvisors/supvisors/internal/daemon/build"
 	"github.com/supvisors/supvisors/internal/state/backup"
 )
 

@@ -4,8 +4,8 @@ import (
 	"context"
 	"sync"
 
+	"github.com/supvisors/supvisors/internal/build"
 	"github.com/supvisors/supvisors/internal/daemon/base"
-	"github.com/supvisors/supvisors/internal/daemon/build"
 	"github.com/supvisors/supvisors/internal/history/usage"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor/stats"

@@ -4,8 +4,8 @@ import (
 	"context"
 	"net/http"
 
+	"github.com/supvisors/supvisors/internal/build"
 	"github.com/supvisors/supvisors/internal/daemon/base"
-	"github.com/supvisors/supvisors/internal/daemon/build"
 )
 
 // Part serves /metrics, with the series of all parts that are opened before it, on the ports of the node and where a listener for REST clients has metrics=true.
