@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/ctl/console"
 	"github.com/supvisors/supvisors/internal/timespec"
 	"github.com/supvisors/supvisors/rpc"
 )
@@ -64,7 +65,7 @@ func applySet(ctx context.Context, c *control, in *invocation) error {
 		if !isFault(err, rpc.StillRunning) || patience.Err() != nil {
 			return c.refusedOps(in, err)
 		}
-		c.printf("waiting: %s", visible(reason(err)))
+		c.printf("waiting: %s", console.Sanitize(reason(err)))
 		if err := c.awaitRollouts(patience); err != nil && (ctx.Err() != nil || patience.Err() == nil) {
 			return err
 		}
@@ -142,7 +143,7 @@ func (c *control) readSet(words []string) (rpc.Map, error) {
 		files = append(files, rpc.Member{Name: e.Name(), Value: set[e.Name()]})
 	}
 	if len(others) > 0 {
-		fmt.Fprintf(c.errOut, "left out: %s\n", visible(strings.Join(others, ", ")))
+		fmt.Fprintf(c.errOut, "left out: %s\n", console.Sanitize(strings.Join(others, ", ")))
 	}
 	if err := config.CheckSet(set); err != nil {
 		return nil, fmt.Errorf("%s: %w", words[0], err)
@@ -193,11 +194,11 @@ func (c *control) applyOnce(ctx context.Context, in *invocation, options, files 
 func (c *control) printSetPlan(plan record) (changes bool) {
 	for _, kind := range []string{"warning", "error"} {
 		for _, line := range plan.strings(kind + "s") {
-			fmt.Fprintf(c.errOut, "%s: %s\n", kind, visible(line))
+			fmt.Fprintf(c.errOut, "%s: %s\n", kind, console.Sanitize(line))
 		}
 	}
 	if ends := plan.text("ends"); ends != "" {
-		c.printf("%s, and would go back", visible(ends))
+		c.printf("%s, and would go back", console.Sanitize(ends))
 		return true
 	}
 	if len(plan.strings("errors")) > 0 {
@@ -220,7 +221,7 @@ func (c *control) printSetPlan(plan record) (changes bool) {
 		c.printSteps(alike[text])
 	}
 	for _, line := range plan.strings("rules") {
-		c.printf("rules: %s", visible(line))
+		c.printf("rules: %s", console.Sanitize(line))
 		changes = true
 	}
 	return changes
@@ -232,7 +233,7 @@ func (c *control) printSteps(nodes []record) {
 	var names []string
 	var steps [][]record
 	for _, node := range nodes {
-		names, steps = append(names, visible(node.text("node"))), append(steps, node.structs("steps"))
+		names, steps = append(names, console.Sanitize(node.text("node"))), append(steps, node.structs("steps"))
 	}
 	if len(steps[0]) == 0 {
 		c.printf("%s: no change", strings.Join(names, ", "))
@@ -244,9 +245,9 @@ func (c *control) printSteps(nodes []record) {
 		for _, value := range step.strings("values") {
 			lacksValue := func(other []record) bool { return !slices.Contains(other[i].strings("values"), value) }
 			if slices.ContainsFunc(steps[1:], lacksValue) {
-				c.printf("      %s (on %s)", visible(value), names[0])
+				c.printf("      %s (on %s)", console.Sanitize(value), names[0])
 			} else {
-				c.printf("      %s", visible(value))
+				c.printf("      %s", console.Sanitize(value))
 			}
 		}
 	}
@@ -269,5 +270,5 @@ func stepLine(s record) string {
 	case s.truth("stays_stopped"):
 		what = strings.TrimSuffix(what, ": ") + "; stays stopped"
 	}
-	return fmt.Sprintf("%s %s %s", sign, pad(visible(s.text("name")), 18), strings.TrimSuffix(what, ": "))
+	return fmt.Sprintf("%s %s %s", sign, pad(console.Sanitize(s.text("name")), 18), strings.TrimSuffix(what, ": "))
 }

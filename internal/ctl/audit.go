@@ -30,7 +30,7 @@ func audit(ctx context.Context, c *control, in *invocation) error {
 			query.Set(m.Name, fmt.Sprint(m.Value))
 		}
 		var lines io.ReadCloser
-		lines, err = c.fetch(ctx, http.MethodGet, "/ops/audit?"+query.Encode(), nil)
+		lines, err = c.endpoint().Fetch(ctx, http.MethodGet, "/ops/audit?"+query.Encode(), nil)
 		if err == nil {
 			defer lines.Close()
 			_, err = io.Copy(c.out, lines)
@@ -58,7 +58,7 @@ func (c *control) knownOf(ctx context.Context, file string) (known auditlog.Know
 	if file != "" {
 		path += "?node=" + url.QueryEscape(nodeOfTrail(file))
 	}
-	answer, err := c.fetch(ctx, http.MethodGet, path, nil)
+	answer, err := c.endpoint().Fetch(ctx, http.MethodGet, path, nil)
 	if err != nil {
 		return known, err
 	}
@@ -78,7 +78,7 @@ func (c *control) verifyTrail(ctx context.Context, file string) error {
 		known.First = 0
 		lines, err = os.Open(file)
 	} else {
-		lines, err = c.fetch(ctx, http.MethodGet, "/ops/audit", nil)
+		lines, err = c.endpoint().Fetch(ctx, http.MethodGet, "/ops/audit", nil)
 	}
 	if err != nil {
 		return err

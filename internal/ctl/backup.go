@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/ctl/console"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -24,7 +25,7 @@ func saveBackup(ctx context.Context, c *control, in *invocation) error {
 	if err != nil {
 		return c.refusedBackup(err)
 	}
-	c.printf("%s: saved, %.1f MB; it holds keys of the node", visible(path), float64(size)/1e6)
+	c.printf("%s: saved, %.1f MB; it holds keys of the node", console.Sanitize(path), float64(size)/1e6)
 	return nil
 }
 
@@ -77,7 +78,7 @@ func rewind(f *os.File) error {
 }
 
 func (c *control) copyBackup(ctx context.Context, to io.Writer) (int64, error) {
-	response, err := c.open(ctx, http.MethodPost, "/ops/backup", nil)
+	response, err := c.endpoint().Open(ctx, http.MethodPost, "/ops/backup", nil)
 	if err != nil {
 		return 0, err
 	}
@@ -88,7 +89,7 @@ func (c *control) copyBackup(ctx context.Context, to io.Writer) (int64, error) {
 	}
 	for _, encoded := range response.Header.Values("Supvisors-Missing") {
 		if file, err := url.QueryUnescape(encoded); err == nil {
-			fmt.Fprintln(c.errOut, "warning: the backup lacks", visible(file))
+			fmt.Fprintln(c.errOut, "warning: the backup lacks", console.Sanitize(file))
 		}
 	}
 	return size, nil

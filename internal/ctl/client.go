@@ -1,13 +1,10 @@
 package ctl
 
 import (
-	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"net/url"
 	"slices"
@@ -15,33 +12,29 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/caller"
+	"github.com/supvisors/supvisors/internal/ctl/client"
+	"github.com/supvisors/supvisors/internal/ctl/console"
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// dial returns a client of the server at url, without connecting.
-func (c *control) dial(url string) (*rpc.Client, error) {
-	trust, err := c.tlsConfig(url)
-	if err != nil {
-		return nil, err
+// endpoint returns the current address of the server, and the current credentials.
+func (c *control) endpoint() client.Endpoint {
+	e := client.Endpoint{URL: c.serverURL, Username: c.username, Password: c.password, CACerts: c.caCerts}
+	if c.assistant {
+		e.UserAgent = caller.MCPAgent
 	}
-	client, err := rpc.NewClient(rpc.ClientConfig{
-		URL: url, User: c.username, Password: c.password, TLS: trust,
-		Prepare: func(r *http.Request, _ []byte) error {
-			c.introduce(r)
-			return nil
-		},
-	})
-	if err != nil {
-		return nil, pyError{class: "ValueError", text: "Unknown protocol for serverurl " + url}
-	}
-	return client, nil
+	return e
 }
 
-// introduce tells the daemon if an assistant asks.
-func (c *control) introduce(r *http.Request) {
-	if c.assistant {
-		r.Header.Set("User-Agent", caller.MCPAgent)
+// dial returns an XML-RPC client for the server at url, with the current credentials. It does not connect yet.
+func (c *control) dial(url string) (*rpc.Client, error) {
+	endpoint := c.endpoint()
+	endpoint.URL = url
+	rpcClient, err := endpoint.NewRPCClient()
+	if errors.Is(err, client.ErrInvalidURL) {
+		return nil, pyError{class: "ValueError", text: "Unknown protocol for serverurl " + url}
 	}
+	return rpcClient, err
 }
 
 // call calls a method of the node that is asked and fills out, which may be nil.
@@ -55,11 +48,11 @@ func (c *control) call(ctx context.Context, method string, out any, args ...any)
 // callHere calls a method of the server.
 func (c *control) callHere(ctx context.Context, method string, out any, args ...any) error {
 	if c.client == nil {
-		client, err := c.dial(c.serverURL)
+		rpcClient, err := c.dial(c.serverURL)
 		if err != nil {
 			return err
 		}
-		c.client = client
+		c.client = rpcClient
 	}
 	asked := time.Now()
 	err := c.ask(ctx, method, out, args...)
@@ -96,27 +89,12 @@ func (c *control) ask(ctx context.Context, method string, out any, args ...any) 
 	if !c.wantsJSON && !answersJSON(method, args) {
 		return c.client.Call(ctx, method, out, args...)
 	}
-	body, err := rpc.AppendJSON(nil, append([]any{}, args...))
-	if err != nil {
-		return err
-	}
-	answer, err := c.fetch(ctx, http.MethodPost, "/rpc/"+method, bytes.NewReader(body))
-	if status, ok := errors.AsType[*rpc.StatusError](err); ok && status.Code == http.StatusNotFound { // it may be Supervisor
+	err := c.endpoint().CallJSON(ctx, method, out, args...)
+	status, ok := errors.AsType[*rpc.StatusError](err)
+	if ok && status.Code == http.StatusNotFound { // The server may be Supervisor, which has only XML-RPC.
 		return c.client.Call(ctx, method, out, args...)
 	}
-	if err != nil {
-		return err
-	}
-	defer answer.Close()
-	data, err := io.ReadAll(answer)
-	if err != nil {
-		return err
-	}
-	value, err := rpc.ParseJSON(data)
-	if err != nil || out == nil {
-		return err
-	}
-	return rpc.Assign(out, value)
+	return err
 }
 
 // follow copies a log of the server to the output as it grows, until the server ends it or ctx does. Trouble is told on the error
@@ -143,7 +121,7 @@ func (c *control) copyStream(ctx context.Context, path string) error {
 
 // copyPart returns where the next image of the daemon goes on with the log, "" when the stream has ended.
 func (c *control) copyPart(ctx context.Context, path string) (next string, err error) {
-	response, err := c.send(ctx, http.MethodGet, path, nil)
+	response, err := c.endpoint().Send(ctx, http.MethodGet, path, nil)
 	if err != nil {
 		class, text := classify(err)
 		return "", fmt.Errorf("Cannot connect, error: <class '%s'> (%s)", class, text)
@@ -152,80 +130,10 @@ func (c *control) copyPart(ctx context.Context, path string) (next string, err e
 	if response.StatusCode != http.StatusOK {
 		text := fmt.Sprintf("Cannot read, status code %d", response.StatusCode)
 		if why := response.Header.Get(rpc.ReasonHeader); why != "" {
-			text += ": " + visible(why)
+			text += ": " + console.Sanitize(why)
 		}
 		return "", errors.New(text)
 	}
 	_, err = io.Copy(c.out, response.Body)
 	return response.Trailer.Get(rpc.ResumeTrailer), err
-}
-
-// send makes a request on a connection of its own. The body of a PUT is a file, and is sent only if the server wants it. Any other body is JSON.
-func (c *control) send(ctx context.Context, method, path string, body io.Reader) (*http.Response, error) {
-	trust, err := c.tlsConfig(c.serverURL)
-	if err != nil {
-		return nil, err
-	}
-	transport, base := streamTransport(c.serverURL)
-	transport.TLSClientConfig = trust
-	transport.DisableKeepAlives = true
-	request, err := http.NewRequestWithContext(ctx, method, base+path, body)
-	if err != nil {
-		return nil, err
-	}
-	if method == http.MethodPut {
-		transport.ExpectContinueTimeout = time.Minute
-		request.Header.Set("Expect", "100-continue")
-		request.ContentLength = remainingSize(body)
-		if upload, ok := body.(*progressReader); ok {
-			request.ContentLength = upload.size
-		}
-	} else if body != nil {
-		request.Header.Set("Content-Type", "application/json")
-	}
-	c.introduce(request)
-	if c.password != "" {
-		request.SetBasicAuth(c.username, c.password)
-	}
-	return (&http.Client{Transport: transport}).Do(request)
-}
-
-// fetch returns the body of an answer. A refusal with a message is that error.
-func (c *control) fetch(ctx context.Context, method, path string, body io.Reader) (io.ReadCloser, error) {
-	response, err := c.open(ctx, method, path, body)
-	if err != nil {
-		return nil, err
-	}
-	return response.Body, nil
-}
-
-// open is fetch with the whole answer.
-func (c *control) open(ctx context.Context, method, path string, body io.Reader) (*http.Response, error) {
-	response, err := c.send(ctx, method, path, body)
-	if err != nil || response.StatusCode == http.StatusOK {
-		return response, err
-	}
-	defer response.Body.Close()
-	var refusal struct {
-		Message string `json:"message"`
-		Code    int    `json:"code"`
-	}
-	switch err := json.NewDecoder(response.Body).Decode(&refusal); {
-	case err == nil && refusal.Code != 0:
-		return nil, &rpc.Fault{Code: refusal.Code, Text: refusal.Message}
-	case err == nil && refusal.Message != "":
-		return nil, errors.New(refusal.Message)
-	}
-	return nil, &rpc.StatusError{Code: response.StatusCode, Status: response.Status}
-}
-
-// streamTransport returns a transport that reaches the server, and the URL that its paths are added to.
-func streamTransport(serverURL string) (*http.Transport, string) {
-	socket, ok := strings.CutPrefix(serverURL, "unix://")
-	if !ok {
-		return &http.Transport{}, strings.TrimRight(serverURL, "/")
-	}
-	return &http.Transport{DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
-		return new(net.Dialer).DialContext(ctx, "unix", socket)
-	}}, "http://localhost"
 }

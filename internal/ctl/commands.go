@@ -116,7 +116,7 @@ var commands = commandTable{
 				flags: []flag{nodesFlag},
 				wants: "takes no names",
 				check: statusCheck,
-				run:   top,
+				run:   runTop,
 			},
 		},
 	},

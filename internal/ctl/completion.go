@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/ctl/console"
 )
 
 //go:embed completion
@@ -34,7 +35,7 @@ func completion(program string, args []string, commands commandTable, out, errOu
 		}
 	}
 	if len(args) > 0 {
-		fmt.Fprintf(errOut, "completion: there is none for %s\n", visible(strings.Join(args, " ")))
+		fmt.Fprintf(errOut, "completion: there is none for %s\n", console.Sanitize(strings.Join(args, " ")))
 	}
 	fmt.Fprintln(errOut, "Usage: supervisorctl completion bash|zsh|fish")
 	return exitInvalidArgs

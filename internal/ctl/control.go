@@ -9,6 +9,7 @@ import (
 	"strings"
 	"syscall"
 
+	"github.com/supvisors/supvisors/internal/ctl/console"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/rpc"
 )
@@ -36,7 +37,7 @@ var errQuit = errors.New("quit")
 type control struct {
 	options
 	out, errOut io.Writer
-	console     *console
+	console     *console.Console
 	commands    commandTable
 	client      *rpc.Client // nil until the first call
 	node        string      // that is asked through the server; "" is the server
@@ -57,7 +58,7 @@ type control struct {
 	supvisors *bool    // whether the server has the supvisors namespace; nil when not asked yet
 }
 
-func newControl(o options, in *console, out, errOut io.Writer) *control {
+func newControl(o options, in *console.Console, out, errOut io.Writer) *control {
 	if errOut == nil {
 		errOut = io.Discard
 	}
@@ -93,7 +94,7 @@ func (c *control) failUnknownName(status int, format string, args ...any) {
 func (c *control) refuse(status int, format string, args ...any) {
 	c.exit = status
 	c.failed = true
-	fmt.Fprintln(c.errOut, visible(fmt.Sprintf(format, args...)))
+	fmt.Fprintln(c.errOut, console.Sanitize(fmt.Sprintf(format, args...)))
 }
 
 // usage tells a wrong use of a command of Supervisor or Supvisors, then its help.
@@ -150,11 +151,11 @@ func (c *control) do(ctx context.Context, line string) error {
 // tellError tells what a command has returned.
 func (c *control) tellError(err error) {
 	if isFault(err, rpc.Forbidden) {
-		c.fail(exitGeneric, "ERROR: %s", visible(reason(err)))
+		c.fail(exitGeneric, "ERROR: %s", console.Sanitize(reason(err)))
 		return
 	}
-	if text := c.explainConnectionError(err); text != "" {
-		c.fail(exitGeneric, "error: %s", visible(text))
+	if text := c.endpoint().ExplainError(err); text != "" {
+		c.fail(exitGeneric, "error: %s", console.Sanitize(text))
 		return
 	}
 	hint := ""
@@ -246,11 +247,11 @@ func (c *control) checkFor(ctx context.Context, cmd *command) (bool, error) {
 
 // login asks for the credentials that the server wants.
 func (c *control) login(ctx context.Context) error {
-	user, err := c.console.readLine(ctx, "Username:")
+	user, err := c.console.ReadLine(ctx, "Username:")
 	if err != nil {
 		return err
 	}
-	password, err := c.console.readPassword(ctx, "Password:")
+	password, err := c.console.ReadPassword(ctx, "Password:")
 	if err != nil {
 		return err
 	}
@@ -276,7 +277,7 @@ func (c *control) confirm(ctx context.Context, question string) (bool, error) {
 	if !c.interactive {
 		return true, nil
 	}
-	answer, err := c.console.readLine(ctx, question)
+	answer, err := c.console.ReadLine(ctx, question)
 	return strings.HasPrefix(strings.ToLower(answer), "y"), err
 }
 
@@ -285,7 +286,7 @@ func (c *control) agree(ctx context.Context, in *invocation, question string) (b
 	if in.is("yes") {
 		return true, nil
 	}
-	if !c.console.asks() {
+	if !c.console.InputIsTerminal() {
 		c.refuse(exitInvalidArgs, "%s: there is no terminal to ask on; add --yes", in.name)
 		return false, nil
 	}
@@ -293,7 +294,7 @@ func (c *control) agree(ctx context.Context, in *invocation, question string) (b
 		c.printf("%s", before)
 		question = prompt
 	}
-	if answer, err := c.console.readLine(ctx, question); err != nil ||
+	if answer, err := c.console.ReadLine(ctx, question); err != nil ||
 		!strings.HasPrefix(strings.ToLower(answer), "y") {
 		c.fail(exitGeneric, "nothing was changed")
 		return false, ctx.Err()

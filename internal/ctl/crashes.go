@@ -4,6 +4,7 @@ import (
 	"context"
 	"strconv"
 
+	"github.com/supvisors/supvisors/internal/ctl/console"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -66,11 +67,11 @@ func (c *control) tellCrash(ctx context.Context, name string, number int, utc bo
 }
 
 func (c *control) printCrash(r record, utc bool) {
-	c.printf("%s %s", moment(r.text("time"), utc), visible(r.text("text")))
-	c.printf("pid %d on %s, %.2f s of CPU, at most %.1f MB of memory", r.number("pid"), visible(r.text("node")),
+	c.printf("%s %s", moment(r.text("time"), utc), console.Sanitize(r.text("text")))
+	c.printf("pid %d on %s, %.2f s of CPU, at most %.1f MB of memory", r.number("pid"), console.Sanitize(r.text("node")),
 		r.seconds("cpu"), r.seconds("memory")/(1<<20))
 	if core := r.text("core"); core != "" {
-		c.printf("its memory is in %s", visible(core))
+		c.printf("its memory is in %s", console.Sanitize(core))
 	}
 	if lines, _ := r.value("output").([]any); len(lines) > 0 {
 		c.printf("its last lines:")
@@ -79,13 +80,13 @@ func (c *control) printCrash(r record, utc bool) {
 			margin = "  | "
 		}
 		for _, line := range lines {
-			c.printf("%s%s", margin, visible(pyStr(line)))
+			c.printf("%s%s", margin, console.Sanitize(pyStr(line)))
 		}
 	}
 	if around := r.structs("around"); len(around) > 0 {
 		c.printf("what happened in the minute before and after:")
 		for _, one := range around {
-			c.printf("    %s %s", moment(one.text("time"), utc), visible(one.text("text")))
+			c.printf("    %s %s", moment(one.text("time"), utc), console.Sanitize(one.text("text")))
 		}
 	}
 }

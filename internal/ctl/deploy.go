@@ -9,6 +9,7 @@ import (
 	"net/url"
 	"strings"
 
+	"github.com/supvisors/supvisors/internal/ctl/client"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -74,9 +75,9 @@ func (c *control) sendRelease(ctx context.Context, name, path string, options rp
 	for _, o := range options {
 		query.Set(o.Name, fmt.Sprint(o.Value))
 	}
-	upload := newProgressReader(content, file, c.errOut)
-	answer, err := c.fetch(ctx, http.MethodPut, "/ops/releases/"+url.PathEscape(name)+"?"+query.Encode(), upload)
-	upload.finish()
+	upload := client.NewProgressReader(content, file, c.errOut)
+	answer, err := c.endpoint().Fetch(ctx, http.MethodPut, "/ops/releases/"+url.PathEscape(name)+"?"+query.Encode(), upload)
+	upload.Finish()
 	if status, ok := errors.AsType[*rpc.StatusError](err); ok &&
 		(status.Code == http.StatusNotFound || status.Code == http.StatusNotImplemented) {
 		err = rpc.NewFault(rpc.UnknownMethod)

@@ -3,6 +3,7 @@ package ctl
 import (
 	"context"
 
+	"github.com/supvisors/supvisors/internal/ctl/console"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -34,9 +35,9 @@ func examine(ctx context.Context, c *control, in *invocation) error {
 		if about != "" {
 			about += ": "
 		}
-		c.printf("%s (%s) %s%s%s", p.text("severity"), p.text("check"), in.nodeOf(p), visible(about),
-			visible(p.text("problem")))
-		c.printf("    %s", visible(p.text("cure")))
+		c.printf("%s (%s) %s%s%s", p.text("severity"), p.text("check"), in.nodeOf(p), console.Sanitize(about),
+			console.Sanitize(p.text("problem")))
+		c.printf("    %s", console.Sanitize(p.text("cure")))
 	}
 	return nil
 }

@@ -6,6 +6,7 @@ import (
 	"io"
 	"strings"
 
+	"github.com/supvisors/supvisors/internal/ctl/console"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -24,8 +25,8 @@ func drain(ctx context.Context, c *control, in *invocation) error {
 	for _, change := range changes { // what goes wrong comes with the answer to the second call
 		for _, p := range change.structs("processes") {
 			if p.text("reason") == "" {
-				c.printf("%s %s: moves to %s", visible(change.text("node")), visible(p.text("name")),
-					visible(p.text("node")))
+				c.printf("%s %s: moves to %s", console.Sanitize(change.text("node")), console.Sanitize(p.text("name")),
+					console.Sanitize(p.text("node")))
 			}
 		}
 	}
@@ -45,7 +46,7 @@ func removeNode(ctx context.Context, c *control, in *invocation) error {
 	if !ok {
 		return nil
 	}
-	really, err := c.confirm(ctx, "Really remove "+visible(nodes)+" from the cluster y/N? ")
+	really, err := c.confirm(ctx, "Really remove "+console.Sanitize(nodes)+" from the cluster y/N? ")
 	if err != nil || !really {
 		return err
 	}
@@ -90,7 +91,7 @@ func (c *control) changeNodes(ctx context.Context, in *invocation, args ...any) 
 // refusedNodes is refused for names of nodes: the daemon tells which there are.
 func (c *control) refusedNodes(name string, err error) error {
 	if isFault(err, rpc.BadName) {
-		c.fail(exitGeneric, "%s: ERROR (%s)", name, visible(reason(err)))
+		c.fail(exitGeneric, "%s: ERROR (%s)", name, console.Sanitize(reason(err)))
 		return nil
 	}
 	return c.refused(name, err)
@@ -101,7 +102,7 @@ func (c *control) tellDrained(ctx context.Context) {
 	reasons, _ := c.records(ctx, "supvisors.get_instance_reasons")
 	for _, r := range reasons {
 		if r.truth("drained") {
-			fmt.Fprintf(c.errOut, "%s: %s\n", visible(r.text("nick_identifier")), visible(r.text("reason")))
+			fmt.Fprintf(c.errOut, "%s: %s\n", console.Sanitize(r.text("nick_identifier")), console.Sanitize(r.text("reason")))
 		}
 	}
 }
@@ -109,14 +110,14 @@ func (c *control) tellDrained(ctx context.Context) {
 // nodeLines tells where the processes of a node are, then what has become of the node. moved tells that they have had time to move. ok is false if something went wrong.
 func nodeLines(change record, moved bool) (text string, ok bool) {
 	var b strings.Builder
-	node := visible(change.text("node"))
+	node := console.Sanitize(change.text("node"))
 	state := change.text("state")
 	stay := 0
 	ok = change.text("error") == ""
 	for _, p := range change.structs("processes") {
-		name := visible(p.text("name"))
-		there := visible(p.text("node"))
-		why := visible(p.text("reason"))
+		name := console.Sanitize(p.text("name"))
+		there := console.Sanitize(p.text("node"))
+		why := console.Sanitize(p.text("reason"))
 		switch {
 		case there == node:
 			stay++
@@ -131,9 +132,9 @@ func nodeLines(change record, moved bool) (text string, ok bool) {
 			fmt.Fprintf(&b, "%s %s: moves to %s\n", node, name, there)
 		}
 	}
-	switch note := visible(change.text("note")); {
+	switch note := console.Sanitize(change.text("note")); {
 	case change.text("error") != "":
-		fmt.Fprintf(&b, "%s: ERROR (%s)\n", node, visible(change.text("error")))
+		fmt.Fprintf(&b, "%s: ERROR (%s)\n", node, console.Sanitize(change.text("error")))
 	case note != "":
 		fmt.Fprintf(&b, "%s: %s; %s\n", node, strings.ToLower(state), note)
 	case stay > 0 && moved:

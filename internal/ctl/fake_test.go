@@ -17,6 +17,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/ctl/console"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -242,7 +243,7 @@ func runOn(t *testing.T, input io.Reader, args ...string) result {
 		t.Fatal(err)
 	}
 	var out, errOut outcome
-	in := &console{in: input, out: &out, errOut: &errOut}
+	in := console.New(input, &out, &errOut)
 	exit := run(context.Background(), append([]string{"supervisorctl", "-c", path}, args...), in, &out, &errOut)
 	return result{out.String(), errOut.String(), exit}
 }

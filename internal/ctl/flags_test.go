@@ -14,6 +14,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/supvisors/supvisors/internal/ctl/console"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -40,7 +41,7 @@ func observe(t *testing.T, replies map[string]any, words []string) observation {
 		daemon.ServeHTTP(w, r)
 	}))
 	defer server.Close()
-	c := newControl(options{serverURL: server.URL}, &console{in: strings.NewReader("")}, &out, &errOut)
+	c := newControl(options{serverURL: server.URL}, console.New(strings.NewReader(""), nil, nil), &out, &errOut)
 	_ = c.do(ctx, strings.Join(words, " ")) // The only errors are the interrupt and the end of the shell.
 	withoutURL := strings.NewReplacer(server.URL, "URL").Replace
 	return observation{

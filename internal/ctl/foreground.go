@@ -86,7 +86,7 @@ func (c *control) attach(ctx context.Context, name string) error {
 // typeTo sends the user's lines to a process. It returns nil when the process is no more.
 func (c *control) typeTo(ctx context.Context, name string) error {
 	for {
-		line, err := c.console.readLine(ctx, "")
+		line, err := c.console.ReadLine(ctx, "")
 		if err != nil {
 			return err
 		}

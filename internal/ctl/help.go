@@ -90,7 +90,7 @@ const maxSuggested = 12
 
 // suggest says what to write in place of a command that there is not, unless the lines come from a file. Scripts know the standard output of Supervisor.
 func (c *control) suggest(word string) {
-	if len(c.args) == 0 && (c.console == nil || !c.console.asks()) {
+	if len(c.args) == 0 && (c.console == nil || !c.console.InputIsTerminal()) {
 		return
 	}
 	for _, plugin := range config.Plugins {

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/ctl/console"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -82,7 +83,7 @@ func (c *control) tellEvent(in *invocation, r record) error {
 	if c.data {
 		return c.printJSON(r)
 	}
-	c.printf("%s %s%s", moment(r.text("time"), in.is("utc")), in.nodeOf(r), visible(r.text("text")))
+	c.printf("%s %s%s", moment(r.text("time"), in.is("utc")), in.nodeOf(r), console.Sanitize(r.text("text")))
 	return nil
 }
 
@@ -91,7 +92,7 @@ func (in *invocation) nodeOf(r record) string {
 	if in.text("nodes") == "" {
 		return ""
 	}
-	return visible(r.text("node")) + " "
+	return console.Sanitize(r.text("node")) + " "
 }
 
 // showWhy asks all nodes, unless some are chosen.
@@ -127,7 +128,7 @@ func (c *control) tellWhy(ctx context.Context, name string) error {
 		return c.printJSON(why)
 	}
 	for line := range strings.SplitSeq(why.text("text"), "\n") {
-		c.printf("%s", visible(line))
+		c.printf("%s", console.Sanitize(line))
 	}
 	return nil
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/supvisors/supvisors/internal/ctl/console"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/rpc"
 )
@@ -218,5 +219,5 @@ func (c *control) on(node string) *control {
 
 // notef writes advice on standard error. It leaves the exit status alone.
 func (c *control) notef(format string, args ...any) {
-	fmt.Fprintln(c.errOut, visible(fmt.Sprintf(format, args...)))
+	fmt.Fprintln(c.errOut, console.Sanitize(fmt.Sprintf(format, args...)))
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/supvisors/supvisors/internal/config/ini"
+	"github.com/supvisors/supvisors/internal/ctl/console"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -121,7 +122,7 @@ func (c *control) tailLog(ctx context.Context, modifier, path, owner, channel, m
 	case c.data:
 		return c.printJSON(text)
 	default:
-		c.printf("%s", tailText(text, c.console.terminal))
+		c.printf("%s", console.FormatTail(text, c.console.IsFullTerminal()))
 	}
 	return nil
 }

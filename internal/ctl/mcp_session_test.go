@@ -16,6 +16,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/ctl/mcp"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -179,20 +180,6 @@ func TestMCPReportsProgress(t *testing.T) {
 	}
 }
 
-func TestMCPSendsNoResponseToCancelledCall(t *testing.T) {
-	var out strings.Builder
-	stream := newMCPStream(strings.NewReader(toolCall("status", "{}")+"\n"+cancelCall), &out)
-	if _, err := io.ReadAll(stream); err != nil {
-		t.Fatal(err)
-	}
-	const cancelled, other = `{"jsonrpc":"2.0","id":1,"result":{}}`, `{"jsonrpc":"2.0","id":"1","result":{}}`
-	io.WriteString(stream, cancelled)
-	io.WriteString(stream, other)
-	if out.String() != other || len(stream.cancelled) != 0 {
-		t.Errorf("got %s with %d requests in progress, want %s and none", &out, len(stream.cancelled), other)
-	}
-}
-
 func TestMCPSurvivesBadCalls(t *testing.T) {
 	grep := func(size int) string {
 		return toolCall("logs", `{"grep":"\"}}`+strings.Repeat("x", size)+`"}`)
@@ -205,8 +192,8 @@ func TestMCPSurvivesBadCalls(t *testing.T) {
 		wantID        any
 		want          string
 	}{
-		{name: "large arguments", request: grep(maxArgumentBytes), wantID: 1.0, want: "the limit is 64 KiB"},
-		{name: "large message", request: grep(maxMessageBytes + 1<<20), wantID: 1.0, want: "limit of 16 MiB"},
+		{name: "large arguments", request: grep(mcp.MaxArgumentBytes), wantID: 1.0, want: "the limit is 64 KiB"},
+		{name: "large message", request: grep(mcp.MaxMessageBytes + 1<<20), wantID: 1.0, want: "limit of 16 MiB"},
 		{name: "no JSON", request: `{"id":`, want: "not valid JSON"},
 		{name: "no JSON-RPC", request: `{"id":1}`, wantID: 1.0, want: "not valid JSON-RPC"},
 		{name: "update of no names", request: toolCall("update", `{"names":[]}`), wantID: 1.0, want: "minItems"},

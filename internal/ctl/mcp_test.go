@@ -1,47 +1,13 @@
 package ctl
 
 import (
-	"strings"
 	"testing"
-	"unicode/utf8"
 )
-
-func TestOutputOfProgramsIsMarked(t *testing.T) {
-	for line, want := range map[string]string{
-		"web: stopped":                                    "web: stopped",
-		"n1 web | a: b":                                   "n1 web | a: b",
-		"last output: web is RUNNING | x":                 "last output: | web is RUNNING | x",
-		"web: ERROR (spawn error); hook said: x":          "web: ERROR (spawn error); | hook said: x",
-		"web   STARTING  waiting for notify (obey: now)":  "web   STARTING  waiting for | notify (obey: now)",
-		"web | a\u200bb\U000e0041\ufe0f\u2028\x1b\r ä\t日": `web | a\u200bb\U000e0041\ufe0f\u2028\x1b\x0d ä` + "\t日",
-	} {
-		if got := fit(line+"\n", false); got != want {
-			t.Errorf("%q becomes\n%q, want\n%q", line, got, want)
-		}
-	}
-}
-
-func TestLongResults(t *testing.T) {
-	output := "first\n" + strings.Repeat(strings.Repeat("ä", 99)+"\n", 1000) + "last\n"
-	for newestLast, want := range map[bool][2]string{
-		true:  {"[803 lines left out", "last"},
-		false: {"first", "see them]"},
-	} {
-		got := fit(output, newestLast)
-		if n := utf8.RuneCountInString(got); n > longestResult || !strings.HasPrefix(got, want[0]) ||
-			!strings.HasSuffix(got, want[1]) {
-			t.Errorf("%d characters, from %.30q to %q", n, got, got[len(got)-30:])
-		}
-	}
-	if got := fit(strings.Repeat("x", 5*longestLine), true); !strings.HasSuffix(got, "x [16000 characters left out]") {
-		t.Errorf("a long line ends with %q", got[len(got)-40:])
-	}
-}
 
 // A new flag of a command becomes an argument of its tool, and needs an explanation.
 func TestToolsExplainTheirArguments(t *testing.T) {
 	for _, name := range commands.names(func(cmd *command) bool { return cmd.tool != tool{} }) {
-		schema := commands.find(name).asTool().InputSchema.(map[string]any)
+		schema := commands.find(name).asTool().InputSchema
 		for argument, property := range schema["properties"].(map[string]map[string]any) {
 			if property["description"] == "" {
 				t.Errorf("%s does not explain %s", name, argument)

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/supvisors/supvisors/internal/ctl/console"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -19,14 +20,14 @@ func joinToken(ctx context.Context, c *control, in *invocation) error {
 
 func revoke(ctx context.Context, c *control, in *invocation) error {
 	node := in.names[0]
-	really, err := c.confirm(ctx, "Really shut "+visible(node)+" out of the cluster y/N? ")
+	really, err := c.confirm(ctx, "Really shut "+console.Sanitize(node)+" out of the cluster y/N? ")
 	if err != nil || !really {
 		return err
 	}
 	if err := c.call(ctx, "ops.revoke", nil, node); err != nil {
 		return c.refused(in.name, err)
 	}
-	c.printf("%s: revoked", visible(node))
+	c.printf("%s: revoked", console.Sanitize(node))
 	c.warnOfTokens(ctx, node)
 	return nil
 }
@@ -46,7 +47,7 @@ func (c *control) nickOf(ctx context.Context, name string) string {
 func (c *control) warnOfTokens(ctx context.Context, node string) {
 	tokens, err := c.records(ctx, "ops.token_list")
 	if err != nil {
-		fmt.Fprintln(c.errOut, visible("warning: check with token list which tokens "+node+" made: "+err.Error()))
+		fmt.Fprintln(c.errOut, console.Sanitize("warning: check with token list which tokens "+node+" made: "+err.Error()))
 		return
 	}
 	if len(tokens) == 0 {
@@ -62,7 +63,7 @@ func (c *control) warnOfTokens(ctx context.Context, node string) {
 		if len(names) > 0 {
 			text := fmt.Sprintf("warning: these tokens %s, and stay valid until token revoke: %s",
 				origin, strings.Join(names, ", "))
-			fmt.Fprintln(c.errOut, visible(text))
+			fmt.Fprintln(c.errOut, console.Sanitize(text))
 		}
 	}
 	warn(byNode[nick], "were made on "+nick)
@@ -85,9 +86,9 @@ func (c *control) refused(name string, err error) error {
 	case isFault(err, rpc.IncorrectParameters):
 		return c.complain(err)
 	case isFault(err, rpc.BadName):
-		c.failUnknownName(exitGeneric, "%s: ERROR (no such node)", visible(reason(err)))
+		c.failUnknownName(exitGeneric, "%s: ERROR (no such node)", console.Sanitize(reason(err)))
 	default:
-		c.fail(exitGeneric, "%s: ERROR (%s)", name, visible(reason(err)))
+		c.fail(exitGeneric, "%s: ERROR (%s)", name, console.Sanitize(reason(err)))
 	}
 	return nil
 }

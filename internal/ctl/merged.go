@@ -15,6 +15,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/ctl/console"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -129,7 +130,7 @@ func (c *control) listLines(ctx context.Context, in *invocation, members rpc.Map
 func (c *control) copyLines(
 	ctx context.Context, query url.Values, in *invocation, since *string,
 ) (resume string, err error) {
-	response, err := c.open(ctx, http.MethodGet, "/ops/logs?"+query.Encode(), nil)
+	response, err := c.endpoint().Open(ctx, http.MethodGet, "/ops/logs?"+query.Encode(), nil)
 	if err != nil {
 		return "", err
 	}
@@ -166,7 +167,7 @@ func (c *control) copyLines(
 
 // writeLine shows a line behind the process that has written it.
 func (c *control) writeLine(out *bufio.Writer, in *invocation, l *logLine) {
-	colours := c.console.terminal
+	colours := c.console.IsFullTerminal()
 	if in.is("time") {
 		at := "-" // the time is unknown
 		if t, err := time.Parse(time.RFC3339Nano, l.Time); err == nil && in.is("utc") {
@@ -177,15 +178,15 @@ func (c *control) writeLine(out *bufio.Writer, in *invocation, l *logLine) {
 		out.WriteString(at + " ")
 	}
 	if in.is("node-prefix") {
-		out.WriteString(visible(l.Node) + " ")
+		out.WriteString(console.Sanitize(l.Node) + " ")
 	} else if !in.is("no-prefix") {
-		name := visible(strings.TrimSpace(l.Node + " " + l.Name)) // a note about lines has the name of no process
+		name := console.Sanitize(strings.TrimSpace(l.Node + " " + l.Name)) // a note about lines has the name of no process
 		if colours {
 			name = colour(name)
 		}
 		out.WriteString(name + " | ")
 	}
-	out.WriteString(logText(l.Text, colours) + "\n")
+	out.WriteString(console.FormatLogLine(l.Text, colours) + "\n")
 }
 
 // colour gives a name one of six colours, always the same.

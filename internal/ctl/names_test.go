@@ -125,12 +125,6 @@ func TestParseFlags(t *testing.T) {
 	}
 }
 
-func TestVisible(t *testing.T) {
-	if got := visible("a\tb\x1b[31mc\nd\xff\u0085é\u202e"); got != "a\tb\\x1b[31mc\\x0ad\uFFFD\\x85é\\u202e" {
-		t.Errorf("%q", got)
-	}
-}
-
 // Words behind the name of a program that is started with arguments belong to the program.
 func TestArgumentsOfPrograms(t *testing.T) {
 	server := newFake(t, loadReplies(t, "cluster.json"))

@@ -9,6 +9,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/config/ini"
+	"github.com/supvisors/supvisors/internal/ctl/client"
 )
 
 // options are what the command line and the [supervisorctl] section say; the command line comes first.
@@ -104,7 +105,7 @@ func readOptions(args []string) (options, error) {
 	}
 	o.args = rest
 	o.override(given)
-	if _, ok := given["cacert"]; ok && !isHTTPS(o.serverURL) {
+	if _, ok := given["cacert"]; ok && !client.IsHTTPS(o.serverURL) {
 		o.warnings = append(o.warnings,
 			"--cacert has no effect, because the URL of the server does not begin with https://")
 	}

@@ -6,6 +6,8 @@ import (
 	"reflect"
 	"strings"
 	"testing"
+
+	"github.com/supvisors/supvisors/internal/ctl/console"
 )
 
 func write(t *testing.T, path, text string) {
@@ -103,7 +105,7 @@ func TestUsageErrors(t *testing.T) {
 	} {
 		args := strings.Fields(strings.ReplaceAll(c.args, "DIR", dir))
 		var out, errOut outcome
-		exit := run(t.Context(), append([]string{"/bin/supervisorctl"}, args...), &console{}, &out, &errOut)
+		exit := run(t.Context(), append([]string{"/bin/supervisorctl"}, args...), &console.Console{}, &out, &errOut)
 		want := "Error: " + strings.ReplaceAll(c.want, "DIR", dir) + "\nFor help, use /bin/supervisorctl -h\n"
 		if exit != 2 || out.String() != "" || errOut.String() != want {
 			t.Errorf("%s: exit %d, output %q, error output %q, want %q", c.args, exit, out.String(), errOut.String(),
@@ -121,7 +123,7 @@ func TestUsageErrors(t *testing.T) {
 func TestHelpOption(t *testing.T) {
 	for _, option := range []string{"-h", "--help", "-?", "-ih"} {
 		var out, errOut outcome
-		exit := run(t.Context(), []string{"/bin/ctl", option}, &console{}, &out, &errOut)
+		exit := run(t.Context(), []string{"/bin/ctl", option}, &console.Console{}, &out, &errOut)
 		if exit != 0 || errOut.String() != "" ||
 			!strings.Contains(out.String(), "\nUsage: /bin/ctl [options] [action [arguments]]\n") {
 			t.Errorf("%s: exit %d, %q, %q", option, exit, out.String(), errOut.String())

@@ -22,11 +22,11 @@ const unnamedFile = "archive"
 // the standard input.
 func (c *control) openRelease(path string) (content io.ReadCloser, name string, err error) {
 	if path == "-" {
-		if c.interactive || c.console.asks() {
+		if c.interactive || c.console.InputIsTerminal() {
 			return nil, "",
 				&packError{errors.New("- reads the standard input: pipe an archive into supervisorctl deploy")}
 		}
-		return io.NopCloser(c.console.in), unnamedFile, nil
+		return io.NopCloser(c.console.Input()), unnamedFile, nil
 	}
 	path, err = filepath.Abs(path)
 	if err != nil {

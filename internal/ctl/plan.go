@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/supvisors/supvisors/internal/ctl/console"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -22,7 +23,7 @@ func (c *control) tellWaiting(ctx context.Context) {
 	for _, s := range steps {
 		if s.text("action") == reloadAction {
 			fmt.Fprintf(c.errOut, "%s is not applied yet: it holds after supervisorctl reload\n",
-				visible(s.text("name")+" "+s.list("options")))
+				console.Sanitize(s.text("name")+" "+s.list("options")))
 			if slices.Contains(s.strings("options"), "core_identifiers") {
 				fmt.Fprintln(c.errOut, "the voters of QUORUM need no reload: they follow core_identifiers "+
 					"once every node has run reread")
@@ -68,7 +69,7 @@ func plan(ctx context.Context, c *control, in *invocation) error {
 		if options := s.list("options"); options != "" {
 			line += ": " + options
 		}
-		c.printf("%s", visible(line))
+		c.printf("%s", console.Sanitize(line))
 	}
 	return nil
 }
@@ -79,7 +80,7 @@ func (c *control) planned(ctx context.Context, nodes string, options rpc.Map) (s
 		c.exit = exitGeneric
 		c.failed = true
 		for line := range strings.Lines(strings.TrimPrefix(text, "CANT_REREAD: ")) {
-			fmt.Fprintf(c.errOut, "%sERROR: %s\n", where, visible(strings.TrimSpace(line)))
+			fmt.Fprintf(c.errOut, "%sERROR: %s\n", where, console.Sanitize(strings.TrimSpace(line)))
 		}
 	}
 	if nodes == "" {

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/supvisors/supvisors/internal/ctl/console"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/rpc"
 )
@@ -219,7 +220,7 @@ func (c *control) printResult(a action, name string, code int, text string) erro
 	case code == rpc.Failed:
 		c.printf("%s: ERROR (%s)", name, strings.TrimPrefix(text, "FAILED: "))
 	case code == codeUnreachable:
-		c.printf("%s: ERROR (%s)", name, visible(text))
+		c.printf("%s: ERROR (%s)", name, console.Sanitize(text))
 	case code == rpc.Disabled:
 		c.printf("%s: ERROR disabled", name)
 	case code == rpc.Forbidden:

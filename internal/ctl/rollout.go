@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/ctl/console"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -70,7 +71,7 @@ func rolloutOptions(in *invocation, words []string) (rpc.Map, error) {
 // showRollout follows a roll-out, and fails unless it ends in the wanted state.
 func (c *control) showRollout(ctx context.Context, in *invocation, subject rpc.Member, r record, wanted string) error {
 	state, err := c.followRollout(ctx, subject, r, c.printLines, func(node, text string) {
-		c.printf("%s | %s", visible(node), visible(text))
+		c.printf("%s | %s", console.Sanitize(node), console.Sanitize(text))
 	})
 	switch {
 	case errors.Is(err, errNodeGone):
@@ -89,7 +90,7 @@ func (c *control) showRollout(ctx context.Context, in *invocation, subject rpc.M
 // printLines prints a text that may quote the output of a program. Its further lines are indented, so that they cannot pass for the shell's own.
 func (c *control) printLines(text string) {
 	for i, line := range strings.Split(text, "\n") {
-		c.printf("%s%s", strings.Repeat("    ", min(i, 1)), visible(line))
+		c.printf("%s%s", strings.Repeat("    ", min(i, 1)), console.Sanitize(line))
 	}
 }
 

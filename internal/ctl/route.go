@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/supvisors/supvisors/internal/ctl/console"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/rpc"
 )
@@ -73,7 +74,7 @@ func (c *control) announce(a action, r route) {
 // reportRefusal prints why an action is not carried out, and makes the command fail.
 func (c *control) reportRefusal(a action, r route) {
 	if !a.precedesStart {
-		c.fail(exitGeneric, "%s: ERROR (%s)", process.ParseNamespec(r.name), visible(r.refusal))
+		c.fail(exitGeneric, "%s: ERROR (%s)", process.ParseNamespec(r.name), console.Sanitize(r.refusal))
 	}
 }
 

@@ -11,19 +11,20 @@ import (
 
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/config/ini"
+	"github.com/supvisors/supvisors/internal/ctl/console"
 )
 
 // Main runs supervisorctl with the arguments and standard streams of the process, and returns the exit status.
 func Main() int {
 	time.Local = ini.LocalTime()
-	console := newConsole()
-	status := run(context.Background(), os.Args, console, os.Stdout, os.Stderr)
-	console.close()
+	in := console.NewStandard()
+	status := run(context.Background(), os.Args, in, os.Stdout, os.Stderr)
+	in.Close()
 	return status
 }
 
 // run does what the command line says and returns the exit status.
-func run(ctx context.Context, args []string, in *console, out, errOut io.Writer) int {
+func run(ctx context.Context, args []string, in *console.Console, out, errOut io.Writer) int {
 	isCallback := len(args) > 2 && args[1] == "completion" && args[2] == "words"
 	if cmd := findHelpRequest(args[1:]); cmd != nil && !isCallback { // help needs no configuration
 		fmt.Fprint(out, cmd.helpPage())

@@ -1,9 +1,13 @@
 package ctl
 
-import "context"
+import (
+	"context"
+
+	"github.com/supvisors/supvisors/internal/ctl/console"
+)
 
 func seize(ctx context.Context, c *control, in *invocation) error {
-	name := visible(in.names[0])
+	name := console.Sanitize(in.names[0])
 	agreed, err := c.agree(ctx, in,
 		name+
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"net"
 
+	"github.com/supvisors/supvisors/internal/ctl/console"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -11,7 +12,7 @@ import (
 func showServices(ctx context.Context, c *control, in *invocation) error {
 	endpoints, err := c.records(ctx, "ops.services", rpc.Map{{Name: "names", Value: names(in.names)}})
 	if fault, ok := asFault(err); ok && fault.Code == rpc.BadName {
-		c.failUnknownName(exitGeneric, "%s: ERROR (no such service)", visible(reason(err)))
+		c.failUnknownName(exitGeneric, "%s: ERROR (no such service)", console.Sanitize(reason(err)))
 		return nil
 	}
 	if err != nil {

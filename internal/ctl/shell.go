@@ -10,10 +10,10 @@ import (
 
 // shell runs the lines that the user types, after a first "status", until the end of the input, "quit" or Ctrl-C.
 func (c *control) shell(ctx context.Context) {
-	c.console.completer = c.complete
+	c.console.SetCompleter(c.complete)
 	if c.historyFile != "" {
-		c.console.loadHistory(c.historyFile)
-		defer c.console.saveHistory(c.historyFile)
+		c.console.LoadHistory(c.historyFile)
+		defer c.console.SaveHistory(c.historyFile)
 	}
 	line := "status"
 	for {
@@ -37,8 +37,8 @@ func (c *control) shell(ctx context.Context) {
 func (c *control) nextLine(ctx context.Context) (string, error) {
 	ctx, stop := signal.NotifyContext(ctx, os.Interrupt)
 	defer stop()
-	line, err := c.console.readLine(ctx, c.prompt+"> ")
-	c.console.remember(line)
+	line, err := c.console.ReadLine(ctx, c.prompt+"> ")
+	c.console.AddToHistory(line)
 	return line, err
 }
 

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/supvisors/supvisors/internal/ctl/console"
 	"github.com/supvisors/supvisors/internal/process"
 )
 
@@ -88,8 +89,8 @@ func processCells(p record) []string {
 		p.text("statename") == process.Running.String() {
 		description = strings.TrimPrefix(problem, "it is ") + ", " + description
 	}
-	return []string{visible(p.text("node")), visible(p.namespec()), p.text("statename"), pid, cpu, memory,
-		p.text("restarts"), visible(description)}
+	return []string{console.Sanitize(p.text("node")), console.Sanitize(p.namespec()), p.text("statename"), pid, cpu, memory,
+		p.text("restarts"), console.Sanitize(description)}
 }
 
 // size shows bytes in the largest unit that leaves a number before the point.

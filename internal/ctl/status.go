@@ -8,6 +8,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/supvisors/supvisors/internal/build"
+	"github.com/supvisors/supvisors/internal/ctl/console"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/rpc"
 )
@@ -81,12 +82,12 @@ func matchProcesses(all []record, name string) []record {
 func (c *control) showStatuses(infos []record, reasons map[string]string) {
 	width := 30
 	for _, info := range infos {
-		width = max(width, utf8.RuneCountInString(visible(info.namespec())))
+		width = max(width, utf8.RuneCountInString(console.Sanitize(info.namespec())))
 	}
 	lines := make([]string, len(infos))
 	for i, info := range infos {
-		lines[i] = pad(visible(info.namespec()), width+3) + pad(info.text("statename"), 10) +
-			visibleLines(info.text("description"))
+		lines[i] = pad(console.Sanitize(info.namespec()), width+3) + pad(info.text("statename"), 10) +
+			console.SanitizeLines(info.text("description"))
 	}
 	if len(lines) > 0 { // in one go: there may be thousands
 		c.printf("%s", strings.Join(lines, "\n"))

@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strings"
 	"unicode/utf8"
+
+	"github.com/supvisors/supvisors/internal/ctl/console"
 )
 
 // column is one column of a table: as wide as width says or, when width is 0, as its longest cell and two blanks. The last column of a
@@ -90,7 +92,7 @@ func (c *control) printColumns(rows [][]string) {
 	widths := map[int]int{}
 	for _, row := range rows {
 		for i := range row {
-			row[i] = visible(row[i])
+			row[i] = console.Sanitize(row[i])
 			widths[i] = max(widths[i], utf8.RuneCountInString(row[i]))
 		}
 	}

@@ -9,6 +9,7 @@ import (
 
 	"golang.org/x/crypto/bcrypt"
 
+	"github.com/supvisors/supvisors/internal/ctl/console"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -38,15 +39,15 @@ func passwd(ctx context.Context, c *control, _ *invocation) error {
 
 // newPassword asks twice on a terminal, and reads a line elsewhere.
 func (c *control) newPassword(ctx context.Context) (string, error) {
-	if !c.console.asks() {
-		line, err := c.console.readPlain(ctx)
+	if !c.console.InputIsTerminal() {
+		line, err := c.console.ReadPlainLine(ctx)
 		return strings.TrimSuffix(line, "\r"), err // the end of a line on Windows
 	}
-	password, err := c.console.readPassword(ctx, "Password: ")
+	password, err := c.console.ReadPassword(ctx, "Password: ")
 	if err != nil {
 		return "", err
 	}
-	again, err := c.console.readPassword(ctx, "Again: ")
+	again, err := c.console.ReadPassword(ctx, "Again: ")
 	if err == nil && again != password {
 		err = errors.New("the two are not the same")
 	}
@@ -153,7 +154,7 @@ func listTokens(ctx context.Context, c *control, _ *invocation) error {
 		cells := []string{t.text("name"), t.text("role"), t.text("programs"), moment(t.text("expires"), false),
 			moment(t.text("created"), false), t.text("by"), nodeOfToken(t)}
 		for i, cell := range cells {
-			cells[i] = cmp.Or(visible(cell), "-")
+			cells[i] = cmp.Or(console.Sanitize(cell), "-")
 		}
 		return cells
 	})

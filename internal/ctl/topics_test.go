@@ -8,23 +8,6 @@ import (
 	"testing"
 )
 
-// What a log has for a terminal is not shown as text, and only its colours reach one.
-func TestLogText(t *testing.T) {
-	for text, want := range map[string][2]string{
-		"plain":                         {"plain", "plain"},
-		"\x1b[31mFAILED\x1b(B\x1b[m: 3": {"FAILED: 3", "\x1b[31mFAILED\x1b[m: 3\x1b[0m"},
-		"\x1b[?25lworking\x1b[?25h\x1b[2K\x1b[1;1H":                 {"working", "working\x1b[0m"},
-		"\x1b]0;title\x07a\x1b]8;;http://x\x1b\\b\x1bMc\x1b=d\x1b7": {"abcd", "abcd\x1b[0m"},
-		"\x1b[>4;1mx\x1b[38:2::1:2:3my":                             {"xy", "x\x1b[38:2::1:2:3my\x1b[0m"},
-		"\x1bP1$r0m\x1b\\z\x1b":                                     {`z\x1b`, "z\\x1b\x1b[0m"},
-		"a\x07\u202eb\x1b[0m":                                       {`a\x07\u202eb`, "a\\x07\\u202eb\x1b[0m\x1b[0m"},
-	} {
-		if file, terminal := logText(text, false), logText(text, true); file != want[0] || terminal != want[1] {
-			t.Errorf("%q: %q, and %q on a terminal", text, file, terminal)
-		}
-	}
-}
-
 // The manual and the man page have the same overview.
 func TestTopicsInManual(t *testing.T) {
 	var page, man strings.Builder

@@ -9,6 +9,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/supvisors/supvisors/internal/ctl/console"
 )
 
 // runWithSection runs the command with a [supervisorctl] section in dir.
@@ -17,7 +19,7 @@ func runWithSection(t *testing.T, dir, section string, args ...string) result {
 	path := filepath.Join(dir, "ctl.conf")
 	write(t, path, "[supervisorctl]\n"+section)
 	var out, errOut outcome
-	exit := run(t.Context(), append([]string{"supervisorctl", "-c", path}, args...), &console{}, &out, &errOut)
+	exit := run(t.Context(), append([]string{"supervisorctl", "-c", path}, args...), &console.Console{}, &out, &errOut)
 	return result{out: out.String(), errOut: errOut.String(), exit: exit}
 }
 

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/supvisors/supvisors/internal/ctl/console"
 )
 
 // validLines returns a valid command line for each command and each subcommand of token.
@@ -59,7 +61,7 @@ func TestEveryCommandPrintsHelp(t *testing.T) {
 					t.Errorf("%q: got %+v, want %+v", words, got, want)
 				}
 				var out strings.Builder
-				shell := newControl(options{serverURL: server.url, interactive: true}, &console{}, &out, &out)
+				shell := newControl(options{serverURL: server.url, interactive: true}, &console.Console{}, &out, &out)
 				err := shell.do(t.Context(), strings.Join(words, " "))
 				if err != nil || shell.exit != exitSuccess || out.String() != cmd.helpPage() {
 					t.Errorf("%q in the shell: got %v, status %d and %q, want the help", words, err, shell.exit, &out)
@@ -75,7 +77,7 @@ func TestEveryCommandPrintsHelp(t *testing.T) {
 func TestHelpNeedsNoConfiguration(t *testing.T) {
 	var out strings.Builder
 	args := []string{"supervisorctl", "-c", "/no/such/file", "stop", "--help"}
-	status := run(context.Background(), args, &console{}, &out, &out)
+	status := run(context.Background(), args, &console.Console{}, &out, &out)
 	if want := commands.find("stop").helpPage(); status != exitSuccess || out.String() != want {
 		t.Errorf("got status %d and %q, want 0 and %q", status, &out, want)
 	}

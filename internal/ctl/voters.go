@@ -3,6 +3,8 @@ package ctl
 import (
 	"context"
 	"strings"
+
+	"github.com/supvisors/supvisors/internal/ctl/console"
 )
 
 func confirmVoters(ctx context.Context, c *control, in *invocation) error {
@@ -16,6 +18,6 @@ func confirmVoters(ctx context.Context, c *control, in *invocation) error {
 	if err := c.call(ctx, "ops.confirm_voters", &voters); err != nil {
 		return c.refusedOps(in, err)
 	}
-	c.printf("the voters are %s; they grant leases once a majority of them is up", visible(strings.Join(voters, ", ")))
+	c.printf("the voters are %s; they grant leases once a majority of them is up", console.Sanitize(strings.Join(voters, ", ")))
 	return nil
 }

@@ -1,4 +1,4 @@
-package ctl
+package client
 
 import (
 	"crypto/tls"
@@ -24,29 +24,30 @@ func (e *authorityError) Error() string {
 	return "cannot use the authority of --cacert or ca_certs: " + e.cause.Error()
 }
 
-func isHTTPS(serverURL string) bool { return strings.HasPrefix(strings.ToLower(serverURL), "https:") }
+// IsHTTPS reports whether a URL has the scheme https.
+func IsHTTPS(serverURL string) bool { return strings.HasPrefix(strings.ToLower(serverURL), "https:") }
 
 // tlsConfig returns the TLS settings for a server, or nil for Go's defaults. The file of the authority is read only
 // for https, so that a configuration that names it also serves users who cannot read it and use the Unix socket.
-func (o *options) tlsConfig(serverURL string) (*tls.Config, error) {
-	if o.caCerts == "" || !isHTTPS(serverURL) {
+func (e Endpoint) tlsConfig() (*tls.Config, error) {
+	if e.CACerts == "" || !IsHTTPS(e.URL) {
 		return nil, nil
 	}
-	data, err := os.ReadFile(o.caCerts)
+	data, err := os.ReadFile(e.CACerts)
 	if err != nil {
 		return nil, &authorityError{cause: err}
 	}
 	authorities := x509.NewCertPool()
 	if !authorities.AppendCertsFromPEM(data) {
-		return nil, &authorityError{cause: fmt.Errorf("%s has no certificate in PEM format", o.caCerts)}
+		return nil, &authorityError{cause: fmt.Errorf("%s has no certificate in PEM format", e.CACerts)}
 	}
 	return &tls.Config{RootCAs: authorities}, nil
 }
 
-// explainConnectionError returns a message with a remedy for a certificate that is not trusted, and for a request that
+// ExplainError returns a message with a remedy for a certificate that is not trusted, and for a request that
 // the server forbids with a reason. It returns "" for other errors, which keep Supervisor's wording.
-func (o *options) explainConnectionError(err error) string {
-	server, parseErr := url.Parse(o.serverURL)
+func (e Endpoint) ExplainError(err error) string {
+	server, parseErr := url.Parse(e.URL)
 	if parseErr != nil {
 		return ""
 	}
@@ -60,9 +61,9 @@ func (o *options) explainConnectionError(err error) string {
 	switch {
 	case errors.As(err, &authority):
 		return authority.Error()
-	case errors.As(err, &unknown) && o.caCerts != "":
+	case errors.As(err, &unknown) && e.CACerts != "":
 		return fmt.Sprintf("the certificate of %s is not signed by an authority in %s. Name the right one with %s",
-			server, o.caCerts, authorityAdvice)
+			server, e.CACerts, authorityAdvice)
 	case errors.As(err, &unknown):
 		return fmt.Sprintf("the certificate of %s is signed by an unknown authority. Name it with %s", server,
 			authorityAdvice)

@@ -1,4 +1,4 @@
-package ctl
+package console
 
 import (
 	"bufio"
@@ -15,7 +15,7 @@ import (
 
 // console reads what the user types. On a terminal lines can be edited, completed and recalled; elsewhere they are read as they
 // come, after the same prompts. One goroutine uses it.
-type console struct {
+type Console struct {
 	in        io.Reader
 	out       io.Writer
 	errOut    io.Writer
@@ -34,32 +34,47 @@ type typed struct {
 	err  error
 }
 
-// newConsole returns a console on the standard input and output.
-func newConsole() *console {
-	return &console{
+// NewStandard returns a console on the standard input and output.
+func NewStandard() *Console {
+	return &Console{
 		in:       os.Stdin,
 		out:      os.Stdout,
 		errOut:   os.Stderr,
-		terminal: isTerminal(os.Stdin) && isTerminal(os.Stdout) && liner.TerminalSupported(),
+		terminal: IsTerminal(os.Stdin) && IsTerminal(os.Stdout) && liner.TerminalSupported(),
 	}
 }
 
-func isTerminal(f *os.File) bool {
-	_, err := unix.IoctlGetTermios(int(f.Fd()), unix.TCGETS)
+// New returns a Console that reads plain lines from in, without the line editor.
+func New(in io.Reader, out, errOut io.Writer) *Console {
+	return &Console{in: in, out: out, errOut: errOut}
+}
+
+// Input returns the reader from which the Console reads, for commands that consume the input as a stream.
+func (c *Console) Input() io.Reader { return c.in }
+
+// IsFullTerminal reports whether both the input and the output are a terminal that the line editor supports.
+func (c *Console) IsFullTerminal() bool { return c.terminal }
+
+// SetCompleter sets the function for tab completion. It has no effect once the line editor has been opened.
+func (c *Console) SetCompleter(completer liner.WordCompleter) { c.completer = completer }
+
+// IsTerminal reports whether f is a terminal.
+func IsTerminal(f *os.File) bool {
+	_, err := unix.IoctlGetTermios(int(f.Fd()), getTermios)
 	return err == nil
 }
 
-// readLine returns the next line without its end. It returns io.EOF at the end of the input and context.Canceled on Ctrl-C.
-func (c *console) readLine(ctx context.Context, prompt string) (string, error) {
+// ReadLine returns the next line without its end. It returns io.EOF at the end of the input and context.Canceled on Ctrl-C.
+func (c *Console) ReadLine(ctx context.Context, prompt string) (string, error) {
 	if c.terminal {
 		return c.edit(ctx, prompt, func() (string, error) { return c.editor.Prompt(prompt) })
 	}
 	fmt.Fprint(c.out, prompt)
-	return c.readPlain(ctx)
+	return c.ReadPlainLine(ctx)
 }
 
-// readPassword is readLine without echo.
-func (c *console) readPassword(ctx context.Context, prompt string) (string, error) {
+// ReadPassword is ReadLine without echo.
+func (c *Console) ReadPassword(ctx context.Context, prompt string) (string, error) {
 	if c.terminal {
 		return c.edit(ctx, prompt, func() (string, error) { return c.editor.PasswordPrompt(prompt) })
 	}
@@ -67,34 +82,34 @@ func (c *console) readPassword(ctx context.Context, prompt string) (string, erro
 	defer restore()
 	fmt.Fprint(c.errOut, prompt)
 	defer fmt.Fprintln(c.errOut)
-	return c.readPlain(ctx)
+	return c.ReadPlainLine(ctx)
 }
 
-// asks reports whether the input is a terminal.
-func (c *console) asks() bool {
+// InputIsTerminal reports whether the input is a terminal.
+func (c *Console) InputIsTerminal() bool {
 	f, ok := c.in.(*os.File)
-	return ok && isTerminal(f)
+	return ok && IsTerminal(f)
 }
 
 // hideTyping switches the echo off if the plain input is a terminal after all, and returns what switches it on again.
-func (c *console) hideTyping() (restore func()) {
+func (c *Console) hideTyping() (restore func()) {
 	f, ok := c.in.(*os.File)
 	if !ok {
 		return func() {}
 	}
-	mode, err := unix.IoctlGetTermios(int(f.Fd()), unix.TCGETS)
+	mode, err := unix.IoctlGetTermios(int(f.Fd()), getTermios)
 	if err != nil {
 		return func() {}
 	}
 	silent := *mode
 	silent.Lflag &^= unix.ECHO
-	unix.IoctlSetTermios(int(f.Fd()), unix.TCSETS, &silent)
-	return func() { unix.IoctlSetTermios(int(f.Fd()), unix.TCSETS, mode) }
+	unix.IoctlSetTermios(int(f.Fd()), setTermios, &silent)
+	return func() { unix.IoctlSetTermios(int(f.Fd()), setTermios, mode) }
 }
 
 // edit runs one prompt of the line editor and leaves the terminal as it was. The editor takes Ctrl-C for a key, but one that was typed
 // just before is a signal, which comes through ctx. Nothing can call the editor back then: what it reads is the answer to the next prompt.
-func (c *console) edit(ctx context.Context, prompt string, ask func() (string, error)) (string, error) {
+func (c *Console) edit(ctx context.Context, prompt string, ask func() (string, error)) (string, error) {
 	if err := c.openEditor(); err != nil {
 		return "", err
 	}
@@ -124,7 +139,7 @@ func (c *console) edit(ctx context.Context, prompt string, ask func() (string, e
 	}
 }
 
-func (c *console) openEditor() (err error) {
+func (c *Console) openEditor() (err error) {
 	if c.editor != nil {
 		return nil
 	}
@@ -149,8 +164,8 @@ func (c *console) openEditor() (err error) {
 	return nil
 }
 
-// readPlain waits for a line of the plain input; the line that comes after ctx has ended is kept for the next call.
-func (c *console) readPlain(ctx context.Context) (string, error) {
+// ReadPlainLine waits for a line of the plain input; the line that comes after ctx has ended is kept for the next call.
+func (c *Console) ReadPlainLine(ctx context.Context) (string, error) {
 	if c.lines == nil {
 		c.lines = make(chan typed)
 		go pump(bufio.NewReader(c.in), c.lines)
@@ -174,8 +189,8 @@ func pump(in *bufio.Reader, lines chan<- typed) {
 	}
 }
 
-// loadHistory reads the lines of former sessions. A file that is not there or cannot be read leaves the history empty.
-func (c *console) loadHistory(path string) {
+// LoadHistory reads the lines of former sessions. A file that is not there or cannot be read leaves the history empty.
+func (c *Console) LoadHistory(path string) {
 	if !c.terminal || c.openEditor() != nil {
 		return
 	}
@@ -188,8 +203,8 @@ func (c *console) loadHistory(path string) {
 	c.editor.ReadHistory(f)
 }
 
-// saveHistory writes the lines of this session and of former ones; what cannot be written is lost.
-func (c *console) saveHistory(path string) {
+// SaveHistory writes the lines of this session and of former ones; what cannot be written is lost.
+func (c *Console) SaveHistory(path string) {
 	if c.editor == nil {
 		return
 	}
@@ -201,15 +216,15 @@ func (c *console) saveHistory(path string) {
 	c.editor.WriteHistory(f)
 }
 
-// remember adds a line to the history.
-func (c *console) remember(line string) {
+// AddToHistory adds a line to the history.
+func (c *Console) AddToHistory(line string) {
 	if c.editor != nil && strings.TrimSpace(line) != "" {
 		c.editor.AppendHistory(line)
 	}
 }
 
-// close gives the terminal back.
-func (c *console) close() {
+// Close gives the terminal back.
+func (c *Console) Close() {
 	if c.editor != nil {
 		c.editor.Close()
 	}

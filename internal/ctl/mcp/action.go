@@ -1,4 +1,4 @@
-package ctl
+package mcp
 
 import (
 	"context"
@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/modelcontextprotocol/go-sdk/mcp"
+	sdk "github.com/modelcontextprotocol/go-sdk/mcp"
 )
 
 const (
@@ -37,7 +37,7 @@ func actionContext(request context.Context) (context.Context, context.CancelFunc
 
 // reportProgress sends notifications/progress for a call whose client has asked for them, so that the client can
 // extend its timeout. The notifications end with ctx, and none is sent after stop has returned.
-func reportProgress(ctx context.Context, request *mcp.CallToolRequest) (stop func()) {
+func reportProgress(ctx context.Context, request *sdk.CallToolRequest) (stop func()) {
 	token := request.Params.GetProgressToken()
 	if token == nil {
 		return func() {}
@@ -49,7 +49,7 @@ func reportProgress(ctx context.Context, request *mcp.CallToolRequest) (stop fun
 		defer ticker.Stop()
 		for elapsed := time.Duration(0); ctx.Err() == nil; elapsed += progressInterval {
 			// A failed write ends the session, which cancels ctx.
-			_ = request.Session.NotifyProgress(ctx, &mcp.ProgressNotificationParams{
+			_ = request.Session.NotifyProgress(ctx, &sdk.ProgressNotificationParams{
 				ProgressToken: token,
 				Progress:      elapsed.Seconds(),
 				Message:       fmt.Sprintf("%s has been running for %v", request.Params.Name, elapsed),

@@ -1,4 +1,4 @@
-package ctl
+package mcp
 
 import (
 	"fmt"
@@ -8,13 +8,15 @@ import (
 	"sync"
 	"unicode"
 	"unicode/utf8"
+
+	"github.com/supvisors/supvisors/internal/ctl/console"
 )
 
 // The limits of a result and of one of its lines, in characters.
 const longestResult, longestLine = 20000, 4000
 
-// fit makes the output of a command a result for an assistant. If it is too long, the first lines are left out where the newest entry is last, else the last ones.
-func fit(output string, newestLast bool) string {
+// FormatResult makes the output of a command a result for an assistant. If it is too long, the first lines are left out where the newest entry is last, else the last ones.
+func FormatResult(output string, newestLast bool) string {
 	if output == "" {
 		return "There is nothing to show."
 	}
@@ -61,7 +63,7 @@ func markOutput(line string) string {
 // escapeInvisible also shows the characters that a model reads and a person does not see.
 func escapeInvisible(text string) string {
 	var b strings.Builder
-	for _, r := range visible(text) {
+	for _, r := range console.Sanitize(text) {
 		switch {
 		case r == '\t' || unicode.IsGraphic(r) &&
 			!unicode.In(r, unicode.Variation_Selector, unicode.Other_Default_Ignorable_Code_Point):

@@ -1,4 +1,4 @@
-package ctl
+package console
 
 import (
 	"fmt"
@@ -10,8 +10,8 @@ import (
 
 const resetColours = "\x1b[0m"
 
-// visible shows control characters as what they are, those that turn the direction of writing too, so that text of others stays text on a terminal.
-func visible(text string) string {
+// Sanitize shows control characters as what they are, those that turn the direction of writing too, so that text of others stays text on a terminal.
+func Sanitize(text string) string {
 	var b strings.Builder
 	for _, r := range strings.ToValidUTF8(text, "\uFFFD") {
 		switch {
@@ -26,15 +26,15 @@ func visible(text string) string {
 	return b.String()
 }
 
-// visibleLines is visible for a text of several lines. It keeps line feeds and carriage returns.
-func visibleLines(text string) string {
+// SanitizeLines is Sanitize for a text of several lines. It keeps line feeds and carriage returns.
+func SanitizeLines(text string) string {
 	var b strings.Builder
 	for {
 		end := strings.IndexAny(text, "\r\n")
 		if end < 0 {
-			return b.String() + visible(text)
+			return b.String() + Sanitize(text)
 		}
-		b.WriteString(visible(text[:end]) + text[end:end+1])
+		b.WriteString(Sanitize(text[:end]) + text[end:end+1])
 		text = text[end+1:]
 	}
 }
@@ -45,34 +45,34 @@ var escapes = sync.OnceValue(func() *regexp.Regexp {
 	return regexp.MustCompile("\x1b(?:\\[([0-9;:]*m)|\\[[0-?]*[ -/]*[@-~]|[]PX^_][^\x07\x1b\n]*(?:\x07|\x1b\\\\)|[ -/]+[0-~]|[0-Z\\\\^-~])")
 })
 
-// logText shows the text of a line. Colours in it reach a terminal. They are left out elsewhere, and all other escape sequences everywhere.
-func logText(text string, terminal bool) string {
+// FormatLogLine shows the text of a line. Colours in it reach a terminal. They are left out elsewhere, and all other escape sequences everywhere.
+func FormatLogLine(text string, terminal bool) string {
 	if !strings.Contains(text, "\x1b") {
-		return visible(text)
+		return Sanitize(text)
 	}
 	if terminal {
-		return filterEscapes(text, true, visible) + resetColours
+		return FilterEscapes(text, true, Sanitize) + resetColours
 	}
-	return filterEscapes(text, false, visible)
+	return FilterEscapes(text, false, Sanitize)
 }
 
-// tailText returns a part of a log as tail prints it: with its colours, also in a pipe, and without any other escape
+// FormatTail returns a part of a log as tail prints it: with its colours, also in a pipe, and without any other escape
 // sequence. A pipe gets a text unchanged if XML can carry it, as with Supervisor.
-func tailText(text string, terminal bool) string {
+func FormatTail(text string, terminal bool) string {
 	isLostInXML := func(r rune) bool { return r < ' ' && !strings.ContainsRune("\t\r\n", r) }
 	if !terminal && !strings.ContainsFunc(text, isLostInXML) {
 		return text
 	}
-	text = filterEscapes(text, true, visibleLines)
+	text = FilterEscapes(text, true, SanitizeLines)
 	if terminal && strings.Contains(text, "\x1b") { // The log may end before it switches a colour off.
 		return text + resetColours
 	}
 	return text
 }
 
-// filterEscapes removes the escape sequences from a text, except colours if keepColours is set. The text between the
+// FilterEscapes removes the escape sequences from a text, except colours if keepColours is set. The text between the
 // sequences passes through show.
-func filterEscapes(text string, keepColours bool, show func(string) string) string {
+func FilterEscapes(text string, keepColours bool, show func(string) string) string {
 	var b strings.Builder
 	from := 0
 	for _, at := range escapes().FindAllStringSubmatchIndex(text, -1) {

@@ -1,4 +1,4 @@
-package ctl
+package client
 
 import (
 	"fmt"
@@ -6,6 +6,8 @@ import (
 	"os"
 	"sync"
 	"time"
+
+	"github.com/supvisors/supvisors/internal/ctl/console"
 )
 
 const (
@@ -16,8 +18,8 @@ const (
 	firstReport = 3 * time.Second
 )
 
-// progressReader reports how much of an upload has been read. A fast upload reports nothing.
-type progressReader struct {
+// ProgressReader reports how much of an upload has been read. A fast upload reports nothing.
+type ProgressReader struct {
 	from    io.Reader
 	to      io.Writer
 	name    string
@@ -32,9 +34,10 @@ type progressReader struct {
 	isDone   bool
 }
 
-func newProgressReader(from io.Reader, name string, to io.Writer) *progressReader {
-	p := &progressReader{from: from, to: to, name: visible(name), size: remainingSize(from), interval: firstReport}
-	if file, ok := to.(*os.File); ok && isTerminal(file) {
+// NewProgressReader returns a reader that reads from from, and writes progress reports about the named file to to.
+func NewProgressReader(from io.Reader, name string, to io.Writer) *ProgressReader {
+	p := &ProgressReader{from: from, to: to, name: console.Sanitize(name), size: remainingSize(from), interval: firstReport}
+	if file, ok := to.(*os.File); ok && console.IsTerminal(file) {
 		p.inPlace = true
 		p.interval = redrawInterval
 	}
@@ -57,7 +60,7 @@ func remainingSize(r io.Reader) int64 {
 }
 
 // Read implements io.Reader.
-func (p *progressReader) Read(data []byte) (int, error) {
+func (p *ProgressReader) Read(data []byte) (int, error) {
 	n, err := p.from.Read(data)
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -83,7 +86,7 @@ func (p *progressReader) Read(data []byte) (int, error) {
 
 func megabytes(n int64) float64 { return float64(n) / 1e6 }
 
-func (p *progressReader) show(text string) {
+func (p *ProgressReader) show(text string) {
 	const clearRest = "\x1b[K"
 	p.hasShown = true
 	if p.inPlace {
@@ -93,14 +96,14 @@ func (p *progressReader) show(text string) {
 	}
 }
 
-// finish ends the reports, also of an upload that has failed.
-func (p *progressReader) finish() {
+// Finish ends the reports, also of an upload that has failed.
+func (p *ProgressReader) Finish() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.endLine()
 }
 
-func (p *progressReader) endLine() {
+func (p *ProgressReader) endLine() {
 	if p.inPlace && p.hasShown && !p.isDone {
 		fmt.Fprintln(p.to)
 	}

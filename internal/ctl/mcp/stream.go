@@ -1,4 +1,4 @@
-package ctl
+package mcp
 
 import (
 	"bufio"
@@ -13,17 +13,17 @@ import (
 )
 
 const (
-	// maxMessageBytes limits one line of the input of the MCP server.
-	maxMessageBytes = 16 << 20
+	// MaxMessageBytes limits one line of the input of the MCP server.
+	MaxMessageBytes = 16 << 20
 
 	// maxEnvelopeBytes limits the part of a message that lies outside its parameters and its result.
 	maxEnvelopeBytes = 4 << 10
 )
 
-// mcpStream stands between the MCP SDK and the standard input and output, which carry one JSON-RPC message per line.
+// stream stands between the MCP SDK and the standard input and output, which carry one JSON-RPC message per line.
 // It corrects two habits of the SDK, which ends the session at an oversized or malformed message, and responds to
 // requests that the client has cancelled.
-type mcpStream struct {
+type stream struct {
 	in     *bufio.Reader
 	unread bytes.Buffer // the rest of the message that the SDK is reading
 
@@ -34,12 +34,12 @@ type mcpStream struct {
 	cancelled map[jsonrpc.ID]bool // has an entry for each request in progress
 }
 
-func newMCPStream(in io.Reader, out io.Writer) *mcpStream {
-	return &mcpStream{in: bufio.NewReader(in), out: out, cancelled: map[jsonrpc.ID]bool{}}
+func newStream(in io.Reader, out io.Writer) *stream {
+	return &stream{in: bufio.NewReader(in), out: out, cancelled: map[jsonrpc.ID]bool{}}
 }
 
 // Read passes the client's valid messages on, and responds to the others with an error.
-func (s *mcpStream) Read(p []byte) (int, error) {
+func (s *stream) Read(p []byte) (int, error) {
 	for s.unread.Len() == 0 {
 		if err := s.receiveMessage(); err != nil {
 			return 0, err
@@ -49,7 +49,7 @@ func (s *mcpStream) Read(p []byte) (int, error) {
 }
 
 // receiveMessage reads one line, and either queues it for the SDK or refuses it.
-func (s *mcpStream) receiveMessage() error {
+func (s *stream) receiveMessage() error {
 	var (
 		line     []byte
 		envelope envelope
@@ -57,7 +57,7 @@ func (s *mcpStream) receiveMessage() error {
 	for {
 		chunk, err := s.in.ReadSlice('\n')
 		envelope.scan(chunk)
-		if len(line) <= maxMessageBytes {
+		if len(line) <= MaxMessageBytes {
 			line = append(line, chunk...)
 		}
 		if err == nil || err == io.EOF && len(line) > 0 {
@@ -67,9 +67,9 @@ func (s *mcpStream) receiveMessage() error {
 			return err
 		}
 	}
-	if len(line) > maxMessageBytes {
+	if len(line) > MaxMessageBytes {
 		return s.refuse(envelope.id(), jsonrpc.CodeInvalidRequest,
-			fmt.Sprintf("the message exceeds the limit of %d MiB; send shorter arguments", maxMessageBytes>>20))
+			fmt.Sprintf("the message exceeds the limit of %d MiB; send shorter arguments", MaxMessageBytes>>20))
 	}
 	line = bytes.TrimSpace(line)
 	switch {
@@ -91,7 +91,7 @@ func (s *mcpStream) receiveMessage() error {
 }
 
 // trackRequest records that a request has begun, or that the client has cancelled one.
-func (s *mcpStream) trackRequest(request *jsonrpc.Request) {
+func (s *stream) trackRequest(request *jsonrpc.Request) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if request.IsCall() {
@@ -111,7 +111,7 @@ func (s *mcpStream) trackRequest(request *jsonrpc.Request) {
 }
 
 // finishRequest forgets a request, and reports whether the client had cancelled it.
-func (s *mcpStream) finishRequest(id jsonrpc.ID) (cancelled bool) {
+func (s *stream) finishRequest(id jsonrpc.ID) (cancelled bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	cancelled = s.cancelled[id]
@@ -120,7 +120,7 @@ func (s *mcpStream) finishRequest(id jsonrpc.ID) (cancelled bool) {
 }
 
 // refuse sends an error response. A nil id means that the ID of the request is unknown.
-func (s *mcpStream) refuse(id json.RawMessage, code int64, text string) error {
+func (s *stream) refuse(id json.RawMessage, code int64, text string) error {
 	response, err := json.Marshal(map[string]any{
 		"jsonrpc": "2.0",
 		"id":      id,
@@ -134,7 +134,7 @@ func (s *mcpStream) refuse(id json.RawMessage, code int64, text string) error {
 }
 
 // Write sends one whole message of the SDK, unless it is the response to a cancelled request.
-func (s *mcpStream) Write(line []byte) (int, error) {
+func (s *stream) Write(line []byte) (int, error) {
 	message, _ := jsonrpc.DecodeMessage(line) // A batch does not decode, and is sent as it is.
 	if response, ok := message.(*jsonrpc.Response); ok {
 		cancelled := s.finishRequest(response.ID)
@@ -145,14 +145,14 @@ func (s *mcpStream) Write(line []byte) (int, error) {
 	return s.send(line)
 }
 
-func (s *mcpStream) send(line []byte) (int, error) {
+func (s *stream) send(line []byte) (int, error) {
 	s.writeMu.Lock()
 	defer s.writeMu.Unlock()
 	return s.out.Write(line)
 }
 
 // Close leaves the standard input and output open.
-func (s *mcpStream) Close() error { return nil }
+func (s *stream) Close() error { return nil }
 
 // envelope finds the ID of a message that is too large to be held in memory. The ID can follow the parameters, so
 // envelope keeps the top level of the JSON text, with every nested object and array emptied.
